@@ -20,6 +20,7 @@ const maxUseless = 16
 type Conn struct {
 	net.Conn // below
 	state    tls.ConnectionState
+	session  *Session // nil if it resumes one
 
 	// The reader's. buf[r:w] is what has come and is not decrypted yet.
 	in      half
@@ -30,6 +31,11 @@ type Conn struct {
 	useless int
 	readErr error
 	socket  *socket.Conn // is Conn; nil where that is another one
+
+	// Of a handshake that resumes, which goes on beside the first data.
+	resumption *resumption            // the reader's; nil is over
+	flight     atomic.Pointer[flight] // for the writer; nil is none
+	unanswered atomic.Bool            // the server has not proved itself yet
 
 	asked atomic.Bool // the peer has asked for new keys of ours
 
@@ -101,12 +107,18 @@ func (c *Conn) await() error {
 	if t := net.Error(nil); errors.As(err, &t) && t.Timeout() {
 		c.readErr = nil // a later deadline may let it go on
 	}
-	return err
+	return c.failed(err)
 }
 
 // decrypt returns the content of the next record that has come as a whole; none is nil.
 func (c *Conn) decrypt() ([]byte, error) {
 	for c.w-c.r >= headerLen {
+		if c.in.aead == nil {
+			if whole, err := c.readServerHello(); !whole || err != nil {
+				return nil, err
+			}
+			continue
+		}
 		n, err := bodyLen(c.buf[c.r:])
 		if err != nil {
 			return nil, err
@@ -120,7 +132,7 @@ func (c *Conn) decrypt() ([]byte, error) {
 			return nil, err
 		}
 		c.r = end
-		if kind == typeApplication && len(payload) > 0 {
+		if kind == typeApplication && len(payload) > 0 && c.resumption.takesData() {
 			c.useless = 0
 			return payload, nil
 		}

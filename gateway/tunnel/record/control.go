@@ -16,6 +16,8 @@ const (
 // note takes a record that is not the application's.
 func (c *Conn) note(kind byte, payload []byte) error {
 	switch {
+	case c.resumption != nil:
+		return c.proceed(kind, payload)
 	case kind == typeApplication:
 		return nil
 	case kind == typeAlert && len(payload) == 2:
@@ -40,7 +42,7 @@ func (c *Conn) noteMessages(p []byte) error {
 			return errUnexpected
 		}
 		switch {
-		case p[0] == newSessionTicket: // we do not resume
+		case p[0] == newSessionTicket: // sessions are not resumed by tickets
 		case p[0] == keyUpdate && n == 5 && len(p) == n && p[4] <= 1: // the last of its record: what follows has other keys
 			if p[4] == 1 {
 				c.asked.Store(true)
@@ -69,14 +71,19 @@ func (c *Conn) WriteOwn(p []byte) (int, error) {
 func (c *Conn) write(p []byte, seal func(dst []byte, kind byte, payload []byte) []byte) (int, error) {
 	c.wmu.Lock()
 	defer c.wmu.Unlock()
-	if c.writeErr != nil {
+	if c.writeErr != nil || len(p) == 0 {
 		return 0, c.writeErr
 	}
-	buf := getBuffer(len(p) + 2*sealedLen + keyUpdateLen)
+	asked := c.asked.Swap(false) // before the flight: who has asked has ended its part of the handshake
+	var first []byte
+	if first, c.writeErr = c.flight.Swap(nil).records(&c.out); c.writeErr != nil {
+		return 0, c.writeErr
+	}
+	buf := getBuffer(len(first) + len(p) + 2*sealedLen + keyUpdateLen)
 	defer putBuffer(buf)
-	for sent := 0; sent < len(p); {
-		out := buf[:0]
-		if c.out.seq >= rekeyAfter || c.asked.Swap(false) {
+	for sent := 0; sent < len(p); first, asked = nil, false {
+		out := append(buf[:0], first...)
+		if c.out.seq >= rekeyAfter || asked {
 			out = c.out.seal(out, typeHandshake, []byte{keyUpdate, 0, 0, 1, 0})
 			if c.writeErr = c.out.update(); c.writeErr != nil {
 				return 0, c.writeErr
@@ -90,7 +97,8 @@ func (c *Conn) write(p []byte, seal func(dst []byte, kind byte, payload []byte) 
 			out = seal(out, typeApplication, p[sent:sent+n])
 			sent += n
 		}
-		if _, c.writeErr = c.Conn.Write(out); c.writeErr != nil {
+		if _, err := c.Conn.Write(out); err != nil {
+			c.writeErr = c.failed(err)
 			return 0, c.writeErr // how much of it has arrived is not known
 		}
 	}

@@ -11,6 +11,9 @@
 // Client and Server return crypto/tls's own connection where the cipher suite is not one
 // that is carried here (ChaCha20-Poly1305, for processors without AES).
 //
+// A Session adds connections to one that has proved itself, by the one handshake that crypto/tls
+// does not have over TCP: a pre-shared key alone, with early data (sections 2.2 and 2.3).
+//
 // One goroutine may read while another writes; Close may be called by anyone.
 //
 // Invariants:
@@ -22,4 +25,6 @@
 //  4. A connection that waits for its peer holds no buffer, unless a part of a record has
 //     come.
 //  5. The reader never writes.
+//  6. A pre-shared key admits one connection, and only of a peer whose certificates would be
+//     admitted now.
 package record

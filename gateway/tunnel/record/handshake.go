@@ -79,9 +79,11 @@ func (h *Handshake) secure(in, out []byte) (Secure, error) {
 		Version: state.Version, HandshakeComplete: true, CipherSuite: state.CipherSuite, NegotiatedProtocol: state.NegotiatedProtocol,
 		ServerName: state.ServerName, PeerCertificates: shared.all(state.PeerCertificates),
 	}}
-	if err := errors.Join(c.in.set(s, in), c.out.set(s, out)); err != nil {
+	material, err := export(&state)
+	if err := errors.Join(err, c.in.set(s, in), c.out.set(s, out)); err != nil {
 		return nil, err
 	}
+	c.session = &Session{material: material, state: &c.state}
 	c.start(h.raw.ahead)
 	return c, nil
 }

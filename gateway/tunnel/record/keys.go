@@ -3,7 +3,7 @@ package record
 import (
 	"crypto/aes"
 	"crypto/cipher"
-	"crypto/hkdf"
+	"crypto/hmac"
 	"crypto/sha256"
 	"crypto/sha512"
 	"crypto/tls"
@@ -48,13 +48,15 @@ func suiteOf(id uint16) (suite, bool) {
 	return suite{}, false
 }
 
-// expand is HKDF-Expand-Label with an empty context (RFC 8446, section 7.1).
-func (s suite) expand(secret []byte, label string, length int) ([]byte, error) {
-	info := binary.BigEndian.AppendUint16(nil, uint16(length)) //nolint:gosec // at most 48
-	info = append(info, byte(len("tls13 ")+len(label)))
+// expand is HKDF-Expand-Label (RFC 8446, section 7.1) for no more than one hash's length, which is
+// the first block of RFC 5869, section 2.3.
+func (s suite) expand(secret []byte, label string, context []byte, length int) []byte {
+	info := append(make([]byte, 0, 64), 0, byte(length), byte(len("tls13 ")+len(label)))
 	info = append(append(info, "tls13 "...), label...)
-	info = append(info, 0)
-	return hkdf.Expand(s.hash, secret, string(info), length)
+	info = append(append(info, byte(len(context))), context...)
+	h := hmac.New(s.hash, secret)
+	h.Write(append(info, 1))
+	return h.Sum(nil)[:length]
 }
 
 // half is the keys of one direction.
@@ -68,15 +70,7 @@ type half struct {
 }
 
 func (h *half) set(s suite, secret []byte) error {
-	key, err := s.expand(secret, "key", s.keyLen)
-	if err != nil {
-		return err
-	}
-	iv, err := s.expand(secret, "iv", len(h.iv))
-	if err != nil {
-		return err
-	}
-	block, err := aes.NewCipher(key)
+	block, err := aes.NewCipher(s.expand(secret, "key", nil, s.keyLen))
 	if err != nil {
 		return err
 	}
@@ -84,17 +78,13 @@ func (h *half) set(s suite, secret []byte) error {
 		return err
 	}
 	h.suite, h.secret, h.seq = s, secret, 0
-	copy(h.iv[:], iv)
+	copy(h.iv[:], s.expand(secret, "iv", nil, len(h.iv)))
 	return nil
 }
 
 // update takes the next generation of keys (RFC 8446, section 7.2).
 func (h *half) update() error {
-	next, err := h.suite.expand(h.secret, "traffic upd", len(h.secret))
-	if err != nil {
-		return err
-	}
-	return h.set(h.suite, next)
+	return h.set(h.suite, h.suite.expand(h.secret, "traffic upd", nil, len(h.secret)))
 }
 
 // next is the nonce of the next record.

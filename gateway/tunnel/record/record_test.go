@@ -376,18 +376,16 @@ func FuzzRecords(f *testing.F) {
 	s, _ := suiteOf(tls.TLS_AES_128_GCM_SHA256)
 	f.Fuzz(func(t *testing.T, p []byte, raw bool) {
 		var out half
-		near, far := net.Pipe()
-		c := &Conn{Conn: far}
+		wire := &tape{}
+		c := &Conn{Conn: wire}
 		secret := make([]byte, 32)
 		if err := errors.Join(out.set(s, secret), c.in.set(s, secret)); err != nil {
 			t.Fatal(err)
 		}
 		if !raw && len(p) > 0 && len(p) <= maxPlain { // an authenticated peer that says anything
-			p = out.seal(make([]byte, 0, bufferLen), p[0], p[1:])
+			p = out.seal(make([]byte, 0, len(p)+sealedLen), p[0], p[1:])
 		}
-		go func() { _, _ = near.Write(p); _ = near.Close() }()
-		_, err := io.Copy(io.Discard, c)
-		_ = err // whatever it says, it returns
-		_ = far.Close()
+		wire.in.Write(p)
+		_, _ = io.Copy(io.Discard, c) // whatever it says, it returns
 	})
 }
