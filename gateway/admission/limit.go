@@ -20,10 +20,15 @@ func NewLimit[K comparable](total, perKey int) *Limit[K] {
 func (l *Limit[K]) Take(k K) bool { return l.TakeOf(k, 0) }
 
 // TakeOf is Take for somebody who may not have the last spared places.
-func (l *Limit[K]) TakeOf(k K, spared int) bool {
+func (l *Limit[K]) TakeOf(k K, spared int) bool { return l.take(k, l.total-spared, l.perKey) }
+
+// TakeMore is Take for somebody who may have so many places more than others.
+func (l *Limit[K]) TakeMore(k K, more int) bool { return l.take(k, l.total, l.perKey+more) }
+
+func (l *Limit[K]) take(k K, total, perKey int) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.sum >= l.total-spared || l.used[k] >= l.perKey {
+	if l.sum >= total || l.used[k] >= perKey {
 		return false
 	}
 	l.sum++
@@ -59,4 +64,11 @@ func (l *Limit[K]) InUse() int {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.sum
+}
+
+// Of is how many are counted under one key.
+func (l *Limit[K]) Of(k K) int {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.used[k]
 }
