@@ -3,7 +3,9 @@ package fault
 import (
 	"context"
 	"net"
+	"net/netip"
 	"syscall"
+	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/sever"
@@ -18,15 +20,7 @@ func (i *Injector) Dial(ctx context.Context, address string, c federation.Cluste
 		case refused:
 			return nil, &net.OpError{Op: "dial", Net: "tcp", Err: syscall.ECONNREFUSED}
 		case lost < 1000:
-			var d net.Dialer
-			if lost > 0 {
-				d.Control = func(_, _ string, raw syscall.RawConn) error { return sever.Lose(raw, lost) }
-			}
-			c, err := d.DialContext(ctx, "tcp", address)
-			if err != nil {
-				return nil, err
-			}
-			return socket.Adopt(c.(*net.TCPConn))
+			return connect(ctx, address, lost)
 		}
 		// Nothing would come back. Who waits for that is let through when the fault ends.
 		select {
@@ -72,4 +66,25 @@ func (i *Injector) Expired(c federation.ClusterName) bool {
 		}
 	}
 	return false
+}
+
+// connect dials, and loses so many of a thousand packets. Package net is for that, and for names: it
+// takes four times the system calls.
+func connect(ctx context.Context, address string, lost uint16) (net.Conn, error) {
+	if to, err := netip.ParseAddrPort(address); err == nil && to.Addr().Zone() == "" && lost == 0 {
+		c, err := socket.Dial(ctx, to, time.Hour) // ctx bounds it
+		if err != nil {
+			return nil, err
+		}
+		return c, nil
+	}
+	var d net.Dialer
+	if lost > 0 {
+		d.Control = func(_, _ string, raw syscall.RawConn) error { return sever.Lose(raw, lost) }
+	}
+	c, err := d.DialContext(ctx, "tcp", address)
+	if err != nil {
+		return nil, err
+	}
+	return socket.Adopt(c.(*net.TCPConn))
 }

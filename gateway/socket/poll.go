@@ -69,8 +69,21 @@ func (p *poll) open() error {
 	if err := unix.SetNonblock(fd, true); err != nil { // what os.NewFile goes by
 		return errors.Join(os.NewSyscallError("fcntl", err), unix.Close(fd))
 	}
+	widen(fd)
 	p.epoll, p.file = fd, os.NewFile(uintptr(fd), "epoll")
 	return nil
+}
+
+// widen has the kernel make room for 16,384 descriptors now, 128 KiB, by a copy of one. Each time that
+// its table doubles, every thread that wants a descriptor waits for some 10 ms (synchronize_rcu):
+// six times in a first burst of clients.
+func widen(fd int) {
+	for last := 1<<14 - 1; last > fd; last /= 2 { // the process may not have as many
+		if copied, err := unix.FcntlInt(uintptr(fd), unix.F_DUPFD_CLOEXEC, last); err == nil {
+			shut(copied)
+			return
+		}
+	}
 }
 
 // drop closes a connection's descriptor.
