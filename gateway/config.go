@@ -44,6 +44,9 @@ type Config struct {
 	// AttemptMin is how long an attempt waits for an endpoint's acceptance at least,
 	// however short the round trip. Default 150 ms.
 	AttemptMin time.Duration
+	// FullHandshakes gives every tunnel a key exchange and signatures of its own, in both directions.
+	// Default false: in a burst tunnels resume the session of a beat connection.
+	FullHandshakes bool
 	// FeederSilence is how long the obeyed feeder may say nothing before another one
 	// of the same epoch is obeyed. Default 10 s.
 	FeederSilence time.Duration

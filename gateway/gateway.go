@@ -2,6 +2,7 @@ package gateway
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"net"
@@ -73,10 +74,14 @@ func (g *Gateway) makePaths() (err error) {
 	cfg := tunnel.DefaultPathConfig()
 	cfg.Instance, cfg.Cluster = g.cfg.Instance, g.cfg.Cluster
 	g.tunnels = tunnel.NewMetrics(g.deps.Metrics)
-	g.paths, err = tunnel.NewSet(cfg, tunnel.PathDeps{
+	deps := tunnel.PathDeps{
 		Dial: g.dial, Reserved: g.deps.Room.Reserved, OnOpen: g.onOpen, OnChange: g.onPath, Now: g.now, Metrics: g.tunnels,
 		Untrusted: untrusted,
-	})
+	}
+	if !g.cfg.FullHandshakes {
+		deps.Resume = g.resume
+	}
+	g.paths, err = tunnel.NewSet(cfg, deps)
 	return err
 }
 
@@ -95,6 +100,7 @@ func (g *Gateway) makeEgress() (err error) {
 func (g *Gateway) makeIngress() (err error) {
 	cfg := ingress.DefaultConfig()
 	cfg.Federation, cfg.Cluster, cfg.Instance, cfg.Drain = g.cfg.Federation, g.cfg.Cluster, g.cfg.Instance, g.cfg.Drain
+	cfg.FullHandshakes = g.cfg.FullHandshakes
 	g.ingress, err = ingress.New(cfg, ingress.Deps{
 		Table: g.Table, Permits: g.permits, Identity: g.deps.Identity, Paths: g.paths, Recorder: g.recorder, Room: g.deps.Room, Metrics: g.tunnels.UnknownFrame,
 		Log: g.deps.Log.With("room", "ingress"), Now: g.now, Clients: g.left,
@@ -189,13 +195,7 @@ func (g *Gateway) dial(ctx context.Context, k tunnel.Key) (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	only := func(c federation.ClusterName, td federation.TrustDomain) bool {
-		return c == k.Cluster && g.peer(c, td)
-	}
-	config := g.deps.Identity.ClientConfig(
-		identity.Members(g.cfg.Federation, identity.RoleGateway, only),
-		federation.GatewayServerName(g.cfg.Federation, k.Cluster), federation.ALPNTunnel)
-	client, err := record.Client(ctx, conn, config)
+	client, err := record.Client(ctx, conn, g.clientConfig(k))
 	if err != nil {
 		_ = conn.Close()
 		if ctx.Err() != nil {
@@ -204,6 +204,30 @@ func (g *Gateway) dial(ctx context.Context, k tunnel.Key) (net.Conn, error) {
 		return nil, err
 	}
 	return client, nil
+}
+
+// resume connects to a peer gateway that has proved itself in a session.
+func (g *Gateway) resume(ctx context.Context, k tunnel.Key, s *record.Session) (net.Conn, error) {
+	conn, err := g.drills.Dial(ctx, k.Address, k.Cluster, k.Instance)
+	if err != nil {
+		return nil, err
+	}
+	client, err := s.Resume(conn, g.clientConfig(k))
+	if err != nil {
+		_ = conn.Close()
+		return nil, err
+	}
+	return client, nil
+}
+
+// clientConfig admits the gateways of k's cluster, while that is a member.
+func (g *Gateway) clientConfig(k tunnel.Key) *tls.Config {
+	only := func(c federation.ClusterName, td federation.TrustDomain) bool {
+		return c == k.Cluster && g.peer(c, td)
+	}
+	return g.deps.Identity.ClientConfig(
+		identity.Members(g.cfg.Federation, identity.RoleGateway, only),
+		federation.GatewayServerName(g.cfg.Federation, k.Cluster), federation.ALPNTunnel)
 }
 
 // untrusted tells identity errors, ours and the peer's alert, from network errors.

@@ -167,6 +167,30 @@ func firstFlight(t *testing.T, client func(net.Conn) *tls.Conn) []byte {
 	return buf[:n]
 }
 
+func TestSlowlorisCrowdCostsAtMost16KiBEach(t *testing.T) {
+	ca := identitytest.NewCA(t, domain)
+	east := start(t, ca, "us-east")
+	east.serve(t)
+	const attackers, sources = 1200, 4
+	hello, before := recordHello(t, ca.Source(id("eu-west", identity.RoleGateway))), inUse()
+	for i := range attackers {
+		from := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.IPv4(127, 0, 1, byte(1+i%sources))}}
+		conn, err := from.Dial("tcp", east.address)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer func() { _ = conn.Close() }()
+		_, _ = conn.Write(hello)
+	}
+	await(t, "the first ones to have made way", func() bool { return east.count(t, "causeway_ingress_refused_total", "handshake") > 0 })
+	_, load := east.gw.Accepted()
+	cost := (inUse() - before) / max(1, load.Handshakes)
+	t.Logf("%d attackers in hand, %d bytes for each", load.Handshakes, cost)
+	if cost > 16<<10 && !raceEnabled {
+		t.Error("at most 16 KiB are allowed")
+	}
+}
+
 // inUse is the memory that a collection leaves, stacks included.
 func inUse() int {
 	for range 6 { // pools are emptied by the second, and stacks halved by each

@@ -96,6 +96,7 @@ func (r *ring) add(t *testing.T, p *ringPeer, ip string) {
 	}
 	p.address = l.Addr().String()
 	cfg := tunnel.DefaultPathConfig()
+	cfg.SparseAbove -= ringGateways*(*beatsPeers) - 1 // it would have as many paths as home, and has only the one there
 	cfg.Instance, cfg.Cluster = p.instance, p.cluster
 	dialer := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.ParseIP(ip)}}
 	p.paths, err = tunnel.NewSet(cfg, tunnel.PathDeps{

@@ -17,23 +17,24 @@ import (
 )
 
 type options struct {
-	instance     string
-	cluster      string
-	federation   string
-	listen       string
-	advertise    string
-	local        string
-	operators    []string
-	identityDir  string
-	adminAddress string
-	logLevel     string
-	delay        time.Duration
-	drain        time.Duration
-	stateDir     string
-	handover     string
-	connDrain    time.Duration
-	bandwidth    int64
-	pprof        bool
+	instance       string
+	cluster        string
+	federation     string
+	listen         string
+	advertise      string
+	local          string
+	operators      []string
+	identityDir    string
+	adminAddress   string
+	logLevel       string
+	delay          time.Duration
+	drain          time.Duration
+	stateDir       string
+	handover       string
+	connDrain      time.Duration
+	bandwidth      int64
+	fullHandshakes bool
+	pprof          bool
 }
 
 func defaultOptions() *options {
@@ -65,6 +66,7 @@ func (o *options) bind(f *pflag.FlagSet) {
 	f.StringVar(&o.handover, "handover", o.handover, "Unix socket at which a new process on this host takes this one's ports over, and at which it looks for its predecessor; empty: neither")
 	f.DurationVar(&o.connDrain, "connection-drain", o.connDrain, "how long an established connection may stay at a cluster that new ones no longer go to (twice as long while in use); 0 is for ever")
 	f.Int64Var(&o.bandwidth, "cluster-bandwidth", 0, "bytes per second that this gateway's connections to one cluster may take together, and those from it: bulk is slowed down for it, never the interactive; 0 is no bound")
+	f.BoolVar(&o.fullHandshakes, "full-handshakes", false, "give every tunnel a key exchange of its own; without it those of a burst resume a TLS session, which is several times as fast")
 	f.BoolVar(&o.pprof, "pprof", false, "serve /debug/pprof on the admin address")
 }
 
@@ -74,7 +76,7 @@ func (o *options) config() (gateway.Config, error) {
 	cfg := gateway.DefaultConfig()
 	cfg.Instance, cfg.Cluster, cfg.Federation = o.instance, federation.ClusterName(o.cluster), o.federation
 	cfg.Advertise, cfg.Operators, cfg.ShutdownDelay, cfg.Drain, cfg.ConnectionDrain = o.advertise, o.operators, o.delay, o.drain, o.connDrain
-	cfg.Bandwidth = o.bandwidth
+	cfg.Bandwidth, cfg.FullHandshakes = o.bandwidth, o.fullHandshakes
 	var errs []error
 	var err error
 	if cfg.Local, err = netip.ParseAddr(o.local); err != nil {

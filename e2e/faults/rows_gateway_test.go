@@ -100,8 +100,8 @@ func slowloris(x *strike) func() {
 	if inHand < fewest {
 		x.t.Errorf("%.0f attackers are in hand: the scenario shows nothing", inHand)
 	}
-	if each > 20<<10 { // 16 are wanted, and crypto/tls alone keeps 14 of a handshake: docs/robustness.md has what is missed
-		x.t.Errorf("an attacker in hand costs %.1f KiB, want at most 20", each/1024)
+	if each > 16<<10 {
+		x.t.Errorf("an attacker in hand costs %.1f KiB, want at most 16", each/1024)
 	}
 	return func() {
 		x.slower(before, x.fault, time.Now(), 2)

@@ -136,7 +136,8 @@ func (s *scene) losesOneWay(t *testing.T, direction string) {
 			t.Errorf("traffic did not come back: %v", err)
 		}
 	}()
-	s.toldOneWay(t)
+	unheard, _, _ := strings.Cut(direction, ">")
+	s.toldOneWay(t, unheard)
 	recovery, ok := load.Recovery(results, fault, 50, time.Second)
 	if limit := within(oneWayLimit); !ok || recovery > limit {
 		t.Errorf("%s down: routed around after %s (%t), want at most %s", direction, recovery, ok, limit)
@@ -163,9 +164,9 @@ func moves(results []load.Result) []string {
 }
 
 // toldOneWay: both ends say that the way between them is broken and for how long, and
-// neither blames the cluster that both can still talk to. That it is one way only is said by an end
-// that still hears beats of the other one.
-func (s *scene) toldOneWay(t *testing.T) {
+// neither blames the cluster that both can still talk to. That it is one way only is said by the end
+// whose packets vanish: it still gets those of the other one.
+func (s *scene) toldOneWay(t *testing.T, unheard string) {
 	t.Helper()
 	eventually(t, nameLimit, func() string {
 		var causes []string
@@ -177,6 +178,8 @@ func (s *scene) toldOneWay(t *testing.T) {
 				return trouble
 			case bad.Verdict != "LinkDown" || bad.Cause == "" || bad.AgeMS <= 0:
 				return fmt.Sprintf("%s says of %s: %s for %d ms, %q; want LinkDown", from, to, bad.Verdict, bad.AgeMS, bad.Cause)
+			case from == unheard && !strings.HasPrefix(bad.Cause, "one way only: they do not hear us"):
+				return fmt.Sprintf("%s says of %s: %q; want that it is one way only", from, to, bad.Cause)
 			case good.Verdict != "Reachable":
 				return fmt.Sprintf("%s says of us-west: %s, %q", from, good.Verdict, good.Cause)
 			}

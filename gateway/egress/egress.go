@@ -292,6 +292,7 @@ func (e *Egress) accept(ctx context.Context, l listener) {
 		e.mu.Unlock()
 		e.work.Add(1)
 		go func() {
+			tunnel.Deepen()
 			rest := e.serve(ctx, c, l.port, func() {
 				e.mu.Lock()
 				delete(e.clients, c)

@@ -185,13 +185,13 @@ func (w *forward) try(ctx context.Context, cand balance.Candidate, times time.Du
 		w.s.f.e.deps.Recorder.Forbidden(telemetry.Egress, why)
 		return nil, true, why
 	}
-	collided := func(err error) bool { return tunnel.Collided(err) && ctx.Err() == nil } // nobody has seen it
+	wrongTunnel := func(err error) bool { return tunnel.WrongTunnel(err) && ctx.Err() == nil }
 	for tries := 0; ; tries++ {
 		again := func(refusal error) bool {
-			return collided(refusal) || refusal != nil && ctx.Err() == nil && tries < maxSends && w.stays(cand.Cluster)
+			return wrongTunnel(refusal) || refusal != nil && ctx.Err() == nil && tries < maxSends && w.stays(cand.Cluster)
 		}
 		l, old, err := w.s.reach(ctx, w.way, cand, times)
-		if collided(err) {
+		if wrongTunnel(err) {
 			continue
 		}
 		if err != nil {

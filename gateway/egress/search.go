@@ -197,7 +197,7 @@ func (e *Egress) try(ctx context.Context, s *search, cand balance.Candidate, tim
 			return upstream{stream: stream, earlySent: sent}, nil
 		}
 		stream.Abort() // no effect after a NACK
-		if !tunnel.Collided(err) || ctx.Err() != nil {
+		if !tunnel.WrongTunnel(err) || ctx.Err() != nil {
 			return upstream{}, err
 		}
 	}

@@ -129,10 +129,12 @@ func (c *clientGone) Unwrap() error { return c.cause }
 // await waits for the answer to OPEN, and meanwhile sends the client's first bytes
 // if they may go early. It returns how many it has sent. Once half of patience is over it
 // asks whether the peer gateway has read the OPEN: only then can silence be its service's.
+// What a burst adds to the stream's budget is for a gateway that has not: a service that is silent
+// has one patience more at most.
 func (e *Egress) await(ctx context.Context, s *tunnel.Stream, patience time.Duration, first *early) (int, error) {
 	timer := time.NewTimer(patience / 2)
 	defer timer.Stop()
-	asked := false
+	asked, extra := false, s.Budget()-patience
 	sent := 0
 	var more <-chan struct{}
 	if first != nil {
@@ -160,6 +162,14 @@ func (e *Egress) await(ctx context.Context, s *tunnel.Stream, patience time.Dura
 				asked = true
 				s.Ask()
 				timer.Reset(patience - patience/2)
+				continue
+			}
+			if extra > 0 {
+				step := min(extra, patience)
+				if extra -= step; s.Arrived() {
+					extra = 0
+				}
+				timer.Reset(step)
 				continue
 			}
 			return sent, silence(s, patience)

@@ -32,11 +32,7 @@ func (g *Ingress) refuse(c net.Conn, reason string) {
 func (g *Ingress) admit(ctx context.Context, c net.Conn) {
 	source := sourceOf(c)
 	known := g.proven.Has(source, g.deps.Now())
-	spared := 0
-	if !known {
-		spared = g.cfg.MaxHandshakes / 4
-	}
-	if !g.handshakes.TakeOf(source, spared) {
+	if !g.mayShake(source, known) {
 		g.deps.Recorder.Refused("handshake_limit")
 		tunnel.Reset(c)
 		return
@@ -44,6 +40,15 @@ func (g *Ingress) admit(ctx context.Context, c net.Conn) {
 	g.track(c, true)
 	a := &arrival{Conn: c, g: g, source: source, known: known, until: time.Now().Add(g.cfg.HandshakeTimeout)}
 	g.work.Go(func() { a.live(func() stage { return g.handle(ctx, a) }) })
+}
+
+// mayShake counts a handshake in. A source that is known may have more: in a burst the kernel
+// connects all its tunnels before its gateway has written to the first.
+func (g *Ingress) mayShake(source netip.Addr, known bool) bool {
+	if known {
+		return g.handshakes.TakeMore(source, g.cfg.MaxHandshakes/3)
+	}
+	return g.handshakes.TakeOf(source, g.cfg.MaxHandshakes/4)
 }
 
 // handle tells what a connection is.
@@ -58,12 +63,16 @@ func (g *Ingress) handle(ctx context.Context, a *arrival) stage {
 		return nil
 	}
 	switch {
-	case h.speaks(federation.ALPNTunnel) && h.serverName == federation.GatewayServerName(g.cfg.Federation, g.cfg.Cluster):
-		return g.tunnel(ctx, a)
+	case h.offer != nil:
+		if g.resume(ctx, a, h.offer) != nil {
+			g.refuse(a.Conn, "resumption")
+		}
+	case h.speaks(federation.ALPNTunnel) && h.serverName == g.name:
+		return a.seated(func() stage { return g.tunnel(ctx, a) })
 	case h.speaks(federation.ALPNGossip):
 		g.passGossip(ctx, a, h.serverName)
 	case h.foreign() && isService(h.serverName):
-		return g.plain(ctx, a, h)
+		return a.seated(func() stage { return g.plain(ctx, a, h) })
 	default:
 		g.refuse(a.Conn, "protocol")
 	}
@@ -83,6 +92,9 @@ func (g *Ingress) peek(a *arrival) (hello, error) {
 		}
 		n, err := a.Conn.Read(buf[len(buf):cap(buf)])
 		buf = buf[:len(buf)+n]
+		if offer := record.ReadOffer(buf, g.name, federation.ALPNTunnel); offer != nil {
+			return hello{offer: offer}, nil
+		}
 		if n > 0 && whole(buf) {
 			h, perr := parseHello(buf)
 			if !errors.Is(perr, errNeedMore) {
@@ -157,30 +169,37 @@ func (g *Ingress) tunnel(ctx context.Context, a *arrival) stage {
 			g.deps.Recorder.Refused("handshake")
 			return
 		}
-		if !g.tunnels.Take(id.Cluster) {
-			g.deps.Recorder.Refused("tunnel_limit")
-			return
-		}
-		t, ended := g.newTunnel(ctx, conn, id)
-		a.rest = func() {
-			ended(t.Run(ctx))
-			g.tunnels.Give(id.Cluster)
-		}
+		g.keep(ctx, a, conn, id, nil)
 	})
 }
 
+// keep leaves an authenticated tunnel to be served, if its peer may have one more. It has resumed the
+// session of origin, unless that is nil.
+func (g *Ingress) keep(ctx context.Context, a *arrival, conn record.Secure, id identity.ID, origin *tunnel.Tunnel) {
+	if !g.tunnels.Take(id.Cluster) {
+		g.deps.Recorder.Refused("tunnel_limit")
+		return
+	}
+	t, ended := g.newTunnel(ctx, conn, id, origin)
+	a.rest = func() {
+		ended(t.Run(ctx))
+		g.tunnels.Give(id.Cluster)
+	}
+}
+
 // newTunnel makes a peer's tunnel known; ended is told the cause of its end.
-func (g *Ingress) newTunnel(ctx context.Context, conn record.Secure, id identity.ID) (t *tunnel.Tunnel, ended func(error)) {
+func (g *Ingress) newTunnel(ctx context.Context, conn record.Secure, id identity.ID, origin *tunnel.Tunnel) (t *tunnel.Tunnel, ended func(error)) {
 	var beats *tunnel.Path // only the tunnel's reader uses it
 	hello := func(t *tunnel.Tunnel, h tunnel.Hello) {
 		if h.Purpose != tunnel.ForBeats {
 			return
 		}
+		g.keepSession(t)
 		if beats = g.deps.Paths.Find(id.Cluster, h.Instance); beats != nil {
 			beats.PeerBeats(t)
 		}
 	}
-	t = tunnel.New(conn, tunnel.Config{Instance: g.cfg.Instance, Cluster: g.cfg.Cluster, Peer: id.Cluster}, tunnel.Hooks{
+	t = tunnel.New(conn, tunnel.Config{Instance: g.cfg.Instance, Cluster: g.cfg.Cluster, Peer: id.Cluster, Resumes: !g.cfg.FullHandshakes, Origin: origin}, tunnel.Hooks{
 		OnHello:   func(t *tunnel.Tunnel, h tunnel.Hello) { g.greet(t, h); hello(t, h); g.offer(t) },
 		OnOpen:    func(in *tunnel.Incoming) { g.Serve(ctx, in, id) },
 		OnIdle:    g.offer,
@@ -198,6 +217,9 @@ func (g *Ingress) newTunnel(ctx context.Context, conn record.Secure, id identity
 		}
 		g.mu.Lock()
 		delete(g.live, t)
+		if s := t.Session(); s != nil {
+			delete(g.sessions, s.ID())
+		}
 		g.mu.Unlock()
 		if p := g.lender(t); p != nil {
 			p.Release(t)

@@ -28,6 +28,7 @@ type arrival struct {
 	turn   bool       // we hold one
 	owed   bool       // we held one when the latest Read began
 	in     bool       // it no longer counts as a handshake
+	leave  func()     // gives a stranger's seat back; nil is that it has none
 	rest   func()     // the long life of a tunnel, once it has authenticated; nil is none
 }
 
@@ -88,6 +89,24 @@ func (a *arrival) Read(p []byte) (int, error) {
 // NetConn is the connection below, which is all that is left after a tunnel's handshake.
 func (a *arrival) NetConn() net.Conn { return a.Conn }
 
+// modest is how many handshakes a gateway that starts begins at once with each peer, and some more.
+const modest = 8
+
+// seated is the stage in which a stranger waits until there is room for its handshake, which is next.
+func (a *arrival) seated(next stage) stage {
+	begun := a.g.handshakes.Of(a.source)
+	if a.known && begun <= a.g.cfg.MaxHandshakesPerSource { // its places beyond are for tunnels that resume
+		return next
+	}
+	return func() stage {
+		if a.leave = a.g.seats.Take(a.Conn, begun <= modest, time.Until(a.until)); a.leave == nil {
+			a.g.deps.Recorder.Refused("handshake_queue")
+			return nil
+		}
+		return next
+	}
+}
+
 func (a *arrival) take() error {
 	a.turn = a.g.turns.Take(a.known, time.Until(a.until))
 	if !a.turn {
@@ -108,5 +127,9 @@ func (a *arrival) admitted() {
 	if !a.in {
 		a.in = true
 		a.g.handshakes.Give(a.source)
+		if a.leave != nil {
+			a.leave()
+			a.leave = nil
+		}
 	}
 }

@@ -19,11 +19,18 @@ type Config struct {
 	HelloTimeout, HandshakeTimeout time.Duration
 	// MaxHandshakes bounds connections that are not authenticated yet, in all and
 	// per source address. More are reset at once. Sources that have not proved
-	// themselves lately may have three quarters of them.
+	// themselves lately may have three quarters of them; one that has may have a third of
+	// MaxHandshakes beyond its own.
 	MaxHandshakes, MaxHandshakesPerSource int
 	// HandshakeWork is how many handshakes may do public-key work at the same time; the
 	// others wait, so that streams under way keep the other processors.
 	HandshakeWork int
+	// MaxAnswered bounds the handshakes of sources that have not proved themselves which are past their
+	// ClientHello. More wait, and make those give way that have taken longer than AnsweredGrace.
+	MaxAnswered   int
+	AnsweredGrace time.Duration
+	// FullHandshakes refuses tunnels that resume a session, and tells peers so.
+	FullHandshakes bool
 	// MaxGossip bounds gossip streams being passed through, in all and per source.
 	MaxGossip, MaxGossipPerSource int
 	// GossipIdle ends a gossip stream on which nothing moves.
@@ -47,6 +54,7 @@ func DefaultConfig() Config {
 	return Config{
 		HelloTimeout: 5 * time.Second, HandshakeTimeout: 10 * time.Second,
 		MaxHandshakes: 2048, MaxHandshakesPerSource: 512, HandshakeWork: max(1, runtime.GOMAXPROCS(0)/2),
+		MaxAnswered: 256, AnsweredGrace: time.Second,
 		MaxGossip: 1024, MaxGossipPerSource: 64, GossipIdle: 2 * time.Minute,
 		MaxTunnels: 16384, MaxStreams: 65536, MaxStreamsPerPeer: 16384, MaxStreamsPerService: 16384,
 		EndpointTimeout: time.Second, Keepalive: 3 * time.Second, Silence: 2 * time.Second, Drain: 30 * time.Second,
@@ -59,10 +67,10 @@ func (c Config) Validate() error {
 	if c.Federation == "" || c.Cluster == "" || c.Instance == "" {
 		errs = append(errs, fmt.Errorf("federation %q, cluster %q and instance %q must be named", c.Federation, c.Cluster, c.Instance))
 	}
-	if c.HelloTimeout <= 0 || c.HandshakeTimeout < c.HelloTimeout || c.GossipIdle <= 0 || c.EndpointTimeout <= 0 || c.Silence <= 0 || c.Keepalive < c.Silence || c.Drain < 0 {
+	if c.HelloTimeout <= 0 || c.HandshakeTimeout < c.HelloTimeout || c.AnsweredGrace <= 0 || c.GossipIdle <= 0 || c.EndpointTimeout <= 0 || c.Silence <= 0 || c.Keepalive < c.Silence || c.Drain < 0 {
 		errs = append(errs, errors.New("ingress times must be positive"))
 	}
-	if min(c.MaxHandshakes, c.MaxHandshakesPerSource, c.HandshakeWork, c.MaxGossip, c.MaxGossipPerSource, c.MaxTunnels,
+	if min(c.MaxHandshakes, c.MaxHandshakesPerSource, c.HandshakeWork, c.MaxAnswered, c.MaxGossip, c.MaxGossipPerSource, c.MaxTunnels,
 		c.MaxStreams, c.MaxStreamsPerPeer, c.MaxStreamsPerService) < 1 {
 		errs = append(errs, errors.New("ingress limits must be at least 1"))
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/causeway-mesh/causeway/gateway/socket"
 	"github.com/causeway-mesh/causeway/gateway/telemetry"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
+	"github.com/causeway-mesh/causeway/gateway/tunnel/record"
 )
 
 // Deps are what the ingress works with.
@@ -45,10 +46,12 @@ type Ingress struct {
 	cfg  Config
 	deps Deps
 	tls  *tls.Config
+	name string // the server name of tunnels
 
 	handshakes *admission.Limit[netip.Addr]
 	proven     admission.Proven
 	turns      *admission.Turns
+	seats      *admission.Seats
 	introduced *introductions
 	gossip     *admission.Limit[netip.Addr]
 	tunnels    *admission.Limit[federation.ClusterName]
@@ -62,9 +65,10 @@ type Ingress struct {
 	draining  bool
 	conns     map[net.Conn]struct{}
 	live      map[*tunnel.Tunnel]identity.ID
-	plains    map[*tls.Conn]call // served without a tunnel
-	work      sync.WaitGroup     // connections
-	serving   sync.WaitGroup     // streams, and gossip being passed through
+	sessions  map[record.SessionID]*tunnel.Tunnel // the beats among them
+	plains    map[*tls.Conn]call                  // served without a tunnel
+	work      sync.WaitGroup                      // connections
+	serving   sync.WaitGroup                      // streams, and gossip being passed through
 }
 
 // New checks cfg.
@@ -73,7 +77,7 @@ func New(cfg Config, deps Deps) (*Ingress, error) {
 		return nil, err
 	}
 	g := &Ingress{
-		cfg: cfg, deps: deps,
+		cfg: cfg, deps: deps, name: federation.GatewayServerName(cfg.Federation, cfg.Cluster),
 		handshakes: admission.NewLimit[netip.Addr](cfg.MaxHandshakes, cfg.MaxHandshakesPerSource),
 		gossip:     admission.NewLimit[netip.Addr](cfg.MaxGossip, cfg.MaxGossipPerSource),
 		tunnels:    admission.NewLimit[federation.ClusterName](1<<30, cfg.MaxTunnels),
@@ -81,9 +85,11 @@ func New(cfg Config, deps Deps) (*Ingress, error) {
 		services:   admission.NewLimit[federation.ServicePort](cfg.MaxStreams, cfg.MaxStreamsPerService),
 		reaching:   admission.NewLimit[federation.ServicePort](cfg.MaxStreams, cfg.MaxStreams),
 		turns:      admission.NewTurns(cfg.HandshakeWork),
+		seats:      admission.NewSeats(cfg.MaxAnswered, cfg.AnsweredGrace),
 		introduced: newIntroductions(cfg.HandshakeWork, cfg.MaxGossip),
 		conns:      map[net.Conn]struct{}{},
 		live:       map[*tunnel.Tunnel]identity.ID{},
+		sessions:   map[record.SessionID]*tunnel.Tunnel{},
 		plains:     map[*tls.Conn]call{},
 	}
 	g.tls = deps.Identity.ServerConfig(identity.Members(cfg.Federation, identity.RoleGateway, g.member), federation.ALPNTunnel)
@@ -206,14 +212,32 @@ func (g *Ingress) drain(cut context.CancelFunc) {
 func (g *Ingress) probe(ctx context.Context) {
 	ticker := time.NewTicker(g.cfg.Keepalive)
 	defer ticker.Stop()
+	remind := time.NewTicker(remindEvery)
+	defer remind.Stop()
 	for {
 		select {
 		case <-ctx.Done():
 			return
+		case <-remind.C:
+			g.remind()
+			continue
 		case <-ticker.C:
 		}
 		for _, t := range g.tunnelsNow() {
 			t.Probe(g.cfg.Silence)
+		}
+	}
+}
+
+// remindEvery is far less than a source stays known.
+const remindEvery = time.Minute
+
+// remind keeps the sources known whose full handshakes still stand: a region in reserve has had none for
+// hours when all its clients come.
+func (g *Ingress) remind() {
+	for _, t := range g.tunnelsNow() {
+		if c, ok := t.Conn().(record.Secure); ok && !c.ConnectionState().DidResume {
+			g.proven.Note(sourceOf(c), g.deps.Now())
 		}
 	}
 }

@@ -21,7 +21,7 @@ type View struct {
 // Load is what the ingress has in hand.
 type Load struct {
 	// Handshakes are connections that have not authenticated yet; Waiting those of them
-	// that wait for a turn at public-key work.
+	// that wait for a seat, or a turn at public-key work.
 	Handshakes, Waiting int
 	Tunnels, Streams    int
 	Gossip              int
@@ -47,5 +47,5 @@ func (g *Ingress) Views() []View {
 
 // Load is what is in hand now.
 func (g *Ingress) Load() Load {
-	return Load{Handshakes: g.handshakes.InUse(), Waiting: g.turns.Waiting(), Tunnels: g.tunnels.InUse(), Streams: g.streams.InUse(), Gossip: g.gossip.InUse()}
+	return Load{Handshakes: g.handshakes.InUse(), Waiting: g.turns.Waiting() + g.seats.Waiting(), Tunnels: g.tunnels.InUse(), Streams: g.streams.InUse(), Gossip: g.gossip.InUse()}
 }

@@ -47,6 +47,14 @@ func countSegments(c net.Conn) (segments, bool) {
 	return segments{sent: info.Data_segs_out, resent: info.Total_retrans}, true
 }
 
+// segmentsIn is how many segments with data have come, repeated ones included; 0 when that is not known.
+func segmentsIn(c net.Conn) uint32 {
+	if info := tcpInfo(c); info != nil {
+		return info.Data_segs_in
+	}
+	return 0
+}
+
 // tcpInfo is what the kernel knows of a connection; nil if it is not one of TCP.
 func tcpInfo(c net.Conn) *unix.TCPInfo {
 	tcp, ok := c.(syscall.Conn)

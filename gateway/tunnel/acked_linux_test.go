@@ -134,3 +134,28 @@ func TestAStreamIsResetWhenItsNearEndIsDead(t *testing.T) {
 		t.Errorf("the opener hears of %v", s.Err())
 	}
 }
+
+// The peer has given its beats up, as nothing of ours arrives there.
+func TestPeerWhoseKernelRepeatsItselfDoesNotHearUs(t *testing.T) {
+	near, far := loopback(t)
+	p := NewPath(Key{}, DefaultPathConfig(), PathDeps{Now: func() time.Duration { return time.Minute }})
+	p.sign(time.Second)
+	p.PeerBeats(&Tunnel{conn: near})
+	raw, err := far.SyscallConn()
+	if err == nil {
+		err = sever.Lose(raw, 1000)
+	}
+	_, wrote := far.Write([]byte("x"))
+	_, read := near.Read(make([]byte, 1))
+	if err := errors.Join(err, wrote, read, far.Close()); err != nil {
+		t.Fatal(err)
+	}
+	if p.heardSince() {
+		t.Fatal("what had come before the first look counts")
+	}
+	for began := time.Now(); !p.heardSince(); time.Sleep(10 * time.Millisecond) {
+		if time.Since(began) > 30*time.Second {
+			t.Fatal("its retransmissions are not noticed")
+		}
+	}
+}

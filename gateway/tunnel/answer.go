@@ -25,6 +25,32 @@ func (p *Path) Answered(took time.Duration, inVain bool) {
 // a busy peer its work twice.
 func (p *Path) AnswerTime() time.Duration { return time.Duration(p.answer.Load()) }
 
+const (
+	// usualOpening is how many clients may wait for their answers at once without that being a burst.
+	usualOpening = 64
+	// perOpening is granted for each one beyond: several times what it takes a slow machine.
+	perOpening = 2 * time.Millisecond
+	// maxBacklog bounds the sum.
+	maxBacklog = 2 * time.Second
+)
+
+// backlog is how much longer an answer may take for the others that wait. A burst has sent all its
+// OPENs before AnswerTime can learn from one, and whoever gave up would make it longer. A way that
+// is dead ends the wait by its beats.
+func (p *Path) backlog() time.Duration {
+	return min(time.Duration(max(0, p.opening.Load()-usualOpening))*perOpening, maxBacklog)
+}
+
+// Budget is how long the peer was told that the answer to our OPEN is waited for.
+func (s *Stream) Budget() time.Duration { return s.budget }
+
+// decided notes that nobody waits for the answer to OPEN any more.
+func (s *Stream) decided() {
+	if s.path != nil && !s.answered.Swap(true) {
+		s.path.opening.Add(-1)
+	}
+}
+
 // Ask sends a PING behind a stream's OPEN, whose answer Arrived looks for.
 func (s *Stream) Ask() {
 	s.asked.Store(int64(max(s.t.now().Truncate(time.Microsecond), time.Microsecond))) // as on the wire

@@ -62,7 +62,7 @@ func (p *Path) Retry() {
 // PONGs came.
 func (p *Path) beatOnce(ctx context.Context, i int) (pongs int) {
 	w := &watch{path: p, i: i}
-	t, err := p.connect(ctx, ForBeats, Hooks{
+	t, err := p.connect(ctx, ForBeats, nil, Hooks{
 		OnOpen:  func(in *Incoming) { _ = in.Nack(Refused) },
 		OnPong:  w.answered,
 		OnDrain: func(*Tunnel) { w.drained.Store(true); p.noteDraining() },
@@ -88,6 +88,9 @@ const maxAsked = 8
 // askAll asks the data tunnels too: each is a connection of its own, and may get
 // through while the beats wait for a lost segment to be sent again.
 func (p *Path) askAll() {
+	p.mu.Lock()
+	p.listen() // what the peer sends from now on has outlived its answers
+	p.mu.Unlock()
 	asked := 0
 	for _, t := range p.tunnels(nil) {
 		if t.cfg.Purpose == ForData && asked < maxAsked {

@@ -9,7 +9,7 @@ import (
 )
 
 const (
-	// maxDialing bounds the handshakes with one peer gateway that are under way at once.
+	// maxDialing bounds the full handshakes with one peer gateway that are under way at once.
 	// Handshakes share the processors of both ends: more of them would end later, not
 	// sooner, and the peer refuses whoever begins too many.
 	maxDialing = 64
@@ -122,23 +122,37 @@ func (p *Path) dialMore() {
 		p.target = max(p.target, p.warm(now))
 		want += min(maxAhead, max(0, p.target-len(p.idle)))
 	}
-	for p.dialing < min(want, p.most) && p.dialled < p.cfg.MaxTunnels {
+	if origin := p.resumable(); origin != nil {
+		p.dialUpTo(min(want, minDialing), nil)
+		p.dialUpTo(min(len(p.waiting), maxResuming), origin)
+		return
+	}
+	p.dialUpTo(min(want, p.most), nil)
+}
+
+// dialUpTo begins dials until n are under way; they resume the session of origin, unless that is nil.
+// The caller holds the lock.
+func (p *Path) dialUpTo(n int, origin *Tunnel) {
+	for p.dialing < n && p.dialled < p.cfg.MaxTunnels {
 		p.dialing++
 		p.dialled++
 		ctx := p.ctx
-		p.work.Go(func() { p.dialOne(ctx) })
+		p.work.Go(func() { p.dialOne(ctx, origin) })
 	}
 }
 
 // dialOne dials a data tunnel for whoever needs it next. A dial that fails speaks for all
 // who have waited since it began, unless another one has succeeded meanwhile.
-func (p *Path) dialOne(ctx context.Context) {
+func (p *Path) dialOne(ctx context.Context, origin *Tunnel) {
 	began := p.deps.Now()
-	t, err := p.dialData(ctx)
+	t, err := p.dialData(ctx, origin)
+	again := p.noteResumption(err, ending(origin)) // by a full handshake
 	p.mu.Lock()
 	now := p.deps.Now()
 	p.dialing--
-	p.pace(now-began, err)
+	if origin == nil {
+		p.pace(now-began, err)
+	}
 	if err == nil {
 		p.lastDialled = now
 		if len(p.waiting) > 0 { // whatever the peer says on it already: it is the answer
@@ -147,7 +161,7 @@ func (p *Path) dialOne(ctx context.Context) {
 		}
 	} else {
 		p.dialled--
-		if p.lastDialled <= began {
+		if p.lastDialled <= began && !again {
 			p.giveUp(began, err)
 		}
 		pause := p.backoff(1) // the beats say when the path is back
@@ -206,7 +220,7 @@ func (e *noAnswerError) Error() string {
 }
 
 // dialData dials a data tunnel; going down calls it off.
-func (p *Path) dialData(ctx context.Context) (*Tunnel, error) {
+func (p *Path) dialData(ctx context.Context, origin *Tunnel) (*Tunnel, error) {
 	p.mu.Lock()
 	up := p.up
 	if p.state == routing.PathDown {
@@ -217,7 +231,7 @@ func (p *Path) dialData(ctx context.Context) (*Tunnel, error) {
 	defer cancel(nil)
 	stop := context.AfterFunc(up, func() { cancel(ErrPathDown) })
 	defer stop()
-	return p.dial(ctx, ForData, Hooks{OnHello: p.greeted, OnOpen: p.lend, OnIdle: p.putBack, OnDrain: p.onDrain,
+	return p.dial(ctx, ForData, origin, Hooks{OnHello: p.greeted, OnOpen: p.lend, OnIdle: p.putBack, OnDrain: p.onDrain,
 		OnPong: func(t *Tunnel, _ time.Duration) { p.sign(t.LastPong()) }})
 }
 

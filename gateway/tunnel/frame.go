@@ -128,7 +128,12 @@ type Hello struct {
 	Sent     time.Duration // sender's monotonic clock, microsecond resolution
 	Instance string        // the sender's replica name
 	Cluster  federation.ClusterName
+	// Resumes says that the sender takes tunnels that resume the session of a beat connection.
+	Resumes bool
 }
+
+// flagResumes is in a byte behind HELLO's names, which is left out where it would be 0.
+const flagResumes = 1
 
 // Open asks for a stream to a service port.
 type Open struct {
@@ -153,7 +158,11 @@ func (h Hello) Append(b []byte) []byte {
 	b = append(b, h.Version, byte(h.Purpose))
 	b = appendClock(b, h.Sent)
 	b = appendText(b, h.Instance)
-	return appendText(b, string(h.Cluster))
+	b = appendText(b, string(h.Cluster))
+	if h.Resumes {
+		b = append(b, flagResumes)
+	}
+	return b
 }
 
 // DecodeHello reads a HELLO payload; bytes behind the known fields are ignored.
@@ -161,6 +170,7 @@ func DecodeHello(p []byte) (Hello, error) {
 	d := decoder{rest: p}
 	h := Hello{Version: d.byte(), Purpose: Purpose(d.byte()), Sent: d.clock()}
 	h.Instance, h.Cluster = d.text(), federation.ClusterName(d.text())
+	h.Resumes = len(d.rest) > 0 && d.byte()&flagResumes != 0
 	if d.bad || h.Cluster == "" || h.Instance == "" {
 		return Hello{}, fmt.Errorf("HELLO: %w", ErrBadFrame)
 	}

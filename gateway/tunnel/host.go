@@ -31,12 +31,27 @@ func (p *Path) heardSince() bool {
 	if last == 0 {
 		return false
 	}
-	due := time.Duration(last) + p.beatEvery() + 2*p.RTT() + unheardMargin
-	heard := p.peerHeard
-	for t := range p.peerBeats {
-		heard = max(heard, time.Duration(t.heard.Load()))
+	due := time.Duration(last) + p.signEvery() + 2*p.RTT() + unheardMargin
+	p.listen()
+	return p.peerHeard > due
+}
+
+// arrivals is how many segments with data had come on a connection at some moment of our clock.
+type arrivals struct {
+	at       time.Duration
+	segments uint32
+}
+
+// listen brings peerHeard up to date. A peer that gets no acknowledgement soon says nothing new,
+// but its kernel sends the same again for a minute, and ours counts that. The caller holds the lock.
+func (p *Path) listen() {
+	for t, was := range p.peerBeats {
+		is := arrivals{p.deps.Now(), segmentsIn(rawConn(t.conn))}
+		if is.segments > was.segments {
+			p.peerHeard = max(p.peerHeard, was.at)
+		}
+		p.peerBeats[t], p.peerHeard = is, max(p.peerHeard, time.Duration(t.heard.Load()))
 	}
-	return heard > due
 }
 
 // PeerBeats tells of a beat connection that the peer dialled; PeerBeatsEnd that it has
@@ -47,7 +62,7 @@ func (p *Path) PeerBeats(t *Tunnel) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if len(p.peerBeats) < maxPeerBeats {
-		p.peerBeats[t] = struct{}{}
+		p.peerBeats[t] = arrivals{}
 	}
 }
 

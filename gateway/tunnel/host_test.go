@@ -89,7 +89,7 @@ func TestLossIsThePartOfSegmentsThatWasSentAgain(t *testing.T) {
 	var was segments
 	for i := range uint32(1000) {
 		is := segments{sent: was.sent + 10, resent: was.resent + i%2}
-		m.add(was, is)
+		m.add(was, is, time.Second)
 		was = is
 	}
 	if got := m.ratio(); math.Abs(got-0.05) > 0.002 {
@@ -97,7 +97,7 @@ func TestLossIsThePartOfSegmentsThatWasSentAgain(t *testing.T) {
 	}
 	for range 300 { // five minutes without loss
 		is := segments{sent: was.sent + 10, resent: was.resent}
-		m.add(was, is)
+		m.add(was, is, time.Second)
 		was = is
 	}
 	if got := m.ratio(); got > 0.005 {

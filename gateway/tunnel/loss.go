@@ -1,6 +1,10 @@
 package tunnel
 
-import "net"
+import (
+	"math"
+	"net"
+	"time"
+)
 
 // segments are what the kernel counts on one connection, each way from us.
 type segments struct{ sent, resent uint32 }
@@ -14,10 +18,11 @@ const lossDecay = 0.99
 // and then a segment that was only late. The zero value has measured nothing.
 type lossMeter struct{ sent, resent float64 }
 
-// add takes what one connection has sent in about a second.
-func (m *lossMeter) add(was, is segments) {
-	m.sent = m.sent*lossDecay + float64(is.sent-was.sent)
-	m.resent = m.resent*lossDecay + float64(is.resent-was.resent)
+// add takes what one connection has sent in some time.
+func (m *lossMeter) add(was, is segments, in time.Duration) {
+	left := math.Pow(lossDecay, in.Seconds())
+	m.sent = m.sent*left + float64(is.sent-was.sent)
+	m.resent = m.resent*left + float64(is.resent-was.resent)
 }
 
 // ratio lies between 0 and 1.
@@ -30,13 +35,13 @@ func (m *lossMeter) ratio() float64 {
 
 // noteSegments reads the counts of a beat connection, and returns them for the next
 // time.
-func (p *Path) noteSegments(c net.Conn, was segments) segments {
+func (p *Path) noteSegments(c net.Conn, was segments, ago time.Duration) segments {
 	is, known := countSegments(rawConn(c))
 	if !known {
 		return was
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.loss.add(was, is)
+	p.loss.add(was, is, ago)
 	return is
 }

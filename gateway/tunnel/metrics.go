@@ -11,6 +11,7 @@ type Metrics struct {
 	dials   *prometheus.CounterVec
 	seconds *prometheus.HistogramVec
 	unknown prometheus.Counter
+	refused *prometheus.CounterVec
 	changes *prometheus.CounterVec
 }
 
@@ -27,15 +28,18 @@ func NewMetrics(reg prometheus.Registerer) *Metrics {
 		unknown: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "causeway_tunnel_unknown_frames_total", Help: "Frames of a type that this version does not know, skipped.",
 		}),
+		refused: prometheus.NewCounterVec(prometheus.CounterOpts{
+			Name: "causeway_tunnel_resumptions_refused_total", Help: "Tunnels that were to resume a TLS session and have not, by peer cluster; their clients got others.",
+		}, []string{"cluster"}),
 		changes: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "causeway_tunnel_path_changes_total", Help: "Changes of a path's state, by peer cluster and new state.",
 		}, []string{"cluster", "state"}),
 	}
-	reg.MustRegister(m.dials, m.seconds, m.unknown, m.changes)
+	reg.MustRegister(m.dials, m.seconds, m.unknown, m.refused, m.changes)
 	return m
 }
 
-func (m *Metrics) dialled(k Key, p Purpose, took time.Duration, err error) {
+func (m *Metrics) dialled(k Key, p Purpose, resumes bool, took time.Duration, err error) {
 	if m == nil {
 		return
 	}
@@ -43,12 +47,21 @@ func (m *Metrics) dialled(k Key, p Purpose, took time.Duration, err error) {
 	if p == ForBeats {
 		purpose = "beats"
 	}
-	if err != nil {
+	switch {
+	case err != nil:
 		outcome = "failed"
-	} else {
+	case resumes:
+		outcome = "resuming"
+	default:
 		m.seconds.WithLabelValues(string(k.Cluster)).Observe(took.Seconds())
 	}
 	m.dials.WithLabelValues(string(k.Cluster), purpose, outcome).Inc()
+}
+
+func (m *Metrics) notResumed(k Key) {
+	if m != nil {
+		m.refused.WithLabelValues(string(k.Cluster)).Inc()
+	}
 }
 
 // UnknownFrame counts a frame that was skipped; it is a Hooks.OnUnknown.

@@ -13,6 +13,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/gateway/tunnel/record"
 )
 
 // Key names one peer gateway; another address is another path.
@@ -38,6 +39,8 @@ var (
 type PathDeps struct {
 	// Dial connects and authenticates: the certificate names the cluster of the key.
 	Dial func(ctx context.Context, k Key) (net.Conn, error)
+	// Resume connects, and resumes a session that Dial has begun. Nil is never.
+	Resume func(ctx context.Context, k Key, s *record.Session) (net.Conn, error)
 	// Reserved says whether a connection has got a descriptor that is kept for others: no data
 	// tunnel may keep it, but beats. Nil is never.
 	Reserved func(net.Conn) bool
@@ -66,8 +69,10 @@ type Path struct {
 	lastSign atomic.Int64 // our clock at the last PONG or handshake; 0 is never
 	born     time.Duration
 	inUse    atomic.Int64
+	opening  atomic.Int64                        // clients that wait for a tunnel, or for the answer to their OPEN
 	slot     uint32                              // of beatSlots, by the peer's cluster
 	heat     atomic.Uint32                       // a Heat
+	crowded  atomic.Bool                         // its set has more than SparseAbove
 	lastOpen atomic.Int64                        // our clock at the last OPEN of ours; 0 is never
 	answer   atomic.Int64                        // what OPENs lately took to be answered, ns; see Answered
 	fullAt   atomic.Int64                        // our clock when the peer gateway last said Full; 0 is never
@@ -77,32 +82,33 @@ type Path struct {
 	again    [beatsPerPath]chan struct{}         // from Retry to each beat; buffer 1, full = already told
 	retire   sync.Once
 
-	mu        sync.Mutex
-	ctx       context.Context // of Run; nil before it and after
-	up        context.Context // ends when the path goes down
-	goDown    context.CancelCauseFunc
-	state     routing.PathState
-	cause     string
-	trust     string
-	refused   bool // the latest dial was refused by the peer's host
-	hung      bool // the latest dial was taken by the peer's host, and answered by nobody
-	unheard   bool // the peer's beats went on coming after it had stopped answering ours
-	loss      lossMeter
-	peerBeats map[*Tunnel]struct{} // beat connections that the peer dialled
-	peerHeard time.Duration        // our clock, when one of them that has ended last heard something
-	draining  bool
-	stays     time.Duration // our clock, when the latest beat connection began whose peer did not say that it is going
-	doubted   bool          // somebody will look again whether silence has become death
-	witnesses [beatsPerPath]witness
-	idle      []*Tunnel      // dialled by us, last used last
-	adopted   []*Tunnel      // dialled by the peer, idle
-	borrowers []chan *Tunnel // wait for one that the peer dials; who came first is first
-	all       map[*Tunnel]struct{}
-	waiting   []*waiter     // who came first is first
-	dialled   int           // data tunnels in all or being dialled
-	dialing   int           // of them, those being dialled
-	target    int           // warm tunnels wanted now
-	notAhead  time.Duration // our clock, before which nothing is dialled ahead of demand
+	mu          sync.Mutex
+	ctx         context.Context // of Run; nil before it and after
+	up          context.Context // ends when the path goes down
+	goDown      context.CancelCauseFunc
+	state       routing.PathState
+	cause       string
+	trust       string
+	refused     bool // the latest dial was refused by the peer's host
+	hung        bool // the latest dial was taken by the peer's host, and answered by nobody
+	unheard     bool // the peer's beats went on coming after it had stopped answering ours
+	loss        lossMeter
+	peerBeats   map[*Tunnel]arrivals // beat connections that the peer dialled
+	peerHeard   time.Duration        // our clock, no later than something has last come on one of them
+	draining    bool
+	stays       time.Duration // our clock, when the latest beat connection began whose peer did not say that it is going
+	doubted     bool          // somebody will look again whether silence has become death
+	witnesses   [beatsPerPath]witness
+	idle        []*Tunnel      // dialled by us, last used last
+	adopted     []*Tunnel      // dialled by the peer, idle
+	borrowers   []chan *Tunnel // wait for one that the peer dials; who came first is first
+	all         map[*Tunnel]struct{}
+	waiting     []*waiter     // who came first is first
+	dialled     int           // data tunnels in all or being dialled
+	dialing     int           // of them, those being dialled
+	target      int           // warm tunnels wanted now
+	notAhead    time.Duration // our clock, before which nothing is dialled ahead of demand
+	notResuming time.Duration // our clock, before which no session is resumed
 	// lastDialled is our clock when a data tunnel was last dialled with success.
 	lastDialled time.Duration
 	most        int           // how many dials may be under way; minDialing to maxDialing
@@ -118,7 +124,7 @@ type Path struct {
 // NewPath returns a path; Run makes it dial.
 func NewPath(key Key, cfg PathConfig, deps PathDeps) *Path {
 	p := &Path{key: key, cfg: cfg, deps: deps, born: deps.Now(), state: routing.PathUnknown,
-		all: map[*Tunnel]struct{}{}, peerBeats: map[*Tunnel]struct{}{}, need: make(chan struct{}, 1), retired: make(chan struct{})}
+		all: map[*Tunnel]struct{}{}, peerBeats: map[*Tunnel]arrivals{}, need: make(chan struct{}, 1), retired: make(chan struct{})}
 	hash := fnv.New32a()
 	_, _ = hash.Write([]byte(key.Cluster))
 	p.slot = hash.Sum32() % beatSlots
@@ -237,15 +243,16 @@ func (p *Path) timeout() time.Duration {
 	return max(3*p.beatEvery(), p.cfg.Silence) + p.RTT() + min(4*time.Duration(p.jitter.Load()), p.cfg.JitterMax)
 }
 
-// beatSlots is in how many moments of an interval beats go out.
-const beatSlots = 8
+// beatSlots is in how many moments of an interval idle beats go out. Fast ones go out
+// in the same moments: waking up costs as much as a dozen beats.
+const beatSlots = 15
 
 // nextBeat is when to ping next: all beats to a cluster share a moment of the
 // interval, so that a gateway wakes up once for them, and clusters are spread over
 // it, so that hundreds do not make a burst.
 func (p *Path) nextBeat(now time.Duration) time.Duration {
 	every := p.beatEvery()
-	phase := time.Duration(p.slot) * every / beatSlots
+	phase := time.Duration(p.slot) * p.cfg.IdleBeat / beatSlots % every
 	return (now - phase).Truncate(every) + every + phase
 }
 
@@ -307,7 +314,7 @@ func (p *Path) conclude(i int) {
 		p.witnesses[i] = witness{state: beatFailed, cause: cause}
 	case routing.PathUp:
 		p.up, p.goDown = context.WithCancelCause(context.Background())
-		p.draining, p.unheard = false, false
+		p.draining, p.unheard, p.notResuming = false, false, 0
 		p.watchSole()
 	}
 	p.mu.Unlock()

@@ -23,6 +23,9 @@ type PathConfig struct {
 	// IdleBeat is that interval on paths that no traffic takes or would take next, or
 	// has taken for ActiveFor. The two beats of such a path take turns.
 	IdleBeat, ActiveFor time.Duration
+	// SparseAbove is the number of paths beyond which those that are Cold and unused leave every other
+	// idle beat out. They are given up after the same silence.
+	SparseAbove int
 	// Silence is how long a connection may say nothing, beyond the round-trip time,
 	// before it counts as silent; at least three beats.
 	Silence time.Duration
@@ -45,7 +48,7 @@ type PathConfig struct {
 // DefaultPathConfig is right for wide-area links of up to about 300 ms.
 func DefaultPathConfig() PathConfig {
 	return PathConfig{
-		Warm: 2, MaxIdle: 1024, MaxTunnels: 16384,
+		SparseAbove: 64, Warm: 2, MaxIdle: 1024, MaxTunnels: 16384,
 		Beat: 200 * time.Millisecond, IdleBeat: time.Second, ActiveFor: 30 * time.Second, Silence: 600 * time.Millisecond, JitterMax: 300 * time.Millisecond,
 		DialTimeout: time.Second, BackoffMin: 50 * time.Millisecond, BackoffMax: 2 * time.Second,
 		Keepalive: 3 * time.Second, IdleDecay: 5 * time.Second,

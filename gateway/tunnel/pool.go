@@ -9,19 +9,27 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/gateway/tunnel/record"
 )
 
-// Open takes a warm tunnel, or waits for one, and sends OPEN on it. warm says which.
+// Open takes a warm tunnel, or waits for one, and sends OPEN on it. warm says which. The stream's
+// Budget is that of o, and more in a burst.
 func (p *Path) Open(ctx context.Context, o Open) (s *Stream, warm bool, err error) {
 	p.use()
+	p.opening.Add(1) // until the stream is answered
 	for {
 		t, warm, err := p.acquire(ctx)
 		if err != nil {
+			p.opening.Add(-1)
 			return nil, false, err
 		}
 		s, err := p.openOn(t, o)
-		if err == nil || !warm && !errors.Is(err, errBusy) {
-			return s, warm, err
+		if err == nil {
+			return s, warm, nil
+		}
+		if !warm && !errors.Is(err, errBusy) && !WrongTunnel(err) {
+			p.opening.Add(-1)
+			return nil, false, err
 		}
 		// It has ended, or the peer opened first: the next one.
 	}
@@ -30,10 +38,10 @@ func (p *Path) Open(ctx context.Context, o Open) (s *Stream, warm bool, err erro
 // openOn counts the stream while it lasts.
 func (p *Path) openOn(t *Tunnel, o Open) (*Stream, error) {
 	p.inUse.Add(1)
-	done := func() { p.inUse.Add(-1) }
-	s, err := t.open(o, done)
+	o.Budget += p.backlog()
+	s, err := t.open(o, p)
 	if err != nil {
-		done()
+		p.inUse.Add(-1)
 	}
 	return s, err
 }
@@ -60,8 +68,8 @@ func (p *Path) take() *Tunnel {
 }
 
 // dial connects, and runs the tunnel until it ends.
-func (p *Path) dial(ctx context.Context, purpose Purpose, hooks Hooks) (*Tunnel, error) {
-	t, err := p.connect(ctx, purpose, hooks)
+func (p *Path) dial(ctx context.Context, purpose Purpose, origin *Tunnel, hooks Hooks) (*Tunnel, error) {
+	t, err := p.connect(ctx, purpose, origin, hooks)
 	if err != nil {
 		return nil, err
 	}
@@ -73,9 +81,10 @@ func (p *Path) dial(ctx context.Context, purpose Purpose, hooks Hooks) (*Tunnel,
 		t.Close(ErrClosed)
 		return nil, ErrClosed
 	}
+	over := ending(origin)
 	p.work.Go(func() {
 		err := t.Run(run)
-		if _, greeted := t.Peer(); !greeted && run.Err() == nil && !errors.Is(err, ErrPathDown) {
+		if _, greeted := t.Peer(); !greeted && run.Err() == nil && !errors.Is(err, ErrPathDown) && !p.noteResumption(err, over) {
 			p.turnedAway()
 		}
 		p.forget(t, purpose)
@@ -84,17 +93,19 @@ func (p *Path) dial(ctx context.Context, purpose Purpose, hooks Hooks) (*Tunnel,
 }
 
 // connect dials a tunnel that the caller runs, and then forgets.
-func (p *Path) connect(ctx context.Context, purpose Purpose, hooks Hooks) (*Tunnel, error) {
+func (p *Path) connect(ctx context.Context, purpose Purpose, origin *Tunnel, hooks Hooks) (*Tunnel, error) {
 	dctx, cancel := p.dialTimeout(ctx, purpose)
 	defer cancel()
 	began := p.deps.Now()
-	conn, err := p.deps.Dial(dctx, p.key)
+	conn, err := p.reach(dctx, origin)
 	if err == nil && purpose == ForData && p.deps.Reserved != nil && p.deps.Reserved(rawConn(conn)) {
 		_ = rawConn(conn).Close()
 		err = errReserved
 	}
-	p.deps.Metrics.dialled(p.key, purpose, p.deps.Now()-began, err)
-	p.noteDial(ctx, err)
+	p.deps.Metrics.dialled(p.key, purpose, origin != nil, p.deps.Now()-began, err)
+	if origin == nil || err != nil && !errors.Is(err, record.ErrNotResumed) { // who resumes has heard nothing of the peer yet
+		p.noteDial(ctx, err)
+	}
 	if err != nil {
 		if cause := context.Cause(dctx); cause != nil && errors.Is(err, dctx.Err()) {
 			if errors.Is(err, ErrHung) {
@@ -104,10 +115,9 @@ func (p *Path) connect(ctx context.Context, purpose Purpose, hooks Hooks) (*Tunn
 		}
 		return nil, err
 	}
-	p.sign(p.deps.Now()) // the handshake is the gateway's own, not its host's
 	hooks.OnUnknown = p.deps.Metrics.UnknownFrame
 	t := New(conn, Config{Dialer: true, Instance: p.cfg.Instance, Cluster: p.cfg.Cluster,
-		Purpose: purpose, Peer: p.key.Cluster}, hooks, p.deps.Now)
+		Purpose: purpose, Peer: p.key.Cluster, Origin: origin}, hooks, p.deps.Now)
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.ctx == nil {
@@ -123,7 +133,9 @@ func (p *Path) connect(ctx context.Context, purpose Purpose, hooks Hooks) (*Tunn
 // has failed: nothing is dialled ahead for a while, and longer each time.
 func (p *Path) turnedAway() {
 	p.mu.Lock()
-	p.unwelcome++
+	if p.unwelcome++; p.unwelcome >= maxUnwelcome {
+		p.notResuming = p.deps.Now() + resumePause
+	}
 	pause := p.backoff(p.unwelcome)
 	p.notAhead = max(p.notAhead, p.deps.Now()+pause)
 	p.mu.Unlock()
@@ -133,21 +145,22 @@ func (p *Path) turnedAway() {
 // greeted notes that the peer keeps a data tunnel.
 func (p *Path) greeted(*Tunnel, Hello) {
 	p.mu.Lock()
-	p.unwelcome = 0
+	p.unwelcome, p.failed = 0, 0
 	p.mu.Unlock()
 }
 
 // noDialAfter is how many dials in a row must fail before nothing new is expected.
 const noDialAfter = 2
 
-// noteDial counts dials that fail one after another; one that was called off says
-// nothing.
+// noteDial takes a full handshake as a sign of life, and counts those that fail one after another;
+// one that was called off says nothing.
 func (p *Path) noteDial(ctx context.Context, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	switch {
 	case err == nil:
 		p.failed = 0
+		p.sign(p.deps.Now()) // the handshake is the gateway's own, not its host's
 	case ctx.Err() == nil:
 		p.failed++
 	}

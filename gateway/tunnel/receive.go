@@ -125,7 +125,7 @@ func (t *Tunnel) onOpen(now time.Duration, h Header, payload []byte) error {
 		loser.end(&NackError{Reason: Busy})
 	}
 	in := &Incoming{Stream: s, Request: req, Lateness: late, received: now}
-	t.work.Go(func() { t.serve(in) })
+	t.work.Go(func() { Deepen(); t.serve(in) })
 	return nil
 }
 
@@ -163,6 +163,7 @@ func (t *Tunnel) onStreamFrame(h Header, payload []byte) error {
 	}
 	switch h.Type {
 	case TypeOpened:
+		s.decided()
 		close(s.opened)
 	case TypeNack:
 		r := Reason(0)

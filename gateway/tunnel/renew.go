@@ -10,7 +10,7 @@ import (
 // whoever closes for this reason waits for the tunnel to be free.
 var ErrOld = errors.New("tunnel is replaced: its certificates grow old")
 
-// Age is how long the tunnel has stood.
+// Age is how long ago the full handshake was that the tunnel rests on.
 func (t *Tunnel) Age() time.Duration { return t.now() - t.born }
 
 // Renew closes tunnels of ours that are worn and that nobody uses, so that no stream begins on

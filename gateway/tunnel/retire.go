@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"time"
+
+	"github.com/causeway-mesh/causeway/gateway/tunnel/record"
 )
 
 // Retire asks for no more than that the streams under way may end: nothing is dialled
@@ -63,9 +65,10 @@ func (s *Stream) Leaving() bool {
 	return s.t.slot.draining
 }
 
-// Collided says whether an error means that the peer has opened a stream on the same tunnel at the
-// same moment, which goes first. Nobody has seen ours: another tunnel takes it.
-func Collided(err error) bool {
+// WrongTunnel says whether an error speaks against one tunnel alone, so that another one to the same
+// gateway takes the stream: the peer has opened its own on it at the same moment, which goes first,
+// or has not resumed its session.
+func WrongTunnel(err error) bool {
 	var nack *NackError
-	return errors.As(err, &nack) && nack.Reason == Busy
+	return errors.As(err, &nack) && nack.Reason == Busy || errors.Is(err, record.ErrNotResumed)
 }

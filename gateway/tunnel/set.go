@@ -17,13 +17,14 @@ type Set struct {
 	cfg  PathConfig
 	deps PathDeps
 
-	mu    sync.Mutex
-	ctx   context.Context // of Run; nil outside it
-	paths map[Key]*entry
-	heat  map[federation.ClusterName]Heat
-	told  bool                // somebody has said what is in heat
-	going map[*entry]struct{} // no longer in the table, with streams that are still under way
-	work  sync.WaitGroup
+	mu     sync.Mutex
+	ctx    context.Context // of Run; nil outside it
+	paths  map[Key]*entry
+	sorted []*Path // the same for list; nil is to be made
+	heat   map[federation.ClusterName]Heat
+	told   bool                // somebody has said what is in heat
+	going  map[*entry]struct{} // no longer in the table, with streams that are still under way
+	work   sync.WaitGroup
 }
 
 type entry struct {
@@ -83,14 +84,16 @@ func (s *Set) Sync(keys []Key) (added bool) {
 			continue
 		}
 		e := s.enter(k)
-		s.paths[k], added = e, true
+		s.paths[k], s.sorted, added = e, nil, true
 		if s.ctx != nil {
 			s.start(e)
 		}
 	}
 	for k, e := range s.paths {
+		e.path.crowded.Store(len(want) > s.cfg.SparseAbove)
 		if !want[k] {
 			delete(s.paths, k)
+			s.sorted = nil
 			s.retire(e)
 		}
 	}
@@ -172,16 +175,19 @@ func (s *Set) Path(k Key) *Path {
 	return nil
 }
 
-// Find returns the path to the peer gateway of that name, whatever its address.
+// Find returns the path to the peer gateway of that name, whatever its address. The ingress asks at
+// the end of every stream.
 func (s *Set) Find(c federation.ClusterName, instance string) *Path {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for k, e := range s.paths {
-		if k.Cluster == c && k.Instance == instance {
-			return e.path
-		}
+	paths := s.list()
+	i, found := slices.BinarySearchFunc(paths, Key{Cluster: c, Instance: instance}, func(p *Path, k Key) int { return p.key.compareNames(k) })
+	if !found {
+		return nil
 	}
-	return nil
+	return paths[i]
+}
+
+func (k Key) compareNames(other Key) int {
+	return cmp.Or(cmp.Compare(k.Cluster, other.Cluster), cmp.Compare(k.Instance, other.Instance))
 }
 
 // Review ends the tunnels that we have dialled and that judge has an error for, with
@@ -216,15 +222,19 @@ func Review(ts []*Tunnel, judge func(*Tunnel) error) int {
 	return closed
 }
 
-// list are the paths now, in any order.
+// list are the paths now, by cluster, instance and address. Nobody may change it.
 func (s *Set) list() []*Path {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	paths := make([]*Path, 0, len(s.paths))
-	for _, e := range s.paths {
-		paths = append(paths, e.path)
+	if s.sorted == nil {
+		for _, e := range s.paths {
+			s.sorted = append(s.sorted, e.path)
+		}
+		slices.SortFunc(s.sorted, func(a, b *Path) int {
+			return cmp.Or(a.key.compareNames(b.key), cmp.Compare(a.key.Address, b.key.Address))
+		})
 	}
-	return paths
+	return s.sorted
 }
 
 // Views lists all paths by cluster, instance and address.
@@ -234,8 +244,5 @@ func (s *Set) Views() []View {
 	for i, p := range paths {
 		views[i] = p.View()
 	}
-	slices.SortFunc(views, func(a, b View) int {
-		return cmp.Or(cmp.Compare(a.Cluster, b.Cluster), cmp.Compare(a.Instance, b.Instance), cmp.Compare(a.Address, b.Address))
-	})
 	return views
 }

@@ -5,11 +5,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"github.com/causeway-mesh/causeway/federation"
 	"io"
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/causeway-mesh/causeway/federation"
 )
 
 // resetPatience bounds how long saying RESET may take; the close that follows says
@@ -32,14 +33,14 @@ type Local interface {
 
 // Stream is one client connection on a tunnel.
 type Stream struct {
-	t     *Tunnel
-	id    uint32
-	port  federation.ServicePort // what OPEN asked for; set before the tunnel knows the stream
-	once  sync.Once
-	err   error // set before done is closed
-	keeps bool  // it is the peer's, and may bring early data; set before the tunnel knows the stream
-	// onEnd is called once, when the stream has ended; nil is nobody's.
-	onEnd func()
+	t      *Tunnel
+	id     uint32
+	port   federation.ServicePort // what OPEN asked for; set before the tunnel knows the stream
+	once   sync.Once
+	err    error         // set before done is closed
+	keeps  bool          // it is the peer's, and may bring early data; set before the tunnel knows the stream
+	path   *Path         // that counts it; nil is none
+	budget time.Duration // what our OPEN has said
 
 	opened   chan struct{} // closed by the tunnel's reader at OPENED, or by Accept
 	attached chan struct{} // closed when local is set
@@ -52,6 +53,7 @@ type Stream struct {
 	received atomic.Int64
 	sent     atomic.Int64
 	asked    atomic.Int64 // our clock at Ask; 0 is never
+	answered atomic.Bool  // it no longer counts as opening
 	broke    atomic.Bool  // the local end has failed, and before the stream had ended
 }
 
@@ -165,8 +167,9 @@ func (s *Stream) end(err error) {
 	s.once.Do(func() {
 		s.err = err
 		close(s.done)
-		if s.onEnd != nil {
-			s.onEnd()
+		s.decided()
+		if s.path != nil {
+			s.path.inUse.Add(-1)
 		}
 		s.lmu.Lock()
 		defer s.lmu.Unlock()

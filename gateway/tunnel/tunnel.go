@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"runtime"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -41,6 +42,10 @@ type Config struct {
 	Purpose  Purpose
 	// Peer is the cluster that the peer's certificate names; its HELLO must agree.
 	Peer federation.ClusterName
+	// Resumes is for HELLO.
+	Resumes bool
+	// Origin is the tunnel whose session this one resumes; nil after a full handshake.
+	Origin *Tunnel
 }
 
 // Hooks are what a tunnel tells its owner. Any may be nil. None may block, except
@@ -104,7 +109,11 @@ type Tunnel struct {
 func New(conn net.Conn, cfg Config, hooks Hooks, now func() time.Duration) *Tunnel {
 	t := &Tunnel{cfg: cfg, hooks: hooks, conn: conn, now: now, born: now(), done: make(chan struct{})}
 	t.slot.dialer = cfg.Dialer
-	hello := Hello{Version: Version, Purpose: cfg.Purpose, Sent: now(), Instance: cfg.Instance, Cluster: cfg.Cluster}
+	if cfg.Origin != nil {
+		t.inherit(cfg.Origin)
+		t.cfg.Origin = nil // its session's secret ends with it
+	}
+	hello := Hello{Version: Version, Purpose: cfg.Purpose, Sent: now(), Instance: cfg.Instance, Cluster: cfg.Cluster, Resumes: cfg.Resumes}
 	t.pending = AppendFrame(nil, TypeHello, 0, hello.Append(nil))
 	return t
 }
@@ -240,13 +249,13 @@ func (t *Tunnel) queue(frame []byte) {
 // maxSpare bounds the memory for control frames that a tunnel keeps between two writes.
 const maxSpare = 64
 
-// deepen makes a new goroutine's stack as large as a write will need, while nothing lies on
+// Deepen makes a new goroutine's stack as large as a write will need, 8 KiB, while nothing lies on
 // it: to move it with the frames of half a write costs several times as much as to begin one.
 //
 //go:noinline
-func deepen() byte {
-	var room [2 << 10]byte
-	return room[len(room)-1]
+func Deepen() {
+	var room [4 << 10]byte
+	runtime.KeepAlive(&room)
 }
 
 // kick starts one writer for the pending control frames, unless one is on its way.
@@ -261,7 +270,7 @@ func (t *Tunnel) kick() {
 }
 
 func (t *Tunnel) flush() {
-	deepen()
+	Deepen()
 	for used := []byte(nil); ; {
 		t.wmu.Lock()
 		t.mu.Lock()
@@ -321,9 +330,9 @@ func (t *Tunnel) write(frame []byte) (int, error) {
 // Stream.Await waits for the answer.
 func (t *Tunnel) Open(o Open) (*Stream, error) { return t.open(o, nil) }
 
-func (t *Tunnel) open(o Open, onEnd func()) (*Stream, error) {
+func (t *Tunnel) open(o Open, p *Path) (*Stream, error) {
 	s := newStream(t)
-	s.onEnd, s.port = onEnd, o.Port
+	s.path, s.port, s.budget = p, o.Port, o.Budget
 	if err := t.sendOpen(o, s); err != nil {
 		return nil, err
 	}

@@ -25,19 +25,25 @@ func (t turn) next(ping time.Duration) time.Duration {
 	return ping
 }
 
-// ping sends a PING. A beat that has rested was not asked meanwhile: its silence counts from
-// what the path has last heard.
+// ping sends a PING.
 func (w *watch) ping(now time.Duration) {
 	p := w.path
-	if w.turn.resting {
-		w.patience.woke(now, now, time.Duration(p.lastSign.Load()))
-	}
 	w.turn = turn{sent: now.Truncate(time.Microsecond)}
 	w.t.Ping()
+	w.pings++
 	w.nextPing = p.nextBeat(now)
 	if late := now + p.lateAfter(); p.restful() && late < w.nextPing {
 		w.turn.until = late
 	}
+}
+
+// heard is what the beat's silence counts from. One that rests is not asked: it goes by what the path
+// has last heard.
+func (w *watch) heard() time.Duration {
+	if w.turn.resting {
+		return time.Duration(w.path.lastSign.Load())
+	}
+	return w.t.LastPong()
 }
 
 // rest leaves the next interval to the other beat if the latest PING has been answered, and
@@ -82,8 +88,20 @@ func (p *Path) lateAfter() time.Duration {
 // nextTurn is when beat i pings next while they take turns.
 func (p *Path) nextTurn(now time.Duration, i int) time.Duration {
 	every, next := p.beatEvery(), p.nextBeat(now)
-	if int(next/every)%beatsPerPath != i {
+	for stride := p.stride(); next/every%(beatsPerPath*stride) != time.Duration(i)*stride; {
 		next += every
 	}
 	return next
 }
+
+// stride is in each how many intervals the path gives a sign. Among hundreds of paths beats are most of
+// what an idle gateway does, and one interval of the three is enough for both connections to answer.
+func (p *Path) stride() time.Duration {
+	if p.crowded.Load() && Heat(p.heat.Load()) == Cold && !p.active(p.deps.Now()) {
+		return 2
+	}
+	return 1
+}
+
+// signEvery is how long a sound path is silent at most.
+func (p *Path) signEvery() time.Duration { return p.stride() * p.beatEvery() }

@@ -36,11 +36,34 @@ func TestBeatsOfAnUnusedPathTakeTurnsAndItIsHeardInEveryInterval(t *testing.T) {
 	})
 }
 
+func TestAmongManyPathsOnlyColdOnesLeaveBeatsOut(t *testing.T) {
+	for heat, want := range map[Heat]int64{Cold: 30, Spare: 60} {
+		inBubble(t, func(x *fabric) {
+			x.path.crowded.Store(true)
+			x.path.Heat(heat)
+			time.Sleep(time.Minute)
+			before := x.pongs()
+			time.Sleep(time.Minute)
+			after := x.pongs()
+			if got := after[0] + after[1] - before[0] - before[1]; got != want {
+				t.Errorf("heat %d: answered %d times in a minute, want %d", heat, got, want)
+			}
+			x.live(ForBeats)[0].stall()
+			time.Sleep(10 * time.Second)
+			synctest.Wait()
+			if n := len(x.live(ForBeats)); n != 2 || len(x.changes) != 1 {
+				t.Errorf("heat %d, after one has stalled: %d beats live, the path has changed: %v", heat, n, x.changes)
+			}
+		})
+	}
+}
+
 // Whenever it dies, a path whose beats take turns is down once nothing has been heard for as
 // long as one on which both beat all the time.
 func TestPathWhoseBeatsTakeTurnsIsFoundDeadNoLater(t *testing.T) {
-	for moment := range 8 {
+	for moment := range 32 {
 		inBubble(t, func(x *fabric) {
+			x.path.crowded.Store(moment >= 16)
 			x.path.Heat(Cold)
 			time.Sleep(time.Minute + time.Duration(moment)*DefaultPathConfig().IdleBeat/4)
 			x.stallAll()

@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// countEvery is how often a beat's segments are counted.
-const countEvery = time.Second
+// countEvery is after how many PINGs a beat's segments are counted: each second while it beats fast.
+const countEvery = 5
 
 // errSilent ends a beat connection whose silence has been noted.
 var errSilent = errors.New("beat connection is silent")
@@ -35,7 +35,8 @@ type watch struct {
 	nextPing  time.Duration // this and the following on our clock
 	turn      turn
 	due       time.Duration // the timer's
-	nextCount time.Duration
+	pings     int           // since its segments were counted
+	countedAt time.Duration
 	counted   segments
 	asked     time.Duration // the silence, by its beginning, in which data tunnels were asked
 }
@@ -46,7 +47,7 @@ func (w *watch) begin(t *Tunnel) {
 	defer w.mu.Unlock()
 	born := w.path.deps.Now()
 	w.t, w.patience.since = t, born
-	w.nextPing, w.nextCount = w.path.nextBeat(born), born+countEvery
+	w.nextPing, w.countedAt = w.path.nextBeat(born), born
 	w.due = w.nextPing
 	t.Ping()
 	w.timer = time.AfterFunc(w.due-born, w.tick)
@@ -99,14 +100,14 @@ func (w *watch) tick() {
 	if w.called.Swap(false) && w.turn.resting {
 		w.nextPing = now
 	}
-	w.patience.woke(now, w.due, w.t.LastPong())
+	w.patience.woke(now, w.due, w.heard())
 	if now >= w.patience.ends(p.timeout()) {
 		w.over = true
 		p.note(w.i, witness{state: beatSilent}, nil)
 		w.t.Close(errSilent)
 		return
 	}
-	if quiet := now - p.silence(); now-quiet >= p.timeout()/2 && w.asked != quiet {
+	if quiet := now - p.silence(); now-quiet >= max(p.timeout()/2, p.signEvery()+punctual) && w.asked != quiet {
 		w.asked = quiet
 		p.askAll()
 	}
@@ -115,10 +116,13 @@ func (w *watch) tick() {
 	} else if w.turn.over(now) {
 		w.rest(now)
 	}
-	if now >= w.nextCount {
-		w.counted, w.nextCount = p.noteSegments(w.t.conn, w.counted), now+countEvery
+	if w.pings >= countEvery {
+		w.counted, w.countedAt, w.pings = p.noteSegments(w.t.conn, w.counted, now-w.countedAt), now, 0
 	}
-	w.due = max(now+time.Millisecond, min(w.turn.next(w.nextPing), w.patience.ends(p.timeout())))
+	if w.due = w.turn.next(w.nextPing); !w.turn.resting { // who rests is called if need be
+		w.due = min(w.due, w.patience.ends(p.timeout()))
+	}
+	w.due = max(w.due, now+time.Millisecond)
 	w.timer.Reset(w.due - now)
 	if w.hurry.Load() || w.called.Load() { // or their own Reset comes after ours
 		w.timer.Reset(0)
