@@ -28,7 +28,7 @@ func (e *Engine) evidence(know knowledge) map[federation.ClusterName]liveness.Ev
 		_, leased := know.presence[name]
 		out[name] = liveness.Evidence{
 			Self: self, Others: len(e.state.Members) - 1, Paths: know.paths[name], Member: membership(know.members, name),
-			Owner:        liveness.Owner{Age: know.silent(name), APIServerLost: know.apiServerLost(m), Leased: leased},
+			Owner:        liveness.Owner{Age: know.silent(name), Slack: know.members[name].Slack, APIServerLost: know.apiServerLost(m), Leased: leased},
 			Unregistered: len(m.Gateways) == 0, Legs: hints[name],
 		}
 	}

@@ -233,14 +233,15 @@ func (a *acceptor) greet(ctx context.Context, raw net.Conn) (*tls.Conn, federati
 func (a *acceptor) serve(ctx context.Context, conn net.Conn, peer federation.ClusterName, kind byte) error {
 	start, d := a.g.now(), drift{}
 	budget, read := a.g.budget(peer), a.g.metrics.frames.WithLabelValues(string(peer), "in")
+	frames, answers := newFrameReader(conn, a.g.cfg.MaxMessageBytes), frameWriter{}
 	answered := 0 // bytes, since the budget was last charged
 	put := func(kind byte, body []byte) error {
 		answered += len(body)
 		if err := conn.SetWriteDeadline(time.Now().Add(a.g.cfg.LinkTimeout)); err != nil {
 			return err
 		}
-		a.g.metrics.sent.Add(float64(frameHeader + len(body)))
-		_, err := conn.Write(appendFrame(nil, kind, a.g.now()-start, body))
+		n, err := conn.Write(answers.encode(kind, a.g.now()-start, body))
+		a.g.metrics.sent.Add(float64(n))
 		return err
 	}
 	shown := a.g.proofOf(conn, peer)
@@ -249,10 +250,10 @@ func (a *acceptor) serve(ctx context.Context, conn net.Conn, peer federation.Clu
 		take = newBriefing(a.g, put).take
 	}
 	for {
-		if err := conn.SetReadDeadline(time.Now().Add(a.g.cfg.LinkTimeout)); err != nil {
+		if err := conn.SetReadDeadline(time.Now().Add(a.g.cfg.LinkTimeout + a.g.slack())); err != nil {
 			return err
 		}
-		f, err := readFrame(conn, a.g.cfg.MaxMessageBytes)
+		f, err := frames.next()
 		if err != nil {
 			if errors.Is(err, errFrame) {
 				a.g.metrics.refuse(reasonOf(err))
@@ -267,7 +268,7 @@ func (a *acceptor) serve(ctx context.Context, conn net.Conn, peer federation.Clu
 			return err
 		}
 		read.Inc()
-		a.g.metrics.received.Add(float64(frameHeader + len(f.body)))
+		a.g.metrics.received.Add(float64(frames.received()))
 		held := d.delay(f.sent, a.g.now()-start)
 		if err := take(f, held); err != nil {
 			return err
@@ -311,8 +312,12 @@ func (in *incoming) take(f frame, held time.Duration) error {
 		return in.hello(f.body)
 	case frameOwn, frameRelay, frameWant:
 		g.metrics.refuse(refuseUnsigned)
+	case frameCompact:
+		return in.put(frameCompact, nil)
 	case frameLegs:
 		return in.legs(f.body, held)
+	case frameLegChanges:
+		return in.legChanges(f.body, held)
 	case frameClock:
 		return in.clock(f.body, held)
 	case frameAPIServer:
@@ -340,7 +345,7 @@ func (in *incoming) hello(body []byte) error {
 	in.g.mu.Lock()
 	h := in.g.archive.held(in.peer)
 	in.g.mu.Unlock()
-	return in.put(frameHello, encodeHello(h))
+	return in.put(frameHello, encodeWelcome(h))
 }
 
 func (in *incoming) signed(f frame, held time.Duration) error {

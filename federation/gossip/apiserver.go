@@ -68,6 +68,9 @@ func (in *incoming) apiServer(body []byte) error {
 	}
 	in.g.mu.Lock()
 	defer in.g.mu.Unlock()
+	if in.told != nil { // legs that have not changed are not told with it, and an earlier leader's may have come last
+		in.g.legs.told[in.peer] = in.told
+	}
 	servers := &in.g.legs.servers
 	if servers.told == nil {
 		servers.told = map[federation.ClusterName]apiServer{}

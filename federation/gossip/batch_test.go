@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"reflect"
 	"slices"
 	"testing"
 	"time"
@@ -135,8 +136,8 @@ func FuzzDecodeBatch(f *testing.F) {
 			t.Fatalf("peeked %+v, decoded %+v", head, b)
 		}
 		again, err := decodeItems(b.payload(), 8)
-		if d := cmp.Diff(b, again); err != nil || d != "" {
-			t.Fatalf("%v\n%s", err, d)
+		if err != nil || !reflect.DeepEqual(b, again) {
+			t.Fatalf("%v\n%s", err, cmp.Diff(b, again))
 		}
 	})
 }
@@ -154,14 +155,16 @@ func FuzzDecodeFrames(f *testing.F) {
 			}
 		}
 		if h, err := decodeHoldings(data, testBounds); err == nil {
-			if again, err := decodeHoldings(encodeHoldings(h), testBounds); err != nil || cmp.Diff(h, again) != "" {
+			if again, err := decodeHoldings(encodeHoldings(h), testBounds); err != nil || !slices.Equal(h, again) {
 				t.Fatalf("%+v became %+v: %v", h, again, err)
 			}
 		}
 		if ders, err := decodeChain(data); err == nil && !bytes.Equal(encodeChain(ders), data) {
 			t.Fatal("a chain has two encodings")
 		}
-		_, _ = decodeHello(data, "a")
+		if h, err := decodeHello(data, "a"); err == nil {
+			_ = welcomesCompact(data, h)
+		}
 		_, _, _ = splitBatch(data)
 		_, _, _ = unseal(data)
 	})

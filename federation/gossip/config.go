@@ -43,6 +43,9 @@ type Config struct {
 	ExchangeInterval time.Duration
 	// HeartbeatInterval is how often our own statements are renewed.
 	HeartbeatInterval time.Duration
+	// LargeAbove is the number of peers beyond which less is said while nothing happens; see pace.go.
+	// All members have to have the same.
+	LargeAbove int
 
 	// DialTimeout bounds one address' dial, handshake included.
 	DialTimeout time.Duration
@@ -84,6 +87,7 @@ func DefaultConfig() Config {
 		GossipInterval:    100 * time.Millisecond,
 		ExchangeInterval:  2 * time.Second,
 		HeartbeatInterval: time.Second,
+		LargeAbove:        16,
 		DialTimeout:       2 * time.Second,
 		LinkTimeout:       3 * time.Second,
 		RedialMin:         100 * time.Millisecond,
@@ -127,6 +131,7 @@ func (c Config) Validate() error {
 	must(c.ProbeTimeout < c.ProbeInterval, "ProbeTimeout %s must be below ProbeInterval %s", c.ProbeTimeout, c.ProbeInterval)
 	must(c.RedialMin <= c.RedialMax, "RedialMin %s exceeds RedialMax %s", c.RedialMin, c.RedialMax)
 	must(c.SuspicionMult > 0 && c.SuspicionMaxMult > 0, "suspicion multipliers must be positive")
+	must(c.LargeAbove >= 0, "LargeAbove must not be negative")
 	must(c.FrameRate > 0 && c.FrameBurst > 0, "FrameRate and FrameBurst must be positive")
 	must(c.MaxClusters > 1 && c.MaxServices > 0 && c.QueueLength > 0, "bounds must be positive")
 	must(c.MaxMessageBytes >= 64<<10, "MaxMessageBytes must be at least 64 KiB, is %d", c.MaxMessageBytes)

@@ -41,7 +41,12 @@ const (
 	frameClock  byte = 15 // what the sender's wall clock shows; see clock.go
 
 	frameAPIServer byte = 16 // whether the sender's API server answers it; see apiserver.go
-	frameLast           = frameAPIServer
+
+	// For peers whose hello says readsCompact.
+	frameCompact    byte = 17 // what follows is written as compact.go says; answered in kind
+	frameKnot       byte = 18
+	frameLegChanges byte = 19 // as frameLegs, but those that it leaves out stand
+	frameLast            = frameLegChanges
 )
 
 // lateness is how much longer than the fastest frame of its connection a memberlist packet may
@@ -94,20 +99,31 @@ func readFrame(r io.Reader, limit int) (frame, error) {
 		return frame{}, err
 	}
 	n := binary.BigEndian.Uint32(h[1:])
-	if h[0] < framePacket { // a type beyond frameLast is a later version's, and is skipped
-		return frame{}, fmt.Errorf("%w: type %d", errFrame, h[0])
-	}
-	if int64(n) > int64(limit) {
-		return frame{}, fmt.Errorf("%w: %w: %d bytes, at most %d", errFrame, errOversized, n, limit)
+	if err := checkHead(h[0], uint64(n), limit); err != nil {
+		return frame{}, err
 	}
 	us := binary.BigEndian.Uint64(h[5:])
-	if us > uint64(100*365*24*time.Hour/time.Microsecond) {
+	if us > uint64(maxSent/time.Microsecond) {
 		return frame{}, fmt.Errorf("%w: sent at %d µs", errFrame, us)
 	}
 	f := frame{kind: h[0], sent: time.Duration(us) * time.Microsecond} //nolint:gosec // bounded above
 	var err error
 	f.body, err = readBody(r, int(n))
 	return f, err
+}
+
+// maxSent bounds a frame's time, so that differences of them never overflow.
+const maxSent = 100 * 365 * 24 * time.Hour
+
+// checkHead refuses a type that is none, and a body beyond limit.
+func checkHead(kind byte, length uint64, limit int) error {
+	if kind < framePacket { // a type beyond frameLast is a later version's, and is skipped
+		return fmt.Errorf("%w: type %d", errFrame, kind)
+	}
+	if length > uint64(limit) { //nolint:gosec // positive
+		return fmt.Errorf("%w: %w: %d bytes, at most %d", errFrame, errOversized, length, limit)
+	}
+	return nil
 }
 
 // firstPart of a body is room that is made before any of it has come; most are smaller.

@@ -7,6 +7,7 @@ import (
 	"net"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/memberlist"
@@ -38,6 +39,7 @@ type Gossip struct {
 	// joiner comes round by itself.
 	joins chan federation.ClusterName
 
+	large   atomic.Bool // there are more peers than LargeAbove
 	budgets budgets
 	excess  sync.Map // of int, by reason: how much was last beyond a bound
 
@@ -50,6 +52,7 @@ type Gossip struct {
 	told        map[federation.ClusterName]telling // of members that do not answer us
 	published   bool                               // nothing is said of ourselves before the first Publish
 	superseded  uint64
+	exchanges   int // of digests that were due since peers have changed
 	greeted     int // links that have come up
 	peers       map[federation.ClusterName][]string
 	hints       map[federation.ClusterName]string // addresses that members advertise
@@ -152,7 +155,8 @@ func (g *Gossip) SetPeers(peers map[federation.ClusterName][]string) {
 			g.inherit(c)
 		}
 	}
-	g.peers = next
+	g.peers, g.exchanges = next, 0
+	g.large.Store(len(next) > g.cfg.LargeAbove)
 	poke(g.peersChanged)
 }
 
@@ -292,19 +296,8 @@ func (g *Gossip) heartbeat() {
 	b, beats := g.author.beat(now)
 	g.mu.Unlock()
 	g.spread(f)
-	if beats {
-		g.sendAll(frameBeat, encodeBeacon(b))
-	}
-}
-
-// sendAll queues a frame on every link whose peer takes it.
-func (g *Gossip) sendAll(kind byte, body []byte) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	for _, l := range g.links {
-		if l.speaks.Load() {
-			l.send(kind, body)
-		}
+	if beats || g.large.Load() && b.Ticks > 0 { // a turn may have shown this knot first
+		g.sendBeat(encodeBeacon(b))
 	}
 }
 

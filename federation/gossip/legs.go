@@ -1,6 +1,7 @@
 package gossip
 
 import (
+	"math"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -9,7 +10,8 @@ import (
 )
 
 // legsEvery is how often our legs are said again while nobody's reach has changed: the
-// round trips in them drift. With 12 clusters that is some 100 bytes/s.
+// round trips in them drift. With 12 clusters that is some 100 bytes/s; large federations say
+// only those that have drifted.
 const legsEvery = 30 * time.Second
 
 // legsPause is how long after that at least. When a region is lost, the ways of 250 clusters
@@ -59,17 +61,51 @@ func (l *legs) due(now time.Duration) bool {
 	return since >= legsEvery || since >= legsPause && l.moved
 }
 
-// tellLegs tells all members our legs; the caller holds g.mu.
+// tellLegs tells all members our legs, or what has changed of them; the caller holds g.mu.
 func (g *Gossip) tellLegs(now time.Duration) {
-	g.legs.sent, g.legs.last, g.legs.moved = now, g.legs.own, false
-	body := encodeLegs(g.legs.own, max(0, now-g.legs.made-legsPause)) // until the next ones they stand, as with toldLegs
+	ago := max(0, now-g.legs.made-legsPause) // until the next ones they stand, as with toldLegs
+	own := slices.Clone(g.legs.own)
+	for i := range own {
+		own[i].Age += ago
+	}
+	changed, amends := g.legs.revise(own)
+	g.legs.sent, g.legs.moved = now, false
+	whole, changes := encodeLegs(own, 0), encodeLegs(changed, 0)
 	for _, l := range g.links {
-		if l.speaks.Load() {
-			l.send(frameLegs, body)
-			l.tellClock()
-			l.tellAPIServer()
+		switch {
+		case !l.speaks.Load():
+			continue
+		case !amends || !l.hasLegs || !l.paced():
+			l.hasLegs = l.send(frameLegs, whole)
+		case len(changed) > 0:
+			l.hasLegs = l.send(frameLegChanges, changes)
+		}
+		l.tellClock()
+		l.tellAPIServer()
+	}
+}
+
+// revise brings last up to date, and returns what was worth it. False is that own leads to other
+// clusters, and has replaced it.
+func (l *legs) revise(own []federation.Leg) (changed []federation.Leg, amends bool) {
+	if !slices.EqualFunc(own, l.last, func(a, b federation.Leg) bool { return a.To == b.To }) {
+		l.last = own
+		return nil, false
+	}
+	for i, leg := range own {
+		if !sameReach(l.last[i], leg) || drifted(l.last[i], leg) {
+			l.last[i], changed = leg, append(changed, leg)
 		}
 	}
+	return changed, true
+}
+
+// drifted says whether a measurement is off what was told: times by 5 % of the round trip and a
+// millisecond at least, loss by half a percentage point, its age by more than an idle beat and a report.
+func drifted(told, is federation.Leg) bool {
+	off := max((is.RTT - told.RTT).Abs(), (is.Jitter - told.Jitter).Abs())
+	return off > max(told.RTT/20, time.Millisecond) || (told.RTT == 0) != (is.RTT == 0) ||
+		math.Abs(is.Loss-told.Loss) > 0.005 || (is.Age-told.Age).Abs() > 2*time.Second
 }
 
 // tellLateLegs tells what has changed within legsPause of the last time.
@@ -89,6 +125,7 @@ func sameReach(a, b federation.Leg) bool {
 // holds g.mu.
 func (l *link) tellLegs() {
 	if l.speaks.Load() && l.g.legs.sent != 0 {
+		l.hasLegs = false // these may differ from what all others hold
 		l.send(frameLegs, encodeLegs(l.g.legs.own, l.g.now()-l.g.legs.made))
 		l.tellClock()
 		l.tellAPIServer()
@@ -96,7 +133,8 @@ func (l *link) tellLegs() {
 }
 
 // Legs are what other clusters say of their ways, by both ends, with their ages. A
-// cluster that is no longer heard ages; its round trips may be 30 s older than that.
+// cluster that is no longer heard ages; its round trips may be 30 s older than that, and in a large
+// federation off by what drifted tolerates.
 func (g *Gossip) Legs() []federation.Leg {
 	return g.legsWhere(func(federation.ClusterName, federation.ClusterName) bool { return true })
 }
@@ -151,6 +189,24 @@ func (in *incoming) legs(body []byte, held time.Duration) error {
 	}
 	in.g.legs.told[in.peer], in.told = told, told
 	return nil
+}
+
+// legChanges takes some of the peer's ways in the place of what it has said of them.
+func (in *incoming) legChanges(body []byte, held time.Duration) error {
+	var told packedLegs
+	if in.told != nil {
+		told = in.told.legs
+	}
+	changes, err := decodeLegs(body, in.peer, in.g.limit)
+	if err == nil {
+		body, err = told.amended(changes)
+	}
+	if err != nil {
+		in.g.metrics.refuse(reasonOf(err))
+		return err
+	}
+	in.g.budget(in.peer).take(len(body), in.g.now()) // it is as much work as if all had been told
+	return in.legs(body, held)
 }
 
 // heard notes a frame of the connection that legs have come on.

@@ -62,17 +62,24 @@ func FuzzDecodeLegs(f *testing.F) {
 	f.Add(encodeLegs(ways, time.Second))
 	f.Add(encodeLegs(nil, 0))
 	f.Add([]byte{255, 255, 3})
+	told, _ := decodeLegs(encodeLegs(ways, 0), "", testBounds)
 	f.Fuzz(func(t *testing.T, data []byte) {
 		got, err := readLegs(data)
 		if err != nil {
 			return
 		}
+		changes, _ := decodeLegs(data, "", testBounds)
+		if body, err := told.amended(changes); err == nil {
+			if amended, err := readLegs(body); err != nil || len(amended) != len(ways) {
+				t.Fatalf("as changes they leave %v, %v", amended, err)
+			}
+		}
 		again, err := readLegs(encodeLegs(got, 0))
 		for i := range again { // a loss may lose its last digit
 			again[i].Loss, got[i].Loss = 0, 0
 		}
-		if d := cmp.Diff(got, again); err != nil || d != "" {
-			t.Fatalf("%v\n%s", err, d)
+		if err != nil || !slices.Equal(got, again) {
+			t.Fatalf("%v\n%s", err, cmp.Diff(got, again))
 		}
 	})
 }

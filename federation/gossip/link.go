@@ -8,6 +8,7 @@ import (
 	"io"
 	"math/rand/v2"
 	"net"
+	"os"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -37,6 +38,10 @@ type link struct {
 	speaks atomic.Bool
 	talk   *talk   // of this connection; set anew before speaks is
 	holds  holding // what the peer holds of us, as far as we know; under g.mu
+	// compact: its answer has said readsCompact. Set before speaks is.
+	compact atomic.Bool
+	turn    int  // in which it gets its beats while it is paced
+	hasLegs bool // this connection has carried our legs, and every change since; under g.mu
 	// heard is the own monotonic time of the peer's last answer, in nanoseconds; 0 is never.
 	heard atomic.Int64
 	// written counts the frames that go out: looking the counter up costs as much as a small one.
@@ -71,7 +76,7 @@ func newLink(g *Gossip, peer federation.ClusterName) *link {
 func (l *link) greet() {
 	now := l.g.now()
 	l.g.mu.Lock()
-	l.talk = l.g.newTalk(l.peer, l.put)
+	l.talk, l.hasLegs = l.g.newTalk(l.peer, l.put), false
 	l.g.mu.Unlock()
 	hello := encodeHello(holding{})
 	l.waiting.Add(int64(len(hello)))
@@ -92,7 +97,6 @@ func (l *link) put(kind byte, body []byte) error {
 // send queues a frame, or drops it and says false.
 func (l *link) send(kind byte, body []byte) bool {
 	if l.g.deps.carry != nil {
-		l.g.metrics.sent.Add(float64(frameHeader + len(body)))
 		if kind == frameBeat || kind == framePing {
 			l.owe(l.g.now())
 		}
@@ -117,7 +121,7 @@ func (l *link) send(kind byte, body []byte) bool {
 
 // answers says whether the peer has spoken lately: pings go out four times a LinkTimeout.
 func (l *link) answers(now time.Duration) bool {
-	return l.up.Load() && now-time.Duration(l.heard.Load()) < l.g.cfg.LinkTimeout*2/3
+	return l.up.Load() && now-time.Duration(l.heard.Load()) < l.g.cfg.LinkTimeout*2/3+l.g.slack()
 }
 
 func poke(ch chan struct{}) {
@@ -172,6 +176,7 @@ func (l *link) serve(ctx context.Context, conn *tls.Conn) error {
 	wg.Wait()
 	stop()
 	closeNow(conn)
+	l.owe(l.g.now())
 	l.up.Store(false)
 	l.drain()
 	poke(l.g.uneasy)
@@ -197,13 +202,14 @@ func (l *link) write(ctx context.Context, conn net.Conn) error {
 	ping := time.NewTicker(l.g.cfg.LinkTimeout / 4)
 	defer ping.Stop()
 	var beaten time.Duration
+	var frames frameWriter
 	put := func(kind byte, at time.Duration, body []byte) error {
 		if err := conn.SetWriteDeadline(time.Now().Add(l.g.cfg.LinkTimeout)); err != nil {
 			return err
 		}
 		l.written.Inc()
-		l.g.metrics.sent.Add(float64(frameHeader + len(body)))
-		_, err := conn.Write(appendFrame(nil, kind, max(at-start, 0), body))
+		n, err := conn.Write(frames.encode(kind, max(at-start, 0), body))
+		l.g.metrics.sent.Add(float64(n))
 		return err
 	}
 	for {
@@ -221,7 +227,10 @@ func (l *link) write(ctx context.Context, conn net.Conn) error {
 		case <-l.wantSync:
 			err = l.sync(put)
 		case <-ping.C:
-			if !l.speaks.Load() || l.g.now()-beaten > l.g.cfg.LinkTimeout*3/8 {
+			if l.stalled(l.g.now()) {
+				return fmt.Errorf("waiting for an answer of %s: %w", l.peer, os.ErrDeadlineExceeded)
+			}
+			if !l.speaks.Load() || l.g.now()-beaten > l.pingAfter() {
 				l.owe(l.g.now())
 				err = put(framePing, l.g.now(), nil)
 			}
@@ -232,14 +241,24 @@ func (l *link) write(ctx context.Context, conn net.Conn) error {
 	}
 }
 
+// pingAfter is how long a connection may go without a beat before a ping takes its place.
+func (l *link) pingAfter() time.Duration {
+	d := l.g.cfg.LinkTimeout * 3 / 8
+	if l.paced() {
+		d += l.g.slack()
+	}
+	return d
+}
+
 // read takes the peer's answers: pongs, requests, and proof that we are superseded.
 func (l *link) read(ctx context.Context, conn net.Conn) error {
 	start, d, shown := l.g.now(), drift{}, l.g.proofOf(conn, l.peer)
+	frames := newFrameReader(conn, l.g.cfg.MaxMessageBytes)
 	for {
-		if err := conn.SetReadDeadline(time.Now().Add(l.g.cfg.LinkTimeout)); err != nil {
+		if err := conn.SetReadDeadline(time.Now().Add(l.g.cfg.LinkTimeout + l.g.slack())); err != nil {
 			return err
 		}
-		f, err := readFrame(conn, l.g.cfg.MaxMessageBytes)
+		f, err := frames.next()
 		if err != nil {
 			if errors.Is(err, errFrame) {
 				l.g.metrics.refuse(reasonOf(err))
@@ -254,7 +273,7 @@ func (l *link) read(ctx context.Context, conn net.Conn) error {
 		}
 		held := d.delay(f.sent, now-start)
 		switch f.kind {
-		case framePong:
+		case framePong, frameCompact:
 		case frameOwn, frameRelay, frameWant:
 			l.g.metrics.refuse(refuseUnsigned)
 		case frameHello:
@@ -292,6 +311,9 @@ func (l *link) welcomed(body []byte) error {
 	a := l.g.author
 	own := holding{Owner: a.name, Epoch: a.epoch, Upto: a.sequence}
 	l.g.mu.Unlock()
+	if l.compact.Store(welcomesCompact(body, h)); l.compact.Load() {
+		l.send(frameCompact, nil) // if it is dropped, frames stay as they are
+	}
 	l.speaks.Store(true)
 	poke(l.wantSync)
 	l.g.mu.Lock()
@@ -346,6 +368,7 @@ const firstExchanges = 2
 // connectCarried makes a simulated link.
 func (l *link) connectCarried() {
 	l.talk = l.g.newTalk(l.peer, l.put)
+	l.compact.Store(true)
 	l.speaks.Store(true)
 	l.up.Store(true)
 	l.answered(l.g.now())

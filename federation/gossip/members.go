@@ -32,6 +32,8 @@ type MemberState struct {
 	// Silence is how long ago our own link last heard the peer; meaningless unless Heard.
 	Silence time.Duration
 	Heard   bool
+	// Slack is how much longer than HeartbeatInterval it may take between two beats to us.
+	Slack time.Duration
 }
 
 // memberNote is what is kept to tell how long a status has stood.
@@ -50,7 +52,7 @@ func (g *Gossip) Members() map[federation.ClusterName]MemberState {
 	out := make(map[federation.ClusterName]MemberState, len(g.peers))
 	for c := range g.peers {
 		n := g.members[c]
-		s := MemberState{Status: n.status, Since: now - n.since}
+		s := MemberState{Status: n.status, Since: now - n.since, Slack: g.slack()}
 		if n.status == "" {
 			s.Status, s.Since = Unknown, now
 		}

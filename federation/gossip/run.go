@@ -86,9 +86,18 @@ func (g *Gossip) loop(ctx, inner context.Context, wg *sync.WaitGroup, broken <-c
 	var looked time.Duration // our clock
 	exchange := time.NewTicker(g.cfg.ExchangeInterval)
 	defer exchange.Stop()
+	turn, taken := time.NewTicker(2*g.cfg.HeartbeatInterval/turns), 0
+	defer turn.Stop()
 	g.reconcile(inner, wg, cancels)
 	for {
+		var next <-chan time.Time // a small federation does not wake up for it
+		if g.large.Load() {
+			next = turn.C
+		}
 		select {
+		case <-next:
+			taken++
+			g.takeTurn(taken)
 		case <-ctx.Done():
 			return nil
 		case err := <-broken:
@@ -129,6 +138,7 @@ func (g *Gossip) reconcile(ctx context.Context, wg *sync.WaitGroup, cancels map[
 		}
 		lctx, cancel := context.WithCancel(ctx)
 		l := newLink(g, c)
+		l.turn = len(g.links) % turns
 		cancels[c], g.links[c] = cancel, l
 		if g.deps.carry != nil {
 			l.connectCarried()

@@ -8,7 +8,7 @@ import (
 
 // SWIM alone needs seconds: it waits for a member's turn to be probed, then for the
 // suspicion to stand. But every member has a connection of its own to every other one,
-// and on each a beat or ping is answered every second, at another moment for each pair.
+// and on each a beat or ping is answered every second or two, at another moment for each pair.
 // So the first unanswered one is seen soon. Who sees it tells all, as a hint; a hint
 // changes nothing but makes its reader ask for itself, at once. A member is dead when it
 // does not answer us and at least half of those whom we hear say the same. Under loss one
@@ -21,7 +21,7 @@ const (
 	// everybody is told of a silence in federations of up to so many others. In larger ones
 	// first some are, and all once enough others say the same: under loss a few hundred of
 	// 60,000 connections are always stalled, and each would be told to 250 who then ask.
-	everybody, some = 64, 8
+	everybody, some = 64, 16
 	// enough is more than one. At 5 % loss one in 150 questions has no answer in time: of 250
 	// who ask because they were told, one or two have something to tell in turn, and if all
 	// were told again by each, that would never end. Of a dead member four others are heard
@@ -48,8 +48,9 @@ func (l *link) quiet(now time.Duration) time.Duration {
 	switch asked := time.Duration(l.asked.Load()); {
 	case l.heard.Load() == 0:
 		return 0 // never heard: nothing to miss
-	case !l.up.Load():
-		// A seat that moves is back after a dial; what is gone for good stays away.
+	case !l.up.Load() && !l.g.large.Load():
+		// A seat that moves is back after a dial; what is gone for good stays away. Where beats
+		// take turns the last answer is too old to count from: one is owed since the connection's end.
 		return max(0, now-time.Duration(l.heard.Load())-l.g.cfg.SilenceAfter)
 	case asked == 0:
 		return 0
@@ -115,7 +116,7 @@ func (g *Gossip) late(now time.Duration) (out []federation.ClusterName) {
 	due := false
 	for c := range g.links {
 		v := g.archive.volumes[c]
-		if v == nil || now-v.heard <= g.cfg.HeartbeatInterval+g.cfg.SilenceAfter {
+		if v == nil || now-v.heard <= g.cfg.HeartbeatInterval+g.slack()+g.cfg.SilenceAfter {
 			continue
 		}
 		last, asked := g.asked[c]
@@ -175,6 +176,9 @@ func (g *Gossip) askAround(late []federation.ClusterName, now time.Duration) {
 	}
 	for l, held := range lack {
 		l.send(frameLack, encodeHoldings(held)) // a full queue drops, and the next second asks again
+		if l.paced() {                          // we depend on it: a stall has to show
+			l.send(framePing, nil)
+		}
 	}
 }
 

@@ -36,6 +36,7 @@ type world struct {
 	down  map[string]bool
 	due   map[time.Duration]*[]arrival // frames under way, by the millisecond in which they arrive
 	sent  int                          // frames
+	bytes int                          // of them
 	start time.Time
 }
 
@@ -43,10 +44,13 @@ type world struct {
 type lane struct {
 	from, to string
 	oneWay   time.Duration
-	last     time.Time // arrival of the latest frame, in order; under the world's lock
+	last     time.Time   // arrival of the latest frame, in order; under the world's lock
+	frames   frameWriter // the same
 }
 
-func newLane(from, to string) *lane { return &lane{from: from, to: to, oneWay: oneWay(from, to)} }
+func newLane(from, to string) *lane {
+	return &lane{from: from, to: to, oneWay: oneWay(from, to), frames: frameWriter{direction{compact: true}}}
+}
 
 // arrival is a frame that has a time to arrive at.
 type arrival struct {
@@ -80,10 +84,11 @@ func oneWay(a, b string) time.Duration {
 func (w *world) lost() bool { return w.rng.Float64() < w.loss }
 
 // stream delivers in order; a lost segment waits for its retransmission timer, doubling.
-func (w *world) stream(l *lane, size int, deliver func()) {
+func (w *world) stream(l *lane, kind byte, body []byte, deliver func()) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.sent++
+	size := len(l.frames.encode(kind, time.Since(w.start), body))
+	w.sent, w.bytes = w.sent+1, w.bytes+size
 	if w.down[l.from] || w.down[l.to] {
 		return
 	}
@@ -261,7 +266,7 @@ func (f *fleet) add(t testing.TB, ca *identitytest.CA, name string, verify func(
 		Certificate: certificate(ca.Source(testID(cfg.Cluster, identity.RoleOperator))), VerifyChain: verify,
 		carry: func(to federation.ClusterName, kind byte, body []byte) {
 			over, now := x.ways[to], time.Now()
-			f.stream(over.lane, len(body), func() {
+			f.stream(over.lane, kind, body, func() {
 				_ = over.in.take(frame{kind: kind, body: body}, time.Since(now)-over.oneWay)
 			})
 		},
@@ -281,9 +286,8 @@ func (f *fleet) add(t testing.TB, ca *identitytest.CA, name string, verify func(
 func (x *node) accepts(f *fleet, o *node) *dialled {
 	in, back := &incoming{g: x.Gossip, peer: o.cfg.Cluster}, newLane(x.name, o.name)
 	in.put = func(kind byte, body []byte) error {
-		x.metrics.sent.Add(float64(frameHeader + len(body)))
 		now := time.Now()
-		f.stream(back, len(body), func() {
+		f.stream(back, kind, body, func() {
 			o.answered(x.cfg.Cluster, frame{kind: kind, body: body}, time.Since(now)-back.oneWay)
 		})
 		return nil
@@ -467,12 +471,28 @@ func TestDeathIsKnownToAllSoonAndOnlyOfTheDead(t *testing.T) {
 
 // A quiet federation costs next to nothing: the figure idle_bytes_per_s.
 func TestIdleFederationIsQuiet(t *testing.T) {
+	for _, n := range []int{12, DefaultConfig().LargeAbove + 1, 50} {
+		synctest.Test(t, func(t *testing.T) {
+			f := newFleet(t, newWorld(0, 4), n)
+			defer f.stop()
+			f.settled(t, time.Minute)
+			got := f.idle(time.Minute)
+			t.Logf("%d clusters: %.0f bytes a second and operator", n, got)
+			if got > 1000 {
+				t.Error("at most 1000 are wanted")
+			}
+		})
+	}
+}
+
+func TestDeathIsKnownAsSoonWhereBeatsTakeTurns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFleet(t, newWorld(0, 4), 12)
+		f := newFleet(t, newWorld(0, 3), DefaultConfig().LargeAbove+2)
 		defer f.stop()
 		f.settled(t, time.Minute)
-		if got := f.idle(time.Minute); got > 1000 {
-			t.Errorf("%.0f bytes a second and operator, at most 1000 are wanted", got)
+		f.allLive(t, 10*time.Second)
+		if took := f.deadKnown(t, f.nodes[5]); took > 1500*time.Millisecond {
+			t.Errorf("all know after %s", took)
 		}
 	})
 }

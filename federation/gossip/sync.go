@@ -197,7 +197,7 @@ func (t *talk) takeBatch(body []byte, held time.Duration) error {
 func (g *Gossip) file(owner federation.ClusterName, sealed []byte, b batch, age time.Duration) (behind bool) {
 	g.mu.Lock()
 	out := g.archive.file(owner, sealed, b, age, g.now())
-	if out.news {
+	if out.news && b.count() > 0 { // a new chain alone is in no hurry
 		g.passOn(owner, b, len(sealed))
 	}
 	g.mu.Unlock()
@@ -485,6 +485,10 @@ func (g *Gossip) tellOwn() {
 // exchange sends our digest to one peer by chance.
 func (g *Gossip) exchange() {
 	g.mu.Lock()
+	if g.skipsExchange() {
+		g.mu.Unlock()
+		return
+	}
 	var up []*link
 	for _, l := range g.links {
 		if l.speaks.Load() {

@@ -3,13 +3,11 @@
 package gossip
 
 import (
-	"cmp"
 	cli "flag"
 	"fmt"
 	"os"
 	"path/filepath"
 	"runtime/debug"
-	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -154,19 +152,17 @@ type quiet struct {
 }
 
 func (f *fleet) quiet(x *node) quiet {
-	q := quiet{evidence: make(map[federation.ClusterName]liveness.Evidence, len(f.nodes)-1)}
+	q := quiet{legs: f.legs(x), evidence: make(map[federation.ClusterName]liveness.Evidence, len(f.nodes)-1)}
 	for _, o := range f.nodes {
 		if o == x {
 			continue
 		}
 		rtt := 2 * oneWay(x.name, o.name)
-		q.legs = append(q.legs, federation.Leg{To: o.cfg.Cluster, Up: true, RTT: rtt})
 		q.evidence[o.cfg.Cluster] = liveness.Evidence{
 			Self: x.cfg.Cluster, Others: len(f.nodes) - 1,
 			Paths: []routing.PathReport{{Cluster: o.cfg.Cluster, State: routing.PathUp, RTT: rtt, Silence: time.Second}},
 		}
 	}
-	slices.SortFunc(q.legs, func(a, b federation.Leg) int { return cmp.Compare(a.To, b.To) }) // as the engine tells them
 	return q
 }
 
@@ -179,7 +175,7 @@ func (q quiet) now(x *node) map[federation.ClusterName]liveness.Evidence {
 		if !heard {
 			age = -1
 		}
-		e.Member, e.Owner = liveness.Membership(members[c].Status), liveness.Owner{Age: age}
+		e.Member, e.Owner = liveness.Membership(members[c].Status), liveness.Owner{Age: age, Slack: members[c].Slack}
 		q.evidence[c] = e
 	}
 	return q.evidence

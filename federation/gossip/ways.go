@@ -91,6 +91,33 @@ func (l packedLegs) sameReach(other packedLegs) bool {
 	return true
 }
 
+// amended is the body of a frame of legs in which changes have taken the place of ours to the same
+// clusters. They have to be in our order.
+func (l packedLegs) amended(changes packedLegs) ([]byte, error) {
+	body := binary.AppendUvarint(make([]byte, 0, binary.MaxVarintLen16+len(l.data)+len(changes.data)), uint64(l.n)) //nolint:gosec // a count
+	for rest := l.data; len(rest) > 0; {
+		to, leg := firstLeg(rest)
+		rest = rest[len(leg):]
+		if len(changes.data) > 0 {
+			if next, change := firstLeg(changes.data); bytes.Equal(next, to) {
+				leg, changes.data = change, changes.data[len(change):]
+			}
+		}
+		body = append(body, leg...)
+	}
+	if len(changes.data) > 0 {
+		return nil, fmt.Errorf("%w: a change of a leg that was not told", errMalformed)
+	}
+	return body, nil
+}
+
+// firstLeg is where the first of some sound legs leads, and all its bytes.
+func firstLeg(data []byte) (to, leg []byte) {
+	c := cursor{reader{data: data}}
+	to = c.way().to
+	return to, data[:len(data)-len(c.data)]
+}
+
 // decodeLegs reads what from says of its ways, and goes on using data; each destination may
 // stand once.
 func decodeLegs(data []byte, from federation.ClusterName, lim bounds) (packedLegs, error) {

@@ -42,7 +42,7 @@ var wirePreambles = map[string]byte{"preamble-link": kindLink, "preamble-stream"
 // What the version before this one sends is what we would send, byte by byte: so each reads
 // the other.
 func TestWireIsThatOfTheFixtures(t *testing.T) {
-	names := map[string]bool{"frame-from-a-later-version": true, "frame-key": true, "frame-batch": true}
+	names := map[string]bool{"frame-from-a-later-version": true, "frame-key": true, "frame-batch": true, "frames-compact": true}
 	for _, n := range []string{"hello", "digest", "beat", "flip", "snapshot", "knot"} {
 		names["signed-"+n] = true // TestFramesOfSignedGossipAreThoseOfTheFixtures
 	}

@@ -103,6 +103,9 @@ type Evidence struct {
 type Owner struct {
 	// Age is that of its newest statement; negative if none was ever heard.
 	Age time.Duration
+	// Slack is how much longer than a second owners take between two renewals, as in large
+	// federations. It is added to how old their statements, and their word on reach, may be.
+	Slack time.Duration
 	// APIServerLost: its leader says that its API server does not answer. The leader
 	// lives, and keeps seat and feed.
 	APIServerLost bool
@@ -112,7 +115,7 @@ type Owner struct {
 }
 
 func (o Owner) heard() bool  { return o.Age >= 0 }
-func (o Owner) speaks() bool { return o.heard() && o.Age <= StatementMaxAge }
+func (o Owner) speaks() bool { return o.heard() && o.Age <= StatementMaxAge+o.Slack }
 
 // fellSilent: what it said last of its own state may have outlived it.
 func (o Owner) fellSilent() bool { return o.heard() && !o.speaks() && !o.Leased }
@@ -120,7 +123,7 @@ func (o Owner) fellSilent() bool { return o.heard() && !o.speaks() && !o.Leased 
 // gone says whether the peer's control plane is silent for long enough to help to prove its death.
 func (e Evidence) gone() bool {
 	if e.Member == MemberDead {
-		return e.Owner.Age > dyingMaxAge || !e.Owner.heard()
+		return e.Owner.Age > dyingMaxAge+e.Owner.Slack || !e.Owner.heard()
 	}
 	return !e.Owner.speaks()
 }
@@ -149,7 +152,7 @@ func (e Evidence) others(silence time.Duration, self suspicion) (h hints) {
 		case l.To == e.Self || l.Age > HintMaxAge:
 		case l.Down:
 			h.dead = append(h.dead, l.From)
-		case !l.Up || l.Age > reachMaxAge || dying && l.Age > dyingMaxAge:
+		case !l.Up || l.Age > reachMaxAge+e.Owner.Slack || dying && l.Age > dyingMaxAge:
 		case l.Age+reachLag < silence:
 			h.reach = append(h.reach, l.From)
 		default:

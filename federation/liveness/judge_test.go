@@ -98,7 +98,10 @@ func TestTruthTable(t *testing.T) {
 		"one gateway drains":                 {speaking(path(routing.PathUp, draining), up), federation.Reachable, liveness.ReasonAnswers},
 		"API server lost":                    {with(speaking(up), func(e *liveness.Evidence) { e.Owner.APIServerLost = true }), federation.ControlPlaneDown, liveness.ReasonAPIServerLost},
 		"API server lost, then the operator": {with(speaking(up), func(e *liveness.Evidence) { e.Owner = liveness.Owner{Age: old, APIServerLost: true} }), federation.ControlPlaneDown, liveness.ReasonOwnerSilent},
-		"operator silent, its lease stands":  {with(speaking(up), func(e *liveness.Evidence) { e.Owner = liveness.Owner{Age: old, Leased: true} }), federation.Reachable, liveness.ReasonGossipCut},
+		"a late beat in a large federation": {with(speaking(up), func(e *liveness.Evidence) {
+			e.Owner = liveness.Owner{Age: liveness.StatementMaxAge + 1, Slack: time.Second}
+		}), federation.Reachable, liveness.ReasonAnswers},
+		"operator silent, its lease stands": {with(speaking(up), func(e *liveness.Evidence) { e.Owner = liveness.Owner{Age: old, Leased: true} }), federation.Reachable, liveness.ReasonGossipCut},
 		"gossip lost it, its lease stands": {with(speaking(up), func(e *liveness.Evidence) {
 			e.Member, e.Owner = liveness.MemberDead, liveness.Owner{Age: never, Leased: true}
 		}), federation.Reachable, liveness.ReasonGossipCut},

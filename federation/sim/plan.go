@@ -15,6 +15,8 @@ type Config struct {
 	Seed uint64
 	// Least and Most bound the number of clusters.
 	Least, Most int
+	// Large has the few gossip as sparingly as those of a large federation do.
+	Large bool
 	// Faults is how many are drawn.
 	Faults int
 	// Warm is how long the world runs before the first fault; FaultsFor how long faults
@@ -26,7 +28,7 @@ type Config struct {
 // DefaultConfig is what `make sim` runs: some two virtual minutes.
 func DefaultConfig(seed uint64) Config {
 	return Config{
-		Seed: seed, Least: 4, Most: 7, Faults: 10,
+		Seed: seed, Least: 4, Most: 7, Large: seed%4 == 0, Faults: 10,
 		Warm: 15 * time.Second, FaultsFor: 45 * time.Second, FaultMost: 20 * time.Second, Settle: 50 * time.Second,
 	}
 }

@@ -17,6 +17,8 @@ import (
 type Quiet struct {
 	Seed     uint64
 	Clusters int
+	// Large is Config.Large.
+	Large bool
 	// Loss is the part of segments that are lost, 0 to below 1.
 	Loss float64
 	// Apart are pairs of clusters between which no gossip goes once all have met: each has the
@@ -93,7 +95,7 @@ func (q Quiet) Run(t testing.TB, found func(FalseVerdict)) error {
 
 // plan is a world with one service in each cluster and no fault, change or policy.
 func (q Quiet) plan() Plan {
-	p := Plan{Config: Config{Seed: q.Seed, Warm: meetWithin + verdictSettles, Settle: q.Length}, Clusters: q.Clusters, Gone: -1, Exports: map[federation.ServiceName][]federation.Export{}}
+	p := Plan{Config: Config{Seed: q.Seed, Large: q.Large, Warm: meetWithin + verdictSettles, Settle: q.Length}, Clusters: q.Clusters, Gone: -1, Exports: map[federation.ServiceName][]federation.Export{}}
 	rng := rand.New(rand.NewPCG(q.Seed, 0)) //nolint:gosec // a simulation
 	for c := range q.Clusters {
 		name := serviceName(rng.IntN(services))

@@ -29,8 +29,10 @@ func TestWhoIsUpIsReachableUnderLoss(t *testing.T) {
 // The first has a way to the last only by one of four others, of which none is known to have one.
 func TestWhoIsHeardByOthersOnlyIsReachableUnderLoss(t *testing.T) {
 	apart := [][2]int{{0, 5}, {1, 5}, {2, 5}, {3, 5}}
-	for _, f := range watched(t, Quiet{Seed: 1, Clusters: 6, Loss: 0.05, Apart: apart, Length: 5 * time.Minute}) {
-		t.Error(f)
+	for _, large := range []bool{false, true} {
+		for _, f := range watched(t, Quiet{Seed: 1, Clusters: 6, Large: large, Loss: 0.05, Apart: apart, Length: 5 * time.Minute}) {
+			t.Errorf("large %t: %s", large, f)
+		}
 	}
 }
 

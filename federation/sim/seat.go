@@ -63,6 +63,9 @@ func (w *World) newSeat(c int, epoch uint64) (*seat, error) {
 	id := w.identities[c]
 	cfg := gossip.DefaultConfig()
 	cfg.Federation, cfg.Cluster, cfg.Epoch = fedName, clusterName(c), epoch
+	if w.plan.Large {
+		cfg.LargeAbove = 0
+	}
 	config := id.ClientConfig(nil, "")
 	g, err := gossip.New(cfg, gossip.Deps{
 		Listener:    s.host.Listener(),
@@ -202,7 +205,7 @@ func (s *seat) evidence(t thought, reports map[int]routing.PathReport) map[feder
 		name := clusterName(c)
 		e := liveness.Evidence{
 			Self: clusterName(s.cluster), Others: s.w.plan.Clusters - 1,
-			Member: liveness.Membership(t.members[name].Status), Owner: liveness.Owner{Age: word(spoken, name)}, Legs: hints[name],
+			Member: liveness.Membership(t.members[name].Status), Owner: liveness.Owner{Age: word(spoken, name), Slack: t.members[name].Slack}, Legs: hints[name],
 		}
 		if r, ok := reports[c]; ok {
 			e.Paths = []routing.PathReport{r}

@@ -1,0 +1,132 @@
+package gossip
+
+import (
+	"errors"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/causeway-mesh/causeway/federation"
+)
+
+// inLarge is a seat of a large federation, whose peer b is of this version and c of the one before.
+// told takes the frames of one type that a peer has been sent.
+func inLarge(t *testing.T) (g *Gossip, told func(federation.ClusterName, byte) [][]byte) {
+	t.Helper()
+	g, _ = alone(t)
+	g.large.Store(true)
+	type key struct {
+		to   federation.ClusterName
+		kind byte
+	}
+	sent := map[key][][]byte{}
+	g.deps.carry = func(to federation.ClusterName, kind byte, body []byte) {
+		sent[key{to, kind}] = append(sent[key{to, kind}], body)
+	}
+	if err := errors.Join(g.links["b"].welcomed(encodeWelcome(holding{})), g.links["c"].welcomed(encodeHello(holding{}))); err != nil {
+		t.Fatal(err)
+	}
+	return g, func(to federation.ClusterName, kind byte) [][]byte {
+		defer delete(sent, key{to, kind})
+		return sent[key{to, kind}]
+	}
+}
+
+func TestPeerOfTheVersionBeforeIsToldEveryBeatInFull(t *testing.T) {
+	g, told := inLarge(t)
+	g.Publish(nil)
+	for turn := range 40 { // ten seconds
+		g.start = g.start.Add(-tick)
+		if g.takeTurn(turn); turn%4 == 0 {
+			g.heartbeat()
+		}
+	}
+	for peer, want := range map[federation.ClusterName][2]int{"b": {5, 1}, "c": {10, 0}} {
+		if got := [2]int{len(told(peer, frameBeat)), len(told(peer, frameCompact))}; got != want {
+			t.Errorf("%s: beats and switches to compact frames are %v, want %v", peer, got, want)
+		}
+	}
+}
+
+func TestLargeFederationTellsOnlyTheLegsThatHaveChanged(t *testing.T) {
+	g, told := inLarge(t)
+	reader, _ := alone(t)
+	in := &incoming{g: reader, peer: "b"}
+	legs := []federation.Leg{{To: "x", Up: true, RTT: 100 * time.Millisecond}, {To: "y", Up: true, RTT: 100 * time.Millisecond}}
+	for _, step := range []struct {
+		name   string
+		change func()
+		kind   byte // 0 is nothing
+	}{
+		{"at first", func() {}, frameLegs},
+		{"3 % further", func() { legs[0].RTT += 3 * time.Millisecond }, 0},
+		{"and 3 % more", func() { legs[0].RTT += 3 * time.Millisecond }, frameLegChanges},
+		{"lossy", func() { legs[1].Loss = 0.25 }, frameLegChanges},
+		{"down", func() { legs[1].Up, legs[1].Down = false, true }, frameLegChanges},
+		{"a new cluster", func() { legs = append(legs, federation.Leg{To: "z"}) }, frameLegs},
+		{"a new connection", g.links["b"].greet, frameLegs},
+	} {
+		step.change()
+		g.legs.sent = 1 // long ago
+		g.PublishLegs(legs)
+		if len(told("c", frameLegs)) != 1 {
+			t.Errorf("%s: the version before is not told all", step.name)
+		}
+		var kind byte
+		for _, k := range []byte{frameLegs, frameLegChanges} {
+			for _, body := range told("b", k) {
+				if kind = k; in.take(frame{kind: k, body: body}, 0) != nil {
+					t.Fatalf("%s: refused", step.name)
+				}
+			}
+		}
+		if kind != step.kind {
+			t.Errorf("%s: told by type %d, want %d", step.name, kind, step.kind)
+		}
+		held := reader.Legs()
+		for i := range held {
+			held[i].From, held[i].Age = "", 0
+		}
+		if d := cmp.Diff(legs, held); kind != 0 && d != "" {
+			t.Errorf("%s:\n%s", step.name, d)
+		}
+	}
+	earlier := &incoming{g: reader, peer: "b"}
+	if err := errors.Join(earlier.legs(encodeLegs(nil, 0), 0), in.apiServer([]byte{0})); err != nil || len(reader.Legs()) != len(legs) {
+		t.Errorf("an earlier leader's last word stands: %v, %v", reader.Legs(), err)
+	}
+	if err := in.legChanges(encodeLegs([]federation.Leg{{To: "nowhere"}}, 0), 0); !errors.Is(err, errMalformed) {
+		t.Errorf("a change of a leg that was never told: %v", err)
+	}
+}
+
+func TestDigestsAreLeftOutOnlyWhileNothingIsMissed(t *testing.T) {
+	for name, c := range map[string]struct {
+		spoil func(*Gossip)
+		want  int
+	}{
+		"all is held":        {func(*Gossip) {}, 1},
+		"a small federation": {func(g *Gossip) { g.large.Store(false) }, quietExchanges},
+		"an owner unheard":   {func(g *Gossip) { delete(g.archive.volumes, "b") }, quietExchanges},
+		"a gap":              {func(g *Gossip) { g.archive.volumes["b"].newest++ }, quietExchanges},
+		"an old snapshot": {func(g *Gossip) {
+			for n := range uint64(snapshotAfter + 1) {
+				g.archive.volumes["b"].deltas[n] = &filed{}
+			}
+		}, quietExchanges},
+	} {
+		g, told := inLarge(t)
+		for peer := range g.peers {
+			g.spoke(peer, 0)
+		}
+		c.spoil(g)
+		for range quietExchanges {
+			g.exchange()
+		}
+		if got := len(slices.Concat(told("b", frameDigest), told("c", frameDigest))); got != c.want {
+			t.Errorf("%s: %d digests, want %d", name, got, c.want)
+		}
+	}
+}
