@@ -106,6 +106,10 @@ func plumb(cfg Config, site Site) error {
 	return nil
 }
 
+// queued is how many packets may wait for the router. With the kernel's 500 a burst of connections
+// meets a loss that nobody has asked for.
+const queued = 8192
+
 // bringUp finds a device of the thread's namespace and brings it up.
 func bringUp(name string, mtu int) (netlink.Link, error) {
 	dev, err := netlink.LinkByName(name)
@@ -114,6 +118,9 @@ func bringUp(name string, mtu int) (netlink.Link, error) {
 	}
 	if err := netlink.LinkSetMTU(dev, mtu); err != nil {
 		return nil, fmt.Errorf("setting the mtu of %s: %w", name, err)
+	}
+	if err := netlink.LinkSetTxQLen(dev, queued); err != nil {
+		return nil, fmt.Errorf("setting the queue of %s: %w", name, err)
 	}
 	if err := netlink.LinkSetUp(dev); err != nil {
 		return nil, fmt.Errorf("bringing %s up: %w", name, err)
