@@ -29,8 +29,10 @@ func newSockets() (*sockets, error) {
 }
 
 // add watches one until it is closed.
-func (s *sockets) add(fd int) error {
-	return unix.EpollCtl(s.epoll, unix.EPOLL_CTL_ADD, fd, &unix.EpollEvent{Events: unix.EPOLLIN, Fd: int32(fd)}) //nolint:gosec // a descriptor
+func (s *sockets) add(fd int) error { return s.watch(unix.EPOLL_CTL_ADD, fd, unix.EPOLLIN) }
+
+func (s *sockets) watch(how, fd int, what uint32) error {
+	return unix.EpollCtl(s.epoll, how, fd, &unix.EpollEvent{Events: what, Fd: int32(fd)}) //nolint:gosec // a descriptor
 }
 
 // wait returns those that are ready, none after patience.
@@ -119,11 +121,15 @@ func (s *sockets) call(to unix.Sockaddr) error {
 	return s.add(fd)
 }
 
+func sockaddr(address string) unix.Sockaddr {
+	at := netip.MustParseAddrPort(address)
+	return &unix.SockaddrInet4{Port: int(at.Port()), Addr: at.Addr().As4()}
+}
+
 // churn keeps atOnce clients on a pair for d, each of which connects, gets one byte answered and closes.
 func (w *world) churn(p *pair, d time.Duration) (served int) {
 	w.t.Helper()
-	at := netip.MustParseAddrPort(p.address)
-	to := &unix.SockaddrInet4{Port: int(at.Port()), Addr: at.Addr().As4()}
+	to := sockaddr(p.address)
 	clients, err := newSockets()
 	if err != nil {
 		w.t.Fatal(err)

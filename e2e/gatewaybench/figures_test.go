@@ -4,6 +4,8 @@ package gatewaybench
 
 import (
 	"bufio"
+	"encoding/json"
+	"errors"
 	"flag"
 	"fmt"
 	"io"
@@ -11,6 +13,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -20,7 +23,8 @@ import (
 
 var (
 	program  = flag.String("gateway", "", "the causeway-gateway that is measured")
-	rounds   = flag.Int("rounds", 5, "how often the pairs take turns in each comparison")
+	rounds   = flag.Int("rounds", 7, "how often the pairs take turns in each comparison")
+	out      = flag.String("out", "", "directory in which each round's values are kept; empty keeps none")
 	profiles = flag.String("profiles", "", "directory for profiles of our gateways: their CPU in the last round, and their heap after it; empty is none")
 )
 
@@ -36,12 +40,23 @@ func median(vs []float64) float64 {
 	return (vs[(len(vs)-1)/2] + vs[len(vs)/2]) / 2
 }
 
-// print says each pair's median.
+// print says each pair's median, and keeps what it is made of.
 func (c costs) print(name, unit string) {
-	for _, who := range []string{"causeway", "haproxy", "nginx"} {
+	c.keep(name, unit)
+	for _, who := range []string{"causeway", "haproxy", "nginx", "direct"} {
 		if vs := c[who]; len(vs) > 0 {
 			line(name+"_"+who, median(vs), unit)
 		}
+	}
+}
+
+func (c costs) keep(name, unit string) {
+	if *out == "" {
+		return
+	}
+	data, err := json.Marshal(map[string]any{"name": name, "unit": unit, "go": runtime.Version(), "rounds": c})
+	if err := errors.Join(err, os.MkdirAll(*out, 0o755), os.WriteFile(filepath.Join(*out, "gateway-"+name+".json"), data, 0o644)); err != nil {
+		panic(err) // a figure without its samples is none
 	}
 }
 

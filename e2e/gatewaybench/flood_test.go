@@ -36,9 +36,6 @@ var floodFor = flag.Duration("flood", 10*time.Second, "how long TestBenchFlood f
 // three times as many handshakes as the ingress could answer with a core. The ingress has that
 // core to itself; who floods, clients and egress share the other one.
 func TestBenchFlood(t *testing.T) {
-	if runtime.NumCPU() < 2 {
-		t.Skip("a flood needs a core of its own")
-	}
 	stayOn(t, 0)
 	near, far := loopback, loopback
 	near.core, far.core = "0", "1"
@@ -95,6 +92,9 @@ func TestBenchFlood(t *testing.T) {
 // stayOn keeps this process, with what it starts, on one processor until the test ends.
 func stayOn(t *testing.T, core int) {
 	t.Helper()
+	if runtime.NumCPU() < 2 {
+		t.Skip("it takes two cores")
+	}
 	var one, all unix.CPUSet
 	one.Set(core)
 	if err := unix.SchedGetaffinity(0, &all); err != nil {

@@ -13,7 +13,7 @@ import (
 
 var (
 	idleConns = flag.Int("idle-conns", 9000, "connections that are idle at once")
-	only      = flag.Bool("only-ours", false, "TestBenchIdle and TestBenchFlood leave the others out")
+	only      = flag.Bool("only-ours", false, "TestBenchBurst, TestBenchIdle and TestBenchFlood leave the others out")
 	idleFor   = flag.Duration("idle-for", 30*time.Second, "how long they are idle before memory is read")
 )
 

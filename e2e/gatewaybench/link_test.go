@@ -5,13 +5,10 @@ package gatewaybench
 import (
 	"context"
 	"flag"
-	"fmt"
 	"maps"
 	"net/netip"
 	"os"
 	"slices"
-	"sync"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -21,10 +18,7 @@ import (
 
 const roundTrip = 66 * time.Millisecond
 
-var (
-	burst    = flag.Int("burst", 1000, "connections of one burst")
-	idleLink = flag.Duration("idle-link", 20*time.Second, "how long a tunnel idles before it carries 1 MiB")
-)
+var idleLink = flag.Duration("idle-link", 20*time.Second, "how long a tunnel idles before it carries 1 MiB")
 
 // newFarWorld has an emulated link of 66 ms between the pairs' ends.
 func newFarWorld(t *testing.T) *world {
@@ -106,62 +100,11 @@ func TestBenchFirstByte(t *testing.T) {
 			took[name] = append(took[name], (w.firstBytes(w.west, address)-direct).Seconds()/trip.Seconds())
 		}
 	}
+	took.keep("first_byte", "RTT")
 	line("first_byte_link", median(link), "ms")
 	for _, name := range slices.Sorted(maps.Keys(took)) {
 		line(name, median(took[name]), "RTT")
 	}
-}
-
-// TestBenchBurst: 1,000 clients at once on a pair that has served nobody yet, and again on
-// the same pair once they have gone.
-func TestBenchBurst(t *testing.T) {
-	w := newFarWorld(t)
-	for _, start := range []func() *pair{w.causeway, w.haproxy, w.nginx} {
-		p := start()
-		time.Sleep(time.Second)
-		for _, pool := range []string{"cold", "warm"} {
-			address := p.address
-			if p.early != "" {
-				address = p.early
-			}
-			before := p.cpu()
-			took, failed := w.burst(address, *burst)
-			name := fmt.Sprintf("burst_%s_", pool)
-			end := "rtts"
-			if p.name != "causeway" {
-				end = p.name + "_rtts"
-			}
-			line(name+"p50_"+end, rtts(took[len(took)/2]), "RTT")
-			line(name+"p99_"+end, rtts(took[len(took)*99/100]), "RTT")
-			line(name+"failed_"+p.name, float64(failed), "connections")
-			if failed > 0 {
-				w.explain(p)
-			}
-			line(name+"cpu_"+p.name, float64((p.cpu()-before).Microseconds())/float64(*burst), "us")
-			time.Sleep(time.Second)
-		}
-	}
-}
-
-func (w *world) burst(address string, n int) (took []time.Duration, failed int64) {
-	w.t.Helper()
-	took = make([]time.Duration, n)
-	var lost atomic.Int64
-	var wg sync.WaitGroup
-	for i := range n {
-		wg.Go(func() {
-			var err error
-			if took[i], err = w.firstByte(w.west, address); err != nil {
-				if lost.Add(1) == 1 {
-					w.t.Logf("the first of those that fail: %v", err)
-				}
-				took[i] = time.Minute // nobody's answer
-			}
-		})
-	}
-	wg.Wait()
-	slices.Sort(took)
-	return took, lost.Load()
 }
 
 // TestBenchIdleLink: 1 MiB to a client that comes after nobody has for a while. Senders use

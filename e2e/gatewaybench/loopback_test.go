@@ -18,8 +18,17 @@ var loopback = place{ip: "127.0.0.1"}
 
 // TestBenchNewConnections: 16 clients, each of which connects, gets one byte answered and
 // closes, again and again.
-func TestBenchNewConnections(t *testing.T) {
-	w := newWorld(t, loopback, loopback)
+func TestBenchNewConnections(t *testing.T) { newConnections(t, loopback, "new_conn") }
+
+// TestBenchNewConnectionsSplit is the same with both proxies of a pair on one core, and clients and
+// endpoint on the other one: what these need for each connection is not taken from the faster pair.
+func TestBenchNewConnectionsSplit(t *testing.T) {
+	stayOn(t, 0)
+	newConnections(t, place{ip: loopback.ip, core: "1"}, "new_conn_split")
+}
+
+func newConnections(t *testing.T, proxies place, name string) {
+	w := newWorld(t, proxies, proxies)
 	w.endpoint = w.answering()
 	pairs := []*pair{w.causeway(), w.haproxy(), w.nginx()}
 	cpu, rate := costs{}, costs{}
@@ -32,10 +41,10 @@ func TestBenchNewConnections(t *testing.T) {
 		rate.add(p, float64(n)/time.Since(began).Seconds())
 		cpu.add(p, float64((p.cpu()-before).Microseconds())/float64(n))
 	})
-	rate.print("new_conn_rate", "connections/s")
-	cpu.print("new_conn_cpu", "us")
-	line("new_conn_rate_ratio", min(rate.ratio("haproxy"), rate.ratio("nginx")), "ratio")
-	line("new_conn_cpu_ratio", max(cpu.ratio("haproxy"), cpu.ratio("nginx")), "ratio")
+	rate.print(name+"_rate", "connections/s")
+	cpu.print(name+"_cpu", "us")
+	line(name+"_rate_ratio", min(rate.ratio("haproxy"), rate.ratio("nginx")), "ratio")
+	line(name+"_cpu_ratio", max(cpu.ratio("haproxy"), cpu.ratio("nginx")), "ratio")
 }
 
 var bulkMiB = flag.Int("bulk-mib", 1024, "how much TestBenchBulk carries each way")

@@ -85,9 +85,6 @@ pid %s.pid;
 events { worker_connections 19000; }
 `
 
-// Where a machine's OpenSSL prefers larger curves a key exchange costs ten times as much: nginx is told
-// the one that ours uses. haproxy 2.6 cannot be told for its egress.
-//
 // nginx cannot verify a server's certificate that names no host: its egress is spared that.
 func (w *world) nginx() *pair {
 	w.t.Helper()

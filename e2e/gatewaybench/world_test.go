@@ -84,6 +84,8 @@ func (w *world) run(p place, program string, args ...string) proxy {
 		program, args = "taskset", append([]string{"-c", p.core, program}, args...)
 	}
 	cmd := exec.Command(program, args...)
+	// OpenSSL's own defaults: where a machine's prefer larger curves, a key exchange costs ten times as much.
+	cmd.Env = append(os.Environ(), "OPENSSL_CONF="+os.DevNull)
 	log := &tail{}
 	cmd.Stdout, cmd.Stderr = log, log
 	if err := p.start(cmd); err != nil {
@@ -119,6 +121,9 @@ func (l *tail) String() string { l.mu.Lock(); defer l.mu.Unlock(); return string
 
 // pids are those of the process and of its children.
 func (p proxy) pids() []int {
+	if p.pid == 0 {
+		return nil
+	}
 	pids := []int{p.pid}
 	children, _ := os.ReadFile(fmt.Sprintf("/proc/%d/task/%d/children", p.pid, p.pid))
 	for _, f := range strings.Fields(string(children)) {

@@ -1,0 +1,146 @@
+//go:build bench
+
+package gatewaybench
+
+import (
+	"cmp"
+	"errors"
+	"flag"
+	"slices"
+	"strconv"
+	"testing"
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+var burst = flag.Int("burst", 1000, "connections of one burst")
+
+// TestBenchBurst: 1,000 clients at once on a pair that has just started, and again on the same
+// pair once they have gone.
+func TestBenchBurst(t *testing.T) {
+	type figures struct{ p50, p99, cpu, failed costs }
+	pools, all := []string{"cold", "warm"}, map[string]figures{}
+	for _, pool := range pools {
+		all[pool] = figures{costs{}, costs{}, costs{}, costs{}}
+	}
+	for round := range *rounds {
+		t.Run(strconv.Itoa(round), func(t *testing.T) {
+			w := newFarWorld(t)
+			w.endpoint = w.answering()
+			pairs := []func() *pair{w.direct, w.causeway}
+			if !*only {
+				pairs = append(pairs, w.haproxy, w.nginx)
+			}
+			for _, start := range pairs {
+				p := start()
+				for _, pool := range pools {
+					time.Sleep(time.Second) // of rest
+					before, f := p.cpu(), all[pool]
+					took, failed := w.burst(cmp.Or(p.early, p.address), *burst)
+					f.cpu.add(p, float64((p.cpu()-before).Microseconds())/float64(*burst))
+					f.p50.add(p, rtts(took[len(took)/2]))
+					f.p99.add(p, rtts(took[len(took)*99/100]))
+					f.failed.add(p, float64(failed))
+					if failed > 0 && p.name == "causeway" {
+						t.Errorf("%d clients of a %s pool have failed", failed, pool)
+						w.explain(p)
+					}
+				}
+			}
+		})
+	}
+	for _, pool := range pools {
+		f, name := all[pool], "burst_"+pool
+		f.failed.print(name+"_failed", "connections")
+		f.cpu.print(name+"_cpu", "us")
+		f.p50.print(name+"_p50", "RTT")
+		f.p99.print(name+"_p99", "RTT")
+		line(name+"_p99_rtts", median(f.p99["causeway"]), "RTT")
+	}
+}
+
+// direct is no proxy at all: what clients, link and endpoint take by themselves. It needs two round trips.
+func (w *world) direct() *pair { return &pair{name: "direct", address: w.endpoint} }
+
+// burst has n clients connect as fast as one thread can, and returns how long each has waited for
+// its answer, from its connect() on. They leave when all have one.
+func (w *world) burst(address string, n int) (took []time.Duration, failed int) {
+	w.t.Helper()
+	clients, err := newSockets()
+	if err != nil {
+		w.t.Fatal(err)
+	}
+	defer clients.close()
+	c := crowd{clients, make(map[int]time.Time, n)}
+	defer c.leave()
+	if err = w.west.do(func() error { return c.come(sockaddr(address), n) }); err == nil {
+		took, err = c.answers()
+	}
+	if err != nil {
+		w.t.Fatal(err)
+	}
+	failed = n - len(took)
+	slices.Sort(took)
+	return append(took, slices.Repeat([]time.Duration{burstPatience}, failed)...), failed
+}
+
+const burstPatience = 20 * time.Second
+
+// crowd is the clients of a burst, with the moments of their connect().
+type crowd struct {
+	*sockets
+	began map[int]time.Time
+}
+
+func (c crowd) come(to unix.Sockaddr, n int) error {
+	for range n {
+		fd, err := unix.Socket(unix.AF_INET, unix.SOCK_STREAM|unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC, 0)
+		if err != nil {
+			return err
+		}
+		c.began[fd] = time.Now()
+		if err := unix.Connect(fd, to); err != nil && !errors.Is(err, unix.EINPROGRESS) {
+			return err
+		}
+		if err := c.speak(unix.EPOLL_CTL_ADD, fd); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// speak says a client's byte and watches for the answer, or for being connected if it is not yet.
+func (c crowd) speak(how, fd int) error {
+	if _, err := unix.Write(fd, []byte{doEcho}); errors.Is(err, unix.EAGAIN) {
+		return c.watch(how, fd, unix.EPOLLOUT|unix.EPOLLONESHOT)
+	}
+	return c.watch(how, fd, unix.EPOLLIN|unix.EPOLLONESHOT) // another error is read there
+}
+
+func (c crowd) answers() (took []time.Duration, err error) {
+	said := make([]byte, 1)
+	for waiting := len(c.began); waiting > 0; {
+		ready, err := c.wait(burstPatience)
+		if len(ready) == 0 {
+			return took, err
+		}
+		for _, e := range ready {
+			fd := int(e.Fd)
+			if e.Events&unix.EPOLLOUT != 0 && c.speak(unix.EPOLL_CTL_MOD, fd) == nil {
+				continue
+			}
+			if n, _ := unix.Read(fd, said); n == 1 {
+				took = append(took, time.Since(c.began[fd]))
+			}
+			waiting--
+		}
+	}
+	return took, nil
+}
+
+func (c crowd) leave() {
+	for fd := range c.began {
+		_ = unix.Close(fd)
+	}
+}
