@@ -130,9 +130,7 @@ e2e-kind: kind-prerequisites packaging-tools build ## three real kind clusters: 
 
 .PHONY: fuzz
 fuzz: ## every fuzz target for FUZZTIME each: a time (20s) or a count, such as 10000000x; FUZZ= is one package
-	@for p in $$(go list $(or $(FUZZ),./...)); do \
-	  for f in $$(go test -list '^Fuzz' $$p 2>/dev/null | grep ^Fuzz || true); do \
-	    echo "$$p $$f"; go test -run '^$$' -fuzz "^$$f$$" -fuzztime $(or $(FUZZTIME),20s) $$p; done; done
+	@hack/fuzz.sh $(or $(FUZZTIME),20s) $(or $(FUZZ),./...)
 
 .PHONY: bench
 bench: build assets ## the demo's figures; the others are bench-*
@@ -180,11 +178,11 @@ bench-beats: prerequisites ## what beats and warm tunnels cost a gateway among 2
 	@go test -tags bench -count=1 -v -timeout 60m ./gateway -run 'TestBenchBeats$$' -args -beats-peers $(or $(PEERS),249) \
 	  -beats-for $(or $(FOR),30s) $(if $(PROFILE),-beats-profile $(abspath $(PROFILE))) | $(GOSSIP_LINES)
 
-# Ours, haproxy's and nginx's, each an egress and an ingress, take turns; processor time and memory are compared. ROUNDS= (5),
+# Ours, haproxy's and nginx's, each an egress and an ingress, take turns; processor time and memory are compared. ROUNDS= (7),
 # RUN= selects (NewConnections, Bulk, Keepalive, Handshakes, Idle, FirstByte, Burst, IdleLink, Flood), PROFILE= is a directory for profiles.
 .PHONY: bench-gateway
 bench-gateway: build ## a pair of gateways beside haproxy's and nginx's (Debian's haproxy, nginx-light, libnginx-mod-stream): CPU, memory, round trips
-	@go test -tags bench -count=1 -v -timeout 90m ./e2e/gatewaybench -run '^TestBench$(RUN)' -args -gateway "$(BIN)/causeway-gateway" \
+	@go test -tags bench -count=1 -v -timeout 90m ./e2e/gatewaybench -run '^TestBench$(RUN)' -args -gateway "$(BIN)/causeway-gateway" -out "$(CURDIR)/out/bench" \
 	  $(if $(ROUNDS),-rounds $(ROUNDS)) $(if $(PROFILE),-profiles "$(abspath $(PROFILE))") | $(GOSSIP_LINES)
 
 # Three process clusters that nobody uses. FOR= is how long they are watched.
@@ -214,7 +212,7 @@ siege: build ## gateway processes are killed, stopped, replaced, and left withou
 # Two gateway processes on loopback; descriptors, goroutines and memory must return to where they were.
 .PHONY: soak
 soak: build ## 100,000 connections through two gateways, and nothing is left behind; CONNS=1000000 FOR=2h by hand
-	go test -count=1 -v -timeout 24h ./e2e/siege -run '^TestSoakLeavesNothingBehind$$' -args -soak-conns $(or $(CONNS),100000) -soak-for $(or $(FOR),0s)
+	go test -count=1 -v -timeout 24h ./e2e/siege -run '^TestSoakLeavesNothingBehind$$' -args -soak-conns $(or $(CONNS),100000) -soak-for $(or $(FOR),0s) -soak-out "$(CURDIR)/out/soak"
 
 .PHONY: lint
 lint: ## gofmt, go vet, and golangci-lint where it is installed

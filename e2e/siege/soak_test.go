@@ -1,8 +1,12 @@
 package siege_test
 
 import (
+	"errors"
 	"flag"
+	"fmt"
 	"math"
+	"os"
+	"path/filepath"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -12,8 +16,9 @@ import (
 )
 
 var (
-	soakConns = flag.Int("soak-conns", 3000, "connections that the soak makes at least")
-	soakFor   = flag.Duration("soak-for", 0, "how long the soak goes on at least")
+	soakConns = flag.Int("soak-conns", 3000, "connections that the soak makes")
+	soakFor   = flag.Duration("soak-for", 0, "the time over which they are spread; 0 is as fast as can be")
+	soakOut   = flag.String("soak-out", "", "directory for the samples of resident memory; empty keeps none")
 )
 
 // soakWidth is how many clients connect at a time.
@@ -30,13 +35,13 @@ func TestSoakLeavesNothingBehind(t *testing.T) {
 	}
 	s.awaitTraffic()
 	var failed atomic.Int64
-	churn := func(n int, until time.Time) {
-		var left atomic.Int64
-		left.Store(int64(n))
+	churn := func(n int, over time.Duration) {
+		began := time.Now()
 		var wg sync.WaitGroup
 		for range soakWidth {
 			wg.Go(func() {
-				for left.Add(-1) >= 0 || time.Now().Before(until) {
+				for i := 0; i < n; i += soakWidth {
+					<-time.After(time.Until(began.Add(over / time.Duration(n) * time.Duration(i))))
 					if _, err := s.request(t.Context()); err != nil {
 						failed.Add(1)
 						t.Log(err)
@@ -46,18 +51,24 @@ func TestSoakLeavesNothingBehind(t *testing.T) {
 		}
 		wg.Wait()
 	}
-	churn(*soakConns/10, time.Time{}) // pools are as warm as they will be
+	churn(*soakConns/10, 0) // pools are as warm as they will be
 	before := settled(t, gateways, nil)
 	began := time.Now()
-	churn(*soakConns, began.Add(*soakFor))
+	resident := weigh(gateways, func() { churn(*soakConns, *soakFor) })
 	took := time.Since(began)
 	after := settled(t, gateways, before)
 	for i, g := range gateways {
 		b, a := before[i], after[i]
 		t.Logf("%s: %v connections in %s; descriptors %v to %v, goroutines %v to %v, resident MiB %.1f to %.1f", g.cluster,
 			g.metric("causeway_gateway_connections_total"), took.Round(time.Second), b.Descriptors, a.Descriptors, b.Goroutines, a.Goroutines, b.Resident/(1<<20), a.Resident/(1<<20))
-		if grown := (a.Resident/b.Resident - 1) / math.Max(1, took.Hours()); took > 30*time.Minute && grown > 0.01 {
-			t.Errorf("%s: memory grows by %.1f %% an hour", g.cluster, 100*grown)
+		keepResident(t, g, resident[i])
+		if took < 30*time.Minute {
+			continue // too short for a slope
+		}
+		grown := hourlyGrowth(resident[i])
+		t.Logf("%s: memory grows by %.2f %% an hour", g.cluster, 100*grown)
+		if grown > 0.01 {
+			t.Errorf("%s: want at most 1 %%", g.cluster)
 		}
 	}
 	if n := failed.Load(); n > 0 {
@@ -79,4 +90,59 @@ func settled(t *testing.T, gateways []*replica, was []attack.Holding) []attack.H
 		t.Fatal(err)
 	}
 	return now
+}
+
+const weighEvery = 10 * time.Second
+
+// weigh samples each gateway's resident bytes for as long as work takes.
+func weigh(gateways []*replica, work func()) [][]float64 {
+	done := make(chan struct{})
+	go func() { defer close(done); work() }()
+	resident := make([][]float64, len(gateways))
+	for tick := time.Tick(weighEvery); ; {
+		select {
+		case <-done:
+			return resident
+		case <-tick:
+		}
+		for i, g := range gateways {
+			resident[i] = append(resident[i], g.metric("process_resident_memory_bytes"))
+		}
+	}
+}
+
+func keepResident(t *testing.T, g *replica, resident []float64) {
+	t.Helper()
+	if *soakOut == "" {
+		return
+	}
+	text := []byte("at_s,resident_bytes\n")
+	for i, r := range resident {
+		text = fmt.Appendf(text, "%.0f,%.0f\n", float64(i+1)*weighEvery.Seconds(), r)
+	}
+	if err := errors.Join(os.MkdirAll(*soakOut, 0o755), os.WriteFile(filepath.Join(*soakOut, string(g.cluster)+".csv"), text, 0o644)); err != nil {
+		t.Error(err)
+	}
+}
+
+// hourlyGrowth is the slope of the least-squares line through samples, as a part of their mean. Two
+// samples alone differ by more than is allowed, as the garbage collector comes and goes.
+func hourlyGrowth(samples []float64) float64 {
+	n := float64(len(samples))
+	var sum, covariance, variance float64
+	for i, y := range samples {
+		x := (float64(i) - (n-1)/2) * weighEvery.Hours()
+		sum, covariance, variance = sum+y, covariance+x*y, variance+x*x
+	}
+	return covariance / variance / (sum / n)
+}
+
+func TestALeakShowsInTheSlopeThroughTheNoise(t *testing.T) {
+	var samples []float64
+	for i := range int(2 * time.Hour / weighEvery) {
+		samples = append(samples, 95+2*float64(i)*weighEvery.Hours()+float64(i%7))
+	}
+	if got := hourlyGrowth(samples); math.Abs(got-0.02) > 0.001 {
+		t.Errorf("2 %% an hour are found as %v", got)
+	}
 }
