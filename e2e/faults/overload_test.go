@@ -52,7 +52,7 @@ func overload(x *strike) {
 	<-time.After(overloads)
 	healed := time.Now()
 	heal()
-	if err := x.awaitFirst(within(time.Minute)); err != nil {
+	if err := x.awaitFirst(within(wayHome)); err != nil {
 		x.t.Errorf("after the fault: %v", err)
 	}
 	cancel()

@@ -376,7 +376,7 @@ func roughLinks(x *strike) {
 	for name, r := range loads {
 		x.judgeRough(name, r.Results())
 	}
-	if err := x.awaitFirst(within(time.Minute)); err != nil {
+	if err := x.awaitFirst(within(wayHome)); err != nil {
 		x.t.Errorf("after the fault: %v", err)
 	}
 	for _, trouble := range x.offences() {

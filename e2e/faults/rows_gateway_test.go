@@ -400,8 +400,8 @@ func previousBeside(clusters ...string) func(*strike) func() {
 	}
 }
 
-// roll replaces every process of a cluster's, one after another.
-func (x *strike) roll(cluster string) {
+// rollOperators replaces a cluster's operators, one after another.
+func (x *strike) rollOperators(cluster string) {
 	x.t.Helper()
 	c := x.cluster(cluster)
 	for n := 1; n <= len(x.Operators[cluster]); n++ {
@@ -410,6 +410,13 @@ func (x *strike) roll(cluster string) {
 		x.must(x.Operators[cluster][n-1].AwaitReady(x.ctx))
 	}
 	x.leader(cluster)
+}
+
+// roll replaces every process of a cluster's, one after another.
+func (x *strike) roll(cluster string) {
+	x.t.Helper()
+	c := x.cluster(cluster)
+	x.rollOperators(cluster)
 	for n := 1; n <= len(x.Gateways[cluster]); n++ {
 		x.must(x.ReplaceGateway(x.ctx, c, n))
 	}

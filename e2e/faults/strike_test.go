@@ -32,7 +32,7 @@ const (
 	passage = 1500 * time.Millisecond
 	// lateBy is what a good request may take: two round trips of the longest way, and as much
 	// again for the machine.
-	lateBy = time.Second
+	lateBy = 600 * time.Millisecond
 )
 
 // replicas are a cluster's operators or gateways as of now.
@@ -81,6 +81,10 @@ func (x *strike) undo(end func()) func() {
 // after twice the time, up to 160 s, and rows follow each other.
 const wayHome = 4 * time.Minute
 
+// distrusted is a way home that shows it. The consumer then gets new operators, which hold nothing
+// against anybody: or most of a run would be spent in waiting.
+const distrusted = 30 * time.Second
+
 // play runs one scenario: steady load, the fault, what must be seen of it, its end, and
 // steady load again; then it checks the histories.
 func (s *stage) play(t *testing.T, sc scenario) {
@@ -119,11 +123,12 @@ func (s *stage) play(t *testing.T, sc scenario) {
 	if sc.healed != nil {
 		sc.healed(x)
 	}
-	if err := s.awaitFirst(within(time.Minute)); err != nil {
+	if err := s.awaitFirst(within(wayHome)); err != nil {
 		t.Errorf("after the fault: %v", err)
 	}
 	eventually(t, within(wayHome), x.elsewhere)
-	x.figure("back_after", time.Since(healed).Seconds(), "s")
+	back := time.Since(healed)
+	x.figure("back_after", back.Seconds(), "s")
 	<-time.After(steady)
 	cancel()
 	wg.Wait()
@@ -135,6 +140,10 @@ func (s *stage) play(t *testing.T, sc scenario) {
 		t.Error(trouble)
 	}
 	s.policies(t)
+	if back > within(distrusted) {
+		x.rollOperators(consumer)
+		eventually(t, within(30*time.Second), func() string { return x.finds(consumer, "") })
+	}
 }
 
 // judge checks one cluster's clients.
