@@ -6,12 +6,16 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 time=$1; shift
-mkdir -p out/fuzz
+out=$PWD/out/fuzz
+mkdir -p "$out"
+trap 'rm -f "$out/fuzz.test"' EXIT
 go list -f '{{.ImportPath}} {{.Dir}}' "$@" | while read -r package dir; do
-  for target in $(grep -hos '^func Fuzz[A-Za-z0-9_]*' "$dir"/*_test.go | cut -c 6-); do
-    log=out/fuzz/${package##*/}-$target.log
-    go test -gcflags=all=-d=libfuzzer=0 -gcflags="$package=-d=libfuzzer" -run '^$' -fuzz "^$target\$" -fuzztime "$time" -fuzzminimizetime 100x \
-      "$package" >"$log" 2>&1 </dev/null || { tail -n 40 "$log" >&2; exit 1; }
-    echo "${package##*/}_$target $(grep -o 'execs: [0-9]*' "$log" | tail -n 1 | cut -c 8-) inputs"
+  targets=$(grep -hos '^func Fuzz[A-Za-z0-9_]*' "$dir"/*_test.go | cut -c 6-) || continue
+  go test -c -gcflags=-d=libfuzzer -o "$out/fuzz.test" "$package"
+  for target in $targets; do
+    name=${package##*/}_$target
+    (cd "$dir" && "$out/fuzz.test" -test.run '^$' -test.fuzz "^$target\$" -test.fuzztime "$time" -test.fuzzminimizetime 100x \
+      -test.fuzzcachedir "$out/corpus/$name") >"$out/$name.log" 2>&1 </dev/null || { tail -n 40 "$out/$name.log" >&2; exit 1; }
+    echo "$name $(grep -o 'execs: [0-9]*' "$out/$name.log" | tail -n 1 | cut -c 8-) inputs"
   done
 done

@@ -83,6 +83,10 @@ func load(path string, own Owner, now time.Time) (t routing.Table, saved time.Ti
 	if err != nil {
 		return t, saved, err
 	}
+	return parse(b, own, now)
+}
+
+func parse(b []byte, own Owner, now time.Time) (t routing.Table, saved time.Time, err error) {
 	rest, ok := bytes.CutPrefix(b, []byte(format))
 	if !ok {
 		return t, saved, ErrFormat

@@ -2,11 +2,13 @@ package lasttable
 
 import (
 	"context"
+	"crypto/sha256"
 	"errors"
 	"io/fs"
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 	"time"
 
@@ -125,14 +127,11 @@ func FuzzLoad(f *testing.F) {
 		f.Fatal(err)
 	}
 	good, _ := os.ReadFile(path)
-	f.Add(good)
+	f.Add(good[:len(good)-sha256.Size])
 	f.Add([]byte(format))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		path := filepath.Join(t.TempDir(), name)
-		if err := os.WriteFile(path, b, 0o600); err != nil {
-			t.Fatal(err)
-		}
-		if got, _, err := load(path, own, time.Now()); err == nil && (got.Self != own.Cluster || got.Federation != own.Federation) {
+		sum := sha256.Sum256(b) // or no input would get as far as the table
+		if got, _, err := parse(slices.Concat(b, sum[:]), own, time.Now()); err == nil && (got.Self != own.Cluster || got.Federation != own.Federation) {
 			t.Fatalf("a table of %s was taken", got.Self)
 		}
 	})

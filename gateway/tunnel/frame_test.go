@@ -87,8 +87,13 @@ func FuzzFrames(f *testing.F) {
 				t.Fatalf("%+v became %+v, %v", o, again, err)
 			}
 		}
-		if h, err := DecodeHello(data); err == nil && !bytes.Equal(h.Append(nil), data[:len(h.Append(nil))]) {
-			t.Fatalf("%+v does not encode to what it came from", h)
+		if h, err := DecodeHello(data); err == nil {
+			if again, err := DecodeHello(h.Append(nil)); err != nil || again != h {
+				t.Fatalf("%+v became %+v, %v", h, again, err)
+			}
+			if h.Resumes = false; !bytes.HasPrefix(data, h.Append(nil)) { // other flags are a later version's
+				t.Fatalf("%+v does not encode to what it came from", h)
+			}
 		}
 		_, _ = decodePong(data)
 		_, _ = decodePing(data)
