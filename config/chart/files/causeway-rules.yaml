@@ -124,7 +124,7 @@ groups:
         annotations:
           summary: "What {{ $labels.peer }} says of its endpoints is {{ $value | humanizeDuration }} old."
           description: >-
-            Owners renew their word every second. Its operator is silent or gossip does not get through: look at both ends' operators and
+            Owners renew their word every second or two. Its operator is silent or gossip does not get through: look at both ends' operators and
             at causeway_gossip_link_up_ratio. Where a RoutingPolicy sets maxRecordAge, {{ $labels.peer }} leaves the routes at that age.
       - alert: CausewayStoreOld
         expr: max by (observer) (causeway_policystore_age_seconds and on (observer, job, instance) causeway_engine_leading == 1) > 60
