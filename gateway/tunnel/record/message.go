@@ -106,6 +106,9 @@ func ReadOffer(first []byte, serverName, protocol string) *Offer {
 	if end > len(first) || end < headerLen+randomAt+randomLen+offerLen {
 		return nil
 	}
+	if first[end-hashLen-1] != hashLen { // no binder: nearly all other hellos end here, at no cost
+		return nil
+	}
 	identity := first[end-offerLen:]
 	o := &Offer{Session: SessionID(identity), number: binary.BigEndian.Uint64(identity[len(SessionID{}):]), hello: first[headerLen:end], ahead: first[end:]}
 	want := inClear(clientHello(serverName, protocol, o.hello[randomAt:][:randomLen], o.Session, o.number))
