@@ -14,7 +14,7 @@ go list -f '{{.ImportPath}} {{.Dir}}' "$@" | while read -r package dir; do
   go test -c -gcflags=-d=libfuzzer -o "$out/fuzz.test" "$package"
   for target in $targets; do
     name=${package##*/}_$target
-    (cd "$dir" && "$out/fuzz.test" -test.run '^$' -test.fuzz "^$target\$" -test.fuzztime "$time" -test.fuzzminimizetime 100x \
+    (cd "$dir" && GOMAXPROCS=1 "$out/fuzz.test" -test.parallel "$(nproc)" -test.run '^$' -test.fuzz "^$target\$" -test.fuzztime "$time" -test.fuzzminimizetime 100x \
       -test.fuzzcachedir "$out/corpus/$name") >"$out/$name.log" 2>&1 </dev/null || { tail -n 40 "$out/$name.log" >&2; exit 1; }
     echo "$name $(grep -o 'execs: [0-9]*' "$out/$name.log" | tail -n 1 | cut -c 8-) inputs"
   done

@@ -81,6 +81,7 @@ func (d *demo) run(ctx context.Context, host *testbed.Host, out string) error {
 		return err
 	}
 	cfg := testbed.DefaultConfig()
+	cfg.WatchMemory = true
 	cfg.Bin, cfg.Dir = bin, out
 	world, err := testbed.New(cfg, testbed.Deps{Host: host, Log: slog.New(slog.DiscardHandler)})
 	if err != nil {

@@ -73,7 +73,7 @@ func TestClusterPublishesPodsAndIssuesCertificates(t *testing.T) {
 	t.Run("cert-manager issues and a mount projects it", func(t *testing.T) { certificate(ctx, t, c) })
 	t.Run("the host reaches the API server by the merged kubeconfig", func(t *testing.T) { merged(ctx, t, w) })
 	t.Run("a service account may only what RBAC grants", func(t *testing.T) { forbidden(ctx, t, c) })
-	t.Logf("peak memory %d MiB, network by %s", w.PeakMiB(), w.WAN.Kind())
+	t.Logf("memory %d MiB, network by %s", w.PeakMiB(), w.WAN.Kind())
 }
 
 func endpointSlices(ctx context.Context, t *testing.T, c *Cluster) {

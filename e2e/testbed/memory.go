@@ -12,14 +12,14 @@ import (
 )
 
 // sampleEvery is the time between two readings of memory: short enough to see a
-// start-up's peak, long enough to cost nothing.
+// start-up's peak.
 const sampleEvery = time.Second
 
 // meter keeps the peak of the memory of all processes.
 type meter struct{ peakKiB atomic.Uint64 }
 
 // PeakMiB is the highest sum so far of the proportional set sizes of all started
-// processes and this one, in MiB (rss_total_mib).
+// processes and this one, in MiB (rss_total_mib). Without Config.WatchMemory only calls of it look.
 func (w *World) PeakMiB() uint64 {
 	w.sample()
 	return w.meter.peakKiB.Load() / 1024

@@ -41,6 +41,9 @@ type Config struct {
 	Bin string
 	// Matrix is the round trips between the sites.
 	Matrix wan.Matrix
+	// WatchMemory reads the memory of all processes every second, for PeakMiB. That takes 2 % of a core
+	// for each cluster.
+	WatchMemory bool
 }
 
 // DefaultConfig is the demo's three clusters in three regions.
@@ -212,7 +215,9 @@ func (w *World) Run(ctx context.Context) error {
 	// The network outlives ctx: processes end more quickly while they can speak.
 	network, cut := context.WithCancel(context.WithoutCancel(ctx))
 	group.Go(func() error { return w.WAN.Run(network) })
-	group.Go(func() error { return w.measure(ctx) })
+	if w.cfg.WatchMemory {
+		group.Go(func() error { return w.measure(ctx) })
+	}
 	group.Go(func() error {
 		<-ctx.Done()
 		w.procs.stopAll()
