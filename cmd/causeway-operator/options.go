@@ -35,7 +35,8 @@ func defaultOptions() *options {
 		namespace:   envOr("POD_NAMESPACE", "causeway-system"),
 		podIP:       os.Getenv("POD_IP"),
 		feedAddress: ":15010", gossipAddress: ":15011", adminAddress: ":8080", logLevel: "info",
-		lease: 6 * time.Second, renew: 4 * time.Second, retry: 2 * time.Second,
+		// A standby looks after up to 2.2 times retry, and has to see both the last renewal and the lease's end.
+		lease: 6 * time.Second, renew: 4 * time.Second, retry: 750 * time.Millisecond,
 	}
 }
 

@@ -33,8 +33,13 @@ func killLeaders(x *strike) func() {
 // newLeadersMove: under new leaders a pod's word still reaches the consumer's gateways.
 func newLeadersMove(x *strike) {
 	x.setReady(false)
-	took := eventually(x.t, within(10*time.Second), x.servedBy(second))
+	limit := within(10 * time.Second)
+	eventually(x.t, 2*limit, x.servedBy(second))
+	took := time.Since(x.fault)
 	x.figure("converged_under_new_leaders", took.Seconds(), "s")
+	if took > limit {
+		x.t.Errorf("clients have moved %s after the leaders were killed, want at most %s", took, limit)
+	}
 }
 
 // setReady is what the first region's pods say of themselves.
