@@ -2,6 +2,7 @@ package egress
 
 import (
 	"context"
+	"errors"
 	"io"
 	"net"
 	"os"
@@ -138,6 +139,24 @@ func TestARequestThatItsTunnelTookAlongIsNotTheServicesFailure(t *testing.T) {
 					t.Errorf("verdict %d after %v, want %d", got, s.Cut(), c.want)
 				}
 			})
+		})
+	}
+}
+
+func TestABurstsExtraTimeIsForABusyGatewayNotForAMuteService(t *testing.T) {
+	const patience = 100 * time.Millisecond // of a budget of a minute
+	for name, c := range map[string]struct {
+		answer func(net.Conn, frame) bool
+		want   time.Duration
+	}{
+		"the gateway has not come to it": {func(net.Conn, frame) bool { return true }, time.Minute},
+		"the gateway has read it":        {pongs, 2 * patience},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			s, began := opened(t, c.answer), time.Now()
+			if _, err := (&Egress{}).await(t.Context(), s, patience, nil); !errors.Is(err, errSilence) || time.Since(began) != c.want {
+				t.Errorf("%s: %v after %s, want %s", name, err, time.Since(began), c.want)
+			}
 		})
 	}
 }
