@@ -45,6 +45,10 @@ assets: prerequisites ## build the parts of a test cluster (API server, etcd, ce
 prometheus: ## Debian's prometheus and promtool, which the tests run the dashboard with; installed where one is root
 	@hack/prometheus.sh
 
+.PHONY: proxies
+proxies:
+	@hack/proxies.sh
+
 .PHONY: demo
 demo: assets build ## three clusters in three regions, a region dies, traffic moves; ONCE=1 exits afterwards
 	@exec "$(BIN)/causeway-demo"
@@ -102,7 +106,7 @@ bench-starved: assets build ## wrong verdicts of real clusters at 5 % loss on a 
 
 # FAULT= is one of crash, blackhole, region_loss, oneway; the figures are of all that out/bench has.
 .PHONY: bench-failover
-bench-failover: build ## how long clients feel a fault of another region, haproxy in the gateways' seats beside it; fails if it is too long; RUNS= (30) FAULT=; plot in out/bench
+bench-failover: build proxies ## how long clients feel a fault of another region, haproxy in the gateways' seats beside it; fails if it is too long; RUNS= (30) FAULT=; plot in out/bench
 	@go test -tags bench -count=1 -v -timeout 60m ./e2e/failoverbench -run '^TestBenchFailover$$/$(FAULT)' -args -out "$(CURDIR)/out/bench" -runs $(or $(RUNS),30) | $(GOSSIP_LINES)
 	@go test -tags bench -count=1 -v ./e2e/failoverbench -run '^TestFailoverFigures$$' -args -out "$(CURDIR)/out/bench" | $(GOSSIP_LINES)
 
@@ -181,7 +185,7 @@ bench-beats: prerequisites ## what beats and warm tunnels cost a gateway among 2
 # Ours, haproxy's and nginx's, each an egress and an ingress, take turns; processor time and memory are compared. ROUNDS= (7),
 # RUN= selects (NewConnections, Bulk, Keepalive, Handshakes, Idle, FirstByte, Burst, IdleLink, Flood), PROFILE= is a directory for profiles.
 .PHONY: bench-gateway
-bench-gateway: build ## a pair of gateways beside haproxy's and nginx's (Debian's haproxy, nginx-light, libnginx-mod-stream): CPU, memory, round trips
+bench-gateway: build proxies ## a pair of gateways beside haproxy's and nginx's (Debian's haproxy, nginx-light, libnginx-mod-stream): CPU, memory, round trips
 	@go test -tags bench -count=1 -v -timeout 90m ./e2e/gatewaybench -run '^TestBench$(RUN)' -args -gateway "$(BIN)/causeway-gateway" -out "$(CURDIR)/out/bench" \
 	  $(if $(ROUNDS),-rounds $(ROUNDS)) $(if $(PROFILE),-profiles "$(abspath $(PROFILE))") | $(GOSSIP_LINES)
 

@@ -131,7 +131,11 @@ func (b *bench) awaitHome(t *testing.T) {
 // calibrate learns what a good request takes at each region: twice the 99th percentile.
 func (b *bench) calibrate(t *testing.T) {
 	t.Helper()
-	b.measure(first, time.Now(), time.Now().Add(2*time.Second))
+	for tries := 1; !b.measure(first, time.Now(), time.Now().Add(2*time.Second)); tries++ {
+		if tries == 20 {
+			t.Fatal("answers take no steady time: the machine is too busy to measure on")
+		}
+	}
 	b.isolate(t, true)
 	began := time.Now()
 	<-time.After(duringLong)
@@ -146,7 +150,9 @@ func (b *bench) calibrate(t *testing.T) {
 	b.awaitHome(t)
 }
 
-func (b *bench) measure(region string, from, to time.Time) {
+// measure says whether answers were steady. A limit that is learnt while everything starts would call any request good.
+func (b *bench) measure(region string, from, to time.Time) (steady bool) {
+	steady = true
 	<-time.After(time.Until(to.Add(500 * time.Millisecond))) // the load is the measurement
 	for _, s := range b.systems {
 		var served []load.Result
@@ -156,7 +162,9 @@ func (b *bench) measure(region string, from, to time.Time) {
 			}
 		}
 		s.limit[region] = 2 * load.Quantile(served, 0.99)
+		steady = steady && s.limit[region] <= 3*load.Quantile(served, 0.5)
 	}
+	return steady
 }
 
 // strike is how a fault is injected and taken back, and who serves meanwhile.
