@@ -3,8 +3,10 @@
 package gatewaybench
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
+	"errors"
 	"flag"
 	"math/rand/v2"
 	"net"
@@ -14,7 +16,6 @@ import (
 	"strconv"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -33,7 +34,7 @@ const (
 var floodFor = flag.Duration("flood", 10*time.Second, "how long TestBenchFlood floods each pair")
 
 // TestBenchFlood: clients go on while strangers, each from an address of its own, begin
-// three times as many handshakes as the ingress could answer with a core. The ingress has that
+// three times as many handshakes as our ingress could answer with a core. The ingress has that
 // core to itself; who floods, clients and egress share the other one.
 func TestBenchFlood(t *testing.T) {
 	stayOn(t, 0)
@@ -49,31 +50,43 @@ func TestBenchFlood(t *testing.T) {
 	if *only {
 		pairs = pairs[:1]
 	}
+	poll, err := newSockets()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer poll.close()
+	var rate float64 // by the capacity of ours, for all
 	for _, start := range pairs {
 		p := start()
-		flood := strangers{address: p.ingress, hello: hello(t, plain)}
+		flood := strangers{sockets: poll, to: sockaddr(p.ingress), waiting: map[int]time.Time{}, hello: hello(t, plain)}
 		if p.early != "" {
 			flood.hello = hello(t, framed)
 		}
 		before := p.receive.cpu()
 		for range handshakes {
-			flood.begin(t.Context())
+			if err := errors.Join(flood.begin(), flood.answered(time.Second)); err != nil {
+				t.Fatal(err)
+			}
 		}
 		capacity := handshakes / (p.receive.cpu() - before).Seconds()
-		flood.rate = overload * capacity
-		flood.begun.Store(0)
+		rate = cmp.Or(rate, overload*capacity)
 		calm := w.visit(p, *floodFor/2)
 		ctx, end := context.WithCancel(t.Context())
 		var work sync.WaitGroup
-		work.Go(func() { flood.run(ctx) })
+		begun := 0
+		work.Go(func() { begun, err = flood.run(ctx, rate) })
 		began := time.Now()
 		under := w.visit(p, *floodFor)
-		offered := float64(flood.begun.Load()) / time.Since(began).Seconds()
+		took := time.Since(began)
 		end()
 		work.Wait()
+		if err != nil {
+			t.Fatal(err)
+		}
+		offered := float64(begun) / took.Seconds()
 		line("flood_offered_"+p.name, offered/capacity, "x capacity")
-		if offered < 0.9*flood.rate {
-			t.Errorf("%s: invalid: %.0f handshakes/s were begun, %.0f are needed", p.name, offered, flood.rate)
+		if offered < 0.9*rate {
+			t.Errorf("%s: invalid: %.0f handshakes/s were begun, %.0f are needed", p.name, offered, rate)
 		}
 		line("flood_capacity_"+p.name, capacity, "handshakes/s")
 		line("flood_calm_p99_"+p.name, 1000*calm.p99(), "ms")
@@ -180,43 +193,75 @@ func (w *world) visit(p *pair, d time.Duration) visits {
 }
 
 // strangers begin handshakes that they will not end: one costs them a recorded
-// ClientHello, and the ingress all its public-key work.
+// ClientHello, and the ingress all its public-key work. Each goes with the first byte of the answer,
+// or after a second. They are one loop of system calls, or a core could not bring enough of them.
 type strangers struct {
-	address string
+	*sockets
+	to      unix.Sockaddr
 	hello   []byte
-	rate    float64 // a second
-	begun   atomic.Int64
+	waiting map[int]time.Time // since when
 }
 
-func (s *strangers) run(ctx context.Context) {
-	var wg sync.WaitGroup
-	defer wg.Wait()
-	busy := make(chan struct{}, 4000) // bounds descriptors
-	began := time.Now()
-	for i := 0; ctx.Err() == nil; i++ {
-		time.Sleep(time.Until(began.Add(time.Duration(float64(i) / s.rate * float64(time.Second)))))
-		select {
-		case busy <- struct{}{}:
-		case <-ctx.Done():
-			return
+// run brings so many a second until ctx ends, and returns how many those were.
+func (s *strangers) run(ctx context.Context, rate float64) (begun int, err error) {
+	defer s.giveUp(0)
+	const step, batch = 2 * time.Millisecond, 32
+	began, sweep := time.Now(), time.Tick(100*time.Millisecond)
+	for ctx.Err() == nil && err == nil {
+		due := int(rate*time.Since(began).Seconds()) - begun
+		for range min(due, batch) {
+			begun, err = begun+1, errors.Join(err, s.begin())
 		}
-		wg.Go(func() { s.begin(ctx); <-busy })
+		err = errors.Join(err, s.answered(0))
+		select {
+		case <-sweep:
+			s.giveUp(time.Second)
+		default:
+		}
+		if due < batch {
+			time.Sleep(step)
+		}
+	}
+	return begun, err
+}
+
+// begin connects from an address of its own. On loopback that is done when the call returns, unless the
+// ingress's queue is full.
+func (s *strangers) begin() error {
+	fd, err := unix.Socket(unix.AF_INET, unix.SOCK_STREAM|unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC, 0)
+	if err != nil {
+		return err
+	}
+	s.waiting[fd] = time.Now()
+	from := unix.SockaddrInet4{Addr: [4]byte{127, byte(1 + rand.IntN(250)), byte(rand.IntN(250)), byte(1 + rand.IntN(250))}} //nolint:gosec // no secret
+	if err := errors.Join(unix.Bind(fd, &from), unix.SetsockoptLinger(fd, unix.SOL_SOCKET, unix.SO_LINGER, &unix.Linger{Onoff: 1})); err != nil {
+		return err
+	}
+	_ = unix.Connect(fd, s.to) // a refusal is an answer, too
+	_, _ = unix.Write(fd, s.hello)
+	return s.add(fd)
+}
+
+// answered lets those go who have an answer, and waits so long for the first.
+func (s *strangers) answered(patience time.Duration) error {
+	ready, err := s.wait(patience)
+	for _, e := range ready {
+		s.leave(int(e.Fd))
+	}
+	return err
+}
+
+// giveUp lets those go who have waited so long.
+func (s *strangers) giveUp(after time.Duration) {
+	now := time.Now()
+	for fd, since := range s.waiting {
+		if now.Sub(since) >= after {
+			s.leave(fd)
+		}
 	}
 }
 
-// begin waits for the first byte of the answer, a second at most, and goes.
-func (s *strangers) begin(ctx context.Context) {
-	from := net.TCPAddr{IP: net.IPv4(127, byte(1+rand.IntN(250)), byte(rand.IntN(250)), byte(1+rand.IntN(250)))} //nolint:gosec // no secret
-	d := net.Dialer{LocalAddr: &from, Timeout: time.Second}
-	c, err := d.DialContext(ctx, "tcp", s.address)
-	if err != nil {
-		return
-	}
-	_ = c.(*net.TCPConn).SetLinger(0)
-	defer func() { _ = c.Close() }()
-	_ = c.SetDeadline(time.Now().Add(time.Second))
-	if _, err := c.Write(s.hello); err == nil {
-		s.begun.Add(1)
-		_, _ = c.Read(make([]byte, 1))
-	}
+func (s *strangers) leave(fd int) {
+	_ = unix.Close(fd)
+	delete(s.waiting, fd)
 }
