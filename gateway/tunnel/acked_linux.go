@@ -47,6 +47,13 @@ func countSegments(c net.Conn) (segments, bool) {
 	return segments{sent: info.Data_segs_out, resent: info.Total_retrans}, true
 }
 
+// missed says whether the peer lacks more of ours than can be on its way: what had to be sent again, or
+// the answers to three beats.
+func missed(c net.Conn) bool {
+	info := tcpInfo(c)
+	return info != nil && (info.Unacked >= 3 || info.Unacked > 0 && (info.Retransmits > 0 || info.Retrans > 0))
+}
+
 // segmentsIn is how many segments with data have come, repeated ones included; 0 when that is not known.
 func segmentsIn(c net.Conn) uint32 {
 	if info := tcpInfo(c); info != nil {

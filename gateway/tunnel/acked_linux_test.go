@@ -2,6 +2,7 @@ package tunnel
 
 import (
 	"errors"
+	"io"
 	"net"
 	"sync"
 	"sync/atomic"
@@ -156,6 +157,30 @@ func TestPeerWhoseKernelRepeatsItselfDoesNotHearUs(t *testing.T) {
 	for began := time.Now(); !p.heardSince(); time.Sleep(10 * time.Millisecond) {
 		if time.Since(began) > 30*time.Second {
 			t.Fatal("its retransmissions are not noticed")
+		}
+	}
+}
+
+func TestPeerThatGivesUpWithoutOurAnswersDoesNotHearUs(t *testing.T) {
+	for lost, want := range map[uint16]bool{0: false, 1000: true} {
+		near, far := loopback(t)
+		raw, err := far.SyscallConn()
+		if err == nil && lost > 0 {
+			err = sever.Lose(raw, lost)
+		}
+		if _, wrote := near.Write([]byte("x")); errors.Join(err, wrote) != nil {
+			t.Fatal(err, wrote)
+		}
+		for !acknowledged(near) && unacknowledged(near) == 0 {
+			time.Sleep(10 * time.Millisecond)
+		}
+		now := func() time.Duration { return time.Second + 1 }
+		p, beat := NewPath(Key{}, DefaultPathConfig(), PathDeps{Now: now}), New(near, Config{}, Hooks{}, now)
+		p.sign(time.Second)
+		beat.peer.Store(&Hello{Purpose: ForBeats})
+		beat.ended(io.EOF)
+		if p.PeerBeatsEnd(beat); p.heardSince() != want {
+			t.Errorf("%d of 1,000 lost: unheard is %t", lost, !want)
 		}
 	}
 }

@@ -2,6 +2,7 @@ package tunnel
 
 import (
 	"errors"
+	"io"
 	"syscall"
 	"time"
 )
@@ -33,7 +34,16 @@ func (p *Path) heardSince() bool {
 	}
 	due := time.Duration(last) + p.signEvery() + 2*p.RTT() + unheardMargin
 	p.listen()
-	return p.peerHeard > due
+	return p.peerHeard > due || p.peerGaveUp > time.Duration(last)
+}
+
+// ended closes a tunnel that can be read no further. A peer that beats fast gives up before its kernel
+// repeats anything; but its goodbye says what it has got of ours.
+func (t *Tunnel) ended(cause error) {
+	if h, _ := t.Peer(); h.Purpose == ForBeats && errors.Is(cause, io.EOF) {
+		t.unheard.Store(missed(rawConn(t.conn)))
+	}
+	t.Close(cause)
 }
 
 // arrivals is how many segments with data had come on a connection at some moment of our clock.
@@ -78,6 +88,9 @@ func (p *Path) PeerBeatsEnd(t *Tunnel) {
 	_, known := p.peerBeats[t]
 	delete(p.peerBeats, t)
 	p.peerHeard = max(p.peerHeard, time.Duration(t.heard.Load()))
+	if t.unheard.Load() {
+		p.peerGaveUp = p.deps.Now()
+	}
 	if known && len(p.peerBeats) == 0 {
 		p.watchSole()
 	}

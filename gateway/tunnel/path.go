@@ -95,6 +95,7 @@ type Path struct {
 	loss        lossMeter
 	peerBeats   map[*Tunnel]arrivals // beat connections that the peer dialled
 	peerHeard   time.Duration        // our clock, no later than something has last come on one of them
+	peerGaveUp  time.Duration        // our clock, when it last ended one for want of our answers
 	draining    bool
 	stays       time.Duration // our clock, when the latest beat connection began whose peer did not say that it is going
 	doubted     bool          // somebody will look again whether silence has become death

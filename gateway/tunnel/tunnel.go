@@ -80,6 +80,7 @@ type Tunnel struct {
 	lastUsed atomic.Int64 // our clock, when a stream last ended
 	heard    atomic.Int64 // our clock, when the last byte came
 
+	unheard    atomic.Bool // the peer has ended its beat without having got our last answers
 	delivering atomic.Bool // the reader waits for our local end
 
 	// The reader's: whether HELLO has come, the header in work, and room for what has come
@@ -127,7 +128,7 @@ func (t *Tunnel) Run(ctx context.Context) error {
 	stop := context.AfterFunc(ctx, func() { t.Close(context.Cause(ctx)) })
 	defer stop()
 	t.kick()
-	t.Close(t.read())
+	t.ended(t.read())
 	t.work.Wait()
 	return t.Err()
 }
