@@ -28,6 +28,7 @@ const soakWidth = 16
 // they were, and memory has not grown. `make soak` makes 100,000.
 func TestSoakLeavesNothingBehind(t *testing.T) {
 	s := newSiege(t)
+	s.ca.LeafLifetime = time.Hour + *soakFor // nobody renews them
 	gateways := []*replica{s.start("eu-west", "gw-1", nil), s.start("us-east", "gw-1", nil)}
 	s.join(gateways...)
 	for _, g := range gateways {
