@@ -147,7 +147,7 @@ bench-wan: prerequisites ## what the link emulator carries; also builds bin/caus
 
 # Virtual time throughout: the figures do not depend on the machine, footprint's apart. FLIPS and KILLS make it longer.
 GOSSIP_BENCH = go test -tags bench -count=1 -v -timeout 60m ./federation/gossip
-GOSSIP_LINES = grep --line-buffered -E '^([a-z_0-9]+ [0-9.e-]+ [A-Za-z/]+|(--- )?FAIL.*|panic.*|    .*_test.go.*)$$'
+GOSSIP_LINES = grep --line-buffered -E '^([a-z_0-9]+ [0-9.e-]+ [A-Za-z/%]+|(--- )?FAIL.*|panic.*|    .*_test.go.*)$$'
 
 .PHONY: bench-gossip
 bench-gossip: prerequisites ## how fast a flip and a death are known at 12, 50 and 250 clusters, memberlist beside it; samples in out/bench
@@ -182,12 +182,12 @@ bench-beats: prerequisites ## what beats and warm tunnels cost a gateway among 2
 	@go test -tags bench -count=1 -v -timeout 60m ./gateway -run 'TestBenchBeats$$' -args -beats-peers $(or $(PEERS),249) \
 	  -beats-for $(or $(FOR),30s) $(if $(PROFILE),-beats-profile $(abspath $(PROFILE))) | $(GOSSIP_LINES)
 
-# Ours, haproxy's and nginx's, each an egress and an ingress, take turns; processor time and memory are compared. ROUNDS= (7),
+# Ours, haproxy's and nginx's, each an egress and an ingress, take turns; processor time and memory are compared. ROUNDS= (7), BURST= (1000),
 # RUN= selects (NewConnections, Bulk, Keepalive, Handshakes, Idle, FirstByte, Burst, IdleLink, Flood), PROFILE= is a directory for profiles.
 .PHONY: bench-gateway
 bench-gateway: build proxies ## a pair of gateways beside haproxy's and nginx's (Debian's haproxy, nginx-light, libnginx-mod-stream): CPU, memory, round trips
 	@go test -tags bench -count=1 -v -timeout 90m ./e2e/gatewaybench -run '^TestBench$(RUN)' -args -gateway "$(BIN)/causeway-gateway" -out "$(CURDIR)/out/bench" \
-	  $(if $(ROUNDS),-rounds $(ROUNDS)) $(if $(PROFILE),-profiles "$(abspath $(PROFILE))") | $(GOSSIP_LINES)
+	  $(if $(ROUNDS),-rounds $(ROUNDS)) $(if $(BURST),-burst $(BURST)) $(if $(PROFILE),-profiles "$(abspath $(PROFILE))") | $(GOSSIP_LINES)
 
 # Three process clusters that nobody uses. FOR= is how long they are watched.
 .PHONY: bench-idle

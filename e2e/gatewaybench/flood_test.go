@@ -84,7 +84,7 @@ func TestBenchFlood(t *testing.T) {
 			t.Fatal(err)
 		}
 		offered := float64(begun) / took.Seconds()
-		line("flood_offered_"+p.name, offered/capacity, "x capacity")
+		line("flood_offered_"+p.name, offered/capacity, "capacities")
 		if offered < 0.9*rate {
 			t.Errorf("%s: invalid: %.0f handshakes/s were begun, %.0f are needed", p.name, offered, rate)
 		}
