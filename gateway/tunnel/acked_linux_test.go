@@ -4,6 +4,7 @@ import (
 	"errors"
 	"io"
 	"net"
+	"runtime"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -127,6 +128,13 @@ func TestAStreamIsResetWhenItsNearEndIsDead(t *testing.T) {
 	serves.Probe(time.Hour)
 	if err := serves.Err(); err != nil {
 		t.Fatalf("the stream was given up after a second: %v", err)
+	}
+	for writing := true; writing; runtime.Gosched() { // RESET is not said while a probe's PING is being written
+		serves.wmu.Lock()
+		serves.mu.Lock()
+		writing = serves.flushing
+		serves.mu.Unlock()
+		serves.wmu.Unlock()
 	}
 	later.Store(int64(deadAfter))
 	serves.Probe(time.Hour)
