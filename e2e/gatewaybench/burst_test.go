@@ -4,14 +4,11 @@ package gatewaybench
 
 import (
 	"cmp"
-	"errors"
 	"flag"
 	"slices"
 	"strconv"
 	"testing"
 	"time"
-
-	"golang.org/x/sys/unix"
 )
 
 var burst = flag.Int("burst", 1000, "connections of one burst")
@@ -67,16 +64,9 @@ func (w *world) direct() *pair { return &pair{name: "direct", address: w.endpoin
 // its answer, from its connect() on. They leave when all have one.
 func (w *world) burst(address string, n int) (took []time.Duration, failed int) {
 	w.t.Helper()
-	clients, err := newSockets()
-	if err != nil {
-		w.t.Fatal(err)
-	}
-	defer clients.close()
-	c := crowd{clients, make(map[int]time.Time, n)}
+	c := w.newCrowd(address, n)
 	defer c.leave()
-	if err = w.west.do(func() error { return c.come(sockaddr(address), n) }); err == nil {
-		took, err = c.answers()
-	}
+	took, err := c.answers()
 	if err != nil {
 		w.t.Fatal(err)
 	}
@@ -93,47 +83,46 @@ type crowd struct {
 	began map[int]time.Time
 }
 
-func (c crowd) come(to unix.Sockaddr, n int) error {
-	for range n {
-		fd, err := unix.Socket(unix.AF_INET, unix.SOCK_STREAM|unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC, 0)
-		if err != nil {
-			return err
-		}
-		c.began[fd] = time.Now()
-		if err := unix.Connect(fd, to); err != nil && !errors.Is(err, unix.EINPROGRESS) {
-			return err
-		}
-		if err := c.speak(unix.EPOLL_CTL_ADD, fd); err != nil {
-			return err
-		}
+// newCrowd has n clients connect and say a byte.
+func (w *world) newCrowd(address string, n int) crowd {
+	w.t.Helper()
+	clients, err := newSockets()
+	if err != nil {
+		w.t.Fatal(err)
 	}
-	return nil
-}
-
-// speak says a client's byte and watches for the answer, or for being connected if it is not yet.
-func (c crowd) speak(how, fd int) error {
-	if _, err := unix.Write(fd, []byte{doEcho}); errors.Is(err, unix.EAGAIN) {
-		return c.watch(how, fd, unix.EPOLLOUT|unix.EPOLLONESHOT)
+	c, to := crowd{clients, make(map[int]time.Time, n)}, sockaddr(address)
+	err = w.west.do(func() error {
+		for range n {
+			began := time.Now()
+			fd, err := c.call(to)
+			if err != nil {
+				return err
+			}
+			c.began[fd] = began
+		}
+		return nil
+	})
+	if err != nil {
+		c.leave()
+		w.t.Fatal(err)
 	}
-	return c.watch(how, fd, unix.EPOLLIN|unix.EPOLLONESHOT) // another error is read there
+	return c
 }
 
 func (c crowd) answers() (took []time.Duration, err error) {
-	said := make([]byte, 1)
 	for waiting := len(c.began); waiting > 0; {
 		ready, err := c.wait(burstPatience)
 		if len(ready) == 0 {
 			return took, err
 		}
 		for _, e := range ready {
-			fd := int(e.Fd)
-			if e.Events&unix.EPOLLOUT != 0 && c.speak(unix.EPOLL_CTL_MOD, fd) == nil {
-				continue
+			over, served := c.outcome(e)
+			if served {
+				took = append(took, time.Since(c.began[int(e.Fd)]))
 			}
-			if n, _ := unix.Read(fd, said); n == 1 {
-				took = append(took, time.Since(c.began[fd]))
+			if over {
+				waiting--
 			}
-			waiting--
 		}
 	}
 	return took, nil
@@ -141,6 +130,7 @@ func (c crowd) answers() (took []time.Duration, err error) {
 
 func (c crowd) leave() {
 	for fd := range c.began {
-		_ = unix.Close(fd)
+		hangUp(fd)
 	}
+	c.close()
 }

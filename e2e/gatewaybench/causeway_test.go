@@ -34,7 +34,7 @@ func (w *world) causeway() *pair {
 	for _, sp := range []federation.ServicePort{safePort, earlyPort} {
 		served[sp] = routing.Served{Port: sp, Endpoints: []string{w.endpoint}}
 	}
-	tiers := []routing.Tier{{Region: "east", Targets: []routing.Target{{Cluster: east, Weight: 1}}}}
+	tiers := []routing.Tier{{Region: "east", Targets: []routing.Target{{Cluster: east, Weight: 1, Share: 1000}}}}
 	westListen := net.JoinHostPort(w.west.ip, portOf(back))
 	p.receive = w.gateway(w.east, east, ingress, routing.Table{Peers: peer(west, westListen), Served: served})
 	p.egress = w.gateway(w.west, west, westListen, routing.Table{Peers: peer(east, ingress), Routes: map[federation.ServicePort]routing.Route{

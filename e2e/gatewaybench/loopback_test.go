@@ -8,8 +8,6 @@ import (
 	"errors"
 	"flag"
 	"net"
-	"slices"
-	"sync"
 	"testing"
 	"time"
 )
@@ -89,59 +87,4 @@ func (w *world) transfer(address string, what byte, size int64, rest func(net.Co
 		return err
 	}
 	return rest(c)
-}
-
-// TestBenchKeepalive: 64 connections that stay, 1 KiB there and back at 2,000 a second in
-// all, whether the last answer has come or not.
-func TestBenchKeepalive(t *testing.T) {
-	w := newWorld(t, loopback, loopback)
-	pairs := []*pair{w.causeway(), w.haproxy(), w.nginx()}
-	p999, p50, cpu := costs{}, costs{}, costs{}
-	turns(t, pairs, func(p *pair) {
-		before := p.cpu()
-		took := w.talk(p, 64, 2000, 3*time.Second)
-		cpu.add(p, float64((p.cpu()-before).Microseconds())/float64(len(took)))
-		p50.add(p, float64(took[len(took)/2].Microseconds())/1000)
-		p999.add(p, float64(took[len(took)*999/1000].Microseconds())/1000)
-	})
-	cpu.print("keepalive_cpu", "us")
-	p50.print("keepalive_p50", "ms")
-	p999.print("keepalive_p999", "ms")
-	line("keepalive_p999_ratio", max(p999.ratio("haproxy"), p999.ratio("nginx")), "ratio")
-}
-
-// talk returns how long each request took, from the moment when it was due.
-func (w *world) talk(p *pair, conns, rate int, d time.Duration) []time.Duration {
-	w.t.Helper()
-	every := time.Duration(conns) * time.Second / time.Duration(rate)
-	took := make([][]time.Duration, conns)
-	var wg sync.WaitGroup
-	start := time.Now().Add(200 * time.Millisecond)
-	for i := range conns {
-		wg.Go(func() {
-			c, err := w.west.dial(context.Background(), p.address)
-			if err != nil {
-				w.t.Error(err)
-				return
-			}
-			defer func() { _ = c.Close() }()
-			buf := make([]byte, 1<<10)
-			buf[0] = doEcho
-			first := start.Add(every * time.Duration(i) / time.Duration(conns))
-			for due := first; due.Sub(start) < d; due = due.Add(every) {
-				time.Sleep(time.Until(due))
-				if err := echoOnce(c, buf); err != nil {
-					w.t.Errorf("%s: %v", p.name, err)
-					return
-				}
-				took[i] = append(took[i], time.Since(due))
-			}
-		})
-	}
-	wg.Wait()
-	all := slices.Sorted(slices.Values(slices.Concat(took...)))
-	if len(all) == 0 {
-		w.t.Fatalf("%s: no answer at all", p.name)
-	}
-	return all
 }

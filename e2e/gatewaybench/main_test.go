@@ -5,6 +5,7 @@ package gatewaybench
 import (
 	"fmt"
 	"os"
+	"runtime"
 	"testing"
 
 	"github.com/vishvananda/netlink"
@@ -21,6 +22,7 @@ func TestMain(m *testing.M) {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}
+	runtime.GOMAXPROCS(runtime.GOMAXPROCS(0) + loops)
 	go starter()
 	os.Exit(m.Run())
 }
