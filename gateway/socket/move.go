@@ -2,7 +2,6 @@ package socket
 
 import (
 	"errors"
-	"io"
 	"os"
 
 	"golang.org/x/sys/unix"
@@ -47,17 +46,29 @@ func (c *Conn) drain(pipe int, n int64) (int64, error) {
 		}
 		got, err := splice(c.fd, pipe, n)
 		c.release()
-		c.more = !errors.Is(err, unix.EAGAIN)
 		switch {
-		case !c.more:
+		case got == 0 && (err == nil || errors.Is(err, unix.EAGAIN)):
+			got, err = c.step(pipe)
 		case err != nil:
 			return 0, fail("read", os.NewSyscallError("splice", err))
-		case got == 0:
-			return 0, io.EOF
-		default:
-			return got, nil
+		}
+		if c.more = !errors.Is(err, unix.EAGAIN); c.more {
+			return got, err
 		}
 	}
+}
+
+// step brings one byte to an empty pipe by a read. splice never goes past an urgent byte, and takes
+// it for the end if one has come behind it.
+func (c *Conn) step(pipe int) (int64, error) {
+	var one [1]byte
+	if _, err := c.Take(one[:]); err != nil {
+		return 0, err
+	}
+	if _, err := unix.Write(pipe, one[:]); err != nil {
+		return 0, os.NewSyscallError("write", err)
+	}
+	return 1, nil
 }
 
 // splice is told to the scheduler: it moves a lot at once.
