@@ -27,12 +27,13 @@ func call(number, a, b, c, d, e uintptr) (int, error) {
 	}
 }
 
+// read and write are recv and send, which go past the file system.
 func read(fd int, p []byte) (int, error) {
-	return call(unix.SYS_READ, uintptr(fd), uintptr(unsafe.Pointer(unsafe.SliceData(p))), uintptr(len(p)), 0, 0)
+	return call(unix.SYS_RECVFROM, uintptr(fd), uintptr(unsafe.Pointer(unsafe.SliceData(p))), uintptr(len(p)), 0, 0)
 }
 
 func write(fd int, p []byte) (int, error) {
-	return call(unix.SYS_WRITE, uintptr(fd), uintptr(unsafe.Pointer(unsafe.SliceData(p))), uintptr(len(p)), 0, 0)
+	return call(unix.SYS_SENDTO, uintptr(fd), uintptr(unsafe.Pointer(unsafe.SliceData(p))), uintptr(len(p)), unix.MSG_NOSIGNAL, 0)
 }
 
 // writeAll writes the first pieces, as many as the kernel takes at once.
@@ -88,6 +89,15 @@ func unwatch(epoll, fd int) {
 func happened(epoll int, got []unix.EpollEvent) int {
 	n, _ := call(unix.SYS_EPOLL_PWAIT, uintptr(epoll), uintptr(unsafe.Pointer(unsafe.SliceData(got))), uintptr(len(got)), 0, 0)
 	return n
+}
+
+// readable says whether a read may bring something, an end or an error included, and takes none of it.
+func readable(fd int) bool {
+	var now unix.Timespec
+	what := unix.PollFd{Fd: int32(fd), Events: unix.POLLIN} //nolint:gosec // a descriptor
+	// Not by call, which would move both to the heap.
+	n, _, errno := syscall.RawSyscall6(unix.SYS_PPOLL, uintptr(unsafe.Pointer(&what)), 1, uintptr(unsafe.Pointer(&now)), 0, 0, 0)
+	return n > 0 || errno != 0
 }
 
 // begin begins to connect.

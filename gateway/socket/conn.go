@@ -20,12 +20,15 @@ type Conn struct {
 	calls   atomic.Int32 // under way, and closing once nobody may begin another one
 	in      side
 	out     side
-	more    bool // the reader's: the last read may have left something
-	lasts   bool // others have descriptors of the same socket
-	fresh   bool // the writer's: dialled, and not written to yet
-	clogged bool // the writer's: it had to wait once
-	calm    bool // the writer's: small writes still wait for what is on its way
-	age     age  // guarded by all's lock
+	more    bool     // the reader's: the last read may have left something
+	lasts   bool     // others have descriptors of the same socket
+	fresh   bool     // the writer's: dialled, and not written to yet
+	clogged bool     // the writer's: it had to wait once
+	calm    bool     // the writer's: small writes still wait for what is on its way
+	age     age      // guarded by all's lock
+	watched uint32   // the events that all is told of; guarded by its lock
+	reads   uint8    // the reader's: those that have brought something, up to talkative
+	file    *os.File // has the descriptor since the reader has moved over; set during a call
 }
 
 const closing = 1 << 30
@@ -65,6 +68,14 @@ func (c *Conn) Close() error {
 
 // Await returns once there may be something to read, an end or an error included.
 func (c *Conn) Await() error {
+	if c.reads == talkative && c.file == nil {
+		c.moveOver()
+	}
+	if d := c.in.direct; d != nil {
+		err := d.await(&c.in, c.more)
+		c.more = false
+		return fail("read", err)
+	}
 	odd, err := c.in.wait(c.more)
 	if err != nil {
 		return fail("read", err) // what is left stays so: the kernel has said it
@@ -73,7 +84,16 @@ func (c *Conn) Await() error {
 	return nil
 }
 
-// Take reads what has come, after Await. It is unix.EAGAIN if that is nothing.
+// Notify is Await for a reader who waits for other things too: from now on bell is sent to, unless
+// it is full, whenever there may be something to read. The reader then takes until nothing is left.
+// Nil ends that. It is for a connection's first bytes: Await must not have brought any.
+func (c *Conn) Notify(bell chan<- struct{}) {
+	c.in.mu.Lock()
+	defer c.in.mu.Unlock()
+	c.in.bell = bell
+}
+
+// Take reads what has come, and never waits. It is unix.EAGAIN if that is nothing.
 func (c *Conn) Take(p []byte) (int, error) {
 	if err := c.hold(); err != nil {
 		return 0, fail("read", err)
@@ -90,7 +110,7 @@ func (c *Conn) Take(p []byte) (int, error) {
 		c.more = true // it will be so for ever
 		return 0, io.EOF
 	}
-	c.more = c.more || n == len(p)
+	c.more, c.reads = c.more || n == len(p), min(c.reads+1, talkative)
 	return n, nil
 }
 

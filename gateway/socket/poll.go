@@ -26,10 +26,7 @@ type poll struct {
 
 // What is watched of a connection: whether it can be written to only once it could not, for a new one
 // always can, and saying so would wake somebody up.
-const (
-	incoming = unix.EPOLLIN | unix.EPOLLRDHUP | unix.EPOLLPRI | unix.EPOLLET
-	both     = incoming | unix.EPOLLOUT
-)
+const incoming = unix.EPOLLIN | unix.EPOLLRDHUP | unix.EPOLLPRI | unix.EPOLLET
 
 // add makes a connection of a socket that does not block.
 func (p *poll) add(c *Conn) error {
@@ -45,7 +42,7 @@ func (p *poll) add(c *Conn) error {
 	for c.fd >= len(p.conns) {
 		p.conns = append(p.conns, make([]*Conn, max(64, len(p.conns)))...)
 	}
-	p.conns[c.fd] = c
+	p.conns[c.fd], c.watched = c, incoming
 	if err := watch(p.epoll, unix.EPOLL_CTL_ADD, c.fd, incoming); err != nil {
 		p.conns[c.fd] = nil
 		return err
@@ -98,6 +95,10 @@ func (p *poll) drop(c *Conn) {
 	if c.lasts {
 		unwatch(p.epoll, c.fd) // else the kernel does, with the last descriptor
 	}
+	if c.file != nil {
+		_ = c.file.Close() // which ends the wait of its reader
+		return
+	}
 	shut(c.fd)
 }
 
@@ -123,7 +124,15 @@ func (p *poll) clogged(c *Conn) error {
 		return nil
 	}
 	c.clogged = true
-	return watch(p.epoll, unix.EPOLL_CTL_MOD, c.fd, both) // which tells at once of what is so already
+	return p.rewatch(c, unix.EPOLLOUT, 0)
+}
+
+// rewatch changes what is watched of a connection, whose descriptor the caller holds.
+func (p *poll) rewatch(c *Conn, more, less uint32) error {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	c.watched = c.watched&^less | more
+	return watch(p.epoll, unix.EPOLL_CTL_MOD, c.fd, c.watched) // which tells at once of what is so already
 }
 
 // look tells of all that has happened.

@@ -15,7 +15,9 @@ type side struct {
 	late   bool // the deadline is over
 	closed bool
 	change sync.Cond
-	timer  *time.Timer // of the deadline; nil is none
+	direct *direct         // where the reader waits instead; it sets that itself, and nil is here
+	bell   chan<- struct{} // see Conn.Notify
+	timer  *time.Timer     // of the deadline; nil is none
 }
 
 func (s *side) init() { s.change.L = &s.mu }
@@ -42,18 +44,33 @@ func (s *side) wait(more bool) (odd bool, err error) {
 func (s *side) tell(odd bool) {
 	s.mu.Lock()
 	s.told, s.odd = true, s.odd || odd
+	s.ring()
 	s.mu.Unlock()
 	s.change.Signal()
+}
+
+func (s *side) ring() {
+	select {
+	case s.bell <- struct{}{}:
+	default:
+	}
 }
 
 func (s *side) close() {
 	s.mu.Lock()
 	s.closed = true
+	s.ring()
 	if s.timer != nil {
 		s.timer.Stop()
 	}
 	s.mu.Unlock()
 	s.change.Signal()
+}
+
+func (s *side) expire() {
+	s.late = true
+	s.change.Signal()
+	s.direct.interrupt()
 }
 
 // until sets the deadline; zero is none.
@@ -67,7 +84,7 @@ func (s *side) until(t time.Time) {
 	rest := time.Until(t)
 	s.late = !t.IsZero() && rest <= 0
 	if s.late {
-		s.change.Signal()
+		s.expire()
 	}
 	if t.IsZero() || s.late || s.closed {
 		return
@@ -77,8 +94,7 @@ func (s *side) until(t time.Time) {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		if s.timer == timer {
-			s.late = true
-			s.change.Signal()
+			s.expire()
 		}
 	})
 	s.timer = timer

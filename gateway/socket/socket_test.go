@@ -99,168 +99,184 @@ func TestAllThatIsSaidArrivesAndThenTheEnd(t *testing.T) {
 
 // The kernel tells of both in one event, and never again.
 func TestAnEndThatComesWithTheLastBytesIsSeen(t *testing.T) {
-	for name, end := range map[string]struct {
-		how  func(*Conn)
-		want error
-	}{
-		"end":   {func(c *Conn) { _ = c.Close() }, io.EOF},
-		"reset": {func(c *Conn) { _ = c.SetLinger(0); _ = c.Close() }, unix.ECONNRESET},
-	} {
-		t.Run(name, func(t *testing.T) {
-			for range 100 {
-				near, far := pair(t)
-				go func() { _, _ = near.Write([]byte("last")); end.how(near) }()
-				_ = far.SetReadDeadline(time.Now().Add(time.Minute))
-				_, err := io.Copy(io.Discard, struct{ io.Reader }{far})
-				if end.want == io.EOF && err != nil || end.want != io.EOF && !errors.Is(err, end.want) {
-					t.Fatalf("it ended with %v, want %v", err, end.want)
+	eitherWay(t, func(t *testing.T, pair pairs) {
+		for name, end := range map[string]struct {
+			how  func(*Conn)
+			want error
+		}{
+			"end":   {func(c *Conn) { _ = c.Close() }, io.EOF},
+			"reset": {func(c *Conn) { _ = c.SetLinger(0); _ = c.Close() }, unix.ECONNRESET},
+		} {
+			t.Run(name, func(t *testing.T) {
+				for range 100 {
+					near, far := pair(t)
+					go func() { _, _ = near.Write([]byte("last")); end.how(near) }()
+					_ = far.SetReadDeadline(time.Now().Add(time.Minute))
+					_, err := io.Copy(io.Discard, struct{ io.Reader }{far})
+					if end.want == io.EOF && err != nil || end.want != io.EOF && !errors.Is(err, end.want) {
+						t.Fatalf("it ended with %v, want %v", err, end.want)
+					}
 				}
-			}
-		})
-	}
+			})
+		}
+	})
 }
 
 // A read stops in front of an urgent byte, though more lies behind it.
 func TestUrgentBytesHideNothing(t *testing.T) {
-	near, far := pair(t)
-	if _, err := near.Write([]byte("before")); err != nil {
-		t.Fatal(err)
-	}
-	if err := near.do(func(fd int) error { return unix.Sendto(fd, []byte("!"), unix.MSG_OOB, nil) }); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := near.Write([]byte("behind")); err != nil {
-		t.Fatal(err)
-	}
-	_ = far.SetReadDeadline(time.Now().Add(time.Minute))
-	got := make([]byte, len("beforebehind"))
-	if _, err := io.ReadFull(far, got); err != nil || string(got) != "beforebehind" {
-		t.Errorf("%q: %v", got, err)
-	}
+	eitherWay(t, func(t *testing.T, pair pairs) {
+		near, far := pair(t)
+		if _, err := near.Write([]byte("before")); err != nil {
+			t.Fatal(err)
+		}
+		if err := near.do(func(fd int) error { return unix.Sendto(fd, []byte("!"), unix.MSG_OOB, nil) }); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := near.Write([]byte("behind")); err != nil {
+			t.Fatal(err)
+		}
+		_ = far.SetReadDeadline(time.Now().Add(time.Minute))
+		got := make([]byte, len("beforebehind"))
+		if _, err := io.ReadFull(far, got); err != nil || string(got) != "beforebehind" {
+			t.Errorf("%q: %v", got, err)
+		}
+	})
 }
 
 func TestAWriterWaitsForAReaderThatIsSlow(t *testing.T) {
-	near, far := pair(t)
-	pieces := make([][]byte, 20)
-	for i := range pieces {
-		pieces[i] = bytes.Repeat([]byte{byte(i)}, 1<<20)
-	}
-	want := bytes.Join(pieces, nil)
-	var work sync.WaitGroup
-	work.Go(func() {
-		if n, err := near.WriteAll(pieces); n != int64(len(want)) || err != nil {
-			t.Errorf("%d bytes written of %d: %v", n, len(want), err)
+	eitherWay(t, func(t *testing.T, pair pairs) {
+		near, far := pair(t)
+		pieces := make([][]byte, 20)
+		for i := range pieces {
+			pieces[i] = bytes.Repeat([]byte{byte(i)}, 1<<20)
 		}
+		want := bytes.Join(pieces, nil)
+		var work sync.WaitGroup
+		work.Go(func() {
+			if n, err := near.WriteAll(pieces); n != int64(len(want)) || err != nil {
+				t.Errorf("%d bytes written of %d: %v", n, len(want), err)
+			}
+		})
+		got := make([]byte, len(want))
+		if _, err := io.ReadFull(far, got); err != nil || !bytes.Equal(got, want) {
+			t.Errorf("other bytes arrived: %v", err)
+		}
+		work.Wait()
 	})
-	got := make([]byte, len(want))
-	if _, err := io.ReadFull(far, got); err != nil || !bytes.Equal(got, want) {
-		t.Errorf("other bytes arrived: %v", err)
-	}
-	work.Wait()
 }
 
 func TestDeadlinesEndWaitsAndCanBeTakenBack(t *testing.T) {
-	near, far := pair(t)
-	for _, d := range []time.Duration{-time.Second, 10 * time.Millisecond} {
-		_ = far.SetReadDeadline(time.Now().Add(d))
-		if _, err := far.Read(make([]byte, 1)); !errors.Is(err, os.ErrDeadlineExceeded) {
-			t.Errorf("reading with %s left: %v", d, err)
+	eitherWay(t, func(t *testing.T, pair pairs) {
+		near, far := pair(t)
+		for _, d := range []time.Duration{-time.Second, 10 * time.Millisecond} {
+			_ = far.SetReadDeadline(time.Now().Add(d))
+			if _, err := far.Read(make([]byte, 1)); !errors.Is(err, os.ErrDeadlineExceeded) {
+				t.Errorf("reading with %s left: %v", d, err)
+			}
 		}
-	}
-	_ = near.SetWriteDeadline(time.Now().Add(10 * time.Millisecond))
-	if _, err := near.Write(make([]byte, 64<<20)); !errors.Is(err, os.ErrDeadlineExceeded) {
-		t.Errorf("writing to who does not read: %v", err)
-	}
-	_ = far.SetReadDeadline(time.Time{})
-	if _, err := far.Read(make([]byte, 1)); err != nil {
-		t.Errorf("without a deadline: %v", err)
-	}
+		_ = near.SetWriteDeadline(time.Now().Add(10 * time.Millisecond))
+		if _, err := near.Write(make([]byte, 64<<20)); !errors.Is(err, os.ErrDeadlineExceeded) {
+			t.Errorf("writing to who does not read: %v", err)
+		}
+		_ = far.SetReadDeadline(time.Time{})
+		if _, err := far.Read(make([]byte, 1)); err != nil {
+			t.Errorf("without a deadline: %v", err)
+		}
+	})
 }
 
 func TestCloseEndsWhoWaits(t *testing.T) {
-	near, _ := pair(t)
-	l := listen(t)
-	ended := make(chan error)
-	go func() { _, err := near.Read(make([]byte, 1)); ended <- err }()
-	go func() { _, err := l.Accept(); ended <- err }()
-	_ = near.Close()
-	_ = l.Close()
-	for range 2 {
-		if err := <-ended; !errors.Is(err, net.ErrClosed) {
-			t.Errorf("it waited until %v", err)
+	eitherWay(t, func(t *testing.T, pair pairs) {
+		near, _ := pair(t)
+		l := listen(t)
+		ended := make(chan error)
+		go func() { _, err := near.Read(make([]byte, 1)); ended <- err }()
+		go func() { _, err := l.Accept(); ended <- err }()
+		_ = near.Close()
+		_ = l.Close()
+		for range 2 {
+			if err := <-ended; !errors.Is(err, net.ErrClosed) {
+				t.Errorf("it waited until %v", err)
+			}
 		}
-	}
-	if err := near.Close(); !errors.Is(err, net.ErrClosed) {
-		t.Errorf("closed twice: %v", err)
-	}
+		if err := near.Close(); !errors.Is(err, net.ErrClosed) {
+			t.Errorf("closed twice: %v", err)
+		}
+	})
 }
 
 // A descriptor's number is given again at once: whoever still used the old one would speak to strangers.
 func TestNobodySpeaksOnADescriptorThatIsAnothersNow(t *testing.T) {
-	var work sync.WaitGroup
-	for i := range byte(8) {
-		work.Go(func() {
-			for range 50 {
-				near, far := pair(t)
-				go func() {
-					for range 20 {
-						if _, err := near.Write([]byte{i}); err != nil {
-							return
+	eitherWay(t, func(t *testing.T, pair pairs) {
+		var work sync.WaitGroup
+		for i := range byte(8) {
+			work.Go(func() {
+				for range 50 {
+					near, far := pair(t)
+					go func() {
+						for range 20 {
+							if _, err := near.Write([]byte{i}); err != nil {
+								return
+							}
 						}
+					}()
+					p := make([]byte, 1<<10)
+					n, _ := far.Read(p)
+					if bytes.Count(p[:n], []byte{i}) != n {
+						t.Errorf("%d has heard somebody else", i)
 					}
-				}()
-				p := make([]byte, 1<<10)
-				n, _ := far.Read(p)
-				if bytes.Count(p[:n], []byte{i}) != n {
-					t.Errorf("%d has heard somebody else", i)
+					_ = near.Close()
+					_ = far.Close()
 				}
-				_ = near.Close()
-				_ = far.Close()
-			}
-		})
-	}
-	work.Wait()
+			})
+		}
+		work.Wait()
+	})
 }
 
 // The kernel has told of it, and does not do so again.
 func TestWhatADeadlineLeavesIsReadAfterIt(t *testing.T) {
-	near, far := pair(t)
-	if _, err := near.Write([]byte("ab")); err != nil {
-		t.Fatal(err)
-	}
-	p := make([]byte, 1)
-	if _, err := far.Read(p); err != nil {
-		t.Fatal(err)
-	}
-	_ = far.SetReadDeadline(time.Unix(1, 0))
-	if _, err := far.Read(p); !errors.Is(err, os.ErrDeadlineExceeded) {
-		t.Fatalf("after the deadline: %v", err)
-	}
-	_ = far.SetReadDeadline(time.Now().Add(10 * time.Second))
-	if _, err := far.Read(p); err != nil || p[0] != 'b' {
-		t.Errorf("%q, %v, want the rest", p, err)
-	}
+	eitherWay(t, func(t *testing.T, pair pairs) {
+		near, far := pair(t)
+		if _, err := near.Write([]byte("ab")); err != nil {
+			t.Fatal(err)
+		}
+		p := make([]byte, 1)
+		if _, err := far.Read(p); err != nil {
+			t.Fatal(err)
+		}
+		_ = far.SetReadDeadline(time.Unix(1, 0))
+		if _, err := far.Read(p); !errors.Is(err, os.ErrDeadlineExceeded) {
+			t.Fatalf("after the deadline: %v", err)
+		}
+		_ = far.SetReadDeadline(time.Now().Add(10 * time.Second))
+		if _, err := far.Read(p); err != nil || p[0] != 'b' {
+			t.Errorf("%q, %v, want the rest", p, err)
+		}
+	})
 }
 
 func TestMoveCarriesBytesAndSaysTheEnd(t *testing.T) {
-	near, in := pair(t)
-	out, far := pair(t)
-	want := bytes.Repeat([]byte("0123456789"), 500_000)
-	var work sync.WaitGroup
-	work.Go(func() { _, _ = near.Write(want); _ = near.CloseWrite() })
-	work.Go(func() {
-		defer func() { _ = out.CloseWrite() }()
-		if n, err := Move(out, in, 1<<20); n != 1<<20 || err != nil {
-			t.Errorf("%d bytes: %v, want a MiB and no more", n, err)
+	eitherWay(t, func(t *testing.T, pair pairs) {
+		near, in := pair(t)
+		out, far := pair(t)
+		want := bytes.Repeat([]byte("0123456789"), 500_000)
+		var work sync.WaitGroup
+		work.Go(func() { _, _ = near.Write(want); _ = near.CloseWrite() })
+		work.Go(func() {
+			defer func() { _ = out.CloseWrite() }()
+			if n, err := Move(out, in, 1<<20); n != 1<<20 || err != nil {
+				t.Errorf("%d bytes: %v, want a MiB and no more", n, err)
+			}
+			if n, err := Move(out, in, 1<<40); n != int64(len(want))-1<<20 || !errors.Is(err, io.EOF) {
+				t.Errorf("%d bytes: %v, want the rest and its end", n, err)
+			}
+		})
+		if got, err := io.ReadAll(far); err != nil || !bytes.Equal(got, want) {
+			t.Errorf("%d bytes of %d, or other ones: %v", len(got), len(want), err)
 		}
-		if n, err := Move(out, in, 1<<40); n != int64(len(want))-1<<20 || !errors.Is(err, io.EOF) {
-			t.Errorf("%d bytes: %v, want the rest and its end", n, err)
-		}
+		work.Wait()
 	})
-	if got, err := io.ReadAll(far); err != nil || !bytes.Equal(got, want) {
-		t.Errorf("%d bytes of %d, or other ones: %v", len(got), len(want), err)
-	}
-	work.Wait()
 }
 
 func TestDialSaysWhyNobodyIsThere(t *testing.T) {
