@@ -45,6 +45,14 @@ func (r *Room) Reserved(c net.Conn) bool {
 // Full says whether memory is too short for anything new.
 func (r *Room) Full() bool { return r != nil && r.Memory != nil && r.Memory.Shedding() }
 
+// Took notes a client of our own cluster, or a stream of a member; never a stranger, who shall not
+// make us spend memory.
+func (r *Room) Took() {
+	if r != nil && r.Memory != nil {
+		r.Memory.rush.took()
+	}
+}
+
 // The pauses of an Acceptor: short at first, so that it goes on soon after there is room;
 // longer while there is none, so that trying costs nothing.
 const (

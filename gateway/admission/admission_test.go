@@ -167,6 +167,7 @@ func TestMemoryPressureShedsFrom95PercentAndRecovers(t *testing.T) {
 		m := &Memory{
 			look:    func() memory { mu.Lock(); defer mu.Unlock(); return memory{needed: found, total: 100, limit: 100} },
 			collect: func() { mu.Lock(); defer mu.Unlock(); found = alive },
+			relax:   func(int) {},
 		}
 		set := func(n uint64, known bool) {
 			mu.Lock()

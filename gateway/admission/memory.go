@@ -39,21 +39,25 @@ type Memory struct {
 	use      atomic.Uint64 // of the budget, as float64's bits
 	look     func() memory
 	collect  func()
+	relax    func(percent int) // the collector, see collector
+	rush     rush
 }
 
 // memory is one look at it, in bytes.
 type memory struct {
-	needed uint64 // what the last collection found alive, stacks, the runtime's own
-	total  uint64 // needed, and garbage
-	limit  uint64 // of total; 0 is none
-	group  group
+	needed  uint64 // what the last collection found alive, stacks, the runtime's own
+	total   uint64 // needed, and garbage
+	scanned uint64 // by the last collection, stacks included: what GOGC is a part of
+	limit   uint64 // of total; 0 is none
+	group   group
 }
 
 // NewMemory watches this process.
 func NewMemory() *Memory {
 	configured := debug.SetMemoryLimit(-1)
 	root := os.DirFS("/sys/fs/cgroup")
-	return &Memory{look: func() memory { return look(root, configured) }, collect: runtime.GC}
+	return &Memory{look: func() memory { return look(root, configured) }, collect: runtime.GC,
+		relax: collector(), rush: rush{begun: make(chan struct{}, 1)}}
 }
 
 // Shedding says whether nothing new should be taken.
@@ -66,6 +70,7 @@ func (m *Memory) Use() float64 { return math.Float64frombits(m.use.Load()) }
 func (m *Memory) Run(ctx context.Context) {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
+	defer m.relax(0)
 	collected := time.Now()
 	for {
 		now := m.look()
@@ -77,11 +82,17 @@ func (m *Memory) Run(ctx context.Context) {
 			m.collect()
 			collected = time.Now()
 		}
-		timer.Reset(now.lasts())
+		percent, lasts := 0, now.lasts()
+		if m.rush.on() {
+			percent, lasts = now.rushPercent(), lookEvery
+		}
+		m.relax(percent)
+		timer.Reset(lasts)
 		select {
 		case <-ctx.Done():
 			return
 		case <-timer.C:
+		case <-m.rush.begun:
 		}
 	}
 }
@@ -114,7 +125,7 @@ func (m memory) use() float64 {
 }
 
 var samples = [...]string{"/gc/heap/live:bytes", "/memory/classes/heap/objects:bytes", "/memory/classes/total:bytes", "/memory/classes/heap/released:bytes",
-	"/memory/classes/heap/free:bytes", "/memory/classes/heap/unused:bytes"}
+	"/memory/classes/heap/free:bytes", "/memory/classes/heap/unused:bytes", "/gc/scan/stack:bytes"}
 
 // look reads the runtime's figures and the container's, and keeps Go's limit at what the
 // container leaves to it. configured is GOMEMLIMIT.
@@ -126,7 +137,7 @@ func look(root fs.FS, configured int64) memory {
 	metrics.Read(read[:])
 	live, objects, total := read[0].Value.Uint64(), read[1].Value.Uint64(), read[2].Value.Uint64()
 	released, free, unused := read[3].Value.Uint64(), read[4].Value.Uint64(), read[5].Value.Uint64()
-	m := memory{total: total - released, group: readGroup(root)}
+	m := memory{total: total - released, scanned: live + read[6].Value.Uint64(), group: readGroup(root)}
 	// Neither garbage nor what is free for the next objects is needed.
 	m.needed = m.total - min(m.total, objects-min(objects, live)+free+unused)
 	limit := goLimit(configured, m)
