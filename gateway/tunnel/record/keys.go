@@ -3,7 +3,7 @@ package record
 import (
 	"crypto/aes"
 	"crypto/cipher"
-	"crypto/hmac"
+	"crypto/hkdf"
 	"crypto/sha256"
 	"crypto/sha512"
 	"crypto/tls"
@@ -48,15 +48,16 @@ func suiteOf(id uint16) (suite, bool) {
 	return suite{}, false
 }
 
-// expand is HKDF-Expand-Label (RFC 8446, section 7.1) for no more than one hash's length, which is
-// the first block of RFC 5869, section 2.3.
+// expand is HKDF-Expand-Label (RFC 8446, section 7.1).
 func (s suite) expand(secret []byte, label string, context []byte, length int) []byte {
 	info := append(make([]byte, 0, 64), 0, byte(length), byte(len("tls13 ")+len(label)))
 	info = append(append(info, "tls13 "...), label...)
 	info = append(append(info, byte(len(context))), context...)
-	h := hmac.New(s.hash, secret)
-	h.Write(append(info, 1))
-	return h.Sum(nil)[:length]
+	key, err := hkdf.Expand(s.hash, secret, string(info), length)
+	if err != nil {
+		panic(err) // of lengths and hashes, all of which are ours
+	}
+	return key
 }
 
 // half is the keys of one direction.
