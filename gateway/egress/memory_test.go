@@ -114,3 +114,15 @@ func TestNothingIsHeldOfWhatWasTaken(t *testing.T) {
 	c.CloseIdleConnections()
 	eventually(t, "empty count", func() bool { return r.egress.held.bytes.Load() == 0 })
 }
+
+// Its allowance for the answer lies behind what it sends, which waits for that answer to be read.
+func TestAClientThatSendsAndReadsMuchGoesOnWhileOthersHoldAllThatTheyMay(t *testing.T) {
+	const limit = 256 << 20
+	defer debug.SetMemoryLimit(debug.SetMemoryLimit(limit))
+	r := newRig(t, httpRoute, nil, &far{name: "a", endpoint: says(t, "", func(w http.ResponseWriter, r *http.Request) { _, _ = io.Copy(w, r.Body) })})
+	r.egress.held.bytes.Add(limit / heldPart)
+	long := strings.Repeat("long", 4<<20)
+	if _, got := ask(t, neglect(t, r.address, 0), http.MethodPost, "http://"+r.address, long); got != long {
+		t.Errorf("%d bytes came back", len(got))
+	}
+}

@@ -24,8 +24,19 @@ var errHeld = errors.New("memory is short, and nobody takes what was sent")
 // held is what all HTTP/2 connections hold.
 type held struct{ bytes atomic.Int64 }
 
-// full says whether that is all they may.
-func (h *held) full() bool { return h.bytes.Load() >= debug.SetMemoryLimit(-1)/heldPart }
+// full says whether that is all they may. There is half as much again for connections that carry much
+// in both directions: the allowance for our answers lies behind their DATA, and what is held of them
+// may be waiting for just those answers to be read.
+func (h *held) full(duplex bool) bool {
+	most := debug.SetMemoryLimit(-1) / heldPart
+	if duplex {
+		most += most / 2
+	}
+	return h.bytes.Load() >= most
+}
+
+// firstWindow is what may be sent before the peer has allowed anything (RFC 9113, section 6.9.2).
+const firstWindow = 1<<16 - 1
 
 // window knows how much of what an HTTP/2 peer has sent is still held here: its DATA, less what net/http has
 // allowed it anew since. Every byte of the connection has to go through it.
@@ -37,6 +48,7 @@ type window struct {
 	open    bool // the first allowance has gone out: it is the window itself
 	over    bool
 	held    int64
+	said    int64 // our own DATA
 }
 
 // newWindow is for a connection whose preface we send, or the peer does.
@@ -72,6 +84,9 @@ func (w *window) sent(p []byte) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for kind, stream, n := w.out.next(&p); kind != noFrame; kind, stream, n = w.out.next(&p) {
+		if kind == dataFrame {
+			w.said += n
+		}
 		if kind != windowUpdate || stream != 0 {
 			continue
 		}
@@ -95,7 +110,7 @@ func (w *window) wait(life context.Context) error {
 		return nil
 	}
 	last, since := w.now(), time.Now()
-	for n := last; n >= heldEach && w.all.full() && life.Err() == nil; n = w.now() {
+	for n := last; n >= heldEach && w.all.full(w.duplex()) && life.Err() == nil; n = w.now() {
 		if n != last {
 			last, since = n, time.Now()
 		}
@@ -105,6 +120,13 @@ func (w *window) wait(life context.Context) error {
 		pause(life, heldPause)
 	}
 	return nil
+}
+
+// duplex says whether we have sent so much that we may be waiting for the peer's allowance.
+func (w *window) duplex() bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.said >= firstWindow
 }
 
 func (w *window) now() int64 {
