@@ -3,64 +3,72 @@ package egress
 import (
 	"errors"
 	"io"
-	"os"
 	"slices"
-	"sync"
-	"time"
+
+	"golang.org/x/sys/unix"
 
 	"github.com/causeway-mesh/causeway/gateway/socket"
 )
 
 // early reads a client's first bytes while no endpoint has accepted yet, and keeps
-// them so that each candidate gets all of them.
+// them so that each candidate gets all of them. The client's goroutine uses it.
 type early struct {
-	conn *socket.Conn
-	more chan struct{} // from the reader; buffer 1, full = already told
-	done chan struct{} // closed when the reader has ended
+	conn *socket.Conn  // nil once nothing more is read
+	more chan struct{} // from conn: gather may find something; buffer 1, full = already told
+	room int           // for more bytes
 
-	mu  sync.Mutex
 	buf []byte
 	err error // a client that is gone; its end of input is none
 }
 
 func readEarly(conn *socket.Conn, limit int) *early {
-	e := &early{conn: conn, more: make(chan struct{}, 1), done: make(chan struct{})}
-	go e.read(limit)
+	e := &early{conn: conn, more: make(chan struct{}, 1), room: limit}
+	conn.Notify(e.more)
 	return e
 }
 
-func (e *early) read(limit int) {
-	defer close(e.done)
-	chunk := make([]byte, min(limit, 4<<10))
-	for got := 0; got < limit; {
-		n, err := e.conn.Read(chunk[:min(len(chunk), limit-got)])
-		got += n
-		e.mu.Lock()
-		e.buf = append(e.buf, chunk[:n]...)
-		if err != nil && !errors.Is(err, io.EOF) && !errors.Is(err, os.ErrDeadlineExceeded) {
+// firstRead is the room that is made for a client's first bytes; it grows with them.
+const firstRead = 512
+
+// gather reads what has come. It never waits.
+func (e *early) gather() {
+	for e.conn != nil {
+		if len(e.buf) == cap(e.buf) {
+			e.buf = slices.Grow(e.buf, max(firstRead, len(e.buf)))
+		}
+		have := len(e.buf)
+		n, err := e.conn.Take(e.buf[have:min(cap(e.buf), have+e.room)])
+		if errors.Is(err, unix.EAGAIN) {
+			return
+		}
+		e.buf, e.room = e.buf[:have+n], e.room-n
+		if !errors.Is(err, io.EOF) {
 			e.err = err
 		}
-		e.mu.Unlock()
-		select {
-		case e.more <- struct{}{}:
-		default:
-		}
-		if err != nil {
-			return
+		if err != nil || e.room == 0 {
+			e.stop()
 		}
 	}
 }
 
-// from returns what has come behind the first n bytes.
-func (e *early) from(n int) ([]byte, error) {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	return slices.Clone(e.buf[n:]), e.err
+// sofar is all that has come; nothing of a client that is gone, or of nil.
+func (e *early) sofar() []byte {
+	if e == nil {
+		return nil
+	}
+	if e.gather(); e.err != nil {
+		return nil
+	}
+	return e.buf
 }
+
+// from returns what has been read behind the first n bytes.
+func (e *early) from(n int) ([]byte, error) { return e.buf[n:], e.err }
 
 // stop ends the reading, so that the relay can go on where it ended.
 func (e *early) stop() {
-	_ = e.conn.SetReadDeadline(time.Unix(1, 0))
-	<-e.done
-	_ = e.conn.SetReadDeadline(time.Time{})
+	if e.conn != nil {
+		e.conn.Notify(nil)
+		e.conn = nil
+	}
 }

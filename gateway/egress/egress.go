@@ -21,6 +21,7 @@ import (
 	"github.com/causeway-mesh/causeway/gateway/socket"
 	"github.com/causeway-mesh/causeway/gateway/telemetry"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
+	"github.com/causeway-mesh/causeway/gateway/worker"
 )
 
 // Deps are what the egress works with.
@@ -55,6 +56,7 @@ type Egress struct {
 	pipes   chan struct{}        // holds one for each that local clients use; full = all are in use
 	now     func() time.Duration // monotonic
 	held    held
+	workers worker.Pool // serve clients
 	// evidence is what each choice among candidates has in common.
 	evidence balance.Input
 
@@ -136,6 +138,7 @@ func (e *Egress) Run(ctx context.Context) error {
 	weighed := e.now()
 	life, cut := context.WithCancel(context.WithoutCancel(ctx))
 	defer cut()
+	defer e.workers.Close()
 	e.work.Go(e.front.run)
 	e.Sync()
 	for done := false; !done; {
@@ -291,8 +294,8 @@ func (e *Egress) accept(ctx context.Context, l listener) {
 		e.clients[c] = struct{}{}
 		e.mu.Unlock()
 		e.work.Add(1)
-		go func() {
-			tunnel.Deepen()
+		e.deps.Room.Took()
+		e.workers.Go(func() {
 			rest := e.serve(ctx, c, l.port, func() {
 				e.mu.Lock()
 				delete(e.clients, c)
@@ -302,6 +305,6 @@ func (e *Egress) accept(ctx context.Context, l listener) {
 			if rest != nil {
 				rest()
 			}
-		}()
+		})
 	}
 }

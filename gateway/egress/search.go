@@ -185,7 +185,7 @@ func (e *Egress) try(ctx context.Context, s *search, cand balance.Candidate, tim
 		}
 	}
 	for {
-		stream, _, err := path.Open(ctx, tunnel.Open{Port: s.route.Port, Budget: patience, EarlyData: s.first != nil || s.ahead, Client: s.client})
+		stream, _, err := path.OpenEarly(ctx, tunnel.Open{Port: s.route.Port, Budget: patience, EarlyData: s.first != nil || s.ahead, Client: s.client}, s.first.sofar)
 		if err != nil {
 			return upstream{}, err
 		}

@@ -101,9 +101,7 @@ func (e *Egress) reach(ctx context.Context, c *socket.Conn, table *routing.Table
 		way.first = first
 	}
 	up, err := e.connect(ctx, way)
-	if first.conn != nil {
-		first.stop()
-	}
+	first.stop()
 	calls := e.deps.Recorder.Calls()
 	if err != nil {
 		v.rec.Outcome, v.rec.Err = "unreachable", err
@@ -135,15 +133,13 @@ func (e *Egress) await(ctx context.Context, s *tunnel.Stream, patience time.Dura
 	timer := time.NewTimer(patience / 2)
 	defer timer.Stop()
 	asked, extra := false, s.Budget()-patience
-	sent := 0
+	sent := int(s.Sent()) // with OPEN
 	var more <-chan struct{}
 	if first != nil {
-		more = first.more
-		n, err := sendEarly(s, first, 0) // what an earlier candidate has been sent too
-		if err != nil {
-			return 0, err
+		if first.err != nil {
+			return sent, &clientGone{first.err}
 		}
-		sent = n
+		more = first.more
 	}
 	for {
 		select {
@@ -152,6 +148,7 @@ func (e *Egress) await(ctx context.Context, s *tunnel.Stream, patience time.Dura
 		case <-s.Done():
 			return sent, s.Refusal()
 		case <-more:
+			first.gather()
 			n, err := sendEarly(s, first, sent)
 			if err != nil {
 				return sent, err

@@ -64,7 +64,8 @@ func (g *Ingress) handle(ctx context.Context, a *arrival) stage {
 	}
 	switch {
 	case h.offer != nil:
-		if g.resume(ctx, a, h.offer) != nil {
+		if err := g.resume(ctx, a, h.offer); err != nil {
+			g.logRefusal(a, err)
 			g.refuse(a.Conn, "resumption")
 		}
 	case h.speaks(federation.ALPNTunnel) && h.serverName == g.name:
@@ -156,8 +157,12 @@ func (g *Ingress) authenticated(a *arrival, state func() tls.ConnectionState, er
 		reason = "handshake_queue"
 	}
 	g.deps.Recorder.Refused(reason)
-	g.deps.Log.Debug("peer refused", "remote", a.RemoteAddr().String(), "error", err)
+	g.logRefusal(a, err)
 	return id, false
+}
+
+func (g *Ingress) logRefusal(a *arrival, err error) {
+	g.deps.Log.Debug("peer refused", "remote", a.RemoteAddr().String(), "error", err)
 }
 
 // tunnel authenticates a peer gateway, and leaves its tunnel to be served.
@@ -199,7 +204,8 @@ func (g *Ingress) newTunnel(ctx context.Context, conn record.Secure, id identity
 			beats.PeerBeats(t)
 		}
 	}
-	t = tunnel.New(conn, tunnel.Config{Instance: g.cfg.Instance, Cluster: g.cfg.Cluster, Peer: id.Cluster, Resumes: !g.cfg.FullHandshakes, Origin: origin}, tunnel.Hooks{
+	cfg := tunnel.Config{Instance: g.cfg.Instance, Cluster: g.cfg.Cluster, Peer: id.Cluster, Resumes: !g.cfg.FullHandshakes, Origin: origin, Workers: &g.workers}
+	t = tunnel.New(conn, cfg, tunnel.Hooks{
 		OnHello:   func(t *tunnel.Tunnel, h tunnel.Hello) { g.greet(t, h); hello(t, h); g.offer(t) },
 		OnOpen:    func(in *tunnel.Incoming) { g.Serve(ctx, in, id) },
 		OnIdle:    g.offer,

@@ -47,6 +47,7 @@ func (g *Ingress) begin(c call) (served routing.Served, end func(), reason tunne
 		g.serving.Done()
 		return served, nil, reason
 	}
+	g.deps.Room.Took()
 	return served, func() {
 		g.services.Give(c.port)
 		g.streams.Give(c.id.Cluster)

@@ -19,6 +19,7 @@ import (
 	"github.com/causeway-mesh/causeway/gateway/telemetry"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
 	"github.com/causeway-mesh/causeway/gateway/tunnel/record"
+	"github.com/causeway-mesh/causeway/gateway/worker"
 )
 
 // Deps are what the ingress works with.
@@ -53,6 +54,7 @@ type Ingress struct {
 	turns      *admission.Turns
 	seats      *admission.Seats
 	introduced *introductions
+	workers    worker.Pool // serve streams
 	gossip     *admission.Limit[netip.Addr]
 	tunnels    *admission.Limit[federation.ClusterName]
 	streams    *admission.Limit[federation.ClusterName]
@@ -108,6 +110,7 @@ func (g *Ingress) member(c federation.ClusterName, td federation.TrustDomain) bo
 func (g *Ingress) Run(ctx context.Context, l net.Listener) error {
 	life, cut := context.WithCancel(context.WithoutCancel(ctx))
 	defer cut()
+	defer g.workers.Close()
 	if tcp, ok := l.(*net.TCPListener); ok {
 		ours, err := socket.Listen(tcp)
 		if err != nil {
@@ -223,9 +226,7 @@ func (g *Ingress) probe(ctx context.Context) {
 			continue
 		case <-ticker.C:
 		}
-		for _, t := range g.tunnelsNow() {
-			t.Probe(g.cfg.Silence)
-		}
+		tunnel.Sweep(ctx, g.tunnelsNow(), g.cfg.Keepalive, g.cfg.Silence)
 	}
 }
 

@@ -123,7 +123,8 @@ func (g *Ingress) call(ctx context.Context, a *arrival, h hello, conn *tls.Conn,
 	stop := context.AfterFunc(ctx, func() { tunnel.Reset(endpoint); tunnel.Reset(a.Conn) })
 	defer stop()
 	defer g.hold(conn, c)()
-	g.account(g.record(c, time.Since(began)), func() (tunnel.Result, error) { return splice(conn, a.Conn, endpoint) })
+	done := g.account(g.record(c, time.Since(began)))
+	done(splice(conn, a.Conn, endpoint))
 }
 
 // turnAway resets a client that would take an end for an answer.

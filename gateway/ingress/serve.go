@@ -47,10 +47,10 @@ func (g *Ingress) admitStream(ctx context.Context, in *tunnel.Incoming, id ident
 	if h, ok := in.Tunnel().Peer(); ok {
 		rec.Gateway = h.Instance
 	}
-	return func() {
-		defer end()
-		g.account(rec, func() (tunnel.Result, error) { return in.Relay(endpoint) })
-	}
+	done := g.account(rec)
+	// Thousands of idle calls wait here: what is on the stack meanwhile decides whether that can
+	// shrink to 4 KiB.
+	return func() { done(in.Relay(endpoint)); end() }
 }
 
 // record begins the account of a call that an endpoint has taken after connect.
@@ -61,12 +61,12 @@ func (g *Ingress) record(c call, connect time.Duration) *telemetry.Access {
 	return &telemetry.Access{Side: telemetry.Ingress, Service: c.port, Cluster: c.id.Cluster, Client: c.client, Attempts: 1, Connect: connect, Outcome: "ok"}
 }
 
-// account ends it when relay has carried the call. Thousands of idle calls wait here: what is
-// on the stack meanwhile decides whether that can shrink to 4 KiB.
-func (g *Ingress) account(rec *telemetry.Access, relay func() (tunnel.Result, error)) {
+// account returns what ends it, once the call has been carried.
+//
+//go:noinline
+func (g *Ingress) account(rec *telemetry.Access) (done func(tunnel.Result, error)) {
 	began := time.Now()
-	res, err := relay()
-	g.ended(rec, time.Since(began), res, err)
+	return func(res tunnel.Result, err error) { g.ended(rec, time.Since(began), res, err) }
 }
 
 func (g *Ingress) ended(rec *telemetry.Access, took time.Duration, res tunnel.Result, err error) {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/gateway/worker"
 )
 
 const (
@@ -137,7 +138,7 @@ func (p *Path) dialUpTo(n int, origin *Tunnel) {
 		p.dialing++
 		p.dialled++
 		ctx := p.ctx
-		p.work.Go(func() { p.dialOne(ctx, origin) })
+		p.work.Go(func() { worker.Deepen(); p.dialOne(ctx, origin) })
 	}
 }
 
@@ -254,7 +255,7 @@ func (p *Path) fill(ctx context.Context) {
 			p.finish(ctx, keepalive.C)
 			return
 		case <-probe:
-			p.probeAll()
+			p.probeAll(ctx)
 		case <-sink:
 			p.decay()
 		case <-p.need:

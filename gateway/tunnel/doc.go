@@ -25,6 +25,7 @@
 //     peer that drains answers and takes no dials); but nothing new is expected of it
 //     while dials fail (View.NoDial).
 //  7. A connection that is silent by itself is found and replaced: a beat within the
-//     silence (one interval later where beats take turns), a data tunnel within two keepalives. A slow reader is not silence.
+//     silence (one interval later where beats take turns), a data tunnel within two keepalives and a quarter.
+//     A slow reader is not silence.
 //  8. Every length from the wire is checked before a byte of it is stored.
 package tunnel

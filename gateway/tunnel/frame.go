@@ -199,6 +199,14 @@ func (o Open) Append(b []byte) []byte {
 	return b
 }
 
+// appendFrame appends the whole frame that opens a stream.
+func (o Open) appendFrame(b []byte, stream uint32) []byte {
+	start := len(b)
+	b = o.Append(append(b, make([]byte, HeaderLen)...))
+	putHeader(b[start:], TypeOpen, stream, len(b)-start-HeaderLen)
+	return b
+}
+
 // DecodeOpen reads an OPEN payload; bytes behind the known fields are ignored.
 func DecodeOpen(p []byte) (Open, error) {
 	d := decoder{rest: p}

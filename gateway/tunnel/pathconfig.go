@@ -37,7 +37,7 @@ type PathConfig struct {
 	// BackoffMin and BackoffMax bound the jittered wait between failed dials.
 	BackoffMin, BackoffMax time.Duration
 	// Keepalive is the interval of PINGs on data tunnels that carry a stream, which
-	// find the dead ones within two intervals, and keep the delay floor young. Idle ones
+	// find the dead ones within two intervals and a quarter, and keep the delay floor young. Idle ones
 	// are asked every 15 s at most.
 	Keepalive time.Duration
 	// IdleDecay is the interval at which a number of warm tunnels that is no longer wanted

@@ -15,6 +15,12 @@ import (
 // Open takes a warm tunnel, or waits for one, and sends OPEN on it. warm says which. The stream's
 // Budget is that of o, and more in a burst.
 func (p *Path) Open(ctx context.Context, o Open) (s *Stream, warm bool, err error) {
+	return p.OpenEarly(ctx, o, func() []byte { return nil })
+}
+
+// OpenEarly is Open with early data in the same segment: what early returns once there is a tunnel,
+// MaxData bytes at most. Stream.Sent says how many they were.
+func (p *Path) OpenEarly(ctx context.Context, o Open, early func() []byte) (s *Stream, warm bool, err error) {
 	p.use()
 	p.opening.Add(1) // until the stream is answered
 	for {
@@ -23,7 +29,7 @@ func (p *Path) Open(ctx context.Context, o Open) (s *Stream, warm bool, err erro
 			p.opening.Add(-1)
 			return nil, false, err
 		}
-		s, err := p.openOn(t, o)
+		s, err := p.openOn(t, o, early())
 		if err == nil {
 			return s, warm, nil
 		}
@@ -36,10 +42,10 @@ func (p *Path) Open(ctx context.Context, o Open) (s *Stream, warm bool, err erro
 }
 
 // openOn counts the stream while it lasts.
-func (p *Path) openOn(t *Tunnel, o Open) (*Stream, error) {
+func (p *Path) openOn(t *Tunnel, o Open, early []byte) (*Stream, error) {
 	p.inUse.Add(1)
 	o.Budget += p.backlog()
-	s, err := t.open(o, p)
+	s, err := t.open(o, early, p)
 	if err != nil {
 		p.inUse.Add(-1)
 	}
@@ -217,10 +223,8 @@ func (p *Path) onDrain(t *Tunnel) {
 }
 
 // probeAll finds tunnels that are dead by themselves, while the path lives.
-func (p *Path) probeAll() {
-	for _, t := range p.tunnels(nil) {
-		t.Probe(p.timeout())
-	}
+func (p *Path) probeAll(ctx context.Context) {
+	p.work.Go(func() { Sweep(ctx, p.tunnels(nil), p.cfg.Keepalive, p.timeout()) })
 }
 
 // tunnels appends all that were dialled here and stand, beats included.

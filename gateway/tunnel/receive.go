@@ -13,7 +13,8 @@ import (
 func (t *Tunnel) readControl(h Header) error {
 	payload := t.brief[:]
 	if h.Length > len(payload) {
-		payload = make([]byte, h.Length)
+		payload = getBuffer(h.Length)
+		defer putBuffer(payload)
 	}
 	payload = payload[:h.Length] // whoever decodes it keeps nothing of it
 	if err := t.readFull(payload); err != nil {
@@ -125,7 +126,8 @@ func (t *Tunnel) onOpen(now time.Duration, h Header, payload []byte) error {
 		loser.end(&NackError{Reason: Busy})
 	}
 	in := &Incoming{Stream: s, Request: req, Lateness: late, received: now}
-	t.work.Go(func() { Deepen(); t.serve(in) })
+	t.work.Add(1)
+	t.cfg.Workers.Go(func() { t.serve(in); t.work.Done() })
 	return nil
 }
 
@@ -255,7 +257,7 @@ func (t *Tunnel) pass(s *Stream, local io.Writer, pieces net.Buffers) error {
 		if c, ok := local.(*socket.Conn); ok {
 			n, err = c.WriteAll(pieces)
 		} else {
-			n, err = pieces.WriteTo(local)
+			n, err = new(pieces).WriteTo(local) // a copy, so that only this case allocates
 		}
 	})
 	s.received.Add(n)

@@ -30,7 +30,7 @@ func (p *Path) finish(ctx context.Context, keepalive <-chan time.Time) {
 		case <-ctx.Done():
 			return
 		case <-keepalive:
-			p.probeAll()
+			p.probeAll(ctx)
 		case <-p.need:
 		}
 	}

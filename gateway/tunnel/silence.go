@@ -59,8 +59,8 @@ const idleProbe = 15 * time.Second
 // Probe asks for a sign of life, and closes the tunnel with ErrSilent if the last
 // such question is older than timeout and nothing has come since. Called at an
 // interval longer than timeout, it finds a dead connection within two of them. A stream whose near
-// end is dead is reset.
-func (t *Tunnel) Probe(timeout time.Duration) {
+// end is dead is reset. asked says that a PING has been sent.
+func (t *Tunnel) Probe(timeout time.Duration) (asked bool) {
 	now := t.now().Truncate(time.Microsecond)
 	t.mu.Lock()
 	if s := t.stream; s != nil {
@@ -68,20 +68,20 @@ func (t *Tunnel) Probe(timeout time.Duration) {
 		if s.leadsNowhere() {
 			s.localFailed()
 			s.Abort()
-			return
+			return false
 		}
 		t.mu.Lock()
 	}
 	if t.probe.sent == 0 && t.stream == nil && now-time.Duration(t.heard.Load()) < idleProbe {
 		t.mu.Unlock()
-		return
+		return false
 	}
 	if t.probe.sent == 0 {
 		t.probe = probe{sent: max(now, time.Microsecond), clogged: t.probe.data}
 		sent := t.probe.sent
 		t.mu.Unlock()
 		t.ping(sent)
-		return
+		return true
 	}
 	s := signs{now: now, sent: t.probe.sent, heard: time.Duration(t.heard.Load()),
 		delivering: t.delivering.Load(), clogged: t.probe.clogged}
@@ -90,6 +90,7 @@ func (t *Tunnel) Probe(timeout time.Duration) {
 	if s.dead(timeout) {
 		t.Close(ErrSilent)
 	}
+	return false
 }
 
 // answered notes the PONG to the PING that was sent at echo.

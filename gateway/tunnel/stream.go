@@ -95,8 +95,10 @@ func (s *Stream) Await(ctx context.Context) error {
 	}
 }
 
-// Early sends client bytes before OPENED. frame has HeaderLen bytes of room in
-// front of the payload.
+// Sent is how many payload bytes have gone to the peer so far.
+func (s *Stream) Sent() int64 { return s.sent.Load() }
+
+// Early sends client bytes before OPENED, MaxData at most.
 func (s *Stream) Early(payload []byte) error {
 	frame := make([]byte, HeaderLen+len(payload))
 	copy(frame[HeaderLen:], payload)

@@ -7,12 +7,12 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"runtime"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/gateway/worker"
 )
 
 // maxPending bounds control frames that wait for the wire: far more than a peer
@@ -46,6 +46,8 @@ type Config struct {
 	Resumes bool
 	// Origin is the tunnel whose session this one resumes; nil after a full handshake.
 	Origin *Tunnel
+	// Workers call OnOpen; nil is a new goroutine each time.
+	Workers *worker.Pool
 }
 
 // Hooks are what a tunnel tells its owner. Any may be nil. None may block, except
@@ -250,15 +252,6 @@ func (t *Tunnel) queue(frame []byte) {
 // maxSpare bounds the memory for control frames that a tunnel keeps between two writes.
 const maxSpare = 64
 
-// Deepen makes a new goroutine's stack as large as a write will need, 8 KiB, while nothing lies on
-// it: to move it with the frames of half a write costs several times as much as to begin one.
-//
-//go:noinline
-func Deepen() {
-	var room [4 << 10]byte
-	runtime.KeepAlive(&room)
-}
-
 // kick starts one writer for the pending control frames, unless one is on its way.
 func (t *Tunnel) kick() {
 	t.mu.Lock()
@@ -271,7 +264,7 @@ func (t *Tunnel) kick() {
 }
 
 func (t *Tunnel) flush() {
-	Deepen()
+	worker.Deepen()
 	for used := []byte(nil); ; {
 		t.wmu.Lock()
 		t.mu.Lock()
@@ -329,18 +322,18 @@ func (t *Tunnel) write(frame []byte) (int, error) {
 
 // Open asks the peer for a stream. It returns as soon as OPEN is on the wire;
 // Stream.Await waits for the answer.
-func (t *Tunnel) Open(o Open) (*Stream, error) { return t.open(o, nil) }
+func (t *Tunnel) Open(o Open) (*Stream, error) { return t.open(o, nil, nil) }
 
-func (t *Tunnel) open(o Open, p *Path) (*Stream, error) {
+func (t *Tunnel) open(o Open, early []byte, p *Path) (*Stream, error) {
 	s := newStream(t)
 	s.path, s.port, s.budget = p, o.Port, o.Budget
-	if err := t.sendOpen(o, s); err != nil {
+	if err := t.sendOpen(o, early, s); err != nil {
 		return nil, err
 	}
 	return s, nil
 }
 
-func (t *Tunnel) sendOpen(o Open, s *Stream) error {
+func (t *Tunnel) sendOpen(o Open, early []byte, s *Stream) error {
 	t.wmu.Lock()
 	defer t.wmu.Unlock()
 	t.mu.Lock()
@@ -355,7 +348,13 @@ func (t *Tunnel) sendOpen(o Open, s *Stream) error {
 	}
 	s.id, t.stream = id, s
 	o.Sent = t.now()
-	frame := AppendFrame(t.pending, TypeOpen, id, o.Append(nil))
+	buf := getBuffer(len(t.pending) + 2*HeaderLen + MaxControl + len(early))
+	defer putBuffer(buf)
+	frame := o.appendFrame(append(buf[:0], t.pending...), id)
+	if len(early) > 0 {
+		frame, t.probe.data = AppendFrame(frame, TypeData, id, early), true
+		s.sent.Store(int64(len(early)))
+	}
 	t.pending = nil
 	t.mu.Unlock()
 	if _, err := t.conn.Write(frame); err != nil {
