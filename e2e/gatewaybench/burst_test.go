@@ -25,7 +25,7 @@ func TestBenchBurst(t *testing.T) {
 		t.Run(strconv.Itoa(round), func(t *testing.T) {
 			w := newFarWorld(t)
 			w.endpoint = w.answering()
-			pairs := []func() *pair{w.direct, w.causeway}
+			pairs := []func() *pair{w.direct, w.cleartext, w.causeway}
 			if !*only {
 				pairs = append(pairs, w.haproxy, w.nginx)
 			}

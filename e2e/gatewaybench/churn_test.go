@@ -25,13 +25,18 @@ func (w *world) answering() string {
 	if err != nil {
 		w.t.Fatal(err)
 	}
+	defer func() { _ = f.Close() }()
+	fd, err := unix.FcntlInt(f.Fd(), unix.F_DUPFD_CLOEXEC, 0) // Go's poller would wake up for each client of a file
+	if err != nil {
+		w.t.Fatal(err)
+	}
 	w.work.Go(func() {
-		defer func() { _ = f.Close() }()
-		if err := answer(int(f.Fd())); !errors.Is(err, unix.EINVAL) { // which is what shutdown makes of accept
+		defer hangUp(fd)
+		if err := answer(fd); !errors.Is(err, unix.EINVAL) { // which is what shutdown makes of accept
 			w.t.Errorf("the endpoint: %v", err)
 		}
 	})
-	w.t.Cleanup(func() { _ = unix.Shutdown(int(f.Fd()), unix.SHUT_RDWR) })
+	w.t.Cleanup(func() { _ = unix.Shutdown(fd, unix.SHUT_RDWR) })
 	return l.Addr().String()
 }
 

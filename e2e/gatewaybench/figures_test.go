@@ -9,6 +9,7 @@ import (
 	"flag"
 	"fmt"
 	"io"
+	"math/rand/v2"
 	"net"
 	"net/http"
 	"os"
@@ -43,7 +44,7 @@ func median(vs []float64) float64 {
 // print says each pair's median, and keeps what it is made of.
 func (c costs) print(name, unit string) {
 	c.keep(name, unit)
-	for _, who := range []string{"causeway", "haproxy", "nginx", "direct"} {
+	for _, who := range []string{"causeway", "haproxy", "nginx", "cleartext", "direct"} {
 		if vs := c[who]; len(vs) > 0 {
 			line(name+"_"+who, median(vs), unit)
 		}
@@ -61,12 +62,36 @@ func (c costs) keep(name, unit string) {
 }
 
 // ratio is the median of ours over who's, round by round.
-func (c costs) ratio(who string) float64 {
-	var rs []float64
+func (c costs) ratio(who string) float64 { return median(c.ratios(who)) }
+
+func (c costs) ratios(who string) (rs []float64) {
 	for i, v := range c["causeway"] {
 		rs = append(rs, v/c[who][i])
 	}
-	return median(rs)
+	return rs
+}
+
+const moreIsBetter, lessIsBetter = true, false
+
+// compare says the ratio to the better peer, and between what it lies with 95 % confidence, by the
+// percentile bootstrap (Efron and Tibshirani, "An Introduction to the Bootstrap", chapter 13).
+func (c costs) compare(name string, more bool) {
+	rs := c.ratios("haproxy")
+	if other := c.ratios("nginx"); median(other) < median(rs) == more {
+		rs = other
+	}
+	random := rand.New(rand.NewPCG(0, 0)) //nolint:gosec // the same samples give the same figures
+	medians, drawn := make([]float64, 10_000), make([]float64, len(rs))
+	for i := range medians {
+		for j := range drawn {
+			drawn[j] = rs[random.IntN(len(rs))]
+		}
+		medians[i] = median(drawn)
+	}
+	slices.Sort(medians)
+	line(name, median(rs), "ratio")
+	line(name+"_low", medians[len(medians)/40], "ratio")
+	line(name+"_high", medians[len(medians)-1-len(medians)/40], "ratio")
 }
 
 // turns lets each pair do its work in every round, in another order each time.

@@ -14,6 +14,7 @@ import (
 var (
 	idleConns = flag.Int("idle-conns", 9000, "connections that are idle at once")
 	only      = flag.Bool("only-ours", false, "TestBenchBurst, TestBenchIdle and TestBenchFlood leave the others out")
+	idleAfter = flag.Int("idle-after", 1, "how many requests each has made before")
 	idleFor   = flag.Duration("idle-for", 30*time.Second, "how long they are idle before memory is read")
 )
 
@@ -50,6 +51,8 @@ func (w *world) idle(p *pair) (egress, ingress float64) {
 				c, err := w.west.dial(context.Background(), p.address)
 				if err == nil {
 					_ = c.SetDeadline(time.Now().Add(30 * time.Second))
+				}
+				for n := 0; n < *idleAfter && err == nil; n++ {
 					err = echoOnce(c, []byte{doEcho})
 				}
 				if err != nil {

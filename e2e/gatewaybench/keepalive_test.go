@@ -22,14 +22,23 @@ const talkers, talkRate, talkLen = 64, 2000, 1 << 10
 //
 // A tail is a matter of few requests, and the machine has bad seconds. So the pairs change
 // every tenth of a second, and a round is 10,000 requests of each.
-func TestBenchKeepalive(t *testing.T) {
-	w := newWorld(t, loopback, loopback)
+func TestBenchKeepalive(t *testing.T) { keptConnections(t, loopback, "keepalive") }
+
+// TestBenchKeepaliveSame is the same with all on one core.
+func TestBenchKeepaliveSame(t *testing.T) {
+	stayOn(t, 1)
+	keptConnections(t, place{ip: loopback.ip, core: "1"}, "keepalive_same")
+}
+
+func keptConnections(t *testing.T, proxies place, name string) {
+	w := newWorld(t, proxies, proxies)
 	w.endpoint = w.answering()
 	cpu, p50, p999 := w.keepalive([]*pair{w.causeway(), w.haproxy(), w.nginx(), w.direct()})
-	cpu.print("keepalive_cpu", "us")
-	p50.print("keepalive_p50", "us")
-	p999.print("keepalive_p999", "us")
-	line("keepalive_p999_ratio", max(p999.ratio("haproxy"), p999.ratio("nginx")), "ratio")
+	cpu.print(name+"_cpu", "us")
+	p50.print(name+"_p50", "us")
+	p999.print(name+"_p999", "us")
+	cpu.compare(name+"_cpu_ratio", lessIsBetter)
+	p999.compare(name+"_p999_ratio", lessIsBetter)
 }
 
 func (w *world) keepalive(pairs []*pair) (cpu, p50, p999 costs) {

@@ -117,11 +117,11 @@ func TestBenchIdleLink(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	ours, peer := w.causeway(), w.haproxy()
+	pairs := []*pair{w.causeway(), w.haproxy(), w.nginx()}
 	took := costs{}
 	for range min(*rounds, 3) {
 		time.Sleep(*idleLink)
-		for _, p := range []*pair{ours, peer} {
+		for _, p := range pairs {
 			began := time.Now()
 			if err := w.download(p.address, 1<<20); err != nil {
 				t.Fatalf("%s: %v", p.name, err)

@@ -25,6 +25,12 @@ func TestBenchNewConnectionsSplit(t *testing.T) {
 	newConnections(t, place{ip: loopback.ip, core: "1"}, "new_conn_split")
 }
 
+// TestBenchNewConnectionsSame is the same with all on one core, where nobody waits while that is idle.
+func TestBenchNewConnectionsSame(t *testing.T) {
+	stayOn(t, 1)
+	newConnections(t, place{ip: loopback.ip, core: "1"}, "new_conn_same")
+}
+
 func newConnections(t *testing.T, proxies place, name string) {
 	w := newWorld(t, proxies, proxies)
 	w.endpoint = w.answering()
@@ -41,8 +47,8 @@ func newConnections(t *testing.T, proxies place, name string) {
 	})
 	rate.print(name+"_rate", "connections/s")
 	cpu.print(name+"_cpu", "us")
-	line(name+"_rate_ratio", min(rate.ratio("haproxy"), rate.ratio("nginx")), "ratio")
-	line(name+"_cpu_ratio", max(cpu.ratio("haproxy"), cpu.ratio("nginx")), "ratio")
+	rate.compare(name+"_rate_ratio", moreIsBetter)
+	cpu.compare(name+"_cpu_ratio", lessIsBetter)
 }
 
 var bulkMiB = flag.Int("bulk-mib", 1024, "how much TestBenchBulk carries each way")

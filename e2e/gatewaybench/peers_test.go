@@ -58,18 +58,24 @@ defaults
 // haproxy resumes its sessions with the server by itself.
 func (w *world) haproxy() *pair {
 	w.t.Helper()
+	from, to := w.credentials(west), w.credentials(east)
+	const mutual = "ssl verify required ca-file %s crt %s"
+	return w.haproxies("haproxy", fmt.Sprintf(mutual, from.root, from.both), fmt.Sprintf(mutual, to.root, to.both))
+}
+
+// cleartext is haproxy's pair without any TLS: what two proxies take on this machine that do
+// nothing but pass bytes on. It needs two round trips.
+func (w *world) cleartext() *pair { return w.haproxies("cleartext", "", "") }
+
+// haproxies starts a pair with options for both ends of the connections between them.
+func (w *world) haproxies(name, dialled, accepted string) *pair {
+	w.t.Helper()
 	program := w.find("haproxy")
 	client, ingress := w.addresses()
-	from, to := w.credentials(west), w.credentials(east)
-	egress := w.file("haproxy-egress.cfg", []byte(haproxyCommon+fmt.Sprintf(`listen egress
-  bind %s
-  server ingress %s ssl verify required ca-file %s crt %s
-`, client, ingress, from.root, from.both)))
-	receive := w.file("haproxy-ingress.cfg", []byte(haproxyCommon+fmt.Sprintf(`listen ingress
-  bind %s ssl crt %s ca-file %s verify required
-  server endpoint %s
-`, ingress, to.both, to.root, w.endpoint)))
-	p := &pair{name: "haproxy", address: client, ingress: ingress}
+	const relay = haproxyCommon + "listen relay\n  bind %s %s\n  server next %s %s\n"
+	egress := w.file(name+"-egress.cfg", fmt.Appendf(nil, relay, client, "", ingress, dialled))
+	receive := w.file(name+"-ingress.cfg", fmt.Appendf(nil, relay, ingress, accepted, w.endpoint, ""))
+	p := &pair{name: name, address: client, ingress: ingress}
 	p.receive = w.run(w.east, program, "-db", "-f", receive)
 	p.egress = w.run(w.west, program, "-db", "-f", egress)
 	w.await(client)
