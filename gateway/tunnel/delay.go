@@ -29,26 +29,35 @@ func (f *delayFloor) sample(now, sent time.Duration) {
 // nothing is known (fail static: a frame is never dropped for want of a sample).
 func (f *delayFloor) late(now, sent time.Duration) time.Duration {
 	f.roll(now)
-	var floor time.Duration
-	switch f.have {
-	case 0:
+	if f.have == 0 {
 		return 0
-	case 1:
-		floor = f.cur
-	case 2:
-		floor = f.prev
-	default:
-		floor = min(f.cur, f.prev)
 	}
-	return max(0, now-sent-floor)
+	return max(0, now-sent-f.floor())
 }
+
+// floor is the least of the samples, of which there is one.
+func (f *delayFloor) floor() time.Duration {
+	switch f.have {
+	case 1:
+		return f.cur
+	case 2:
+		return f.prev
+	}
+	return min(f.cur, f.prev)
+}
+
+// driftPart of the time that passes is what two clocks drift apart at most: NTP slews each by up
+// to 500 ppm (RFC 5905).
+const driftPart = 1000
 
 func (f *delayFloor) roll(now time.Duration) {
 	switch age := now - f.start; {
 	case age < delayWindow:
-	case age < 2*delayWindow:
-		f.prev, f.have, f.start = f.cur, f.have<<1&2, f.start+delayWindow
-	default:
-		f.have, f.start = 0, now
+	case f.have == 0:
+		f.start = now
+	case age < 2*delayWindow && f.have&1 != 0:
+		f.prev, f.have, f.start = f.cur, 2, f.start+delayWindow
+	default: // nothing has been read for a whole window: we may have hung, and all that comes now be stale
+		f.prev, f.have, f.start = f.floor()+age/driftPart, 2, now
 	}
 }
