@@ -50,7 +50,8 @@ func anyTable(t *rapid.T, sequence uint64) routing.Table {
 			Port: p, EgressPort: rapid.Uint16Range(20000, 20002).Draw(t, "egress"), EarlyData: rapid.Bool().Draw(t, "early"), Rule: "r",
 			Tiers: []routing.Tier{{Region: "r", Targets: []routing.Target{{Cluster: cluster(), Weight: 1, LastResort: rapid.Bool().Draw(t, "last"), Share: rapid.Uint16Range(0, 1000).Draw(t, "share")}}}},
 			Shed:  rapid.Uint16Range(0, 1000).Draw(t, "shed"), Residencies: anyResidencies(t),
-			Promise: rapid.SampledFrom([]time.Duration{0, time.Second}).Draw(t, "promise"),
+			Priority: rapid.SampledFrom([]federation.Priority{"", federation.PriorityLow}).Draw(t, "priority"),
+			Promise:  rapid.SampledFrom([]time.Duration{0, time.Second}).Draw(t, "promise"),
 		}
 		table.Served[p] = routing.Served{Port: p, Residencies: anyResidencies(t), Endpoints: rapid.SliceOfN(rapid.SampledFrom([]string{"10.0.0.1:1", "10.0.0.2:1"}), 0, 2).Draw(t, "endpoints")}
 	}

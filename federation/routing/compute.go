@@ -158,9 +158,13 @@ func restricted(in *Inputs) bool {
 }
 
 func route(in *Inputs, d *Decision, egress EgressPort) Route {
+	priority := d.Priority
+	if priority == federation.PriorityNormal {
+		priority = ""
+	}
 	return Route{
-		Promise: d.Objectives.LatencyP99,
-		Port:    d.Port, EgressPort: egress.Port, AppProtocol: egress.AppProtocol,
+		Promise: d.Objectives.LatencyP99, Priority: priority,
+		Port: d.Port, EgressPort: egress.Port, AppProtocol: egress.AppProtocol,
 		EarlyData: earlyData(in.Exports[d.Port.Service]), Tiers: d.tiers(), Rule: d.Rule,
 		Shed: d.Shed, Residencies: d.Residencies, Forbidden: d.forbidden(),
 		Unsettled: d.Mode == federation.ModeAutomatic && (d.Moving || d.Waiting),

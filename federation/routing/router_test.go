@@ -289,3 +289,15 @@ func TestRouterDecidesAnewOnlyWhereAnotherPolicyHolds(t *testing.T) {
 		}
 	}
 }
+
+func TestARouteFollowsItsPolicysPriority(t *testing.T) {
+	var router routing.Router
+	for i, want := range []federation.Priority{"", federation.PriorityLow, federation.PriorityHigh} {
+		in := spilling(func(r *federation.Rules) { r.Priority = want }).in
+		in.Policies[0].Generation += int64(i)
+		router.Update(in, routing.News{All: true}, time.Hour)
+		if got := router.Table().Routes[port].Priority; got != want {
+			t.Errorf("its class is %q, want %q", got, want)
+		}
+	}
+}

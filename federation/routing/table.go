@@ -106,6 +106,8 @@ type Route struct {
 	// Shed is the part of new connections, in thousandths, that is refused: nothing has
 	// headroom for it.
 	Shed uint16
+	// Priority is the class by which its connections share bandwidth; empty is Normal.
+	Priority federation.Priority
 	// Residencies bind the targets, and us as the caller; see Table.Permits.
 	Residencies []BoundResidency
 	// Promise is how long acceptance may take for 99 of 100 connections; 0 is not promised.
@@ -115,7 +117,7 @@ type Route struct {
 
 func (r *Route) equal(o *Route) bool {
 	return r.Port == o.Port && r.EgressPort == o.EgressPort && r.AppProtocol == o.AppProtocol && r.EarlyData == o.EarlyData &&
-		r.Rule == o.Rule && r.Shed == o.Shed && r.Promise == o.Promise && r.Unsettled == o.Unsettled &&
+		r.Rule == o.Rule && r.Shed == o.Shed && r.Priority == o.Priority && r.Promise == o.Promise && r.Unsettled == o.Unsettled &&
 		slices.Equal(r.Forbidden, o.Forbidden) && sameResidencies(r.Residencies, o.Residencies) &&
 		slices.EqualFunc(r.Tiers, o.Tiers, func(a, b Tier) bool { return a.Region == b.Region && slices.Equal(a.Targets, b.Targets) })
 }

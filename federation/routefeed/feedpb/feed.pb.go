@@ -9,11 +9,12 @@
 package feedpb
 
 import (
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
+
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 )
 
 const (
@@ -1178,7 +1179,9 @@ type Route struct {
 	// Clusters that would be targets, but for a residency.
 	Forbidden []string `protobuf:"bytes,9,rep,name=forbidden,proto3" json:"forbidden,omitempty"`
 	// The shares are on their way elsewhere, or will be.
-	Unsettled     bool `protobuf:"varint,10,opt,name=unsettled,proto3" json:"unsettled,omitempty"`
+	Unsettled bool `protobuf:"varint,10,opt,name=unsettled,proto3" json:"unsettled,omitempty"`
+	// The class by which its connections share bandwidth: "High" or "Low"; all else is Normal.
+	Priority      string `protobuf:"bytes,12,opt,name=priority,proto3" json:"priority,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1288,6 +1291,13 @@ func (x *Route) GetUnsettled() bool {
 		return x.Unsettled
 	}
 	return false
+}
+
+func (x *Route) GetPriority() string {
+	if x != nil {
+		return x.Priority
+	}
+	return ""
 }
 
 type Tier struct {
@@ -2400,7 +2410,7 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\bOperator\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12%\n" +
 	"\x0egossip_address\x18\x02 \x01(\tR\rgossipAddress\x12\x16\n" +
-	"\x06leader\x18\x03 \x01(\bR\x06leader\"\x9c\x03\n" +
+	"\x06leader\x18\x03 \x01(\bR\x06leader\"\xb8\x03\n" +
 	"\x05Route\x126\n" +
 	"\x04port\x18\x01 \x01(\v2\".causeway.routefeed.v1.ServicePortR\x04port\x12\x1f\n" +
 	"\vegress_port\x18\x02 \x01(\rR\n" +
@@ -2416,7 +2426,8 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\vresidencies\x18\b \x03(\v2 .causeway.routefeed.v1.ResidencyR\vresidencies\x12\x1c\n" +
 	"\tforbidden\x18\t \x03(\tR\tforbidden\x12\x1c\n" +
 	"\tunsettled\x18\n" +
-	" \x01(\bR\tunsettled\"W\n" +
+	" \x01(\bR\tunsettled\x12\x1a\n" +
+	"\bpriority\x18\f \x01(\tR\bpriority\"W\n" +
 	"\x04Tier\x12\x16\n" +
 	"\x06region\x18\x01 \x01(\tR\x06region\x127\n" +
 	"\atargets\x18\x02 \x03(\v2\x1d.causeway.routefeed.v1.TargetR\atargets\"q\n" +
