@@ -149,11 +149,16 @@ func (w *wire) note(conn net.Conn, frame int, up bool) {
 	} else if s != nil {
 		s.down++
 	}
+	// Early data may follow OPEN in its record: the short request, or much of the long one. No handshake has
+	// as much in one.
+	if rest := frame - openLen; w.armed && w.tunnel == nil && up && (rest == 0 || rest == tunnel.HeaderLen+len("hello\n") || rest > maxEarly/4) {
+		w.tunnel, w.up = conn, []int{openLen - tunnel.HeaderLen}
+		if frame = rest; rest == 0 {
+			return
+		}
+	}
 	if beats(frame) {
 		return
-	}
-	if w.armed && w.tunnel == nil && up && frame == openLen {
-		w.tunnel = conn
 	}
 	switch {
 	case w.tunnel != conn:

@@ -14,8 +14,8 @@ import (
 	"github.com/causeway-mesh/causeway/federation/identity/identitytest"
 )
 
-// worker is an operator that computes for a while on each word, and then answers.
-type worker struct {
+// thinker is an operator that computes for a while on each word, and then answers.
+type thinker struct {
 	each time.Duration
 
 	mu         sync.Mutex
@@ -23,7 +23,7 @@ type worker struct {
 	now, atOne int // words it works at, and most of them at a time
 }
 
-func (w *worker) dial() net.Conn {
+func (w *thinker) dial() net.Conn {
 	near, far := net.Pipe()
 	go func() {
 		defer far.Close()
@@ -40,7 +40,7 @@ func (w *worker) dial() net.Conn {
 	return near
 }
 
-func (w *worker) work() {
+func (w *thinker) work() {
 	w.mu.Lock()
 	w.now++
 	w.atOne = max(w.atOne, w.now)
@@ -71,7 +71,7 @@ func greets(up net.Conn, all *introductions, source string, known bool) (time.Du
 func TestStrangersGetAPartOfTheOperatorsProcessorAndKnownOnesGoFirst(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const length = 20 * time.Second
-		w, all := &worker{each: 20 * time.Millisecond}, newIntroductions(1, 1024)
+		w, all := &thinker{each: 20 * time.Millisecond}, newIntroductions(1, 1024)
 		began := time.Now()
 		var wg sync.WaitGroup
 		for _, source := range []string{"192.0.2.1", "192.0.2.2", "192.0.2.3"} {
@@ -110,7 +110,7 @@ func TestHalfAWordKeepsNobodyOut(t *testing.T) {
 		if _, err := slow.Write([]byte("half")); err != nil {
 			t.Fatal(err)
 		}
-		if took, err := greets((&worker{}).dial(), all, "192.0.2.2", false); err != nil || took != answerWithin {
+		if took, err := greets((&thinker{}).dial(), all, "192.0.2.2", false); err != nil || took != answerWithin {
 			t.Errorf("the next one waited for %s: %v", took, err)
 		}
 	})
