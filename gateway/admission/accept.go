@@ -45,11 +45,20 @@ func (r *Room) Reserved(c net.Conn) bool {
 // Full says whether memory is too short for anything new.
 func (r *Room) Full() bool { return r != nil && r.Memory != nil && r.Memory.Shedding() }
 
-// Took notes a client of our own cluster, or a stream of a member; never a stranger, who shall not
-// make us spend memory.
-func (r *Room) Took() {
+// Take says whether there is memory for one more client of our own cluster or stream of a member, and
+// counts it until Give. It is never asked for a stranger, who shall not make us spend memory.
+func (r *Room) Take() bool {
+	if r == nil || r.Memory == nil {
+		return true
+	}
+	r.Memory.rush.took()
+	return !r.Full() && r.Memory.credit.take()
+}
+
+// Give takes back one that Take has counted.
+func (r *Room) Give() {
 	if r != nil && r.Memory != nil {
-		r.Memory.rush.took()
+		r.Memory.credit.held.Add(-1)
 	}
 }
 

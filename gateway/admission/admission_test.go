@@ -115,11 +115,13 @@ func TestGroupOfEitherVersion(t *testing.T) {
 		"none":         {fstest.MapFS{}, group{}},
 		"v2":           {fstest.MapFS{"memory.max": file("1000\n"), "memory.current": file("700\n"), "memory.stat": file("anon 500\ninactive_file 150\n")}, group{550, 1000}},
 		"v2 boundless": {fstest.MapFS{"memory.max": file("max\n"), "memory.current": file("700\n")}, group{}},
+		"v2 on a host": {fstest.MapFS{"gw.service/memory.max": file("900"), "gw.service/memory.current": file("700")}, group{700, 900}},
+		"v1 on a host": {fstest.MapFS{"memory/gw.service/memory.limit_in_bytes": file("900"), "memory/gw.service/memory.usage_in_bytes": file("700")}, group{700, 900}},
 		"v1": {fstest.MapFS{"memory/memory.limit_in_bytes": file("1000"), "memory/memory.usage_in_bytes": file("700"),
 			"memory/memory.stat": file("inactive_file 1\ntotal_inactive_file 50\n")}, group{650, 1000}},
 		"v1 boundless": {fstest.MapFS{"memory/memory.limit_in_bytes": file("9223372036854771712"), "memory/memory.usage_in_bytes": file("700")}, group{}},
 	} {
-		if got := readGroup(c.files); got != c.want {
+		if got := readGroup(c.files, controllers(c.files, "4:memory:/gw.service\n1:cpu:/\n0::/gw.service\n")); got != c.want {
 			t.Errorf("%s: %+v, want %+v", name, got, c.want)
 		}
 	}

@@ -4,6 +4,8 @@ import (
 	"bufio"
 	"bytes"
 	"io/fs"
+	"path"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -17,22 +19,36 @@ type group struct {
 // unlimited is from where on version 1's limit means that there is none.
 const unlimited = 1 << 60
 
-// readGroup reads the container's own memory cgroup, of either version; root is
-// /sys/fs/cgroup. Where there is none, or no limit, it returns the zero value.
-func readGroup(root fs.FS) group {
-	for _, v := range [...]struct{ limit, used, stat, droppable string }{
-		{"memory.max", "memory.current", "memory.stat", "inactive_file"},
-		{"memory/memory.limit_in_bytes", "memory/memory.usage_in_bytes", "memory/memory.stat", "total_inactive_file"},
-	} {
-		limit, ok := readNumber(root, v.limit)
+// controller is the files of one memory cgroup, below /sys/fs/cgroup.
+type controller struct{ dir, limit, used, droppable string }
+
+// controllers lists those that are there and may bound a process, of either version; own is its
+// /proc/self/cgroup. That names the group of a service on a host. A container has its own at the top.
+func controllers(root fs.FS, own string) (all []controller) {
+	for line := range strings.Lines(own + "0::/\n0:memory:/") {
+		_, line, _ = strings.Cut(strings.TrimSpace(line), ":")
+		kind, dir, _ := strings.Cut(line, ":")
+		c := controller{path.Join(".", dir), "memory.max", "memory.current", "inactive_file"}
+		if kind != "" {
+			c = controller{path.Join(kind, dir), "memory.limit_in_bytes", "memory.usage_in_bytes", "total_inactive_file"}
+		}
+		if _, err := fs.Stat(root, path.Join(c.dir, c.limit)); err == nil && !slices.Contains(all, c) {
+			all = append(all, c)
+		}
+	}
+	return all
+}
+
+// readGroup reads the first of them that has a limit. Where none has, it returns the zero value.
+func readGroup(root fs.FS, all []controller) group {
+	for _, c := range all {
+		limit, ok := readNumber(root, path.Join(c.dir, c.limit))
 		if !ok || limit == 0 || limit >= unlimited {
 			continue
 		}
-		used, ok := readNumber(root, v.used)
-		if !ok {
-			continue
+		if used, ok := readNumber(root, path.Join(c.dir, c.used)); ok {
+			return group{used: used - min(used, readStat(root, path.Join(c.dir, "memory.stat"), c.droppable)), limit: limit}
 		}
-		return group{used: used - min(used, readStat(root, v.stat, v.droppable)), limit: limit}
 	}
 	return group{}
 }

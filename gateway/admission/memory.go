@@ -2,7 +2,6 @@ package admission
 
 import (
 	"context"
-	"io/fs"
 	"math"
 	"os"
 	"runtime"
@@ -41,11 +40,12 @@ type Memory struct {
 	collect  func()
 	relax    func(percent int) // the collector, see collector
 	rush     rush
+	credit   credit
 }
 
 // memory is one look at it, in bytes.
 type memory struct {
-	needed  uint64 // what the last collection found alive, stacks, the runtime's own
+	needed  uint64 // what the last collection found alive with its gaps, stacks, the runtime's own
 	total   uint64 // needed, and garbage
 	scanned uint64 // by the last collection, stacks included: what GOGC is a part of
 	limit   uint64 // of total; 0 is none
@@ -56,7 +56,9 @@ type memory struct {
 func NewMemory() *Memory {
 	configured := debug.SetMemoryLimit(-1)
 	root := os.DirFS("/sys/fs/cgroup")
-	return &Memory{look: func() memory { return look(root, configured) }, collect: runtime.GC,
+	own, _ := os.ReadFile("/proc/self/cgroup") // without it those at the top are left
+	groups := controllers(root, string(own))
+	return &Memory{look: func() memory { return look(readGroup(root, groups), configured) }, collect: runtime.GC,
 		relax: collector(), rush: rush{begun: make(chan struct{}, 1)}}
 }
 
@@ -78,6 +80,7 @@ func (m *Memory) Run(ctx context.Context) {
 		m.use.Store(math.Float64bits(use))
 		shed := use >= shedFrom || m.Shedding() && use >= shedUntil
 		m.shedding.Store(shed)
+		m.credit.grant(now, time.Now())
 		if shed && time.Since(collected) >= collectEvery {
 			m.collect()
 			collected = time.Now()
@@ -97,17 +100,22 @@ func (m *Memory) Run(ctx context.Context) {
 	}
 }
 
-// lasts is how long there surely is room, and so when to look again.
-func (m memory) lasts() time.Duration {
+// left is how many bytes may still be taken before nothing new is.
+func (m memory) left() (bytes float64, bounded bool) {
 	limit := m.limit
 	if limit == 0 || m.group.limit > 0 && m.group.limit < limit {
 		limit = m.group.limit
 	}
-	if limit == 0 {
+	return (shedFrom - m.use()) * float64(limit), limit > 0
+}
+
+// lasts is how long there surely is room, and so when to look again.
+func (m memory) lasts() time.Duration {
+	left, bounded := m.left()
+	if !bounded {
 		return lookRest
 	}
-	left := (shedFrom - m.use()) * float64(limit) / 2
-	return max(lookEvery, min(lookRest, time.Duration(left/fastest*float64(time.Second))))
+	return max(lookEvery, min(lookRest, time.Duration(left/2/fastest*float64(time.Second))))
 }
 
 // use is the part that is needed of the tighter of the two limits. Garbage does not
@@ -127,9 +135,9 @@ func (m memory) use() float64 {
 var samples = [...]string{"/gc/heap/live:bytes", "/memory/classes/heap/objects:bytes", "/memory/classes/total:bytes", "/memory/classes/heap/released:bytes",
 	"/memory/classes/heap/free:bytes", "/memory/classes/heap/unused:bytes", "/gc/scan/stack:bytes"}
 
-// look reads the runtime's figures and the container's, and keeps Go's limit at what the
+// look reads the runtime's figures, and keeps Go's limit at what the
 // container leaves to it. configured is GOMEMLIMIT.
-func look(root fs.FS, configured int64) memory {
+func look(container group, configured int64) memory {
 	var read [len(samples)]metrics.Sample
 	for i, name := range samples {
 		read[i].Name = name
@@ -137,9 +145,10 @@ func look(root fs.FS, configured int64) memory {
 	metrics.Read(read[:])
 	live, objects, total := read[0].Value.Uint64(), read[1].Value.Uint64(), read[2].Value.Uint64()
 	released, free, unused := read[3].Value.Uint64(), read[4].Value.Uint64(), read[5].Value.Uint64()
-	m := memory{total: total - released, scanned: live + read[6].Value.Uint64(), group: readGroup(root)}
-	// Neither garbage nor what is free for the next objects is needed.
-	m.needed = m.total - min(m.total, objects-min(objects, live)+free+unused)
+	m := memory{total: total - released, scanned: live + read[6].Value.Uint64(), group: container}
+	// Of the heap what lives is needed, and half as much again: the gaps that connections leave between
+	// others take no stack and no socket, and the collector cannot give them back.
+	m.needed = m.total - min(m.total, objects+free+unused) + live + live/2
 	limit := goLimit(configured, m)
 	if now := debug.SetMemoryLimit(-1); limit != now && math.Abs(float64(limit-now)) > float64(now)/64 {
 		debug.SetMemoryLimit(limit)

@@ -17,7 +17,7 @@ func TestTheCollectorIsHeldBackDuringARushAlone(t *testing.T) {
 		come := func(every time.Duration) int64 {
 			for range 4 * rushOf {
 				time.Sleep(every)
-				room.Took()
+				room.Take()
 			}
 			synctest.Wait()
 			return percent.Load()

@@ -289,17 +289,22 @@ func (e *Egress) accept(ctx context.Context, l listener) {
 		if err != nil {
 			return
 		}
+		if !e.deps.Room.Take() {
+			e.deps.Recorder.Shed(admission.NoMemory)
+			tunnel.Reset(conn)
+			continue
+		}
 		c := conn.(*socket.Conn)
 		e.mu.Lock()
 		e.clients[c] = struct{}{}
 		e.mu.Unlock()
 		e.work.Add(1)
-		e.deps.Room.Took()
 		e.workers.Go(func() {
 			rest := e.serve(ctx, c, l.port, func() {
 				e.mu.Lock()
 				delete(e.clients, c)
 				e.mu.Unlock()
+				e.deps.Room.Give()
 				e.work.Done()
 			})
 			if rest != nil {

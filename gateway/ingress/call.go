@@ -47,8 +47,8 @@ func (g *Ingress) begin(c call) (served routing.Served, end func(), reason tunne
 		g.serving.Done()
 		return served, nil, reason
 	}
-	g.deps.Room.Took()
 	return served, func() {
+		g.deps.Room.Give()
 		g.services.Give(c.port)
 		g.streams.Give(c.id.Cluster)
 		g.serving.Done()
@@ -66,7 +66,7 @@ func (g *Ingress) allow(c call) (routing.Served, tunnel.Reason) {
 		return served, tunnel.Refused
 	case c.expired():
 		return served, tunnel.Expired
-	case g.deps.Room.Full(), !g.streams.Take(c.id.Cluster):
+	case !g.streams.Take(c.id.Cluster):
 		return served, tunnel.Full
 	case !g.services.Take(c.port):
 		g.streams.Give(c.id.Cluster)
@@ -77,6 +77,11 @@ func (g *Ingress) allow(c call) (routing.Served, tunnel.Reason) {
 		g.services.Give(c.port)
 		g.streams.Give(c.id.Cluster)
 		return served, tunnel.Overloaded
+	case !g.deps.Room.Take():
+		g.reaching.Give(c.port)
+		g.services.Give(c.port)
+		g.streams.Give(c.id.Cluster)
+		return served, tunnel.Full
 	}
 	return served, allowed
 }
