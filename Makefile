@@ -213,6 +213,10 @@ policy-histories: assets ## ROUNDS (20) of killed members, cuts and compactions 
 siege: build ## gateway processes are killed, stopped, replaced, and left without memory or descriptors, while clients go on; RUN= selects
 	go test -count=1 -v -timeout 15m $(if $(RUN),-run '$(RUN)') ./e2e/siege
 
+.PHONY: siege-memory
+siege-memory: build ## a gateway in a memory cgroup (version 1, as root) under three times its load for 10 minutes, or FOR=
+	go test -count=1 -v -timeout 24h ./e2e/siege -run InACgroup -args -confined-for $(or $(FOR),10m)
+
 # Two gateway processes on loopback; descriptors, goroutines and memory must return to where they were.
 .PHONY: soak
 soak: build ## 100,000 connections through two gateways, and nothing is left behind; CONNS=1000000 FOR=2h by hand

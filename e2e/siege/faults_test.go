@@ -65,6 +65,7 @@ func TestUpgradeOnOneHostFailsNoRequest(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() { _ = held.Close() }()
+	defer s.browse()()
 	results := s.under(*every, time.Second, func() {
 		for _, r := range []*replica{west, east} {
 			old := r.done
@@ -107,13 +108,18 @@ func TestKilledGatewayCostsOnlyWhatWasInFlight(t *testing.T) {
 	east[0].awaitReady()
 	east[1].awaitReady()
 	s.awaitTraffic()
-	for _, r := range east {
+	for i, r := range east {
+		survivor := east[1-i]
+		before := survivor.metric("process_resident_memory_bytes")
 		var fault, struck time.Time // until the kernel has ended it, its sockets take connections
 		results := s.under(10*time.Millisecond, 2*time.Second, func() { fault = time.Now(); r.kill(); struck = time.Now() })
 		for _, one := range results {
 			if open := one.Scheduled.Before(struck) && one.Scheduled.Add(one.Latency).After(fault); one.Err != nil && !open {
 				t.Errorf("a request that began %s after kill -9 of %s failed: %v", one.Scheduled.Sub(fault), r.name, one.Err)
 			}
+		}
+		if now := survivor.metric("process_resident_memory_bytes"); now > 2*before {
+			t.Errorf("%s has grown from %.0f to %.0f MiB", survivor.name, before/(1<<20), now/(1<<20))
 		}
 		r.run()
 		r.awaitReady()

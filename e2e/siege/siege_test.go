@@ -11,10 +11,10 @@ import (
 	"maps"
 	"net"
 	"net/http"
+	"net/netip"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strconv"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -47,6 +47,7 @@ type siege struct {
 	ca     *identitytest.CA
 	feeds  map[federation.ClusterName]*feed
 	egress string       // where clients connect
+	web    string       // where those connect that speak HTTP
 	bin    string       // the gateway's binary
 	late   atomic.Int64 // connections on which the endpoint has heard tooLate
 }
@@ -82,7 +83,7 @@ func newSiege(t *testing.T) *siege {
 	if _, err := os.Stat(bin); err != nil {
 		t.Fatalf("%v: run `make build` first", err)
 	}
-	s := &siege{t: t, bin: bin, ca: identitytest.NewCA(t, domain), feeds: map[federation.ClusterName]*feed{}, egress: freePort(t)}
+	s := &siege{t: t, bin: bin, ca: identitytest.NewCA(t, domain), feeds: map[federation.ClusterName]*feed{}}
 	ctx, cancel := context.WithCancel(context.Background())
 	var wg sync.WaitGroup
 	t.Cleanup(func() { cancel(); wg.Wait() })
@@ -99,12 +100,17 @@ func newSiege(t *testing.T) *siege {
 		s.feeds[c] = f
 		wg.Go(func() { _ = f.server.Serve(ctx, l) })
 	}
-	_, number, _ := net.SplitHostPort(s.egress)
-	n, _ := strconv.ParseUint(number, 10, 16)
-	s.feeds["eu-west"].table.Routes[checkout] = routing.Route{Port: checkout, EgressPort: uint16(n),
-		Tiers: []routing.Tier{{Region: "us-east", Targets: []routing.Target{{Cluster: "us-east", Weight: 1}}}}}
-	s.feeds["us-east"].table.Served[checkout] = routing.Served{Port: checkout, Endpoints: []string{s.echo()}}
+	s.egress, s.web = s.export(checkout, "", s.echo()), s.export(catalog, "http", s.site())
 	return s
+}
+
+// export makes us-east serve a port, and returns where eu-west's clients reach it.
+func (s *siege) export(port federation.ServicePort, appProtocol, endpoint string) string {
+	egress := freePort(s.t)
+	s.feeds["eu-west"].table.Routes[port] = routing.Route{Port: port, EgressPort: netip.MustParseAddrPort(egress).Port(), AppProtocol: appProtocol,
+		Tiers: []routing.Tier{{Region: "us-east", Targets: []routing.Target{{Cluster: "us-east", Weight: 1}}}}}
+	s.feeds["us-east"].table.Served[port] = routing.Served{Port: port, Endpoints: []string{endpoint}}
+	return egress
 }
 
 // join tells both clusters of the gateways that they have.

@@ -5,6 +5,7 @@ import (
 	"flag"
 	"fmt"
 	"math"
+	"net"
 	"os"
 	"path/filepath"
 	"sync"
@@ -35,7 +36,7 @@ func TestSoakLeavesNothingBehind(t *testing.T) {
 		g.awaitReady()
 	}
 	s.awaitTraffic()
-	var failed atomic.Int64
+	var visits, failed atomic.Int64
 	churn := func(n int, over time.Duration) {
 		began := time.Now()
 		var wg sync.WaitGroup
@@ -43,7 +44,7 @@ func TestSoakLeavesNothingBehind(t *testing.T) {
 			wg.Go(func() {
 				for i := 0; i < n; i += soakWidth {
 					<-time.After(time.Until(began.Add(over / time.Duration(n) * time.Duration(i))))
-					if _, err := s.request(t.Context()); err != nil {
+					if err := s.visit(visits.Add(1)); err != nil {
 						failed.Add(1)
 						t.Log(err)
 					}
@@ -75,6 +76,30 @@ func TestSoakLeavesNothingBehind(t *testing.T) {
 	if n := failed.Load(); n > 0 {
 		t.Errorf("%d connections failed", n)
 	}
+}
+
+// visit is the nth client. Of each hundred two speak HTTP, one says much, and one ends with a reset, which
+// costs its tunnel; the others get one answer.
+func (s *siege) visit(n int64) error {
+	kind := n % 100
+	if kind%50 == 0 {
+		c := browser(kind == 0)
+		defer c.CloseIdleConnections()
+		return s.post(c)
+	}
+	c, err := s.connect()
+	if err != nil {
+		return err
+	}
+	switch kind {
+	case 25:
+		for i := 0; i < 40 && err == nil; i++ {
+			err = c.say("more")
+		}
+	case 75:
+		err = c.Conn.(*net.TCPConn).SetLinger(0)
+	}
+	return errors.Join(err, c.Close())
 }
 
 // settled waits until warm tunnels that nobody wants any more are gone.
