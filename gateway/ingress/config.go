@@ -38,7 +38,7 @@ type Config struct {
 	// MaxTunnels bounds tunnels per peer cluster.
 	MaxTunnels int
 	// MaxStreams bounds streams being served, MaxStreamsPerPeer those of one cluster,
-	// MaxStreamsPerService those to one service port; more get NACK(Overloaded).
+	// MaxStreamsPerService those to one service port; more get NACK(Full).
 	MaxStreams, MaxStreamsPerPeer, MaxStreamsPerService int
 	// EndpointTimeout bounds dialling one endpoint.
 	EndpointTimeout time.Duration

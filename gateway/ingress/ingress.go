@@ -68,7 +68,7 @@ type Ingress struct {
 	conns     map[net.Conn]struct{}
 	live      map[*tunnel.Tunnel]identity.ID
 	sessions  map[record.SessionID]*tunnel.Tunnel // the beats among them
-	plains    map[*tls.Conn]call                  // served without a tunnel
+	plains    map[*tls.Conn]*plainCall            // served without a tunnel
 	work      sync.WaitGroup                      // connections
 	serving   sync.WaitGroup                      // streams, and gossip being passed through
 }
@@ -92,7 +92,7 @@ func New(cfg Config, deps Deps) (*Ingress, error) {
 		conns:      map[net.Conn]struct{}{},
 		live:       map[*tunnel.Tunnel]identity.ID{},
 		sessions:   map[record.SessionID]*tunnel.Tunnel{},
-		plains:     map[*tls.Conn]call{},
+		plains:     map[*tls.Conn]*plainCall{},
 	}
 	g.tls = deps.Identity.ServerConfig(identity.Members(cfg.Federation, identity.RoleGateway, g.member), federation.ALPNTunnel)
 	g.tls.DynamicRecordSizingDisabled = true
@@ -132,8 +132,9 @@ func (g *Ingress) Run(ctx context.Context, l net.Listener) error {
 		}
 		g.admit(life, c)
 	}
+	late := time.After(g.cfg.Drain)
 	g.handOver()
-	g.drain(cut)
+	g.drain(late, cut)
 	return nil
 }
 
@@ -180,7 +181,7 @@ func (g *Ingress) Config() Config { return g.cfg }
 // drain asks the peers to open nothing more, waits for what they have and for our own clients,
 // then ends all connections. Beats are answered meanwhile: whom a peer does not reach any more it
 // takes for dead, and one of the version before then resets those clients.
-func (g *Ingress) drain(cut context.CancelFunc) {
+func (g *Ingress) drain(late <-chan time.Time, cut context.CancelFunc) {
 	g.mu.Lock()
 	g.draining = true
 	for t := range g.live {
@@ -195,11 +196,9 @@ func (g *Ingress) drain(cut context.CancelFunc) {
 			<-g.deps.Clients
 		}
 	}()
-	timer := time.NewTimer(g.cfg.Drain)
-	defer timer.Stop()
 	select {
 	case <-idle:
-	case <-timer.C:
+	case <-late:
 	}
 	cut()
 	g.mu.Lock()
@@ -226,6 +225,7 @@ func (g *Ingress) probe(ctx context.Context) {
 			continue
 		case <-ticker.C:
 		}
+		g.buryPlain()
 		tunnel.Sweep(ctx, g.tunnelsNow(), g.cfg.Keepalive, g.cfg.Silence)
 	}
 }
@@ -257,11 +257,8 @@ func (g *Ingress) Review(judge func(*tunnel.Tunnel) error) int {
 
 // ReviewPlain does the same with the connections that came without a tunnel.
 func (g *Ingress) ReviewPlain(judge func(*tls.Conn, federation.ServicePort, federation.ClusterName) error) int {
-	g.mu.Lock()
-	plains := maps.Clone(g.plains)
-	g.mu.Unlock()
 	closed := 0
-	for conn, c := range plains {
+	for conn, c := range g.plainsNow() {
 		if judge(conn, c.port, c.id.Cluster) != nil {
 			tunnel.Reset(conn.NetConn().(*arrival).Conn)
 			closed++

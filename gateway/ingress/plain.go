@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"io"
+	"maps"
 	"net"
 	"net/netip"
 	"slices"
@@ -122,7 +123,7 @@ func (g *Ingress) call(ctx context.Context, a *arrival, h hello, conn *tls.Conn,
 	}
 	stop := context.AfterFunc(ctx, func() { tunnel.Reset(endpoint); tunnel.Reset(a.Conn) })
 	defer stop()
-	defer g.hold(conn, c)()
+	defer g.hold(conn, &plainCall{call: c, ends: [2]net.Conn{a.Conn, endpoint}})()
 	done := g.account(g.record(c, time.Since(began)))
 	done(splice(conn, a.Conn, endpoint))
 }
@@ -133,9 +134,33 @@ func (g *Ingress) turnAway(a *arrival, reason tunnel.Reason) {
 	tunnel.Reset(a.Conn)
 }
 
+// plainCall is one that is served without a tunnel.
+type plainCall struct {
+	call
+	ends [2]net.Conn    // the TCP connections of client and endpoint
+	acks [2]tunnel.Acks // buryPlain's
+}
+
+func (g *Ingress) plainsNow() map[*tls.Conn]*plainCall {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return maps.Clone(g.plains)
+}
+
+// buryPlain resets the calls of which one end has died without a word. Only probe calls it.
+func (g *Ingress) buryPlain() {
+	now := g.deps.Now()
+	for _, c := range g.plainsNow() {
+		if c.acks[0].Dead(c.ends[0], now) || c.acks[1].Dead(c.ends[1], now) {
+			tunnel.Reset(c.ends[0])
+			tunnel.Reset(c.ends[1])
+		}
+	}
+}
+
 // hold remembers a connection that is no tunnel for as long as it lasts, so that
 // ReviewPlain finds it.
-func (g *Ingress) hold(conn *tls.Conn, c call) (release func()) {
+func (g *Ingress) hold(conn *tls.Conn, c *plainCall) (release func()) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.plains[conn] = c
