@@ -194,15 +194,12 @@ func (g *Ingress) keep(ctx context.Context, a *arrival, conn record.Secure, id i
 
 // newTunnel makes a peer's tunnel known; ended is told the cause of its end.
 func (g *Ingress) newTunnel(ctx context.Context, conn record.Secure, id identity.ID, origin *tunnel.Tunnel) (t *tunnel.Tunnel, ended func(error)) {
-	var beats *tunnel.Path // only the tunnel's reader uses it
 	hello := func(t *tunnel.Tunnel, h tunnel.Hello) {
 		if h.Purpose != tunnel.ForBeats {
 			return
 		}
 		g.keepSession(t)
-		if beats = g.deps.Paths.Find(id.Cluster, h.Instance); beats != nil {
-			beats.PeerBeats(t)
-		}
+		g.vouch(t)
 	}
 	cfg := tunnel.Config{Instance: g.cfg.Instance, Cluster: g.cfg.Cluster, Peer: id.Cluster, Resumes: !g.cfg.FullHandshakes, Origin: origin, Workers: &g.workers}
 	t = tunnel.New(conn, cfg, tunnel.Hooks{
@@ -218,8 +215,8 @@ func (g *Ingress) newTunnel(ctx context.Context, conn record.Secure, id identity
 	}
 	g.mu.Unlock()
 	return t, func(cause error) {
-		if beats != nil {
-			beats.PeerBeatsEnd(t)
+		if p := g.dialler(t, tunnel.ForBeats); p != nil {
+			p.PeerBeatsEnd(t)
 		}
 		g.mu.Lock()
 		delete(g.live, t)
@@ -227,7 +224,7 @@ func (g *Ingress) newTunnel(ctx context.Context, conn record.Secure, id identity
 			delete(g.sessions, s.ID())
 		}
 		g.mu.Unlock()
-		if p := g.lender(t); p != nil {
+		if p := g.dialler(t, tunnel.ForData); p != nil {
 			p.Release(t)
 		}
 		g.deps.Log.Debug("tunnel ended", "cluster", string(id.Cluster), "cause", cause)

@@ -64,15 +64,18 @@ func (p *Path) listen() {
 	}
 }
 
-// PeerBeats tells of a beat connection that the peer dialled; PeerBeatsEnd that it has
+// PeerBeats tells of a beat connection that the peer dialled, once or again; PeerBeatsEnd that it has
 // ended. They witness whether the peer still speaks, and nothing else: that it has reached
 // us is a reason to find out at once whether we reach it.
 func (p *Path) PeerBeats(t *Tunnel) {
-	defer p.Retry()
 	p.mu.Lock()
-	defer p.mu.Unlock()
-	if len(p.peerBeats) < maxPeerBeats {
+	_, known := p.peerBeats[t]
+	if !known && len(p.peerBeats) < maxPeerBeats {
 		p.peerBeats[t] = arrivals{}
+	}
+	p.mu.Unlock()
+	if !known {
+		p.Retry()
 	}
 }
 

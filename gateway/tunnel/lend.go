@@ -88,3 +88,19 @@ func (p *Path) borrow(ctx context.Context, err error) *Tunnel {
 	}
 	return <-got
 }
+
+// Lends says whether the next stream would get a tunnel that the peer has dialled, and the peer
+// has lately been heard on one of its beats.
+func (p *Path) Lends() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.state == routing.PathUp || len(p.adopted) == 0 {
+		return false
+	}
+	for beat := range p.peerBeats {
+		if p.deps.Now()-time.Duration(beat.heard.Load()) < 3*p.cfg.IdleBeat {
+			return true
+		}
+	}
+	return false
+}

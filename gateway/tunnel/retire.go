@@ -58,8 +58,12 @@ func Leaving(err error) bool {
 }
 
 // Leaving says whether the peer gateway is going: the stream's tunnel takes no other one, and this
-// one lasts until the end of its drain at most.
+// one lasts until the end of its drain at most. One that has lent the tunnel says no DRAIN on it: it
+// leaves the table.
 func (s *Stream) Leaving() bool {
+	if !s.t.cfg.Dialer && s.path != nil && s.path.isRetired() {
+		return true
+	}
 	s.t.mu.Lock()
 	defer s.t.mu.Unlock()
 	return s.t.slot.draining
