@@ -14,7 +14,9 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/identity"
 	"github.com/causeway-mesh/causeway/gateway/admission"
+	"github.com/causeway-mesh/causeway/gateway/ingress"
 	"github.com/causeway-mesh/causeway/gateway/lasttable"
+	"github.com/causeway-mesh/causeway/gateway/resilience"
 )
 
 // Config says who this gateway is and where it listens.
@@ -38,9 +40,18 @@ type Config struct {
 	// ConnectionDrain is how long an established connection may stay at a cluster that new
 	// ones no longer go to; 0 is for ever. Default 5 min.
 	ConnectionDrain time.Duration
-	// Bandwidth, in bytes per second, is what this gateway's connections to one cluster may
-	// take together, and those from it. Bulk is slowed down for it. Default 0: no bound.
-	Bandwidth int64
+	// Bandwidth is what this gateway's connections to one cluster may take, and those from it.
+	// Bulk is slowed down for it. Default: no bound.
+	Bandwidth resilience.Bandwidth
+	// Resilience is how much each target cluster of a service port gets. Default resilience.DefaultConfig.
+	Resilience resilience.Config
+	// ResponseTimeout is how long an HTTP endpoint may take from the end of a request to the header of
+	// its answer. Default 0: for ever.
+	ResponseTimeout time.Duration
+	// MaxPeerStreams bounds the connections that one peer cluster has at our endpoints, and
+	// MaxServiceStreams those of all peers at one service port. Default 16384 each; at most
+	// 16384 and 65536.
+	MaxPeerStreams, MaxServiceStreams int
 	// AttemptMin is how long an attempt waits for an endpoint's acceptance at least,
 	// however short the round trip. Default 150 ms.
 	AttemptMin time.Duration
@@ -54,7 +65,9 @@ type Config struct {
 
 // DefaultConfig has every default; the names and addresses are the caller's.
 func DefaultConfig() Config {
-	return Config{Drain: 30 * time.Second, ConnectionDrain: 5 * time.Minute, AttemptMin: 150 * time.Millisecond, FeederSilence: 10 * time.Second}
+	in := ingress.DefaultConfig()
+	return Config{Drain: 30 * time.Second, ConnectionDrain: 5 * time.Minute, AttemptMin: 150 * time.Millisecond, FeederSilence: 10 * time.Second,
+		Resilience: resilience.DefaultConfig(), MaxPeerStreams: in.MaxStreamsPerPeer, MaxServiceStreams: in.MaxStreamsPerService}
 }
 
 // Validate joins all faults.
@@ -78,10 +91,13 @@ func (c Config) Validate() error {
 	if c.AttemptMin <= 0 {
 		errs = append(errs, errors.New("the patience of an attempt must be positive"))
 	}
-	if c.Drain < 0 || c.ConnectionDrain < 0 || c.Bandwidth < 0 || c.ShutdownDelay < 0 || c.FeederSilence <= 0 {
-		errs = append(errs, errors.New("drain times, shutdown delay and bandwidth must not be negative, and the feeder's silence must be positive"))
+	if c.Drain < 0 || c.ConnectionDrain < 0 || c.ResponseTimeout < 0 || c.ShutdownDelay < 0 || c.FeederSilence <= 0 {
+		errs = append(errs, errors.New("drain times, shutdown delay and response timeout must not be negative, and the feeder's silence must be positive"))
 	}
-	return errors.Join(errs...)
+	if in := ingress.DefaultConfig(); min(c.MaxPeerStreams, c.MaxServiceStreams) < 1 || c.MaxPeerStreams > in.MaxTunnels || c.MaxServiceStreams > in.MaxStreams {
+		errs = append(errs, fmt.Errorf("%d streams of a peer and %d of a service: want 1 to %d, and 1 to %d", c.MaxPeerStreams, c.MaxServiceStreams, in.MaxTunnels, in.MaxStreams))
+	}
+	return errors.Join(append(errs, c.Bandwidth.Validate(), c.Resilience.Validate())...)
 }
 
 // checkAddress refuses what no peer could dial.

@@ -89,6 +89,7 @@ func (g *Gateway) makeEgress() (err error) {
 	cfg := egress.DefaultConfig()
 	cfg.Local, cfg.Drain, cfg.AttemptMin = g.cfg.Local, g.cfg.Drain, g.cfg.AttemptMin
 	cfg.ConnectionDrain, cfg.Bandwidth = g.cfg.ConnectionDrain, g.cfg.Bandwidth
+	cfg.Resilience, cfg.ResponseTimeout = g.cfg.Resilience, g.cfg.ResponseTimeout
 	cfg.ConnectBudget = max(cfg.ConnectBudget, cfg.AttemptMin)
 	g.egress, err = egress.New(cfg, egress.Deps{
 		Table: g.Table, Permits: g.permits, Paths: g.paths, Recorder: g.recorder, Room: g.deps.Room, Listen: g.deps.Listen, Log: g.deps.Log.With("room", "egress"),
@@ -100,7 +101,7 @@ func (g *Gateway) makeEgress() (err error) {
 func (g *Gateway) makeIngress() (err error) {
 	cfg := ingress.DefaultConfig()
 	cfg.Federation, cfg.Cluster, cfg.Instance, cfg.Drain = g.cfg.Federation, g.cfg.Cluster, g.cfg.Instance, g.cfg.Drain
-	cfg.FullHandshakes = g.cfg.FullHandshakes
+	cfg.FullHandshakes, cfg.MaxStreamsPerPeer, cfg.MaxStreamsPerService = g.cfg.FullHandshakes, g.cfg.MaxPeerStreams, g.cfg.MaxServiceStreams
 	g.ingress, err = ingress.New(cfg, ingress.Deps{
 		Table: g.Table, Permits: g.permits, Identity: g.deps.Identity, Paths: g.paths, Recorder: g.recorder, Room: g.deps.Room, Metrics: g.tunnels.UnknownFrame,
 		Log: g.deps.Log.With("room", "ingress"), Now: g.now, Clients: g.left,

@@ -2,11 +2,15 @@ package gateway_test
 
 import (
 	"net"
+	"net/http"
+	"net/http/httptest"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/causeway-mesh/causeway/federation/identity/identitytest"
 	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/gateway"
 )
 
 // A cluster behind a firewall dials out, and nobody dials it.
@@ -62,6 +66,43 @@ func TestClusterThatCanOnlyDialOutTakesMoreThanItsWarmTunnels(t *testing.T) {
 	for _, c := range held {
 		if c != nil {
 			_ = c.Close()
+		}
+	}
+}
+
+// Whoever stayed with it to the end of its drain would lose the request that is under way then.
+func TestRequestsLeaveAGatewayThatOnlyDialsOutWhenThatGoes(t *testing.T) {
+	ca := identitytest.NewCA(t, domain)
+	consumer := start(t, ca, "eu-west")
+	closed := listen(t)
+	_ = closed.Close()
+	only := func(name string) {
+		east := startWith(t, ca, "us-east", func(c *gateway.Config) { c.Instance = name })
+		site := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.Header().Set("Server", name) }))
+		t.Cleanup(site.Close)
+		east.serve(t, site.Listener.Addr().String())
+		east.publish(t, func(x *routing.Table) { x.Peers[consumer.cluster] = peer(consumer, consumer.address) })
+		east.up(t, 1) // before the consumer knows of it
+		consumer.publish(t, func(x *routing.Table) {
+			p := peer(east, closed.Addr().String())
+			p.Gateways[0].Instance = name
+			x.Peers[east.cluster] = p
+		})
+	}
+	egress := consumer.route(t, "us-east")
+	consumer.publish(t, func(x *routing.Table) { r := x.Routes[port]; r.AppProtocol = "http"; x.Routes[port] = r })
+	consumer.publish(t, func(x *routing.Table) { x.Peers["us-east"] = routing.Peer{Cluster: "us-east", TrustDomain: domain} })
+	browser := &http.Client{Transport: &http.Transport{}}
+	defer browser.CloseIdleConnections()
+	for _, name := range []string{"old", "new"} {
+		only(name)
+		began := time.Now()
+		await(t, "an answer by way of "+name, func() bool {
+			res, err := browser.Head("http://" + egress)
+			return err == nil && res.Body.Close() == nil && res.Header.Get("Server") == name
+		})
+		if took := time.Since(began); took > 20*time.Second {
+			t.Errorf("it took %s, as for any connection that is renewed", took)
 		}
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation/identity"
 	"github.com/causeway-mesh/causeway/federation/identity/identitytest"
 	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/gateway"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
 )
 
@@ -218,5 +219,27 @@ func TestNoiseIsRefusedAtOnce(t *testing.T) {
 			t.Fatal("it is still open")
 		}
 		_ = c.Close()
+	}
+}
+
+func TestNobodyGetsMoreConnectionsThanALimitSays(t *testing.T) {
+	for name, limit := range map[string]func(*gateway.Config){
+		"a peer":    func(c *gateway.Config) { c.MaxPeerStreams = 2 },
+		"a service": func(c *gateway.Config) { c.MaxServiceStreams = 2 },
+		"a target":  func(c *gateway.Config) { c.Resilience.MaxConnections = 2 },
+	} {
+		t.Run(name, func(t *testing.T) {
+			ca := identitytest.NewCA(t, domain)
+			consumer, east := startWith(t, ca, "eu-west", limit), startWith(t, ca, "us-east", limit)
+			link(t, consumer, east, east.address)
+			egress := consumer.route(t, "us-east")
+			east.serve(t, endpoint(t, named("east")))
+			first, _ := hold(t, egress), hold(t, egress)
+			if got, err := ask(egress); err == nil {
+				t.Errorf("the third one gets %q", got)
+			}
+			_ = first.Close()
+			await(t, "room for another one", func() bool { _, err := ask(egress); return err == nil })
+		})
 	}
 }

@@ -50,6 +50,10 @@ func TestBadFlagsAreNamed(t *testing.T) {
 		"advertise unspecified": {"advertised", func(o *options) { o.advertise = "[::]:15443" }},
 		"advertise bare IPv6":   {"advertised", func(o *options) { o.advertise = "2001:db8::1:15443" }},
 		"shutdown delay":        {"shutdown delay", func(o *options) { o.delay = -1 }},
+		"unknown class":         {"want High, Normal or Low", func(o *options) { o.classBandwidth = map[string]int64{"Bulk": 1} }},
+		"retry budget":          {"retry budget", func(o *options) { o.limits.Resilience.RetryPercent = 101 }},
+		"no streams":            {"streams of a peer", func(o *options) { o.limits.MaxPeerStreams = 0 }},
+		"response timeout":      {"response timeout", func(o *options) { o.limits.ResponseTimeout = -1 }},
 		"long cluster name":     {"cluster", func(o *options) { o.cluster = strings.Repeat("x", 64) }},
 	} {
 		o := good(t)

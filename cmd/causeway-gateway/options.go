@@ -32,7 +32,8 @@ type options struct {
 	stateDir       string
 	handover       string
 	connDrain      time.Duration
-	bandwidth      int64
+	limits         gateway.Config // those of its fields that bindLimits names; the others have their defaults
+	classBandwidth map[string]int64
 	fullHandshakes bool
 	pprof          bool
 }
@@ -46,6 +47,7 @@ func defaultOptions() *options {
 		identityDir:  "/var/run/causeway/identity",
 		stateDir:     "/var/run/causeway/state",
 		adminAddress: ":8081", logLevel: "info", drain: gateway.DefaultConfig().Drain, connDrain: gateway.DefaultConfig().ConnectionDrain,
+		limits: gateway.DefaultConfig(),
 	}
 }
 
@@ -65,18 +67,35 @@ func (o *options) bind(f *pflag.FlagSet) {
 	f.StringVar(&o.stateDir, "state-dir", o.stateDir, "directory of this replica alone for the last route table, with which it serves after a restart until an operator speaks; none is kept where it does not exist")
 	f.StringVar(&o.handover, "handover", o.handover, "Unix socket at which a new process on this host takes this one's ports over, and at which it looks for its predecessor; empty: neither")
 	f.DurationVar(&o.connDrain, "connection-drain", o.connDrain, "how long an established connection may stay at a cluster that new ones no longer go to (twice as long while in use); 0 is for ever")
-	f.Int64Var(&o.bandwidth, "cluster-bandwidth", 0, "bytes per second that this gateway's connections to one cluster may take together, and those from it: bulk is slowed down for it, never the interactive; 0 is no bound")
 	f.BoolVar(&o.fullHandshakes, "full-handshakes", false, "give every tunnel a key exchange of its own; without it those of a burst resume a TLS session, which is several times as fast")
 	f.BoolVar(&o.pprof, "pprof", false, "serve /debug/pprof on the admin address")
+	o.bindLimits(f)
+}
+
+func (o *options) bindLimits(f *pflag.FlagSet) {
+	c, r := &o.limits, &o.limits.Resilience
+	f.Int64Var(&c.Bandwidth.Cluster, "cluster-bandwidth", 0, "bytes per second that this gateway's connections to one cluster may take together, and those from it: bulk is slowed down for it, never the interactive; 0 is no bound")
+	f.StringToInt64Var(&o.classBandwidth, "class-bandwidth", nil, "bytes per second, as --cluster-bandwidth, for the services whose RoutingPolicy has a priority: Low=1000000,Normal=50000000")
+	f.DurationVar(&c.ResponseTimeout, "http-response-timeout", 0, "how long an HTTP or gRPC endpoint may take from the end of a request to the header of its answer; 0 is for ever")
+	f.IntVar(&r.RetryPercent, "retry-budget-percent", r.RetryPercent, "part of a service's first attempts at a cluster that may be tried there again")
+	f.IntVar(&r.RetryMin, "retry-budget-min", r.RetryMin, "retries a second beyond --retry-budget-percent")
+	f.IntVar(&r.MaxConnections, "max-target-connections", r.MaxConnections, "circuit breaker: connections to one service port in one cluster")
+	f.IntVar(&r.MaxPending, "max-target-pending", r.MaxPending, "circuit breaker: attempts at one service port in one cluster that have no answer yet")
+	f.IntVar(&r.MaxRequests, "max-target-requests", r.MaxRequests, "circuit breaker: HTTP requests under way at one service port in one cluster")
+	f.IntVar(&c.MaxPeerStreams, "max-peer-streams", c.MaxPeerStreams, "connections that one peer cluster may have at this cluster's endpoints")
+	f.IntVar(&c.MaxServiceStreams, "max-service-streams", c.MaxServiceStreams, "connections that all peers may have at one service port")
 }
 
 // config joins all faults of the flags. What is empty is filled in later: the names
 // by the identity, the advertised address by the listener.
 func (o *options) config() (gateway.Config, error) {
-	cfg := gateway.DefaultConfig()
+	cfg := o.limits
 	cfg.Instance, cfg.Cluster, cfg.Federation = o.instance, federation.ClusterName(o.cluster), o.federation
 	cfg.Advertise, cfg.Operators, cfg.ShutdownDelay, cfg.Drain, cfg.ConnectionDrain = o.advertise, o.operators, o.delay, o.drain, o.connDrain
-	cfg.Bandwidth, cfg.FullHandshakes = o.bandwidth, o.fullHandshakes
+	cfg.FullHandshakes, cfg.Bandwidth.Classes = o.fullHandshakes, map[federation.Priority]int64{}
+	for class, limit := range o.classBandwidth {
+		cfg.Bandwidth.Classes[federation.Priority(class)] = limit
+	}
 	var errs []error
 	var err error
 	if cfg.Local, err = netip.ParseAddr(o.local); err != nil {

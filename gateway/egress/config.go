@@ -36,16 +36,17 @@ type Config struct {
 	// LinkAge is how long the requests of an HTTP client go to one endpoint of a cluster, and LinkRest how
 	// long an HTTP/1 endpoint surely keeps a connection on which nothing comes.
 	LinkAge, LinkRest time.Duration
-	// Bandwidth, in bytes per second, is what the connections to one cluster may take
-	// together, and those from it; bulk is slowed down for it, never the interactive. 0 is
-	// no bound.
-	Bandwidth int64
+	// Bandwidth is what the connections to one cluster may take, and those from it.
+	Bandwidth resilience.Bandwidth
 	// Sniff is how long a client of a service that promises HTTP may say nothing until it
 	// is carried unread.
 	Sniff time.Duration
 	// Continue is how long an endpoint may take to say whether it wants a request's body, where
 	// the client asks first (Expect: 100-continue); then the body is sent.
 	Continue time.Duration
+	// ResponseTimeout is how long an endpoint may take from the end of a request to the header of its
+	// answer. 0 is for ever: some wait on purpose.
+	ResponseTimeout time.Duration
 	// MaxHeader bounds an HTTP request's header in bytes, and HeaderTimeout the time from
 	// its first byte to its last.
 	MaxHeader     int
@@ -77,8 +78,8 @@ func (c Config) Validate() error {
 	if c.LinkAge <= 0 || c.LinkRest <= 0 || c.Sniff <= 0 || c.Continue <= 0 || c.HeaderTimeout <= 0 || c.MaxHeader < 4<<10 {
 		errs = append(errs, errors.New("times for HTTP must be positive, and a header at least 4 KiB"))
 	}
-	if c.Drain < 0 || c.ConnectionDrain < 0 || c.Bandwidth < 0 {
-		errs = append(errs, errors.New("drain times and the bandwidth must not be negative"))
+	if c.Drain < 0 || c.ConnectionDrain < 0 || c.ResponseTimeout < 0 {
+		errs = append(errs, errors.New("drain times and the response timeout must not be negative"))
 	}
-	return errors.Join(append(errs, c.Resilience.Validate())...)
+	return errors.Join(append(errs, c.Resilience.Validate(), c.Bandwidth.Validate())...)
 }

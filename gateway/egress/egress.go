@@ -130,7 +130,7 @@ func (e *Egress) Run(ctx context.Context) error {
 	bury := time.NewTicker(buryEvery)
 	defer bury.Stop()
 	var weigh <-chan time.Time // never, where bandwidth has no bound
-	if e.cfg.Bandwidth > 0 {
+	if e.cfg.Bandwidth.Bounded() {
 		t := time.NewTicker(paceEvery)
 		defer t.Stop()
 		weigh = t.C

@@ -16,8 +16,11 @@ var errWireGone = errors.New("the upstream connection has ended")
 // no more, and does not end either, would keep net/http waiting for the rest of the request
 // though its answer has ended, or its connection: unblock ends that.
 type exchange struct {
+	forward   *forward
+	link      *link
 	request   *resilience.Request
 	uploading atomic.Bool // the client may still send
+	cut       atomic.Bool // lost has ended that
 	cancel    context.CancelFunc
 	// unread ends what still comes of the client's request; nil is not needed.
 	unread io.Closer
@@ -36,6 +39,7 @@ func (x *exchange) unblock() {
 func (x *exchange) lost() {
 	x.unblock()
 	if x.unread != nil && x.uploading.Load() {
+		x.cut.Store(true)
 		_ = x.unread.Close()
 	}
 }
@@ -56,7 +60,7 @@ func (x *exchange) release() {
 // follow judges an answer, now or by its trailer, and ends the exchange with its body. What
 // a connection was upgraded to stays writable.
 func (x *exchange) follow(res *http.Response) {
-	if v, known := verdict(res); known {
+	if v, known := x.forward.conclude(x.link, res, nil); known {
 		x.request.Answered(v)
 	}
 	b := &answered{ReadCloser: res.Body, res: res, x: x}
@@ -71,15 +75,30 @@ func (x *exchange) follow(res *http.Response) {
 // answered is an answer's body.
 type answered struct {
 	io.ReadCloser
-	res *http.Response
-	x   *exchange
+	res    *http.Response
+	x      *exchange
+	begun  bool                  // a byte of it has been read
+	broken atomic.Pointer[error] // what has ended it before that; an upgraded one is closed by another goroutine
+}
+
+// Read implements io.Reader.
+func (a *answered) Read(p []byte) (int, error) {
+	n, err := a.ReadCloser.Read(p)
+	if a.begun = a.begun || n > 0; !a.begun && err != nil && !errors.Is(err, io.EOF) {
+		a.broken.Store(new(err))
+	}
+	return n, err
 }
 
 // Close implements io.Closer.
 func (a *answered) Close() error {
 	a.x.unblock()
 	err := a.ReadCloser.Close()
-	v, _ := verdict(a.res)
+	var broken error
+	if p := a.broken.Load(); p != nil {
+		broken = *p
+	}
+	v, _ := a.x.forward.conclude(a.x.link, a.res, broken)
 	a.x.request.Answered(v)
 	a.x.end()
 	return err

@@ -16,6 +16,7 @@ const paceEvery = time.Second
 // flow is a client's connection as a user of the way to another cluster.
 type flow struct {
 	client *socket.Conn
+	port   federation.ServicePort
 	// target is where it leads now; a nil stream is our own cluster, or nowhere yet.
 	target func() (federation.ClusterName, *tunnel.Stream)
 
@@ -26,7 +27,7 @@ type flow struct {
 
 // flows keeps an eye on what a client moves until the returned function is called.
 func (e *Egress) flows(f *flow) (gone func()) {
-	if e.cfg.Bandwidth == 0 {
+	if !e.cfg.Bandwidth.Bounded() {
 		return func() {}
 	}
 	f.up.Pace, f.down.Pace = resilience.Unpaced, resilience.Unpaced
@@ -62,6 +63,7 @@ func (f *flow) home() {
 func (e *Egress) pace(elapsed time.Duration) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
+	routes := e.deps.Table().Routes
 	groups := map[federation.ClusterName][]*flow{}
 	for f := range e.flowing {
 		c, s := f.target()
@@ -73,7 +75,8 @@ func (e *Egress) pace(elapsed time.Duration) {
 			continue
 		}
 		f.up.Rate, f.down.Rate = rate(now.received-f.seen.received, elapsed), rate(now.sent-f.seen.sent, elapsed)
-		f.seen = now
+		class := resilience.Class(routes[f.port].Priority)
+		f.seen, f.up.Class, f.down.Class = now, class, class
 		groups[c] = append(groups[c], f)
 		f.follow(s)
 	}
@@ -89,17 +92,17 @@ func (e *Egress) pace(elapsed time.Duration) {
 func rate(n uint64, elapsed time.Duration) int64 { return int64(float64(n) / elapsed.Seconds()) }
 
 // share paces one direction of the flows to a cluster, and returns how many are paced.
-func share(limit int64, group []*flow, way func(*flow) (*resilience.Flow, syscall.Conn)) (paced int) {
+func share(limit resilience.Bandwidth, group []*flow, way func(*flow) (*resilience.Flow, syscall.Conn)) (paced int) {
 	lately := make([]resilience.Flow, len(group))
 	for i, f := range group {
 		one, _ := way(f)
 		lately[i] = *one
 	}
-	pace := resilience.Pace(limit, lately)
+	paces := limit.Paces(lately)
 	for _, f := range group {
 		one, socket := way(f)
 		want := int64(resilience.Unpaced)
-		if one.Wants(pace) {
+		if pace := paces[one.Class]; one.Wants(pace) {
 			want = pace
 			paced++
 		}

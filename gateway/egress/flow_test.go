@@ -7,16 +7,23 @@ import (
 	"testing"
 	"time"
 
+	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/routing"
 )
 
 // Two copies fill a narrow way; who talks beside them is not slowed down, and the copies are
 // held to what is left.
-func TestBulkIsPacedAndTheInteractiveIsNot(t *testing.T) {
+func TestBulkIsPacedAndTheInteractiveIsNot(t *testing.T) { paced(t, routing.Route{Rule: narrow}) }
+
+func TestBulkIsHeldToTheLimitOfItsClass(t *testing.T) {
+	paced(t, routing.Route{Priority: federation.PriorityLow})
+}
+
+func paced(t *testing.T, route routing.Route) {
 	if runtime.GOOS != "linux" {
 		t.Skip("the system does not pace")
 	}
-	r := newRig(t, routing.Route{Rule: narrow}, nil, &far{name: "a", endpoint: mirror(t, "")})
+	r := newRig(t, route, nil, &far{name: "a", endpoint: mirror(t, "")})
 	var got atomic.Int64
 	for range 2 {
 		c := dial(t, r.address)

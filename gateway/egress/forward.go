@@ -2,6 +2,7 @@ package egress
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -41,6 +42,7 @@ type forward struct {
 	repeatable bool
 	upload     io.ReadCloser // any other request's body, from its beginning; nil is none
 	rested     bool          // the link has served others, and its endpoint may have hung up meanwhile
+	given      time.Duration // what was left until the deadline at the latest send, if there is one
 	sends      int
 	last       *http.Response // a failure that is the answer if nothing better comes
 	lost       error          // the last time that an endpoint may have seen it, in vain
@@ -207,7 +209,7 @@ func (w *forward) try(ctx context.Context, cand balance.Candidate, times time.Du
 				return nil, true, w.refused(l, err)
 			}
 		}
-		r, err := w.s.f.e.target(w.s.port, l.cand.Cluster).BeginRequest(w.way.asked[l.cand.Cluster])
+		r, err := w.s.f.e.target(w.s.port, l.cand.Cluster).BeginRequest(w.way.asked[l.cand.Cluster], !l.begun.Swap(true))
 		if err != nil {
 			return nil, true, err
 		}
@@ -215,6 +217,9 @@ func (w *forward) try(ctx context.Context, cand balance.Candidate, times time.Du
 		res, sent, err := w.send(l, r)
 		if err != nil && w.way.ahead {
 			refusal := l.accepted(ctx)
+			if sent && errors.Is(refusal, errSilence) {
+				w.lost = &lostError{refusal}
+			}
 			if again(refusal) {
 				continue
 			}
@@ -250,8 +255,11 @@ func (w *forward) refused(l *link, err error) error {
 
 // send sends the request on a link. sent says that its endpoint may have seen it.
 func (w *forward) send(l *link, r *resilience.Request) (*http.Response, bool, error) {
+	if deadline, bounded := w.req.Context().Deadline(); bounded {
+		w.given = time.Until(deadline)
+	}
 	var sent atomic.Bool
-	x := &exchange{request: r}
+	x := &exchange{forward: w, link: l, request: r}
 	ctx, cancel := context.WithCancel(w.req.Context())
 	x.cancel = cancel
 	x.stop = context.AfterFunc(l.wire.life, x.lost)
@@ -266,7 +274,7 @@ func (w *forward) send(l *link, r *resilience.Request) (*http.Response, bool, er
 	case w.upload != nil:
 		x.uploading.Store(true)
 		x.unread, _ = w.req.Context().Value(requestBody{}).(io.Closer)
-		up = &upload{open: &x.uploading, unread: x.unread, body: w.upload}
+		up = &upload{open: &x.uploading, cut: &x.cut, unread: x.unread, body: w.upload}
 		if w.s.h2 {
 			up.room = w.s.f.e.cfg.MaxEarly
 		}
@@ -274,8 +282,8 @@ func (w *forward) send(l *link, r *resilience.Request) (*http.Response, bool, er
 	}
 	res, err := l.RoundTrip(out)
 	if err != nil {
-		if ctx.Err() != nil && w.req.Context().Err() == nil {
-			err = errWireGone
+		if ctx.Err() != nil {
+			err = cmp.Or(w.req.Context().Err(), errWireGone)
 		}
 		defer x.end()
 		return nil, w.seen(l, r, up, sent.Load(), err), err
@@ -293,7 +301,7 @@ func (w *forward) seen(l *link, r *resilience.Request, up *upload, sent bool, er
 	hungUp := w.rested && w.repeatable && errors.Is(err, io.EOF)
 	if sent && !unprocessed(err) && !hungUp {
 		if l.accepted(w.req.Context()) == nil {
-			r.Answered(blameRequest(l, err))
+			r.Answered(w.blame(l, up, err))
 		}
 		return true
 	}
@@ -326,21 +334,30 @@ func passing(status int) bool {
 	return status == http.StatusBadGateway || status == http.StatusServiceUnavailable || status == http.StatusGatewayTimeout
 }
 
-// maxHeld bounds the body of a failure that is kept while another target is asked.
-const maxHeld = 16 << 10
+// maxHeld bounds the body of a failure that is kept while another target is asked, and holdWithin
+// how long its end is waited for.
+const maxHeld, holdWithin = 16 << 10, time.Second
 
 // hold keeps a whole failure, so that its connection is free. False is too long a body:
 // then the failure is the answer.
 func (w *forward) hold(res *http.Response) bool {
-	if res.ContentLength < 0 || res.ContentLength > maxHeld {
+	if res.ContentLength > maxHeld {
 		return false
 	}
-	body, err := io.ReadAll(res.Body)
-	_ = res.Body.Close()
-	res.Body = io.NopCloser(bytes.NewReader(body))
-	if err == nil {
-		w.last = res
+	rest := res.Body.(*answered)
+	late := time.AfterFunc(holdWithin, rest.x.cancel)
+	body, err := io.ReadAll(io.LimitReader(rest, maxHeld+1))
+	if late.Stop() && len(body) > maxHeld {
+		res.Body = behind(body, rest)
+		return false
 	}
+	_ = rest.Close()
+	if err != nil || len(body) > maxHeld { // its status and header still say more than ours would
+		body, res.ContentLength, res.Trailer = nil, 0, nil
+		res.Header.Set("Content-Length", "0")
+		res.Header.Del("Content-Encoding")
+	}
+	res.Body, w.last = io.NopCloser(bytes.NewReader(body)), res
 	return true
 }
 

@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/http"
 	"net/http/httputil"
+	"os"
 	"strconv"
 	"strings"
 	"sync"
@@ -182,7 +183,7 @@ func (f *front) fail(w http.ResponseWriter, r *http.Request, err error) {
 	switch {
 	case errors.Is(err, context.Canceled):
 		panic(http.ErrAbortHandler) // its client has gone
-	case errors.Is(err, context.DeadlineExceeded):
+	case errors.Is(err, context.DeadlineExceeded), errors.As(err, &lost) && os.IsTimeout(lost.cause):
 		status, code = http.StatusGatewayTimeout, grpcDeadlineExceeded
 	case !errors.As(err, &lost):
 		status = http.StatusServiceUnavailable // nobody has seen it
@@ -266,7 +267,8 @@ func upstreamTransport(cfg Config, h2 bool) *http.Transport {
 	p.SetUnencryptedHTTP2(h2)
 	return &http.Transport{
 		Protocols: &p, DisableCompression: true, MaxResponseHeaderBytes: 1 << 20, ExpectContinueTimeout: cfg.Continue,
-		HTTP2: &http.HTTP2Config{MaxReceiveBufferPerConnection: maxUnread, MaxReceiveBufferPerStream: maxUnreadStream},
+		ResponseHeaderTimeout: cfg.ResponseTimeout,
+		HTTP2:                 &http.HTTP2Config{MaxReceiveBufferPerConnection: maxUnread, MaxReceiveBufferPerStream: maxUnreadStream},
 		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
 			return ctx.Value(connKey{}).(net.Conn), nil
 		},
@@ -281,7 +283,7 @@ func (e *Egress) serveHTTP(ctx context.Context, c *socket.Conn, head []byte, p p
 	if p == http2 {
 		in.window = newWindow(&e.held, false)
 	}
-	still := e.flows(&flow{client: c, target: s.leads})
+	still := e.flows(&flow{client: c, port: v.port, target: s.leads})
 	in.end = func() {
 		still()
 		v.rec.Outcome, v.rec.Sent, v.rec.Received = "ok", in.sent.Load(), in.received.Load()
@@ -297,10 +299,7 @@ func (e *Egress) serveHTTP(ctx context.Context, c *socket.Conn, head []byte, p p
 // in the trailer.
 func verdict(r *http.Response) (v resilience.Verdict, known bool) {
 	if isGRPC(r.Header) && r.StatusCode == http.StatusOK {
-		code := r.Header.Get("Grpc-Status")
-		if code == "" {
-			code = r.Trailer.Get("Grpc-Status")
-		}
+		code := grpcStatus(r)
 		return grpcVerdict(code), code != ""
 	}
 	if r.StatusCode >= 500 && r.StatusCode != http.StatusNotImplemented && r.StatusCode != http.StatusHTTPVersionNotSupported {
@@ -316,6 +315,14 @@ const (
 )
 
 func isGRPC(h http.Header) bool { return strings.HasPrefix(h.Get("Content-Type"), "application/grpc") }
+
+// grpcStatus is an answer's code; "" until that has come.
+func grpcStatus(r *http.Response) string {
+	if code := r.Header.Get("Grpc-Status"); code != "" {
+		return code
+	}
+	return r.Trailer.Get("Grpc-Status")
+}
 
 // grpcVerdict blames the service for Unknown, DeadlineExceeded, Internal, Unavailable and
 // DataLoss; the others are about the call.

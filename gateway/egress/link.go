@@ -14,6 +14,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation/routing"
 	"github.com/causeway-mesh/causeway/gateway/balance"
 	"github.com/causeway-mesh/causeway/gateway/resilience"
+	"github.com/causeway-mesh/causeway/gateway/tunnel"
 )
 
 // link is an upstream connection of a session.
@@ -31,10 +32,10 @@ type link struct {
 	at    string // the endpoint's address, if it is one of those
 	// replaced is set once a later link to the same cluster has been accepted.
 	replaced atomic.Bool
-
-	settled chan struct{} // closed when an endpoint has accepted, or nobody has
-	refusal error         // set before settled is closed; nil is accepted
-	wire    *wire
+	begun    atomic.Bool   // it has had a request
+	settled  chan struct{} // closed when an endpoint has accepted, or nobody has
+	refusal  error         // set before settled is closed; nil is accepted
+	wire     *wire
 }
 
 // usable says whether the link takes another request.
@@ -53,8 +54,12 @@ func (l *link) usable(h2 bool) bool {
 func (l *link) accepted(ctx context.Context) error {
 	select {
 	case <-l.settled:
-		return l.refusal
 	case <-ctx.Done():
+	}
+	select { // both may be so
+	case <-l.settled:
+		return l.refusal
+	default:
 		return context.Cause(ctx)
 	}
 }
@@ -143,7 +148,13 @@ func (l *link) spare() {
 // stands says whether a peer gateway takes new streams.
 func (e *Egress) stands(c federation.ClusterName, g federation.GatewayAddress) bool {
 	p := e.evidence.Path(c, g)
-	return p.State == routing.PathUp && !p.Draining && !p.Full
+	return (p.State == routing.PathUp || e.lends(c, g)) && !p.Draining && !p.Full
+}
+
+// lends says whether a peer gateway that we cannot dial has brought a tunnel for us.
+func (e *Egress) lends(c federation.ClusterName, g federation.GatewayAddress) bool {
+	p := e.deps.Paths.Path(tunnel.KeyOf(c, g))
+	return p != nil && p.Lends()
 }
 
 // end gives back what the connection has taken, as soon as it is known whether it ever

@@ -53,7 +53,7 @@ func (p *passage) retire() {
 func (p *passage) begin() bool {
 	p.stop = context.AfterFunc(p.ctx, p.cut)
 	p.gone[0] = p.e.carries(&carried{port: p.port, cluster: p.rec.Cluster, quiet: quietFor(p.client), cut: p.retire, dead: p.up.dead()})
-	p.gone[1] = p.e.flows(&flow{client: p.client, target: p.target})
+	p.gone[1] = p.e.flows(&flow{client: p.client, port: p.port, target: p.target})
 	rest, gone := p.first.from(p.up.earlySent)
 	p.first = nil
 	if gone != nil { // the kernel tells of a reset once: whoever reads next would take it for an end

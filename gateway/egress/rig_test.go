@@ -188,6 +188,9 @@ const soonRenewed = "soon renewed"
 // neverRested is the rule of one whose endpoints may hang up at any time.
 const neverRested = "never rested"
 
+// impatient is the rule of one whose headers have a second each.
+const impatient = "impatient"
+
 // noRetries is the rule of one that may try nothing again.
 const noRetries = "no retries"
 
@@ -256,7 +259,13 @@ func newRig(t *testing.T, route routing.Route, local []string, peers ...*far) *r
 		cfg.Sniff = 50 * time.Millisecond
 	}
 	if route.Rule == narrow {
-		cfg.Bandwidth = 1 << 20
+		cfg.Bandwidth.Cluster = 1 << 20
+	}
+	if route.Priority == federation.PriorityLow {
+		cfg.Bandwidth.Classes = map[federation.Priority]int64{route.Priority: 1 << 20}
+	}
+	if route.Rule == impatient {
+		cfg.ResponseTimeout, cfg.HeaderTimeout = time.Second, time.Second
 	}
 	if route.Rule == noRetries {
 		cfg.Resilience.RetryPercent, cfg.Resilience.RetryMin = 0, 0

@@ -64,6 +64,8 @@ func (e *Egress) serve(ctx context.Context, c *socket.Conn, sp federation.Servic
 			e.serveHTTP(ctx, c, head, p, v)
 			return nil
 		}
+		table = e.deps.Table()   // a silent client has been waited for
+		route = table.Routes[sp] // which has no target if it is gone
 	}
 	up, first := e.reach(ctx, c, table, route, head, v)
 	if first == nil {

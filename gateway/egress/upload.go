@@ -14,6 +14,7 @@ import (
 // there is an answer: an endpoint may say instead that it has not looked at the request.
 type upload struct {
 	open   *atomic.Bool // until its end has been read
+	cut    *atomic.Bool // we have ended it ourselves
 	unread io.Closer    // ends what still comes from the client; nil is nothing can
 
 	mu      sync.Mutex
@@ -22,6 +23,8 @@ type upload struct {
 	room    int  // for more of it; less than 0 is that some is lost
 	reading bool // a Read waits for the client
 	closed  bool
+	broken  bool // by the client
+	starved bool // it was closed while a Read waited for the client
 }
 
 // Read implements io.Reader.
@@ -40,6 +43,7 @@ func (u *upload) Read(p []byte) (int, error) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	u.reading = false
+	u.broken = u.broken || err != nil && !errors.Is(err, io.EOF) && !u.closed && !u.cut.Load()
 	if u.room -= n; u.room >= 0 {
 		u.kept = append(u.kept, p[:n]...)
 	} else {
@@ -53,7 +57,7 @@ func (u *upload) Read(p []byte) (int, error) {
 func (u *upload) Close() error {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	u.closed = true
+	u.closed, u.starved = true, u.starved || u.reading
 	if u.reading && u.unread != nil {
 		u.kept, u.room = nil, -1
 		return u.unread.Close()
@@ -62,6 +66,17 @@ func (u *upload) Close() error {
 		return nil
 	}
 	return u.body.Close()
+}
+
+// faulty says whether the client has broken the body off or sent a malformed one, or, if it has given
+// up, whether the endpoint was still waiting for more of it. Nil has none.
+func (u *upload) faulty(givenUp bool) bool {
+	if u == nil {
+		return false
+	}
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	return u.broken || givenUp && (u.reading || u.starved)
 }
 
 // answered says that the body will not be wanted again.
@@ -81,10 +96,15 @@ func (u *upload) again() io.ReadCloser {
 	case len(u.kept) == 0:
 		return u.body
 	}
+	return behind(u.kept, u.body)
+}
+
+// behind is a body from its beginning, of which head has been read.
+func behind(head []byte, rest io.ReadCloser) io.ReadCloser {
 	return struct {
 		io.Reader
 		io.Closer
-	}{io.MultiReader(bytes.NewReader(u.kept), u.body), u.body}
+	}{io.MultiReader(bytes.NewReader(head), rest), rest}
 }
 
 // streamReset is what net/http's HTTP/2 says when the endpoint has reset a stream: errors.As fills in
@@ -98,6 +118,7 @@ type streamReset struct {
 func (e streamReset) Error() string { return fmt.Sprintf("stream %d: code %d", e.StreamID, e.Code) }
 
 const (
+	internalError = 2 // INTERNAL_ERROR
 	refusedStream = 7 // REFUSED_STREAM
 	// goneAway is what net/http says of a request that came after an endpoint's GOAWAY. There is no
 	// value or type to know it by.

@@ -1,9 +1,12 @@
 package resilience
 
 import (
+	"maps"
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"github.com/causeway-mesh/causeway/federation"
 )
 
 // Bulk shares what the interactive leave, and leaves them what they want.
@@ -15,7 +18,7 @@ func TestBulkNeverStarvesTheInteractive(t *testing.T) {
 		flows[i] = Flow{Rate: min(w, limit/3), Pace: Unpaced} // the first moment: bulk has all
 	}
 	for second := range 10 {
-		pace := Pace(limit, flows)
+		pace := alike(limit, flows)
 		var sum int64
 		for i, w := range wants {
 			flows[i] = Flow{Rate: min(w, pace), Pace: pace}
@@ -28,7 +31,7 @@ func TestBulkNeverStarvesTheInteractive(t *testing.T) {
 			t.Errorf("second %d: %d of %d are used", second, sum, limit)
 		}
 	}
-	if pace := Pace(limit, flows[3:]); pace != Unpaced {
+	if pace := alike(limit, flows[3:]); pace != Unpaced {
 		t.Errorf("the copies have ended, and the rest is paced to %d", pace)
 	}
 }
@@ -40,7 +43,7 @@ func TestPropertyPace(t *testing.T) {
 		for i := range flows {
 			flows[i] = Flow{Rate: rapid.Int64Range(0, 1<<41).Draw(t, "rate"), Pace: Unpaced}
 		}
-		pace := Pace(limit, flows)
+		pace := alike(limit, flows)
 		var sum int64
 		slowed := 0
 		for _, f := range flows {
@@ -59,4 +62,27 @@ func TestPropertyPace(t *testing.T) {
 			t.Fatalf("%d is less than a fair share", pace)
 		}
 	})
+}
+
+// alike is the pace where all are of one class.
+func alike(limit int64, flows []Flow) int64 {
+	return Bandwidth{Cluster: limit}.Paces(flows)[federation.PriorityNormal]
+}
+
+func TestBulkSharesTheBandwidthByItsClasses(t *testing.T) {
+	const high, normal, low = federation.PriorityHigh, federation.PriorityNormal, federation.PriorityLow
+	type classes = map[federation.Priority]int64
+	flows := []Flow{{high, 1e9, Unpaced}, {"", 1e9, Unpaced}, {low, 1e9, Unpaced}, {low, 60, Unpaced}} // the last one talks
+	for name, c := range map[string]struct {
+		Bandwidth
+		want classes
+	}{
+		"by their weights":            {Bandwidth{Cluster: 2400}, classes{high: 1600, normal: 400, low: 100}},
+		"one has a limit":             {Bandwidth{Classes: classes{low: 1000}}, classes{high: Unpaced, normal: Unpaced, low: 840}},
+		"others get what that leaves": {Bandwidth{Cluster: 2400, Classes: classes{high: 1000}}, classes{high: 900, normal: 960, low: 240}},
+	} {
+		if got := c.Paces(flows); !maps.Equal(got, c.want) {
+			t.Errorf("%s: %v, want %v", name, got, c.want)
+		}
+	}
 }

@@ -39,16 +39,16 @@ func TestBreakerOpensAtEachLimitAndClosesWithRoom(t *testing.T) {
 	begin().Accepted()
 	full("three are open again")
 
-	r, err := target.BeginRequest(false)
+	r, err := target.BeginRequest(false, false)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := target.BeginRequest(false); !errors.Is(err, ErrFull) {
+	if _, err := target.BeginRequest(false, false); !errors.Is(err, ErrFull) {
 		t.Errorf("a second request: %v", err)
 	}
 	r.Done()
 	r.Done()
-	if _, err := target.BeginRequest(false); err != nil {
+	if _, err := target.BeginRequest(false, false); err != nil {
 		t.Error(err)
 	}
 }

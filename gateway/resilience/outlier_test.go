@@ -63,7 +63,7 @@ func TestHalfOfTheRequestsIsAnOutlierToo(t *testing.T) {
 	b, _ := bookOf(t, nil)
 	target := b.Target(Key{checkout, "a"})
 	for i := range 40 {
-		r, err := target.BeginRequest(false)
+		r, err := target.BeginRequest(false, false)
 		if err != nil {
 			t.Fatal(err)
 		}

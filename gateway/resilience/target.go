@@ -67,14 +67,17 @@ func (t *Target) Begin(again bool) (*Attempt, error) {
 
 // BeginRequest is called before an HTTP request is sent on a connection; again as in
 // Begin. Done ends it.
-func (t *Target) BeginRequest(again bool) (*Request, error) {
+// The retry budget has counted the first request of a connection with its attempt.
+func (t *Target) BeginRequest(again, first bool) (*Request, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.breaker.use.Requests >= t.cfg.MaxRequests {
 		return nil, t.shed("requests")
 	}
-	if err := t.retry(again); err != nil {
-		return nil, err
+	if !first {
+		if err := t.retry(again); err != nil {
+			return nil, err
+		}
 	}
 	t.breaker.use.Requests++
 	return &Request{t: t, began: t.now()}, nil

@@ -1,0 +1,220 @@
+package egress
+
+import (
+	"bufio"
+	"context"
+	"io"
+	"net/http"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/gateway/resilience"
+	"github.com/causeway-mesh/causeway/gateway/tunnel"
+)
+
+// broken is a rig whose first target does what goes wrong, and whose second one answers "b".
+func broken(t *testing.T, route routing.Route, wrong http.HandlerFunc) *rig {
+	t.Helper()
+	return newRig(t, route, nil, &far{name: "a", endpoint: says(t, "", wrong)}, &far{name: "b", endpoint: says(t, "b", nil)})
+}
+
+func hang(_ http.ResponseWriter, r *http.Request) {
+	_, _ = io.Copy(io.Discard, r.Body)
+	<-r.Context().Done()
+}
+
+// heldBy says whether the first target is held back once more clients than that takes have made the same
+// request.
+func (r *rig) heldBy(t *testing.T, client func()) bool {
+	t.Helper()
+	const judged = "causeway_gateway_http_requests_total"
+	before, clients := r.count(t, judged), 2*resilience.DefaultConfig().Streak
+	var all sync.WaitGroup
+	for range clients {
+		all.Go(client)
+	}
+	all.Wait()
+	eventually(t, "end of the requests", func() bool { return r.count(t, judged) == before+float64(clients) })
+	return r.count(t, "causeway_gateway_target_held_total", "a") > 0
+}
+
+// post sends a request with a header, given as names and values in turn, and reads all of its answer;
+// that is empty if there is none.
+func (r *rig) post(ctx context.Context, c *http.Client, header ...string) *http.Response {
+	req, _ := http.NewRequestWithContext(ctx, http.MethodPost, "http://"+r.address, strings.NewReader("x")) // which is well formed
+	for pair := range slices.Chunk(header, 2) {
+		req.Header.Set(pair[0], pair[1])
+	}
+	res, err := c.Do(req)
+	if err != nil {
+		return &http.Response{}
+	}
+	_, _ = io.Copy(io.Discard, res.Body)
+	_ = res.Body.Close()
+	return res
+}
+
+// call is one of gRPC by a client that does not mind its own deadline, and returns the status.
+func (r *rig) call(ctx context.Context, c *http.Client, timeout string) string {
+	return grpcStatus(r.post(ctx, c, "Content-Type", "application/grpc", "Grpc-Timeout", timeout))
+}
+
+// raw says something to the gateway and returns all that it answers.
+func (r *rig) raw(t *testing.T, said string) string {
+	c := dial(t, r.address)
+	_ = c.SetDeadline(time.Now().Add(time.Minute))
+	_, _ = io.WriteString(c, said)
+	got, err := io.ReadAll(c)
+	if os.IsTimeout(err) {
+		t.Error("the connection is not closed")
+	}
+	return string(got)
+}
+
+func TestAnEndpointThatHangsIsLeftAfterTheResponseTimeout(t *testing.T) {
+	bothVersions(t, func(t *testing.T, c *http.Client) {
+		c.Timeout = 30 * time.Second
+		r := broken(t, routing.Route{AppProtocol: "http", Rule: impatient}, hang)
+		if _, got := ask(t, c, http.MethodGet, "http://"+r.address, ""); got != "b" {
+			t.Errorf("GET: %q, want b's answer", got)
+		}
+		if got := r.post(t.Context(), c).StatusCode; got != http.StatusGatewayTimeout {
+			t.Errorf("POST: %d, want 504", got)
+		}
+		if !r.heldBy(t, func() { r.post(t.Context(), c) }) {
+			t.Error("it is not held back")
+		}
+	})
+}
+
+func TestAFailureOfUnknownLengthIsRetriedUnlessItIsLong(t *testing.T) {
+	long := strings.Repeat("x", 2*maxHeld)
+	bothVersions(t, func(t *testing.T, c *http.Client) {
+		c.Timeout = 30 * time.Second
+		r := broken(t, httpRoute, func(w http.ResponseWriter, r *http.Request) {
+			w.WriteHeader(http.StatusServiceUnavailable)
+			_ = http.NewResponseController(w).Flush()
+			switch r.URL.Path {
+			case "/long":
+				_, _ = io.WriteString(w, long)
+			case "/endless":
+				hang(w, r)
+			}
+		})
+		for path, want := range map[string]string{"/short": "b", "/endless": "b", "/long": long} {
+			if status, got := ask(t, c, http.MethodGet, "http://"+r.address+path, ""); got != want {
+				t.Errorf("%s: %d with %d bytes, want %d", path, status, len(got), len(want))
+			}
+		}
+	})
+}
+
+func TestAPostWithAnIdempotencyKeyIsRetried(t *testing.T) {
+	r := broken(t, httpRoute, func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusBadGateway) })
+	if got := r.post(t.Context(), browser(t, false), "Idempotency-Key", "1").StatusCode; got != http.StatusOK {
+		t.Errorf("status %d", got)
+	}
+}
+
+func TestMalformedUploadsHoldNoTargetBack(t *testing.T) {
+	for name, said := range map[string]string{
+		"a chunk without a length": "POST / HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n1\r\nx\r\nzz\r\n",
+		"less than was promised": preface + "\x00\x00\x00\x04\x00\x00\x00\x00\x00" + // SETTINGS
+			"\x00\x00\x07\x01\x04\x00\x00\x00\x01\x83\x86\x84\x5c\x0210" + // HEADERS: POST http / with content-length 10
+			"\x00\x00\x01\x00\x01\x00\x00\x00\x01x", // DATA, the last
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := broken(t, httpRoute, hang)
+			if r.heldBy(t, func() { _, _ = io.WriteString(dial(t, r.address), said) }) {
+				t.Error("one client has sent all others elsewhere")
+			}
+		})
+	}
+}
+
+func TestTheGatewayEndsACallAtItsDeadline(t *testing.T) {
+	r, c := broken(t, grpcRoute, hang), browser(t, true)
+	eventually(t, "hold of its target", func() bool {
+		return r.heldBy(t, func() {
+			if got := r.call(withTimeout(t, time.Minute), c, "1S"); got != "4" && r.count(t, "causeway_gateway_target_held_total") == 0 {
+				t.Errorf("status %q, want DeadlineExceeded", got)
+			}
+		})
+	})
+}
+
+func TestWhoseFaultItIsThatAClientHasGivenUp(t *testing.T) {
+	l := &link{e: &Egress{cfg: DefaultConfig(), deps: Deps{Paths: new(tunnel.Set)}}}
+	for name, c := range map[string]struct {
+		given, waited time.Duration
+		up            *upload
+		want          resilience.Verdict
+	}{
+		"at its deadline":                {time.Second, time.Second, nil, resilience.Services},
+		"a moment before":                {time.Second, 990 * time.Millisecond, nil, resilience.Services},
+		"long before":                    {time.Hour, time.Second, nil, resilience.Nobodys},
+		"nobody could have met it":       {time.Millisecond, time.Millisecond, nil, resilience.Nobodys},
+		"the endpoint waits for its end": {time.Second, time.Second, &upload{starved: true}, resilience.Nobodys},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			ctx, cancel := context.WithTimeout(t.Context(), c.given)
+			time.Sleep(c.waited)
+			cancel()
+			w := &forward{req: new(http.Request).WithContext(ctx), given: c.given}
+			if got := w.blame(l, c.up, ctx.Err()); got != c.want {
+				t.Errorf("%s: verdict %d, want %d", name, got, c.want)
+			}
+		})
+	}
+}
+
+func TestCallsThatBreakBeforeTheirFirstMessageHoldTheirTargetBack(t *testing.T) {
+	for message, want := range map[string]bool{"": true, "\x00\x00\x00\x00\x00": false} {
+		r, c := broken(t, grpcRoute, func(w http.ResponseWriter, r *http.Request) {
+			_, _ = io.Copy(io.Discard, r.Body)
+			w.Header().Set("Content-Type", "application/grpc")
+			_, _ = io.WriteString(w, message)
+			_ = http.NewResponseController(w).Flush()
+			panic(http.ErrAbortHandler)
+		}), browser(t, true)
+		if got := r.heldBy(t, func() { r.call(t.Context(), c, "1H") }); got != want {
+			t.Errorf("after %d bytes: held back is %t", len(message), got)
+		}
+	}
+}
+
+func TestARequestAndItsConnectionAreOneAttemptInTheRetryBudget(t *testing.T) {
+	r := broken(t, httpRoute, nil)
+	began := time.Now()
+	for range 10 {
+		r.post(t.Context(), browser(t, false))
+	}
+	if got := r.count(t, "causeway_gateway_retry_budget_left", "a"); got > 102 || got < 102 && time.Since(began) < 5*time.Second {
+		t.Errorf("%g retries are left, want 10 for each of 10 s and a fifth of 10 requests", got)
+	}
+}
+
+func TestHeadersThatAreTooLongOrTooSlowReachNobody(t *testing.T) {
+	const begun = "GET / HTTP/1.1\r\nHost: x\r\nConnection: close\r\nCookie: "
+	r := broken(t, routing.Route{AppProtocol: "http", Rule: impatient}, func(http.ResponseWriter, *http.Request) { t.Error("the endpoint has got it") })
+	r.raw(t, begun+strings.Repeat("x", 2*r.egress.cfg.MaxHeader)+"\r\n\r\n")
+	r.raw(t, begun)
+}
+
+func TestAClientThatWasWaitedForGoesByTheTableOfThen(t *testing.T) {
+	r := newRig(t, httpRoute, nil, &far{name: "a", endpoint: mirror(t, "a")}, &far{name: "b", endpoint: mirror(t, "b")})
+	eventually(t, "end of the rig's own client", func() bool { return r.count(t, "causeway_gateway_connections_total") == 1 })
+	c := dial(t, r.address)
+	eventually(t, "client", func() bool { return r.count(t, "causeway_gateway_active_connections") == 1 })
+	r.swap()
+	_, _ = io.WriteString(c, "\x16no HTTP")
+	if got, err := bufio.NewReader(c).ReadByte(); got != 'b' {
+		t.Errorf("%q greets, want b: %v", got, err)
+	}
+}
