@@ -90,7 +90,8 @@ type RoutingRules struct {
 	Objectives *Objectives `json:"objectives,omitempty"`
 
 	// priority says who is served where nothing has headroom: High before Normal, the
-	// default, before Low.
+	// default, before Low. Where gateways have a bound on their bandwidth, bulk transfers
+	// share it as 16 to 4 to 1.
 	// +optional
 	Priority PriorityClass `json:"priority,omitempty"`
 }

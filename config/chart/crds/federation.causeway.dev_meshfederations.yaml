@@ -294,7 +294,8 @@ spec:
                   priority:
                     description: |-
                       priority says who is served where nothing has headroom: High before Normal, the
-                      default, before Low.
+                      default, before Low. Where gateways have a bound on their bandwidth, bulk transfers
+                      share it as 16 to 4 to 1.
                     enum:
                     - High
                     - Normal
