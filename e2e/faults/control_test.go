@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"golang.org/x/sync/errgroup"
+
+	"github.com/causeway-mesh/causeway/e2e/attack"
 )
 
 // stallStore gives the policy store a tenth of its time, as a disk does that is slow, and
@@ -18,8 +20,10 @@ func stallStore(x *strike) func() {
 }
 
 // flap lets the first region's pods say in turn that they are ready and that they are not,
-// twice a second.
+// twice a second. Once that is known for flapping, their cluster may gossip twice as much as before.
 func flap(x *strike) func() {
+	calm := x.gossipRate()
+	x.fault = time.Now()
 	ctx, cancel := context.WithCancel(x.ctx)
 	var wg sync.WaitGroup
 	wg.Go(func() {
@@ -33,7 +37,26 @@ func flap(x *strike) func() {
 			}
 		}
 	})
-	return func() { cancel(); wg.Wait(); x.setReady(true) }
+	heal := x.undo(func() { cancel(); wg.Wait(); x.setReady(true) })
+	x.figure("gossip_at_first", x.gossipRate()/calm, "ratio")
+	ratio := x.gossipRate() / calm
+	if x.figure("gossip", ratio, "ratio"); ratio > 2 {
+		x.t.Errorf("%s gossips %.1f times as much, want at most twice", first, ratio)
+	}
+	return heal
+}
+
+// gossipRate measures for 5 s how many bytes a second the first region's first cluster sends by gossip.
+func (x *strike) gossipRate() float64 {
+	sent := func() (sum float64) {
+		for _, o := range x.replicas(x.Operators, first) {
+			sum += attack.Metric(x.metrics(first, o), `causeway_gossip_payload_bytes_total{direction="out"}`)
+		}
+		return sum
+	}
+	before, began := sent(), time.Now()
+	<-time.After(5 * time.Second)
+	return (sent() - before) / time.Since(began).Seconds()
 }
 
 // restartOperators is kill -9 of all operators of all clusters, and others in their places.

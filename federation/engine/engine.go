@@ -133,6 +133,7 @@ type Engine struct {
 	apiServerLost bool
 	failovers     failovers
 	advised       advised
+	flaps         flaps
 	drills        drills
 	matrix        matrix
 	register      registration
