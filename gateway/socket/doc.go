@@ -13,5 +13,6 @@
 //     connection's at once.
 //  2. Whoever waits is told of all that happens after its last system call: the kernel says each
 //     thing once.
-//  3. One goroutine waits for all connections, and ends with the last of them.
+//  3. One goroutine waits for all connections, and ends with the last of them. Only a reader that
+//     has heard much waits for itself, in Go's poller.
 package socket
