@@ -280,6 +280,7 @@ func (e *Egress) setFailed(failed map[federation.ServicePort]string) {
 func (e *Egress) accept(ctx context.Context, l listener) {
 	from := admission.Acceptor{Listener: l, Room: e.deps.Room, Refused: func(reason string, err error) {
 		e.deps.Recorder.Shed(reason)
+		e.deps.Paths.Shrink()
 		if err != nil {
 			e.deps.Log.Warn("accepting clients", "service", l.port.String(), "error", err)
 		}

@@ -172,6 +172,9 @@ func (e *Egress) newEvidence() balance.Input {
 func (e *Egress) try(ctx context.Context, s *search, cand balance.Candidate, times time.Duration) (upstream, error) {
 	if cand.Local {
 		c, err := e.dialEndpoint(ctx, s.table.Served[s.route.Port], s.client)
+		if errors.Is(err, errNoRoom) {
+			e.deps.Paths.Shrink()
+		}
 		return upstream{endpoint: c}, err
 	}
 	path := e.deps.Paths.Path(tunnel.KeyOf(cand.Cluster, cand.Gateway))

@@ -273,14 +273,5 @@ func (p *Path) decay() {
 	if over := p.target - p.warm(p.deps.Now()); over > 0 {
 		p.target -= (over + 15) / 16
 	}
-	var extra []*Tunnel
-	if over := len(p.idle) - p.target; over > 0 {
-		n := (over + 15) / 16
-		extra = slices.Clone(p.idle[:n])
-		p.idle = slices.Delete(p.idle, 0, n)
-	}
-	p.mu.Unlock()
-	for _, t := range extra {
-		t.closeFree(ErrClosed)
-	}
+	p.closeOldest((len(p.idle) - p.target + 15) / 16)
 }

@@ -17,6 +17,8 @@ type Set struct {
 	cfg  PathConfig
 	deps PathDeps
 
+	nextShrink atomic.Int64 // our clock, before which Shrink does nothing
+
 	mu     sync.Mutex
 	ctx    context.Context // of Run; nil outside it
 	paths  map[Key]*entry
