@@ -90,6 +90,9 @@ func Crowd[C io.Closer](ctx context.Context, clients int, connect func() (C, err
 	all.Wait()
 }
 
+// refusedPause follows each refusal of Fill: a gateway grants more once it has seen what the last ones cost.
+const refusedPause = 5 * time.Millisecond
+
 // Fill connects, one client after another, until three times as many have come as there is
 // room for, and at least 50 were refused, or most have come. It returns those that stand.
 func Fill[C io.Closer](most int, connect func() (C, error)) (held []C, refused int) {
@@ -97,6 +100,7 @@ func Fill[C io.Closer](most int, connect func() (C, error)) (held []C, refused i
 		c, err := connect()
 		if err != nil {
 			refused++
+			<-time.After(refusedPause)
 			continue
 		}
 		held = append(held, c)
