@@ -46,7 +46,7 @@ func flap(x *strike) func() {
 	return heal
 }
 
-// gossipRate measures for 5 s how many bytes a second the first region's first cluster sends by gossip.
+// gossipRate measures for 10 s how many bytes a second the first region's first cluster sends by gossip.
 func (x *strike) gossipRate() float64 {
 	sent := func() (sum float64) {
 		for _, o := range x.replicas(x.Operators, first) {
@@ -55,7 +55,7 @@ func (x *strike) gossipRate() float64 {
 		return sum
 	}
 	before, began := sent(), time.Now()
-	<-time.After(5 * time.Second)
+	<-time.After(10 * time.Second)
 	return (sent() - before) / time.Since(began).Seconds()
 }
 

@@ -11,6 +11,9 @@ import (
 // flapWithin of the fall before: faster than 0.4 Hz.
 const flapAfter, flapWithin = 2, 2500 * time.Millisecond
 
+// flapMeasures is how often its load and error rate are told then, which jump with every flap.
+const flapMeasures = 10 * time.Second
+
 // flaps damps what other clusters are told of our service ports: every change costs a signed
 // statement to each of them. Of a port that flaps they hear the fewest ready endpoints that it has
 // lately had. So a fall is never held back, and a rise for flapWithin at most.
@@ -26,6 +29,7 @@ type flap struct {
 	relapses int           // falls in a row that have soon followed a rise
 	low      federation.Health
 	lowAt    time.Duration // when it was last as low
+	measured time.Duration // when low had its load and error rate
 }
 
 // damp returns what is to be told of own, which it leaves as it is.
@@ -65,8 +69,11 @@ func (f *flap) look(h federation.Health, now time.Duration) bool {
 		}
 		f.risen, f.fell = false, now
 	}
+	flapping := f.relapses >= flapAfter
 	if f.ready = h.Ready; h.Ready <= f.low.Ready || now-f.lowAt > flapWithin {
-		f.low, f.lowAt = h, now
+		if f.lowAt = now; !flapping || !h.SameCounts(f.low) || now-f.measured >= flapMeasures {
+			f.low, f.measured = h, now
+		}
 	}
-	return f.relapses >= flapAfter
+	return flapping
 }
