@@ -21,8 +21,8 @@ type credit struct {
 	held atomic.Int64
 	most atomic.Int64 // 0 is no bound
 
-	// Those of grant: how many were held at two earlier looks, and when the later one was.
-	older, newer int64
+	// Those of grant: two earlier looks, and when the later one was.
+	older, newer granted
 	turned       time.Time
 }
 
@@ -34,15 +34,20 @@ func (c *credit) take() bool {
 	return true
 }
 
-// grant allows what a look has room for, beyond the connections that show in it.
+// granted is how many connections were held at a look, and how many it has allowed.
+type granted struct{ held, most int64 }
+
+// grant allows what a look has room for, beyond the connections that surely show in it. The others
+// show in part: lest they count twice, what was allowed before they came holds as far as it still fits.
 func (c *credit) grant(m memory, now time.Time) {
-	held := c.held.Load()
+	left, bounded := m.left()
+	held, room := c.held.Load(), max(1, int64(left/connectionBytes))
 	if now.Sub(c.turned) >= showsWithin {
-		c.older, c.newer, c.turned = c.newer, held, now
+		c.older, c.newer, c.turned = c.newer, granted{held, min(c.newer.held, held) + room}, now
 	}
-	most := int64(0)
-	if left, bounded := m.left(); bounded {
-		most = min(c.older, c.newer, held) + max(1, int64(left/connectionBytes))
+	most := min(max(min(c.older.held, c.newer.held)+room, c.older.most, c.newer.most), held+room)
+	if !bounded {
+		most = 0
 	}
 	c.most.Store(most)
 }

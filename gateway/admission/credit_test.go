@@ -32,3 +32,16 @@ func TestABurstBetweenTwoLooksGetsNoMoreThanThereIsMemoryFor(t *testing.T) {
 		}
 	})
 }
+
+func TestConnectionsWhoseCostShowsAtOnceDoNotCountTwice(t *testing.T) {
+	var c credit
+	for look := range time.Duration(9) {
+		c.grant(memory{needed: uint64(c.held.Load()) * connectionBytes, limit: 1000 * connectionBytes}, time.Unix(1, 0).Add(look*lookEvery))
+		for range 150 {
+			c.take()
+		}
+	}
+	if got := c.held.Load(); got < 949 || got > 950 {
+		t.Errorf("%d are taken where 950 fit", got)
+	}
+}
