@@ -32,3 +32,15 @@ func TestIdleTunnelsMakeWayWhenThereIsNoRoom(t *testing.T) {
 		})
 	}
 }
+
+func TestShrinkingClosesNothingThatWouldBeDialledAgain(t *testing.T) {
+	inBubble(t, func(x *fabric) {
+		x.open(newSink())
+		x.path.Heat(Cold)
+		time.Sleep(time.Second)
+		x.path.shrink(x.now())
+		if got := x.path.View().Idle; got != x.path.cfg.Warm {
+			t.Errorf("a path that carries a stream has %d idle tunnels left", got)
+		}
+	})
+}
