@@ -11,8 +11,9 @@ import (
 // flapWithin of the fall before: faster than 0.4 Hz.
 const flapAfter, flapWithin = 2, 2500 * time.Millisecond
 
-// flapMeasures is how often its load and error rate are told then, which jump with every flap.
-const flapMeasures = 10 * time.Second
+// flapMeasures is how often its load and error rate are told then, which jump with every flap; a load
+// that has risen by flapLoad thousandths does not wait.
+const flapMeasures, flapLoad = 10 * time.Second, 100
 
 // flaps damps what other clusters are told of our service ports: every change costs a signed
 // statement to each of them. Of a port that flaps they hear the fewest ready endpoints that it has
@@ -32,8 +33,9 @@ type flap struct {
 	measured time.Duration // when low had its load and error rate
 }
 
-// damp returns what is to be told of own, which it leaves as it is.
-func (all *flaps) damp(own map[federation.ServicePort]federation.Health, now time.Duration) map[federation.ServicePort]federation.Health {
+// damp returns what is to be told of own, which it leaves as it is. Of a service that is sole, exported
+// by no other cluster, it never hides the last endpoint: its callers have nowhere else to go.
+func (all *flaps) damp(own map[federation.ServicePort]federation.Health, sole func(federation.ServiceName) bool, now time.Duration) map[federation.ServicePort]federation.Health {
 	if all.ports == nil {
 		all.ports = map[federation.ServicePort]*flap{}
 	}
@@ -45,7 +47,7 @@ func (all *flaps) damp(own map[federation.ServicePort]federation.Health, now tim
 			f = &flap{ready: h.Ready, low: h}
 			all.ports[port] = f
 		}
-		if f.look(h, now) {
+		if f.look(h, now) && (f.low.Ready > 0 || !sole(port.Service)) {
 			if !copied {
 				told, copied = maps.Clone(own), true
 			}
@@ -71,9 +73,12 @@ func (f *flap) look(h federation.Health, now time.Duration) bool {
 	}
 	flapping := f.relapses >= flapAfter
 	if f.ready = h.Ready; h.Ready <= f.low.Ready || now-f.lowAt > flapWithin {
-		if f.lowAt = now; !flapping || !h.SameCounts(f.low) || now-f.measured >= flapMeasures {
+		if f.lowAt = now; !flapping || !h.SameCounts(f.low) || int(h.Load.PerMille) >= int(f.low.Load.PerMille)+flapLoad || now-f.measured >= flapMeasures {
 			f.low, f.measured = h, now
 		}
 	}
 	return flapping
 }
+
+// sole says whether no other cluster exports a service of ours; the caller holds mu.
+func (e *Engine) sole(service federation.ServiceName) bool { return len(e.state.Exports[service]) < 2 }

@@ -47,7 +47,7 @@ func (e *Engine) round() {
 	if g := e.seated(); g != nil {
 		g.SetPeers(e.peerAddresses())
 		if e.loaded(now) {
-			g.Publish(e.flaps.damp(know.own, now))
+			g.Publish(e.flaps.damp(know.own, e.sole, now))
 		}
 		know.untold = g.Untold()
 		g.PublishLegs(e.ownLegs(know.paths))
