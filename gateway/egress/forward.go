@@ -262,8 +262,6 @@ func (w *forward) send(l *link, r *resilience.Request) (*http.Response, bool, er
 	x := &exchange{forward: w, link: l, request: r}
 	ctx, cancel := context.WithCancel(w.req.Context())
 	x.cancel = cancel
-	x.stop = context.AfterFunc(l.wire.life, x.lost)
-	x.forget = context.AfterFunc(w.req.Context(), x.release)
 	var up *upload
 	out := w.req.WithContext(httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{WroteHeaders: func() { sent.Store(true) }}))
 	switch {
@@ -280,6 +278,8 @@ func (w *forward) send(l *link, r *resilience.Request) (*http.Response, bool, er
 		}
 		out.Body = up
 	}
+	x.stop = context.AfterFunc(l.wire.life, x.lost) // last: the connection may have ended already
+	x.forget = context.AfterFunc(w.req.Context(), x.release)
 	res, err := l.RoundTrip(out)
 	if err != nil {
 		if ctx.Err() != nil {
