@@ -174,8 +174,12 @@ func TestDeadlinesEndWaitsAndCanBeTakenBack(t *testing.T) {
 				t.Errorf("reading with %s left: %v", d, err)
 			}
 		}
+		much := make([]byte, 64<<20)
+		if _, err := near.Write(much[:1]); err != nil { // the deadline may pass before the next write begins
+			t.Fatal(err)
+		}
 		_ = near.SetWriteDeadline(time.Now().Add(10 * time.Millisecond))
-		if _, err := near.Write(make([]byte, 64<<20)); !errors.Is(err, os.ErrDeadlineExceeded) {
+		if _, err := near.Write(much); !errors.Is(err, os.ErrDeadlineExceeded) {
 			t.Errorf("writing to who does not read: %v", err)
 		}
 		_ = far.SetReadDeadline(time.Time{})
