@@ -58,16 +58,18 @@ func TestSoakLeavesNothingBehind(t *testing.T) {
 	began := time.Now()
 	resident := weigh(gateways, func() { churn(*soakConns, *soakFor) })
 	took := time.Since(began)
+	for i, g := range gateways {
+		keepResident(t, g, resident[i])
+	}
 	after := settled(t, gateways, before)
 	for i, g := range gateways {
 		b, a := before[i], after[i]
 		t.Logf("%s: %v connections in %s; descriptors %v to %v, goroutines %v to %v, resident MiB %.1f to %.1f", g.cluster,
 			g.metric("causeway_gateway_connections_total"), took.Round(time.Second), b.Descriptors, a.Descriptors, b.Goroutines, a.Goroutines, b.Resident/(1<<20), a.Resident/(1<<20))
-		keepResident(t, g, resident[i])
 		if took < 30*time.Minute {
 			continue // too short for a slope
 		}
-		grown := hourlyGrowth(resident[i])
+		grown := hourlyGrowth(resident[i][len(resident[i])/10:]) // the garbage of the warm-up goes first, and would hide a leak
 		t.Logf("%s: memory grows by %.2f %% an hour", g.cluster, 100*grown)
 		if grown > 0.01 {
 			t.Errorf("%s: want at most 1 %%", g.cluster)
@@ -83,9 +85,7 @@ func TestSoakLeavesNothingBehind(t *testing.T) {
 func (s *siege) visit(n int64) error {
 	kind := n % 100
 	if kind%50 == 0 {
-		c := browser(kind == 0)
-		defer c.CloseIdleConnections()
-		return s.post(c)
+		return s.postOnce(kind == 0)
 	}
 	c, err := s.connect()
 	if err != nil {

@@ -48,6 +48,18 @@ func (s *siege) post(c *http.Client) error {
 	return errors.Join(err, res.Body.Close())
 }
 
+// postOnce is post on a connection of its own. CloseIdleConnections would leave one of a hundred open:
+// those of HTTP/2 that have not yet forgotten their request.
+func (s *siege) postOnce(h2 bool) error {
+	c := browser(h2)
+	conn, err := c.Transport.(*http.Transport).NewClientConn(s.t.Context(), "http", s.web)
+	if err != nil {
+		return err
+	}
+	c.Transport = conn
+	return errors.Join(s.post(c), conn.Close())
+}
+
 // browse has a client of HTTP/1 and one of HTTP/2 make requests until stop is called; none may fail.
 func (s *siege) browse() (stop func()) {
 	ctx, cancel := context.WithCancel(s.t.Context())
