@@ -4,7 +4,6 @@ import (
 	"context"
 	"log/slog"
 	"net"
-	"net/netip"
 	"testing"
 	"time"
 
@@ -65,12 +64,7 @@ func TestDrainEndsThoughAnEndpointNeverEndsWhatItsClientHas(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() { _ = endpoint.Close() }()
-	free, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	at := free.Addr().(*net.TCPAddr).AddrPort()
-	_ = free.Close()
+	at := freePort(t)
 	table := routing.Table{Self: "self",
 		Routes: map[federation.ServicePort]routing.Route{checkout: {Port: checkout, EgressPort: at.Port(), Tiers: []routing.Tier{{Targets: []routing.Target{{Cluster: "self", Weight: 1}}}}}},
 		Served: map[federation.ServicePort]routing.Served{checkout: {Endpoints: []string{endpoint.Addr().String()}}},
@@ -82,7 +76,7 @@ func TestDrainEndsThoughAnEndpointNeverEndsWhatItsClientHas(t *testing.T) {
 		t.Fatal(err)
 	}
 	cfg := DefaultConfig()
-	cfg.Local, cfg.Drain = netip.MustParseAddr("127.0.0.1"), 50*time.Millisecond
+	cfg.Local, cfg.Drain = at.Addr(), 50*time.Millisecond
 	log := slog.New(slog.DiscardHandler)
 	e, err := New(cfg, Deps{Table: func() *routing.Table { return &table }, Permits: permitAll, Paths: set, Recorder: telemetry.New(prometheus.NewRegistry(), log), Log: log})
 	if err != nil {

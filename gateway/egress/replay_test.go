@@ -9,7 +9,6 @@ import (
 	"log/slog"
 	"math/rand/v2"
 	"net"
-	"net/netip"
 	"sync"
 	"syscall"
 	"testing"
@@ -80,12 +79,7 @@ type fatal interface{ Fatal(args ...any) }
 
 // egressOf runs an egress over the scene's peers, and returns its port and its end.
 func egressOf(t fatal, s scene) (string, func()) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	port := l.Addr().(*net.TCPAddr).AddrPort()
-	_ = l.Close()
+	port := freePort(t)
 	table := routing.Table{Self: "self", Peers: map[federation.ClusterName]routing.Peer{}, Routes: map[federation.ServicePort]routing.Route{}}
 	route := routing.Route{Port: checkout, EgressPort: port.Port(), EarlyData: s.early}
 	if s.http {
@@ -122,7 +116,7 @@ func egressOf(t fatal, s scene) (string, func()) {
 	}
 	set.Sync(keys)
 	cfg := DefaultConfig()
-	cfg.Local = netip.MustParseAddr("127.0.0.1")
+	cfg.Local = port.Addr()
 	// A path whose round trip is known waits long enough for any machine; the silent
 	// peer's is unknown.
 	cfg.AttemptMin, cfg.ConnectBudget, cfg.FirstContact = 20*time.Second, time.Minute, 100*time.Millisecond

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
+	"math/rand/v2"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -194,14 +195,20 @@ const impatient = "impatient"
 // noRetries is the rule of one that may try nothing again.
 const noRetries = "no retries"
 
-func newRig(t *testing.T, route routing.Route, local []string, peers ...*far) *rig {
-	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+// freePort is for an egress to listen on. It has a loopback address of its own: on 127.0.0.1 an endpoint, or
+// another process, may take the port first.
+func freePort(t fatal) netip.AddrPort {
+	l, err := net.Listen("tcp", fmt.Sprintf("127.%d.%d.1:0", 128+rand.N(128), rand.N(256)))
 	if err != nil {
 		t.Fatal(err)
 	}
-	at := l.Addr().(*net.TCPAddr).AddrPort()
-	_ = l.Close()
+	defer func() { _ = l.Close() }()
+	return l.Addr().(*net.TCPAddr).AddrPort()
+}
+
+func newRig(t *testing.T, route routing.Route, local []string, peers ...*far) *rig {
+	t.Helper()
+	at := freePort(t)
 	route.Port, route.EgressPort = checkout, at.Port()
 	r := &rig{address: at.String(), metrics: prometheus.NewRegistry()}
 	table := &routing.Table{Self: "self", Peers: map[federation.ClusterName]routing.Peer{},
@@ -253,7 +260,7 @@ func newRig(t *testing.T, route routing.Route, local []string, peers ...*far) *r
 	}
 	set.Sync(keys)
 	cfg := DefaultConfig()
-	cfg.Local, cfg.AttemptMin, cfg.ConnectBudget, cfg.Sniff = netip.MustParseAddr("127.0.0.1"), 20*time.Second, time.Minute, time.Minute
+	cfg.Local, cfg.AttemptMin, cfg.ConnectBudget, cfg.Sniff = at.Addr(), 20*time.Second, time.Minute, time.Minute
 	cfg.Continue = time.Minute
 	if route.Rule == silentClients {
 		cfg.Sniff = 50 * time.Millisecond
