@@ -46,7 +46,7 @@ func newFront(e *Egress) *front {
 	both.SetUnencryptedHTTP2(true)
 	f.server = &http.Server{
 		Handler: f, DisableGeneralOptionsHandler: true, Protocols: &both, MaxHeaderBytes: e.cfg.MaxHeader, ReadHeaderTimeout: e.cfg.HeaderTimeout,
-		HTTP2:    &http.HTTP2Config{MaxConcurrentStreams: 1000, MaxReceiveBufferPerConnection: maxUnsent, MaxReceiveBufferPerStream: maxUnsentStream},
+		HTTP2:    &http.HTTP2Config{MaxConcurrentStreams: 1000, MaxReadFrameSize: maxFrame, MaxReceiveBufferPerConnection: maxUnsent, MaxReceiveBufferPerStream: maxUnsentStream},
 		ErrorLog: f.proxy.ErrorLog,
 		ConnContext: func(ctx context.Context, c net.Conn) context.Context {
 			return context.WithValue(ctx, sessionKey{}, c.(*client).session)
@@ -268,7 +268,7 @@ func upstreamTransport(cfg Config, h2 bool) *http.Transport {
 	return &http.Transport{
 		Protocols: &p, DisableCompression: true, MaxResponseHeaderBytes: 1 << 20, ExpectContinueTimeout: cfg.Continue,
 		ResponseHeaderTimeout: cfg.ResponseTimeout,
-		HTTP2:                 &http.HTTP2Config{MaxReceiveBufferPerConnection: maxUnread, MaxReceiveBufferPerStream: maxUnreadStream},
+		HTTP2:                 &http.HTTP2Config{MaxReadFrameSize: maxFrame, MaxReceiveBufferPerConnection: maxUnread, MaxReceiveBufferPerStream: maxUnreadStream},
 		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
 			return ctx.Value(connKey{}).(net.Conn), nil
 		},

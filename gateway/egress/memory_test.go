@@ -126,3 +126,16 @@ func TestAClientThatSendsAndReadsMuchGoesOnWhileOthersHoldAllThatTheyMay(t *test
 		t.Errorf("%d bytes came back", len(got))
 	}
 }
+
+// Nobody can take a part of a frame: a connection that was stopped within one would stand for ever.
+func TestAClientThatLikesLargeFramesGoesOnWhileOthersHoldAllThatTheyMay(t *testing.T) {
+	const limit = 256 << 20
+	defer debug.SetMemoryLimit(debug.SetMemoryLimit(limit))
+	r := newRig(t, httpRoute, nil, &far{name: "a", endpoint: says(t, "a", func(_ http.ResponseWriter, r *http.Request) { _, _ = io.Copy(io.Discard, r.Body) })})
+	c := browser(t, true)
+	ask(t, c, http.MethodGet, "http://"+r.address, "") // it has our SETTINGS now
+	r.egress.held.bytes.Add(limit / heldPart)
+	if _, got := ask(t, c, http.MethodPost, "http://"+r.address, strings.Repeat("long", 128<<10)); got != "a" {
+		t.Errorf("the answer is %q", got)
+	}
+}

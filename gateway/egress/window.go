@@ -15,6 +15,10 @@ import (
 // not the gateway.
 const heldPart, heldEach = 4, 64 << 10
 
+// maxFrame is the largest frame that peers may send, the protocol's default (RFC 9113, section 4.2) instead of
+// net/http's 1 MiB. It must be well below heldEach: a frame counts from its header on, and is taken only whole.
+const maxFrame = 16 << 10
+
 // heldPause is how long a connection that holds too much is left alone before it is looked at again, and
 // heldPatience how long none of that may be taken until it is given up, so that there is room for others.
 const heldPause, heldPatience = 20 * time.Millisecond, 10 * time.Second
