@@ -105,9 +105,9 @@ func TestACallThatIsTurnedAwayMidwayIsAnswered(t *testing.T) {
 
 // What does not fit into memory is lost with its endpoint, and nobody gets half of it.
 func TestALongBodyIsNotSentAgain(t *testing.T) {
-	long := strings.Repeat("0123456789", 3000)
+	long := strings.Repeat("0123456789", 3000) + "!" // it is turned away only when more has gone than is kept
 	echo := says(t, "", func(_ http.ResponseWriter, r *http.Request) { t.Error("it was sent again") })
-	r := newRig(t, httpRoute, nil, &far{name: "a", endpoint: turningAway(t, long[:9000], h2frame(7, 0, 0, 0), echo)})
+	r := newRig(t, httpRoute, nil, &far{name: "a", endpoint: turningAway(t, "9!", h2frame(7, 0, 0, 0), echo)})
 	c := browser(t, true)
 	c.Timeout = time.Minute
 	if status, got := ask(t, c, http.MethodPost, "http://"+r.address, long); status != 502 {
