@@ -37,10 +37,14 @@ func TestRequestsDoNotStayWithAnEndpointForTheLifeOfTheirClient(t *testing.T) {
 		a.endpoint = second
 		a.mu.Unlock()
 		asksAgain(t, c, r.address, "second")
-		a.set(1) // whoever gets no new connection keeps the old one
-		for range 3 {
-			asksAgain(t, c, r.address, "second")
-		}
+		a.set(1) // whoever gets no new connection keeps the latest one
+		before := a.opened()
+		eventually(t, "refused renewal", func() bool {
+			if status, got := ask(t, c, http.MethodPost, "http://"+r.address, "x"); got != "second" {
+				t.Fatalf("%d %q", status, got)
+			}
+			return a.opened() > before
+		})
 	})
 }
 

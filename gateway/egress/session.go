@@ -139,13 +139,13 @@ func (s *session) close() {
 const linkIdle = 15 * time.Second
 
 // find returns the session's link to a cluster, nil if there is none, and closes those
-// that have served their time. One that makes way for others is the last choice. rested is how long
-// it has been without a request.
+// that have served their time. One that makes way for others is the last choice, and of those the latest.
+// rested is how long it has been without a request.
 func (s *session) find(c federation.ClusterName) (found *link, rested time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, l := range s.links {
-		if l.cand.Cluster == c && l.usable(s.h2) && (found == nil || found.goes() && !l.goes()) {
+		if l.cand.Cluster == c && l.usable(s.h2) && (found == nil || found.goes() && !l.leaving()) {
 			found = l
 		}
 	}
