@@ -149,7 +149,7 @@ func (w *forward) conclude(l *link, res *http.Response, broken error) (v resilie
 	v, known = verdict(res)
 	var reset streamReset
 	switch {
-	case !known && errors.As(broken, &reset) && reset.Code == internalError && w.req.Context().Err() == nil:
+	case !known && errors.As(broken, &reset) && reset.Code == internalError && !expired(w.req.Context()) && w.req.Context().Err() == nil:
 		return resilience.Services, true
 	case !known && broken != nil:
 		return resilience.Nobodys, true

@@ -282,7 +282,7 @@ func (w *forward) send(l *link, r *resilience.Request) (*http.Response, bool, er
 	x.forget = context.AfterFunc(w.req.Context(), x.release)
 	res, err := l.RoundTrip(out)
 	if err != nil {
-		if ctx.Err() != nil {
+		if expired(w.req.Context()) || ctx.Err() != nil {
 			err = cmp.Or(w.req.Context().Err(), errWireGone)
 		}
 		defer x.end()

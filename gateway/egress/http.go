@@ -175,6 +175,17 @@ func withDeadline(r *http.Request) (context.Context, context.CancelFunc) {
 	return r.Context(), func() {}
 }
 
+// expired says whether ctx's deadline has passed, and ctx has ended then. On a busy gateway the reset of an
+// endpoint that keeps the same deadline comes sooner than our timer, and would be taken for its failure.
+func expired(ctx context.Context) bool {
+	deadline, bounded := ctx.Deadline()
+	if !bounded || time.Now().Before(deadline) {
+		return false
+	}
+	<-ctx.Done()
+	return true
+}
+
 // fail answers a request that has got no answer.
 func (f *front) fail(w http.ResponseWriter, r *http.Request, err error) {
 	f.e.deps.Log.Debug("request without an answer", "error", err)
