@@ -145,7 +145,7 @@ func (s *session) find(c federation.ClusterName) (found *link, rested time.Durat
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, l := range s.links {
-		if l.cand.Cluster == c && l.usable(s.h2) && (found == nil || found.goes() && !l.leaving()) {
+		if l.cand.Cluster == c && l.usable(s.h2) && (found == nil || found.leaving() || found.goes() && !l.leaving()) {
 			found = l
 		}
 	}
