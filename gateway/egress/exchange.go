@@ -60,10 +60,11 @@ func (x *exchange) release() {
 // follow judges an answer, now or by its trailer, and ends the exchange with its body. What
 // a connection was upgraded to stays writable.
 func (x *exchange) follow(res *http.Response) {
-	if v, known := x.forward.conclude(x.link, res, nil); known {
+	v, known := x.forward.conclude(x.link, res, nil)
+	if known {
 		x.request.Answered(v)
 	}
-	b := &answered{ReadCloser: res.Body, res: res, x: x}
+	b := &answered{ReadCloser: res.Body, res: res, x: x, judged: known}
 	if rw, ok := res.Body.(io.ReadWriteCloser); ok && res.StatusCode == http.StatusSwitchingProtocols {
 		x.stop() // from here on both ends see what becomes of the connection
 		res.Body = &upgraded{answered: b, Writer: rw}
@@ -77,6 +78,7 @@ type answered struct {
 	io.ReadCloser
 	res    *http.Response
 	x      *exchange
+	judged bool                  // by its header, which httputil may be replacing during Close
 	begun  bool                  // a byte of it has been read
 	broken atomic.Pointer[error] // what has ended it before that; an upgraded one is closed by another goroutine
 }
@@ -98,8 +100,10 @@ func (a *answered) Close() error {
 	if p := a.broken.Load(); p != nil {
 		broken = *p
 	}
-	v, _ := a.x.forward.conclude(a.x.link, a.res, broken)
-	a.x.request.Answered(v)
+	if !a.judged {
+		v, _ := a.x.forward.conclude(a.x.link, a.res, broken)
+		a.x.request.Answered(v)
+	}
 	a.x.end()
 	return err
 }
