@@ -21,6 +21,7 @@ type exchange struct {
 	request   *resilience.Request
 	uploading atomic.Bool // the client may still send
 	cut       atomic.Bool // lost has ended that
+	followed  atomic.Bool // the answer has begun
 	cancel    context.CancelFunc
 	// unread ends what still comes of the client's request; nil is not needed.
 	unread io.Closer
@@ -35,10 +36,11 @@ func (x *exchange) unblock() {
 }
 
 // lost ends the exchange with its connection. net/http does not look at a request that has
-// its answer before it has sent all of it, so the rest has to end first.
+// its answer before it has sent all of it, so the rest has to end first. The body of one without
+// an answer may be wanted elsewhere.
 func (x *exchange) lost() {
 	x.unblock()
-	if x.unread != nil && x.uploading.Load() {
+	if x.unread != nil && x.followed.Load() && x.uploading.Load() {
 		x.cut.Store(true)
 		_ = x.unread.Close()
 	}
@@ -60,6 +62,9 @@ func (x *exchange) release() {
 // follow judges an answer, now or by its trailer, and ends the exchange with its body. What
 // a connection was upgraded to stays writable.
 func (x *exchange) follow(res *http.Response) {
+	if x.followed.Store(true); x.link.wire.life.Err() != nil {
+		x.lost() // once more
+	}
 	v, known := x.forward.conclude(x.link, res, nil)
 	if known {
 		x.request.Answered(v)

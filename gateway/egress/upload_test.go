@@ -2,6 +2,7 @@ package egress
 
 import (
 	"bytes"
+	"context"
 	"encoding/binary"
 	"io"
 	"net"
@@ -112,5 +113,18 @@ func TestALongBodyIsNotSentAgain(t *testing.T) {
 	c.Timeout = time.Minute
 	if status, got := ask(t, c, http.MethodPost, "http://"+r.address, long); status != 502 {
 		t.Errorf("%d %q, want 502", status, got)
+	}
+}
+
+// A link may end between being found for a request and taking it.
+func TestABodyOutlivesALinkThatEndsBeforeAnyAnswer(t *testing.T) {
+	body, client := io.Pipe()
+	_ = client.Close()
+	ctx, cancel := context.WithCancel(t.Context())
+	x := &exchange{cancel: cancel, unread: body}
+	x.uploading.Store(true)
+	x.lost()
+	if _, err := io.ReadAll(body); err != nil || ctx.Err() == nil {
+		t.Errorf("reading the body: %v; the attempt has ended with %v", err, ctx.Err())
 	}
 }
