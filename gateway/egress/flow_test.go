@@ -56,10 +56,9 @@ func paced(t *testing.T, route routing.Route) {
 	if n := r.count(t, "causeway_gateway_paced_connections"); n != 4 {
 		t.Errorf("%g connections are paced, want the two copies, both ways", n)
 	}
-	until := func(n int64) time.Time { // a condition, not a time
-		for from := got.Load(); got.Load() < from+n; {
-			time.Sleep(time.Millisecond)
-		}
+	until := func(n int64) time.Time {
+		from := got.Load()
+		eventually(t, "progress of the copies", func() bool { return got.Load() >= from+n })
 		return time.Now()
 	}
 	began := until(1 << 20) // what was under way before has come

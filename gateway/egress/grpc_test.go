@@ -1,9 +1,11 @@
 package egress
 
 import (
+	"context"
 	"errors"
 	"io"
 	"net"
+	"net/http"
 	"testing"
 	"time"
 
@@ -134,5 +136,18 @@ func TestGRPCDeadlineEndsTheCallAtTheEndpointToo(t *testing.T) {
 	}
 	for r.count(t, "causeway_gateway_target_in_flight", "requests") > 0 {
 		time.Sleep(time.Millisecond) // a condition, not a time
+	}
+}
+
+// overdue is a context whose timer is late.
+type overdue struct{ context.Context }
+
+func (overdue) Deadline() (time.Time, bool) { return time.Unix(1, 0), true }
+
+func TestAResetAfterTheDeadlineIsNotTheServicesFailureThoughOurTimerIsLate(t *testing.T) {
+	w := &forward{req: new(http.Request).WithContext(overdue{withTimeout(t, 100*time.Millisecond)})}
+	res := &http.Response{StatusCode: http.StatusOK, Header: http.Header{"Content-Type": {"application/grpc"}}}
+	if v, _ := w.conclude(nil, res, streamReset{Code: internalError}); v != resilience.Nobodys {
+		t.Errorf("the verdict is %v", v)
 	}
 }
