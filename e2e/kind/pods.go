@@ -9,13 +9,15 @@ import (
 	"github.com/causeway-mesh/causeway/e2e/load"
 )
 
-// restricted is what every pod of the suite may do: little.
+// restricted is what every pod of the suite may do: little. Without a request for processor time clients and
+// endpoints would stand still for seconds whenever the machine is busy, and miss their own deadlines.
 const restricted = `
       securityContext: {runAsNonRoot: true, seccompProfile: {type: RuntimeDefault}}
       terminationGracePeriodSeconds: 2
       containers:
       - name: main
         imagePullPolicy: Never
+        resources: {requests: {cpu: 100m}}
         securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}`
 
 // StartCheckout runs two ready pods of shop/checkout.
@@ -88,6 +90,7 @@ spec:
     spec:%[2]s
         image: %[3]s
         args: [load, -url, %[4]q, -every, %[5]s]
+      dnsConfig: {options: [{name: ndots, value: "1"}]} # two queries for each request instead of eight
 `, name, restricted, tag("app"), url, every)
 	if _, err := l.Apply(ctx, cluster, text, "apply", "-f", "-"); err != nil {
 		return nil, err
