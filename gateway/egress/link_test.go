@@ -40,7 +40,7 @@ func TestRequestsDoNotStayWithAnEndpointForTheLifeOfTheirClient(t *testing.T) {
 		a.set(1) // whoever gets no new connection keeps the latest one
 		before := a.opened()
 		eventually(t, "refused renewal", func() bool {
-			if status, got := ask(t, c, http.MethodPost, "http://"+r.address, "x"); got != "second" {
+			if status, got := ask(t, c, http.MethodPost, "http://"+r.address, "x"); status != http.StatusOK || got != "second" {
 				t.Fatalf("%d %q", status, got)
 			}
 			return a.opened() > before
