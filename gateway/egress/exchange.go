@@ -20,7 +20,6 @@ type exchange struct {
 	link      *link
 	request   *resilience.Request
 	uploading atomic.Bool // the client may still send
-	cut       atomic.Bool // lost has ended that
 	followed  atomic.Bool // the answer has begun
 	cancel    context.CancelFunc
 	// unread ends what still comes of the client's request; nil is not needed.
@@ -41,7 +40,6 @@ func (x *exchange) unblock() {
 func (x *exchange) lost() {
 	x.unblock()
 	if x.unread != nil && x.followed.Load() && x.uploading.Load() {
-		x.cut.Store(true)
 		_ = x.unread.Close()
 	}
 }

@@ -272,7 +272,7 @@ func (w *forward) send(l *link, r *resilience.Request) (*http.Response, bool, er
 	case w.upload != nil:
 		x.uploading.Store(true)
 		x.unread, _ = w.req.Context().Value(requestBody{}).(io.Closer)
-		up = &upload{open: &x.uploading, cut: &x.cut, unread: x.unread, body: w.upload}
+		up = &upload{open: &x.uploading, unread: x.unread, body: w.upload}
 		if w.s.h2 {
 			up.room = w.s.f.e.cfg.MaxEarly
 		}

@@ -14,7 +14,6 @@ import (
 // there is an answer: an endpoint may say instead that it has not looked at the request.
 type upload struct {
 	open   *atomic.Bool // until its end has been read
-	cut    *atomic.Bool // we have ended it ourselves
 	unread io.Closer    // ends what still comes from the client; nil is nothing can
 
 	mu      sync.Mutex
@@ -43,7 +42,7 @@ func (u *upload) Read(p []byte) (int, error) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	u.reading = false
-	u.broken = u.broken || err != nil && !errors.Is(err, io.EOF) && !u.closed && !u.cut.Load()
+	u.broken = u.broken || err != nil && !errors.Is(err, io.EOF) && !u.closed
 	if u.room -= n; u.room >= 0 {
 		u.kept = append(u.kept, p[:n]...)
 	} else {
