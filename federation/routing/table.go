@@ -29,6 +29,9 @@ type Table struct {
 	Peers map[federation.ClusterName]Peer
 	// Routes are the imported service ports.
 	Routes map[federation.ServicePort]Route
+	// PodRoutes are the ports of imported headless services' pods. Each has Pod set, and one
+	// target at most: the pod's cluster.
+	PodRoutes map[PodPort]Route
 	// Served are the exported service ports of this cluster with their endpoints:
 	// what the ingress may serve, and what a local target resolves to.
 	Served map[federation.ServicePort]Served
@@ -85,9 +88,20 @@ type Operator struct {
 	Leader        bool
 }
 
+// PodPort is one port of one pod of a headless service. Port has the Service's port number, not
+// the one that the pod listens on.
+type PodPort struct {
+	Port federation.ServicePort
+	Pod  federation.PodID
+}
+
 // Route is one imported service port.
 type Route struct {
 	Port federation.ServicePort
+	// Pod is the name of the one pod that a route in Table.PodRoutes leads to; empty in all others.
+	Pod string
+	// Affinity keeps each client address on one cluster (sessionAffinity: ClientIP).
+	Affinity bool
 	// EgressPort is the gateway's listening port for it, allotted once.
 	EgressPort  uint16
 	AppProtocol string
@@ -117,7 +131,7 @@ type Route struct {
 
 func (r *Route) equal(o *Route) bool {
 	return r.Port == o.Port && r.EgressPort == o.EgressPort && r.AppProtocol == o.AppProtocol && r.EarlyData == o.EarlyData &&
-		r.Rule == o.Rule && r.Shed == o.Shed && r.Priority == o.Priority && r.Promise == o.Promise && r.Unsettled == o.Unsettled &&
+		r.Pod == o.Pod && r.Affinity == o.Affinity && r.Rule == o.Rule && r.Shed == o.Shed && r.Priority == o.Priority && r.Promise == o.Promise && r.Unsettled == o.Unsettled &&
 		slices.Equal(r.Forbidden, o.Forbidden) && sameResidencies(r.Residencies, o.Residencies) &&
 		slices.EqualFunc(r.Tiers, o.Tiers, func(a, b Tier) bool { return a.Region == b.Region && slices.Equal(a.Targets, b.Targets) })
 }
@@ -146,9 +160,13 @@ type Target struct {
 // Served is one exported service port of the own cluster.
 type Served struct {
 	Port federation.ServicePort
-	// Endpoints are "ip:port" of ready endpoints, sorted. Empty is allowed: the
-	// ingress answers NACK(NoEndpoint).
+	// Endpoints are "ip:port" of ready endpoints or, while there is none, of those that terminate
+	// but still serve; sorted. Empty is allowed: the ingress answers NACK(NoEndpoint).
 	Endpoints []string
+	// Pods are the "ip:port" of a headless service's pods, ready or not, by the pod's name.
+	Pods map[string]string
+	// Affinity keeps each client, by its cluster and address, on one endpoint.
+	Affinity bool
 	// ProxyProtocol is set when the endpoints want a PROXY protocol header (version 2)
 	// first of all on connections from a gateway.
 	ProxyProtocol bool
@@ -166,11 +184,17 @@ type GatewayReport struct {
 	// egress ports listen.
 	Advertise string
 	Local     string
+	// LocalIPs are all IPs on which its egress ports listen, Local first: one of each IP family
+	// that its pod has. Nil is a gateway that does not say, and listens on Local alone.
+	LocalIPs []string
+	// RoutesPods says that the gateway listens on the ports of Table.PodRoutes.
+	RoutesPods bool
 	// Applied is the version of the table in force.
 	Applied TableVersion
 	// Paths is what the gateway's probes say of each peer gateway.
 	Paths []PathReport
-	// FailedPorts are egress ports that could not be opened, with the reason.
+	// FailedPorts are egress ports that could not be opened, with the reason. That of a pod's
+	// route stands under its service port, and the reason names the pod.
 	FailedPorts map[federation.ServicePort]string
 	// Draining is set from SIGTERM on: no new clients should be sent here.
 	Draining bool
