@@ -39,7 +39,9 @@ const MaxGatewaysPerCluster = 16
 type Export struct {
 	Cluster ClusterName
 	Service ServiceName
-	Ports   []ExportedPort
+	// Ports are the TCP ports, which gateways carry; OtherPorts are the UDP and SCTP ones, which
+	// only appear in imports.
+	Ports, OtherPorts []ExportedPort
 	// Order is the place in the global order that the store gave this export at
 	// its first publication. The lowest Order decides a conflict between exports
 	// of one service: KEP-1645's "oldest wins", as far as clocks allowed to tell then.
@@ -58,6 +60,10 @@ type Export struct {
 	// Residency is where the service's bytes may go by the word of this export. It binds all
 	// exports of the service, beside those of policies.
 	Residency Residency
+	// Properties are nil in the export of an operator that does not publish them.
+	Properties *ServiceProperties
+	// Pods are a headless export's, at most MaxExportPods in all.
+	Pods []PodSet
 }
 
 // MaxExportLabels bounds the labels of one export.
@@ -75,7 +81,7 @@ type ExportedPort struct {
 type Protocol string
 
 // The protocols that a Service port can have. Causeway carries TCP; the others
-// are refused with a condition, never silently dropped.
+// appear in imports, and a condition says that they are not carried.
 const (
 	TCP  Protocol = "TCP"
 	UDP  Protocol = "UDP"

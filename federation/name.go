@@ -45,19 +45,26 @@ func (s ServiceName) Compare(o ServiceName) int {
 type ServicePort struct {
 	Service ServiceName
 	Port    uint16
+	// Protocol is UDP or SCTP, and empty for TCP.
+	Protocol Protocol `json:",omitempty"`
 }
 
-// String gives "namespace/name:port", which ParseServicePort reads back.
+// String gives "namespace/name:port", with "/UDP" or "/SCTP" after it unless the port is TCP.
+// ParseServicePort reads it back.
 func (p ServicePort) String() string {
-	return p.Service.String() + ":" + strconv.Itoa(int(p.Port))
+	text := p.Service.String() + ":" + strconv.Itoa(int(p.Port))
+	if p.Protocol != "" {
+		text += "/" + string(p.Protocol)
+	}
+	return text
 }
 
-// Compare orders service ports by service, then port number.
+// Compare orders service ports by service, then port number, then protocol.
 func (p ServicePort) Compare(o ServicePort) int {
-	return cmp.Or(p.Service.Compare(o.Service), cmp.Compare(p.Port, o.Port))
+	return cmp.Or(p.Service.Compare(o.Service), cmp.Compare(p.Port, o.Port), cmp.Compare(p.Protocol, o.Protocol))
 }
 
-// ParseServicePort reads "namespace/name:port". It accepts nothing else: no
+// ParseServicePort reads what String writes. It accepts nothing else: no
 // spaces, no missing part, no port 0.
 func ParseServicePort(s string) (ServicePort, error) {
 	svc, portText, ok := strings.Cut(s, ":")
@@ -68,11 +75,16 @@ func ParseServicePort(s string) (ServicePort, error) {
 	if err != nil {
 		return ServicePort{}, err
 	}
+	portText, suffix, named := strings.Cut(portText, "/")
+	protocol := Protocol(suffix)
+	if named && protocol != UDP && protocol != SCTP {
+		return ServicePort{}, fmt.Errorf("service port %q: the port may be followed by /UDP or /SCTP, and by nothing for TCP", s)
+	}
 	port, err := strconv.ParseUint(portText, 10, 16)
 	if err != nil || port == 0 {
 		return ServicePort{}, fmt.Errorf("service port %q: the port must be a number from 1 to 65535", s)
 	}
-	return ServicePort{Service: name, Port: uint16(port)}, nil
+	return ServicePort{Service: name, Port: uint16(port), Protocol: protocol}, nil
 }
 
 // ParseServiceName reads "namespace/name".

@@ -60,3 +60,17 @@ func (s PodSet) Equal(o PodSet) bool {
 		return a.Hostname == b.Hostname && a.Ready == b.Ready && slices.Equal(a.Addresses, b.Addresses)
 	})
 }
+
+// CarriedPorts maps the TCP ports that the pods listen on to the ports of their export that lead
+// there. Of several service ports with one target port, the first is taken.
+func (s PodSet) CarriedPorts(of *Export) map[uint16]uint16 {
+	out := map[uint16]uint16{}
+	for _, service := range of.Ports {
+		for _, own := range s.Ports {
+			if _, taken := out[own.Port]; !taken && own.Name == service.Name && own.Protocol == TCP {
+				out[own.Port] = service.Port
+			}
+		}
+	}
+	return out
+}

@@ -49,6 +49,8 @@ type Store struct {
 	spoiled chan spoiled
 	// pictures are asked for by the keeper of the memory; Run's goroutine answers.
 	pictures chan chan keptValue
+	// exportPuts are the calls of PutExport that wait; it has a lock of its own.
+	exportPuts exportQueue
 
 	mu       sync.Mutex // guards all below
 	client   *clientv3.Client
@@ -89,6 +91,7 @@ func New(cfg Config, deps Deps) (*Store, error) {
 		cfg: cfg, deps: deps, log: deps.Log, keys: newKeys(cfg.Federation), notary: newNotary(cfg, deps), refused: map[string]refusal{}, sightings: map[string]sighting{},
 		reason: NotSynced, message: "The policy store has not been read yet.",
 		stir: make(chan struct{}, 1), ruled: make(chan struct{}, 1), pictures: make(chan chan keptValue), spoiled: make(chan spoiled, maxSpoiled),
+		exportPuts: exportQueue{turn: make(chan struct{}, 1)},
 	}
 	if s.log == nil {
 		s.log = slog.New(slog.DiscardHandler)

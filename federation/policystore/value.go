@@ -208,6 +208,7 @@ type exportValue struct {
 	Labels map[string]string `json:"labels"`
 	// Residency is a residencyValue, read as that of a policy; null is none.
 	Residency json.RawMessage `json:"residency"`
+	serviceValue
 }
 
 type portValue struct {
@@ -219,6 +220,7 @@ type portValue struct {
 
 func exportToValue(e federation.Export) exportValue {
 	v := exportValue{header: header{schemaVersion}, Order: e.Order, Ports: []portValue{}, EarlyData: e.EarlyData, Headless: e.Headless, Labels: e.Labels, Residency: residencyToValue(e.Residency)}
+	v.serviceValue = serviceToValue(e)
 	if !e.Created.IsZero() {
 		v.Created = e.Created.Unix()
 	}
@@ -253,5 +255,6 @@ func decodeExport(r ref, data []byte) (federation.Export, error) {
 	for _, p := range v.Ports {
 		e.Ports = append(e.Ports, federation.ExportedPort(p))
 	}
+	v.into(&e)
 	return e, nil
 }

@@ -69,38 +69,52 @@ type before struct {
 }
 
 func (s *Store) read(ctx context.Context, client *clientv3.Client, key string) (before, error) {
-	known := s.memory()
-	resp, err := client.Txn(ctx).Then(
-		clientv3.OpGet(key), clientv3.OpGet(s.keys.order()), clientv3.OpGet(s.keys.member(s.cfg.Cluster)),
-	).Commit()
+	found, err := s.readKeys(ctx, client, key)
 	if err != nil {
 		return before{}, err
 	}
+	return found[0], nil
+}
+
+// readKeys reads several keys at one revision.
+func (s *Store) readKeys(ctx context.Context, client *clientv3.Client, keys ...string) ([]before, error) {
+	known := s.memory()
+	gets := []clientv3.Op{clientv3.OpGet(s.keys.order()), clientv3.OpGet(s.keys.member(s.cfg.Cluster))}
+	for _, key := range keys {
+		gets = append(gets, clientv3.OpGet(key))
+	}
+	resp, err := client.Txn(ctx).Then(gets...).Commit()
+	if err != nil {
+		return nil, err
+	}
 	if err := s.sameStore(known, resp.Header.ClusterId, resp.Header.Revision); err != nil {
-		return before{}, err
+		return nil, err
 	}
 	var b before
 	if kvs := resp.Responses[0].GetResponseRange().Kvs; len(kvs) > 0 {
-		b.modified = kvs[0].ModRevision
-		b.value, b.sealed = s.authentic(key, kvs[0].Value)
-	}
-	if kvs := resp.Responses[1].GetResponseRange().Kvs; len(kvs) > 0 {
 		b.orderModified = kvs[0].ModRevision
 		b.order = counted(kvs[0].Value)
 	}
 	b.order = max(b.order, s.State().lastOrder())
-	if kvs := resp.Responses[2].GetResponseRange().Kvs; len(kvs) > 0 {
+	if kvs := resp.Responses[1].GetResponseRange().Kvs; len(kvs) > 0 {
 		own := s.keys.member(s.cfg.Cluster)
 		b.memberModified = kvs[0].ModRevision
 		if value, _ := s.authentic(own, kvs[0].Value); value != nil {
 			m, err := decodeMember(ref{cluster: s.cfg.Cluster}, value)
 			if err != nil {
-				return before{}, fmt.Errorf("our registration %s can't be read, remove or repair it by hand: %w", own, err)
+				return nil, fmt.Errorf("our registration %s can't be read, remove or repair it by hand: %w", own, err)
 			}
 			b.memberInstanceID = m.InstanceID
 		}
 	}
-	return b, s.mine(b)
+	found := slices.Repeat([]before{b}, len(keys))
+	for i, key := range keys {
+		if kvs := resp.Responses[2+i].GetResponseRange().Kvs; len(kvs) > 0 {
+			found[i].modified = kvs[0].ModRevision
+			found[i].value, found[i].sealed = s.authentic(key, kvs[0].Value)
+		}
+	}
+	return found, s.mine(b)
 }
 
 // maxOrder is the highest order that is read. What is above half of it counts for no new place:
@@ -179,12 +193,14 @@ func (s *Store) write(ctx context.Context, client *clientv3.Client, key string, 
 	if value, err = s.seal(key, value); err != nil {
 		return 0, err
 	}
-	own := s.keys.member(s.cfg.Cluster)
 	conditions = append(conditions, clientv3.Compare(clientv3.ModRevision(key), "=", b.modified))
-	if own != key {
-		conditions = append(conditions, clientv3.Compare(clientv3.ModRevision(own), "=", b.memberModified))
-	}
-	ops := []clientv3.Op{clientv3.OpPut(key, string(value))}
+	return s.commit(ctx, client, b, newOrder, conditions, []clientv3.Op{clientv3.OpPut(key, string(value))})
+}
+
+// commit does ops if the conditions hold, and neither our registration has changed since b was read
+// nor, where a place in the order is taken, the counter.
+func (s *Store) commit(ctx context.Context, client *clientv3.Client, b before, newOrder uint64, conditions []clientv3.Cmp, ops []clientv3.Op) (revision uint64, err error) {
+	conditions = append(conditions, clientv3.Compare(clientv3.ModRevision(s.keys.member(s.cfg.Cluster)), "=", b.memberModified))
 	if newOrder > 0 {
 		conditions = append(conditions, clientv3.Compare(clientv3.ModRevision(s.keys.order()), "=", b.orderModified))
 		ops = append(ops, clientv3.OpPut(s.keys.order(), strconv.FormatUint(newOrder, 10)))
@@ -293,28 +309,7 @@ func (s *Store) PutExport(ctx context.Context, e federation.Export) (federation.
 	if e.Cluster != s.cfg.Cluster || !keyPart(e.Service.Namespace) || !keyPart(e.Service.Name) {
 		return e, fmt.Errorf("publishing export %s of cluster %q: not a service of our cluster %q", e.Service, e.Cluster, s.cfg.Cluster)
 	}
-	at, created := ref{cluster: e.Cluster, namespace: e.Service.Namespace, name: e.Service.Name}, e.Created
-	err := s.request(ctx, "put_export", func(ctx context.Context, c *clientv3.Client) error {
-		key := s.keys.export(e.Cluster, e.Service)
-		b, err := s.read(ctx, c, key)
-		if err != nil {
-			return err
-		}
-		old, _ := decodeExport(at, b.value) // no order if absent or unreadable
-		fresh := uint64(0)
-		if e.Order, e.Created = old.Order, old.Created; old.Order == 0 {
-			if e.Order, e.Created, fresh, err = s.enter(e.Service, created, b); err != nil {
-				return err
-			}
-		}
-		value, err := encodeValue(exportToValue(e), b.value)
-		if err != nil || b.holds(value) {
-			return err
-		}
-		_, err = s.write(ctx, c, key, b, value, fresh)
-		return err
-	})
-	return e, err
+	return s.putExport(ctx, e)
 }
 
 // place keeps the order that a key already has, or takes the next one.

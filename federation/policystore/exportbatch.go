@@ -1,0 +1,156 @@
+package policystore
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/causeway-mesh/causeway/federation"
+)
+
+// Every first publication moves the one order counter, so no two can be in flight at once, and each
+// takes two round trips to a store that may be a continent away. Exports that arrive while a
+// transaction is under way therefore share the next one.
+
+// maxExportBatch keeps a transaction of the largest values below etcd's default limit of 1.5 MiB.
+const maxExportBatch = 16
+
+// exportPut is one call of PutExport.
+type exportPut struct {
+	export federation.Export
+	done   chan exportResult // gets one result, from whoever took the call out of the queue; buffer 1
+}
+
+type exportResult struct {
+	export federation.Export
+	err    error
+}
+
+// exportQueue holds the calls that no transaction has taken yet. Safe for concurrent use.
+type exportQueue struct {
+	turn chan struct{} // full while one of the callers runs a transaction
+
+	mu      sync.Mutex
+	waiting []*exportPut
+}
+
+func (q *exportQueue) add(put *exportPut) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.waiting = append(q.waiting, put)
+}
+
+func (q *exportQueue) remove(put *exportPut) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.waiting = slices.DeleteFunc(q.waiting, func(p *exportPut) bool { return p == put })
+}
+
+// take removes the oldest calls, one for each service at most.
+func (q *exportQueue) take() (batch []*exportPut) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	taken := map[federation.ServiceName]bool{}
+	q.waiting = slices.DeleteFunc(q.waiting, func(p *exportPut) bool {
+		if len(batch) == maxExportBatch || taken[p.export.Service] {
+			return false
+		}
+		taken[p.export.Service], batch = true, append(batch, p)
+		return true
+	})
+	return batch
+}
+
+// putExport queues an export, and runs transactions for the queue whenever it is this caller's turn.
+func (s *Store) putExport(ctx context.Context, e federation.Export) (federation.Export, error) {
+	put := &exportPut{export: e, done: make(chan exportResult, 1)}
+	s.exportPuts.add(put)
+	defer s.exportPuts.remove(put)
+	for {
+		select {
+		case result := <-put.done:
+			return result.export, result.err
+		case <-ctx.Done():
+			return e, fmt.Errorf("put_export: %w", s.explain(ctx.Err()))
+		case s.exportPuts.turn <- struct{}{}:
+		}
+		if len(put.done) == 0 {
+			s.putExports(ctx, s.exportPuts.take())
+		}
+		<-s.exportPuts.turn
+	}
+}
+
+// putExports answers each call of a batch. An export that is refused for itself holds up no other.
+func (s *Store) putExports(ctx context.Context, batch []*exportPut) {
+	results := make([]exportResult, len(batch))
+	err := s.request(ctx, "put_export", func(ctx context.Context, c *clientv3.Client) error {
+		return s.writeExports(ctx, c, batch, results)
+	})
+	for i, put := range batch {
+		if err != nil {
+			results[i] = exportResult{put.export, err}
+		}
+		put.done <- results[i]
+	}
+}
+
+func (s *Store) writeExports(ctx context.Context, client *clientv3.Client, batch []*exportPut, results []exportResult) error {
+	var keys []string
+	for _, put := range batch {
+		keys = append(keys, s.keys.export(put.export.Cluster, put.export.Service))
+	}
+	found, err := s.readKeys(ctx, client, keys...)
+	if err != nil {
+		return err
+	}
+	var (
+		conditions []clientv3.Cmp
+		ops        []clientv3.Op
+		counter    uint64 // what the order counter becomes; 0 while no export is new
+	)
+	for i, b := range found {
+		b.order = max(b.order, counter)
+		e, fresh, err := s.placeExport(batch[i].export, b)
+		if err != nil {
+			return err
+		}
+		value, err := s.signedExport(keys[i], e, b)
+		if err != nil && len(batch) == 1 {
+			return err
+		}
+		if results[i] = (exportResult{e, err}); value != nil {
+			conditions = append(conditions, clientv3.Compare(clientv3.ModRevision(keys[i]), "=", b.modified))
+			ops, counter = append(ops, clientv3.OpPut(keys[i], string(value))), max(counter, fresh)
+		}
+	}
+	if len(ops) == 0 {
+		return nil
+	}
+	_, err = s.commit(ctx, client, found[0], counter, conditions, ops)
+	return err
+}
+
+// placeExport gives an export the Order and Created that its key has, or else new ones; fresh is
+// what the order counter then becomes.
+func (s *Store) placeExport(e federation.Export, b before) (placed federation.Export, fresh uint64, err error) {
+	old, _ := decodeExport(ref{cluster: e.Cluster, namespace: e.Service.Namespace, name: e.Service.Name}, b.value) // no order if absent or unreadable
+	if old.Order != 0 {
+		e.Order, e.Created = old.Order, old.Created
+		return e, 0, nil
+	}
+	e.Order, e.Created, fresh, err = s.enter(e.Service, e.Created, b)
+	return e, fresh, err
+}
+
+// signedExport is the value to put; nil if the key holds it already.
+func (s *Store) signedExport(key string, e federation.Export, b before) ([]byte, error) {
+	value, err := encodeValue(exportToValue(e), b.value)
+	if err != nil || b.holds(value) {
+		return nil, err
+	}
+	return s.seal(key, value)
+}
