@@ -56,7 +56,8 @@ type Health struct {
 	Ready, Total uint32
 	// Capacity is the weight of what is ready: its endpoints, or their sum of the weight
 	// that the export states for one. Comparable between clusters only by agreement; 0 is
-	// unknown, and unknown never sheds.
+	// unknown, and unknown never sheds. While Ready is 0 it is the weight of the endpoints that
+	// terminate but still serve.
 	Capacity uint32
 	// Load is the part in use of the connections that the ready endpoints bear, if the
 	// export states how many one does; above 1000 it has more. Errors is the part of the

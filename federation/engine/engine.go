@@ -107,17 +107,18 @@ type Engine struct {
 	synced   bool
 	// informed: state is the store's, of now or kept by an earlier leader. It and synced are of
 	// this reign.
-	informed bool
-	left     bool // there is no federation: nothing that came of one counts any more
-	seat     *seatPart
-	seatErr  string
-	follow   *followPart // while not leading, and after it until the seat has taken its book
-	gateways map[string]*gateway
-	local    map[federation.ServiceName]map[uint16]PortEndpoints
-	offered  *offer // the last one; nil after a change of local
-	egress   map[federation.ServicePort]EgressPort
-	verdicts map[federation.ClusterName]liveness.Held
-	router   routing.Router
+	informed  bool
+	left      bool // there is no federation: nothing that came of one counts any more
+	seat      *seatPart
+	seatErr   string
+	follow    *followPart // while not leading, and after it until the seat has taken its book
+	gateways  map[string]*gateway
+	local     map[federation.ServiceName]map[uint16]PortEndpoints
+	offered   *offer // the last one; nil after a change of local
+	egress    map[federation.ServicePort]EgressPort
+	podEgress map[routing.PodPort]uint16
+	verdicts  map[federation.ClusterName]liveness.Held
+	router    routing.Router
 	// refreshedAt is when decisions were last made anew for their ages alone.
 	refreshedAt time.Duration
 	budgets     budgets

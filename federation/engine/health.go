@@ -12,6 +12,10 @@ import (
 type PortEndpoints struct {
 	Ready []string // "ip:port", sorted
 	Total int
+	// Terminating are, while none is ready, those that terminate but still serve; sorted.
+	Terminating []string
+	// Pods are a headless service's endpoints, ready or not, by the pod's name.
+	Pods map[string]string
 	// Zones splits the counts by zone, by name; endpoints without a zone are in none.
 	Zones []federation.ZoneCount
 	// Weight is the capacity of one endpoint; 0 is read as 1.
@@ -22,10 +26,18 @@ type PortEndpoints struct {
 	ProxyProtocol bool
 }
 
+// serving are the endpoints that get connections.
+func (p PortEndpoints) serving() []string {
+	if len(p.Ready) == 0 && len(p.Terminating) > 0 {
+		return p.Terminating
+	}
+	return p.Ready
+}
+
 // served is what gateways, of which there are some, may do with them.
 func (p PortEndpoints) served(port federation.ServicePort, gateways int) routing.Served {
-	out := routing.Served{Port: port, Endpoints: p.Ready, ProxyProtocol: p.ProxyProtocol}
-	if bears := uint64(len(p.Ready)) * uint64(p.Connections); bears > 0 {
+	out := routing.Served{Port: port, Endpoints: p.serving(), Pods: p.Pods, ProxyProtocol: p.ProxyProtocol}
+	if bears := uint64(len(out.Endpoints)) * uint64(p.Connections); bears > 0 {
 		n := uint64(max(1, gateways))
 		out.Limit = uint32(min((bears+n-1)/n, math.MaxUint32)) //nolint:gosec // bounded
 	}
@@ -36,7 +48,7 @@ func (p PortEndpoints) served(port federation.ServicePort, gateways int) routing
 // that is known.
 func (p PortEndpoints) health(use routing.PortUse, counted bool) federation.Health {
 	h := federation.Health{Ready: uint32(len(p.Ready)), Total: uint32(p.Total), Zones: p.Zones} //nolint:gosec // counts
-	h.Capacity = uint32(min(uint64(h.Ready)*uint64(max(1, p.Weight)), math.MaxUint32))          //nolint:gosec // bounded
+	h.Capacity = uint32(min(uint64(len(p.serving()))*uint64(max(1, p.Weight)), math.MaxUint32)) //nolint:gosec // bounded
 	if counted {
 		h.Load = share(uint64(use.InFlight), uint64(h.Ready)*uint64(p.Connections), loadStep)
 		h.Errors = share(uint64(use.Failed), uint64(use.Ended), 1)

@@ -35,20 +35,22 @@ func (e *Engine) offer() *offer {
 	for _, all := range exports {
 		for _, x := range all {
 			if x.Cluster == self {
-				e.offered.add(x, e.local)
+				e.offered.add(x, federation.HasAffinity(all), e.local)
 			}
 		}
 	}
 	return e.offered
 }
 
-func (o *offer) add(x federation.Export, local map[federation.ServiceName]map[uint16]PortEndpoints) {
+func (o *offer) add(x federation.Export, affinity bool, local map[federation.ServiceName]map[uint16]PortEndpoints) {
 	endpoints, looked := local[x.Service]
 	o.complete = o.complete && looked
 	for _, p := range x.Ports {
 		if p.Protocol == federation.TCP {
 			port := federation.ServicePort{Service: x.Service, Port: p.Port}
-			o.ports[port] = endpoints[p.Port].served(port, o.gateways)
+			served := endpoints[p.Port].served(port, o.gateways)
+			served.Affinity = affinity
+			o.ports[port] = served
 		}
 	}
 }

@@ -98,7 +98,7 @@ func (e *Engine) compute(know knowledge, news routing.News, now time.Duration) m
 	in := routing.Inputs{
 		Self: e.settings.Cluster, Federation: e.settings.Federation,
 		Members: e.state.Members, Exports: e.state.Exports, Policies: e.holdings.Followed,
-		Health: know.records, Read: know.read, Verdicts: verdicts, Egress: e.egress, Served: e.offer().ports,
+		Health: know.records, Read: know.read, Verdicts: verdicts, Egress: e.egress, PodEgress: e.podEgress, Served: e.offer().ports,
 		Drains: inForceDrains(e.drains), Locations: e.settings.attested(e.state.Members), PolicyAge: e.policyAge(now),
 		Operators: []routing.Operator{{Name: e.cfg.Replica, GossipAddress: e.cfg.GossipAddress, Leader: true}},
 		Bundles:   e.settings.Bundles,
@@ -197,6 +197,7 @@ func (e *Engine) snapshot(know knowledge, decisions map[federation.ServicePort]r
 	}
 	v.Self, v.NoAuthor, v.Locations = e.settings.Cluster, !e.settings.mayAuthor(e.settings.Cluster), e.settings.Locations
 	v.RefusedBy = e.refusedBy()
+	v.FlatPodNetwork, v.ForbiddenPods = e.settings.FlatPodNetwork, e.router.ForbiddenPods()
 	for _, m := range e.state.Members {
 		mv := MemberView{Member: m, Self: m.Name == v.Self, Verdict: e.verdicts[m.Name].Verdict(now)}
 		if mv.Self {

@@ -46,6 +46,8 @@ type Settings struct {
 	Authors []federation.ClusterName
 	// Locations say where clusters stand, on the word of the federation's authority.
 	Locations map[federation.ClusterName]federation.Location
+	// FlatPodNetwork says that this cluster's pods reach those of other members at their own addresses.
+	FlatPodNetwork bool
 	// CertPEM and KeyPEM are the operator's identity; nil until it is issued.
 	CertPEM, KeyPEM []byte
 }

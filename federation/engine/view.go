@@ -58,6 +58,10 @@ type View struct {
 	Burns map[federation.ServiceName]routing.Burn
 	// APIServerLost: our leader's API server does not answer it.
 	APIServerLost bool
+	// FlatPodNetwork is the Settings'.
+	FlatPodNetwork bool
+	// ForbiddenPods are, by headless service, the clusters whose pods a residency keeps ours from.
+	ForbiddenPods map[federation.ServiceName][]federation.ClusterName
 }
 
 // StoreStatus says how we stand with the policy store.

@@ -122,6 +122,8 @@ func (w *weighing) health(c *Candidate, x *exporter) finding {
 	switch {
 	case r.Withdrawn:
 		return finding{Out, ReasonWithdrawn}
+	case r.Ready == 0 && r.Capacity > 0 && w.terminating:
+		return finding{LastResort, ReasonTerminating}
 	case r.Ready == 0:
 		return finding{Out, ReasonNoReadyEndpoints}
 	}

@@ -35,6 +35,8 @@ type Inputs struct {
 	PolicyAge time.Duration
 	// Egress holds the imported ports that have a listening port allotted.
 	Egress map[federation.ServicePort]EgressPort
+	// PodEgress holds the listening ports that are allotted to pods of headless services.
+	PodEgress map[PodPort]uint16
 	// Served, Operators and Bundles go into the table as they are.
 	Served    map[federation.ServicePort]Served
 	Operators []Operator
@@ -131,7 +133,7 @@ const ageStep = 10 * time.Second
 func frame(in *Inputs, book *rulebook) Table {
 	t := Table{
 		Self: in.Self, Federation: in.Federation, Peers: peers(in),
-		Served: in.Served, Operators: in.Operators, Bundles: in.Bundles,
+		Served: in.Served, Operators: in.Operators, Bundles: in.Bundles, PodRoutes: podRoutes(in, book),
 	}
 	t.Place.Location, t.Place.Attested = in.Locations[in.Self]
 	if book.restricts > 0 {
@@ -163,7 +165,7 @@ func route(in *Inputs, d *Decision, egress EgressPort) Route {
 		priority = ""
 	}
 	return Route{
-		Promise: d.Objectives.LatencyP99, Priority: priority,
+		Promise: d.Objectives.LatencyP99, Priority: priority, Affinity: federation.HasAffinity(in.Exports[d.Port.Service]),
 		Port: d.Port, EgressPort: egress.Port, AppProtocol: egress.AppProtocol,
 		EarlyData: earlyData(in.Exports[d.Port.Service]), Tiers: d.tiers(), Rule: d.Rule,
 		Shed: d.Shed, Residencies: d.Residencies, Forbidden: d.forbidden(),

@@ -14,13 +14,14 @@ const RuleDefault = "default: own cluster, own zone, own region, then by round t
 // Reason says why a candidate is in or out.
 type Reason string
 
-// The reasons. The first six may keep a candidate in.
+// The reasons. The first seven may keep a candidate in.
 const (
 	ReasonHealthy          Reason = "Healthy"
 	ReasonHealthUnknown    Reason = "HealthUnknown"    // exported, but its owner has not been heard yet
 	ReasonPathDead         Reason = "PathDead"         // kept, by default as a last resort
 	ReasonDraining         Reason = "Draining"         // its gateways are going: kept as a last resort
 	ReasonDrained          Reason = "Drained"          // a drain covers it: kept as a last resort
+	ReasonTerminating      Reason = "Terminating"      // its endpoints terminate but serve, and no cluster has a ready one
 	ReasonTooFar           Reason = "TooFar"           // beyond the policy's maxAddedLatency
 	ReasonPartitioned      Reason = "Partitioned"      // its path is dead, and the policy withdraws it then
 	ReasonRecordTooOld     Reason = "RecordTooOld"     // its owner has said nothing for longer than the policy allows
@@ -28,7 +29,7 @@ const (
 	ReasonWithdrawn        Reason = "Withdrawn"        // the owner has ended the export
 	ReasonForbidden        Reason = "Forbidden"        // a residency forbids it
 	ReasonNotMember        Reason = "NotMember"
-	ReasonHeadless         Reason = "Headless" // not carried by gateways
+	ReasonHeadless         Reason = "Headless" // a headless export of a service that has a ClusterSet IP
 )
 
 // Decision is the trace of one imported port: what Compute looked at and what

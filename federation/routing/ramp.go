@@ -198,7 +198,7 @@ func (m *motion) bears(i int) int {
 		return whole
 	case rung(c) > m.rung && (c.Reason == ReasonPathDead || c.Reason == ReasonDraining):
 		return 0
-	case c.Total == 0:
+	case c.Total == 0 || c.Reason == ReasonTerminating:
 		return whole
 	}
 	able := int(c.Ready) * whole * whole / int(c.Total) / int(m.rules.Spill.Threshold)

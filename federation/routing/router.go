@@ -129,7 +129,8 @@ func (r *Router) decide(port federation.ServicePort) {
 	}
 	had := r.routes[port]
 	if old.alike(&d) {
-		if had.EgressPort == egress.Port && had.AppProtocol == egress.AppProtocol && had.EarlyData == earlyData(r.in.Exports[port.Service]) {
+		exports := r.in.Exports[port.Service]
+		if had.EgressPort == egress.Port && had.AppProtocol == egress.AppProtocol && had.EarlyData == earlyData(exports) && had.Affinity == federation.HasAffinity(exports) {
 			return
 		}
 	} else {

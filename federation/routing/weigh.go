@@ -27,6 +27,8 @@ type weighing struct {
 	// resorts. floor is the policy's, or 0 where all are below.
 	rung  uint8
 	floor uint16
+	// terminating: no endpoint is ready anywhere, so that those count that terminate but serve.
+	terminating bool
 	// due is when time alone may change the decision; 0 is never.
 	due time.Duration
 }
@@ -54,7 +56,11 @@ func (w *weighing) weigh(port federation.ServicePort, was course) (Decision, cou
 	if len(w.exporters) == 0 {
 		return d, next // exported by nobody any more
 	}
-	d.Candidates = w.candidates()
+	w.terminating = false
+	if d.Candidates = w.candidates(); onlyTerminating(d.Candidates) {
+		w.terminating = true
+		d.Candidates = w.candidates()
+	}
 	next.cause.policy = d.Policy
 	for _, c := range d.Candidates {
 		if c.Drain != (federation.PolicyID{}) {
@@ -142,6 +148,13 @@ func (w *weighing) candidates() []Candidate {
 	}
 	byCapacity(ins)
 	return append(ins, w.outs...)
+}
+
+// onlyTerminating says whether some endpoints terminate but serve, while no cluster that can be
+// reached has a ready one. kube-proxy falls back to them in the same case.
+func onlyTerminating(cs []Candidate) bool {
+	return slices.ContainsFunc(cs, func(c Candidate) bool { return c.Ready == 0 && c.Capacity > 0 }) &&
+		!slices.ContainsFunc(cs, func(c Candidate) bool { return c.In && !c.Verdict.Kind.Dead() })
 }
 
 // byCapacity weighs the targets of a tier by what they bear, where all of them tell it; else

@@ -59,7 +59,7 @@ var explain = [Checks]func(*Decision, *Candidate) Step{
 		case ReasonNotMember:
 			s.Value, s.Instead = "exports the port and is no member", c.name()+" registers in the federation"
 		case ReasonHeadless:
-			s.Value, s.Instead = "a headless service, which gateways do not carry", "the service gets a cluster IP in "+c.name()
+			s.Value, s.Instead = "headless there, while the oldest export has a cluster IP", "the service gets a cluster IP in "+c.name()
 		}
 		return s
 	},
@@ -71,6 +71,9 @@ var explain = [Checks]func(*Decision, *Candidate) Step{
 			s.Value, s.Age = "not heard yet: unknown takes nobody out", ageless
 		case c.Reason == ReasonWithdrawn:
 			s.Value, s.Instead = "withdrawn by its owner", c.name()+" exports the service again"
+		case c.Reason == ReasonTerminating:
+			s.Value += "; some terminate but still serve, and no other cluster has a ready one"
+			fallthrough
 		default:
 			s.Instead = "an endpoint becomes ready in " + c.name()
 		}

@@ -1,0 +1,88 @@
+package routing
+
+import (
+	"github.com/causeway-mesh/causeway/federation"
+)
+
+// podRoutes are the routes to the pods that their clusters list and that have an egress port.
+// Health, drains and verdicts do not count: there is no other target to prefer.
+func podRoutes(in *Inputs, book *rulebook) map[PodPort]Route {
+	if len(in.PodEgress) == 0 {
+		return nil
+	}
+	services := map[federation.ServiceName]bool{}
+	for key := range in.PodEgress {
+		services[key.Port.Service] = true
+	}
+	out := make(map[PodPort]Route, len(in.PodEgress))
+	for service := range services {
+		exports := in.Exports[service]
+		residencies := book.rule(service, exports).Residencies
+		for i := range exports {
+			addPodRoutes(out, in, &exports[i], residencies)
+		}
+	}
+	return out
+}
+
+func addPodRoutes(routes map[PodPort]Route, in *Inputs, export *federation.Export, residencies []BoundResidency) {
+	member, isMember := in.Members[export.Cluster]
+	if !isMember {
+		return
+	}
+	route := Route{Rule: RulePod, Residencies: residencies}
+	if permitted(in, residencies, export.Cluster) {
+		route.Tiers = []Tier{{Region: member.Region, Targets: []Target{{Cluster: export.Cluster, Weight: 1, Share: whole}}}}
+	} else {
+		route.Forbidden = []federation.ClusterName{export.Cluster}
+	}
+	for _, set := range export.Pods {
+		for _, number := range set.CarriedPorts(export) {
+			route.Port = federation.ServicePort{Service: export.Service, Port: number}
+			for _, pod := range set.Pods {
+				key := PodPort{Port: route.Port, Pod: federation.PodID{Cluster: export.Cluster, Name: pod.Name()}}
+				if egress, allotted := in.PodEgress[key]; allotted {
+					route.Pod, route.EgressPort = key.Pod.Name, egress
+					routes[key] = route
+				}
+			}
+		}
+	}
+}
+
+// RulePod is the Rule of a route to one pod.
+const RulePod = "the pod that the client named"
+
+// permitted says whether residencies let our cluster call a cluster.
+func permitted(in *Inputs, residencies []BoundResidency, cluster federation.ClusterName) bool {
+	var (
+		g ground
+		x exporter
+	)
+	g.caller, g.attested = in.Locations[in.Self]
+	x.site.location, x.site.attested = in.Locations[cluster]
+	w := weighing{in: in, ground: &g, residencies: residencies}
+	return w.residency(&Candidate{}, &x).Outcome == Passed
+}
+
+// ForbiddenPods lists, for each headless service that has any, the exporting clusters whose pods a
+// residency keeps our cluster from calling, as of the last Update.
+func (r *Router) ForbiddenPods() map[federation.ServiceName][]federation.ClusterName {
+	var out map[federation.ServiceName][]federation.ClusterName
+	for service, exports := range r.in.Exports {
+		if !federation.HeadlessService(exports) {
+			continue
+		}
+		residencies := r.Ruling(service).Residencies
+		for i := range exports {
+			if permitted(&r.in, residencies, exports[i].Cluster) {
+				continue
+			}
+			if out == nil {
+				out = map[federation.ServiceName][]federation.ClusterName{}
+			}
+			out[service] = append(out[service], exports[i].Cluster)
+		}
+	}
+	return out
+}
