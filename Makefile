@@ -194,6 +194,11 @@ bench-gateway: build proxies ## a pair of gateways beside haproxy's and nginx's 
 bench-idle: assets build ## what Causeway's processes need of a core when nothing happens, and how often they wake up
 	@go test -tags bench -count=1 -v -timeout 15m ./e2e/mesh -run '^TestBenchIdleProcesses$$' -args -idle-for $(or $(FOR),30s)
 
+# Three process clusters, new ones for each count. EXPORTS= (1000) is the larger count; the smaller is a tenth of it.
+.PHONY: bench-imports
+bench-imports: assets build ## how long 100 and 1,000 exports take to become Ready imports; the operator's memory, Events, API writes for a readiness flip
+	@go test -tags bench -count=1 -v -timeout 30m ./e2e/mesh -run '^TestBenchImports$$' -args -exports $(or $(EXPORTS),1000) | $(GOSSIP_LINES)
+
 # Wall clock, both sides in one run; the processor time of each beside it. PUTS (200) and STORMS (3) make it longer.
 .PHONY: bench-routing
 bench-routing: prerequisites ## the routing core: a pick beside grpc-go's, a new table under load, all services and one change

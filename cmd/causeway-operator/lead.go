@@ -14,6 +14,7 @@ import (
 	"k8s.io/client-go/tools/leaderelection/resourcelock"
 	"k8s.io/client-go/util/retry"
 	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/config"
 	"sigs.k8s.io/controller-runtime/pkg/manager"
 	"sigs.k8s.io/controller-runtime/pkg/metrics/server"
@@ -65,7 +66,8 @@ func (op *operator) manage(ctx context.Context, client kubernetes.Interface) err
 	skip := true
 	mgr, err := ctrl.NewManager(op.rest, ctrl.Options{
 		Scheme:                              controllers.Scheme(),
-		Metrics:                             server.Options{BindAddress: "0"}, // served on our admin address
+		Metrics:                             server.Options{BindAddress: "0"},                                     // served on our admin address
+		Cache:                               cache.Options{DefaultTransform: cache.TransformStripManagedFields()}, // half of each object, and never read
 		LeaderElection:                      true,
 		LeaderElectionID:                    leaseName,
 		LeaderElectionResourceLockInterface: lock,

@@ -68,6 +68,19 @@ func Write(ctx context.Context, c client.Client, recorder events.EventRecorder, 
 	return true, nil
 }
 
+// WriteQuietly is Write for kinds of which there are thousands: it records only that a condition
+// has gone wrong, and that such a one is right again. Pending is not wrong.
+func WriteQuietly(ctx context.Context, c client.Client, recorder events.EventRecorder, before, after client.Object, was, is []metav1.Condition) error {
+	wrong := func(c *metav1.Condition) bool {
+		return c != nil && c.Reason != "Pending" && (c.Status == metav1.ConditionTrue) == bad(c.Type)
+	}
+	notable := slices.DeleteFunc(slices.Clone(is), func(now metav1.Condition) bool {
+		return !wrong(&now) && !wrong(meta.FindStatusCondition(was, now.Type))
+	})
+	_, err := Write(ctx, c, recorder, before, after, was, notable)
+	return err
+}
+
 // Events records one event for each condition that changed its status or reason.
 func Events(recorder events.EventRecorder, about runtime.Object, before, after []metav1.Condition) {
 	for _, now := range after {

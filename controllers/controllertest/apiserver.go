@@ -42,7 +42,14 @@ type APIServer struct {
 
 // Start starts an API server with the given CRDs; none means all of them. The
 // caller calls Stop.
-func Start(crds ...string) (*APIServer, error) {
+func Start(crds ...string) (*APIServer, error) { return start("", crds) }
+
+// StartDualStack is Start with cluster IPs of both families, IPv4 first.
+func StartDualStack(crds ...string) (*APIServer, error) {
+	return start("10.96.0.0/24,fd00:96::/112", crds)
+}
+
+func start(serviceRanges string, crds []string) (*APIServer, error) {
 	if len(crds) == 0 {
 		crds = []string{Causeway, MCS, CertManager}
 	}
@@ -58,6 +65,9 @@ func Start(crds ...string) (*APIServer, error) {
 		CRDDirectoryPaths: paths, ErrorIfCRDPathMissing: true, CRDInstallOptions: envtest.CRDInstallOptions{MaxTime: patience},
 		BinaryAssetsDirectory: dir, ControlPlaneStartTimeout: patience, ControlPlaneStopTimeout: patience,
 	}}
+	if serviceRanges != "" {
+		s.env.ControlPlane.GetAPIServer().Configure().Set("service-cluster-ip-range", serviceRanges)
+	}
 	if s.Config, err = s.env.Start(); err != nil {
 		return nil, fmt.Errorf("starting the API server: %w", err)
 	}

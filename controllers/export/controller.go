@@ -8,10 +8,10 @@
 // keep their endpoints up to date and write nothing.
 //
 // Invariants:
-//  1. Only TCP ports are published; the others are named in a condition.
+//  1. Ports of all protocols are published; a condition names those that are not carried.
 //  2. An endpoint is ready only if its slice says ready and not terminating.
 //     Those that are wanted include pods without a node, and none that terminates.
-//  3. The lowest Order decides a conflict; the loser names the winner's cluster.
+//  3. The lowest Order decides a conflict; every export with a conflict names the other cluster.
 //  4. An annotation that cannot be read changes nothing but the status; one on residency
 //     closes the service.
 package export
@@ -96,7 +96,7 @@ func (c *Controller) Register(mgr ctrl.Manager) error {
 		Watches(&corev1.Service{}, &handler.EnqueueRequestForObject{}).
 		Watches(&discoveryv1.EndpointSlice{}, handler.EnqueueRequestsFromMapFunc(serviceOf)).
 		WatchesRawSource(pending).
-		WatchesRawSource(trigger.Source(trigger.Config{Signal: c.engine, Elected: c.elected, Requests: c.all})).
+		WatchesRawSource(trigger.Source(trigger.Config{Signal: c.engine, Elected: c.elected, Requests: c.all, View: c.engine.View})).
 		WithOptions(options()).
 		Complete(c)
 }
@@ -129,17 +129,18 @@ func (c *Controller) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Resu
 	}
 	one, faults := c.stated.read(name, export.Annotations)
 	faults = append(faults, idle(export.Annotations)...)
-	if err := c.endpoints(ctx, name, service, one, export.Annotations[api.AnnotationProxyProtocol] == api.ProxyProtocolV2); err != nil {
+	behind, err := c.endpoints(ctx, name, service, one, export.Annotations[api.AnnotationProxyProtocol] == api.ProxyProtocolV2)
+	if err != nil {
 		return ctrl.Result{}, err
 	}
 	if !trigger.Leading(c.elected) {
 		return ctrl.Result{}, nil
 	}
-	return c.lead(ctx, name, &export, service, faults)
+	return c.lead(ctx, name, &export, service, behind, faults)
 }
 
 // lead does what only the leader may: write.
-func (c *Controller) lead(ctx context.Context, name federation.ServiceName, export *mcs.ServiceExport, service *corev1.Service, faults []string) (ctrl.Result, error) {
+func (c *Controller) lead(ctx context.Context, name federation.ServiceName, export *mcs.ServiceExport, service *corev1.Service, behind backends, faults []string) (ctrl.Result, error) {
 	// Outside a federation there is nothing to withdraw, and nobody to take it off.
 	if c.engine.View().Configured {
 		if err := finalizer.Add(ctx, c.client, export); err != nil {
@@ -149,8 +150,8 @@ func (c *Controller) lead(ctx context.Context, name federation.ServiceName, expo
 	before := export.DeepCopy()
 	stays, misplaced := residency(export.Annotations, c.engine.View())
 	tellCapacity(export, append(faults, misplaced...))
-	result := c.publish(ctx, name, export, service, stays)
-	if _, err := condition.Write(ctx, c.client, c.events, before, export, before.Status.Conditions, export.Status.Conditions); err != nil {
+	result := c.publish(ctx, name, export, service, behind, stays)
+	if err := condition.WriteQuietly(ctx, c.client, c.events, before, export, before.Status.Conditions, export.Status.Conditions); err != nil {
 		return ctrl.Result{}, err
 	}
 	return result, nil
@@ -195,7 +196,7 @@ func (c *Controller) service(ctx context.Context, key types.NamespacedName) (*co
 // all lists the exports here and those that the store holds of this cluster.
 func (c *Controller) all(ctx context.Context) []reconcile.Request {
 	var list mcs.ServiceExportList
-	if err := c.client.List(ctx, &list); err != nil {
+	if err := c.client.List(ctx, &list, client.UnsafeDisableDeepCopy); err != nil {
 		return nil // the next look lists again
 	}
 	var out []reconcile.Request

@@ -2,6 +2,7 @@ package export
 
 import (
 	"context"
+	"fmt"
 	"maps"
 	"net"
 	"slices"
@@ -9,35 +10,57 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
+	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/engine"
 )
 
+// backends is what an export says of a Service's endpoints, beside their health.
+type backends struct {
+	pods        []federation.PodSet // of a headless Service
+	unsupported findings
+}
+
 // endpoints tells the engine what stands behind an exported service.
-func (c *Controller) endpoints(ctx context.Context, name federation.ServiceName, service *corev1.Service, one capacity, proxied bool) error {
+func (c *Controller) endpoints(ctx context.Context, name federation.ServiceName, service *corev1.Service, one capacity, proxied bool) (backends, error) {
+	var out backends
 	if reason, _ := invalid(name, service); reason != "" {
 		c.engine.RemoveEndpoints(name)
-		return nil
+		return out, nil
 	}
 	var slices discoveryv1.EndpointSliceList
 	err := c.client.List(ctx, &slices, client.InNamespace(name.Namespace), c.slicesOf(name.Name))
 	if err != nil {
-		return err
+		return out, err
 	}
 	awaited, err := c.awaited(ctx, service, slices.Items)
 	if err != nil {
-		return err
+		return out, err
 	}
-	ports := collect(service, slices.Items)
-	for number, p := range ports {
+	families := c.engine.View().GatewayFamilies()
+	usable, faults := dialable(slices.Items, families)
+	out.unsupported.add(api.ReasonUnreachableEndpoints, faults...)
+	if headless(service) {
+		var omitted int
+		if out.pods, omitted = podSets(service, slices.Items); omitted > 0 {
+			out.unsupported.add(api.ReasonTooManyPods, fmt.Sprintf("%d pods have no name in imports: a cluster publishes at most %d for a headless Service; "+
+				"split it, or give it a cluster IP", omitted, federation.MaxExportPods))
+		}
+	}
+	ports := collect(service, usable)
+	exported, _ := splitPorts(service)
+	for _, port := range exported {
+		p := ports[port.Port]
 		p.Total += awaited
 		p.Weight, p.Connections, p.ProxyProtocol = one.weight, one.connections, proxied
-		ports[number] = p
+		p.Pods = podAddresses(out.pods, port.Name, families)
+		ports[port.Port] = p
 	}
 	c.engine.SetEndpoints(name, ports)
-	return nil
+	return out, nil
 }
 
 // collect counts endpoints by service port. A slice speaks of ports by the name
@@ -91,14 +114,22 @@ func once(service *corev1.Service, list []discoveryv1.EndpointSlice) []discovery
 
 // endpoint is one of a port's.
 type endpoint struct {
-	ready bool
-	zone  federation.Zone // empty if the slices do not say
+	// wanted: it does not terminate. lingers: it does, and still serves.
+	wanted, ready, lingers bool
+	zone                   federation.Zone // empty if the slices do not say
 }
 
 func count(addresses map[string]endpoint) engine.PortEndpoints {
-	out := engine.PortEndpoints{Ready: []string{}, Total: len(addresses)}
+	out := engine.PortEndpoints{Ready: []string{}}
 	zones := map[federation.Zone]federation.ZoneCount{}
 	for address, e := range addresses {
+		if !e.wanted {
+			if e.lingers {
+				out.Terminating = append(out.Terminating, address)
+			}
+			continue
+		}
+		out.Total++
 		z := zones[e.zone]
 		z.Zone = e.zone
 		z.Total++
@@ -110,6 +141,9 @@ func count(addresses map[string]endpoint) engine.PortEndpoints {
 	}
 	delete(zones, "")
 	slices.Sort(out.Ready)
+	if slices.Sort(out.Terminating); len(out.Ready) > 0 {
+		out.Terminating = nil
+	}
 	for _, name := range slices.Sorted(maps.Keys(zones)) {
 		out.Zones = append(out.Zones, zones[name])
 	}
@@ -131,13 +165,17 @@ func servicePort(byName map[string]uint16, p discoveryv1.EndpointPort) (uint16, 
 
 func addAll(addresses map[string]endpoint, endpoints []discoveryv1.Endpoint, port int32) {
 	for _, e := range endpoints {
-		if len(e.Addresses) == 0 || terminating(e.Conditions) {
-			continue // whoever goes is not wanted any more, ready or not
+		if len(e.Addresses) == 0 {
+			continue
 		}
 		// The API says: an endpoint's addresses are interchangeable, use the first.
 		address := net.JoinHostPort(e.Addresses[0], strconv.Itoa(int(port)))
 		one := addresses[address]
-		one.ready = one.ready || e.Conditions.Ready == nil || *e.Conditions.Ready
+		if ready := ptr.Deref(e.Conditions.Ready, true); terminating(e.Conditions) {
+			one.lingers = one.lingers || ptr.Deref(e.Conditions.Serving, ready)
+		} else {
+			one.wanted, one.ready = true, one.ready || ready
+		}
 		if e.Zone != nil && len(*e.Zone) <= maxZone {
 			one.zone = federation.Zone(*e.Zone)
 		}

@@ -225,30 +225,26 @@ func TestPodsThatNoSliceListsYetAreWantedToo(t *testing.T) {
 	}
 }
 
-func TestUDPPortIsNamedAndTheOthersAreExported(t *testing.T) {
+func TestUDPPortIsPublishedApartAndNamedAsNotCarried(t *testing.T) {
 	r := newRig(t, newFake())
 	r.serve(ports(tcp("http", 80), udp("dns", 53)))
 	r.export()
 	r.want(api.ConditionProtocolsSupported, metav1.ConditionFalse, api.ReasonUnsupportedProtocol, "53", "dns", "UDP")
 	r.want(ready, metav1.ConditionTrue, string(mcs.ServiceExportReasonExported))
-	if x := r.published(); x == nil || len(x.Ports) != 1 || x.Ports[0].Port != 80 {
+	if x := r.published(); x == nil || len(x.Ports) != 1 || x.Ports[0].Port != 80 || len(x.OtherPorts) != 1 || x.OtherPorts[0].Port != 53 {
 		t.Errorf("published %+v", x)
 	}
 }
 
-func TestServiceWithoutTCPPortsIsNotExportedAndAnEarlierExportIsWithdrawn(t *testing.T) {
+func TestServiceWithoutTCPPortsIsPublishedAndNotReady(t *testing.T) {
 	r := newRig(t, newFake())
 	r.serve(ports(tcp("http", 80)))
 	r.export()
 	r.reconcile()
 	r.serve(ports(udp("dns", 53)))
-	r.want(valid, metav1.ConditionFalse, api.ReasonUnsupportedProtocol, "no TCP port")
-	controllertest.Want(t, r.get().Status.Conditions, ready, metav1.ConditionFalse, failed, "Valid")
-	if r.published() != nil {
-		t.Error("it is still published")
-	}
-	if c := meta.FindStatusCondition(r.get().Status.Conditions, conflict); c != nil {
-		t.Errorf("what is not exported has the condition %+v", c)
+	r.want(ready, metav1.ConditionFalse, api.ReasonUnsupportedProtocol, "no TCP port")
+	if x := r.published(); x == nil || len(x.Ports) != 0 || len(x.OtherPorts) != 1 {
+		t.Errorf("published %+v", x)
 	}
 }
 
@@ -263,6 +259,10 @@ func TestMissingServiceIsToldAndItsExportIsWithdrawn(t *testing.T) {
 	if _, has := f.endpoints[r.name]; has || r.published() != nil {
 		t.Error("a Service that is gone is still published")
 	}
+	controllertest.Want(t, r.get().Status.Conditions, ready, metav1.ConditionFalse, failed, "Valid")
+	if c := meta.FindStatusCondition(r.get().Status.Conditions, conflict); c != nil {
+		t.Errorf("what is not exported has the condition %+v", c)
+	}
 }
 
 func TestExternalNameIsRefused(t *testing.T) {
@@ -270,18 +270,6 @@ func TestExternalNameIsRefused(t *testing.T) {
 	r.serve(corev1.ServiceSpec{Type: corev1.ServiceTypeExternalName, ExternalName: "example.org"})
 	r.export()
 	r.want(valid, metav1.ConditionFalse, string(mcs.ServiceExportReasonInvalidServiceType), "use ClusterIP")
-}
-
-func TestHeadlessServiceIsPublishedAndSaysThatNobodyReachesIt(t *testing.T) {
-	r := newRig(t, newFake())
-	spec := ports(tcp("http", 80))
-	spec.ClusterIP = corev1.ClusterIPNone
-	r.serve(spec)
-	r.export()
-	r.want(ready, metav1.ConditionFalse, api.ReasonUnsupported, "give it a cluster IP")
-	if x := r.published(); x == nil || !x.Headless {
-		t.Errorf("published %+v", x)
-	}
 }
 
 func TestExportWhoseHealthIsNotToldSaysSo(t *testing.T) {
@@ -303,7 +291,7 @@ func TestLaterExportNamesTheClusterThatWasFirst(t *testing.T) {
 	r.export()
 	r.want(conflict, metav1.ConditionTrue, string(mcs.ServiceExportReasonPortConflict), `"us-west"`, "81", "80")
 	f.view.Exports[r.name][0].Headless = true
-	r.want(conflict, metav1.ConditionTrue, string(mcs.ServiceExportReasonTypeConflict), `"us-west"`, "headless")
+	r.want(conflict, metav1.ConditionTrue, "TypeConflict,PortConflict", `"us-west"`, "headless")
 	f.view.Exports[r.name] = f.view.Exports[r.name][1:]
 	r.want(conflict, metav1.ConditionFalse, string(mcs.ServiceExportReasonNoConflicts))
 }

@@ -1,6 +1,7 @@
 package export
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -11,7 +12,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
 	ctrl "sigs.k8s.io/controller-runtime"
 	mcs "sigs.k8s.io/mcs-api/pkg/apis/v1beta1"
 
@@ -32,25 +33,23 @@ const (
 
 // publish checks an export, publishes it if it is new, and writes the outcome into
 // its status (in memory).
-func (c *Controller) publish(ctx context.Context, name federation.ServiceName, export *mcs.ServiceExport, service *corev1.Service, stays federation.Residency) ctrl.Result {
+func (c *Controller) publish(ctx context.Context, name federation.ServiceName, export *mcs.ServiceExport, service *corev1.Service, behind backends, stays federation.Residency) ctrl.Result {
 	list, generation := &export.Status.Conditions, export.Generation
 	if reason, message := invalid(name, service); reason != "" {
 		condition.False(list, valid, reason, message, generation)
 		return c.retract(ctx, name, export)
 	}
-	ports, refused := tcpPorts(service)
+	ports, others := splitPorts(service)
 	if export.Annotations[api.AnnotationHTTP] == api.HTTPPassthrough {
 		ports = unread(ports)
 	}
-	if len(refused) > 0 {
-		condition.False(list, api.ConditionProtocolsSupported, api.ReasonUnsupportedProtocol, "Causeway carries TCP; not exported: "+strings.Join(refused, ", "), generation)
+	if len(others) > 0 {
+		condition.False(list, api.ConditionProtocolsSupported, api.ReasonUnsupportedProtocol, "gateways carry TCP; listed in imports but not carried: "+portText(others), generation)
 	} else {
-		condition.True(list, api.ConditionProtocolsSupported, api.ReasonTCPOnly, "every port is exported", generation)
+		condition.True(list, api.ConditionProtocolsSupported, api.ReasonTCPOnly, "every port is carried", generation)
 	}
-	if len(ports) == 0 {
-		condition.False(list, valid, api.ReasonUnsupportedProtocol, "the Service has no TCP port; Causeway carries TCP", generation)
-		return c.retract(ctx, name, export)
-	}
+	stated := properties(export, service, &behind.unsupported)
+	tellSupport(export, behind.unsupported)
 	condition.True(list, valid, string(mcs.ServiceExportReasonValid), "the Service can be exported", generation)
 
 	view := c.engine.View()
@@ -59,9 +58,9 @@ func (c *Controller) publish(ctx context.Context, name federation.ServiceName, e
 		return ctrl.Result{}
 	}
 	want := federation.Export{
-		Cluster: view.Self, Service: name, Ports: ports,
+		Cluster: view.Self, Service: name, Ports: ports, OtherPorts: others, Properties: stated, Pods: behind.pods,
 		EarlyData: export.Annotations[api.AnnotationEarlyData] == api.EarlyDataAllow,
-		Headless:  service.Spec.ClusterIP == corev1.ClusterIPNone,
+		Headless:  headless(service),
 		Created:   export.CreationTimestamp.Time,
 		Labels:    labels(export),
 		Residency: stays,
@@ -81,8 +80,8 @@ func (c *Controller) publish(ctx context.Context, name federation.ServiceName, e
 	} else if untold := untold(view, name); len(untold) > 0 {
 		condition.False(list, ready, api.ReasonTooManyPorts, "published, but this cluster exports more service ports than it can tell the others of. They "+
 			"send clients here whether endpoints are ready or not, for port "+strings.Join(untold, ", ")+": export fewer", generation)
-	} else if want.Headless {
-		condition.False(list, ready, api.ReasonUnsupported, "published, but a headless Service cannot be reached from other clusters yet: give it a cluster IP", generation)
+	} else if len(ports) == 0 && (!want.Headless || !view.FlatPodNetwork) {
+		condition.False(list, ready, api.ReasonUnsupportedProtocol, "published, but the Service has no TCP port, and gateways carry only the TCP ports that a Service lists: add them", generation)
 	} else {
 		condition.True(list, ready, string(mcs.ServiceExportReasonExported), "published to the federation", generation)
 	}
@@ -105,6 +104,7 @@ func (c *Controller) retract(ctx context.Context, name federation.ServiceName, e
 	list, generation := &export.Status.Conditions, export.Generation
 	condition.False(list, ready, failed, "not exported: see the condition Valid", generation)
 	meta.RemoveStatusCondition(list, conflict) // what is not exported conflicts with nothing
+	meta.RemoveStatusCondition(list, api.ConditionServiceSupported)
 	view := c.engine.View()
 	if !view.StoreSynced || own(view, name) == nil {
 		return ctrl.Result{}
@@ -142,22 +142,25 @@ func invalid(name federation.ServiceName, service *corev1.Service) (reason, mess
 	return "", ""
 }
 
-// tcpPorts splits a Service's ports into those that Causeway carries and the names
-// of the others.
-func tcpPorts(service *corev1.Service) (ports []federation.ExportedPort, refused []string) {
+// splitPorts returns a Service's TCP ports, which gateways carry, and the others; both by number.
+func splitPorts(service *corev1.Service) (tcp, others []federation.ExportedPort) {
+	var all []federation.ExportedPort
 	for _, p := range service.Spec.Ports {
-		if p.Protocol != corev1.ProtocolTCP && p.Protocol != "" {
-			refused = append(refused, fmt.Sprintf("port %d (%s, %s)", p.Port, nameOr(p.Name, "unnamed"), p.Protocol))
-			continue
-		}
-		port := federation.ExportedPort{Name: p.Name, Port: uint16(p.Port), Protocol: federation.TCP}
-		if p.AppProtocol != nil {
-			port.AppProtocol = *p.AppProtocol
-		}
-		ports = append(ports, port)
+		all = append(all, federation.ExportedPort{
+			Name: p.Name, Port: uint16(p.Port), Protocol: cmp.Or(federation.Protocol(p.Protocol), federation.TCP), AppProtocol: ptr.Deref(p.AppProtocol, ""),
+		})
 	}
-	slices.SortFunc(ports, func(a, b federation.ExportedPort) int { return int(a.Port) - int(b.Port) })
-	return ports, refused
+	slices.SortFunc(all, func(a, b federation.ExportedPort) int {
+		return cmp.Or(cmp.Compare(a.Port, b.Port), cmp.Compare(a.Protocol, b.Protocol))
+	})
+	for _, p := range all {
+		if p.Protocol == federation.TCP {
+			tcp = append(tcp, p)
+		} else {
+			others = append(others, p)
+		}
+	}
+	return tcp, others
 }
 
 // unread takes the promise of an application protocol away, so that nobody acts on it.
@@ -168,16 +171,10 @@ func unread(ports []federation.ExportedPort) []federation.ExportedPort {
 	return ports
 }
 
-func nameOr(name, other string) string {
-	if name == "" {
-		return other
-	}
-	return name
-}
-
 func same(have, want federation.Export) bool {
 	return have.EarlyData == want.EarlyData && have.Headless == want.Headless && slices.Equal(have.Ports, want.Ports) && maps.Equal(have.Labels, want.Labels) &&
-		reflect.DeepEqual(have.Residency, want.Residency)
+		reflect.DeepEqual(have.Residency, want.Residency) && slices.Equal(have.OtherPorts, want.OtherPorts) &&
+		have.Properties.Equal(want.Properties) && slices.EqualFunc(have.Pods, want.Pods, federation.PodSet.Equal)
 }
 
 // labels are those by which policies can choose an export: the first by name, if there are
@@ -194,48 +191,4 @@ func labels(export *mcs.ServiceExport) map[string]string {
 		out[key] = export.Labels[key]
 	}
 	return out
-}
-
-// conflicts compares an export with the one of the lowest order, which decides.
-func conflicts(list *[]metav1.Condition, view *engine.View, mine federation.Export, generation int64) {
-	for _, winner := range view.Exports[mine.Service] { // the lowest order comes first
-		if winner.Cluster == mine.Cluster || winner.Order >= mine.Order {
-			break
-		}
-		switch {
-		case winner.Headless != mine.Headless:
-			condition.True(list, conflict, string(mcs.ServiceExportReasonTypeConflict),
-				fmt.Sprintf("cluster %q exported this service first, %s; here it is %s, which does not count", winner.Cluster, kind(winner), kind(mine)), generation)
-			return
-		case !slices.Equal(winner.Ports, mine.Ports):
-			condition.True(list, conflict, string(mcs.ServiceExportReasonPortConflict),
-				fmt.Sprintf("cluster %q exported this service first, with the ports %s; here they are %s: where they differ, those of %q count",
-					winner.Cluster, portText(winner.Ports), portText(mine.Ports), winner.Cluster), generation)
-			return
-		}
-		break
-	}
-	condition.False(list, conflict, string(mcs.ServiceExportReasonNoConflicts), "no older export says otherwise", generation)
-}
-
-func kind(x federation.Export) string {
-	if x.Headless {
-		return "headless"
-	}
-	return "with a cluster IP"
-}
-
-func portText(ports []federation.ExportedPort) string {
-	var out []string
-	for _, p := range ports {
-		text := fmt.Sprintf("%d", p.Port)
-		if p.Name != "" {
-			text = p.Name + "=" + text
-		}
-		if p.AppProtocol != "" {
-			text += " (" + p.AppProtocol + ")"
-		}
-		out = append(out, text)
-	}
-	return "[" + strings.Join(out, ", ") + "]"
 }

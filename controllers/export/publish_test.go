@@ -16,16 +16,16 @@ import (
 
 var checkout = federation.ServiceName{Namespace: "shop", Name: "checkout"}
 
-func TestOnlyTCPPortsAreExportedAndTheOthersAreNamed(t *testing.T) {
+func TestTCPPortsAreKeptApartFromTheOthers(t *testing.T) {
 	service := &corev1.Service{Spec: corev1.ServiceSpec{Ports: []corev1.ServicePort{
 		{Name: "dns", Port: 53, Protocol: corev1.ProtocolUDP}, {Name: "http", Port: 80, Protocol: corev1.ProtocolTCP}, {Name: "plain", Port: 70},
 	}}}
-	ports, refused := tcpPorts(service)
+	ports, others := splitPorts(service)
 	if len(ports) != 2 || ports[0].Port != 70 || ports[1].Port != 80 {
 		t.Errorf("exported: %+v", ports)
 	}
-	if len(refused) != 1 || !strings.Contains(refused[0], "53") || !strings.Contains(refused[0], "dns") || !strings.Contains(refused[0], "UDP") {
-		t.Errorf("refused: %v", refused)
+	if got := portText(others); got != "[dns=53/UDP]" {
+		t.Errorf("others: %s", got)
 	}
 }
 
@@ -42,7 +42,7 @@ func TestServiceThatCannotBeExportedSaysWhatToDo(t *testing.T) {
 	}
 }
 
-func TestLaterExportWithOtherPortsNamesTheWinner(t *testing.T) {
+func TestExportsWithOtherPortsNameEachOther(t *testing.T) {
 	export := func(c federation.ClusterName, order uint64, port uint16) federation.Export {
 		return federation.Export{Cluster: c, Service: checkout, Order: order, Ports: []federation.ExportedPort{{Port: port, Protocol: federation.TCP}}}
 	}
@@ -54,7 +54,7 @@ func TestLaterExportWithOtherPortsNamesTheWinner(t *testing.T) {
 	if c := meta.FindStatusCondition(loser, conflict); c == nil || c.Status != metav1.ConditionTrue || !strings.Contains(c.Message, `"us-east"`) {
 		t.Errorf("the loser says %+v", c)
 	}
-	if c := meta.FindStatusCondition(winner, conflict); c != nil && c.Status == metav1.ConditionTrue {
+	if c := meta.FindStatusCondition(winner, conflict); c == nil || c.Status != metav1.ConditionTrue || !strings.Contains(c.Message, `"us-west"`) {
 		t.Errorf("the winner says %+v", c)
 	}
 }

@@ -31,6 +31,9 @@ type advice struct {
 // unchanged import would but count up the first. It returns when to look again; 0 is no matter.
 func (c *Controller) advise(view *engine.View, name federation.ServiceName, i *mcs.ServiceImport) (wait time.Duration) {
 	for _, p := range i.Spec.Ports {
+		if !isTCP(p) {
+			continue
+		}
 		port := federation.ServicePort{Service: name, Port: uint16(p.Port)} //nolint:gosec // the schema bounds it
 		text := view.Decisions[port].Advice()
 		tell, settles := c.settle(port, text)

@@ -24,6 +24,7 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/trigger"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/routing"
 )
 
 // Engine is what this controller asks of federation/engine.
@@ -33,6 +34,13 @@ type Engine interface {
 	SetEgressPorts(map[federation.ServicePort]engine.EgressPort)
 }
 
+// podEngine is an Engine that routes to the pods of headless services, as federation/engine's does.
+type podEngine interface {
+	SetPodEgressPorts(map[routing.PodPort]uint16)
+}
+
+var _ podEngine = (*engine.Engine)(nil)
+
 // Controller makes imports.
 type Controller struct {
 	client  client.Client
@@ -40,6 +48,9 @@ type Controller struct {
 	engine  Engine
 	elected <-chan struct{}
 	now     func() time.Time
+
+	// madeFor selects the Services and EndpointSlices of a headless import.
+	madeFor func(name string) client.ListOption
 
 	ports *allotment
 	seen  sightings
@@ -59,7 +70,8 @@ type Controller struct {
 func NewController(c client.Client, recorder events.EventRecorder, e Engine, elected <-chan struct{}) *Controller {
 	return &Controller{
 		client: c, events: recorder, engine: e, elected: elected, now: time.Now,
-		ports: newAllotment(), told: map[types.UID]bool{}, asked: map[types.UID]string{}, advised: map[federation.ServiceName]map[uint16]advice{},
+		madeFor: func(name string) client.ListOption { return client.MatchingLabels{api.LabelHeadlessImport: name} },
+		ports:   newAllotment(), told: map[types.UID]bool{}, asked: map[types.UID]string{}, advised: map[federation.ServiceName]map[uint16]advice{},
 	}
 }
 
@@ -68,6 +80,9 @@ func (c *Controller) Name() string { return "serviceimport" }
 
 // Register adds the controller to mgr.
 func (c *Controller) Register(mgr ctrl.Manager) error {
+	if err := c.indexHeadless(mgr.GetFieldIndexer()); err != nil {
+		return err
+	}
 	everywhere := false
 	return ctrl.NewControllerManagedBy(mgr).Named(c.Name()).
 		For(&mcs.ServiceImport{}).
@@ -76,7 +91,7 @@ func (c *Controller) Register(mgr ctrl.Manager) error {
 		Watches(&corev1.Namespace{}, handler.EnqueueRequestsFromMapFunc(c.inNamespace)).
 		WatchesRawSource(trigger.Source(trigger.Config{
 			// Short: a draining gateway should lose its new clients soon.
-			Signal: c.engine, Elected: c.elected, Debounce: 50 * time.Millisecond, Requests: c.all,
+			Signal: c.engine, Elected: c.elected, Debounce: 50 * time.Millisecond, Requests: c.all, View: c.engine.View,
 		})).
 		WithOptions(controller.Options{NeedLeaderElection: &everywhere, MaxConcurrentReconciles: 4, NewQueue: trigger.Queue}).
 		Complete(c)
@@ -105,8 +120,7 @@ func (c *Controller) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Resu
 		have = nil
 	}
 	if !trigger.Leading(c.elected) {
-		c.follow(req, have)
-		return ctrl.Result{}, nil
+		return ctrl.Result{}, c.follow(ctx, req, have)
 	}
 	return c.lead(ctx, req, have)
 }
@@ -137,35 +151,34 @@ func (c *Controller) lead(ctx context.Context, req ctrl.Request, have *mcs.Servi
 // ensure is the pipeline for an import that should be there.
 func (c *Controller) ensure(ctx context.Context, view *engine.View, name federation.ServiceName, m merged, have *mcs.ServiceImport) (ctrl.Result, error) {
 	c.reconsider(name, have)
-	ports, err := c.ports.allot(name, m.egress())
+	ports, err := c.ports.allot(owner{service: name}, m.egress())
 	exhausted := errors.Is(err, errExhausted)
 	import1, err := c.writeImport(ctx, name, m, ports, have)
 	if err != nil || import1 == nil {
 		return ctrl.Result{}, err
 	}
-	c.ports.confirm(name) // only now: the annotation is written
+	c.ports.confirm(owner{service: name}) // only now: the annotation is written
 	c.tell()
 	if have == nil {
 		c.unadvise(name)
 	}
 	settles := c.advise(view, name, import1)
-	out := outcome{exhausted: exhausted, headless: m.headless}
-	if !m.headless {
-		err := c.derive(ctx, view, import1, m, ports, &out)
-		var foreign notManagedError
-		switch {
-		case errors.As(err, &foreign):
-			out.foreign = foreign.what
-		case errors.Is(err, errBehind):
-			return ctrl.Result{RequeueAfter: time.Second}, nil
-		case err != nil:
-			return ctrl.Result{}, err
-		}
+	out := outcome{exhausted: exhausted}
+	if m.headless {
+		err = c.deriveHeadless(ctx, view, import1, m, &out)
+	} else {
+		err = c.derive(ctx, view, import1, m, ports, &out)
+	}
+	switch err = out.record(err); {
+	case errors.Is(err, errBehind):
+		return ctrl.Result{RequeueAfter: time.Second}, nil
+	case err != nil:
+		return ctrl.Result{}, err
 	}
 	before := import1.DeepCopy()
 	out.failed = failedPorts(view, name)
 	setStatus(import1, m, out)
-	if _, err := condition.Write(ctx, c.client, c.events, before, import1, before.Status.Conditions, import1.Status.Conditions); err != nil {
+	if err := condition.WriteQuietly(ctx, c.client, c.events, before, import1, before.Status.Conditions, import1.Status.Conditions); err != nil {
 		return ctrl.Result{}, err
 	}
 	return ctrl.Result{RequeueAfter: sooner(out.wait, settles)}, nil
@@ -179,28 +192,38 @@ func (c *Controller) remove(ctx context.Context, name federation.ServiceName, ha
 		}
 	}
 	c.unadvise(name)
-	c.ports.release(name)
+	c.ports.release(owner{service: name})
+	c.ports.releasePods(name, nil)
 	c.tell()
 	return nil
 }
 
 // derive writes the Service behind an import and its slices.
 func (c *Controller) derive(ctx context.Context, view *engine.View, i *mcs.ServiceImport, m merged, ports map[uint16]uint16, out *outcome) error {
-	service, err := c.writeService(ctx, i, m)
+	if err := c.dropHeadless(ctx, nameOf(i)); err != nil {
+		return err
+	}
+	d := clusterSetService(view, i, m, ports)
+	service, err := c.writeService(ctx, i, d)
 	if err != nil {
 		return err
 	}
 	if err := c.writeIPs(ctx, i, service); err != nil {
 		return err
 	}
-	return c.writeSlices(ctx, view, i, service, m, ports, out)
+	err = c.writeSlices(ctx, view, i, service, d, out)
+	out.slices = out.endpoints > 0
+	return err
 }
 
 // tell gives the engine the allotment if it has changed.
 func (c *Controller) tell() {
 	c.telling.Lock()
 	defer c.telling.Unlock()
-	if ports, changed := c.ports.changes(); changed {
+	if ports, pods, changed := c.ports.changes(); changed {
+		if e, ok := c.engine.(podEngine); ok {
+			e.SetPodEgressPorts(pods)
+		}
 		c.engine.SetEgressPorts(ports)
 	}
 }
@@ -224,7 +247,8 @@ func (c *Controller) reconsider(name federation.ServiceName, have *mcs.ServiceIm
 	c.asked[have.UID] = have.ResourceVersion
 	c.mu.Unlock()
 	if asked {
-		c.ports.release(name)
+		c.ports.release(owner{service: name})
+		c.ports.releasePods(name, nil)
 	}
 }
 
@@ -242,6 +266,11 @@ func (c *Controller) seed(ctx context.Context) error {
 	for i := range list.Items {
 		c.adopt(&list.Items[i])
 	}
+	for i := range list.Items {
+		if err := c.adoptPods(ctx, &list.Items[i]); err != nil {
+			return err
+		}
+	}
 	c.tell()
 	c.seeded = true
 	return nil
@@ -252,21 +281,24 @@ func (c *Controller) adopt(i *mcs.ServiceImport) {
 	said, _ := parse(i.Annotations[api.AnnotationEgressPorts]) // the leader tells of what cannot be read
 	ports := map[uint16]engine.EgressPort{}
 	for _, p := range i.Spec.Ports {
-		if port, has := said[uint16(p.Port)]; has {
+		if port, has := said[uint16(p.Port)]; has && isTCP(p) {
 			ports[uint16(p.Port)] = engine.EgressPort{Port: port, AppProtocol: value(p.AppProtocol)}
 		}
 	}
-	c.ports.mirror(nameOf(i), ports)
+	c.ports.mirror(owner{service: nameOf(i)}, ports)
 }
 
 // follow keeps a standby's allotment equal to the leader's.
-func (c *Controller) follow(req ctrl.Request, have *mcs.ServiceImport) {
+func (c *Controller) follow(ctx context.Context, req ctrl.Request, have *mcs.ServiceImport) error {
+	defer c.tell()
 	if have != nil && managed(have) {
 		c.adopt(have)
-	} else {
-		c.ports.release(federation.ServiceName{Namespace: req.Namespace, Name: req.Name})
+		return c.adoptPods(ctx, have)
 	}
-	c.tell()
+	name := federation.ServiceName{Namespace: req.Namespace, Name: req.Name}
+	c.ports.release(owner{service: name})
+	c.ports.releasePods(name, nil)
+	return nil
 }
 
 // namespace says whether a namespace is there to import into. The sameness of
@@ -302,7 +334,7 @@ func (c *Controller) all(ctx context.Context) []reconcile.Request {
 		return nil
 	}
 	var list mcs.ServiceImportList
-	if err := c.client.List(ctx, &list, client.MatchingLabels{api.LabelManagedBy: api.ManagedBy}); err != nil {
+	if err := c.client.List(ctx, &list, client.MatchingLabels{api.LabelManagedBy: api.ManagedBy}, client.UnsafeDisableDeepCopy); err != nil {
 		return nil // the next look lists again
 	}
 	var out []reconcile.Request
@@ -334,6 +366,8 @@ func nameOf(i *mcs.ServiceImport) federation.ServiceName {
 }
 
 func managed(o client.Object) bool { return o.GetLabels()[api.LabelManagedBy] == api.ManagedBy }
+
+func isTCP(p mcs.ServicePort) bool { return p.Protocol == corev1.ProtocolTCP || p.Protocol == "" }
 
 func value(s *string) string {
 	if s == nil {

@@ -1,6 +1,7 @@
 // Package serviceimport makes exported services reachable in this cluster: the
 // ServiceImport, its derived Service, and EndpointSlices that name the local
-// gateways.
+// gateways. A headless import has a Service for each pod instead, and EndpointSlices that give
+// DNS the pods' addresses.
 //
 // It owns those objects and the allotment of egress ports. It leaves to the
 // gateways where a connection goes, and alone whatever it did not create.
@@ -15,4 +16,7 @@
 //     another is left, and 3 s after it was last seen.
 //  3. An import is deleted only if the store has been read in full and holds no
 //     export of it.
+//  4. A pod with a hostname keeps its cluster IP while its cluster lists it, and for
+//     podRetention after that.
+//  5. Of a headless import's slices, only those meant for DNS have the MCS labels.
 package serviceimport

@@ -2,7 +2,6 @@ package serviceimport
 
 import (
 	"maps"
-	"net/netip"
 	"slices"
 	"sync"
 	"time"
@@ -80,8 +79,8 @@ func away(now time.Time, usable []string, last map[string]time.Time) (since time
 func met(gateways []engine.GatewayView) map[string]bool {
 	out := map[string]bool{}
 	for _, g := range gateways {
-		if address, err := netip.ParseAddr(g.Local); err == nil {
-			out[address.Unmap().String()] = true
+		for _, address := range g.Addresses() {
+			out[address.String()] = true
 		}
 	}
 	return out
@@ -90,17 +89,18 @@ func met(gateways []engine.GatewayView) map[string]bool {
 // candidates splits the local gateways, as far as one import is concerned, into
 // those that take new clients and those that say of themselves that they do not:
 // draining, or without a listener on one of the import's ports.
-func candidates(gateways []engine.GatewayView, ports []federation.ServicePort) (usable, declined []string) {
+func candidates(gateways []engine.GatewayView, d derived) (usable, declined []string) {
 	for _, g := range gateways {
-		address, err := netip.ParseAddr(g.Local)
-		if err != nil || !g.Connected {
+		if !g.Connected {
 			continue
 		}
-		if g.Draining || failsAny(g, ports) {
-			declined = append(declined, address.Unmap().String())
-			continue
+		for _, address := range g.Addresses() {
+			if g.Draining || d.owner.isPod() && !g.RoutesPods || failsAny(g, d.servicePorts()) {
+				declined = append(declined, address.String())
+			} else {
+				usable = append(usable, address.String())
+			}
 		}
-		usable = append(usable, address.Unmap().String())
 	}
 	slices.Sort(usable)
 	return slices.Compact(usable), declined

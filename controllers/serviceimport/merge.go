@@ -11,23 +11,27 @@ import (
 
 // merged is one service as its exports together describe it.
 type merged struct {
-	clusters []string // sorted
-	ports    []federation.ExportedPort
-	headless bool
+	clusters   []string                  // sorted
+	ports      []federation.ExportedPort // of all protocols
+	headless   bool
+	properties federation.ServiceProperties
+	families   []federation.IPFamily // of all exports, the oldest one's first
 }
 
-// merge unites the ports of all exports; where two differ about a number or a
-// name, the lowest order counts (KEP-1645). exports come sorted by order.
+// merge unites the ports of all exports; where two differ about a number and protocol
+// or a name, the lowest order counts (KEP-1645). exports come sorted by order.
 func merge(exports []federation.Export) merged {
-	var m merged
-	for i, x := range exports {
+	m := merged{headless: federation.HeadlessService(exports), properties: federation.PropertiesOf(exports)}
+	for _, x := range exports {
 		m.clusters = append(m.clusters, string(x.Cluster))
-		if i == 0 {
-			m.headless = x.Headless
+		if x.Properties != nil {
+			m.families = append(m.families, slices.DeleteFunc(slices.Clone(x.Properties.IPFamilies), func(f federation.IPFamily) bool {
+				return slices.Contains(m.families, f) || f != federation.IPv4 && f != federation.IPv6
+			})...)
 		}
-		for _, p := range x.Ports {
+		for _, p := range x.AllPorts() {
 			clash := slices.ContainsFunc(m.ports, func(q federation.ExportedPort) bool {
-				return q.Port == p.Port || q.Name == p.Name
+				return q.Of(x.Service) == p.Of(x.Service) || q.Name == p.Name
 			})
 			if !clash {
 				m.ports = append(m.ports, p)
@@ -36,7 +40,9 @@ func merge(exports []federation.Export) merged {
 	}
 	slices.Sort(m.clusters)
 	m.clusters = slices.Compact(m.clusters)
-	slices.SortFunc(m.ports, func(a, b federation.ExportedPort) int { return int(a.Port) - int(b.Port) })
+	slices.SortFunc(m.ports, func(a, b federation.ExportedPort) int {
+		return a.Of(federation.ServiceName{}).Compare(b.Of(federation.ServiceName{}))
+	})
 	return m
 }
 
@@ -47,7 +53,9 @@ func (m merged) egress() map[uint16]string {
 		return out
 	}
 	for _, p := range m.ports {
-		out[p.Port] = p.AppProtocol
+		if p.Protocol == federation.TCP {
+			out[p.Port] = p.AppProtocol
+		}
 	}
 	return out
 }
@@ -55,9 +63,27 @@ func (m merged) egress() map[uint16]string {
 func (m merged) importPorts() []mcs.ServicePort {
 	out := []mcs.ServicePort{}
 	for _, p := range m.ports {
-		out = append(out, mcs.ServicePort{Name: p.Name, Protocol: corev1.ProtocolTCP, AppProtocol: pointer(p.AppProtocol), Port: int32(p.Port)})
+		out = append(out, mcs.ServicePort{Name: p.Name, Protocol: corev1.Protocol(p.Protocol), AppProtocol: pointer(p.AppProtocol), Port: int32(p.Port)})
 	}
 	return out
+}
+
+// describe writes into an import's spec what does not depend on this cluster.
+func (m merged) describe(spec *mcs.ServiceImportSpec) {
+	p := m.properties
+	spec.Type, spec.Ports = mcs.ClusterSetIP, m.importPorts()
+	if m.headless {
+		spec.Type, spec.IPs = mcs.Headless, nil
+	}
+	spec.SessionAffinity, spec.SessionAffinityConfig = corev1.ServiceAffinityNone, nil
+	if p.SessionAffinity {
+		spec.SessionAffinity = corev1.ServiceAffinityClientIP
+	}
+	if p.SessionAffinity && p.AffinitySeconds > 0 {
+		spec.SessionAffinityConfig = &corev1.SessionAffinityConfig{ClientIP: &corev1.ClientIPConfig{TimeoutSeconds: &p.AffinitySeconds}}
+	}
+	spec.InternalTrafficPolicy = (*corev1.ServiceInternalTrafficPolicy)(pointer(p.InternalTrafficPolicy))
+	spec.TrafficDistribution = pointer(p.TrafficDistribution)
 }
 
 func pointer(s string) *string {

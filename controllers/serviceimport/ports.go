@@ -13,19 +13,29 @@ import (
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/routing"
 )
 
 // errExhausted is returned when no egress port is free.
 var errExhausted = fmt.Errorf("all %d egress ports are taken", api.EgressPortMax-api.EgressPortMin+1)
 
+// owner has egress ports: an imported service, or one pod of a headless one.
+type owner struct {
+	service federation.ServiceName
+	pod     federation.PodID // zero for the service itself
+}
+
+func (o owner) isPod() bool { return o.pod != federation.PodID{} }
+
 // allotment keeps which egress port belongs to which imported service port.
 // Safe for concurrent use.
 type allotment struct {
 	mu    sync.Mutex
-	lots  map[federation.ServiceName]map[uint16]lot
-	taken map[uint16]federation.ServicePort
-	next  uint16 // where the search begins: freed ports are reused late
-	news  bool   // what is written has changed since it was last asked for
+	lots  map[owner]map[uint16]lot
+	taken map[uint16]struct{}
+	pods  map[federation.ServiceName]map[federation.PodID]bool // that have lots
+	next  uint16                                               // where the search begins: freed ports are reused late
+	news  bool                                                 // what is written has changed since it was last asked for
 }
 
 // lot is one service port's share.
@@ -37,15 +47,16 @@ type lot struct {
 // newAllotment has news: even an empty one is to be told, once.
 func newAllotment() *allotment {
 	return &allotment{
-		lots:  map[federation.ServiceName]map[uint16]lot{},
-		taken: map[uint16]federation.ServicePort{},
+		lots:  map[owner]map[uint16]lot{},
+		taken: map[uint16]struct{}{},
+		pods:  map[federation.ServiceName]map[federation.PodID]bool{},
 		next:  api.EgressPortMin, news: true,
 	}
 }
 
 // mirror makes a service's lots what its annotation says. A port that another
 // service port holds is left to that one: allot gives a new one.
-func (a *allotment) mirror(name federation.ServiceName, said map[uint16]engine.EgressPort) {
+func (a *allotment) mirror(name owner, said map[uint16]engine.EgressPort) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	same := len(said) == len(a.lots[name])
@@ -66,7 +77,7 @@ func (a *allotment) mirror(name federation.ServiceName, said map[uint16]engine.E
 // allot makes sure that exactly the wanted ports of a service, given with their
 // protocols, have an egress port: those that have one keep it, those that are gone
 // give it back. The error is errExhausted; what could be had is returned beside it.
-func (a *allotment) allot(name federation.ServiceName, wanted map[uint16]string) (got map[uint16]uint16, err error) {
+func (a *allotment) allot(name owner, wanted map[uint16]string) (got map[uint16]uint16, err error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.keep(name, wanted)
@@ -91,7 +102,7 @@ func (a *allotment) allot(name federation.ServiceName, wanted map[uint16]string)
 }
 
 // confirm says that a service's annotation is written.
-func (a *allotment) confirm(name federation.ServiceName) {
+func (a *allotment) confirm(name owner) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for number, one := range a.lots[name] {
@@ -103,42 +114,63 @@ func (a *allotment) confirm(name federation.ServiceName) {
 }
 
 // release gives back all ports of a service.
-func (a *allotment) release(name federation.ServiceName) {
+func (a *allotment) release(name owner) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.keep(name, nil)
 }
 
+// releasePods gives back the ports of a service's pods, but for those that stay.
+func (a *allotment) releasePods(service federation.ServiceName, stay map[federation.PodID]bool) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	for pod := range a.pods[service] {
+		if !stay[pod] {
+			a.keep(owner{service, pod}, nil)
+		}
+	}
+}
+
 // changes is a copy of what is written, and whether it differs from the last one.
-func (a *allotment) changes() (out map[federation.ServicePort]engine.EgressPort, changed bool) {
+func (a *allotment) changes() (out map[federation.ServicePort]engine.EgressPort, pods map[routing.PodPort]uint16, changed bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if !a.news {
-		return nil, false
+		return nil, nil, false
 	}
 	a.news = false
-	out = make(map[federation.ServicePort]engine.EgressPort, len(a.taken))
+	out, pods = make(map[federation.ServicePort]engine.EgressPort, len(a.taken)), map[routing.PodPort]uint16{}
 	for name, lots := range a.lots {
 		for number, one := range lots {
-			if one.written {
-				out[federation.ServicePort{Service: name, Port: number}] = one.EgressPort
+			switch port := (federation.ServicePort{Service: name.service, Port: number}); {
+			case !one.written:
+			case name.isPod():
+				pods[routing.PodPort{Port: port, Pod: name.pod}] = one.Port
+			default:
+				out[port] = one.EgressPort
 			}
 		}
 	}
-	return out, true
+	return out, pods, true
 }
 
-func (a *allotment) put(name federation.ServiceName, number uint16, one lot) {
+func (a *allotment) put(name owner, number uint16, one lot) {
 	if a.lots[name] == nil {
 		a.lots[name] = map[uint16]lot{}
 	}
 	a.lots[name][number] = one
-	a.taken[one.Port] = federation.ServicePort{Service: name, Port: number}
+	a.taken[one.Port] = struct{}{}
+	if name.isPod() {
+		if a.pods[name.service] == nil {
+			a.pods[name.service] = map[federation.PodID]bool{}
+		}
+		a.pods[name.service][name.pod] = true
+	}
 	a.news = a.news || one.written
 }
 
 // keep gives back what a service no longer wants.
-func (a *allotment) keep(name federation.ServiceName, wanted map[uint16]string) {
+func (a *allotment) keep(name owner, wanted map[uint16]string) {
 	for number, one := range a.lots[name] {
 		if _, want := wanted[number]; !want {
 			delete(a.taken, one.Port)
@@ -148,6 +180,9 @@ func (a *allotment) keep(name federation.ServiceName, wanted map[uint16]string) 
 	}
 	if len(a.lots[name]) == 0 {
 		delete(a.lots, name)
+		if delete(a.pods[name.service], name.pod); len(a.pods[name.service]) == 0 {
+			delete(a.pods, name.service)
+		}
 	}
 }
 

@@ -31,7 +31,7 @@ func (r *rig) hog(n int) {
 	for i := range n {
 		ports[uint16(i+1)] = engine.EgressPort{Port: uint16(api.EgressPortMax - i)}
 	}
-	r.ports.mirror(federation.ServiceName{Namespace: r.name.Namespace, Name: "hog"}, ports)
+	r.ports.mirror(owner{service: federation.ServiceName{Namespace: r.name.Namespace, Name: "hog"}}, ports)
 }
 
 // recorded are the events so far.
@@ -160,7 +160,7 @@ func TestAnnotationTakenAwayAsksForAnotherPort(t *testing.T) {
 		t.Errorf("it does not keep the new one: %d, then %d", has, r.port())
 	}
 	r.reconsider(r.name, i) // a cache that is behind shows the object without annotation again
-	if got, _ := r.ports.allot(r.name, map[uint16]string{80: ""}); got[80] != has {
+	if got, _ := r.ports.allot(owner{service: r.name}, map[uint16]string{80: ""}); got[80] != has {
 		t.Errorf("one request was answered twice: %d, then %d", has, got[80])
 	}
 }
@@ -265,16 +265,6 @@ func TestImportThatCausewayDidNotMakeIsToldOnce(t *testing.T) {
 	r.reconcile()
 	if r.get() == nil {
 		t.Error("a user's import was deleted")
-	}
-}
-
-func TestHeadlessServiceIsImportedAndSaysThatNobodyReachesIt(t *testing.T) {
-	r := newRig(t)
-	r.gateways("10.0.0.1")
-	r.fake.view.Exports[r.name][0].Headless = true
-	r.want(metav1.ConditionFalse, api.ReasonUnsupported, "give the exported Service a cluster IP")
-	if r.get().Spec.Type != mcs.Headless || r.port() != 0 {
-		t.Errorf("import %+v with port %d", r.get().Spec, r.port())
 	}
 }
 

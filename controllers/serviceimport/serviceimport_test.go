@@ -32,6 +32,7 @@ func TestMain(m *testing.M) { os.Exit(controllertest.Run(m, &kube)) }
 type fake struct {
 	view  engine.View
 	ports map[federation.ServicePort]engine.EgressPort
+	pods  map[routing.PodPort]uint16
 }
 
 func (f *fake) Subscribe() (<-chan struct{}, func()) { return nil, func() {} }
@@ -39,6 +40,8 @@ func (f *fake) View() *engine.View                   { return &f.view }
 func (f *fake) SetEgressPorts(p map[federation.ServicePort]engine.EgressPort) {
 	f.ports = p
 }
+
+func (f *fake) SetPodEgressPorts(p map[routing.PodPort]uint16) { f.pods = p }
 
 // rig is a controller on a namespace of its own.
 type rig struct {

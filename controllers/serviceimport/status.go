@@ -1,11 +1,16 @@
 package serviceimport
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
 	mcs "sigs.k8s.io/mcs-api/pkg/apis/v1beta1"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
@@ -16,12 +21,36 @@ import (
 
 // outcome is what became of an import in one round.
 type outcome struct {
-	exhausted, headless bool
-	endpoints           int
-	away                time.Time // since when no gateway takes clients; zero is that one does
-	failed              []string  // "gateway gw-1, port 80: address in use"
-	foreign             string    // what stands in the way: `Service "derived-x"`
-	wait                time.Duration
+	exhausted bool
+	// direct: clients reach the pods at their own addresses. forbidden: a residency leaves no pod.
+	direct, forbidden bool
+	// slices: it has EndpointSlices with the MCS labels.
+	slices   bool
+	refused  string // what the API server said to a write
+	noFamily bool   // no gateway has an address of its Service's IP families
+	// idle: it has no pod that a gateway would be needed for.
+	idle      bool
+	endpoints int
+	away      time.Time // since when no gateway takes clients; zero is that one does
+	failed    []string  // "gateway gw-1, port 80: address in use"
+	foreign   string    // what stands in the way: `Service "derived-x"`
+	wait      time.Duration
+}
+
+// record notes an error that only a person can mend, for the import's status. It returns the others.
+func (o *outcome) record(err error) error {
+	var foreign notManagedError
+	switch {
+	case errors.As(err, &foreign):
+		o.foreign = cmp.Or(o.foreign, foreign.what)
+	case apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause):
+		return errBehind // the import goes with its namespace
+	case apierrors.IsForbidden(err) || apierrors.IsInvalid(err) || apierrors.IsBadRequest(err) || apierrors.IsInternalError(err):
+		o.refused = cmp.Or(o.refused, err.Error()) // a full range of cluster IPs is an internal error
+	default:
+		return err
+	}
+	return nil
 }
 
 func setStatus(i *mcs.ServiceImport, m merged, o outcome) {
@@ -30,20 +59,41 @@ func setStatus(i *mcs.ServiceImport, m merged, o outcome) {
 		i.Status.Clusters = append(i.Status.Clusters, mcs.ClusterStatus{Cluster: cluster})
 	}
 	i.Status.EndpointSliceObjects = mcs.EndpointSliceObjectsAbsent
-	if o.endpoints > 0 {
+	if o.slices {
 		i.Status.EndpointSliceObjects = mcs.EndpointSliceObjectsPresent
 	}
 	ready := string(mcs.ServiceImportConditionReady)
 	list := &i.Status.Conditions
+	var uncarried []string
+	for _, p := range m.ports {
+		if p.Protocol != federation.TCP && !o.direct {
+			uncarried = append(uncarried, fmt.Sprintf("%d/%s", p.Port, p.Protocol))
+		}
+	}
+	if len(uncarried) > 0 {
+		condition.False(list, api.ConditionProtocolsSupported, api.ReasonUnsupportedProtocol, "gateways carry TCP; not carried: "+strings.Join(uncarried, ", "), i.Generation)
+	} else {
+		meta.RemoveStatusCondition(list, api.ConditionProtocolsSupported)
+	}
 	switch {
 	case o.foreign != "":
 		condition.False(list, ready, api.ReasonNotManaged, fmt.Sprintf("%s exists and was not created by Causeway: delete it, or label it %s=%s to hand it over", o.foreign, api.LabelManagedBy, api.ManagedBy), i.Generation)
-	case o.headless:
-		condition.False(list, ready, api.ReasonUnsupported, "headless services cannot be reached from other clusters yet: give the exported Service a cluster IP", i.Generation)
+	case o.refused != "":
+		condition.False(list, ready, api.ReasonWriteRefused, "the API server refuses an object that the import needs; raise the quota or change the rule, and it is created within 10 s: "+o.refused, i.Generation)
+	case o.forbidden:
+		condition.False(list, ready, api.ReasonResidencyForbids, "a residency keeps this cluster from every cluster that exports the service: see the policies of the namespace and the annotations of the exports", i.Generation)
+	case o.direct:
+		condition.True(list, ready, string(mcs.ServiceImportReasonReady), "clients reach the pods at their own addresses (podNetwork: Flat)", i.Generation)
+	case len(uncarried) == len(m.ports):
+		condition.False(list, ready, api.ReasonUnsupportedProtocol, "the service has no TCP port, and gateways carry only the TCP ports that a Service lists: add them to the exported Service", i.Generation)
+	case o.noFamily:
+		condition.False(list, ready, string(mcs.ServiceImportReasonIPFamilyNotSupported), "no gateway's pod has an address of the IP family of the import's cluster IP: give the gateways one", i.Generation)
 	case o.exhausted:
 		condition.False(list, ready, api.ReasonEgressPortsExhausted, fmt.Sprintf("%v: export fewer service ports to this cluster's namespaces; imports that have their ports are not touched", errExhausted), i.Generation)
 	case len(o.failed) > 0:
 		condition.False(list, ready, api.ReasonEgressPortUnavailable, "free the port there, or delete the annotation "+api.AnnotationEgressPorts+" to get another: "+strings.Join(o.failed, "; "), i.Generation)
+	case o.idle:
+		condition.False(list, ready, string(mcs.ServiceImportReasonPending), "no exporting cluster lists a pod: look at the exported Service's endpoints and the version of the operator there", i.Generation)
 	case o.endpoints == 0:
 		condition.False(list, ready, string(mcs.ServiceImportReasonPending), "waits for a gateway of this cluster to connect to the operator", i.Generation)
 	case !o.away.IsZero():

@@ -17,6 +17,8 @@ import (
 	"k8s.io/client-go/util/workqueue"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 	"sigs.k8s.io/controller-runtime/pkg/source"
+
+	"github.com/causeway-mesh/causeway/federation/engine"
 )
 
 // Signal is the part of the engine that says when its view changed.
@@ -36,6 +38,8 @@ type Config struct {
 	Every time.Duration
 	// Requests lists what to look at.
 	Requests func(context.Context) []reconcile.Request
+	// View, if not nil, narrows what is looked at after a signal to the services that have changed.
+	View func() *engine.View
 }
 
 // Source gives cfg as a controller's source.
@@ -47,36 +51,38 @@ func Source(cfg Config) source.Source {
 		cfg.Every = 10 * time.Second
 	}
 	return source.Func(func(ctx context.Context, queue workqueue.TypedRateLimitingInterface[reconcile.Request]) error {
-		go loop(ctx, cfg, func() {
-			for _, request := range cfg.Requests(ctx) {
-				queue.Add(request)
-			}
-		})
+		go loop(ctx, cfg, queue.Add)
 		return nil
 	})
 }
 
-func loop(ctx context.Context, cfg Config, round func()) {
+func loop(ctx context.Context, cfg Config, add func(reconcile.Request)) {
 	changed, end := cfg.Signal.Subscribe()
 	defer end()
-	elected := cfg.Elected
-	for {
-		round()
-		timer := time.NewTimer(cfg.Every)
+	timer := time.NewTimer(cfg.Every)
+	defer timer.Stop()
+	elected, views := cfg.Elected, tracker{view: cfg.View}
+	for signalled := false; ; {
+		requests, all := views.changes()
+		if all || !signalled {
+			requests = cfg.Requests(ctx)
+			timer.Reset(cfg.Every)
+		}
+		for _, request := range requests {
+			add(request)
+		}
+		signalled = false
 		select {
 		case <-ctx.Done():
-			timer.Stop()
 			return
 		case <-elected:
 			elected = nil // closed for good: once is enough
 		case <-timer.C:
 		case <-changed:
-			if !pause(ctx, cfg.Debounce) {
-				timer.Stop()
+			if signalled = pause(ctx, cfg.Debounce); !signalled {
 				return
 			}
 		}
-		timer.Stop()
 	}
 }
 

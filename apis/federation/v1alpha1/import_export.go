@@ -3,10 +3,29 @@ package v1alpha1
 // Reasons that Causeway adds to the conditions of the MCS kinds; all others are
 // mcs-api's own constants.
 const (
-	// ConditionProtocolsSupported, on a ServiceExport, is a warning: False names
-	// ports that are not exported. The TCP ports of the same service still are.
+	// ConditionProtocolsSupported, on a ServiceExport and a ServiceImport, is a warning: False
+	// names ports that gateways do not carry. The TCP ports of the same service still are.
+	// An import has it only while it is False.
 	// True: TCPOnly. False: UnsupportedProtocol.
 	ConditionProtocolsSupported = GroupName + "/ProtocolsSupported"
+
+	// ConditionServiceSupported, on a ServiceExport, is a warning: False names each field and
+	// endpoint of the Service that its imports do not honor, and what happens instead.
+	// True: Supported. False: UnsupportedField, UnreachableEndpoints, TooManyPods,
+	// InvalidExportedMetadata; several are joined by commas.
+	ConditionServiceSupported = GroupName + "/ServiceSupported"
+
+	// ReasonSupported: imports behave as the Service does.
+	ReasonSupported = "Supported"
+	// ReasonUnsupportedField: a field of the Service has no effect on traffic through imports.
+	ReasonUnsupportedField = "UnsupportedField"
+	// ReasonUnreachableEndpoints: gateways cannot dial some endpoints, which are not counted.
+	ReasonUnreachableEndpoints = "UnreachableEndpoints"
+	// ReasonTooManyPods: a headless Service has more pods in this cluster than are published.
+	ReasonTooManyPods = "TooManyPods"
+	// ReasonInvalidExportedMetadata: an exported label or annotation is invalid, reserved or
+	// beyond the limits, and is left out.
+	ReasonInvalidExportedMetadata = "InvalidExportedMetadata"
 
 	// ConditionCapacityValid, on a ServiceExport, is a warning: False names an annotation
 	// on the capacity of its endpoints that cannot be read, and the value that stays in
@@ -24,12 +43,13 @@ const (
 	// Of Ready: one on residency cannot be read, and until it can, no cluster may call the service.
 	ReasonInvalidAnnotation = "InvalidAnnotation"
 
-	// ReasonTCPOnly: every port of the service is exported.
+	// ReasonTCPOnly: every port of the service is carried.
 	ReasonTCPOnly = "TCPOnly"
-	// ReasonUnsupportedProtocol: Causeway carries TCP. Of Valid when no TCP port is left.
+	// ReasonUnsupportedProtocol: Causeway carries TCP. Of Ready when a service has no TCP port.
 	ReasonUnsupportedProtocol = "UnsupportedProtocol"
-	// ReasonUnsupported, of Ready on exports and imports: headless services cannot be
-	// reached from other clusters yet.
+	// ReasonUnsupported was Ready's for headless services.
+	//
+	// Deprecated: headless services are supported, and no condition has this reason.
 	ReasonUnsupported = "Unsupported"
 
 	// ReasonTooManyPorts, of Ready on a ServiceExport: this cluster exports more than 1,000 service
@@ -43,6 +63,12 @@ const (
 	// ReasonEgressPortsExhausted, of Ready on a ServiceImport: all 10,000 egress ports
 	// are taken. Imports that have theirs are not touched.
 	ReasonEgressPortsExhausted = "EgressPortsExhausted"
+	// ReasonWriteRefused, of Ready on a ServiceImport: the API server refuses a Service or an
+	// EndpointSlice that the import needs, for example because of a ResourceQuota.
+	ReasonWriteRefused = "WriteRefused"
+	// ReasonResidencyForbids, of Ready on a headless ServiceImport: a residency keeps this cluster
+	// from every cluster that exports the service.
+	ReasonResidencyForbids = "ResidencyForbids"
 	// ReasonNotManaged, of Ready on a ServiceImport or in an event: an object of this
 	// name exists that Causeway did not create; it is left alone.
 	ReasonNotManaged = "NotManaged"

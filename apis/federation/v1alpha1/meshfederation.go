@@ -137,7 +137,26 @@ type MeshFederationSpec struct {
 	// first, then the nearest region.
 	// +optional
 	Defaults *RoutingRules `json:"defaults,omitempty"`
+
+	// podNetwork says which addresses DNS gives this cluster's clients for the pods of
+	// headless services. Separate, the default: each pod has a cluster IP here that leads to
+	// it through the gateways, and pod CIDRs may overlap. Flat: the pods' own addresses,
+	// which the network must route between clusters. Services with a ClusterSet IP go through
+	// the gateways either way.
+	// +optional
+	PodNetwork PodNetwork `json:"podNetwork,omitempty"`
 }
+
+// PodNetwork says whether pods of different clusters reach each other directly.
+//
+// +kubebuilder:validation:Enum=Separate;Flat
+type PodNetwork string
+
+// The pod networks.
+const (
+	PodNetworkSeparate PodNetwork = "Separate"
+	PodNetworkFlat     PodNetwork = "Flat"
+)
 
 // ClusterIdentity is what the others know this cluster by.
 type ClusterIdentity struct {

@@ -8,6 +8,24 @@ const (
 	// that cannot be read is replaced by a new allotment, with an event.
 	AnnotationEgressPorts = GroupName + "/egress-ports"
 
+	// AnnotationExportedKeys, on a ServiceImport, lists the labels and annotations that came from
+	// the oldest export, so that they are removed when it no longer has them.
+	AnnotationExportedKeys = GroupName + "/exported-keys"
+
+	// LabelHeadlessImport, on a Service or an EndpointSlice, names the headless ServiceImport
+	// that it was made for.
+	LabelHeadlessImport = GroupName + "/headless-import"
+
+	// LabelPodCluster and LabelPodName, on a Service, name the pod of a headless import that it
+	// leads to. The Service keeps that pod's egress ports in AnnotationEgressPorts.
+	LabelPodCluster = GroupName + "/pod-cluster"
+	LabelPodName    = GroupName + "/pod-name"
+
+	// AnnotationPodHostname is "true" on the Service of a pod that has a hostname, and so may
+	// come back under it. AnnotationPodAbsentSince says since when its cluster has not listed it.
+	AnnotationPodHostname    = GroupName + "/pod-hostname"
+	AnnotationPodAbsentSince = GroupName + "/pod-absent-since"
+
 	// AnnotationEarlyData, on a ServiceExport, with the value "Allow", permits the
 	// client's first bytes to be sent before a remote endpoint accepted, and to be
 	// sent again elsewhere after a failure. Any other value means no.

@@ -1,0 +1,241 @@
+package serviceimport
+
+import (
+	"context"
+	"maps"
+	"net/netip"
+	"slices"
+	"strconv"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	discoveryv1 "k8s.io/api/discovery/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/intstr"
+	"k8s.io/utils/ptr"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	mcs "sigs.k8s.io/mcs-api/pkg/apis/v1beta1"
+
+	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
+	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/engine"
+)
+
+// derived describes a selectorless Service whose endpoints are this cluster's gateways. Its
+// cluster IP is an import's ClusterSet IP, or the address of one pod of a headless import.
+//
+// It never has the export's sessionAffinity or internalTrafficPolicy. Every gateway picks the same
+// pod for a client, and kube-proxy would tie the client to one gateway, or to a node without any.
+type derived struct {
+	owner owner
+	name  string
+	ports []federation.ExportedPort
+	// egress are the egress ports of its TCP ports, by number.
+	egress                           map[uint16]uint16
+	labels, annotations, sliceLabels map[string]string
+	// dualStack asks for a cluster IP of each family; nil leaves the Service as it is.
+	dualStack *bool
+}
+
+// clusterSetService is the Service behind an import's ClusterSet IP. The endpoints in its slices
+// are this cluster's gateways, so this cluster is their source.
+func clusterSetService(view *engine.View, i *mcs.ServiceImport, m merged, egress map[uint16]uint16) derived {
+	return derived{
+		owner: owner{service: nameOf(i)}, name: DerivedName(nameOf(i)), ports: m.ports, egress: egress, dualStack: dualStack(view, m),
+		labels:      map[string]string{mcs.LabelServiceName: i.Name},
+		sliceLabels: map[string]string{mcs.LabelServiceName: i.Name, mcs.LabelSourceCluster: string(view.Self)},
+	}
+}
+
+// dualStack says whether an import needs more than the cluster's primary IP family. Gateways
+// translate between families, so the primary one always works. It is nil while the gateways have
+// not shown that they listen on both: their absence must not take an address away.
+func dualStack(view *engine.View, m merged) *bool {
+	gateways := view.GatewayFamilies()
+	if len(gateways) < 2 {
+		return nil
+	}
+	return ptr.To(slices.Contains(m.families, gateways[1]))
+}
+
+// servicePorts are the ports whose failure on a gateway takes that gateway out of the slices. A
+// gateway reports the failure of a pod's port under its service port, which other pods share.
+func (d derived) servicePorts() (out []federation.ServicePort) {
+	if d.owner.isPod() {
+		return nil
+	}
+	for _, p := range d.ports {
+		out = append(out, p.Of(d.owner.service))
+	}
+	return out
+}
+
+// portName is the port's own, or a made-up one where a Service of several ports must name each.
+func (d derived) portName(p federation.ExportedPort) string {
+	if p.Name != "" || len(d.ports) == 1 {
+		return p.Name
+	}
+	return "port-" + strconv.Itoa(int(p.Port))
+}
+
+// writeService creates or updates a derived Service. It returns notManagedError when there is one
+// of that name that is not ours.
+func (c *Controller) writeService(ctx context.Context, i *mcs.ServiceImport, d derived) (*corev1.Service, error) {
+	have := &corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: i.Namespace, Name: d.name}}
+	found, err := c.read(ctx, "Service", have)
+	if err != nil {
+		return nil, err
+	}
+	want := have.DeepCopy()
+	c.own(i, want, d.labels)
+	for key, value := range d.annotations {
+		metav1.SetMetaDataAnnotation(&want.ObjectMeta, key, value)
+	}
+	delete(want.Annotations, api.AnnotationPodAbsentSince)
+	want.Spec.Type, want.Spec.Selector, want.Spec.Ports = corev1.ServiceTypeClusterIP, nil, nil
+	for _, p := range d.ports {
+		want.Spec.Ports = append(want.Spec.Ports, corev1.ServicePort{
+			Name: d.portName(p), Protocol: corev1.Protocol(p.Protocol), AppProtocol: pointer(p.AppProtocol),
+			Port: int32(p.Port), TargetPort: intstr.FromInt32(int32(p.Port)),
+		})
+	}
+	switch spec := &want.Spec; {
+	case d.dualStack == nil:
+	case *d.dualStack:
+		spec.IPFamilyPolicy = ptr.To(corev1.IPFamilyPolicyPreferDualStack)
+	case found:
+		spec.IPFamilyPolicy = ptr.To(corev1.IPFamilyPolicySingleStack)
+		spec.IPFamilies, spec.ClusterIPs = spec.IPFamilies[:min(1, len(spec.IPFamilies))], spec.ClusterIPs[:min(1, len(spec.ClusterIPs))]
+	}
+	return want, c.write(ctx, found, have, want)
+}
+
+// writeSlices keeps one EndpointSlice for each IP family of a derived Service, and says in out what
+// is behind them.
+func (c *Controller) writeSlices(ctx context.Context, view *engine.View, i *mcs.ServiceImport, service *corev1.Service, d derived, out *outcome) error {
+	list, err := c.gatewaySlices(ctx, service)
+	if err != nil {
+		return err
+	}
+	existing := addressesOf(list)
+	usable, declined := candidates(view.Gateways, d)
+	offered := len(usable)
+	usable = slices.DeleteFunc(usable, func(address string) bool {
+		return !slices.Contains(service.Spec.IPFamilies, corev1.IPFamily(addressType(address)))
+	})
+	out.noFamily = out.noFamily || offered > 0 && len(usable) == 0
+	now := c.now()
+	last := c.seen.see(now, met(view.Gateways), usable, existing)
+	addresses, wait := next(now, existing, usable, declined, last)
+	since, soon := away(now, usable, last)
+	out.away, out.wait, out.endpoints = since, sooner(out.wait, sooner(soon, wait)), len(addresses)
+	families := map[discoveryv1.AddressType][]string{}
+	for _, slice := range list { // a family may have no gateway any more
+		families[slice.AddressType] = nil
+	}
+	for _, address := range addresses {
+		families[addressType(address)] = append(families[addressType(address)], address)
+	}
+	for _, family := range slices.Sorted(maps.Keys(families)) {
+		if err := c.writeSlice(ctx, i, d.slice(i.Namespace, family, families[family])); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// slice is the EndpointSlice that names the gateways of one family.
+func (d derived) slice(namespace string, family discoveryv1.AddressType, gateways []string) *discoveryv1.EndpointSlice {
+	slice := &discoveryv1.EndpointSlice{ObjectMeta: gatewaySliceMeta(namespace, d.name, family), AddressType: family, Endpoints: []discoveryv1.Endpoint{}}
+	slice.Labels = map[string]string{discoveryv1.LabelServiceName: d.name}
+	maps.Copy(slice.Labels, d.sliceLabels)
+	for _, address := range gateways {
+		slice.Endpoints = append(slice.Endpoints, discoveryv1.Endpoint{
+			Addresses:  []string{address},
+			Conditions: discoveryv1.EndpointConditions{Ready: ptr.To(true), Serving: ptr.To(true), Terminating: ptr.To(false)},
+		})
+	}
+	for _, p := range d.ports {
+		// kube-proxy rejects a port that no slice has. The import's conditions say why it has none.
+		if egress, has := d.egress[p.Port]; has && p.Protocol == federation.TCP {
+			p.Name, p.Port = d.portName(p), egress
+			slice.Ports = append(slice.Ports, endpointPort(p))
+		}
+	}
+	return slice
+}
+
+func endpointPort(p federation.ExportedPort) discoveryv1.EndpointPort {
+	return discoveryv1.EndpointPort{Name: &p.Name, Protocol: ptr.To(corev1.Protocol(p.Protocol)), Port: ptr.To(int32(p.Port)), AppProtocol: pointer(p.AppProtocol)}
+}
+
+// writeSlice creates an EndpointSlice, or gives the one of its name its labels, endpoints and ports.
+func (c *Controller) writeSlice(ctx context.Context, i *mcs.ServiceImport, slice *discoveryv1.EndpointSlice) error {
+	have := &discoveryv1.EndpointSlice{ObjectMeta: metav1.ObjectMeta{Namespace: slice.Namespace, Name: slice.Name}}
+	found, err := c.read(ctx, "EndpointSlice", have)
+	if err != nil {
+		return err
+	}
+	want := have.DeepCopy()
+	c.own(i, want, slice.Labels)
+	want.Labels[discoveryv1.LabelManagedBy] = api.ManagedBy
+	want.AddressType, want.Endpoints, want.Ports = slice.AddressType, slice.Endpoints, slice.Ports
+	return c.write(ctx, found, have, want)
+}
+
+// gatewaySlices are those that we have written for a derived Service. Their names are known: a list
+// would go through all of a namespace's, for each import in it.
+func (c *Controller) gatewaySlices(ctx context.Context, service *corev1.Service) ([]discoveryv1.EndpointSlice, error) {
+	var out []discoveryv1.EndpointSlice
+	for _, family := range []discoveryv1.AddressType{discoveryv1.AddressTypeIPv4, discoveryv1.AddressTypeIPv6} {
+		have := discoveryv1.EndpointSlice{ObjectMeta: gatewaySliceMeta(service.Namespace, service.Name, family)}
+		err := c.client.Get(ctx, client.ObjectKeyFromObject(&have), &have)
+		if client.IgnoreNotFound(err) != nil {
+			return nil, err
+		}
+		if err == nil && managed(&have) {
+			out = append(out, have)
+		}
+	}
+	return out, nil
+}
+
+// dropDerived deletes a derived Service and its slices, as far as they exist and are ours.
+func (c *Controller) dropDerived(ctx context.Context, namespace, name string) error {
+	service := &corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name}}
+	list, err := c.gatewaySlices(ctx, service)
+	if err != nil {
+		return err
+	}
+	for i := range list {
+		if err := c.discard(ctx, &list[i]); err != nil {
+			return err
+		}
+	}
+	if err := c.client.Get(ctx, client.ObjectKeyFromObject(service), service); err != nil || !managed(service) {
+		return client.IgnoreNotFound(err)
+	}
+	return c.discard(ctx, service)
+}
+
+func gatewaySliceMeta(namespace, service string, family discoveryv1.AddressType) metav1.ObjectMeta {
+	return metav1.ObjectMeta{Namespace: namespace, Name: service + "-" + strings.ToLower(string(family))}
+}
+
+func addressType(address string) discoveryv1.AddressType {
+	if ip, err := netip.ParseAddr(address); err == nil && ip.Is6() {
+		return discoveryv1.AddressTypeIPv6
+	}
+	return discoveryv1.AddressTypeIPv4
+}
+
+func addressesOf(list []discoveryv1.EndpointSlice) []string {
+	var out []string
+	for _, slice := range list {
+		for _, e := range slice.Endpoints {
+			out = append(out, e.Addresses...)
+		}
+	}
+	slices.Sort(out)
+	return slices.Compact(out)
+}

@@ -1,0 +1,31 @@
+package trigger
+
+import (
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/reconcile"
+
+	"github.com/causeway-mesh/causeway/federation/engine"
+)
+
+// tracker compares each View with the one before. Looking at every service after each new export
+// would make the time for n exports grow with the square of n.
+type tracker struct {
+	view func() *engine.View // nil: every change concerns everything
+	last *engine.View
+}
+
+// changes are the services to look at since the last call, or all.
+func (t *tracker) changes() (requests []reconcile.Request, all bool) {
+	if t.view == nil {
+		return nil, true
+	}
+	last := t.last
+	if t.last = t.view(); last == nil {
+		return nil, true
+	}
+	services, all := t.last.ChangedServices(last)
+	for _, name := range services {
+		requests = append(requests, reconcile.Request{NamespacedName: types.NamespacedName{Namespace: name.Namespace, Name: name.Name}})
+	}
+	return requests, all
+}
