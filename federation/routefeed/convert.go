@@ -67,7 +67,7 @@ func routeToPB(r routing.Route) *pb.Route {
 		PromiseUs: micros(r.Promise),
 		Port:      portToPB(r.Port), EgressPort: uint32(r.EgressPort), AppProtocol: r.AppProtocol,
 		EarlyData: r.EarlyData, Rule: r.Rule, Shed: uint32(r.Shed), Residencies: residenciesToPB(r.Residencies),
-		Unsettled: r.Unsettled, Priority: string(r.Priority),
+		Unsettled: r.Unsettled, Priority: string(r.Priority), Affinity: r.Affinity,
 	}
 	for _, c := range r.Forbidden {
 		out.Forbidden = append(out.Forbidden, string(c))
@@ -95,7 +95,7 @@ func routeFromPB(r *pb.Route) (routing.Route, error) {
 		Promise: time.Duration(min(r.GetPromiseUs(), maxSlowest)) * time.Microsecond, //nolint:gosec // bounded
 		Port:    port, EgressPort: egress, AppProtocol: r.GetAppProtocol(),
 		EarlyData: r.GetEarlyData(), Rule: r.GetRule(), Shed: perMille(r.GetShed()), Residencies: residenciesFromPB(r.GetResidencies()),
-		Unsettled: r.GetUnsettled(), Priority: federation.Priority(r.GetPriority()),
+		Unsettled: r.GetUnsettled(), Priority: federation.Priority(r.GetPriority()), Affinity: r.GetAffinity(),
 	}
 	for _, c := range r.GetForbidden() {
 		out.Forbidden = append(out.Forbidden, federation.ClusterName(c))
@@ -114,13 +114,13 @@ func routeFromPB(r *pb.Route) (routing.Route, error) {
 
 func servedToPB(s routing.Served) *pb.Served {
 	return &pb.Served{Port: portToPB(s.Port), Endpoints: s.Endpoints, Residencies: residenciesToPB(s.Residencies),
-		ProxyProtocol: s.ProxyProtocol, Limit: s.Limit}
+		ProxyProtocol: s.ProxyProtocol, Limit: s.Limit, Pods: s.Pods, Affinity: s.Affinity}
 }
 
 func servedFromPB(s *pb.Served) (routing.Served, error) {
 	port, err := portFromPB(s.GetPort())
 	return routing.Served{Port: port, Endpoints: s.GetEndpoints(), Residencies: residenciesFromPB(s.GetResidencies()),
-		ProxyProtocol: s.GetProxyProtocol(), Limit: s.GetLimit()}, err
+		ProxyProtocol: s.GetProxyProtocol(), Limit: s.GetLimit(), Pods: s.GetPods(), Affinity: s.GetAffinity()}, err
 }
 
 func operatorsToPB(ops []routing.Operator) []*pb.Operator {
@@ -167,6 +167,9 @@ func tableToPB(t routing.Table) *pb.Table {
 	for _, r := range t.Routes {
 		out.Routes = append(out.Routes, routeToPB(r))
 	}
+	for key, r := range t.PodRoutes {
+		out.PodRoutes = append(out.PodRoutes, podRouteToPB(key.Pod, r))
+	}
 	for _, s := range t.Served {
 		out.Served = append(out.Served, servedToPB(s))
 	}
@@ -182,7 +185,8 @@ func tableFromPB(t *pb.Table) (routing.Table, error) {
 		Bundles: bundlesFromPB(t.GetBundles()), Operators: operatorsFromPB(t.GetOperators()), Place: placeFromPB(t.GetPlace()),
 		PolicyAge: ageFromPB(t.GetPolicyAgeMs()),
 	}
-	return out, fill(&out, t.GetPeers(), t.GetRoutes(), t.GetServed())
+	err := errors.Join(fill(&out, t.GetPeers(), t.GetRoutes(), t.GetServed()), fillPods(&out, t.GetPodRoutes()))
+	return out, err
 }
 
 // fill adds entries to a table whose maps are the caller's own.
@@ -211,7 +215,7 @@ func fill(t *routing.Table, peers []*pb.Peer, routes []*pb.Route, served []*pb.S
 func reportToPB(r routing.GatewayReport) *pb.Report {
 	out := &pb.Report{
 		Instance: r.Instance, Advertise: r.Advertise, Local: r.Local, Applied: versionToPB(r.Applied),
-		Draining: r.Draining, TrustErrors: map[string]string{},
+		Draining: r.Draining, TrustErrors: map[string]string{}, LocalIps: r.LocalIPs, RoutesPods: r.RoutesPods,
 	}
 	out.Paths = make([]*pb.Path, 0, len(r.Paths))
 	for _, p := range r.Paths {
@@ -296,7 +300,7 @@ func usesFromPB(in *pb.Uses) (map[federation.ServicePort]routing.PortUse, error)
 func reportFromPB(r *pb.Report) (routing.GatewayReport, error) {
 	out := routing.GatewayReport{
 		Instance: r.GetInstance(), Advertise: r.GetAdvertise(), Local: r.GetLocal(),
-		Applied: versionFromPB(r.GetApplied()), Draining: r.GetDraining(),
+		Applied: versionFromPB(r.GetApplied()), Draining: r.GetDraining(), LocalIPs: r.GetLocalIps(), RoutesPods: r.GetRoutesPods(),
 	}
 	for _, p := range r.GetPaths() {
 		out.Paths = append(out.Paths, routing.PathReport{

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"errors"
 	"maps"
-	"reflect"
 	"slices"
 
 	"github.com/causeway-mesh/causeway/federation"
@@ -28,18 +27,18 @@ func diff(base, next routing.Table) *pb.Delta {
 			d.RemovedPeers = append(d.RemovedPeers, string(name))
 		}
 	}
-	for port, r := range next.Routes {
-		if old, ok := base.Routes[port]; !ok || !reflect.DeepEqual(old, r) {
-			d.Routes = append(d.Routes, routeToPB(r))
-		}
+	for _, port := range changed(base.Routes, next.Routes, routing.Route.Equal) {
+		d.Routes = append(d.Routes, routeToPB(next.Routes[port]))
 	}
-	d.RemovedRoutes = removed(base.Routes, next.Routes)
-	for port, s := range next.Served {
-		if old, ok := base.Served[port]; !ok || !reflect.DeepEqual(old, s) {
-			d.Served = append(d.Served, servedToPB(s))
-		}
+	for _, key := range changed(base.PodRoutes, next.PodRoutes, routing.Route.Equal) {
+		d.PodRoutes = append(d.PodRoutes, podRouteToPB(key.Pod, next.PodRoutes[key]))
 	}
-	d.RemovedServed = removed(base.Served, next.Served)
+	for _, port := range changed(base.Served, next.Served, routing.Served.Equal) {
+		d.Served = append(d.Served, servedToPB(next.Served[port]))
+	}
+	d.RemovedRoutes = removed(base.Routes, next.Routes, portToPB)
+	d.RemovedPodRoutes = removed(base.PodRoutes, next.PodRoutes, podPortToPB)
+	d.RemovedServed = removed(base.Served, next.Served, portToPB)
 	if base.Place != next.Place || !slices.Equal(base.Operators, next.Operators) || !maps.EqualFunc(base.Bundles, next.Bundles, bytes.Equal) {
 		d.ReplaceRest = true
 		d.Operators, d.Bundles, d.Place = operatorsToPB(next.Operators), bundlesToPB(next.Bundles), placeToPB(next.Place)
@@ -51,14 +50,40 @@ func equalPeer(a, b routing.Peer) bool {
 	return a.Cluster == b.Cluster && a.Place == b.Place && a.Region == b.Region && a.TrustDomain == b.TrustDomain && slices.Equal(a.Gateways, b.Gateways)
 }
 
-func removed[V any](base, next map[federation.ServicePort]V) []*pb.ServicePort {
-	var out []*pb.ServicePort
-	for port := range base {
-		if _, ok := next[port]; !ok {
-			out = append(out, portToPB(port))
+// changed lists the keys that next adds or has another value for.
+func changed[K comparable, V any](base, next map[K]V, equal func(V, V) bool) []K {
+	if federation.SameMap(base, next) {
+		return nil
+	}
+	var out []K
+	for key, value := range next {
+		if old, ok := base[key]; !ok || !equal(old, value) {
+			out = append(out, key)
 		}
 	}
 	return out
+}
+
+func removed[K comparable, V, PB any](base, next map[K]V, toPB func(K) PB) []PB {
+	if federation.SameMap(base, next) {
+		return nil
+	}
+	var out []PB
+	for key := range base {
+		if _, ok := next[key]; !ok {
+			out = append(out, toPB(key))
+		}
+	}
+	return out
+}
+
+// writable copies a map that a delta changes. Others stay shared between the two tables, so
+// that readers can tell by federation.SameMap that they have nothing to do.
+func writable[K comparable, V any](m map[K]V, changes int) map[K]V {
+	if changes == 0 {
+		return m
+	}
+	return maps.Clone(m)
 }
 
 // apply returns base with the delta on it; base itself is not touched.
@@ -68,13 +93,21 @@ func apply(base routing.Table, d *pb.Delta) (routing.Table, error) {
 	}
 	next := base
 	next.Version, next.PolicyAge = versionFromPB(d.GetVersion()), ageFromPB(d.GetPolicyAgeMs())
-	next.Peers, next.Routes, next.Served = maps.Clone(base.Peers), maps.Clone(base.Routes), maps.Clone(base.Served)
+	next.Peers = writable(base.Peers, len(d.GetPeers())+len(d.GetRemovedPeers()))
+	next.Routes = writable(base.Routes, len(d.GetRoutes())+len(d.GetRemovedRoutes()))
+	next.PodRoutes = writable(base.PodRoutes, len(d.GetPodRoutes())+len(d.GetRemovedPodRoutes()))
+	next.Served = writable(base.Served, len(d.GetServed())+len(d.GetRemovedServed()))
 	for _, name := range d.GetRemovedPeers() {
 		delete(next.Peers, federation.ClusterName(name))
 	}
 	for _, p := range d.GetRemovedRoutes() {
 		if port, err := portFromPB(p); err == nil {
 			delete(next.Routes, port)
+		}
+	}
+	for _, p := range d.GetRemovedPodRoutes() {
+		if port, err := portFromPB(p.GetPort()); err == nil {
+			delete(next.PodRoutes, routing.PodPort{Port: port, Pod: podFromPB(p.GetPod())})
 		}
 	}
 	for _, p := range d.GetRemovedServed() {
@@ -85,7 +118,7 @@ func apply(base routing.Table, d *pb.Delta) (routing.Table, error) {
 	if d.GetReplaceRest() {
 		next.Operators, next.Bundles, next.Place = operatorsFromPB(d.GetOperators()), bundlesFromPB(d.GetBundles()), placeFromPB(d.GetPlace())
 	}
-	if err := fill(&next, d.GetPeers(), d.GetRoutes(), d.GetServed()); err != nil {
+	if err := errors.Join(fill(&next, d.GetPeers(), d.GetRoutes(), d.GetServed()), fillPods(&next, d.GetPodRoutes())); err != nil {
 		return base, err
 	}
 	return next, nil

@@ -25,8 +25,9 @@ func (f *Forbidden) Error() string {
 // table does not have has no rules here, and is served by nobody. silence is how long ago the
 // table's feeder last spoke: nobody else can tell that the rules have become stricter, and so
 // the rules have grown older by it.
+// The rules of a headless service are those of its pods' routes.
 func (t *Table) Permits(port federation.ServicePort, peer federation.ClusterName, silence time.Duration) *Forbidden {
-	for _, bound := range [...][]BoundResidency{t.Routes[port].Residencies, t.Served[port].Residencies} {
+	for _, bound := range [...][]BoundResidency{t.PortRoute(port).Residencies, t.Served[port].Residencies} {
 		for i := range bound {
 			r := &bound[i]
 			if rule, ok := r.Permits(t.Place.Location, t.Place.Attested); !ok {

@@ -511,8 +511,9 @@ type Table struct {
 	Bundles    map[string][]byte      `protobuf:"bytes,7,rep,name=bundles,proto3" json:"bundles,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	Operators  []*Operator            `protobuf:"bytes,8,rep,name=operators,proto3" json:"operators,omitempty"`
 	// Absent: our own cluster's place is not attested.
-	Place         *Place `protobuf:"bytes,9,opt,name=place,proto3" json:"place,omitempty"`
-	PolicyAgeMs   uint64 `protobuf:"varint,10,opt,name=policy_age_ms,json=policyAgeMs,proto3" json:"policy_age_ms,omitempty"`
+	Place         *Place      `protobuf:"bytes,9,opt,name=place,proto3" json:"place,omitempty"`
+	PolicyAgeMs   uint64      `protobuf:"varint,10,opt,name=policy_age_ms,json=policyAgeMs,proto3" json:"policy_age_ms,omitempty"`
+	PodRoutes     []*PodRoute `protobuf:"bytes,11,rep,name=pod_routes,json=podRoutes,proto3" json:"pod_routes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -617,6 +618,13 @@ func (x *Table) GetPolicyAgeMs() uint64 {
 	return 0
 }
 
+func (x *Table) GetPodRoutes() []*PodRoute {
+	if x != nil {
+		return x.PodRoutes
+	}
+	return nil
+}
+
 // Delta turns the table of version base into the one of version version.
 type Delta struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -629,13 +637,15 @@ type Delta struct {
 	Served        []*Served              `protobuf:"bytes,7,rep,name=served,proto3" json:"served,omitempty"`
 	RemovedServed []*ServicePort         `protobuf:"bytes,8,rep,name=removed_served,json=removedServed,proto3" json:"removed_served,omitempty"`
 	// Set when bundles, operators or the own place changed; they are few and go whole.
-	ReplaceRest   bool              `protobuf:"varint,9,opt,name=replace_rest,json=replaceRest,proto3" json:"replace_rest,omitempty"`
-	Bundles       map[string][]byte `protobuf:"bytes,10,rep,name=bundles,proto3" json:"bundles,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
-	Operators     []*Operator       `protobuf:"bytes,11,rep,name=operators,proto3" json:"operators,omitempty"`
-	Place         *Place            `protobuf:"bytes,12,opt,name=place,proto3" json:"place,omitempty"`
-	PolicyAgeMs   uint64            `protobuf:"varint,13,opt,name=policy_age_ms,json=policyAgeMs,proto3" json:"policy_age_ms,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	ReplaceRest      bool              `protobuf:"varint,9,opt,name=replace_rest,json=replaceRest,proto3" json:"replace_rest,omitempty"`
+	Bundles          map[string][]byte `protobuf:"bytes,10,rep,name=bundles,proto3" json:"bundles,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	Operators        []*Operator       `protobuf:"bytes,11,rep,name=operators,proto3" json:"operators,omitempty"`
+	Place            *Place            `protobuf:"bytes,12,opt,name=place,proto3" json:"place,omitempty"`
+	PolicyAgeMs      uint64            `protobuf:"varint,13,opt,name=policy_age_ms,json=policyAgeMs,proto3" json:"policy_age_ms,omitempty"`
+	PodRoutes        []*PodRoute       `protobuf:"bytes,14,rep,name=pod_routes,json=podRoutes,proto3" json:"pod_routes,omitempty"`
+	RemovedPodRoutes []*PodPort        `protobuf:"bytes,15,rep,name=removed_pod_routes,json=removedPodRoutes,proto3" json:"removed_pod_routes,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *Delta) Reset() {
@@ -757,6 +767,20 @@ func (x *Delta) GetPolicyAgeMs() uint64 {
 		return x.PolicyAgeMs
 	}
 	return 0
+}
+
+func (x *Delta) GetPodRoutes() []*PodRoute {
+	if x != nil {
+		return x.PodRoutes
+	}
+	return nil
+}
+
+func (x *Delta) GetRemovedPodRoutes() []*PodPort {
+	if x != nil {
+		return x.RemovedPodRoutes
+	}
+	return nil
 }
 
 type ServicePort struct {
@@ -1180,7 +1204,9 @@ type Route struct {
 	// The shares are on their way elsewhere, or will be.
 	Unsettled bool `protobuf:"varint,10,opt,name=unsettled,proto3" json:"unsettled,omitempty"`
 	// The class by which its connections share bandwidth: "High" or "Low"; all else is Normal.
-	Priority      string `protobuf:"bytes,12,opt,name=priority,proto3" json:"priority,omitempty"`
+	Priority string `protobuf:"bytes,12,opt,name=priority,proto3" json:"priority,omitempty"`
+	// Keeps each client address on one cluster.
+	Affinity      bool `protobuf:"varint,13,opt,name=affinity,proto3" json:"affinity,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1299,6 +1325,172 @@ func (x *Route) GetPriority() string {
 	return ""
 }
 
+func (x *Route) GetAffinity() bool {
+	if x != nil {
+		return x.Affinity
+	}
+	return false
+}
+
+// PodRoute leads to one pod of a headless service. It never travels among the routes: a
+// gateway that does not know pod routes would send its clients to any pod.
+type PodRoute struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Pod   *PodID                 `protobuf:"bytes,1,opt,name=pod,proto3" json:"pod,omitempty"`
+	// Its only target, if it has one, is the pod's cluster.
+	Route         *Route `protobuf:"bytes,2,opt,name=route,proto3" json:"route,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PodRoute) Reset() {
+	*x = PodRoute{}
+	mi := &file_feedpb_feed_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PodRoute) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PodRoute) ProtoMessage() {}
+
+func (x *PodRoute) ProtoReflect() protoreflect.Message {
+	mi := &file_feedpb_feed_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PodRoute.ProtoReflect.Descriptor instead.
+func (*PodRoute) Descriptor() ([]byte, []int) {
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *PodRoute) GetPod() *PodID {
+	if x != nil {
+		return x.Pod
+	}
+	return nil
+}
+
+func (x *PodRoute) GetRoute() *Route {
+	if x != nil {
+		return x.Route
+	}
+	return nil
+}
+
+type PodID struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Cluster       string                 `protobuf:"bytes,1,opt,name=cluster,proto3" json:"cluster,omitempty"`
+	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PodID) Reset() {
+	*x = PodID{}
+	mi := &file_feedpb_feed_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PodID) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PodID) ProtoMessage() {}
+
+func (x *PodID) ProtoReflect() protoreflect.Message {
+	mi := &file_feedpb_feed_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PodID.ProtoReflect.Descriptor instead.
+func (*PodID) Descriptor() ([]byte, []int) {
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *PodID) GetCluster() string {
+	if x != nil {
+		return x.Cluster
+	}
+	return ""
+}
+
+func (x *PodID) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+type PodPort struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Port          *ServicePort           `protobuf:"bytes,1,opt,name=port,proto3" json:"port,omitempty"`
+	Pod           *PodID                 `protobuf:"bytes,2,opt,name=pod,proto3" json:"pod,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PodPort) Reset() {
+	*x = PodPort{}
+	mi := &file_feedpb_feed_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PodPort) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PodPort) ProtoMessage() {}
+
+func (x *PodPort) ProtoReflect() protoreflect.Message {
+	mi := &file_feedpb_feed_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PodPort.ProtoReflect.Descriptor instead.
+func (*PodPort) Descriptor() ([]byte, []int) {
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *PodPort) GetPort() *ServicePort {
+	if x != nil {
+		return x.Port
+	}
+	return nil
+}
+
+func (x *PodPort) GetPod() *PodID {
+	if x != nil {
+		return x.Pod
+	}
+	return nil
+}
+
 type Tier struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Region        string                 `protobuf:"bytes,1,opt,name=region,proto3" json:"region,omitempty"`
@@ -1309,7 +1501,7 @@ type Tier struct {
 
 func (x *Tier) Reset() {
 	*x = Tier{}
-	mi := &file_feedpb_feed_proto_msgTypes[15]
+	mi := &file_feedpb_feed_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1321,7 +1513,7 @@ func (x *Tier) String() string {
 func (*Tier) ProtoMessage() {}
 
 func (x *Tier) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[15]
+	mi := &file_feedpb_feed_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1334,7 +1526,7 @@ func (x *Tier) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tier.ProtoReflect.Descriptor instead.
 func (*Tier) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{15}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Tier) GetRegion() string {
@@ -1364,7 +1556,7 @@ type Target struct {
 
 func (x *Target) Reset() {
 	*x = Target{}
-	mi := &file_feedpb_feed_proto_msgTypes[16]
+	mi := &file_feedpb_feed_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1376,7 +1568,7 @@ func (x *Target) String() string {
 func (*Target) ProtoMessage() {}
 
 func (x *Target) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[16]
+	mi := &file_feedpb_feed_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1389,7 +1581,7 @@ func (x *Target) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Target.ProtoReflect.Descriptor instead.
 func (*Target) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{16}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Target) GetCluster() string {
@@ -1427,13 +1619,17 @@ type Served struct {
 	Residencies   []*Residency           `protobuf:"bytes,3,rep,name=residencies,proto3" json:"residencies,omitempty"`
 	ProxyProtocol bool                   `protobuf:"varint,4,opt,name=proxy_protocol,json=proxyProtocol,proto3" json:"proxy_protocol,omitempty"`
 	Limit         uint32                 `protobuf:"varint,5,opt,name=limit,proto3" json:"limit,omitempty"`
+	// "ip:port" of a headless service's pods, ready or not, by the pod's name.
+	Pods map[string]string `protobuf:"bytes,6,rep,name=pods,proto3" json:"pods,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// Keeps each client, by its cluster and address, on one endpoint.
+	Affinity      bool `protobuf:"varint,7,opt,name=affinity,proto3" json:"affinity,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Served) Reset() {
 	*x = Served{}
-	mi := &file_feedpb_feed_proto_msgTypes[17]
+	mi := &file_feedpb_feed_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1445,7 +1641,7 @@ func (x *Served) String() string {
 func (*Served) ProtoMessage() {}
 
 func (x *Served) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[17]
+	mi := &file_feedpb_feed_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1458,7 +1654,7 @@ func (x *Served) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Served.ProtoReflect.Descriptor instead.
 func (*Served) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{17}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Served) GetPort() *ServicePort {
@@ -1496,6 +1692,20 @@ func (x *Served) GetLimit() uint32 {
 	return 0
 }
 
+func (x *Served) GetPods() map[string]string {
+	if x != nil {
+		return x.Pods
+	}
+	return nil
+}
+
+func (x *Served) GetAffinity() bool {
+	if x != nil {
+		return x.Affinity
+	}
+	return false
+}
+
 type Report struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
 	Instance    string                 `protobuf:"bytes,1,opt,name=instance,proto3" json:"instance,omitempty"`
@@ -1512,14 +1722,18 @@ type Report struct {
 	Calls  *Calls          `protobuf:"bytes,10,opt,name=calls,proto3" json:"calls,omitempty"`
 	Drills []*DrillReading `protobuf:"bytes,11,rep,name=drills,proto3" json:"drills,omitempty"`
 	// Of the table in force, for the next leader.
-	Unsettled     []*Shares `protobuf:"bytes,12,rep,name=unsettled,proto3" json:"unsettled,omitempty"`
+	Unsettled []*Shares `protobuf:"bytes,12,rep,name=unsettled,proto3" json:"unsettled,omitempty"`
+	// All IPs on which egress ports listen, local first. Empty: local alone.
+	LocalIps []string `protobuf:"bytes,13,rep,name=local_ips,json=localIps,proto3" json:"local_ips,omitempty"`
+	// The gateway listens on the ports of pod routes.
+	RoutesPods    bool `protobuf:"varint,14,opt,name=routes_pods,json=routesPods,proto3" json:"routes_pods,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Report) Reset() {
 	*x = Report{}
-	mi := &file_feedpb_feed_proto_msgTypes[18]
+	mi := &file_feedpb_feed_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1531,7 +1745,7 @@ func (x *Report) String() string {
 func (*Report) ProtoMessage() {}
 
 func (x *Report) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[18]
+	mi := &file_feedpb_feed_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1544,7 +1758,7 @@ func (x *Report) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Report.ProtoReflect.Descriptor instead.
 func (*Report) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{18}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Report) GetInstance() string {
@@ -1631,6 +1845,20 @@ func (x *Report) GetUnsettled() []*Shares {
 	return nil
 }
 
+func (x *Report) GetLocalIps() []string {
+	if x != nil {
+		return x.LocalIps
+	}
+	return nil
+}
+
+func (x *Report) GetRoutesPods() bool {
+	if x != nil {
+		return x.RoutesPods
+	}
+	return false
+}
+
 // Shares are in thousandths of new connections, by cluster.
 type Shares struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1642,7 +1870,7 @@ type Shares struct {
 
 func (x *Shares) Reset() {
 	*x = Shares{}
-	mi := &file_feedpb_feed_proto_msgTypes[19]
+	mi := &file_feedpb_feed_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1654,7 +1882,7 @@ func (x *Shares) String() string {
 func (*Shares) ProtoMessage() {}
 
 func (x *Shares) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[19]
+	mi := &file_feedpb_feed_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1667,7 +1895,7 @@ func (x *Shares) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Shares.ProtoReflect.Descriptor instead.
 func (*Shares) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{19}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Shares) GetPort() *ServicePort {
@@ -1714,7 +1942,7 @@ type DrillReading struct {
 
 func (x *DrillReading) Reset() {
 	*x = DrillReading{}
-	mi := &file_feedpb_feed_proto_msgTypes[20]
+	mi := &file_feedpb_feed_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1726,7 +1954,7 @@ func (x *DrillReading) String() string {
 func (*DrillReading) ProtoMessage() {}
 
 func (x *DrillReading) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[20]
+	mi := &file_feedpb_feed_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1739,7 +1967,7 @@ func (x *DrillReading) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrillReading.ProtoReflect.Descriptor instead.
 func (*DrillReading) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{20}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *DrillReading) GetDrill() string {
@@ -1892,7 +2120,7 @@ type Calls struct {
 
 func (x *Calls) Reset() {
 	*x = Calls{}
-	mi := &file_feedpb_feed_proto_msgTypes[21]
+	mi := &file_feedpb_feed_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1904,7 +2132,7 @@ func (x *Calls) String() string {
 func (*Calls) ProtoMessage() {}
 
 func (x *Calls) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[21]
+	mi := &file_feedpb_feed_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1917,7 +2145,7 @@ func (x *Calls) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Calls.ProtoReflect.Descriptor instead.
 func (*Calls) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{21}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Calls) GetPorts() []*PortCalls {
@@ -1943,7 +2171,7 @@ type PortCalls struct {
 
 func (x *PortCalls) Reset() {
 	*x = PortCalls{}
-	mi := &file_feedpb_feed_proto_msgTypes[22]
+	mi := &file_feedpb_feed_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1955,7 +2183,7 @@ func (x *PortCalls) String() string {
 func (*PortCalls) ProtoMessage() {}
 
 func (x *PortCalls) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[22]
+	mi := &file_feedpb_feed_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1968,7 +2196,7 @@ func (x *PortCalls) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PortCalls.ProtoReflect.Descriptor instead.
 func (*PortCalls) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{22}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *PortCalls) GetPort() *ServicePort {
@@ -2016,7 +2244,7 @@ type Uses struct {
 
 func (x *Uses) Reset() {
 	*x = Uses{}
-	mi := &file_feedpb_feed_proto_msgTypes[23]
+	mi := &file_feedpb_feed_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2028,7 +2256,7 @@ func (x *Uses) String() string {
 func (*Uses) ProtoMessage() {}
 
 func (x *Uses) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[23]
+	mi := &file_feedpb_feed_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2041,7 +2269,7 @@ func (x *Uses) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Uses.ProtoReflect.Descriptor instead.
 func (*Uses) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{23}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Uses) GetPorts() []*PortUse {
@@ -2064,7 +2292,7 @@ type PortUse struct {
 
 func (x *PortUse) Reset() {
 	*x = PortUse{}
-	mi := &file_feedpb_feed_proto_msgTypes[24]
+	mi := &file_feedpb_feed_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2076,7 +2304,7 @@ func (x *PortUse) String() string {
 func (*PortUse) ProtoMessage() {}
 
 func (x *PortUse) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[24]
+	mi := &file_feedpb_feed_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2089,7 +2317,7 @@ func (x *PortUse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PortUse.ProtoReflect.Descriptor instead.
 func (*PortUse) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{24}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *PortUse) GetPort() *ServicePort {
@@ -2141,7 +2369,7 @@ type Path struct {
 
 func (x *Path) Reset() {
 	*x = Path{}
-	mi := &file_feedpb_feed_proto_msgTypes[25]
+	mi := &file_feedpb_feed_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2153,7 +2381,7 @@ func (x *Path) String() string {
 func (*Path) ProtoMessage() {}
 
 func (x *Path) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[25]
+	mi := &file_feedpb_feed_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2166,7 +2394,7 @@ func (x *Path) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Path.ProtoReflect.Descriptor instead.
 func (*Path) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{25}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Path) GetCluster() string {
@@ -2263,7 +2491,7 @@ type FailedPort struct {
 
 func (x *FailedPort) Reset() {
 	*x = FailedPort{}
-	mi := &file_feedpb_feed_proto_msgTypes[26]
+	mi := &file_feedpb_feed_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2275,7 +2503,7 @@ func (x *FailedPort) String() string {
 func (*FailedPort) ProtoMessage() {}
 
 func (x *FailedPort) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[26]
+	mi := &file_feedpb_feed_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2288,7 +2516,7 @@ func (x *FailedPort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FailedPort.ProtoReflect.Descriptor instead.
 func (*FailedPort) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{26}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *FailedPort) GetPort() *ServicePort {
@@ -2345,7 +2573,7 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\fTableVersion\x12\x14\n" +
 	"\x05epoch\x18\x01 \x01(\x04R\x05epoch\x12\x16\n" +
 	"\x06feeder\x18\x02 \x01(\tR\x06feeder\x12\x1a\n" +
-	"\bsequence\x18\x03 \x01(\x04R\bsequence\"\xb2\x04\n" +
+	"\bsequence\x18\x03 \x01(\x04R\bsequence\"\xf2\x04\n" +
 	"\x05Table\x12=\n" +
 	"\aversion\x18\x01 \x01(\v2#.causeway.routefeed.v1.TableVersionR\aversion\x12\x12\n" +
 	"\x04self\x18\x02 \x01(\tR\x04self\x12\x1e\n" +
@@ -2359,10 +2587,12 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\toperators\x18\b \x03(\v2\x1f.causeway.routefeed.v1.OperatorR\toperators\x122\n" +
 	"\x05place\x18\t \x01(\v2\x1c.causeway.routefeed.v1.PlaceR\x05place\x12\"\n" +
 	"\rpolicy_age_ms\x18\n" +
-	" \x01(\x04R\vpolicyAgeMs\x1a:\n" +
+	" \x01(\x04R\vpolicyAgeMs\x12>\n" +
+	"\n" +
+	"pod_routes\x18\v \x03(\v2\x1f.causeway.routefeed.v1.PodRouteR\tpodRoutes\x1a:\n" +
 	"\fBundlesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\fR\x05value:\x028\x01\"\x95\x06\n" +
+	"\x05value\x18\x02 \x01(\fR\x05value:\x028\x01\"\xa3\a\n" +
 	"\x05Delta\x127\n" +
 	"\x04base\x18\x01 \x01(\v2#.causeway.routefeed.v1.TableVersionR\x04base\x12=\n" +
 	"\aversion\x18\x02 \x01(\v2#.causeway.routefeed.v1.TableVersionR\aversion\x121\n" +
@@ -2377,7 +2607,10 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	" \x03(\v2).causeway.routefeed.v1.Delta.BundlesEntryR\abundles\x12=\n" +
 	"\toperators\x18\v \x03(\v2\x1f.causeway.routefeed.v1.OperatorR\toperators\x122\n" +
 	"\x05place\x18\f \x01(\v2\x1c.causeway.routefeed.v1.PlaceR\x05place\x12\"\n" +
-	"\rpolicy_age_ms\x18\r \x01(\x04R\vpolicyAgeMs\x1a:\n" +
+	"\rpolicy_age_ms\x18\r \x01(\x04R\vpolicyAgeMs\x12>\n" +
+	"\n" +
+	"pod_routes\x18\x0e \x03(\v2\x1f.causeway.routefeed.v1.PodRouteR\tpodRoutes\x12L\n" +
+	"\x12removed_pod_routes\x18\x0f \x03(\v2\x1e.causeway.routefeed.v1.PodPortR\x10removedPodRoutes\x1a:\n" +
 	"\fBundlesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\fR\x05value:\x028\x01\"S\n" +
@@ -2409,7 +2642,7 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\bOperator\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12%\n" +
 	"\x0egossip_address\x18\x02 \x01(\tR\rgossipAddress\x12\x16\n" +
-	"\x06leader\x18\x03 \x01(\bR\x06leader\"\xb8\x03\n" +
+	"\x06leader\x18\x03 \x01(\bR\x06leader\"\xd4\x03\n" +
 	"\x05Route\x126\n" +
 	"\x04port\x18\x01 \x01(\v2\".causeway.routefeed.v1.ServicePortR\x04port\x12\x1f\n" +
 	"\vegress_port\x18\x02 \x01(\rR\n" +
@@ -2426,7 +2659,17 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\tforbidden\x18\t \x03(\tR\tforbidden\x12\x1c\n" +
 	"\tunsettled\x18\n" +
 	" \x01(\bR\tunsettled\x12\x1a\n" +
-	"\bpriority\x18\f \x01(\tR\bpriority\"W\n" +
+	"\bpriority\x18\f \x01(\tR\bpriority\x12\x1a\n" +
+	"\baffinity\x18\r \x01(\bR\baffinity\"n\n" +
+	"\bPodRoute\x12.\n" +
+	"\x03pod\x18\x01 \x01(\v2\x1c.causeway.routefeed.v1.PodIDR\x03pod\x122\n" +
+	"\x05route\x18\x02 \x01(\v2\x1c.causeway.routefeed.v1.RouteR\x05route\"5\n" +
+	"\x05PodID\x12\x18\n" +
+	"\acluster\x18\x01 \x01(\tR\acluster\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\"q\n" +
+	"\aPodPort\x126\n" +
+	"\x04port\x18\x01 \x01(\v2\".causeway.routefeed.v1.ServicePortR\x04port\x12.\n" +
+	"\x03pod\x18\x02 \x01(\v2\x1c.causeway.routefeed.v1.PodIDR\x03pod\"W\n" +
 	"\x04Tier\x12\x16\n" +
 	"\x06region\x18\x01 \x01(\tR\x06region\x127\n" +
 	"\atargets\x18\x02 \x03(\v2\x1d.causeway.routefeed.v1.TargetR\atargets\"q\n" +
@@ -2435,13 +2678,18 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\x06weight\x18\x02 \x01(\rR\x06weight\x12\x1f\n" +
 	"\vlast_resort\x18\x03 \x01(\bR\n" +
 	"lastResort\x12\x14\n" +
-	"\x05share\x18\x04 \x01(\rR\x05share\"\xdf\x01\n" +
+	"\x05share\x18\x04 \x01(\rR\x05share\"\xf1\x02\n" +
 	"\x06Served\x126\n" +
 	"\x04port\x18\x01 \x01(\v2\".causeway.routefeed.v1.ServicePortR\x04port\x12\x1c\n" +
 	"\tendpoints\x18\x02 \x03(\tR\tendpoints\x12B\n" +
 	"\vresidencies\x18\x03 \x03(\v2 .causeway.routefeed.v1.ResidencyR\vresidencies\x12%\n" +
 	"\x0eproxy_protocol\x18\x04 \x01(\bR\rproxyProtocol\x12\x14\n" +
-	"\x05limit\x18\x05 \x01(\rR\x05limit\"\x9e\x05\n" +
+	"\x05limit\x18\x05 \x01(\rR\x05limit\x12;\n" +
+	"\x04pods\x18\x06 \x03(\v2'.causeway.routefeed.v1.Served.PodsEntryR\x04pods\x12\x1a\n" +
+	"\baffinity\x18\a \x01(\bR\baffinity\x1a7\n" +
+	"\tPodsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xdc\x05\n" +
 	"\x06Report\x12\x1a\n" +
 	"\binstance\x18\x01 \x01(\tR\binstance\x12\x1c\n" +
 	"\tadvertise\x18\x02 \x01(\tR\tadvertise\x12\x14\n" +
@@ -2455,7 +2703,10 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\x05calls\x18\n" +
 	" \x01(\v2\x1c.causeway.routefeed.v1.CallsR\x05calls\x12;\n" +
 	"\x06drills\x18\v \x03(\v2#.causeway.routefeed.v1.DrillReadingR\x06drills\x12;\n" +
-	"\tunsettled\x18\f \x03(\v2\x1d.causeway.routefeed.v1.SharesR\tunsettled\x1a>\n" +
+	"\tunsettled\x18\f \x03(\v2\x1d.causeway.routefeed.v1.SharesR\tunsettled\x12\x1b\n" +
+	"\tlocal_ips\x18\r \x03(\tR\blocalIps\x12\x1f\n" +
+	"\vroutes_pods\x18\x0e \x01(\bR\n" +
+	"routesPods\x1a>\n" +
 	"\x10TrustErrorsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xc6\x01\n" +
@@ -2541,7 +2792,7 @@ func file_feedpb_feed_proto_rawDescGZIP() []byte {
 	return file_feedpb_feed_proto_rawDescData
 }
 
-var file_feedpb_feed_proto_msgTypes = make([]protoimpl.MessageInfo, 31)
+var file_feedpb_feed_proto_msgTypes = make([]protoimpl.MessageInfo, 35)
 var file_feedpb_feed_proto_goTypes = []any{
 	(*GatewayMessage)(nil),  // 0: causeway.routefeed.v1.GatewayMessage
 	(*OperatorMessage)(nil), // 1: causeway.routefeed.v1.OperatorMessage
@@ -2558,25 +2809,29 @@ var file_feedpb_feed_proto_goTypes = []any{
 	(*Residency)(nil),       // 12: causeway.routefeed.v1.Residency
 	(*Operator)(nil),        // 13: causeway.routefeed.v1.Operator
 	(*Route)(nil),           // 14: causeway.routefeed.v1.Route
-	(*Tier)(nil),            // 15: causeway.routefeed.v1.Tier
-	(*Target)(nil),          // 16: causeway.routefeed.v1.Target
-	(*Served)(nil),          // 17: causeway.routefeed.v1.Served
-	(*Report)(nil),          // 18: causeway.routefeed.v1.Report
-	(*Shares)(nil),          // 19: causeway.routefeed.v1.Shares
-	(*DrillReading)(nil),    // 20: causeway.routefeed.v1.DrillReading
-	(*Calls)(nil),           // 21: causeway.routefeed.v1.Calls
-	(*PortCalls)(nil),       // 22: causeway.routefeed.v1.PortCalls
-	(*Uses)(nil),            // 23: causeway.routefeed.v1.Uses
-	(*PortUse)(nil),         // 24: causeway.routefeed.v1.PortUse
-	(*Path)(nil),            // 25: causeway.routefeed.v1.Path
-	(*FailedPort)(nil),      // 26: causeway.routefeed.v1.FailedPort
-	nil,                     // 27: causeway.routefeed.v1.Table.BundlesEntry
-	nil,                     // 28: causeway.routefeed.v1.Delta.BundlesEntry
-	nil,                     // 29: causeway.routefeed.v1.Report.TrustErrorsEntry
-	nil,                     // 30: causeway.routefeed.v1.Shares.ClustersEntry
+	(*PodRoute)(nil),        // 15: causeway.routefeed.v1.PodRoute
+	(*PodID)(nil),           // 16: causeway.routefeed.v1.PodID
+	(*PodPort)(nil),         // 17: causeway.routefeed.v1.PodPort
+	(*Tier)(nil),            // 18: causeway.routefeed.v1.Tier
+	(*Target)(nil),          // 19: causeway.routefeed.v1.Target
+	(*Served)(nil),          // 20: causeway.routefeed.v1.Served
+	(*Report)(nil),          // 21: causeway.routefeed.v1.Report
+	(*Shares)(nil),          // 22: causeway.routefeed.v1.Shares
+	(*DrillReading)(nil),    // 23: causeway.routefeed.v1.DrillReading
+	(*Calls)(nil),           // 24: causeway.routefeed.v1.Calls
+	(*PortCalls)(nil),       // 25: causeway.routefeed.v1.PortCalls
+	(*Uses)(nil),            // 26: causeway.routefeed.v1.Uses
+	(*PortUse)(nil),         // 27: causeway.routefeed.v1.PortUse
+	(*Path)(nil),            // 28: causeway.routefeed.v1.Path
+	(*FailedPort)(nil),      // 29: causeway.routefeed.v1.FailedPort
+	nil,                     // 30: causeway.routefeed.v1.Table.BundlesEntry
+	nil,                     // 31: causeway.routefeed.v1.Delta.BundlesEntry
+	nil,                     // 32: causeway.routefeed.v1.Served.PodsEntry
+	nil,                     // 33: causeway.routefeed.v1.Report.TrustErrorsEntry
+	nil,                     // 34: causeway.routefeed.v1.Shares.ClustersEntry
 }
 var file_feedpb_feed_proto_depIdxs = []int32{
-	18, // 0: causeway.routefeed.v1.GatewayMessage.report:type_name -> causeway.routefeed.v1.Report
+	21, // 0: causeway.routefeed.v1.GatewayMessage.report:type_name -> causeway.routefeed.v1.Report
 	6,  // 1: causeway.routefeed.v1.OperatorMessage.full:type_name -> causeway.routefeed.v1.Table
 	7,  // 2: causeway.routefeed.v1.OperatorMessage.delta:type_name -> causeway.routefeed.v1.Delta
 	2,  // 3: causeway.routefeed.v1.OperatorMessage.orders:type_name -> causeway.routefeed.v1.Orders
@@ -2585,51 +2840,59 @@ var file_feedpb_feed_proto_depIdxs = []int32{
 	5,  // 6: causeway.routefeed.v1.Table.version:type_name -> causeway.routefeed.v1.TableVersion
 	10, // 7: causeway.routefeed.v1.Table.peers:type_name -> causeway.routefeed.v1.Peer
 	14, // 8: causeway.routefeed.v1.Table.routes:type_name -> causeway.routefeed.v1.Route
-	17, // 9: causeway.routefeed.v1.Table.served:type_name -> causeway.routefeed.v1.Served
-	27, // 10: causeway.routefeed.v1.Table.bundles:type_name -> causeway.routefeed.v1.Table.BundlesEntry
+	20, // 9: causeway.routefeed.v1.Table.served:type_name -> causeway.routefeed.v1.Served
+	30, // 10: causeway.routefeed.v1.Table.bundles:type_name -> causeway.routefeed.v1.Table.BundlesEntry
 	13, // 11: causeway.routefeed.v1.Table.operators:type_name -> causeway.routefeed.v1.Operator
 	11, // 12: causeway.routefeed.v1.Table.place:type_name -> causeway.routefeed.v1.Place
-	5,  // 13: causeway.routefeed.v1.Delta.base:type_name -> causeway.routefeed.v1.TableVersion
-	5,  // 14: causeway.routefeed.v1.Delta.version:type_name -> causeway.routefeed.v1.TableVersion
-	10, // 15: causeway.routefeed.v1.Delta.peers:type_name -> causeway.routefeed.v1.Peer
-	14, // 16: causeway.routefeed.v1.Delta.routes:type_name -> causeway.routefeed.v1.Route
-	8,  // 17: causeway.routefeed.v1.Delta.removed_routes:type_name -> causeway.routefeed.v1.ServicePort
-	17, // 18: causeway.routefeed.v1.Delta.served:type_name -> causeway.routefeed.v1.Served
-	8,  // 19: causeway.routefeed.v1.Delta.removed_served:type_name -> causeway.routefeed.v1.ServicePort
-	28, // 20: causeway.routefeed.v1.Delta.bundles:type_name -> causeway.routefeed.v1.Delta.BundlesEntry
-	13, // 21: causeway.routefeed.v1.Delta.operators:type_name -> causeway.routefeed.v1.Operator
-	11, // 22: causeway.routefeed.v1.Delta.place:type_name -> causeway.routefeed.v1.Place
-	9,  // 23: causeway.routefeed.v1.Peer.gateways:type_name -> causeway.routefeed.v1.GatewayAddress
-	11, // 24: causeway.routefeed.v1.Peer.place:type_name -> causeway.routefeed.v1.Place
-	8,  // 25: causeway.routefeed.v1.Route.port:type_name -> causeway.routefeed.v1.ServicePort
-	15, // 26: causeway.routefeed.v1.Route.tiers:type_name -> causeway.routefeed.v1.Tier
-	12, // 27: causeway.routefeed.v1.Route.residencies:type_name -> causeway.routefeed.v1.Residency
-	16, // 28: causeway.routefeed.v1.Tier.targets:type_name -> causeway.routefeed.v1.Target
-	8,  // 29: causeway.routefeed.v1.Served.port:type_name -> causeway.routefeed.v1.ServicePort
-	12, // 30: causeway.routefeed.v1.Served.residencies:type_name -> causeway.routefeed.v1.Residency
-	5,  // 31: causeway.routefeed.v1.Report.applied:type_name -> causeway.routefeed.v1.TableVersion
-	25, // 32: causeway.routefeed.v1.Report.paths:type_name -> causeway.routefeed.v1.Path
-	26, // 33: causeway.routefeed.v1.Report.failed_ports:type_name -> causeway.routefeed.v1.FailedPort
-	29, // 34: causeway.routefeed.v1.Report.trust_errors:type_name -> causeway.routefeed.v1.Report.TrustErrorsEntry
-	23, // 35: causeway.routefeed.v1.Report.uses:type_name -> causeway.routefeed.v1.Uses
-	21, // 36: causeway.routefeed.v1.Report.calls:type_name -> causeway.routefeed.v1.Calls
-	20, // 37: causeway.routefeed.v1.Report.drills:type_name -> causeway.routefeed.v1.DrillReading
-	19, // 38: causeway.routefeed.v1.Report.unsettled:type_name -> causeway.routefeed.v1.Shares
-	8,  // 39: causeway.routefeed.v1.Shares.port:type_name -> causeway.routefeed.v1.ServicePort
-	30, // 40: causeway.routefeed.v1.Shares.clusters:type_name -> causeway.routefeed.v1.Shares.ClustersEntry
-	8,  // 41: causeway.routefeed.v1.DrillReading.port:type_name -> causeway.routefeed.v1.ServicePort
-	22, // 42: causeway.routefeed.v1.Calls.ports:type_name -> causeway.routefeed.v1.PortCalls
-	8,  // 43: causeway.routefeed.v1.PortCalls.port:type_name -> causeway.routefeed.v1.ServicePort
-	24, // 44: causeway.routefeed.v1.Uses.ports:type_name -> causeway.routefeed.v1.PortUse
-	8,  // 45: causeway.routefeed.v1.PortUse.port:type_name -> causeway.routefeed.v1.ServicePort
-	8,  // 46: causeway.routefeed.v1.FailedPort.port:type_name -> causeway.routefeed.v1.ServicePort
-	0,  // 47: causeway.routefeed.v1.RouteFeed.Feed:input_type -> causeway.routefeed.v1.GatewayMessage
-	1,  // 48: causeway.routefeed.v1.RouteFeed.Feed:output_type -> causeway.routefeed.v1.OperatorMessage
-	48, // [48:49] is the sub-list for method output_type
-	47, // [47:48] is the sub-list for method input_type
-	47, // [47:47] is the sub-list for extension type_name
-	47, // [47:47] is the sub-list for extension extendee
-	0,  // [0:47] is the sub-list for field type_name
+	15, // 13: causeway.routefeed.v1.Table.pod_routes:type_name -> causeway.routefeed.v1.PodRoute
+	5,  // 14: causeway.routefeed.v1.Delta.base:type_name -> causeway.routefeed.v1.TableVersion
+	5,  // 15: causeway.routefeed.v1.Delta.version:type_name -> causeway.routefeed.v1.TableVersion
+	10, // 16: causeway.routefeed.v1.Delta.peers:type_name -> causeway.routefeed.v1.Peer
+	14, // 17: causeway.routefeed.v1.Delta.routes:type_name -> causeway.routefeed.v1.Route
+	8,  // 18: causeway.routefeed.v1.Delta.removed_routes:type_name -> causeway.routefeed.v1.ServicePort
+	20, // 19: causeway.routefeed.v1.Delta.served:type_name -> causeway.routefeed.v1.Served
+	8,  // 20: causeway.routefeed.v1.Delta.removed_served:type_name -> causeway.routefeed.v1.ServicePort
+	31, // 21: causeway.routefeed.v1.Delta.bundles:type_name -> causeway.routefeed.v1.Delta.BundlesEntry
+	13, // 22: causeway.routefeed.v1.Delta.operators:type_name -> causeway.routefeed.v1.Operator
+	11, // 23: causeway.routefeed.v1.Delta.place:type_name -> causeway.routefeed.v1.Place
+	15, // 24: causeway.routefeed.v1.Delta.pod_routes:type_name -> causeway.routefeed.v1.PodRoute
+	17, // 25: causeway.routefeed.v1.Delta.removed_pod_routes:type_name -> causeway.routefeed.v1.PodPort
+	9,  // 26: causeway.routefeed.v1.Peer.gateways:type_name -> causeway.routefeed.v1.GatewayAddress
+	11, // 27: causeway.routefeed.v1.Peer.place:type_name -> causeway.routefeed.v1.Place
+	8,  // 28: causeway.routefeed.v1.Route.port:type_name -> causeway.routefeed.v1.ServicePort
+	18, // 29: causeway.routefeed.v1.Route.tiers:type_name -> causeway.routefeed.v1.Tier
+	12, // 30: causeway.routefeed.v1.Route.residencies:type_name -> causeway.routefeed.v1.Residency
+	16, // 31: causeway.routefeed.v1.PodRoute.pod:type_name -> causeway.routefeed.v1.PodID
+	14, // 32: causeway.routefeed.v1.PodRoute.route:type_name -> causeway.routefeed.v1.Route
+	8,  // 33: causeway.routefeed.v1.PodPort.port:type_name -> causeway.routefeed.v1.ServicePort
+	16, // 34: causeway.routefeed.v1.PodPort.pod:type_name -> causeway.routefeed.v1.PodID
+	19, // 35: causeway.routefeed.v1.Tier.targets:type_name -> causeway.routefeed.v1.Target
+	8,  // 36: causeway.routefeed.v1.Served.port:type_name -> causeway.routefeed.v1.ServicePort
+	12, // 37: causeway.routefeed.v1.Served.residencies:type_name -> causeway.routefeed.v1.Residency
+	32, // 38: causeway.routefeed.v1.Served.pods:type_name -> causeway.routefeed.v1.Served.PodsEntry
+	5,  // 39: causeway.routefeed.v1.Report.applied:type_name -> causeway.routefeed.v1.TableVersion
+	28, // 40: causeway.routefeed.v1.Report.paths:type_name -> causeway.routefeed.v1.Path
+	29, // 41: causeway.routefeed.v1.Report.failed_ports:type_name -> causeway.routefeed.v1.FailedPort
+	33, // 42: causeway.routefeed.v1.Report.trust_errors:type_name -> causeway.routefeed.v1.Report.TrustErrorsEntry
+	26, // 43: causeway.routefeed.v1.Report.uses:type_name -> causeway.routefeed.v1.Uses
+	24, // 44: causeway.routefeed.v1.Report.calls:type_name -> causeway.routefeed.v1.Calls
+	23, // 45: causeway.routefeed.v1.Report.drills:type_name -> causeway.routefeed.v1.DrillReading
+	22, // 46: causeway.routefeed.v1.Report.unsettled:type_name -> causeway.routefeed.v1.Shares
+	8,  // 47: causeway.routefeed.v1.Shares.port:type_name -> causeway.routefeed.v1.ServicePort
+	34, // 48: causeway.routefeed.v1.Shares.clusters:type_name -> causeway.routefeed.v1.Shares.ClustersEntry
+	8,  // 49: causeway.routefeed.v1.DrillReading.port:type_name -> causeway.routefeed.v1.ServicePort
+	25, // 50: causeway.routefeed.v1.Calls.ports:type_name -> causeway.routefeed.v1.PortCalls
+	8,  // 51: causeway.routefeed.v1.PortCalls.port:type_name -> causeway.routefeed.v1.ServicePort
+	27, // 52: causeway.routefeed.v1.Uses.ports:type_name -> causeway.routefeed.v1.PortUse
+	8,  // 53: causeway.routefeed.v1.PortUse.port:type_name -> causeway.routefeed.v1.ServicePort
+	8,  // 54: causeway.routefeed.v1.FailedPort.port:type_name -> causeway.routefeed.v1.ServicePort
+	0,  // 55: causeway.routefeed.v1.RouteFeed.Feed:input_type -> causeway.routefeed.v1.GatewayMessage
+	1,  // 56: causeway.routefeed.v1.RouteFeed.Feed:output_type -> causeway.routefeed.v1.OperatorMessage
+	56, // [56:57] is the sub-list for method output_type
+	55, // [55:56] is the sub-list for method input_type
+	55, // [55:55] is the sub-list for extension type_name
+	55, // [55:55] is the sub-list for extension extendee
+	0,  // [0:55] is the sub-list for field type_name
 }
 
 func init() { file_feedpb_feed_proto_init() }
@@ -2648,7 +2911,7 @@ func file_feedpb_feed_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_feedpb_feed_proto_rawDesc), len(file_feedpb_feed_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   31,
+			NumMessages:   35,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
