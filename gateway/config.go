@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"net"
 	"net/netip"
+	"slices"
 	"strconv"
 	"time"
 
@@ -30,6 +31,9 @@ type Config struct {
 	Advertise string
 	// Local is the address on which egress ports listen.
 	Local netip.Addr
+	// PodIPs are the addresses of the gateway's pod, at most one of each IP family. Egress ports
+	// also listen on the one whose family is not Local's.
+	PodIPs []netip.Addr
 	// Operators are the feeds of this cluster's operators, "host:port".
 	Operators []string
 	// ShutdownDelay is how long new connections are still taken after the end was
@@ -88,6 +92,9 @@ func (c Config) Validate() error {
 	if !c.Local.IsValid() {
 		errs = append(errs, errors.New("the local address of the egress ports is not set"))
 	}
+	if err := checkPodIPs(c.PodIPs); err != nil {
+		errs = append(errs, fmt.Errorf("pod IPs %v: %w", c.PodIPs, err))
+	}
 	if c.AttemptMin <= 0 {
 		errs = append(errs, errors.New("the patience of an attempt must be positive"))
 	}
@@ -98,6 +105,37 @@ func (c Config) Validate() error {
 		errs = append(errs, fmt.Errorf("%d streams of a peer and %d of a service: want 1 to %d, and 1 to %d", c.MaxPeerStreams, c.MaxServiceStreams, in.MaxTunnels, in.MaxStreams))
 	}
 	return errors.Join(append(errs, c.Bandwidth.Validate(), c.Resilience.Validate())...)
+}
+
+func checkPodIPs(ips []netip.Addr) error {
+	if slices.ContainsFunc(ips, func(ip netip.Addr) bool { return !ip.IsValid() || ip.IsUnspecified() }) {
+		return errors.New("want addresses that a client can reach")
+	}
+	if len(ips) > 2 || len(ips) == 2 && sameFamily(ips[0], ips[1]) {
+		return errors.New("want at most one IPv4 and one IPv6 address")
+	}
+	return nil
+}
+
+func sameFamily(a, b netip.Addr) bool { return a.Unmap().Is4() == b.Unmap().Is4() }
+
+// secondLocal is the pod's address of the other IP family; invalid is none. An unspecified Local
+// listens on both families already.
+func (c Config) secondLocal() netip.Addr {
+	for _, ip := range c.PodIPs {
+		if !sameFamily(ip, c.Local) && !c.Local.IsUnspecified() {
+			return ip
+		}
+	}
+	return netip.Addr{}
+}
+
+// localIPs are the addresses on which egress ports listen, Local first.
+func (c Config) localIPs() []string {
+	if second := c.secondLocal(); second.IsValid() {
+		return []string{c.Local.String(), second.String()}
+	}
+	return []string{c.Local.String()}
 }
 
 // checkAddress refuses what no peer could dial.

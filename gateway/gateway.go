@@ -76,7 +76,7 @@ func (g *Gateway) makePaths() (err error) {
 	g.tunnels = tunnel.NewMetrics(g.deps.Metrics)
 	deps := tunnel.PathDeps{
 		Dial: g.dial, Reserved: g.deps.Room.Reserved, OnOpen: g.onOpen, OnChange: g.onPath, Now: g.now, Metrics: g.tunnels,
-		Untrusted: untrusted,
+		Untrusted: untrusted, Pods: true,
 	}
 	if !g.cfg.FullHandshakes {
 		deps.Resume = g.resume
@@ -88,6 +88,7 @@ func (g *Gateway) makePaths() (err error) {
 func (g *Gateway) makeEgress() (err error) {
 	cfg := egress.DefaultConfig()
 	cfg.Local, cfg.Drain, cfg.AttemptMin = g.cfg.Local, g.cfg.Drain, g.cfg.AttemptMin
+	cfg.SecondLocal = g.cfg.secondLocal()
 	cfg.ConnectionDrain, cfg.Bandwidth = g.cfg.ConnectionDrain, g.cfg.Bandwidth
 	cfg.Resilience, cfg.ResponseTimeout = g.cfg.Resilience, g.cfg.ResponseTimeout
 	cfg.ConnectBudget = max(cfg.ConnectBudget, cfg.AttemptMin)

@@ -119,6 +119,7 @@ func startNode(t *testing.T, ca *identitytest.CA, cluster federation.ClusterName
 	n.table = routing.Table{
 		Self: cluster, Federation: fed, Peers: map[federation.ClusterName]routing.Peer{},
 		Routes: map[federation.ServicePort]routing.Route{}, Served: map[federation.ServicePort]routing.Served{},
+		PodRoutes: map[routing.PodPort]routing.Route{},
 	}
 	return n
 }
@@ -128,6 +129,7 @@ func (n *node) publish(t *testing.T, change func(*routing.Table)) {
 	t.Helper()
 	next := n.table
 	next.Peers, next.Routes, next.Served = maps.Clone(n.table.Peers), maps.Clone(n.table.Routes), maps.Clone(n.table.Served)
+	next.PodRoutes = maps.Clone(n.table.PodRoutes)
 	change(&next)
 	n.seq++
 	next.Version = routing.TableVersion{Epoch: 1, Feeder: "op", Sequence: n.seq}
@@ -470,7 +472,7 @@ func TestTakenEgressPortIsReportedAndOthersWork(t *testing.T) {
 	defer func() { _ = taken.Close() }()
 	other := federation.ServicePort{Service: federation.ServiceName{Namespace: "shop", Name: "other"}, Port: 80}
 	consumer.publish(t, func(x *routing.Table) {
-		x.Routes[other] = routing.Route{Port: other, EgressPort: uint16(taken.Addr().(*net.TCPAddr).Port)}
+		x.Routes[other] = routing.Route{Port: other, EgressPort: uint16(taken.Addr().(*net.TCPAddr).Port), Tiers: x.Routes[port].Tiers}
 	})
 	await(t, "the failed port in the report", func() bool {
 		return strings.Contains(consumer.gw.Report().FailedPorts[other], "in use")

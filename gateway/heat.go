@@ -39,5 +39,10 @@ func heatOf(t *routing.Table, states map[federation.ClusterName]routing.PathStat
 			heat = tunnel.Spare
 		}
 	}
+	for key, route := range t.PodRoutes {
+		if len(route.Tiers) > 0 {
+			out[key.Pod.Cluster] = tunnel.Hot // its clients have no other way
+		}
+	}
 	return out
 }

@@ -18,6 +18,11 @@ func (g *Gateway) permits(port federation.ServicePort, peer federation.ClusterNa
 // forbid cuts the connections, of either direction, that would be refused if they came now: a
 // residency has become stricter, or its rules too old.
 func (g *Gateway) forbid() {
+	type pair struct {
+		port federation.ServicePort
+		peer federation.ClusterName
+	}
+	verdicts := map[pair]*routing.Forbidden{} // many tunnels carry the same
 	for side, review := range map[string]func(func(*tunnel.Tunnel) error) int{
 		telemetry.Egress: g.paths.Review, telemetry.Ingress: g.ingress.Review,
 	} {
@@ -27,7 +32,12 @@ func (g *Gateway) forbid() {
 			if !busy || !known {
 				return nil
 			}
-			if why := g.permits(port, peer.Cluster); why != nil {
+			why, judged := verdicts[pair{port, peer.Cluster}]
+			if !judged {
+				why = g.permits(port, peer.Cluster)
+				verdicts[pair{port, peer.Cluster}] = why
+			}
+			if why != nil {
 				g.recorder.Forbidden(side, why)
 				return why
 			}

@@ -21,6 +21,10 @@ func restrict(x *routing.Table) {
 		r.Residencies = bound
 		x.Routes[port] = r
 	}
+	for key, r := range x.PodRoutes {
+		r.Residencies = bound
+		x.PodRoutes[key] = r
+	}
 	for port, s := range x.Served {
 		s.Residencies = bound
 		x.Served[port] = s

@@ -1,8 +1,10 @@
 package gateway
 
 import (
+	"bytes"
 	"errors"
 	"io/fs"
+	"maps"
 	"sync"
 	"time"
 
@@ -76,17 +78,25 @@ func (g *Gateway) apply(t routing.Table) {
 		return
 	}
 	g.kept.Store(nil)
+	was := g.Table()
 	g.enforce(t)
 	g.recorder.Table("applied")
-	g.review()
+	if federation.SameMap(was.Peers, t.Peers) && sameBundles(was, &t) { // no certificate needs verifying again
+		g.forbid()
+		g.withdraw()
+	} else {
+		g.review()
+	}
 	g.feed.Poke() // the report acknowledges the version
 	g.keep(t)
 }
 
 // enforce makes t the table in force.
 func (g *Gateway) enforce(t routing.Table) {
-	if err := g.deps.Identity.SetBundles(t.Bundles); err != nil {
-		g.deps.Log.Warn("trust bundles of the table, the previous ones stay", "error", err)
+	if was := g.Table(); was.Version.Epoch == 0 || !sameBundles(was, &t) {
+		if err := g.deps.Identity.SetBundles(t.Bundles); err != nil {
+			g.deps.Log.Warn("trust bundles of the table, the previous ones stay", "error", err)
+		}
 	}
 	g.table.Store(&t)
 	g.first.Do(func() { close(g.tabled) })
@@ -97,6 +107,8 @@ func (g *Gateway) enforce(t routing.Table) {
 	g.heat()
 	g.egress.Sync()
 }
+
+func sameBundles(a, b *routing.Table) bool { return maps.EqualFunc(a.Bundles, b.Bundles, bytes.Equal) }
 
 func (g *Gateway) keep(t routing.Table) {
 	if g.deps.Last != nil {
@@ -170,9 +182,9 @@ func (g *Gateway) Paths() []tunnel.View { return g.paths.Views() }
 // Report is this gateway's evidence of the moment.
 func (g *Gateway) Report() routing.GatewayReport {
 	table := g.Table()
-	promised := func(p federation.ServicePort) time.Duration { return table.Routes[p].Promise }
+	promised := func(p federation.ServicePort) time.Duration { return table.PortRoute(p).Promise }
 	r := routing.GatewayReport{
-		Instance: g.cfg.Instance, Advertise: g.cfg.Advertise, Local: g.cfg.Local.String(),
+		Instance: g.cfg.Instance, Advertise: g.cfg.Advertise, Local: g.cfg.Local.String(), LocalIPs: g.cfg.localIPs(), RoutesPods: true,
 		Applied: table.Version, FailedPorts: g.egress.FailedPorts(), Draining: g.draining.Load(),
 		Uses: g.recorder.Ports().Uses(), Calls: g.recorder.Calls().Calls(promised), Drills: g.drills.Readings(),
 	}

@@ -23,6 +23,7 @@ type options struct {
 	listen         string
 	advertise      string
 	local          string
+	podIPs         []string
 	operators      []string
 	identityDir    string
 	adminAddress   string
@@ -58,6 +59,7 @@ func (o *options) bind(f *pflag.FlagSet) {
 	f.StringVar(&o.listen, "listen", o.listen, "the one port for other clusters")
 	f.StringVar(&o.advertise, "advertise", o.advertise, "host:port at which other clusters reach it, a host name allowed (CAUSEWAY_ADVERTISE); empty: --local-address and the port of --listen")
 	f.StringVar(&o.local, "local-address", o.local, "address on which egress ports listen (POD_IP)")
+	f.StringSliceVar(&o.podIPs, "pod-ips", nil, "the pod's addresses (status.podIPs), comma-separated, at most one of each IP family: egress ports also listen on the one whose family is not that of --local-address")
 	f.StringSliceVar(&o.operators, "operators", o.operators, "route feeds of this cluster's operators, host:port each; a name may stand for several")
 	f.StringVar(&o.identityDir, "identity-dir", o.identityDir, "directory with tls.crt, tls.key and ca.crt, as a Secret is mounted")
 	f.StringVar(&o.adminAddress, "admin-address", o.adminAddress, "health, metrics and configuration (plain HTTP, read only)")
@@ -102,6 +104,13 @@ func (o *options) config() (gateway.Config, error) {
 		errs = append(errs, fmt.Errorf("--local-address %q is not an IP address: set it, or POD_IP", o.local))
 	} else if o.advertise == "" && cfg.Local.IsUnspecified() {
 		errs = append(errs, fmt.Errorf("--local-address %s is no address that peers can reach: set it, or --advertise", o.local))
+	}
+	for _, text := range o.podIPs {
+		ip, err := netip.ParseAddr(strings.TrimSpace(text))
+		if err != nil {
+			errs = append(errs, fmt.Errorf("--pod-ips: %q is not an IP address: give the pod's status.podIPs, comma-separated", text))
+		}
+		cfg.PodIPs = append(cfg.PodIPs, ip)
 	}
 	for flag, addr := range map[string]string{"--listen": o.listen, "--admin-address": o.adminAddress} {
 		if _, _, err := net.SplitHostPort(addr); err != nil {

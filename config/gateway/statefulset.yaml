@@ -62,6 +62,7 @@ spec:
           args:
             - --listen=:15443
             - --local-address=$(POD_IP)
+            - --pod-ips=$(POD_IPS)
             - --instance=$(POD_NAME)
             - --identity-dir=/var/run/causeway/identity
             - --admin-address=:8081
@@ -78,6 +79,8 @@ spec:
               valueFrom: {fieldRef: {fieldPath: status.podIP}}
             - name: GOMEMLIMIT
               value: "483183820"
+            - name: POD_IPS
+              valueFrom: {fieldRef: {fieldPath: status.podIPs}}
           ports:
             - name: tunnel
               containerPort: 15443

@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -108,10 +109,17 @@ type Config struct {
 	Version   routing.TableVersion `json:"version"`
 	Peers     []routing.Peer       `json:"peers"`
 	Routes    []routing.Route      `json:"routes"`
+	PodRoutes []PodRoute           `json:"podRoutes,omitempty"`
 	Served    []routing.Served     `json:"served"`
 	Operators []routing.Operator   `json:"operators"`
 	Paths     []tunnel.View        `json:"paths"`
 	Settings  gateway.Settings     `json:"settings"`
+}
+
+// PodRoute is the route to one pod of a headless service.
+type PodRoute struct {
+	Cluster federation.ClusterName // the pod's
+	routing.Route
 }
 
 func config(g *gateway.Gateway) Config {
@@ -122,6 +130,10 @@ func config(g *gateway.Gateway) Config {
 	}
 	for _, port := range slices.SortedFunc(maps.Keys(t.Routes), federation.ServicePort.Compare) {
 		out.Routes = append(out.Routes, t.Routes[port])
+	}
+	byPod := func(a, b routing.PodPort) int { return cmp.Or(a.Port.Compare(b.Port), a.Pod.Compare(b.Pod)) }
+	for _, key := range slices.SortedFunc(maps.Keys(t.PodRoutes), byPod) {
+		out.PodRoutes = append(out.PodRoutes, PodRoute{key.Pod.Cluster, t.PodRoutes[key]})
 	}
 	for _, port := range slices.SortedFunc(maps.Keys(t.Served), federation.ServicePort.Compare) {
 		out.Served = append(out.Served, t.Served[port])

@@ -14,4 +14,6 @@
 //     that take their turn, whatever the tiers say.
 //  3. Otherwise the one whose turn it is by the table's shares comes first, and behind it
 //     a later tier never before an earlier one.
+//  4. With Affinity the order of the clusters depends on the route, the client's address and
+//     the paths that are down, and on nothing else.
 package balance

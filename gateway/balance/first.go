@@ -3,6 +3,7 @@ package balance
 import (
 	"iter"
 
+	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/routing"
 )
 
@@ -38,11 +39,11 @@ type draw struct {
 
 // best is the gateway that Order begins with; false where that takes a look at the others.
 func (in *Input) best() (c Candidate, ok bool) {
-	t := Pick(&in.Route, in.turn.number)
+	t := in.pick()
 	if t == nil || t.LastResort {
 		return Candidate{}, false
 	}
-	in.turn.takes = in.First == nil || in.First(in.Route.Port, t.Cluster)
+	in.turn.takes = in.ask(t.Cluster)
 	in.turn.target = t
 	switch {
 	case !in.turn.takes:
@@ -72,7 +73,13 @@ func (in *Input) takesTurn(t routing.Target) bool {
 	if asked := in.turn.target; asked != nil && asked.Cluster == t.Cluster {
 		return in.turn.takes
 	}
-	return in.First == nil || in.First(in.Route.Port, t.Cluster)
+	return in.ask(t.Cluster)
+}
+
+// ask is First's answer. It does not apply to a route with affinity, whose order must be the
+// same at every gateway, nor to a pod's route, which has no other target.
+func (in *Input) ask(c federation.ClusterName) bool {
+	return in.First == nil || in.sticky() || in.Route.Pod != "" || in.First(in.Route.Port, c)
 }
 
 // better says whether a new connection is better off on p than on o.

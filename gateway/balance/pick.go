@@ -2,6 +2,7 @@ package balance
 
 import (
 	"cmp"
+	"net/netip"
 	"slices"
 
 	"github.com/causeway-mesh/causeway/federation"
@@ -39,6 +40,8 @@ type Input struct {
 	First func(federation.ServicePort, federation.ClusterName) bool
 	// Random returns a number in [0, n).
 	Random func(n uint64) uint64
+	// Client decides the order of the clusters where the route has Affinity; invalid is unknown.
+	Client netip.Addr
 
 	turn draw
 }

@@ -27,13 +27,13 @@ func (in *Input) turns() []routing.Target {
 	if !in.turn.made {
 		in.turn.number = in.Random(whole)
 	}
-	first := Pick(&in.Route, in.turn.number)
+	first := in.pick()
 	var out []routing.Target
 	if first != nil {
 		out = append(out, *first)
 	}
 	for _, tier := range in.Route.Tiers {
-		for _, target := range shuffle(tier.Targets, in.Random) {
+		for _, target := range in.order(tier.Targets) {
 			if first == nil || target.Cluster != first.Cluster {
 				out = append(out, target)
 			}

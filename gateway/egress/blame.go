@@ -28,6 +28,8 @@ func outcome(err error) string {
 		return "silent"
 	case errors.Is(err, tunnel.ErrPathDown):
 		return "path_down"
+	case errors.Is(err, tunnel.ErrPodsUnsupported):
+		return "pods_unsupported"
 	case errors.Is(err, resilience.ErrFull):
 		return "breaker"
 	case errors.Is(err, resilience.ErrBudget):

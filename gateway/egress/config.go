@@ -12,6 +12,8 @@ import (
 type Config struct {
 	// Local is the address on which the egress ports listen.
 	Local netip.Addr
+	// SecondLocal is one of the other IP family on which they listen too; invalid is none.
+	SecondLocal netip.Addr
 	// ConnectBudget bounds all attempts for one client together.
 	ConnectBudget time.Duration
 	// AttemptMin and AttemptSlack make the patience of one attempt:

@@ -1,7 +1,7 @@
 // Package egress takes local clients of imported services and carries them to the
 // best gateway that accepts them.
 //
-// It owns a listener per imported service port, the attempts for one client, what of a
+// It owns the listeners of imported service ports and pods, the attempts for one client, what of a
 // client's bytes or requests may be sent twice, and how long a connection may stay where
 // it is. It leaves the order of the attempts to gateway/balance, how much each target gets
 // to gateway/resilience, HTTP's syntax to net/http, and the tunnels to gateway/tunnel.
@@ -24,4 +24,6 @@
 //  8. An HTTP request that an endpoint may have seen is sent again only if it is idempotent
 //     and whole in memory; one that may not be waits until an endpoint has accepted.
 //  9. No two clients share an upstream connection.
+//  10. A client of a pod's port reaches that pod or none.
+//  11. A port whose route has no target is closed, unless a residency is the cause.
 package egress

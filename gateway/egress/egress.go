@@ -2,7 +2,6 @@ package egress
 
 import (
 	"context"
-	"fmt"
 	"log/slog"
 	"maps"
 	"net"
@@ -62,6 +61,7 @@ type Egress struct {
 
 	mu      sync.Mutex
 	failed  map[federation.ServicePort]string
+	failing time.Duration      // when failed last changed
 	open    []*net.TCPListener // after the latest change
 	synced  *routing.Table     // that it was for
 	clients map[net.Conn]struct{}
@@ -116,15 +116,14 @@ func (e *Egress) FailedPorts() map[federation.ServicePort]string {
 // listener is an open egress port.
 type listener struct {
 	*socket.Listener
-	port federation.ServicePort
+	to destination
 }
 
 // Run serves until ctx ends, then closes the ports and waits for the clients, at
 // most Drain.
 func (e *Egress) Run(ctx context.Context) error {
-	open := map[uint16]listener{}
-	retry := time.NewTicker(e.cfg.RetryPorts)
-	defer retry.Stop()
+	open := map[netip.AddrPort]listener{}
+	var retry <-chan time.Time // never, while all ports are open
 	retire := time.NewTicker(retireEvery(e.cfg.ConnectionDrain))
 	defer retire.Stop()
 	bury := time.NewTicker(buryEvery)
@@ -147,6 +146,7 @@ func (e *Egress) Run(ctx context.Context) error {
 			done = true
 		case <-e.sync:
 			e.apply(life, open)
+			retry = e.nextRetry()
 		case <-weigh:
 			now := e.now()
 			e.pace(now - weighed)
@@ -155,10 +155,9 @@ func (e *Egress) Run(ctx context.Context) error {
 			e.retire(e.now())
 		case <-bury.C:
 			e.bury(e.now())
-		case <-retry.C:
-			if len(e.FailedPorts()) > 0 {
-				e.apply(life, open)
-			}
+		case <-retry:
+			e.apply(life, open)
+			retry = e.nextRetry()
 		}
 	}
 	for _, l := range open {
@@ -181,60 +180,6 @@ func (e *Egress) drain(cut context.CancelFunc) {
 	})
 	defer late.Stop()
 	e.work.Wait()
-}
-
-// apply opens and closes ports; connections that came through a port stay.
-func (e *Egress) apply(ctx context.Context, open map[uint16]listener) {
-	want := map[uint16]federation.ServicePort{}
-	failed := map[federation.ServicePort]string{}
-	table := e.deps.Table()
-	routes := table.Routes
-	e.targets.Keep(func(k resilience.Key) bool { return has(routes[k.Port], k.Cluster) })
-	ports := slices.SortedFunc(maps.Keys(routes), federation.ServicePort.Compare)
-	for _, sp := range ports {
-		r := routes[sp]
-		if r.EgressPort == 0 {
-			continue
-		}
-		if other, taken := want[r.EgressPort]; taken {
-			failed[sp] = fmt.Sprintf("egress port %d is already given to %s", r.EgressPort, other)
-			continue
-		}
-		want[r.EgressPort] = sp
-	}
-	for n, l := range open {
-		if want[n] != l.port {
-			_ = l.Close()
-			delete(open, n)
-		}
-	}
-	for n, sp := range want {
-		if _, ok := open[n]; ok {
-			continue
-		}
-		l, err := e.listen(n)
-		if err != nil {
-			failed[sp] = err.Error()
-			continue
-		}
-		open[n] = listener{l, sp}
-		e.work.Go(func() { e.accept(ctx, listener{l, sp}) })
-	}
-	e.setFailed(failed)
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	e.synced, e.open = table, nil
-	for _, l := range open {
-		e.open = append(e.open, l.TCPListener)
-	}
-}
-
-func (e *Egress) listen(n uint16) (*socket.Listener, error) {
-	l, err := e.deps.Listen(netip.AddrPortFrom(e.cfg.Local, n))
-	if err != nil {
-		return nil, err
-	}
-	return socket.Listen(l)
 }
 
 // Config is the one in force.
@@ -261,28 +206,12 @@ func has(r routing.Route, c federation.ClusterName) bool {
 	})
 }
 
-func (e *Egress) setFailed(failed map[federation.ServicePort]string) {
-	e.mu.Lock()
-	changed := !maps.Equal(failed, e.failed)
-	e.failed = failed
-	e.mu.Unlock()
-	if !changed {
-		return
-	}
-	for sp, why := range failed {
-		e.deps.Log.Warn("egress port cannot be opened, trying again", "service", sp.String(), "error", why)
-	}
-	if e.deps.OnPorts != nil {
-		e.deps.OnPorts()
-	}
-}
-
 func (e *Egress) accept(ctx context.Context, l listener) {
 	from := admission.Acceptor{Listener: l, Room: e.deps.Room, Refused: func(reason string, err error) {
 		e.deps.Recorder.Shed(reason)
 		e.deps.Paths.Shrink()
 		if err != nil {
-			e.deps.Log.Warn("accepting clients", "service", l.port.String(), "error", err)
+			e.deps.Log.Warn("accepting clients", "service", l.to.Port.String(), "error", err)
 		}
 	}}
 	for {
@@ -301,7 +230,7 @@ func (e *Egress) accept(ctx context.Context, l listener) {
 		e.mu.Unlock()
 		e.work.Add(1)
 		e.workers.Go(func() {
-			rest := e.serve(ctx, c, l.port, func() {
+			rest := e.serve(ctx, c, l.to, func() {
 				e.mu.Lock()
 				delete(e.clients, c)
 				e.mu.Unlock()

@@ -17,6 +17,7 @@ const paceEvery = time.Second
 type flow struct {
 	client *socket.Conn
 	port   federation.ServicePort
+	pod    federation.PodID // zero unless the client has come for one pod
 	// target is where it leads now; a nil stream is our own cluster, or nowhere yet.
 	target func() (federation.ClusterName, *tunnel.Stream)
 
@@ -63,7 +64,7 @@ func (f *flow) home() {
 func (e *Egress) pace(elapsed time.Duration) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	routes := e.deps.Table().Routes
+	table := e.deps.Table()
 	groups := map[federation.ClusterName][]*flow{}
 	for f := range e.flowing {
 		c, s := f.target()
@@ -75,7 +76,8 @@ func (e *Egress) pace(elapsed time.Duration) {
 			continue
 		}
 		f.up.Rate, f.down.Rate = rate(now.received-f.seen.received, elapsed), rate(now.sent-f.seen.sent, elapsed)
-		class := resilience.Class(routes[f.port].Priority)
+		route, _ := destination{f.port, f.pod}.route(table)
+		class := resilience.Class(route.Priority)
 		f.seen, f.up.Class, f.down.Class = now, class, class
 		groups[c] = append(groups[c], f)
 		f.follow(s)

@@ -148,7 +148,7 @@ func (w *forward) round(ctx context.Context, times time.Duration) (res *http.Res
 	last, sends, wait := errNoTarget0, w.sends, patient{e: e}
 	defer wait.over()
 	had := map[federation.ClusterName]bool{} // clusters that have failed it: another of their gateways leads to the same endpoints
-	for cand := range wait.candidates(e.input(w.way.table, w.way.route)) {
+	for cand := range wait.candidates(e.input(w.way)) {
 		if ctx = wait.turn(ctx); ctx.Err() != nil || w.sends == maxSends {
 			break
 		}
@@ -323,7 +323,7 @@ func (w *forward) judge(res *http.Response, sent bool, err error) (*http.Respons
 		w.lost = &lostError{err}
 		return nil, may, w.lost
 	}
-	if may && passing(res.StatusCode) && w.hold(res) {
+	if may && !w.way.route.Affinity && passing(res.StatusCode) && w.hold(res) { // with affinity no other pod knows the client
 		return nil, true, nil
 	}
 	return res, false, nil

@@ -66,7 +66,7 @@ func (l *link) accepted(ctx context.Context) error {
 
 // await waits for the answer to an OPEN that requests have followed at once.
 func (l *link) await(ctx context.Context, began time.Time) {
-	_, err := l.e.answer(ctx, l.up.path, l.up.stream, l.up.patience, nil)
+	_, err := l.e.answer(ctx, l.up, nil)
 	l.e.deps.Recorder.Attempt(l.cand.Cluster, outcome(err))
 	if err != nil {
 		l.up.stream.Abort() // no effect after a NACK

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"io"
-	"net/netip"
 	"sync"
 
 	"github.com/causeway-mesh/causeway/federation/routing"
@@ -17,8 +16,9 @@ import (
 
 // dialEndpoint connects to an endpoint of our own cluster, and tells it of the client if it wants to
 // know.
-func (e *Egress) dialEndpoint(ctx context.Context, served routing.Served, client netip.AddrPort) (*socket.Conn, error) {
-	c, err := endpoint.Dial(ctx, served.Endpoints, endpoint.Wait{Patience: e.cfg.EndpointTimeout,
+func (e *Egress) dialEndpoint(ctx context.Context, served routing.Served, s *search) (*socket.Conn, error) {
+	r := endpoint.Request{Pod: s.route.Pod, Cluster: s.table.Self, Client: s.client.Addr(), Budget: e.cfg.ConnectBudget}
+	c, err := endpoint.Connect(ctx, served, r, endpoint.Wait{Patience: e.cfg.EndpointTimeout,
 		Over: func(err error) bool { return ctx.Err() != nil || admission.Scarce(err) }})
 	if err != nil {
 		return nil, err
@@ -28,7 +28,7 @@ func (e *Egress) dialEndpoint(ctx context.Context, served routing.Served, client
 		return nil, errNoRoom
 	}
 	if served.ProxyProtocol {
-		if _, err := c.Write(proxyproto.Header(client, c.RemoteAddr())); err != nil {
+		if _, err := c.Write(proxyproto.Header(s.client, c.RemoteAddr())); err != nil {
 			tunnel.Reset(c)
 			return nil, err
 		}

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"io"
 	"net"
-	"net/netip"
 	"os"
 	"sync"
 	"syscall"
@@ -25,7 +24,7 @@ func TestNoLocalEndpointGetsAReservedDescriptor(t *testing.T) {
 	e := &Egress{cfg: DefaultConfig(), deps: Deps{Room: &admission.Room{}}}
 	served := routing.Served{Endpoints: []string{l.Addr().String()}}
 	dial := func() error {
-		c, err := e.dialEndpoint(t.Context(), served, netip.AddrPort{})
+		c, err := e.dialEndpoint(t.Context(), served, &search{table: &routing.Table{}})
 		if err == nil {
 			_ = c.Close()
 		}

@@ -52,8 +52,8 @@ func (p *passage) retire() {
 // not read any more, so that its reset alone would leave an upstream that never ends.
 func (p *passage) begin() bool {
 	p.stop = context.AfterFunc(p.ctx, p.cut)
-	p.gone[0] = p.e.carries(&carried{port: p.port, cluster: p.rec.Cluster, quiet: quietFor(p.client), cut: p.retire, dead: p.up.dead()})
-	p.gone[1] = p.e.flows(&flow{client: p.client, port: p.port, target: p.target})
+	p.gone[0] = p.e.carries(&carried{port: p.port, pinned: p.pod.Name != "", cluster: p.rec.Cluster, quiet: quietFor(p.client), cut: p.retire, dead: p.up.dead()})
+	p.gone[1] = p.e.flows(&flow{client: p.client, port: p.port, pod: p.pod, target: p.target})
 	rest, gone := p.first.from(p.up.earlySent)
 	p.first = nil
 	if gone != nil { // the kernel tells of a reset once: whoever reads next would take it for an end

@@ -14,6 +14,8 @@ import (
 type carried struct {
 	port    federation.ServicePort
 	cluster federation.ClusterName
+	// pinned is a connection to a named pod: a new one could go nowhere else.
+	pinned bool
 	// quiet is how long nothing has moved on it.
 	quiet func() time.Duration
 	cut   func()
@@ -102,7 +104,7 @@ func (e *Egress) retire(now time.Duration) {
 	var spare []func()
 	e.mu.Lock()
 	for c := range e.carried {
-		if c.due(now, placed(table.Routes[c.port], c.cluster, well(c.port))) {
+		if c.due(now, c.pinned || placed(table.Routes[c.port], c.cluster, well(c.port))) {
 			over = append(over, c)
 		} else if c.spare != nil {
 			spare = append(spare, c.spare)

@@ -11,6 +11,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/routing"
 	"github.com/causeway-mesh/causeway/gateway/balance"
+	"github.com/causeway-mesh/causeway/gateway/endpoint"
 	"github.com/causeway-mesh/causeway/gateway/resilience"
 	"github.com/causeway-mesh/causeway/gateway/telemetry"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
@@ -79,7 +80,7 @@ func (e *Egress) connect(ctx context.Context, s *search) (upstream, error) {
 func (e *Egress) round(ctx context.Context, s *search, times time.Duration) (up upstream, late bool, err error) {
 	last, wait := errNoTarget0, patient{e: e}
 	defer wait.over()
-	for cand := range wait.candidates(e.input(s.table, s.route)) {
+	for cand := range wait.candidates(e.input(s)) {
 		if ctx = wait.turn(ctx); ctx.Err() != nil {
 			return upstream{}, late, fmt.Errorf("%w: %w; the last attempt: %w", errNoTarget, context.Cause(ctx), last)
 		}
@@ -108,7 +109,7 @@ func (e *Egress) attempt(ctx context.Context, s *search, cand balance.Candidate,
 		e.deps.Recorder.Forbidden(telemetry.Egress, why)
 		return upstream{}, why
 	}
-	a, err := e.target(s.route.Port, cand.Cluster).Begin(s.asked[cand.Cluster])
+	a, err := e.targets.Target(resilience.Key{Port: s.route.Port, Cluster: cand.Cluster, Pod: s.route.Pod}).Begin(s.asked[cand.Cluster])
 	if err != nil {
 		e.deps.Recorder.Attempt(cand.Cluster, outcome(err))
 		return upstream{}, err
@@ -142,9 +143,9 @@ func (e *Egress) lives(cand balance.Candidate) bool {
 	return p != nil && p.View().State == routing.PathUp
 }
 
-func (e *Egress) input(table *routing.Table, route routing.Route) balance.Input {
+func (e *Egress) input(s *search) balance.Input {
 	in := e.evidence
-	in.Self, in.Route, in.Peers = table.Self, route, table.Peers
+	in.Self, in.Route, in.Peers, in.Client = s.table.Self, s.route, s.table.Peers, s.client.Addr()
 	return in
 }
 
@@ -171,7 +172,7 @@ func (e *Egress) newEvidence() balance.Input {
 
 func (e *Egress) try(ctx context.Context, s *search, cand balance.Candidate, times time.Duration) (upstream, error) {
 	if cand.Local {
-		c, err := e.dialEndpoint(ctx, s.table.Served[s.route.Port], s.client)
+		c, err := e.dialEndpoint(ctx, s.table.Served[s.route.Port], s)
 		if errors.Is(err, errNoRoom) {
 			e.deps.Paths.Shrink()
 		}
@@ -187,15 +188,19 @@ func (e *Egress) try(ctx context.Context, s *search, cand balance.Candidate, tim
 			return upstream{}, err
 		}
 	}
+	if s.route.Affinity { // the peer waits that long for the client's own pod
+		patience += endpoint.AffinityTimeout
+	}
 	for {
-		stream, _, err := path.OpenEarly(ctx, tunnel.Open{Port: s.route.Port, Budget: patience, EarlyData: s.first != nil || s.ahead, Client: s.client}, s.first.sofar)
+		stream, _, err := path.OpenEarly(ctx, tunnel.Open{Port: s.route.Port, Budget: patience, EarlyData: s.first != nil || s.ahead, Client: s.client, Pod: s.route.Pod}, s.first.sofar)
 		if err != nil {
 			return upstream{}, err
 		}
+		up := upstream{stream: stream, path: path, patience: patience, sticky: s.route.Affinity}
 		if s.ahead {
-			return upstream{stream: stream, path: path, patience: patience}, nil
+			return up, nil
 		}
-		sent, err := e.answer(ctx, path, stream, patience, s.first)
+		sent, err := e.answer(ctx, up, s.first)
 		if err == nil {
 			return upstream{stream: stream, earlySent: sent}, nil
 		}
@@ -210,12 +215,13 @@ func (e *Egress) try(ctx context.Context, s *search, cand balance.Candidate, tim
 // OPEN was not: its service is.
 func gatewayLate(err error) bool { return errors.Is(err, errSilence) && !errors.Is(err, errUnanswered) }
 
-// answer is await, and remembers for later clients how long it took.
-func (e *Egress) answer(ctx context.Context, path *tunnel.Path, s *tunnel.Stream, patience time.Duration, first *early) (int, error) {
+// answer is await, and remembers for later clients how long it took. A wait for one client's own
+// pod says nothing of the gateway.
+func (e *Egress) answer(ctx context.Context, up upstream, first *early) (int, error) {
 	began := time.Now()
-	sent, err := e.await(ctx, s, patience, first)
-	if late := gatewayLate(err); err == nil || late && path.State() == routing.PathUp {
-		path.Answered(time.Since(began), late)
+	sent, err := e.await(ctx, up.stream, up.patience, first)
+	if late := gatewayLate(err); !up.sticky && (err == nil || late && up.path.State() == routing.PathUp) {
+		up.path.Answered(time.Since(began), late)
 	}
 	return sent, err
 }

@@ -21,7 +21,7 @@ func TestTheUsualChoiceAllocatesNothing(t *testing.T) {
 	got := balance.Candidate{}
 	if n := testing.AllocsPerRun(1000, func() { // many: the rig allocates meanwhile
 		wait := patient{e: r.egress}
-		for c := range wait.candidates(r.egress.input(table, route)) {
+		for c := range wait.candidates(r.egress.input(&search{table: table, route: route})) {
 			got = c
 			break
 		}
@@ -56,7 +56,7 @@ func TestWhoHasDiedMeanwhileComesLast(t *testing.T) {
 	wait := patient{e: r.egress}
 	defer wait.over()
 	var got string
-	for cand := range wait.candidates(r.egress.input(table, table.Routes[checkout])) {
+	for cand := range wait.candidates(r.egress.input(&search{table: table, route: table.Routes[checkout]})) {
 		ctx := wait.turn(t.Context())
 		if _, bounded := ctx.Deadline(); bounded != (cand.Cluster == "c") {
 			t.Errorf("the time for %s is bounded: %t", cand.Cluster, bounded)

@@ -23,6 +23,7 @@ type upstream struct {
 	// patience is how long the answer may take of a stream on path that has got none yet.
 	patience time.Duration
 	path     *tunnel.Path
+	sticky   bool // that patience includes endpoint.AffinityTimeout
 }
 
 // dead tells whether an endpoint of our own cluster has died without a word; nil is a stream, of which its tunnel
@@ -37,12 +38,13 @@ func (u upstream) dead() func(now time.Duration) bool {
 
 // serve takes one client, and tells gone of its end. What it returns, if anything, is left
 // to do: the long life of a connection, for which the stack of what came before is not kept.
-func (e *Egress) serve(ctx context.Context, c *socket.Conn, sp federation.ServicePort, gone func()) (rest func()) {
-	v := &visit{e: e, port: sp, began: time.Now(), gone: gone}
-	v.rec = telemetry.Access{Side: telemetry.Egress, Service: sp, Client: c.Remote()}
+func (e *Egress) serve(ctx context.Context, c *socket.Conn, to destination, gone func()) (rest func()) {
+	sp := to.Port
+	v := &visit{e: e, port: sp, pod: to.Pod, began: time.Now(), gone: gone}
+	v.rec = telemetry.Access{Side: telemetry.Egress, Service: sp, Pod: to.Pod.Name, Client: c.Remote()}
 	e.deps.Recorder.Began(telemetry.Egress)
 	table := e.deps.Table()
-	route, ok := table.Routes[sp]
+	route, ok := to.route(table)
 	if !ok {
 		v.rec.Outcome, v.rec.Err = "no_route", errNoRoute
 		tunnel.Reset(c)
@@ -50,7 +52,7 @@ func (e *Egress) serve(ctx context.Context, c *socket.Conn, sp federation.Servic
 		return nil
 	}
 	var head []byte
-	if isHTTP(route.AppProtocol) {
+	if !to.isPod() && isHTTP(route.AppProtocol) {
 		var p protocol
 		var err error
 		if head, p, err = sniff(c, e.cfg.Sniff); err != nil {
@@ -79,6 +81,7 @@ func (e *Egress) serve(ctx context.Context, c *socket.Conn, sp federation.Servic
 type visit struct {
 	e     *Egress
 	port  federation.ServicePort
+	pod   federation.PodID // zero unless the client has come for one pod
 	began time.Time
 	rec   telemetry.Access
 	gone  func()
@@ -111,6 +114,7 @@ func (e *Egress) reach(ctx context.Context, c *socket.Conn, table *routing.Table
 		if gone := (*clientGone)(nil); !errors.As(err, &gone) && ctx.Err() == nil {
 			calls.Failed(v.port)
 			e.forbidden(route, err)
+			e.podsUnsupported(v, err)
 		}
 		return upstream{}, nil
 	}
@@ -118,6 +122,13 @@ func (e *Egress) reach(ctx context.Context, c *socket.Conn, table *routing.Table
 	v.rec.Outcome = "ok"
 	calls.Taken(v.port, v.rec.Connect)
 	return up, first
+}
+
+// podsUnsupported logs a failure that only an upgrade of another cluster mends.
+func (e *Egress) podsUnsupported(v *visit, err error) {
+	if errors.Is(err, tunnel.ErrPodsUnsupported) {
+		e.deps.Log.Warn("pod cannot be reached by name", "service", v.port.String(), "pod", v.pod.String(), "error", err)
+	}
 }
 
 // clientGone ends the attempts: there is nobody left to serve.

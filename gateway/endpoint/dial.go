@@ -3,12 +3,13 @@
 // It owns their order and how long each may take. It leaves to ingress and egress who is
 // connected, what that counts for, and when nobody waits any more.
 //
-// Dial may be called from any goroutine.
+// Dial and Connect may be called from any goroutine.
 //
 // Invariants:
 //  1. An endpoint that answers is reached however many others say nothing; each of those costs the
-//     client Quick.
+//     client Quick, and the client's own one under affinity AffinityTimeout.
 //  2. One that is slow is reached within the patience, if no other one is faster.
+//  3. A request for a pod reaches that pod or none.
 package endpoint
 
 import (
@@ -45,8 +46,12 @@ type Wait struct {
 // Dial tries the endpoints from a random one on, the next one on refusal. Those that have said
 // nothing are tried again with more patience after all others.
 func Dial(ctx context.Context, endpoints []string, w Wait) (*socket.Conn, error) {
+	return w.dial(ctx, endpoints, rand.IntN(max(1, len(endpoints)))) //nolint:gosec // spreads load
+}
+
+// dial is Dial from the endpoint at start on.
+func (w Wait) dial(ctx context.Context, endpoints []string, start int) (*socket.Conn, error) {
 	last := ErrNone
-	start := rand.IntN(max(1, len(endpoints))) //nolint:gosec // spreads load
 	for patience := min(Quick, w.Patience); len(endpoints) > 0; patience = min(growth*patience, w.Patience) {
 		var silent []string
 		for i := range endpoints {
@@ -58,13 +63,18 @@ func Dial(ctx context.Context, endpoints []string, w Wait) (*socket.Conn, error)
 			if last = err; w.Over(err) {
 				return nil, err
 			}
-			if late := net.Error(nil); errors.As(err, &late) && late.Timeout() && patience < w.Patience {
+			if timedOut(err) && patience < w.Patience {
 				silent = append(silent, at)
 			}
 		}
 		endpoints, start = silent, 0
 	}
 	return nil, last
+}
+
+func timedOut(err error) bool {
+	var late net.Error
+	return errors.As(err, &late) && late.Timeout()
 }
 
 // try dials once. Nobody watches a short try: that would cost more than it saves.

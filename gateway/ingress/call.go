@@ -19,6 +19,7 @@ import (
 type call struct {
 	id     identity.ID
 	port   federation.ServicePort
+	pod    string         // the only one that may take it; empty is any endpoint
 	client netip.AddrPort // whom an endpoint is told of; invalid is unknown
 	// gone is closed when the caller is; expired says whether it has given up.
 	gone    <-chan struct{}
@@ -98,7 +99,7 @@ func (g *Ingress) reach(ctx context.Context, c call, served routing.Served) (*so
 
 func (g *Ingress) connect(ctx context.Context, c call, served routing.Served) (*socket.Conn, tunnel.Reason) {
 	began := time.Now()
-	endpoint, err := g.dial(ctx, c, served.Endpoints)
+	endpoint, err := g.dial(ctx, c, served)
 	switch {
 	case err == nil && c.expired():
 		tunnel.Reset(endpoint)
@@ -109,7 +110,7 @@ func (g *Ingress) connect(ctx context.Context, c call, served routing.Served) (*
 		}
 		return nil, tunnel.Full
 	case err != nil:
-		if blames(ctx, c, time.Since(began)) {
+		if c.pod == "" && blames(ctx, c, time.Since(began)) { // a named pod need not be ready, and says nothing of the others
 			g.deps.Recorder.Ports().Outcome(c.port, true)
 		}
 		g.deps.Log.Debug("no endpoint", "service", c.port.String(), "error", err)

@@ -24,7 +24,7 @@ func (g *Ingress) admitStream(ctx context.Context, in *tunnel.Incoming, id ident
 		g.deps.Recorder.Refused(r.String())
 		_ = in.Nack(r)
 	}
-	c := call{id: id, port: in.Request.Port, client: in.Request.Client, gone: in.Done(), expired: in.Expired, budget: in.Request.Budget}
+	c := call{id: id, port: in.Request.Port, pod: in.Request.Pod, client: in.Request.Client, gone: in.Done(), expired: in.Expired, budget: in.Request.Budget}
 	served, end, reason := g.begin(c)
 	if reason != allowed {
 		nack(reason)
@@ -58,7 +58,7 @@ func (g *Ingress) record(c call, connect time.Duration) *telemetry.Access {
 	g.deps.Recorder.Began(telemetry.Ingress)
 	g.deps.Recorder.Ports().Take(c.port)
 	g.reaching.Give(c.port) // only now: it is never counted less than once
-	return &telemetry.Access{Side: telemetry.Ingress, Service: c.port, Cluster: c.id.Cluster, Client: c.client, Attempts: 1, Connect: connect, Outcome: "ok"}
+	return &telemetry.Access{Side: telemetry.Ingress, Service: c.port, Pod: c.pod, Cluster: c.id.Cluster, Client: c.client, Attempts: 1, Connect: connect, Outcome: "ok"}
 }
 
 // account returns what ends it, once the call has been carried.
@@ -72,7 +72,7 @@ func (g *Ingress) account(rec *telemetry.Access) (done func(tunnel.Result, error
 func (g *Ingress) ended(rec *telemetry.Access, took time.Duration, res tunnel.Result, err error) {
 	ports := g.deps.Recorder.Ports()
 	ports.Give(rec.Service)
-	ports.Outcome(rec.Service, res.LocalFailed)
+	ports.Outcome(rec.Service, res.LocalFailed && rec.Pod == "")
 	rec.Sent, rec.Received, rec.Duration, rec.Err = res.Received, res.Sent, rec.Connect+took, err
 	if err != nil {
 		rec.Outcome = "reset"

@@ -11,6 +11,8 @@ import (
 type Key struct {
 	Port    federation.ServicePort
 	Cluster federation.ClusterName
+	// Pod is set where the target is one pod of a headless service.
+	Pod string
 }
 
 // Book has a Target for each key that was asked for.

@@ -29,13 +29,16 @@ func (b *Book) Describe(ch chan<- *prometheus.Desc) {
 	}
 }
 
-// Collect implements prometheus.Collector. Targets that were never tried have no series.
+// Collect implements prometheus.Collector. Targets that were never tried have no series, nor
+// have single pods: their number has no small bound.
 func (b *Book) Collect(ch chan<- prometheus.Metric) {
 	b.mu.RLock()
 	targets := maps.Clone(b.targets)
 	b.mu.RUnlock()
 	for k, t := range targets {
-		t.collect(ch, k)
+		if k.Pod == "" {
+			t.collect(ch, k)
+		}
 	}
 }
 

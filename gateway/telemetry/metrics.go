@@ -89,6 +89,7 @@ func (r *Recorder) Calls() *Calls { return r.calls }
 type Access struct {
 	Side     string
 	Service  federation.ServicePort
+	Pod      string                 // of a headless service, if the client has named one; logged, never a label
 	Cluster  federation.ClusterName // target at the egress, caller at the ingress
 	Gateway  string                 // the peer gateway's instance
 	Client   netip.AddrPort
@@ -120,6 +121,9 @@ func (r *Recorder) Ended(a Access) {
 		slog.String("gateway", a.Gateway), slog.String("client", a.Client.String()), slog.Int("attempts", a.Attempts),
 		slog.Duration("connect", a.Connect), slog.Duration("duration", a.Duration),
 		slog.Int64("sent", a.Sent), slog.Int64("received", a.Received), slog.String("outcome", a.Outcome)}
+	if a.Pod != "" {
+		attrs = append(attrs, slog.String("pod", a.Pod))
+	}
 	if a.Err != nil {
 		attrs = append(attrs, slog.String("error", a.Err.Error()))
 	}

@@ -90,13 +90,18 @@ func (p *Path) leave(w *waiter) {
 		return
 	}
 	p.mu.Unlock()
-	switch c := <-w.got; {
-	case c.tunnel == nil:
-	case c.tunnel.cfg.Dialer:
-		p.putBack(c.tunnel)
-	default:
-		p.Adopt(c.tunnel)
+	if c := <-w.got; c.tunnel != nil {
+		p.giveBack(c.tunnel)
 	}
+}
+
+// giveBack returns a tunnel that was acquired and not used.
+func (p *Path) giveBack(t *Tunnel) {
+	if t.cfg.Dialer {
+		p.putBack(t)
+		return
+	}
+	p.Adopt(t)
 }
 
 // give ends the wait of the waiter at i. The caller holds the lock.

@@ -130,10 +130,15 @@ type Hello struct {
 	Cluster  federation.ClusterName
 	// Resumes says that the sender takes tunnels that resume the session of a beat connection.
 	Resumes bool
+	// Pods says that the sender connects a stream to the pod that its OPEN names.
+	Pods bool
 }
 
-// flagResumes is in a byte behind HELLO's names, which is left out where it would be 0.
-const flagResumes = 1
+// HELLO's flags are in a byte behind its names, which is left out where it would be 0.
+const (
+	flagResumes = 1
+	flagPods    = 2
+)
 
 // Open asks for a stream to a service port.
 type Open struct {
@@ -146,11 +151,15 @@ type Open struct {
 	EarlyData bool
 	// Client is the address of whom the stream is for; invalid is unknown.
 	Client netip.AddrPort
+	// Pod names the one pod of a headless service that may take the stream; empty is any
+	// endpoint. It is sent only to a peer whose HELLO has Pods: others would ignore it.
+	Pod string
 }
 
 const (
 	flagEarlyData = 1
 	flagClient    = 2 // the client's address follows the names
+	flagPod       = 4 // the pod's name follows those, and the client's address if there is one
 )
 
 // Append appends h's payload to b. Names longer than 255 bytes cannot be sent.
@@ -159,8 +168,15 @@ func (h Hello) Append(b []byte) []byte {
 	b = appendClock(b, h.Sent)
 	b = appendText(b, h.Instance)
 	b = appendText(b, string(h.Cluster))
+	var flags byte
 	if h.Resumes {
-		b = append(b, flagResumes)
+		flags |= flagResumes
+	}
+	if h.Pods {
+		flags |= flagPods
+	}
+	if flags != 0 {
+		b = append(b, flags)
 	}
 	return b
 }
@@ -170,7 +186,10 @@ func DecodeHello(p []byte) (Hello, error) {
 	d := decoder{rest: p}
 	h := Hello{Version: d.byte(), Purpose: Purpose(d.byte()), Sent: d.clock()}
 	h.Instance, h.Cluster = d.text(), federation.ClusterName(d.text())
-	h.Resumes = len(d.rest) > 0 && d.byte()&flagResumes != 0
+	if len(d.rest) > 0 {
+		flags := d.byte()
+		h.Resumes, h.Pods = flags&flagResumes != 0, flags&flagPods != 0
+	}
 	if d.bad || h.Cluster == "" || h.Instance == "" {
 		return Hello{}, fmt.Errorf("HELLO: %w", ErrBadFrame)
 	}
@@ -186,6 +205,9 @@ func (o Open) Append(b []byte) []byte {
 	if o.Client.IsValid() {
 		flags |= flagClient
 	}
+	if o.Pod != "" {
+		flags |= flagPod
+	}
 	b = append(b, flags)
 	b = binary.BigEndian.AppendUint32(b, uint32(o.Budget/time.Millisecond))
 	b = appendClock(b, o.Sent)
@@ -195,6 +217,9 @@ func (o Open) Append(b []byte) []byte {
 	if o.Client.IsValid() {
 		ip := o.Client.Addr().As16()
 		b = binary.BigEndian.AppendUint16(append(b, ip[:]...), o.Client.Port())
+	}
+	if o.Pod != "" {
+		b = appendText(b, o.Pod)
 	}
 	return b
 }
@@ -221,6 +246,10 @@ func DecodeOpen(p []byte) (Open, error) {
 		if ip, ok := netip.AddrFromSlice(d.take(16)); ok {
 			o.Client = netip.AddrPortFrom(ip.Unmap(), d.uint16())
 		}
+	}
+	if flags&flagPod != 0 {
+		o.Pod = d.text()
+		d.bad = d.bad || o.Pod == "" // it must not be taken for any pod
 	}
 	if d.bad || o.Port.Port == 0 || o.Port.Service.Namespace == "" || o.Port.Service.Name == "" {
 		return Open{}, fmt.Errorf("OPEN: %w", ErrBadFrame)

@@ -19,7 +19,8 @@ func (p *Path) Open(ctx context.Context, o Open) (s *Stream, warm bool, err erro
 }
 
 // OpenEarly is Open with early data in the same segment: what early returns once there is a tunnel,
-// MaxData bytes at most. Stream.Sent says how many they were.
+// MaxData bytes at most. Stream.Sent says how many they were. An OPEN that names a pod waits for the
+// peer's HELLO on its tunnel, and fails with ErrPodsUnsupported unless that has Pods.
 func (p *Path) OpenEarly(ctx context.Context, o Open, early func() []byte) (s *Stream, warm bool, err error) {
 	p.use()
 	p.opening.Add(1) // until the stream is answered
@@ -28,6 +29,13 @@ func (p *Path) OpenEarly(ctx context.Context, o Open, early func() []byte) (s *S
 		if err != nil {
 			p.opening.Add(-1)
 			return nil, false, err
+		}
+		if o.Pod != "" {
+			if err := t.awaitPods(ctx); errors.Is(err, ErrPodsUnsupported) || err != nil && ctx.Err() != nil {
+				p.giveBack(t)
+				p.opening.Add(-1)
+				return nil, false, err
+			}
 		}
 		s, err := p.openOn(t, o, early())
 		if err == nil {
@@ -123,7 +131,7 @@ func (p *Path) connect(ctx context.Context, purpose Purpose, origin *Tunnel, hoo
 	}
 	hooks.OnUnknown = p.deps.Metrics.UnknownFrame
 	t := New(conn, Config{Dialer: true, Instance: p.cfg.Instance, Cluster: p.cfg.Cluster,
-		Purpose: purpose, Peer: p.key.Cluster, Origin: origin}, hooks, p.deps.Now)
+		Purpose: purpose, Peer: p.key.Cluster, Origin: origin, Pods: p.deps.Pods}, hooks, p.deps.Now)
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.ctx == nil {

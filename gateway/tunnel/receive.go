@@ -53,6 +53,7 @@ func (t *Tunnel) onHello(now time.Duration, payload []byte) error {
 	}
 	t.sample(now, hello.Sent)
 	t.peer.Store(&hello)
+	close(t.hello)
 	if t.hooks.OnHello != nil {
 		t.hooks.OnHello(t, hello)
 	}

@@ -42,8 +42,8 @@ type Config struct {
 	Purpose  Purpose
 	// Peer is the cluster that the peer's certificate names; its HELLO must agree.
 	Peer federation.ClusterName
-	// Resumes is for HELLO.
-	Resumes bool
+	// Resumes and Pods are for HELLO.
+	Resumes, Pods bool
 	// Origin is the tunnel whose session this one resumes; nil after a full handshake.
 	Origin *Tunnel
 	// Workers call OnOpen; nil is a new goroutine each time.
@@ -75,6 +75,7 @@ type Tunnel struct {
 	born  time.Duration // our clock
 
 	done     chan struct{} // closed when the tunnel has ended; err says why
+	hello    chan struct{} // closed by the reader when peer is set
 	work     sync.WaitGroup
 	peer     atomic.Pointer[Hello]
 	lastPong atomic.Int64 // our clock, 0 = never
@@ -110,13 +111,13 @@ type Tunnel struct {
 // New returns a tunnel over an authenticated connection; it sends HELLO with its
 // first write. now is a monotonic clock that never runs backwards.
 func New(conn net.Conn, cfg Config, hooks Hooks, now func() time.Duration) *Tunnel {
-	t := &Tunnel{cfg: cfg, hooks: hooks, conn: conn, now: now, born: now(), done: make(chan struct{})}
+	t := &Tunnel{cfg: cfg, hooks: hooks, conn: conn, now: now, born: now(), done: make(chan struct{}), hello: make(chan struct{})}
 	t.slot.dialer = cfg.Dialer
 	if cfg.Origin != nil {
 		t.inherit(cfg.Origin)
 		t.cfg.Origin = nil // its session's secret ends with it
 	}
-	hello := Hello{Version: Version, Purpose: cfg.Purpose, Sent: now(), Instance: cfg.Instance, Cluster: cfg.Cluster, Resumes: cfg.Resumes}
+	hello := Hello{Version: Version, Purpose: cfg.Purpose, Sent: now(), Instance: cfg.Instance, Cluster: cfg.Cluster, Resumes: cfg.Resumes, Pods: cfg.Pods}
 	t.pending = AppendFrame(nil, TypeHello, 0, hello.Append(nil))
 	return t
 }
@@ -325,6 +326,9 @@ func (t *Tunnel) write(frame []byte) (int, error) {
 func (t *Tunnel) Open(o Open) (*Stream, error) { return t.open(o, nil, nil) }
 
 func (t *Tunnel) open(o Open, early []byte, p *Path) (*Stream, error) {
+	if h, _ := t.Peer(); o.Pod != "" && !h.Pods {
+		return nil, cmp.Or(t.Err(), ErrPodsUnsupported) // it may have ended before HELLO
+	}
 	s := newStream(t)
 	s.path, s.port, s.budget = p, o.Port, o.Budget
 	if err := t.sendOpen(o, early, s); err != nil {

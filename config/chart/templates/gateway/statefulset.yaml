@@ -45,6 +45,7 @@ spec:
           args:
             - --listen=:15443
             - --local-address=$(POD_IP)
+            - --pod-ips=$(POD_IPS)
             - --instance=$(POD_NAME)
             - --identity-dir=/var/run/causeway/identity
             - --admin-address=:8081
@@ -57,6 +58,8 @@ spec:
             {{- end }}
           env:
             {{- include "causeway.env" .Values.gateway | nindent 12 }}
+            - name: POD_IPS
+              valueFrom: {fieldRef: {fieldPath: status.podIPs}}
             {{- if eq $expose.type "HostPort" }}
             - name: HOST_IP
               valueFrom: {fieldRef: {fieldPath: status.hostIP}}
