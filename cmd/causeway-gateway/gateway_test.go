@@ -41,6 +41,8 @@ func TestBadFlagsAreNamed(t *testing.T) {
 		change func(*options)
 	}{
 		"local address":         {"--local-address", func(o *options) { o.local = "nonsense" }},
+		"pod IP":                {"--pod-ips", func(o *options) { o.podIPs = []string{"nonsense"} }},
+		"pod IPs of one family": {"at most one IPv4", func(o *options) { o.podIPs = []string{"10.0.0.1", "10.0.0.2"} }},
 		"nothing to advertise":  {"--advertise", func(o *options) { o.local, o.advertise = "::", "" }},
 		"listen":                {"--listen", func(o *options) { o.listen = "nonsense" }},
 		"identity directory":    {"--identity-dir", func(o *options) { o.identityDir = file }},
@@ -72,6 +74,8 @@ func TestGoodFlags(t *testing.T) {
 		"a host name is advertised":      func(o *options) { o.advertise = "gw.us-east.example.org:443" },
 		"an IPv6 address is advertised":  func(o *options) { o.advertise = "[2001:db8::1]:15443" },
 		"any IPv6 address is the local":  func(o *options) { o.local = "2001:db8::1" },
+		"dual stack":                     func(o *options) { o.podIPs = []string{"127.0.0.1", "::1"} },
+		"pod IPs beside any address":     func(o *options) { o.local, o.podIPs = "0.0.0.0", []string{"127.0.0.1", "::1"} },
 		"any address, another advertise": func(o *options) { o.local = "0.0.0.0" },
 	} {
 		o := good(t)

@@ -51,9 +51,19 @@ func anyTable(t *rapid.T, sequence uint64) routing.Table {
 			Tiers: []routing.Tier{{Region: "r", Targets: []routing.Target{{Cluster: cluster(), Weight: 1, LastResort: rapid.Bool().Draw(t, "last"), Share: rapid.Uint16Range(0, 1000).Draw(t, "share")}}}},
 			Shed:  rapid.Uint16Range(0, 1000).Draw(t, "shed"), Residencies: anyResidencies(t),
 			Priority: rapid.SampledFrom([]federation.Priority{"", federation.PriorityLow}).Draw(t, "priority"),
+			Affinity: rapid.Bool().Draw(t, "affinity"),
 			Promise:  rapid.SampledFrom([]time.Duration{0, time.Second}).Draw(t, "promise"),
 		}
-		table.Served[p] = routing.Served{Port: p, Residencies: anyResidencies(t), Endpoints: rapid.SliceOfN(rapid.SampledFrom([]string{"10.0.0.1:1", "10.0.0.2:1"}), 0, 2).Draw(t, "endpoints")}
+		table.Served[p] = routing.Served{Port: p, Residencies: anyResidencies(t), Endpoints: rapid.SliceOfN(rapid.SampledFrom([]string{"10.0.0.1:1", "10.0.0.2:1"}), 0, 2).Draw(t, "endpoints"),
+			Affinity: rapid.Bool().Draw(t, "sticky endpoints"), Pods: rapid.SampledFrom([]map[string]string{nil, {"p": "10.0.0.1:1"}, {"p": "10.0.0.2:1"}}).Draw(t, "pods"),
+			ProxyProtocol: rapid.Bool().Draw(t, "proxy protocol"), Limit: rapid.Uint32Range(0, 1).Draw(t, "limit")}
+		if route := table.Routes[p]; rapid.Bool().Draw(t, "pod route") {
+			if table.PodRoutes == nil {
+				table.PodRoutes = map[routing.PodPort]routing.Route{}
+			}
+			route.Pod = rapid.SampledFrom([]string{"p", "q"}).Draw(t, "pod")
+			table.PodRoutes[routing.PodPort{Port: p, Pod: federation.PodID{Cluster: route.Tiers[0].Targets[0].Cluster, Name: route.Pod}}] = route
+		}
 	}
 	if rapid.Bool().Draw(t, "rest") {
 		table.Operators = []routing.Operator{{Name: "op", GossipAddress: "10.0.0.1:15011", Leader: true}}

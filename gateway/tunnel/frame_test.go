@@ -74,6 +74,7 @@ func FuzzFrames(f *testing.F) {
 	f.Add(AppendFrame(nil, TypeOpen, 1, sampleOpen.Append(nil)))
 	f.Add(AppendFrame(nil, TypeHello, 0, sampleHello.Append(nil)))
 	f.Add(AppendFrame(nil, TypePing, 0, appendClock(nil, time.Second)))
+	f.Add(AppendFrame(nil, TypeOpen, 1, podOpen.Append(nil)))
 	f.Add([]byte{})
 	f.Fuzz(func(t *testing.T, data []byte) {
 		if len(data) >= HeaderLen {

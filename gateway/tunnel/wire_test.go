@@ -23,6 +23,8 @@ var wireFrames = map[string]struct {
 	"hello-data":      {Header{Type: TypeHello}, Hello{Version: 1, Purpose: ForData, Sent: time.Hour, Instance: "causeway-gateway-0", Cluster: "eu-west"}.Append(nil)},
 	"open":            {Header{Type: TypeOpen, Stream: 1}, plainOpen.Append(nil)},
 	"open-early-data": {Header{Type: TypeOpen, Stream: 3}, sampleOpen.Append(nil)},
+	"hello-pods":      {Header{Type: TypeHello}, podsHello.Append(nil)},
+	"open-pod":        {Header{Type: TypeOpen, Stream: 1}, podOpen.Append(nil)},
 	"opened":          {Header{Type: TypeOpened, Stream: 1}, nil},
 	"nack-refused":    {Header{Type: TypeNack, Stream: 1}, []byte{1}},
 	"nack-noendpoint": {Header{Type: TypeNack, Stream: 1}, []byte{2}},
