@@ -77,10 +77,8 @@ func (e *Egress) apply(ctx context.Context, open map[netip.AddrPort]listener) {
 	if e.unchanged(table) {
 		return
 	}
-	e.targets.Keep(func(k resilience.Key) bool {
-		r, _ := destination{k.Port, federation.PodID{Cluster: k.Cluster, Name: k.Pod}}.route(table)
-		return has(r, k.Cluster)
-	})
+	e.targets.Keep(func(k resilience.Key) bool { return has(table.Routes[k.Port], k.Cluster) })
+	e.targets.KeepPods(table.PodRoutes)
 	want, displaced := wanted(table)
 	failed := map[destination]string{}
 	for _, to := range displaced {

@@ -109,7 +109,7 @@ func (e *Egress) attempt(ctx context.Context, s *search, cand balance.Candidate,
 		e.deps.Recorder.Forbidden(telemetry.Egress, why)
 		return upstream{}, why
 	}
-	a, err := e.targets.Target(resilience.Key{Port: s.route.Port, Cluster: cand.Cluster, Pod: s.route.Pod}).Begin(s.asked[cand.Cluster])
+	a, err := e.routeTarget(&s.route, cand.Cluster).Begin(s.asked[cand.Cluster])
 	if err != nil {
 		e.deps.Recorder.Attempt(cand.Cluster, outcome(err))
 		return upstream{}, err
@@ -135,6 +135,14 @@ func (e *Egress) attempt(ctx context.Context, s *search, cand balance.Candidate,
 
 func (e *Egress) target(sp federation.ServicePort, c federation.ClusterName) *resilience.Target {
 	return e.targets.Target(resilience.Key{Port: sp, Cluster: c})
+}
+
+// routeTarget is the route's pod if it has one, else the cluster.
+func (e *Egress) routeTarget(r *routing.Route, c federation.ClusterName) *resilience.Target {
+	if r.Pod == "" {
+		return e.target(r.Port, c)
+	}
+	return e.targets.PodTarget(routing.PodPort{Port: r.Port, Pod: federation.PodID{Cluster: c, Name: r.Pod}})
 }
 
 // lives says whether beats go through to a candidate.

@@ -1,18 +1,18 @@
 package resilience
 
 import (
+	"maps"
 	"sync"
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/routing"
 )
 
 // Key names a target.
 type Key struct {
 	Port    federation.ServicePort
 	Cluster federation.ClusterName
-	// Pod is set where the target is one pod of a headless service.
-	Pod string
 }
 
 // Book has a Target for each key that was asked for.
@@ -22,6 +22,7 @@ type Book struct {
 
 	mu      sync.RWMutex
 	targets map[Key]*Target
+	pods    map[routing.PodPort]*Target // in no metric: their number has no small bound
 }
 
 // NewBook checks cfg; now is a monotonic clock.
@@ -29,22 +30,27 @@ func NewBook(cfg Config, now func() time.Duration) (*Book, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
 	}
-	return &Book{cfg: cfg, now: now, targets: map[Key]*Target{}}, nil
+	return &Book{cfg: cfg, now: now, targets: map[Key]*Target{}, pods: map[routing.PodPort]*Target{}}, nil
 }
 
 // Target is never nil.
-func (b *Book) Target(k Key) *Target {
+func (b *Book) Target(k Key) *Target { return lookup(b, b.targets, k) }
+
+// PodTarget is one pod of a headless service, apart from its siblings; never nil.
+func (b *Book) PodTarget(k routing.PodPort) *Target { return lookup(b, b.pods, k) }
+
+func lookup[K comparable](b *Book, targets map[K]*Target, k K) *Target {
 	b.mu.RLock()
-	t := b.targets[k]
+	t := targets[k]
 	b.mu.RUnlock()
 	if t != nil {
 		return t
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if t = b.targets[k]; t == nil {
+	if t = targets[k]; t == nil {
 		t = &Target{cfg: b.cfg, now: b.now}
-		b.targets[k] = t
+		targets[k] = t
 	}
 	return t
 }
@@ -59,4 +65,11 @@ func (b *Book) Keep(wanted func(Key) bool) {
 			delete(b.targets, k)
 		}
 	}
+}
+
+// KeepPods forgets the pods that have no route, as Keep forgets clusters.
+func (b *Book) KeepPods(routes map[routing.PodPort]routing.Route) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	maps.DeleteFunc(b.pods, func(k routing.PodPort, _ *Target) bool { return len(routes[k].Tiers) == 0 })
 }

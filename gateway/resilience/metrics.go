@@ -29,16 +29,13 @@ func (b *Book) Describe(ch chan<- *prometheus.Desc) {
 	}
 }
 
-// Collect implements prometheus.Collector. Targets that were never tried have no series, nor
-// have single pods: their number has no small bound.
+// Collect implements prometheus.Collector. Targets that were never tried have no series.
 func (b *Book) Collect(ch chan<- prometheus.Metric) {
 	b.mu.RLock()
 	targets := maps.Clone(b.targets)
 	b.mu.RUnlock()
 	for k, t := range targets {
-		if k.Pod == "" {
-			t.collect(ch, k)
-		}
+		t.collect(ch, k)
 	}
 }
 
