@@ -13,7 +13,7 @@ imagePullSecrets: []
 
 # Of all processes: debug, info, warn or error.
 logLevel: info
-# PriorityClass of operators and gateways, for example system-cluster-critical. Empty: the cluster's default.
+# PriorityClass of operators, gateways and DNS servers, for example system-cluster-critical. Empty: the cluster's default.
 priorityClassName: ""
 # Labels for every object of the chart, beside its own.
 commonLabels: {}
@@ -41,6 +41,8 @@ cluster:
   jurisdiction: ""
 # SPIFFE trust domain that issuerRef issues for, without the scheme, for example mesh.example.org. Required.
 trustDomain: ""
+# `Flat` if pods of all clusters reach each other by their own addresses: DNS answers for headless imports then give those. Empty is `Separate`: through the gateways, and pod CIDRs may overlap.
+podNetwork: ""
 policyStore:
   # URLs of the etcd members, `https://host:port` each, 1 to 9. Required; plain http is refused.
   endpoints: []
@@ -137,14 +139,43 @@ gateway:
     # How many replicas a voluntary disruption leaves. With one replica a drain of its node waits for ever: set 0 then.
     minAvailable: 1
 
+dns:
+  # Whether to run CoreDNS for the zone clusterset.local; see docs/dns.md. Run `causewayctl dns remove` before you turn it off.
+  enabled: true
+  # Image of CoreDNS, 1.12.2 or newer, with its tag or digest.
+  image: registry.k8s.io/coredns/coredns:v1.14.6
+  # Replicas, 1 or more.
+  replicas: 2
+  # Seconds for which clients may cache an answer, "no such name" included, 0 to 3600. A new export's name may take that much longer.
+  ttlSeconds: 1
+  # Fixed address of the Service causeway-dns, for a forwarding rule that you manage yourself. Cannot be changed later. Empty: Kubernetes chooses.
+  clusterIP: ""
+  # Requests and limits. GOMEMLIMIT is set to nine tenths of limits.memory.
+  resources:
+    requests: {cpu: 50m, memory: 32Mi}
+    limits: {memory: 170Mi}
+  # Annotations of the pods.
+  podAnnotations: {}
+  # Node labels that the pods need.
+  nodeSelector: {}
+  # Taints that the pods bear.
+  tolerations: []
+  # Affinity of the pods, beside the chart's spreading over nodes and zones.
+  affinity: {}
+  podDisruptionBudget:
+    # How many replicas a voluntary disruption leaves. With one replica a drain of its node waits for ever: set 0 then.
+    minAvailable: 1
+
 networkPolicy:
-  # Whether to restrict who may connect to operators and gateways. Needs a network plugin that enforces NetworkPolicy.
+  # Whether to restrict who may connect to operators, gateways and DNS servers. Needs a network plugin that enforces NetworkPolicy.
   enabled: true
   # NetworkPolicy peers that may use the gateways' egress ports, that is, imported services. Default: every pod of this cluster.
   clientFrom:
     - namespaceSelector: {}
   # NetworkPolicy peers that may read the admin ports (health, metrics, status; plain HTTP, read only). Empty: all, because causewayctl comes through the API server, whose address is no pod's.
   adminFrom: []
+  # NetworkPolicy peers that may query the DNS servers. Empty: all, because the cluster's DNS may ask from a node's address.
+  dnsFrom: []
 
 podMonitor:
   # Whether to create PodMonitors for the Prometheus operator. Every series gets the label observer with cluster.name.
@@ -163,5 +194,7 @@ prometheusRule:
 hooks:
   # Whether an upgrade first brings Causeway's CRDs up to date; Helm itself never does.
   crds: true
-  # Whether an uninstall first leaves the federation and removes derived objects and finalizers.
+  # Whether that hook, then also before an install, upgrades MCS CRDs that do not serve both v1beta1 and v1alpha1. Their objects are kept. Off because other software may own these CRDs.
+  upgradeMCS: false
+  # Whether an uninstall first leaves the federation and removes derived objects, finalizers and the forwarding of clusterset.local.
   cleanup: true

@@ -96,6 +96,45 @@ subjects:
     name: causeway-cleanup
     namespace: causeway-system
 ---
+# Undoes `causewayctl dns install`.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: causeway-cleanup-dns
+  namespace: kube-system
+  labels:
+    app.kubernetes.io/part-of: causeway
+    app.kubernetes.io/version: "dev"
+    app.kubernetes.io/managed-by: kustomize
+rules:
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: [coredns, coredns-custom, kube-dns]
+    verbs: [get, update]
+  # Only if the command created it and nothing else is in it.
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: [coredns-custom]
+    verbs: [delete]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: causeway-cleanup-dns
+  namespace: kube-system
+  labels:
+    app.kubernetes.io/part-of: causeway
+    app.kubernetes.io/version: "dev"
+    app.kubernetes.io/managed-by: kustomize
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: causeway-cleanup-dns
+subjects:
+  - kind: ServiceAccount
+    name: causeway-cleanup
+    namespace: causeway-system
+---
 apiVersion: batch/v1
 kind: Job
 metadata:

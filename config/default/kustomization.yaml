@@ -9,6 +9,7 @@ resources:
   - ../rbac
   - ../operator
   - ../gateway
+  - ../dns
 # Another version or registry: `kustomize edit set image`, or entries here.
 images:
   - name: causeway/causeway-operator

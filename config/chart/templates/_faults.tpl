@@ -7,6 +7,7 @@ and what to do. templates/faults.yaml fails with all of them at once.
 {{ include "causeway.faults.labels" . }}
 {{ include "causeway.faults.replicas" . }}
 {{ include "causeway.faults.expose" . }}
+{{ include "causeway.faults.hooks" . }}
 {{ if .Values.meshFederation.create }}{{ include "causeway.faults.federation" . }}{{ end }}
 {{- end }}
 
@@ -33,7 +34,17 @@ commonLabels names {{ $key }}: the chart and its selectors set the labels of app
 {{- if and $port (or (lt (atoi $port) 1) (gt (atoi $port) 65535)) }}bad{{ end -}}
 {{- end }}
 
+{{- define "causeway.faults.hooks" -}}
+{{- if and .Values.hooks.upgradeMCS (not .Values.hooks.crds) }}
+hooks.upgradeMCS is true and hooks.crds is false: that hook does the upgrade; turn it on, or run `causeway-operator crds --upgrade-mcs` yourself
+{{- end }}
+{{- end }}
+
 {{- define "causeway.faults.replicas" -}}
+{{- $dns := include "causeway.dns" . | fromYaml }}
+{{- if and $dns.enabled (lt (int $dns.replicas) 1) }}
+dns.replicas is {{ $dns.replicas }}: set 1 or more, 2 to survive the loss of a node; or set dns.enabled=false
+{{- end }}
 {{- if lt (int .Values.operator.replicas) 1 }}
 operator.replicas is {{ .Values.operator.replicas }}: set 1 or more, 2 to survive the loss of a node
 {{- end }}

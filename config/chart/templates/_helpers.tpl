@@ -29,9 +29,9 @@ app.kubernetes.io/component: {{ .name }}
 {{- end -}}
 {{- end }}
 
-{{/* What both kinds of pod share: who they run as, where they may run. */}}
+{{/* What all kinds of pod share: who they run as, where they may run. */}}
 {{- define "causeway.podSpec" -}}
-{{- $own := get .root.Values .name -}}
+{{- $own := .values | default (get .root.Values .name) -}}
 enableServiceLinks: false
 securityContext:
   runAsNonRoot: true

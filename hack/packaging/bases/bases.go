@@ -38,6 +38,7 @@ func all() []base {
 		{dir: "rbac", templates: "rbac", except: "role.yaml"}, // which is controller-gen's
 		{dir: "operator", templates: "operator"},
 		{dir: "gateway", templates: "gateway"},
+		{dir: "dns", templates: "dns"},
 		{dir: "cleanup", templates: "hooks", only: "cleanup.yaml", hooks: true},
 		{dir: "overlays/nodeport", templates: "gateway", only: "expose.yaml", values: nodePort},
 	}

@@ -50,13 +50,15 @@ authority: {authors: [eu-west], locations: [{cluster: eu-west, region: eu-west, 
 defaults: {maxRecordAge: 5m, residency: {allowedJurisdictions: [EU]}}
 podMonitor: {enabled: true, labels: {release: prometheus}}
 prometheusRule: {enabled: true, labels: {release: prometheus}}
-networkPolicy: {adminFrom: [{namespaceSelector: {matchLabels: {name: monitoring}}}]}
+networkPolicy: {adminFrom: [{namespaceSelector: {matchLabels: {name: monitoring}}}], dnsFrom: [{namespaceSelector: {}}]}
 operator: &pods
   extraArgs: [--pprof]
   podAnnotations: {a: b}
   nodeSelector: {disk: ssd}
   tolerations: [{key: a, operator: Exists}]
   affinity: {nodeAffinity: {requiredDuringSchedulingIgnoredDuringExecution: {nodeSelectorTerms: [{matchExpressions: [{key: a, operator: Exists}]}]}}}
+dns: {clusterIP: "fd00::53", podAnnotations: {a: b}, nodeSelector: {disk: ssd}, tolerations: [{key: a, operator: Exists}]}
+hooks: {upgradeMCS: true}
 gateway:
   <<: *pods
   expose:
@@ -81,6 +83,7 @@ gateway: {expose: {type: HostPort}, affinity: {nodeAffinity: {requiredDuringSche
 	"one of each":  `{gateway: {replicas: 1, podDisruptionBudget: {minAvailable: 0}}, operator: {replicas: 1}}`,
 	"nothing optional": `
 networkPolicy: {enabled: false}
+dns: {enabled: false}
 hooks: {crds: false, cleanup: false}`,
 }
 
@@ -138,7 +141,7 @@ func TestEveryVariantRendersToKnownFieldsOnly(t *testing.T) {
 				if o.GetLabels()["app.kubernetes.io/part-of"] != "causeway" {
 					t.Errorf("%s lacks our label", id)
 				}
-				if ns := o.GetNamespace(); ns != "" && ns != api.SystemNamespace {
+				if ns := o.GetNamespace(); ns != "" && ns != api.SystemNamespace && (ns != "kube-system" || o.GetName() != "causeway-cleanup-dns") {
 					t.Errorf("%s is in another namespace", id)
 				}
 			}
@@ -238,15 +241,15 @@ func TestSelectorsAndPortsMeetThePods(t *testing.T) {
 			t.Errorf("%T %s selects %v", o, o.GetName(), got)
 		}
 	}
-	if checked != 10 {
-		t.Errorf("%d selectors were checked, want 10", checked)
+	if checked != 15 {
+		t.Errorf("%d selectors were checked, want 15", checked)
 	}
 	for _, o := range objects {
 		service, ok := o.(*corev1.Service)
 		if !ok {
 			continue
 		}
-		pod := pods["causeway-operator"]
+		pod := pods[service.Name]
 		if strings.HasPrefix(service.Name, "causeway-gateway") {
 			pod = pods["causeway-gateway"]
 		}

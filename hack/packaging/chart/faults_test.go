@@ -23,6 +23,8 @@ var faults = map[string]struct{ values, want string }{
 	"two places at once":     {`authority: {locations: [{cluster: eu-west, region: elsewhere}]}`, "make them the same"},
 	"no operator":            {`operator: {replicas: 0}`, "operator.replicas is 0: set 1 or more"},
 	"no gateway":             {`gateway: {replicas: 0}`, "gateway.replicas is 0: set 1 to 16"},
+	"no DNS server":          {`dns: {replicas: 0}`, "dns.replicas is 0: set 1 or more"},
+	"an upgrade by no hook":  {`hooks: {crds: false, upgradeMCS: true}`, "that hook does the upgrade; turn it on"},
 	"too many gateways":      {`gateway: {replicas: 17}`, "gateway.replicas is 17: set 1 to 16"},
 	"too few node ports":     {`gateway: {expose: {type: NodePort, nodePorts: [30443]}}`, "has 1 ports for 2 replicas"},
 	"a node port twice":      {`gateway: {expose: {type: NodePort, nodePorts: [30443, 30443]}}`, "names a port twice"},

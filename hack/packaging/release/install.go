@@ -32,7 +32,7 @@ func Install(config string, c *chart.Chart, version string) (out []byte, err err
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(work)) }()
-	for _, dir := range []string{"crd", "rbac", "operator", "gateway", "default"} {
+	for _, dir := range []string{"crd", "rbac", "operator", "gateway", "dns", "default"} {
 		if err := copyDir(filepath.Join(work, dir), filepath.Join(config, dir)); err != nil {
 			return nil, err
 		}

@@ -17,6 +17,9 @@ spec:
     jurisdiction: {{ . | quote }}
     {{- end }}
   trustDomain: {{ .Values.trustDomain | quote }}
+  {{- with .Values.podNetwork }}
+  podNetwork: {{ . }}
+  {{- end }}
   policyStore:
     endpoints:
       {{- toYaml .Values.policyStore.endpoints | nindent 6 }}

@@ -8,7 +8,7 @@ helm.sh/hook-weight: {{ .weight | quote }}
 helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
 {{- end }}
 
-{{/* Who a hook runs as, and its Job: dict "root" . "hook" "pre-delete" "command" "cleanup" "seconds" 60 */}}
+{{/* Who a hook runs as, and its Job: dict "root" . "hook" "pre-delete" "command" "cleanup" "seconds" 60, and "flags" (a list) if it has any */}}
 {{- define "causeway.hookAccount" -}}
 {{- $labels := include "causeway.labels" .root -}}
 {{- $annotations := include "causeway.hookAnnotations" (dict "hook" .hook "weight" -10) -}}
@@ -86,7 +86,7 @@ spec:
         - name: {{ .command }}
           image: {{ include "causeway.image" $name }}
           imagePullPolicy: {{ .root.Values.image.pullPolicy }}
-          args: [{{ .command }}]
+          args: [{{ .command }}{{ range .flags }}, {{ . }}{{ end }}]
           terminationMessagePolicy: FallbackToLogsOnError
           resources:
             {{- toYaml .root.Values.operator.resources | nindent 12 }}

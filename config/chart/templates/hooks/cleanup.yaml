@@ -72,6 +72,47 @@ subjects:
   - kind: ServiceAccount
     name: causeway-cleanup
     namespace: {{ .Release.Namespace }}
+{{- if (include "causeway.dns" . | fromYaml).enabled }}
+---
+# Undoes `causewayctl dns install`.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: causeway-cleanup-dns
+  namespace: kube-system
+  labels:
+    {{- include "causeway.labels" . | nindent 4 }}
+  annotations:
+    {{- $annotations | nindent 4 }}
+rules:
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: [coredns, coredns-custom, kube-dns]
+    verbs: [get, update]
+  # Only if the command created it and nothing else is in it.
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: [coredns-custom]
+    verbs: [delete]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: causeway-cleanup-dns
+  namespace: kube-system
+  labels:
+    {{- include "causeway.labels" . | nindent 4 }}
+  annotations:
+    {{- $annotations | nindent 4 }}
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: causeway-cleanup-dns
+subjects:
+  - kind: ServiceAccount
+    name: causeway-cleanup
+    namespace: {{ .Release.Namespace }}
+{{- end }}
 ---
 {{ include "causeway.hookJob" $hook }}
 {{- end }}

@@ -1,5 +1,10 @@
 {{- if .Values.hooks.crds }}
 {{- $hook := dict "root" . "hook" "pre-upgrade" "command" "crds" "seconds" 120 }}
+{{- if .Values.hooks.upgradeMCS }}
+{{- /* An install skips CRDs that exist, however old they are. */}}
+{{- $_ := set $hook "hook" "pre-install,pre-upgrade" }}
+{{- $_ = set $hook "flags" (list "--upgrade-mcs") }}
+{{- end }}
 {{- include "causeway.hookAccount" $hook }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -9,7 +14,7 @@ metadata:
   labels:
     {{- include "causeway.labels" . | nindent 4 }}
   annotations:
-    {{- include "causeway.hookAnnotations" (dict "hook" "pre-upgrade" "weight" -10) | nindent 4 }}
+    {{- include "causeway.hookAnnotations" (dict "hook" $hook.hook "weight" -10) | nindent 4 }}
 rules:
   - apiGroups: [apiextensions.k8s.io]
     resources: [customresourcedefinitions]

@@ -1,5 +1,7 @@
 {{- if .Values.podMonitor.enabled }}
-{{- range list "operator" "gateway" }}
+{{- $names := list "operator" "gateway" }}
+{{- if (include "causeway.dns" . | fromYaml).enabled }}{{ $names = append $names "dns" }}{{ end }}
+{{- range $names }}
 ---
 apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor
@@ -16,7 +18,7 @@ spec:
     matchLabels:
       app.kubernetes.io/name: causeway-{{ . }}
   podMetricsEndpoints:
-    - port: admin
+    - port: {{ ternary "metrics" "admin" (eq . "dns") }}
       path: /metrics
       interval: {{ $.Values.podMonitor.interval }}
       {{- with $.Values.cluster.name }}

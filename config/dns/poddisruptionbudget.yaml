@@ -1,0 +1,17 @@
+# Rendered from config/chart by `make generate`: edit there.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: causeway-dns
+  namespace: causeway-system
+  labels:
+    app.kubernetes.io/name: causeway-dns
+    app.kubernetes.io/component: dns
+    app.kubernetes.io/part-of: causeway
+    app.kubernetes.io/version: "dev"
+    app.kubernetes.io/managed-by: kustomize
+spec:
+  minAvailable: 1
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: causeway-dns
