@@ -16,13 +16,15 @@ import (
 // crdsCommand is what the chart runs before an upgrade.
 func crdsCommand() *cobra.Command {
 	var kubeconfig string
+	var upgradeMCS bool
 	within := time.Minute
 	cmd := &cobra.Command{
 		Use:   "crds",
 		Short: "Install or upgrade the CustomResourceDefinitions that this version needs",
 		Long: `Install or upgrade the CustomResourceDefinitions that this version needs:
 Causeway's own are brought up to date by server-side apply; those of the MCS API are
-created where they are missing and otherwise left as they are.`,
+created where they are missing and otherwise left as they are, because other software
+may own them. If they lack v1beta1 the command fails; --upgrade-mcs upgrades them.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			ctx, cancel := context.WithTimeout(cmd.Context(), within)
@@ -31,10 +33,16 @@ created where they are missing and otherwise left as they are.`,
 			if err != nil {
 				return err
 			}
+			if upgradeMCS {
+				if err := crds.UpgradeMCS(ctx, c, say(cmd)); err != nil {
+					return err
+				}
+			}
 			return crds.Apply(ctx, c, say(cmd))
 		},
 	}
 	cmd.Flags().StringVar(&kubeconfig, "kubeconfig", "", "kubeconfig of this cluster; empty means the pod's service account")
+	cmd.Flags().BoolVar(&upgradeMCS, "upgrade-mcs", false, "upgrade MCS CRDs that do not serve both v1beta1 and v1alpha1; their objects are kept")
 	cmd.Flags().DurationVar(&within, "timeout", within, "how long it may take")
 	return cmd
 }
@@ -49,7 +57,8 @@ func cleanupCommand() *cobra.Command {
 		Short: "Take this cluster out of its federation and delete what Causeway derived",
 		Long: `Take this cluster out of its federation and delete what Causeway derived in it:
 the MeshFederation, ServiceImports with their Services and EndpointSlices,
-EffectivePolicies, and the Certificates. RoutingPolicies and ServiceExports are yours
+EffectivePolicies, the Certificates, and the rule by which the cluster's DNS forwards
+clusterset.local. RoutingPolicies and ServiceExports are yours
 and stay; only Causeway's finalizer is taken off them. Run it while the operators still
 run, so that they can withdraw from the federation; without them it takes a little longer.`,
 		Args: cobra.NoArgs,

@@ -66,6 +66,6 @@ func command(out io.Writer) *cobra.Command {
 	p.StringVar(&f.context, "context", "", "kubeconfig context of the cluster to ask (default: the current one)")
 	p.StringVar(&f.namespace, "causeway-namespace", "causeway-system", "namespace that the operator runs in")
 	p.StringVarP(&f.output, "output", "o", "table", "table or json, where there is something to read; drill report: md, json, junit or svg; store add-cluster: secret")
-	cmd.AddCommand(statusCommand(f), explainCommand(f), planCommand(f), simulateCommand(f), drainCommand(f), undrainCommand(f), rolloutCommand(f), drillCommand(f), storeCommand(f), uninstallCommand(f), versionCommand(f), certsCommand(f))
+	cmd.AddCommand(statusCommand(f), explainCommand(f), planCommand(f), simulateCommand(f), drainCommand(f), undrainCommand(f), rolloutCommand(f), drillCommand(f), storeCommand(f), dnsCommand(f), uninstallCommand(f), versionCommand(f), certsCommand(f))
 	return cmd
 }

@@ -20,9 +20,10 @@ func uninstallCommand(f *flags) *cobra.Command {
 		Short: "Take a cluster out of its federation and delete what Causeway derived in it",
 		Long: `Take a cluster out of its federation and delete what Causeway derived in it: the
 MeshFederation, ServiceImports with their Services and EndpointSlices,
-EffectivePolicies, and the Certificates. RoutingPolicies and ServiceExports are yours
-and stay; only Causeway's finalizer is taken off them. Run it before you delete the
-installation itself (kubectl delete -k, of config/gateway, config/operator and
+EffectivePolicies, the Certificates, and the rule by which the cluster's DNS forwards
+clusterset.local. RoutingPolicies and ServiceExports are yours and stay; only
+Causeway's finalizer is taken off them. Run it before you delete the installation
+itself (kubectl delete -k, of config/dns, config/gateway, config/operator and
 config/rbac: config/default holds the CRDs too, and they take what you wrote along);
 the Helm chart does so by itself.`,
 		Args: cobra.NoArgs,
@@ -42,7 +43,7 @@ the Helm chart does so by itself.`,
 			if err := cleanup.Run(ctx, c, cfg); err != nil {
 				return fmt.Errorf("cleaning up: %w", err)
 			}
-			cfg.Say("nothing of Causeway's own is left but the installation itself: delete that with kubectl delete -k (config/gateway, config/operator, config/rbac), or helm uninstall")
+			cfg.Say("nothing of Causeway's own is left but the installation itself: delete that with kubectl delete -k (config/dns, config/gateway, config/operator, config/rbac), or helm uninstall")
 			return nil
 		},
 	}

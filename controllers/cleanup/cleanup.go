@@ -1,6 +1,6 @@
 // Package cleanup takes Causeway out of a cluster: what it derived, what it put
-// finalizers on, what it asked cert-manager for, and what it knew of the policy store. What
-// users wrote stays.
+// finalizers on, what it asked cert-manager for, what it knew of the policy store, and its
+// rule in the cluster's DNS. What users wrote stays.
 //
 // It owns the order of the steps. It leaves to the running operator to withdraw
 // from the federation, for as long as there is time, and to the installer
@@ -67,7 +67,7 @@ const pollEvery = 200 * time.Millisecond
 // It can be run again.
 func Run(ctx context.Context, c client.Client, cfg Config) error {
 	r := run{client: c, cfg: cfg.withDefaults()}
-	for _, step := range []func(context.Context) error{r.leave, r.release, r.remove, r.gone, r.release} {
+	for _, step := range []func(context.Context) error{r.leave, r.release, r.remove, r.gone, r.release, r.removeForwarding} {
 		if err := step(ctx); err != nil {
 			return err
 		}

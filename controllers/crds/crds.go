@@ -6,7 +6,8 @@
 // CRDs once and never touches them again.
 //
 // Invariants:
-//  1. MCS CRDs that exist are left as they are: they are shared with others.
+//  1. MCS CRDs that exist are left as they are: they are shared with others. Only
+//     UpgradeMCS changes them.
 //  2. Apply returns only when every kind is served.
 package crds
 
@@ -39,7 +40,7 @@ const (
 )
 
 // Apply installs what is missing and upgrades our own, then waits until ctx ends or
-// all are served. say is told of each.
+// all are served. say is told of each. An MCS CRD without v1beta1 is an error.
 func Apply(ctx context.Context, c client.Client, say func(format string, args ...any)) error {
 	all, err := read()
 	if err != nil {
@@ -50,12 +51,16 @@ func Apply(ctx context.Context, c client.Client, say func(format string, args ..
 			return fmt.Errorf("applying %s: %w", crd.object.GetName(), err)
 		}
 	}
+	var unusable error
 	for _, crd := range all {
 		if err := served(ctx, c, crd.object); err != nil {
 			return fmt.Errorf("waiting for %s: %w", crd.object.GetName(), err)
 		}
+		if crd.shared {
+			unusable = errors.Join(unusable, checkShared(ctx, c, crd.object, say))
+		}
 	}
-	return nil
+	return unusable
 }
 
 type definition struct {

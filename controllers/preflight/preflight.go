@@ -59,7 +59,7 @@ func kinds(namespace string) []kind {
 // Check returns nil when the controllers can start. The error has a line for each
 // missing kind and each missing right, and says what to do about it.
 func Check(ctx context.Context, client kubernetes.Interface, namespace string) error {
-	var missing, forbidden []string
+	var missing, old, forbidden []string
 	known := map[string][]string{} // resources by group version
 	for _, k := range kinds(namespace) {
 		served, err := resources(ctx, client, known, k)
@@ -67,7 +67,15 @@ func Check(ctx context.Context, client kubernetes.Interface, namespace string) e
 			return fmt.Errorf("asking the API server for its kinds: %w", err)
 		}
 		if !slices.Contains(served, k.resource) {
-			missing = append(missing, k.name())
+			isOld, err := outdated(ctx, client, known, k)
+			switch {
+			case err != nil:
+				return fmt.Errorf("asking the API server for its kinds: %w", err)
+			case isOld:
+				old = append(old, k.name())
+			default:
+				missing = append(missing, k.name())
+			}
 			continue
 		}
 		allowed, err := may(ctx, client, k)
@@ -78,7 +86,7 @@ func Check(ctx context.Context, client kubernetes.Interface, namespace string) e
 			forbidden = append(forbidden, k.verb+" "+k.name())
 		}
 	}
-	return errors.Join(kindsMissing(missing), rightsMissing(forbidden))
+	return errors.Join(kindsMissing(missing), versionMissing(old), rightsMissing(forbidden))
 }
 
 func kindsMissing(names []string) error {

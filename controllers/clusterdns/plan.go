@@ -1,0 +1,80 @@
+package clusterdns
+
+import (
+	"context"
+	"fmt"
+	"net/netip"
+
+	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+)
+
+// Plan is what an installation or a removal would do. Making one writes nothing.
+type Plan struct {
+	// Changes is empty if the cluster is as it should be.
+	Changes []Change
+	// Notes say what the user should know once the changes are applied.
+	Notes []string
+}
+
+// PlanInstall plans the forwarding of Zone to the Service in Causeway's namespace.
+func PlanInstall(ctx context.Context, kube client.Reader, namespace string) (Plan, error) {
+	service, err := serviceAddress(ctx, kube, namespace)
+	if err != nil {
+		return Plan{}, err
+	}
+	if !service.IsValid() {
+		return Plan{}, errNoService(namespace)
+	}
+	dns, err := detect(ctx, kube)
+	if err != nil {
+		return Plan{}, err
+	}
+	own, err := dns.find(service)
+	if err != nil {
+		return Plan{}, err
+	}
+	var plan Plan
+	if own == nil || own.target != service {
+		change, err := dns.forward(service)
+		if err != nil {
+			return Plan{}, err
+		}
+		plan = Plan{Changes: []Change{change}, Notes: []string{dns.loading()}}
+	}
+	if f, found := checkNodeLocal(ctx, kube); found && !f.OK {
+		plan.Notes = append(plan.Notes, f.Message)
+	}
+	return plan, nil
+}
+
+// PlanRemove plans the removal of our entry from every ConfigMap that PlanInstall may have
+// chosen. It reads nothing else of kube-system, and does not need the Service to exist.
+func PlanRemove(ctx context.Context, kube client.Reader, namespace string) (Plan, error) {
+	service, err := serviceAddress(ctx, kube, namespace)
+	if err != nil {
+		return Plan{}, err
+	}
+	var plan Plan
+	for _, from := range []struct {
+		name   string
+		remove func(*corev1.ConfigMap, netip.Addr) (*Change, error)
+	}{{coreDNSName, removeBlock}, {customName, removeBlock}, {kubeDNSName, removeStubDomain}} {
+		cm, err := configMap(ctx, kube, from.name)
+		if err != nil {
+			return Plan{}, err
+		}
+		change, err := from.remove(cm, service)
+		if err != nil {
+			return Plan{}, err
+		}
+		if change != nil {
+			plan.Changes = append(plan.Changes, *change)
+		}
+	}
+	return plan, nil
+}
+
+func errNoService(namespace string) error {
+	return fmt.Errorf("there is no Service %s/%s with a cluster IP: install the chart with dns.enabled=true, or apply config/dns", namespace, ServiceName)
+}
