@@ -29,7 +29,7 @@ func parse(t *testing.T, text string) objects {
 	out := objects{}
 	for _, doc := range strings.Split("\n"+text, "\n---\n") {
 		var o map[string]any
-		if err := yaml.Unmarshal([]byte(doc), &o); err != nil {
+		if err := yaml.Unmarshal([]byte(doc+"\n"), &o); err != nil { // the split took the line feed, which a final block scalar keeps
 			t.Fatalf("%v in:\n%s", err, doc)
 		}
 		if len(o) == 0 {
