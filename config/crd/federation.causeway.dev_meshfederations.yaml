@@ -629,6 +629,17 @@ spec:
                 required:
                 - name
                 type: object
+              podNetwork:
+                description: |-
+                  podNetwork says which addresses DNS gives this cluster's clients for the pods of
+                  headless services. Separate, the default: each pod has a cluster IP here that leads to
+                  it through the gateways, and pod CIDRs may overlap. Flat: the pods' own addresses,
+                  which the network must route between clusters. Services with a ClusterSet IP go through
+                  the gateways either way.
+                enum:
+                - Separate
+                - Flat
+                type: string
               policyStore:
                 description: policyStore is the etcd that keeps what all members must
                   agree on.
