@@ -200,3 +200,13 @@ func TestPodsBeyondTheLimitAreTheHighestOrdinalsAndAreNamed(t *testing.T) {
 		t.Errorf("%d pods: %v", len(pods), pods)
 	}
 }
+
+func TestNodePortAndLoadBalancerAreExportedLikeClusterIP(t *testing.T) {
+	for _, serviceType := range []corev1.ServiceType{corev1.ServiceTypeNodePort, corev1.ServiceTypeLoadBalancer} {
+		r, _ := exported(t, func(spec *corev1.ServiceSpec) { spec.Type = serviceType })
+		r.want(ready, metav1.ConditionTrue, string(mcs.ServiceExportReasonExported))
+		if x := r.published(); x.Headless || len(x.Ports) != 1 || x.Ports[0].Port != 80 {
+			t.Errorf("%s: published %+v", serviceType, x)
+		}
+	}
+}
