@@ -152,7 +152,7 @@ dns:
   clusterIP: ""
   # Requests and limits. GOMEMLIMIT is set to nine tenths of limits.memory.
   resources:
-    requests: {cpu: 50m, memory: 32Mi}
+    requests: {cpu: 50m, memory: 64Mi}
     limits: {memory: 170Mi}
   # Annotations of the pods.
   podAnnotations: {}

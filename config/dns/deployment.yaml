@@ -79,7 +79,7 @@ spec:
               memory: 170Mi
             requests:
               cpu: 50m
-              memory: 32Mi
+              memory: 64Mi
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true

@@ -16,7 +16,7 @@ image: registry.k8s.io/coredns/coredns:v1.14.6
 replicas: 2
 ttlSeconds: 1
 resources:
-  requests: {cpu: 50m, memory: 32Mi}
+  requests: {cpu: 50m, memory: 64Mi}
   limits: {memory: 170Mi}
 podDisruptionBudget:
   minAvailable: 1
