@@ -70,7 +70,7 @@ func notImported(ctx context.Context, op *operator, service string) error {
 		}
 		service = name
 	}
-	return fmt.Errorf("service %s is not imported in this cluster: no cluster of the federation exports it, it is headless (gateways do not carry those), or its namespace does not exist here", service)
+	return fmt.Errorf("service %s is not imported in this cluster: no cluster of the federation exports it, it is headless (clients choose the pod, so there is no route to explain), or its namespace does not exist here", service)
 }
 
 func explainTable(w io.Writer, services []explain.Service) {
