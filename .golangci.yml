@@ -10,5 +10,8 @@ linters:
     rules:
       - path: _test\.go
         linters: [errcheck, gosec]
+issues:
+  max-issues-per-linter: 0
+  max-same-issues: 0
 formatters:
   enable: [gofmt]

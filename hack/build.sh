@@ -5,6 +5,7 @@
 # Needs Go, bash and coreutils; no root, no compiler for C. Versions: hack/versions.env, nowhere else.
 # A second run builds nothing. A directory in KUBEBUILDER_ASSETS is used as it is: what lies there is not built.
 #   --packaging   helm as well, for tests that install the chart
+#   --lint, --apidiff   golangci-lint or apidiff, and nothing else
 #   BIN=<dir>   where to put it all (default: bin/ beside hack/)
 set -euo pipefail
 HACK=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
@@ -12,9 +13,9 @@ ROOT=$(dirname "$HACK")
 BIN=${BIN:-$ROOT/bin}
 ASSETS=${KUBEBUILDER_ASSETS:-}
 case ${1:-} in
-  '') PACKAGING= ;;
+  '' | --lint | --apidiff) PACKAGING= ;;
   --packaging) PACKAGING=1 ;;
-  *) echo "hack/build.sh: unknown argument $1; --packaging is the only one" >&2; exit 2 ;;
+  *) echo "hack/build.sh: unknown argument $1; give --packaging, --lint, --apidiff or none" >&2; exit 2 ;;
 esac
 # shellcheck source=hack/versions.env
 . "$HACK/versions.env"
@@ -69,6 +70,11 @@ crds() {
   printf '%s' "$version" >"$STAMPS/crds/$name.yaml"
   say "crds/$name.yaml: copied from $module $version"
 }
+
+case ${1:-} in
+  --lint) build golangci-lint "$GOLANGCI_LINT_VERSION" lint github.com/golangci/golangci-lint/v2/cmd/golangci-lint "-s -w" "2 minutes"; exit ;;
+  --apidiff) build apidiff "$APIDIFF_VERSION" apidiff golang.org/x/exp/cmd/apidiff "-s -w" "20 seconds"; exit ;;
+esac
 
 began=$SECONDS
 build etcd "$ETCD_VERSION" etcd go.etcd.io/etcd/server/v3 "-s -w" "1 minute"

@@ -1,0 +1,40 @@
+#!/usr/bin/env bash
+# Runs the pinned golangci-lint on the Go files that were added since the first commit in hack/releases, committed or not,
+# in every module of the repository. Only their packages are loaded, with the build tags that those files ask for.
+#   hack/lint.sh [DIR…]   only the files under these directories, named from the repository's root
+set -euo pipefail
+cd "$(dirname "${BASH_SOURCE[0]}")/.."
+root=$PWD
+base=$(head -n 1 hack/releases)
+git cat-file -e "$base^{commit}" 2>/dev/null || { echo "hack/releases names $base, which this clone does not have: run git fetch --unshallow" >&2; exit 1; }
+dirs=("${@%/...}")
+for dir in "${dirs[@]}"; do
+  [ -d "$dir" ] || { echo "hack/lint.sh: $dir is no directory: name one from the repository's root, such as gateway/egress" >&2; exit 2; }
+done
+hack/build.sh --lint
+
+added=$(git diff --name-only --find-renames --diff-filter=A "$base" -- "${dirs[@]}" && git ls-files --others --exclude-standard -- "${dirs[@]}")
+declare -A files=() # by module, relative to it
+while read -r file; do
+  [[ $file == *.go && $file != */testdata/* ]] || continue
+  ! grep -qE '^//go:build (tools|ignore)$' "$file" || continue
+  module=$(dirname "$file")
+  until [ -f "$module/go.mod" ]; do module=$(dirname "$module"); done
+  files[$module]+=" ${file#"$module"/}"
+done <<<"$added"
+
+patch=$(mktemp)
+trap 'rm -f "$patch"' EXIT
+status=0
+for module in "${!files[@]}"; do
+  cd "$root/$module"
+  read -ra new <<<"${files[$module]}"
+  mapfile -t packages < <(dirname "${new[@]/#/./}" | sort -u)
+  # Negated tags and those that the toolchain sets are left out.
+  tags=$(sed -n 's|^//go:build ||p' "${new[@]}" | tr -cs '[:alnum:]_.!' '\n' | sed -E '/^(!.*|race|cgo|unix|linux|darwin|windows|amd64|arm64|go1\..*|)$/d' | sort -u | paste -sd ,)
+  for file in "${new[@]}"; do git diff --no-index --no-color --no-ext-diff --src-prefix=a/ --dst-prefix=b/ /dev/null "$file" || [ $? = 1 ]; done >"$patch"
+  echo "golangci-lint in $module: ${#new[@]} new files in ${#packages[@]} packages${tags:+, tags $tags}"
+  "${BIN:-$root/bin}/golangci-lint" run --config "$root/.golangci.yml" --allow-serial-runners --build-tags "$tags" \
+    --new-from-patch "$patch" --whole-files "${packages[@]}" || status=1
+done
+exit $status
