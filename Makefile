@@ -228,10 +228,15 @@ soak: build ## 100,000 connections through two gateways, and nothing is left beh
 	go test -count=1 -v -timeout 24h ./e2e/siege -run '^TestSoakLeavesNothingBehind$$' -args -soak-conns $(or $(CONNS),100000) -soak-for $(or $(FOR),0s) -soak-out "$(CURDIR)/out/soak"
 
 .PHONY: lint
-lint: ## gofmt, go vet, and golangci-lint where it is installed
+lint: prerequisites ## gofmt, go vet, and golangci-lint on the files added since the first release; `hack/lint.sh DIR…` takes some of them
 	@out=$$(gofmt -l $$(git ls-files '*.go')); [ -z "$$out" ] || { echo "not gofmt-ed:"; echo "$$out"; exit 1; }
 	go vet ./...
-	@if command -v golangci-lint >/dev/null; then golangci-lint run; else echo "golangci-lint is not installed: gofmt and go vet only"; fi
+	@hack/lint-test.sh
+	hack/lint.sh
+
+.PHONY: compat
+compat: assets build ## Go API, commands, CRDs, chart values, metrics and stored data of each commit in hack/releases still work; RUN= selects
+	@hack/compat.sh $(if $(RUN),-run '$(RUN)')
 
 .PHONY: packaging
 packaging: prerequisites

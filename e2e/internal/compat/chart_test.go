@@ -1,0 +1,74 @@
+//go:build compat
+
+package compat_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+func TestChartValues(t *testing.T) {
+	eachRelease(t, func(t *testing.T, r release) { report(t, chartBreaks(t, r.tree, today)) })
+}
+
+// chartBreaks are the values that are gone, retyped or narrowed. A newly required value is a
+// break even with a default: `helm upgrade --reuse-values` does not read new defaults.
+func chartBreaks(t *testing.T, was, now string) []string {
+	t.Helper()
+	values := func(tree string) facts {
+		f := facts{}
+		f.addTypes("values", parse(t, read(t, tree, "config/chart/values.yaml")))
+		return f
+	}
+	valuesSchema := func(tree string) schema {
+		s := parse(t, read(t, tree, "config/chart/values.schema.json"))
+		return as[schema](resolve(t, s, as[schema](s["definitions"])))
+	}
+	return append(lost(values(was), values(now)), narrowed("values", valuesSchema(was), valuesSchema(now))...)
+}
+
+func (f facts) addTypes(path string, values map[string]any) {
+	for name, value := range values {
+		f[path+"."+name] = fmt.Sprintf("%T", value)
+		f.addTypes(path+"."+name, as[map[string]any](value))
+	}
+}
+
+// resolve replaces each $ref in v by its definition.
+func resolve(t *testing.T, v any, definitions schema) any {
+	t.Helper()
+	switch v := v.(type) {
+	case []any:
+		for i := range v {
+			v[i] = resolve(t, v[i], definitions)
+		}
+	case schema:
+		if ref, ok := v["$ref"].(string); ok {
+			definition, ok := definitions[strings.TrimPrefix(ref, "#/definitions/")]
+			if !ok {
+				t.Fatalf("values.schema.json refers to %s, which is not among its definitions", ref)
+			}
+			return resolve(t, definition, definitions)
+		}
+		for key := range v {
+			v[key] = resolve(t, v[key], definitions)
+		}
+	}
+	return v
+}
+
+func TestChartBreaksAreCaught(t *testing.T) {
+	with := func(replace ...string) string {
+		r := strings.NewReplacer(replace...)
+		return tree(t, map[string]string{
+			"config/chart/values.yaml":        r.Replace("gateway: {port: 15443}"),
+			"config/chart/values.schema.json": r.Replace(`{"definitions": {"p": {"maximum": 65535}}, "properties": {"gateway": {"properties": {"port": {"$ref": "#/definitions/p"}}}}}`),
+		})
+	}
+	was := with()
+	wantBreaks(t, chartBreaks(t, was, with("port: 15443", "port: 443, dns: true")))
+	wantBreaks(t, chartBreaks(t, was, with("port:", "listen:")), "values.gateway.port is gone")
+	wantBreaks(t, chartBreaks(t, was, with("15443", "https")), "values.gateway.port was")
+	wantBreaks(t, chartBreaks(t, was, with("65535", "32767")), "values.gateway.port: maximum")
+}

@@ -1,0 +1,81 @@
+//go:build compat
+
+package compat_test
+
+import (
+	"maps"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/spf13/cobra"
+)
+
+func TestCommandsAndFlags(t *testing.T) {
+	eachRelease(t, func(t *testing.T, r release) {
+		binaries, err := os.ReadDir(filepath.Join(r.tree, "cmd"))
+		must(t, err)
+		names := []string{"causeway-demo"}
+		for _, b := range binaries {
+			names = append(names, b.Name())
+		}
+		for _, name := range names {
+			of := func(tree string) facts {
+				return commandFacts([]string{name}, func(command []string) string {
+					// The standard library's flag package writes its help to standard error.
+					return run(t, tree, "sh", slices.Concat([]string{"-c", `"$@" --help 2>&1`, "sh", "bin/" + name}, command[1:])...)
+				})
+			}
+			report(t, lost(of(r.tree), of(today)))
+		}
+	})
+}
+
+var (
+	commandList = regexp.MustCompile(`(?s)\nAvailable Commands:\n(.*?)\n\n`)
+	flagList    = regexp.MustCompile(`(?s)(?:\nFlags:|^Usage of \S+)\n.*|\nGlobal Flags:\n.*`)
+	// flagLine matches "  -o, --output string   …" and "  -out string".
+	flagLine = regexp.MustCompile(`(?m)^ {2,6}(?:(-\w), )?(--?[\w-]+)(?: (\S+))?`)
+)
+
+// commandFacts are a command, its flags with their types and shorthands, and the same of
+// every command below it, as their help texts give them.
+func commandFacts(command []string, help func(command []string) string) facts {
+	name, text := strings.Join(command, " "), help(command)
+	f := facts{name: "command"}
+	for _, m := range flagLine.FindAllStringSubmatch(flagList.FindString(text), -1) {
+		f[name+" "+m[2]] = m[3]
+		if m[1] != "" {
+			f[name+" "+m[1]] = m[2]
+		}
+	}
+	if list := commandList.FindStringSubmatch(text); list != nil {
+		for line := range strings.Lines(list[1]) {
+			maps.Copy(f, commandFacts(append(slices.Clone(command), strings.Fields(line)[0]), help))
+		}
+	}
+	return f
+}
+
+func TestCommandBreaksAreCaught(t *testing.T) {
+	of := func(subcommand string, flags func(*cobra.Command)) facts {
+		return commandFacts([]string{"ctl"}, func(command []string) string {
+			var out strings.Builder
+			root, sub := &cobra.Command{Use: "ctl"}, &cobra.Command{Use: subcommand, Run: func(*cobra.Command, []string) {}}
+			flags(sub)
+			root.AddCommand(sub)
+			root.SetOut(&out)
+			root.SetArgs(append(slices.Clone(command[1:]), "--help"))
+			must(t, root.Execute())
+			return out.String()
+		})
+	}
+	output := func(c *cobra.Command) { c.Flags().StringP("output", "o", "", "the format") }
+	was := of("get", output)
+	wantBreaks(t, lost(was, of("get", func(c *cobra.Command) { output(c); c.Flags().Bool("watch", false, "go on") })))
+	wantBreaks(t, lost(was, of("get", func(c *cobra.Command) { c.Flags().Int("output", 0, "") })), `ctl get --output was "string", is "int"`, "ctl get -o is gone")
+	wantBreaks(t, lost(was, of("show", output)), "ctl get is gone", "--help is gone", "--output is gone", "-h is gone", "-o is gone")
+}

@@ -1,0 +1,24 @@
+//go:build compat && record
+
+package compat_test
+
+import (
+	"encoding/json"
+	"flag"
+	"os"
+	"path/filepath"
+	"testing"
+)
+
+var describe = flag.String("describe", "", "directory of freshly recorded data; `hack/compat.sh record` gives it")
+
+// TestDescribe runs in the tree of a release, and writes down what that reads from its own data.
+func TestDescribe(t *testing.T) {
+	dir := unpacked(t, *describe)
+	for _, s := range storedData() {
+		text, err := json.MarshalIndent(s.open(t, dir), "", " ")
+		must(t, err)
+		must(t, os.WriteFile(filepath.Join(*describe, s.name+".facts.json"), append(text, '\n'), 0o600))
+		t.Logf("%s: %d facts", s.name, len(s.expected(t, *describe)))
+	}
+}

@@ -1,0 +1,12 @@
+// Package compat checks this tree against each commit in hack/releases: programs that
+// worked with a release keep working, and the data that it stored opens whole.
+//
+// It holds only tests, behind the build tag "compat"; `make compat` prepares and runs them.
+// hack/compat.sh unpacks and builds the releases, and e2e/mesh/record_test.go makes a release
+// write its data. Wire formats are left to the fixtures beside each protocol.
+//
+// Invariants:
+//  1. An addition passes; whatever is removed, changed or narrowed fails.
+//  2. A check that finds nothing to compare in a release fails.
+//  3. What lies in testdata was written by the release that it is named after, and is never edited.
+package compat

@@ -1,0 +1,46 @@
+#!/usr/bin/env bash
+# Checks this tree against each commit in hack/releases; e2e/internal/compat has the checks. Run it by `make compat`.
+#   hack/compat.sh [go test flags]
+#   hack/compat.sh record COMMIT   lets that release write its data into e2e/internal/compat/testdata; needs `make assets`
+set -euo pipefail
+cd "$(dirname "${BASH_SOURCE[0]}")/.."
+root=$PWD
+checks=e2e/internal/compat
+
+# unpack COMMIT: its tree in bin/releases/COMMIT, with its commands built. A second run builds nothing.
+unpack() {
+  local tree=bin/releases/$1
+  [ ! -f "$tree/.built" ] || return 0
+  git cat-file -e "$1^{commit}" 2>/dev/null || { echo "hack/releases names $1, which this clone does not have: run git fetch --unshallow" >&2; exit 1; }
+  rm -rf "$tree"
+  mkdir -p "$tree"
+  git archive "$1" | tar -x -C "$tree"
+  make --no-print-directory -C "$tree" build VERSION="${1:0:7}" COMMIT="${1:0:7}"
+  touch "$tree/.built"
+}
+
+# record COMMIT: the release's binaries write the data, then its packages say what they read from it.
+record() {
+  local commit data
+  commit=$(git rev-parse --verify "$1^{commit}")
+  data=$root/$checks/testdata/${commit:0:7}
+  [ ! -e "$data" ] || { echo "$data exists, and a release's data is never replaced: if an attempt failed, remove what it left" >&2; exit 1; }
+  unpack "$commit"
+  cp --parents e2e/mesh/record_test.go $checks/*.go "bin/releases/$commit"
+  cd "bin/releases/$commit"
+  for part in etcd kube-apiserver kube-controller-manager cert-manager-controller kubectl crds; do
+    [ ! -e "$root/bin/$part" ] || ln -sfn "$root/bin/$part" "bin/$part"
+  done
+  go test -tags record -count=1 -v -timeout 20m ./e2e/mesh -run '^TestRecord$' -args -record "$data"
+  go test -tags compat,record -count=1 -v ./$checks -run '^TestDescribe$' -args -describe "$data"
+}
+
+if [ "${1:-}" = record ]; then
+  record "${2:?give the commit: hack/compat.sh record COMMIT}"
+  exit
+fi
+hack/build.sh --apidiff
+for commit in $(<hack/releases); do unpack "$commit"; done
+# The checks read metrics from the docs; these tests hold the docs to what the binaries register.
+go test ./cmd/causeway-operator ./cmd/causeway-gateway -run '^TestPageOfMetrics'
+go test -tags compat -count=1 -timeout 15m ./$checks "$@"
