@@ -9,11 +9,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/go-logr/logr"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/log"
 
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
 )
@@ -37,6 +39,7 @@ func TestCustomResources(t *testing.T) {
 
 func apiServer(t *testing.T) client.Client {
 	t.Helper()
+	log.SetLogger(logr.Discard()) // without one, controller-runtime prints a stack trace
 	s, err := controllertest.Start(controllertest.Causeway, controllertest.MCS)
 	must(t, err)
 	t.Cleanup(func() { must(t, s.Stop()) })
