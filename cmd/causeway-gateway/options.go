@@ -59,7 +59,7 @@ func (o *options) bind(f *pflag.FlagSet) {
 	f.StringVar(&o.listen, "listen", o.listen, "the one port for other clusters")
 	f.StringVar(&o.advertise, "advertise", o.advertise, "host:port at which other clusters reach it, a host name allowed (CAUSEWAY_ADVERTISE); empty: --local-address and the port of --listen")
 	f.StringVar(&o.local, "local-address", o.local, "address on which egress ports listen (POD_IP)")
-	f.StringSliceVar(&o.podIPs, "pod-ips", nil, "the pod's addresses (status.podIPs), comma-separated, at most one of each IP family: egress ports also listen on the one whose family is not that of --local-address")
+	f.StringSliceVar(&o.podIPs, "pod-ips", strings.FieldsFunc(os.Getenv("POD_IPS"), func(r rune) bool { return r == ',' }), "the pod's addresses (default $POD_IPS), comma-separated, at most one of each IP family: egress ports also listen on the one whose family is not that of --local-address")
 	f.StringSliceVar(&o.operators, "operators", o.operators, "route feeds of this cluster's operators, host:port each; a name may stand for several")
 	f.StringVar(&o.identityDir, "identity-dir", o.identityDir, "directory with tls.crt, tls.key and ca.crt, as a Secret is mounted")
 	f.StringVar(&o.adminAddress, "admin-address", o.adminAddress, "health, metrics and configuration (plain HTTP, read only)")

@@ -62,7 +62,6 @@ spec:
           args:
             - --listen=:15443
             - --local-address=$(POD_IP)
-            - --pod-ips=$(POD_IPS)
             - --instance=$(POD_NAME)
             - --identity-dir=/var/run/causeway/identity
             - --admin-address=:8081
