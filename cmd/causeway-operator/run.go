@@ -195,7 +195,7 @@ func restConfig(kubeconfig string) (*rest.Config, error) {
 		return nil, fmt.Errorf("finding the cluster's API server (--kubeconfig %q): %w", kubeconfig, err)
 	}
 	config.QPS, config.Burst = 100, 100 // for each kind; a new import is three writes of its ServiceImport
-	config.Timeout = 0 // watches last; requests have their own deadlines
+	config.Timeout = 0                  // watches last; requests have their own deadlines
 	config.UserAgent = "causeway-operator"
 	return config, nil
 }
