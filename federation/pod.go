@@ -33,6 +33,8 @@ type Pod struct {
 	// Addresses are the pod's own: at least one, and at most one of each IP family.
 	Addresses []netip.Addr
 	Ready     bool
+	// Undialable: its cluster's gateways have none of its IP families.
+	Undialable bool
 }
 
 // Name is the pod's hostname or, as in cluster DNS, its first address with dashes.
@@ -57,7 +59,7 @@ type PodSet struct {
 // Equal says whether two sets differ in nothing.
 func (s PodSet) Equal(o PodSet) bool {
 	return slices.Equal(s.Ports, o.Ports) && slices.EqualFunc(s.Pods, o.Pods, func(a, b Pod) bool {
-		return a.Hostname == b.Hostname && a.Ready == b.Ready && slices.Equal(a.Addresses, b.Addresses)
+		return a.Hostname == b.Hostname && a.Ready == b.Ready && a.Undialable == b.Undialable && slices.Equal(a.Addresses, b.Addresses)
 	})
 }
 

@@ -9,7 +9,8 @@
 //
 // Invariants:
 //  1. Ports of all protocols are published; a condition names those that are not carried.
-//  2. An endpoint is ready only if its slice says ready and not terminating.
+//  2. An endpoint is ready only if its slice says ready and not terminating, or the Service
+//     has publishNotReadyAddresses.
 //     Those that are wanted include pods without a node, and none that terminates.
 //  3. The lowest Order decides a conflict; every export with a conflict names the other cluster.
 //  4. An annotation that cannot be read changes nothing but the status; one on residency

@@ -45,11 +45,12 @@ func (c *Controller) endpoints(ctx context.Context, name federation.ServiceName,
 	out.unsupported.add(api.ReasonUnreachableEndpoints, faults...)
 	if headless(service) {
 		var omitted int
-		if out.pods, omitted = podSets(service, slices.Items); omitted > 0 {
+		if out.pods, omitted = podSets(service, slices.Items, families); omitted > 0 {
 			out.unsupported.add(api.ReasonTooManyPods, fmt.Sprintf("%d pods have no name in imports: a cluster publishes at most %d for a headless Service; "+
 				"split it, or give it a cluster IP", omitted, federation.MaxExportPods))
 		}
 	}
+	out.unsupported.add(api.ReasonUnreachableEndpoints, portless(service, out.pods)...)
 	ports := collect(service, usable)
 	exported, _ := splitPorts(service)
 	for _, port := range exported {
@@ -85,7 +86,7 @@ func collect(service *corev1.Service, list []discoveryv1.EndpointSlice) map[uint
 			if seen[number] == nil {
 				seen[number] = map[string]endpoint{}
 			}
-			addAll(seen[number], list[i].Endpoints, *p.Port)
+			addAll(seen[number], list[i].Endpoints, *p.Port, service.Spec.PublishNotReadyAddresses)
 		}
 	}
 	for number, addresses := range seen {
@@ -163,7 +164,8 @@ func servicePort(byName map[string]uint16, p discoveryv1.EndpointPort) (uint16, 
 	return number, ok
 }
 
-func addAll(addresses map[string]endpoint, endpoints []discoveryv1.Endpoint, port int32) {
+// addAll adds a slice's endpoints. With publishNotReady those that terminate stay ready, as for kube-proxy.
+func addAll(addresses map[string]endpoint, endpoints []discoveryv1.Endpoint, port int32, publishNotReady bool) {
 	for _, e := range endpoints {
 		if len(e.Addresses) == 0 {
 			continue
@@ -171,7 +173,7 @@ func addAll(addresses map[string]endpoint, endpoints []discoveryv1.Endpoint, por
 		// The API says: an endpoint's addresses are interchangeable, use the first.
 		address := net.JoinHostPort(e.Addresses[0], strconv.Itoa(int(port)))
 		one := addresses[address]
-		if ready := ptr.Deref(e.Conditions.Ready, true); terminating(e.Conditions) {
+		if ready := ptr.Deref(e.Conditions.Ready, true); terminating(e.Conditions) && !publishNotReady {
 			one.lingers = one.lingers || ptr.Deref(e.Conditions.Serving, ready)
 		} else {
 			one.wanted, one.ready = true, one.ready || ready

@@ -2,6 +2,7 @@ package export
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"math"
 	"net/netip"
@@ -22,7 +23,8 @@ type listedPod struct {
 }
 
 // podSets are the pods of a headless Service, ready or not, and how many more there are than may be published.
-func podSets(service *corev1.Service, list []discoveryv1.EndpointSlice) (sets []federation.PodSet, omitted int) {
+// families are the gateways'; nil is unknown.
+func podSets(service *corev1.Service, list []discoveryv1.EndpointSlice, families []federation.IPFamily) (sets []federation.PodSet, omitted int) {
 	pods := listedPods(service, list)
 	// Of pods with one hostname, the most useful keeps it; the others are named by their addresses.
 	slices.SortFunc(pods, func(a, b listedPod) int {
@@ -42,6 +44,7 @@ func podSets(service *corev1.Service, list []discoveryv1.EndpointSlice) (sets []
 	omitted = max(0, len(names)-federation.MaxExportPods)
 	for _, name := range names[:len(names)-omitted] {
 		p := byName[name]
+		p.Undialable = !dialAddress(p.Pod, families).IsValid()
 		i := slices.IndexFunc(sets, func(s federation.PodSet) bool { return slices.Equal(s.Ports, p.ports) })
 		if i < 0 {
 			i, sets = len(sets), append(sets, federation.PodSet{Ports: p.ports})
@@ -84,19 +87,22 @@ func listedPods(service *corev1.Service, list []discoveryv1.EndpointSlice) []lis
 			}
 			p, seen := pods[id]
 			if !seen {
-				p = listedPod{ports: ports, terminating: terminating(e.Conditions)}
+				p = listedPod{terminating: terminating(e.Conditions)}
 				p.Hostname, p.Ready = ptr.Deref(e.Hostname, ""), ptr.Deref(e.Conditions.Ready, true)
 			}
 			if !slices.ContainsFunc(p.Addresses, func(a netip.Addr) bool { return a.Is4() == address.Is4() }) {
 				p.Addresses = append(p.Addresses, address)
 			}
+			p.ports = append(p.ports, ports...) // a selectorless Service may have a slice for each port
+			slices.SortStableFunc(p.ports, func(a, b federation.ExportedPort) int { return cmp.Compare(a.Name, b.Name) })
+			p.ports = slices.CompactFunc(p.ports, func(a, b federation.ExportedPort) bool { return a.Name == b.Name })
 			pods[id] = p
 		}
 	}
 	return slices.Collect(maps.Values(pods))
 }
 
-// slicePorts are the ports that a slice's endpoints listen on, by name.
+// slicePorts are the ports that a slice's endpoints listen on.
 func slicePorts(slice discoveryv1.EndpointSlice) (out []federation.ExportedPort) {
 	for _, p := range slice.Ports {
 		if number := ptr.Deref(p.Port, 0); number > 0 && number <= math.MaxUint16 {
@@ -106,7 +112,6 @@ func slicePorts(slice discoveryv1.EndpointSlice) (out []federation.ExportedPort)
 			})
 		}
 	}
-	slices.SortFunc(out, func(a, b federation.ExportedPort) int { return cmp.Compare(a.Name, b.Name) })
 	return out
 }
 
@@ -117,15 +122,35 @@ func podAddresses(sets []federation.PodSet, portName string, families []federati
 	for _, set := range sets {
 		port := slices.IndexFunc(set.Ports, func(p federation.ExportedPort) bool { return p.Name == portName && p.Protocol == federation.TCP })
 		for _, pod := range set.Pods {
-			address := slices.IndexFunc(pod.Addresses, func(a netip.Addr) bool { return families == nil || slices.Contains(families, federation.FamilyOf(a)) })
-			if port < 0 || address < 0 {
+			if port < 0 || pod.Undialable {
 				continue
 			}
 			if out == nil {
 				out = map[string]string{}
 			}
-			out[pod.Name()] = netip.AddrPortFrom(pod.Addresses[address], set.Ports[port].Port).String()
+			out[pod.Name()] = netip.AddrPortFrom(dialAddress(pod, families), set.Ports[port].Port).String()
 		}
 	}
 	return out
+}
+
+// dialAddress is the pod's first address of a family that gateways have; the zero value is none.
+func dialAddress(pod federation.Pod, families []federation.IPFamily) netip.Addr {
+	for _, address := range pod.Addresses {
+		if families == nil || slices.Contains(families, federation.FamilyOf(address)) {
+			return address
+		}
+	}
+	return netip.Addr{}
+}
+
+// portless names a pod of each set that has none of the Service's ports.
+func portless(service *corev1.Service, sets []federation.PodSet) (faults []string) {
+	for _, set := range sets {
+		if len(set.Ports) == 0 && len(service.Spec.Ports) > 0 {
+			faults = append(faults, fmt.Sprintf("%d pods, such as %s, declare no container port that a targetPort names, so gateways cannot reach them: declare it, or use a number",
+				len(set.Pods), set.Pods[0].Name()))
+		}
+	}
+	return faults
 }

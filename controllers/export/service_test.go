@@ -210,3 +210,30 @@ func TestNodePortAndLoadBalancerAreExportedLikeClusterIP(t *testing.T) {
 		}
 	}
 }
+
+func TestPublishNotReadyAddressesKeepsTerminatingEndpointsReady(t *testing.T) {
+	r, f := exported(t, func(spec *corev1.ServiceSpec) { spec.PublishNotReadyAddresses = true })
+	published := discoveryv1.EndpointConditions{Ready: ptr.To(true), Serving: ptr.To(false), Terminating: ptr.To(true)}
+	r.list(discoveryv1.AddressTypeIPv4, at("10.0.0.1", published), at("10.0.0.2", isReady))
+	r.reconcile()
+	if got := f.endpoints[r.name][80].Ready; len(got) != 2 {
+		t.Errorf("ready are %v", got)
+	}
+}
+
+func TestPodHasThePortsOfAllItsSlicesAndIsMarkedIfGatewaysCannotDialIt(t *testing.T) {
+	slice := func(address string, ports ...discoveryv1.EndpointPort) discoveryv1.EndpointSlice {
+		return discoveryv1.EndpointSlice{Endpoints: []discoveryv1.Endpoint{at(address, isReady)}, Ports: ports}
+	}
+	client, peer := discoveryv1.EndpointPort{Name: ptr.To("client"), Port: ptr.To[int32](1)}, discoveryv1.EndpointPort{Name: ptr.To("peer"), Port: ptr.To[int32](2)}
+	service := &corev1.Service{Spec: ports(tcp("client", 1), tcp("peer", 2))}
+	sets, _ := podSets(service, []discoveryv1.EndpointSlice{
+		slice("10.0.0.1", peer), slice("10.0.0.1", client), slice("10.0.0.2"), slice("fd00::1", client, peer),
+	}, []federation.IPFamily{federation.IPv4})
+	if len(sets) != 2 || len(sets[0].Ports) != 2 || len(sets[0].Pods) != 2 || sets[0].Pods[0].Undialable || !sets[0].Pods[1].Undialable {
+		t.Fatalf("sets: %+v", sets)
+	}
+	if faults := portless(service, sets); len(faults) != 1 || !strings.Contains(faults[0], "10-0-0-2") {
+		t.Errorf("faults: %q", faults)
+	}
+}

@@ -141,8 +141,12 @@ func (c *Controller) lead(ctx context.Context, req ctrl.Request, have *mcs.Servi
 	case have != nil && !have.DeletionTimestamp.IsZero():
 		return ctrl.Result{}, nil
 	case have == nil:
-		if ok, err := c.namespace(ctx, name.Namespace); !ok {
+		ok, err := c.namespace(ctx, name.Namespace)
+		if err != nil {
 			return ctrl.Result{}, err
+		}
+		if !ok { // it may have gone with its namespace
+			return ctrl.Result{}, c.remove(ctx, name, nil)
 		}
 	}
 	return c.ensure(ctx, view, name, merged, have)

@@ -203,6 +203,16 @@ func (c *Controller) gatewaySlices(ctx context.Context, service *corev1.Service)
 // dropDerived deletes a derived Service and its slices, as far as they exist and are ours.
 func (c *Controller) dropDerived(ctx context.Context, namespace, name string) error {
 	service := &corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name}}
+	if err := c.dropGatewaySlices(ctx, service); err != nil {
+		return err
+	}
+	if err := c.client.Get(ctx, client.ObjectKeyFromObject(service), service); err != nil || !managed(service) {
+		return client.IgnoreNotFound(err)
+	}
+	return c.discard(ctx, service)
+}
+
+func (c *Controller) dropGatewaySlices(ctx context.Context, service *corev1.Service) error {
 	list, err := c.gatewaySlices(ctx, service)
 	if err != nil {
 		return err
@@ -212,10 +222,7 @@ func (c *Controller) dropDerived(ctx context.Context, namespace, name string) er
 			return err
 		}
 	}
-	if err := c.client.Get(ctx, client.ObjectKeyFromObject(service), service); err != nil || !managed(service) {
-		return client.IgnoreNotFound(err)
-	}
-	return c.discard(ctx, service)
+	return nil
 }
 
 func gatewaySliceMeta(namespace, service string, family discoveryv1.AddressType) metav1.ObjectMeta {

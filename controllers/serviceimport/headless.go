@@ -105,6 +105,9 @@ func importedPods(view *engine.View, name federation.ServiceName, m merged) []im
 			carried := set.CarriedPorts(&export)
 			for _, p := range set.Pods {
 				pod := importedPod{id: federation.PodID{Cluster: export.Cluster, Name: p.Name()}, hostname: p.Hostname, ready: p.Ready, ports: set.Ports, carried: carried}
+				if p.Undialable {
+					pod.carried = nil
+				}
 				for _, address := range p.Addresses {
 					pod.addresses = append(pod.addresses, address.String())
 				}

@@ -118,7 +118,7 @@ func TestEachPodHasAnAddressThatLeadsToItsOwnEgressPort(t *testing.T) {
 		}
 		egress[r.podPort(id)] = true
 	}
-	if len(egress) != 2 {
+	if !egress[api.EgressPortMax] || !egress[api.EgressPortMax-1] {
 		t.Errorf("egress ports: %v", egress)
 	}
 }
@@ -129,6 +129,12 @@ func TestPodKeepsItsAddressOverItsRestartAndTheOperators(t *testing.T) {
 	port := r.podPort(eastDB)
 	r.lists(0)
 	r.wantNames("db-0.us-west")
+	for _, s := range r.services() {
+		slice := &discoveryv1.EndpointSlice{ObjectMeta: gatewaySliceMeta(s.Namespace, s.Name, discoveryv1.AddressTypeIPv4)}
+		if leads := controllertest.Exists(t, kube, slice); leads == (podOf(&s) == eastDB) {
+			t.Errorf("the address of %s leads to the gateways: %t", podOf(&s), leads)
+		}
+	}
 	r.restart()
 	r.at = r.at.Add(podRetention - time.Minute)
 	r.reconcile()
@@ -238,5 +244,40 @@ func TestStandbyFollowsThePortsOfPods(t *testing.T) {
 	r.reconcile()
 	if standby.reconcile(); standby.podPort(eastDB) != 0 || r.podPort(eastDB) != 0 {
 		t.Errorf("without the import the standby has %v, the leader %v", standby.fake.pods, r.fake.pods)
+	}
+}
+
+func TestImportWithoutAReachablePodIsNotReady(t *testing.T) {
+	r := newHeadless(t)
+	undialable := pod("db-0", "fd00::5")
+	undialable.Undialable = true
+	r.lists(0, undialable)
+	r.lists(1)
+	r.wantNames("")
+	r.want(metav1.ConditionFalse, string(mcs.ServiceImportReasonPending), "lists a pod that can be reached")
+	r.fake.view.FlatPodNetwork = true
+	r.wantNames("db-0.us-east")
+	r.lists(0)
+	r.want(metav1.ConditionFalse, string(mcs.ServiceImportReasonPending), "lists a pod that can be reached")
+}
+
+func TestPodStaysInDNSWhenAnUpdateOfItsServiceIsRefused(t *testing.T) {
+	r := newHeadless(t)
+	r.reconcile()
+	r.oldest().Pods[0].Ports = append(r.oldest().Pods[0].Ports, federation.ExportedPort{Name: "Not a name", Port: 9, Protocol: federation.UDP})
+	var out outcome
+	pods := importedPods(&r.fake.view, r.name, merged{})
+	if err := r.writePodServices(t.Context(), &r.fake.view, r.get(), merged{}, pods, &out); err != nil || out.refused == "" || len(pods[0].addresses) != 1 {
+		t.Errorf("the pod has the addresses %v; refused: %q; %v", pods[0].addresses, out.refused, err)
+	}
+}
+
+func TestPortsGoWithTheNamespace(t *testing.T) {
+	r := newHeadless(t)
+	r.reconcile()
+	controllertest.Delete(t, kube, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: r.name.Namespace}})
+	controllertest.Delete(t, kube, r.get())
+	if r.reconcile(); r.podPort(eastDB) != 0 {
+		t.Errorf("gateways still listen on %v", r.fake.pods)
 	}
 }

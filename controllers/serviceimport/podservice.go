@@ -42,6 +42,7 @@ func (c *Controller) writePodServices(ctx context.Context, view *engine.View, i 
 		}
 		pod.hostname = pod.id.Name // DNS would name it by the address of its Service, which differs between clusters
 	}
+	out.idle = len(listed) == 0
 	return c.retirePodServices(ctx, nameOf(i), listed)
 }
 
@@ -56,11 +57,13 @@ func (c *Controller) writePodService(ctx context.Context, view *engine.View, i *
 	d := podService(who, pod, egress)
 	d.dualStack = dualStack(view, m)
 	service, err := c.writeService(ctx, i, d)
+	if service != nil { // a Service whose update is refused still has its address
+		pod.addresses = service.Spec.ClusterIPs
+	}
 	if err != nil {
 		return err
 	}
 	c.ports.confirm(who) // only now: the annotation is written
-	pod.addresses = service.Spec.ClusterIPs
 	return c.writeSlices(ctx, view, i, service, d, out)
 }
 
@@ -100,9 +103,7 @@ func (c *Controller) retirePodServices(ctx context.Context, name federation.Serv
 		if s.Annotations[api.AnnotationPodHostname] == "true" && now.Sub(since) < podRetention && retained < maxRetainedPods {
 			retained++
 			listed[podOf(s)] = true
-			want := s.DeepCopy()
-			metav1.SetMetaDataAnnotation(&want.ObjectMeta, api.AnnotationPodAbsentSince, since.UTC().Format(time.RFC3339))
-			err = c.patch(ctx, s, want)
+			err = c.retain(ctx, s, since)
 		} else {
 			err = c.dropDerived(ctx, s.Namespace, s.Name)
 		}
@@ -112,6 +113,16 @@ func (c *Controller) retirePodServices(ctx context.Context, name federation.Serv
 	}
 	c.ports.releasePods(name, listed)
 	return nil
+}
+
+// retain keeps an absent pod's address, and lets it lead nowhere: nobody updates its slices meanwhile.
+func (c *Controller) retain(ctx context.Context, s *corev1.Service, since time.Time) error {
+	if err := c.dropGatewaySlices(ctx, s); err != nil {
+		return err
+	}
+	want := s.DeepCopy()
+	metav1.SetMetaDataAnnotation(&want.ObjectMeta, api.AnnotationPodAbsentSince, since.UTC().Format(time.RFC3339))
+	return c.patch(ctx, s, want)
 }
 
 // absentSince is now for a pod that has only just been missed.

@@ -35,7 +35,10 @@ type allotment struct {
 	taken map[uint16]struct{}
 	pods  map[federation.ServiceName]map[federation.PodID]bool // that have lots
 	next  uint16                                               // where the search begins: freed ports are reused late
-	news  bool                                                 // what is written has changed since it was last asked for
+	// nextPod is where the search for a pod's port begins. It goes downward: after a rollback, an
+	// operator that does not know pods' ports gives out the low ones first.
+	nextPod uint16
+	news    bool // what is written has changed since it was last asked for
 }
 
 // lot is one service port's share.
@@ -50,7 +53,7 @@ func newAllotment() *allotment {
 		lots:  map[owner]map[uint16]lot{},
 		taken: map[uint16]struct{}{},
 		pods:  map[federation.ServiceName]map[federation.PodID]bool{},
-		next:  api.EgressPortMin, news: true,
+		next:  api.EgressPortMin, nextPod: api.EgressPortMax, news: true,
 	}
 }
 
@@ -85,7 +88,7 @@ func (a *allotment) allot(name owner, wanted map[uint16]string) (got map[uint16]
 	for _, number := range slices.Sorted(maps.Keys(wanted)) {
 		one, has := a.lots[name][number]
 		if !has {
-			free, found := a.search()
+			free, found := a.search(name)
 			if !found {
 				err = errExhausted
 				continue
@@ -186,22 +189,22 @@ func (a *allotment) keep(name owner, wanted map[uint16]string) {
 	}
 }
 
-func (a *allotment) search() (uint16, bool) {
+func (a *allotment) search(name owner) (uint16, bool) {
 	const size = api.EgressPortMax - api.EgressPortMin + 1
 	if len(a.taken) >= size {
 		return 0, false
 	}
-	for i := range size {
-		port := uint16(api.EgressPortMin + (int(a.next)-api.EgressPortMin+i)%size)
+	next, step := &a.next, uint16(1)
+	if name.isPod() {
+		next, step = &a.nextPod, size-1
+	}
+	for {
+		port := *next
+		*next = api.EgressPortMin + (port-api.EgressPortMin+step)%size
 		if _, is := a.taken[port]; !is {
-			a.next = port + 1
-			if a.next > api.EgressPortMax {
-				a.next = api.EgressPortMin
-			}
 			return port, true
 		}
 	}
-	return 0, false
 }
 
 // format writes the annotation: "80=20001,443=20002", by service port.

@@ -28,7 +28,7 @@ type outcome struct {
 	slices   bool
 	refused  string // what the API server said to a write
 	noFamily bool   // no gateway has an address of its Service's IP families
-	// idle: it has no pod that a gateway would be needed for.
+	// idle: it is headless, and has no pod that could be reached.
 	idle      bool
 	endpoints int
 	away      time.Time // since when no gateway takes clients; zero is that one does
@@ -82,9 +82,9 @@ func setStatus(i *mcs.ServiceImport, m merged, o outcome) {
 		condition.False(list, ready, api.ReasonWriteRefused, "the API server refuses an object that the import needs; raise the quota or change the rule, and it is created within 10 s: "+o.refused, i.Generation)
 	case o.forbidden:
 		condition.False(list, ready, api.ReasonResidencyForbids, "a residency keeps this cluster from every cluster that exports the service: see the policies of the namespace and the annotations of the exports", i.Generation)
-	case o.direct:
+	case o.direct && !o.idle:
 		condition.True(list, ready, string(mcs.ServiceImportReasonReady), "clients reach the pods at their own addresses (podNetwork: Flat)", i.Generation)
-	case len(uncarried) == len(m.ports):
+	case !o.direct && len(uncarried) == len(m.ports):
 		condition.False(list, ready, api.ReasonUnsupportedProtocol, "the service has no TCP port, and gateways carry only the TCP ports that a Service lists: add them to the exported Service", i.Generation)
 	case o.noFamily:
 		condition.False(list, ready, string(mcs.ServiceImportReasonIPFamilyNotSupported), "no gateway's pod has an address of the IP family of the import's cluster IP: give the gateways one", i.Generation)
@@ -93,7 +93,9 @@ func setStatus(i *mcs.ServiceImport, m merged, o outcome) {
 	case len(o.failed) > 0:
 		condition.False(list, ready, api.ReasonEgressPortUnavailable, "free the port there, or delete the annotation "+api.AnnotationEgressPorts+" to get another: "+strings.Join(o.failed, "; "), i.Generation)
 	case o.idle:
-		condition.False(list, ready, string(mcs.ServiceImportReasonPending), "no exporting cluster lists a pod: look at the exported Service's endpoints and the version of the operator there", i.Generation)
+		condition.False(list, ready, string(mcs.ServiceImportReasonPending), "no exporting cluster lists a pod that can be reached: look at the exported Service's endpoints, the conditions of its export, and the version of the operator there", i.Generation)
+	case o.endpoints == 0 && m.headless:
+		condition.False(list, ready, string(mcs.ServiceImportReasonPending), "waits for a gateway of this cluster that routes to pods: none is connected to the operator, or they need an upgrade", i.Generation)
 	case o.endpoints == 0:
 		condition.False(list, ready, string(mcs.ServiceImportReasonPending), "waits for a gateway of this cluster to connect to the operator", i.Generation)
 	case !o.away.IsZero():

@@ -47,6 +47,9 @@ func (m *healthMetrics) Collect(ch chan<- prometheus.Metric) {
 			}
 		}
 		send(m.ready, float64(h.Ready))
+		if h.Ready == 0 {
+			h.Capacity = 0 // it would be that of endpoints that terminate
+		}
 		send(m.capacity, float64(h.Capacity))
 		ratio(m.load, h.Load)
 		ratio(m.failures, h.Errors)

@@ -34,9 +34,10 @@ type podSetValue struct {
 }
 
 type podValue struct {
-	Hostname  string   `json:"hostname,omitempty"`
-	Addresses []string `json:"addresses"`
-	Ready     bool     `json:"ready"`
+	Hostname   string   `json:"hostname,omitempty"`
+	Addresses  []string `json:"addresses"`
+	Ready      bool     `json:"ready"`
+	Undialable bool     `json:"undialable,omitempty"`
 }
 
 func serviceToValue(e federation.Export) serviceValue {
@@ -44,7 +45,7 @@ func serviceToValue(e federation.Export) serviceValue {
 	for _, set := range e.Pods {
 		one := podSetValue{Ports: portsToValue(set.Ports)}
 		for _, p := range set.Pods {
-			pod := podValue{Hostname: p.Hostname, Ready: p.Ready}
+			pod := podValue{Hostname: p.Hostname, Ready: p.Ready, Undialable: p.Undialable}
 			for _, address := range p.Addresses {
 				pod.Addresses = append(pod.Addresses, address.String())
 			}
@@ -94,7 +95,7 @@ func readPorts(ports []portValue, protocols ...federation.Protocol) (out []feder
 var dnsLabel = regexp.MustCompile(`^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$`)
 
 func (v podValue) read() (pod federation.Pod, ok bool) {
-	pod = federation.Pod{Hostname: v.Hostname, Ready: v.Ready}
+	pod = federation.Pod{Hostname: v.Hostname, Ready: v.Ready, Undialable: v.Undialable}
 	seen := map[federation.IPFamily]bool{}
 	for _, text := range v.Addresses {
 		address, err := netip.ParseAddr(text)

@@ -34,7 +34,7 @@ func largestExport() federation.Export {
 	x.Pods = []federation.PodSet{{Ports: x.AllPorts()}}
 	for n := range federation.MaxExportPods {
 		x.Pods[0].Pods = append(x.Pods[0].Pods, federation.Pod{
-			Hostname: fmt.Sprintf("%063d", n), Ready: n%2 == 0,
+			Hostname: fmt.Sprintf("%063d", n), Ready: n%2 == 0, Undialable: n%3 == 0,
 			Addresses: []netip.Addr{netip.MustParseAddr("100.100.100.100"), netip.MustParseAddr("fd00:1111:2222:3333:4444:5555:6666:7777")},
 		})
 	}
