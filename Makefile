@@ -122,15 +122,29 @@ kind-prerequisites:
 	@hack/previous.sh --check
 
 # KIND_NODE_IMAGE and KIND_CONFIG go to kind; E2E_EXEC goes before the test, for an engine in a network
-# namespace of its own; E2E_KEEP=1 leaves the clusters up, E2E_REUSE=1 takes those that are.
+# namespace of its own; E2E_KEEP=1 leaves the clusters up, E2E_REUSE=1 takes those that are. docs/e2e-kind-run.md has the rest.
+KIND_SUITE = PATH="$(BIN):$$PATH" E2E_BIN="$(BIN)" E2E_OUT="$(CURDIR)/out/e2e-kind" IMAGE_TAG="$(VERSION)" E2E_CONFORMANCE="$(CONFORMANCE)" \
+  $(E2E_EXEC) "$(BIN)/e2e-kind.test" -test.v -test.timeout 40m $(if $(RUN),-test.run '$(RUN)')
+KINDLAB_SH ?= ../shared/kindlab/kindlab.sh
+
 .PHONY: e2e-kind
-e2e-kind: kind-prerequisites packaging-tools build ## three real kind clusters: install, region loss, rollouts, upgrade, uninstall; RUN= selects
+e2e-kind: kind-prerequisites packaging-tools build $(if $(CONFORMANCE),conformance-suite) ## three real kind clusters: install, names, region loss, rollouts, upgrade, uninstall; RUN= selects
 	@$(MAKE) --no-print-directory images ARCHS=amd64
 	@hack/previous.sh
 	@$(GOBUILD) -o "$(BIN)/e2e-app" ./e2e/app
 	@go test -c -tags e2ekind -o "$(BIN)/e2e-kind.test" ./e2e/kind
-	@cd e2e/kind && PATH="$(BIN):$$PATH" E2E_BIN="$(BIN)" E2E_OUT="$(CURDIR)/out/e2e-kind" IMAGE_TAG="$(VERSION)" \
-	  $(E2E_EXEC) "$(BIN)/e2e-kind.test" -test.v -test.timeout 30m $(if $(RUN),-test.run '$(RUN)')
+	@cd e2e/kind && E2E_KEEP_FAILED=$(RERUN) $(KIND_SUITE) || { [ -n "$(RERUN)" ] && \
+	  echo "once more, from the test that failed" && E2E_RESUME=1 $(KIND_SUITE); }
+
+.PHONY: conformance
+conformance: ## the MCS API's conformance suite on three kind clusters; CONFORMANCE=required leaves out its optional specs
+	@$(MAKE) --no-print-directory e2e-kind CONFORMANCE=$(or $(CONFORMANCE),all) RUN='TestCauseway/(Install|MCSConformance)'
+
+# A kind lab (KINDLAB is set) reaches no registry, and builds stand-ins for the images that the suite would pull.
+.PHONY: conformance-suite
+conformance-suite: kind-prerequisites
+	@cd hack/conformance && CGO_ENABLED=0 go test -c -trimpath -vet=off -o "$(BIN)/conformance.test" .
+	@$(if $(KINDLAB),bash "$(KINDLAB_SH)" toolbox)
 
 .PHONY: fuzz
 fuzz: ## every fuzz target for FUZZTIME each: a time (20s) or a count, such as 10000000x; FUZZ= is one package

@@ -1,6 +1,6 @@
 // Command app is what runs in the pods of the kind tests: a service that says who
-// answers (`app serve`), and an open-loop client that prints a line for each
-// request (`app load`).
+// answers (`app serve`), an open-loop client that prints a line for each
+// request (`app load`), and the small clients of probe.go.
 package main
 
 import (
@@ -33,21 +33,24 @@ func main() {
 
 func run(ctx context.Context, args []string) error {
 	if len(args) == 0 {
-		return errors.New("want serve or load")
+		return errors.New("want serve, load, get, dial, lookup or srv")
 	}
 	switch args[0] {
 	case "serve":
 		return serve(ctx, args[1:])
 	case "load":
 		return drive(ctx, args[1:])
+	case "get", "dial", "lookup", "srv":
+		return probe(ctx, args[0], args[1:])
 	}
-	return fmt.Errorf("%q: want serve or load", args[0])
+	return fmt.Errorf("%q: want serve, load, get, dial, lookup or srv", args[0])
 }
 
 // serve answers as CLUSTER/POD_NAME until ctx ends, then lets requests finish.
 func serve(ctx context.Context, args []string) error {
 	flags := flag.NewFlagSet("serve", flag.ContinueOnError)
 	listen := flags.String("listen", ":8080", "address")
+	linger := flags.Duration("linger", 0, "how long to go on serving after SIGTERM")
 	if err := flags.Parse(args); err != nil {
 		return err
 	}
@@ -56,6 +59,7 @@ func serve(ctx context.Context, args []string) error {
 		Handler: echo.Handler(os.Getenv("CLUSTER") + "/" + os.Getenv("POD_NAME")),
 	}
 	context.AfterFunc(ctx, func() {
+		time.Sleep(*linger)
 		bounded, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 		defer cancel()
 		_ = server.Shutdown(bounded)
@@ -100,6 +104,10 @@ func get(ctx context.Context, client *http.Client, url string) (string, error) {
 	if err != nil {
 		return "", err
 	}
+	return send(client, request)
+}
+
+func send(client *http.Client, request *http.Request) (string, error) {
 	response, err := client.Do(request)
 	if err != nil {
 		return "", err

@@ -22,7 +22,7 @@ type testImage struct {
 func tag(name string) string { return Prefix + "e2e/" + name + ":test" }
 
 // testImages are what runs beside Causeway: the service and its load, an unmodified
-// curl, and cert-manager's controllers as hack/build.sh builds them.
+// curl, and etcd and cert-manager's controllers as hack/build.sh builds them.
 func testImages(ctx context.Context, bin string) ([]testImage, error) {
 	curl, err := exec.LookPath("curl")
 	if err != nil {
@@ -39,6 +39,7 @@ func testImages(ctx context.Context, bin string) ([]testImage, error) {
 	return []testImage{
 		client,
 		{name: "app", files: map[string]string{"/app": filepath.Join(bin, "e2e-app")}, entrypoint: []string{"/app"}, user: "65532"},
+		{name: "etcd", files: map[string]string{"/etcd": filepath.Join(bin, "etcd")}, entrypoint: []string{"/etcd"}, user: "65532"},
 		{name: "cert-manager", files: map[string]string{"/controller": filepath.Join(bin, "cert-manager-controller")}, entrypoint: []string{"/controller"}, user: "65532"},
 	}, nil
 }

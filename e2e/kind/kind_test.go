@@ -19,6 +19,12 @@ import (
 	"github.com/causeway-mesh/causeway/e2e/load"
 )
 
+// The chapters that all later ones need. A resumed run repeats them if the installation is gone.
+const (
+	installChapter = "InstallAsTheGuideSays"
+	exportChapter  = "PodsReachTheFirstRegionByDNSName"
+)
+
 // TestCauseway is one story on three kind clusters; its chapters build on each other.
 func TestCauseway(t *testing.T) {
 	chapters := []struct {
@@ -26,20 +32,40 @@ func TestCauseway(t *testing.T) {
 		play func(*testing.T)
 	}{
 		{"DockerBuildGivesTheSameImages", dockerBuild},
-		{"InstallAsTheGuideSays", install},
-		{"PodsReachTheFirstRegionByDNSName", firstRequest},
+		{installChapter, install},
+		{exportChapter, firstRequest},
 		{"IdleFootprint", footprint},
 		{"RequestsSurviveThePauseOfARegion", loseRegion},
+		{"TheClustersetNameHasAddressAndSRVRecords", clustersetName},
+		{"ANewExportResolvesEverywhereWithinThreeSeconds", newName},
+		{"ClusterLocalResolvesWithoutOurDNS", withoutOurDNS},
+		{"HeadlessPodsAreReachedByName", headlessPods},
+		{"EtcdFormsOneClusterAcrossRegions", etcdAcrossRegions},
+		{"SessionAffinityKeepsAClientOnOnePod", sessionAffinity},
+		{"TheLastPodServesWhileItTerminates", lastPodTerminating},
+		{"AnImportWithoutPodsRefusesConnections", withoutPods},
 		{"RequestsSurviveOperatorRollouts", rolloutOperators},
 		{"RequestsSurviveGatewayRollouts", rolloutGateways},
 		{"RequestsSurviveAnAPIServerRestart", restartAPIServer},
 		{"RequestsSurviveADowngradeAndAnUpgrade", skew},
 		{"AnUnknownIssuerIsSaidAndChangesNothing", unknownIssuer},
 		{"AClusterLeavesAndComesBack", reinstall},
+		{"MCSConformance", conformance},
 		{"UninstallLeavesNothingBehind", uninstall},
 	}
 	for _, chapter := range chapters {
-		if !t.Run(chapter.name, chapter.play) {
+		passed := t.Run(chapter.name, func(t *testing.T) {
+			if done.Passed(chapter.name) {
+				t.Skip("passed in the run that this one resumes")
+			}
+			chapter.play(t)
+			if !t.Failed() {
+				if err := done.Pass(chapter.name); err != nil {
+					t.Fatal(err)
+				}
+			}
+		})
+		if !passed {
 			return
 		}
 	}
@@ -70,6 +96,7 @@ func dockerBuild(t *testing.T) {
 }
 
 func install(t *testing.T) {
+	keepCorefiles(t)
 	section(t, "Certificates")
 	section(t, "The policy store")
 	section(t, "Install with Helm")
@@ -115,24 +142,29 @@ func firstRequest(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	url, err := lab.Derived(t.Context(), consumer)
+	curl(t, checkoutURL, lost)
+	derived, err := lab.Derived(t.Context(), consumer)
 	if err != nil {
 		t.Fatal(err)
 	}
-	n := 0
-	err = kind.Await(within(t, time.Minute), "curl "+url, func(ctx context.Context) error {
-		n++
-		answer, err := lab.Curl(ctx, consumer, fmt.Sprintf("curl-%d", n), "--silent", "--show-error", "--fail", "--max-time", "5", url)
+	curl(t, derived, lost)
+}
+
+// curl waits until an unmodified curl in the consumer's cluster is answered by a pod of checkout in that cluster.
+func curl(t *testing.T, url, cluster string) {
+	t.Helper()
+	err := kind.Await(within(t, time.Minute), "curl "+url, func(ctx context.Context) error {
+		answer, err := lab.Curl(ctx, consumer, unique("curl"), "--silent", "--show-error", "--fail", "--max-time", "5", url)
 		if err != nil {
 			return err
 		}
-		if !strings.HasPrefix(answer, lost+"/checkout-") {
+		if !strings.HasPrefix(answer, cluster+"/checkout-") {
 			return fmt.Errorf("answered by %q", answer)
 		}
 		return nil
 	})
 	if err != nil {
-		t.Fatal(err)
+		t.Error(err)
 	}
 }
 
@@ -160,6 +192,7 @@ func loseRegion(t *testing.T) {
 		frozen = time.Now()
 		err := l.AwaitServedBy(within(t, 30*time.Second), backup, 250)
 		healed = time.Now()
+		curl(t, checkoutURL, backup)
 		if resume := kind.Unpause(context.WithoutCancel(t.Context()), lost); resume != nil {
 			t.Fatal(resume)
 		}
@@ -291,10 +324,11 @@ func unknownIssuer(t *testing.T) {
 }
 
 func reinstall(t *testing.T) {
-	if err := lab.Helm(t.Context(), lost, "uninstall", "causeway", "--namespace", "causeway-system", "--wait"); err != nil {
+	if err := lab.Helm(t.Context(), lost, "uninstall", "causeway", "--namespace", "causeway-system", "--wait", "--ignore-not-found"); err != nil {
 		t.Fatal(err)
 	}
 	nothingDerived(t, lost)
+	corefileIsAsBefore(t, lost)
 	section(t, "Install with Helm")
 	underLoad(t, "reinstall", func(l *kind.Load) {
 		if err := l.AwaitServedBy(within(t, time.Minute), lost, 250); err != nil {
@@ -304,11 +338,15 @@ func reinstall(t *testing.T) {
 }
 
 func uninstall(t *testing.T) {
+	if err := done.Forget(installChapter); err != nil {
+		t.Fatal(err)
+	}
 	began := time.Now()
 	section(t, "Uninstall")
 	figure(t, "uninstall_three_clusters_s", time.Since(began).Seconds(), "s")
 	for _, cluster := range clusters() {
 		nothingDerived(t, cluster)
+		corefileIsAsBefore(t, cluster)
 		if crds := kubectl(t, cluster, "get", "crd", "-o", "name"); strings.Contains(crds, "causeway") || strings.Contains(crds, "multicluster") {
 			t.Errorf("%s: CRDs are left:\n%s", cluster, crds)
 		}

@@ -21,6 +21,8 @@ const (
 	backup   = "us-west"
 	consumer = "eu-west"
 
+	checkoutURL = "http://checkout.shop.svc.clusterset.local"
+
 	root  = "../.."
 	every = 20 * time.Millisecond
 )
@@ -33,6 +35,7 @@ var (
 	guide *kind.Guide
 	out   string // figures, samples and artifacts
 	bin   string
+	done  *kind.Progress
 )
 
 func TestMain(m *testing.M) { os.Exit(suite(m)) }
@@ -55,7 +58,7 @@ func suite(m *testing.M) int {
 		lab.Collect(after, filepath.Join(out, "artifacts"))
 		fmt.Fprintln(os.Stderr, "e2e-kind: logs, objects, events and tables of the failed run are in", filepath.Join(out, "artifacts"))
 	}
-	if env("E2E_KEEP") == "" {
+	if retry := code != 0 && env("E2E_KEEP_FAILED") != ""; !retry && env("E2E_KEEP") == "" {
 		tearDown(after)
 	}
 	return code
@@ -77,18 +80,23 @@ func setUp(ctx context.Context) error {
 	if err := os.MkdirAll(out, 0o755); err != nil {
 		return err
 	}
+	var err error
+	if done, err = kind.OpenProgress(filepath.Join(out, "passed.txt"), env("E2E_RESUME") != ""); err != nil {
+		return err
+	}
+	if done.Passed(installChapter) {
+		return resume(ctx)
+	}
+	if err := done.Forget(exportChapter); err != nil {
+		return err
+	}
 	if err := kind.RemoveStore(ctx); err != nil { // an earlier run's
 		return err
 	}
 	began := time.Now()
 	step := func(what string) { fmt.Printf("[%5.1fs] %s\n", time.Since(began).Seconds(), what) }
 	step("three kind clusters")
-	var err error
-	lab, err = kind.New(ctx, kind.Config{
-		Clusters: clusters(), NodeImage: env("KIND_NODE_IMAGE"), KindConfig: env("KIND_CONFIG"),
-		Dir: out, Reuse: env("E2E_REUSE") != "",
-	})
-	if err != nil {
+	if err := openLab(ctx, env("E2E_REUSE") != ""); err != nil {
 		return err
 	}
 	step("images of Causeway and of the test pods")
@@ -100,6 +108,29 @@ func setUp(ctx context.Context) error {
 		return err
 	}
 	step("the clusters are up")
+	if err := errors.Join(os.RemoveAll(filepath.Join(root, "certs")), os.RemoveAll(filepath.Join(root, "store"))); err != nil {
+		return err
+	}
+	return openGuide()
+}
+
+func openLab(ctx context.Context, reuse bool) (err error) {
+	lab, err = kind.New(ctx, kind.Config{
+		Clusters: clusters(), NodeImage: env("KIND_NODE_IMAGE"), KindConfig: env("KIND_CONFIG"), Dir: out, Reuse: reuse,
+	})
+	return err
+}
+
+// resume takes the clusters and the installation that an earlier run has kept.
+func resume(ctx context.Context) error {
+	if err := openLab(ctx, true); err != nil {
+		return err
+	}
+	for _, cluster := range clusters() {
+		if _, err := lab.Kubectl(ctx, cluster, "delete", "namespaces", "--selector", caseLabel, "--wait=false"); err != nil {
+			return err
+		}
+	}
 	return openGuide()
 }
 
@@ -129,10 +160,13 @@ func openGuide() (err error) {
 		"KUBECONFIG=" + lab.Kubeconfig, "STORE_HOST=" + kind.StoreContainer, "STORE_DOCKER_ARGS=--network kind",
 		"EXPOSE=NodePort", "OVERLAY=overlays/nodeport", "IMAGE_TAG=" + env("IMAGE_TAG"),
 	}
-	return errors.Join(os.RemoveAll(filepath.Join(root, "certs")), os.RemoveAll(filepath.Join(root, "store")))
+	return nil
 }
 
 func tearDown(ctx context.Context) {
+	if err := done.Forget(installChapter); err != nil {
+		fmt.Fprintln(os.Stderr, "e2e-kind:", err)
+	}
 	if err := kind.RemoveStore(ctx); err != nil {
 		fmt.Fprintln(os.Stderr, "e2e-kind:", err)
 	}
@@ -191,11 +225,7 @@ func underLoad(t *testing.T, name string, f func(l *kind.Load)) {
 // disturbed are the requests that were made while f disturbed the world.
 func disturbed(t *testing.T, name string, f func(l *kind.Load)) []load.Result {
 	t.Helper()
-	url, err := lab.Derived(t.Context(), consumer)
-	if err != nil {
-		t.Fatal(err)
-	}
-	driver, err := lab.StartLoad(within(t, time.Minute), consumer, name, url, every)
+	driver, err := lab.StartLoad(within(t, time.Minute), consumer, name, checkoutURL, every)
 	if err != nil {
 		t.Fatal(err)
 	}
