@@ -3,6 +3,7 @@ package kind
 import (
 	"context"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -59,6 +60,11 @@ const names = "Names"
 // Run runs all blocks of a section, after the variables of the section Names, in one
 // shell that stops at the first command that fails.
 func (g *Guide) Run(ctx context.Context, section string) error {
+	return g.Print(ctx, section, io.Discard)
+}
+
+// Print is Run, and also writes the blocks' standard output to stdout.
+func (g *Guide) Print(ctx context.Context, section string, stdout io.Writer) error {
 	steps := g.sections[section]
 	if len(steps) == 0 {
 		return fmt.Errorf("the guide has no shell block under %q", section)
@@ -71,7 +77,7 @@ func (g *Guide) Run(ctx context.Context, section string) error {
 	defer log.Close()
 	cmd := exec.CommandContext(ctx, "bash", "-c", script)
 	cmd.Dir, cmd.Env = g.Root, append(os.Environ(), g.Env...)
-	cmd.Stdout, cmd.Stderr = log, log
+	cmd.Stdout, cmd.Stderr = io.MultiWriter(log, stdout), log
 	if err := cmd.Run(); err != nil {
 		text, _ := os.ReadFile(g.Log)
 		return fmt.Errorf("docs/install.md, section %q: %w\n%s", section, err, tail(string(text)))

@@ -21,6 +21,9 @@ type testImage struct {
 // tag of an image of the suite's.
 func tag(name string) string { return Prefix + "e2e/" + name + ":test" }
 
+// CurlImage is the image of an unmodified curl that BuildTestImages makes.
+func CurlImage() string { return tag("curl") }
+
 // testImages are what runs beside Causeway: the service and its load, an unmodified
 // curl, and etcd and cert-manager's controllers as hack/build.sh builds them.
 func testImages(ctx context.Context, bin string) ([]testImage, error) {

@@ -35,6 +35,7 @@ func TestCauseway(t *testing.T) {
 		{installChapter, install},
 		{exportChapter, firstRequest},
 		{"IdleFootprint", footprint},
+		{"TheNextRegionAnswersAsTheGuideSays", freezeRegion},
 		{"RequestsSurviveThePauseOfARegion", loseRegion},
 		{"TheClustersetNameHasAddressAndSRVRecords", clustersetName},
 		{"ANewExportResolvesEverywhereWithinThreeSeconds", newName},
@@ -104,6 +105,7 @@ func install(t *testing.T) {
 	for _, cluster := range clusters() {
 		figure(t, "install_to_ready_s_"+cluster, installTime(t, cluster).Seconds(), "s")
 	}
+	section(t, "Forward the DNS zone")
 	section(t, "Look")
 }
 
@@ -142,23 +144,30 @@ func firstRequest(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	curl(t, checkoutURL, lost)
 	derived, err := lab.Derived(t.Context(), consumer)
 	if err != nil {
 		t.Fatal(err)
 	}
-	curl(t, derived, lost)
+	curl(t, derived)
+	sectionIsAnsweredBy(t, "Call it", lost)
 }
 
-// curl waits until an unmodified curl in the consumer's cluster is answered by a pod of checkout in that cluster.
-func curl(t *testing.T, url, cluster string) {
+func freezeRegion(t *testing.T) {
+	// The section stops at a failure, with the node still paused.
+	defer func() { _ = kind.Unpause(context.WithoutCancel(t.Context()), lost) }()
+	sectionIsAnsweredBy(t, "Freeze a region", backup)
+	curl(t, checkoutURL)
+}
+
+// curl waits until an unmodified curl in the consumer's cluster is answered by the first region.
+func curl(t *testing.T, url string) {
 	t.Helper()
 	err := kind.Await(within(t, time.Minute), "curl "+url, func(ctx context.Context) error {
 		answer, err := lab.Curl(ctx, consumer, unique("curl"), "--silent", "--show-error", "--fail", "--max-time", "5", url)
 		if err != nil {
 			return err
 		}
-		if !strings.HasPrefix(answer, cluster+"/checkout-") {
+		if !strings.HasPrefix(answer, lost+"/checkout-") {
 			return fmt.Errorf("answered by %q", answer)
 		}
 		return nil
@@ -192,7 +201,6 @@ func loseRegion(t *testing.T) {
 		frozen = time.Now()
 		err := l.AwaitServedBy(within(t, 30*time.Second), backup, 250)
 		healed = time.Now()
-		curl(t, checkoutURL, backup)
 		if resume := kind.Unpause(context.WithoutCancel(t.Context()), lost); resume != nil {
 			t.Fatal(resume)
 		}
@@ -330,6 +338,9 @@ func reinstall(t *testing.T) {
 	nothingDerived(t, lost)
 	corefileIsAsBefore(t, lost)
 	section(t, "Install with Helm")
+	section(t, "Forward the DNS zone")
+	c := newCase(t, "back")
+	c.await(lost, "an answer", func(lines []string) bool { return strings.Contains(lines[0], "/checkout-") }, "get", checkoutURL)
 	underLoad(t, "reinstall", func(l *kind.Load) {
 		if err := l.AwaitServedBy(within(t, time.Minute), lost, 250); err != nil {
 			t.Error(err)

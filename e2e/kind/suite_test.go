@@ -159,6 +159,7 @@ func openGuide() (err error) {
 	guide.Env = []string{
 		"KUBECONFIG=" + lab.Kubeconfig, "STORE_HOST=" + kind.StoreContainer, "STORE_DOCKER_ARGS=--network kind",
 		"EXPOSE=NodePort", "OVERLAY=overlays/nodeport", "IMAGE_TAG=" + env("IMAGE_TAG"),
+		"CURL_IMAGE=" + kind.CurlImage(), "US_EAST_NODE=" + kind.Node(lost),
 	}
 	return nil
 }
@@ -180,6 +181,18 @@ func section(t *testing.T, name string) {
 	t.Helper()
 	if err := guide.Run(t.Context(), name); err != nil {
 		t.Fatal(err)
+	}
+}
+
+// sectionIsAnsweredBy runs a section that calls shop/checkout: a pod of that cluster must answer.
+func sectionIsAnsweredBy(t *testing.T, name, cluster string) {
+	t.Helper()
+	var printed strings.Builder
+	if err := guide.Print(t.Context(), name, &printed); err != nil {
+		t.Fatal(err)
+	}
+	if !strings.Contains(printed.String(), cluster+"/checkout-") {
+		t.Errorf("section %q printed %q, want an answer from %s", name, printed.String(), cluster)
 	}
 }
 
