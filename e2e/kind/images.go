@@ -32,12 +32,19 @@ func testImages(ctx context.Context, bin string) ([]testImage, error) {
 		return nil, fmt.Errorf("curl is needed for the image of the client pod: apt-get install curl: %w", err)
 	}
 	client := testImage{name: "curl", files: map[string]string{"/usr/bin/curl": curl}, entrypoint: []string{"/usr/bin/curl"}, user: "65532"}
-	libraries, err := sharedLibraries(ctx, curl)
+	sleep, err := exec.LookPath("sleep") // keeps the guide's client pod running
 	if err != nil {
 		return nil, err
 	}
-	for _, file := range libraries {
-		client.files[file] = file
+	client.files["/usr/bin/sleep"] = sleep
+	for _, program := range []string{curl, sleep} {
+		libraries, err := sharedLibraries(ctx, program)
+		if err != nil {
+			return nil, err
+		}
+		for _, file := range libraries {
+			client.files[file] = file
+		}
 	}
 	return []testImage{
 		client,

@@ -149,10 +149,12 @@ func firstRequest(t *testing.T) {
 		t.Fatal(err)
 	}
 	curl(t, derived)
-	sectionIsAnsweredBy(t, "Call it", lost)
+	curl(t, checkoutURL)
 }
 
 func freezeRegion(t *testing.T) {
+	kubectl(t, consumer, "--namespace", "shop", "delete", "pod", "client", "--now", "--ignore-not-found") // a failed attempt's
+	sectionIsAnsweredBy(t, "Call it", lost)
 	// The section stops at a failure, with the node still paused.
 	defer func() { _ = kind.Unpause(context.WithoutCancel(t.Context()), lost) }()
 	sectionIsAnsweredBy(t, "Freeze a region", backup)
