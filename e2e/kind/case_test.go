@@ -23,7 +23,10 @@ const caseLabel = "e2e.causeway.dev/case"
 // noSuchName is what a probe prints for NXDOMAIN.
 const noSuchName = "no such name"
 
-// testCase is one test's namespace in every cluster, each with a pod "client".
+// clients is the namespace of the pod "client" in each cluster. All tests share these: starting pods is most of their time.
+const clients = "clients"
+
+// testCase is one test's namespace in every cluster.
 type testCase struct {
 	t         *testing.T
 	namespace string
@@ -43,11 +46,12 @@ func newCase(t *testing.T, name string) testCase {
 	})
 	ctx := within(t, 90*time.Second)
 	inEveryCluster(t, func(cluster string) error {
-		text := fmt.Sprintf("apiVersion: v1\nkind: Namespace\nmetadata: {name: %s, labels: {%s: %s}}", c.namespace, caseLabel, name)
-		if _, err := lab.Apply(ctx, cluster, text, "create", "-f", "-"); err != nil {
+		const namespace = "---\napiVersion: v1\nkind: Namespace\nmetadata: {name: %s, labels: {%s}}\n"
+		text := fmt.Sprintf(namespace, clients, "") + fmt.Sprintf(namespace, c.namespace, caseLabel+": "+name)
+		if _, err := lab.Apply(ctx, cluster, text, "apply", "-f", "-"); err != nil {
 			return err
 		}
-		return lab.StartPods(ctx, cluster, c.namespace, kind.Pod{Name: "client", App: "client"})
+		return lab.StartPods(ctx, cluster, clients, kind.Pod{Name: "client", App: "client"})
 	})
 	return c
 }
@@ -112,7 +116,7 @@ func (c testCase) export(cluster, name, spec string) {
 // probe runs a client of e2e/app in a cluster's client pod, and returns a line for each attempt.
 func (c testCase) probe(cluster string, args ...string) []string {
 	c.t.Helper()
-	lines, err := lab.Probe(c.t.Context(), cluster, c.namespace, "client", args...)
+	lines, err := lab.Probe(c.t.Context(), cluster, clients, "client", args...)
 	if err != nil {
 		c.t.Fatal(err)
 	}

@@ -22,9 +22,13 @@ func conformance(t *testing.T) {
 	}
 	// The numbers of specs in v0.5.2: the suite itself succeeds however many it skips.
 	want, ok := map[string]struct {
-		labels string
-		specs  int
-	}{"required": {"Required", 15}, "all": {"", 28}}[selection]
+		labels   string
+		specs    int
+		clusters []string
+	}{
+		"required": {"Required", 15, []string{lost, backup}}, // no spec needs more than two, and each starts a pod in every one
+		"all":      {"", 28, clusters()},
+	}[selection]
 	if !ok {
 		t.Fatalf("CONFORMANCE is %q, want required or all", selection)
 	}
@@ -43,7 +47,7 @@ func conformance(t *testing.T) {
 		t.Fatal(err)
 	}
 	cmd := exec.CommandContext(within(t, 25*time.Minute), filepath.Join(bin, "conformance.test"),
-		"-kubeconfig", lab.Kubeconfig, "-contexts", strings.Join(clusters(), ","), "-project", "Causeway", "-version", env("IMAGE_TAG"),
+		"-kubeconfig", lab.Kubeconfig, "-contexts", strings.Join(want.clusters, ","), "-project", "Causeway", "-version", env("IMAGE_TAG"),
 		"-ginkgo.label-filter", want.labels, "-ginkgo.json-report", "ginkgo.json", "-ginkgo.no-color")
 	cmd.Dir, cmd.Stdout, cmd.Stderr = dir, os.Stdout, os.Stderr
 	if err := cmd.Run(); err != nil {

@@ -40,7 +40,7 @@ spec:%[3]s
         image: %[4]s
         args: [serve, -listen, ":%[5]d", -linger, %[6]s]
         ports: [{name: http, containerPort: %[5]d}]
-        readinessProbe: {tcpSocket: {port: %[7]d}, periodSeconds: 1}
+        readinessProbe: {tcpSocket: {port: %[7]d}, periodSeconds: 2}
         env: [{name: CLUSTER, value: %[8]s}, {name: POD_NAME, value: %[1]s}]
       hostname: %[1]s
       subdomain: %[2]s
