@@ -5,7 +5,7 @@
 // container, and it keeps what a failed run leaves behind in one folder. It leaves to
 // docs/install.md how Causeway is installed: its blocks are run as they stand.
 //
-// `make e2e-kind` runs it. It needs docker, kind, kubectl and helm on PATH and
+// `make e2e-kind` and `make conformance` run it. It needs docker, kind, kubectl and helm on PATH and
 // honours KIND_NODE_IMAGE, KIND_CONFIG, and E2E_EXEC (see the Makefile).
 //
 // One goroutine drives the clusters; Exec and Kubectl may be called from any.
