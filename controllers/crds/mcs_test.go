@@ -65,7 +65,7 @@ func TestOldMCSCRDsAreNamedAndUpgradedOnRequest(t *testing.T) {
 	c, ctx := server.Client, t.Context()
 	var said strings.Builder
 	say := func(format string, args ...any) { fmt.Fprintf(&said, format+"\n", args...) }
-	if err := mcsalpha.AddToScheme(c.Scheme()); err != nil {
+	if err := mcsalpha.Install(c.Scheme()); err != nil {
 		t.Fatal(err)
 	}
 	clientset, err := kubernetes.NewForConfig(server.Config)
