@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"os"
+	"runtime/debug"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -62,6 +64,9 @@ func run(ctx context.Context, o *options) error {
 	log, err := logger(o.logLevel)
 	if err != nil {
 		return err
+	}
+	if os.Getenv("GOGC") == "" {
+		debug.SetGCPercent(50) // the heap is mostly caches that stay: do not leave room to double it
 	}
 	ctrl.SetLogger(logr.FromSlogHandler(log.With("room", "controllers").Handler()))
 	config, err := restConfig(o.kubeconfig)

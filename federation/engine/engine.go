@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"maps"
 	"net"
+	"reflect"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -282,6 +283,9 @@ func (e *Engine) SetAPIServer(answers bool) {
 func (e *Engine) SetEndpoints(svc federation.ServiceName, ports map[uint16]PortEndpoints) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
+	if held, known := e.local[svc]; known && reflect.DeepEqual(held, ports) {
+		return // a round goes through all services
+	}
 	e.local[svc], e.offered = ports, nil
 	e.touch()
 }

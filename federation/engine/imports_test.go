@@ -37,3 +37,14 @@ func TestChangedServicesAreThoseWithOtherExportsOrAdvice(t *testing.T) {
 		t.Error("a new gateway does not concern every service")
 	}
 }
+
+func TestTheSameEndpointsAgainChangeNothing(t *testing.T) {
+	r := ready(t)
+	set := func() *offer {
+		r.SetEndpoints(checkout, map[uint16]PortEndpoints{80: {Ready: []string{"10.0.1.2:8080"}, Total: 1}})
+		return r.offer()
+	}
+	if first, second := set(), set(); first != second {
+		t.Error("what is served was made anew")
+	}
+}
