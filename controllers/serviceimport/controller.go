@@ -196,8 +196,7 @@ func (c *Controller) remove(ctx context.Context, name federation.ServiceName, ha
 		}
 	}
 	c.unadvise(name)
-	c.ports.release(owner{service: name})
-	c.ports.releasePods(name, nil)
+	c.ports.release(name)
 	c.tell()
 	return nil
 }
@@ -251,8 +250,7 @@ func (c *Controller) reconsider(name federation.ServiceName, have *mcs.ServiceIm
 	c.asked[have.UID] = have.ResourceVersion
 	c.mu.Unlock()
 	if asked {
-		c.ports.release(owner{service: name})
-		c.ports.releasePods(name, nil)
+		c.ports.release(name)
 	}
 }
 
@@ -300,8 +298,7 @@ func (c *Controller) follow(ctx context.Context, req ctrl.Request, have *mcs.Ser
 		return c.adoptPods(ctx, have)
 	}
 	name := federation.ServiceName{Namespace: req.Namespace, Name: req.Name}
-	c.ports.release(owner{service: name})
-	c.ports.releasePods(name, nil)
+	c.ports.release(name)
 	return nil
 }
 

@@ -116,11 +116,12 @@ func (a *allotment) confirm(name owner) {
 	}
 }
 
-// release gives back all ports of a service.
-func (a *allotment) release(name owner) {
+// release gives back all ports of a service, those of its pods too.
+func (a *allotment) release(service federation.ServiceName) {
+	a.releasePods(service, nil)
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.keep(name, nil)
+	a.keep(owner{service: service}, nil)
 }
 
 // releasePods gives back the ports of a service's pods, but for those that stay.
