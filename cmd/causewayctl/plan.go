@@ -44,19 +44,21 @@ from old knowledge as the policy store is away, or a policy would not be accepte
   kubectl kustomize policies | causewayctl plan -f - -o json
   causewayctl plan --delete shop/evacuate-us-east`,
 		Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error { return f.plan(cmd.Context(), cmd.InOrStdin(), o) },
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			return f.plan(cmd.Context(), cmd.InOrStdin(), cmd.ErrOrStderr(), o)
+		},
 	}
-	cmd.Flags().StringArrayVarP(&o.files, "filename", "f", nil, "file with RoutingPolicies, one or several documents; - is standard input; may be repeated")
+	cmd.Flags().StringArrayVarP(&o.files, "filename", "f", nil, "file with RoutingPolicies, one or several documents, of which other kinds are passed over; - is standard input; may be repeated")
 	cmd.Flags().StringArrayVar(&o.deletions, "delete", nil, "RoutingPolicy to be deleted, name or namespace/name; may be repeated")
 	cmd.Flags().StringVarP(&o.namespace, "namespace", "n", "", "namespace of objects given without one (default: the context's)")
 	return cmd
 }
 
-func (f *flags) plan(ctx context.Context, stdin io.Reader, o planOptions) error {
+func (f *flags) plan(ctx context.Context, stdin io.Reader, notes io.Writer, o planOptions) error {
 	if len(o.files)+len(o.deletions) == 0 {
 		return errors.New("nothing to plan: give -f FILE, or --delete NAME")
 	}
-	docs, err := readPolicies(o.files, stdin)
+	docs, err := readPolicies(o.files, stdin, notes)
 	if err != nil {
 		return err
 	}

@@ -176,7 +176,7 @@ func TestPlanThatCannotBeMadeSaysWhyAndExitsWith1(t *testing.T) {
 	s.wantError("# empty\n", "there is no RoutingPolicy in it", "-f", "-")
 	s.wantError("a: [", "-, document 1", "-f", "-")
 	s.wantError(order("p", "us-east")+"spec: {}\n", "already set", "-f", "-")
-	s.wantError("apiVersion: v1\nkind: Secret\nmetadata: {name: s}\n", "it is a Secret of v1", "-f", "-")
+	s.wantError("apiVersion: v1\nkind: Secret\nmetadata: {name: s}\n", "there is no RoutingPolicy in it", "-f", "-")
 	s.wantError(header+"spec: {}\n", "no metadata.name", "-f", "-")
 	s.wantError(strings.Repeat("#", explain.MaxPlanBytes+1), "plan it in parts", "-f", "-")
 	s.wantError(order("p", "us-east", "us-east"), "each region may stand only once", "-f", "-")

@@ -6,7 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
+	"slices"
+	"strings"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -17,27 +20,54 @@ import (
 	"github.com/causeway-mesh/causeway/federation/explain"
 )
 
-// document is one RoutingPolicy with the place that it was read from.
+// document is one object with the place that it was read from.
 type document struct {
 	from   string // "policy.yaml, document 2"
 	object *unstructured.Unstructured
 }
 
-// readPolicies reads all files; "-" is stdin.
-func readPolicies(files []string, stdin io.Reader) ([]document, error) {
+// readPolicies reads all files; "-" is stdin. Objects of other kinds are passed over, and named
+// on notes.
+func readPolicies(files []string, stdin io.Reader, notes io.Writer) ([]document, error) {
 	var out []document
 	for _, name := range files {
 		text, err := readAll(name, stdin)
 		if err != nil {
 			return nil, err
 		}
-		docs, err := parsePolicies(name, text)
+		docs, err := parseObjects(name, text)
 		if err != nil {
 			return nil, err
 		}
-		out = append(out, docs...)
+		others := map[string]int{}
+		for _, d := range docs {
+			if kind := d.object.GetKind(); isPolicy(d.object) {
+				out = append(out, d)
+			} else {
+				others[kind]++
+			}
+		}
+		if len(others) > 0 {
+			_, _ = fmt.Fprintf(notes, "%s: only RoutingPolicies are planned; passed over: %s\n", fileName(name), countedKinds(others))
+		}
 	}
 	return out, nil
+}
+
+func fileName(name string) string {
+	if name == "-" {
+		return "standard input"
+	}
+	return name
+}
+
+// countedKinds is "Namespace (1), Service (2)".
+func countedKinds(counts map[string]int) string {
+	var out []string
+	for _, kind := range slices.Sorted(maps.Keys(counts)) {
+		out = append(out, fmt.Sprintf("%s (%d)", kind, counts[kind]))
+	}
+	return strings.Join(out, ", ")
 }
 
 // readAll is bounded as the operator's answer is.
@@ -61,8 +91,8 @@ func readAll(name string, stdin io.Reader) ([]byte, error) {
 	return text, nil
 }
 
-// parsePolicies splits a file into its documents; lists are taken apart.
-func parsePolicies(name string, text []byte) ([]document, error) {
+// parseObjects splits a file into its documents; lists are taken apart.
+func parseObjects(name string, text []byte) ([]document, error) {
 	var out []document
 	reader := utilyaml.NewYAMLReader(bufio.NewReader(bytes.NewReader(text)))
 	for i := 1; ; i++ {
@@ -97,23 +127,38 @@ func parseDocument(raw []byte) ([]*unstructured.Unstructured, error) {
 		return nil, err
 	}
 	if !o.IsList() {
-		return []*unstructured.Unstructured{&o}, onlyPolicy(&o)
+		return []*unstructured.Unstructured{&o}, checkObject(&o)
 	}
 	var out []*unstructured.Unstructured
 	err = o.EachListItem(func(item runtime.Object) error {
 		one := item.(*unstructured.Unstructured) //nolint:errcheck // an item of such a list is one
 		out = append(out, one)
-		return onlyPolicy(one)
+		return checkObject(one)
 	})
 	return out, err
 }
 
-func onlyPolicy(o *unstructured.Unstructured) error {
-	if got, want := o.GroupVersionKind(), api.GroupVersion.WithKind("RoutingPolicy"); got != want {
-		return fmt.Errorf("it is a %s of %s: a plan is of RoutingPolicies of %s", got.Kind, got.GroupVersion(), want.GroupVersion())
+func isPolicy(o *unstructured.Unstructured) bool {
+	return o.GroupVersionKind() == api.GroupVersion.WithKind("RoutingPolicy")
+}
+
+// checkObject refuses what looks like a mistyped RoutingPolicy: passed over, it would make a plan
+// say that nothing changes. A RoutingPolicy of another project is passed over like any other kind.
+func checkObject(o *unstructured.Unstructured) error {
+	got := o.GroupVersionKind()
+	if isPolicy(o) {
+		if o.GetName() == "" {
+			return errors.New("it has no metadata.name")
+		}
+		return nil
 	}
-	if o.GetName() == "" {
-		return errors.New("it has no metadata.name")
+	ours := runtime.NewScheme()
+	if err := api.AddToScheme(ours); err != nil {
+		return err
+	}
+	mistyped := strings.Contains(got.GroupVersion().String(), "causeway") || got.Kind == "RoutingPolicy" && got.Group == ""
+	if mistyped && !ours.Recognizes(got) {
+		return fmt.Errorf("there is no kind %s of %s: a plan is of RoutingPolicies of %s", got.Kind, got.GroupVersion(), api.GroupVersion)
 	}
 	return nil
 }
