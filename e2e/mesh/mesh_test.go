@@ -22,6 +22,8 @@ import (
 func TestThreeRegions(t *testing.T) {
 	s := newScene(t)
 	t.Run("kubectl shows every kind, ready", s.shows)
+	t.Run("operators and gateways have a pod's rights", s.restricted)
+	t.Run("a standby says that it stands by", s.standsBy)
 	t.Run("causewayctl tells what the operator decided", s.tells)
 	t.Run("an edit of an EffectivePolicy is refused with a word on where to go", s.readOnly)
 	w := s.newWatch(t)
@@ -42,6 +44,7 @@ func TestThreeRegions(t *testing.T) {
 	t.Run("kill -9 of each gateway of a region costs what was in flight on it", s.killsEach)
 	t.Run("kill -9 of a client's gateway costs what was in flight on it", func(t *testing.T) { s.kills(t, s.Gateways["eu-west"][0].Process) })
 	t.Run("kill -9 of the leading operator costs nothing", func(t *testing.T) { s.kills(t, s.leader(t, "eu-west")) })
+	t.Run("no operator was refused anything by its API server", s.neverForbidden)
 	t.Run("between clusters only TLS was seen", s.onlyTLS)
 }
 

@@ -26,7 +26,9 @@ func labels(app string) map[string]string {
 	return map[string]string{"app.kubernetes.io/name": app, "app.kubernetes.io/part-of": "causeway"}
 }
 
+// amended is the command of an operator or a gateway, with no more rights than its manifest gives it.
 func (m *Mesh) amended(c testbed.Command) testbed.Command {
+	c.Restricted = true
 	if m.Amend != nil {
 		m.Amend(&c)
 	}
@@ -42,7 +44,7 @@ func (m *Mesh) StartOperator(ctx context.Context, c *testbed.Cluster, n int) err
 	}
 	name, addr := fmt.Sprintf("causeway-operator-%d", n), c.Site.OperatorAddr(n)
 	pod, err := c.StartPodProcess(ctx, testbed.PodSpec{
-		Namespace: Namespace, Name: name, Labels: labels("causeway-operator"), Addr: addr,
+		Namespace: Namespace, Name: name, Labels: labels("causeway-operator"), Addr: addr, ServiceAccount: "causeway-operator",
 		Ports: map[string]uint16{"admin": adminPort, "feed": feedPort, "gossip": gossipPort},
 		Ready: accepts(c.Site, at(addr, adminPort)),
 	}, m.amended(testbed.Command{
@@ -84,7 +86,7 @@ func (m *Mesh) StartGateway(ctx context.Context, c *testbed.Cluster, n int) erro
 		operators = append(operators, at(c.Site.OperatorAddr(i), feedPort))
 	}
 	pod, err := c.StartPodProcess(ctx, testbed.PodSpec{
-		Namespace: Namespace, Name: name, Labels: labels("causeway-gateway"), Addr: addr,
+		Namespace: Namespace, Name: name, Labels: labels("causeway-gateway"), Addr: addr, ServiceAccount: "causeway-gateway",
 		Ports: map[string]uint16{"gateway": gatewayPort, "admin": adminPort},
 		Ready: accepts(c.Site, at(addr, gatewayPort)),
 	}, m.amended(testbed.Command{

@@ -64,7 +64,7 @@ func (m *Mesh) startStoreMember(n int) error {
 	if m.StoreSize > 1 {
 		args = append(args, "--name", name, "--listen-peer", m.storeAddr(n, storePeerPort), "--initial-cluster", m.initialCluster())
 	}
-	p, err := m.World.StartProcess(m.World.Store, testbed.Command{Name: name, Path: filepath.Join(m.bin, "causeway-operator"), Args: args})
+	p, err := m.World.StartProcess(m.World.Store, testbed.Command{Name: name, Path: filepath.Join(m.bin, "causeway-operator"), Args: args, Restricted: true})
 	if err != nil {
 		return err
 	}

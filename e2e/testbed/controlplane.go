@@ -35,6 +35,7 @@ func (c *Cluster) startAPIServer(ctx context.Context) (err error) {
 		"--bind-address=" + c.Site.APIServerAddr().String(), "--advertise-address=" + c.Site.APIServerAddr().String(), "--secure-port=6443",
 		"--tls-cert-file=" + c.path("apiserver.crt"), "--tls-private-key-file=" + c.path("apiserver.key"),
 		"--client-ca-file=" + c.path("ca.crt"), "--authorization-mode=RBAC", "--anonymous-auth=false",
+		"--enable-admission-plugins=OwnerReferencesPermissionEnforcement", // as OpenShift has it: owner references take rights, too
 		"--etcd-servers=https://" + netip.AddrPortFrom(c.Site.APIServerAddr(), 2379).String(),
 		"--etcd-cafile=" + c.path("ca.crt"), "--etcd-certfile=" + c.path("etcd-user.crt"), "--etcd-keyfile=" + c.path("etcd-user.key"),
 		"--service-account-issuer=https://kubernetes.default.svc", "--service-account-key-file=" + c.path("sa.crt"), "--service-account-signing-key-file=" + c.path("sa.key"),

@@ -33,6 +33,9 @@ type Command struct {
 	// Env is added to a minimal environment (PATH, HOME, TMPDIR): nothing of the
 	// user's own leaks into a test.
 	Env []string
+	// Restricted runs it as the Pod Security level "restricted" does a container: without any
+	// capability, and unable to gain one.
+	Restricted bool
 }
 
 // Process is one started process.
@@ -69,10 +72,15 @@ func (w *World) startProcess(s *Site, c Command, controlPlane bool) (*Process, e
 	cmd := exec.Command(c.Path, c.Args...)
 	cmd.Dir, cmd.Stdout, cmd.Stderr = w.Dir, log, log
 	cmd.Env = append([]string{"PATH=" + os.Getenv("PATH"), "HOME=" + w.Dir, "TMPDIR=" + os.TempDir()}, c.Env...)
-	if err := s.Start(cmd); err != nil {
+	p := &Process{Name: c.Name, Site: s, Log: logPath, cmd: cmd, done: make(chan struct{}), controlPlane: controlPlane}
+	if c.Restricted {
+		err = s.startRestricted(cmd, p.done)
+	} else {
+		err = s.Start(cmd)
+	}
+	if err != nil {
 		return nil, fmt.Errorf("starting %s: %w", c.Name, err)
 	}
-	p := &Process{Name: c.Name, Site: s, Log: logPath, cmd: cmd, done: make(chan struct{}), controlPlane: controlPlane}
 	w.procs.add(p)
 	go p.wait(w)
 	return p, nil
