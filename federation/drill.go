@@ -183,6 +183,8 @@ type DrillRun struct {
 	// Began is the coordinator's clock, for people.
 	Began    time.Time      `json:"began"`
 	Readings []DrillReading `json:"readings"`
+	// Means are those by which gateways and operators have made the fault, by name.
+	Means []FaultMeans `json:"means"`
 	// Loads are the clusters that took over, and how full they were.
 	Loads []DrillLoad `json:"loads"`
 	// History are the ends of earlier runs, the newest first, at most MaxDrillHistory.

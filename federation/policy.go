@@ -318,6 +318,10 @@ type Presence struct {
 	Calls []ServiceCalls
 	// Drills are what its gateways measure in drills, at most MaxDrillReadings.
 	Drills []DrillReading
+	// Obstacles are the faults that its gateways or its operator cannot make, Faults how they fare
+	// with those of the runs under way; at most MaxFaultReports each. Clusters from before the fields have none.
+	Obstacles []FaultObstacle
+	Faults    []FaultStatus
 	// Refusals are the policies that it has read and does not follow, one each, at most
 	// MaxRefusals. Clusters from before the field have none.
 	Refusals []Refusal

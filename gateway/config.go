@@ -62,6 +62,9 @@ type Config struct {
 	// FullHandshakes gives every tunnel a key exchange and signatures of its own, in both directions.
 	// Default false: in a burst tunnels resume the session of a beat connection.
 	FullHandshakes bool
+	// FaultMeans are the means by which drills may lose traffic; an empty list is none. Default nil:
+	// all of federation.DropMeans.
+	FaultMeans []federation.FaultMeans
 	// FeederSilence is how long the obeyed feeder may say nothing before another one
 	// of the same epoch is obeyed. Default 10 s.
 	FeederSilence time.Duration

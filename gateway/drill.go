@@ -18,6 +18,7 @@ func (g *Gateway) makeDrills() {
 		Instance: g.cfg.Instance, Now: g.now, Connections: g.connections, Table: g.Table,
 		States: func() map[federation.ClusterName]routing.PathState { return g.paths.States() }, // made later
 		Mended: func() { g.paths.Retry() },
+		Means:  g.cfg.FaultMeans, Changed: func() { g.feed.Poke() },
 		Probe: func(ctx context.Context, port federation.ServicePort) fault.Probed {
 			cluster, attempts, end, err := g.egress.Probe(ctx, port)
 			return fault.Probed{Cluster: cluster, Attempts: attempts, End: end, Err: err}

@@ -6,13 +6,19 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/identity/identitytest"
+	"github.com/causeway-mesh/causeway/gateway"
 )
 
 // drilled is a consumer whose service is served by us-east, and by us-west behind it.
 func drilled(t *testing.T) (consumer *node, egress string) {
 	t.Helper()
+	return drilledWith(t, hasty)
+}
+
+func drilledWith(t *testing.T, change func(*gateway.Config)) (consumer *node, egress string) {
+	t.Helper()
 	ca := identitytest.NewCA(t, domain)
-	consumer = startWith(t, ca, "eu-west", hasty)
+	consumer = startWith(t, ca, "eu-west", change)
 	for _, cluster := range []federation.ClusterName{"us-east", "us-west"} {
 		n := start(t, ca, cluster)
 		link(t, consumer, n, n.address)
@@ -89,5 +95,8 @@ func TestADrillEndsWithNobodyAlive(t *testing.T) {
 	began := time.Now()
 	n.feed.Silence()
 	servedBy(t, egress, "us-east")
+	if faults := n.gw.Report().Faults; len(faults) != 1 || faults[0].Failure == "" {
+		t.Errorf("of a fault that has ended before its time it reports %+v", faults)
+	}
 	t.Logf("home again %s after the last word", time.Since(began).Round(10*time.Millisecond))
 }

@@ -187,6 +187,7 @@ func (g *Gateway) Report() routing.GatewayReport {
 		Instance: g.cfg.Instance, Advertise: g.cfg.Advertise, Local: g.cfg.Local.String(), LocalIPs: g.cfg.localIPs(), RoutesPods: true,
 		Applied: table.Version, FailedPorts: g.egress.FailedPorts(), Draining: g.draining.Load(),
 		Uses: g.recorder.Ports().Uses(), Calls: g.recorder.Calls().Calls(promised), Drills: g.drills.Readings(),
+		Obstacles: g.drills.Obstacles(), Faults: g.drills.Statuses(),
 	}
 	views := g.paths.Views()
 	r.Paths = make([]routing.PathReport, 0, len(views))

@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/sever"
 	"github.com/causeway-mesh/causeway/gateway"
 )
 
@@ -104,6 +105,9 @@ func (o *options) config() (gateway.Config, error) {
 		errs = append(errs, fmt.Errorf("--local-address %q is not an IP address: set it, or POD_IP", o.local))
 	} else if o.advertise == "" && cfg.Local.IsUnspecified() {
 		errs = append(errs, fmt.Errorf("--local-address %s is no address that peers can reach: set it, or --advertise", o.local))
+	}
+	if cfg.FaultMeans, err = sever.ParseMeans(os.Getenv(sever.MeansVariable)); err != nil {
+		errs = append(errs, err)
 	}
 	for _, text := range o.podIPs {
 		ip, err := netip.ParseAddr(strings.TrimSpace(text))

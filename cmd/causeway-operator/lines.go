@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"net"
 	"os"
@@ -16,12 +17,24 @@ type lines map[federation.ControlPlane]*sever.Line
 
 // newLines leaves out the policy store where the environment names a proxy: gRPC finds the way
 // then, and it cannot be cut.
-func newLines() lines {
-	all := lines{federation.PartAPIServer: sever.New(), federation.PartGossip: sever.New()}
+func newLines(allowed []federation.FaultMeans) lines {
+	means, err := sever.Choose(allowed)
+	chosen := func() (federation.FaultMeans, error) { return means, err }
+	all := lines{federation.PartAPIServer: sever.NewLine(chosen), federation.PartGossip: sever.NewLine(chosen)}
 	if os.Getenv("HTTPS_PROXY")+os.Getenv("https_proxy") == "" {
-		all[federation.PartPolicyStore] = sever.New()
+		all[federation.PartPolicyStore] = sever.NewLine(chosen)
 	}
 	return all
+}
+
+var errProxied = errors.New("HTTPS_PROXY is set, and connections to the policy store cannot be cut behind a proxy: unset it for the operator")
+
+// means says how a fault of a part is made, or why it is not.
+func (l lines) means(part federation.ControlPlane, kind federation.FaultKind) (federation.FaultMeans, error) {
+	if l[part] == nil {
+		return "", errProxied
+	}
+	return l[part].Means(kind)
 }
 
 // cutter cuts lines, and says so: whoever reads the log looks for a cause.

@@ -9,6 +9,9 @@ import (
 	"time"
 
 	"github.com/spf13/pflag"
+
+	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/sever"
 )
 
 // options are the operator's flags; the environment gives what a pod knows of
@@ -26,6 +29,8 @@ type options struct {
 	renew         time.Duration
 	retry         time.Duration
 	pprof         bool
+	// faultMeans are what drills may use here; validate reads them from the environment.
+	faultMeans []federation.FaultMeans
 }
 
 func defaultOptions() *options {
@@ -57,6 +62,10 @@ func (o *options) bind(f *pflag.FlagSet) {
 
 func (o *options) validate() error {
 	var errs []error
+	var err error
+	if o.faultMeans, err = sever.ParseMeans(os.Getenv(sever.MeansVariable)); err != nil {
+		errs = append(errs, err)
+	}
 	if o.replica == "" {
 		errs = append(errs, errors.New("--replica is empty: set it, or POD_NAME"))
 	}

@@ -104,7 +104,7 @@ func newOperator(o *options, log *slog.Logger, config *rest.Config) *operator {
 	_, gossipPort, _ := net.SplitHostPort(o.gossipAddress)
 	cfg := engine.DefaultConfig()
 	cfg.Replica, cfg.GossipAddress = o.replica, net.JoinHostPort(o.podIP, gossipPort)
-	lines := newLines()
+	lines := newLines(o.faultMeans)
 	if config != nil {
 		config.Dial = lines[federation.PartAPIServer].Dial
 	}
@@ -124,6 +124,7 @@ func newOperator(o *options, log *slog.Logger, config *rest.Config) *operator {
 		Silence:    func() { op.feed.Silence() },
 		Order:      func(o []federation.Order) { op.feed.Order(o) },
 		Sever:      lines.cutter(log),
+		SeverMeans: lines.means,
 		DialStore:  lines.dialStore(),
 		Superseded: op.outrunBy,
 		Memory:     op.memory(),

@@ -36,6 +36,21 @@ func targetText(t api.DrillTarget) string {
 	return text
 }
 
+// meansText names the means of a fault, and says what each does.
+func meansText(all []string) string {
+	does := map[federation.FaultMeans]string{
+		federation.MeansSocketFilter: " (the kernel drops segments by a socket filter)",
+		federation.MeansMinTTL:       " (the kernel drops segments by their TTL)",
+		federation.MeansHeldBytes:    " (what arrives is acknowledged but not read)",
+		federation.MeansInProcess:    " (connections are reset, refused or delayed)",
+	}
+	var out []string
+	for _, means := range all {
+		out = append(out, means+does[federation.FaultMeans(means)])
+	}
+	return strings.Join(out, ", ")
+}
+
 // micros is a time as a reading has it; what has not happened is "–".
 func micros(us int64) string {
 	if us == 0 {
@@ -62,6 +77,9 @@ func drillMarkdown(d *api.FailoverDrill, plot string) string {
 	line("| | |\n|---|---|")
 	line("| what failed | %s |", targetText(rehearsed(d).Target))
 	line("| how | %s for %s |", rehearsed(d).Fault.Type, rehearsed(d).Duration.Duration)
+	if len(s.Means) > 0 {
+		line("| means | %s |", meansText(s.Means))
+	}
 	if s.StartTime != nil {
 		line("| when | %s, coordinated by %s |", s.StartTime.UTC().Format(time.RFC3339), s.Coordinator)
 	}
@@ -132,7 +150,7 @@ type junitSuite struct {
 type junitCase struct {
 	Class   string        `xml:"classname,attr"`
 	Name    string        `xml:"name,attr"`
-	Time    string        `xml:"time,attr"` // seconds: the recovery
+	Time    string        `xml:"time,attr"` // seconds: the recovery, 0 if there is none
 	Failure *junitMessage `xml:"failure,omitempty"`
 	Skipped *junitMessage `xml:"skipped,omitempty"`
 }

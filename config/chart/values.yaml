@@ -166,6 +166,10 @@ dns:
     # How many replicas a voluntary disruption leaves. With one replica a drain of its node waits for ever: set 0 then.
     minAvailable: 1
 
+drills:
+  # Means by which the faults BlackHole and Loss may lose traffic in this cluster: some of `SocketFilter`, `MinTTL` and `HeldBytes`, or `[None]`. Each process uses the most faithful one that works; without one, such drills are refused. See docs/drills.md. Empty: all.
+  faultMeans: []
+
 networkPolicy:
   # Whether to restrict who may connect to operators, gateways and DNS servers. Needs a network plugin that enforces NetworkPolicy.
   enabled: true

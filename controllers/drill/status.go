@@ -17,7 +17,7 @@ import (
 // show tells of the last run. What an earlier process kept of it is older than what is shown
 // already, and may have it under way still.
 func show(d *api.FailoverDrill, view *engine.View) {
-	s, r := &d.Status, view.DrillRuns[d.Name]
+	s, r := &d.Status, drill.Proven(view.DrillRuns[d.Name])
 	if !view.StoreSynced {
 		return
 	}
@@ -36,7 +36,10 @@ func show(d *api.FailoverDrill, view *engine.View) {
 	if sum.Recovery > 0 {
 		s.Recovery = sum.Recovery.Round(time.Millisecond).String()
 	}
-	s.Readings, s.Loads, s.History = nil, nil, nil
+	s.Means, s.Readings, s.Loads, s.History = nil, nil, nil, nil
+	for _, means := range r.Means[:min(len(r.Means), maxMeans)] {
+		s.Means = append(s.Means, string(means))
+	}
 	for _, one := range r.Readings {
 		s.Readings = append(s.Readings, reading(one))
 	}
@@ -56,6 +59,9 @@ func show(d *api.FailoverDrill, view *engine.View) {
 	}
 	passed(d, view.Self, r)
 }
+
+// maxMeans is how many entries status.means may have.
+const maxMeans = 8
 
 // maxMessage is how many characters status.message may have. With more the API server refuses the
 // whole status.

@@ -128,6 +128,9 @@ func (c change) against(s federation.DrillSpec) Finding {
 	if c.alone {
 		return Finding{ReasonNoCoordinator, fmt.Sprintf("it would take the %s from %s, which coordinates it, and no other cluster has taken that over: let another one coordinate, too", s.Target.ControlPlane, c.in.Self)}
 	}
+	if text := c.unavailable(s); text != "" {
+		return Finding{ReasonFaultUnavailable, text}
+	}
 	if f := c.overlaps(s); f.Reason != "" {
 		return f
 	}
@@ -166,7 +169,7 @@ func (c change) advance() (*federation.DrillRun, *watch) {
 	}
 	w = c.measure(w)
 	c.watch = w
-	r.Loads = c.loads(w)
+	r.Loads, r.Means = c.loads(w), c.means()
 	r.Beat++
 	if put := c.guard(r); put != nil {
 		return put, &w

@@ -20,4 +20,6 @@
 //  4. A fault begins only after connections have been measured without it for some seconds
 //     in which none of them failed.
 //  5. One run answers all requests that ask the same under one name, wherever they stand.
+//  6. A run does not begin if a process with a part in its fault cannot make it, and ends at once
+//     when the fault fails. No time is kept of a fault that was not in force.
 package drill

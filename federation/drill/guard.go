@@ -151,6 +151,14 @@ func (c change) guard(r federation.DrillRun) *federation.DrillRun {
 	if owner := c.requests[0]; !owner.DrillSpec.SameAs(r.DrillSpec) {
 		return c.end(r, ReasonChanged, "its spec has changed while it was under way")
 	}
+	if r.Phase == federation.DrillBaseline {
+		if text := c.unavailable(r.DrillSpec); text != "" { // a gateway may have started since the pre-flight
+			return c.refuse(r, ReasonFaultUnavailable, text)
+		}
+	}
+	if text := c.notInForce(r); text != "" {
+		return c.end(r, ReasonFaultFailed, text)
+	}
 	if text := c.realFault(); text != "" {
 		return c.end(r, ReasonRealFault, text)
 	}

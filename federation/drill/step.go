@@ -120,7 +120,7 @@ func Step(in Inputs, now time.Duration, prev State) (Decision, State) {
 		}
 		if put != nil {
 			put.Name, put.Coordinator, put.Revision = name, in.Self, 0
-			d.Put = append(d.Put, *put)
+			d.Put = append(d.Put, Proven(*put))
 			next.broke(r, put.Phase, now)
 		}
 	}

@@ -75,7 +75,7 @@ func TestObjectivesThatAreMissedFailTheDrill(t *testing.T) {
 
 // A kernel may refuse the filter, and nobody notices a fault that is not there.
 func TestAFaultWithoutEffectIsNoPass(t *testing.T) {
-	for name, kind := range map[string]federation.FaultKind{ReasonNotMeasured: federation.FaultBlackHole, ReasonObjectivesMet: federation.FaultDelay} {
+	for name, kind := range map[string]federation.FaultKind{ReasonFaultFailed: federation.FaultBlackHole, ReasonObjectivesMet: federation.FaultDelay} {
 		r := newRig(t)
 		r.ask("region", "a", func(d *federation.Drill) { d.DrillSpec.Fault.Kind = kind })
 		r.tick(4)

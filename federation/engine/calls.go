@@ -36,6 +36,7 @@ func (e *Engine) presence(now time.Duration) federation.Presence {
 	}
 	refusals, all := e.refusals()
 	p := federation.Presence{Applied: e.acted, Calls: e.measured.calls, Drills: e.drillReadings(), Refusals: refusals}
+	p.Obstacles, p.Faults = e.faultObstacles(), e.faultStatuses()
 	if all { // else others would take us for one that follows what we can't tell of
 		p.Applied = e.applied(now)
 	}

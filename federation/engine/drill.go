@@ -20,6 +20,9 @@ type drills struct {
 	orders map[string]order
 	// severed are the runs that have taken a part of the control plane from us.
 	severed map[string]severed
+	// faults are how those cuts have fared, kept until their runs end: an operator that has lost the
+	// policy store can tell only afterwards.
+	faults map[string]federation.FaultStatus
 }
 
 // severed is a run, and when at the latest its cut is over, whatever its coordinator says.
@@ -64,6 +67,7 @@ func (e *Engine) rehearse(now time.Duration) {
 	// A coordinator with another list of authors may have begun what nobody may ask of us.
 	alive = slices.DeleteFunc(alive, func(r federation.DrillRun) bool { return !e.settings.mayAuthor(r.Owner) })
 	e.sever(alive, now)
+	e.checkCuts()
 	changed := e.remeasure(now)
 	for name, o := range e.drills.orders {
 		if r := e.state.DrillRuns[name]; !r.Phase.Active() || r.Run != o.Run || now >= o.until {
@@ -116,6 +120,9 @@ func (e *Engine) sever(alive []federation.DrillRun, now time.Duration) {
 			if e.drills.severed == nil {
 				e.drills.severed = map[string]severed{}
 			}
+		}
+		if cut.whole {
+			continue
 		}
 		part, lasts := r.DrillSpec.Target.ControlPlane, cut.until-now
 		if part != federation.PartPolicyStore {

@@ -4,6 +4,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/drill"
 )
 
 // drillMetrics show the last run of each drill. The coordinating cluster's leader tells of
@@ -49,7 +50,7 @@ func (m *drillMetrics) Collect(ch chan<- prometheus.Metric) {
 				show(m.passed, flag(r.Phase == federation.DrillPassed), name)
 			}
 		}
-		for _, one := range r.Readings {
+		for _, one := range drill.Proven(r).Readings {
 			if one.Client != v.Self {
 				continue
 			}

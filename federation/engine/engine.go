@@ -64,6 +64,9 @@ type Deps struct {
 	// Sever takes a part of the control plane from this operator for a while, 0 gives it
 	// back. It says whether that part can be taken; nil is that there are no drills.
 	Sever func(federation.ControlPlane, federation.Fault, time.Duration) bool
+	// SeverMeans says how Sever makes a kind of fault, or why it cannot, or why the present one has
+	// failed. It must not block. Nil is that nothing is known beyond Sever's answer.
+	SeverMeans func(federation.ControlPlane, federation.FaultKind) (federation.FaultMeans, error)
 	// DialStore connects to the policy store; nil is gRPC's own way.
 	DialStore func(ctx context.Context, address string) (net.Conn, error)
 	// Superseded is called when a newer epoch of our cluster shows itself: a peer proves it, one

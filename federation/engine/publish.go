@@ -195,6 +195,8 @@ func (e *Engine) storeStatus() StoreStatus {
 	switch {
 	case e.settings == nil:
 		return StoreStatus{Reason: "NotConfigured", Message: "no MeshFederation is in force"}
+	case e.store == nil && e.epoch == 0:
+		return StoreStatus{Reason: "NotSynced", Message: "standing by: only the leading replica reads the policy store"}
 	case e.store == nil && e.settings.StoreCert != nil:
 		return StoreStatus{Reason: "NotSynced", Message: "waiting for the operator's certificate, with which the store's values are signed and verified"}
 	case e.store == nil:

@@ -116,7 +116,7 @@ func (v *View) material() View {
 		if g.Gone > 0 {
 			g.Gone = 1
 		}
-		g.Paths, g.Uses, g.Calls, g.Drills, g.Unsettled = nil, nil, nil, nil, nil
+		g.Paths, g.Uses, g.Calls, g.Drills, g.Faults, g.Unsettled = nil, nil, nil, nil, nil, nil
 		m.Gateways = append(m.Gateways, g)
 	}
 	// What a service's endpoints do moves traffic, and no controller: with many services it

@@ -66,3 +66,25 @@ func sane(r federation.DrillReading) federation.DrillReading {
 	r.Before, r.During = r.Before[:min(len(r.Before), federation.DrillBuckets)], r.During[:min(len(r.During), federation.DrillBuckets)]
 	return r
 }
+
+// boundedObstacles is at most federation.MaxFaultReports obstacles, with short texts.
+func boundedObstacles(in []federation.FaultObstacle) []federation.FaultObstacle {
+	var out []federation.FaultObstacle
+	for _, o := range in[:min(len(in), federation.MaxFaultReports)] {
+		o.Gateway, o.Cause = short(o.Gateway), short(o.Cause)
+		out = append(out, o)
+	}
+	return out
+}
+
+// boundedFaults is at most federation.MaxFaultReports statuses, with short texts, and no means
+// that this version does not know: a presence is not signed, and its means end up in reports.
+func boundedFaults(in []federation.FaultStatus) []federation.FaultStatus {
+	var out []federation.FaultStatus
+	for _, s := range in[:min(len(in), federation.MaxFaultReports)] {
+		s.Gateway, s.Failure = short(s.Gateway), short(s.Failure)
+		s.Means = known(s.Means, append(federation.DropMeans(), federation.MeansInProcess)...)
+		out = append(out, s)
+	}
+	return out
+}

@@ -32,6 +32,9 @@ type presenceValue struct {
 	Calls []callsValue `json:"calls"`
 	// Drills are none while nothing is rehearsed.
 	Drills []federation.DrillReading `json:"drills"`
+	// Obstacles are none where every fault can be made, Faults while none is.
+	Obstacles []federation.FaultObstacle `json:"obstacles"`
+	Faults    []federation.FaultStatus   `json:"faults"`
 	// Refusals are policies that the cluster does not follow. Readers from before the field
 	// take it for a cluster that follows all.
 	Refusals []refusalValue `json:"refusals"`
@@ -56,7 +59,8 @@ type callsValue struct {
 
 func presenceToValue(p federation.Presence) presenceValue {
 	v := presenceValue{header: header{schemaVersion}, Applied: p.Applied, Calls: []callsValue{}, Refusals: []refusalValue{},
-		Drills: append([]federation.DrillReading{}, p.Drills[:min(len(p.Drills), federation.MaxDrillReadings)]...)}
+		Drills:    append([]federation.DrillReading{}, p.Drills[:min(len(p.Drills), federation.MaxDrillReadings)]...),
+		Obstacles: append([]federation.FaultObstacle{}, boundedObstacles(p.Obstacles)...), Faults: append([]federation.FaultStatus{}, boundedFaults(p.Faults)...)}
 	for _, c := range p.Calls[:min(len(p.Calls), federation.MaxPresenceCalls)] {
 		one := callsValue{Namespace: c.Service.Namespace, Name: c.Service.Name, LatencyUS: c.Latency.Microseconds(), Burning: c.Burning}
 		if c.Errors.Known {
@@ -86,7 +90,7 @@ func decodePresence(at ref, value []byte) (federation.Presence, error) {
 	if len(v.Refusals) > federation.MaxRefusals {
 		return federation.Presence{}, fmt.Errorf("presence with %d refusals, at most %d are allowed", len(v.Refusals), federation.MaxRefusals)
 	}
-	p := federation.Presence{Cluster: at.cluster, Applied: v.Applied}
+	p := federation.Presence{Cluster: at.cluster, Applied: v.Applied, Obstacles: boundedObstacles(v.Obstacles), Faults: boundedFaults(v.Faults)}
 	for _, r := range v.Drills {
 		p.Drills = append(p.Drills, sane(r))
 	}

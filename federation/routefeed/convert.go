@@ -232,6 +232,7 @@ func reportToPB(r routing.GatewayReport) *pb.Report {
 		out.TrustErrors[string(c)] = msg
 	}
 	out.Uses, out.Calls, out.Drills = usesToPB(r.Uses), callsToPB(r.Calls), readingsToPB(r.Drills)
+	out.Obstacles, out.Faults = obstaclesToPB(r.Obstacles), faultsToPB(r.Faults)
 	out.Unsettled = sharesToPB(r.Unsettled)
 	return out
 }
@@ -327,6 +328,7 @@ func reportFromPB(r *pb.Report) (routing.GatewayReport, error) {
 		}
 		out.TrustErrors[federation.ClusterName(c)] = msg
 	}
+	out.Obstacles, out.Faults = obstaclesFromPB(out.Instance, r.GetObstacles()), faultsFromPB(out.Instance, r.GetFaults())
 	var errs [4]error
 	out.Unsettled, errs[3] = sharesFromPB(r.GetUnsettled())
 	out.Uses, errs[0] = usesFromPB(r.GetUses())

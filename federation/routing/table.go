@@ -209,6 +209,9 @@ type GatewayReport struct {
 	Calls map[federation.ServicePort]PortCalls
 	// Drills is what it measures, or has measured last, in drills.
 	Drills []federation.DrillReading
+	// Obstacles are the faults that it cannot make, Faults how it fares with those that it was asked for.
+	Obstacles []federation.FaultObstacle
+	Faults    []federation.FaultStatus
 	// Unsettled is the table in force's.
 	Unsettled Unsettled
 }

@@ -1,10 +1,11 @@
 // Package sever cuts connections for a drill: those of a gateway to its peers, and a
 // Line, which is an operator's way to one part of its control plane.
 //
-// It owns how a connection fails and, of a Line, that it does not do so for longer than it
-// was told. It leaves to others what is to fail, and when.
+// It owns how a connection fails, which means of losing traffic work in this process (Choose) and,
+// of a Line, that it does not fail for longer than it was told. It leaves to others what is to
+// fail, and when.
 //
-// All methods may be called from any goroutine.
+// A Dropper belongs to one goroutine. All else may be called from any.
 //
 // Invariants:
 //  1. A cut ends by itself, on a monotonic clock.

@@ -8,8 +8,43 @@ import (
 )
 
 // Lose makes the kernel drop lost thousandths of the segments that come in on a socket,
-// before TCP sees them; 0 takes the filter off. It needs no privilege.
+// before TCP sees them; 0 ends that. Losing all of them needs no privilege. Losing a part needs a
+// socket filter, which newer kernels refuse without CAP_NET_ADMIN; a Dropper has other means.
 func Lose(raw syscall.RawConn, lost uint16) error {
+	err := setFilter(raw, lost)
+	switch {
+	case lost >= All && err != nil:
+		return setMinTTL(raw, true)
+	case lost < All:
+		_ = setMinTTL(raw, false) // where it is unknown, it was not set
+	}
+	return err
+}
+
+// setMinTTL makes the kernel drop every segment whose TTL is below 255, or none. A segment keeps 255
+// only if its sender chose that and no router is between, and a pod is behind one.
+func setMinTTL(raw syscall.RawConn, drop bool) error {
+	least := 0
+	if drop {
+		least = 255
+	}
+	var failed error
+	err := raw.Control(func(fd uintptr) {
+		socket := int(fd) //nolint:gosec // a descriptor
+		// An IPv6 socket needs this one too: its peer may have an IPv4 address.
+		if failed = unix.SetsockoptInt(socket, unix.IPPROTO_IP, unix.IP_MINTTL, least); failed != nil {
+			return
+		}
+		var family int
+		if family, failed = unix.GetsockoptInt(socket, unix.SOL_SOCKET, unix.SO_DOMAIN); family == unix.AF_INET6 {
+			failed = unix.SetsockoptInt(socket, unix.IPPROTO_IPV6, unix.IPV6_MINHOPCOUNT, least)
+		}
+	})
+	return errors.Join(err, failed)
+}
+
+// setFilter attaches a filter that drops lost thousandths of the segments; 0 takes it off.
+func setFilter(raw syscall.RawConn, lost uint16) error {
 	var failed error
 	err := raw.Control(func(fd uintptr) {
 		if lost == 0 {

@@ -23,13 +23,17 @@ type run struct {
 	// due is when the next connection of the measurement is begun, turn counts them.
 	due  time.Duration
 	turn int
-	// whole: the kernel has refused a filter while the fault was there, so that what should be
-	// lost arrives.
-	whole bool
+	// failure is why the fault was not in force for its whole time; empty is that it was.
+	failure string
 }
 
 // broken says whether the fault is there.
 func (r *run) broken() bool { return r.began > 0 && r.lifted == 0 }
+
+// fail ends a fault that cannot be kept in force.
+func (r *run) fail(cause string, now time.Duration) {
+	r.failure, r.lifted = cause, now
+}
 
 // book is the pure core: what holds when.
 type book struct{ runs []*run }
@@ -64,6 +68,9 @@ func (b *book) take(orders []federation.Order, now time.Duration) {
 func (r *run) end(now time.Duration) {
 	if r.broken() {
 		r.lifted = now
+		if r.Measure && r.Fault.Kind != "" { // at the target's end the clients' gateways keep it in force
+			r.failure = "it ended early, because the operator did not renew its order"
+		}
 	}
 	if r.ended == 0 {
 		r.ended = now

@@ -39,6 +39,9 @@ func (i *Injector) dialling(w way) (lost uint16, refused bool, mended <-chan str
 		refused = refused || h.Kind == federation.FaultRefuse
 		lost = max(lost, loses(h.Fault))
 	}
+	if lost < sever.All && i.means != federation.MeansSocketFilter {
+		lost = 0 // the other means begin once the tunnel stands
+	}
 	return lost, refused, i.mended
 }
 

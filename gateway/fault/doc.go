@@ -5,14 +5,15 @@
 // monotonic clock, so that a fault ends with nobody alive to end it. It leaves to
 // federation/drill what is to be broken, and to the gateway which connections it has.
 //
-// A black hole and loss are made by the kernel: a filter on the socket drops what comes
-// in, acknowledgements included, so that both ends see what they see when a link fails,
-// and no byte of other traffic passes through code of this package.
+// A black hole and loss drop what comes in, by the most faithful means that works in this
+// process (federation/sever). With the kernel's means both ends see what they see when a link
+// fails. No byte of any traffic passes through code of this package.
 //
-// Order, Dial, Expired and Opening may be called from any goroutine; Run is called once.
+// Run is called once; all else may be called from any goroutine.
 //
 // Invariants:
 //  1. A fault ends TTL after the last order that asks for it, and Longest after it began.
 //  2. A run whose fault has ended is not broken again.
 //  3. What is not named by an order is not touched.
+//  4. A fault that fails ends at once, and its readings have no times.
 package fault

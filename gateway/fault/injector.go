@@ -2,8 +2,6 @@ package fault
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"log/slog"
 	"math/rand/v2"
 	"net"
@@ -12,7 +10,6 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/identity"
 	"github.com/causeway-mesh/causeway/federation/routing"
 	"github.com/causeway-mesh/causeway/federation/sever"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
@@ -34,7 +31,11 @@ type Deps struct {
 	Mended func()
 	// Probe connects as a client of a service does.
 	Probe func(context.Context, federation.ServicePort) Probed
-	Log   *slog.Logger
+	// Means are those that may be used to lose traffic; nil is all of federation.DropMeans.
+	Means []federation.FaultMeans
+	// Changed is told when Obstacles or Statuses have news that should not wait; it may be nil.
+	Changed func()
+	Log     *slog.Logger
 }
 
 // Injector makes faults and measures. See the package comment.
@@ -46,10 +47,12 @@ type Injector struct {
 	book   book
 	mended chan struct{} // closed, and made anew, when a fault has ended
 	meters map[*run]map[federation.ServicePort]*meter
+	// means loses traffic here, or noMeans says why none does. Run sets one of them when it starts.
+	means   federation.FaultMeans
+	noMeans error
 
-	// filters are the sockets that have been seen, and what their filters lose. Only Run's
-	// goroutine touches them.
-	filters map[syscall.Conn]uint16
+	// droppers are those of the connections that were last seen. Only Run's goroutine touches them.
+	droppers map[syscall.Conn]*sever.Dropper
 }
 
 // New returns an injector that breaks nothing; Run makes it work.
@@ -82,6 +85,7 @@ func (i *Injector) Run(ctx context.Context) error {
 	var probes sync.WaitGroup
 	defer probes.Wait()
 	defer i.clear()
+	i.chooseMeans()
 	for {
 		select {
 		case <-ctx.Done():
@@ -102,6 +106,11 @@ func (i *Injector) rehearse(ctx context.Context, probes *sync.WaitGroup) {
 		now := i.deps.Now()
 		i.mu.Lock()
 		i.book.tick(now)
+		i.mu.Unlock()
+		if i.noMeans != nil {
+			i.failDrops(i.noMeans)
+		}
+		i.mu.Lock()
 		active, was := false, broken
 		broken = 0
 		for _, r := range i.book.runs {
@@ -118,6 +127,7 @@ func (i *Injector) rehearse(ctx context.Context, probes *sync.WaitGroup) {
 			i.sockets()
 			looked = now
 		}
+		i.tickDroppers(now)
 		if broken != was {
 			i.deps.Log.Info("faults of drills on the ways to peers", "now", broken)
 		}
@@ -126,7 +136,7 @@ func (i *Injector) rehearse(ctx context.Context, probes *sync.WaitGroup) {
 		}
 		i.measure(ctx, now, probes)
 		if !active && now-last > after {
-			i.filters = nil
+			i.droppers = nil
 			return
 		}
 		select {
@@ -138,96 +148,11 @@ func (i *Injector) rehearse(ctx context.Context, probes *sync.WaitGroup) {
 	}
 }
 
-var (
-	// errBroken ends what stands on a way that a drill has broken.
-	errBroken = &net.OpError{Op: "read", Net: "tcp", Err: syscall.ECONNRESET}
-	// errExpired ends what stands with a peer whose certificate a drill has run out: the next
-	// look at all connections would find it.
-	errExpired = fmt.Errorf("%w: it has run out, in a drill", identity.ErrUntrusted)
-)
-
-// sockets gives every connection the filter that it should have, or closes it.
-func (i *Injector) sockets() {
-	seen := map[syscall.Conn]uint16{}
-	i.deps.Connections(func(c federation.ClusterName, gateway string, conn net.Conn) error {
-		i.mu.Lock()
-		hits := i.book.cuts(i.deps.Instance, way{c, gateway}, federation.ServiceName{})
-		i.mu.Unlock()
-		lost := uint16(0)
-		for _, h := range hits {
-			switch {
-			case h.Kind == federation.FaultRefuse:
-				return errBroken
-			case h.Kind == federation.FaultExpired:
-				return errExpired
-			case h.deaf:
-				lost = max(lost, loses(h.Fault))
-			}
-		}
-		tcp := bare(conn)
-		if tcp == nil {
-			return nil
-		}
-		// One that is new may have been dialled with a filter.
-		if was, known := i.filters[tcp]; !known || was != lost {
-			i.filter(tcp, lost)
-		}
-		seen[tcp] = lost
-		return nil
-	})
-	i.filters = seen
-}
-
-func (i *Injector) filter(c syscall.Conn, lost uint16) {
-	raw, err := c.SyscallConn()
-	if err == nil {
-		err = sever.Lose(raw, lost)
-	}
-	if err == nil || lost == 0 || errors.Is(err, net.ErrClosed) {
-		return
-	}
-	i.mu.Lock()
-	first := false
-	for _, r := range i.book.runs {
-		first = first || r.broken() && !r.whole
-		r.whole = r.whole || r.broken()
-	}
-	i.mu.Unlock()
-	if first {
-		i.deps.Log.Warn("a drill's fault has no effect: the kernel refuses a socket's filter", "error", err)
-	}
-}
-
 func (i *Injector) clear() {
 	i.mu.Lock()
 	i.book = book{}
 	i.mu.Unlock()
 	i.sockets()
-}
-
-// loses is the part of the segments, in thousandths, that a fault lets vanish.
-func loses(f federation.Fault) uint16 {
-	switch f.Kind {
-	case federation.FaultBlackHole:
-		return 1000
-	case federation.FaultLoss:
-		return min(f.Part, 1000)
-	}
-	return 0
-}
-
-// bare finds the socket under a connection; nil if there is none.
-func bare(c net.Conn) syscall.Conn {
-	for {
-		switch u := c.(type) {
-		case interface{ NetConn() net.Conn }:
-			c = u.NetConn()
-		case syscall.Conn:
-			return u
-		default:
-			return nil
-		}
-	}
 }
 
 // Opening is asked before each try to reach a service through a peer gateway. It waits,

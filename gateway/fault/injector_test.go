@@ -29,7 +29,7 @@ type rig struct {
 	mended chan struct{}
 }
 
-func newRig(t *testing.T) *rig {
+func newRig(t *testing.T, means ...federation.FaultMeans) *rig {
 	if runtime.GOOS != "linux" {
 		t.Skip("socket filters are Linux's")
 	}
@@ -53,7 +53,7 @@ func newRig(t *testing.T) *rig {
 	}
 	start := time.Now()
 	r.Injector = New(Deps{
-		Instance: "own", Now: func() time.Duration { return time.Since(start) }, Log: slog.New(slog.DiscardHandler),
+		Instance: "own", Means: means, Now: func() time.Duration { return time.Since(start) }, Log: slog.New(slog.DiscardHandler),
 		Connections: func(visit func(federation.ClusterName, string, net.Conn) error) {
 			r.mu.Lock()
 			defer r.mu.Unlock()
@@ -170,24 +170,18 @@ func (r *rig) awaitReset(t *testing.T, want error) {
 	}
 }
 
-func TestABlackHoleThatTheKernelRefusesIsToldToBeNone(t *testing.T) {
-	r := newRig(t)
-	raw, err := r.conn.(*net.TCPConn).SyscallConn()
-	if err != nil {
-		t.Fatal(err)
-	}
-	const lockFilter = 44 // SO_LOCK_FILTER
-	if err := errors.Join(raw.Control(func(fd uintptr) { err = syscall.SetsockoptInt(int(fd), syscall.SOL_SOCKET, lockFilter, 1) }), err); err != nil {
-		t.Fatal(err)
-	}
+func TestABlackHoleThatFailsOnOneConnectionIsToldToBeNone(t *testing.T) {
+	r := newRig(t, federation.MeansHeldBytes) // which the rig's plain connection cannot do
 	r.Order([]federation.Order{breaking("1")})
 	r.Injector.mu.Lock()
 	r.meters[r.book.runs[0]] = map[federation.ServicePort]*meter{{}: {}}
 	r.Injector.mu.Unlock()
-	for deadline := time.Now().Add(20 * time.Second); r.Readings()[0].Injected; <-time.After(time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatal("it is told to be there")
-		}
+	<-r.mended
+	if statuses := r.Statuses(); r.Readings()[0].Injected || len(statuses) != 1 || statuses[0].Failure == "" {
+		t.Errorf("it is told to be there: %+v", statuses)
+	}
+	if c, err := r.Dial(t.Context(), r.peer, "us-east", "gw-1"); err != nil || c.Close() != nil {
+		t.Errorf("half of the fault is left: %v", err)
 	}
 }
 

@@ -171,7 +171,10 @@ func (i *Injector) Readings() []federation.DrillReading {
 	var out []federation.DrillReading
 	for _, o := range all {
 		reading := o.meter.reading(&o.run)
-		reading.Injected = reading.Injected && !(o.run.whole && loses(o.run.Fault) > 0)
+		if o.run.failure != "" {
+			reading = reading.WithoutTimes()
+			reading.Injected = false
+		}
 		out = append(out, reading)
 	}
 	slices.SortFunc(out, func(a, b federation.DrillReading) int {

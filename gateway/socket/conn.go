@@ -95,6 +95,9 @@ func (c *Conn) Notify(bell chan<- struct{}) {
 
 // Take reads what has come, and never waits. It is unix.EAGAIN if that is nothing.
 func (c *Conn) Take(p []byte) (int, error) {
+	if c.in.held.Load() {
+		return 0, unix.EAGAIN
+	}
 	if err := c.hold(); err != nil {
 		return 0, fail("read", err)
 	}
@@ -112,6 +115,17 @@ func (c *Conn) Take(p []byte) (int, error) {
 	}
 	c.more, c.reads = c.more || n == len(p), min(c.reads+1, talkative)
 	return n, nil
+}
+
+// Hold keeps what arrives from the reader, the connection's end included, until it is called with
+// false. Deadlines and Close still end a read. Drills use it where the kernel drops nothing for them.
+func (c *Conn) Hold(held bool) {
+	c.in.mu.Lock()
+	was := c.in.held.Swap(held)
+	c.in.mu.Unlock()
+	if was && !held {
+		c.in.tell(false)
+	}
 }
 
 // Read implements net.Conn.

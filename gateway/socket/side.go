@@ -4,6 +4,7 @@ import (
 	"net"
 	"os"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -14,6 +15,7 @@ type side struct {
 	odd    bool // there may be more than a short read shows: an end, an error, urgent data
 	late   bool // the deadline is over
 	closed bool
+	held   atomic.Bool // see Conn.Hold; written under mu
 	change sync.Cond
 	direct *direct         // where the reader waits instead; it sets that itself, and nil is here
 	bell   chan<- struct{} // see Conn.Notify
@@ -32,7 +34,7 @@ func (s *side) wait(more bool) (odd bool, err error) {
 			return false, net.ErrClosed
 		case s.late:
 			return false, os.ErrDeadlineExceeded
-		case s.told || more:
+		case (s.told || more) && !s.held.Load():
 			s.told = false
 			return s.odd, nil
 		}

@@ -323,7 +323,16 @@ type FailoverDrillStatus struct {
 	// +optional
 	ScheduledFor *metav1.Time `json:"scheduledFor,omitempty"`
 
-	// recovery is the slowest service's; connections and failed are all that were measured.
+	// means are how gateways and operators have made the fault: SocketFilter or MinTTL (the kernel
+	// drops segments), HeldBytes (what arrives is not read), or InProcess (connections are reset,
+	// refused or delayed). Each uses the most faithful one that it has.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=8
+	Means []string `json:"means,omitempty"`
+
+	// recovery is the slowest service's, and missing unless the fault was in force; connections and
+	// failed are all that were measured.
 	// +optional
 	Recovery string `json:"recovery,omitempty"`
 	// +optional

@@ -664,6 +664,11 @@ func (in *FailoverDrillStatus) DeepCopyInto(out *FailoverDrillStatus) {
 		in, out := &in.ScheduledFor, &out.ScheduledFor
 		*out = (*in).DeepCopy()
 	}
+	if in.Means != nil {
+		in, out := &in.Means, &out.Means
+		*out = make([]string, len(*in))
+		copy(*out, *in)
+	}
 	if in.Readings != nil {
 		in, out := &in.Readings, &out.Readings
 		*out = make([]DrillReading, len(*in))

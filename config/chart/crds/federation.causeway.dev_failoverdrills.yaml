@@ -507,6 +507,16 @@ spec:
                 maxItems: 64
                 type: array
                 x-kubernetes-list-type: atomic
+              means:
+                description: |-
+                  means are how gateways and operators have made the fault: SocketFilter or MinTTL (the kernel
+                  drops segments), HeldBytes (what arrives is not read), or InProcess (connections are reset,
+                  refused or delayed). Each uses the most faithful one that it has.
+                items:
+                  type: string
+                maxItems: 8
+                type: array
+                x-kubernetes-list-type: atomic
               message:
                 maxLength: 1024
                 type: string
@@ -611,8 +621,9 @@ spec:
                 maxLength: 128
                 type: string
               recovery:
-                description: recovery is the slowest service's; connections and failed
-                  are all that were measured.
+                description: |-
+                  recovery is the slowest service's, and missing unless the fault was in force; connections and
+                  failed are all that were measured.
                 type: string
               rehearsed:
                 description: |-

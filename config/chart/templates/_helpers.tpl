@@ -91,6 +91,14 @@ capabilities:
 {{- end }}
 {{- end }}
 
+{{/* `helm upgrade --reuse-values` from a chart without the key has no .Values.drills. */}}
+{{- define "causeway.faultMeans" -}}
+{{- with (.Values.drills).faultMeans -}}
+- name: CAUSEWAY_FAULT_MEANS
+  value: {{ join "," . | quote }}
+{{- end }}
+{{- end }}
+
 {{- define "causeway.probes" -}}
 livenessProbe:
   httpGet: {path: /healthz, port: admin}

@@ -1726,7 +1726,9 @@ type Report struct {
 	// All IPs on which egress ports listen, local first. Empty: local alone.
 	LocalIps []string `protobuf:"bytes,13,rep,name=local_ips,json=localIps,proto3" json:"local_ips,omitempty"`
 	// The gateway listens on the ports of pod routes.
-	RoutesPods    bool `protobuf:"varint,14,opt,name=routes_pods,json=routesPods,proto3" json:"routes_pods,omitempty"`
+	RoutesPods    bool             `protobuf:"varint,14,opt,name=routes_pods,json=routesPods,proto3" json:"routes_pods,omitempty"`
+	Obstacles     []*FaultObstacle `protobuf:"bytes,15,rep,name=obstacles,proto3" json:"obstacles,omitempty"`
+	Faults        []*FaultStatus   `protobuf:"bytes,16,rep,name=faults,proto3" json:"faults,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1859,6 +1861,142 @@ func (x *Report) GetRoutesPods() bool {
 	return false
 }
 
+func (x *Report) GetObstacles() []*FaultObstacle {
+	if x != nil {
+		return x.Obstacles
+	}
+	return nil
+}
+
+func (x *Report) GetFaults() []*FaultStatus {
+	if x != nil {
+		return x.Faults
+	}
+	return nil
+}
+
+// FaultObstacle is a kind of fault that the gateway cannot make.
+type FaultObstacle struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Kind          string                 `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
+	Cause         string                 `protobuf:"bytes,2,opt,name=cause,proto3" json:"cause,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FaultObstacle) Reset() {
+	*x = FaultObstacle{}
+	mi := &file_feedpb_feed_proto_msgTypes[22]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FaultObstacle) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FaultObstacle) ProtoMessage() {}
+
+func (x *FaultObstacle) ProtoReflect() protoreflect.Message {
+	mi := &file_feedpb_feed_proto_msgTypes[22]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FaultObstacle.ProtoReflect.Descriptor instead.
+func (*FaultObstacle) Descriptor() ([]byte, []int) {
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{22}
+}
+
+func (x *FaultObstacle) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *FaultObstacle) GetCause() string {
+	if x != nil {
+		return x.Cause
+	}
+	return ""
+}
+
+// FaultStatus is how the gateway fares with the fault of a run; see federation.FaultStatus.
+type FaultStatus struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Drill         string                 `protobuf:"bytes,1,opt,name=drill,proto3" json:"drill,omitempty"`
+	Run           string                 `protobuf:"bytes,2,opt,name=run,proto3" json:"run,omitempty"`
+	Means         string                 `protobuf:"bytes,3,opt,name=means,proto3" json:"means,omitempty"`
+	Failure       string                 `protobuf:"bytes,4,opt,name=failure,proto3" json:"failure,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FaultStatus) Reset() {
+	*x = FaultStatus{}
+	mi := &file_feedpb_feed_proto_msgTypes[23]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FaultStatus) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FaultStatus) ProtoMessage() {}
+
+func (x *FaultStatus) ProtoReflect() protoreflect.Message {
+	mi := &file_feedpb_feed_proto_msgTypes[23]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FaultStatus.ProtoReflect.Descriptor instead.
+func (*FaultStatus) Descriptor() ([]byte, []int) {
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{23}
+}
+
+func (x *FaultStatus) GetDrill() string {
+	if x != nil {
+		return x.Drill
+	}
+	return ""
+}
+
+func (x *FaultStatus) GetRun() string {
+	if x != nil {
+		return x.Run
+	}
+	return ""
+}
+
+func (x *FaultStatus) GetMeans() string {
+	if x != nil {
+		return x.Means
+	}
+	return ""
+}
+
+func (x *FaultStatus) GetFailure() string {
+	if x != nil {
+		return x.Failure
+	}
+	return ""
+}
+
 // Shares are in thousandths of new connections, by cluster.
 type Shares struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1870,7 +2008,7 @@ type Shares struct {
 
 func (x *Shares) Reset() {
 	*x = Shares{}
-	mi := &file_feedpb_feed_proto_msgTypes[22]
+	mi := &file_feedpb_feed_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1882,7 +2020,7 @@ func (x *Shares) String() string {
 func (*Shares) ProtoMessage() {}
 
 func (x *Shares) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[22]
+	mi := &file_feedpb_feed_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1895,7 +2033,7 @@ func (x *Shares) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Shares.ProtoReflect.Descriptor instead.
 func (*Shares) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{22}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Shares) GetPort() *ServicePort {
@@ -1942,7 +2080,7 @@ type DrillReading struct {
 
 func (x *DrillReading) Reset() {
 	*x = DrillReading{}
-	mi := &file_feedpb_feed_proto_msgTypes[23]
+	mi := &file_feedpb_feed_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1954,7 +2092,7 @@ func (x *DrillReading) String() string {
 func (*DrillReading) ProtoMessage() {}
 
 func (x *DrillReading) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[23]
+	mi := &file_feedpb_feed_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1967,7 +2105,7 @@ func (x *DrillReading) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrillReading.ProtoReflect.Descriptor instead.
 func (*DrillReading) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{23}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *DrillReading) GetDrill() string {
@@ -2120,7 +2258,7 @@ type Calls struct {
 
 func (x *Calls) Reset() {
 	*x = Calls{}
-	mi := &file_feedpb_feed_proto_msgTypes[24]
+	mi := &file_feedpb_feed_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2132,7 +2270,7 @@ func (x *Calls) String() string {
 func (*Calls) ProtoMessage() {}
 
 func (x *Calls) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[24]
+	mi := &file_feedpb_feed_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2145,7 +2283,7 @@ func (x *Calls) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Calls.ProtoReflect.Descriptor instead.
 func (*Calls) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{24}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Calls) GetPorts() []*PortCalls {
@@ -2171,7 +2309,7 @@ type PortCalls struct {
 
 func (x *PortCalls) Reset() {
 	*x = PortCalls{}
-	mi := &file_feedpb_feed_proto_msgTypes[25]
+	mi := &file_feedpb_feed_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2183,7 +2321,7 @@ func (x *PortCalls) String() string {
 func (*PortCalls) ProtoMessage() {}
 
 func (x *PortCalls) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[25]
+	mi := &file_feedpb_feed_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2196,7 +2334,7 @@ func (x *PortCalls) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PortCalls.ProtoReflect.Descriptor instead.
 func (*PortCalls) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{25}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *PortCalls) GetPort() *ServicePort {
@@ -2244,7 +2382,7 @@ type Uses struct {
 
 func (x *Uses) Reset() {
 	*x = Uses{}
-	mi := &file_feedpb_feed_proto_msgTypes[26]
+	mi := &file_feedpb_feed_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2256,7 +2394,7 @@ func (x *Uses) String() string {
 func (*Uses) ProtoMessage() {}
 
 func (x *Uses) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[26]
+	mi := &file_feedpb_feed_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2269,7 +2407,7 @@ func (x *Uses) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Uses.ProtoReflect.Descriptor instead.
 func (*Uses) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{26}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Uses) GetPorts() []*PortUse {
@@ -2292,7 +2430,7 @@ type PortUse struct {
 
 func (x *PortUse) Reset() {
 	*x = PortUse{}
-	mi := &file_feedpb_feed_proto_msgTypes[27]
+	mi := &file_feedpb_feed_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2304,7 +2442,7 @@ func (x *PortUse) String() string {
 func (*PortUse) ProtoMessage() {}
 
 func (x *PortUse) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[27]
+	mi := &file_feedpb_feed_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2317,7 +2455,7 @@ func (x *PortUse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PortUse.ProtoReflect.Descriptor instead.
 func (*PortUse) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{27}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *PortUse) GetPort() *ServicePort {
@@ -2369,7 +2507,7 @@ type Path struct {
 
 func (x *Path) Reset() {
 	*x = Path{}
-	mi := &file_feedpb_feed_proto_msgTypes[28]
+	mi := &file_feedpb_feed_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2381,7 +2519,7 @@ func (x *Path) String() string {
 func (*Path) ProtoMessage() {}
 
 func (x *Path) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[28]
+	mi := &file_feedpb_feed_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2394,7 +2532,7 @@ func (x *Path) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Path.ProtoReflect.Descriptor instead.
 func (*Path) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{28}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Path) GetCluster() string {
@@ -2491,7 +2629,7 @@ type FailedPort struct {
 
 func (x *FailedPort) Reset() {
 	*x = FailedPort{}
-	mi := &file_feedpb_feed_proto_msgTypes[29]
+	mi := &file_feedpb_feed_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2503,7 +2641,7 @@ func (x *FailedPort) String() string {
 func (*FailedPort) ProtoMessage() {}
 
 func (x *FailedPort) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[29]
+	mi := &file_feedpb_feed_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2516,7 +2654,7 @@ func (x *FailedPort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FailedPort.ProtoReflect.Descriptor instead.
 func (*FailedPort) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{29}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *FailedPort) GetPort() *ServicePort {
@@ -2689,7 +2827,7 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\baffinity\x18\a \x01(\bR\baffinity\x1a7\n" +
 	"\tPodsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xdc\x05\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xdc\x06\n" +
 	"\x06Report\x12\x1a\n" +
 	"\binstance\x18\x01 \x01(\tR\binstance\x12\x1c\n" +
 	"\tadvertise\x18\x02 \x01(\tR\tadvertise\x12\x14\n" +
@@ -2706,10 +2844,20 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\tunsettled\x18\f \x03(\v2\x1d.causeway.routefeed.v1.SharesR\tunsettled\x12\x1b\n" +
 	"\tlocal_ips\x18\r \x03(\tR\blocalIps\x12\x1f\n" +
 	"\vroutes_pods\x18\x0e \x01(\bR\n" +
-	"routesPods\x1a>\n" +
+	"routesPods\x12B\n" +
+	"\tobstacles\x18\x0f \x03(\v2$.causeway.routefeed.v1.FaultObstacleR\tobstacles\x12:\n" +
+	"\x06faults\x18\x10 \x03(\v2\".causeway.routefeed.v1.FaultStatusR\x06faults\x1a>\n" +
 	"\x10TrustErrorsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xc6\x01\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"9\n" +
+	"\rFaultObstacle\x12\x12\n" +
+	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x14\n" +
+	"\x05cause\x18\x02 \x01(\tR\x05cause\"e\n" +
+	"\vFaultStatus\x12\x14\n" +
+	"\x05drill\x18\x01 \x01(\tR\x05drill\x12\x10\n" +
+	"\x03run\x18\x02 \x01(\tR\x03run\x12\x14\n" +
+	"\x05means\x18\x03 \x01(\tR\x05means\x12\x18\n" +
+	"\afailure\x18\x04 \x01(\tR\afailure\"\xc6\x01\n" +
 	"\x06Shares\x126\n" +
 	"\x04port\x18\x01 \x01(\v2\".causeway.routefeed.v1.ServicePortR\x04port\x12G\n" +
 	"\bclusters\x18\x02 \x03(\v2+.causeway.routefeed.v1.Shares.ClustersEntryR\bclusters\x1a;\n" +
@@ -2792,7 +2940,7 @@ func file_feedpb_feed_proto_rawDescGZIP() []byte {
 	return file_feedpb_feed_proto_rawDescData
 }
 
-var file_feedpb_feed_proto_msgTypes = make([]protoimpl.MessageInfo, 35)
+var file_feedpb_feed_proto_msgTypes = make([]protoimpl.MessageInfo, 37)
 var file_feedpb_feed_proto_goTypes = []any{
 	(*GatewayMessage)(nil),  // 0: causeway.routefeed.v1.GatewayMessage
 	(*OperatorMessage)(nil), // 1: causeway.routefeed.v1.OperatorMessage
@@ -2816,19 +2964,21 @@ var file_feedpb_feed_proto_goTypes = []any{
 	(*Target)(nil),          // 19: causeway.routefeed.v1.Target
 	(*Served)(nil),          // 20: causeway.routefeed.v1.Served
 	(*Report)(nil),          // 21: causeway.routefeed.v1.Report
-	(*Shares)(nil),          // 22: causeway.routefeed.v1.Shares
-	(*DrillReading)(nil),    // 23: causeway.routefeed.v1.DrillReading
-	(*Calls)(nil),           // 24: causeway.routefeed.v1.Calls
-	(*PortCalls)(nil),       // 25: causeway.routefeed.v1.PortCalls
-	(*Uses)(nil),            // 26: causeway.routefeed.v1.Uses
-	(*PortUse)(nil),         // 27: causeway.routefeed.v1.PortUse
-	(*Path)(nil),            // 28: causeway.routefeed.v1.Path
-	(*FailedPort)(nil),      // 29: causeway.routefeed.v1.FailedPort
-	nil,                     // 30: causeway.routefeed.v1.Table.BundlesEntry
-	nil,                     // 31: causeway.routefeed.v1.Delta.BundlesEntry
-	nil,                     // 32: causeway.routefeed.v1.Served.PodsEntry
-	nil,                     // 33: causeway.routefeed.v1.Report.TrustErrorsEntry
-	nil,                     // 34: causeway.routefeed.v1.Shares.ClustersEntry
+	(*FaultObstacle)(nil),   // 22: causeway.routefeed.v1.FaultObstacle
+	(*FaultStatus)(nil),     // 23: causeway.routefeed.v1.FaultStatus
+	(*Shares)(nil),          // 24: causeway.routefeed.v1.Shares
+	(*DrillReading)(nil),    // 25: causeway.routefeed.v1.DrillReading
+	(*Calls)(nil),           // 26: causeway.routefeed.v1.Calls
+	(*PortCalls)(nil),       // 27: causeway.routefeed.v1.PortCalls
+	(*Uses)(nil),            // 28: causeway.routefeed.v1.Uses
+	(*PortUse)(nil),         // 29: causeway.routefeed.v1.PortUse
+	(*Path)(nil),            // 30: causeway.routefeed.v1.Path
+	(*FailedPort)(nil),      // 31: causeway.routefeed.v1.FailedPort
+	nil,                     // 32: causeway.routefeed.v1.Table.BundlesEntry
+	nil,                     // 33: causeway.routefeed.v1.Delta.BundlesEntry
+	nil,                     // 34: causeway.routefeed.v1.Served.PodsEntry
+	nil,                     // 35: causeway.routefeed.v1.Report.TrustErrorsEntry
+	nil,                     // 36: causeway.routefeed.v1.Shares.ClustersEntry
 }
 var file_feedpb_feed_proto_depIdxs = []int32{
 	21, // 0: causeway.routefeed.v1.GatewayMessage.report:type_name -> causeway.routefeed.v1.Report
@@ -2841,7 +2991,7 @@ var file_feedpb_feed_proto_depIdxs = []int32{
 	10, // 7: causeway.routefeed.v1.Table.peers:type_name -> causeway.routefeed.v1.Peer
 	14, // 8: causeway.routefeed.v1.Table.routes:type_name -> causeway.routefeed.v1.Route
 	20, // 9: causeway.routefeed.v1.Table.served:type_name -> causeway.routefeed.v1.Served
-	30, // 10: causeway.routefeed.v1.Table.bundles:type_name -> causeway.routefeed.v1.Table.BundlesEntry
+	32, // 10: causeway.routefeed.v1.Table.bundles:type_name -> causeway.routefeed.v1.Table.BundlesEntry
 	13, // 11: causeway.routefeed.v1.Table.operators:type_name -> causeway.routefeed.v1.Operator
 	11, // 12: causeway.routefeed.v1.Table.place:type_name -> causeway.routefeed.v1.Place
 	15, // 13: causeway.routefeed.v1.Table.pod_routes:type_name -> causeway.routefeed.v1.PodRoute
@@ -2852,7 +3002,7 @@ var file_feedpb_feed_proto_depIdxs = []int32{
 	8,  // 18: causeway.routefeed.v1.Delta.removed_routes:type_name -> causeway.routefeed.v1.ServicePort
 	20, // 19: causeway.routefeed.v1.Delta.served:type_name -> causeway.routefeed.v1.Served
 	8,  // 20: causeway.routefeed.v1.Delta.removed_served:type_name -> causeway.routefeed.v1.ServicePort
-	31, // 21: causeway.routefeed.v1.Delta.bundles:type_name -> causeway.routefeed.v1.Delta.BundlesEntry
+	33, // 21: causeway.routefeed.v1.Delta.bundles:type_name -> causeway.routefeed.v1.Delta.BundlesEntry
 	13, // 22: causeway.routefeed.v1.Delta.operators:type_name -> causeway.routefeed.v1.Operator
 	11, // 23: causeway.routefeed.v1.Delta.place:type_name -> causeway.routefeed.v1.Place
 	15, // 24: causeway.routefeed.v1.Delta.pod_routes:type_name -> causeway.routefeed.v1.PodRoute
@@ -2869,30 +3019,32 @@ var file_feedpb_feed_proto_depIdxs = []int32{
 	19, // 35: causeway.routefeed.v1.Tier.targets:type_name -> causeway.routefeed.v1.Target
 	8,  // 36: causeway.routefeed.v1.Served.port:type_name -> causeway.routefeed.v1.ServicePort
 	12, // 37: causeway.routefeed.v1.Served.residencies:type_name -> causeway.routefeed.v1.Residency
-	32, // 38: causeway.routefeed.v1.Served.pods:type_name -> causeway.routefeed.v1.Served.PodsEntry
+	34, // 38: causeway.routefeed.v1.Served.pods:type_name -> causeway.routefeed.v1.Served.PodsEntry
 	5,  // 39: causeway.routefeed.v1.Report.applied:type_name -> causeway.routefeed.v1.TableVersion
-	28, // 40: causeway.routefeed.v1.Report.paths:type_name -> causeway.routefeed.v1.Path
-	29, // 41: causeway.routefeed.v1.Report.failed_ports:type_name -> causeway.routefeed.v1.FailedPort
-	33, // 42: causeway.routefeed.v1.Report.trust_errors:type_name -> causeway.routefeed.v1.Report.TrustErrorsEntry
-	26, // 43: causeway.routefeed.v1.Report.uses:type_name -> causeway.routefeed.v1.Uses
-	24, // 44: causeway.routefeed.v1.Report.calls:type_name -> causeway.routefeed.v1.Calls
-	23, // 45: causeway.routefeed.v1.Report.drills:type_name -> causeway.routefeed.v1.DrillReading
-	22, // 46: causeway.routefeed.v1.Report.unsettled:type_name -> causeway.routefeed.v1.Shares
-	8,  // 47: causeway.routefeed.v1.Shares.port:type_name -> causeway.routefeed.v1.ServicePort
-	34, // 48: causeway.routefeed.v1.Shares.clusters:type_name -> causeway.routefeed.v1.Shares.ClustersEntry
-	8,  // 49: causeway.routefeed.v1.DrillReading.port:type_name -> causeway.routefeed.v1.ServicePort
-	25, // 50: causeway.routefeed.v1.Calls.ports:type_name -> causeway.routefeed.v1.PortCalls
-	8,  // 51: causeway.routefeed.v1.PortCalls.port:type_name -> causeway.routefeed.v1.ServicePort
-	27, // 52: causeway.routefeed.v1.Uses.ports:type_name -> causeway.routefeed.v1.PortUse
-	8,  // 53: causeway.routefeed.v1.PortUse.port:type_name -> causeway.routefeed.v1.ServicePort
-	8,  // 54: causeway.routefeed.v1.FailedPort.port:type_name -> causeway.routefeed.v1.ServicePort
-	0,  // 55: causeway.routefeed.v1.RouteFeed.Feed:input_type -> causeway.routefeed.v1.GatewayMessage
-	1,  // 56: causeway.routefeed.v1.RouteFeed.Feed:output_type -> causeway.routefeed.v1.OperatorMessage
-	56, // [56:57] is the sub-list for method output_type
-	55, // [55:56] is the sub-list for method input_type
-	55, // [55:55] is the sub-list for extension type_name
-	55, // [55:55] is the sub-list for extension extendee
-	0,  // [0:55] is the sub-list for field type_name
+	30, // 40: causeway.routefeed.v1.Report.paths:type_name -> causeway.routefeed.v1.Path
+	31, // 41: causeway.routefeed.v1.Report.failed_ports:type_name -> causeway.routefeed.v1.FailedPort
+	35, // 42: causeway.routefeed.v1.Report.trust_errors:type_name -> causeway.routefeed.v1.Report.TrustErrorsEntry
+	28, // 43: causeway.routefeed.v1.Report.uses:type_name -> causeway.routefeed.v1.Uses
+	26, // 44: causeway.routefeed.v1.Report.calls:type_name -> causeway.routefeed.v1.Calls
+	25, // 45: causeway.routefeed.v1.Report.drills:type_name -> causeway.routefeed.v1.DrillReading
+	24, // 46: causeway.routefeed.v1.Report.unsettled:type_name -> causeway.routefeed.v1.Shares
+	22, // 47: causeway.routefeed.v1.Report.obstacles:type_name -> causeway.routefeed.v1.FaultObstacle
+	23, // 48: causeway.routefeed.v1.Report.faults:type_name -> causeway.routefeed.v1.FaultStatus
+	8,  // 49: causeway.routefeed.v1.Shares.port:type_name -> causeway.routefeed.v1.ServicePort
+	36, // 50: causeway.routefeed.v1.Shares.clusters:type_name -> causeway.routefeed.v1.Shares.ClustersEntry
+	8,  // 51: causeway.routefeed.v1.DrillReading.port:type_name -> causeway.routefeed.v1.ServicePort
+	27, // 52: causeway.routefeed.v1.Calls.ports:type_name -> causeway.routefeed.v1.PortCalls
+	8,  // 53: causeway.routefeed.v1.PortCalls.port:type_name -> causeway.routefeed.v1.ServicePort
+	29, // 54: causeway.routefeed.v1.Uses.ports:type_name -> causeway.routefeed.v1.PortUse
+	8,  // 55: causeway.routefeed.v1.PortUse.port:type_name -> causeway.routefeed.v1.ServicePort
+	8,  // 56: causeway.routefeed.v1.FailedPort.port:type_name -> causeway.routefeed.v1.ServicePort
+	0,  // 57: causeway.routefeed.v1.RouteFeed.Feed:input_type -> causeway.routefeed.v1.GatewayMessage
+	1,  // 58: causeway.routefeed.v1.RouteFeed.Feed:output_type -> causeway.routefeed.v1.OperatorMessage
+	58, // [58:59] is the sub-list for method output_type
+	57, // [57:58] is the sub-list for method input_type
+	57, // [57:57] is the sub-list for extension type_name
+	57, // [57:57] is the sub-list for extension extendee
+	0,  // [0:57] is the sub-list for field type_name
 }
 
 func init() { file_feedpb_feed_proto_init() }
@@ -2911,7 +3063,7 @@ func file_feedpb_feed_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_feedpb_feed_proto_rawDesc), len(file_feedpb_feed_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   35,
+			NumMessages:   37,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -57,6 +57,9 @@ spec:
             {{- end }}
           env:
             {{- include "causeway.env" .Values.gateway | nindent 12 }}
+            {{- with include "causeway.faultMeans" . }}
+            {{- . | nindent 12 }}
+            {{- end }}
             - name: POD_IPS
               valueFrom: {fieldRef: {fieldPath: status.podIPs}}
             {{- if eq $expose.type "HostPort" }}

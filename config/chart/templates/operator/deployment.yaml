@@ -41,6 +41,9 @@ spec:
             {{- end }}
           env:
             {{- include "causeway.env" .Values.operator | nindent 12 }}
+            {{- with include "causeway.faultMeans" . }}
+            {{- . | nindent 12 }}
+            {{- end }}
           ports:
             - {name: feed, containerPort: 15010}
             - {name: gossip, containerPort: 15011}

@@ -1,0 +1,126 @@
+package drill
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/causeway-mesh/causeway/federation"
+)
+
+// The reasons of a run whose fault cannot be made, and of one whose fault is not in force.
+const (
+	ReasonFaultUnavailable = "FaultUnavailable"
+	ReasonFaultFailed      = "FaultFailed"
+)
+
+// unavailable names the gateways and operators that have a part in a fault and cannot make it.
+// Those of versions that report no obstacles are taken to be able.
+func (c change) unavailable(s federation.DrillSpec) string {
+	var who []string
+	cause := ""
+	for _, cluster := range slices.Sorted(maps.Keys(c.in.Presence)) {
+		for _, o := range c.in.Presence[cluster].Obstacles {
+			if !c.hinders(cluster, o, s) {
+				continue
+			}
+			if who = append(who, process(cluster, o.Gateway)); len(who) == 1 {
+				cause = o.Cause
+			}
+		}
+	}
+	if len(who) == 0 {
+		return ""
+	}
+	text := fmt.Sprintf("%s cannot make the fault %s: %s", who[0], s.Fault.Kind, cause)
+	if len(who) > 1 {
+		text += "; nor can " + some(who[1:])
+	}
+	return text
+}
+
+// hinders says whether an obstacle in a cluster stands in the way of a drill.
+func (c change) hinders(cluster federation.ClusterName, o federation.FaultObstacle, s federation.DrillSpec) bool {
+	run := federation.DrillRun{DrillSpec: s, Phase: federation.DrillInjected}
+	if o.Kind != s.Fault.Kind {
+		return false
+	}
+	if o.Gateway == "" {
+		return o.Part == s.Target.ControlPlane && Severs(cluster, run, c.in.Members)
+	}
+	order, _ := Orders(cluster, run, c.in.Members)
+	return order.Drops(o.Gateway)
+}
+
+func process(cluster federation.ClusterName, gateway string) string {
+	if gateway == "" {
+		return fmt.Sprintf("the operator of %s", cluster)
+	}
+	return fmt.Sprintf("gateway %s of %s", gateway, cluster)
+}
+
+// statuses yields what each cluster says of this run's fault.
+func (c change) statuses(yield func(federation.ClusterName, federation.FaultStatus) bool) {
+	for _, cluster := range slices.Sorted(maps.Keys(c.in.Presence)) {
+		for _, s := range c.in.Presence[cluster].Faults {
+			if s.Drill == c.run.Name && s.Run == c.run.Run && !yield(cluster, s) {
+				return
+			}
+		}
+	}
+}
+
+// means are all by which the run's fault has been made so far.
+func (c change) means() []federation.FaultMeans {
+	all := slices.Clone(c.run.Means)
+	for _, s := range c.statuses {
+		if s.Means != "" && s.Failure == "" {
+			all = append(all, s.Means)
+		}
+	}
+	slices.Sort(all)
+	return slices.Compact(all)
+}
+
+// notInForce finds a fault that has failed, by what processes report or by what is measured.
+func (c change) notInForce(r federation.DrillRun) string {
+	for cluster, s := range c.statuses {
+		if s.Failure != "" {
+			return fmt.Sprintf("the fault is not in force at %s: %s", process(cluster, s.Gateway), s.Failure)
+		}
+	}
+	if r.Phase != federation.DrillInjected || r.DrillSpec.Target.ControlPlane != "" {
+		return ""
+	}
+	dead := struck(r.DrillSpec, c.in.Members)
+	// One gateway of a cluster may get its order a moment before the other, but not later than this.
+	ordered := c.now-c.watch.since[r.Phase] >= federation.FaultTTL
+	for _, one := range sorted(c.watch.readings) {
+		switch {
+		case ordered && !one.Injected && one.Connections > 0:
+			return fmt.Sprintf("the fault is not in force at a gateway of %s: its log says why", one.Client)
+		case one.Injected && one.Steady > 0 && slices.Contains(dead, one.To):
+			return fmt.Sprintf("the fault has no effect: new connections from %s to %s still go to %s", one.Client, one.Service, one.To)
+		}
+	}
+	return ""
+}
+
+// Proven is a run without the times that no fault stands behind: those of a gateway that did not
+// have the fault, and all of a run, or an earlier one, whose fault failed or was not measured. The
+// coordinator stores nothing else; readers apply it to what earlier versions have stored.
+func Proven(r federation.DrillRun) federation.DrillRun {
+	void := func(reason string) bool { return reason == ReasonFaultFailed || reason == ReasonNotMeasured }
+	r.Readings, r.History = slices.Clone(r.Readings), slices.Clone(r.History)
+	for n, one := range r.Readings {
+		if void(r.Reason) || !one.Injected {
+			r.Readings[n] = one.WithoutTimes()
+		}
+	}
+	for n, earlier := range r.History {
+		if void(earlier.Reason) {
+			r.History[n].Recovery = 0
+		}
+	}
+	return r
+}
