@@ -45,11 +45,20 @@ func TestCauseway(t *testing.T) {
 		{"SessionAffinityKeepsAClientOnOnePod", sessionAffinity},
 		{"TheLastPodServesWhileItTerminates", lastPodTerminating},
 		{"AnImportWithoutPodsRefusesConnections", withoutPods},
+		{"TheSampleDrillPassesAndAPodSeesTheSame", sampleDrill},
+		{"DrillsOfEveryFaultPass", everyFault},
+		{"PlanSimulateAndExplainAnswer", predictions},
+		{"ADrainMovesTrafficAndAnUndrainBringsItBack", drainRegion},
+		{"APolicyRollsOutInWavesAndIsUndone", policyRollout},
+		{"ResidencyKeepsCallsInTheEU", residency},
+		{"AKilledGatewayCostsWhatWasOnIt", killGateways},
+		{"TheStoreIsSecuredBackedUpAndRestored", storeAdministration},
 		{"RequestsSurviveOperatorRollouts", rolloutOperators},
 		{"RequestsSurviveGatewayRollouts", rolloutGateways},
 		{"RequestsSurviveAnAPIServerRestart", restartAPIServer},
 		{"RequestsSurviveADowngradeAndAnUpgrade", skew},
 		{"AnUnknownIssuerIsSaidAndChangesNothing", unknownIssuer},
+		{"ADrillWithoutMeansIsRefused", drillWithoutMeans}, // the next one undoes its chart values
 		{"AClusterLeavesAndComesBack", reinstall},
 		{"MCSConformance", conformance},
 		{"UninstallLeavesNothingBehind", uninstall},
@@ -354,6 +363,8 @@ func uninstall(t *testing.T) {
 	if err := done.Forget(installChapter); err != nil {
 		t.Fatal(err)
 	}
+	ctl(t, backup, "dns remove") // in the other clusters the uninstall does it
+	corefileIsAsBefore(t, backup)
 	began := time.Now()
 	section(t, "Uninstall")
 	figure(t, "uninstall_three_clusters_s", time.Since(began).Seconds(), "s")
