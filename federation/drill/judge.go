@@ -33,7 +33,10 @@ func Judge(s federation.DrillSpec, dead []federation.ClusterName, readings []fed
 		}
 	}
 	sum := Sum(readings)
-	text := fmt.Sprintf("recovered within %s; %d of %d new connections failed", sum.Recovery.Round(time.Millisecond), sum.Failed, sum.Connections)
+	text := fmt.Sprintf("%d of %d new connections failed", sum.Failed, sum.Connections)
+	if sum.Recovery > 0 { // a soft fault needs none
+		text = fmt.Sprintf("recovered within %s; %s", sum.Recovery.Round(time.Millisecond), text)
+	}
 	for _, r := range readings {
 		if r.Failback == 0 {
 			return federation.DrillPassed, ReasonObjectivesMet, fmt.Sprintf("%s; traffic from %s to %s was still on its way home", text, r.Client, r.Service)
