@@ -103,13 +103,23 @@ func writeDrill(t *testing.T, name, spec string) string {
 	return file
 }
 
+// slowerThan counts the connections during the fault that took longer than a power of two of milliseconds.
+func slowerThan(r api.DrillReading, milliseconds int) (n int64) {
+	for bucket, count := range r.During {
+		if 1<<bucket > milliseconds {
+			n += count
+		}
+	}
+	return n
+}
+
 func everyFault(t *testing.T) {
 	quickReturn(t)
 	moved := func(r api.DrillReading) bool { return r.From == lost && r.To == backup }
 	stayed := func(r api.DrillReading) bool { return r.From == lost && r.To == lost }
-	// Buckets double from 1 ms: the first eight are up to 128 ms.
-	waited := func(r api.DrillReading) bool { return slices.Max(r.During[:8]) == 0 }
-	someWaited := func(r api.DrillReading) bool { return slices.Max(r.During[8:]) > 0 }
+	// One that began as the fault ended has not waited.
+	waited := func(r api.DrillReading) bool { return slowerThan(r, 128) >= r.Connections*95/100 }
+	someWaited := func(r api.DrillReading) bool { return slowerThan(r, 64) >= r.Connections*3/100 }
 	wentRound := func(r api.DrillReading) bool { return r.DetectedUS > 0 }
 	for _, d := range []struct {
 		name, target, fault string
@@ -125,7 +135,7 @@ func everyFault(t *testing.T) {
 		{"certificates", "cluster: us-east", "type: ExpiredCertificate", moved},
 	} {
 		began := time.Now()
-		ctl(t, consumer, "drill run -f", writeDrill(t, d.name, fmt.Sprintf("target: {%s}, fault: {%s}, duration: 4s", d.target, d.fault)))
+		ctl(t, consumer, "drill run -f", writeDrill(t, d.name, fmt.Sprintf("target: {%s}, fault: {%s}, duration: 5s", d.target, d.fault)))
 		status := drillStatus(t, d.name)
 		t.Logf("%s, by %s, in %s: %s", d.name, status.Means, time.Since(began).Round(time.Second), status.Message)
 		if reading := consumerReading(t, status); len(status.Means) == 0 || reading.Connections == 0 || !d.shows(reading) {
