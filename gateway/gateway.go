@@ -76,7 +76,7 @@ func (g *Gateway) makePaths() (err error) {
 	g.tunnels = tunnel.NewMetrics(g.deps.Metrics)
 	deps := tunnel.PathDeps{
 		Dial: g.dial, Reserved: g.deps.Room.Reserved, OnOpen: g.onOpen, OnChange: g.onPath, Now: g.now, Metrics: g.tunnels,
-		Untrusted: untrusted, Pods: true,
+		Untrusted: untrusted, Pods: true, UDP: true,
 	}
 	if !g.cfg.FullHandshakes {
 		deps.Resume = g.resume

@@ -201,7 +201,7 @@ func (g *Ingress) newTunnel(ctx context.Context, conn record.Secure, id identity
 		g.keepSession(t)
 		g.vouch(t)
 	}
-	cfg := tunnel.Config{Instance: g.cfg.Instance, Cluster: g.cfg.Cluster, Peer: id.Cluster, Resumes: !g.cfg.FullHandshakes, Pods: true, Origin: origin, Workers: &g.workers}
+	cfg := tunnel.Config{Instance: g.cfg.Instance, Cluster: g.cfg.Cluster, Peer: id.Cluster, Resumes: !g.cfg.FullHandshakes, Pods: true, UDP: true, Origin: origin, Workers: &g.workers}
 	t = tunnel.New(conn, cfg, tunnel.Hooks{
 		OnHello:   func(t *tunnel.Tunnel, h tunnel.Hello) { g.greet(t, h); hello(t, h); g.offer(t) },
 		OnOpen:    func(in *tunnel.Incoming) { g.Serve(ctx, in, id) },

@@ -132,16 +132,21 @@ type Hello struct {
 	Resumes bool
 	// Pods says that the sender connects a stream to the pod that its OPEN names.
 	Pods bool
+	// UDP says that the sender takes streams to UDP ports.
+	UDP bool
 }
 
 // HELLO's flags are in a byte behind its names, which is left out where it would be 0.
 const (
 	flagResumes = 1
 	flagPods    = 2
+	flagUDP     = 8
 )
 
 // Open asks for a stream to a service port.
 type Open struct {
+	// Port is a TCP or a UDP port. A UDP port is sent only to a peer whose HELLO has UDP: others
+	// would take it for the TCP port of that number.
 	Port federation.ServicePort
 	// Budget is how long the opener will wait for the answer; later it has gone
 	// elsewhere, and the acceptor must not serve it. Millisecond resolution.
@@ -160,6 +165,7 @@ const (
 	flagEarlyData = 1
 	flagClient    = 2 // the client's address follows the names
 	flagPod       = 4 // the pod's name follows those, and the client's address if there is one
+	flagUDPPort   = 8
 )
 
 // Append appends h's payload to b. Names longer than 255 bytes cannot be sent.
@@ -175,6 +181,9 @@ func (h Hello) Append(b []byte) []byte {
 	if h.Pods {
 		flags |= flagPods
 	}
+	if h.UDP {
+		flags |= flagUDP
+	}
 	if flags != 0 {
 		b = append(b, flags)
 	}
@@ -188,7 +197,7 @@ func DecodeHello(p []byte) (Hello, error) {
 	h.Instance, h.Cluster = d.text(), federation.ClusterName(d.text())
 	if len(d.rest) > 0 {
 		flags := d.byte()
-		h.Resumes, h.Pods = flags&flagResumes != 0, flags&flagPods != 0
+		h.Resumes, h.Pods, h.UDP = flags&flagResumes != 0, flags&flagPods != 0, flags&flagUDP != 0
 	}
 	if d.bad || h.Cluster == "" || h.Instance == "" {
 		return Hello{}, fmt.Errorf("HELLO: %w", ErrBadFrame)
@@ -207,6 +216,9 @@ func (o Open) Append(b []byte) []byte {
 	}
 	if o.Pod != "" {
 		flags |= flagPod
+	}
+	if o.Port.Protocol == federation.UDP {
+		flags |= flagUDPPort
 	}
 	b = append(b, flags)
 	b = binary.BigEndian.AppendUint32(b, uint32(o.Budget/time.Millisecond))
@@ -242,6 +254,9 @@ func DecodeOpen(p []byte) (Open, error) {
 	o.Port.Port = d.uint16()
 	o.Port.Service.Namespace = d.text()
 	o.Port.Service.Name = d.text()
+	if flags&flagUDPPort != 0 {
+		o.Port.Protocol = federation.UDP
+	}
 	if flags&flagClient != 0 {
 		if ip, ok := netip.AddrFromSlice(d.take(16)); ok {
 			o.Client = netip.AddrPortFrom(ip.Unmap(), d.uint16())

@@ -46,8 +46,8 @@ type PathDeps struct {
 	Reserved func(net.Conn) bool
 	// OnOpen serves streams that the peer opens on tunnels that we dialled.
 	OnOpen func(*Incoming)
-	// Pods says that OnOpen honours Open.Pod; HELLO announces it.
-	Pods bool
+	// Pods says that OnOpen honours Open.Pod, UDP that it serves UDP ports; HELLO announces both.
+	Pods, UDP bool
 	// OnChange is told that the state has changed; it must not block.
 	OnChange func(Key, routing.PathState, string)
 	// Untrusted says whether a dial's error is about identity.

@@ -50,7 +50,7 @@ func TestPodIsNamedOnlyAfterAHelloThatAnnouncesPods(t *testing.T) {
 			if _, err := far.Write(wiretest.Bytes(t, fixture, nil)); err != nil {
 				t.Error(err)
 			}
-			if err := tun.awaitPods(t.Context()); !errors.Is(err, want) {
+			if err := tun.awaitSupport(t.Context(), podOpen); !errors.Is(err, want) {
 				t.Errorf("waiting for %s: %v, want %v", fixture, err, want)
 			}
 			if _, err := tun.Open(podOpen); !errors.Is(err, want) {

@@ -30,8 +30,8 @@ func (p *Path) OpenEarly(ctx context.Context, o Open, early func() []byte) (s *S
 			p.opening.Add(-1)
 			return nil, false, err
 		}
-		if o.Pod != "" {
-			if err := t.awaitPods(ctx); errors.Is(err, ErrPodsUnsupported) || err != nil && ctx.Err() != nil {
+		if o.needsHello() {
+			if err := t.awaitSupport(ctx, o); unsupported(err) || err != nil && ctx.Err() != nil {
 				p.giveBack(t)
 				p.opening.Add(-1)
 				return nil, false, err
@@ -131,7 +131,7 @@ func (p *Path) connect(ctx context.Context, purpose Purpose, origin *Tunnel, hoo
 	}
 	hooks.OnUnknown = p.deps.Metrics.UnknownFrame
 	t := New(conn, Config{Dialer: true, Instance: p.cfg.Instance, Cluster: p.cfg.Cluster,
-		Purpose: purpose, Peer: p.key.Cluster, Origin: origin, Pods: p.deps.Pods}, hooks, p.deps.Now)
+		Purpose: purpose, Peer: p.key.Cluster, Origin: origin, Pods: p.deps.Pods, UDP: p.deps.UDP}, hooks, p.deps.Now)
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.ctx == nil {

@@ -42,8 +42,8 @@ type Config struct {
 	Purpose  Purpose
 	// Peer is the cluster that the peer's certificate names; its HELLO must agree.
 	Peer federation.ClusterName
-	// Resumes and Pods are for HELLO.
-	Resumes, Pods bool
+	// Resumes, Pods and UDP are for HELLO.
+	Resumes, Pods, UDP bool
 	// Origin is the tunnel whose session this one resumes; nil after a full handshake.
 	Origin *Tunnel
 	// Workers call OnOpen; nil is a new goroutine each time.
@@ -117,7 +117,7 @@ func New(conn net.Conn, cfg Config, hooks Hooks, now func() time.Duration) *Tunn
 		t.inherit(cfg.Origin)
 		t.cfg.Origin = nil // its session's secret ends with it
 	}
-	hello := Hello{Version: Version, Purpose: cfg.Purpose, Sent: now(), Instance: cfg.Instance, Cluster: cfg.Cluster, Resumes: cfg.Resumes, Pods: cfg.Pods}
+	hello := Hello{Version: Version, Purpose: cfg.Purpose, Sent: now(), Instance: cfg.Instance, Cluster: cfg.Cluster, Resumes: cfg.Resumes, Pods: cfg.Pods, UDP: cfg.UDP}
 	t.pending = AppendFrame(nil, TypeHello, 0, hello.Append(nil))
 	return t
 }
@@ -326,8 +326,8 @@ func (t *Tunnel) write(frame []byte) (int, error) {
 func (t *Tunnel) Open(o Open) (*Stream, error) { return t.open(o, nil, nil) }
 
 func (t *Tunnel) open(o Open, early []byte, p *Path) (*Stream, error) {
-	if h, _ := t.Peer(); o.Pod != "" && !h.Pods {
-		return nil, cmp.Or(t.Err(), ErrPodsUnsupported) // it may have ended before HELLO
+	if h, _ := t.Peer(); h.supports(o) != nil {
+		return nil, cmp.Or(t.Err(), h.supports(o)) // it may have ended before HELLO
 	}
 	s := newStream(t)
 	s.path, s.port, s.budget = p, o.Port, o.Budget
