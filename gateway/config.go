@@ -59,8 +59,9 @@ type Config struct {
 	// AttemptMin is how long an attempt waits for an endpoint's acceptance at least,
 	// however short the round trip. Default 150 ms.
 	AttemptMin time.Duration
-	// FullHandshakes gives every tunnel a key exchange and signatures of its own, in both directions.
-	// Default false: in a burst tunnels resume the session of a beat connection.
+	// FullHandshakes has no effect: every tunnel has a full handshake.
+	//
+	// Deprecated: leave it out.
 	FullHandshakes bool
 	// FaultMeans are the means by which drills may lose traffic; an empty list is none. Default nil:
 	// all of federation.DropMeans.

@@ -2,6 +2,7 @@ package gateway
 
 import (
 	"context"
+	"crypto/tls"
 	"net"
 
 	"github.com/causeway-mesh/causeway/federation"
@@ -9,7 +10,6 @@ import (
 	"github.com/causeway-mesh/causeway/federation/routing"
 	"github.com/causeway-mesh/causeway/gateway/fault"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
-	"github.com/causeway-mesh/causeway/gateway/tunnel/record"
 )
 
 // makeDrills gives drills what they break and measure.
@@ -34,7 +34,7 @@ func (g *Gateway) makeDrills() {
 // its certificate and its HELLO name.
 func (g *Gateway) connections(visit func(federation.ClusterName, string, net.Conn) error) {
 	judge := func(t *tunnel.Tunnel) error {
-		conn, ok := t.Conn().(record.Secure)
+		conn, ok := t.Conn().(*tls.Conn)
 		if !ok {
 			return nil
 		}

@@ -19,9 +19,9 @@ import (
 	"github.com/causeway-mesh/causeway/gateway/egress"
 	"github.com/causeway-mesh/causeway/gateway/fault"
 	"github.com/causeway-mesh/causeway/gateway/ingress"
+	"github.com/causeway-mesh/causeway/gateway/internal/tlsconn"
 	"github.com/causeway-mesh/causeway/gateway/telemetry"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
-	"github.com/causeway-mesh/causeway/gateway/tunnel/record"
 )
 
 // Gateway is one replica. See the package comment.
@@ -36,6 +36,7 @@ type Gateway struct {
 	obeyed      feeder
 	withdrawals withdrawals
 	tunnels     *tunnel.Metrics
+	budget      *tunnel.Budget
 	paths       *tunnel.Set
 	egress      *egress.Egress
 	ingress     *ingress.Ingress
@@ -61,6 +62,7 @@ func New(cfg Config, deps Deps) (*Gateway, error) {
 	g := &Gateway{cfg: cfg, deps: deps, start: time.Now(), moved: make(chan struct{}, 1), left: make(chan struct{}), tabled: make(chan struct{}), recorder: telemetry.New(deps.Metrics, deps.Log)}
 	g.table.Store(&routing.Table{Self: cfg.Cluster, Federation: cfg.Federation})
 	g.obeyed.silence = cfg.FeederSilence
+	g.makeBudget()
 	g.makeDrills()
 	if err := errors.Join(g.makePaths(), g.makeEgress(), g.makeIngress(), g.makeFeed()); err != nil {
 		return nil, err
@@ -76,10 +78,7 @@ func (g *Gateway) makePaths() (err error) {
 	g.tunnels = tunnel.NewMetrics(g.deps.Metrics)
 	deps := tunnel.PathDeps{
 		Dial: g.dial, Reserved: g.deps.Room.Reserved, OnOpen: g.onOpen, OnChange: g.onPath, Now: g.now, Metrics: g.tunnels,
-		Untrusted: untrusted, Pods: true, UDP: true,
-	}
-	if !g.cfg.FullHandshakes {
-		deps.Resume = g.resume
+		Untrusted: untrusted, Pods: true, UDP: true, Budget: g.budget,
 	}
 	g.paths, err = tunnel.NewSet(cfg, deps)
 	return err
@@ -102,10 +101,10 @@ func (g *Gateway) makeEgress() (err error) {
 func (g *Gateway) makeIngress() (err error) {
 	cfg := ingress.DefaultConfig()
 	cfg.Federation, cfg.Cluster, cfg.Instance, cfg.Drain = g.cfg.Federation, g.cfg.Cluster, g.cfg.Instance, g.cfg.Drain
-	cfg.FullHandshakes, cfg.MaxStreamsPerPeer, cfg.MaxStreamsPerService = g.cfg.FullHandshakes, g.cfg.MaxPeerStreams, g.cfg.MaxServiceStreams
+	cfg.MaxStreamsPerPeer, cfg.MaxStreamsPerService = g.cfg.MaxPeerStreams, g.cfg.MaxServiceStreams
 	g.ingress, err = ingress.New(cfg, ingress.Deps{
 		Table: g.Table, Permits: g.permits, Identity: g.deps.Identity, Paths: g.paths, Recorder: g.recorder, Room: g.deps.Room, Metrics: g.tunnels.UnknownFrame,
-		Log: g.deps.Log.With("room", "ingress"), Now: g.now, Clients: g.left,
+		Log: g.deps.Log.With("room", "ingress"), Now: g.now, Clients: g.left, Budget: g.budget,
 	})
 	return err
 }
@@ -178,6 +177,9 @@ func (g *Gateway) Run(ctx context.Context) error {
 		return g.ingress.Run(frontCtx, g.deps.Listener)
 	})
 	err := front.Wait()
+	finishing, cancel := context.WithTimeout(background, ingress.FinishTimeout)
+	g.paths.Finish(finishing)
+	cancel()
 	end()
 	return errors.Join(err, rest.Wait())
 }
@@ -197,26 +199,12 @@ func (g *Gateway) dial(ctx context.Context, k tunnel.Key) (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	client, err := record.Client(ctx, conn, g.clientConfig(k))
+	client, err := tlsconn.Client(ctx, conn, g.clientConfig(k))
 	if err != nil {
 		_ = conn.Close()
 		if ctx.Err() != nil {
 			err = fmt.Errorf("%w: %w", tunnel.ErrHung, err)
 		}
-		return nil, err
-	}
-	return client, nil
-}
-
-// resume connects to a peer gateway that has proved itself in a session.
-func (g *Gateway) resume(ctx context.Context, k tunnel.Key, s *record.Session) (net.Conn, error) {
-	conn, err := g.drills.Dial(ctx, k.Address, k.Cluster, k.Instance)
-	if err != nil {
-		return nil, err
-	}
-	client, err := s.Resume(conn, g.clientConfig(k))
-	if err != nil {
-		_ = conn.Close()
 		return nil, err
 	}
 	return client, nil
@@ -243,7 +231,7 @@ func untrusted(err error) bool {
 
 // onOpen serves a stream that a peer opens on a tunnel that we dialled.
 func (g *Gateway) onOpen(in *tunnel.Incoming) {
-	conn, ok := in.Tunnel().Conn().(record.Secure)
+	conn, ok := in.Tunnel().Conn().(*tls.Conn)
 	if !ok {
 		_ = in.Nack(tunnel.Refused)
 		return

@@ -109,7 +109,7 @@ func (n *node) hasLabel(t *testing.T, text string) bool {
 }
 
 func TestPodRouteReachesExactlyItsPodReadyOrNot(t *testing.T) {
-	eu, east := podPair(t, asShipped)
+	eu, east := podPair(t, func(*gateway.Config) {})
 	for _, cluster := range []federation.ClusterName{"eu-west", "us-east"} {
 		for _, name := range []string{"db-0", "db-1"} {
 			address := eu.routePod(t, cluster, name)
@@ -131,7 +131,7 @@ func TestPodRouteReachesExactlyItsPodReadyOrNot(t *testing.T) {
 }
 
 func TestUnknownPodIsRefusedWithNoEndpoint(t *testing.T) {
-	eu, _ := podPair(t, asShipped)
+	eu, _ := podPair(t, func(*gateway.Config) {})
 	wantReset(t, eu.routePod(t, "us-east", "db-unknown"))
 	if !eu.hasLabel(t, "NoEndpoint") {
 		t.Error("no attempt has ended with NoEndpoint")
@@ -195,7 +195,7 @@ func TestPodConnectionsOutliveConnectionDrain(t *testing.T) {
 func TestResidencyCutsPodConnectionsAtEitherEnd(t *testing.T) {
 	for _, side := range []string{"egress", "ingress"} {
 		t.Run(side, func(t *testing.T) {
-			eu, east := podPair(t, asShipped)
+			eu, east := podPair(t, func(*gateway.Config) {})
 			eu.publish(t, func(x *routing.Table) { delete(x.Served, database) }) // only the pod's route has the rules
 			address := eu.routePod(t, "us-east", "db-1")
 			p := partners{euPort: address, held: map[string]net.Conn{"to the pod": hold(t, address)}}

@@ -6,7 +6,6 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation/identity"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
-	"github.com/causeway-mesh/causeway/gateway/tunnel/record"
 )
 
 // renewalGrace is how long after its certificate's end a peer has for proving itself by the next
@@ -29,7 +28,7 @@ func (r *reviewer) renewed(chain []*x509.Certificate) bool {
 func (g *Gateway) proven(identify func(tls.ConnectionState) (identity.ID, error)) map[identity.ID]bool {
 	ids, seen := map[identity.ID]bool{}, map[string]bool{}
 	look := func(t *tunnel.Tunnel) error {
-		conn, ok := t.Conn().(record.Secure)
+		conn, ok := t.Conn().(*tls.Conn)
 		if !ok {
 			return nil
 		}
@@ -55,7 +54,7 @@ const wornAfter = 6
 
 // worn says whether a tunnel that we have dialled is old for either end's certificate.
 func (g *Gateway) worn(t *tunnel.Tunnel) bool {
-	conn, ok := t.Conn().(record.Secure)
+	conn, ok := t.Conn().(*tls.Conn)
 	if !ok {
 		return false
 	}

@@ -22,24 +22,26 @@ func (g *Gateway) forbid() {
 		port federation.ServicePort
 		peer federation.ClusterName
 	}
-	verdicts := map[pair]*routing.Forbidden{} // many tunnels carry the same
+	verdicts := map[pair]*routing.Forbidden{} // many streams have the same
 	for side, review := range map[string]func(func(*tunnel.Tunnel) error) int{
 		telemetry.Egress: g.paths.Review, telemetry.Ingress: g.ingress.Review,
 	} {
 		review(func(t *tunnel.Tunnel) error {
-			port, busy := t.Carries()
 			peer, known := t.Peer()
-			if !busy || !known {
+			if !known {
 				return nil
 			}
-			why, judged := verdicts[pair{port, peer.Cluster}]
-			if !judged {
-				why = g.permits(port, peer.Cluster)
-				verdicts[pair{port, peer.Cluster}] = why
-			}
-			if why != nil {
-				g.recorder.Forbidden(side, why)
-				return why
+			for _, s := range t.Streams() {
+				at := pair{s.Port(), peer.Cluster}
+				why, judged := verdicts[at]
+				if !judged {
+					why = g.permits(at.port, at.peer)
+					verdicts[at] = why
+				}
+				if why != nil {
+					g.recorder.Forbidden(side, why)
+					s.Reset(why)
+				}
 			}
 			return nil
 		})

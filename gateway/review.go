@@ -12,7 +12,6 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/identity"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
-	"github.com/causeway-mesh/causeway/gateway/tunnel/record"
 )
 
 // reviewEvery bounds how long a tunnel outlives its peer's trust.
@@ -71,7 +70,7 @@ type reviewer struct {
 }
 
 func (r *reviewer) judge(t *tunnel.Tunnel) error {
-	conn, ok := t.Conn().(record.Secure)
+	conn, ok := t.Conn().(*tls.Conn)
 	if !ok {
 		return identity.ErrUntrusted
 	}
@@ -86,7 +85,7 @@ func (r *reviewer) judgePlain(c *tls.Conn, _ federation.ServicePort, _ federatio
 	return nil
 }
 
-func (r *reviewer) prove(conn record.Secure) error {
+func (r *reviewer) prove(conn *tls.Conn) error {
 	state := conn.ConnectionState()
 	if len(state.PeerCertificates) == 0 {
 		return identity.ErrUntrusted

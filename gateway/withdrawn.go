@@ -41,14 +41,18 @@ func (g *Gateway) withdraw() {
 		}
 		return errWithdrawn
 	}
+	ended := g.ingress.ReviewPlain(func(_ *tls.Conn, port federation.ServicePort, _ federation.ClusterName) error { return over(port) })
 	judge := func(t *tunnel.Tunnel) error {
-		if port, ok := t.Serves(); ok {
-			return over(port)
+		for _, s := range t.Streams() {
+			if s.FromPeer() && over(s.Port()) != nil {
+				s.Reset(errWithdrawn)
+				ended++
+			}
 		}
 		return nil
 	}
-	ended := g.paths.Review(judge) + g.ingress.Review(judge) +
-		g.ingress.ReviewPlain(func(_ *tls.Conn, port federation.ServicePort, _ federation.ClusterName) error { return over(port) })
+	g.paths.Review(judge)
+	g.ingress.Review(judge)
 	w.since = since
 	if ended > 0 {
 		g.deps.Log.Info("connections to services that are no longer exported are ended", "connections", ended)

@@ -70,7 +70,7 @@ func (o *options) bind(f *pflag.FlagSet) {
 	f.StringVar(&o.stateDir, "state-dir", o.stateDir, "directory of this replica alone for the last route table, with which it serves after a restart until an operator speaks; none is kept where it does not exist")
 	f.StringVar(&o.handover, "handover", o.handover, "Unix socket at which a new process on this host takes this one's ports over, and at which it looks for its predecessor; empty: neither")
 	f.DurationVar(&o.connDrain, "connection-drain", o.connDrain, "how long an established connection may stay at a cluster that new ones no longer go to (twice as long while in use); 0 is for ever")
-	f.BoolVar(&o.fullHandshakes, "full-handshakes", false, "give every tunnel a key exchange of its own; without it those of a burst resume a TLS session, which is several times as fast")
+	f.BoolVar(&o.fullHandshakes, "full-handshakes", false, "deprecated, and without effect: every tunnel has a key exchange of its own")
 	f.BoolVar(&o.pprof, "pprof", false, "serve /debug/pprof on the admin address")
 	o.bindLimits(f)
 }
@@ -95,7 +95,7 @@ func (o *options) config() (gateway.Config, error) {
 	cfg := o.limits
 	cfg.Instance, cfg.Cluster, cfg.Federation = o.instance, federation.ClusterName(o.cluster), o.federation
 	cfg.Advertise, cfg.Operators, cfg.ShutdownDelay, cfg.Drain, cfg.ConnectionDrain = o.advertise, o.operators, o.delay, o.drain, o.connDrain
-	cfg.FullHandshakes, cfg.Bandwidth.Classes = o.fullHandshakes, map[federation.Priority]int64{}
+	cfg.Bandwidth.Classes = map[federation.Priority]int64{}
 	for class, limit := range o.classBandwidth {
 		cfg.Bandwidth.Classes[federation.Priority(class)] = limit
 	}

@@ -41,6 +41,8 @@ type Memory struct {
 	relax    func(percent int) // the collector, see collector
 	rush     rush
 	credit   credit
+	limit    atomic.Int64 // of the last look
+	promised func() int64 // see Room.CountPromised; nil is nothing
 }
 
 // memory is one look at it, in bytes.
@@ -75,7 +77,7 @@ func (m *Memory) Run(ctx context.Context) {
 	defer m.relax(0)
 	collected := time.Now()
 	for {
-		now := m.look()
+		now := m.withPromised(m.look())
 		use := now.use()
 		m.use.Store(math.Float64bits(use))
 		shed := use >= shedFrom || m.Shedding() && use >= shedUntil

@@ -1,7 +1,6 @@
 package egress
 
 import (
-	"syscall"
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
@@ -43,10 +42,10 @@ func (e *Egress) flows(f *flow) (gone func()) {
 	}
 }
 
-// follow notes where the client leads now. What it has left is a tunnel for others.
+// follow notes where the client leads now.
 func (f *flow) follow(s *tunnel.Stream) {
 	if f.stream != s && f.up.Pace != resilience.Unpaced {
-		_ = setPace(f.stream, resilience.Unpaced)
+		f.stream.SetPace(resilience.Unpaced)
 		f.up.Pace = resilience.Unpaced
 	}
 	f.stream = s
@@ -84,17 +83,25 @@ func (e *Egress) pace(elapsed time.Duration) {
 	}
 	e.metrics.paced.Reset()
 	for c, group := range groups {
-		up := func(f *flow) (*resilience.Flow, syscall.Conn) { return &f.up, f.stream }
-		down := func(f *flow) (*resilience.Flow, syscall.Conn) { return &f.down, f.client }
-		e.metrics.paced.WithLabelValues(string(c), "out").Set(float64(share(e.cfg.Bandwidth, group, up)))
-		e.metrics.paced.WithLabelValues(string(c), "in").Set(float64(share(e.cfg.Bandwidth, group, down)))
+		e.metrics.paced.WithLabelValues(string(c), "out").Set(float64(share(e.cfg.Bandwidth, group, (*flow).upward)))
+		e.metrics.paced.WithLabelValues(string(c), "in").Set(float64(share(e.cfg.Bandwidth, group, (*flow).downward)))
 	}
+}
+
+// upward is the direction to the other cluster, and what paces it.
+func (f *flow) upward() (*resilience.Flow, func(int64) error) {
+	return &f.up, func(pace int64) error { f.stream.SetPace(pace); return nil }
+}
+
+// downward is the direction from it. The client's socket is paced; the stream's credit then slows the sender.
+func (f *flow) downward() (*resilience.Flow, func(int64) error) {
+	return &f.down, func(pace int64) error { return setPace(f.client, pace) }
 }
 
 func rate(n uint64, elapsed time.Duration) int64 { return int64(float64(n) / elapsed.Seconds()) }
 
 // share paces one direction of the flows to a cluster, and returns how many are paced.
-func share(limit resilience.Bandwidth, group []*flow, way func(*flow) (*resilience.Flow, syscall.Conn)) (paced int) {
+func share(limit resilience.Bandwidth, group []*flow, way func(*flow) (*resilience.Flow, func(int64) error)) (paced int) {
 	lately := make([]resilience.Flow, len(group))
 	for i, f := range group {
 		one, _ := way(f)
@@ -102,13 +109,13 @@ func share(limit resilience.Bandwidth, group []*flow, way func(*flow) (*resilien
 	}
 	paces := limit.Paces(lately)
 	for _, f := range group {
-		one, socket := way(f)
+		one, set := way(f)
 		want := int64(resilience.Unpaced)
 		if pace := paces[one.Class]; one.Wants(pace) {
 			want = pace
 			paced++
 		}
-		if want != one.Pace && setPace(socket, want) == nil {
+		if want != one.Pace && set(want) == nil {
 			one.Pace = want
 		}
 	}

@@ -170,7 +170,7 @@ func (e *Egress) newEvidence() balance.Input {
 				return balance.Path{State: routing.PathUnknown}
 			}
 			v := p.View()
-			if v.NoDial && v.Idle == 0 {
+			if v.NoDial && v.Idle+v.Shared == 0 {
 				v.State = routing.PathDown // it lives, but has nothing for a new client
 			}
 			return balance.Path{State: v.State, Draining: v.Draining, Full: v.Full, InFlight: v.Load()}

@@ -10,8 +10,8 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/identity"
+	"github.com/causeway-mesh/causeway/gateway/internal/tlsconn"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
-	"github.com/causeway-mesh/causeway/gateway/tunnel/record"
 )
 
 // refusal is the one answer to all that is not for us: a fatal handshake_failure.
@@ -63,11 +63,6 @@ func (g *Ingress) handle(ctx context.Context, a *arrival) stage {
 		return nil
 	}
 	switch {
-	case h.offer != nil:
-		if err := g.resume(ctx, a, h.offer); err != nil {
-			g.logRefusal(a, err)
-			g.refuse(a.Conn, "resumption")
-		}
 	case h.speaks(federation.ALPNTunnel) && h.serverName == g.name:
 		return a.seated(func() stage { return g.tunnel(ctx, a) })
 	case h.speaks(federation.ALPNGossip):
@@ -93,9 +88,6 @@ func (g *Ingress) peek(a *arrival) (hello, error) {
 		}
 		n, err := a.Conn.Read(buf[len(buf):cap(buf)])
 		buf = buf[:len(buf)+n]
-		if offer := record.ReadOffer(buf, g.name, federation.ALPNTunnel); offer != nil {
-			return hello{offer: offer}, nil
-		}
 		if n > 0 && whole(buf) {
 			h, perr := parseHello(buf)
 			if !errors.Is(perr, errNeedMore) {
@@ -167,25 +159,17 @@ func (g *Ingress) logRefusal(a *arrival, err error) {
 
 // tunnel authenticates a peer gateway, and leaves its tunnel to be served.
 func (g *Ingress) tunnel(ctx context.Context, a *arrival) stage {
-	h := record.Server(a, g.tls)
-	return g.authenticate(a, h.Run, h.ConnectionState, func(id identity.ID) {
-		conn, err := h.Secure()
-		if err != nil {
-			g.deps.Recorder.Refused("handshake")
-			return
-		}
-		g.keep(ctx, a, conn, id, nil)
-	})
+	conn := tlsconn.Server(a, g.tls)
+	return g.authenticate(a, conn.Handshake, conn.ConnectionState, func(id identity.ID) { g.keep(ctx, a, conn, id) })
 }
 
-// keep leaves an authenticated tunnel to be served, if its peer may have one more. It has resumed the
-// session of origin, unless that is nil.
-func (g *Ingress) keep(ctx context.Context, a *arrival, conn record.Secure, id identity.ID, origin *tunnel.Tunnel) {
+// keep leaves an authenticated tunnel to be served, if its peer may have one more.
+func (g *Ingress) keep(ctx context.Context, a *arrival, conn *tls.Conn, id identity.ID) {
 	if !g.tunnels.Take(id.Cluster) {
 		g.deps.Recorder.Refused("tunnel_limit")
 		return
 	}
-	t, ended := g.newTunnel(ctx, conn, id, origin)
+	t, ended := g.newTunnel(ctx, conn, id)
 	a.rest = func() {
 		ended(t.Run(ctx))
 		g.tunnels.Give(id.Cluster)
@@ -193,17 +177,10 @@ func (g *Ingress) keep(ctx context.Context, a *arrival, conn record.Secure, id i
 }
 
 // newTunnel makes a peer's tunnel known; ended is told the cause of its end.
-func (g *Ingress) newTunnel(ctx context.Context, conn record.Secure, id identity.ID, origin *tunnel.Tunnel) (t *tunnel.Tunnel, ended func(error)) {
-	hello := func(t *tunnel.Tunnel, h tunnel.Hello) {
-		if h.Purpose != tunnel.ForBeats {
-			return
-		}
-		g.keepSession(t)
-		g.vouch(t)
-	}
-	cfg := tunnel.Config{Instance: g.cfg.Instance, Cluster: g.cfg.Cluster, Peer: id.Cluster, Resumes: !g.cfg.FullHandshakes, Pods: true, UDP: true, Origin: origin, Workers: &g.workers}
+func (g *Ingress) newTunnel(ctx context.Context, conn *tls.Conn, id identity.ID) (t *tunnel.Tunnel, ended func(error)) {
+	cfg := tunnel.Config{Instance: g.cfg.Instance, Cluster: g.cfg.Cluster, Peer: id.Cluster, Pods: true, UDP: true, Budget: g.deps.Budget, Workers: &g.workers}
 	t = tunnel.New(conn, cfg, tunnel.Hooks{
-		OnHello:   func(t *tunnel.Tunnel, h tunnel.Hello) { g.greet(t, h); hello(t, h); g.offer(t) },
+		OnHello:   func(t *tunnel.Tunnel, h tunnel.Hello) { g.greet(t, h); g.vouch(t); g.offer(t) },
 		OnOpen:    func(in *tunnel.Incoming) { g.Serve(ctx, in, id) },
 		OnIdle:    g.offer,
 		OnUnknown: g.deps.Metrics,
@@ -220,9 +197,6 @@ func (g *Ingress) newTunnel(ctx context.Context, conn record.Secure, id identity
 		}
 		g.mu.Lock()
 		delete(g.live, t)
-		if s := t.Session(); s != nil {
-			delete(g.sessions, s.ID())
-		}
 		g.mu.Unlock()
 		if p := g.dialler(t, tunnel.ForData); p != nil {
 			p.Release(t)

@@ -86,7 +86,7 @@ func (a *arrival) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// NetConn is the connection below, which is all that is left after a tunnel's handshake.
+// NetConn is the connection below.
 func (a *arrival) NetConn() net.Conn { return a.Conn }
 
 // modest is how many handshakes a gateway that starts begins at once with each peer, and some more.
@@ -95,7 +95,7 @@ const modest = 8
 // seated is the stage in which a stranger waits until there is room for its handshake, which is next.
 func (a *arrival) seated(next stage) stage {
 	begun := a.g.handshakes.Of(a.source)
-	if a.known && begun <= a.g.cfg.MaxHandshakesPerSource { // its places beyond are for tunnels that resume
+	if a.known && begun <= a.g.cfg.MaxHandshakesPerSource { // beyond that it waits as a stranger does
 		return next
 	}
 	return func() stage {

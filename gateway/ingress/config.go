@@ -29,7 +29,9 @@ type Config struct {
 	// ClientHello. More wait, and make those give way that have taken longer than AnsweredGrace.
 	MaxAnswered   int
 	AnsweredGrace time.Duration
-	// FullHandshakes refuses tunnels that resume a session, and tells peers so.
+	// FullHandshakes has no effect: every tunnel has a full handshake.
+	//
+	// Deprecated: leave it out.
 	FullHandshakes bool
 	// MaxGossip bounds gossip streams being passed through, in all and per source.
 	MaxGossip, MaxGossipPerSource int

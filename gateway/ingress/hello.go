@@ -6,8 +6,6 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
-
-	"github.com/causeway-mesh/causeway/gateway/tunnel/record"
 )
 
 // maxHello bounds a ClientHello with its record headers. Go's, with post-quantum
@@ -21,7 +19,6 @@ const maxRecords = 16
 type hello struct {
 	serverName string
 	protocols  []string
-	offer      *record.Offer // of a tunnel that resumes a session, in the place of all else; nil is none
 }
 
 // speaks says whether a client speaks one of our protocols and no other one. A later release offers its later

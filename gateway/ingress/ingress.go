@@ -18,7 +18,6 @@ import (
 	"github.com/causeway-mesh/causeway/gateway/socket"
 	"github.com/causeway-mesh/causeway/gateway/telemetry"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
-	"github.com/causeway-mesh/causeway/gateway/tunnel/record"
 	"github.com/causeway-mesh/causeway/gateway/worker"
 )
 
@@ -30,7 +29,9 @@ type Deps struct {
 	Permits  func(federation.ServicePort, federation.ClusterName) *routing.Forbidden
 	Identity *identity.Source
 	// Paths learn of the tunnels that peers have dialled, for streams of ours.
-	Paths    *tunnel.Set
+	Paths *tunnel.Set
+	// Budget lets streams share the tunnels of peers that can; nil is wire version 1.
+	Budget   *tunnel.Budget
 	Recorder *telemetry.Recorder
 	// Room says whether the process has memory and descriptors for more; nil always has.
 	Room    *admission.Room
@@ -67,10 +68,9 @@ type Ingress struct {
 	draining  bool
 	conns     map[net.Conn]struct{}
 	live      map[*tunnel.Tunnel]identity.ID
-	sessions  map[record.SessionID]*tunnel.Tunnel // the beats among them
-	plains    map[*tls.Conn]*plainCall            // served without a tunnel
-	work      sync.WaitGroup                      // connections
-	serving   sync.WaitGroup                      // streams, and gossip being passed through
+	plains    map[*tls.Conn]*plainCall // served without a tunnel
+	work      sync.WaitGroup           // connections
+	serving   sync.WaitGroup           // streams, and gossip being passed through
 }
 
 // New checks cfg.
@@ -91,7 +91,6 @@ func New(cfg Config, deps Deps) (*Ingress, error) {
 		introduced: newIntroductions(cfg.HandshakeWork, cfg.MaxGossip),
 		conns:      map[net.Conn]struct{}{},
 		live:       map[*tunnel.Tunnel]identity.ID{},
-		sessions:   map[record.SessionID]*tunnel.Tunnel{},
 		plains:     map[*tls.Conn]*plainCall{},
 	}
 	g.tls = deps.Identity.ServerConfig(identity.Members(cfg.Federation, identity.RoleGateway, g.member), federation.ALPNTunnel)
@@ -178,6 +177,9 @@ func (g *Ingress) greet(t *tunnel.Tunnel, h tunnel.Hello) {
 // Config is the one in force.
 func (g *Ingress) Config() Config { return g.cfg }
 
+// FinishTimeout is how long a gateway that exits waits for the last bytes of its ended streams to arrive.
+const FinishTimeout = 2 * time.Second
+
 // drain asks the peers to open nothing more, waits for what they have and for our own clients,
 // then ends all connections. Beats are answered meanwhile: whom a peer does not reach any more it
 // takes for dead, and one of the version before then resets those clients.
@@ -195,6 +197,9 @@ func (g *Ingress) drain(late <-chan time.Time, cut context.CancelFunc) {
 		if g.deps.Clients != nil {
 			<-g.deps.Clients
 		}
+		finishing, cancel := context.WithTimeout(context.Background(), FinishTimeout)
+		defer cancel()
+		tunnel.Finish(finishing, g.tunnelsNow())
 	}()
 	select {
 	case <-idle:
@@ -233,13 +238,11 @@ func (g *Ingress) probe(ctx context.Context) {
 // remindEvery is far less than a source stays known.
 const remindEvery = time.Minute
 
-// remind keeps the sources known whose full handshakes still stand: a region in reserve has had none for
+// remind keeps the sources known whose tunnels still stand: a region in reserve has had no handshake for
 // hours when all its clients come.
 func (g *Ingress) remind() {
 	for _, t := range g.tunnelsNow() {
-		if c, ok := t.Conn().(record.Secure); ok && !c.ConnectionState().DidResume {
-			g.proven.Note(sourceOf(c), g.deps.Now())
-		}
+		g.proven.Note(sourceOf(t.Conn()), g.deps.Now())
 	}
 }
 

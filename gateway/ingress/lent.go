@@ -12,7 +12,7 @@ func (g *Ingress) dialler(t *tunnel.Tunnel, purpose tunnel.Purpose) *tunnel.Path
 	return g.deps.Paths.Find(h.Cluster, h.Instance) // the cluster is the certificate's
 }
 
-// offer gives a tunnel that is free to the path of who has dialled it, for streams of ours.
+// offer gives a tunnel that takes a stream to the path of who has dialled it, for streams of ours.
 func (g *Ingress) offer(t *tunnel.Tunnel) {
 	if p := g.dialler(t, tunnel.ForData); p != nil {
 		p.Adopt(t)
@@ -33,8 +33,6 @@ func (g *Ingress) vouch(t *tunnel.Tunnel) {
 func (g *Ingress) Offer() {
 	for _, t := range g.tunnelsNow() {
 		g.vouch(t)
-		if t.Idle() {
-			g.offer(t)
-		}
+		g.offer(t)
 	}
 }

@@ -15,7 +15,7 @@ type View struct {
 	Gateway string
 	Remote  string // where it comes from
 	Beats   bool   // it carries no streams
-	Busy    bool   // a stream holds it
+	Busy    bool   // it carries streams
 }
 
 // Load is what the ingress has in hand.

@@ -151,6 +151,20 @@ func (c *Conn) Write(p []byte) (int, error) {
 	return sent, err
 }
 
+// Give writes as much of p as the kernel takes at once, which may be nothing, and never waits.
+func (c *Conn) Give(p []byte) (int, error) {
+	c.beginWrite()
+	if err := c.hold(); err != nil {
+		return 0, fail("write", err)
+	}
+	n, err := write(c.fd, p)
+	c.release()
+	if err != nil && !errors.Is(err, unix.EAGAIN) {
+		return 0, fail("write", os.NewSyscallError("write", err))
+	}
+	return n, nil
+}
+
 // WriteAll writes all pieces, which are the caller's to lose.
 func (c *Conn) WriteAll(pieces [][]byte) (int64, error) {
 	if len(pieces) == 1 {
@@ -172,13 +186,17 @@ func (c *Conn) WriteAll(pieces [][]byte) (int64, error) {
 	return sent, err
 }
 
-// write calls some until all is written.
-func (c *Conn) write(some func() (all bool, err error)) error {
+func (c *Conn) beginWrite() {
 	if c.calm && !c.fresh { // the first write has nothing to wait for
 		c.calm = false
 		_ = c.do(hasten)
 	}
 	c.fresh = false
+}
+
+// write calls some until all is written.
+func (c *Conn) write(some func() (all bool, err error)) error {
+	c.beginWrite()
 	for more := true; ; {
 		if _, err := c.out.wait(more); err != nil {
 			return fail("write", err)

@@ -1,6 +1,18 @@
 package tunnel
 
-import "time"
+import (
+	"cmp"
+	"errors"
+	"sync/atomic"
+	"time"
+)
+
+// answers is how the peer gateway has answered OPENs lately.
+type answers struct {
+	opening atomic.Int64 // clients that wait for a tunnel, or for the answer to their OPEN
+	took    atomic.Int64 // ns; see Answered
+	fullAt  atomic.Int64 // our clock when it last said Full; 0 is never
+}
 
 // Answered tells the path what one OPEN took to be answered, or for how long its answer
 // was awaited in vain while the path lived. An answer is the peer gateway's own word, and
@@ -9,12 +21,12 @@ func (p *Path) Answered(took time.Duration, inVain bool) {
 	if inVain {
 		took *= 2
 	} else {
-		p.sign(p.deps.Now())
+		p.prober.Heard(p.deps.Now())
 	}
 	for {
-		old := p.answer.Load()
+		old := p.answers.took.Load()
 		next := max(int64(took), old-old/8)
-		if next == old || p.answer.CompareAndSwap(old, next) {
+		if next == old || p.answers.took.CompareAndSwap(old, next) {
 			return
 		}
 	}
@@ -23,22 +35,22 @@ func (p *Path) Answered(took time.Duration, inVain bool) {
 // AnswerTime is the longest that an OPEN took lately to be answered; each answer since
 // takes an eighth off. 0 is not known. Who waits less than that on a path that lives gives
 // a busy peer its work twice.
-func (p *Path) AnswerTime() time.Duration { return time.Duration(p.answer.Load()) }
+func (p *Path) AnswerTime() time.Duration { return time.Duration(p.answers.took.Load()) }
 
 const (
 	// usualOpening is how many clients may wait for their answers at once without that being a burst.
 	usualOpening = 64
 	// perOpening is granted for each one beyond: several times what it takes a slow machine.
 	perOpening = 2 * time.Millisecond
-	// maxBacklog bounds the sum.
-	maxBacklog = 2 * time.Second
+	// maxBacklogWait bounds the sum.
+	maxBacklogWait = 2 * time.Second
 )
 
 // backlog is how much longer an answer may take for the others that wait. A burst has sent all its
 // OPENs before AnswerTime can learn from one, and whoever gave up would make it longer. A way that
 // is dead ends the wait by its beats.
-func (p *Path) backlog() time.Duration {
-	return min(time.Duration(max(0, p.opening.Load()-usualOpening))*perOpening, maxBacklog)
+func (a *answers) backlog() time.Duration {
+	return min(time.Duration(max(0, a.opening.Load()-usualOpening))*perOpening, maxBacklogWait)
 }
 
 // Budget is how long the peer was told that the answer to our OPEN is waited for.
@@ -47,7 +59,7 @@ func (s *Stream) Budget() time.Duration { return s.budget }
 // decided notes that nobody waits for the answer to OPEN any more.
 func (s *Stream) decided() {
 	if s.path != nil && !s.answered.Swap(true) {
-		s.path.opening.Add(-1)
+		s.path.answers.opening.Add(-1)
 	}
 }
 
@@ -64,17 +76,25 @@ func (s *Stream) Arrived() bool {
 	return asked != 0 && s.t.echoed.Load() >= asked
 }
 
-// Cut is why the stream's tunnel has ended, nil while it lives. A stream that the peer has
+// Cut is why the stream has been cut off, nil while it and its tunnel live. A stream that the peer has
 // reset has ErrReset; after anything else the peer's service may know nothing of the end.
-func (s *Stream) Cut() error { return s.t.Err() }
+func (s *Stream) Cut() error {
+	s.mu.Lock()
+	cause := cmp.Or(s.err, s.doom)
+	s.mu.Unlock()
+	if _, refused := errors.AsType[*NackError](cause); cause == nil || refused {
+		return s.t.Err()
+	}
+	return cause
+}
 
 // fullFor is how long a gateway that has said Full is spared, if another one can do.
 const fullFor = time.Second
 
 // Full tells the path that its gateway has refused an OPEN because it has no room itself.
-func (p *Path) Full() { p.fullAt.Store(int64(max(p.deps.Now(), 1))) }
+func (p *Path) Full() { p.answers.fullAt.Store(int64(max(p.deps.Now(), 1))) }
 
-func (p *Path) full() bool {
-	at := time.Duration(p.fullAt.Load())
-	return at != 0 && p.deps.Now()-at < fullFor
+func (a *answers) full(now time.Duration) bool {
+	at := time.Duration(a.fullAt.Load())
+	return at != 0 && now-at < fullFor
 }

@@ -3,6 +3,7 @@ package tunnel
 import (
 	"errors"
 	"sync"
+	"sync/atomic"
 
 	"golang.org/x/sys/unix"
 
@@ -10,9 +11,8 @@ import (
 )
 
 const (
-	// bufferLen holds one full DATA frame with its header, and a byte that belongs to who
-	// seals it.
-	bufferLen = HeaderLen + MaxData + 1
+	// bufferLen holds one full DATA frame with its header.
+	bufferLen = HeaderLen + MaxData
 	// mostRead is what one read brings at most, and so one frame: sealed, it has to fit into one segment of a link
 	// that splits them itself (64 KiB less headers), else a crumb of some hundred bytes follows each.
 	mostRead = 62<<10 - HeaderLen
@@ -47,8 +47,9 @@ func putBuffer(b []byte) {
 // that an idle connection holds none, and a large one only after a small one was full.
 type source struct {
 	local  Local
-	socket *socket.Conn // nil where local is none: a buffer is held all the time
-	expect int          // how much the next read may bring
+	socket *socket.Conn  // nil where local is none: a buffer is held all the time
+	expect int           // how much the next read may bring
+	most   *atomic.Int64 // bounds a read; nil is mostRead alone
 
 	// What the latest read has brought: n payload bytes behind HeaderLen bytes of room, in
 	// a buffer that whoever uses them gives back.
@@ -67,7 +68,7 @@ func newSource(local Local) *source {
 func (s *source) next() {
 	if s.socket == nil {
 		s.buf = getBuffer(bufferLen)
-		s.n, s.err = s.local.Read(s.buf[HeaderLen : len(s.buf)-1])
+		s.n, s.err = s.local.Read(s.room())
 		return
 	}
 	for {
@@ -75,13 +76,22 @@ func (s *source) next() {
 			return
 		}
 		s.buf = getBuffer(s.expect)
-		s.n, s.err = s.socket.Take(s.buf[HeaderLen:min(len(s.buf)-1, HeaderLen+mostRead)])
+		s.n, s.err = s.socket.Take(s.room())
 		if !errors.Is(s.err, unix.EAGAIN) {
-			s.expect = HeaderLen + s.n + 2
+			s.expect = HeaderLen + s.n + 1
 			return
 		}
 		s.free()
 	}
+}
+
+// room is where the next read goes.
+func (s *source) room() []byte {
+	n := min(len(s.buf)-HeaderLen, mostRead)
+	if s.most != nil {
+		n = int(min(int64(n), max(s.most.Load(), 1)))
+	}
+	return s.buf[HeaderLen : HeaderLen+n]
 }
 
 func (s *source) free() {

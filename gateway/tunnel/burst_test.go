@@ -9,6 +9,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/causeway-mesh/causeway/gateway/tunnel/internal/dialer"
 )
 
 // busyHost is a peer gateway with one processor, which each handshake takes for cost, and
@@ -182,8 +184,8 @@ func TestLivePeerThatTakesNoDialsIsGivenUpAfterAWhile(t *testing.T) {
 		}
 		began := x.now()
 		_, _, err := x.path.Open(x.t.Context(), Open{Port: sampleOpen.Port, Budget: time.Second})
-		var late *noAnswerError
-		if took := x.now() - began; !errors.As(err, &late) || took > maxStretch*time.Second+100*time.Millisecond {
+		var late *dialer.TimeoutError
+		if took := x.now() - began; !errors.As(err, &late) || took > dialer.MaxStretch*time.Second+100*time.Millisecond {
 			t.Errorf("%v after %s", err, took)
 		}
 	})
@@ -193,8 +195,10 @@ func TestLivePeerThatTakesNoDialsIsGivenUpAfterAWhile(t *testing.T) {
 func TestDrainingPeerKeepsNobodyWaiting(t *testing.T) {
 	inBubble(t, func(x *fabric) {
 		x.drains = true
-		x.path.onDrain(x.path.idle[1])
-		x.path.onDrain(x.path.idle[0])
+		for _, c := range x.live(ForData) {
+			c.far.Drain()
+		}
+		synctest.Wait()
 		began, dials := x.now(), x.dials
 		s, _, err := x.path.Open(x.t.Context(), Open{Port: sampleOpen.Port, Budget: time.Second})
 		if took := x.now() - began; took > 3*oneWay || x.dials != dials+1 || err != nil && !errors.Is(err, errDraining) {
@@ -222,21 +226,23 @@ func TestWhoHasNeverAnsweredIsSilentSinceWeLookOut(t *testing.T) {
 	if got := p.View().Silence; got != time.Second {
 		t.Errorf("silent for %s after a second", got)
 	}
-	p.sign(now)
+	p.prober.Heard(now)
 	if got := p.View().Silence; got != 0 {
 		t.Errorf("silent for %s as it speaks", got)
 	}
 }
 
 func TestWaitForAnAnswerFollowsWhatOthersTook(t *testing.T) {
-	p := NewPath(Key{}, DefaultPathConfig(), PathDeps{Now: func() time.Duration { return time.Minute }})
+	now := time.Minute
+	p := NewPath(Key{}, DefaultPathConfig(), PathDeps{Now: func() time.Duration { return now }})
+	now += time.Second
 	p.Answered(time.Second, true)
-	if p.lastSign.Load() != 0 {
+	if p.View().Silence == 0 {
 		t.Error("an answer that has not come is a sign of life")
 	}
-	p.answer.Store(0)
+	p.answers.took.Store(0)
 	p.Answered(time.Second, false)
-	if p.lastSign.Load() != int64(time.Minute) {
+	if p.View().Silence != 0 {
 		t.Error("an answer is no sign of life")
 	}
 	p.Answered(10*time.Millisecond, false)

@@ -3,6 +3,8 @@ package tunnel
 import (
 	"net"
 	"time"
+
+	"github.com/causeway-mesh/causeway/gateway/tunnel/internal/tcpinfo"
 )
 
 // deadAfter is how long one whom we carry bytes to may acknowledge nothing. A machine without power
@@ -17,7 +19,7 @@ type Acks struct{ missed time.Duration } // since when; 0 is not
 // every few seconds; now is a monotonic clock.
 func (a *Acks) Dead(c net.Conn, now time.Duration) bool {
 	switch {
-	case unacknowledged(c) == 0:
+	case tcpinfo.Unacknowledged(c) == 0:
 		a.missed = 0
 	case a.missed == 0:
 		a.missed = now
@@ -34,14 +36,14 @@ type watched struct {
 
 // leadsNowhere says whether the stream's near end has died without a word.
 func (s *Stream) leadsNowhere() bool {
-	s.lmu.Lock()
-	defer s.lmu.Unlock()
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	local, ok := s.local.(net.Conn)
 	if !ok {
 		return false
 	}
 	w, now := &s.watched, s.t.now()
-	if n := s.received.Load(); n != w.received || s.t.delivering.Load() {
+	if n := s.received.Load(); n != w.received || s.delivering {
 		w.received, w.moved = n, now
 	}
 	// Thousands are idle: nothing of theirs waits for an acknowledgement, and a look is a system call.

@@ -8,6 +8,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/causeway-mesh/causeway/gateway/tunnel/internal/mux"
 )
 
 // taker is an endpoint that remembers what it gets.
@@ -95,7 +97,7 @@ func TestGatewaySeesThatAnOpenerWithEarlyDataHasLeft(t *testing.T) {
 
 func TestNoMoreEarlyDataIsKeptThanAnEgressSends(t *testing.T) {
 	offer(t, func(s *Stream, in *Incoming, dialled chan struct{}, endpoint *taker) {
-		const n = maxKept / 2
+		const n = mux.BaseWindow / 2
 		sent := make(chan struct{})
 		go func() {
 			for range 3 {
@@ -104,11 +106,11 @@ func TestNoMoreEarlyDataIsKeptThanAnEgressSends(t *testing.T) {
 			close(sent)
 		}()
 		synctest.Wait()
-		in.lmu.Lock()
-		kept := len(in.kept)
-		in.lmu.Unlock()
-		if kept != maxKept {
-			t.Errorf("%d bytes are kept, want %d", kept, maxKept)
+		in.mu.Lock()
+		kept := in.inbox.Len()
+		in.mu.Unlock()
+		if kept != mux.BaseWindow {
+			t.Errorf("%d bytes are kept, want %d", kept, mux.BaseWindow)
 		}
 		close(dialled)
 		<-sent

@@ -7,6 +7,7 @@ import (
 	"net"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -21,11 +22,13 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 // fabric is a peer gateway in memory, inside a synctest bubble: time is virtual, and
 // each connection to it can be stalled by itself, as a lost flow is.
 type fabric struct {
-	t       *testing.T
-	path    *Path
-	start   time.Time
-	local   func() Local // what the peer serves streams with
-	changes []string     // only read when the bubble is still
+	t     *testing.T
+	path  *Path
+	start time.Time
+	local func() Local // what the peer serves streams with
+	// ours is the path's, theirs the peer's; nil is a peer of wire version 1.
+	ours, theirs *Budget
+	changes      []string // only read when the bubble is still
 	// handshake is what the peer does for each connection; nil costs it nothing.
 	handshake func(context.Context) error
 
@@ -45,15 +48,20 @@ type pipe struct {
 	far     *Tunnel
 	stalled chan struct{}
 	stall   func()
+	pings   atomic.Int64 // that the path has sent
 }
 
 // end is one end of a pipe.
 type end struct {
 	net.Conn
 	stalled chan struct{}
+	pings   *atomic.Int64 // nil is that nobody counts
 }
 
 func (e end) Write(p []byte) (int, error) {
+	if e.pings != nil && Type(p[0]) == TypePing {
+		e.pings.Add(1)
+	}
 	select {
 	case <-e.stalled:
 		return len(p), nil
@@ -62,15 +70,31 @@ func (e end) Write(p []byte) (int, error) {
 	}
 }
 
-// inBubble runs f with a path that is up.
+// inBubble runs f with a path that is up, to a peer of wire version 1.
 func inBubble(t *testing.T, f func(*fabric)) {
 	t.Helper()
+	withPeer(t, false, f)
+}
+
+// withSharing is inBubble with a peer of wire version 2.
+func withSharing(t *testing.T, f func(*fabric)) {
+	t.Helper()
+	withPeer(t, true, f)
+}
+
+func newBudget() *Budget { return NewBudget(func() int64 { return 64 << 20 }) }
+
+func withPeer(t *testing.T, shares bool, f func(*fabric)) {
+	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		x := &fabric{t: t, start: time.Now(), local: func() Local { return newSink() }}
+		x := &fabric{t: t, start: time.Now(), local: func() Local { return newSink() }, ours: newBudget()}
+		if shares {
+			x.theirs = newBudget()
+		}
 		cfg := DefaultPathConfig()
 		cfg.Instance, cfg.Cluster = "gw", "us"
 		x.path = NewPath(Key{Cluster: "peer", Instance: "gw"}, cfg, PathDeps{
-			Dial: x.dial, OnOpen: func(in *Incoming) { _ = in.Nack(Refused) }, Now: x.now,
+			Dial: x.dial, OnOpen: func(in *Incoming) { _ = in.Nack(Refused) }, Now: x.now, Budget: x.ours,
 			OnChange: func(_ Key, s routing.PathState, cause string) { x.changes = append(x.changes, string(s)+" "+cause) },
 		})
 		ctx, cancel := context.WithCancel(t.Context())
@@ -91,6 +115,9 @@ func inBubble(t *testing.T, f func(*fabric)) {
 			c.far.Close(ErrClosed)
 		}
 		x.working.Wait()
+		if n := x.ours.Promised(); n != 0 {
+			t.Errorf("credit for %d bytes is left after the last stream", n)
+		}
 	})
 }
 
@@ -121,7 +148,7 @@ func (x *fabric) dial(ctx context.Context, _ Key) (net.Conn, error) {
 	}
 	c := &pipe{near: near, stalled: make(chan struct{})}
 	c.stall = sync.OnceFunc(func() { close(c.stalled) })
-	c.far = New(end{far, c.stalled}, Config{Instance: "gw", Cluster: "peer", Peer: "us"}, Hooks{
+	c.far = New(end{far, c.stalled, nil}, Config{Instance: "gw", Cluster: "peer", Peer: "us", Budget: x.theirs}, Hooks{
 		OnHello: func(_ *Tunnel, h Hello) { x.mu.Lock(); c.purpose = h.Purpose; x.mu.Unlock() },
 		OnOpen: func(in *Incoming) {
 			if in.Accept() == nil {
@@ -136,7 +163,7 @@ func (x *fabric) dial(ctx context.Context, _ Key) (net.Conn, error) {
 	if x.drains {
 		c.far.Drain()
 	}
-	return end{near, c.stalled}, nil
+	return end{near, c.stalled, &c.pings}, nil
 }
 
 // live lists the connections of one purpose that stand.
@@ -155,6 +182,11 @@ func (x *fabric) live(p Purpose) []*pipe {
 		}
 	}
 	return out
+}
+
+// idle lists the path's data tunnels that carry nothing.
+func (x *fabric) idle() []*Tunnel {
+	return slices.DeleteFunc(x.path.tunnels(nil), func(t *Tunnel) bool { return t.cfg.Purpose != ForData || !t.Idle() })
 }
 
 // stallAll stalls all that stands or is being dialled: the way is dead.

@@ -28,8 +28,21 @@ const (
 	TypePong   Type = 10
 )
 
+// The frames that wire version 2 adds. They are sent on shared tunnels only.
 const (
-	// Version is the wire version that HELLO carries; the ALPN says it too.
+	// TypeCredit lets the peer send so many more bytes on a stream.
+	TypeCredit Type = 11
+	// TypeBlocked says that the sender has used up its credit.
+	TypeBlocked Type = 12
+	// TypeRelease gives credit back that the sender has no use for.
+	TypeRelease Type = 13
+	// TypeGoAway asks the peer to open nothing more on the tunnel, and to end it after its last stream.
+	TypeGoAway Type = 14
+)
+
+const (
+	// Version is what HELLO carries, and the ALPN says. Released peers refuse any other, so wire
+	// version 2 is announced by Hello.Shares instead.
 	Version = 1
 	// HeaderLen is the length of a frame's header: type (1), payload length (3),
 	// stream (4), big-endian.
@@ -128,18 +141,22 @@ type Hello struct {
 	Sent     time.Duration // sender's monotonic clock, microsecond resolution
 	Instance string        // the sender's replica name
 	Cluster  federation.ClusterName
-	// Resumes says that the sender takes tunnels that resume the session of a beat connection.
+	// Resumes says that the sender takes tunnels that resume the session of a beat connection. Only
+	// the first release does.
 	Resumes bool
 	// Pods says that the sender connects a stream to the pod that its OPEN names.
 	Pods bool
 	// UDP says that the sender takes streams to UDP ports.
 	UDP bool
+	// Shares says that the sender speaks wire version 2: many streams on the tunnel, each with credit.
+	Shares bool
 }
 
 // HELLO's flags are in a byte behind its names, which is left out where it would be 0.
 const (
 	flagResumes = 1
 	flagPods    = 2
+	flagShares  = 4
 	flagUDP     = 8
 )
 
@@ -181,6 +198,9 @@ func (h Hello) Append(b []byte) []byte {
 	if h.Pods {
 		flags |= flagPods
 	}
+	if h.Shares {
+		flags |= flagShares
+	}
 	if h.UDP {
 		flags |= flagUDP
 	}
@@ -197,7 +217,8 @@ func DecodeHello(p []byte) (Hello, error) {
 	h.Instance, h.Cluster = d.text(), federation.ClusterName(d.text())
 	if len(d.rest) > 0 {
 		flags := d.byte()
-		h.Resumes, h.Pods, h.UDP = flags&flagResumes != 0, flags&flagPods != 0, flags&flagUDP != 0
+		h.Resumes, h.Pods = flags&flagResumes != 0, flags&flagPods != 0
+		h.Shares, h.UDP = flags&flagShares != 0, flags&flagUDP != 0
 	}
 	if d.bad || h.Cluster == "" || h.Instance == "" {
 		return Hello{}, fmt.Errorf("HELLO: %w", ErrBadFrame)

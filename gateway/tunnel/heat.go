@@ -1,9 +1,10 @@
 package tunnel
 
 import (
+	"sync/atomic"
 	"time"
 
-	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/gateway/tunnel/internal/prober"
 )
 
 // Heat says what a path is wanted for.
@@ -19,96 +20,95 @@ const (
 	Hot
 )
 
-// soleGrace is how long a peer may be unheard on a path that is up before our tunnels
-// count as its only way to us; longer than it waits between dials.
-const soleGrace = 3 * time.Second
+// usage is how much a path is wanted and used. Times are on our clock; 0 is never.
+type usage struct {
+	heat     atomic.Uint32 // a Heat
+	crowded  atomic.Bool   // its set has more than SparseAbove
+	streams  atomic.Int64  // of ours
+	lastOpen atomic.Int64
+	wanted   atomic.Int64 // when there last was a reason to be warm
+}
 
 // Heat says what the path is wanted for from now on. The first reason to be warm fills
 // its pool at once; ActiveFor after the last one it has lost them.
 func (p *Path) Heat(h Heat) {
-	was := Heat(p.heat.Swap(uint32(h)))
+	was := Heat(p.usage.heat.Swap(uint32(h)))
 	if was == h {
 		return
 	}
 	if h == Hot {
-		p.hasten()
+		p.prober.Hasten()
 	}
-	p.mu.Lock()
-	p.noteWanted(p.deps.Now(), was != Cold)
-	p.mu.Unlock()
+	p.usage.wanted.Store(int64(max(p.deps.Now(), 1))) // it is from now on, or was until now
 	p.ask()
 }
+
+func (p *Path) heat() Heat { return Heat(p.usage.heat.Load()) }
 
 // use notes that a stream is opened; the first one for a while makes the path beat
 // fast at once.
 func (p *Path) use() {
-	now := p.deps.Now()
-	idle := !p.active(now)
-	p.lastOpen.Store(int64(max(now, 1)))
-	if idle && Heat(p.heat.Load()) == Hot {
-		p.hasten()
+	idle := !p.active()
+	p.usage.lastOpen.Store(int64(max(p.deps.Now(), 1)))
+	if idle && p.heat() == Hot {
+		p.prober.Hasten()
 	}
 }
 
 // active says whether somebody would miss the path within a second: a stream is on
 // it, or one was opened lately.
-func (p *Path) active(now time.Duration) bool {
-	last := time.Duration(p.lastOpen.Load())
-	return p.inUse.Load() > 0 || last != 0 && now-last < p.cfg.ActiveFor
+func (p *Path) active() bool { return p.usage.streams.Load() > 0 || p.lately(&p.usage.lastOpen) }
+
+func (p *Path) lately(moment *atomic.Int64) bool {
+	at := time.Duration(moment.Load())
+	return at != 0 && p.deps.Now()-at < p.cfg.ActiveFor
 }
 
-// beatEvery is the interval of PINGs, by whether the path is in use.
-func (p *Path) beatEvery() time.Duration {
-	if Heat(p.heat.Load()) == Hot && p.active(p.deps.Now()) {
-		return p.cfg.Beat
+// pace is how closely the prober watches the path.
+func (p *Path) pace() prober.Pace {
+	switch heat := p.heat(); {
+	case heat == Hot && p.active():
+		return prober.Fast
+	case heat == Cold && p.usage.crowded.Load() && !p.active():
+		return prober.Sparse
 	}
-	return p.cfg.IdleBeat
+	return prober.Idle
 }
 
-// hasten makes each beat look at its interval anew.
-func (p *Path) hasten() {
-	for i := range p.watches {
-		if w := p.watches[i].Load(); w != nil {
-			w.hasten()
-		}
+// warm is how many idle tunnels the path keeps without any demand that has raised their number.
+func (p *Path) warm() int {
+	if p.heat() != Cold || p.usage.streams.Load() > 0 || p.prober.Sole() {
+		p.usage.wanted.Store(int64(max(p.deps.Now(), 1)))
 	}
-}
-
-// warm is how many idle tunnels the path keeps without any demand that has raised
-// their number. The caller holds the lock.
-func (p *Path) warm(now time.Duration) int {
-	p.noteWanted(now, false)
-	last := max(p.wanted, time.Duration(p.lastOpen.Load()))
-	if last != 0 && now-last < p.cfg.ActiveFor {
+	if p.lately(&p.usage.wanted) || p.lately(&p.usage.lastOpen) {
 		return p.cfg.Warm
 	}
 	return 0
 }
 
-// noteWanted remembers the latest moment at which there was a reason to be warm, or at
-// which one has ended. The caller holds the lock.
-func (p *Path) noteWanted(now time.Duration, until bool) {
-	if until || Heat(p.heat.Load()) != Cold || p.inUse.Load() > 0 || p.sole(now) {
-		p.wanted = max(now, 1)
+// shrinkEvery bounds how often all paths are gone through for those who are refused.
+const shrinkEvery = 100 * time.Millisecond
+
+// Shrink closes the idle tunnels that demand has left behind, for a process that is short of descriptors
+// or memory: by themselves they go within minutes, and keep clients out meanwhile. The warm ones
+// of paths that are wanted stay, and as many as a peer may need that has no other way to us.
+func (s *Set) Shrink() {
+	now, next := s.deps.Now(), s.nextShrink.Load()
+	if int64(now) < next || !s.nextShrink.CompareAndSwap(next, int64(now+shrinkEvery)) {
+		return
+	}
+	for _, p := range s.list() {
+		p.shrink()
 	}
 }
 
-// sole says whether our tunnels may be the peer's only way to us: it does not beat
-// here, so that it probably cannot dial us. The caller holds the lock.
-func (p *Path) sole(now time.Duration) bool {
-	return p.state == routing.PathUp && len(p.peerBeats) == 0 && now-p.unheardSince >= soleGrace
-}
-
-// watchSole looks, after the grace, whether the path has become the peer's only way.
-// The caller holds the lock, and the peer is not heard now.
-func (p *Path) watchSole() {
-	p.unheardSince = p.deps.Now()
-	time.AfterFunc(soleGrace, p.ask)
-}
-
-// quiet says whether the filler has nothing to look after until somebody asks.
-func (p *Path) quiet() bool {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return p.dialled == 0 && p.warm(p.deps.Now()) == 0
+func (p *Path) shrink() {
+	sole := p.prober.Sole()
+	if !sole { // neither what the table once said, nor that clients have strayed here, is a reason to be warm
+		p.usage.wanted.Store(0)
+		if p.heat() == Cold && p.usage.streams.Load() == 0 {
+			p.usage.lastOpen.Store(0)
+		}
+	}
+	p.pool.Shrink(sole)
 }

@@ -2,6 +2,7 @@ package tunnel
 
 import (
 	"context"
+	"maps"
 	"net"
 	"sync/atomic"
 	"testing"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/gateway/tunnel/internal/prober"
 )
 
 // cooled is how long a path takes at most to lose its warm tunnels.
@@ -118,12 +120,12 @@ func TestColdPathStaysWarmForAPeerThatDoesNotBeatHere(t *testing.T) {
 		}
 		x.path.PeerBeatsEnd(beats)
 		x.path.ask() // whatever else the filler is woken for
-		time.Sleep(soleGrace / 2)
+		time.Sleep(prober.SoleGrace / 2)
 		synctest.Wait()
 		if n := len(x.live(ForData)); n != 0 {
 			t.Fatalf("a peer that dials anew is given %d tunnels meanwhile", n)
 		}
-		time.Sleep(soleGrace/2 + 3*oneWay)
+		time.Sleep(prober.SoleGrace/2 + 3*oneWay)
 		synctest.Wait()
 		if v := x.path.View(); v.Idle != 2 {
 			t.Fatalf("a peer that can no longer dial us has %d tunnels to reach us", v.Idle)
@@ -163,37 +165,50 @@ func TestPathsThatComeLaterAreAsWarmAsTheTableSaid(t *testing.T) {
 }
 
 func TestStatesAreThoseOfEachClustersBestPath(t *testing.T) {
-	cfg := DefaultPathConfig()
-	cfg.Instance, cfg.Cluster = "gw", "us"
-	set, err := NewSet(cfg, PathDeps{Now: func() time.Duration { return time.Second }})
-	if err != nil {
-		t.Fatal(err)
-	}
-	const up, down, unknown = routing.PathUp, routing.PathDown, routing.PathUnknown
-	want := map[federation.ClusterName]routing.PathState{}
-	var keys []Key
-	states := map[Key]routing.PathState{}
-	for name, c := range map[federation.ClusterName]struct{ a, b, best routing.PathState }{
-		"up": {up, down, up}, "up too": {down, up, up}, "fresh": {up, unknown, up}, "fresher": {unknown, up, up},
-		"new": {down, unknown, unknown}, "newer": {unknown, down, unknown}, "down": {down, down, down},
-	} {
-		for i, s := range []routing.PathState{c.a, c.b} {
-			k := Key{Cluster: name, Instance: string(rune('a' + i))}
-			keys, states[k] = append(keys, k), s
+	synctest.Test(t, func(t *testing.T) {
+		const up, down, unknown = routing.PathUp, routing.PathDown, routing.PathUnknown
+		want := map[federation.ClusterName]routing.PathState{}
+		var keys []Key
+		states := map[Key]routing.PathState{}
+		for name, c := range map[federation.ClusterName]struct{ a, b, best routing.PathState }{
+			"up": {up, down, up}, "up too": {down, up, up}, "fresh": {up, unknown, up}, "fresher": {unknown, up, up},
+			"new": {down, unknown, unknown}, "newer": {unknown, down, unknown}, "down": {down, down, down},
+		} {
+			for i, s := range []routing.PathState{c.a, c.b} {
+				k := Key{Cluster: name, Instance: string(rune('a' + i))}
+				keys, states[k] = append(keys, k), s
+			}
+			want[name] = c.best
 		}
-		want[name] = c.best
-	}
-	set.Sync(keys)
-	for k, s := range states {
-		set.Path(k).state = s
-	}
-	for range 10 { // in whatever order
-		for name, got := range set.States() {
-			if got != want[name] {
-				t.Fatalf("%s: %s, want %s", name, got, want[name])
+		cfg := DefaultPathConfig()
+		cfg.Instance, cfg.Cluster = "gw", "us"
+		now := func() time.Duration { return time.Second }
+		set, err := NewSet(cfg, PathDeps{Now: now, Dial: func(ctx context.Context, k Key) (net.Conn, error) {
+			switch states[k] {
+			case down:
+				return nil, errRefused
+			case unknown:
+				<-ctx.Done()
+				return nil, ctx.Err()
+			}
+			near, far := net.Pipe()
+			go func() {
+				_ = New(far, Config{Instance: k.Instance, Cluster: k.Cluster, Peer: "us"}, Hooks{}, now).Run(t.Context())
+			}()
+			return near, nil
+		}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		set.Sync(keys)
+		go func() { _ = set.Run(t.Context()) }()
+		synctest.Wait()
+		for range 10 { // in whatever order
+			if got := set.States(); !maps.Equal(got, want) {
+				t.Fatalf("%v, want %v", got, want)
 			}
 		}
-	}
+	})
 }
 
 // The first stream for a while does not wait for the end of a slow interval until it is
@@ -201,7 +216,7 @@ func TestStatesAreThoseOfEachClustersBestPath(t *testing.T) {
 func TestFirstStreamIsWatchedCloselyFromItsFirstMoment(t *testing.T) {
 	inBubble(t, func(x *fabric) {
 		time.Sleep(DefaultPathConfig().ActiveFor)
-		time.Sleep(x.path.nextBeat(x.now()) - x.now() + 3*oneWay) // a slow interval has just begun
+		time.Sleep(x.path.prober.NextPing(x.now()) - x.now() + 3*oneWay) // a slow interval has just begun
 		s, _ := x.open(newSink())
 		x.stallAll()
 		time.Sleep(800 * time.Millisecond)

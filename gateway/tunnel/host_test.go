@@ -2,7 +2,6 @@ package tunnel
 
 import (
 	"fmt"
-	"math"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -79,28 +78,4 @@ func TestPeerThatBeatsAfterThePathWasGivenUpDoesNotHearUs(t *testing.T) {
 			t.Errorf("it is %s, unheard %t", v.State, v.Unheard)
 		}
 	})
-}
-
-func TestLossIsThePartOfSegmentsThatWasSentAgain(t *testing.T) {
-	var m lossMeter
-	if m.ratio() != 0 {
-		t.Fatal("nothing was sent, something was lost")
-	}
-	var was segments
-	for i := range uint32(1000) {
-		is := segments{sent: was.sent + 10, resent: was.resent + i%2}
-		m.add(was, is, time.Second)
-		was = is
-	}
-	if got := m.ratio(); math.Abs(got-0.05) > 0.002 {
-		t.Errorf("1 of 20 is lost, the ratio says %f", got)
-	}
-	for range 300 { // five minutes without loss
-		is := segments{sent: was.sent + 10, resent: was.resent}
-		m.add(was, is, time.Second)
-		was = is
-	}
-	if got := m.ratio(); got > 0.005 {
-		t.Errorf("what was lost five minutes ago still counts: %f", got)
-	}
 }

@@ -27,8 +27,8 @@ func TestClientWaitsForATunnelThatThePeerDials(t *testing.T) {
 // lent is a tunnel that the peer has dialled, until end.
 func (x *fabric) lent() (t *Tunnel, end func()) {
 	near, far := net.Pipe()
-	t = New(near, Config{Instance: "gw", Cluster: "us", Peer: "peer"}, Hooks{}, x.now)
-	peer := New(far, Config{Dialer: true, Instance: "gw", Cluster: "peer", Peer: "us"}, Hooks{
+	t = New(near, Config{Instance: "gw", Cluster: "us", Peer: "peer", Budget: x.ours}, Hooks{}, x.now)
+	peer := New(far, Config{Dialer: true, Instance: "gw", Cluster: "peer", Peer: "us", Budget: x.theirs}, Hooks{
 		OnOpen: func(in *Incoming) { _ = in.Accept(); _, _ = in.Relay(newSink()) },
 	}, x.now)
 	x.working.Go(func() { _ = t.Run(context.Background()) })

@@ -173,7 +173,7 @@ func (w *lossyWorld) pair(i int, oneWay time.Duration, loss float64) *lossyPair 
 				}
 			}})
 		if j < 2 { // in use for ever: it beats fast, and the others slowly
-			p.inUse.Store(1)
+			p.usage.streams.Store(1)
 		}
 		pair.paths = append(pair.paths, p)
 	}

@@ -29,7 +29,7 @@ func NewMetrics(reg prometheus.Registerer) *Metrics {
 			Name: "causeway_tunnel_unknown_frames_total", Help: "Frames of a type that this version does not know, skipped.",
 		}),
 		refused: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "causeway_tunnel_resumptions_refused_total", Help: "Tunnels that were to resume a TLS session and have not, by peer cluster; their clients got others.",
+			Name: "causeway_tunnel_resumptions_refused_total", Help: "Deprecated: never counted, because no tunnel resumes a TLS session.",
 		}, []string{"cluster"}),
 		changes: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "causeway_tunnel_path_changes_total", Help: "Changes of a path's state, by peer cluster and new state.",
@@ -39,7 +39,7 @@ func NewMetrics(reg prometheus.Registerer) *Metrics {
 	return m
 }
 
-func (m *Metrics) dialled(k Key, p Purpose, resumes bool, took time.Duration, err error) {
+func (m *Metrics) dialled(k Key, p Purpose, took time.Duration, err error) {
 	if m == nil {
 		return
 	}
@@ -47,21 +47,12 @@ func (m *Metrics) dialled(k Key, p Purpose, resumes bool, took time.Duration, er
 	if p == ForBeats {
 		purpose = "beats"
 	}
-	switch {
-	case err != nil:
+	if err != nil {
 		outcome = "failed"
-	case resumes:
-		outcome = "resuming"
-	default:
+	} else {
 		m.seconds.WithLabelValues(string(k.Cluster)).Observe(took.Seconds())
 	}
 	m.dials.WithLabelValues(string(k.Cluster), purpose, outcome).Inc()
-}
-
-func (m *Metrics) notResumed(k Key) {
-	if m != nil {
-		m.refused.WithLabelValues(string(k.Cluster)).Inc()
-	}
 }
 
 // UnknownFrame counts a frame that was skipped; it is a Hooks.OnUnknown.

@@ -3,17 +3,16 @@ package tunnel
 import (
 	"context"
 	"errors"
-	"hash/fnv"
-	"math/rand/v2"
 	"net"
-	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/routing"
-	"github.com/causeway-mesh/causeway/gateway/tunnel/record"
+	"github.com/causeway-mesh/causeway/gateway/tunnel/internal/dialer"
+	"github.com/causeway-mesh/causeway/gateway/tunnel/internal/pool"
+	"github.com/causeway-mesh/causeway/gateway/tunnel/internal/prober"
+	"github.com/causeway-mesh/causeway/gateway/tunnel/record" //nolint:staticcheck // for a deprecated field
 )
 
 // Key names one peer gateway; another address is another path.
@@ -30,8 +29,11 @@ func KeyOf(c federation.ClusterName, g federation.GatewayAddress) Key {
 
 // The reasons why a path has no tunnel to give.
 var (
-	ErrPathDown = errors.New("path to the peer gateway is down")
-	ErrFull     = errors.New("too many tunnels to the peer gateway")
+	ErrPathDown = pool.ErrDown
+	ErrFull     = pool.ErrFull
+	// ErrHung is wrapped by a dial that got a connection from the peer's host and no
+	// handshake from its gateway: the process hangs.
+	ErrHung     = dialer.ErrHung
 	errReserved = errors.New("the descriptors that are left are not for tunnels")
 )
 
@@ -39,8 +41,10 @@ var (
 type PathDeps struct {
 	// Dial connects and authenticates: the certificate names the cluster of the key.
 	Dial func(ctx context.Context, k Key) (net.Conn, error)
-	// Resume connects, and resumes a session that Dial has begun. Nil is never.
+	// Deprecated: no session is resumed. Resume is never called.
 	Resume func(ctx context.Context, k Key, s *record.Session) (net.Conn, error)
+	// Budget lets streams share tunnels, where the peer can; nil is wire version 1.
+	Budget *Budget
 	// Reserved says whether a connection has got a descriptor that is kept for others: no data
 	// tunnel may keep it, but beats. Nil is never.
 	Reserved func(net.Conn) bool
@@ -57,127 +61,173 @@ type PathDeps struct {
 	Now func() time.Duration
 }
 
-// beatsPerPath is how many independent connections witness a path.
-const beatsPerPath = 2
-
-// Path is one peer gateway as we reach it: warm tunnels, and beats.
+// Path is one peer gateway as we reach it. It joins a pool of data tunnels, the prober that says whether
+// the peer lives, and the dialer of both.
 type Path struct {
 	key  Key
 	cfg  PathConfig
 	deps PathDeps
 
-	rtt      atomic.Int64 // smoothed, ns; 0 is unmeasured
-	jitter   atomic.Int64 // smoothed deviation of rtt, ns
-	lastSign atomic.Int64 // our clock at the last PONG or handshake; 0 is never
-	born     time.Duration
-	inUse    atomic.Int64
-	opening  atomic.Int64                        // clients that wait for a tunnel, or for the answer to their OPEN
-	slot     uint32                              // of beatSlots, by the peer's cluster
-	heat     atomic.Uint32                       // a Heat
-	crowded  atomic.Bool                         // its set has more than SparseAbove
-	lastOpen atomic.Int64                        // our clock at the last OPEN of ours; 0 is never
-	answer   atomic.Int64                        // what OPENs lately took to be answered, ns; see Answered
-	fullAt   atomic.Int64                        // our clock when the peer gateway last said Full; 0 is never
-	watches  [beatsPerPath]atomic.Pointer[watch] // over the beats that stand
-	need     chan struct{}                       // asks the filler for tunnels; buffer 1, full = already asked
-	retired  chan struct{}                       // closed by Retire
-	again    [beatsPerPath]chan struct{}         // from Retry to each beat; buffer 1, full = already told
-	retire   sync.Once
+	pool    *pool.Pool[*pooled]
+	prober  *prober.Prober
+	dialer  *dialer.Dialer
+	dialled dialled
+	usage   usage
+	answers answers
 
-	mu          sync.Mutex
-	ctx         context.Context // of Run; nil before it and after
-	up          context.Context // ends when the path goes down
-	goDown      context.CancelCauseFunc
-	state       routing.PathState
-	cause       string
-	trust       string
-	refused     bool // the latest dial was refused by the peer's host
-	hung        bool // the latest dial was taken by the peer's host, and answered by nobody
-	unheard     bool // the peer's beats went on coming after it had stopped answering ours
-	loss        lossMeter
-	peerBeats   map[*Tunnel]arrivals // beat connections that the peer dialled
-	peerHeard   time.Duration        // our clock, no later than something has last come on one of them
-	peerGaveUp  time.Duration        // our clock, when it last ended one for want of our answers
-	draining    bool
-	stays       time.Duration // our clock, when the latest beat connection began whose peer did not say that it is going
-	doubted     bool          // somebody will look again whether silence has become death
-	witnesses   [beatsPerPath]witness
-	idle        []*Tunnel      // dialled by us, last used last
-	adopted     []*Tunnel      // dialled by the peer, idle
-	borrowers   []chan *Tunnel // wait for one that the peer dials; who came first is first
-	all         map[*Tunnel]struct{}
-	waiting     []*waiter     // who came first is first
-	dialled     int           // data tunnels in all or being dialled
-	dialing     int           // of them, those being dialled
-	target      int           // warm tunnels wanted now
-	notAhead    time.Duration // our clock, before which nothing is dialled ahead of demand
-	notResuming time.Duration // our clock, before which no session is resumed
-	// lastDialled is our clock when a data tunnel was last dialled with success.
-	lastDialled time.Duration
-	most        int           // how many dials may be under way; minDialing to maxDialing
-	wanted      time.Duration // our clock, when there last was a reason to be warm; 0 is never
-	// unheardSince is our clock when the path came up or, if later, the peer's last beat
-	// connection ended.
-	unheardSince time.Duration
-	unwelcome    int // data tunnels that ended before HELLO since the last one that did not
-	failed       int // dials that have failed since the last one that did not
-	work         sync.WaitGroup
+	wake    chan struct{} // to maintain; buffer 1, full = already told
+	retired chan struct{} // closed by Retire
+	retire  sync.Once
 }
 
 // NewPath returns a path; Run makes it dial.
 func NewPath(key Key, cfg PathConfig, deps PathDeps) *Path {
-	p := &Path{key: key, cfg: cfg, deps: deps, born: deps.Now(), state: routing.PathUnknown,
-		all: map[*Tunnel]struct{}{}, peerBeats: map[*Tunnel]arrivals{}, need: make(chan struct{}, 1), retired: make(chan struct{})}
-	hash := fnv.New32a()
-	_, _ = hash.Write([]byte(key.Cluster))
-	p.slot = hash.Sum32() % beatSlots
-	p.heat.Store(uint32(Hot)) // until somebody says otherwise
-	p.up, p.goDown = context.WithCancelCause(context.Background())
-	p.most = maxDialing / 2
-	for i := range p.again {
-		p.again[i] = make(chan struct{}, 1)
-	}
+	p := &Path{key: key, cfg: cfg, deps: deps, wake: make(chan struct{}, 1), retired: make(chan struct{})}
+	p.usage.heat.Store(uint32(Hot)) // until somebody says otherwise
+	p.dialer = dialer.New(dialer.Config{Timeout: cfg.DialTimeout, BackoffMin: cfg.BackoffMin, BackoffMax: cfg.BackoffMax}, dialer.Deps{
+		Connect: func(ctx context.Context) (net.Conn, error) { return deps.Dial(ctx, key) },
+		Alive:   func() bool { return p.prober.Alive() }, Now: deps.Now,
+	})
+	p.prober = prober.New(prober.Config{Interval: cfg.Beat, IdleInterval: cfg.IdleBeat, Silence: cfg.Silence, JitterMax: cfg.JitterMax, Group: string(key.Cluster)}, prober.Deps{
+		Connect: p.dialBeats, Backoff: p.dialer.Backoff, Untrusted: deps.Untrusted,
+		Pace: p.pace, AskOthers: p.askAll, Changed: p.changed, Wake: p.ask, Now: deps.Now,
+	})
+	p.pool = pool.New(pool.Config{MaxIdle: cfg.MaxIdle, MaxTunnels: cfg.MaxTunnels, MaxShared: maxShared, BorrowTimeout: cfg.DialTimeout}, pool.Deps[*pooled]{
+		Dial: p.dialData, Parallel: p.dialer.Parallel, Backoff: func() time.Duration { return p.dialer.Backoff(1) },
+		Warm: p.warm, Draining: p.prober.Draining, Reaches: p.prober.PeerConnected, Now: deps.Now,
+	})
 	return p
 }
+
+// maxShared is up to how many shared tunnels the pool grows behind its streams. More of them spread the
+// wait for a lost segment over fewer streams, and cost some 60 KiB each at both ends.
+const maxShared = 128
 
 // Run keeps the path warm and probed until ctx ends, or until it is retired and its
 // last stream has ended; then it closes all its tunnels.
 func (p *Path) Run(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
-	p.mu.Lock()
-	p.ctx = ctx
-	p.mu.Unlock()
-	for i := range beatsPerPath {
-		p.work.Go(func() { p.beat(ctx, i) })
-	}
-	p.fill(ctx)
+	p.dialled.ctx = ctx
+	p.pool.Start(ctx)
+	p.dialled.work.Go(func() { p.prober.Run(ctx) })
+	p.maintain(ctx)
 	cancel()
-	p.mu.Lock()
-	p.ctx = nil
-	p.giveUp(p.deps.Now(), ErrClosed)
-	tunnels := p.takeAll()
-	p.adopted = nil
-	p.mu.Unlock()
-	closeAll(tunnels, ErrClosed)
-	p.work.Wait()
+	p.pool.Stop()
+	p.dialled.closeAll(ErrClosed)
+	p.dialled.work.Wait()
 	return nil
 }
 
-func closeAll(ts []*Tunnel, cause error) {
-	for _, t := range ts {
-		t.Close(cause)
+// maintain keeps the pool at its size, and finds tunnels that are dead by themselves. A retired path
+// goes on until its data tunnels have ended, each after its streams; so do its beats, so that a peer that
+// dies meanwhile costs its clients no more than it would have before.
+func (p *Path) maintain(ctx context.Context) {
+	keepalive, decay := time.NewTicker(p.cfg.Keepalive), time.NewTicker(p.cfg.IdleDecay)
+	defer keepalive.Stop()
+	defer decay.Stop()
+	p.ask()
+	for retired := p.retired; ; {
+		probe, shrink := keepalive.C, decay.C
+		if p.pool.Counts().Dialled == 0 {
+			if retired == nil {
+				return
+			}
+			if p.warm() == 0 {
+				probe, shrink = nil, nil // hundreds of cold paths do not wake up for nothing
+			}
+		}
+		select {
+		case <-ctx.Done():
+			return
+		case <-retired:
+			retired = nil
+			p.pool.Retire()
+		case <-probe:
+			p.dialled.work.Go(func() { Sweep(ctx, p.tunnels(nil), p.cfg.Keepalive, p.prober.Timeout()) })
+		case <-shrink:
+			p.pool.Decay()
+		case <-p.wake:
+			p.pool.Fill()
+		}
 	}
 }
 
-// takeAll gives what was dialled here, and forgets what of it is idle. What the peer has dialled
-// may live though we do not reach it; the ingress sees to that. The caller holds the lock.
-func (p *Path) takeAll() []*Tunnel {
-	var ts []*Tunnel
-	for t := range p.all {
-		ts = append(ts, t)
+// ask has maintain look at the pool.
+func (p *Path) ask() {
+	select {
+	case p.wake <- struct{}{}:
+	default:
 	}
-	p.idle = nil
-	return ts
+}
+
+// changed acts on the prober's verdict. What the peer has dialled may live though we do not reach it;
+// the ingress sees to that.
+func (p *Path) changed(was, is routing.PathState, cause string) {
+	if is != was {
+		p.pool.SetState(is)
+		if is == routing.PathDown {
+			p.dialled.closeAll(ErrPathDown)
+		}
+	}
+	p.ask()
+	if p.deps.OnChange != nil {
+		p.deps.OnChange(p.key, is, cause)
+	}
+}
+
+// Open takes a warm tunnel, or waits for one, and sends OPEN on it. warm says which. The stream's
+// Budget is that of o, and more in a burst.
+func (p *Path) Open(ctx context.Context, o Open) (s *Stream, warm bool, err error) {
+	return p.OpenEarly(ctx, o, func() []byte { return nil })
+}
+
+// OpenEarly is Open with early data in the same segment: what early returns once there is a tunnel,
+// or the part of it that need not wait. Stream.Sent says how many bytes that were. An OPEN that names a
+// pod or a UDP port waits for the peer's HELLO on its tunnel, and fails with ErrPodsUnsupported or
+// ErrUDPUnsupported unless that announces them.
+func (p *Path) OpenEarly(ctx context.Context, o Open, early func() []byte) (s *Stream, warm bool, err error) {
+	p.use()
+	p.answers.opening.Add(1) // until the stream is answered
+	for again := true; again; {
+		var from *pooled
+		if from, warm, err = p.pool.Acquire(ctx); err != nil {
+			break
+		}
+		t := (*Tunnel)(from)
+		if o.needsHello() {
+			if err = t.awaitSupport(ctx, o); unsupported(err) || err != nil && ctx.Err() != nil {
+				p.giveBack(t)
+				break
+			}
+		}
+		if s, err = p.openOn(t, o, early()); err == nil {
+			return s, warm, nil
+		}
+		// It has ended or is going, or the peer has opened first: the next one.
+		again = (warm || errors.Is(err, errBusy)) && ctx.Err() == nil
+	}
+	p.answers.opening.Add(-1)
+	return nil, false, err
+}
+
+// openOn counts the stream while it lasts.
+func (p *Path) openOn(t *Tunnel, o Open, early []byte) (*Stream, error) {
+	p.usage.streams.Add(1)
+	o.Budget += p.answers.backlog()
+	s, err := t.open(o, early, p)
+	if err != nil {
+		p.usage.streams.Add(-1)
+	}
+	return s, err
+}
+
+// giveBack returns a tunnel that was acquired and not used.
+func (p *Path) giveBack(t *Tunnel) {
+	if t.cfg.Dialer {
+		p.pool.Release((*pooled)(t))
+		return
+	}
+	p.Adopt(t)
 }
 
 // View is a path as the balancer and the admin page see it.
@@ -198,9 +248,10 @@ type View struct {
 	Jitter  time.Duration // smoothed deviation of RTT
 	Loss    float64       // part of our segments that had to be sent again, 0 to 1
 	Silence time.Duration
-	InUse   int
+	InUse   int // streams
 	Waiting int // clients that wait for a tunnel
-	Idle    int
+	Idle    int // tunnels without a stream
+	Shared  int // tunnels that take streams beside others, idle or not
 	Tunnels int
 }
 
@@ -209,161 +260,39 @@ func (v View) Load() int { return v.InUse + v.Waiting }
 
 // View returns a snapshot.
 func (p *Path) View() View {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return View{Key: p.key, State: p.state, Cause: p.cause, Trust: p.trust, Refused: p.refused, Hung: p.hung, Unheard: p.unheard, Draining: p.draining, Full: p.full(),
-		NoDial: p.failed >= noDialAfter, RTT: time.Duration(p.rtt.Load()), Jitter: time.Duration(p.jitter.Load()), Loss: p.loss.ratio(), Silence: p.silence(), InUse: int(p.inUse.Load()),
-		Waiting: len(p.waiting), Idle: len(p.idle), Tunnels: len(p.all)}
+	s, n := p.prober.Status(), p.pool.Counts()
+	return View{
+		Key: p.key, State: s.State, Cause: s.Cause, Trust: s.Trust, Refused: s.Refused, Hung: s.Hung, Unheard: s.Unheard, Draining: s.Draining,
+		RTT: s.RTT, Jitter: s.Jitter, Loss: s.Loss, Silence: s.Silence, Full: p.answers.full(p.deps.Now()), NoDial: p.dialer.Failing(),
+		InUse: int(p.usage.streams.Load()), Waiting: n.Waiting, Idle: n.Idle, Shared: n.Shared, Tunnels: p.dialled.len(),
+	}
 }
 
 // State is the verdict on the path.
-func (p *Path) State() routing.PathState {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return p.state
-}
-
-// silence is since the last sign of life or, before the first one, since we look out for it.
-func (p *Path) silence() time.Duration {
-	return p.deps.Now() - max(time.Duration(p.lastSign.Load()), p.born)
-}
-
-// sign notes that the peer gateway has answered, on whatever connection.
-func (p *Path) sign(now time.Duration) {
-	for {
-		last := p.lastSign.Load()
-		if int64(now) <= last || p.lastSign.CompareAndSwap(last, int64(now)) {
-			return
-		}
-	}
-}
+func (p *Path) State() routing.PathState { return p.prober.State() }
 
 // RTT is the smoothed round-trip time; 0 is unmeasured.
-func (p *Path) RTT() time.Duration { return time.Duration(p.rtt.Load()) }
+func (p *Path) RTT() time.Duration { return p.prober.RTT() }
 
-// timeout is how long a beat connection may be silent.
-func (p *Path) timeout() time.Duration {
-	return max(3*p.beatEvery(), p.cfg.Silence) + p.RTT() + min(4*time.Duration(p.jitter.Load()), p.cfg.JitterMax)
-}
+// Retry dials a path that is not up at once, in the place of after a back-off: something
+// says that the way is back. A dial that is under way goes on, and is repeated at once if
+// it fails.
+func (p *Path) Retry() { p.prober.Retry() }
 
-// beatSlots is in how many moments of an interval idle beats go out. Fast ones go out
-// in the same moments: waking up costs as much as a dozen beats.
-const beatSlots = 15
+// PeerBeats tells of a beat connection that the peer dialled, once or again. Such connections witness
+// whether the peer still speaks, and nothing else.
+func (p *Path) PeerBeats(t *Tunnel) { p.prober.AddPeer((*probed)(t)) }
 
-// nextBeat is when to ping next: all beats to a cluster share a moment of the
-// interval, so that a gateway wakes up once for them, and clusters are spread over
-// it, so that hundreds do not make a burst.
-func (p *Path) nextBeat(now time.Duration) time.Duration {
-	every := p.beatEvery()
-	phase := time.Duration(p.slot) * p.cfg.IdleBeat / beatSlots % every
-	return (now - phase).Truncate(every) + every + phase
-}
+// PeerBeatsEnd tells that one has ended.
+func (p *Path) PeerBeatsEnd(t *Tunnel) { p.prober.RemovePeer((*probed)(t)) }
 
-// noteRTT smooths the round-trip time with weight 1/8 and its deviation with 1/4, as
-// TCP does (RFC 6298).
-func (p *Path) noteRTT(rtt time.Duration) {
-	old := p.rtt.Load()
-	if old == 0 {
-		p.rtt.Store(int64(max(rtt, 1)))
-		return
-	}
-	deviation := int64((rtt - time.Duration(old)).Abs())
-	p.jitter.Store(p.jitter.Load() + (deviation-p.jitter.Load())/4)
-	p.rtt.Store(old + (int64(rtt)-old)/8)
-}
+// Adopt offers a tunnel that the peer dialled, for streams of ours while we cannot
+// dial it ourselves. OnIdle of that tunnel offers it again.
+func (p *Path) Adopt(t *Tunnel) { p.pool.Adopt((*pooled)(t)) }
 
-// note records one witness's evidence and acts on the verdict.
-func (p *Path) note(i int, w witness, err error) {
-	p.mu.Lock()
-	p.witnesses[i] = w
-	p.noteHost(w, err)
-	if err != nil && p.deps.Untrusted != nil && p.deps.Untrusted(err) {
-		p.trust = err.Error()
-	} else if w.state == beatFresh {
-		p.trust = ""
-	}
-	p.conclude(i)
-}
+// Release takes an adopted tunnel out that has ended.
+func (p *Path) Release(t *Tunnel) { p.pool.Withdraw((*pooled)(t)) }
 
-// conclude judges anew and acts on it; i is the witness who spoke last. The caller holds
-// the lock, which it gives up.
-func (p *Path) conclude(i int) {
-	was, wasCause := p.state, p.cause
-	silence, timeout := p.silence(), p.timeout()
-	p.state, p.cause = judge(was, p.witnesses[:], silence, timeout)
-	state, cause := p.state, p.cause
-	if state == was {
-		if was == routing.PathDown && cause == "" {
-			p.cause = wasCause
-		}
-		if was == routing.PathDown { // its next beat may come later than we gave the path up
-			p.unheard = p.unheard || p.heardSince()
-		}
-		inDoubt := state == routing.PathUp && silence < timeout && !fresh(p.witnesses[:])
-		p.mu.Unlock()
-		if inDoubt {
-			p.doubt(i, timeout-silence)
-		}
-		return
-	}
-	var dead []*Tunnel
-	switch state {
-	case routing.PathDown:
-		dead = p.takeAll()
-		p.goDown(ErrPathDown)
-		p.giveUp(p.deps.Now(), ErrPathDown)
-		p.unheard = p.heardSince()
-		p.witnesses = [beatsPerPath]witness{}
-		p.witnesses[i] = witness{state: beatFailed, cause: cause}
-	case routing.PathUp:
-		p.up, p.goDown = context.WithCancelCause(context.Background())
-		p.draining, p.unheard, p.notResuming = false, false, 0
-		p.watchSole()
-	}
-	p.mu.Unlock()
-	closeAll(dead, ErrPathDown)
-	p.ask()
-	if p.deps.OnChange != nil {
-		p.deps.OnChange(p.key, state, cause)
-	}
-}
-
-func fresh(ws []witness) bool {
-	return slices.ContainsFunc(ws, func(w witness) bool { return w.state == beatFresh })
-}
-
-// doubt asks the data tunnels of a path that no beat vouches for, and looks again once
-// silence would be long enough to be death.
-func (p *Path) doubt(i int, rest time.Duration) {
-	p.askAll()
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.ctx == nil || p.doubted {
-		return
-	}
-	p.doubted = true
-	time.AfterFunc(max(rest, p.RTT()+punctual), func() {
-		p.mu.Lock()
-		p.doubted = false
-		if p.ctx == nil || p.state != routing.PathUp || fresh(p.witnesses[:]) {
-			p.mu.Unlock()
-			return
-		}
-		p.conclude(i)
-	})
-}
-
-// backoff is the jittered wait before dial number failures+1.
-func (p *Path) backoff(failures int) time.Duration {
-	d := p.cfg.BackoffMin << min(failures, 16)
-	d = min(d, p.cfg.BackoffMax)
-	return d/2 + rand.N(d/2+1) //nolint:gosec // jitter
-}
-
-// ask wakes the filler.
-func (p *Path) ask() {
-	select {
-	case p.need <- struct{}{}:
-	default:
-	}
-}
+// Lends says whether the next stream would get a tunnel that the peer has dialled, and the peer
+// has lately been heard on one of its beats.
+func (p *Path) Lends() bool { return p.pool.Borrows() && p.prober.PeerSpeaks() }

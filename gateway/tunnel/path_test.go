@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/gateway/tunnel/internal/prober"
 )
 
 // timeOfSilence is when a stalled connection counts as silent, with its last beat.
@@ -246,7 +247,7 @@ func TestWayThatIsBackIsDialledAtOnce(t *testing.T) {
 						t.Fatalf("the path is %s", v.State)
 					}
 					news(x)
-					time.Sleep(4*oneWay + upAfter*DefaultPathConfig().Beat)
+					time.Sleep(4*oneWay + prober.UpAfter*DefaultPathConfig().Beat)
 					synctest.Wait()
 					if v := x.path.View(); v.State != routing.PathUp {
 						t.Fatalf("the path is still %s, %s", v.State, v.Cause)

@@ -36,7 +36,7 @@ type PathConfig struct {
 	DialTimeout time.Duration
 	// BackoffMin and BackoffMax bound the jittered wait between failed dials.
 	BackoffMin, BackoffMax time.Duration
-	// Keepalive is the interval of PINGs on data tunnels that carry a stream, which
+	// Keepalive is the interval of PINGs on data tunnels that carry streams, which
 	// find the dead ones within two intervals and a quarter, and keep the delay floor young. Idle ones
 	// are asked every 15 s at most.
 	Keepalive time.Duration

@@ -4,44 +4,92 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
+	"maps"
+	"slices"
 	"time"
 
-	"github.com/causeway-mesh/causeway/gateway/socket"
+	"github.com/causeway-mesh/causeway/gateway/tunnel/internal/mux"
+	"github.com/causeway-mesh/causeway/gateway/tunnel/internal/tcpinfo"
 )
 
-func (t *Tunnel) readControl(h Header) error {
+func (t *Tunnel) read() error {
+	_ = t.conn.SetReadDeadline(time.Now().Add(helloTimeout))
+	for {
+		if err := t.readFull(t.head[:]); err != nil {
+			return t.readFailed(err)
+		}
+		if err := t.readFrame(); err != nil {
+			return err
+		}
+	}
+}
+
+func (t *Tunnel) readFailed(err error) error {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if errors.Is(err, io.EOF) && len(t.streams.byID) == 0 {
+		return io.EOF
+	}
+	return fmt.Errorf("reading from the tunnel: %w", noEOF(err))
+}
+
+// readFrame reads what follows a header.
+func (t *Tunnel) readFrame() error {
+	h, err := ParseHeader(t.head)
+	if err != nil {
+		return err
+	}
+	if t.greeted == (h.Type == TypeHello) {
+		return fmt.Errorf("%w: HELLO comes first and once", errProtocol)
+	}
 	payload := t.brief[:]
 	if h.Length > len(payload) {
 		payload = getBuffer(h.Length)
 		defer putBuffer(payload)
 	}
-	payload = payload[:h.Length] // whoever decodes it keeps nothing of it
+	payload = payload[:h.Length] // whoever takes it keeps nothing of it
 	if err := t.readFull(payload); err != nil {
-		return fmt.Errorf("reading from the tunnel: %w", err)
+		return fmt.Errorf("reading from the tunnel: %w", noEOF(err))
 	}
-	now := t.now()
 	switch h.Type {
+	case TypeData:
+		return t.onData(h, payload)
 	case TypeHello:
-		return t.onHello(now, payload)
+		return t.onHello(t.now(), payload)
 	case TypePing:
-		return t.onPing(now, payload)
+		return t.onPing(t.now(), payload)
 	case TypePong:
-		return t.onPong(now, payload)
+		return t.onPong(t.now(), payload)
 	case TypeDrain:
 		t.onDrain()
 		return nil
 	case TypeOpen:
-		return t.onOpen(now, h, payload)
-	case TypeOpened, TypeNack, TypeFin, TypeReset:
-		return t.onStreamFrame(h, payload)
-	default:
-		if t.hooks.OnUnknown != nil {
-			t.hooks.OnUnknown(h.Type)
-		}
-		return nil
+		return t.onOpen(t.now(), h, payload)
+	case TypeOpened, TypeNack:
+		return t.onAnswer(h, payload)
+	case TypeFin:
+		return t.onFin(h)
+	case TypeReset:
+		return t.onReset(h)
 	}
+	return t.onOther(h, payload)
 }
+
+// onOther takes the frames of wire version 2, and skips what this version does not know.
+func (t *Tunnel) onOther(h Header, payload []byte) error {
+	switch shared := t.shared.Load(); {
+	case shared && h.Type == TypeGoAway:
+		t.onGoAway()
+	case shared && (h.Type == TypeCredit || h.Type == TypeBlocked || h.Type == TypeRelease):
+		return t.onCredit(h, payload)
+	case t.hooks.OnUnknown != nil:
+		t.hooks.OnUnknown(h.Type)
+	}
+	return nil
+}
+
+// maxUnsent is how much of a shared tunnel's bulk waits in the kernel before a small frame.
+const maxUnsent = 128 << 10
 
 func (t *Tunnel) onHello(now time.Duration, payload []byte) error {
 	hello, err := DecodeHello(payload)
@@ -51,8 +99,24 @@ func (t *Tunnel) onHello(now time.Duration, payload []byte) error {
 	if hello.Version != Version || hello.Cluster != t.cfg.Peer {
 		return fmt.Errorf("%w: version %d, cluster %q instead of %q", ErrHello, hello.Version, hello.Cluster, t.cfg.Peer)
 	}
-	t.sample(now, hello.Sent)
+	t.greeted = true
+	_ = t.conn.SetReadDeadline(time.Time{})
+	shared := hello.Shares && t.cfg.Budget != nil
+	t.mu.Lock()
+	t.floor.sample(now, hello.Sent)
+	t.shared.Store(shared)
 	t.peer.Store(&hello)
+	early := slices.Collect(maps.Values(t.streams.byID))
+	t.mu.Unlock()
+	if shared {
+		tcpinfo.LimitUnsent(t.conn, maxUnsent)
+	}
+	if t.cfg.Budget != nil {
+		for _, s := range early { // one at most, opened before anybody knew what the tunnel is
+			s.mu.Lock()
+			s.grant(s.adopt(shared, true))
+		}
+	}
 	close(t.hello)
 	if t.hooks.OnHello != nil {
 		t.hooks.OnHello(t, hello)
@@ -85,7 +149,7 @@ func (t *Tunnel) onPong(now time.Duration, payload []byte) error {
 	}
 	t.sample(now, p.sent)
 	t.lastPong.Store(int64(max(now, 1)))
-	t.echoed.Store(int64(p.echo))
+	t.echoed.Store(max(t.echoed.Load(), int64(p.echo))) // PINGs of several streams may overtake each other
 	t.answered(p.echo)
 	if t.hooks.OnPong != nil {
 		t.hooks.OnPong(t, max(0, now-p.echo))
@@ -95,205 +159,104 @@ func (t *Tunnel) onPong(now time.Duration, payload []byte) error {
 
 func (t *Tunnel) onDrain() {
 	t.mu.Lock()
-	t.slot.draining = true
+	t.leave.draining = true
 	t.mu.Unlock()
 	if t.hooks.OnDrain != nil {
 		t.hooks.OnDrain(t)
 	}
 }
 
-func (t *Tunnel) onOpen(now time.Duration, h Header, payload []byte) error {
-	req, err := DecodeOpen(payload)
-	if err != nil {
+func outOfTurn(h Header) error {
+	return fmt.Errorf("%w: frame type %d on stream %d", errProtocol, h.Type, h.Stream)
+}
+
+// onAnswer takes OPENED or NACK.
+func (t *Tunnel) onAnswer(h Header, payload []byte) error {
+	t.mu.Lock()
+	s, err := t.streams.find(h)
+	if s != nil && s.state.Phase != mux.Opening {
+		err = outOfTurn(h)
+	}
+	if s == nil || err != nil {
+		t.mu.Unlock()
 		return err
 	}
-	t.mu.Lock()
-	act, err := t.slot.receive(TypeOpen, h.Stream)
-	late := t.floor.late(now, req.Sent)
-	if err != nil || t.err != nil {
+	if h.Type == TypeOpened {
+		s.state.Phase = mux.Open
+		close(s.opened) // under the lock: who has seen the stream end knows whether it was accepted
 		t.mu.Unlock()
-		return errors.Join(err, t.err)
-	}
-	if act == refuse {
-		t.mu.Unlock()
-		t.queue(nackFrame(h.Stream, Busy))
+		s.decided()
 		return nil
 	}
-	loser := t.stream
-	s := newStream(t)
-	s.id, s.port, s.keeps, t.stream = h.Stream, req.Port, true, s
+	empty := t.streams.remove(s)
 	t.mu.Unlock()
-	if act == takeOver && loser != nil {
-		loser.end(&NackError{Reason: Busy})
+	reason := Reason(0)
+	if len(payload) > 0 {
+		reason = Reason(payload[0])
 	}
-	in := &Incoming{Stream: s, Request: req, Lateness: late, received: now}
-	t.work.Add(1)
-	t.cfg.Workers.Go(func() { t.serve(in); t.work.Done() })
+	s.end(&NackError{Reason: reason})
+	if empty {
+		t.emptied()
+	}
 	return nil
 }
 
-// serve runs the owner's hook and makes sure that the stream does not outlive it.
-func (t *Tunnel) serve(in *Incoming) {
-	if t.hooks.OnOpen == nil {
-		_ = in.Nack(Refused)
-		return
+// receiver is the stream that DATA or FIN is for; nil if it has ended. The caller holds the lock.
+func (t *Tunnel) receiver(h Header) (*Stream, error) {
+	s, err := t.streams.find(h)
+	if s != nil && !s.state.MayReceive() {
+		return nil, outOfTurn(h)
 	}
-	t.hooks.OnOpen(in)
-	select {
-	case <-in.done:
-	default:
-		if in.Nack(Refused) != nil {
-			in.Abort()
-		}
-	}
+	return s, err
 }
 
-func nackFrame(id uint32, r Reason) []byte { return AppendFrame(nil, TypeNack, id, []byte{byte(r)}) }
-
-func (t *Tunnel) onStreamFrame(h Header, payload []byte) error {
-	if h.Type == TypeFin {
-		return t.onFin(h)
-	}
+func (t *Tunnel) onData(h Header, payload []byte) error {
 	t.mu.Lock()
-	act, err := t.slot.receive(h.Type, h.Stream)
-	s := t.stream
-	if act == deliver && err == nil && h.Type == TypeNack {
-		t.stream = nil
-	}
+	s, err := t.receiver(h)
 	t.mu.Unlock()
-	if err != nil || act != deliver || s == nil {
+	if s == nil {
 		return err
 	}
-	switch h.Type {
-	case TypeOpened:
-		s.decided()
-		close(s.opened)
-	case TypeNack:
-		r := Reason(0)
-		if len(payload) > 0 {
-			r = Reason(payload[0])
-		}
-		s.end(&NackError{Reason: r})
-		t.settled()
-	case TypeReset:
-		return ErrReset
+	if !t.shared.Load() { // there is no credit: TCP's own flow control slows the sender
+		t.deliver(func() { s.awaitRoom(len(payload)) })
 	}
-	return nil
+	t.traffic.Add(int64(len(payload)))
+	return s.receive(payload)
 }
 
-// onFin passes the half-close on before the slot can become free.
 func (t *Tunnel) onFin(h Header) error {
 	t.mu.Lock()
-	s := t.stream
-	holds, last := s != nil && t.slot.holds(h.Stream), t.slot.sentFin
-	t.mu.Unlock()
-	if holds {
-		t.deliver(func() {
-			local := s.waitLocal()
-			if _, ours := local.(*socket.Conn); ours && last {
-				return // Relay closes it next, which says the same
-			}
-			if local != nil {
-				_ = local.CloseWrite() // a client that is gone is noticed when we read it
-			}
-		})
-	}
-	t.mu.Lock()
-	act, err := t.slot.receive(TypeFin, h.Stream)
-	done := err == nil && act == deliver && t.slot.phase == idle
-	if done {
-		t.stream = nil
-	}
-	t.mu.Unlock()
-	if done {
-		s.end(nil)
-		t.settled()
-	}
-	return err
-}
-
-// settled tells the owner that the slot is free.
-func (t *Tunnel) settled() {
-	t.lastUsed.Store(int64(t.now()))
-	if t.hooks.OnIdle != nil {
-		t.hooks.OnIdle(t)
-	}
-}
-
-// readData passes a DATA payload to the stream's local end. It blocks while that
-// one does not take more, or is not there and enough is kept for it: TCP's own flow control
-// then slows the sender.
-func (t *Tunnel) readData(h Header) error {
-	t.mu.Lock()
-	act, err := t.slot.receive(TypeData, h.Stream)
-	s := t.stream
-	t.mu.Unlock()
-	if err != nil {
+	s, err := t.receiver(h)
+	if s == nil {
+		t.mu.Unlock()
 		return err
 	}
-	var local io.Writer
-	if act == deliver && s != nil {
-		t.deliver(func() { local = s.receiver(h.Length) })
-	}
-	for rest := h.Length; rest > 0; {
-		n, err := t.readSome(rest, func(pieces net.Buffers) error {
-			if local == nil {
-				return nil
-			}
-			return t.pass(s, local, pieces)
-		})
-		if err != nil {
-			return err
-		}
-		rest -= n
+	s.state.GotFin = true
+	empty := s.state.Finished() && t.streams.finish(s)
+	t.mu.Unlock()
+	s.receiveFin()
+	if empty {
+		t.emptied()
 	}
 	return nil
 }
 
-// pass writes what has come to the local end.
-func (t *Tunnel) pass(s *Stream, local io.Writer, pieces net.Buffers) error {
-	var n int64
-	var err error
-	t.deliver(func() {
-		if c, ok := local.(*socket.Conn); ok {
-			n, err = c.WriteAll(pieces)
-		} else {
-			n, err = new(pieces).WriteTo(local) // a copy, so that only this case allocates
-		}
-	})
-	s.received.Add(n)
-	if err != nil {
-		s.localFailed()
-		s.Abort()
-		return fmt.Errorf("%w: writing to the local end: %w", ErrAborted, err)
+// onReset ends one stream of a shared tunnel, and any other tunnel as a whole.
+func (t *Tunnel) onReset(h Header) error {
+	t.mu.Lock()
+	s, err := t.streams.find(h)
+	if s != nil && !t.shared.Load() {
+		err = ErrReset
+	}
+	if s == nil || err != nil {
+		t.mu.Unlock()
+		return err
+	}
+	empty := t.streams.remove(s)
+	t.mu.Unlock()
+	s.fail(ErrReset)
+	if empty {
+		t.emptied()
 	}
 	return nil
-}
-
-// inPieces is a connection that gives what has come where it lies.
-type inPieces interface {
-	Next(pieces [][]byte, n int) ([][]byte, error)
-}
-
-// readSome reads up to n bytes and gives them to use, who may keep none of them.
-func (t *Tunnel) readSome(n int, use func(net.Buffers) error) (int, error) {
-	var pieces [][]byte
-	var err error
-	if in, ok := t.conn.(inPieces); ok {
-		pieces, err = in.Next(t.pieces[:0], n)
-	} else {
-		buf := getBuffer(n)
-		defer putBuffer(buf)
-		n, err = io.ReadFull(t.conn, buf[:n])
-		pieces = append(t.pieces[:0], buf[:n])
-	}
-	if err != nil {
-		return 0, fmt.Errorf("reading from the tunnel: %w", err)
-	}
-	t.heard.Store(int64(t.now()))
-	sum := 0
-	for _, p := range pieces {
-		sum += len(p)
-	}
-	return sum, use(pieces)
 }

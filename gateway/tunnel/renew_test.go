@@ -38,7 +38,7 @@ func TestOldTunnelsAreReplacedAndTheirStreamsLive(t *testing.T) {
 func TestReviewLetsStreamsOutliveACertificateThatWasRenewed(t *testing.T) {
 	inBubble(t, func(x *fabric) {
 		s, _ := x.open(newSink())
-		free := x.path.idle[0]
+		free := x.idle()[0]
 		if n := Review([]*Tunnel{s.t, free}, func(*Tunnel) error { return ErrOld }); n != 0 {
 			t.Errorf("%d tunnels count as refused", n)
 		}

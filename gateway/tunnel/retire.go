@@ -3,9 +3,9 @@ package tunnel
 import (
 	"context"
 	"errors"
-	"time"
+	"slices"
 
-	"github.com/causeway-mesh/causeway/gateway/tunnel/record"
+	"github.com/causeway-mesh/causeway/gateway/tunnel/record" //nolint:staticcheck // for a deprecated method
 )
 
 // Retire asks for no more than that the streams under way may end: nothing is dialled
@@ -22,32 +22,31 @@ func (p *Path) isRetired() bool {
 	}
 }
 
-// finish waits for the data tunnels to end, each after its stream. Beats go on, so that
-// a peer that dies meanwhile costs its clients no more than it would have before.
-func (p *Path) finish(ctx context.Context, keepalive <-chan time.Time) {
-	for p.closeIdle() {
-		select {
-		case <-ctx.Done():
-			return
-		case <-keepalive:
-			p.probeAll(ctx)
-		case <-p.need:
-		}
+// Finish retires all paths, and is Finish for their tunnels.
+func (s *Set) Finish(ctx context.Context) {
+	for _, p := range s.list() {
+		p.pool.Retire()
+	}
+	Finish(ctx, s.tunnels())
+}
+
+// Renew retires tunnels of ours that are worn, so that no stream begins on one that has to end soon.
+// Called again and again, it replaces all of them little by little.
+func (s *Set) Renew(worn func(*Tunnel) bool) {
+	for _, p := range s.list() {
+		p.renew(worn)
 	}
 }
 
-// closeIdle closes the tunnels that nobody uses, and says whether there are others.
-func (p *Path) closeIdle() bool {
-	p.mu.Lock()
-	idle := p.idle
-	p.idle = nil
-	p.mu.Unlock()
-	for _, t := range idle {
-		t.closeFree(ErrClosed)
+// renew ends one beat, for the other one has to vouch for the path meanwhile, and some data tunnels.
+func (p *Path) renew(worn func(*Tunnel) bool) {
+	all := p.tunnels(nil)
+	if i := slices.IndexFunc(all, func(t *Tunnel) bool { return t.cfg.Purpose == ForBeats && worn(t) }); i >= 0 {
+		all[i].retire(ErrOld)
 	}
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return p.dialled > 0
+	for _, t := range p.pool.TakeWorn(func(t *pooled) bool { return worn((*Tunnel)(t)) }) {
+		(*Tunnel)(t).retire(ErrOld)
+	}
 }
 
 // Leaving says whether an error means that the peer gateway takes no more streams on the
@@ -66,13 +65,18 @@ func (s *Stream) Leaving() bool {
 	}
 	s.t.mu.Lock()
 	defer s.t.mu.Unlock()
-	return s.t.slot.draining
+	return s.t.leave.draining
 }
 
 // WrongTunnel says whether an error speaks against one tunnel alone, so that another one to the same
-// gateway takes the stream: the peer has opened its own on it at the same moment, which goes first,
-// or has not resumed its session.
+// gateway takes the stream: the tunnel is not shared, and the peer has opened its own stream on it at
+// the same moment, which goes first.
 func WrongTunnel(err error) bool {
 	var nack *NackError
-	return errors.As(err, &nack) && nack.Reason == Busy || errors.Is(err, record.ErrNotResumed)
+	return errors.As(err, &nack) && nack.Reason == Busy
 }
+
+// Session is nil.
+//
+// Deprecated: no session is resumed.
+func (t *Tunnel) Session() *record.Session { return nil }

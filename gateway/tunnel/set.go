@@ -92,7 +92,7 @@ func (s *Set) Sync(keys []Key) (added bool) {
 		}
 	}
 	for k, e := range s.paths {
-		e.path.crowded.Store(len(want) > s.cfg.SparseAbove)
+		e.path.usage.crowded.Store(len(want) > s.cfg.SparseAbove)
 		if !want[k] {
 			delete(s.paths, k)
 			s.sorted = nil
@@ -117,7 +117,7 @@ func (s *Set) enter(k Key) *entry {
 	}
 	e.path = NewPath(k, s.cfg, deps)
 	if s.told {
-		e.path.heat.Store(uint32(s.heat[k.Cluster])) // it has never been wanted for more
+		e.path.usage.heat.Store(uint32(s.heat[k.Cluster])) // it has never been wanted for more
 	}
 	return e
 }
@@ -194,8 +194,12 @@ func (k Key) compareNames(other Key) int {
 
 // Review ends the tunnels that we have dialled and that judge has an error for, with
 // that error, and returns how many those were.
-func (s *Set) Review(judge func(*Tunnel) error) int {
+func (s *Set) Review(judge func(*Tunnel) error) int { return Review(s.tunnels(), judge) }
+
+// tunnels are all that we have dialled and that stand.
+func (s *Set) tunnels() []*Tunnel {
 	s.mu.Lock()
+	defer s.mu.Unlock()
 	ts := make([]*Tunnel, 0, 4*len(s.paths))
 	for _, e := range s.paths {
 		ts = e.path.tunnels(ts)
@@ -203,19 +207,18 @@ func (s *Set) Review(judge func(*Tunnel) error) int {
 	for e := range s.going {
 		ts = e.path.tunnels(ts)
 	}
-	s.mu.Unlock()
-	return Review(ts, judge)
+	return ts
 }
 
 // Review closes the tunnels that judge has an error for, with that error, and
-// returns how many those were. For ErrOld it closes only those that are free, and counts none.
+// returns how many those were. For ErrOld it harms no stream, and counts none.
 func Review(ts []*Tunnel, judge func(*Tunnel) error) int {
 	closed := 0
 	for _, t := range ts {
 		switch err := judge(t); {
 		case err == nil:
 		case errors.Is(err, ErrOld):
-			t.closeFree(err)
+			t.retire(err)
 		default:
 			t.Close(err)
 			closed++

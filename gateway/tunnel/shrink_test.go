@@ -3,6 +3,8 @@ package tunnel
 import (
 	"testing"
 	"time"
+
+	"github.com/causeway-mesh/causeway/gateway/tunnel/internal/prober"
 )
 
 func TestIdleTunnelsMakeWayWhenThereIsNoRoom(t *testing.T) {
@@ -13,17 +15,25 @@ func TestIdleTunnelsMakeWayWhenThereIsNoRoom(t *testing.T) {
 	}{
 		"a path that is wanted": {Hot, true, 2, 2},
 		"one that is not":       {Cold, true, 0, 0},
-		"the peer's only way":   {Cold, false, 10, maxWarm},
+		"the peer's only way":   {Cold, false, 10, 64},
 	} {
 		inBubble(t, func(x *fabric) {
 			if x.path.Heat(c.heat); c.beats {
-				x.path.PeerBeats(x.path.watches[0].Load().t)
+				x.path.PeerBeats(&Tunnel{})
 			}
-			x.path.mu.Lock()
-			x.path.target = 20 // as after a burst
-			x.path.mu.Unlock()
-			x.path.ask()
-			time.Sleep(soleGrace)
+			time.Sleep(prober.SoleGrace)
+			x.local = func() Local { return &quickEnd{} }
+			var burst []*Stream
+			for range 20 {
+				s, _, err := x.path.Open(x.t.Context(), plainOpen)
+				if err != nil || s.Await(x.t.Context()) != nil {
+					t.Fatal(err)
+				}
+				burst = append(burst, s)
+			}
+			for _, s := range burst {
+				_, _ = s.Relay(&quickEnd{})
+			}
 			(&Set{deps: x.path.deps, sorted: []*Path{x.path}}).Shrink()
 			time.Sleep(time.Second)
 			if got := x.path.View().Idle; got < c.least || got > c.most {
@@ -38,7 +48,7 @@ func TestShrinkingClosesNothingThatWouldBeDialledAgain(t *testing.T) {
 		x.open(newSink())
 		x.path.Heat(Cold)
 		time.Sleep(time.Second)
-		x.path.shrink(x.now())
+		x.path.shrink()
 		if got := x.path.View().Idle; got != x.path.cfg.Warm {
 			t.Errorf("a path that carries a stream has %d idle tunnels left", got)
 		}

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"io"
 	"time"
+
+	"github.com/causeway-mesh/causeway/gateway/tunnel/internal/tcpinfo"
 )
 
 // ErrSilent ends a tunnel that has said nothing for too long, though its path lives.
@@ -61,18 +63,10 @@ const idleProbe = 15 * time.Second
 // interval longer than timeout, it finds a dead connection within two of them. A stream whose near
 // end is dead is reset. asked says that a PING has been sent.
 func (t *Tunnel) Probe(timeout time.Duration) (asked bool) {
+	t.tend()
 	now := t.now().Truncate(time.Microsecond)
 	t.mu.Lock()
-	if s := t.stream; s != nil {
-		t.mu.Unlock()
-		if s.leadsNowhere() {
-			s.localFailed()
-			s.Abort()
-			return false
-		}
-		t.mu.Lock()
-	}
-	if t.probe.sent == 0 && t.stream == nil && now-time.Duration(t.heard.Load()) < idleProbe {
+	if t.probe.sent == 0 && len(t.streams.byID) == 0 && now-time.Duration(t.heard.Load()) < idleProbe {
 		t.mu.Unlock()
 		return false
 	}
@@ -86,11 +80,27 @@ func (t *Tunnel) Probe(timeout time.Duration) (asked bool) {
 	s := signs{now: now, sent: t.probe.sent, heard: time.Duration(t.heard.Load()),
 		delivering: t.delivering.Load(), clogged: t.probe.clogged}
 	t.mu.Unlock()
-	s.unacknowledged, s.acknowledged = unacknowledged(rawConn(t.conn)), acknowledged(rawConn(t.conn))
+	s.unacknowledged, s.acknowledged = tcpinfo.Unacknowledged(t.conn), tcpinfo.Acknowledged(t.conn)
 	if s.dead(timeout) {
 		t.Close(ErrSilent)
 	}
 	return false
+}
+
+// tend does what is due every few seconds: it resets the streams whose near end is dead, gives back
+// credit that is not used, and retires a tunnel whose key has been used for long.
+func (t *Tunnel) tend() {
+	t.traffic.Store(t.traffic.Load() / 2)
+	for _, s := range t.Streams() {
+		if s.leadsNowhere() {
+			s.abortForLocal()
+		} else if t.shared.Load() {
+			s.releaseSurplus()
+		}
+	}
+	if t.out.Records() > maxRecords {
+		t.retire(ErrOld)
+	}
 }
 
 // answered notes the PONG to the PING that was sent at echo.

@@ -13,8 +13,9 @@ func TestASweepSpreadsItsPingsOverAQuarterOfItsInterval(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			began := time.Now()
 			tunnels := make([]*Tunnel, n)
-			for i := range tunnels { // whose PINGs stay pending
-				tunnels[i] = &Tunnel{now: func() time.Duration { return idleProbe + time.Since(began) }, flushing: true}
+			for i := range tunnels { // whose PINGs go nowhere
+				tunnels[i] = New(nil, Config{}, Hooks{}, func() time.Duration { return idleProbe + time.Since(began) })
+				tunnels[i].out.Close(ErrClosed)
 			}
 			Sweep(t.Context(), tunnels, 4*time.Second, time.Second)
 			if took := time.Since(began); took > time.Second {

@@ -6,30 +6,37 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/gateway/tunnel/internal/mux"
+	"github.com/causeway-mesh/causeway/gateway/tunnel/internal/pool"
+	"github.com/causeway-mesh/causeway/gateway/tunnel/internal/tcpinfo"
 	"github.com/causeway-mesh/causeway/gateway/worker"
 )
-
-// maxPending bounds control frames that wait for the wire: far more than a peer
-// that keeps to the protocol can cause (a PONG per PING, one NACK).
-const maxPending = 4 << 10
 
 // helloTimeout bounds how long the peer's HELLO may take after the handshake.
 const helloTimeout = 5 * time.Second
 
-// The reasons why a tunnel ends that callers may want to tell apart.
+// The reasons why a tunnel or a stream ends that callers may want to tell apart.
 var (
-	ErrClosed  = errors.New("tunnel is closed")
+	ErrClosed  = pool.ErrClosed
 	ErrReset   = errors.New("stream was reset by the peer")
 	ErrAborted = errors.New("stream was reset by us")
 	ErrHello   = errors.New("peer's HELLO does not fit its certificate")
 	errFlooded = errors.New("peer asks faster than it reads")
 )
+
+// Budget is the memory from which a gateway's streams get credit beyond their first 16 KiB.
+type Budget = mux.Budget
+
+// NewBudget returns a budget of limit bytes, which may change.
+func NewBudget(limit func() int64) *Budget { return mux.NewBudget(limit) }
 
 // Config says what a tunnel is.
 type Config struct {
@@ -42,12 +49,16 @@ type Config struct {
 	Purpose  Purpose
 	// Peer is the cluster that the peer's certificate names; its HELLO must agree.
 	Peer federation.ClusterName
-	// Resumes, Pods and UDP are for HELLO.
-	Resumes, Pods, UDP bool
-	// Origin is the tunnel whose session this one resumes; nil after a full handshake.
-	Origin *Tunnel
+	// Pods and UDP are for HELLO.
+	Pods, UDP bool
+	// Budget offers the peer to share the tunnel among streams; nil is wire version 1.
+	Budget *Budget
 	// Workers call OnOpen; nil is a new goroutine each time.
 	Workers *worker.Pool
+	// Deprecated: no session is resumed. Resumes has no effect.
+	Resumes bool
+	// Deprecated: no session is resumed. Origin has no effect.
+	Origin *Tunnel
 }
 
 // Hooks are what a tunnel tells its owner. Any may be nil. None may block, except
@@ -57,7 +68,7 @@ type Hooks struct {
 	// OnOpen serves a stream that the peer opens; it must Accept or Nack it, and the
 	// stream ends no later than when it returns. Without it streams are refused.
 	OnOpen func(*Incoming)
-	// OnIdle is told when the tunnel can take the next stream.
+	// OnIdle is told when the tunnel's last stream has ended.
 	OnIdle func(*Tunnel)
 	// OnPong is told the round-trip time of each answered PING.
 	OnPong  func(*Tunnel, time.Duration)
@@ -71,6 +82,7 @@ type Tunnel struct {
 	cfg   Config
 	hooks Hooks
 	conn  net.Conn
+	out   *mux.Writer
 	now   func() time.Duration
 	born  time.Duration // our clock
 
@@ -78,47 +90,38 @@ type Tunnel struct {
 	hello    chan struct{} // closed by the reader when peer is set
 	work     sync.WaitGroup
 	peer     atomic.Pointer[Hello]
+	shared   atomic.Bool  // both HELLOs have said so; set under mu
 	lastPong atomic.Int64 // our clock, 0 = never
 	echoed   atomic.Int64 // our clock, when the latest answered PING was sent
-	lastUsed atomic.Int64 // our clock, when a stream last ended
 	heard    atomic.Int64 // our clock, when the last byte came
+	traffic  atomic.Int64 // payload bytes of both directions, halved by each Probe
 
 	unheard    atomic.Bool // the peer has ended its beat without having got our last answers
-	delivering atomic.Bool // the reader waits for our local end
+	delivering atomic.Bool // the reader of a tunnel that is not shared waits for our local end
 
-	// The reader's: whether HELLO has come, the header in work, and room for what has come
-	// at once.
+	// The reader's: whether HELLO has come, the header in work, and payloads that are short.
 	greeted bool
 	head    [HeaderLen]byte
-	brief   [pongLen]byte // payloads that fit in
-	pieces  [8][]byte
+	brief   [pongLen]byte
 
-	// wmu orders frames on the wire; it is taken before mu and may be held while a
-	// write blocks. The reader never takes it.
-	wmu sync.Mutex
-
-	mu       sync.Mutex
-	slot     slot
-	stream   *Stream // that holds the slot
-	pending  []byte  // control frames for the next write, at most maxPending
-	flushing bool
-	floor    delayFloor
-	probe    probe
-	fate     error // why it is about to be closed; whoever is first to close it says that
-	err      error
+	// mu is taken before the writer's lock, so that a change of state and its frame keep one order.
+	// It is never held together with a stream's.
+	mu      sync.Mutex
+	streams registry
+	leave   leave
+	floor   delayFloor
+	probe   probe
+	err     error
 }
 
 // New returns a tunnel over an authenticated connection; it sends HELLO with its
 // first write. now is a monotonic clock that never runs backwards.
 func New(conn net.Conn, cfg Config, hooks Hooks, now func() time.Duration) *Tunnel {
 	t := &Tunnel{cfg: cfg, hooks: hooks, conn: conn, now: now, born: now(), done: make(chan struct{}), hello: make(chan struct{})}
-	t.slot.dialer = cfg.Dialer
-	if cfg.Origin != nil {
-		t.inherit(cfg.Origin)
-		t.cfg.Origin = nil // its session's secret ends with it
-	}
-	hello := Hello{Version: Version, Purpose: cfg.Purpose, Sent: now(), Instance: cfg.Instance, Cluster: cfg.Cluster, Resumes: cfg.Resumes, Pods: cfg.Pods, UDP: cfg.UDP}
-	t.pending = AppendFrame(nil, TypeHello, 0, hello.Append(nil))
+	t.streams.ids.Dialer = cfg.Dialer
+	t.out = mux.NewWriter(conn, func(err error) { t.Close(fmt.Errorf("writing to the tunnel: %w", err)) })
+	hello := Hello{Version: Version, Purpose: cfg.Purpose, Sent: now(), Instance: cfg.Instance, Cluster: cfg.Cluster, Pods: cfg.Pods, UDP: cfg.UDP, Shares: cfg.Budget != nil}
+	t.out.Queue(AppendFrame(nil, TypeHello, 0, hello.Append(nil)))
 	return t
 }
 
@@ -128,11 +131,12 @@ func (t *Tunnel) Conn() net.Conn { return t.conn }
 
 // Run reads the tunnel until it ends, and returns why; io.EOF is a clean end.
 func (t *Tunnel) Run(ctx context.Context) error {
-	stop := context.AfterFunc(ctx, func() { t.Close(context.Cause(ctx)) })
+	stop := context.AfterFunc(ctx, func() { t.Close(context.Cause(ctx)); t.abortFinishing() })
 	defer stop()
-	t.kick()
+	t.out.FlushSoon(false)
 	t.ended(t.read())
 	t.work.Wait()
+	t.out.Wait()
 	return t.Err()
 }
 
@@ -154,69 +158,81 @@ func (t *Tunnel) Peer() (Hello, bool) {
 	return Hello{}, false
 }
 
-// Close ends the tunnel at once, without waiting for the peer; a stream on it is
+// Age is how long ago the tunnel's handshake was.
+func (t *Tunnel) Age() time.Duration { return t.now() - t.born }
+
+// Close ends the tunnel at once, without waiting for the peer; the streams on it are
 // reset at both ends. The first cause is kept.
-func (t *Tunnel) Close(cause error) { t.close(cause, false) }
-
-// closeFree is Close unless a stream holds the tunnel.
-func (t *Tunnel) closeFree(cause error) { t.close(cause, true) }
-
-func (t *Tunnel) close(cause error, onlyFree bool) {
+func (t *Tunnel) Close(cause error) {
 	t.mu.Lock()
-	if t.err != nil || onlyFree && t.slot.phase != idle {
+	for _, s := range t.shut(cause) {
+		s.end(t.err)
+	}
+}
+
+// ended closes a tunnel that can be read no further. Its streams first get what has come for them.
+func (t *Tunnel) ended(cause error) {
+	// A peer that beats fast gives up before its kernel repeats anything; but its goodbye says what
+	// it has got of ours.
+	if h, _ := t.Peer(); h.Purpose == ForBeats && errors.Is(cause, io.EOF) {
+		t.unheard.Store(tcpinfo.Missed(t.conn))
+	}
+	t.mu.Lock()
+	for _, s := range t.shut(cause) {
+		s.fail(t.err)
+	}
+}
+
+// shut closes the connection and returns the streams that were on it. The caller holds the lock,
+// which it gives up; t.err does not change afterwards.
+func (t *Tunnel) shut(cause error) []*Stream {
+	if t.err != nil {
 		t.mu.Unlock()
-		return
+		return nil
 	}
-	cause = cmp.Or(t.fate, cause, ErrClosed)
-	t.err = cause
-	t.slot.phase = broken
-	s := t.stream
-	t.stream = nil
+	t.err = cmp.Or(t.leave.fate, cause, ErrClosed)
+	streams := t.streams.takeAll()
 	t.mu.Unlock()
+	t.out.Close(t.err)
 	close(t.done)
-	_ = rawConn(t.conn).Close()
-	if s != nil {
-		s.end(cause)
-	}
+	_ = tcpinfo.Below(t.conn).Close()
+	return streams
 }
 
-// rawConn is the connection below TLS: closing that one never waits to say goodbye
-// to a peer that does not read.
-func rawConn(c net.Conn) net.Conn {
-	for {
-		u, ok := c.(interface{ NetConn() net.Conn })
-		if !ok {
-			return c
-		}
-		c = u.NetConn()
-	}
-}
-
-// Idle says whether a stream could be opened now.
+// Idle says whether the tunnel carries no stream, and would take one.
 func (t *Tunnel) Idle() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return t.slot.phase == idle && !t.slot.draining
+	return len(t.streams.byID) == 0 && t.refusal() == nil
 }
 
-// Carries tells the service port of the stream under way, of either direction, if there is one.
+// Shared says whether the tunnel carries many streams at once: wire version 2.
+func (t *Tunnel) Shared() bool { return t.shared.Load() }
+
+// Streams are those on the tunnel now, of either direction.
+func (t *Tunnel) Streams() []*Stream {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return slices.Collect(maps.Values(t.streams.byID))
+}
+
+// Carries tells the service port of a stream under way, of either direction, if there is one.
+// A shared tunnel may have others: see Streams.
 func (t *Tunnel) Carries() (federation.ServicePort, bool) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if t.stream == nil {
-		return federation.ServicePort{}, false
+	for _, s := range t.Streams() {
+		return s.port, true
 	}
-	return t.stream.port, true
+	return federation.ServicePort{}, false
 }
 
-// Serves tells the service port of the stream under way if the peer has opened it.
+// Serves is Carries for streams that the peer has opened.
 func (t *Tunnel) Serves() (federation.ServicePort, bool) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if t.stream == nil || !t.stream.keeps {
-		return federation.ServicePort{}, false
+	for _, s := range t.Streams() {
+		if s.incoming {
+			return s.port, true
+		}
 	}
-	return t.stream.port, true
+	return federation.ServicePort{}, false
 }
 
 // Ping asks for a sign of life; OnPong tells the answer.
@@ -228,183 +244,36 @@ func (t *Tunnel) ping(sent time.Duration) {
 	t.queue(appendClock(room[:HeaderLen], sent))
 }
 
-// Drain asks the peer to open no more streams here.
+// Drain asks the peer to open no more streams here, because this gateway is going.
 func (t *Tunnel) Drain() { t.queue(AppendFrame(nil, TypeDrain, 0, nil)) }
 
 // LastPong is when the last PONG came, on the clock given to New; 0 is never.
 func (t *Tunnel) LastPong() time.Duration { return time.Duration(t.lastPong.Load()) }
 
-// queue adds a control frame to what the next write takes along, and sees to it
-// that there is one. It never blocks.
-func (t *Tunnel) queue(frame []byte) {
-	t.mu.Lock()
-	over := len(t.pending)+len(frame) > maxPending
-	if !over && t.err == nil {
-		t.pending = append(t.pending, frame...)
-	}
-	t.mu.Unlock()
-	if over {
+// The bytes that may wait for the wire. They are far more than a peer that reads can cause: one
+// stream's OPEN and early data, or the control frames of MaxStreams.
+const maxBacklog, maxSharedBacklog = 128 << 10, 2 << 20
+
+// queue sends a control frame with the next write. It never blocks. The caller holds no lock.
+func (t *Tunnel) queue(frame []byte) { t.flushSoon(t.out.Queue(frame)) }
+
+// flushSoon sees to the write of what is queued, backlog bytes.
+func (t *Tunnel) flushSoon(backlog int) {
+	shared := t.shared.Load()
+	if backlog > maxSharedBacklog || !shared && backlog > maxBacklog {
 		t.Close(errFlooded)
 		return
 	}
-	t.kick()
+	t.out.FlushSoon(shared)
 }
 
-// maxSpare bounds the memory for control frames that a tunnel keeps between two writes.
-const maxSpare = 64
-
-// kick starts one writer for the pending control frames, unless one is on its way.
-func (t *Tunnel) kick() {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if t.flushing || t.err != nil || len(t.pending) == 0 {
-		return
+// flush writes what a stream has queued. One that is alone on its tunnel does that itself, which is
+// cheapest. Among others it leaves it to a goroutine that takes their frames along, and is not held up
+// by them.
+func (t *Tunnel) flush(s *Stream, backlog int, alone bool) error {
+	if !alone {
+		t.flushSoon(backlog)
+		return nil
 	}
-	t.flushing = true
-	t.work.Go(t.flush) // under the lock: Close comes before or after, so Wait sees it
-}
-
-func (t *Tunnel) flush() {
-	worker.Deepen()
-	for used := []byte(nil); ; {
-		t.wmu.Lock()
-		t.mu.Lock()
-		p := t.pending
-		t.pending = used
-		t.flushing = len(p) > 0
-		t.mu.Unlock()
-		if len(p) == 0 {
-			t.wmu.Unlock()
-			return
-		}
-		_, err := t.conn.Write(p)
-		if used = nil; cap(p) <= maxSpare {
-			used = p[:0]
-		}
-		t.wmu.Unlock()
-		if err != nil {
-			t.Close(fmt.Errorf("writing to the tunnel: %w", err))
-		}
-	}
-}
-
-// send writes a frame behind what is pending, if step allows it. step runs under
-// the lock of the state, so that state and wire keep one order.
-func (t *Tunnel) send(frame []byte, step func() error) error {
-	t.wmu.Lock()
-	defer t.wmu.Unlock()
-	t.mu.Lock()
-	err := t.err
-	if err == nil {
-		err = step()
-	}
-	if err != nil {
-		t.mu.Unlock()
-		return err
-	}
-	if p := t.pending; len(p) > 0 && len(frame) <= MaxControl {
-		frame, t.pending = append(p, frame...), nil
-	}
-	t.mu.Unlock()
-	if _, err := t.write(frame); err != nil {
-		t.Close(fmt.Errorf("writing to the tunnel: %w", err))
-		return err
-	}
-	return nil
-}
-
-// write writes a frame that is ours, with what lies behind it.
-func (t *Tunnel) write(frame []byte) (int, error) {
-	if c, ok := t.conn.(interface{ WriteOwn([]byte) (int, error) }); ok {
-		return c.WriteOwn(frame)
-	}
-	return t.conn.Write(frame)
-}
-
-// Open asks the peer for a stream. It returns as soon as OPEN is on the wire;
-// Stream.Await waits for the answer.
-func (t *Tunnel) Open(o Open) (*Stream, error) { return t.open(o, nil, nil) }
-
-func (t *Tunnel) open(o Open, early []byte, p *Path) (*Stream, error) {
-	if h, _ := t.Peer(); h.supports(o) != nil {
-		return nil, cmp.Or(t.Err(), h.supports(o)) // it may have ended before HELLO
-	}
-	s := newStream(t)
-	s.path, s.port, s.budget = p, o.Port, o.Budget
-	if err := t.sendOpen(o, early, s); err != nil {
-		return nil, err
-	}
-	return s, nil
-}
-
-func (t *Tunnel) sendOpen(o Open, early []byte, s *Stream) error {
-	t.wmu.Lock()
-	defer t.wmu.Unlock()
-	t.mu.Lock()
-	if t.err != nil {
-		defer t.mu.Unlock()
-		return t.err
-	}
-	id, err := t.slot.begin()
-	if err != nil {
-		t.mu.Unlock()
-		return err
-	}
-	s.id, t.stream = id, s
-	o.Sent = t.now()
-	buf := getBuffer(len(t.pending) + 2*HeaderLen + MaxControl + len(early))
-	defer putBuffer(buf)
-	frame := o.appendFrame(append(buf[:0], t.pending...), id)
-	if len(early) > 0 {
-		frame, t.probe.data = AppendFrame(frame, TypeData, id, early), true
-		s.sent.Store(int64(len(early)))
-	}
-	t.pending = nil
-	t.mu.Unlock()
-	if _, err := t.conn.Write(frame); err != nil {
-		// The stream is registered: its end tells the caller.
-		t.Close(fmt.Errorf("writing to the tunnel: %w", err))
-	}
-	return nil
-}
-
-func (t *Tunnel) read() error {
-	_ = t.conn.SetReadDeadline(time.Now().Add(helloTimeout))
-	for {
-		if err := t.readFull(t.head[:]); err != nil {
-			return t.readFailed(err)
-		}
-		if err := t.readFrame(); err != nil {
-			return err
-		}
-	}
-}
-
-func (t *Tunnel) readFailed(err error) error {
-	if errors.Is(err, io.EOF) && t.Idle() {
-		return io.EOF
-	}
-	return fmt.Errorf("reading from the tunnel: %w", err)
-}
-
-// readFrame reads what follows a header.
-func (t *Tunnel) readFrame() error {
-	h, err := ParseHeader(t.head)
-	if err != nil {
-		return err
-	}
-	if t.greeted == (h.Type == TypeHello) {
-		return fmt.Errorf("%w: HELLO comes first and once", errProtocol)
-	}
-	if h.Type == TypeData {
-		return t.readData(h)
-	}
-	if err := t.readControl(h); err != nil {
-		return err
-	}
-	if !t.greeted {
-		t.greeted = true
-		_ = t.conn.SetReadDeadline(time.Time{})
-	}
-	return nil
+	return t.out.Write(nil, s.done)
 }

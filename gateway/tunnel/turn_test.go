@@ -9,9 +9,10 @@ import (
 )
 
 // pongs are those of each beat that stands.
-func (x *fabric) pongs() (n [beatsPerPath]int64) {
-	for i := range x.path.watches {
-		n[i] = x.path.watches[i].Load().pongs.Load()
+func (x *fabric) pongs() (n [2]int64) {
+	synctest.Wait()
+	for i, c := range x.live(ForBeats) {
+		n[i] = c.pings.Load()
 	}
 	return n
 }
@@ -39,7 +40,7 @@ func TestBeatsOfAnUnusedPathTakeTurnsAndItIsHeardInEveryInterval(t *testing.T) {
 func TestAmongManyPathsOnlyColdOnesLeaveBeatsOut(t *testing.T) {
 	for heat, want := range map[Heat]int64{Cold: 30, Spare: 60} {
 		inBubble(t, func(x *fabric) {
-			x.path.crowded.Store(true)
+			x.path.usage.crowded.Store(true)
 			x.path.Heat(heat)
 			time.Sleep(time.Minute)
 			before := x.pongs()
@@ -63,11 +64,11 @@ func TestAmongManyPathsOnlyColdOnesLeaveBeatsOut(t *testing.T) {
 func TestPathWhoseBeatsTakeTurnsIsFoundDeadNoLater(t *testing.T) {
 	for moment := range 32 {
 		inBubble(t, func(x *fabric) {
-			x.path.crowded.Store(moment >= 16)
+			x.path.usage.crowded.Store(moment >= 16)
 			x.path.Heat(Cold)
 			time.Sleep(time.Minute + time.Duration(moment)*DefaultPathConfig().IdleBeat/4)
 			x.stallAll()
-			silence, patience := x.path.View().Silence, x.path.timeout()
+			silence, patience := x.path.View().Silence, x.path.prober.Timeout()
 			time.Sleep(patience - silence - 2*oneWay)
 			synctest.Wait()
 			if v := x.path.View(); v.State != routing.PathUp {
@@ -87,11 +88,10 @@ func TestBeatThatFallsSilentCallsTheOther(t *testing.T) {
 	inBubble(t, func(x *fabric) {
 		x.path.Heat(Cold)
 		time.Sleep(time.Minute)
-		before := x.pongs()
-		x.live(ForBeats)[0].stall()
+		before, beats := x.pongs(), x.live(ForBeats)
+		beats[0].stall()
 		time.Sleep(3 * time.Second)
-		after := x.pongs()
-		if n := max(after[0]-before[0], after[1]-before[1]); n < 3 || n > 4 {
+		if n := beats[1].pings.Load() - before[1]; n < 3 || n > 4 {
 			t.Errorf("the other one was answered %d times in 3 s, want once in each at least", n)
 		}
 		time.Sleep(2 * time.Second)

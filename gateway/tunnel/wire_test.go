@@ -14,7 +14,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation/routefeed/wiretest"
 )
 
-// wireFrames is every frame of wire version 1, as it is on the wire, with what it says.
+// wireFrames is every frame, as it is on the wire, with what it says.
 var wireFrames = map[string]struct {
 	header  Header
 	payload []byte
@@ -39,6 +39,13 @@ var wireFrames = map[string]struct {
 	"drain":           {Header{Type: TypeDrain}, nil},
 	"ping":            {Header{Type: TypePing}, appendClock(nil, 1500*time.Millisecond)},
 	"pong":            {Header{Type: TypePong}, pong{echo: 1500 * time.Millisecond, sent: time.Second}.append(nil)},
+	// Wire version 2.
+	"hello-shares": {Header{Type: TypeHello}, Hello{Version: 1, Sent: time.Hour, Instance: "causeway-gateway-0", Cluster: "eu-west", Pods: true, Shares: true, UDP: true}.Append(nil)},
+	"open-udp":     {Header{Type: TypeOpen, Stream: 1}, Open{Port: federation.ServicePort{Service: sampleOpen.Port.Service, Port: 53, Protocol: federation.UDP}}.Append(nil)},
+	"credit":       {Header{Type: TypeCredit, Stream: 1}, appendCredit(nil, 1, 48<<10)[HeaderLen:]},
+	"blocked":      {Header{Type: TypeBlocked, Stream: 1}, nil},
+	"release":      {Header{Type: TypeRelease, Stream: 1}, appendCount(nil, TypeRelease, 1, 48<<10)[HeaderLen:]},
+	"goaway":       {Header{Type: TypeGoAway}, nil},
 }
 
 var plainOpen = Open{Port: sampleOpen.Port, Budget: 150 * time.Millisecond, Sent: time.Second}

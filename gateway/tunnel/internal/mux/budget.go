@@ -1,0 +1,41 @@
+package mux
+
+import "sync/atomic"
+
+// Budget is the memory that all streams of a gateway may promise their peers beyond BaseWindow.
+type Budget struct {
+	limit    func() int64
+	streams  atomic.Int64 // that have a window
+	lent     atomic.Int64 // to windows, beyond BaseWindow each
+	buffered atomic.Int64 // in Buffers
+}
+
+// NewBudget returns a budget of limit bytes. The limit may change; what has been lent stays so.
+func NewBudget(limit func() int64) *Budget { return &Budget{limit: limit} }
+
+// Lent is how many bytes of the budget windows hold now.
+func (b *Budget) Lent() int64 { return b.lent.Load() }
+
+// Promised is how many bytes peers may send at any moment that take no memory yet. Admission counts
+// them as if they did.
+func (b *Budget) Promised() int64 {
+	return max(0, b.streams.Load()*BaseWindow+b.lent.Load()-b.buffered.Load())
+}
+
+// lend gives up to want bytes, and at most a quarter of what is left of the first share eighths of
+// the budget: no stream takes all, and those that come later still find some.
+func (b *Budget) lend(want, eighths int64) int64 {
+	for {
+		lent := b.lent.Load()
+		n := min(want, (b.limit()/8*eighths-lent)/4)
+		if n < minLoan {
+			return 0
+		}
+		if b.lent.CompareAndSwap(lent, lent+n) {
+			return n
+		}
+	}
+}
+
+// minLoan is worth a frame.
+const minLoan = 4 << 10

@@ -1,0 +1,136 @@
+package prober
+
+import (
+	"hash/fnv"
+	"sync/atomic"
+	"time"
+)
+
+const (
+	// slots is in how many moments of an interval idle heartbeats go out. Fast ones go out in the same
+	// moments: waking up costs as much as a dozen heartbeats.
+	slots = 15
+	// punctual is how late a timer may fire on a machine that is not short of CPU.
+	punctual = 25 * time.Millisecond
+)
+
+// timing is what is read without a lock.
+type timing struct {
+	born      time.Duration
+	slot      uint32
+	rtt       atomic.Int64 // smoothed, ns; 0 is unmeasured
+	jitter    atomic.Int64 // smoothed deviation of rtt, ns
+	lastHeard atomic.Int64 // when the last PONG, answer or handshake came; 0 is never
+}
+
+func (t *timing) init(group string, now time.Duration) {
+	hash := fnv.New32a()
+	_, _ = hash.Write([]byte(group))
+	t.born, t.slot = now, hash.Sum32()%slots
+}
+
+// Heard notes that the peer gateway has answered, on whatever connection.
+func (p *Prober) Heard(now time.Duration) {
+	for {
+		last := p.timing.lastHeard.Load()
+		if int64(now) <= last || p.timing.lastHeard.CompareAndSwap(last, int64(now)) {
+			return
+		}
+	}
+}
+
+func (p *Prober) lastHeard() time.Duration { return time.Duration(p.timing.lastHeard.Load()) }
+
+// silence counts from the last sign of life or, before the first one, from the prober's creation.
+func (p *Prober) silence() time.Duration { return p.deps.Now() - max(p.lastHeard(), p.timing.born) }
+
+// RTT is the smoothed round-trip time; 0 is unmeasured.
+func (p *Prober) RTT() time.Duration { return time.Duration(p.timing.rtt.Load()) }
+
+// noteRTT smooths the round-trip time with weight 1/8 and its deviation with 1/4, as TCP does (RFC 6298).
+func (p *Prober) noteRTT(rtt time.Duration) {
+	t := &p.timing
+	old := t.rtt.Load()
+	if old == 0 {
+		t.rtt.Store(int64(max(rtt, 1)))
+		return
+	}
+	deviation := int64((rtt - time.Duration(old)).Abs())
+	t.jitter.Store(t.jitter.Load() + (deviation-t.jitter.Load())/4)
+	t.rtt.Store(old + (int64(rtt)-old)/8)
+}
+
+// usualAnswer is how long a PING takes at most on a sound path.
+func (p *Prober) usualAnswer() time.Duration {
+	return p.RTT() + min(4*time.Duration(p.timing.jitter.Load()), p.cfg.JitterMax)
+}
+
+// Timeout is how long a connection may be silent.
+func (p *Prober) Timeout() time.Duration { return max(3*p.interval(), p.cfg.Silence) + p.usualAnswer() }
+
+func (p *Prober) interval() time.Duration {
+	if p.deps.Pace() == Fast {
+		return p.cfg.Interval
+	}
+	return p.cfg.IdleInterval
+}
+
+// NextPing is when a heartbeat is due next. All heartbeats of a group share a moment of the interval,
+// so that a gateway wakes up once for them. Groups are spread over it, so that hundreds make no burst.
+func (p *Prober) NextPing(now time.Duration) time.Duration {
+	every := p.interval()
+	phase := time.Duration(p.timing.slot) * p.cfg.IdleInterval / slots % every
+	return (now - phase).Truncate(every) + every + phase
+}
+
+// takesTurns says whether the two connections ping in turn.
+func (p *Prober) takesTurns() bool { return p.interval() > p.cfg.Interval }
+
+// lateAfter is how long a PING may go unanswered before the other connection is called. It is in whole
+// slots, because other paths' heartbeats are due then.
+func (p *Prober) lateAfter() time.Duration {
+	slot := p.interval() / slots
+	return (p.usualAnswer()/slot + 1) * slot
+}
+
+// nextTurn is when connection i pings next while they take turns.
+func (p *Prober) nextTurn(now time.Duration, i int) time.Duration {
+	every, next := p.interval(), p.NextPing(now)
+	for stride := p.stride(); next/every%(heartbeats*stride) != time.Duration(i)*stride; {
+		next += every
+	}
+	return next
+}
+
+// stride is once in how many intervals the path is pinged. Among hundreds of paths heartbeats are most of
+// an idle gateway's work, and one interval of the timeout's three is enough for both connections to answer.
+func (p *Prober) stride() time.Duration {
+	if p.deps.Pace() == Sparse {
+		return 2
+	}
+	return 1
+}
+
+// heardEvery is how long a sound path is silent at most.
+func (p *Prober) heardEvery() time.Duration { return p.stride() * p.interval() }
+
+// deadline says when a connection counts as silent. Time in which this process itself was not
+// scheduled is not the peer's silence: answers may lie unread meanwhile. (Local health awareness:
+// Dadgar, Phillips and Currey, "Lifeguard", arXiv:1707.00788.)
+type deadline struct {
+	since    time.Duration // the sign of life that silence is counted from
+	forgiven time.Duration // our own lateness since then
+}
+
+// woke notes that a timer set for due has fired at now, and the latest sign of life.
+func (d *deadline) woke(now, due, sign time.Duration) {
+	if sign > d.since {
+		d.since, d.forgiven = sign, 0
+	}
+	if late := now - due; late > punctual {
+		d.forgiven += late
+	}
+}
+
+// ends is the moment from which on the connection is silent.
+func (d *deadline) ends(timeout time.Duration) time.Duration { return d.since + d.forgiven + timeout }

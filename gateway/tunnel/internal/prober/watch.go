@@ -1,0 +1,235 @@
+package prober
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/causeway-mesh/causeway/gateway/tunnel/internal/tcpinfo"
+)
+
+const (
+	// UpAfter is how many PONGs on a fresh connection prove a path.
+	UpAfter = 2
+	// countEvery is after how many PINGs a connection's segments are counted: each second at the fast pace.
+	countEvery = 5
+)
+
+// errSilent ends a connection whose silence has been noted.
+var errSilent = errors.New("heartbeat connection is silent")
+
+// loop keeps connection i: it dials it, and dials it again when it has ended.
+func (p *Prober) loop(ctx context.Context, i int) {
+	for failures := 0; ctx.Err() == nil; {
+		if p.connect(ctx, i) > UpAfter {
+			failures = 0 // it has lived: find out at once whether the peer does
+			continue
+		}
+		timer := time.NewTimer(p.deps.Backoff(failures))
+		select {
+		case <-ctx.Done():
+		case <-p.again[i]:
+		case <-timer.C:
+		}
+		timer.Stop()
+		failures++
+	}
+}
+
+// connect is the life of one connection, which is read here. It returns how many PONGs came.
+func (p *Prober) connect(ctx context.Context, i int) (pongs int64) {
+	w := &watch{prober: p, i: i}
+	conn, err := p.deps.Connect(ctx, Events{Pong: w.answered, Drain: func() { w.drained.Store(true); p.setDraining(func() bool { return true }) }})
+	if err != nil {
+		p.note(i, witness{failed, "dialing: " + err.Error()}, err)
+		return 0
+	}
+	w.begin(conn)
+	err = conn.Run(ctx)
+	w.end()
+	switch pongs = w.pongs.Load(); {
+	case err == nil, ctx.Err() != nil, errors.Is(err, errSilent):
+	case pongs == 0: // in TLS 1.3 the peer's refusal comes after our handshake
+		p.note(i, witness{failed, "dialing: " + err.Error()}, err)
+	default:
+		p.note(i, witness{lost, "connection lost: " + err.Error()}, err)
+	}
+	return pongs
+}
+
+// watch pings on one connection until that ends, or has been silent for too long. It lives in a timer
+// and in the connection's reader, because hundreds of goroutines that only wait would cost megabytes.
+//
+// At an idle pace the two connections take turns: each pings once in two intervals. One that goes
+// unanswered, or ends, calls the other, and both ping in every interval until they are answered again.
+// So a dead path is found as soon as if both had done that all the time.
+type watch struct {
+	prober *Prober
+	i      int
+	born   time.Duration
+	pongs  atomic.Int64
+	hurry  atomic.Bool // the interval may have become shorter
+	called atomic.Bool // the other connection has gone unanswered, or has ended
+	// drained is set when the peer has said here that it is going. One that takes a new connection and
+	// does not say so has come back, or another process has its address.
+	drained atomic.Bool
+
+	mu        sync.Mutex // held by begin, end and tick
+	over      bool
+	conn      Conn
+	timer     *time.Timer
+	deadline  deadline
+	nextPing  time.Duration
+	turn      turn
+	due       time.Duration // the timer's
+	pings     int           // since its segments were counted
+	countedAt time.Duration
+	counted   tcpinfo.Segments
+	asked     time.Duration // the beginning of the silence in which data tunnels were asked
+}
+
+// turn is where a connection stands in taking turns. The zero value pings in every interval.
+type turn struct {
+	sent    time.Duration // of the latest PING, in whole microseconds as on the wire
+	until   time.Duration // when its answer is late; 0 is that nobody looks
+	resting bool          // the next interval is the other's
+}
+
+// begin sends the first PING, on a connection that is not read yet.
+func (w *watch) begin(conn Conn) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.conn, w.born = conn, w.prober.deps.Now()
+	w.deadline.since, w.countedAt, w.nextPing = w.born, w.born, w.prober.NextPing(w.born)
+	w.due = w.nextPing
+	conn.Ping()
+	w.timer = time.AfterFunc(w.due-w.born, w.tick)
+	w.prober.watches[w.i].Store(w)
+}
+
+// end returns when nothing will be noted any more.
+func (w *watch) end() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.over = true
+	w.timer.Stop()
+	w.prober.watches[w.i].CompareAndSwap(w, nil)
+	w.callOther()
+}
+
+// hasten makes the watch look at its interval anew. It never waits.
+func (w *watch) hasten() {
+	w.hurry.Store(true)
+	w.timer.Reset(0)
+}
+
+func (w *watch) other() *watch { return w.prober.watches[heartbeats-1-w.i].Load() }
+
+// callOther makes the other connection ping at once if it rests. It never waits.
+func (w *watch) callOther() {
+	if other := w.other(); other != nil {
+		other.called.Store(true)
+		other.timer.Reset(0)
+	}
+}
+
+// answered takes a PONG; the connection's reader calls it.
+func (w *watch) answered(rtt time.Duration) {
+	p := w.prober
+	p.noteRTT(rtt)
+	p.Heard(w.conn.LastPong())
+	switch n := w.pongs.Add(1); {
+	case n < UpAfter:
+		w.conn.Ping() // prove the path without waiting for the next interval
+	case n == UpAfter:
+		if !w.drained.Load() {
+			p.staying(w.born)
+		}
+		p.note(w.i, witness{evidence: fresh}, nil)
+	}
+}
+
+// tick is called by the timer.
+func (w *watch) tick() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.over {
+		return
+	}
+	p, now := w.prober, w.prober.deps.Now()
+	if w.hurry.Swap(false) {
+		// Slow heartbeats say nothing of the last second: silence counts from here.
+		w.due, w.deadline.since, w.nextPing, w.turn = now, now, now, turn{}
+	}
+	if w.called.Swap(false) && w.turn.resting {
+		w.nextPing = now
+	}
+	w.deadline.woke(now, w.due, w.heard())
+	if now >= w.deadline.ends(p.Timeout()) {
+		w.over = true
+		p.note(w.i, witness{evidence: silent}, nil)
+		w.conn.Close(errSilent)
+		return
+	}
+	if quiet := now - p.silence(); now-quiet >= max(p.Timeout()/2, p.heardEvery()+punctual) && w.asked != quiet {
+		w.asked = quiet
+		p.askOthers()
+	}
+	if now >= w.nextPing {
+		w.ping(now)
+	} else if w.turn.until != 0 && now >= w.turn.until {
+		w.rest(now)
+	}
+	w.schedule(now)
+}
+
+func (w *watch) schedule(now time.Duration) {
+	if w.due = w.nextPing; w.turn.until != 0 {
+		w.due = min(w.due, w.turn.until)
+	}
+	if !w.turn.resting { // one that rests is called if need be
+		w.due = min(w.due, w.deadline.ends(w.prober.Timeout()))
+	}
+	w.due = max(w.due, now+time.Millisecond)
+	w.timer.Reset(w.due - now)
+	if w.hurry.Load() || w.called.Load() { // else their own Reset comes after ours
+		w.timer.Reset(0)
+	}
+}
+
+// heard is what the connection's silence counts from. One that rests is not asked, and goes by what the
+// path has last heard.
+func (w *watch) heard() time.Duration {
+	if w.turn.resting {
+		return w.prober.lastHeard()
+	}
+	return w.conn.LastPong()
+}
+
+func (w *watch) ping(now time.Duration) {
+	p := w.prober
+	w.turn = turn{sent: now.Truncate(time.Microsecond)}
+	w.conn.Ping()
+	w.nextPing = p.NextPing(now)
+	if late := now + p.lateAfter(); p.takesTurns() && late < w.nextPing {
+		w.turn.until = late
+	}
+	if w.pings++; w.pings >= countEvery {
+		w.counted, w.countedAt, w.pings = p.noteSegments(w.conn.Socket(), w.counted, now-w.countedAt), now, 0
+	}
+}
+
+// rest leaves the next interval to the other connection if the latest PING has been answered, and
+// calls that one if not.
+func (w *watch) rest(now time.Duration) {
+	w.turn.until = 0
+	switch p := w.prober; {
+	case w.conn.Echoed() < w.turn.sent:
+		w.callOther()
+	case p.takesTurns() && w.other() != nil:
+		w.turn.resting = true
+		w.nextPing = p.nextTurn(now, w.i)
+	}
+}

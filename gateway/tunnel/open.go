@@ -1,0 +1,190 @@
+package tunnel
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	"github.com/causeway-mesh/causeway/gateway/tunnel/internal/mux"
+)
+
+// Open asks the peer for a stream. It does not wait for the answer; Stream.Await does.
+func (t *Tunnel) Open(o Open) (*Stream, error) { return t.open(o, nil, nil) }
+
+// open sends as much of early along with OPEN as needs no waiting.
+func (t *Tunnel) open(o Open, early []byte, p *Path) (*Stream, error) {
+	if h, _ := t.Peer(); h.supports(o) != nil {
+		return nil, cmp.Or(t.Err(), h.supports(o)) // it may have ended before HELLO
+	}
+	s := newStream(t)
+	s.path, s.port, s.budget = p, o.Port, o.Budget
+	if early = early[:min(len(early), mux.BaseWindow)]; len(early) > 0 && t.out.Backlog() > maxQueuedData {
+		early = nil
+	}
+	buf := getBuffer(3*HeaderLen + MaxControl + len(early))
+	defer putBuffer(buf)
+
+	t.mu.Lock()
+	if err := t.refusal(); err != nil {
+		t.mu.Unlock()
+		return nil, err
+	}
+	s.id, o.Sent = t.streams.ids.Next(), t.now()
+	frames := o.appendFrame(buf[:0], s.id)
+	s.credit.Add(-int64(len(early)))
+	if t.cfg.Budget == nil || t.peer.Load() != nil { // else the peer's HELLO will tell
+		frames = appendCredit(frames, s.id, s.adopt(t.shared.Load(), true)) // nobody else knows s yet
+	}
+	if len(early) > 0 {
+		frames, t.probe.data = AppendFrame(frames, TypeData, s.id, early), true
+		s.sent.Store(int64(len(early)))
+	}
+	t.streams.add(s)
+	backlog, alone := t.out.Queue(frames), len(t.streams.byID) == 1
+	t.mu.Unlock()
+	_ = t.flush(s, backlog, alone) // the stream is registered: its end tells the caller
+	return s, nil
+}
+
+func (t *Tunnel) onOpen(now time.Duration, h Header, payload []byte) error {
+	req, err := DecodeOpen(payload)
+	if err != nil {
+		return err
+	}
+	s := newStream(t)
+	s.id, s.port, s.incoming, s.state.Phase = h.Stream, req.Port, true, mux.Offered
+
+	t.mu.Lock()
+	rival, err := t.rival(h.Stream)
+	if err = cmp.Or(t.err, err, t.streams.admit(h.Stream)); err != nil {
+		t.mu.Unlock()
+		return err
+	}
+	if rival != nil && t.cfg.Dialer {
+		t.mu.Unlock()
+		t.queue(nackFrame(h.Stream, Busy))
+		return nil
+	}
+	if rival != nil {
+		t.streams.remove(rival)
+	}
+	s.adopt(t.shared.Load(), false)
+	t.streams.add(s)
+	t.streams.unanswered++
+	in := &Incoming{Stream: s, Request: req, Lateness: t.floor.late(now, req.Sent), received: now}
+	t.mu.Unlock()
+	if rival != nil {
+		rival.end(&NackError{Reason: Busy})
+	}
+	t.work.Add(1)
+	t.cfg.Workers.Go(func() { t.serve(in); t.work.Done() })
+	return nil
+}
+
+// rival is the stream of ours that the peer's OPEN has crossed on a tunnel that is not shared. The
+// caller holds the lock.
+func (t *Tunnel) rival(id uint32) (*Stream, error) {
+	if t.shared.Load() {
+		return nil, nil
+	}
+	for _, s := range t.streams.byID {
+		if s.state.Phase != mux.Opening {
+			return nil, fmt.Errorf("%w: OPEN of stream %d while stream %d is open", errProtocol, id, s.id)
+		}
+		return s, nil
+	}
+	return nil, nil
+}
+
+// serve runs the owner's hook and makes sure that the stream does not outlive it.
+func (t *Tunnel) serve(in *Incoming) {
+	if t.hooks.OnOpen != nil {
+		t.hooks.OnOpen(in)
+	}
+	select {
+	case <-in.done:
+	default:
+		if in.Nack(Refused) != nil {
+			in.Abort()
+		}
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	delete(t.streams.finishing, in.Stream)
+	if in.state.Phase == mux.Offered {
+		t.streams.unanswered--
+	}
+}
+
+// Incoming is a stream that the peer has opened and that waits for our answer.
+type Incoming struct {
+	*Stream
+	Request Open
+	// Lateness is how much longer OPEN took than the fastest frame lately.
+	Lateness time.Duration
+	received time.Duration
+}
+
+// Tunnel is the tunnel that the stream came on.
+func (in *Incoming) Tunnel() *Tunnel { return in.t }
+
+// Expired says whether the opener has given up by now, as far as can be told
+// without comparing clocks.
+func (in *Incoming) Expired() bool {
+	return in.Lateness+in.t.now()-in.received > in.Request.Budget
+}
+
+// awaitsAnswer returns nil if the stream can still be answered. The caller holds the tunnel's lock.
+func (in *Incoming) awaitsAnswer() error {
+	if !in.t.streams.holds(in.Stream) || in.state.Phase != mux.Offered {
+		return cmp.Or(in.t.err, ErrClosed)
+	}
+	return nil
+}
+
+// Accept tells the opener that an endpoint has taken the connection.
+func (in *Incoming) Accept() error {
+	t := in.t
+	in.mu.Lock()
+	grant := in.window.First()
+	in.mu.Unlock()
+	var room [2*HeaderLen + creditLen]byte
+	frames := appendCredit(AppendFrame(room[:0], TypeOpened, in.id, nil), in.id, grant)
+	t.mu.Lock()
+	if err := in.awaitsAnswer(); err != nil {
+		t.mu.Unlock()
+		return err
+	}
+	in.state.Phase = mux.Open
+	t.streams.unanswered--
+	close(in.opened)
+	backlog, alone := t.out.Queue(frames), len(t.streams.byID) == 1
+	t.mu.Unlock()
+	return t.flush(in.Stream, backlog, alone)
+}
+
+// Nack refuses the stream; the tunnel stays usable.
+func (in *Incoming) Nack(r Reason) error {
+	t := in.t
+	t.mu.Lock()
+	if err := in.awaitsAnswer(); err != nil {
+		t.mu.Unlock()
+		return err
+	}
+	empty := t.streams.remove(in.Stream)
+	backlog := t.out.Queue(nackFrame(in.id, r))
+	t.mu.Unlock()
+	var err error
+	if t.shared.Load() { // a peer that opens and does not read must not make us keep goroutines
+		t.flushSoon(backlog)
+	} else {
+		err = t.out.Write(nil, nil)
+	}
+	in.end(cmp.Or(err, error(&NackError{Reason: r})))
+	if empty && err == nil {
+		t.emptied()
+	}
+	return err
+}
+
+func nackFrame(id uint32, r Reason) []byte { return AppendFrame(nil, TypeNack, id, []byte{byte(r)}) }
