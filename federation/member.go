@@ -39,8 +39,7 @@ const MaxGatewaysPerCluster = 16
 type Export struct {
 	Cluster ClusterName
 	Service ServiceName
-	// Ports are the TCP ports, which gateways carry; OtherPorts are the UDP and SCTP ones, which
-	// only appear in imports.
+	// Ports are the TCP ports; OtherPorts are the UDP and SCTP ones. See CarriedPorts.
 	Ports, OtherPorts []ExportedPort
 	// Order is the place in the global order that the store gave this export at
 	// its first publication. The lowest Order decides a conflict between exports
@@ -80,7 +79,7 @@ type ExportedPort struct {
 // Protocol is a transport protocol as Kubernetes writes it.
 type Protocol string
 
-// The protocols that a Service port can have. Causeway carries TCP; the others
+// The protocols that a Service port can have. Causeway carries TCP and UDP; SCTP ports
 // appear in imports, and a condition says that they are not carried.
 const (
 	TCP  Protocol = "TCP"

@@ -51,8 +51,11 @@ type ServicePort struct {
 
 // String gives "namespace/name:port", with "/UDP" or "/SCTP" after it unless the port is TCP.
 // ParseServicePort reads it back.
-func (p ServicePort) String() string {
-	text := p.Service.String() + ":" + strconv.Itoa(int(p.Port))
+func (p ServicePort) String() string { return p.Service.String() + ":" + p.PortText() }
+
+// PortText is String without the service: "53" or "53/UDP".
+func (p ServicePort) PortText() string {
+	text := strconv.Itoa(int(p.Port))
 	if p.Protocol != "" {
 		text += "/" + string(p.Protocol)
 	}

@@ -1,6 +1,7 @@
 package federation
 
 import (
+	"iter"
 	"maps"
 	"net/netip"
 	"slices"
@@ -71,6 +72,22 @@ func HasAffinity(exports []Export) bool {
 
 // AllPorts are the export's ports of every protocol, TCP first.
 func (e Export) AllPorts() []ExportedPort { return slices.Concat(e.Ports, e.OtherPorts) }
+
+// CarriedPorts are the export's ports that gateways carry: the TCP ports, then the UDP ports.
+func (e *Export) CarriedPorts() iter.Seq[ExportedPort] {
+	return func(yield func(ExportedPort) bool) {
+		for _, p := range e.Ports {
+			if p.Protocol == TCP && !yield(p) {
+				return
+			}
+		}
+		for _, p := range e.OtherPorts {
+			if p.Protocol == UDP && !yield(p) {
+				return
+			}
+		}
+	}
+}
 
 // Of is the port as one of a service. 53/TCP and 53/UDP are different ones.
 func (p ExportedPort) Of(service ServiceName) ServicePort {

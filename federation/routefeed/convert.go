@@ -21,7 +21,7 @@ func versionFromPB(v *pb.TableVersion) routing.TableVersion {
 }
 
 func portToPB(p federation.ServicePort) *pb.ServicePort {
-	return &pb.ServicePort{Namespace: p.Service.Namespace, Name: p.Service.Name, Port: uint32(p.Port)}
+	return &pb.ServicePort{Namespace: p.Service.Namespace, Name: p.Service.Name, Port: uint32(p.Port), Udp: p.Protocol == federation.UDP}
 }
 
 // portFromPB rejects what no Service can have, so that a number can't wrap.
@@ -30,10 +30,11 @@ func portFromPB(p *pb.ServicePort) (federation.ServicePort, error) {
 	if err != nil {
 		return federation.ServicePort{}, fmt.Errorf("service %s/%s: %w", p.GetNamespace(), p.GetName(), err)
 	}
-	return federation.ServicePort{
-		Service: federation.ServiceName{Namespace: p.GetNamespace(), Name: p.GetName()},
-		Port:    n,
-	}, nil
+	port := federation.ServicePort{Service: federation.ServiceName{Namespace: p.GetNamespace(), Name: p.GetName()}, Port: n}
+	if p.GetUdp() {
+		port.Protocol = federation.UDP
+	}
+	return port, nil
 }
 
 func port16(n uint32) (uint16, error) {
@@ -173,6 +174,8 @@ func tableToPB(t routing.Table) *pb.Table {
 	for _, s := range t.Served {
 		out.Served = append(out.Served, servedToPB(s))
 	}
+	out.Routes, out.UdpRoutes = splitUDP(out.Routes)
+	out.Served, out.UdpServed = splitUDP(out.Served)
 	return out
 }
 
@@ -185,7 +188,8 @@ func tableFromPB(t *pb.Table) (routing.Table, error) {
 		Bundles: bundlesFromPB(t.GetBundles()), Operators: operatorsFromPB(t.GetOperators()), Place: placeFromPB(t.GetPlace()),
 		PolicyAge: ageFromPB(t.GetPolicyAgeMs()),
 	}
-	err := errors.Join(fill(&out, t.GetPeers(), t.GetRoutes(), t.GetServed()), fillPods(&out, t.GetPodRoutes()))
+	err := errors.Join(fill(&out, t.GetPeers(), t.GetRoutes(), t.GetServed()), fill(&out, nil, t.GetUdpRoutes(), t.GetUdpServed()),
+		fillPods(&out, t.GetPodRoutes()))
 	return out, err
 }
 
@@ -215,7 +219,7 @@ func fill(t *routing.Table, peers []*pb.Peer, routes []*pb.Route, served []*pb.S
 func reportToPB(r routing.GatewayReport) *pb.Report {
 	out := &pb.Report{
 		Instance: r.Instance, Advertise: r.Advertise, Local: r.Local, Applied: versionToPB(r.Applied),
-		Draining: r.Draining, TrustErrors: map[string]string{}, LocalIps: r.LocalIPs, RoutesPods: r.RoutesPods,
+		Draining: r.Draining, TrustErrors: map[string]string{}, LocalIps: r.LocalIPs, RoutesPods: r.RoutesPods, CarriesUdp: r.CarriesUDP,
 	}
 	out.Paths = make([]*pb.Path, 0, len(r.Paths))
 	for _, p := range r.Paths {
@@ -232,8 +236,10 @@ func reportToPB(r routing.GatewayReport) *pb.Report {
 		out.TrustErrors[string(c)] = msg
 	}
 	out.Uses, out.Calls, out.Drills = usesToPB(r.Uses), callsToPB(r.Calls), readingsToPB(r.Drills)
+	out.Drills, _ = splitUDP(out.Drills) // drills measure TCP ports only
 	out.Obstacles, out.Faults = obstaclesToPB(r.Obstacles), faultsToPB(r.Faults)
-	out.Unsettled = sharesToPB(r.Unsettled)
+	out.Unsettled, out.UdpUnsettled = splitUDP(sharesToPB(r.Unsettled))
+	out.FailedPorts, out.UdpFailedPorts = splitUDP(out.FailedPorts)
 	return out
 }
 
@@ -246,6 +252,7 @@ func callsToPB(calls map[federation.ServicePort]routing.PortCalls) *pb.Calls {
 		c := calls[port]
 		out.Ports = append(out.Ports, &pb.PortCalls{Port: portToPB(port), Outcomes: c.Outcomes, Failed: c.Failed, SlowestUs: micros(c.Slowest), Late: c.Late})
 	}
+	out.Ports, out.UdpPorts = splitUDP(out.Ports)
 	return out
 }
 
@@ -254,7 +261,7 @@ func callsFromPB(in *pb.Calls) (map[federation.ServicePort]routing.PortCalls, er
 		return nil, nil
 	}
 	out := make(map[federation.ServicePort]routing.PortCalls, len(in.GetPorts()))
-	for _, c := range in.GetPorts() {
+	for _, c := range slices.Concat(in.GetPorts(), in.GetUdpPorts()) {
 		port, err := portFromPB(c.GetPort())
 		if err != nil {
 			return nil, err
@@ -280,6 +287,7 @@ func usesToPB(uses map[federation.ServicePort]routing.PortUse) *pb.Uses {
 		u := uses[port]
 		out.Ports = append(out.Ports, &pb.PortUse{Port: portToPB(port), InFlight: u.InFlight, Ended: u.Ended, Failed: u.Failed})
 	}
+	out.Ports, out.UdpPorts = splitUDP(out.Ports)
 	return out
 }
 
@@ -288,7 +296,7 @@ func usesFromPB(in *pb.Uses) (map[federation.ServicePort]routing.PortUse, error)
 		return nil, nil
 	}
 	out := make(map[federation.ServicePort]routing.PortUse, len(in.GetPorts()))
-	for _, u := range in.GetPorts() {
+	for _, u := range slices.Concat(in.GetPorts(), in.GetUdpPorts()) {
 		port, err := portFromPB(u.GetPort())
 		if err != nil {
 			return nil, err
@@ -302,6 +310,7 @@ func reportFromPB(r *pb.Report) (routing.GatewayReport, error) {
 	out := routing.GatewayReport{
 		Instance: r.GetInstance(), Advertise: r.GetAdvertise(), Local: r.GetLocal(),
 		Applied: versionFromPB(r.GetApplied()), Draining: r.GetDraining(), LocalIPs: r.GetLocalIps(), RoutesPods: r.GetRoutesPods(),
+		CarriesUDP: r.GetCarriesUdp(),
 	}
 	for _, p := range r.GetPaths() {
 		out.Paths = append(out.Paths, routing.PathReport{
@@ -312,7 +321,7 @@ func reportFromPB(r *pb.Report) (routing.GatewayReport, error) {
 			Hung: p.GetHung(), Unheard: p.GetUnheard(), Draining: p.GetDraining(),
 		})
 	}
-	for _, f := range r.GetFailedPorts() {
+	for _, f := range slices.Concat(r.GetFailedPorts(), r.GetUdpFailedPorts()) {
 		port, err := portFromPB(f.GetPort())
 		if err != nil {
 			return out, err
@@ -330,7 +339,7 @@ func reportFromPB(r *pb.Report) (routing.GatewayReport, error) {
 	}
 	out.Obstacles, out.Faults = obstaclesFromPB(out.Instance, r.GetObstacles()), faultsFromPB(out.Instance, r.GetFaults())
 	var errs [4]error
-	out.Unsettled, errs[3] = sharesFromPB(r.GetUnsettled())
+	out.Unsettled, errs[3] = sharesFromPB(slices.Concat(r.GetUnsettled(), r.GetUdpUnsettled()))
 	out.Uses, errs[0] = usesFromPB(r.GetUses())
 	out.Calls, errs[1] = callsFromPB(r.GetCalls())
 	out.Drills, errs[2] = readingsFromPB(r.GetDrills())

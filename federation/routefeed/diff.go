@@ -36,9 +36,11 @@ func diff(base, next routing.Table) *pb.Delta {
 	for _, port := range changed(base.Served, next.Served, routing.Served.Equal) {
 		d.Served = append(d.Served, servedToPB(next.Served[port]))
 	}
-	d.RemovedRoutes = removed(base.Routes, next.Routes, portToPB)
+	d.Routes, d.UdpRoutes = splitUDP(d.Routes)
+	d.Served, d.UdpServed = splitUDP(d.Served)
+	d.RemovedRoutes, d.RemovedUdpRoutes = splitUDPPorts(removed(base.Routes, next.Routes, portToPB))
 	d.RemovedPodRoutes = removed(base.PodRoutes, next.PodRoutes, podPortToPB)
-	d.RemovedServed = removed(base.Served, next.Served, portToPB)
+	d.RemovedServed, d.RemovedUdpServed = splitUDPPorts(removed(base.Served, next.Served, portToPB))
 	if base.Place != next.Place || !slices.Equal(base.Operators, next.Operators) || !maps.EqualFunc(base.Bundles, next.Bundles, bytes.Equal) {
 		d.ReplaceRest = true
 		d.Operators, d.Bundles, d.Place = operatorsToPB(next.Operators), bundlesToPB(next.Bundles), placeToPB(next.Place)
@@ -91,16 +93,18 @@ func apply(base routing.Table, d *pb.Delta) (routing.Table, error) {
 	if versionFromPB(d.GetBase()) != base.Version {
 		return base, errBase
 	}
+	routes, removedRoutes := slices.Concat(d.GetRoutes(), d.GetUdpRoutes()), slices.Concat(d.GetRemovedRoutes(), d.GetRemovedUdpRoutes())
+	served, removedServed := slices.Concat(d.GetServed(), d.GetUdpServed()), slices.Concat(d.GetRemovedServed(), d.GetRemovedUdpServed())
 	next := base
 	next.Version, next.PolicyAge = versionFromPB(d.GetVersion()), ageFromPB(d.GetPolicyAgeMs())
 	next.Peers = writable(base.Peers, len(d.GetPeers())+len(d.GetRemovedPeers()))
-	next.Routes = writable(base.Routes, len(d.GetRoutes())+len(d.GetRemovedRoutes()))
+	next.Routes = writable(base.Routes, len(routes)+len(removedRoutes))
 	next.PodRoutes = writable(base.PodRoutes, len(d.GetPodRoutes())+len(d.GetRemovedPodRoutes()))
-	next.Served = writable(base.Served, len(d.GetServed())+len(d.GetRemovedServed()))
+	next.Served = writable(base.Served, len(served)+len(removedServed))
 	for _, name := range d.GetRemovedPeers() {
 		delete(next.Peers, federation.ClusterName(name))
 	}
-	for _, p := range d.GetRemovedRoutes() {
+	for _, p := range removedRoutes {
 		if port, err := portFromPB(p); err == nil {
 			delete(next.Routes, port)
 		}
@@ -110,7 +114,7 @@ func apply(base routing.Table, d *pb.Delta) (routing.Table, error) {
 			delete(next.PodRoutes, routing.PodPort{Port: port, Pod: podFromPB(p.GetPod())})
 		}
 	}
-	for _, p := range d.GetRemovedServed() {
+	for _, p := range removedServed {
 		if port, err := portFromPB(p); err == nil {
 			delete(next.Served, port)
 		}
@@ -118,7 +122,7 @@ func apply(base routing.Table, d *pb.Delta) (routing.Table, error) {
 	if d.GetReplaceRest() {
 		next.Operators, next.Bundles, next.Place = operatorsFromPB(d.GetOperators()), bundlesFromPB(d.GetBundles()), placeFromPB(d.GetPlace())
 	}
-	if err := errors.Join(fill(&next, d.GetPeers(), d.GetRoutes(), d.GetServed()), fillPods(&next, d.GetPodRoutes())); err != nil {
+	if err := errors.Join(fill(&next, d.GetPeers(), routes, served), fillPods(&next, d.GetPodRoutes())); err != nil {
 		return base, err
 	}
 	return next, nil

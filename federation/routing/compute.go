@@ -164,10 +164,14 @@ func route(in *Inputs, d *Decision, egress EgressPort) Route {
 	if priority == federation.PriorityNormal {
 		priority = ""
 	}
+	tcp := d.Port.Protocol == ""
+	if !tcp {
+		egress.AppProtocol = ""
+	}
 	return Route{
 		Promise: d.Objectives.LatencyP99, Priority: priority, Affinity: federation.HasAffinity(in.Exports[d.Port.Service]),
 		Port: d.Port, EgressPort: egress.Port, AppProtocol: egress.AppProtocol,
-		EarlyData: earlyData(in.Exports[d.Port.Service]), Tiers: d.tiers(), Rule: d.Rule,
+		EarlyData: tcp && earlyData(in.Exports[d.Port.Service]), Tiers: d.tiers(), Rule: d.Rule,
 		Shed: d.Shed, Residencies: d.Residencies, Forbidden: d.forbidden(),
 		Unsettled: d.Mode == federation.ModeAutomatic && (d.Moving || d.Waiting),
 	}

@@ -172,7 +172,7 @@ func TestARouteNamesWhomOnlyAResidencyKeepsOut(t *testing.T) {
 	}
 }
 
-func TestUDPPortIsNotRouted(t *testing.T) {
+func TestTCPPortIsNotRoutedToAUDPPortOfItsNumber(t *testing.T) {
 	in := world()
 	x := export("us-east", 1)
 	x.Ports[0].Protocol = federation.UDP

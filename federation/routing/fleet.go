@@ -47,10 +47,8 @@ func NewAtlas(f Fleet) *Atlas {
 	}
 	for svc, exports := range f.Inputs.Exports {
 		for _, e := range exports {
-			for _, p := range e.Ports {
-				if p.Protocol == federation.TCP {
-					a.exports[federation.ServicePort{Service: svc, Port: p.Port}] = EgressPort{AppProtocol: p.AppProtocol}
-				}
+			for p := range e.CarriedPorts() {
+				a.exports[p.Of(svc)] = EgressPort{AppProtocol: p.AppProtocol}
 			}
 		}
 	}

@@ -102,7 +102,8 @@ type Route struct {
 	Pod string
 	// Affinity keeps each client address on one cluster (sessionAffinity: ClientIP).
 	Affinity bool
-	// EgressPort is the gateway's listening port for it, allotted once.
+	// EgressPort is the gateway's listening port for it, of Port's protocol. It is allotted once,
+	// and no two routes have the same number. AppProtocol and EarlyData mean nothing for UDP.
 	EgressPort  uint16
 	AppProtocol string
 	// EarlyData is set when every export of the service allows it.
@@ -189,6 +190,8 @@ type GatewayReport struct {
 	LocalIPs []string
 	// RoutesPods says that the gateway listens on the ports of Table.PodRoutes.
 	RoutesPods bool
+	// CarriesUDP says that the gateway listens on the egress ports of UDP routes, and serves UDP ports.
+	CarriesUDP bool
 	// Applied is the version of the table in force.
 	Applied TableVersion
 	// Paths is what the gateway's probes say of each peer gateway.

@@ -91,7 +91,7 @@ func (w *weighing) gather(exports []federation.Export, was, next *course) {
 	w.exporters = w.exporters[:0]
 	for i := range exports {
 		e := &exports[i]
-		if !exportsPort(e, w.port.Port) {
+		if !exportsPort(e, w.port) {
 			continue
 		}
 		x := exporter{export: e}
@@ -119,9 +119,9 @@ func (w *weighing) gather(exports []federation.Export, was, next *course) {
 	})
 }
 
-func exportsPort(e *federation.Export, port uint16) bool {
-	for i := range e.Ports {
-		if e.Ports[i].Port == port && e.Ports[i].Protocol == federation.TCP {
+func exportsPort(e *federation.Export, port federation.ServicePort) bool {
+	for p := range e.CarriedPorts() {
+		if p.Port == port.Port && p.Of(port.Service) == port {
 			return true
 		}
 	}

@@ -514,6 +514,8 @@ type Table struct {
 	Place         *Place      `protobuf:"bytes,9,opt,name=place,proto3" json:"place,omitempty"`
 	PolicyAgeMs   uint64      `protobuf:"varint,10,opt,name=policy_age_ms,json=policyAgeMs,proto3" json:"policy_age_ms,omitempty"`
 	PodRoutes     []*PodRoute `protobuf:"bytes,11,rep,name=pod_routes,json=podRoutes,proto3" json:"pod_routes,omitempty"`
+	UdpRoutes     []*Route    `protobuf:"bytes,12,rep,name=udp_routes,json=udpRoutes,proto3" json:"udp_routes,omitempty"`
+	UdpServed     []*Served   `protobuf:"bytes,13,rep,name=udp_served,json=udpServed,proto3" json:"udp_served,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -625,6 +627,20 @@ func (x *Table) GetPodRoutes() []*PodRoute {
 	return nil
 }
 
+func (x *Table) GetUdpRoutes() []*Route {
+	if x != nil {
+		return x.UdpRoutes
+	}
+	return nil
+}
+
+func (x *Table) GetUdpServed() []*Served {
+	if x != nil {
+		return x.UdpServed
+	}
+	return nil
+}
+
 // Delta turns the table of version base into the one of version version.
 type Delta struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -644,6 +660,10 @@ type Delta struct {
 	PolicyAgeMs      uint64            `protobuf:"varint,13,opt,name=policy_age_ms,json=policyAgeMs,proto3" json:"policy_age_ms,omitempty"`
 	PodRoutes        []*PodRoute       `protobuf:"bytes,14,rep,name=pod_routes,json=podRoutes,proto3" json:"pod_routes,omitempty"`
 	RemovedPodRoutes []*PodPort        `protobuf:"bytes,15,rep,name=removed_pod_routes,json=removedPodRoutes,proto3" json:"removed_pod_routes,omitempty"`
+	UdpRoutes        []*Route          `protobuf:"bytes,16,rep,name=udp_routes,json=udpRoutes,proto3" json:"udp_routes,omitempty"`
+	RemovedUdpRoutes []*ServicePort    `protobuf:"bytes,17,rep,name=removed_udp_routes,json=removedUdpRoutes,proto3" json:"removed_udp_routes,omitempty"`
+	UdpServed        []*Served         `protobuf:"bytes,18,rep,name=udp_served,json=udpServed,proto3" json:"udp_served,omitempty"`
+	RemovedUdpServed []*ServicePort    `protobuf:"bytes,19,rep,name=removed_udp_served,json=removedUdpServed,proto3" json:"removed_udp_served,omitempty"`
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -783,11 +803,42 @@ func (x *Delta) GetRemovedPodRoutes() []*PodPort {
 	return nil
 }
 
+func (x *Delta) GetUdpRoutes() []*Route {
+	if x != nil {
+		return x.UdpRoutes
+	}
+	return nil
+}
+
+func (x *Delta) GetRemovedUdpRoutes() []*ServicePort {
+	if x != nil {
+		return x.RemovedUdpRoutes
+	}
+	return nil
+}
+
+func (x *Delta) GetUdpServed() []*Served {
+	if x != nil {
+		return x.UdpServed
+	}
+	return nil
+}
+
+func (x *Delta) GetRemovedUdpServed() []*ServicePort {
+	if x != nil {
+		return x.RemovedUdpServed
+	}
+	return nil
+}
+
 type ServicePort struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Namespace     string                 `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
-	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
-	Port          uint32                 `protobuf:"varint,3,opt,name=port,proto3" json:"port,omitempty"`
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Namespace string                 `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
+	Name      string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	Port      uint32                 `protobuf:"varint,3,opt,name=port,proto3" json:"port,omitempty"`
+	// A reader that does not know this field would take the port for the TCP port of the same
+	// number. What concerns a UDP port therefore travels only in fields with "udp" in their name.
+	Udp           bool `protobuf:"varint,4,opt,name=udp,proto3" json:"udp,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -841,6 +892,13 @@ func (x *ServicePort) GetPort() uint32 {
 		return x.Port
 	}
 	return 0
+}
+
+func (x *ServicePort) GetUdp() bool {
+	if x != nil {
+		return x.Udp
+	}
+	return false
 }
 
 type GatewayAddress struct {
@@ -1726,11 +1784,15 @@ type Report struct {
 	// All IPs on which egress ports listen, local first. Empty: local alone.
 	LocalIps []string `protobuf:"bytes,13,rep,name=local_ips,json=localIps,proto3" json:"local_ips,omitempty"`
 	// The gateway listens on the ports of pod routes.
-	RoutesPods    bool             `protobuf:"varint,14,opt,name=routes_pods,json=routesPods,proto3" json:"routes_pods,omitempty"`
-	Obstacles     []*FaultObstacle `protobuf:"bytes,15,rep,name=obstacles,proto3" json:"obstacles,omitempty"`
-	Faults        []*FaultStatus   `protobuf:"bytes,16,rep,name=faults,proto3" json:"faults,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	RoutesPods bool             `protobuf:"varint,14,opt,name=routes_pods,json=routesPods,proto3" json:"routes_pods,omitempty"`
+	Obstacles  []*FaultObstacle `protobuf:"bytes,15,rep,name=obstacles,proto3" json:"obstacles,omitempty"`
+	Faults     []*FaultStatus   `protobuf:"bytes,16,rep,name=faults,proto3" json:"faults,omitempty"`
+	// The gateway listens on the ports of UDP routes, and serves UDP ports.
+	CarriesUdp     bool          `protobuf:"varint,17,opt,name=carries_udp,json=carriesUdp,proto3" json:"carries_udp,omitempty"`
+	UdpFailedPorts []*FailedPort `protobuf:"bytes,18,rep,name=udp_failed_ports,json=udpFailedPorts,proto3" json:"udp_failed_ports,omitempty"`
+	UdpUnsettled   []*Shares     `protobuf:"bytes,19,rep,name=udp_unsettled,json=udpUnsettled,proto3" json:"udp_unsettled,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Report) Reset() {
@@ -1871,6 +1933,27 @@ func (x *Report) GetObstacles() []*FaultObstacle {
 func (x *Report) GetFaults() []*FaultStatus {
 	if x != nil {
 		return x.Faults
+	}
+	return nil
+}
+
+func (x *Report) GetCarriesUdp() bool {
+	if x != nil {
+		return x.CarriesUdp
+	}
+	return false
+}
+
+func (x *Report) GetUdpFailedPorts() []*FailedPort {
+	if x != nil {
+		return x.UdpFailedPorts
+	}
+	return nil
+}
+
+func (x *Report) GetUdpUnsettled() []*Shares {
+	if x != nil {
+		return x.UdpUnsettled
 	}
 	return nil
 }
@@ -2252,6 +2335,7 @@ func (x *DrillReading) GetLifted() bool {
 type Calls struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Ports         []*PortCalls           `protobuf:"bytes,1,rep,name=ports,proto3" json:"ports,omitempty"`
+	UdpPorts      []*PortCalls           `protobuf:"bytes,2,rep,name=udp_ports,json=udpPorts,proto3" json:"udp_ports,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2289,6 +2373,13 @@ func (*Calls) Descriptor() ([]byte, []int) {
 func (x *Calls) GetPorts() []*PortCalls {
 	if x != nil {
 		return x.Ports
+	}
+	return nil
+}
+
+func (x *Calls) GetUdpPorts() []*PortCalls {
+	if x != nil {
+		return x.UdpPorts
 	}
 	return nil
 }
@@ -2376,6 +2467,7 @@ func (x *PortCalls) GetLate() uint32 {
 type Uses struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Ports         []*PortUse             `protobuf:"bytes,1,rep,name=ports,proto3" json:"ports,omitempty"`
+	UdpPorts      []*PortUse             `protobuf:"bytes,2,rep,name=udp_ports,json=udpPorts,proto3" json:"udp_ports,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2413,6 +2505,13 @@ func (*Uses) Descriptor() ([]byte, []int) {
 func (x *Uses) GetPorts() []*PortUse {
 	if x != nil {
 		return x.Ports
+	}
+	return nil
+}
+
+func (x *Uses) GetUdpPorts() []*PortUse {
+	if x != nil {
+		return x.UdpPorts
 	}
 	return nil
 }
@@ -2711,7 +2810,7 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\fTableVersion\x12\x14\n" +
 	"\x05epoch\x18\x01 \x01(\x04R\x05epoch\x12\x16\n" +
 	"\x06feeder\x18\x02 \x01(\tR\x06feeder\x12\x1a\n" +
-	"\bsequence\x18\x03 \x01(\x04R\bsequence\"\xf2\x04\n" +
+	"\bsequence\x18\x03 \x01(\x04R\bsequence\"\xed\x05\n" +
 	"\x05Table\x12=\n" +
 	"\aversion\x18\x01 \x01(\v2#.causeway.routefeed.v1.TableVersionR\aversion\x12\x12\n" +
 	"\x04self\x18\x02 \x01(\tR\x04self\x12\x1e\n" +
@@ -2727,10 +2826,14 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\rpolicy_age_ms\x18\n" +
 	" \x01(\x04R\vpolicyAgeMs\x12>\n" +
 	"\n" +
-	"pod_routes\x18\v \x03(\v2\x1f.causeway.routefeed.v1.PodRouteR\tpodRoutes\x1a:\n" +
+	"pod_routes\x18\v \x03(\v2\x1f.causeway.routefeed.v1.PodRouteR\tpodRoutes\x12;\n" +
+	"\n" +
+	"udp_routes\x18\f \x03(\v2\x1c.causeway.routefeed.v1.RouteR\tudpRoutes\x12<\n" +
+	"\n" +
+	"udp_served\x18\r \x03(\v2\x1d.causeway.routefeed.v1.ServedR\tudpServed\x1a:\n" +
 	"\fBundlesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\fR\x05value:\x028\x01\"\xa3\a\n" +
+	"\x05value\x18\x02 \x01(\fR\x05value:\x028\x01\"\xc2\t\n" +
 	"\x05Delta\x127\n" +
 	"\x04base\x18\x01 \x01(\v2#.causeway.routefeed.v1.TableVersionR\x04base\x12=\n" +
 	"\aversion\x18\x02 \x01(\v2#.causeway.routefeed.v1.TableVersionR\aversion\x121\n" +
@@ -2748,14 +2851,21 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\rpolicy_age_ms\x18\r \x01(\x04R\vpolicyAgeMs\x12>\n" +
 	"\n" +
 	"pod_routes\x18\x0e \x03(\v2\x1f.causeway.routefeed.v1.PodRouteR\tpodRoutes\x12L\n" +
-	"\x12removed_pod_routes\x18\x0f \x03(\v2\x1e.causeway.routefeed.v1.PodPortR\x10removedPodRoutes\x1a:\n" +
+	"\x12removed_pod_routes\x18\x0f \x03(\v2\x1e.causeway.routefeed.v1.PodPortR\x10removedPodRoutes\x12;\n" +
+	"\n" +
+	"udp_routes\x18\x10 \x03(\v2\x1c.causeway.routefeed.v1.RouteR\tudpRoutes\x12P\n" +
+	"\x12removed_udp_routes\x18\x11 \x03(\v2\".causeway.routefeed.v1.ServicePortR\x10removedUdpRoutes\x12<\n" +
+	"\n" +
+	"udp_served\x18\x12 \x03(\v2\x1d.causeway.routefeed.v1.ServedR\tudpServed\x12P\n" +
+	"\x12removed_udp_served\x18\x13 \x03(\v2\".causeway.routefeed.v1.ServicePortR\x10removedUdpServed\x1a:\n" +
 	"\fBundlesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\fR\x05value:\x028\x01\"S\n" +
+	"\x05value\x18\x02 \x01(\fR\x05value:\x028\x01\"e\n" +
 	"\vServicePort\x12\x1c\n" +
 	"\tnamespace\x18\x01 \x01(\tR\tnamespace\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
-	"\x04port\x18\x03 \x01(\rR\x04port\"F\n" +
+	"\x04port\x18\x03 \x01(\rR\x04port\x12\x10\n" +
+	"\x03udp\x18\x04 \x01(\bR\x03udp\"F\n" +
 	"\x0eGatewayAddress\x12\x1a\n" +
 	"\binstance\x18\x01 \x01(\tR\binstance\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\"\xd2\x01\n" +
@@ -2827,7 +2937,7 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\baffinity\x18\a \x01(\bR\baffinity\x1a7\n" +
 	"\tPodsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xdc\x06\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x8e\b\n" +
 	"\x06Report\x12\x1a\n" +
 	"\binstance\x18\x01 \x01(\tR\binstance\x12\x1c\n" +
 	"\tadvertise\x18\x02 \x01(\tR\tadvertise\x12\x14\n" +
@@ -2846,7 +2956,11 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\vroutes_pods\x18\x0e \x01(\bR\n" +
 	"routesPods\x12B\n" +
 	"\tobstacles\x18\x0f \x03(\v2$.causeway.routefeed.v1.FaultObstacleR\tobstacles\x12:\n" +
-	"\x06faults\x18\x10 \x03(\v2\".causeway.routefeed.v1.FaultStatusR\x06faults\x1a>\n" +
+	"\x06faults\x18\x10 \x03(\v2\".causeway.routefeed.v1.FaultStatusR\x06faults\x12\x1f\n" +
+	"\vcarries_udp\x18\x11 \x01(\bR\n" +
+	"carriesUdp\x12K\n" +
+	"\x10udp_failed_ports\x18\x12 \x03(\v2!.causeway.routefeed.v1.FailedPortR\x0eudpFailedPorts\x12B\n" +
+	"\rudp_unsettled\x18\x13 \x03(\v2\x1d.causeway.routefeed.v1.SharesR\fudpUnsettled\x1a>\n" +
 	"\x10TrustErrorsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"9\n" +
@@ -2889,18 +3003,20 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\x06before\x18\x11 \x03(\rR\x06before\x12\x16\n" +
 	"\x06during\x18\x12 \x03(\rR\x06during\x12\x1a\n" +
 	"\binjected\x18\x13 \x01(\bR\binjected\x12\x16\n" +
-	"\x06lifted\x18\x14 \x01(\bR\x06lifted\"?\n" +
+	"\x06lifted\x18\x14 \x01(\bR\x06lifted\"~\n" +
 	"\x05Calls\x126\n" +
-	"\x05ports\x18\x01 \x03(\v2 .causeway.routefeed.v1.PortCallsR\x05ports\"\xaa\x01\n" +
+	"\x05ports\x18\x01 \x03(\v2 .causeway.routefeed.v1.PortCallsR\x05ports\x12=\n" +
+	"\tudp_ports\x18\x02 \x03(\v2 .causeway.routefeed.v1.PortCallsR\budpPorts\"\xaa\x01\n" +
 	"\tPortCalls\x126\n" +
 	"\x04port\x18\x01 \x01(\v2\".causeway.routefeed.v1.ServicePortR\x04port\x12\x1a\n" +
 	"\boutcomes\x18\x02 \x01(\rR\boutcomes\x12\x16\n" +
 	"\x06failed\x18\x03 \x01(\rR\x06failed\x12\x1d\n" +
 	"\n" +
 	"slowest_us\x18\x04 \x01(\x04R\tslowestUs\x12\x12\n" +
-	"\x04late\x18\x05 \x01(\rR\x04late\"<\n" +
+	"\x04late\x18\x05 \x01(\rR\x04late\"y\n" +
 	"\x04Uses\x124\n" +
-	"\x05ports\x18\x01 \x03(\v2\x1e.causeway.routefeed.v1.PortUseR\x05ports\"\x8c\x01\n" +
+	"\x05ports\x18\x01 \x03(\v2\x1e.causeway.routefeed.v1.PortUseR\x05ports\x12;\n" +
+	"\tudp_ports\x18\x02 \x03(\v2\x1e.causeway.routefeed.v1.PortUseR\budpPorts\"\x8c\x01\n" +
 	"\aPortUse\x126\n" +
 	"\x04port\x18\x01 \x01(\v2\".causeway.routefeed.v1.ServicePortR\x04port\x12\x1b\n" +
 	"\tin_flight\x18\x02 \x01(\rR\binFlight\x12\x14\n" +
@@ -2995,56 +3111,66 @@ var file_feedpb_feed_proto_depIdxs = []int32{
 	13, // 11: causeway.routefeed.v1.Table.operators:type_name -> causeway.routefeed.v1.Operator
 	11, // 12: causeway.routefeed.v1.Table.place:type_name -> causeway.routefeed.v1.Place
 	15, // 13: causeway.routefeed.v1.Table.pod_routes:type_name -> causeway.routefeed.v1.PodRoute
-	5,  // 14: causeway.routefeed.v1.Delta.base:type_name -> causeway.routefeed.v1.TableVersion
-	5,  // 15: causeway.routefeed.v1.Delta.version:type_name -> causeway.routefeed.v1.TableVersion
-	10, // 16: causeway.routefeed.v1.Delta.peers:type_name -> causeway.routefeed.v1.Peer
-	14, // 17: causeway.routefeed.v1.Delta.routes:type_name -> causeway.routefeed.v1.Route
-	8,  // 18: causeway.routefeed.v1.Delta.removed_routes:type_name -> causeway.routefeed.v1.ServicePort
-	20, // 19: causeway.routefeed.v1.Delta.served:type_name -> causeway.routefeed.v1.Served
-	8,  // 20: causeway.routefeed.v1.Delta.removed_served:type_name -> causeway.routefeed.v1.ServicePort
-	33, // 21: causeway.routefeed.v1.Delta.bundles:type_name -> causeway.routefeed.v1.Delta.BundlesEntry
-	13, // 22: causeway.routefeed.v1.Delta.operators:type_name -> causeway.routefeed.v1.Operator
-	11, // 23: causeway.routefeed.v1.Delta.place:type_name -> causeway.routefeed.v1.Place
-	15, // 24: causeway.routefeed.v1.Delta.pod_routes:type_name -> causeway.routefeed.v1.PodRoute
-	17, // 25: causeway.routefeed.v1.Delta.removed_pod_routes:type_name -> causeway.routefeed.v1.PodPort
-	9,  // 26: causeway.routefeed.v1.Peer.gateways:type_name -> causeway.routefeed.v1.GatewayAddress
-	11, // 27: causeway.routefeed.v1.Peer.place:type_name -> causeway.routefeed.v1.Place
-	8,  // 28: causeway.routefeed.v1.Route.port:type_name -> causeway.routefeed.v1.ServicePort
-	18, // 29: causeway.routefeed.v1.Route.tiers:type_name -> causeway.routefeed.v1.Tier
-	12, // 30: causeway.routefeed.v1.Route.residencies:type_name -> causeway.routefeed.v1.Residency
-	16, // 31: causeway.routefeed.v1.PodRoute.pod:type_name -> causeway.routefeed.v1.PodID
-	14, // 32: causeway.routefeed.v1.PodRoute.route:type_name -> causeway.routefeed.v1.Route
-	8,  // 33: causeway.routefeed.v1.PodPort.port:type_name -> causeway.routefeed.v1.ServicePort
-	16, // 34: causeway.routefeed.v1.PodPort.pod:type_name -> causeway.routefeed.v1.PodID
-	19, // 35: causeway.routefeed.v1.Tier.targets:type_name -> causeway.routefeed.v1.Target
-	8,  // 36: causeway.routefeed.v1.Served.port:type_name -> causeway.routefeed.v1.ServicePort
-	12, // 37: causeway.routefeed.v1.Served.residencies:type_name -> causeway.routefeed.v1.Residency
-	34, // 38: causeway.routefeed.v1.Served.pods:type_name -> causeway.routefeed.v1.Served.PodsEntry
-	5,  // 39: causeway.routefeed.v1.Report.applied:type_name -> causeway.routefeed.v1.TableVersion
-	30, // 40: causeway.routefeed.v1.Report.paths:type_name -> causeway.routefeed.v1.Path
-	31, // 41: causeway.routefeed.v1.Report.failed_ports:type_name -> causeway.routefeed.v1.FailedPort
-	35, // 42: causeway.routefeed.v1.Report.trust_errors:type_name -> causeway.routefeed.v1.Report.TrustErrorsEntry
-	28, // 43: causeway.routefeed.v1.Report.uses:type_name -> causeway.routefeed.v1.Uses
-	26, // 44: causeway.routefeed.v1.Report.calls:type_name -> causeway.routefeed.v1.Calls
-	25, // 45: causeway.routefeed.v1.Report.drills:type_name -> causeway.routefeed.v1.DrillReading
-	24, // 46: causeway.routefeed.v1.Report.unsettled:type_name -> causeway.routefeed.v1.Shares
-	22, // 47: causeway.routefeed.v1.Report.obstacles:type_name -> causeway.routefeed.v1.FaultObstacle
-	23, // 48: causeway.routefeed.v1.Report.faults:type_name -> causeway.routefeed.v1.FaultStatus
-	8,  // 49: causeway.routefeed.v1.Shares.port:type_name -> causeway.routefeed.v1.ServicePort
-	36, // 50: causeway.routefeed.v1.Shares.clusters:type_name -> causeway.routefeed.v1.Shares.ClustersEntry
-	8,  // 51: causeway.routefeed.v1.DrillReading.port:type_name -> causeway.routefeed.v1.ServicePort
-	27, // 52: causeway.routefeed.v1.Calls.ports:type_name -> causeway.routefeed.v1.PortCalls
-	8,  // 53: causeway.routefeed.v1.PortCalls.port:type_name -> causeway.routefeed.v1.ServicePort
-	29, // 54: causeway.routefeed.v1.Uses.ports:type_name -> causeway.routefeed.v1.PortUse
-	8,  // 55: causeway.routefeed.v1.PortUse.port:type_name -> causeway.routefeed.v1.ServicePort
-	8,  // 56: causeway.routefeed.v1.FailedPort.port:type_name -> causeway.routefeed.v1.ServicePort
-	0,  // 57: causeway.routefeed.v1.RouteFeed.Feed:input_type -> causeway.routefeed.v1.GatewayMessage
-	1,  // 58: causeway.routefeed.v1.RouteFeed.Feed:output_type -> causeway.routefeed.v1.OperatorMessage
-	58, // [58:59] is the sub-list for method output_type
-	57, // [57:58] is the sub-list for method input_type
-	57, // [57:57] is the sub-list for extension type_name
-	57, // [57:57] is the sub-list for extension extendee
-	0,  // [0:57] is the sub-list for field type_name
+	14, // 14: causeway.routefeed.v1.Table.udp_routes:type_name -> causeway.routefeed.v1.Route
+	20, // 15: causeway.routefeed.v1.Table.udp_served:type_name -> causeway.routefeed.v1.Served
+	5,  // 16: causeway.routefeed.v1.Delta.base:type_name -> causeway.routefeed.v1.TableVersion
+	5,  // 17: causeway.routefeed.v1.Delta.version:type_name -> causeway.routefeed.v1.TableVersion
+	10, // 18: causeway.routefeed.v1.Delta.peers:type_name -> causeway.routefeed.v1.Peer
+	14, // 19: causeway.routefeed.v1.Delta.routes:type_name -> causeway.routefeed.v1.Route
+	8,  // 20: causeway.routefeed.v1.Delta.removed_routes:type_name -> causeway.routefeed.v1.ServicePort
+	20, // 21: causeway.routefeed.v1.Delta.served:type_name -> causeway.routefeed.v1.Served
+	8,  // 22: causeway.routefeed.v1.Delta.removed_served:type_name -> causeway.routefeed.v1.ServicePort
+	33, // 23: causeway.routefeed.v1.Delta.bundles:type_name -> causeway.routefeed.v1.Delta.BundlesEntry
+	13, // 24: causeway.routefeed.v1.Delta.operators:type_name -> causeway.routefeed.v1.Operator
+	11, // 25: causeway.routefeed.v1.Delta.place:type_name -> causeway.routefeed.v1.Place
+	15, // 26: causeway.routefeed.v1.Delta.pod_routes:type_name -> causeway.routefeed.v1.PodRoute
+	17, // 27: causeway.routefeed.v1.Delta.removed_pod_routes:type_name -> causeway.routefeed.v1.PodPort
+	14, // 28: causeway.routefeed.v1.Delta.udp_routes:type_name -> causeway.routefeed.v1.Route
+	8,  // 29: causeway.routefeed.v1.Delta.removed_udp_routes:type_name -> causeway.routefeed.v1.ServicePort
+	20, // 30: causeway.routefeed.v1.Delta.udp_served:type_name -> causeway.routefeed.v1.Served
+	8,  // 31: causeway.routefeed.v1.Delta.removed_udp_served:type_name -> causeway.routefeed.v1.ServicePort
+	9,  // 32: causeway.routefeed.v1.Peer.gateways:type_name -> causeway.routefeed.v1.GatewayAddress
+	11, // 33: causeway.routefeed.v1.Peer.place:type_name -> causeway.routefeed.v1.Place
+	8,  // 34: causeway.routefeed.v1.Route.port:type_name -> causeway.routefeed.v1.ServicePort
+	18, // 35: causeway.routefeed.v1.Route.tiers:type_name -> causeway.routefeed.v1.Tier
+	12, // 36: causeway.routefeed.v1.Route.residencies:type_name -> causeway.routefeed.v1.Residency
+	16, // 37: causeway.routefeed.v1.PodRoute.pod:type_name -> causeway.routefeed.v1.PodID
+	14, // 38: causeway.routefeed.v1.PodRoute.route:type_name -> causeway.routefeed.v1.Route
+	8,  // 39: causeway.routefeed.v1.PodPort.port:type_name -> causeway.routefeed.v1.ServicePort
+	16, // 40: causeway.routefeed.v1.PodPort.pod:type_name -> causeway.routefeed.v1.PodID
+	19, // 41: causeway.routefeed.v1.Tier.targets:type_name -> causeway.routefeed.v1.Target
+	8,  // 42: causeway.routefeed.v1.Served.port:type_name -> causeway.routefeed.v1.ServicePort
+	12, // 43: causeway.routefeed.v1.Served.residencies:type_name -> causeway.routefeed.v1.Residency
+	34, // 44: causeway.routefeed.v1.Served.pods:type_name -> causeway.routefeed.v1.Served.PodsEntry
+	5,  // 45: causeway.routefeed.v1.Report.applied:type_name -> causeway.routefeed.v1.TableVersion
+	30, // 46: causeway.routefeed.v1.Report.paths:type_name -> causeway.routefeed.v1.Path
+	31, // 47: causeway.routefeed.v1.Report.failed_ports:type_name -> causeway.routefeed.v1.FailedPort
+	35, // 48: causeway.routefeed.v1.Report.trust_errors:type_name -> causeway.routefeed.v1.Report.TrustErrorsEntry
+	28, // 49: causeway.routefeed.v1.Report.uses:type_name -> causeway.routefeed.v1.Uses
+	26, // 50: causeway.routefeed.v1.Report.calls:type_name -> causeway.routefeed.v1.Calls
+	25, // 51: causeway.routefeed.v1.Report.drills:type_name -> causeway.routefeed.v1.DrillReading
+	24, // 52: causeway.routefeed.v1.Report.unsettled:type_name -> causeway.routefeed.v1.Shares
+	22, // 53: causeway.routefeed.v1.Report.obstacles:type_name -> causeway.routefeed.v1.FaultObstacle
+	23, // 54: causeway.routefeed.v1.Report.faults:type_name -> causeway.routefeed.v1.FaultStatus
+	31, // 55: causeway.routefeed.v1.Report.udp_failed_ports:type_name -> causeway.routefeed.v1.FailedPort
+	24, // 56: causeway.routefeed.v1.Report.udp_unsettled:type_name -> causeway.routefeed.v1.Shares
+	8,  // 57: causeway.routefeed.v1.Shares.port:type_name -> causeway.routefeed.v1.ServicePort
+	36, // 58: causeway.routefeed.v1.Shares.clusters:type_name -> causeway.routefeed.v1.Shares.ClustersEntry
+	8,  // 59: causeway.routefeed.v1.DrillReading.port:type_name -> causeway.routefeed.v1.ServicePort
+	27, // 60: causeway.routefeed.v1.Calls.ports:type_name -> causeway.routefeed.v1.PortCalls
+	27, // 61: causeway.routefeed.v1.Calls.udp_ports:type_name -> causeway.routefeed.v1.PortCalls
+	8,  // 62: causeway.routefeed.v1.PortCalls.port:type_name -> causeway.routefeed.v1.ServicePort
+	29, // 63: causeway.routefeed.v1.Uses.ports:type_name -> causeway.routefeed.v1.PortUse
+	29, // 64: causeway.routefeed.v1.Uses.udp_ports:type_name -> causeway.routefeed.v1.PortUse
+	8,  // 65: causeway.routefeed.v1.PortUse.port:type_name -> causeway.routefeed.v1.ServicePort
+	8,  // 66: causeway.routefeed.v1.FailedPort.port:type_name -> causeway.routefeed.v1.ServicePort
+	0,  // 67: causeway.routefeed.v1.RouteFeed.Feed:input_type -> causeway.routefeed.v1.GatewayMessage
+	1,  // 68: causeway.routefeed.v1.RouteFeed.Feed:output_type -> causeway.routefeed.v1.OperatorMessage
+	68, // [68:69] is the sub-list for method output_type
+	67, // [67:68] is the sub-list for method input_type
+	67, // [67:67] is the sub-list for extension type_name
+	67, // [67:67] is the sub-list for extension extendee
+	0,  // [0:67] is the sub-list for field type_name
 }
 
 func init() { file_feedpb_feed_proto_init() }
