@@ -96,7 +96,7 @@ func (a *author) changes(health map[federation.ServicePort]federation.Health, me
 }
 
 // choose keeps n service ports: those that we speak of already, since one that is left out now
-// would look like a withdrawn one; then the first by name.
+// would look like a withdrawn one; then TCP ports before UDP ports, the first by name.
 func (a *author) choose(health map[federation.ServicePort]federation.Health, n int) (told map[federation.ServicePort]federation.Health, untold []federation.ServicePort) {
 	isNew := func(p federation.ServicePort) int {
 		if s, said := a.said[p]; said && !s.Withdrawn {
@@ -105,7 +105,7 @@ func (a *author) choose(health map[federation.ServicePort]federation.Health, n i
 		return 1
 	}
 	ports := slices.SortedFunc(maps.Keys(health), func(p, q federation.ServicePort) int {
-		return cmp.Or(isNew(p)-isNew(q), p.Compare(q))
+		return cmp.Or(isNew(p)-isNew(q), cmp.Compare(p.Protocol, q.Protocol), p.Compare(q))
 	})
 	told = make(map[federation.ServicePort]federation.Health, n)
 	for _, p := range ports[:n] {

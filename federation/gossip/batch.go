@@ -47,7 +47,9 @@ func (b batch) each() iter.Seq[item] {
 		c := cursor{reader{data: b.Packed.Data}}
 		var space, service int64
 		for range b.Packed.N {
-			if !yield(c.item(b.Packed.Names, &space, &service)) {
+			i := c.item(b.Packed.Names, &space, &service)
+			i.Port = portFromWire(i.Port)
+			if !yield(i) {
 				return
 			}
 		}
@@ -75,6 +77,7 @@ type item struct {
 // Namespace and service are told as the distance from the previous item's. A withdrawn
 // item ends after its port. Flags and head bits that a reader does not know refuse the
 // batch: it could not tell what it leaves out. A later version says more in a new frame.
+// The service of a UDP port has udpSuffix after its name.
 const (
 	flagSnapshot = 1
 
@@ -102,7 +105,7 @@ func (n *namer) number(s string) int {
 	return i
 }
 
-// payload encodes the batch; its items must be sorted by port.
+// payload encodes the batch; its items must be in the order of sortItems.
 func (b batch) payload() []byte {
 	names := namer{index: map[string]int{}}
 	var items []byte
@@ -133,7 +136,7 @@ func (i item) append(b []byte, names *namer, space, service *int) []byte {
 	for _, part := range []struct {
 		last *int
 		name string
-	}{{space, i.Port.Service.Namespace}, {service, i.Port.Service.Name}} {
+	}{{space, i.Port.Service.Namespace}, {service, portToWire(i.Port).Service.Name}} {
 		n := names.number(part.name)
 		b = binary.AppendVarint(b, int64(n-*part.last))
 		*part.last = n
@@ -254,6 +257,7 @@ func (c *cursor) name(names []string, i int64) string {
 	return names[i]
 }
 
+// item reads one item, with its port as portToWire gives it.
 func (c *cursor) item(names []string, space, service *int64) item {
 	head := c.u8()
 	*space += c.sv()
@@ -306,5 +310,5 @@ func (c *cursor) health(head byte, names []string) federation.Health {
 
 // sortItems puts items in the order in which they travel.
 func sortItems(items []item) {
-	slices.SortFunc(items, func(a, b item) int { return a.Port.Compare(b.Port) })
+	slices.SortFunc(items, func(a, b item) int { return portToWire(a.Port).Compare(portToWire(b.Port)) })
 }
