@@ -118,6 +118,7 @@ type Engine struct {
 	follow    *followPart // while not leading, and after it until the seat has taken its book
 	gateways  map[string]*gateway
 	local     map[federation.ServiceName]map[uint16]PortEndpoints
+	localUDP  map[federation.ServiceName]map[uint16]PortEndpoints
 	offered   *offer // the last one; nil after a change of local
 	egress    map[federation.ServicePort]EgressPort
 	podEgress map[routing.PodPort]uint16
@@ -157,6 +158,7 @@ func New(cfg Config, deps Deps) *Engine {
 		dirty:    make(chan struct{}, 1),
 		gateways: map[string]*gateway{},
 		local:    map[federation.ServiceName]map[uint16]PortEndpoints{},
+		localUDP: map[federation.ServiceName]map[uint16]PortEndpoints{},
 		verdicts: map[federation.ClusterName]liveness.Held{}, drainClock: drainClock{},
 		subs: map[chan struct{}]struct{}{},
 	}
@@ -282,7 +284,7 @@ func (e *Engine) SetAPIServer(answers bool) {
 	}
 }
 
-// SetEndpoints replaces the endpoints of one local service, by service port.
+// SetEndpoints replaces the endpoints of one local service's TCP ports, by port number.
 func (e *Engine) SetEndpoints(svc federation.ServiceName, ports map[uint16]PortEndpoints) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -299,6 +301,7 @@ func (e *Engine) RemoveEndpoints(svc federation.ServiceName) {
 	defer e.mu.Unlock()
 	if _, held := e.local[svc]; held { // most services of a cluster are not exported
 		delete(e.local, svc)
+		delete(e.localUDP, svc)
 		e.offered = nil
 		e.touch()
 	}

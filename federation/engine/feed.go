@@ -79,7 +79,7 @@ func sameReport(a, b routing.GatewayReport) bool {
 		return p.Address == q.Address && p.State == q.State && p.Refused == q.Refused && p.Hung == q.Hung &&
 			p.Unheard == q.Unheard && p.Draining == q.Draining
 	}
-	return a.Advertise == b.Advertise && a.Local == b.Local && a.Draining == b.Draining &&
+	return a.Advertise == b.Advertise && a.Local == b.Local && a.Draining == b.Draining && a.CarriesUDP == b.CarriesUDP &&
 		slices.EqualFunc(a.Paths, b.Paths, state) && maps.Equal(a.FailedPorts, b.FailedPorts) &&
 		maps.Equal(a.TrustErrors, b.TrustErrors)
 }

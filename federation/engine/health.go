@@ -77,8 +77,13 @@ func share(n, all, step uint64) federation.Measure {
 func (e *Engine) health(now time.Duration) map[federation.ServicePort]federation.Health {
 	uses, counted := e.uses(now)
 	out := map[federation.ServicePort]federation.Health{}
+	noUDP := e.gatewaysLackUDP(now)
 	for port := range e.offer().ports {
-		out[port] = e.local[port.Service][port.Port].health(uses[port], counted)
+		endpoints := e.endpoints(port)
+		if noUDP && port.Protocol == federation.UDP {
+			endpoints = PortEndpoints{Total: endpoints.Total} // none can be reached, so none is ready
+		}
+		out[port] = endpoints.health(uses[port], counted)
 	}
 	return out
 }

@@ -35,23 +35,21 @@ func (e *Engine) offer() *offer {
 	for _, all := range exports {
 		for _, x := range all {
 			if x.Cluster == self {
-				e.offered.add(x, federation.HasAffinity(all), e.local)
+				_, looked := e.local[x.Service]
+				e.offered.complete = e.offered.complete && looked
+				e.offered.add(x, federation.HasAffinity(all), e.endpoints)
 			}
 		}
 	}
 	return e.offered
 }
 
-func (o *offer) add(x federation.Export, affinity bool, local map[federation.ServiceName]map[uint16]PortEndpoints) {
-	endpoints, looked := local[x.Service]
-	o.complete = o.complete && looked
-	for _, p := range x.Ports {
-		if p.Protocol == federation.TCP {
-			port := federation.ServicePort{Service: x.Service, Port: p.Port}
-			served := endpoints[p.Port].served(port, o.gateways)
-			served.Affinity = affinity
-			o.ports[port] = served
-		}
+func (o *offer) add(x federation.Export, affinity bool, endpoints func(federation.ServicePort) PortEndpoints) {
+	for p := range x.CarriedPorts() {
+		port := p.Of(x.Service)
+		served := endpoints(port).served(port, o.gateways)
+		served.Affinity = affinity
+		o.ports[port] = served
 	}
 }
 
