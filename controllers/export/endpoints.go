@@ -1,6 +1,7 @@
 package export
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -51,6 +52,7 @@ func (c *Controller) endpoints(ctx context.Context, name federation.ServiceName,
 		}
 	}
 	out.unsupported.add(api.ReasonUnreachableEndpoints, portless(service, out.pods)...)
+	c.udpEndpoints(name, service, usable, one, awaited)
 	ports := collect(service, usable)
 	exported, _ := splitPorts(service)
 	for _, port := range exported {
@@ -64,13 +66,18 @@ func (c *Controller) endpoints(ctx context.Context, name federation.ServiceName,
 	return out, nil
 }
 
-// collect counts endpoints by service port. A slice speaks of ports by the name
-// that they have in the Service; its numbers are the containers'.
+// collect counts endpoints by TCP service port.
 func collect(service *corev1.Service, list []discoveryv1.EndpointSlice) map[uint16]engine.PortEndpoints {
+	return collectProtocol(service, list, corev1.ProtocolTCP)
+}
+
+// collectProtocol counts endpoints by service port of one protocol. A slice speaks of ports by the
+// name that they have in the Service; its numbers are the containers'.
+func collectProtocol(service *corev1.Service, list []discoveryv1.EndpointSlice, protocol corev1.Protocol) map[uint16]engine.PortEndpoints {
 	byName := map[string]uint16{}
 	out := map[uint16]engine.PortEndpoints{}
 	for _, p := range service.Spec.Ports {
-		if p.Protocol == corev1.ProtocolTCP || p.Protocol == "" {
+		if cmp.Or(p.Protocol, corev1.ProtocolTCP) == protocol {
 			byName[p.Name] = uint16(p.Port)
 			out[uint16(p.Port)] = engine.PortEndpoints{Ready: []string{}}
 		}
@@ -79,7 +86,7 @@ func collect(service *corev1.Service, list []discoveryv1.EndpointSlice) map[uint
 	seen := map[uint16]map[string]endpoint{} // by address: slices that move endpoints repeat them
 	for i := range list {
 		for _, p := range list[i].Ports {
-			number, ok := servicePort(byName, p)
+			number, ok := servicePort(byName, p, protocol)
 			if !ok {
 				continue
 			}
@@ -152,8 +159,8 @@ func count(addresses map[string]endpoint) engine.PortEndpoints {
 	return out
 }
 
-func servicePort(byName map[string]uint16, p discoveryv1.EndpointPort) (uint16, bool) {
-	if p.Port == nil || (p.Protocol != nil && *p.Protocol != corev1.ProtocolTCP) {
+func servicePort(byName map[string]uint16, p discoveryv1.EndpointPort, protocol corev1.Protocol) (uint16, bool) {
+	if p.Port == nil || ptr.Deref(p.Protocol, corev1.ProtocolTCP) != protocol {
 		return 0, false
 	}
 	name := ""

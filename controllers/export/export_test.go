@@ -225,24 +225,25 @@ func TestPodsThatNoSliceListsYetAreWantedToo(t *testing.T) {
 	}
 }
 
-func TestUDPPortIsPublishedApartAndNamedAsNotCarried(t *testing.T) {
+func TestUDPPortIsPublishedApartAndCarried(t *testing.T) {
 	r := newRig(t, newFake())
 	r.serve(ports(tcp("http", 80), udp("dns", 53)))
 	r.export()
-	r.want(api.ConditionProtocolsSupported, metav1.ConditionFalse, api.ReasonUnsupportedProtocol, "53", "dns", "UDP")
+	r.want(api.ConditionProtocolsSupported, metav1.ConditionTrue, api.ReasonTCPAndUDP)
 	r.want(ready, metav1.ConditionTrue, string(mcs.ServiceExportReasonExported))
 	if x := r.published(); x == nil || len(x.Ports) != 1 || x.Ports[0].Port != 80 || len(x.OtherPorts) != 1 || x.OtherPorts[0].Port != 53 {
 		t.Errorf("published %+v", x)
 	}
 }
 
-func TestServiceWithoutTCPPortsIsPublishedAndNotReady(t *testing.T) {
+func TestServiceWithOnlySCTPPortsIsPublishedAndNotReady(t *testing.T) {
 	r := newRig(t, newFake())
 	r.serve(ports(tcp("http", 80)))
 	r.export()
 	r.reconcile()
-	r.serve(ports(udp("dns", 53)))
-	r.want(ready, metav1.ConditionFalse, api.ReasonUnsupportedProtocol, "no TCP port")
+	r.serve(ports(sctp("diameter", 3868)))
+	r.want(ready, metav1.ConditionFalse, api.ReasonUnsupportedProtocol, "no port that gateways carry")
+	r.want(api.ConditionProtocolsSupported, metav1.ConditionFalse, api.ReasonUnsupportedProtocol, "3868/SCTP", "diameter")
 	if x := r.published(); x == nil || len(x.Ports) != 0 || len(x.OtherPorts) != 1 {
 		t.Errorf("published %+v", x)
 	}

@@ -7,7 +7,6 @@ import (
 	"maps"
 	"reflect"
 	"slices"
-	"strconv"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
@@ -19,6 +18,7 @@ import (
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/condition"
 	"github.com/causeway-mesh/causeway/controllers/finalizer"
+	"github.com/causeway-mesh/causeway/controllers/internal/uncarried"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/engine"
 )
@@ -43,16 +43,12 @@ func (c *Controller) publish(ctx context.Context, name federation.ServiceName, e
 	if export.Annotations[api.AnnotationHTTP] == api.HTTPPassthrough {
 		ports = unread(ports)
 	}
-	if len(others) > 0 {
-		condition.False(list, api.ConditionProtocolsSupported, api.ReasonUnsupportedProtocol, "gateways carry TCP; listed in imports but not carried: "+portText(others), generation)
-	} else {
-		condition.True(list, api.ConditionProtocolsSupported, api.ReasonTCPOnly, "every port is carried", generation)
-	}
+	view := c.engine.View()
+	carried := len(ports) + tellProtocols(view, export, others, headless(service))
 	stated := properties(export, service, &behind.unsupported)
 	tellSupport(export, behind.unsupported)
 	condition.True(list, valid, string(mcs.ServiceExportReasonValid), "the Service can be exported", generation)
 
-	view := c.engine.View()
 	if !view.Configured || view.Self == "" {
 		condition.False(list, ready, pending, "waits for a MeshFederation of this cluster to be in force", generation)
 		return ctrl.Result{}
@@ -80,8 +76,8 @@ func (c *Controller) publish(ctx context.Context, name federation.ServiceName, e
 	} else if untold := untold(view, name); len(untold) > 0 {
 		condition.False(list, ready, api.ReasonTooManyPorts, "published, but this cluster exports more service ports than it can tell the others of. They "+
 			"send clients here whether endpoints are ready or not, for port "+strings.Join(untold, ", ")+": export fewer", generation)
-	} else if len(ports) == 0 && (!want.Headless || !view.FlatPodNetwork) {
-		condition.False(list, ready, api.ReasonUnsupportedProtocol, "published, but the Service has no TCP port, and gateways carry only the TCP ports that a Service lists: add them", generation)
+	} else if carried == 0 && (!want.Headless || !view.FlatPodNetwork) {
+		condition.False(list, ready, api.ReasonUnsupportedProtocol, "published, but the Service lists no port that gateways carry: add a TCP port, or see the condition ProtocolsSupported", generation)
 	} else {
 		condition.True(list, ready, string(mcs.ServiceExportReasonExported), "published to the federation", generation)
 	}
@@ -89,11 +85,26 @@ func (c *Controller) publish(ctx context.Context, name federation.ServiceName, e
 	return ctrl.Result{}
 }
 
+// tellProtocols writes the condition ProtocolsSupported, and counts the carried ones of the ports that are not TCP.
+func tellProtocols(view *engine.View, export *mcs.ServiceExport, others []federation.ExportedPort, headless bool) (carried int) {
+	list, generation := &export.Status.Conditions, export.Generation
+	count, message := uncarried.Ports(view, others, headless)
+	switch {
+	case count > 0:
+		condition.False(list, api.ConditionProtocolsSupported, api.ReasonUnsupportedProtocol, "listed in imports but "+message, generation)
+	case len(others) > 0:
+		condition.True(list, api.ConditionProtocolsSupported, api.ReasonTCPAndUDP, "every port is carried", generation)
+	default:
+		condition.True(list, api.ConditionProtocolsSupported, api.ReasonTCPOnly, "every port is carried", generation)
+	}
+	return len(others) - count
+}
+
 // untold are the ports of a service whose health other clusters are not told.
 func untold(view *engine.View, name federation.ServiceName) (ports []string) {
 	for _, p := range view.Untold {
 		if p.Service == name {
-			ports = append(ports, strconv.Itoa(int(p.Port)))
+			ports = append(ports, p.PortText())
 		}
 	}
 	return ports
@@ -142,7 +153,7 @@ func invalid(name federation.ServiceName, service *corev1.Service) (reason, mess
 	return "", ""
 }
 
-// splitPorts returns a Service's TCP ports, which gateways carry, and the others; both by number.
+// splitPorts returns a Service's TCP ports and the others; both by number.
 func splitPorts(service *corev1.Service) (tcp, others []federation.ExportedPort) {
 	var all []federation.ExportedPort
 	for _, p := range service.Spec.Ports {

@@ -143,7 +143,7 @@ func TestEventsAreForTroubleAndItsEnd(t *testing.T) {
 	for _, step := range []struct {
 		spec corev1.ServiceSpec
 		want string
-	}{{ports(tcp("http", 80), udp("dns", 53)), "Warning UnsupportedProtocol"}, {ports(tcp("http", 80)), "Normal TCPOnly"}} {
+	}{{ports(tcp("http", 80), sctp("diameter", 3868)), "Warning UnsupportedProtocol"}, {ports(tcp("http", 80)), "Normal TCPOnly"}} {
 		r.serve(step.spec)
 		r.reconcile()
 		if n := len(recorder.Events); n != 1 || !strings.HasPrefix(<-recorder.Events, step.want) {

@@ -31,16 +31,13 @@ type advice struct {
 // unchanged import would but count up the first. It returns when to look again; 0 is no matter.
 func (c *Controller) advise(view *engine.View, name federation.ServiceName, i *mcs.ServiceImport) (wait time.Duration) {
 	for _, p := range i.Spec.Ports {
-		if !isTCP(p) {
-			continue
-		}
-		port := federation.ServicePort{Service: name, Port: uint16(p.Port)} //nolint:gosec // the schema bounds it
+		port := federation.ExportedPort{Port: uint16(p.Port), Protocol: federation.Protocol(p.Protocol)}.Of(name) //nolint:gosec // the schema bounds it
 		text := view.Decisions[port].Advice()
 		tell, settles := c.settle(port, text)
 		wait = sooner(wait, settles)
 		if tell {
 			c.events.Eventf(i, nil, corev1.EventTypeNormal, "MoveAdvised", "Route",
-				"mode Advise: new connections to port %d would go to %s; nothing moves by itself", p.Port, text)
+				"mode Advise: new connections to port %s would go to %s; nothing moves by itself", port.PortText(), text)
 		}
 	}
 	return wait
@@ -52,11 +49,11 @@ func (c *Controller) settle(port federation.ServicePort, text string) (tell bool
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if text == "" {
-		delete(c.advised[port.Service], port.Port)
+		delete(c.advised[port.Service], port)
 		return false, 0
 	}
 	now := c.now()
-	a, known := c.advised[port.Service][port.Port]
+	a, known := c.advised[port.Service][port]
 	if a.told {
 		return false, 0
 	}
@@ -69,9 +66,9 @@ func (c *Controller) settle(port federation.ServicePort, text string) (tell bool
 	wait = min(adviceSettles-now.Sub(a.since), adviceWaits-now.Sub(a.began))
 	a.told = wait <= 0
 	if c.advised[port.Service] == nil {
-		c.advised[port.Service] = map[uint16]advice{}
+		c.advised[port.Service] = map[federation.ServicePort]advice{}
 	}
-	c.advised[port.Service][port.Port] = a
+	c.advised[port.Service][port] = a
 	return a.told, max(wait, 0)
 }
 

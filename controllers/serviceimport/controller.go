@@ -60,7 +60,7 @@ type Controller struct {
 	told   map[types.UID]bool
 	asked  map[types.UID]string // resource version at which another port was asked for
 	// advised are the ports whose traffic would move, were the mode not Advise.
-	advised map[federation.ServiceName]map[uint16]advice
+	advised map[federation.ServiceName]map[federation.ServicePort]advice
 
 	telling sync.Mutex // held while the engine is told: an older allotment must not overtake a newer one
 }
@@ -71,7 +71,7 @@ func NewController(c client.Client, recorder events.EventRecorder, e Engine, ele
 	return &Controller{
 		client: c, events: recorder, engine: e, elected: elected, now: time.Now,
 		madeFor: func(name string) client.ListOption { return client.MatchingLabels{api.LabelHeadlessImport: name} },
-		ports:   newAllotment(), told: map[types.UID]bool{}, asked: map[types.UID]string{}, advised: map[federation.ServiceName]map[uint16]advice{},
+		ports:   newAllotment(), told: map[types.UID]bool{}, asked: map[types.UID]string{}, advised: map[federation.ServiceName]map[federation.ServicePort]advice{},
 	}
 }
 
@@ -155,13 +155,15 @@ func (c *Controller) lead(ctx context.Context, req ctrl.Request, have *mcs.Servi
 // ensure is the pipeline for an import that should be there.
 func (c *Controller) ensure(ctx context.Context, view *engine.View, name federation.ServiceName, m merged, have *mcs.ServiceImport) (ctrl.Result, error) {
 	c.reconsider(name, have)
-	ports, err := c.ports.allot(owner{service: name}, m.egress())
-	exhausted := errors.Is(err, errExhausted)
+	tcp, tcpErr := c.ports.allot(owner{service: name}, m.egress(federation.TCP))
+	udp, udpErr := c.ports.allot(udpOwner(name), m.egress(federation.UDP))
+	ports, exhausted := allotted{tcp: tcp, udp: udp}, errors.Is(errors.Join(tcpErr, udpErr), errExhausted)
 	import1, err := c.writeImport(ctx, name, m, ports, have)
 	if err != nil || import1 == nil {
 		return ctrl.Result{}, err
 	}
 	c.ports.confirm(owner{service: name}) // only now: the annotation is written
+	c.ports.confirm(udpOwner(name))
 	c.tell()
 	if have == nil {
 		c.unadvise(name)
@@ -181,7 +183,7 @@ func (c *Controller) ensure(ctx context.Context, view *engine.View, name federat
 	}
 	before := import1.DeepCopy()
 	out.failed = failedPorts(view, name)
-	setStatus(import1, m, out)
+	setStatus(view, import1, m, out)
 	if err := condition.WriteQuietly(ctx, c.client, c.events, before, import1, before.Status.Conditions, import1.Status.Conditions); err != nil {
 		return ctrl.Result{}, err
 	}
@@ -202,11 +204,11 @@ func (c *Controller) remove(ctx context.Context, name federation.ServiceName, ha
 }
 
 // derive writes the Service behind an import and its slices.
-func (c *Controller) derive(ctx context.Context, view *engine.View, i *mcs.ServiceImport, m merged, ports map[uint16]uint16, out *outcome) error {
+func (c *Controller) derive(ctx context.Context, view *engine.View, i *mcs.ServiceImport, m merged, ports allotted, out *outcome) error {
 	if err := c.dropHeadless(ctx, nameOf(i)); err != nil {
 		return err
 	}
-	d := clusterSetService(view, i, m, ports)
+	d := clusterSetService(view, i, m, ports.tcp)
 	service, err := c.writeService(ctx, i, d)
 	if err != nil {
 		return err
@@ -216,7 +218,11 @@ func (c *Controller) derive(ctx context.Context, view *engine.View, i *mcs.Servi
 	}
 	err = c.writeSlices(ctx, view, i, service, d, out)
 	out.slices = out.endpoints > 0
-	return err
+	if err != nil {
+		return err
+	}
+	d.owner, d.egress = udpOwner(nameOf(i)), ports.udp
+	return c.writeUDPSlices(ctx, view, i, service, d, out)
 }
 
 // tell gives the engine the allotment if it has changed.
@@ -238,7 +244,7 @@ func (c *Controller) reconsider(name federation.ServiceName, have *mcs.ServiceIm
 		return
 	}
 	text, has := have.Annotations[api.AnnotationEgressPorts]
-	if _, err := parse(text); err != nil {
+	if _, err := parseAllotted(text); err != nil {
 		c.events.Eventf(have, nil, corev1.EventTypeWarning, "EgressPortsUnreadable", "Allot",
 			"annotation %s: %v; it is written anew", api.AnnotationEgressPorts, err)
 	}
@@ -280,14 +286,19 @@ func (c *Controller) seed(ctx context.Context) error {
 
 // adopt takes over an import's annotation, with the protocols of its ports.
 func (c *Controller) adopt(i *mcs.ServiceImport) {
-	said, _ := parse(i.Annotations[api.AnnotationEgressPorts]) // the leader tells of what cannot be read
-	ports := map[uint16]engine.EgressPort{}
+	said, _ := parseAllotted(i.Annotations[api.AnnotationEgressPorts]) // the leader tells of what cannot be read
+	tcp, udp := map[uint16]engine.EgressPort{}, map[uint16]engine.EgressPort{}
 	for _, p := range i.Spec.Ports {
-		if port, has := said[uint16(p.Port)]; has && isTCP(p) {
-			ports[uint16(p.Port)] = engine.EgressPort{Port: port, AppProtocol: value(p.AppProtocol)}
+		number := uint16(p.Port)
+		if port, has := said.tcp[number]; has && isTCP(p) {
+			tcp[number] = engine.EgressPort{Port: port, AppProtocol: value(p.AppProtocol)}
+		}
+		if port, has := said.udp[number]; has && p.Protocol == corev1.ProtocolUDP {
+			udp[number] = engine.EgressPort{Port: port, AppProtocol: value(p.AppProtocol)}
 		}
 	}
-	c.ports.mirror(owner{service: nameOf(i)}, ports)
+	c.ports.mirror(udpOwner(nameOf(i)), udp) // first: a leader that does not know UDP gives its numbers to TCP ports
+	c.ports.mirror(owner{service: nameOf(i)}, tcp)
 }
 
 // follow keeps a standby's allotment equal to the leader's.

@@ -1,6 +1,7 @@
 package serviceimport
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"net/netip"
@@ -30,7 +31,7 @@ type derived struct {
 	owner owner
 	name  string
 	ports []federation.ExportedPort
-	// egress are the egress ports of its TCP ports, by number.
+	// egress are the egress ports of its ports of the owner's protocol, by number.
 	egress                           map[uint16]uint16
 	labels, annotations, sliceLabels map[string]string
 	// dualStack asks for a cluster IP of each family; nil leaves the Service as it is.
@@ -58,6 +59,9 @@ func dualStack(view *engine.View, m merged) *bool {
 	return ptr.To(slices.Contains(m.families, gateways[1]))
 }
 
+// protocol is that of the ports in the slices.
+func (d derived) protocol() federation.Protocol { return cmp.Or(d.owner.protocol, federation.TCP) }
+
 // servicePorts are the ports whose failure on a gateway takes that gateway out of the slices. A
 // gateway reports the failure of a pod's port under its service port, which other pods share.
 func (d derived) servicePorts() (out []federation.ServicePort) {
@@ -65,7 +69,9 @@ func (d derived) servicePorts() (out []federation.ServicePort) {
 		return nil
 	}
 	for _, p := range d.ports {
-		out = append(out, p.Of(d.owner.service))
+		if p.Protocol == d.protocol() {
+			out = append(out, p.Of(d.owner.service))
+		}
 	}
 	return out
 }
@@ -113,11 +119,14 @@ func (c *Controller) writeService(ctx context.Context, i *mcs.ServiceImport, d d
 // writeSlices keeps one EndpointSlice for each IP family of a derived Service, and says in out what
 // is behind them.
 func (c *Controller) writeSlices(ctx context.Context, view *engine.View, i *mcs.ServiceImport, service *corev1.Service, d derived, out *outcome) error {
-	list, err := c.gatewaySlices(ctx, service)
+	list, err := c.gatewaySlices(ctx, service, d.protocol())
 	if err != nil {
 		return err
 	}
 	existing := addressesOf(list)
+	if d.protocol() == federation.UDP {
+		existing = withoutTCPOnlyGateways(existing, view.Gateways)
+	}
 	usable, declined := candidates(view.Gateways, d)
 	offered := len(usable)
 	usable = slices.DeleteFunc(usable, func(address string) bool {
@@ -146,7 +155,7 @@ func (c *Controller) writeSlices(ctx context.Context, view *engine.View, i *mcs.
 
 // slice is the EndpointSlice that names the gateways of one family.
 func (d derived) slice(namespace string, family discoveryv1.AddressType, gateways []string) *discoveryv1.EndpointSlice {
-	slice := &discoveryv1.EndpointSlice{ObjectMeta: gatewaySliceMeta(namespace, d.name, family), AddressType: family, Endpoints: []discoveryv1.Endpoint{}}
+	slice := &discoveryv1.EndpointSlice{ObjectMeta: gatewaySliceMeta(namespace, d.name, family, d.protocol()), AddressType: family, Endpoints: []discoveryv1.Endpoint{}}
 	slice.Labels = map[string]string{discoveryv1.LabelServiceName: d.name}
 	maps.Copy(slice.Labels, d.sliceLabels)
 	for _, address := range gateways {
@@ -157,7 +166,7 @@ func (d derived) slice(namespace string, family discoveryv1.AddressType, gateway
 	}
 	for _, p := range d.ports {
 		// kube-proxy rejects a port that no slice has. The import's conditions say why it has none.
-		if egress, has := d.egress[p.Port]; has && p.Protocol == federation.TCP {
+		if egress, has := d.egress[p.Port]; has && p.Protocol == d.protocol() {
 			p.Name, p.Port = d.portName(p), egress
 			slice.Ports = append(slice.Ports, endpointPort(p))
 		}
@@ -185,10 +194,10 @@ func (c *Controller) writeSlice(ctx context.Context, i *mcs.ServiceImport, slice
 
 // gatewaySlices are those that we have written for a derived Service. Their names are known: a list
 // would go through all of a namespace's, for each import in it.
-func (c *Controller) gatewaySlices(ctx context.Context, service *corev1.Service) ([]discoveryv1.EndpointSlice, error) {
+func (c *Controller) gatewaySlices(ctx context.Context, service *corev1.Service, protocol federation.Protocol) ([]discoveryv1.EndpointSlice, error) {
 	var out []discoveryv1.EndpointSlice
 	for _, family := range []discoveryv1.AddressType{discoveryv1.AddressTypeIPv4, discoveryv1.AddressTypeIPv6} {
-		have := discoveryv1.EndpointSlice{ObjectMeta: gatewaySliceMeta(service.Namespace, service.Name, family)}
+		have := discoveryv1.EndpointSlice{ObjectMeta: gatewaySliceMeta(service.Namespace, service.Name, family, protocol)}
 		err := c.client.Get(ctx, client.ObjectKeyFromObject(&have), &have)
 		if client.IgnoreNotFound(err) != nil {
 			return nil, err
@@ -203,8 +212,10 @@ func (c *Controller) gatewaySlices(ctx context.Context, service *corev1.Service)
 // dropDerived deletes a derived Service and its slices, as far as they exist and are ours.
 func (c *Controller) dropDerived(ctx context.Context, namespace, name string) error {
 	service := &corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name}}
-	if err := c.dropGatewaySlices(ctx, service); err != nil {
-		return err
+	for _, protocol := range []federation.Protocol{federation.TCP, federation.UDP} {
+		if err := c.dropGatewaySlices(ctx, service, protocol); err != nil {
+			return err
+		}
 	}
 	if err := c.client.Get(ctx, client.ObjectKeyFromObject(service), service); err != nil || !managed(service) {
 		return client.IgnoreNotFound(err)
@@ -212,8 +223,8 @@ func (c *Controller) dropDerived(ctx context.Context, namespace, name string) er
 	return c.discard(ctx, service)
 }
 
-func (c *Controller) dropGatewaySlices(ctx context.Context, service *corev1.Service) error {
-	list, err := c.gatewaySlices(ctx, service)
+func (c *Controller) dropGatewaySlices(ctx context.Context, service *corev1.Service, protocol federation.Protocol) error {
+	list, err := c.gatewaySlices(ctx, service, protocol)
 	if err != nil {
 		return err
 	}
@@ -225,8 +236,12 @@ func (c *Controller) dropGatewaySlices(ctx context.Context, service *corev1.Serv
 	return nil
 }
 
-func gatewaySliceMeta(namespace, service string, family discoveryv1.AddressType) metav1.ObjectMeta {
-	return metav1.ObjectMeta{Namespace: namespace, Name: service + "-" + strings.ToLower(string(family))}
+func gatewaySliceMeta(namespace, service string, family discoveryv1.AddressType, protocol federation.Protocol) metav1.ObjectMeta {
+	name := service + "-" + strings.ToLower(string(family))
+	if protocol == federation.UDP {
+		name += "-udp"
+	}
+	return metav1.ObjectMeta{Namespace: namespace, Name: name}
 }
 
 func addressType(address string) discoveryv1.AddressType {

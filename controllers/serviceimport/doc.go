@@ -19,4 +19,6 @@
 //  4. A pod with a hostname keeps its cluster IP while its cluster lists it, and for
 //     podRetention after that.
 //  5. Of a headless import's slices, only those meant for DNS have the MCS labels.
+//  6. UDP ports have slices of their own. These never name a connected gateway that does not
+//     carry UDP, even if that empties them, and nothing about UDP changes the slices for TCP.
 package serviceimport

@@ -95,7 +95,7 @@ func candidates(gateways []engine.GatewayView, d derived) (usable, declined []st
 			continue
 		}
 		for _, address := range g.Addresses() {
-			if g.Draining || d.owner.isPod() && !g.RoutesPods || failsAny(g, d.servicePorts()) {
+			if g.Draining || d.owner.isPod() && !g.RoutesPods || d.protocol() == federation.UDP && !g.CarriesUDP || failsAny(g, d.servicePorts()) {
 				declined = append(declined, address.String())
 			} else {
 				usable = append(usable, address.String())

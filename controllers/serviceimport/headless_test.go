@@ -109,7 +109,7 @@ func TestEachPodHasAnAddressThatLeadsToItsOwnEgressPort(t *testing.T) {
 	egress := map[uint16]bool{}
 	for _, s := range services {
 		id := podOf(&s)
-		slice := &discoveryv1.EndpointSlice{ObjectMeta: gatewaySliceMeta(s.Namespace, s.Name, discoveryv1.AddressTypeIPv4)}
+		slice := &discoveryv1.EndpointSlice{ObjectMeta: gatewaySliceMeta(s.Namespace, s.Name, discoveryv1.AddressTypeIPv4, federation.TCP)}
 		if !controllertest.Exists(t, kube, slice) || slice.Endpoints[0].Addresses[0] != "10.0.0.1" || *slice.Ports[0].Port != int32(r.podPort(id)) {
 			t.Errorf("%s has the egress port %d and the slice %+v", id, r.podPort(id), slice)
 		}
@@ -130,7 +130,7 @@ func TestPodKeepsItsAddressOverItsRestartAndTheOperators(t *testing.T) {
 	r.lists(0)
 	r.wantNames("db-0.us-west")
 	for _, s := range r.services() {
-		slice := &discoveryv1.EndpointSlice{ObjectMeta: gatewaySliceMeta(s.Namespace, s.Name, discoveryv1.AddressTypeIPv4)}
+		slice := &discoveryv1.EndpointSlice{ObjectMeta: gatewaySliceMeta(s.Namespace, s.Name, discoveryv1.AddressTypeIPv4, federation.TCP)}
 		if leads := controllertest.Exists(t, kube, slice); leads == (podOf(&s) == eastDB) {
 			t.Errorf("the address of %s leads to the gateways: %t", podOf(&s), leads)
 		}

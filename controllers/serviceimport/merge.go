@@ -46,14 +46,14 @@ func merge(exports []federation.Export) merged {
 	return m
 }
 
-// egress are the ports that need an egress port, with their protocols.
-func (m merged) egress() map[uint16]string {
+// egress are the ports of one protocol that need an egress port, with their application protocols.
+func (m merged) egress(protocol federation.Protocol) map[uint16]string {
 	out := map[uint16]string{}
 	if m.headless {
 		return out
 	}
 	for _, p := range m.ports {
-		if p.Protocol == federation.TCP {
+		if p.Protocol == protocol {
 			out[p.Port] = p.AppProtocol
 		}
 	}

@@ -47,7 +47,7 @@ func (c *Controller) writePodServices(ctx context.Context, view *engine.View, i 
 }
 
 func (c *Controller) writePodService(ctx context.Context, view *engine.View, i *mcs.ServiceImport, m merged, pod *importedPod, out *outcome) error {
-	who := owner{nameOf(i), pod.id}
+	who := owner{service: nameOf(i), pod: pod.id}
 	wanted := map[uint16]string{}
 	for _, servicePort := range pod.carried {
 		wanted[servicePort] = "" // unread: a connection to one pod has nothing to balance
@@ -117,7 +117,7 @@ func (c *Controller) retirePodServices(ctx context.Context, name federation.Serv
 
 // retain keeps an absent pod's address, and lets it lead nowhere: nobody updates its slices meanwhile.
 func (c *Controller) retain(ctx context.Context, s *corev1.Service, since time.Time) error {
-	if err := c.dropGatewaySlices(ctx, s); err != nil {
+	if err := c.dropGatewaySlices(ctx, s, federation.TCP); err != nil {
 		return err
 	}
 	want := s.DeepCopy()
@@ -166,7 +166,7 @@ func (c *Controller) adoptPods(ctx context.Context, i *mcs.ServiceImport) error 
 		for number, port := range said {
 			ports[number] = engine.EgressPort{Port: port}
 		}
-		c.ports.mirror(owner{nameOf(i), podOf(s)}, ports)
+		c.ports.mirror(owner{service: nameOf(i), pod: podOf(s)}, ports)
 	}
 	return nil
 }

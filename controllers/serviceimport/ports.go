@@ -23,6 +23,8 @@ var errExhausted = fmt.Errorf("all %d egress ports are taken", api.EgressPortMax
 type owner struct {
 	service federation.ServiceName
 	pod     federation.PodID // zero for the service itself
+	// protocol is UDP for the owner of a service's UDP ports, and empty for that of its TCP ports.
+	protocol federation.Protocol
 }
 
 func (o owner) isPod() bool { return o.pod != federation.PodID{} }
@@ -122,6 +124,7 @@ func (a *allotment) release(service federation.ServiceName) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.keep(owner{service: service}, nil)
+	a.keep(udpOwner(service), nil)
 }
 
 // releasePods gives back the ports of a service's pods, but for those that stay.
@@ -130,7 +133,7 @@ func (a *allotment) releasePods(service federation.ServiceName, stay map[federat
 	defer a.mu.Unlock()
 	for pod := range a.pods[service] {
 		if !stay[pod] {
-			a.keep(owner{service, pod}, nil)
+			a.keep(owner{service: service, pod: pod}, nil)
 		}
 	}
 }
@@ -146,7 +149,7 @@ func (a *allotment) changes() (out map[federation.ServicePort]engine.EgressPort,
 	out, pods = make(map[federation.ServicePort]engine.EgressPort, len(a.taken)), map[routing.PodPort]uint16{}
 	for name, lots := range a.lots {
 		for number, one := range lots {
-			switch port := (federation.ServicePort{Service: name.service, Port: number}); {
+			switch port := (federation.ServicePort{Service: name.service, Port: number, Protocol: name.protocol}); {
 			case !one.written:
 			case name.isPod():
 				pods[routing.PodPort{Port: port, Pod: name.pod}] = one.Port

@@ -28,7 +28,7 @@ func (r *rig) oldest() *federation.Export { return &r.fake.view.Exports[r.name][
 func (r *rig) derivedObjects() (*corev1.Service, *discoveryv1.EndpointSlice) {
 	r.t.Helper()
 	service := &corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: r.name.Namespace, Name: DerivedName(r.name)}}
-	slice := &discoveryv1.EndpointSlice{ObjectMeta: gatewaySliceMeta(service.Namespace, service.Name, discoveryv1.AddressTypeIPv4)}
+	slice := &discoveryv1.EndpointSlice{ObjectMeta: gatewaySliceMeta(service.Namespace, service.Name, discoveryv1.AddressTypeIPv4, federation.TCP)}
 	if !controllertest.Exists(r.t, kube, service) || !controllertest.Exists(r.t, kube, slice) {
 		r.t.Fatal("the derived Service or its slice is missing")
 	}
@@ -116,7 +116,7 @@ func TestTCPAndUDPOfOneNumberDoNotCollide(t *testing.T) {
 		t.Errorf("the slice has %+v, the engine %+v", slice.Ports, r.fake.ports)
 	}
 	r.oldest().Ports = nil
-	r.want(metav1.ConditionFalse, api.ReasonUnsupportedProtocol, "no TCP port")
+	r.want(metav1.ConditionFalse, api.ReasonUnsupportedProtocol, "no port that gateways carry")
 }
 
 func TestResourceQuotaIsAConditionUntilItIsLifted(t *testing.T) {

@@ -15,6 +15,7 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/condition"
+	"github.com/causeway-mesh/causeway/controllers/internal/uncarried"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/engine"
 )
@@ -35,6 +36,8 @@ type outcome struct {
 	failed    []string  // "gateway gw-1, port 80: address in use"
 	foreign   string    // what stands in the way: `Service "derived-x"`
 	wait      time.Duration
+	// udpEndpoints counts the gateways in the slices for UDP ports, endpoints those in the others.
+	udpEndpoints int
 }
 
 // record notes an error that only a person can mend, for the import's status. It returns the others.
@@ -53,7 +56,7 @@ func (o *outcome) record(err error) error {
 	return nil
 }
 
-func setStatus(i *mcs.ServiceImport, m merged, o outcome) {
+func setStatus(view *engine.View, i *mcs.ServiceImport, m merged, o outcome) {
 	i.Status.Clusters = nil
 	for _, cluster := range m.clusters {
 		i.Status.Clusters = append(i.Status.Clusters, mcs.ClusterStatus{Cluster: cluster})
@@ -64,14 +67,9 @@ func setStatus(i *mcs.ServiceImport, m merged, o outcome) {
 	}
 	ready := string(mcs.ServiceImportConditionReady)
 	list := &i.Status.Conditions
-	var uncarried []string
-	for _, p := range m.ports {
-		if p.Protocol != federation.TCP && !o.direct {
-			uncarried = append(uncarried, fmt.Sprintf("%d/%s", p.Port, p.Protocol))
-		}
-	}
-	if len(uncarried) > 0 {
-		condition.False(list, api.ConditionProtocolsSupported, api.ReasonUnsupportedProtocol, "gateways carry TCP; not carried: "+strings.Join(uncarried, ", "), i.Generation)
+	notCarried, why := uncarried.Ports(view, m.ports, m.headless)
+	if notCarried > 0 && !o.direct {
+		condition.False(list, api.ConditionProtocolsSupported, api.ReasonUnsupportedProtocol, why, i.Generation)
 	} else {
 		meta.RemoveStatusCondition(list, api.ConditionProtocolsSupported)
 	}
@@ -84,8 +82,8 @@ func setStatus(i *mcs.ServiceImport, m merged, o outcome) {
 		condition.False(list, ready, api.ReasonResidencyForbids, "a residency keeps this cluster from every cluster that exports the service: see the policies of the namespace and the annotations of the exports", i.Generation)
 	case o.direct && !o.idle:
 		condition.True(list, ready, string(mcs.ServiceImportReasonReady), "clients reach the pods at their own addresses (podNetwork: Flat)", i.Generation)
-	case !o.direct && len(uncarried) == len(m.ports):
-		condition.False(list, ready, api.ReasonUnsupportedProtocol, "the service has no TCP port, and gateways carry only the TCP ports that a Service lists: add them to the exported Service", i.Generation)
+	case !o.direct && notCarried == len(m.ports):
+		condition.False(list, ready, api.ReasonUnsupportedProtocol, "the service lists no port that gateways carry: add a TCP port to the exported Service, or see the condition ProtocolsSupported", i.Generation)
 	case o.noFamily:
 		condition.False(list, ready, string(mcs.ServiceImportReasonIPFamilyNotSupported), "no gateway's pod has an address of the IP family of the import's cluster IP: give the gateways one", i.Generation)
 	case o.exhausted:
@@ -96,7 +94,7 @@ func setStatus(i *mcs.ServiceImport, m merged, o outcome) {
 		condition.False(list, ready, string(mcs.ServiceImportReasonPending), "no exporting cluster lists a pod that can be reached: look at the exported Service's endpoints, the conditions of its export, and the version of the operator there", i.Generation)
 	case o.endpoints == 0 && m.headless:
 		condition.False(list, ready, string(mcs.ServiceImportReasonPending), "waits for a gateway of this cluster that routes to pods: none is connected to the operator, or they need an upgrade", i.Generation)
-	case o.endpoints == 0:
+	case o.endpoints == 0 || !m.headless && o.udpEndpoints == 0 && len(m.egress(federation.TCP)) == 0:
 		condition.False(list, ready, string(mcs.ServiceImportReasonPending), "waits for a gateway of this cluster to connect to the operator", i.Generation)
 	case !o.away.IsZero():
 		condition.False(list, ready, string(mcs.ServiceImportReasonPending), "no gateway of this cluster has taken new clients since "+o.away.UTC().Format(time.RFC3339)+": look at its gateways", i.Generation)
@@ -111,7 +109,7 @@ func failedPorts(view *engine.View, name federation.ServiceName) []string {
 	for _, g := range view.Gateways {
 		for port, reason := range g.FailedPorts {
 			if port.Service == name && g.Connected {
-				out = append(out, fmt.Sprintf("gateway %s, port %d: %s", g.Instance, port.Port, reason))
+				out = append(out, fmt.Sprintf("gateway %s, port %s: %s", g.Instance, port.PortText(), reason))
 			}
 		}
 	}

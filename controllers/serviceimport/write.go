@@ -41,7 +41,7 @@ func digest(of string) string {
 
 // writeImport creates or updates the ServiceImport, without its status. It returns
 // nil if the namespace went away meanwhile.
-func (c *Controller) writeImport(ctx context.Context, name federation.ServiceName, m merged, ports map[uint16]uint16, have *mcs.ServiceImport) (*mcs.ServiceImport, error) {
+func (c *Controller) writeImport(ctx context.Context, name federation.ServiceName, m merged, ports allotted, have *mcs.ServiceImport) (*mcs.ServiceImport, error) {
 	want := have
 	if have == nil {
 		want = &mcs.ServiceImport{ObjectMeta: metav1.ObjectMeta{
@@ -54,7 +54,7 @@ func (c *Controller) writeImport(ctx context.Context, name federation.ServiceNam
 	if want.Annotations == nil {
 		want.Annotations = map[string]string{}
 	}
-	want.Annotations[api.AnnotationEgressPorts] = format(ports)
+	want.Annotations[api.AnnotationEgressPorts] = ports.annotation()
 	want.Annotations[annotationDerived] = DerivedName(name)
 	exportedmeta.Apply(&want.ObjectMeta, m.properties.Labels, m.properties.Annotations)
 	m.describe(&want.Spec)

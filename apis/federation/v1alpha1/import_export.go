@@ -4,9 +4,9 @@ package v1alpha1
 // mcs-api's own constants.
 const (
 	// ConditionProtocolsSupported, on a ServiceExport and a ServiceImport, is a warning: False
-	// names ports that gateways do not carry. The TCP ports of the same service still are.
+	// names ports that gateways do not carry. The other ports of the same service still are.
 	// An import has it only while it is False.
-	// True: TCPOnly. False: UnsupportedProtocol.
+	// True: TCPOnly, TCPAndUDP. False: UnsupportedProtocol.
 	ConditionProtocolsSupported = GroupName + "/ProtocolsSupported"
 
 	// ConditionServiceSupported, on a ServiceExport, is a warning: False names each field and
@@ -43,9 +43,12 @@ const (
 	// Of Ready: one on residency cannot be read, and until it can, no cluster may call the service.
 	ReasonInvalidAnnotation = "InvalidAnnotation"
 
-	// ReasonTCPOnly: every port of the service is carried.
+	// ReasonTCPOnly: every port of the service is TCP, and is carried.
 	ReasonTCPOnly = "TCPOnly"
-	// ReasonUnsupportedProtocol: Causeway carries TCP. Of Ready when a service has no TCP port.
+	// ReasonTCPAndUDP: every port of the service is carried, and at least one is UDP.
+	ReasonTCPAndUDP = "TCPAndUDP"
+	// ReasonUnsupportedProtocol: a port is SCTP, or is UDP where the service is headless or the cluster's
+	// gateways are too old. Of Ready when no port of the service is carried.
 	ReasonUnsupportedProtocol = "UnsupportedProtocol"
 	// ReasonUnsupported was Ready's for headless services.
 	//

@@ -4,7 +4,7 @@ package v1alpha1
 // the API: renaming one breaks clusters that run an older version.
 const (
 	// AnnotationEgressPorts, on a ServiceImport, keeps the egress ports that the
-	// leader allotted: "80=20001,443=20002". Users should not change it; a value
+	// leader allotted: "53=20001,53/UDP=20002". Users should not change it; a value
 	// that cannot be read is replaced by a new allotment, with an event.
 	AnnotationEgressPorts = GroupName + "/egress-ports"
 

@@ -1,0 +1,57 @@
+// Package uncarried says which ports of a service this cluster's gateways do not carry, and why.
+//
+// It owns the message of the condition ProtocolsSupported, so that exports and imports agree. It
+// leaves writing the condition to their controllers. Pure, any goroutine.
+//
+// Invariants:
+//  1. A TCP port is never named.
+package uncarried
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/engine"
+)
+
+// Ports counts the ports that are not carried, and names each with cause and remedy.
+func Ports(view *engine.View, ports []federation.ExportedPort, headless bool) (count int, message string) {
+	var sentences []string
+	for _, protocol := range []federation.Protocol{federation.UDP, federation.SCTP} {
+		var names []string
+		for _, p := range ports {
+			if p.Protocol == protocol {
+				names = append(names, portName(p))
+			}
+		}
+		if why := cause(view, protocol, headless); why != "" && len(names) > 0 {
+			count += len(names)
+			sentences = append(sentences, fmt.Sprintf("not carried: %s: %s", strings.Join(names, ", "), why))
+		}
+	}
+	return count, strings.Join(sentences, "; ")
+}
+
+// cause says why ports of a protocol other than TCP are not carried; empty is that they are.
+func cause(view *engine.View, protocol federation.Protocol, headless bool) string {
+	switch {
+	case protocol == federation.SCTP:
+		return "gateways carry TCP and UDP only"
+	case headless && view.FlatPodNetwork:
+		return "" // clients reach the pods without a gateway
+	case headless:
+		return "gateways carry only TCP to the pods of a headless Service, so export the port on a Service with a cluster IP"
+	case view.GatewaysLackUDP():
+		return "this cluster's gateways are too old to carry UDP, so upgrade them"
+	}
+	return ""
+}
+
+func portName(p federation.ExportedPort) string {
+	text := fmt.Sprintf("%d/%s", p.Port, p.Protocol)
+	if p.Name != "" {
+		text += " (" + p.Name + ")"
+	}
+	return text
+}

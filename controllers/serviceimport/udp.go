@@ -1,0 +1,67 @@
+package serviceimport
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	mcs "sigs.k8s.io/mcs-api/pkg/apis/v1beta1"
+
+	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/engine"
+)
+
+// udpOwner has the egress ports of a service's UDP ports.
+func udpOwner(service federation.ServiceName) owner {
+	return owner{service: service, protocol: federation.UDP}
+}
+
+// allotted are an import's egress ports, by the number of the service port.
+type allotted struct{ tcp, udp map[uint16]uint16 }
+
+// udpEntry stands between the two numbers of a UDP port's entry in the annotation. Release 1016494
+// reads the other entries and, as leader, writes the annotation without these. In an annotation of
+// their own they would outlive a rollback, during which their numbers are given to TCP ports.
+const udpEntry = "/UDP="
+
+// annotation is "53=20001,53/UDP=20002": the TCP ports, then the UDP ports.
+func (a allotted) annotation() string {
+	return strings.Trim(format(a.tcp)+","+strings.ReplaceAll(format(a.udp), "=", udpEntry), ",")
+}
+
+// parseAllotted reads the annotation back. What can be read is returned beside the error.
+func parseAllotted(text string) (allotted, error) {
+	var tcp, udp []string
+	for entry := range strings.SplitSeq(text, ",") {
+		if number, port, isUDP := strings.Cut(entry, udpEntry); isUDP {
+			udp = append(udp, number+"="+port)
+		} else {
+			tcp = append(tcp, entry)
+		}
+	}
+	tcpPorts, tcpErr := parse(strings.Join(tcp, ","))
+	udpPorts, udpErr := parse(strings.Join(udp, ","))
+	return allotted{tcp: tcpPorts, udp: udpPorts}, errors.Join(tcpErr, udpErr)
+}
+
+// writeUDPSlices keeps the EndpointSlices for a derived Service's UDP ports. They are apart from
+// those for TCP because their endpoints can differ: a gateway that does not carry UDP, or cannot
+// open a UDP port, still takes TCP clients.
+func (c *Controller) writeUDPSlices(ctx context.Context, view *engine.View, i *mcs.ServiceImport, service *corev1.Service, d derived, out *outcome) error {
+	if len(d.egress) == 0 {
+		return c.dropGatewaySlices(ctx, service, federation.UDP)
+	}
+	var udp outcome
+	err := c.writeSlices(ctx, view, i, service, d, &udp)
+	out.udpEndpoints, out.wait = udp.endpoints, sooner(out.wait, udp.wait)
+	return err
+}
+
+// withoutTCPOnlyGateways removes the addresses of connected gateways that do not carry UDP. Unlike
+// a draining gateway, such a one is of no use as a slice's last endpoint.
+func withoutTCPOnlyGateways(addresses []string, gateways []engine.GatewayView) []string {
+	tcpOnly := met(slices.DeleteFunc(slices.Clone(gateways), func(g engine.GatewayView) bool { return !g.Connected || g.CarriesUDP }))
+	return slices.DeleteFunc(addresses, func(address string) bool { return tcpOnly[address] })
+}
