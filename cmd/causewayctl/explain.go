@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/explain"
 )
 
@@ -19,8 +20,8 @@ func explainCommand(f *flags) *cobra.Command {
 		Short: "Show every candidate for a service's traffic, in or out, and by which rule",
 		Long: `Show every cluster that exports a service, as the operator of the consuming
 cluster weighed it: in or out, in which tier, by which rule, and how old each
-input was. SERVICE is name, namespace/name or namespace/name:port; --from is the
-consuming cluster: the kubeconfig context of that name.`,
+input was. SERVICE is name, namespace/name or namespace/name:port, with /UDP
+after a UDP port; --from is the consuming cluster: the kubeconfig context of that name.`,
 		Example: "  causewayctl explain checkout -n shop --from eu-west\n  causewayctl explain shop/checkout:80 --from eu-west -o json",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -32,7 +33,7 @@ consuming cluster: the kubeconfig context of that name.`,
 				return err
 			}
 			service := args[0]
-			if !strings.Contains(service, "/") {
+			if name, _, _ := strings.Cut(service, ":"); !strings.Contains(name, "/") {
 				if namespace, err = f.ofContext(namespace, from); err != nil {
 					return err
 				}
@@ -62,7 +63,7 @@ func notImported(ctx context.Context, op *operator, service string) error {
 		}
 		var ports []string
 		for _, s := range others {
-			ports = append(ports, fmt.Sprint(s.Port))
+			ports = append(ports, portText(s.Port, s.Protocol))
 		}
 		if len(ports) > 0 {
 			slices.Sort(ports)
@@ -73,12 +74,17 @@ func notImported(ctx context.Context, op *operator, service string) error {
 	return fmt.Errorf("service %s is not imported in this cluster: no cluster of the federation exports it, it is headless (clients choose the pod, so there is no route to explain), or its namespace does not exist here", service)
 }
 
+// portText is "53" for a TCP port and "53/UDP" for a UDP port.
+func portText(number uint16, protocol federation.Protocol) string {
+	return federation.ServicePort{Port: number, Protocol: protocol}.PortText()
+}
+
 func explainTable(w io.Writer, services []explain.Service) {
 	for i, s := range services {
 		if i > 0 {
 			_, _ = fmt.Fprintln(w)
 		}
-		_, _ = fmt.Fprintf(w, "%s:%d from %s goes to %s%s\n", s.Service, s.Port, s.From, goesText(s), movesText(s))
+		_, _ = fmt.Fprintf(w, "%s:%s from %s goes to %s%s\n", s.Service, portText(s.Port, s.Protocol), s.From, goesText(s), movesText(s))
 		_, _ = fmt.Fprintf(w, "Ordered by %s\n", s.Rule)
 		_, _ = fmt.Fprintf(w, "On a partition: %s; records: %s\n\n", orNone(s.OnPartition), maxAge(s.MaxRecordAgeMS))
 		_, _ = fmt.Fprintln(w, "CLUSTER\tREGION\tIN\tTIER\tSHARE\tWANTED\tWHY\tREADY\tCAP\tLOAD\tERRORS\tZONES\tHEALTH AGE\tVERDICT\tFOR\tRTT")

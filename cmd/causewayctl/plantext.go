@@ -81,7 +81,7 @@ func planWaveText(w io.Writer, number int, wave explain.PlanWave) {
 }
 
 func planServiceText(w io.Writer, s explain.PlanService) {
-	name := fmt.Sprintf("%s:%d", s.Service, s.Port)
+	name := s.Service + ":" + portText(s.Port, s.Protocol)
 	for _, c := range s.Consumers {
 		say(w, "%s", shift(name, c))
 		if before, after := tries(c.Before), tries(c.After); before != after {

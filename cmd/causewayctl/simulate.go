@@ -95,7 +95,7 @@ func simulateText(w io.Writer, answer []explain.Simulation) {
 }
 
 func impactText(w io.Writer, i explain.Impact) {
-	say(w, "\n%s:%d", i.Service, i.Port)
+	say(w, "\n%s:%s", i.Service, portText(i.Port, i.Protocol))
 	say(w, "  CALLER\tGOES TO\tWOULD GO TO")
 	for _, c := range i.Callers {
 		after := partsText(c.After)

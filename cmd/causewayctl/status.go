@@ -80,7 +80,7 @@ func statusTable(w io.Writer, s explain.Status) {
 	_, _ = fmt.Fprintln(w, "\nSERVICE\tPORT\tGOES TO\tREADY\tCAP\tLOAD\tERRORS\tRULE")
 	for _, svc := range s.Services {
 		c := goesTo(svc)
-		_, _ = fmt.Fprintf(w, "%s\t%d\t%s\t%s\t%s\t%s\t%s\t%s\n", svc.Service, svc.Port, orNone(svc.Goes),
+		_, _ = fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n", svc.Service, portText(svc.Port, svc.Protocol), orNone(svc.Goes),
 			unless(svc.Goes == "", ready(c)), capacity(c), percent(c.LoadPerMille), percent(c.ErrorsPerMille), svc.Rule)
 	}
 }

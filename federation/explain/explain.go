@@ -109,13 +109,15 @@ type Gateway struct {
 }
 
 // Service is one imported port with the decision on it: the answer to
-// GET /v1/explain?service=namespace/name[:port] is a list of these.
+// GET /v1/explain?service=namespace/name[:port[/UDP]] is a list of these.
 type Service struct {
 	Service string `json:"service"`
 	Port    uint16 `json:"port"`
-	From    string `json:"from"`
-	Rule    string `json:"rule"`
-	Goes    string `json:"goesTo"`
+	// Protocol is "UDP", and absent for TCP.
+	Protocol federation.Protocol `json:"protocol,omitempty"`
+	From     string              `json:"from"`
+	Rule     string              `json:"rule"`
+	Goes     string              `json:"goesTo"`
 	// OnPartition and MaxRecordAgeMS are the rule's; 0 is no maximum.
 	OnPartition    string `json:"onPartition,omitempty"`
 	MaxRecordAgeMS int64  `json:"maxRecordAgeMs,omitempty"`
@@ -175,14 +177,14 @@ func Services(decisions map[federation.ServicePort]routing.Decision, only func(f
 		}
 	}
 	slices.SortFunc(out, func(a, b Service) int {
-		return cmp.Or(cmp.Compare(a.Service, b.Service), cmp.Compare(a.Port, b.Port))
+		return cmp.Or(cmp.Compare(a.Service, b.Service), cmp.Compare(a.Port, b.Port), cmp.Compare(a.Protocol, b.Protocol))
 	})
 	return out
 }
 
 func service(d routing.Decision) Service {
 	s := Service{
-		Service: d.Port.Service.String(), Port: d.Port.Port, From: string(d.Consumer), Rule: d.Rule,
+		Service: d.Port.Service.String(), Port: d.Port.Port, Protocol: d.Port.Protocol, From: string(d.Consumer), Rule: d.Rule,
 		OnPartition: string(d.OnPartition), MaxRecordAgeMS: d.MaxRecordAge.Milliseconds(),
 		Mode: string(d.Mode), Moving: d.Moving, Waiting: d.Waiting, Advised: d.Advised, Shed: float64(d.Shed) / 1000,
 		Candidates: make([]Candidate, 0, len(d.Candidates)),

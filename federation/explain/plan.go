@@ -122,9 +122,11 @@ type PlanWave struct {
 
 // PlanService is one service port for which something changes.
 type PlanService struct {
-	Service   string         `json:"service"`
-	Port      uint16         `json:"port"`
-	Consumers []PlanConsumer `json:"consumers"`
+	Service string `json:"service"`
+	Port    uint16 `json:"port"`
+	// Protocol is "UDP", and absent for TCP.
+	Protocol  federation.Protocol `json:"protocol,omitempty"`
+	Consumers []PlanConsumer      `json:"consumers"`
 	// Importers is how many clusters call it; Before and After are the parts of their new
 	// connections by region, 0 to 1, and Moved is the part that goes elsewhere.
 	Importers int                `json:"importers"`
@@ -195,7 +197,7 @@ func planWave(w plan.Wave) PlanWave { return PlanWave{Clusters: texts(w.Clusters
 
 func planService(s plan.Service) PlanService {
 	return PlanService{
-		Service: s.Port.Service.String(), Port: s.Port.Port, Consumers: each(s.Consumers, planConsumer), Importers: s.Importers,
+		Service: s.Port.Service.String(), Port: s.Port.Port, Protocol: s.Port.Protocol, Consumers: each(s.Consumers, planConsumer), Importers: s.Importers,
 		Before: byRegion(s.Before), After: byRegion(s.After), Moved: plan.Moved(s.Before, s.After), Evacuates: texts(s.Evacuated()),
 	}
 }

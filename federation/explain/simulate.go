@@ -43,12 +43,14 @@ type Simulation struct {
 
 // Impact is what it does to one service port.
 type Impact struct {
-	Service  string         `json:"service"`
-	Port     uint16         `json:"port"`
-	Callers  []ImpactCaller `json:"callers"`
-	Targets  []ImpactTarget `json:"targets"`
-	Unserved float64        `json:"unserved"` // part of the remaining calls, 0 to 1
-	Broken   []string       `json:"broken"`
+	Service string `json:"service"`
+	Port    uint16 `json:"port"`
+	// Protocol is "UDP", and absent for TCP.
+	Protocol federation.Protocol `json:"protocol,omitempty"`
+	Callers  []ImpactCaller      `json:"callers"`
+	Targets  []ImpactTarget      `json:"targets"`
+	Unserved float64             `json:"unserved"` // part of the remaining calls, 0 to 1
+	Broken   []string            `json:"broken"`
 	// Unjudged are clusters that would take calls and do not tell their capacity and load, where
 	// an availability is promised.
 	Unjudged []string `json:"unjudged,omitempty"`
@@ -137,7 +139,7 @@ func SimulationOf(self federation.ClusterName, s routing.Simulation) Simulation 
 
 func impact(i routing.Impact) Impact {
 	out := Impact{
-		Service: i.Port.Service.String(), Port: i.Port.Port, Unserved: i.Unserved, Broken: each(i.Broken, func(s string) string { return s }),
+		Service: i.Port.Service.String(), Port: i.Port.Port, Protocol: i.Port.Protocol, Unserved: i.Unserved, Broken: each(i.Broken, func(s string) string { return s }),
 		Callers: each(i.Callers, impactCaller), Targets: each(i.Targets, impactTarget),
 	}
 	for _, c := range i.Unjudged {

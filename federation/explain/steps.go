@@ -30,7 +30,7 @@ func Explained(decisions []routing.Decision) []Service {
 		out = append(out, s)
 	}
 	slices.SortFunc(out, func(a, b Service) int {
-		return cmp.Or(cmp.Compare(a.Service, b.Service), cmp.Compare(a.Port, b.Port))
+		return cmp.Or(cmp.Compare(a.Service, b.Service), cmp.Compare(a.Port, b.Port), cmp.Compare(a.Protocol, b.Protocol))
 	})
 	return out
 }
