@@ -135,7 +135,7 @@ func selector(s string) (func(federation.ServicePort) bool, error) {
 	}
 	name, err := federation.ParseServiceName(s)
 	if err != nil {
-		return nil, fmt.Errorf("service %q: want namespace/name or namespace/name:port", s)
+		return nil, fmt.Errorf("service %q: want namespace/name or namespace/name:port, with /UDP after a UDP port", s)
 	}
 	return func(p federation.ServicePort) bool { return p.Service == name }, nil
 }
