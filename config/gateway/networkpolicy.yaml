@@ -22,6 +22,7 @@ spec:
         - {port: 15443, protocol: TCP}
     - ports:
         - {port: 20000, endPort: 29999, protocol: TCP}
+        - {port: 20000, endPort: 29999, protocol: UDP}
       from:
         - namespaceSelector: {}
     - ports:

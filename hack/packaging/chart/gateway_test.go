@@ -15,6 +15,7 @@ import (
 
 func TestNetworkPolicyKnowsTheEgressPorts(t *testing.T) {
 	p := find[*networkingv1.NetworkPolicy](t, rendered(t), "causeway-gateway")
+	var protocols []corev1.Protocol
 	for _, rule := range p.Spec.Ingress {
 		for _, port := range rule.Ports {
 			if port.EndPort == nil {
@@ -23,10 +24,12 @@ func TestNetworkPolicyKnowsTheEgressPorts(t *testing.T) {
 			if port.Port.IntValue() != api.EgressPortMin || *port.EndPort != api.EgressPortMax || len(rule.From) == 0 {
 				t.Errorf("egress ports %s to %d from %v", port.Port, *port.EndPort, rule.From)
 			}
-			return
+			protocols = append(protocols, *port.Protocol)
 		}
 	}
-	t.Error("no rule for the egress ports")
+	if !slices.Equal(protocols, []corev1.Protocol{corev1.ProtocolTCP, corev1.ProtocolUDP}) {
+		t.Errorf("the egress ports are open for %v", protocols)
+	}
 }
 
 func TestOnlyGatewaysReachFeedAndGossip(t *testing.T) {

@@ -18,6 +18,7 @@ spec:
         - {port: 15443, protocol: TCP}
     - ports:
         - {port: 20000, endPort: 29999, protocol: TCP}
+        - {port: 20000, endPort: 29999, protocol: UDP}
       {{- with .Values.networkPolicy.clientFrom }}
       from:
         {{- toYaml . | nindent 8 }}
