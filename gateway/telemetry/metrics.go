@@ -28,6 +28,7 @@ type Recorder struct {
 	ended       book
 	ports       *Ports
 	calls       *Calls
+	udp         udpMetrics
 }
 
 // New registers the metrics with reg.
@@ -68,7 +69,7 @@ func New(reg prometheus.Registerer, log *slog.Logger) *Recorder {
 			Name: "causeway_gateway_self_suspect_state", Help: "1 while all peers are silent: the fault may be our own.",
 		}),
 	}
-	r.forbidden = newForbidden()
+	r.forbidden, r.udp = newForbidden(), newUDPMetrics(reg)
 	reg.MustRegister(r.connections, r.attempts, r.connect, r.bytes, r.active, r.refused, r.shed, r.tables, r.revoked, r.suspect, r.forbidden)
 	return r
 }
