@@ -56,6 +56,7 @@ type Ingress struct {
 	seats      *admission.Seats
 	introduced *introductions
 	workers    worker.Pool // serve streams
+	udp        *udpFlows
 	gossip     *admission.Limit[netip.Addr]
 	tunnels    *admission.Limit[federation.ClusterName]
 	streams    *admission.Limit[federation.ClusterName]
@@ -93,6 +94,7 @@ func New(cfg Config, deps Deps) (*Ingress, error) {
 		live:       map[*tunnel.Tunnel]identity.ID{},
 		plains:     map[*tls.Conn]*plainCall{},
 	}
+	g.udp = newUDPFlows(g)
 	g.tls = deps.Identity.ServerConfig(identity.Members(cfg.Federation, identity.RoleGateway, g.member), federation.ALPNTunnel)
 	g.tls.DynamicRecordSizingDisabled = true
 	return g, nil

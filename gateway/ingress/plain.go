@@ -53,7 +53,7 @@ func parseService(name string) (federation.ServicePort, bool) {
 }
 
 // servedBy finds the port that a server name asks for. Without a port it is the
-// service's only one.
+// service's only TCP port.
 func servedBy(t *routing.Table, name string) (federation.ServicePort, bool) {
 	want, ok := parseService(name)
 	if !ok {
@@ -65,7 +65,7 @@ func servedBy(t *routing.Table, name string) (federation.ServicePort, bool) {
 	}
 	found := 0
 	for port := range t.Served {
-		if port.Service == want.Service {
+		if port.Service == want.Service && port.Protocol == "" {
 			want.Port = port.Port
 			found++
 		}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/identity"
 	"github.com/causeway-mesh/causeway/gateway/telemetry"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
@@ -29,6 +30,9 @@ func (g *Ingress) admitStream(ctx context.Context, in *tunnel.Incoming, id ident
 	if reason != allowed {
 		nack(reason)
 		return nil
+	}
+	if c.port.Protocol == federation.UDP {
+		return g.admitFlow(ctx, in, c, served, end)
 	}
 	began := time.Now()
 	endpoint, reason := g.reach(ctx, c, served)

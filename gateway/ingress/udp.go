@@ -1,0 +1,111 @@
+package ingress
+
+import (
+	"context"
+	"errors"
+	"sync"
+
+	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/gateway/admission"
+	"github.com/causeway-mesh/causeway/gateway/endpoint"
+	"github.com/causeway-mesh/causeway/gateway/internal/udp"
+	"github.com/causeway-mesh/causeway/gateway/telemetry"
+	"github.com/causeway-mesh/causeway/gateway/tunnel"
+)
+
+// udpFlows are the peers' streams to UDP ports.
+type udpFlows struct {
+	table *udp.Table[*tunnel.Incoming]
+	pods  udp.Dialer
+}
+
+// newUDPFlows doubles the egress's limits: several gateways call, and each ends its own idle flows first.
+func newUDPFlows(g *Ingress) *udpFlows {
+	cfg := udp.DefaultConfig()
+	cfg.MaxFlows, cfg.Idle, cfg.AnsweredIdle = 2*cfg.MaxFlows, 2*cfg.Idle, 2*cfg.AnsweredIdle
+	return &udpFlows{table: udp.NewTable[*tunnel.Incoming](cfg, telemetry.Ingress, func() bool {
+		g.mu.Lock()
+		defer g.mu.Unlock()
+		return g.draining
+	})}
+}
+
+// admitFlow is the rest of admitStream for a UDP port; end is begin's.
+func (g *Ingress) admitFlow(ctx context.Context, in *tunnel.Incoming, c call, served routing.Served, end func()) (rest func()) {
+	flow, pod, reason := g.openFlow(ctx, in, c, served)
+	if reason != allowed {
+		g.reaching.Give(c.port)
+		end()
+		g.deps.Recorder.Refused(reason.String())
+		_ = in.Nack(reason)
+		return nil
+	}
+	rec := g.record(c, 0)
+	if h, ok := in.Tunnel().Peer(); ok {
+		rec.Gateway = h.Instance
+	}
+	done := g.account(rec)
+	return func() {
+		res, err := g.carryFlow(in, c, flow, pod)
+		pod.Close()
+		flow.End()
+		done(tunnel.Result{Sent: res.Sent, Received: res.Received, LocalFailed: errors.Is(err, udp.ErrRefused)}, err)
+		end()
+	}
+}
+
+func (g *Ingress) openFlow(ctx context.Context, in *tunnel.Incoming, c call, served routing.Served) (*udp.Flow, *udp.Pod, tunnel.Reason) {
+	metrics := g.deps.Recorder.UDP(telemetry.Ingress, c.port)
+	pod, err := g.udp.pods.Dial(served, endpoint.Request{Pod: c.pod, Cluster: c.id.Cluster, Client: c.client.Addr()}, g.deps.Room, metrics)
+	if admission.Scarce(err) {
+		g.udp.table.Evict()
+		return nil, nil, tunnel.Full
+	}
+	if err != nil {
+		if c.pod == "" {
+			g.deps.Recorder.Ports().Outcome(c.port, true)
+		}
+		g.deps.Log.Debug("no endpoint", "service", c.port.String(), "error", err)
+		return nil, nil, tunnel.NoEndpoint
+	}
+	flow := g.udp.table.Open(ctx, in, metrics)
+	if flow == nil {
+		pod.Close()
+		return nil, nil, tunnel.Overloaded // Full would turn TCP away from this gateway too
+	}
+	return flow, pod, allowed
+}
+
+// carryFlow accepts a stream, and exchanges datagrams between it and a pod until either ends.
+func (g *Ingress) carryFlow(in *tunnel.Incoming, c call, flow *udp.Flow, pod *udp.Pod) (udp.Result, error) {
+	if err := in.Accept(); err != nil {
+		return udp.Result{}, err
+	}
+	stream, err := udp.NewStream(in.Stream)
+	if err != nil {
+		return udp.Result{}, err
+	}
+	ctx, stop := context.WithCancelCause(flow.Context())
+	defer stop(nil)
+	var answers sync.WaitGroup
+	defer answers.Wait()
+	defer pod.Close()
+	answers.Go(func() { stop(pod.Receive(func(datagram []byte) { flow.Put(datagram) })) })
+	return flow.Carry(ctx, udp.Relay{
+		Link: stream,
+		Deliver: func(datagram []byte) error {
+			err := pod.Send(datagram)
+			if errors.Is(err, udp.ErrRefused) {
+				stop(err)
+			}
+			return err
+		},
+		Check: func() error {
+			if why := g.deps.Permits(c.port, c.id.Cluster); why != nil {
+				g.deps.Recorder.Forbidden(telemetry.Ingress, why)
+				return why
+			}
+			return pod.Check(g.deps.Table().Served[c.port])
+		},
+	})
+}
