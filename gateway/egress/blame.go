@@ -30,6 +30,8 @@ func outcome(err error) string {
 		return "path_down"
 	case errors.Is(err, tunnel.ErrPodsUnsupported):
 		return "pods_unsupported"
+	case errors.Is(err, tunnel.ErrUDPUnsupported):
+		return "udp_unsupported"
 	case errors.Is(err, resilience.ErrFull):
 		return "breaker"
 	case errors.Is(err, resilience.ErrBudget):

@@ -26,4 +26,6 @@
 //  9. No two clients share an upstream connection.
 //  10. A client of a pod's port reaches that pod or none.
 //  11. A port whose route has no target is closed, unless a residency is the cause.
+//  12. Invariants 1, 3, 5 and 6 are TCP's. A UDP flow always sends early data, searches again when
+//     its stream has ended, and ends with its port.
 package egress

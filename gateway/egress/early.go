@@ -16,6 +16,8 @@ type early struct {
 	conn *socket.Conn  // nil once nothing more is read
 	more chan struct{} // from conn: gather may find something; buffer 1, full = already told
 	room int           // for more bytes
+	// queued takes the place of conn for a UDP flow: it gives at most so many bytes.
+	queued func(limit int) []byte
 
 	buf []byte
 	err error // a client that is gone; its end of input is none
@@ -32,6 +34,10 @@ const firstRead = 512
 
 // gather reads what has come. It never waits.
 func (e *early) gather() {
+	if e.queued != nil {
+		more := e.queued(e.room)
+		e.buf, e.room = append(e.buf, more...), e.room-len(more)
+	}
 	for e.conn != nil {
 		if len(e.buf) == cap(e.buf) {
 			e.buf = slices.Grow(e.buf, max(firstRead, len(e.buf)))

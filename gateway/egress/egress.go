@@ -51,6 +51,7 @@ type Egress struct {
 	sync    chan struct{} // from Sync to Run; buffer 1, full = already told
 	targets *resilience.Book
 	front   *front
+	udp     *udpPorts
 	metrics metrics
 	pipes   chan struct{}        // holds one for each that local clients use; full = all are in use
 	now     func() time.Duration // monotonic
@@ -94,7 +95,7 @@ func New(cfg Config, deps Deps) (*Egress, error) {
 	}
 	e := &Egress{cfg: cfg, deps: deps, sync: make(chan struct{}, 1), targets: targets, now: now,
 		metrics: newMetrics(deps.Metrics), pipes: make(chan struct{}, maxPipes), clients: map[net.Conn]struct{}{}, carried: map[*carried]struct{}{}, flowing: map[*flow]struct{}{}}
-	e.front, e.evidence = newFront(e), e.newEvidence()
+	e.front, e.evidence, e.udp = newFront(e), e.newEvidence(), newUDPPorts(e)
 	return e, nil
 }
 
@@ -164,6 +165,7 @@ func (e *Egress) Run(ctx context.Context) error {
 		_ = l.Close()
 	}
 	e.work.Go(func() { e.front.stop(life) })
+	e.work.Go(e.udp.stop)
 	e.drain(cut)
 	return nil
 }
@@ -185,7 +187,7 @@ func (e *Egress) drain(cut context.CancelFunc) {
 // Config is the one in force.
 func (e *Egress) Config() Config { return e.cfg }
 
-// Listeners are the open ports.
+// Listeners are the open TCP ports.
 func (e *Egress) Listeners() []*net.TCPListener {
 	e.mu.Lock()
 	defer e.mu.Unlock()

@@ -20,6 +20,8 @@ type destination routing.PodPort
 
 func (d destination) isPod() bool { return d.Pod.Name != "" }
 
+func (d destination) isUDP() bool { return d.Port.Protocol == federation.UDP }
+
 func (d destination) route(t *routing.Table) (r routing.Route, ok bool) {
 	if d.isPod() {
 		r, ok = t.PodRoutes[routing.PodPort(d)]
@@ -91,7 +93,11 @@ func (e *Egress) apply(ctx context.Context, open map[netip.AddrPort]listener) {
 			delete(open, at)
 		}
 	}
+	e.udp.apply(ctx, want, failed)
 	for n, to := range want {
+		if to.isUDP() {
+			continue
+		}
 		for _, ip := range [...]netip.Addr{e.cfg.Local, e.cfg.SecondLocal} {
 			at := netip.AddrPortFrom(ip, n)
 			if _, ok := open[at]; ok || !ip.IsValid() {

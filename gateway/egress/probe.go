@@ -2,6 +2,7 @@ package egress
 
 import (
 	"context"
+	"fmt"
 	"io"
 	"time"
 
@@ -18,6 +19,9 @@ const probeEnd = 2 * time.Second
 // it without a byte, which may wait for the endpoint; nil after an error. The connection is
 // counted as an attempt, and not as a client's.
 func (e *Egress) Probe(ctx context.Context, sp federation.ServicePort) (c federation.ClusterName, attempts int, end func(), err error) {
+	if sp.Protocol != "" {
+		return "", 0, nil, fmt.Errorf("%s cannot be probed: choose a TCP port", sp)
+	}
 	table := e.deps.Table()
 	route, ok := table.Routes[sp]
 	if !ok {

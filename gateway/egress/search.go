@@ -179,6 +179,10 @@ func (e *Egress) newEvidence() balance.Input {
 }
 
 func (e *Egress) try(ctx context.Context, s *search, cand balance.Candidate, times time.Duration) (upstream, error) {
+	datagrams := s.route.Port.Protocol == federation.UDP
+	if cand.Local && datagrams {
+		return e.dialUDP(s)
+	}
 	if cand.Local {
 		c, err := e.dialEndpoint(ctx, s.table.Served[s.route.Port], s)
 		if errors.Is(err, errNoRoom) {
@@ -196,7 +200,7 @@ func (e *Egress) try(ctx context.Context, s *search, cand balance.Candidate, tim
 			return upstream{}, err
 		}
 	}
-	if s.route.Affinity { // the peer waits that long for the client's own pod
+	if s.route.Affinity && !datagrams { // the peer waits that long for the client's own pod
 		patience += endpoint.AffinityTimeout
 	}
 	for {

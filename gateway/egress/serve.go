@@ -8,6 +8,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/gateway/internal/udp"
 	"github.com/causeway-mesh/causeway/gateway/resilience"
 	"github.com/causeway-mesh/causeway/gateway/socket"
 	"github.com/causeway-mesh/causeway/gateway/telemetry"
@@ -18,6 +19,7 @@ import (
 type upstream struct {
 	stream    *tunnel.Stream
 	endpoint  *socket.Conn
+	pod       *udp.Pod // instead of endpoint, for a UDP port
 	earlySent int
 	attempt   *resilience.Attempt // accepted, unless patience is set; Ended gives it back
 	// patience is how long the answer may take of a stream on path that has got none yet.

@@ -126,6 +126,9 @@ func leads(r routing.Route, home federation.ClusterName) bool {
 func concerned(t *routing.Table, o federation.Order) []federation.ServicePort {
 	var first, rest []federation.ServicePort
 	for port, route := range t.Routes {
+		if port.Protocol != "" { // only TCP has a handshake that a probe can time
+			continue
+		}
 		served, now := false, false
 		for _, c := range o.Cuts {
 			if c.Service != (federation.ServiceName{}) && c.Service != port.Service {
