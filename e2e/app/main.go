@@ -1,6 +1,6 @@
 // Command app is what runs in the pods of the kind tests: a service that says who
 // answers (`app serve`), an open-loop client that prints a line for each
-// request (`app load`), and the small clients of probe.go.
+// request (`app load`) or each run of a program (`app repeat`), and the small clients of probe.go.
 package main
 
 import (
@@ -33,17 +33,19 @@ func main() {
 
 func run(ctx context.Context, args []string) error {
 	if len(args) == 0 {
-		return errors.New("want serve, load, get, dial, lookup or srv")
+		return errors.New("want serve, load, repeat, get, dial, lookup or srv")
 	}
 	switch args[0] {
 	case "serve":
 		return serve(ctx, args[1:])
 	case "load":
 		return drive(ctx, args[1:])
+	case "repeat":
+		return repeat(ctx, args[1:])
 	case "get", "dial", "lookup", "srv":
 		return probe(ctx, args[0], args[1:])
 	}
-	return fmt.Errorf("%q: want serve, load, get, dial, lookup or srv", args[0])
+	return fmt.Errorf("%q: want serve, load, repeat, get, dial, lookup or srv", args[0])
 }
 
 // serve answers as CLUSTER/POD_NAME until ctx ends, then lets requests finish.

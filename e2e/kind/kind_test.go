@@ -42,6 +42,7 @@ func TestCauseway(t *testing.T) {
 		{"ClusterLocalResolvesWithoutOurDNS", withoutOurDNS},
 		{"HeadlessPodsAreReachedByName", headlessPods},
 		{"EtcdFormsOneClusterAcrossRegions", etcdAcrossRegions},
+		{"DigIsAnsweredOverUDPAndTCPAndByTheNextRegion", digAcrossRegions},
 		{"SessionAffinityKeepsAClientOnOnePod", sessionAffinity},
 		{"TheLastPodServesWhileItTerminates", lastPodTerminating},
 		{"AnImportWithoutPodsRefusesConnections", withoutPods},

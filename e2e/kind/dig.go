@@ -1,0 +1,103 @@
+package kind
+
+import (
+	"context"
+	"fmt"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"time"
+)
+
+// digImage is an unmodified dig, and app to run it on a schedule.
+func digImage(ctx context.Context, bin string) (testImage, error) {
+	dig, err := exec.LookPath("dig")
+	if err != nil {
+		return testImage{}, fmt.Errorf("dig is needed for the image of the DNS client: apt-get install bind9-dnsutils: %w", err)
+	}
+	libraries, err := sharedLibraries(ctx, dig)
+	if err != nil {
+		return testImage{}, err
+	}
+	files := map[string]string{"/usr/bin/dig": dig, "/app": filepath.Join(bin, "e2e-app")}
+	for _, file := range libraries {
+		files[file] = file
+	}
+	return testImage{name: "dig", files: files, entrypoint: []string{"/app"}, user: "65532"}, nil
+}
+
+// StartNameServer runs the cluster's own image of CoreDNS as the pod "dns", and waits until it is
+// ready. On port 5353 it answers each TXT query with "<cluster>/dns".
+func (l *Lab) StartNameServer(ctx context.Context, cluster, namespace string) error {
+	image, err := l.Kubectl(ctx, cluster, "--namespace", "kube-system", "get", "deployment", "coredns", "--output", "jsonpath={.spec.template.spec.containers[0].image}")
+	if err != nil {
+		return err
+	}
+	// The binary has NET_BIND_SERVICE as a file capability, and does not start without it.
+	spec := strings.NewReplacer("drop: [ALL]", "drop: [ALL], add: [NET_BIND_SERVICE]", "runAsNonRoot: true", "runAsNonRoot: true, runAsUser: 65532").Replace(small())
+	text := fmt.Sprintf(`apiVersion: v1
+kind: ConfigMap
+metadata: {name: dns}
+data:
+  Corefile: |
+    .:5353 {
+      template IN TXT {
+        answer "{{ .Name }} 0 IN TXT %s/dns"
+      }
+    }
+---
+apiVersion: v1
+kind: Pod
+metadata: {name: dns, labels: {app: dns}}
+spec:%s
+        image: %s
+        args: [-conf, /etc/coredns/Corefile]
+        readinessProbe: {tcpSocket: {port: 5353}, periodSeconds: 1}
+        volumeMounts: [{name: config, mountPath: /etc/coredns}]
+      volumes: [{name: config, configMap: {name: dns}}]
+`, cluster, spec, strings.TrimSpace(image))
+	// The default ServiceAccount of a new namespace may not be there yet.
+	err = Await(ctx, "creating the name server in "+cluster, func(ctx context.Context) error {
+		_, err := l.Apply(ctx, cluster, text, "--namespace", namespace, "apply", "-f", "-")
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	_, err = l.Kubectl(ctx, cluster, "--namespace", namespace, "wait", "pod/dns", "--for=condition=Ready", "--timeout=60s")
+	return err
+}
+
+// digArgs ask a server once. transport is +notcp or +tcp.
+func digArgs(server, transport string) []string {
+	return []string{"/usr/bin/dig", "+short", "+time=2", "+tries=1", transport, "@" + server, "region.test", "TXT"}
+}
+
+// StartDig runs a pod in which dig asks a server over UDP five times a second.
+func (l *Lab) StartDig(ctx context.Context, cluster, name, server string) (*Load, error) {
+	text := fmt.Sprintf(`apiVersion: apps/v1
+kind: Deployment
+metadata: {name: %[1]s, namespace: shop}
+spec:
+  selector: {matchLabels: {app: %[1]s}}
+  template:
+    metadata: {labels: {app: %[1]s}}
+    spec:%[2]s
+        image: %[3]s
+        args: [repeat, -every, 200ms, "%[4]s"]
+`, name, small(), tag("dig"), strings.Join(digArgs(server, "+notcp"), `", "`))
+	if _, err := l.Apply(ctx, cluster, text, "apply", "-f", "-"); err != nil {
+		return nil, err
+	}
+	if _, err := l.Kubectl(ctx, cluster, "--namespace", "shop", "rollout", "status", "deployment/"+name, "--timeout=60s"); err != nil {
+		return nil, err
+	}
+	return &Load{lab: l, cluster: cluster, name: name, began: time.Now()}, nil
+}
+
+// DigOverTCP asks a server once from the pod of StartDig, and returns the answer.
+func (d *Load) DigOverTCP(ctx context.Context, server string) (string, error) {
+	args := append([]string{"--namespace", "shop", "exec", "deployment/" + d.name, "--"}, digArgs(server, "+tcp")...)
+	out, err := d.lab.Kubectl(ctx, d.cluster, args...)
+	return strings.Trim(out, "\"\n"), err
+}
