@@ -197,10 +197,14 @@ bench-beats: prerequisites ## what beats and warm tunnels cost a gateway among 2
 	  -beats-for $(or $(FOR),30s) $(if $(PROFILE),-beats-profile $(abspath $(PROFILE))) | $(GOSSIP_LINES)
 
 # Ours, haproxy's and nginx's, each an egress and an ingress, take turns; processor time and memory are compared. ROUNDS= (7), BURST= (1000),
-# RUN= selects (NewConnections, Bulk, Keepalive, Handshakes, Idle, FirstByte, Burst, IdleLink, Flood), PROFILE= is a directory for profiles.
+# RUN= selects (NewConnections, Bulk, Keepalive, Handshakes, Idle, FirstByte, Burst, IdleLink, Flood, Payload, Loss, LongLink, UDP),
+# PROFILE= is a directory for profiles, FLAGS= goes to the test (-loss-for 20s).
+# Payload and Loss compare with the previous version's gateways, which are built unless RUN= names neither.
 .PHONY: bench-gateway
 bench-gateway: build proxies ## a pair of gateways beside haproxy's and nginx's (Debian's haproxy, nginx-light, libnginx-mod-stream): CPU, memory, round trips
+	@$(if $(or $(if $(RUN),,all),$(findstring Payload,$(RUN)),$(findstring Loss,$(RUN))),hack/previous.sh)
 	@go test -tags bench -count=1 -v -timeout 90m ./e2e/gatewaybench -run '^TestBench$(RUN)' -args -gateway "$(BIN)/causeway-gateway" -out "$(CURDIR)/out/bench" \
+	  -released "$(CURDIR)/bin/previous/causeway-gateway" $(FLAGS) \
 	  $(if $(ROUNDS),-rounds $(ROUNDS)) $(if $(BURST),-burst $(BURST)) $(if $(PROFILE),-profiles "$(abspath $(PROFILE))") | $(GOSSIP_LINES)
 
 # Three process clusters that nobody uses. FOR= is how long they are watched.

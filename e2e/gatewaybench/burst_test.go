@@ -14,7 +14,7 @@ import (
 var burst = flag.Int("burst", 1000, "connections of one burst")
 
 // TestBenchBurst: 1,000 clients at once on a pair that has just started, and again on the same
-// pair once they have gone.
+// pair once they have gone. Ours meets the first burst as a spare region that has had no traffic: see spare.
 func TestBenchBurst(t *testing.T) {
 	type figures struct{ p50, p99, cpu, failed costs }
 	pools, all := []string{"cold", "warm"}, map[string]figures{}
@@ -25,7 +25,7 @@ func TestBenchBurst(t *testing.T) {
 		t.Run(strconv.Itoa(round), func(t *testing.T) {
 			w := newFarWorld(t)
 			w.endpoint = w.answering()
-			pairs := []func() *pair{w.direct, w.cleartext, w.causeway}
+			pairs := []func() *pair{w.direct, w.cleartext, func() *pair { return w.spare(current) }}
 			if !*only {
 				pairs = append(pairs, w.haproxy, w.nginx)
 			}
@@ -33,6 +33,9 @@ func TestBenchBurst(t *testing.T) {
 				p := start()
 				for _, pool := range pools {
 					time.Sleep(time.Second) // of rest
+					if pool == "cold" && p.failOver != nil {
+						p.failOver()
+					}
 					before, f := p.cpu(), all[pool]
 					took, failed := w.burst(cmp.Or(p.early, p.address), *burst)
 					f.cpu.add(p, float64((p.cpu()-before).Microseconds())/float64(*burst))

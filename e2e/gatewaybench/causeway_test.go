@@ -59,27 +59,34 @@ func number(address string) uint16 {
 // gateway starts one, and what feeds it with its table.
 func (w *world) gateway(p place, c federation.ClusterName, listen string, table routing.Table) proxy {
 	w.t.Helper()
+	started, _ := w.fedGateway(*program, p, c, listen, table)
+	return started
+}
+
+// fedGateway starts a gateway of the given binary, and returns its operator too.
+func (w *world) fedGateway(binary string, p place, c federation.ClusterName, listen string, table routing.Table) (proxy, *operator) {
+	w.t.Helper()
 	l, err := p.listen()
 	if err != nil {
 		w.t.Fatal(err)
 	}
-	feed := routefeed.NewServer(routefeed.ServerDeps{
+	o := &operator{cluster: c, reports: make(chan routing.GatewayReport, 1)}
+	o.feed = routefeed.NewServer(routefeed.ServerDeps{
 		TLS: w.ca.Source(id(c, identity.RoleOperator)).ServerConfig(identity.Exactly(id(c, identity.RoleGateway))),
-		Log: slog.New(slog.DiscardHandler), OnReport: func(routing.GatewayReport) {}, OnGone: func(string) {},
+		Log: slog.New(slog.DiscardHandler), OnReport: o.keep, OnGone: func(string) {},
 	})
 	ctx, cancel := context.WithCancel(context.Background())
-	w.work.Go(func() { _ = feed.Serve(ctx, l) })
+	w.work.Go(func() { _ = o.feed.Serve(ctx, l) })
 	w.t.Cleanup(cancel)
-	table.Self, table.Federation, table.Version = c, fed, routing.TableVersion{Epoch: 1, Feeder: "bench", Sequence: 1}
-	feed.Publish(table)
+	o.publish(table)
 	admin, err := p.free()
 	if err != nil {
 		w.t.Fatal(err)
 	}
 	w.credentials(c)
-	started := w.run(p, *program, "--instance", "gw-"+string(c), "--listen", listen, "--advertise", listen, "--local-address", p.ip,
+	started := w.run(p, binary, "--instance", "gw-"+string(c), "--listen", listen, "--advertise", listen, "--local-address", p.ip,
 		"--operators", l.Addr().String(), "--identity-dir", w.dir+"/"+string(c), "--admin-address", admin, "--drain-timeout", "1s",
 		"--log-level", "error", "--pprof="+strconv.FormatBool(*profiles != ""))
 	started.admin = admin
-	return started
+	return started, o
 }

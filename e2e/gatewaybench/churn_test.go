@@ -16,6 +16,12 @@ const atOnce = 16
 // answering gives the address of an endpoint that only ever echoes short messages.
 func (w *world) answering() string {
 	w.t.Helper()
+	return w.looping(answer)
+}
+
+// looping gives the address of an endpoint that is one loop, which ends when accept fails.
+func (w *world) looping(loop func(listener int) error) string {
+	w.t.Helper()
 	l, err := w.east.listen()
 	if err != nil {
 		w.t.Fatal(err)
@@ -32,7 +38,7 @@ func (w *world) answering() string {
 	}
 	w.work.Go(func() {
 		defer hangUp(fd)
-		if err := answer(fd); !errors.Is(err, unix.EINVAL) { // which is what shutdown makes of accept
+		if err := loop(fd); !errors.Is(err, unix.EINVAL) { // which is what shutdown makes of accept
 			w.t.Errorf("the endpoint: %v", err)
 		}
 	})

@@ -5,6 +5,9 @@
 // one endpoint. All have the same certificates, clients and endpoint, and take turns
 // within a run. haproxy and nginx are Debian's, at their best: they resume TLS sessions.
 //
+// The benchmarks of packet loss and of bursts with a payload compare with the previous
+// version's gateways instead, and those of a long link and of UDP with no proxy at all.
+//
 // The figures that are compared are processor time and memory per unit of work, which a
 // busy machine hardly changes; rates and times by the clock are reported beside them. It
 // is run by `make bench-gateway`, and has nothing to import.

@@ -23,6 +23,13 @@ var idleLink = flag.Duration("idle-link", 20*time.Second, "how long a tunnel idl
 // newFarWorld has an emulated link of 66 ms between the pairs' ends.
 func newFarWorld(t *testing.T) *world {
 	t.Helper()
+	w, _ := newLinkedWorld(t, roundTrip)
+	return w
+}
+
+// newLinkedWorld has an emulated link of any round trip, and returns the link too.
+func newLinkedWorld(t *testing.T, rtt time.Duration) (*world, *wan.WAN) {
+	t.Helper()
 	spaces := map[wan.Site]*netns.NS{}
 	space := func() *netns.NS {
 		ns, err := netns.New()
@@ -34,7 +41,7 @@ func newFarWorld(t *testing.T) *world {
 	}
 	spaces["west"], spaces["east"] = space(), space()
 	cfg := wan.DefaultConfig()
-	cfg.Matrix = wan.Matrix{{From: "west", To: "east"}: roundTrip}
+	cfg.Matrix = wan.Matrix{{From: "west", To: "east"}: rtt}
 	cfg.Sites = map[wan.Site]netip.Prefix{"west": netip.MustParsePrefix("10.1.0.0/16"), "east": netip.MustParsePrefix("10.2.0.0/16")}
 	link, err := wan.New(cfg, wan.Deps{Sites: spaces, Router: space()})
 	if err != nil {
@@ -44,7 +51,7 @@ func newFarWorld(t *testing.T) *world {
 	ended := make(chan error, 1)
 	go func() { ended <- link.Run(ctx) }()
 	t.Cleanup(func() { cancel(); <-ended })
-	return newWorld(t, place{ns: spaces["west"], ip: "10.1.0.1"}, place{ns: spaces["east"], ip: "10.2.0.1"})
+	return newWorld(t, place{ns: spaces["west"], ip: "10.1.0.1"}, place{ns: spaces["east"], ip: "10.2.0.1"}), link
 }
 
 func rtts(d time.Duration) float64 { return d.Seconds() / roundTrip.Seconds() }

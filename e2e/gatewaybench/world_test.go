@@ -167,6 +167,8 @@ type pair struct {
 	early           string // the same with early data; "" is none
 	ingress         string // where the egress connects
 	egress, receive proxy
+	// failOver sends clients to the ingress from now on; nil is a pair that does so from its start.
+	failOver func()
 }
 
 func (p *pair) cpu() time.Duration { return p.egress.cpu() + p.receive.cpu() }

@@ -1,0 +1,52 @@
+//go:build bench
+
+package gatewaybench
+
+import (
+	"encoding/binary"
+	"math"
+	"net"
+	"sync/atomic"
+	"time"
+)
+
+// downloads are bulk flows from the east to the west that go on until the test ends.
+type downloads struct {
+	bytes  atomic.Int64 // received by all
+	broken atomic.Int64 // flows that have ended
+}
+
+func (w *world) newDownloads(address string, flows int) *downloads {
+	w.t.Helper()
+	d := &downloads{}
+	for range flows {
+		c, err := w.west.dial(w.t.Context(), address)
+		if err != nil {
+			w.t.Fatal(err)
+		}
+		w.t.Cleanup(func() { _ = c.Close() })
+		if _, err := c.Write(binary.BigEndian.AppendUint64([]byte{doSend}, math.MaxInt64)); err != nil {
+			w.t.Fatal(err)
+		}
+		w.work.Go(func() { d.read(c) })
+	}
+	return d
+}
+
+func (d *downloads) read(c net.Conn) {
+	buf := make([]byte, chunk)
+	for {
+		n, err := c.Read(buf)
+		if d.bytes.Add(int64(n)); err != nil {
+			d.broken.Add(1)
+			return
+		}
+	}
+}
+
+// rate is what all flows receive while during runs, in Mbit/s.
+func (d *downloads) rate(during func()) float64 {
+	before, began := d.bytes.Load(), time.Now()
+	during()
+	return float64(d.bytes.Load()-before) * 8 / 1e6 / time.Since(began).Seconds()
+}

@@ -1,0 +1,113 @@
+//go:build bench
+
+package gatewaybench
+
+import (
+	"flag"
+	"fmt"
+	"os"
+	"testing"
+
+	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/routing"
+)
+
+var releasedProgram = flag.String("released", "", "the previous version's causeway-gateway, which hack/previous.sh builds")
+
+// contender names a pair in the printed lines.
+type contender string
+
+const (
+	current  contender = "causeway" // the gateways of -gateway
+	released contender = "released" // the gateways of -released
+	noProxy  contender = "direct"
+)
+
+func (c contender) binary(t *testing.T) string {
+	t.Helper()
+	if c == current {
+		return *program
+	}
+	if _, err := os.Stat(*releasedProgram); err != nil {
+		t.Fatalf("the previous version's gateway: %v: run hack/previous.sh, and pass bin/previous/causeway-gateway as -released", err)
+	}
+	return *releasedProgram
+}
+
+// freshTurns runs work for each contender in every round, in another order each time. Each turn is a
+// subtest, so that its processes and sockets are gone before the next one begins.
+func freshTurns(t *testing.T, contenders []contender, work func(*testing.T, contender)) {
+	t.Helper()
+	for r := range *rounds {
+		for i := range contenders {
+			c := contenders[(i+r)%len(contenders)]
+			t.Run(fmt.Sprintf("%d-%s", r, c), func(t *testing.T) { work(t, c) })
+		}
+	}
+}
+
+// paired says whether every round has a value of ours and one of the other contender.
+func (c costs) paired(other contender) bool {
+	return len(c[string(current)]) == *rounds && len(c[string(other)]) == *rounds
+}
+
+// export is a service port that the east serves and the west imports.
+type export struct {
+	port     federation.ServicePort
+	endpoint string
+	egress   string // where clients connect
+	early    bool
+}
+
+// export gives a TCP service an egress port.
+func (w *world) export(name, endpoint string) export {
+	w.t.Helper()
+	egress, _ := w.addresses()
+	return export{port: service(name), endpoint: endpoint, egress: egress}
+}
+
+var (
+	eastOnly  = []routing.Tier{{Region: "east", Targets: []routing.Target{{Cluster: east, Weight: 1, Share: 1000}}}}
+	eastSpare = []routing.Tier{
+		{Region: "west", Targets: []routing.Target{{Cluster: west, Weight: 1, Share: 1000}}},
+		{Region: "east", Targets: []routing.Target{{Cluster: east, Weight: 1}}},
+	}
+)
+
+// gateways starts a pair at shipped defaults whose routes have the given tiers, and returns when both
+// gateways report each other up. No client has gone through it. The pair's address is the first export's.
+func (w *world) gateways(c contender, tiers []routing.Tier, exports ...export) *pair {
+	w.t.Helper()
+	back, ingress := w.addresses()
+	peer := func(cluster federation.ClusterName, address string) map[federation.ClusterName]routing.Peer {
+		return map[federation.ClusterName]routing.Peer{cluster: {Cluster: cluster, Region: federation.Region(cluster), TrustDomain: domain,
+			Gateways: []federation.GatewayAddress{{Instance: "gw-" + string(cluster), Address: address}}}}
+	}
+	imports := func(tiers []routing.Tier) routing.Table {
+		routes := map[federation.ServicePort]routing.Route{}
+		for _, e := range exports {
+			routes[e.port] = routing.Route{Port: e.port, EgressPort: number(e.egress), Tiers: tiers, EarlyData: e.early}
+		}
+		return routing.Table{Peers: peer(east, ingress), Routes: routes}
+	}
+	served := map[federation.ServicePort]routing.Served{}
+	for _, e := range exports {
+		served[e.port] = routing.Served{Port: e.port, Endpoints: []string{e.endpoint}}
+	}
+	receive, far := w.fedGateway(c.binary(w.t), w.east, east, ingress, routing.Table{Peers: peer(west, back), Served: served})
+	egress, near := w.fedGateway(c.binary(w.t), w.west, west, back, imports(tiers))
+	far.await(w.t)
+	near.await(w.t)
+	return &pair{name: string(c), address: exports[0].egress, ingress: ingress, egress: egress, receive: receive,
+		failOver: func() { near.publish(imports(eastOnly)); near.await(w.t) }}
+}
+
+// spare is a pair whose ingress is in a spare region that has had no traffic: the route, which allows early
+// data, prefers the egress's own cluster. failOver takes that tier away, and returns as soon as the egress
+// has acknowledged the table.
+func (w *world) spare(c contender) *pair {
+	w.t.Helper()
+	e := w.export("early", w.endpoint)
+	e.early = true
+	return w.gateways(c, eastSpare, e)
+}
