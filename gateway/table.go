@@ -184,7 +184,7 @@ func (g *Gateway) Report() routing.GatewayReport {
 	table := g.Table()
 	promised := func(p federation.ServicePort) time.Duration { return table.PortRoute(p).Promise }
 	r := routing.GatewayReport{
-		Instance: g.cfg.Instance, Advertise: g.cfg.Advertise, Local: g.cfg.Local.String(), LocalIPs: g.cfg.localIPs(), RoutesPods: true,
+		Instance: g.cfg.Instance, Advertise: g.cfg.Advertise, Local: g.cfg.Local.String(), LocalIPs: g.cfg.localIPs(), RoutesPods: true, CarriesUDP: true,
 		Applied: table.Version, FailedPorts: g.egress.FailedPorts(), Draining: g.draining.Load(),
 		Uses: g.recorder.Ports().Uses(), Calls: g.recorder.Calls().Calls(promised), Drills: g.drills.Readings(),
 		Obstacles: g.drills.Obstacles(), Faults: g.drills.Statuses(),
