@@ -193,6 +193,9 @@ func (c change) advance() (*federation.DrillRun, *watch) {
 			all := sorted(w.readings)
 			r.Phase, r.Reason, r.Message = Judge(r.DrillSpec, struck(r.DrillSpec, c.in.Members), all)
 			r.Message += c.unmeasured(all)
+			if why := unattested(r); why != "" && r.Phase == federation.DrillPassed {
+				r.Phase, r.Reason, r.Message = federation.DrillFailed, ReasonNotMeasured, why
+			}
 		case away != "" && lasted >= returning:
 			r.Phase, r.Reason, r.Message = federation.DrillFailed, ReasonNotBack, fmt.Sprintf("%s after the fault's end %s", returning, away)
 		}

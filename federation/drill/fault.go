@@ -106,6 +106,17 @@ func (c change) notInForce(r federation.DrillRun) string {
 	return ""
 }
 
+// unattested says why a run proves nothing whose fault is not made by the gateways that measure, if
+// nobody has reported making it: traffic that nothing has hit looks like traffic that has recovered.
+func unattested(r federation.DrillRun) string {
+	target := r.DrillSpec.Target
+	elsewhere := target.ControlPlane != "" || target.From != "" && r.DrillSpec.Fault.Kind.Drops()
+	if !elsewhere || len(r.Means) > 0 {
+		return ""
+	}
+	return "no gateway or operator has reported that it made the fault, which those of the first release do not: upgrade the target"
+}
+
 // Proven is a run without the times that no fault stands behind: those of a gateway that did not
 // have the fault, and all of a run, or an earlier one, whose fault failed or was not measured. The
 // coordinator stores nothing else; readers apply it to what earlier versions have stored.

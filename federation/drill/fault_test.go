@@ -134,6 +134,16 @@ func TestAFaultWithoutEffectEndsTheDrill(t *testing.T) {
 	r.wantNoTimes()
 }
 
+func TestAFaultThatNobodyHasReportedDoesNotPass(t *testing.T) {
+	for _, target := range []federation.DrillTarget{{From: "a", To: "b"}, {Cluster: "b", ControlPlane: federation.PartGossip}} {
+		r := newRig(t)
+		r.ask("d", "a", func(d *federation.Drill) { d.DrillSpec.Target, d.DrillSpec.Force = target, true })
+		r.tick(40)
+		r.want("d", federation.DrillFailed, ReasonNotMeasured)
+		r.wantNoTimes()
+	}
+}
+
 func TestProvenHidesWhatAnEarlierVersionHasStored(t *testing.T) {
 	const figure = 783 * time.Millisecond
 	stored := federation.DrillRun{
