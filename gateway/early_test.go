@@ -112,7 +112,10 @@ func (w *wire) pump(conn, dst, src net.Conn, up bool) {
 	}
 }
 
-var openLen = len(tunnel.AppendFrame(nil, tunnel.TypeOpen, 1, tunnel.Open{Port: port, Client: netip.MustParseAddrPort("127.0.0.1:1")}.Append(nil)))
+// creditLen is the CREDIT frame that follows OPEN, and OPENED, in the same record.
+const creditLen = tunnel.HeaderLen + 4
+
+var openLen = creditLen + len(tunnel.AppendFrame(nil, tunnel.TypeOpen, 1, tunnel.Open{Port: port, Client: netip.MustParseAddrPort("127.0.0.1:1")}.Append(nil)))
 
 // opened keeps a connection's counts; nil is its end.
 func (w *wire) opened(conn net.Conn, s *secrets) {
@@ -251,7 +254,7 @@ func TestEarlyDataCostsOneRoundTripToTheFirstByte(t *testing.T) {
 	// Nothing has come back to us yet, and the answer is on its way already.
 	await(t, "OPENED and the answer at the wire", func() bool {
 		_, down := w.frames()
-		return slices.Equal(down, []int{0, len("east hello\n")})
+		return slices.Equal(down, []int{creditLen, len("east hello\n")})
 	})
 	if up, _ := w.frames(); !slices.Equal(up, []int{openLen - tunnel.HeaderLen, len("hello\n")}) {
 		t.Fatalf("frames of %v bytes have left, want OPEN and the first bytes", up)
@@ -267,7 +270,7 @@ func TestByDefaultNoByteIsSentBeforeOpenedAndTheFirstByteCostsTwoRoundTrips(t *t
 	await(t, "OPENED at the wire", func() bool { _, down := w.frames(); return len(down) > 0 })
 	// The client's bytes have been there all the time; they must not have left.
 	up, down := w.frames()
-	if !slices.Equal(up, []int{openLen - tunnel.HeaderLen}) || !slices.Equal(down, []int{0}) {
+	if !slices.Equal(up, []int{openLen - tunnel.HeaderLen}) || !slices.Equal(down, []int{creditLen}) {
 		t.Fatalf("frames of %v bytes have left and %v have come, want OPEN and OPENED alone", up, down)
 	}
 	w.release()

@@ -12,7 +12,6 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/identity"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
-	"github.com/causeway-mesh/causeway/gateway/tunnel/record"
 )
 
 const handshakes = 300 // in each round
@@ -46,7 +45,7 @@ func TestBenchHandshakes(t *testing.T) {
 	line("cold_handshake_cpu_ratio_haproxy", cpu.ratio("haproxy"), "ratio")
 }
 
-func (w *world) greet(address string, config *tls.Config, use func(context.Context, record.Secure) error) error {
+func (w *world) greet(address string, config *tls.Config, use func(context.Context, *tls.Conn) error) error {
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 	defer cancel()
 	raw, err := w.west.dial(ctx, address)
@@ -55,18 +54,18 @@ func (w *world) greet(address string, config *tls.Config, use func(context.Conte
 	}
 	defer func() { _ = raw.Close() }()
 	_ = raw.SetDeadline(time.Now().Add(10 * time.Second))
-	c, err := record.Client(ctx, raw, config)
-	if err != nil {
+	c := tls.Client(raw, config)
+	if err := c.HandshakeContext(ctx); err != nil {
 		return err
 	}
 	return use(ctx, c)
 }
 
-func speakPlainly(_ context.Context, c record.Secure) error { return echoOnce(c, []byte{doEcho}) }
+func speakPlainly(_ context.Context, c *tls.Conn) error { return echoOnce(c, []byte{doEcho}) }
 
 var started = time.Now()
 
-func speakFrames(ctx context.Context, c record.Secure) error {
+func speakFrames(ctx context.Context, c *tls.Conn) error {
 	t := tunnel.New(c, tunnel.Config{Dialer: true, Instance: "new", Cluster: west, Peer: east}, tunnel.Hooks{},
 		func() time.Duration { return time.Since(started) })
 	done := make(chan error, 1)

@@ -106,6 +106,9 @@ func (f *far) serve(in *tunnel.Incoming, gateway string) {
 	_, _ = in.Relay(c.(*net.TCPConn))
 }
 
+// budget makes the rig's tunnels shared ones.
+var budget = tunnel.NewBudget(func() int64 { return 256 << 20 })
+
 func (f *far) dial(ctx context.Context, gateway string, now func() time.Duration) (net.Conn, error) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -120,7 +123,7 @@ func (f *far) dial(ctx context.Context, gateway string, now func() time.Duration
 	if err != nil {
 		return nil, err
 	}
-	t := tunnel.New(c, tunnel.Config{Instance: "gw", Cluster: f.name, Peer: "self"}, tunnel.Hooks{OnOpen: func(in *tunnel.Incoming) { f.serve(in, gateway) }}, now)
+	t := tunnel.New(c, tunnel.Config{Instance: "gw", Cluster: f.name, Peer: "self", Budget: budget}, tunnel.Hooks{OnOpen: func(in *tunnel.Incoming) { f.serve(in, gateway) }}, now)
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.gone {
@@ -245,7 +248,7 @@ func newRig(t *testing.T, route routing.Route, local []string, peers ...*far) *r
 			}
 			return byName[k.Cluster].dial(background, k.Address, now)
 		},
-		OnOpen: func(in *tunnel.Incoming) { _ = in.Nack(tunnel.Refused) }, Now: now,
+		OnOpen: func(in *tunnel.Incoming) { _ = in.Nack(tunnel.Refused) }, Now: now, Budget: budget,
 		OnChange: func(_ tunnel.Key, state routing.PathState, _ string) {
 			if state == routing.PathUp {
 				select {

@@ -83,7 +83,7 @@ func (c *client) Close() error {
 type sessionKey struct{}
 
 // session is a client's connection and those that serve it: one for each cluster that a
-// request of it has gone to, on a tunnel of its own.
+// request of it has gone to, on a stream of its own.
 type session struct {
 	f    *front
 	port federation.ServicePort

@@ -55,9 +55,8 @@ func (s *Stream) adopt(shared, widen bool) (grant int64) {
 
 // grant gives the peer credit. The caller holds the stream's lock, which it gives up.
 func (s *Stream) grant(n int64) {
-	needless := s.gotFin || s.ended
 	s.mu.Unlock()
-	if n > 0 && !needless {
+	if n > 0 {
 		var room [HeaderLen + creditLen]byte
 		s.t.queue(appendCredit(room[:0], s.id, n))
 	}
@@ -131,11 +130,14 @@ func (s *Stream) releaseSurplus() {
 		surplus = mux.Surplus(s.credit.Load(), sent-s.sentAtSweep)
 	}
 	s.swept, s.sentAtSweep = true, sent
-	s.credit.Add(-surplus)
-	s.mu.Unlock()
-	if surplus > 0 {
-		s.t.queue(appendCount(nil, TypeRelease, s.id, surplus))
+	if surplus == 0 {
+		s.mu.Unlock()
+		return
 	}
+	s.credit.Add(-surplus)
+	backlog := s.t.out.Queue(appendCount(nil, TypeRelease, s.id, surplus)) // before any DATA on the credit that is left
+	s.mu.Unlock()
+	s.t.flushSoon(backlog)
 }
 
 // paceSteps is in how many pieces a second's bytes of a paced stream are sent at least.

@@ -150,6 +150,13 @@ func (p *pooled) Retire()    { (*Tunnel)(p).retire(ErrClosed) }
 // streamLoad is what a stream counts for beside the bytes of the last few seconds.
 const streamLoad = 16 << 10
 
+func (p *pooled) Busy() bool {
+	t := (*Tunnel)(p)
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return len(t.streams.byID) > 0
+}
+
 func (p *pooled) Load() (load int64, shared bool) {
 	t := (*Tunnel)(p)
 	if !t.shared.Load() {

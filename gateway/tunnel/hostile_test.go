@@ -23,8 +23,8 @@ func newScript() script {
 func (s script) frame(t Type, id uint32, payload []byte) script {
 	return AppendFrame(s, t, id, payload)
 }
-func (s script) open(id uint32) script                   { return s.frame(TypeOpen, id, plainOpen.Append(nil)) }
-func (s script) count(t Type, id uint32, n int64) script { return appendCount(s, t, id, n) }
+func (s script) open(id uint32) script        { return s.frame(TypeOpen, id, plainOpen.Append(nil)) }
+func (s script) count(t Type, n int64) script { return appendCount(s, t, 1, n) }
 
 // play sends a script to an acceptor, lets that do all it can, and hangs up. It returns why the tunnel
 // has ended, and fails if any memory is left promised. The peer reads if reads is set.
@@ -74,8 +74,8 @@ func TestAPeerThatBreaksTheRulesLosesItsTunnel(t *testing.T) {
 		"sends on no stream":          {newScript().frame(TypeData, 7, []byte{0}), errProtocol},
 		"sends after its FIN":         {one().frame(TypeFin, 1, nil).frame(TypeData, 1, []byte{0}), errProtocol},
 		"answers its own OPEN":        {one().frame(TypeOpened, 1, nil), errProtocol},
-		"grants without end":          {one().count(TypeCredit, 1, maxCredit), errProtocol},
-		"gives back what it has not":  {one().count(TypeRelease, 1, 1), errProtocol},
+		"grants without end":          {one().count(TypeCredit, maxCredit), errProtocol},
+		"gives back what it has not":  {one().count(TypeRelease, 1), errProtocol},
 		"cuts a count short":          {one().frame(TypeCredit, 1, []byte{1}), ErrBadFrame},
 		"asks and does not read":      {pings, errFlooded},
 	} {
@@ -97,7 +97,7 @@ func TestAPeerThatOpensAndResetsWithoutEndLosesItsTunnel(t *testing.T) {
 }
 
 func TestFramesOfAStreamThatHasEndedAreSkipped(t *testing.T) {
-	s := newScript().open(1).frame(TypeReset, 1, nil).frame(TypeData, 1, []byte{0}).count(TypeCredit, 1, 5).frame(TypeFin, 1, nil).frame(TypeReset, 1, nil)
+	s := newScript().open(1).frame(TypeReset, 1, nil).frame(TypeData, 1, []byte{0}).count(TypeCredit, 5).frame(TypeFin, 1, nil).frame(TypeReset, 1, nil)
 	if got := play(t, s, true, neverAnswer); !errors.Is(got, io.EOF) {
 		t.Errorf("the tunnel ends with %v", got)
 	}
@@ -142,8 +142,8 @@ func TestATunnelThatIsCutAtAnyByteEndsNoStreamShort(t *testing.T) {
 // Whatever follows a peer's HELLO, the tunnel ends when its connection does, and leaves no goroutine and no credit.
 func FuzzSharedTunnel(f *testing.F) {
 	var none script
-	f.Add([]byte(none.open(1).frame(TypeData, 1, []byte("hello")).frame(TypeBlocked, 1, nil).count(TypeCredit, 1, 9).frame(TypeFin, 1, nil)))
-	f.Add([]byte(none.open(1).open(3).count(TypeRelease, 1, 1).frame(TypeReset, 3, nil)))
+	f.Add([]byte(none.open(1).frame(TypeData, 1, []byte("hello")).frame(TypeBlocked, 1, nil).count(TypeCredit, 9).frame(TypeFin, 1, nil)))
+	f.Add([]byte(none.open(1).open(3).count(TypeRelease, 1).frame(TypeReset, 3, nil)))
 	f.Add([]byte(none.frame(TypePing, 0, appendClock(nil, 1)).open(5).frame(TypeGoAway, 0, nil).frame(TypeDrain, 0, nil)))
 	f.Fuzz(func(t *testing.T, frames []byte) {
 		cause := play(t, append(newScript(), frames...), true, func(in *Incoming) {

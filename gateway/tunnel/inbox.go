@@ -49,7 +49,7 @@ func (s *Stream) receive(p []byte) error {
 	if err != nil {
 		s.mu.Unlock()
 		s.abortForLocal()
-		return nil
+		return nil //nolint:nilerr // it ends the stream; an error would end the tunnel
 	}
 	grant := s.consumed(n)
 	if n < len(p) {
@@ -71,6 +71,7 @@ func (s *Stream) consumed(n int) int64 {
 func (s *Stream) receiveFin() {
 	s.mu.Lock()
 	s.gotFin = true
+	s.window.End()
 	s.deliver()
 }
 

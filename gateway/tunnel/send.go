@@ -62,26 +62,34 @@ func (s *Stream) sendData(frame []byte) error {
 }
 
 func (s *Stream) sendFrame(frame []byte) error {
+	s.sending.Lock()
+	carried, err := s.placeFrame(frame)
+	s.sending.Unlock()
+	if err == nil && !carried {
+		return s.awaitEnd()
+	}
+	return err
+}
+
+// placeFrame queues or writes DATA. carried says that the tunnel still had the stream.
+func (s *Stream) placeFrame(frame []byte) (carried bool, err error) {
 	t := s.t
 	t.mu.Lock()
 	state, holds, alone := s.state, t.streams.holds(s), len(t.streams.byID) == 1
 	t.probe.data = true
 	t.mu.Unlock()
 	if !state.MaySend() {
-		return ErrClosed
+		return false, ErrClosed
 	}
 	if !holds {
-		return s.awaitEnd()
+		return false, nil
 	}
 	t.traffic.Add(int64(len(frame)))
 	if !alone && len(frame) <= smallFrame && t.out.Backlog() <= maxQueuedData {
 		t.queue(frame)
-		return nil
+		return true, nil
 	}
-	if t.out.Write(frame, s.done) != nil {
-		return s.awaitEnd()
-	}
-	return nil
+	return t.out.Write(frame, s.done) == nil, nil
 }
 
 // awaitEnd returns why a stream has ended that its tunnel no longer carries. That may take resetGrace:
@@ -93,7 +101,9 @@ func (s *Stream) awaitEnd() error {
 
 func (s *Stream) sendFin() error {
 	t := s.t
+	s.sending.Lock()
 	t.mu.Lock()
+	s.sending.Unlock() // later DATA waits for the tunnel's lock, and then sees the FIN
 	if !s.accepted() || s.state.SentFin {
 		t.mu.Unlock()
 		return ErrClosed

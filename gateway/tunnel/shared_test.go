@@ -163,7 +163,7 @@ func TestAnIdleStreamGivesItsCreditBack(t *testing.T) {
 			t.Errorf("after a bulk transfer its window has grown by %d bytes", lent)
 		}
 		time.Sleep(4 * DefaultPathConfig().Keepalive)
-		if credit := s.credit.Load(); credit >= 2*mux.BaseWindow || x.theirs.Lent() > 256<<10 {
+		if credit := s.credit.Load(); credit >= 2*mux.BaseWindow || x.theirs.Lent() > 2*mux.BaseWindow {
 			t.Errorf("idle, it keeps credit for %d bytes, and %d of the budget", credit, x.theirs.Lent())
 		}
 		if err := s.Early(make([]byte, 1<<20)); err != nil {
@@ -197,6 +197,32 @@ func TestAResetEndsOneStreamOfATunnel(t *testing.T) {
 		}
 		if ended < 2 || ended > 3 || len(x.live(ForData)) != 2 {
 			t.Errorf("%d streams were reset by the peer, and %d tunnels stand", ended, len(x.live(ForData)))
+		}
+	})
+}
+
+// net/http closes the connection of a request that is called off while its body is being written.
+func TestAFinDoesNotOvertakeData(t *testing.T) {
+	withSharing(t, func(x *fabric) {
+		s, _ := x.open(newSink())
+		var writers sync.WaitGroup
+		for range 200 {
+			other, err := s.t.Open(plainOpen)
+			if err != nil {
+				t.Fatal(err)
+			}
+			<-other.opened
+			c, err := other.Conn()
+			if err != nil {
+				t.Fatal(err)
+			}
+			writers.Go(func() { _, _ = c.Write(make([]byte, 48<<10)) })
+			writers.Go(func() { _ = c.CloseWrite() })
+		}
+		writers.Wait()
+		time.Sleep(time.Second)
+		if err := s.Cut(); err != nil {
+			t.Errorf("another stream of the tunnel has ended with %v", err)
 		}
 	})
 }

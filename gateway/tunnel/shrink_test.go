@@ -34,6 +34,7 @@ func TestIdleTunnelsMakeWayWhenThereIsNoRoom(t *testing.T) {
 			for _, s := range burst {
 				_, _ = s.Relay(&quickEnd{})
 			}
+			time.Sleep(time.Second) // for the dials that are under way
 			(&Set{deps: x.path.deps, sorted: []*Path{x.path}}).Shrink()
 			time.Sleep(time.Second)
 			if got := x.path.View().Idle; got < c.least || got > c.most {

@@ -25,7 +25,7 @@ type signs struct {
 	// is there to be read, and is not.
 	delivering bool
 	// clogged says that the peer's reader may be waiting for its local end in the same
-	// way, so that it does not come to our PING.
+	// way, so that it does not come to our PING. That of a shared tunnel never does.
 	clogged bool
 	// unacknowledged says for how long the peer's kernel has left bytes of ours without
 	// an acknowledgement; 0 is none, or not known.
@@ -71,7 +71,7 @@ func (t *Tunnel) Probe(timeout time.Duration) (asked bool) {
 		return false
 	}
 	if t.probe.sent == 0 {
-		t.probe = probe{sent: max(now, time.Microsecond), clogged: t.probe.data}
+		t.probe = probe{sent: max(now, time.Microsecond), clogged: t.probe.data && !t.shared.Load()}
 		sent := t.probe.sent
 		t.mu.Unlock()
 		t.ping(sent)

@@ -52,6 +52,10 @@ type Stream struct {
 	answered       atomic.Bool  // it no longer counts as opening
 	broke          atomic.Bool  // the local end has failed, and before the stream had ended
 
+	// sending is held from the check that DATA may go until it has its place on the wire, so that FIN
+	// cannot overtake it. It comes before the tunnel's lock.
+	sending sync.Mutex
+
 	mu      sync.Mutex
 	changed sync.Cond // for who waits for credit, for bytes in the inbox or for room there
 	ended   bool

@@ -142,7 +142,7 @@ func (w world) identity(c federation.ClusterName) *identity.Source {
 func paths(c federation.ClusterName, dial func(context.Context, tunnel.Key) (net.Conn, error)) *tunnel.Set {
 	cfg := tunnel.DefaultPathConfig()
 	cfg.Instance, cfg.Cluster, cfg.Silence = "gw", c, timeout
-	return must(tunnel.NewSet(cfg, tunnel.PathDeps{Dial: dial, Now: now, Pods: true, UDP: true, OnOpen: func(in *tunnel.Incoming) { _ = in.Nack(tunnel.Refused) }}))
+	return must(tunnel.NewSet(cfg, tunnel.PathDeps{Dial: dial, Now: now, Budget: newBudget(), Pods: true, UDP: true, OnOpen: func(in *tunnel.Incoming) { _ = in.Nack(tunnel.Refused) }}))
 }
 
 func (w world) region(name federation.ClusterName, pods ...string) *region {
@@ -153,7 +153,8 @@ func (w world) region(name federation.ClusterName, pods ...string) *region {
 	cfg := ingress.DefaultConfig()
 	cfg.Federation, cfg.Cluster, cfg.Instance, cfg.Drain, cfg.Keepalive, cfg.Silence = fed, name, "gw", time.Hour, timeout, timeout
 	in := must(ingress.New(cfg, ingress.Deps{
-		Table: r.table.Load, Permits: r.permits, Identity: w.identity(name), Recorder: telemetry.New(r.metrics, quiet), Log: quiet, Now: now,
+		Budget: newBudget(),
+		Table:  r.table.Load, Permits: r.permits, Identity: w.identity(name), Recorder: telemetry.New(r.metrics, quiet), Log: quiet, Now: now,
 		Paths: paths(name, func(context.Context, tunnel.Key) (net.Conn, error) { return nil, errors.ErrUnsupported }),
 	}))
 	r.stop = background(w.t, func(ctx context.Context) { _ = in.Run(ctx, l) })
@@ -344,3 +345,5 @@ func (c client) awaitPod(name string) {
 		return strings.HasPrefix(answer, name+" ")
 	})
 }
+
+func newBudget() *tunnel.Budget { return tunnel.NewBudget(func() int64 { return 256 << 20 }) }

@@ -32,10 +32,12 @@ type Window struct {
 	credit   int64 // the peer may still send
 	held     int64 // received, and not yet consumed
 	consumed int64 // and not yet granted again
+	behind   int64 // consumed since the reader last caught up
 	// unproven is how much the peer must still send before it has used the last growth. Until then
 	// its complaints are about the smaller window.
 	unproven int64
 	starved  bool // the peer has complained, and the reader has not caught up yet
+	ended    bool // the peer sends nothing more
 }
 
 // Open gives the window BaseWindow, which the peer knows without being told.
@@ -80,7 +82,14 @@ func (w *Window) Consume(n int64) int64 {
 	if w.budget == nil {
 		return 0
 	}
-	if w.held -= n; w.held > w.size/2 && w.size > steadyWindow { // the reader is the bottleneck
+	if w.held, w.behind = w.held-n, w.behind+n; w.held == 0 {
+		w.behind = 0
+	}
+	if w.ended {
+		w.End()
+		return 0
+	}
+	if w.behind > w.size && w.held > w.size/2 && w.size > steadyWindow { // the reader is the bottleneck, and not for a moment only
 		surplus := min(n, w.size-steadyWindow)
 		w.shrink(surplus)
 		n -= surplus
@@ -91,23 +100,32 @@ func (w *Window) Consume(n int64) int64 {
 
 // Blocked takes the peer's word that it has no credit left.
 func (w *Window) Blocked() int64 {
-	if w.budget == nil || w.unproven > 0 {
+	if w.budget == nil || w.ended || w.unproven > 0 {
 		return 0
 	}
 	w.starved = true
 	return w.grant()
 }
 
-// Release takes back credit that the peer does not need.
+// End takes the peer's word that it sends nothing more: the window keeps only what it still holds.
+func (w *Window) End() {
+	if w.budget != nil {
+		w.ended, w.credit, w.consumed = true, 0, 0
+		w.shrink(w.size - max(BaseWindow, w.held))
+	}
+}
+
+// Release takes back credit that the peer does not need, and with it what has not been granted again.
 func (w *Window) Release(n int64) error {
-	if w.budget == nil {
+	if w.budget == nil || w.ended {
 		return nil
 	}
 	if n > w.credit-BaseWindow {
 		return fmt.Errorf("%w: it gives back %d bytes of credit, and has %d", ErrProtocol, n, w.credit)
 	}
 	w.credit, w.unproven = w.credit-n, max(0, w.unproven-n)
-	w.shrink(n)
+	w.shrink(n + w.consumed)
+	w.consumed = 0
 	return nil
 }
 

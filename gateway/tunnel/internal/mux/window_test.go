@@ -44,8 +44,28 @@ func TestAWindowShrinksForASlowReader(t *testing.T) {
 	var w Window
 	w.Open(NewBudget(func() int64 { return 256 << 20 }))
 	transfer(t, &w, 10, 8<<20, 8<<20)
-	if transfer(t, &w, 1000, 8<<20, 32<<10); w.size > 2*steadyWindow {
+	if transfer(t, &w, 2000, 8<<20, 32<<10); w.size > 2*steadyWindow {
 		t.Errorf("it is still %d bytes", w.size)
+	}
+}
+
+func TestAWindowKeepsOnlyWhatItHoldsAfterThePeersEnd(t *testing.T) {
+	var w Window
+	budget := NewBudget(func() int64 { return 256 << 20 })
+	w.Open(budget)
+	transfer(t, &w, 10, 8<<20, 8<<20)
+	const last = 1 << 20
+	if err := w.Receive(last); err != nil {
+		t.Fatal(err)
+	}
+	if w.End(); budget.Lent() != last-BaseWindow {
+		t.Errorf("%d bytes are lent for %d that it holds", budget.Lent(), last)
+	}
+	if err := w.Release(last); err != nil { // it was under way
+		t.Error(err)
+	}
+	if grant := w.Consume(last) + w.Blocked(); grant != 0 || budget.Lent() != 0 {
+		t.Errorf("it grants %d bytes, and %d are still lent", grant, budget.Lent())
 	}
 }
 

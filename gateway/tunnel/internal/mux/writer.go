@@ -38,6 +38,7 @@ type Writer struct {
 	queue   *[]byte // nil while it is empty
 	flusher bool    // a goroutine is on its way to write the queue
 	err     error   // nothing is queued or written once it is set
+	lost    bool    // frames that were queued have not been written
 }
 
 // NewWriter returns a writer to conn. failed is told the error of the first write that fails.
@@ -55,6 +56,7 @@ func (w *Writer) Queue(frames []byte) (backlog int) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.err != nil {
+		w.lost = true
 		return 0
 	}
 	if w.queue == nil {
@@ -94,7 +96,8 @@ func (w *Writer) FlushSoon(gather bool) {
 }
 
 // Write waits for its turn, then writes the queue and frame, which may be nil. cancel ends the wait
-// for the turn, but not a write that has begun.
+// for the turn, but not a write that has begun. Without a frame it succeeds if all that was queued has
+// been written, even if the Writer has been closed since.
 func (w *Writer) Write(frame []byte, cancel <-chan struct{}) error {
 	select {
 	case w.turn <- struct{}{}:
@@ -117,7 +120,9 @@ func (w *Writer) Finish(cause error) error {
 	w.queue, w.err = nil, cmp.Or(err, cause)
 	w.mu.Unlock()
 	if err == nil && queue != nil {
-		err = w.send(*queue, nil)
+		if err = w.send(*queue, nil); err != nil {
+			w.fail(err)
+		}
 	}
 	<-w.turn
 	return err
@@ -128,9 +133,13 @@ func (w *Writer) write(frame []byte, flusher bool) error {
 	w.mu.Lock()
 	queue, err := w.queue, w.err
 	w.queue, w.flusher = nil, w.flusher && !flusher
+	needless := frame == nil && !w.lost
 	w.mu.Unlock()
 	if err != nil {
 		<-w.turn
+		if needless {
+			return nil
+		}
 		return err
 	}
 	if queue == nil {
@@ -145,7 +154,7 @@ func (w *Writer) write(frame []byte, flusher bool) error {
 		}
 	}
 	if err != nil {
-		w.Close(err)
+		w.fail(err)
 	}
 	<-w.turn
 	if err != nil {
@@ -182,8 +191,15 @@ func (w *Writer) Close(cause error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.err == nil {
-		w.err, w.queue = cause, nil
+		w.err, w.queue, w.lost = cause, nil, w.queue != nil
 	}
+}
+
+// fail is Close after a write that has failed.
+func (w *Writer) fail(cause error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.err, w.queue, w.lost = cmp.Or(w.err, cause), nil, true
 }
 
 // Wait returns when the goroutines of FlushSoon have ended. Close the Writer and its connection first.

@@ -52,3 +52,19 @@ func TestAWriteThatWaitsForItsTurnCanBeCalledOff(t *testing.T) {
 		}
 	})
 }
+
+func TestAFlushFailsOnlyIfWhatWasQueuedIsLost(t *testing.T) {
+	near, far := net.Pipe()
+	defer near.Close()
+	go func() { _, _ = io.Copy(io.Discard, far) }()
+	written, dropped := NewWriter(near, func(error) {}), NewWriter(near, func(error) {})
+	written.Queue([]byte("FIN"))
+	if err := errors.Join(written.Finish(net.ErrClosed), written.Write(nil, nil)); err != nil {
+		t.Errorf("after Finish has written the queue: %v", err)
+	}
+	dropped.Queue([]byte("FIN"))
+	dropped.Close(net.ErrClosed)
+	if err := dropped.Write(nil, nil); !errors.Is(err, net.ErrClosed) {
+		t.Errorf("after Close has dropped the queue: %v", err)
+	}
+}

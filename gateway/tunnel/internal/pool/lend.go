@@ -18,7 +18,9 @@ import (
 func (p *Pool[T]) Lent(t T) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.own.empty = without(p.own.empty, t)
+	if !t.Idle() { // the stream may have ended already
+		p.own.empty = without(p.own.empty, t)
+	}
 	if len(p.own.empty)+len(p.own.shared) == 0 {
 		p.size.target = min(max(1, 2*p.size.target), maxWarm, p.cfg.MaxIdle)
 	}

@@ -135,7 +135,7 @@ func (p *Pool[T]) Release(t T) {
 		p.give(claim[T]{tunnel: t})
 	case keep:
 		p.own.addEmpty(t)
-	case !usable && shared: // another stream has taken it already
+	case !usable && (shared || t.Busy()): // another stream has taken it already, and will bring it back
 		keep = true
 	}
 	p.mu.Unlock()

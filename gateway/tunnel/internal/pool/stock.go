@@ -10,6 +10,8 @@ type Tunnel interface {
 	comparable
 	// Idle says whether it carries no stream, and would take one.
 	Idle() bool
+	// Busy says whether it carries a stream.
+	Busy() bool
 	// Load grows with its streams and their traffic, and is Full while it has room for none. shared
 	// says that it takes streams beside others.
 	Load() (load int64, shared bool)
