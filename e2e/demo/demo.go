@@ -112,6 +112,11 @@ func (d *demo) setUp(ctx context.Context) (*mesh.Mesh, *mesh.Client, firstReques
 		return nil, nil, first, err
 	}
 	m.Step, m.UserStore = d.say, d.store
+	m.Amend = func(c *testbed.Command) {
+		if settings := os.Getenv("GATEWAY_GODEBUG"); settings != "" && filepath.Base(c.Path) == "causeway-gateway" {
+			c.Env = append(c.Env, "GODEBUG="+settings)
+		}
+	}
 	if err := m.Install(d.ctx, ctx); err != nil {
 		return nil, nil, first, err
 	}

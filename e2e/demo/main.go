@@ -5,7 +5,8 @@
 // promises did not happen; otherwise everything stays up until Ctrl-C.
 //
 // POLICY_STORE= takes the endpoints of an etcd of your own, with POLICY_STORE_CA,
-// POLICY_STORE_CERT and POLICY_STORE_KEY.
+// POLICY_STORE_CERT and POLICY_STORE_KEY. GATEWAY_GODEBUG= is the gateways' GODEBUG,
+// such as fips140=only.
 package main
 
 import (
