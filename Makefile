@@ -116,7 +116,7 @@ packaging-tools: prerequisites ## build helm into bin/, beside the parts of a te
 
 .PHONY: kind-prerequisites
 kind-prerequisites:
-	@missing=; for tool in docker kind curl ldd; do command -v $$tool >/dev/null || missing="$$missing $$tool"; done; \
+	@missing=; for tool in docker kind curl dig ldd; do command -v $$tool >/dev/null || missing="$$missing $$tool"; done; \
 	[ -z "$$missing" ] || { echo "make e2e-kind needs on PATH:$$missing" >&2; exit 1; }
 	@docker version >/dev/null 2>&1 || { echo "make e2e-kind needs a Docker engine: none answers at DOCKER_HOST='$${DOCKER_HOST:-}'" >&2; exit 1; }
 	@hack/previous.sh --check

@@ -46,11 +46,13 @@ func (r *rig) sliceNamed(suffix string) *discoveryv1.EndpointSlice {
 	return slice
 }
 
-// wantGateways reconciles and checks the endpoints for each protocol.
-func (r *rig) wantGateways(tcp, udp string) {
+const both = "10.0.0.1 10.0.0.2"
+
+// wantUDPGateways reconciles and checks the endpoints for UDP, and that TCP has both gateways.
+func (r *rig) wantUDPGateways(udp string) {
 	r.t.Helper()
 	r.reconcile()
-	for suffix, want := range map[string]string{"-ipv4": tcp, "-ipv4-udp": udp} {
+	for suffix, want := range map[string]string{"-ipv4": both, "-ipv4-udp": udp} {
 		var got string
 		if slice := r.sliceNamed(suffix); slice != nil {
 			got = strings.Join(addressesOf([]discoveryv1.EndpointSlice{*slice}), " ")
@@ -91,17 +93,16 @@ func TestUDPPortHasItsOwnEgressPortAndSlice(t *testing.T) {
 }
 
 func TestUDPGoesOnlyToGatewaysThatCarryItAndNeverAffectsTCP(t *testing.T) {
-	const both = "10.0.0.1 10.0.0.2"
 	r := newUDPRig(t)
-	r.wantGateways(both, both)
+	r.wantUDPGateways(both)
 	r.fake.view.Gateways[0].FailedPorts = map[federation.ServicePort]string{r.udpPort(): "address already in use"}
-	r.wantGateways(both, "10.0.0.2")
+	r.wantUDPGateways("10.0.0.2")
 	r.want(metav1.ConditionFalse, api.ReasonEgressPortUnavailable, "port 80/UDP")
 	r.fake.view.Gateways[0].FailedPorts = nil
 	r.carryUDP(true, false)
-	r.wantGateways(both, "10.0.0.1")
+	r.wantUDPGateways("10.0.0.1")
 	r.carryUDP(false, false)
-	r.wantGateways(both, "")
+	r.wantUDPGateways("")
 	r.want(metav1.ConditionTrue, ready)
 	controllertest.Want(t, r.get().Status.Conditions, api.ConditionProtocolsSupported, metav1.ConditionFalse, api.ReasonUnsupportedProtocol, "80/UDP", "upgrade")
 }

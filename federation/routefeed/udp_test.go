@@ -16,9 +16,9 @@ import (
 var checkoutUDP = federation.ServicePort{Service: checkout.Service, Port: checkout.Port, Protocol: federation.UDP}
 
 // withUDP is wireTable with a UDP port of the same number as its TCP port.
-func withUDP(sequence uint64) routing.Table {
+func withUDP() routing.Table {
 	t := wireTable()
-	t.Version.Sequence = sequence
+	t.Version.Sequence = 8
 	t.Routes[checkoutUDP] = routing.Route{Port: checkoutUDP, EgressPort: 20009}
 	t.Served[checkoutUDP] = routing.Served{Port: checkoutUDP, Endpoints: []string{"10.1.0.9:2053"}}
 	return t
@@ -60,9 +60,9 @@ func TestUDPEntriesReachNewGatewaysAndAreSkippedByReleasedOnes(t *testing.T) {
 		now  *pb.OperatorMessage
 		want routing.Table
 	}{
-		"operator-full-with-udp":      {nil, full(withUDP(8)), withUDP(8)},
-		"operator-delta-adding-udp":   {new(withoutUDP(7)), delta(withoutUDP(7), withUDP(8)), withUDP(8)},
-		"operator-delta-removing-udp": {new(withUDP(8)), delta(withUDP(8), withoutUDP(9)), withoutUDP(9)},
+		"operator-full-with-udp":      {nil, full(withUDP()), withUDP()},
+		"operator-delta-adding-udp":   {new(withoutUDP(7)), delta(withoutUDP(7), withUDP()), withUDP()},
+		"operator-delta-removing-udp": {new(withUDP()), delta(withUDP(), withoutUDP(9)), withoutUDP(9)},
 	} {
 		var stored pb.OperatorMessage
 		fixture(t, name, f.now, &stored)
@@ -84,12 +84,12 @@ func TestUDPEntriesReachNewGatewaysAndAreSkippedByReleasedOnes(t *testing.T) {
 }
 
 func TestKeptTableWithUDPIsATCPTableToAReleasedGateway(t *testing.T) {
-	data, err := Encode(withUDP(8))
+	data, err := Encode(withUDP())
 	if err != nil {
 		t.Fatal(err)
 	}
 	got, err := Decode(data)
-	if d := cmp.Diff(withUDP(8), got); err != nil || d != "" {
+	if d := cmp.Diff(withUDP(), got); err != nil || d != "" {
 		t.Errorf("%v\n%s", err, d)
 	}
 	var kept pb.Table
