@@ -1,5 +1,5 @@
 // Command app is what runs in the pods of the kind tests: a service that says who
-// answers (`app serve`), an open-loop client that prints a line for each
+// answers (`app serve`, `app nameserver`), an open-loop client that prints a line for each
 // request (`app load`) or each run of a program (`app repeat`), and the small clients of probe.go.
 package main
 
@@ -33,11 +33,13 @@ func main() {
 
 func run(ctx context.Context, args []string) error {
 	if len(args) == 0 {
-		return errors.New("want serve, load, repeat, get, dial, lookup or srv")
+		return errors.New("want serve, nameserver, load, repeat, get, dial, lookup or srv")
 	}
 	switch args[0] {
 	case "serve":
 		return serve(ctx, args[1:])
+	case "nameserver":
+		return nameServer(ctx)
 	case "load":
 		return drive(ctx, args[1:])
 	case "repeat":
@@ -45,7 +47,7 @@ func run(ctx context.Context, args []string) error {
 	case "get", "dial", "lookup", "srv":
 		return probe(ctx, args[0], args[1:])
 	}
-	return fmt.Errorf("%q: want serve, load, repeat, get, dial, lookup or srv", args[0])
+	return fmt.Errorf("%q: want serve, nameserver, load, repeat, get, dial, lookup or srv", args[0])
 }
 
 // serve answers as CLUSTER/POD_NAME until ctx ends, then lets requests finish.

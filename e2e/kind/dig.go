@@ -26,38 +26,20 @@ func digImage(ctx context.Context, bin string) (testImage, error) {
 	return testImage{name: "dig", files: files, entrypoint: []string{"/app"}, user: "65532"}, nil
 }
 
-// StartNameServer runs the cluster's own image of CoreDNS as the pod "dns", and waits until it is
-// ready. On port 5353 it answers each TXT query with "<cluster>/dns".
+// StartNameServer runs the pod "dns", and waits until it is ready. On port 5353 it answers each TXT
+// query with "<cluster>/dns".
 func (l *Lab) StartNameServer(ctx context.Context, cluster, namespace string) error {
-	image, err := l.Kubectl(ctx, cluster, "--namespace", "kube-system", "get", "deployment", "coredns", "--output", "jsonpath={.spec.template.spec.containers[0].image}")
-	if err != nil {
-		return err
-	}
-	// The binary has NET_BIND_SERVICE as a file capability, and does not start without it.
-	spec := strings.NewReplacer("drop: [ALL]", "drop: [ALL], add: [NET_BIND_SERVICE]", "runAsNonRoot: true", "runAsNonRoot: true, runAsUser: 65532").Replace(small())
 	text := fmt.Sprintf(`apiVersion: v1
-kind: ConfigMap
-metadata: {name: dns}
-data:
-  Corefile: |
-    .:5353 {
-      template IN TXT {
-        answer "{{ .Name }} 0 IN TXT %s/dns"
-      }
-    }
----
-apiVersion: v1
 kind: Pod
 metadata: {name: dns, labels: {app: dns}}
 spec:%s
         image: %s
-        args: [-conf, /etc/coredns/Corefile]
+        args: [nameserver]
+        env: [{name: CLUSTER, value: %s}]
         readinessProbe: {tcpSocket: {port: 5353}, periodSeconds: 1}
-        volumeMounts: [{name: config, mountPath: /etc/coredns}]
-      volumes: [{name: config, configMap: {name: dns}}]
-`, cluster, spec, strings.TrimSpace(image))
+`, small(), tag("app"), cluster)
 	// The default ServiceAccount of a new namespace may not be there yet.
-	err = Await(ctx, "creating the name server in "+cluster, func(ctx context.Context) error {
+	err := Await(ctx, "creating the name server in "+cluster, func(ctx context.Context) error {
 		_, err := l.Apply(ctx, cluster, text, "--namespace", namespace, "apply", "-f", "-")
 		return err
 	})

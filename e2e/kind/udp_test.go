@@ -14,7 +14,7 @@ import (
 	"github.com/causeway-mesh/causeway/e2e/load"
 )
 
-// digAcrossRegions puts a CoreDNS in two regions behind one Service with 53/UDP and 53/TCP, and pauses the nearer region.
+// digAcrossRegions puts a name server in two regions behind one Service with 53/UDP and 53/TCP, and pauses the nearer region.
 func digAcrossRegions(t *testing.T) {
 	c := newCase(t, "dig")
 	server := exportNameServers(c)
