@@ -45,6 +45,7 @@ func consumerReading(t *testing.T, s api.FailoverDrillStatus) api.DrillReading {
 }
 
 func sampleDrill(t *testing.T) {
+	awaitCasesGone(t)
 	results := disturbed(t, "drill", func(l *kind.Load) {
 		t.Log("\n" + ctl(t, consumer, "drill run -f", sampleDrillFile))
 		servedBy(t, l, lost)
@@ -114,6 +115,7 @@ func slowerThan(r api.DrillReading, milliseconds int) (n int64) {
 }
 
 func everyFault(t *testing.T) {
+	awaitCasesGone(t)
 	quickReturn(t)
 	moved := func(r api.DrillReading) bool { return r.From == lost && r.To == backup }
 	stayed := func(r api.DrillReading) bool { return r.From == lost && r.To == lost }
