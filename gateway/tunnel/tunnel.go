@@ -192,9 +192,9 @@ func (t *Tunnel) shut(cause error) []*Stream {
 	}
 	t.err = cmp.Or(t.leave.fate, cause, ErrClosed)
 	streams := t.streams.takeAll()
-	t.mu.Unlock()
-	t.out.Close(t.err)
+	t.out.Close(t.err) // under the lock: Run may see t.err next, and wait for the writer
 	close(t.done)
+	t.mu.Unlock()
 	_ = tcpinfo.Below(t.conn).Close()
 	return streams
 }
