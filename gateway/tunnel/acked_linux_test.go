@@ -88,6 +88,12 @@ func TestAStreamIsResetWhenItsNearEndIsDead(t *testing.T) {
 	if err := serves.Err(); err != nil {
 		t.Fatalf("the stream was given up after a second: %v", err)
 	}
+	// A PONG that meets the closed pipe would end the stream before the RESET is read.
+	for asking := true; asking; time.Sleep(time.Millisecond) {
+		serves.mu.Lock()
+		asking = serves.probe.sent != 0
+		serves.mu.Unlock()
+	}
 	later.Store(int64(deadAfter))
 	serves.Probe(time.Hour)
 	<-s.Done()
