@@ -40,6 +40,8 @@ func (s *scene) others(t *testing.T) {
 		{
 			{"api-server", "{region: " + lost + ", controlPlane: APIServer}", "{type: BlackHole}", cutsOff(lost, "APIServer")},
 			{"gossip", "{cluster: eu-west, controlPlane: Gossip}", "{type: BlackHole}", cutsOff("eu-west", "Gossip")},
+		},
+		{ // not beside api-server: a cluster whose leading operator changes lets its faults run out
 			{"link", "{link: {from: us-west, to: us-east}}", "{type: BlackHole}", losesPath("us-west", "us-east", "")},
 		},
 		{ // what is only worse; others would not be steady beside it
