@@ -58,16 +58,17 @@ func newCase(t *testing.T, name string) testCase {
 
 func unique(name string) string { return name + "-" + strings.ToLower(rand.Text()[:5]) }
 
-// awaitCasesGone waits until the namespaces of earlier tests are deleted. A drill would take a service
+// awaitCasesGone waits until no cluster imports a service of an earlier test. A drill would take one
 // that loses its pods meanwhile for a real fault.
 func awaitCasesGone(t *testing.T) {
 	t.Helper()
 	ctx := within(t, 2*time.Minute)
 	inEveryCluster(t, func(cluster string) error {
-		return kind.Await(ctx, "the end of earlier tests' namespaces in "+cluster, func(ctx context.Context) error {
-			left, err := lab.Kubectl(ctx, cluster, "get", "namespaces", "--selector", caseLabel, "--output", "jsonpath={.items[*].metadata.name}")
+		return kind.Await(ctx, "the end of earlier tests' imports in "+cluster, func(ctx context.Context) error {
+			left, err := lab.Kubectl(ctx, cluster, "get", "serviceimports", "--all-namespaces", "--field-selector", "metadata.namespace!=shop",
+				"--output", "jsonpath={.items[*].metadata.namespace}")
 			if err == nil && strings.TrimSpace(left) != "" {
-				return fmt.Errorf("there are still %s", left)
+				return fmt.Errorf("there are still some in %s", left)
 			}
 			return err
 		})
