@@ -62,7 +62,7 @@ func unique(name string) string { return name + "-" + strings.ToLower(rand.Text(
 // that loses its pods meanwhile for a real fault.
 func awaitCasesGone(t *testing.T) {
 	t.Helper()
-	ctx := within(t, 2*time.Minute)
+	ctx := within(t, 3*time.Minute)
 	inEveryCluster(t, func(cluster string) error {
 		return kind.Await(ctx, "the end of earlier tests' imports in "+cluster, func(ctx context.Context) error {
 			left, err := lab.Kubectl(ctx, cluster, "get", "serviceimports", "--all-namespaces", "--field-selector", "metadata.namespace!=shop",

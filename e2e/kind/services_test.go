@@ -57,7 +57,8 @@ func lastPodTerminating(t *testing.T) {
 	}
 	c.kubectl(backup, "delete", "pod", "new")
 	c.eventually(consumer, lost+"/old", "get", "-n", "20", url)
-	c.kubectl(lost, "delete", "pod", "old", "--grace-period=1", "--wait=false")
+	// By force: it would linger on, and a namespace keeps its exports until its last pod is gone.
+	c.kubectl(lost, "delete", "pod", "old", "--grace-period=0", "--force")
 }
 
 // withoutPods is what a script sees that waits for a port: before the first pod, with it, and after it.
