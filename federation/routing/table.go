@@ -128,6 +128,8 @@ type Route struct {
 	// Promise is how long acceptance may take for 99 of 100 connections; 0 is not promised.
 	// Gateways count those that take longer, and route by nothing of it.
 	Promise time.Duration
+	// HTTP holds the timeouts and retries of requests, where AppProtocol promises HTTP.
+	HTTP federation.HTTPPolicy
 }
 
 func (r *Route) equal(o *Route) bool {
