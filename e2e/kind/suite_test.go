@@ -238,7 +238,13 @@ func underLoad(t *testing.T, name string, f func(l *kind.Load)) {
 // disturbed are the requests that were made while f disturbed the world.
 func disturbed(t *testing.T, name string, f func(l *kind.Load)) []load.Result {
 	t.Helper()
-	driver, err := lab.StartLoad(within(t, time.Minute), consumer, name, checkoutURL, every)
+	return disturbedAt(t, name, checkoutURL, every, f)
+}
+
+// disturbedAt is disturbed with another URL and interval.
+func disturbedAt(t *testing.T, name, url string, interval time.Duration, f func(l *kind.Load)) []load.Result {
+	t.Helper()
+	driver, err := lab.StartLoad(within(t, time.Minute), consumer, name, url, interval)
 	if err != nil {
 		t.Fatal(err)
 	}
