@@ -124,7 +124,7 @@ func portText(ports []federation.ExportedPort) string {
 			text = p.Name + "=" + text
 		}
 		if p.AppProtocol != "" {
-			text += " (" + p.AppProtocol + ")"
+			text += " (" + strings.ToLower(p.AppProtocol) + ")" // letter case is no conflict
 		}
 		out = append(out, text)
 	}

@@ -54,3 +54,11 @@ func TestWhatMeansTheSameOrIsNotStatedIsNoConflict(t *testing.T) {
 	other.Properties.InternalTrafficPolicy, other.Properties.IPFamilies = "Cluster", []federation.IPFamily{federation.IPv6, federation.IPv4}
 	controllertest.Want(t, conflictOf(mine, released, mine, other), conflict, metav1.ConditionFalse, "NoConflicts")
 }
+
+func TestAppProtocolsConflictOnlyBeyondLetterCase(t *testing.T) {
+	mine, other := agreeing("us-east", 1), agreeing("us-west", 2)
+	mine.Ports[0].AppProtocol, other.Ports[0].AppProtocol = "grpc", "GRPC"
+	controllertest.Want(t, conflictOf(mine, mine, other), conflict, metav1.ConditionFalse, "NoConflicts")
+	other.Ports[0].AppProtocol = "HTTP"
+	controllertest.Want(t, conflictOf(mine, mine, other), conflict, metav1.ConditionTrue, "PortConflict")
+}
