@@ -1,6 +1,14 @@
 package federation
 
-import "time"
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+)
 
 // HTTPPolicy is how gateways treat the requests of one service. The zero value is every default.
 type HTTPPolicy struct {
@@ -25,3 +33,96 @@ type HTTPRetries struct {
 
 // DefaultHTTPRetries applies where a policy names no retries.
 func DefaultHTTPRetries() HTTPRetries { return HTTPRetries{Attempts: 2, Codes: []int{502, 503, 504}} }
+
+// Bounds of HTTPRetries.
+const (
+	MaxHTTPRetries = 10
+	MinRetryCode   = 400
+	MaxRetryCode   = 599
+)
+
+// EffectiveRetries returns Retries, or the defaults. The caller must not change its Codes.
+func (p HTTPPolicy) EffectiveRetries() HTTPRetries {
+	if p.Retries == nil {
+		return DefaultHTTPRetries()
+	}
+	return *p.Retries
+}
+
+// Equal compares field by field, where == would compare the addresses of Retries.
+func (p HTTPPolicy) Equal(o HTTPPolicy) bool {
+	return p.Timeout == o.Timeout && p.PerTryTimeout == o.PerTryTimeout &&
+		(p.Retries == o.Retries || p.Retries != nil && o.Retries != nil && p.Retries.equal(*o.Retries))
+}
+
+func (r HTTPRetries) equal(o HTTPRetries) bool {
+	return r.Attempts == o.Attempts && r.Backoff == o.Backoff && slices.Equal(r.Codes, o.Codes)
+}
+
+// Canonical returns the one form of all policies that ask the same: codes are sorted and
+// distinct, no codes are nil, and default retries are nil.
+func (p HTTPPolicy) Canonical() HTTPPolicy {
+	if p.Retries == nil {
+		return p
+	}
+	retries := *p.Retries
+	retries.Codes = slices.Compact(slices.Sorted(slices.Values(retries.Codes)))
+	p.Retries = &retries
+	if retries.equal(DefaultHTTPRetries()) {
+		p.Retries = nil
+	}
+	return p
+}
+
+// IsDefault says whether the policy asks for nothing beyond the defaults.
+func (p HTTPPolicy) IsDefault() bool { return p.Canonical() == HTTPPolicy{} }
+
+// Validate checks the bounds that gateways rely on. Admission is stricter.
+func (p HTTPPolicy) Validate() error {
+	retries := p.EffectiveRetries()
+	switch {
+	case min(p.Timeout, p.PerTryTimeout, retries.Backoff) < 0:
+		return errors.New("a negative duration")
+	case retries.Attempts < 0 || retries.Attempts > MaxHTTPRetries:
+		return fmt.Errorf("%d retries, 0 to %d are allowed", retries.Attempts, MaxHTTPRetries)
+	case len(retries.Codes) > MaxPolicyList:
+		return fmt.Errorf("%d status codes, at most %d are allowed", len(retries.Codes), MaxPolicyList)
+	}
+	for _, code := range retries.Codes {
+		if code < MinRetryCode || code > MaxRetryCode {
+			return fmt.Errorf("the status code %d, %d to %d are allowed", code, MinRetryCode, MaxRetryCode)
+		}
+	}
+	return nil
+}
+
+// Words says in short phrases what the policy asks beyond the defaults.
+func (p HTTPPolicy) Words() []string {
+	var out []string
+	if p.Timeout > 0 {
+		out = append(out, "HTTP timeout "+p.Timeout.String())
+	}
+	if p.PerTryTimeout > 0 {
+		out = append(out, "HTTP per-try timeout "+p.PerTryTimeout.String())
+	}
+	if retries := p.Canonical().Retries; retries != nil {
+		out = append(out, "HTTP retries "+retries.String())
+	}
+	return out
+}
+
+// String describes the retries, such as "up to 2 on 502, 503 with backoff 100ms".
+func (r HTTPRetries) String() string {
+	if r.Attempts == 0 {
+		return "off"
+	}
+	codes := make([]string, len(r.Codes))
+	for i, code := range r.Codes {
+		codes[i] = strconv.Itoa(code)
+	}
+	text := fmt.Sprintf("up to %d on %s", r.Attempts, cmp.Or(strings.Join(codes, ", "), "broken connections and timeouts only"))
+	if r.Backoff > 0 {
+		text += " with backoff " + r.Backoff.String()
+	}
+	return text
+}

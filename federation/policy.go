@@ -116,6 +116,8 @@ type Rules struct {
 	Objectives Objectives
 	// Priority says who is served where nothing has headroom.
 	Priority Priority
+	// HTTP holds the timeouts and retries of requests, on ports that carry HTTP.
+	HTTP HTTPPolicy
 }
 
 // RegionWeight is a region's share of new connections, beside the others' weights.
@@ -228,6 +230,7 @@ func (r Rules) canonical() Rules {
 	r.BeyondLatency = cmp.Or(r.BeyondLatency, BeyondShed)
 	r.Mode, r.Priority = cmp.Or(r.Mode, ModeAutomatic), cmp.Or(r.Priority, PriorityNormal)
 	r.Regions, r.Weights = orNil(r.Regions), orNil(r.Weights)
+	r.HTTP = r.HTTP.Canonical()
 	r.Residency.AllowedRegions, r.Residency.DeniedRegions = orNil(r.Residency.AllowedRegions), orNil(r.Residency.DeniedRegions)
 	r.Residency.AllowedJurisdictions, r.Residency.DeniedJurisdictions = orNil(r.Residency.AllowedJurisdictions), orNil(r.Residency.DeniedJurisdictions)
 	return r

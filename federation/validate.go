@@ -47,6 +47,9 @@ func (v PolicyVersion) Validate(id PolicyID) error {
 			return fmt.Errorf("policy with the target %s, which lies outside its namespace", t)
 		}
 	}
+	if err := v.HTTP.Validate(); err != nil {
+		return fmt.Errorf("policy whose http has %w", err)
+	}
 	seen := map[Region]bool{}
 	for _, r := range v.Regions {
 		if seen[r] {

@@ -38,7 +38,7 @@ func (r Rules) Words() []string {
 	say(r.Objectives.Availability > 0, "availability %s", strconv.FormatFloat(float64(r.Objectives.Availability)/1e4, 'f', -1, 64)+"%")
 	say(r.Objectives.LatencyP99 > 0, "p99 up to %s", r.Objectives.LatencyP99)
 	say(r.Priority != PriorityNormal, "priority %s", r.Priority)
-	return out
+	return append(out, r.HTTP.Words()...)
 }
 
 // Words says in short phrases where a service's bytes may go.

@@ -35,6 +35,7 @@ type rulesValue struct {
 	// Residency is a residencyValue. It is read apart, and strictly: whatever of it is not
 	// understood closes it.
 	Residency json.RawMessage `json:"residency,omitempty"`
+	HTTP      *httpValue      `json:"http,omitempty"`
 }
 
 type weightValue struct {
@@ -77,7 +78,7 @@ func rulesToValue(r federation.Rules) *rulesValue {
 		MaxAddedLatency: durationText(r.MaxAddedLatency), BeyondLatency: r.BeyondLatency,
 		SpillThreshold: r.Spill.Threshold, SpillFloor: r.Spill.Floor, SpillRamp: durationText(r.Spill.Ramp), SpillDwell: durationText(r.Spill.Dwell),
 		Mode: r.Mode, Priority: r.Priority, Availability: r.Objectives.Availability, LatencyP99: durationText(r.Objectives.LatencyP99),
-		Residency: residencyToValue(r.Residency),
+		Residency: residencyToValue(r.Residency), HTTP: httpToValue(r.HTTP),
 	}
 	for _, w := range r.Weights {
 		v.Weights = append(v.Weights, weightValue(w))
@@ -108,7 +109,7 @@ func (v *rulesValue) into(r *federation.Rules) error {
 	r.Priority = known(v.Priority, federation.PriorityHigh, federation.PriorityNormal, federation.PriorityLow)
 	r.Spill.Threshold, r.Spill.Floor, r.Objectives.Availability = v.SpillThreshold, v.SpillFloor, v.Availability
 	r.Residency = readResidency(v.Residency)
-	var faults []error
+	faults := []error{v.HTTP.into(&r.HTTP)}
 	for _, d := range []struct {
 		name, text string
 		into       *time.Duration

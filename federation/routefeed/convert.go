@@ -68,7 +68,7 @@ func routeToPB(r routing.Route) *pb.Route {
 		PromiseUs: micros(r.Promise),
 		Port:      portToPB(r.Port), EgressPort: uint32(r.EgressPort), AppProtocol: r.AppProtocol,
 		EarlyData: r.EarlyData, Rule: r.Rule, Shed: uint32(r.Shed), Residencies: residenciesToPB(r.Residencies),
-		Unsettled: r.Unsettled, Priority: string(r.Priority), Affinity: r.Affinity,
+		Unsettled: r.Unsettled, Priority: string(r.Priority), Affinity: r.Affinity, Http: httpToPB(r.HTTP),
 	}
 	for _, c := range r.Forbidden {
 		out.Forbidden = append(out.Forbidden, string(c))
@@ -96,7 +96,7 @@ func routeFromPB(r *pb.Route) (routing.Route, error) {
 		Promise: time.Duration(min(r.GetPromiseUs(), maxSlowest)) * time.Microsecond, //nolint:gosec // bounded
 		Port:    port, EgressPort: egress, AppProtocol: r.GetAppProtocol(),
 		EarlyData: r.GetEarlyData(), Rule: r.GetRule(), Shed: perMille(r.GetShed()), Residencies: residenciesFromPB(r.GetResidencies()),
-		Unsettled: r.GetUnsettled(), Priority: federation.Priority(r.GetPriority()), Affinity: r.GetAffinity(),
+		Unsettled: r.GetUnsettled(), Priority: federation.Priority(r.GetPriority()), Affinity: r.GetAffinity(), HTTP: httpFromPB(r.GetHttp()),
 	}
 	for _, c := range r.GetForbidden() {
 		out.Forbidden = append(out.Forbidden, federation.ClusterName(c))

@@ -168,9 +168,13 @@ func route(in *Inputs, d *Decision, egress EgressPort) Route {
 	if !tcp {
 		egress.AppProtocol = ""
 	}
+	var http federation.HTTPPolicy
+	if federation.IsHTTP(egress.AppProtocol) {
+		http = d.HTTP
+	}
 	return Route{
 		Promise: d.Objectives.LatencyP99, Priority: priority, Affinity: federation.HasAffinity(in.Exports[d.Port.Service]),
-		Port: d.Port, EgressPort: egress.Port, AppProtocol: egress.AppProtocol,
+		Port: d.Port, EgressPort: egress.Port, AppProtocol: egress.AppProtocol, HTTP: http,
 		EarlyData: tcp && earlyData(in.Exports[d.Port.Service]), Tiers: d.tiers(), Rule: d.Rule,
 		Shed: d.Shed, Residencies: d.Residencies, Forbidden: d.forbidden(),
 		Unsettled: d.Mode == federation.ModeAutomatic && (d.Moving || d.Waiting),

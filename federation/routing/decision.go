@@ -49,6 +49,10 @@ type Decision struct {
 	Priority        federation.Priority
 	Spill           federation.Spill
 	Objectives      federation.Objectives
+	// HTTP is the policy's, in canonical form. It reaches the route only if AppProtocol, the
+	// imported port's, promises HTTP.
+	HTTP        federation.HTTPPolicy
+	AppProtocol string
 	// Residencies bind whoever decides; PolicyAge is how old the policy store's last proof of all
 	// policies is.
 	Residencies []BoundResidency

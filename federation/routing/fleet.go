@@ -48,7 +48,9 @@ func NewAtlas(f Fleet) *Atlas {
 	for svc, exports := range f.Inputs.Exports {
 		for _, e := range exports {
 			for p := range e.CarriedPorts() {
-				a.exports[p.Of(svc)] = EgressPort{AppProtocol: p.AppProtocol}
+				if _, has := a.exports[p.Of(svc)]; !has { // the oldest export counts, as in imports
+					a.exports[p.Of(svc)] = EgressPort{AppProtocol: p.AppProtocol}
+				}
 			}
 		}
 	}

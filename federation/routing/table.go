@@ -129,13 +129,13 @@ type Route struct {
 	// Gateways count those that take longer, and route by nothing of it.
 	Promise time.Duration
 	// HTTP holds the timeouts and retries of requests, where AppProtocol promises HTTP.
-	HTTP federation.HTTPPolicy
+	HTTP federation.HTTPPolicy `json:",omitzero"`
 }
 
 func (r *Route) equal(o *Route) bool {
 	return r.Port == o.Port && r.EgressPort == o.EgressPort && r.AppProtocol == o.AppProtocol && r.EarlyData == o.EarlyData &&
 		r.Pod == o.Pod && r.Affinity == o.Affinity && r.Rule == o.Rule && r.Shed == o.Shed && r.Priority == o.Priority && r.Promise == o.Promise && r.Unsettled == o.Unsettled &&
-		slices.Equal(r.Forbidden, o.Forbidden) && sameResidencies(r.Residencies, o.Residencies) &&
+		slices.Equal(r.Forbidden, o.Forbidden) && sameResidencies(r.Residencies, o.Residencies) && r.HTTP.Equal(o.HTTP) &&
 		slices.EqualFunc(r.Tiers, o.Tiers, func(a, b Tier) bool { return a.Region == b.Region && slices.Equal(a.Targets, b.Targets) })
 }
 

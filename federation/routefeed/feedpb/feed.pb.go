@@ -1264,7 +1264,9 @@ type Route struct {
 	// The class by which its connections share bandwidth: "High" or "Low"; all else is Normal.
 	Priority string `protobuf:"bytes,12,opt,name=priority,proto3" json:"priority,omitempty"`
 	// Keeps each client address on one cluster.
-	Affinity      bool `protobuf:"varint,13,opt,name=affinity,proto3" json:"affinity,omitempty"`
+	Affinity bool `protobuf:"varint,13,opt,name=affinity,proto3" json:"affinity,omitempty"`
+	// Absent is every default.
+	Http          *HTTPPolicy `protobuf:"bytes,14,opt,name=http,proto3" json:"http,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1390,6 +1392,140 @@ func (x *Route) GetAffinity() bool {
 	return false
 }
 
+func (x *Route) GetHttp() *HTTPPolicy {
+	if x != nil {
+		return x.Http
+	}
+	return nil
+}
+
+// HTTPPolicy holds the timeouts and retries of a route's requests.
+type HTTPPolicy struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// From a request's head to the end of its response, over all tries; 0 is no bound.
+	TimeoutUs uint64 `protobuf:"varint,1,opt,name=timeout_us,json=timeoutUs,proto3" json:"timeout_us,omitempty"`
+	// From the end of a request to the head of its response; 0 leaves it to the gateway.
+	PerTryTimeoutUs uint64 `protobuf:"varint,2,opt,name=per_try_timeout_us,json=perTryTimeoutUs,proto3" json:"per_try_timeout_us,omitempty"`
+	// Absent is the default retries. If present, every field holds as it is, zero or not.
+	Retries       *HTTPRetries `protobuf:"bytes,3,opt,name=retries,proto3" json:"retries,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *HTTPPolicy) Reset() {
+	*x = HTTPPolicy{}
+	mi := &file_feedpb_feed_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HTTPPolicy) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HTTPPolicy) ProtoMessage() {}
+
+func (x *HTTPPolicy) ProtoReflect() protoreflect.Message {
+	mi := &file_feedpb_feed_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HTTPPolicy.ProtoReflect.Descriptor instead.
+func (*HTTPPolicy) Descriptor() ([]byte, []int) {
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *HTTPPolicy) GetTimeoutUs() uint64 {
+	if x != nil {
+		return x.TimeoutUs
+	}
+	return 0
+}
+
+func (x *HTTPPolicy) GetPerTryTimeoutUs() uint64 {
+	if x != nil {
+		return x.PerTryTimeoutUs
+	}
+	return 0
+}
+
+func (x *HTTPPolicy) GetRetries() *HTTPRetries {
+	if x != nil {
+		return x.Retries
+	}
+	return nil
+}
+
+type HTTPRetries struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// How many retries may follow the first try.
+	Attempts uint32 `protobuf:"varint,1,opt,name=attempts,proto3" json:"attempts,omitempty"`
+	// The statuses that are retried.
+	Codes []uint32 `protobuf:"varint,2,rep,packed,name=codes,proto3" json:"codes,omitempty"`
+	// The least wait before each retry.
+	BackoffUs     uint64 `protobuf:"varint,3,opt,name=backoff_us,json=backoffUs,proto3" json:"backoff_us,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *HTTPRetries) Reset() {
+	*x = HTTPRetries{}
+	mi := &file_feedpb_feed_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HTTPRetries) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HTTPRetries) ProtoMessage() {}
+
+func (x *HTTPRetries) ProtoReflect() protoreflect.Message {
+	mi := &file_feedpb_feed_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HTTPRetries.ProtoReflect.Descriptor instead.
+func (*HTTPRetries) Descriptor() ([]byte, []int) {
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *HTTPRetries) GetAttempts() uint32 {
+	if x != nil {
+		return x.Attempts
+	}
+	return 0
+}
+
+func (x *HTTPRetries) GetCodes() []uint32 {
+	if x != nil {
+		return x.Codes
+	}
+	return nil
+}
+
+func (x *HTTPRetries) GetBackoffUs() uint64 {
+	if x != nil {
+		return x.BackoffUs
+	}
+	return 0
+}
+
 // PodRoute leads to one pod of a headless service. It never travels among the routes: a
 // gateway that does not know pod routes would send its clients to any pod.
 type PodRoute struct {
@@ -1403,7 +1539,7 @@ type PodRoute struct {
 
 func (x *PodRoute) Reset() {
 	*x = PodRoute{}
-	mi := &file_feedpb_feed_proto_msgTypes[15]
+	mi := &file_feedpb_feed_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1415,7 +1551,7 @@ func (x *PodRoute) String() string {
 func (*PodRoute) ProtoMessage() {}
 
 func (x *PodRoute) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[15]
+	mi := &file_feedpb_feed_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1428,7 +1564,7 @@ func (x *PodRoute) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PodRoute.ProtoReflect.Descriptor instead.
 func (*PodRoute) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{15}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *PodRoute) GetPod() *PodID {
@@ -1455,7 +1591,7 @@ type PodID struct {
 
 func (x *PodID) Reset() {
 	*x = PodID{}
-	mi := &file_feedpb_feed_proto_msgTypes[16]
+	mi := &file_feedpb_feed_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1467,7 +1603,7 @@ func (x *PodID) String() string {
 func (*PodID) ProtoMessage() {}
 
 func (x *PodID) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[16]
+	mi := &file_feedpb_feed_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1480,7 +1616,7 @@ func (x *PodID) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PodID.ProtoReflect.Descriptor instead.
 func (*PodID) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{16}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *PodID) GetCluster() string {
@@ -1507,7 +1643,7 @@ type PodPort struct {
 
 func (x *PodPort) Reset() {
 	*x = PodPort{}
-	mi := &file_feedpb_feed_proto_msgTypes[17]
+	mi := &file_feedpb_feed_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1519,7 +1655,7 @@ func (x *PodPort) String() string {
 func (*PodPort) ProtoMessage() {}
 
 func (x *PodPort) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[17]
+	mi := &file_feedpb_feed_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1532,7 +1668,7 @@ func (x *PodPort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PodPort.ProtoReflect.Descriptor instead.
 func (*PodPort) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{17}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *PodPort) GetPort() *ServicePort {
@@ -1559,7 +1695,7 @@ type Tier struct {
 
 func (x *Tier) Reset() {
 	*x = Tier{}
-	mi := &file_feedpb_feed_proto_msgTypes[18]
+	mi := &file_feedpb_feed_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1571,7 +1707,7 @@ func (x *Tier) String() string {
 func (*Tier) ProtoMessage() {}
 
 func (x *Tier) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[18]
+	mi := &file_feedpb_feed_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1584,7 +1720,7 @@ func (x *Tier) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tier.ProtoReflect.Descriptor instead.
 func (*Tier) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{18}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Tier) GetRegion() string {
@@ -1614,7 +1750,7 @@ type Target struct {
 
 func (x *Target) Reset() {
 	*x = Target{}
-	mi := &file_feedpb_feed_proto_msgTypes[19]
+	mi := &file_feedpb_feed_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1626,7 +1762,7 @@ func (x *Target) String() string {
 func (*Target) ProtoMessage() {}
 
 func (x *Target) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[19]
+	mi := &file_feedpb_feed_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1639,7 +1775,7 @@ func (x *Target) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Target.ProtoReflect.Descriptor instead.
 func (*Target) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{19}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Target) GetCluster() string {
@@ -1687,7 +1823,7 @@ type Served struct {
 
 func (x *Served) Reset() {
 	*x = Served{}
-	mi := &file_feedpb_feed_proto_msgTypes[20]
+	mi := &file_feedpb_feed_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1699,7 +1835,7 @@ func (x *Served) String() string {
 func (*Served) ProtoMessage() {}
 
 func (x *Served) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[20]
+	mi := &file_feedpb_feed_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1712,7 +1848,7 @@ func (x *Served) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Served.ProtoReflect.Descriptor instead.
 func (*Served) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{20}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Served) GetPort() *ServicePort {
@@ -1797,7 +1933,7 @@ type Report struct {
 
 func (x *Report) Reset() {
 	*x = Report{}
-	mi := &file_feedpb_feed_proto_msgTypes[21]
+	mi := &file_feedpb_feed_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1809,7 +1945,7 @@ func (x *Report) String() string {
 func (*Report) ProtoMessage() {}
 
 func (x *Report) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[21]
+	mi := &file_feedpb_feed_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1822,7 +1958,7 @@ func (x *Report) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Report.ProtoReflect.Descriptor instead.
 func (*Report) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{21}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Report) GetInstance() string {
@@ -1969,7 +2105,7 @@ type FaultObstacle struct {
 
 func (x *FaultObstacle) Reset() {
 	*x = FaultObstacle{}
-	mi := &file_feedpb_feed_proto_msgTypes[22]
+	mi := &file_feedpb_feed_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1981,7 +2117,7 @@ func (x *FaultObstacle) String() string {
 func (*FaultObstacle) ProtoMessage() {}
 
 func (x *FaultObstacle) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[22]
+	mi := &file_feedpb_feed_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1994,7 +2130,7 @@ func (x *FaultObstacle) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FaultObstacle.ProtoReflect.Descriptor instead.
 func (*FaultObstacle) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{22}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *FaultObstacle) GetKind() string {
@@ -2024,7 +2160,7 @@ type FaultStatus struct {
 
 func (x *FaultStatus) Reset() {
 	*x = FaultStatus{}
-	mi := &file_feedpb_feed_proto_msgTypes[23]
+	mi := &file_feedpb_feed_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2036,7 +2172,7 @@ func (x *FaultStatus) String() string {
 func (*FaultStatus) ProtoMessage() {}
 
 func (x *FaultStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[23]
+	mi := &file_feedpb_feed_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2049,7 +2185,7 @@ func (x *FaultStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FaultStatus.ProtoReflect.Descriptor instead.
 func (*FaultStatus) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{23}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *FaultStatus) GetDrill() string {
@@ -2091,7 +2227,7 @@ type Shares struct {
 
 func (x *Shares) Reset() {
 	*x = Shares{}
-	mi := &file_feedpb_feed_proto_msgTypes[24]
+	mi := &file_feedpb_feed_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2103,7 +2239,7 @@ func (x *Shares) String() string {
 func (*Shares) ProtoMessage() {}
 
 func (x *Shares) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[24]
+	mi := &file_feedpb_feed_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2116,7 +2252,7 @@ func (x *Shares) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Shares.ProtoReflect.Descriptor instead.
 func (*Shares) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{24}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Shares) GetPort() *ServicePort {
@@ -2163,7 +2299,7 @@ type DrillReading struct {
 
 func (x *DrillReading) Reset() {
 	*x = DrillReading{}
-	mi := &file_feedpb_feed_proto_msgTypes[25]
+	mi := &file_feedpb_feed_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2175,7 +2311,7 @@ func (x *DrillReading) String() string {
 func (*DrillReading) ProtoMessage() {}
 
 func (x *DrillReading) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[25]
+	mi := &file_feedpb_feed_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2188,7 +2324,7 @@ func (x *DrillReading) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrillReading.ProtoReflect.Descriptor instead.
 func (*DrillReading) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{25}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *DrillReading) GetDrill() string {
@@ -2342,7 +2478,7 @@ type Calls struct {
 
 func (x *Calls) Reset() {
 	*x = Calls{}
-	mi := &file_feedpb_feed_proto_msgTypes[26]
+	mi := &file_feedpb_feed_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2354,7 +2490,7 @@ func (x *Calls) String() string {
 func (*Calls) ProtoMessage() {}
 
 func (x *Calls) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[26]
+	mi := &file_feedpb_feed_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2367,7 +2503,7 @@ func (x *Calls) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Calls.ProtoReflect.Descriptor instead.
 func (*Calls) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{26}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Calls) GetPorts() []*PortCalls {
@@ -2400,7 +2536,7 @@ type PortCalls struct {
 
 func (x *PortCalls) Reset() {
 	*x = PortCalls{}
-	mi := &file_feedpb_feed_proto_msgTypes[27]
+	mi := &file_feedpb_feed_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2412,7 +2548,7 @@ func (x *PortCalls) String() string {
 func (*PortCalls) ProtoMessage() {}
 
 func (x *PortCalls) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[27]
+	mi := &file_feedpb_feed_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2425,7 +2561,7 @@ func (x *PortCalls) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PortCalls.ProtoReflect.Descriptor instead.
 func (*PortCalls) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{27}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *PortCalls) GetPort() *ServicePort {
@@ -2474,7 +2610,7 @@ type Uses struct {
 
 func (x *Uses) Reset() {
 	*x = Uses{}
-	mi := &file_feedpb_feed_proto_msgTypes[28]
+	mi := &file_feedpb_feed_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2486,7 +2622,7 @@ func (x *Uses) String() string {
 func (*Uses) ProtoMessage() {}
 
 func (x *Uses) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[28]
+	mi := &file_feedpb_feed_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2499,7 +2635,7 @@ func (x *Uses) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Uses.ProtoReflect.Descriptor instead.
 func (*Uses) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{28}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Uses) GetPorts() []*PortUse {
@@ -2529,7 +2665,7 @@ type PortUse struct {
 
 func (x *PortUse) Reset() {
 	*x = PortUse{}
-	mi := &file_feedpb_feed_proto_msgTypes[29]
+	mi := &file_feedpb_feed_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2541,7 +2677,7 @@ func (x *PortUse) String() string {
 func (*PortUse) ProtoMessage() {}
 
 func (x *PortUse) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[29]
+	mi := &file_feedpb_feed_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2554,7 +2690,7 @@ func (x *PortUse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PortUse.ProtoReflect.Descriptor instead.
 func (*PortUse) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{29}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *PortUse) GetPort() *ServicePort {
@@ -2606,7 +2742,7 @@ type Path struct {
 
 func (x *Path) Reset() {
 	*x = Path{}
-	mi := &file_feedpb_feed_proto_msgTypes[30]
+	mi := &file_feedpb_feed_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2618,7 +2754,7 @@ func (x *Path) String() string {
 func (*Path) ProtoMessage() {}
 
 func (x *Path) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[30]
+	mi := &file_feedpb_feed_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2631,7 +2767,7 @@ func (x *Path) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Path.ProtoReflect.Descriptor instead.
 func (*Path) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{30}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Path) GetCluster() string {
@@ -2728,7 +2864,7 @@ type FailedPort struct {
 
 func (x *FailedPort) Reset() {
 	*x = FailedPort{}
-	mi := &file_feedpb_feed_proto_msgTypes[31]
+	mi := &file_feedpb_feed_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2740,7 +2876,7 @@ func (x *FailedPort) String() string {
 func (*FailedPort) ProtoMessage() {}
 
 func (x *FailedPort) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[31]
+	mi := &file_feedpb_feed_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2753,7 +2889,7 @@ func (x *FailedPort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FailedPort.ProtoReflect.Descriptor instead.
 func (*FailedPort) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{31}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *FailedPort) GetPort() *ServicePort {
@@ -2890,7 +3026,7 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\bOperator\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12%\n" +
 	"\x0egossip_address\x18\x02 \x01(\tR\rgossipAddress\x12\x16\n" +
-	"\x06leader\x18\x03 \x01(\bR\x06leader\"\xd4\x03\n" +
+	"\x06leader\x18\x03 \x01(\bR\x06leader\"\x8b\x04\n" +
 	"\x05Route\x126\n" +
 	"\x04port\x18\x01 \x01(\v2\".causeway.routefeed.v1.ServicePortR\x04port\x12\x1f\n" +
 	"\vegress_port\x18\x02 \x01(\rR\n" +
@@ -2908,7 +3044,19 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\tunsettled\x18\n" +
 	" \x01(\bR\tunsettled\x12\x1a\n" +
 	"\bpriority\x18\f \x01(\tR\bpriority\x12\x1a\n" +
-	"\baffinity\x18\r \x01(\bR\baffinity\"n\n" +
+	"\baffinity\x18\r \x01(\bR\baffinity\x125\n" +
+	"\x04http\x18\x0e \x01(\v2!.causeway.routefeed.v1.HTTPPolicyR\x04http\"\x96\x01\n" +
+	"\n" +
+	"HTTPPolicy\x12\x1d\n" +
+	"\n" +
+	"timeout_us\x18\x01 \x01(\x04R\ttimeoutUs\x12+\n" +
+	"\x12per_try_timeout_us\x18\x02 \x01(\x04R\x0fperTryTimeoutUs\x12<\n" +
+	"\aretries\x18\x03 \x01(\v2\".causeway.routefeed.v1.HTTPRetriesR\aretries\"^\n" +
+	"\vHTTPRetries\x12\x1a\n" +
+	"\battempts\x18\x01 \x01(\rR\battempts\x12\x14\n" +
+	"\x05codes\x18\x02 \x03(\rR\x05codes\x12\x1d\n" +
+	"\n" +
+	"backoff_us\x18\x03 \x01(\x04R\tbackoffUs\"n\n" +
 	"\bPodRoute\x12.\n" +
 	"\x03pod\x18\x01 \x01(\v2\x1c.causeway.routefeed.v1.PodIDR\x03pod\x122\n" +
 	"\x05route\x18\x02 \x01(\v2\x1c.causeway.routefeed.v1.RouteR\x05route\"5\n" +
@@ -3056,7 +3204,7 @@ func file_feedpb_feed_proto_rawDescGZIP() []byte {
 	return file_feedpb_feed_proto_rawDescData
 }
 
-var file_feedpb_feed_proto_msgTypes = make([]protoimpl.MessageInfo, 37)
+var file_feedpb_feed_proto_msgTypes = make([]protoimpl.MessageInfo, 39)
 var file_feedpb_feed_proto_goTypes = []any{
 	(*GatewayMessage)(nil),  // 0: causeway.routefeed.v1.GatewayMessage
 	(*OperatorMessage)(nil), // 1: causeway.routefeed.v1.OperatorMessage
@@ -3073,31 +3221,33 @@ var file_feedpb_feed_proto_goTypes = []any{
 	(*Residency)(nil),       // 12: causeway.routefeed.v1.Residency
 	(*Operator)(nil),        // 13: causeway.routefeed.v1.Operator
 	(*Route)(nil),           // 14: causeway.routefeed.v1.Route
-	(*PodRoute)(nil),        // 15: causeway.routefeed.v1.PodRoute
-	(*PodID)(nil),           // 16: causeway.routefeed.v1.PodID
-	(*PodPort)(nil),         // 17: causeway.routefeed.v1.PodPort
-	(*Tier)(nil),            // 18: causeway.routefeed.v1.Tier
-	(*Target)(nil),          // 19: causeway.routefeed.v1.Target
-	(*Served)(nil),          // 20: causeway.routefeed.v1.Served
-	(*Report)(nil),          // 21: causeway.routefeed.v1.Report
-	(*FaultObstacle)(nil),   // 22: causeway.routefeed.v1.FaultObstacle
-	(*FaultStatus)(nil),     // 23: causeway.routefeed.v1.FaultStatus
-	(*Shares)(nil),          // 24: causeway.routefeed.v1.Shares
-	(*DrillReading)(nil),    // 25: causeway.routefeed.v1.DrillReading
-	(*Calls)(nil),           // 26: causeway.routefeed.v1.Calls
-	(*PortCalls)(nil),       // 27: causeway.routefeed.v1.PortCalls
-	(*Uses)(nil),            // 28: causeway.routefeed.v1.Uses
-	(*PortUse)(nil),         // 29: causeway.routefeed.v1.PortUse
-	(*Path)(nil),            // 30: causeway.routefeed.v1.Path
-	(*FailedPort)(nil),      // 31: causeway.routefeed.v1.FailedPort
-	nil,                     // 32: causeway.routefeed.v1.Table.BundlesEntry
-	nil,                     // 33: causeway.routefeed.v1.Delta.BundlesEntry
-	nil,                     // 34: causeway.routefeed.v1.Served.PodsEntry
-	nil,                     // 35: causeway.routefeed.v1.Report.TrustErrorsEntry
-	nil,                     // 36: causeway.routefeed.v1.Shares.ClustersEntry
+	(*HTTPPolicy)(nil),      // 15: causeway.routefeed.v1.HTTPPolicy
+	(*HTTPRetries)(nil),     // 16: causeway.routefeed.v1.HTTPRetries
+	(*PodRoute)(nil),        // 17: causeway.routefeed.v1.PodRoute
+	(*PodID)(nil),           // 18: causeway.routefeed.v1.PodID
+	(*PodPort)(nil),         // 19: causeway.routefeed.v1.PodPort
+	(*Tier)(nil),            // 20: causeway.routefeed.v1.Tier
+	(*Target)(nil),          // 21: causeway.routefeed.v1.Target
+	(*Served)(nil),          // 22: causeway.routefeed.v1.Served
+	(*Report)(nil),          // 23: causeway.routefeed.v1.Report
+	(*FaultObstacle)(nil),   // 24: causeway.routefeed.v1.FaultObstacle
+	(*FaultStatus)(nil),     // 25: causeway.routefeed.v1.FaultStatus
+	(*Shares)(nil),          // 26: causeway.routefeed.v1.Shares
+	(*DrillReading)(nil),    // 27: causeway.routefeed.v1.DrillReading
+	(*Calls)(nil),           // 28: causeway.routefeed.v1.Calls
+	(*PortCalls)(nil),       // 29: causeway.routefeed.v1.PortCalls
+	(*Uses)(nil),            // 30: causeway.routefeed.v1.Uses
+	(*PortUse)(nil),         // 31: causeway.routefeed.v1.PortUse
+	(*Path)(nil),            // 32: causeway.routefeed.v1.Path
+	(*FailedPort)(nil),      // 33: causeway.routefeed.v1.FailedPort
+	nil,                     // 34: causeway.routefeed.v1.Table.BundlesEntry
+	nil,                     // 35: causeway.routefeed.v1.Delta.BundlesEntry
+	nil,                     // 36: causeway.routefeed.v1.Served.PodsEntry
+	nil,                     // 37: causeway.routefeed.v1.Report.TrustErrorsEntry
+	nil,                     // 38: causeway.routefeed.v1.Shares.ClustersEntry
 }
 var file_feedpb_feed_proto_depIdxs = []int32{
-	21, // 0: causeway.routefeed.v1.GatewayMessage.report:type_name -> causeway.routefeed.v1.Report
+	23, // 0: causeway.routefeed.v1.GatewayMessage.report:type_name -> causeway.routefeed.v1.Report
 	6,  // 1: causeway.routefeed.v1.OperatorMessage.full:type_name -> causeway.routefeed.v1.Table
 	7,  // 2: causeway.routefeed.v1.OperatorMessage.delta:type_name -> causeway.routefeed.v1.Delta
 	2,  // 3: causeway.routefeed.v1.OperatorMessage.orders:type_name -> causeway.routefeed.v1.Orders
@@ -3106,71 +3256,73 @@ var file_feedpb_feed_proto_depIdxs = []int32{
 	5,  // 6: causeway.routefeed.v1.Table.version:type_name -> causeway.routefeed.v1.TableVersion
 	10, // 7: causeway.routefeed.v1.Table.peers:type_name -> causeway.routefeed.v1.Peer
 	14, // 8: causeway.routefeed.v1.Table.routes:type_name -> causeway.routefeed.v1.Route
-	20, // 9: causeway.routefeed.v1.Table.served:type_name -> causeway.routefeed.v1.Served
-	32, // 10: causeway.routefeed.v1.Table.bundles:type_name -> causeway.routefeed.v1.Table.BundlesEntry
+	22, // 9: causeway.routefeed.v1.Table.served:type_name -> causeway.routefeed.v1.Served
+	34, // 10: causeway.routefeed.v1.Table.bundles:type_name -> causeway.routefeed.v1.Table.BundlesEntry
 	13, // 11: causeway.routefeed.v1.Table.operators:type_name -> causeway.routefeed.v1.Operator
 	11, // 12: causeway.routefeed.v1.Table.place:type_name -> causeway.routefeed.v1.Place
-	15, // 13: causeway.routefeed.v1.Table.pod_routes:type_name -> causeway.routefeed.v1.PodRoute
+	17, // 13: causeway.routefeed.v1.Table.pod_routes:type_name -> causeway.routefeed.v1.PodRoute
 	14, // 14: causeway.routefeed.v1.Table.udp_routes:type_name -> causeway.routefeed.v1.Route
-	20, // 15: causeway.routefeed.v1.Table.udp_served:type_name -> causeway.routefeed.v1.Served
+	22, // 15: causeway.routefeed.v1.Table.udp_served:type_name -> causeway.routefeed.v1.Served
 	5,  // 16: causeway.routefeed.v1.Delta.base:type_name -> causeway.routefeed.v1.TableVersion
 	5,  // 17: causeway.routefeed.v1.Delta.version:type_name -> causeway.routefeed.v1.TableVersion
 	10, // 18: causeway.routefeed.v1.Delta.peers:type_name -> causeway.routefeed.v1.Peer
 	14, // 19: causeway.routefeed.v1.Delta.routes:type_name -> causeway.routefeed.v1.Route
 	8,  // 20: causeway.routefeed.v1.Delta.removed_routes:type_name -> causeway.routefeed.v1.ServicePort
-	20, // 21: causeway.routefeed.v1.Delta.served:type_name -> causeway.routefeed.v1.Served
+	22, // 21: causeway.routefeed.v1.Delta.served:type_name -> causeway.routefeed.v1.Served
 	8,  // 22: causeway.routefeed.v1.Delta.removed_served:type_name -> causeway.routefeed.v1.ServicePort
-	33, // 23: causeway.routefeed.v1.Delta.bundles:type_name -> causeway.routefeed.v1.Delta.BundlesEntry
+	35, // 23: causeway.routefeed.v1.Delta.bundles:type_name -> causeway.routefeed.v1.Delta.BundlesEntry
 	13, // 24: causeway.routefeed.v1.Delta.operators:type_name -> causeway.routefeed.v1.Operator
 	11, // 25: causeway.routefeed.v1.Delta.place:type_name -> causeway.routefeed.v1.Place
-	15, // 26: causeway.routefeed.v1.Delta.pod_routes:type_name -> causeway.routefeed.v1.PodRoute
-	17, // 27: causeway.routefeed.v1.Delta.removed_pod_routes:type_name -> causeway.routefeed.v1.PodPort
+	17, // 26: causeway.routefeed.v1.Delta.pod_routes:type_name -> causeway.routefeed.v1.PodRoute
+	19, // 27: causeway.routefeed.v1.Delta.removed_pod_routes:type_name -> causeway.routefeed.v1.PodPort
 	14, // 28: causeway.routefeed.v1.Delta.udp_routes:type_name -> causeway.routefeed.v1.Route
 	8,  // 29: causeway.routefeed.v1.Delta.removed_udp_routes:type_name -> causeway.routefeed.v1.ServicePort
-	20, // 30: causeway.routefeed.v1.Delta.udp_served:type_name -> causeway.routefeed.v1.Served
+	22, // 30: causeway.routefeed.v1.Delta.udp_served:type_name -> causeway.routefeed.v1.Served
 	8,  // 31: causeway.routefeed.v1.Delta.removed_udp_served:type_name -> causeway.routefeed.v1.ServicePort
 	9,  // 32: causeway.routefeed.v1.Peer.gateways:type_name -> causeway.routefeed.v1.GatewayAddress
 	11, // 33: causeway.routefeed.v1.Peer.place:type_name -> causeway.routefeed.v1.Place
 	8,  // 34: causeway.routefeed.v1.Route.port:type_name -> causeway.routefeed.v1.ServicePort
-	18, // 35: causeway.routefeed.v1.Route.tiers:type_name -> causeway.routefeed.v1.Tier
+	20, // 35: causeway.routefeed.v1.Route.tiers:type_name -> causeway.routefeed.v1.Tier
 	12, // 36: causeway.routefeed.v1.Route.residencies:type_name -> causeway.routefeed.v1.Residency
-	16, // 37: causeway.routefeed.v1.PodRoute.pod:type_name -> causeway.routefeed.v1.PodID
-	14, // 38: causeway.routefeed.v1.PodRoute.route:type_name -> causeway.routefeed.v1.Route
-	8,  // 39: causeway.routefeed.v1.PodPort.port:type_name -> causeway.routefeed.v1.ServicePort
-	16, // 40: causeway.routefeed.v1.PodPort.pod:type_name -> causeway.routefeed.v1.PodID
-	19, // 41: causeway.routefeed.v1.Tier.targets:type_name -> causeway.routefeed.v1.Target
-	8,  // 42: causeway.routefeed.v1.Served.port:type_name -> causeway.routefeed.v1.ServicePort
-	12, // 43: causeway.routefeed.v1.Served.residencies:type_name -> causeway.routefeed.v1.Residency
-	34, // 44: causeway.routefeed.v1.Served.pods:type_name -> causeway.routefeed.v1.Served.PodsEntry
-	5,  // 45: causeway.routefeed.v1.Report.applied:type_name -> causeway.routefeed.v1.TableVersion
-	30, // 46: causeway.routefeed.v1.Report.paths:type_name -> causeway.routefeed.v1.Path
-	31, // 47: causeway.routefeed.v1.Report.failed_ports:type_name -> causeway.routefeed.v1.FailedPort
-	35, // 48: causeway.routefeed.v1.Report.trust_errors:type_name -> causeway.routefeed.v1.Report.TrustErrorsEntry
-	28, // 49: causeway.routefeed.v1.Report.uses:type_name -> causeway.routefeed.v1.Uses
-	26, // 50: causeway.routefeed.v1.Report.calls:type_name -> causeway.routefeed.v1.Calls
-	25, // 51: causeway.routefeed.v1.Report.drills:type_name -> causeway.routefeed.v1.DrillReading
-	24, // 52: causeway.routefeed.v1.Report.unsettled:type_name -> causeway.routefeed.v1.Shares
-	22, // 53: causeway.routefeed.v1.Report.obstacles:type_name -> causeway.routefeed.v1.FaultObstacle
-	23, // 54: causeway.routefeed.v1.Report.faults:type_name -> causeway.routefeed.v1.FaultStatus
-	31, // 55: causeway.routefeed.v1.Report.udp_failed_ports:type_name -> causeway.routefeed.v1.FailedPort
-	24, // 56: causeway.routefeed.v1.Report.udp_unsettled:type_name -> causeway.routefeed.v1.Shares
-	8,  // 57: causeway.routefeed.v1.Shares.port:type_name -> causeway.routefeed.v1.ServicePort
-	36, // 58: causeway.routefeed.v1.Shares.clusters:type_name -> causeway.routefeed.v1.Shares.ClustersEntry
-	8,  // 59: causeway.routefeed.v1.DrillReading.port:type_name -> causeway.routefeed.v1.ServicePort
-	27, // 60: causeway.routefeed.v1.Calls.ports:type_name -> causeway.routefeed.v1.PortCalls
-	27, // 61: causeway.routefeed.v1.Calls.udp_ports:type_name -> causeway.routefeed.v1.PortCalls
-	8,  // 62: causeway.routefeed.v1.PortCalls.port:type_name -> causeway.routefeed.v1.ServicePort
-	29, // 63: causeway.routefeed.v1.Uses.ports:type_name -> causeway.routefeed.v1.PortUse
-	29, // 64: causeway.routefeed.v1.Uses.udp_ports:type_name -> causeway.routefeed.v1.PortUse
-	8,  // 65: causeway.routefeed.v1.PortUse.port:type_name -> causeway.routefeed.v1.ServicePort
-	8,  // 66: causeway.routefeed.v1.FailedPort.port:type_name -> causeway.routefeed.v1.ServicePort
-	0,  // 67: causeway.routefeed.v1.RouteFeed.Feed:input_type -> causeway.routefeed.v1.GatewayMessage
-	1,  // 68: causeway.routefeed.v1.RouteFeed.Feed:output_type -> causeway.routefeed.v1.OperatorMessage
-	68, // [68:69] is the sub-list for method output_type
-	67, // [67:68] is the sub-list for method input_type
-	67, // [67:67] is the sub-list for extension type_name
-	67, // [67:67] is the sub-list for extension extendee
-	0,  // [0:67] is the sub-list for field type_name
+	15, // 37: causeway.routefeed.v1.Route.http:type_name -> causeway.routefeed.v1.HTTPPolicy
+	16, // 38: causeway.routefeed.v1.HTTPPolicy.retries:type_name -> causeway.routefeed.v1.HTTPRetries
+	18, // 39: causeway.routefeed.v1.PodRoute.pod:type_name -> causeway.routefeed.v1.PodID
+	14, // 40: causeway.routefeed.v1.PodRoute.route:type_name -> causeway.routefeed.v1.Route
+	8,  // 41: causeway.routefeed.v1.PodPort.port:type_name -> causeway.routefeed.v1.ServicePort
+	18, // 42: causeway.routefeed.v1.PodPort.pod:type_name -> causeway.routefeed.v1.PodID
+	21, // 43: causeway.routefeed.v1.Tier.targets:type_name -> causeway.routefeed.v1.Target
+	8,  // 44: causeway.routefeed.v1.Served.port:type_name -> causeway.routefeed.v1.ServicePort
+	12, // 45: causeway.routefeed.v1.Served.residencies:type_name -> causeway.routefeed.v1.Residency
+	36, // 46: causeway.routefeed.v1.Served.pods:type_name -> causeway.routefeed.v1.Served.PodsEntry
+	5,  // 47: causeway.routefeed.v1.Report.applied:type_name -> causeway.routefeed.v1.TableVersion
+	32, // 48: causeway.routefeed.v1.Report.paths:type_name -> causeway.routefeed.v1.Path
+	33, // 49: causeway.routefeed.v1.Report.failed_ports:type_name -> causeway.routefeed.v1.FailedPort
+	37, // 50: causeway.routefeed.v1.Report.trust_errors:type_name -> causeway.routefeed.v1.Report.TrustErrorsEntry
+	30, // 51: causeway.routefeed.v1.Report.uses:type_name -> causeway.routefeed.v1.Uses
+	28, // 52: causeway.routefeed.v1.Report.calls:type_name -> causeway.routefeed.v1.Calls
+	27, // 53: causeway.routefeed.v1.Report.drills:type_name -> causeway.routefeed.v1.DrillReading
+	26, // 54: causeway.routefeed.v1.Report.unsettled:type_name -> causeway.routefeed.v1.Shares
+	24, // 55: causeway.routefeed.v1.Report.obstacles:type_name -> causeway.routefeed.v1.FaultObstacle
+	25, // 56: causeway.routefeed.v1.Report.faults:type_name -> causeway.routefeed.v1.FaultStatus
+	33, // 57: causeway.routefeed.v1.Report.udp_failed_ports:type_name -> causeway.routefeed.v1.FailedPort
+	26, // 58: causeway.routefeed.v1.Report.udp_unsettled:type_name -> causeway.routefeed.v1.Shares
+	8,  // 59: causeway.routefeed.v1.Shares.port:type_name -> causeway.routefeed.v1.ServicePort
+	38, // 60: causeway.routefeed.v1.Shares.clusters:type_name -> causeway.routefeed.v1.Shares.ClustersEntry
+	8,  // 61: causeway.routefeed.v1.DrillReading.port:type_name -> causeway.routefeed.v1.ServicePort
+	29, // 62: causeway.routefeed.v1.Calls.ports:type_name -> causeway.routefeed.v1.PortCalls
+	29, // 63: causeway.routefeed.v1.Calls.udp_ports:type_name -> causeway.routefeed.v1.PortCalls
+	8,  // 64: causeway.routefeed.v1.PortCalls.port:type_name -> causeway.routefeed.v1.ServicePort
+	31, // 65: causeway.routefeed.v1.Uses.ports:type_name -> causeway.routefeed.v1.PortUse
+	31, // 66: causeway.routefeed.v1.Uses.udp_ports:type_name -> causeway.routefeed.v1.PortUse
+	8,  // 67: causeway.routefeed.v1.PortUse.port:type_name -> causeway.routefeed.v1.ServicePort
+	8,  // 68: causeway.routefeed.v1.FailedPort.port:type_name -> causeway.routefeed.v1.ServicePort
+	0,  // 69: causeway.routefeed.v1.RouteFeed.Feed:input_type -> causeway.routefeed.v1.GatewayMessage
+	1,  // 70: causeway.routefeed.v1.RouteFeed.Feed:output_type -> causeway.routefeed.v1.OperatorMessage
+	70, // [70:71] is the sub-list for method output_type
+	69, // [69:70] is the sub-list for method input_type
+	69, // [69:69] is the sub-list for extension type_name
+	69, // [69:69] is the sub-list for extension extendee
+	0,  // [0:69] is the sub-list for field type_name
 }
 
 func init() { file_feedpb_feed_proto_init() }
@@ -3189,7 +3341,7 @@ func file_feedpb_feed_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_feedpb_feed_proto_rawDesc), len(file_feedpb_feed_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   37,
+			NumMessages:   39,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
