@@ -93,6 +93,89 @@ spec:
                 - Shed
                 - Serve
                 type: string
+              http:
+                description: |-
+                  http sets the timeouts and retries of requests. It applies to the TCP ports whose
+                  appProtocol is http, http2, h2c, grpc, grpc-web, kubernetes.io/h2c or kubernetes.io/ws,
+                  in any letter case. It has no effect on other ports, on headless services, or on an
+                  export that is marked Passthrough.
+                properties:
+                  perTryTimeout:
+                    description: |-
+                      perTryTimeout bounds each try from the end of the request to the head of its response,
+                      1ms to 24h and not above timeout. A try that times out is retried as retries allows;
+                      otherwise the request is answered with 504. Unset, the default: the gateway's
+                      --http-response-timeout applies.
+                    pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                    type: string
+                    x-kubernetes-validations:
+                    - message: perTryTimeout must lie between 1ms and 24h
+                      rule: duration(self) >= duration('1ms') && duration(self) <=
+                        duration('24h')
+                  retries:
+                    description: |-
+                      retries says when a request is sent again: to another pod, then to another cluster.
+                      Only idempotent requests (GET, HEAD, OPTIONS, TRACE, PUT, DELETE, or any with an
+                      Idempotency-Key header) with a body of up to 16 KiB are retried. A response with
+                      Retry-After is never retried. Unset, the default: 2 retries, on 502, 503 and 504.
+                    properties:
+                      attempts:
+                        description: |-
+                          attempts is how many retries may follow the first try, 0 to 10. 0 turns retries off.
+                          Default 2.
+                        format: int32
+                        maximum: 10
+                        minimum: 0
+                        type: integer
+                      backoff:
+                        description: |-
+                          backoff is the least wait before each retry, 1ms to 1m and below timeout. With 0s, the
+                          default, the gateway waits only before it tries a pod a second time.
+                        pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m))+$
+                        type: string
+                        x-kubernetes-validations:
+                        - message: backoff must be 0s or lie between 1ms and 1m
+                          rule: duration(self) == duration('0s') || duration(self)
+                            >= duration('1ms') && duration(self) <= duration('1m')
+                      codes:
+                        description: |-
+                          codes are the response statuses that are retried: at most 32 different ones, each from
+                          400 to 599. Broken connections and tries that time out are retried whatever the list
+                          holds, so an empty list retries only those. Default [502, 503, 504].
+                        items:
+                          description: HTTPStatusCode is the status of a failed response,
+                            400 to 599.
+                          format: int32
+                          maximum: 599
+                          minimum: 400
+                          type: integer
+                        maxItems: 32
+                        type: array
+                        x-kubernetes-list-type: set
+                    type: object
+                  timeout:
+                    description: |-
+                      timeout bounds a request from its head to the end of its response, over all tries,
+                      1ms to 24h. It covers streamed responses, such as server-sent events and gRPC streams,
+                      but not upgraded connections, such as WebSocket. A request that times out is answered
+                      with 504; a response that has already begun is cut off. Unset, the default, is no bound.
+                    pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                    type: string
+                    x-kubernetes-validations:
+                    - message: 'timeout must lie between 1ms and 24h: leave it out
+                        for no bound'
+                      rule: duration(self) >= duration('1ms') && duration(self) <=
+                        duration('24h')
+                type: object
+                x-kubernetes-validations:
+                - message: perTryTimeout must not lie above timeout, which covers
+                    all tries
+                  rule: '!has(self.timeout) || !has(self.perTryTimeout) || duration(self.perTryTimeout)
+                    <= duration(self.timeout)'
+                - message: 'retries.backoff must lie below timeout: no retry could
+                    begin in time'
+                  rule: '!has(self.timeout) || !has(self.retries) || !has(self.retries.backoff)
+                    || duration(self.retries.backoff) < duration(self.timeout)'
               maxAddedLatency:
                 description: |-
                   maxAddedLatency is the longest round trip from the consumer to a region, 1ms to 10s,

@@ -9,3 +9,4 @@ resources:
   - serviceexport.yaml
   - routingpolicy.yaml
   - routingpolicy-residency.yaml
+  - routingpolicy-http.yaml

@@ -34,6 +34,7 @@ func Of(spec api.RoutingRules) (federation.Rules, error) {
 		BeyondLatency:   federation.BeyondLatency(spec.BeyondLatency),
 		Mode:            federation.Mode(spec.Mode),
 		Priority:        federation.Priority(spec.Priority),
+		HTTP:            httpPolicy(spec.HTTP),
 	}
 	for _, w := range spec.RegionWeights {
 		r.Weights = append(r.Weights, federation.RegionWeight{Region: federation.Region(w.Region), Weight: uint32(max(0, w.Weight))}) //nolint:gosec // the schema bounds it

@@ -94,6 +94,13 @@ type RoutingRules struct {
 	// share it as 16 to 4 to 1.
 	// +optional
 	Priority PriorityClass `json:"priority,omitempty"`
+
+	// http sets the timeouts and retries of requests. It applies to the TCP ports whose
+	// appProtocol is http, http2, h2c, grpc, grpc-web, kubernetes.io/h2c or kubernetes.io/ws,
+	// in any letter case. It has no effect on other ports, on headless services, or on an
+	// export that is marked Passthrough.
+	// +optional
+	HTTP *HTTPRules `json:"http,omitempty"`
 }
 
 // RegionWeight is a region's share of new connections, beside the others' weights.
