@@ -86,7 +86,9 @@ func explainTable(w io.Writer, services []explain.Service) {
 		}
 		_, _ = fmt.Fprintf(w, "%s:%s from %s goes to %s%s\n", s.Service, portText(s.Port, s.Protocol), s.From, goesText(s), movesText(s))
 		_, _ = fmt.Fprintf(w, "Ordered by %s\n", s.Rule)
-		_, _ = fmt.Fprintf(w, "On a partition: %s; records: %s\n\n", orNone(s.OnPartition), maxAge(s.MaxRecordAgeMS))
+		_, _ = fmt.Fprintf(w, "On a partition: %s; records: %s\n", orNone(s.OnPartition), maxAge(s.MaxRecordAgeMS))
+		explainHTTPText(w, s.HTTP)
+		_, _ = fmt.Fprintln(w)
 		_, _ = fmt.Fprintln(w, "CLUSTER\tREGION\tIN\tTIER\tSHARE\tWANTED\tWHY\tREADY\tCAP\tLOAD\tERRORS\tZONES\tHEALTH AGE\tVERDICT\tFOR\tRTT")
 		for _, c := range s.Candidates {
 			_, _ = fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%.1f%%\t%.1f%%\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n", c.Cluster, c.Region, in(c), unless(!c.In, fmt.Sprint(c.Tier)),

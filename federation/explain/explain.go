@@ -130,6 +130,8 @@ type Service struct {
 	// Shed is the part of new connections that is refused for want of headroom, 0 to 1.
 	Shed       float64     `json:"shed,omitempty"`
 	Candidates []Candidate `json:"candidates"`
+	// HTTP is absent for a port that carries no HTTP, unless its policy sets spec.http.
+	HTTP *HTTP `json:"http,omitempty"`
 }
 
 // Candidate is one exporter as the operator weighed it.
@@ -187,7 +189,7 @@ func service(d routing.Decision) Service {
 		Service: d.Port.Service.String(), Port: d.Port.Port, Protocol: d.Port.Protocol, From: string(d.Consumer), Rule: d.Rule,
 		OnPartition: string(d.OnPartition), MaxRecordAgeMS: d.MaxRecordAge.Milliseconds(),
 		Mode: string(d.Mode), Moving: d.Moving, Waiting: d.Waiting, Advised: d.Advised, Shed: float64(d.Shed) / 1000,
-		Candidates: make([]Candidate, 0, len(d.Candidates)),
+		Candidates: make([]Candidate, 0, len(d.Candidates)), HTTP: httpOf(d.HTTP, whyNotHTTP(d.Port, d.AppProtocol, false)),
 	}
 	if w, ok := d.Winner(); ok {
 		s.Goes = string(w.Cluster)

@@ -157,6 +157,8 @@ type PlanSide struct {
 	// Tiers are tried in order; none is no target.
 	Tiers [][]PlanTarget     `json:"tiers"`
 	Share map[string]float64 `json:"share"` // by region, 0 to 1
+	// HTTP is as in Service. What a policy sets of it is among Rules too.
+	HTTP *HTTP `json:"http,omitempty"`
 }
 
 // PlanTarget is a cluster that serves.
@@ -196,23 +198,24 @@ func planContest(c plan.Contest) PlanContest {
 func planWave(w plan.Wave) PlanWave { return PlanWave{Clusters: texts(w.Clusters), Rest: w.Rest} }
 
 func planService(s plan.Service) PlanService {
+	consumers := each(s.Consumers, func(c plan.Consumer) PlanConsumer { return planConsumer(c, s.Port) })
 	return PlanService{
-		Service: s.Port.Service.String(), Port: s.Port.Port, Protocol: s.Port.Protocol, Consumers: each(s.Consumers, planConsumer), Importers: s.Importers,
+		Service: s.Port.Service.String(), Port: s.Port.Port, Protocol: s.Port.Protocol, Consumers: consumers, Importers: s.Importers,
 		Before: byRegion(s.Before), After: byRegion(s.After), Moved: plan.Moved(s.Before, s.After), Evacuates: texts(s.Evacuated()),
 	}
 }
 
-func planConsumer(c plan.Consumer) PlanConsumer {
+func planConsumer(c plan.Consumer, port federation.ServicePort) PlanConsumer {
 	return PlanConsumer{
-		Cluster: string(c.Cluster), Region: string(c.Region), Before: planSide(c.Before), After: planSide(c.After),
+		Cluster: string(c.Cluster), Region: string(c.Region), Before: planSide(c.Before, port), After: planSide(c.After, port),
 		Moved: plan.Moved(c.Before.Shares, c.After.Shares),
 	}
 }
 
-func planSide(s plan.Side) PlanSide {
+func planSide(s plan.Side, port federation.ServicePort) PlanSide {
 	return PlanSide{
 		Rule: s.Rule, OnPartition: string(s.Rules.OnPartition.Or()), MaxRecordAgeMS: s.Rules.MaxRecordAge.Milliseconds(),
-		Rules: otherRules(s), Share: byRegion(s.Shares), Tiers: each(s.Tiers, planTier),
+		Rules: otherRules(s), Share: byRegion(s.Shares), Tiers: each(s.Tiers, planTier), HTTP: httpOf(s.Rules.HTTP, whyNotHTTP(port, s.AppProtocol, s.Headless)),
 	}
 }
 

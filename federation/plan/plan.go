@@ -69,6 +69,10 @@ type Side struct {
 	Tiers       []routing.Tier
 	// Shares is where new connections go.
 	Shares Shares
+	// AppProtocol is the port's, Headless the service's. Rules.HTTP has an effect only where the
+	// first promises HTTP and the second is false.
+	AppProtocol string
+	Headless    bool
 }
 
 // NoTarget says whether calls have nowhere to go.
@@ -164,8 +168,9 @@ func (a atlas) compare(d draft) []Service {
 func (a atlas) sides(result routing.Outlook, policies []*federation.Policy) map[federation.ServicePort]Side {
 	out := make(map[federation.ServicePort]Side, len(result.Decisions))
 	for port, decision := range result.Decisions {
-		s := Side{Rule: decision.Rule, Tiers: result.Table.Routes[port].Tiers}
+		s := Side{Rule: decision.Rule, Tiers: result.Table.Routes[port].Tiers, AppProtocol: decision.AppProtocol}
 		s.Rules, s.Residencies = rulesOf(policies, port.Service, a.Inputs.Exports[port.Service])
+		s.Headless = federation.HeadlessService(a.Inputs.Exports[port.Service])
 		s.Shares = shares(a.Inputs.Members, s.Tiers)
 		out[port] = s
 	}

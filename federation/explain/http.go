@@ -1,0 +1,51 @@
+package explain
+
+import (
+	"fmt"
+
+	"github.com/causeway-mesh/causeway/federation"
+)
+
+// HTTP is the timeouts and retries of one port's requests, with the defaults filled in.
+type HTTP struct {
+	// TimeoutMS 0 is no bound; PerTryTimeoutMS 0 leaves the bound to the gateway.
+	TimeoutMS       float64     `json:"timeoutMs,omitempty"`
+	PerTryTimeoutMS float64     `json:"perTryTimeoutMs,omitempty"`
+	Retries         HTTPRetries `json:"retries"`
+	// NoEffect says why gateways do not apply them to this port; it is empty where they do.
+	NoEffect string `json:"noEffect,omitempty"`
+}
+
+// HTTPRetries says when an idempotent request is sent again.
+type HTTPRetries struct {
+	Attempts  int     `json:"attempts"`
+	Codes     []int   `json:"codes"`
+	BackoffMS float64 `json:"backoffMs,omitempty"`
+}
+
+// httpOf is nil for a port that carries no HTTP and whose policy sets nothing for HTTP.
+func httpOf(policy federation.HTTPPolicy, noEffect string) *HTTP {
+	if noEffect != "" && policy.IsDefault() {
+		return nil
+	}
+	retries := policy.EffectiveRetries()
+	return &HTTP{
+		TimeoutMS: Millis(policy.Timeout), PerTryTimeoutMS: Millis(policy.PerTryTimeout), NoEffect: noEffect,
+		Retries: HTTPRetries{Attempts: retries.Attempts, Codes: append([]int{}, retries.Codes...), BackoffMS: Millis(retries.Backoff)},
+	}
+}
+
+// whyNotHTTP says why gateways do not read the requests of a port; it is empty if they do.
+func whyNotHTTP(port federation.ServicePort, appProtocol string, headless bool) string {
+	switch {
+	case headless:
+		return "the service is headless"
+	case port.Protocol == federation.UDP:
+		return "it is a UDP port"
+	case appProtocol == "":
+		return "the port has no appProtocol (set http, http2 or grpc on the exported Service), or its export is Passthrough"
+	case !federation.IsHTTP(appProtocol):
+		return fmt.Sprintf("the port's appProtocol %q is not HTTP without TLS", appProtocol)
+	}
+	return ""
+}
