@@ -197,11 +197,12 @@ bench-beats: prerequisites ## what beats and warm tunnels cost a gateway among 2
 	  -beats-for $(or $(FOR),30s) $(if $(PROFILE),-beats-profile $(abspath $(PROFILE))) | $(GOSSIP_LINES)
 
 # Ours, haproxy's and nginx's, each an egress and an ingress, take turns; processor time and memory are compared. ROUNDS= (7), BURST= (1000),
-# RUN= selects (NewConnections, Bulk, Keepalive, Handshakes, Idle, FirstByte, Burst, IdleLink, Flood, Payload, Loss, LongLink, UDP),
+# RUN= selects (NewConnections, Bulk, Keepalive, Handshakes, Idle, FirstByte, Burst, IdleLink, Flood, Payload, Loss, LongLink, UDP, HTTP;
+# HTTP/http1, HTTP/newconn, HTTP/http2 and HTTP/round_trips are its parts),
 # PROFILE= is a directory for profiles, FLAGS= goes to the test (-loss-for 20s).
 # Payload and Loss compare with the previous version's gateways, which are built unless RUN= names neither.
 .PHONY: bench-gateway
-bench-gateway: build proxies ## a pair of gateways beside haproxy's and nginx's (Debian's haproxy, nginx-light, libnginx-mod-stream): CPU, memory, round trips
+bench-gateway: build proxies ## a pair of gateways beside haproxy's and nginx's (Debian's haproxy, nginx-light, libnginx-mod-stream, nghttp2-client): CPU, memory, round trips
 	@$(if $(or $(if $(RUN),,all),$(findstring Payload,$(RUN)),$(findstring Loss,$(RUN))),hack/previous.sh)
 	@go test -tags bench -count=1 -v -timeout 90m ./e2e/gatewaybench -run '^TestBench$(RUN)' -args -gateway "$(BIN)/causeway-gateway" -out "$(CURDIR)/out/bench" \
 	  -released "$(CURDIR)/bin/previous/causeway-gateway" $(FLAGS) \

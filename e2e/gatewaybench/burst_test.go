@@ -16,11 +16,7 @@ var burst = flag.Int("burst", 1000, "connections of one burst")
 // TestBenchBurst: 1,000 clients at once on a pair that has just started, and again on the same
 // pair once they have gone. Ours meets the first burst as a spare region that has had no traffic: see spare.
 func TestBenchBurst(t *testing.T) {
-	type figures struct{ p50, p99, cpu, failed costs }
-	pools, all := []string{"cold", "warm"}, map[string]figures{}
-	for _, pool := range pools {
-		all[pool] = figures{costs{}, costs{}, costs{}, costs{}}
-	}
+	all := newBursts()
 	for round := range *rounds {
 		t.Run(strconv.Itoa(round), func(t *testing.T) {
 			w := newFarWorld(t)
@@ -31,32 +27,67 @@ func TestBenchBurst(t *testing.T) {
 			}
 			for _, start := range pairs {
 				p := start()
-				for _, pool := range pools {
-					time.Sleep(time.Second) // of rest
-					if pool == "cold" && p.failOver != nil {
-						p.failOver()
-					}
-					before, f := p.cpu(), all[pool]
+				all.measure(w, p, func() burstResult {
 					took, failed := w.burst(cmp.Or(p.early, p.address), *burst)
-					f.cpu.add(p, float64((p.cpu()-before).Microseconds())/float64(*burst))
-					f.p50.add(p, rtts(took[len(took)/2]))
-					f.p99.add(p, rtts(took[len(took)*99/100]))
-					f.failed.add(p, float64(failed))
-					if failed > 0 && p.name == "causeway" {
-						t.Errorf("%d clients of a %s pool have failed", failed, pool)
-						w.explain(p)
-					}
-				}
+					return burstResult{p50: took[len(took)/2], p99: took[len(took)*99/100], failed: failed}
+				})
 			}
 		})
 	}
-	for _, pool := range pools {
-		f, name := all[pool], "burst_"+pool
-		f.failed.print(name+"_failed", "connections")
-		f.cpu.print(name+"_cpu", "us")
-		f.p50.print(name+"_p50", "RTT")
-		f.p99.print(name+"_p99", "RTT")
-		line(name+"_p99_rtts", median(f.p99["causeway"]), "RTT")
+	for _, f := range all {
+		name := "burst_" + f.pool
+		f.print(name)
+		line(name+"_p99_rtts", median(f.p99[string(current)]), "RTT")
+	}
+}
+
+// burstResult is what the clients of one burst have seen.
+type burstResult struct {
+	p50, p99 time.Duration
+	failed   int
+}
+
+// burstFigures are those of all bursts that met a pool in one state.
+type burstFigures struct {
+	pool                  string
+	p50, p99, cpu, failed costs
+}
+
+func (f burstFigures) print(name string) {
+	f.failed.print(name+"_failed", "connections")
+	f.cpu.print(name+"_cpu", "us")
+	f.p50.print(name+"_p50", "RTT")
+	f.p99.print(name+"_p99", "RTT")
+}
+
+// bursts are the figures of the cold burst and of the warm one, in that order.
+type bursts [2]burstFigures
+
+func newBursts() (all bursts) {
+	for i, pool := range []string{"cold", "warm"} {
+		all[i] = burstFigures{pool, costs{}, costs{}, costs{}, costs{}}
+	}
+	return all
+}
+
+// measure records a cold and a warm burst through a pair that has just started.
+func (all bursts) measure(w *world, p *pair, run func() burstResult) {
+	w.t.Helper()
+	for _, f := range all {
+		time.Sleep(time.Second) // of rest
+		if f.pool == "cold" && p.failOver != nil {
+			p.failOver()
+		}
+		before := p.cpu()
+		r := run()
+		f.cpu.add(p, float64((p.cpu()-before).Microseconds())/float64(*burst))
+		f.p50.add(p, rtts(r.p50))
+		f.p99.add(p, rtts(r.p99))
+		f.failed.add(p, float64(r.failed))
+		if r.failed > 0 && p.name == string(current) {
+			w.t.Errorf("%d clients of a %s pool have failed", r.failed, f.pool)
+			w.explain(p)
+		}
 	}
 }
 

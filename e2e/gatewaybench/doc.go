@@ -4,6 +4,8 @@
 // ingress, which takes the egress's over mutual TLS 1.3 and passes them on in plain to
 // one endpoint. All have the same certificates, clients and endpoint, and take turns
 // within a run. haproxy and nginx are Debian's, at their best: they resume TLS sessions.
+// For HTTP the peer is a pair of haproxies that pool their connections, nginx is the
+// endpoint and h2load the client.
 //
 // The benchmarks of packet loss and of bursts with a payload compare with the previous
 // version's gateways instead, and those of a long link and of UDP with no proxy at all.

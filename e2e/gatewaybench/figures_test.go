@@ -44,7 +44,7 @@ func median(vs []float64) float64 {
 // print says each pair's median, and keeps what it is made of.
 func (c costs) print(name, unit string) {
 	c.keep(name, unit)
-	for _, who := range []string{"causeway", "released", "haproxy", "nginx", "cleartext", "direct"} {
+	for _, who := range []string{"causeway", "released", "haproxy", "haproxy_1thread", "nginx", "cleartext", "direct"} {
 		if vs := c[who]; len(vs) > 0 {
 			line(name+"_"+who, median(vs), unit)
 		}
@@ -117,11 +117,14 @@ func profile(t *testing.T, p *pair) (end func()) {
 	if *profiles == "" || p.egress.admin == "" {
 		return func() {}
 	}
+	if err := os.MkdirAll(*profiles, 0o755); err != nil {
+		t.Fatal(err)
+	}
 	var wg sync.WaitGroup
 	save := func(what, file string) {
 		for side, at := range map[string]proxy{"egress": p.egress, "ingress": p.receive} {
 			wg.Go(func() {
-				if err := fetch("http://"+at.admin+"/debug/pprof/"+what, filepath.Join(*profiles, t.Name()+"-"+side+"."+file)); err != nil {
+				if err := fetch("http://"+at.admin+"/debug/pprof/"+what, filepath.Join(*profiles, strings.ReplaceAll(t.Name(), "/", "-")+"-"+side+"."+file)); err != nil {
 					t.Error(err)
 				}
 			})

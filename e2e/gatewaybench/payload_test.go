@@ -5,7 +5,6 @@ package gatewaybench
 import (
 	"slices"
 	"testing"
-	"time"
 )
 
 // TestBenchPayloadBurst is TestBenchBurst with 1 KiB requests and 16 KiB answers, for our gateways, the
@@ -13,11 +12,7 @@ import (
 // the host's congestion control; each is timed from its connect() to the last byte of its answer. The cold
 // burst meets a spare region that has had no traffic; the warm one follows a second after the cold one has left.
 func TestBenchPayloadBurst(t *testing.T) {
-	type figures struct{ p50, p99, cpu, failed costs }
-	pools, all := []string{"cold", "warm"}, map[string]figures{}
-	for _, pool := range pools {
-		all[pool] = figures{costs{}, costs{}, costs{}, costs{}}
-	}
+	all := newBursts()
 	clients := load{exchange: exchange{request: 1 << 10, answer: 16 << 10}, clients: *burst, timeout: burstPatience}
 	freshTurns(t, []contender{current, released, noProxy}, func(t *testing.T, c contender) {
 		w := newFarWorld(t)
@@ -26,29 +21,14 @@ func TestBenchPayloadBurst(t *testing.T) {
 		if c != noProxy {
 			p = w.spare(c)
 		}
-		for _, pool := range pools {
-			time.Sleep(time.Second) // of rest
-			if pool == "cold" && p.failOver != nil {
-				p.failOver()
-			}
-			before, f := p.cpu(), all[pool]
+		all.measure(w, p, func() burstResult {
 			r := w.offer(p.address, clients)
-			f.cpu.add(p, float64((p.cpu()-before).Microseconds())/float64(*burst))
-			f.p50.add(p, rtts(min(r.percentile(50), clients.timeout)))
-			f.p99.add(p, rtts(min(r.percentile(99), clients.timeout)))
-			f.failed.add(p, float64(r.failed()))
-			if r.failed() > 0 && c == current {
-				t.Errorf("%d clients of a %s pool have failed", r.failed(), pool)
-				w.explain(p)
-			}
-		}
+			return burstResult{p50: min(r.percentile(50), clients.timeout), p99: min(r.percentile(99), clients.timeout), failed: r.failed()}
+		})
 	})
-	for _, pool := range pools {
-		f, name := all[pool], "burst_16kib_"+pool
-		f.failed.print(name+"_failed", "connections")
-		f.cpu.print(name+"_cpu", "us")
-		f.p50.print(name+"_p50", "RTT")
-		f.p99.print(name+"_p99", "RTT")
+	for _, f := range all {
+		name := "burst_16kib_" + f.pool
+		f.print(name)
 		if f.p99.paired(released) && slices.Max(f.failed[string(released)]) == 0 { // its timeouts would flatter ours
 			line(name+"_p99_ratio", f.p99.ratio(string(released)), "ratio")
 		}

@@ -26,7 +26,7 @@ func (w *world) find(program string) string {
 		path, err = exec.LookPath("/usr/sbin/" + program)
 	}
 	if err != nil {
-		w.t.Skipf("%s is not installed: apt-get install haproxy nginx-light libnginx-mod-stream", program)
+		w.t.Skipf("%s is not installed: apt-get install haproxy nginx-light libnginx-mod-stream nghttp2-client", program)
 	}
 	return path
 }

@@ -57,6 +57,8 @@ type export struct {
 	endpoint string
 	egress   string // where clients connect
 	early    bool
+	// appProtocol is the Service port's; empty is plain TCP.
+	appProtocol string
 }
 
 // export gives a TCP service an egress port.
@@ -86,7 +88,7 @@ func (w *world) gateways(c contender, tiers []routing.Tier, exports ...export) *
 	imports := func(tiers []routing.Tier) routing.Table {
 		routes := map[federation.ServicePort]routing.Route{}
 		for _, e := range exports {
-			routes[e.port] = routing.Route{Port: e.port, EgressPort: number(e.egress), Tiers: tiers, EarlyData: e.early}
+			routes[e.port] = routing.Route{Port: e.port, EgressPort: number(e.egress), Tiers: tiers, EarlyData: e.early, AppProtocol: e.appProtocol}
 		}
 		return routing.Table{Peers: peer(east, ingress), Routes: routes}
 	}

@@ -1,0 +1,89 @@
+//go:build bench
+
+package gatewaybench
+
+import (
+	"fmt"
+	"strings"
+	"time"
+)
+
+// httpVersion is what both the clients and the endpoint speak, without TLS.
+type httpVersion string
+
+const (
+	http1 httpVersion = "http1"
+	http2 httpVersion = "http2"
+)
+
+// kibibyte is the body of each answer, and of each POST.
+var kibibyte = strings.Repeat("x", 1<<10)
+
+// webServerConfig never ends a connection by itself, and writes nothing outside its prefix.
+const webServerConfig = `daemon off;
+master_process off;
+user root;
+error_log stderr error;
+pid web.pid;
+events { worker_connections 4096; }
+http {
+  access_log off;
+  client_body_temp_path tmp; proxy_temp_path tmp; fastcgi_temp_path tmp; uwsgi_temp_path tmp; scgi_temp_path tmp;
+  keepalive_requests 1000000000; keepalive_timeout 1h;
+  server { listen %s %s backlog=4096; location / { return 200 %s; } }
+}
+`
+
+// webServer starts an nginx that answers every request with 1 KiB, and returns its address.
+func (w *world) webServer(v httpVersion) string {
+	w.t.Helper()
+	_, address := w.addresses()
+	option := map[httpVersion]string{http2: "http2"}[v]
+	w.run(w.east, w.find("nginx"), "-p", w.dir, "-c", w.file("web.conf", fmt.Appendf(nil, webServerConfig, address, option, kibibyte)))
+	w.awaitListening(w.east, address)
+	return address
+}
+
+func (w *world) httpGateways(v httpVersion) *pair {
+	w.t.Helper()
+	e := w.export("web", w.endpoint)
+	e.appProtocol = map[httpVersion]string{http1: "http", http2: "kubernetes.io/h2c"}[v]
+	return w.gateways(current, eastOnly, e)
+}
+
+// poolingHaproxy is haproxy at its best for HTTP: requests of all clients share HTTP/2 connections over
+// mutual TLS between the two, and pooled connections to the endpoint.
+func (w *world) poolingHaproxy(v httpVersion, name string, threads int) *pair {
+	w.t.Helper()
+	common := strings.Replace(haproxyCommon, "nbthread 2", fmt.Sprint("nbthread ", threads), 1)
+	relay := common + "listen relay\n  mode http\n  http-reuse always\n  bind %s %s\n  server next %s %s\n"
+	const mutual = "ssl verify required ca-file %s crt %s alpn h2"
+	program, from, to := w.find("haproxy"), w.credentials(west), w.credentials(east)
+	client, ingress := w.addresses()
+	cleartext := map[httpVersion]string{http2: "proto h2"}[v]
+	// HTTP/2 carries no reason phrase, and h2load takes an HTTP/1.1 response without one for a failure.
+	reason := map[httpVersion]string{http1: "  http-response set-status 200 reason OK if { status 200 }\n"}[v]
+	egress := w.file(name+"-egress.cfg", fmt.Appendf(nil, relay, client, cleartext, ingress, fmt.Sprintf(mutual, from.root, from.both)), []byte(reason))
+	receive := w.file(name+"-ingress.cfg", fmt.Appendf(nil, relay, ingress, fmt.Sprintf(mutual, to.root, to.both), w.endpoint, cleartext))
+	p := &pair{name: name, address: client, ingress: ingress}
+	p.receive = w.run(w.east, program, "-db", "-f", receive)
+	p.egress = w.run(w.west, program, "-db", "-f", egress)
+	w.awaitListening(w.east, ingress)
+	w.awaitListening(w.west, client)
+	return p
+}
+
+// awaitListening returns once an address accepts connections.
+func (w *world) awaitListening(at place, address string) {
+	w.t.Helper()
+	for deadline := time.Now().Add(time.Minute); ; time.Sleep(20 * time.Millisecond) {
+		c, err := at.dial(w.t.Context(), address)
+		if err == nil {
+			_ = c.Close()
+			return
+		}
+		if time.Now().After(deadline) {
+			w.t.Fatalf("nothing listens on %s: %v", address, err)
+		}
+	}
+}
