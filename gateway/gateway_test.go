@@ -28,7 +28,10 @@ import (
 	"github.com/causeway-mesh/causeway/gateway/lasttable"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	catchInteropFailures()
+	goleak.VerifyTestMain(m)
+}
 
 const (
 	domain = "mesh.example.org"

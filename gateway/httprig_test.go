@@ -1,0 +1,235 @@
+package gateway_test
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io"
+	"net"
+	"net/http"
+	"regexp"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/identity/identitytest"
+	"github.com/causeway-mesh/causeway/federation/routing"
+)
+
+// httpTimeout bounds the wait for anything that must come.
+const httpTimeout = 10 * time.Second
+
+// placement says where a service's pods are, seen from its client.
+type placement string
+
+const (
+	throughPair placement = "pair"  // in another cluster
+	ownCluster  placement = "local" // in the client's cluster
+)
+
+// httpVersion is what a client speaks.
+type httpVersion string
+
+const (
+	http1 httpVersion = "http1"
+	h2c   httpVersion = "h2c"
+)
+
+// inParallel runs a parallel subtest for each value.
+func inParallel[T ~string](t *testing.T, values []T, test func(*testing.T, T)) {
+	t.Helper()
+	for _, v := range values {
+		t.Run(string(v), func(t *testing.T) { t.Parallel(); test(t, v) })
+	}
+}
+
+func eachPlacement(t *testing.T, test func(*testing.T, placement)) {
+	t.Helper()
+	inParallel(t, []placement{throughPair, ownCluster}, test)
+}
+
+func eachPlacementAndVersion(t *testing.T, test func(*testing.T, placement, httpVersion)) {
+	t.Helper()
+	eachPlacement(t, func(t *testing.T, at placement) {
+		inParallel(t, []httpVersion{http1, h2c}, func(t *testing.T, v httpVersion) { test(t, at, v) })
+	})
+}
+
+// httpExport describes a service port.
+type httpExport struct {
+	pods          []string // addresses in the first region
+	spare         []string // addresses in a second region; nil is no such region
+	appProtocol   string   // default "http"
+	policy        federation.HTTPPolicy
+	affinity      bool
+	proxyProtocol bool
+}
+
+// httpImport is a service port with gateways of its own.
+type httpImport struct {
+	consumer *node
+	exporter *node  // of the first region; the consumer itself for ownCluster
+	address  string // where clients connect
+}
+
+// imports starts the gateways that lead a client to the export.
+func (at placement) imports(t *testing.T, e httpExport) *httpImport {
+	t.Helper()
+	ca := identitytest.NewCA(t, domain)
+	s, peers := &httpImport{consumer: start(t, ca, "eu-west")}, 0
+	join := func(cluster federation.ClusterName) *node {
+		n := start(t, ca, cluster)
+		link(t, s.consumer, n, n.address)
+		peers++
+		return n
+	}
+	route := routing.Route{Port: port, AppProtocol: cmp.Or(e.appProtocol, "http"), Affinity: e.affinity, HTTP: e.policy}
+	serve := func(n *node, pods []string, share uint16) {
+		n.publish(t, func(x *routing.Table) {
+			x.Served[port] = routing.Served{Port: port, Endpoints: slices.Sorted(slices.Values(pods)), Affinity: e.affinity, ProxyProtocol: e.proxyProtocol}
+		})
+		route.Tiers = append(route.Tiers, routing.Tier{Region: federation.Region(n.cluster), Targets: []routing.Target{{Cluster: n.cluster, Weight: 1, Share: share}}})
+	}
+	s.exporter = s.consumer
+	if at == throughPair {
+		s.exporter = join("us-east")
+	}
+	serve(s.exporter, e.pods, 1000)
+	if e.spare != nil {
+		serve(join("us-west"), e.spare, 0)
+	}
+	s.consumer.up(t, peers)
+	s.open(t, route)
+	return s
+}
+
+// open publishes the route on a free port. A parallel test may take that port first; then it chooses another.
+func (s *httpImport) open(t *testing.T, route routing.Route) {
+	t.Helper()
+	for s.address == "" {
+		at := unusedAddress(t)
+		route.EgressPort = at.Port()
+		s.consumer.publish(t, func(x *routing.Table) { x.Routes[port] = route })
+		await(t, "the egress port", func() bool {
+			if slices.ContainsFunc(s.consumer.gw.Sockets(), func(l *net.TCPListener) bool { return l.Addr().String() == at.String() }) {
+				s.address = at.String()
+			}
+			return s.address != "" || strings.Contains(s.consumer.gw.Report().FailedPorts[port], at.String())
+		})
+	}
+}
+
+// setPods replaces the ready pods of the first region.
+func (s *httpImport) setPods(t *testing.T, pods ...string) {
+	t.Helper()
+	s.exporter.serve(t, slices.Sorted(slices.Values(pods))...)
+}
+
+// httpClient has one connection: a request that needs a second one fails.
+type httpClient struct {
+	*http.Client
+	url   string
+	local net.Addr // of its connection
+}
+
+func (s *httpImport) client(t *testing.T, v httpVersion) *httpClient {
+	t.Helper()
+	return s.clientAt(t, v, net.IPv4(127, 0, 0, 1))
+}
+
+func (s *httpImport) clientAt(t *testing.T, v httpVersion, ip net.IP) *httpClient {
+	t.Helper()
+	c, err := (&net.Dialer{LocalAddr: &net.TCPAddr{IP: ip}}).DialContext(t.Context(), "tcp", s.address)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = c.Close() })
+	var used atomic.Bool
+	transport := &http.Transport{Protocols: new(http.Protocols), MaxConnsPerHost: 1, DialContext: func(context.Context, string, string) (net.Conn, error) {
+		if used.Swap(true) {
+			return nil, errors.New("the client's connection was not kept")
+		}
+		return c, nil
+	}}
+	transport.Protocols.SetHTTP1(v == http1)
+	transport.Protocols.SetUnencryptedHTTP2(v == h2c)
+	return &httpClient{Client: &http.Client{Transport: transport, Timeout: httpTimeout}, url: "http://" + s.address, local: c.LocalAddr()}
+}
+
+// once makes a request on a new connection.
+func (s *httpImport) once(t *testing.T, v httpVersion, method, path string) httpReply {
+	t.Helper()
+	c := s.client(t, v)
+	defer c.CloseIdleConnections()
+	return c.ask(t, method, path, nil)
+}
+
+// httpReply is a response as its client got it.
+type httpReply struct {
+	status int
+	header http.Header
+	body   string
+	cut    error // why the body is incomplete
+}
+
+// pod names the webPod that has answered; it is empty for a gateway's own response.
+func (r httpReply) pod() string { return r.header.Get("Pod") }
+
+func (c *httpClient) get(t *testing.T, path string) httpReply {
+	t.Helper()
+	return c.ask(t, http.MethodGet, path, nil)
+}
+
+func (c *httpClient) ask(t *testing.T, method, path string, header http.Header) httpReply {
+	t.Helper()
+	request, err := http.NewRequestWithContext(t.Context(), method, c.url+path, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if header != nil {
+		request.Header = header
+	}
+	response, err := c.Do(request)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = response.Body.Close() }()
+	return replyOf(response)
+}
+
+func replyOf(response *http.Response) httpReply {
+	body, err := io.ReadAll(response.Body)
+	return httpReply{status: response.StatusCode, header: response.Header, body: string(body), cut: err}
+}
+
+var ownProxyStatus = regexp.MustCompile(`^causeway; ?error=[a-z_]+(;|$)`)
+
+// wantOwnError checks that a gateway has answered, and has named the cause in Proxy-Status (RFC 9209) and in the body.
+func (r httpReply) wantOwnError(t *testing.T) {
+	t.Helper()
+	if got := r.header.Get("Proxy-Status"); !ownProxyStatus.MatchString(got) {
+		t.Errorf("status %d has Proxy-Status %q, want causeway; error=...", r.status, got)
+	}
+	if cause, ours := strings.CutPrefix(r.body, "causeway: "); !ours || strings.TrimSpace(cause) == "" || strings.Contains(cause, "no answer from any cluster") {
+		t.Errorf("status %d has the body %q, want \"causeway: \" and the cause", r.status, r.body)
+	}
+}
+
+func (r httpReply) wantStatus(t *testing.T, status int) {
+	t.Helper()
+	if r.status != status {
+		t.Fatalf("status %d from pod %q with the body %q, want %d", r.status, r.pod(), r.body, status)
+	}
+}
+
+// rawPod is an endpoint whose connections end with the test, also those that a gateway has pooled.
+func rawPod(t *testing.T, handle func(net.Conn)) string {
+	t.Helper()
+	return endpoint(t, func(c net.Conn) {
+		defer context.AfterFunc(t.Context(), func() { _ = c.Close() })()
+		handle(c)
+	})
+}
