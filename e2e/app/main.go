@@ -55,12 +55,20 @@ func serve(ctx context.Context, args []string) error {
 	flags := flag.NewFlagSet("serve", flag.ContinueOnError)
 	listen := flags.String("listen", ":8080", "address")
 	linger := flags.Duration("linger", 0, "how long to go on serving after SIGTERM")
+	sick := flags.Bool("sick", false, "answer every request with 503")
+	mirrors := flags.Bool("mirror", false, "answer every request with its head as it arrived")
 	if err := flags.Parse(args); err != nil {
 		return err
+	}
+	if *mirrors {
+		return mirror(ctx, *listen)
 	}
 	server := &http.Server{
 		Addr: *listen, ReadHeaderTimeout: 10 * time.Second,
 		Handler: echo.Handler(os.Getenv("CLUSTER") + "/" + os.Getenv("POD_NAME")),
+	}
+	if *sick {
+		server.Handler = http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusServiceUnavailable) })
 	}
 	context.AfterFunc(ctx, func() {
 		time.Sleep(*linger)

@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"time"
 )
@@ -22,16 +23,20 @@ func probe(ctx context.Context, verb string, args []string) error {
 	flags := flag.NewFlagSet(verb, flag.ContinueOnError)
 	count := flags.Int("n", 1, "number of attempts")
 	pause := flags.Duration("pause", 0, "pause after each attempt")
-	body := flags.String("post", "", "for get: send this body with POST")
+	var f fetcher
+	flags.StringVar(&f.body, "post", "", "for get: send this body with POST")
+	flags.StringVar(&f.target, "target", "", "for get: send this request target as it is, instead of the URL's")
+	flags.StringVar(&f.header, "header", "", "for get: send this `name: value`, spelled as it is")
+	keep := flags.Bool("keep", false, "for get: make all attempts on one connection")
 	if err := flags.Parse(args); err != nil {
 		return err
 	}
 	if flags.NArg() != 1 {
 		return fmt.Errorf("%s takes one target, got %q", verb, flags.Args())
 	}
+	f.client = newClient(*keep)
 	attempt := map[string]func(context.Context, string) (string, error){
-		"get":  func(ctx context.Context, url string) (string, error) { return fetch(ctx, url, *body) },
-		"dial": dial, "lookup": lookup, "srv": lookupSRV,
+		"get": f.fetch, "dial": dial, "lookup": lookup, "srv": lookupSRV,
 	}[verb]
 	for range *count {
 		bounded, cancel := context.WithTimeout(ctx, attemptTimeout)
@@ -48,17 +53,40 @@ func probe(ctx context.Context, verb string, args []string) error {
 	return nil
 }
 
-// fetch makes a request on a new connection.
-func fetch(ctx context.Context, url, body string) (string, error) {
-	client := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
-	if body == "" {
-		return get(ctx, client, url)
+// newClient opens a connection for each request or, with keep, only one: a request that needs another fails.
+func newClient(keep bool) *http.Client {
+	var dialled atomic.Bool
+	return &http.Client{Transport: &http.Transport{
+		DisableKeepAlives: !keep,
+		DialContext: func(ctx context.Context, network, address string) (net.Conn, error) {
+			if dialled.Swap(true) && keep {
+				return nil, errors.New("the connection was not kept")
+			}
+			return (&net.Dialer{}).DialContext(ctx, network, address)
+		},
+	}}
+}
+
+// fetcher makes the requests of get. Its strings are the flags of probe.
+type fetcher struct {
+	client               *http.Client
+	body, target, header string
+}
+
+func (f fetcher) fetch(ctx context.Context, url string) (string, error) {
+	method := http.MethodGet
+	if f.body != "" {
+		method = http.MethodPost
 	}
-	request, err := http.NewRequestWithContext(ctx, http.MethodPost, url, strings.NewReader(body)) //nolint:gosec // the URL is this client's argument
+	request, err := http.NewRequestWithContext(ctx, method, url, strings.NewReader(f.body)) //nolint:gosec // the URL is this client's argument
 	if err != nil {
 		return "", err
 	}
-	return send(client, request)
+	request.URL.Opaque = f.target
+	if name, value, found := strings.Cut(f.header, ": "); found {
+		request.Header[name] = []string{value}
+	}
+	return send(f.client, request)
 }
 
 // dial tells "open" from "refused", as a loop that waits for a port does.

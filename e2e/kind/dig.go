@@ -6,7 +6,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"time"
 )
 
 // digImage is an unmodified dig, and app to run it on a schedule.
@@ -57,24 +56,9 @@ func digArgs(server, transport string) []string {
 
 // StartDig runs a pod in which dig asks a server over UDP five times a second.
 func (l *Lab) StartDig(ctx context.Context, cluster, name, server string) (*Load, error) {
-	text := fmt.Sprintf(`apiVersion: apps/v1
-kind: Deployment
-metadata: {name: %[1]s, namespace: shop}
-spec:
-  selector: {matchLabels: {app: %[1]s}}
-  template:
-    metadata: {labels: {app: %[1]s}}
-    spec:%[2]s
-        image: %[3]s
-        args: [repeat, -every, 200ms, "%[4]s"]
-`, name, small(), tag("dig"), strings.Join(digArgs(server, "+notcp"), `", "`))
-	if _, err := l.Apply(ctx, cluster, text, "apply", "-f", "-"); err != nil {
-		return nil, err
-	}
-	if _, err := l.Kubectl(ctx, cluster, "--namespace", "shop", "rollout", "status", "deployment/"+name, "--timeout=60s"); err != nil {
-		return nil, err
-	}
-	return &Load{lab: l, cluster: cluster, name: name, began: time.Now()}, nil
+	return l.startClient(ctx, cluster, name, fmt.Sprintf(`%s
+        image: %s
+        args: [repeat, -every, 200ms, "%s"]`, small(), tag("dig"), strings.Join(digArgs(server, "+notcp"), `", "`)))
 }
 
 // DigOverTCP asks a server once from the pod of StartDig, and returns the answer.

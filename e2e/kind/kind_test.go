@@ -46,6 +46,7 @@ func TestCauseway(t *testing.T) {
 		{"SessionAffinityKeepsAClientOnOnePod", sessionAffinity},
 		{"TheLastPodServesWhileItTerminates", lastPodTerminating},
 		{"AnImportWithoutPodsRefusesConnections", withoutPods},
+		{"HTTPRequestsAreBalancedUnchangedAndBounded", httpRequests},
 		{"TheSampleDrillPassesAndAPodSeesTheSame", sampleDrill},
 		{"DrillsOfEveryFaultPass", everyFault},
 		{"PlanSimulateAndExplainAnswer", predictions},

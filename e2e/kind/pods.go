@@ -80,6 +80,16 @@ type Load struct {
 
 // StartLoad runs the open-loop client in a pod: a new connection every so often.
 func (l *Lab) StartLoad(ctx context.Context, cluster, name, url string, every time.Duration) (*Load, error) {
+	return l.startClient(ctx, cluster, name, fmt.Sprintf(`%s
+        image: %s
+        args: [load, -url, %q, -every, %s]
+      dnsConfig: {options: [{name: ndots, value: "1"}]} # two queries for each request instead of eight`,
+		restricted, tag("app"), url, every))
+}
+
+// startClient runs a Deployment of one pod in the namespace shop, and waits until that is ready. podSpec
+// begins with a line break and is indented like restricted.
+func (l *Lab) startClient(ctx context.Context, cluster, name, podSpec string) (*Load, error) {
 	text := fmt.Sprintf(`apiVersion: apps/v1
 kind: Deployment
 metadata: {name: %[1]s, namespace: shop}
@@ -88,10 +98,7 @@ spec:
   template:
     metadata: {labels: {app: %[1]s}}
     spec:%[2]s
-        image: %[3]s
-        args: [load, -url, %[4]q, -every, %[5]s]
-      dnsConfig: {options: [{name: ndots, value: "1"}]} # two queries for each request instead of eight
-`, name, restricted, tag("app"), url, every)
+`, name, podSpec)
 	if _, err := l.Apply(ctx, cluster, text, "apply", "-f", "-"); err != nil {
 		return nil, err
 	}

@@ -4,7 +4,6 @@ package kind_test
 
 import (
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -19,9 +18,6 @@ func sessionAffinity(t *testing.T) {
 	c.export(lost, "sticky", spec+", sessionAffinity: ClientIP")
 	c.export(lost, "spread", spec)
 	pods := []string{lost + "/web-0", lost + "/web-1", lost + "/web-2"}
-	answered := func(lines []string) bool {
-		return !slices.ContainsFunc(lines, func(line string) bool { return !strings.HasPrefix(line, lost+"/") })
-	}
 	for _, client := range []struct {
 		cluster string
 		name    func(string) string
@@ -30,7 +26,7 @@ func sessionAffinity(t *testing.T) {
 			c.await(client.cluster, "answers of every pod", func(lines []string) bool { return slices.Equal(distinct(lines), pods) },
 				"get", "-n", "30", "http://"+client.name("spread")+port)
 			url := "http://" + client.name("sticky") + port
-			first := c.await(client.cluster, "answers", answered, "get", "-n", "5", url)[0]
+			first := c.await(client.cluster, "answers", answeredByPods, "get", "-n", "5", url)[0]
 			c.expect(client.cluster, first, "get", "-n", "50", url)
 		}
 	}

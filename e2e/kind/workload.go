@@ -20,6 +20,10 @@ type Pod struct {
 	NeverReady bool
 	// Linger is how long it goes on serving when it is deleted.
 	Linger time.Duration
+	// Sick makes it answer every request with 503, though it is ready.
+	Sick bool
+	// Mirror makes it answer every request with that request's head, its lines joined by " | ".
+	Mirror bool
 }
 
 // small is restricted with a smaller request: a node of two cores has about 250m left for the pods of a test.
@@ -38,13 +42,13 @@ kind: Pod
 metadata: {name: %[1]s, labels: {app: %[2]s}}
 spec:%[3]s
         image: %[4]s
-        args: [serve, -listen, ":%[5]d", -linger, %[6]s]
+        args: [serve, -listen, ":%[5]d", -linger, %[6]s, -sick=%[9]t, -mirror=%[10]t]
         ports: [{name: http, containerPort: %[5]d}]
         readinessProbe: {tcpSocket: {port: %[7]d}, periodSeconds: 2}
         env: [{name: CLUSTER, value: %[8]s}, {name: POD_NAME, value: %[1]s}]
       hostname: %[1]s
       subdomain: %[2]s
-`, p.Name, p.App, spec, tag("app"), port, p.Linger, probed, cluster)
+`, p.Name, p.App, spec, tag("app"), port, p.Linger, probed, cluster, p.Sick, p.Mirror)
 }
 
 // StartPods creates pods and waits until each is ready, or running if it is NeverReady.
