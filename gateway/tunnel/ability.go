@@ -15,8 +15,14 @@ var ErrPodsUnsupported = errors.New("the peer gateway is too old to connect to a
 // UDP. Nothing was sent: that peer would connect the stream to the TCP port of the same number.
 var ErrUDPUnsupported = errors.New("the peer gateway is too old to carry UDP: upgrade the gateways of its cluster")
 
+// ErrHTTPUnsupported is returned for the OPEN of a request where the peer's HELLO has not announced HTTP and
+// shared streams. Nothing was sent.
+var ErrHTTPUnsupported = errors.New("the peer gateway is too old to take single requests")
+
 // needsHello says whether only some peers understand an OPEN.
-func (o Open) needsHello() bool { return o.Pod != "" || o.Port.Protocol == federation.UDP }
+func (o Open) needsHello() bool {
+	return o.Pod != "" || o.Port.Protocol == federation.UDP || o.HTTP.Version != 0
+}
 
 // supports returns nil if the sender of h understands an OPEN.
 func (h Hello) supports(o Open) error {
@@ -25,12 +31,14 @@ func (h Hello) supports(o Open) error {
 		return ErrPodsUnsupported
 	case o.Port.Protocol == federation.UDP && !h.UDP:
 		return ErrUDPUnsupported
+	case o.HTTP.Version != 0 && (!h.HTTP || !h.Shares):
+		return ErrHTTPUnsupported
 	}
 	return nil
 }
 
 func unsupported(err error) bool {
-	return errors.Is(err, ErrPodsUnsupported) || errors.Is(err, ErrUDPUnsupported)
+	return errors.Is(err, ErrPodsUnsupported) || errors.Is(err, ErrUDPUnsupported) || errors.Is(err, ErrHTTPUnsupported)
 }
 
 // awaitSupport waits for the peer's HELLO, and returns nil if that announces what o needs. Another

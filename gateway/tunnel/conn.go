@@ -2,6 +2,7 @@ package tunnel
 
 import (
 	"errors"
+	"io"
 	"net"
 	"os"
 	"sync"
@@ -35,7 +36,38 @@ func (s *Stream) Conn() (*Conn, error) {
 }
 
 // Read implements net.Conn.
-func (c *Conn) Read(p []byte) (int, error) { return c.s.readInbox(p) }
+func (c *Conn) Read(p []byte) (int, error) {
+	for {
+		c.s.awaitInbox()
+		if n, err := c.s.readInbox(p); !errors.Is(err, syscall.EAGAIN) {
+			return n, err
+		}
+	}
+}
+
+// Await returns once there is something to read, an end or an error included.
+func (c *Conn) Await() error {
+	c.s.awaitInbox()
+	return nil
+}
+
+// Take reads what has come, and never waits. It returns syscall.EAGAIN if that is nothing.
+func (c *Conn) Take(p []byte) (int, error) { return c.s.readInbox(p) }
+
+// Notify has f called in a goroutine of its own: with io.EOF when the peer ends its output, whatever is
+// still unread, and with the cause when the stream fails. Nil ends that.
+func (c *Conn) Notify(f func(error)) {
+	s := c.s
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	switch s.notify = f; {
+	case f == nil:
+	case s.ended && s.err != nil:
+		go f(s.err)
+	case s.gotFin:
+		go f(io.EOF)
+	}
+}
 
 // Write implements net.Conn. It waits for the peer's credit.
 func (c *Conn) Write(p []byte) (int, error) { return c.s.write(p) }

@@ -72,7 +72,7 @@ func (p *Path) dial(ctx context.Context, purpose Purpose, hooks Hooks) (*Tunnel,
 		return nil, err
 	}
 	p.prober.Heard(p.deps.Now()) // the handshake is the gateway's own, not its host's
-	cfg := Config{Dialer: true, Instance: p.cfg.Instance, Cluster: p.cfg.Cluster, Purpose: purpose, Peer: p.key.Cluster, Pods: p.deps.Pods, UDP: p.deps.UDP}
+	cfg := Config{Dialer: true, Instance: p.cfg.Instance, Cluster: p.cfg.Cluster, Purpose: purpose, Peer: p.key.Cluster, Pods: p.deps.Pods, UDP: p.deps.UDP, HTTP: p.deps.HTTP}
 	if purpose == ForData {
 		cfg.Budget = p.deps.Budget
 	}

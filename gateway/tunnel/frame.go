@@ -114,9 +114,11 @@ const (
 	Busy       Reason = 5
 	Expired    Reason = 6
 	Full       Reason = 7
+	// Dedicated refuses a request's stream only: the service's pods need a connection for each client.
+	Dedicated Reason = 8
 )
 
-var reasonNames = [...]string{"Unspecified", "Refused", "NoEndpoint", "Overloaded", "Draining", "Busy", "Expired", "Full"}
+var reasonNames = [...]string{"Unspecified", "Refused", "NoEndpoint", "Overloaded", "Draining", "Busy", "Expired", "Full", "Dedicated"}
 
 func (r Reason) String() string {
 	if int(r) < len(reasonNames) {
@@ -150,6 +152,8 @@ type Hello struct {
 	UDP bool
 	// Shares says that the sender speaks wire version 2: many streams on the tunnel, each with credit.
 	Shares bool
+	// HTTP says that the sender takes streams that carry one HTTP request each.
+	HTTP bool
 }
 
 // HELLO's flags are in a byte behind its names, which is left out where it would be 0.
@@ -158,6 +162,7 @@ const (
 	flagPods    = 2
 	flagShares  = 4
 	flagUDP     = 8
+	flagHTTP    = 16
 )
 
 // Open asks for a stream to a service port.
@@ -176,6 +181,9 @@ type Open struct {
 	// Pod names the one pod of a headless service that may take the stream; empty is any
 	// endpoint. It is sent only to a peer whose HELLO has Pods: others would ignore it.
 	Pod string
+	// HTTP makes the stream carry one request. It is sent only to a peer whose HELLO has HTTP: others would
+	// pass the stream's records to a pod.
+	HTTP HTTPRequest
 }
 
 const (
@@ -183,6 +191,7 @@ const (
 	flagClient    = 2 // the client's address follows the names
 	flagPod       = 4 // the pod's name follows those, and the client's address if there is one
 	flagUDPPort   = 8
+	flagRequest   = 16 // an HTTPRequest follows all else
 )
 
 // Append appends h's payload to b. Names longer than 255 bytes cannot be sent.
@@ -204,6 +213,9 @@ func (h Hello) Append(b []byte) []byte {
 	if h.UDP {
 		flags |= flagUDP
 	}
+	if h.HTTP {
+		flags |= flagHTTP
+	}
 	if flags != 0 {
 		b = append(b, flags)
 	}
@@ -218,7 +230,7 @@ func DecodeHello(p []byte) (Hello, error) {
 	if len(d.rest) > 0 {
 		flags := d.byte()
 		h.Resumes, h.Pods = flags&flagResumes != 0, flags&flagPods != 0
-		h.Shares, h.UDP = flags&flagShares != 0, flags&flagUDP != 0
+		h.Shares, h.UDP, h.HTTP = flags&flagShares != 0, flags&flagUDP != 0, flags&flagHTTP != 0
 	}
 	if d.bad || h.Cluster == "" || h.Instance == "" {
 		return Hello{}, fmt.Errorf("HELLO: %w", ErrBadFrame)
@@ -241,6 +253,9 @@ func (o Open) Append(b []byte) []byte {
 	if o.Port.Protocol == federation.UDP {
 		flags |= flagUDPPort
 	}
+	if o.HTTP.Version != 0 {
+		flags |= flagRequest
+	}
 	b = append(b, flags)
 	b = binary.BigEndian.AppendUint32(b, uint32(o.Budget/time.Millisecond))
 	b = appendClock(b, o.Sent)
@@ -253,6 +268,9 @@ func (o Open) Append(b []byte) []byte {
 	}
 	if o.Pod != "" {
 		b = appendText(b, o.Pod)
+	}
+	if o.HTTP.Version != 0 {
+		b = o.HTTP.append(b)
 	}
 	return b
 }
@@ -286,6 +304,10 @@ func DecodeOpen(p []byte) (Open, error) {
 	if flags&flagPod != 0 {
 		o.Pod = d.text()
 		d.bad = d.bad || o.Pod == "" // it must not be taken for any pod
+	}
+	if flags&flagRequest != 0 {
+		o.HTTP = decodeHTTPRequest(&d)
+		d.bad = d.bad || o.Pod != "" || o.Port.Protocol == federation.UDP
 	}
 	if d.bad || o.Port.Port == 0 || o.Port.Service.Namespace == "" || o.Port.Service.Name == "" {
 		return Open{}, fmt.Errorf("OPEN: %w", ErrBadFrame)

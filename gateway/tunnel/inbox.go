@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"syscall"
 	"time"
 
 	"github.com/causeway-mesh/causeway/gateway/socket"
@@ -72,6 +73,9 @@ func (s *Stream) receiveFin() {
 	s.mu.Lock()
 	s.gotFin = true
 	s.window.End()
+	if s.notify != nil {
+		go s.notify(io.EOF)
+	}
 	s.deliver()
 }
 
@@ -190,14 +194,24 @@ func (s *Stream) attach(local Local) error {
 	return nil
 }
 
-// readInbox is the Read of a stream that has no local end.
-func (s *Stream) readInbox(p []byte) (int, error) {
+// readable says whether readInbox has anything to return. The caller holds the lock.
+func (s *Stream) readable() bool { return s.inbox.Len() > 0 || s.finPassed || s.ended || s.unwanted }
+
+func (s *Stream) awaitInbox() {
 	s.mu.Lock()
-	for s.inbox.Len() == 0 && !s.finPassed && !s.ended && !s.unwanted {
+	defer s.mu.Unlock()
+	for !s.readable() {
 		s.changed.Wait()
 	}
+}
+
+// readInbox is the Take of a stream that has no local end.
+func (s *Stream) readInbox(p []byte) (int, error) {
+	s.mu.Lock()
 	var err error
 	switch {
+	case !s.readable():
+		err = syscall.EAGAIN
 	case s.unwanted:
 		err = io.ErrClosedPipe
 	case s.finPassed:

@@ -50,8 +50,9 @@ type PathDeps struct {
 	Reserved func(net.Conn) bool
 	// OnOpen serves streams that the peer opens on tunnels that we dialled.
 	OnOpen func(*Incoming)
-	// Pods says that OnOpen honours Open.Pod, UDP that it serves UDP ports; HELLO announces both.
-	Pods, UDP bool
+	// Pods says that OnOpen honours Open.Pod, UDP that it serves UDP ports, HTTP that it honours Open.HTTP;
+	// HELLO announces each.
+	Pods, UDP, HTTP bool
 	// OnChange is told that the state has changed; it must not block.
 	OnChange func(Key, routing.PathState, string)
 	// Untrusted says whether a dial's error is about identity.
@@ -183,8 +184,8 @@ func (p *Path) Open(ctx context.Context, o Open) (s *Stream, warm bool, err erro
 
 // OpenEarly is Open with early data in the same segment: what early returns once there is a tunnel,
 // or the part of it that need not wait. Stream.Sent says how many bytes that were. An OPEN that names a
-// pod or a UDP port waits for the peer's HELLO on its tunnel, and fails with ErrPodsUnsupported or
-// ErrUDPUnsupported unless that announces them.
+// pod, a UDP port or a request waits for the peer's HELLO on its tunnel, and fails with ErrPodsUnsupported,
+// ErrUDPUnsupported or ErrHTTPUnsupported unless that announces them.
 func (p *Path) OpenEarly(ctx context.Context, o Open, early func() []byte) (s *Stream, warm bool, err error) {
 	p.use()
 	p.answers.opening.Add(1) // until the stream is answered

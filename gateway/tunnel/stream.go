@@ -77,6 +77,7 @@ type inbound struct {
 	finPassed  bool  // the local end has got all bytes, and their end
 	doom       error // what the stream ends with once the inbox is empty
 	watched    watched
+	notify     func(error) // see Conn.Notify
 }
 
 // outbound is a stream's direction to the peer; see send.go and credit.go.
@@ -144,6 +145,9 @@ func (s *Stream) Await(ctx context.Context) error {
 // Sent is how many payload bytes have gone to the peer so far.
 func (s *Stream) Sent() int64 { return s.sent.Load() }
 
+// Received is how many of the peer's payload bytes have been passed on so far.
+func (s *Stream) Received() int64 { return s.received.Load() }
+
 // end gives the stream its outcome, unless it has one. Anything but a clean end resets the local
 // connection, so that its client learns of it at once.
 func (s *Stream) end(err error) {
@@ -168,6 +172,9 @@ func (s *Stream) end(err error) {
 	s.changed.Broadcast()
 	if err != nil && s.local != nil {
 		Reset(s.local)
+	}
+	if err != nil && s.notify != nil {
+		go s.notify(err)
 	}
 }
 

@@ -49,8 +49,8 @@ type Config struct {
 	Purpose  Purpose
 	// Peer is the cluster that the peer's certificate names; its HELLO must agree.
 	Peer federation.ClusterName
-	// Pods and UDP are for HELLO.
-	Pods, UDP bool
+	// Pods, UDP and HTTP are for HELLO.
+	Pods, UDP, HTTP bool
 	// Budget offers the peer to share the tunnel among streams; nil is wire version 1.
 	Budget *Budget
 	// Workers call OnOpen; nil is a new goroutine each time.
@@ -120,7 +120,7 @@ func New(conn net.Conn, cfg Config, hooks Hooks, now func() time.Duration) *Tunn
 	t := &Tunnel{cfg: cfg, hooks: hooks, conn: conn, now: now, born: now(), done: make(chan struct{}), hello: make(chan struct{})}
 	t.streams.ids.Dialer = cfg.Dialer
 	t.out = mux.NewWriter(conn, func(err error) { t.Close(fmt.Errorf("writing to the tunnel: %w", err)) })
-	hello := Hello{Version: Version, Purpose: cfg.Purpose, Sent: now(), Instance: cfg.Instance, Cluster: cfg.Cluster, Pods: cfg.Pods, UDP: cfg.UDP, Shares: cfg.Budget != nil}
+	hello := Hello{Version: Version, Purpose: cfg.Purpose, Sent: now(), Instance: cfg.Instance, Cluster: cfg.Cluster, Pods: cfg.Pods, UDP: cfg.UDP, HTTP: cfg.HTTP, Shares: cfg.Budget != nil}
 	t.out.Queue(AppendFrame(nil, TypeHello, 0, hello.Append(nil)))
 	return t
 }
