@@ -22,6 +22,7 @@ type Target struct {
 	budget   budget
 	breaker  breaker
 	outlier  outlier
+	suspects suspects
 	counters counters
 }
 
@@ -131,6 +132,17 @@ func (a *Attempt) Accepted() {
 	a.t.note(a.began, Accepted)
 }
 
+// AcceptedRequest is Accepted for an attempt that carries a single request. Only the response counts for
+// the target, so that acceptances do not dilute failures.
+func (a *Attempt) AcceptedRequest() {
+	a.t.mu.Lock()
+	defer a.t.mu.Unlock()
+	a.pending = false
+	a.t.breaker.use.Pending--
+	a.t.breaker.use.Connections++
+	a.t.outlier.refused = streak{}
+}
+
 // Verdict is whose fault a failure was.
 type Verdict uint8
 
@@ -195,7 +207,19 @@ func (r *Request) Answered(v Verdict) {
 	if !r.told {
 		r.told = true
 		r.t.judge(r.began, v)
+		r.t.suspects.mixed = r.t.suspects.mixed && v != NoFailure
 	}
+}
+
+// Failed is Answered for a failure that may be the request's own. It counts against the target only if
+// requests with other keys fail there too. key stands for the client and the path.
+func (r *Request) Failed(key uint64) {
+	r.t.mu.Lock()
+	defer r.t.mu.Unlock()
+	if !r.told && r.t.suspects.add(key, r.t.now(), r.t.cfg.Window) {
+		r.t.judge(r.began, Services)
+	}
+	r.told = true
 }
 
 // Done gives the request's place back. A second call has no effect.
