@@ -78,7 +78,7 @@ func (g *Gateway) makePaths() (err error) {
 	g.tunnels = tunnel.NewMetrics(g.deps.Metrics)
 	deps := tunnel.PathDeps{
 		Dial: g.dial, Reserved: g.deps.Room.Reserved, OnOpen: g.onOpen, OnChange: g.onPath, Now: g.now, Metrics: g.tunnels,
-		Untrusted: untrusted, Pods: true, UDP: true, Budget: g.budget,
+		Untrusted: untrusted, Pods: true, UDP: true, HTTP: true, Budget: g.budget,
 	}
 	g.paths, err = tunnel.NewSet(cfg, deps)
 	return err

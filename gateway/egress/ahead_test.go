@@ -44,8 +44,7 @@ func TestARequestThatWentAheadOfARefusalIsSentElsewhere(t *testing.T) {
 		if n := a.opened(); n > 10 {
 			t.Errorf("a was asked %d times, and has never had an endpoint", n)
 		}
-		if n := r.count(t, "causeway_gateway_target_in_flight", "connections"); n != 1 {
-			t.Errorf("%g connections are counted, want one", n)
-		}
+		links := map[bool]float64{true: 1}[b.released]
+		eventually(t, "count of the links alone", func() bool { return r.count(t, "causeway_gateway_target_in_flight", "connections") == links })
 	})
 }

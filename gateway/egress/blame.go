@@ -3,10 +3,7 @@ package egress
 import (
 	"context"
 	"errors"
-	"net/http"
 	"slices"
-	"strconv"
-	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/gateway/admission"
@@ -100,65 +97,4 @@ func blameEnd(err error, ours bool, received int64) resilience.Verdict {
 	default:
 		return resilience.Nobodys
 	}
-}
-
-// blameRequest says whose fault it is that a request has got no answer. A tunnel that ended
-// otherwise than by its peer's RESET took the request with it: that was the way, or a gateway.
-func blameRequest(l *link, err error) resilience.Verdict {
-	if errors.Is(err, context.Canceled) {
-		return resilience.Nobodys
-	}
-	if l.up.stream != nil {
-		if cut := l.up.stream.Cut(); cut != nil && !errors.Is(cut, tunnel.ErrReset) {
-			return resilience.Nobodys
-		}
-	}
-	return resilience.Services
-}
-
-// blame says whose fault it is that the request has got no answer on a link. A client of gRPC gives up
-// at its deadline, a moment before we do.
-func (w *forward) blame(l *link, up *upload, err error) resilience.Verdict {
-	ctx := w.req.Context()
-	givenUp := ctx.Err() != nil
-	if up.faulty(givenUp) {
-		return resilience.Nobodys
-	}
-	if givenUp {
-		if deadline, bounded := ctx.Deadline(); !bounded || time.Until(deadline) > w.given/10 || w.hasty(l) {
-			return resilience.Nobodys
-		}
-		err = context.DeadlineExceeded
-	}
-	return blameRequest(l, err)
-}
-
-// hasty says whether the request's deadline has left a sound endpoint too little time to answer: such a
-// client shall not hold a target back for all others.
-func (w *forward) hasty(l *link) bool {
-	if _, bounded := w.req.Context().Deadline(); !bounded {
-		return false
-	}
-	need := l.e.cfg.AttemptSlack
-	if p := l.e.deps.Paths.Path(tunnel.KeyOf(l.cand.Cluster, l.cand.Gateway)); p != nil {
-		need += 2 * p.RTT()
-	}
-	return w.given < need
-}
-
-// conclude is the verdict on an answer, as far as it has come; broken is what has ended its body before
-// the first byte, or nil. A call of gRPC that has had a message and no status was served, however it ended.
-// One that has had none may be a watch with nothing to say: it fails only by its endpoint's reset.
-func (w *forward) conclude(l *link, res *http.Response, broken error) (v resilience.Verdict, known bool) {
-	v, known = verdict(res)
-	var reset streamReset
-	switch {
-	case !known && errors.As(broken, &reset) && reset.Code == internalError && !expired(w.req.Context()) && w.req.Context().Err() == nil:
-		return resilience.Services, true
-	case !known && broken != nil:
-		return resilience.Nobodys, true
-	case v == resilience.Services && grpcStatus(res) == strconv.Itoa(grpcDeadlineExceeded) && w.hasty(l):
-		return resilience.Nobodys, true
-	}
-	return v, known
 }

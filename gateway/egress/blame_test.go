@@ -1,9 +1,7 @@
 package egress
 
 import (
-	"context"
 	"errors"
-	"io"
 	"net"
 	"os"
 	"syscall"
@@ -120,23 +118,21 @@ func TestARequestThatItsTunnelTookAlongIsNotTheServicesFailure(t *testing.T) {
 		}
 	}
 	for name, c := range map[string]struct {
-		how  func(net.Conn, frame) bool
-		err  error
-		want resilience.Verdict
+		how func(net.Conn, frame) bool
+		cut bool
 	}{
-		"the tunnel ends": {func(net.Conn, frame) bool { return false }, io.ErrUnexpectedEOF, resilience.Nobodys},
+		"the tunnel ends": {func(net.Conn, frame) bool { return false }, true},
 		"the service resets": {func(c net.Conn, f frame) bool {
 			send(c, tunnel.TypeReset, f.Stream, nil)
 			return true
-		}, tunnel.ErrReset, resilience.Services},
-		"the client goes": {func(net.Conn, frame) bool { return false }, context.Canceled, resilience.Nobodys},
+		}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				s := opened(t, breaks(c.how))
 				<-s.Done()
-				if got := blameRequest(&link{up: upstream{stream: s}}, c.err); got != c.want {
-					t.Errorf("verdict %d after %v, want %d", got, s.Cut(), c.want)
+				if got := cutOff(s); got != c.cut {
+					t.Errorf("cut off is %t after %v", got, s.Cut())
 				}
 			})
 		})

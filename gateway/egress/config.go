@@ -36,18 +36,20 @@ type Config struct {
 	// ones no longer go to; one that is in use, twice as long. 0 is for ever.
 	ConnectionDrain time.Duration
 	// LinkAge is how long the requests of an HTTP client go to one endpoint of a cluster, and LinkRest how
-	// long an HTTP/1 endpoint surely keeps a connection on which nothing comes.
+	// long an HTTP/1 endpoint surely keeps a connection on which nothing comes. Both apply only where a client
+	// has connections of its own: to gateways of earlier releases, and with the PROXY protocol.
 	LinkAge, LinkRest time.Duration
 	// Bandwidth is what the connections to one cluster may take, and those from it.
 	Bandwidth resilience.Bandwidth
 	// Sniff is how long a client of a service that promises HTTP may say nothing until it
 	// is carried unread.
 	Sniff time.Duration
-	// Continue is how long an endpoint may take to say whether it wants a request's body, where
-	// the client asks first (Expect: 100-continue); then the body is sent.
+	// Continue has no effect: the client decides how long it waits for 100 Continue.
+	//
+	// Deprecated: leave it as it is.
 	Continue time.Duration
 	// ResponseTimeout is how long an endpoint may take from the end of a request to the header of its
-	// answer. 0 is for ever: some wait on purpose.
+	// answer, where the route has no PerTryTimeout. 0 is for ever: some wait on purpose.
 	ResponseTimeout time.Duration
 	// MaxHeader bounds an HTTP request's header in bytes, and HeaderTimeout the time from
 	// its first byte to its last.
@@ -77,7 +79,7 @@ func (c Config) Validate() error {
 	if c.MaxEarly < 0 || c.MaxEarly > 16<<10 {
 		errs = append(errs, errors.New("early data must be at most 16 KiB"))
 	}
-	if c.LinkAge <= 0 || c.LinkRest <= 0 || c.Sniff <= 0 || c.Continue <= 0 || c.HeaderTimeout <= 0 || c.MaxHeader < 4<<10 {
+	if c.LinkAge <= 0 || c.LinkRest <= 0 || c.Sniff <= 0 || c.HeaderTimeout <= 0 || c.MaxHeader < 4<<10 {
 		errs = append(errs, errors.New("times for HTTP must be positive, and a header at least 4 KiB"))
 	}
 	if c.Drain < 0 || c.ConnectionDrain < 0 || c.ResponseTimeout < 0 {

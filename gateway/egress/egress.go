@@ -55,8 +55,7 @@ type Egress struct {
 	metrics metrics
 	pipes   chan struct{}        // holds one for each that local clients use; full = all are in use
 	now     func() time.Duration // monotonic
-	held    held
-	workers worker.Pool // serve clients
+	workers worker.Pool          // serve clients
 	// evidence is what each choice among candidates has in common.
 	evidence balance.Input
 
@@ -72,7 +71,7 @@ type Egress struct {
 }
 
 // Leave asks clients that speak HTTP to come again elsewhere; all goes on being served.
-func (e *Egress) Leave() { e.front.leaving.Store(true) }
+func (e *Egress) Leave() { e.front.server.Leave() }
 
 // New checks cfg.
 func New(cfg Config, deps Deps) (*Egress, error) {
@@ -139,7 +138,7 @@ func (e *Egress) Run(ctx context.Context) error {
 	life, cut := context.WithCancel(context.WithoutCancel(ctx))
 	defer cut()
 	defer e.workers.Close()
-	e.work.Go(e.front.run)
+	defer e.front.pods.Close()
 	e.Sync()
 	for done := false; !done; {
 		select {
@@ -164,7 +163,7 @@ func (e *Egress) Run(ctx context.Context) error {
 	for _, l := range open {
 		_ = l.Close()
 	}
-	e.work.Go(func() { e.front.stop(life) })
+	e.work.Go(func() { e.stopHTTP(life) })
 	e.work.Go(e.udp.stop)
 	e.drain(cut)
 	return nil

@@ -6,7 +6,6 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/gateway/resilience"
 	"github.com/causeway-mesh/causeway/gateway/socket"
-	"github.com/causeway-mesh/causeway/gateway/tunnel"
 )
 
 // paceEvery is how often the flows to each cluster are weighed against each other.
@@ -17,11 +16,11 @@ type flow struct {
 	client *socket.Conn
 	port   federation.ServicePort
 	pod    federation.PodID // zero unless the client has come for one pod
-	// target is where it leads now; a nil stream is our own cluster, or nowhere yet.
-	target func() (federation.ClusterName, *tunnel.Stream)
+	// target is where it leads now; a nil pacer is our own cluster, or nowhere yet.
+	target func() (federation.ClusterName, pacer)
 
 	seen     use
-	stream   *tunnel.Stream  // that up.Pace holds for
+	stream   pacer           // that up.Pace holds for
 	up, down resilience.Flow // towards the other cluster, and from it
 }
 
@@ -43,7 +42,7 @@ func (e *Egress) flows(f *flow) (gone func()) {
 }
 
 // follow notes where the client leads now.
-func (f *flow) follow(s *tunnel.Stream) {
+func (f *flow) follow(s pacer) {
 	if f.stream != s && f.up.Pace != resilience.Unpaced {
 		f.stream.SetPace(resilience.Unpaced)
 		f.up.Pace = resilience.Unpaced
@@ -74,7 +73,7 @@ func (e *Egress) pace(elapsed time.Duration) {
 		if err != nil || s == nil {
 			continue
 		}
-		f.up.Rate, f.down.Rate = rate(now.received-f.seen.received, elapsed), rate(now.sent-f.seen.sent, elapsed)
+		f.up.Rate, f.down.Rate = perSecond(now.received-f.seen.received, elapsed), perSecond(now.sent-f.seen.sent, elapsed)
 		route, _ := destination{f.port, f.pod}.route(table)
 		class := resilience.Class(route.Priority)
 		f.seen, f.up.Class, f.down.Class = now, class, class
@@ -98,7 +97,7 @@ func (f *flow) downward() (*resilience.Flow, func(int64) error) {
 	return &f.down, func(pace int64) error { return setPace(f.client, pace) }
 }
 
-func rate(n uint64, elapsed time.Duration) int64 { return int64(float64(n) / elapsed.Seconds()) }
+func perSecond(n uint64, elapsed time.Duration) int64 { return int64(float64(n) / elapsed.Seconds()) }
 
 // share paces one direction of the flows to a cluster, and returns how many are paced.
 func share(limit resilience.Bandwidth, group []*flow, way func(*flow) (*resilience.Flow, func(int64) error)) (paced int) {

@@ -1,178 +1,201 @@
 package egress
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"math/rand/v2"
-	"net/http"
-	"net/http/httptrace"
-	"sync/atomic"
+	"slices"
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/gateway/balance"
+	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy"
 	"github.com/causeway-mesh/causeway/gateway/resilience"
 	"github.com/causeway-mesh/causeway/gateway/telemetry"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
 )
 
-// maxSends is how often a request is sent at most, whatever the retry budget has left.
-const maxSends = 3
+// maxResends is how often a request that no pod has processed is sent to the same candidate again.
+const maxResends = 3
 
 // backoff bounds the wait before a second round; it doubles.
 const backoff = 25 * time.Millisecond
 
-// lostError is the end of a request that an endpoint may have seen.
-type lostError struct{ cause error }
+var defaultRetries = federation.DefaultHTTPRetries()
 
-func (e *lostError) Error() string { return "no answer to a request that was sent: " + e.cause.Error() }
+// lostError is the end of a request that an endpoint may have seen.
+type lostError struct {
+	cluster federation.ClusterName
+	cause   error
+}
+
+func (e *lostError) Error() string {
+	cause := e.cause.Error()
+	if errors.Is(e.cause, tunnel.ErrReset) {
+		cause = "the connection was reset"
+	}
+	return fmt.Sprintf("the request was sent to cluster %s and may have been processed, but %s", e.cluster, cause)
+}
+
 func (e *lostError) Unwrap() error { return e.cause }
+
+// clusterError is why a cluster has not taken a request.
+type clusterError struct {
+	cluster federation.ClusterName
+	cause   error
+}
+
+func (e *clusterError) Error() string { return string(e.cluster) + ": " + e.cause.Error() }
+func (e *clusterError) Unwrap() error { return e.cause }
 
 // forward is one request's way to an answer.
 type forward struct {
 	s   *session
-	req *http.Request
-	way *search
-	// body is a repeatable request's; nil with repeatable set is none.
-	body       []byte
+	req *httpproxy.Request
+	ctx context.Context // the request's, with its deadline
+	way search
+	rec telemetry.Access
+
+	retries    *federation.HTTPRetries
 	repeatable bool
-	upload     io.ReadCloser // any other request's body, from its beginning; nil is none
-	rested     bool          // the link has served others, and its endpoint may have hung up meanwhile
-	given      time.Duration // what was left until the deadline at the latest send, if there is one
-	sends      int
-	last       *http.Response // a failure that is the answer if nothing better comes
-	lost       error          // the last time that an endpoint may have seen it, in vain
+
+	sends    int            // tries that a pod may have seen
+	another  bool           // the last one's cluster has another pod to try
+	failures []failure      // of those tries
+	held     httpproxy.Part // a failure that is the answer if nothing better comes
+	heldFrom federation.ClusterName
+	lost     error // the last time that an endpoint may have seen it, in vain
 }
 
-// RoundTrip implements http.RoundTripper: it finds the request's target, and another one
-// if it may.
-func (f *front) RoundTrip(req *http.Request) (*http.Response, error) {
-	s := req.Context().Value(sessionKey{}).(*session)
-	table := f.e.deps.Table()
+// handle finds a request's target, and another one if it may.
+func (s *session) handle(req *httpproxy.Request) {
+	e := s.e
+	table := e.deps.Table()
 	route, ok := table.Routes[s.port]
-	if !ok {
-		return nil, errNoRoute
+	if err := s.refusal(ok, shed(route)); err != nil {
+		req.Fail(proxyError(route, err))
+		return
 	}
-	if shed(route) {
-		return nil, errShed
+	ctx, cancel := withDeadline(req, route.HTTP.Timeout)
+	defer cancel()
+	w := &forward{s: s, req: req, ctx: ctx, retries: cmp.Or(route.HTTP.Retries, &defaultRetries),
+		repeatable: req.Head.Idempotent() && req.Head.Get("expect") == ""}
+	w.way = search{table: table, route: route, rec: &w.rec, client: s.client}
+	answer, err := w.run()
+	switch {
+	case answer != nil:
+		w.count(answer.cluster, answer.first.Head.Status)
+		w.relay(answer)
+	case w.held.Head != nil && ctx.Err() == nil:
+		w.count(w.heldFrom, w.held.Head.Status)
+		w.settle(nil)
+		req.Respond(w.held)
+	default:
+		w.settle(nil)
+		w.fail(cmp.Or(context.Cause(ctx), w.lost, err))
 	}
-	if s.h2 && f.e.deps.Room.Full() { // each of its streams may hold as much as a new client
-		return nil, errNoRoom
-	}
-	w := &forward{s: s, req: req, upload: req.Body, way: &search{table: table, route: route, rec: &telemetry.Access{}, client: s.client}}
-	if err := w.keep(f.e.cfg.MaxEarly); err != nil {
-		return nil, err
-	}
-	res, err := w.run()
-	code := "none"
-	if err == nil {
-		code = fmt.Sprintf("%dxx", res.StatusCode/100)
-		f.e.deps.Recorder.Calls().Served(s.port)
-	} else if req.Context().Err() == nil {
-		f.e.deps.Recorder.Calls().Failed(s.port)
-		f.e.forbidden(route, err)
-	}
-	f.e.metrics.requests.WithLabelValues(s.port.String(), string(w.way.rec.Cluster), code).Inc()
-	return res, err
 }
 
-// keep finds out whether the request may be sent twice, and reads its body if so: by its
-// method or the client's own key it has to be idempotent, and small.
-func (w *forward) keep(limit int) error {
-	if !idempotent(w.req) || w.req.ContentLength < 0 || w.req.ContentLength > int64(limit) {
-		return nil
+func (s *session) refusal(routed, shed bool) error {
+	switch {
+	case !routed:
+		return errNoRoute
+	case shed:
+		return errShed
+	case s.h2 && s.e.deps.Room.Full(): // each of its streams may hold as much as a new client
+		return errNoRoom
 	}
-	if w.req.Header.Get("Expect") != "" { // reading the body would answer for the endpoint
-		return nil
-	}
-	w.repeatable = true
-	w.way.ahead = w.req.ContentLength+headerSize(w.req) <= int64(limit)
-	if w.req.Body == nil || w.req.ContentLength == 0 {
-		return nil
-	}
-	w.body = make([]byte, w.req.ContentLength)
-	_, err := io.ReadFull(w.req.Body, w.body)
-	return err
+	return nil
 }
 
-// headerSize is about how many bytes a request's header has.
-func headerSize(r *http.Request) int64 {
-	n := len(r.Method) + len(r.RequestURI) + len(r.Host) + 64
-	for name, values := range r.Header {
-		for _, v := range values {
-			n += len(name) + len(v) + 4
-		}
-	}
-	return int64(n)
+func (w *forward) count(c federation.ClusterName, status int) {
+	w.s.e.deps.Recorder.Calls().Served(w.s.port)
+	w.s.e.metrics.requests.WithLabelValues(w.s.service, string(c), statusClasses[status/100]).Inc()
 }
 
-func idempotent(r *http.Request) bool {
-	switch r.Method {
-	case http.MethodGet, http.MethodHead, http.MethodOptions, http.MethodTrace, http.MethodPut, http.MethodDelete:
-		return true
+var statusClasses = [...]string{"none", "1xx", "2xx", "3xx", "4xx", "5xx", "6xx", "7xx", "8xx", "9xx"}
+
+// fail answers a request that has got no answer, unless its client has gone.
+func (w *forward) fail(err error) {
+	e := w.s.e
+	e.deps.Log.Debug("request without an answer", "service", w.s.service, "error", err)
+	e.metrics.requests.WithLabelValues(w.s.service, string(w.rec.Cluster), statusClasses[0]).Inc()
+	if w.req.Context().Err() != nil {
+		return
 	}
-	return r.Header.Get("Idempotency-Key") != ""
+	if w.ctx.Err() == nil && !w.req.HalfClosed() {
+		e.deps.Recorder.Calls().Failed(w.s.port)
+		e.forbidden(w.way.route, err)
+	}
+	w.req.Fail(proxyError(w.way.route, err))
+}
+
+// relay sends an answer to the client. One that lasts is retired like a connection.
+func (w *forward) relay(answer *leg) {
+	if answer.Result().Outcome != httpproxy.Unknown {
+		w.settle(answer)
+	}
+	if !answer.first.End && answer.link == nil {
+		defer w.s.e.carries(&carried{port: w.s.port, cluster: answer.cluster, quiet: w.s.quiet, cut: answer.exchange.Abort})()
+	}
+	if err := answer.Relay(answer.first); err != nil {
+		w.s.e.deps.Log.Debug("response broken off", "service", w.s.service, "error", err)
+	}
+	w.settle(answer)
+	answer.close()
 }
 
 // run goes through the candidates until there is an answer. As for connections, those
 // that were merely late are tried again with more patience.
-func (w *forward) run() (*http.Response, error) {
-	ctx, cancel := context.WithTimeoutCause(w.req.Context(), w.s.f.e.cfg.ConnectBudget, errBudget)
+func (w *forward) run() (*leg, error) {
+	ctx, cancel := context.WithTimeoutCause(w.ctx, w.s.e.cfg.ConnectBudget, errBudget)
 	defer cancel()
 	for times := time.Duration(1); ; times *= 2 {
-		res, again, err := w.round(ctx, times)
-		switch {
-		case res != nil:
-			return res, nil
-		case again && ctx.Err() == nil:
-			if w.sends > 0 { // what is asked again is not asked at once
-				pause(ctx, times*rand.N(backoff)) //nolint:gosec // jitter
-			}
-		case w.last != nil:
-			return w.last, nil
-		case w.lost != nil && w.req.Context().Err() == nil:
-			return nil, w.lost
-		default:
-			return nil, err
+		answer, again, err := w.round(ctx, times)
+		if answer != nil || !again || ctx.Err() != nil {
+			return answer, err
+		}
+		if w.sends > 0 { // what is asked again is not asked at once
+			pause(ctx, min(times, 8)*rand.N(backoff)) //nolint:gosec // jitter
 		}
 	}
 }
 
-// round tries each candidate once. again says that another round may help.
-func (w *forward) round(ctx context.Context, times time.Duration) (res *http.Response, again bool, err error) {
-	e := w.s.f.e
+// round tries each cluster once, and a second pod there if it has one. again says that another round may help.
+func (w *forward) round(ctx context.Context, times time.Duration) (answer *leg, again bool, err error) {
+	e := w.s.e
 	last, sends, wait := errNoTarget0, w.sends, patient{e: e}
 	defer wait.over()
-	had := map[federation.ClusterName]bool{} // clusters that have failed it: another of their gateways leads to the same endpoints
-	for cand := range wait.candidates(e.input(w.way)) {
-		if ctx = wait.turn(ctx); ctx.Err() != nil || w.sends == maxSends {
+	var had []federation.ClusterName // clusters that have failed it: another of their gateways leads to the same endpoints
+	for cand := range wait.candidates(e.input(&w.way)) {
+		if ctx = wait.turn(ctx); ctx.Err() != nil {
 			break
 		}
-		if had[cand.Cluster] {
+		if slices.Contains(had, cand.Cluster) {
 			continue
 		}
 		before := w.sends
-		res, more, err := w.try(ctx, cand, times)
-		had[cand.Cluster] = w.sends > before
-		if err == nil && res != nil || !more {
-			return res, false, err
+		answer, more, err := w.try(ctx, cand, times)
+		if more && w.sends > before && w.another {
+			answer, more, err = w.try(ctx, cand, times)
+		}
+		if !more {
+			return answer, false, err
+		}
+		if w.sends > before {
+			had = append(had, cand.Cluster)
 		}
 		if err != nil {
-			last = fmt.Errorf("%s %s: %w", cand.Cluster, cand.Gateway.Instance, err)
+			last = &clusterError{cand.Cluster, err}
 		}
 		again = again || w.sends > 0 && !spent(err) || e.late(cand, err)
 	}
-	if w.last != nil && w.sends == sends {
+	if w.held.Head != nil && w.sends == sends {
 		again = false // whoever has an answer waits for nobody who may give a better one
 	}
-	if err := w.req.Context().Err(); err != nil {
-		return nil, false, err
-	}
-	return nil, again && w.sends < maxSends, fmt.Errorf("%w: %w", errNoTarget, last)
+	return nil, again, fmt.Errorf("%w: %w", errNoTarget, last)
 }
 
 // spent says that a target gets no more for now: it takes seconds until that changes.
@@ -180,193 +203,78 @@ func spent(err error) bool {
 	return errors.Is(err, resilience.ErrBudget) || errors.Is(err, resilience.ErrFull)
 }
 
-// try sends the request to one candidate's cluster. more says that another one may be
-// tried.
-func (w *forward) try(ctx context.Context, cand balance.Candidate, times time.Duration) (res *http.Response, more bool, err error) {
-	if why := w.s.f.e.deps.Permits(w.s.port, cand.Cluster); why != nil { // a link may be older than the rule
-		w.s.f.e.deps.Recorder.Forbidden(telemetry.Egress, why)
+// try sends the request to one candidate's cluster. more says that another try may follow.
+func (w *forward) try(ctx context.Context, cand balance.Candidate, times time.Duration) (answer *leg, more bool, err error) {
+	if why := w.s.e.deps.Permits(w.s.port, cand.Cluster); why != nil { // a link may be older than the rule
+		w.s.e.deps.Recorder.Forbidden(telemetry.Egress, why)
 		return nil, true, why
 	}
-	wrongTunnel := func(err error) bool { return tunnel.WrongTunnel(err) && ctx.Err() == nil }
-	for tries := 0; ; tries++ {
-		again := func(refusal error) bool {
-			return wrongTunnel(refusal) || refusal != nil && ctx.Err() == nil && tries < maxSends && w.stays(cand.Cluster)
-		}
-		l, old, err := w.s.reach(ctx, w.way, cand, times)
-		if wrongTunnel(err) {
+	for resends := 0; ; resends++ {
+		l, err := w.send(ctx, cand, times)
+		if tunnel.WrongTunnel(err) && ctx.Err() == nil {
 			continue
 		}
 		if err != nil {
+			return nil, w.mayGoOn(cand, err), err
+		}
+		if l.first, err = l.Response(); err == nil {
+			return w.judge(l)
+		}
+		w.close(l)
+		unprocessed := errors.Is(err, httpproxy.ErrUnprocessed)
+		if !unprocessed && (!w.repeatable || !errors.Is(err, httpproxy.ErrStale) || resends == maxResends) || !w.req.Replayable() || w.req.HalfClosed() {
+			w.lost = &lostError{l.cluster, err}
+			return nil, w.mayRetry() && w.backOff(ctx, l), w.lost
+		}
+		if resends == maxResends || ctx.Err() != nil {
 			return nil, true, err
 		}
-		w.way.rec.Cluster, w.way.rec.Gateway = l.cand.Cluster, l.cand.Gateway.Instance
-		if !w.way.ahead {
-			err := l.accepted(ctx)
-			if again(err) {
-				continue
-			}
-			if err != nil {
-				return nil, true, w.refused(l, err)
-			}
-		}
-		r, err := w.s.f.e.target(w.s.port, l.cand.Cluster).BeginRequest(w.way.asked[l.cand.Cluster], !l.begun.Swap(true))
-		if err != nil {
-			return nil, true, err
-		}
-		w.rested = old
-		res, sent, err := w.send(l, r)
-		if err != nil && w.way.ahead {
-			refusal := l.accepted(ctx)
-			if sent && errors.Is(refusal, errSilence) {
-				w.lost = &lostError{refusal}
-			}
-			if again(refusal) {
-				continue
-			}
-			if refusal != nil {
-				return nil, true, w.refused(l, refusal)
-			}
-		}
-		if err != nil && !sent && (old || unprocessed(err)) && tries < maxSends {
-			continue // the connection had ended meanwhile, or was about to
-		}
-		return w.judge(res, sent, err)
 	}
 }
 
-// stays says whether an older link takes a request whose new one was refused.
-func (w *forward) stays(c federation.ClusterName) bool {
-	old, _ := w.s.find(c)
-	if old == nil {
-		return false
-	}
-	old.renewIn(w.s.f.e.cfg.LinkAge) // or each request would be refused first
-	w.way.ahead = false              // a link whose gateway goes is left all the same, and shall be for an accepted one
-	return true
-}
-
-// refused notes that nobody has accepted a link that seemed to be one.
-func (w *forward) refused(l *link, err error) error {
+// mayGoOn says whether another candidate may be tried after one has not accepted.
+func (w *forward) mayGoOn(cand balance.Candidate, err error) bool {
 	if reached(err) {
-		w.way.ask(l.cand.Cluster)
+		w.way.ask(cand.Cluster)
 	}
-	return err
+	if lost, ok := errors.AsType[*lostError](err); ok {
+		w.lost = lost
+		return w.repeatable && w.req.Replayable()
+	}
+	return w.req.Replayable()
 }
 
-// send sends the request on a link. sent says that its endpoint may have seen it.
-func (w *forward) send(l *link, r *resilience.Request) (*http.Response, bool, error) {
-	if deadline, bounded := w.req.Context().Deadline(); bounded {
-		w.given = time.Until(deadline)
-	}
-	var sent atomic.Bool
-	x := &exchange{forward: w, link: l, request: r}
-	ctx, cancel := context.WithCancel(w.req.Context())
-	x.cancel = cancel
-	var up *upload
-	out := w.req.WithContext(httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{WroteHeaders: func() { sent.Store(true) }}))
-	switch {
-	case w.body != nil:
-		out.Body = io.NopCloser(bytes.NewReader(w.body))
-	case w.repeatable:
-		out.Body = nil
-	case w.upload != nil:
-		x.uploading.Store(true)
-		x.unread, _ = w.req.Context().Value(requestBody{}).(io.Closer)
-		up = &upload{open: &x.uploading, unread: x.unread, body: w.upload}
-		if w.s.h2 {
-			up.room = w.s.f.e.cfg.MaxEarly
-		}
-		out.Body = up
-	}
-	x.stop = context.AfterFunc(l.wire.life, x.lost) // last: the connection may have ended already
-	x.forget = context.AfterFunc(w.req.Context(), x.release)
-	res, err := l.RoundTrip(out)
-	if err != nil {
-		if expired(w.req.Context()) || ctx.Err() != nil {
-			err = cmp.Or(w.req.Context().Err(), errWireGone)
-		}
-		defer x.end()
-		return nil, w.seen(l, r, up, sent.Load(), err), err
-	}
-	if up != nil {
-		up.answered()
-	}
-	x.follow(res)
-	return res, true, nil
+// mayRetry says whether the policy allows another try after one that a pod may have seen.
+func (w *forward) mayRetry() bool {
+	return w.repeatable && w.sends < w.retries.Attempts && w.ctx.Err() == nil && w.req.Replayable() && !w.req.HalfClosed()
 }
 
-// seen says whether an endpoint may have seen a request that was sent and has failed, and blames it
-// then. What nobody has seen can be sent again, as long as all of its body is there.
-func (w *forward) seen(l *link, r *resilience.Request, up *upload, sent bool, err error) bool {
-	hungUp := w.rested && w.repeatable && errors.Is(err, io.EOF)
-	if sent && !unprocessed(err) && !hungUp {
-		if l.accepted(w.req.Context()) == nil {
-			r.Answered(w.blame(l, up, err))
-		}
-		return true
-	}
-	if up != nil {
-		w.upload = up.again()
-	}
-	return up != nil && w.upload == nil
-}
-
-// judge says whether an answer is the client's, or another target shall be asked.
-func (w *forward) judge(res *http.Response, sent bool, err error) (*http.Response, bool, error) {
-	if !sent {
-		return nil, w.req.Context().Err() == nil, err
-	}
+// backOff counts a failed try, and waits as the policy says. It returns false if there is no time for another.
+func (w *forward) backOff(ctx context.Context, l *leg) bool {
 	w.sends++
-	w.way.ask(w.way.rec.Cluster)
-	may := w.repeatable && w.sends < maxSends && w.req.Context().Err() == nil
-	if err != nil {
-		w.lost = &lostError{err}
-		return nil, may, w.lost
+	w.way.ask(l.cluster)
+	if w.retries.Backoff > 0 {
+		pause(ctx, w.retries.Backoff+rand.N(w.retries.Backoff/4+1)) //nolint:gosec // jitter
 	}
-	if may && !w.way.route.Affinity && passing(res.StatusCode) && w.hold(res) { // with affinity no other pod knows the client
-		return nil, true, nil
-	}
-	return res, false, nil
+	return ctx.Err() == nil
 }
 
-// passing says whether a status is likely to be another one elsewhere.
-func passing(status int) bool {
-	return status == http.StatusBadGateway || status == http.StatusServiceUnavailable || status == http.StatusGatewayTimeout
-}
-
-// maxHeld bounds the body of a failure that is kept while another target is asked, and holdWithin
-// how long its end is waited for.
-const maxHeld, holdWithin = 16 << 10, time.Second
-
-// hold keeps a whole failure, so that its connection is free. False is too long a body:
-// then the failure is the answer.
-func (w *forward) hold(res *http.Response) bool {
-	if res.ContentLength > maxHeld {
-		return false
+// judge says whether an answer is the client's, or another pod shall be asked.
+func (w *forward) judge(l *leg) (answer *leg, more bool, err error) {
+	head := l.first.Head
+	if !slices.Contains(w.retries.Codes, head.Status) || !w.mayRetry() || head.AsksToWait() || w.way.route.Affinity { // with affinity no other pod knows the client
+		return l, false, nil
 	}
-	rest := res.Body.(*answered)
-	late := time.AfterFunc(holdWithin, rest.x.cancel)
-	body, err := io.ReadAll(io.LimitReader(rest, maxHeld+1))
-	if late.Stop() && len(body) > maxHeld {
-		res.Body = behind(body, rest)
-		return false
+	held, whole, err := l.Hold(l.first)
+	switch {
+	case err != nil:
+		w.lost = &lostError{l.cluster, fmt.Errorf("its response with status %d has not ended", head.Status)}
+	case whole:
+		w.held, w.heldFrom = held, l.cluster
+	default:
+		l.first = held
+		return l, false, nil
 	}
-	_ = rest.Close()
-	if err != nil || len(body) > maxHeld { // its status and header still say more than ours would
-		body, res.ContentLength, res.Trailer = nil, 0, nil
-		res.Header.Set("Content-Length", "0")
-		res.Header.Del("Content-Encoding")
-	}
-	res.Body, w.last = io.NopCloser(bytes.NewReader(body)), res
-	return true
-}
-
-// pause waits for d, or until ctx ends.
-func pause(ctx context.Context, d time.Duration) {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-ctx.Done():
-	case <-timer.C:
-	}
+	w.close(l)
+	return nil, w.req.Replayable() && w.backOff(w.ctx, l), nil
 }

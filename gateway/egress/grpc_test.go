@@ -1,11 +1,11 @@
 package egress
 
 import (
-	"context"
 	"errors"
 	"io"
 	"net"
-	"net/http"
+	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -33,7 +33,7 @@ func talker(t *testing.T, name string) string {
 		for {
 			m := new(wrapperspb.StringValue)
 			switch err := stream.RecvMsg(m); {
-			case method == "/t/Fails":
+			case strings.HasPrefix(method, "/t/Fails"):
 				return status.Error(codes.Unavailable, "as asked")
 			case method == "/t/Hangs":
 				<-stream.Context().Done()
@@ -112,8 +112,8 @@ func TestGRPCStatusHoldsATargetBack(t *testing.T) {
 	a, b := &far{name: "a", endpoint: talker(t, "a")}, &far{name: "b", endpoint: talker(t, "b")}
 	r := newRig(t, grpcRoute, nil, a, b)
 	c := caller(t, r.address)
-	for range resilience.DefaultConfig().Streak {
-		if err := c.Invoke(t.Context(), "/t/Fails", wrapperspb.String("x"), new(wrapperspb.StringValue)); status.Code(err) != codes.Unavailable {
+	for n := range resilience.DefaultConfig().Streak + 1 { // the first may be that method's own failure
+		if err := c.Invoke(t.Context(), "/t/Fails"+strconv.Itoa(n), wrapperspb.String("x"), new(wrapperspb.StringValue)); status.Code(err) != codes.Unavailable {
 			t.Fatalf("the call ends with %v", err)
 		}
 	}
@@ -136,18 +136,5 @@ func TestGRPCDeadlineEndsTheCallAtTheEndpointToo(t *testing.T) {
 	}
 	for r.count(t, "causeway_gateway_target_in_flight", "requests") > 0 {
 		time.Sleep(time.Millisecond) // a condition, not a time
-	}
-}
-
-// overdue is a context whose timer is late.
-type overdue struct{ context.Context }
-
-func (overdue) Deadline() (time.Time, bool) { return time.Unix(1, 0), true }
-
-func TestAResetAfterTheDeadlineIsNotTheServicesFailureThoughOurTimerIsLate(t *testing.T) {
-	w := &forward{req: new(http.Request).WithContext(overdue{withTimeout(t, 100*time.Millisecond)})}
-	res := &http.Response{StatusCode: http.StatusOK, Header: http.Header{"Content-Type": {"application/grpc"}}}
-	if v, _ := w.conclude(nil, res, streamReset{Code: internalError}); v != resilience.Nobodys {
-		t.Errorf("the verdict is %v", v)
 	}
 }

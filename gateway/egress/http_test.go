@@ -65,8 +65,8 @@ func TestRequestsOfOneConnectionAreRoutedOneByOne(t *testing.T) {
 				t.Fatalf("%q answers, want a", got)
 			}
 		}
-		if n := a.opened(); n != 1 {
-			t.Errorf("three requests of a connection took %d connections to a, want 1", n)
+		if n, want := a.opened(), map[bool]int{true: 1, false: 3}[a.released]; n != want {
+			t.Errorf("three requests of a connection took %d streams to a, want %d", n, want)
 		}
 		r.swap()
 		if _, got := ask(t, c, http.MethodPost, url, "hello"); got != "b" {

@@ -1,25 +1,25 @@
 package egress
 
 import (
+	"cmp"
 	"context"
 	"math/rand/v2"
-	"net"
-	"net/http"
 	"slices"
-	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/routing"
 	"github.com/causeway-mesh/causeway/gateway/balance"
+	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy"
 	"github.com/causeway-mesh/causeway/gateway/resilience"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
 )
 
-// link is an upstream connection of a session.
+// link is a session's own connection to a pod. It is for peer gateways that take no request streams, and for
+// pods that want the PROXY protocol.
 type link struct {
-	*http.ClientConn
+	*httpproxy.Conn
 	e    *Egress
 	s    *session
 	port federation.ServicePort
@@ -35,11 +35,10 @@ type link struct {
 	begun    atomic.Bool   // it has had a request
 	settled  chan struct{} // closed when an endpoint has accepted, or nobody has
 	refusal  error         // set before settled is closed; nil is accepted
-	wire     *wire
 }
 
 // usable says whether the link takes another request.
-func (l *link) usable(h2 bool) bool {
+func (l *link) usable() bool {
 	select {
 	case <-l.settled:
 		if l.refusal != nil {
@@ -47,7 +46,7 @@ func (l *link) usable(h2 bool) bool {
 		}
 	default:
 	}
-	return l.Err() == nil && (!h2 || l.Available() > 0)
+	return l.Usable()
 }
 
 // accepted waits until it is known whether an endpoint has accepted; nil is yes.
@@ -79,37 +78,27 @@ func (l *link) await(ctx context.Context, began time.Time) {
 	close(l.settled)
 }
 
-// speak begins to speak HTTP on what has been connected.
-func (l *link) speak(ctx context.Context, f *front, h2 bool) (err error) {
-	var conn net.Conn = l.up.endpoint
-	if l.up.stream != nil {
-		c, err := l.up.stream.Conn()
-		if err != nil {
-			l.end()
-			return err
-		}
-		conn = c
-	} else {
+// speak begins to speak HTTP on what has been connected. end is called at the link's end, also if that is now.
+func (l *link) speak(end func()) error {
+	if l.up.stream == nil {
 		l.e.deps.Recorder.Ports().Take(l.port)
+		l.Conn = httpproxy.NewConn(l.up.endpoint, l.s.h2, end)
+		return nil
 	}
-	transport := f.h1
-	if h2 {
-		transport = f.h2
+	c, err := l.up.stream.Conn()
+	if err != nil {
+		end()
+		return cmp.Or(l.accepted(l.s.life), httpproxy.ErrUnprocessed)
 	}
-	l.wire = newWire(conn, l.end)
-	if h2 {
-		l.wire.window = newWindow(&l.e.held, true)
-	}
-	if l.ClientConn, err = transport.NewClientConn(context.WithValue(ctx, connKey{}, l.wire), "http", "upstream:80"); err != nil {
-		_ = l.wire.Close()
-	}
-	return err
+	l.Conn = httpproxy.NewConn(c, l.s.h2, end)
+	c.Notify(func(error) { l.Retire() })
+	return nil
 }
 
-// quiet is how long a link has been without a request. What it was upgraded to is in use until its
-// end. One that has just been found for a request is not quiet, though that has not begun.
+// quiet is how long a link has been without a request. One that has just been found for a request is not
+// quiet, though that has not begun.
 func (l *link) quiet() time.Duration {
-	if l.InFlight() > 0 || l.Err() != nil {
+	if l.Busy() {
 		return 0
 	}
 	return time.Duration(time.Now().UnixNano() - l.used.Load())
@@ -172,52 +161,4 @@ func (l *link) end() {
 	if l.up.endpoint != nil {
 		l.e.deps.Recorder.Ports().Give(l.port)
 	}
-}
-
-// wire tells of the end of an upstream connection.
-type wire struct {
-	net.Conn
-	life   context.Context // ends with the connection
-	cut    context.CancelFunc
-	once   sync.Once
-	end    func()
-	window *window // HTTP/2's
-}
-
-func newWire(c net.Conn, end func()) *wire {
-	w := &wire{Conn: c, end: end}
-	w.life, w.cut = context.WithCancel(context.Background())
-	return w
-}
-
-// Read implements net.Conn.
-func (w *wire) Read(p []byte) (int, error) {
-	if err := w.window.wait(w.life); err != nil {
-		return 0, err
-	}
-	n, err := w.Conn.Read(p)
-	w.window.received(p[:n])
-	return n, err
-}
-
-// Write implements net.Conn.
-func (w *wire) Write(p []byte) (int, error) {
-	w.window.sent(p)
-	return w.Conn.Write(p)
-}
-
-// Close implements net.Conn.
-func (w *wire) Close() error {
-	err := w.Conn.Close()
-	w.once.Do(func() {
-		w.window.end()
-		w.cut()
-		w.end()
-	})
-	return err
-}
-
-// CloseWrite ends our output, for protocols that a connection was upgraded to.
-func (w *wire) CloseWrite() error {
-	return w.Conn.(interface{ CloseWrite() error }).CloseWrite()
 }

@@ -29,7 +29,7 @@ func asksAgain(t *testing.T, c *http.Client, address, who string) {
 // One of a cluster's pods fails its readiness probe, and lives on.
 func TestRequestsDoNotStayWithAnEndpointForTheLifeOfTheirClient(t *testing.T) {
 	bothVersions(t, func(t *testing.T, c *http.Client) {
-		a := &far{name: "a", endpoint: says(t, "first", nil)}
+		a := &far{name: "a", released: true, endpoint: says(t, "first", nil)}
 		r := newRig(t, routing.Route{AppProtocol: "http", Rule: soonRenewed}, nil, a)
 		asksAgain(t, c, r.address, "first")
 		second := says(t, "second", nil)
@@ -66,7 +66,7 @@ func TestRequestsLeaveAnEndpointOfOursWithItsReadiness(t *testing.T) {
 // A service is at its limit: those that it serves do not lose it when their connection is to be renewed.
 func TestARefusedRenewalLeavesAClientWhereItIs(t *testing.T) {
 	bothVersions(t, func(t *testing.T, c *http.Client) {
-		a := &far{name: "a", endpoint: says(t, "a", nil)}
+		a := &far{name: "a", released: true, endpoint: says(t, "a", nil)}
 		r := newRig(t, routing.Route{AppProtocol: "http", Rule: soonRenewed}, nil, a)
 		ask(t, c, http.MethodGet, "http://"+r.address, "")
 		a.set(tunnel.Overloaded)
@@ -82,7 +82,7 @@ func TestARefusedRenewalLeavesAClientWhereItIs(t *testing.T) {
 
 func TestAClientThatIsQuietHoldsOneConnection(t *testing.T) {
 	bothVersions(t, func(t *testing.T, c *http.Client) {
-		a := &far{name: "a", endpoint: says(t, "a", nil)}
+		a := &far{name: "a", released: true, endpoint: says(t, "a", nil)}
 		r := newRig(t, routing.Route{AppProtocol: "http", Rule: soonRenewed}, nil, a)
 		asksAgain(t, c, r.address, "a")
 		before := a.opened()
@@ -97,11 +97,10 @@ func TestAClientThatIsQuietHoldsOneConnection(t *testing.T) {
 // All endpoints of ours fail their readiness probe, and serve on. No request is sent twice.
 func TestARenewalInVainIsNoRetry(t *testing.T) {
 	bothVersions(t, func(t *testing.T, c *http.Client) {
-		r := newRig(t, routing.Route{AppProtocol: "http", Rule: noRetries}, []string{says(t, "ours", nil)})
+		r := newRig(t, routing.Route{AppProtocol: "http", Rule: noRetries}, []string{})
+		r.serve(routing.Served{Endpoints: []string{behindProxyProtocol(t, says(t, "ours", nil))}, ProxyProtocol: true})
 		ask(t, c, http.MethodGet, "http://"+r.address, "")
-		table := *r.table.Load()
-		table.Served = map[federation.ServicePort]routing.Served{checkout: {Port: checkout}}
-		r.table.Store(&table)
+		r.serve(routing.Served{ProxyProtocol: true})
 		for range 3 {
 			if status, got := ask(t, c, http.MethodGet, "http://"+r.address, ""); status != http.StatusOK {
 				t.Errorf("%d %q, want an answer on the old connection", status, got)
@@ -156,7 +155,7 @@ func TestAnEndpointThatHangsUpOnARestedConnectionIsAskedAgain(t *testing.T) {
 }
 
 func TestWhatCannotBeSentAgainTakesNoRestedConnection(t *testing.T) {
-	a := &far{name: "a", endpoint: hangsUpLater(t, "a")}
+	a := &far{name: "a", released: true, endpoint: hangsUpLater(t, "a")}
 	r := newRig(t, routing.Route{AppProtocol: "http", Rule: neverRested}, nil, a)
 	c := browser(t, false)
 	for range 5 {
@@ -164,4 +163,31 @@ func TestWhatCannotBeSentAgainTakesNoRestedConnection(t *testing.T) {
 			t.Errorf("%d %q, want a's answer", status, got)
 		}
 	}
+}
+
+// serve replaces what our own cluster has of the service.
+func (r *rig) serve(s routing.Served) {
+	table := *r.table.Load()
+	table.Served = map[federation.ServicePort]routing.Served{checkout: s}
+	r.table.Store(&table)
+}
+
+// behindProxyProtocol is an endpoint that reads a PROXY header for IPv4, and passes the rest on to next.
+func behindProxyProtocol(t *testing.T, next string) string {
+	t.Helper()
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = l.Close() })
+	go func() {
+		for c, err := l.Accept(); err == nil; c, err = l.Accept() {
+			_, _ = io.CopyN(io.Discard, c, 28)
+			if to, err := net.Dial("tcp", next); err == nil {
+				go func() { _, _ = io.Copy(to, c); _ = to.Close() }()
+				go func(c net.Conn) { _, _ = io.Copy(c, to); _ = c.Close() }(c)
+			}
+		}
+	}()
+	return l.Addr().String()
 }

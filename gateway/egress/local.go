@@ -9,6 +9,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation/routing"
 	"github.com/causeway-mesh/causeway/gateway/admission"
 	"github.com/causeway-mesh/causeway/gateway/endpoint"
+	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy"
 	"github.com/causeway-mesh/causeway/gateway/proxyproto"
 	"github.com/causeway-mesh/causeway/gateway/socket"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
@@ -17,9 +18,7 @@ import (
 // dialEndpoint connects to an endpoint of our own cluster, and tells it of the client if it wants to
 // know.
 func (e *Egress) dialEndpoint(ctx context.Context, served routing.Served, s *search) (*socket.Conn, error) {
-	r := endpoint.Request{Pod: s.route.Pod, Cluster: s.table.Self, Client: s.client.Addr(), Budget: e.cfg.ConnectBudget}
-	c, err := endpoint.Connect(ctx, served, r, endpoint.Wait{Patience: e.cfg.EndpointTimeout,
-		Over: func(err error) bool { return ctx.Err() != nil || admission.Scarce(err) }})
+	c, err := endpoint.Connect(ctx, served, e.endpointRequest(s), e.endpointWait(ctx))
 	if err != nil {
 		return nil, err
 	}
@@ -34,6 +33,26 @@ func (e *Egress) dialEndpoint(ctx context.Context, served routing.Served, s *sea
 		}
 	}
 	return c, nil
+}
+
+func (e *Egress) endpointRequest(s *search) endpoint.Request {
+	return endpoint.Request{Pod: s.route.Pod, Cluster: s.table.Self, Client: s.client.Addr(), Budget: e.cfg.ConnectBudget}
+}
+
+func (e *Egress) endpointWait(ctx context.Context) endpoint.Wait {
+	return endpoint.Wait{Patience: e.cfg.EndpointTimeout, Over: func(err error) bool { return ctx.Err() != nil || admission.Scarce(err) }}
+}
+
+// pickPod is dialEndpoint for a request.
+func (e *Egress) pickPod(ctx context.Context, s *search) (upstream, error) {
+	avoid := s.request.Avoid
+	x, err := e.front.pods.Open(ctx, s.route.Port, httpproxy.Want{Served: s.table.Served[s.route.Port], From: e.endpointRequest(s),
+		Wait: e.endpointWait(ctx), HTTP2: s.request.Version == 2, Repeatable: s.request.Repeatable, Avoid: avoid[:]})
+	if errors.Is(err, httpproxy.ErrNoCapacity) {
+		e.deps.Paths.Shrink()
+		err = errNoRoom
+	}
+	return upstream{pooled: x}, err
 }
 
 const (

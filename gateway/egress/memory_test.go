@@ -1,16 +1,15 @@
 package egress
 
 import (
-	"errors"
 	"io"
-	"math"
 	"net/http"
 	"runtime/debug"
 	"strings"
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
+
+	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy"
 )
 
 // flood is an endpoint that answers GET without end, and how much it could write.
@@ -56,7 +55,7 @@ func settled(n *atomic.Int64) int64 {
 }
 
 func TestASlowClientOfHTTP2HoldsABoundedPartOfItsAnswers(t *testing.T) {
-	const bound = 40 << 20 // maxUnread, and what sockets and the client take
+	const bound = 40 << 20 // a link's window, and what sockets and the client take
 	endpoint, written := flood(t, bound)
 	r := newRig(t, httpRoute, nil, &far{name: "a", endpoint: endpoint})
 	neglect(t, r.address, 50)
@@ -67,15 +66,16 @@ func TestASlowClientOfHTTP2HoldsABoundedPartOfItsAnswers(t *testing.T) {
 
 // A few such clients would fill the memory, and take all other clients of the gateway along.
 func TestSlowClientsOfHTTP2TogetherHoldABoundedPartOfTheMemory(t *testing.T) {
+	const heldPart, heldEach = 4, 64 << 10
 	const limit, clients = 64 << 20, 24 // each with a window of 1 MiB
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(limit))
 	endpoint, written := flood(t, 1<<30)
-	r := newRig(t, httpRoute, nil, &far{name: "a", endpoint: endpoint})
+	r := newRig(t, httpRoute, nil, &far{name: "a", released: true, endpoint: endpoint})
 	for range clients {
 		neglect(t, r.address, 1)
 	}
 	settled(written)
-	if got := r.egress.held.bytes.Load(); got < limit/heldPart/2 || got > limit/heldPart+clients*2*heldEach {
+	if got := httpproxy.Memory.Held(); got < limit/heldPart/2 || got > limit/heldPart+clients*2*heldEach {
 		t.Errorf("%d KiB are held, want at most %d, and a little for each client", got>>10, limit/heldPart>>10)
 	}
 	if _, got := ask(t, browser(t, true), http.MethodPost, "http://"+r.address, "x"); got != "a" {
@@ -83,23 +83,7 @@ func TestSlowClientsOfHTTP2TogetherHoldABoundedPartOfTheMemory(t *testing.T) {
 	}
 }
 
-func TestWhoTakesNothingWhileMemoryIsShortIsGivenUp(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		w := newWindow(new(held), true)
-		w.add(heldEach)
-		if err := w.wait(t.Context()); err != nil {
-			t.Errorf("with room for all: %v", err)
-		}
-		w.add(math.MaxInt64 / 2)
-		began := time.Now()
-		time.AfterFunc(heldPatience-time.Second, func() { w.mu.Lock(); defer w.mu.Unlock(); w.add(-1) })
-		if err := w.wait(t.Context()); !errors.Is(err, errHeld) || time.Since(began) < 2*heldPatience-time.Second {
-			t.Errorf("%v after %s", err, time.Since(began))
-		}
-	})
-}
-
-// What is held is counted from the frames alone: an error would add up.
+// An error in the count would add up.
 func TestNothingIsHeldOfWhatWasTaken(t *testing.T) {
 	long := strings.Repeat("long ", 100_000)
 	r := newRig(t, httpRoute, nil, &far{name: "a", endpoint: says(t, long, func(w http.ResponseWriter, r *http.Request) { _, _ = io.Copy(w, r.Body) })})
@@ -109,33 +93,20 @@ func TestNothingIsHeldOfWhatWasTaken(t *testing.T) {
 			t.Fatalf("%d bytes came back", len(got))
 		}
 	}
-	const unsaid = 4 << 10 // net/http allows anew what has added up to that
-	eventually(t, "end of what is held", func() bool { return r.egress.held.bytes.Load() <= 2*unsaid })
-	c.CloseIdleConnections()
-	eventually(t, "empty count", func() bool { return r.egress.held.bytes.Load() == 0 })
+	eventually(t, "empty count", func() bool { return httpproxy.Memory.Held() == 0 })
 }
 
-// Its allowance for the answer lies behind what it sends, which waits for that answer to be read.
-func TestAClientThatSendsAndReadsMuchGoesOnWhileOthersHoldAllThatTheyMay(t *testing.T) {
-	const limit = 256 << 20
-	defer debug.SetMemoryLimit(debug.SetMemoryLimit(limit))
-	r := newRig(t, httpRoute, nil, &far{name: "a", endpoint: says(t, "", func(w http.ResponseWriter, r *http.Request) { _, _ = io.Copy(w, r.Body) })})
-	r.egress.held.bytes.Add(limit / heldPart)
-	long := strings.Repeat("long", 4<<20)
-	if _, got := ask(t, neglect(t, r.address, 0), http.MethodPost, "http://"+r.address, long); got != long {
-		t.Errorf("%d bytes came back", len(got))
+// They share the ingress's connection to the pod.
+func TestClientsThatReadNothingStallNoOther(t *testing.T) {
+	const streams = 300
+	endpoint, written := flood(t, 1<<30)
+	r := newRig(t, httpRoute, nil, &far{name: "a", endpoint: endpoint})
+	neglect(t, r.address, streams)
+	settled(written)
+	if got := httpproxy.Memory.Held(); got > streams*64<<10 {
+		t.Errorf("%d KiB are held, want at most 64 for each stream", got>>10)
 	}
-}
-
-// Nobody can take a part of a frame: a connection that was stopped within one would stand for ever.
-func TestAClientThatLikesLargeFramesGoesOnWhileOthersHoldAllThatTheyMay(t *testing.T) {
-	const limit = 256 << 20
-	defer debug.SetMemoryLimit(debug.SetMemoryLimit(limit))
-	r := newRig(t, httpRoute, nil, &far{name: "a", endpoint: says(t, "a", func(_ http.ResponseWriter, r *http.Request) { _, _ = io.Copy(io.Discard, r.Body) })})
-	c := browser(t, true)
-	ask(t, c, http.MethodGet, "http://"+r.address, "") // it has our SETTINGS now
-	r.egress.held.bytes.Add(limit / heldPart)
-	if _, got := ask(t, c, http.MethodPost, "http://"+r.address, strings.Repeat("long", 128<<10)); got != "a" {
-		t.Errorf("the answer is %q", got)
+	if _, got := ask(t, browser(t, true), http.MethodPost, "http://"+r.address, "x"); got != "a" {
+		t.Errorf("another client gets %q", got)
 	}
 }

@@ -56,7 +56,7 @@ func dial(t *testing.T, address string) net.Conn {
 
 // A service that promises HTTP and speaks something else is carried as it is.
 func TestWhatIsNotHTTPIsCarriedUnread(t *testing.T) {
-	long := "GET /" + strings.Repeat("x", maxRequestLine)
+	long := "GET /" + strings.Repeat("x", 16<<10)
 	for name, said := range map[string]string{
 		"a binary protocol": "\x16\x03\x01\x02\x00\x01", "a text protocol": "PING\r\n", "HTTP/0.9": "GET /\r\n",
 		"a proxy's client": "CONNECT db:5432 HTTP/1.1\r\nHost: db\r\n\r\n\x00\x01", "an endless line": long, "half a line": "GET /x HTT",
@@ -127,25 +127,6 @@ func TestUpgradedConnectionsCarryAnything(t *testing.T) {
 	for way, n := range map[string]int{"out": len(sent), "in": received.Len()} {
 		eventually(t, "count of all that went "+way, func() bool { return int(r.count(t, "causeway_gateway_bytes_total", way)) == n })
 	}
-}
-
-func FuzzClassify(f *testing.F) {
-	for _, s := range []string{"", "GET / HTTP/1.1\r\n", preface, "PRI * HTTP/2.0\r\n\r\nXX", "\x16\x03", "CONNECT a:1 HTTP/1.1\r\n", " / HTTP/1.1\n", "GET  HTTP/1.1\n", "M-SEARCH * HTTP/1.0\n"} {
-		for cut := range uint16(len(s) + 1) {
-			f.Add([]byte(s), cut)
-		}
-	}
-	f.Fuzz(func(t *testing.T, b []byte, cut uint16) {
-		last := classify(b)
-		if last == undecided && len(b) >= maxRequestLine+maxMethod {
-			t.Fatalf("%d bytes, and undecided", len(b))
-		}
-		// Once decided, more bytes change nothing.
-		i := int(cut) % (len(b) + 1)
-		if p := classify(b[:i]); p != undecided && p != last {
-			t.Fatalf("%s after %d bytes, and %s after %d", p, i, last, len(b))
-		}
-	})
 }
 
 // Java's client asks for it with the first request of each connection. An endpoint that sees a part of that answers 400.

@@ -37,7 +37,10 @@ func (p *passage) cut() {
 }
 
 // target is who carries it; its cluster is known from the start, and stays.
-func (p *passage) target() (federation.ClusterName, *tunnel.Stream) {
+func (p *passage) target() (federation.ClusterName, pacer) {
+	if p.up.stream == nil {
+		return p.rec.Cluster, nil
+	}
 	return p.rec.Cluster, p.up.stream
 }
 
@@ -92,7 +95,7 @@ func (p *passage) end(res tunnel.Result, err error) {
 	p.stop()
 	p.gone[0]()
 	p.gone[1]()
-	p.rec.Sent, p.rec.Received, p.rec.Err = res.Sent, res.Received, err
+	p.rec.Sent, p.rec.Received, p.rec.Err = p.rec.Sent+res.Sent, p.rec.Received+res.Received, err // HTTP may have come before
 	p.up.attempt.Ended(blameEnd(err, res.LocalFailed, res.Received))
 	if err != nil {
 		p.rec.Outcome = "reset"

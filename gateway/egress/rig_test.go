@@ -12,6 +12,7 @@ import (
 	"net/http/httptest"
 	"net/netip"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -21,6 +22,8 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/gateway/endpoint"
+	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy"
 	"github.com/causeway-mesh/causeway/gateway/telemetry"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
 )
@@ -29,6 +32,9 @@ import (
 type far struct {
 	name     federation.ClusterName
 	endpoint string // "" is none
+	// released is a gateway that takes no request streams.
+	released bool
+	pods     httpproxy.Pods
 
 	mu      sync.Mutex
 	refuses tunnel.Reason // says so to every OPEN; 0 does not
@@ -94,6 +100,10 @@ func (f *far) serve(in *tunnel.Incoming, gateway string) {
 		_ = in.Nack(refuses)
 		return
 	}
+	if in.Request.HTTP.Version != 0 {
+		f.serveRequest(in, endpoint)
+		return
+	}
 	c, err := net.Dial("tcp", endpoint)
 	if err != nil {
 		_ = in.Nack(tunnel.NoEndpoint)
@@ -104,6 +114,23 @@ func (f *far) serve(in *tunnel.Incoming, gateway string) {
 		return
 	}
 	_, _ = in.Relay(c.(*net.TCPConn))
+}
+
+func (f *far) serveRequest(in *tunnel.Incoming, address string) {
+	request := in.Request.HTTP
+	x, err := f.pods.Open(context.Background(), checkout, httpproxy.Want{Served: routing.Served{Endpoints: []string{address}}, HTTP2: request.Version == 2,
+		Repeatable: request.Repeatable, Wait: endpoint.Wait{Patience: time.Minute, Over: func(error) bool { return false }}})
+	if err != nil {
+		_ = in.Nack(tunnel.NoEndpoint)
+		return
+	}
+	c, err := in.Conn()
+	if err != nil || in.Accept() != nil {
+		x.Close(httpproxy.Result{})
+		return
+	}
+	_ = httpproxy.ServeStream(context.Background(), c, request, x)
+	<-in.Done()
 }
 
 // budget makes the rig's tunnels shared ones.
@@ -123,7 +150,7 @@ func (f *far) dial(ctx context.Context, gateway string, now func() time.Duration
 	if err != nil {
 		return nil, err
 	}
-	t := tunnel.New(c, tunnel.Config{Instance: "gw", Cluster: f.name, Peer: "self", Budget: budget}, tunnel.Hooks{OnOpen: func(in *tunnel.Incoming) { f.serve(in, gateway) }}, now)
+	t := tunnel.New(c, tunnel.Config{Instance: "gw", Cluster: f.name, Peer: "self", Budget: budget, HTTP: !f.released}, tunnel.Hooks{OnOpen: func(in *tunnel.Incoming) { f.serve(in, gateway) }}, now)
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.gone {
@@ -223,6 +250,7 @@ func newRig(t *testing.T, route routing.Route, local []string, peers ...*far) *r
 	var keys []tunnel.Key
 	for _, p := range peers {
 		byName[p.name] = p
+		p.released = p.released || strings.HasPrefix(t.Name(), withReleasedPeers)
 		g := federation.GatewayAddress{Instance: "gw", Address: string(p.name)}
 		table.Peers[p.name] = routing.Peer{Cluster: p.name, Gateways: []federation.GatewayAddress{g}}
 		route.Tiers = append(route.Tiers, routing.Tier{Targets: []routing.Target{{Cluster: p.name, Weight: 1}}})
@@ -264,7 +292,6 @@ func newRig(t *testing.T, route routing.Route, local []string, peers ...*far) *r
 	set.Sync(keys)
 	cfg := DefaultConfig()
 	cfg.Local, cfg.AttemptMin, cfg.ConnectBudget, cfg.Sniff = at.Addr(), 20*time.Second, time.Minute, time.Minute
-	cfg.Continue = time.Minute
 	if route.Rule == silentClients {
 		cfg.Sniff = 50 * time.Millisecond
 	}
@@ -308,6 +335,7 @@ func newRig(t *testing.T, route routing.Route, local []string, peers ...*far) *r
 		live.Wait()
 		for _, p := range peers {
 			p.work.Wait()
+			p.pods.Close()
 		}
 	})
 	t.Cleanup(r.stop)

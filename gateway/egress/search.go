@@ -37,7 +37,9 @@ type search struct {
 	// ahead is set where what follows may be sent before the answer, and elsewhere after a
 	// failure: try then does not wait for it.
 	ahead bool
-	rec   *telemetry.Access
+	// request is set where one HTTP request needs a pod, and no connection.
+	request tunnel.HTTPRequest
+	rec     *telemetry.Access
 	// client is whom an endpoint is told of, if it wants to know.
 	client netip.AddrPort
 	// asked are the clusters whose service may have seen this client already: another
@@ -121,7 +123,9 @@ func (e *Egress) attempt(ctx context.Context, s *search, cand balance.Candidate,
 	if err == nil && up.patience > 0 {
 		return up, nil
 	}
-	e.deps.Recorder.Attempt(cand.Cluster, outcome(err))
+	if !needsDedicated(err) {
+		e.deps.Recorder.Attempt(cand.Cluster, outcome(err))
+	}
 	if err != nil {
 		a.Refused(e.blame(ctx, cand, err))
 		if reached(err) {
@@ -129,7 +133,11 @@ func (e *Egress) attempt(ctx context.Context, s *search, cand balance.Candidate,
 		}
 		return upstream{}, err
 	}
-	a.Accepted()
+	if s.request.Version != 0 {
+		a.AcceptedRequest()
+	} else {
+		a.Accepted()
+	}
 	return up, nil
 }
 
@@ -183,6 +191,9 @@ func (e *Egress) try(ctx context.Context, s *search, cand balance.Candidate, tim
 	if cand.Local && datagrams {
 		return e.dialUDP(s)
 	}
+	if cand.Local && s.request.Version != 0 {
+		return e.pickPod(ctx, s)
+	}
 	if cand.Local {
 		c, err := e.dialEndpoint(ctx, s.table.Served[s.route.Port], s)
 		if errors.Is(err, errNoRoom) {
@@ -204,7 +215,7 @@ func (e *Egress) try(ctx context.Context, s *search, cand balance.Candidate, tim
 		patience += endpoint.AffinityTimeout
 	}
 	for {
-		stream, _, err := path.OpenEarly(ctx, tunnel.Open{Port: s.route.Port, Budget: patience, EarlyData: s.first != nil || s.ahead, Client: s.client, Pod: s.route.Pod}, s.first.sofar)
+		stream, _, err := path.OpenEarly(ctx, tunnel.Open{Port: s.route.Port, Budget: patience, EarlyData: s.first != nil || s.ahead, Client: s.client, Pod: s.route.Pod, HTTP: s.request}, s.first.sofar)
 		if err != nil {
 			return upstream{}, err
 		}

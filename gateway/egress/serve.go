@@ -8,6 +8,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy"
 	"github.com/causeway-mesh/causeway/gateway/internal/udp"
 	"github.com/causeway-mesh/causeway/gateway/resilience"
 	"github.com/causeway-mesh/causeway/gateway/socket"
@@ -19,7 +20,8 @@ import (
 type upstream struct {
 	stream    *tunnel.Stream
 	endpoint  *socket.Conn
-	pod       *udp.Pod // instead of endpoint, for a UDP port
+	pod       *udp.Pod               // instead of endpoint, for a UDP port
+	pooled    *httpproxy.PodExchange // instead of endpoint, for a request
 	earlySent int
 	attempt   *resilience.Attempt // accepted, unless patience is set; Ended gives it back
 	// patience is how long the answer may take of a stream on path that has got none yet.
@@ -54,21 +56,24 @@ func (e *Egress) serve(ctx context.Context, c *socket.Conn, to destination, gone
 		return nil
 	}
 	var head []byte
-	if !to.isPod() && isHTTP(route.AppProtocol) {
-		var p protocol
+	if !to.isPod() && federation.IsHTTP(route.AppProtocol) {
+		var p httpproxy.Protocol
 		var err error
-		if head, p, err = sniff(c, e.cfg.Sniff); err != nil {
+		if head, p, err = httpproxy.Sniff(c, e.cfg.Sniff); err != nil {
 			v.rec.Outcome, v.rec.Err = "reset", &clientGone{err}
 			tunnel.Reset(c)
 			v.end()
 			return nil
 		}
 		e.metrics.clients.WithLabelValues(sp.String(), p.String()).Inc()
-		if p != opaque {
-			e.serveHTTP(ctx, c, head, p, v)
-			return nil
+		if p != httpproxy.Opaque {
+			if head = e.serveHTTP(ctx, c, head, p, v); head == nil {
+				v.end()
+				return nil
+			}
+			v.began = time.Now()
 		}
-		table = e.deps.Table()   // a silent client has been waited for
+		table = e.deps.Table()   // time has passed
 		route = table.Routes[sp] // which has no target if it is gone
 	}
 	up, first := e.reach(ctx, c, table, route, head, v)

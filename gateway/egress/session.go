@@ -1,10 +1,8 @@
 package egress
 
 import (
-	"cmp"
 	"context"
 	"errors"
-	"io"
 	"maps"
 	"net/netip"
 	"slices"
@@ -13,97 +11,58 @@ import (
 	"time"
 
 	"golang.org/x/sync/singleflight"
+	"golang.org/x/time/rate"
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/gateway/balance"
 	"github.com/causeway-mesh/causeway/gateway/socket"
 	"github.com/causeway-mesh/causeway/gateway/telemetry"
-	"github.com/causeway-mesh/causeway/gateway/tunnel"
 )
 
-// client is the connection of a client that speaks HTTP, with the bytes that were read to
-// find that out.
-type client struct {
-	*socket.Conn
-	head    []byte
-	session *session
-	end     func()
-	once    sync.Once
-	window  *window // HTTP/2's
-
-	sent, received atomic.Int64 // as telemetry.Access has them
-}
-
-// Read implements net.Conn.
-func (c *client) Read(p []byte) (n int, err error) {
-	if err := c.window.wait(c.session.life); err != nil {
-		return 0, err
-	}
-	if len(c.head) > 0 {
-		n = copy(p, c.head)
-		if c.head = c.head[n:]; len(c.head) == 0 {
-			c.head = nil
-		}
-	} else {
-		n, err = c.Conn.Read(p)
-	}
-	c.window.received(p[:n])
-	c.sent.Add(int64(n))
-	return n, err
-}
-
-// Write implements net.Conn.
-func (c *client) Write(p []byte) (int, error) {
-	c.window.sent(p)
-	n, err := c.Conn.Write(p)
-	c.received.Add(int64(n))
-	return n, err
-}
-
-// ReadFrom and WriteTo would else be the socket's: what follows an upgrade comes that way, and would be
-// counted by nobody.
-
-// ReadFrom implements io.ReaderFrom.
-func (c *client) ReadFrom(r io.Reader) (int64, error) { return io.Copy(struct{ io.Writer }{c}, r) }
-
-// WriteTo implements io.WriterTo.
-func (c *client) WriteTo(w io.Writer) (int64, error) { return io.Copy(w, struct{ io.Reader }{c}) }
-
-// Close implements net.Conn.
-func (c *client) Close() error {
-	err := c.Conn.Close()
-	c.once.Do(func() {
-		c.window.end()
-		c.session.close()
-		c.end()
-	})
-	return err
-}
-
-type sessionKey struct{}
-
-// session is a client's connection and those that serve it: one for each cluster that a
-// request of it has gone to, on a stream of its own.
+// session is the connection of a client that speaks HTTP. It has a link to each cluster that needs a
+// connection for each client, and that a request of it has gone to.
 type session struct {
-	f    *front
-	port federation.ServicePort
-	h2   bool
+	e       *Egress
+	port    federation.ServicePort
+	service string // port, as a label
+	h2      bool
 	// client is where the connection comes from.
 	client netip.AddrPort
 	life   context.Context // ends with the client's connection
 	cut    context.CancelFunc
+	quiet  func() time.Duration // how long nothing has moved on it
+	kept   atomic.Bool          // a request of it has been accepted
+	pace   atomic.Pointer[rate.Limiter]
 	// dials lets requests that want the same cluster at once share a connection.
 	dials singleflight.Group
 
 	mu    sync.Mutex
 	links []*link
-	last  telemetry.Access // where the latest link leads, and what the latest acceptance took
+	local bool             // the latest request has stayed in our own cluster
+	last  telemetry.Access // where that went, and what the latest acceptance took
 }
 
-func (f *front) session(ctx context.Context, port federation.ServicePort, h2 bool) *session {
-	s := &session{f: f, port: port, h2: h2}
+func (e *Egress) newSession(ctx context.Context, port federation.ServicePort, c *socket.Conn, h2 bool) *session {
+	s := &session{e: e, port: port, service: port.String(), h2: h2, client: c.Remote(), quiet: quietFor(c)}
 	s.life, s.cut = context.WithCancel(ctx)
 	return s
+}
+
+// accepted notes that a candidate has taken a request that has no link.
+func (s *session) accepted(cand balance.Candidate, took time.Duration) {
+	s.e.deps.Recorder.Calls().Waited(s.port, took)
+	s.leadsTo(cand)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.last.Connect = took
+	s.last.Attempts++
+}
+
+func (s *session) leadsTo(cand balance.Candidate) {
+	s.kept.Store(true)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.local, s.last.Cluster, s.last.Gateway = cand.Local, cand.Cluster, cand.Gateway.Instance
 }
 
 // tell completes a client's record.
@@ -113,15 +72,14 @@ func (s *session) tell(rec *telemetry.Access) {
 	rec.Cluster, rec.Gateway, rec.Attempts, rec.Connect = s.last.Cluster, s.last.Gateway, s.last.Attempts, s.last.Connect
 }
 
-// leads says where the link leads that was used last.
-func (s *session) leads() (federation.ClusterName, *tunnel.Stream) {
+// leads says where the latest request went.
+func (s *session) leads() (federation.ClusterName, pacer) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if len(s.links) == 0 {
-		return "", nil
+	if s.local || s.last.Cluster == "" {
+		return s.last.Cluster, nil
 	}
-	l := slices.MaxFunc(s.links, func(a, b *link) int { return cmp.Compare(a.used.Load(), b.used.Load()) })
-	return l.cand.Cluster, l.up.stream
+	return s.last.Cluster, s
 }
 
 func (s *session) close() {
@@ -131,7 +89,7 @@ func (s *session) close() {
 	s.links = nil
 	s.mu.Unlock()
 	for _, l := range links {
-		_ = l.Close()
+		l.Close()
 	}
 }
 
@@ -145,7 +103,7 @@ func (s *session) find(c federation.ClusterName) (found *link, rested time.Durat
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, l := range s.links {
-		if l.cand.Cluster == c && l.usable(s.h2) && (found == nil || found.leaving() || found.goes() && !l.leaving()) {
+		if l.cand.Cluster == c && l.usable() && (found == nil || found.leaving() || found.goes() && !l.leaving()) {
 			found = l
 		}
 	}
@@ -155,10 +113,10 @@ func (s *session) find(c federation.ClusterName) (found *link, rested time.Durat
 	}
 	s.links = slices.DeleteFunc(s.links, func(l *link) bool {
 		idle := l.quiet()
-		if l == found || l.InFlight() > 0 || l.usable(s.h2) && idle < linkIdle && (idle < quietEnough || !l.goes()) {
+		if l == found || l.Busy() || l.usable() && idle < linkIdle && (idle < quietEnough || !l.goes()) {
 			return false
 		}
-		_ = l.Close()
+		l.Close()
 		return true
 	})
 	return found, rested
@@ -170,37 +128,34 @@ func (s *session) drop(l *link) {
 	defer s.mu.Unlock()
 	if i := slices.Index(s.links, l); i >= 0 && l.quiet() >= quietEnough {
 		s.links = slices.Delete(s.links, i, i+1)
-		_ = l.Close()
+		l.Close()
 	}
 }
 
-// reach returns a link to a candidate's cluster, and whether it was there before. One that has served its
+// reach returns a link to a candidate's cluster. One that has served its
 // time makes way for a new one, if there can be one.
-func (s *session) reach(ctx context.Context, way *search, cand balance.Candidate, times time.Duration) (*link, bool, error) {
+func (s *session) reach(ctx context.Context, way *search, cand balance.Candidate, times time.Duration) (*link, error) {
 	old, rested := s.find(cand.Cluster)
-	if old != nil && !s.h2 && !way.ahead && rested >= s.f.e.cfg.LinkRest {
+	if old != nil && !s.h2 && !way.ahead && rested >= s.e.cfg.LinkRest {
 		// Its endpoint may be hanging up just now. What meets that on its way could not be sent again.
 		old.until.Store(0)
 	}
 	if old != nil && !s.renews(old, cand) {
-		return old, true, nil
+		return old, nil
 	}
 	l, err := s.dial(ctx, way, cand, times)
 	if err != nil && old != nil && ctx.Err() == nil {
-		old.renewIn(s.f.e.cfg.LinkAge) // or each request would wait for the same failure
-		return old, true, nil
+		old.renewIn(s.e.cfg.LinkAge) // or each request would wait for the same failure
+		return old, nil
 	}
-	if reached(err) {
-		way.ask(cand.Cluster)
-	}
-	return l, false, err
+	return l, err
 }
 
 // renews says whether a candidate shall be asked for a link in place of an old one. Whoever stayed with a
 // gateway to the end of its drain would lose what is under way then.
 func (s *session) renews(old *link, cand balance.Candidate) bool {
 	if old.leaving() {
-		return s.f.e.stands(cand.Cluster, cand.Gateway)
+		return s.e.stands(cand.Cluster, cand.Gateway)
 	}
 	return old.worn()
 }
@@ -215,7 +170,7 @@ func (s *session) dial(ctx context.Context, way *search, cand balance.Candidate,
 		if !s.enter() {
 			return nil, errClientGone
 		}
-		defer s.f.e.work.Done()
+		defer s.e.work.Done()
 		return s.connect(own, cand, times)
 	})
 	select {
@@ -231,7 +186,7 @@ func (s *session) dial(ctx context.Context, way *search, cand balance.Candidate,
 
 // connect makes a link; it may outlive the request that wanted it first.
 func (s *session) connect(way *search, cand balance.Candidate, times time.Duration) (*link, error) {
-	e := s.f.e
+	e := s.e
 	began := time.Now()
 	way.rec = &telemetry.Access{}
 	ctx, cancel := context.WithTimeoutCause(s.life, e.cfg.ConnectBudget, errBudget)
@@ -253,18 +208,19 @@ func (s *session) connect(way *search, cand balance.Candidate, times time.Durati
 		s.connected(l, time.Since(began))
 		close(l.settled)
 	}
-	if err := l.speak(s.life, s.f, s.h2); err != nil {
+	life, ended := context.WithCancel(context.Background())
+	if err := l.speak(func() { l.end(); ended() }); err != nil {
 		return nil, err
 	}
-	// Not in l.end: net/http closes connections under a lock of its own, which l.quiet takes.
-	context.AfterFunc(l.wire.life, e.carries(&carried{port: s.port, cluster: l.cand.Cluster, quiet: l.quiet, cut: func() { _ = l.wire.Close() }, spare: l.spare, dead: l.up.dead()}))
+	// Not in l.end: a link may be closed under the session's lock, which is taken under the egress's.
+	context.AfterFunc(life, e.carries(&carried{port: s.port, cluster: l.cand.Cluster, quiet: l.quiet, cut: l.Close, spare: l.spare, dead: l.up.dead()}))
 	return l, s.keep(l)
 }
 
 // connected notes that an endpoint has accepted a link, which takes the place of those before it: each would
 // cost the service a connection. An HTTP/2 client may have requests that are just going to one.
 func (s *session) connected(l *link, took time.Duration) {
-	s.f.e.deps.Recorder.Calls().Waited(s.port, took)
+	s.e.deps.Recorder.Calls().Waited(s.port, took)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.last.Connect = took
@@ -276,7 +232,7 @@ func (s *session) connected(l *link, took time.Duration) {
 		if s.h2 || old.quiet() == 0 {
 			return false
 		}
-		_ = old.Close()
+		old.Close()
 		return true
 	})
 }
@@ -290,7 +246,7 @@ func (s *session) enter() bool {
 	if s.life.Err() != nil {
 		return false
 	}
-	s.f.e.work.Add(1) // the client is part of it still: it is not 0
+	s.e.work.Add(1) // the client is part of it still: it is not 0
 	return true
 }
 
@@ -299,13 +255,12 @@ func (s *session) keep(l *link) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.life.Err() != nil {
-		_ = l.Close()
+		l.Close()
 		return errClientGone
 	}
 	// Where long streams keep old links, each new one serves longer: there are never many.
-	l.renewIn(s.f.e.cfg.LinkAge * time.Duration(1+len(s.links)))
+	l.renewIn(s.e.cfg.LinkAge * time.Duration(1+len(s.links)))
 	s.links = append(s.links, l)
-	s.last.Cluster, s.last.Gateway = l.cand.Cluster, l.cand.Gateway.Instance
 	s.last.Attempts++
 	return nil
 }

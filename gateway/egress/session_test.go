@@ -5,7 +5,6 @@ import (
 	"io"
 	"net"
 	"net/http"
-	"net/http/httptest"
 	"strings"
 	"sync/atomic"
 	"syscall"
@@ -25,7 +24,7 @@ import (
 // drain, which would take a POST along.
 func TestRequestsLeaveAGatewayThatDrains(t *testing.T) {
 	bothVersions(t, func(t *testing.T, c *http.Client) {
-		a := &far{name: "a", endpoint: says(t, "a", nil)}
+		a := &far{name: "a", released: true, endpoint: says(t, "a", nil)}
 		r := newRig(t, routing.Route{AppProtocol: "http", Rule: soonRetired}, nil, a)
 		post := func() {
 			t.Helper()
@@ -182,7 +181,7 @@ func TestAnAnswerAfterAContinueKeepsItsHeaders(t *testing.T) {
 	}
 }
 
-func TestAClientThatNamesNoHostReachesTheServiceUnderItsOwnName(t *testing.T) {
+func TestAClientThatNamesNoHostIsGivenNone(t *testing.T) {
 	r := newRig(t, httpRoute, nil, &far{name: "a", endpoint: says(t, "", func(w http.ResponseWriter, r *http.Request) { _, _ = io.WriteString(w, r.Host) })})
 	c := dial(t, r.address)
 	_, _ = io.WriteString(c, "GET / HTTP/1.0\r\n\r\n")
@@ -190,7 +189,7 @@ func TestAClientThatNamesNoHostReachesTheServiceUnderItsOwnName(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got, err := io.ReadAll(res.Body); err != nil || string(got) != "checkout.shop.svc.clusterset.local" {
+	if got, err := io.ReadAll(res.Body); err != nil || res.StatusCode != http.StatusOK || len(got) > 0 {
 		t.Errorf("the endpoint sees %q, %v", got, err)
 	}
 }
@@ -219,21 +218,6 @@ func TestConnectTimeOfARequestThatWentAheadIsUntilAcceptance(t *testing.T) {
 	eventually(t, "record of the client", func() bool { return sum() > 0 })
 	if got := sum(); got < slow.Seconds() {
 		t.Errorf("%gs, want at least %s", got, slow)
-	}
-}
-
-// A gRPC call that fails at once is one frame. On a busy machine it was two, and the status was lost.
-func TestAnAnswerOfGRPCThatIsAllHeaderIsNotFlushedBeforeItsEnd(t *testing.T) {
-	for status, flushed := range map[string]bool{"14": false, "": true} {
-		w := httptest.NewRecorder()
-		a := &answer{ResponseWriter: w}
-		if status != "" {
-			a.Header().Set("Grpc-Status", status)
-		}
-		a.WriteHeader(http.StatusOK)
-		if err := http.NewResponseController(a).Flush(); err != nil || w.Flushed != flushed {
-			t.Errorf("status %q: flushed %t, %v", status, w.Flushed, err)
-		}
 	}
 }
 
@@ -271,7 +255,6 @@ func TestTheGatewayAnswersNothingInAnEndpointsPlace(t *testing.T) {
 	}
 }
 
-// httputil refuses such answers and leaves their bodies open.
 func TestAStrangeAnswerGivesItsPlaceBack(t *testing.T) {
 	for _, answer := range []string{"101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: other", "099 Early"} {
 		l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -287,8 +270,10 @@ func TestAStrangeAnswerGivesItsPlaceBack(t *testing.T) {
 		}()
 		r := newRig(t, httpRoute, nil, &far{name: "a", endpoint: l.Addr().String()})
 		c := dial(t, r.address)
-		_, _ = io.WriteString(c, "POST / HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\nUpgrade: websocket\r\nContent-Length: 0\r\n\r\n")
-		_, _ = http.ReadResponse(bufio.NewReader(c), nil)
+		_, _ = io.WriteString(c, "POST / HTTP/1.1\r\nHost: x\r\nContent-Length: 0\r\n\r\n")
+		if res, err := http.ReadResponse(bufio.NewReader(c), nil); err != nil || !strings.Contains(res.Header.Get("Proxy-Status"), "http_protocol_error") {
+			t.Errorf("%s: %v, %v", answer, res, err)
+		}
 		eventually(t, "free place after "+answer, func() bool { return r.count(t, "causeway_gateway_target_in_flight", "requests") == 0 })
 	}
 }

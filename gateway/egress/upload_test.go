@@ -2,7 +2,6 @@ package egress
 
 import (
 	"bytes"
-	"context"
 	"encoding/binary"
 	"io"
 	"net"
@@ -11,6 +10,8 @@ import (
 	"testing"
 	"time"
 )
+
+const refusedStream = 7
 
 // h2frame is an HTTP/2 frame with a payload of numbers.
 func h2frame(kind byte, stream uint32, payload ...uint32) []byte {
@@ -81,7 +82,7 @@ func TestARequestThatAnEndpointHasNotLookedAtIsSentAgain(t *testing.T) {
 	}
 }
 
-// A streaming call may wait for an answer before it says more: it gets one, though it cannot be sent again.
+// A streaming call may wait for an answer before it says more.
 func TestACallThatIsTurnedAwayMidwayIsAnswered(t *testing.T) {
 	frames := append(h2frame(3, 1, refusedStream), h2frame(7, 0, 1, 0)...)
 	next := says(t, "", func(w http.ResponseWriter, r *http.Request) { _, _ = io.CopyN(w, r.Body, int64(len("hello"))) })
@@ -101,8 +102,7 @@ func TestACallThatIsTurnedAwayMidwayIsAnswered(t *testing.T) {
 	}
 	got, _ := io.ReadAll(res.Body)
 	_ = res.Body.Close()
-	// Now and then it is turned away before anybody waits for more of it, and can be sent again after all.
-	if res.StatusCode != http.StatusBadGateway && string(got) != "hello" {
+	if string(got) != "hello" {
 		t.Errorf("it is answered with %d %q", res.StatusCode, got)
 	}
 }
@@ -116,18 +116,5 @@ func TestALongBodyIsNotSentAgain(t *testing.T) {
 	c.Timeout = time.Minute
 	if status, got := ask(t, c, http.MethodPost, "http://"+r.address, long); status != 502 {
 		t.Errorf("%d %q, want 502", status, got)
-	}
-}
-
-// A link may end between being found for a request and taking it.
-func TestABodyOutlivesALinkThatEndsBeforeAnyAnswer(t *testing.T) {
-	body, client := io.Pipe()
-	_ = client.Close()
-	ctx, cancel := context.WithCancel(t.Context())
-	x := &exchange{cancel: cancel, unread: body}
-	x.uploading.Store(true)
-	x.lost()
-	if _, err := io.ReadAll(body); err != nil || ctx.Err() == nil {
-		t.Errorf("reading the body: %v; the attempt has ended with %v", err, ctx.Err())
 	}
 }

@@ -2,21 +2,24 @@ package egress
 
 import (
 	"bufio"
+	"cmp"
 	"context"
+	"fmt"
 	"io"
+	"math/rand/v2"
 	"net/http"
 	"os"
 	"slices"
 	"strings"
 	"sync"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation/routing"
 	"github.com/causeway-mesh/causeway/gateway/resilience"
-	"github.com/causeway-mesh/causeway/gateway/tunnel"
 )
+
+const preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
 
 // broken is a rig whose first target does what goes wrong, and whose second one answers "b".
 func broken(t *testing.T, route routing.Route, wrong http.HandlerFunc) *rig {
@@ -40,14 +43,16 @@ func (r *rig) heldBy(t *testing.T, client func()) bool {
 		all.Go(client)
 	}
 	all.Wait()
-	eventually(t, "end of the requests", func() bool { return r.count(t, judged) == before+float64(clients) })
+	eventually(t, "end of the requests", func() bool {
+		return r.count(t, judged) == before+float64(clients) && r.count(t, "causeway_gateway_target_in_flight", "requests") == 0
+	})
 	return r.count(t, "causeway_gateway_target_held_total", "a") > 0
 }
 
-// post sends a request with a header, given as names and values in turn, and reads all of its answer;
+// post sends a request for a new path with a header, given as names and values in turn, and reads all of its answer;
 // that is empty if there is none.
 func (r *rig) post(ctx context.Context, c *http.Client, header ...string) *http.Response {
-	req, _ := http.NewRequestWithContext(ctx, http.MethodPost, "http://"+r.address, strings.NewReader("x")) // which is well formed
+	req, _ := http.NewRequestWithContext(ctx, http.MethodPost, fmt.Sprintf("http://%s/%d", r.address, rand.Int()), strings.NewReader("x")) // which is well formed
 	for pair := range slices.Chunk(header, 2) {
 		req.Header.Set(pair[0], pair[1])
 	}
@@ -62,7 +67,8 @@ func (r *rig) post(ctx context.Context, c *http.Client, header ...string) *http.
 
 // call is one of gRPC by a client that does not mind its own deadline, and returns the status.
 func (r *rig) call(ctx context.Context, c *http.Client, timeout string) string {
-	return grpcStatus(r.post(ctx, c, "Content-Type", "application/grpc", "Grpc-Timeout", timeout))
+	res := r.post(ctx, c, "Content-Type", "application/grpc", "Grpc-Timeout", timeout)
+	return cmp.Or(res.Header.Get("Grpc-Status"), res.Trailer.Get("Grpc-Status"))
 }
 
 // raw says something to the gateway and returns all that it answers.
@@ -94,7 +100,7 @@ func TestAnEndpointThatHangsIsLeftAfterTheResponseTimeout(t *testing.T) {
 }
 
 func TestAFailureOfUnknownLengthIsRetriedUnlessItIsLong(t *testing.T) {
-	long := strings.Repeat("x", 2*maxHeld)
+	long := strings.Repeat("x", 32<<10)
 	bothVersions(t, func(t *testing.T, c *http.Client) {
 		c.Timeout = 30 * time.Second
 		r := broken(t, httpRoute, func(w http.ResponseWriter, r *http.Request) {
@@ -123,15 +129,24 @@ func TestAPostWithAnIdempotencyKeyIsRetried(t *testing.T) {
 }
 
 func TestMalformedUploadsHoldNoTargetBack(t *testing.T) {
-	for name, said := range map[string]string{
-		"a chunk without a length": "POST / HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n1\r\nx\r\nzz\r\n",
-		"less than was promised": preface + "\x00\x00\x00\x04\x00\x00\x00\x00\x00" + // SETTINGS
-			"\x00\x00\x07\x01\x04\x00\x00\x00\x01\x83\x86\x84\x5c\x0210" + // HEADERS: POST http / with content-length 10
-			"\x00\x00\x01\x00\x01\x00\x00\x00\x01x", // DATA, the last
+	for name, said := range map[string][2]string{
+		"a chunk without a length": {"POST /%s HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n1\r\nx\r\n", "zz\r\n"},
+		"less than was promised": {preface + "\x00\x00\x00\x04\x00\x00\x00\x00\x00" + // SETTINGS
+			"\x00\x00\x0e\x01\x04\x00\x00\x00\x01\x83\x86\x04\x06/%s\x5c\x0210", // HEADERS: POST http with content-length 10
+			"\x00\x00\x01\x00\x01\x00\x00\x00\x01x"}, // DATA, the last
 	} {
 		t.Run(name, func(t *testing.T) {
-			r := broken(t, httpRoute, hang)
-			if r.heldBy(t, func() { _, _ = io.WriteString(dial(t, r.address), said) }) {
+			arrived := make(chan struct{}, 100)
+			var paths sync.Mutex // one client at a time, so that each knows its own arrival
+			r := broken(t, httpRoute, func(w http.ResponseWriter, r *http.Request) { arrived <- struct{}{}; hang(w, r) })
+			if r.heldBy(t, func() {
+				paths.Lock()
+				defer paths.Unlock()
+				c := dial(t, r.address)
+				_, _ = fmt.Fprintf(c, said[0], fmt.Sprintf("%05d", rand.N(100000)))
+				<-arrived
+				_, _ = io.WriteString(c, said[1])
+			}) {
 				t.Error("one client has sent all others elsewhere")
 			}
 		})
@@ -147,31 +162,6 @@ func TestTheGatewayEndsACallAtItsDeadline(t *testing.T) {
 			}
 		})
 	})
-}
-
-func TestWhoseFaultItIsThatAClientHasGivenUp(t *testing.T) {
-	l := &link{e: &Egress{cfg: DefaultConfig(), deps: Deps{Paths: new(tunnel.Set)}}}
-	for name, c := range map[string]struct {
-		given, waited time.Duration
-		up            *upload
-		want          resilience.Verdict
-	}{
-		"at its deadline":                {time.Second, time.Second, nil, resilience.Services},
-		"a moment before":                {time.Second, 990 * time.Millisecond, nil, resilience.Services},
-		"long before":                    {time.Hour, time.Second, nil, resilience.Nobodys},
-		"nobody could have met it":       {time.Millisecond, time.Millisecond, nil, resilience.Nobodys},
-		"the endpoint waits for its end": {time.Second, time.Second, &upload{starved: true}, resilience.Nobodys},
-	} {
-		synctest.Test(t, func(t *testing.T) {
-			ctx, cancel := context.WithTimeout(t.Context(), c.given)
-			time.Sleep(c.waited)
-			cancel()
-			w := &forward{req: new(http.Request).WithContext(ctx), given: c.given}
-			if got := w.blame(l, c.up, ctx.Err()); got != c.want {
-				t.Errorf("%s: verdict %d, want %d", name, got, c.want)
-			}
-		})
-	}
 }
 
 func TestCallsThatBreakBeforeTheirFirstMessageHoldTheirTargetBack(t *testing.T) {
@@ -203,8 +193,11 @@ func TestARequestAndItsConnectionAreOneAttemptInTheRetryBudget(t *testing.T) {
 func TestHeadersThatAreTooLongOrTooSlowReachNobody(t *testing.T) {
 	const begun = "GET / HTTP/1.1\r\nHost: x\r\nConnection: close\r\nCookie: "
 	r := broken(t, routing.Route{AppProtocol: "http", Rule: impatient}, func(http.ResponseWriter, *http.Request) { t.Error("the endpoint has got it") })
-	r.raw(t, begun+strings.Repeat("x", 2*r.egress.cfg.MaxHeader)+"\r\n\r\n")
-	r.raw(t, begun)
+	for said, want := range map[string]string{begun + strings.Repeat("x", 2*r.egress.cfg.MaxHeader) + "\r\n\r\n": "HTTP/1.1 431 ", begun: "HTTP/1.1 408 "} {
+		if got := r.raw(t, said); !strings.HasPrefix(got, want) {
+			t.Errorf("%q, want %q", got, want)
+		}
+	}
 }
 
 func TestAClientThatWasWaitedForGoesByTheTableOfThen(t *testing.T) {

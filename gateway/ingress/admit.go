@@ -178,7 +178,7 @@ func (g *Ingress) keep(ctx context.Context, a *arrival, conn *tls.Conn, id ident
 
 // newTunnel makes a peer's tunnel known; ended is told the cause of its end.
 func (g *Ingress) newTunnel(ctx context.Context, conn *tls.Conn, id identity.ID) (t *tunnel.Tunnel, ended func(error)) {
-	cfg := tunnel.Config{Instance: g.cfg.Instance, Cluster: g.cfg.Cluster, Peer: id.Cluster, Pods: true, UDP: true, Budget: g.deps.Budget, Workers: &g.workers}
+	cfg := tunnel.Config{Instance: g.cfg.Instance, Cluster: g.cfg.Cluster, Peer: id.Cluster, Pods: true, UDP: true, HTTP: true, Budget: g.deps.Budget, Workers: &g.workers}
 	t = tunnel.New(conn, cfg, tunnel.Hooks{
 		OnHello:   func(t *tunnel.Tunnel, h tunnel.Hello) { g.greet(t, h); g.vouch(t); g.offer(t) },
 		OnOpen:    func(in *tunnel.Incoming) { g.Serve(ctx, in, id) },

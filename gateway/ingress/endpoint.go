@@ -11,9 +11,16 @@ import (
 
 // dial connects to an endpoint, unless the opener gives up first.
 func (g *Ingress) dial(ctx context.Context, in call, served routing.Served) (*socket.Conn, error) {
-	r := endpoint.Request{Pod: in.pod, Cluster: in.id.Cluster, Client: in.client.Addr(), Budget: in.budget}
-	return endpoint.Connect(ctx, served, r, endpoint.Wait{Patience: g.cfg.EndpointTimeout, Gone: in.gone,
-		Over: func(err error) bool { return ctx.Err() != nil || over(in) || admission.Scarce(err) }})
+	return endpoint.Connect(ctx, served, in.request(), g.wait(ctx, in))
+}
+
+func (c call) request() endpoint.Request {
+	return endpoint.Request{Pod: c.pod, Cluster: c.id.Cluster, Client: c.client.Addr(), Budget: c.budget}
+}
+
+func (g *Ingress) wait(ctx context.Context, in call) endpoint.Wait {
+	return endpoint.Wait{Patience: g.cfg.EndpointTimeout, Gone: in.gone,
+		Over: func(err error) bool { return ctx.Err() != nil || over(in) || admission.Scarce(err) }}
 }
 
 // over says whether nobody waits for the answer any more.

@@ -15,6 +15,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation/identity"
 	"github.com/causeway-mesh/causeway/federation/routing"
 	"github.com/causeway-mesh/causeway/gateway/admission"
+	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy"
 	"github.com/causeway-mesh/causeway/gateway/socket"
 	"github.com/causeway-mesh/causeway/gateway/telemetry"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
@@ -57,6 +58,7 @@ type Ingress struct {
 	introduced *introductions
 	workers    worker.Pool // serve streams
 	udp        *udpFlows
+	pods       httpproxy.Pods
 	gossip     *admission.Limit[netip.Addr]
 	tunnels    *admission.Limit[federation.ClusterName]
 	streams    *admission.Limit[federation.ClusterName]
@@ -95,6 +97,7 @@ func New(cfg Config, deps Deps) (*Ingress, error) {
 		plains:     map[*tls.Conn]*plainCall{},
 	}
 	g.udp = newUDPFlows(g)
+	g.pods.Room = deps.Room
 	g.tls = deps.Identity.ServerConfig(identity.Members(cfg.Federation, identity.RoleGateway, g.member), federation.ALPNTunnel)
 	g.tls.DynamicRecordSizingDisabled = true
 	return g, nil
@@ -112,6 +115,7 @@ func (g *Ingress) Run(ctx context.Context, l net.Listener) error {
 	life, cut := context.WithCancel(context.WithoutCancel(ctx))
 	defer cut()
 	defer g.workers.Close()
+	defer g.pods.Close()
 	if tcp, ok := l.(*net.TCPListener); ok {
 		ours, err := socket.Listen(tcp)
 		if err != nil {

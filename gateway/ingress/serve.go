@@ -34,6 +34,11 @@ func (g *Ingress) admitStream(ctx context.Context, in *tunnel.Incoming, id ident
 	if c.port.Protocol == federation.UDP {
 		return g.admitFlow(ctx, in, c, served, end)
 	}
+	if in.Request.HTTP.Version != 0 {
+		g.serveRequest(ctx, in, c, served)
+		end()
+		return nil
+	}
 	began := time.Now()
 	endpoint, reason := g.reach(ctx, c, served)
 	if reason != allowed {

@@ -7,7 +7,6 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation/routing"
 	"github.com/causeway-mesh/causeway/gateway/admission"
-	"github.com/causeway-mesh/causeway/gateway/endpoint"
 	"github.com/causeway-mesh/causeway/gateway/internal/udp"
 	"github.com/causeway-mesh/causeway/gateway/telemetry"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
@@ -56,7 +55,7 @@ func (g *Ingress) admitFlow(ctx context.Context, in *tunnel.Incoming, c call, se
 
 func (g *Ingress) openFlow(ctx context.Context, in *tunnel.Incoming, c call, served routing.Served) (*udp.Flow, *udp.Pod, tunnel.Reason) {
 	metrics := g.deps.Recorder.UDP(telemetry.Ingress, c.port)
-	pod, err := g.udp.pods.Dial(served, endpoint.Request{Pod: c.pod, Cluster: c.id.Cluster, Client: c.client.Addr()}, g.deps.Room, metrics)
+	pod, err := g.udp.pods.Dial(served, c.request(), g.deps.Room, metrics)
 	if admission.Scarce(err) {
 		g.udp.table.Evict()
 		return nil, nil, tunnel.Full

@@ -1,4 +1,4 @@
-package egress
+package httpproxy
 
 import (
 	"bytes"
@@ -9,64 +9,68 @@ import (
 	"time"
 )
 
-// protocol is what a client speaks, by its first bytes.
-type protocol uint8
+// Protocol is what a client speaks, by its first bytes.
+type Protocol uint8
 
+// The protocols.
 const (
-	undecided protocol = iota // more bytes are needed
-	opaque                    // nothing that we read: carried as it is
-	http1
-	http2
+	undecided Protocol = iota // more bytes are needed
+	Opaque                    // nothing that we read: carried as it is
+	HTTP1
+	HTTP2
 )
 
-func (p protocol) String() string { return [...]string{"undecided", "opaque", "http1", "http2"}[p] }
+func (p Protocol) String() string { return [...]string{"undecided", "opaque", "http1", "http2"}[p] }
 
 const (
 	preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
 	// maxRequestLine bounds what is read of a client to find out what it speaks.
 	maxRequestLine = 16 << 10
 	maxMethod      = 32
+	maxEmptyLines  = 4
 )
-
-// isHTTP says whether a Service's appProtocol promises HTTP without TLS.
-func isHTTP(appProtocol string) bool {
-	switch appProtocol {
-	case "http", "http2", "h2c", "grpc", "grpc-web", "kubernetes.io/h2c", "kubernetes.io/ws":
-		return true
-	}
-	return false
-}
 
 // classify tells what a client's first bytes begin. Only a whole HTTP/1 request line or a
 // whole HTTP/2 preface is HTTP. CONNECT is not: what follows it is no request.
-func classify(b []byte) protocol {
+func classify(b []byte) Protocol {
 	if n := min(len(b), len(preface)); string(b[:n]) == preface[:n] {
 		if n == len(preface) {
-			return http2
+			return HTTP2
 		}
+		return undecided
+	}
+	if b = b[emptyLines(b):]; string(b) == "\r" {
 		return undecided
 	}
 	method, rest, found := bytes.Cut(b, []byte(" "))
 	if len(method) == 0 && found || len(method) > maxMethod || !isToken(method) || found && string(method) == "CONNECT" {
-		return opaque
+		return Opaque
 	}
-	line, _, whole := bytes.Cut(rest, []byte("\n"))
+	line, _, whole := bytes.Cut(rest[:min(len(rest), maxRequestLine)], []byte("\n"))
 	for _, c := range line {
 		if c < ' ' && c != '\r' || c == 0x7f {
-			return opaque
+			return Opaque
 		}
 	}
 	if !whole {
-		if len(b) >= maxRequestLine {
-			return opaque
+		if len(rest) >= maxRequestLine {
+			return Opaque
 		}
 		return undecided
 	}
 	target, version, found := bytes.Cut(bytes.TrimSuffix(line, []byte("\r")), []byte(" "))
 	if found && len(target) > 0 && (string(version) == "HTTP/1.1" || string(version) == "HTTP/1.0") {
-		return http1
+		return HTTP1
 	}
-	return opaque
+	return Opaque
+}
+
+// emptyLines is the length of the empty lines that may precede a request (RFC 9112, section 2.2).
+func emptyLines(b []byte) (n int) {
+	for n < 2*maxEmptyLines && bytes.HasPrefix(b[n:], []byte("\r\n")) {
+		n += 2
+	}
+	return n
 }
 
 // isToken says whether all of b may stand in a method (RFC 9110, 5.6.2).
@@ -82,10 +86,10 @@ func isToken(b []byte) bool {
 	return true
 }
 
-// sniff reads a client until it is known what it speaks, at most for wait: one that says
+// Sniff reads a client until it is known what it speaks, at most for wait: one that says
 // nothing may be waiting for the server's greeting. head is all that was read; an error is
 // a client that has gone.
-func sniff(c net.Conn, wait time.Duration) (head []byte, p protocol, err error) {
+func Sniff(c net.Conn, wait time.Duration) (head []byte, p Protocol, err error) {
 	_ = c.SetReadDeadline(time.Now().Add(wait))
 	defer func() { _ = c.SetReadDeadline(time.Time{}) }()
 	head = make([]byte, 0, 1<<10)
@@ -99,10 +103,10 @@ func sniff(c net.Conn, wait time.Duration) (head []byte, p protocol, err error) 
 			return head, p, nil
 		}
 		if errors.Is(err, io.EOF) || errors.Is(err, os.ErrDeadlineExceeded) {
-			return head, opaque, nil
+			return head, Opaque, nil
 		}
 		if err != nil {
-			return head, opaque, err
+			return head, Opaque, err
 		}
 	}
 }

@@ -1,0 +1,256 @@
+package egress
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/gateway/balance"
+	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy"
+	"github.com/causeway-mesh/causeway/gateway/resilience"
+	"github.com/causeway-mesh/causeway/gateway/tunnel"
+)
+
+// leg is one try of a request at one cluster. It goes on a stream of its own to a peer gateway, or to a pod
+// of our own cluster from the pool. Where neither will do it goes on one of the session's links.
+type leg struct {
+	*httpproxy.Try
+	s        *session
+	cluster  federation.ClusterName
+	exchange httpproxy.Exchange
+	request  *resilience.Request
+	up       upstream
+	stream   *httpproxy.StreamExchange // nil unless it goes on one
+	link     *link                     // nil unless it goes on one
+	first    httpproxy.Part            // of the response
+}
+
+// close gives back all that the leg has taken.
+func (l *leg) close() {
+	if l.Try != nil {
+		l.Close()
+	} else if l.exchange != nil {
+		l.exchange.Close(httpproxy.Result{})
+	}
+	if l.request != nil {
+		l.request.Done()
+	}
+	if l.up.pooled != nil {
+		l.s.e.deps.Recorder.Ports().Give(l.s.port)
+	}
+	if l.link == nil {
+		l.up.attempt.Ended(resilience.Nobodys) // its request is judged by itself
+	}
+}
+
+// choice is the pod that has got the request; zero where that is not known.
+func (l *leg) choice() httpproxy.Choice {
+	if l.up.pooled != nil {
+		return l.up.pooled.Choice
+	}
+	if l.stream != nil {
+		return l.stream.Choice()
+	}
+	return httpproxy.Choice{}
+}
+
+// dedicatedFor is how long it is remembered that a gateway takes no request streams for a service.
+const dedicatedFor = 10 * time.Second
+
+type dedicatedKey struct {
+	port    federation.ServicePort
+	gateway tunnel.Key
+}
+
+// needsDedicated says whether a peer wants a connection for each client: it is of an earlier release, or
+// the service's pods want the PROXY protocol.
+func needsDedicated(err error) bool {
+	nack, refused := errors.AsType[*tunnel.NackError](err)
+	return refused && nack.Reason == tunnel.Dedicated || errors.Is(err, tunnel.ErrHTTPUnsupported)
+}
+
+// send sends the request to a candidate, and returns once that has accepted it. A *lostError says that a
+// pod may have got the request nevertheless.
+func (w *forward) send(ctx context.Context, cand balance.Candidate, times time.Duration) (*leg, error) {
+	if cand.Local {
+		if w.way.table.Served[w.s.port].ProxyProtocol {
+			return w.sendOnLink(ctx, cand, times)
+		}
+		return w.sendAlone(ctx, cand, times)
+	}
+	key, dedicated := dedicatedKey{w.s.port, tunnel.KeyOf(cand.Cluster, cand.Gateway)}, &w.s.e.front.dedicated
+	old, _ := w.s.find(cand.Cluster)
+	if _, known := dedicated.Load(key); known || old != nil && !old.goes() {
+		return w.sendOnLink(ctx, cand, times)
+	}
+	l, err := w.sendAlone(ctx, cand, times)
+	_, lost := errors.AsType[*lostError](err)
+	switch {
+	case needsDedicated(err):
+		if _, known := dedicated.LoadOrStore(key, struct{}{}); !known {
+			time.AfterFunc(dedicatedFor, func() { dedicated.Delete(key) })
+		}
+	case err == nil && old != nil:
+		old.Retire()
+		return l, nil
+	case old == nil || lost:
+		return l, err
+	}
+	return w.sendOnLink(ctx, cand, times)
+}
+
+// limits are those of a try that begins now.
+func (w *forward) limits(cand balance.Candidate) httpproxy.Limits {
+	e := w.s.e
+	limits := httpproxy.Limits{PerTry: cmp.Or(w.way.route.HTTP.PerTryTimeout, e.cfg.ResponseTimeout), Fair: e.cfg.AttemptSlack}
+	if deadline, bounded := w.ctx.Deadline(); bounded {
+		limits.Deadline = max(time.Until(deadline), 1)
+	}
+	if limits.Timeout() > 0 {
+		if p := e.deps.Paths.Path(tunnel.KeyOf(cand.Cluster, cand.Gateway)); p != nil {
+			limits.Fair += 2 * p.RTT()
+		}
+	}
+	return limits
+}
+
+// sendAlone sends the request on a stream of its own, or to a pod of our own cluster.
+//
+// It follows OPEN at once if it can be sent twice, or if its client has kept the connection and would not wait
+// at a plain Service either. A connection's first POST waits for the acceptance, and so survives the loss of
+// a region that nobody has noticed yet.
+func (w *forward) sendAlone(ctx context.Context, cand balance.Candidate, times time.Duration) (*leg, error) {
+	e, limits, began := w.s.e, w.limits(cand), time.Now()
+	w.way.ahead = w.repeatable || w.s.kept.Load()
+	w.way.request = tunnel.HTTPRequest{Version: 1, Repeatable: w.repeatable, Timeout: limits.Timeout(), Avoid: w.avoid(cand.Cluster)}
+	if w.s.h2 {
+		w.way.request.Version = 2
+	}
+	up, err := e.attempt(ctx, &w.way, cand, times)
+	if w.way.request = (tunnel.HTTPRequest{}); err != nil {
+		return nil, err
+	}
+	l := &leg{s: w.s, cluster: cand.Cluster, up: up}
+	if err = w.begin(l, limits); up.patience > 0 {
+		err = w.awaitAcceptance(ctx, cand, l, err)
+	}
+	if err != nil {
+		l.close()
+		return nil, err
+	}
+	w.s.accepted(cand, time.Since(began))
+	return l, nil
+}
+
+// begin starts the try on what attempt has returned.
+func (w *forward) begin(l *leg, limits httpproxy.Limits) (err error) {
+	if l.up.pooled != nil {
+		l.exchange = l.up.pooled
+		w.s.e.deps.Recorder.Ports().Take(w.s.port)
+	} else {
+		conn, err := l.up.stream.Conn()
+		if err != nil {
+			return httpproxy.ErrUnprocessed
+		}
+		l.stream = httpproxy.NewStreamExchange(conn, w.req.Head)
+		l.exchange = w.s.paced(w.ctx, l.stream)
+	}
+	if l.request, err = w.s.e.target(w.s.port, l.cluster).BeginRequest(false, true); err != nil {
+		return err
+	}
+	l.Try = w.req.Send(w.ctx, l.exchange, limits)
+	return nil
+}
+
+// awaitAcceptance waits for the answer to an OPEN that the request has followed at once, unless begin has
+// failed. What cannot be sent twice waits for as long as its tunnel lives.
+func (w *forward) awaitAcceptance(ctx context.Context, cand balance.Candidate, l *leg, failed error) error {
+	e, stream := w.s.e, l.up.stream
+	if failed != nil && l.stream != nil {
+		l.up.attempt.Refused(resilience.Nobodys)
+		return failed
+	}
+	_, err := e.answer(ctx, l.up, nil)
+	if errors.Is(err, errSilence) && !w.repeatable {
+		err = stream.Await(ctx)
+	}
+	if !needsDedicated(err) {
+		e.deps.Recorder.Attempt(cand.Cluster, outcome(err))
+	}
+	if err == nil {
+		l.up.attempt.AcceptedRequest()
+		return failed
+	}
+	nack, refused := errors.AsType[*tunnel.NackError](err)
+	if refused && nack.Reason == tunnel.Expired { // it was too late there, which another round can mend
+		err = fmt.Errorf("%w: %w", errSilence, err)
+	}
+	l.up.attempt.Refused(e.blame(ctx, cand, err))
+	switch {
+	case refused || l.Try == nil:
+		return err
+	case l.TimedOut():
+		return &lostError{cand.Cluster, httpproxy.ErrTimeout}
+	}
+	return &lostError{cand.Cluster, fmt.Errorf("its gateway has not answered: %w", err)}
+}
+
+// sendOnLink sends the request on the session's own connection to a pod of the candidate's cluster.
+func (w *forward) sendOnLink(ctx context.Context, cand balance.Candidate, times time.Duration) (*leg, error) {
+	w.way.ahead = w.repeatable && w.req.Small(w.s.e.cfg.MaxEarly)
+	for tries := 0; ; tries++ {
+		link, err := w.s.reach(ctx, &w.way, cand, times)
+		if err != nil {
+			return nil, err
+		}
+		l, err := w.useLink(ctx, link)
+		if err == nil || ctx.Err() != nil || tries == maxResends || spent(err) {
+			return l, err
+		}
+		if !errors.Is(err, httpproxy.ErrUnprocessed) && !w.stays(cand.Cluster) {
+			return nil, err
+		}
+	}
+}
+
+func (w *forward) useLink(ctx context.Context, link *link) (l *leg, err error) {
+	w.rec.Cluster, w.rec.Gateway = link.cand.Cluster, link.cand.Gateway.Instance
+	if !w.way.ahead {
+		if err := link.accepted(ctx); err != nil {
+			return nil, err
+		}
+	}
+	l = &leg{s: w.s, cluster: link.cand.Cluster, up: link.up, link: link}
+	if l.exchange = link.Open(); l.exchange == nil { // it has ended meanwhile
+		return nil, cmp.Or(link.accepted(ctx), httpproxy.ErrUnprocessed)
+	}
+	if !link.cand.Local {
+		l.exchange = w.s.paced(w.ctx, l.exchange)
+	}
+	if l.request, err = w.s.e.target(w.s.port, l.cluster).BeginRequest(w.way.asked[l.cluster], !link.begun.Swap(true)); err == nil {
+		l.Try = w.req.Send(w.ctx, l.exchange, w.limits(link.cand))
+		if err = link.accepted(ctx); errors.Is(err, errSilence) {
+			err = &lostError{l.cluster, fmt.Errorf("its gateway has not answered: %w", err)}
+		}
+	}
+	if err != nil {
+		l.close()
+		return nil, err
+	}
+	w.s.leadsTo(link.cand)
+	return l, nil
+}
+
+// stays says whether an older link takes a request whose new one was refused.
+func (w *forward) stays(c federation.ClusterName) bool {
+	old, _ := w.s.find(c)
+	if old == nil {
+		return false
+	}
+	old.renewIn(w.s.e.cfg.LinkAge) // or each request would be refused first
+	w.way.ahead = false            // a link whose gateway goes is left all the same, and shall be for an accepted one
+	return true
+}

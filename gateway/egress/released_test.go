@@ -1,0 +1,29 @@
+package egress
+
+import "testing"
+
+// withReleasedPeers is the test in which no peer of a rig takes request streams.
+const withReleasedPeers = "TestWithReleasedPeers"
+
+func TestWithReleasedPeers(t *testing.T) {
+	for name, test := range map[string]func(*testing.T){
+		"routing":          TestRequestsOfOneConnectionAreRoutedOneByOne,
+		"retries":          TestIdempotentRequestsAreSentElsewhereAfterAFailure,
+		"the last answer":  TestAFailureEverywhereIsTheLastAnswer,
+		"the retry budget": TestAFailureIsAnsweredAtOnceWhenTheRetryBudgetIsUsedUp,
+		"Expect":           TestAClientThatAsksFirstIsToldByTheEndpoint,
+		"no endpoint":      TestNobodyAcceptsARequest,
+		"a refusal":        TestARequestThatWentAheadOfARefusalIsSentElsewhere,
+		"a collision":      TestAnOpenThatCollidesIsRepeated,
+		"a drain":          TestARequestThatMeetsAGatewayJustGoingIsTriedAgain,
+		"residency":        TestAForbiddenClusterGetsNoFurtherRequest,
+		"trailers":         TestTrailersOfRequestsArrive,
+		"unprocessed":      TestARequestThatAnEndpointHasNotLookedAtIsSentAgain,
+		"a stale link":     TestAnEndpointThatHangsUpOnARestedConnectionIsAskedAgain,
+		"gRPC streams":     TestGRPCStreamsBothWaysAtOnce,
+		"gRPC status":      TestGRPCStatusHoldsATargetBack,
+		"a slow client":    TestASlowClientOfHTTP2HoldsABoundedPartOfItsAnswers,
+	} {
+		t.Run(name, test)
+	}
+}

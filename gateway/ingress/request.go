@@ -1,0 +1,69 @@
+package ingress
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/gateway/admission"
+	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy"
+	"github.com/causeway-mesh/causeway/gateway/tunnel"
+)
+
+// serveRequest is the rest of admitStream for a stream that carries one HTTP request. It returns when the
+// stream has ended.
+func (g *Ingress) serveRequest(ctx context.Context, in *tunnel.Incoming, c call, served routing.Served) {
+	began := time.Now()
+	x, reason := g.pickPod(ctx, in.Request.HTTP, c, served)
+	if reason != allowed {
+		g.reaching.Give(c.port)
+		if reason != tunnel.Dedicated { // the peer comes again at once
+			g.deps.Recorder.Refused(reason.String())
+		}
+		_ = in.Nack(reason)
+		return
+	}
+	conn, err := in.Conn()
+	if err == nil {
+		err = in.Accept()
+	}
+	if err != nil {
+		g.reaching.Give(c.port)
+		x.Close(httpproxy.Result{})
+		return
+	}
+	rec := g.record(c, time.Since(began))
+	if h, ok := in.Tunnel().Peer(); ok {
+		rec.Gateway = h.Instance
+	}
+	err = httpproxy.ServeStream(ctx, conn, in.Request.HTTP, x)
+	// A failed request is not counted against the service's health, which all clusters route by: it may be one
+	// client's bad path. The peers judge that.
+	g.ended(rec, time.Since(began)-rec.Connect, tunnel.Result{Sent: in.Sent(), Received: in.Received()}, err)
+	<-in.Done()
+}
+
+// pickPod is connect for a request.
+func (g *Ingress) pickPod(ctx context.Context, request tunnel.HTTPRequest, c call, served routing.Served) (*httpproxy.PodExchange, tunnel.Reason) {
+	if served.ProxyProtocol {
+		return nil, tunnel.Dedicated
+	}
+	began := time.Now()
+	x, err := g.pods.Open(ctx, c.port, httpproxy.Want{Served: served, From: c.request(), Wait: g.wait(ctx, c),
+		HTTP2: request.Version == 2, Repeatable: request.Repeatable, Avoid: request.Avoid[:]})
+	switch {
+	case err == nil && c.expired():
+		x.Close(httpproxy.Result{})
+		return nil, tunnel.Expired
+	case err == nil:
+		return x, allowed
+	case errors.Is(err, httpproxy.ErrNoCapacity), admission.Scarce(err):
+		return nil, tunnel.Full
+	}
+	if blames(ctx, c, time.Since(began)) {
+		g.deps.Recorder.Ports().Outcome(c.port, true)
+	}
+	g.deps.Log.Debug("no endpoint", "service", c.port.String(), "error", err)
+	return nil, tunnel.NoEndpoint
+}

@@ -1,0 +1,120 @@
+package httpproxy
+
+import (
+	"cmp"
+	"hash/maphash"
+	"math/rand/v2"
+	"net/netip"
+	"slices"
+	"time"
+)
+
+// Choice says which pod has a request.
+type Choice struct {
+	// Pod is for Want.Avoid. It is never 0, and means something only to the gateway that has chosen.
+	Pod uint32
+	// Another says that a retry would find another pod that is neither avoided nor ejected.
+	Another bool
+}
+
+// service is the pods of one service port.
+type service struct {
+	endpoints []string // as the table has them
+	pods      []*pod   // in the same order
+	usedAt    time.Time
+}
+
+// pod is an endpoint, and our connections to it.
+type pod struct {
+	address string
+	at      netip.AddrPort
+	id      uint32
+	load    int // open exchanges
+	health  health
+	idle    []*Conn // HTTP/1; the last one was used last
+	shared  []*Conn // HTTP/2
+}
+
+func newPod(address string) *pod {
+	at, _ := netip.ParseAddrPort(address)                                                    // dialing it tells what is wrong
+	return &pod{address: address, at: at, id: uint32(maphash.String(pathSeed, address)) | 1} //nolint:gosec // a hash
+}
+
+// update follows the table. A pod that is no longer in it gets no new request, and its connections idle out.
+func (s *service) update(endpoints []string) {
+	sameTable := len(endpoints) == len(s.endpoints) && (len(endpoints) == 0 || &endpoints[0] == &s.endpoints[0])
+	if sameTable {
+		return
+	}
+	known := make(map[string]*pod, len(s.pods))
+	for _, p := range s.pods {
+		known[p.address] = p
+	}
+	s.endpoints, s.pods = endpoints, make([]*pod, len(endpoints))
+	for i, address := range endpoints {
+		if s.pods[i] = known[address]; s.pods[i] == nil {
+			s.pods[i] = newPod(address)
+		}
+	}
+}
+
+// rank is 0 for a pod that nothing speaks against. One that has failed this request is the last choice.
+func (p *pod) rank(avoid []uint32, now time.Time) (rank int) {
+	if p.health.ejected(now) {
+		rank++
+	}
+	if slices.Contains(avoid, p.id) {
+		rank += 2
+	}
+	return rank
+}
+
+// pick returns the less loaded of two random pods of the best rank, and whether both have rank 0. There
+// must be a pod.
+func (s *service) pick(avoid []uint32, now time.Time) (chosen *pod, another bool) {
+	first, firstRank := s.draw(nil, avoid, now)
+	second, secondRank := s.draw(first, avoid, now)
+	if second == nil || secondRank > firstRank {
+		return first, false
+	}
+	if second.load < first.load {
+		first = second
+	}
+	return first, secondRank == 0
+}
+
+// draw returns the first pod of the best rank from a random one on, leaving one out.
+func (s *service) draw(except *pod, avoid []uint32, now time.Time) (best *pod, bestRank int) {
+	start := rand.IntN(len(s.pods))
+	for i := range s.pods {
+		p := s.pods[(start+i)%len(s.pods)]
+		if rank := p.rank(avoid, now); p != except && (best == nil || rank < bestRank) {
+			if best, bestRank = p, rank; rank == 0 {
+				break
+			}
+		}
+	}
+	return best, bestRank
+}
+
+// dialOrder lists the addresses from first on, and the others by rank.
+func (s *service) dialOrder(first *pod, avoid []uint32, now time.Time) []string {
+	start := rand.IntN(len(s.pods))
+	pods := slices.Concat(s.pods[start:], s.pods[:start])
+	slices.SortStableFunc(pods, func(a, b *pod) int { return cmp.Compare(a.rank(avoid, now), b.rank(avoid, now)) })
+	order := append(make([]string, 0, len(pods)), first.address)
+	for _, p := range pods {
+		if p != first {
+			order = append(order, p.address)
+		}
+	}
+	return order
+}
+
+// find returns the pod at an address. If the table has just dropped it, that is a pod which nobody else knows.
+func (s *service) find(at netip.AddrPort) *pod {
+	if i := slices.IndexFunc(s.pods, func(p *pod) bool { return p.at == at }); i >= 0 {
+		return s.pods[i]
+	}
+	return newPod(at.String())
+}

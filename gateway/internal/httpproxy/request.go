@@ -1,0 +1,191 @@
+package httpproxy
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+)
+
+// MaxReplay is how much of a request's body is kept for another try.
+const MaxReplay = 16 << 10
+
+// client is where a request comes from: an HTTP/1 connection, an HTTP/2 stream or a tunnel stream.
+type client interface {
+	// read waits for more of the request's body.
+	read() (Part, error)
+	// write sends more of the response.
+	write(Part) error
+}
+
+// Request is one request, from its head to the end of its response.
+type Request struct {
+	Head *Head
+
+	client  client
+	ctx     context.Context
+	cancel  context.CancelCauseFunc
+	uploads sync.WaitGroup // the goroutines that may be in client.read
+	reading sync.Mutex     // held around client.read; comes before mu
+	left    int64          // of the body that an HTTP/2 request has declared; negative if it has not
+
+	// The handler's.
+	responded bool  // the client has the whole response
+	begun     bool  // it has the final head
+	failure   error // what has broken the response off
+
+	mu         sync.Mutex
+	current    *Try // nil between tries
+	kept       Part // the body so far, without a Head
+	dropped    bool // kept no longer has its beginning
+	waiting    bool // for the client to send more
+	halfClosed bool
+}
+
+// newRequest takes the first part of a request. length is as requestHead returns it.
+func newRequest(ctx context.Context, c client, first Part, length int64) *Request {
+	r := &Request{Head: first.Head, client: c, left: length}
+	r.ctx, r.cancel = context.WithCancelCause(ctx)
+	if err := r.keep(first); err != nil {
+		r.cancel(err)
+	}
+	return r
+}
+
+// Context ends when the client has gone. Its cause is an *Error where the client's request is at fault.
+func (r *Request) Context() context.Context { return r.ctx }
+
+// Small says whether the whole request is in memory, and has at most limit bytes on a tunnel stream.
+func (r *Request) Small(limit int) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.small(limit)
+}
+
+func (r *Request) small(limit int) bool {
+	const records = 3 * recordHeader
+	return r.kept.End && !r.dropped && r.kept.Trailer == nil && r.Head.size()+len(r.kept.Data)+records <= limit
+}
+
+// Replayable says whether the request can be sent from its beginning. It is final only while no try is open.
+func (r *Request) Replayable() bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return !r.dropped
+}
+
+// keep notes a part that has been read.
+func (r *Request) keep(p Part) error {
+	if r.left >= 0 {
+		if r.left -= int64(len(p.Data)); r.left < 0 || p.End && r.left > 0 {
+			return badRequest("the body's length is not the one in content-length")
+		}
+	}
+	if !r.dropped {
+		r.kept.Data = append(r.kept.Data, p.Data...)
+	}
+	r.kept.Trailer, r.kept.End = p.Trailer, p.End
+	return nil
+}
+
+var errSuperseded = errors.New("the try has been closed")
+
+// next returns the body behind its first offset bytes. A try that was closed may still be waiting for the
+// client: what it gets is kept for the next one.
+func (r *Request) next(t *Try, offset int) (Part, error) {
+	if p, ok, err := r.replay(t, offset); ok {
+		return p, err
+	}
+	r.reading.Lock()
+	defer r.reading.Unlock()
+	if p, ok, err := r.replay(t, offset); ok {
+		return p, err
+	}
+	p, err := r.client.read()
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.waiting = false; err == nil {
+		err = r.keep(p)
+	}
+	if err != nil {
+		r.cancel(err)
+	}
+	return p, err
+}
+
+// replay is next from memory. Unless ok, the client has to be waited for.
+func (r *Request) replay(t *Try, offset int) (p Part, ok bool, err error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	switch {
+	case r.current != t:
+		return p, true, errSuperseded
+	case r.ctx.Err() != nil:
+		return p, true, r.ctx.Err()
+	case r.dropped || offset == len(r.kept.Data) && !r.kept.End:
+		r.waiting = true
+		return p, false, nil
+	}
+	r.waiting = false
+	return Part{Data: slices.Clip(r.kept.Data[offset:]), Trailer: r.kept.Trailer, End: r.kept.End}, true, nil
+}
+
+// halfClose notes that an HTTP/1 client has closed its sending side. Only the pod knows whether it takes
+// that for the client's departure, so it is told.
+func (r *Request) halfClose() {
+	r.mu.Lock()
+	r.halfClosed = true
+	t := r.current
+	r.mu.Unlock()
+	if t != nil {
+		t.passHalfClose()
+	}
+}
+
+// HalfClosed says whether the client has closed its sending side. It may have gone altogether.
+func (r *Request) HalfClosed() bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.halfClosed
+}
+
+func (r *Request) uploaded() bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.kept.End
+}
+
+// Respond sends a whole response that Try.Hold has kept.
+func (r *Request) Respond(p Part) { _ = r.write(p) } // a client that has gone needs nothing more
+
+// Fail answers with an error of our own, unless the response has begun.
+func (r *Request) Fail(e *Error) {
+	switch {
+	case r.begun:
+	case r.Head.HTTP2():
+		r.Respond(e.http2(r.Head))
+	default:
+		r.Respond(e.http1(r.Head.Method))
+	}
+}
+
+func (r *Request) write(p Part) error {
+	r.begun = r.begun || p.Head != nil && !p.Head.informational()
+	if err := r.client.write(p); err != nil {
+		r.cancel(errClientGone)
+		return errClientGone
+	}
+	r.responded = p.End
+	return nil
+}
+
+// serve runs a handler, and answers what it has left unanswered through the client's fault.
+func (r *Request) serve(handle func(*Request)) {
+	if r.ctx.Err() == nil {
+		handle(r)
+	}
+	if e, ok := errors.AsType[*Error](context.Cause(r.ctx)); ok {
+		r.Fail(e)
+	}
+	r.cancel(nil)
+}

@@ -1,0 +1,81 @@
+package httpproxy
+
+import (
+	"context"
+	"errors"
+	"sync"
+
+	"golang.org/x/net/http2"
+
+	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy/h2"
+)
+
+const (
+	// maxStreams bounds the streams of one HTTP/2 connection.
+	maxStreams = 1000
+	// requestWindow bounds the data of one request that waits for its pod, and clientWindow that of all
+	// requests of a client's connection.
+	requestWindow, clientWindow = 256 << 10, 16 << 20
+)
+
+func (s *Server) serveHTTP2(ctx context.Context, c ClientConn, unread []byte, handle func(*Request)) {
+	var handlers sync.WaitGroup
+	defer handlers.Wait()
+	var conn *h2.Conn
+	conn = h2.New(&buffered{c, input{from: c, unread: unread}}, h2.Config{
+		MaxStreams: maxStreams, MaxHeader: uint32(s.MaxHeader), StreamWindow: requestWindow, ConnWindow: clientWindow, Memory: &Memory, //nolint:gosec // small
+		OnStream: func(stream *h2.Stream) {
+			handlers.Add(1)
+			s.Go(func() {
+				defer handlers.Done()
+				if s.Leaving() {
+					conn.Shutdown()
+				}
+				s.serveStream(ctx, stream, handle)
+			})
+		},
+	})
+	defer s.track(conn)()
+	_ = conn.Run() // each request learns of the end by itself
+}
+
+func (s *Server) serveStream(ctx context.Context, stream *h2.Stream, handle func(*Request)) {
+	first, _ := stream.Read() // the head is there
+	head, length, err := requestHead(first.Head)
+	if stream.Truncated {
+		err = headerTooLarge(s.MaxHeader)
+	}
+	if err != nil {
+		_ = stream.Write(clientError(err).http2(head).http2()) // the client may have gone
+		stream.Close(http2.ErrCodeNo)
+		return
+	}
+	r := newRequest(ctx, http2Client{stream}, Part{Head: head, Data: first.Data, Trailer: first.Trailer, End: first.End}, length)
+	stream.OnFail(func(error) { r.cancel(errClientGone) })
+	r.serve(handle)
+	stream.Close(resetCode(r))
+}
+
+// resetCode tells the client why a stream ends that is not complete. A pod's own code is passed on.
+func resetCode(r *Request) http2.ErrCode {
+	reset, byPod := errors.AsType[http2.StreamError](r.failure)
+	switch {
+	case r.responded:
+		return http2.ErrCodeNo // the rest of the request is not needed
+	case byPod && reset.Code != http2.ErrCodeRefusedStream:
+		return reset.Code
+	case errors.Is(r.failure, context.DeadlineExceeded):
+		return http2.ErrCodeCancel // which a gRPC client takes for its deadline
+	}
+	return http2.ErrCodeInternal
+}
+
+// http2Client is the stream of an HTTP/2 client.
+type http2Client struct{ stream *h2.Stream }
+
+func (c http2Client) read() (Part, error) {
+	p, err := c.stream.Read()
+	return Part{Data: p.Data, Trailer: p.Trailer, End: p.End}, err
+}
+
+func (c http2Client) write(p Part) error { return c.stream.Write(p.http2()) }

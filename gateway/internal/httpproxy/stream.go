@@ -1,0 +1,143 @@
+package httpproxy
+
+import (
+	"context"
+	"encoding/binary"
+	"errors"
+	"io"
+	"time"
+
+	"github.com/causeway-mesh/causeway/gateway/tunnel"
+)
+
+// StreamExchange is an exchange with a pod of another cluster, through the gateway there.
+type StreamExchange struct {
+	conn     *tunnel.Conn
+	response recordReader
+	complete bool
+}
+
+// NewStreamExchange takes a stream that was opened for the request with that head.
+func NewStreamExchange(conn *tunnel.Conn, request *Head) *StreamExchange {
+	return &StreamExchange{conn: conn, response: recordReader{in: input{from: conn}, http2: request.HTTP2(), method: request.Method}}
+}
+
+// Write implements Exchange.
+func (x *StreamExchange) Write(p Part) error {
+	_, err := writeJoined(x.conn, func(b []byte) []byte { return appendPart(b, p) })
+	return err
+}
+
+// Read implements Exchange.
+func (x *StreamExchange) Read() (Part, error) {
+	p, err := x.response.read()
+	x.complete = p.End
+	return p, err
+}
+
+// Choice is the peer's, once Read has returned.
+func (x *StreamExchange) Choice() Choice { return x.response.pod }
+
+// CloseWrite implements Exchange.
+func (x *StreamExchange) CloseWrite() { _ = x.conn.CloseWrite() } // Read tells of a stream that has ended
+
+// Abort implements Exchange.
+func (x *StreamExchange) Abort() { x.conn.Stream().Abort() }
+
+// Close implements Exchange.
+func (x *StreamExchange) Close(Result) {
+	x.response.in.release()
+	if !x.complete {
+		x.Abort()
+		return
+	}
+	x.CloseWrite()
+	select {
+	case <-x.conn.Stream().Done():
+	default:
+		_ = x.conn.Close() // which waits for the peer's FIN in the background
+	}
+}
+
+// streamClient is a peer gateway's stream, as the client of a request.
+type streamClient struct {
+	conn    *tunnel.Conn
+	request recordReader
+	choice  *Choice // nil once the peer has been told
+}
+
+func (c *streamClient) read() (Part, error) { return c.request.read() }
+
+func (c *streamClient) write(p Part) error {
+	return c.send(func(b []byte) []byte { return appendPart(b, p) })
+}
+
+func (c *streamClient) send(build func([]byte) []byte) error {
+	_, err := writeJoined(c.conn, func(b []byte) []byte {
+		if c.choice != nil {
+			b = appendRecord(b, recordPod, false, func(b []byte) []byte {
+				return append(binary.BigEndian.AppendUint32(b, c.choice.Pod), flag(c.choice.Another))
+			})
+			c.choice = nil
+		}
+		return build(b)
+	})
+	return err
+}
+
+// fairAtPod is Limits.Fair where there is no other cluster between us and the pod.
+const fairAtPod = 100 * time.Millisecond
+
+// ServeStream forwards the request on a stream that has been accepted, and its response. It closes x. An
+// error is why the response is missing or incomplete; the peer has been told, unless it has gone.
+//
+// The peer keeps the request's timeout, and resets the stream. Here it only tells whether the pod was late.
+func ServeStream(ctx context.Context, conn *tunnel.Conn, request tunnel.HTTPRequest, x *PodExchange) error {
+	c := &streamClient{conn: conn, request: recordReader{in: input{from: conn}, http2: request.Version == 2}, choice: &x.Choice}
+	if request.Timeout > 0 { // the peer has to know whom to avoid, even if the pod never answers
+		_ = c.send(func(b []byte) []byte { return b }) // the read tells of a stream that has ended
+	}
+	first, err := c.read()
+	if err != nil {
+		x.Close(Result{})
+		conn.Stream().Abort()
+		return err
+	}
+	r := newRequest(ctx, c, first, c.request.length)
+	defer r.cancel(nil)
+	if first.End {
+		c.request.in.release()
+	}
+	conn.Notify(func(err error) {
+		if errors.Is(err, io.EOF) {
+			r.halfClose()
+		} else {
+			r.cancel(errClientGone)
+		}
+	})
+	err = forward(r, x, Limits{Deadline: request.Timeout, Fair: fairAtPod})
+	conn.Notify(nil)
+	if err != nil && !r.responded {
+		_ = c.send(func(b []byte) []byte { // the peer may have gone
+			return appendRecord(b, recordFailure, false, func(b []byte) []byte { return appendFailure(b, err) })
+		})
+	}
+	if _ = conn.CloseWrite(); !r.uploaded() {
+		_ = conn.Close() // which resets the stream if more of the request comes
+	}
+	return err
+}
+
+func forward(r *Request, x Exchange, limits Limits) error {
+	if r.ctx.Err() != nil {
+		x.Close(Result{})
+		return context.Cause(r.ctx)
+	}
+	t := r.Send(r.ctx, x, limits)
+	defer t.Close()
+	p, err := t.Response()
+	if err != nil {
+		return err
+	}
+	return t.Relay(p)
+}
