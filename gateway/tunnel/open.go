@@ -17,7 +17,7 @@ func (t *Tunnel) open(o Open, early []byte, p *Path) (*Stream, error) {
 		return nil, cmp.Or(t.Err(), h.supports(o)) // it may have ended before HELLO
 	}
 	s := newStream(t)
-	s.path, s.port, s.budget = p, o.Port, o.Budget
+	s.path, s.port, s.budget, s.request = p, o.Port, o.Budget, o.HTTP.Version != 0
 	if early = early[:min(len(early), mux.BaseWindow)]; len(early) > 0 && t.out.Backlog() > maxQueuedData {
 		early = nil
 	}
@@ -40,7 +40,7 @@ func (t *Tunnel) open(o Open, early []byte, p *Path) (*Stream, error) {
 		s.sent.Store(int64(len(early)))
 	}
 	t.streams.add(s)
-	backlog, alone := t.out.Queue(frames), len(t.streams.byID) == 1
+	backlog, alone := t.out.Queue(frames), s.alone()
 	t.mu.Unlock()
 	_ = t.flush(s, backlog, alone) // the stream is registered: its end tells the caller
 	return s, nil
@@ -53,6 +53,7 @@ func (t *Tunnel) onOpen(now time.Duration, h Header, payload []byte) error {
 	}
 	s := newStream(t)
 	s.id, s.port, s.incoming, s.state.Phase = h.Stream, req.Port, true, mux.Offered
+	s.request = req.HTTP.Version != 0
 
 	t.mu.Lock()
 	rival, err := t.rival(h.Stream)
@@ -158,7 +159,7 @@ func (in *Incoming) Accept() error {
 	in.state.Phase = mux.Open
 	t.streams.unanswered--
 	close(in.opened)
-	backlog, alone := t.out.Queue(frames), len(t.streams.byID) == 1
+	backlog, alone := t.out.Queue(frames), in.alone()
 	t.mu.Unlock()
 	return t.flush(in.Stream, backlog, alone)
 }

@@ -75,6 +75,7 @@ type Path struct {
 	dialled dialled
 	usage   usage
 	answers answers
+	batch   batch
 
 	wake    chan struct{} // to maintain; buffer 1, full = already told
 	retired chan struct{} // closed by Retire
@@ -189,6 +190,11 @@ func (p *Path) Open(ctx context.Context, o Open) (s *Stream, warm bool, err erro
 func (p *Path) OpenEarly(ctx context.Context, o Open, early func() []byte) (s *Stream, warm bool, err error) {
 	p.use()
 	p.answers.opening.Add(1) // until the stream is answered
+	if t := p.batch.tunnel(o, p.deps.Now); t != nil {
+		if s, err = p.openOn(t, o, early()); err == nil {
+			return s, true, nil
+		}
+	}
 	for again := true; again; {
 		var from *pooled
 		if from, warm, err = p.pool.Acquire(ctx); err != nil {
@@ -202,6 +208,7 @@ func (p *Path) OpenEarly(ctx context.Context, o Open, early func() []byte) (s *S
 			}
 		}
 		if s, err = p.openOn(t, o, early()); err == nil {
+			p.batch.begin(o, t, p.deps.Now)
 			return s, warm, nil
 		}
 		// It has ended or is going, or the peer has opened first: the next one.

@@ -75,7 +75,7 @@ func (s *Stream) sendFrame(frame []byte) error {
 func (s *Stream) placeFrame(frame []byte) (carried bool, err error) {
 	t := s.t
 	t.mu.Lock()
-	state, holds, alone := s.state, t.streams.holds(s), len(t.streams.byID) == 1
+	state, holds, alone := s.state, t.streams.holds(s), s.alone()
 	t.probe.data = true
 	t.mu.Unlock()
 	if !state.MaySend() {
@@ -114,7 +114,7 @@ func (s *Stream) sendFin() error {
 	}
 	var frame [HeaderLen]byte
 	putHeader(frame[:], TypeFin, s.id, 0)
-	backlog, alone := t.out.Queue(frame[:]), len(t.streams.byID) == 1
+	backlog, alone := t.out.Queue(frame[:]), s.alone()
 	s.state.SentFin = true
 	empty := s.state.Finished() && t.streams.finish(s)
 	t.mu.Unlock()

@@ -37,6 +37,7 @@ type Stream struct {
 	id       uint32
 	port     federation.ServicePort // what OPEN asked for
 	incoming bool                   // the peer has opened it
+	request  bool                   // it carries one HTTP request
 	path     *Path                  // that counts it; nil is none
 	budget   time.Duration          // what our OPEN has said
 
