@@ -42,7 +42,7 @@ func outcome(err error) string {
 func reached(err error) bool {
 	var nack *tunnel.NackError
 	if errors.As(err, &nack) {
-		return nack.Reason != tunnel.Draining && nack.Reason != tunnel.Busy && nack.Reason != tunnel.Full
+		return nack.Reason != tunnel.Draining && nack.Reason != tunnel.Busy && nack.Reason != tunnel.Full && nack.Reason != tunnel.Dedicated
 	}
 	return errors.Is(err, errSilence) || errors.Is(err, endpoint.ErrNone)
 }

@@ -20,8 +20,9 @@ import (
 // maxResends is how often a request that no pod has processed is sent to the same candidate again.
 const maxResends = 3
 
-// backoff bounds the wait before a second round; it doubles.
-const backoff = 25 * time.Millisecond
+// backoff bounds the wait before a second round. Like an attempt's timeout it doubles with each round in
+// which no pod has got the request, up to maxTimes.
+const backoff, maxTimes = 25 * time.Millisecond, 32
 
 var defaultRetries = federation.DefaultHTTPRetries()
 
@@ -60,6 +61,8 @@ type forward struct {
 
 	retries    *federation.HTTPRetries
 	repeatable bool
+	giveUp     time.Time // when the search for a cluster that accepts the next try ends
+	stale      bool      // it has met a connection that was closing
 
 	sends    int            // tries that a pod may have seen
 	another  bool           // the last one's cluster has another pod to try
@@ -80,8 +83,8 @@ func (s *session) handle(req *httpproxy.Request) {
 	}
 	ctx, cancel := withDeadline(req, route.HTTP.Timeout)
 	defer cancel()
-	w := &forward{s: s, req: req, ctx: ctx, retries: cmp.Or(route.HTTP.Retries, &defaultRetries),
-		repeatable: req.Head.Idempotent() && req.Head.Get("expect") == ""}
+	w := &forward{s: s, req: req, ctx: ctx, retries: cmp.Or(route.HTTP.Retries, &defaultRetries)}
+	w.repeatable = w.retries.Attempts > 0 && req.Repeatable()
 	w.way = search{table: table, route: route, rec: &w.rec, client: s.client}
 	answer, err := w.run()
 	switch {
@@ -125,7 +128,7 @@ func (w *forward) fail(err error) {
 	if w.req.Context().Err() != nil {
 		return
 	}
-	if w.ctx.Err() == nil && !w.req.HalfClosed() {
+	if timeout, _ := errors.AsType[requestTimeout](err); timeout.by != byClient && !w.req.HalfClosed() {
 		e.deps.Recorder.Calls().Failed(w.s.port)
 		e.forbidden(w.way.route, err)
 	}
@@ -150,17 +153,28 @@ func (w *forward) relay(answer *leg) {
 // run goes through the candidates until there is an answer. As for connections, those
 // that were merely late are tried again with more patience.
 func (w *forward) run() (*leg, error) {
-	ctx, cancel := context.WithTimeoutCause(w.ctx, w.s.e.cfg.ConnectBudget, errBudget)
-	defer cancel()
-	for times := time.Duration(1); ; times *= 2 {
-		answer, again, err := w.round(ctx, times)
-		if answer != nil || !again || ctx.Err() != nil {
+	w.giveUp = time.Now().Add(w.s.e.cfg.ConnectBudget)
+	for times := time.Duration(1); ; {
+		sends := w.sends
+		answer, again, err := w.round(w.ctx, times)
+		if answer != nil || !again {
 			return answer, err
 		}
+		if w.sends == sends {
+			times = min(2*times, maxTimes)
+		}
 		if w.sends > 0 { // what is asked again is not asked at once
-			pause(ctx, min(times, 8)*rand.N(backoff)) //nolint:gosec // jitter
+			pause(w.ctx, min(times*rand.N(backoff), time.Until(w.giveUp))) //nolint:gosec // jitter
+		}
+		if w.over(w.ctx) {
+			return nil, err
 		}
 	}
+}
+
+// over says whether no further try may begin.
+func (w *forward) over(ctx context.Context) bool {
+	return ctx.Err() != nil || time.Until(w.giveUp) <= 0
 }
 
 // round tries each cluster once, and a second pod there if it has one. again says that another round may help.
@@ -170,7 +184,7 @@ func (w *forward) round(ctx context.Context, times time.Duration) (answer *leg, 
 	defer wait.over()
 	var had []federation.ClusterName // clusters that have failed it: another of their gateways leads to the same endpoints
 	for cand := range wait.candidates(e.input(&w.way)) {
-		if ctx = wait.turn(ctx); ctx.Err() != nil {
+		if ctx = wait.turn(ctx); w.over(ctx) {
 			break
 		}
 		if slices.Contains(had, cand.Cluster) {
@@ -211,7 +225,7 @@ func (w *forward) try(ctx context.Context, cand balance.Candidate, times time.Du
 	}
 	for resends := 0; ; resends++ {
 		l, err := w.send(ctx, cand, times)
-		if tunnel.WrongTunnel(err) && ctx.Err() == nil {
+		if tunnel.WrongTunnel(err) && !w.over(ctx) {
 			continue
 		}
 		if err != nil {
@@ -221,15 +235,22 @@ func (w *forward) try(ctx context.Context, cand balance.Candidate, times time.Du
 			return w.judge(l)
 		}
 		w.close(l)
-		unprocessed := errors.Is(err, httpproxy.ErrUnprocessed)
-		if !unprocessed && (!w.repeatable || !errors.Is(err, httpproxy.ErrStale) || resends == maxResends) || !w.req.Replayable() || w.req.HalfClosed() {
+		if !w.resends(err) {
 			w.lost = &lostError{l.cluster, err}
-			return nil, w.mayRetry() && w.backOff(ctx, l), w.lost
+			return nil, w.mayRetry() && w.backOff(l), w.lost
 		}
 		if resends == maxResends || ctx.Err() != nil {
 			return nil, true, err
 		}
 	}
+}
+
+// resends says whether a try that has ended with err is made again without counting as a retry. After a
+// connection that was closing that happens once: the request itself may be what ends connections.
+func (w *forward) resends(err error) bool {
+	firstStale := errors.Is(err, httpproxy.ErrStale) && w.repeatable && !w.stale && !w.req.HalfClosed()
+	w.stale = w.stale || firstStale
+	return (firstStale || errors.Is(err, httpproxy.ErrUnprocessed)) && w.req.Replayable()
 }
 
 // mayGoOn says whether another candidate may be tried after one has not accepted.
@@ -250,13 +271,14 @@ func (w *forward) mayRetry() bool {
 }
 
 // backOff counts a failed try, and waits as the policy says. It returns false if there is no time for another.
-func (w *forward) backOff(ctx context.Context, l *leg) bool {
+func (w *forward) backOff(l *leg) bool {
 	w.sends++
 	w.way.ask(l.cluster)
 	if w.retries.Backoff > 0 {
-		pause(ctx, w.retries.Backoff+rand.N(w.retries.Backoff/4+1)) //nolint:gosec // jitter
+		pause(w.ctx, w.retries.Backoff+rand.N(w.retries.Backoff/4+1)) //nolint:gosec // jitter
 	}
-	return ctx.Err() == nil
+	w.giveUp = time.Now().Add(w.s.e.cfg.ConnectBudget)
+	return w.ctx.Err() == nil
 }
 
 // judge says whether an answer is the client's, or another pod shall be asked.
@@ -276,5 +298,5 @@ func (w *forward) judge(l *leg) (answer *leg, more bool, err error) {
 		return l, false, nil
 	}
 	w.close(l)
-	return nil, w.req.Replayable() && w.backOff(w.ctx, l), nil
+	return nil, w.req.Replayable() && w.backOff(l), nil
 }

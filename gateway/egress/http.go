@@ -94,6 +94,12 @@ type requestTimeout struct {
 	by    string
 }
 
+// Who has set a requestTimeout.
+const (
+	byPolicy = "the RoutingPolicy's http.timeout"
+	byClient = "the call's grpc-timeout"
+)
+
 func (e requestTimeout) Error() string {
 	return fmt.Sprintf("no response within %s (%s)", e.after, e.by)
 }
@@ -101,9 +107,9 @@ func (e requestTimeout) Unwrap() error { return context.DeadlineExceeded }
 
 // withDeadline bounds a request by its policy, and a gRPC call by the time that its client gives it.
 func withDeadline(r *httpproxy.Request, policy time.Duration) (context.Context, context.CancelFunc) {
-	timeout := requestTimeout{policy, "the RoutingPolicy's http.timeout"}
+	timeout := requestTimeout{policy, byPolicy}
 	if d := r.Head.GRPCTimeout(); d > 0 && (policy == 0 || d < policy) {
-		timeout = requestTimeout{d, "the call's grpc-timeout"}
+		timeout = requestTimeout{d, byClient}
 	}
 	if timeout.after == 0 {
 		return r.Context(), func() {}

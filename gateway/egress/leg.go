@@ -125,7 +125,7 @@ func (w *forward) limits(cand balance.Candidate) httpproxy.Limits {
 func (w *forward) sendAlone(ctx context.Context, cand balance.Candidate, times time.Duration) (*leg, error) {
 	e, limits, began := w.s.e, w.limits(cand), time.Now()
 	w.way.ahead = w.repeatable || w.s.kept.Load()
-	w.way.request = tunnel.HTTPRequest{Version: 1, Repeatable: w.repeatable, Timeout: limits.Timeout(), Avoid: w.avoid(cand.Cluster)}
+	w.way.request = tunnel.HTTPRequest{Version: 1, Repeatable: w.repeatable && !w.stale, Timeout: limits.Timeout(), Avoid: w.avoid(cand.Cluster)}
 	if w.s.h2 {
 		w.way.request.Version = 2
 	}
@@ -175,7 +175,9 @@ func (w *forward) awaitAcceptance(ctx context.Context, cand balance.Candidate, l
 	}
 	_, err := e.answer(ctx, l.up, nil)
 	if errors.Is(err, errSilence) && !w.repeatable {
-		err = stream.Await(ctx)
+		budget, cancel := context.WithDeadlineCause(ctx, w.giveUp, errBudget)
+		defer cancel()
+		err = stream.Await(budget)
 	}
 	if !needsDedicated(err) {
 		e.deps.Recorder.Attempt(cand.Cluster, outcome(err))
@@ -200,7 +202,7 @@ func (w *forward) awaitAcceptance(ctx context.Context, cand balance.Candidate, l
 
 // sendOnLink sends the request on the session's own connection to a pod of the candidate's cluster.
 func (w *forward) sendOnLink(ctx context.Context, cand balance.Candidate, times time.Duration) (*leg, error) {
-	w.way.ahead = w.repeatable && w.req.Small(w.s.e.cfg.MaxEarly)
+	w.way.ahead = w.repeatable && !w.stale && w.req.Small(w.s.e.cfg.MaxEarly)
 	for tries := 0; ; tries++ {
 		link, err := w.s.reach(ctx, &w.way, cand, times)
 		if err != nil {

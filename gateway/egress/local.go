@@ -46,7 +46,7 @@ func (e *Egress) endpointWait(ctx context.Context) endpoint.Wait {
 // pickPod is dialEndpoint for a request.
 func (e *Egress) pickPod(ctx context.Context, s *search) (upstream, error) {
 	avoid := s.request.Avoid
-	x, err := e.front.pods.Open(ctx, s.route.Port, httpproxy.Want{Served: s.table.Served[s.route.Port], From: e.endpointRequest(s),
+	x, err := e.front.pods.Open(ctx, s.route.Port, httpproxy.Want{Served: e.deps.Table().Served[s.route.Port], From: e.endpointRequest(s),
 		Wait: e.endpointWait(ctx), HTTP2: s.request.Version == 2, Repeatable: s.request.Repeatable, Avoid: avoid[:]})
 	if errors.Is(err, httpproxy.ErrNoCapacity) {
 		e.deps.Paths.Shrink()

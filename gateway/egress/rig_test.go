@@ -129,7 +129,7 @@ func (f *far) serveRequest(in *tunnel.Incoming, address string) {
 		x.Close(httpproxy.Result{})
 		return
 	}
-	_ = httpproxy.ServeStream(context.Background(), c, request, x)
+	_ = httpproxy.ServeStream(c, request, x)
 	<-in.Done()
 }
 

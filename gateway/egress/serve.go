@@ -71,7 +71,7 @@ func (e *Egress) serve(ctx context.Context, c *socket.Conn, to destination, gone
 				v.end()
 				return nil
 			}
-			v.began = time.Now()
+			v.began, v.handedOver = time.Now(), true
 		}
 		table = e.deps.Table()   // time has passed
 		route = table.Routes[sp] // which has no target if it is gone
@@ -92,6 +92,8 @@ type visit struct {
 	began time.Time
 	rec   telemetry.Access
 	gone  func()
+	// handedOver is set once an HTTP client has gone on with something that needs a connection of its own.
+	handedOver bool
 }
 
 func (v *visit) end() {
@@ -101,7 +103,7 @@ func (v *visit) end() {
 }
 
 // reach finds who accepts a client that is carried as it is; head is what was read of it.
-// Without success it returns nil, and has reset the client.
+// Without success it returns nil, and has reset the client or, if that speaks HTTP, answered it.
 func (e *Egress) reach(ctx context.Context, c *socket.Conn, table *routing.Table, route routing.Route, head []byte, v *visit) (upstream, *early) {
 	way := &search{table: table, route: route, rec: &v.rec, client: v.rec.Client}
 	first := &early{buf: head}
@@ -117,7 +119,9 @@ func (e *Egress) reach(ctx context.Context, c *socket.Conn, table *routing.Table
 	calls := e.deps.Recorder.Calls()
 	if err != nil {
 		v.rec.Outcome, v.rec.Err = "unreachable", err
-		tunnel.Reset(c)
+		if !v.handedOver || !httpproxy.Refuse(c, head, proxyError(route, err)) {
+			tunnel.Reset(c)
+		}
 		if gone := (*clientGone)(nil); !errors.As(err, &gone) && ctx.Err() == nil {
 			calls.Failed(v.port)
 			e.forbidden(route, err)

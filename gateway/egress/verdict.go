@@ -34,9 +34,7 @@ func (w *forward) note(l *leg, pod uint32) {
 	if result.Outcome == httpproxy.Failed && !cutOff(l.up.stream) {
 		f.request = l.request
 	}
-	if result.Outcome != httpproxy.Unknown {
-		w.failures = append(w.failures, f)
-	}
+	w.failures = append(w.failures, f)
 }
 
 // cutOff says whether a stream has been ended by the network or a gateway, and not by either of its ends.

@@ -37,7 +37,7 @@ func (g *Ingress) serveRequest(ctx context.Context, in *tunnel.Incoming, c call,
 	if h, ok := in.Tunnel().Peer(); ok {
 		rec.Gateway = h.Instance
 	}
-	err = httpproxy.ServeStream(ctx, conn, in.Request.HTTP, x)
+	err = httpproxy.ServeStream(conn, in.Request.HTTP, x)
 	// A failed request is not counted against the service's health, which all clusters route by: it may be one
 	// client's bad path. The peers judge that.
 	g.ended(rec, time.Since(began)-rec.Connect, tunnel.Result{Sent: in.Sent(), Received: in.Received()}, err)

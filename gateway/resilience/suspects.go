@@ -4,19 +4,23 @@ import "time"
 
 // suspects tells a target that fails from one client that repeats a bad request.
 type suspects struct {
-	key   uint64        // of the last failure
-	at    time.Duration // when that was; 0 is never
-	mixed bool          // different keys have failed since the last success
-	// mixedAt is when the key last changed.
+	key    uint64        // of the last failure
+	at     time.Duration // when that was; 0 is never
+	served bool          // a request has succeeded since
+	// mixedAt is when two keys last failed without a success between; 0 is not since the last success.
 	mixedAt time.Duration
 }
 
-// add takes in a failure, and says whether it counts: it does if another key has failed within span,
-// either just before it or with no success since.
-func (s *suspects) add(key uint64, now, span time.Duration) bool {
-	if s.at != 0 && now-s.at < span && key != s.key {
-		s.mixed, s.mixedAt = true, now
+// failure says whether a failure counts. It does if the one before it had another key, and for span after two
+// keys have failed with no success since.
+func (s *suspects) failure(key uint64, now, span time.Duration) bool {
+	now = max(now, 1)
+	other := s.at != 0 && now-s.at < span && key != s.key
+	if other && !s.served {
+		s.mixedAt = now
 	}
-	s.key, s.at = key, max(now, 1)
-	return s.mixed && now-s.mixedAt < span
+	s.key, s.at, s.served = key, now, false
+	return other || s.mixedAt != 0 && now-s.mixedAt < span
 }
+
+func (s *suspects) success() { s.served, s.mixedAt = true, 0 }

@@ -207,7 +207,9 @@ func (r *Request) Answered(v Verdict) {
 	if !r.told {
 		r.told = true
 		r.t.judge(r.began, v)
-		r.t.suspects.mixed = r.t.suspects.mixed && v != NoFailure
+		if v == NoFailure {
+			r.t.suspects.success()
+		}
 	}
 }
 
@@ -216,7 +218,7 @@ func (r *Request) Answered(v Verdict) {
 func (r *Request) Failed(key uint64) {
 	r.t.mu.Lock()
 	defer r.t.mu.Unlock()
-	if !r.told && r.t.suspects.add(key, r.t.now(), r.t.cfg.Window) {
+	if !r.told && r.t.suspects.failure(key, r.t.now(), r.t.cfg.Window) {
 		r.t.judge(r.began, Services)
 	}
 	r.told = true

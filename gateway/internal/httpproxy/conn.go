@@ -78,7 +78,7 @@ func (c *Conn) Open() Exchange {
 		c.release()
 		return nil
 	}
-	return &http1Exchange{conn: c, reused: reused, checked: time.Now()}
+	return &http1Exchange{conn: c, reused: reused}
 }
 
 // quiet says whether an HTTP/1 pod has neither closed the connection nor sent what nobody has asked for.

@@ -6,19 +6,14 @@ import (
 	"net/http"
 	"sync"
 	"syscall"
-	"time"
 
 	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy/http1"
 )
 
-// recheckAfter is how long after Open a reused connection is checked again before the request is written.
-const recheckAfter = 10 * time.Millisecond
-
 // http1Exchange has a Conn to itself.
 type http1Exchange struct {
-	conn    *Conn
-	reused  bool
-	checked time.Time
+	conn   *Conn
+	reused bool
 
 	// The reader's.
 	body     http1.Body
@@ -27,7 +22,7 @@ type http1Exchange struct {
 	complete bool
 
 	mu      sync.Mutex
-	method  string
+	request *http1.Head
 	written bool // some of the request may have gone out
 	last    bool // its end is being written
 	sent    bool // its end has been
@@ -42,18 +37,10 @@ func (x *http1Exchange) Write(p Part) error {
 		x.mu.Unlock()
 		return ErrUnprocessed
 	}
-	if h := p.Head; h != nil {
-		if x.reused && time.Since(x.checked) > recheckAfter && !x.conn.quiet() {
-			x.mu.Unlock()
-			x.conn.Close()
-			return ErrUnprocessed
-		}
-		// Many servers ignore the body of a GET, and would take it for the next request.
-		x.method, x.spoiled = h.Method, x.spoiled || h.v1.Length != 0 && (h.Method == http.MethodGet || h.Method == http.MethodHead)
-		if h.v1.Version10 && h.v1.Persistent {
+	if p.Head != nil {
+		if x.request = p.Head.v1; x.request.Version10 && x.request.Persistent {
 			connection = "keep-alive"
 		}
-		x.spoiled = x.spoiled || h.v1.Version10 && !h.v1.Persistent
 	}
 	x.written, x.last = true, p.End
 	x.mu.Unlock()
@@ -73,10 +60,7 @@ func (x *http1Exchange) Read() (Part, error) {
 	if err != nil {
 		return Part{}, x.noHead(err)
 	}
-	x.mu.Lock()
-	parsed, err := http1.ParseResponse(raw, x.method)
-	x.spoiled = x.spoiled || err != nil || parsed.Irregular || parsed.Status >= 200 && (!parsed.Persistent || !x.last)
-	x.mu.Unlock()
+	parsed, err := x.parse(raw)
 	if err != nil {
 		return Part{}, MalformedError(err.Error())
 	}
@@ -91,6 +75,35 @@ func (x *http1Exchange) Read() (Part, error) {
 	p, err := x.checkBody(in.buffered(&x.body))
 	p.Head = head
 	return p, err
+}
+
+// parse reads a response's head, and decides what becomes of the connection.
+func (x *http1Exchange) parse(raw string) (*http1.Head, error) {
+	x.mu.Lock()
+	request, whole := x.request, x.last
+	x.mu.Unlock()
+	if request == nil {
+		return nil, errors.New("it has come before the request")
+	}
+	response, err := http1.ParseResponse(raw, request.Method)
+	if err != nil {
+		return nil, err
+	}
+	if response.Irregular || response.Status >= 200 && (!whole || !reusable(request, response)) {
+		x.spoil()
+	}
+	// The pod has not seen the client's Connection: close, and may rely on it to end the body.
+	if whole && response.Length == http1.UntilClose && !request.Version10 && !request.Persistent && response.Get("connection") == "" {
+		x.CloseWrite()
+	}
+	return response, nil
+}
+
+// reusable says whether another client's request may follow these two. Some servers leave a body unread that
+// they have no use for, and would take it for the beginning of the next request.
+func reusable(request, response *http1.Head) bool {
+	bodyWanted := response.Status < 300 && (request.Method == http.MethodPost || request.Method == http.MethodPut || request.Method == http.MethodPatch)
+	return response.Persistent && (request.Persistent || !request.Version10) && (request.Length == 0 || bodyWanted)
 }
 
 func (x *http1Exchange) checkBody(p Part, err error) (Part, error) {
@@ -149,10 +162,10 @@ func (x *http1Exchange) Abort() {
 func (x *http1Exchange) Close(Result) {
 	x.mu.Lock()
 	x.closed = true
-	reusable := x.sent && x.complete && !x.spoiled && len(x.conn.in.unread) == 0
+	clean := x.sent && x.complete && !x.spoiled && len(x.conn.in.unread) == 0
 	x.mu.Unlock()
 	x.conn.in.release()
-	if !reusable {
+	if !clean {
 		x.conn.Close()
 	}
 	x.conn.release()

@@ -37,7 +37,9 @@ func (s *service) note(p *pod, r Result, now time.Time) {
 	h := &p.health
 	switch {
 	case r.Outcome == Served:
-		h.failures, h.servedAt = 0, now
+		if h.failures, h.servedAt = 0, now; r.Path == h.failedPath {
+			h.failedAt = time.Time{} // the path works here after all
+		}
 		if !h.ejected(now) {
 			h.ejections = 0
 		}

@@ -64,8 +64,8 @@ func (h *Head) Path() string {
 	return path
 }
 
-// Idempotent says whether a request may be processed twice, by its method or by the client's own key.
-func (h *Head) Idempotent() bool {
+// idempotent says whether a request may be processed twice, by its method or by the client's own key.
+func (h *Head) idempotent() bool {
 	switch h.Method {
 	case http.MethodGet, http.MethodHead, http.MethodOptions, http.MethodTrace, http.MethodPut, http.MethodDelete:
 		return true
@@ -149,8 +149,9 @@ func requestHead(fields h2.Fields) (h *Head, length int64, err error) {
 }
 
 func responseHead(fields h2.Fields) (*Head, error) {
-	status, err := strconv.Atoi(fields.Get(":status"))
-	if err != nil || status < 100 || status > 999 || status == http.StatusSwitchingProtocols {
+	text := fields.Get(":status")
+	status, err := strconv.Atoi(text)
+	if err != nil || len(text) != 3 || status < 100 || status == http.StatusSwitchingProtocols {
 		return nil, MalformedError("the response has no valid :status")
 	}
 	return &Head{Status: status, fields: fields}, nil

@@ -1,10 +1,15 @@
 package httpproxy
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
+	"net/http"
 	"slices"
+	"strconv"
 	"sync"
+	"time"
 )
 
 // MaxReplay is how much of a request's body is kept for another try.
@@ -24,7 +29,7 @@ type Request struct {
 
 	client  client
 	ctx     context.Context
-	cancel  context.CancelCauseFunc
+	end     context.CancelCauseFunc
 	uploads sync.WaitGroup // the goroutines that may be in client.read
 	reading sync.Mutex     // held around client.read; comes before mu
 	left    int64          // of the body that an HTTP/2 request has declared; negative if it has not
@@ -43,9 +48,10 @@ type Request struct {
 }
 
 // newRequest takes the first part of a request. length is as requestHead returns it.
-func newRequest(ctx context.Context, c client, first Part, length int64) *Request {
+// Its server calls cancel when the client has gone.
+func newRequest(c client, first Part, length int64) *Request {
 	r := &Request{Head: first.Head, client: c, left: length}
-	r.ctx, r.cancel = context.WithCancelCause(ctx)
+	r.ctx, r.end = context.WithCancelCause(context.Background())
 	if err := r.keep(first); err != nil {
 		r.cancel(err)
 	}
@@ -54,6 +60,33 @@ func newRequest(ctx context.Context, c client, first Part, length int64) *Reques
 
 // Context ends when the client has gone. Its cause is an *Error where the client's request is at fault.
 func (r *Request) Context() context.Context { return r.ctx }
+
+// cancel ends the request and its open try.
+func (r *Request) cancel(cause error) {
+	r.end(cause)
+	r.mu.Lock()
+	t := r.current
+	r.mu.Unlock()
+	if t != nil {
+		t.x.Abort()
+	}
+}
+
+// Repeatable says whether the request may be sent again after a pod has seen it: it is idempotent, its body
+// is known to fit into MaxReplay, and its client does not wait for 100 Continue.
+func (r *Request) Repeatable() bool {
+	r.mu.Lock()
+	length, ended := int64(len(r.kept.Data)), r.kept.End
+	r.mu.Unlock()
+	switch {
+	case ended:
+	case r.Head.HTTP2():
+		length, _ = strconv.ParseInt(cmp.Or(r.Head.Get("content-length"), "-1"), 10, 64) // requestHead has checked it
+	default:
+		length = r.Head.v1.Length
+	}
+	return r.Head.idempotent() && length >= 0 && length <= MaxReplay && (ended || r.Head.Get("expect") == "")
+}
 
 // Small says whether the whole request is in memory, and has at most limit bytes on a tunnel stream.
 func (r *Request) Small(limit int) bool {
@@ -103,10 +136,13 @@ func (r *Request) next(t *Try, offset int) (Part, error) {
 	}
 	p, err := r.client.read()
 	r.mu.Lock()
-	defer r.mu.Unlock()
 	if r.waiting = false; err == nil {
 		err = r.keep(p)
 	}
+	if err == nil && !r.dropped { // the next try may read on while this one still writes
+		p.Data = r.kept.Data[len(r.kept.Data)-len(p.Data):]
+	}
+	r.mu.Unlock()
 	if err != nil {
 		r.cancel(err)
 	}
@@ -130,6 +166,10 @@ func (r *Request) replay(t *Try, offset int) (p Part, ok bool, err error) {
 	return Part{Data: slices.Clip(r.kept.Data[offset:]), Trailer: r.kept.Trailer, End: r.kept.End}, true, nil
 }
 
+// halfClosedTimeout is how long the response may take to begin after the client has closed its sending side.
+// Most such clients have gone, and a pod that hangs would otherwise collect their requests.
+const halfClosedTimeout = time.Minute
+
 // halfClose notes that an HTTP/1 client has closed its sending side. Only the pod knows whether it takes
 // that for the client's departure, so it is told.
 func (r *Request) halfClose() {
@@ -142,11 +182,28 @@ func (r *Request) halfClose() {
 	}
 }
 
+// giveUpUnanswered ends a request whose response has not begun.
+func (r *Request) giveUpUnanswered() {
+	r.mu.Lock()
+	answered := r.current != nil && r.current.answered
+	r.mu.Unlock()
+	if !answered {
+		r.cancel(&Error{Status: http.StatusGatewayTimeout, Type: "http_response_timeout",
+			Detail: fmt.Sprintf("no response within %s after the client closed its sending side", halfClosedTimeout)})
+	}
+}
+
 // HalfClosed says whether the client has closed its sending side. It may have gone altogether.
 func (r *Request) HalfClosed() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.halfClosed
+}
+
+func (r *Request) hasTry() bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.current != nil
 }
 
 func (r *Request) uploaded() bool {
@@ -187,5 +244,5 @@ func (r *Request) serve(handle func(*Request)) {
 	if e, ok := errors.AsType[*Error](context.Cause(r.ctx)); ok {
 		r.Fail(e)
 	}
-	r.cancel(nil)
+	r.end(nil)
 }

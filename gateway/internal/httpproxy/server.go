@@ -76,10 +76,21 @@ func (s *Server) track(c stopper) (untrack func()) {
 // has read of that instead, and leaves the connection open.
 func (s *Server) Serve(ctx context.Context, c ClientConn, head []byte, p Protocol, handle func(*Request)) (unread []byte) {
 	if p == HTTP2 {
-		s.serveHTTP2(ctx, c, head[len(preface):], handle)
+		defer context.AfterFunc(ctx, func() { _ = c.Close() })()
+		s.serveHTTP2(c, head[len(preface):], handle)
 		return nil
 	}
 	conn := &http1Client{server: s, conn: c, in: input{from: c, unread: head}}
 	defer s.track(conn)()
 	return conn.serve(ctx, handle)
+}
+
+// Refuse answers what Serve has given back, where no connection was found for it, and closes the client's.
+// It returns false and does nothing if unread is no request.
+func Refuse(c ClientConn, unread []byte, e *Error) bool {
+	if classify(unread) != HTTP1 {
+		return false
+	}
+	(&http1Client{conn: c, in: input{from: c}}).refuse(nil, e)
+	return true
 }

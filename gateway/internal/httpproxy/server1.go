@@ -1,6 +1,7 @@
 package httpproxy
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -37,6 +38,7 @@ type http1Client struct {
 
 	// Of the request under way.
 	request *Request
+	current atomic.Pointer[Request] // the same, for others
 	body    http1.Body
 	closing bool // the response has said so
 
@@ -54,6 +56,11 @@ func (c *http1Client) Shutdown() {
 }
 
 func (c *http1Client) serve(ctx context.Context, handle func(*Request)) (unread []byte) {
+	defer context.AfterFunc(ctx, func() {
+		if r := c.current.Load(); r != nil {
+			r.cancel(errClientGone)
+		}
+	})()
 	for {
 		head, unread, err := c.readHead()
 		if unread != nil {
@@ -69,7 +76,11 @@ func (c *http1Client) serve(ctx context.Context, handle func(*Request)) (unread 
 			return nil
 		}
 		first.Head = head
-		if !c.serveRequest(newRequest(ctx, c, first, -1), handle) {
+		r := newRequest(c, first, -1)
+		if c.current.Store(r); ctx.Err() != nil {
+			r.cancel(errClientGone)
+		}
+		if !c.serveRequest(r, handle) {
 			return nil
 		}
 	}
@@ -80,7 +91,7 @@ func (c *http1Client) readHead() (head *Head, unread []byte, err error) {
 	if err := c.awaitRequest(); err != nil {
 		return nil, nil, err
 	}
-	if http1.HeadLen(c.in.unread, 0) == 0 {
+	if http1.HeadLen(c.in.unread[emptyLines(c.in.unread):], 0) == 0 {
 		_ = c.conn.SetReadDeadline(time.Now().Add(c.server.HeaderTimeout))
 		defer func() { _ = c.conn.SetReadDeadline(time.Time{}) }()
 	}
@@ -110,8 +121,8 @@ func (c *http1Client) readHead() (head *Head, unread []byte, err error) {
 
 // awaitRequest waits without a deadline for more than the empty line that some clients send behind a body.
 func (c *http1Client) awaitRequest() error {
-	for len(c.in.unread) == emptyLines(c.in.unread) {
-		c.in.take(len(c.in.unread))
+	for len(bytes.TrimSuffix(c.in.unread, []byte("\r"))) == emptyLines(c.in.unread) {
+		c.in.take(emptyLines(c.in.unread))
 		if c.idle.Store(true); c.server.stopped.Load() {
 			return io.EOF
 		}
@@ -169,6 +180,7 @@ func (c *http1Client) serveRequest(r *Request, handle func(*Request)) (goesOn bo
 	r.serve(handle)
 	c.stopReaders()
 	c.request = nil
+	c.current.Store(nil)
 	switch more := !c.body.Done() || len(c.in.unread) > 0; {
 	case !r.responded:
 		_ = c.conn.SetLinger(0)
@@ -238,6 +250,8 @@ func (c *http1Client) watchClient() {
 		c.next = next
 	case errors.Is(err, io.EOF):
 		c.request.halfClose()
+		late := time.AfterFunc(halfClosedTimeout, c.request.giveUpUnanswered)
+		context.AfterFunc(c.request.ctx, func() { late.Stop() })
 	case !errors.Is(err, os.ErrDeadlineExceeded):
 		c.request.cancel(errClientGone)
 	}
@@ -285,7 +299,7 @@ func (c *http1Client) connectionOption(response *Head) string {
 	request := c.request.Head
 	// After an error the client may leave out the rest of its body, and nobody could tell where the next
 	// request begins.
-	abandoned := response.Status >= 300 && !c.request.uploaded() && (!response.v1.Persistent || request.Get("expect") != "")
+	abandoned := response.Status >= 300 && !c.request.uploaded() && (!response.v1.Persistent || request.Get("expect") != "" || !c.request.hasTry())
 	if abandoned {
 		_ = c.conn.SetReadDeadline(time.Now().Add(lingerTime))
 	}

@@ -18,7 +18,7 @@ const (
 	requestWindow, clientWindow = 256 << 10, 16 << 20
 )
 
-func (s *Server) serveHTTP2(ctx context.Context, c ClientConn, unread []byte, handle func(*Request)) {
+func (s *Server) serveHTTP2(c ClientConn, unread []byte, handle func(*Request)) {
 	var handlers sync.WaitGroup
 	defer handlers.Wait()
 	var conn *h2.Conn
@@ -31,7 +31,7 @@ func (s *Server) serveHTTP2(ctx context.Context, c ClientConn, unread []byte, ha
 				if s.Leaving() {
 					conn.Shutdown()
 				}
-				s.serveStream(ctx, stream, handle)
+				s.serveStream(stream, handle)
 			})
 		},
 	})
@@ -39,7 +39,7 @@ func (s *Server) serveHTTP2(ctx context.Context, c ClientConn, unread []byte, ha
 	_ = conn.Run() // each request learns of the end by itself
 }
 
-func (s *Server) serveStream(ctx context.Context, stream *h2.Stream, handle func(*Request)) {
+func (s *Server) serveStream(stream *h2.Stream, handle func(*Request)) {
 	first, _ := stream.Read() // the head is there
 	head, length, err := requestHead(first.Head)
 	if stream.Truncated {
@@ -50,7 +50,7 @@ func (s *Server) serveStream(ctx context.Context, stream *h2.Stream, handle func
 		stream.Close(http2.ErrCodeNo)
 		return
 	}
-	r := newRequest(ctx, http2Client{stream}, Part{Head: head, Data: first.Data, Trailer: first.Trailer, End: first.End}, length)
+	r := newRequest(http2Client{stream}, Part{Head: head, Data: first.Data, Trailer: first.Trailer, End: first.End}, length)
 	stream.OnFail(func(error) { r.cancel(errClientGone) })
 	r.serve(handle)
 	stream.Close(resetCode(r))

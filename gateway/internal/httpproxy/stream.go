@@ -85,6 +85,10 @@ func (c *streamClient) send(build func([]byte) []byte) error {
 	return err
 }
 
+// recheckAfter is how long a request may take to follow its acceptance before the pod's connection is checked
+// again. A POST that waits for the acceptance takes a round trip.
+const recheckAfter = 10 * time.Millisecond
+
 // fairAtPod is Limits.Fair where there is no other cluster between us and the pod.
 const fairAtPod = 100 * time.Millisecond
 
@@ -92,22 +96,20 @@ const fairAtPod = 100 * time.Millisecond
 // error is why the response is missing or incomplete; the peer has been told, unless it has gone.
 //
 // The peer keeps the request's timeout, and resets the stream. Here it only tells whether the pod was late.
-func ServeStream(ctx context.Context, conn *tunnel.Conn, request tunnel.HTTPRequest, x *PodExchange) error {
+func ServeStream(conn *tunnel.Conn, request tunnel.HTTPRequest, x *PodExchange) error {
 	c := &streamClient{conn: conn, request: recordReader{in: input{from: conn}, http2: request.Version == 2}, choice: &x.Choice}
 	if request.Timeout > 0 { // the peer has to know whom to avoid, even if the pod never answers
 		_ = c.send(func(b []byte) []byte { return b }) // the read tells of a stream that has ended
 	}
+	accepted := time.Now()
 	first, err := c.read()
 	if err != nil {
 		x.Close(Result{})
 		conn.Stream().Abort()
 		return err
 	}
-	r := newRequest(ctx, c, first, c.request.length)
-	defer r.cancel(nil)
-	if first.End {
-		c.request.in.release()
-	}
+	r := newRequest(c, first, c.request.length)
+	c.request.in.release() // the request has its own copy
 	conn.Notify(func(err error) {
 		if errors.Is(err, io.EOF) {
 			r.halfClose()
@@ -115,15 +117,23 @@ func ServeStream(ctx context.Context, conn *tunnel.Conn, request tunnel.HTTPRequ
 			r.cancel(errClientGone)
 		}
 	})
-	err = forward(r, x, Limits{Deadline: request.Timeout, Fair: fairAtPod})
+	if time.Since(accepted) > recheckAfter && x.conn.h2 == nil && !x.conn.quiet() {
+		x.Close(Result{})
+		err = ErrUnprocessed
+	} else {
+		err = forward(r, x, Limits{Deadline: request.Timeout, Fair: fairAtPod})
+	}
 	conn.Notify(nil)
 	if err != nil && !r.responded {
 		_ = c.send(func(b []byte) []byte { // the peer may have gone
 			return appendRecord(b, recordFailure, false, func(b []byte) []byte { return appendFailure(b, err) })
 		})
 	}
-	if _ = conn.CloseWrite(); !r.uploaded() {
-		_ = conn.Close() // which resets the stream if more of the request comes
+	_ = conn.CloseWrite()
+	defer c.request.in.release()
+	// The rest of the request is dropped. A reset instead would take away what the peer's client has not read yet.
+	for r.uploads.Wait(); !first.End && c.request.in.fill() == nil; {
+		c.request.in.take(len(c.request.in.unread))
 	}
 	return err
 }

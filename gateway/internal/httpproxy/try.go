@@ -63,13 +63,17 @@ type Try struct {
 // try. The caller calls Close.
 func (r *Request) Send(ctx context.Context, x Exchange, limits Limits) *Try {
 	t := &Try{r: r, x: x, ctx: ctx, limits: limits, began: time.Now()}
-	t.unwatch = context.AfterFunc(ctx, x.Abort)
+	if ctx != r.ctx { // cancel sees to that one
+		t.unwatch = context.AfterFunc(ctx, x.Abort)
+	}
 	r.mu.Lock()
 	r.current = t
 	first, small := r.kept, r.small(MaxReplay)
 	r.mu.Unlock()
-	first.Head = r.Head
-	if small { // no transport makes that wait for long
+	if ctx.Err() != nil {
+		x.Abort()
+	}
+	if first.Head = r.Head; small { // no transport makes that wait for long
 		t.upload(first)
 		return t
 	}
@@ -213,7 +217,9 @@ func (t *Try) Hold(p Part) (held Part, whole bool, err error) {
 // Close ends the try, and returns what it says of the pod.
 func (t *Try) Close() Result {
 	result := t.Result()
-	t.unwatch()
+	if t.unwatch != nil {
+		t.unwatch()
+	}
 	t.r.mu.Lock()
 	if t.r.current = nil; t.timer != nil {
 		t.timer.Stop()

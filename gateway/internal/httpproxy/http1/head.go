@@ -31,7 +31,8 @@ type Head struct {
 	Version10 bool
 	// Persistent says that the sender will go on using the connection after this message.
 	Persistent bool
-	// Irregular marks a response with bare line feeds or folded lines. Its connection is not to be reused.
+	// Irregular marks a response with bare line feeds or folded lines, or one that announces a body that it must
+	// not have. Its connection is not to be reused.
 	Irregular bool
 	// Length is the body's length, Chunked or UntilClose.
 	Length int64

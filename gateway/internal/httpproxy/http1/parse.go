@@ -64,8 +64,8 @@ func ParseResponse(raw, method string) (*Head, error) {
 	}
 	h.Status = int(status)
 	if method == "HEAD" || status < 200 || status == 204 || status == 304 {
-		// A server that announces a body where none may be might also send it.
-		h.Persistent = h.Persistent && (status != 204 || declared.encodings == 0 && declared.length == 0)
+		// A server that announces a body where none may follow might send it all the same, and late.
+		h.Irregular = h.Irregular || declared.encodings > 0 || declared.length > 0
 		return h, nil
 	}
 	if h.Length, err = declared.bodyLength(h.Version10, UntilClose); err != nil {
