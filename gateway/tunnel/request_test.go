@@ -1,0 +1,59 @@
+package tunnel
+
+import (
+	"errors"
+	"testing"
+	"time"
+
+	"github.com/causeway-mesh/causeway/federation"
+)
+
+var requestOpen = Open{Port: federation.ServicePort{Service: federation.ServiceName{Namespace: "n", Name: "s"}, Port: 80},
+	HTTP: HTTPRequest{Version: 2, Repeatable: true, Timeout: 258 * time.Millisecond, Avoid: [4]uint32{7}}}
+
+func TestOpenOfARequestIsAsDocumented(t *testing.T) {
+	const want = "\x10" + "\x00\x00\x00\x00" + "\x00\x00\x00\x00\x00\x00\x00\x00" + "\x00\x50\x01n\x01s" +
+		"\x02\x01\x00\x00\x01\x02" + "\x00\x00\x00\x07\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00"
+	if got := string(requestOpen.Append(nil)); got != want {
+		t.Errorf("%q, want %q", got, want)
+	}
+	if got, err := DecodeOpen([]byte(want)); err != nil || got != requestOpen {
+		t.Errorf("%+v, %v", got, err)
+	}
+	if _, err := DecodeOpen([]byte(want[:len(want)-1])); !errors.Is(err, ErrBadFrame) {
+		t.Errorf("cut short: %v", err)
+	}
+}
+
+func TestOnlyAPeerThatAnnouncesItIsSentARequest(t *testing.T) {
+	for h, want := range map[Hello]error{{HTTP: true, Shares: true}: nil, {HTTP: true}: ErrHTTPUnsupported, {Shares: true}: ErrHTTPUnsupported} {
+		if err := h.supports(requestOpen); !errors.Is(err, want) {
+			t.Errorf("%+v: %v", h, err)
+		}
+	}
+}
+
+func TestABatchEndsWithAPauseOrWithBulk(t *testing.T) {
+	var now time.Duration
+	clock := func() time.Duration { return now }
+	for name, c := range map[string]struct {
+		pause   time.Duration
+		traffic int64
+		open    Open
+		joins   bool
+	}{
+		"the next request": {batchGap, batchBytes, requestOpen, true},
+		"after a pause":    {2 * batchGap, 0, requestOpen, false},
+		"behind bulk":      {0, 2 * batchBytes, requestOpen, false},
+		"a connection":     {0, 0, Open{}, false},
+	} {
+		var b batch
+		on := &Tunnel{cfg: Config{Dialer: true}}
+		b.begin(requestOpen, on, clock)
+		now += c.pause
+		on.traffic.Add(c.traffic)
+		if got := b.tunnel(c.open, clock) == on; got != c.joins {
+			t.Errorf("%s: joins is %t", name, got)
+		}
+	}
+}
