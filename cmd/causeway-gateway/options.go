@@ -79,7 +79,7 @@ func (o *options) bindLimits(f *pflag.FlagSet) {
 	c, r := &o.limits, &o.limits.Resilience
 	f.Int64Var(&c.Bandwidth.Cluster, "cluster-bandwidth", 0, "bytes per second that this gateway's connections to one cluster may take together, and those from it: bulk is slowed down for it, never the interactive; 0 is no bound")
 	f.StringToInt64Var(&o.classBandwidth, "class-bandwidth", nil, "bytes per second, as --cluster-bandwidth, for the services whose RoutingPolicy has a priority: Low=1000000,Normal=50000000")
-	f.DurationVar(&c.ResponseTimeout, "http-response-timeout", 0, "how long an HTTP or gRPC endpoint may take from the end of a request to the header of its answer; 0 is for ever")
+	f.DurationVar(&c.ResponseTimeout, "http-response-timeout", 0, "how long an HTTP or gRPC endpoint may take from the end of a request to the header of its answer, where no RoutingPolicy sets http.perTryTimeout; 0 is for ever")
 	f.IntVar(&r.RetryPercent, "retry-budget-percent", r.RetryPercent, "part of a service's first attempts at a cluster that may be tried there again")
 	f.IntVar(&r.RetryMin, "retry-budget-min", r.RetryMin, "retries a second beyond --retry-budget-percent")
 	f.IntVar(&r.MaxConnections, "max-target-connections", r.MaxConnections, "circuit breaker: connections to one service port in one cluster")
