@@ -56,9 +56,6 @@ func (d *dialled) closeAll(cause error) {
 	}
 }
 
-// tunnels appends all that were dialled here and stand.
-func (p *Path) tunnels(to []*Tunnel) []*Tunnel { return p.dialled.appendTo(to) }
-
 // dial makes a tunnel, which the caller runs and then removes from p.dialled.
 func (p *Path) dial(ctx context.Context, purpose Purpose, hooks Hooks) (*Tunnel, error) {
 	began := p.deps.Now()
@@ -133,7 +130,7 @@ const maxAsked = 8
 
 func (p *Path) askAll() {
 	asked := 0
-	for _, t := range p.tunnels(nil) {
+	for _, t := range p.dialled.appendTo(nil) {
 		if t.cfg.Purpose == ForData && asked < maxAsked {
 			t.Ping()
 			asked++

@@ -186,7 +186,7 @@ func (x *fabric) live(p Purpose) []*pipe {
 
 // idle lists the path's data tunnels that carry nothing.
 func (x *fabric) idle() []*Tunnel {
-	return slices.DeleteFunc(x.path.tunnels(nil), func(t *Tunnel) bool { return t.cfg.Purpose != ForData || !t.Idle() })
+	return slices.DeleteFunc(x.path.dialled.appendTo(nil), func(t *Tunnel) bool { return t.cfg.Purpose != ForData || !t.Idle() })
 }
 
 // stallAll stalls all that stands or is being dialled: the way is dead.

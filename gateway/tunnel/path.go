@@ -145,7 +145,7 @@ func (p *Path) maintain(ctx context.Context) {
 			retired = nil
 			p.pool.Retire()
 		case <-probe:
-			p.dialled.work.Go(func() { Sweep(ctx, p.tunnels(nil), p.cfg.Keepalive, p.prober.Timeout()) })
+			p.dialled.work.Go(func() { Sweep(ctx, p.dialled.appendTo(nil), p.cfg.Keepalive, p.prober.Timeout()) })
 		case <-shrink:
 			p.pool.Decay()
 		case <-p.wake:

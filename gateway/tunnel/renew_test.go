@@ -27,7 +27,7 @@ func TestOldTunnelsAreReplacedAndTheirStreamsLive(t *testing.T) {
 		if s.t.Err() != nil || len(x.changes) != 1 {
 			t.Fatalf("the stream: %v; the path has changed: %v", s.t.Err(), x.changes)
 		}
-		for _, u := range x.path.tunnels(nil) {
+		for _, u := range x.path.dialled.appendTo(nil) {
 			if worn(u) != (u == s.t) {
 				t.Errorf("a tunnel is %s old, and the stream's is %t", u.Age(), u == s.t)
 			}

@@ -40,7 +40,7 @@ func (s *Set) Renew(worn func(*Tunnel) bool) {
 
 // renew ends one beat, for the other one has to vouch for the path meanwhile, and some data tunnels.
 func (p *Path) renew(worn func(*Tunnel) bool) {
-	all := p.tunnels(nil)
+	all := p.dialled.appendTo(nil)
 	if i := slices.IndexFunc(all, func(t *Tunnel) bool { return t.cfg.Purpose == ForBeats && worn(t) }); i >= 0 {
 		all[i].retire(ErrOld)
 	}

@@ -202,10 +202,10 @@ func (s *Set) tunnels() []*Tunnel {
 	defer s.mu.Unlock()
 	ts := make([]*Tunnel, 0, 4*len(s.paths))
 	for _, e := range s.paths {
-		ts = e.path.tunnels(ts)
+		ts = e.path.dialled.appendTo(ts)
 	}
 	for e := range s.going {
-		ts = e.path.tunnels(ts)
+		ts = e.path.dialled.appendTo(ts)
 	}
 	return ts
 }

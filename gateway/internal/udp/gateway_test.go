@@ -210,21 +210,23 @@ func TestALookupIsSoonForgottenAtBothEnds(t *testing.T) {
 }
 
 func TestAnswersComeFromTheAddressThatWasAsked(t *testing.T) {
-	v6, err := net.ListenPacket("udp6", "[::1]:0")
-	if err != nil {
-		t.Skip("no IPv6 on loopback:", err)
+	ips := []string{"127.9.9.9"}
+	if v6, err := net.ListenPacket("udp6", "[::1]:0"); err == nil {
+		_ = v6.Close()
+		ips = append(ips, "::1")
+	} else {
+		t.Log("IPv4 only:", err)
 	}
-	_ = v6.Close()
 	for name, tc := range map[string]struct{ local, second string }{"two addresses": {"127.9.9.9", "::1"}, "unspecified": {"0.0.0.0", "::"}} {
 		t.Run(name, func(t *testing.T) {
 			at := netip.AddrPortFrom(netip.MustParseAddr(tc.local), freePort().Port())
 			c := newWorld(t).consumer(at, func(cfg *egress.Config) {
-				if second := netip.MustParseAddr(tc.second); !second.IsUnspecified() {
+				if second := netip.MustParseAddr(tc.second); !second.IsUnspecified() && len(ips) > 1 {
 					cfg.SecondLocal = second
 				}
 			}, nil)
 			c.serve(routing.Served{Endpoints: []string{echo(t)}})
-			for _, ip := range []string{"127.9.9.9", "::1"} {
+			for _, ip := range ips {
 				for _, text := range []string{"hello", ""} {
 					if got := dial(t, netip.AddrPortFrom(netip.MustParseAddr(ip), at.Port())).ask(text); got != text {
 						t.Errorf("%s answered %q to %q", ip, got, text)
