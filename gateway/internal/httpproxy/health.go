@@ -35,15 +35,15 @@ func (h *health) vouches(sibling *health, now time.Time) bool {
 // note takes in a result of one of the service's pods. At most two thirds of them are ejected.
 func (s *service) note(p *pod, r Result, now time.Time) {
 	h := &p.health
-	switch {
-	case r.Outcome == Served:
+	switch r.Outcome {
+	case Served:
 		if h.failures, h.servedAt = 0, now; r.Path == h.failedPath {
 			h.failedAt = time.Time{} // the path works here after all
 		}
 		if !h.ejected(now) {
 			h.ejections = 0
 		}
-	case r.Outcome == Failed:
+	case Failed:
 		if h.failures++; h.failures == 1 {
 			h.failingSince = now
 		}

@@ -83,9 +83,9 @@ func (c *Conn) awaitMemory() error {
 	var last int64
 	for stalled := time.Duration(0); stalled < memoryTimeout; stalled += memoryPause {
 		c.mu.Lock()
-		held, duplex, ended := c.in.held, c.sentData >= firstWindow, c.err != nil
+		held, duplex := c.in.held, c.sentData >= firstWindow
 		c.mu.Unlock()
-		if held < minHeld || ended || !c.cfg.Memory.full(duplex) {
+		if held < minHeld || !c.cfg.Memory.full(duplex) {
 			return nil
 		}
 		if held != last {
