@@ -79,7 +79,7 @@ func sampleDrill(t *testing.T) {
 // failover explains: a pod cannot tell those from a first attempt.
 func podRecovery(t *testing.T, results []load.Result) (recovery time.Duration, stalls int) {
 	t.Helper()
-	const inARow = 5
+	const inARow = 10
 	attempt := gateway.DefaultConfig().AttemptMin
 	elsewhere := func(r load.Result) bool { return !strings.HasPrefix(r.Served, lost+"/") }
 	fault := -1
