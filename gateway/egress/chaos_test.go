@@ -83,11 +83,11 @@ func TestNoClientGetsAnothersBytesWhileRequestsBreak(t *testing.T) {
 
 // echoes makes one request of a random kind, and says whether it has got a whole response.
 func echoes(t *testing.T, c *http.Client, address, path string) bool {
-	patience := time.Minute
+	timeout := time.Minute
 	if rand.N(10) == 0 {
-		patience = rand.N(3 * time.Millisecond)
+		timeout = rand.N(3 * time.Millisecond)
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), timeout)
 	defer cancel()
 	body := strings.Repeat(path, []int{0, 10, 3000, 30_000}[rand.N(4)])
 	req, _ := http.NewRequestWithContext(ctx, []string{http.MethodPut, http.MethodPost}[rand.N(2)], "http://"+address+path, io.NopCloser(strings.NewReader(body)))
@@ -101,7 +101,7 @@ func echoes(t *testing.T, c *http.Client, address, path string) bool {
 		res.Body.Close()
 	}
 	switch {
-	case patience == time.Minute && ctx.Err() != nil:
+	case timeout == time.Minute && ctx.Err() != nil:
 		t.Errorf("%s hangs", path)
 	case err != nil || res.StatusCode != http.StatusOK:
 	case string(got) != path+body:

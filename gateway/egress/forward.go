@@ -24,8 +24,6 @@ const maxResends = 3
 // which no pod has got the request, up to maxTimes.
 const backoff, maxTimes = 25 * time.Millisecond, 32
 
-var defaultRetries = federation.DefaultHTTPRetries()
-
 // lostError is the end of a request that an endpoint may have seen.
 type lostError struct {
 	cluster federation.ClusterName
@@ -59,7 +57,7 @@ type forward struct {
 	way search
 	rec telemetry.Access
 
-	retries    *federation.HTTPRetries
+	retries    federation.HTTPRetries
 	repeatable bool
 	giveUp     time.Time // when the search for a cluster that accepts the next try ends
 	stale      bool      // it has met a connection that was closing
@@ -83,7 +81,7 @@ func (s *session) handle(req *httpproxy.Request) {
 	}
 	ctx, cancel := withDeadline(req, route.HTTP.Timeout)
 	defer cancel()
-	w := &forward{s: s, req: req, ctx: ctx, retries: cmp.Or(route.HTTP.Retries, &defaultRetries)}
+	w := &forward{s: s, req: req, ctx: ctx, retries: route.HTTP.EffectiveRetries()}
 	w.repeatable = w.retries.Attempts > 0 && req.Repeatable()
 	w.way = search{table: table, route: route, rec: &w.rec, client: s.client}
 	answer, err := w.run()
@@ -137,7 +135,8 @@ func (w *forward) fail(err error) {
 
 // relay sends an answer to the client. One that lasts is retired like a connection.
 func (w *forward) relay(answer *leg) {
-	if answer.Result().Outcome != httpproxy.Unknown {
+	known := answer.Result().Outcome != httpproxy.Unknown // gRPC tells only at the end
+	if known {
 		w.settle(answer)
 	}
 	if !answer.first.End && answer.link == nil {
@@ -146,7 +145,9 @@ func (w *forward) relay(answer *leg) {
 	if err := answer.Relay(answer.first); err != nil {
 		w.s.e.deps.Log.Debug("response broken off", "service", w.s.service, "error", err)
 	}
-	w.settle(answer)
+	if !known {
+		w.settle(answer)
+	}
 	answer.close()
 }
 

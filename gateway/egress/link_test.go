@@ -113,11 +113,7 @@ func TestARenewalInVainIsNoRetry(t *testing.T) {
 // patience ends while that is on its way.
 func hangsUpLater(t *testing.T, name string) string {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = l.Close() })
+	l := listen(t)
 	go func() {
 		for {
 			c, err := l.Accept()
@@ -175,11 +171,7 @@ func (r *rig) serve(s routing.Served) {
 // behindProxyProtocol is an endpoint that reads a PROXY header for IPv4, and passes the rest on to next.
 func behindProxyProtocol(t *testing.T, next string) string {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = l.Close() })
+	l := listen(t)
 	go func() {
 		for c, err := l.Accept(); err == nil; c, err = l.Accept() {
 			_, _ = io.CopyN(io.Discard, c, 28)

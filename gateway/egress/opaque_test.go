@@ -22,11 +22,7 @@ func withTimeout(t *testing.T, d time.Duration) context.Context {
 // mirror is an endpoint that greets, and then sends back what it gets.
 func mirror(t *testing.T, greeting string) string {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = l.Close() })
+	l := listen(t)
 	go func() {
 		for {
 			c, err := l.Accept()

@@ -225,6 +225,17 @@ const impatient = "impatient"
 // noRetries is the rule of one that may try nothing again.
 const noRetries = "no retries"
 
+// listen opens a port for an endpoint until the test ends.
+func listen(t *testing.T) net.Listener {
+	t.Helper()
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = l.Close() })
+	return l
+}
+
 // freePort is for an egress to listen on. It has a loopback address of its own: on 127.0.0.1 an endpoint, or
 // another process, may take the port first.
 func freePort(t fatal) netip.AddrPort {

@@ -26,11 +26,7 @@ func h2frame(kind byte, stream uint32, payload ...uint32) []byte {
 // is replaced by next then.
 func turningAway(t *testing.T, body string, frames []byte, next string) string {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = l.Close() })
+	l := listen(t)
 	go func() {
 		c, err := l.Accept()
 		if err != nil {

@@ -82,5 +82,4 @@ func (w *forward) settle(answer *leg) {
 			f.request.Answered(resilience.Services)
 		}
 	}
-	w.failures = nil
 }

@@ -110,11 +110,7 @@ func (g *Ingress) connect(ctx context.Context, c call, served routing.Served) (*
 		}
 		return nil, tunnel.Full
 	case err != nil:
-		if c.pod == "" && blames(ctx, c, time.Since(began)) { // a named pod need not be ready, and says nothing of the others
-			g.deps.Recorder.Ports().Outcome(c.port, true)
-		}
-		g.deps.Log.Debug("no endpoint", "service", c.port.String(), "error", err)
-		return nil, tunnel.NoEndpoint
+		return nil, g.noEndpoint(ctx, c, time.Since(began), err)
 	}
 	if served.ProxyProtocol {
 		if _, err := endpoint.Write(proxyproto.Header(c.client, endpoint.RemoteAddr())); err != nil {
@@ -123,6 +119,15 @@ func (g *Ingress) connect(ctx context.Context, c call, served routing.Served) (*
 		}
 	}
 	return endpoint, allowed
+}
+
+// noEndpoint accounts for a dial without success, and returns the reason to refuse its call.
+func (g *Ingress) noEndpoint(ctx context.Context, c call, waited time.Duration, err error) tunnel.Reason {
+	if c.pod == "" && blames(ctx, c, waited) { // a named pod need not be ready, and says nothing of the others
+		g.deps.Recorder.Ports().Outcome(c.port, true)
+	}
+	g.deps.Log.Debug("no endpoint", "service", c.port.String(), "error", err)
+	return tunnel.NoEndpoint
 }
 
 // blames says whether a dial without success is the endpoints' fault. An opener that

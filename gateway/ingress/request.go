@@ -33,10 +33,7 @@ func (g *Ingress) serveRequest(ctx context.Context, in *tunnel.Incoming, c call,
 		x.Close(httpproxy.Result{})
 		return
 	}
-	rec := g.record(c, time.Since(began))
-	if h, ok := in.Tunnel().Peer(); ok {
-		rec.Gateway = h.Instance
-	}
+	rec := g.recordStream(in, c, time.Since(began))
 	err = httpproxy.ServeStream(conn, in.Request.HTTP, x)
 	// A failed request is not counted against the service's health, which all clusters route by: it may be one
 	// client's bad path. The peers judge that.
@@ -61,9 +58,5 @@ func (g *Ingress) pickPod(ctx context.Context, request tunnel.HTTPRequest, c cal
 	case errors.Is(err, httpproxy.ErrNoCapacity), admission.Scarce(err):
 		return nil, tunnel.Full
 	}
-	if blames(ctx, c, time.Since(began)) {
-		g.deps.Recorder.Ports().Outcome(c.port, true)
-	}
-	g.deps.Log.Debug("no endpoint", "service", c.port.String(), "error", err)
-	return nil, tunnel.NoEndpoint
+	return nil, g.noEndpoint(ctx, c, time.Since(began), err)
 }

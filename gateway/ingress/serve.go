@@ -52,10 +52,7 @@ func (g *Ingress) admitStream(ctx context.Context, in *tunnel.Incoming, id ident
 		end()
 		return nil
 	}
-	rec := g.record(c, time.Since(began))
-	if h, ok := in.Tunnel().Peer(); ok {
-		rec.Gateway = h.Instance
-	}
+	rec := g.recordStream(in, c, time.Since(began))
 	done := g.account(rec)
 	// Thousands of idle calls wait here: what is on the stack meanwhile decides whether that can
 	// shrink to 4 KiB.
@@ -68,6 +65,15 @@ func (g *Ingress) record(c call, connect time.Duration) *telemetry.Access {
 	g.deps.Recorder.Ports().Take(c.port)
 	g.reaching.Give(c.port) // only now: it is never counted less than once
 	return &telemetry.Access{Side: telemetry.Ingress, Service: c.port, Pod: c.pod, Cluster: c.id.Cluster, Client: c.client, Attempts: 1, Connect: connect, Outcome: "ok"}
+}
+
+// recordStream is record for a call that has come on a tunnel, whose gateway it names.
+func (g *Ingress) recordStream(in *tunnel.Incoming, c call, connect time.Duration) *telemetry.Access {
+	rec := g.record(c, connect)
+	if h, ok := in.Tunnel().Peer(); ok {
+		rec.Gateway = h.Instance
+	}
+	return rec
 }
 
 // account returns what ends it, once the call has been carried.

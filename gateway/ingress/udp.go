@@ -39,10 +39,7 @@ func (g *Ingress) admitFlow(ctx context.Context, in *tunnel.Incoming, c call, se
 		_ = in.Nack(reason)
 		return nil
 	}
-	rec := g.record(c, 0)
-	if h, ok := in.Tunnel().Peer(); ok {
-		rec.Gateway = h.Instance
-	}
+	rec := g.recordStream(in, c, 0)
 	done := g.account(rec)
 	return func() {
 		res, err := g.carryFlow(in, c, flow, pod)

@@ -1,13 +1,11 @@
 package httpproxy
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"net/http"
 	"slices"
-	"strconv"
 	"sync"
 	"time"
 )
@@ -27,12 +25,12 @@ type client interface {
 type Request struct {
 	Head *Head
 
-	client  client
-	ctx     context.Context
-	end     context.CancelCauseFunc
-	uploads sync.WaitGroup // the goroutines that may be in client.read
-	reading sync.Mutex     // held around client.read; comes before mu
-	left    int64          // of the body that an HTTP/2 request has declared; negative if it has not
+	client   client
+	ctx      context.Context
+	end      context.CancelCauseFunc
+	uploads  sync.WaitGroup // the goroutines that may be in client.read
+	reading  sync.Mutex     // held around client.read; comes before mu
+	declared int64          // the length of an HTTP/2 body; negative if the request does not say
 
 	// The handler's.
 	responded bool  // the client has the whole response
@@ -40,17 +38,18 @@ type Request struct {
 	failure   error // what has broken the response off
 
 	mu         sync.Mutex
-	current    *Try // nil between tries
-	kept       Part // the body so far, without a Head
-	dropped    bool // kept no longer has its beginning
-	waiting    bool // for the client to send more
+	current    *Try  // nil between tries
+	kept       Part  // the body so far, without a Head
+	received   int64 // bytes of it
+	dropped    bool  // kept no longer has its beginning
+	waiting    bool  // for the client to send more
 	halfClosed bool
 }
 
 // newRequest takes the first part of a request. length is as requestHead returns it.
 // Its server calls cancel when the client has gone.
 func newRequest(c client, first Part, length int64) *Request {
-	r := &Request{Head: first.Head, client: c, left: length}
+	r := &Request{Head: first.Head, client: c, declared: length}
 	r.ctx, r.end = context.WithCancelCause(context.Background())
 	if err := r.keep(first); err != nil {
 		r.cancel(err)
@@ -76,13 +75,11 @@ func (r *Request) cancel(cause error) {
 // is known to fit into MaxReplay, and its client does not wait for 100 Continue.
 func (r *Request) Repeatable() bool {
 	r.mu.Lock()
-	length, ended := int64(len(r.kept.Data)), r.kept.End
-	r.mu.Unlock()
-	switch {
-	case ended:
-	case r.Head.HTTP2():
-		length, _ = strconv.ParseInt(cmp.Or(r.Head.Get("content-length"), "-1"), 10, 64) // requestHead has checked it
-	default:
+	defer r.mu.Unlock()
+	length, ended := r.declared, r.kept.End
+	if ended {
+		length = r.received
+	} else if !r.Head.HTTP2() {
 		length = r.Head.v1.Length
 	}
 	return r.Head.idempotent() && length >= 0 && length <= MaxReplay && (ended || r.Head.Get("expect") == "")
@@ -109,10 +106,9 @@ func (r *Request) Replayable() bool {
 
 // keep notes a part that has been read.
 func (r *Request) keep(p Part) error {
-	if r.left >= 0 {
-		if r.left -= int64(len(p.Data)); r.left < 0 || p.End && r.left > 0 {
-			return badRequest("the body's length is not the one in content-length")
-		}
+	r.received += int64(len(p.Data))
+	if r.declared >= 0 && (r.received > r.declared || p.End && r.received < r.declared) {
+		return badRequest("the body's length is not the one in content-length")
 	}
 	if !r.dropped {
 		r.kept.Data = append(r.kept.Data, p.Data...)
