@@ -244,8 +244,12 @@ bench: build assets ## the demo's figures
 # FAULT= is one of crash, blackhole, region_loss, oneway; the figures are of all that out/bench has.
 .PHONY: bench-failover
 bench-failover: build proxies ## failover time that clients see, compared with haproxy; RUNS= (30), FAULT= selects
-	@go test -tags bench -count=1 -v -timeout 60m ./e2e/failoverbench -run '^TestBenchFailover$$/$(FAULT)' -args -out "$(CURDIR)/out/bench" -runs $(or $(RUNS),30) | $(GOSSIP_LINES)
+	@go test -tags bench -count=1 -v -timeout 60m ./e2e/failoverbench -run '^TestBench(Failover|Outbound|FalseMoves)$$/$(FAULT)' -args -out "$(CURDIR)/out/bench" -runs $(or $(RUNS),30) | $(GOSSIP_LINES)
 	@go test -tags bench -count=1 -v ./e2e/failoverbench -run '^TestFailoverFigures$$' -args -out "$(CURDIR)/out/bench" | $(GOSSIP_LINES)
+
+.PHONY: hiccups
+hiccups: build ## pause and flap a link under open sessions and POSTs
+	@go test -tags bench -count=1 -v -timeout 15m ./e2e/failoverbench -run '^TestHiccups'
 
 # Ours, haproxy's and nginx's, each an egress and an ingress, take turns; processor time and memory are compared. ROUNDS= (7), BURST= (1000),
 # RUN= selects (NewConnections, Bulk, Keepalive, Handshakes, Idle, FirstByte, Burst, IdleLink, Flood, Payload, Loss, LongLink, UDP, HTTP;

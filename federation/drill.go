@@ -244,6 +244,8 @@ type DrillReading struct {
 	FirstSuccess time.Duration `json:"firstSuccess"`
 	// Steady: from here on every new connection of a second was accepted at the first try.
 	Steady time.Duration `json:"steady"`
+	// Stall is by how much the slowest connection took longer than they usually did once steady.
+	Stall time.Duration `json:"stall,omitempty"`
 	// Connections were begun during the fault; Failed were not accepted, Slow took longer
 	// than the limit.
 	Connections uint32 `json:"connections"`

@@ -61,6 +61,6 @@ func (o Order) Drops(gateway string) bool {
 
 // WithoutTimes is the reading with its counts alone, as it is told of a fault that was not in force.
 func (r DrillReading) WithoutTimes() DrillReading {
-	r.Detected, r.Decided, r.Active, r.FirstSuccess, r.Steady, r.Latency, r.Failback = 0, 0, 0, 0, 0, 0, 0
+	r.Detected, r.Decided, r.Active, r.FirstSuccess, r.Steady, r.Latency, r.Failback, r.Stall = 0, 0, 0, 0, 0, 0, 0, 0
 	return r
 }

@@ -120,7 +120,12 @@ type Rules struct {
 	Priority Priority
 	// HTTP holds the timeouts and retries of requests, on ports that carry HTTP.
 	HTTP HTTPPolicy
+	// SilenceTimeout is how long open connections outlive a silent path; 0 is DefaultSilenceTimeout.
+	SilenceTimeout time.Duration
 }
+
+// DefaultSilenceTimeout outlasts TCP's retransmissions after a pause of 5 s.
+const DefaultSilenceTimeout = 10 * time.Second
 
 // RegionWeight is a region's share of new connections, beside the others' weights.
 type RegionWeight struct {

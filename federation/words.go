@@ -28,6 +28,7 @@ func (r Rules) Words() []string {
 	}
 	say(r.OnPartition != PartitionDemote, "on a partition %s", r.OnPartition)
 	say(r.MaxRecordAge > 0, "records up to %s old", r.MaxRecordAge)
+	say(r.SilenceTimeout > 0, "open connections wait %s for a silent link", r.SilenceTimeout)
 	say(r.MaxAddedLatency > 0, "round trips up to %s, beyond: %s", r.MaxAddedLatency, r.BeyondLatency)
 	say(r.Spill.Threshold > 0, "spills below %s ready", Percent(r.Spill.Threshold))
 	say(r.Spill.Floor > 0, "nothing new below %s ready", Percent(r.Spill.Floor))

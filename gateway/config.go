@@ -57,6 +57,9 @@ type Config struct {
 	// ResponseTimeout is how long an HTTP endpoint may take from the end of a request to the header of
 	// its answer. Default 0: for ever.
 	ResponseTimeout time.Duration
+	// SilenceTimeout is how long open connections and requests outlive a path that is down, where the
+	// policy does not say. Default federation.DefaultSilenceTimeout; 0 resets them at once.
+	SilenceTimeout time.Duration
 	// MaxPeerStreams bounds the connections that one peer cluster has at our endpoints, and
 	// MaxServiceStreams those of all peers at one service port. Default 16384 each; at most
 	// 16384 and 65536.
@@ -92,7 +95,7 @@ type Config struct {
 // DefaultConfig has every default; the names and addresses are the caller's.
 func DefaultConfig() Config {
 	in := ingress.DefaultConfig()
-	return Config{Drain: 30 * time.Second, ConnectionDrain: 5 * time.Minute, AttemptMin: 150 * time.Millisecond, FeederSilence: 10 * time.Second,
+	return Config{Drain: 30 * time.Second, ConnectionDrain: 5 * time.Minute, AttemptMin: 150 * time.Millisecond, FeederSilence: 10 * time.Second, SilenceTimeout: federation.DefaultSilenceTimeout,
 		Resilience: resilience.DefaultConfig(), MaxPeerStreams: in.MaxStreamsPerPeer, MaxServiceStreams: in.MaxStreamsPerService, MaxSourceGossip: in.MaxGossipPerSource}
 }
 

@@ -115,7 +115,7 @@ func (w *wire) pump(conn, dst, src net.Conn, up bool) {
 // creditLen is the CREDIT frame that follows OPEN, and OPENED, in the same record.
 const creditLen = tunnel.HeaderLen + 4
 
-var openLen = creditLen + len(tunnel.AppendFrame(nil, tunnel.TypeOpen, 1, tunnel.Open{Port: port, Client: netip.MustParseAddrPort("127.0.0.1:1")}.Append(nil)))
+var openLen = creditLen + len(tunnel.AppendFrame(nil, tunnel.TypeOpen, 1, tunnel.Open{Port: port, Client: netip.MustParseAddrPort("127.0.0.1:1"), SilenceTimeout: federation.DefaultSilenceTimeout}.Append(nil)))
 
 // opened keeps a connection's counts; nil is its end.
 func (w *wire) opened(conn net.Conn, s *secrets) {

@@ -83,8 +83,8 @@ func startWith(t *testing.T, ca *identitytest.CA, cluster federation.ClusterName
 	return startNode(t, ca, cluster, change, nil)
 }
 
-// hasty is for a consumer whose peers fall silent: each attempt has to time out.
-func hasty(c *gateway.Config) { c.AttemptMin = time.Second }
+// hasty is for a consumer whose peers fall silent: each attempt has to time out, and so has each connection that the silence has met.
+func hasty(c *gateway.Config) { c.AttemptMin, c.SilenceTimeout = time.Second, 100*time.Millisecond }
 
 // startKeeping starts a gateway that keeps its table, and begins with the one that was kept.
 func startKeeping(t *testing.T, ca *identitytest.CA, cluster federation.ClusterName, last *lasttable.Keeper) *node {

@@ -550,6 +550,17 @@ spec:
                       rule: has(self.allowedRegions) || has(self.deniedRegions) ||
                         has(self.allowedJurisdictions) || has(self.deniedJurisdictions)
                         || has(self.maxPolicyAge)
+                  silenceTimeout:
+                    description: |-
+                      silenceTimeout is how long open connections and requests outlive a link that has gone silent,
+                      100ms to 10m. They go on if it comes back in time, and are reset otherwise. New connections
+                      go elsewhere at once. Default: 10s.
+                    pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m))+$
+                    type: string
+                    x-kubernetes-validations:
+                    - message: silenceTimeout must lie between 100ms and 10m
+                      rule: duration(self) >= duration('100ms') && duration(self)
+                        <= duration('10m')
                   spill:
                     description: |-
                       spill sets when and how fast traffic leaves a cluster that is losing endpoints, and

@@ -154,7 +154,7 @@ func reading(r federation.DrillReading) api.DrillReading {
 	return api.DrillReading{
 		Client: string(r.Client), Service: r.Service.String(), From: string(r.From), To: string(r.To),
 		DetectedUS: r.Detected.Microseconds(), DecidedUS: r.Decided.Microseconds(), ActiveUS: r.Active.Microseconds(),
-		FirstSuccessUS: r.FirstSuccess.Microseconds(), SteadyUS: r.Steady.Microseconds(),
+		FirstSuccessUS: r.FirstSuccess.Microseconds(), SteadyUS: r.Steady.Microseconds(), StallUS: r.Stall.Microseconds(),
 		Connections: int64(r.Connections), Failed: int64(r.Failed), Slow: int64(r.Slow), LatencyUS: r.Latency.Microseconds(),
 		FailbackUS: r.Failback.Microseconds(), FailbackFailed: int64(r.FailbackFailed), Before: counts(r.Before), During: counts(r.During),
 	}

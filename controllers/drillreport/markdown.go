@@ -84,13 +84,13 @@ func Markdown(d *api.FailoverDrill, plot string) string {
 	line("| recovery | %s |\n", cmp.Or(s.Recovery, "–"))
 	if len(s.Readings) > 0 {
 		line("Times are measured from the start of the fault, on each client gateway's own clock.\n")
-		line("| clients in | service | served by | detected | decided | active | first success | steady | connections | failed | slow | then p99 | failback | failed |")
-		line("|---|---|---|---|---|---|---|---|---|---|---|---|---|---|")
+		line("| clients in | service | served by | detected | decided | active | first success | steady | connections | failed | slow | then p99 | failback | failed | stall |")
+		line("|---|---|---|---|---|---|---|---|---|---|---|---|---|---|---|")
 	}
 	for _, r := range s.Readings {
-		line("| %s | %s | %s → %s | %s | %s | %s | %s | **%s** | %d | %d | %d | %s | %s | %d |", r.Client, r.Service, cmp.Or(r.From, "–"), cmp.Or(r.To, "–"),
+		line("| %s | %s | %s → %s | %s | %s | %s | %s | **%s** | %d | %d | %d | %s | %s | %d | **%s** |", r.Client, r.Service, cmp.Or(r.From, "–"), cmp.Or(r.To, "–"),
 			micros(r.DetectedUS), micros(r.DecidedUS), micros(r.ActiveUS), micros(r.FirstSuccessUS), micros(r.SteadyUS), r.Connections, r.Failed, r.Slow,
-			micros(r.LatencyUS), micros(r.FailbackUS), r.FailbackFailed)
+			micros(r.LatencyUS), micros(r.FailbackUS), r.FailbackFailed, micros(r.StallUS))
 	}
 	for _, l := range s.Loads {
 		switch {

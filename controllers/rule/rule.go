@@ -35,6 +35,7 @@ func Of(spec api.RoutingRules) (federation.Rules, error) {
 		Mode:            federation.Mode(spec.Mode),
 		Priority:        federation.Priority(spec.Priority),
 		HTTP:            httpPolicy(spec.HTTP),
+		SilenceTimeout:  duration(spec.SilenceTimeout),
 	}
 	for _, w := range spec.RegionWeights {
 		r.Weights = append(r.Weights, federation.RegionWeight{Region: federation.Region(w.Region), Weight: uint32(max(0, w.Weight))}) //nolint:gosec // the schema bounds it

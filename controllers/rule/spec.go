@@ -15,7 +15,7 @@ import (
 func Spec(r federation.Rules) api.RoutingRules {
 	spec := api.RoutingRules{
 		Regions: texts[api.RegionName](r.Regions), OnPartition: api.PartitionPolicy(r.OnPartition),
-		MaxRecordAge: optional(r.MaxRecordAge), MaxAddedLatency: optional(r.MaxAddedLatency),
+		MaxRecordAge: optional(r.MaxRecordAge), MaxAddedLatency: optional(r.MaxAddedLatency), SilenceTimeout: optional(r.SilenceTimeout),
 		BeyondLatency: api.BeyondLatency(r.BeyondLatency), Mode: api.RoutingMode(r.Mode), Priority: api.PriorityClass(r.Priority),
 	}
 	for _, w := range r.Weights {

@@ -36,6 +36,7 @@ func (d *demo) figures(requests []load.Result, established *load.Session, fault,
 	failover, ok := load.Recovery(during, fault, inARow, limit)
 	d.promise(ok, "traffic did not fail over: during the outage there were never %d successful requests in a row, each faster than %s", inARow, limit)
 	d.promise(!ok || failover <= 2*time.Second, "failover took %s, more than 2 s", failover)
+	stall := load.Stall(requests, fault, healed, load.Quantile(steady, 0.5))
 
 	requests, interrupted := apart(requests, fault)
 	failed := load.Failed(requests)
@@ -49,6 +50,7 @@ func (d *demo) figures(requests []load.Result, established *load.Session, fault,
 	recovery, recovered := established.Recovery(fault)
 	d.promise(recovered, "the client with the long-lived connection was not served again after the outage began")
 	return []figure{
+		{"stall_ms", ms(stall), "ms"},
 		{"failover_ms", ms(failover), "ms"},
 		{"in_time_limit_ms", ms(limit), "ms"},
 		{"established_recovery_ms", ms(recovery), "ms"},

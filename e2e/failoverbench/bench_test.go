@@ -8,6 +8,7 @@ import (
 	"flag"
 	"fmt"
 	"io"
+	"net/http"
 	"os"
 	"path/filepath"
 	"sync"
@@ -41,6 +42,7 @@ type system struct {
 	name  string
 	load  *load.Recorder
 	limit map[string]time.Duration // what a good request may take, by the region that serves
+	usual map[string]time.Duration // and the median
 	first func(served string) bool // says whether the first region has answered
 
 	mu  sync.Mutex
@@ -66,9 +68,9 @@ func (c *client) request(ctx context.Context) (string, error) {
 	return served, err
 }
 
-func (r *rig) newSystem(name string, c *client) *system {
-	s := &system{name: name, limit: map[string]time.Duration{}, first: func(served string) bool { return r.servedIn(first, served) }}
-	s.load = &load.Recorder{Every: *every, Timeout: patience, Do: c.request, OnResult: s.saw}
+func (r *rig) newSystem(name string, every time.Duration, do load.Do) *system {
+	s := &system{name: name, limit: map[string]time.Duration{}, usual: map[string]time.Duration{}, first: func(served string) bool { return r.servedIn(first, served) }}
+	s.load = &load.Recorder{Every: every, Timeout: patience, Do: do, OnResult: s.saw}
 	return s
 }
 
@@ -79,6 +81,9 @@ func (s *system) saw(r load.Result) {
 		s.row = 0
 	}
 }
+
+// keeps says whether its connections are kept. A request that needs a new one takes several times as long.
+func (s *system) keeps() bool { return s.name == KeptGET || s.name == KeptPOST }
 
 func (s *system) home() bool {
 	s.mu.Lock()
@@ -92,16 +97,20 @@ type bench struct {
 	systems []*system
 }
 
-func newBench(t *testing.T) *bench {
+// ours are new connections through Causeway.
+func (r *rig) ours(name string) *system {
+	return r.newSystem(name, *every, (&client{site: r.site(consumer), port: egressPort, count: replicas}).request)
+}
+
+// kept are requests of one method on kept connections through Causeway.
+func (r *rig) kept(name, method string) *system {
+	return r.newSystem(name, 4**every, r.keptClient(method))
+}
+
+// newBench starts the clients of systems, and waits until the first region serves them.
+func newBench(t *testing.T, r *rig, systems ...*system) *bench {
 	t.Helper()
-	r := newRig(t)
-	r.startProxies(t)
-	site := r.site(consumer)
-	b := &bench{rig: r, systems: []*system{
-		r.newSystem(Ours, &client{site: site, port: egressPort, count: replicas}),
-		r.newSystem(Tuned, &client{site: site, port: tunedPort, count: 1}),
-		r.newSystem(Default, &client{site: site, port: defaultPort, count: 1}),
-	}}
+	b := &bench{rig: r, systems: systems}
 	ctx, cancel := context.WithCancel(context.Background())
 	var wg sync.WaitGroup
 	for _, s := range b.systems {
@@ -109,7 +118,6 @@ func newBench(t *testing.T) *bench {
 	}
 	t.Cleanup(func() { cancel(); wg.Wait() })
 	b.awaitHome(t)
-	b.calibrate(t)
 	return b
 }
 
@@ -129,7 +137,7 @@ func (b *bench) awaitHome(t *testing.T) {
 }
 
 // calibrate learns what a good request takes at each region: twice the 99th percentile.
-func (b *bench) calibrate(t *testing.T) {
+func (b *bench) calibrate(t *testing.T, lasts time.Duration) {
 	t.Helper()
 	for tries := 1; !b.measure(first, time.Now(), time.Now().Add(2*time.Second)); tries++ {
 		if tries == 20 {
@@ -138,9 +146,9 @@ func (b *bench) calibrate(t *testing.T) {
 	}
 	b.isolate(t, true)
 	began := time.Now()
-	<-time.After(duringLong)
+	<-time.After(lasts)
 	b.isolate(t, false)
-	b.measure(second, began.Add(duringLong-2*time.Second), began.Add(duringLong-time.Second))
+	b.measure(second, began.Add(lasts-2*time.Second), began.Add(lasts-time.Second))
 	for _, s := range b.systems {
 		if s.limit[first] == 0 || s.limit[second] == 0 {
 			t.Fatalf("%s was not served by both regions: %v", s.name, s.limit)
@@ -161,8 +169,8 @@ func (b *bench) measure(region string, from, to time.Time) (steady bool) {
 				served = append(served, r)
 			}
 		}
-		s.limit[region] = 2 * load.Quantile(served, 0.99)
-		steady = steady && s.limit[region] <= 3*load.Quantile(served, 0.5)
+		s.limit[region], s.usual[region] = 2*load.Quantile(served, 0.99), load.Quantile(served, 0.5)
+		steady = steady && (s.limit[region] <= 3*s.usual[region] || s.keeps())
 	}
 	return steady
 }
@@ -247,7 +255,7 @@ func (b *bench) awaitListening(t *testing.T) {
 // for.
 func (s *system) between(t *testing.T, from, to time.Time) []load.Result {
 	t.Helper()
-	due := int(to.Sub(from) / *every)
+	due := int(to.Sub(from) / s.load.Every)
 	for deadline := time.Now().Add(2 * patience); ; {
 		all := load.Between(s.load.Results(), from, to)
 		if len(all) >= due {
@@ -266,7 +274,7 @@ func (s *system) between(t *testing.T, from, to time.Time) []load.Result {
 func (b *bench) run(t *testing.T, name string, n int) (samples []Sample) {
 	t.Helper()
 	s, lasts := strikes[name], during
-	long := n%*longer == 0
+	long := n%*longer == 0 && !b.outbound
 	if long {
 		lasts = duringLong
 	}
@@ -285,12 +293,13 @@ func (b *bench) run(t *testing.T, name string, n int) (samples []Sample) {
 			continue
 		}
 		all := x.between(t, began, over)
-		if !Well(load.Between(all, began, fault), fault, x.limit[first]) {
+		if !x.keeps() && !Well(load.Between(all, began, fault), fault, x.limit[first]) {
 			t.Logf("%s %d does not count: clients of %s were not well before the fault", name, n, x.name)
 			return nil
 		}
 		sample := Judge(load.Between(all, began, healed), fault, healed, x.limit[s.serves])
 		sample.Failed += load.Failed(load.Between(all, healed, over)) // the way back counts
+		sample.Stall = load.Stall(all, fault, healed, x.usual[s.serves])
 		sample.Fault, sample.System, sample.Run = name, x.name, n
 		samples = append(samples, sample)
 	}
@@ -300,12 +309,30 @@ func (b *bench) run(t *testing.T, name string, n int) (samples []Sample) {
 // TestBenchFailover injects each fault so many times. The samples of each are kept in a file,
 // after every run, and those of earlier runs stay: thirty runs may be made in several turns.
 func TestBenchFailover(t *testing.T) {
-	b := newBench(t)
+	r := newRig(t, false)
+	r.startProxies(t)
+	proxy := func(name string, port int) *system {
+		return r.newSystem(name, *every, (&client{site: r.site(consumer), port: port, count: 1}).request)
+	}
+	b := newBench(t, r, r.ours(Ours), proxy(Tuned, tunedPort), proxy(Default, defaultPort), r.kept(KeptGET, http.MethodGet), r.kept(KeptPOST, http.MethodPost))
+	b.calibrate(t, duringLong)
+	b.inject(t, Faults...)
+}
+
+// TestBenchOutbound does the same with a first region that only dials out.
+func TestBenchOutbound(t *testing.T) {
+	r := newRig(t, true)
+	b := newBench(t, r, r.ours(Outbound))
+	b.calibrate(t, 2*during)
+	b.inject(t, "region_loss")
+}
+
+func (b *bench) inject(t *testing.T, faults ...string) {
 	began := time.Now()
-	for _, name := range Faults {
+	for _, name := range faults {
 		t.Run(name, func(t *testing.T) {
 			samples := kept(t, name)
-			earlier := len(Of(samples, name, Ours))
+			earlier := len(Of(samples, name, b.systems[0].name))
 			for n := earlier; n < earlier+*runs && (*within == 0 || time.Since(began) < *within); {
 				made := b.run(t, name, n)
 				if len(made) > 0 {
@@ -313,7 +340,8 @@ func TestBenchFailover(t *testing.T) {
 				}
 				for _, s := range made {
 					samples = append(samples, s)
-					t.Logf("%s %d: %s after %s (%t), %d failed, %d cut, %d slow", s.Fault, s.Run, s.System, s.Recovery.Round(time.Millisecond), s.Recovered, s.Failed, s.Cut, s.Slow)
+					t.Logf("%s %d: %s after %s (%t), a stall of %s, %d failed, %d cut, %d slow", s.Fault, s.Run, s.System, s.Recovery.Round(time.Millisecond), s.Recovered,
+						s.Stall.Round(time.Millisecond), s.Failed, s.Cut, s.Slow)
 				}
 				keep(t, name+".csv", func(w io.Writer) error { return WriteCSV(w, samples) })
 			}

@@ -45,10 +45,11 @@ const (
 	// Regions, each with a cluster of its name and another one.
 	consumer, first, second = "eu-west", "us-east", "us-west"
 	perRegion, replicas     = 2, 2
-	services                = 20
+	services                = 20 // of TCP; one more promises HTTP
 
 	gatewayPort, adminPort, feedPort = 15443, 8080, 15010
 	podPort, egressPort              = 8080, 20000
+	httpPort                         = egressPort + services
 )
 
 // service is one of those that every cluster of two regions exports, from the same pods.
@@ -65,6 +66,8 @@ type rig struct {
 	ca       *identitytest.CA
 	gateways map[string][]*testbed.Process
 	proxies  map[string][]*testbed.Process // haproxy in the gateways' seats
+	outbound bool                          // the first region only dials out
+	posts    posts
 }
 
 func must(t testing.TB, err error) {
@@ -74,7 +77,7 @@ func must(t testing.TB, err error) {
 	}
 }
 
-func newRig(t *testing.T) *rig {
+func newRig(t *testing.T, outbound bool) *rig {
 	t.Helper()
 	bin, err := testbed.FindBin()
 	must(t, err)
@@ -90,7 +93,7 @@ func newRig(t *testing.T) *rig {
 		}
 	})
 	t.Cleanup(func() { cancel(); wg.Wait() })
-	r := &rig{world: world, regions: map[string]string{}, bin: bin, ca: identitytest.NewCA(t, trustDomain), gateways: map[string][]*testbed.Process{}, proxies: map[string][]*testbed.Process{}}
+	r := &rig{world: world, outbound: outbound, regions: map[string]string{}, bin: bin, ca: identitytest.NewCA(t, trustDomain), gateways: map[string][]*testbed.Process{}, proxies: map[string][]*testbed.Process{}}
 	r.ca.LeafLifetime = 24 * time.Hour
 	t.Cleanup(func() { r.tails(t) })
 	for _, c := range cfg.Clusters {
@@ -151,7 +154,7 @@ func (r *rig) startPods(t *testing.T, cluster string) {
 	for n := 1; n <= replicas; n++ {
 		l, err := r.site(cluster).Listen("tcp", at(r.site(cluster).PodAddr(n), podPort))
 		must(t, err)
-		server := &http.Server{Handler: echo.Handler(fmt.Sprintf("%s/checkout-%d", cluster, n)), ReadHeaderTimeout: 10 * time.Second}
+		server := &http.Server{Handler: r.posts.count(echo.Handler(fmt.Sprintf("%s/checkout-%d", cluster, n))), ReadHeaderTimeout: 10 * time.Second}
 		go func() { _ = server.Serve(l) }()
 		t.Cleanup(func() { _ = server.Close() })
 	}
@@ -185,11 +188,12 @@ func (r *rig) table(self string) routing.Table {
 	for n := range services {
 		in.Egress[service(n)] = routing.EgressPort{Port: uint16(egressPort + n)} //nolint:gosec // constants
 	}
+	in.Egress[service(services)] = routing.EgressPort{Port: httpPort, AppProtocol: "http"}
 	matrix := testbed.DefaultConfig().PerRegion(perRegion).Matrix
 	for name, c := range r.world.Clusters {
 		m := federation.Member{Name: federation.ClusterName(name), Region: federation.Region(c.Config.Region), TrustDomain: trustDomain}
 		for n := 1; n <= replicas; n++ {
-			m.Gateways = append(m.Gateways, federation.GatewayAddress{Instance: instance(n), Address: at(c.Site.GatewayAddr(n), gatewayPort)})
+			m.Gateways = append(m.Gateways, federation.GatewayAddress{Instance: instance(n), Address: r.advertised(name, n)})
 		}
 		in.Members[m.Name] = m
 		if name != self {
@@ -200,7 +204,7 @@ func (r *rig) table(self string) routing.Table {
 		}
 		health := federation.Health{Ready: replicas, Total: replicas}
 		in.Health[m.Name] = map[federation.ServicePort]federation.HeldRecord{}
-		for n := range services {
+		for n := range services + 1 {
 			port := service(n)
 			in.Exports[port.Service] = append(in.Exports[port.Service], federation.Export{
 				Cluster: m.Name, Service: port.Service, Ports: []federation.ExportedPort{{Port: port.Port, Protocol: federation.TCP}},
@@ -209,7 +213,7 @@ func (r *rig) table(self string) routing.Table {
 			if name != self {
 				continue
 			}
-			served := routing.Served{Port: port}
+			served := routing.Served{Port: port, HTTP: n == services}
 			for pod := 1; pod <= replicas; pod++ {
 				served.Endpoints = append(served.Endpoints, at(c.Site.PodAddr(pod), podPort))
 			}
@@ -219,6 +223,14 @@ func (r *rig) table(self string) routing.Table {
 	result, _ := routing.Compute(in, routing.State{}, 0)
 	result.Table.Version = routing.TableVersion{Epoch: 1, Feeder: "operator-1", Sequence: 1}
 	return result.Table
+}
+
+// advertised is the address that peers know of a gateway.
+func (r *rig) advertised(cluster string, n int) string {
+	if r.outbound && r.regions[cluster] == first {
+		return fmt.Sprintf("%s.%s.invalid:%d", instance(n), cluster, gatewayPort)
+	}
+	return at(r.site(cluster).GatewayAddr(n), gatewayPort)
 }
 
 // startGateway starts the shipped binary at its shipped defaults.
@@ -236,7 +248,7 @@ func (r *rig) startGateway(t *testing.T, cluster string, n int) *testbed.Process
 		Name: cluster + "-" + instance(n), Path: filepath.Join(r.bin, "causeway-gateway"),
 		Args: []string{
 			"--instance", instance(n), "--cluster", cluster, "--federation", fedName, "--identity-dir", dir,
-			"--listen", at(addr, gatewayPort), "--advertise", at(addr, gatewayPort), "--local-address", addr.String(),
+			"--listen", at(addr, gatewayPort), "--advertise", r.advertised(cluster, n), "--local-address", addr.String(),
 			"--admin-address", at(addr, adminPort), "--operators", at(site.OperatorAddr(1), feedPort),
 		},
 	})
@@ -249,7 +261,8 @@ func (r *rig) startGateway(t *testing.T, cluster string, n int) *testbed.Process
 type client struct {
 	site  *testbed.Site
 	port  int
-	count int // addresses, from GatewayAddr(1)
+	count int  // addresses, from GatewayAddr(1)
+	one   bool // it calls only the service of port
 	mu    sync.Mutex
 	next  int
 }
@@ -259,8 +272,12 @@ func (c *client) dial(ctx context.Context) (conn net.Conn, err error) {
 	c.next++
 	turn := c.next
 	c.mu.Unlock()
+	port := c.port
+	if !c.one {
+		port += turn / c.count % services
+	}
 	for i := range c.count {
-		if conn, err = c.site.DialFrom(ctx, "tcp", c.site.ClientAddr(1), at(c.site.GatewayAddr(1+(turn+i)%c.count), c.port+turn/c.count%services)); err == nil {
+		if conn, err = c.site.DialFrom(ctx, "tcp", c.site.ClientAddr(1), at(c.site.GatewayAddr(1+(turn+i)%c.count), port)); err == nil {
 			return conn, nil
 		}
 	}

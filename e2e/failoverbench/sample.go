@@ -25,6 +25,8 @@ type Sample struct {
 	// the observed time without such a row, and then Recovered is false.
 	Recovery  time.Duration
 	Recovered bool
+	// Stall is load.Stall of the requests that were due during the fault.
+	Stall time.Duration
 	// Failed are new connections that failed: due after the fault, or over before it. Cut are
 	// those that were open at the fault. Slow are late ones; Requests are all.
 	Failed, Cut, Slow, Requests int
@@ -78,7 +80,7 @@ func Quantile(sorted []Sample, q float64) time.Duration {
 	return sorted[max(0, int(math.Ceil(q*float64(len(sorted))))-1)].Recovery
 }
 
-var columns = []string{"fault", "system", "run", "recovery_ms", "recovered", "failed", "cut", "slow", "requests"}
+var columns = []string{"fault", "system", "run", "recovery_ms", "recovered", "failed", "cut", "slow", "requests", "stall_us"}
 
 // WriteCSV keeps samples; ReadCSV reads them again.
 func WriteCSV(w io.Writer, samples []Sample) error {
@@ -86,7 +88,7 @@ func WriteCSV(w io.Writer, samples []Sample) error {
 	for _, s := range samples {
 		rows = append(rows, []string{
 			s.Fault, s.System, strconv.Itoa(s.Run), strconv.FormatFloat(millis(s.Recovery), 'f', 3, 64), strconv.FormatBool(s.Recovered),
-			strconv.Itoa(s.Failed), strconv.Itoa(s.Cut), strconv.Itoa(s.Slow), strconv.Itoa(s.Requests),
+			strconv.Itoa(s.Failed), strconv.Itoa(s.Cut), strconv.Itoa(s.Slow), strconv.Itoa(s.Requests), strconv.FormatInt(s.Stall.Microseconds(), 10),
 		})
 	}
 	return csv.NewWriter(w).WriteAll(rows)
@@ -99,7 +101,7 @@ func ReadCSV(r io.Reader) ([]Sample, error) {
 		return nil, err
 	}
 	if len(rows) == 0 || !slices.Equal(rows[0], columns) {
-		return nil, fmt.Errorf("not a file of samples: want the columns %v", columns)
+		return nil, fmt.Errorf("not a file of samples, or an older one to remove: want the columns %v", columns)
 	}
 	var out []Sample
 	for n, row := range rows[1:] {
@@ -109,11 +111,13 @@ func ReadCSV(r io.Reader) ([]Sample, error) {
 			return nil, fmt.Errorf("line %d: %w", n+2, err)
 		}
 		s.Recovery, s.Recovered = time.Duration(ms*float64(time.Millisecond)), row[4] == "true"
-		for at, to := range map[int]*int{2: &s.Run, 5: &s.Failed, 6: &s.Cut, 7: &s.Slow, 8: &s.Requests} {
+		var stall int
+		for at, to := range map[int]*int{2: &s.Run, 5: &s.Failed, 6: &s.Cut, 7: &s.Slow, 8: &s.Requests, 9: &stall} {
 			if *to, err = strconv.Atoi(row[at]); err != nil {
 				return nil, fmt.Errorf("line %d: %w", n+2, err)
 			}
 		}
+		s.Stall = time.Duration(stall) * time.Microsecond
 		out = append(out, s)
 	}
 	return out, nil

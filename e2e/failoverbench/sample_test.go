@@ -69,8 +69,8 @@ func samples() (out []Sample) {
 	for i := range 30 {
 		out = append(out,
 			Sample{Fault: "crash", System: Ours, Run: i, Recovery: 20 * time.Millisecond, Recovered: true, Requests: 300},
-			Sample{Fault: "blackhole", System: Ours, Run: i, Recovery: time.Duration(600+i) * time.Millisecond, Recovered: true, Requests: 300},
-			Sample{Fault: "blackhole", System: Tuned, Run: i, Recovery: 1200 * time.Millisecond, Recovered: true, Failed: 3, Requests: 300})
+			Sample{Fault: "blackhole", System: Ours, Run: i, Recovery: time.Duration(600+i) * time.Millisecond, Stall: time.Duration(200+i) * time.Millisecond, Recovered: true, Requests: 300},
+			Sample{Fault: "blackhole", System: Tuned, Run: i, Recovery: 1200 * time.Millisecond, Stall: time.Second, Recovered: true, Failed: 3, Requests: 300})
 	}
 	return append(out, Sample{Fault: "blackhole", System: Default, Recovery: 6 * time.Second, Requests: 300})
 }
@@ -83,6 +83,7 @@ func TestSummaryPrintsTheAgreedLines(t *testing.T) {
 	for name, want := range map[string]float64{
 		"crash_p99_ms": 20, "blackhole_p99_ms": 629, "failed_new_connections": 0, "runs": 30,
 		"vs_haproxy_tuned_ratio": 614.0 / 1200, "vs_haproxy_default_ratio": 614.0 / 6000,
+		"stall_ms": 215, "stall_vs_haproxy_tuned_ratio": 0.215,
 	} {
 		if got[name] != want {
 			t.Errorf("%s is %v, want %v", name, got[name], want)

@@ -11,6 +11,11 @@ const (
 	Ours    = "causeway"
 	Default = "haproxy-default" // check: every 2 s, three failures
 	Tuned   = "haproxy-tuned"   // check inter 200ms fall 3
+
+	// Causeway with other clients than one connection for each request, and with a first region that only dials out.
+	KeptGET  = "causeway-get"
+	KeptPOST = "causeway-post"
+	Outbound = "causeway-outbound"
 )
 
 // peers are the others, by the names of their figures.
@@ -68,13 +73,14 @@ func Summary(samples []Sample) []Figure {
 			out = append(out, Figure{"vs_" + peer.name + "_ratio", worst, "ratio"})
 		}
 	}
-	return append(out, Figure{"runs", float64(runs), "runs"})
+	return append(append(out, stalls(samples)...), Figure{"runs", float64(runs), "runs"})
 }
 
 // bounds are what is wanted at most.
 var bounds = map[string]float64{
 	"crash_p99_ms": 150, "blackhole_p99_ms": 1000, "region_loss_p99_ms": 1000, "oneway_p99_ms": 1500,
 	"vs_haproxy_default_ratio": 0.2, "vs_haproxy_tuned_ratio": 1,
+	"stall_ms": 250, "stall_vs_haproxy_tuned_ratio": 0.25, "outbound_stall_ms": 400, "failed_new_connections": 0, "false_moves_percent": 0.1,
 }
 
 // Missed are the figures beyond what is wanted, in sentences.

@@ -106,17 +106,11 @@ func (s *Session) Interrupted() int {
 }
 
 // Recovery is the time from a fault to the end of the first request that was sent
-// after the connection broke and succeeded.
+// after it and succeeded, on the same connection or on the next one.
 func (s *Session) Recovery(fault time.Time) (time.Duration, bool) {
-	broken := false
 	for _, r := range s.Results() {
-		end := r.Scheduled.Add(r.Latency)
-		switch {
-		case end.Before(fault):
-		case r.Err != nil:
-			broken = true
-		case broken:
-			return end.Sub(fault), true
+		if r.Err == nil && r.Scheduled.After(fault) {
+			return r.Scheduled.Add(r.Latency).Sub(fault), true
 		}
 	}
 	return 0, false

@@ -46,7 +46,7 @@ func join(a, b federation.DrillReading) federation.DrillReading {
 		}
 		*t.a = max(*t.a, *t.b)
 	}
-	a.Latency = max(a.Latency, b.Latency)
+	a.Latency, a.Stall = max(a.Latency, b.Latency), max(a.Stall, b.Stall)
 	a.Connections, a.Failed, a.Slow = a.Connections+b.Connections, a.Failed+b.Failed, a.Slow+b.Slow
 	a.FailbackFailed += b.FailbackFailed
 	a.Injected, a.Lifted = a.Injected && b.Injected, a.Lifted && b.Lifted

@@ -65,8 +65,8 @@ func peerFromPB(p *pb.Peer) table.Peer {
 
 func routeToPB(r table.Route) *pb.Route {
 	out := &pb.Route{
-		PromiseUs: micros(r.Promise),
-		Port:      portToPB(r.Port), EgressPort: uint32(r.EgressPort), AppProtocol: r.AppProtocol,
+		PromiseUs: micros(r.Promise), SilenceTimeoutMs: ageToPB(r.SilenceTimeout),
+		Port: portToPB(r.Port), EgressPort: uint32(r.EgressPort), AppProtocol: r.AppProtocol,
 		EarlyData: r.EarlyData, Rule: r.Rule, Shed: uint32(r.Shed), Residencies: residenciesToPB(r.Residencies),
 		Unsettled: r.Unsettled, Priority: string(r.Priority), Affinity: r.Affinity, Http: httpToPB(r.HTTP), NeedsCallers: r.NeedsCallers,
 	}
@@ -94,7 +94,7 @@ func routeFromPB(r *pb.Route) (table.Route, error) {
 	}
 	out := table.Route{
 		Promise: time.Duration(min(r.GetPromiseUs(), maxSlowest)) * time.Microsecond, //nolint:gosec // bounded
-		Port:    port, EgressPort: egress, AppProtocol: r.GetAppProtocol(),
+		Port:    port, EgressPort: egress, AppProtocol: r.GetAppProtocol(), SilenceTimeout: ageFromPB(r.GetSilenceTimeoutMs()),
 		EarlyData: r.GetEarlyData(), Rule: r.GetRule(), Shed: perMille(r.GetShed()), Residencies: residenciesFromPB(r.GetResidencies()),
 		Unsettled: r.GetUnsettled(), Priority: federation.Priority(r.GetPriority()), Affinity: r.GetAffinity(), HTTP: httpFromPB(r.GetHttp()),
 		NeedsCallers: r.GetNeedsCallers(),

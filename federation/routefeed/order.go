@@ -75,6 +75,7 @@ func readingsToPB(in []federation.DrillReading) []*pb.DrillReading {
 			DetectedUs: micros(r.Detected), DecidedUs: micros(r.Decided), ActiveUs: micros(r.Active), FirstSuccessUs: micros(r.FirstSuccess),
 			SteadyUs: micros(r.Steady), Connections: r.Connections, Failed: r.Failed, Slow: r.Slow, LatencyUs: micros(r.Latency),
 			FailbackUs: micros(r.Failback), FailbackFailed: r.FailbackFailed, Before: r.Before, During: r.During, Injected: r.Injected, Lifted: r.Lifted,
+			StallUs: micros(r.Stall),
 		})
 	}
 	return out
@@ -95,7 +96,7 @@ func readingsFromPB(in []*pb.DrillReading) ([]federation.DrillReading, error) {
 			Detected: span(r.GetDetectedUs()), Decided: span(r.GetDecidedUs()), Active: span(r.GetActiveUs()), FirstSuccess: span(r.GetFirstSuccessUs()),
 			Steady: span(r.GetSteadyUs()), Connections: r.GetConnections(), Failed: r.GetFailed(), Slow: r.GetSlow(), Latency: span(r.GetLatencyUs()),
 			Failback: span(r.GetFailbackUs()), FailbackFailed: r.GetFailbackFailed(), Before: buckets(r.GetBefore()), During: buckets(r.GetDuring()),
-			Injected: r.GetInjected(), Lifted: r.GetLifted(),
+			Injected: r.GetInjected(), Lifted: r.GetLifted(), Stall: span(r.GetStallUs()),
 		})
 	}
 	return out, nil

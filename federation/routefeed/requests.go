@@ -18,8 +18,7 @@ func requestsToPB(requests table.Requests) *pb.Requests {
 	for _, port := range slices.SortedFunc(maps.Keys(requests), federation.ServicePort.Compare) {
 		one := &pb.PortRequests{Port: portToPB(port)}
 		for _, cluster := range slices.Sorted(maps.Keys(requests[port])) {
-			stats := requests[port][cluster]
-			one.Targets = append(one.Targets, &pb.TargetRequests{Cluster: string(cluster), Failed: stats.Failed, Durations: stats.Durations[:]})
+			one.Targets = append(one.Targets, statsToPB(cluster, requests[port][cluster]))
 		}
 		out.Ports = append(out.Ports, one)
 	}
@@ -47,8 +46,20 @@ func requestsFromPB(in *pb.Requests) (table.Requests, error) {
 	return out, nil
 }
 
+func statsToPB(cluster federation.ClusterName, s table.RequestStats) *pb.TargetRequests {
+	out := &pb.TargetRequests{Cluster: string(cluster), Failed: s.Failed, Durations: s.Durations[:], Fine: s.Fine[:]}
+	for len(out.Fine) > 0 && out.Fine[len(out.Fine)-1] == 0 {
+		out.Fine = out.Fine[:len(out.Fine)-1]
+	}
+	for len(out.Fine) > 0 && out.Fine[0] == 0 {
+		out.Fine, out.FineOffset = out.Fine[1:], out.FineOffset+1
+	}
+	return out
+}
+
 func statsFromPB(t *pb.TargetRequests) (s table.RequestStats) {
 	copy(s.Durations[:], t.GetDurations())
+	copy(s.Fine[min(int(t.GetFineOffset()), len(s.Fine)):], t.GetFine())
 	for _, n := range s.Durations {
 		s.Count += n
 	}

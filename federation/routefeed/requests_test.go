@@ -26,7 +26,7 @@ func TestRequestsTravelAndNoneIsToldFromUnknown(t *testing.T) {
 	}
 	wild := requestsToPB(table.Requests{checkout: {"us-east": stats}})
 	target := wild.Ports[0].Targets[0]
-	target.Failed, target.Durations = 99, append(target.Durations, 7)
+	target.Failed, target.Durations, target.FineOffset = 99, append(target.Durations, 7), 1000
 	if got, _ := requestsFromPB(wild); got[checkout]["us-east"].Count != 2 || got[checkout]["us-east"].Failed != 2 {
 		t.Errorf("impossible counts are read as %+v", got)
 	}

@@ -53,6 +53,8 @@ type Decision struct {
 	// imported port's, promises HTTP.
 	HTTP        federation.HTTPPolicy
 	AppProtocol string
+	// SilenceTimeout is the policy's; 0 is the gateways' default.
+	SilenceTimeout time.Duration
 	// Residencies bind whoever decides; PolicyAge is how old the policy store's last proof of all
 	// policies is.
 	Residencies []BoundResidency

@@ -17,20 +17,24 @@ func podRoutes(in *Inputs, book *rulebook) map[PodPort]Route {
 	out := make(map[PodPort]Route, len(in.PodEgress))
 	for service := range services {
 		exports := in.Exports[service]
-		residencies := book.rule(service, exports).Residencies
+		ruling := book.rule(service, exports)
 		for i := range exports {
-			addPodRoutes(out, in, &exports[i], residencies)
+			addPodRoutes(out, in, &exports[i], ruling)
 		}
 	}
 	return out
 }
 
-func addPodRoutes(routes map[PodPort]Route, in *Inputs, export *federation.Export, residencies []BoundResidency) {
+func addPodRoutes(routes map[PodPort]Route, in *Inputs, export *federation.Export, ruling Ruling) {
+	residencies := ruling.Residencies
 	member, isMember := in.Members[export.Cluster]
 	if !isMember || !export.Audience.Admits(in.Self) {
 		return
 	}
 	route := Route{Rule: RulePod, Residencies: residencies, NeedsCallers: needsCallers(in.Self, *export)}
+	if ruling.Policy != nil {
+		route.SilenceTimeout = ruling.Policy.SilenceTimeout
+	}
 	if permitted(in, residencies, export.Cluster) {
 		route.Tiers = []Tier{{Region: member.Region, Targets: []Target{{Cluster: export.Cluster, Weight: 1, Share: whole}}}}
 	} else {

@@ -160,7 +160,7 @@ func (r *Router) forget(port federation.ServicePort) {
 func (d *Decision) alike(o *Decision) bool {
 	if len(d.Candidates) != len(o.Candidates) || d.Rule != o.Rule || d.Shed != o.Shed || d.Mode != o.Mode || d.Objectives != o.Objectives ||
 		d.AppProtocol != o.AppProtocol || !d.HTTP.Equal(o.HTTP) ||
-		d.Moving != o.Moving || d.Waiting != o.Waiting || d.Priority != o.Priority || d.Advised != o.Advised || !table.SameResidencies(d.Residencies, o.Residencies) {
+		d.Moving != o.Moving || d.Waiting != o.Waiting || d.Priority != o.Priority || d.SilenceTimeout != o.SilenceTimeout || d.Advised != o.Advised || !table.SameResidencies(d.Residencies, o.Residencies) {
 		return false
 	}
 	for i := range d.Candidates {

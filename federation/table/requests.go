@@ -1,6 +1,7 @@
 package table
 
 import (
+	"math"
 	"slices"
 	"time"
 
@@ -32,12 +33,23 @@ type RequestStats struct {
 	Count, Failed uint32
 	// Durations counts them by DurationBounds. The last bucket has no upper bound.
 	Durations [len(durationBounds) + 1]uint32
+	// Fine counts them again, in four buckets for each doubling from 100 µs on, as part of the route feed's
+	// wire format. It lacks the requests of gateways that do not report it.
+	Fine [80]uint32 `json:",omitzero"`
 }
+
+// The middle of a fine bucket is within 9.1 % of its edges.
+const (
+	fineFloor       = 100 * time.Microsecond
+	finePerDoubling = 4
+)
 
 // Observe counts one request.
 func (s *RequestStats) Observe(took time.Duration, failed bool) {
 	bucket, _ := slices.BinarySearch(durationBounds[:], took)
 	s.Durations[bucket]++
+	fine := int(finePerDoubling * math.Log2(float64(max(took, fineFloor))/float64(fineFloor)))
+	s.Fine[min(fine, len(s.Fine)-1)]++
 	if s.Count++; failed {
 		s.Failed++
 	}
@@ -49,6 +61,9 @@ func (s RequestStats) Plus(o RequestStats) RequestStats {
 	for i, n := range o.Durations {
 		s.Durations[i] += n
 	}
+	for i, n := range o.Fine {
+		s.Fine[i] += n
+	}
 	return s
 }
 
@@ -58,11 +73,20 @@ func (s RequestStats) Rate() float64 { return float64(s.Count) / UseWindow.Secon
 // ErrorRatio is the share of the requests that failed; 0 without any.
 func (s RequestStats) ErrorRatio() float64 { return float64(s.Failed) / float64(max(1, s.Count)) }
 
-// Quantile estimates a quantile of the durations, for q above 0 and up to 1, as PromQL's
-// histogram_quantile does. It is 0 without requests, and at most the highest bound.
+// Quantile estimates a quantile of the durations, for q above 0 and up to 1. It is 0 without requests, and within
+// 10 % from 100 µs to 100 s. If Fine lacks requests, it interpolates in Durations as PromQL's histogram_quantile does.
 func (s RequestStats) Quantile(q float64) time.Duration {
 	if s.Count == 0 {
 		return 0
+	}
+	counted, at := uint32(0), -1
+	for i, n := range s.Fine {
+		if counted += n; at < 0 && float64(counted) >= q*float64(s.Count) {
+			at = i
+		}
+	}
+	if counted == s.Count {
+		return time.Duration(float64(fineFloor) * math.Exp2((float64(at)+0.5)/finePerDoubling))
 	}
 	rank, lower := q*float64(s.Count), time.Duration(0)
 	for i, upper := range durationBounds {

@@ -52,6 +52,8 @@ type Route struct {
 	Promise time.Duration
 	// HTTP holds the timeouts and retries of requests, where AppProtocol promises HTTP.
 	HTTP federation.HTTPPolicy `json:",omitzero"`
+	// SilenceTimeout is how long open connections outlive a path that is down; 0 is the gateway's default.
+	SilenceTimeout time.Duration `json:",omitempty"`
 }
 
 // Equal says whether two routes differ in nothing.
@@ -60,7 +62,7 @@ func (r Route) Equal(o Route) bool { return r.equal(&o) }
 func (r *Route) equal(o *Route) bool {
 	return r.Port == o.Port && r.EgressPort == o.EgressPort && r.AppProtocol == o.AppProtocol && r.EarlyData == o.EarlyData &&
 		r.Pod == o.Pod && r.NeedsCallers == o.NeedsCallers && r.Affinity == o.Affinity && r.Rule == o.Rule && r.Shed == o.Shed && r.Priority == o.Priority && r.Promise == o.Promise && r.Unsettled == o.Unsettled &&
-		slices.Equal(r.Forbidden, o.Forbidden) && SameResidencies(r.Residencies, o.Residencies) && r.HTTP.Equal(o.HTTP) &&
+		slices.Equal(r.Forbidden, o.Forbidden) && SameResidencies(r.Residencies, o.Residencies) && r.HTTP.Equal(o.HTTP) && r.SilenceTimeout == o.SilenceTimeout &&
 		slices.EqualFunc(r.Tiers, o.Tiers, func(a, b Tier) bool { return a.Region == b.Region && slices.Equal(a.Targets, b.Targets) })
 }
 

@@ -60,7 +60,7 @@ func (in *Input) best() (c Candidate, ok bool) {
 	for i := range gateways {
 		g := gateways[(start+i)%len(gateways)]
 		p := in.Path(t.Cluster, g)
-		if p.State != table.PathDown && (!ok || p.better(least)) {
+		if p.State != table.PathDown && !in.avoids(p) && (!ok || p.better(least)) {
 			c, least, ok = Candidate{Cluster: t.Cluster, Gateway: g}, p, true
 		}
 	}

@@ -24,6 +24,7 @@ type Candidate struct {
 type Path struct {
 	State    table.PathState
 	Draining bool
+	Suspect  bool // it is up, but its answers are overdue
 	Full     bool // it has lately refused somebody because it has no room itself
 	InFlight int
 }
@@ -50,6 +51,7 @@ type Input struct {
 const (
 	usable     = iota
 	held       // its failures or its load are against it, for this service
+	suspect    // its answers are overdue; a client with affinity stays with its cluster all the same
 	lastResort // the table doubts it, our own evidence does not
 	down       // our own evidence is against the way to it
 	downLastResort
@@ -98,7 +100,7 @@ type ranked struct {
 }
 
 // gateways lists one target's gateways: those up first, then unknown ones, then
-// full ones, then draining ones; least streams in flight first, and from a random start where equal.
+// full ones, then draining ones, then suspect ones; least streams in flight first, and from a random start where equal.
 func (in *Input) gateways(target table.Target) []ranked {
 	rank := usable
 	switch {
@@ -121,6 +123,9 @@ func (in *Input) gateways(target table.Target) []ranked {
 		path := in.Path(target.Cluster, g)
 		r := ranked{Candidate: Candidate{Cluster: target.Cluster, Gateway: g, LastResort: target.LastResort},
 			rank: rank, health: health(path), load: path.InFlight}
+		if in.avoids(path) {
+			r.rank = max(r.rank, suspect)
+		}
 		if path.State == table.PathDown {
 			r.rank, r.LastResort = down, true
 			if target.LastResort {
@@ -135,8 +140,13 @@ func (in *Input) gateways(target table.Target) []ranked {
 	return rs
 }
 
+// avoids says whether a suspect path sends the client to another cluster.
+func (in *Input) avoids(p Path) bool { return p.Suspect && !in.Route.Affinity }
+
 func health(p Path) int {
 	switch {
+	case p.Suspect:
+		return 4
 	case p.Draining:
 		return 3
 	case p.Full:

@@ -25,6 +25,8 @@ func outcome(err error) string {
 		return tunnel.Denied.String()
 	case errors.Is(err, errSilence):
 		return "silent"
+	case errors.Is(err, tunnel.ErrSuspect):
+		return "path_suspect"
 	case errors.Is(err, tunnel.ErrPathDown):
 		return "path_down"
 	case errors.Is(err, tunnel.ErrPodsUnsupported):

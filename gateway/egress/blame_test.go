@@ -63,7 +63,7 @@ func TestSilenceIsTheServicesOnlyOnceItsGatewayHasReadTheOpen(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				_, err := (&Egress{}).await(t.Context(), opened(t, c.answer), time.Second, nil)
+				_, err := (&Egress{}).await(t.Context(), upstream{stream: opened(t, c.answer), patience: time.Second}, nil)
 				if err == nil {
 					t.Fatal("nobody has accepted it")
 				}
@@ -91,7 +91,7 @@ func TestWhatWeLackIsNoFailureOfOurOwnService(t *testing.T) {
 func TestAMuteServiceDoesNotMakeItsGatewayLate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for late, answer := range map[bool]func(net.Conn, frame) bool{false: pongs, true: func(net.Conn, frame) bool { return true }} {
-			_, err := (&Egress{}).await(t.Context(), opened(t, answer), time.Second, nil)
+			_, err := (&Egress{}).await(t.Context(), upstream{stream: opened(t, answer), patience: time.Second}, nil)
 			if err == nil || gatewayLate(err) != late {
 				t.Errorf("%v: the gateway is late %t, want %t", err, !late, late)
 			}
@@ -150,7 +150,7 @@ func TestABurstsExtraTimeIsForABusyGatewayNotForAMuteService(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			s, began := opened(t, c.answer), time.Now()
-			if _, err := (&Egress{}).await(t.Context(), s, patience, nil); !errors.Is(err, errSilence) || time.Since(began) != c.want {
+			if _, err := (&Egress{}).await(t.Context(), upstream{stream: s, patience: patience}, nil); !errors.Is(err, errSilence) || time.Since(began) != c.want {
 				t.Errorf("%s: %v after %s, want %s", name, err, time.Since(began), c.want)
 			}
 		})

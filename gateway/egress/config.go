@@ -51,6 +51,9 @@ type Config struct {
 	// ResponseTimeout is how long an endpoint may take from the end of a request to the header of its
 	// answer, where the route has no PerTryTimeout. 0 is for ever: some wait on purpose.
 	ResponseTimeout time.Duration
+	// SilenceTimeout is how long an open connection or request outlives a path that is down, where the
+	// route does not say. 0 resets them at once.
+	SilenceTimeout time.Duration
 	// MaxHeader bounds an HTTP request's header in bytes, and HeaderTimeout the time from
 	// its first byte to its last.
 	MaxHeader     int

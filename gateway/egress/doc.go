@@ -16,6 +16,7 @@
 //     are sent to each candidate in turn.
 //  3. After an endpoint has accepted, nothing is ever tried again: a failure resets
 //     the client.
+//     A path that falls silent is none until the route's SilenceTimeout is over.
 //  4. An attempt that was given up is reset before the next one begins.
 //  5. A client that nobody accepts is reset, not closed: no answer is never taken
 //     for an empty answer.

@@ -88,7 +88,7 @@ func (s *session) handle(req *httpproxy.Request) {
 	defer cancel()
 	w := &forward{s: s, req: req, ctx: ctx, retries: route.HTTP.EffectiveRetries()}
 	w.repeatable = w.retries.Attempts > 0 && req.Repeatable()
-	w.way = search{table: table, route: route, rec: &w.rec, client: s.client, caller: e.identify(table, &route, s.client), call: call}
+	w.way = search{egress: e, table: table, route: route, rec: &w.rec, client: s.client, caller: e.identify(table, &route, s.client), call: call}
 	defer w.observe(began)
 	answer, err := w.run()
 	switch {
@@ -250,6 +250,8 @@ func (w *forward) try(ctx context.Context, cand balance.Candidate, times time.Du
 		}
 		if l.first, err = l.Response(); err != nil && l.up.stream != nil && denied(l.up.stream.Cut()) {
 			err = tunnel.ErrDenied
+		} else if err == nil && l.up.stream != nil && !l.up.stream.Stay() {
+			err = tunnel.ErrSuspect
 		}
 		if w.traceResponse(l, err); err == nil {
 			return w.judge(l)

@@ -163,6 +163,9 @@ func (w *forward) sendAlone(ctx context.Context, cand balance.Candidate, times t
 		l.close()
 		return nil, err
 	}
+	if l.up.stream != nil && !w.mayRetry() {
+		l.up.stream.Stay() // if it has just been moved, its response says so
+	}
 	w.s.accepted(cand, time.Since(began))
 	return l, nil
 }

@@ -21,22 +21,29 @@ type patient struct {
 	end         context.CancelFunc // nil until the dead are bounded
 }
 
-// candidates are those of a route, the dead ones last: some may have died since all were listed.
+// candidates are those of a route, the suspect ones later and the dead ones last: some may have become so since all were listed.
 func (p *patient) candidates(in balance.Input) iter.Seq[balance.Candidate] {
 	return func(yield func(balance.Candidate) bool) { p.each(in, yield) } // inlined, it costs no memory
 }
 
 func (p *patient) each(in balance.Input, yield func(balance.Candidate) bool) {
-	var dead []balance.Candidate
+	var suspect, dead []balance.Candidate
 	for cand := range balance.Candidates(in) {
-		if p.e.died(cand) {
+		switch {
+		case p.e.died(cand):
 			dead = append(dead, cand)
-			continue
-		}
-		p.lived = true
-		if !yield(cand) {
+		case !cand.LastResort && !in.Route.Affinity && p.e.suspect(cand):
+			suspect = append(suspect, cand)
+		case cand.LastResort && !p.living(&suspect, &dead, yield):
 			return
+		default:
+			if p.lived = true; !yield(cand) {
+				return
+			}
 		}
+	}
+	if !p.living(&suspect, &dead, yield) {
+		return
 	}
 	p.dead = true
 	for _, cand := range dead {
@@ -44,6 +51,20 @@ func (p *patient) each(in balance.Input, yield func(balance.Candidate) bool) {
 			return
 		}
 	}
+}
+
+// living yields the suspect candidates that have been put off, unless they have died meanwhile. It returns false at the end of the search.
+func (p *patient) living(suspect, dead *[]balance.Candidate, yield func(balance.Candidate) bool) bool {
+	all := *suspect
+	*suspect = nil
+	for _, cand := range all {
+		if p.e.died(cand) {
+			*dead = append(*dead, cand)
+		} else if p.lived = true; !yield(cand) {
+			return false
+		}
+	}
+	return true
 }
 
 func (e *Egress) died(cand balance.Candidate) bool {

@@ -28,7 +28,7 @@ func (e *Egress) Probe(ctx context.Context, sp federation.ServicePort) (c federa
 		return "", 0, nil, errNoRoute
 	}
 	var rec telemetry.Access
-	up, err := e.connect(ctx, &search{table: table, route: route, rec: &rec})
+	up, err := e.connect(ctx, &search{egress: e, table: table, route: route, rec: &rec})
 	if err != nil {
 		return "", rec.Attempts, nil, err
 	}

@@ -254,7 +254,7 @@ func TestAnAnswerThatIsThereWhenPatienceEndsCounts(t *testing.T) {
 	}
 	<-s.Opened()
 	for range 64 { // Go selects at random
-		if _, err := (&Egress{}).await(t.Context(), s, 0, nil); err != nil {
+		if _, err := (&Egress{}).await(t.Context(), upstream{stream: s}, nil); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -33,6 +33,10 @@ var (
 
 // search is one client's way through the candidates of a route.
 type search struct {
+	// egress is set where the client may leave a path that becomes suspect.
+	egress *Egress
+	// link is set for an HTTP client's own connection to a pod.
+	link  bool
 	table *table.Table
 	route table.Route
 	first *early // nil without early data
@@ -119,7 +123,7 @@ func (e *Egress) round(ctx context.Context, s *search, times time.Duration) (up 
 
 // late says whether a candidate that did not accept may do so in another round.
 func (e *Egress) late(cand balance.Candidate, err error) bool {
-	return (errors.Is(err, errSilence) || tunnel.Leaving(err)) && e.lives(cand)
+	return (errors.Is(err, errSilence) || errors.Is(err, tunnel.ErrSuspect) || tunnel.Leaving(err)) && e.lives(cand)
 }
 
 // attempt tries one candidate, if its breaker and its retry budget have room.
@@ -198,7 +202,7 @@ func (e *Egress) newEvidence() balance.Input {
 			if v.NoDial && v.Idle+v.Shared == 0 {
 				v.State = table.PathDown // it lives, but has nothing for a new client
 			}
-			return balance.Path{State: v.State, Draining: v.Draining, Full: v.Full, InFlight: v.Load()}
+			return balance.Path{State: v.State, Draining: v.Draining, Suspect: v.Suspect, Full: v.Full, InFlight: v.Load()}
 		},
 	}
 }
@@ -232,15 +236,19 @@ func (e *Egress) try(ctx context.Context, s *search, cand balance.Candidate, tim
 		patience += endpoint.AffinityTimeout
 	}
 	for {
-		stream, _, err := path.OpenEarly(ctx, tunnel.Open{Port: s.route.Port, Budget: patience, EarlyData: s.first != nil || s.ahead, Client: s.client, Pod: s.route.Pod, HTTP: s.request, Caller: s.caller}, s.first.sofar)
+		stream, _, err := path.OpenEarly(ctx, tunnel.Open{Port: s.route.Port, Budget: patience, EarlyData: s.first != nil || s.ahead, Client: s.client, Pod: s.route.Pod, HTTP: s.request, Caller: s.caller,
+			SilenceTimeout: e.silenceTimeout(s), Movable: s.movable()}, s.first.sofar)
 		if err != nil {
 			return upstream{}, err
 		}
-		up := upstream{stream: stream, path: path, patience: patience, sticky: s.route.Affinity}
+		up := upstream{stream: stream, path: path, patience: patience, sticky: s.route.Affinity, way: s}
 		if s.ahead {
 			return up, nil
 		}
 		sent, err := e.answer(ctx, up, s.first)
+		if err == nil && !stream.Stay() {
+			err = tunnel.ErrSuspect
+		}
 		if err == nil {
 			return upstream{stream: stream, earlySent: sent}, nil
 		}
@@ -259,8 +267,8 @@ func gatewayLate(err error) bool { return errors.Is(err, errSilence) && !errors.
 // pod says nothing of the gateway.
 func (e *Egress) answer(ctx context.Context, up upstream, first *early) (int, error) {
 	began := time.Now()
-	sent, err := e.await(ctx, up.stream, up.patience, first)
-	if late := gatewayLate(err); !up.sticky && (err == nil || late && up.path.State() == table.PathUp) {
+	sent, err := e.await(ctx, up, first)
+	if late := gatewayLate(err); !up.sticky && (err == nil || late && up.path.State() == table.PathUp && !up.path.Suspect()) {
 		up.path.Answered(time.Since(began), late)
 	}
 	return sent, err

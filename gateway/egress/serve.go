@@ -29,7 +29,8 @@ type upstream struct {
 	// patience is how long the answer may take of a stream on path that has got none yet.
 	patience time.Duration
 	path     *tunnel.Path
-	sticky   bool // that patience includes endpoint.AffinityTimeout
+	way      *search // that has opened it
+	sticky   bool    // that patience includes endpoint.AffinityTimeout
 }
 
 // dead tells whether an endpoint of our own cluster has died without a word; nil is a stream, of which its tunnel
@@ -116,7 +117,7 @@ func (v *visit) end() {
 // Without success it returns nil, and has reset the client or, if that speaks HTTP, answered it.
 func (e *Egress) reach(ctx context.Context, c *socket.Conn, tbl *table.Table, route table.Route, head []byte, v *visit) (upstream, *early) {
 	v.caller = e.identify(tbl, &route, v.rec.Client)
-	way := &search{table: tbl, route: route, rec: &v.rec, client: v.rec.Client, caller: v.caller, call: v.traceConnect()}
+	way := &search{egress: e, table: tbl, route: route, rec: &v.rec, client: v.rec.Client, caller: v.caller, call: v.traceConnect()}
 	first := &early{buf: head}
 	switch {
 	case route.EarlyData && len(head) > 0 && len(head) <= e.cfg.MaxEarly:
@@ -168,12 +169,17 @@ func (c *clientGone) Error() string { return "client is gone: " + c.cause.Error(
 func (c *clientGone) Unwrap() error { return c.cause }
 
 // await waits for the answer to OPEN, and meanwhile sends the client's first bytes
-// if they may go early. It returns how many it has sent. Once half of patience is over it
-// asks whether the peer gateway has read the OPEN: only then can silence be its service's.
+// if they may go early. It returns how many it has sent. Once the answer is overdue it
+// probes the path, and asks whether the peer gateway has read the OPEN: only then can silence be its service's.
 // What a burst adds to the stream's budget is for a gateway that has not: a service that is silent
 // has one patience more at most.
-func (e *Egress) await(ctx context.Context, s *tunnel.Stream, patience time.Duration, first *early) (int, error) {
-	timer := time.NewTimer(patience / 2)
+func (e *Egress) await(ctx context.Context, up upstream, first *early) (int, error) {
+	s, patience := up.stream, up.patience
+	overdue := patience / 2
+	if up.path != nil {
+		overdue = min(overdue, up.path.Overdue(e.answerFloor()))
+	}
+	timer := time.NewTimer(overdue)
 	defer timer.Stop()
 	asked, extra := false, s.Budget()-patience
 	sent := int(s.Sent()) // with OPEN
@@ -201,7 +207,8 @@ func (e *Egress) await(ctx context.Context, s *tunnel.Stream, patience time.Dura
 			if !asked {
 				asked = true
 				s.Ask()
-				timer.Reset(patience - patience/2)
+				e.question(up.path, up.way)
+				timer.Reset(patience - overdue)
 				continue
 			}
 			if extra > 0 {

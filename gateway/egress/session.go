@@ -165,7 +165,7 @@ func (s *session) renews(old *link, cand balance.Candidate) bool {
 
 // dial makes a link to a candidate, or waits for the one that another request makes.
 func (s *session) dial(ctx context.Context, way *search, cand balance.Candidate, times time.Duration) (*link, error) {
-	own := &search{table: way.table, route: way.route, ahead: way.ahead, client: way.client, caller: way.caller, asked: maps.Clone(way.asked)} // it may outlive the request
+	own := &search{link: true, table: way.table, route: way.route, ahead: way.ahead, client: way.client, caller: way.caller, asked: maps.Clone(way.asked)} // it may outlive the request
 	got := s.dials.DoChan(string(cand.Cluster), func() (any, error) {
 		if l, _ := s.find(cand.Cluster); l != nil && !l.goes() {
 			return l, nil

@@ -75,7 +75,7 @@ func (u *udpPorts) search(flow context.Context, to destination, first *early, v 
 	ctx, cancel := context.WithTimeoutCause(flow, max(u.cfg.MaxDelay, e.cfg.AttemptMin), errBudget)
 	defer cancel()
 	v.caller = e.identify(table, &route, v.rec.Client)
-	up, err := e.connect(ctx, &search{table: table, route: route, first: first, rec: &v.rec, client: v.rec.Client, caller: v.caller, call: v.traceConnect()})
+	up, err := e.connect(ctx, &search{egress: e, table: table, route: route, first: first, rec: &v.rec, client: v.rec.Client, caller: v.caller, call: v.traceConnect()})
 	if err == nil {
 		v.observe(table, telemetry.Success)
 	} else if denied(err) {

@@ -152,9 +152,10 @@ func (m *meter) fault(out *federation.DrillReading, during []sample, r *run) {
 	}
 	switch {
 	case out.Steady > 0:
-		out.Latency = p99(during[steady:])
+		out.Latency = percentile(during[steady:], 99)
+		out.Stall = max(time.Millisecond, slowest(during)-percentile(during[steady:], 50))
 	case r.Fault.Kind.Soft():
-		out.Latency = p99(during) // it may never be steady, and serve
+		out.Latency = percentile(during, 99) // it may never be steady, and serve
 	}
 	if steady == 0 && out.Steady > 0 && during[0].began < r.began+portEvery+probeEvery {
 		out.Steady = time.Millisecond // nobody has noticed anything; else nobody has looked before
@@ -193,7 +194,23 @@ func bucket(took time.Duration) int {
 	return n
 }
 
-func p99(all []sample) time.Duration {
+// slowest is the longest that a client has waited, of samples that are sorted by their beginnings. One that
+// failed has waited until the next one was accepted that began after its failure.
+func slowest(all []sample) (longest time.Duration) {
+	good := slices.DeleteFunc(slices.Clone(all), func(s sample) bool { return s.Err != nil })
+	for _, s := range all {
+		end := s.began + s.took
+		if s.Err != nil {
+			if n, _ := slices.BinarySearchFunc(good, end, func(g sample, at time.Duration) int { return cmp.Compare(g.began, at) }); n < len(good) {
+				end = good[n].began + good[n].took
+			}
+		}
+		longest = max(longest, end-s.began)
+	}
+	return longest
+}
+
+func percentile(all []sample, percent int) time.Duration {
 	var took []time.Duration
 	for _, s := range all {
 		if s.Err == nil {
@@ -204,5 +221,5 @@ func p99(all []sample) time.Duration {
 		return 0
 	}
 	slices.Sort(took)
-	return max(time.Microsecond, took[(99*len(took)+99)/100-1])
+	return max(time.Microsecond, took[(percent*len(took)+99)/100-1])
 }

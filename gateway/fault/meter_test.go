@@ -33,7 +33,7 @@ func TestReading(t *testing.T) {
 	got := m.reading(&run{Order: order, began: 1000 * ms, lifted: 3000 * ms})
 	want := federation.DrillReading{
 		Drill: "region", Run: "1", From: "us-east", To: "us-west", Injected: true, Lifted: true,
-		Detected: 300 * ms, Decided: 790 * ms, FirstSuccess: 300 * ms, Steady: 800 * ms, Connections: 20, Failed: 1,
+		Detected: 300 * ms, Decided: 790 * ms, FirstSuccess: 300 * ms, Steady: 800 * ms, Stall: 560 * ms, Connections: 20, Failed: 1,
 		Latency: 140 * ms, Failback: 500 * ms,
 		Before: []uint32{7: 9, federation.DrillBuckets - 1: 0}, During: []uint32{8: 12, 9: 7, federation.DrillBuckets - 1: 0},
 	}

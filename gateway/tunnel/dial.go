@@ -75,6 +75,7 @@ func (p *Path) dial(ctx context.Context, purpose Purpose, hooks Hooks) (*Tunnel,
 	}
 	hooks.OnUnknown = p.deps.Metrics.UnknownFrame
 	t := New(conn, cfg, hooks, p.deps.Now)
+	p.witnessedBy(t)
 	p.dialled.add(t)
 	return t, nil
 }
@@ -123,19 +124,6 @@ func (p *Path) dialBeats(ctx context.Context, tell prober.Events) (prober.Conn, 
 		return nil, err
 	}
 	return heartbeatConn{(*probed)(t), &p.dialled}, nil
-}
-
-// maxAsked bounds how many data tunnels are asked when heartbeats are silent.
-const maxAsked = 8
-
-func (p *Path) askAll() {
-	asked := 0
-	for _, t := range p.dialled.appendTo(nil) {
-		if t.cfg.Purpose == ForData && asked < maxAsked {
-			t.Ping()
-			asked++
-		}
-	}
 }
 
 // pooled is a Tunnel as the pool sees it.

@@ -190,9 +190,14 @@ type Open struct {
 	// HTTP makes the stream carry one request. It is sent only to a peer whose HELLO has HTTP: others would
 	// pass the stream's records to a pod.
 	HTTP HTTPRequest
-	// Caller is the client's identity in the opener's cluster; zero is unknown. It comes last on the wire,
+	// Caller is the client's identity in the opener's cluster; zero is unknown. It follows those on the wire,
 	// where a peer that does not know it skips it.
 	Caller access.Caller
+	// SilenceTimeout is how long both ends keep the stream after they have found its tunnel silent.
+	// Millisecond resolution. A peer that does not know it skips it, and keeps no stream.
+	SilenceTimeout time.Duration
+	// Movable is the stream's client if that can go elsewhere when the path is suspect. It is not sent.
+	Movable Movable
 }
 
 const (
@@ -201,7 +206,8 @@ const (
 	flagPod       = 4 // the pod's name follows those, and the client's address if there is one
 	flagUDPPort   = 8
 	flagRequest   = 16 // an HTTPRequest follows those
-	flagCaller    = 32 // the caller follows all else
+	flagCaller    = 32 // the caller follows those
+	flagSilence   = 64 // the silence timeout follows all else
 )
 
 // Append appends h's payload to b. Names longer than 255 bytes cannot be sent.
@@ -269,6 +275,9 @@ func (o Open) Append(b []byte) []byte {
 	if o.Caller.Known() {
 		flags |= flagCaller
 	}
+	if o.SilenceTimeout >= time.Millisecond {
+		flags |= flagSilence
+	}
 	b = append(b, flags)
 	b = binary.BigEndian.AppendUint32(b, uint32(o.Budget/time.Millisecond))
 	b = appendClock(b, o.Sent)
@@ -287,6 +296,9 @@ func (o Open) Append(b []byte) []byte {
 	}
 	if o.Caller.Known() {
 		b = appendCaller(b, o.Caller)
+	}
+	if flags&flagSilence != 0 {
+		b = binary.BigEndian.AppendUint32(b, uint32(min(o.SilenceTimeout, MaxSilenceTimeout)/time.Millisecond))
 	}
 	return b
 }
@@ -327,6 +339,9 @@ func DecodeOpen(p []byte) (Open, error) {
 	}
 	if flags&flagCaller != 0 {
 		o.Caller = decodeCaller(&d)
+	}
+	if flags&flagSilence != 0 {
+		o.SilenceTimeout = min(time.Duration(d.uint32())*time.Millisecond, MaxSilenceTimeout)
 	}
 	if d.bad || o.Port.Port == 0 || o.Port.Service.Namespace == "" || o.Port.Service.Name == "" {
 		return Open{}, fmt.Errorf("OPEN: %w", ErrBadFrame)

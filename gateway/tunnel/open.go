@@ -18,6 +18,9 @@ func (t *Tunnel) open(o Open, early []byte, p *Path) (*Stream, error) {
 	}
 	s := newStream(t)
 	s.path, s.port, s.budget, s.request, s.caller = p, o.Port, o.Budget, o.HTTP.Version != 0, o.Caller
+	if s.silenceTimeout, s.client = o.SilenceTimeout, o.Movable; o.Movable != nil {
+		s.mobility.Store(movable)
+	}
 	if early = early[:min(len(early), mux.BaseWindow)]; len(early) > 0 && t.out.Backlog() > maxQueuedData {
 		early = nil
 	}
@@ -53,7 +56,7 @@ func (t *Tunnel) onOpen(now time.Duration, h Header, payload []byte) error {
 	}
 	s := newStream(t)
 	s.id, s.port, s.incoming, s.state.Phase = h.Stream, req.Port, true, mux.Offered
-	s.request, s.caller = req.HTTP.Version != 0, req.Caller
+	s.request, s.caller, s.silenceTimeout = req.HTTP.Version != 0, req.Caller, req.SilenceTimeout
 
 	t.mu.Lock()
 	rival, err := t.rival(h.Stream)

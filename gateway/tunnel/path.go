@@ -79,6 +79,8 @@ type Path struct {
 	answers answers
 	batch   batch
 
+	suspicion suspicion
+
 	wake    chan struct{} // to maintain; buffer 1, full = already told
 	retired chan struct{} // closed by Retire
 	retire  sync.Once
@@ -95,7 +97,7 @@ func NewPath(key Key, cfg PathConfig, deps PathDeps) *Path {
 	p.outboundOnly = federation.GatewayAddress{Address: key.Address}.OutboundOnly()
 	p.prober = prober.New(prober.Config{Interval: cfg.Beat, IdleInterval: cfg.IdleBeat, Silence: cfg.Silence, JitterMax: cfg.JitterMax, Group: string(key.Cluster)}, prober.Deps{
 		Connect: p.dialBeats, Backoff: p.dialer.Backoff, Untrusted: deps.Untrusted,
-		Pace: p.pace, AskOthers: p.askAll, Changed: p.changed, Wake: p.ask, Now: deps.Now,
+		Pace: p.pace, AskOthers: func() { p.ping(ForData) }, Changed: p.changed, Wake: p.ask, Now: deps.Now,
 	})
 	p.pool = pool.New(pool.Config{MaxIdle: cfg.MaxIdle, MaxTunnels: cfg.MaxTunnels, MaxShared: maxShared, BorrowTimeout: cfg.DialTimeout}, pool.Deps[*pooled]{
 		Dial: p.dialData, Parallel: p.dialer.Parallel, Backoff: func() time.Duration { return p.dialer.Backoff(1) },
@@ -171,12 +173,23 @@ func (p *Path) changed(was, is table.PathState, cause string) {
 	if is != was {
 		p.pool.SetState(is)
 		if is == table.PathDown {
-			p.dialled.closeAll(ErrPathDown)
+			p.down()
 		}
 	}
 	p.ask()
 	if p.deps.OnChange != nil {
 		p.deps.OnChange(p.key, is, cause)
+	}
+}
+
+// down ends our tunnels: at once if the peer's host says that the gateway is gone, else when their streams
+// have waited for it.
+func (p *Path) down() {
+	if p.prober.Status().Refused {
+		p.dialled.closeAll(ErrPathDown)
+	}
+	for _, t := range p.dialled.appendTo(nil) {
+		t.giveUp(ErrPathDown)
 	}
 }
 
@@ -223,6 +236,9 @@ func (p *Path) OpenEarly(ctx context.Context, o Open, early func() []byte) (s *S
 
 // openOn counts the stream while it lasts.
 func (p *Path) openOn(t *Tunnel, o Open, early []byte) (*Stream, error) {
+	if !t.cfg.Dialer {
+		p.witnessedBy(t)
+	}
 	p.usage.streams.Add(1)
 	o.Budget += p.answers.backlog()
 	s, err := t.open(o, early, p)
@@ -251,6 +267,7 @@ type View struct {
 	Hung     bool   // the peer's host takes connections, its gateway says nothing on them
 	Unheard  bool   // the peer's own beats went on coming when it no longer answered ours
 	Draining bool
+	Suspect  bool // it has left probes unanswered for a round trip
 	Full     bool // the peer gateway has lately said that it has no room itself
 	// NoDial says that the latest dials have failed: what stands may still live (State
 	// says so) and is used, nothing new is to be expected.
@@ -278,7 +295,7 @@ func (p *Path) View() View {
 	}
 	return View{
 		Key: p.key, State: s.State, Cause: s.Cause, Trust: s.Trust, Refused: s.Refused, Hung: s.Hung, Unheard: s.Unheard, Draining: s.Draining,
-		RTT: s.RTT, Jitter: s.Jitter, Loss: s.Loss, Silence: s.Silence, Full: p.answers.full(p.deps.Now()), NoDial: noDial,
+		RTT: s.RTT, Jitter: s.Jitter, Loss: s.Loss, Silence: s.Silence, Full: p.answers.full(p.deps.Now()), NoDial: noDial, Suspect: p.Suspect(),
 		InUse: int(p.usage.streams.Load()), Waiting: n.Waiting, Idle: n.Idle, Shared: n.Shared, Tunnels: p.dialled.len(),
 	}
 }
@@ -310,17 +327,28 @@ func (p *Path) Retry() { p.prober.Retry() }
 
 // PeerBeats tells of a beat connection that the peer dialled, once or again. Such connections witness
 // whether the peer still speaks, and nothing else.
-func (p *Path) PeerBeats(t *Tunnel) { p.prober.AddPeer((*probed)(t)) }
+func (p *Path) PeerBeats(t *Tunnel) {
+	if p.outboundOnly {
+		p.witnessedBy(t)
+	}
+	p.prober.AddPeer((*probed)(t))
+}
 
 // PeerBeatsEnd tells that one has ended.
-func (p *Path) PeerBeatsEnd(t *Tunnel) { p.prober.RemovePeer((*probed)(t)) }
+func (p *Path) PeerBeatsEnd(t *Tunnel) {
+	p.suspicion.borrowed.remove(t)
+	p.prober.RemovePeer((*probed)(t))
+}
 
 // Adopt offers a tunnel that the peer dialled, for streams of ours while we cannot
 // dial it ourselves. OnIdle of that tunnel offers it again.
 func (p *Path) Adopt(t *Tunnel) { p.pool.Adopt((*pooled)(t)) }
 
 // Release takes an adopted tunnel out that has ended.
-func (p *Path) Release(t *Tunnel) { p.pool.Withdraw((*pooled)(t)) }
+func (p *Path) Release(t *Tunnel) {
+	p.suspicion.borrowed.remove(t)
+	p.pool.Withdraw((*pooled)(t))
+}
 
 // Lends says whether the next stream would get a tunnel that the peer has dialled, and the peer
 // has lately been heard on one of its beats.

@@ -58,7 +58,7 @@ func (s signs) dead(timeout time.Duration) bool {
 // asked: nobody waits for it, and beats watch the path.
 const idleProbe = 15 * time.Second
 
-// Probe asks for a sign of life, and closes the tunnel with ErrSilent if the last
+// Probe asks for a sign of life, and gives the tunnel up with ErrSilent if the last
 // such question is older than timeout and nothing has come since. Called at an
 // interval longer than timeout, it finds a dead connection within two of them. A stream whose near
 // end is dead is reset. asked says that a PING has been sent.
@@ -82,7 +82,7 @@ func (t *Tunnel) Probe(timeout time.Duration) (asked bool) {
 	t.mu.Unlock()
 	s.unacknowledged, s.acknowledged = tcpinfo.Unacknowledged(t.conn), tcpinfo.Acknowledged(t.conn)
 	if s.dead(timeout) {
-		t.Close(ErrSilent)
+		t.giveUp(ErrSilent)
 	}
 	return false
 }
@@ -128,7 +128,11 @@ func (t *Tunnel) readFull(p []byte) error {
 		n, err := t.conn.Read(p[got:])
 		if n > 0 {
 			got += n
-			t.heard.Store(int64(t.now()))
+			now := int64(t.now())
+			t.heard.Store(now)
+			if path := t.witness.Load(); path != nil {
+				path.Store(now)
+			}
 		}
 		if err != nil && got < len(p) {
 			if got > 0 && errors.Is(err, io.EOF) {

@@ -44,6 +44,10 @@ type Stream struct {
 	request  bool                   // it carries one HTTP request
 	path     *Path                  // that counts it; nil is none
 	budget   time.Duration          // what our OPEN has said
+	// silenceTimeout is what either end's OPEN has said. client may be asked while mobility is movable.
+	silenceTimeout time.Duration
+	client         Movable
+	mobility       atomic.Uint32
 
 	// Guarded by the tunnel's lock; see caller.go.
 	caller   access.Caller

@@ -96,6 +96,10 @@ type Tunnel struct {
 	heard    atomic.Int64 // our clock, when the last byte came
 	traffic  atomic.Int64 // payload bytes of both directions, halved by each Probe
 
+	// witness is where its path notes the last byte too; nil is none. silentSince is when it was last found silent.
+	witness     atomic.Pointer[atomic.Int64]
+	silentSince atomic.Int64
+
 	unheard    atomic.Bool // the peer has ended its beat without having got our last answers
 	delivering atomic.Bool // the reader of a tunnel that is not shared waits for our local end
 

@@ -429,6 +429,11 @@ type DrillReading struct {
 	// +optional
 	SteadyUS int64 `json:"steadyUS,omitempty"`
 
+	// stallUS is by how much the slowest connection took longer than the median after recovery.
+	// A failed one counts until a later one was accepted.
+	// +optional
+	StallUS int64 `json:"stallUS,omitempty"`
+
 	// connections is the number of connections started during the fault.
 	Connections int64 `json:"connections"`
 

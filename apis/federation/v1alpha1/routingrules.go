@@ -52,6 +52,15 @@ type RoutingRules struct {
 	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('10s') && duration(self) <= duration('168h')",message="maxRecordAge must lie between 10s and 168h"
 	MaxRecordAge *metav1.Duration `json:"maxRecordAge,omitempty"`
 
+	// silenceTimeout is how long open connections and requests outlive a link that has gone silent,
+	// 100ms to 10m. They go on if it comes back in time, and are reset otherwise. New connections
+	// go elsewhere at once. Default: 10s.
+	// +optional
+	// +kubebuilder:validation:Type=string
+	// +kubebuilder:validation:Pattern=`^([0-9]+(\.[0-9]+)?(ms|s|m))+$`
+	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('100ms') && duration(self) <= duration('10m')",message="silenceTimeout must lie between 100ms and 10m"
+	SilenceTimeout *metav1.Duration `json:"silenceTimeout,omitempty"`
+
 	// maxAddedLatency is the longest acceptable round-trip time from the calling cluster to a
 	// region, 1ms to 10s. Default: no limit.
 	// +optional

@@ -1607,6 +1607,11 @@ func (in *RoutingRules) DeepCopyInto(out *RoutingRules) {
 		*out = new(v1.Duration)
 		**out = **in
 	}
+	if in.SilenceTimeout != nil {
+		in, out := &in.SilenceTimeout, &out.SilenceTimeout
+		*out = new(v1.Duration)
+		**out = **in
+	}
 	if in.MaxAddedLatency != nil {
 		in, out := &in.MaxAddedLatency, &out.MaxAddedLatency
 		*out = new(v1.Duration)

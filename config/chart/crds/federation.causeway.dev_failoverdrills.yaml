@@ -640,6 +640,12 @@ spec:
                         objectives.latency, or 1 s.
                       format: int64
                       type: integer
+                    stallUS:
+                      description: |-
+                        stallUS is by how much the slowest connection took longer than the median after recovery.
+                        A failed one counts until a later one was accepted.
+                      format: int64
+                      type: integer
                     steadyUS:
                       description: |-
                         steadyUS is the recovery time: from then on, every new connection went straight to a

@@ -1739,9 +1739,11 @@ type Route struct {
 	// The access rules of some target need the client's identity.
 	NeedsCallers bool `protobuf:"varint,15,opt,name=needs_callers,json=needsCallers,proto3" json:"needs_callers,omitempty"`
 	// If present, these replace tiers, which then lack the gateway's own cluster: its service is guarded.
-	GuardedTiers  []*Tier `protobuf:"bytes,16,rep,name=guarded_tiers,json=guardedTiers,proto3" json:"guarded_tiers,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	GuardedTiers []*Tier `protobuf:"bytes,16,rep,name=guarded_tiers,json=guardedTiers,proto3" json:"guarded_tiers,omitempty"`
+	// How long open connections outlive a path that is down; 0 is the gateway's default.
+	SilenceTimeoutMs uint64 `protobuf:"varint,17,opt,name=silence_timeout_ms,json=silenceTimeoutMs,proto3" json:"silence_timeout_ms,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *Route) Reset() {
@@ -1884,6 +1886,13 @@ func (x *Route) GetGuardedTiers() []*Tier {
 		return x.GuardedTiers
 	}
 	return nil
+}
+
+func (x *Route) GetSilenceTimeoutMs() uint64 {
+	if x != nil {
+		return x.SilenceTimeoutMs
+	}
+	return 0
 }
 
 // HTTPPolicy holds the timeouts and retries of a route's requests.
@@ -2886,6 +2895,7 @@ type DrillReading struct {
 	During         []uint32               `protobuf:"varint,18,rep,packed,name=during,proto3" json:"during,omitempty"`
 	Injected       bool                   `protobuf:"varint,19,opt,name=injected,proto3" json:"injected,omitempty"`
 	Lifted         bool                   `protobuf:"varint,20,opt,name=lifted,proto3" json:"lifted,omitempty"`
+	StallUs        uint64                 `protobuf:"varint,21,opt,name=stall_us,json=stallUs,proto3" json:"stall_us,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -3058,6 +3068,13 @@ func (x *DrillReading) GetLifted() bool {
 		return x.Lifted
 	}
 	return false
+}
+
+func (x *DrillReading) GetStallUs() uint64 {
+	if x != nil {
+		return x.StallUs
+	}
+	return 0
 }
 
 // Calls leaves out the ports that nobody called.
@@ -3602,7 +3619,10 @@ type TargetRequests struct {
 	Cluster string `protobuf:"bytes,1,opt,name=cluster,proto3" json:"cluster,omitempty"`
 	Failed  uint32 `protobuf:"varint,2,opt,name=failed,proto3" json:"failed,omitempty"`
 	// All requests, in the buckets of table.DurationBounds.
-	Durations     []uint32 `protobuf:"varint,3,rep,packed,name=durations,proto3" json:"durations,omitempty"`
+	Durations []uint32 `protobuf:"varint,3,rep,packed,name=durations,proto3" json:"durations,omitempty"`
+	// The same in the buckets of table.RequestStats.Fine, from the bucket fine_offset to the last one in use.
+	Fine          []uint32 `protobuf:"varint,4,rep,packed,name=fine,proto3" json:"fine,omitempty"`
+	FineOffset    uint32   `protobuf:"varint,5,opt,name=fine_offset,json=fineOffset,proto3" json:"fine_offset,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3656,6 +3676,20 @@ func (x *TargetRequests) GetDurations() []uint32 {
 		return x.Durations
 	}
 	return nil
+}
+
+func (x *TargetRequests) GetFine() []uint32 {
+	if x != nil {
+		return x.Fine
+	}
+	return nil
+}
+
+func (x *TargetRequests) GetFineOffset() uint32 {
+	if x != nil {
+		return x.FineOffset
+	}
+	return 0
 }
 
 var File_feedpb_feed_proto protoreflect.FileDescriptor
@@ -3817,7 +3851,7 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\bOperator\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12%\n" +
 	"\x0egossip_address\x18\x02 \x01(\tR\rgossipAddress\x12\x16\n" +
-	"\x06leader\x18\x03 \x01(\bR\x06leader\"\xf2\x04\n" +
+	"\x06leader\x18\x03 \x01(\bR\x06leader\"\xa0\x05\n" +
 	"\x05Route\x126\n" +
 	"\x04port\x18\x01 \x01(\v2\".causeway.routefeed.v1.ServicePortR\x04port\x12\x1f\n" +
 	"\vegress_port\x18\x02 \x01(\rR\n" +
@@ -3838,7 +3872,8 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\baffinity\x18\r \x01(\bR\baffinity\x125\n" +
 	"\x04http\x18\x0e \x01(\v2!.causeway.routefeed.v1.HTTPPolicyR\x04http\x12#\n" +
 	"\rneeds_callers\x18\x0f \x01(\bR\fneedsCallers\x12@\n" +
-	"\rguarded_tiers\x18\x10 \x03(\v2\x1b.causeway.routefeed.v1.TierR\fguardedTiers\"\x96\x01\n" +
+	"\rguarded_tiers\x18\x10 \x03(\v2\x1b.causeway.routefeed.v1.TierR\fguardedTiers\x12,\n" +
+	"\x12silence_timeout_ms\x18\x11 \x01(\x04R\x10silenceTimeoutMs\"\x96\x01\n" +
 	"\n" +
 	"HTTPPolicy\x12\x1d\n" +
 	"\n" +
@@ -3928,7 +3963,7 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\bclusters\x18\x02 \x03(\v2+.causeway.routefeed.v1.Shares.ClustersEntryR\bclusters\x1a;\n" +
 	"\rClustersEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"\xd1\x04\n" +
+	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"\xec\x04\n" +
 	"\fDrillReading\x12\x14\n" +
 	"\x05drill\x18\x01 \x01(\tR\x05drill\x12\x10\n" +
 	"\x03run\x18\x02 \x01(\tR\x03run\x126\n" +
@@ -3954,7 +3989,8 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\x06before\x18\x11 \x03(\rR\x06before\x12\x16\n" +
 	"\x06during\x18\x12 \x03(\rR\x06during\x12\x1a\n" +
 	"\binjected\x18\x13 \x01(\bR\binjected\x12\x16\n" +
-	"\x06lifted\x18\x14 \x01(\bR\x06lifted\"~\n" +
+	"\x06lifted\x18\x14 \x01(\bR\x06lifted\x12\x19\n" +
+	"\bstall_us\x18\x15 \x01(\x04R\astallUs\"~\n" +
 	"\x05Calls\x126\n" +
 	"\x05ports\x18\x01 \x03(\v2 .causeway.routefeed.v1.PortCallsR\x05ports\x12=\n" +
 	"\tudp_ports\x18\x02 \x03(\v2 .causeway.routefeed.v1.PortCallsR\budpPorts\"\xaa\x01\n" +
@@ -3996,11 +4032,14 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\x05ports\x18\x01 \x03(\v2#.causeway.routefeed.v1.PortRequestsR\x05ports\"\x87\x01\n" +
 	"\fPortRequests\x126\n" +
 	"\x04port\x18\x01 \x01(\v2\".causeway.routefeed.v1.ServicePortR\x04port\x12?\n" +
-	"\atargets\x18\x02 \x03(\v2%.causeway.routefeed.v1.TargetRequestsR\atargets\"`\n" +
+	"\atargets\x18\x02 \x03(\v2%.causeway.routefeed.v1.TargetRequestsR\atargets\"\x95\x01\n" +
 	"\x0eTargetRequests\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12\x16\n" +
 	"\x06failed\x18\x02 \x01(\rR\x06failed\x12\x1c\n" +
-	"\tdurations\x18\x03 \x03(\rR\tdurations2f\n" +
+	"\tdurations\x18\x03 \x03(\rR\tdurations\x12\x12\n" +
+	"\x04fine\x18\x04 \x03(\rR\x04fine\x12\x1f\n" +
+	"\vfine_offset\x18\x05 \x01(\rR\n" +
+	"fineOffset2f\n" +
 	"\tRouteFeed\x12Y\n" +
 	"\x04Feed\x12%.causeway.routefeed.v1.GatewayMessage\x1a&.causeway.routefeed.v1.OperatorMessage(\x010\x01B?Z=github.com/causeway-mesh/causeway/federation/routefeed/feedpbb\x06proto3"
 

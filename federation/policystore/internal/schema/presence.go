@@ -130,7 +130,7 @@ const maxDrillTime = time.Hour
 
 // sane bounds a reading that another cluster tells, unsigned, in its presence.
 func sane(r federation.DrillReading) federation.DrillReading {
-	for _, d := range []*time.Duration{&r.Detected, &r.Decided, &r.Active, &r.FirstSuccess, &r.Steady, &r.Latency, &r.Failback} {
+	for _, d := range []*time.Duration{&r.Detected, &r.Decided, &r.Active, &r.FirstSuccess, &r.Steady, &r.Latency, &r.Failback, &r.Stall} {
 		*d = min(max(0, *d), maxDrillTime)
 	}
 	if r.Injected { // before the fault only what fails is counted

@@ -37,6 +37,8 @@ type rulesValue struct {
 	// understood closes it.
 	Residency json.RawMessage `json:"residency,omitempty"`
 	HTTP      *httpValue      `json:"http,omitempty"`
+
+	SilenceTimeout string `json:"silenceTimeout,omitempty"`
 }
 
 type weightValue struct {
@@ -79,7 +81,7 @@ func rulesToValue(r federation.Rules) *rulesValue {
 		MaxAddedLatency: durationText(r.MaxAddedLatency), BeyondLatency: r.BeyondLatency,
 		SpillThreshold: r.Spill.Threshold, SpillFloor: r.Spill.Floor, SpillRamp: durationText(r.Spill.Ramp), SpillDwell: durationText(r.Spill.Dwell),
 		Mode: r.Mode, Priority: r.Priority, Availability: r.Objectives.Availability, LatencyP99: durationText(r.Objectives.LatencyP99),
-		Residency: residencyToValue(r.Residency), HTTP: httpToValue(r.HTTP),
+		Residency: residencyToValue(r.Residency), HTTP: httpToValue(r.HTTP), SilenceTimeout: durationText(r.SilenceTimeout),
 	}
 	for _, w := range r.Weights {
 		v.Weights = append(v.Weights, weightValue(w))
@@ -117,6 +119,7 @@ func (v *rulesValue) into(r *federation.Rules) error {
 	}{
 		{"maxAddedLatency", v.MaxAddedLatency, &r.MaxAddedLatency}, {"spillRamp", v.SpillRamp, &r.Spill.Ramp},
 		{"spillDwell", v.SpillDwell, &r.Spill.Dwell}, {"latencyP99", v.LatencyP99, &r.Objectives.LatencyP99},
+		{"silenceTimeout", v.SilenceTimeout, &r.SilenceTimeout},
 	} {
 		var err error
 		if *d.into, err = positive(d.text); err != nil {

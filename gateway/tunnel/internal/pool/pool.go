@@ -93,7 +93,7 @@ func (p *Pool[T]) Stop() {
 	p.work.Wait()
 }
 
-// SetState takes the path's new state. When that is Down, the caller closes the tunnels that we have dialled.
+// SetState takes the path's new state. When that is Down, the caller gives up the tunnels that we have dialled.
 func (p *Pool[T]) SetState(state table.PathState) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

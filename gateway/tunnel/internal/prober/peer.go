@@ -126,6 +126,18 @@ func (p *Prober) PeerSilence() (silence time.Duration, speaks bool) {
 	return max(silence, 0), silence < limit
 }
 
+// PeerAnswer is UsualAnswer as our kernel measures it on the peer's heartbeat connections; 0 without any.
+func (p *Prober) PeerAnswer() time.Duration {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for c := range p.peer.conns {
+		if rtt, jitter := tcpinfo.RoundTrip(c.Socket()); rtt > 0 {
+			return rtt + min(4*jitter, p.cfg.JitterMax)
+		}
+	}
+	return 0
+}
+
 // Sole says whether our tunnels may be the peer's only way to us: it sends no heartbeats, so it
 // probably cannot dial us.
 func (p *Prober) Sole() bool {

@@ -60,13 +60,13 @@ func (p *Prober) noteRTT(rtt time.Duration) {
 	t.rtt.Store(old + (int64(rtt)-old)/8)
 }
 
-// usualAnswer is how long a PING takes at most on a sound path.
-func (p *Prober) usualAnswer() time.Duration {
+// UsualAnswer is how long a PING takes at most on a sound path.
+func (p *Prober) UsualAnswer() time.Duration {
 	return p.RTT() + min(4*time.Duration(p.timing.jitter.Load()), p.cfg.JitterMax)
 }
 
 // Timeout is how long a connection may be silent.
-func (p *Prober) Timeout() time.Duration { return max(3*p.interval(), p.cfg.Silence) + p.usualAnswer() }
+func (p *Prober) Timeout() time.Duration { return max(3*p.interval(), p.cfg.Silence) + p.UsualAnswer() }
 
 func (p *Prober) interval() time.Duration {
 	if p.deps.Pace() == Fast {
@@ -90,7 +90,7 @@ func (p *Prober) takesTurns() bool { return p.interval() > p.cfg.Interval }
 // slots, because other paths' heartbeats are due then.
 func (p *Prober) lateAfter() time.Duration {
 	slot := p.interval() / slots
-	return (p.usualAnswer()/slot + 1) * slot
+	return (p.UsualAnswer()/slot + 1) * slot
 }
 
 // nextTurn is when connection i pings next while they take turns.

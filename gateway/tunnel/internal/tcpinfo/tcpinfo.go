@@ -59,6 +59,14 @@ func Missed(c net.Conn) bool {
 	return info != nil && (info.Unacked >= 3 || info.Unacked > 0 && (info.Retransmits > 0 || info.Retrans > 0))
 }
 
+// RoundTrip is the kernel's smoothed round-trip time and its deviation; 0 is unknown.
+func RoundTrip(c net.Conn) (rtt, deviation time.Duration) {
+	if info := get(c); info != nil {
+		return time.Duration(info.Rtt) * time.Microsecond, time.Duration(info.Rttvar) * time.Microsecond
+	}
+	return 0, 0
+}
+
 // Segments are a connection's segments with data. Received includes repeated ones.
 type Segments struct{ Sent, Resent, Received uint32 }
 
