@@ -30,10 +30,11 @@ type suspicion struct {
 // Suspect says whether the peer has sent nothing since it was probed, and a round trip has passed.
 func (p *Path) Suspect() bool { return p.suspicion.since.Load() > p.suspicion.heard.Load() }
 
-// Overdue is how long an answer may take before Question is due: what the path's round trip, its jitter
-// and the peer's latest answers explain, but at least floor.
+// Overdue is how long an answer may take before Question is due: what the path's round trip and its jitter
+// explain, but at least floor. Slow answers double that at most, as one retransmission can take seconds.
 func (p *Path) Overdue(floor time.Duration) time.Duration {
-	return max(floor, p.usualAnswer()+answerMargin, p.AnswerTime())
+	usual := max(floor, p.usualAnswer()+answerMargin)
+	return min(max(usual, p.AnswerTime()), 2*usual)
 }
 
 // usualAnswer is how long a PING takes at most on a sound path; 0 is unmeasured.

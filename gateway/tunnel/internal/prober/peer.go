@@ -126,13 +126,14 @@ func (p *Prober) PeerSilence() (silence time.Duration, speaks bool) {
 	return max(silence, 0), silence < limit
 }
 
-// PeerAnswer is UsualAnswer as our kernel measures it on the peer's heartbeat connections; 0 without any.
+// PeerAnswer is UsualAnswer by the peer's heartbeat connections; 0 without any. It is their shortest round trip
+// and half of it for jitter: the kernel's average includes the peer's delayed acknowledgements.
 func (p *Prober) PeerAnswer() time.Duration {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for c := range p.peer.conns {
-		if rtt, jitter := tcpinfo.RoundTrip(c.Socket()); rtt > 0 {
-			return rtt + min(4*jitter, p.cfg.JitterMax)
+		if rtt := tcpinfo.MinRoundTrip(c.Socket()); rtt > 0 {
+			return rtt + min(rtt/2, p.cfg.JitterMax)
 		}
 	}
 	return 0

@@ -3,6 +3,7 @@
 package tcpinfo
 
 import (
+	"math"
 	"net"
 	"syscall"
 	"time"
@@ -59,12 +60,12 @@ func Missed(c net.Conn) bool {
 	return info != nil && (info.Unacked >= 3 || info.Unacked > 0 && (info.Retransmits > 0 || info.Retrans > 0))
 }
 
-// RoundTrip is the kernel's smoothed round-trip time and its deviation; 0 is unknown.
-func RoundTrip(c net.Conn) (rtt, deviation time.Duration) {
-	if info := get(c); info != nil {
-		return time.Duration(info.Rtt) * time.Microsecond, time.Duration(info.Rttvar) * time.Microsecond
+// MinRoundTrip is the shortest round trip that the kernel has measured lately; 0 is unknown.
+func MinRoundTrip(c net.Conn) time.Duration {
+	if info := get(c); info != nil && info.Min_rtt != math.MaxUint32 {
+		return time.Duration(info.Min_rtt) * time.Microsecond
 	}
-	return 0, 0
+	return 0
 }
 
 // Segments are a connection's segments with data. Received includes repeated ones.
