@@ -30,6 +30,8 @@ type Member struct {
 	ReadsRemovals bool
 	// ReadsCharter is false for a leader of a release that ignores the Charter, and inherited values.
 	ReadsCharter bool
+	// Fences is false while the leader or a gateway is of a release that ignores Rules.Active and the rules by cluster.
+	Fences bool `json:",omitempty"`
 	// Trust is a rotation.Statement, as JSON. It is empty for a leader of a release without rotations.
 	Trust string
 }
@@ -75,6 +77,8 @@ type Export struct {
 	Pods []PodSet
 	// Audience is nil for an export without access rules.
 	Audience *Audience `json:",omitempty"`
+	// Fence is set while the service has an active cluster.
+	Fence Fence `json:",omitzero"`
 }
 
 // MaxExportLabels bounds the labels of one export.

@@ -101,6 +101,11 @@ type Rules struct {
 	// Weights splits new connections between regions in place of an order; regions
 	// that it does not list come last. At most one of Regions and Weights is set.
 	Weights []RegionWeight
+	// Clusters and ClusterWeights are Regions and Weights by cluster. Active lets one cluster serve, and no
+	// other; it binds whichever policy decides. Only one of these five is set.
+	Clusters       []ClusterName   `json:",omitempty"`
+	ClusterWeights []ClusterWeight `json:",omitempty"`
+	Active         Active          `json:",omitzero"`
 	// OnPartition says what becomes of a target whose data path is dead.
 	OnPartition PartitionPolicy
 	// MaxRecordAge is how old a cluster's health record may be for it to stay a target;
@@ -237,6 +242,7 @@ func (r Rules) canonical() Rules {
 	r.BeyondLatency = cmp.Or(r.BeyondLatency, BeyondShed)
 	r.Mode, r.Priority = cmp.Or(r.Mode, ModeAutomatic), cmp.Or(r.Priority, PriorityNormal)
 	r.Regions, r.Weights = orNil(r.Regions), orNil(r.Weights)
+	r.Clusters, r.ClusterWeights = orNil(r.Clusters), orNil(r.ClusterWeights)
 	r.HTTP = r.HTTP.Canonical()
 	r.Residency.AllowedRegions, r.Residency.DeniedRegions = orNil(r.Residency.AllowedRegions), orNil(r.Residency.DeniedRegions)
 	r.Residency.AllowedJurisdictions, r.Residency.DeniedJurisdictions = orNil(r.Residency.AllowedJurisdictions), orNil(r.Residency.DeniedJurisdictions)

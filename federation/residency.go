@@ -49,7 +49,7 @@ func (r Residency) Asks() bool { return r.MaxPolicyAge > 0 || r.Restricts() }
 // OnlyResidency says whether the rules ask for a residency and for nothing else. They leave
 // the rest to whoever decides without them.
 func (r *Rules) OnlyResidency() bool {
-	return r.Residency.Asks() && len(r.Regions)+len(r.Weights) == 0 && r.OnPartition.Or() == PartitionDemote &&
+	return r.Residency.Asks() && r.preferences() == 0 && r.OnPartition.Or() == PartitionDemote &&
 		r.MaxRecordAge == 0 && r.MaxAddedLatency == 0 && r.Spill == Spill{} && (r.Mode == "" || r.Mode == ModeAutomatic) &&
 		r.Objectives == Objectives{} && (r.Priority == "" || r.Priority == PriorityNormal) && r.HTTP.IsDefault() && r.SilenceTimeout == 0
 }

@@ -26,6 +26,14 @@ func (r Rules) Words() []string {
 		}
 		out = append(out, "weights "+strings.Join(parts, ", "))
 	}
+	say(len(r.Clusters) > 0, "clusters %s", list(r.Clusters))
+	var weights []string
+	for _, w := range r.ClusterWeights {
+		weights = append(weights, fmt.Sprintf("%s %d", w.Cluster, w.Weight))
+	}
+	say(len(weights) > 0, "cluster weights %s", list(weights))
+	say(r.Active.IsSet(), "active cluster %s with a lease of %s", r.Active.Cluster, r.Active.Lease)
+	say(r.Active.Paused, "paused")
 	say(r.OnPartition != PartitionDemote, "on a partition %s", r.OnPartition)
 	say(r.MaxRecordAge > 0, "records up to %s old", r.MaxRecordAge)
 	say(r.SilenceTimeout > 0, "open connections wait %s for a silent link", r.SilenceTimeout)

@@ -44,6 +44,7 @@ type Gateway struct {
 	retabled    chan struct{}               // from revoke to reviewCallers; buffer 1, full = already told
 	obeyed      feeder
 	withdrawals withdrawals
+	leases      leases
 	tunnels     *tunnel.Metrics
 	budget      *tunnel.Budget
 	paths       *tunnel.Set
@@ -116,7 +117,7 @@ func (g *Gateway) makeEgress() (err error) {
 	cfg.Resilience, cfg.ResponseTimeout, cfg.SilenceTimeout = g.cfg.Resilience, g.cfg.ResponseTimeout, g.cfg.SilenceTimeout
 	cfg.ConnectBudget = max(cfg.ConnectBudget, cfg.AttemptMin)
 	g.egress, err = egress.New(cfg, egress.Deps{
-		Table: g.Table, Permits: g.permits, Paths: g.paths, Recorder: g.recorder, Room: g.deps.Room, Listen: g.deps.Listen, Log: g.deps.Log.With("room", "egress"),
+		Table: g.Table, Permits: g.permitsTarget, Serves: g.serves, Paths: g.paths, Recorder: g.recorder, Room: g.deps.Room, Listen: g.deps.Listen, Log: g.deps.Log.With("room", "egress"),
 		OnPorts: func() { g.feed.Poke() }, Metrics: g.deps.Metrics, Opening: g.drills.Opening, Tracer: g.tracer, Callers: g.callers, Pods: g.pods,
 	})
 	return err
@@ -129,7 +130,7 @@ func (g *Gateway) makeIngress() (err error) {
 	cfg.Store = g.cfg.Store
 	cfg.MaxGossipPerSource = cmp.Or(g.cfg.MaxSourceGossip, cfg.MaxGossipPerSource)
 	g.ingress, err = ingress.New(cfg, ingress.Deps{
-		Table: g.Table, Permits: g.permits, Identity: g.deps.Identity, Paths: g.paths, Recorder: g.recorder, Room: g.deps.Room, Metrics: g.tunnels.UnknownFrame,
+		Table: g.Table, Permits: g.permitsCaller, Identity: g.deps.Identity, Paths: g.paths, Recorder: g.recorder, Room: g.deps.Room, Metrics: g.tunnels.UnknownFrame,
 		Log: g.deps.Log.With("room", "ingress"), Now: g.now, Clients: g.left, ProxyProtocolFrom: g.cfg.ProxyProtocolFrom, Budget: g.budget, Tracer: g.tracer,
 		Pods: g.pods,
 	})
@@ -139,7 +140,7 @@ func (g *Gateway) makeIngress() (err error) {
 func (g *Gateway) makeFeed() (err error) {
 	g.feed, err = routefeed.NewClient(routefeed.ClientConfig{Operators: g.cfg.Operators}, routefeed.ClientDeps{
 		TLS:    g.deps.Identity.ClientConfig(g.ownOperator, ""),
-		Report: g.Report, Apply: g.apply, Order: g.drills.Order, OnUnknown: func() { g.recorder.Table("unknown") }, Log: g.deps.Log.With("room", "routefeed"),
+		Report: g.Report, Apply: g.apply, Confirm: g.confirm, Order: g.drills.Order, OnUnknown: func() { g.recorder.Table("unknown") }, Log: g.deps.Log.With("room", "routefeed"),
 		Connected: func(ctx context.Context, conn grpc.ClientConnInterface) {
 			g.callers.Follow(ctx, conn, g.deps.Log.With("room", "callerfeed"))
 		},
@@ -167,6 +168,7 @@ func (g *Gateway) Run(ctx context.Context) error {
 	background, end := context.WithCancel(context.WithoutCancel(ctx))
 	defer end()
 	defer g.pods.Close()
+	defer g.endLeases()
 	g.restore()
 	var rest errgroup.Group
 	rest.Go(func() error { return g.paths.Run(background) })
@@ -197,6 +199,7 @@ func (g *Gateway) Run(ctx context.Context) error {
 	defer context.AfterFunc(ctx, func() {
 		if errors.Is(context.Cause(ctx), ErrSucceeded) {
 			silent() // the successor has our name, and speaks for it
+			g.endLeases()
 			g.draining.Store(true)
 			g.ingress.Succeeded()
 			stop()

@@ -9,18 +9,29 @@ import (
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
 )
 
-// permits says whether bytes of a service port may be exchanged with a cluster, by the rules
-// in the table in force and not by its routes.
-func (g *Gateway) permits(port federation.ServicePort, peer federation.ClusterName) *table.Forbidden {
-	return g.Table().Permits(port, peer, g.obeyed.silent(g.now()))
+// permitsCaller says whether a cluster may call a port of ours, by the rules in the table in force.
+func (g *Gateway) permitsCaller(port federation.ServicePort, caller federation.ClusterName) *table.Forbidden {
+	if why := g.serves(port); why != nil {
+		return why
+	}
+	return g.Table().Permits(port, caller, g.obeyed.silent(g.now()))
+}
+
+// permitsTarget says whether our clients may call a cluster, by those rules and not by the tiers.
+func (g *Gateway) permitsTarget(port federation.ServicePort, target federation.ClusterName) *table.Forbidden {
+	if why := g.Table().PermitsTarget(port, target, g.obeyed.silent(g.now())); why != nil || target != g.cfg.Cluster {
+		return why
+	}
+	return g.serves(port)
 }
 
 // forbid cuts the connections, of either direction, that would be refused if they came now: a
-// residency has become stricter, or its rules too old.
+// residency has become stricter, or its rules too old, or a fence has closed.
 func (g *Gateway) forbid() {
 	type pair struct {
-		port federation.ServicePort
-		peer federation.ClusterName
+		port  federation.ServicePort
+		peer  federation.ClusterName
+		calls bool
 	}
 	verdicts := map[pair]*table.Forbidden{} // many streams have the same
 	for side, review := range map[string]func(func(*tunnel.Tunnel) error) int{
@@ -32,10 +43,14 @@ func (g *Gateway) forbid() {
 				return nil
 			}
 			for _, s := range t.Streams() {
-				at := pair{s.Port(), peer.Cluster}
+				at := pair{s.Port(), peer.Cluster, s.FromPeer()}
 				why, judged := verdicts[at]
 				if !judged {
-					why = g.permits(at.port, at.peer)
+					if at.calls {
+						why = g.permitsCaller(at.port, at.peer)
+					} else {
+						why = g.permitsTarget(at.port, at.peer)
+					}
 					verdicts[at] = why
 				}
 				if why != nil {
@@ -46,8 +61,11 @@ func (g *Gateway) forbid() {
 			return nil
 		})
 	}
+	if g.leases.held.Load() != nil {
+		g.egress.ReviewFences()
+	}
 	g.ingress.ReviewPlain(func(_ *tls.Conn, port federation.ServicePort, peer federation.ClusterName) error {
-		if why := g.permits(port, peer); why != nil {
+		if why := g.permitsCaller(port, peer); why != nil {
 			g.recorder.Forbidden(telemetry.Ingress, why)
 			return why
 		}

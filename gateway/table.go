@@ -93,6 +93,7 @@ func (g *Gateway) apply(t table.Table) {
 
 // enforce makes t the table in force.
 func (g *Gateway) enforce(t table.Table) {
+	g.fence(&t)
 	g.callers.Want(t.NeedsCallers())
 	if was := g.Table(); was.Version.Epoch == 0 || !sameBundles(was, &t) {
 		if err := g.deps.Identity.SetBundles(t.Bundles); err != nil {
@@ -185,7 +186,7 @@ func (g *Gateway) Report() table.GatewayReport {
 	tbl := g.Table()
 	promised := func(p federation.ServicePort) time.Duration { return tbl.PortRoute(p).Promise }
 	r := table.GatewayReport{
-		Instance: g.cfg.Instance, Advertise: g.cfg.Advertise, Local: g.cfg.Local.String(), LocalIPs: g.cfg.localIPs(), RoutesPods: true, CarriesUDP: true, EnforcesAccess: true,
+		Instance: g.cfg.Instance, Advertise: g.cfg.Advertise, Local: g.cfg.Local.String(), LocalIPs: g.cfg.localIPs(), RoutesPods: true, CarriesUDP: true, EnforcesAccess: true, Fences: true,
 		Applied: tbl.Version, FailedPorts: g.egress.FailedPorts(), Draining: g.draining.Load(),
 		Uses: g.recorder.Ports().Uses(), Calls: g.recorder.Calls().Calls(promised), Drills: g.drills.Readings(),
 		Obstacles: g.drills.Obstacles(), Faults: g.drills.Statuses(), Requests: g.recorder.Requests().Recent(),

@@ -9,6 +9,7 @@ import (
 	"os"
 	"runtime/debug"
 	"syscall"
+	"time"
 
 	"github.com/go-logr/logr"
 	"github.com/prometheus/client_golang/prometheus"
@@ -126,6 +127,7 @@ func newOperator(o *options, log *slog.Logger, config *rest.Config) *operator {
 		Dial:       dialByName(&op.hosts, lines[federation.PartGossip]),
 		Race:       op.hosts.Race,
 		Publish:    func(t routing.Table) { op.feed.Publish(t) },
+		Confirm:    func(v routing.TableVersion, at time.Time) { op.feed.Confirm(v, at) },
 		Silence:    func() { op.feed.Silence() },
 		Order:      func(o []federation.Order) { op.feed.Order(o) },
 		Sever:      lines.cutter(log),

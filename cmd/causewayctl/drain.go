@@ -115,6 +115,8 @@ func (f *flags) drain(ctx context.Context, o drainOptions) error {
 	switch {
 	case o.preview:
 		return verdict(answer)
+	case answer.DrainsActive != "" && !o.force:
+		return fmt.Errorf("nothing was drained: %s, or use --force to drain the other services", answer.DrainsActive)
 	case len(answer.Homeless) > 0 && !o.force:
 		return fmt.Errorf("nothing was drained: it would leave %s without eligible endpoints; use --force to drain anyway", strings.Join(answer.Homeless, ", "))
 	}

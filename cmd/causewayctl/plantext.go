@@ -44,6 +44,9 @@ func planDetailsText(w io.Writer, p explain.Plan) {
 	for _, s := range p.Homeless {
 		say(w, "\n! %s  would have no eligible endpoints, except as a last resort", s)
 	}
+	if p.DrainsActive != "" {
+		say(w, "! %s", p.DrainsActive)
+	}
 	say(w, "\nPredicted from what cluster %s knows:", p.Cluster)
 	for _, a := range p.Assumes {
 		say(w, "  %s", a)
@@ -104,7 +107,9 @@ func planServiceText(w io.Writer, s explain.PlanService) {
 			say(w, "      then  %s", rules(c.After))
 		}
 	}
-	say(w, "  %s  from all %d clusters: %s -> %s (%s of new connections move)", name, s.Importers, shares(s.Before), shares(s.After), part(s.Moved))
+	if s.Moved > 0 || !slices.ContainsFunc(s.Consumers, func(c explain.PlanConsumer) bool { return len(c.After.ClusterShare) > 0 }) { // it counts regions
+		say(w, "  %s  from all %d clusters: %s -> %s (%s of new connections move)", name, s.Importers, shares(s.Before), shares(s.After), part(s.Moved))
+	}
 	planHTTPText(w, name, s.Consumers)
 	planDenialsText(w, name, s.Denials)
 	for _, region := range s.Evacuates {
@@ -118,6 +123,11 @@ func shift(name string, c explain.PlanConsumer) string {
 	switch {
 	case len(c.After.Tiers) == 0 && len(c.Before.Tiers) > 0:
 		return fmt.Sprintf("! %s  from %s:  %s -> no target left: new connections FAIL", name, c.Cluster, before)
+	case len(c.After.ClusterShare) > 0 && !maps.Equal(c.Before.ClusterShare, c.After.ClusterShare):
+		if len(c.Before.ClusterShare) > 0 {
+			before = places(c.Before.ClusterShare)
+		}
+		return fmt.Sprintf("~ %s  from %s:  %s -> %s (by cluster)", name, c.Cluster, before, places(c.After.ClusterShare))
 	case c.Moved == 0:
 		return fmt.Sprintf("~ %s  from %s:  stays with %s", name, c.Cluster, before)
 	}

@@ -45,6 +45,14 @@ spec:
       name: Message
       priority: 1
       type: string
+    - jsonPath: .status.active.cluster
+      name: Active
+      priority: 1
+      type: string
+    - jsonPath: .status.active.phase
+      name: Phase
+      priority: 1
+      type: string
     name: v1alpha1
     schema:
       openAPIV3Schema:
@@ -81,6 +89,41 @@ spec:
           spec:
             description: spec selects services and sets their rules.
             properties:
+              active:
+                description: |-
+                  active lets exactly one cluster serve the targets. All other clusters refuse them and end
+                  their open connections, and nothing fails over until active.cluster is changed. A change
+                  of this field skips rollout waves and is never rolled back.
+                properties:
+                  cluster:
+                    description: |-
+                      cluster is the member that serves. Changing it is a promotion: the old cluster closes, and
+                      then this one opens.
+                    maxLength: 63
+                    minLength: 1
+                    type: string
+                    x-kubernetes-validations:
+                    - message: 'a cluster name must be a DNS label: lower-case letters,
+                        digits and ''-'', beginning and ending with a letter or digit'
+                      rule: self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                  lease:
+                    description: |-
+                      lease is how long the cluster goes on serving without the policy store or without its
+                      operator, 5s to 10m. A promotion waits this long for a cluster that does not answer.
+                      Default: 30s.
+                    pattern: ^([0-9]+(\.[0-9]+)?(s|m))+$
+                    type: string
+                    x-kubernetes-validations:
+                    - message: lease must lie between 5s and 10m
+                      rule: duration(self) >= duration('5s') && duration(self) <=
+                        duration('10m')
+                  paused:
+                    description: paused keeps this cluster closed too, so that its
+                      database can be promoted first.
+                    type: boolean
+                required:
+                - cluster
+                type: object
               beyondLatency:
                 description: |-
                   beyondLatency is how regions beyond maxAddedLatency are treated. Shed, the default,
@@ -90,6 +133,62 @@ spec:
                 - Shed
                 - Serve
                 type: string
+              clusterWeights:
+                description: |-
+                  clusterWeights splits new connections between clusters by weight, instead of an order.
+                  Unlisted clusters are tried last.
+                items:
+                  description: ClusterWeight is a cluster's share of new connections,
+                    beside the others' weights.
+                  properties:
+                    cluster:
+                      description: cluster is the member's name.
+                      maxLength: 63
+                      minLength: 1
+                      type: string
+                      x-kubernetes-validations:
+                      - message: 'a cluster name must be a DNS label: lower-case letters,
+                          digits and ''-'', beginning and ending with a letter or
+                          digit'
+                        rule: self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                    weight:
+                      description: |-
+                        weight is the cluster's relative share. With 0, the cluster gets new connections only if
+                        no other is available.
+                      format: int32
+                      maximum: 1000
+                      minimum: 0
+                      type: integer
+                  required:
+                  - cluster
+                  - weight
+                  type: object
+                maxItems: 16
+                minItems: 1
+                type: array
+                x-kubernetes-list-map-keys:
+                - cluster
+                x-kubernetes-list-type: map
+              clusters:
+                description: |-
+                  clusters is an order of preference by cluster, instead of regions. Unlisted clusters are
+                  tried last. A name that no member has gives Accepted=False, reason UnknownCluster.
+                items:
+                  description: ClusterName is a member's name.
+                  maxLength: 63
+                  minLength: 1
+                  type: string
+                  x-kubernetes-validations:
+                  - message: 'a cluster name must be a DNS label: lower-case letters,
+                      digits and ''-'', beginning and ending with a letter or digit'
+                    rule: self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                maxItems: 16
+                minItems: 1
+                type: array
+                x-kubernetes-list-type: atomic
+                x-kubernetes-validations:
+                - message: each cluster may stand only once in clusters
+                  rule: self.all(a, self.exists_one(b, a == b))
               http:
                 description: |-
                   http sets the timeouts and retries of requests. It applies to the TCP ports whose
@@ -619,15 +718,51 @@ spec:
             - message: a RoutingPolicy needs either targetRefs, which name ServiceImports,
                 or a targetSelector ({} is the whole namespace), and not both
               rule: has(self.targetRefs) != has(self.targetSelector)
+            - message: active lets one cluster serve, so it excludes regions, regionWeights,
+                clusters and clusterWeights
+              rule: '!has(self.active) || !(has(self.regions) || has(self.regionWeights)
+                || has(self.clusters) || has(self.clusterWeights))'
+            - message: 'active needs targetRefs: a change of labels must not lift
+                a fence'
+              rule: '!has(self.active) || has(self.targetRefs)'
             - message: set either regions, an order, or regionWeights, a split, and
                 not both
               rule: '!(has(self.regions) && has(self.regionWeights))'
+            - message: set only one of regions, regionWeights, clusters and clusterWeights
+              rule: '!(has(self.clusters) || has(self.clusterWeights)) || [has(self.regions),
+                has(self.regionWeights), has(self.clusters), has(self.clusterWeights)].exists_one(set,
+                set)'
             - message: 'beyondLatency needs maxAddedLatency: set the round-trip time
                 beyond which it applies'
               rule: '!has(self.beyondLatency) || has(self.maxAddedLatency)'
           status:
             description: status reports whether the policy is in effect.
             properties:
+              active:
+                description: active is the progress of the last promotion, if spec.active
+                  is in force.
+                properties:
+                  cluster:
+                    description: cluster is the active cluster of the published version.
+                    maxLength: 63
+                    minLength: 1
+                    type: string
+                    x-kubernetes-validations:
+                    - message: 'a cluster name must be a DNS label: lower-case letters,
+                        digits and ''-'', beginning and ending with a letter or digit'
+                      rule: self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                  message:
+                    description: message says what is awaited.
+                    maxLength: 1024
+                    type: string
+                  phase:
+                    description: phase is Closing (another cluster may still serve),
+                      Paused (none serves) or Open.
+                    type: string
+                required:
+                - cluster
+                - phase
+                type: object
               conditions:
                 description: conditions are Accepted, Published and ResolvedRefs.
                 items:

@@ -151,6 +151,9 @@ func (c *Controller) refusal(view *engine.View, d federation.Drain, force bool) 
 	if err != nil {
 		return api.ReasonInvalid, "the drain's effect cannot be computed, so nothing is drained; create it again with spec.force to drain anyway: " + err.Error()
 	}
+	if why := p.DrainsActive(); why != "" {
+		return api.ReasonHomeless, why + "; nothing is drained; create it again with spec.force to drain the other services"
+	}
 	homeless := p.Homeless()
 	if len(homeless) == 0 {
 		return "", ""

@@ -60,6 +60,7 @@ func (c *Controller) publish(ctx context.Context, name federation.ServiceName, e
 		Created:   export.CreationTimestamp.Time,
 		Labels:    labels(export),
 		Residency: stays,
+		Fence:     view.Fences[name],
 	}
 	if refusal, refused := federation.RefuseExport(view.ExportRules, view.Self, name.Namespace); refused {
 		return c.forbidden(ctx, view, export, want, refusal)
@@ -193,7 +194,7 @@ func unread(ports []federation.ExportedPort) []federation.ExportedPort {
 }
 
 func same(have, want federation.Export) bool {
-	return have.EarlyData == want.EarlyData && have.Headless == want.Headless && slices.Equal(have.Ports, want.Ports) && maps.Equal(have.Labels, want.Labels) &&
+	return have.Fence == want.Fence && have.EarlyData == want.EarlyData && have.Headless == want.Headless && slices.Equal(have.Ports, want.Ports) && maps.Equal(have.Labels, want.Labels) &&
 		reflect.DeepEqual(have.Residency, want.Residency) && slices.Equal(have.OtherPorts, want.OtherPorts) &&
 		have.Properties.Equal(want.Properties) && slices.EqualFunc(have.Pods, want.Pods, federation.PodSet.Equal) && have.Audience.Equal(want.Audience)
 }

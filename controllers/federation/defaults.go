@@ -49,6 +49,11 @@ func (c *Controller) publishDefaults(ctx context.Context, f *api.MeshFederation,
 		return finding{reason: api.ReasonUnknownRegion, message: "spec.defaults: " + unknown}
 	}
 	if have == nil || !have.Same(want.PolicyVersion) {
+		if refusal := view.RefuseClusters(&want.PolicyVersion); refusal.Unknown {
+			return finding{reason: api.ReasonUnknownCluster, message: "spec.defaults: " + refusal.Message}
+		} else if refusal.Message != "" {
+			return finding{reason: api.ReasonClusterNotReady, message: "spec.defaults: " + refusal.Message}
+		}
 		got, err := c.engine.SetPolicy(ctx, want)
 		if errors.Is(err, policystore.ErrForbidden) {
 			return finding{reason: api.ReasonForbidden, message: "the policy store does not let this cluster write policies: " + err.Error()}

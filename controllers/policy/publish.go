@@ -47,6 +47,7 @@ func (c *Controller) publish(ctx context.Context, view *engine.View, policy *api
 	}
 	if have != nil || view.StoreSynced {
 		show(status, have)
+		status.Active = activeStatus(view, have)
 	}
 	if have == nil && view.StoreSynced { // withdrawn meanwhile: nothing of it is in force
 		note(status, federation.Policy{})
@@ -78,6 +79,9 @@ func (c *Controller) publish(ctx context.Context, view *engine.View, policy *api
 	if fault == "" {
 		reason, fault = api.ReasonUnknownRegion, cmp.Or(rule.UnknownRegions(view, rule.Places(want.Rules)), unknownWaves(view, want.Rollout))
 	}
+	if fault == "" && (have == nil || !have.Same(want.PolicyVersion)) {
+		reason, fault = refuseClusters(view, policy, &want.PolicyVersion)
+	}
 	if fault != "" {
 		return c.notAccepted(ctx, view, policy, have, reason, fault), nil
 	}
@@ -88,11 +92,17 @@ func (c *Controller) publish(ctx context.Context, view *engine.View, policy *api
 		}
 		note(status, got)
 		show(status, anew(have, got))
+		if have == nil || have.Active != got.Active {
+			status.Active = nil // until the view has this version
+		}
 		held(status, generation)
 	}
 	want.Order = uint64(status.Order)
 	among := standing.Among(newest(view, want.ID.Namespace), view.Exports, &want)
 	if loss := conflict(among, want); loss != "" {
+		if status.Active != nil {
+			loss += "; its active cluster applies all the same"
+		}
 		condition.False(&status.Conditions, api.ConditionAccepted, api.ReasonConflict, loss, generation)
 		return ctrl.Result{}, nil
 	}
@@ -287,6 +297,7 @@ func Wanted(self federation.ClusterName, policy *api.RoutingPolicy) (federation.
 	}
 	var faults [2]error
 	p.Rules, faults[0] = rule.Of(policy.Spec.RoutingRules)
+	p.Active = activeOf(policy.Spec.Active)
 	p.Rollout, faults[1] = plan(policy.Spec.Rollout)
 	p.Hold = policy.Annotations[api.AnnotationRolloutHold] == "true"
 	return p, errors.Join(faults[:]...)

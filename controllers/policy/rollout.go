@@ -95,11 +95,15 @@ func undoOf(text string) (seen, back int64, err error) {
 
 // goBack is back if the store's version of a policy may be left for it.
 func goBack(have federation.Policy, back int64) (int64, error) {
-	if !slices.ContainsFunc(have.History, func(v federation.PolicyVersion) bool { return v.Generation == back }) {
+	at := slices.IndexFunc(have.History, func(v federation.PolicyVersion) bool { return v.Generation == back })
+	if at < 0 {
 		return 0, fmt.Errorf("annotation %s: generation %d is not in the history of this policy, which has %s", api.AnnotationRolloutUndo, back, generations(have.History))
 	}
 	have.Undo = back
 	if held, _, _ := rollout.InForce(have, nil, federation.Member{}); held.Generation != back {
+		if have.History[at].Active.IsSet() || held.Active.IsSet() {
+			return 0, fmt.Errorf("annotation %s: generation %d is from before a change of spec.active or of the residency, which an undo never takes back: use `causewayctl promote`, or change the spec", api.AnnotationRolloutUndo, back)
+		}
 		return 0, fmt.Errorf("annotation %s: generation %d would loosen the residency that generation %d asks for, which an undo never does: change the spec if that is intended", api.AnnotationRolloutUndo, back, held.Generation)
 	}
 	return back, nil

@@ -32,6 +32,7 @@ func (c *Controller) superseded(ctx context.Context, view *engine.View, policy *
 		condition.False(&status.Conditions, api.ConditionPublished, api.ReasonNotAccepted, "not published: see the condition Accepted", policy.Generation)
 		note(status, federation.Policy{})
 		show(status, nil)
+		status.Active = nil
 	default:
 		return ctrl.Result{}, noted && accepted.ObservedGeneration == policy.Generation
 	}
@@ -40,7 +41,7 @@ func (c *Controller) superseded(ctx context.Context, view *engine.View, policy *
 
 // SpecOf is the inverse of Wanted for one version of a policy. It has no rollout plan.
 func SpecOf(p federation.Policy) api.RoutingPolicySpec {
-	spec := api.RoutingPolicySpec{RoutingRules: rule.Spec(p.Rules)}
+	spec := api.RoutingPolicySpec{RoutingRules: rule.Spec(p.Rules), Active: activeSpec(p.Active)}
 	for _, t := range p.Targets {
 		spec.TargetRefs = append(spec.TargetRefs, api.LocalPolicyTargetReference{Name: t.Name})
 	}

@@ -40,6 +40,10 @@ func Of(spec api.RoutingRules) (federation.Rules, error) {
 	for _, w := range spec.RegionWeights {
 		r.Weights = append(r.Weights, federation.RegionWeight{Region: federation.Region(w.Region), Weight: uint32(max(0, w.Weight))}) //nolint:gosec // the schema bounds it
 	}
+	r.Clusters = texts[federation.ClusterName](spec.Clusters)
+	for _, w := range spec.ClusterWeights {
+		r.ClusterWeights = append(r.ClusterWeights, federation.ClusterWeight{Cluster: federation.ClusterName(w.Cluster), Weight: uint32(max(0, w.Weight))}) //nolint:gosec // the schema bounds it
+	}
 	var faults []error
 	part := func(field, text string, whole float64) float64 {
 		n, err := percent(text, whole)

@@ -21,6 +21,10 @@ func Spec(r federation.Rules) api.RoutingRules {
 	for _, w := range r.Weights {
 		spec.RegionWeights = append(spec.RegionWeights, api.RegionWeight{Region: api.RegionName(w.Region), Weight: int32(min(w.Weight, math.MaxInt32))}) //nolint:gosec // bounded
 	}
+	spec.Clusters = texts[api.ClusterName](r.Clusters)
+	for _, w := range r.ClusterWeights {
+		spec.ClusterWeights = append(spec.ClusterWeights, api.ClusterWeight{Cluster: api.ClusterName(w.Cluster), Weight: int32(min(w.Weight, math.MaxInt32))}) //nolint:gosec // bounded
+	}
 	if s := r.Spill; s != (federation.Spill{}) {
 		spec.Spill = &api.Spill{
 			Threshold: api.Percentage(percentText(float64(s.Threshold), 1000)), Floor: api.Percentage(percentText(float64(s.Floor), 1000)),

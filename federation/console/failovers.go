@@ -34,6 +34,7 @@ var causeTexts = map[string]string{
 	string(routing.ReasonNoReadyEndpoints): "no ready endpoints",
 	string(routing.ReasonWithdrawn):        "export withdrawn",
 	string(routing.ReasonAccessDenied):     "not allowed by its access rules",
+	string(routing.ReasonNotActive):        "not the active cluster",
 	string(routing.ReasonForbidden):        "forbidden by a residency rule",
 }
 

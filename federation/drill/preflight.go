@@ -40,8 +40,8 @@ type Finding struct{ Reason, Message string }
 // way. It finds services that would be left without a home, objectives that would be broken,
 // capacity that would not do, and a recovery that no failover can reach.
 func Preflight(f routing.Fleet, spec federation.DrillSpec, others ...federation.DrillSpec) Finding {
-	if !takesHomes(spec) {
-		return Finding{}
+	if out := active(f, spec); out.Reason != "" || !takesHomes(spec) {
+		return out
 	}
 	before, all := losses(f.Inputs.Members, others), slices.Concat(others, []federation.DrillSpec{spec})
 	if after := losses(f.Inputs.Members, all); len(after) > len(before) {
@@ -53,6 +53,23 @@ func Preflight(f routing.Fleet, spec federation.DrillSpec, others ...federation.
 		return out
 	}
 	return outOfReach(spec)
+}
+
+// active finds a service whose active cluster the drill would take out, or keep from renewing its lease.
+func active(f routing.Fleet, s federation.DrillSpec) Finding {
+	for _, p := range f.Inputs.Policies {
+		if !p.Active.IsSet() || !s.Target.Hits(f.Inputs.Members[p.Active.Cluster]) {
+			continue
+		}
+		down := takesHomes(s) && s.Target.Gateway == ""
+		leaseEnds := s.Target.ControlPlane == federation.PartPolicyStore && !s.Fault.Kind.Soft() && 2*s.Duration > p.Active.Lease
+		for _, service := range p.Targets {
+			if leaseEnds || down && covers(s.Target, service) {
+				return Finding{ReasonNoHome, fmt.Sprintf("%s is the active cluster of %s, which would stop: nothing fails over until `causewayctl promote`", p.Active.Cluster, service)}
+			}
+		}
+	}
+	return Finding{}
 }
 
 // takesHomes says whether a drill leaves services with fewer homes: routes do not depend on a

@@ -59,6 +59,8 @@ type Deps struct {
 	// Publish hands a table to the route feed; Silence stops it.
 	Publish func(routing.Table)
 	Silence func()
+	// Confirm tells the route feed when the policy store last stood by a table. Without it no lease is renewed.
+	Confirm func(routing.TableVersion, time.Time)
 	// Order hands the gateways their part in drills; nil is no drills.
 	Order func([]federation.Order)
 	// Sever takes a part of the control plane from this operator for a while, 0 gives it

@@ -18,7 +18,7 @@ const forgetAfter = 10 * time.Minute
 // OnReport takes a gateway's evidence; the route feed calls it. A gateway that holds a table of
 // a newer epoch follows none of ours.
 func (e *Engine) OnReport(r routing.GatewayReport) {
-	if e.gateways.heard(r, e.now()) || e.View().Recovering() { // a recovery ends with a report, and is timed by it
+	if e.gateways.heard(r, e.now()) || e.View().Recovering() || len(e.View().Fences) > 0 { // a recovery and a closing end with a report
 		e.touch()
 	}
 	e.checkEpoch(r.Applied.Epoch)
@@ -74,6 +74,18 @@ func sameReport(a, b routing.GatewayReport) bool {
 	return a.Advertise == b.Advertise && a.Local == b.Local && a.Draining == b.Draining && a.CarriesUDP == b.CarriesUDP &&
 		slices.EqualFunc(a.Paths, b.Paths, state) && maps.Equal(a.FailedPorts, b.FailedPorts) &&
 		maps.Equal(a.TrustErrors, b.TrustErrors)
+}
+
+// fence says whether no connected gateway is too old for it.
+func (g *gatewayRegistry) fence() bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	for _, one := range g.all {
+		if one.Connected && !one.Report.Fences {
+			return false
+		}
+	}
+	return true
 }
 
 // advertised is the list of gateway addresses to register. A replica that is

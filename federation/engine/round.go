@@ -27,6 +27,9 @@ func (e *Engine) round() {
 	if out.Table != nil {
 		e.deps.Publish(*out.Table)
 	}
+	if out.Confirmed > 0 && e.deps.Confirm != nil {
+		e.deps.Confirm(out.View.Table, e.start.Add(out.Confirmed))
+	}
 	if stored.client != nil && r.settings != nil {
 		stored.client.SetPresence(out.Presence)
 	}
@@ -50,6 +53,7 @@ func (e *Engine) inputs(r *role, stored storeSnapshot) (reconcile.Inputs, time.D
 		Drills: reconcile.Drills{Involved: e.drills.Involved()}, Wall: time.Now(),
 	}
 	if stored.client != nil {
+		in.Store.Asked = e.now()
 		in.Store.Client = stored.client.Status()
 	}
 	return in, e.now() // last, so that nothing in them is from the future

@@ -131,6 +131,9 @@ type Service struct {
 	From     string              `json:"from"`
 	Rule     string              `json:"rule"`
 	Goes     string              `json:"goesTo"`
+	// Active is the only cluster that may serve. Paused says that a promotion is, so that none does.
+	Active string `json:"active,omitempty"`
+	Paused bool   `json:"paused,omitempty"`
 	// OnPartition and MaxRecordAgeMS are the rule's; 0 is no maximum.
 	OnPartition    string `json:"onPartition,omitempty"`
 	MaxRecordAgeMS int64  `json:"maxRecordAgeMs,omitempty"`
@@ -207,7 +210,7 @@ func service(d routing.Decision) Service {
 		OnPartition: string(d.OnPartition), MaxRecordAgeMS: d.MaxRecordAge.Milliseconds(),
 		Mode: string(d.Mode), Moving: d.Moving, Waiting: d.Waiting, Advised: d.Advised, Shed: float64(d.Shed) / 1000,
 		Candidates: make([]Candidate, 0, len(d.Candidates)), HTTP: httpOf(d.HTTP, whyNotHTTP(d.Port, d.AppProtocol, false)),
-		AccessDenied: d.Denied(),
+		AccessDenied: d.Denied(), Active: string(d.Fence.Active), Paused: d.Fence.On && d.Fence.Active == "",
 	}
 	if w, ok := d.Winner(); ok {
 		s.Goes = string(w.Cluster)

@@ -87,6 +87,8 @@ type Plan struct {
 	// their last target that is more than a last resort.
 	Drains   []string `json:"drains"`
 	Homeless []string `json:"homeless"`
+	// DrainsActive names a service whose active cluster would be drained, and the remedy.
+	DrainsActive string `json:"drainsActive,omitempty"`
 	// Stale says for how long the policy store has not been heard: what was written since is not
 	// in the plan. Empty is that it is up to date.
 	Stale string `json:"stale,omitempty"`
@@ -159,6 +161,8 @@ type PlanSide struct {
 	// Tiers are tried in order; none is no target.
 	Tiers [][]PlanTarget     `json:"tiers"`
 	Share map[string]float64 `json:"share"` // by region, 0 to 1
+	// ClusterShare is Share by cluster, where the rules name clusters.
+	ClusterShare map[string]float64 `json:"clusterShare,omitempty"`
 	// HTTP is as in Service. What a policy sets of it is among Rules too.
 	HTTP *HTTP `json:"http,omitempty"`
 }
@@ -182,7 +186,7 @@ func PlanOf(p plan.Plan) Plan {
 	return Plan{
 		Cluster: string(p.Self), Assumes: planAssumes, Changes: p.Changes(), Refused: p.Refused(),
 		Policies: each(p.Policies, planPolicy), Services: each(p.Services, planService), Dormant: each(p.Dormant, federation.ServiceName.String),
-		Drains: each(p.Drains, federation.Drain.Place), Homeless: each(p.Homeless(), federation.ServiceName.String),
+		Drains: each(p.Drains, federation.Drain.Place), Homeless: each(p.Homeless(), federation.ServiceName.String), DrainsActive: p.DrainsActive(),
 	}
 }
 
@@ -218,7 +222,7 @@ func planConsumer(c plan.Consumer, port federation.ServicePort) PlanConsumer {
 func planSide(s plan.Side, port federation.ServicePort) PlanSide {
 	return PlanSide{
 		Rule: s.Rule, OnPartition: string(s.Rules.OnPartition.Or()), MaxRecordAgeMS: s.Rules.MaxRecordAge.Milliseconds(),
-		Rules: otherRules(s), Share: byRegion(s.Shares), Tiers: each(s.Tiers, planTier), HTTP: httpOf(s.Rules.HTTP, whyNotHTTP(port, s.AppProtocol, s.Headless)),
+		Rules: otherRules(s), Share: byRegion(s.Shares), ClusterShare: byCluster(s), Tiers: each(s.Tiers, planTier), HTTP: httpOf(s.Rules.HTTP, whyNotHTTP(port, s.AppProtocol, s.Headless)),
 	}
 }
 
@@ -237,6 +241,22 @@ func planTier(t routing.Tier) []PlanTarget {
 	return each(t.Targets, func(t routing.Target) PlanTarget {
 		return PlanTarget{Cluster: string(t.Cluster), Weight: t.Weight, LastResort: t.LastResort}
 	})
+}
+
+// byCluster is nil unless the rules name clusters.
+func byCluster(s plan.Side) map[string]float64 {
+	if len(s.Rules.NamedClusters()) == 0 {
+		return nil
+	}
+	out := map[string]float64{}
+	for _, tier := range s.Tiers {
+		for _, t := range tier.Targets {
+			if t.Share > 0 {
+				out[string(t.Cluster)] = float64(t.Share) / 1000
+			}
+		}
+	}
+	return out
 }
 
 func byRegion(s plan.Shares) map[string]float64 {

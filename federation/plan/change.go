@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/internal/fence"
 	"github.com/causeway-mesh/causeway/federation/routing"
 )
 
@@ -133,6 +134,9 @@ func (a atlas) settle(c Change) draft {
 			d.touch(a.reached(p.ID, p.PolicyVersion))
 			d.touch(a.reached(p.ID, append(old.History, old.PolicyVersion)...))
 		}
+		if old == nil && p.Active.IsSet() || old != nil && old.Active != p.Active {
+			o.Waves = nil
+		}
 		d.outcomes = append(d.outcomes, o)
 	}
 	for _, id := range c.Delete {
@@ -228,9 +232,30 @@ func (a atlas) fault(p federation.Policy) string {
 	}
 	faults = append(faults, a.strangers(p.Rollout)...)
 	if len(faults) == 0 {
-		return ""
+		return a.clusterFault(&p)
 	}
 	return fmt.Sprintf("%s; known: %s", strings.Join(faults, ", "), join(known))
+}
+
+// clusterFault is fault for the clusters that a policy names.
+func (a atlas) clusterFault(p *federation.Policy) string {
+	if old := find(a.Published, p.ID); old != nil && old.Same(p.PolicyVersion) {
+		return ""
+	}
+	w := fence.World{
+		Members: a.Inputs.Members, Exports: a.Inputs.Exports, Policies: a.Published,
+		Away: func(c federation.ClusterName) bool { return a.Inputs.Verdicts[c].Kind == federation.ClusterDown },
+		NoReadyPod: func(c federation.ClusterName, service federation.ServiceName) (none bool) {
+			for port, record := range a.Inputs.Health[c] {
+				if port.Service == service && record.Ready > 0 {
+					return false
+				}
+				none = none || port.Service == service
+			}
+			return none
+		},
+	}
+	return w.Refuse(&p.PolicyVersion).Message
 }
 
 // reached are the services that versions of a policy speak of: those that they name, and the

@@ -68,7 +68,9 @@ type Side struct {
 	Rules federation.Rules
 	// Residencies bind whoever decides, each once.
 	Residencies []federation.Residency
-	Tiers       []routing.Tier
+	// Active is the cluster that alone may serve; empty is none.
+	Active federation.ClusterName
+	Tiers  []routing.Tier
 	// Shares is where new connections go.
 	Shares Shares
 	// AppProtocol is the port's, Headless the service's. Rules.HTTP has an effect only where the
@@ -102,6 +104,18 @@ func (p Plan) Homeless() []federation.ServiceName {
 		}
 	}
 	return slices.Compact(out)
+}
+
+// DrainsActive names a service whose active cluster would be drained, and the remedy; "" is none.
+func (p Plan) DrainsActive() string {
+	for _, s := range p.Services {
+		for _, c := range s.Consumers {
+			if len(p.Drains) > 0 && c.After.Active != "" && c.Before.home() && !c.After.home() {
+				return fmt.Sprintf("%s is the active cluster of %s, which no drain moves: first run `causewayctl promote %[2]s --to CLUSTER`", c.After.Active, s.Port.Service)
+			}
+		}
+	}
+	return ""
 }
 
 // Evacuated are the regions that take connections before and none after, sorted.
@@ -175,7 +189,7 @@ func (a atlas) sides(result routing.Outlook, policies []*federation.Policy) map[
 		if decision.Denied() {
 			continue // not imported
 		}
-		s := Side{Rule: decision.Rule, Tiers: result.Table.Routes[port].Tiers, AppProtocol: decision.AppProtocol}
+		s := Side{Rule: decision.Rule, Active: decision.Fence.Active, Tiers: result.Table.Routes[port].Tiers, AppProtocol: decision.AppProtocol}
 		s.Rules, s.Residencies = rulesOf(policies, port.Service, a.Inputs.Exports[port.Service])
 		s.Headless = federation.HeadlessService(a.Inputs.Exports[port.Service])
 		s.Shares = shares(a.Inputs.Members, s.Tiers)
@@ -232,6 +246,9 @@ func rulesOf(policies []*federation.Policy, svc federation.ServiceName, exports 
 	ruling := routing.Rule(policies, svc, exports)
 	if ruling.Policy != nil {
 		rules = ruling.Policy.Rules
+	}
+	if ruling.Active != nil {
+		rules.Active = ruling.Active.Active
 	}
 	for _, r := range ruling.Residencies {
 		if !slices.ContainsFunc(bound, func(o federation.Residency) bool { return reflect.DeepEqual(o, r.Residency) }) {

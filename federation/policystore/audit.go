@@ -94,6 +94,9 @@ func (a auditor) export(e federation.Export, old []byte) {
 	for _, p := range e.AllPorts() {
 		words = append(words, fmt.Sprintf("port %d/%s", p.Port, p.Protocol))
 	}
+	if e.Fence.IsSet() {
+		words = append(words, e.Fence.String())
+	}
 	if e.Headless {
 		words = append(words, "headless")
 	}

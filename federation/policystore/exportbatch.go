@@ -164,6 +164,9 @@ func (w *writer) catchUp(ctx context.Context, batch []*exportPut, found []before
 // what the order counter then becomes.
 func (w *writer) placeExport(e federation.Export, b before) (placed federation.Export, fresh uint64, err error) {
 	old, _ := schema.DecodeExport(schema.Ref{Cluster: e.Cluster, Namespace: e.Service.Namespace, Name: e.Service.Name}, b.value) // no order if absent or unreadable
+	if old.Fence.Supersedes(e.Fence) {                                                                                           // the caller has not read its own last write yet
+		e.Fence = old.Fence
+	}
 	if old.Order != 0 {
 		e.Order, e.Created = old.Order, old.Created
 		return e, 0, nil

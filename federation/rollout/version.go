@@ -54,8 +54,12 @@ func spoken(p federation.Policy, r *federation.Rollout) (federation.Rollout, boo
 
 // Tightens says whether the new version allows less than the old one in residency, for any
 // service; the zero version stands for no policy. Such a version takes effect at once, whole
-// and past waves, and is not taken back by going back to a looser one.
+// and past waves, and is not taken back by going back to a looser one. So does any change of the
+// active cluster.
 func Tightens(before, after federation.PolicyVersion) bool {
+	if before.Active != after.Active || after.Active.IsSet() && !slices.Equal(before.Targets, after.Targets) {
+		return true
+	}
 	if !after.Residency.Asks() {
 		return false
 	}

@@ -68,6 +68,8 @@ type ClientDeps struct {
 	Report func() table.GatewayReport
 	// Apply takes a complete table; the gateway decides whether it obeys it.
 	Apply func(table.Table)
+	// Confirm takes a moment at which the policy store stood by a table. May be nil.
+	Confirm func(table.Version, time.Time)
 	// Order takes all drills that concern the gateway. May be nil.
 	Order func([]federation.Order)
 	// OnUnknown counts messages of a kind that a later version may send; they are
@@ -85,6 +87,7 @@ type ClientDeps struct {
 type Client struct {
 	cfg  ClientConfig
 	deps ClientDeps
+	zero time.Time // of the clock that operators are told
 
 	ended chan struct{} // from feeds that had stood to Run; buffer 1, full = already told
 
@@ -100,7 +103,7 @@ func NewClient(cfg ClientConfig, deps ClientDeps) (*Client, error) {
 	if deps.Lookup == nil {
 		deps.Lookup = net.DefaultResolver.LookupHost
 	}
-	return &Client{cfg: cfg, deps: deps, ended: make(chan struct{}, 1), wake: make(chan struct{})}, nil
+	return &Client{cfg: cfg, deps: deps, zero: time.Now(), ended: make(chan struct{}, 1), wake: make(chan struct{})}, nil
 }
 
 // Poke sends a report now instead of at the next tick.
@@ -248,6 +251,9 @@ func (c *Client) report(ctx context.Context, feed pb.RouteFeed_FeedClient, resyn
 			poked = c.poked()
 			msg.Report = reportToPB(c.deps.Report())
 		}
+		if c.deps.Confirm != nil {
+			msg.ClockUs = max(1, time.Since(c.zero).Microseconds())
+		}
 		if err := feed.Send(msg); err != nil {
 			return errors.Join(err, <-received)
 		}
@@ -285,6 +291,12 @@ func (c *Client) receive(feed pb.RouteFeed_FeedClient, resync chan<- struct{}) e
 		}
 		if orders := msg.GetOrders(); orders != nil {
 			c.order(orders)
+			continue
+		}
+		if confirmed := msg.GetConfirmation(); confirmed != nil {
+			if c.deps.Confirm != nil {
+				c.deps.Confirm(versionFromPB(confirmed.GetVersion()), c.zero.Add(min(time.Duration(confirmed.GetClockUs())*time.Microsecond, time.Since(c.zero))))
+			}
 			continue
 		}
 		next, err := c.next(held, msg)

@@ -65,7 +65,7 @@ func peerFromPB(p *pb.Peer) table.Peer {
 
 func routeToPB(r table.Route) *pb.Route {
 	out := &pb.Route{
-		PromiseUs: micros(r.Promise), SilenceTimeoutMs: ageToPB(r.SilenceTimeout),
+		PromiseUs: micros(r.Promise), SilenceTimeoutMs: ageToPB(r.SilenceTimeout), Fence: fenceToPB(r.Fence),
 		Port: portToPB(r.Port), EgressPort: uint32(r.EgressPort), AppProtocol: r.AppProtocol,
 		EarlyData: r.EarlyData, Rule: r.Rule, Shed: uint32(r.Shed), Residencies: residenciesToPB(r.Residencies),
 		Unsettled: r.Unsettled, Priority: string(r.Priority), Affinity: r.Affinity, Http: httpToPB(r.HTTP), NeedsCallers: r.NeedsCallers,
@@ -97,7 +97,7 @@ func routeFromPB(r *pb.Route) (table.Route, error) {
 		Port:    port, EgressPort: egress, AppProtocol: r.GetAppProtocol(), SilenceTimeout: ageFromPB(r.GetSilenceTimeoutMs()),
 		EarlyData: r.GetEarlyData(), Rule: r.GetRule(), Shed: perMille(r.GetShed()), Residencies: residenciesFromPB(r.GetResidencies()),
 		Unsettled: r.GetUnsettled(), Priority: federation.Priority(r.GetPriority()), Affinity: r.GetAffinity(), HTTP: httpFromPB(r.GetHttp()),
-		NeedsCallers: r.GetNeedsCallers(),
+		NeedsCallers: r.GetNeedsCallers(), Fence: fenceFromPB(r.GetFence()),
 	}
 	for _, c := range r.GetForbidden() {
 		out.Forbidden = append(out.Forbidden, federation.ClusterName(c))
@@ -115,13 +115,14 @@ func routeFromPB(r *pb.Route) (table.Route, error) {
 }
 
 func servedToPB(s table.Served) *pb.Served {
-	return &pb.Served{Port: portToPB(s.Port), Endpoints: s.Endpoints, Residencies: residenciesToPB(s.Residencies),
+	return &pb.Served{Port: portToPB(s.Port), Endpoints: s.Endpoints, Residencies: servedRulesToPB(s),
 		ProxyProtocol: s.ProxyProtocol, Limit: s.Limit, Pods: s.Pods, Affinity: s.Affinity, Http: s.HTTP}
 }
 
 func servedFromPB(s *pb.Served) (table.Served, error) {
 	port, err := portFromPB(s.GetPort())
-	return table.Served{Port: port, Endpoints: s.GetEndpoints(), Residencies: residenciesFromPB(s.GetResidencies()),
+	residencies, fence := servedRulesFromPB(s.GetResidencies())
+	return table.Served{Port: port, Endpoints: s.GetEndpoints(), Residencies: residencies, Fence: fence,
 		ProxyProtocol: s.GetProxyProtocol(), Limit: s.GetLimit(), Pods: s.GetPods(), Affinity: s.GetAffinity(), HTTP: s.GetHttp()}, err
 }
 
@@ -228,7 +229,7 @@ func reportToPB(r table.GatewayReport) *pb.Report {
 	out := &pb.Report{
 		Instance: r.Instance, Advertise: r.Advertise, Local: r.Local, Applied: versionToPB(r.Applied),
 		Draining: r.Draining, TrustErrors: map[string]string{}, LocalIps: r.LocalIPs, RoutesPods: r.RoutesPods, CarriesUdp: r.CarriesUDP,
-		EnforcesAccess: r.EnforcesAccess,
+		EnforcesAccess: r.EnforcesAccess, Fences: r.Fences,
 	}
 	out.Callers = callersToPB(r.Callers)
 	out.Paths = make([]*pb.Path, 0, len(r.Paths))
@@ -322,7 +323,7 @@ func reportFromPB(r *pb.Report) (table.GatewayReport, error) {
 	out := table.GatewayReport{
 		Instance: r.GetInstance(), Advertise: r.GetAdvertise(), Local: r.GetLocal(),
 		Applied: versionFromPB(r.GetApplied()), Draining: r.GetDraining(), LocalIPs: r.GetLocalIps(), RoutesPods: r.GetRoutesPods(),
-		CarriesUDP: r.GetCarriesUdp(), Callers: callersFromPB(r.GetCallers()), EnforcesAccess: r.GetEnforcesAccess(),
+		CarriesUDP: r.GetCarriesUdp(), Callers: callersFromPB(r.GetCallers()), EnforcesAccess: r.GetEnforcesAccess(), Fences: r.GetFences(),
 	}
 	for _, p := range r.GetPaths() {
 		out.Paths = append(out.Paths, table.PathReport{

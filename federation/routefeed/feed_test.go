@@ -236,7 +236,7 @@ func TestQuietFeederSaysThatItLives(t *testing.T) {
 func TestGatewayIsGoneOnlyWithItsNewestStream(t *testing.T) {
 	var gone []string
 	s := NewServer(ServerDeps{OnGone: func(name string) { gone = append(gone, name) }})
-	old, next := &feed{"gw-1"}, &feed{"gw-1"}
+	old, next := &feed{instance: "gw-1"}, &feed{instance: "gw-1"}
 	s.begin(old)
 	s.begin(next)
 	s.gone(old)

@@ -61,6 +61,8 @@ type Server struct {
 	// orders are the last ones, ordered counts them.
 	orders  []federation.Order
 	ordered uint64
+	// confirmed is the last confirmation.
+	confirmed confirmation
 
 	feedsMu sync.Mutex // held while OnGone runs, so that it never comes after a successor's first report
 	feeds   map[string]*feed
@@ -68,7 +70,10 @@ type Server struct {
 
 // feed is one gateway's stream. On an upgrade on one host a successor connects under the same
 // name before its predecessor has gone: the newest counts.
-type feed struct{ instance string }
+type feed struct {
+	instance string
+	clock    gatewayClock
+}
 
 // NewServer returns a server; Serve makes it work.
 func NewServer(deps ServerDeps) *Server {
@@ -152,7 +157,7 @@ func (s *Server) Feed(stream grpc.BidiStreamingServer[pb.GatewayMessage, pb.Oper
 		return err
 	case <-ready:
 	}
-	sent := s.send(stream, resync, received)
+	sent := s.send(stream, f, resync, received)
 	s.deps.Log.Info("gateway's feed has ended", "gateway", f.instance, "error", sent)
 	s.gone(f)
 	return sent
@@ -183,6 +188,7 @@ func (s *Server) receive(stream grpc.BidiStreamingServer[pb.GatewayMessage, pb.O
 		if err != nil {
 			return err
 		}
+		f.clock.read(msg.GetClockUs())
 		if msg.GetReport() == nil && !msg.GetResync() {
 			if msg.GetHeartbeat() && !first {
 				s.heartbeat(f)
@@ -225,10 +231,11 @@ func (s *Server) heartbeat(f *feed) {
 
 // send writes the current table whenever it changes: full first, then deltas; and an
 // empty delta now and then, which says that the feeder lives and stands by its table.
-func (s *Server) send(stream grpc.BidiStreamingServer[pb.GatewayMessage, pb.OperatorMessage], resync <-chan struct{}, received <-chan error) error {
+func (s *Server) send(stream grpc.BidiStreamingServer[pb.GatewayMessage, pb.OperatorMessage], f *feed, resync <-chan struct{}, received <-chan error) error {
 	alive := time.NewTicker(s.deps.AliveEvery)
 	defer alive.Stop()
 	var sent *table.Table
+	var confirmed confirmation
 	again := false
 	_, heard := s.lastOrders()
 	for {
@@ -243,6 +250,14 @@ func (s *Server) send(stream grpc.BidiStreamingServer[pb.GatewayMessage, pb.Oper
 			if err := stream.Send(message(sent, *tbl)); err != nil {
 				return err
 			}
+		}
+		if last := s.lastConfirmation(); tbl != nil && last.version == tbl.Version && (last != confirmed || sent == nil) && !last.at.IsZero() {
+			if msg := f.clock.message(last); msg != nil {
+				if err := stream.Send(msg); err != nil {
+					return err
+				}
+			}
+			confirmed = last
 		}
 		sent, again = tbl, false
 		select {

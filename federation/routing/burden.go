@@ -87,6 +87,9 @@ func (s *simulation) judge(i *Impact) {
 			i.Broken = append(i.Broken, fmt.Sprintf("no cluster is left to serve %s", r.Cluster))
 		}
 	}
+	if i.Active != "" && len(i.Broken) > 0 {
+		i.Broken = append(i.Broken, fmt.Sprintf("%s is the active cluster: nothing fails over until `causewayctl promote`", i.Active))
+	}
 	if o := i.Objectives.Availability; o > 0 && i.Unserved*million > float64(million-min(o, million)) {
 		i.Broken = append(i.Broken, fmt.Sprintf("availability: %.4g %% of the calls are not served, the objective allows %.4g %%", i.Unserved*100, float64(million-min(o, million))/million*100))
 	}

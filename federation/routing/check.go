@@ -91,7 +91,7 @@ func (w *weighing) member(_ *Candidate, x *exporter) finding {
 }
 
 // residency fails closed: who is not attested to be where the service may be is out, and
-// so is everybody where our own cluster may not call it.
+// so is everybody where our own cluster may not call it. So are all but the active cluster.
 func (w *weighing) residency(c *Candidate, x *exporter) finding {
 	for i := range w.residencies {
 		r := &w.residencies[i]
@@ -108,6 +108,9 @@ func (w *weighing) residency(c *Candidate, x *exporter) finding {
 			c.Forbidden, c.ForbiddenBy = rule, r.Policy
 			return finding{Out, ReasonForbidden}
 		}
+	}
+	if w.fence.On && c.Cluster != w.fence.Active {
+		return finding{Out, ReasonNotActive}
 	}
 	return finding{}
 }

@@ -176,7 +176,7 @@ func route(in *Inputs, d *Decision, egress EgressPort) Route {
 		Promise: d.Objectives.LatencyP99, Priority: priority, Affinity: federation.HasAffinity(in.Exports[d.Port.Service]),
 		Port: d.Port, EgressPort: egress.Port, AppProtocol: egress.AppProtocol, HTTP: http, SilenceTimeout: d.SilenceTimeout,
 		EarlyData: tcp && earlyData(in.Exports[d.Port.Service]), Tiers: d.tiers(), Rule: d.Rule,
-		Shed: d.Shed, Residencies: d.Residencies, Forbidden: d.forbidden(), NeedsCallers: needsCallers(in.Self, in.Exports[d.Port.Service]...),
+		Fence: d.Fence, Shed: d.Shed, Residencies: d.Residencies, Forbidden: d.forbidden(), NeedsCallers: needsCallers(in.Self, in.Exports[d.Port.Service]...),
 		Unsettled: d.Mode == federation.ModeAutomatic && (d.Moving || d.Waiting),
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 // RuleDefault orders targets when no policy speaks of a service: the own cluster,
@@ -28,6 +29,7 @@ const (
 	ReasonNoReadyEndpoints Reason = "NoReadyEndpoints" // the owner says so
 	ReasonWithdrawn        Reason = "Withdrawn"        // the owner has ended the export
 	ReasonForbidden        Reason = "Forbidden"        // a residency forbids it
+	ReasonNotActive        Reason = "NotActive"        // another cluster is the active one, or a promotion is paused
 	ReasonNotMember        Reason = "NotMember"
 	ReasonHeadless         Reason = "Headless" // a headless export of a service that has a ClusterSet IP
 )
@@ -59,6 +61,8 @@ type Decision struct {
 	// policies is.
 	Residencies []BoundResidency
 	PolicyAge   time.Duration
+	// Fence has the active cluster, if the service has one.
+	Fence table.Fence
 	// Demand is how much capacity the connections of all clusters use that prefer what we prefer,
 	// while some of them are displaced; 0 is unknown, or that none are.
 	Demand float64

@@ -78,6 +78,8 @@ type place struct {
 	listed uint32 // position in the policy's order; regions that it does not list come last
 	near   near
 	rank   uint32
+	// weighted is the position among the cluster weights, from 1: each such cluster is a tier.
+	weighted int
 }
 
 func (p place) before(o place) bool {
@@ -86,27 +88,41 @@ func (p place) before(o place) bool {
 		return p.listed < o.listed
 	case p.near != o.near:
 		return p.near < o.near
+	case p.rank != o.rank:
+		return p.rank < o.rank
 	}
-	return p.rank < o.rank
+	return p.weighted < o.weighted
 }
 
 // placed puts a site into the order that rules ask for. Weighted regions are all listed
 // first: what one of them cannot take goes to the nearest other one.
-func placed(s site, rules *federation.Rules) place {
+func placed(cluster federation.ClusterName, s site, rules *federation.Rules) place {
 	p := place{near: s.near, rank: s.rank}
 	switch {
 	case len(rules.Weights) > 0:
 		if weightOf(rules.Weights, s.region) == 0 {
 			p.listed = 1
 		}
-	case len(rules.Regions) > 0:
-		i := slices.Index(rules.Regions, s.region)
-		if i < 0 {
-			i = len(rules.Regions)
+	case len(rules.ClusterWeights) > 0:
+		p.weighted = 1 + slices.IndexFunc(rules.ClusterWeights, func(w federation.ClusterWeight) bool { return w.Cluster == cluster && w.Weight > 0 })
+		if p.weighted == 0 {
+			p.listed = 1
 		}
-		p.listed = uint32(i) //nolint:gosec // a position
+	case len(rules.Regions) > 0:
+		p.listed = position(rules.Regions, s.region)
+	case len(rules.Clusters) > 0:
+		p.listed = position(rules.Clusters, cluster)
 	}
 	return p
+}
+
+// position is a name's in an order. Those that it does not list come last.
+func position[T comparable](order []T, name T) uint32 {
+	i := slices.Index(order, name)
+	if i < 0 {
+		i = len(order)
+	}
+	return uint32(i) //nolint:gosec // a position
 }
 
 func weightOf(weights []federation.RegionWeight, r federation.Region) uint32 {

@@ -31,14 +31,14 @@ func addPodRoutes(routes map[PodPort]Route, in *Inputs, export *federation.Expor
 	if !isMember || !export.Audience.Admits(in.Self) {
 		return
 	}
-	route := Route{Rule: RulePod, Residencies: residencies, NeedsCallers: needsCallers(in.Self, *export)}
+	route := Route{Rule: RulePod, Fence: ruling.fence(), Residencies: residencies, NeedsCallers: needsCallers(in.Self, *export)}
 	if ruling.Policy != nil {
 		route.SilenceTimeout = ruling.Policy.SilenceTimeout
 	}
-	if permitted(in, residencies, export.Cluster) {
-		route.Tiers = []Tier{{Region: member.Region, Targets: []Target{{Cluster: export.Cluster, Weight: 1, Share: whole}}}}
-	} else {
+	if !permitted(in, residencies, export.Cluster) {
 		route.Forbidden = []federation.ClusterName{export.Cluster}
+	} else if !route.Fence.On || route.Fence.Active == export.Cluster {
+		route.Tiers = []Tier{{Region: member.Region, Targets: []Target{{Cluster: export.Cluster, Weight: 1, Share: whole}}}}
 	}
 	for _, set := range export.Pods {
 		for _, number := range set.CarriedPorts(export) {

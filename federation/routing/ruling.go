@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 // Ruling is what holds for one service.
@@ -15,6 +16,8 @@ type Ruling struct {
 	// Residencies bind whoever decides: those of every policy that reaches the service and
 	// asks for one, by order, and then those of its exports.
 	Residencies []BoundResidency
+	// Active is the oldest policy that names an active cluster, which binds whoever decides; nil is none.
+	Active *federation.Policy
 }
 
 // Rule says which of policies, which are sorted by Order, hold for a service with these
@@ -27,6 +30,9 @@ func Rule(policies []*federation.Policy, svc federation.ServiceName, exports []f
 		asks := p.Residency.Asks()
 		if !(asks && p.OnlyResidency()) && (out.Policy == nil || cmp.Less(p.Scope, out.Policy.Scope)) && reaches(p, svc, exports[:min(1, len(exports))], has) {
 			out.Policy = p
+		}
+		if out.Active == nil && p.Active.IsSet() && slices.Contains(p.Targets, svc) {
+			out.Active = p
 		}
 		if asks && reaches(p, svc, exports, mayHave) {
 			out.Residencies = append(out.Residencies, BoundResidency{Policy: p.ID, Residency: p.Residency})
@@ -92,4 +98,12 @@ func mayBeCut(labels map[string]string, key string) bool {
 		}
 	}
 	return true
+}
+
+// fence is the ruling's active cluster as a route has it.
+func (r Ruling) fence() table.Fence {
+	if r.Active == nil {
+		return table.Fence{}
+	}
+	return table.Fence{On: true, Policy: r.Active.ID, Active: r.Active.Active.Serving()}
 }

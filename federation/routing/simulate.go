@@ -104,6 +104,8 @@ type Impact struct {
 	// and where it goes dark.
 	Objectives federation.Objectives
 	Broken     []string
+	// Active is the service's active cluster; empty is none.
+	Active federation.ClusterName
 	// Unjudged are the clusters that would take calls and do not tell whether they can, where
 	// an availability is promised: it may be kept or not.
 	Unjudged []federation.ClusterName
@@ -278,7 +280,7 @@ func (s *simulation) reroute(c caller) {
 	after := s.atlas.Then(c.before, in)
 	for port, d := range c.before.Decisions {
 		if s.impacts[port] == nil {
-			s.impacts[port] = &Impact{Port: port, Objectives: Rule(in.Policies, port.Service, in.Exports[port.Service]).Objectives()}
+			s.impacts[port] = &Impact{Port: port, Active: d.Fence.Active, Objectives: Rule(in.Policies, port.Service, in.Exports[port.Service]).Objectives()}
 		}
 		then := after.Decisions[port]
 		r := Reroute{Cluster: in.Self, Before: sharesOf(d), After: sharesOf(then), Shed: then.Shed, Dark: dark(then)}

@@ -16,6 +16,7 @@ var DefaultSpill = federation.Spill{Threshold: 500, Ramp: 10 * time.Second, Dwel
 // that are lost, of which the tier is short.
 type load struct {
 	region      federation.Region
+	weighted    int // as in place
 	first, last int // its candidates that are in, last excluded
 	// ready and total count endpoints, the lost ones' among the total; unknown: somebody who
 	// takes connections has not told them.
@@ -80,7 +81,7 @@ func (w *weighing) group(cs []Candidate, was *course) {
 			continue
 		}
 		if n := len(w.loads); n == 0 || x.place != at {
-			w.loads, at = append(w.loads, load{region: c.Region, first: first, headroom: headroom{known: true}}), x.place
+			w.loads, at = append(w.loads, load{region: c.Region, weighted: x.place.weighted, first: first, headroom: headroom{known: true}}), x.place
 		}
 		l := &w.loads[len(w.loads)-1]
 		l.last, l.total = in, l.total+float64(c.Total)
@@ -149,14 +150,16 @@ func below(c *Candidate, floor uint16) bool {
 	return c.HealthKnown && uint64(c.Ready)*whole < uint64(c.Total)*uint64(floor)
 }
 
-// bases says what is meant for each tier: all for the first, or by weight for the first of
-// each region.
+// bases says what is meant for each tier: all for the first, or by weight for each cluster or the
+// first of each region.
 func (w *weighing) bases() {
 	var sum float64
 	for i := range w.loads {
 		region := w.loads[i].region
 		weight := weightOf(w.rules.Weights, region)
-		if weight == 0 || slices.ContainsFunc(w.loads[:i], func(l load) bool { return l.region == region }) {
+		if n := w.loads[i].weighted; n > 0 {
+			weight = w.rules.ClusterWeights[n-1].Weight
+		} else if weight == 0 || slices.ContainsFunc(w.loads[:i], func(l load) bool { return l.region == region }) {
 			continue
 		}
 		w.loads[i].base = float64(weight)

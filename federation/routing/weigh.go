@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 // weighing is one service port on its way to a decision. Its slices are used again for
@@ -18,6 +19,7 @@ type weighing struct {
 	port        federation.ServicePort
 	rules       federation.Rules // the deciding policy's, defaults filled in
 	residencies []BoundResidency
+	fence       table.Fence
 	exporters   []exporter
 	outs        []Candidate
 	loads       []load
@@ -40,6 +42,7 @@ func (w *weighing) weigh(port federation.ServicePort, was course) (Decision, cou
 	ruling := w.ground.book.rule(port.Service, exports)
 	w.port, w.due, w.residencies = port, 0, ruling.Residencies
 	d := Decision{Port: port, Consumer: w.in.Self, Rule: RuleDefault, Residencies: ruling.Residencies, PolicyAge: w.in.PolicyAge}
+	w.fence, d.Fence = ruling.fence(), ruling.fence()
 	next := course{}
 	w.rules = federation.Rules{}
 	if ruling.Policy != nil {
@@ -99,7 +102,7 @@ func (w *weighing) gather(exports []federation.Export, was, next *course) {
 		if x.site, x.member = w.ground.sites[e.Cluster]; !x.member {
 			x.site.near = elsewhere
 		}
-		x.place = placed(x.site, &w.rules)
+		x.place = placed(e.Cluster, x.site, &w.rules)
 		if x.record, x.known = w.in.Health[e.Cluster][w.port]; x.known {
 			x.silence = w.in.ageOf(&x.record)
 			x.record.Age = x.silence

@@ -133,6 +133,9 @@ func (d *Decision) sayResidency(c *Candidate) Step {
 	if len(by) > 0 {
 		s.Value, s.Origin, s.Age = "allowed by all rules", strings.Join(by, ", "), aged(d.PolicyAge)
 	}
+	if d.Fence.On && c.Forbidden == "" {
+		return d.sayActive(c)
+	}
 	if c.Forbidden == "" {
 		return s
 	}
@@ -153,6 +156,15 @@ func (d *Decision) sayResidency(c *Candidate) Step {
 		s.Value, s.Instead = "the location of "+who+" is not attested", "the federation's authority attests the location of "+who
 	default:
 		s.Instead = fmt.Sprintf("%s of %s allows the location of %s", c.Forbidden, c.ForbiddenBy, who)
+	}
+	return s
+}
+
+func (d *Decision) sayActive(c *Candidate) Step {
+	s := Step{Rule: "active cluster", Origin: d.Fence.Policy.String(), Age: aged(d.PolicyAge), Value: "only " + string(d.Fence.Active) + " may serve"}
+	s.Instead = fmt.Sprintf("`causewayctl promote %s --to %s`", d.Port.Service, c.name())
+	if d.Fence.Active == "" {
+		s.Value, s.Instead = "a promotion is paused, so no cluster serves", "`causewayctl promote` finishes it"
 	}
 	return s
 }

@@ -45,4 +45,9 @@
 //	convergence               after the faults all live clusters hold what each of them says
 //	death told                where nothing else goes wrong all know after 4 s who is dead
 //	death known               after the faults all know who is dead, and that it is the whole cluster
+//
+// TestPromotions has worlds of its own, in which operators, gateways and the store exchange delayed messages:
+//
+//	never two open            once a fence has been acknowledged, no two clusters' gateways serve at one moment
+//	opens                     after the faults the active cluster's gateways serve
 package sim

@@ -110,6 +110,15 @@ var mutants = []mutant{
 	{"only a leader's first table is published", "table", false, []edit{
 		{"../internal/reconcile/routes.go", " && next.Same(&t.table)", ""},
 	}},
+	{"a promotion opens early", neverTwoOpen, false, []edit{
+		{"../internal/fence/exporter.go", "if now-e.claimed < Expiry(r.lease) {", "if now-e.claimed < r.lease/2 {"},
+	}},
+	{"a closing is acknowledged before the gateways have closed", neverTwoOpen, false, []edit{
+		{"../internal/reconcile/fences.go", "if !g.Report.Applied.Follows(version) && (", "if false && ("},
+	}},
+	{"a lease is renewed without the store", neverTwoOpen, false, []edit{
+		{"../internal/reconcile/fences.go", "r.Store.Asked-client.Age", "r.Store.Asked"},
+	}},
 	{"a dead control plane counts as a dead path", "fail static", false, []edit{
 		{"../health.go", "return k == LinkDown || k == GatewayDown", "return k == ControlPlaneDown || k == LinkDown || k == GatewayDown"},
 	}},
@@ -149,6 +158,9 @@ func (m mutant) live(t *testing.T) string {
 		t.Fatalf("building the mutant: %v\n%s", err, text)
 	}
 	args := []string{"-test.run", "^TestWorlds$", "-test.failfast", "-test.parallel", "1", "-seeds", "20", "-out", dir, "-only", m.invariant}
+	if m.invariant == neverTwoOpen {
+		args[1] = "^TestPromotions$"
+	}
 	if m.merge {
 		args = append(args, "-faults", "30") // the worse the network, the more there is to merge
 	}

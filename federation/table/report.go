@@ -23,6 +23,8 @@ type GatewayReport struct {
 	// EnforcesAccess says that the gateway enforces Table.Access. One that does not is never sent the
 	// endpoints of a guarded service.
 	EnforcesAccess bool
+	// Fences says that the gateway enforces Served.Fence. One that does not refuses such ports.
+	Fences bool `json:",omitempty"`
 	// Applied is the version of the table in force.
 	Applied Version
 	// Paths is what the gateway's probes say of each peer gateway.

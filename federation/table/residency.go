@@ -29,6 +29,12 @@ type Forbidden struct {
 }
 
 func (f *Forbidden) Error() string {
+	switch f.Rule {
+	case RuleActive:
+		return fmt.Sprintf("fence: by policy %s, cluster %s may not serve %s now", f.Policy, f.Cluster, f.Port)
+	case RuleLease:
+		return fmt.Sprintf("fence: cluster %s has no lease for %s: its operator does not reach the policy store or this gateway", f.Cluster, f.Port)
+	}
 	return fmt.Sprintf("residency: %s of policy %s keeps %s from cluster %s", f.Rule, f.Policy, f.Port, f.Cluster)
 }
 
@@ -40,7 +46,20 @@ func (f *Forbidden) Error() string {
 // stricter ones.
 // The rules of a headless service are those of its pods' routes.
 func (t *Table) Permits(port federation.ServicePort, peer federation.ClusterName, silence time.Duration) *Forbidden {
-	for _, bound := range [...][]BoundResidency{t.PortRoute(port).Residencies, t.Served[port].Residencies} {
+	return t.permits(port, t.PortRoute(port).Residencies, peer, silence)
+}
+
+// PermitsTarget is Permits for a cluster that our clients call, which must also be the active one if there is one.
+func (t *Table) PermitsTarget(port federation.ServicePort, target federation.ClusterName, silence time.Duration) *Forbidden {
+	route := t.PortRoute(port)
+	if route.Fence.On && target != route.Fence.Active {
+		return &Forbidden{port, target, route.Fence.Policy, RuleActive}
+	}
+	return t.permits(port, route.Residencies, target, silence)
+}
+
+func (t *Table) permits(port federation.ServicePort, ofRoute []BoundResidency, peer federation.ClusterName, silence time.Duration) *Forbidden {
+	for _, bound := range [...][]BoundResidency{ofRoute, t.Served[port].Residencies} {
 		for i := range bound {
 			r := &bound[i]
 			if rule, ok := r.Permits(t.Place.Location, t.Place.Attested); !ok {

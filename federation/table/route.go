@@ -54,6 +54,8 @@ type Route struct {
 	HTTP federation.HTTPPolicy `json:",omitzero"`
 	// SilenceTimeout is how long open connections outlive a path that is down; 0 is the gateway's default.
 	SilenceTimeout time.Duration `json:",omitempty"`
+	// Fence names the only cluster that may be called; see Table.PermitsTarget.
+	Fence Fence `json:",omitzero"`
 }
 
 // Equal says whether two routes differ in nothing.
@@ -61,7 +63,7 @@ func (r Route) Equal(o Route) bool { return r.equal(&o) }
 
 func (r *Route) equal(o *Route) bool {
 	return r.Port == o.Port && r.EgressPort == o.EgressPort && r.AppProtocol == o.AppProtocol && r.EarlyData == o.EarlyData &&
-		r.Pod == o.Pod && r.NeedsCallers == o.NeedsCallers && r.Affinity == o.Affinity && r.Rule == o.Rule && r.Shed == o.Shed && r.Priority == o.Priority && r.Promise == o.Promise && r.Unsettled == o.Unsettled &&
+		r.Pod == o.Pod && r.Fence == o.Fence && r.NeedsCallers == o.NeedsCallers && r.Affinity == o.Affinity && r.Rule == o.Rule && r.Shed == o.Shed && r.Priority == o.Priority && r.Promise == o.Promise && r.Unsettled == o.Unsettled &&
 		slices.Equal(r.Forbidden, o.Forbidden) && SameResidencies(r.Residencies, o.Residencies) && r.HTTP.Equal(o.HTTP) && r.SilenceTimeout == o.SilenceTimeout &&
 		slices.EqualFunc(r.Tiers, o.Tiers, func(a, b Tier) bool { return a.Region == b.Region && slices.Equal(a.Targets, b.Targets) })
 }
@@ -108,10 +110,12 @@ type Served struct {
 	Limit uint32
 	// Residencies apply to the callers; see Table.Permits.
 	Residencies []BoundResidency
+	// Fence makes serving depend on a lease; see Leases.
+	Fence Fence `json:",omitzero"`
 }
 
 // Equal says whether two served ports differ in nothing.
 func (s Served) Equal(o Served) bool {
-	return s.Port == o.Port && s.Affinity == o.Affinity && s.HTTP == o.HTTP && s.ProxyProtocol == o.ProxyProtocol && s.Limit == o.Limit &&
+	return s.Port == o.Port && s.Fence == o.Fence && s.Affinity == o.Affinity && s.HTTP == o.HTTP && s.ProxyProtocol == o.ProxyProtocol && s.Limit == o.Limit &&
 		slices.Equal(s.Endpoints, o.Endpoints) && maps.Equal(s.Pods, o.Pods) && SameResidencies(s.Residencies, o.Residencies)
 }

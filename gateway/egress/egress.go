@@ -31,7 +31,9 @@ type Deps struct {
 	Table func() *table.Table
 	// Permits says whether a residency keeps a service port's bytes from a cluster.
 	Permits func(federation.ServicePort, federation.ClusterName) *table.Forbidden
-	Paths   *tunnel.Set
+	// Serves says whether a fence keeps a service port's bytes from our own pods. May be nil.
+	Serves func(federation.ServicePort) *table.Forbidden
+	Paths  *tunnel.Set
 	// Callers identifies local clients; nil identifies nobody.
 	Callers Callers
 	// OnPorts is told when FailedPorts has changed; it must not block.

@@ -46,7 +46,7 @@ func (e *Egress) hold(g *grant) *table.Table {
 	e.grants.mu.Lock()
 	defer e.grants.mu.Unlock()
 	t := e.deps.Table() // under the lock: the review of a later table finds g
-	if g.stream == nil && e.revoked(t, g) {
+	if g.stream == nil && (e.revoked(t, g) || e.fenced(g)) {
 		return nil
 	}
 	if e.grants.open == nil {
@@ -106,6 +106,22 @@ func (e *Egress) ReviewAccess() {
 		}
 		return g.stream == nil && e.revoked(t, g)
 	})
+}
+
+// ReviewFences ends the calls to our own cluster's pods that a fence no longer allows.
+func (e *Egress) ReviewFences() {
+	e.review(func(_ *table.Table, g *grant) bool { return g.stream == nil && e.fenced(g) })
+}
+
+func (e *Egress) fenced(g *grant) bool {
+	if e.deps.Serves == nil {
+		return false
+	}
+	why := e.deps.Serves(g.to.Port)
+	if why != nil {
+		e.deps.Recorder.Forbidden(telemetry.Egress, why)
+	}
+	return why != nil
 }
 
 // ReviewCallers identifies the clients of open calls again. A call ends if its address has passed to another

@@ -27,6 +27,8 @@ import (
 // +kubebuilder:printcolumn:name="Order",type=integer,JSONPath=`.status.order`,priority=1
 // +kubebuilder:printcolumn:name="Reason",type=string,JSONPath=`.status.conditions[?(@.type=="Accepted")].reason`,priority=1
 // +kubebuilder:printcolumn:name="Message",type=string,JSONPath=`.status.conditions[?(@.type=="Accepted")].message`,priority=1
+// +kubebuilder:printcolumn:name="Active",type=string,JSONPath=`.status.active.cluster`,priority=1
+// +kubebuilder:printcolumn:name="Phase",type=string,JSONPath=`.status.active.phase`,priority=1
 type RoutingPolicy struct {
 	metav1.TypeMeta `json:",inline"`
 	// +optional
@@ -54,6 +56,8 @@ type RoutingPolicyList struct {
 // RoutingPolicySpec names services and the rules for them.
 //
 // +kubebuilder:validation:XValidation:rule="has(self.targetRefs) != has(self.targetSelector)",message="a RoutingPolicy needs either targetRefs, which name ServiceImports, or a targetSelector ({} is the whole namespace), and not both"
+// +kubebuilder:validation:XValidation:rule="!has(self.active) || !(has(self.regions) || has(self.regionWeights) || has(self.clusters) || has(self.clusterWeights))",message="active lets one cluster serve, so it excludes regions, regionWeights, clusters and clusterWeights"
+// +kubebuilder:validation:XValidation:rule="!has(self.active) || has(self.targetRefs)",message="active needs targetRefs: a change of labels must not lift a fence"
 type RoutingPolicySpec struct {
 	// targetRefs are the ServiceImports, in the policy's namespace, that the policy applies
 	// to. Each may appear once. A missing one gives ResolvedRefs=False, reason TargetNotFound;
@@ -72,6 +76,12 @@ type RoutingPolicySpec struct {
 	TargetSelector *TargetSelector `json:"targetSelector,omitempty"`
 
 	RoutingRules `json:",inline"`
+
+	// active lets exactly one cluster serve the targets. All other clusters refuse them and end
+	// their open connections, and nothing fails over until active.cluster is changed. A change
+	// of this field skips rollout waves and is never rolled back.
+	// +optional
+	Active *ActiveCluster `json:"active,omitempty"`
 
 	// rollout applies a change of this policy in waves of clusters, and rolls it back
 	// everywhere if a gate fails. Default: a change applies in all clusters at once.
@@ -215,6 +225,10 @@ type RoutingPolicyStatus struct {
 	// +optional
 	Rollout *RolloutStatus `json:"rollout,omitempty"`
 
+	// active is the progress of the last promotion, if spec.active is in force.
+	// +optional
+	Active *ActiveStatus `json:"active,omitempty"`
+
 	// history lists the stored versions, newest first.
 	// +optional
 	// +listType=atomic
@@ -296,8 +310,8 @@ type PolicyVersion struct {
 const (
 	// ConditionAccepted: the spec makes sense in this federation, its author has authority,
 	// and no older or narrower policy stands against it.
-	// True: Accepted. False: UnknownRegion, Conflict, Forbidden, Invalid, NotWithdrawn. Unknown:
-	// Pending.
+	// True: Accepted. False: UnknownRegion, UnknownCluster, ClusterNotReady, NotPromoted, Conflict,
+	// Forbidden, Invalid, NotWithdrawn. Unknown: Pending.
 	ConditionAccepted = "Accepted"
 
 	// ConditionPublished: the newest spec is in the policy store.

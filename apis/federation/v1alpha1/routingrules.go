@@ -8,6 +8,7 @@ import (
 // MeshFederation have the same.
 //
 // +kubebuilder:validation:XValidation:rule="!(has(self.regions) && has(self.regionWeights))",message="set either regions, an order, or regionWeights, a split, and not both"
+// +kubebuilder:validation:XValidation:rule="!(has(self.clusters) || has(self.clusterWeights)) || [has(self.regions), has(self.regionWeights), has(self.clusters), has(self.clusterWeights)].exists_one(set, set)",message="set only one of regions, regionWeights, clusters and clusterWeights"
 // +kubebuilder:validation:XValidation:rule="!has(self.beyondLatency) || has(self.maxAddedLatency)",message="beyondLatency needs maxAddedLatency: set the round-trip time beyond which it applies"
 type RoutingRules struct {
 	// regions is the order of preference, best first, without repeats. The client's own region
@@ -29,6 +30,24 @@ type RoutingRules struct {
 	// +kubebuilder:validation:MinItems=1
 	// +kubebuilder:validation:MaxItems=16
 	RegionWeights []RegionWeight `json:"regionWeights,omitempty"`
+
+	// clusters is an order of preference by cluster, instead of regions. Unlisted clusters are
+	// tried last. A name that no member has gives Accepted=False, reason UnknownCluster.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MinItems=1
+	// +kubebuilder:validation:MaxItems=16
+	// +kubebuilder:validation:XValidation:rule="self.all(a, self.exists_one(b, a == b))",message="each cluster may stand only once in clusters"
+	Clusters []ClusterName `json:"clusters,omitempty"`
+
+	// clusterWeights splits new connections between clusters by weight, instead of an order.
+	// Unlisted clusters are tried last.
+	// +optional
+	// +listType=map
+	// +listMapKey=cluster
+	// +kubebuilder:validation:MinItems=1
+	// +kubebuilder:validation:MaxItems=16
+	ClusterWeights []ClusterWeight `json:"clusterWeights,omitempty"`
 
 	// onPartition is how a calling cluster treats a cluster that it cannot reach, because the
 	// link, the gateways or the whole cluster are down. A failed control plane alone does not

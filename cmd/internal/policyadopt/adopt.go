@@ -81,6 +81,9 @@ func Delete(ctx context.Context, a amend.Author, t Target, yes bool) error {
 	if v.Residency != "" {
 		a.Say("deleting it ends this residency rule in every member: %s", v.Residency)
 	}
+	if v.Active != "" {
+		a.Say("deleting it lets every exporter serve, and not only %s", v.Active)
+	}
 	if !yes {
 		return errors.New("nothing was deleted: run the command again with --yes")
 	}
@@ -133,6 +136,9 @@ func ensure(ctx context.Context, a amend.Author, now explain.Authority, v explai
 			err = fmt.Errorf("this cluster has a RoutingPolicy %s already, with other targets or another residency rule than that of %s (%s): "+
 				"make them equal, delete this one, or end that rule with `causewayctl policy delete`", v.Title(), v.Origin, v.Residency)
 		}
+		if err == nil && want.Spec.Active != nil && have.Spec.Active == nil {
+			err = fmt.Errorf("this cluster has a RoutingPolicy %s already, which lacks the active cluster of that of %s: add spec.active, or delete this one", v.Title(), v.Origin)
+		}
 		return &have, err
 	}
 	gone := func(r api.RegionName) bool {
@@ -144,6 +150,15 @@ func ensure(ctx context.Context, a amend.Author, now explain.Authority, v explai
 	}
 	want.Spec.Regions = slices.DeleteFunc(want.Spec.Regions, gone)
 	want.Spec.RegionWeights = slices.DeleteFunc(want.Spec.RegionWeights, func(w api.RegionWeight) bool { return gone(w.Region) })
+	left := func(c api.ClusterName) bool {
+		known := slices.ContainsFunc(now.Members, func(m explain.AuthorityMember) bool { return m.Name == string(c) })
+		if !known {
+			a.Say("leaving out the cluster %s, which is no member any more", c)
+		}
+		return !known
+	}
+	want.Spec.Clusters = slices.DeleteFunc(want.Spec.Clusters, left)
+	want.Spec.ClusterWeights = slices.DeleteFunc(want.Spec.ClusterWeights, func(w api.ClusterWeight) bool { return left(w.Cluster) })
 	switch err := a.Kube.Create(ctx, want); {
 	case apierrors.IsNotFound(err):
 		return nil, fmt.Errorf("this cluster has no namespace %s: create it, and run the command again", v.Namespace)

@@ -232,6 +232,63 @@ spec:
                     - Shed
                     - Serve
                     type: string
+                  clusterWeights:
+                    description: |-
+                      clusterWeights splits new connections between clusters by weight, instead of an order.
+                      Unlisted clusters are tried last.
+                    items:
+                      description: ClusterWeight is a cluster's share of new connections,
+                        beside the others' weights.
+                      properties:
+                        cluster:
+                          description: cluster is the member's name.
+                          maxLength: 63
+                          minLength: 1
+                          type: string
+                          x-kubernetes-validations:
+                          - message: 'a cluster name must be a DNS label: lower-case
+                              letters, digits and ''-'', beginning and ending with
+                              a letter or digit'
+                            rule: self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                        weight:
+                          description: |-
+                            weight is the cluster's relative share. With 0, the cluster gets new connections only if
+                            no other is available.
+                          format: int32
+                          maximum: 1000
+                          minimum: 0
+                          type: integer
+                      required:
+                      - cluster
+                      - weight
+                      type: object
+                    maxItems: 16
+                    minItems: 1
+                    type: array
+                    x-kubernetes-list-map-keys:
+                    - cluster
+                    x-kubernetes-list-type: map
+                  clusters:
+                    description: |-
+                      clusters is an order of preference by cluster, instead of regions. Unlisted clusters are
+                      tried last. A name that no member has gives Accepted=False, reason UnknownCluster.
+                    items:
+                      description: ClusterName is a member's name.
+                      maxLength: 63
+                      minLength: 1
+                      type: string
+                      x-kubernetes-validations:
+                      - message: 'a cluster name must be a DNS label: lower-case letters,
+                          digits and ''-'', beginning and ending with a letter or
+                          digit'
+                        rule: self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                    maxItems: 16
+                    minItems: 1
+                    type: array
+                    x-kubernetes-list-type: atomic
+                    x-kubernetes-validations:
+                    - message: each cluster may stand only once in clusters
+                      rule: self.all(a, self.exists_one(b, a == b))
                   http:
                     description: |-
                       http sets the timeouts and retries of requests. It applies to the TCP ports whose
@@ -615,6 +672,10 @@ spec:
                 - message: set either regions, an order, or regionWeights, a split,
                     and not both
                   rule: '!(has(self.regions) && has(self.regionWeights))'
+                - message: set only one of regions, regionWeights, clusters and clusterWeights
+                  rule: '!(has(self.clusters) || has(self.clusterWeights)) || [has(self.regions),
+                    has(self.regionWeights), has(self.clusters), has(self.clusterWeights)].exists_one(set,
+                    set)'
                 - message: 'beyondLatency needs maxAddedLatency: set the round-trip
                     time beyond which it applies'
                   rule: '!has(self.beyondLatency) || has(self.maxAddedLatency)'

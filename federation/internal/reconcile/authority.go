@@ -73,6 +73,9 @@ func policyValue(p *federation.Policy) explain.AuthoredValue {
 		Kind: explain.KindPolicy, Origin: string(p.ID.Origin), Namespace: p.ID.Namespace, Name: p.ID.Name, Order: p.Order, Heir: string(p.Heir),
 		Says: strings.Join(p.Words(), "; "), Residency: strings.Join(p.Residency.Words(), "; "),
 	}
+	if p.Active.IsSet() {
+		v.Active, v.Targets = string(p.Active.Cluster), p.ReachWords()
+	}
 	if p.ID == federation.DefaultsOf(p.ID.Origin) {
 		v.Kind = explain.KindDefaults
 	}

@@ -31,14 +31,17 @@ func serviceHealth(services []federation.ServiceName, in *routing.Inputs, struck
 			}
 		}
 		if own == drained && !relieved {
-			own = table.ServiceHealth{Healthy: true, Reason: "LastResort"}
+			own = lastResort
 		}
 		out[service] = own
 	}
 	return out
 }
 
-var noReadyEndpoints, drained = table.ServiceHealth{Reason: "NoReadyEndpoints"}, table.ServiceHealth{Reason: "Drained"}
+var (
+	noReadyEndpoints, drained = table.ServiceHealth{Reason: "NoReadyEndpoints"}, table.ServiceHealth{Reason: "Drained"}
+	lastResort                = table.ServiceHealth{Healthy: true, Reason: "LastResort"}
+)
 
 // exportHealth is one cluster's answer, without regard to the others.
 func exportHealth(x *federation.Export, in *routing.Inputs, struck []federation.DrillTarget) table.ServiceHealth {

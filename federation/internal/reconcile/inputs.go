@@ -48,6 +48,8 @@ type Store struct {
 	State *policystore.State
 	// Client is the status of the connection; the zero value without one.
 	Client policystore.Status
+	// Asked is a moment before Client was taken.
+	Asked time.Duration
 }
 
 // Local is what this cluster's controllers have found.

@@ -27,6 +27,7 @@ type State struct {
 	recoveries recoveries
 	advised    advised
 	matrix     matrix
+	fences     fences
 
 	exportFilter exportFilter
 	succession   succession
@@ -40,6 +41,8 @@ func NewState(cfg Config) *State { return &State{cfg: cfg, drains: drainClock{}}
 type Output struct {
 	// Table is for the gateways; nil if they have it already, or if none may be published.
 	Table *routing.Table
+	// Confirmed is when the store last stood by the table in force, View.Table. It renews the gateways' leases; 0 is never.
+	Confirmed time.Duration
 	// Presence is for the policy store; zero outside a federation.
 	Presence federation.Presence
 	View     *View
@@ -77,6 +80,7 @@ func (s *State) Step(in Inputs, now time.Duration, exchange Exchange) Output {
 	news := s.health.update(r.Peers.News, r.self, own, r.stored.Exports, now)
 	s.verdicts = liveness.Judge(evidence(r, paths), s.verdicts, now)
 	s.policies.update(r)
+	s.fences.update(r, s.policies.Followed)
 	s.drains.recall(r.stored.Drains, r.stored.DrainsSeen, in.Wall, now)
 	drains := s.drains.hold(r.stored.Drains, in.Spec, now)
 
@@ -88,7 +92,8 @@ func (s *State) Step(in Inputs, now time.Duration, exchange Exchange) Output {
 		s.routes.reset()
 	}
 	if loaded && in.Epoch != 0 && in.Local.Egress != nil && !s.access.access.Pending {
-		out.Table = s.routes.nextTable(r, s.access.rules, offer.healthPaths)
+		out.Table = s.routes.nextTable(r, s.access.rules, offer.healthPaths, &s.fences)
+		out.Confirmed = s.fences.published(r, s.routes.table.Version)
 	}
 	s.budgets.update(r, s.policies.Followed, &s.routes.router)
 	if in.Spec != nil {
@@ -129,7 +134,7 @@ func (s *State) view(r *round, links []federation.Leg) *View {
 		Revision: r.stored.ContentRevision, Exports: r.stored.Exports, Drills: r.stored.Drills, DrillRuns: r.stored.DrillRuns,
 		Policies: s.policies.Held, Gateways: r.Gateways.views(r.Spec, r.now), Table: s.routes.table.Version,
 		RecordAges: s.health.ages(), Untold: r.Peers.Untold, Burns: s.budgets.burns, Failovers: s.recoveries.events,
-		Access: s.access.access,
+		Access: s.access.access, Fences: s.fences.statements,
 	}
 	if r.Spec == nil {
 		return v

@@ -84,6 +84,8 @@ type View struct {
 	FlatPodNetwork bool
 	// Access gives the access rules and the audience of our exports.
 	Access Access
+	// Fences are what our exports have to state; none for a service that is missing. Read only.
+	Fences map[federation.ServiceName]federation.Fence
 	// ForbiddenPods are, by headless service, the clusters whose pods a residency keeps ours from.
 	ForbiddenPods map[federation.ServiceName][]federation.ClusterName
 }
@@ -161,7 +163,7 @@ func SameMembership(a, b *View) bool {
 func (v *View) membership() *View {
 	m := *v
 	m.Exports, m.IgnoredExports, m.Untold, m.ForbiddenPods, m.Access = nil, nil, nil, nil, Access{}
-	m.Drills, m.DrillRuns, m.Drains, m.RefusedBy, m.Policies = nil, nil, nil, nil, nil
+	m.Drills, m.DrillRuns, m.Drains, m.RefusedBy, m.Policies, m.Fences = nil, nil, nil, nil, nil, nil
 	for _, p := range v.Policies {
 		if p.ID == federation.DefaultsOf(p.ID.Origin) {
 			m.Policies = append(m.Policies, p)

@@ -9,11 +9,12 @@
 package feedpb
 
 import (
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
+
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 )
 
 const (
@@ -30,7 +31,9 @@ type GatewayMessage struct {
 	Resync bool `protobuf:"varint,2,opt,name=resync,proto3" json:"resync,omitempty"`
 	// Set in every message of a gateway that sends one at least four times a second. Those
 	// between its reports have nothing else.
-	Heartbeat     bool `protobuf:"varint,3,opt,name=heartbeat,proto3" json:"heartbeat,omitempty"`
+	Heartbeat bool `protobuf:"varint,3,opt,name=heartbeat,proto3" json:"heartbeat,omitempty"`
+	// The gateway's monotonic clock, for confirmations; 0 from a gateway that does not fence.
+	ClockUs       int64 `protobuf:"varint,4,opt,name=clock_us,json=clockUs,proto3" json:"clock_us,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -86,6 +89,13 @@ func (x *GatewayMessage) GetHeartbeat() bool {
 	return false
 }
 
+func (x *GatewayMessage) GetClockUs() int64 {
+	if x != nil {
+		return x.ClockUs
+	}
+	return 0
+}
+
 type OperatorMessage struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Types that are valid to be assigned to Body:
@@ -93,6 +103,7 @@ type OperatorMessage struct {
 	//	*OperatorMessage_Full
 	//	*OperatorMessage_Delta
 	//	*OperatorMessage_Orders
+	//	*OperatorMessage_Confirmation
 	Body          isOperatorMessage_Body `protobuf_oneof:"body"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -162,6 +173,15 @@ func (x *OperatorMessage) GetOrders() *Orders {
 	return nil
 }
 
+func (x *OperatorMessage) GetConfirmation() *Confirmation {
+	if x != nil {
+		if x, ok := x.Body.(*OperatorMessage_Confirmation); ok {
+			return x.Confirmation
+		}
+	}
+	return nil
+}
+
 type isOperatorMessage_Body interface {
 	isOperatorMessage_Body()
 }
@@ -178,11 +198,150 @@ type OperatorMessage_Orders struct {
 	Orders *Orders `protobuf:"bytes,3,opt,name=orders,proto3,oneof"`
 }
 
+type OperatorMessage_Confirmation struct {
+	Confirmation *Confirmation `protobuf:"bytes,4,opt,name=confirmation,proto3,oneof"`
+}
+
 func (*OperatorMessage_Full) isOperatorMessage_Body() {}
 
 func (*OperatorMessage_Delta) isOperatorMessage_Body() {}
 
 func (*OperatorMessage_Orders) isOperatorMessage_Body() {}
+
+func (*OperatorMessage_Confirmation) isOperatorMessage_Body() {}
+
+// Confirmation renews the leases of a table: the policy store stood by it at a moment.
+type Confirmation struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Version *TableVersion          `protobuf:"bytes,1,opt,name=version,proto3" json:"version,omitempty"`
+	// The moment on the gateway's clock, or an earlier one.
+	ClockUs       int64 `protobuf:"varint,2,opt,name=clock_us,json=clockUs,proto3" json:"clock_us,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Confirmation) Reset() {
+	*x = Confirmation{}
+	mi := &file_feedpb_feed_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Confirmation) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Confirmation) ProtoMessage() {}
+
+func (x *Confirmation) ProtoReflect() protoreflect.Message {
+	mi := &file_feedpb_feed_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Confirmation.ProtoReflect.Descriptor instead.
+func (*Confirmation) Descriptor() ([]byte, []int) {
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *Confirmation) GetVersion() *TableVersion {
+	if x != nil {
+		return x.Version
+	}
+	return nil
+}
+
+func (x *Confirmation) GetClockUs() int64 {
+	if x != nil {
+		return x.ClockUs
+	}
+	return 0
+}
+
+// Fence is that of a service with an active cluster, and the policy that names it.
+type Fence struct {
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Origin    string                 `protobuf:"bytes,1,opt,name=origin,proto3" json:"origin,omitempty"`
+	Namespace string                 `protobuf:"bytes,2,opt,name=namespace,proto3" json:"namespace,omitempty"`
+	Name      string                 `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`
+	// Of a route: the only cluster that may be called; empty is none.
+	Active string `protobuf:"bytes,4,opt,name=active,proto3" json:"active,omitempty"`
+	// Of a served port: how long a confirmation lets it be served; 0 is not at all.
+	LeaseMs       uint64 `protobuf:"varint,5,opt,name=lease_ms,json=leaseMs,proto3" json:"lease_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Fence) Reset() {
+	*x = Fence{}
+	mi := &file_feedpb_feed_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Fence) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Fence) ProtoMessage() {}
+
+func (x *Fence) ProtoReflect() protoreflect.Message {
+	mi := &file_feedpb_feed_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Fence.ProtoReflect.Descriptor instead.
+func (*Fence) Descriptor() ([]byte, []int) {
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *Fence) GetOrigin() string {
+	if x != nil {
+		return x.Origin
+	}
+	return ""
+}
+
+func (x *Fence) GetNamespace() string {
+	if x != nil {
+		return x.Namespace
+	}
+	return ""
+}
+
+func (x *Fence) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *Fence) GetActive() string {
+	if x != nil {
+		return x.Active
+	}
+	return ""
+}
+
+func (x *Fence) GetLeaseMs() uint64 {
+	if x != nil {
+		return x.LeaseMs
+	}
+	return 0
+}
 
 // Orders are all drills that concern the gateway; what it lacks is over.
 type Orders struct {
@@ -194,7 +353,7 @@ type Orders struct {
 
 func (x *Orders) Reset() {
 	*x = Orders{}
-	mi := &file_feedpb_feed_proto_msgTypes[2]
+	mi := &file_feedpb_feed_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -206,7 +365,7 @@ func (x *Orders) String() string {
 func (*Orders) ProtoMessage() {}
 
 func (x *Orders) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[2]
+	mi := &file_feedpb_feed_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -219,7 +378,7 @@ func (x *Orders) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Orders.ProtoReflect.Descriptor instead.
 func (*Orders) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{2}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *Orders) GetOrders() []*Order {
@@ -253,7 +412,7 @@ type Order struct {
 
 func (x *Order) Reset() {
 	*x = Order{}
-	mi := &file_feedpb_feed_proto_msgTypes[3]
+	mi := &file_feedpb_feed_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -265,7 +424,7 @@ func (x *Order) String() string {
 func (*Order) ProtoMessage() {}
 
 func (x *Order) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[3]
+	mi := &file_feedpb_feed_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -278,7 +437,7 @@ func (x *Order) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Order.ProtoReflect.Descriptor instead.
 func (*Order) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{3}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Order) GetDrill() string {
@@ -380,7 +539,7 @@ type Cut struct {
 
 func (x *Cut) Reset() {
 	*x = Cut{}
-	mi := &file_feedpb_feed_proto_msgTypes[4]
+	mi := &file_feedpb_feed_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -392,7 +551,7 @@ func (x *Cut) String() string {
 func (*Cut) ProtoMessage() {}
 
 func (x *Cut) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[4]
+	mi := &file_feedpb_feed_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -405,7 +564,7 @@ func (x *Cut) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Cut.ProtoReflect.Descriptor instead.
 func (*Cut) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{4}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Cut) GetCluster() string {
@@ -461,7 +620,7 @@ type TableVersion struct {
 
 func (x *TableVersion) Reset() {
 	*x = TableVersion{}
-	mi := &file_feedpb_feed_proto_msgTypes[5]
+	mi := &file_feedpb_feed_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -473,7 +632,7 @@ func (x *TableVersion) String() string {
 func (*TableVersion) ProtoMessage() {}
 
 func (x *TableVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[5]
+	mi := &file_feedpb_feed_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -486,7 +645,7 @@ func (x *TableVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableVersion.ProtoReflect.Descriptor instead.
 func (*TableVersion) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{5}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *TableVersion) GetEpoch() uint64 {
@@ -541,7 +700,7 @@ type Table struct {
 
 func (x *Table) Reset() {
 	*x = Table{}
-	mi := &file_feedpb_feed_proto_msgTypes[6]
+	mi := &file_feedpb_feed_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -553,7 +712,7 @@ func (x *Table) String() string {
 func (*Table) ProtoMessage() {}
 
 func (x *Table) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[6]
+	mi := &file_feedpb_feed_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -566,7 +725,7 @@ func (x *Table) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Table.ProtoReflect.Descriptor instead.
 func (*Table) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{6}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Table) GetVersion() *TableVersion {
@@ -707,7 +866,7 @@ type ServiceHealth struct {
 
 func (x *ServiceHealth) Reset() {
 	*x = ServiceHealth{}
-	mi := &file_feedpb_feed_proto_msgTypes[7]
+	mi := &file_feedpb_feed_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -719,7 +878,7 @@ func (x *ServiceHealth) String() string {
 func (*ServiceHealth) ProtoMessage() {}
 
 func (x *ServiceHealth) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[7]
+	mi := &file_feedpb_feed_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -732,7 +891,7 @@ func (x *ServiceHealth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServiceHealth.ProtoReflect.Descriptor instead.
 func (*ServiceHealth) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{7}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ServiceHealth) GetService() *ServiceName {
@@ -795,7 +954,7 @@ type Delta struct {
 
 func (x *Delta) Reset() {
 	*x = Delta{}
-	mi := &file_feedpb_feed_proto_msgTypes[8]
+	mi := &file_feedpb_feed_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -807,7 +966,7 @@ func (x *Delta) String() string {
 func (*Delta) ProtoMessage() {}
 
 func (x *Delta) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[8]
+	mi := &file_feedpb_feed_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -820,7 +979,7 @@ func (x *Delta) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Delta.ProtoReflect.Descriptor instead.
 func (*Delta) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{8}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Delta) GetBase() *TableVersion {
@@ -1015,7 +1174,7 @@ type ServiceName struct {
 
 func (x *ServiceName) Reset() {
 	*x = ServiceName{}
-	mi := &file_feedpb_feed_proto_msgTypes[9]
+	mi := &file_feedpb_feed_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1027,7 +1186,7 @@ func (x *ServiceName) String() string {
 func (*ServiceName) ProtoMessage() {}
 
 func (x *ServiceName) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[9]
+	mi := &file_feedpb_feed_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1040,7 +1199,7 @@ func (x *ServiceName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServiceName.ProtoReflect.Descriptor instead.
 func (*ServiceName) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{9}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ServiceName) GetNamespace() string {
@@ -1069,7 +1228,7 @@ type Access struct {
 
 func (x *Access) Reset() {
 	*x = Access{}
-	mi := &file_feedpb_feed_proto_msgTypes[10]
+	mi := &file_feedpb_feed_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1081,7 +1240,7 @@ func (x *Access) String() string {
 func (*Access) ProtoMessage() {}
 
 func (x *Access) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[10]
+	mi := &file_feedpb_feed_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1094,7 +1253,7 @@ func (x *Access) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Access.ProtoReflect.Descriptor instead.
 func (*Access) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{10}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Access) GetService() *ServiceName {
@@ -1130,7 +1289,7 @@ type AccessPolicy struct {
 
 func (x *AccessPolicy) Reset() {
 	*x = AccessPolicy{}
-	mi := &file_feedpb_feed_proto_msgTypes[11]
+	mi := &file_feedpb_feed_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1142,7 +1301,7 @@ func (x *AccessPolicy) String() string {
 func (*AccessPolicy) ProtoMessage() {}
 
 func (x *AccessPolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[11]
+	mi := &file_feedpb_feed_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1155,7 +1314,7 @@ func (x *AccessPolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AccessPolicy.ProtoReflect.Descriptor instead.
 func (*AccessPolicy) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{11}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *AccessPolicy) GetName() string {
@@ -1198,7 +1357,7 @@ type AccessRule struct {
 
 func (x *AccessRule) Reset() {
 	*x = AccessRule{}
-	mi := &file_feedpb_feed_proto_msgTypes[12]
+	mi := &file_feedpb_feed_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1210,7 +1369,7 @@ func (x *AccessRule) String() string {
 func (*AccessRule) ProtoMessage() {}
 
 func (x *AccessRule) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[12]
+	mi := &file_feedpb_feed_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1223,7 +1382,7 @@ func (x *AccessRule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AccessRule.ProtoReflect.Descriptor instead.
 func (*AccessRule) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{12}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *AccessRule) GetClusters() []string {
@@ -1258,7 +1417,7 @@ type AccessCaller struct {
 
 func (x *AccessCaller) Reset() {
 	*x = AccessCaller{}
-	mi := &file_feedpb_feed_proto_msgTypes[13]
+	mi := &file_feedpb_feed_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1270,7 +1429,7 @@ func (x *AccessCaller) String() string {
 func (*AccessCaller) ProtoMessage() {}
 
 func (x *AccessCaller) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[13]
+	mi := &file_feedpb_feed_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1283,7 +1442,7 @@ func (x *AccessCaller) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AccessCaller.ProtoReflect.Descriptor instead.
 func (*AccessCaller) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{13}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *AccessCaller) GetNamespace() string {
@@ -1314,7 +1473,7 @@ type ServicePort struct {
 
 func (x *ServicePort) Reset() {
 	*x = ServicePort{}
-	mi := &file_feedpb_feed_proto_msgTypes[14]
+	mi := &file_feedpb_feed_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1326,7 +1485,7 @@ func (x *ServicePort) String() string {
 func (*ServicePort) ProtoMessage() {}
 
 func (x *ServicePort) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[14]
+	mi := &file_feedpb_feed_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1339,7 +1498,7 @@ func (x *ServicePort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServicePort.ProtoReflect.Descriptor instead.
 func (*ServicePort) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{14}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ServicePort) GetNamespace() string {
@@ -1380,7 +1539,7 @@ type GatewayAddress struct {
 
 func (x *GatewayAddress) Reset() {
 	*x = GatewayAddress{}
-	mi := &file_feedpb_feed_proto_msgTypes[15]
+	mi := &file_feedpb_feed_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1392,7 +1551,7 @@ func (x *GatewayAddress) String() string {
 func (*GatewayAddress) ProtoMessage() {}
 
 func (x *GatewayAddress) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[15]
+	mi := &file_feedpb_feed_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1405,7 +1564,7 @@ func (x *GatewayAddress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GatewayAddress.ProtoReflect.Descriptor instead.
 func (*GatewayAddress) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{15}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *GatewayAddress) GetInstance() string {
@@ -1436,7 +1595,7 @@ type Peer struct {
 
 func (x *Peer) Reset() {
 	*x = Peer{}
-	mi := &file_feedpb_feed_proto_msgTypes[16]
+	mi := &file_feedpb_feed_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1448,7 +1607,7 @@ func (x *Peer) String() string {
 func (*Peer) ProtoMessage() {}
 
 func (x *Peer) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[16]
+	mi := &file_feedpb_feed_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1461,7 +1620,7 @@ func (x *Peer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Peer.ProtoReflect.Descriptor instead.
 func (*Peer) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{16}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Peer) GetCluster() string {
@@ -1510,7 +1669,7 @@ type Place struct {
 
 func (x *Place) Reset() {
 	*x = Place{}
-	mi := &file_feedpb_feed_proto_msgTypes[17]
+	mi := &file_feedpb_feed_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1522,7 +1681,7 @@ func (x *Place) String() string {
 func (*Place) ProtoMessage() {}
 
 func (x *Place) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[17]
+	mi := &file_feedpb_feed_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1535,7 +1694,7 @@ func (x *Place) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Place.ProtoReflect.Descriptor instead.
 func (*Place) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{17}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Place) GetRegion() string {
@@ -1563,13 +1722,15 @@ type Residency struct {
 	AllowedJurisdictions []string               `protobuf:"bytes,6,rep,name=allowed_jurisdictions,json=allowedJurisdictions,proto3" json:"allowed_jurisdictions,omitempty"`
 	DeniedJurisdictions  []string               `protobuf:"bytes,7,rep,name=denied_jurisdictions,json=deniedJurisdictions,proto3" json:"denied_jurisdictions,omitempty"`
 	MaxPolicyAgeMs       uint64                 `protobuf:"varint,8,opt,name=max_policy_age_ms,json=maxPolicyAgeMs,proto3" json:"max_policy_age_ms,omitempty"`
-	unknownFields        protoimpl.UnknownFields
-	sizeCache            protoimpl.SizeCache
+	// If set, this is a served port's fence, and the other fields are only for gateways that do not know it.
+	Fence         *Fence `protobuf:"bytes,9,opt,name=fence,proto3" json:"fence,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Residency) Reset() {
 	*x = Residency{}
-	mi := &file_feedpb_feed_proto_msgTypes[18]
+	mi := &file_feedpb_feed_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1581,7 +1742,7 @@ func (x *Residency) String() string {
 func (*Residency) ProtoMessage() {}
 
 func (x *Residency) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[18]
+	mi := &file_feedpb_feed_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1594,7 +1755,7 @@ func (x *Residency) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Residency.ProtoReflect.Descriptor instead.
 func (*Residency) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{18}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Residency) GetOrigin() string {
@@ -1653,6 +1814,13 @@ func (x *Residency) GetMaxPolicyAgeMs() uint64 {
 	return 0
 }
 
+func (x *Residency) GetFence() *Fence {
+	if x != nil {
+		return x.Fence
+	}
+	return nil
+}
+
 type Operator struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
@@ -1664,7 +1832,7 @@ type Operator struct {
 
 func (x *Operator) Reset() {
 	*x = Operator{}
-	mi := &file_feedpb_feed_proto_msgTypes[19]
+	mi := &file_feedpb_feed_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1676,7 +1844,7 @@ func (x *Operator) String() string {
 func (*Operator) ProtoMessage() {}
 
 func (x *Operator) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[19]
+	mi := &file_feedpb_feed_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1689,7 +1857,7 @@ func (x *Operator) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Operator.ProtoReflect.Descriptor instead.
 func (*Operator) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{19}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Operator) GetName() string {
@@ -1742,13 +1910,14 @@ type Route struct {
 	GuardedTiers []*Tier `protobuf:"bytes,16,rep,name=guarded_tiers,json=guardedTiers,proto3" json:"guarded_tiers,omitempty"`
 	// How long open connections outlive a path that is down; 0 is the gateway's default.
 	SilenceTimeoutMs uint64 `protobuf:"varint,17,opt,name=silence_timeout_ms,json=silenceTimeoutMs,proto3" json:"silence_timeout_ms,omitempty"`
+	Fence            *Fence `protobuf:"bytes,18,opt,name=fence,proto3" json:"fence,omitempty"`
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
 
 func (x *Route) Reset() {
 	*x = Route{}
-	mi := &file_feedpb_feed_proto_msgTypes[20]
+	mi := &file_feedpb_feed_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1760,7 +1929,7 @@ func (x *Route) String() string {
 func (*Route) ProtoMessage() {}
 
 func (x *Route) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[20]
+	mi := &file_feedpb_feed_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1773,7 +1942,7 @@ func (x *Route) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Route.ProtoReflect.Descriptor instead.
 func (*Route) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{20}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Route) GetPort() *ServicePort {
@@ -1895,6 +2064,13 @@ func (x *Route) GetSilenceTimeoutMs() uint64 {
 	return 0
 }
 
+func (x *Route) GetFence() *Fence {
+	if x != nil {
+		return x.Fence
+	}
+	return nil
+}
+
 // HTTPPolicy holds the timeouts and retries of a route's requests.
 type HTTPPolicy struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1910,7 +2086,7 @@ type HTTPPolicy struct {
 
 func (x *HTTPPolicy) Reset() {
 	*x = HTTPPolicy{}
-	mi := &file_feedpb_feed_proto_msgTypes[21]
+	mi := &file_feedpb_feed_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1922,7 +2098,7 @@ func (x *HTTPPolicy) String() string {
 func (*HTTPPolicy) ProtoMessage() {}
 
 func (x *HTTPPolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[21]
+	mi := &file_feedpb_feed_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1935,7 +2111,7 @@ func (x *HTTPPolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HTTPPolicy.ProtoReflect.Descriptor instead.
 func (*HTTPPolicy) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{21}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *HTTPPolicy) GetTimeoutUs() uint64 {
@@ -1973,7 +2149,7 @@ type HTTPRetries struct {
 
 func (x *HTTPRetries) Reset() {
 	*x = HTTPRetries{}
-	mi := &file_feedpb_feed_proto_msgTypes[22]
+	mi := &file_feedpb_feed_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1985,7 +2161,7 @@ func (x *HTTPRetries) String() string {
 func (*HTTPRetries) ProtoMessage() {}
 
 func (x *HTTPRetries) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[22]
+	mi := &file_feedpb_feed_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1998,7 +2174,7 @@ func (x *HTTPRetries) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HTTPRetries.ProtoReflect.Descriptor instead.
 func (*HTTPRetries) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{22}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *HTTPRetries) GetAttempts() uint32 {
@@ -2035,7 +2211,7 @@ type PodRoute struct {
 
 func (x *PodRoute) Reset() {
 	*x = PodRoute{}
-	mi := &file_feedpb_feed_proto_msgTypes[23]
+	mi := &file_feedpb_feed_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2047,7 +2223,7 @@ func (x *PodRoute) String() string {
 func (*PodRoute) ProtoMessage() {}
 
 func (x *PodRoute) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[23]
+	mi := &file_feedpb_feed_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2060,7 +2236,7 @@ func (x *PodRoute) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PodRoute.ProtoReflect.Descriptor instead.
 func (*PodRoute) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{23}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *PodRoute) GetPod() *PodID {
@@ -2087,7 +2263,7 @@ type PodID struct {
 
 func (x *PodID) Reset() {
 	*x = PodID{}
-	mi := &file_feedpb_feed_proto_msgTypes[24]
+	mi := &file_feedpb_feed_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2099,7 +2275,7 @@ func (x *PodID) String() string {
 func (*PodID) ProtoMessage() {}
 
 func (x *PodID) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[24]
+	mi := &file_feedpb_feed_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2112,7 +2288,7 @@ func (x *PodID) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PodID.ProtoReflect.Descriptor instead.
 func (*PodID) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{24}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *PodID) GetCluster() string {
@@ -2139,7 +2315,7 @@ type PodPort struct {
 
 func (x *PodPort) Reset() {
 	*x = PodPort{}
-	mi := &file_feedpb_feed_proto_msgTypes[25]
+	mi := &file_feedpb_feed_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2151,7 +2327,7 @@ func (x *PodPort) String() string {
 func (*PodPort) ProtoMessage() {}
 
 func (x *PodPort) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[25]
+	mi := &file_feedpb_feed_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2164,7 +2340,7 @@ func (x *PodPort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PodPort.ProtoReflect.Descriptor instead.
 func (*PodPort) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{25}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *PodPort) GetPort() *ServicePort {
@@ -2191,7 +2367,7 @@ type Tier struct {
 
 func (x *Tier) Reset() {
 	*x = Tier{}
-	mi := &file_feedpb_feed_proto_msgTypes[26]
+	mi := &file_feedpb_feed_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2203,7 +2379,7 @@ func (x *Tier) String() string {
 func (*Tier) ProtoMessage() {}
 
 func (x *Tier) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[26]
+	mi := &file_feedpb_feed_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2216,7 +2392,7 @@ func (x *Tier) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tier.ProtoReflect.Descriptor instead.
 func (*Tier) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{26}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Tier) GetRegion() string {
@@ -2246,7 +2422,7 @@ type Target struct {
 
 func (x *Target) Reset() {
 	*x = Target{}
-	mi := &file_feedpb_feed_proto_msgTypes[27]
+	mi := &file_feedpb_feed_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2258,7 +2434,7 @@ func (x *Target) String() string {
 func (*Target) ProtoMessage() {}
 
 func (x *Target) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[27]
+	mi := &file_feedpb_feed_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2271,7 +2447,7 @@ func (x *Target) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Target.ProtoReflect.Descriptor instead.
 func (*Target) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{27}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Target) GetCluster() string {
@@ -2321,7 +2497,7 @@ type Served struct {
 
 func (x *Served) Reset() {
 	*x = Served{}
-	mi := &file_feedpb_feed_proto_msgTypes[28]
+	mi := &file_feedpb_feed_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2333,7 +2509,7 @@ func (x *Served) String() string {
 func (*Served) ProtoMessage() {}
 
 func (x *Served) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[28]
+	mi := &file_feedpb_feed_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2346,7 +2522,7 @@ func (x *Served) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Served.ProtoReflect.Descriptor instead.
 func (*Served) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{28}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Served) GetPort() *ServicePort {
@@ -2442,13 +2618,14 @@ type Report struct {
 	Requests *Requests `protobuf:"bytes,20,opt,name=requests,proto3" json:"requests,omitempty"`
 	// The gateway reads access, and enforces it.
 	EnforcesAccess bool `protobuf:"varint,22,opt,name=enforces_access,json=enforcesAccess,proto3" json:"enforces_access,omitempty"`
+	Fences         bool `protobuf:"varint,23,opt,name=fences,proto3" json:"fences,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Report) Reset() {
 	*x = Report{}
-	mi := &file_feedpb_feed_proto_msgTypes[29]
+	mi := &file_feedpb_feed_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2460,7 +2637,7 @@ func (x *Report) String() string {
 func (*Report) ProtoMessage() {}
 
 func (x *Report) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[29]
+	mi := &file_feedpb_feed_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2473,7 +2650,7 @@ func (x *Report) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Report.ProtoReflect.Descriptor instead.
 func (*Report) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{29}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Report) GetInstance() string {
@@ -2651,6 +2828,13 @@ func (x *Report) GetEnforcesAccess() bool {
 	return false
 }
 
+func (x *Report) GetFences() bool {
+	if x != nil {
+		return x.Fences
+	}
+	return false
+}
+
 // Callers are the clusters whose gateways have a heartbeat connection to the reporting one.
 type Callers struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2661,7 +2845,7 @@ type Callers struct {
 
 func (x *Callers) Reset() {
 	*x = Callers{}
-	mi := &file_feedpb_feed_proto_msgTypes[30]
+	mi := &file_feedpb_feed_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2673,7 +2857,7 @@ func (x *Callers) String() string {
 func (*Callers) ProtoMessage() {}
 
 func (x *Callers) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[30]
+	mi := &file_feedpb_feed_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2686,7 +2870,7 @@ func (x *Callers) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Callers.ProtoReflect.Descriptor instead.
 func (*Callers) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{30}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Callers) GetClusters() []string {
@@ -2707,7 +2891,7 @@ type FaultObstacle struct {
 
 func (x *FaultObstacle) Reset() {
 	*x = FaultObstacle{}
-	mi := &file_feedpb_feed_proto_msgTypes[31]
+	mi := &file_feedpb_feed_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2719,7 +2903,7 @@ func (x *FaultObstacle) String() string {
 func (*FaultObstacle) ProtoMessage() {}
 
 func (x *FaultObstacle) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[31]
+	mi := &file_feedpb_feed_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2732,7 +2916,7 @@ func (x *FaultObstacle) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FaultObstacle.ProtoReflect.Descriptor instead.
 func (*FaultObstacle) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{31}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *FaultObstacle) GetKind() string {
@@ -2762,7 +2946,7 @@ type FaultStatus struct {
 
 func (x *FaultStatus) Reset() {
 	*x = FaultStatus{}
-	mi := &file_feedpb_feed_proto_msgTypes[32]
+	mi := &file_feedpb_feed_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2774,7 +2958,7 @@ func (x *FaultStatus) String() string {
 func (*FaultStatus) ProtoMessage() {}
 
 func (x *FaultStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[32]
+	mi := &file_feedpb_feed_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2787,7 +2971,7 @@ func (x *FaultStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FaultStatus.ProtoReflect.Descriptor instead.
 func (*FaultStatus) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{32}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *FaultStatus) GetDrill() string {
@@ -2829,7 +3013,7 @@ type Shares struct {
 
 func (x *Shares) Reset() {
 	*x = Shares{}
-	mi := &file_feedpb_feed_proto_msgTypes[33]
+	mi := &file_feedpb_feed_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2841,7 +3025,7 @@ func (x *Shares) String() string {
 func (*Shares) ProtoMessage() {}
 
 func (x *Shares) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[33]
+	mi := &file_feedpb_feed_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2854,7 +3038,7 @@ func (x *Shares) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Shares.ProtoReflect.Descriptor instead.
 func (*Shares) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{33}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Shares) GetPort() *ServicePort {
@@ -2902,7 +3086,7 @@ type DrillReading struct {
 
 func (x *DrillReading) Reset() {
 	*x = DrillReading{}
-	mi := &file_feedpb_feed_proto_msgTypes[34]
+	mi := &file_feedpb_feed_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2914,7 +3098,7 @@ func (x *DrillReading) String() string {
 func (*DrillReading) ProtoMessage() {}
 
 func (x *DrillReading) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[34]
+	mi := &file_feedpb_feed_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2927,7 +3111,7 @@ func (x *DrillReading) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrillReading.ProtoReflect.Descriptor instead.
 func (*DrillReading) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{34}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *DrillReading) GetDrill() string {
@@ -3088,7 +3272,7 @@ type Calls struct {
 
 func (x *Calls) Reset() {
 	*x = Calls{}
-	mi := &file_feedpb_feed_proto_msgTypes[35]
+	mi := &file_feedpb_feed_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3100,7 +3284,7 @@ func (x *Calls) String() string {
 func (*Calls) ProtoMessage() {}
 
 func (x *Calls) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[35]
+	mi := &file_feedpb_feed_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3113,7 +3297,7 @@ func (x *Calls) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Calls.ProtoReflect.Descriptor instead.
 func (*Calls) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{35}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Calls) GetPorts() []*PortCalls {
@@ -3146,7 +3330,7 @@ type PortCalls struct {
 
 func (x *PortCalls) Reset() {
 	*x = PortCalls{}
-	mi := &file_feedpb_feed_proto_msgTypes[36]
+	mi := &file_feedpb_feed_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3158,7 +3342,7 @@ func (x *PortCalls) String() string {
 func (*PortCalls) ProtoMessage() {}
 
 func (x *PortCalls) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[36]
+	mi := &file_feedpb_feed_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3171,7 +3355,7 @@ func (x *PortCalls) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PortCalls.ProtoReflect.Descriptor instead.
 func (*PortCalls) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{36}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *PortCalls) GetPort() *ServicePort {
@@ -3220,7 +3404,7 @@ type Uses struct {
 
 func (x *Uses) Reset() {
 	*x = Uses{}
-	mi := &file_feedpb_feed_proto_msgTypes[37]
+	mi := &file_feedpb_feed_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3232,7 +3416,7 @@ func (x *Uses) String() string {
 func (*Uses) ProtoMessage() {}
 
 func (x *Uses) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[37]
+	mi := &file_feedpb_feed_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3245,7 +3429,7 @@ func (x *Uses) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Uses.ProtoReflect.Descriptor instead.
 func (*Uses) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{37}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Uses) GetPorts() []*PortUse {
@@ -3275,7 +3459,7 @@ type PortUse struct {
 
 func (x *PortUse) Reset() {
 	*x = PortUse{}
-	mi := &file_feedpb_feed_proto_msgTypes[38]
+	mi := &file_feedpb_feed_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3287,7 +3471,7 @@ func (x *PortUse) String() string {
 func (*PortUse) ProtoMessage() {}
 
 func (x *PortUse) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[38]
+	mi := &file_feedpb_feed_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3300,7 +3484,7 @@ func (x *PortUse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PortUse.ProtoReflect.Descriptor instead.
 func (*PortUse) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{38}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *PortUse) GetPort() *ServicePort {
@@ -3352,7 +3536,7 @@ type Path struct {
 
 func (x *Path) Reset() {
 	*x = Path{}
-	mi := &file_feedpb_feed_proto_msgTypes[39]
+	mi := &file_feedpb_feed_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3364,7 +3548,7 @@ func (x *Path) String() string {
 func (*Path) ProtoMessage() {}
 
 func (x *Path) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[39]
+	mi := &file_feedpb_feed_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3377,7 +3561,7 @@ func (x *Path) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Path.ProtoReflect.Descriptor instead.
 func (*Path) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{39}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Path) GetCluster() string {
@@ -3474,7 +3658,7 @@ type FailedPort struct {
 
 func (x *FailedPort) Reset() {
 	*x = FailedPort{}
-	mi := &file_feedpb_feed_proto_msgTypes[40]
+	mi := &file_feedpb_feed_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3486,7 +3670,7 @@ func (x *FailedPort) String() string {
 func (*FailedPort) ProtoMessage() {}
 
 func (x *FailedPort) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[40]
+	mi := &file_feedpb_feed_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3499,7 +3683,7 @@ func (x *FailedPort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FailedPort.ProtoReflect.Descriptor instead.
 func (*FailedPort) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{40}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *FailedPort) GetPort() *ServicePort {
@@ -3526,7 +3710,7 @@ type Requests struct {
 
 func (x *Requests) Reset() {
 	*x = Requests{}
-	mi := &file_feedpb_feed_proto_msgTypes[41]
+	mi := &file_feedpb_feed_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3538,7 +3722,7 @@ func (x *Requests) String() string {
 func (*Requests) ProtoMessage() {}
 
 func (x *Requests) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[41]
+	mi := &file_feedpb_feed_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3551,7 +3735,7 @@ func (x *Requests) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Requests.ProtoReflect.Descriptor instead.
 func (*Requests) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{41}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Requests) GetPorts() []*PortRequests {
@@ -3571,7 +3755,7 @@ type PortRequests struct {
 
 func (x *PortRequests) Reset() {
 	*x = PortRequests{}
-	mi := &file_feedpb_feed_proto_msgTypes[42]
+	mi := &file_feedpb_feed_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3583,7 +3767,7 @@ func (x *PortRequests) String() string {
 func (*PortRequests) ProtoMessage() {}
 
 func (x *PortRequests) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[42]
+	mi := &file_feedpb_feed_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3596,7 +3780,7 @@ func (x *PortRequests) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PortRequests.ProtoReflect.Descriptor instead.
 func (*PortRequests) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{42}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *PortRequests) GetPort() *ServicePort {
@@ -3629,7 +3813,7 @@ type TargetRequests struct {
 
 func (x *TargetRequests) Reset() {
 	*x = TargetRequests{}
-	mi := &file_feedpb_feed_proto_msgTypes[43]
+	mi := &file_feedpb_feed_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3641,7 +3825,7 @@ func (x *TargetRequests) String() string {
 func (*TargetRequests) ProtoMessage() {}
 
 func (x *TargetRequests) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[43]
+	mi := &file_feedpb_feed_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3654,7 +3838,7 @@ func (x *TargetRequests) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TargetRequests.ProtoReflect.Descriptor instead.
 func (*TargetRequests) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{43}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *TargetRequests) GetCluster() string {
@@ -3696,16 +3880,27 @@ var File_feedpb_feed_proto protoreflect.FileDescriptor
 
 const file_feedpb_feed_proto_rawDesc = "" +
 	"\n" +
-	"\x11feedpb/feed.proto\x12\x15causeway.routefeed.v1\"}\n" +
+	"\x11feedpb/feed.proto\x12\x15causeway.routefeed.v1\"\x98\x01\n" +
 	"\x0eGatewayMessage\x125\n" +
 	"\x06report\x18\x01 \x01(\v2\x1d.causeway.routefeed.v1.ReportR\x06report\x12\x16\n" +
 	"\x06resync\x18\x02 \x01(\bR\x06resync\x12\x1c\n" +
-	"\theartbeat\x18\x03 \x01(\bR\theartbeat\"\xbc\x01\n" +
+	"\theartbeat\x18\x03 \x01(\bR\theartbeat\x12\x19\n" +
+	"\bclock_us\x18\x04 \x01(\x03R\aclockUs\"\x87\x02\n" +
 	"\x0fOperatorMessage\x122\n" +
 	"\x04full\x18\x01 \x01(\v2\x1c.causeway.routefeed.v1.TableH\x00R\x04full\x124\n" +
 	"\x05delta\x18\x02 \x01(\v2\x1c.causeway.routefeed.v1.DeltaH\x00R\x05delta\x127\n" +
-	"\x06orders\x18\x03 \x01(\v2\x1d.causeway.routefeed.v1.OrdersH\x00R\x06ordersB\x06\n" +
-	"\x04body\">\n" +
+	"\x06orders\x18\x03 \x01(\v2\x1d.causeway.routefeed.v1.OrdersH\x00R\x06orders\x12I\n" +
+	"\fconfirmation\x18\x04 \x01(\v2#.causeway.routefeed.v1.ConfirmationH\x00R\fconfirmationB\x06\n" +
+	"\x04body\"h\n" +
+	"\fConfirmation\x12=\n" +
+	"\aversion\x18\x01 \x01(\v2#.causeway.routefeed.v1.TableVersionR\aversion\x12\x19\n" +
+	"\bclock_us\x18\x02 \x01(\x03R\aclockUs\"\x84\x01\n" +
+	"\x05Fence\x12\x16\n" +
+	"\x06origin\x18\x01 \x01(\tR\x06origin\x12\x1c\n" +
+	"\tnamespace\x18\x02 \x01(\tR\tnamespace\x12\x12\n" +
+	"\x04name\x18\x03 \x01(\tR\x04name\x12\x16\n" +
+	"\x06active\x18\x04 \x01(\tR\x06active\x12\x19\n" +
+	"\blease_ms\x18\x05 \x01(\x04R\aleaseMs\">\n" +
 	"\x06Orders\x124\n" +
 	"\x06orders\x18\x01 \x03(\v2\x1c.causeway.routefeed.v1.OrderR\x06orders\"\xc2\x02\n" +
 	"\x05Order\x12\x14\n" +
@@ -3838,7 +4033,7 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\x05place\x18\x05 \x01(\v2\x1c.causeway.routefeed.v1.PlaceR\x05place\"C\n" +
 	"\x05Place\x12\x16\n" +
 	"\x06region\x18\x01 \x01(\tR\x06region\x12\"\n" +
-	"\fjurisdiction\x18\x02 \x01(\tR\fjurisdiction\"\xb8\x02\n" +
+	"\fjurisdiction\x18\x02 \x01(\tR\fjurisdiction\"\xec\x02\n" +
 	"\tResidency\x12\x16\n" +
 	"\x06origin\x18\x01 \x01(\tR\x06origin\x12\x1c\n" +
 	"\tnamespace\x18\x02 \x01(\tR\tnamespace\x12\x12\n" +
@@ -3847,11 +4042,12 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\x0edenied_regions\x18\x05 \x03(\tR\rdeniedRegions\x123\n" +
 	"\x15allowed_jurisdictions\x18\x06 \x03(\tR\x14allowedJurisdictions\x121\n" +
 	"\x14denied_jurisdictions\x18\a \x03(\tR\x13deniedJurisdictions\x12)\n" +
-	"\x11max_policy_age_ms\x18\b \x01(\x04R\x0emaxPolicyAgeMs\"]\n" +
+	"\x11max_policy_age_ms\x18\b \x01(\x04R\x0emaxPolicyAgeMs\x122\n" +
+	"\x05fence\x18\t \x01(\v2\x1c.causeway.routefeed.v1.FenceR\x05fence\"]\n" +
 	"\bOperator\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12%\n" +
 	"\x0egossip_address\x18\x02 \x01(\tR\rgossipAddress\x12\x16\n" +
-	"\x06leader\x18\x03 \x01(\bR\x06leader\"\xa0\x05\n" +
+	"\x06leader\x18\x03 \x01(\bR\x06leader\"\xd4\x05\n" +
 	"\x05Route\x126\n" +
 	"\x04port\x18\x01 \x01(\v2\".causeway.routefeed.v1.ServicePortR\x04port\x12\x1f\n" +
 	"\vegress_port\x18\x02 \x01(\rR\n" +
@@ -3873,7 +4069,8 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\x04http\x18\x0e \x01(\v2!.causeway.routefeed.v1.HTTPPolicyR\x04http\x12#\n" +
 	"\rneeds_callers\x18\x0f \x01(\bR\fneedsCallers\x12@\n" +
 	"\rguarded_tiers\x18\x10 \x03(\v2\x1b.causeway.routefeed.v1.TierR\fguardedTiers\x12,\n" +
-	"\x12silence_timeout_ms\x18\x11 \x01(\x04R\x10silenceTimeoutMs\"\x96\x01\n" +
+	"\x12silence_timeout_ms\x18\x11 \x01(\x04R\x10silenceTimeoutMs\x122\n" +
+	"\x05fence\x18\x12 \x01(\v2\x1c.causeway.routefeed.v1.FenceR\x05fence\"\x96\x01\n" +
 	"\n" +
 	"HTTPPolicy\x12\x1d\n" +
 	"\n" +
@@ -3914,7 +4111,7 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\x04http\x18\b \x01(\bR\x04http\x1a7\n" +
 	"\tPodsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xa3\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xbb\n" +
 	"\n" +
 	"\x06Report\x12\x1a\n" +
 	"\binstance\x18\x01 \x01(\tR\binstance\x12\x1c\n" +
@@ -3944,7 +4141,8 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\x10udp_failed_ports\x18\x12 \x03(\v2!.causeway.routefeed.v1.FailedPortR\x0eudpFailedPorts\x12B\n" +
 	"\rudp_unsettled\x18\x13 \x03(\v2\x1d.causeway.routefeed.v1.SharesR\fudpUnsettled\x12;\n" +
 	"\brequests\x18\x14 \x01(\v2\x1f.causeway.routefeed.v1.RequestsR\brequests\x12'\n" +
-	"\x0fenforces_access\x18\x16 \x01(\bR\x0eenforcesAccess\x1a>\n" +
+	"\x0fenforces_access\x18\x16 \x01(\bR\x0eenforcesAccess\x12\x16\n" +
+	"\x06fences\x18\x17 \x01(\bR\x06fences\x1a>\n" +
 	"\x10TrustErrorsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"%\n" +
@@ -4055,154 +4253,160 @@ func file_feedpb_feed_proto_rawDescGZIP() []byte {
 	return file_feedpb_feed_proto_rawDescData
 }
 
-var file_feedpb_feed_proto_msgTypes = make([]protoimpl.MessageInfo, 49)
+var file_feedpb_feed_proto_msgTypes = make([]protoimpl.MessageInfo, 51)
 var file_feedpb_feed_proto_goTypes = []any{
 	(*GatewayMessage)(nil),  // 0: causeway.routefeed.v1.GatewayMessage
 	(*OperatorMessage)(nil), // 1: causeway.routefeed.v1.OperatorMessage
-	(*Orders)(nil),          // 2: causeway.routefeed.v1.Orders
-	(*Order)(nil),           // 3: causeway.routefeed.v1.Order
-	(*Cut)(nil),             // 4: causeway.routefeed.v1.Cut
-	(*TableVersion)(nil),    // 5: causeway.routefeed.v1.TableVersion
-	(*Table)(nil),           // 6: causeway.routefeed.v1.Table
-	(*ServiceHealth)(nil),   // 7: causeway.routefeed.v1.ServiceHealth
-	(*Delta)(nil),           // 8: causeway.routefeed.v1.Delta
-	(*ServiceName)(nil),     // 9: causeway.routefeed.v1.ServiceName
-	(*Access)(nil),          // 10: causeway.routefeed.v1.Access
-	(*AccessPolicy)(nil),    // 11: causeway.routefeed.v1.AccessPolicy
-	(*AccessRule)(nil),      // 12: causeway.routefeed.v1.AccessRule
-	(*AccessCaller)(nil),    // 13: causeway.routefeed.v1.AccessCaller
-	(*ServicePort)(nil),     // 14: causeway.routefeed.v1.ServicePort
-	(*GatewayAddress)(nil),  // 15: causeway.routefeed.v1.GatewayAddress
-	(*Peer)(nil),            // 16: causeway.routefeed.v1.Peer
-	(*Place)(nil),           // 17: causeway.routefeed.v1.Place
-	(*Residency)(nil),       // 18: causeway.routefeed.v1.Residency
-	(*Operator)(nil),        // 19: causeway.routefeed.v1.Operator
-	(*Route)(nil),           // 20: causeway.routefeed.v1.Route
-	(*HTTPPolicy)(nil),      // 21: causeway.routefeed.v1.HTTPPolicy
-	(*HTTPRetries)(nil),     // 22: causeway.routefeed.v1.HTTPRetries
-	(*PodRoute)(nil),        // 23: causeway.routefeed.v1.PodRoute
-	(*PodID)(nil),           // 24: causeway.routefeed.v1.PodID
-	(*PodPort)(nil),         // 25: causeway.routefeed.v1.PodPort
-	(*Tier)(nil),            // 26: causeway.routefeed.v1.Tier
-	(*Target)(nil),          // 27: causeway.routefeed.v1.Target
-	(*Served)(nil),          // 28: causeway.routefeed.v1.Served
-	(*Report)(nil),          // 29: causeway.routefeed.v1.Report
-	(*Callers)(nil),         // 30: causeway.routefeed.v1.Callers
-	(*FaultObstacle)(nil),   // 31: causeway.routefeed.v1.FaultObstacle
-	(*FaultStatus)(nil),     // 32: causeway.routefeed.v1.FaultStatus
-	(*Shares)(nil),          // 33: causeway.routefeed.v1.Shares
-	(*DrillReading)(nil),    // 34: causeway.routefeed.v1.DrillReading
-	(*Calls)(nil),           // 35: causeway.routefeed.v1.Calls
-	(*PortCalls)(nil),       // 36: causeway.routefeed.v1.PortCalls
-	(*Uses)(nil),            // 37: causeway.routefeed.v1.Uses
-	(*PortUse)(nil),         // 38: causeway.routefeed.v1.PortUse
-	(*Path)(nil),            // 39: causeway.routefeed.v1.Path
-	(*FailedPort)(nil),      // 40: causeway.routefeed.v1.FailedPort
-	(*Requests)(nil),        // 41: causeway.routefeed.v1.Requests
-	(*PortRequests)(nil),    // 42: causeway.routefeed.v1.PortRequests
-	(*TargetRequests)(nil),  // 43: causeway.routefeed.v1.TargetRequests
-	nil,                     // 44: causeway.routefeed.v1.Table.BundlesEntry
-	nil,                     // 45: causeway.routefeed.v1.Delta.BundlesEntry
-	nil,                     // 46: causeway.routefeed.v1.Served.PodsEntry
-	nil,                     // 47: causeway.routefeed.v1.Report.TrustErrorsEntry
-	nil,                     // 48: causeway.routefeed.v1.Shares.ClustersEntry
+	(*Confirmation)(nil),    // 2: causeway.routefeed.v1.Confirmation
+	(*Fence)(nil),           // 3: causeway.routefeed.v1.Fence
+	(*Orders)(nil),          // 4: causeway.routefeed.v1.Orders
+	(*Order)(nil),           // 5: causeway.routefeed.v1.Order
+	(*Cut)(nil),             // 6: causeway.routefeed.v1.Cut
+	(*TableVersion)(nil),    // 7: causeway.routefeed.v1.TableVersion
+	(*Table)(nil),           // 8: causeway.routefeed.v1.Table
+	(*ServiceHealth)(nil),   // 9: causeway.routefeed.v1.ServiceHealth
+	(*Delta)(nil),           // 10: causeway.routefeed.v1.Delta
+	(*ServiceName)(nil),     // 11: causeway.routefeed.v1.ServiceName
+	(*Access)(nil),          // 12: causeway.routefeed.v1.Access
+	(*AccessPolicy)(nil),    // 13: causeway.routefeed.v1.AccessPolicy
+	(*AccessRule)(nil),      // 14: causeway.routefeed.v1.AccessRule
+	(*AccessCaller)(nil),    // 15: causeway.routefeed.v1.AccessCaller
+	(*ServicePort)(nil),     // 16: causeway.routefeed.v1.ServicePort
+	(*GatewayAddress)(nil),  // 17: causeway.routefeed.v1.GatewayAddress
+	(*Peer)(nil),            // 18: causeway.routefeed.v1.Peer
+	(*Place)(nil),           // 19: causeway.routefeed.v1.Place
+	(*Residency)(nil),       // 20: causeway.routefeed.v1.Residency
+	(*Operator)(nil),        // 21: causeway.routefeed.v1.Operator
+	(*Route)(nil),           // 22: causeway.routefeed.v1.Route
+	(*HTTPPolicy)(nil),      // 23: causeway.routefeed.v1.HTTPPolicy
+	(*HTTPRetries)(nil),     // 24: causeway.routefeed.v1.HTTPRetries
+	(*PodRoute)(nil),        // 25: causeway.routefeed.v1.PodRoute
+	(*PodID)(nil),           // 26: causeway.routefeed.v1.PodID
+	(*PodPort)(nil),         // 27: causeway.routefeed.v1.PodPort
+	(*Tier)(nil),            // 28: causeway.routefeed.v1.Tier
+	(*Target)(nil),          // 29: causeway.routefeed.v1.Target
+	(*Served)(nil),          // 30: causeway.routefeed.v1.Served
+	(*Report)(nil),          // 31: causeway.routefeed.v1.Report
+	(*Callers)(nil),         // 32: causeway.routefeed.v1.Callers
+	(*FaultObstacle)(nil),   // 33: causeway.routefeed.v1.FaultObstacle
+	(*FaultStatus)(nil),     // 34: causeway.routefeed.v1.FaultStatus
+	(*Shares)(nil),          // 35: causeway.routefeed.v1.Shares
+	(*DrillReading)(nil),    // 36: causeway.routefeed.v1.DrillReading
+	(*Calls)(nil),           // 37: causeway.routefeed.v1.Calls
+	(*PortCalls)(nil),       // 38: causeway.routefeed.v1.PortCalls
+	(*Uses)(nil),            // 39: causeway.routefeed.v1.Uses
+	(*PortUse)(nil),         // 40: causeway.routefeed.v1.PortUse
+	(*Path)(nil),            // 41: causeway.routefeed.v1.Path
+	(*FailedPort)(nil),      // 42: causeway.routefeed.v1.FailedPort
+	(*Requests)(nil),        // 43: causeway.routefeed.v1.Requests
+	(*PortRequests)(nil),    // 44: causeway.routefeed.v1.PortRequests
+	(*TargetRequests)(nil),  // 45: causeway.routefeed.v1.TargetRequests
+	nil,                     // 46: causeway.routefeed.v1.Table.BundlesEntry
+	nil,                     // 47: causeway.routefeed.v1.Delta.BundlesEntry
+	nil,                     // 48: causeway.routefeed.v1.Served.PodsEntry
+	nil,                     // 49: causeway.routefeed.v1.Report.TrustErrorsEntry
+	nil,                     // 50: causeway.routefeed.v1.Shares.ClustersEntry
 }
 var file_feedpb_feed_proto_depIdxs = []int32{
-	29, // 0: causeway.routefeed.v1.GatewayMessage.report:type_name -> causeway.routefeed.v1.Report
-	6,  // 1: causeway.routefeed.v1.OperatorMessage.full:type_name -> causeway.routefeed.v1.Table
-	8,  // 2: causeway.routefeed.v1.OperatorMessage.delta:type_name -> causeway.routefeed.v1.Delta
-	2,  // 3: causeway.routefeed.v1.OperatorMessage.orders:type_name -> causeway.routefeed.v1.Orders
-	3,  // 4: causeway.routefeed.v1.Orders.orders:type_name -> causeway.routefeed.v1.Order
-	4,  // 5: causeway.routefeed.v1.Order.cuts:type_name -> causeway.routefeed.v1.Cut
-	5,  // 6: causeway.routefeed.v1.Table.version:type_name -> causeway.routefeed.v1.TableVersion
-	16, // 7: causeway.routefeed.v1.Table.peers:type_name -> causeway.routefeed.v1.Peer
-	20, // 8: causeway.routefeed.v1.Table.routes:type_name -> causeway.routefeed.v1.Route
-	28, // 9: causeway.routefeed.v1.Table.served:type_name -> causeway.routefeed.v1.Served
-	44, // 10: causeway.routefeed.v1.Table.bundles:type_name -> causeway.routefeed.v1.Table.BundlesEntry
-	19, // 11: causeway.routefeed.v1.Table.operators:type_name -> causeway.routefeed.v1.Operator
-	17, // 12: causeway.routefeed.v1.Table.place:type_name -> causeway.routefeed.v1.Place
-	23, // 13: causeway.routefeed.v1.Table.pod_routes:type_name -> causeway.routefeed.v1.PodRoute
-	20, // 14: causeway.routefeed.v1.Table.udp_routes:type_name -> causeway.routefeed.v1.Route
-	28, // 15: causeway.routefeed.v1.Table.udp_served:type_name -> causeway.routefeed.v1.Served
-	10, // 16: causeway.routefeed.v1.Table.access:type_name -> causeway.routefeed.v1.Access
-	28, // 17: causeway.routefeed.v1.Table.guarded_served:type_name -> causeway.routefeed.v1.Served
-	7,  // 18: causeway.routefeed.v1.Table.service_health:type_name -> causeway.routefeed.v1.ServiceHealth
-	9,  // 19: causeway.routefeed.v1.ServiceHealth.service:type_name -> causeway.routefeed.v1.ServiceName
-	5,  // 20: causeway.routefeed.v1.Delta.base:type_name -> causeway.routefeed.v1.TableVersion
-	5,  // 21: causeway.routefeed.v1.Delta.version:type_name -> causeway.routefeed.v1.TableVersion
-	16, // 22: causeway.routefeed.v1.Delta.peers:type_name -> causeway.routefeed.v1.Peer
-	20, // 23: causeway.routefeed.v1.Delta.routes:type_name -> causeway.routefeed.v1.Route
-	14, // 24: causeway.routefeed.v1.Delta.removed_routes:type_name -> causeway.routefeed.v1.ServicePort
-	28, // 25: causeway.routefeed.v1.Delta.served:type_name -> causeway.routefeed.v1.Served
-	14, // 26: causeway.routefeed.v1.Delta.removed_served:type_name -> causeway.routefeed.v1.ServicePort
-	45, // 27: causeway.routefeed.v1.Delta.bundles:type_name -> causeway.routefeed.v1.Delta.BundlesEntry
-	19, // 28: causeway.routefeed.v1.Delta.operators:type_name -> causeway.routefeed.v1.Operator
-	17, // 29: causeway.routefeed.v1.Delta.place:type_name -> causeway.routefeed.v1.Place
-	23, // 30: causeway.routefeed.v1.Delta.pod_routes:type_name -> causeway.routefeed.v1.PodRoute
-	25, // 31: causeway.routefeed.v1.Delta.removed_pod_routes:type_name -> causeway.routefeed.v1.PodPort
-	20, // 32: causeway.routefeed.v1.Delta.udp_routes:type_name -> causeway.routefeed.v1.Route
-	14, // 33: causeway.routefeed.v1.Delta.removed_udp_routes:type_name -> causeway.routefeed.v1.ServicePort
-	28, // 34: causeway.routefeed.v1.Delta.udp_served:type_name -> causeway.routefeed.v1.Served
-	14, // 35: causeway.routefeed.v1.Delta.removed_udp_served:type_name -> causeway.routefeed.v1.ServicePort
-	10, // 36: causeway.routefeed.v1.Delta.access:type_name -> causeway.routefeed.v1.Access
-	9,  // 37: causeway.routefeed.v1.Delta.removed_access:type_name -> causeway.routefeed.v1.ServiceName
-	28, // 38: causeway.routefeed.v1.Delta.guarded_served:type_name -> causeway.routefeed.v1.Served
-	7,  // 39: causeway.routefeed.v1.Delta.service_health:type_name -> causeway.routefeed.v1.ServiceHealth
-	9,  // 40: causeway.routefeed.v1.Delta.removed_service_health:type_name -> causeway.routefeed.v1.ServiceName
-	9,  // 41: causeway.routefeed.v1.Access.service:type_name -> causeway.routefeed.v1.ServiceName
-	11, // 42: causeway.routefeed.v1.Access.policies:type_name -> causeway.routefeed.v1.AccessPolicy
-	12, // 43: causeway.routefeed.v1.AccessPolicy.allow:type_name -> causeway.routefeed.v1.AccessRule
-	13, // 44: causeway.routefeed.v1.AccessRule.callers:type_name -> causeway.routefeed.v1.AccessCaller
-	15, // 45: causeway.routefeed.v1.Peer.gateways:type_name -> causeway.routefeed.v1.GatewayAddress
-	17, // 46: causeway.routefeed.v1.Peer.place:type_name -> causeway.routefeed.v1.Place
-	14, // 47: causeway.routefeed.v1.Route.port:type_name -> causeway.routefeed.v1.ServicePort
-	26, // 48: causeway.routefeed.v1.Route.tiers:type_name -> causeway.routefeed.v1.Tier
-	18, // 49: causeway.routefeed.v1.Route.residencies:type_name -> causeway.routefeed.v1.Residency
-	21, // 50: causeway.routefeed.v1.Route.http:type_name -> causeway.routefeed.v1.HTTPPolicy
-	26, // 51: causeway.routefeed.v1.Route.guarded_tiers:type_name -> causeway.routefeed.v1.Tier
-	22, // 52: causeway.routefeed.v1.HTTPPolicy.retries:type_name -> causeway.routefeed.v1.HTTPRetries
-	24, // 53: causeway.routefeed.v1.PodRoute.pod:type_name -> causeway.routefeed.v1.PodID
-	20, // 54: causeway.routefeed.v1.PodRoute.route:type_name -> causeway.routefeed.v1.Route
-	14, // 55: causeway.routefeed.v1.PodPort.port:type_name -> causeway.routefeed.v1.ServicePort
-	24, // 56: causeway.routefeed.v1.PodPort.pod:type_name -> causeway.routefeed.v1.PodID
-	27, // 57: causeway.routefeed.v1.Tier.targets:type_name -> causeway.routefeed.v1.Target
-	14, // 58: causeway.routefeed.v1.Served.port:type_name -> causeway.routefeed.v1.ServicePort
-	18, // 59: causeway.routefeed.v1.Served.residencies:type_name -> causeway.routefeed.v1.Residency
-	46, // 60: causeway.routefeed.v1.Served.pods:type_name -> causeway.routefeed.v1.Served.PodsEntry
-	5,  // 61: causeway.routefeed.v1.Report.applied:type_name -> causeway.routefeed.v1.TableVersion
-	39, // 62: causeway.routefeed.v1.Report.paths:type_name -> causeway.routefeed.v1.Path
-	40, // 63: causeway.routefeed.v1.Report.failed_ports:type_name -> causeway.routefeed.v1.FailedPort
-	47, // 64: causeway.routefeed.v1.Report.trust_errors:type_name -> causeway.routefeed.v1.Report.TrustErrorsEntry
-	37, // 65: causeway.routefeed.v1.Report.uses:type_name -> causeway.routefeed.v1.Uses
-	35, // 66: causeway.routefeed.v1.Report.calls:type_name -> causeway.routefeed.v1.Calls
-	34, // 67: causeway.routefeed.v1.Report.drills:type_name -> causeway.routefeed.v1.DrillReading
-	33, // 68: causeway.routefeed.v1.Report.unsettled:type_name -> causeway.routefeed.v1.Shares
-	30, // 69: causeway.routefeed.v1.Report.callers:type_name -> causeway.routefeed.v1.Callers
-	31, // 70: causeway.routefeed.v1.Report.obstacles:type_name -> causeway.routefeed.v1.FaultObstacle
-	32, // 71: causeway.routefeed.v1.Report.faults:type_name -> causeway.routefeed.v1.FaultStatus
-	40, // 72: causeway.routefeed.v1.Report.udp_failed_ports:type_name -> causeway.routefeed.v1.FailedPort
-	33, // 73: causeway.routefeed.v1.Report.udp_unsettled:type_name -> causeway.routefeed.v1.Shares
-	41, // 74: causeway.routefeed.v1.Report.requests:type_name -> causeway.routefeed.v1.Requests
-	14, // 75: causeway.routefeed.v1.Shares.port:type_name -> causeway.routefeed.v1.ServicePort
-	48, // 76: causeway.routefeed.v1.Shares.clusters:type_name -> causeway.routefeed.v1.Shares.ClustersEntry
-	14, // 77: causeway.routefeed.v1.DrillReading.port:type_name -> causeway.routefeed.v1.ServicePort
-	36, // 78: causeway.routefeed.v1.Calls.ports:type_name -> causeway.routefeed.v1.PortCalls
-	36, // 79: causeway.routefeed.v1.Calls.udp_ports:type_name -> causeway.routefeed.v1.PortCalls
-	14, // 80: causeway.routefeed.v1.PortCalls.port:type_name -> causeway.routefeed.v1.ServicePort
-	38, // 81: causeway.routefeed.v1.Uses.ports:type_name -> causeway.routefeed.v1.PortUse
-	38, // 82: causeway.routefeed.v1.Uses.udp_ports:type_name -> causeway.routefeed.v1.PortUse
-	14, // 83: causeway.routefeed.v1.PortUse.port:type_name -> causeway.routefeed.v1.ServicePort
-	14, // 84: causeway.routefeed.v1.FailedPort.port:type_name -> causeway.routefeed.v1.ServicePort
-	42, // 85: causeway.routefeed.v1.Requests.ports:type_name -> causeway.routefeed.v1.PortRequests
-	14, // 86: causeway.routefeed.v1.PortRequests.port:type_name -> causeway.routefeed.v1.ServicePort
-	43, // 87: causeway.routefeed.v1.PortRequests.targets:type_name -> causeway.routefeed.v1.TargetRequests
-	0,  // 88: causeway.routefeed.v1.RouteFeed.Feed:input_type -> causeway.routefeed.v1.GatewayMessage
-	1,  // 89: causeway.routefeed.v1.RouteFeed.Feed:output_type -> causeway.routefeed.v1.OperatorMessage
-	89, // [89:90] is the sub-list for method output_type
-	88, // [88:89] is the sub-list for method input_type
-	88, // [88:88] is the sub-list for extension type_name
-	88, // [88:88] is the sub-list for extension extendee
-	0,  // [0:88] is the sub-list for field type_name
+	31, // 0: causeway.routefeed.v1.GatewayMessage.report:type_name -> causeway.routefeed.v1.Report
+	8,  // 1: causeway.routefeed.v1.OperatorMessage.full:type_name -> causeway.routefeed.v1.Table
+	10, // 2: causeway.routefeed.v1.OperatorMessage.delta:type_name -> causeway.routefeed.v1.Delta
+	4,  // 3: causeway.routefeed.v1.OperatorMessage.orders:type_name -> causeway.routefeed.v1.Orders
+	2,  // 4: causeway.routefeed.v1.OperatorMessage.confirmation:type_name -> causeway.routefeed.v1.Confirmation
+	7,  // 5: causeway.routefeed.v1.Confirmation.version:type_name -> causeway.routefeed.v1.TableVersion
+	5,  // 6: causeway.routefeed.v1.Orders.orders:type_name -> causeway.routefeed.v1.Order
+	6,  // 7: causeway.routefeed.v1.Order.cuts:type_name -> causeway.routefeed.v1.Cut
+	7,  // 8: causeway.routefeed.v1.Table.version:type_name -> causeway.routefeed.v1.TableVersion
+	18, // 9: causeway.routefeed.v1.Table.peers:type_name -> causeway.routefeed.v1.Peer
+	22, // 10: causeway.routefeed.v1.Table.routes:type_name -> causeway.routefeed.v1.Route
+	30, // 11: causeway.routefeed.v1.Table.served:type_name -> causeway.routefeed.v1.Served
+	46, // 12: causeway.routefeed.v1.Table.bundles:type_name -> causeway.routefeed.v1.Table.BundlesEntry
+	21, // 13: causeway.routefeed.v1.Table.operators:type_name -> causeway.routefeed.v1.Operator
+	19, // 14: causeway.routefeed.v1.Table.place:type_name -> causeway.routefeed.v1.Place
+	25, // 15: causeway.routefeed.v1.Table.pod_routes:type_name -> causeway.routefeed.v1.PodRoute
+	22, // 16: causeway.routefeed.v1.Table.udp_routes:type_name -> causeway.routefeed.v1.Route
+	30, // 17: causeway.routefeed.v1.Table.udp_served:type_name -> causeway.routefeed.v1.Served
+	12, // 18: causeway.routefeed.v1.Table.access:type_name -> causeway.routefeed.v1.Access
+	30, // 19: causeway.routefeed.v1.Table.guarded_served:type_name -> causeway.routefeed.v1.Served
+	9,  // 20: causeway.routefeed.v1.Table.service_health:type_name -> causeway.routefeed.v1.ServiceHealth
+	11, // 21: causeway.routefeed.v1.ServiceHealth.service:type_name -> causeway.routefeed.v1.ServiceName
+	7,  // 22: causeway.routefeed.v1.Delta.base:type_name -> causeway.routefeed.v1.TableVersion
+	7,  // 23: causeway.routefeed.v1.Delta.version:type_name -> causeway.routefeed.v1.TableVersion
+	18, // 24: causeway.routefeed.v1.Delta.peers:type_name -> causeway.routefeed.v1.Peer
+	22, // 25: causeway.routefeed.v1.Delta.routes:type_name -> causeway.routefeed.v1.Route
+	16, // 26: causeway.routefeed.v1.Delta.removed_routes:type_name -> causeway.routefeed.v1.ServicePort
+	30, // 27: causeway.routefeed.v1.Delta.served:type_name -> causeway.routefeed.v1.Served
+	16, // 28: causeway.routefeed.v1.Delta.removed_served:type_name -> causeway.routefeed.v1.ServicePort
+	47, // 29: causeway.routefeed.v1.Delta.bundles:type_name -> causeway.routefeed.v1.Delta.BundlesEntry
+	21, // 30: causeway.routefeed.v1.Delta.operators:type_name -> causeway.routefeed.v1.Operator
+	19, // 31: causeway.routefeed.v1.Delta.place:type_name -> causeway.routefeed.v1.Place
+	25, // 32: causeway.routefeed.v1.Delta.pod_routes:type_name -> causeway.routefeed.v1.PodRoute
+	27, // 33: causeway.routefeed.v1.Delta.removed_pod_routes:type_name -> causeway.routefeed.v1.PodPort
+	22, // 34: causeway.routefeed.v1.Delta.udp_routes:type_name -> causeway.routefeed.v1.Route
+	16, // 35: causeway.routefeed.v1.Delta.removed_udp_routes:type_name -> causeway.routefeed.v1.ServicePort
+	30, // 36: causeway.routefeed.v1.Delta.udp_served:type_name -> causeway.routefeed.v1.Served
+	16, // 37: causeway.routefeed.v1.Delta.removed_udp_served:type_name -> causeway.routefeed.v1.ServicePort
+	12, // 38: causeway.routefeed.v1.Delta.access:type_name -> causeway.routefeed.v1.Access
+	11, // 39: causeway.routefeed.v1.Delta.removed_access:type_name -> causeway.routefeed.v1.ServiceName
+	30, // 40: causeway.routefeed.v1.Delta.guarded_served:type_name -> causeway.routefeed.v1.Served
+	9,  // 41: causeway.routefeed.v1.Delta.service_health:type_name -> causeway.routefeed.v1.ServiceHealth
+	11, // 42: causeway.routefeed.v1.Delta.removed_service_health:type_name -> causeway.routefeed.v1.ServiceName
+	11, // 43: causeway.routefeed.v1.Access.service:type_name -> causeway.routefeed.v1.ServiceName
+	13, // 44: causeway.routefeed.v1.Access.policies:type_name -> causeway.routefeed.v1.AccessPolicy
+	14, // 45: causeway.routefeed.v1.AccessPolicy.allow:type_name -> causeway.routefeed.v1.AccessRule
+	15, // 46: causeway.routefeed.v1.AccessRule.callers:type_name -> causeway.routefeed.v1.AccessCaller
+	17, // 47: causeway.routefeed.v1.Peer.gateways:type_name -> causeway.routefeed.v1.GatewayAddress
+	19, // 48: causeway.routefeed.v1.Peer.place:type_name -> causeway.routefeed.v1.Place
+	3,  // 49: causeway.routefeed.v1.Residency.fence:type_name -> causeway.routefeed.v1.Fence
+	16, // 50: causeway.routefeed.v1.Route.port:type_name -> causeway.routefeed.v1.ServicePort
+	28, // 51: causeway.routefeed.v1.Route.tiers:type_name -> causeway.routefeed.v1.Tier
+	20, // 52: causeway.routefeed.v1.Route.residencies:type_name -> causeway.routefeed.v1.Residency
+	23, // 53: causeway.routefeed.v1.Route.http:type_name -> causeway.routefeed.v1.HTTPPolicy
+	28, // 54: causeway.routefeed.v1.Route.guarded_tiers:type_name -> causeway.routefeed.v1.Tier
+	3,  // 55: causeway.routefeed.v1.Route.fence:type_name -> causeway.routefeed.v1.Fence
+	24, // 56: causeway.routefeed.v1.HTTPPolicy.retries:type_name -> causeway.routefeed.v1.HTTPRetries
+	26, // 57: causeway.routefeed.v1.PodRoute.pod:type_name -> causeway.routefeed.v1.PodID
+	22, // 58: causeway.routefeed.v1.PodRoute.route:type_name -> causeway.routefeed.v1.Route
+	16, // 59: causeway.routefeed.v1.PodPort.port:type_name -> causeway.routefeed.v1.ServicePort
+	26, // 60: causeway.routefeed.v1.PodPort.pod:type_name -> causeway.routefeed.v1.PodID
+	29, // 61: causeway.routefeed.v1.Tier.targets:type_name -> causeway.routefeed.v1.Target
+	16, // 62: causeway.routefeed.v1.Served.port:type_name -> causeway.routefeed.v1.ServicePort
+	20, // 63: causeway.routefeed.v1.Served.residencies:type_name -> causeway.routefeed.v1.Residency
+	48, // 64: causeway.routefeed.v1.Served.pods:type_name -> causeway.routefeed.v1.Served.PodsEntry
+	7,  // 65: causeway.routefeed.v1.Report.applied:type_name -> causeway.routefeed.v1.TableVersion
+	41, // 66: causeway.routefeed.v1.Report.paths:type_name -> causeway.routefeed.v1.Path
+	42, // 67: causeway.routefeed.v1.Report.failed_ports:type_name -> causeway.routefeed.v1.FailedPort
+	49, // 68: causeway.routefeed.v1.Report.trust_errors:type_name -> causeway.routefeed.v1.Report.TrustErrorsEntry
+	39, // 69: causeway.routefeed.v1.Report.uses:type_name -> causeway.routefeed.v1.Uses
+	37, // 70: causeway.routefeed.v1.Report.calls:type_name -> causeway.routefeed.v1.Calls
+	36, // 71: causeway.routefeed.v1.Report.drills:type_name -> causeway.routefeed.v1.DrillReading
+	35, // 72: causeway.routefeed.v1.Report.unsettled:type_name -> causeway.routefeed.v1.Shares
+	32, // 73: causeway.routefeed.v1.Report.callers:type_name -> causeway.routefeed.v1.Callers
+	33, // 74: causeway.routefeed.v1.Report.obstacles:type_name -> causeway.routefeed.v1.FaultObstacle
+	34, // 75: causeway.routefeed.v1.Report.faults:type_name -> causeway.routefeed.v1.FaultStatus
+	42, // 76: causeway.routefeed.v1.Report.udp_failed_ports:type_name -> causeway.routefeed.v1.FailedPort
+	35, // 77: causeway.routefeed.v1.Report.udp_unsettled:type_name -> causeway.routefeed.v1.Shares
+	43, // 78: causeway.routefeed.v1.Report.requests:type_name -> causeway.routefeed.v1.Requests
+	16, // 79: causeway.routefeed.v1.Shares.port:type_name -> causeway.routefeed.v1.ServicePort
+	50, // 80: causeway.routefeed.v1.Shares.clusters:type_name -> causeway.routefeed.v1.Shares.ClustersEntry
+	16, // 81: causeway.routefeed.v1.DrillReading.port:type_name -> causeway.routefeed.v1.ServicePort
+	38, // 82: causeway.routefeed.v1.Calls.ports:type_name -> causeway.routefeed.v1.PortCalls
+	38, // 83: causeway.routefeed.v1.Calls.udp_ports:type_name -> causeway.routefeed.v1.PortCalls
+	16, // 84: causeway.routefeed.v1.PortCalls.port:type_name -> causeway.routefeed.v1.ServicePort
+	40, // 85: causeway.routefeed.v1.Uses.ports:type_name -> causeway.routefeed.v1.PortUse
+	40, // 86: causeway.routefeed.v1.Uses.udp_ports:type_name -> causeway.routefeed.v1.PortUse
+	16, // 87: causeway.routefeed.v1.PortUse.port:type_name -> causeway.routefeed.v1.ServicePort
+	16, // 88: causeway.routefeed.v1.FailedPort.port:type_name -> causeway.routefeed.v1.ServicePort
+	44, // 89: causeway.routefeed.v1.Requests.ports:type_name -> causeway.routefeed.v1.PortRequests
+	16, // 90: causeway.routefeed.v1.PortRequests.port:type_name -> causeway.routefeed.v1.ServicePort
+	45, // 91: causeway.routefeed.v1.PortRequests.targets:type_name -> causeway.routefeed.v1.TargetRequests
+	0,  // 92: causeway.routefeed.v1.RouteFeed.Feed:input_type -> causeway.routefeed.v1.GatewayMessage
+	1,  // 93: causeway.routefeed.v1.RouteFeed.Feed:output_type -> causeway.routefeed.v1.OperatorMessage
+	93, // [93:94] is the sub-list for method output_type
+	92, // [92:93] is the sub-list for method input_type
+	92, // [92:92] is the sub-list for extension type_name
+	92, // [92:92] is the sub-list for extension extendee
+	0,  // [0:92] is the sub-list for field type_name
 }
 
 func init() { file_feedpb_feed_proto_init() }
@@ -4214,6 +4418,7 @@ func file_feedpb_feed_proto_init() {
 		(*OperatorMessage_Full)(nil),
 		(*OperatorMessage_Delta)(nil),
 		(*OperatorMessage_Orders)(nil),
+		(*OperatorMessage_Confirmation)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -4221,7 +4426,7 @@ func file_feedpb_feed_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_feedpb_feed_proto_rawDesc), len(file_feedpb_feed_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   49,
+			NumMessages:   51,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

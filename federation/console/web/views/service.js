@@ -70,7 +70,7 @@ function candidateState({ in: eligible, lastResort, share, reason }) {
   if (reason === 'Healthy') return share ? ['good', 'Serving'] : ['none', 'Standing by'];
   if (reason === 'HealthUnknown') return ['none', 'Health unknown'];
   const word = { PathDead: 'Unreachable' }[reason] ?? words(reason);
-  if (['AccessDenied', 'Forbidden', 'TooFar'].includes(reason)) return ['info', word];
+  if (['AccessDenied', 'Forbidden', 'NotActive', 'TooFar'].includes(reason)) return ['info', word];
   return [eligible && lastResort && reason !== 'PathDead' ? 'warn' : 'bad', word];
 }
 

@@ -33,7 +33,7 @@ type portValue struct {
 }
 
 func exportToValue(e federation.Export) exportValue {
-	v := exportValue{header: header{schemaVersion}, Order: e.Order, Ports: []portValue{}, EarlyData: e.EarlyData, Headless: e.Headless, Labels: e.Labels, Residency: residencyToValue(e.Residency)}
+	v := exportValue{header: header{schemaVersion}, Order: e.Order, Ports: []portValue{}, EarlyData: e.EarlyData, Headless: e.Headless, Labels: e.Labels, Residency: exportResidencyToValue(e.Residency, e.Fence)}
 	v.serviceValue = serviceToValue(e)
 	v.setAudience(e.Audience)
 	if !e.Created.IsZero() {
@@ -62,8 +62,8 @@ func DecodeExport(r Ref, data []byte) (federation.Export, error) {
 	e := federation.Export{
 		Cluster: r.Cluster, Service: federation.ServiceName{Namespace: r.Namespace, Name: r.Name},
 		Order: v.Order, EarlyData: v.EarlyData, Headless: v.Headless, Labels: v.Labels,
-		Residency: readResidency(v.Residency),
 	}
+	e.Residency, e.Fence = readExportResidency(v.Residency)
 	if e.Residency.MaxPolicyAge > 0 { // no export of this version has one, and tables count its age for policies alone
 		e.Residency = federation.ClosedResidency()
 	}

@@ -1,6 +1,7 @@
 package schema
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 
@@ -28,6 +29,8 @@ type memberValue struct {
 	RemovalsEpoch uint64 `json:"removalsEpoch,omitempty"`
 	// CharterEpoch is the same for the charter.
 	CharterEpoch uint64 `json:"charterEpoch,omitempty"`
+	// FencesEpoch is the same for fences.
+	FencesEpoch *uint64 `json:"fencesEpoch,omitempty"`
 	// Trust is a rotation.Statement, and TrustEpoch the Epoch of the leader that has written it.
 	Trust      json.RawMessage `json:"trust,omitempty"`
 	TrustEpoch uint64          `json:"trustEpoch,omitempty"`
@@ -66,7 +69,13 @@ func memberToValue(m federation.Member) memberValue {
 
 // EncodeMember encodes a registration over old, the value that its key holds.
 func EncodeMember(m federation.Member, old []byte) ([]byte, error) {
-	return encodeValue(memberToValue(m), old)
+	v := memberToValue(m)
+	if m.Fences {
+		v.FencesEpoch = &m.Epoch
+	} else if bytes.Contains(old, []byte(`"fencesEpoch"`)) { // an older gateway can end it within one epoch
+		v.FencesEpoch = new(uint64)
+	}
+	return encodeValue(v, old)
 }
 
 // UnverifiedTrust returns the statement in a registration whose signature has not been verified.
@@ -96,6 +105,7 @@ func DecodeMember(r Ref, data []byte) (federation.Member, error) {
 		ReadsAdmissions:  v.Epoch != 0 && v.AdmissionsEpoch == v.Epoch,
 		ReadsExportRules: v.Epoch != 0 && v.ExportRulesEpoch == v.Epoch,
 		ReadsCharter:     v.Epoch != 0 && v.CharterEpoch == v.Epoch,
+		Fences:           v.Epoch != 0 && v.FencesEpoch != nil && *v.FencesEpoch == v.Epoch,
 		ReadsRemovals:    v.Epoch != 0 && v.RemovalsEpoch == v.Epoch,
 	}
 	if v.TrustEpoch == v.Epoch {

@@ -2,6 +2,7 @@ package schema
 
 import (
 	"cmp"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -37,6 +38,8 @@ type versionValue struct {
 	Reach *reachValue `json:"reach"`
 	// Rules are all that versions before them do not know; nil if none is set.
 	Rules *rulesValue `json:"rules"`
+	// Active is an activeValue. It is not among Rules, so that an author of an earlier release keeps it.
+	Active json.RawMessage `json:"active,omitempty"`
 }
 
 type targetValue struct {
@@ -76,7 +79,9 @@ const signatureReserve = 8 << 10
 // drops versions from p.History, except those that the rollout in record refers to.
 func EncodePolicy(p *federation.Policy, old []byte, record *federation.Rollout) ([]byte, error) {
 	for {
-		value, err := encodeValue(policyToValue(*p), old)
+		v := policyToValue(*p)
+		v.clearActive(old)
+		value, err := encodeValue(v, old)
 		if err == nil && len(value) <= MaxValueBytes-signatureReserve || err != nil && !errors.Is(err, ErrTooLarge) {
 			return value, err
 		}
@@ -92,6 +97,7 @@ func versionToValue(p federation.PolicyVersion) versionValue {
 	v := versionValue{
 		Targets: targetValues{}, Regions: p.Regions, Generation: p.Generation,
 		OnPartition: p.OnPartition, MaxRecordAge: durationText(p.MaxRecordAge), Reach: reachToValue(p), Rules: rulesToValue(p.Rules),
+		Active: activeToValue(p.Active),
 	}
 	if v.Regions == nil {
 		v.Regions = []federation.Region{}
@@ -174,6 +180,9 @@ func (v versionValue) version() (federation.PolicyVersion, error) {
 		return p, fmt.Errorf("policy's maxRecordAge: %w", err)
 	}
 	if err := v.Rules.into(&p.Rules); err != nil {
+		return p, err
+	}
+	if p.Active, err = readActive(v.Active); err != nil {
 		return p, err
 	}
 	v.Reach.into(&p)

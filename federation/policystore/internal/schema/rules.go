@@ -39,6 +39,14 @@ type rulesValue struct {
 	HTTP      *httpValue      `json:"http,omitempty"`
 
 	SilenceTimeout string `json:"silenceTimeout,omitempty"`
+
+	Clusters       []federation.ClusterName `json:"clusters,omitempty"`
+	ClusterWeights []clusterWeightValue     `json:"clusterWeights,omitempty"`
+}
+
+type clusterWeightValue struct {
+	Cluster federation.ClusterName `json:"cluster"`
+	Weight  uint32                 `json:"weight"`
 }
 
 type weightValue struct {
@@ -86,6 +94,10 @@ func rulesToValue(r federation.Rules) *rulesValue {
 	for _, w := range r.Weights {
 		v.Weights = append(v.Weights, weightValue(w))
 	}
+	v.Clusters = r.Clusters
+	for _, w := range r.ClusterWeights {
+		v.ClusterWeights = append(v.ClusterWeights, clusterWeightValue(w))
+	}
 	if text, err := json.Marshal(v); err != nil || string(text) == "{}" {
 		return nil
 	}
@@ -106,6 +118,10 @@ func (v *rulesValue) into(r *federation.Rules) error {
 	}
 	for _, w := range v.Weights {
 		r.Weights = append(r.Weights, federation.RegionWeight(w))
+	}
+	r.Clusters = v.Clusters
+	for _, w := range v.ClusterWeights {
+		r.ClusterWeights = append(r.ClusterWeights, federation.ClusterWeight(w))
 	}
 	r.BeyondLatency = known(v.BeyondLatency, federation.BeyondShed, federation.BeyondServe)
 	r.Mode = known(v.Mode, federation.ModeAutomatic, federation.ModeAdvise, federation.ModeManual)

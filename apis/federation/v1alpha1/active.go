@@ -1,0 +1,76 @@
+package v1alpha1
+
+import (
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+)
+
+// ActiveCluster is the one cluster that serves a policy's targets.
+type ActiveCluster struct {
+	// cluster is the member that serves. Changing it is a promotion: the old cluster closes, and
+	// then this one opens.
+	// +required
+	Cluster ClusterName `json:"cluster"`
+
+	// lease is how long the cluster goes on serving without the policy store or without its
+	// operator, 5s to 10m. A promotion waits this long for a cluster that does not answer.
+	// Default: 30s.
+	// +optional
+	// +kubebuilder:validation:Type=string
+	// +kubebuilder:validation:Pattern=`^([0-9]+(\.[0-9]+)?(s|m))+$`
+	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('5s') && duration(self) <= duration('10m')",message="lease must lie between 5s and 10m"
+	Lease *metav1.Duration `json:"lease,omitempty"`
+
+	// paused keeps this cluster closed too, so that its database can be promoted first.
+	// +optional
+	Paused bool `json:"paused,omitempty"`
+}
+
+// ActiveStatus is how far the last promotion has come.
+type ActiveStatus struct {
+	// cluster is the active cluster of the published version.
+	Cluster ClusterName `json:"cluster"`
+
+	// phase is Closing (another cluster may still serve), Paused (none serves) or Open.
+	Phase ActivePhase `json:"phase"`
+
+	// message says what is awaited.
+	// +optional
+	// +kubebuilder:validation:MaxLength=1024
+	Message string `json:"message,omitempty"`
+}
+
+// ActivePhase is a step of a promotion.
+type ActivePhase string
+
+// The phases of an ActiveStatus.
+const (
+	ActiveClosing ActivePhase = "Closing"
+	ActivePaused  ActivePhase = "Paused"
+	ActiveOpen    ActivePhase = "Open"
+)
+
+// ClusterWeight is a cluster's share of new connections, beside the others' weights.
+type ClusterWeight struct {
+	// cluster is the member's name.
+	// +required
+	Cluster ClusterName `json:"cluster"`
+
+	// weight is the cluster's relative share. With 0, the cluster gets new connections only if
+	// no other is available.
+	// +required
+	// +kubebuilder:validation:Minimum=0
+	// +kubebuilder:validation:Maximum=1000
+	Weight int32 `json:"weight"`
+}
+
+// Reasons of the condition Accepted of a RoutingPolicy that names clusters, beside ReasonUnknownCluster.
+const (
+	// ReasonClusterNotReady: a member's release is too old, or the first active cluster cannot serve yet.
+	// The policy is checked again.
+	ReasonClusterNotReady = "ClusterNotReady"
+	// ReasonNotPromoted: a change of spec.active.cluster was refused. That generation is never tried again.
+	ReasonNotPromoted = "NotPromoted"
+)
+
+// NotPromotedRemedy ends the message of a condition with ReasonNotPromoted.
+const NotPromotedRemedy = "; to try again, run `causewayctl promote`, or change the spec again"

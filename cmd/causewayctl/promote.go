@@ -1,0 +1,48 @@
+package main
+
+import (
+	"context"
+	"errors"
+
+	"github.com/spf13/cobra"
+
+	"github.com/causeway-mesh/causeway/cmd/internal/amend"
+	"github.com/causeway-mesh/causeway/cmd/internal/promote"
+	"github.com/causeway-mesh/causeway/federation"
+)
+
+func promoteCommand(f *flags) *cobra.Command {
+	var r promote.Request
+	timeout := federation.MaxActiveLease + amendTimeout
+	cmd := &cobra.Command{
+		Use:   "promote NAMESPACE/SERVICE --to CLUSTER",
+		Short: "Make another cluster the only one that serves a service",
+		Long: `Make another cluster the active one of a service whose RoutingPolicy has spec.active. The old
+cluster closes and ends its connections. The new one opens when the old one has
+acknowledged that, or when its lease has run out. The command prints each step. If it is
+interrupted, the promotion goes on, and the same command follows it again.
+
+With --pause it stops when no cluster serves. Promote the database then, and run the
+command again without --pause. See docs/guide/databases.md.
+
+--context is the cluster that has the policy. If that cluster is down, any other author
+will do, and adopts the policy.`,
+		Example: "  causewayctl promote shop/orders-db --to eu-west --pause\n  causewayctl promote shop/orders-db --to eu-west",
+		Args:    cobra.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) (err error) {
+			if r.Service, err = federation.ParseServiceName(args[0]); err != nil {
+				return err
+			}
+			if r.To == "" {
+				return errors.New("--to is missing: name the cluster that is to serve")
+			}
+			return f.asAuthor(cmd.Context(), timeout, func(ctx context.Context, a amend.Author) error { return promote.Run(ctx, a, r) })
+		},
+	}
+	p := cmd.Flags()
+	p.StringVar(&r.To, "to", "", "the cluster that is to serve")
+	p.BoolVar(&r.Pause, "pause", false, "stop after the old cluster has closed, before the new one opens")
+	p.BoolVar(&r.Adopt, "adopt", false, "adopt another author's policy, although that author is not known to be down")
+	p.DurationVar(&timeout, "timeout", timeout, "time limit for the whole command")
+	return cmd
+}

@@ -1,0 +1,254 @@
+// Package promote is `causewayctl promote`: it changes the active cluster of a RoutingPolicy, and follows the steps.
+//
+// It owns the edit of the policy, and leaves closing and opening to the operators. One goroutine calls it.
+//
+// Invariants:
+//  1. A call can be interrupted and repeated.
+//  2. A refused promotion leaves the policy's spec as it was.
+package promote
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"k8s.io/apimachinery/pkg/api/equality"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/wait"
+	"k8s.io/client-go/util/retry"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
+	"github.com/causeway-mesh/causeway/cmd/internal/amend"
+	"github.com/causeway-mesh/causeway/cmd/internal/policyadopt"
+	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/explain"
+)
+
+const pollEvery = 200 * time.Millisecond
+
+// Request is one promotion.
+type Request struct {
+	Service federation.ServiceName
+	To      string
+	// Pause stops when no cluster serves any more.
+	Pause bool
+	// Adopt takes the policy over from another author, although that one reaches the policy store.
+	Adopt bool
+}
+
+type promotion struct {
+	amend.Author
+	Request
+	key client.ObjectKey
+}
+
+// Run promotes, and returns when the cluster is open or the promotion is paused.
+func Run(ctx context.Context, a amend.Author, r Request) error {
+	now, err := a.Ask(ctx, "")
+	if err != nil {
+		return err
+	}
+	v, err := r.policy(now)
+	if err != nil {
+		return err
+	}
+	p := promotion{Author: a, Request: r, key: client.ObjectKey{Namespace: v.Namespace, Name: v.Name}}
+	if len(v.Targets) > 1 {
+		a.Say("RoutingPolicy %s moves these services together: %s", p.key, strings.Join(v.Targets, ", "))
+	}
+	if now.Owns(v) {
+		err = p.edit(ctx, v.Active)
+	} else {
+		err = p.takeOver(ctx, now, v)
+	}
+	if err != nil {
+		return err
+	}
+	if v.Active != r.To {
+		a.Say("closing %s in %s", r.Service, v.Active)
+	}
+	return p.follow(ctx)
+}
+
+// policy finds the policy whose active cluster binds the service.
+func (r Request) policy(now explain.Authority) (explain.AuthoredValue, error) {
+	members := amend.Members(now, func(explain.AuthorityMember) bool { return true })
+	i := slices.IndexFunc(now.Values, func(v explain.AuthoredValue) bool {
+		return v.Active != "" && v.Namespace == r.Service.Namespace && slices.Contains(v.Targets, r.Service.Name)
+	})
+	switch {
+	case !now.Current:
+		return explain.AuthoredValue{}, errors.New("this cluster's operator does not reach the policy store, so nothing was changed: use an author that does")
+	case !slices.Contains(amend.Members(now, func(m explain.AuthorityMember) bool { return m.Author }), now.Cluster):
+		return explain.AuthoredValue{}, fmt.Errorf("%s is not an author: set --context to one of %s", now.Cluster, strings.Join(now.Authors, ", "))
+	case i < 0:
+		return explain.AuthoredValue{}, fmt.Errorf("%s has no active cluster: first set spec.active in a RoutingPolicy for it; see docs/guide/databases.md", r.Service)
+	case !slices.Contains(members, r.To):
+		return explain.AuthoredValue{}, fmt.Errorf("no member is called %.70q; known: %s", r.To, strings.Join(members, ", "))
+	}
+	return now.Values[i], nil
+}
+
+// edit publishes the promotion in this cluster's policy. from is the active cluster now.
+func (p *promotion) edit(ctx context.Context, from string) error {
+	var before api.ActiveCluster
+	err := p.change(ctx, func(policy *api.RoutingPolicy) error {
+		if accepted := acceptance(policy); accepted != nil && accepted.Reason == api.ReasonNotPromoted {
+			policy.Spec.Active.Cluster = api.ClusterName(from) // only a new generation is checked again
+		}
+		return nil
+	})
+	if err == nil {
+		err = p.change(ctx, func(policy *api.RoutingPolicy) error {
+			if before = *policy.Spec.Active; string(before.Cluster) != from && string(before.Cluster) != p.To {
+				return fmt.Errorf("a promotion to %s has just been asked for: wait for its result in `kubectl describe routingpolicy -n %s %s`", before.Cluster, p.key.Namespace, p.key.Name)
+			}
+			policy.Spec.Active.Cluster, policy.Spec.Active.Paused = api.ClusterName(p.To), p.Pause
+			return nil
+		})
+	}
+	if err != nil {
+		return err
+	}
+	return p.awaitPublication(ctx, func() error {
+		return p.change(ctx, func(policy *api.RoutingPolicy) error { *policy.Spec.Active = before; return nil })
+	})
+}
+
+// change edits a policy that has spec.active.
+func (p *promotion) change(ctx context.Context, edit func(*api.RoutingPolicy) error) error {
+	return retry.RetryOnConflict(retry.DefaultRetry, func() error {
+		var policy api.RoutingPolicy
+		if err := p.Kube.Get(ctx, p.key, &policy); err != nil {
+			return fmt.Errorf("reading RoutingPolicy %s: %w", p.key, err)
+		}
+		if policy.Spec.Active == nil {
+			return fmt.Errorf("this cluster's RoutingPolicy %s has no spec.active: add it, or delete the policy", p.key)
+		}
+		before := policy.DeepCopy()
+		if err := edit(&policy); err != nil || equality.Semantic.DeepEqual(before.Spec, policy.Spec) {
+			return err
+		}
+		return p.Kube.Patch(ctx, &policy, client.MergeFromWithOptions(before, client.MergeFromWithOptimisticLock{}))
+	})
+}
+
+// takeOver publishes the promotion in a copy of another author's policy, and then revokes the original.
+func (p *promotion) takeOver(ctx context.Context, now explain.Authority, v explain.AuthoredValue) error {
+	present := amend.Members(now, func(m explain.AuthorityMember) bool { return !m.Away })
+	if !p.Adopt && v.Heir == "" && slices.Contains(present, v.Origin) {
+		return fmt.Errorf("RoutingPolicy %s belongs to %s, which has reached the policy store lately: set --context to that cluster, or add --adopt to move the policy here", p.key, v.Origin)
+	}
+	now, err := p.Ready(ctx, v.Title())
+	if err != nil {
+		return err
+	}
+	if v, err = p.policy(now); err != nil {
+		return err
+	}
+	policy := &api.RoutingPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: v.Namespace, Name: v.Name}}
+	if err := json.Unmarshal(v.Spec, &policy.Spec); err != nil || policy.Spec.Active == nil {
+		return errors.Join(fmt.Errorf("the policy of %s has changed meanwhile: run the command again", v.Origin), err)
+	}
+	policy.Spec.Active.Cluster, policy.Spec.Active.Paused = api.ClusterName(p.To), p.Pause
+	switch err = p.Kube.Create(ctx, policy); {
+	case apierrors.IsAlreadyExists(err):
+		err = p.editCopy(ctx, v.Active)
+	case err == nil:
+		err = p.awaitPublication(ctx, func() error { return p.Kube.Delete(ctx, policy) })
+	default:
+		err = fmt.Errorf("creating RoutingPolicy %s: %w", p.key, err)
+	}
+	if err != nil {
+		return err
+	}
+	return policyadopt.Adopt(ctx, p.Author, policyadopt.Target{Title: v.Title(), Origin: v.Origin})
+}
+
+// editCopy is edit for a policy that does not bind yet. One that another author has superseded is published
+// again only with a new spec, which it may not get.
+func (p *promotion) editCopy(ctx context.Context, from string) error {
+	var policy api.RoutingPolicy
+	if err := p.Kube.Get(ctx, p.key, &policy); err != nil {
+		return fmt.Errorf("reading RoutingPolicy %s: %w", p.key, err)
+	}
+	if accepted := acceptance(&policy); accepted != nil && accepted.Reason == api.ReasonSuperseded {
+		return fmt.Errorf("this cluster has a superseded RoutingPolicy %s: delete it, and run the command again", p.key)
+	}
+	if policy.Spec.Active != nil && string(policy.Spec.Active.Cluster) != p.To {
+		from = string(policy.Spec.Active.Cluster)
+	}
+	return p.edit(ctx, from)
+}
+
+// acceptance is the condition Accepted of the newest spec; nil while the operator has not seen that.
+func acceptance(policy *api.RoutingPolicy) *metav1.Condition {
+	if c := meta.FindStatusCondition(policy.Status.Conditions, api.ConditionAccepted); c != nil && c.ObservedGeneration == policy.Generation {
+		return c
+	}
+	return nil
+}
+
+// awaitPublication calls undo if the operator refuses the spec.
+func (p *promotion) awaitPublication(ctx context.Context, undo func() error) error {
+	var refusal string
+	err := p.poll(ctx, func(policy *api.RoutingPolicy) (bool, error) {
+		if c := acceptance(policy); c != nil && c.Status == metav1.ConditionFalse && c.Reason != api.ReasonConflict {
+			refusal = strings.TrimSuffix(c.Message, api.NotPromotedRemedy)
+		}
+		return refusal != "" || policy.Status.PublishedGeneration == policy.Generation, nil
+	})
+	switch {
+	case err != nil:
+		return fmt.Errorf("RoutingPolicy %s asks for the promotion, which begins as soon as the operator can publish it: %w", p.key, err)
+	case refusal != "":
+		return errors.Join(fmt.Errorf("nothing was promoted: %s", refusal), undo())
+	}
+	return nil
+}
+
+// follow prints the steps.
+func (p *promotion) follow(ctx context.Context) error {
+	said := "waiting for the policy to be in force"
+	err := p.poll(ctx, func(policy *api.RoutingPolicy) (bool, error) {
+		status, accepted := policy.Status.Active, acceptance(policy)
+		switch {
+		case policy.Spec.Active == nil || string(policy.Spec.Active.Cluster) != p.To || accepted != nil && accepted.Reason == api.ReasonSuperseded:
+			return false, fmt.Errorf("RoutingPolicy %s was changed meanwhile: see `causewayctl policy list`", p.key)
+		case status == nil || string(status.Cluster) != p.To:
+			return false, nil
+		case status.Phase == api.ActiveClosing && status.Message != said:
+			said = status.Message
+			p.Say("%s", said)
+		}
+		return status.Phase == api.ActivePaused && p.Pause || status.Phase == api.ActiveOpen && !p.Pause, nil
+	})
+	switch {
+	case err != nil && ctx.Err() != nil:
+		return fmt.Errorf("the promotion goes on (%s): run the command again to follow it: %w", said, err)
+	case err != nil:
+		return err
+	case p.Pause:
+		p.Say("no cluster serves %s now: promote the database in %s, then run this command again without --pause", p.Service, p.To)
+	default:
+		p.Say("%s is open in %s, and closed everywhere else", p.Service, p.To)
+	}
+	return nil
+}
+
+func (p *promotion) poll(ctx context.Context, done func(*api.RoutingPolicy) (bool, error)) error {
+	return wait.PollUntilContextCancel(ctx, pollEvery, true, func(ctx context.Context) (bool, error) {
+		var policy api.RoutingPolicy
+		if err := p.Kube.Get(ctx, p.key, &policy); err != nil {
+			return false, fmt.Errorf("reading RoutingPolicy %s: %w", p.key, err)
+		}
+		return done(&policy)
+	})
+}

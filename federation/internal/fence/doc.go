@@ -1,0 +1,16 @@
+// Package fence decides when an exporter may serve a service that has an active cluster.
+//
+// It owns the statements that exporters make in their exports (federation.Fence), the wait of a newly active
+// cluster, and the reasons to refuse a promotion. It leaves publishing to the export controller, and the
+// leases' enforcement to the gateways (table.Leases).
+//
+// It has no clock, goroutine or connection. An Exporter is not safe for concurrent use.
+//
+// Invariants:
+//  1. An exporter serves only in a term that is higher than every other exporter's.
+//  2. It begins to serve in a term only after every other exporter has stated that it is closed, or after that
+//     exporter's lease has run out, counted from when this one read its own claim.
+//  3. It states that it is closed only after its gateways are, and serves again only in a new term.
+//  4. No lease is waited out for an exporter that has made no statement, because it has none.
+//  5. The first active cluster is exempt from 2: it goes on serving while the others close.
+package fence

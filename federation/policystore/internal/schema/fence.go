@@ -1,0 +1,83 @@
+package schema
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"time"
+
+	"github.com/causeway-mesh/causeway/federation"
+)
+
+type activeValue struct {
+	Cluster federation.ClusterName `json:"cluster"`
+	LeaseMS int64                  `json:"leaseMS"`
+	Paused  bool                   `json:"paused,omitempty"`
+}
+
+func activeToValue(a federation.Active) json.RawMessage {
+	if !a.IsSet() {
+		return nil
+	}
+	text, _ := json.Marshal(activeValue{a.Cluster, a.Lease.Milliseconds(), a.Paused}) // such fields always marshal
+	return text
+}
+
+func readActive(text json.RawMessage) (federation.Active, error) {
+	var v activeValue
+	if len(text) > 0 {
+		if err := json.Unmarshal(text, &v); err != nil {
+			return federation.Active{}, fmt.Errorf("policy's active: %w", err)
+		}
+	}
+	return federation.Active{Cluster: v.Cluster, Lease: leaseOf(v.LeaseMS), Paused: v.Paused}, nil
+}
+
+// clearActive overwrites the field of the old value, which would be kept if it were left out.
+func (v *versionValue) clearActive(old []byte) {
+	if v.Active == nil && bytes.Contains(old, []byte(`"active":`)) {
+		v.Active = json.RawMessage("null")
+	}
+}
+
+func leaseOf(milliseconds int64) time.Duration {
+	return time.Duration(min(max(milliseconds, 0), federation.MaxActiveLease.Milliseconds())) * time.Millisecond
+}
+
+// fenceValue lies inside an export's residency. A release that cannot fence does not understand that
+// residency, and so neither serves nor calls the service.
+type fenceValue struct {
+	State    federation.FenceState `json:"state"`
+	Term     uint64                `json:"term"`
+	LastHeld uint64                `json:"lastHeld"`
+	LeaseMS  int64                 `json:"leaseMS"`
+}
+
+// maxTerm leaves room for every later claim.
+const maxTerm = 1 << 53
+
+func exportResidencyToValue(r federation.Residency, f federation.Fence) json.RawMessage {
+	if !f.IsSet() {
+		return residencyToValue(r)
+	}
+	fields := map[string]json.RawMessage{}
+	_ = json.Unmarshal(residencyToValue(r), &fields) // it fails only for none
+	fields["fence"], _ = json.Marshal(fenceValue{f.State, f.Term, f.LastHeld, f.Lease.Milliseconds()})
+	text, _ := json.Marshal(fields)
+	return text
+}
+
+// readExportResidency takes a statement that it does not understand for none, which no promotion gets past.
+func readExportResidency(text json.RawMessage) (federation.Residency, federation.Fence) {
+	var (
+		fields map[string]json.RawMessage
+		v      fenceValue
+	)
+	if !bytes.Contains(text, []byte(`"fence"`)) || json.Unmarshal(text, &fields) != nil || json.Unmarshal(fields["fence"], &v) != nil ||
+		known(v.State, federation.FenceClaimed, federation.FenceHeld, federation.FenceClosed) == "" || v.Term > maxTerm || v.LastHeld > v.Term {
+		return readResidency(text), federation.Fence{}
+	}
+	delete(fields, "fence")
+	rest, _ := json.Marshal(fields) // they have just been read
+	return readResidency(rest), federation.Fence{State: v.State, Term: v.Term, LastHeld: v.LastHeld, Lease: leaseOf(v.LeaseMS)}
+}
