@@ -112,7 +112,7 @@ verify: ## check that generated files, go.mod and pinned versions are up to date
 ##@ Long suites that CI runs (.ci/run)
 
 # The tests that CI has no time for. SHORT=1 leaves them out, and the targets e2e-long and e2e-kind-long run them.
-LONG_MESH := ^Test(A\w+IsRestored\w+|Check|Drill|Links|Routing|ThePolicyStoreMayBeTheUsers|Trust)\b
+LONG_MESH := ^Test(A\w+IsRestored\w+|BlueGreen|Check|Drill|Links|Postgres|Routing|ThePolicyStoreMayBeTheUsers|Trust)\b
 LONG_KIND := IdleFootprint|DNSIsWatched|DrillsOfEveryFault|RequestsSurviveOperatorRollouts|RequestsSurviveAnAPIServerRestart|UpgradeAsTheGuideSays|ADrillWithoutMeans|AClusterLeavesAndComesBack
 ifdef SHORT
 e2e: SKIP = ^TestFailover\b|$(LONG_MESH)
@@ -130,7 +130,7 @@ SIM   = go test -count=1 -timeout 24h ./federation/sim
 
 .PHONY: sim
 sim: prerequisites ## simulate SEEDS= (20) federations with random faults; SEED= runs one of them, REPEAT= times
-	$(SIM) -run '^TestWorlds$$' $(if $(SEED),-v) -args -out "$(CURDIR)/out/sim" -seeds $(SEEDS) $(if $(SEED),-seed $(SEED)) $(if $(REPEAT),-repeat $(REPEAT))
+	$(SIM) -run '^Test(Worlds|Promotions)$$' $(if $(SEED),-v) -args -out "$(CURDIR)/out/sim" -seeds $(SEEDS) $(if $(SEED),-seed $(SEED)) $(if $(REPEAT),-repeat $(REPEAT))
 
 .PHONY: e2e
 e2e: assets build prometheus chromium otlp-receiver ## all end-to-end tests on clusters of local processes; RUN= selects, such as RUN=links, and SKIP= leaves out
@@ -274,6 +274,10 @@ bench-policy: assets ## time until a policy is in force in 50 and 250 clusters
 	@go test -tags bench -count=1 -v -timeout 60m ./e2e/policybench -run '^TestBench' -args -out $(CURDIR)/out/bench $(if $(PUTS),-puts $(PUTS)) $(if $(AGENTS),-agents $(AGENTS)) $(if $(STORMS),-storms $(STORMS)) | $(GOSSIP_LINES)
 
 # Three process clusters, new ones for each count. EXPORTS= (1000) is the larger count; the smaller is a tenth of it.
+.PHONY: bench-promote
+bench-promote: assets build ## time without service in a planned promotion, and in one after the active cluster's loss; RUNS= (5)
+	@go test -tags bench -count=1 -v -timeout 30m ./e2e/mesh -run '^TestBenchPromote$$' -args -promotions $(or $(RUNS),5) | $(GOSSIP_LINES)
+
 .PHONY: bench-imports
 bench-imports: assets build ## time and memory until 100 and 1,000 exports are Ready imports
 	@go test -tags bench -count=1 -v -timeout 30m ./e2e/mesh -run '^TestBenchImports$$' -args -exports $(or $(EXPORTS),1000) | $(GOSSIP_LINES)

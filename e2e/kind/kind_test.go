@@ -64,6 +64,7 @@ func TestCauseway(t *testing.T) {
 		{"ADrainMovesTrafficAndAnUndrainBringsItBack", drainRegion},
 		{"APolicyRollsOutInWavesAndIsUndone", policyRollout},
 		{"ResidencyKeepsCallsInTheEU", residency},
+		{"APromotionMovesTheActiveCluster", promotion},
 		{"AKilledGatewayCostsWhatWasOnIt", killGateways},
 		{"TheStoreIsSecuredBackedUpAndRestored", storeAdministration},
 		{"RequestsSurviveOperatorRollouts", rolloutOperators},

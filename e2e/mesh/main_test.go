@@ -59,8 +59,13 @@ func newScene(t *testing.T) *scene {
 // newSceneWith calls prepare when the clusters run, before Causeway is installed.
 func newSceneWith(t *testing.T, prepare func(*mesh.Mesh)) *scene {
 	t.Helper()
+	return newSceneIn(t, testbed.DefaultConfig(), prepare)
+}
+
+// newSceneIn has the shop only if the world has the demo's clusters.
+func newSceneIn(t *testing.T, cfg testbed.Config, prepare func(*mesh.Mesh)) *scene {
+	t.Helper()
 	bin := findBin(t)
-	cfg := testbed.DefaultConfig()
 	cfg.Bin, cfg.Dir = bin, t.TempDir()
 	world, err := testbed.New(cfg, testbed.Deps{Host: host})
 	if err != nil {
@@ -99,8 +104,8 @@ func (s *scene) setUp(t *testing.T, ctx, bounded context.Context, prepare func(*
 	s.Step = func(format string, args ...any) { t.Logf(format, args...) }
 	prepare(s.Mesh)
 	must(s.Install(ctx, bounded))
-	if s.Founder != "" {
-		return // the other clusters have yet to join
+	if s.Founder != "" || s.world.Clusters["us-west"] == nil {
+		return // the other clusters have yet to join, or are not the shop's
 	}
 	for _, c := range s.world.Clusters {
 		must(s.ApplySample(bounded, c, "shop.yaml"))
