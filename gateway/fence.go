@@ -29,6 +29,12 @@ func (g *Gateway) serves(port federation.ServicePort) *table.Forbidden {
 	return nil
 }
 
+// LeaseLapsed says whether this cluster is a service's active one, and lacks the lease to serve it.
+func (g *Gateway) LeaseLapsed(service federation.ServiceName) bool {
+	held := g.leases.held.Load()
+	return held != nil && held.Lapsed(service, g.now())
+}
+
 // fence applies a table's fences, and ends the connections to the ports that it closes. It must return
 // before the table is in force, because reports then acknowledge it.
 func (g *Gateway) fence(t *table.Table) {

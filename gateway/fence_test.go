@@ -80,6 +80,9 @@ func TestAFenceEndsOpenConnectionsAndRefusesNewOnes(t *testing.T) {
 func TestALeaseEndsWithoutConfirmationsAndAnOldOneDoesNotRenewIt(t *testing.T) {
 	east, sessions := fencedSessions(t, 3*time.Second)
 	allEnd(t, sessions)
+	if !east.gw.LeaseLapsed(port.Service) {
+		t.Error("the health path is not told")
+	}
 	east.fence(t, 4*time.Second)
 	east.feed.Confirm(east.table.Version, time.Now().Add(-4*time.Second))
 	east.fence(t, time.Hour) // it follows the confirmation on the feed

@@ -76,7 +76,7 @@ func (c *Controller) publish(ctx context.Context, view *engine.View, policy *api
 		held(status, generation)
 	}
 	reason := api.ReasonInvalid
-	if fault == "" {
+	if promotes := have != nil && have.Active.IsSet() && have.Active != want.Active; fault == "" && !promotes { // a promotion skips the waves
 		reason, fault = api.ReasonUnknownRegion, cmp.Or(rule.UnknownRegions(view, rule.Places(want.Rules)), unknownWaves(view, want.Rollout))
 	}
 	if fault == "" && (have == nil || !have.Same(want.PolicyVersion)) {

@@ -50,7 +50,8 @@ func (m *Mesh) differences(c *testbed.Cluster, sample []byte) (map[string]any, e
 	if err := yaml.UnmarshalStrict(sample, &has); err != nil {
 		return nil, fmt.Errorf("reading the sample of %s: %w", c.Config.Region, err)
 	}
-	if len(m.World.Clusters) == len(has.Spec.Authority.Locations) {
+	absent := func(l v1alpha1.ClusterLocation) bool { return m.World.Clusters[string(l.Cluster)] == nil }
+	if len(m.World.Clusters) == len(has.Spec.Authority.Locations) && !slices.ContainsFunc(has.Spec.Authority.Locations, absent) {
 		return spec, nil
 	}
 	spec["cluster"] = map[string]any{"name": c.Name, "zone": c.Config.Zone}

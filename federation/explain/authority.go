@@ -95,8 +95,9 @@ type AuthoredValue struct {
 	Says      string       `json:"says"`
 	Residency string       `json:"residency,omitempty"`
 	Drain     *DrainTarget `json:"drain,omitempty"`
-	// Active is a policy's active cluster, and Targets are the names of the services that it is active for.
+	// Active is a policy's active cluster, which may be Paused. Targets are the names of its services.
 	Active  string   `json:"active,omitempty"`
+	Paused  bool     `json:"paused,omitempty"`
 	Targets []string `json:"targets,omitempty"`
 	// Spec is that of an equal RoutingPolicy. Only the policies that the request names have one.
 	Spec json.RawMessage `json:"spec,omitempty"`

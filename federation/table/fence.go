@@ -91,6 +91,16 @@ func (l Leases) Permits(port federation.ServicePort, now time.Duration) *Forbidd
 	}
 }
 
+// Lapsed says whether a port of a service has a lease that has run out, or has yet to be confirmed.
+func (l Leases) Lapsed(service federation.ServiceName, now time.Duration) bool {
+	for port, one := range l.ports {
+		if port.Service == service && one.Lease > 0 && now >= one.until {
+			return true
+		}
+	}
+	return false
+}
+
 // NextEnd is when the next lease runs out after now; false if none runs.
 func (l Leases) NextEnd(now time.Duration) (at time.Duration, runs bool) {
 	for _, one := range l.ports {

@@ -37,11 +37,14 @@ func (a Admin) serviceHealth(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "Starting", http.StatusServiceUnavailable)
 		return
 	}
-	switch health, has := g.Table().ServiceHealth[federation.ServiceName{Namespace: r.PathValue("namespace"), Name: r.PathValue("name")}]; {
+	service := federation.ServiceName{Namespace: r.PathValue("namespace"), Name: r.PathValue("name")}
+	switch health, has := g.Table().ServiceHealth[service]; {
 	case !has:
 		http.Error(w, "no such health path: label the ServiceExport federation.causeway.dev/health-path=true", http.StatusNotFound)
 	case !health.Healthy:
 		http.Error(w, health.Reason, http.StatusServiceUnavailable)
+	case g.LeaseLapsed(service):
+		http.Error(w, "NoLease", http.StatusServiceUnavailable)
 	default:
 		_, _ = fmt.Fprintln(w, health.Reason)
 	}

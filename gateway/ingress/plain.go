@@ -125,7 +125,7 @@ func (g *Ingress) call(ctx context.Context, a *arrival, h hello, conn *tls.Conn,
 	defer stop()
 	held := &plainCall{call: c, ends: [2]net.Conn{a.Conn, endpoint}}
 	defer g.hold(conn, held)()
-	if g.revoked(g.deps.Table(), port, id.Cluster, c.caller) { // by a table that came before ReviewAccess could find it
+	if g.revoked(g.deps.Table(), port, id.Cluster, c.caller) || g.deps.Permits(port, id.Cluster) != nil { // by a table that came before a review could find it
 		tunnel.Reset(a.Conn)
 	}
 	done := g.account(g.record(c, time.Since(began)))

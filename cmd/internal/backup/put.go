@@ -2,6 +2,7 @@ package backup
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -41,13 +42,23 @@ func (b *Backup) Put(ctx context.Context, kube client.Client) error {
 func put(ctx context.Context, kube client.Client, o *unstructured.Unstructured) error {
 	switch o.GetKind() {
 	case kindRoutingPolicy:
-		return putPolicy(ctx, kube, o)
+		return errors.Join(pause(o), putPolicy(ctx, kube, o))
 	case kindDrain:
 		if !shorten(o, time.Now()) {
 			return nil
 		}
 	}
 	return client.IgnoreAlreadyExists(kube.Create(ctx, o))
+}
+
+// pause keeps a policy's active cluster closed: another one may have been promoted since the backup.
+func pause(policy *unstructured.Unstructured) error {
+	active, _, _ := unstructured.NestedMap(policy.Object, "spec", "active")
+	if active == nil || active["paused"] == true {
+		return nil
+	}
+	policy.SetGeneration(policy.GetGeneration() + 1)
+	return unstructured.SetNestedField(policy.Object, true, "spec", "active", "paused")
 }
 
 // shorten leaves a Drain the rest of its time, and reports whether there is any.

@@ -39,6 +39,8 @@ type Target struct {
 	Title string
 	// Origin may be empty if only one other author has such a value.
 	Origin string
+	// Promotion lets this cluster's policy of that name have another active cluster.
+	Promotion bool
 }
 
 // foreign returns the value, or false if no other author has it.
@@ -110,7 +112,7 @@ func Adopt(ctx context.Context, a amend.Author, t Target) error {
 	} else if !ok {
 		return cmp.Or(err, t.errAbsent())
 	}
-	policy, err := ensure(ctx, a, now, v)
+	policy, err := ensure(ctx, a, now, v, t.Promotion)
 	if err != nil {
 		return err
 	}
@@ -124,7 +126,7 @@ func Adopt(ctx context.Context, a amend.Author, t Target) error {
 }
 
 // ensure returns the cluster's RoutingPolicy in the place of v.
-func ensure(ctx context.Context, a amend.Author, now explain.Authority, v explain.AuthoredValue) (*api.RoutingPolicy, error) {
+func ensure(ctx context.Context, a amend.Author, now explain.Authority, v explain.AuthoredValue, promotion bool) (*api.RoutingPolicy, error) {
 	want := &api.RoutingPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: v.Namespace, Name: v.Name}}
 	if err := json.Unmarshal(v.Spec, &want.Spec); err != nil {
 		return nil, fmt.Errorf("reading the policy of %s: %w", v.Origin, err)
@@ -136,8 +138,8 @@ func ensure(ctx context.Context, a amend.Author, now explain.Authority, v explai
 			err = fmt.Errorf("this cluster has a RoutingPolicy %s already, with other targets or another residency rule than that of %s (%s): "+
 				"make them equal, delete this one, or end that rule with `causewayctl policy delete`", v.Title(), v.Origin, v.Residency)
 		}
-		if err == nil && want.Spec.Active != nil && have.Spec.Active == nil {
-			err = fmt.Errorf("this cluster has a RoutingPolicy %s already, which lacks the active cluster of that of %s: add spec.active, or delete this one", v.Title(), v.Origin)
+		if err == nil && !keepsActive(have.Spec, want.Spec, promotion) {
+			err = fmt.Errorf("this cluster has a RoutingPolicy %s already, with other targets or another active cluster than that of %s (%s): make them equal, or delete this one", v.Title(), v.Origin, v.Says)
 		}
 		return &have, err
 	}
@@ -169,16 +171,22 @@ func ensure(ctx context.Context, a amend.Author, now explain.Authority, v explai
 	return want, nil
 }
 
-func keepsResidency(have, want api.RoutingPolicySpec) bool {
-	targets := func(s api.RoutingPolicySpec) (names []string) {
-		for _, ref := range s.TargetRefs {
-			names = append(names, ref.Name)
-		}
-		slices.Sort(names)
-		return names
+func targets(s api.RoutingPolicySpec) (names []string) {
+	for _, ref := range s.TargetRefs {
+		names = append(names, ref.Name)
 	}
+	slices.Sort(names)
+	return names
+}
+
+func keepsResidency(have, want api.RoutingPolicySpec) bool {
 	return want.Residency == nil || equality.Semantic.DeepEqual(have.Residency, want.Residency) &&
 		slices.Equal(targets(have), targets(want)) && equality.Semantic.DeepEqual(have.TargetSelector, want.TargetSelector)
+}
+
+func keepsActive(have, want api.RoutingPolicySpec, promotion bool) bool {
+	h, w := have.Active, want.Active
+	return w == nil || h != nil && slices.Equal(targets(have), targets(want)) && (promotion || h.Cluster == w.Cluster && h.Paused == w.Paused)
 }
 
 // awaitInForce waits until the policy's newest spec is in the store, and holds everywhere. That the older policy

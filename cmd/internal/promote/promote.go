@@ -64,7 +64,7 @@ func Run(ctx context.Context, a amend.Author, r Request) error {
 		a.Say("RoutingPolicy %s moves these services together: %s", p.key, strings.Join(v.Targets, ", "))
 	}
 	if now.Owns(v) {
-		err = p.edit(ctx, v.Active)
+		err = p.edit(ctx, v)
 	} else {
 		err = p.takeOver(ctx, now, v)
 	}
@@ -92,22 +92,24 @@ func (r Request) policy(now explain.Authority) (explain.AuthoredValue, error) {
 		return explain.AuthoredValue{}, fmt.Errorf("%s has no active cluster: first set spec.active in a RoutingPolicy for it; see docs/guide/databases.md", r.Service)
 	case !slices.Contains(members, r.To):
 		return explain.AuthoredValue{}, fmt.Errorf("no member is called %.70q; known: %s", r.To, strings.Join(members, ", "))
+	case r.Pause && now.Values[i].Active == r.To && !now.Values[i].Paused:
+		return explain.AuthoredValue{}, fmt.Errorf("%s is the active cluster already, so there is nothing to pause: leave out --pause", r.To)
 	}
 	return now.Values[i], nil
 }
 
-// edit publishes the promotion in this cluster's policy. from is the active cluster now.
-func (p *promotion) edit(ctx context.Context, from string) error {
+// edit publishes the promotion in this cluster's policy. now is the version in force.
+func (p *promotion) edit(ctx context.Context, now explain.AuthoredValue) error {
 	var before api.ActiveCluster
 	err := p.change(ctx, func(policy *api.RoutingPolicy) error {
 		if accepted := acceptance(policy); accepted != nil && accepted.Reason == api.ReasonNotPromoted {
-			policy.Spec.Active.Cluster = api.ClusterName(from) // only a new generation is checked again
+			policy.Spec.Active.Cluster, policy.Spec.Active.Paused = api.ClusterName(now.Active), now.Paused // only a new generation is checked again
 		}
 		return nil
 	})
 	if err == nil {
 		err = p.change(ctx, func(policy *api.RoutingPolicy) error {
-			if before = *policy.Spec.Active; string(before.Cluster) != from && string(before.Cluster) != p.To {
+			if before = *policy.Spec.Active; string(before.Cluster) != now.Active && string(before.Cluster) != p.To {
 				return fmt.Errorf("a promotion to %s has just been asked for: wait for its result in `kubectl describe routingpolicy -n %s %s`", before.Cluster, p.key.Namespace, p.key.Name)
 			}
 			policy.Spec.Active.Cluster, policy.Spec.Active.Paused = api.ClusterName(p.To), p.Pause
@@ -160,7 +162,7 @@ func (p *promotion) takeOver(ctx context.Context, now explain.Authority, v expla
 	policy.Spec.Active.Cluster, policy.Spec.Active.Paused = api.ClusterName(p.To), p.Pause
 	switch err = p.Kube.Create(ctx, policy); {
 	case apierrors.IsAlreadyExists(err):
-		err = p.editCopy(ctx, v.Active)
+		err = p.editCopy(ctx, v)
 	case err == nil:
 		err = p.awaitPublication(ctx, func() error { return p.Kube.Delete(ctx, policy) })
 	default:
@@ -169,12 +171,28 @@ func (p *promotion) takeOver(ctx context.Context, now explain.Authority, v expla
 	if err != nil {
 		return err
 	}
-	return policyadopt.Adopt(ctx, p.Author, policyadopt.Target{Title: v.Title(), Origin: v.Origin})
+	if err := policyadopt.Adopt(ctx, p.Author, policyadopt.Target{Title: v.Title(), Origin: v.Origin, Promotion: true}); err != nil {
+		return err
+	}
+	return p.yield(ctx, policy)
+}
+
+// yield deletes our copy if another author's is older, and so binds.
+func (p *promotion) yield(ctx context.Context, ours *api.RoutingPolicy) error {
+	now, err := p.Ask(ctx, "")
+	if err != nil {
+		return err
+	}
+	v, err := p.policy(now)
+	if err != nil || now.Owns(v) {
+		return err
+	}
+	return errors.Join(fmt.Errorf("the older policy %s of %s counts, and names %s: run the command in %[2]s", v.Title(), v.Origin, v.Active), p.Kube.Delete(ctx, ours))
 }
 
 // editCopy is edit for a policy that does not bind yet. One that another author has superseded is published
 // again only with a new spec, which it may not get.
-func (p *promotion) editCopy(ctx context.Context, from string) error {
+func (p *promotion) editCopy(ctx context.Context, now explain.AuthoredValue) error {
 	var policy api.RoutingPolicy
 	if err := p.Kube.Get(ctx, p.key, &policy); err != nil {
 		return fmt.Errorf("reading RoutingPolicy %s: %w", p.key, err)
@@ -182,10 +200,7 @@ func (p *promotion) editCopy(ctx context.Context, from string) error {
 	if accepted := acceptance(&policy); accepted != nil && accepted.Reason == api.ReasonSuperseded {
 		return fmt.Errorf("this cluster has a superseded RoutingPolicy %s: delete it, and run the command again", p.key)
 	}
-	if policy.Spec.Active != nil && string(policy.Spec.Active.Cluster) != p.To {
-		from = string(policy.Spec.Active.Cluster)
-	}
-	return p.edit(ctx, from)
+	return p.edit(ctx, now)
 }
 
 // acceptance is the condition Accepted of the newest spec; nil while the operator has not seen that.
@@ -200,10 +215,13 @@ func acceptance(policy *api.RoutingPolicy) *metav1.Condition {
 func (p *promotion) awaitPublication(ctx context.Context, undo func() error) error {
 	var refusal string
 	err := p.poll(ctx, func(policy *api.RoutingPolicy) (bool, error) {
+		if policy.Status.PublishedGeneration == policy.Generation {
+			return true, nil
+		}
 		if c := acceptance(policy); c != nil && c.Status == metav1.ConditionFalse && c.Reason != api.ReasonConflict {
 			refusal = strings.TrimSuffix(c.Message, api.NotPromotedRemedy)
 		}
-		return refusal != "" || policy.Status.PublishedGeneration == policy.Generation, nil
+		return refusal != "", nil
 	})
 	switch {
 	case err != nil:

@@ -43,6 +43,8 @@ type Exporter struct {
 	claimed time.Duration
 	// closing is set from asking for FenceClosed until reading it: that write may be on its way.
 	closing bool
+	// displaced is set from when another cluster is named until we open again: it may have claimed, and gone.
+	displaced bool
 	// lease is the policy's, unchanged since leaseSince.
 	lease, leaseSince time.Duration
 	// rivals had a lease at the last step. notBefore is when those end whose exports have gone since.
@@ -84,6 +86,7 @@ func (e *Exporter) observe(in *Inputs, s *statements, now time.Duration) {
 	if e.lease != in.Active.Lease || !in.Synced {
 		e.lease, e.leaseSince = in.Active.Lease, now
 	}
+	e.displaced = e.displaced || in.Synced && in.Active.IsSet() && in.Active.Cluster != in.Self && s.own.IsSet()
 	e.closing = e.closing && s.exports && s.own.State != federation.FenceClosed
 	for _, r := range e.rivals {
 		if _, exports := statementOf(r.cluster, in.Exports); !exports {
@@ -121,9 +124,10 @@ func (e *Exporter) advance(in *Inputs, s *statements, now time.Duration) (next f
 	case s.own.State == federation.FenceClosed || !s.leads():
 		next.State, next.Term = federation.FenceClaimed, max(s.own.Term, s.highest)+1
 		return next, 0
-	case s.own.State == federation.FenceClaimed && !e.othersClosed(in, s, now):
+	case (s.own.State == federation.FenceClaimed || e.displaced) && !e.othersClosed(in, s, now):
 		return next, 0
 	}
+	e.displaced = false
 	next.State, next.LastHeld = federation.FenceHeld, next.Term
 	return next, min(e.lease, s.own.Lease)
 }

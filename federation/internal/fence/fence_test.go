@@ -66,6 +66,16 @@ func TestWhenTheActiveClusterOpens(t *testing.T) {
 	}
 }
 
+func TestAFormerActiveClusterWaitsForASuccessorThatWasRemoved(t *testing.T) {
+	var e fence.Exporter
+	in := fence.Inputs{Self: "a", Active: federation.Active{Cluster: "b", Lease: lease}, Exports: exports(held(1), held(2)), Synced: true}
+	e.Step(in, time.Hour)
+	in.Active.Cluster, in.Exports = "a", exports(held(1))
+	if e.Step(in, time.Hour).Lease > 0 || e.Step(in, time.Hour+fence.Expiry(lease)).Lease == 0 {
+		t.Error("it does not open exactly when the other's lease has ended")
+	}
+}
+
 func TestAFenceIsNotLiftedWhileAMemberIsTooOld(t *testing.T) {
 	var e fence.Exporter
 	in := fence.Inputs{Self: "a", Exports: exports(closed(0), held(1)), Synced: true}

@@ -74,7 +74,7 @@ func policyValue(p *federation.Policy) explain.AuthoredValue {
 		Says: strings.Join(p.Words(), "; "), Residency: strings.Join(p.Residency.Words(), "; "),
 	}
 	if p.Active.IsSet() {
-		v.Active, v.Targets = string(p.Active.Cluster), p.ReachWords()
+		v.Active, v.Paused, v.Targets = string(p.Active.Cluster), p.Active.Paused, p.ReachWords()
 	}
 	if p.ID == federation.DefaultsOf(p.ID.Origin) {
 		v.Kind = explain.KindDefaults

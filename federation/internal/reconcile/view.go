@@ -189,6 +189,7 @@ func (v *View) ChangedServices(since *View) (services []federation.ServiceName, 
 	now, then := *v, *since
 	now.Exports, then.Exports = nil, nil
 	now.IgnoredExports, then.IgnoredExports = nil, nil
+	now.Fences, then.Fences = nil, nil
 	now.DrillRuns, then.DrillRuns = nil, nil // a run changes with each reading, and is in no export or import
 	if !SameMaterial(&now, &then) {
 		return nil, true
@@ -207,6 +208,11 @@ func (v *View) ChangedServices(since *View) (services []federation.ServiceName, 
 	for _, view := range []*View{since, v} {
 		for name := range view.IgnoredExports {
 			if len(since.IgnoredExports[name]) != len(v.IgnoredExports[name]) {
+				services = append(services, name)
+			}
+		}
+		for name := range view.Fences {
+			if since.Fences[name] != v.Fences[name] {
 				services = append(services, name)
 			}
 		}

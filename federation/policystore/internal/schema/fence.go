@@ -58,10 +58,10 @@ const maxTerm = 1 << 53
 
 func exportResidencyToValue(r federation.Residency, f federation.Fence) json.RawMessage {
 	if !f.IsSet() {
-		return residencyToValue(r)
+		return residencyToValue(r, false)
 	}
 	fields := map[string]json.RawMessage{}
-	_ = json.Unmarshal(residencyToValue(r), &fields) // it fails only for none
+	_ = json.Unmarshal(residencyToValue(r, false), &fields) // it fails only for none
 	fields["fence"], _ = json.Marshal(fenceValue{f.State, f.Term, f.LastHeld, f.Lease.Milliseconds()})
 	text, _ := json.Marshal(fields)
 	return text

@@ -60,6 +60,8 @@ type residencyValue struct {
 	AllowedJurisdictions []federation.Jurisdiction `json:"allowedJurisdictions,omitempty"`
 	DeniedJurisdictions  []federation.Jurisdiction `json:"deniedJurisdictions,omitempty"`
 	MaxPolicyAge         string                    `json:"maxPolicyAge,omitempty"`
+	// Fenced marks a policy with an active cluster, and so closes its targets to releases that cannot fence.
+	Fenced bool `json:"fenced,omitempty"`
 }
 
 func reachToValue(p federation.PolicyVersion) *reachValue {
@@ -89,7 +91,7 @@ func rulesToValue(r federation.Rules) *rulesValue {
 		MaxAddedLatency: durationText(r.MaxAddedLatency), BeyondLatency: r.BeyondLatency,
 		SpillThreshold: r.Spill.Threshold, SpillFloor: r.Spill.Floor, SpillRamp: durationText(r.Spill.Ramp), SpillDwell: durationText(r.Spill.Dwell),
 		Mode: r.Mode, Priority: r.Priority, Availability: r.Objectives.Availability, LatencyP99: durationText(r.Objectives.LatencyP99),
-		Residency: residencyToValue(r.Residency), HTTP: httpToValue(r.HTTP), SilenceTimeout: durationText(r.SilenceTimeout),
+		Residency: residencyToValue(r.Residency, r.Active.IsSet()), HTTP: httpToValue(r.HTTP), SilenceTimeout: durationText(r.SilenceTimeout),
 	}
 	for _, w := range r.Weights {
 		v.Weights = append(v.Weights, weightValue(w))
@@ -104,8 +106,8 @@ func rulesToValue(r federation.Rules) *rulesValue {
 	return &v
 }
 
-func residencyToValue(r federation.Residency) json.RawMessage {
-	text, err := json.Marshal(residencyValue{r.AllowedRegions, r.DeniedRegions, r.AllowedJurisdictions, r.DeniedJurisdictions, durationText(r.MaxPolicyAge)})
+func residencyToValue(r federation.Residency, fenced bool) json.RawMessage {
+	text, err := json.Marshal(residencyValue{r.AllowedRegions, r.DeniedRegions, r.AllowedJurisdictions, r.DeniedJurisdictions, durationText(r.MaxPolicyAge), fenced})
 	if err != nil || string(text) == "{}" { // strings and lists of them always marshal
 		return nil
 	}
