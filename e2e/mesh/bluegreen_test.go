@@ -78,7 +78,7 @@ func TestBlueGreen(t *testing.T) {
 		_, _ = s.under(t, 0, func() {
 			s.patch(t, `{`+weights(50)+`,"rollout":{"bake":"1m","maxErrorRate":"1%","waves":[{"clusters":["eu-west"]}]}}`)
 			if out, err := s.ctl(t, "eu-west", "rollout", "status", "checkout", "-n", "shop", "--timeout", "1m"); err == nil || !strings.Contains(out, "GateFailed") {
-				t.Errorf("rollout status: %v\n%s", err, out)
+				t.Fatalf("rollout status: %v\n%s", err, out)
 			}
 		})
 		s.awaitShare(t, blue, 1)

@@ -36,6 +36,7 @@ func (s *State) presence(r *round) federation.Presence {
 		p.calls = nil
 	case p.calls == nil || r.now-p.measuredAt >= measureEvery:
 		p.calls, p.measuredAt = measureCalls(r, watched, s.budgets.burns), r.now
+		countAvoided(p.calls, r, &s.routes.router)
 	}
 	refusals, complete := s.refusals(r)
 	if complete { // else we would seem to follow a policy that we refuse

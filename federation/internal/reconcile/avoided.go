@@ -1,0 +1,49 @@
+package reconcile
+
+import (
+	"slices"
+
+	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/table"
+)
+
+// countAvoided adds the calls that gateways keep from a cluster to the errors of a rollout by cluster. Outlier
+// detection hides a broken cluster from clients, and the rollout would otherwise move everything to it.
+func countAvoided(calls []federation.ServiceCalls, r *round, router *routing.Router) {
+	var requests table.Requests
+	for port, d := range router.Decisions() {
+		if !underWay(r.stored.Rollouts[d.Policy]) || federation.HasAffinity(r.stored.Exports[port.Service]) { // few clients do not split evenly
+			continue
+		}
+		i := slices.IndexFunc(calls, func(c federation.ServiceCalls) bool { return c.Service == port.Service })
+		if p := router.Ruling(port.Service).Policy; i < 0 || p == nil || len(p.Clusters)+len(p.ClusterWeights) == 0 {
+			continue
+		}
+		if requests == nil {
+			requests = (&View{Gateways: r.Gateways.views(r.Spec, r.now)}).requests()
+		}
+		if part := avoided(&d, requests[port]); part > 0 {
+			calls[i].Errors = calls[i].Errors.Worse(federation.Measure{Known: true, PerMille: part})
+		}
+	}
+}
+
+// avoided sums the shares of the clusters that have served less than a quarter of theirs, in thousandths.
+func avoided(d *routing.Decision, requests map[federation.ClusterName]table.RequestStats) (part uint16) {
+	if d.Moving { // the counts are of earlier shares
+		return 0
+	}
+	var all uint64
+	for cluster := range requests {
+		all += uint64(requests[cluster].Count)
+	}
+	for i := range d.Candidates {
+		c := &d.Candidates[i]
+		due, got := all*uint64(c.Share)/1000, requests[c.Cluster]
+		if due >= enoughForDrift && 4*uint64(got.Count-min(got.Failed, got.Count)) < due {
+			part += c.Share
+		}
+	}
+	return part
+}
