@@ -22,6 +22,7 @@ type udpFlows struct {
 func newUDPFlows(g *Ingress) *udpFlows {
 	cfg := udp.DefaultConfig()
 	cfg.MaxFlows, cfg.Idle, cfg.AnsweredIdle = 2*cfg.MaxFlows, 2*cfg.Idle, 2*cfg.AnsweredIdle
+	cfg.CrowdedIdle *= 2
 	return &udpFlows{table: udp.NewTable[*tunnel.Incoming](cfg, telemetry.Ingress, func() bool {
 		g.mu.Lock()
 		defer g.mu.Unlock()

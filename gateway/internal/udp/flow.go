@@ -111,9 +111,9 @@ func (f *Flow) awaitsAnswer() bool {
 	return (n == 0 || f.answers.Load() < n) && f.Quiet() < shutdownGrace
 }
 
-func (f *Flow) idle() bool {
-	quiet := f.Quiet()
-	return quiet >= f.table.cfg.Idle || quiet >= f.table.cfg.AnsweredIdle && f.lookupDone()
+func (f *Flow) idle(crowded bool) bool {
+	quiet, cfg := f.Quiet(), &f.table.cfg
+	return quiet >= cfg.Idle || (quiet >= cfg.AnsweredIdle || crowded && quiet >= cfg.CrowdedIdle) && f.lookupDone()
 }
 
 // check drops late datagrams, and ends a link that may no longer be used.

@@ -88,6 +88,23 @@ func TestIdleTimes(t *testing.T) {
 	}
 }
 
+func TestAnAnsweredFlowStaysForHalfAMinuteUnlessTheTableIsCrowded(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		cfg := DefaultConfig()
+		x := newFixture(t, cfg)
+		f := x.open(0, 1, 1)
+		if elapse(29 * time.Second); !f.Put([]byte("again")) {
+			t.Error("a server that speaks again is not heard")
+		}
+		for key := 1; key <= cfg.MaxFlows/8; key++ {
+			x.open(key, 1, 1)
+		}
+		if elapse(cfg.CrowdedIdle + sweepEvery); x.Get(1) != nil {
+			t.Error("a resolver's lookups stay")
+		}
+	})
+}
+
 func TestAFullTableEvictsLookupsThenTheOldestAndSparesFlowsInUse(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cfg := DefaultConfig()

@@ -199,13 +199,16 @@ func TestWhatComesWhileAStreamOpensArrivesInOrder(t *testing.T) {
 	})
 }
 
-func TestALookupIsSoonForgottenAtBothEnds(t *testing.T) {
+func TestTheLookupsOfABusyResolverAreSoonForgottenAtBothEnds(t *testing.T) {
 	w := newWorld(t)
 	east := w.region("east", echo(t))
 	c := w.consumer(freePort(), nil, east)
-	dial(t, c.at).ask("A?")
-	eventually(t, "the end of the flow", func() bool {
-		return c.count("gateway_udp_flows_ended_total", "idle") == 1 && east.count("gateway_connections_total", "ok") == 1
+	for range 520 { // more than an eighth of the table
+		dial(t, c.at).ask("A?")
+	}
+	eventually(t, "the end of some flows", func() bool {
+		ended := c.count("gateway_udp_flows_ended_total", "idle")
+		return ended >= 8 && east.count("gateway_connections_total", "ok") == ended
 	})
 }
 

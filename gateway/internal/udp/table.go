@@ -148,7 +148,7 @@ func (t *Table[K]) sweep() {
 		switch {
 		case leaving && (overdue || !f.awaitsAnswer()):
 			f.end(endShutdown)
-		case f.idle():
+		case f.idle(len(flows) > t.cfg.MaxFlows/8):
 			f.end(endIdle)
 		default:
 			f.check(now)
