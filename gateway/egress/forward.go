@@ -32,6 +32,9 @@ type lostError struct {
 
 func (e *lostError) Error() string {
 	cause := e.cause.Error()
+	if errors.Is(e.cause, httpproxy.ErrUnprocessed) {
+		return fmt.Sprintf("a pod in cluster %s has refused the request unread, and the gateway keeps too little of it to send it again", e.cluster)
+	}
 	if errors.Is(e.cause, tunnel.ErrReset) {
 		cause = "the connection was reset"
 	}

@@ -72,9 +72,24 @@ func (e *Egress) serve(ctx context.Context, c *socket.Conn, to destination, gone
 			v.end()
 			return nil
 		}
+		silent := len(head) == 0
+		var carried *passage
+		if silent {
+			tbl = e.deps.Table()
+			head, p, carried = e.serveSilent(ctx, c, tbl, tbl.Routes[sp], v)
+		}
 		e.metrics.clients.WithLabelValues(sp.String(), p.String()).Inc()
+		if carried != nil {
+			return carried.live
+		} else if silent && p == httpproxy.Opaque {
+			v.end()
+			return nil
+		}
 		if p != httpproxy.Opaque {
-			if head = e.serveHTTP(ctx, c, head, p, v); head == nil {
+			if head = e.serveHTTP(ctx, c, head, p, v); silent && httpproxy.IsHTTP2(head) { // it was taken for HTTP/1 before its first byte
+				head = e.serveHTTP(ctx, c, head, httpproxy.HTTP2, v)
+			}
+			if head == nil {
 				v.end()
 				return nil
 			}

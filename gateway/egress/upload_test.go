@@ -103,14 +103,14 @@ func TestACallThatIsTurnedAwayMidwayIsAnswered(t *testing.T) {
 	}
 }
 
-// What does not fit into memory is lost with its endpoint, and nobody gets half of it.
-func TestALongBodyIsNotSentAgain(t *testing.T) {
+// The gateway cannot send again what does not fit into memory, so the client is told that it may.
+func TestALongBodyIsSentAgainByItsClient(t *testing.T) {
 	long := strings.Repeat("0123456789", 3000) + "!" // it is turned away only when more has gone than is kept
-	echo := says(t, "", func(_ http.ResponseWriter, r *http.Request) { t.Error("it was sent again") })
+	echo := says(t, "", func(w http.ResponseWriter, r *http.Request) { _, _ = io.Copy(w, r.Body) })
 	r := newRig(t, httpRoute, nil, &far{name: "a", endpoint: turningAway(t, "9!", h2frame(7, 0, 0, 0), echo)})
 	c := browser(t, true)
 	c.Timeout = time.Minute
-	if status, got := ask(t, c, http.MethodPost, "http://"+r.address, long); status != 502 {
-		t.Errorf("%d %q, want 502", status, got)
+	if status, got := ask(t, c, http.MethodPost, "http://"+r.address, long); status != 200 || got != long {
+		t.Errorf("%d with %d bytes, want the whole body back", status, len(got))
 	}
 }

@@ -93,6 +93,16 @@ func (c *Conn) Notify(bell chan<- struct{}) {
 	c.in.bell = bell
 }
 
+// Readable says whether Take would return anything, an end or an error included.
+func (c *Conn) Readable() (readable bool) {
+	err := c.do(func(fd int) error {
+		n, err := unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLIN}}, 0) //nolint:gosec // a descriptor
+		readable = err == nil && n > 0
+		return nil
+	})
+	return readable || err != nil
+}
+
 // Take reads what has come, and never waits. It is unix.EAGAIN if that is nothing.
 func (c *Conn) Take(p []byte) (int, error) {
 	if c.in.held.Load() {

@@ -197,6 +197,13 @@ func (s *Stream) attach(local Local) error {
 // readable says whether readInbox has anything to return. The caller holds the lock.
 func (s *Stream) readable() bool { return s.inbox.Len() > 0 || s.finPassed || s.ended || s.unwanted }
 
+// Readable says whether the peer has sent bytes that wait for a reader, or has ended the stream.
+func (s *Stream) Readable() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.readable() || s.gotFin
+}
+
 func (s *Stream) awaitInbox() {
 	s.mu.Lock()
 	defer s.mu.Unlock()

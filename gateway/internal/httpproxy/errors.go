@@ -36,6 +36,8 @@ type Error struct {
 	// Type is one of the proxy error types of RFC 9209, section 2.3.
 	Type   string
 	Detail string
+	// Unprocessed says that a pod has refused the request, so its client may send it again.
+	Unprocessed bool
 }
 
 func (e *Error) Error() string { return e.Detail }
@@ -70,6 +72,8 @@ func Lost(err error) *Error {
 		return &Error{Status: http.StatusGatewayTimeout, Type: "http_response_timeout", Detail: err.Error()}
 	case errors.Is(err, h2.ErrRequestHeaderTooLarge):
 		return &Error{Status: http.StatusRequestHeaderFieldsTooLarge, Type: requestError, Detail: err.Error()}
+	case errors.Is(err, ErrUnprocessed):
+		return &Error{Status: http.StatusServiceUnavailable, Type: "destination_unavailable", Detail: err.Error(), Unprocessed: true}
 	case errors.As(err, &malformed):
 		return &Error{Status: http.StatusBadGateway, Type: "http_protocol_error", Detail: err.Error()}
 	}
@@ -111,9 +115,7 @@ func (e *Error) http1(method string) Part {
 func (e *Error) http2(request *Head) Part {
 	head := &Head{Status: e.Status}
 	if request.isGRPC() {
-		head.fields = h2.Fields{{Name: ":status", Value: "200"}, {Name: "content-type", Value: "application/grpc"},
-			{Name: "grpc-status", Value: e.grpcStatus()}, {Name: "grpc-message", Value: strings.ReplaceAll(e.text(), "%", "%25")},
-			{Name: "proxy-status", Value: e.proxyStatus()}}
+		head.fields = append(h2.Fields{{Name: ":status", Value: "200"}, {Name: "content-type", Value: "application/grpc"}}, e.grpcFields()...)
 		return Part{Head: head, End: true}
 	}
 	head.fields = h2.Fields{{Name: ":status", Value: strconv.Itoa(e.Status)}, {Name: "content-type", Value: plainText},
@@ -122,6 +124,13 @@ func (e *Error) http2(request *Head) Part {
 		return Part{Head: head, End: true}
 	}
 	return Part{Head: head, Data: []byte(e.text() + "\n"), End: true}
+}
+
+func (e *Error) grpcFields() h2.Fields {
+	return h2.Fields{
+		{Name: "grpc-status", Value: e.grpcStatus()}, {Name: "grpc-message", Value: strings.ReplaceAll(e.text(), "%", "%25")},
+		{Name: "proxy-status", Value: e.proxyStatus()},
+	}
 }
 
 func (e *Error) grpcStatus() string {

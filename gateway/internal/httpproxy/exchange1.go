@@ -20,6 +20,8 @@ type http1Exchange struct {
 	final    bool // the final head has been read
 	heard    bool // any head has
 	complete bool
+	// phantomBody says that the response has announced a body that it must not have.
+	phantomBody bool
 
 	mu      sync.Mutex
 	request *http1.Head
@@ -71,6 +73,7 @@ func (x *http1Exchange) Read() (Part, error) {
 	if x.heard = true; head.informational() {
 		return Part{Head: head}, nil
 	}
+	x.phantomBody = parsed.Irregular && parsed.Persistent && parsed.Length == 0
 	x.final, x.body = true, http1.NewBody(parsed.Length)
 	p, err := x.checkBody(in.buffered(&x.body))
 	p.Head = head
@@ -165,6 +168,9 @@ func (x *http1Exchange) Close(Result) {
 	clean := x.sent && x.complete && !x.spoiled && len(x.conn.in.unread) == 0
 	x.mu.Unlock()
 	x.conn.in.release()
+	if x.phantomBody && x.conn.socket != nil { // each such request takes a connection: none may keep its port in TIME_WAIT
+		_ = x.conn.socket.SetLinger(0)
+	}
 	if !clean {
 		x.conn.Close()
 	}

@@ -83,10 +83,12 @@ func (h *Head) isGRPC() bool {
 }
 
 // needsOwnConnection says whether an HTTP/1 request changes what its connection is, or who speaks on it.
-// Java's client offers an upgrade to h2c on every new connection; that offer is dropped instead.
+// Java's client offers an upgrade to h2c on every new connection; that offer is dropped instead. So is
+// Apache HttpClient's offer of TLS. A client that insists on TLS asks with OPTIONS * (RFC 2817, section 3.2).
 func (h *Head) needsOwnConnection() bool {
 	for to := range h.v1.Values("upgrade") {
-		if to != "" && !strings.EqualFold(to, "h2c") {
+		offersTLS := len(to) == len("TLS/1.2") && strings.EqualFold(to[:4], "TLS/") && h.Target != "*"
+		if to != "" && !strings.EqualFold(to, "h2c") && !offersTLS {
 			return true
 		}
 	}

@@ -248,6 +248,7 @@ func (p *Pods) sweep() {
 			c.Close()
 		case c.h2 != nil:
 			c.h2.ShedStalled()
+			c.h2.Probe()
 		}
 	}
 	p.mu.Lock()

@@ -35,6 +35,7 @@ type Request struct {
 	// The handler's.
 	responded bool  // the client has the whole response
 	begun     bool  // it has the final head
+	refused   bool  // no pod has processed it, and its HTTP/2 client is to be told so by a reset
 	failure   error // what has broken the response off
 	written   written
 
@@ -224,7 +225,9 @@ func (r *Request) Fail(e *Error) {
 	if r.begun {
 		return
 	}
-	if r.written.own = e; r.Head.HTTP2() {
+	if r.written.own = e; r.Head.HTTP2() && e.Unprocessed {
+		r.refused = true
+	} else if r.Head.HTTP2() {
 		r.Respond(e.http2(r.Head))
 	} else {
 		r.Respond(e.http1(r.Head.Method))

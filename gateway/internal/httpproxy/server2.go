@@ -53,7 +53,24 @@ func (s *Server) serveStream(stream *h2.Stream, handle func(*Request)) {
 	r := newRequest(http2Client{stream}, Part{Head: head, Data: first.Data, Trailer: first.Trailer, End: first.End}, length)
 	stream.OnFail(func(error) { r.cancel(errClientGone) })
 	r.serve(handle)
+	if trailer := grpcFailure(r); trailer != nil {
+		_ = r.write(Part{Trailer: trailer, End: true}) // the client may have gone
+	}
 	stream.Close(resetCode(r))
+}
+
+// grpcFailure is the status of a gRPC response that has broken off; nil where a reset says the same. Clients
+// take INTERNAL_ERROR for Internal, which they do not retry, and a lost connection for Unavailable.
+func grpcFailure(r *Request) h2.Fields {
+	_, byPod := errors.AsType[http2.StreamError](r.failure)
+	if !r.begun || r.responded || r.failure == nil || byPod || !r.GRPC() || errors.Is(r.failure, context.DeadlineExceeded) || errors.Is(r.failure, errClientGone) {
+		return nil
+	}
+	e, ours := errors.AsType[*Error](r.failure)
+	if !ours {
+		e = Lost(r.failure)
+	}
+	return e.grpcFields()
 }
 
 // resetCode tells the client why a stream ends that is not complete. A pod's own code is passed on.
@@ -62,6 +79,8 @@ func resetCode(r *Request) http2.ErrCode {
 	switch {
 	case r.responded:
 		return http2.ErrCodeNo // the rest of the request is not needed
+	case r.refused:
+		return http2.ErrCodeRefusedStream
 	case byPod && reset.Code != http2.ErrCodeRefusedStream:
 		return reset.Code
 	case errors.Is(r.failure, context.DeadlineExceeded):

@@ -90,9 +90,17 @@ func isToken(b []byte) bool {
 // nothing may be waiting for the server's greeting. head is all that was read; an error is
 // a client that has gone.
 func Sniff(c net.Conn, wait time.Duration) (head []byte, p Protocol, err error) {
+	return SniffAfter(c, nil, wait)
+}
+
+// SniffAfter is Sniff for a client of which begun has been read.
+func SniffAfter(c net.Conn, begun []byte, wait time.Duration) (head []byte, p Protocol, err error) {
+	if p = classify(begun); p != undecided {
+		return begun, p, nil
+	}
 	_ = c.SetReadDeadline(time.Now().Add(wait))
 	defer func() { _ = c.SetReadDeadline(time.Time{}) }()
-	head = make([]byte, 0, 1<<10)
+	head = append(make([]byte, 0, 1<<10), begun...)
 	for {
 		if len(head) == cap(head) {
 			head = append(make([]byte, 0, 2*cap(head)), head...)
@@ -110,3 +118,6 @@ func Sniff(c net.Conn, wait time.Duration) (head []byte, p Protocol, err error) 
 		}
 	}
 }
+
+// IsHTTP2 says whether a client's first bytes are HTTP/2's preface.
+func IsHTTP2(head []byte) bool { return classify(head) == HTTP2 }

@@ -36,6 +36,9 @@ const (
 	// Writers wait while more than fullQueue bytes are queued. Only replies to the peer go beyond it.
 	fullQueue = 128 << 10
 	maxQueue  = 4 << 20
+	// maxResets bounds the streams of a shared connection that we have reset, together with the open ones, all of
+	// which we may yet. Servers end a connection with more; Netty's limit is 200 in 30 s.
+	maxResets = 180
 	// closeWait is how long the peer has to read our last frames.
 	closeWait = 2 * time.Second
 )
@@ -88,6 +91,8 @@ type Conn struct {
 	in       inflow
 	sendable int64 // the peer's window for the connection
 	sentData int64
+	resets   int // that we have sent
+	liveness liveness
 	out      output
 }
 
@@ -169,7 +174,7 @@ func (c *Conn) Available() bool {
 func (c *Conn) available() bool {
 	return c.err == nil && c.shutdown == running && c.lastID < math.MaxInt32/2 &&
 		int64(c.open) < min(int64(c.peer.maxStreams), int64(c.cfg.MaxStreams)) &&
-		(!c.cfg.Shared || c.sendable > 0 || c.open == 0)
+		(!c.cfg.Shared || (c.sendable > 0 || c.open == 0) && c.open+c.resets < maxResets)
 }
 
 // NewStream reserves a client's stream, which begins with its first Write. It returns nil if the connection

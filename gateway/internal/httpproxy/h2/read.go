@@ -51,7 +51,7 @@ func (c *Conn) read() error {
 func (c *Conn) take(f http2.Frame, err error) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if err == nil && c.err == nil {
+	if c.liveness.heard = true; err == nil && c.err == nil {
 		err = c.dispatch(f)
 	}
 	bad, isStreamError := errors.AsType[http2.StreamError](err)

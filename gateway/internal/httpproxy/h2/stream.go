@@ -111,6 +111,7 @@ func (s *Stream) fail(cause error) {
 // reset is fail, and tells the peer unless the stream is complete.
 func (s *Stream) reset(code http2.ErrCode, cause error) {
 	if s.err == nil && s.id != 0 && (!s.sentEnd || !s.in.ended) {
+		s.c.resets++
 		s.c.queued(s.c.out.framer.WriteRSTStream(s.id, code))
 	}
 	s.fail(cause)
