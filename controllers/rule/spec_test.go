@@ -16,6 +16,9 @@ func TestSpecIsTheInverseOfOf(t *testing.T) {
 	err := yaml.UnmarshalStrict([]byte(`
 regions: [a, b]
 regionWeights: [{region: a, weight: 9}]
+clusters: [a1, a2]
+clusterWeights: [{cluster: a1, weight: 95}]
+silenceTimeout: 3s
 onPartition: Withdraw
 maxRecordAge: 1h
 maxAddedLatency: 80ms
