@@ -154,10 +154,12 @@ func unavailable(route table.Route, err error) (kind, why string) {
 	if nack, ok := errors.AsType[*tunnel.NackError](err); ok {
 		reason = nack.Reason
 	}
-	_, forbidden := errors.AsType[*table.Forbidden](err)
+	rule, forbidden := errors.AsType[*table.Forbidden](err)
 	switch {
 	case errors.Is(err, errNoRoute):
 		return "destination_not_found", "the service is no longer imported"
+	case route.Fence.On && (route.Fence.Active == "" || reason == tunnel.Refused || forbidden && (rule.Rule == table.RuleActive || rule.Rule == table.RuleLease)):
+		return "destination_unavailable", "the service's active cluster is closed: a promotion is under way, or it has no lease"
 	case forbidden, errors.Is(err, errNoTarget0) && len(route.Forbidden) > 0:
 		return "http_request_denied", "a residency rule forbids the clusters that export the service"
 	case reason == tunnel.Refused:
