@@ -14,23 +14,31 @@ import (
 type downloads struct {
 	bytes  atomic.Int64 // received by all
 	broken atomic.Int64 // flows that have ended
+	conns  []net.Conn
 }
 
 func (w *world) newDownloads(address string, flows int) *downloads {
 	w.t.Helper()
 	d := &downloads{}
+	w.t.Cleanup(d.stop)
 	for range flows {
 		c, err := w.west.dial(w.t.Context(), address)
 		if err != nil {
 			w.t.Fatal(err)
 		}
-		w.t.Cleanup(func() { _ = c.Close() })
+		d.conns = append(d.conns, c)
 		if _, err := c.Write(binary.BigEndian.AppendUint64([]byte{doSend}, math.MaxInt64)); err != nil {
 			w.t.Fatal(err)
 		}
 		w.work.Go(func() { d.read(c) })
 	}
 	return d
+}
+
+func (d *downloads) stop() {
+	for _, c := range d.conns {
+		_ = c.Close()
+	}
 }
 
 func (d *downloads) read(c net.Conn) {

@@ -16,7 +16,7 @@ const (
 	http2 httpVersion = "http2"
 )
 
-// kibibyte is the body of each answer, and of each POST.
+// kibibyte is the body of each answer.
 var kibibyte = strings.Repeat("x", 1<<10)
 
 // webServerConfig never ends a connection by itself, and writes nothing outside its prefix.

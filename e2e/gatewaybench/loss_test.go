@@ -43,21 +43,26 @@ var (
 //
 // loss_p99_ratio is our p99 over the first release's, with the congestion control that makes it higher; its
 // goal is at most 1.25. Read the bulk rates beside it: a pair can buy a short tail by starving the downloads.
+// Those of bulk_rate are the first clients that the path has. For busy_bulk_rate they are then replaced by new ones,
+// and the requests are made again.
 func TestBenchLoss(t *testing.T) {
 	var ratios []float64
 	eachCongestion(t, func(t *testing.T, cc congestion) {
-		f := lossFigures{costs{}, costs{}, costs{}, costs{}, costs{}, costs{}}
+		f := lossFigures{costs{}, costs{}, costs{}, costs{}, costs{}, costs{}, costs{}}
 		freshTurns(t, []contender{current, released}, func(t *testing.T, c contender) { f.measure(t, c, cc) })
 		name := "loss_" + string(cc)
 		f.dropped.print(name+"_dropped", "%")
 		f.cpu.print(name+"_cpu", "cores")
 		f.bulk.print(name+"_bulk_rate", "Mbit/s")
+		f.busyBulk.print(name+"_busy_bulk_rate", "Mbit/s")
 		f.failed.print(name+"_failed", "connections")
 		f.p50.print(name+"_p50", "ms")
 		f.p99.print(name+"_p99", "ms")
 		if f.p99.paired(released) && !t.Failed() {
 			ratio := f.p99.ratio(string(released))
 			line(name+"_p99_ratio", ratio, "ratio")
+			line(name+"_bulk_rate_ratio", f.bulk.ratio(string(released)), "ratio")
+			line(name+"_busy_bulk_rate_ratio", f.busyBulk.ratio(string(released)), "ratio")
 			ratios = append(ratios, ratio)
 		}
 	})
@@ -66,7 +71,7 @@ func TestBenchLoss(t *testing.T) {
 	}
 }
 
-type lossFigures struct{ p50, p99, failed, bulk, cpu, dropped costs }
+type lossFigures struct{ p50, p99, failed, bulk, busyBulk, cpu, dropped costs }
 
 // measure is one turn.
 func (f lossFigures) measure(t *testing.T, c contender, cc congestion) {
@@ -99,6 +104,13 @@ func (f lossFigures) measure(t *testing.T, c contender, cc congestion) {
 	}
 	if all.failed() > 0 && c == current || t.Failed() {
 		w.explain(p)
+	}
+
+	flows.stop()
+	flows = w.newDownloads(bulk.egress, lossFlows)
+	f.busyBulk.add(p, flows.rate(func() { w.offer(requests.egress, clients) }))
+	if broken := flows.broken.Load(); broken > 0 {
+		t.Errorf("invalid: %d of %d downloads on the busy path have broken", broken, lossFlows)
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"hash/maphash"
 	"net/http"
 	"sync"
 	"sync/atomic"
@@ -23,10 +24,11 @@ type front struct {
 	pods   httpproxy.Pods
 	// dedicated is the set of each dedicatedKey that has lately taken no request stream.
 	dedicated sync.Map
+	sizes     serviceSizes
 }
 
 func newFront(e *Egress) *front {
-	f := new(front)
+	f := &front{sizes: serviceSizes{seed: maphash.MakeSeed()}}
 	f.server.MaxHeader, f.server.HeaderTimeout, f.server.Go = e.cfg.MaxHeader, e.cfg.HeaderTimeout, e.workers.Go
 	f.pods.Room, f.pods.Watch = e.deps.Room, e.deps.Pods
 	return f

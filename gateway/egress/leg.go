@@ -57,6 +57,10 @@ func (l *leg) close() {
 	} else if l.exchange != nil {
 		l.exchange.Close(httpproxy.Result{})
 	}
+	if l.stream != nil && l.first.Head != nil {
+		l.s.own.note(l.up.stream)
+		l.s.usual.note(l.up.stream)
+	}
 	if l.request != nil {
 		l.request.Done()
 	}
@@ -148,6 +152,8 @@ func (w *forward) sendAlone(ctx context.Context, cand balance.Candidate, times t
 	e, limits, began := w.s.e, w.limits(cand), time.Now()
 	w.way.ahead = w.repeatable || w.s.kept.Load()
 	w.way.request = tunnel.HTTPRequest{Version: 1, Repeatable: w.repeatable && !w.stale, Timeout: limits.Timeout(), Avoid: w.avoid(cand.Cluster)}
+	w.way.request.Complete = w.req.Small(httpproxy.MaxReplay)
+	w.way.upload, w.way.download = w.s.expect(w.req.Size())
 	if w.s.h2 {
 		w.way.request.Version = 2
 	}
@@ -156,6 +162,7 @@ func (w *forward) sendAlone(ctx context.Context, cand balance.Candidate, times t
 		return nil, err
 	}
 	l := &leg{s: w.s, cluster: cand.Cluster, up: up}
+	limits.Unaccepted = up.patience > 0
 	if err = w.begin(l, limits); up.patience > 0 {
 		err = w.awaitAcceptance(ctx, cand, l, err)
 	}

@@ -45,7 +45,9 @@ type search struct {
 	ahead bool
 	// request is set where one HTTP request needs a pod, and no connection.
 	request tunnel.HTTPRequest
-	rec     *telemetry.Access
+	// upload and download are the expected sizes of that request and its response.
+	upload, download int64
+	rec              *telemetry.Access
 	// client is whom an endpoint is told of, if it wants to know.
 	client netip.AddrPort
 	// caller is the client's identity; zero unless an access rule needs it and it is known.
@@ -237,7 +239,7 @@ func (e *Egress) try(ctx context.Context, s *search, cand balance.Candidate, tim
 	}
 	for {
 		stream, _, err := path.OpenEarly(ctx, tunnel.Open{Port: s.route.Port, Budget: patience, EarlyData: s.first != nil || s.ahead, Client: s.client, Pod: s.route.Pod, HTTP: s.request, Caller: s.caller,
-			SilenceTimeout: e.silenceTimeout(s), Movable: s.movable()}, s.first.sofar)
+			SilenceTimeout: e.silenceTimeout(s), Movable: s.movable(), Upload: s.upload, Download: s.download}, s.first.sofar)
 		if err != nil {
 			return upstream{}, err
 		}

@@ -35,6 +35,9 @@ type session struct {
 	quiet  func() time.Duration // how long nothing has moved on it
 	kept   atomic.Bool          // a request of it has been accepted
 	pace   atomic.Pointer[rate.Limiter]
+	// own are the sizes of its requests, and usual those of all clients of the port.
+	own   sizes
+	usual *sizes
 	// dials lets requests that want the same cluster at once share a connection.
 	dials singleflight.Group
 
@@ -45,7 +48,7 @@ type session struct {
 }
 
 func (e *Egress) newSession(ctx context.Context, port federation.ServicePort, c *socket.Conn, h2 bool) *session {
-	s := &session{e: e, port: port, service: port.String(), h2: h2, client: c.Remote(), quiet: quietFor(c)}
+	s := &session{e: e, port: port, service: port.String(), h2: h2, client: c.Remote(), quiet: quietFor(c), usual: e.front.sizes.of(port)}
 	s.requests = e.deps.Recorder.Requests().Service(port)
 	s.life, s.cut = context.WithCancel(ctx)
 	return s

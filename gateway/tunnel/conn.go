@@ -72,6 +72,14 @@ func (c *Conn) Notify(f func(error)) {
 // Write implements net.Conn. It waits for the peer's credit.
 func (c *Conn) Write(p []byte) (int, error) { return c.s.write(p) }
 
+// WriteMore is Write for bytes that CloseWrite or another Write is about to follow. A few of them wait up to
+// 2 ms to share its segment.
+func (c *Conn) WriteMore(p []byte) (int, error) {
+	c.s.corked.Store(true)
+	defer c.s.corked.Store(false)
+	return c.s.write(p)
+}
+
 // CloseWrite ends our output; the peer may go on.
 func (c *Conn) CloseWrite() error { return c.s.sendFin() }
 
@@ -97,7 +105,9 @@ func (c *Conn) finish(unread bool) {
 	}
 	late := time.AfterFunc(closeWait, c.s.Abort)
 	defer late.Stop()
-	_ = c.s.sendFin() // it may have been sent
+	if !c.s.complete || c.s.incoming {
+		_ = c.s.sendFin() // it may have been sent
+	}
 	<-c.s.done
 }
 

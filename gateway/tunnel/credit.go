@@ -47,7 +47,7 @@ func (s *Stream) adopt(shared, widen bool) (grant int64) {
 		s.window.Open(s.t.cfg.Budget)
 		s.inbox.Budget = s.t.cfg.Budget
 		if widen {
-			return s.window.First()
+			return s.window.First(s.expected)
 		}
 	}
 	return 0
@@ -69,6 +69,9 @@ func (t *Tunnel) onCredit(h Header, payload []byte) error {
 		d := decoder{rest: payload}
 		if n = int64(d.uint32()); d.bad {
 			return fmt.Errorf("frame type %d: %w", h.Type, ErrBadFrame)
+		}
+		if h.Stream == 0 {
+			return t.onReserve(h.Type, n)
 		}
 	}
 	t.mu.Lock()

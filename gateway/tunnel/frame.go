@@ -9,6 +9,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/access"
+	"github.com/causeway-mesh/causeway/gateway/tunnel/internal/mux"
 )
 
 // Type is a frame's type. Unknown ones are skipped and counted, so that a later
@@ -160,6 +161,8 @@ type Hello struct {
 	Shares bool
 	// HTTP says that the sender takes streams that carry one HTTP request each.
 	HTTP bool
+	// Sizes says that the sender knows HTTPRequest.Complete and Open.Upload.
+	Sizes bool
 }
 
 // HELLO's flags are in a byte behind its names, which is left out where it would be 0.
@@ -169,6 +172,7 @@ const (
 	flagShares  = 4
 	flagUDP     = 8
 	flagHTTP    = 16
+	flagSizes   = 32
 )
 
 // Open asks for a stream to a service port.
@@ -198,6 +202,11 @@ type Open struct {
 	SilenceTimeout time.Duration
 	// Movable is the stream's client if that can go elsewhere when the path is suspect. It is not sent.
 	Movable Movable
+	// Upload and Download are how many bytes the opener expects to send and to receive; 0 is unknown. Each
+	// direction then starts with credit for them. Only a large Upload is sent, and only to a peer whose HELLO has Sizes.
+	Upload, Download int64
+	// claim is how much of the tunnel's reserve the stream takes.
+	claim int64
 }
 
 const (
@@ -205,9 +214,10 @@ const (
 	flagClient    = 2 // the client's address follows the names
 	flagPod       = 4 // the pod's name follows those, and the client's address if there is one
 	flagUDPPort   = 8
-	flagRequest   = 16 // an HTTPRequest follows those
-	flagCaller    = 32 // the caller follows those
-	flagSilence   = 64 // the silence timeout follows all else
+	flagRequest   = 16  // an HTTPRequest follows those
+	flagCaller    = 32  // the caller follows those
+	flagSilence   = 64  // the silence timeout follows those
+	flagUpload    = 128 // the expected upload and the claim follow all else
 )
 
 // Append appends h's payload to b. Names longer than 255 bytes cannot be sent.
@@ -232,6 +242,9 @@ func (h Hello) Append(b []byte) []byte {
 	if h.HTTP {
 		flags |= flagHTTP
 	}
+	if h.Sizes {
+		flags |= flagSizes
+	}
 	if flags != 0 {
 		b = append(b, flags)
 	}
@@ -247,6 +260,7 @@ func DecodeHello(p []byte) (Hello, error) {
 		flags := d.byte()
 		h.Resumes, h.Pods = flags&flagResumes != 0, flags&flagPods != 0
 		h.Shares, h.UDP, h.HTTP = flags&flagShares != 0, flags&flagUDP != 0, flags&flagHTTP != 0
+		h.Sizes = flags&flagSizes != 0
 	}
 	if d.bad || h.Cluster == "" || h.Instance == "" {
 		return Hello{}, fmt.Errorf("HELLO: %w", ErrBadFrame)
@@ -278,6 +292,9 @@ func (o Open) Append(b []byte) []byte {
 	if o.SilenceTimeout >= time.Millisecond {
 		flags |= flagSilence
 	}
+	if o.Upload > mux.BaseWindow {
+		flags |= flagUpload
+	}
 	b = append(b, flags)
 	b = binary.BigEndian.AppendUint32(b, uint32(o.Budget/time.Millisecond))
 	b = appendClock(b, o.Sent)
@@ -299,6 +316,10 @@ func (o Open) Append(b []byte) []byte {
 	}
 	if flags&flagSilence != 0 {
 		b = binary.BigEndian.AppendUint32(b, uint32(min(o.SilenceTimeout, MaxSilenceTimeout)/time.Millisecond))
+	}
+	if flags&flagUpload != 0 {
+		b = binary.BigEndian.AppendUint32(b, uint32(min(o.Upload, mux.MaxExpected)))
+		b = binary.BigEndian.AppendUint32(b, uint32(o.claim))
 	}
 	return b
 }
@@ -342,6 +363,10 @@ func DecodeOpen(p []byte) (Open, error) {
 	}
 	if flags&flagSilence != 0 {
 		o.SilenceTimeout = min(time.Duration(d.uint32())*time.Millisecond, MaxSilenceTimeout)
+	}
+	if flags&flagUpload != 0 {
+		o.Upload, o.claim = min(int64(d.uint32()), mux.MaxExpected), int64(d.uint32())
+		d.bad = d.bad || o.Upload <= mux.BaseWindow
 	}
 	if d.bad || o.Port.Port == 0 || o.Port.Service.Namespace == "" || o.Port.Service.Name == "" {
 		return Open{}, fmt.Errorf("OPEN: %w", ErrBadFrame)

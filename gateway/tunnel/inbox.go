@@ -69,9 +69,10 @@ func (s *Stream) consumed(n int) int64 {
 	return s.window.Consume(int64(n))
 }
 
-func (s *Stream) receiveFin() {
+// receiveFin takes the peer's FIN. With both, that stands for ours too.
+func (s *Stream) receiveFin(both bool) {
 	s.mu.Lock()
-	s.gotFin = true
+	s.gotFin, s.finSent = true, s.finSent || both
 	s.window.End()
 	if s.notify != nil {
 		go s.notify(io.EOF)

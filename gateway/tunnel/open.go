@@ -13,10 +13,15 @@ func (t *Tunnel) Open(o Open) (*Stream, error) { return t.open(o, nil, nil) }
 
 // open sends as much of early along with OPEN as needs no waiting.
 func (t *Tunnel) open(o Open, early []byte, p *Path) (*Stream, error) {
-	if h, _ := t.Peer(); h.supports(o) != nil {
-		return nil, cmp.Or(t.Err(), h.supports(o)) // it may have ended before HELLO
+	h, _ := t.Peer()
+	if err := h.supports(o); err != nil {
+		return nil, cmp.Or(t.Err(), err) // it may have ended before HELLO
+	}
+	if !h.Sizes || t.cfg.Budget == nil {
+		o.HTTP.Complete, o.Upload = false, 0
 	}
 	s := newStream(t)
+	s.complete, s.expected = o.HTTP.Complete, o.Download
 	s.path, s.port, s.budget, s.request, s.caller = p, o.Port, o.Budget, o.HTTP.Version != 0, o.Caller
 	if s.silenceTimeout, s.client = o.SilenceTimeout, o.Movable; o.Movable != nil {
 		s.mobility.Store(movable)
@@ -32,7 +37,7 @@ func (t *Tunnel) open(o Open, early []byte, p *Path) (*Stream, error) {
 		t.mu.Unlock()
 		return nil, err
 	}
-	s.id, o.Sent = t.streams.ids.Next(), t.now()
+	s.id, o.Sent, o.claim = t.streams.ids.Next(), t.now(), t.claim(s, o.Upload)
 	frames := o.appendFrame(buf[:0], s.id)
 	s.credit.Add(-int64(len(early)))
 	if t.cfg.Budget == nil || t.peer.Load() != nil { // else the peer's HELLO will tell
@@ -45,7 +50,11 @@ func (t *Tunnel) open(o Open, early []byte, p *Path) (*Stream, error) {
 	t.streams.add(s)
 	backlog, alone := t.out.Queue(frames), s.alone()
 	t.mu.Unlock()
-	_ = t.flush(s, backlog, alone) // the stream is registered: its end tells the caller
+	if s.complete && o.EarlyData && len(early) == 0 { // the request follows
+		t.flushLater(backlog)
+	} else {
+		_ = t.flush(s, backlog, alone) // the stream is registered: its end tells the caller
+	}
 	return s, nil
 }
 
@@ -57,6 +66,7 @@ func (t *Tunnel) onOpen(now time.Duration, h Header, payload []byte) error {
 	s := newStream(t)
 	s.id, s.port, s.incoming, s.state.Phase = h.Stream, req.Port, true, mux.Offered
 	s.request, s.caller, s.silenceTimeout = req.HTTP.Version != 0, req.Caller, req.SilenceTimeout
+	s.complete, s.expected = req.HTTP.Complete && t.shared.Load(), req.Upload
 
 	t.mu.Lock()
 	rival, err := t.rival(h.Stream)
@@ -74,6 +84,10 @@ func (t *Tunnel) onOpen(now time.Duration, h Header, payload []byte) error {
 	}
 	s.adopt(t.shared.Load(), false)
 	t.streams.add(s)
+	if err := t.reserves.granted.Claim(&s.window, req.claim); err != nil {
+		t.mu.Unlock()
+		return err
+	}
 	t.streams.unanswered++
 	in := &Incoming{Stream: s, Request: req, Lateness: t.floor.late(now, req.Sent), received: now}
 	t.mu.Unlock()
@@ -149,21 +163,31 @@ func (in *Incoming) awaitsAnswer() error {
 // Accept tells the opener that an endpoint has taken the connection.
 func (in *Incoming) Accept() error {
 	t := in.t
-	in.mu.Lock()
-	grant := in.window.First()
-	in.mu.Unlock()
-	var room [2*HeaderLen + creditLen]byte
+	var grant int64
+	if !in.complete {
+		in.mu.Lock()
+		grant = in.window.First(in.expected)
+		in.mu.Unlock()
+	}
+	var room [3*HeaderLen + 2*creditLen]byte
 	frames := appendCredit(AppendFrame(room[:0], TypeOpened, in.id, nil), in.id, grant)
 	t.mu.Lock()
 	if err := in.awaitsAnswer(); err != nil {
 		t.mu.Unlock()
 		return err
 	}
+	if in.expected > 0 && t.shared.Load() {
+		frames = appendCredit(frames, 0, t.reserves.granted.Refill(t.cfg.Budget, in.expected))
+	}
 	in.state.Phase = mux.Open
 	t.streams.unanswered--
 	close(in.opened)
 	backlog, alone := t.out.Queue(frames), in.alone()
 	t.mu.Unlock()
+	if in.complete && in.Request.EarlyData { // the opener needs no answer to go on, and a quick response takes it along
+		t.flushLater(backlog)
+		return nil
+	}
 	return t.flush(in.Stream, backlog, alone)
 }
 

@@ -101,7 +101,8 @@ func NewPath(key Key, cfg PathConfig, deps PathDeps) *Path {
 	})
 	p.pool = pool.New(pool.Config{MaxIdle: cfg.MaxIdle, MaxTunnels: cfg.MaxTunnels, MaxShared: maxShared, BorrowTimeout: cfg.DialTimeout}, pool.Deps[*pooled]{
 		Dial: p.dialData, Parallel: p.dialer.Parallel, Backoff: func() time.Duration { return p.dialer.Backoff(1) },
-		Warm: p.warm, Draining: p.prober.Draining, Reaches: p.prober.PeerConnected, Now: deps.Now,
+		Streams: func() int { return int(max(p.usage.streams.Load()+1, p.answers.opening.Load())) },
+		Warm:    p.warm, Draining: p.prober.Draining, Reaches: p.prober.PeerConnected, Now: deps.Now,
 	})
 	return p
 }

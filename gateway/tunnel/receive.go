@@ -233,10 +233,11 @@ func (t *Tunnel) onFin(h Header) error {
 		t.mu.Unlock()
 		return err
 	}
-	s.state.GotFin = true
+	both := s.complete && !s.incoming
+	s.state.GotFin, s.state.SentFin = true, s.state.SentFin || both
 	empty := s.state.Finished() && t.streams.finish(s)
 	t.mu.Unlock()
-	s.receiveFin()
+	s.receiveFin(both)
 	if empty {
 		t.emptied()
 	}

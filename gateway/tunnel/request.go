@@ -13,18 +13,26 @@ type HTTPRequest struct {
 	Version uint8
 	// Repeatable says that the opener can send the request again.
 	Repeatable bool
+	// Complete says that the request fits into the first window and is sent in one piece. The acceptor's FIN
+	// then ends both directions. It is sent only to a peer whose HELLO has Sizes.
+	Complete bool
 	// Timeout is how long the opener waits for the response; 0 is for ever. Millisecond resolution.
 	Timeout time.Duration
 	// Avoid are pods that have failed the request, as the peer has named them; 0 is none.
 	Avoid [4]uint32
 }
 
+const flagRepeatable, flagComplete = 1, 2
+
 func (r HTTPRequest) append(b []byte) []byte {
-	var repeatable byte
+	var flags byte
 	if r.Repeatable {
-		repeatable = 1
+		flags |= flagRepeatable
 	}
-	b = append(b, r.Version, repeatable)
+	if r.Complete {
+		flags |= flagComplete
+	}
+	b = append(b, r.Version, flags)
 	b = binary.BigEndian.AppendUint32(b, uint32(min(r.Timeout.Milliseconds(), math.MaxUint32))) //nolint:gosec // bounded
 	for _, pod := range r.Avoid {
 		b = binary.BigEndian.AppendUint32(b, pod)
@@ -33,13 +41,17 @@ func (r HTTPRequest) append(b []byte) []byte {
 }
 
 func decodeHTTPRequest(d *decoder) HTTPRequest {
-	r := HTTPRequest{Version: d.byte(), Repeatable: d.byte()&1 != 0, Timeout: time.Duration(d.uint32()) * time.Millisecond}
+	version, flags := d.byte(), d.byte()
+	r := HTTPRequest{Version: version, Repeatable: flags&flagRepeatable != 0, Complete: flags&flagComplete != 0, Timeout: time.Duration(d.uint32()) * time.Millisecond}
 	for i := range r.Avoid {
 		r.Avoid[i] = d.uint32()
 	}
 	d.bad = d.bad || r.Version != 1 && r.Version != 2
 	return r
 }
+
+// Complete says whether the stream ends with the acceptor's FIN alone; see HTTPRequest.Complete.
+func (s *Stream) Complete() bool { return s.complete }
 
 // alone says whether a stream writes its frames itself. A request leaves that to the tunnel's goroutine in any
 // case: its frames follow each other at once, and then take one write. The caller holds the tunnel's lock.
@@ -51,6 +63,8 @@ const (
 	// A batch ends when its tunnel has batchStreams, or has carried batchBytes since it began. So a lost
 	// segment delays few requests, and they leave a tunnel that has got bulk.
 	batchStreams, batchBytes = 64, 1 << 20
+	// batchMessage is up to what expected size a request and its response are batched.
+	batchMessage = 64 << 10
 )
 
 // batch keeps requests that follow each other closely on one tunnel, where one write carries many of them.
@@ -62,9 +76,14 @@ type batch struct {
 	last    time.Duration
 }
 
+// batched says whether o is a request that is known to be small. Any other needs a congestion window of its own.
+func (o Open) batched() bool {
+	return o.HTTP.Version != 0 && o.Download > 0 && o.Upload+o.Download <= batchMessage
+}
+
 // tunnel returns the batch's tunnel if o may join it, else nil.
 func (b *batch) tunnel(o Open, clock func() time.Duration) *Tunnel {
-	if o.HTTP.Version == 0 {
+	if !o.batched() {
 		return nil
 	}
 	b.mu.Lock()
@@ -79,7 +98,7 @@ func (b *batch) tunnel(o Open, clock func() time.Duration) *Tunnel {
 
 // begin starts a batch with a request that the pool has given a tunnel of our own.
 func (b *batch) begin(o Open, t *Tunnel, clock func() time.Duration) {
-	if o.HTTP.Version != 0 && t.cfg.Dialer {
+	if o.batched() && t.cfg.Dialer {
 		b.mu.Lock()
 		defer b.mu.Unlock()
 		b.on, b.traffic, b.last = t, t.traffic.Load(), clock()

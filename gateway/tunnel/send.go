@@ -87,7 +87,11 @@ func (s *Stream) placeFrame(frame []byte) (carried bool, err error) {
 	}
 	t.traffic.Add(int64(len(frame)))
 	if !alone && len(frame) <= smallFrame && t.out.Backlog() <= maxQueuedData {
-		t.queue(frame)
+		if backlog := t.out.Queue(frame); s.corked.Load() {
+			t.flushLater(backlog)
+		} else {
+			t.flushSoon(backlog)
+		}
 		return true, nil
 	}
 	return t.out.Write(frame, s.done) == nil, nil
@@ -116,7 +120,8 @@ func (s *Stream) sendFin() error {
 	var frame [HeaderLen]byte
 	putHeader(frame[:], TypeFin, s.id, 0)
 	backlog, alone := t.out.Queue(frame[:]), s.alone()
-	s.state.SentFin = true
+	both := s.complete && s.incoming
+	s.state.SentFin, s.state.GotFin = true, s.state.GotFin || both
 	empty := s.state.Finished() && t.streams.finish(s)
 	t.mu.Unlock()
 	err := t.flush(s, backlog, alone)
@@ -126,6 +131,10 @@ func (s *Stream) sendFin() error {
 	if err != nil { // the tunnel's end does not reach a stream that has left it
 		s.end(err)
 		return s.failure()
+	}
+	if both {
+		s.end(nil)
+		return nil
 	}
 	s.mu.Lock()
 	s.finSent = true

@@ -98,6 +98,7 @@ func (t *Tunnel) tend() {
 			s.releaseSurplus()
 		}
 	}
+	t.releaseReserve()
 	if t.out.Records() > maxRecords {
 		t.retire(ErrOld)
 	}

@@ -42,6 +42,9 @@ type Stream struct {
 	port     federation.ServicePort // what OPEN asked for
 	incoming bool                   // the peer has opened it
 	request  bool                   // it carries one HTTP request
+	complete bool                   // see HTTPRequest.Complete
+	expected int64                  // bytes from the peer
+	claimed  int64                  // of the peer's reserve, and of our budget
 	path     *Path                  // that counts it; nil is none
 	budget   time.Duration          // what our OPEN has said
 	// silenceTimeout is what either end's OPEN has said. client may be asked while mobility is movable.
@@ -64,6 +67,7 @@ type Stream struct {
 	asked          atomic.Int64 // our clock at Ask; 0 is never
 	answered       atomic.Bool  // it no longer counts as opening
 	verbatim       atomic.Bool  // see Verbatim
+	corked         atomic.Bool  // see Conn.WriteMore
 	broke          atomic.Bool  // the local end has failed, and before the stream had ended
 
 	// sending is held from the check that DATA may go until it has its place on the wire, so that FIN
@@ -175,6 +179,7 @@ func (s *Stream) end(err error) {
 	}
 	s.ended, s.err = true, err
 	s.window.Close()
+	s.t.cfg.Budget.Return(s.claimed)
 	if !s.delivering {
 		s.inbox.Discard(s.inbox.Len())
 	}

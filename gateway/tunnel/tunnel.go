@@ -110,12 +110,13 @@ type Tunnel struct {
 
 	// mu is taken before the writer's lock, so that a change of state and its frame keep one order.
 	// It is never held together with a stream's.
-	mu      sync.Mutex
-	streams registry
-	leave   leave
-	floor   delayFloor
-	probe   probe
-	err     error
+	mu       sync.Mutex
+	streams  registry
+	leave    leave
+	floor    delayFloor
+	probe    probe
+	reserves reserves
+	err      error
 }
 
 // New returns a tunnel over an authenticated connection; it sends HELLO with its
@@ -125,6 +126,7 @@ func New(conn net.Conn, cfg Config, hooks Hooks, now func() time.Duration) *Tunn
 	t.streams.ids.Dialer = cfg.Dialer
 	t.out = mux.NewWriter(conn, func(err error) { t.Close(fmt.Errorf("writing to the tunnel: %w", err)) })
 	hello := Hello{Version: Version, Purpose: cfg.Purpose, Sent: now(), Instance: cfg.Instance, Cluster: cfg.Cluster, Pods: cfg.Pods, UDP: cfg.UDP, HTTP: cfg.HTTP, Shares: cfg.Budget != nil}
+	hello.Sizes = hello.Shares && hello.HTTP
 	t.out.Queue(AppendFrame(nil, TypeHello, 0, hello.Append(nil)))
 	return t
 }
@@ -196,6 +198,7 @@ func (t *Tunnel) shut(cause error) []*Stream {
 	}
 	t.err = cmp.Or(t.leave.fate, cause, ErrClosed)
 	streams := t.streams.takeAll()
+	t.reserves.granted.Close(t.cfg.Budget)
 	t.out.Close(t.err) // under the lock: Run may see t.err next, and wait for the writer
 	close(t.done)
 	t.mu.Unlock()
@@ -269,6 +272,15 @@ func (t *Tunnel) flushSoon(backlog int) {
 		return
 	}
 	t.out.FlushSoon(shared)
+}
+
+// flushLater leaves what is queued for the frames that are about to follow.
+func (t *Tunnel) flushLater(backlog int) {
+	if backlog > maxQueuedData {
+		t.flushSoon(backlog)
+		return
+	}
+	t.out.FlushLater()
 }
 
 // flush writes what a stream has queued. One that is alone on its tunnel does that itself, which is

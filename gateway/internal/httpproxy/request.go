@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"net/http"
 	"slices"
 	"sync"
@@ -85,13 +86,29 @@ func (r *Request) GRPC() bool { return r.Head.isGRPC() }
 func (r *Request) Repeatable() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	length, ended := r.declared, r.kept.End
-	if ended {
-		length = r.received
-	} else if !r.Head.HTTP2() {
-		length = r.Head.v1.Length
+	length := r.length()
+	return r.Head.idempotent() && length >= 0 && length <= MaxReplay && (r.kept.End || r.Head.Get("expect") == "")
+}
+
+// Size is how many bytes the request has on a tunnel stream, about; negative is unknown.
+func (r *Request) Size() int64 {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if length := r.length(); length >= 0 {
+		return int64(r.outgoing.size()) + min(length, math.MaxInt32)
 	}
-	return r.Head.idempotent() && length >= 0 && length <= MaxReplay && (ended || r.Head.Get("expect") == "")
+	return -1
+}
+
+// length is the body's; negative is unknown. The caller holds the lock.
+func (r *Request) length() int64 {
+	switch {
+	case r.kept.End:
+		return r.received
+	case r.Head.HTTP2():
+		return r.declared
+	}
+	return r.Head.v1.Length
 }
 
 // Small says whether the whole request is in memory, and has at most limit bytes on a tunnel stream.

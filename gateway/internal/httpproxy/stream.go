@@ -51,7 +51,9 @@ func (x *StreamExchange) Close(Result) {
 		x.Abort()
 		return
 	}
-	x.CloseWrite()
+	if !x.conn.Stream().Complete() {
+		x.CloseWrite()
+	}
 	select {
 	case <-x.conn.Stream().Done():
 	default:
@@ -69,11 +71,22 @@ type streamClient struct {
 func (c *streamClient) read() (Part, error) { return c.request.read() }
 
 func (c *streamClient) write(p Part) error {
-	return c.send(func(b []byte) []byte { return appendPart(b, p) })
+	build := func(b []byte) []byte { return appendPart(b, p) }
+	if !p.End || !c.conn.Stream().Complete() {
+		return c.send(c.conn, build)
+	}
+	err := c.send(corked{c.conn}, build)
+	_ = c.conn.CloseWrite() // the stream's end tells of a failure
+	return err
 }
 
-func (c *streamClient) send(build func([]byte) []byte) error {
-	_, err := writeJoined(c.conn, func(b []byte) []byte {
+// corked writes what shares its segment with the next write.
+type corked struct{ conn *tunnel.Conn }
+
+func (c corked) Write(p []byte) (int, error) { return c.conn.WriteMore(p) }
+
+func (c *streamClient) send(to io.Writer, build func([]byte) []byte) error {
+	_, err := writeJoined(to, func(b []byte) []byte {
 		if c.choice != nil {
 			b = appendRecord(b, recordPod, false, func(b []byte) []byte {
 				return append(binary.BigEndian.AppendUint32(b, c.choice.Pod), flag(c.choice.Another))
@@ -100,7 +113,7 @@ const fairAtPod = 100 * time.Millisecond
 func ServeStream(conn *tunnel.Conn, request tunnel.HTTPRequest, x *PodExchange, begin func(*Request)) error {
 	c := &streamClient{conn: conn, request: recordReader{in: input{from: conn}, http2: request.Version == 2}, choice: &x.Choice}
 	if request.Timeout > 0 { // the peer has to know whom to avoid, even if the pod never answers
-		_ = c.send(func(b []byte) []byte { return b }) // the read tells of a stream that has ended
+		_ = c.send(corked{conn}, func(b []byte) []byte { return b }) // the read tells of a stream that has ended
 	}
 	accepted := time.Now()
 	first, err := c.read()
@@ -127,7 +140,7 @@ func ServeStream(conn *tunnel.Conn, request tunnel.HTTPRequest, x *PodExchange, 
 	}
 	conn.Notify(nil)
 	if err != nil && !r.responded {
-		_ = c.send(func(b []byte) []byte { // the peer may have gone
+		_ = c.send(conn, func(b []byte) []byte { // the peer may have gone
 			return appendRecord(b, recordFailure, false, func(b []byte) []byte { return appendFailure(b, err) })
 		})
 	}

@@ -30,6 +30,8 @@ type Limits struct {
 	// Fair is the least time in which a sound pod can be expected to answer. One that is given less is not
 	// blamed for being late.
 	Fair time.Duration
+	// Unaccepted says that the request may be refused until Response is called. All of it is kept until then.
+	Unaccepted bool
 }
 
 // Timeout is how long a pod has for the head of its response; 0 is for ever.
@@ -54,6 +56,7 @@ type Try struct {
 	// Guarded by the request's lock.
 	timer     *time.Timer
 	timedOut  bool
+	written   int  // bytes of the body
 	sent      bool // all of the request
 	listening bool // Response has been called
 	answered  bool
@@ -97,8 +100,7 @@ func (t *Try) upload(p Part) {
 	}
 }
 
-// wrote drops the kept body once more than MaxReplay has been written. A tunnel stream takes no more than
-// that before it is accepted, so a request that is refused is always still whole.
+// wrote notes how far the request has been sent.
 func (t *Try) wrote(offset int, end bool) {
 	r := t.r
 	r.mu.Lock()
@@ -106,11 +108,23 @@ func (t *Try) wrote(offset int, end bool) {
 	if r.current != t {
 		return
 	}
-	if offset > MaxReplay && offset >= len(r.kept.Data) {
-		r.dropped, r.kept.Data = true, nil
-	}
-	if t.sent = end; end && !t.answered && t.limits.PerTry > 0 {
+	t.written, t.sent = offset, end
+	t.dropBody()
+	if end && !t.answered && t.limits.PerTry > 0 {
 		t.timer = time.AfterFunc(t.limits.PerTry, t.expire)
+	}
+}
+
+// dropBody drops the kept body once more than MaxReplay of it has been written and accepted, and no reader can
+// add to it. A tunnel stream's credit bounds what is written before its acceptance. The caller holds the lock.
+func (t *Try) dropBody() {
+	r := t.r
+	if t.written <= MaxReplay || t.written < len(r.kept.Data) || r.kept.End && !t.sent || t.limits.Unaccepted && !t.listening {
+		return
+	}
+	if r.reading.TryLock() {
+		r.dropped, r.kept.Data = true, nil
+		r.reading.Unlock()
 	}
 }
 
@@ -145,6 +159,7 @@ func (t *Try) passHalfClose() {
 func (t *Try) Response() (Part, error) {
 	t.r.mu.Lock()
 	t.listening = true
+	t.dropBody()
 	t.r.mu.Unlock()
 	t.passHalfClose()
 	p, err := t.x.Read()

@@ -22,19 +22,30 @@ func (b *Budget) Promised() int64 {
 	return max(0, b.streams.Load()*BaseWindow+b.lent.Load()-b.buffered.Load())
 }
 
+// Borrow gives up to want bytes for a message that is kept at its sender.
+func (b *Budget) Borrow(want int64) int64 { return b.lend(want, aheadEighths) }
+
+// Return takes back bytes that no window holds.
+func (b *Budget) Return(n int64) {
+	if n != 0 {
+		b.lent.Add(-n)
+	}
+}
+
 // lend gives up to want bytes, and at most a quarter of what is left of the first share eighths of
 // the budget: no stream takes all, and those that come later still find some.
 func (b *Budget) lend(want, eighths int64) int64 {
-	for {
+	for want >= minLoan {
 		lent := b.lent.Load()
 		n := min(want, (b.limit()/8*eighths-lent)/4)
 		if n < minLoan {
-			return 0
+			break
 		}
 		if b.lent.CompareAndSwap(lent, lent+n) {
 			return n
 		}
 	}
+	return 0
 }
 
 // minLoan is worth a frame.

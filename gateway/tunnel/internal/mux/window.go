@@ -16,6 +16,8 @@ const (
 	quickGrowth = 4 << 20
 	// Growth may use this many eighths of the budget. The rest is kept for first windows.
 	growthEighths, allEighths = 6, 8
+	// Credit for messages that are only expected may use this many.
+	aheadEighths = 4
 )
 
 // Window is the receiving end's account of one stream's credit. Methods that return a number return
@@ -55,12 +57,13 @@ func (w *Window) Close() {
 	}
 }
 
-// First widens a new stream's window.
-func (w *Window) First() int64 {
+// First widens a new stream's window, for a message of the expected size if that is a large one.
+func (w *Window) First(expected int64) int64 {
 	if w.budget == nil {
 		return 0
 	}
 	n := w.budget.lend(firstWindow-w.size, allEighths)
+	n += w.budget.lend(BaseWindow+Excess(expected)-w.size-n, aheadEighths)
 	w.size, w.credit = w.size+n, w.credit+n
 	return n
 }

@@ -33,7 +33,7 @@ func TestAWindowGrowsToWhatThePathCarriesAndNoFurther(t *testing.T) {
 	for _, link := range []int64{10 << 10, 600 << 10, 10 << 20} {
 		var w Window
 		w.Open(NewBudget(func() int64 { return 256 << 20 }))
-		w.First()
+		w.First(0)
 		if got := transfer(t, &w, 8, link, link); got != link || w.size > max(4*link, firstWindow) {
 			t.Errorf("on a path of %d bytes a round trip, a window of %d carries %d", link, w.size, got)
 		}
@@ -76,7 +76,7 @@ func TestAllWindowsTogetherKeepToTheBudgetAndEachGoesOn(t *testing.T) {
 	for i := range windows {
 		w := &windows[i]
 		w.Open(budget)
-		w.First()
+		w.First(0)
 		if got := transfer(t, w, 6, 16<<20, 16<<20); got < BaseWindow/2 || budget.Lent() > limit {
 			t.Fatalf("stream %d carries %d bytes a round trip, and %d are lent", i, got, budget.Lent())
 		}

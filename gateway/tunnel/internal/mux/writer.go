@@ -7,6 +7,7 @@ import (
 	"runtime"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/causeway-mesh/causeway/gateway/internal/tlsconn"
 	"github.com/causeway-mesh/causeway/gateway/worker"
@@ -35,10 +36,12 @@ type Writer struct {
 	work    sync.WaitGroup
 
 	mu      sync.Mutex
-	queue   *[]byte // nil while it is empty
-	flusher bool    // a goroutine is on its way to write the queue
-	err     error   // nothing is queued or written once it is set
-	lost    bool    // frames that were queued have not been written
+	queue   *[]byte     // nil while it is empty
+	flusher bool        // a goroutine is on its way to write the queue
+	late    *time.Timer // of FlushLater
+	armed   bool        // late runs
+	err     error       // nothing is queued or written once it is set
+	lost    bool        // frames that were queued have not been written
 }
 
 // NewWriter returns a writer to conn. failed is told the error of the first write that fails.
@@ -95,6 +98,23 @@ func (w *Writer) FlushSoon(gather bool) {
 	})
 }
 
+// maxDelay is how long FlushLater waits. It is small beside the 10 ms by which an answer may be late.
+const maxDelay = 2 * time.Millisecond
+
+// FlushLater leaves the queue for the next write, and makes one if none comes within maxDelay.
+func (w *Writer) FlushLater() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.flusher || w.armed || w.queue == nil || w.err != nil {
+		return
+	}
+	if w.armed = true; w.late == nil {
+		w.late = time.AfterFunc(maxDelay, func() { w.FlushSoon(false) })
+	} else {
+		w.late.Reset(maxDelay)
+	}
+}
+
 // Write waits for its turn, then writes the queue and frame, which may be nil. cancel ends the wait
 // for the turn, but not a write that has begun. Without a frame it succeeds if all that was queued has
 // been written, even if the Writer has been closed since.
@@ -134,6 +154,10 @@ func (w *Writer) write(frame []byte, flusher bool) error {
 	queue, err := w.queue, w.err
 	w.queue, w.flusher = nil, w.flusher && !flusher
 	needless := frame == nil && !w.lost
+	if w.armed {
+		w.armed = false
+		w.late.Stop()
+	}
 	w.mu.Unlock()
 	if err != nil {
 		<-w.turn

@@ -46,6 +46,8 @@ type Deps[T Tunnel] struct {
 	Backoff  func() time.Duration
 	// Warm is how many empty tunnels are wanted at least.
 	Warm func() int
+	// Streams is how many streams the path carries or is about to.
+	Streams func() int
 	// Draining says that the peer is going, Reaches that it has connections to us.
 	Draining, Reaches func() bool
 	// Now is a monotonic clock.

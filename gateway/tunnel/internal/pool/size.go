@@ -12,6 +12,8 @@ import (
 const (
 	// maxAhead bounds the dials under way that no stream waits for, and all dials to a peer that shares tunnels.
 	maxAhead = 4
+	// maxGrowth bounds them instead while a path has fewer tunnels than it lately had streams.
+	maxGrowth = 16
 	// maxWarm bounds how many empty tunnels are dialled ahead of demand. Those that demand has left
 	// behind may be more.
 	maxWarm = 64
@@ -24,6 +26,7 @@ type size struct {
 	dialled     int           // stand, or are being dialled
 	dialing     int           // of them, are being dialled
 	target      int           // empty ones that are wanted
+	peak        int           // streams that the path has lately had at once: as many shared tunnels are wanted
 	peerShares  bool          // by the peer's latest HELLO
 	notAhead    time.Duration // before this nothing is dialled ahead of demand
 	lastDialled time.Duration // when a dial last succeeded
@@ -61,13 +64,14 @@ func (p *Pool[T]) dialMore() {
 	if p.ctx == nil {
 		return
 	}
-	want := len(p.waiting)
+	want, growth := len(p.waiting), 0
 	if p.state != table.PathDown && !p.retired && p.deps.Now() >= p.size.notAhead && !p.deps.Draining() {
 		p.size.target = max(p.size.target, p.deps.Warm())
 		want += max(0, min(maxAhead, p.size.target-len(p.own.empty), p.cfg.MaxShared-len(p.own.shared)))
+		growth = min(maxGrowth, p.size.peak-p.size.dialled+p.size.dialing)
 	}
 	if p.size.peerShares {
-		want = min(want, maxAhead)
+		want = max(min(want, maxAhead), growth)
 	}
 	for ctx := p.ctx; p.size.dialing < want && p.size.dialing < p.deps.Parallel() && p.size.dialled < p.cfg.MaxTunnels; {
 		p.size.dialing++
@@ -125,6 +129,7 @@ func (p *Pool[T]) Decay() {
 	if over := p.size.target - p.deps.Warm(); over > 0 {
 		p.size.target -= (over + 15) / 16
 	}
+	p.size.peak -= (p.size.peak + 15) / 16
 	p.retireOldest((len(p.own.empty) - p.size.target + 15) / 16)
 }
 
@@ -133,6 +138,7 @@ func (p *Pool[T]) Decay() {
 func (p *Pool[T]) Shrink(peerDepends bool) {
 	p.mu.Lock()
 	keep := maxWarm
+	p.size.peak = 0
 	if !peerDepends {
 		keep = p.deps.Warm()
 		if p.size.target = keep; len(p.own.empty) > keep {
