@@ -247,6 +247,11 @@ bench-failover: build proxies ## failover time that clients see, compared with h
 	@go test -tags bench -count=1 -v -timeout 60m ./e2e/failoverbench -run '^TestBench(Failover|Outbound|FalseMoves)$$/$(FAULT)' -args -out "$(CURDIR)/out/bench" -runs $(or $(RUNS),30) | $(GOSSIP_LINES)
 	@go test -tags bench -count=1 -v ./e2e/failoverbench -run '^TestFailoverFigures$$' -args -out "$(CURDIR)/out/bench" | $(GOSSIP_LINES)
 
+.PHONY: h2spec
+h2spec: build ## check a pair of gateways with h2spec, the conformance suite of HTTP/2
+	@hack/build.sh --h2spec
+	@go test -tags bench -count=1 -v ./e2e/gatewaybench -run '^TestH2Spec$$' -args -gateway "$(BIN)/causeway-gateway" -h2spec "$(BIN)/h2spec"
+
 .PHONY: hiccups
 hiccups: build ## pause and flap a link under open sessions and POSTs
 	@go test -tags bench -count=1 -v -timeout 15m ./e2e/failoverbench -run '^TestHiccups'

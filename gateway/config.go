@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"net"
 	"net/netip"
+	"regexp"
 	"slices"
 	"strconv"
 	"time"
@@ -60,6 +61,9 @@ type Config struct {
 	// SilenceTimeout is how long open connections and requests outlive a path that is down, where the
 	// policy does not say. Default federation.DefaultSilenceTimeout; 0 resets them at once.
 	SilenceTimeout time.Duration
+	// LossyCongestion is the TCP congestion control for a lossy tunnel on which several streams send bulk, if
+	// the kernel allows it. Empty keeps the node's. Default "bbr".
+	LossyCongestion string
 	// MaxPeerStreams bounds the connections that one peer cluster has at our endpoints, and
 	// MaxServiceStreams those of all peers at one service port. Default 16384 each; at most
 	// 16384 and 65536.
@@ -96,15 +100,21 @@ type Config struct {
 func DefaultConfig() Config {
 	in := ingress.DefaultConfig()
 	return Config{Drain: 30 * time.Second, ConnectionDrain: 5 * time.Minute, AttemptMin: 150 * time.Millisecond, FeederSilence: 10 * time.Second, SilenceTimeout: federation.DefaultSilenceTimeout,
-		Resilience: resilience.DefaultConfig(), MaxPeerStreams: in.MaxStreamsPerPeer, MaxServiceStreams: in.MaxStreamsPerService, MaxSourceGossip: in.MaxGossipPerSource}
+		LossyCongestion: "bbr", Resilience: resilience.DefaultConfig(), MaxPeerStreams: in.MaxStreamsPerPeer, MaxServiceStreams: in.MaxStreamsPerService, MaxSourceGossip: in.MaxGossipPerSource}
 }
 
 // maxProxySources bounds Config.ProxyProtocolFrom, which is searched for every connection.
 const maxProxySources = 64
 
+// congestionName is what the kernel takes, or nothing.
+var congestionName = regexp.MustCompile(`^[a-z0-9_]{0,15}$`)
+
 // Validate joins all faults.
 func (c Config) Validate() error {
 	var errs []error
+	if !congestionName.MatchString(c.LossyCongestion) {
+		errs = append(errs, fmt.Errorf("congestion control %q: want a name from net.ipv4.tcp_available_congestion_control, such as bbr, or none", c.LossyCongestion))
+	}
 	if c.Instance == "" || len(c.Instance) > 255 {
 		errs = append(errs, fmt.Errorf("instance %q: want 1 to 255 bytes", c.Instance))
 	}

@@ -99,7 +99,7 @@ func (g *Gateway) makeTracer() (err error) {
 
 func (g *Gateway) makePaths() (err error) {
 	cfg := tunnel.DefaultPathConfig()
-	cfg.Instance, cfg.Cluster = g.cfg.Instance, g.cfg.Cluster
+	cfg.Instance, cfg.Cluster, cfg.LossyCongestion = g.cfg.Instance, g.cfg.Cluster, g.cfg.LossyCongestion
 	g.tunnels = tunnel.NewMetrics(g.deps.Metrics)
 	deps := tunnel.PathDeps{
 		Dial: g.dial, Reserved: g.deps.Room.Reserved, OnOpen: g.onOpen, OnChange: g.onPath, Now: g.now, Metrics: g.tunnels,
@@ -127,7 +127,7 @@ func (g *Gateway) makeIngress() (err error) {
 	cfg := ingress.DefaultConfig()
 	cfg.Federation, cfg.Cluster, cfg.Instance, cfg.Drain = g.cfg.Federation, g.cfg.Cluster, g.cfg.Instance, g.cfg.Drain
 	cfg.MaxStreamsPerPeer, cfg.MaxStreamsPerService = g.cfg.MaxPeerStreams, g.cfg.MaxServiceStreams
-	cfg.Store = g.cfg.Store
+	cfg.Store, cfg.LossyCongestion = g.cfg.Store, g.cfg.LossyCongestion
 	cfg.MaxGossipPerSource = cmp.Or(g.cfg.MaxSourceGossip, cfg.MaxGossipPerSource)
 	g.ingress, err = ingress.New(cfg, ingress.Deps{
 		Table: g.Table, Permits: g.permitsCaller, Identity: g.deps.Identity, Paths: g.paths, Recorder: g.recorder, Room: g.deps.Room, Metrics: g.tunnels.UnknownFrame,

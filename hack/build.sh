@@ -7,7 +7,7 @@
 # Needs Go, bash and coreutils; no root, no compiler for C. Versions: hack/versions.env, nowhere else.
 # A second run does nothing. A directory in KUBEBUILDER_ASSETS is used as it is: what lies there is not built.
 #   --packaging   helm as well, for tests that install the chart
-#   --lint, --apidiff, --vulncheck   golangci-lint, apidiff or govulncheck, and nothing else
+#   --lint, --apidiff, --vulncheck, --h2spec   golangci-lint, apidiff, govulncheck or h2spec, and nothing else
 #   --otlp   the OpenTelemetry Collector's OTLP receiver, and nothing else; conda-forge has no server that speaks OTLP
 #   FROM_SOURCE=1   takes nothing prebuilt, and replaces what was
 #   BIN=<dir>   where to put it all (default: bin/ beside hack/)
@@ -17,9 +17,9 @@ ROOT=$(dirname "$HACK")
 BIN=${BIN:-$ROOT/bin}
 ASSETS=${KUBEBUILDER_ASSETS:-}
 case ${1:-} in
-  '' | --lint | --apidiff | --vulncheck | --otlp) PACKAGING= ;;
+  '' | --lint | --apidiff | --vulncheck | --otlp | --h2spec) PACKAGING= ;;
   --packaging) PACKAGING=1 ;;
-  *) echo "hack/build.sh: unknown argument $1; give --packaging, --lint, --apidiff, --vulncheck, --otlp or none" >&2; exit 2 ;;
+  *) echo "hack/build.sh: unknown argument $1; give --packaging, --lint, --apidiff, --vulncheck, --otlp, --h2spec or none" >&2; exit 2 ;;
 esac
 # shellcheck source=hack/versions.env
 . "$HACK/versions.env"
@@ -113,6 +113,10 @@ case ${1:-} in
     exit ;;
   --vulncheck)
     want govulncheck "$GOVULNCHECK_VERSION" vulncheck golang.org/x/vuln/cmd/govulncheck "-s -w" 1
+    build_queue
+    exit ;;
+  --h2spec)
+    want h2spec "$H2SPEC_VERSION" h2spec github.com/summerwind/h2spec/cmd/h2spec "-s -w" 1
     build_queue
     exit ;;
   --apidiff)

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"net"
 	"strconv"
+	"strings"
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/callerfeed"
@@ -85,9 +86,13 @@ func (w *world) fedGateway(binary string, p place, c federation.ClusterName, lis
 		w.t.Fatal(err)
 	}
 	w.credentials(c)
-	started := w.run(p, binary, "--instance", "gw-"+string(c), "--listen", listen, "--advertise", listen, "--local-address", p.ip,
-		"--operators", l.Addr().String(), "--identity-dir", w.dir+"/"+string(c), "--admin-address", admin, "--drain-timeout", "1s",
-		"--log-level", "error", "--pprof="+strconv.FormatBool(*profiles != ""))
+	args := []string{"--instance", "gw-" + string(c), "--listen", listen, "--advertise", listen, "--local-address", p.ip,
+		"--operators", l.Addr().String(), "--identity-dir", w.dir + "/" + string(c), "--admin-address", admin, "--drain-timeout", "1s",
+		"--log-level", "error", "--pprof=" + strconv.FormatBool(*profiles != "")}
+	if binary == *program {
+		args = append(args, strings.Fields(*gatewayFlags)...)
+	}
+	started := w.run(p, binary, args...)
 	started.admin = admin
 	return started, o
 }

@@ -23,10 +23,11 @@ import (
 )
 
 var (
-	program  = flag.String("gateway", "", "the causeway-gateway that is measured")
-	rounds   = flag.Int("rounds", 7, "how often the pairs take turns in each comparison")
-	out      = flag.String("out", "", "directory in which each round's values are kept; empty keeps none")
-	profiles = flag.String("profiles", "", "directory for profiles of our gateways: their CPU in the last round, and their heap after it; empty is none")
+	program      = flag.String("gateway", "", "the causeway-gateway that is measured")
+	gatewayFlags = flag.String("gateway-flags", "", "further flags for it, separated by spaces")
+	rounds       = flag.Int("rounds", 7, "how often the pairs take turns in each comparison")
+	out          = flag.String("out", "", "directory in which each round's values are kept; empty keeps none")
+	profiles     = flag.String("profiles", "", "directory for profiles of our gateways: their CPU in the last round, and their heap after it; empty is none")
 )
 
 func line(name string, value float64, unit string) { fmt.Printf("%s %.3f %s\n", name, value, unit) }

@@ -55,6 +55,14 @@ func (r *Room) Take() bool {
 	return !r.Full() && r.Memory.credit.take()
 }
 
+// Request counts a request on a connection that has been taken. Many at once hold the garbage collector back,
+// as many connections do.
+func (r *Room) Request() {
+	if r != nil && r.Memory != nil {
+		r.Memory.rush.took()
+	}
+}
+
 // Give takes back one that Take has counted.
 func (r *Room) Give() {
 	if r != nil && r.Memory != nil {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/gateway/balance"
 	"github.com/causeway-mesh/causeway/gateway/endpoint"
+	"github.com/causeway-mesh/causeway/gateway/internal/forward"
 	"github.com/causeway-mesh/causeway/gateway/resilience"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
 )
@@ -131,7 +132,7 @@ func TestARequestThatItsTunnelTookAlongIsNotTheServicesFailure(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				s := opened(t, breaks(c.how))
 				<-s.Done()
-				if got := cutOff(s); got != c.cut {
+				if got := forward.CutOff(s); got != c.cut {
 					t.Errorf("cut off is %t after %v", got, s.Cut())
 				}
 			})

@@ -4,7 +4,7 @@
 // It owns the listeners of imported service ports and pods, the attempts for one client, what of a
 // client's bytes or requests may be sent twice, and how long a connection may stay where
 // it is. It leaves the order of the attempts to gateway/balance, how much each target gets
-// to gateway/resilience, HTTP's messages and pods to
+// to gateway/resilience, an HTTP request's retries to gateway/internal/forward, HTTP's messages and pods to
 // gateway/internal/httpproxy, and the tunnels to gateway/tunnel.
 //
 // Sync, Leave, FailedPorts, ReviewAccess and ReviewCallers may be called from any goroutine.
@@ -23,9 +23,8 @@
 //  6. Opening and closing ports never touches a connection.
 //  7. A client is read as HTTP only if its first line is HTTP's, whatever the service
 //     promises. Anything else is carried as it is, with all that was read of it.
-//  8. An HTTP request that an endpoint may have seen is sent again only if it is idempotent
-//     and whole in memory; a connection's first one that may not be waits until an endpoint has accepted.
-//  9. A request that fails everywhere counts against a cluster only together with other clients or paths.
+//  8. A connection's first HTTP request waits until an endpoint has accepted, unless it may be sent twice.
+//  9. A request that follows its OPEN at once is kept until it is accepted.
 //  10. A client of a pod's port reaches that pod or none.
 //  11. A port whose route has no target is closed, unless a residency is the cause.
 //  12. Invariants 1, 3, 5 and 6 are TCP's. A UDP flow always sends early data, searches again when

@@ -12,6 +12,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation/table"
 	"github.com/causeway-mesh/causeway/gateway/endpoint"
+	"github.com/causeway-mesh/causeway/gateway/internal/forward"
 	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy"
 	"github.com/causeway-mesh/causeway/gateway/resilience"
 	"github.com/causeway-mesh/causeway/gateway/socket"
@@ -121,11 +122,11 @@ func withDeadline(r *httpproxy.Request, policy time.Duration) (context.Context, 
 
 // proxyError is the response to a request that has got none, for err.
 func proxyError(route table.Route, err error) *httpproxy.Error {
-	if lost, ok := errors.AsType[*lostError](err); ok {
+	if lost, ok := errors.AsType[*forward.LostError](err); ok {
 		if denied(lost) {
 			return forbiddenError(maybeSeen)
 		}
-		e := httpproxy.Lost(lost.cause)
+		e := httpproxy.Lost(lost.Cause)
 		e.Detail = lost.Error()
 		return e
 	}
@@ -136,8 +137,8 @@ func proxyError(route table.Route, err error) *httpproxy.Error {
 		return &httpproxy.Error{Status: http.StatusGatewayTimeout, Type: "http_response_timeout", Detail: err.Error()}
 	}
 	kind, why := unavailable(route, err)
-	if last, ok := errors.AsType[*clusterError](err); ok {
-		why += fmt.Sprintf(" (last tried: cluster %s)", last.cluster)
+	if last, ok := errors.AsType[*forward.ClusterError](err); ok {
+		why += fmt.Sprintf(" (last tried: cluster %s)", last.Cluster)
 	}
 	return &httpproxy.Error{Status: http.StatusServiceUnavailable, Type: kind, Detail: why + "; " + unseen}
 }
@@ -177,8 +178,8 @@ func unavailable(route table.Route, err error) (kind, why string) {
 	case errors.Is(err, errSilence), errors.Is(err, errBudget), reason == tunnel.Expired:
 		return "connection_timeout", "no cluster has accepted the request in time"
 	}
-	if last, ok := errors.AsType[*clusterError](err); ok {
-		err = last.cause
+	if last, ok := errors.AsType[*forward.ClusterError](err); ok {
+		err = last.Cause
 	}
 	return "destination_unavailable", "no cluster can be reached: " + err.Error()
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/gateway/balance"
+	"github.com/causeway-mesh/causeway/gateway/internal/forward"
 	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy"
 	"github.com/causeway-mesh/causeway/gateway/resilience"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
@@ -17,15 +18,12 @@ import (
 // leg is one try of a request at one cluster. It goes on a stream of its own to a peer gateway, or to a pod
 // of our own cluster from the pool. Where neither will do it goes on one of the session's links.
 type leg struct {
-	*httpproxy.Try
+	forward.Try
 	s        *session
-	cluster  federation.ClusterName
 	exchange httpproxy.Exchange
-	request  *resilience.Request
 	up       upstream
 	stream   *httpproxy.StreamExchange // nil unless it goes on one
 	link     *link                     // nil unless it goes on one
-	first    httpproxy.Part            // of the response
 	grant    grant
 	client   *httpproxy.Request
 }
@@ -35,7 +33,7 @@ func (l *leg) revoke() { l.client.Cancel(forbiddenError(maybeSeen)) }
 
 // hold keeps the leg under review until it is closed, and gives a request to a pod of our own cluster the
 // caller header if that is asked for.
-func (w *forward) hold(l *leg) error {
+func (w *request) hold(l *leg) error {
 	l.client, l.grant = w.req, grant{to: destination{Port: w.s.port}, client: w.s.client.Addr(), stream: l.up.stream, call: l, caller: w.way.caller}
 	t := w.s.e.hold(&l.grant)
 	switch {
@@ -52,17 +50,17 @@ func (w *forward) hold(l *leg) error {
 // close gives back all that the leg has taken.
 func (l *leg) close() {
 	l.s.e.release(&l.grant)
-	if l.Try != nil {
+	if l.Try.Try != nil {
 		l.Close()
 	} else if l.exchange != nil {
 		l.exchange.Close(httpproxy.Result{})
 	}
-	if l.stream != nil && l.first.Head != nil {
+	if l.stream != nil && l.First.Head != nil {
 		l.s.own.note(l.up.stream)
 		l.s.usual.note(l.up.stream)
 	}
-	if l.request != nil {
-		l.request.Done()
+	if l.Account != nil {
+		l.Account.Done()
 	}
 	if l.up.pooled != nil {
 		l.s.e.deps.Recorder.Ports().Give(l.s.port)
@@ -72,15 +70,22 @@ func (l *leg) close() {
 	}
 }
 
-// choice is the pod that has got the request; zero where that is not known.
-func (l *leg) choice() httpproxy.Choice {
+// awaitResponse waits for the head of the response, and notes which pod has got the request.
+func (l *leg) awaitResponse() (err error) {
+	l.First, err = l.Response()
 	if l.up.pooled != nil {
-		return l.up.pooled.Choice
+		l.Pod = l.up.pooled.Choice
+	} else if l.stream != nil {
+		l.Pod = l.stream.Choice()
 	}
-	if l.stream != nil {
-		return l.stream.Choice()
+	switch {
+	case l.Stream == nil:
+	case err != nil && denied(l.Stream.Cut()):
+		return tunnel.ErrDenied
+	case err == nil && !l.Stream.Stay():
+		return tunnel.ErrSuspect
 	}
-	return httpproxy.Choice{}
+	return err
 }
 
 // dedicatedFor is how long it is remembered that a gateway takes no request streams for a service.
@@ -98,9 +103,9 @@ func needsDedicated(err error) bool {
 	return refused && nack.Reason == tunnel.Dedicated || errors.Is(err, tunnel.ErrHTTPUnsupported)
 }
 
-// send sends the request to a candidate, and returns once that has accepted it. A *lostError says that a
+// send sends the request to a candidate, and returns once that has accepted it. A *forward.LostError says that a
 // pod may have got the request nevertheless.
-func (w *forward) send(ctx context.Context, cand balance.Candidate, times time.Duration) (*leg, error) {
+func (w *request) send(ctx context.Context, cand balance.Candidate, times time.Duration) (*leg, error) {
 	if cand.Local {
 		if w.way.table.Served[w.s.port].ProxyProtocol {
 			return w.sendOnLink(ctx, cand, times)
@@ -113,7 +118,7 @@ func (w *forward) send(ctx context.Context, cand balance.Candidate, times time.D
 		return w.sendOnLink(ctx, cand, times)
 	}
 	l, err := w.sendAlone(ctx, cand, times)
-	_, lost := errors.AsType[*lostError](err)
+	_, lost := errors.AsType[*forward.LostError](err)
 	switch {
 	case needsDedicated(err):
 		if _, known := dedicated.LoadOrStore(key, struct{}{}); !known {
@@ -129,7 +134,7 @@ func (w *forward) send(ctx context.Context, cand balance.Candidate, times time.D
 }
 
 // limits are those of a try that begins now.
-func (w *forward) limits(cand balance.Candidate) httpproxy.Limits {
+func (w *request) limits(cand balance.Candidate) httpproxy.Limits {
 	e := w.s.e
 	limits := httpproxy.Limits{PerTry: cmp.Or(w.way.route.HTTP.PerTryTimeout, e.cfg.ResponseTimeout), Fair: e.cfg.AttemptSlack}
 	if deadline, bounded := w.ctx.Deadline(); bounded {
@@ -148,10 +153,10 @@ func (w *forward) limits(cand balance.Candidate) httpproxy.Limits {
 // It follows OPEN at once if it can be sent twice, or if its client has kept the connection and would not wait
 // at a plain Service either. A connection's first POST waits for the acceptance, and so survives the loss of
 // a region that nobody has noticed yet.
-func (w *forward) sendAlone(ctx context.Context, cand balance.Candidate, times time.Duration) (*leg, error) {
+func (w *request) sendAlone(ctx context.Context, cand balance.Candidate, times time.Duration) (*leg, error) {
 	e, limits, began := w.s.e, w.limits(cand), time.Now()
-	w.way.ahead = w.repeatable || w.s.kept.Load()
-	w.way.request = tunnel.HTTPRequest{Version: 1, Repeatable: w.repeatable && !w.stale, Timeout: limits.Timeout(), Avoid: w.avoid(cand.Cluster)}
+	w.way.ahead = w.attempt.Repeatable || w.s.kept.Load()
+	w.way.request = tunnel.HTTPRequest{Version: 1, Repeatable: w.attempt.Repeatable && !w.attempt.Stale, Timeout: limits.Timeout(), Avoid: w.attempt.Avoid}
 	w.way.request.Complete = w.req.Small(httpproxy.MaxReplay)
 	w.way.upload, w.way.download = w.s.expect(w.req.Size())
 	if w.s.h2 {
@@ -161,7 +166,7 @@ func (w *forward) sendAlone(ctx context.Context, cand balance.Candidate, times t
 	if w.way.request = (tunnel.HTTPRequest{}); err != nil {
 		return nil, err
 	}
-	l := &leg{s: w.s, cluster: cand.Cluster, up: up}
+	l := &leg{s: w.s, Try: forward.Try{Cluster: cand.Cluster, Stream: up.stream}, up: up}
 	limits.Unaccepted = up.patience > 0
 	if err = w.begin(l, limits); up.patience > 0 {
 		err = w.awaitAcceptance(ctx, cand, l, err)
@@ -170,7 +175,7 @@ func (w *forward) sendAlone(ctx context.Context, cand balance.Candidate, times t
 		l.close()
 		return nil, err
 	}
-	if l.up.stream != nil && !w.mayRetry() {
+	if l.up.stream != nil && !w.call.MayRetry() {
 		l.up.stream.Stay() // if it has just been moved, its response says so
 	}
 	w.s.accepted(cand, time.Since(began))
@@ -178,7 +183,7 @@ func (w *forward) sendAlone(ctx context.Context, cand balance.Candidate, times t
 }
 
 // begin starts the try on what attempt has returned.
-func (w *forward) begin(l *leg, limits httpproxy.Limits) (err error) {
+func (w *request) begin(l *leg, limits httpproxy.Limits) (err error) {
 	if l.up.pooled != nil {
 		l.exchange = l.up.pooled
 		w.s.e.deps.Recorder.Ports().Take(w.s.port)
@@ -193,24 +198,24 @@ func (w *forward) begin(l *leg, limits httpproxy.Limits) (err error) {
 	if err = w.hold(l); err != nil {
 		return err
 	}
-	if l.request, err = w.s.e.target(w.s.port, l.cluster).BeginRequest(false, true); err != nil {
+	if l.Account, err = w.s.e.target(w.s.port, l.Cluster).BeginRequest(false, true); err != nil {
 		return err
 	}
-	l.Try = w.req.Send(w.ctx, l.exchange, limits)
+	l.Try.Try = w.req.Send(w.ctx, l.exchange, limits)
 	return nil
 }
 
 // awaitAcceptance waits for the answer to an OPEN that the request has followed at once, unless begin has
 // failed. What cannot be sent twice waits for as long as its tunnel lives.
-func (w *forward) awaitAcceptance(ctx context.Context, cand balance.Candidate, l *leg, failed error) error {
+func (w *request) awaitAcceptance(ctx context.Context, cand balance.Candidate, l *leg, failed error) error {
 	e, stream := w.s.e, l.up.stream
 	if failed != nil && l.stream != nil {
 		l.up.attempt.Refused(resilience.Nobodys)
 		return failed
 	}
 	_, err := e.answer(ctx, l.up, nil)
-	if errors.Is(err, errSilence) && !w.repeatable {
-		budget, cancel := context.WithDeadlineCause(ctx, w.giveUp, errBudget)
+	if errors.Is(err, errSilence) && !w.attempt.Repeatable {
+		budget, cancel := context.WithDeadlineCause(ctx, w.attempt.Until, errBudget)
 		defer cancel()
 		err = stream.Await(budget)
 	}
@@ -227,24 +232,24 @@ func (w *forward) awaitAcceptance(ctx context.Context, cand balance.Candidate, l
 	}
 	l.up.attempt.Refused(e.blame(ctx, cand, err))
 	switch {
-	case refused || l.Try == nil:
+	case refused || l.Try.Try == nil:
 		return err
 	case l.TimedOut():
-		return &lostError{cand.Cluster, httpproxy.ErrTimeout}
+		return forward.Lost(cand.Cluster, httpproxy.ErrTimeout)
 	}
-	return &lostError{cand.Cluster, fmt.Errorf("its gateway has not answered: %w", err)}
+	return forward.Lost(cand.Cluster, fmt.Errorf("its gateway has not answered: %w", err))
 }
 
 // sendOnLink sends the request on the session's own connection to a pod of the candidate's cluster.
-func (w *forward) sendOnLink(ctx context.Context, cand balance.Candidate, times time.Duration) (*leg, error) {
-	w.way.ahead = w.repeatable && !w.stale && w.req.Small(w.s.e.cfg.MaxEarly)
+func (w *request) sendOnLink(ctx context.Context, cand balance.Candidate, times time.Duration) (*leg, error) {
+	w.way.ahead = w.attempt.Repeatable && !w.attempt.Stale && w.req.Small(w.s.e.cfg.MaxEarly)
 	for tries := 0; ; tries++ {
 		link, err := w.s.reach(ctx, &w.way, cand, times)
 		if err != nil {
 			return nil, err
 		}
 		l, err := w.useLink(ctx, link)
-		if err == nil || ctx.Err() != nil || tries == maxResends || spent(err) || denied(err) {
+		if err == nil || ctx.Err() != nil || tries == forward.MaxResends || forward.Spent(err) || denied(err) {
 			return l, err
 		}
 		if !errors.Is(err, httpproxy.ErrUnprocessed) && !w.stays(cand.Cluster) {
@@ -253,14 +258,14 @@ func (w *forward) sendOnLink(ctx context.Context, cand balance.Candidate, times 
 	}
 }
 
-func (w *forward) useLink(ctx context.Context, link *link) (l *leg, err error) {
+func (w *request) useLink(ctx context.Context, link *link) (l *leg, err error) {
 	w.rec.Cluster, w.rec.Gateway = link.cand.Cluster, link.cand.Gateway.Instance
 	if !w.way.ahead {
 		if err := link.accepted(ctx); err != nil {
 			return nil, err
 		}
 	}
-	l = &leg{s: w.s, cluster: link.cand.Cluster, up: link.up, link: link}
+	l = &leg{s: w.s, Try: forward.Try{Cluster: link.cand.Cluster, Stream: link.up.stream}, up: link.up, link: link}
 	if l.exchange = link.Open(); l.exchange == nil { // it has ended meanwhile
 		return nil, cmp.Or(link.accepted(ctx), httpproxy.ErrUnprocessed)
 	}
@@ -268,12 +273,12 @@ func (w *forward) useLink(ctx context.Context, link *link) (l *leg, err error) {
 		l.exchange = w.s.paced(w.ctx, l.exchange)
 	}
 	if err = w.hold(l); err == nil {
-		l.request, err = w.s.e.target(w.s.port, l.cluster).BeginRequest(w.way.asked[l.cluster], !link.begun.Swap(true))
+		l.Account, err = w.s.e.target(w.s.port, l.Cluster).BeginRequest(w.way.asked[l.Cluster], !link.begun.Swap(true))
 	}
 	if err == nil {
-		l.Try = w.req.Send(w.ctx, l.exchange, w.limits(link.cand))
+		l.Try.Try = w.req.Send(w.ctx, l.exchange, w.limits(link.cand))
 		if err = link.accepted(ctx); errors.Is(err, errSilence) {
-			err = &lostError{l.cluster, fmt.Errorf("its gateway has not answered: %w", err)}
+			err = forward.Lost(l.Cluster, fmt.Errorf("its gateway has not answered: %w", err))
 		}
 	}
 	if err != nil {
@@ -285,7 +290,7 @@ func (w *forward) useLink(ctx context.Context, link *link) (l *leg, err error) {
 }
 
 // stays says whether an older link takes a request whose new one was refused.
-func (w *forward) stays(c federation.ClusterName) bool {
+func (w *request) stays(c federation.ClusterName) bool {
 	old, _ := w.s.find(c)
 	if old == nil {
 		return false

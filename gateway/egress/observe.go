@@ -32,13 +32,13 @@ func endedRequest(req *httpproxy.Request, began time.Time) telemetry.Request {
 }
 
 // responded counts the head of a cluster's response; status 0 is that none has come.
-func (w *forward) responded(c federation.ClusterName, status int) {
+func (w *request) responded(c federation.ClusterName, status int) {
 	w.target = c
 	w.s.requests.Responded(w.way.table, c, protocolOf(w.req), status)
 }
 
 // observe counts the request at its end.
-func (w *forward) observe(began time.Time) {
+func (w *request) observe(began time.Time) {
 	r := endedRequest(w.req, began)
 	r.Cluster, r.TraceID = w.target, w.way.call.TraceID()
 	w.s.requests.Observe(w.way.table, r)

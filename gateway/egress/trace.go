@@ -8,6 +8,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/table"
 	"github.com/causeway-mesh/causeway/gateway/balance"
+	"github.com/causeway-mesh/causeway/gateway/internal/forward"
 	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy"
 	"github.com/causeway-mesh/causeway/gateway/internal/tracing"
 	"github.com/causeway-mesh/causeway/gateway/telemetry"
@@ -114,14 +115,14 @@ func (s *search) traceAcceptance(err error) {
 }
 
 func failureKind(err error) string {
-	if lost, ok := errors.AsType[*lostError](err); ok && !errors.Is(err, errSilence) {
-		return httpproxy.Lost(lost.cause).Type
+	if lost, ok := errors.AsType[*forward.LostError](err); ok && !errors.Is(err, errSilence) {
+		return httpproxy.Lost(lost.Cause).Type
 	}
 	return outcome(err)
 }
 
 // traceResponse ends the attempt of a request that has been sent; err says why it has no response.
-func (w *forward) traceResponse(l *leg, err error) {
+func (w *request) traceResponse(l *leg, err error) {
 	call, endpoint := w.way.call, ""
 	if call == nil {
 		return
@@ -131,11 +132,11 @@ func (w *forward) traceResponse(l *leg, err error) {
 	}
 	switch {
 	case err == nil:
-		call.Answered(l.first.Head.Status, endpoint)
+		call.Answered(l.First.Head.Status, endpoint)
 	case w.req.Context().Err() != nil:
 		call.Failed(tracing.FailureCanceled, err, endpoint)
 	default:
-		call.Failed(proxyError(w.way.route, cmp.Or(w.ctx.Err(), error(&lostError{l.cluster, err}))).Type, err, endpoint)
+		call.Failed(proxyError(w.way.route, cmp.Or(w.ctx.Err(), forward.Lost(l.Cluster, err))).Type, err, endpoint)
 	}
 }
 

@@ -90,7 +90,7 @@ func TestWhatIsNotSampledAllocatesNothing(t *testing.T) {
 			t.Fatal(err)
 		}
 		e := &Egress{deps: Deps{Tracer: tracer}}
-		s, w, v := &session{e: e}, &forward{}, &visit{e: e}
+		s, w, v := &session{e: e}, &request{}, &visit{e: e}
 		for _, header := range []string{"", "Traceparent: 00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-00\r\n"} {
 			withRequest(t, "GET / HTTP/1.1\r\nHost: shop\r\n"+header+"\r\n", func(r *httpproxy.Request) {
 				allocations := testing.AllocsPerRun(1000, func() {

@@ -50,6 +50,8 @@ type Config struct {
 	// Keepalive is the interval at which tunnels are asked for a sign of life; one that
 	// gives none within Silence is closed at the next. Silence is the shorter one.
 	Keepalive, Silence time.Duration
+	// LossyCongestion is that of each tunnel.Config.
+	LossyCongestion string
 	// Drain is how long streams may go on after Run's context has ended.
 	Drain time.Duration
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation/identity"
 	"github.com/causeway-mesh/causeway/federation/table"
 	"github.com/causeway-mesh/causeway/gateway/admission"
+	"github.com/causeway-mesh/causeway/gateway/internal/dispatch"
 	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy"
 	"github.com/causeway-mesh/causeway/gateway/internal/podwatch"
 	"github.com/causeway-mesh/causeway/gateway/internal/tracing"
@@ -57,35 +58,25 @@ type Ingress struct {
 	cfg  Config
 	deps Deps
 	tls  *tls.Config
-	name string // the server name of tunnels
 
-	handshakes *admission.Limit[netip.Addr]
-	proven     admission.Proven
-	callers    callers
-	turns      *admission.Turns
-	seats      *admission.Seats
-	introduced *introductions
-	joins      joinLimits
-	workers    worker.Pool // serve streams
-	udp        *udpFlows
-	pods       httpproxy.Pods
-	onCaller   func(*tunnel.Stream) // reviewCaller, made once
-	gossip     *admission.Limit[netip.Addr]
-	store      *admission.Limit[netip.Addr]
-	tunnels    *admission.Limit[federation.ClusterName]
-	streams    *admission.Limit[federation.ClusterName]
-	services   *admission.Limit[federation.ServicePort]
-	reaching   *admission.Limit[federation.ServicePort] // those of them that no endpoint has taken yet
+	port     *dispatch.Dispatcher
+	callers  callers
+	workers  worker.Pool // serve streams
+	udp      *udpFlows
+	pods     httpproxy.Pods
+	onCaller func(*tunnel.Stream) // reviewCaller, made once
+	tunnels  *admission.Limit[federation.ClusterName]
+	streams  *admission.Limit[federation.ClusterName]
+	services *admission.Limit[federation.ServicePort]
+	reaching *admission.Limit[federation.ServicePort] // those of them that no endpoint has taken yet
 
 	mu        sync.Mutex
 	leaving   bool // new beats are told that we are going
 	succeeded bool // another process has our address and accepts there
 	draining  bool
-	conns     map[net.Conn]struct{}
 	live      map[*tunnel.Tunnel]identity.ID
 	plains    map[*tls.Conn]*plainCall // served without a tunnel
-	work      sync.WaitGroup           // connections
-	serving   sync.WaitGroup           // streams, and gossip being passed through
+	serving   sync.WaitGroup           // streams
 }
 
 // New checks cfg.
@@ -94,22 +85,21 @@ func New(cfg Config, deps Deps) (*Ingress, error) {
 		return nil, err
 	}
 	g := &Ingress{
-		cfg: cfg, deps: deps, name: federation.GatewayServerName(cfg.Federation, cfg.Cluster),
-		handshakes: admission.NewLimit[netip.Addr](cfg.MaxHandshakes, cfg.MaxHandshakesPerSource),
-		gossip:     admission.NewLimit[netip.Addr](cfg.MaxGossip, cfg.MaxGossipPerSource),
-		store:      admission.NewLimit[netip.Addr](maxStore, maxStorePerSource),
-		tunnels:    admission.NewLimit[federation.ClusterName](1<<30, cfg.MaxTunnels),
-		streams:    admission.NewLimit[federation.ClusterName](cfg.MaxStreams, cfg.MaxStreamsPerPeer),
-		services:   admission.NewLimit[federation.ServicePort](cfg.MaxStreams, cfg.MaxStreamsPerService),
-		reaching:   admission.NewLimit[federation.ServicePort](cfg.MaxStreams, cfg.MaxStreams),
-		turns:      admission.NewTurns(cfg.HandshakeWork),
-		seats:      admission.NewSeats(cfg.MaxAnswered, cfg.AnsweredGrace),
-		introduced: newIntroductions(cfg.HandshakeWork, cfg.MaxGossip),
-		joins:      newJoinLimits(),
-		conns:      map[net.Conn]struct{}{},
-		live:       map[*tunnel.Tunnel]identity.ID{},
-		plains:     map[*tls.Conn]*plainCall{},
+		cfg: cfg, deps: deps,
+		tunnels:  admission.NewLimit[federation.ClusterName](1<<30, cfg.MaxTunnels),
+		streams:  admission.NewLimit[federation.ClusterName](cfg.MaxStreams, cfg.MaxStreamsPerPeer),
+		services: admission.NewLimit[federation.ServicePort](cfg.MaxStreams, cfg.MaxStreamsPerService),
+		reaching: admission.NewLimit[federation.ServicePort](cfg.MaxStreams, cfg.MaxStreams),
+		live:     map[*tunnel.Tunnel]identity.ID{},
+		plains:   map[*tls.Conn]*plainCall{},
 	}
+	g.port = dispatch.New(dispatch.Config{
+		Federation: cfg.Federation, Cluster: cfg.Cluster, HelloTimeout: cfg.HelloTimeout, HandshakeTimeout: cfg.HandshakeTimeout,
+		MaxHandshakes: cfg.MaxHandshakes, MaxHandshakesPerSource: cfg.MaxHandshakesPerSource, HandshakeWork: cfg.HandshakeWork,
+		MaxAnswered: cfg.MaxAnswered, AnsweredGrace: cfg.AnsweredGrace,
+		MaxGossip: cfg.MaxGossip, MaxGossipPerSource: cfg.MaxGossipPerSource, GossipIdle: cfg.GossipIdle,
+		StoreClient: cfg.Store.Client, StorePeer: cfg.Store.Peer, ProxyProtocolFrom: deps.ProxyProtocolFrom,
+	}, dispatch.Deps{Tunnel: g.tunnel, Plain: g.plain, IsService: isService, Table: deps.Table, Recorder: deps.Recorder, Log: deps.Log, Now: deps.Now})
 	g.udp, g.onCaller = newUDPFlows(g), g.reviewCaller
 	g.pods.Room, g.pods.Watch = deps.Room, deps.Pods
 	g.tls = deps.Identity.ServerConfig(identity.Members(cfg.Federation, identity.RoleGateway, g.member), federation.ALPNTunnel)
@@ -149,7 +139,7 @@ func (g *Ingress) Run(ctx context.Context, l net.Listener) error {
 		if err != nil {
 			break
 		}
-		g.admit(life, c)
+		g.port.Admit(life, c)
 	}
 	late := time.After(g.cfg.Drain)
 	g.handOver()
@@ -161,16 +151,6 @@ func (g *Ingress) noRoom(reason string, err error) {
 	g.deps.Recorder.Refused(reason)
 	if err != nil {
 		g.deps.Log.Warn("accepting peers", "error", err)
-	}
-}
-
-func (g *Ingress) track(c net.Conn, on bool) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	if on {
-		g.conns[c] = struct{}{}
-	} else {
-		delete(g.conns, c)
 	}
 }
 
@@ -226,12 +206,7 @@ func (g *Ingress) drain(late <-chan time.Time, cut context.CancelFunc) {
 	case <-late:
 	}
 	cut()
-	g.mu.Lock()
-	for c := range g.conns {
-		_ = c.Close()
-	}
-	g.mu.Unlock()
-	g.work.Wait() // streams on tunnels that we dialled end with those, later
+	g.port.Close() // streams on tunnels that we dialled end with those, later
 }
 
 // probe finds tunnels on which a peer is silent, so that their endpoints do not wait
@@ -262,7 +237,7 @@ const remindEvery = time.Minute
 // hours when all its clients come.
 func (g *Ingress) remind() {
 	for _, t := range g.tunnelsNow() {
-		g.proven.Note(sourceOf(t.Conn()), g.deps.Now())
+		g.port.Remember(t.Conn())
 	}
 }
 
@@ -283,7 +258,7 @@ func (g *Ingress) ReviewPlain(judge func(*tls.Conn, federation.ServicePort, fede
 	closed := 0
 	for conn, c := range g.plainsNow() {
 		if judge(conn, c.port, c.id.Cluster) != nil {
-			tunnel.Reset(conn.NetConn().(*arrival).Conn)
+			tunnel.Reset(conn.NetConn().(*dispatch.Conn).Conn)
 			closed++
 		}
 	}

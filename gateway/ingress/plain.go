@@ -18,6 +18,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/identity"
 	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/gateway/internal/dispatch"
 	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
 )
@@ -75,13 +76,13 @@ func servedBy(t *table.Table, name string) (federation.ServicePort, bool) {
 
 // plainConfig is the tunnels' authentication and authorization. It asks nothing of the service:
 // crypto/tls verifies a connection before the peer has proved that its certificate is its own.
-func (g *Ingress) plainConfig(h hello) *tls.Config {
+func (g *Ingress) plainConfig(h dispatch.Hello) *tls.Config {
 	config := g.tls.Clone()
 	config.NextProtos = nil
 	switch {
-	case len(h.protocols) == 1:
-		config.NextProtos = h.protocols // it speaks nothing else, and its endpoint must know
-	case slices.Contains(h.protocols, "http/1.1"):
+	case len(h.Protocols) == 1:
+		config.NextProtos = h.Protocols // it speaks nothing else, and its endpoint must know
+	case slices.Contains(h.Protocols, "http/1.1"):
 		config.NextProtos = []string{"http/1.1"}
 	}
 	return config
@@ -89,15 +90,15 @@ func (g *Ingress) plainConfig(h hello) *tls.Config {
 
 // plain serves a client that speaks TLS and no tunnel: its connection is one call, to
 // the service that its server name tells.
-func (g *Ingress) plain(ctx context.Context, a *arrival, h hello) stage {
+func (g *Ingress) plain(ctx context.Context, a *dispatch.Conn, h dispatch.Hello) dispatch.Stage {
 	conn := tls.Server(a, g.plainConfig(h))
-	return g.authenticate(a, conn.Handshake, conn.ConnectionState, func(id identity.ID) { g.call(ctx, a, h, conn, id) })
+	return a.Authenticate(conn, func(id identity.ID) { g.call(ctx, a, h, conn, id) })
 }
 
 // call carries what a client without a tunnel says to the service that it has asked for.
-func (g *Ingress) call(ctx context.Context, a *arrival, h hello, conn *tls.Conn, id identity.ID) {
-	port, ok := servedBy(g.deps.Table(), h.serverName)
-	a.admitted()
+func (g *Ingress) call(ctx context.Context, a *dispatch.Conn, h dispatch.Hello, conn *tls.Conn, id identity.ID) {
+	port, ok := servedBy(g.deps.Table(), h.ServerName)
+	a.Admitted()
 	if !ok { // as begin refuses what this peer may not have
 		g.turnAway(a, tunnel.Refused)
 		return
@@ -133,7 +134,7 @@ func (g *Ingress) call(ctx context.Context, a *arrival, h hello, conn *tls.Conn,
 }
 
 // turnAway resets a client that would take an end for an answer.
-func (g *Ingress) turnAway(a *arrival, reason tunnel.Reason) {
+func (g *Ingress) turnAway(a *dispatch.Conn, reason tunnel.Reason) {
 	g.deps.Recorder.Refused(reason.String())
 	tunnel.Reset(a.Conn)
 }

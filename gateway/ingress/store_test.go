@@ -13,6 +13,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/pki"
 	"github.com/causeway-mesh/causeway/federation/testport"
+	"github.com/causeway-mesh/causeway/gateway/internal/dispatch"
 )
 
 // storeRig has the TLS configurations of a store's member and of its clients.
@@ -159,7 +160,7 @@ func TestAnUnprovenSourceHasALimitOfStoreConnections(t *testing.T) {
 	r := newStoreRig(t)
 	member := r.port(t, "c")
 	gateway := listening(t, func(c *Config) { c.Store.Client = member })
-	for i := range maxStorePerSource {
+	for i := range dispatch.MaxStorePerSource {
 		if _, _, err := r.greeted(t, gateway, federation.StoreServerName("prod")); err != nil {
 			t.Fatalf("connection %d: %v", i+1, err)
 		}

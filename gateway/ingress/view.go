@@ -47,5 +47,7 @@ func (g *Ingress) Views() []View {
 
 // Load is what is in hand now.
 func (g *Ingress) Load() Load {
-	return Load{Handshakes: g.handshakes.InUse(), Waiting: g.turns.Waiting() + g.seats.Waiting(), Tunnels: g.tunnels.InUse(), Streams: g.streams.InUse(), Gossip: g.gossip.InUse()}
+	load := Load{Tunnels: g.tunnels.InUse(), Streams: g.streams.InUse()}
+	load.Handshakes, load.Waiting, load.Gossip = g.port.Load()
+	return load
 }

@@ -71,7 +71,7 @@ func (p *Path) dial(ctx context.Context, purpose Purpose, hooks Hooks) (*Tunnel,
 	p.prober.Heard(p.deps.Now()) // the handshake is the gateway's own, not its host's
 	cfg := Config{Dialer: true, Instance: p.cfg.Instance, Cluster: p.cfg.Cluster, Purpose: purpose, Peer: p.key.Cluster, Pods: p.deps.Pods, UDP: p.deps.UDP, HTTP: p.deps.HTTP}
 	if purpose == ForData {
-		cfg.Budget = p.deps.Budget
+		cfg.Budget, cfg.LossyCongestion = p.deps.Budget, p.cfg.LossyCongestion
 	}
 	hooks.OnUnknown = p.deps.Metrics.UnknownFrame
 	t := New(conn, cfg, hooks, p.deps.Now)

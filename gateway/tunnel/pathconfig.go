@@ -43,6 +43,8 @@ type PathConfig struct {
 	// IdleDecay is the interval at which a number of warm tunnels that is no longer wanted
 	// sinks by one.
 	IdleDecay time.Duration
+	// LossyCongestion is that of each tunnel's Config.
+	LossyCongestion string
 }
 
 // DefaultPathConfig is right for wide-area links of up to about 300 ms.

@@ -76,7 +76,7 @@ func (s *Stream) sendFrame(frame []byte) error {
 func (s *Stream) placeFrame(frame []byte) (carried bool, err error) {
 	t := s.t
 	t.mu.Lock()
-	state, holds, alone := s.state, t.streams.holds(s), s.alone()
+	state, holds, alone, others := s.state, t.streams.holds(s), s.alone(), len(t.streams.byID) > 1
 	t.probe.data = true
 	t.mu.Unlock()
 	if !state.MaySend() {
@@ -93,6 +93,9 @@ func (s *Stream) placeFrame(frame []byte) (carried bool, err error) {
 			t.flushSoon(backlog)
 		}
 		return true, nil
+	}
+	if others {
+		t.sharesBulk()
 	}
 	return t.out.Write(frame, s.done) == nil, nil
 }

@@ -53,6 +53,9 @@ type Config struct {
 	Pods, UDP, HTTP bool
 	// Budget offers the peer to share the tunnel among streams; nil is wire version 1.
 	Budget *Budget
+	// LossyCongestion is the TCP congestion control for a lossy tunnel on which several streams send bulk, if
+	// the kernel allows it. Empty keeps the node's.
+	LossyCongestion string
 	// Workers call OnOpen; nil is a new goroutine each time.
 	Workers *worker.Pool
 	// Deprecated: no session is resumed. Resumes has no effect.
@@ -99,6 +102,8 @@ type Tunnel struct {
 	// witness is where its path notes the last byte too; nil is none. silentSince is when it was last found silent.
 	witness     atomic.Pointer[atomic.Int64]
 	silentSince atomic.Int64
+
+	congestion congestion
 
 	unheard    atomic.Bool // the peer has ended its beat without having got our last answers
 	delivering atomic.Bool // the reader of a tunnel that is not shared waits for our local end

@@ -3,6 +3,7 @@ package httpproxy
 import (
 	"context"
 	"errors"
+	"net/http"
 	"sync"
 
 	"golang.org/x/net/http2"
@@ -23,7 +24,7 @@ func (s *Server) serveHTTP2(c ClientConn, unread []byte, handle func(*Request)) 
 	defer handlers.Wait()
 	var conn *h2.Conn
 	conn = h2.New(&buffered{c, input{from: c, unread: unread}}, h2.Config{
-		MaxStreams: maxStreams, MaxHeader: uint32(s.MaxHeader), StreamWindow: requestWindow, ConnWindow: clientWindow, Memory: &Memory, //nolint:gosec // small
+		MaxStreams: maxStreams, HeaderTimeout: s.HeaderTimeout, MaxHeader: uint32(s.MaxHeader), StreamWindow: requestWindow, ConnWindow: clientWindow, Memory: &Memory, //nolint:gosec // small
 		OnStream: func(stream *h2.Stream) {
 			handlers.Add(1)
 			s.Go(func() {
@@ -46,8 +47,9 @@ func (s *Server) serveStream(stream *h2.Stream, handle func(*Request)) {
 		err = headerTooLarge(s.MaxHeader)
 	}
 	if err != nil {
-		_ = stream.Write(clientError(err).http2(head).http2()) // the client may have gone
-		stream.Close(http2.ErrCodeNo)
+		e := clientError(err)
+		_ = stream.Write(e.http2(head).http2()) // the client may have gone
+		stream.Close(e.closingCode())
 		return
 	}
 	r := newRequest(http2Client{stream}, Part{Head: head, Data: first.Data, Trailer: first.Trailer, End: first.End}, length)
@@ -77,6 +79,8 @@ func grpcFailure(r *Request) h2.Fields {
 func resetCode(r *Request) http2.ErrCode {
 	reset, byPod := errors.AsType[http2.StreamError](r.failure)
 	switch {
+	case r.responded && r.written.own != nil:
+		return r.written.own.closingCode()
 	case r.responded:
 		return http2.ErrCodeNo // the rest of the request is not needed
 	case r.refused:
@@ -87,6 +91,14 @@ func resetCode(r *Request) http2.ErrCode {
 		return http2.ErrCodeCancel // which a gRPC client takes for its deadline
 	}
 	return http2.ErrCodeInternal
+}
+
+// closingCode follows a whole response of our own. A malformed request is a stream error (RFC 9113, section 8.1.1).
+func (e *Error) closingCode() http2.ErrCode {
+	if e.Status == http.StatusBadRequest {
+		return http2.ErrCodeProtocol
+	}
+	return http2.ErrCodeNo
 }
 
 // http2Client is the stream of an HTTP/2 client.

@@ -64,6 +64,8 @@ type Config struct {
 	MaxStreams int
 	// MaxHeader bounds a header list, in bytes as RFC 9113 counts them.
 	MaxHeader uint32
+	// HeaderTimeout bounds the time from a header block's first frame to its end; 0 is no bound.
+	HeaderTimeout time.Duration
 	// StreamWindow and ConnWindow bound the data that has come and not been passed on.
 	StreamWindow, ConnWindow int32
 	// Memory bounds that for all connections together.
@@ -79,6 +81,7 @@ type Config struct {
 type Conn struct {
 	cfg       Config
 	transport Transport
+	limits    limits
 
 	mu       sync.Mutex
 	writable sync.Cond // a window or the queue has room, or a stream has ended
@@ -86,14 +89,16 @@ type Conn struct {
 	streams  map[uint32]*Stream
 	open     int    // streams that their owners have not closed, with an ID or not yet
 	lastID   uint32 // the highest one so far
-	shutdown shutdown
-	peer     peerSettings
-	in       inflow
-	sendable int64 // the peer's window for the connection
-	sentData int64
-	resets   int // that we have sent
-	liveness liveness
-	out      output
+	// abandoned is the highest stream that we have reset while the peer could send. Up to it, late DATA is no error.
+	abandoned uint32
+	shutdown  shutdown
+	peer      peerSettings
+	in        inflow
+	sendable  int64 // the peer's window for the connection
+	sentData  int64
+	resets    int // that we have sent
+	liveness  liveness
+	out       output
 }
 
 // shutdown is how far the connection has come towards its graceful end.

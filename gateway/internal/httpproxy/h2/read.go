@@ -32,7 +32,7 @@ func (c *Conn) read() error {
 	framer.SetMaxReadFrameSize(maxFrame)
 	framer.SetReuseFrames()
 	for {
-		f, err := framer.ReadFrame()
+		f, err := c.readFrame(framer)
 		if errors.Is(err, http2.ErrFrameTooLarge) {
 			return http2.ConnectionError(http2.ErrCodeFrameSize)
 		}
@@ -58,8 +58,12 @@ func (c *Conn) take(f http2.Frame, err error) error {
 	if !isStreamError {
 		return err
 	}
+	if !c.mayReset() {
+		return errCalm
+	}
 	if c.isServer() && bad.StreamID%2 == 1 {
 		c.lastID = max(c.lastID, bad.StreamID) // its HEADERS may be what is malformed
+		c.abandoned = max(c.abandoned, bad.StreamID)
 	}
 	c.queued(c.out.framer.WriteRSTStream(bad.StreamID, bad.Code))
 	if s := c.streams[bad.StreamID]; s != nil {
@@ -69,6 +73,9 @@ func (c *Conn) take(f http2.Frame, err error) error {
 }
 
 func (c *Conn) dispatch(f http2.Frame) error {
+	if !c.mayTake(f) {
+		return errCalm
+	}
 	switch f := f.(type) {
 	case *http2.MetaHeadersFrame:
 		return c.onHeaders(f)
@@ -88,6 +95,10 @@ func (c *Conn) dispatch(f http2.Frame) error {
 		}
 	case *http2.GoAwayFrame:
 		c.onGoAway(f)
+	case *http2.PriorityFrame:
+		if f.StreamDep == f.StreamID {
+			return errProtocol
+		}
 	case *http2.PushPromiseFrame:
 		return errProtocol
 	}
@@ -106,10 +117,16 @@ func (c *Conn) find(id uint32) (*Stream, error) {
 }
 
 func (c *Conn) onHeaders(f *http2.MetaHeadersFrame) error {
+	if f.HasPriority() && f.Priority.StreamDep == f.StreamID {
+		return errProtocol
+	}
 	if c.isServer() && f.StreamID%2 == 1 && f.StreamID > c.lastID && c.shutdown != draining {
 		return c.onRequest(f)
 	}
 	s, err := c.find(f.StreamID)
+	if c.isServer() && f.StreamID <= c.lastID && len(f.PseudoFields()) > 0 && (s == nil || s.sentEnd && s.in.ended) {
+		return errProtocol // a request with a used stream ID
+	}
 	if s == nil {
 		return err
 	}
@@ -156,6 +173,8 @@ func (c *Conn) onData(f *http2.DataFrame) error {
 	c.cfg.Memory.held.Add(size)
 	s, err := c.find(f.StreamID)
 	switch {
+	case s == nil && err == nil && c.isServer() && f.StreamID > c.abandoned && f.StreamID <= c.lastID:
+		err = http2.StreamError{StreamID: f.StreamID, Code: http2.ErrCodeStreamClosed}
 	case s == nil:
 	case s.in.ended:
 		err = s.streamError(http2.ErrCodeStreamClosed)
@@ -195,6 +214,8 @@ func (c *Conn) onReset(f *http2.RSTStreamFrame) error {
 	s, err := c.find(f.StreamID)
 	switch {
 	case s == nil:
+	case !c.mayReset():
+		return errCalm
 	case f.ErrCode == http2.ErrCodeRefusedStream && !s.in.begun:
 		s.fail(ErrUnprocessed)
 	default:

@@ -108,9 +108,12 @@ func (s *Stream) fail(cause error) {
 	}
 }
 
-// reset is fail, and tells the peer unless the stream is complete.
+// reset is fail, and tells the peer unless the stream is complete and was well-formed.
 func (s *Stream) reset(code http2.ErrCode, cause error) {
-	if s.err == nil && s.id != 0 && (!s.sentEnd || !s.in.ended) {
+	if s.err == nil && s.id != 0 && (!s.sentEnd || !s.in.ended || code == http2.ErrCodeProtocol) {
+		if !s.in.ended {
+			s.c.abandoned = max(s.c.abandoned, s.id)
+		}
 		s.c.resets++
 		s.c.queued(s.c.out.framer.WriteRSTStream(s.id, code))
 	}

@@ -86,6 +86,11 @@ func LimitUnsent(c net.Conn, bytes int) {
 	control(c, func(fd int) { _ = unix.SetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_NOTSENT_LOWAT, bytes) })
 }
 
+// SetCongestion changes the connection's congestion control, if the kernel has that one and allows it.
+func SetCongestion(c net.Conn, name string) {
+	control(c, func(fd int) { _ = unix.SetsockoptString(fd, unix.IPPROTO_TCP, unix.TCP_CONGESTION, name) })
+}
+
 func get(c net.Conn) (info *unix.TCPInfo) {
 	control(c, func(fd int) {
 		if got, err := unix.GetsockoptTCPInfo(fd, unix.IPPROTO_TCP, unix.TCP_INFO); err == nil {

@@ -1,4 +1,4 @@
-package ingress
+package dispatch
 
 import (
 	"bufio"
@@ -22,12 +22,12 @@ const maxProxyHeader = 1 << 10
 var errHealthCheck = errors.New("the connection has ended without a byte")
 
 // fromBalancer says whether a connection comes from where a PROXY protocol header is believed.
-func (g *Ingress) fromBalancer(c net.Conn) bool {
-	if len(g.deps.ProxyProtocolFrom) == 0 {
+func (d *Dispatcher) fromBalancer(c net.Conn) bool {
+	if len(d.cfg.ProxyProtocolFrom) == 0 {
 		return false
 	}
 	from, ok := c.RemoteAddr().(*net.TCPAddr)
-	return ok && slices.ContainsFunc(g.deps.ProxyProtocolFrom, func(p netip.Prefix) bool {
+	return ok && slices.ContainsFunc(d.cfg.ProxyProtocolFrom, func(p netip.Prefix) bool {
 		return p.Contains(from.AddrPort().Addr().Unmap().WithZone(""))
 	})
 }
@@ -35,27 +35,27 @@ func (g *Ingress) fromBalancer(c net.Conn) bool {
 // unwrap is the first stage of a load balancer's connection. From its header on, the connection counts for
 // the client that the header names. The header is optional, because operators dial gateways directly from what
 // may be the same network; it decides about limits, never about access.
-func (g *Ingress) unwrap(a *arrival, next stage) stage {
-	_ = a.SetReadDeadline(time.Now().Add(g.cfg.HelloTimeout))
+func (d *Dispatcher) unwrap(a *Conn, next Stage) Stage {
+	_ = a.SetReadDeadline(time.Now().Add(d.cfg.HelloTimeout))
 	client, rest, err := readProxyHeader(a.Conn)
 	if err != nil {
-		g.refuseHello(a, "bad_proxy_header", err)
+		d.refuseHello(a, "bad_proxy_header", err)
 		return nil
 	}
 	a.head, a.client = rest, client
 	source := sourceOf(a)
-	a.known = g.proven.Has(source, g.deps.Now())
-	g.handshakes.Give(a.source)
-	if a.source = source; !g.mayShake(source, a.known) {
+	a.known = d.proven.Has(source, d.deps.Now())
+	d.handshakes.Give(a.source)
+	if a.source = source; !d.takeHandshake(source, a.known) {
 		a.in = true // it is no longer counted
-		g.deps.Recorder.Refused("handshake_limit")
+		d.deps.Recorder.Refused("handshake_limit")
 		tunnel.Reset(a.Conn)
 		return nil
 	}
 	return next
 }
 
-// readProxyHeader reads a header of version 1 or 2, if there is one. client is nil if none is named; rest
+// readProxyHeader reads a header of version 1 or 2, if there is one. client is nil if it names none; rest
 // are the bytes that were read beyond the header.
 func readProxyHeader(conn io.Reader) (client *net.TCPAddr, rest []byte, err error) {
 	r := bufio.NewReaderSize(io.LimitReader(conn, maxProxyHeader), maxProxyHeader)
@@ -83,30 +83,30 @@ func silentEnd(err error) error {
 }
 
 // refuseHello ends a connection whose first bytes are of no use. A load balancer's TCP health check is no refusal.
-func (g *Ingress) refuseHello(a *arrival, reason string, err error) {
+func (d *Dispatcher) refuseHello(a *Conn, reason string, err error) {
 	if errors.Is(err, errHealthCheck) {
 		return
 	}
 	if timeout, ok := errors.AsType[net.Error](err); ok && timeout.Timeout() {
 		reason = "slow_hello"
 	}
-	g.refuse(a.Conn, reason)
+	d.refuse(a.Conn, reason)
 }
 
 // RemoteAddr is the client's, also behind a load balancer that names it.
-func (a *arrival) RemoteAddr() net.Addr {
+func (a *Conn) RemoteAddr() net.Addr {
 	if a.client != nil {
 		return a.client
 	}
 	return a.Conn.RemoteAddr()
 }
 
-// mayRelay counts a gossip stream in. A source at which a member has authenticated may have three quarters of
+// takeGossip counts a gossip stream in. A source at which a member has authenticated may have three quarters of
 // all: behind a load balancer that hides addresses it stands for every peer. The operator bounds each cluster's share.
-func (g *Ingress) mayRelay(a *arrival) bool {
-	reserve := g.cfg.MaxGossip / 4
+func (d *Dispatcher) takeGossip(a *Conn) bool {
+	reserve := d.cfg.MaxGossip / 4
 	if a.known {
-		return g.gossip.TakeMore(a.source, max(0, g.cfg.MaxGossip-reserve-g.cfg.MaxGossipPerSource))
+		return d.gossip.TakeMore(a.source, max(0, d.cfg.MaxGossip-reserve-d.cfg.MaxGossipPerSource))
 	}
-	return g.gossip.TakeOf(a.source, reserve)
+	return d.gossip.TakeOf(a.source, reserve)
 }

@@ -1,4 +1,4 @@
-package ingress
+package dispatch
 
 import (
 	"bufio"
@@ -37,26 +37,26 @@ func newJoinLimits() joinLimits {
 	return joinLimits{open: admission.NewLimit[netip.Addr](maxJoins, maxJoinsPerSource), rate: rate.NewLimiter(joinsPerSecond, joinBurst)}
 }
 
-// passJoin passes a redemption on, unread, to the leading operator. Unless the operator accepts the
+// relayJoin passes a redemption on, unread, to the leading operator. Unless the operator accepts the
 // ClientHello, the client gets the same alert as any unknown one.
-func (g *Ingress) passJoin(ctx context.Context, a *arrival, name string) {
+func (d *Dispatcher) relayJoin(ctx context.Context, a *Conn, name string) {
 	client := a.Conn
-	if _, ok := federation.TokenOfServerName(g.cfg.Federation, g.cfg.Cluster, name); !ok {
-		g.refuse(client, "protocol")
+	if _, ok := federation.TokenOfServerName(d.cfg.Federation, d.cfg.Cluster, name); !ok {
+		d.refuse(client, "protocol")
 		return
 	}
-	if !g.joins.open.Take(a.source) {
-		g.refuse(client, "join_limit")
+	if !d.joins.open.Take(a.source) {
+		d.refuse(client, "join_limit")
 		return
 	}
-	defer g.joins.open.Give(a.source)
-	if !g.joins.rate.Allow() {
-		g.refuse(client, "join_limit")
+	defer d.joins.open.Give(a.source)
+	if !d.joins.rate.Allow() {
+		d.refuse(client, "join_limit")
 		return
 	}
-	operator, err := g.dialSeat(ctx)
+	operator, err := d.dialLeader(ctx)
 	if err != nil {
-		g.refuse(client, "join_closed")
+		d.refuse(client, "join_closed")
 		return
 	}
 	defer func() { _ = operator.Close() }()
@@ -67,10 +67,10 @@ func (g *Ingress) passJoin(ctx context.Context, a *arrival, name string) {
 	answer := bufio.NewReader(operator)
 	_, _ = operator.Write(a.head) // after an error no answer comes
 	if first, err := answer.Peek(1); err != nil || first[0] != recordHandshake {
-		g.refuse(client, "join_closed")
+		d.refuse(client, "join_closed")
 		return
 	}
-	a.admitted()
+	a.Admitted()
 	var sending sync.WaitGroup
 	sending.Go(func() {
 		_, _ = io.CopyN(operator, client, maxJoinBytes)
@@ -78,6 +78,6 @@ func (g *Ingress) passJoin(ctx context.Context, a *arrival, name string) {
 	})
 	_, _ = io.Copy(client, answer)
 	_ = closeWrite(client)
-	_ = client.SetReadDeadline(time.Now().Add(refusePatience)) // a close with unread bytes could reset the answer
+	_ = client.SetReadDeadline(time.Now().Add(refuseTimeout)) // a close with unread bytes could reset the answer
 	sending.Wait()
 }

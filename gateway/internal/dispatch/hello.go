@@ -1,4 +1,4 @@
-package ingress
+package dispatch
 
 import (
 	"encoding/binary"
@@ -17,31 +17,31 @@ const maxHello = 8 << 10
 // maxRecords bounds how many records a ClientHello may be split into.
 const maxRecords = 16
 
-// hello is what the ingress reads of a ClientHello.
-type hello struct {
-	serverName string
-	protocols  []string
+// Hello is what the dispatcher reads of a ClientHello.
+type Hello struct {
+	ServerName string
+	Protocols  []string
 }
 
 // speaks says whether a client speaks one of our protocols and no other one. A later release offers its later
 // version beside ours, and gets ours.
-func (h hello) speaks(protocol string) bool {
+func (h Hello) speaks(protocol string) bool {
 	name, _, _ := strings.Cut(protocol, "/")
 	other := func(p string) bool { return !strings.HasPrefix(p, name+"/") }
-	return slices.Contains(h.protocols, protocol) && !slices.ContainsFunc(h.protocols, other)
+	return slices.Contains(h.Protocols, protocol) && !slices.ContainsFunc(h.Protocols, other)
 }
 
 // foreign says whether a client asks for none of our own protocols.
-func (h hello) foreign() bool {
-	return !slices.ContainsFunc(h.protocols, func(p string) bool { return strings.HasPrefix(p, "causeway-") })
+func (h Hello) foreign() bool {
+	return !slices.ContainsFunc(h.Protocols, func(p string) bool { return strings.HasPrefix(p, "causeway-") })
 }
 
-// whole says whether b ends with a record's end, or is longer than may be: only then is
-// it worth reading again from its start.
-func whole(b []byte) bool {
+// endsWithRecord says whether b ends where a TLS record does, or is already invalid. Only then is it parsed, so
+// a client that sends byte by byte costs little.
+func endsWithRecord(b []byte) bool {
 	for records := 0; len(b) > 0; records++ {
 		if b[0] != 22 || records == maxRecords {
-			return true // refused by who reads it
+			return true // parseHello refuses it
 		}
 		if len(b) < 5 {
 			return false
@@ -68,10 +68,10 @@ var (
 // parseHello reads a ClientHello from the start of a connection. errNeedMore asks
 // for more bytes; any other error is final. It refuses what two readers could
 // understand differently, rather than choose.
-func parseHello(b []byte) (hello, error) {
+func parseHello(b []byte) (Hello, error) {
 	msg, err := handshake(b)
 	if err != nil {
-		return hello{}, err
+		return Hello{}, err
 	}
 	var sessionID, suites, compression, exts cryptobyte.String
 	ok := msg.Skip(2+32) && // legacy_version, random
@@ -80,7 +80,7 @@ func parseHello(b []byte) (hello, error) {
 		msg.ReadUint8LengthPrefixed(&compression) &&
 		msg.ReadUint16LengthPrefixed(&exts)
 	if !ok || !msg.Empty() || suites.Empty() {
-		return hello{}, errMalformed
+		return Hello{}, errMalformed
 	}
 	return extensions(exts)
 }
@@ -132,28 +132,28 @@ const (
 	extECH        = 0xfe0d
 )
 
-func extensions(exts cryptobyte.String) (hello, error) {
-	var h hello
+func extensions(exts cryptobyte.String) (Hello, error) {
+	var h Hello
 	seen := map[uint16]bool{}
 	for !exts.Empty() {
 		var kind uint16
 		var body cryptobyte.String
 		if !exts.ReadUint16(&kind) || !exts.ReadUint16LengthPrefixed(&body) {
-			return hello{}, errMalformed
+			return Hello{}, errMalformed
 		}
 		if seen[kind] || kind == extECH {
-			return hello{}, errAmbiguous
+			return Hello{}, errAmbiguous
 		}
 		seen[kind] = true
 		var err error
 		switch kind {
 		case extServerName:
-			h.serverName, err = serverName(body)
+			h.ServerName, err = serverName(body)
 		case extALPN:
-			h.protocols, err = protocols(body)
+			h.Protocols, err = protocols(body)
 		}
 		if err != nil {
-			return hello{}, err
+			return Hello{}, err
 		}
 	}
 	return h, nil

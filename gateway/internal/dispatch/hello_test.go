@@ -1,4 +1,4 @@
-package ingress
+package dispatch
 
 import (
 	"crypto/tls"
@@ -33,7 +33,7 @@ func clientHello(t testing.TB, config *tls.Config) []byte {
 func TestHelloOfTheStandardLibrary(t *testing.T) {
 	b := clientHello(t, &tls.Config{ServerName: "us-east.seat.prod.causeway.internal", NextProtos: []string{"causeway-gossip/1"}}) //nolint:gosec // only its hello is used
 	h, err := parseHello(b)
-	if err != nil || h.serverName != "us-east.seat.prod.causeway.internal" || len(h.protocols) != 1 || h.protocols[0] != "causeway-gossip/1" {
+	if err != nil || h.ServerName != "us-east.seat.prod.causeway.internal" || len(h.Protocols) != 1 || h.Protocols[0] != "causeway-gossip/1" {
 		t.Fatalf("%+v, %v", h, err)
 	}
 	for i := range b {
@@ -59,7 +59,7 @@ func TestALaterReleaseMayOfferMoreThanOneVersion(t *testing.T) {
 		{[]string{"causeway-tunnel/1", "h2"}, false, false},
 		{nil, false, false},
 	} {
-		h := hello{protocols: c.offers}
+		h := Hello{Protocols: c.offers}
 		if tunnel, gossip := h.speaks(federation.ALPNTunnel), h.speaks(federation.ALPNGossip); tunnel != c.tunnel || gossip != c.gossip {
 			t.Errorf("%q: tunnel %t, gossip %t", c.offers, tunnel, gossip)
 		}
@@ -107,8 +107,8 @@ func TestMutatedHellos(t *testing.T) {
 		if err != nil {
 			continue
 		}
-		if accepted++; h.serverName != "" && !canonical(h.serverName) {
-			t.Fatalf("the name %q was let through: %x", h.serverName, b)
+		if accepted++; h.ServerName != "" && !canonical(h.ServerName) {
+			t.Fatalf("the name %q was let through: %x", h.ServerName, b)
 		}
 	}
 	t.Logf("%d of %d were accepted", accepted, *mutations)
@@ -121,8 +121,8 @@ func FuzzParseHello(f *testing.F) {
 	f.Add([]byte{})
 	f.Fuzz(func(t *testing.T, data []byte) {
 		h, err := parseHello(data)
-		if err == nil && h.serverName != "" && !canonical(h.serverName) {
-			t.Fatalf("the name %q was let through", h.serverName)
+		if err == nil && h.ServerName != "" && !canonical(h.ServerName) {
+			t.Fatalf("the name %q was let through", h.ServerName)
 		}
 	})
 }

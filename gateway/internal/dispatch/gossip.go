@@ -1,4 +1,4 @@
-package ingress
+package dispatch
 
 import (
 	"context"
@@ -14,62 +14,62 @@ import (
 // gossipDial bounds connecting to an operator of our own cluster.
 const gossipDial = 2 * time.Second
 
-// gossipLinger is how long a peer may go on speaking after the operator's end: whoever says
-// nothing, and does not leave, keeps no place from others.
+// gossipLinger is how long a peer may go on sending after the backend has closed its side. A silent peer that
+// stays would otherwise keep a slot from others.
 const gossipLinger = 3 * time.Second
 
-// passGossip passes a stream on, unread, to the operator that holds our seat.
-func (g *Ingress) passGossip(ctx context.Context, a *arrival, name string) {
+// relayGossip passes a stream on, unread, to the leading operator.
+func (d *Dispatcher) relayGossip(ctx context.Context, a *Conn, name string) {
 	raw := a.Conn
-	cluster, ok := federation.SeatOf(g.cfg.Federation, name)
-	if !ok || cluster != g.cfg.Cluster {
-		g.refuse(raw, "protocol")
+	cluster, ok := federation.SeatOf(d.cfg.Federation, name)
+	if !ok || cluster != d.cfg.Cluster {
+		d.refuse(raw, "protocol")
 		return
 	}
-	if !g.mayRelay(a) {
-		g.refuse(raw, "gossip_limit")
+	if !d.takeGossip(a) {
+		d.refuse(raw, "gossip_limit")
 		return
 	}
-	defer g.gossip.Give(a.source)
-	up, err := g.dialSeat(ctx)
+	defer d.gossip.Give(a.source)
+	up, err := d.dialLeader(ctx)
 	if err != nil {
-		g.deps.Log.Debug("gossip cannot be passed on", "error", err)
-		g.refuse(raw, "gossip_seat")
+		d.deps.Log.Debug("gossip cannot be passed on", "error", err)
+		d.refuse(raw, "gossip_seat")
 		return
 	}
 	_ = raw.SetReadDeadline(time.Time{})
-	a.admitted()
+	a.Admitted()
 	defer func() { _ = up.Close() }()
 	stop := context.AfterFunc(ctx, func() { _ = up.Close(); _ = raw.Close() })
 	defer stop()
-	g.pass(a, &introduction{
-		Conn: up, all: g.introduced, source: a.source, known: a.known, until: a.until, proves: time.Now().Add(gossipProves),
-		prove: func() { g.proven.Note(a.source, g.deps.Now()) },
+	d.splice(a, &backend{
+		Conn: up, all: d.backends, source: a.source, known: a.known, until: a.until, proves: time.Now().Add(gossipProves),
+		prove: func() { d.proven.Note(a.source, d.deps.Now()) },
 	})
 }
 
-var errNoSeat = errors.New("the table names no leading operator")
+var errNoLeader = errors.New("the table names no leading operator")
 
-func (g *Ingress) dialSeat(ctx context.Context) (net.Conn, error) {
-	for _, o := range g.deps.Table().Operators {
+func (d *Dispatcher) dialLeader(ctx context.Context) (net.Conn, error) {
+	for _, o := range d.deps.Table().Operators {
 		if o.Leader && o.GossipAddress != "" {
 			return (&net.Dialer{Timeout: gossipDial}).DialContext(ctx, "tcp", o.GossipAddress)
 		}
 	}
-	return nil, errNoSeat
+	return nil, errNoLeader
 }
 
-// pass copies both ways until both have ended, one has failed, nothing has moved for
-// GossipIdle, or gossipLinger after the operator's end. a is the peer, b the operator.
-func (g *Ingress) pass(a, b net.Conn) {
+// splice copies both ways until both directions have ended, one has failed, nothing has moved for GossipIdle,
+// or gossipLinger has passed since the backend's end. a is the peer, b the backend.
+func (d *Dispatcher) splice(a, b net.Conn) {
 	var moved atomic.Int64
-	idle := time.NewTicker(g.cfg.GossipIdle)
+	idle := time.NewTicker(d.cfg.GossipIdle)
 	defer idle.Stop()
-	done := make(chan bool, 2) // from both copies: whether it was the operator who has ended
+	done := make(chan bool, 2) // from both copies: whether it is the backend's direction that has ended
 	copyTo := func(dst, src net.Conn, operator bool) {
 		_, err := io.Copy(&counted{dst, &moved}, src)
 		if errors.Is(err, errNoTurn) {
-			g.deps.Recorder.Refused("gossip_queue")
+			d.deps.Recorder.Refused("gossip_queue")
 		}
 		if err == nil {
 			err = closeWrite(dst)
@@ -103,7 +103,7 @@ func (g *Ingress) pass(a, b net.Conn) {
 
 // closeWrite half-closes the TCP connection below.
 func closeWrite(c net.Conn) error {
-	if r, ok := c.(*arrival); ok {
+	if r, ok := c.(*Conn); ok {
 		c = r.Conn
 	}
 	if h, ok := c.(interface{ CloseWrite() error }); ok {

@@ -1,4 +1,4 @@
-package egress
+package forward
 
 import (
 	"errors"
@@ -20,25 +20,24 @@ type failure struct {
 	path    uint64
 }
 
-// close ends a leg that has not brought the client's answer.
-func (w *forward) close(l *leg) {
-	choice := l.choice()
-	w.another = choice.Another && !w.way.route.Affinity
-	w.note(l, choice.Pod)
-	l.close()
+// close ends a try that has not brought the client's answer.
+func (c *Call) close(t *Try) {
+	c.another = t.Pod.Another && !c.Policy.Affinity
+	c.note(t)
+	c.Targets.Release()
 }
 
-func (w *forward) note(l *leg, pod uint32) {
-	result := l.Result()
-	f := failure{cluster: l.cluster, pod: pod, path: result.Path}
-	if result.Outcome == httpproxy.Failed && !cutOff(l.up.stream) {
-		f.request = l.request
+func (c *Call) note(t *Try) {
+	result := t.Result()
+	f := failure{cluster: t.Cluster, pod: t.Pod.Pod, path: result.Path}
+	if result.Outcome == httpproxy.Failed && !CutOff(t.Stream) {
+		f.request = t.Account
 	}
-	w.failures = append(w.failures, f)
+	c.failures = append(c.failures, f)
 }
 
-// cutOff says whether a stream has been ended by the network or a gateway, and not by either of its ends.
-func cutOff(s *tunnel.Stream) bool {
+// CutOff says whether a stream has been ended by the network or a gateway, and not by either of its ends.
+func CutOff(s *tunnel.Stream) bool {
 	if s == nil {
 		return false
 	}
@@ -47,10 +46,10 @@ func cutOff(s *tunnel.Stream) bool {
 }
 
 // avoid lists the pods of a cluster that have failed the request last.
-func (w *forward) avoid(c federation.ClusterName) (pods [4]uint32) {
+func (c *Call) avoid(cluster federation.ClusterName) (pods [4]uint32) {
 	n := 0
-	for _, f := range w.failures {
-		if f.cluster == c {
+	for _, f := range c.failures {
+		if f.cluster == cluster {
 			pods[n%len(pods)] = f.pod
 			n++
 		}
@@ -60,25 +59,25 @@ func (w *forward) avoid(c federation.ClusterName) (pods [4]uint32) {
 
 var failureSeed = maphash.MakeSeed()
 
-// settle tells the targets what the request has shown; answer is the leg whose response the client gets, or
+// Settle tells the targets what the request has shown; answer is the try whose response the client gets, or
 // nil. A cluster is to blame if the request has succeeded elsewhere, and is not if another of its pods has
-// served it. What has failed everywhere counts only together with other clients or paths.
-func (w *forward) settle(answer *leg) {
+// served it. A request that has failed everywhere counts only together with other clients or paths.
+func (c *Call) Settle(answer *Try) {
 	served := answer != nil && answer.Result().Outcome == httpproxy.Served
 	if served {
-		answer.request.Answered(resilience.NoFailure)
+		answer.Account.Answered(resilience.NoFailure)
 	} else if answer != nil {
-		w.note(answer, 0)
+		c.note(answer)
 	}
-	for _, f := range w.failures {
+	for _, f := range c.failures {
 		switch {
 		case f.request == nil:
 		case !served:
 			f.request.Failed(maphash.Comparable(failureSeed, struct {
 				client netip.Addr
 				path   uint64
-			}{w.s.client.Addr(), f.path}))
-		case f.cluster != answer.cluster:
+			}{c.Client, f.path}))
+		case f.cluster != answer.Cluster:
 			f.request.Answered(resilience.Services)
 		}
 	}

@@ -1,4 +1,4 @@
-package ingress
+package dispatch
 
 import (
 	"crypto/tls"
@@ -53,9 +53,9 @@ func (w *thinker) work() {
 }
 
 // greets says the words of a handshake over a connection to the operator, and how long that took.
-func greets(up net.Conn, all *introductions, source string, known bool) (time.Duration, error) {
+func greets(up net.Conn, all *backendLimits, source string, known bool) (time.Duration, error) {
 	began := time.Now()
-	i := &introduction{Conn: up, all: all, source: netip.MustParseAddr(source), known: known, until: began.Add(2 * time.Second)}
+	i := &backend{Conn: up, all: all, source: netip.MustParseAddr(source), known: known, until: began.Add(2 * time.Second)}
 	defer i.Close()
 	for range handshakeAnswers {
 		if _, err := i.Write([]byte("word")); err != nil {
@@ -71,7 +71,7 @@ func greets(up net.Conn, all *introductions, source string, known bool) (time.Du
 func TestStrangersGetAPartOfTheOperatorsProcessorAndKnownOnesGoFirst(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const length = 20 * time.Second
-		w, all := &thinker{each: 20 * time.Millisecond}, newIntroductions(1, 1024)
+		w, all := &thinker{each: 20 * time.Millisecond}, newBackendLimits(1, 1024)
 		began := time.Now()
 		var wg sync.WaitGroup
 		for _, source := range []string{"192.0.2.1", "192.0.2.2", "192.0.2.3"} {
@@ -102,10 +102,10 @@ func TestStrangersGetAPartOfTheOperatorsProcessorAndKnownOnesGoFirst(t *testing.
 // Who says half a word keeps a turn for a moment, and not the others out.
 func TestHalfAWordKeepsNobodyOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		all := newIntroductions(1, 1024)
+		all := newBackendLimits(1, 1024)
 		near, far := net.Pipe()
 		go func() { _, _ = io.Copy(io.Discard, far) }()
-		slow := &introduction{Conn: near, all: all, source: netip.MustParseAddr("192.0.2.1"), until: time.Now().Add(time.Minute)}
+		slow := &backend{Conn: near, all: all, source: netip.MustParseAddr("192.0.2.1"), until: time.Now().Add(time.Minute)}
 		defer slow.Close()
 		if _, err := slow.Write([]byte("half")); err != nil {
 			t.Fatal(err)

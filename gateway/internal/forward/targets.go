@@ -1,0 +1,57 @@
+package forward
+
+import (
+	"context"
+	"iter"
+	"time"
+
+	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/gateway/balance"
+	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy"
+	"github.com/causeway-mesh/causeway/gateway/resilience"
+	"github.com/causeway-mesh/causeway/gateway/tunnel"
+)
+
+// Targets chooses and reaches the targets of one request.
+type Targets interface {
+	// Candidates yields the targets of one round in order, each with the context for reaching it.
+	Candidates(context.Context) iter.Seq2[context.Context, balance.Candidate]
+	// Send sends the request to a candidate, and waits for the head of the response. The try is nil unless the
+	// candidate has accepted; a *LostError then says that a pod may have got the request nevertheless.
+	Send(context.Context, balance.Candidate, Attempt) (*Try, error)
+	// Release closes the open try.
+	Release()
+	// Failed takes the end of a candidate's tries. denied says that access rules refuse the client there, and
+	// late that the candidate may accept in another round.
+	Failed(balance.Candidate, error) (denied, late bool)
+	// Exhausted is the error of a round in which no target has answered. last is nil if none was tried.
+	Exhausted(last error) error
+}
+
+// Attempt is what Targets needs to know of a request's earlier tries.
+type Attempt struct {
+	// Times multiplies the timeout for the acceptance.
+	Times time.Duration
+	// Until is when the search for a target that accepts ends.
+	Until time.Time
+	// Repeatable says that the request may reach two pods, and Stale that it has met a closing connection.
+	Repeatable, Stale bool
+	// Retry says that the candidate's cluster has failed the request, so this try needs retry budget.
+	Retry bool
+	// Avoid are the pods there that have failed it last; 0 is none.
+	Avoid [4]uint32
+}
+
+// Try is a request that a cluster has accepted.
+type Try struct {
+	*httpproxy.Try
+	Cluster federation.ClusterName
+	// First is the head of the response, with what has come behind it.
+	First httpproxy.Part
+	// Pod is the pod that has got the request; zero where that is not known.
+	Pod httpproxy.Choice
+	// Account takes the verdict on the cluster.
+	Account *resilience.Request
+	// Stream carries the request; nil within our own cluster.
+	Stream *tunnel.Stream
+}
