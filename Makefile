@@ -20,6 +20,10 @@ comma   := ,
 # Builds the kustomize bases, images and releases; its flags say what is stamped.
 PACKAGE = "$(BIN)/tools/packaging" --dist "$(BIN)/dist" --version "$(VERSION)" --revision "$(or $(COMMIT),unknown)" --epoch $(EPOCH)
 GOBUILD := go build -ldflags "$(LDFLAGS)"
+# The gateway that is shipped and measured is built with a profile. As default.pgo it would make every build and test
+# compile the gateway's dependencies twice.
+PROFILED := -pgo cmd/causeway-gateway/release.pgo
+MEASURED := $(BIN)/bench/causeway-gateway
 # RERUN=1 gives a test that failed a second attempt (hack/test.sh). QUIET=1 prints nothing of the tests that pass.
 VERBOSITY = $(if $(QUIET),,-v)
 # One for each core, but at least $1: most tests spend their time waiting for timers and servers.
@@ -257,17 +261,27 @@ hiccups: build ## pause and flap a link under open sessions and POSTs
 	@go test -tags bench -count=1 -v -timeout 15m ./e2e/failoverbench -run '^TestHiccups'
 
 # Ours, haproxy's and nginx's, each an egress and an ingress, take turns; processor time and memory are compared. ROUNDS= (7), BURST= (1000),
-# RUN= selects (NewConnections, Bulk, Keepalive, Handshakes, Idle, FirstByte, Burst, IdleLink, Flood, Payload, Loss, LongLink, UDP, HTTP;
-# HTTP/http1, HTTP/newconn, HTTP/http2 and HTTP/round_trips are its parts),
+# RUN= selects (NewConnections, Bulk, Keepalive, Handshakes, Idle, FirstByte, Burst, IdleLink, Flood, Payload, Loss, LongLink, UDP, Message, HTTP;
+# HTTP/http1, HTTP/newconn and HTTP/http2 are its parts),
 # PROFILE= is a directory for profiles, FLAGS= goes to the test (-loss-for 20s).
 # Payload and Loss compare with the first release's gateways, which are built unless RUN= names neither.
 FIRST_RELEASE = $(shell head -n 1 hack/releases)
 .PHONY: bench-gateway
-bench-gateway: build proxies ## gateway CPU, memory and round trips, compared with haproxy and nginx (Debian's haproxy, nginx-light, libnginx-mod-stream, nghttp2-client)
+bench-gateway: measured-gateway proxies ## gateway CPU, memory and round trips, compared with haproxy and nginx (Debian's haproxy, nginx-light, libnginx-mod-stream, nghttp2-client)
 	@$(if $(or $(if $(RUN),,all),$(findstring Payload,$(RUN)),$(findstring Loss,$(RUN))),hack/compat.sh build $(FIRST_RELEASE))
-	@go test -tags bench -count=1 -v -timeout 90m ./e2e/gatewaybench -run '^TestBench$(RUN)' -args -gateway "$(BIN)/causeway-gateway" -out "$(CURDIR)/out/bench" \
+	@go test -tags bench -count=1 -v -timeout 90m ./e2e/gatewaybench -run '^TestBench$(RUN)' -args -gateway "$(MEASURED)" -out "$(CURDIR)/out/bench" \
 	  -released "$(CURDIR)/bin/releases/$(FIRST_RELEASE)/bin/causeway-gateway" $(FLAGS) \
 	  $(if $(ROUNDS),-rounds $(ROUNDS)) $(if $(BURST),-burst $(BURST)) $(if $(PROFILE),-profiles "$(abspath $(PROFILE))") | $(GOSSIP_LINES)
+
+.PHONY: measured-gateway
+measured-gateway: prerequisites
+	@$(GOBUILD) $(PROFILED) -o "$(MEASURED)" ./cmd/causeway-gateway
+
+.PHONY: pgo
+pgo: ## renew the profile with which the released gateway is built
+	@rm -rf out/pgo
+	@$(MAKE) --no-print-directory bench-gateway RUN='(HTTP|NewConnections|Bulk)$$$$' ROUNDS=1 PROFILE=out/pgo FLAGS='-http-requests 60000'
+	go tool pprof -proto out/pgo/*.cpu >cmd/causeway-gateway/release.pgo
 
 # Wall clock, both sides in one run; the processor time of each beside it. PUTS (200) and STORMS (3) make it longer.
 .PHONY: bench-routing
@@ -342,13 +356,13 @@ bench-starved: assets build ## wrong health verdicts of real clusters on an over
 	@go test -count=1 -v -timeout 24h ./e2e/faults -run '^TestBenchStarved$$' -args -starved-for $(or $(FOR),10m) $(if $(BY),-starved-by '$(BY)') -slack 5 -out "$(CURDIR)/out/bench" | $(GOSSIP_LINES)
 
 .PHONY: bench-access
-bench-access: build proxies ## gateway CPU per HTTP request without access rules, with 1,000, and with the caller header too; ROUNDS=, FLAGS="-http-requests N"
-	@go test -tags bench -count=1 -v -timeout 30m ./e2e/gatewaybench -run '^TestAccessCost$$' -args -gateway "$(BIN)/causeway-gateway" -out "$(CURDIR)/out/bench" \
+bench-access: measured-gateway proxies ## gateway CPU per HTTP request without access rules, with 1,000, and with the caller header too; ROUNDS=, FLAGS="-http-requests N"
+	@go test -tags bench -count=1 -v -timeout 30m ./e2e/gatewaybench -run '^TestAccessCost$$' -args -gateway "$(MEASURED)" -out "$(CURDIR)/out/bench" \
 	  $(FLAGS) $(if $(ROUNDS),-rounds $(ROUNDS)) $(if $(PROFILE),-profiles "$(abspath $(PROFILE))") | $(GOSSIP_LINES)
 
 .PHONY: bench-tracing
-bench-tracing: build proxies otlp-receiver ## gateway CPU per HTTP request with traces and access log off, at 1 % and at 100 %; ROUNDS=, FLAGS="-http-requests N"
-	@go test -tags bench -count=1 -v -timeout 30m ./e2e/gatewaybench -run '^TestTracingCost$$' -args -gateway "$(BIN)/causeway-gateway" -out "$(CURDIR)/out/bench" \
+bench-tracing: measured-gateway proxies otlp-receiver ## gateway CPU per HTTP request with traces and access log off, at 1 % and at 100 %; ROUNDS=, FLAGS="-http-requests N"
+	@go test -tags bench -count=1 -v -timeout 30m ./e2e/gatewaybench -run '^TestTracingCost$$' -args -gateway "$(MEASURED)" -out "$(CURDIR)/out/bench" \
 	  -otlp-receiver "$(BIN)/otlp-receiver" $(FLAGS) $(if $(ROUNDS),-rounds $(ROUNDS)) $(if $(PROFILE),-profiles "$(abspath $(PROFILE))") | $(GOSSIP_LINES)
 
 .PHONY: bench-wan
@@ -395,7 +409,8 @@ release-check: release ## build the release twice and compare every byte
 dist: prerequisites
 	@echo "building for linux: $(ARCHS) ($(VERSION)); some minutes from cold"
 	@for arch in $(ARCHS); do \
-	  mkdir -p "$(BIN)/dist/linux-$$arch"; GOOS=linux GOARCH=$$arch $(GOBUILD) -o "$(BIN)/dist/linux-$$arch/" ./cmd/...; done
+	  mkdir -p "$(BIN)/dist/linux-$$arch"; GOOS=linux GOARCH=$$arch $(GOBUILD) -o "$(BIN)/dist/linux-$$arch/" ./cmd/causeway-operator ./cmd/causewayctl; \
+	  GOOS=linux GOARCH=$$arch $(GOBUILD) $(PROFILED) -o "$(BIN)/dist/linux-$$arch/" ./cmd/causeway-gateway; done
 
 .PHONY: packaging
 packaging: prerequisites
@@ -442,6 +457,7 @@ precompile-race: race-prerequisites
 precompile-tools: packaging-tools
 	@hack/previous.sh
 	@hack/build.sh --apidiff
+	@GOARCH=amd64 go build $(PROFILED) -o /dev/null ./cmd/causeway-gateway
 	@cd hack/tools && go build -o /dev/null sigs.k8s.io/controller-tools/cmd/controller-gen
 
 .PHONY: prerequisites

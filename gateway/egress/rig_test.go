@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"maps"
 	"math/rand/v2"
@@ -39,15 +40,17 @@ type far struct {
 	mu      sync.Mutex
 	refuses tunnel.Reason // says so to every OPEN; 0 does not
 	// first are its reasons to refuse the next OPENs: Busy is one that loses against its own.
-	first   []tunnel.Reason
-	full    string        // the address of its gateway that has no room
-	slow    time.Duration // until it answers OPEN
-	gone    bool          // no dial comes to it
-	hangs   bool          // and none ends
-	opens   int
-	live    int // streams under way
-	tunnels []*tunnel.Tunnel
-	work    sync.WaitGroup
+	first []tunnel.Reason
+	full  string        // the address of its gateway that has no room
+	slow  time.Duration // until it answers OPEN
+	gone  bool          // no dial comes to it
+	hangs bool          // and none ends
+	// awaitsBody is how many bytes of a stream it reads before it refuses that.
+	awaitsBody int64
+	opens      int
+	live       int // streams under way
+	tunnels    []*tunnel.Tunnel
+	work       sync.WaitGroup
 }
 
 func (f *far) set(r tunnel.Reason) {
@@ -81,7 +84,7 @@ func (f *far) opened() int {
 func (f *far) serve(in *tunnel.Incoming, gateway string) {
 	f.mu.Lock()
 	f.opens++
-	refuses, slow, endpoint := f.refuses, f.slow, f.endpoint
+	refuses, slow, endpoint, awaitsBody := f.refuses, f.slow, f.endpoint, f.awaitsBody
 	if len(f.first) > 0 {
 		refuses, f.first = f.first[0], f.first[1:]
 	}
@@ -96,6 +99,11 @@ func (f *far) serve(in *tunnel.Incoming, gateway string) {
 		f.live--
 	}()
 	time.Sleep(slow)
+	if awaitsBody > 0 {
+		if c, err := in.Conn(); err == nil {
+			_, _ = io.CopyN(io.Discard, c, awaitsBody)
+		}
+	}
 	if refuses != 0 {
 		_ = in.Nack(refuses)
 		return

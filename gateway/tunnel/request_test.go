@@ -25,6 +25,19 @@ func TestOpenOfARequestIsAsDocumented(t *testing.T) {
 	}
 }
 
+func TestSizesInOpenAreAsDocumented(t *testing.T) {
+	const want = "\x90" + "\x00\x00\x00\x00" + "\x00\x00\x00\x00\x00\x00\x00\x00" + "\x00\x50\x01n\x01s" +
+		"\x02\x03\x00\x00\x01\x02" + "\x00\x00\x00\x07\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00" + "\x00\x10\x00\x00" + "\x00\x00\x01\x00"
+	o := requestOpen
+	o.HTTP.Complete, o.Upload, o.claim = true, 1<<20, 256
+	if got := string(o.Append(nil)); got != want {
+		t.Errorf("%q, want %q", got, want)
+	}
+	if got, err := DecodeOpen([]byte(want)); err != nil || got != o {
+		t.Errorf("%+v, %v", got, err)
+	}
+}
+
 func TestOnlyAPeerThatAnnouncesItIsSentARequest(t *testing.T) {
 	for h, want := range map[Hello]error{{HTTP: true, Shares: true}: nil, {HTTP: true}: ErrHTTPUnsupported, {Shares: true}: ErrHTTPUnsupported} {
 		if err := h.supports(requestOpen); !errors.Is(err, want) {
@@ -36,20 +49,24 @@ func TestOnlyAPeerThatAnnouncesItIsSentARequest(t *testing.T) {
 func TestABatchEndsWithAPauseOrWithBulk(t *testing.T) {
 	var now time.Duration
 	clock := func() time.Duration { return now }
+	small, large := requestOpen, requestOpen
+	small.Download, large.Download = batchMessage, batchMessage+1
 	for name, c := range map[string]struct {
 		pause   time.Duration
 		traffic int64
 		open    Open
 		joins   bool
 	}{
-		"the next request": {batchGap, batchBytes, requestOpen, true},
-		"after a pause":    {2 * batchGap, 0, requestOpen, false},
-		"behind bulk":      {0, 2 * batchBytes, requestOpen, false},
+		"the next request": {batchGap, batchBytes, small, true},
+		"after a pause":    {2 * batchGap, 0, small, false},
+		"behind bulk":      {0, 2 * batchBytes, small, false},
+		"a download":       {0, 0, large, false},
+		"an unknown size":  {0, 0, requestOpen, false},
 		"a connection":     {0, 0, Open{}, false},
 	} {
 		var b batch
 		on := &Tunnel{cfg: Config{Dialer: true}}
-		b.begin(requestOpen, on, clock)
+		b.begin(small, on, clock)
 		now += c.pause
 		on.traffic.Add(c.traffic)
 		if got := b.tunnel(c.open, clock) == on; got != c.joins {
