@@ -150,7 +150,7 @@ func TestASlowResponseDoesNotHoldBackTheAcceptance(t *testing.T) {
 		l.think = time.Second
 		began := time.Now()
 		s, c := l.open(100, 100)
-		if err := s.Await(t.Context()); err != nil || time.Since(began) > longRoundTrip+3*time.Millisecond {
+		if err := s.Await(l.t.Context()); err != nil || time.Since(began) > longRoundTrip+3*time.Millisecond {
 			t.Errorf("accepted after %s: %v", time.Since(began), err)
 		}
 		_, _ = io.Copy(io.Discard, c)

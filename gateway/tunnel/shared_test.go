@@ -43,8 +43,8 @@ func TestABurstWaitsForNoDialAndThePoolGrowsBehindIt(t *testing.T) {
 			t.Errorf("%d clients failed, and the last one was served after %s", failed, x.now()-began)
 		}
 		time.Sleep(time.Second)
-		if v := x.path.View(); v.InUse != 1000 || v.Idle != 2 || v.Shared != 4 {
-			t.Errorf("%d streams, on %d tunnels of which %d are empty; want 1000, 4 and 2", v.InUse, v.Shared, v.Idle)
+		if v := x.path.View(); v.InUse != 1000 || v.Idle != maxShared-2 || v.Shared != maxShared {
+			t.Errorf("%d streams, on %d tunnels of which %d are empty; want 1000, %d and all but 2", v.InUse, v.Shared, v.Idle, maxShared)
 		}
 	})
 }
@@ -70,7 +70,7 @@ func TestThePoolStopsGrowingAndShrinksWhenIdle(t *testing.T) {
 	})
 }
 
-func TestAColdPathDialsAFewTunnelsForABurst(t *testing.T) {
+func TestAColdPathServesABurstWithItsFirstDials(t *testing.T) {
 	withSharing(t, func(x *fabric) {
 		x.path.PeerBeats(&Tunnel{})
 		x.path.Heat(Cold)
@@ -81,7 +81,7 @@ func TestAColdPathDialsAFewTunnelsForABurst(t *testing.T) {
 		}
 		time.Sleep(time.Second)
 		synctest.Wait()
-		if n := x.dials - dials; n > 10 {
+		if n := x.dials - dials; n > maxShared {
 			t.Errorf("%d tunnels were dialled", n)
 		}
 	})

@@ -179,7 +179,9 @@ func (s *Stream) end(err error) {
 	}
 	s.ended, s.err = true, err
 	s.window.Close()
-	s.t.cfg.Budget.Return(s.claimed)
+	if s.claimed > 0 {
+		s.t.cfg.Budget.Return(s.claimed)
+	}
 	if !s.delivering {
 		s.inbox.Discard(s.inbox.Len())
 	}
