@@ -9,7 +9,6 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/access"
-	"github.com/causeway-mesh/causeway/gateway/tunnel/internal/mux"
 )
 
 // Type is a frame's type. Unknown ones are skipped and counted, so that a later
@@ -203,7 +202,7 @@ type Open struct {
 	// Movable is the stream's client if that can go elsewhere when the path is suspect. It is not sent.
 	Movable Movable
 	// Upload and Download are how many bytes the opener expects to send and to receive; 0 is unknown. Each
-	// direction then starts with credit for them. Only a large Upload is sent, and only to a peer whose HELLO has Sizes.
+	// direction then starts with credit for them. Only a large request's Upload is sent, and only to a peer whose HELLO has Sizes.
 	Upload, Download int64
 	// claim is how much of the tunnel's reserve the stream takes.
 	claim int64
@@ -214,10 +213,9 @@ const (
 	flagClient    = 2 // the client's address follows the names
 	flagPod       = 4 // the pod's name follows those, and the client's address if there is one
 	flagUDPPort   = 8
-	flagRequest   = 16  // an HTTPRequest follows those
-	flagCaller    = 32  // the caller follows those
-	flagSilence   = 64  // the silence timeout follows those
-	flagUpload    = 128 // the expected upload and the claim follow all else
+	flagRequest   = 16 // an HTTPRequest follows those
+	flagCaller    = 32 // the caller follows those
+	flagSilence   = 64 // the silence timeout follows all else
 )
 
 // Append appends h's payload to b. Names longer than 255 bytes cannot be sent.
@@ -292,9 +290,6 @@ func (o Open) Append(b []byte) []byte {
 	if o.SilenceTimeout >= time.Millisecond {
 		flags |= flagSilence
 	}
-	if o.Upload > mux.BaseWindow {
-		flags |= flagUpload
-	}
 	b = append(b, flags)
 	b = binary.BigEndian.AppendUint32(b, uint32(o.Budget/time.Millisecond))
 	b = appendClock(b, o.Sent)
@@ -309,17 +304,13 @@ func (o Open) Append(b []byte) []byte {
 		b = appendText(b, o.Pod)
 	}
 	if o.HTTP.Version != 0 {
-		b = o.HTTP.append(b)
+		b = o.appendRequest(b)
 	}
 	if o.Caller.Known() {
 		b = appendCaller(b, o.Caller)
 	}
 	if flags&flagSilence != 0 {
 		b = binary.BigEndian.AppendUint32(b, uint32(min(o.SilenceTimeout, MaxSilenceTimeout)/time.Millisecond))
-	}
-	if flags&flagUpload != 0 {
-		b = binary.BigEndian.AppendUint32(b, uint32(min(o.Upload, mux.MaxExpected)))
-		b = binary.BigEndian.AppendUint32(b, uint32(o.claim))
 	}
 	return b
 }
@@ -355,7 +346,7 @@ func DecodeOpen(p []byte) (Open, error) {
 		d.bad = d.bad || o.Pod == "" // it must not be taken for any pod
 	}
 	if flags&flagRequest != 0 {
-		o.HTTP = decodeHTTPRequest(&d)
+		o.decodeRequest(&d)
 		d.bad = d.bad || o.Pod != "" || o.Port.Protocol == federation.UDP
 	}
 	if flags&flagCaller != 0 {
@@ -363,10 +354,6 @@ func DecodeOpen(p []byte) (Open, error) {
 	}
 	if flags&flagSilence != 0 {
 		o.SilenceTimeout = min(time.Duration(d.uint32())*time.Millisecond, MaxSilenceTimeout)
-	}
-	if flags&flagUpload != 0 {
-		o.Upload, o.claim = min(int64(d.uint32()), mux.MaxExpected), int64(d.uint32())
-		d.bad = d.bad || o.Upload <= mux.BaseWindow
 	}
 	if d.bad || o.Port.Port == 0 || o.Port.Service.Namespace == "" || o.Port.Service.Name == "" {
 		return Open{}, fmt.Errorf("OPEN: %w", ErrBadFrame)

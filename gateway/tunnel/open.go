@@ -17,7 +17,7 @@ func (t *Tunnel) open(o Open, early []byte, p *Path) (*Stream, error) {
 	if err := h.supports(o); err != nil {
 		return nil, cmp.Or(t.Err(), err) // it may have ended before HELLO
 	}
-	if !h.Sizes || t.cfg.Budget == nil {
+	if !h.Sizes || t.cfg.Budget == nil || o.HTTP.Version == 0 {
 		o.HTTP.Complete, o.Upload = false, 0
 	}
 	s := newStream(t)

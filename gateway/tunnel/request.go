@@ -5,6 +5,8 @@ import (
 	"math"
 	"sync"
 	"time"
+
+	"github.com/causeway-mesh/causeway/gateway/tunnel/internal/mux"
 )
 
 // HTTPRequest is what a peer needs to know of a request to pick a pod and a connection for it.
@@ -22,9 +24,15 @@ type HTTPRequest struct {
 	Avoid [4]uint32
 }
 
-const flagRepeatable, flagComplete = 1, 2
+// The flags of a request in OPEN.
+const (
+	flagRepeatable = 1
+	flagComplete   = 2
+	flagUpload     = 4 // the expected upload and the claim follow the pods to avoid
+)
 
-func (r HTTPRequest) append(b []byte) []byte {
+func (o Open) appendRequest(b []byte) []byte {
+	r := o.HTTP
 	var flags byte
 	if r.Repeatable {
 		flags |= flagRepeatable
@@ -32,22 +40,32 @@ func (r HTTPRequest) append(b []byte) []byte {
 	if r.Complete {
 		flags |= flagComplete
 	}
+	if o.Upload > mux.BaseWindow {
+		flags |= flagUpload
+	}
 	b = append(b, r.Version, flags)
 	b = binary.BigEndian.AppendUint32(b, uint32(min(r.Timeout.Milliseconds(), math.MaxUint32))) //nolint:gosec // bounded
 	for _, pod := range r.Avoid {
 		b = binary.BigEndian.AppendUint32(b, pod)
 	}
+	if flags&flagUpload != 0 {
+		b = binary.BigEndian.AppendUint32(b, uint32(min(o.Upload, mux.MaxExpected))) //nolint:gosec // bounded
+		b = binary.BigEndian.AppendUint32(b, uint32(o.claim))                        //nolint:gosec // about as much at most
+	}
 	return b
 }
 
-func decodeHTTPRequest(d *decoder) HTTPRequest {
+func (o *Open) decodeRequest(d *decoder) {
 	version, flags := d.byte(), d.byte()
-	r := HTTPRequest{Version: version, Repeatable: flags&flagRepeatable != 0, Complete: flags&flagComplete != 0, Timeout: time.Duration(d.uint32()) * time.Millisecond}
-	for i := range r.Avoid {
-		r.Avoid[i] = d.uint32()
+	o.HTTP = HTTPRequest{Version: version, Repeatable: flags&flagRepeatable != 0, Complete: flags&flagComplete != 0, Timeout: time.Duration(d.uint32()) * time.Millisecond}
+	for i := range o.HTTP.Avoid {
+		o.HTTP.Avoid[i] = d.uint32()
 	}
-	d.bad = d.bad || r.Version != 1 && r.Version != 2
-	return r
+	if flags&flagUpload != 0 {
+		o.Upload, o.claim = min(int64(d.uint32()), mux.MaxExpected), int64(d.uint32())
+		d.bad = d.bad || o.Upload <= mux.BaseWindow
+	}
+	d.bad = d.bad || version != 1 && version != 2
 }
 
 // Complete says whether the stream ends with the acceptor's FIN alone; see HTTPRequest.Complete.

@@ -208,7 +208,7 @@ func TestABusyPathKeepsATunnelForEachStream(t *testing.T) {
 				s := x.connect(plainOpen).Stream()
 				on[s.t], all = s, append(all, s)
 			}
-			time.Sleep(10 * time.Second)
+			time.Sleep(time.Second)
 			if n := x.path.View().Shared; n < streams || n > streams+8 || round > 0 && len(on) != streams {
 				x.t.Errorf("round %d: %d streams use %d of %d tunnels", round, streams, len(on), n)
 			}
