@@ -28,7 +28,11 @@ import (
 	"github.com/causeway-mesh/causeway/federation/explain"
 )
 
-const pollEvery = 200 * time.Millisecond
+const (
+	pollEvery = 200 * time.Millisecond
+	// reconnectWait covers an election in the store, and an operator's new connection after its members have changed.
+	reconnectWait = 10 * time.Second
+)
 
 // Author is the cluster that makes a change.
 type Author struct {
@@ -39,9 +43,18 @@ type Author struct {
 	Say func(format string, args ...any)
 }
 
+// Settled returns what the operator knows. One that does not reach the policy store gets reconnectWait to do so.
+func (a Author) Settled(ctx context.Context, policy string) (now explain.Authority, err error) {
+	_ = wait.PollUntilContextTimeout(ctx, pollEvery, reconnectWait, true, func(context.Context) (bool, error) { // the last answer stands
+		now, err = a.Ask(ctx, policy)
+		return now.Current, err
+	})
+	return now, err
+}
+
 // Ready returns what the operator knows, or why it cannot make a change now.
 func (a Author) Ready(ctx context.Context, policy string) (explain.Authority, error) {
-	now, err := a.Ask(ctx, policy)
+	now, err := a.Settled(ctx, policy)
 	switch {
 	case err != nil:
 		return now, err

@@ -51,7 +51,7 @@ type promotion struct {
 
 // Run promotes, and returns when the cluster is open or the promotion is paused.
 func Run(ctx context.Context, a amend.Author, r Request) error {
-	now, err := a.Ask(ctx, "")
+	now, err := a.Settled(ctx, "")
 	if err != nil {
 		return err
 	}
