@@ -170,6 +170,11 @@ func (g *Gateway) Run(ctx context.Context) error {
 	defer g.pods.Close()
 	defer g.endLeases()
 	g.restore()
+	if name := g.cfg.LossyCongestion; name != "" {
+		if err := tunnel.CheckCongestion(name); err != nil {
+			g.deps.Log.Info("parallel downloads over lossy links may be slow: add this congestion control to the node's net.ipv4.tcp_allowed_congestion_control", "name", name, "error", err)
+		}
+	}
 	var rest errgroup.Group
 	rest.Go(func() error { return g.paths.Run(background) })
 	fed, silent := context.WithCancel(background)

@@ -19,6 +19,9 @@ type congestion struct {
 	changed atomic.Bool
 }
 
+// CheckCongestion returns why this node does not let a tunnel change to a congestion control, or nil.
+func CheckCongestion(name string) error { return tcpinfo.CheckCongestion(name) }
+
 // sharesBulk notes a large frame on a tunnel with several streams. They have one congestion window, which cubic
 // keeps small on a lossy link; so such a tunnel changes to a control that ignores random loss.
 func (t *Tunnel) sharesBulk() {

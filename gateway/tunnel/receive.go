@@ -187,6 +187,7 @@ func (t *Tunnel) onAnswer(h Header, payload []byte) error {
 		s.state.Phase = mux.Open
 		close(s.opened) // under the lock: who has seen the stream end knows whether it was accepted
 		t.mu.Unlock()
+		s.returnClaim()
 		s.decided()
 		return nil
 	}

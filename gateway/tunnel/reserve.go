@@ -6,14 +6,15 @@ import (
 	"github.com/causeway-mesh/causeway/gateway/tunnel/internal/mux"
 )
 
-// reserveSweeps is after how many sweeps without a claim the peer gets its reserve back.
+// reserveSweeps is for how many sweeps a part of the reserve may lie unclaimed before the peer gets it back.
 const reserveSweeps = 3
 
 // reserves is the credit for streams that are not open yet, in both directions. The tunnel's lock guards it.
 type reserves struct {
 	granted mux.Reserve // to the peer
 	held    int64       // from the peer
-	unused  int         // sweeps since held last changed
+	lowest  int64       // of held, in this period
+	sweeps  int         // of this period
 }
 
 // claim gives a new stream of ours a part of the peer's reserve, and returns how much. The opener keeps what
@@ -22,11 +23,19 @@ func (t *Tunnel) claim(s *Stream, expected int64) int64 {
 	if expected <= mux.BaseWindow || t.reserves.held == 0 {
 		return 0
 	}
-	s.claimed = t.cfg.Budget.Borrow(min(mux.Excess(expected), t.reserves.held))
-	s.credit.Add(s.claimed)
-	t.reserves.held -= s.claimed
-	t.reserves.unused = 0
-	return s.claimed
+	n := t.cfg.Budget.Borrow(min(mux.Excess(expected), t.reserves.held))
+	s.claimed.Store(n)
+	s.credit.Add(n)
+	t.reserves.held -= n
+	t.reserves.lowest = min(t.reserves.lowest, t.reserves.held)
+	return n
+}
+
+// returnClaim gives our budget back what claim has borrowed: the peer has answered, or the stream has ended.
+func (s *Stream) returnClaim() {
+	if n := s.claimed.Swap(0); n > 0 {
+		s.t.cfg.Budget.Return(n)
+	}
 }
 
 // onReserve takes CREDIT or RELEASE for the tunnel itself.
@@ -37,22 +46,26 @@ func (t *Tunnel) onReserve(typ Type, n int64) error {
 		return t.reserves.granted.Release(t.cfg.Budget, n)
 	}
 	t.reserves.held += n
-	t.reserves.unused = 0
 	if t.reserves.held > maxCredit {
 		return fmt.Errorf("%w: a reserve of more than %d bytes", errProtocol, maxCredit)
 	}
 	return nil
 }
 
-// releaseReserve gives back a reserve that no stream has claimed lately.
+// releaseReserve gives back the part of the reserve that no stream has needed for a whole period.
 func (t *Tunnel) releaseReserve() {
 	t.mu.Lock()
-	if t.reserves.unused++; t.reserves.held == 0 || t.reserves.unused < reserveSweeps {
+	r, unused := &t.reserves, int64(0)
+	if r.sweeps++; r.sweeps == reserveSweeps {
+		unused = r.lowest
+		r.held -= unused
+		r.lowest, r.sweeps = r.held, 0
+	}
+	if unused == 0 {
 		t.mu.Unlock()
 		return
 	}
-	backlog := t.out.Queue(appendCount(nil, TypeRelease, 0, t.reserves.held))
-	t.reserves.held = 0
+	backlog := t.out.Queue(appendCount(nil, TypeRelease, 0, unused))
 	t.mu.Unlock()
 	t.flushSoon(backlog)
 }

@@ -173,7 +173,7 @@ func TestAPeerWithoutSizesIsServedAsBefore(t *testing.T) {
 func TestAnUnusedReserveIsGivenBack(t *testing.T) {
 	overLongLink(t, true, func(l *longLink) {
 		l.exchange(1<<20, 100)
-		for sweep := range reserveSweeps {
+		for sweep := range 2 * reserveSweeps {
 			if time.Sleep(time.Second); l.theirs.Lent() < 1<<20 {
 				t.Fatalf("after %d sweeps the reserve is %d bytes", sweep, l.theirs.Lent())
 			}
@@ -182,6 +182,34 @@ func TestAnUnusedReserveIsGivenBack(t *testing.T) {
 		if time.Sleep(time.Second); l.theirs.Lent() != 0 {
 			t.Errorf("%d bytes stay lent", l.theirs.Lent())
 		}
+	})
+}
+
+func TestSmallClaimsDoNotKeepALargeReserve(t *testing.T) {
+	overLongLink(t, true, func(l *longLink) {
+		l.exchange(mux.MaxExpected, 100)
+		for sweep := range 4 * reserveSweeps {
+			if trips := l.exchange(50<<10, 100); trips > 1.05 {
+				t.Errorf("after %d sweeps a request takes %.2f round trips", sweep, trips)
+			}
+			time.Sleep(time.Second)
+			l.near.tend()
+		}
+		if time.Sleep(time.Second); l.theirs.Lent() > 100<<10 {
+			t.Errorf("requests of 50 KiB keep a reserve of %d bytes", l.theirs.Lent())
+		}
+	})
+}
+
+func TestAnAcceptedStreamHoldsNoClaim(t *testing.T) {
+	overLongLink(t, true, func(l *longLink) {
+		l.exchange(1<<20, 100)
+		l.think = time.Second
+		s, c := l.open(1<<20, 100)
+		if time.Sleep(2 * longRoundTrip); !s.accepted() || l.ours.Lent() > 64<<10 {
+			t.Errorf("accepted: %t; the opener has lent %d bytes", s.accepted(), l.ours.Lent())
+		}
+		_, _ = io.Copy(io.Discard, c)
 	})
 }
 

@@ -55,3 +55,15 @@ func TestShrinkingClosesNothingThatWouldBeDialledAgain(t *testing.T) {
 		}
 	})
 }
+
+func TestAShrunkPoolDoesNotGrowBackAtOnce(t *testing.T) {
+	withSharing(t, func(x *fabric) {
+		(&Set{deps: x.path.deps, sorted: []*Path{x.path}}).Shrink()
+		for range 64 {
+			defer x.connect(plainOpen).Stream().Abort()
+		}
+		if time.Sleep(time.Second); x.path.View().Shared > 16 {
+			t.Errorf("64 streams have brought the pool to %d tunnels", x.path.View().Shared)
+		}
+	})
+}

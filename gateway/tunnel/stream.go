@@ -44,7 +44,7 @@ type Stream struct {
 	request  bool                   // it carries one HTTP request
 	complete bool                   // see HTTPRequest.Complete
 	expected int64                  // bytes from the peer
-	claimed  int64                  // of the peer's reserve, and of our budget
+	claimed  atomic.Int64           // of our budget, until the peer answers
 	path     *Path                  // that counts it; nil is none
 	budget   time.Duration          // what our OPEN has said
 	// silenceTimeout is what either end's OPEN has said. client may be asked while mobility is movable.
@@ -179,9 +179,7 @@ func (s *Stream) end(err error) {
 	}
 	s.ended, s.err = true, err
 	s.window.Close()
-	if s.claimed > 0 {
-		s.t.cfg.Budget.Return(s.claimed)
-	}
+	s.returnClaim()
 	if !s.delivering {
 		s.inbox.Discard(s.inbox.Len())
 	}

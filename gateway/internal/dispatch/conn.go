@@ -142,7 +142,7 @@ func (a *Conn) Admitted() {
 func (a *Conn) Authenticate(conn *tls.Conn, next func(identity.ID)) Stage {
 	_ = a.SetDeadline(a.until)
 	err := a.take()
-	done := func() Stage {
+	var done Stage = func() Stage {
 		if id, ok := a.authenticated(conn, err); ok {
 			next(id)
 		}

@@ -24,6 +24,18 @@ func NewStreamExchange(conn *tunnel.Conn, request *Head) *StreamExchange {
 
 // Write implements Exchange.
 func (x *StreamExchange) Write(p Part) error {
+	for ; len(p.Data) > maxJoined; p.Head, p.Data = nil, p.Data[maxJoined:] {
+		if err := x.write(Part{Head: p.Head, Data: p.Data[:maxJoined]}); err != nil {
+			return err
+		}
+	}
+	return x.write(p)
+}
+
+// maxJoined bounds the copy that a write makes. A body that is sent again may have megabytes.
+const maxJoined = 64 << 10
+
+func (x *StreamExchange) write(p Part) error {
 	_, err := writeJoined(x.conn, func(b []byte) []byte { return appendPart(b, p) })
 	return err
 }

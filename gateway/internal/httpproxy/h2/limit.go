@@ -37,7 +37,7 @@ func (c *Conn) mayTake(f http2.Frame) bool {
 	switch f := f.(type) {
 	case *http2.DataFrame:
 		empty = len(f.Data()) == 0 && !f.StreamEnded()
-	case *http2.PriorityFrame, *http2.SettingsFrame, *http2.UnknownFrame:
+	case *http2.PriorityFrame, *http2.PriorityUpdateFrame, *http2.SettingsFrame, *http2.UnknownFrame:
 		empty = true
 	}
 	return !empty || !c.isServer() || allow(&c.limits.empty, emptyPerSecond)

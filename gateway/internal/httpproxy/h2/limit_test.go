@@ -45,6 +45,7 @@ func TestRatesOfResetsAndEmptyFramesAreBounded(t *testing.T) {
 		"resets":          {resetsPerSecond, func(w *http2.Framer, id uint32) { headers(w, id); w.WriteRSTStream(id, http2.ErrCodeCancel) }},
 		"provoked resets": {resetsPerSecond, func(w *http2.Framer, id uint32) { headers(w, id); w.WriteWindowUpdate(id, 1<<31-1) }},
 		"empty DATA":      {emptyPerSecond, func(w *http2.Framer, _ uint32) { w.WriteData(1, false, nil) }},
+		"PRIORITY_UPDATE": {emptyPerSecond, func(w *http2.Framer, _ uint32) { w.WritePriorityUpdate(1, "u=1") }},
 		"PRIORITY":        {emptyPerSecond, func(w *http2.Framer, _ uint32) { w.WritePriority(1, http2.PriorityParam{}) }},
 		"SETTINGS":        {emptyPerSecond, func(w *http2.Framer, _ uint32) { w.WriteSettings() }},
 		"unknown frames":  {emptyPerSecond, func(w *http2.Framer, _ uint32) { w.WriteRawFrame(0xee, 0, 0, nil) }},

@@ -17,7 +17,7 @@ const (
 	// Growth may use this many eighths of the budget. The rest is kept for first windows.
 	growthEighths, allEighths = 6, 8
 	// Credit for messages that are only expected may use this many.
-	aheadEighths = 4
+	aheadEighths = 3
 )
 
 // Window is the receiving end's account of one stream's credit. Methods that return a number return

@@ -106,3 +106,24 @@ func TestABufferIsAQueueOfBytes(t *testing.T) {
 		}
 	}
 }
+
+func TestStalledReadersOfLargeMessagesLeaveRoomForGrowth(t *testing.T) {
+	const limit = 256 << 20
+	budget := NewBudget(func() int64 { return limit })
+	for range 2000 {
+		var stalled Window
+		stalled.Open(budget)
+		if err := stalled.Receive(BaseWindow + stalled.First(MaxExpected)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	var busy Window
+	busy.Open(budget)
+	first := BaseWindow + busy.First(0)
+	if err := busy.Receive(first); err != nil {
+		t.Fatal(err)
+	}
+	if granted := busy.Consume(first) + busy.Blocked(); granted < 4*first || budget.Lent() > limit {
+		t.Errorf("a window of %d bytes grows to %d, and %d are lent", first, granted, budget.Lent())
+	}
+}

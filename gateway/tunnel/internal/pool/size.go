@@ -19,6 +19,8 @@ const (
 	maxWarm = 64
 	// shrinkPause is how long nothing is dialled ahead after Shrink, only to be closed again.
 	shrinkPause = time.Second
+	// growthPause is how long after Shrink the pool does not grow to its peak of streams.
+	growthPause = time.Minute
 )
 
 // size is how many tunnels there are, and should be.
@@ -29,6 +31,7 @@ type size struct {
 	peak        int           // streams that the path has lately had at once: as many shared tunnels are wanted
 	peerShares  bool          // by the peer's latest HELLO
 	notAhead    time.Duration // before this nothing is dialled ahead of demand
+	noGrowth    time.Duration // before this peak stays 0
 	lastDialled time.Duration // when a dial last succeeded
 }
 
@@ -138,7 +141,7 @@ func (p *Pool[T]) Decay() {
 func (p *Pool[T]) Shrink(peerDepends bool) {
 	p.mu.Lock()
 	keep := maxWarm
-	p.size.peak = 0
+	p.size.peak, p.size.noGrowth = 0, p.deps.Now()+growthPause
 	if !peerDepends {
 		keep = p.deps.Warm()
 		if p.size.target = keep; len(p.own.empty) > keep {

@@ -46,3 +46,9 @@ func TestBytesOnTheirWayAreNoDeadConnection(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyACongestionControlOfTheKernelPassesTheCheck(t *testing.T) {
+	if known, unknown := CheckCongestion("reno"), CheckCongestion("brr"); known != nil || unknown == nil {
+		t.Errorf("reno: %v; brr: %v", known, unknown)
+	}
+}
