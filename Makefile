@@ -235,22 +235,6 @@ test-oldest-kubernetes: assets ## the API server tests on Kubernetes 1.30, from 
 fuzz: ## run each fuzz target for FUZZTIME= (20s, or a count such as 10000000x); FUZZ= selects a package
 	@hack/fuzz.sh $(or $(FUZZTIME),20s) $(or $(FUZZ),./...)
 
-##@ Benchmarks (results: docs/benchmarks.md; samples: out/bench)
-
-# Virtual time throughout: the figures do not depend on the machine, footprint's apart. FLIPS and KILLS make it longer.
-GOSSIP_BENCH = go test -tags bench -count=1 -v -timeout 60m ./federation/gossip
-GOSSIP_LINES = grep --line-buffered -E '^([a-z_0-9]+ [0-9.e-]+ [A-Za-z/%]+|(--- )?FAIL.*|panic.*|    .*_test.go.*)$$'
-
-.PHONY: bench
-bench: build assets ## the demo's figures
-	@ONCE=1 "$(BIN)/causeway-demo" | grep -E '^[a-z_]+ [0-9.]+ [A-Za-z]+$$'
-
-# FAULT= is one of crash, blackhole, region_loss, oneway; the figures are of all that out/bench has.
-.PHONY: bench-failover
-bench-failover: build proxies ## failover time that clients see, compared with haproxy; RUNS= (30), FAULT= selects
-	@go test -tags bench -count=1 -v -timeout 60m ./e2e/failoverbench -run '^TestBench(Failover|Outbound|FalseMoves)$$/$(FAULT)' -args -out "$(CURDIR)/out/bench" -runs $(or $(RUNS),30) | $(GOSSIP_LINES)
-	@go test -tags bench -count=1 -v ./e2e/failoverbench -run '^TestFailoverFigures$$' -args -out "$(CURDIR)/out/bench" | $(GOSSIP_LINES)
-
 .PHONY: h2spec
 h2spec: build ## check a pair of gateways with h2spec, the conformance suite of HTTP/2
 	@hack/build.sh --h2spec
@@ -260,115 +244,7 @@ h2spec: build ## check a pair of gateways with h2spec, the conformance suite of 
 hiccups: build ## pause and flap a link under open sessions and POSTs
 	@go test -tags bench -count=1 -v -timeout 15m ./e2e/failoverbench -run '^TestHiccups'
 
-# Ours, haproxy's and nginx's, each an egress and an ingress, take turns; processor time and memory are compared. ROUNDS= (7), BURST= (1000),
-# RUN= selects (NewConnections, Bulk, Keepalive, Handshakes, Idle, FirstByte, Burst, IdleLink, Flood, Payload, Loss, LongLink, UDP, Message, HTTP;
-# HTTP/http1, HTTP/newconn and HTTP/http2 are its parts),
-# PROFILE= is a directory for profiles, FLAGS= goes to the test (-loss-for 20s).
-# Payload and Loss compare with the first release's gateways, which are built unless RUN= names neither.
-FIRST_RELEASE = $(shell head -n 1 hack/releases)
-.PHONY: bench-gateway
-bench-gateway: measured-gateway proxies ## gateway CPU, memory and round trips, compared with haproxy and nginx (Debian's haproxy, nginx-light, libnginx-mod-stream, nghttp2-client)
-	@$(if $(or $(if $(RUN),,all),$(findstring Payload,$(RUN)),$(findstring Loss,$(RUN))),hack/compat.sh build $(FIRST_RELEASE))
-	@go test -tags bench -count=1 -v -timeout 90m ./e2e/gatewaybench -run '^TestBench$(RUN)' -args -gateway "$(MEASURED)" -out "$(CURDIR)/out/bench" \
-	  -released "$(CURDIR)/bin/releases/$(FIRST_RELEASE)/bin/causeway-gateway" $(FLAGS) \
-	  $(if $(ROUNDS),-rounds $(ROUNDS)) $(if $(BURST),-burst $(BURST)) $(if $(PROFILE),-profiles "$(abspath $(PROFILE))") | $(GOSSIP_LINES)
-
-.PHONY: measured-gateway
-measured-gateway: prerequisites
-	@$(GOBUILD) $(PROFILED) -o "$(MEASURED)" ./cmd/causeway-gateway
-
-.PHONY: pgo
-pgo: ## renew the profile with which the released gateway is built
-	@rm -rf out/pgo
-	@$(MAKE) --no-print-directory bench-gateway RUN='(HTTP|NewConnections|Bulk)$$$$' ROUNDS=1 PROFILE=out/pgo FLAGS='-http-requests 60000'
-	go tool pprof -proto out/pgo/*.cpu >cmd/causeway-gateway/release.pgo
-
-# Wall clock, both sides in one run; the processor time of each beside it. PUTS (200) and STORMS (3) make it longer.
-.PHONY: bench-routing
-bench-routing: prerequisites ## speed of route computation, and of picking a target compared with grpc-go
-	@hack/bench-routing.sh
-
-.PHONY: bench-policy
-bench-policy: assets ## time until a policy is in force in 50 and 250 clusters
-	@go test -tags bench -count=1 -v -timeout 60m ./e2e/policybench -run '^TestBench' -args -out $(CURDIR)/out/bench $(if $(PUTS),-puts $(PUTS)) $(if $(AGENTS),-agents $(AGENTS)) $(if $(STORMS),-storms $(STORMS)) | $(GOSSIP_LINES)
-
-# Three process clusters, new ones for each count. EXPORTS= (1000) is the larger count; the smaller is a tenth of it.
-.PHONY: bench-promote
-bench-promote: assets build ## time without service in a planned promotion, and in one after the active cluster's loss; RUNS= (5)
-	@go test -tags bench -count=1 -v -timeout 30m ./e2e/mesh -run '^TestBenchPromote$$' -args -promotions $(or $(RUNS),5) | $(GOSSIP_LINES)
-
-.PHONY: bench-imports
-bench-imports: assets build ## time and memory until 100 and 1,000 exports are Ready imports
-	@go test -tags bench -count=1 -v -timeout 30m ./e2e/mesh -run '^TestBenchImports$$' -args -exports $(or $(EXPORTS),1000) | $(GOSSIP_LINES)
-
-# The large federation is made up; the failover is one of three process clusters. FLAGS= sets the size (-clusters 50 -services 100).
-.PHONY: bench-console
-bench-console: assets build chromium ## the console and a scrape at 250 clusters and 1,000 services, and the time until an open page shows a failover
-	@go test -tags bench -count=1 -v -timeout 15m ./e2e/consolebench -run '^TestBench' -args -out "$(CURDIR)/out/bench" $(FLAGS) | $(GOSSIP_LINES)
-	@go test -tags bench -count=1 -v -timeout 15m ./e2e/mesh -run '^TestBenchPageShowsFailover$$' | $(GOSSIP_LINES)
-	@$(MAKE) --no-print-directory bench-scrape
-
-.PHONY: bench-gossip
-bench-gossip: prerequisites ## time until a health change or a dead cluster is known among 12, 50 and 250 clusters
-	@$(GOSSIP_BENCH) -run 'TestBench(Flip|FlipUnderLoss|Death)$$' -args -out $(CURDIR)/out/bench $(if $(FLIPS),-flips $(FLIPS)) $(if $(KILLS),-kills $(KILLS)) | $(GOSSIP_LINES)
-
-# Three process clusters that nobody uses. FOR= is how long they are watched.
-.PHONY: bench-idle
-bench-idle: assets build ## CPU use and wake-ups of idle operators and gateways
-	@go test -tags bench -count=1 -v -timeout 15m ./e2e/mesh -run '^TestBenchIdleProcesses$$' -args -idle-for $(or $(FOR),30s)
-
-.PHONY: bench-scrape
-bench-scrape: prerequisites ## time and size of a scrape of an operator and a gateway, with 250 clusters and 1,000 services
-	@go test -tags bench -count=1 -v -p 1 -timeout 15m ./federation/engine ./gateway/admin -run '^TestBenchScrape$$'
-
-.PHONY: bench-footprint
-bench-footprint: prerequisites ## an operator's memory and start-up time with 250 clusters of 1,000 endpoints
-	@$(GOSSIP_BENCH) -run 'TestBenchFootprint$$' | $(GOSSIP_LINES)
-
-# One gateway, a process of its own, among 249 peer clusters of two gateways each, on loopback. PEERS=, FOR= and PROFILE= (a file).
-.PHONY: bench-beats
-bench-beats: prerequisites ## a gateway's CPU and memory for heartbeats and idle tunnels to 250 clusters
-	@go test -tags bench -count=1 -v -timeout 60m ./gateway -run 'TestBenchBeats$$' -args -beats-peers $(or $(PEERS),249) \
-	  -beats-for $(or $(FOR),30s) $(if $(PROFILE),-beats-profile $(abspath $(PROFILE))) | $(GOSSIP_LINES)
-
-# The reader is a process of its own; the flooder has 12 connections to it on loopback. FOR= is how long it measures.
-.PHONY: bench-flood
-bench-flood: prerequisites ## an operator's CPU use while a gossip member tries to send 50,000 messages a second
-	@$(GOSSIP_BENCH) -run 'TestBenchFlood$$' -args -flood-for $(or $(FOR),10s) | $(GOSSIP_LINES)
-
-# Virtual time: 12 cluster pairs of four paths each, half of them in use. HOURS= and LOSS= (0.05 is 5 %).
-.PHONY: bench-loss
-bench-loss: prerequisites ## how often a link with packet loss is wrongly declared down; HOURS= (5, virtual), LOSS= (0.05)
-	@go test -count=1 -v -timeout 120m ./gateway/tunnel -run 'TestLossIsNotDeath$$' -args -lossy-pairs 12 \
-	  -lossy-hours $(or $(HOURS),5) -lossy-loss $(or $(LOSS),0.05) -lossy-out $(CURDIR)/out/bench | $(GOSSIP_LINES)
-
-.PHONY: bench-false-deaths
-bench-false-deaths: prerequisites ## how often gossip wrongly declares a member dead at 5 % loss; HOURS= (1, virtual)
-	@$(GOSSIP_BENCH) -run 'TestBenchFalseDeaths$$' -args $(if $(HOURS),-hours $(HOURS)) | $(GOSSIP_LINES)
-
-.PHONY: bench-false-verdicts
-bench-false-verdicts: prerequisites ## wrong health verdicts at 5 % loss: HOURS= (1, virtual) of 12 clusters, MINUTES= (1) of 250
-	@hack/bench-false-verdicts.sh
-
-# All processes of the clusters share one core with busy loops. FOR= is how long it watches, BY= other work than loops.
-.PHONY: bench-starved
-bench-starved: assets build ## wrong health verdicts of real clusters on an overloaded core; FOR= (10m)
-	@go test -count=1 -v -timeout 24h ./e2e/faults -run '^TestBenchStarved$$' -args -starved-for $(or $(FOR),10m) $(if $(BY),-starved-by '$(BY)') -slack 5 -out "$(CURDIR)/out/bench" | $(GOSSIP_LINES)
-
-.PHONY: bench-access
-bench-access: measured-gateway proxies ## gateway CPU per HTTP request without access rules, with 1,000, and with the caller header too; ROUNDS=, FLAGS="-http-requests N"
-	@go test -tags bench -count=1 -v -timeout 30m ./e2e/gatewaybench -run '^TestAccessCost$$' -args -gateway "$(MEASURED)" -out "$(CURDIR)/out/bench" \
-	  $(FLAGS) $(if $(ROUNDS),-rounds $(ROUNDS)) $(if $(PROFILE),-profiles "$(abspath $(PROFILE))") | $(GOSSIP_LINES)
-
-.PHONY: bench-tracing
-bench-tracing: measured-gateway proxies otlp-receiver ## gateway CPU per HTTP request with traces and access log off, at 1 % and at 100 %; ROUNDS=, FLAGS="-http-requests N"
-	@go test -tags bench -count=1 -v -timeout 30m ./e2e/gatewaybench -run '^TestTracingCost$$' -args -gateway "$(MEASURED)" -out "$(CURDIR)/out/bench" \
-	  -otlp-receiver "$(BIN)/otlp-receiver" $(FLAGS) $(if $(ROUNDS),-rounds $(ROUNDS)) $(if $(PROFILE),-profiles "$(abspath $(PROFILE))") | $(GOSSIP_LINES)
-
-.PHONY: bench-wan
-bench-wan: prerequisites ## throughput of the link emulator; also builds bin/causeway-wan
-	@mkdir -p $(BIN) && $(GOBUILD) -o $(BIN)/causeway-wan ./e2e/wanctl
-	@$(BIN)/causeway-wan bench
+include hack/bench.mk
 
 ##@ Images and releases
 

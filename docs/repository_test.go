@@ -14,7 +14,7 @@ import (
 var skipped = []string{".git", "bin", "out", "e2e/internal/compat/testdata", "docs/links_test.go"}
 
 // sourceExtensions are those of files that may name a page. The Makefile and .ci/run have none.
-var sourceExtensions = []string{"", ".go", ".json", ".md", ".proto", ".sh", ".tpl", ".txt", ".yaml", ".yml"}
+var sourceExtensions = []string{"", ".go", ".json", ".md", ".mk", ".proto", ".sh", ".tpl", ".txt", ".yaml", ".yml"}
 
 var (
 	webAddress  = regexp.MustCompile(`https?://\S+`)
@@ -145,7 +145,7 @@ func (r *repository) unreachablePages() (faults []string) {
 
 func (r *repository) unknownTargets() (faults []string) {
 	var known []string
-	for _, rule := range makeRule.FindAllStringSubmatch(r.sources["Makefile"], -1) {
+	for _, rule := range makeRule.FindAllStringSubmatch(r.sources["Makefile"]+r.sources["hack/bench.mk"], -1) {
 		known = append(known, strings.Fields(rule[1])...)
 	}
 	for name, p := range r.pages {
