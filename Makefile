@@ -95,6 +95,10 @@ lint: prerequisites ## gofmt, go vet, and golangci-lint on the files added since
 	@hack/lint-test.sh
 	hack/lint.sh
 
+.PHONY: lint-workflows
+lint-workflows: prerequisites ## check the workflows for GitHub Actions with actionlint
+	. hack/versions.env && go run "github.com/rhysd/actionlint/cmd/actionlint@$$ACTIONLINT_VERSION"
+
 VULNDB ?= https://vuln.go.dev
 VULN_PACKAGES ?= ./cmd/...
 .PHONY: vulncheck
@@ -117,10 +121,11 @@ verify: ## check that generated files, go.mod and pinned versions are up to date
 
 # The tests that CI has no time for. SHORT=1 leaves them out, and the targets e2e-long and e2e-kind-long run them.
 LONG_MESH := ^Test(A\w+IsRestored\w+|BlueGreen|Check|Drill|Links|Postgres|Routing|ThePolicyStoreMayBeTheUsers|Trust)\b
-LONG_KIND := IdleFootprint|DNSIsWatched|DrillsOfEveryFault|RequestsSurviveOperatorRollouts|RequestsSurviveAnAPIServerRestart|UpgradeAsTheGuideSays|ADrillWithoutMeans|AClusterLeavesAndComesBack
+LONG_KIND := IdleFootprint|DNSIsWatched|DrillsOfEveryFault|RequestsSurviveOperatorRollouts|RequestsSurviveGatewayRollouts|RequestsSurviveAnAPIServerRestart|UpgradeAsTheGuideSays|ADrillWithoutMeans|AClusterLeavesAndComesBack
+LONG_JOIN := ARootIsReplaced|CommandsCanBeRepeated|OnlyOneNamespace|AUsedToken|TheFounderRemoves|TheAuditRecords|LeaveUndoesAll
 ifdef SHORT
 e2e: SKIP = ^TestFailover\b|$(LONG_MESH)
-e2e-kind: SKIP = ^TestJoin|^TestGrow|^TestRestore|^TestFounder|^TestNames|^TestNodes|^TestCauseway/($(LONG_KIND))
+e2e-kind: SKIP = ^TestJoin/($(LONG_JOIN))|^TestGrow|^TestRestore|^TestFounder|^TestNames|^TestNodes|^TestCauseway/($(LONG_KIND))
 endif
 
 # The detector needs cgo. A test that builds programs itself does so without, and finds their dependencies compiled.
@@ -177,6 +182,17 @@ e2e-kind: kind-prerequisites packaging-tools build $(if $(CONFORMANCE),conforman
 	@cd e2e/kind && "$(CURDIR)/hack/kind-attempts.sh" "$(BIN)/e2e-kind.log" env $(KIND_SUITE)
 
 ##@ Longer suites, run by hand
+
+SUITES ?= lint lint-workflows verify test race compat sim sim-mutants sim-orders policy-histories fuzz h2spec hiccups siege soak siege-memory \
+  e2e faults test-oldest-kubernetes e2e-kind-all e2e-balancer conformance
+.PHONY: test-all
+test-all: ## every suite, one after another, with each one's result at the end; takes hours, and needs Docker; SUITES= selects
+	@hack/test-all.sh $(SUITES)
+
+.PHONY: e2e-kind-all
+e2e-kind-all: ## the kind tests of CI, and then those that it leaves out
+	@$(MAKE) --no-print-directory e2e-kind SHORT=1
+	@$(MAKE) --no-print-directory e2e-kind-long
 
 .PHONY: e2e-long
 e2e-long: ## the end-to-end tests on local processes that CI leaves out
