@@ -1,7 +1,6 @@
 package federation
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -22,6 +21,7 @@ import (
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/condition"
 	"github.com/causeway-mesh/causeway/controllers/finalizer"
+	"github.com/causeway-mesh/causeway/controllers/internal/inforce"
 	"github.com/causeway-mesh/causeway/controllers/rotation"
 	"github.com/causeway-mesh/causeway/controllers/trigger"
 	"github.com/causeway-mesh/causeway/federation"
@@ -103,7 +103,7 @@ func (c *Controller) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Resu
 	if err := c.client.List(ctx, &list); err != nil {
 		return ctrl.Result{}, err
 	}
-	inForce := oldest(list.Items)
+	inForce := inforce.Among(list.Items)
 	if !trigger.Leading(c.elected) {
 		return ctrl.Result{}, c.stand(ctx, inForce)
 	}
@@ -261,26 +261,6 @@ func (c *Controller) unregister(ctx context.Context, f *api.MeshFederation) erro
 func (c *Controller) patch(ctx context.Context, before, f *api.MeshFederation) error {
 	_, err := condition.Write(ctx, c.client, c.events, before, f, before.Status.Conditions, f.Status.Conditions)
 	return err
-}
-
-// oldest is the one in force: first created, then by name. The finalizer, which
-// only that one gets, settles it among several of one second; one that is on its
-// way out counts until it is gone.
-func oldest(items []api.MeshFederation) *api.MeshFederation {
-	if len(items) == 0 {
-		return nil
-	}
-	first := slices.MinFunc(items, func(a, b api.MeshFederation) int {
-		return cmp.Or(holds(b)-holds(a), a.CreationTimestamp.Compare(b.CreationTimestamp.Time), cmp.Compare(a.Name, b.Name))
-	})
-	return &first
-}
-
-func holds(f api.MeshFederation) int {
-	if controllerutil.ContainsFinalizer(&f, api.Finalizer) {
-		return 1
-	}
-	return 0
 }
 
 func (c *Controller) all(ctx context.Context) []reconcile.Request {

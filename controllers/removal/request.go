@@ -21,6 +21,9 @@ func InForce(ctx context.Context, c client.Reader) (*api.MeshFederation, error) 
 	return inforce.Find(ctx, c)
 }
 
+// InForceAmong returns the one of a cluster's MeshFederations that is in force or will be, or nil if there is none.
+func InForceAmong(items []api.MeshFederation) *api.MeshFederation { return inforce.Among(items) }
+
 // Request asks the operator of f's cluster to remove another.
 func Request(ctx context.Context, c client.Writer, f *api.MeshFederation, cluster federation.ClusterName, reason string) error {
 	return RequestAndDrop(ctx, c, f, cluster, reason, nil)

@@ -15,6 +15,7 @@ import (
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/cmd/internal/release"
 	"github.com/causeway-mesh/causeway/controllers"
+	"github.com/causeway-mesh/causeway/controllers/removal"
 )
 
 const (
@@ -78,19 +79,13 @@ func (c *Cluster) installed(ctx context.Context) (*release.Release, error) {
 	return nil, err
 }
 
-// federation returns the oldest MeshFederation, which is the one in force, or nil.
+// federation returns the MeshFederation that is in force or will be, or nil.
 func (c *Cluster) federation(ctx context.Context) (*api.MeshFederation, error) {
 	var list api.MeshFederationList
 	if err := c.kube.List(ctx, &list); ignoreAbsent(err) != nil {
 		return nil, fmt.Errorf("reading the MeshFederation: %w", err)
 	}
-	var oldest *api.MeshFederation
-	for i := range list.Items {
-		if f := &list.Items[i]; oldest == nil || f.CreationTimestamp.Before(&oldest.CreationTimestamp) {
-			oldest = f
-		}
-	}
-	return oldest, nil
+	return removal.InForceAmong(list.Items), nil
 }
 
 // exists reads an object into o, if there is one.

@@ -2,9 +2,11 @@
 package inforce
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
@@ -21,10 +23,27 @@ func Find(ctx context.Context, c client.Reader) (*api.MeshFederation, error) {
 	if err := c.List(ctx, &list); err != nil {
 		return nil, fmt.Errorf("listing MeshFederations: %w", err)
 	}
-	for i := range list.Items {
-		if f := &list.Items[i]; controllerutil.ContainsFinalizer(f, api.Finalizer) && f.DeletionTimestamp.IsZero() {
-			return f, nil // only the one in force gets the finalizer
-		}
+	if f := Among(list.Items); f != nil && controllerutil.ContainsFinalizer(f, api.Finalizer) && f.DeletionTimestamp.IsZero() {
+		return f, nil
 	}
 	return nil, ErrNone
+}
+
+// Among returns the one that is in force or will be, or nil: the first created, then by name. The finalizer, which
+// only that one gets, settles it among several of one second. One that is being deleted counts until it is gone.
+func Among(items []api.MeshFederation) *api.MeshFederation {
+	if len(items) == 0 {
+		return nil
+	}
+	first := slices.MinFunc(items, func(a, b api.MeshFederation) int {
+		return cmp.Or(holds(b)-holds(a), a.CreationTimestamp.Compare(b.CreationTimestamp.Time), cmp.Compare(a.Name, b.Name))
+	})
+	return &first
+}
+
+func holds(f api.MeshFederation) int {
+	if controllerutil.ContainsFinalizer(&f, api.Finalizer) {
+		return 1
+	}
+	return 0
 }

@@ -3,9 +3,9 @@ package monitor
 import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promauto"
-	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
+	"github.com/causeway-mesh/causeway/controllers/internal/inforce"
 	"github.com/causeway-mesh/causeway/federation"
 )
 
@@ -39,10 +39,7 @@ func (m *Metrics) setVoters(up map[federation.ClusterName]bool) {
 }
 
 func (m *Metrics) setRenewBefore(federations []api.MeshFederation) {
-	for i := range federations {
-		// Only the one in force has the finalizer.
-		if f := &federations[i]; controllerutil.ContainsFinalizer(f, api.Finalizer) && f.Spec.Identity.RenewBefore != nil {
-			m.renewBefore.Set(f.Spec.Identity.RenewBefore.Seconds())
-		}
+	if f := inforce.Among(federations); f != nil && f.Spec.Identity.RenewBefore != nil {
+		m.renewBefore.Set(f.Spec.Identity.RenewBefore.Seconds())
 	}
 }
