@@ -53,9 +53,11 @@ bench-promote: assets build ## time without service in a planned promotion, and 
 	@go test -tags bench -count=1 -v -timeout 30m ./e2e/mesh -run '^TestBenchPromote$$' -args -promotions $(or $(RUNS),5) | $(GOSSIP_LINES)
 
 # Three process clusters, new ones for each count. EXPORTS= (1000) is the larger count; the smaller is a tenth of it.
+# PROFILE= is a directory for the operators' profiles.
 .PHONY: bench-imports
 bench-imports: assets build ## time and memory until 100 and 1,000 exports are Ready imports
-	@go test -tags bench -count=1 -v -timeout 30m ./e2e/mesh -run '^TestBenchImports$$' -args -exports $(or $(EXPORTS),1000) | $(GOSSIP_LINES)
+	@go test -tags bench -count=1 -v -timeout 30m ./e2e/mesh -run '^TestBenchImports$$' -args -exports $(or $(EXPORTS),1000) \
+	  $(if $(PROFILE),-profiles "$(abspath $(PROFILE))") | $(GOSSIP_LINES)
 
 # The large federation is made up; the failover is one of three process clusters. FLAGS= sets the size (-clusters 50 -services 100).
 .PHONY: bench-console

@@ -5,6 +5,7 @@ package mesh_test
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"flag"
 	"fmt"
 	"os"
@@ -39,18 +40,29 @@ func TestBenchImports(t *testing.T) {
 	seconds := map[int]float64{}
 	for _, n := range []int{*exportCount / 10, *exportCount} {
 		t.Run(strconv.Itoa(n), func(t *testing.T) {
-			s := newScene(t)
+			s := newSceneWith(t, func(m *mesh.Mesh) { m.Amend = withProfiles })
 			pod := s.prepareServices(t, n)
+			before := s.importCost(t)
 			seconds[n] = s.exportAll(t, n).Seconds()
 			fmt.Printf("imports_%d_s %.1f s\n", n, seconds[n])
+			s.importCost(t).printSince(before, n)
 			if n == *exportCount {
 				fmt.Printf("imports_growth_ratio %.1f x\n", seconds[n]/seconds[n/10])
 				fmt.Printf("imports_events %d count\n", s.benchEvents(t))
 				fmt.Printf("imports_flip_writes %d count\n", s.flipWrites(t, pod))
 				fmt.Printf("imports_operator_mib %.0f MiB\n", s.operatorPeakMiB(t))
+				if err := s.keepProfiles(t.Context(), "heap", "?gc=1"); err != nil {
+					t.Error(err)
+				}
 			}
 		})
 	}
+	t.Run("floor", func(t *testing.T) {
+		s := newScene(t)
+		s.prepareServices(t, *exportCount)
+		floor := s.writeWithoutOperators(t, *exportCount).Seconds()
+		fmt.Printf("imports_floor_s %.1f s\nimports_vs_floor_ratio %.2f x\n", floor, seconds[*exportCount]/floor)
+	})
 }
 
 // prepareServices starts one pod, and creates n Services that select it.
@@ -128,10 +140,14 @@ func (s *scene) exportAll(t *testing.T, n int) time.Duration {
 				SetHeader("Content-Type", "application/json").Body([]byte(body)).Do(ctx).Error()
 		})
 	})
-	if err := group.Wait(); err != nil {
+	profiled := make(chan error, 1)
+	go func() { profiled <- s.keepProfiles(t.Context(), "profile", fmt.Sprintf("?seconds=%d", 1+n/20)) }()
+	err := group.Wait()
+	took := time.Since(began)
+	if err := errors.Join(err, <-profiled); err != nil {
 		t.Fatal(err)
 	}
-	return time.Since(began)
+	return took
 }
 
 // awaitReadyImports watches, where polling would cost the API server more than the imports do.
