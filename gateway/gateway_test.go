@@ -23,6 +23,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation/callerfeed"
 	"github.com/causeway-mesh/causeway/federation/identity"
 	"github.com/causeway-mesh/causeway/federation/identity/identitytest"
+	"github.com/causeway-mesh/causeway/federation/polltest"
 	"github.com/causeway-mesh/causeway/federation/routefeed"
 	"github.com/causeway-mesh/causeway/federation/table"
 	"github.com/causeway-mesh/causeway/gateway"
@@ -152,19 +153,7 @@ func (n *node) publish(t *testing.T, change func(*table.Table)) {
 	await(t, "table in force", func() bool { return n.gw.Table().Version == next.Version })
 }
 
-func await(t *testing.T, what string, ok func() bool) {
-	t.Helper()
-	deadline := time.After(time.Minute) // busy machines
-	tick := time.NewTicker(5 * time.Millisecond)
-	defer tick.Stop()
-	for !ok() {
-		select {
-		case <-deadline:
-			t.Fatalf("waiting for %s", what)
-		case <-tick.C:
-		}
-	}
-}
+var await = polltest.Await
 
 func peer(n *node, address string) table.Peer {
 	return table.Peer{

@@ -22,6 +22,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/policystore"
 	"github.com/causeway-mesh/causeway/federation/policystore/server"
+	"github.com/causeway-mesh/causeway/federation/polltest"
 	"github.com/causeway-mesh/causeway/federation/testport"
 )
 
@@ -129,16 +130,7 @@ func run(t testing.TB, f func(context.Context) error) (stop func()) {
 // Await looks until ok says yes, for at most a minute.
 func Await(t testing.TB, what string, ok func() bool) {
 	t.Helper()
-	deadline := time.After(time.Minute)
-	tick := time.NewTicker(20 * time.Millisecond)
-	defer tick.Stop()
-	for !ok() {
-		select {
-		case <-deadline:
-			t.Fatalf("waited in vain for %s", what)
-		case <-tick.C:
-		}
-	}
+	polltest.Await(t, what, ok)
 }
 
 // selfSigned makes a certificate for 127.0.0.1 that is its own authority.

@@ -21,6 +21,7 @@ import (
 	"github.com/causeway-mesh/causeway/e2e/testbed"
 	"github.com/causeway-mesh/causeway/e2e/wan"
 	"github.com/causeway-mesh/causeway/federation/explain"
+	"github.com/causeway-mesh/causeway/federation/polltest"
 	"github.com/causeway-mesh/causeway/federation/routing"
 )
 
@@ -328,17 +329,11 @@ func (s *stage) member(ctx context.Context, from, of string) explain.Member {
 // eventually polls until check says nothing, and returns how long that took.
 func eventually(t *testing.T, limit time.Duration, check func() string) time.Duration {
 	t.Helper()
-	for began := time.Now(); ; {
-		trouble := check()
-		if trouble == "" {
-			return time.Since(began)
-		}
-		if time.Since(began) > limit {
-			t.Errorf("after %s: %s", limit, trouble)
-			return time.Since(began)
-		}
-		<-time.After(100 * time.Millisecond)
+	began, trouble := time.Now(), ""
+	if !polltest.Within(limit, func() bool { trouble = check(); return trouble == "" }) {
+		t.Errorf("after %s: %s", limit, trouble)
 	}
+	return time.Since(began)
 }
 
 // keep writes a file of the run's.

@@ -12,6 +12,7 @@ import (
 	"github.com/causeway-mesh/causeway/e2e/load"
 	"github.com/causeway-mesh/causeway/e2e/testbed"
 	"github.com/causeway-mesh/causeway/federation/explain"
+	"github.com/causeway-mesh/causeway/federation/polltest"
 )
 
 // TestFailover is the short end-to-end run of `make test`: install, export a service, lose a region, get it back.
@@ -82,20 +83,7 @@ func (s *scene) kubectl(t *testing.T, cluster string, args ...string) string {
 }
 
 // eventually polls until check says nothing, at most limit.
-func eventually(t *testing.T, limit time.Duration, check func() string) {
-	t.Helper()
-	deadline := time.Now().Add(limit)
-	for {
-		trouble := check()
-		if trouble == "" {
-			return
-		}
-		if time.Now().After(deadline) {
-			t.Fatalf("after %s: %s", limit, trouble)
-		}
-		<-time.After(100 * time.Millisecond)
-	}
-}
+var eventually = polltest.Eventually
 
 func (s *scene) shows(t *testing.T) {
 	for name := range s.world.Clusters {

@@ -20,6 +20,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation/identity"
 	"github.com/causeway-mesh/causeway/federation/identity/identitytest"
 	"github.com/causeway-mesh/causeway/federation/policystore"
+	"github.com/causeway-mesh/causeway/federation/polltest"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -116,16 +117,7 @@ func rawClient(t testing.TB, addresses ...string) *clientv3.Client {
 // await polls: what is waited for is in another process.
 func await(t testing.TB, what string, ok func() bool) {
 	t.Helper()
-	deadline := time.After(patience)
-	tick := time.NewTicker(5 * time.Millisecond)
-	defer tick.Stop()
-	for !ok() {
-		select {
-		case <-deadline:
-			t.Fatalf("waiting for %s", what)
-		case <-tick.C:
-		}
-	}
+	polltest.AwaitFor(t, patience, what, ok)
 }
 
 // fullReads is how often a store's client has read everything, by cause.

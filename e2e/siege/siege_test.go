@@ -26,6 +26,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/identity"
 	"github.com/causeway-mesh/causeway/federation/identity/identitytest"
+	"github.com/causeway-mesh/causeway/federation/polltest"
 	"github.com/causeway-mesh/causeway/federation/routefeed"
 	"github.com/causeway-mesh/causeway/federation/routing"
 	"github.com/causeway-mesh/causeway/federation/testport"
@@ -245,16 +246,7 @@ func (r *replica) metric(name string) float64 {
 }
 
 // await polls until ok says so.
-func await(t *testing.T, limit time.Duration, what string, ok func() bool) {
-	t.Helper()
-	deadline := time.Now().Add(limit)
-	for !ok() {
-		if time.Now().After(deadline) {
-			t.Fatalf("waited %s for %s", limit, what)
-		}
-		<-time.After(20 * time.Millisecond)
-	}
-}
+var await = polltest.AwaitFor
 
 // client is a connection that has got an answer.
 type client struct{ net.Conn }

@@ -11,6 +11,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/identity"
 	"github.com/causeway-mesh/causeway/federation/identity/identitytest"
+	"github.com/causeway-mesh/causeway/federation/polltest"
 	"github.com/causeway-mesh/causeway/federation/routing"
 )
 
@@ -68,18 +69,7 @@ func (r *replica) configure(t *testing.T) {
 	}
 }
 
-func await(t *testing.T, what string, ok func() bool) {
-	t.Helper()
-	deadline, tick := time.After(time.Minute), time.NewTicker(5*time.Millisecond)
-	defer tick.Stop()
-	for !ok() {
-		select {
-		case <-deadline:
-			t.Fatalf("waiting for %s", what)
-		case <-tick.C:
-		}
-	}
-}
+var await = polltest.Await
 
 // of is what a replica weighed of a cluster for our port.
 func (r *replica) of(c federation.ClusterName) routing.Candidate {

@@ -18,6 +18,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation/identity/identitytest"
 	"github.com/causeway-mesh/causeway/federation/policystore"
 	"github.com/causeway-mesh/causeway/federation/policystore/server"
+	"github.com/causeway-mesh/causeway/federation/polltest"
 	"github.com/causeway-mesh/causeway/federation/testport"
 )
 
@@ -134,19 +135,7 @@ func (s *store) launch(t *testing.T, cluster federation.ClusterName, own *identi
 	return c
 }
 
-func await(t *testing.T, what string, ok func() bool) {
-	t.Helper()
-	deadline := time.After(time.Minute)
-	tick := time.NewTicker(10 * time.Millisecond)
-	defer tick.Stop()
-	for !ok() {
-		select {
-		case <-deadline:
-			t.Fatalf("waiting for %s", what)
-		case <-tick.C:
-		}
-	}
-}
+var await = polltest.Await
 
 func member(c federation.ClusterName, instance string) federation.Member {
 	return federation.Member{Name: c, Region: "r", TrustDomain: "d", InstanceID: instance}

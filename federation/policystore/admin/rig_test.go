@@ -23,6 +23,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation/policystore"
 	"github.com/causeway-mesh/causeway/federation/policystore/admin"
 	"github.com/causeway-mesh/causeway/federation/policystore/server"
+	"github.com/causeway-mesh/causeway/federation/polltest"
 	"github.com/causeway-mesh/causeway/federation/testport"
 )
 
@@ -182,19 +183,7 @@ func (r *rig) store(federationName string, cluster federation.ClusterName) *poli
 	return s
 }
 
-func await(t *testing.T, what string, ok func() bool) {
-	t.Helper()
-	deadline := time.After(30 * time.Second)
-	tick := time.NewTicker(10 * time.Millisecond)
-	defer tick.Stop()
-	for !ok() {
-		select {
-		case <-deadline:
-			t.Fatalf("waiting for %s", what)
-		case <-tick.C:
-		}
-	}
-}
+var await = polltest.Await
 
 func must(t *testing.T, err error) {
 	t.Helper()
