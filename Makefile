@@ -121,11 +121,10 @@ verify: ## check that generated files, go.mod and pinned versions are up to date
 
 # The tests that CI has no time for. SHORT=1 leaves them out, and the targets e2e-long and e2e-kind-long run them.
 LONG_MESH := ^Test(A\w+IsRestored\w+|BlueGreen|Check|Drill|Links|Postgres|Routing|ThePolicyStoreMayBeTheUsers|Trust)\b
-LONG_KIND := IdleFootprint|DNSIsWatched|DrillsOfEveryFault|RequestsSurviveOperatorRollouts|RequestsSurviveGatewayRollouts|RequestsSurviveAnAPIServerRestart|UpgradeAsTheGuideSays|ADrillWithoutMeans|AClusterLeavesAndComesBack
-LONG_JOIN := ARootIsReplaced|CommandsCanBeRepeated|OnlyOneNamespace|AUsedToken|TheFounderRemoves|TheAuditRecords|LeaveUndoesAll
+LONG_KIND := IdleFootprint|DNSIsWatched|DrillsOfEveryFault|RequestsSurviveOperatorRollouts|RequestsSurviveAnAPIServerRestart|UpgradeAsTheGuideSays|ADrillWithoutMeans|AClusterLeavesAndComesBack
 ifdef SHORT
 e2e: SKIP = ^TestFailover\b|$(LONG_MESH)
-e2e-kind: SKIP = ^TestJoin/($(LONG_JOIN))|^TestGrow|^TestRestore|^TestFounder|^TestNames|^TestNodes|^TestCauseway/($(LONG_KIND))
+e2e-kind: SKIP = ^TestJoin|^TestGrow|^TestRestore|^TestFounder|^TestNames|^TestNodes|^TestCauseway/($(LONG_KIND))
 endif
 
 # The detector needs cgo. A test that builds programs itself does so without, and finds their dependencies compiled.
