@@ -193,7 +193,10 @@ func (f *far) streams() int {
 }
 
 // eventually waits for a condition for as long as any machine needs.
-var eventually = polltest.Await
+func eventually(t *testing.T, what string, ok func() bool) {
+	t.Helper()
+	polltest.AwaitFor(t, 30*time.Second, what, ok)
+}
 
 // rig is an egress with peer clusters in the order of the route.
 type rig struct {

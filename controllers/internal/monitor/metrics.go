@@ -3,6 +3,7 @@ package monitor
 import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promauto"
+	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/internal/inforce"
@@ -39,7 +40,7 @@ func (m *Metrics) setVoters(up map[federation.ClusterName]bool) {
 }
 
 func (m *Metrics) setRenewBefore(federations []api.MeshFederation) {
-	if f := inforce.Among(federations); f != nil && f.Spec.Identity.RenewBefore != nil {
+	if f := inforce.Among(federations); f != nil && controllerutil.ContainsFinalizer(f, api.Finalizer) && f.Spec.Identity.RenewBefore != nil {
 		m.renewBefore.Set(f.Spec.Identity.RenewBefore.Seconds())
 	}
 }

@@ -183,7 +183,10 @@ func (r *rig) store(federationName string, cluster federation.ClusterName) *poli
 	return s
 }
 
-var await = polltest.Await
+func await(t *testing.T, what string, ok func() bool) {
+	t.Helper()
+	polltest.AwaitFor(t, 30*time.Second, what, ok)
+}
 
 func must(t *testing.T, err error) {
 	t.Helper()

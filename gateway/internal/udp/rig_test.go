@@ -55,7 +55,10 @@ func must[T any](v T, err error) T {
 	return v
 }
 
-var eventually = polltest.Await
+func eventually(t *testing.T, what string, ok func() bool) {
+	t.Helper()
+	polltest.AwaitFor(t, timeout, what, ok)
+}
 
 // background runs f until the returned function is called, or the test ends.
 func background(t *testing.T, f func(context.Context)) (stop func()) {
