@@ -25,7 +25,7 @@ func (m *Mesh) ForwardConsole(l net.Listener, c *testbed.Cluster) {
 		if err != nil {
 			return nil, fmt.Errorf("finding the leader of %s: %w", c.Name, err)
 		}
-		for n := 1; n <= Replicas; n++ {
+		for n := 1; n <= m.replicas(); n++ {
 			if holder := lease.Spec.HolderIdentity; holder != nil && strings.HasPrefix(*holder, operatorName(n)+"_") {
 				return c.Site.Dial(ctx, "tcp", at(c.Site.OperatorAddr(n), consolePort))
 			}

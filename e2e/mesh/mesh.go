@@ -39,6 +39,8 @@ type Mesh struct {
 	UserStore *UserStore
 	// StoreSize is how many members a store of ours has, 0 is one. Set it before Install.
 	StoreSize int
+	// ReplicaCount is how many operators and gateways each cluster has, 0 is Replicas. Set it before Install.
+	ReplicaCount int
 	// Founder, when set before Install, names the one cluster that gets a MeshFederation. It runs the
 	// built-in store, and the others wait for a token.
 	Founder string
@@ -178,7 +180,7 @@ func (m *Mesh) installWith(ctx, bounded context.Context, c *testbed.Cluster, sec
 	if err := m.ApplySample(bounded, c, "issuer.yaml"); err != nil {
 		return err
 	}
-	for n := 1; n <= Replicas; n++ {
+	for n := 1; n <= m.replicas(); n++ {
 		if err := m.StartOperator(bounded, c, n); err != nil {
 			return err
 		}

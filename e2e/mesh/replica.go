@@ -1,6 +1,7 @@
 package mesh
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/netip"
@@ -17,6 +18,8 @@ const (
 	gatewayPort = 15443
 	adminPort   = 8080
 )
+
+func (m *Mesh) replicas() int { return cmp.Or(m.ReplicaCount, Replicas) }
 
 func addrs(a ...netip.Addr) []netip.Addr { return a }
 
@@ -84,7 +87,7 @@ func (m *Mesh) startGateway(ctx, bounded context.Context, c *testbed.Cluster, n 
 func (m *Mesh) StartGateway(ctx context.Context, c *testbed.Cluster, n int) error {
 	name, addr := gatewayName(n), c.Site.GatewayAddr(n)
 	var operators []string
-	for i := 1; i <= Replicas; i++ {
+	for i := 1; i <= m.replicas(); i++ {
 		operators = append(operators, at(c.Site.OperatorAddr(i), feedPort))
 	}
 	pod, err := c.StartPodProcess(ctx, testbed.PodSpec{

@@ -33,6 +33,8 @@ type ClusterConfig struct {
 // Config describes a world of clusters.
 type Config struct {
 	Clusters []ClusterConfig
+	// Sites are places on the network without a control plane, with their /16. World.Site finds them.
+	Sites map[wan.Site]netip.Prefix
 	// Dir takes data, logs and kubeconfigs. It must exist and be empty; the caller
 	// removes it.
 	Dir string
@@ -170,6 +172,7 @@ func New(cfg Config, deps Deps) (*World, error) {
 func (w *World) build(onlyPackets bool) error {
 	network := wan.DefaultConfig()
 	network.Matrix, network.Sites = w.cfg.Matrix, map[wan.Site]netip.Prefix{StoreSite: storePrefix()}
+	maps.Copy(network.Sites, w.cfg.Sites)
 	for _, c := range w.cfg.Clusters {
 		network.Sites[wan.Site(c.Name)] = c.Prefix
 	}

@@ -1,0 +1,106 @@
+//go:build bench
+
+package fleetbench
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"regexp"
+	"slices"
+	"time"
+
+	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/gateway/admin"
+)
+
+// leastPause is the shortest time between two checks of a condition.
+const leastPause = 50 * time.Millisecond
+
+// until repeats check until it succeeds. It pauses for as long as a check took, which leaves the cores to the
+// measured processes.
+func until(ctx context.Context, check func() error) error {
+	var last error
+	for {
+		began := time.Now()
+		err := check()
+		if err == nil {
+			return nil
+		}
+		if ctx.Err() == nil {
+			last = err
+		}
+		select {
+		case <-ctx.Done():
+			return fmt.Errorf("%w (last: %w)", context.Cause(ctx), last)
+		case <-time.After(max(leastPause, time.Since(began))):
+		}
+	}
+}
+
+// complete passes a table in which every service has a healthy target in every region, the nearest first.
+func complete(c admin.Config) error {
+	for _, route := range c.Routes {
+		if !slices.EqualFunc(route.Tiers, regions, func(tier table.Tier, r region) bool {
+			return tier.Region == federation.Region(r.name) && tier.Targets[0].Weight == endpointsPerExport && !tier.Targets[0].LastResort
+		}) {
+			return fmt.Errorf("the route of %s has the tiers %+v", route.Port, route.Tiers)
+		}
+	}
+	return sendsTo(regions[0])(c)
+}
+
+// wholeShare is the sum of a route's shares.
+const wholeShare = 1000
+
+// sendsTo passes a table in which every service's new connections go to one region.
+func sendsTo(r region) func(admin.Config) error {
+	return func(c admin.Config) error {
+		if len(c.Routes) != *services {
+			return fmt.Errorf("the table has %d of %d routes", len(c.Routes), *services)
+		}
+		for _, route := range c.Routes {
+			if !slices.ContainsFunc(route.Tiers, func(tier table.Tier) bool {
+				return tier.Region == federation.Region(r.name) && tier.Targets[0].Share == wholeShare
+			}) {
+				return fmt.Errorf("the route of %s does not lead to the region %s: %+v", route.Port, r.name, route.Tiers)
+			}
+		}
+		return nil
+	}
+}
+
+var (
+	reachable = regexp.MustCompile(`(?m)^causeway_liveness_verdict\{.*verdict="Reachable"\} 1$`)
+	heard     = regexp.MustCompile(`(?m)^causeway_engine_record_age_seconds\{`)
+	queued    = regexp.MustCompile(`(?m)^(workqueue_depth|controller_runtime_active_workers)\{.*\} [1-9].*$`)
+)
+
+// awaitPeers waits until the operator finds all peers reachable, and holds their health records.
+func (h *home) awaitPeers(ctx context.Context, peers int) error {
+	return until(ctx, func() error {
+		page, err := h.get(ctx, h.operatorPod(), "/metrics")
+		if err != nil {
+			return err
+		}
+		if up, held := len(reachable.FindAll(page, -1)), len(heard.FindAll(page, -1)); up < peers || held < peers {
+			return fmt.Errorf("of %d peers %d are reachable, and %d have health records", peers, up, held)
+		}
+		return nil
+	})
+}
+
+// awaitControllers waits until no controller of the operator has work.
+func (h *home) awaitControllers(ctx context.Context) error {
+	return until(ctx, func() error {
+		page, err := h.get(ctx, h.operatorPod(), "/metrics")
+		if err != nil {
+			return err
+		}
+		if busy := queued.FindAll(page, -1); len(busy) > 0 {
+			return fmt.Errorf("controllers have work: %s", bytes.Join(busy, []byte(", ")))
+		}
+		return nil
+	})
+}

@@ -1,0 +1,78 @@
+//go:build bench
+
+package fleetbench
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"net"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/causeway-mesh/causeway/e2e/mesh"
+	"github.com/causeway-mesh/causeway/e2e/wan"
+	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/gossip"
+	"github.com/causeway-mesh/causeway/federation/identity"
+)
+
+// gossipConfig has a member with one peer say as much to it as a member with all peers would.
+func (p *peer) gossipConfig() gossip.Config {
+	cfg, peers := gossip.DefaultConfig(), len(p.fleet.peers)
+	cfg.Federation, cfg.Cluster, cfg.Epoch = mesh.Federation, p.name, 1
+	cfg.ProbeInterval *= time.Duration(peers)
+	cfg.ExchangeInterval *= time.Duration(peers)
+	if peers > cfg.LargeAbove {
+		cfg.LargeAbove = 0
+	}
+	return cfg
+}
+
+// startGossip starts the peer's member, behind its gateways, and publishes the health of its exports.
+func (p *peer) startGossip() error {
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		return err
+	}
+	home := identity.Members(mesh.Federation, identity.RoleOperator, isHome)
+	p.gossip, err = gossip.New(p.gossipConfig(), gossip.Deps{
+		Listener: listener, Dial: p.dial, Certificate: p.operatorID.Certificate, Log: discard, Metrics: prometheus.NewRegistry(),
+		ServerTLS: p.operatorID.ServerConfig(home, federation.ALPNGossip),
+		ClientTLS: func(c federation.ClusterName) *tls.Config {
+			return p.operatorID.ClientConfig(home, federation.SeatServerName(mesh.Federation, c), federation.ALPNGossip)
+		},
+		VerifyChain: func(chain []*x509.Certificate) (federation.ClusterName, error) {
+			id, err := p.operatorID.Verify(tls.ConnectionState{PeerCertificates: chain})
+			return id.Cluster, err
+		},
+		PeerCluster: func(cs tls.ConnectionState) (federation.ClusterName, error) {
+			id, err := identity.PeerID(cs)
+			return id.Cluster, err
+		},
+	})
+	if err != nil {
+		return err
+	}
+	health := map[federation.ServicePort]federation.Health{}
+	for _, port := range p.exports {
+		health[port] = federation.Health{Ready: endpointsPerExport, Total: endpointsPerExport, Capacity: endpointsPerExport}
+	}
+	p.gossipAddress = listener.Addr().String()
+	p.gossip.SetPeers(map[federation.ClusterName][]string{homeName: {p.fleet.home.gateway.Address}})
+	p.gossip.Publish(health)
+	p.fleet.run(p.gossip.Run)
+	return nil
+}
+
+// reportLinks publishes the peer's links to all other clusters, by name. They follow from the layout: the peer has
+// none to measure.
+func (p *peer) reportLinks(lost map[wan.Site]bool) {
+	links := []federation.Leg{{To: homeName, Up: true, RTT: p.region.rtt}}
+	for _, other := range p.fleet.peers {
+		if down := lost[other.region.name]; other != p {
+			links = append(links, federation.Leg{To: other.name, Up: !down, Down: down, RTT: time.Millisecond + (p.region.rtt - other.region.rtt).Abs()})
+		}
+	}
+	p.gossip.PublishLegs(links)
+}
