@@ -70,36 +70,61 @@ func (m *matrix) refresh(now time.Duration, clusters int, build func() []federat
 }
 
 // allLinks are ours, those that peers have reported, and estimates for the pairs that nobody measures,
-// sorted by both ends. Peers' reports of our own links are left out, and so are links to non-members.
+// sorted by both ends. Peers' reports of our own links are left out, and so are the links of non-members.
 func allLinks(self federation.ClusterName, members map[federation.ClusterName]federation.Member, own []federation.Leg, peers Peers) []federation.Leg {
-	var told []federation.Leg
-	if peers.Links != nil {
-		told = peers.Links()
-	}
-	type pair struct{ from, to federation.ClusterName }
-	byPair := make(map[pair]federation.Leg, len(own)+len(told))
+	grid := newLinkGrid(members)
 	for _, l := range own {
-		byPair[pair{l.From, l.To}] = l
+		grid.put(l)
 	}
-	for _, l := range told {
-		_, from := members[l.From]
-		if _, to := members[l.To]; from && to && l.From != self {
-			byPair[pair{l.From, l.To}] = l
-		}
-	}
-	for from := range members {
-		for to := range members {
-			l, known := byPair[pair{from, to}]
-			if from == to || peers.Estimate == nil || known && (l.RTT != 0 || l.Down) {
-				continue
-			}
-			if rtt, ok := peers.Estimate(from, to); ok {
-				l.From, l.To, l.RTT, l.Estimated = from, to, rtt, true
-				byPair[pair{from, to}] = l
+	if peers.Links != nil {
+		for _, l := range peers.Links() {
+			if l.From != self {
+				grid.put(l)
 			}
 		}
 	}
-	return slices.SortedFunc(maps.Values(byPair), compareLinks)
+	if peers.Estimate != nil {
+		grid.estimate(peers.Estimate)
+	}
+	return slices.DeleteFunc(grid.cells, func(l federation.Leg) bool { return l.From == "" })
+}
+
+// linkGrid has a cell for each directed pair of members, in the order of compareLinks, so that 62,000
+// links need neither a map nor sorting. The cell of an unknown link is zero.
+type linkGrid struct {
+	names []federation.ClusterName
+	index map[federation.ClusterName]int // in names
+	cells []federation.Leg
+}
+
+func newLinkGrid(members map[federation.ClusterName]federation.Member) linkGrid {
+	n := len(members)
+	g := linkGrid{names: slices.Sorted(maps.Keys(members)), index: make(map[federation.ClusterName]int, n), cells: make([]federation.Leg, n*n)}
+	for i, name := range g.names {
+		g.index[name] = i
+	}
+	return g
+}
+
+// put stores a link between two members, and ignores any other.
+func (g linkGrid) put(l federation.Leg) {
+	from, fromMember := g.index[l.From]
+	if to, toMember := g.index[l.To]; fromMember && toMember {
+		g.cells[from*len(g.names)+to] = l
+	}
+}
+
+// estimate fills in the round trips that are not measured, except of links that are down.
+func (g linkGrid) estimate(between func(from, to federation.ClusterName) (time.Duration, bool)) {
+	for i := range g.cells {
+		l, from, to := &g.cells[i], g.names[i/len(g.names)], g.names[i%len(g.names)]
+		if from == to || l.RTT != 0 || l.Down {
+			continue
+		}
+		if rtt, ok := between(from, to); ok {
+			l.From, l.To, l.RTT, l.Estimated = from, to, rtt, true
+		}
+	}
 }
 
 func compareLinks(a, b federation.Leg) int {

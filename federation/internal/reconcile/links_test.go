@@ -1,6 +1,8 @@
 package reconcile
 
 import (
+	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -47,5 +49,41 @@ func TestMatrixIsMadeAnewOnlyWhenItIsOld(t *testing.T) {
 	}
 	if made != 2 {
 		t.Errorf("it was made %d times, want 2", made)
+	}
+}
+
+// fullMesh has n members, and the reports of their links to each other.
+func fullMesh(n int) (members map[federation.ClusterName]federation.Member, told []federation.Leg) {
+	members = map[federation.ClusterName]federation.Member{}
+	for i := range n {
+		members[federation.ClusterName(fmt.Sprintf("cluster-%03d", i))] = federation.Member{}
+	}
+	for from := range members {
+		for to := range members {
+			if from != to {
+				told = append(told, federation.Leg{From: from, To: to, Up: true, RTT: time.Millisecond})
+			}
+		}
+	}
+	return members, told
+}
+
+func TestMatrixOfALargeFederationIsSortedAndAllocatedOnce(t *testing.T) {
+	members, told := fullMesh(250)
+	var links []federation.Leg
+	allocations := testing.AllocsPerRun(1, func() { links = allLinks("outside", members, nil, Peers{Links: reported(told...)}) })
+	if allocations > 30 {
+		t.Errorf("%.0f allocations, want at most 30", allocations)
+	}
+	if !slices.Equal(links, slices.SortedFunc(slices.Values(told), compareLinks)) {
+		t.Errorf("the %d links are not the %d reported ones in order", len(links), len(told))
+	}
+}
+
+func BenchmarkMatrix(b *testing.B) {
+	members, told := fullMesh(250)
+	b.ReportAllocs()
+	for b.Loop() {
+		allLinks("outside", members, nil, Peers{Links: reported(told...)})
 	}
 }
