@@ -52,8 +52,8 @@ func parseSizes(t *testing.T) (sizes []int) {
 	return sizes
 }
 
-// measure takes one federation through its phases: the peers join, nothing happens, the operator is
-// replaced, and two regions are lost.
+// measure takes one federation through its phases: the peers join, their services are imported, nothing
+// happens, the operator is replaced, and two regions are lost.
 func measure(t *testing.T, peers int) (figures []figure) {
 	note := func(name string, value float64, unit string) {
 		figures = append(figures, figure{name, unit, value})
@@ -65,14 +65,18 @@ func measure(t *testing.T, peers int) (figures []figure) {
 	first, gateway := f.home.operatorPod().Process, f.home.gatewayPod().Process
 
 	must(t, f.join(ctx, layOut(peers, *services)))
+	must(t, f.home.awaitPeers(ctx, peers))
+	joined := first.CPU()
+	note("join_cpu_s", joined.Seconds(), "s")
+
+	must(t, f.home.cluster.Apply(ctx, "apiVersion: v1\nkind: Namespace\nmetadata: {name: "+namespace+"}"))
 	epoch := f.awaitRoutes(ctx, 0)
 	must(t, f.home.awaitControllers(ctx))
-	note("join_cpu_s", first.CPU().Seconds(), "s")
+	note("import_cpu_s", (first.CPU() - joined).Seconds(), "s")
 
-	idle := corePercent(*idleFor, first, gateway, f.mesh.Store)
+	idle := corePercent(*idleFor, first, gateway)
 	note("idle_core_percent", idle[0], "percent")
 	note("gateway_idle_core_percent", idle[1], "percent")
-	note("store_idle_core_percent", idle[2], "percent")
 	firstMiB := f.peakMiB(first)
 	f.profile(ctx, "idle", *idleFor)
 
@@ -88,7 +92,6 @@ func measure(t *testing.T, peers int) (figures []figure) {
 
 	note("operator_mib", max(firstMiB, f.peakMiB(second)), "MiB")
 	note("gateway_mib", f.peakMiB(gateway), "MiB")
-	note("store_mib", f.peakMiB(f.mesh.Store), "MiB")
 	return figures
 }
 

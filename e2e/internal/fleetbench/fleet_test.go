@@ -19,7 +19,7 @@ import (
 )
 
 // joinsAtOnce is how many peers join at the same time.
-const joinsAtOnce = 4
+const joinsAtOnce = 8
 
 // fleet is the measured cluster among its peers.
 type fleet struct {
@@ -55,7 +55,6 @@ func newFleet(ctx context.Context, t *testing.T) *fleet {
 	f.mesh.Amend = func(c *testbed.Command) { c.Args = append(c.Args, "--pprof") }
 	must(t, f.mesh.Install(t.Context(), ctx))
 	f.home = newHome(f.mesh)
-	must(t, f.home.cluster.Apply(ctx, "apiVersion: v1\nkind: Namespace\nmetadata: {name: "+namespace+"}"))
 	return f
 }
 

@@ -31,7 +31,7 @@ type peer struct {
 	gateways              []federation.GatewayAddress
 }
 
-// start returns once the peer listens, is registered, and has published its exports.
+// start returns once the peer listens, is registered, and has published its exports and their health.
 func (p *peer) start(ctx context.Context) error {
 	ca, err := p.fleet.mesh.Root().Intermediate(string(p.name) + " intermediate")
 	if err != nil {
@@ -43,15 +43,18 @@ func (p *peer) start(ctx context.Context) error {
 	if p.gatewayID, err = p.issue(ca, identity.RoleGateway); err != nil {
 		return err
 	}
-	if err := p.startGossip(); err != nil {
-		return fmt.Errorf("starting gossip: %w", err)
+	if err := p.newGossip(); err != nil {
+		return fmt.Errorf("preparing gossip: %w", err)
 	}
 	for n := range gatewaysPerPeer {
 		if err := p.startGateway(n); err != nil {
 			return fmt.Errorf("starting gateway %d: %w", n, err)
 		}
 	}
-	return p.register(ctx)
+	if err := p.register(ctx); err != nil {
+		return err
+	}
+	return p.joinGossip(ctx)
 }
 
 // issue makes an identity under the peer's intermediate, as cert-manager does.

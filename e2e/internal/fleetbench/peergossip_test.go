@@ -3,8 +3,10 @@
 package fleetbench
 
 import (
+	"context"
 	"crypto/tls"
 	"crypto/x509"
+	"fmt"
 	"net"
 	"time"
 
@@ -29,8 +31,8 @@ func (p *peer) gossipConfig() gossip.Config {
 	return cfg
 }
 
-// startGossip starts the peer's member, behind its gateways, and publishes the health of its exports.
-func (p *peer) startGossip() error {
+// newGossip prepares the peer's member, which listens behind its gateways.
+func (p *peer) newGossip() error {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		return err
@@ -42,26 +44,40 @@ func (p *peer) startGossip() error {
 		ClientTLS: func(c federation.ClusterName) *tls.Config {
 			return p.operatorID.ClientConfig(home, federation.SeatServerName(mesh.Federation, c), federation.ALPNGossip)
 		},
+		PeerCluster: clusterOf,
+		// The handshake has verified the measured cluster, and the peer keeps nothing that it relays of others.
 		VerifyChain: func(chain []*x509.Certificate) (federation.ClusterName, error) {
-			id, err := p.operatorID.Verify(tls.ConnectionState{PeerCertificates: chain})
-			return id.Cluster, err
-		},
-		PeerCluster: func(cs tls.ConnectionState) (federation.ClusterName, error) {
-			id, err := identity.PeerID(cs)
-			return id.Cluster, err
+			return clusterOf(tls.ConnectionState{PeerCertificates: chain})
 		},
 	})
+	p.gossipAddress = listener.Addr().String()
+	return err
+}
+
+func clusterOf(cs tls.ConnectionState) (federation.ClusterName, error) {
+	id, err := identity.PeerID(cs)
+	return id.Cluster, err
+}
+
+// joinGossip runs the member, and publishes the health of the peer's exports once it has joined. A member asks for all
+// records at its first two synchronizations. Joining and publishing are those two, so a later operator is not asked.
+func (p *peer) joinGossip(ctx context.Context) error {
+	p.gossip.SetPeers(map[federation.ClusterName][]string{homeName: {p.fleet.home.gateway.Address}})
+	p.fleet.run(p.gossip.Run)
+	err := until(ctx, func() error {
+		if status := p.gossip.Members()[homeName].Status; status != gossip.Alive {
+			return fmt.Errorf("%s is %s", homeName, status)
+		}
+		return nil
+	})
 	if err != nil {
-		return err
+		return fmt.Errorf("joining gossip: %w", err)
 	}
 	health := map[federation.ServicePort]federation.Health{}
 	for _, port := range p.exports {
 		health[port] = federation.Health{Ready: endpointsPerExport, Total: endpointsPerExport, Capacity: endpointsPerExport}
 	}
-	p.gossipAddress = listener.Addr().String()
-	p.gossip.SetPeers(map[federation.ClusterName][]string{homeName: {p.fleet.home.gateway.Address}})
 	p.gossip.Publish(health)
-	p.fleet.run(p.gossip.Run)
 	return nil
 }
 

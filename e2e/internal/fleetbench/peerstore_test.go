@@ -4,32 +4,36 @@ package fleetbench
 
 import (
 	"context"
-	"crypto/x509"
 	"fmt"
+	"sync"
 
 	"golang.org/x/sync/errgroup"
 
 	"github.com/causeway-mesh/causeway/e2e/mesh"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/identity"
 	"github.com/causeway-mesh/causeway/federation/policystore"
 )
 
 // exportsAtOnce lets the store's client write a peer's exports in batches.
 const exportsAtOnce = 32
 
-// register starts the peer's store client, which then holds its presence, and writes its registration and exports.
+// register writes the peer's registration and exports. Its client then stops: 250 that followed the store
+// would each verify and keep every export.
 func (p *peer) register(ctx context.Context) (err error) {
 	cfg := policystore.DefaultConfig()
 	cfg.Federation, cfg.Cluster = mesh.Federation, p.name
 	if cfg.TLS, cfg.Endpoints, err = p.fleet.mesh.StoreRoot(); err != nil {
 		return err
 	}
-	store, err := policystore.New(cfg, policystore.Deps{Certificate: p.operatorID.Certificate, VerifyChain: p.verifyOwn, Dial: p.dial})
+	store, err := policystore.New(cfg, policystore.Deps{Certificate: p.operatorID.Certificate, VerifyChain: p.operatorID.VerifyRested, Dial: p.dial})
 	if err != nil {
 		return err
 	}
-	p.fleet.run(store.Run)
+	var running sync.WaitGroup
+	defer running.Wait()
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	running.Go(func() { cancel(store.Run(ctx)) })
 	member := federation.Member{
 		Name: p.name, Region: federation.Region(p.region.name), TrustDomain: trustDomain, InstanceID: string(p.name), Gateways: p.gateways, Epoch: 1,
 		ReadsAdmissions: true, ReadsExportRules: true, ReadsRemovals: true, ReadsCharter: true, Fences: true,
@@ -49,12 +53,4 @@ func (p *peer) register(ctx context.Context) (err error) {
 		})
 	}
 	return group.Wait()
-}
-
-// verifyOwn trusts only the peer itself. Otherwise each peer would verify and keep the exports of all.
-func (p *peer) verifyOwn(chain []*x509.Certificate) (identity.ID, error) {
-	if own, _, _ := p.operatorID.Own(); len(chain[0].URIs) != 1 || chain[0].URIs[0].String() != own.String() {
-		return identity.ID{}, identity.ErrUntrusted
-	}
-	return p.operatorID.VerifyRested(chain)
 }
