@@ -74,11 +74,12 @@ func measure(t *testing.T, peers int) (figures []figure) {
 	must(t, f.home.awaitControllers(ctx))
 	note("import_cpu_s", (first.CPU() - joined).Seconds(), "s")
 
+	saved := f.profile(ctx, "idle", *idleFor)
 	idle := corePercent(*idleFor, first, gateway)
+	saved()
 	note("idle_core_percent", idle[0], "percent")
 	note("gateway_idle_core_percent", idle[1], "percent")
 	firstMiB := f.peakMiB(first)
-	f.profile(ctx, "idle", *idleFor)
 
 	note("start_s", f.replaceOperator(ctx, epoch).Seconds(), "s")
 	second := f.home.operatorPod().Process
@@ -87,7 +88,6 @@ func measure(t *testing.T, peers int) (figures []figure) {
 
 	must(t, f.home.occupy(ctx))
 	note("region_loss_to_table_ms", f.failOver(ctx, regions[0], regions[1]).Seconds()*1000, "ms")
-	f.profile(ctx, "loss", 10*time.Second)
 	note("unused_region_loss_to_table_ms", f.failOver(ctx, regions[1], regions[2]).Seconds()*1000, "ms")
 
 	note("operator_mib", max(firstMiB, f.peakMiB(second)), "MiB")
@@ -114,6 +114,7 @@ func (f *fleet) replaceOperator(ctx context.Context, epoch uint64) time.Duration
 	must(f.t, f.home.operatorPod().Delete(ctx))
 	began := time.Now()
 	must(f.t, f.mesh.StartOperator(ctx, f.home.cluster, 1))
+	defer f.profile(ctx, "start", eventSpan)()
 	f.awaitRoutes(ctx, epoch)
 	return time.Since(began)
 }
@@ -122,6 +123,7 @@ func (f *fleet) replaceOperator(ctx context.Context, epoch uint64) time.Duration
 func (f *fleet) failOver(ctx context.Context, from, to region) time.Duration {
 	_, err := f.home.awaitTable(ctx, sendsTo(from))
 	must(f.t, err)
+	defer f.profile(ctx, "loss-"+string(from.name), eventSpan)()
 	lost, err := f.lose(from)
 	must(f.t, err)
 	moved, err := f.home.awaitTable(ctx, sendsTo(to))

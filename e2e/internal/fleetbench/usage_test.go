@@ -4,12 +4,15 @@ package fleetbench
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
 	"strconv"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 
 	"github.com/causeway-mesh/causeway/e2e/testbed"
 )
@@ -39,15 +42,28 @@ func corePercent(span time.Duration, processes ...*testbed.Process) []float64 {
 	return out
 }
 
-// profile saves profiles of the operator in the directory of -profiles: its CPU during the next span, then its heap.
-func (f *fleet) profile(ctx context.Context, phase string, span time.Duration) {
+// eventSpan is the length of the CPU profile of a start or a failover.
+const eventSpan = 10 * time.Second
+
+// profile begins to profile the operator, if -profiles is set: its CPU during the next span, then its heap.
+// The returned function waits until both are saved.
+func (f *fleet) profile(ctx context.Context, phase string, span time.Duration) (wait func()) {
 	if *profiles == "" {
-		return
+		return func() {}
 	}
 	must(f.t, os.MkdirAll(*profiles, 0o755))
-	for _, kind := range []struct{ name, query string }{{"profile", fmt.Sprintf("?seconds=%.0f", span.Seconds())}, {"heap", ""}} {
-		data, err := f.home.get(ctx, f.home.operatorPod(), "/debug/pprof/"+kind.name+kind.query)
-		must(f.t, err)
-		must(f.t, os.WriteFile(filepath.Join(*profiles, fmt.Sprintf("%s-%d.%s", phase, len(f.peers), kind.name)), data, 0o644))
+	operator := f.home.operatorPod()
+	save := func(kind, page string) error {
+		var data []byte
+		err := until(ctx, func() (err error) { data, err = f.home.get(ctx, operator, "/debug/pprof/"+page); return err })
+		if err != nil {
+			return err
+		}
+		return os.WriteFile(filepath.Join(*profiles, fmt.Sprintf("%s-%d.%s", phase, len(f.peers), kind)), data, 0o644)
 	}
+	var group errgroup.Group
+	group.Go(func() error {
+		return errors.Join(save("cpu", fmt.Sprintf("profile?seconds=%.0f", span.Seconds())), save("heap", "heap"))
+	})
+	return func() { must(f.t, group.Wait()) }
 }
