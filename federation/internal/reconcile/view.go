@@ -183,10 +183,10 @@ func (v *View) Registered() iter.Seq[federation.Member] {
 	}
 }
 
-// ChangedServices lists the services whose exports differ from an earlier View's, and those for
-// which a move is or was advised. all says that something has changed that may concern every service.
+// ChangedServices lists the services whose exports, or whose exporters' verdicts, differ from an earlier View's,
+// and those for which a move is or was advised. all says that something has changed that may concern every service.
 func (v *View) ChangedServices(since *View) (services []federation.ServiceName, all bool) {
-	now, then := *v, *since
+	now, then := v.withoutLiveness(), since.withoutLiveness()
 	now.Exports, then.Exports = nil, nil
 	now.IgnoredExports, then.IgnoredExports = nil, nil
 	now.Fences, then.Fences = nil, nil
@@ -194,9 +194,11 @@ func (v *View) ChangedServices(since *View) (services []federation.ServiceName, 
 	if !SameMaterial(&now, &then) {
 		return nil, true
 	}
+	judgedAnew := v.newVerdicts(since)
 	for name, exports := range v.Exports {
 		// The policy store replaces a list that changes, and never writes to it.
-		if was := since.Exports[name]; len(was) != len(exports) || len(was) > 0 && &was[0] != &exports[0] {
+		was := since.Exports[name]
+		if len(was) != len(exports) || len(was) > 0 && &was[0] != &exports[0] || exportedByAny(exports, judgedAnew) {
 			services = append(services, name)
 		}
 	}
