@@ -167,7 +167,7 @@ func sameReach(a, b federation.Leg) bool {
 // cluster that is no longer heard ages; its round trips may be 30 s older than that, and in a large
 // federation off by what drifted tolerates.
 func (g *Gossip) Legs() []federation.Leg {
-	return g.legs.where(func(federation.ClusterName, federation.ClusterName) bool { return true })
+	return g.legs.where(g.cfg.MaxClusters, func(federation.ClusterName, federation.ClusterName) bool { return true })
 }
 
 // LegsAbout are those of Legs that bear on some clusters: the others' ways to them, and their
@@ -176,16 +176,21 @@ func (g *Gossip) LegsAbout(clusters map[federation.ClusterName]bool) []federatio
 	if len(clusters) == 0 {
 		return nil
 	}
-	return g.legs.where(func(from, to federation.ClusterName) bool {
+	return g.legs.where(len(clusters)+1, func(from, to federation.ClusterName) bool {
 		return clusters[to] || to == g.cfg.Cluster && clusters[from]
 	})
 }
 
-func (l *legs) where(wanted func(from, to federation.ClusterName) bool) []federation.Leg {
+// where returns the wanted legs, of which each peer has at most perPeer.
+func (l *legs) where(perPeer int, wanted func(from, to federation.ClusterName) bool) []federation.Leg {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	now, peers, links := l.now(), l.peers.all(), l.links.all()
-	var out []federation.Leg
+	most := 0
+	for _, t := range l.told {
+		most += min(t.legs.n, perPeer)
+	}
+	out := slices.Grow([]federation.Leg(nil), most) // 62,000 legs would be copied five times while it grows
 	for from, t := range l.told {
 		if _, peer := peers[from]; !peer {
 			delete(l.told, from)

@@ -39,11 +39,13 @@ func samples(v *reconcile.View) map[pair]*sample {
 			continue
 		}
 		p := pair{from.Region, to.Region}
-		if out[p] == nil {
-			out[p] = &sample{age: math.MaxInt64}
+		s := out[p]
+		if s == nil {
+			s = &sample{age: math.MaxInt64}
+			out[p] = s
 		}
 		l.Age += v.LegsAge
-		out[p].add(l, l.Age > staleAfter || from.Verdict.Kind.Dead())
+		s.add(l, l.Age > staleAfter || from.Verdict.Kind.Dead())
 	}
 	return out
 }
