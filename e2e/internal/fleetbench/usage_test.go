@@ -1,0 +1,69 @@
+//go:build bench
+
+package fleetbench
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/causeway-mesh/causeway/e2e/testbed"
+)
+
+var peakRSS = regexp.MustCompile(`(?m)^VmHWM:\s+(\d+) kB`)
+
+// peakMiB is the largest resident set that a process has had, its program text included.
+func (f *fleet) peakMiB(p *testbed.Process) float64 {
+	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", p.PID()))
+	must(f.t, err)
+	kib, err := strconv.ParseFloat(string(peakRSS.FindSubmatch(status)[1]), 64)
+	must(f.t, err)
+	return kib / 1024
+}
+
+// corePercent is the share of one core that each process uses during the next span.
+func corePercent(span time.Duration, processes ...*testbed.Process) []float64 {
+	before, began := make([]time.Duration, len(processes)), time.Now()
+	for i, p := range processes {
+		before[i] = p.CPU()
+	}
+	time.Sleep(span)
+	out := make([]float64, len(processes))
+	for i, p := range processes {
+		out[i] = 100 * (p.CPU() - before[i]).Seconds() / time.Since(began).Seconds()
+	}
+	return out
+}
+
+// eventSpan is the length of the CPU profile of a start or a failover.
+const eventSpan = 10 * time.Second
+
+// profile begins to profile the operator, if -profiles is set: its CPU during the next span, then its heap.
+// The returned function waits until both are saved.
+func (f *fleet) profile(ctx context.Context, phase string, span time.Duration) (wait func()) {
+	if *profiles == "" {
+		return func() {}
+	}
+	must(f.t, os.MkdirAll(*profiles, 0o755))
+	operator := f.home.operatorPod()
+	save := func(kind, page string) error {
+		var data []byte
+		err := until(ctx, func() (err error) { data, err = f.home.get(ctx, operator, "/debug/pprof/"+page); return err })
+		if err != nil {
+			return err
+		}
+		return os.WriteFile(filepath.Join(*profiles, fmt.Sprintf("%s-%d.%s", phase, len(f.peers), kind)), data, 0o644)
+	}
+	var group errgroup.Group
+	group.Go(func() error {
+		return errors.Join(save("cpu", fmt.Sprintf("profile?seconds=%.0f", span.Seconds())), save("heap", "heap"))
+	})
+	return func() { must(f.t, group.Wait()) }
+}
