@@ -69,12 +69,12 @@ clean: ## remove bin/ and out/
 ##@ Before you commit
 
 # With RACE=1 the concurrent packages run under the race detector instead, so that no test runs twice without a reason.
-# Gossip and the simulation have tests that the detector cannot run, and it adds to the memory that Slowloris weighs.
+# Gossip, tunnels and the simulation have tests that the detector cannot run, and it adds to the memory that Slowloris weighs.
 .PHONY: unit
 unit: assets prometheus ## only the unit and API server tests of `make test`
 	@$(if $(RACE),$(MAKE) --no-print-directory --jobs 2 --keep-going race installer-test)
 	@hack/test.sh "$(if $(RACE),$(filter-out $(CONCURRENT) $(INSTALLER),$(UNIT)) ./federation/gossip ./federation/sim,$(UNIT))" $(call PACKAGES_AT_ONCE,4) -timeout 20m -skip '$(SIM_TARGETS)'
-	@$(if $(RACE),hack/test.sh ./gateway -timeout 20m -run Slowloris)
+	@$(if $(RACE),hack/test.sh './gateway ./gateway/tunnel' -timeout 20m -run 'Slowloris|LossIsNotDeath')
 
 .PHONY: installer-test
 installer-test: assets ## only the tests of init, join, leave, upgrade and store grow against API servers
@@ -121,10 +121,11 @@ verify: ## check that generated files, go.mod and pinned versions are up to date
 
 # The tests that CI has no time for. SHORT=1 leaves them out, and the targets e2e-long and e2e-kind-long run them.
 LONG_MESH := ^Test(A\w+IsRestored\w+|BlueGreen|Check|Drill|Links|Postgres|Routing|ThePolicyStoreMayBeTheUsers|Trust)\b
-LONG_KIND := IdleFootprint|DNSIsWatched|DrillsOfEveryFault|RequestsSurviveOperatorRollouts|RequestsSurviveAnAPIServerRestart|UpgradeAsTheGuideSays|ADrillWithoutMeans|AClusterLeavesAndComesBack
+LONG_JOIN := ARootIsReplaced|CommandsCanBeRepeated|OnlyOneNamespace|AUsedToken|TheFounderRemoves|TheAuditRecords|LeaveUndoesAll
+LONG_KIND := IdleFootprint|DNSIsWatched|DrillsOfEveryFault|RequestsSurviveOperatorRollouts|RequestsSurviveGatewayRollouts|RequestsSurviveAnAPIServerRestart|UpgradeAsTheGuideSays|ADrillWithoutMeans|AClusterLeavesAndComesBack
 ifdef SHORT
 e2e: SKIP = ^TestFailover\b|$(LONG_MESH)
-e2e-kind: SKIP = ^TestJoin|^TestGrow|^TestRestore|^TestFounder|^TestNames|^TestNodes|^TestCauseway/($(LONG_KIND))
+e2e-kind: SKIP = ^TestJoin/($(LONG_JOIN))|^TestGrow|^TestRestore|^TestFounder|^TestNames|^TestNodes|^TestCauseway/($(LONG_KIND))
 endif
 
 # The detector needs cgo. A test that builds programs itself does so without, and finds their dependencies compiled.
@@ -198,7 +199,7 @@ e2e-long: ## the end-to-end tests on local processes that CI leaves out
 	@$(MAKE) --no-print-directory e2e RUN='$(LONG_MESH)'
 
 .PHONY: e2e-kind-long
-e2e-kind-long: ## the kind tests that CI leaves out, with init, join, store grow, a restore, the loss of the founder, ordinary names, and nodes that die
+e2e-kind-long: ## the kind tests that CI leaves out, with trust, leave, store grow, a restore, the loss of the founder, ordinary names, and nodes that die
 	@$(MAKE) --no-print-directory e2e-kind RUN='^TestCauseway/(Install|PodsReach|$(LONG_KIND)|Uninstall)|^TestJoin|^TestGrow|^TestRestore|^TestFounder|^TestNames'
 	@$(MAKE) --no-print-directory e2e-kind RUN=Nodes
 

@@ -9,6 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/tools/events"
 	ctrl "sigs.k8s.io/controller-runtime"
@@ -187,8 +188,14 @@ func (c *Controller) ensure(ctx context.Context, view *engine.View, name federat
 	if err := condition.WriteQuietly(ctx, c.client, c.events, before, import1, before.Status.Conditions, import1.Status.Conditions); err != nil {
 		return ctrl.Result{}, err
 	}
+	if !meta.IsStatusConditionTrue(import1.Status.Conditions, string(mcs.ServiceImportConditionReady)) {
+		out.wait = sooner(out.wait, retryUnready)
+	}
 	return ctrl.Result{RequeueAfter: sooner(out.wait, settles)}, nil
 }
+
+// retryUnready is when an import that is not ready is looked at again: no watch tells of a raised quota or a freed port.
+const retryUnready = 10 * time.Second
 
 // remove deletes an import whose last export is gone; what it owns goes with it.
 func (c *Controller) remove(ctx context.Context, name federation.ServiceName, have *mcs.ServiceImport) error {

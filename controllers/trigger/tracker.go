@@ -1,6 +1,9 @@
 package trigger
 
 import (
+	"cmp"
+	"slices"
+
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
@@ -12,6 +15,7 @@ import (
 type tracker struct {
 	view func() *engine.View // nil: every change concerns everything
 	last *engine.View
+	next int // whose turn it is
 }
 
 // changes are the services to look at since the last call, or all.
@@ -28,4 +32,20 @@ func (t *tracker) changes() (requests []reconcile.Request, all bool) {
 		requests = append(requests, reconcile.Request{NamespacedName: types.NamespacedName{Namespace: name.Namespace, Name: name.Name}})
 	}
 	return requests, all
+}
+
+// turnSize is how many services are looked at again although nothing has changed.
+const turnSize = 100
+
+// inTurn picks those of all requests whose turn it is.
+func (t *tracker) inTurn(all []reconcile.Request) []reconcile.Request {
+	slices.SortFunc(all, func(a, b reconcile.Request) int {
+		return cmp.Or(cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Name, b.Name))
+	})
+	if all = slices.Compact(all); t.next >= len(all) {
+		t.next = 0
+	}
+	all = all[t.next:min(t.next+turnSize, len(all))]
+	t.next += turnSize
+	return all
 }

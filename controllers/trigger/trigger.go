@@ -38,7 +38,8 @@ type Config struct {
 	Every time.Duration
 	// Requests lists what to look at.
 	Requests func(context.Context) []reconcile.Request
-	// View, if not nil, narrows what is looked at after a signal to the services that have changed.
+	// View, if not nil, narrows what is looked at: after a signal to the services that have changed,
+	// and after Every to a hundred services, in turn.
 	View func() *engine.View
 }
 
@@ -62,22 +63,27 @@ func loop(ctx context.Context, cfg Config, add func(reconcile.Request)) {
 	timer := time.NewTimer(cfg.Every)
 	defer timer.Stop()
 	elected, views := cfg.Elected, tracker{view: cfg.View}
-	for signalled := false; ; {
+	for signalled, due := false, false; ; {
 		requests, all := views.changes()
-		if all || !signalled {
+		switch {
+		case due && !all:
+			requests = append(requests, views.inTurn(cfg.Requests(ctx))...)
+			timer.Reset(cfg.Every)
+		case all || !signalled:
 			requests = cfg.Requests(ctx)
 			timer.Reset(cfg.Every)
 		}
 		for _, request := range requests {
 			add(request)
 		}
-		signalled = false
+		signalled, due = false, false
 		select {
 		case <-ctx.Done():
 			return
 		case <-elected:
 			elected = nil // closed for good: once is enough
 		case <-timer.C:
+			due = true
 		case <-changed:
 			if signalled = pause(ctx, cfg.Debounce); !signalled {
 				return

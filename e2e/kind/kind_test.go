@@ -337,11 +337,11 @@ func restartAPIServer(t *testing.T) {
 const previous = "previous"
 
 // skew rolls to the previous version and back, one cluster at a time, operators
-// before gateways: every mixture of the two on the way carries traffic.
+// before gateways: every mixture of the two on the way carries traffic. The third cluster would add no other.
 func skew(t *testing.T) {
 	for _, version := range []string{previous, env("IMAGE_TAG")} {
 		whilePodsStart(t, "rolling-to-"+map[bool]string{true: "previous", false: "new"}[version == previous], func(*kind.Load) {
-			for _, cluster := range clusters() {
+			for _, cluster := range []string{lost, consumer} {
 				setImage(t, cluster, "deployment", "causeway-operator", version)
 				setImage(t, cluster, "statefulset", "causeway-gateway", version)
 			}

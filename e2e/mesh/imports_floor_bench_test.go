@@ -78,7 +78,7 @@ func unlimitedClient(t *testing.T, c *testbed.Cluster) client.Client {
 
 func trueConditions(kinds ...string) (all []metav1.Condition) {
 	for _, kind := range kinds {
-		all = append(all, metav1.Condition{Type: kind, Status: metav1.ConditionTrue, Reason: kind, Message: "written by the benchmark", LastTransitionTime: metav1.Now()})
+		all = append(all, metav1.Condition{Type: kind, Status: metav1.ConditionTrue, Reason: "Benchmark", Message: "written by the benchmark", LastTransitionTime: metav1.Now()})
 	}
 	return all
 }

@@ -28,7 +28,7 @@ type Config struct {
 	// Tick is how often ages are looked at when nothing happens. Default 500 ms.
 	Tick time.Duration
 	// Settle is the pause after a round in which changes are collected for the next one; see
-	// Pace for how a single change gets round it. Default 5 ms.
+	// Pace for how a single change gets round it. Default 5 ms. With many services it is longer.
 	Settle time.Duration
 	// GatewayGrace is how long a gateway that is not connected stays advertised to
 	// peers. Default 15 s.
@@ -141,6 +141,7 @@ func (e *Engine) Run(ctx context.Context) error {
 		e.parts(ctx)
 		e.round()
 		e.store.registerSoon(ctx, e.gateways)
+		pace.Settle = settleFor(e.cfg.Settle, len(e.View().Exports))
 		pace.End()
 		e.rounded.Store(int64(e.now()))
 	}

@@ -1,6 +1,8 @@
 package gossip
 
 import (
+	"cmp"
+	"slices"
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
@@ -125,7 +127,8 @@ func (m *membership) agreed(c federation.ClusterName, now time.Duration) bool {
 }
 
 // relaysFor tells whom to ask for an owner's word: those who have not just said that they do not hear
-// it either, if there are any.
+// it either, and then those who said so longest ago. One who never hears it says so every second, and one
+// whose connection only stalled has stopped.
 func (m *membership) relaysFor(owner federation.ClusterName, answer []*link) []*link {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -138,6 +141,7 @@ func (m *membership) relaysFor(owner federation.ClusterName, answer []*link) []*
 			return hear
 		}
 	}
+	slices.SortFunc(deaf, func(a, b *link) int { return cmp.Compare(m.silent[owner][a.peer], m.silent[owner][b.peer]) })
 	hear = append(hear, deaf...)
 	return hear[:min(relays, len(hear))]
 }

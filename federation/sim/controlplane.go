@@ -59,6 +59,18 @@ type drainProgress struct {
 	interrupted bool
 }
 
+// checkDrains looks at every round: one in which a drained cluster was the last resort starts its ramp anew,
+// however soon the next one follows.
+func (w *World) checkDrains(s *seat, rounds []thought) {
+	for _, t := range rounds {
+		for _, d := range t.result.Decisions {
+			for _, c := range d.Candidates {
+				w.checkDrain(s, t, d, c)
+			}
+		}
+	}
+}
+
 // checkDrain: connections leave a drained cluster within the ramp if another can take them, and the drain
 // counts for exactly as long as it lasts.
 func (w *World) checkDrain(s *seat, t thought, d routing.Decision, c routing.Candidate) {

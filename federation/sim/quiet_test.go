@@ -26,12 +26,16 @@ func TestWhoIsUpIsReachableUnderLoss(t *testing.T) {
 	}
 }
 
-// The first has a way to the last only by one of four others, of which none is known to have one.
+// The first four have a way to the last only by others, of which none is known to have one. Under loss there
+// are two such others: a single connection loses three segments in a row now and then, which no relay can make up for (ADR 19).
 func TestWhoIsHeardByOthersOnlyIsReachableUnderLoss(t *testing.T) {
-	apart := [][2]int{{0, 5}, {1, 5}, {2, 5}, {3, 5}}
-	for _, large := range []bool{false, true} {
-		for _, f := range watched(t, Quiet{Seed: 1, Clusters: 6, Large: large, Loss: 0.05, Apart: apart, Length: 5 * time.Minute}) {
-			t.Errorf("large %t: %s", large, f)
+	for clusters, loss := range map[int]float64{6: 0, 7: 0.05} {
+		last := clusters - 1
+		apart := [][2]int{{0, last}, {1, last}, {2, last}, {3, last}}
+		for _, large := range []bool{false, true} {
+			for _, f := range watched(t, Quiet{Seed: 1, Clusters: clusters, Large: large, Loss: loss, Apart: apart, Length: 5 * time.Minute}) {
+				t.Errorf("%d clusters, large %t: %s", clusters, large, f)
+			}
 		}
 	}
 }

@@ -40,9 +40,10 @@ type seat struct {
 
 	operator *operator
 
-	mu      sync.Mutex
-	thought thought
-	told    map[federation.ServicePort]federation.Health // to gossip, last
+	mu        sync.Mutex
+	thought   thought
+	unchecked []thought                                    // the rounds since the last check
+	told      map[federation.ServicePort]federation.Health // to gossip, last
 }
 
 // thought is what one round of an operator came to, and what it knew.
@@ -184,7 +185,15 @@ func (s *seat) think() {
 		return
 	}
 	t.records = s.gossip.Records()
-	s.thought = t
+	s.thought, s.unchecked = t, append(s.unchecked, t)
+}
+
+// rounds are those since the last call, and the newest of all.
+func (s *seat) rounds() (since []thought, last thought) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	since, s.unchecked = s.unchecked, nil
+	return since, s.thought
 }
 
 // exchange is the engine's with gossip. The ledger sees what is said before and after each change.

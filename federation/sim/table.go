@@ -32,7 +32,6 @@ func (w *World) checkTables(s *seat, t thought, now time.Duration) {
 			if share, listed := targets[c.Cluster]; listed != c.In || share != c.Share {
 				w.fail("table", "c%d has decided on %d thousandths of %s for %s (%s), and published %d (listed: %t)", s.cluster, c.Share, d.Port, c.Cluster, c.Reason, share, listed)
 			}
-			w.checkDrain(s, t, d, c)
 			if peer == s.cluster {
 				if !w.drained(t, c.Cluster) {
 					w.checkHome(s, d, c, now)

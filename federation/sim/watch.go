@@ -52,7 +52,8 @@ func (w *World) check(s *seat, now time.Duration) {
 		}
 	}
 	w.checkKept(s, records)
-	t := s.last()
+	rounds, t := s.rounds()
+	w.checkDrains(s, rounds)
 	w.checkVerdicts(s, t, now)
 	w.checkPolicies(s, t)
 	w.checkTables(s, t, now)

@@ -1,3 +1,7 @@
+//go:build !race
+
+// The race detector crashes in a bubble with this many timers.
+
 package tunnel
 
 import (

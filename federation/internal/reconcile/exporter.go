@@ -32,7 +32,7 @@ func (e *exporter) offer(r *round) *offer {
 		federation.SameMap(o.local.TCP, r.Local.TCP) && federation.SameMap(o.local.UDP, r.Local.UDP) {
 		return o
 	}
-	o := &offer{ports: map[federation.ServicePort]routing.Served{}, complete: true, exports: r.stored.Exports, local: r.Local, self: r.self, gateways: gateways}
+	o := &offer{ports: make(map[federation.ServicePort]routing.Served, len(r.Local.TCP)), complete: true, exports: r.stored.Exports, local: r.Local, self: r.self, gateways: gateways}
 	for _, all := range o.exports {
 		for _, x := range all {
 			if x.Cluster == o.self {

@@ -104,25 +104,26 @@ func (h *healthCache) drop(c federation.ClusterName, p federation.ServicePort, w
 
 // takeOwn replaces our own records, which are always current.
 func (h *healthCache) takeOwn(self federation.ClusterName, own map[federation.ServicePort]federation.Health, news *routing.News) {
-	for p, is := range own {
-		was, said := h.own[p]
-		note(news, p, said, was, is)
+	if _, wasPeer := h.read[self]; wasPeer || h.records[self] == nil {
+		h.records[self] = make(map[federation.ServicePort]federation.HeldRecord, len(own))
 	}
+	records := h.records[self]
 	for p := range h.own {
 		if _, said := own[p]; !said {
+			delete(records, p)
 			news.Ports = append(news.Ports, p)
 		}
 	}
-	h.own = own
-	old := h.records[self]
-	h.records[self] = make(map[federation.ServicePort]federation.HeldRecord, len(own))
 	for p, is := range own {
+		was, said := h.own[p]
+		note(news, p, said, was, is)
 		r := federation.HeldRecord{HealthRecord: is.Record(self, p, federation.Version{})}
 		if r.Ready == 0 {
-			r = r.Follows(old[p])
+			r = r.Follows(records[p])
 		}
-		h.records[self][p] = r
+		records[p] = r
 	}
+	h.own = own
 	delete(h.read, self)
 }
 
