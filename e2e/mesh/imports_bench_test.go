@@ -57,12 +57,18 @@ func TestBenchImports(t *testing.T) {
 			}
 		})
 	}
-	t.Run("floor", func(t *testing.T) {
-		s := newScene(t)
-		s.prepareServices(t, *exportCount)
-		floor := s.writeWithoutOperators(t, *exportCount).Seconds()
-		fmt.Printf("imports_floor_s %.1f s\nimports_vs_floor_ratio %.2f x\n", floor, seconds[*exportCount]/floor)
-	})
+	floor := map[int]float64{}
+	for _, n := range []int{*exportCount / 10, *exportCount} {
+		t.Run("floor-"+strconv.Itoa(n), func(t *testing.T) {
+			s := newScene(t)
+			s.prepareServices(t, n)
+			floor[n] = s.writeWithoutOperators(t, n).Seconds()
+			fmt.Printf("imports_%d_floor_s %.1f s\n", n, floor[n])
+			if n == *exportCount {
+				fmt.Printf("imports_floor_growth_ratio %.1f x\nimports_vs_floor_ratio %.2f x\n", floor[n]/floor[n/10], seconds[n]/floor[n])
+			}
+		})
+	}
 }
 
 // prepareServices starts one pod, and creates n Services that select it.
