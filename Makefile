@@ -73,7 +73,7 @@ clean: ## remove bin/ and out/
 .PHONY: unit
 unit: assets prometheus ## only the unit and API server tests of `make test`
 	@$(if $(RACE),$(MAKE) --no-print-directory --jobs 2 --keep-going race installer-test)
-	@hack/test.sh "$(if $(RACE),$(filter-out $(CONCURRENT) $(INSTALLER),$(UNIT)) ./federation/gossip ./federation/sim,$(UNIT))" $(call PACKAGES_AT_ONCE,4) -timeout 20m -skip '$(SIM_TARGETS)'
+	@hack/test.sh "$(if $(RACE),$(filter-out $(CONCURRENT) $(INSTALLER),$(UNIT)) ./federation/gossip ./federation/sim,$(UNIT))" $(call PACKAGES_AT_ONCE,6) -timeout 20m -skip '$(SIM_TARGETS)'
 	@$(if $(RACE),hack/test.sh './gateway ./gateway/tunnel' -timeout 20m -run 'Slowloris|LossIsNotDeath')
 
 .PHONY: installer-test
@@ -131,7 +131,7 @@ endif
 # The detector needs cgo. A test that builds programs itself does so without, and finds their dependencies compiled.
 .PHONY: race
 race: race-prerequisites assets prometheus ## the unit and API server tests of concurrent packages, with the race detector; needs a C compiler
-	@CGO_ENABLED=1 hack/test.sh "$(CONCURRENT)" -race -exec 'env CGO_ENABLED=0' $(call PACKAGES_AT_ONCE,3) -timeout 20m
+	@CGO_ENABLED=1 hack/test.sh "$(CONCURRENT)" -race -exec 'env CGO_ENABLED=0' $(call PACKAGES_AT_ONCE,4) -timeout 20m
 
 # Without the race detector, which crashes in bubbles this large. A seed that fails is kept in out/sim.
 SEEDS ?= 20
