@@ -61,8 +61,16 @@ func paced(t *testing.T, route table.Route) {
 		eventually(t, "progress of the copies", func() bool { return got.Load() >= from+n })
 		return time.Now()
 	}
-	began := until(1 << 20) // what was under way before has come
-	if took := until(2 << 20).Sub(began); took < 1500*time.Millisecond {
-		t.Errorf("2 MiB took the copies %s, on a way of 1 MiB a second", took)
+	// What lay in the sockets' buffers before the pacing began comes at once: megabytes, if the reader was slow.
+	const buffered = 32 << 20
+	for began, from := until(1<<20), got.Load(); ; {
+		now := until(2 << 20)
+		took := now.Sub(began)
+		if took >= 1500*time.Millisecond {
+			return
+		}
+		if began = now; got.Load()-from > buffered {
+			t.Fatalf("2 MiB took the copies %s, on a way of 1 MiB a second", took)
+		}
 	}
 }
