@@ -161,7 +161,7 @@ func (m mutant) live(t *testing.T) string {
 	if m.invariant == neverTwoOpen {
 		args[1] = "^TestPromotions$"
 	}
-	if m.merge {
+	if m.merge || m.invariant == "stated" { // that needs batches out of order
 		args = append(args, "-faults", "30") // the worse the network, the more there is to merge
 	}
 	text, err := exec.Command(binary, args...).CombinedOutput()
