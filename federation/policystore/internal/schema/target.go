@@ -53,7 +53,7 @@ func plainTargets(text string) (out targetValues, ok bool) {
 		return targetValues{}, true
 	}
 	out = make(targetValues, 0, strings.Count(text, "{"))
-	for opening := `[{"namespace":"`; text != "]"; opening = `,{"namespace":"` {
+	for opening := `[{"namespace":"`; len(out) == 0 || text != "]"; opening = `,{"namespace":"` {
 		var one targetValue
 		if one.Namespace, text, ok = plainString(text, opening); !ok {
 			return nil, false

@@ -63,6 +63,7 @@ func FuzzPoliciesReadAsJSON(f *testing.F) {
 		`{"schemaVersion":1,"history":[{"generation":1,"targets":[{"namespace":"a","name":"b"}]}],"undo":0}`,
 		`{"schemaVersion":1,"history":[{"generation":1,"targets":[{"namespace":"a","name":"b"}],"undo":0}]}`,
 		`{"schemaVersion":1,"regions":["x,"targets":[],"undo":0}`, `{"x":{"schemaVersion":1,"targets":[],"undo":0}`, `{"schemaVersion":1,"targets":[],"undo":00}`,
+		`{"schemaVersion":1,"targets":],"undo":0}`,
 	} {
 		f.Add([]byte(seed))
 	}
