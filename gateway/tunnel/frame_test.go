@@ -92,7 +92,8 @@ func FuzzFrames(f *testing.F) {
 			if again, err := DecodeHello(h.Append(nil)); err != nil || again != h {
 				t.Fatalf("%+v became %+v, %v", h, again, err)
 			}
-			if h.Resumes, h.Pods, h.Shares, h.UDP = false, false, false, false; !bytes.HasPrefix(data, h.Append(nil)) { // other flags are a later version's
+			flagless := Hello{Version: h.Version, Purpose: h.Purpose, Sent: h.Sent, Instance: h.Instance, Cluster: h.Cluster}
+			if !bytes.HasPrefix(data, flagless.Append(nil)) { // other flags are a later version's
 				t.Fatalf("%+v does not encode to what it came from", h)
 			}
 		}
