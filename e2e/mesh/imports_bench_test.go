@@ -8,8 +8,6 @@ import (
 	"errors"
 	"flag"
 	"fmt"
-	"os"
-	"regexp"
 	"strconv"
 	"strings"
 	"testing"
@@ -22,6 +20,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/intstr"
 	mcs "sigs.k8s.io/mcs-api/pkg/apis/v1beta1"
 
+	"github.com/causeway-mesh/causeway/e2e/internal/resident"
 	"github.com/causeway-mesh/causeway/e2e/mesh"
 	"github.com/causeway-mesh/causeway/e2e/testbed"
 )
@@ -224,22 +223,16 @@ func (s *scene) flipWrites(t *testing.T, pod *testbed.Pod) (n int) {
 	return n
 }
 
-var peakRSS = regexp.MustCompile(`(?m)^VmHWM:\s+(\d+) kB`)
-
 // operatorPeakMiB is the largest resident set that any operator has had, its program text included.
 func (s *scene) operatorPeakMiB(t *testing.T) (peak float64) {
 	for _, operators := range s.Operators {
 		for _, p := range operators {
-			status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", p.Process.PID()))
+			mib, err := resident.PeakMiB(p.Process.PID())
 			if err != nil {
 				t.Fatal(err)
 			}
-			kib, err := strconv.ParseFloat(string(peakRSS.FindSubmatch(status)[1]), 64)
-			if err != nil {
-				t.Fatal(err)
-			}
-			t.Logf("%s: %.0f MiB, %s of processor time", p.Process.Name, kib/1024, p.Process.CPU().Round(time.Second/10))
-			peak = max(peak, kib/1024)
+			t.Logf("%s: %.0f MiB, %s of processor time", p.Process.Name, mib, p.Process.CPU().Round(time.Second/10))
+			peak = max(peak, mib)
 		}
 	}
 	return peak

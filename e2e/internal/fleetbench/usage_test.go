@@ -8,24 +8,18 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
-	"strconv"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/causeway-mesh/causeway/e2e/internal/resident"
 	"github.com/causeway-mesh/causeway/e2e/testbed"
 )
 
-var peakRSS = regexp.MustCompile(`(?m)^VmHWM:\s+(\d+) kB`)
-
-// peakMiB is the largest resident set that a process has had, its program text included.
 func (f *fleet) peakMiB(p *testbed.Process) float64 {
-	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", p.PID()))
+	mib, err := resident.PeakMiB(p.PID())
 	must(f.t, err)
-	kib, err := strconv.ParseFloat(string(peakRSS.FindSubmatch(status)[1]), 64)
-	must(f.t, err)
-	return kib / 1024
+	return mib
 }
 
 // corePercent is the share of one core that each process uses during the next span.

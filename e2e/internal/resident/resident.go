@@ -1,0 +1,25 @@
+// Package resident reads the resident memory of processes for benchmarks.
+package resident
+
+import (
+	"fmt"
+	"os"
+	"regexp"
+	"strconv"
+)
+
+var peak = regexp.MustCompile(`(?m)^VmHWM:\s+(\d+) kB`)
+
+// PeakMiB is the largest resident set that a process has had, its program text included.
+func PeakMiB(pid int) (float64, error) {
+	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
+	if err != nil {
+		return 0, err
+	}
+	match := peak.FindSubmatch(status)
+	if match == nil {
+		return 0, fmt.Errorf("process %d has ended", pid)
+	}
+	kib, err := strconv.ParseFloat(string(match[1]), 64)
+	return kib / 1024, err
+}
