@@ -14,6 +14,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/metrics"
 	"sigs.k8s.io/controller-runtime/pkg/metrics/server"
 	mcs "sigs.k8s.io/mcs-api/pkg/apis/v1beta1"
 
@@ -155,6 +156,27 @@ func TestControllersTogetherPublishProjectImportAndHandOver(t *testing.T) {
 	controllertest.Await(t, "the import to go", func() bool { return !controllertest.Exists(t, s.kube, imported) })
 	s.gone(policy)
 	s.gone(second)
+
+	// A queue with metrics is controller-runtime's default one, which repeats a failure after up to 1,000 s.
+	if got := queuesWithMetrics(t); !slices.Equal(got, []string{"builtinstore"}) {
+		t.Errorf("the queues of %q have metrics: give all but builtinstore's controller trigger.Queue", got)
+	}
+}
+
+func queuesWithMetrics(t *testing.T) (controllers []string) {
+	t.Helper()
+	families, err := metrics.Registry.Gather()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, family := range families {
+		if family.GetName() == "workqueue_adds_total" {
+			for _, series := range family.GetMetric() {
+				controllers = append(controllers, series.GetLabel()[0].GetValue())
+			}
+		}
+	}
+	return controllers
 }
 
 // evict has checkout lose its only pod's node: what follows is pending, and no slice changes.

@@ -5,8 +5,10 @@ import (
 	"errors"
 	"time"
 
+	"k8s.io/client-go/util/workqueue"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/builder"
+	"sigs.k8s.io/controller-runtime/pkg/controller"
 	"sigs.k8s.io/controller-runtime/pkg/log"
 	"sigs.k8s.io/controller-runtime/pkg/predicate"
 
@@ -31,6 +33,8 @@ func (s *Store) Name() string { return "builtinstore" }
 func (s *Store) Register(mgr ctrl.Manager) error {
 	return ctrl.NewControllerManagedBy(mgr).Named(s.Name()).
 		For(&api.MeshFederation{}, builder.WithPredicates(predicate.GenerationChangedPredicate{})).
+		// Not trigger.Queue: this queue's workqueue_* metrics are released.
+		WithOptions(controller.Options{RateLimiter: workqueue.NewTypedItemExponentialFailureRateLimiter[ctrl.Request](5*time.Millisecond, whileLocal)}).
 		Complete(s)
 }
 

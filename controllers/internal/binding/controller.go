@@ -35,6 +35,7 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/serviceimport"
+	"github.com/causeway-mesh/causeway/controllers/trigger"
 	"github.com/causeway-mesh/causeway/federation"
 )
 
@@ -84,7 +85,7 @@ func (c *Controller) Register(mgr ctrl.Manager) error {
 		Watches(&corev1.Service{}, watch(client.Object.GetName)).
 		Watches(&discoveryv1.EndpointSlice{}, watch(func(o client.Object) string { return o.GetLabels()[discoveryv1.LabelServiceName] })).
 		Watches(&mcs.ServiceImport{}, watch(func(o client.Object) string { return derivedName(o.GetNamespace(), o.GetName()) })).
-		WithOptions(controller.Options{MaxConcurrentReconciles: 4}).
+		WithOptions(controller.Options{MaxConcurrentReconciles: 4, NewQueue: trigger.Queue}).
 		Complete(c)
 }
 

@@ -66,7 +66,7 @@ func (c *Controller) Register(mgr ctrl.Manager) error {
 	one := func(context.Context) []reconcile.Request { return []reconcile.Request{{}} }
 	return ctrl.NewControllerManagedBy(mgr).Named(c.Name()).
 		WatchesRawSource(trigger.Source(trigger.Config{Signal: c.engine, Debounce: 50 * time.Millisecond, Requests: one})).
-		WithOptions(controller.Options{NeedLeaderElection: ptr.To(false)}).
+		WithOptions(controller.Options{NeedLeaderElection: ptr.To(false), NewQueue: trigger.Queue}).
 		Complete(c)
 }
 
