@@ -40,12 +40,9 @@ type founderStory struct {
 	began     time.Time
 }
 
-// TestFounder follows docs/guide/production.md: the founder's cluster is deleted, and the others carry on
+// play follows docs/guide/production.md: the founder's cluster is deleted, and the others carry on
 // without it. It begins by removing whatever the other stories have left.
-func TestFounder(t *testing.T) {
-	if storyFailed || done.Passed(installChapter) {
-		t.Skip("the clusters still have the installation of TestCauseway")
-	}
+func (s *founderStory) play(t *testing.T) {
 	var err error
 	if guide, err = openGuide("install.md", "founder.log"); err == nil {
 		err = guide.Add("docs/guide/production.md")
@@ -54,26 +51,19 @@ func TestFounder(t *testing.T) {
 		t.Fatal(err)
 	}
 	guide.Root = t.TempDir()
-	s := &founderStory{calls: map[string]*kind.Load{}}
-	for _, chapter := range []struct {
-		name string
-		play func(*testing.T)
-	}{
-		{"TheLastReleaseFoundsAFederation", s.found},
-		{"ItUpgradesInPlace", s.upgrade},
-		{"OneCommandSpreadsStoreAndAuthors", s.spread},
-		{"TheFoundersClusterIsDeleted", s.lose},
-		{"ASurvivorChangesItsPolicyAndEndsItsDrain", s.takeOver},
-		{"ASurvivorRemovesIt", s.remove},
-		{"ANewClusterJoinsAndVotes", s.regrow},
-		{"NoCallHasFailedAndResidencyHasHeld", s.judge},
-		{"AnAuthorLeavesAndItsPolicyStays", s.retire},
-		{"TheNewestAuthorAmendsAlone", s.amend},
-	} {
-		if !t.Run(chapter.name, chapter.play) {
-			return
-		}
-	}
+	s.calls = map[string]*kind.Load{}
+	playStory(t,
+		chapter{"TheLastReleaseFoundsAFederation", s.found},
+		chapter{"ItUpgradesInPlace", s.upgrade},
+		chapter{"OneCommandSpreadsStoreAndAuthors", s.spread},
+		chapter{"TheFoundersClusterIsDeleted", s.lose},
+		chapter{"ASurvivorChangesItsPolicyAndEndsItsDrain", s.takeOver},
+		chapter{"ASurvivorRemovesIt", s.remove},
+		chapter{"ANewClusterJoinsAndVotes", s.regrow},
+		chapter{"NoCallHasFailedAndResidencyHasHeld", s.judge},
+		chapter{"AnAuthorLeavesAndItsPolicyStays", s.retire},
+		chapter{"TheNewestAuthorAmendsAlone", s.amend},
+	)
 }
 
 // emptied leaves a cluster with cert-manager, a volume and the shop's Service.

@@ -16,19 +16,14 @@ import (
 
 // growStory takes the built-in store from one member to three, freezes its founder, and takes it apart.
 func growStory(t *testing.T) {
-	for _, chapter := range []struct {
-		name string
-		play func(*testing.T)
-	}{
-		{"ThreeClustersShareOneMember", oneMember},
-		{"TheStoreGrowsToThree", growStore},
-		{"AnExportSpreadsWhileTheFounderIsFrozen", exportWithoutFounder},
-		{"AClusterLeavesOnceItsMemberIsRemoved", shrinkStore},
-	} {
-		if !t.Run(chapter.name, chapter.play) {
-			return
-		}
-	}
+	playStory(t,
+		chapter{"ThreeClustersShareOneMember", oneMember},
+		chapter{"EachClusterGetsAnotherSize", applySizes},
+		chapter{"TheStoreGrowsToThree", growStore},
+		chapter{"ThePodsKeepTheirSizes", podsHaveSizes},
+		chapter{"AnExportSpreadsWhileTheFounderIsFrozen", exportWithoutFounder},
+		chapter{"AClusterLeavesOnceItsMemberIsRemoved", shrinkStore},
+	)
 }
 
 func oneMember(t *testing.T) {

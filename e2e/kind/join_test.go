@@ -26,27 +26,20 @@ func joinStory(t *testing.T) {
 		t.Fatal(err)
 	}
 	guide.Root = t.TempDir()
-	for _, chapter := range []struct {
-		name string
-		play func(*testing.T)
-	}{
-		{"TheClustersHaveOnlyCertManagerAndAService", prepareClusters},
-		{"FiveCommandsLeadToARequest", fiveCommands},
-		{"ARootIsReplaced", rotateRoot},
-		{"EveryClusterReachesTheOthers", allReachable},
-		{"CheckFindsNothingWrong", checkJoined},
-		{"TrafficFailsOverWhileTheStoreIsFrozen", freezeFounder},
-		{"CommandsCanBeRepeated", repeatCommands},
-		{"OnlyOneNamespaceMayCall", narrowTrust},
-		{"AUsedTokenIsRefusedAndLeavesNothing", usedToken},
-		{"TheFounderRemovesACluster", removeCluster},
-		{"TheAuditRecordsTellIt", readAuditRecords},
-		{"LeaveUndoesAll", leaveAll},
-	} {
-		if !t.Run(chapter.name, chapter.play) {
-			return
-		}
-	}
+	playStory(t,
+		chapter{"TheClustersHaveOnlyCertManagerAndAService", prepareClusters},
+		chapter{"FiveCommandsLeadToARequest", fiveCommands},
+		chapter{"ARootIsReplaced", rotateRoot},
+		chapter{"EveryClusterReachesTheOthers", allReachable},
+		chapter{"CheckFindsNothingWrong", checkJoined},
+		chapter{"TrafficFailsOverWhileTheStoreIsFrozen", freezeFounder},
+		chapter{"CommandsCanBeRepeated", repeatCommands},
+		chapter{"OnlyOneNamespaceMayCall", narrowTrust},
+		chapter{"AUsedTokenIsRefusedAndLeavesNothing", usedToken},
+		chapter{"TheFounderRemovesACluster", removeCluster},
+		chapter{"TheAuditRecordsTellIt", readAuditRecords},
+		chapter{"LeaveUndoesAll", leaveAll},
+	)
 }
 
 func prepareClusters(t *testing.T) {

@@ -98,22 +98,16 @@ func TestCauseway(t *testing.T) {
 	}
 }
 
-// TestJoin stands here so that it runs after TestCauseway, in the clusters that this has emptied.
-// A run that resumes after a failure of it gets new clusters.
-func TestJoin(t *testing.T) {
-	if storyFailed || done.Passed(installChapter) {
-		t.Skip("the clusters still have the installation of TestCauseway")
-	}
-	joinStory(t)
-}
+// The other stories stand here, because Go runs tests in the order of their files and lines. TestCauseway
+// needs new clusters and the guide of setUp, so it is the first. Each later story removes what the earlier
+// ones have left. A run that resumes after a failure of one gets new clusters.
 
-// TestGrow begins by removing whatever TestJoin has left.
-func TestGrow(t *testing.T) {
-	if storyFailed || done.Passed(installChapter) {
-		t.Skip("the clusters still have the installation of TestCauseway")
-	}
-	growStory(t)
-}
+func TestJoin(t *testing.T)    { joinStory(t) }
+func TestGrow(t *testing.T)    { growStory(t) }
+func TestNames(t *testing.T)   { namesStory(t) }
+func TestNodes(t *testing.T)   { nodesStory(t) }
+func TestRestore(t *testing.T) { new(restoreStory).play(t) }
+func TestFounder(t *testing.T) { new(founderStory).play(t) }
 
 // dockerBuild holds the two ways to an image against each other: `docker build`, and
 // the archive that is made without Docker.

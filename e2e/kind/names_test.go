@@ -16,9 +16,9 @@ import (
 
 const localURL = "http://checkout.shop.svc.cluster.local"
 
-// TestNames reaches shop/checkout as users did before Causeway: by its ordinary name, through an ingress
+// namesStory reaches shop/checkout as users did before Causeway: by its ordinary name, through an ingress
 // controller, and through a load balancer outside.
-func TestNames(t *testing.T) {
+func namesStory(t *testing.T) {
 	if env("E2E_TRAEFIK") == "" {
 		t.Skip("it needs Traefik and HAProxy: make e2e-kind RUN=Names")
 	}

@@ -24,8 +24,8 @@ const (
 	tcpSpec  = "selector: {app: %s}, ports: [{name: web, port: 80, targetPort: http}]"
 )
 
-// TestNodes loses and drains the nodes of the consumer's cluster, which calls the first region and is called by it.
-func TestNodes(t *testing.T) {
+// nodesStory loses and drains the nodes of the consumer's cluster, which calls the first region and is called by it.
+func nodesStory(t *testing.T) {
 	if workers() < 2 {
 		t.Skip("it needs a cluster with workers: make e2e-kind RUN=Nodes")
 	}

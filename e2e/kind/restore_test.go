@@ -15,31 +15,21 @@ import (
 	"github.com/causeway-mesh/causeway/e2e/kind"
 )
 
-// TestRestore loses a sole founder, and restores it in the third cluster. It begins by removing whatever
+// play loses a sole founder, and restores it in the third cluster. It begins by removing whatever
 // the other stories have left.
-func TestRestore(t *testing.T) {
-	if storyFailed || done.Passed(installChapter) {
-		t.Skip("the clusters still have the installation of TestCauseway")
-	}
-	s := restoreStory{file: filepath.Join(t.TempDir(), "demo.backup"), passphrase: filepath.Join(t.TempDir(), "passphrase")}
+func (s restoreStory) play(t *testing.T) {
+	s.file, s.passphrase = filepath.Join(t.TempDir(), "demo.backup"), filepath.Join(t.TempDir(), "passphrase")
 	if err := os.WriteFile(s.passphrase, []byte("correct horse battery staple\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	defer func() { _ = kind.Unpause(context.WithoutCancel(t.Context()), lost) }()
-	for _, chapter := range []struct {
-		name string
-		play func(*testing.T)
-	}{
-		{"AFounderServesAMember", s.found},
-		{"ARestoreIsRefusedWhileTheOriginalLives", s.backUp},
-		{"TheFounderIsLostAndRestoredElsewhere", s.restore},
-		{"TheMemberCallsAndPublishesAgain", s.carryOn},
-		{"LeaveUndoesAll", s.leave},
-	} {
-		if !t.Run(chapter.name, chapter.play) {
-			return
-		}
-	}
+	playStory(t,
+		chapter{"AFounderServesAMember", s.found},
+		chapter{"ARestoreIsRefusedWhileTheOriginalLives", s.backUp},
+		chapter{"TheFounderIsLostAndRestoredElsewhere", s.restore},
+		chapter{"TheMemberCallsAndPublishesAgain", s.carryOn},
+		chapter{"LeaveUndoesAll", s.leave},
+	)
 }
 
 // restoreStory has the paths of the backup and of its passphrase.

@@ -17,14 +17,21 @@ type chapter struct {
 }
 
 // playStory plays chapters up to the first that fails, in clusters that have no installation of TestCauseway.
+// A resumed run repeats only the stories that have failed.
 func playStory(t *testing.T, chapters ...chapter) {
 	if storyFailed || done.Passed(installChapter) {
 		t.Skip("the clusters still have the installation of TestCauseway")
+	}
+	if done.Passed(t.Name()) {
+		t.Skip("passed in the run that this one resumes")
 	}
 	for _, c := range chapters {
 		if !t.Run(c.name, c.play) {
 			return
 		}
+	}
+	if err := done.Pass(t.Name()); err != nil {
+		t.Fatal(err)
 	}
 }
 
