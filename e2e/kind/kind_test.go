@@ -99,8 +99,8 @@ func TestCauseway(t *testing.T) {
 }
 
 // The other stories stand here, because Go runs tests in the order of their files and lines. TestCauseway
-// needs new clusters and the guide of setUp, so it is the first. Each later story removes what the earlier
-// ones have left. A run that resumes after a failure of one gets new clusters.
+// needs new clusters and the guide of setUp, so it is the first. Each later story removes the installation
+// that it finds. A run that resumes after a failure of one gets new clusters.
 
 func TestJoin(t *testing.T)    { joinStory(t) }
 func TestGrow(t *testing.T)    { growStory(t) }

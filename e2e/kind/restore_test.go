@@ -35,11 +35,17 @@ func (s restoreStory) play(t *testing.T) {
 // restoreStory has the paths of the backup and of its passphrase.
 type restoreStory struct{ file, passphrase string }
 
-// onlyTheFounder is a residency rule that the restored cluster meets only if it stands where the founder did.
-const onlyTheFounder = `apiVersion: federation.causeway.dev/v1alpha1
+// residencyRules bind callers and exporters alike. The restored cluster may serve checkout only if it stands
+// where the founder did. The consumer may not call accounts, though it has the pods.
+const residencyRules = `apiVersion: federation.causeway.dev/v1alpha1
+kind: RoutingPolicy
+metadata: {name: founder-and-consumer, namespace: shop}
+spec: {targetRefs: [{name: checkout}], residency: {allowedRegions: [` + lost + `, ` + consumer + `]}}
+---
+apiVersion: federation.causeway.dev/v1alpha1
 kind: RoutingPolicy
 metadata: {name: only-the-founder, namespace: shop}
-spec: {targetRefs: [{name: checkout}], residency: {allowedRegions: [` + lost + `]}}
+spec: {targetRefs: [{name: accounts}], residency: {allowedRegions: [` + lost + `]}}
 `
 
 func (restoreStory) found(t *testing.T) {
@@ -50,13 +56,13 @@ func (restoreStory) found(t *testing.T) {
 	options := []string{"--expose", "NodePort", "--image-tag", env("IMAGE_TAG"), "--set", "dns.enabled=false"}
 	ctl(t, lost, "init --federation demo", options...)
 	ctlExits(t, 0, consumer, ctl(t, lost, "token create --cluster "+consumer), "join -", options...)
-	if _, err := lab.Apply(ctx, lost, onlyTheFounder, "apply", "-f", "-"); err != nil {
-		t.Fatal(err)
-	}
-	// Without the rule, the consumer's own pods would answer it.
+	shop(t).export(consumer, "accounts", fmt.Sprintf(tcpSpec, "checkout"))
+	awaitNil(t, "an answer without a rule", func() error { return callAccounts(t) })
+	shop(t).apply(lost, residencyRules)
+	kubectl(t, lost, "--namespace", "shop", "wait", "routingpolicies", "--all", "--for=condition=Published")
 	ctl(t, lost, "export shop/checkout")
-	ctl(t, consumer, "export shop/checkout")
 	checkoutIsAnsweredBy(t, lost)
+	accountsIsClosed(t)
 }
 
 func (s restoreStory) backUp(t *testing.T) {
@@ -81,7 +87,8 @@ func (s restoreStory) restore(t *testing.T) {
 func (restoreStory) carryOn(t *testing.T) {
 	checkoutIsAnsweredBy(t, backup) // its pods say the name of their kind cluster
 	says(t, ctl(t, consumer, "status"), "Policy store: Connected")
-	says(t, ctl(t, consumer, "explain shop/checkout"), "only-the-founder")
+	says(t, ctl(t, consumer, "explain shop/checkout"), "founder-and-consumer")
+	accountsIsClosed(t)
 	name := unique("web")
 	if _, err := lab.Apply(t.Context(), consumer, service(name, webSpec)+serviceExport(name), "--namespace", "shop", "apply", "-f", "-"); err != nil {
 		t.Fatal(err)
@@ -105,7 +112,22 @@ func (restoreStory) leave(t *testing.T) {
 	}
 }
 
-// checkoutIsAnsweredBy waits until the pods of a kind cluster answer the consumer. Its own never may.
+func callAccounts(t *testing.T) error {
+	t.Helper()
+	url := "http://" + clusterSetIP(t, consumer, "accounts")
+	_, err := lab.Curl(within(t, time.Minute), consumer, unique("curl"), "--silent", "--show-error", "--fail", "--max-time", "5", url)
+	return err
+}
+
+func accountsIsClosed(t *testing.T) {
+	t.Helper()
+	if callAccounts(t) == nil {
+		t.Error("the consumer's own pods have answered, against the residency rule")
+	}
+	says(t, ctl(t, consumer, "explain shop/accounts"), "only-the-founder")
+}
+
+// checkoutIsAnsweredBy waits until the pods of a kind cluster answer the consumer.
 func checkoutIsAnsweredBy(t *testing.T, cluster string) {
 	t.Helper()
 	err := kind.Await(within(t, 2*time.Minute), "an answer from "+cluster, func(ctx context.Context) error {
@@ -114,9 +136,6 @@ func checkoutIsAnsweredBy(t *testing.T, cluster string) {
 			return err
 		}
 		answer, err := lab.Curl(ctx, consumer, unique("curl"), "--silent", "--show-error", "--fail", "--max-time", "5", url)
-		if strings.HasPrefix(answer, consumer+"/") {
-			t.Errorf("%s has answered, against the residency rule", answer)
-		}
 		if err == nil && !strings.HasPrefix(answer, cluster+"/checkout-") {
 			err = fmt.Errorf("answered by %q", answer)
 		}
