@@ -30,6 +30,9 @@ func (l *Lab) Collect(ctx context.Context, dir string) {
 		keep("services.yaml", "get", "services,endpointslices", "-A", "-o", "yaml")
 		keep("coredns.yaml", "get", "configmap", "coredns", "-n", "kube-system", "-o", "yaml")
 		keep("dns.log", "logs", "-n", "causeway-system", "-l", "app.kubernetes.io/name=causeway-dns", "--prefix", "--tail=-1")
+		for _, app := range []string{"kube-dns", "kube-proxy"} {
+			keep(app+".log", "logs", "-n", "kube-system", "-l", "k8s-app="+app, "--prefix", "--timestamps", "--tail=-1")
+		}
 		keep("certificates.yaml", "get", "certificates,certificaterequests,issuers", "-A", "-o", "yaml")
 		keep("operator.log", "logs", "-n", "causeway-system", "-l", "app.kubernetes.io/name=causeway-operator", "--prefix", "--tail=-1")
 		keep("store.log", "logs", "-n", "causeway-system", "-l", "app.kubernetes.io/name=causeway-store", "--prefix", "--tail=-1")
