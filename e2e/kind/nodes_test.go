@@ -45,6 +45,11 @@ func nodesInstall(t *testing.T) {
 	corefile := kubectl(t, consumer, "--namespace", "kube-system", "get", "configmap", "coredns", "--output", "jsonpath={.data.Corefile}")
 	kubectl(t, consumer, "--namespace", "kube-system", "patch", "configmap", "coredns", "--patch",
 		fmt.Sprintf(`{"data": {"Corefile": %q}}`, strings.Replace(corefile, "lameduck 5s", "lameduck 15s", 1)))
+	// kube-proxy keeps the UDP flows to a stopping pod until its readiness probe fails, which takes kubeadm's CoreDNS
+	// 30 s. If it exits before that, a query from the source port of such a flow is lost, whatever name it asks for.
+	kubectl(t, consumer, "--namespace", "kube-system", "patch", "deployment", "coredns", "--patch",
+		`{"spec":{"template":{"spec":{"containers":[{"name":"coredns","readinessProbe":{"periodSeconds":2}}]}}}}`)
+	kubectl(t, consumer, "--namespace", "kube-system", "rollout", "status", "deployment/coredns", "--timeout=120s", "--request-timeout=0")
 	federate(t, []string{consumer}, "--set", "gateway.shutdownDelaySeconds=15")
 	s := shop(t)
 	s.start(lost, kind.Pod{Name: "far", App: "far"})
