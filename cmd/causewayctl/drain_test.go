@@ -1,6 +1,8 @@
 package main
 
 import (
+	"context"
+	"io"
 	"net/http"
 	"strings"
 	"testing"
@@ -96,6 +98,15 @@ func TestUndrainPromisesTrafficOnlyOnceTheDrainIsTakenBack(t *testing.T) {
 	}
 	if left := s.drains(); len(left) != 1 {
 		t.Errorf("left: %v", left)
+	}
+
+	ask("eu-west", api.ReasonStoreUnreachable, api.Finalizer)
+	soon, cancel := context.WithTimeout(t.Context(), 4*time.Second) // outlasts the burst of client-go's default rate limit
+	defer cancel()
+	undrain := command(io.Discard)
+	undrain.SetArgs([]string{"undrain", "region", "eu-west", "--kubeconfig", s.kubeconfig})
+	if err := undrain.ExecuteContext(soon); err == nil || !strings.Contains(err.Error(), "stays active until an operator withdraws it") {
+		t.Errorf("no operator answers: %v", err)
 	}
 }
 

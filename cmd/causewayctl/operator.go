@@ -80,6 +80,9 @@ func (f *flags) rest(context string) (*rest.Config, error) {
 		return nil, fmt.Errorf("reading the kubeconfig: %w", err)
 	}
 	config.Timeout = adminapi.PlanTimeout // of the longest request; shorter ones have a context of their own
+	// The API server's own fairness applies. The client's limiter fails a request before its deadline has come, so a
+	// wait would end with the limiter's error instead of what it waited for.
+	config.QPS = -1
 	return config, nil
 }
 

@@ -75,6 +75,7 @@ func start(serviceRanges string, crds []string) (*APIServer, error) {
 		s.releasePorts()
 		return nil, fmt.Errorf("starting the API server: %w", err)
 	}
+	s.Config.QPS = -1 // no client-side rate limit, as in causewayctl
 	if s.Client, err = s.NewClient(); err != nil {
 		return nil, errors.Join(err, s.Stop())
 	}

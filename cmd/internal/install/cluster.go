@@ -43,7 +43,7 @@ type Cluster struct {
 // each step, a line at a time.
 func New(config *rest.Config, version string, say func(format string, args ...any)) (*Cluster, error) {
 	config = rest.CopyConfig(config)
-	config.QPS, config.WarningHandler = -1, rest.NoWarnings{}
+	config.WarningHandler = rest.NoWarnings{}
 	scheme := controllers.Scheme()
 	if err := apiextensionsv1.AddToScheme(scheme); err != nil {
 		return nil, fmt.Errorf("creating the Kubernetes client: %w", err)

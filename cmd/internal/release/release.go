@@ -56,9 +56,7 @@ type Client struct {
 // New returns a client that stamps the embedded chart with version, which is also the
 // default tag of the images.
 func New(config *rest.Config, version string) *Client {
-	config = rest.CopyConfig(config)
-	config.QPS = -1 // the API server's own fairness applies; the client's default of 5 costs seconds
-	return &Client{config: config, version: version}
+	return &Client{config: rest.CopyConfig(config), version: version}
 }
 
 // helm returns a new configuration each time, because one remembers which kinds the API server had.
