@@ -115,7 +115,7 @@ verify: ## check that generated files, go.mod and pinned versions are up to date
 	hack/verify-versions.sh
 	go mod tidy -diff
 	hack/generate.sh
-	@git diff --exit-code -- apis config docs/reference federation/routefeed || { echo "generated files are out of date: run make generate and commit" >&2; exit 1; }
+	@git diff --exit-code -- apis config docs/reference federation/routefeed federation/callerfeed || { echo "generated files are out of date: run make generate and commit" >&2; exit 1; }
 
 ##@ Long suites that CI runs (.ci/run)
 
@@ -143,6 +143,7 @@ sim: prerequisites ## simulate SEEDS= (20) federations with random faults; SEED=
 
 .PHONY: e2e
 e2e: assets build prometheus chromium otlp-receiver ## all end-to-end tests on clusters of local processes; RUN= selects, such as RUN=links, and SKIP= leaves out
+	@$(if $(findstring Postgres,$(SKIP)),,$(if $(findstring ostgres,$(or $(RUN),postgres)),hack/debian.sh postgresql))
 	@hack/test.sh "./e2e/testbed ./e2e/mesh ./e2e/internal/restore" -count=1 -p 1 $(VERBOSITY) -timeout 45m $(if $(RUN),-run '(?i)$(RUN)') $(if $(SKIP),-skip '$(SKIP)')
 
 .PHONY: faults-fast
@@ -176,7 +177,7 @@ KINDLAB_SH ?= ../shared/kindlab/kindlab.sh
 e2e-kind: kind-prerequisites packaging-tools build $(if $(CONFORMANCE),conformance-suite) ## install, use, disturb, upgrade and uninstall on three kind clusters; needs Docker; RUN= selects, and SKIP= leaves out
 	@$(MAKE) --no-print-directory images ARCHS=amd64
 	@$(if $(filter Join Nodes Names,$(RUN)),,hack/previous.sh)
-	@$(if $(findstring Names,$(RUN)),hack/traefik.sh && hack/proxies.sh)
+	@$(if $(findstring Names,$(RUN)),hack/traefik.sh && hack/debian.sh proxies)
 	@$(GOBUILD) -o "$(BIN)/e2e-app" ./e2e/app
 	@go test -c -tags e2ekind -o "$(BIN)/e2e-kind.test" ./e2e/kind
 	@cd e2e/kind && "$(CURDIR)/hack/kind-attempts.sh" "$(BIN)/e2e-kind.log" env $(KIND_SUITE)
@@ -186,8 +187,8 @@ e2e-kind: kind-prerequisites packaging-tools build $(if $(CONFORMANCE),conforman
 SUITES ?= lint lint-workflows verify test race compat sim sim-mutants sim-orders policy-histories fuzz h2spec hiccups siege soak siege-memory \
   e2e faults test-oldest-kubernetes e2e-kind-all e2e-balancer conformance
 .PHONY: test-all
-test-all: ## every suite, one after another, with each one's result at the end; takes hours, and needs Docker; SUITES= selects
-	@hack/test-all.sh $(SUITES)
+test-all: ## every suite, one after another, with each one's result at the end; takes hours, and needs root, Docker and micromamba; SUITES= selects
+	@MUTANTS=1 hack/test-all.sh $(SUITES)
 
 .PHONY: e2e-kind-all
 e2e-kind-all: ## the kind tests of CI, and then those that it leaves out
@@ -318,21 +319,15 @@ assets: prerequisites ## put kube-apiserver, etcd, cert-manager and the like int
 packaging-tools: prerequisites ## build helm into bin/
 	@hack/build.sh --packaging
 
-.PHONY: prometheus
+.PHONY: prometheus chromium proxies
 prometheus: ## check for prometheus and promtool; as root, install Debian's
-	@hack/prometheus.sh
-
-.PHONY: chromium
 chromium: ## check for chromium; as root, install Debian's
-	@hack/chromium.sh
+prometheus chromium proxies:
+	@hack/debian.sh $@
 
 .PHONY: otlp-receiver
 otlp-receiver: prerequisites
 	@hack/build.sh --otlp
-
-.PHONY: proxies
-proxies:
-	@hack/proxies.sh
 
 # A kind lab (KINDLAB is set) reaches no registry, and builds stand-ins for the images that the suite would pull.
 .PHONY: conformance-suite

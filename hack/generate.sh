@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Writes all generated files: deep-copies, CRDs, the operator's role, mcs-api's
 # CRDs (unchanged), the Grafana dashboards, the kustomize bases and the chart's copies, the page of the
-# chart's values, and the route feed's protobuf if protoc is installed.
+# chart's values, and the protobuf code of the two feeds if protoc is installed.
 # `make verify` runs it and fails on a difference.
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -39,5 +39,5 @@ if command -v protoc >/dev/null; then
 	PATH="$bin:$PATH" protoc -I "$feed" --go_out="$feed" --go_opt=paths=source_relative \
 		--go-grpc_out="$feed" --go-grpc_opt=paths=source_relative callerpb/callers.proto
 else
-	echo "generate: protoc is not installed, federation/routefeed/feedpb is left as it is" >&2
+	echo "generate: protoc is not installed, the protobuf code is left as it is" >&2
 fi

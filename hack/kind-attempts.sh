@@ -7,7 +7,7 @@ log=$1
 shift
 failed=()
 while :; do
-  E2E_KEEP_FAILED=${RERUN:-} E2E_RESUME=${failed[0]:+1} "$@" 2>&1 | tee "$log" && exit 0
+  E2E_KEEP_FAILED=${RERUN:-} E2E_RESUME=${failed[0]:-${E2E_RESUME:-}} "$@" 2>&1 | tee "$log" && exit 0
   chapter=$(awk '/^ *--- FAIL: / { last = $3 } END { split(last, part, "/"); print last ? part[1] "/" part[2] : "set-up" }' "$log")
   if [ -z "${RERUN:-}" ] || [ ${#failed[@]} = 3 ] || [[ " ${failed[*]:-} " == *" $chapter "* ]]; then exit 1; fi
   failed+=("$chapter")

@@ -1,4 +1,4 @@
-# The make targets of .ci/run, one job each. actionlint checks this file; it has not been run on GitHub.
+# The make targets of .ci/run and lint-workflows, in parallel jobs. actionlint checks this file; it has not been run on GitHub.
 name: CI
 
 on:
