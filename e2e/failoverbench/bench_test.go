@@ -17,6 +17,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/e2e/load"
 	"github.com/causeway-mesh/causeway/e2e/wan"
+	"github.com/causeway-mesh/causeway/federation/polltest"
 )
 
 var (
@@ -256,16 +257,11 @@ func (b *bench) awaitListening(t *testing.T) {
 func (s *system) between(t *testing.T, from, to time.Time) []load.Result {
 	t.Helper()
 	due := int(to.Sub(from) / s.load.Every)
-	for deadline := time.Now().Add(2 * patience); ; {
-		all := load.Between(s.load.Results(), from, to)
-		if len(all) >= due {
-			return all
-		}
-		if time.Now().After(deadline) {
-			t.Fatalf("%s: %d of %d requests were made: the run is invalid", s.name, len(all), due)
-		}
-		<-time.After(50 * time.Millisecond)
+	var all []load.Result
+	if !polltest.Within(2*patience, func() bool { all = load.Between(s.load.Results(), from, to); return len(all) >= due }) {
+		t.Fatalf("%s: %d of %d requests were made: the run is invalid", s.name, len(all), due)
 	}
+	return all
 }
 
 // run injects one fault, and returns what each system made of it, the way back included. It

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
+	"github.com/causeway-mesh/causeway/e2e/internal/resident"
 	"github.com/causeway-mesh/causeway/e2e/mesh"
 	"github.com/causeway-mesh/causeway/e2e/testbed"
 )
@@ -100,14 +101,11 @@ func (x *strike) moved() (trouble string, answered bool) {
 const refusedGossip = `causeway_gossip_refused_total`
 
 // peak is the most memory that a process has had resident, in MiB.
-func (x *strike) peak(p *testbed.Process) (mib float64) {
+func (x *strike) peak(p *testbed.Process) float64 {
 	x.t.Helper()
-	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", p.PID()))
+	mib, err := resident.PeakMiB(p.PID())
 	x.must(err)
-	_, line, _ := strings.Cut(string(status), "VmHWM:")
-	_, err = fmt.Sscan(line, &mib)
-	x.must(err)
-	return mib / 1024
+	return mib
 }
 
 // mostGrowth is by how many MiB malformed gossip may have a reader grow.

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"github.com/causeway-mesh/causeway/federation/polltest"
 )
 
 // httpVersion is what both the clients and the endpoint speak, without TLS.
@@ -76,14 +78,12 @@ func (w *world) poolingHaproxy(v httpVersion, name string, threads int) *pair {
 // awaitListening returns once an address accepts connections.
 func (w *world) awaitListening(at place, address string) {
 	w.t.Helper()
-	for deadline := time.Now().Add(time.Minute); ; time.Sleep(20 * time.Millisecond) {
+	polltest.Eventually(w.t, time.Minute, func() string {
 		c, err := at.dial(w.t.Context(), address)
-		if err == nil {
-			_ = c.Close()
-			return
+		if err != nil {
+			return fmt.Sprintf("nothing listens on %s: %v", address, err)
 		}
-		if time.Now().After(deadline) {
-			w.t.Fatalf("nothing listens on %s: %v", address, err)
-		}
-	}
+		_ = c.Close()
+		return ""
+	})
 }

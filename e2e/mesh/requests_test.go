@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/e2e/observe"
+	"github.com/causeway-mesh/causeway/federation/polltest"
 )
 
 // expected is what one series of a dashboard's query must show.
@@ -34,7 +35,8 @@ func (w *watch) shows(t *testing.T, service string, want expected) {
 // reads is shows for any expression. It does not end the test, so that one run reports all wrong values.
 func (w *watch) reads(t *testing.T, expr string, want expected) {
 	t.Helper()
-	for deadline := time.Now().Add(dataLimit); ; {
+	var shown string
+	met := polltest.Within(dataLimit, func() bool {
 		now := time.Now()
 		got, err := w.Values(t.Context(), expr, now, now, scrapeEvery)
 		if err != nil {
@@ -43,14 +45,14 @@ func (w *watch) reads(t *testing.T, expr string, want expected) {
 		for _, one := range got {
 			if v := one.Values[0]; one.Labels.Has(want.labels) && want.least <= v && v <= want.most {
 				t.Logf("%s %v: %.4g", want.where, want.labels, v)
-				return
+				return true
 			}
 		}
-		if now.After(deadline) {
-			t.Errorf("%s shows %v, want %v from %g to %g: %s", want.where, got, want.labels, want.least, want.most, expr)
-			return
-		}
-		<-time.After(scrapeEvery / 4)
+		shown = fmt.Sprint(got)
+		return false
+	})
+	if !met {
+		t.Errorf("%s shows %s, want %v from %g to %g: %s", want.where, shown, want.labels, want.least, want.most, expr)
 	}
 }
 

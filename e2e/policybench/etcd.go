@@ -15,6 +15,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"github.com/causeway-mesh/causeway/e2e/internal/resident"
 )
 
 // Etcd is a store of one or more members, each a process.
@@ -214,12 +216,8 @@ func (m *Member) PeakBytes() (float64, error) {
 	if m.cmd == nil {
 		return 0, os.ErrProcessDone
 	}
-	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", m.cmd.Process.Pid))
-	if err != nil {
-		return 0, err
-	}
-	kib, err := number(string(text), "VmHWM:")
-	return kib * 1024, err
+	mib, err := resident.PeakMiB(m.cmd.Process.Pid)
+	return mib * (1 << 20), err
 }
 
 // number is the first one on the line that begins with prefix.

@@ -9,13 +9,13 @@ import (
 	"net"
 	"net/netip"
 	"os"
-	"runtime"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/causeway-mesh/causeway/e2e/wan"
 	"github.com/causeway-mesh/causeway/e2e/wan/netns"
+	"github.com/causeway-mesh/causeway/federation/polltest"
 )
 
 const oneWay = 20 * time.Millisecond
@@ -99,15 +99,9 @@ func newNetwork(t *testing.T, onlyPackets bool) *network {
 // goes. None may take less than least.
 func takes(t *testing.T, least, most time.Duration, once func() time.Duration) {
 	t.Helper()
-	for deadline := time.Now().Add(time.Minute); ; {
-		took := once()
-		if took >= least && took <= most {
-			return
-		}
-		if took < least || time.Now().After(deadline) {
-			t.Errorf("it took %s, want %s to %s", took, least, most)
-			return
-		}
+	var took time.Duration
+	if !polltest.Within(time.Minute, func() bool { took = once(); return took <= most }) || took < least {
+		t.Errorf("it took %s, want %s to %s", took, least, most)
 	}
 }
 
@@ -142,11 +136,9 @@ func TestDropIsSilentAndEnds(t *testing.T) {
 			t.Errorf("dialing into a black hole: %v %v", c, err)
 		}
 		got, _ := n.Counters("west", "east")
-		for deadline := time.Now().Add(30 * time.Second); got.Swallowed == 0 && time.Now().Before(deadline); {
-			runtime.Gosched() // the SYN has left; a busy machine has not read it yet
-			got, _ = n.Counters("west", "east")
-		}
-		if got.Swallowed == 0 || got.Packets != 0 {
+		// The SYN has left; a busy machine has not read it yet.
+		swallowed := polltest.Within(30*time.Second, func() bool { got, _ = n.Counters("west", "east"); return got.Swallowed > 0 })
+		if !swallowed || got.Packets != 0 {
 			t.Errorf("counters of the black hole: %+v", got)
 		}
 		if err := n.Isolate("east", false); err != nil {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/polltest"
 )
 
 func TestLossLosesItsShare(t *testing.T) {
@@ -100,11 +101,7 @@ func TestALineThatIsCutEndsItsCutByItself(t *testing.T) {
 					t.Error(err)
 				}
 			}
-			for deadline := time.Now().Add(20 * time.Second); dial(time.Second) != nil; {
-				if time.Now().After(deadline) {
-					t.Fatal("the cut does not end")
-				}
-			}
+			polltest.AwaitFor(t, 20*time.Second, "the end of the cut", func() bool { return dial(time.Second) == nil })
 		})
 	}
 }

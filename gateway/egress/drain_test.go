@@ -10,6 +10,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/polltest"
 	"github.com/causeway-mesh/causeway/federation/table"
 	"github.com/causeway-mesh/causeway/gateway/telemetry"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
@@ -32,12 +33,8 @@ func ended(t *testing.T, address string) *net.TCPConn {
 	t.Helper()
 	var c net.Conn
 	var err error
-	for end := time.Now().Add(30 * time.Second); time.Now().Before(end); {
-		if c, err = net.Dial("tcp", address); err == nil { // the port opens a moment after Run
-			break
-		}
-	}
-	if err != nil {
+	// The port opens a moment after Run.
+	if !polltest.Within(30*time.Second, func() bool { c, err = net.Dial("tcp", address); return err == nil }) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = c.Close() })

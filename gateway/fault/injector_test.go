@@ -3,6 +3,7 @@ package fault
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"log/slog"
 	"net"
@@ -15,6 +16,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/identity"
+	"github.com/causeway-mesh/causeway/federation/polltest"
 	"github.com/causeway-mesh/causeway/federation/table"
 )
 
@@ -88,15 +90,11 @@ func (r *rig) answers(t *testing.T, within time.Duration) bool {
 // awaitEnd waits until nothing is broken any more.
 func (r *rig) awaitEnd(t *testing.T) {
 	t.Helper()
-	for deadline := time.Now().Add(20 * time.Second); time.Now().Before(deadline); <-time.After(time.Millisecond) {
+	polltest.AwaitFor(t, 20*time.Second, "the end of the fault", func() bool {
 		r.Injector.mu.Lock()
-		broken := r.book.isBroken(toEast)
-		r.Injector.mu.Unlock()
-		if !broken {
-			return
-		}
-	}
-	t.Fatal("the fault does not end")
+		defer r.Injector.mu.Unlock()
+		return !r.book.isBroken(toEast)
+	})
 }
 
 func TestABlackHoleSwallowsWhatComesAndEndsByItself(t *testing.T) {
@@ -156,18 +154,14 @@ func TestRefusalIsWhatAHostWithoutAGatewayDoes(t *testing.T) {
 // awaitReset waits until what stands is ended, and why.
 func (r *rig) awaitReset(t *testing.T, want error) {
 	t.Helper()
-	for deadline := time.Now().Add(20 * time.Second); ; {
+	polltest.Eventually(t, 20*time.Second, func() string {
 		r.mu.Lock()
-		ended := r.ended
-		r.mu.Unlock()
-		if errors.Is(ended, want) {
-			return
+		defer r.mu.Unlock()
+		if !errors.Is(r.ended, want) {
+			return fmt.Sprintf("what stands is not ended: %v", r.ended)
 		}
-		if time.Now().After(deadline) {
-			t.Fatalf("what stands is not ended: %v", ended)
-		}
-		<-time.After(time.Millisecond)
-	}
+		return ""
+	})
 }
 
 func TestABlackHoleThatFailsOnOneConnectionIsToldToBeNone(t *testing.T) {

@@ -7,9 +7,10 @@ import (
 	"net/netip"
 	"path/filepath"
 	"testing"
-	"time"
 
 	"go.uber.org/goleak"
+
+	"github.com/causeway-mesh/causeway/federation/polltest"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -37,21 +38,16 @@ func offer(t *testing.T, n int) (path string, ls []*net.TCPListener, left, ended
 	return path, ls, left, ended
 }
 
-func take(t *testing.T, path string) *Heritage {
+func take(t *testing.T, path string) (h *Heritage) {
 	t.Helper()
-	for deadline := time.Now().Add(time.Minute); ; { // the offer opens its socket in its own time
-		h, err := Take(path)
-		if err != nil {
+	polltest.Await(t, "an offer", func() bool { // the offer opens its socket in its own time
+		var err error
+		if h, err = Take(path); err != nil {
 			t.Fatal(err)
 		}
-		if h != nil {
-			return h
-		}
-		if time.Now().After(deadline) {
-			t.Fatal("nobody offers anything")
-		}
-		<-time.After(time.Millisecond)
-	}
+		return h != nil
+	})
+	return h
 }
 
 func at(l net.Listener) netip.AddrPort { return l.Addr().(*net.TCPAddr).AddrPort() }
