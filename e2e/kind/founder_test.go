@@ -7,6 +7,7 @@ import (
 	"errors"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -235,13 +236,15 @@ func (s *founderStory) retire(t *testing.T) {
 	}); err != nil {
 		t.Fatal(err)
 	}
-	kept := regexp.MustCompile(`(?m)^shop/(us-only +us-east|checkout +us-west) +eu-west `)
+	// The heir is an author that reaches the store at that moment, and both reconnect when its members change.
+	kept := regexp.MustCompile(`(?m)^shop/(us-only +us-east|checkout +us-west) +(` + consumer + `|` + successor + `) `)
 	if err := kind.Await(ctx, "the policies to pass on", func(ctx context.Context) error {
-		text, err := lab.Ctl(ctx, successor, "", "policy", "list")
-		if err == nil && len(kept.FindAllString(text, -1)) != 2 {
-			err = errors.New(text)
+		one, asked := lab.Ctl(ctx, successor, "", "policy", "list")
+		other, err := lab.Ctl(ctx, consumer, "", "policy", "list")
+		if heirs := kept.FindAllString(one, -1); len(heirs) != 2 || !slices.Equal(heirs, kept.FindAllString(other, -1)) {
+			return errors.Join(asked, err, errors.New(one+other))
 		}
-		return err
+		return errors.Join(asked, err)
 	}); err != nil {
 		t.Fatal(err)
 	}
