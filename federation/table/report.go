@@ -48,6 +48,8 @@ type GatewayReport struct {
 	Calls map[federation.ServicePort]PortCalls
 	// Requests is where local clients' requests went. Nil is unknown: a gateway that does not count.
 	Requests Requests
+	// Degraded are the targets that serve local clients badly, at most MaxReportedDegraded.
+	Degraded []DegradedTarget `json:",omitempty"`
 	// Drills is what it measures, or has measured last, in drills.
 	Drills []federation.DrillReading
 	// Obstacles are the faults that it cannot inject, Faults the status of those that it was asked for.
@@ -57,6 +59,16 @@ type GatewayReport struct {
 	Unsettled Unsettled
 	// Trust is how far it has followed rotations.
 	Trust TrustReport
+}
+
+// MaxReportedDegraded bounds a GatewayReport's Degraded.
+const MaxReportedDegraded = 1024
+
+// DegradedTarget is one gateway's evidence against one cluster's share in an imported port.
+type DegradedTarget struct {
+	Port    federation.ServicePort
+	Cluster federation.ClusterName
+	federation.Degradation
 }
 
 // PortCalls is one gateway's count of local clients' connections to one imported port,
@@ -120,6 +132,9 @@ type PathReport struct {
 	Unheard bool
 	// Draining is set when the peer gateway has said that it is going.
 	Draining bool
+	// Degraded is the evidence that the path is up and carries badly; zero is none. The gateway tries such a
+	// path after those that carry well. Other, There and Moved are not set: they depend on the service.
+	Degraded federation.Degradation `json:",omitzero"`
 	// Cause says why it is down: "silent for 612ms on 2 connections", "connection refused".
 	Cause string
 }

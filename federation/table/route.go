@@ -56,6 +56,8 @@ type Route struct {
 	SilenceTimeout time.Duration `json:",omitempty"`
 	// Fence names the only cluster that may be called; see Table.PermitsTarget.
 	Fence Fence `json:",omitzero"`
+	// Degraded says when gateways move calls away from a target that serves worse than another.
+	Degraded federation.DegradedPolicy `json:",omitzero"`
 }
 
 // Equal says whether two routes differ in nothing.
@@ -64,7 +66,7 @@ func (r Route) Equal(o Route) bool { return r.equal(&o) }
 func (r *Route) equal(o *Route) bool {
 	return r.Port == o.Port && r.EgressPort == o.EgressPort && r.AppProtocol == o.AppProtocol && r.EarlyData == o.EarlyData &&
 		r.Pod == o.Pod && r.Fence == o.Fence && r.NeedsCallers == o.NeedsCallers && r.Affinity == o.Affinity && r.Rule == o.Rule && r.Shed == o.Shed && r.Priority == o.Priority && r.Promise == o.Promise && r.Unsettled == o.Unsettled &&
-		slices.Equal(r.Forbidden, o.Forbidden) && SameResidencies(r.Residencies, o.Residencies) && r.HTTP.Equal(o.HTTP) && r.SilenceTimeout == o.SilenceTimeout &&
+		slices.Equal(r.Forbidden, o.Forbidden) && SameResidencies(r.Residencies, o.Residencies) && r.HTTP.Equal(o.HTTP) && r.SilenceTimeout == o.SilenceTimeout && r.Degraded == o.Degraded &&
 		slices.EqualFunc(r.Tiers, o.Tiers, func(a, b Tier) bool { return a.Region == b.Region && slices.Equal(a.Targets, b.Targets) })
 }
 

@@ -1,0 +1,76 @@
+package federation
+
+import (
+	"fmt"
+	"time"
+)
+
+// DegradedPolicy says when the calls of one service count as bad enough to compare clusters.
+// The zero value compares gross cases.
+type DegradedPolicy struct {
+	// Off keeps traffic where the route sends it, however it is served there. Calls are still judged and reported.
+	Off bool `json:",omitempty"`
+	// Objectives tighten the thresholds, and never loosen them.
+	Objectives Objectives `json:",omitzero"`
+}
+
+// Symptom is what callers get from a degraded target.
+type Symptom string
+
+// The symptoms.
+const (
+	// SymptomFailed is errors: a refusal, a reset, or a status that says failure.
+	SymptomFailed Symptom = "Failed"
+	// SymptomAbandoned is clients that give up before an answer comes.
+	SymptomAbandoned Symptom = "Abandoned"
+	// SymptomSlow is answers that take longer than Degradation.Limit.
+	SymptomSlow Symptom = "Slow"
+	// SymptomLoss is packets that the network path loses.
+	SymptomLoss Symptom = "Loss"
+	// SymptomQueueing is probes that wait on the network path, or data that makes no progress there.
+	SymptomQueueing Symptom = "Queueing"
+	// SymptomCheck is endpoints that fail the export's health check.
+	SymptomCheck Symptom = "HealthCheck"
+)
+
+// Degradation is the evidence that a cluster serves badly.
+type Degradation struct {
+	Symptom Symptom
+	// Limit is the time that SymptomSlow and SymptomQueueing refer to.
+	Limit time.Duration `json:",omitempty"`
+	// Here is how much has the symptom at this cluster, and There at Other, in thousandths.
+	Here, There uint16
+	// Other is the cluster that does better. Without one, nothing moves.
+	Other ClusterName `json:",omitempty"`
+	// Moved is the part of the cluster's calls that goes elsewhere first, in thousandths.
+	Moved uint16
+}
+
+// String gives the evidence, such as "41 % abandoned here, 0 % in us-west".
+func (d Degradation) String() string {
+	here := fmt.Sprintf("%s %s here", percent(d.Here), d.what())
+	if d.Other == "" {
+		return here + ", and no other cluster is known to do better"
+	}
+	return fmt.Sprintf("%s, %s in %s", here, percent(d.There), d.Other)
+}
+
+func (d Degradation) what() string {
+	switch d.Symptom {
+	case SymptomFailed:
+		return "failed"
+	case SymptomAbandoned:
+		return "abandoned"
+	case SymptomSlow:
+		return "slower than " + d.Limit.String()
+	case SymptomLoss:
+		return "of packets lost"
+	case SymptomQueueing:
+		return "of probes delayed by over " + d.Limit.String()
+	case SymptomCheck:
+		return "of endpoints fail the health check"
+	}
+	return "bad" // a symptom of a later release
+}
+
+func percent(thousandths uint16) string { return fmt.Sprintf("%d %%", (thousandths+5)/10) }
