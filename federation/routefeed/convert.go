@@ -65,7 +65,7 @@ func peerFromPB(p *pb.Peer) table.Peer {
 
 func routeToPB(r table.Route) *pb.Route {
 	out := &pb.Route{
-		PromiseUs: micros(r.Promise), SilenceTimeoutMs: ageToPB(r.SilenceTimeout), Fence: fenceToPB(r.Fence),
+		PromiseUs: micros(r.Promise), SilenceTimeoutMs: ageToPB(r.SilenceTimeout), Fence: fenceToPB(r.Fence), Degraded: degradedPolicyToPB(r.Degraded),
 		Port: portToPB(r.Port), EgressPort: uint32(r.EgressPort), AppProtocol: r.AppProtocol,
 		EarlyData: r.EarlyData, Rule: r.Rule, Shed: uint32(r.Shed), Residencies: residenciesToPB(r.Residencies),
 		Unsettled: r.Unsettled, Priority: string(r.Priority), Affinity: r.Affinity, Http: httpToPB(r.HTTP), NeedsCallers: r.NeedsCallers,
@@ -97,7 +97,7 @@ func routeFromPB(r *pb.Route) (table.Route, error) {
 		Port:    port, EgressPort: egress, AppProtocol: r.GetAppProtocol(), SilenceTimeout: ageFromPB(r.GetSilenceTimeoutMs()),
 		EarlyData: r.GetEarlyData(), Rule: r.GetRule(), Shed: perMille(r.GetShed()), Residencies: residenciesFromPB(r.GetResidencies()),
 		Unsettled: r.GetUnsettled(), Priority: federation.Priority(r.GetPriority()), Affinity: r.GetAffinity(), HTTP: httpFromPB(r.GetHttp()),
-		NeedsCallers: r.GetNeedsCallers(), Fence: fenceFromPB(r.GetFence()),
+		NeedsCallers: r.GetNeedsCallers(), Fence: fenceFromPB(r.GetFence()), Degraded: degradedPolicyFromPB(r.GetDegraded()),
 	}
 	for _, c := range r.GetForbidden() {
 		out.Forbidden = append(out.Forbidden, federation.ClusterName(c))
@@ -239,6 +239,7 @@ func reportToPB(r table.GatewayReport) *pb.Report {
 			Cluster: string(p.Cluster), Address: p.Address, State: string(p.State),
 			RttUs: micros(p.RTT), SilenceUs: micros(p.Silence), Cause: p.Cause, Refused: p.Refused,
 			JitterUs: micros(p.Jitter), LossPpm: ppm(p.Loss), Hung: p.Hung, Unheard: p.Unheard, Draining: p.Draining,
+			Degraded: degradationToPB(p.Degraded),
 		})
 	}
 	for port, reason := range r.FailedPorts {
@@ -249,7 +250,7 @@ func reportToPB(r table.GatewayReport) *pb.Report {
 	}
 	out.Uses, out.Calls, out.Drills = usesToPB(r.Uses), callsToPB(r.Calls), readingsToPB(r.Drills)
 	out.Drills, _ = splitUDP(out.Drills) // drills measure TCP ports only
-	out.Requests = requestsToPB(r.Requests)
+	out.Requests, out.Degraded = requestsToPB(r.Requests), degradedToPB(r.Degraded)
 	out.Obstacles, out.Faults = obstaclesToPB(r.Obstacles), faultsToPB(r.Faults)
 	out.Unsettled, out.UdpUnsettled = splitUDP(sharesToPB(r.Unsettled))
 	out.FailedPorts, out.UdpFailedPorts = splitUDP(out.FailedPorts)
@@ -331,7 +332,7 @@ func reportFromPB(r *pb.Report) (table.GatewayReport, error) {
 			RTT: time.Duration(p.GetRttUs()) * time.Microsecond, Silence: time.Duration(p.GetSilenceUs()) * time.Microsecond,
 			Cause: p.GetCause(), Refused: p.GetRefused(),
 			Jitter: time.Duration(p.GetJitterUs()) * time.Microsecond, Loss: float64(min(p.GetLossPpm(), million)) / million,
-			Hung: p.GetHung(), Unheard: p.GetUnheard(), Draining: p.GetDraining(),
+			Hung: p.GetHung(), Unheard: p.GetUnheard(), Draining: p.GetDraining(), Degraded: degradationFromPB(p.GetDegraded()),
 		})
 	}
 	out.Trust = table.TrustReport{Key: r.GetIdentityKey(), Bundles: r.GetBundlesDigest(), RetiringTunnels: r.GetRetiringTunnels()}
@@ -352,12 +353,13 @@ func reportFromPB(r *pb.Report) (table.GatewayReport, error) {
 		out.TrustErrors[federation.ClusterName(c)] = msg
 	}
 	out.Obstacles, out.Faults = obstaclesFromPB(out.Instance, r.GetObstacles()), faultsFromPB(out.Instance, r.GetFaults())
-	var errs [5]error
+	var errs [6]error
 	out.Unsettled, errs[3] = sharesFromPB(slices.Concat(r.GetUnsettled(), r.GetUdpUnsettled()))
 	out.Uses, errs[0] = usesFromPB(r.GetUses())
 	out.Calls, errs[1] = callsFromPB(r.GetCalls())
 	out.Drills, errs[2] = readingsFromPB(r.GetDrills())
 	out.Requests, errs[4] = requestsFromPB(r.GetRequests())
+	out.Degraded, errs[5] = degradedFromPB(r.GetDegraded())
 	return out, errors.Join(errs[:]...)
 }
 

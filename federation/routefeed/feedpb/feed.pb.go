@@ -1910,8 +1910,10 @@ type Route struct {
 	// How long open connections outlive a path that is down; 0 is the gateway's default.
 	SilenceTimeoutMs uint64 `protobuf:"varint,17,opt,name=silence_timeout_ms,json=silenceTimeoutMs,proto3" json:"silence_timeout_ms,omitempty"`
 	Fence            *Fence `protobuf:"bytes,18,opt,name=fence,proto3" json:"fence,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// Absent is the default: calls leave a target that is grossly worse than another.
+	Degraded      *DegradedPolicy `protobuf:"bytes,19,opt,name=degraded,proto3" json:"degraded,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Route) Reset() {
@@ -2070,6 +2072,76 @@ func (x *Route) GetFence() *Fence {
 	return nil
 }
 
+func (x *Route) GetDegraded() *DegradedPolicy {
+	if x != nil {
+		return x.Degraded
+	}
+	return nil
+}
+
+// DegradedPolicy says when gateways move calls away from a target that serves worse than another.
+type DegradedPolicy struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Calls are judged and reported, and not moved.
+	Off bool `protobuf:"varint,1,opt,name=off,proto3" json:"off,omitempty"`
+	// The objectives that tighten the thresholds; 0 is none.
+	AvailabilityPpm uint32 `protobuf:"varint,2,opt,name=availability_ppm,json=availabilityPpm,proto3" json:"availability_ppm,omitempty"`
+	LatencyP99Us    uint64 `protobuf:"varint,3,opt,name=latency_p99_us,json=latencyP99Us,proto3" json:"latency_p99_us,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
+}
+
+func (x *DegradedPolicy) Reset() {
+	*x = DegradedPolicy{}
+	mi := &file_feedpb_feed_proto_msgTypes[23]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DegradedPolicy) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DegradedPolicy) ProtoMessage() {}
+
+func (x *DegradedPolicy) ProtoReflect() protoreflect.Message {
+	mi := &file_feedpb_feed_proto_msgTypes[23]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DegradedPolicy.ProtoReflect.Descriptor instead.
+func (*DegradedPolicy) Descriptor() ([]byte, []int) {
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{23}
+}
+
+func (x *DegradedPolicy) GetOff() bool {
+	if x != nil {
+		return x.Off
+	}
+	return false
+}
+
+func (x *DegradedPolicy) GetAvailabilityPpm() uint32 {
+	if x != nil {
+		return x.AvailabilityPpm
+	}
+	return 0
+}
+
+func (x *DegradedPolicy) GetLatencyP99Us() uint64 {
+	if x != nil {
+		return x.LatencyP99Us
+	}
+	return 0
+}
+
 // HTTPPolicy holds the timeouts and retries of a route's requests.
 type HTTPPolicy struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -2085,7 +2157,7 @@ type HTTPPolicy struct {
 
 func (x *HTTPPolicy) Reset() {
 	*x = HTTPPolicy{}
-	mi := &file_feedpb_feed_proto_msgTypes[23]
+	mi := &file_feedpb_feed_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2097,7 +2169,7 @@ func (x *HTTPPolicy) String() string {
 func (*HTTPPolicy) ProtoMessage() {}
 
 func (x *HTTPPolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[23]
+	mi := &file_feedpb_feed_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2110,7 +2182,7 @@ func (x *HTTPPolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HTTPPolicy.ProtoReflect.Descriptor instead.
 func (*HTTPPolicy) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{23}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *HTTPPolicy) GetTimeoutUs() uint64 {
@@ -2148,7 +2220,7 @@ type HTTPRetries struct {
 
 func (x *HTTPRetries) Reset() {
 	*x = HTTPRetries{}
-	mi := &file_feedpb_feed_proto_msgTypes[24]
+	mi := &file_feedpb_feed_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2160,7 +2232,7 @@ func (x *HTTPRetries) String() string {
 func (*HTTPRetries) ProtoMessage() {}
 
 func (x *HTTPRetries) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[24]
+	mi := &file_feedpb_feed_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2173,7 +2245,7 @@ func (x *HTTPRetries) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HTTPRetries.ProtoReflect.Descriptor instead.
 func (*HTTPRetries) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{24}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *HTTPRetries) GetAttempts() uint32 {
@@ -2210,7 +2282,7 @@ type PodRoute struct {
 
 func (x *PodRoute) Reset() {
 	*x = PodRoute{}
-	mi := &file_feedpb_feed_proto_msgTypes[25]
+	mi := &file_feedpb_feed_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2222,7 +2294,7 @@ func (x *PodRoute) String() string {
 func (*PodRoute) ProtoMessage() {}
 
 func (x *PodRoute) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[25]
+	mi := &file_feedpb_feed_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2235,7 +2307,7 @@ func (x *PodRoute) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PodRoute.ProtoReflect.Descriptor instead.
 func (*PodRoute) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{25}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *PodRoute) GetPod() *PodID {
@@ -2262,7 +2334,7 @@ type PodID struct {
 
 func (x *PodID) Reset() {
 	*x = PodID{}
-	mi := &file_feedpb_feed_proto_msgTypes[26]
+	mi := &file_feedpb_feed_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2274,7 +2346,7 @@ func (x *PodID) String() string {
 func (*PodID) ProtoMessage() {}
 
 func (x *PodID) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[26]
+	mi := &file_feedpb_feed_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2287,7 +2359,7 @@ func (x *PodID) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PodID.ProtoReflect.Descriptor instead.
 func (*PodID) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{26}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *PodID) GetCluster() string {
@@ -2314,7 +2386,7 @@ type PodPort struct {
 
 func (x *PodPort) Reset() {
 	*x = PodPort{}
-	mi := &file_feedpb_feed_proto_msgTypes[27]
+	mi := &file_feedpb_feed_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2326,7 +2398,7 @@ func (x *PodPort) String() string {
 func (*PodPort) ProtoMessage() {}
 
 func (x *PodPort) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[27]
+	mi := &file_feedpb_feed_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2339,7 +2411,7 @@ func (x *PodPort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PodPort.ProtoReflect.Descriptor instead.
 func (*PodPort) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{27}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *PodPort) GetPort() *ServicePort {
@@ -2366,7 +2438,7 @@ type Tier struct {
 
 func (x *Tier) Reset() {
 	*x = Tier{}
-	mi := &file_feedpb_feed_proto_msgTypes[28]
+	mi := &file_feedpb_feed_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2378,7 +2450,7 @@ func (x *Tier) String() string {
 func (*Tier) ProtoMessage() {}
 
 func (x *Tier) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[28]
+	mi := &file_feedpb_feed_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2391,7 +2463,7 @@ func (x *Tier) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tier.ProtoReflect.Descriptor instead.
 func (*Tier) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{28}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Tier) GetRegion() string {
@@ -2421,7 +2493,7 @@ type Target struct {
 
 func (x *Target) Reset() {
 	*x = Target{}
-	mi := &file_feedpb_feed_proto_msgTypes[29]
+	mi := &file_feedpb_feed_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2433,7 +2505,7 @@ func (x *Target) String() string {
 func (*Target) ProtoMessage() {}
 
 func (x *Target) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[29]
+	mi := &file_feedpb_feed_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2446,7 +2518,7 @@ func (x *Target) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Target.ProtoReflect.Descriptor instead.
 func (*Target) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{29}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Target) GetCluster() string {
@@ -2496,7 +2568,7 @@ type Served struct {
 
 func (x *Served) Reset() {
 	*x = Served{}
-	mi := &file_feedpb_feed_proto_msgTypes[30]
+	mi := &file_feedpb_feed_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2508,7 +2580,7 @@ func (x *Served) String() string {
 func (*Served) ProtoMessage() {}
 
 func (x *Served) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[30]
+	mi := &file_feedpb_feed_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2521,7 +2593,7 @@ func (x *Served) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Served.ProtoReflect.Descriptor instead.
 func (*Served) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{30}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Served) GetPort() *ServicePort {
@@ -2618,13 +2690,15 @@ type Report struct {
 	// The gateway reads access, and enforces it.
 	EnforcesAccess bool `protobuf:"varint,22,opt,name=enforces_access,json=enforcesAccess,proto3" json:"enforces_access,omitempty"`
 	Fences         bool `protobuf:"varint,23,opt,name=fences,proto3" json:"fences,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// Every reader of this field knows UDP ports.
+	Degraded      []*DegradedTarget `protobuf:"bytes,24,rep,name=degraded,proto3" json:"degraded,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Report) Reset() {
 	*x = Report{}
-	mi := &file_feedpb_feed_proto_msgTypes[31]
+	mi := &file_feedpb_feed_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2636,7 +2710,7 @@ func (x *Report) String() string {
 func (*Report) ProtoMessage() {}
 
 func (x *Report) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[31]
+	mi := &file_feedpb_feed_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2649,7 +2723,7 @@ func (x *Report) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Report.ProtoReflect.Descriptor instead.
 func (*Report) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{31}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Report) GetInstance() string {
@@ -2834,6 +2908,160 @@ func (x *Report) GetFences() bool {
 	return false
 }
 
+func (x *Report) GetDegraded() []*DegradedTarget {
+	if x != nil {
+		return x.Degraded
+	}
+	return nil
+}
+
+// DegradedTarget is the gateway's evidence against one cluster's share in an imported port.
+type DegradedTarget struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Port          *ServicePort           `protobuf:"bytes,1,opt,name=port,proto3" json:"port,omitempty"`
+	Cluster       string                 `protobuf:"bytes,2,opt,name=cluster,proto3" json:"cluster,omitempty"`
+	Evidence      *Degradation           `protobuf:"bytes,3,opt,name=evidence,proto3" json:"evidence,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DegradedTarget) Reset() {
+	*x = DegradedTarget{}
+	mi := &file_feedpb_feed_proto_msgTypes[33]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DegradedTarget) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DegradedTarget) ProtoMessage() {}
+
+func (x *DegradedTarget) ProtoReflect() protoreflect.Message {
+	mi := &file_feedpb_feed_proto_msgTypes[33]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DegradedTarget.ProtoReflect.Descriptor instead.
+func (*DegradedTarget) Descriptor() ([]byte, []int) {
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{33}
+}
+
+func (x *DegradedTarget) GetPort() *ServicePort {
+	if x != nil {
+		return x.Port
+	}
+	return nil
+}
+
+func (x *DegradedTarget) GetCluster() string {
+	if x != nil {
+		return x.Cluster
+	}
+	return ""
+}
+
+func (x *DegradedTarget) GetEvidence() *Degradation {
+	if x != nil {
+		return x.Evidence
+	}
+	return nil
+}
+
+// Degradation is the evidence that a cluster or a path serves badly; see federation.Degradation.
+type Degradation struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Symptom string                 `protobuf:"bytes,1,opt,name=symptom,proto3" json:"symptom,omitempty"`
+	LimitUs uint64                 `protobuf:"varint,2,opt,name=limit_us,json=limitUs,proto3" json:"limit_us,omitempty"`
+	// here, there and moved are in thousandths.
+	Here          uint32 `protobuf:"varint,3,opt,name=here,proto3" json:"here,omitempty"`
+	There         uint32 `protobuf:"varint,4,opt,name=there,proto3" json:"there,omitempty"`
+	Other         string `protobuf:"bytes,5,opt,name=other,proto3" json:"other,omitempty"`
+	Moved         uint32 `protobuf:"varint,6,opt,name=moved,proto3" json:"moved,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Degradation) Reset() {
+	*x = Degradation{}
+	mi := &file_feedpb_feed_proto_msgTypes[34]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Degradation) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Degradation) ProtoMessage() {}
+
+func (x *Degradation) ProtoReflect() protoreflect.Message {
+	mi := &file_feedpb_feed_proto_msgTypes[34]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Degradation.ProtoReflect.Descriptor instead.
+func (*Degradation) Descriptor() ([]byte, []int) {
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{34}
+}
+
+func (x *Degradation) GetSymptom() string {
+	if x != nil {
+		return x.Symptom
+	}
+	return ""
+}
+
+func (x *Degradation) GetLimitUs() uint64 {
+	if x != nil {
+		return x.LimitUs
+	}
+	return 0
+}
+
+func (x *Degradation) GetHere() uint32 {
+	if x != nil {
+		return x.Here
+	}
+	return 0
+}
+
+func (x *Degradation) GetThere() uint32 {
+	if x != nil {
+		return x.There
+	}
+	return 0
+}
+
+func (x *Degradation) GetOther() string {
+	if x != nil {
+		return x.Other
+	}
+	return ""
+}
+
+func (x *Degradation) GetMoved() uint32 {
+	if x != nil {
+		return x.Moved
+	}
+	return 0
+}
+
 // Callers are the clusters whose gateways have a heartbeat connection to the reporting one.
 type Callers struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2844,7 +3072,7 @@ type Callers struct {
 
 func (x *Callers) Reset() {
 	*x = Callers{}
-	mi := &file_feedpb_feed_proto_msgTypes[32]
+	mi := &file_feedpb_feed_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2856,7 +3084,7 @@ func (x *Callers) String() string {
 func (*Callers) ProtoMessage() {}
 
 func (x *Callers) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[32]
+	mi := &file_feedpb_feed_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2869,7 +3097,7 @@ func (x *Callers) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Callers.ProtoReflect.Descriptor instead.
 func (*Callers) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{32}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Callers) GetClusters() []string {
@@ -2890,7 +3118,7 @@ type FaultObstacle struct {
 
 func (x *FaultObstacle) Reset() {
 	*x = FaultObstacle{}
-	mi := &file_feedpb_feed_proto_msgTypes[33]
+	mi := &file_feedpb_feed_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2902,7 +3130,7 @@ func (x *FaultObstacle) String() string {
 func (*FaultObstacle) ProtoMessage() {}
 
 func (x *FaultObstacle) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[33]
+	mi := &file_feedpb_feed_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2915,7 +3143,7 @@ func (x *FaultObstacle) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FaultObstacle.ProtoReflect.Descriptor instead.
 func (*FaultObstacle) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{33}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *FaultObstacle) GetKind() string {
@@ -2945,7 +3173,7 @@ type FaultStatus struct {
 
 func (x *FaultStatus) Reset() {
 	*x = FaultStatus{}
-	mi := &file_feedpb_feed_proto_msgTypes[34]
+	mi := &file_feedpb_feed_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2957,7 +3185,7 @@ func (x *FaultStatus) String() string {
 func (*FaultStatus) ProtoMessage() {}
 
 func (x *FaultStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[34]
+	mi := &file_feedpb_feed_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2970,7 +3198,7 @@ func (x *FaultStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FaultStatus.ProtoReflect.Descriptor instead.
 func (*FaultStatus) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{34}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *FaultStatus) GetDrill() string {
@@ -3012,7 +3240,7 @@ type Shares struct {
 
 func (x *Shares) Reset() {
 	*x = Shares{}
-	mi := &file_feedpb_feed_proto_msgTypes[35]
+	mi := &file_feedpb_feed_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3024,7 +3252,7 @@ func (x *Shares) String() string {
 func (*Shares) ProtoMessage() {}
 
 func (x *Shares) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[35]
+	mi := &file_feedpb_feed_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3037,7 +3265,7 @@ func (x *Shares) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Shares.ProtoReflect.Descriptor instead.
 func (*Shares) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{35}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Shares) GetPort() *ServicePort {
@@ -3085,7 +3313,7 @@ type DrillReading struct {
 
 func (x *DrillReading) Reset() {
 	*x = DrillReading{}
-	mi := &file_feedpb_feed_proto_msgTypes[36]
+	mi := &file_feedpb_feed_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3097,7 +3325,7 @@ func (x *DrillReading) String() string {
 func (*DrillReading) ProtoMessage() {}
 
 func (x *DrillReading) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[36]
+	mi := &file_feedpb_feed_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3110,7 +3338,7 @@ func (x *DrillReading) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrillReading.ProtoReflect.Descriptor instead.
 func (*DrillReading) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{36}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *DrillReading) GetDrill() string {
@@ -3271,7 +3499,7 @@ type Calls struct {
 
 func (x *Calls) Reset() {
 	*x = Calls{}
-	mi := &file_feedpb_feed_proto_msgTypes[37]
+	mi := &file_feedpb_feed_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3283,7 +3511,7 @@ func (x *Calls) String() string {
 func (*Calls) ProtoMessage() {}
 
 func (x *Calls) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[37]
+	mi := &file_feedpb_feed_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3296,7 +3524,7 @@ func (x *Calls) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Calls.ProtoReflect.Descriptor instead.
 func (*Calls) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{37}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Calls) GetPorts() []*PortCalls {
@@ -3329,7 +3557,7 @@ type PortCalls struct {
 
 func (x *PortCalls) Reset() {
 	*x = PortCalls{}
-	mi := &file_feedpb_feed_proto_msgTypes[38]
+	mi := &file_feedpb_feed_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3341,7 +3569,7 @@ func (x *PortCalls) String() string {
 func (*PortCalls) ProtoMessage() {}
 
 func (x *PortCalls) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[38]
+	mi := &file_feedpb_feed_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3354,7 +3582,7 @@ func (x *PortCalls) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PortCalls.ProtoReflect.Descriptor instead.
 func (*PortCalls) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{38}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *PortCalls) GetPort() *ServicePort {
@@ -3403,7 +3631,7 @@ type Uses struct {
 
 func (x *Uses) Reset() {
 	*x = Uses{}
-	mi := &file_feedpb_feed_proto_msgTypes[39]
+	mi := &file_feedpb_feed_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3415,7 +3643,7 @@ func (x *Uses) String() string {
 func (*Uses) ProtoMessage() {}
 
 func (x *Uses) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[39]
+	mi := &file_feedpb_feed_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3428,7 +3656,7 @@ func (x *Uses) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Uses.ProtoReflect.Descriptor instead.
 func (*Uses) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{39}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Uses) GetPorts() []*PortUse {
@@ -3458,7 +3686,7 @@ type PortUse struct {
 
 func (x *PortUse) Reset() {
 	*x = PortUse{}
-	mi := &file_feedpb_feed_proto_msgTypes[40]
+	mi := &file_feedpb_feed_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3470,7 +3698,7 @@ func (x *PortUse) String() string {
 func (*PortUse) ProtoMessage() {}
 
 func (x *PortUse) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[40]
+	mi := &file_feedpb_feed_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3483,7 +3711,7 @@ func (x *PortUse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PortUse.ProtoReflect.Descriptor instead.
 func (*PortUse) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{40}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *PortUse) GetPort() *ServicePort {
@@ -3525,17 +3753,19 @@ type Path struct {
 	Refused   bool                   `protobuf:"varint,7,opt,name=refused,proto3" json:"refused,omitempty"`
 	JitterUs  uint64                 `protobuf:"varint,8,opt,name=jitter_us,json=jitterUs,proto3" json:"jitter_us,omitempty"`
 	// Parts in a million.
-	LossPpm       uint32 `protobuf:"varint,9,opt,name=loss_ppm,json=lossPpm,proto3" json:"loss_ppm,omitempty"`
-	Hung          bool   `protobuf:"varint,10,opt,name=hung,proto3" json:"hung,omitempty"`
-	Unheard       bool   `protobuf:"varint,11,opt,name=unheard,proto3" json:"unheard,omitempty"`
-	Draining      bool   `protobuf:"varint,12,opt,name=draining,proto3" json:"draining,omitempty"`
+	LossPpm  uint32 `protobuf:"varint,9,opt,name=loss_ppm,json=lossPpm,proto3" json:"loss_ppm,omitempty"`
+	Hung     bool   `protobuf:"varint,10,opt,name=hung,proto3" json:"hung,omitempty"`
+	Unheard  bool   `protobuf:"varint,11,opt,name=unheard,proto3" json:"unheard,omitempty"`
+	Draining bool   `protobuf:"varint,12,opt,name=draining,proto3" json:"draining,omitempty"`
+	// Absent while the path carries well.
+	Degraded      *Degradation `protobuf:"bytes,13,opt,name=degraded,proto3" json:"degraded,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Path) Reset() {
 	*x = Path{}
-	mi := &file_feedpb_feed_proto_msgTypes[41]
+	mi := &file_feedpb_feed_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3547,7 +3777,7 @@ func (x *Path) String() string {
 func (*Path) ProtoMessage() {}
 
 func (x *Path) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[41]
+	mi := &file_feedpb_feed_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3560,7 +3790,7 @@ func (x *Path) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Path.ProtoReflect.Descriptor instead.
 func (*Path) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{41}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Path) GetCluster() string {
@@ -3647,6 +3877,13 @@ func (x *Path) GetDraining() bool {
 	return false
 }
 
+func (x *Path) GetDegraded() *Degradation {
+	if x != nil {
+		return x.Degraded
+	}
+	return nil
+}
+
 type FailedPort struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Port          *ServicePort           `protobuf:"bytes,1,opt,name=port,proto3" json:"port,omitempty"`
@@ -3657,7 +3894,7 @@ type FailedPort struct {
 
 func (x *FailedPort) Reset() {
 	*x = FailedPort{}
-	mi := &file_feedpb_feed_proto_msgTypes[42]
+	mi := &file_feedpb_feed_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3669,7 +3906,7 @@ func (x *FailedPort) String() string {
 func (*FailedPort) ProtoMessage() {}
 
 func (x *FailedPort) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[42]
+	mi := &file_feedpb_feed_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3682,7 +3919,7 @@ func (x *FailedPort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FailedPort.ProtoReflect.Descriptor instead.
 func (*FailedPort) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{42}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *FailedPort) GetPort() *ServicePort {
@@ -3709,7 +3946,7 @@ type Requests struct {
 
 func (x *Requests) Reset() {
 	*x = Requests{}
-	mi := &file_feedpb_feed_proto_msgTypes[43]
+	mi := &file_feedpb_feed_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3721,7 +3958,7 @@ func (x *Requests) String() string {
 func (*Requests) ProtoMessage() {}
 
 func (x *Requests) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[43]
+	mi := &file_feedpb_feed_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3734,7 +3971,7 @@ func (x *Requests) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Requests.ProtoReflect.Descriptor instead.
 func (*Requests) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{43}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *Requests) GetPorts() []*PortRequests {
@@ -3754,7 +3991,7 @@ type PortRequests struct {
 
 func (x *PortRequests) Reset() {
 	*x = PortRequests{}
-	mi := &file_feedpb_feed_proto_msgTypes[44]
+	mi := &file_feedpb_feed_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3766,7 +4003,7 @@ func (x *PortRequests) String() string {
 func (*PortRequests) ProtoMessage() {}
 
 func (x *PortRequests) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[44]
+	mi := &file_feedpb_feed_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3779,7 +4016,7 @@ func (x *PortRequests) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PortRequests.ProtoReflect.Descriptor instead.
 func (*PortRequests) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{44}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *PortRequests) GetPort() *ServicePort {
@@ -3812,7 +4049,7 @@ type TargetRequests struct {
 
 func (x *TargetRequests) Reset() {
 	*x = TargetRequests{}
-	mi := &file_feedpb_feed_proto_msgTypes[45]
+	mi := &file_feedpb_feed_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3824,7 +4061,7 @@ func (x *TargetRequests) String() string {
 func (*TargetRequests) ProtoMessage() {}
 
 func (x *TargetRequests) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[45]
+	mi := &file_feedpb_feed_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3837,7 +4074,7 @@ func (x *TargetRequests) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TargetRequests.ProtoReflect.Descriptor instead.
 func (*TargetRequests) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{45}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *TargetRequests) GetCluster() string {
@@ -4046,7 +4283,7 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\bOperator\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12%\n" +
 	"\x0egossip_address\x18\x02 \x01(\tR\rgossipAddress\x12\x16\n" +
-	"\x06leader\x18\x03 \x01(\bR\x06leader\"\xd4\x05\n" +
+	"\x06leader\x18\x03 \x01(\bR\x06leader\"\x97\x06\n" +
 	"\x05Route\x126\n" +
 	"\x04port\x18\x01 \x01(\v2\".causeway.routefeed.v1.ServicePortR\x04port\x12\x1f\n" +
 	"\vegress_port\x18\x02 \x01(\rR\n" +
@@ -4069,7 +4306,12 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\rneeds_callers\x18\x0f \x01(\bR\fneedsCallers\x12@\n" +
 	"\rguarded_tiers\x18\x10 \x03(\v2\x1b.causeway.routefeed.v1.TierR\fguardedTiers\x12,\n" +
 	"\x12silence_timeout_ms\x18\x11 \x01(\x04R\x10silenceTimeoutMs\x122\n" +
-	"\x05fence\x18\x12 \x01(\v2\x1c.causeway.routefeed.v1.FenceR\x05fence\"\x96\x01\n" +
+	"\x05fence\x18\x12 \x01(\v2\x1c.causeway.routefeed.v1.FenceR\x05fence\x12A\n" +
+	"\bdegraded\x18\x13 \x01(\v2%.causeway.routefeed.v1.DegradedPolicyR\bdegraded\"s\n" +
+	"\x0eDegradedPolicy\x12\x10\n" +
+	"\x03off\x18\x01 \x01(\bR\x03off\x12)\n" +
+	"\x10availability_ppm\x18\x02 \x01(\rR\x0favailabilityPpm\x12$\n" +
+	"\x0elatency_p99_us\x18\x03 \x01(\x04R\flatencyP99Us\"\x96\x01\n" +
 	"\n" +
 	"HTTPPolicy\x12\x1d\n" +
 	"\n" +
@@ -4110,7 +4352,7 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\x04http\x18\b \x01(\bR\x04http\x1a7\n" +
 	"\tPodsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xbb\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xfe\n" +
 	"\n" +
 	"\x06Report\x12\x1a\n" +
 	"\binstance\x18\x01 \x01(\tR\binstance\x12\x1c\n" +
@@ -4141,10 +4383,22 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\rudp_unsettled\x18\x13 \x03(\v2\x1d.causeway.routefeed.v1.SharesR\fudpUnsettled\x12;\n" +
 	"\brequests\x18\x14 \x01(\v2\x1f.causeway.routefeed.v1.RequestsR\brequests\x12'\n" +
 	"\x0fenforces_access\x18\x16 \x01(\bR\x0eenforcesAccess\x12\x16\n" +
-	"\x06fences\x18\x17 \x01(\bR\x06fences\x1a>\n" +
+	"\x06fences\x18\x17 \x01(\bR\x06fences\x12A\n" +
+	"\bdegraded\x18\x18 \x03(\v2%.causeway.routefeed.v1.DegradedTargetR\bdegraded\x1a>\n" +
 	"\x10TrustErrorsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"%\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xa2\x01\n" +
+	"\x0eDegradedTarget\x126\n" +
+	"\x04port\x18\x01 \x01(\v2\".causeway.routefeed.v1.ServicePortR\x04port\x12\x18\n" +
+	"\acluster\x18\x02 \x01(\tR\acluster\x12>\n" +
+	"\bevidence\x18\x03 \x01(\v2\".causeway.routefeed.v1.DegradationR\bevidence\"\x98\x01\n" +
+	"\vDegradation\x12\x18\n" +
+	"\asymptom\x18\x01 \x01(\tR\asymptom\x12\x19\n" +
+	"\blimit_us\x18\x02 \x01(\x04R\alimitUs\x12\x12\n" +
+	"\x04here\x18\x03 \x01(\rR\x04here\x12\x14\n" +
+	"\x05there\x18\x04 \x01(\rR\x05there\x12\x14\n" +
+	"\x05other\x18\x05 \x01(\tR\x05other\x12\x14\n" +
+	"\x05moved\x18\x06 \x01(\rR\x05moved\"%\n" +
 	"\aCallers\x12\x1a\n" +
 	"\bclusters\x18\x01 \x03(\tR\bclusters\"9\n" +
 	"\rFaultObstacle\x12\x12\n" +
@@ -4205,7 +4459,7 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\x04port\x18\x01 \x01(\v2\".causeway.routefeed.v1.ServicePortR\x04port\x12\x1b\n" +
 	"\tin_flight\x18\x02 \x01(\rR\binFlight\x12\x14\n" +
 	"\x05ended\x18\x03 \x01(\rR\x05ended\x12\x16\n" +
-	"\x06failed\x18\x04 \x01(\rR\x06failed\"\xb8\x02\n" +
+	"\x06failed\x18\x04 \x01(\rR\x06failed\"\xf8\x02\n" +
 	"\x04Path\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x14\n" +
@@ -4220,7 +4474,8 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\x04hung\x18\n" +
 	" \x01(\bR\x04hung\x12\x18\n" +
 	"\aunheard\x18\v \x01(\bR\aunheard\x12\x1a\n" +
-	"\bdraining\x18\f \x01(\bR\bdraining\"\\\n" +
+	"\bdraining\x18\f \x01(\bR\bdraining\x12>\n" +
+	"\bdegraded\x18\r \x01(\v2\".causeway.routefeed.v1.DegradationR\bdegraded\"\\\n" +
 	"\n" +
 	"FailedPort\x126\n" +
 	"\x04port\x18\x01 \x01(\v2\".causeway.routefeed.v1.ServicePortR\x04port\x12\x16\n" +
@@ -4252,7 +4507,7 @@ func file_feedpb_feed_proto_rawDescGZIP() []byte {
 	return file_feedpb_feed_proto_rawDescData
 }
 
-var file_feedpb_feed_proto_msgTypes = make([]protoimpl.MessageInfo, 51)
+var file_feedpb_feed_proto_msgTypes = make([]protoimpl.MessageInfo, 54)
 var file_feedpb_feed_proto_goTypes = []any{
 	(*GatewayMessage)(nil),  // 0: causeway.routefeed.v1.GatewayMessage
 	(*OperatorMessage)(nil), // 1: causeway.routefeed.v1.OperatorMessage
@@ -4277,37 +4532,40 @@ var file_feedpb_feed_proto_goTypes = []any{
 	(*Residency)(nil),       // 20: causeway.routefeed.v1.Residency
 	(*Operator)(nil),        // 21: causeway.routefeed.v1.Operator
 	(*Route)(nil),           // 22: causeway.routefeed.v1.Route
-	(*HTTPPolicy)(nil),      // 23: causeway.routefeed.v1.HTTPPolicy
-	(*HTTPRetries)(nil),     // 24: causeway.routefeed.v1.HTTPRetries
-	(*PodRoute)(nil),        // 25: causeway.routefeed.v1.PodRoute
-	(*PodID)(nil),           // 26: causeway.routefeed.v1.PodID
-	(*PodPort)(nil),         // 27: causeway.routefeed.v1.PodPort
-	(*Tier)(nil),            // 28: causeway.routefeed.v1.Tier
-	(*Target)(nil),          // 29: causeway.routefeed.v1.Target
-	(*Served)(nil),          // 30: causeway.routefeed.v1.Served
-	(*Report)(nil),          // 31: causeway.routefeed.v1.Report
-	(*Callers)(nil),         // 32: causeway.routefeed.v1.Callers
-	(*FaultObstacle)(nil),   // 33: causeway.routefeed.v1.FaultObstacle
-	(*FaultStatus)(nil),     // 34: causeway.routefeed.v1.FaultStatus
-	(*Shares)(nil),          // 35: causeway.routefeed.v1.Shares
-	(*DrillReading)(nil),    // 36: causeway.routefeed.v1.DrillReading
-	(*Calls)(nil),           // 37: causeway.routefeed.v1.Calls
-	(*PortCalls)(nil),       // 38: causeway.routefeed.v1.PortCalls
-	(*Uses)(nil),            // 39: causeway.routefeed.v1.Uses
-	(*PortUse)(nil),         // 40: causeway.routefeed.v1.PortUse
-	(*Path)(nil),            // 41: causeway.routefeed.v1.Path
-	(*FailedPort)(nil),      // 42: causeway.routefeed.v1.FailedPort
-	(*Requests)(nil),        // 43: causeway.routefeed.v1.Requests
-	(*PortRequests)(nil),    // 44: causeway.routefeed.v1.PortRequests
-	(*TargetRequests)(nil),  // 45: causeway.routefeed.v1.TargetRequests
-	nil,                     // 46: causeway.routefeed.v1.Table.BundlesEntry
-	nil,                     // 47: causeway.routefeed.v1.Delta.BundlesEntry
-	nil,                     // 48: causeway.routefeed.v1.Served.PodsEntry
-	nil,                     // 49: causeway.routefeed.v1.Report.TrustErrorsEntry
-	nil,                     // 50: causeway.routefeed.v1.Shares.ClustersEntry
+	(*DegradedPolicy)(nil),  // 23: causeway.routefeed.v1.DegradedPolicy
+	(*HTTPPolicy)(nil),      // 24: causeway.routefeed.v1.HTTPPolicy
+	(*HTTPRetries)(nil),     // 25: causeway.routefeed.v1.HTTPRetries
+	(*PodRoute)(nil),        // 26: causeway.routefeed.v1.PodRoute
+	(*PodID)(nil),           // 27: causeway.routefeed.v1.PodID
+	(*PodPort)(nil),         // 28: causeway.routefeed.v1.PodPort
+	(*Tier)(nil),            // 29: causeway.routefeed.v1.Tier
+	(*Target)(nil),          // 30: causeway.routefeed.v1.Target
+	(*Served)(nil),          // 31: causeway.routefeed.v1.Served
+	(*Report)(nil),          // 32: causeway.routefeed.v1.Report
+	(*DegradedTarget)(nil),  // 33: causeway.routefeed.v1.DegradedTarget
+	(*Degradation)(nil),     // 34: causeway.routefeed.v1.Degradation
+	(*Callers)(nil),         // 35: causeway.routefeed.v1.Callers
+	(*FaultObstacle)(nil),   // 36: causeway.routefeed.v1.FaultObstacle
+	(*FaultStatus)(nil),     // 37: causeway.routefeed.v1.FaultStatus
+	(*Shares)(nil),          // 38: causeway.routefeed.v1.Shares
+	(*DrillReading)(nil),    // 39: causeway.routefeed.v1.DrillReading
+	(*Calls)(nil),           // 40: causeway.routefeed.v1.Calls
+	(*PortCalls)(nil),       // 41: causeway.routefeed.v1.PortCalls
+	(*Uses)(nil),            // 42: causeway.routefeed.v1.Uses
+	(*PortUse)(nil),         // 43: causeway.routefeed.v1.PortUse
+	(*Path)(nil),            // 44: causeway.routefeed.v1.Path
+	(*FailedPort)(nil),      // 45: causeway.routefeed.v1.FailedPort
+	(*Requests)(nil),        // 46: causeway.routefeed.v1.Requests
+	(*PortRequests)(nil),    // 47: causeway.routefeed.v1.PortRequests
+	(*TargetRequests)(nil),  // 48: causeway.routefeed.v1.TargetRequests
+	nil,                     // 49: causeway.routefeed.v1.Table.BundlesEntry
+	nil,                     // 50: causeway.routefeed.v1.Delta.BundlesEntry
+	nil,                     // 51: causeway.routefeed.v1.Served.PodsEntry
+	nil,                     // 52: causeway.routefeed.v1.Report.TrustErrorsEntry
+	nil,                     // 53: causeway.routefeed.v1.Shares.ClustersEntry
 }
 var file_feedpb_feed_proto_depIdxs = []int32{
-	31, // 0: causeway.routefeed.v1.GatewayMessage.report:type_name -> causeway.routefeed.v1.Report
+	32, // 0: causeway.routefeed.v1.GatewayMessage.report:type_name -> causeway.routefeed.v1.Report
 	8,  // 1: causeway.routefeed.v1.OperatorMessage.full:type_name -> causeway.routefeed.v1.Table
 	10, // 2: causeway.routefeed.v1.OperatorMessage.delta:type_name -> causeway.routefeed.v1.Delta
 	4,  // 3: causeway.routefeed.v1.OperatorMessage.orders:type_name -> causeway.routefeed.v1.Orders
@@ -4318,15 +4576,15 @@ var file_feedpb_feed_proto_depIdxs = []int32{
 	7,  // 8: causeway.routefeed.v1.Table.version:type_name -> causeway.routefeed.v1.TableVersion
 	18, // 9: causeway.routefeed.v1.Table.peers:type_name -> causeway.routefeed.v1.Peer
 	22, // 10: causeway.routefeed.v1.Table.routes:type_name -> causeway.routefeed.v1.Route
-	30, // 11: causeway.routefeed.v1.Table.served:type_name -> causeway.routefeed.v1.Served
-	46, // 12: causeway.routefeed.v1.Table.bundles:type_name -> causeway.routefeed.v1.Table.BundlesEntry
+	31, // 11: causeway.routefeed.v1.Table.served:type_name -> causeway.routefeed.v1.Served
+	49, // 12: causeway.routefeed.v1.Table.bundles:type_name -> causeway.routefeed.v1.Table.BundlesEntry
 	21, // 13: causeway.routefeed.v1.Table.operators:type_name -> causeway.routefeed.v1.Operator
 	19, // 14: causeway.routefeed.v1.Table.place:type_name -> causeway.routefeed.v1.Place
-	25, // 15: causeway.routefeed.v1.Table.pod_routes:type_name -> causeway.routefeed.v1.PodRoute
+	26, // 15: causeway.routefeed.v1.Table.pod_routes:type_name -> causeway.routefeed.v1.PodRoute
 	22, // 16: causeway.routefeed.v1.Table.udp_routes:type_name -> causeway.routefeed.v1.Route
-	30, // 17: causeway.routefeed.v1.Table.udp_served:type_name -> causeway.routefeed.v1.Served
+	31, // 17: causeway.routefeed.v1.Table.udp_served:type_name -> causeway.routefeed.v1.Served
 	12, // 18: causeway.routefeed.v1.Table.access:type_name -> causeway.routefeed.v1.Access
-	30, // 19: causeway.routefeed.v1.Table.guarded_served:type_name -> causeway.routefeed.v1.Served
+	31, // 19: causeway.routefeed.v1.Table.guarded_served:type_name -> causeway.routefeed.v1.Served
 	9,  // 20: causeway.routefeed.v1.Table.service_health:type_name -> causeway.routefeed.v1.ServiceHealth
 	11, // 21: causeway.routefeed.v1.ServiceHealth.service:type_name -> causeway.routefeed.v1.ServiceName
 	7,  // 22: causeway.routefeed.v1.Delta.base:type_name -> causeway.routefeed.v1.TableVersion
@@ -4334,20 +4592,20 @@ var file_feedpb_feed_proto_depIdxs = []int32{
 	18, // 24: causeway.routefeed.v1.Delta.peers:type_name -> causeway.routefeed.v1.Peer
 	22, // 25: causeway.routefeed.v1.Delta.routes:type_name -> causeway.routefeed.v1.Route
 	16, // 26: causeway.routefeed.v1.Delta.removed_routes:type_name -> causeway.routefeed.v1.ServicePort
-	30, // 27: causeway.routefeed.v1.Delta.served:type_name -> causeway.routefeed.v1.Served
+	31, // 27: causeway.routefeed.v1.Delta.served:type_name -> causeway.routefeed.v1.Served
 	16, // 28: causeway.routefeed.v1.Delta.removed_served:type_name -> causeway.routefeed.v1.ServicePort
-	47, // 29: causeway.routefeed.v1.Delta.bundles:type_name -> causeway.routefeed.v1.Delta.BundlesEntry
+	50, // 29: causeway.routefeed.v1.Delta.bundles:type_name -> causeway.routefeed.v1.Delta.BundlesEntry
 	21, // 30: causeway.routefeed.v1.Delta.operators:type_name -> causeway.routefeed.v1.Operator
 	19, // 31: causeway.routefeed.v1.Delta.place:type_name -> causeway.routefeed.v1.Place
-	25, // 32: causeway.routefeed.v1.Delta.pod_routes:type_name -> causeway.routefeed.v1.PodRoute
-	27, // 33: causeway.routefeed.v1.Delta.removed_pod_routes:type_name -> causeway.routefeed.v1.PodPort
+	26, // 32: causeway.routefeed.v1.Delta.pod_routes:type_name -> causeway.routefeed.v1.PodRoute
+	28, // 33: causeway.routefeed.v1.Delta.removed_pod_routes:type_name -> causeway.routefeed.v1.PodPort
 	22, // 34: causeway.routefeed.v1.Delta.udp_routes:type_name -> causeway.routefeed.v1.Route
 	16, // 35: causeway.routefeed.v1.Delta.removed_udp_routes:type_name -> causeway.routefeed.v1.ServicePort
-	30, // 36: causeway.routefeed.v1.Delta.udp_served:type_name -> causeway.routefeed.v1.Served
+	31, // 36: causeway.routefeed.v1.Delta.udp_served:type_name -> causeway.routefeed.v1.Served
 	16, // 37: causeway.routefeed.v1.Delta.removed_udp_served:type_name -> causeway.routefeed.v1.ServicePort
 	12, // 38: causeway.routefeed.v1.Delta.access:type_name -> causeway.routefeed.v1.Access
 	11, // 39: causeway.routefeed.v1.Delta.removed_access:type_name -> causeway.routefeed.v1.ServiceName
-	30, // 40: causeway.routefeed.v1.Delta.guarded_served:type_name -> causeway.routefeed.v1.Served
+	31, // 40: causeway.routefeed.v1.Delta.guarded_served:type_name -> causeway.routefeed.v1.Served
 	9,  // 41: causeway.routefeed.v1.Delta.service_health:type_name -> causeway.routefeed.v1.ServiceHealth
 	11, // 42: causeway.routefeed.v1.Delta.removed_service_health:type_name -> causeway.routefeed.v1.ServiceName
 	11, // 43: causeway.routefeed.v1.Access.service:type_name -> causeway.routefeed.v1.ServiceName
@@ -4358,54 +4616,59 @@ var file_feedpb_feed_proto_depIdxs = []int32{
 	19, // 48: causeway.routefeed.v1.Peer.place:type_name -> causeway.routefeed.v1.Place
 	3,  // 49: causeway.routefeed.v1.Residency.fence:type_name -> causeway.routefeed.v1.Fence
 	16, // 50: causeway.routefeed.v1.Route.port:type_name -> causeway.routefeed.v1.ServicePort
-	28, // 51: causeway.routefeed.v1.Route.tiers:type_name -> causeway.routefeed.v1.Tier
+	29, // 51: causeway.routefeed.v1.Route.tiers:type_name -> causeway.routefeed.v1.Tier
 	20, // 52: causeway.routefeed.v1.Route.residencies:type_name -> causeway.routefeed.v1.Residency
-	23, // 53: causeway.routefeed.v1.Route.http:type_name -> causeway.routefeed.v1.HTTPPolicy
-	28, // 54: causeway.routefeed.v1.Route.guarded_tiers:type_name -> causeway.routefeed.v1.Tier
+	24, // 53: causeway.routefeed.v1.Route.http:type_name -> causeway.routefeed.v1.HTTPPolicy
+	29, // 54: causeway.routefeed.v1.Route.guarded_tiers:type_name -> causeway.routefeed.v1.Tier
 	3,  // 55: causeway.routefeed.v1.Route.fence:type_name -> causeway.routefeed.v1.Fence
-	24, // 56: causeway.routefeed.v1.HTTPPolicy.retries:type_name -> causeway.routefeed.v1.HTTPRetries
-	26, // 57: causeway.routefeed.v1.PodRoute.pod:type_name -> causeway.routefeed.v1.PodID
-	22, // 58: causeway.routefeed.v1.PodRoute.route:type_name -> causeway.routefeed.v1.Route
-	16, // 59: causeway.routefeed.v1.PodPort.port:type_name -> causeway.routefeed.v1.ServicePort
-	26, // 60: causeway.routefeed.v1.PodPort.pod:type_name -> causeway.routefeed.v1.PodID
-	29, // 61: causeway.routefeed.v1.Tier.targets:type_name -> causeway.routefeed.v1.Target
-	16, // 62: causeway.routefeed.v1.Served.port:type_name -> causeway.routefeed.v1.ServicePort
-	20, // 63: causeway.routefeed.v1.Served.residencies:type_name -> causeway.routefeed.v1.Residency
-	48, // 64: causeway.routefeed.v1.Served.pods:type_name -> causeway.routefeed.v1.Served.PodsEntry
-	7,  // 65: causeway.routefeed.v1.Report.applied:type_name -> causeway.routefeed.v1.TableVersion
-	41, // 66: causeway.routefeed.v1.Report.paths:type_name -> causeway.routefeed.v1.Path
-	42, // 67: causeway.routefeed.v1.Report.failed_ports:type_name -> causeway.routefeed.v1.FailedPort
-	49, // 68: causeway.routefeed.v1.Report.trust_errors:type_name -> causeway.routefeed.v1.Report.TrustErrorsEntry
-	39, // 69: causeway.routefeed.v1.Report.uses:type_name -> causeway.routefeed.v1.Uses
-	37, // 70: causeway.routefeed.v1.Report.calls:type_name -> causeway.routefeed.v1.Calls
-	36, // 71: causeway.routefeed.v1.Report.drills:type_name -> causeway.routefeed.v1.DrillReading
-	35, // 72: causeway.routefeed.v1.Report.unsettled:type_name -> causeway.routefeed.v1.Shares
-	32, // 73: causeway.routefeed.v1.Report.callers:type_name -> causeway.routefeed.v1.Callers
-	33, // 74: causeway.routefeed.v1.Report.obstacles:type_name -> causeway.routefeed.v1.FaultObstacle
-	34, // 75: causeway.routefeed.v1.Report.faults:type_name -> causeway.routefeed.v1.FaultStatus
-	42, // 76: causeway.routefeed.v1.Report.udp_failed_ports:type_name -> causeway.routefeed.v1.FailedPort
-	35, // 77: causeway.routefeed.v1.Report.udp_unsettled:type_name -> causeway.routefeed.v1.Shares
-	43, // 78: causeway.routefeed.v1.Report.requests:type_name -> causeway.routefeed.v1.Requests
-	16, // 79: causeway.routefeed.v1.Shares.port:type_name -> causeway.routefeed.v1.ServicePort
-	50, // 80: causeway.routefeed.v1.Shares.clusters:type_name -> causeway.routefeed.v1.Shares.ClustersEntry
-	16, // 81: causeway.routefeed.v1.DrillReading.port:type_name -> causeway.routefeed.v1.ServicePort
-	38, // 82: causeway.routefeed.v1.Calls.ports:type_name -> causeway.routefeed.v1.PortCalls
-	38, // 83: causeway.routefeed.v1.Calls.udp_ports:type_name -> causeway.routefeed.v1.PortCalls
-	16, // 84: causeway.routefeed.v1.PortCalls.port:type_name -> causeway.routefeed.v1.ServicePort
-	40, // 85: causeway.routefeed.v1.Uses.ports:type_name -> causeway.routefeed.v1.PortUse
-	40, // 86: causeway.routefeed.v1.Uses.udp_ports:type_name -> causeway.routefeed.v1.PortUse
-	16, // 87: causeway.routefeed.v1.PortUse.port:type_name -> causeway.routefeed.v1.ServicePort
-	16, // 88: causeway.routefeed.v1.FailedPort.port:type_name -> causeway.routefeed.v1.ServicePort
-	44, // 89: causeway.routefeed.v1.Requests.ports:type_name -> causeway.routefeed.v1.PortRequests
-	16, // 90: causeway.routefeed.v1.PortRequests.port:type_name -> causeway.routefeed.v1.ServicePort
-	45, // 91: causeway.routefeed.v1.PortRequests.targets:type_name -> causeway.routefeed.v1.TargetRequests
-	0,  // 92: causeway.routefeed.v1.RouteFeed.Feed:input_type -> causeway.routefeed.v1.GatewayMessage
-	1,  // 93: causeway.routefeed.v1.RouteFeed.Feed:output_type -> causeway.routefeed.v1.OperatorMessage
-	93, // [93:94] is the sub-list for method output_type
-	92, // [92:93] is the sub-list for method input_type
-	92, // [92:92] is the sub-list for extension type_name
-	92, // [92:92] is the sub-list for extension extendee
-	0,  // [0:92] is the sub-list for field type_name
+	23, // 56: causeway.routefeed.v1.Route.degraded:type_name -> causeway.routefeed.v1.DegradedPolicy
+	25, // 57: causeway.routefeed.v1.HTTPPolicy.retries:type_name -> causeway.routefeed.v1.HTTPRetries
+	27, // 58: causeway.routefeed.v1.PodRoute.pod:type_name -> causeway.routefeed.v1.PodID
+	22, // 59: causeway.routefeed.v1.PodRoute.route:type_name -> causeway.routefeed.v1.Route
+	16, // 60: causeway.routefeed.v1.PodPort.port:type_name -> causeway.routefeed.v1.ServicePort
+	27, // 61: causeway.routefeed.v1.PodPort.pod:type_name -> causeway.routefeed.v1.PodID
+	30, // 62: causeway.routefeed.v1.Tier.targets:type_name -> causeway.routefeed.v1.Target
+	16, // 63: causeway.routefeed.v1.Served.port:type_name -> causeway.routefeed.v1.ServicePort
+	20, // 64: causeway.routefeed.v1.Served.residencies:type_name -> causeway.routefeed.v1.Residency
+	51, // 65: causeway.routefeed.v1.Served.pods:type_name -> causeway.routefeed.v1.Served.PodsEntry
+	7,  // 66: causeway.routefeed.v1.Report.applied:type_name -> causeway.routefeed.v1.TableVersion
+	44, // 67: causeway.routefeed.v1.Report.paths:type_name -> causeway.routefeed.v1.Path
+	45, // 68: causeway.routefeed.v1.Report.failed_ports:type_name -> causeway.routefeed.v1.FailedPort
+	52, // 69: causeway.routefeed.v1.Report.trust_errors:type_name -> causeway.routefeed.v1.Report.TrustErrorsEntry
+	42, // 70: causeway.routefeed.v1.Report.uses:type_name -> causeway.routefeed.v1.Uses
+	40, // 71: causeway.routefeed.v1.Report.calls:type_name -> causeway.routefeed.v1.Calls
+	39, // 72: causeway.routefeed.v1.Report.drills:type_name -> causeway.routefeed.v1.DrillReading
+	38, // 73: causeway.routefeed.v1.Report.unsettled:type_name -> causeway.routefeed.v1.Shares
+	35, // 74: causeway.routefeed.v1.Report.callers:type_name -> causeway.routefeed.v1.Callers
+	36, // 75: causeway.routefeed.v1.Report.obstacles:type_name -> causeway.routefeed.v1.FaultObstacle
+	37, // 76: causeway.routefeed.v1.Report.faults:type_name -> causeway.routefeed.v1.FaultStatus
+	45, // 77: causeway.routefeed.v1.Report.udp_failed_ports:type_name -> causeway.routefeed.v1.FailedPort
+	38, // 78: causeway.routefeed.v1.Report.udp_unsettled:type_name -> causeway.routefeed.v1.Shares
+	46, // 79: causeway.routefeed.v1.Report.requests:type_name -> causeway.routefeed.v1.Requests
+	33, // 80: causeway.routefeed.v1.Report.degraded:type_name -> causeway.routefeed.v1.DegradedTarget
+	16, // 81: causeway.routefeed.v1.DegradedTarget.port:type_name -> causeway.routefeed.v1.ServicePort
+	34, // 82: causeway.routefeed.v1.DegradedTarget.evidence:type_name -> causeway.routefeed.v1.Degradation
+	16, // 83: causeway.routefeed.v1.Shares.port:type_name -> causeway.routefeed.v1.ServicePort
+	53, // 84: causeway.routefeed.v1.Shares.clusters:type_name -> causeway.routefeed.v1.Shares.ClustersEntry
+	16, // 85: causeway.routefeed.v1.DrillReading.port:type_name -> causeway.routefeed.v1.ServicePort
+	41, // 86: causeway.routefeed.v1.Calls.ports:type_name -> causeway.routefeed.v1.PortCalls
+	41, // 87: causeway.routefeed.v1.Calls.udp_ports:type_name -> causeway.routefeed.v1.PortCalls
+	16, // 88: causeway.routefeed.v1.PortCalls.port:type_name -> causeway.routefeed.v1.ServicePort
+	43, // 89: causeway.routefeed.v1.Uses.ports:type_name -> causeway.routefeed.v1.PortUse
+	43, // 90: causeway.routefeed.v1.Uses.udp_ports:type_name -> causeway.routefeed.v1.PortUse
+	16, // 91: causeway.routefeed.v1.PortUse.port:type_name -> causeway.routefeed.v1.ServicePort
+	34, // 92: causeway.routefeed.v1.Path.degraded:type_name -> causeway.routefeed.v1.Degradation
+	16, // 93: causeway.routefeed.v1.FailedPort.port:type_name -> causeway.routefeed.v1.ServicePort
+	47, // 94: causeway.routefeed.v1.Requests.ports:type_name -> causeway.routefeed.v1.PortRequests
+	16, // 95: causeway.routefeed.v1.PortRequests.port:type_name -> causeway.routefeed.v1.ServicePort
+	48, // 96: causeway.routefeed.v1.PortRequests.targets:type_name -> causeway.routefeed.v1.TargetRequests
+	0,  // 97: causeway.routefeed.v1.RouteFeed.Feed:input_type -> causeway.routefeed.v1.GatewayMessage
+	1,  // 98: causeway.routefeed.v1.RouteFeed.Feed:output_type -> causeway.routefeed.v1.OperatorMessage
+	98, // [98:99] is the sub-list for method output_type
+	97, // [97:98] is the sub-list for method input_type
+	97, // [97:97] is the sub-list for extension type_name
+	97, // [97:97] is the sub-list for extension extendee
+	0,  // [0:97] is the sub-list for field type_name
 }
 
 func init() { file_feedpb_feed_proto_init() }
@@ -4425,7 +4688,7 @@ func file_feedpb_feed_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_feedpb_feed_proto_rawDesc), len(file_feedpb_feed_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   51,
+			NumMessages:   54,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

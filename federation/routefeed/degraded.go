@@ -1,0 +1,66 @@
+package routefeed
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/causeway-mesh/causeway/federation"
+	pb "github.com/causeway-mesh/causeway/federation/routefeed/feedpb"
+	"github.com/causeway-mesh/causeway/federation/table"
+)
+
+func degradedPolicyToPB(p federation.DegradedPolicy) *pb.DegradedPolicy {
+	if p == (federation.DegradedPolicy{}) {
+		return nil
+	}
+	return &pb.DegradedPolicy{Off: p.Off, AvailabilityPpm: p.Objectives.Availability, LatencyP99Us: micros(p.Objectives.LatencyP99)}
+}
+
+func degradedPolicyFromPB(p *pb.DegradedPolicy) federation.DegradedPolicy {
+	return federation.DegradedPolicy{
+		Off:        p.GetOff(),
+		Objectives: federation.Objectives{Availability: min(p.GetAvailabilityPpm(), million), LatencyP99: latencyFromPB(p.GetLatencyP99Us())},
+	}
+}
+
+func latencyFromPB(microseconds uint64) time.Duration {
+	return time.Duration(min(microseconds, maxSlowest)) * time.Microsecond //nolint:gosec // bounded
+}
+
+func degradationToPB(d federation.Degradation) *pb.Degradation {
+	if d == (federation.Degradation{}) {
+		return nil
+	}
+	return &pb.Degradation{
+		Symptom: string(d.Symptom), LimitUs: micros(d.Limit),
+		Here: uint32(d.Here), There: uint32(d.There), Other: string(d.Other), Moved: uint32(d.Moved),
+	}
+}
+
+// degradationFromPB keeps a symptom that it does not know: the target is degraded all the same.
+func degradationFromPB(d *pb.Degradation) federation.Degradation {
+	return federation.Degradation{
+		Symptom: federation.Symptom(d.GetSymptom()), Limit: latencyFromPB(d.GetLimitUs()),
+		Here: perMille(d.GetHere()), There: perMille(d.GetThere()), Other: federation.ClusterName(d.GetOther()), Moved: perMille(d.GetMoved()),
+	}
+}
+
+func degradedToPB(targets []table.DegradedTarget) []*pb.DegradedTarget {
+	var out []*pb.DegradedTarget
+	for _, t := range targets[:min(len(targets), table.MaxReportedDegraded)] {
+		out = append(out, &pb.DegradedTarget{Port: portToPB(t.Port), Cluster: string(t.Cluster), Evidence: degradationToPB(t.Degradation)})
+	}
+	return out
+}
+
+func degradedFromPB(targets []*pb.DegradedTarget) ([]table.DegradedTarget, error) {
+	var out []table.DegradedTarget
+	for _, t := range targets[:min(len(targets), table.MaxReportedDegraded)] { // a later release may report more
+		port, err := portFromPB(t.GetPort())
+		if err != nil {
+			return nil, fmt.Errorf("reading the degraded targets: %w", err)
+		}
+		out = append(out, table.DegradedTarget{Port: port, Cluster: federation.ClusterName(t.GetCluster()), Degradation: degradationFromPB(t.GetEvidence())})
+	}
+	return out, nil
+}
