@@ -48,12 +48,18 @@ type Degradation struct {
 
 // String gives the evidence, such as "41 % abandoned here, 0 % in us-west".
 func (d Degradation) String() string {
-	here := fmt.Sprintf("%s %s here", percent(d.Here), d.what())
+	here := d.Finding() + " here"
 	if d.Other == "" {
 		return here + ", and no other cluster is known to do better"
 	}
 	return fmt.Sprintf("%s, %s in %s", here, percent(d.There), d.Other)
 }
+
+// Finding gives the evidence without the comparison, such as "41 % abandoned".
+func (d Degradation) Finding() string { return percent(d.Here) + " " + d.what() }
+
+// IsZero says that there is no evidence.
+func (d Degradation) IsZero() bool { return d == Degradation{} }
 
 func (d Degradation) what() string {
 	switch d.Symptom {

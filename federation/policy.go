@@ -127,7 +127,20 @@ type Rules struct {
 	HTTP HTTPPolicy
 	// SilenceTimeout is how long open connections outlive a silent path; 0 is DefaultSilenceTimeout.
 	SilenceTimeout time.Duration
+	// Degraded says what becomes of the traffic of a degraded target; empty is DegradedMove.
+	Degraded DegradedAction `json:",omitempty"`
 }
+
+// DegradedAction is what becomes of the traffic of a cluster that serves worse than another.
+type DegradedAction string
+
+// The choices of DegradedAction.
+const (
+	// DegradedMove sends it to the cluster that does better. The default.
+	DegradedMove DegradedAction = "Move"
+	// DegradedReport shows the evidence, and leaves the traffic where it is.
+	DegradedReport DegradedAction = "Report"
+)
 
 // DefaultSilenceTimeout outlasts TCP's retransmissions after a pause of 5 s.
 const DefaultSilenceTimeout = 10 * time.Second
@@ -166,7 +179,7 @@ type Spill struct {
 // Mode says who moves traffic.
 type Mode string
 
-// The modes. Residency, withdrawal and gateways' own evidence hold in all of them.
+// The modes. Residency, withdrawal and gateways' own evidence of dead paths hold in all of them.
 const (
 	// ModeAutomatic moves it by the rules. The default.
 	ModeAutomatic Mode = "Automatic"
@@ -241,6 +254,7 @@ func (r Rules) canonical() Rules {
 	r.OnPartition = r.OnPartition.Or()
 	r.BeyondLatency = cmp.Or(r.BeyondLatency, BeyondShed)
 	r.Mode, r.Priority = cmp.Or(r.Mode, ModeAutomatic), cmp.Or(r.Priority, PriorityNormal)
+	r.Degraded = cmp.Or(r.Degraded, DegradedMove)
 	r.Regions, r.Weights = orNil(r.Regions), orNil(r.Weights)
 	r.Clusters, r.ClusterWeights = orNil(r.Clusters), orNil(r.ClusterWeights)
 	r.HTTP = r.HTTP.Canonical()

@@ -43,6 +43,7 @@ func (r Rules) Words() []string {
 	say(r.Spill.Ramp > 0, "ramps over %s", r.Spill.Ramp)
 	say(r.Spill.Dwell > 0, "comes back after %s", r.Spill.Dwell)
 	say(r.Mode != ModeAutomatic, "mode %s", r.Mode)
+	say(r.Degraded == DegradedReport, "degraded clusters keep their traffic")
 	out = append(out, r.Residency.Words()...)
 	say(r.Objectives.Availability > 0, "availability %s", strconv.FormatFloat(float64(r.Objectives.Availability)/1e4, 'f', -1, 64)+"%")
 	say(r.Objectives.LatencyP99 > 0, "p99 up to %s", r.Objectives.LatencyP99)

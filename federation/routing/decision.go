@@ -15,10 +15,11 @@ const RuleDefault = "default: own cluster, own zone, own region, then by round t
 // Reason says why a candidate is in or out.
 type Reason string
 
-// The reasons. The first seven may keep a candidate in.
+// The reasons. The first eight may keep a candidate in.
 const (
 	ReasonHealthy          Reason = "Healthy"
 	ReasonHealthUnknown    Reason = "HealthUnknown"    // exported, but its owner has not been heard yet
+	ReasonDegraded         Reason = "Degraded"         // it answers, and serves badly: see Candidate.Degraded
 	ReasonPathDead         Reason = "PathDead"         // kept, by default as a last resort
 	ReasonDraining         Reason = "Draining"         // its gateways are going: kept as a last resort
 	ReasonDrained          Reason = "Drained"          // a drain covers it: kept as a last resort
@@ -57,6 +58,8 @@ type Decision struct {
 	AppProtocol string
 	// SilenceTimeout is the policy's; 0 is the gateways' default.
 	SilenceTimeout time.Duration
+	// OnDegraded is the policy's field degraded; see MovesDegraded.
+	OnDegraded federation.DegradedAction
 	// Residencies bind whoever decides; PolicyAge is how old the policy store's last proof of all
 	// policies is.
 	Residencies []BoundResidency
@@ -99,6 +102,11 @@ type Candidate struct {
 	ForbidsCaller bool
 	// Drain is the first that covers it.
 	Drain federation.PolicyID
+	// Degraded is the evidence that it serves badly; zero is none. The solver knows that of the export's
+	// health check, and package reconcile adds what the gateways report.
+	Degraded federation.Degradation
+	// Left says that the gateways send most of its calls elsewhere because of that. The solver never sets it.
+	Left bool
 
 	HealthKnown  bool
 	Ready, Total uint32
@@ -121,11 +129,16 @@ type Candidate struct {
 // knows; false when nothing is in.
 func (d Decision) Winner() (Candidate, bool) {
 	for _, c := range d.Candidates {
-		if c.In && c.Share > 0 {
+		if c.In && c.Share > 0 && !c.Left {
 			return c, true
 		}
 	}
 	return Candidate{}, false
+}
+
+// MovesDegraded says whether traffic leaves a degraded target by itself.
+func (d Decision) MovesDegraded() bool {
+	return d.OnDegraded != federation.DegradedReport && d.Mode != federation.ModeAdvise && d.Mode != federation.ModeManual
 }
 
 // forbidden are the candidates that nothing but a residency keeps out.

@@ -38,7 +38,8 @@ type rulesValue struct {
 	Residency json.RawMessage `json:"residency,omitempty"`
 	HTTP      *httpValue      `json:"http,omitempty"`
 
-	SilenceTimeout string `json:"silenceTimeout,omitempty"`
+	SilenceTimeout string                    `json:"silenceTimeout,omitempty"`
+	Degraded       federation.DegradedAction `json:"degraded,omitempty"`
 
 	Clusters       []federation.ClusterName `json:"clusters,omitempty"`
 	ClusterWeights []clusterWeightValue     `json:"clusterWeights,omitempty"`
@@ -92,6 +93,7 @@ func rulesToValue(r federation.Rules) *rulesValue {
 		SpillThreshold: r.Spill.Threshold, SpillFloor: r.Spill.Floor, SpillRamp: durationText(r.Spill.Ramp), SpillDwell: durationText(r.Spill.Dwell),
 		Mode: r.Mode, Priority: r.Priority, Availability: r.Objectives.Availability, LatencyP99: durationText(r.Objectives.LatencyP99),
 		Residency: residencyToValue(r.Residency, r.Active.IsSet()), HTTP: httpToValue(r.HTTP), SilenceTimeout: durationText(r.SilenceTimeout),
+		Degraded: r.Degraded,
 	}
 	for _, w := range r.Weights {
 		v.Weights = append(v.Weights, weightValue(w))
@@ -128,6 +130,7 @@ func (v *rulesValue) into(r *federation.Rules) error {
 	r.BeyondLatency = known(v.BeyondLatency, federation.BeyondShed, federation.BeyondServe)
 	r.Mode = known(v.Mode, federation.ModeAutomatic, federation.ModeAdvise, federation.ModeManual)
 	r.Priority = known(v.Priority, federation.PriorityHigh, federation.PriorityNormal, federation.PriorityLow)
+	r.Degraded = known(v.Degraded, federation.DegradedMove, federation.DegradedReport)
 	r.Spill.Threshold, r.Spill.Floor, r.Objectives.Availability = v.SpillThreshold, v.SpillFloor, v.Availability
 	r.Residency = readResidency(v.Residency)
 	faults := []error{v.HTTP.into(&r.HTTP)}
