@@ -44,10 +44,11 @@ type HealthRecord struct {
 	Ready, Total uint32
 	// Withdrawn is set in a tombstone: the export has ended.
 	Withdrawn bool
-	// Capacity, Load, Errors and Zones are as in Health.
+	// Capacity, Load, Errors, Zones and Failing are as in Health.
 	Capacity     uint32
 	Load, Errors Measure
 	Zones        []ZoneCount
+	Failing      Measure `json:",omitzero"`
 }
 
 // Health is how one exported service port fares, in counts and not addresses.
@@ -65,6 +66,9 @@ type Health struct {
 	Load, Errors Measure
 	// Zones splits the counts by zone: by name, at most MaxZones. Empty is unknown.
 	Zones []ZoneCount
+	// Failing is the part of the serving endpoints that fail the export's health check. It is
+	// unknown without a check.
+	Failing Measure `json:",omitzero"`
 }
 
 // MaxZones bounds the zones of one record; the last ones by name are left out.
@@ -98,14 +102,14 @@ func (h Health) Equal(o Health) bool {
 
 // SameCounts compares what is told at once; Load and Errors wait for the next beat.
 func (h Health) SameCounts(o Health) bool {
-	return h.Ready == o.Ready && h.Total == o.Total && h.Capacity == o.Capacity && slices.Equal(h.Zones, o.Zones)
+	return h.Ready == o.Ready && h.Total == o.Total && h.Capacity == o.Capacity && h.Failing == o.Failing && slices.Equal(h.Zones, o.Zones)
 }
 
 // Record is the health as cluster's word on port.
 func (h Health) Record(c ClusterName, p ServicePort, v Version) HealthRecord {
 	return HealthRecord{
 		Cluster: c, Port: p, Version: v, Ready: h.Ready, Total: h.Total,
-		Capacity: h.Capacity, Load: h.Load, Errors: h.Errors, Zones: h.Zones,
+		Capacity: h.Capacity, Load: h.Load, Errors: h.Errors, Zones: h.Zones, Failing: h.Failing,
 	}
 }
 

@@ -50,6 +50,8 @@ type GatewayReport struct {
 	Requests Requests
 	// Degraded are the targets that serve local clients badly, at most MaxReportedDegraded.
 	Degraded []DegradedTarget `json:",omitempty"`
+	// Checks are the results of the exports' health checks; a service without one has no result yet.
+	Checks map[federation.ServiceName]CheckResult
 	// Drills is what it measures, or has measured last, in drills.
 	Drills []federation.DrillReading
 	// Obstacles are the faults that it cannot inject, Faults the status of those that it was asked for.

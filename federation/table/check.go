@@ -1,0 +1,12 @@
+package table
+
+// MaxCheckCause bounds CheckResult.Cause, in bytes.
+const MaxCheckCause = 256
+
+// CheckResult is what one gateway's health check says of one exported service.
+type CheckResult struct {
+	// Checked counts the endpoints, and Failing those of them that fail.
+	Checked, Failing uint32
+	// Cause names one failing endpoint, and how it fails.
+	Cause string `json:",omitempty"`
+}
