@@ -36,6 +36,12 @@ type DrillSpec struct {
 	DryRun bool `json:"dryRun"`
 }
 
+// AtPods says whether the fault is one of the target's pods. The target's gateways inject it, and it is
+// measured on requests.
+func (s DrillSpec) AtPods() bool {
+	return s.Fault.Kind.Brownout() || s.Fault.Kind == FaultDelay && s.Target.Service != ServiceName{}
+}
+
 // DrillTarget is what fails. Of Region, Cluster and From one is set.
 type DrillTarget struct {
 	Region Region `json:"region,omitempty"`
@@ -74,13 +80,20 @@ const (
 	FaultBlackHole FaultKind = "BlackHole"
 	// FaultLoss lets Part of the segments vanish.
 	FaultLoss FaultKind = "Loss"
-	// FaultDelay keeps new connections waiting for Delay and up to Jitter more.
+	// FaultDelay lets what the target sends arrive later, by Delay and up to Jitter more.
 	FaultDelay FaultKind = "Delay"
 	// FaultCapacity takes only Part of the new connections.
 	FaultCapacity FaultKind = "Capacity"
 	// FaultExpired lets the certificates of the target's gateways count as run out.
 	FaultExpired FaultKind = "ExpiredCertificate"
+	// FaultError answers Part of the calls with an error, in the place of the target's pods.
+	FaultError FaultKind = "Error"
+	// FaultHang accepts Part of the calls in the place of the target's pods, and never answers them.
+	FaultHang FaultKind = "Hang"
 )
+
+// Brownout says whether the target stays reachable and ready while its calls fail.
+func (k FaultKind) Brownout() bool { return k == FaultError || k == FaultHang }
 
 // Soft says whether what has the fault goes on serving, if worse.
 func (k FaultKind) Soft() bool { return k == FaultLoss || k == FaultDelay || k == FaultCapacity }
@@ -88,7 +101,7 @@ func (k FaultKind) Soft() bool { return k == FaultLoss || k == FaultDelay || k =
 // Fault is how the target of a drill fails.
 type Fault struct {
 	Kind FaultKind `json:"kind"`
-	// Part is in thousandths: what Loss loses, what Capacity still takes.
+	// Part is in thousandths: what Loss loses, what Capacity still takes, what Error and Hang affect.
 	Part          uint16        `json:"part,omitempty"`
 	Delay, Jitter time.Duration `json:",omitempty"`
 }
@@ -288,6 +301,9 @@ type Order struct {
 	Inject bool
 	// Measure: connections of this cluster's clients are measured.
 	Measure bool
+	// AtPods: the gateways that do not measure inject the fault between their pods and the clusters of Cuts.
+	// The others measure on requests.
+	AtPods bool
 	// TTL is counted from when the order comes; Longest from when the fault began, however
 	// often the order is renewed.
 	TTL, Longest time.Duration

@@ -14,7 +14,7 @@ const (
 	MeansMinTTL FaultMeans = "MinTTL"
 	// MeansHeldBytes keeps what has arrived from TLS. The kernel still acknowledges it.
 	MeansHeldBytes FaultMeans = "HeldBytes"
-	// MeansInProcess resets, refuses or delays connections in the process itself.
+	// MeansInProcess resets, refuses, delays or answers calls in the process itself.
 	MeansInProcess FaultMeans = "InProcess"
 )
 

@@ -229,7 +229,7 @@ func reportToPB(r table.GatewayReport) *pb.Report {
 	out := &pb.Report{
 		Instance: r.Instance, Advertise: r.Advertise, Local: r.Local, Applied: versionToPB(r.Applied),
 		Draining: r.Draining, TrustErrors: map[string]string{}, LocalIps: r.LocalIPs, RoutesPods: r.RoutesPods, CarriesUdp: r.CarriesUDP,
-		EnforcesAccess: r.EnforcesAccess, Fences: r.Fences,
+		EnforcesAccess: r.EnforcesAccess, Fences: r.Fences, PodFaults: r.PodFaults,
 	}
 	out.Callers = callersToPB(r.Callers)
 	out.Paths = make([]*pb.Path, 0, len(r.Paths))
@@ -324,7 +324,7 @@ func reportFromPB(r *pb.Report) (table.GatewayReport, error) {
 	out := table.GatewayReport{
 		Instance: r.GetInstance(), Advertise: r.GetAdvertise(), Local: r.GetLocal(),
 		Applied: versionFromPB(r.GetApplied()), Draining: r.GetDraining(), LocalIPs: r.GetLocalIps(), RoutesPods: r.GetRoutesPods(),
-		CarriesUDP: r.GetCarriesUdp(), Callers: callersFromPB(r.GetCallers()), EnforcesAccess: r.GetEnforcesAccess(), Fences: r.GetFences(),
+		CarriesUDP: r.GetCarriesUdp(), Callers: callersFromPB(r.GetCallers()), EnforcesAccess: r.GetEnforcesAccess(), Fences: r.GetFences(), PodFaults: r.GetPodFaults(),
 	}
 	for _, p := range r.GetPaths() {
 		out.Paths = append(out.Paths, table.PathReport{

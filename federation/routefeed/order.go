@@ -21,7 +21,7 @@ func ordersToPB(orders []federation.Order) *pb.OperatorMessage {
 		one := &pb.Order{
 			Drill: o.Drill, Run: o.Run, Inject: o.Inject, Measure: o.Measure, TtlUs: micros(o.TTL), LongestUs: micros(o.Longest),
 			Fault: string(o.Fault.Kind), Part: uint32(o.Fault.Part), DelayUs: micros(o.Fault.Delay), JitterUs: micros(o.Fault.Jitter),
-			SlowUs: micros(o.Slow),
+			SlowUs: micros(o.Slow), AtPods: o.AtPods,
 		}
 		for _, c := range o.Cuts {
 			one.Cuts = append(one.Cuts, &pb.Cut{
@@ -41,7 +41,7 @@ func ordersFromPB(in *pb.Orders) ([]federation.Order, error) {
 	var out []federation.Order
 	for _, o := range in.GetOrders() {
 		one := federation.Order{
-			Drill: o.GetDrill(), Run: o.GetRun(), Inject: o.GetInject(), Measure: o.GetMeasure(),
+			Drill: o.GetDrill(), Run: o.GetRun(), Inject: o.GetInject(), Measure: o.GetMeasure(), AtPods: o.GetAtPods(),
 			TTL: span(o.GetTtlUs()), Longest: span(o.GetLongestUs()), Slow: span(o.GetSlowUs()),
 			Fault: federation.Fault{
 				Kind: federation.FaultKind(o.GetFault()), Part: uint16(min(o.GetPart(), 1000)), //nolint:gosec // bounded

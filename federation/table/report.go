@@ -25,6 +25,8 @@ type GatewayReport struct {
 	EnforcesAccess bool
 	// Fences says that the gateway enforces Served.Fence. One that does not refuses such ports.
 	Fences bool `json:",omitempty"`
+	// PodFaults says that the gateway obeys federation.Order.AtPods.
+	PodFaults bool `json:",omitempty"`
 	// Applied is the version of the table in force.
 	Applied Version
 	// Paths is what the gateway's probes say of each peer gateway.

@@ -399,12 +399,14 @@ type Order struct {
 	// Counted from when the fault began, however often the order is renewed.
 	LongestUs uint64 `protobuf:"varint,6,opt,name=longest_us,json=longestUs,proto3" json:"longest_us,omitempty"`
 	Fault     string `protobuf:"bytes,7,opt,name=fault,proto3" json:"fault,omitempty"`
-	// Thousandths: what is lost, or what is still taken.
-	Part          uint32 `protobuf:"varint,8,opt,name=part,proto3" json:"part,omitempty"`
-	DelayUs       uint64 `protobuf:"varint,9,opt,name=delay_us,json=delayUs,proto3" json:"delay_us,omitempty"`
-	JitterUs      uint64 `protobuf:"varint,10,opt,name=jitter_us,json=jitterUs,proto3" json:"jitter_us,omitempty"`
-	Cuts          []*Cut `protobuf:"bytes,11,rep,name=cuts,proto3" json:"cuts,omitempty"`
-	SlowUs        uint64 `protobuf:"varint,12,opt,name=slow_us,json=slowUs,proto3" json:"slow_us,omitempty"`
+	// Thousandths: what is lost, what is still taken, or what fails or hangs.
+	Part     uint32 `protobuf:"varint,8,opt,name=part,proto3" json:"part,omitempty"`
+	DelayUs  uint64 `protobuf:"varint,9,opt,name=delay_us,json=delayUs,proto3" json:"delay_us,omitempty"`
+	JitterUs uint64 `protobuf:"varint,10,opt,name=jitter_us,json=jitterUs,proto3" json:"jitter_us,omitempty"`
+	Cuts     []*Cut `protobuf:"bytes,11,rep,name=cuts,proto3" json:"cuts,omitempty"`
+	SlowUs   uint64 `protobuf:"varint,12,opt,name=slow_us,json=slowUs,proto3" json:"slow_us,omitempty"`
+	// Sent only if every gateway of the federation reports pod_faults.
+	AtPods        bool `protobuf:"varint,13,opt,name=at_pods,json=atPods,proto3" json:"at_pods,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -521,6 +523,13 @@ func (x *Order) GetSlowUs() uint64 {
 		return x.SlowUs
 	}
 	return 0
+}
+
+func (x *Order) GetAtPods() bool {
+	if x != nil {
+		return x.AtPods
+	}
+	return false
 }
 
 // Cut is one way between gateways; an empty name is all of them.
@@ -2690,6 +2699,8 @@ type Report struct {
 	// The gateway reads access, and enforces it.
 	EnforcesAccess bool `protobuf:"varint,22,opt,name=enforces_access,json=enforcesAccess,proto3" json:"enforces_access,omitempty"`
 	Fences         bool `protobuf:"varint,23,opt,name=fences,proto3" json:"fences,omitempty"`
+	// The gateway obeys an order's at_pods.
+	PodFaults bool `protobuf:"varint,40,opt,name=pod_faults,json=podFaults,proto3" json:"pod_faults,omitempty"`
 	// Every reader of this field knows UDP ports.
 	Degraded      []*DegradedTarget `protobuf:"bytes,24,rep,name=degraded,proto3" json:"degraded,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -2904,6 +2915,13 @@ func (x *Report) GetEnforcesAccess() bool {
 func (x *Report) GetFences() bool {
 	if x != nil {
 		return x.Fences
+	}
+	return false
+}
+
+func (x *Report) GetPodFaults() bool {
+	if x != nil {
+		return x.PodFaults
 	}
 	return false
 }
@@ -4138,7 +4156,7 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\x06active\x18\x04 \x01(\tR\x06active\x12\x19\n" +
 	"\blease_ms\x18\x05 \x01(\x04R\aleaseMs\">\n" +
 	"\x06Orders\x124\n" +
-	"\x06orders\x18\x01 \x03(\v2\x1c.causeway.routefeed.v1.OrderR\x06orders\"\xc2\x02\n" +
+	"\x06orders\x18\x01 \x03(\v2\x1c.causeway.routefeed.v1.OrderR\x06orders\"\xdb\x02\n" +
 	"\x05Order\x12\x14\n" +
 	"\x05drill\x18\x01 \x01(\tR\x05drill\x12\x10\n" +
 	"\x03run\x18\x02 \x01(\tR\x03run\x12\x16\n" +
@@ -4153,7 +4171,8 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\tjitter_us\x18\n" +
 	" \x01(\x04R\bjitterUs\x12.\n" +
 	"\x04cuts\x18\v \x03(\v2\x1a.causeway.routefeed.v1.CutR\x04cuts\x12\x17\n" +
-	"\aslow_us\x18\f \x01(\x04R\x06slowUs\"\x97\x01\n" +
+	"\aslow_us\x18\f \x01(\x04R\x06slowUs\x12\x17\n" +
+	"\aat_pods\x18\r \x01(\bR\x06atPods\"\x97\x01\n" +
 	"\x03Cut\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12\x18\n" +
 	"\agateway\x18\x02 \x01(\tR\agateway\x12\x10\n" +
@@ -4352,8 +4371,7 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\x04http\x18\b \x01(\bR\x04http\x1a7\n" +
 	"\tPodsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xfe\n" +
-	"\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x9d\v\n" +
 	"\x06Report\x12\x1a\n" +
 	"\binstance\x18\x01 \x01(\tR\binstance\x12\x1c\n" +
 	"\tadvertise\x18\x02 \x01(\tR\tadvertise\x12\x14\n" +
@@ -4383,7 +4401,9 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\rudp_unsettled\x18\x13 \x03(\v2\x1d.causeway.routefeed.v1.SharesR\fudpUnsettled\x12;\n" +
 	"\brequests\x18\x14 \x01(\v2\x1f.causeway.routefeed.v1.RequestsR\brequests\x12'\n" +
 	"\x0fenforces_access\x18\x16 \x01(\bR\x0eenforcesAccess\x12\x16\n" +
-	"\x06fences\x18\x17 \x01(\bR\x06fences\x12A\n" +
+	"\x06fences\x18\x17 \x01(\bR\x06fences\x12\x1d\n" +
+	"\n" +
+	"pod_faults\x18( \x01(\bR\tpodFaults\x12A\n" +
 	"\bdegraded\x18\x18 \x03(\v2%.causeway.routefeed.v1.DegradedTargetR\bdegraded\x1a>\n" +
 	"\x10TrustErrorsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +

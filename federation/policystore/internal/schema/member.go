@@ -31,6 +31,8 @@ type memberValue struct {
 	CharterEpoch uint64 `json:"charterEpoch,omitempty"`
 	// FencesEpoch is the same for fences.
 	FencesEpoch *uint64 `json:"fencesEpoch,omitempty"`
+	// PodFaultsEpoch is the same for drills' faults at pods.
+	PodFaultsEpoch *uint64 `json:"podFaultsEpoch,omitempty"`
 	// Trust is a rotation.Statement, and TrustEpoch the Epoch of the leader that has written it.
 	Trust      json.RawMessage `json:"trust,omitempty"`
 	TrustEpoch uint64          `json:"trustEpoch,omitempty"`
@@ -75,6 +77,11 @@ func EncodeMember(m federation.Member, old []byte) ([]byte, error) {
 	} else if bytes.Contains(old, []byte(`"fencesEpoch"`)) { // an older gateway can end it within one epoch
 		v.FencesEpoch = new(uint64)
 	}
+	if m.PodFaults {
+		v.PodFaultsEpoch = &m.Epoch
+	} else if bytes.Contains(old, []byte(`"podFaultsEpoch"`)) {
+		v.PodFaultsEpoch = new(uint64)
+	}
 	return encodeValue(v, old)
 }
 
@@ -106,6 +113,7 @@ func DecodeMember(r Ref, data []byte) (federation.Member, error) {
 		ReadsExportRules: v.Epoch != 0 && v.ExportRulesEpoch == v.Epoch,
 		ReadsCharter:     v.Epoch != 0 && v.CharterEpoch == v.Epoch,
 		Fences:           v.Epoch != 0 && v.FencesEpoch != nil && *v.FencesEpoch == v.Epoch,
+		PodFaults:        v.Epoch != 0 && v.PodFaultsEpoch != nil && *v.PodFaultsEpoch == v.Epoch,
 		ReadsRemovals:    v.Epoch != 0 && v.RemovalsEpoch == v.Epoch,
 	}
 	if v.TrustEpoch == v.Epoch {
