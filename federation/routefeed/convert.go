@@ -116,14 +116,14 @@ func routeFromPB(r *pb.Route) (table.Route, error) {
 
 func servedToPB(s table.Served) *pb.Served {
 	return &pb.Served{Port: portToPB(s.Port), Endpoints: s.Endpoints, Residencies: servedRulesToPB(s),
-		ProxyProtocol: s.ProxyProtocol, Limit: s.Limit, Pods: s.Pods, Affinity: s.Affinity, Http: s.HTTP}
+		ProxyProtocol: s.ProxyProtocol, Limit: s.Limit, Pods: s.Pods, Affinity: s.Affinity, Http: s.HTTP, Check: checkToPB(s.Check)}
 }
 
 func servedFromPB(s *pb.Served) (table.Served, error) {
 	port, err := portFromPB(s.GetPort())
 	residencies, fence := servedRulesFromPB(s.GetResidencies())
 	return table.Served{Port: port, Endpoints: s.GetEndpoints(), Residencies: residencies, Fence: fence,
-		ProxyProtocol: s.GetProxyProtocol(), Limit: s.GetLimit(), Pods: s.GetPods(), Affinity: s.GetAffinity(), HTTP: s.GetHttp()}, err
+		ProxyProtocol: s.GetProxyProtocol(), Limit: s.GetLimit(), Pods: s.GetPods(), Affinity: s.GetAffinity(), HTTP: s.GetHttp(), Check: checkFromPB(s.GetCheck())}, err
 }
 
 func operatorsToPB(ops []table.Operator) []*pb.Operator {
@@ -231,7 +231,7 @@ func reportToPB(r table.GatewayReport) *pb.Report {
 		Draining: r.Draining, TrustErrors: map[string]string{}, LocalIps: r.LocalIPs, RoutesPods: r.RoutesPods, CarriesUdp: r.CarriesUDP,
 		EnforcesAccess: r.EnforcesAccess, Fences: r.Fences, PodFaults: r.PodFaults,
 	}
-	out.Callers = callersToPB(r.Callers)
+	out.Callers, out.Checks = callersToPB(r.Callers), checkResultsToPB(r.Checks)
 	out.Paths = make([]*pb.Path, 0, len(r.Paths))
 	out.IdentityKey, out.BundlesDigest, out.RetiringTunnels = r.Trust.Key, r.Trust.Bundles, r.Trust.RetiringTunnels
 	for _, p := range r.Paths {
@@ -335,6 +335,7 @@ func reportFromPB(r *pb.Report) (table.GatewayReport, error) {
 			Hung: p.GetHung(), Unheard: p.GetUnheard(), Draining: p.GetDraining(), Degraded: degradationFromPB(p.GetDegraded()),
 		})
 	}
+	out.Checks = checkResultsFromPB(r.GetChecks())
 	out.Trust = table.TrustReport{Key: r.GetIdentityKey(), Bundles: r.GetBundlesDigest(), RetiringTunnels: r.GetRetiringTunnels()}
 	for _, f := range slices.Concat(r.GetFailedPorts(), r.GetUdpFailedPorts()) {
 		port, err := portFromPB(f.GetPort())

@@ -2570,7 +2570,9 @@ type Served struct {
 	// Keeps each client, by its cluster and address, on one endpoint.
 	Affinity bool `protobuf:"varint,7,opt,name=affinity,proto3" json:"affinity,omitempty"`
 	// The port's appProtocol promises HTTP.
-	Http          bool `protobuf:"varint,8,opt,name=http,proto3" json:"http,omitempty"`
+	Http bool `protobuf:"varint,8,opt,name=http,proto3" json:"http,omitempty"`
+	// The export's health check, if it goes to this port.
+	Check         *HealthCheck `protobuf:"bytes,9,opt,name=check,proto3" json:"check,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2661,6 +2663,151 @@ func (x *Served) GetHttp() bool {
 	return false
 }
 
+func (x *Served) GetCheck() *HealthCheck {
+	if x != nil {
+		return x.Check
+	}
+	return nil
+}
+
+type HealthCheck struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// HTTP, HTTPS or GRPC. A gateway does not run a check of another protocol.
+	Protocol      string `protobuf:"bytes,1,opt,name=protocol,proto3" json:"protocol,omitempty"`
+	Path          string `protobuf:"bytes,2,opt,name=path,proto3" json:"path,omitempty"`
+	Service       string `protobuf:"bytes,3,opt,name=service,proto3" json:"service,omitempty"`
+	IntervalUs    uint64 `protobuf:"varint,4,opt,name=interval_us,json=intervalUs,proto3" json:"interval_us,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *HealthCheck) Reset() {
+	*x = HealthCheck{}
+	mi := &file_feedpb_feed_proto_msgTypes[32]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HealthCheck) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HealthCheck) ProtoMessage() {}
+
+func (x *HealthCheck) ProtoReflect() protoreflect.Message {
+	mi := &file_feedpb_feed_proto_msgTypes[32]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HealthCheck.ProtoReflect.Descriptor instead.
+func (*HealthCheck) Descriptor() ([]byte, []int) {
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{32}
+}
+
+func (x *HealthCheck) GetProtocol() string {
+	if x != nil {
+		return x.Protocol
+	}
+	return ""
+}
+
+func (x *HealthCheck) GetPath() string {
+	if x != nil {
+		return x.Path
+	}
+	return ""
+}
+
+func (x *HealthCheck) GetService() string {
+	if x != nil {
+		return x.Service
+	}
+	return ""
+}
+
+func (x *HealthCheck) GetIntervalUs() uint64 {
+	if x != nil {
+		return x.IntervalUs
+	}
+	return 0
+}
+
+// CheckResult counts the endpoints of an exported service that a health check has asked, and those that fail.
+type CheckResult struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Service       *ServiceName           `protobuf:"bytes,1,opt,name=service,proto3" json:"service,omitempty"`
+	Checked       uint32                 `protobuf:"varint,2,opt,name=checked,proto3" json:"checked,omitempty"`
+	Failing       uint32                 `protobuf:"varint,3,opt,name=failing,proto3" json:"failing,omitempty"`
+	Cause         string                 `protobuf:"bytes,4,opt,name=cause,proto3" json:"cause,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CheckResult) Reset() {
+	*x = CheckResult{}
+	mi := &file_feedpb_feed_proto_msgTypes[33]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CheckResult) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CheckResult) ProtoMessage() {}
+
+func (x *CheckResult) ProtoReflect() protoreflect.Message {
+	mi := &file_feedpb_feed_proto_msgTypes[33]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CheckResult.ProtoReflect.Descriptor instead.
+func (*CheckResult) Descriptor() ([]byte, []int) {
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{33}
+}
+
+func (x *CheckResult) GetService() *ServiceName {
+	if x != nil {
+		return x.Service
+	}
+	return nil
+}
+
+func (x *CheckResult) GetChecked() uint32 {
+	if x != nil {
+		return x.Checked
+	}
+	return 0
+}
+
+func (x *CheckResult) GetFailing() uint32 {
+	if x != nil {
+		return x.Failing
+	}
+	return 0
+}
+
+func (x *CheckResult) GetCause() string {
+	if x != nil {
+		return x.Cause
+	}
+	return ""
+}
+
 type Report struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
 	Instance    string                 `protobuf:"bytes,1,opt,name=instance,proto3" json:"instance,omitempty"`
@@ -2697,8 +2844,9 @@ type Report struct {
 	// Absent from gateways that do not count.
 	Requests *Requests `protobuf:"bytes,20,opt,name=requests,proto3" json:"requests,omitempty"`
 	// The gateway reads access, and enforces it.
-	EnforcesAccess bool `protobuf:"varint,22,opt,name=enforces_access,json=enforcesAccess,proto3" json:"enforces_access,omitempty"`
-	Fences         bool `protobuf:"varint,23,opt,name=fences,proto3" json:"fences,omitempty"`
+	EnforcesAccess bool           `protobuf:"varint,22,opt,name=enforces_access,json=enforcesAccess,proto3" json:"enforces_access,omitempty"`
+	Fences         bool           `protobuf:"varint,23,opt,name=fences,proto3" json:"fences,omitempty"`
+	Checks         []*CheckResult `protobuf:"bytes,33,rep,name=checks,proto3" json:"checks,omitempty"`
 	// The gateway obeys an order's at_pods.
 	PodFaults bool `protobuf:"varint,40,opt,name=pod_faults,json=podFaults,proto3" json:"pod_faults,omitempty"`
 	// Every reader of this field knows UDP ports.
@@ -2709,7 +2857,7 @@ type Report struct {
 
 func (x *Report) Reset() {
 	*x = Report{}
-	mi := &file_feedpb_feed_proto_msgTypes[32]
+	mi := &file_feedpb_feed_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2721,7 +2869,7 @@ func (x *Report) String() string {
 func (*Report) ProtoMessage() {}
 
 func (x *Report) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[32]
+	mi := &file_feedpb_feed_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2734,7 +2882,7 @@ func (x *Report) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Report.ProtoReflect.Descriptor instead.
 func (*Report) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{32}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Report) GetInstance() string {
@@ -2919,6 +3067,13 @@ func (x *Report) GetFences() bool {
 	return false
 }
 
+func (x *Report) GetChecks() []*CheckResult {
+	if x != nil {
+		return x.Checks
+	}
+	return nil
+}
+
 func (x *Report) GetPodFaults() bool {
 	if x != nil {
 		return x.PodFaults
@@ -2945,7 +3100,7 @@ type DegradedTarget struct {
 
 func (x *DegradedTarget) Reset() {
 	*x = DegradedTarget{}
-	mi := &file_feedpb_feed_proto_msgTypes[33]
+	mi := &file_feedpb_feed_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2957,7 +3112,7 @@ func (x *DegradedTarget) String() string {
 func (*DegradedTarget) ProtoMessage() {}
 
 func (x *DegradedTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[33]
+	mi := &file_feedpb_feed_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2970,7 +3125,7 @@ func (x *DegradedTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DegradedTarget.ProtoReflect.Descriptor instead.
 func (*DegradedTarget) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{33}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *DegradedTarget) GetPort() *ServicePort {
@@ -3010,7 +3165,7 @@ type Degradation struct {
 
 func (x *Degradation) Reset() {
 	*x = Degradation{}
-	mi := &file_feedpb_feed_proto_msgTypes[34]
+	mi := &file_feedpb_feed_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3022,7 +3177,7 @@ func (x *Degradation) String() string {
 func (*Degradation) ProtoMessage() {}
 
 func (x *Degradation) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[34]
+	mi := &file_feedpb_feed_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3035,7 +3190,7 @@ func (x *Degradation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Degradation.ProtoReflect.Descriptor instead.
 func (*Degradation) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{34}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Degradation) GetSymptom() string {
@@ -3090,7 +3245,7 @@ type Callers struct {
 
 func (x *Callers) Reset() {
 	*x = Callers{}
-	mi := &file_feedpb_feed_proto_msgTypes[35]
+	mi := &file_feedpb_feed_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3102,7 +3257,7 @@ func (x *Callers) String() string {
 func (*Callers) ProtoMessage() {}
 
 func (x *Callers) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[35]
+	mi := &file_feedpb_feed_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3115,7 +3270,7 @@ func (x *Callers) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Callers.ProtoReflect.Descriptor instead.
 func (*Callers) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{35}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Callers) GetClusters() []string {
@@ -3136,7 +3291,7 @@ type FaultObstacle struct {
 
 func (x *FaultObstacle) Reset() {
 	*x = FaultObstacle{}
-	mi := &file_feedpb_feed_proto_msgTypes[36]
+	mi := &file_feedpb_feed_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3148,7 +3303,7 @@ func (x *FaultObstacle) String() string {
 func (*FaultObstacle) ProtoMessage() {}
 
 func (x *FaultObstacle) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[36]
+	mi := &file_feedpb_feed_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3161,7 +3316,7 @@ func (x *FaultObstacle) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FaultObstacle.ProtoReflect.Descriptor instead.
 func (*FaultObstacle) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{36}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *FaultObstacle) GetKind() string {
@@ -3191,7 +3346,7 @@ type FaultStatus struct {
 
 func (x *FaultStatus) Reset() {
 	*x = FaultStatus{}
-	mi := &file_feedpb_feed_proto_msgTypes[37]
+	mi := &file_feedpb_feed_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3203,7 +3358,7 @@ func (x *FaultStatus) String() string {
 func (*FaultStatus) ProtoMessage() {}
 
 func (x *FaultStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[37]
+	mi := &file_feedpb_feed_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3216,7 +3371,7 @@ func (x *FaultStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FaultStatus.ProtoReflect.Descriptor instead.
 func (*FaultStatus) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{37}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *FaultStatus) GetDrill() string {
@@ -3258,7 +3413,7 @@ type Shares struct {
 
 func (x *Shares) Reset() {
 	*x = Shares{}
-	mi := &file_feedpb_feed_proto_msgTypes[38]
+	mi := &file_feedpb_feed_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3270,7 +3425,7 @@ func (x *Shares) String() string {
 func (*Shares) ProtoMessage() {}
 
 func (x *Shares) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[38]
+	mi := &file_feedpb_feed_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3283,7 +3438,7 @@ func (x *Shares) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Shares.ProtoReflect.Descriptor instead.
 func (*Shares) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{38}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Shares) GetPort() *ServicePort {
@@ -3331,7 +3486,7 @@ type DrillReading struct {
 
 func (x *DrillReading) Reset() {
 	*x = DrillReading{}
-	mi := &file_feedpb_feed_proto_msgTypes[39]
+	mi := &file_feedpb_feed_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3343,7 +3498,7 @@ func (x *DrillReading) String() string {
 func (*DrillReading) ProtoMessage() {}
 
 func (x *DrillReading) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[39]
+	mi := &file_feedpb_feed_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3356,7 +3511,7 @@ func (x *DrillReading) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrillReading.ProtoReflect.Descriptor instead.
 func (*DrillReading) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{39}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *DrillReading) GetDrill() string {
@@ -3517,7 +3672,7 @@ type Calls struct {
 
 func (x *Calls) Reset() {
 	*x = Calls{}
-	mi := &file_feedpb_feed_proto_msgTypes[40]
+	mi := &file_feedpb_feed_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3529,7 +3684,7 @@ func (x *Calls) String() string {
 func (*Calls) ProtoMessage() {}
 
 func (x *Calls) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[40]
+	mi := &file_feedpb_feed_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3542,7 +3697,7 @@ func (x *Calls) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Calls.ProtoReflect.Descriptor instead.
 func (*Calls) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{40}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Calls) GetPorts() []*PortCalls {
@@ -3575,7 +3730,7 @@ type PortCalls struct {
 
 func (x *PortCalls) Reset() {
 	*x = PortCalls{}
-	mi := &file_feedpb_feed_proto_msgTypes[41]
+	mi := &file_feedpb_feed_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3587,7 +3742,7 @@ func (x *PortCalls) String() string {
 func (*PortCalls) ProtoMessage() {}
 
 func (x *PortCalls) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[41]
+	mi := &file_feedpb_feed_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3600,7 +3755,7 @@ func (x *PortCalls) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PortCalls.ProtoReflect.Descriptor instead.
 func (*PortCalls) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{41}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *PortCalls) GetPort() *ServicePort {
@@ -3649,7 +3804,7 @@ type Uses struct {
 
 func (x *Uses) Reset() {
 	*x = Uses{}
-	mi := &file_feedpb_feed_proto_msgTypes[42]
+	mi := &file_feedpb_feed_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3661,7 +3816,7 @@ func (x *Uses) String() string {
 func (*Uses) ProtoMessage() {}
 
 func (x *Uses) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[42]
+	mi := &file_feedpb_feed_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3674,7 +3829,7 @@ func (x *Uses) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Uses.ProtoReflect.Descriptor instead.
 func (*Uses) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{42}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Uses) GetPorts() []*PortUse {
@@ -3704,7 +3859,7 @@ type PortUse struct {
 
 func (x *PortUse) Reset() {
 	*x = PortUse{}
-	mi := &file_feedpb_feed_proto_msgTypes[43]
+	mi := &file_feedpb_feed_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3716,7 +3871,7 @@ func (x *PortUse) String() string {
 func (*PortUse) ProtoMessage() {}
 
 func (x *PortUse) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[43]
+	mi := &file_feedpb_feed_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3729,7 +3884,7 @@ func (x *PortUse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PortUse.ProtoReflect.Descriptor instead.
 func (*PortUse) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{43}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *PortUse) GetPort() *ServicePort {
@@ -3783,7 +3938,7 @@ type Path struct {
 
 func (x *Path) Reset() {
 	*x = Path{}
-	mi := &file_feedpb_feed_proto_msgTypes[44]
+	mi := &file_feedpb_feed_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3795,7 +3950,7 @@ func (x *Path) String() string {
 func (*Path) ProtoMessage() {}
 
 func (x *Path) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[44]
+	mi := &file_feedpb_feed_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3808,7 +3963,7 @@ func (x *Path) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Path.ProtoReflect.Descriptor instead.
 func (*Path) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{44}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *Path) GetCluster() string {
@@ -3912,7 +4067,7 @@ type FailedPort struct {
 
 func (x *FailedPort) Reset() {
 	*x = FailedPort{}
-	mi := &file_feedpb_feed_proto_msgTypes[45]
+	mi := &file_feedpb_feed_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3924,7 +4079,7 @@ func (x *FailedPort) String() string {
 func (*FailedPort) ProtoMessage() {}
 
 func (x *FailedPort) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[45]
+	mi := &file_feedpb_feed_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3937,7 +4092,7 @@ func (x *FailedPort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FailedPort.ProtoReflect.Descriptor instead.
 func (*FailedPort) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{45}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *FailedPort) GetPort() *ServicePort {
@@ -3964,7 +4119,7 @@ type Requests struct {
 
 func (x *Requests) Reset() {
 	*x = Requests{}
-	mi := &file_feedpb_feed_proto_msgTypes[46]
+	mi := &file_feedpb_feed_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3976,7 +4131,7 @@ func (x *Requests) String() string {
 func (*Requests) ProtoMessage() {}
 
 func (x *Requests) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[46]
+	mi := &file_feedpb_feed_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3989,7 +4144,7 @@ func (x *Requests) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Requests.ProtoReflect.Descriptor instead.
 func (*Requests) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{46}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *Requests) GetPorts() []*PortRequests {
@@ -4009,7 +4164,7 @@ type PortRequests struct {
 
 func (x *PortRequests) Reset() {
 	*x = PortRequests{}
-	mi := &file_feedpb_feed_proto_msgTypes[47]
+	mi := &file_feedpb_feed_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4021,7 +4176,7 @@ func (x *PortRequests) String() string {
 func (*PortRequests) ProtoMessage() {}
 
 func (x *PortRequests) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[47]
+	mi := &file_feedpb_feed_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4034,7 +4189,7 @@ func (x *PortRequests) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PortRequests.ProtoReflect.Descriptor instead.
 func (*PortRequests) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{47}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *PortRequests) GetPort() *ServicePort {
@@ -4067,7 +4222,7 @@ type TargetRequests struct {
 
 func (x *TargetRequests) Reset() {
 	*x = TargetRequests{}
-	mi := &file_feedpb_feed_proto_msgTypes[48]
+	mi := &file_feedpb_feed_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4079,7 +4234,7 @@ func (x *TargetRequests) String() string {
 func (*TargetRequests) ProtoMessage() {}
 
 func (x *TargetRequests) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[48]
+	mi := &file_feedpb_feed_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4092,7 +4247,7 @@ func (x *TargetRequests) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TargetRequests.ProtoReflect.Descriptor instead.
 func (*TargetRequests) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{48}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *TargetRequests) GetCluster() string {
@@ -4359,7 +4514,7 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\x06weight\x18\x02 \x01(\rR\x06weight\x12\x1f\n" +
 	"\vlast_resort\x18\x03 \x01(\bR\n" +
 	"lastResort\x12\x14\n" +
-	"\x05share\x18\x04 \x01(\rR\x05share\"\x85\x03\n" +
+	"\x05share\x18\x04 \x01(\rR\x05share\"\xbf\x03\n" +
 	"\x06Served\x126\n" +
 	"\x04port\x18\x01 \x01(\v2\".causeway.routefeed.v1.ServicePortR\x04port\x12\x1c\n" +
 	"\tendpoints\x18\x02 \x03(\tR\tendpoints\x12B\n" +
@@ -4368,10 +4523,22 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\x05limit\x18\x05 \x01(\rR\x05limit\x12;\n" +
 	"\x04pods\x18\x06 \x03(\v2'.causeway.routefeed.v1.Served.PodsEntryR\x04pods\x12\x1a\n" +
 	"\baffinity\x18\a \x01(\bR\baffinity\x12\x12\n" +
-	"\x04http\x18\b \x01(\bR\x04http\x1a7\n" +
+	"\x04http\x18\b \x01(\bR\x04http\x128\n" +
+	"\x05check\x18\t \x01(\v2\".causeway.routefeed.v1.HealthCheckR\x05check\x1a7\n" +
 	"\tPodsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x9d\v\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"x\n" +
+	"\vHealthCheck\x12\x1a\n" +
+	"\bprotocol\x18\x01 \x01(\tR\bprotocol\x12\x12\n" +
+	"\x04path\x18\x02 \x01(\tR\x04path\x12\x18\n" +
+	"\aservice\x18\x03 \x01(\tR\aservice\x12\x1f\n" +
+	"\vinterval_us\x18\x04 \x01(\x04R\n" +
+	"intervalUs\"\x95\x01\n" +
+	"\vCheckResult\x12<\n" +
+	"\aservice\x18\x01 \x01(\v2\".causeway.routefeed.v1.ServiceNameR\aservice\x12\x18\n" +
+	"\achecked\x18\x02 \x01(\rR\achecked\x12\x18\n" +
+	"\afailing\x18\x03 \x01(\rR\afailing\x12\x14\n" +
+	"\x05cause\x18\x04 \x01(\tR\x05cause\"\xd9\v\n" +
 	"\x06Report\x12\x1a\n" +
 	"\binstance\x18\x01 \x01(\tR\binstance\x12\x1c\n" +
 	"\tadvertise\x18\x02 \x01(\tR\tadvertise\x12\x14\n" +
@@ -4401,7 +4568,8 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\rudp_unsettled\x18\x13 \x03(\v2\x1d.causeway.routefeed.v1.SharesR\fudpUnsettled\x12;\n" +
 	"\brequests\x18\x14 \x01(\v2\x1f.causeway.routefeed.v1.RequestsR\brequests\x12'\n" +
 	"\x0fenforces_access\x18\x16 \x01(\bR\x0eenforcesAccess\x12\x16\n" +
-	"\x06fences\x18\x17 \x01(\bR\x06fences\x12\x1d\n" +
+	"\x06fences\x18\x17 \x01(\bR\x06fences\x12:\n" +
+	"\x06checks\x18! \x03(\v2\".causeway.routefeed.v1.CheckResultR\x06checks\x12\x1d\n" +
 	"\n" +
 	"pod_faults\x18( \x01(\bR\tpodFaults\x12A\n" +
 	"\bdegraded\x18\x18 \x03(\v2%.causeway.routefeed.v1.DegradedTargetR\bdegraded\x1a>\n" +
@@ -4527,7 +4695,7 @@ func file_feedpb_feed_proto_rawDescGZIP() []byte {
 	return file_feedpb_feed_proto_rawDescData
 }
 
-var file_feedpb_feed_proto_msgTypes = make([]protoimpl.MessageInfo, 54)
+var file_feedpb_feed_proto_msgTypes = make([]protoimpl.MessageInfo, 56)
 var file_feedpb_feed_proto_goTypes = []any{
 	(*GatewayMessage)(nil),  // 0: causeway.routefeed.v1.GatewayMessage
 	(*OperatorMessage)(nil), // 1: causeway.routefeed.v1.OperatorMessage
@@ -4561,134 +4729,139 @@ var file_feedpb_feed_proto_goTypes = []any{
 	(*Tier)(nil),            // 29: causeway.routefeed.v1.Tier
 	(*Target)(nil),          // 30: causeway.routefeed.v1.Target
 	(*Served)(nil),          // 31: causeway.routefeed.v1.Served
-	(*Report)(nil),          // 32: causeway.routefeed.v1.Report
-	(*DegradedTarget)(nil),  // 33: causeway.routefeed.v1.DegradedTarget
-	(*Degradation)(nil),     // 34: causeway.routefeed.v1.Degradation
-	(*Callers)(nil),         // 35: causeway.routefeed.v1.Callers
-	(*FaultObstacle)(nil),   // 36: causeway.routefeed.v1.FaultObstacle
-	(*FaultStatus)(nil),     // 37: causeway.routefeed.v1.FaultStatus
-	(*Shares)(nil),          // 38: causeway.routefeed.v1.Shares
-	(*DrillReading)(nil),    // 39: causeway.routefeed.v1.DrillReading
-	(*Calls)(nil),           // 40: causeway.routefeed.v1.Calls
-	(*PortCalls)(nil),       // 41: causeway.routefeed.v1.PortCalls
-	(*Uses)(nil),            // 42: causeway.routefeed.v1.Uses
-	(*PortUse)(nil),         // 43: causeway.routefeed.v1.PortUse
-	(*Path)(nil),            // 44: causeway.routefeed.v1.Path
-	(*FailedPort)(nil),      // 45: causeway.routefeed.v1.FailedPort
-	(*Requests)(nil),        // 46: causeway.routefeed.v1.Requests
-	(*PortRequests)(nil),    // 47: causeway.routefeed.v1.PortRequests
-	(*TargetRequests)(nil),  // 48: causeway.routefeed.v1.TargetRequests
-	nil,                     // 49: causeway.routefeed.v1.Table.BundlesEntry
-	nil,                     // 50: causeway.routefeed.v1.Delta.BundlesEntry
-	nil,                     // 51: causeway.routefeed.v1.Served.PodsEntry
-	nil,                     // 52: causeway.routefeed.v1.Report.TrustErrorsEntry
-	nil,                     // 53: causeway.routefeed.v1.Shares.ClustersEntry
+	(*HealthCheck)(nil),     // 32: causeway.routefeed.v1.HealthCheck
+	(*CheckResult)(nil),     // 33: causeway.routefeed.v1.CheckResult
+	(*Report)(nil),          // 34: causeway.routefeed.v1.Report
+	(*DegradedTarget)(nil),  // 35: causeway.routefeed.v1.DegradedTarget
+	(*Degradation)(nil),     // 36: causeway.routefeed.v1.Degradation
+	(*Callers)(nil),         // 37: causeway.routefeed.v1.Callers
+	(*FaultObstacle)(nil),   // 38: causeway.routefeed.v1.FaultObstacle
+	(*FaultStatus)(nil),     // 39: causeway.routefeed.v1.FaultStatus
+	(*Shares)(nil),          // 40: causeway.routefeed.v1.Shares
+	(*DrillReading)(nil),    // 41: causeway.routefeed.v1.DrillReading
+	(*Calls)(nil),           // 42: causeway.routefeed.v1.Calls
+	(*PortCalls)(nil),       // 43: causeway.routefeed.v1.PortCalls
+	(*Uses)(nil),            // 44: causeway.routefeed.v1.Uses
+	(*PortUse)(nil),         // 45: causeway.routefeed.v1.PortUse
+	(*Path)(nil),            // 46: causeway.routefeed.v1.Path
+	(*FailedPort)(nil),      // 47: causeway.routefeed.v1.FailedPort
+	(*Requests)(nil),        // 48: causeway.routefeed.v1.Requests
+	(*PortRequests)(nil),    // 49: causeway.routefeed.v1.PortRequests
+	(*TargetRequests)(nil),  // 50: causeway.routefeed.v1.TargetRequests
+	nil,                     // 51: causeway.routefeed.v1.Table.BundlesEntry
+	nil,                     // 52: causeway.routefeed.v1.Delta.BundlesEntry
+	nil,                     // 53: causeway.routefeed.v1.Served.PodsEntry
+	nil,                     // 54: causeway.routefeed.v1.Report.TrustErrorsEntry
+	nil,                     // 55: causeway.routefeed.v1.Shares.ClustersEntry
 }
 var file_feedpb_feed_proto_depIdxs = []int32{
-	32, // 0: causeway.routefeed.v1.GatewayMessage.report:type_name -> causeway.routefeed.v1.Report
-	8,  // 1: causeway.routefeed.v1.OperatorMessage.full:type_name -> causeway.routefeed.v1.Table
-	10, // 2: causeway.routefeed.v1.OperatorMessage.delta:type_name -> causeway.routefeed.v1.Delta
-	4,  // 3: causeway.routefeed.v1.OperatorMessage.orders:type_name -> causeway.routefeed.v1.Orders
-	2,  // 4: causeway.routefeed.v1.OperatorMessage.confirmation:type_name -> causeway.routefeed.v1.Confirmation
-	7,  // 5: causeway.routefeed.v1.Confirmation.version:type_name -> causeway.routefeed.v1.TableVersion
-	5,  // 6: causeway.routefeed.v1.Orders.orders:type_name -> causeway.routefeed.v1.Order
-	6,  // 7: causeway.routefeed.v1.Order.cuts:type_name -> causeway.routefeed.v1.Cut
-	7,  // 8: causeway.routefeed.v1.Table.version:type_name -> causeway.routefeed.v1.TableVersion
-	18, // 9: causeway.routefeed.v1.Table.peers:type_name -> causeway.routefeed.v1.Peer
-	22, // 10: causeway.routefeed.v1.Table.routes:type_name -> causeway.routefeed.v1.Route
-	31, // 11: causeway.routefeed.v1.Table.served:type_name -> causeway.routefeed.v1.Served
-	49, // 12: causeway.routefeed.v1.Table.bundles:type_name -> causeway.routefeed.v1.Table.BundlesEntry
-	21, // 13: causeway.routefeed.v1.Table.operators:type_name -> causeway.routefeed.v1.Operator
-	19, // 14: causeway.routefeed.v1.Table.place:type_name -> causeway.routefeed.v1.Place
-	26, // 15: causeway.routefeed.v1.Table.pod_routes:type_name -> causeway.routefeed.v1.PodRoute
-	22, // 16: causeway.routefeed.v1.Table.udp_routes:type_name -> causeway.routefeed.v1.Route
-	31, // 17: causeway.routefeed.v1.Table.udp_served:type_name -> causeway.routefeed.v1.Served
-	12, // 18: causeway.routefeed.v1.Table.access:type_name -> causeway.routefeed.v1.Access
-	31, // 19: causeway.routefeed.v1.Table.guarded_served:type_name -> causeway.routefeed.v1.Served
-	9,  // 20: causeway.routefeed.v1.Table.service_health:type_name -> causeway.routefeed.v1.ServiceHealth
-	11, // 21: causeway.routefeed.v1.ServiceHealth.service:type_name -> causeway.routefeed.v1.ServiceName
-	7,  // 22: causeway.routefeed.v1.Delta.base:type_name -> causeway.routefeed.v1.TableVersion
-	7,  // 23: causeway.routefeed.v1.Delta.version:type_name -> causeway.routefeed.v1.TableVersion
-	18, // 24: causeway.routefeed.v1.Delta.peers:type_name -> causeway.routefeed.v1.Peer
-	22, // 25: causeway.routefeed.v1.Delta.routes:type_name -> causeway.routefeed.v1.Route
-	16, // 26: causeway.routefeed.v1.Delta.removed_routes:type_name -> causeway.routefeed.v1.ServicePort
-	31, // 27: causeway.routefeed.v1.Delta.served:type_name -> causeway.routefeed.v1.Served
-	16, // 28: causeway.routefeed.v1.Delta.removed_served:type_name -> causeway.routefeed.v1.ServicePort
-	50, // 29: causeway.routefeed.v1.Delta.bundles:type_name -> causeway.routefeed.v1.Delta.BundlesEntry
-	21, // 30: causeway.routefeed.v1.Delta.operators:type_name -> causeway.routefeed.v1.Operator
-	19, // 31: causeway.routefeed.v1.Delta.place:type_name -> causeway.routefeed.v1.Place
-	26, // 32: causeway.routefeed.v1.Delta.pod_routes:type_name -> causeway.routefeed.v1.PodRoute
-	28, // 33: causeway.routefeed.v1.Delta.removed_pod_routes:type_name -> causeway.routefeed.v1.PodPort
-	22, // 34: causeway.routefeed.v1.Delta.udp_routes:type_name -> causeway.routefeed.v1.Route
-	16, // 35: causeway.routefeed.v1.Delta.removed_udp_routes:type_name -> causeway.routefeed.v1.ServicePort
-	31, // 36: causeway.routefeed.v1.Delta.udp_served:type_name -> causeway.routefeed.v1.Served
-	16, // 37: causeway.routefeed.v1.Delta.removed_udp_served:type_name -> causeway.routefeed.v1.ServicePort
-	12, // 38: causeway.routefeed.v1.Delta.access:type_name -> causeway.routefeed.v1.Access
-	11, // 39: causeway.routefeed.v1.Delta.removed_access:type_name -> causeway.routefeed.v1.ServiceName
-	31, // 40: causeway.routefeed.v1.Delta.guarded_served:type_name -> causeway.routefeed.v1.Served
-	9,  // 41: causeway.routefeed.v1.Delta.service_health:type_name -> causeway.routefeed.v1.ServiceHealth
-	11, // 42: causeway.routefeed.v1.Delta.removed_service_health:type_name -> causeway.routefeed.v1.ServiceName
-	11, // 43: causeway.routefeed.v1.Access.service:type_name -> causeway.routefeed.v1.ServiceName
-	13, // 44: causeway.routefeed.v1.Access.policies:type_name -> causeway.routefeed.v1.AccessPolicy
-	14, // 45: causeway.routefeed.v1.AccessPolicy.allow:type_name -> causeway.routefeed.v1.AccessRule
-	15, // 46: causeway.routefeed.v1.AccessRule.callers:type_name -> causeway.routefeed.v1.AccessCaller
-	17, // 47: causeway.routefeed.v1.Peer.gateways:type_name -> causeway.routefeed.v1.GatewayAddress
-	19, // 48: causeway.routefeed.v1.Peer.place:type_name -> causeway.routefeed.v1.Place
-	3,  // 49: causeway.routefeed.v1.Residency.fence:type_name -> causeway.routefeed.v1.Fence
-	16, // 50: causeway.routefeed.v1.Route.port:type_name -> causeway.routefeed.v1.ServicePort
-	29, // 51: causeway.routefeed.v1.Route.tiers:type_name -> causeway.routefeed.v1.Tier
-	20, // 52: causeway.routefeed.v1.Route.residencies:type_name -> causeway.routefeed.v1.Residency
-	24, // 53: causeway.routefeed.v1.Route.http:type_name -> causeway.routefeed.v1.HTTPPolicy
-	29, // 54: causeway.routefeed.v1.Route.guarded_tiers:type_name -> causeway.routefeed.v1.Tier
-	3,  // 55: causeway.routefeed.v1.Route.fence:type_name -> causeway.routefeed.v1.Fence
-	23, // 56: causeway.routefeed.v1.Route.degraded:type_name -> causeway.routefeed.v1.DegradedPolicy
-	25, // 57: causeway.routefeed.v1.HTTPPolicy.retries:type_name -> causeway.routefeed.v1.HTTPRetries
-	27, // 58: causeway.routefeed.v1.PodRoute.pod:type_name -> causeway.routefeed.v1.PodID
-	22, // 59: causeway.routefeed.v1.PodRoute.route:type_name -> causeway.routefeed.v1.Route
-	16, // 60: causeway.routefeed.v1.PodPort.port:type_name -> causeway.routefeed.v1.ServicePort
-	27, // 61: causeway.routefeed.v1.PodPort.pod:type_name -> causeway.routefeed.v1.PodID
-	30, // 62: causeway.routefeed.v1.Tier.targets:type_name -> causeway.routefeed.v1.Target
-	16, // 63: causeway.routefeed.v1.Served.port:type_name -> causeway.routefeed.v1.ServicePort
-	20, // 64: causeway.routefeed.v1.Served.residencies:type_name -> causeway.routefeed.v1.Residency
-	51, // 65: causeway.routefeed.v1.Served.pods:type_name -> causeway.routefeed.v1.Served.PodsEntry
-	7,  // 66: causeway.routefeed.v1.Report.applied:type_name -> causeway.routefeed.v1.TableVersion
-	44, // 67: causeway.routefeed.v1.Report.paths:type_name -> causeway.routefeed.v1.Path
-	45, // 68: causeway.routefeed.v1.Report.failed_ports:type_name -> causeway.routefeed.v1.FailedPort
-	52, // 69: causeway.routefeed.v1.Report.trust_errors:type_name -> causeway.routefeed.v1.Report.TrustErrorsEntry
-	42, // 70: causeway.routefeed.v1.Report.uses:type_name -> causeway.routefeed.v1.Uses
-	40, // 71: causeway.routefeed.v1.Report.calls:type_name -> causeway.routefeed.v1.Calls
-	39, // 72: causeway.routefeed.v1.Report.drills:type_name -> causeway.routefeed.v1.DrillReading
-	38, // 73: causeway.routefeed.v1.Report.unsettled:type_name -> causeway.routefeed.v1.Shares
-	35, // 74: causeway.routefeed.v1.Report.callers:type_name -> causeway.routefeed.v1.Callers
-	36, // 75: causeway.routefeed.v1.Report.obstacles:type_name -> causeway.routefeed.v1.FaultObstacle
-	37, // 76: causeway.routefeed.v1.Report.faults:type_name -> causeway.routefeed.v1.FaultStatus
-	45, // 77: causeway.routefeed.v1.Report.udp_failed_ports:type_name -> causeway.routefeed.v1.FailedPort
-	38, // 78: causeway.routefeed.v1.Report.udp_unsettled:type_name -> causeway.routefeed.v1.Shares
-	46, // 79: causeway.routefeed.v1.Report.requests:type_name -> causeway.routefeed.v1.Requests
-	33, // 80: causeway.routefeed.v1.Report.degraded:type_name -> causeway.routefeed.v1.DegradedTarget
-	16, // 81: causeway.routefeed.v1.DegradedTarget.port:type_name -> causeway.routefeed.v1.ServicePort
-	34, // 82: causeway.routefeed.v1.DegradedTarget.evidence:type_name -> causeway.routefeed.v1.Degradation
-	16, // 83: causeway.routefeed.v1.Shares.port:type_name -> causeway.routefeed.v1.ServicePort
-	53, // 84: causeway.routefeed.v1.Shares.clusters:type_name -> causeway.routefeed.v1.Shares.ClustersEntry
-	16, // 85: causeway.routefeed.v1.DrillReading.port:type_name -> causeway.routefeed.v1.ServicePort
-	41, // 86: causeway.routefeed.v1.Calls.ports:type_name -> causeway.routefeed.v1.PortCalls
-	41, // 87: causeway.routefeed.v1.Calls.udp_ports:type_name -> causeway.routefeed.v1.PortCalls
-	16, // 88: causeway.routefeed.v1.PortCalls.port:type_name -> causeway.routefeed.v1.ServicePort
-	43, // 89: causeway.routefeed.v1.Uses.ports:type_name -> causeway.routefeed.v1.PortUse
-	43, // 90: causeway.routefeed.v1.Uses.udp_ports:type_name -> causeway.routefeed.v1.PortUse
-	16, // 91: causeway.routefeed.v1.PortUse.port:type_name -> causeway.routefeed.v1.ServicePort
-	34, // 92: causeway.routefeed.v1.Path.degraded:type_name -> causeway.routefeed.v1.Degradation
-	16, // 93: causeway.routefeed.v1.FailedPort.port:type_name -> causeway.routefeed.v1.ServicePort
-	47, // 94: causeway.routefeed.v1.Requests.ports:type_name -> causeway.routefeed.v1.PortRequests
-	16, // 95: causeway.routefeed.v1.PortRequests.port:type_name -> causeway.routefeed.v1.ServicePort
-	48, // 96: causeway.routefeed.v1.PortRequests.targets:type_name -> causeway.routefeed.v1.TargetRequests
-	0,  // 97: causeway.routefeed.v1.RouteFeed.Feed:input_type -> causeway.routefeed.v1.GatewayMessage
-	1,  // 98: causeway.routefeed.v1.RouteFeed.Feed:output_type -> causeway.routefeed.v1.OperatorMessage
-	98, // [98:99] is the sub-list for method output_type
-	97, // [97:98] is the sub-list for method input_type
-	97, // [97:97] is the sub-list for extension type_name
-	97, // [97:97] is the sub-list for extension extendee
-	0,  // [0:97] is the sub-list for field type_name
+	34,  // 0: causeway.routefeed.v1.GatewayMessage.report:type_name -> causeway.routefeed.v1.Report
+	8,   // 1: causeway.routefeed.v1.OperatorMessage.full:type_name -> causeway.routefeed.v1.Table
+	10,  // 2: causeway.routefeed.v1.OperatorMessage.delta:type_name -> causeway.routefeed.v1.Delta
+	4,   // 3: causeway.routefeed.v1.OperatorMessage.orders:type_name -> causeway.routefeed.v1.Orders
+	2,   // 4: causeway.routefeed.v1.OperatorMessage.confirmation:type_name -> causeway.routefeed.v1.Confirmation
+	7,   // 5: causeway.routefeed.v1.Confirmation.version:type_name -> causeway.routefeed.v1.TableVersion
+	5,   // 6: causeway.routefeed.v1.Orders.orders:type_name -> causeway.routefeed.v1.Order
+	6,   // 7: causeway.routefeed.v1.Order.cuts:type_name -> causeway.routefeed.v1.Cut
+	7,   // 8: causeway.routefeed.v1.Table.version:type_name -> causeway.routefeed.v1.TableVersion
+	18,  // 9: causeway.routefeed.v1.Table.peers:type_name -> causeway.routefeed.v1.Peer
+	22,  // 10: causeway.routefeed.v1.Table.routes:type_name -> causeway.routefeed.v1.Route
+	31,  // 11: causeway.routefeed.v1.Table.served:type_name -> causeway.routefeed.v1.Served
+	51,  // 12: causeway.routefeed.v1.Table.bundles:type_name -> causeway.routefeed.v1.Table.BundlesEntry
+	21,  // 13: causeway.routefeed.v1.Table.operators:type_name -> causeway.routefeed.v1.Operator
+	19,  // 14: causeway.routefeed.v1.Table.place:type_name -> causeway.routefeed.v1.Place
+	26,  // 15: causeway.routefeed.v1.Table.pod_routes:type_name -> causeway.routefeed.v1.PodRoute
+	22,  // 16: causeway.routefeed.v1.Table.udp_routes:type_name -> causeway.routefeed.v1.Route
+	31,  // 17: causeway.routefeed.v1.Table.udp_served:type_name -> causeway.routefeed.v1.Served
+	12,  // 18: causeway.routefeed.v1.Table.access:type_name -> causeway.routefeed.v1.Access
+	31,  // 19: causeway.routefeed.v1.Table.guarded_served:type_name -> causeway.routefeed.v1.Served
+	9,   // 20: causeway.routefeed.v1.Table.service_health:type_name -> causeway.routefeed.v1.ServiceHealth
+	11,  // 21: causeway.routefeed.v1.ServiceHealth.service:type_name -> causeway.routefeed.v1.ServiceName
+	7,   // 22: causeway.routefeed.v1.Delta.base:type_name -> causeway.routefeed.v1.TableVersion
+	7,   // 23: causeway.routefeed.v1.Delta.version:type_name -> causeway.routefeed.v1.TableVersion
+	18,  // 24: causeway.routefeed.v1.Delta.peers:type_name -> causeway.routefeed.v1.Peer
+	22,  // 25: causeway.routefeed.v1.Delta.routes:type_name -> causeway.routefeed.v1.Route
+	16,  // 26: causeway.routefeed.v1.Delta.removed_routes:type_name -> causeway.routefeed.v1.ServicePort
+	31,  // 27: causeway.routefeed.v1.Delta.served:type_name -> causeway.routefeed.v1.Served
+	16,  // 28: causeway.routefeed.v1.Delta.removed_served:type_name -> causeway.routefeed.v1.ServicePort
+	52,  // 29: causeway.routefeed.v1.Delta.bundles:type_name -> causeway.routefeed.v1.Delta.BundlesEntry
+	21,  // 30: causeway.routefeed.v1.Delta.operators:type_name -> causeway.routefeed.v1.Operator
+	19,  // 31: causeway.routefeed.v1.Delta.place:type_name -> causeway.routefeed.v1.Place
+	26,  // 32: causeway.routefeed.v1.Delta.pod_routes:type_name -> causeway.routefeed.v1.PodRoute
+	28,  // 33: causeway.routefeed.v1.Delta.removed_pod_routes:type_name -> causeway.routefeed.v1.PodPort
+	22,  // 34: causeway.routefeed.v1.Delta.udp_routes:type_name -> causeway.routefeed.v1.Route
+	16,  // 35: causeway.routefeed.v1.Delta.removed_udp_routes:type_name -> causeway.routefeed.v1.ServicePort
+	31,  // 36: causeway.routefeed.v1.Delta.udp_served:type_name -> causeway.routefeed.v1.Served
+	16,  // 37: causeway.routefeed.v1.Delta.removed_udp_served:type_name -> causeway.routefeed.v1.ServicePort
+	12,  // 38: causeway.routefeed.v1.Delta.access:type_name -> causeway.routefeed.v1.Access
+	11,  // 39: causeway.routefeed.v1.Delta.removed_access:type_name -> causeway.routefeed.v1.ServiceName
+	31,  // 40: causeway.routefeed.v1.Delta.guarded_served:type_name -> causeway.routefeed.v1.Served
+	9,   // 41: causeway.routefeed.v1.Delta.service_health:type_name -> causeway.routefeed.v1.ServiceHealth
+	11,  // 42: causeway.routefeed.v1.Delta.removed_service_health:type_name -> causeway.routefeed.v1.ServiceName
+	11,  // 43: causeway.routefeed.v1.Access.service:type_name -> causeway.routefeed.v1.ServiceName
+	13,  // 44: causeway.routefeed.v1.Access.policies:type_name -> causeway.routefeed.v1.AccessPolicy
+	14,  // 45: causeway.routefeed.v1.AccessPolicy.allow:type_name -> causeway.routefeed.v1.AccessRule
+	15,  // 46: causeway.routefeed.v1.AccessRule.callers:type_name -> causeway.routefeed.v1.AccessCaller
+	17,  // 47: causeway.routefeed.v1.Peer.gateways:type_name -> causeway.routefeed.v1.GatewayAddress
+	19,  // 48: causeway.routefeed.v1.Peer.place:type_name -> causeway.routefeed.v1.Place
+	3,   // 49: causeway.routefeed.v1.Residency.fence:type_name -> causeway.routefeed.v1.Fence
+	16,  // 50: causeway.routefeed.v1.Route.port:type_name -> causeway.routefeed.v1.ServicePort
+	29,  // 51: causeway.routefeed.v1.Route.tiers:type_name -> causeway.routefeed.v1.Tier
+	20,  // 52: causeway.routefeed.v1.Route.residencies:type_name -> causeway.routefeed.v1.Residency
+	24,  // 53: causeway.routefeed.v1.Route.http:type_name -> causeway.routefeed.v1.HTTPPolicy
+	29,  // 54: causeway.routefeed.v1.Route.guarded_tiers:type_name -> causeway.routefeed.v1.Tier
+	3,   // 55: causeway.routefeed.v1.Route.fence:type_name -> causeway.routefeed.v1.Fence
+	23,  // 56: causeway.routefeed.v1.Route.degraded:type_name -> causeway.routefeed.v1.DegradedPolicy
+	25,  // 57: causeway.routefeed.v1.HTTPPolicy.retries:type_name -> causeway.routefeed.v1.HTTPRetries
+	27,  // 58: causeway.routefeed.v1.PodRoute.pod:type_name -> causeway.routefeed.v1.PodID
+	22,  // 59: causeway.routefeed.v1.PodRoute.route:type_name -> causeway.routefeed.v1.Route
+	16,  // 60: causeway.routefeed.v1.PodPort.port:type_name -> causeway.routefeed.v1.ServicePort
+	27,  // 61: causeway.routefeed.v1.PodPort.pod:type_name -> causeway.routefeed.v1.PodID
+	30,  // 62: causeway.routefeed.v1.Tier.targets:type_name -> causeway.routefeed.v1.Target
+	16,  // 63: causeway.routefeed.v1.Served.port:type_name -> causeway.routefeed.v1.ServicePort
+	20,  // 64: causeway.routefeed.v1.Served.residencies:type_name -> causeway.routefeed.v1.Residency
+	53,  // 65: causeway.routefeed.v1.Served.pods:type_name -> causeway.routefeed.v1.Served.PodsEntry
+	32,  // 66: causeway.routefeed.v1.Served.check:type_name -> causeway.routefeed.v1.HealthCheck
+	11,  // 67: causeway.routefeed.v1.CheckResult.service:type_name -> causeway.routefeed.v1.ServiceName
+	7,   // 68: causeway.routefeed.v1.Report.applied:type_name -> causeway.routefeed.v1.TableVersion
+	46,  // 69: causeway.routefeed.v1.Report.paths:type_name -> causeway.routefeed.v1.Path
+	47,  // 70: causeway.routefeed.v1.Report.failed_ports:type_name -> causeway.routefeed.v1.FailedPort
+	54,  // 71: causeway.routefeed.v1.Report.trust_errors:type_name -> causeway.routefeed.v1.Report.TrustErrorsEntry
+	44,  // 72: causeway.routefeed.v1.Report.uses:type_name -> causeway.routefeed.v1.Uses
+	42,  // 73: causeway.routefeed.v1.Report.calls:type_name -> causeway.routefeed.v1.Calls
+	41,  // 74: causeway.routefeed.v1.Report.drills:type_name -> causeway.routefeed.v1.DrillReading
+	40,  // 75: causeway.routefeed.v1.Report.unsettled:type_name -> causeway.routefeed.v1.Shares
+	37,  // 76: causeway.routefeed.v1.Report.callers:type_name -> causeway.routefeed.v1.Callers
+	38,  // 77: causeway.routefeed.v1.Report.obstacles:type_name -> causeway.routefeed.v1.FaultObstacle
+	39,  // 78: causeway.routefeed.v1.Report.faults:type_name -> causeway.routefeed.v1.FaultStatus
+	47,  // 79: causeway.routefeed.v1.Report.udp_failed_ports:type_name -> causeway.routefeed.v1.FailedPort
+	40,  // 80: causeway.routefeed.v1.Report.udp_unsettled:type_name -> causeway.routefeed.v1.Shares
+	48,  // 81: causeway.routefeed.v1.Report.requests:type_name -> causeway.routefeed.v1.Requests
+	33,  // 82: causeway.routefeed.v1.Report.checks:type_name -> causeway.routefeed.v1.CheckResult
+	35,  // 83: causeway.routefeed.v1.Report.degraded:type_name -> causeway.routefeed.v1.DegradedTarget
+	16,  // 84: causeway.routefeed.v1.DegradedTarget.port:type_name -> causeway.routefeed.v1.ServicePort
+	36,  // 85: causeway.routefeed.v1.DegradedTarget.evidence:type_name -> causeway.routefeed.v1.Degradation
+	16,  // 86: causeway.routefeed.v1.Shares.port:type_name -> causeway.routefeed.v1.ServicePort
+	55,  // 87: causeway.routefeed.v1.Shares.clusters:type_name -> causeway.routefeed.v1.Shares.ClustersEntry
+	16,  // 88: causeway.routefeed.v1.DrillReading.port:type_name -> causeway.routefeed.v1.ServicePort
+	43,  // 89: causeway.routefeed.v1.Calls.ports:type_name -> causeway.routefeed.v1.PortCalls
+	43,  // 90: causeway.routefeed.v1.Calls.udp_ports:type_name -> causeway.routefeed.v1.PortCalls
+	16,  // 91: causeway.routefeed.v1.PortCalls.port:type_name -> causeway.routefeed.v1.ServicePort
+	45,  // 92: causeway.routefeed.v1.Uses.ports:type_name -> causeway.routefeed.v1.PortUse
+	45,  // 93: causeway.routefeed.v1.Uses.udp_ports:type_name -> causeway.routefeed.v1.PortUse
+	16,  // 94: causeway.routefeed.v1.PortUse.port:type_name -> causeway.routefeed.v1.ServicePort
+	36,  // 95: causeway.routefeed.v1.Path.degraded:type_name -> causeway.routefeed.v1.Degradation
+	16,  // 96: causeway.routefeed.v1.FailedPort.port:type_name -> causeway.routefeed.v1.ServicePort
+	49,  // 97: causeway.routefeed.v1.Requests.ports:type_name -> causeway.routefeed.v1.PortRequests
+	16,  // 98: causeway.routefeed.v1.PortRequests.port:type_name -> causeway.routefeed.v1.ServicePort
+	50,  // 99: causeway.routefeed.v1.PortRequests.targets:type_name -> causeway.routefeed.v1.TargetRequests
+	0,   // 100: causeway.routefeed.v1.RouteFeed.Feed:input_type -> causeway.routefeed.v1.GatewayMessage
+	1,   // 101: causeway.routefeed.v1.RouteFeed.Feed:output_type -> causeway.routefeed.v1.OperatorMessage
+	101, // [101:102] is the sub-list for method output_type
+	100, // [100:101] is the sub-list for method input_type
+	100, // [100:100] is the sub-list for extension type_name
+	100, // [100:100] is the sub-list for extension extendee
+	0,   // [0:100] is the sub-list for field type_name
 }
 
 func init() { file_feedpb_feed_proto_init() }
@@ -4708,7 +4881,7 @@ func file_feedpb_feed_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_feedpb_feed_proto_rawDesc), len(file_feedpb_feed_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   54,
+			NumMessages:   56,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
