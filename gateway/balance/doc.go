@@ -16,4 +16,5 @@
 //     a later tier never before an earlier one.
 //  4. With Affinity the order of the clusters depends on the route, the client's address and
 //     the paths that are down, and on nothing else.
+//  5. A degraded path is held back only behind a path that is clearly better.
 package balance

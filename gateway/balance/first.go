@@ -64,7 +64,7 @@ func (in *Input) best() (c Candidate, ok bool) {
 			c, least, ok = Candidate{Cluster: t.Cluster, Gateway: g}, p, true
 		}
 	}
-	return c, ok
+	return c, ok && (!least.Degraded || !in.leavesDegraded())
 }
 
 // takesTurn says whether a target is tried in its turn. Who has been asked is not asked again:

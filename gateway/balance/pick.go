@@ -27,6 +27,9 @@ type Path struct {
 	Suspect  bool // it is up, but its answers are overdue
 	Full     bool // it has lately refused somebody because it has no room itself
 	InFlight int
+	// Degraded says that it is up and carries badly. A path within Better is clearly better then.
+	Degraded        bool
+	Quality, Better Quality
 }
 
 // Input is what a pick depends on.
@@ -50,7 +53,7 @@ type Input struct {
 // The ranks of a candidate, best first. Within a rank the tiers decide.
 const (
 	usable     = iota
-	held       // its failures or its load are against it, for this service
+	held       // its failures or its load are against it, for this service, or its path is degraded
 	suspect    // its answers are overdue; a client with affinity stays with its cluster all the same
 	lastResort // the table doubts it, our own evidence does not
 	down       // our own evidence is against the way to it
@@ -60,13 +63,20 @@ const (
 
 // Order lists all candidates of a route, best first.
 func Order(in Input) []Candidate {
-	var byRank [ranks][]Candidate
+	var all []ranked
 	for _, target := range in.turns() {
-		for _, g := range in.gateways(target) {
-			byRank[g.rank] = append(byRank[g.rank], g.Candidate)
-		}
+		all = append(all, in.gateways(target)...)
 	}
-	return slices.Concat(byRank[:]...)
+	slices.SortStableFunc(all, func(a, b ranked) int { return cmp.Compare(a.rank, b.rank) })
+	if in.leavesDegraded() {
+		holdDegraded(all)
+		slices.SortStableFunc(all, func(a, b ranked) int { return cmp.Compare(a.rank, b.rank) })
+	}
+	out := slices.Grow([]Candidate(nil), len(all))
+	for _, r := range all {
+		out = append(out, r.Candidate)
+	}
+	return out
 }
 
 // shuffle orders a tier's targets at random, each time the next one with a
@@ -97,10 +107,11 @@ func weight(t table.Target) uint64 { return uint64(max(t.Weight, 1)) }
 type ranked struct {
 	Candidate
 	rank, health, load int
+	path               Path
 }
 
 // gateways lists one target's gateways: those up first, then unknown ones, then
-// full ones, then draining ones, then suspect ones; least streams in flight first, and from a random start where equal.
+// degraded ones, then full ones, then draining ones, then suspect ones; least streams in flight first, and from a random start where equal.
 func (in *Input) gateways(target table.Target) []ranked {
 	rank := usable
 	switch {
@@ -110,7 +121,7 @@ func (in *Input) gateways(target table.Target) []ranked {
 		rank = held
 	}
 	if target.Cluster == in.Self {
-		return []ranked{{Candidate: Candidate{Cluster: in.Self, Local: true, LastResort: target.LastResort}, rank: rank}}
+		return []ranked{{Candidate: Candidate{Cluster: in.Self, Local: true, LastResort: target.LastResort}, rank: rank, path: Path{State: table.PathUp}}}
 	}
 	gateways := in.Peers[target.Cluster].Gateways
 	if len(gateways) == 0 {
@@ -122,7 +133,7 @@ func (in *Input) gateways(target table.Target) []ranked {
 		g := gateways[(start+i)%len(gateways)]
 		path := in.Path(target.Cluster, g)
 		r := ranked{Candidate: Candidate{Cluster: target.Cluster, Gateway: g, LastResort: target.LastResort},
-			rank: rank, health: health(path), load: path.InFlight}
+			rank: rank, health: health(path), load: path.InFlight, path: path}
 		if in.avoids(path) {
 			r.rank = max(r.rank, suspect)
 		}
@@ -146,10 +157,12 @@ func (in *Input) avoids(p Path) bool { return p.Suspect && !in.Route.Affinity }
 func health(p Path) int {
 	switch {
 	case p.Suspect:
-		return 4
+		return 5
 	case p.Draining:
-		return 3
+		return 4
 	case p.Full:
+		return 3
+	case p.Degraded:
 		return 2
 	case p.State == table.PathUp:
 		return 0
