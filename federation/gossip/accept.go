@@ -276,7 +276,7 @@ func (a *acceptor) serve(ctx context.Context, conn net.Conn, peer federation.Clu
 	shown := newProof(a.env, a.keys, conn, peer)
 	take := a.receiver.open(peer, kind, put)
 	for {
-		if err := conn.SetReadDeadline(time.Now().Add(a.cfg.LinkTimeout + a.peers.slack())); err != nil {
+		if err := conn.SetReadDeadline(time.Now().Add(a.cfg.LinkTimeout + a.peers.slack() + a.peers.distance(peer))); err != nil {
 			return err
 		}
 		f, err := frames.next()

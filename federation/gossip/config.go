@@ -17,7 +17,7 @@ import (
 )
 
 // Config says who we are and how patient to be. The defaults suit links of up
-// to 150 ms round trip.
+// to 150 ms round trip. DialTimeout and LinkTimeout grow for a peer that PublishLegs shows to be far away.
 type Config struct {
 	Federation string
 	Cluster    federation.ClusterName

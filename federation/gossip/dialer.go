@@ -51,7 +51,7 @@ func (d *dialer) dialPeer(ctx context.Context, peer federation.ClusterName, kind
 }
 
 func (d *dialer) dialAddress(ctx context.Context, peer federation.ClusterName, address string, kind byte) (_ *tls.Conn, err error) {
-	ctx, cancel := context.WithTimeout(ctx, d.cfg.DialTimeout)
+	ctx, cancel := context.WithTimeout(ctx, d.cfg.DialTimeout+3*d.peers.distance(peer))
 	defer cancel()
 	conn, err := d.connect(ctx, peer, address)
 	if err != nil {

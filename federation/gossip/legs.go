@@ -58,6 +58,7 @@ type toldLegs struct {
 func (g *Gossip) PublishLegs(own []federation.Leg) { g.legs.publish(own) }
 
 func (l *legs) publish(own []federation.Leg) {
+	l.peers.noteDistances(own)
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	now := l.now()

@@ -255,7 +255,7 @@ func (l *link) read(ctx context.Context, conn net.Conn) error {
 	start, d, shown := l.now(), drift{}, newProof(l.env, l.replicator.store.keys, conn, l.peer)
 	frames := newFrameReader(conn, l.cfg.MaxMessageBytes)
 	for {
-		if err := conn.SetReadDeadline(time.Now().Add(l.cfg.LinkTimeout + l.peers.slack())); err != nil {
+		if err := conn.SetReadDeadline(time.Now().Add(l.cfg.LinkTimeout + l.peers.slack() + l.peers.distance(l.peer))); err != nil {
 			return err
 		}
 		f, err := frames.next()

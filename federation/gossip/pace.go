@@ -21,5 +21,5 @@ const turns = 8
 // stalled says whether a paced connection has owed an answer for as long as ends one that beats in
 // every interval.
 func (l *link) stalled(now time.Duration) bool {
-	return l.paced() && l.quiet(now) > l.cfg.LinkTimeout*2/3
+	return l.paced() && l.quiet(now) > l.cfg.LinkTimeout*2/3+l.peers.distance(l.peer)
 }

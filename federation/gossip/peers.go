@@ -24,6 +24,7 @@ type peerSet struct {
 	gateways   map[federation.ClusterName][]string // replaced as a whole, never modified
 	advertised map[federation.ClusterName]string   // the address that a member gives itself
 	tooMany    overflow
+	distant    map[federation.ClusterName]time.Duration // round trips beyond ProbeTimeout, as our gateways measure them
 }
 
 func newPeerSet(e *env) *peerSet {
@@ -118,4 +119,27 @@ func (p *peerSet) slack() time.Duration {
 		return p.cfg.HeartbeatInterval
 	}
 	return 0
+}
+
+// noteDistances takes the round trips that our gateways measure.
+func (p *peerSet) noteDistances(own []federation.Leg) {
+	distant := map[federation.ClusterName]time.Duration{}
+	for _, l := range own {
+		if l.Up && l.RTT > p.cfg.ProbeTimeout {
+			distant[l.To] = min(l.RTT, maxDistance)
+		}
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.distant = distant
+}
+
+// maxDistance bounds the round trip for which timeouts are extended.
+const maxDistance = 4 * time.Second
+
+// distance is the round trip to a peer that is too far away for the configured timeouts, and else 0.
+func (p *peerSet) distance(c federation.ClusterName) time.Duration {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.distant[c]
 }

@@ -96,7 +96,7 @@ func (c Config) NewClient(ctx context.Context) (*clientv3.Client, error) {
 	}
 	options := []grpc.DialOption{grpc.WithInitialWindowSize(window), grpc.WithInitialConnWindowSize(window), grpc.WithConnectParams(grpc.ConnectParams{ // gRPC would wait up to two minutes between its attempts
 		Backoff:           backoff.Config{BaseDelay: c.RetryMin, Multiplier: 1.6, Jitter: 0.2, MaxDelay: min(c.RetryMax, 2*time.Second)},
-		MinConnectTimeout: 2 * time.Second,
+		MinConnectTimeout: 4 * time.Second, // TCP, TLS and HTTP/2 take a round trip each
 	})}
 	options = append(options, DialOptions(c.TLS, c.Dial)...)
 	client, err := clientv3.New(clientv3.Config{
