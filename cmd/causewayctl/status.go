@@ -137,6 +137,9 @@ func trouble(g explain.Gateway) string {
 	if len(g.NotReachedBy) > 0 {
 		out = append(out, "not reached by "+strings.Join(g.NotReachedBy, ", "))
 	}
+	if g.Isolated {
+		out = append(out, "reaches no other cluster, and gets no new clients")
+	}
 	if g.Draining {
 		out = append(out, "draining")
 	}

@@ -96,8 +96,10 @@ func met(gateways []engine.GatewayView) map[string]bool {
 
 // candidates splits the local gateways, as far as one import is concerned, into
 // those that take new clients and those that say of themselves that they do not:
-// draining, or without a listener on one of the import's ports. A silent one is among the latter.
+// draining, or without a listener on one of the import's ports. A silent one is among the latter,
+// and so is an isolated one while another is usable.
 func candidates(gateways []engine.GatewayView, d derived) (usable, declined []string) {
+	var isolated []string
 	for _, g := range gateways {
 		if !g.Connected && !g.Silent {
 			continue
@@ -105,11 +107,17 @@ func candidates(gateways []engine.GatewayView, d derived) (usable, declined []st
 		for _, address := range g.Addresses() {
 			if g.Silent || g.Draining || d.owner.isPod() && !g.RoutesPods || d.protocol() == federation.UDP && !g.CarriesUDP || failsAny(g, d.servicePorts()) {
 				declined = append(declined, address.String())
+			} else if g.Isolated {
+				isolated = append(isolated, address.String())
 			} else {
 				usable = append(usable, address.String())
 			}
 		}
 	}
+	if len(usable) == 0 {
+		usable, isolated = isolated, nil
+	}
+	declined = append(declined, isolated...)
 	slices.Sort(usable)
 	return slices.Compact(usable), declined
 }

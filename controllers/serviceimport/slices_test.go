@@ -72,3 +72,18 @@ func TestASilentGatewayLeavesAtOnceUnlessItIsTheLast(t *testing.T) {
 		}
 	}
 }
+
+func TestAnIsolatedGatewayLeavesAtOnceUnlessNoOtherIsUsable(t *testing.T) {
+	r := newRig(t)
+	r.gateways("10.0.0.1", "10.0.0.2")
+	r.reconcile()
+	for _, step := range []struct {
+		isolated, otherDrains bool
+		want                  string
+	}{{true, false, "10.0.0.2"}, {true, true, "10.0.0.1"}, {false, false, "10.0.0.1 10.0.0.2"}} {
+		r.fake.view.Gateways[0].Isolated, r.fake.view.Gateways[1].Draining = step.isolated, step.otherDrains
+		if r.reconcile(); r.addresses() != step.want {
+			t.Errorf("%+v: the slices hold %q", step, r.addresses())
+		}
+	}
+}

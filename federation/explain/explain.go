@@ -117,6 +117,8 @@ type Gateway struct {
 	Draining    bool              `json:"draining,omitempty"`
 	FailedPorts map[string]string `json:"failedPorts,omitempty"`
 	Untrusted   map[string]string `json:"trustErrors,omitempty"`
+	// Isolated says that it reaches no peer while another gateway does, and gets no new clients.
+	Isolated bool `json:"isolated,omitempty"`
 	// NotReachedBy are the other members that have no connection to this gateway and are not known to be down.
 	NotReachedBy []string `json:"notReachedBy,omitempty"`
 }

@@ -36,6 +36,7 @@ const (
 	trust             id = "trust"
 	link              id = "link"
 	linkLoss          id = "link-loss"
+	gatewayIsolated   id = "gateway-isolated"
 	peerOperator      id = "peer-operator"
 	binding           id = "binding"
 	serviceExport     id = "service-export"

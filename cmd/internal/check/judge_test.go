@@ -166,6 +166,12 @@ func TestEachFaultHasExactlyItsFindings(t *testing.T) {
 			},
 			[]string{"warning gateways: 1 of 2*gw-1: ImagePullBackOff"},
 		},
+		"a gateway without a way out": {
+			func(f *Facts) {
+				f.Status.Value.Gateways = append(f.Status.Value.Gateways, explain.Gateway{Instance: "gw-1", Connected: true, Isolated: true})
+			},
+			[]string{"warning gateway-isolated*gw-1 reaches no other cluster"},
+		},
 		"another causewayctl": {func(f *Facts) { f.ClientVersion = "v2" }, []string{"warning versions*runs v1, but causewayctl is v2"}},
 		"a pod does not answer": {
 			func(f *Facts) { f.Gateways.Value[0].Version = Read("", context.DeadlineExceeded) }, []string{"skipped versions*--timeout"},

@@ -85,7 +85,18 @@ func (j judge) links() []Result {
 			}
 		}
 	}
-	return slices.Concat(j.trustResult(untrusted, names), bounded(link, append(own, others...)), bounded(linkLoss, losses), bounded(peerOperator, operators))
+	return slices.Concat(j.trustResult(untrusted, names), j.isolatedGateways(), bounded(link, append(own, others...)), bounded(linkLoss, losses), bounded(peerOperator, operators))
+}
+
+// isolatedGateways warns of each gateway that the operator has taken out because it reaches no peer.
+func (j judge) isolatedGateways() (out []Result) {
+	for _, g := range j.Status.Value.Gateways {
+		if g.Isolated {
+			out = append(out, gatewayIsolated.warn("gateway %s reaches no other cluster while another gateway does, so it gets no new clients", g.Instance).
+				fix("Check the routes, NAT and firewall of its node, or delete the pod."))
+		}
+	}
+	return bounded(gatewayIsolated, out)
 }
 
 // paths are the local gateways' own views, by peer.

@@ -90,8 +90,9 @@ func (all Gateways) unsettled() routing.Unsettled {
 // views lists the gateways by instance.
 func (all Gateways) views(spec *Spec, now time.Duration) []GatewayView {
 	var out []GatewayView
-	for _, g := range all {
-		v := GatewayView{GatewayReport: g.Report, Connected: g.Connected, Silent: g.Silent, Age: now - g.Heard}
+	isolated := all.isolated(now)
+	for name, g := range all {
+		v := GatewayView{GatewayReport: g.Report, Connected: g.Connected, Silent: g.Silent, Isolated: isolated[name], Age: now - g.Heard}
 		v.Advertise = spec.GatewayAddress(g.Report)
 		if !g.Connected {
 			v.Gone = max(1, now-g.Gone)

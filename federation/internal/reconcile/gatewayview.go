@@ -16,6 +16,8 @@ type GatewayView struct {
 	// Silent says that its heartbeats have stopped while another gateway's go on. The stream of
 	// a gateway whose node has died stays Connected for some seconds more.
 	Silent bool `json:",omitempty"`
+	// Isolated says that it reaches no peer while another gateway of this cluster does.
+	Isolated bool `json:",omitempty"`
 	// Age is the time since its last report, Gone since its stream ended (0 while
 	// connected).
 	Age, Gone time.Duration
