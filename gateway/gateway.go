@@ -102,7 +102,7 @@ func (g *Gateway) makePaths() (err error) {
 	cfg.Instance, cfg.Cluster, cfg.LossyCongestion = g.cfg.Instance, g.cfg.Cluster, g.cfg.LossyCongestion
 	g.tunnels = tunnel.NewMetrics(g.deps.Metrics)
 	deps := tunnel.PathDeps{
-		Dial: g.dial, Reserved: g.deps.Room.Reserved, OnOpen: g.onOpen, OnChange: g.onPath, Now: g.now, Metrics: g.tunnels,
+		Dial: g.dial, Reserved: g.deps.Room.Reserved, OnOpen: g.onOpen, OnChange: g.onPath, OnDegraded: g.onDegraded, Now: g.now, Metrics: g.tunnels,
 		Untrusted: untrusted, Pods: true, UDP: true, HTTP: true, Budget: g.budget,
 	}
 	g.paths, err = tunnel.NewSet(cfg, deps)
@@ -310,6 +310,20 @@ func (g *Gateway) onPath(k tunnel.Key, state table.PathState, cause string) {
 	if state == table.PathDown {
 		g.ingress.Doubt(k.Cluster, k.Instance)
 	}
+	g.pathsChanged()
+}
+
+func (g *Gateway) onDegraded(k tunnel.Key, evidence federation.Degradation) {
+	log := g.deps.Log.With("cluster", string(k.Cluster), "gateway", k.Instance, "address", k.Address)
+	if evidence.Symptom == "" {
+		log.Info("path to peer gateway is no longer degraded")
+	} else {
+		log.Warn("path to peer gateway is degraded", "symptom", string(evidence.Symptom), "percent", evidence.Here/10)
+	}
+	g.pathsChanged()
+}
+
+func (g *Gateway) pathsChanged() {
 	select {
 	case g.moved <- struct{}{}:
 	default:

@@ -11,7 +11,11 @@ import (
 func (g *Gateway) heat() {
 	g.heating.Lock()
 	defer g.heating.Unlock()
-	g.paths.Heat(heatOf(g.Table(), g.paths.States()))
+	states := g.paths.States()
+	for _, c := range g.paths.Degraded() {
+		states[c] = table.PathDown // its traffic may go to the next tier, so the one behind that is spare
+	}
+	g.paths.Heat(heatOf(g.Table(), states))
 }
 
 // heatOf finds each route's clusters hot up to the first tier that can be reached: where

@@ -199,7 +199,7 @@ func (g *Gateway) Report() table.GatewayReport {
 		r.Paths = append(r.Paths, table.PathReport{
 			Cluster: v.Cluster, Address: v.Address, State: v.State, RTT: v.RTT, Silence: v.Silence,
 			Refused: v.Refused, Cause: v.Cause, Jitter: v.Jitter, Loss: v.Loss,
-			Hung: v.Hung, Unheard: v.Unheard, Draining: v.Draining,
+			Hung: v.Hung, Unheard: v.Unheard, Draining: v.Draining, Degraded: v.Degraded,
 		})
 		if v.Trust != "" {
 			if r.TrustErrors == nil {

@@ -84,6 +84,9 @@ func (w *request) fail(err error) {
 	e := w.s.e
 	e.deps.Log.Debug("request without an answer", "service", w.s.service, "error", err)
 	w.responded(w.rec.Cluster, 0)
+	if w.rec.Cluster != w.way.table.Self && e.deps.Paths.Isolated() {
+		w.req.Reconnect() // the next connection may get a gateway that reaches somebody
+	}
 	if w.req.Context().Err() != nil {
 		return
 	}

@@ -204,7 +204,8 @@ func (e *Egress) newEvidence() balance.Input {
 			if v.NoDial && v.Idle+v.Shared == 0 {
 				v.State = table.PathDown // it lives, but has nothing for a new client
 			}
-			return balance.Path{State: v.State, Draining: v.Draining, Suspect: v.Suspect, Full: v.Full, InFlight: v.Load()}
+			return balance.Path{State: v.State, Draining: v.Draining, Suspect: v.Suspect, Full: v.Full, InFlight: v.Load(),
+				Degraded: v.Degraded.Symptom != "", Quality: balance.Quality(v.Quality), Better: balance.Quality(v.Better)}
 		},
 	}
 }
@@ -281,7 +282,7 @@ func (e *Egress) answer(ctx context.Context, up upstream, first *early) (int, er
 func (e *Egress) patience(path *tunnel.Path) time.Duration {
 	rtt := path.RTT()
 	if rtt == 0 {
-		return e.cfg.FirstContact
+		return max(e.cfg.FirstContact, 2*path.Overdue(0)) // a peer that only dials out may be far away
 	}
 	return max(2*rtt+e.cfg.AttemptSlack, e.cfg.AttemptMin, min(2*path.AnswerTime(), e.cfg.AttemptMax))
 }

@@ -75,6 +75,7 @@ func (p *Path) dial(ctx context.Context, purpose Purpose, hooks Hooks) (*Tunnel,
 	}
 	hooks.OnUnknown = p.deps.Metrics.UnknownFrame
 	t := New(conn, cfg, hooks, p.deps.Now)
+	t.bulk.Store(p.bulk)
 	p.witnessedBy(t)
 	p.dialled.add(t)
 	return t, nil

@@ -9,12 +9,15 @@ const MaxSilenceTimeout = 10 * time.Minute
 // they would on a plain TCP connection, and go on if the peer is heard again. No new stream joins them.
 func (t *Tunnel) giveUp(cause error) {
 	since := max(t.now(), 1)
-	if t.silentSince.Load() > t.heard.Load() { // it is being waited for already
+	if t.givenUp() { // it is being waited for already
 		return
 	}
 	t.silentSince.Store(int64(since))
 	t.endOverdue(since, cause)
 }
+
+// givenUp says whether the tunnel has been found silent, and nothing has come since.
+func (t *Tunnel) givenUp() bool { return t.silentSince.Load() > t.heard.Load() }
 
 // endOverdue ends the streams whose time is over, and the tunnel with the last one.
 func (t *Tunnel) endOverdue(since time.Duration, cause error) {

@@ -27,6 +27,8 @@ type usage struct {
 	streams  atomic.Int64  // of ours
 	lastOpen atomic.Int64
 	wanted   atomic.Int64 // when there last was a reason to be warm
+
+	comparedUntil atomic.Int64 // until when it is probed fast unless it is Cold
 }
 
 // Heat says what the path is wanted for from now on. The first reason to be warm fills
@@ -36,7 +38,7 @@ func (p *Path) Heat(h Heat) {
 	if was == h {
 		return
 	}
-	if h == Hot {
+	if h == Hot || was == Cold && p.compared() {
 		p.prober.Hasten()
 	}
 	p.usage.wanted.Store(int64(max(p.deps.Now(), 1))) // it is from now on, or was until now
@@ -67,7 +69,7 @@ func (p *Path) lately(moment *atomic.Int64) bool {
 // pace is how closely the prober watches the path.
 func (p *Path) pace() prober.Pace {
 	switch heat := p.heat(); {
-	case heat == Hot && p.active():
+	case heat == Hot && p.active(), heat != Cold && p.compared():
 		return prober.Fast
 	case heat == Cold && p.usage.crowded.Load() && !p.active():
 		return prober.Sparse

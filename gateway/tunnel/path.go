@@ -55,6 +55,8 @@ type PathDeps struct {
 	Pods, UDP, HTTP bool
 	// OnChange is told that the state has changed; it must not block.
 	OnChange func(Key, table.PathState, string)
+	// OnDegraded is told that the path has become degraded, or with zero evidence that it has recovered; it must not block.
+	OnDegraded func(Key, federation.Degradation)
 	// Untrusted says whether a dial's error is about identity.
 	Untrusted func(error) bool
 	Metrics   *Metrics
@@ -80,6 +82,8 @@ type Path struct {
 	batch   batch
 
 	suspicion suspicion
+	bulk      *bulkMeter // shared by a set's paths to one cluster
+	set       *Set       // nil for a path by itself
 
 	wake    chan struct{} // to maintain; buffer 1, full = already told
 	retired chan struct{} // closed by Retire
@@ -88,16 +92,17 @@ type Path struct {
 
 // NewPath returns a path; Run makes it dial.
 func NewPath(key Key, cfg PathConfig, deps PathDeps) *Path {
-	p := &Path{key: key, cfg: cfg, deps: deps, wake: make(chan struct{}, 1), retired: make(chan struct{})}
+	p := &Path{key: key, cfg: cfg, deps: deps, bulk: &bulkMeter{}, wake: make(chan struct{}, 1), retired: make(chan struct{})}
 	p.usage.heat.Store(uint32(Hot)) // until somebody says otherwise
 	p.dialer = dialer.New(dialer.Config{Timeout: cfg.DialTimeout, BackoffMin: cfg.BackoffMin, BackoffMax: cfg.BackoffMax}, dialer.Deps{
 		Connect: func(ctx context.Context) (net.Conn, error) { return deps.Dial(ctx, key) },
-		Alive:   func() bool { return p.prober.Alive() }, Now: deps.Now,
+		Alive:   func() bool { return p.prober.Alive() }, RTT: p.RTT, Now: deps.Now,
 	})
 	p.outboundOnly = federation.GatewayAddress{Address: key.Address}.OutboundOnly()
 	p.prober = prober.New(prober.Config{Interval: cfg.Beat, IdleInterval: cfg.IdleBeat, Silence: cfg.Silence, JitterMax: cfg.JitterMax, Group: string(key.Cluster)}, prober.Deps{
-		Connect: p.dialBeats, Backoff: p.dialer.Backoff, Untrusted: deps.Untrusted,
+		Connect: p.dialBeats, Measure: p.dialer.Measure, Backoff: p.dialer.Backoff, Untrusted: deps.Untrusted,
 		Pace: p.pace, AskOthers: func() { p.ping(ForData) }, Changed: p.changed, Wake: p.ask, Now: deps.Now,
+		Bulk: p.carriesBulk, Compare: p.inDoubt, Degraded: p.degraded,
 	})
 	p.pool = pool.New(pool.Config{MaxIdle: cfg.MaxIdle, MaxTunnels: cfg.MaxTunnels, MaxShared: maxShared, BorrowTimeout: cfg.DialTimeout}, pool.Deps[*pooled]{
 		Dial: p.dialData, Parallel: p.dialer.Parallel, Backoff: func() time.Duration { return p.dialer.Backoff(1) },
@@ -151,7 +156,7 @@ func (p *Path) maintain(ctx context.Context) {
 			retired = nil
 			p.pool.Retire()
 		case <-probe:
-			p.dialled.work.Go(func() { Sweep(ctx, p.dialled.appendTo(nil), p.cfg.Keepalive, p.prober.Timeout()) })
+			p.dialled.work.Go(func() { p.sweep(ctx) })
 		case <-shrink:
 			p.pool.Decay()
 		case <-p.wake:
@@ -282,6 +287,10 @@ type View struct {
 	Idle    int // tunnels without a stream
 	Shared  int // tunnels that take streams beside others, idle or not
 	Tunnels int
+	// Degraded is the evidence that it is up and carries badly; zero is none. A path within Better is clearly better then.
+	Degraded federation.Degradation `json:",omitzero"`
+	Better   Quality                `json:",omitzero"`
+	Quality  Quality
 }
 
 // Load is how many clients the path has in hand.
@@ -292,12 +301,13 @@ func (p *Path) View() View {
 	s, n := p.prober.Status(), p.pool.Counts()
 	noDial := p.dialer.Failing()
 	if silence, up := p.upByPeer(); up {
-		s, noDial = prober.Status{State: table.PathUp, Silence: silence}, !p.pool.Borrows()
+		s, noDial = prober.Status{State: table.PathUp, Silence: silence, Quality: prober.Unmeasured}, !p.pool.Borrows()
 	}
 	return View{
 		Key: p.key, State: s.State, Cause: s.Cause, Trust: s.Trust, Refused: s.Refused, Hung: s.Hung, Unheard: s.Unheard, Draining: s.Draining,
 		RTT: s.RTT, Jitter: s.Jitter, Loss: s.Loss, Silence: s.Silence, Full: p.answers.full(p.deps.Now()), NoDial: noDial, Suspect: p.Suspect(),
 		InUse: int(p.usage.streams.Load()), Waiting: n.Waiting, Idle: n.Idle, Shared: n.Shared, Tunnels: p.dialled.len(),
+		Degraded: s.Degraded, Better: s.Better, Quality: s.Quality,
 	}
 }
 
@@ -318,8 +328,8 @@ func (p *Path) upByPeer() (silence time.Duration, up bool) {
 	return p.prober.PeerSilence()
 }
 
-// RTT is the smoothed round-trip time; 0 is unmeasured.
-func (p *Path) RTT() time.Duration { return p.prober.RTT() }
+// RTT is the smoothed round-trip time, or the duration of a slow dial until the first PONG after it; 0 is unmeasured.
+func (p *Path) RTT() time.Duration { return p.prober.ExpectedRTT() }
 
 // Retry dials a path that is not up at once, in the place of after a back-off: something
 // says that the way is back. A dial that is under way goes on, and is repeated at once if
@@ -343,7 +353,10 @@ func (p *Path) PeerBeatsEnd(t *Tunnel) {
 
 // Adopt offers a tunnel that the peer dialled, for streams of ours while we cannot
 // dial it ourselves. OnIdle of that tunnel offers it again.
-func (p *Path) Adopt(t *Tunnel) { p.pool.Adopt((*pooled)(t)) }
+func (p *Path) Adopt(t *Tunnel) {
+	t.bulk.Store(p.bulk)
+	p.pool.Adopt((*pooled)(t))
+}
 
 // Release takes an adopted tunnel out that has ended.
 func (p *Path) Release(t *Tunnel) {

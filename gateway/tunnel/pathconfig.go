@@ -32,7 +32,7 @@ type PathConfig struct {
 	// JitterMax bounds what the deviation of the round-trip times, four times over as
 	// in RFC 6298, adds to that.
 	JitterMax time.Duration
-	// DialTimeout bounds TCP connect and TLS handshake together.
+	// DialTimeout bounds TCP connect and TLS handshake together, unless four round trips take longer.
 	DialTimeout time.Duration
 	// BackoffMin and BackoffMax bound the jittered wait between failed dials.
 	BackoffMin, BackoffMax time.Duration
@@ -47,7 +47,7 @@ type PathConfig struct {
 	LossyCongestion string
 }
 
-// DefaultPathConfig is right for wide-area links of up to about 300 ms.
+// DefaultPathConfig is right for links with round trips of up to 3 s.
 func DefaultPathConfig() PathConfig {
 	return PathConfig{
 		SparseAbove: 64, Warm: 2, MaxIdle: 1024, MaxTunnels: 16384,

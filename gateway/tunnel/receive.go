@@ -223,7 +223,7 @@ func (t *Tunnel) onData(h Header, payload []byte) error {
 	if !t.shared.Load() { // there is no credit: TCP's own flow control slows the sender
 		t.deliver(func() { s.awaitRoom(len(payload)) })
 	}
-	t.traffic.Add(int64(len(payload)))
+	t.noteData(len(payload))
 	return s.receive(payload)
 }
 

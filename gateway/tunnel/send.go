@@ -85,7 +85,7 @@ func (s *Stream) placeFrame(frame []byte) (carried bool, err error) {
 	if !holds {
 		return false, nil
 	}
-	t.traffic.Add(int64(len(frame)))
+	t.noteData(len(frame))
 	if !alone && len(frame) <= smallFrame && t.out.Backlog() <= maxQueuedData {
 		if backlog := t.out.Queue(frame); s.corked.Load() {
 			t.flushLater(backlog)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"maps"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -17,7 +18,8 @@ type Set struct {
 	cfg  PathConfig
 	deps PathDeps
 
-	nextShrink atomic.Int64 // our clock, before which Shrink does nothing
+	nextShrink  atomic.Int64 // our clock, before which Shrink does nothing
+	nextCompare atomic.Int64 // likewise for compare
 
 	mu     sync.Mutex
 	ctx    context.Context // of Run; nil outside it
@@ -116,6 +118,12 @@ func (s *Set) enter(k Key) *entry {
 		}
 	}
 	e.path = NewPath(k, s.cfg, deps)
+	e.path.set = s
+	for other, sibling := range s.paths {
+		if other.Cluster == k.Cluster {
+			e.path.bulk = sibling.path.bulk
+		}
+	}
 	if s.told {
 		e.path.usage.heat.Store(uint32(s.heat[k.Cluster])) // it has never been wanted for more
 	}
@@ -165,6 +173,25 @@ func (s *Set) States() map[federation.ClusterName]table.PathState {
 		}
 	}
 	return states
+}
+
+// Isolated says whether there are paths, and all of them are down.
+func (s *Set) Isolated() bool {
+	paths := s.list()
+	return len(paths) > 0 && !slices.ContainsFunc(paths, func(p *Path) bool { return p.State() != table.PathDown })
+}
+
+// Degraded lists the clusters to which some path is up, and all of those are degraded.
+func (s *Set) Degraded() []federation.ClusterName {
+	all := map[federation.ClusterName]bool{}
+	for _, p := range s.list() {
+		if status := p.prober.Status(); status.State == table.PathUp {
+			others, known := all[p.key.Cluster]
+			all[p.key.Cluster] = status.Degraded.Symptom != "" && (others || !known)
+		}
+	}
+	maps.DeleteFunc(all, func(_ federation.ClusterName, degraded bool) bool { return !degraded })
+	return slices.Collect(maps.Keys(all))
 }
 
 // Path returns the path to a peer gateway; nil when the table does not have it.

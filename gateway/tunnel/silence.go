@@ -59,7 +59,7 @@ func (s signs) dead(timeout time.Duration) bool {
 const idleProbe = 15 * time.Second
 
 // Probe asks for a sign of life, and gives the tunnel up with ErrSilent if the last
-// such question is older than timeout and nothing has come since. Called at an
+// such question is older than timeout and two round trips, and nothing has come since. Called at an
 // interval longer than timeout, it finds a dead connection within two of them. A stream whose near
 // end is dead is reset. asked says that a PING has been sent.
 func (t *Tunnel) Probe(timeout time.Duration) (asked bool) {
@@ -81,7 +81,7 @@ func (t *Tunnel) Probe(timeout time.Duration) (asked bool) {
 		delivering: t.delivering.Load(), clogged: t.probe.clogged}
 	t.mu.Unlock()
 	s.unacknowledged, s.acknowledged = tcpinfo.Unacknowledged(t.conn), tcpinfo.Acknowledged(t.conn)
-	if s.dead(timeout) {
+	if s.dead(max(timeout, 2*tcpinfo.RoundTrip(t.conn))) {
 		t.giveUp(ErrSilent)
 	}
 	return false

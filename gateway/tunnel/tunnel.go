@@ -104,6 +104,7 @@ type Tunnel struct {
 	silentSince atomic.Int64
 
 	congestion congestion
+	bulk       atomic.Pointer[bulkMeter] // its path's; nil is none
 
 	unheard    atomic.Bool // the peer has ended its beat without having got our last answers
 	delivering atomic.Bool // the reader of a tunnel that is not shared waits for our local end

@@ -39,6 +39,7 @@ type Request struct {
 	refused   bool  // no pod has processed it, and its HTTP/2 client is to be told so by a reset
 	failure   error // what has broken the response off
 	written   written
+	last      bool // its client is asked to connect again
 
 	mu         sync.Mutex
 	current    *Try  // nil between tries
@@ -236,6 +237,9 @@ func (r *Request) uploaded() bool {
 
 // Respond sends a whole response that Try.Hold has kept.
 func (r *Request) Respond(p Part) { _ = r.write(p) } // a client that has gone needs nothing more
+
+// Reconnect asks the client to send later requests on a new connection: by Connection: close, or by GOAWAY.
+func (r *Request) Reconnect() { r.last = true }
 
 // Fail answers with an error of our own, unless the response has begun.
 func (r *Request) Fail(e *Error) {

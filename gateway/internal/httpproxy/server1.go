@@ -303,7 +303,7 @@ func (c *http1Client) connectionOption(response *Head) string {
 	if abandoned {
 		_ = c.conn.SetReadDeadline(time.Now().Add(lingerTime))
 	}
-	c.closing = abandoned || !request.v1.Persistent || c.server.Leaving() || c.request.ctx.Err() != nil ||
+	c.closing = abandoned || !request.v1.Persistent || c.server.Leaving() || c.request.last || c.request.ctx.Err() != nil ||
 		response.v1.Length == http1.UntilClose || !response.v1.Persistent && (response.v1.Version10 || !c.request.uploaded())
 	switch {
 	case c.closing:

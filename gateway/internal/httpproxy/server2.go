@@ -32,7 +32,11 @@ func (s *Server) serveHTTP2(c ClientConn, unread []byte, handle func(*Request)) 
 				if s.Leaving() {
 					conn.Shutdown()
 				}
-				s.serveStream(stream, handle)
+				s.serveStream(stream, func(r *Request) {
+					if handle(r); r.last {
+						conn.Shutdown()
+					}
+				})
 			})
 		},
 	})

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation/backoff"
+	"github.com/causeway-mesh/causeway/gateway/tunnel/internal/tcpinfo"
 )
 
 // ErrHung is wrapped by a dial that got a connection from the peer's host and no handshake from its
@@ -37,9 +38,13 @@ const (
 	MaxStretch = 4
 	// failingAfter is how many dials in a row must fail before no new connection is expected.
 	failingAfter = 2
+	// roundTrips is how many a dial may take: one each for TCP and TLS, and two for a small first window or a lost segment.
+	roundTrips = 4
+	// MaxTimeout bounds a dial on the longest path.
+	MaxTimeout = 15 * time.Second
 )
 
-// Config has the timeout of TCP connect and TLS handshake together, and the bounds of the back-off.
+// Config has the least timeout of TCP connect and TLS handshake together, and the bounds of the back-off.
 type Config struct{ Timeout, BackoffMin, BackoffMax time.Duration }
 
 // Deps are what a Dialer works with.
@@ -48,6 +53,8 @@ type Deps struct {
 	Connect func(context.Context) (net.Conn, error)
 	// Alive says whether heartbeats prove that the peer lives.
 	Alive func() bool
+	// RTT is the round-trip time to expect; 0 is unknown.
+	RTT func() time.Duration
 	// Now is a monotonic clock.
 	Now func() time.Duration
 }
@@ -68,7 +75,25 @@ func New(cfg Config, deps Deps) *Dialer {
 	return &Dialer{cfg: cfg, deps: deps, parallel: maxParallel / 2}
 }
 
-// Dial makes one connection. A patient dial may take up to MaxStretch timeouts while the peer lives:
+// timeout follows the path's round trip.
+func (d *Dialer) timeout() time.Duration {
+	return max(d.cfg.Timeout, min(roundTrips*d.deps.RTT(), MaxTimeout))
+}
+
+// Measure returns how long a dial takes that may take MaxTimeout. The connection is closed.
+func (d *Dialer) Measure(ctx context.Context) (time.Duration, error) {
+	ctx, cancel := context.WithTimeout(ctx, MaxTimeout)
+	defer cancel()
+	began := d.deps.Now()
+	conn, err := d.deps.Connect(ctx)
+	if err != nil {
+		return 0, err
+	}
+	_ = tcpinfo.Below(conn).Close()
+	return d.deps.Now() - began, nil
+}
+
+// Dial makes one connection. A patient dial may take up to MaxStretch least timeouts while the peer lives:
 // it is busy then, and a new dial would give it the same work again.
 func (d *Dialer) Dial(ctx context.Context, patient bool) (net.Conn, error) {
 	began := d.deps.Now()
@@ -97,7 +122,7 @@ func (d *Dialer) withTimeout(ctx context.Context, patient bool) (context.Context
 	var timer *time.Timer
 	mu.Lock()
 	defer mu.Unlock()
-	timer = time.AfterFunc(d.cfg.Timeout, func() {
+	timer = time.AfterFunc(d.timeout(), func() {
 		mu.Lock()
 		defer mu.Unlock()
 		if took := d.deps.Now() - began; !patient || took >= MaxStretch*d.cfg.Timeout || !d.deps.Alive() {
@@ -114,7 +139,7 @@ func (d *Dialer) pace(took time.Duration, err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	switch {
-	case took > d.cfg.Timeout/2:
+	case took > d.timeout()/2:
 		d.parallel = max(minParallel, d.parallel-d.parallel/8)
 	case err == nil:
 		d.parallel = min(maxParallel, d.parallel+1)

@@ -12,13 +12,16 @@ import (
 // segments of fast heartbeats.
 const lossDecay = 0.99
 
+// recentLossDecay is the same for the loss of the last few seconds.
+const recentLossDecay = 0.9
+
 // lossMeter is the part of our segments that had to be sent again, newer ones counting more. That is
 // what the link has lost, and now and then a segment that was only late.
 type lossMeter struct{ sent, resent float64 }
 
 // add takes what one connection has sent in some time.
-func (m *lossMeter) add(was, is tcpinfo.Segments, in time.Duration) {
-	left := math.Pow(lossDecay, in.Seconds())
+func (m *lossMeter) add(was, is tcpinfo.Segments, in time.Duration, decay float64) {
+	left := math.Pow(decay, in.Seconds())
 	m.sent = m.sent*left + float64(is.Sent-was.Sent)
 	m.resent = m.resent*left + float64(is.Resent-was.Resent)
 }
@@ -39,6 +42,7 @@ func (p *Prober) noteSegments(c net.Conn, was tcpinfo.Segments, ago time.Duratio
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.loss.add(was, is, ago)
+	p.loss.add(was, is, ago, lossDecay)
+	p.grade.loss.add(was, is, ago, recentLossDecay)
 	return is
 }

@@ -1,8 +1,8 @@
 // Package prober finds out whether one peer gateway can be reached, by heartbeats on two connections
 // of their own.
 //
-// It owns the verdict on a path, its round-trip time and loss, and what the peer's own heartbeats say
-// of it. It leaves dialling and the data tunnels to others.
+// It owns the verdict on a path, its round-trip time, loss and degradation, and what the peer's own
+// heartbeats say of it. It leaves dialling and the data tunnels to others.
 //
 // All methods may be called from any goroutine. Deps.Changed is called for one change at a time, and
 // may call them too.
@@ -12,6 +12,7 @@
 //  2. A path is Down when two independent connections are silent, or one is and a fresh dial has
 //     failed. While any connection answers, it is not.
 //  3. A heartbeat connection that is silent by itself is replaced.
+//  4. One stall, however long, is one late probe on each connection, and degrades no path.
 package prober
 
 import (
@@ -21,6 +22,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/table"
 )
 
@@ -65,6 +67,8 @@ type Events struct {
 // Deps are what a prober works with.
 type Deps struct {
 	Connect func(context.Context, Events) (Conn, error)
+	// Measure returns how long a dial with a long timeout has taken.
+	Measure func(context.Context) (time.Duration, error)
 	// Backoff is the wait after so many failed dials.
 	Backoff func(failures int) time.Duration
 	// Untrusted says whether a dial's error is about identity; nil is never.
@@ -75,6 +79,12 @@ type Deps struct {
 	AskOthers func()
 	// Changed is told when the state has changed, or whether the peer drains.
 	Changed func(was, is table.PathState, cause string)
+	// Bulk says whether our own bulk transfers may fill the path's queue.
+	Bulk func() bool
+	// Compare is told after each probe while the path is degraded, or may soon be.
+	Compare func()
+	// Degraded is told when the path has become degraded, or has recovered: the evidence is zero then.
+	Degraded func(federation.Degradation)
 	// Wake is told when Sole may have become true.
 	Wake func()
 	// Now is a monotonic clock.
@@ -88,6 +98,7 @@ type Prober struct {
 	timing  timing
 	watches [heartbeats]atomic.Pointer[watch] // over the connections that stand
 	again   [heartbeats]chan struct{}         // from Retry to each loop; buffer 1, full = already told
+	work    sync.WaitGroup                    // what Run has started
 
 	// changing is held from a change until Deps.Changed has returned. It is taken before mu.
 	changing sync.Mutex
@@ -99,6 +110,7 @@ type Prober struct {
 	doubted   bool          // a timer will look again whether silence has become death
 	stays     time.Duration // when the latest connection began whose peer did not say that it is going
 	loss      lossMeter
+	grade     grade
 	peer      peerSide
 }
 
@@ -109,6 +121,8 @@ type Status struct {
 	Refused, Hung, Unheard, Draining bool
 	RTT, Jitter, Silence             time.Duration
 	Loss                             float64
+	Degraded                         federation.Degradation
+	Quality, Better                  Quality
 }
 
 // New returns a prober; Run makes it dial.
@@ -125,10 +139,9 @@ func New(cfg Config, deps Deps) *Prober {
 func (p *Prober) Run(ctx context.Context) {
 	p.setRunning(true)
 	defer p.setRunning(false)
-	var other sync.WaitGroup
-	other.Go(func() { p.loop(ctx, 1) })
+	p.work.Go(func() { p.loop(ctx, 1) })
 	p.loop(ctx, 0)
-	other.Wait()
+	p.work.Wait()
 }
 
 func (p *Prober) setRunning(running bool) {
@@ -143,6 +156,9 @@ func (p *Prober) Status() Status {
 	defer p.mu.Unlock()
 	s := p.status
 	s.RTT, s.Jitter, s.Silence, s.Loss = p.RTT(), time.Duration(p.timing.jitter.Load()), p.silence(), p.loss.ratio()
+	if s.Quality = Unmeasured; s.State == table.PathUp {
+		s.Degraded, s.Quality, s.Better = p.grade.result()
+	}
 	return s
 }
 
@@ -153,8 +169,10 @@ func (p *Prober) State() table.PathState {
 	return p.status.State
 }
 
+func (p *Prober) up() bool { return p.State() == table.PathUp }
+
 // Alive says whether the path is up, and has been heard within its timeout.
-func (p *Prober) Alive() bool { return p.State() == table.PathUp && p.silence() < p.Timeout() }
+func (p *Prober) Alive() bool { return p.up() && p.silence() < p.Timeout() }
 
 // Retry dials a path that is not up at once, instead of after its back-off. A dial that is under way
 // goes on, and is repeated at once if it fails.

@@ -21,6 +21,9 @@ type timing struct {
 	rtt       atomic.Int64 // smoothed, ns; 0 is unmeasured
 	jitter    atomic.Int64 // smoothed deviation of rtt, ns
 	lastHeard atomic.Int64 // when the last PONG, answer or handshake came; 0 is never
+
+	dialTook    atomic.Int64 // stands in for rtt until the next PONG, ns; 0 is none
+	nextMeasure atomic.Int64 // before this, measure starts no dial
 }
 
 func (t *timing) init(group string, now time.Duration) {
@@ -48,11 +51,13 @@ func (p *Prober) silence() time.Duration { return p.deps.Now() - max(p.lastHeard
 func (p *Prober) RTT() time.Duration { return time.Duration(p.timing.rtt.Load()) }
 
 // noteRTT smooths the round-trip time with weight 1/8 and its deviation with 1/4, as TCP does (RFC 6298).
+// It starts anew after a dial that the old value did not explain.
 func (p *Prober) noteRTT(rtt time.Duration) {
 	t := &p.timing
 	old := t.rtt.Load()
-	if old == 0 {
+	if old == 0 || t.dialTook.Load() != 0 {
 		t.rtt.Store(int64(max(rtt, 1)))
+		t.dialTook.Store(0)
 		return
 	}
 	deviation := int64((rtt - time.Duration(old)).Abs())
@@ -62,7 +67,7 @@ func (p *Prober) noteRTT(rtt time.Duration) {
 
 // UsualAnswer is how long a PING takes at most on a sound path.
 func (p *Prober) UsualAnswer() time.Duration {
-	return p.RTT() + min(4*time.Duration(p.timing.jitter.Load()), p.cfg.JitterMax)
+	return p.ExpectedRTT() + min(4*time.Duration(p.timing.jitter.Load()), p.cfg.JitterMax)
 }
 
 // Timeout is how long a connection may be silent.

@@ -108,7 +108,7 @@ func TestLossIsThePartOfSegmentsThatWasSentAgain(t *testing.T) {
 	var was tcpinfo.Segments
 	for i := range uint32(1000) {
 		is := tcpinfo.Segments{Sent: was.Sent + 10, Resent: was.Resent + i%2}
-		m.add(was, is, time.Second)
+		m.add(was, is, time.Second, lossDecay)
 		was = is
 	}
 	if got := m.ratio(); math.Abs(got-0.05) > 0.002 {
@@ -116,7 +116,7 @@ func TestLossIsThePartOfSegmentsThatWasSentAgain(t *testing.T) {
 	}
 	for range 300 { // five minutes without loss
 		is := tcpinfo.Segments{Sent: was.Sent + 10, Resent: was.Resent}
-		m.add(was, is, time.Second)
+		m.add(was, is, time.Second, lossDecay)
 		was = is
 	}
 	if got := m.ratio(); got > 0.005 {

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/causeway-mesh/causeway/gateway/tunnel/internal/dialer"
 	"github.com/causeway-mesh/causeway/gateway/tunnel/internal/tcpinfo"
 )
 
@@ -40,12 +41,17 @@ func (p *Prober) loop(ctx context.Context, i int) {
 
 // connect is the life of one connection, which is read here. It returns how many PONGs came.
 func (p *Prober) connect(ctx context.Context, i int) (pongs int64) {
-	w := &watch{prober: p, i: i}
+	w, began, allowed := &watch{prober: p, i: i}, p.deps.Now(), p.timing.dialTook.Load()
 	conn, err := p.deps.Connect(ctx, Events{Pong: w.answered, Drain: func() { w.drained.Store(true); p.setDraining(func() bool { return true }) }})
 	if err != nil {
 		p.note(i, witness{failed, "dialing: " + err.Error()}, err)
+		if _, late := errors.AsType[*dialer.TimeoutError](err); late {
+			p.timing.dialTook.CompareAndSwap(allowed, 0) // allowing for it has not helped
+			p.measure(ctx)
+		}
 		return 0
 	}
+	p.dialled(p.deps.Now() - began)
 	w.begin(conn)
 	err = conn.Run(ctx)
 	w.end()
@@ -75,6 +81,7 @@ type watch struct {
 	// drained is set when the peer has said here that it is going. One that takes a new connection and
 	// does not say so has come back, or another process has its address.
 	drained atomic.Bool
+	sampler sampler
 
 	mu        sync.Mutex // held by begin, end and tick
 	over      bool
@@ -104,6 +111,7 @@ func (w *watch) begin(conn Conn) {
 	w.conn, w.born = conn, w.prober.deps.Now()
 	w.deadline.since, w.countedAt, w.nextPing = w.born, w.born, w.prober.NextPing(w.born)
 	w.due = w.nextPing
+	w.sampler.due.Store(int64(w.due))
 	conn.Ping()
 	w.timer = time.AfterFunc(w.due-w.born, w.tick)
 	w.prober.watches[w.i].Store(w)
@@ -140,6 +148,7 @@ func (w *watch) answered(rtt time.Duration) {
 	p := w.prober
 	p.noteRTT(rtt)
 	p.Heard(w.conn.LastPong())
+	w.sample(rtt)
 	switch n := w.pongs.Add(1); {
 	case n < UpAfter:
 		w.conn.Ping() // prove the path without waiting for the next interval
@@ -159,6 +168,7 @@ func (w *watch) tick() {
 		return
 	}
 	p, now := w.prober, w.prober.deps.Now()
+	w.sampler.woke(now)
 	if w.hurry.Swap(false) {
 		// Slow heartbeats say nothing of the last second: silence counts from here.
 		w.due, w.deadline.since, w.nextPing, w.turn = now, now, now, turn{}
@@ -170,6 +180,7 @@ func (w *watch) tick() {
 	if now >= w.deadline.ends(p.Timeout()) {
 		w.over = true
 		p.note(w.i, witness{evidence: silent}, nil)
+		w.sampleSilence(now)
 		w.conn.Close(errSilent)
 		return
 	}
@@ -193,6 +204,7 @@ func (w *watch) schedule(now time.Duration) {
 		w.due = min(w.due, w.deadline.ends(w.prober.Timeout()))
 	}
 	w.due = max(w.due, now+time.Millisecond)
+	w.sampler.due.Store(int64(w.due))
 	w.timer.Reset(w.due - now)
 	if w.hurry.Load() || w.called.Load() { // else their own Reset comes after ours
 		w.timer.Reset(0)

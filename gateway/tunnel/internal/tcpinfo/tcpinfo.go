@@ -68,6 +68,22 @@ func MinRoundTrip(c net.Conn) time.Duration {
 	return 0
 }
 
+// RoundTrip is the kernel's smoothed round trip; 0 is unknown.
+func RoundTrip(c net.Conn) time.Duration {
+	if info := get(c); info != nil {
+		return time.Duration(info.Rtt) * time.Microsecond
+	}
+	return 0
+}
+
+// SinceData is how long ago the kernel last received data; 0 is unknown.
+func SinceData(c net.Conn) time.Duration {
+	if info := get(c); info != nil {
+		return time.Duration(info.Last_data_recv) * time.Millisecond
+	}
+	return 0
+}
+
 // Segments are a connection's segments with data. Received includes repeated ones.
 type Segments struct{ Sent, Resent, Received uint32 }
 
