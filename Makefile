@@ -258,7 +258,7 @@ h2spec: build ## check a pair of gateways with h2spec, the conformance suite of 
 	@go test -tags bench -count=1 -v ./e2e/gatewaybench -run '^TestH2Spec$$' -args -gateway "$(BIN)/causeway-gateway" -h2spec "$(BIN)/h2spec"
 
 .PHONY: hiccups
-hiccups: build ## pause and flap a link under open sessions and POSTs
+hiccups: build ## pause, flap, lengthen and impair a link under open sessions and POSTs
 	@go test -tags bench -count=1 -v -timeout 15m ./e2e/failoverbench -run '^TestHiccups'
 
 include hack/bench.mk

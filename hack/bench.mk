@@ -10,10 +10,10 @@ GOSSIP_LINES = grep --line-buffered -E '^([a-z_0-9]+ [0-9.e-]+ [A-Za-z/%]+|(--- 
 bench: build assets ## the demo's figures
 	@ONCE=1 "$(BIN)/causeway-demo" | grep -E '^[a-z_]+ [0-9.]+ [A-Za-z]+$$'
 
-# FAULT= is one of crash, blackhole, region_loss, oneway; the figures are of all that out/bench has.
+# FAULT= is one of crash, blackhole, region_loss, oneway, and RUN= one of Failover, Outbound, Busy, FalseMoves; the figures are of all that out/bench has.
 .PHONY: bench-failover
-bench-failover: build proxies ## failover time that clients see, compared with haproxy; RUNS= (30), FAULT= selects
-	@go test -tags bench -count=1 -v -timeout 60m ./e2e/failoverbench -run '^TestBench(Failover|Outbound|FalseMoves)$$/$(FAULT)' -args -out "$(CURDIR)/out/bench" -runs $(or $(RUNS),30) | $(GOSSIP_LINES)
+bench-failover: build proxies ## failover time that clients see, compared with haproxy; RUNS= (30), FAULT= and RUN= select
+	@go test -tags bench -count=1 -v -timeout 60m ./e2e/failoverbench -run '^TestBench($(or $(RUN),Failover|Outbound|Busy|FalseMoves))$$/$(FAULT)' -args -out "$(CURDIR)/out/bench" -runs $(or $(RUNS),30) | $(GOSSIP_LINES)
 	@go test -tags bench -count=1 -v ./e2e/failoverbench -run '^TestFailoverFigures$$' -args -out "$(CURDIR)/out/bench" | $(GOSSIP_LINES)
 
 # Ours, haproxy's and nginx's, each an egress and an ingress, take turns; processor time and memory are compared. ROUNDS= (7), BURST= (1000),

@@ -11,6 +11,8 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"runtime"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -171,7 +173,7 @@ func (b *bench) measure(region string, from, to time.Time) (steady bool) {
 			}
 		}
 		s.limit[region], s.usual[region] = 2*load.Quantile(served, 0.99), load.Quantile(served, 0.5)
-		steady = steady && (s.limit[region] <= 3*s.usual[region] || s.keeps())
+		steady = steady && (s.limit[region] <= 3*s.usual[region] || s.keeps() || s.name == Busy)
 	}
 	return steady
 }
@@ -270,7 +272,7 @@ func (s *system) between(t *testing.T, from, to time.Time) []load.Result {
 func (b *bench) run(t *testing.T, name string, n int) (samples []Sample) {
 	t.Helper()
 	s, lasts := strikes[name], during
-	long := n%*longer == 0 && !b.outbound
+	long := n%*longer == 0 && slices.ContainsFunc(b.systems, func(s *system) bool { return s.name == Default })
 	if long {
 		lasts = duringLong
 	}
@@ -321,6 +323,15 @@ func TestBenchOutbound(t *testing.T) {
 	b := newBench(t, r, r.ours(Outbound))
 	b.calibrate(t, 2*during)
 	b.inject(t, "region_loss")
+}
+
+// TestBenchBusy injects the silent faults beside a busy loop on each core.
+func TestBenchBusy(t *testing.T) {
+	r := newRig(t, false)
+	b := newBench(t, r, r.ours(Busy))
+	b.busyLoops(t, runtime.NumCPU())
+	b.calibrate(t, 2*during)
+	b.inject(t, silent...)
 }
 
 func (b *bench) inject(t *testing.T, faults ...string) {

@@ -17,6 +17,7 @@ import (
 	"github.com/causeway-mesh/causeway/e2e/load"
 	"github.com/causeway-mesh/causeway/e2e/testbed"
 	"github.com/causeway-mesh/causeway/e2e/wan"
+	"github.com/causeway-mesh/causeway/e2e/wan/link"
 )
 
 var watched = flag.Duration("watched", 30*time.Second, "how long false moves are counted under each condition")
@@ -149,23 +150,15 @@ func TestBenchFalseMoves(t *testing.T) {
 
 // lossy gives the links to and from the first region 1 % loss and 10 ms of jitter.
 func (b *bench) lossy(t *testing.T) {
-	for _, here := range b.clusters(consumer) {
-		for _, away := range b.clusters(first) {
-			for from, to := range map[wan.Site]wan.Site{wan.Site(here): wan.Site(away), wan.Site(away): wan.Site(here)} {
-				was, err := b.world.WAN.Settings(from, to)
-				must(t, err)
-				is := was
-				is.Loss, is.Jitter = 0.01, 10*time.Millisecond
-				must(t, b.world.WAN.Set(from, to, is))
-				t.Cleanup(func() { must(t, b.world.WAN.Set(from, to, was)) })
-			}
-		}
-	}
+	b.impair(t, func(s *link.Settings) { s.Loss, s.Jitter = 0.01, 10*time.Millisecond }, first)
 }
 
 // starved runs two busy loops for each core.
-func (b *bench) starved(t *testing.T) {
-	for n := range 2 * runtime.NumCPU() {
+func (b *bench) starved(t *testing.T) { b.busyLoops(t, 2*runtime.NumCPU()) }
+
+// busyLoops run until the test ends.
+func (b *bench) busyLoops(t *testing.T, loops int) {
+	for n := range loops {
 		p, err := b.world.StartProcess(b.site(consumer), testbed.Command{Name: fmt.Sprint("busy-", n), Path: "/bin/sh", Args: []string{"-c", "while :; do :; done"}})
 		must(t, err)
 		t.Cleanup(p.Kill)

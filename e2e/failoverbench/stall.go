@@ -8,7 +8,8 @@ import (
 // stalls are the figures of what the slowest client feels: medians over runs, of the silent fault where they are worst.
 func stalls(samples []Sample) (out []Figure) {
 	for _, f := range []struct{ name, system string }{
-		{"stall_ms", Ours}, {"kept_get_stall_ms", KeptGET}, {"kept_post_stall_ms", KeptPOST}, {"outbound_stall_ms", Outbound}, {"haproxy_tuned_stall_ms", Tuned},
+		{"stall_ms", Ours}, {"kept_get_stall_ms", KeptGET}, {"kept_post_stall_ms", KeptPOST}, {"outbound_stall_ms", Outbound}, {"busy_stall_ms", Busy},
+		{"haproxy_tuned_stall_ms", Tuned},
 	} {
 		var worst time.Duration
 		for _, fault := range silent {

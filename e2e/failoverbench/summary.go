@@ -16,6 +16,8 @@ const (
 	KeptGET  = "causeway-get"
 	KeptPOST = "causeway-post"
 	Outbound = "causeway-outbound"
+	// Busy is Causeway beside a busy loop on each core.
+	Busy = "causeway-busy"
 )
 
 // peers are the others, by the names of their figures.
@@ -80,7 +82,7 @@ func Summary(samples []Sample) []Figure {
 var bounds = map[string]float64{
 	"crash_p99_ms": 150, "blackhole_p99_ms": 1000, "region_loss_p99_ms": 1000, "oneway_p99_ms": 1500,
 	"vs_haproxy_default_ratio": 0.2, "vs_haproxy_tuned_ratio": 1,
-	"stall_ms": 250, "stall_vs_haproxy_tuned_ratio": 0.25, "outbound_stall_ms": 400, "failed_new_connections": 0, "false_moves_percent": 0.1,
+	"stall_ms": 250, "busy_stall_ms": 300, "stall_vs_haproxy_tuned_ratio": 0.25, "outbound_stall_ms": 400, "failed_new_connections": 0, "false_moves_percent": 0.1,
 }
 
 // Missed are the figures beyond what is wanted, in sentences.
