@@ -108,6 +108,7 @@ func (g *Gateway) enforce(t table.Table) {
 	}
 	g.heat()
 	g.egress.Sync()
+	g.pods.Check(t.Served, g.feed.Poke)
 }
 
 func sameBundles(a, b *table.Table) bool { return maps.EqualFunc(a.Bundles, b.Bundles, bytes.Equal) }
@@ -192,7 +193,7 @@ func (g *Gateway) Report() table.GatewayReport {
 		Obstacles: g.drills.Obstacles(), Faults: g.drills.Statuses(), Requests: g.recorder.Requests().Recent(),
 	}
 	r.Callers = callingClusters(g.ingress.Callers())
-	r.Trust = g.trustReport(tbl)
+	r.Trust, r.Checks = g.trustReport(tbl), g.pods.Checks()
 	views := g.paths.Views()
 	r.Paths = make([]table.PathReport, 0, len(views))
 	for _, v := range views {

@@ -8,12 +8,20 @@ import (
 	"github.com/causeway-mesh/causeway/gateway/socket"
 )
 
-// Connect is endpoint.Connect among the pods that are not set aside, and watches the one that it reaches.
+// Connect is endpoint.Connect among the pods that are not set aside, and then among those that only fail
+// the health check. It watches the one that it reaches.
 func (w *Watch) Connect(ctx context.Context, served table.Served, r endpoint.Request, wait endpoint.Wait) (*socket.Conn, error) {
 	if w == nil || r.Pod != "" || len(served.Endpoints) < 2 {
 		return endpoint.Connect(ctx, served, r, wait)
 	}
-	c, err := endpoint.Connect(ctx, w.Answering(served), r, w.Dialing(served, wait))
+	aside, some := w.Aside(served), served
+	some.Endpoints = without(served.Endpoints, aside)
+	c, err := endpoint.Connect(ctx, some, r, w.Dialing(served, wait))
+	if err != nil && len(aside) > 0 && !wait.Over(err) {
+		if some.Endpoints = without(aside, w.silent(served)); len(some.Endpoints) > 0 {
+			c, err = endpoint.Connect(ctx, some, r, w.Dialing(served, wait))
+		}
+	}
 	if err == nil {
 		w.Dialed(served, c)
 	}

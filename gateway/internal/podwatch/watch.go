@@ -5,13 +5,17 @@
 // connection that ends at once, as the kubelet's TCP probe does. A live server reacts to that, whatever
 // its protocol: it closes, resets or greets.
 //
+// Where an export asks for a health check, the pods that fail it are set aside too.
+//
 // It owns the verdict. It leaves to its callers which pod gets a client. Any goroutine may call it, and a
 // nil Watch sets no pod aside.
 //
 // Invariants:
-//  1. Only a probe sets a pod aside or brings it back. No client is spent on finding out.
-//  2. A pod that answers its clients promptly is never probed, nor is the only pod of a service.
-//  3. While more than two thirds of a service's pods are set aside, none is: its server may just not react.
+//  1. Only a probe or a health check sets a pod aside or brings it back. No client is spent on finding out.
+//  2. A pod that answers its clients promptly is never probed, nor is the only pod of a service. A health
+//     check goes to every endpoint.
+//  3. While more than two thirds of a service's pods are silent, none is set aside for it: its server may just not react.
+//  4. A health check never sets aside the last pods that answer.
 package podwatch
 
 import (
@@ -21,10 +25,11 @@ import (
 	"maps"
 	"net"
 	"net/netip"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"golang.org/x/sync/semaphore"
 
 	"github.com/causeway-mesh/causeway/federation/table"
 	"github.com/causeway-mesh/causeway/gateway/socket"
@@ -53,6 +58,9 @@ type Watch struct {
 	probes sync.WaitGroup
 	// aside counts the pods that are set aside, so that as a rule no client needs the lock for that.
 	aside atomic.Int32
+	// checks is never nil, and checking has a unit for each check of an endpoint that is under way.
+	checks   atomic.Pointer[checks]
+	checking *semaphore.Weighted
 
 	mu      sync.Mutex
 	pods    map[netip.AddrPort]*pod
@@ -67,7 +75,8 @@ type pod struct {
 
 // New returns a Watch. The caller calls Close.
 func New(log *slog.Logger) *Watch {
-	w := &Watch{log: log, pods: map[netip.AddrPort]*pod{}}
+	w := &Watch{log: log, pods: map[netip.AddrPort]*pod{}, checking: semaphore.NewWeighted(maxChecks)}
+	w.checks.Store(new(checks))
 	w.ctx, w.stop = context.WithCancel(context.Background())
 	return w
 }
@@ -80,9 +89,33 @@ func (w *Watch) Close() {
 	w.probes.Wait()
 }
 
-// Aside lists those of a port's endpoints that are set aside.
-func (w *Watch) Aside(served table.Served) (aside []string) {
-	if w == nil || w.aside.Load() == 0 {
+// Aside lists those of a port's endpoints that are set aside, in their order.
+func (w *Watch) Aside(served table.Served) []string {
+	if w == nil {
+		return nil
+	}
+	silent, result := w.silent(served), w.failing(served.Port.Service)
+	if result == nil {
+		return silent
+	}
+	var aside []string
+	rest := silent
+	for _, address := range served.Endpoints {
+		if len(rest) > 0 && rest[0] == address {
+			aside, rest = append(aside, address), rest[1:]
+		} else if result.fails(served.Port, address) {
+			aside = append(aside, address)
+		}
+	}
+	if len(aside) == len(served.Endpoints) {
+		return silent
+	}
+	return aside
+}
+
+// silent lists the endpoints that do not react to a probe.
+func (w *Watch) silent(served table.Served) (aside []string) {
+	if w.aside.Load() == 0 {
 		return nil
 	}
 	w.mu.Lock()
@@ -101,10 +134,24 @@ func (w *Watch) Aside(served table.Served) (aside []string) {
 
 // Answering returns served without the endpoints that are set aside.
 func (w *Watch) Answering(served table.Served) table.Served {
-	if aside := w.Aside(served); len(aside) > 0 {
-		served.Endpoints = slices.DeleteFunc(slices.Clone(served.Endpoints), func(address string) bool { return slices.Contains(aside, address) })
-	}
+	served.Endpoints = without(served.Endpoints, w.Aside(served))
 	return served
+}
+
+// without returns all but some, which are in the same order.
+func without(all, some []string) []string {
+	if len(some) == 0 {
+		return all
+	}
+	rest := make([]string, 0, len(all))
+	for _, address := range all {
+		if len(some) > 0 && some[0] == address {
+			some = some[1:]
+		} else {
+			rest = append(rest, address)
+		}
+	}
+	return rest
 }
 
 // Dialed says that a client has just been given a new connection to one of served's endpoints, which is

@@ -1,0 +1,154 @@
+// Package healthcheck asks one endpoint whether it is healthy, over HTTP, HTTPS or gRPC.
+//
+// It owns the request and what counts as a pass. It leaves to podwatch when to ask, and what follows.
+// Any goroutine may call it.
+//
+// Invariants:
+//  1. A check makes one connection, to the address that it is given. No proxy, redirect or name leads elsewhere.
+//  2. It reads a bounded amount, and no error repeats what the endpoint has sent: errors are shown in a status.
+package healthcheck
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/netip"
+	"strings"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/credentials/insecure"
+	"google.golang.org/grpc/health/grpc_health_v1"
+	"google.golang.org/grpc/status"
+
+	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/gateway/proxyproto"
+)
+
+const (
+	// maxTimeout bounds the wait for an answer, which is otherwise the check's interval.
+	maxTimeout = 10 * time.Second
+	// maxHeader and maxBody bound what is read of an answer. The rest of a longer HTTP body is ignored.
+	maxHeader, maxBody = 32 << 10, 16 << 10
+	userAgent          = "causeway-health-check"
+)
+
+// Run checks the endpoint at "ip:port" as served.Check asks. It returns nil for a pass. An error of the system
+// is a syscall.Errno.
+func Run(ctx context.Context, served table.Served, address string) error {
+	timeout := min(served.Check.Interval, maxTimeout)
+	deadline := time.Now().Add(timeout)
+	ctx, cancel := context.WithDeadline(ctx, deadline)
+	defer cancel()
+	err := run(ctx, served, address)
+	if err != nil && !time.Now().Before(deadline) {
+		return fmt.Errorf("no answer within %s", timeout)
+	}
+	return err
+}
+
+func run(ctx context.Context, served table.Served, address string) error {
+	to, err := netip.ParseAddrPort(address)
+	if err != nil {
+		return err
+	}
+	conn, err := new(net.Dialer).DialTCP(ctx, "tcp", netip.AddrPort{}, to)
+	if err != nil {
+		return plain(err, "no connection")
+	}
+	defer func() { _ = conn.Close() }()
+	if served.ProxyProtocol {
+		if _, err := conn.Write(proxyproto.Header(netip.AddrPort{}, conn.RemoteAddr())); err != nil {
+			return plain(err, "no connection")
+		}
+	}
+	// The name that callers use, for servers that have several.
+	host := fmt.Sprintf("%s.%s.svc.clusterset.local", served.Port.Service.Name, served.Port.Service.Namespace)
+	if served.Check.Protocol == federation.CheckGRPC {
+		return askGRPC(ctx, once(conn), host, served.Check)
+	}
+	return askHTTP(ctx, once(conn), host, served.Check)
+}
+
+// dialer gives a client its connection.
+type dialer func() (net.Conn, error)
+
+// once hands conn out one time, whatever address the client wants.
+func once(conn net.Conn) dialer {
+	var taken atomic.Bool
+	return func() (net.Conn, error) {
+		if taken.Swap(true) {
+			return nil, net.ErrClosed
+		}
+		return conn, nil
+	}
+}
+
+func askHTTP(ctx context.Context, dial dialer, host string, check federation.HealthCheck) error {
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, strings.ToLower(string(check.Protocol))+"://"+host+check.Path, nil)
+	if err != nil {
+		return err
+	}
+	request.Header.Set("User-Agent", userAgent)
+	// Unlike a Client, a Transport follows no redirect.
+	transport := &http.Transport{
+		DialContext:       func(context.Context, string, string) (net.Conn, error) { return dial() },
+		TLSClientConfig:   &tls.Config{InsecureSkipVerify: true}, //nolint:gosec // as the kubelet: no root is known, and nothing secret is sent
+		ForceAttemptHTTP2: true, DisableKeepAlives: true, DisableCompression: true, MaxResponseHeaderBytes: maxHeader,
+	}
+	response, err := transport.RoundTrip(request)
+	if err != nil {
+		return plain(err, "no valid "+string(check.Protocol)+" response")
+	}
+	defer func() { _ = response.Body.Close() }()
+	switch response.StatusCode / 100 {
+	case 2:
+	case 3:
+		return fmt.Errorf("status %d, and a check follows no redirect", response.StatusCode)
+	default:
+		return fmt.Errorf("status %d", response.StatusCode)
+	}
+	if _, err := io.Copy(io.Discard, io.LimitReader(response.Body, maxBody)); err != nil {
+		return plain(err, "an incomplete response")
+	}
+	return nil
+}
+
+func askGRPC(ctx context.Context, dial dialer, host string, check federation.HealthCheck) error {
+	client, err := grpc.NewClient("passthrough:///"+host,
+		grpc.WithContextDialer(func(context.Context, string) (net.Conn, error) { return dial() }), grpc.WithNoProxy(),
+		grpc.WithTransportCredentials(insecure.NewCredentials()), grpc.WithUserAgent(userAgent), grpc.WithDisableRetry(),
+		grpc.WithMaxHeaderListSize(maxHeader), grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(maxBody)))
+	if err != nil {
+		return err
+	}
+	defer func() { _ = client.Close() }()
+	answer, err := grpc_health_v1.NewHealthClient(client).Check(ctx, &grpc_health_v1.HealthCheckRequest{Service: check.Service})
+	switch code := status.Code(err); {
+	case code == codes.Unimplemented:
+		return errors.New("the server lacks the service grpc.health.v1.Health")
+	case code == codes.NotFound:
+		return errors.New("the server does not know the name in health-check-service")
+	case err != nil:
+		return fmt.Errorf("gRPC status %s", code)
+	case answer.GetStatus() != grpc_health_v1.HealthCheckResponse_SERVING:
+		return errors.New(answer.GetStatus().String())
+	}
+	return nil
+}
+
+// plain is the system's error behind err, or else the summary.
+func plain(err error, summary string) error {
+	if errno, ok := errors.AsType[syscall.Errno](err); ok {
+		return errno
+	}
+	return errors.New(summary)
+}

@@ -1,0 +1,215 @@
+package podwatch
+
+import (
+	"context"
+	"hash/fnv"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/gateway/admission"
+	"github.com/causeway-mesh/causeway/gateway/internal/healthcheck"
+)
+
+const (
+	// An endpoint's first check decides at once. After that it takes failAfter failures or passAfter passes in a row.
+	failAfter, passAfter = 2, 3
+	// maxChecks bounds the checks under way, each of which takes a descriptor. One service has at most
+	// maxServiceChecks of them, so that its hung pods do not hold up the others' checks.
+	maxChecks, maxServiceChecks = 512, 128
+)
+
+// checks are the running health checks. The map is replaced, never changed.
+type checks map[federation.ServiceName]*check
+
+// check is one export's health check.
+type check struct {
+	served atomic.Pointer[table.Served]
+	result atomic.Pointer[checkResult] // nil before the first round
+	stop   context.CancelFunc
+}
+
+// checkResult is the outcome of one round. It is immutable.
+type checkResult struct {
+	table.CheckResult
+	port      federation.ServicePort
+	endpoints map[string]verdict // by "ip:port"
+	// pods says of each IP whether an endpoint on it passes, for the service's other ports.
+	pods map[string]bool
+}
+
+// verdict is the state of one endpoint.
+type verdict struct {
+	failing bool
+	against int    // checks in a row that say otherwise
+	cause   string // of the last failure
+}
+
+// Check starts and stops health checks, so that those run which served asks for. A check calls changed
+// when it has a new result.
+func (w *Watch) Check(served map[federation.ServicePort]table.Served, changed func()) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	was, next := *w.checks.Load(), checks{}
+	for port, s := range served {
+		if s.Check.Protocol != "" && w.ctx.Err() == nil && next[port.Service] == nil {
+			next[port.Service] = w.keep(was[port.Service], s, changed)
+		}
+	}
+	for service, c := range was {
+		if next[service] != c {
+			c.stop()
+		}
+	}
+	w.checks.Store(&next)
+}
+
+// keep returns c with served's endpoints, or a new check if c is nil or asks something else.
+func (w *Watch) keep(c *check, served table.Served, changed func()) *check {
+	if c != nil {
+		if old := c.served.Load(); old.Port == served.Port && old.Check == served.Check {
+			c.served.Store(&served)
+			return c
+		}
+	}
+	ctx, stop := context.WithCancel(w.ctx)
+	c = &check{stop: stop}
+	c.served.Store(&served)
+	w.probes.Go(func() { w.repeat(ctx, c, changed) })
+	return c
+}
+
+// Checks are the results so far, by service.
+func (w *Watch) Checks() (out map[federation.ServiceName]table.CheckResult) {
+	for service, c := range *w.checks.Load() {
+		if r := c.result.Load(); r != nil && r.Checked > 0 {
+			if out == nil {
+				out = map[federation.ServiceName]table.CheckResult{}
+			}
+			out[service] = r.CheckResult
+		}
+	}
+	return out
+}
+
+// failing returns the result of a service's check if some of its endpoints fail and others pass, and else nil.
+func (w *Watch) failing(service federation.ServiceName) *checkResult {
+	if c := (*w.checks.Load())[service]; c != nil {
+		if r := c.result.Load(); r != nil && r.Failing > 0 && r.Failing < r.Checked {
+			return r
+		}
+	}
+	return nil
+}
+
+// fails says whether an endpoint of any port of the service belongs to a failing pod. r may be nil.
+func (r *checkResult) fails(port federation.ServicePort, address string) bool {
+	if r == nil {
+		return false
+	}
+	if port == r.port {
+		return r.endpoints[address].failing
+	}
+	passes, checked := r.pods[ipOf(address)]
+	return checked && !passes
+}
+
+func ipOf(address string) string { return address[:max(0, strings.LastIndexByte(address, ':'))] }
+
+// repeat runs a check's rounds until ctx ends.
+func (w *Watch) repeat(ctx context.Context, c *check, changed func()) {
+	for was := new(checkResult); ; {
+		served, began := *c.served.Load(), time.Now()
+		result := was.next(served, w.round(ctx, served))
+		if ctx.Err() != nil {
+			return
+		}
+		if c.result.Store(result); result.CheckResult != was.CheckResult {
+			w.logChange(was, result)
+			changed()
+		}
+		was = result
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(time.Until(nextRound(served, began))):
+		}
+	}
+}
+
+// nextRound is when the round after one that began then is due. Rounds follow the wall clock, with an offset for each
+// service. So all clusters check a service at about the same moments, and find a shared illness together.
+func nextRound(served table.Served, began time.Time) time.Time {
+	h := fnv.New64a()
+	_, _ = h.Write([]byte(served.Port.Service.String())) // never fails
+	interval := served.Check.Interval
+	offset := time.Duration(h.Sum64() % uint64(interval)) //nolint:gosec // less than the interval
+	earliest := began.Add(interval / 2)
+	return earliest.Add(interval - (time.Duration(earliest.UnixNano())+offset)%interval)
+}
+
+// round checks each endpoint once, and returns the errors in their order.
+func (w *Watch) round(ctx context.Context, served table.Served) []error {
+	errs := make([]error, len(served.Endpoints))
+	var group errgroup.Group
+	group.SetLimit(maxServiceChecks)
+	for i, address := range served.Endpoints {
+		group.Go(func() error {
+			if errs[i] = w.checking.Acquire(ctx, 1); errs[i] == nil {
+				defer w.checking.Release(1)
+				errs[i] = healthcheck.Run(ctx, served, address)
+			}
+			return nil
+		})
+	}
+	_ = group.Wait() // no function fails
+	return errs
+}
+
+// next is the result after a round with these errors.
+func (r *checkResult) next(served table.Served, errs []error) *checkResult {
+	out := &checkResult{port: served.Port, endpoints: make(map[string]verdict, len(errs)), pods: make(map[string]bool, len(errs))}
+	for i, address := range served.Endpoints {
+		v, known := r.endpoints[address]
+		switch {
+		case !admission.Scarce(errs[i]): // this gateway's lack of descriptors says nothing about the pod
+			v = v.after(errs[i], !known)
+		case !known:
+			continue
+		}
+		out.endpoints[address] = v
+		out.pods[ipOf(address)] = out.pods[ipOf(address)] || !v.failing
+		out.Checked++
+		if !v.failing {
+			continue
+		}
+		if out.Failing++; out.Failing == 1 {
+			out.Cause = address + ": " + v.cause
+		}
+	}
+	return out
+}
+
+func (v verdict) after(err error, first bool) verdict {
+	failed, needed := err != nil, passAfter
+	if failed {
+		v.cause, needed = err.Error(), failAfter
+	}
+	if v.against++; first || failed == v.failing || v.against >= needed {
+		v.failing, v.against = failed, 0
+	}
+	return v
+}
+
+func (w *Watch) logChange(was, is *checkResult) {
+	switch {
+	case is.Failing > was.Failing:
+		w.log.Warn("endpoints fail the export's health check: they are tried last", "service", is.port.String(), "failing", is.Failing, "checked", is.Checked, "cause", is.Cause)
+	case is.Failing == 0 && was.Failing > 0:
+		w.log.Info("no endpoint fails the export's health check any more", "service", is.port.String())
+	}
+}
