@@ -78,7 +78,7 @@ type Item struct {
 // Namespace and service are written as the distance from the previous item's. A withdrawn
 // item ends after its port. Flags and head bits that a reader does not know make it reject
 // the batch, since it cannot know what it would skip. Extensions need a new frame type.
-// The service of a UDP port has udpSuffix after its name.
+// The service of a UDP port has udpSuffix after its name, and a health check's result is the zone checkZone.
 const (
 	flagSnapshot = 1
 
@@ -128,6 +128,7 @@ func (b Batch) Encode() []byte {
 
 func (i Item) append(b []byte, names *nameTable, space, service *int) []byte {
 	h := i.Health
+	h.Zones = zonesToWire(h)
 	head := codec.Flag(i.Withdrawn, headWithdrawn) | codec.Flag(h.Ready == h.Total, headAllReady) | codec.Flag(h.Capacity > 0, headCapacity) |
 		codec.Flag(h.Load.Known, headLoad) | codec.Flag(h.Errors.Known, headErrors) | codec.Flag(len(h.Zones) > 0, headZones)
 	if i.Withdrawn {
@@ -278,6 +279,7 @@ func (c *cursor) health(head byte, names []string) federation.Health {
 			z.Ready, z.Total = c.Uvarint32(), c.Uvarint32()
 			h.Zones = append(h.Zones, z)
 		}
+		h.Zones, h.Failing = zonesFromWire(h.Zones)
 	}
 	return h
 }

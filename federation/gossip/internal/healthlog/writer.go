@@ -130,10 +130,11 @@ func (w *Writer) choose(health map[federation.ServicePort]federation.Health, n i
 // normalize brings a health value within what the encoding can express.
 func normalize(h federation.Health) federation.Health {
 	h.Ready = min(h.Ready, h.Total)
+	h.Failing.PerMille = min(h.Failing.PerMille, checkTotal)
 	h.Zones = slices.Clone(h.Zones)
 	slices.SortFunc(h.Zones, func(x, y federation.ZoneCount) int { return cmp.Compare(x.Zone, y.Zone) })
-	h.Zones = slices.DeleteFunc(h.Zones, func(z federation.ZoneCount) bool { return z.Zone == "" })
-	h.Zones = h.Zones[:min(len(h.Zones), federation.MaxZones)]
+	h.Zones = slices.DeleteFunc(h.Zones, func(z federation.ZoneCount) bool { return z.Zone == "" || z.Zone == checkZone })
+	h.Zones = h.Zones[:min(len(h.Zones), maxZones(h))]
 	if len(h.Zones) == 0 {
 		h.Zones = nil
 	}
