@@ -123,7 +123,7 @@ func (w *weighing) health(c *Candidate, x *exporter) finding {
 	r := &x.record
 	c.HealthKnown, c.Ready, c.Total, c.HealthAge = true, r.Ready, r.Total, r.Age
 	c.Capacity, c.Load, c.Errors, c.Zones = r.Capacity, r.Load, r.Errors, r.Zones
-	c.Weight = max(1, r.Ready)
+	c.Weight, c.Failing = max(1, r.Ready), r.Failing
 	switch {
 	case r.Withdrawn:
 		return finding{Out, ReasonWithdrawn}

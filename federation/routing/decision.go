@@ -113,6 +113,7 @@ type Candidate struct {
 	Capacity     uint32
 	Load, Errors federation.Measure
 	Zones        []federation.ZoneCount
+	Failing      federation.Measure // the part of its endpoints that fail the export's health check
 	HealthAge    time.Duration
 	Verdict      federation.Verdict
 	// Distance is the round trip to its region that decides: measured, averaged, and held

@@ -20,4 +20,6 @@
 //     otherwise. A dead control plane changes nothing.
 //  4. The decision's candidates and the route's tiers tell the same story: a
 //     candidate is In exactly if it is a target.
+//  5. A failing health check removes no target, and moves traffic only while a cluster that
+//     may take it has a clearly better result.
 package routing

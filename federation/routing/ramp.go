@@ -34,7 +34,7 @@ type part struct {
 	share   uint16
 }
 
-// wait is since when a cluster's record has been missing.
+// wait is since when a cluster's record has been missing, or its health check has done worse.
 type wait struct {
 	cluster federation.ClusterName
 	since   time.Duration
@@ -60,6 +60,8 @@ type course struct {
 	goal  []part
 	cause cause
 	waits []wait
+	// worse are the clusters whose health check does clearly worse than another's.
+	worse []wait
 	// stepped is when the last step of a ramp was made; 0 is at rest.
 	stepped time.Duration
 	// born is when the port was first decided.
@@ -202,7 +204,7 @@ func (m *motion) bears(i int) int {
 		return whole
 	}
 	able := int(c.Ready) * whole * whole / int(c.Total) / int(m.rules.Spill.Threshold)
-	return max(int(c.Want), hardOverload*able)
+	return max(int(c.Want), int(float64(hardOverload*able)*m.counted(c)))
 }
 
 // give adds n thousandths to those that are to have more than they have, in proportion.

@@ -167,7 +167,7 @@ func (d *Decision) alike(o *Decision) bool {
 		a, b := &d.Candidates[i], &o.Candidates[i]
 		if a.Cluster != b.Cluster || a.In != b.In || a.Tier != b.Tier || a.LastResort != b.LastResort || a.Reason != b.Reason ||
 			a.Share != b.Share || a.Want != b.Want || a.Weight != b.Weight || a.Ready != b.Ready || a.Total != b.Total ||
-			a.Capacity != b.Capacity || a.Trace != b.Trace || a.Verdict.Kind != b.Verdict.Kind || a.Region != b.Region {
+			a.Capacity != b.Capacity || a.Failing != b.Failing || a.Degraded != b.Degraded || a.Trace != b.Trace || a.Verdict.Kind != b.Verdict.Kind || a.Region != b.Region {
 			return false
 		}
 	}

@@ -90,7 +90,7 @@ func (w *weighing) group(cs []Candidate, was *course) {
 			l.lose(&x.record, share)
 			continue
 		}
-		l.ready, l.weight = l.ready+float64(c.Ready), l.weight+float64(c.Weight)
+		l.ready, l.weight = l.ready+float64(c.Ready)*w.counted(c), l.weight+float64(c.Weight)
 		l.unknown = l.unknown || !c.HealthKnown || c.Total == 0 || c.Reason == ReasonTerminating
 		l.add(c, share)
 	}

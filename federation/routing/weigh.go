@@ -25,6 +25,8 @@ type weighing struct {
 	loads       []load
 	parts       []int
 	motion      motion
+	// discounts are the parts of clusters' ready endpoints that do not count, by their health checks.
+	discounts []part
 	// rung is that of the candidates that take new connections; above 0 there are only last
 	// resorts. floor is the policy's, or 0 where all are below.
 	rung  uint8
@@ -65,6 +67,7 @@ func (w *weighing) weigh(port federation.ServicePort, was course) (Decision, cou
 		w.terminating = true
 		d.Candidates = w.candidates()
 	}
+	w.degrade(d.Candidates, &was, &next)
 	next.cause.policy = d.Policy
 	for _, c := range d.Candidates {
 		if c.Drain != (federation.PolicyID{}) {
@@ -78,6 +81,7 @@ func (w *weighing) weigh(port federation.ServicePort, was course) (Decision, cou
 	}
 	next.shed = d.Shed
 	w.move(&d, &was, &next)
+	w.noteMoved(d.Candidates)
 	next.due = w.due
 	return d, next
 }

@@ -79,7 +79,7 @@ var explain = [Checks]func(*Decision, *Candidate) Step{
 		default:
 			s.Instead = "an endpoint becomes ready in " + c.name()
 		}
-		return s
+		return c.sayCheck(s)
 	},
 	CheckAge: func(d *Decision, c *Candidate) Step {
 		s := Step{Rule: "record age", Origin: d.Rule, Age: c.HealthAge, Value: "of any age"}
@@ -175,6 +175,8 @@ func (d *Decision) spread(c *Candidate) Step {
 	room := d.Demand > 0 && c.Capacity > 0 && c.Load.Known
 	switch {
 	case c.Want == whole && d.Shed == 0:
+	case c.Degraded.Symptom == federation.SymptomCheck && c.Degraded.Moved > 0:
+		s.Instead = "more of its endpoints pass the health check"
 	case c.LastResort || c.Want == 0 && c.Tier > 0:
 		s.Instead = "the preferred clusters can no longer take all connections"
 	case c.HealthKnown && c.Total > 0 && uint64(c.Ready)*whole < uint64(c.Total)*uint64(d.Spill.Threshold):

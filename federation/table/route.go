@@ -85,8 +85,8 @@ type Target struct {
 	// Share is the part of new connections that goes to the target first, in thousandths; all
 	// of a route's add up to 1000. Where no target has one, the tiers alone decide.
 	Share uint16
-	// LastResort marks a target whose data path is dead, that drains or is drained, or
-	// that is too far: kept so that a wrong verdict cannot remove the
+	// LastResort marks a target whose data path is dead, that drains or is drained, that
+	// is too far, or whose endpoints all fail a health check that others pass: kept so that a wrong verdict cannot remove the
 	// last route (fail static), tried only when everything else is exhausted.
 	LastResort bool
 }
