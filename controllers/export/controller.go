@@ -69,6 +69,8 @@ type Controller struct {
 	pods client.Reader
 	// refused has the UID of each forbidden export, by service; see auditForbidden.
 	refused sync.Map
+	// checks has the last valid healthCheck of each export, by service.
+	checks sync.Map
 }
 
 // NewController returns a controller that Register starts; elected closes when
@@ -127,6 +129,7 @@ func (c *Controller) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Resu
 		if apierrors.IsNotFound(err) {
 			c.stated.forget(name)
 			c.refused.Delete(name)
+			c.checks.Delete(name)
 			c.engine.RemoveEndpoints(name)
 			return c.sweep(ctx, name)
 		}
@@ -167,6 +170,7 @@ func (c *Controller) lead(ctx context.Context, name federation.ServiceName, expo
 	before := export.DeepCopy()
 	stays, misplaced := residency(export.Annotations, c.engine.View())
 	tellCapacity(export, append(faults, misplaced...))
+	tellCheck(export, behind.check, c.engine.View().Checks[name])
 	result := c.publish(ctx, name, export, service, behind, stays)
 	if err := condition.WriteQuietly(ctx, c.client, c.events, before, export, before.Status.Conditions, export.Status.Conditions); err != nil {
 		return ctrl.Result{}, err

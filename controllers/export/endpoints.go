@@ -22,6 +22,7 @@ import (
 type backends struct {
 	pods        []federation.PodSet // of a headless Service
 	unsupported findings
+	check       healthCheck
 }
 
 // endpoints tells the engine what stands behind an exported service.
@@ -53,11 +54,15 @@ func (c *Controller) endpoints(ctx context.Context, name federation.ServiceName,
 	c.udpEndpoints(name, source, usable, one, awaited)
 	ports := collect(source, usable)
 	exported, _ := splitPorts(service)
+	out.check = c.readCheck(name, service, annotations)
 	for _, port := range exported {
 		p := ports[port.Port]
 		p.Total += awaited
 		p.Weight, p.Connections, p.ProxyProtocol = one.weight, one.connections, annotations[api.AnnotationProxyProtocol] == api.ProxyProtocolV2
 		p.Pods = podAddresses(out.pods, port.Name, families)
+		if port.Port == out.check.port {
+			p.Check = out.check.check
+		}
 		ports[port.Port] = p
 	}
 	c.engine.SetEndpoints(name, ports)

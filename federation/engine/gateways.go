@@ -73,7 +73,7 @@ func sameReport(a, b routing.GatewayReport) bool {
 	}
 	return a.Advertise == b.Advertise && a.Local == b.Local && a.Draining == b.Draining && a.CarriesUDP == b.CarriesUDP &&
 		slices.EqualFunc(a.Paths, b.Paths, state) && maps.Equal(a.FailedPorts, b.FailedPorts) &&
-		maps.Equal(a.TrustErrors, b.TrustErrors)
+		maps.Equal(a.TrustErrors, b.TrustErrors) && maps.Equal(a.Checks, b.Checks)
 }
 
 // fence says whether no connected gateway is too old for it.

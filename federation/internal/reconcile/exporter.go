@@ -3,12 +3,15 @@ package reconcile
 import (
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 // exporter derives what this cluster serves to the others, and its health.
 type exporter struct {
 	last  *offer
 	flaps flaps
+	// checks are the results of our health checks, as of the last round. The map is replaced, never changed.
+	checks map[federation.ServiceName]table.CheckResult
 }
 
 // offer is the ports that we serve. With thousands of exports it takes longer to build than the rest
@@ -17,8 +20,8 @@ type offer struct {
 	ports map[federation.ServicePort]routing.Served
 	// complete says that the endpoints of all our exports have been looked up.
 	complete bool
-	// healthPaths are the services that have one.
-	healthPaths []federation.ServiceName
+	// healthPaths are the services that have one, and checked those that have a health check.
+	healthPaths, checked []federation.ServiceName
 
 	exports  map[federation.ServiceName][]federation.Export
 	local    Local
@@ -55,6 +58,9 @@ func (o *offer) add(x federation.Export, affinity bool) {
 		served := o.local.endpoints(port).served(port, o.gateways)
 		served.Affinity, served.HTTP = affinity, port.Protocol == "" && federation.IsHTTP(p.AppProtocol)
 		o.ports[port] = served
+		if served.Check.Protocol != "" {
+			o.checked = append(o.checked, x.Service)
+		}
 	}
 }
 
@@ -69,6 +75,7 @@ func (l Local) endpoints(port federation.ServicePort) PortEndpoints {
 func (e *exporter) health(r *round) (*offer, map[federation.ServicePort]federation.Health) {
 	o := e.offer(r)
 	uses, counted := portUses(r)
+	e.checks = checkResults(r, o.checked)
 	noUDP := !r.awaitsGateway() && lackUDP(r.Gateways.views(r.Spec, r.now))
 	out := make(map[federation.ServicePort]federation.Health, len(o.ports))
 	for port := range o.ports {
@@ -76,7 +83,9 @@ func (e *exporter) health(r *round) (*offer, map[federation.ServicePort]federati
 		if noUDP && port.Protocol == federation.UDP {
 			endpoints = PortEndpoints{Total: endpoints.Total} // none can be reached, so none is ready
 		}
-		out[port] = endpoints.health(uses[port], counted)
+		h := endpoints.health(uses[port], counted)
+		h.Failing = failingPart(e.checks[port.Service])
+		out[port] = h
 	}
 	return o, out
 }

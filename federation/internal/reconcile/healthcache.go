@@ -135,7 +135,7 @@ func note(news *routing.News, p federation.ServicePort, held bool, was, is feder
 }
 
 func health(r federation.HeldRecord) federation.Health {
-	return federation.Health{Ready: r.Ready, Total: r.Total, Capacity: r.Capacity, Load: r.Load, Errors: r.Errors, Zones: r.Zones}
+	return federation.Health{Ready: r.Ready, Total: r.Total, Capacity: r.Capacity, Load: r.Load, Errors: r.Errors, Zones: r.Zones, Failing: r.Failing}
 }
 
 // snapshot is a copy with true ages, for readers that outlast the round.

@@ -134,7 +134,7 @@ func (s *State) view(r *round, links []federation.Leg) *View {
 		Revision: r.stored.ContentRevision, Exports: r.stored.Exports, Drills: r.stored.Drills, DrillRuns: r.stored.DrillRuns,
 		Policies: s.policies.Held, Gateways: r.Gateways.views(r.Spec, r.now), Table: s.routes.table.Version,
 		RecordAges: s.health.ages(), Untold: r.Peers.Untold, Burns: s.budgets.burns, Failovers: s.recoveries.events,
-		Access: s.access.access, Fences: s.fences.statements,
+		Access: s.access.access, Fences: s.fences.statements, Checks: s.exporter.checks,
 	}
 	if r.Spec == nil {
 		return v

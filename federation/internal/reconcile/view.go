@@ -10,6 +10,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation/policystore"
 	"github.com/causeway-mesh/causeway/federation/rollout"
 	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 // View is what an operator knows at one moment. It is immutable.
@@ -72,6 +73,8 @@ type View struct {
 	RecordAges map[federation.ClusterName]time.Duration
 	// Own is what this cluster says of the service ports that it exports.
 	Own map[federation.ServicePort]federation.Health
+	// Checks are the results of our exports' health checks; a service without one has none yet. Read only.
+	Checks map[federation.ServiceName]table.CheckResult
 	// Untold are the ports that are not announced, because there are too many.
 	Untold []federation.ServicePort
 	// Burns are the burn rates of error budgets, from our own clients' calls; see routing.Burn.Fast.
@@ -134,6 +137,10 @@ func (v *View) material() View {
 		one.Verdict = federation.Verdict{Kind: one.Verdict.Kind}
 		m.Members = append(m.Members, one)
 	}
+	m.Checks = make(map[federation.ServiceName]table.CheckResult, len(v.Checks))
+	for service, result := range v.Checks {
+		m.Checks[service] = checkState(result)
+	}
 	m.Gateways = nil
 	for _, g := range v.Gateways {
 		g.Age, g.Applied = 0, routing.TableVersion{}
@@ -142,6 +149,7 @@ func (v *View) material() View {
 		}
 		g.Paths, g.Uses, g.Calls, g.Drills, g.Faults, g.Unsettled = nil, nil, nil, nil, nil, nil
 		g.Requests = nil
+		g.Checks = nil
 		m.Gateways = append(m.Gateways, g)
 	}
 	// With many services decisions change all the time, and no controller acts on them; but see advised.
@@ -164,6 +172,7 @@ func (v *View) membership() *View {
 	m := *v
 	m.Exports, m.IgnoredExports, m.Untold, m.ForbiddenPods, m.Access = nil, nil, nil, nil, Access{}
 	m.Drills, m.DrillRuns, m.Drains, m.RefusedBy, m.Policies, m.Fences = nil, nil, nil, nil, nil, nil
+	m.Checks = nil
 	for _, p := range v.Policies {
 		if p.ID == federation.DefaultsOf(p.ID.Origin) {
 			m.Policies = append(m.Policies, p)
@@ -183,13 +192,14 @@ func (v *View) Registered() iter.Seq[federation.Member] {
 	}
 }
 
-// ChangedServices lists the services whose exports, or whose exporters' verdicts, differ from an earlier View's,
+// ChangedServices lists the services whose exports, health checks or exporters' verdicts differ from an earlier View's,
 // and those for which a move is or was advised. all says that something has changed that may concern every service.
 func (v *View) ChangedServices(since *View) (services []federation.ServiceName, all bool) {
 	now, then := v.withoutLiveness(), since.withoutLiveness()
 	now.Exports, then.Exports = nil, nil
 	now.IgnoredExports, then.IgnoredExports = nil, nil
 	now.Fences, then.Fences = nil, nil
+	now.Checks, then.Checks = nil, nil
 	now.DrillRuns, then.DrillRuns = nil, nil // a run changes with each reading, and is in no export or import
 	if !SameMaterial(&now, &then) {
 		return nil, true
@@ -215,6 +225,11 @@ func (v *View) ChangedServices(since *View) (services []federation.ServiceName, 
 		}
 		for name := range view.Fences {
 			if since.Fences[name] != v.Fences[name] {
+				services = append(services, name)
+			}
+		}
+		for name := range view.Checks {
+			if checkState(since.Checks[name]) != checkState(v.Checks[name]) {
 				services = append(services, name)
 			}
 		}
