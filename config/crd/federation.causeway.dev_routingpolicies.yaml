@@ -189,6 +189,15 @@ spec:
                 x-kubernetes-validations:
                 - message: each cluster may stand only once in clusters
                   rule: self.all(a, self.exists_one(b, a == b))
+              degraded:
+                description: |-
+                  degraded is what happens when a cluster answers, but serves clearly worse than another.
+                  Move, the default, sends traffic to the cluster that does better. Report only shows the
+                  evidence. The modes Advise and Manual imply Report.
+                enum:
+                - Move
+                - Report
+                type: string
               http:
                 description: |-
                   http sets the timeouts and retries of requests. It applies to the TCP ports whose
@@ -305,7 +314,7 @@ spec:
               objectives:
                 description: |-
                   objectives are the services' availability and latency objectives. They gate rollouts and
-                  drills, and move no traffic.
+                  drills, and tighten the thresholds at which a cluster counts as degraded.
                 properties:
                   availability:
                     description: availability is the share of connections that must

@@ -36,6 +36,7 @@ func Of(spec api.RoutingRules) (federation.Rules, error) {
 		Priority:        federation.Priority(spec.Priority),
 		HTTP:            httpPolicy(spec.HTTP),
 		SilenceTimeout:  duration(spec.SilenceTimeout),
+		Degraded:        federation.DegradedAction(spec.Degraded),
 	}
 	for _, w := range spec.RegionWeights {
 		r.Weights = append(r.Weights, federation.RegionWeight{Region: federation.Region(w.Region), Weight: uint32(max(0, w.Weight))}) //nolint:gosec // the schema bounds it

@@ -17,6 +17,7 @@ func Spec(r federation.Rules) api.RoutingRules {
 		Regions: texts[api.RegionName](r.Regions), OnPartition: api.PartitionPolicy(r.OnPartition),
 		MaxRecordAge: optional(r.MaxRecordAge), MaxAddedLatency: optional(r.MaxAddedLatency), SilenceTimeout: optional(r.SilenceTimeout),
 		BeyondLatency: api.BeyondLatency(r.BeyondLatency), Mode: api.RoutingMode(r.Mode), Priority: api.PriorityClass(r.Priority),
+		Degraded: api.DegradedAction(r.Degraded),
 	}
 	for _, w := range r.Weights {
 		spec.RegionWeights = append(spec.RegionWeights, api.RegionWeight{Region: api.RegionName(w.Region), Weight: int32(min(w.Weight, math.MaxInt32))}) //nolint:gosec // bounded

@@ -99,6 +99,12 @@ type RoutingRules struct {
 	// +optional
 	Spill *Spill `json:"spill,omitempty"`
 
+	// degraded is what happens when a cluster answers, but serves clearly worse than another.
+	// Move, the default, sends traffic to the cluster that does better. Report only shows the
+	// evidence. The modes Advise and Manual imply Report.
+	// +optional
+	Degraded DegradedAction `json:"degraded,omitempty"`
+
 	// mode selects what moves traffic. Automatic, the default, follows the rules. Advise only
 	// reports what Automatic would do. Manual moves traffic only through drains and policy
 	// changes. In every mode, residency and deleted exports apply, and gateways avoid dead
@@ -113,7 +119,7 @@ type RoutingRules struct {
 	Residency *Residency `json:"residency,omitempty"`
 
 	// objectives are the services' availability and latency objectives. They gate rollouts and
-	// drills, and move no traffic.
+	// drills, and tighten the thresholds at which a cluster counts as degraded.
 	// +optional
 	Objectives *Objectives `json:"objectives,omitempty"`
 
@@ -149,6 +155,11 @@ type RegionWeight struct {
 //
 // +kubebuilder:validation:Enum=Shed;Serve
 type BeyondLatency string
+
+// DegradedAction is what becomes of the traffic of a degraded cluster.
+//
+// +kubebuilder:validation:Enum=Move;Report
+type DegradedAction string
 
 // RoutingMode says who moves traffic.
 //
