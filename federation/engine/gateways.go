@@ -69,11 +69,11 @@ func (g *gatewayRegistry) snapshot(now time.Duration) reconcile.Gateways {
 func sameReport(a, b routing.GatewayReport) bool {
 	state := func(p, q routing.PathReport) bool {
 		return p.Address == q.Address && p.State == q.State && p.Refused == q.Refused && p.Hung == q.Hung &&
-			p.Unheard == q.Unheard && p.Draining == q.Draining
+			p.Unheard == q.Unheard && p.Draining == q.Draining && p.Degraded.IsZero() == q.Degraded.IsZero()
 	}
 	return a.Advertise == b.Advertise && a.Local == b.Local && a.Draining == b.Draining && a.CarriesUDP == b.CarriesUDP &&
 		slices.EqualFunc(a.Paths, b.Paths, state) && maps.Equal(a.FailedPorts, b.FailedPorts) &&
-		maps.Equal(a.TrustErrors, b.TrustErrors) && maps.Equal(a.Checks, b.Checks)
+		maps.Equal(a.TrustErrors, b.TrustErrors) && maps.Equal(a.Checks, b.Checks) && len(a.Degraded) == len(b.Degraded)
 }
 
 // fence says whether no connected gateway is too old for it.

@@ -121,6 +121,8 @@ type Gateway struct {
 	Isolated bool `json:"isolated,omitempty"`
 	// NotReachedBy are the other members that have no connection to this gateway and are not known to be down.
 	NotReachedBy []string `json:"notReachedBy,omitempty"`
+	// DegradedPaths are its paths that are up and carry badly.
+	DegradedPaths []DegradedPath `json:"degradedPaths,omitempty"`
 }
 
 // Service is one imported port with the decision on it: the answer to
@@ -145,6 +147,8 @@ type Service struct {
 	Moving  bool   `json:"moving,omitempty"`
 	Waiting bool   `json:"waiting,omitempty"`
 	Advised bool   `json:"advised,omitempty"`
+	// Stays is the setting that keeps traffic at a degraded cluster, such as "mode Manual".
+	Stays string `json:"staysBecause,omitempty"`
 	// Shed is the part of new connections that is refused for want of headroom, 0 to 1.
 	Shed       float64     `json:"shed,omitempty"`
 	Candidates []Candidate `json:"candidates"`
@@ -181,6 +185,8 @@ type Candidate struct {
 	// Share is the part of new connections that it takes, Want what the rules ask for; 0 to 1.
 	Share float64 `json:"share"`
 	Want  float64 `json:"want"`
+	// Degraded is absent unless it serves badly.
+	Degraded *Degraded `json:"degraded,omitempty"`
 	// Steps are the rules that it went through; only explain tells them.
 	Steps []Step `json:"steps,omitempty"`
 }
@@ -212,7 +218,7 @@ func service(d routing.Decision) Service {
 		OnPartition: string(d.OnPartition), MaxRecordAgeMS: d.MaxRecordAge.Milliseconds(),
 		Mode: string(d.Mode), Moving: d.Moving, Waiting: d.Waiting, Advised: d.Advised, Shed: float64(d.Shed) / 1000,
 		Candidates: make([]Candidate, 0, len(d.Candidates)), HTTP: httpOf(d.HTTP, whyNotHTTP(d.Port, d.AppProtocol, false)),
-		AccessDenied: d.Denied(), Active: string(d.Fence.Active), Paused: d.Fence.On && d.Fence.Active == "",
+		AccessDenied: d.Denied(), Active: string(d.Fence.Active), Paused: d.Fence.On && d.Fence.Active == "", Stays: stays(&d),
 	}
 	if w, ok := d.Winner(); ok {
 		s.Goes = string(w.Cluster)
@@ -224,7 +230,7 @@ func service(d routing.Decision) Service {
 			Verdict: string(c.Verdict.Kind), VerdictCause: c.Verdict.Cause, VerdictAgeMS: c.Verdict.Age.Milliseconds(),
 			RTTMS: Millis(c.Verdict.RTT), Order: c.Order,
 			Capacity: c.Capacity, LoadPerMille: perMille(c.Load), ErrorsPerMille: perMille(c.Errors), Zones: zones(c.Zones),
-			Share: float64(c.Share) / 1000, Want: float64(c.Want) / 1000,
+			Share: float64(c.Share) / 1000, Want: float64(c.Want) / 1000, Degraded: degradedOf(c.Degraded),
 		})
 	}
 	return s

@@ -10,7 +10,7 @@ import (
 // Step is one rule's part in the decision on a candidate.
 type Step struct {
 	Rule    string `json:"rule"`
-	Outcome string `json:"outcome"` // passed, last resort, out
+	Outcome string `json:"outcome"` // passed, degraded, last resort, out
 	Value   string `json:"value"`
 	Origin  string `json:"origin"`
 	// AgeMS is how old the value is; null is what does not grow old.

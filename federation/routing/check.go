@@ -30,6 +30,8 @@ const (
 	Passed     Outcome = iota
 	LastResort         // stays, to be tried last
 	Out
+	// Degraded is only in a Step: the gateways find that it serves badly.
+	Degraded
 )
 
 // finding is an outcome with its reason; a check that says nothing of a candidate gives none.

@@ -21,7 +21,7 @@ type Step struct {
 	Instead string
 }
 
-func (o Outcome) String() string { return [...]string{"passed", "last resort", "out"}[o] }
+func (o Outcome) String() string { return [...]string{"passed", "last resort", "out", "degraded"}[o] }
 
 // ageless is a Step's that speaks of nothing that grows old.
 const ageless = time.Duration(-1)
@@ -47,6 +47,12 @@ func (d *Decision) Steps(c Candidate) []Step {
 	}
 	if !c.In {
 		return out
+	}
+	if !c.Degraded.IsZero() && c.Degraded.Symptom != federation.SymptomCheck {
+		out = append(out, Step{
+			Rule: "calls", Outcome: Degraded, Value: c.Degraded.String(), Origin: "our gateways", Age: ageless,
+			Instead: c.name() + " serves well again",
+		})
 	}
 	return append(out, d.spread(&c), d.moves(&c))
 }
@@ -201,6 +207,8 @@ func (d *Decision) moves(c *Candidate) Step {
 	s := Step{Rule: "share", Origin: string(d.Mode), Age: ageless, Value: "takes " + percent(c.Share) + " now"}
 	switch {
 	case c.Share == c.Want:
+	case c.Degraded.Moved > 0 && c.Share < c.Want:
+		s.Instead = c.name() + " is no longer degraded"
 	case d.Waiting:
 		s.Instead = "the recovered cluster stays healthy for " + d.Spill.Dwell.String() + ", or longer after repeated failures"
 	case d.Moving:

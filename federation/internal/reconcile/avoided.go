@@ -2,6 +2,7 @@ package reconcile
 
 import (
 	"slices"
+	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/routing"
@@ -28,6 +29,28 @@ func countAvoided(calls []federation.ServiceCalls, r *round, router *routing.Rou
 		}
 	}
 }
+
+// countDegraded gives the gates of a rollout what callers would get from the shares that the policy asks for.
+// Gateways move calls away from a degraded cluster, so a change that prefers it would otherwise pass.
+func countDegraded(calls []federation.ServiceCalls, r *round, decisions map[federation.ServicePort]routing.Decision) {
+	for port, c := range (&View{Decisions: decisions}).Degraded() {
+		i := slices.IndexFunc(calls, func(c federation.ServiceCalls) bool { return c.Service == port.Service })
+		if i < 0 || c.Degraded.Moved == 0 || !underWay(r.stored.Rollouts[decisions[port].Policy]) {
+			continue
+		}
+		switch bad := part(c.Want, c.Degraded.Here); {
+		case bad == 0:
+		case c.Degraded.Symptom == federation.SymptomFailed || c.Degraded.Symptom == federation.SymptomAbandoned:
+			calls[i].Errors = calls[i].Errors.Worse(federation.Measure{Known: true, PerMille: bad})
+		case c.Degraded.Symptom == federation.SymptomSlow && bad > beyondP99:
+			calls[i].Errors.Known = true // a reading counts only with an error rate
+			calls[i].Latency = max(calls[i].Latency, c.Degraded.Limit+time.Millisecond)
+		}
+	}
+}
+
+// beyondP99 is the part of the calls, in thousandths, that a p99 leaves out.
+const beyondP99 = 10
 
 // avoided sums the shares of the clusters that have served less than a quarter of theirs, in thousandths.
 func avoided(d *routing.Decision, requests map[federation.ClusterName]table.RequestStats) (part uint16) {

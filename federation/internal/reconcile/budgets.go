@@ -5,6 +5,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 // budgets track the error budgets of the services that have objectives. They are updated once in each
@@ -76,6 +77,22 @@ func outcomes(r *round, objectives map[federation.ServiceName]federation.Objecti
 			sum.all, sum.failed, sum.late = sum.all+c.Outcomes, sum.failed+c.Failed, sum.late+c.Late
 			out[port.Service] = sum
 		}
+		for _, t := range g.Report.Degraded {
+			if late := answeredLate(&g.Report, t, objectives[t.Port.Service].LatencyP99); late > 0 {
+				sum := out[t.Port.Service]
+				sum.late += late
+				out[t.Port.Service] = sum
+			}
+		}
 	}
 	return out
+}
+
+// answeredLate counts the recent calls that a cluster answered later than promised, while another does better.
+// Without that comparison a late answer may be the nature of the request.
+func answeredLate(report *routing.GatewayReport, t table.DegradedTarget, promised time.Duration) uint32 {
+	if t.Symptom != federation.SymptomSlow || t.Other == "" || promised == 0 || t.Limit < promised {
+		return 0
+	}
+	return uint32(uint64(report.Requests[t.Port][t.Cluster].Count) * uint64(t.Here) / 1000) //nolint:gosec // at most Count
 }

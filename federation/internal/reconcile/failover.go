@@ -65,7 +65,7 @@ func whyLeft(d routing.Decision, from federation.ClusterName) string {
 		case c.Cluster != from:
 		case c.Verdict.Kind.Dead() || c.Verdict.Kind == federation.Draining:
 			return string(c.Verdict.Kind)
-		case !c.In || c.LastResort && c.Reason != "":
+		case !c.In || c.LastResort && c.Reason != "" || c.Reason == routing.ReasonDegraded:
 			return string(c.Reason)
 		default:
 			return causePreferred

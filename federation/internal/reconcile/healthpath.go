@@ -38,7 +38,20 @@ func serviceHealth(services []federation.ServiceName, in *routing.Inputs, struck
 	return out
 }
 
+// mark says Degraded for the services that this cluster's own callers find degraded here. The status stays 200:
+// other clusters do not know this evidence, so two of them could otherwise each yield to the other.
+func (e *gatewayEvidence) mark(health map[federation.ServiceName]table.ServiceHealth) {
+	for t := range e.degraded {
+		if t.cluster == e.self && health[t.port.Service] == serving {
+			health[t.port.Service] = degradedServing
+		}
+	}
+}
+
 var (
+	serving         = table.ServiceHealth{Healthy: true, Reason: "Serving"}
+	degradedServing = table.ServiceHealth{Healthy: true, Reason: string(routing.ReasonDegraded)}
+
 	noReadyEndpoints, drained = table.ServiceHealth{Reason: "NoReadyEndpoints"}, table.ServiceHealth{Reason: "Drained"}
 	lastResort                = table.ServiceHealth{Healthy: true, Reason: "LastResort"}
 )
@@ -61,5 +74,5 @@ func exportHealth(x *federation.Export, in *routing.Inputs, struck []federation.
 	case slices.ContainsFunc(in.Drains, func(d federation.Drain) bool { return d.Covers(member, x.Service) }):
 		return drained
 	}
-	return table.ServiceHealth{Healthy: true, Reason: "Serving"}
+	return serving
 }

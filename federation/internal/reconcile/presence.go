@@ -37,6 +37,7 @@ func (s *State) presence(r *round) federation.Presence {
 	case p.calls == nil || r.now-p.measuredAt >= measureEvery:
 		p.calls, p.measuredAt = measureCalls(r, watched, s.budgets.burns), r.now
 		countAvoided(p.calls, r, &s.routes.router)
+		countDegraded(p.calls, r, s.degraded.decisions)
 	}
 	refusals, complete := s.refusals(r)
 	if complete { // else we would seem to follow a policy that we refuse

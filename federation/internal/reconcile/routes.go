@@ -46,10 +46,11 @@ func (t *routes) decide(r *round, in routing.Inputs, news routing.News) map[fede
 }
 
 // nextTable is the table of the last decision, or nil if it has been published in this epoch.
-func (t *routes) nextTable(r *round, rules map[federation.ServiceName]*access.Rules, healthPaths []federation.ServiceName, fences *fences) *routing.Table {
+func (t *routes) nextTable(r *round, rules map[federation.ServiceName]*access.Rules, healthPaths []federation.ServiceName, fences *fences, evidence *gatewayEvidence) *routing.Table {
 	t.revision = r.stored.ContentRevision
 	next := t.router.Table()
 	next.Access, next.ServiceHealth = rules, serviceHealth(healthPaths, &t.inputs, r.Drills.Struck)
+	evidence.mark(next.ServiceHealth)
 	fences.restrict(&next)
 	next.Version, next.NoCallers = t.table.Version, r.Gateways.noCallers(r.stored.Members[r.self].Gateways)
 	if next.Version.Epoch == r.Epoch && next.Same(&t.table) {

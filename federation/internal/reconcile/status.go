@@ -81,6 +81,11 @@ func (v *View) gateway(g GatewayView) explain.Gateway {
 		}
 		out.Untrusted[string(cluster)] = reason
 	}
+	for i := range g.Paths {
+		if p := &g.Paths[i]; g.Connected && p.State == routing.PathUp && !p.Degraded.IsZero() {
+			out.DegradedPaths = append(out.DegradedPaths, explain.DegradedPath{Cluster: string(p.Cluster), Address: p.Address, Evidence: p.Degraded.Finding()})
+		}
+	}
 	for _, cluster := range v.Absent(g) {
 		out.NotReachedBy = append(out.NotReachedBy, string(cluster))
 	}

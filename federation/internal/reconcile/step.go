@@ -20,6 +20,7 @@ type State struct {
 	policies   policyCache
 	drains     drainClock
 	routes     routes
+	degraded   degradations
 	budgets    budgets
 	progress   progress
 	gates      gateClock
@@ -91,17 +92,19 @@ func (s *State) Step(in Inputs, now time.Duration, exchange Exchange) Output {
 	} else {
 		s.routes.reset()
 	}
+	decisions = s.degraded.update(r, decisions)
 	if loaded && in.Epoch != 0 && in.Local.Egress != nil && !s.access.access.Pending {
-		out.Table = s.routes.nextTable(r, s.access.rules, offer.healthPaths, &s.fences)
+		out.Table = s.routes.nextTable(r, s.access.rules, offer.healthPaths, &s.fences, &s.degraded.evidence)
 		out.Confirmed = s.fences.published(r, s.routes.table.Version)
 	}
 	s.budgets.update(r, s.policies.Followed, &s.routes.router)
 	if in.Spec != nil {
 		out.Presence = s.presence(r)
 	}
-	out.Failovers = s.failovers.look(decisions, s.routes.router.Changes())
+	changes := s.routes.router.Changes() + s.degraded.changes
+	out.Failovers = s.failovers.look(decisions, changes)
 	out.Recovered = s.recoveries.update(r, out.Failovers, s.routes.table.Version, paths)
-	out.AdviceChanged = s.advised.look(decisions, s.routes.router.Changes())
+	out.AdviceChanged = s.advised.look(decisions, changes)
 	out.View = s.view(r, links)
 	out.View.Own, out.View.Drains, out.View.Decisions = own, drains, decisions
 	return out

@@ -63,6 +63,7 @@ type View struct {
 	Gateways  []GatewayView // by instance
 	Drills    []federation.Drill
 	DrillRuns map[string]federation.DrillRun // the last of each drill
+	// Decisions are the solver's, with the gateways' evidence of degraded targets and the shares that follow from it.
 	Decisions map[federation.ServicePort]routing.Decision
 	Table     routing.TableVersion
 	// Legs are the directed links between clusters, measured or estimated, by both ends; they
@@ -148,8 +149,7 @@ func (v *View) material() View {
 			g.Gone = 1
 		}
 		g.Paths, g.Uses, g.Calls, g.Drills, g.Faults, g.Unsettled = nil, nil, nil, nil, nil, nil
-		g.Requests = nil
-		g.Checks = nil
+		g.Requests, g.Checks, g.Degraded = nil, nil, nil
 		m.Gateways = append(m.Gateways, g)
 	}
 	// With many services decisions change all the time, and no controller acts on them; but see advised.

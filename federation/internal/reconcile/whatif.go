@@ -45,7 +45,7 @@ func (s *State) Explain(only func(federation.ServicePort) bool) (decisions []rou
 			continue
 		}
 		if d, ok := s.routes.router.Explain(port); ok {
-			decisions = append(decisions, d)
+			decisions = append(decisions, s.degraded.apply(d))
 		}
 	}
 	return append(decisions, s.routes.router.ExplainDenied(only)...), true

@@ -1,0 +1,75 @@
+package explain
+
+import (
+	"fmt"
+
+	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/routing"
+)
+
+// Degraded is the evidence that a candidate serves badly.
+type Degraded struct {
+	Symptom federation.Symptom `json:"symptom"`
+	// Evidence has the figures in words, such as "41 % abandoned here, 0 % in us-west".
+	Evidence string `json:"evidence"`
+	// LimitMS is the time that the symptoms Slow and Queueing refer to.
+	LimitMS float64 `json:"limitMs,omitempty"`
+	// Here is how much has the symptom at the candidate, and There at Better; 0 to 1.
+	Here  float64 `json:"here"`
+	There float64 `json:"there"`
+	// Better is absent if no cluster is known to do better.
+	Better string `json:"better,omitempty"`
+	// Moved is the part of the candidate's calls that goes elsewhere first, 0 to 1.
+	Moved float64 `json:"moved"`
+}
+
+// DegradedPath is a gateway's network path to a peer gateway that carries badly.
+type DegradedPath struct {
+	Cluster string `json:"cluster"`
+	Address string `json:"address"`
+	// Evidence is in words, such as "20 % of packets lost".
+	Evidence string `json:"evidence"`
+}
+
+func (p DegradedPath) String() string {
+	return fmt.Sprintf("the path to %s at %s is degraded: %s", p.Cluster, p.Address, p.Evidence)
+}
+
+func stays(d *routing.Decision) string {
+	switch {
+	case d.OnDegraded == federation.DegradedReport:
+		return "degraded: Report"
+	case !d.MovesDegraded():
+		return "mode " + string(d.Mode)
+	}
+	return ""
+}
+
+// degradedOf converts evidence, and returns nil for none.
+func degradedOf(d federation.Degradation) *Degraded {
+	if d.IsZero() {
+		return nil
+	}
+	return &Degraded{
+		Symptom: d.Symptom, Evidence: d.String(), LimitMS: Millis(d.Limit),
+		Here: float64(d.Here) / 1000, There: float64(d.There) / 1000, Better: string(d.Other), Moved: float64(d.Moved) / 1000,
+	}
+}
+
+// DegradedText is a candidate's evidence, and what has become of its traffic; "" if it is not degraded.
+func (s Service) DegradedText(c Candidate) string {
+	d := c.Degraded
+	switch {
+	case d == nil:
+		return ""
+	case d.Moved > 0 && (c.Share > 0 || c.Want > 0):
+		return fmt.Sprintf("%s; %.0f %% of its traffic has moved", d.Evidence, 100*d.Moved)
+	case c.Share == 0:
+		return d.Evidence + "; it gets no traffic"
+	case d.Better != "" && s.Stays != "":
+		return fmt.Sprintf("%s; traffic stays because of %s", d.Evidence, s.Stays)
+	case d.Better != "":
+		return d.Evidence + "; no traffic has moved"
+	}
+	return d.Evidence
+}
