@@ -25,6 +25,7 @@ var causeTexts = map[string]string{
 	string(federation.Draining):            "gateways shutting down",
 	string(federation.Unknown):             "state unknown",
 	string(routing.ReasonHealthy):          "healthy again, traffic is about to return",
+	string(routing.ReasonDegraded):         "degraded",
 	string(routing.ReasonPathDead):         "unreachable",
 	string(routing.ReasonPartitioned):      "unreachable",
 	string(routing.ReasonDrained):          "drained",
@@ -64,6 +65,13 @@ func (c failoverCauses) next(v *engine.View) (next failoverCauses, changed bool)
 func causeOf(v *engine.View, f engine.FailoverEvent) cause {
 	if verdict := member(v, f.From).Verdict; verdict.Kind.Dead() && federation.VerdictKind(f.Cause).Dead() {
 		return cause{f.Cause, verdict.Cause}
+	}
+	if f.Cause == string(routing.ReasonDegraded) && len(f.Ports) > 0 {
+		for _, c := range v.Decisions[f.Ports[0]].Candidates {
+			if c.Cluster == f.From && !c.Degraded.IsZero() {
+				return cause{f.Cause, c.Degraded.String()}
+			}
+		}
 	}
 	return cause{name: f.Cause}
 }

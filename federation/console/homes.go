@@ -25,6 +25,9 @@ func (h homes) next(decisions map[federation.ServicePort]routing.Decision) homes
 func (h homes) left(d routing.Decision) (home routing.Candidate, away bool) {
 	winner, _ := d.Winner()
 	for _, c := range d.Candidates {
+		if c.Left && c.Tier < winner.Tier {
+			return c, true
+		}
 		if c.Cluster == h[d.Port] && c.Cluster != winner.Cluster {
 			return c, impaired(c) || (d.Waiting || d.Moving) && c.Want > c.Share
 		}
@@ -36,7 +39,7 @@ func (h homes) left(d routing.Decision) (home routing.Candidate, away bool) {
 func impaired(c routing.Candidate) bool {
 	switch c.Reason {
 	case routing.ReasonPathDead, routing.ReasonPartitioned, routing.ReasonRecordTooOld, routing.ReasonNoReadyEndpoints,
-		routing.ReasonTerminating, routing.ReasonDraining, routing.ReasonDrained:
+		routing.ReasonTerminating, routing.ReasonDraining, routing.ReasonDrained, routing.ReasonDegraded:
 		return true
 	}
 	return false

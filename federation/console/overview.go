@@ -65,6 +65,8 @@ type cluster struct {
 	AgeMS   int64                  `json:"ageMs"`
 	// Drained says that a drain of all services covers the cluster.
 	Drained bool `json:"drained"`
+	// Degraded is the evidence that it serves some imported port badly.
+	Degraded string `json:"degraded,omitempty"`
 }
 
 func (c *Console) serveOverview(w http.ResponseWriter, r *http.Request) {
@@ -106,6 +108,10 @@ func sortPairs(v *engine.View, pairs []explain.RegionPair) (troubled int) {
 func regions(v *engine.View, pairs []explain.RegionPair) []region {
 	byName, traffic := map[federation.Region]*region{}, v.RegionTraffic()
 	var own federation.Region
+	degraded := map[federation.ClusterName]string{}
+	for name, c := range degradedClusters(v) {
+		degraded[name] = c.String()
+	}
 	for _, m := range v.Members {
 		r := byName[m.Region]
 		if r == nil {
@@ -116,7 +122,7 @@ func regions(v *engine.View, pairs []explain.RegionPair) []region {
 			r.Own, own = true, m.Region
 		}
 		r.Clusters = append(r.Clusters, cluster{
-			Name: m.Name, Verdict: m.Verdict.Kind, Down: m.Verdict.Kind.Dead(), Cause: m.Verdict.Cause, AgeMS: m.Verdict.Age.Milliseconds(),
+			Name: m.Name, Verdict: m.Verdict.Kind, Down: m.Verdict.Kind.Dead(), Cause: m.Verdict.Cause, AgeMS: m.Verdict.Age.Milliseconds(), Degraded: degraded[m.Name],
 			Drained: slices.ContainsFunc(v.Drains, func(d engine.HeldDrain) bool { return d.Holds && d.Covers(m.Member, federation.ServiceName{}) }),
 		})
 	}

@@ -2,6 +2,7 @@ package console
 
 import (
 	"cmp"
+	"fmt"
 	"net/http"
 	"slices"
 	"strings"
@@ -22,6 +23,7 @@ type routeState string
 const (
 	routeUnserved routeState = "Unserved" // no reachable cluster takes it
 	routeShedding routeState = "Shedding" // a part is refused for want of capacity
+	routeDegraded routeState = "Degraded" // a cluster that serves badly keeps much of it
 	routeMoved    routeState = "Moved"    // it has left its home
 	routeSpilling routeState = "Spilling" // a part goes elsewhere, because too few endpoints are ready
 	routeAdvised  routeState = "Advised"  // it would move, but for the mode Advise
@@ -51,6 +53,8 @@ type port struct {
 	Why        string     `json:"why"`
 	Requests   requests   `json:"requests"`
 	Objectives objectives `json:"objectives"`
+	// Degraded has the evidence against each degraded cluster, as "cluster: evidence".
+	Degraded []string `json:"degraded,omitempty"`
 	// Drift is the part of the requests that go elsewhere than intended; nil with too few of them.
 	Drift *float64 `json:"drift"`
 	// Targets are only in the answer for one service.
@@ -140,11 +144,18 @@ func (m moment) port(d routing.Decision, traffic engine.PortTraffic) port {
 	if home, away := m.homes.left(d); away {
 		p.From, p.Why = &place{home.Cluster, home.Region}, causeText(string(home.Reason))
 	}
+	for i := range d.Candidates {
+		if c := &d.Candidates[i]; !c.Degraded.IsZero() {
+			p.Degraded = append(p.Degraded, fmt.Sprintf("%s: %s", c.Cluster, c.Degraded))
+		}
+	}
 	switch {
 	case !served || winner.Verdict.Kind.Dead():
 		p.State = routeUnserved
 	case d.Shed > 0:
 		p.State = routeShedding
+	case servesDegraded(d):
+		p.State = routeDegraded
 	case p.From != nil:
 		p.State = routeMoved
 	case spills(d, winner):
@@ -161,7 +172,7 @@ func (m moment) port(d routing.Decision, traffic engine.PortTraffic) port {
 func (p port) urgency() int {
 	ascending := [...]bool{
 		p.State == routeReduced, p.State == routeAdvised, p.State == routeSpilling, p.State == routeMoved,
-		p.Objectives.State == objectiveMissed, p.State == routeShedding, p.Objectives.State == objectiveBurning, p.State == routeUnserved,
+		p.Objectives.State == objectiveMissed, p.State == routeDegraded, p.State == routeShedding, p.Objectives.State == objectiveBurning, p.State == routeUnserved,
 	}
 	for i, applies := range slices.Backward(ascending[:]) {
 		if applies {

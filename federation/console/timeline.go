@@ -11,8 +11,8 @@ import (
 	"github.com/causeway-mesh/causeway/federation/engine"
 )
 
-// timeline notes what a View shows only as a state: verdicts, drains and rollouts. The zero value
-// has seen nothing.
+// timeline notes what a View shows only as a state: verdicts, degraded clusters, drains and rollouts.
+// The zero value has seen nothing.
 type timeline struct {
 	// events are the oldest first. A moment may hold the slice, so it is replaced and never written to.
 	events []event
@@ -22,6 +22,7 @@ type timeline struct {
 
 	started  bool // the first View of this leader term has been seen
 	verdicts map[federation.ClusterName]federation.VerdictKind
+	degraded map[federation.ClusterName]bool
 	drains   map[federation.PolicyID]federation.Drain
 	rollouts map[federation.PolicyID]rolloutStep
 }
@@ -31,7 +32,7 @@ func (t *timeline) observe(v *engine.View, now time.Time) {
 		*t = timeline{revision: t.revision}
 		return
 	}
-	news := t.verdictEvents(v)
+	news := append(t.verdictEvents(v), t.degradedEvents(v)...)
 	if v.StoreSynced { // before that, everything that the store holds would look new
 		stored := slices.Concat(t.drainEvents(v), t.rolloutEvents(v))
 		for i := range stored {

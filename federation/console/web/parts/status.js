@@ -36,6 +36,7 @@ export const routeStates = {
   Advised: ['warn', 'Move advised'],
   Spilling: ['warn', 'Spilling'],
   Moved: ['warn', 'Moved'],
+  Degraded: ['bad', 'Degraded'],
   Shedding: ['bad', 'Shedding'],
   Unserved: ['bad', 'Unserved'],
 };
@@ -53,9 +54,10 @@ export function drillState(phase) {
   return [{ Passed: 'good', Failed: 'bad', Simulated: 'info' }[phase] ?? 'warn', phase];
 }
 
-export function clusterState({ verdict, down, drained }) {
+export function clusterState({ verdict, down, drained, degraded }) {
   if (down) return ['bad', { LinkDown: 'Link down', GatewayDown: 'Gateways down' }[verdict] ?? 'Down'];
   if (drained) return ['warn', 'Drained'];
+  if (degraded) return ['warn', 'Degraded'];
   return { Reachable: ['good', 'Healthy'], ControlPlaneDown: ['warn', 'Control plane down'], Draining: ['warn', 'Shutting down'] }[verdict] ?? ['none', 'Unknown'];
 }
 

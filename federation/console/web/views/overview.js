@@ -44,7 +44,8 @@ function health({ regions }) {
     const found = regions.filter((region) => regionState(region)[0] === tone);
     if (!found.length) continue;
     const title = `${found[0].name}: ${regionState(found[0])[1].toLowerCase()}`;
-    const detail = found.length > 1 ? `Also ${names(found.slice(1).map(({ name }) => name))}` : 'All other regions are healthy';
+    const evidence = found[0].clusters.find(({ degraded }) => degraded)?.degraded;
+    const detail = found.length > 1 ? `Also ${names(found.slice(1).map(({ name }) => name))}` : evidence ?? 'All other regions are healthy';
     return { topic, tone, title, headline: `${title}.`, detail, href: link(['regions', found[0].name]) };
   }
   if (!regions.length) return { topic, tone: 'none', title: 'No members known', detail: 'They are read from the policy store', href: '#/' };
@@ -68,12 +69,13 @@ function latency({ regions, pairs, troubledPairs }) {
   return { topic, tone: pair.state === 'Down' ? 'bad' : 'warn', title, headline: `${title}.`, detail: detail + more, href: link(['latency', pair.from, pair.to]) };
 }
 
-function traffic({ services: { total, states, movedFrom, movedTo } }) {
+function traffic({ services: { total, states, movedFrom, movedTo, urgent } }) {
   const topic = 'Traffic';
   const answer = (tone, state, title, detail) => ({ topic, tone, title, headline: `${title}.`, detail, href: link(['services'], { filter: state }) });
   const some = (state, one, many) => plural(states[state], `service ${one}`, `services ${many}`);
   if (states.Unserved) return answer('bad', 'Unserved', some('Unserved', 'is unserved', 'are unserved'), `No reachable cluster takes the traffic${states.Moved ? `; ${count(states.Moved)} more moved` : ''}`);
   if (states.Shedding) return answer('bad', 'Shedding', some('Shedding', 'is shedding load', 'are shedding load'), 'The remaining clusters lack capacity');
+  if (states.Degraded) return answer('bad', 'Degraded', some('Degraded', 'is degraded', 'are degraded'), urgent.find(({ state }) => state === 'Degraded')?.degraded[0] ?? 'Callers get errors or late answers');
   if (states.Moved) {
     const to = movedTo.length > 2 ? plural(movedTo.length, 'region') : names(movedTo);
     const left = movedFrom.map(({ region, why }) => `${region} (${why})`);

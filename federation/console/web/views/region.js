@@ -32,6 +32,6 @@ const clusters = (region, own, title) =>
   panel({ title, name: 'clusters' }, table([
     { label: 'Cluster', cell: ({ name }) => el('b', name) },
     { label: 'State', cell: (cluster) => badge(clusterState(cluster)) },
-    { label: 'For', cell: ({ name, ageMs }) => (name === own ? unknown : age(ageMs)) },
-    { label: 'Evidence', cell: ({ cause }) => el('span.wrap', muted(cause)) },
+    { label: 'For', cell: ({ name, ageMs, degraded }) => (name === own || degraded ? unknown : age(ageMs)) },
+    { label: 'Evidence', cell: ({ cause, degraded }) => el('span.wrap', muted(degraded ?? cause)) },
   ], region.clusters, ({ name }) => name));

@@ -9,6 +9,7 @@ import { link } from '../route.js';
 
 // A service that all clusters export has hundreds of candidates.
 const maxCandidates = 24;
+const maxDegraded = 3;
 const noRequests = { perSecond: 0 };
 
 export async function load({ args: [namespace, name] }) {
@@ -44,6 +45,7 @@ function summary(port, decision) {
   const promised = [objectives.availability && `${exactPercent(objectives.availability)} served`, objectives.latencyMs && `p99 ≤ ${ms(objectives.latencyMs)}`].filter(Boolean).join(', ');
   const notes = [
     from && `It has left ${from.cluster}: ${why}.`,
+    ...decision.candidates.filter(({ degraded }) => degraded).slice(0, maxDegraded).map((candidate) => degradedNote(candidate, decision)),
     state === 'Spilling' && `Too few endpoints are ready in ${to.cluster}, so a part goes elsewhere.`,
     decision.shed && `${percent(decision.shed)} of new connections are refused for want of capacity.`,
     decision.moving && 'Shares are on their way to what the rules want.',
@@ -66,9 +68,15 @@ function summary(port, decision) {
   ];
 }
 
+function degradedNote({ cluster, share, want, degraded: { evidence, moved, better } }, { staysBecause }) {
+  const outcome = moved && (share || want) ? `; ${percent(moved)} of its traffic has moved` : share && better && staysBecause ? `; traffic stays because of ${staysBecause}` : '';
+  return `${cluster} is degraded: ${evidence}${outcome}.`;
+}
+
 function candidateState({ in: eligible, lastResort, share, reason }) {
   if (reason === 'Healthy') return share ? ['good', 'Serving'] : ['none', 'Standing by'];
   if (reason === 'HealthUnknown') return ['none', 'Health unknown'];
+  if (reason === 'Degraded') return ['warn', reason];
   const word = { PathDead: 'Unreachable' }[reason] ?? words(reason);
   if (['AccessDenied', 'Forbidden', 'NotActive', 'TooFar'].includes(reason)) return ['info', word];
   return [eligible && lastResort && reason !== 'PathDead' ? 'warn' : 'bad', word];
