@@ -95,8 +95,16 @@ func explainTable(w io.Writer, services []explain.Service) {
 			continue
 		}
 		_, _ = fmt.Fprintf(w, "%s:%s from %s goes to %s%s\n", s.Service, portText(s.Port, s.Protocol), s.From, goesText(s), movesText(s))
+		for _, c := range s.Candidates {
+			if c.Degraded != nil {
+				_, _ = fmt.Fprintf(w, "Degraded in %s: %s\n", c.Cluster, s.DegradedText(c))
+			}
+		}
 		_, _ = fmt.Fprintf(w, "Ordered by %s\n", s.Rule)
 		_, _ = fmt.Fprintf(w, "On a partition: %s; health records: %s\n", orNone(s.OnPartition), maxAge(s.MaxRecordAgeMS))
+		if s.Stays != "" {
+			_, _ = fmt.Fprintf(w, "A degraded cluster keeps its traffic, because of %s\n", s.Stays)
+		}
 		explainHTTPText(w, s.HTTP)
 		ignoredText(w, s.IgnoredExports)
 		_, _ = fmt.Fprintln(w)

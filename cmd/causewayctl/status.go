@@ -114,6 +114,20 @@ func statusTable(w io.Writer, s explain.Status) {
 		_, _ = fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n", svc.Service, portText(svc.Port, svc.Protocol), orNone(svc.Goes),
 			unless(svc.Goes == "", ready(c)), capacity(c), percent(c.LoadPerMille), percent(c.ErrorsPerMille), svc.Rule)
 	}
+	degradedTable(w, s.Services)
+}
+
+// degradedTable lists the targets that serve badly, if there are any.
+func degradedTable(w io.Writer, services []explain.Service) {
+	header := "\nSERVICE\tPORT\tCLUSTER\tSTATE\tEVIDENCE\n"
+	for _, s := range services {
+		for _, c := range s.Candidates {
+			if c.Degraded != nil {
+				_, _ = fmt.Fprintf(w, "%s%s\t%s\t%s\tDegraded\t%s\n", header, s.Service, portText(s.Port, s.Protocol), c.Cluster, s.DegradedText(c))
+				header = ""
+			}
+		}
+	}
 }
 
 // goesTo is the candidate that a service's new connections go to; zero if there is none.
@@ -139,6 +153,9 @@ func trouble(g explain.Gateway) string {
 	}
 	if g.Isolated {
 		out = append(out, "reaches no other cluster, and gets no new clients")
+	}
+	for _, p := range g.DegradedPaths {
+		out = append(out, p.String())
 	}
 	if g.Draining {
 		out = append(out, "draining")

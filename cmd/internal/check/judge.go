@@ -37,6 +37,8 @@ const (
 	link              id = "link"
 	linkLoss          id = "link-loss"
 	gatewayIsolated   id = "gateway-isolated"
+	linkDegraded      id = "link-degraded"
+	degraded          id = "degraded"
 	peerOperator      id = "peer-operator"
 	binding           id = "binding"
 	serviceExport     id = "service-export"
@@ -79,6 +81,7 @@ func Judge(f *Facts) Report {
 	r.add("DNS", j.dns())
 	r.add("Links", j.links())
 	r.add("Bound Services", j.bindings())
+	r.add("Traffic", j.degradedTargets())
 	r.Notes = []string{
 		"Links from other clusters are as those clusters report them. Their versions, certificates and DNS are not visible here: run the check in each.",
 	}

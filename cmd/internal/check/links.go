@@ -85,7 +85,7 @@ func (j judge) links() []Result {
 			}
 		}
 	}
-	return slices.Concat(j.trustResult(untrusted, names), j.isolatedGateways(), bounded(link, append(own, others...)), bounded(linkLoss, losses), bounded(peerOperator, operators))
+	return slices.Concat(j.trustResult(untrusted, names), j.isolatedGateways(), bounded(link, append(own, others...)), bounded(linkLoss, losses), j.degradedPaths(), bounded(peerOperator, operators))
 }
 
 // isolatedGateways warns of each gateway that the operator has taken out because it reaches no peer.

@@ -1,0 +1,27 @@
+package main
+
+import (
+	"io"
+	"testing"
+
+	"github.com/causeway-mesh/causeway/federation/explain"
+)
+
+func TestExplainAndStatusShowADegradedClusterWithItsEvidence(t *testing.T) {
+	const evidence = "41 % abandoned here, 0 % in us-west"
+	s := explain.Service{Service: "shop/checkout", Port: 80, From: "eu-west", Goes: "us-west", Rule: "default", Candidates: []explain.Candidate{
+		{Cluster: "us-east", In: true, Reason: "Degraded", Share: 0.05, Want: 1, Degraded: &explain.Degraded{Evidence: evidence, Better: "us-west", Moved: 0.95}},
+		{Cluster: "us-west", In: true, Tier: 1, Reason: "Healthy", Share: 0.95},
+	}}
+	lines := table(t, func(w io.Writer) { explainTable(w, []explain.Service{s}) })
+	wantLine(t, lines, "shop/checkout:80 from eu-west goes to us-west 95")
+	wantLine(t, lines, "Degraded in us-east: "+evidence+"; 95 % of its traffic has moved")
+	wantLine(t, lines, "us-east in 0 5.0% 100.0% Degraded")
+
+	gateway := explain.Gateway{Instance: "gw-0", DegradedPaths: []explain.DegradedPath{{Cluster: "us-east", Address: "10.0.0.1:15443", Evidence: "20 % of packets lost"}}}
+	lines = table(t, func(w io.Writer) {
+		statusTable(w, explain.Status{Services: []explain.Service{s}, Gateways: []explain.Gateway{gateway}})
+	})
+	wantLine(t, lines, "shop/checkout 80 us-east Degraded "+evidence+"; 95 % of its traffic has moved")
+	wantLine(t, lines, "the path to us-east at 10.0.0.1:15443 is degraded: 20 % of packets lost")
+}
