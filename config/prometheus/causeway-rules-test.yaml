@@ -265,3 +265,56 @@ tests:
           - {labels: 'ALERTS{alertname="CausewayStoreFull", alertstate="firing", severity="critical", observer="a"}', value: 1}
           - {labels: 'ALERTS{alertname="CausewayStoreRewound", alertstate="firing", severity="critical", observer="a"}', value: 1}
           - {labels: 'ALERTS{alertname="CausewayConnectsFail", alertstate="firing", severity="warning", observer="a", cluster="a", peer="b"}', value: 1}
+
+  - name: a degraded cluster that was left, one that was not, a standby, and a lossy link
+    interval: 5s
+    input_series:
+      - {series: 'causeway_engine_degraded_ratio{observer="a", service="left:80", peer="b", symptom="Slow"}', values: "0.9x9 stale"}
+      - {series: 'causeway_engine_degraded_ratio{observer="a", service="left:80", peer="b", symptom="Abandoned"}', values: "_x10 0.41x50"}
+      - {series: 'causeway_engine_degraded_alternative_ratio{observer="a", service="left:80", peer="b", symptom="Abandoned", alternative="c"}', values: "0x60"}
+      - {series: 'causeway_engine_degraded_moved_ratio{observer="a", service="left:80", peer="b"}', values: "0.95x60"}
+      - {series: 'causeway_engine_degraded_traffic_ratio{observer="a", service="left:80", peer="b"}', values: "0.05x60"}
+      - {series: 'causeway_engine_degraded_ratio{observer="a", service="kept:80", peer="b", symptom="Failed"}', values: "1x60"}
+      - {series: 'causeway_engine_degraded_moved_ratio{observer="a", service="kept:80", peer="b"}', values: "0x60"}
+      - {series: 'causeway_engine_degraded_traffic_ratio{observer="a", service="kept:80", peer="b"}', values: "1x60"}
+      - {series: 'causeway_engine_degraded_moved_ratio{observer="a", service="standby:80", peer="b"}', values: "0x60"}
+      - {series: 'causeway_engine_degraded_traffic_ratio{observer="a", service="standby:80", peer="b"}', values: "0x60"}
+      - {series: 'causeway_engine_degraded_ratio{observer="a", service="lossy:80", peer="b", symptom="Loss"}', values: "0.2x60"}
+      - {series: 'causeway_engine_degraded_moved_ratio{observer="a", service="lossy:80", peer="b"}', values: "0x60"}
+      - {series: 'causeway_engine_degraded_traffic_ratio{observer="a", service="lossy:80", peer="b"}', values: "1x60"}
+    promql_expr_test:
+      - expr: ALERTS{alertname=~"CausewayDegraded.*", alertstate="firing"}
+        eval_time: 3m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="CausewayDegraded", alertstate="firing", severity="warning", observer="a", service="left:80", peer="b"}', value: 1}
+          - {labels: 'ALERTS{alertname="CausewayDegraded", alertstate="firing", severity="warning", observer="a", service="kept:80", peer="b"}', value: 1}
+          - {labels: 'ALERTS{alertname="CausewayDegraded", alertstate="firing", severity="warning", observer="a", service="standby:80", peer="b"}', value: 1}
+          - {labels: 'ALERTS{alertname="CausewayDegraded", alertstate="firing", severity="warning", observer="a", service="lossy:80", peer="b"}', value: 1}
+          - {labels: 'ALERTS{alertname="CausewayDegradedNotLeft", alertstate="firing", severity="critical", observer="a", service="kept:80", peer="b"}', value: 1}
+    alert_rule_test:
+      - alertname: CausewayDegradedNotLeft
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: {severity: critical, observer: a, service: "kept:80", peer: b}
+            exp_annotations:
+              summary: "kept:80 is degraded in b, which still gets 100% of the calls."
+              description: >-
+                Failed: 100% in b, and no other cluster is known to do better. For Loss and Queueing, check the link; otherwise the pods
+                there, and what they depend on. `causewayctl explain` says where the traffic goes, and whether the policy keeps it from moving.
+
+  - name: the alert on a degraded cluster has the comparison
+    interval: 5s
+    input_series:
+      - {series: 'causeway_engine_degraded_ratio{observer="a", service="s:80", peer="b", symptom="Abandoned"}', values: "0.41x30"}
+      - {series: 'causeway_engine_degraded_alternative_ratio{observer="a", service="s:80", peer="b", symptom="Abandoned", alternative="c"}', values: "0x30"}
+      - {series: 'causeway_engine_degraded_moved_ratio{observer="a", service="s:80", peer="b"}', values: "0.95x30"}
+    alert_rule_test:
+      - alertname: CausewayDegraded
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: {severity: warning, observer: a, service: "s:80", peer: b}
+            exp_annotations:
+              summary: "s:80 is degraded in b; 95% of its traffic has moved."
+              description: >-
+                Abandoned: 41% in b, 0% in c. For Loss and Queueing, check the link; otherwise the pods
+                there, and what they depend on. `causewayctl explain` says where the traffic goes, and whether the policy keeps it from moving.

@@ -262,7 +262,7 @@ groups:
         annotations:
           summary: "{{ $labels.service }} has moved from {{ $labels.from }} to {{ $labels.to }}: {{ $labels.cause }}"
           description: >-
-            The operator of the calling cluster has moved the traffic; the cause Preferred means a failback. No action is needed beyond
+            The calling cluster has moved the traffic; the cause Preferred means a failback. No action is needed beyond
             checking the cause. `causewayctl explain` shows the current order of clusters.
       - alert: CausewayFailoversOften
         expr: sum by (observer, service) (increase(causeway_engine_failovers_total[10m])) > 5
@@ -272,6 +272,32 @@ groups:
           description: >-
             A region is flapping. Find it in the failover timeline, and run `causewayctl drain region NAME` until it is repaired. Leaving
             it out of a RoutingPolicy is not enough: such regions are still tried last.
+      # The symptom may change during one incident, so it is no label of the alerts.
+      - alert: CausewayDegraded
+        expr: max by (observer, service, peer) (causeway_engine_degraded_moved_ratio)
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.service }} is degraded in {{ $labels.peer }}; {{ $value | humanizePercentage }} of its traffic has moved."
+          description: &evidence >-
+            {{ $of := printf "{observer=%q, service=%q, peer=%q}" $labels.observer $labels.service $labels.peer -}}
+            {{ with query (print "causeway_engine_degraded_ratio" $of) -}}
+            {{ . | first | label "symptom" }}: {{ . | first | value | humanizePercentage }} in {{ $labels.peer }},
+            {{ with query (print "causeway_engine_degraded_alternative_ratio" $of) -}}
+            {{ . | first | value | humanizePercentage }} in {{ . | first | label "alternative" }}.
+            {{- else }}and no other cluster is known to do better.{{ end }} {{ end -}}
+            For Loss and Queueing, check the link; otherwise the pods there, and what they depend on. `causewayctl explain` says
+            where the traffic goes, and whether the policy keeps it from moving.
+      - alert: CausewayDegradedNotLeft
+        expr: |
+          max by (observer, service, peer) (
+            causeway_engine_degraded_traffic_ratio > 0 and causeway_engine_degraded_moved_ratio == 0
+              unless on (observer, service, peer) causeway_engine_degraded_ratio{symptom=~"Loss|Queueing"})
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.service }} is degraded in {{ $labels.peer }}, which still gets {{ $value | humanizePercentage }} of the calls."
+          description: *evidence
       - alert: CausewayConnectsFail
         expr: causeway:egress_failures:ratio1m > 0.05
         for: 1m

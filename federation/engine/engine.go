@@ -116,7 +116,7 @@ func New(cfg Config, deps Deps) *Engine {
 	e.store = &storeClient{shared: s, source: coordinatorSource{e}}
 	e.member = &gossipMember{shared: s, store: e.store, gateways: e.gateways}
 	if deps.Metrics != nil {
-		deps.Metrics.MustRegister(newHealthMetrics(e.View), newDrillMetrics(e.View), newTrafficMetrics(e.View))
+		deps.Metrics.MustRegister(newHealthMetrics(e.View), newDrillMetrics(e.View), newTrafficMetrics(e.View), newDegradedMetrics(e.View))
 		deps.Metrics.MustRegister(newCertificateMetrics(e.Certificates))
 	}
 	e.view.Store(&View{Store: StoreStatus{Reason: "NotConfigured"}, Gossip: GossipStatus{Reason: "NotConfigured"}})

@@ -30,6 +30,10 @@ func fleet() *builder {
 				list("topk(10, "+highest("observer, service", "causeway_engine_budget_burn", observed+`, window="5m"`)+")", "burn", "service", "observer").Decimals(1),
 			panel{title: "Most drift", about: "The share of requests that goes elsewhere than the route intends, by the calling cluster.", unit: ratio}.
 				list("topk(10, "+highest("observer, service", "causeway_engine_traffic_drift_ratio", observed)+")", "drift", "service", "observer"),
+			panel{title: "Degraded: evidence", about: "Clusters that answer but serve badly, with the share that has the symptom. Empty while there is none.", unit: ratio, width: 12}.
+				list("topk(10, "+highest("observer, service, peer, symptom", degraded, observed)+")", "share", "service", "peer", "symptom", "observer"),
+			panel{title: "Degraded: traffic kept", about: "The share of a service's calls that still goes to a degraded cluster.", unit: ratio, width: 12}.
+				list("topk(10, "+highest("observer, service, peer", "causeway_engine_degraded_traffic_ratio", observed)+")", "share", "service", "peer", "observer"),
 		),
 		open("Verdicts", verdictPanels()...),
 		open("Control plane",

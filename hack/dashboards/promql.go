@@ -12,6 +12,9 @@ const (
 const (
 	requests  = "causeway_gateway_requests_total"
 	durations = "causeway_gateway_request_duration_seconds"
+
+	degraded      = "causeway_engine_degraded_ratio"
+	degradedMoved = "causeway_engine_degraded_moved_ratio"
 )
 
 func pick(metric, matchers string) string { return metric + "{" + matchers + "}" }

@@ -59,6 +59,13 @@ func service() *builder {
 			panel{title: "Ready endpoints", about: "In each cluster that exports the service, whichever observer is chosen."}.
 				lines(series(highest("observer, service", "causeway_engine_service_ready_endpoints", `service=~"($service):.*"`), "{{observer}} ({{service}})")),
 		),
+		open("Degraded clusters",
+			panel{title: "Degraded: evidence", about: "The share with the symptom in a degraded cluster, and in the one that does better. Empty while none is degraded.", unit: ratio, width: 12}.
+				lines(series(highest("observer, service, peer, symptom", degraded, ofService), "{{observer}} → {{peer}}: {{symptom}} ({{service}})"),
+					series(highest("observer, service, alternative, symptom", "causeway_engine_degraded_alternative_ratio", ofService), "{{observer}} → {{alternative}}: {{symptom}} ({{service}})")).Max(1),
+			panel{title: "Degraded: traffic moved", about: "The share of a degraded cluster's calls that goes elsewhere. At 0 its callers still get the symptom.", unit: ratio, width: 12}.
+				lines(series(highest("observer, service, peer", degradedMoved, ofService), "{{observer}}: from {{peer}} ({{service}})")).Max(1),
+		),
 		open("Error budget",
 			panel{title: "Burn by unanswered and late calls", about: "What holds rollouts and drills back. At 1 the objectives are just met.", width: 12}.
 				lines(series(highest("observer, window", burn, ofService), "{{observer}}, {{window}}")).Thresholds(alarm).ThresholdsStyle(dashed),

@@ -1,0 +1,52 @@
+package engine
+
+import (
+	"github.com/prometheus/client_golang/prometheus"
+)
+
+// degradedMetrics show the evidence against degraded targets. Only the leader shows them.
+type degradedMetrics struct {
+	view                     func() *View
+	here, there, moved, kept *prometheus.Desc
+}
+
+func newDegradedMetrics(view func() *View) *degradedMetrics {
+	desc := func(name, help string, labels ...string) *prometheus.Desc {
+		return prometheus.NewDesc(name, help, append([]string{"service", "peer"}, labels...), nil)
+	}
+	return &degradedMetrics{
+		view:  view,
+		here:  desc("causeway_engine_degraded_ratio", "Share of a degraded cluster's calls, packets, probes or endpoints that have the symptom. Absent while the cluster is not degraded.", "symptom"),
+		there: desc("causeway_engine_degraded_alternative_ratio", "Share that has a degraded cluster's symptom in the cluster that does better. Absent if none is known to.", "symptom", "alternative"),
+		moved: desc("causeway_engine_degraded_moved_ratio", "Share of a degraded cluster's calls that goes elsewhere first."),
+		kept:  desc("causeway_engine_degraded_traffic_ratio", "Share of a service port's new calls that still goes to a degraded cluster first."),
+	}
+}
+
+// Describe lists all that Collect may send.
+func (m *degradedMetrics) Describe(ch chan<- *prometheus.Desc) {
+	for _, d := range []*prometheus.Desc{m.here, m.there, m.moved, m.kept} {
+		ch <- d
+	}
+}
+
+// Collect shows the last round.
+func (m *degradedMetrics) Collect(ch chan<- prometheus.Metric) {
+	v := m.view()
+	if !v.Leading {
+		return
+	}
+	show, left := gauge(ch), maxShareSeries
+	for port, c := range v.Degraded() {
+		if left--; left < 0 {
+			return
+		}
+		service, peer, d := port.String(), string(c.Cluster), c.Degraded
+		show(m.here, float64(d.Here)/1000, service, peer, string(d.Symptom))
+		if d.Other != "" {
+			show(m.there, float64(d.There)/1000, service, peer, string(d.Symptom), string(d.Other))
+		}
+		show(m.moved, float64(d.Moved)/1000, service, peer)
+		show(m.kept, float64(c.Share)/1000, service, peer)
+	}
+}
