@@ -29,6 +29,8 @@ type Conn struct {
 	watched uint32   // the events that all is told of; guarded by its lock
 	reads   uint8    // the reader's: those that have brought something, up to talkative
 	file    *os.File // has the descriptor since the reader has moved over; set during a call
+
+	delayed atomic.Pointer[delayLine] // see Delay; nil is none
 }
 
 const closing = 1 << 30
@@ -60,6 +62,9 @@ func (c *Conn) Close() error {
 	}
 	c.in.close()
 	c.out.close()
+	if l := c.delayed.Load(); l != nil {
+		l.close()
+	}
 	if n == 0 {
 		all.drop(c)
 	}
@@ -141,8 +146,15 @@ func (c *Conn) Hold(held bool) {
 // Read implements net.Conn.
 func (c *Conn) Read(p []byte) (int, error) {
 	for {
+		if l := c.delayed.Load(); l != nil {
+			return l.read(p)
+		}
 		if err := c.Await(); err != nil {
 			return 0, err
+		}
+		if c.delayed.Load() != nil { // since the wait began; the kernel does not tell of these bytes again
+			c.more = true
+			continue
 		}
 		if n, err := c.Take(p); !errors.Is(err, unix.EAGAIN) {
 			return n, err
