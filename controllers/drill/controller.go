@@ -149,6 +149,11 @@ func (c *Controller) ask(ctx context.Context, view *engine.View, drill *api.Fail
 		}
 		return again
 	}
+	if why := tooOld(view, spec); why != "" && !published(view, want) && want.Ended == "" && want.Abort != want.Run {
+		condition.False(&status.Conditions, api.ConditionAccepted, api.ReasonFaultUnavailable, why, generation)
+		condition.False(&status.Conditions, api.ConditionPublished, api.ReasonNotAccepted, "not published: see the condition Accepted", generation)
+		return again
+	}
 	if !published(view, want) {
 		err := c.engine.SetDrill(ctx, want)
 		if errors.Is(err, policystore.ErrForbidden) {
@@ -177,10 +182,10 @@ func (c *Controller) forbidden(drill *api.FailoverDrill, why string) ctrl.Result
 	return ctrl.Result{RequeueAfter: time.Minute}
 }
 
-// refused says whether the run that is wanted was not let through, for want of authority or
-// because its time was over.
+// refused says whether the run that is wanted was not let through, for want of authority, because
+// its time was over, or because a member is too old.
 func refused(drill *api.FailoverDrill) bool {
-	return condition.Because(drill.Status.Conditions, api.ConditionAccepted, api.ReasonForbidden, api.ReasonTooLate)
+	return condition.Because(drill.Status.Conditions, api.ConditionAccepted, api.ReasonForbidden, api.ReasonTooLate, api.ReasonFaultUnavailable)
 }
 
 func published(view *engine.View, want federation.Drill) bool {

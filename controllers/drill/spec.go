@@ -37,6 +37,15 @@ func Spec(s api.FailoverDrillSpec) (federation.DrillSpec, error) {
 	if out.Fault.Kind == "" {
 		out.Fault.Kind = federation.FaultBlackHole
 	}
+	if out.Fault.Kind.Brownout() {
+		if t.Gateway != "" || t.From != "" {
+			return out, fmt.Errorf("spec.target: %s is a fault of pods, not of a gateway or link: name a region or cluster, and optionally a service", out.Fault.Kind)
+		}
+		if p := s.Fault.Percent; p != nil && *p <= 0 {
+			return out, fmt.Errorf("spec.fault.percent: %d breaks nothing: it is the share of the calls that %s affects, from 1 to 100", *p, out.Fault.Kind)
+		}
+		out.Fault.Part = 1000
+	}
 	if p := s.Fault.Percent; p != nil {
 		out.Fault.Part = uint16(min(max(0, *p), 100)) * 10 //nolint:gosec // bounded
 		if out.Fault.Kind == federation.FaultLoss && *p <= 0 || out.Fault.Kind == federation.FaultCapacity && *p >= 100 {
@@ -82,6 +91,16 @@ func minute(s string) int {
 	hours, _ := strconv.Atoi(h)
 	minutes, _ := strconv.Atoi(m)
 	return hours*60 + minutes
+}
+
+// tooOld says why the members cannot rehearse a spec. The coordinator checks that too, unless it is of an
+// earlier release itself.
+func tooOld(view *engine.View, spec federation.DrillSpec) string {
+	members := map[federation.ClusterName]federation.Member{}
+	for _, m := range view.Members {
+		members[m.Name] = m.Member
+	}
+	return drill.TooOld(spec.Fault.Kind, members)
 }
 
 // rival is the cluster whose drill of the same name rules, if it asks for something else.

@@ -124,7 +124,7 @@ func rehearsed(s federation.DrillSpec) *api.DrillRehearsal {
 	if t.Service != (federation.ServiceName{}) {
 		out.Target.Service = &api.DrillService{Namespace: t.Service.Namespace, Name: t.Service.Name}
 	}
-	if k := s.Fault.Kind; k == federation.FaultLoss || k == federation.FaultCapacity {
+	if k := s.Fault.Kind; k == federation.FaultLoss || k == federation.FaultCapacity || k.Brownout() {
 		percent := int32(s.Fault.Part) / 10
 		out.Fault.Percent = &percent
 	}

@@ -12,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
+	"github.com/causeway-mesh/causeway/controllers/drillreport"
 )
 
 const followInterval = 500 * time.Millisecond
@@ -94,7 +95,7 @@ func refusal(d *api.FailoverDrill, token string) string {
 	switch {
 	case c == nil || c.Status != metav1.ConditionFalse || c.ObservedGeneration != d.Generation:
 		return ""
-	case (c.Reason == api.ReasonForbidden || c.Reason == api.ReasonTooLate) && !strings.HasSuffix(d.Status.Wanted, token):
+	case (c.Reason == api.ReasonForbidden || c.Reason == api.ReasonTooLate || c.Reason == api.ReasonFaultUnavailable) && !strings.HasSuffix(d.Status.Wanted, token):
 		return "" // the condition is about an earlier run
 	}
 	return c.Reason + ": " + c.Message
@@ -114,7 +115,7 @@ func progress(d *api.FailoverDrill) string {
 	s := d.Status
 	line := fmt.Sprintf("%-9s  %s", s.Phase, s.Message)
 	if s.Connections > 0 && !ended(s.Phase) {
-		line += fmt.Sprintf("; %d of %d new connections failed, recovery %s", s.Failed, s.Connections, cmp.Or(s.Recovery, "-"))
+		line += fmt.Sprintf("; %d of %d %s failed, recovery %s", s.Failed, s.Connections, drillreport.Unit(d), cmp.Or(s.Recovery, "-"))
 	}
 	return line
 }

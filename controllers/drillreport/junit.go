@@ -54,7 +54,7 @@ func JUnit(d *api.FailoverDrill) (string, error) {
 			one.Skipped = message
 			suite.Skipped++
 		case whole.Failure != nil: // a drill can pass although one reading missed an objective
-			if text := missedObjective(r, rehearsed(d)); text != "" {
+			if text := missedObjective(r, rehearsed(d), Unit(d)); text != "" {
 				one.Failure = &junitMessage{text}
 				suite.Failures++
 			}
@@ -68,20 +68,20 @@ func JUnit(d *api.FailoverDrill) (string, error) {
 }
 
 // missedObjective returns the objective that a reading missed, or "".
-func missedObjective(r api.DrillReading, s api.DrillRehearsal) string {
+func missedObjective(r api.DrillReading, s api.DrillRehearsal, unit string) string {
 	o := s.Objectives
 	failed, made := r.Failed+r.FailbackFailed, r.Connections+r.FailbackFailed
 	allowed, _ := strconv.ParseFloat(strings.TrimSuffix(o.MaxErrorRate, "%"), 64) // validated; none is 0
 	within := func(us int64, bound *metav1.Duration) bool { return bound == nil || us <= bound.Microseconds() }
 	switch {
 	case r.SteadyUS == 0 && (o.RecoveryTime != nil || !federation.FaultKind(s.Fault.Type).Soft()):
-		return "new connections did not become steady"
+		return unit + " did not become steady"
 	case 100*float64(failed) > allowed*float64(made):
-		return fmt.Sprintf("%d of %d new connections failed", failed, made)
+		return fmt.Sprintf("%d of %d %s failed", failed, made, unit)
 	case !within(r.SteadyUS, o.RecoveryTime):
 		return "recovered after " + micros(r.SteadyUS)
 	case !within(r.LatencyUS, o.Latency):
-		return "new connections took " + micros(r.LatencyUS) + " after the recovery"
+		return unit + " took " + micros(r.LatencyUS) + " after the recovery"
 	}
 	return ""
 }

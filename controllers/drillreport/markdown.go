@@ -8,6 +8,7 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/drill"
 )
 
 // Target describes what a drill makes fail.
@@ -38,7 +39,7 @@ func meansText(all []string) string {
 		federation.MeansSocketFilter: " (the kernel drops segments by a socket filter)",
 		federation.MeansMinTTL:       " (the kernel drops segments by their TTL)",
 		federation.MeansHeldBytes:    " (what arrives is acknowledged but not read)",
-		federation.MeansInProcess:    " (connections are reset, refused or delayed)",
+		federation.MeansInProcess:    " (a gateway resets, refuses, delays or answers calls)",
 	}
 	var out []string
 	for _, means := range all {
@@ -63,28 +64,49 @@ func rehearsed(d *api.FailoverDrill) api.DrillRehearsal {
 	return api.DrillRehearsal{Target: d.Spec.Target, Fault: d.Spec.Fault, Duration: *d.Spec.Duration, Objectives: d.Spec.Objectives}
 }
 
+// Unit names what the last run has measured, in the plural.
+func Unit(d *api.FailoverDrill) string {
+	target, fault := d.Spec.Target, d.Spec.Fault
+	if r := d.Status.Rehearsed; r != nil {
+		target, fault = r.Target, r.Fault
+	}
+	spec := federation.DrillSpec{Fault: federation.Fault{Kind: federation.FaultKind(fault.Type)}}
+	if s := target.Service; s != nil {
+		spec.Target.Service = federation.ServiceName{Namespace: s.Namespace, Name: s.Name}
+	}
+	return drill.Unit(spec)
+}
+
+// faultText is a fault's type, with the share of the calls where Error or Hang spares some.
+func faultText(f api.DrillFault) string {
+	if federation.FaultKind(f.Type).Brownout() && f.Percent != nil && *f.Percent < 100 {
+		return fmt.Sprintf("%s of %d%% of the calls", f.Type, *f.Percent)
+	}
+	return f.Type
+}
+
 // Markdown is a report for people. It links to the plot at the given URL or path, unless that is "".
 func Markdown(d *api.FailoverDrill, plot string) string {
-	s := d.Status
+	s, unit := d.Status, Unit(d)
 	var b strings.Builder
 	line := func(format string, args ...any) { fmt.Fprintf(&b, format+"\n", args...) }
 	line("# Drill %s: %s\n", d.Name, s.Phase)
 	line("%s: %s.\n", s.Reason, s.Message)
 	line("| | |\n|---|---|")
 	line("| what failed | %s |", Target(rehearsed(d).Target))
-	line("| how | %s for %s |", rehearsed(d).Fault.Type, rehearsed(d).Duration.Duration)
+	line("| how | %s for %s |", faultText(rehearsed(d).Fault), rehearsed(d).Duration.Duration)
 	if len(s.Means) > 0 {
 		line("| means | %s |", meansText(s.Means))
 	}
 	if s.StartTime != nil {
 		line("| when | %s, coordinated by %s |", s.StartTime.UTC().Format(time.RFC3339), s.Coordinator)
 	}
-	line("| objectives | %s |", objectives(rehearsed(d).Objectives))
-	line("| new connections during the fault | %d, of which %d failed |", s.Connections, s.Failed)
+	line("| objectives | %s |", objectives(rehearsed(d).Objectives, unit))
+	line("| %s during the fault | %d, of which %d failed |", unit, s.Connections, s.Failed)
 	line("| recovery | %s |\n", cmp.Or(s.Recovery, "–"))
 	if len(s.Readings) > 0 {
 		line("Times are measured from the start of the fault, on each client gateway's own clock.\n")
-		line("| clients in | service | served by | detected | decided | active | first success | steady | connections | failed | slow | then p99 | failback | failed | stall |")
+		line("| clients in | service | served by | detected | decided | active | first success | steady | %s | failed | slow | then p99 | failback | failed | stall |", strings.TrimPrefix(unit, "new "))
 		line("|---|---|---|---|---|---|---|---|---|---|---|---|---|---|---|")
 	}
 	for _, r := range s.Readings {
@@ -103,7 +125,7 @@ func Markdown(d *api.FailoverDrill, plot string) string {
 		}
 	}
 	if plot != "" {
-		line("\n![How long new connections took](%s)", plot)
+		line("\n![How long %s took](%s)", unit, plot)
 	}
 	trend(line, s)
 	return b.String()
@@ -120,16 +142,16 @@ func trend(line func(string, ...any), s api.FailoverDrillStatus) {
 	}
 }
 
-func objectives(o api.DrillObjectives) string {
+func objectives(o api.DrillObjectives, unit string) string {
 	var out []string
 	if o.RecoveryTime != nil {
 		out = append(out, "recovery within "+o.RecoveryTime.Duration.String())
 	}
 	if o.MaxErrorRate != "" {
-		out = append(out, "at most "+o.MaxErrorRate+" of the new connections fail")
+		out = append(out, "at most "+o.MaxErrorRate+" of the "+unit+" fail")
 	}
 	if o.Latency != nil {
-		out = append(out, "new connections within "+o.Latency.Duration.String()+" afterwards")
+		out = append(out, unit+" within "+o.Latency.Duration.String()+" afterwards")
 	}
 	return cmp.Or(strings.Join(out, "; "), "none")
 }

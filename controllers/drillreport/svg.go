@@ -22,7 +22,7 @@ func SVG(d *api.FailoverDrill) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 %d %d" font-family="sans-serif" font-size="11">`+"\n", plotWidth, plotHeight)
 	fmt.Fprintf(&b, `<rect width="%d" height="%d" fill="#fff"/>`+"\n", plotWidth, plotHeight)
-	fmt.Fprintf(&b, `<text x="%d" y="18" font-size="13">%s: how long new connections took</text>`+"\n", plotLeft, html.EscapeString(d.Name))
+	fmt.Fprintf(&b, `<text x="%d" y="18" font-size="13">%s: how long %s took</text>`+"\n", plotLeft, html.EscapeString(d.Name), Unit(d))
 	legend(&b, plotLeft, "#9aa5b1", fmt.Sprintf("before the fault (%d)", total(before)))
 	legend(&b, plotLeft+170, "#2b6cb0", fmt.Sprintf("during it (%d, and %d failed)", total(during), d.Status.Failed))
 	for _, percent := range []int{0, 50, 100} {
@@ -36,7 +36,7 @@ func SVG(d *api.FailoverDrill) string {
 		bar(&b, x+14, "#2b6cb0", during, i)
 		fmt.Fprintf(&b, `<text x="%d" y="%d" text-anchor="middle">%s</text>`+"\n", x+14, plotBottom+15, bound(i))
 	}
-	fmt.Fprintf(&b, `<text x="%d" y="%d" text-anchor="middle">time until an endpoint accepted (upper bound of each bucket)</text>`+"\n</svg>\n", plotWidth/2, plotHeight-12)
+	fmt.Fprintf(&b, `<text x="%d" y="%d" text-anchor="middle">time until an endpoint accepted or answered (upper bound of each bucket)</text>`+"\n</svg>\n", plotWidth/2, plotHeight-12)
 	return b.String()
 }
 

@@ -83,7 +83,7 @@ func (c change) begin(d federation.Drill) (*federation.DrillRun, *watch) {
 	case d.DrillSpec.DryRun:
 		r.Phase, r.Reason, r.Message = federation.DrillSimulated, ReasonWouldPass, "the pre-flight checks have passed"
 	default:
-		r.Phase, r.Reason, r.Message = federation.DrillBaseline, ReasonBeginsAfter, "new connections are measured before the fault"
+		r.Phase, r.Reason, r.Message = federation.DrillBaseline, ReasonBeginsAfter, Unit(d.DrillSpec)+" are measured before the fault"
 		return &r, &watch{run: d.Run, since: map[federation.DrillPhase]time.Duration{r.Phase: c.now}, present: presentNow(c.in)}
 	}
 	return &r, nil
@@ -222,7 +222,7 @@ func (c change) ready(r federation.DrillRun, w watch, lasted time.Duration) (*fe
 	case lasted < baselineMax:
 		return &r, &w
 	case !whole:
-		return c.refuse(r, ReasonUnhealthy, fmt.Sprintf("new connections from %s to %s fail already, without any fault", worst.Client, worst.Service)), &w
+		return c.refuse(r, ReasonUnhealthy, fmt.Sprintf("%s from %s to %s fail already, without any fault", Unit(r.DrillSpec), worst.Client, worst.Service)), &w
 	case len(w.readings) == 0:
 		return c.refuse(r, ReasonNotMeasured, "no cluster outside the target imports a service that the target serves: there is nothing to measure"), &w
 	}

@@ -17,6 +17,9 @@ const (
 // unavailable names the gateways and operators that have a part in a fault and cannot make it.
 // Those of versions that report no obstacles are taken to be able.
 func (c change) unavailable(s federation.DrillSpec) string {
+	if text := TooOld(s.Fault.Kind, c.in.Members); text != "" {
+		return text
+	}
 	var who []string
 	cause := ""
 	for _, cluster := range slices.Sorted(maps.Keys(c.in.Presence)) {
@@ -99,6 +102,7 @@ func (c change) notInForce(r federation.DrillRun) string {
 		switch {
 		case ordered && !one.Injected && one.Connections > 0:
 			return fmt.Sprintf("the fault is not in force at a gateway of %s: its log says why", one.Client)
+		case r.DrillSpec.Fault.Kind.Brownout(): // gateways go on trying the target
 		case one.Injected && one.Steady > 0 && slices.Contains(dead, one.To):
 			return fmt.Sprintf("the fault has no effect: new connections from %s to %s still go to %s", one.Client, one.Service, one.To)
 		}
@@ -110,7 +114,7 @@ func (c change) notInForce(r federation.DrillRun) string {
 // nobody has reported making it: traffic that nothing has hit looks like traffic that has recovered.
 func unattested(r federation.DrillRun) string {
 	target := r.DrillSpec.Target
-	elsewhere := target.ControlPlane != "" || target.From != "" && r.DrillSpec.Fault.Kind.Drops()
+	elsewhere := target.ControlPlane != "" || r.DrillSpec.Fault.Kind.Brownout() || target.From != "" && r.DrillSpec.Fault.Kind.Drops()
 	if !elsewhere || len(r.Means) > 0 {
 		return ""
 	}

@@ -195,7 +195,7 @@ func (c change) failing(r federation.DrillRun) string {
 		was := c.watch.mark[reader{one.Client, one.Service}]
 		made, failed := one.Connections-min(was.Connections, one.Connections), one.Failed-min(was.Failed, one.Failed)
 		if c.now-c.watch.marked >= window && made >= enough && uint64(failed)*1000 > uint64(most.PerMille)*uint64(made) {
-			return fmt.Sprintf("%d of the last %d connections measured from %s to %s have failed, above guards.maxErrorRate", failed, made, one.Client, one.Service)
+			return fmt.Sprintf("%d of the last %d %s measured from %s to %s have failed, above guards.maxErrorRate", failed, made, Unit(r.DrillSpec), one.Client, one.Service)
 		}
 	}
 	return ""

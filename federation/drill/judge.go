@@ -33,7 +33,7 @@ func Judge(s federation.DrillSpec, dead []federation.ClusterName, readings []fed
 		}
 	}
 	sum := Sum(readings)
-	text := fmt.Sprintf("%d of %d new connections failed", sum.Failed, sum.Connections)
+	text := fmt.Sprintf("%d of %d %s failed", sum.Failed, sum.Connections, Unit(s))
 	if sum.Recovery > 0 { // a soft fault needs none
 		text = fmt.Sprintf("recovered within %s; %s", sum.Recovery.Round(time.Millisecond), text)
 	}
@@ -46,7 +46,7 @@ func Judge(s federation.DrillSpec, dead []federation.ClusterName, readings []fed
 }
 
 func miss(s federation.DrillSpec, dead []federation.ClusterName, r federation.DrillReading) (reason, message string) {
-	o, all := s.Objectives, uint64(r.Connections)
+	o, all, unit := s.Objectives, uint64(r.Connections), Unit(s)
 	failed, made := uint64(r.Failed)+uint64(r.FailbackFailed), all+uint64(r.FailbackFailed)
 	// What is slower or smaller is still home: nobody has to leave it for good.
 	steady := r.Steady > 0 || s.Fault.Kind.Soft() && o.Recovery == 0
@@ -56,17 +56,19 @@ func miss(s federation.DrillSpec, dead []federation.ClusterName, r federation.Dr
 	case !r.Lifted || all == 0:
 		return ReasonNotMeasured, "the measuring gateway stopped reporting before the drill ended"
 	case !steady:
-		return ReasonNotSteady, "new connections did not go straight to a healthy cluster before the fault ended"
+		return ReasonNotSteady, unit + " did not go straight to a healthy cluster before the fault ended"
+	case slices.Contains(dead, r.To) && s.Fault.Kind.Brownout():
+		return ReasonNotSteady, fmt.Sprintf("requests went back to %s before the fault ended", r.To)
 	case slices.Contains(dead, r.To):
 		return ReasonNotMeasured, fmt.Sprintf("new connections still went to %s: the fault had no effect there", r.To)
 	case o.Recovery > 0 && r.Steady > o.Recovery:
 		return ReasonRecovery, fmt.Sprintf("recovered after %s, want %s at most", r.Steady.Round(time.Millisecond), o.Recovery)
 	case r.Failback == 0 && r.FailbackFailed > 0:
-		return ReasonNotBack, fmt.Sprintf("%d new connections failed after the fault's end, and traffic had not failed back at the last measurement", r.FailbackFailed)
+		return ReasonNotBack, fmt.Sprintf("%d %s failed after the fault's end, and traffic had not failed back at the last measurement", r.FailbackFailed, unit)
 	case o.Errors.Known && failed*1000 > uint64(o.Errors.PerMille)*made:
-		return ReasonErrors, fmt.Sprintf("%d of %d new connections failed, want %.1f%% at most", failed, made, float64(o.Errors.PerMille)/10)
+		return ReasonErrors, fmt.Sprintf("%d of %d %s failed, want %.1f%% at most", failed, made, unit, float64(o.Errors.PerMille)/10)
 	case o.Latency > 0 && r.Latency > o.Latency:
-		return ReasonLatency, fmt.Sprintf("new connections took %s (p99) after the recovery, want %s at most", r.Latency.Round(time.Millisecond), o.Latency)
+		return ReasonLatency, fmt.Sprintf("%s took %s (p99) after the recovery, want %s at most", unit, r.Latency.Round(time.Millisecond), o.Latency)
 	}
 	return "", ""
 }

@@ -1,6 +1,7 @@
 package drill
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -52,7 +53,7 @@ func Preflight(f routing.Fleet, spec federation.DrillSpec, others ...federation.
 	if out := deaf(f, all); out.Reason != "" {
 		return out
 	}
-	return outOfReach(spec)
+	return cmp.Or(hopeless(f, spec), outOfReach(spec))
 }
 
 // active finds a service whose active cluster the drill would take out, or keep from renewing its lease.

@@ -104,15 +104,15 @@ func Orders(self federation.ClusterName, r federation.DrillRun, all members) (fe
 	o := federation.Order{
 		Drill: r.Name, Run: r.Run, Inject: r.Phase == federation.DrillInjected, Fault: r.DrillSpec.Fault,
 		TTL: Holds, Longest: r.DrillSpec.Duration + margin,
-		Slow: cmp.Or(r.DrillSpec.Objectives.Latency, slowAfter),
+		Slow: cmp.Or(r.DrillSpec.Objectives.Latency, slowAfter), AtPods: atPods(r.DrillSpec, all),
 	}
 	own, member := all[self]
-	if !member || !r.Phase.Active() {
+	if !member || !r.Phase.Active() || o.Fault.Kind.Brownout() && !o.AtPods { // a coordinator of an earlier release refuses none
 		return o, false
 	}
 	t := r.DrillSpec.Target
 	for name, peer := range all {
-		if name == self || !between(t, own, peer) || t.Hits(own) && t.Service != (federation.ServiceName{}) {
+		if name == self || !between(t, own, peer) || t.Hits(own) && t.Service != (federation.ServiceName{}) && !o.AtPods {
 			continue // a service that fails here is for the others to miss: our clients may call theirs
 		}
 		cut := federation.Cut{Cluster: name, Deaf: t.From != self, Service: t.Service}

@@ -145,6 +145,9 @@ func (c change) homeward(w watch) time.Duration {
 		}
 		longest = max(longest, spill.Dwell+spill.Ramp)
 	}
+	if c.run.DrillSpec.AtPods() {
+		longest = max(longest, degradedReturn)
+	}
 	return restoring + min(longest, patience)
 }
 

@@ -76,16 +76,17 @@ func sameReport(a, b routing.GatewayReport) bool {
 		maps.Equal(a.TrustErrors, b.TrustErrors) && maps.Equal(a.Checks, b.Checks) && len(a.Degraded) == len(b.Degraded)
 }
 
-// fence says whether no connected gateway is too old for it.
-func (g *gatewayRegistry) fence() bool {
+// abilities says what no connected gateway is too old for.
+func (g *gatewayRegistry) abilities() (fences, podFaults bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
+	fences, podFaults = true, true
 	for _, one := range g.all {
-		if one.Connected && !one.Report.Fences {
-			return false
+		if one.Connected {
+			fences, podFaults = fences && one.Report.Fences, podFaults && one.Report.PodFaults
 		}
 	}
-	return true
+	return fences, podFaults
 }
 
 // advertised is the list of gateway addresses to register. A replica that is

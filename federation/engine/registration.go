@@ -33,8 +33,9 @@ func (c *storeClient) registerSoon(ctx context.Context, gateways *gatewayRegistr
 		Name: s.Cluster, Region: s.Region, Zone: s.Zone, Jurisdiction: s.Jurisdiction, TrustDomain: s.TrustDomain, InstanceID: s.InstanceID,
 		Gateways:      gateways.advertised(r, c.snapshot().members()[s.Cluster].Gateways, c.cfg.GatewayGrace, now),
 		APIServerLost: r.apiServerLost, Epoch: r.epoch, ReadsAdmissions: true,
-		ReadsExportRules: true, ReadsRemovals: true, ReadsCharter: true, Fences: gateways.fence(),
+		ReadsExportRules: true, ReadsRemovals: true, ReadsCharter: true,
 	}
+	want.Fences, want.PodFaults = gateways.abilities()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.session == nil || c.role.Load() != r || !c.synced || c.register.busy || c.register.leaving || now < c.register.retry {

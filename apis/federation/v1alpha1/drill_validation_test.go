@@ -31,6 +31,14 @@ func TestAShortDrillIsTakenWithDefaults(t *testing.T) {
 	}
 }
 
+func TestErrorAndHangAreTakenWithAndWithoutAShare(t *testing.T) {
+	for _, fault := range []api.DrillFault{{Type: "Error"}, {Type: "Hang", Percent: new(int32(20))}} {
+		if err := kube.Create(t.Context(), failoverDrill(func(s *api.FailoverDrillSpec) { s.Fault = fault })); err != nil {
+			t.Errorf("%s: %v", fault.Type, err)
+		}
+	}
+}
+
 func TestDrillsThatCannotBeMeantAreRefusedInWords(t *testing.T) {
 	gossip := "Gossip"
 	cluster, gateway, half := api.ClusterName("us-east"), "gw-1", int32(50)

@@ -159,27 +159,29 @@ type DrillService struct {
 
 // DrillFault is how the target fails.
 //
-// +kubebuilder:validation:XValidation:rule="has(self.percent) == (self.type in ['Loss', 'Capacity'])",message="fault.percent is required for Loss and Capacity, and not allowed for other types"
+// +kubebuilder:validation:XValidation:rule="has(self.percent) == (self.type in ['Loss', 'Capacity']) || self.type in ['Error', 'Hang']",message="fault.percent is required for Loss and Capacity, optional for Error and Hang, and not allowed for other types"
 // +kubebuilder:validation:XValidation:rule="has(self.delay) == (self.type == 'Delay')",message="fault.delay is required for Delay, and not allowed for other types"
 // +kubebuilder:validation:XValidation:rule="!has(self.jitter) || self.type == 'Delay'",message="fault.jitter is allowed only for Delay"
 type DrillFault struct {
 	// type is the kind of fault. BlackHole, the default, drops all packets. Refuse resets
 	// connections and refuses new ones. Loss drops a share of the TCP segments. Delay delays
-	// new connections. Capacity accepts only a share of them. ExpiredCertificate makes other
-	// clusters treat the target's gateway certificates as expired.
+	// everything that the target sends. Capacity accepts only a share of the new connections.
+	// ExpiredCertificate makes other clusters treat the target's gateway certificates as expired.
+	// With Error the target's pods seem to answer 500, and with Hang never to answer; both need a
+	// region or cluster as the target, and are measured on requests.
 	// +optional
 	// +kubebuilder:default=BlackHole
-	// +kubebuilder:validation:Enum=BlackHole;Refuse;Loss;Delay;Capacity;ExpiredCertificate
+	// +kubebuilder:validation:Enum=BlackHole;Refuse;Loss;Delay;Capacity;ExpiredCertificate;Error;Hang
 	Type string `json:"type,omitempty"`
 
-	// percent is the share that Loss drops (above 0), or that Capacity still accepts (below
-	// 100).
+	// percent is the share that Loss drops (above 0), that Capacity still accepts (below 100),
+	// or of the calls that Error and Hang affect (above 0; default 100).
 	// +optional
 	// +kubebuilder:validation:Minimum=0
 	// +kubebuilder:validation:Maximum=100
 	Percent *int32 `json:"percent,omitempty"`
 
-	// delay is how long each new connection waits, 1ms to 10s.
+	// delay is what Delay adds to each round trip, 1ms to 10s.
 	// +optional
 	// +kubebuilder:validation:Type=string
 	// +kubebuilder:validation:Pattern=`^([0-9]+(\.[0-9]+)?(ms|s))+$`
@@ -205,6 +207,7 @@ type DrillObjectives struct {
 	RecoveryTime *metav1.Duration `json:"recoveryTime,omitempty"`
 
 	// maxErrorRate is the share of new connections that may fail, such as "0.5%". Default 0%.
+	// With Error and Hang it is the share of requests, and must be above 0%.
 	// +optional
 	// +kubebuilder:default="0%"
 	// +kubebuilder:validation:MaxLength=6
@@ -344,7 +347,7 @@ type FailoverDrillStatus struct {
 
 	// means are the methods that injected the fault: SocketFilter or MinTTL (the kernel drops
 	// segments), HeldBytes (the process stops reading), or InProcess (the process resets,
-	// refuses or delays connections).
+	// refuses, delays or answers calls).
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=8
@@ -355,7 +358,7 @@ type FailoverDrillStatus struct {
 	// +optional
 	Recovery string `json:"recovery,omitempty"`
 
-	// connections is the number of measured connections.
+	// connections is the number of measured connections or, for a fault at pods, requests.
 	// +optional
 	Connections int64 `json:"connections,omitempty"`
 
@@ -408,11 +411,12 @@ type DrillReading struct {
 	// +optional
 	To string `json:"to,omitempty"`
 
-	// detectedUS is when a path to the target was found dead, or a connection went elsewhere.
+	// detectedUS is when a path to the target was found dead, a connection went elsewhere, or
+	// the target was found degraded.
 	// +optional
 	DetectedUS int64 `json:"detectedUS,omitempty"`
 
-	// decidedUS is when the gateway considered the cluster down.
+	// decidedUS is when the gateway considered the cluster down or degraded, and tried it last.
 	// +optional
 	DecidedUS int64 `json:"decidedUS,omitempty"`
 
@@ -519,6 +523,8 @@ const (
 	// ReasonTooLate, of Accepted: the policy store was away for more than five minutes after the
 	// run was asked for. It is left out.
 	ReasonTooLate = "TooLate"
+	// ReasonFaultUnavailable, of Accepted: a member is of a release that lacks the fault. The run is left out.
+	ReasonFaultUnavailable = "FaultUnavailable"
 )
 
 // Annotations of a FailoverDrill.

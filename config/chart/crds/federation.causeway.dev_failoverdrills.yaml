@@ -96,7 +96,7 @@ spec:
                 description: 'fault is how the target fails. Default: BlackHole.'
                 properties:
                   delay:
-                    description: delay is how long each new connection waits, 1ms
+                    description: delay is what Delay adds to each round trip, 1ms
                       to 10s.
                     pattern: ^([0-9]+(\.[0-9]+)?(ms|s))+$
                     type: string
@@ -114,8 +114,8 @@ spec:
                       rule: duration(self) <= duration('10s')
                   percent:
                     description: |-
-                      percent is the share that Loss drops (above 0), or that Capacity still accepts (below
-                      100).
+                      percent is the share that Loss drops (above 0), that Capacity still accepts (below 100),
+                      or of the calls that Error and Hang affect (above 0; default 100).
                     format: int32
                     maximum: 100
                     minimum: 0
@@ -125,8 +125,10 @@ spec:
                     description: |-
                       type is the kind of fault. BlackHole, the default, drops all packets. Refuse resets
                       connections and refuses new ones. Loss drops a share of the TCP segments. Delay delays
-                      new connections. Capacity accepts only a share of them. ExpiredCertificate makes other
-                      clusters treat the target's gateway certificates as expired.
+                      everything that the target sends. Capacity accepts only a share of the new connections.
+                      ExpiredCertificate makes other clusters treat the target's gateway certificates as expired.
+                      With Error the target's pods seem to answer 500, and with Hang never to answer; both need a
+                      region or cluster as the target, and are measured on requests.
                     enum:
                     - BlackHole
                     - Refuse
@@ -134,12 +136,15 @@ spec:
                     - Delay
                     - Capacity
                     - ExpiredCertificate
+                    - Error
+                    - Hang
                     type: string
                 type: object
                 x-kubernetes-validations:
-                - message: fault.percent is required for Loss and Capacity, and not
-                    allowed for other types
-                  rule: has(self.percent) == (self.type in ['Loss', 'Capacity'])
+                - message: fault.percent is required for Loss and Capacity, optional
+                    for Error and Hang, and not allowed for other types
+                  rule: has(self.percent) == (self.type in ['Loss', 'Capacity']) ||
+                    self.type in ['Error', 'Hang']
                 - message: fault.delay is required for Delay, and not allowed for
                     other types
                   rule: has(self.delay) == (self.type == 'Delay')
@@ -231,8 +236,9 @@ spec:
                         duration('1m')
                   maxErrorRate:
                     default: 0%
-                    description: maxErrorRate is the share of new connections that
-                      may fail, such as "0.5%". Default 0%.
+                    description: |-
+                      maxErrorRate is the share of new connections that may fail, such as "0.5%". Default 0%.
+                      With Error and Hang it is the share of requests, and must be above 0%.
                     maxLength: 6
                     type: string
                     x-kubernetes-validations:
@@ -445,7 +451,8 @@ spec:
                 - type
                 x-kubernetes-list-type: map
               connections:
-                description: connections is the number of measured connections.
+                description: connections is the number of measured connections or,
+                  for a fault at pods, requests.
                 format: int64
                 type: integer
               coordinator:
@@ -534,7 +541,7 @@ spec:
                 description: |-
                   means are the methods that injected the fault: SocketFilter or MinTTL (the kernel drops
                   segments), HeldBytes (the process stops reading), or InProcess (the process resets,
-                  refuses or delays connections).
+                  refuses, delays or answers calls).
                 items:
                   type: string
                 maxItems: 8
@@ -588,12 +595,13 @@ spec:
                       type: integer
                     decidedUS:
                       description: decidedUS is when the gateway considered the cluster
-                        down.
+                        down or degraded, and tried it last.
                       format: int64
                       type: integer
                     detectedUS:
-                      description: detectedUS is when a path to the target was found
-                        dead, or a connection went elsewhere.
+                      description: |-
+                        detectedUS is when a path to the target was found dead, a connection went elsewhere, or
+                        the target was found degraded.
                       format: int64
                       type: integer
                     during:

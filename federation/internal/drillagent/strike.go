@@ -17,7 +17,8 @@ type strike struct {
 
 func (a *Agent) updateStrikes(in Inputs, alive []federation.DrillRun, now time.Duration) {
 	for _, r := range alive {
-		if t := r.DrillSpec.Target; t.ControlPlane == "" && t.Gateway == "" && t.From == "" && !r.DrillSpec.Fault.Kind.Soft() {
+		reachable := r.DrillSpec.Fault.Kind.Soft() || r.DrillSpec.Fault.Kind.Brownout()
+		if t := r.DrillSpec.Target; t.ControlPlane == "" && t.Gateway == "" && t.From == "" && !reachable {
 			a.strikes[r.Name] = strike{run: r.Run, target: t, until: now + drill.Holds}
 		}
 	}

@@ -12,6 +12,8 @@ func TestAPlaceIsStruckOnlyWhileALiveDrillCutsItOffWhole(t *testing.T) {
 	west := federation.DrillTarget{Region: "us-west"}
 	slow, over := injected(2, west), injected(2, west)
 	slow.DrillSpec.Fault.Kind, over.Phase = federation.FaultDelay, federation.DrillRestoring
+	hung := injected(2, west)
+	hung.DrillSpec.Fault.Kind = federation.FaultHang
 	for name, c := range map[string]struct {
 		run  federation.DrillRun
 		want int
@@ -21,6 +23,7 @@ func TestAPlaceIsStruckOnlyWhileALiveDrillCutsItOffWhole(t *testing.T) {
 		"one gateway":     {injected(2, federation.DrillTarget{Cluster: "us-west", Gateway: "gw-0"}), 0},
 		"a control plane": {injected(2, federation.DrillTarget{Cluster: "us-west", ControlPlane: federation.PartGossip}), 0},
 		"a delay":         {slow, 0},
+		"a brownout":      {hung, 0},
 		"lifted":          {over, 0},
 	} {
 		r := newRelay()

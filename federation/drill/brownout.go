@@ -1,0 +1,85 @@
+package drill
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/routing"
+)
+
+// degradedReturn is how long gateways may take to trust a degraded cluster again after its cure.
+const degradedReturn = time.Minute
+
+// TooOld says which members keep a fault from being injected because they are of an earlier release, or
+// returns "". Every member has a part in Error and Hang: it injects the fault or measures it.
+func TooOld(kind federation.FaultKind, all map[federation.ClusterName]federation.Member) string {
+	old := withoutPodFaults(all)
+	if !kind.Brownout() || len(old) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("the leading operator or a gateway of %s is too old for the fault %s: upgrade Causeway there, and run the drill again", some(old), kind)
+}
+
+func withoutPodFaults(all members) (names []string) {
+	for name, m := range all {
+		if !m.PodFaults {
+			names = append(names, string(name))
+		}
+	}
+	slices.Sort(names)
+	return names
+}
+
+// atPods says whether the target's gateways inject a fault at their pods. While a member is too old for
+// that, the callers' gateways delay one service's new connections instead.
+func atPods(s federation.DrillSpec, all members) bool {
+	return s.AtPods() && len(withoutPodFaults(all)) == 0
+}
+
+// Unit names what a drill measures, in the plural.
+func Unit(s federation.DrillSpec) string {
+	if s.AtPods() {
+		return "requests"
+	}
+	return "new connections"
+}
+
+// hopeless finds what keeps a brownout from passing, however well gateways do.
+func hopeless(f routing.Fleet, s federation.DrillSpec) Finding {
+	if !s.Fault.Kind.Brownout() {
+		return Finding{}
+	}
+	in := f.Inputs
+	for _, service := range slices.SortedFunc(maps.Keys(in.Exports), federation.ServiceName.Compare) {
+		exports := in.Exports[service]
+		hit := slices.ContainsFunc(exports, func(e federation.Export) bool { return s.Target.Hits(in.Members[e.Cluster]) })
+		if !hit || !covers(s.Target, service) {
+			continue
+		}
+		if why := pinned(routing.Rule(in.Policies, service, exports).Policy, exports); why != "" {
+			return Finding{ReasonOutOfReach, fmt.Sprintf("the calls of %s would fail for the whole drill, because %s: choose another service with target.service", service, why)}
+		}
+	}
+	if limit := s.Objectives.Errors; limit.Known && limit.PerMille == 0 {
+		return Finding{ReasonOutOfReach, fmt.Sprintf("with the fault %s, traffic leaves only after requests have failed, and objectives.maxErrorRate is 0%%: raise it, for example to 25%%", s.Fault.Kind)}
+	}
+	return Finding{}
+}
+
+// pinned says why gateways do not leave a degraded cluster of a service, or returns "". p may be nil.
+func pinned(p *federation.Policy, exports []federation.Export) string {
+	switch {
+	case federation.HasAffinity(exports):
+		return "it has session affinity"
+	case p == nil:
+		return ""
+	case p.Degraded == federation.DegradedReport:
+		return "its policy has degraded: Report"
+	case p.Mode == federation.ModeAdvise || p.Mode == federation.ModeManual:
+		return "its policy has mode: " + string(p.Mode)
+	}
+	return ""
+}
