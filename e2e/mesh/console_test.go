@@ -191,7 +191,7 @@ func (c *onCall) regionDies(t *testing.T) {
 	c.open(t, "regions/us-east")
 	c.Shows(t, ".clusters", `us-east (Link down|Down) \d+ s`)
 	c.open(t, "timeline?kind=failover")
-	c.Shows(t, ".events li:first-child", `Traffic moved from us-east to us-west us-east: \w+ down \(.+\) Recovered in [\d.]+ m?s shop/checkout$`)
+	c.Shows(t, ".events li:first-child", `Traffic moved from us-east to us-west us-east: \w+ down \(.+\) Recovered within [\d.]+ m?s, when every gateway had the new routes shop/checkout$`)
 	c.Click(t, `.choices a[href="#/timeline"]`)
 	c.Shows(t, ".events", "Drain")
 	c.keep(t, "timeline")

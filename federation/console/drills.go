@@ -25,6 +25,8 @@ type drillSummary struct {
 type drillReport struct {
 	federation.DrillRun
 	Sum federation.DrillResult `json:"sum"`
+	// Unit names what was measured, in the plural.
+	Unit string `json:"unit"`
 }
 
 // serveDrills lists the drills, the latest run first.
@@ -43,9 +45,20 @@ func (c *Console) serveDrill(w http.ResponseWriter, r *http.Request) {
 	var report *drillReport
 	if run, exists := c.deps.View().DrillRuns[r.PathValue("name")]; exists {
 		run = drill.Proven(run)
-		report = &drillReport{DrillRun: run, Sum: drill.Sum(run.Readings)}
+		report = &drillReport{DrillRun: run, Sum: drill.Sum(run.Readings), Unit: drill.Unit(run.DrillSpec)}
 	}
 	writeJSON(w, report)
+}
+
+// drillRecovery is the recovery time that the report of a run states; 0 is none, or a run that is forgotten.
+func drillRecovery(last federation.DrillRun, run string) time.Duration {
+	if last = drill.Proven(last); last.Run == run {
+		return drill.Sum(last.Readings).Recovery
+	}
+	if i := slices.IndexFunc(last.History, func(h federation.DrillResult) bool { return h.Run == run }); i >= 0 {
+		return last.History[i].Recovery
+	}
+	return 0
 }
 
 // drillEvents has one event for each run that the store remembers, at its start.
@@ -55,7 +68,7 @@ func drillEvents(v *engine.View) (out []event) {
 		out = append(out, drillEvent(name, run.Phase, run.Began, run.Message))
 		for _, h := range run.History {
 			if h.Run != run.Run {
-				out = append(out, drillEvent(name, h.Phase, h.Began, fmt.Sprintf("%s; %d of %d new connections failed", h.Reason, h.Failed, h.Connections)))
+				out = append(out, drillEvent(name, h.Phase, h.Began, fmt.Sprintf("%s; %d of %d probes failed", h.Reason, h.Failed, h.Connections)))
 			}
 		}
 	}

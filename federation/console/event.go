@@ -48,7 +48,8 @@ type event struct {
 	Services     []string `json:"services,omitempty"`
 	MoreServices int      `json:"moreServices,omitempty"`
 	Drill        string   `json:"drill,omitempty"`
-	// RecoveryMS is how long a failover's clients waited for a healthy cluster; 0 is unmeasured.
+	// RecoveryMS is a failover's recovery time; 0 is unmeasured. For a drill it is that of the report. Otherwise it
+	// lasts until every gateway had the new routes, and clients may have recovered sooner.
 	RecoveryMS float64 `json:"recoveryMs,omitempty"`
 }
 

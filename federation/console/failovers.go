@@ -88,13 +88,13 @@ func member(v *engine.View, name federation.ClusterName) (m engine.MemberView) {
 // about the same time, for the same cause.
 func (m moment) failoverEvents() []event {
 	type key struct {
-		from         federation.Region
-		cause, drill string
+		from              federation.Region
+		cause, drill, run string
 	}
 	var incidents [][]engine.FailoverEvent
 	latest := map[key]int{}
 	for _, f := range m.Failovers {
-		k := key{member(m.View, f.From).Region, m.causes[f.ID].name, f.Drill}
+		k := key{member(m.View, f.From).Region, m.causes[f.ID].name, f.Drill, f.Run}
 		if i, open := latest[k]; !open || f.At.Sub(incidents[i][0].At) > sameIncident {
 			latest[k], incidents = len(incidents), append(incidents, nil)
 		}
@@ -127,6 +127,8 @@ func (m moment) failoverEvent(incident []engine.FailoverEvent) event {
 	}
 	if why.name == causePreferred {
 		e.Tone, e.Detail = toneGood, "a preferred cluster is available"
+	} else if f.Drill != "" {
+		e.RecoveryMS = explain.Millis(drillRecovery(m.DrillRuns[f.Drill], f.Run))
 	}
 	return e.naming(services)
 }

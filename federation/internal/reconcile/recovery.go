@@ -24,11 +24,12 @@ type FailoverEvent struct {
 	// Ports are the first 1,000 by name of the Count ports that moved.
 	Ports []federation.ServicePort
 	Count int
-	// Drill names the drill whose fault has caused the move; empty for a real one.
-	Drill string
+	// Drill and Run name the drill whose fault has caused the move; they are empty for a real one.
+	Drill, Run string
 	// Recovery is the time from the failure until every gateway had applied the new routes. The failure is
 	// dated to From's last answer to a gateway or, with NoReadyEndpoints, to the arrival of that news.
 	// It is 0 while Recovering, for a move without an outage, and if the leader stepped down meanwhile.
+	// The recovery time of a drill is not this one, but what its probes have measured.
 	Recovery   time.Duration
 	Recovering bool
 }
@@ -120,7 +121,7 @@ func group(r *round, moves []Failover) (events []FailoverEvent) {
 		k := key{m.From, m.To, m.Cause, drillBehind(r, m)}
 		if _, known := index[k]; !known {
 			index[k] = len(events)
-			events = append(events, FailoverEvent{From: m.From, To: m.To, Cause: m.Cause, Drill: k.drill})
+			events = append(events, FailoverEvent{From: m.From, To: m.To, Cause: m.Cause, Drill: k.drill, Run: r.stored.DrillRuns[k.drill].Run})
 		}
 		e := &events[index[k]]
 		if e.Count++; e.Count <= maxEventPorts {

@@ -83,9 +83,9 @@ func TestOnlyADrillOfTheLeftClusterExplainsAFailover(t *testing.T) {
 		"another service":   {federation.DrillInjected, federation.DrillTarget{Region: "us-west", Service: federation.ServiceName{Name: "cart"}}, ""},
 		"a drill long over": {federation.DrillPassed, federation.DrillTarget{Region: "us-west"}, ""},
 	} {
-		r := losingWest(t, map[string]federation.DrillRun{"d": {Phase: c.phase, DrillSpec: federation.DrillSpec{Target: c.target}}})
-		if got := r.step().View.Failovers[0].Drill; got != c.want {
-			t.Errorf("%s: the drill is %q, want %q", name, got, c.want)
+		r := losingWest(t, map[string]federation.DrillRun{"d": {Run: "7", Phase: c.phase, DrillSpec: federation.DrillSpec{Target: c.target}}})
+		if got := r.step().View.Failovers[0]; got.Drill != c.want || (got.Run == "7") != (c.want != "") {
+			t.Errorf("%s: the drill is %q, its run %q; want %q", name, got.Drill, got.Run, c.want)
 		}
 	}
 }

@@ -16,7 +16,7 @@ function entry(event, now) {
       el('h3', title),
       detail && el('p', detail),
       el('p.links',
-        recoveryMs && el('b', `Recovered in ${ms(recoveryMs)}`),
+        recoveryMs && el('b', drill ? `Recovered in ${ms(recoveryMs)}` : `Recovered within ${ms(recoveryMs)}, when every gateway had the new routes`),
         services.map((service) => el('a', { href: serviceLink(service) }, service)),
         moreServices && muted(`and ${moreServices} more`),
         drill && el('a', { href: link(['drills', drill]) }, kind === 'drill' ? 'Report' : `Drill ${drill}`))));

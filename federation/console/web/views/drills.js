@@ -39,7 +39,7 @@ function reportOf(name, report, now) {
     readings.length > 0 && [
       el('section.panel', results(report, readings)),
       el('div.halves',
-        panel({ title: 'How long new connections took', note: 'Share of connections, by the upper end of each bucket' }, histogram(readings)),
+        panel({ title: `How long ${report.unit} took`, note: 'Share of them, by the upper end of each bucket' }, histogram(readings)),
         milestones(readings, spec.objectives.recovery)),
       panel({ title: 'Measurements', note: 'Times count from the start of the fault, on each client gateway’s own clock' }, table(readingColumns, readings)),
     ],
@@ -53,12 +53,12 @@ function target({ region, cluster, gateway, from, to, controlPlane, service }) {
   return [place, gateway, controlPlane && words(controlPlane), serviceName(service)].filter(Boolean).join(', ');
 }
 
-function results({ spec: { objectives }, sum }, readings) {
+function results({ spec: { objectives }, sum, unit }, readings) {
   const slowest = (field) => Math.max(...readings.map((reading) => reading[field]));
   const bound = (limit) => (limit ? `objective: at most ${limit}` : 'no objective');
   return figures([
     { label: 'Recovery', value: duration(sum.recovery), note: bound(objectives.recovery && duration(objectives.recovery)) },
-    { label: 'Failed connections', value: `${count(sum.failed)} of ${count(sum.connections)}`, note: bound(objectives.errors.Known && exactPercent(objectives.errors.PerMille / 1000)) },
+    { label: `Failed ${unit.replace('new ', '')}`, value: `${count(sum.failed)} of ${count(sum.connections)}`, note: bound(objectives.errors.Known && exactPercent(objectives.errors.PerMille / 1000)) },
     { label: 'p99 after recovery', value: duration(slowest('latency')), note: bound(objectives.latency && duration(objectives.latency)) },
     { label: 'Failback', value: duration(slowest('failback')), note: 'from the end of the fault' },
   ]);
@@ -116,7 +116,7 @@ const readingColumns = [
   timeColumn('Detected', 'detected'),
   timeColumn('Recovered', 'steady'),
   timeColumn('Failback', 'failback'),
-  { label: 'Connections', numeric: true, cell: ({ connections }) => count(connections) },
+  { label: 'Probes', numeric: true, cell: ({ connections }) => count(connections) },
   { label: 'Slow', numeric: true, cell: ({ slow }) => count(slow) },
   { label: 'Failed', numeric: true, cell: ({ failed, failbackFailed }) => count(failed + failbackFailed) },
 ];
