@@ -132,7 +132,7 @@ func (g *Gateway) makeIngress() (err error) {
 	g.ingress, err = ingress.New(cfg, ingress.Deps{
 		Table: g.Table, Permits: g.permitsCaller, Identity: g.deps.Identity, Paths: g.paths, Recorder: g.recorder, Room: g.deps.Room, Metrics: g.tunnels.UnknownFrame,
 		Log: g.deps.Log.With("room", "ingress"), Now: g.now, Clients: g.left, ProxyProtocolFrom: g.cfg.ProxyProtocolFrom, Budget: g.budget, Tracer: g.tracer,
-		Pods: g.pods,
+		Pods: g.pods, PodFault: g.drills.PodFault,
 	})
 	return err
 }

@@ -68,7 +68,7 @@ func (b *book) take(orders []federation.Order, now time.Duration) {
 func (r *run) end(now time.Duration) {
 	if r.broken() {
 		r.lifted = now
-		if r.Measure && r.Fault.Kind != "" { // at the target's end the clients' gateways keep it in force
+		if (r.Measure || r.AtPods) && r.Fault.Kind != "" { // else it is the target's end, and the clients' gateways keep it in force
 			r.failure = "it ended early, because the operator did not renew its order"
 		}
 	}
@@ -113,13 +113,13 @@ type way struct {
 // service is the zero value.
 func (b *book) cuts(own string, w way, service federation.ServiceName) (out []hit) {
 	for _, r := range b.runs {
-		if !r.broken() {
+		if !r.broken() || r.AtPods {
 			continue
 		}
 		for _, c := range r.Cuts {
 			if c.Cluster == w.cluster && (c.Gateway == "" || c.Gateway == w.gateway) && (c.Own == "" || c.Own == own) &&
 				c.Service == service {
-				out = append(out, hit{r.Fault, c.Deaf})
+				out = append(out, hit{r.Fault, c.Deaf, r.Measure})
 			}
 		}
 	}
@@ -130,4 +130,6 @@ func (b *book) cuts(own string, w way, service federation.ServiceName) (out []hi
 type hit struct {
 	federation.Fault
 	deaf bool
+	// outside says that this gateway is not in the region or cluster that fails.
+	outside bool
 }

@@ -20,7 +20,7 @@ func (i *Injector) Dial(ctx context.Context, address string, c federation.Cluste
 		case refused:
 			return nil, &net.OpError{Op: "dial", Net: "tcp", Err: syscall.ECONNREFUSED}
 		case lost < 1000:
-			return connect(ctx, address, lost)
+			return i.dialDelayed(ctx, address, way{c, gateway}, lost)
 		}
 		// Nothing would come back. Who waits for that is let through when the fault ends.
 		select {
@@ -29,6 +29,21 @@ func (i *Injector) Dial(ctx context.Context, address string, c federation.Cluste
 		case <-mended:
 		}
 	}
+}
+
+// dialDelayed connects as slowly as the link is.
+func (i *Injector) dialDelayed(ctx context.Context, address string, peer way, lost uint16) (net.Conn, error) {
+	if d := i.linkDelay(peer); d > 0 { // TCP's handshake
+		if err := pause(ctx, d); err != nil {
+			return nil, &net.OpError{Op: "dial", Net: "tcp", Err: ctx.Err()}
+		}
+	}
+	c, err := connect(ctx, address, lost)
+	if err != nil {
+		return nil, err
+	}
+	i.delay(c, peer)
+	return c, nil
 }
 
 // dialling is what a new connection meets now, and what tells when a fault has ended.
@@ -73,13 +88,9 @@ func (i *Injector) Expired(c federation.ClusterName) bool {
 
 // connect dials, and loses so many of a thousand packets. Package net is for that, and for names: it
 // takes four times the system calls.
-func connect(ctx context.Context, address string, lost uint16) (net.Conn, error) {
+func connect(ctx context.Context, address string, lost uint16) (*socket.Conn, error) {
 	if to, err := netip.ParseAddrPort(address); err == nil && to.Addr().Zone() == "" && lost == 0 {
-		c, err := socket.Dial(ctx, to, time.Hour) // ctx bounds it
-		if err != nil {
-			return nil, err
-		}
-		return c, nil
+		return socket.Dial(ctx, to, time.Hour) // ctx bounds it
 	}
 	var d net.Dialer
 	if lost > 0 {

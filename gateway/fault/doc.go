@@ -1,5 +1,5 @@
-// Package fault breaks this gateway's ways to peers for a drill, and measures what a
-// client would notice.
+// Package fault breaks this gateway's ways to peers or to its pods for a drill, and measures
+// what a client would notice.
 //
 // It owns the end of a fault: each order has a time to live that is counted here, on a
 // monotonic clock, so that a fault ends with nobody alive to end it. It leaves to
@@ -7,7 +7,8 @@
 //
 // A black hole and loss drop what comes in, by the most faithful means that works in this
 // process (federation/sever). With the kernel's means both ends see what they see when a link
-// fails. No byte of any traffic passes through code of this package.
+// fails. A delay holds back what comes in, below TLS (gateway/socket). Faults at pods are the ingress's
+// to make; it asks PodFault. No byte of any traffic passes through code of this package.
 //
 // Run is called once; all else may be called from any goroutine.
 //

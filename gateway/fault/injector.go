@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"net"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -31,6 +32,10 @@ type Deps struct {
 	Mended func()
 	// Probe connects as a client of a service does.
 	Probe func(context.Context, federation.ServicePort) Probed
+	// Request makes a call as a client of a service does, and gives up when its context ends. Degraded are the
+	// targets that this gateway finds degraded. Only faults at pods need them.
+	Request  func(context.Context, federation.ServicePort) Probed
+	Degraded func() []table.DegradedTarget
 	// Means are those that may be used to lose traffic; nil is all of federation.DropMeans.
 	Means []federation.FaultMeans
 	// Changed is told when Obstacles or Statuses have news that should not wait; it may be nil.
@@ -51,6 +56,9 @@ type Injector struct {
 	means   federation.FaultMeans
 	noMeans error
 
+	// atPods are the faults in force at our own pods; nil is none. It is replaced under mu.
+	atPods atomic.Pointer[[]*AtPod]
+
 	// droppers are those of the connections that were last seen. Only Run's goroutine touches them.
 	droppers map[syscall.Conn]*sever.Dropper
 }
@@ -64,6 +72,7 @@ func New(deps Deps) *Injector {
 func (i *Injector) Order(orders []federation.Order) {
 	i.mu.Lock()
 	i.book.take(orders, i.deps.Now())
+	i.updatePodFaults()
 	i.mu.Unlock()
 	select {
 	case i.wake <- struct{}{}:
@@ -106,6 +115,7 @@ func (i *Injector) rehearse(ctx context.Context, probes *sync.WaitGroup) {
 		now := i.deps.Now()
 		i.mu.Lock()
 		i.book.tick(now)
+		i.updatePodFaults()
 		i.mu.Unlock()
 		if i.noMeans != nil {
 			i.failDrops(i.noMeans)
@@ -129,7 +139,7 @@ func (i *Injector) rehearse(ctx context.Context, probes *sync.WaitGroup) {
 		}
 		i.tickDroppers(now)
 		if broken != was {
-			i.deps.Log.Info("drill faults on the links to peers have changed", "now", broken)
+			i.deps.Log.Info("the drill faults in force have changed", "now", broken)
 		}
 		if broken < was {
 			i.mend()
@@ -151,6 +161,7 @@ func (i *Injector) rehearse(ctx context.Context, probes *sync.WaitGroup) {
 func (i *Injector) clear() {
 	i.mu.Lock()
 	i.book = book{}
+	i.updatePodFaults()
 	i.mu.Unlock()
 	i.sockets()
 }
@@ -162,7 +173,7 @@ func (i *Injector) Opening(ctx context.Context, c federation.ClusterName, gatewa
 	i.mu.Lock()
 	hits := i.book.cuts(i.deps.Instance, way{c, gateway}, service)
 	for _, h := range i.book.cuts(i.deps.Instance, way{c, gateway}, federation.ServiceName{}) {
-		if h.Kind == federation.FaultDelay || h.Kind == federation.FaultCapacity {
+		if h.Kind == federation.FaultCapacity {
 			hits = append(hits, h)
 		}
 	}
@@ -184,12 +195,8 @@ func open(ctx context.Context, f federation.Fault, patience time.Duration) error
 			return &tunnel.NackError{Reason: tunnel.Overloaded}
 		}
 		return nil
-	case federation.FaultDelay:
-		wait := f.Delay
-		if f.Jitter > 0 {
-			wait += rand.N(f.Jitter) //nolint:gosec // jitter
-		}
-		if wait < patience {
+	case federation.FaultDelay: // of one service, while a member is too old for a fault at pods
+		if wait := drawDelay(f); wait < patience {
 			return pause(ctx, wait)
 		}
 	case federation.FaultLoss:

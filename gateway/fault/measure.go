@@ -21,7 +21,7 @@ const (
 
 // measure begins connections that are due, and notes what the paths and the table say.
 func (i *Injector) measure(ctx context.Context, now time.Duration, probes *sync.WaitGroup) {
-	tbl, states := i.deps.Table(), i.deps.States()
+	tbl, states, degraded := i.deps.Table(), i.deps.States(), i.degraded()
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	for r := range i.meters {
@@ -44,6 +44,7 @@ func (i *Injector) measure(ctx context.Context, now time.Duration, probes *sync.
 		for _, m := range meters {
 			if r.broken() {
 				m.look(tbl, states, r.began, now)
+				m.lookDegraded(degraded, now)
 			}
 		}
 		i.probe(ctx, r, meters, now, probes)
@@ -61,14 +62,53 @@ func (i *Injector) probe(ctx context.Context, r *run, meters map[federation.Serv
 		m := meters[ports[r.turn%len(ports)]]
 		r.turn++
 		r.due = max(r.due+min(probeEvery, portEvery/time.Duration(len(ports))), now-probeEvery) // a starved gateway makes no burst
+		order := r.Order
 		probes.Go(func() {
 			began := i.deps.Now()
-			p := i.deps.Probe(ctx, m.port)
+			p := i.call(ctx, order, m.port)
 			i.note(ctx, r, m, sample{p, began, i.deps.Now() - began})
 			if p.End != nil {
 				p.End()
 			}
 		})
+	}
+}
+
+// call makes one probe.
+func (i *Injector) call(ctx context.Context, o federation.Order, port federation.ServicePort) Probed {
+	if !o.AtPods {
+		return i.deps.Probe(ctx, port)
+	}
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout(o))
+	defer cancel()
+	return i.deps.Request(ctx, port)
+}
+
+// requestTimeout is after how long a probe gives up on its answer. One that is only slow, or delayed, gets it.
+func requestTimeout(o federation.Order) time.Duration {
+	return 2*max(o.Slow, time.Second) + o.Fault.Delay + o.Fault.Jitter
+}
+
+// degraded asks for the degraded targets while a fault at pods is measured.
+func (i *Injector) degraded() []table.DegradedTarget {
+	i.mu.Lock()
+	wanted := slices.ContainsFunc(i.book.runs, func(r *run) bool { return r.AtPods && r.Measure && r.broken() })
+	i.mu.Unlock()
+	if !wanted {
+		return nil
+	}
+	return i.deps.Degraded()
+}
+
+// lookDegraded notes when the service's home was found degraded, and when all of its calls went elsewhere first.
+func (m *meter) lookDegraded(all []table.DegradedTarget, now time.Duration) {
+	for _, d := range all {
+		if d.Port != m.port || d.Cluster != m.was {
+			continue
+		}
+		if m.detected = cmp.Or(m.detected, now); d.Moved == 1000 {
+			m.decided = cmp.Or(m.decided, now)
+		}
 	}
 }
 
@@ -78,7 +118,7 @@ func (i *Injector) note(ctx context.Context, r *run, m *meter, s sample) {
 	}
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	if r.broken() && s.began >= r.began && m.detected == 0 && s.Attempts > 1 {
+	if r.broken() && !r.AtPods && s.began >= r.began && m.detected == 0 && s.Attempts > 1 {
 		m.detected = s.began + s.took
 	}
 	s.End = nil

@@ -11,7 +11,7 @@ import (
 
 // Probed is what became of one connection of a measurement.
 type Probed struct {
-	// Cluster took it; empty if nobody did.
+	// Cluster took it or, for a request, answered it; empty if nobody did.
 	Cluster federation.ClusterName
 	// Attempts are the gateways that were tried.
 	Attempts int
@@ -112,6 +112,9 @@ func (m *meter) reading(r *run) federation.DrillReading {
 	}
 	if r.began > 0 {
 		out.Failed = 0
+		if r.AtPods && r.lifted == 0 {
+			during = settled(during, requestTimeout(r.Order))
+		}
 		m.fault(&out, during, r)
 	}
 	if r.lifted > 0 {
@@ -123,29 +126,65 @@ func (m *meter) reading(r *run) federation.DrillReading {
 	return out
 }
 
+// settled drops the newest samples, among which those that hang are still missing.
+func settled(all []sample, timeout time.Duration) []sample {
+	var now time.Duration
+	for _, s := range all {
+		now = max(now, s.began+s.took)
+	}
+	return slices.DeleteFunc(all, func(s sample) bool { return s.began > now-timeout })
+}
+
+// escapes says whether a probe went straight to a healthy cluster. A brownout may spare a call by chance.
+func (s sample) escapes(r *run) bool {
+	spared := r.Fault.Kind.Brownout() && slices.ContainsFunc(r.Cuts, func(c federation.Cut) bool { return c.Cluster == s.Cluster })
+	return s.Err == nil && s.took <= r.Slow && s.Attempts <= 1 && !spared
+}
+
+// steadyFrom finds the first row in samples that are sorted by their beginnings. After a fault at pods one of
+// its samples may miss: gateways go on testing a degraded cluster with single calls.
+func steadyFrom(all []sample, r *run) (first int, found bool) {
+	trials := 0
+	if r.AtPods {
+		trials = 1
+	}
+	missed := 0 // in all[first:n+1]
+	for n, s := range all {
+		if !s.escapes(r) {
+			missed++
+		}
+		for ; first <= n && (missed > trials || !all[first].escapes(r)); first++ {
+			if !all[first].escapes(r) {
+				missed--
+			}
+		}
+		if first <= n && s.began-all[first].began >= row {
+			return first, true
+		}
+	}
+	return 0, false
+}
+
 // fault counts what was begun while the fault was there.
 func (m *meter) fault(out *federation.DrillReading, during []sample, r *run) {
 	slices.SortFunc(during, func(a, b sample) int { return cmp.Compare(a.began, b.began) })
-	steady, first := 0, never // during[steady:] is what may be a steady row
-	for n, s := range during {
+	first := never
+	for _, s := range during {
 		out.Connections++
-		slow := s.took > r.Slow
 		switch {
 		case s.Err != nil:
 			out.Failed++
-		case slow:
+		case s.took > r.Slow:
 			out.Slow++
 		}
 		if s.Err == nil {
 			out.During[bucket(s.took)]++
 			first = min(first, s.began+s.took)
 		}
-		if good := s.Err == nil && !slow && s.Attempts <= 1; !good && out.Steady == 0 {
-			steady = n + 1
-		}
-		if steady <= n && s.began-during[steady].began >= row && out.Steady == 0 {
-			out.Steady = since(during[steady].began, r.began)
-		}
+	}
+	steady, found := steadyFrom(during, r)
+	if found {
+		out.Steady = since(during[steady].began, r.began)
 	}
 	if first != never {
 		out.FirstSuccess = since(first, r.began)

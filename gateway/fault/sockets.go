@@ -10,6 +10,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/identity"
 	"github.com/causeway-mesh/causeway/federation/sever"
+	"github.com/causeway-mesh/causeway/gateway/socket"
 )
 
 var (
@@ -25,6 +26,9 @@ func (i *Injector) sockets() {
 	i.deps.Connections(func(c federation.ClusterName, gateway string, conn net.Conn) error {
 		lost, err := i.fate(way{c, gateway})
 		tcp := bare(conn)
+		if ours, ok := tcp.(*socket.Conn); ok {
+			i.delay(ours, way{c, gateway})
+		}
 		if err != nil || tcp == nil || i.noMeans != nil {
 			return err
 		}

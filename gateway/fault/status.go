@@ -71,6 +71,7 @@ func (i *Injector) Statuses() []federation.FaultStatus {
 		}
 		status := federation.FaultStatus{Drill: r.Drill, Run: r.Run, Gateway: i.deps.Instance, Failure: r.failure}
 		switch {
+		case r.AtPods && r.Measure: // the target's gateways inject it
 		case r.Drops(i.deps.Instance):
 			status.Means = i.means
 		case !r.Fault.Kind.Drops() || len(r.Cuts) > 0 && r.Cuts[0].Service != federation.ServiceName{}:

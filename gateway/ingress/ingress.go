@@ -15,6 +15,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation/identity"
 	"github.com/causeway-mesh/causeway/federation/table"
 	"github.com/causeway-mesh/causeway/gateway/admission"
+	"github.com/causeway-mesh/causeway/gateway/fault"
 	"github.com/causeway-mesh/causeway/gateway/internal/dispatch"
 	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy"
 	"github.com/causeway-mesh/causeway/gateway/internal/podwatch"
@@ -51,6 +52,8 @@ type Deps struct {
 	Tracer *tracing.Tracer
 	// Pods finds this cluster's pods that do not answer; nil finds none.
 	Pods *podwatch.Watch
+	// PodFault is asked for each TCP connection and request, for drills; nil is nobody.
+	PodFault func(caller federation.ClusterName, service federation.ServiceName) *fault.AtPod
 }
 
 // Ingress serves the one port.

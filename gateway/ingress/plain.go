@@ -130,7 +130,7 @@ func (g *Ingress) call(ctx context.Context, a *dispatch.Conn, h dispatch.Hello, 
 		tunnel.Reset(a.Conn)
 	}
 	done := g.account(g.record(c, time.Since(began)))
-	done(splice(conn, a.Conn, g.stamped(endpoint, &c, nil, &held.verbatim)))
+	done(splice(conn, a.Conn, g.drilledConn(g.stamped(endpoint, &c, nil, &held.verbatim), endpoint, &c)))
 }
 
 // turnAway resets a client that would take an end for an answer.

@@ -41,6 +41,7 @@ func (g *Ingress) serveRequest(ctx context.Context, in *tunnel.Incoming, c call,
 		if stamp || g.deps.Table().Access[c.port.Service].CallerHeader() { // asked again: a peer can hold its request back
 			x.Exchange = httpproxy.Stamp(x.Exchange, c.id.Cluster, in.Caller())
 		}
+		x.Exchange = g.drilledExchange(x.Exchange, &c, r.Head)
 		traced = g.traceRequest(rec, began, r)
 	})
 	traced.Served(x.Address(), err)

@@ -55,7 +55,7 @@ func (g *Ingress) admitStream(ctx context.Context, in *tunnel.Incoming, id ident
 	}
 	rec := g.recordStream(in, c, time.Since(began))
 	done := g.account(rec)
-	local := g.stamped(endpoint, &c, in.Stream, in.Verbatim())
+	local := g.drilledConn(g.stamped(endpoint, &c, in.Stream, in.Verbatim()), endpoint, &c)
 	// Thousands of idle calls wait here: what is on the stack meanwhile decides whether that can
 	// shrink to 4 KiB.
 	return func() { done(in.Relay(local)); end() }

@@ -1,0 +1,90 @@
+package ingress
+
+import (
+	"net"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/gateway/fault"
+	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy"
+	"github.com/causeway-mesh/causeway/gateway/socket"
+	"github.com/causeway-mesh/causeway/gateway/tunnel"
+)
+
+const (
+	// resetAfter keeps an injected reset apart from the acceptance. Together they would pass for a refusal.
+	resetAfter = 20 * time.Millisecond
+	// delayedBytes bounds what a drill holds back of one pod connection.
+	delayedBytes = 256 << 10
+)
+
+// podFault is what a drill does to a call; nil is nothing.
+func (g *Ingress) podFault(c *call) *fault.AtPod {
+	if g.deps.PodFault == nil {
+		return nil
+	}
+	return g.deps.PodFault(c.id.Cluster, c.port.Service)
+}
+
+// drilledExchange returns x with the fault that a drill has for the request, if any.
+func (g *Ingress) drilledExchange(x httpproxy.Exchange, c *call, request *httpproxy.Head) httpproxy.Exchange {
+	switch f := g.podFault(c); {
+	case f == nil:
+		return x
+	case f.Kind == federation.FaultError:
+		return httpproxy.Failing(x, request, "the drill "+f.Drill+" has injected this error; no pod has seen the request")
+	case f.Kind == federation.FaultHang:
+		return httpproxy.Hanging(x, f.Over)
+	default:
+		return httpproxy.Delayed(x, f.Wait())
+	}
+}
+
+// drilledConn returns local, which reads and writes pod, with the fault that a drill has for the connection, if any.
+func (g *Ingress) drilledConn(local tunnel.Local, pod *socket.Conn, c *call) tunnel.Local {
+	f := g.podFault(c)
+	if f == nil {
+		return local
+	}
+	if f.Kind == federation.FaultDelay {
+		pod.Delay(f.Wait, delayedBytes)
+		if local == tunnel.Local(pod) {
+			return struct{ *socket.Conn }{pod} // a stream would read a bare socket past the delay
+		}
+		return local
+	}
+	_ = pod.Close()
+	silent := &silentPod{over: f.Over, closed: make(chan struct{})}
+	if f.Kind == federation.FaultError {
+		silent.reset = time.After(resetAfter)
+	}
+	return silent
+}
+
+// silentPod stands in for a pod that discards what it gets, sends nothing, and finally resets the connection.
+type silentPod struct {
+	reset  <-chan time.Time // nil is not before over
+	over   <-chan struct{}
+	once   sync.Once
+	closed chan struct{} // closed by Close
+}
+
+func (p *silentPod) Read([]byte) (int, error) {
+	select {
+	case <-p.closed:
+		return 0, net.ErrClosed
+	case <-p.reset:
+	case <-p.over:
+	}
+	return 0, syscall.ECONNRESET
+}
+
+func (*silentPod) Write(b []byte) (int, error) { return len(b), nil }
+func (*silentPod) CloseWrite() error           { return nil }
+
+func (p *silentPod) Close() error {
+	p.once.Do(func() { close(p.closed) })
+	return nil
+}
