@@ -66,7 +66,7 @@ func (s Service) DegradedText(c Candidate) string {
 		return fmt.Sprintf("%s; %.0f %% of its traffic has moved", d.Evidence, 100*d.Moved)
 	case c.Share == 0:
 		return d.Evidence + "; it gets no traffic"
-	case d.Better != "" && s.Stays != "":
+	case s.Stays != "":
 		return fmt.Sprintf("%s; traffic stays because of %s", d.Evidence, s.Stays)
 	case d.Better != "":
 		return d.Evidence + "; no traffic has moved"

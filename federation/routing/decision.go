@@ -139,7 +139,16 @@ func (d Decision) Winner() (Candidate, bool) {
 
 // MovesDegraded says whether traffic leaves a degraded target by itself.
 func (d Decision) MovesDegraded() bool {
-	return d.OnDegraded != federation.DegradedReport && d.Mode != federation.ModeAdvise && d.Mode != federation.ModeManual
+	return movesDegraded(d.OnDegraded, d.Mode)
+}
+
+// MovesDegraded says whether the service's traffic leaves a degraded target by itself.
+func (r Ruling) MovesDegraded() bool {
+	return r.Policy == nil || movesDegraded(r.Policy.Degraded, r.Policy.Mode)
+}
+
+func movesDegraded(action federation.DegradedAction, mode federation.Mode) bool {
+	return action != federation.DegradedReport && mode != federation.ModeAdvise && mode != federation.ModeManual
 }
 
 // forbidden are the candidates that nothing but a residency keeps out.

@@ -19,6 +19,14 @@ const (
 	confirmAfter = 1500 * time.Millisecond
 )
 
+// FailsCheck says whether so many of a cluster's endpoints fail the export's health check that it is degraded.
+func FailsCheck(failing federation.Measure) bool { return failing.PerMille > mostlyFailing }
+
+// ChecksBetter says whether one result of a health check is clearly better than another.
+func ChecksBetter(failing, than federation.Measure) bool {
+	return failing.Known && failing.PerMille+clearlyBetter <= than.PerMille
+}
+
 // degrade compares the results of the exports' health checks. A cluster whose endpoints mostly fail counts as
 // ready only in proportion to the best cluster, so its traffic spills, and returns, as for pods that are not
 // ready. It is a last resort if none of them passes.
@@ -26,7 +34,7 @@ func (w *weighing) degrade(cs []Candidate, was, next *course) {
 	w.discounts = w.discounts[:0]
 	for i := range cs {
 		c := &cs[i]
-		if !c.In || c.Failing.PerMille <= mostlyFailing {
+		if !c.In || !FailsCheck(c.Failing) {
 			continue
 		}
 		c.Degraded = federation.Degradation{Symptom: federation.SymptomCheck, Here: c.Failing.PerMille}
@@ -34,7 +42,7 @@ func (w *weighing) degrade(cs []Candidate, was, next *course) {
 			c.Reason = ReasonDegraded
 		}
 		best := w.bestChecked(cs)
-		if best == nil || best.Failing.PerMille+clearlyBetter > c.Failing.PerMille {
+		if best == nil || !ChecksBetter(best.Failing, c.Failing) {
 			continue
 		}
 		c.Degraded.Other, c.Degraded.There = best.Cluster, best.Failing.PerMille

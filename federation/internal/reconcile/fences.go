@@ -148,6 +148,8 @@ func (f *fences) restrict(t *routing.Table) {
 			t.ServiceHealth[port.Service] = table.ServiceHealth{Reason: string(routing.ReasonNotActive)}
 		} else if health == drained { // no other cluster can take over
 			t.ServiceHealth[port.Service] = lastResort
+		} else if health == degradedLeft {
+			t.ServiceHealth[port.Service] = degradedServing
 		}
 	}
 }

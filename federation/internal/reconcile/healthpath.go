@@ -26,8 +26,8 @@ func serviceHealth(services []federation.ServiceName, in *routing.Inputs, struck
 			switch x := &in.Exports[service][i]; {
 			case x.Cluster == in.Self:
 				own = exportHealth(x, in, struck)
-			case !relieved && hasHealthPath(x) && in.Verdicts[x.Cluster].Kind == federation.Reachable: // without an operator its answer may be stale
-				relieved = exportHealth(x, in, struck).Healthy
+			case !relieved:
+				relieved = takesOver(x, in, struck)
 			}
 		}
 		if own == drained && !relieved {
@@ -36,6 +36,48 @@ func serviceHealth(services []federation.ServiceName, in *routing.Inputs, struck
 		out[service] = own
 	}
 	return out
+}
+
+// markFailingChecks says Degraded for the services whose health check mostly fails here. The path fails only if
+// the policy lets traffic move, and another cluster serves and does clearly better.
+func markFailingChecks(health map[federation.ServiceName]table.ServiceHealth, in *routing.Inputs, router *routing.Router, struck []federation.DrillTarget) {
+	for service := range health {
+		exports := in.Exports[service]
+		own := slices.IndexFunc(exports, func(x federation.Export) bool { return x.Cluster == in.Self })
+		if health[service] != serving || own < 0 {
+			continue
+		}
+		here := checkResult(&exports[own], in)
+		if !routing.FailsCheck(here) {
+			continue
+		}
+		health[service] = degradedServing
+		if !router.Ruling(service).MovesDegraded() {
+			continue
+		}
+		for i := range exports {
+			x := &exports[i]
+			if there := checkResult(x, in); takesOver(x, in, struck) && !routing.FailsCheck(there) && routing.ChecksBetter(there, here) {
+				health[service] = degradedLeft
+			}
+		}
+	}
+}
+
+// checkResult is the failing part of an export's endpoints. An old record counts as none: two clusters that
+// do not hear each other could otherwise each yield to the other.
+func checkResult(x *federation.Export, in *routing.Inputs) (failing federation.Measure) {
+	for p := range x.CarriedPorts() {
+		if record := in.Health[x.Cluster][p.Of(x.Service)]; x.Cluster == in.Self || in.Read[x.Cluster].Age(record) <= freshRecord {
+			failing = failing.Worse(record.Failing)
+		}
+	}
+	return failing
+}
+
+// takesOver says whether another cluster's own path says 200 as far as we know. Without an operator its answer may be stale.
+func takesOver(x *federation.Export, in *routing.Inputs, struck []federation.DrillTarget) bool {
+	return hasHealthPath(x) && in.Verdicts[x.Cluster].Kind == federation.Reachable && exportHealth(x, in, struck).Healthy
 }
 
 // mark says Degraded for the services that this cluster's own callers find degraded here. The status stays 200:
@@ -51,6 +93,7 @@ func (e *gatewayEvidence) mark(health map[federation.ServiceName]table.ServiceHe
 var (
 	serving         = table.ServiceHealth{Healthy: true, Reason: "Serving"}
 	degradedServing = table.ServiceHealth{Healthy: true, Reason: string(routing.ReasonDegraded)}
+	degradedLeft    = table.ServiceHealth{Reason: string(routing.ReasonDegraded)}
 
 	noReadyEndpoints, drained = table.ServiceHealth{Reason: "NoReadyEndpoints"}, table.ServiceHealth{Reason: "Drained"}
 	lastResort                = table.ServiceHealth{Healthy: true, Reason: "LastResort"}

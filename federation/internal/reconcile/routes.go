@@ -50,6 +50,7 @@ func (t *routes) nextTable(r *round, rules map[federation.ServiceName]*access.Ru
 	t.revision = r.stored.ContentRevision
 	next := t.router.Table()
 	next.Access, next.ServiceHealth = rules, serviceHealth(healthPaths, &t.inputs, r.Drills.Struck)
+	markFailingChecks(next.ServiceHealth, &t.inputs, &t.router, r.Drills.Struck)
 	evidence.mark(next.ServiceHealth)
 	fences.restrict(&next)
 	next.Version, next.NoCallers = t.table.Version, r.Gateways.noCallers(r.stored.Members[r.self].Gateways)

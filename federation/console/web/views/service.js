@@ -68,8 +68,8 @@ function summary(port, decision) {
   ];
 }
 
-function degradedNote({ cluster, share, want, degraded: { evidence, moved, better } }, { staysBecause }) {
-  const outcome = moved && (share || want) ? `; ${percent(moved)} of its traffic has moved` : share && better && staysBecause ? `; traffic stays because of ${staysBecause}` : '';
+function degradedNote({ cluster, share, want, degraded: { evidence, moved } }, { staysBecause }) {
+  const outcome = moved && (share || want) ? `; ${percent(moved)} of its traffic has moved` : share && staysBecause ? `; traffic stays because of ${staysBecause}` : '';
   return `${cluster} is degraded: ${evidence}${outcome}.`;
 }
 
