@@ -62,6 +62,9 @@ type drainProgress struct {
 // checkDrains looks at every round: one in which a drained cluster was the last resort starts its ramp anew,
 // however soon the next one follows.
 func (w *World) checkDrains(s *seat, rounds []thought) {
+	if w.plan.sampleDrains {
+		rounds = []thought{s.last()}
+	}
 	for _, t := range rounds {
 		for _, d := range t.result.Decisions {
 			for _, c := range d.Candidates {

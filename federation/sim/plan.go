@@ -48,6 +48,8 @@ type Plan struct {
 	Exports  map[federation.ServiceName][]federation.Export
 	// Gone is the cluster that is lost near the end and never comes back; -1 is none.
 	Gone int
+	// sampleDrains has the invariants of drains see only the last round of each step, and so misjudge.
+	sampleDrains bool
 }
 
 // change is what one cluster's endpoints do.
