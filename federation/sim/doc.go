@@ -4,9 +4,10 @@
 // It owns the seeded world (who is where, what goes wrong when, what each cluster's
 // endpoints do), the truth that readers are measured against, and the invariants. What
 // is measured is production code, unchanged: the engine's step (federation/internal/reconcile, and
-// through it liveness and routing), and federation/gossip with memberlist and mTLS over
-// federation/sim/memnet. Two parts are models: what gateways see of each other (tunnels), and the
-// policy store's registrations, leases, drains, charter and inherited policies (store).
+// through it liveness and routing), federation/degraded, and federation/gossip with memberlist and mTLS over
+// federation/sim/memnet. Three parts are models: what gateways see of each other (tunnels), their clients and the
+// order in which they try targets (caller), and the policy store's registrations, leases, drains, charter and
+// inherited policies (store).
 //
 // Run belongs into a bubble of testing/synctest; it starts goroutines and ends them all.
 // Draw and Plan are pure.
@@ -42,6 +43,11 @@
 //	                          API server is lost
 //	lease counts              a cluster whose path is up and whose lease is seen is Reachable without gossip
 //	lease ends                a lease that has ended, or cannot be seen, is no evidence
+//	ill is left               a cluster that spoils calls gets only trials after 10 s, while an allowed one is well
+//	equally ill               an illness of all clusters moves at most 60 calls, and one in a hundred
+//	traffic returns           no call leaves a cluster that has spoilt none for 45 s
+//	drains hold               no call leaves for a drained cluster whose ramp has ended
+//	residency holds           no call comes from or goes to a denied region
 //	convergence               after the faults all live clusters hold what each of them says
 //	death told                where nothing else goes wrong all know after 4 s who is dead
 //	death known               after the faults all know who is dead, and that it is the whole cluster

@@ -110,6 +110,21 @@ var mutants = []mutant{
 	{"only a leader's first table is published", "table", false, []edit{
 		{"../internal/reconcile/routes.go", " && next.Same(&t.table)", ""},
 	}},
+	{"no cluster is suspected", "ill is left", false, []edit{
+		{"../degraded/compare.go", "func (t *Target) suspect(now time.Duration) {", "func (t *Target) suspect(now time.Duration) {\nreturn"},
+	}},
+	{"a suspect is left without a comparison", "equally ill", false, []edit{
+		{"../degraded/compare.go", "t.enter(now, Suspected)", "t.hold(now)"},
+	}},
+	{"a held cluster gets no trials", "traffic returns", false, []edit{
+		{"../degraded/move.go", "t.enter(now, OnTrial)", ""},
+	}},
+	{"a table marks no last resort", "drains hold", false, []edit{
+		{"../routing/decision.go", "Share: c.Share, LastResort: c.LastResort}", "Share: c.Share}"},
+	}},
+	{"a denied region is a last resort", "residency holds", false, []edit{
+		{"../routing/check.go", "			c.Forbidden, c.ForbiddenBy = rule, r.Policy\n			return finding{Out,", "			return finding{LastResort,"},
+	}},
 	{"a promotion opens early", neverTwoOpen, false, []edit{
 		{"../internal/fence/exporter.go", "if now-e.claimed < Expiry(r.lease) {", "if now-e.claimed < r.lease/2 {"},
 	}},

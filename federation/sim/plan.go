@@ -48,6 +48,9 @@ type Plan struct {
 	Exports  map[federation.ServiceName][]federation.Export
 	// Gone is the cluster that is lost near the end and never comes back; -1 is none.
 	Gone int
+	// denied is the region that may neither serve nor call the steady service.
+	denied  federation.Region
+	illness illness
 	// sampleDrains has the invariants of drains see only the last round of each step, and so misjudge.
 	sampleDrains bool
 }
@@ -87,6 +90,7 @@ func Draw(cfg Config) Plan {
 		p.Gone = rng.IntN(p.Clusters)
 	}
 	p.drawDeath()
+	p.drawIllness()
 	return p
 }
 
@@ -169,6 +173,9 @@ func (p *Plan) String() string {
 	b.WriteByte('\n')
 	for _, f := range p.Faults {
 		fmt.Fprintf(&b, "  %s\n", f)
+	}
+	if p.illness != (illness{}) {
+		fmt.Fprintf(&b, "  %s; %s is denied for %s\n", p.illness, p.denied, serviceName(steady))
 	}
 	return b.String()
 }

@@ -31,7 +31,10 @@ func (p *Plan) drawDeath() {
 
 // spec is a cluster's settings. Only a world in which an author dies has a list of authors.
 func (p *Plan) spec(cluster int) *reconcile.Spec {
-	s := &reconcile.Spec{Federation: fedName, Cluster: clusterName(cluster), Region: regionOf(cluster)}
+	s := &reconcile.Spec{Federation: fedName, Cluster: clusterName(cluster), Region: regionOf(cluster), Locations: map[federation.ClusterName]federation.Location{}}
+	for c := range p.Clusters {
+		s.Locations[clusterName(c)] = federation.Location{Region: regionOf(c)}
+	}
 	if heir := p.lastingAuthor(); heir != 0 {
 		s.Authors, s.Initial.Authors = []federation.ClusterName{clusterName(0), clusterName(heir)}, true
 	}

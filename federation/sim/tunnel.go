@@ -150,6 +150,13 @@ func (t *tunnels) apply(a int, table *routing.Table) {
 	}
 }
 
+// table is the one in force at a's gateway.
+func (t *tunnels) table(a int) routing.Table {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.tables[a]
+}
+
 func (p *path) report(a, b int, now time.Duration) routing.PathReport {
 	r := routing.PathReport{
 		Cluster: clusterName(b), Address: string(clusterName(b)), State: p.state, Silence: now - p.heard,

@@ -76,7 +76,7 @@ const (
 func Run(t testing.TB, p Plan) []Violation {
 	w := newWorld(t, p)
 	defer w.end()
-	events := w.timeline()
+	events, callers := w.timeline(), newCallers(&p)
 	for i := range p.Clusters {
 		w.begin(i)
 	}
@@ -92,6 +92,9 @@ func Run(t testing.TB, p Plan) []Violation {
 		w.succession.update(w, now)
 		w.store.update(w, now)
 		w.tunnels.update(now)
+		for _, c := range callers {
+			c.call(w, now)
+		}
 	}
 	w.checkEnd()
 	return w.found
@@ -114,14 +117,14 @@ func newWorld(t testing.TB, p Plan) *World {
 			Gateways: []federation.GatewayAddress{{Instance: gatewayName, Address: string(name)}},
 		}
 		c := &cluster{index: i, lit: true, said: map[federation.ServicePort]federation.Health{}, since: map[federation.ServicePort]time.Duration{}}
-		for s := range services {
+		for s := range steady + 1 {
 			if p.exports(i, s) {
 				c.said[servicePort(s)] = healthOf(1, 1, 0)
 			}
 		}
 		w.clusters = append(w.clusters, c)
 	}
-	for s := range services {
+	for s := range steady + 1 {
 		w.egress[servicePort(s)] = routing.EgressPort{Port: uint16(20000 + s)} //nolint:gosec // small
 	}
 	w.store = newStore(w)
