@@ -13,28 +13,42 @@ import (
 var ErrSuspect = fmt.Errorf("%w: it is suspect", ErrPathDown)
 
 const (
-	// answerMargin is what an answer may take beyond the round trip and its jitter before it is overdue.
+	// answerMargin is what an answer may take beyond the round trip before it is overdue.
 	answerMargin = 10 * time.Millisecond
 	// ownDelay is how late a timer may fire before this process, and not the peer, is taken for slow.
 	ownDelay = 10 * time.Millisecond
+	// justHeard is the silence below which a path needs no question. It spares a busy path nearly all.
+	justHeard = 5 * time.Millisecond
+	// lastMovePause is the longest pause between two looks for streams on a path that has become suspect.
+	lastMovePause = 40 * time.Millisecond
 )
 
 // suspicion is what a path's answers have shown lately. Times are on our clock; 0 is never.
 type suspicion struct {
 	heard    atomic.Int64 // the last byte on a tunnel that witnesses the path
 	since    atomic.Int64 // when the probes went out that were not answered in time
-	probing  atomic.Bool
-	borrowed dialled // the peer's tunnels that witness the path
+	asked    atomic.Int64 // when the latest probes went out
+	borrowed dialled      // the peer's tunnels that witness the path
 }
 
 // Suspect says whether the peer has sent nothing since it was probed, and a round trip has passed.
 func (p *Path) Suspect() bool { return p.suspicion.since.Load() > p.suspicion.heard.Load() }
 
-// Overdue is how long an answer may take before Question is due: what the path's round trip and its jitter
-// explain, but at least floor. Slow answers double that at most, as one retransmission can take seconds.
+// Overdue is how long an answer may take before Question is due: the path's round trip, but at least floor.
+// It does not allow for jitter, because asking is harmless, and the question's timeout does.
 func (p *Path) Overdue(floor time.Duration) time.Duration {
-	usual := max(floor, p.usualAnswer()+answerMargin)
-	return min(max(usual, p.AnswerTime()), 2*usual)
+	rtt := p.RTT()
+	if p.outboundOnly {
+		rtt = p.prober.PeerAnswer()
+	}
+	return max(floor, rtt+answerMargin)
+}
+
+// questionTimeout is how long the answer to a question may take. Jitter and slow answers double Overdue at
+// most: a few outliers inflate both, and a busy machine has outliers all the time.
+func (p *Path) questionTimeout(floor time.Duration) time.Duration {
+	least := p.Overdue(floor)
+	return min(max(least, p.usualAnswer()+answerMargin, p.AnswerTime()), 2*least)
 }
 
 // usualAnswer is how long a PING takes at most on a sound path; 0 is unmeasured.
@@ -45,32 +59,37 @@ func (p *Path) usualAnswer() time.Duration {
 	return p.prober.UsualAnswer()
 }
 
-// Question pings the peer on several connections, and makes the path suspect if nothing at all comes
-// within Overdue. It does nothing, and returns false, while an earlier question is open.
+// Question pings the peer on several connections, and makes the path suspect if nothing at all comes in time.
+// It does nothing, and returns false, while an earlier question is unanswered or younger than half of floor,
+// or if the peer has just been heard.
 func (p *Path) Question(floor time.Duration) bool {
-	if p.usualAnswer() == 0 || p.Suspect() || p.suspicion.probing.Swap(true) {
+	now, last, heard := max(p.deps.Now(), 1), p.suspicion.asked.Load(), p.suspicion.heard.Load()
+	if last > heard || now-time.Duration(last) < floor/2 || now-time.Duration(heard) < justHeard {
 		return false
 	}
-	asked := max(p.deps.Now(), 1)
+	if p.usualAnswer() == 0 || !p.suspicion.asked.CompareAndSwap(last, int64(now)) {
+		return false
+	}
 	p.ping(ForBeats)
 	p.ping(ForData)
-	p.awaitAnswer(asked, p.Overdue(floor))
+	p.awaitAnswer(now, p.questionTimeout(floor), ownDelay)
 	return true
 }
 
-// awaitAnswer judges after wait. If this process was not scheduled then, the answer may lie unread, and gets more time.
-func (p *Path) awaitAnswer(asked, wait time.Duration) {
+// awaitAnswer judges after wait. If this process is later than tolerance for that, the answer may lie unread, and
+// gets more time. The tolerance doubles, or a process whose timers are always late would never judge.
+func (p *Path) awaitAnswer(asked, wait, tolerance time.Duration) {
 	due := p.deps.Now() + wait
 	time.AfterFunc(wait, func() {
-		answered := p.suspicion.heard.Load() >= int64(asked)
-		if late := p.deps.Now() - due; !answered && late > ownDelay {
-			p.awaitAnswer(asked, min(late, wait))
+		if p.suspicion.heard.Load() >= int64(asked) {
+			return
+		}
+		if late := p.deps.Now() - due; late > tolerance {
+			p.awaitAnswer(asked, min(late, wait), 2*tolerance)
 			return
 		}
 		p.suspicion.since.Store(int64(asked))
-		if p.suspicion.probing.Store(false); !answered {
-			p.moveStreams()
-		}
+		p.moveStreams(ownDelay)
 	})
 }
 
@@ -127,12 +146,20 @@ func (s *Stream) move(cause error) {
 	}
 }
 
-func (p *Path) moveStreams() {
+// moveStreams moves those of a suspect path, and looks again after pause. The paths to a region become suspect
+// together, so a client that has left one may have chosen this one, and open its stream a moment too late.
+func (p *Path) moveStreams(pause time.Duration) {
+	if !p.Suspect() {
+		return
+	}
 	for _, t := range p.witnesses() {
 		for _, s := range t.Streams() {
 			if s.mobility.Load() == movable && s.client.Elsewhere() {
 				s.move(ErrSuspect)
 			}
 		}
+	}
+	if pause <= lastMovePause {
+		time.AfterFunc(pause, func() { p.moveStreams(2 * pause) })
 	}
 }
