@@ -49,7 +49,7 @@ func (t *Target) suspect(now time.Duration) {
 		if t.state == Suspected {
 			t.dismiss(now)
 		}
-		if t.hasOthers() && t.group.mayDegrade() {
+		if t.group.mayDegrade() && !t.isLast() {
 			t.comparison = comparison{measure: i, began: now, enough: enough}
 			t.measure, t.comparison.onset = m.narrowed(t.log.calls, needed, now)
 			t.enter(now, Suspected)

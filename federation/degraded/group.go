@@ -45,7 +45,7 @@ func (g *Group) SetPolicy(p federation.DegradedPolicy) {
 	}
 }
 
-// Add makes a target. Its name appears in the evidence against others.
+// Add makes a target, which may be as late as its first call. Its name appears in the evidence against others.
 func (g *Group) Add(name string) *Target {
 	t := &Target{group: g, name: name}
 	g.targets = append(g.targets, t)
@@ -69,11 +69,12 @@ func (t *Target) others() iter.Seq[*Target] {
 	}
 }
 
-func (t *Target) hasOthers() bool {
+// isLast says that there are other targets, and all of them are degraded.
+func (t *Target) isLast() bool {
 	for range t.others() {
-		return true
+		return false
 	}
-	return false
+	return len(t.group.targets) > 1
 }
 
 // mayDegrade says whether MaxDegraded allows one more.

@@ -40,7 +40,7 @@ func badIf(is bool) grade {
 // counts no sooner than a slow one could, or the newest calls would all seem good.
 func (m measure) against(c *call, now time.Duration) grade {
 	switch {
-	case c.outcome == Void || !m.only.covers(c.kind):
+	case c.outcome == Void || !m.only.covers(c.kind), m.abandoned && c.outcome == Declined:
 		return unrelated
 	case m.limit > 0 && now-c.began <= m.limit:
 		return open
