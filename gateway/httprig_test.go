@@ -65,6 +65,7 @@ type httpExport struct {
 	spare         []string // addresses in a second region; nil is no such region
 	appProtocol   string   // default "http"
 	policy        federation.HTTPPolicy
+	degraded      federation.DegradedPolicy
 	affinity      bool
 	proxyProtocol bool
 	configure     func(*gateway.Config) // of every gateway; may be nil
@@ -91,7 +92,7 @@ func (at placement) imports(t *testing.T, e httpExport) *httpImport {
 		peers++
 		return n
 	}
-	route := table.Route{Port: port, AppProtocol: cmp.Or(e.appProtocol, "http"), Affinity: e.affinity, HTTP: e.policy}
+	route := table.Route{Port: port, AppProtocol: cmp.Or(e.appProtocol, "http"), Affinity: e.affinity, HTTP: e.policy, Degraded: e.degraded}
 	serve := func(n *node, pods []string, share uint16) {
 		n.publish(t, func(x *table.Table) {
 			x.Served[port] = table.Served{Port: port, Endpoints: slices.Sorted(slices.Values(pods)), HTTP: federation.IsHTTP(route.AppProtocol), Affinity: e.affinity, ProxyProtocol: e.proxyProtocol}

@@ -190,7 +190,7 @@ func (g *Gateway) Report() table.GatewayReport {
 		Instance: g.cfg.Instance, Advertise: g.cfg.Advertise, Local: g.cfg.Local.String(), LocalIPs: g.cfg.localIPs(), RoutesPods: true, CarriesUDP: true, EnforcesAccess: true, Fences: true,
 		Applied: tbl.Version, FailedPorts: g.egress.FailedPorts(), Draining: g.draining.Load(),
 		Uses: g.recorder.Ports().Uses(), Calls: g.recorder.Calls().Calls(promised), Drills: g.drills.Readings(),
-		Obstacles: g.drills.Obstacles(), Faults: g.drills.Statuses(), Requests: g.recorder.Requests().Recent(),
+		Obstacles: g.drills.Obstacles(), Faults: g.drills.Statuses(), Requests: g.recorder.Requests().Recent(), Degraded: g.egress.Degraded(),
 	}
 	r.Callers = callingClusters(g.ingress.Callers())
 	r.Trust, r.Checks = g.trustReport(tbl), g.pods.Checks()

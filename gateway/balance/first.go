@@ -4,6 +4,7 @@ import (
 	"iter"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/degraded"
 	"github.com/causeway-mesh/causeway/federation/table"
 )
 
@@ -43,7 +44,7 @@ func (in *Input) best() (c Candidate, ok bool) {
 	if t == nil || t.LastResort {
 		return Candidate{}, false
 	}
-	in.turn.takes = in.ask(t.Cluster)
+	in.turn.takes = in.ask(t.Cluster, degraded.Own)
 	in.turn.target = t
 	switch {
 	case !in.turn.takes:
@@ -69,17 +70,23 @@ func (in *Input) best() (c Candidate, ok bool) {
 
 // takesTurn says whether a target is tried in its turn. Who has been asked is not asked again:
 // the answer may be left to chance.
-func (in *Input) takesTurn(t table.Target) bool {
+func (in *Input) takesTurn(t table.Target, turn degraded.Turn) bool {
 	if asked := in.turn.target; asked != nil && asked.Cluster == t.Cluster {
 		return in.turn.takes
 	}
-	return in.ask(t.Cluster)
+	return in.ask(t.Cluster, turn)
 }
 
-// ask is First's answer. It does not apply to a route with affinity, whose order must be the
+// ask is the answer of Takes or First. It does not apply to a route with affinity, whose order must be the
 // same at every gateway, nor to a pod's route, which has no other target.
-func (in *Input) ask(c federation.ClusterName) bool {
-	return in.First == nil || in.sticky() || in.Route.Pod != "" || in.First(in.Route.Port, c)
+func (in *Input) ask(c federation.ClusterName, turn degraded.Turn) bool {
+	switch {
+	case in.sticky() || in.Route.Pod != "":
+		return true
+	case in.Takes != nil:
+		return in.Takes(in.Route.Port, c, turn, in.Call)
+	}
+	return in.First == nil || in.First(in.Route.Port, c)
 }
 
 // better says whether a new connection is better off on p than on o.

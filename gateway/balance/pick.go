@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/degraded"
 	"github.com/causeway-mesh/causeway/federation/table"
 )
 
@@ -42,6 +43,9 @@ type Input struct {
 	// First says whether a target takes its turn for this client of the route's port; nil is
 	// always. One that does not goes behind those that do.
 	First func(federation.ServicePort, federation.ClusterName) bool
+	// Takes is First for a caller that wants to know why a target is asked, and for which Call. It takes First's place.
+	Takes func(federation.ServicePort, federation.ClusterName, degraded.Turn, degraded.Kind) bool
+	Call  degraded.Kind
 	// Random returns a number in [0, n).
 	Random func(n uint64) uint64
 	// Client decides the order of the clusters where the route has Affinity; invalid is unknown.
@@ -53,6 +57,7 @@ type Input struct {
 // The ranks of a candidate, best first. Within a rank the tiers decide.
 const (
 	usable     = iota
+	passing    // it would rather pass this call on, but is no worse than the held ones
 	held       // its failures or its load are against it, for this service, or its path is degraded
 	suspect    // its answers are overdue; a client with affinity stays with its cluster all the same
 	lastResort // the table doubts it, our own evidence does not
@@ -64,8 +69,15 @@ const (
 // Order lists all candidates of a route, best first.
 func Order(in Input) []Candidate {
 	var all []ranked
+	turn := degraded.Own
 	for _, target := range in.turns() {
-		all = append(all, in.gateways(target)...)
+		gateways := in.gateways(target, turn)
+		all = append(all, gateways...)
+		if slices.ContainsFunc(gateways, func(r ranked) bool { return r.rank == usable && !r.path.Degraded }) {
+			turn = degraded.Fallback
+		} else if turn == degraded.Own {
+			turn = degraded.Instead
+		}
 	}
 	slices.SortStableFunc(all, func(a, b ranked) int { return cmp.Compare(a.rank, b.rank) })
 	if in.leavesDegraded() {
@@ -112,12 +124,15 @@ type ranked struct {
 
 // gateways lists one target's gateways: those up first, then unknown ones, then
 // degraded ones, then full ones, then draining ones, then suspect ones; least streams in flight first, and from a random start where equal.
-func (in *Input) gateways(target table.Target) []ranked {
+func (in *Input) gateways(target table.Target, turn degraded.Turn) []ranked {
 	rank := usable
 	switch {
 	case target.LastResort:
 		rank = lastResort
-	case !in.takesTurn(target):
+	case in.takesTurn(target, turn):
+	case in.Takes != nil && turn != degraded.Fallback && in.ask(target.Cluster, degraded.Fallback):
+		rank = passing
+	default:
 		rank = held
 	}
 	if target.Cluster == in.Self {

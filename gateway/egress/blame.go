@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/degraded"
 	"github.com/causeway-mesh/causeway/gateway/admission"
 	"github.com/causeway-mesh/causeway/gateway/balance"
 	"github.com/causeway-mesh/causeway/gateway/endpoint"
@@ -49,6 +50,14 @@ func reached(err error) bool {
 		return nack.Reason != tunnel.Draining && nack.Reason != tunnel.Busy && nack.Reason != tunnel.Full && nack.Reason != tunnel.Dedicated && nack.Reason != tunnel.Denied
 	}
 	return errors.Is(err, errSilence) || errors.Is(err, endpoint.ErrNone)
+}
+
+// refused ends an attempt that a candidate did not accept. One that is only to be made in another way was no call.
+func (e *Egress) refused(ctx context.Context, a *resilience.Attempt, cand balance.Candidate, err error) {
+	if needsDedicated(err) || tunnel.WrongTunnel(err) {
+		a.Tell(degraded.Void)
+	}
+	a.Refused(e.blame(ctx, cand, err))
 }
 
 // blame is the verdict on a candidate that did not accept, and remembers a gateway that has no

@@ -4,8 +4,6 @@ import (
 	"errors"
 	"io"
 	"net"
-	"strconv"
-	"strings"
 	"testing"
 	"time"
 
@@ -17,7 +15,6 @@ import (
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"github.com/causeway-mesh/causeway/federation/table"
-	"github.com/causeway-mesh/causeway/gateway/resilience"
 )
 
 // talker is a gRPC endpoint that answers each message at once, and ends with a trailer.
@@ -33,7 +30,7 @@ func talker(t *testing.T, name string) string {
 		for {
 			m := new(wrapperspb.StringValue)
 			switch err := stream.RecvMsg(m); {
-			case strings.HasPrefix(method, "/t/Fails"):
+			case method == "/t/Fails", method == "/t/FailsAt-"+name:
 				return status.Error(codes.Unavailable, "as asked")
 			case method == "/t/Hangs":
 				<-stream.Context().Done()
@@ -112,11 +109,12 @@ func TestGRPCStatusHoldsATargetBack(t *testing.T) {
 	a, b := &far{name: "a", endpoint: talker(t, "a")}, &far{name: "b", endpoint: talker(t, "b")}
 	r := newRig(t, grpcRoute, nil, a, b)
 	c := caller(t, r.address)
-	for n := range resilience.DefaultConfig().Streak + 1 { // the first may be that method's own failure
-		if err := c.Invoke(t.Context(), "/t/Fails"+strconv.Itoa(n), wrapperspb.String("x"), new(wrapperspb.StringValue)); status.Code(err) != codes.Unavailable {
+	eventually(t, "hold of a", func() bool {
+		if err := c.Invoke(t.Context(), "/t/FailsAt-a", wrapperspb.String("x"), new(wrapperspb.StringValue)); err != nil && status.Code(err) != codes.Unavailable {
 			t.Fatalf("the call ends with %v", err)
 		}
-	}
+		return r.count(t, "causeway_gateway_target_held_total", "a") > 0
+	})
 	got := new(wrapperspb.StringValue)
 	if err := c.Invoke(t.Context(), "/t/Talk", wrapperspb.String("x"), got); err != nil || got.Value != "b got x" {
 		t.Errorf("%q, %v, want b's answer", got.Value, err)

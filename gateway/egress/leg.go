@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/degraded"
 	"github.com/causeway-mesh/causeway/gateway/balance"
 	"github.com/causeway-mesh/causeway/gateway/internal/forward"
 	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy"
@@ -25,16 +26,27 @@ type leg struct {
 	stream   *httpproxy.StreamExchange // nil unless it goes on one
 	link     *link                     // nil unless it goes on one
 	grant    grant
-	client   *httpproxy.Request
+	w        *request
+	account  *resilience.Request
+}
+
+// Tell implements httpproxy.Judge.
+func (l *leg) Tell(o degraded.Outcome) {
+	if o == degraded.Failed && forward.CutOff(l.Stream) {
+		o = degraded.Declined
+	}
+	if l.account.Tell(o); o == degraded.Abandoned {
+		l.w.abandon(l.Cluster)
+	}
 }
 
 // revoke implements revocable.
-func (l *leg) revoke() { l.client.Cancel(forbiddenError(maybeSeen)) }
+func (l *leg) revoke() { l.w.req.Cancel(forbiddenError(maybeSeen)) }
 
 // hold keeps the leg under review until it is closed, and gives a request to a pod of our own cluster the
 // caller header if that is asked for.
 func (w *request) hold(l *leg) error {
-	l.client, l.grant = w.req, grant{to: destination{Port: w.s.port}, client: w.s.client.Addr(), stream: l.up.stream, call: l, caller: w.way.caller}
+	l.w, l.grant = w, grant{to: destination{Port: w.s.port}, client: w.s.client.Addr(), stream: l.up.stream, call: l, caller: w.way.caller}
 	t := w.s.e.hold(&l.grant)
 	switch {
 	case t == nil:
@@ -59,8 +71,9 @@ func (l *leg) close() {
 		l.s.own.note(l.up.stream)
 		l.s.usual.note(l.up.stream)
 	}
-	if l.Account != nil {
-		l.Account.Done()
+	if l.account != nil {
+		l.account.Tell(degraded.Void) // if no try has told more
+		l.account.Done()
 	}
 	if l.up.pooled != nil {
 		l.s.e.deps.Recorder.Ports().Give(l.s.port)
@@ -185,7 +198,7 @@ func (w *request) sendAlone(ctx context.Context, cand balance.Candidate, times t
 // begin starts the try on what attempt has returned.
 func (w *request) begin(l *leg, limits httpproxy.Limits) (err error) {
 	if l.up.pooled != nil {
-		l.exchange = l.up.pooled
+		l.exchange, limits.Pod = l.up.pooled, l.up.pooled
 		w.s.e.deps.Recorder.Ports().Take(w.s.port)
 	} else {
 		conn, err := l.up.stream.Conn()
@@ -198,9 +211,10 @@ func (w *request) begin(l *leg, limits httpproxy.Limits) (err error) {
 	if err = w.hold(l); err != nil {
 		return err
 	}
-	if l.Account, err = w.s.e.target(w.s.port, l.Cluster).BeginRequest(false, true); err != nil {
+	if l.account, err = l.up.attempt.Request(); err != nil {
 		return err
 	}
+	limits.Cluster = l
 	l.Try.Try = w.req.Send(w.ctx, l.exchange, limits)
 	return nil
 }
@@ -223,14 +237,14 @@ func (w *request) awaitAcceptance(ctx context.Context, cand balance.Candidate, l
 		e.deps.Recorder.Attempt(cand.Cluster, outcome(err))
 	}
 	if err == nil {
-		l.up.attempt.AcceptedRequest()
+		l.up.attempt.Accepted()
 		return failed
 	}
 	nack, refused := errors.AsType[*tunnel.NackError](err)
 	if refused && nack.Reason == tunnel.Expired { // it was too late there, which another round can mend
 		err = fmt.Errorf("%w: %w", errSilence, err)
 	}
-	l.up.attempt.Refused(e.blame(ctx, cand, err))
+	e.refused(ctx, l.up.attempt, cand, err)
 	switch {
 	case refused || l.Try.Try == nil:
 		return err
@@ -273,10 +287,12 @@ func (w *request) useLink(ctx context.Context, link *link) (l *leg, err error) {
 		l.exchange = w.s.paced(w.ctx, l.exchange)
 	}
 	if err = w.hold(l); err == nil {
-		l.Account, err = w.s.e.target(w.s.port, l.Cluster).BeginRequest(w.way.asked[l.Cluster], !link.begun.Swap(true))
+		l.account, err = w.s.e.target(w.s.port, l.Cluster).BeginRequestCall(w.s.e.callAt(&w.way, l.Cluster), !link.begun.Swap(true))
 	}
 	if err == nil {
-		l.Try.Try = w.req.Send(w.ctx, l.exchange, w.limits(link.cand))
+		limits := w.limits(link.cand)
+		limits.Cluster = l
+		l.Try.Try = w.req.Send(w.ctx, l.exchange, limits)
 		if err = link.accepted(ctx); errors.Is(err, errSilence) {
 			err = forward.Lost(l.Cluster, fmt.Errorf("its gateway has not answered: %w", err))
 		}

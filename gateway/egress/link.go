@@ -69,7 +69,7 @@ func (l *link) await(ctx context.Context, began time.Time) {
 	l.e.deps.Recorder.Attempt(l.cand.Cluster, outcome(err))
 	if err != nil {
 		l.up.stream.Abort() // no effect after a NACK
-		l.up.attempt.Refused(l.e.blame(ctx, l.cand, err))
+		l.e.refused(ctx, l.up.attempt, l.cand, err)
 	} else {
 		l.up.attempt.Accepted()
 		l.s.connected(l, time.Since(began))

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"net"
 	"sync"
 
 	"github.com/causeway-mesh/causeway/federation/table"
@@ -88,9 +89,10 @@ func (e *Egress) carry(dst, src *socket.Conn) (int64, error) {
 
 // splice carries bytes between a client and an endpoint of our own cluster, first
 // those that were read early. A failure resets both.
-func (e *Egress) splice(client, endpoint *socket.Conn, first []byte) (sent, received int64, err error) {
+func (e *Egress) splice(client, endpoint *socket.Conn, first []byte) (tunnel.Result, error) {
 	var wg sync.WaitGroup
-	var outErr, inErr error
+	var sent int64
+	var outErr error
 	wg.Go(func() {
 		n, err := endpoint.Write(first)
 		sent = int64(n)
@@ -101,12 +103,22 @@ func (e *Egress) splice(client, endpoint *socket.Conn, first []byte) (sent, rece
 		}
 		outErr = halfClose(endpoint, client, err)
 	})
-	received, err = e.carry(client, endpoint)
-	inErr = halfClose(client, endpoint, err)
+	received, inErr := e.carry(client, endpoint)
+	inErr = halfClose(client, endpoint, inErr)
 	wg.Wait()
 	_ = client.Close()
 	_ = endpoint.Close()
-	return sent, received, errors.Join(outErr, inErr)
+	return spliced(sent, received, outErr, inErr)
+}
+
+// spliced is the result of both directions of a splice. It is the pod that has failed if a write to it or a read from it
+// has, other than by our own reset.
+func spliced(sent, received int64, outErr, inErr error) (tunnel.Result, error) {
+	failed := func(err error, op string) bool {
+		e, ok := errors.AsType[*net.OpError](err)
+		return ok && e.Op == op && !errors.Is(err, net.ErrClosed)
+	}
+	return tunnel.Result{Sent: sent, Received: received, LocalFailed: !failed(outErr, "write") && !failed(inErr, "read")}, errors.Join(outErr, inErr)
 }
 
 // halfClose passes on the end of src to dst, or resets both after a failure.

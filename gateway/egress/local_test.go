@@ -101,7 +101,7 @@ func TestAnIdleLocalClientHoldsTwoDescriptors(t *testing.T) {
 	for range clients {
 		client, in := pair(t)
 		out, endpoint := pair(t)
-		work.Go(func() { _, _, _ = e.splice(in, out, nil) })
+		work.Go(func() { _, _ = e.splice(in, out, nil) })
 		for _, way := range [][2]*socket.Conn{{client, endpoint}, {endpoint, client}} {
 			if _, err := way[0].Write([]byte("x")); err != nil {
 				t.Fatal(err)
@@ -127,7 +127,7 @@ func TestBulkOfLocalClientsArrivesWhole(t *testing.T) {
 	out, endpoint := pair(t)
 	want := bytes.Repeat([]byte("0123456789abcde"), piped*5/4/15) // more than goes through one pipe
 	var work sync.WaitGroup
-	work.Go(func() { _, _, _ = e.splice(in, out, nil) })
+	work.Go(func() { _, _ = e.splice(in, out, nil) })
 	work.Go(func() { _, _ = client.Write(want); _ = client.CloseWrite() })
 	got, err := io.ReadAll(endpoint)
 	if err != nil || !bytes.Equal(got, want) {

@@ -38,8 +38,11 @@ func (w *request) responded(c federation.ClusterName, status int) {
 }
 
 // observe counts the request at its end.
-func (w *request) observe(began time.Time) {
-	r := endedRequest(w.req, began)
+func (w *request) observe() {
+	r := endedRequest(w.req, w.began)
+	if w.abandoned.Load() {
+		r.Result = telemetry.Failure
+	}
 	r.Cluster, r.TraceID = w.target, w.way.call.TraceID()
 	w.s.requests.Observe(w.way.table, r)
 }
@@ -47,6 +50,9 @@ func (w *request) observe(began time.Time) {
 // observe counts a connection or flow once an endpoint has accepted it, or none has.
 func (v *visit) observe(t *table.Table, result telemetry.Result) {
 	r := telemetry.Request{Cluster: v.rec.Cluster, Protocol: telemetry.ProtocolTCP, Result: result, Duration: time.Since(v.began), TraceID: v.rec.TraceID}
+	if v.rec.Connect > 0 {
+		r.Duration = v.rec.Connect // it may be counted later
+	}
 	if v.port.Protocol == federation.UDP {
 		r.Protocol = telemetry.ProtocolUDP
 	}

@@ -5,6 +5,8 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/gateway/internal/answer"
+	"github.com/causeway-mesh/causeway/gateway/resilience"
 	"github.com/causeway-mesh/causeway/gateway/socket"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
 )
@@ -19,6 +21,7 @@ type passage struct {
 	stop   func() bool // of what waits for ctx
 	gone   [2]func()   // end the eyes on where the route goes, and on how much comes
 	grant  grant
+	answer *answer.Watch // nil if nobody wants to know
 }
 
 // live carries both directions to their end. Thousands of idle clients wait in it: what
@@ -69,6 +72,7 @@ func (p *passage) begin() bool {
 	p.gone[1] = p.e.flows(&flow{client: p.client, port: p.port, pod: p.pod, target: p.target})
 	rest, gone := p.first.from(p.up.earlySent)
 	p.first = nil
+	p.watchAnswer()
 	if gone != nil { // the kernel tells of a reset once: whoever reads next would take it for an end
 		p.cut()
 		tunnel.Reset(p.client)
@@ -99,7 +103,7 @@ func (p *passage) begin() bool {
 }
 
 // splice carries a client to an endpoint of our own cluster. It uses our own capacity; a
-// stream uses its ingress's. Who has failed first is not known: it counts as the client.
+// stream uses its ingress's.
 func (p *passage) splice(t *table.Table, rest []byte) {
 	ports := p.e.deps.Recorder.Ports()
 	ports.Take(p.port)
@@ -107,9 +111,9 @@ func (p *passage) splice(t *table.Table, rest []byte) {
 	if t.StampsBytes(p.port) {
 		splice = p.stampedSplice
 	}
-	sent, received, err := splice(p.client, p.up.endpoint, rest)
+	res, err := splice(p.client, p.up.endpoint, rest)
 	ports.Give(p.port)
-	p.end(tunnel.Result{Sent: sent, Received: received, LocalFailed: true}, err)
+	p.end(res, err)
 }
 
 func (p *passage) end(res tunnel.Result, err error) {
@@ -118,11 +122,12 @@ func (p *passage) end(res tunnel.Result, err error) {
 	p.gone[1]()
 	p.e.release(&p.grant)
 	p.rec.Sent, p.rec.Received, p.rec.Err = p.rec.Sent+res.Sent, p.rec.Received+res.Received, err // HTTP may have come before
-	p.up.attempt.Ended(blameEnd(err, res.LocalFailed, res.Received))
+	p.endAnswer(res, err)
+	p.up.attempt.Ended(resilience.Nobodys) // its answer has been judged
 	if err != nil {
 		p.rec.Outcome = "reset"
 	}
-	if err != nil && !res.LocalFailed && p.ctx.Err() == nil && !denied(err) {
+	if err != nil && !res.LocalFailed && !p.failed && p.ctx.Err() == nil && !denied(err) {
 		p.e.deps.Recorder.Calls().Failed(p.port)
 	}
 	p.visit.end()

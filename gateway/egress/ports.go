@@ -80,6 +80,7 @@ func (e *Egress) apply(ctx context.Context, open map[netip.AddrPort]listener) {
 		return
 	}
 	e.targets.Keep(func(k resilience.Key) bool { return has(tbl.Routes[k.Port], k.Cluster) })
+	e.targets.SetRoutes(tbl.Routes)
 	e.targets.KeepPods(tbl.PodRoutes)
 	want, displaced := wanted(tbl)
 	failed := map[destination]string{}

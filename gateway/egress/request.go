@@ -6,9 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"sync/atomic"
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/degraded"
 	"github.com/causeway-mesh/causeway/gateway/balance"
 	"github.com/causeway-mesh/causeway/gateway/internal/forward"
 	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy"
@@ -28,6 +30,9 @@ type request struct {
 	attempt forward.Attempt        // the latest
 	open    *leg                   // the latest that was accepted
 	target  federation.ClusterName // has answered, or was tried last
+	// counted says that it is among the port's calls, and abandoned that an ill target has left it without an answer.
+	counted, abandoned atomic.Bool
+	began              time.Time
 }
 
 // handle finds a request's target, and another one if it may.
@@ -45,17 +50,18 @@ func (s *session) handle(req *httpproxy.Request) {
 	}
 	ctx, cancel := withDeadline(req, route.HTTP.Timeout)
 	defer cancel()
-	w := &request{s: s, req: req, ctx: ctx}
-	w.call = forward.Call{Request: req, Client: s.client.Addr(), Targets: w,
+	w := &request{s: s, req: req, ctx: ctx, began: began}
+	w.call = forward.Call{Request: req, Targets: w,
 		Policy: forward.Policy{Retries: route.HTTP.EffectiveRetries(), Affinity: route.Affinity, Budget: e.cfg.ConnectBudget}}
-	w.way = search{egress: e, table: table, route: route, rec: &w.rec, client: s.client, caller: e.identify(table, &route, s.client), call: call}
-	defer w.observe(began)
+	w.way = search{egress: e, table: table, route: route, rec: &w.rec, client: s.client, kind: withPath(s.kind, req.Head.Path()), caller: e.identify(table, &route, s.client), call: call}
+	defer w.observe()
 	answer, held, err := w.call.Run(ctx)
 	if err != nil {
 		w.fail(err)
 		return
 	}
-	if w.count(answer.Cluster, answer.First.Head.Status); held {
+	if w.responded(answer.Cluster, answer.First.Head.Status); held {
+		w.count(true)
 		req.Respond(answer.First)
 	} else {
 		w.relay(w.open)
@@ -74,9 +80,24 @@ func (s *session) refusal(routed, shed bool) error {
 	return nil
 }
 
-func (w *request) count(c federation.ClusterName, status int) {
-	w.s.e.deps.Recorder.Calls().Served(w.s.port)
-	w.responded(c, status)
+// count enters the request among the port's calls, once.
+func (w *request) count(failed bool) {
+	switch calls := w.s.e.deps.Recorder.Calls(); {
+	case w.counted.Swap(true):
+	case failed:
+		calls.Failed(w.s.port)
+	default:
+		calls.Served(w.s.port)
+	}
+}
+
+// abandon notes that the client has given up on a cluster. That is a failure if the cluster is ill; else it is taken
+// for the client's habit. Any goroutine may call it.
+func (w *request) abandon(c federation.ClusterName) {
+	if time.Since(w.began) >= degraded.Impatient && w.s.e.target(w.s.port, c).Ill() {
+		w.abandoned.Store(true)
+		w.count(true)
+	}
 }
 
 // fail answers a request that has got no answer, unless its client has gone.
@@ -87,11 +108,15 @@ func (w *request) fail(err error) {
 	if w.rec.Cluster != w.way.table.Self && e.deps.Paths.Isolated() {
 		w.req.Reconnect() // the next connection may get a gateway that reaches somebody
 	}
+	timeout, _ := errors.AsType[requestTimeout](err)
+	if w.open != nil && (timeout.by == byClient || w.req.Summary().ClientGone) {
+		w.abandon(w.open.Cluster)
+	}
 	if w.req.Context().Err() != nil {
 		return
 	}
-	if timeout, _ := errors.AsType[requestTimeout](err); timeout.by != byClient && !w.req.HalfClosed() && !denied(err) {
-		e.deps.Recorder.Calls().Failed(w.s.port)
+	if timeout.by != byClient && !w.req.HalfClosed() && !denied(err) {
+		w.count(true)
 		e.forbidden(w.way.route, err)
 	}
 	w.req.Fail(proxyError(w.way.route, err))
@@ -99,9 +124,8 @@ func (w *request) fail(err error) {
 
 // relay sends an answer to the client. One that lasts is retired like a connection.
 func (w *request) relay(answer *leg) {
-	known := answer.Result().Outcome != httpproxy.Unknown // gRPC tells only at the end
-	if known {
-		w.call.Settle(&answer.Try)
+	if outcome := answer.Result().Outcome; outcome != httpproxy.Unknown { // gRPC tells only at the end
+		w.count(outcome == httpproxy.Failed)
 	}
 	if !answer.First.End && answer.link == nil {
 		defer w.s.e.carries(&carried{port: w.s.port, cluster: answer.Cluster, quiet: w.s.quiet, cut: answer.exchange.Abort})()
@@ -109,9 +133,7 @@ func (w *request) relay(answer *leg) {
 	if err := answer.Relay(answer.First); err != nil {
 		w.s.e.deps.Log.Debug("response broken off", "service", w.s.service, "error", err)
 	}
-	if !known {
-		w.call.Settle(&answer.Try)
-	}
+	w.count(answer.Result().Outcome == httpproxy.Failed)
 	answer.close()
 }
 
@@ -135,7 +157,7 @@ func (w *request) Send(ctx context.Context, cand balance.Candidate, a forward.At
 		e.deps.Recorder.Forbidden(telemetry.Egress, why)
 		return nil, why
 	}
-	if w.attempt = a; a.Retry {
+	if w.attempt, w.way.failedAt = a, a.FailedAt; a.Retry {
 		w.way.ask(cand.Cluster)
 	}
 	w.way.traceAttempt(cand)

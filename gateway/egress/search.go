@@ -1,6 +1,7 @@
 package egress
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/access"
+	"github.com/causeway-mesh/causeway/federation/degraded"
 	"github.com/causeway-mesh/causeway/federation/table"
 	"github.com/causeway-mesh/causeway/gateway/balance"
 	"github.com/causeway-mesh/causeway/gateway/endpoint"
@@ -56,6 +58,9 @@ type search struct {
 	// asked are the clusters whose service may have seen this client already: another
 	// try there is a retry, and needs budget.
 	asked map[federation.ClusterName]bool
+	// failedAt is the cluster in which a pod has failed the request first; empty is none.
+	failedAt federation.ClusterName
+	kind     degraded.Kind
 	// call records the attempts; nil unless the client is sampled.
 	call *tracing.Call
 }
@@ -134,7 +139,7 @@ func (e *Egress) attempt(ctx context.Context, s *search, cand balance.Candidate,
 		e.deps.Recorder.Forbidden(telemetry.Egress, why)
 		return upstream{}, why
 	}
-	a, err := e.routeTarget(&s.route, cand.Cluster).Begin(s.asked[cand.Cluster])
+	a, err := e.routeTarget(&s.route, cand.Cluster).BeginCall(e.callAt(s, cand.Cluster))
 	if err != nil {
 		e.deps.Recorder.Attempt(cand.Cluster, outcome(err))
 		return upstream{}, err
@@ -142,7 +147,9 @@ func (e *Egress) attempt(ctx context.Context, s *search, cand balance.Candidate,
 	s.rec.Attempts++
 	s.rec.Cluster, s.rec.Gateway = cand.Cluster, cand.Gateway.Instance
 	up, err := e.try(ctx, s, cand, times)
-	up.attempt = a
+	if up.attempt = a; s.link { // its requests are judged, each by itself
+		a.Tell(degraded.Void)
+	}
 	if err == nil && up.patience > 0 {
 		return up, nil
 	}
@@ -150,18 +157,23 @@ func (e *Egress) attempt(ctx context.Context, s *search, cand balance.Candidate,
 		e.deps.Recorder.Attempt(cand.Cluster, outcome(err))
 	}
 	if err != nil {
-		a.Refused(e.blame(ctx, cand, err))
+		e.refused(ctx, a, cand, err)
 		if reached(err) {
 			s.ask(cand.Cluster)
 		}
 		return upstream{}, err
 	}
-	if s.request.Version != 0 {
-		a.AcceptedRequest()
-	} else {
-		a.Accepted()
-	}
+	a.Accepted()
 	return up, nil
+}
+
+// callAt describes the search's next try, which goes to a cluster.
+func (e *Egress) callAt(s *search, c federation.ClusterName) resilience.Call {
+	call := resilience.Call{Kind: s.kind}
+	if s.failedAt != "" || s.asked[c] {
+		call.RetryOf = e.routeTarget(&s.route, cmp.Or(s.failedAt, c))
+	}
+	return call
 }
 
 func (e *Egress) target(sp federation.ServicePort, c federation.ClusterName) *resilience.Target {
@@ -184,7 +196,7 @@ func (e *Egress) lives(cand balance.Candidate) bool {
 
 func (e *Egress) input(s *search) balance.Input {
 	in := e.evidence
-	in.Self, in.Route, in.Peers, in.Client = s.table.Self, s.route, s.table.Peers, s.client.Addr()
+	in.Self, in.Route, in.Peers, in.Client, in.Call = s.table.Self, s.route, s.table.Peers, s.client.Addr(), s.kind
 	return in
 }
 
@@ -192,8 +204,8 @@ func (e *Egress) input(s *search) balance.Input {
 func (e *Egress) newEvidence() balance.Input {
 	return balance.Input{
 		Random: rand.Uint64N,
-		First: func(port federation.ServicePort, c federation.ClusterName) bool {
-			return e.target(port, c).First(rand.Float64()) //nolint:gosec // spreads load
+		Takes: func(port federation.ServicePort, c federation.ClusterName, turn degraded.Turn, k degraded.Kind) bool {
+			return e.target(port, c).Takes(turn, k, rand.Float64()) //nolint:gosec // spreads load
 		},
 		Path: func(c federation.ClusterName, g federation.GatewayAddress) balance.Path {
 			p := e.deps.Paths.Path(tunnel.KeyOf(c, g))

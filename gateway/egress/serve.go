@@ -119,6 +119,9 @@ type visit struct {
 	call   *tracing.Call // of the search for its endpoint; nil unless that is traced
 	// handedOver is set once an HTTP client has gone on with something that needs a connection of its own.
 	handedOver bool
+	// uncounted is the table that it was routed by, while its count waits for the answer. failed says how it was counted.
+	uncounted *table.Table
+	failed    bool
 }
 
 func (v *visit) end() {
@@ -132,7 +135,7 @@ func (v *visit) end() {
 // Without success it returns nil, and has reset the client or, if that speaks HTTP, answered it.
 func (e *Egress) reach(ctx context.Context, c *socket.Conn, tbl *table.Table, route table.Route, head []byte, v *visit) (upstream, *early) {
 	v.caller = e.identify(tbl, &route, v.rec.Client)
-	way := &search{egress: e, table: tbl, route: route, rec: &v.rec, client: v.rec.Client, caller: v.caller, call: v.traceConnect()}
+	way := &search{egress: e, table: tbl, route: route, rec: &v.rec, client: v.rec.Client, kind: kindOf(v.rec.Client.Addr()), caller: v.caller, call: v.traceConnect()}
 	first := &early{buf: head}
 	switch {
 	case route.EarlyData && len(head) > 0 && len(head) <= e.cfg.MaxEarly:
@@ -165,8 +168,7 @@ func (e *Egress) reach(ctx context.Context, c *socket.Conn, tbl *table.Table, ro
 	}
 	v.rec.Connect = time.Since(v.began)
 	v.rec.Outcome = "ok"
-	calls.Taken(v.port, v.rec.Connect)
-	v.observe(tbl, telemetry.Success)
+	v.taken(tbl, up.attempt.Ill())
 	return up, first
 }
 

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/degraded"
 	"github.com/causeway-mesh/causeway/gateway/balance"
 	"github.com/causeway-mesh/causeway/gateway/socket"
 	"github.com/causeway-mesh/causeway/gateway/telemetry"
@@ -30,6 +31,7 @@ type session struct {
 	requests *telemetry.Service
 	// client is where the connection comes from.
 	client netip.AddrPort
+	kind   degraded.Kind
 	life   context.Context // ends with the client's connection
 	cut    context.CancelFunc
 	quiet  func() time.Duration // how long nothing has moved on it
@@ -48,7 +50,7 @@ type session struct {
 }
 
 func (e *Egress) newSession(ctx context.Context, port federation.ServicePort, c *socket.Conn, h2 bool) *session {
-	s := &session{e: e, port: port, service: port.String(), h2: h2, client: c.Remote(), quiet: quietFor(c), usual: e.front.sizes.of(port)}
+	s := &session{e: e, port: port, service: port.String(), h2: h2, client: c.Remote(), kind: kindOf(c.Remote().Addr()), quiet: quietFor(c), usual: e.front.sizes.of(port)}
 	s.requests = e.deps.Recorder.Requests().Service(port)
 	s.life, s.cut = context.WithCancel(ctx)
 	return s
@@ -168,7 +170,7 @@ func (s *session) renews(old *link, cand balance.Candidate) bool {
 
 // dial makes a link to a candidate, or waits for the one that another request makes.
 func (s *session) dial(ctx context.Context, way *search, cand balance.Candidate, times time.Duration) (*link, error) {
-	own := &search{link: true, table: way.table, route: way.route, ahead: way.ahead, client: way.client, caller: way.caller, asked: maps.Clone(way.asked)} // it may outlive the request
+	own := &search{link: true, table: way.table, route: way.route, ahead: way.ahead, client: way.client, caller: way.caller, asked: maps.Clone(way.asked), failedAt: way.failedAt} // it may outlive the request
 	got := s.dials.DoChan(string(cand.Cluster), func() (any, error) {
 		if l, _ := s.find(cand.Cluster); l != nil && !l.goes() {
 			return l, nil

@@ -7,6 +7,7 @@ import (
 	"os"
 	"time"
 
+	"github.com/causeway-mesh/causeway/federation/degraded"
 	"github.com/causeway-mesh/causeway/federation/table"
 	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy"
 	"github.com/causeway-mesh/causeway/gateway/resilience"
@@ -30,6 +31,8 @@ func (e *Egress) serveSilent(ctx context.Context, c *socket.Conn, tbl *table.Tab
 	if first == nil {
 		return nil, httpproxy.Opaque, nil
 	}
+	up.attempt.Tell(degraded.Void) // nobody waits for an answer yet
+	v.count(degraded.Served)
 	head, p, err := e.awaitFirstWord(ctx, c, up)
 	if p == httpproxy.Opaque {
 		first.buf, first.err = head, err

@@ -48,7 +48,7 @@ type movableSearch search
 func (m *movableSearch) Elsewhere() bool {
 	s := (*search)(m)
 	in := s.egress.input(s)
-	in.First = nil // asking would use up a held target's trial
+	in.Takes = nil // asking would use up a held target's trial
 	for cand := range balance.Candidates(in) {
 		if s.egress.deps.Permits(s.route.Port, cand.Cluster) == nil {
 			return !cand.LastResort && !s.egress.suspect(cand)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/causeway-mesh/causeway/federation/degraded"
 	"github.com/causeway-mesh/causeway/gateway/endpoint"
 	"github.com/causeway-mesh/causeway/gateway/internal/udp"
 	"github.com/causeway-mesh/causeway/gateway/resilience"
@@ -53,6 +54,7 @@ func (u *udpPorts) visit(f *udp.Flow, key flowKey) {
 	v.rec.Connect, v.rec.Outcome = time.Since(v.began), "ok"
 	e.deps.Recorder.Calls().Taken(v.port, v.rec.Connect)
 
+	up.attempt.Tell(degraded.Served) // a flow need not get an answer; a refusal corrects this
 	res, err := u.carry(f, up, v, udp.Relay{Early: first.buf, EarlySent: up.earlySent, Deliver: key.port.Sender(key.client)})
 	v.rec.Sent, v.rec.Received, v.rec.Err = res.Sent, res.Received, err
 	verdict := blameEnd(err, false, res.Received)

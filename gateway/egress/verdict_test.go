@@ -16,8 +16,10 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation/table"
-	"github.com/causeway-mesh/causeway/gateway/resilience"
 )
+
+// noMinimum is the rule of a route whose retry budget is a share of its requests alone.
+const noMinimum = "no minimum"
 
 const preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
 
@@ -32,21 +34,26 @@ func hang(_ http.ResponseWriter, r *http.Request) {
 	<-r.Context().Done()
 }
 
-// heldBy says whether the first target is held back once more clients than that takes have made the same
-// request.
+// heldBy says whether the first target is held back once far more clients than a comparison needs have made the same
+// request. They come in waves, because only calls that begin after a suspicion can confirm it.
 func (r *rig) heldBy(t *testing.T, client func()) bool {
 	t.Helper()
-	const judged = "causeway_gateway_http_requests_total"
-	before, clients := r.count(t, judged), 2*resilience.DefaultConfig().Streak
-	var all sync.WaitGroup
-	for range clients {
-		all.Go(client)
+	const judged, clients, waves = "causeway_gateway_http_requests_total", 10, 12
+	for range waves {
+		before := r.count(t, judged)
+		var all sync.WaitGroup
+		for range clients {
+			all.Go(client)
+		}
+		all.Wait()
+		eventually(t, "end of the requests", func() bool {
+			return r.count(t, judged) == before+clients && r.count(t, "causeway_gateway_target_in_flight", "requests") == 0
+		})
+		if r.count(t, "causeway_gateway_target_held_total", "a") > 0 {
+			return true
+		}
 	}
-	all.Wait()
-	eventually(t, "end of the requests", func() bool {
-		return r.count(t, judged) == before+float64(clients) && r.count(t, "causeway_gateway_target_in_flight", "requests") == 0
-	})
-	return r.count(t, "causeway_gateway_target_held_total", "a") > 0
+	return false
 }
 
 // post sends a request for a new path with a header, given as names and values in turn, and reads all of its answer;
@@ -155,13 +162,12 @@ func TestMalformedUploadsHoldNoTargetBack(t *testing.T) {
 
 func TestTheGatewayEndsACallAtItsDeadline(t *testing.T) {
 	r, c := broken(t, grpcRoute, hang), browser(t, true)
-	eventually(t, "hold of its target", func() bool {
-		return r.heldBy(t, func() {
-			if got := r.call(withTimeout(t, time.Minute), c, "1S"); got != "4" && r.count(t, "causeway_gateway_target_held_total") == 0 {
-				t.Errorf("status %q, want DeadlineExceeded", got)
-			}
-		})
-	})
+	if got := r.call(withTimeout(t, time.Minute), c, "1S"); got != "4" {
+		t.Errorf("status %q, want DeadlineExceeded", got)
+	}
+	if !r.heldBy(t, func() { r.call(withTimeout(t, time.Minute), c, "1S") }) {
+		t.Error("its target is not held back")
+	}
 }
 
 func TestCallsThatBreakBeforeTheirFirstMessageHoldTheirTargetBack(t *testing.T) {
@@ -180,13 +186,13 @@ func TestCallsThatBreakBeforeTheirFirstMessageHoldTheirTargetBack(t *testing.T) 
 }
 
 func TestARequestAndItsConnectionAreOneAttemptInTheRetryBudget(t *testing.T) {
-	r := broken(t, httpRoute, nil)
+	r := broken(t, table.Route{AppProtocol: "http", Rule: noMinimum}, nil)
 	began := time.Now()
 	for range 10 {
 		r.post(t.Context(), browser(t, false))
 	}
-	if got := r.count(t, "causeway_gateway_retry_budget_left", "a"); got > 102 || got < 102 && time.Since(began) < 5*time.Second {
-		t.Errorf("%g retries are left, want 10 for each of 10 s and a fifth of 10 requests", got)
+	if got := r.count(t, "causeway_gateway_retry_budget_left", "a"); got > 2 || got < 2 && time.Since(began) < 5*time.Second {
+		t.Errorf("%g retries are left, want a fifth of 10 requests", got)
 	}
 }
 

@@ -49,6 +49,11 @@ func Dial(ctx context.Context, endpoints []string, w Wait) (*socket.Conn, error)
 	return w.dial(ctx, endpoints, rand.IntN(max(1, len(endpoints)))) //nolint:gosec // spreads load
 }
 
+// DialFrom is Dial from the endpoint at start on.
+func DialFrom(ctx context.Context, endpoints []string, start int, w Wait) (*socket.Conn, error) {
+	return w.dial(ctx, endpoints, start)
+}
+
 // DialInOrder is Dial from the first endpoint on.
 func DialInOrder(ctx context.Context, endpoints []string, w Wait) (*socket.Conn, error) {
 	return w.dial(ctx, endpoints, 0)

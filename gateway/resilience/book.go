@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/degraded"
 	"github.com/causeway-mesh/causeway/federation/table"
 )
 
@@ -23,6 +24,8 @@ type Book struct {
 	mu      sync.RWMutex
 	targets map[Key]*Target
 	pods    map[table.PodPort]*Target // in no metric: their number has no small bound
+	groups  map[federation.ServicePort]*group
+	routes  map[federation.ServicePort]table.Route
 }
 
 // NewBook checks cfg; now is a monotonic clock.
@@ -30,16 +33,16 @@ func NewBook(cfg Config, now func() time.Duration) (*Book, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
 	}
-	return &Book{cfg: cfg, now: now, targets: map[Key]*Target{}, pods: map[table.PodPort]*Target{}}, nil
+	return &Book{cfg: cfg, now: now, targets: map[Key]*Target{}, pods: map[table.PodPort]*Target{}, groups: map[federation.ServicePort]*group{}}, nil
 }
 
 // Target is never nil.
-func (b *Book) Target(k Key) *Target { return lookup(b, b.targets, k) }
+func (b *Book) Target(k Key) *Target { return lookup(b, b.targets, k, (*Book).newTarget) }
 
 // PodTarget is one pod of a headless service, apart from its siblings; never nil.
-func (b *Book) PodTarget(k table.PodPort) *Target { return lookup(b, b.pods, k) }
+func (b *Book) PodTarget(k table.PodPort) *Target { return lookup(b, b.pods, k, (*Book).newPod) }
 
-func lookup[K comparable](b *Book, targets map[K]*Target, k K) *Target {
+func lookup[K comparable](b *Book, targets map[K]*Target, k K, create func(*Book, K) *Target) *Target {
 	b.mu.RLock()
 	t := targets[k]
 	b.mu.RUnlock()
@@ -49,10 +52,32 @@ func lookup[K comparable](b *Book, targets map[K]*Target, k K) *Target {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if t = targets[k]; t == nil {
-		t = &Target{cfg: b.cfg, now: b.now}
+		t = create(b, k)
 		targets[k] = t
 	}
 	return t
+}
+
+func (b *Book) newTarget(k Key) *Target {
+	g := b.groups[k.Port]
+	if g == nil {
+		g = &group{Group: degraded.NewGroup(b.cfg.degraded())}
+		g.SetPolicy(policyOf(b.routes[k.Port]))
+		b.groups[k.Port] = g
+	}
+	return b.join(g, string(k.Cluster))
+}
+
+// newPod has no alternative to be compared with.
+func (b *Book) newPod(table.PodPort) *Target {
+	return b.join(&group{Group: degraded.NewGroup(b.cfg.degraded())}, "")
+}
+
+func (b *Book) join(g *group, name string) *Target {
+	g.Lock()
+	defer g.Unlock()
+	g.size++
+	return &Target{cfg: b.cfg, now: b.now, mu: &g.Mutex, health: g.Add(name)}
 }
 
 // Keep forgets the targets that wanted does not want. What is under way at them ends as
@@ -60,9 +85,17 @@ func lookup[K comparable](b *Book, targets map[K]*Target, k K) *Target {
 func (b *Book) Keep(wanted func(Key) bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	for k := range b.targets {
-		if !wanted(k) {
-			delete(b.targets, k)
+	for k, t := range b.targets {
+		if wanted(k) {
+			continue
+		}
+		delete(b.targets, k)
+		g := b.groups[k.Port]
+		g.Lock()
+		g.Remove(t.health)
+		g.Unlock()
+		if g.size--; g.size == 0 {
+			delete(b.groups, k.Port)
 		}
 	}
 }

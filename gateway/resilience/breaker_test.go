@@ -57,7 +57,8 @@ func TestBreakerOpensAtEachLimitAndClosesWithRoom(t *testing.T) {
 func TestPropertyBreakerGivesBack(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		now := time.Duration(0)
-		target := &Target{cfg: DefaultConfig(), now: func() time.Duration { return now }}
+		book, _ := NewBook(DefaultConfig(), func() time.Duration { return now }) // the defaults are valid
+		target := book.Target(Key{checkout, "a"})
 		var open []*Attempt
 		for range rapid.IntRange(0, 60).Draw(t, "steps") {
 			now += time.Second

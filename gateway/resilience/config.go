@@ -4,26 +4,28 @@ import (
 	"errors"
 	"fmt"
 	"time"
+
+	"github.com/causeway-mesh/causeway/federation/degraded"
 )
 
 // Config is for each (service port, target cluster) alike. DefaultConfig is meant to be
 // right without a look at it.
 type Config struct {
-	// RetryPercent of the first attempts within Window may be tried at the same cluster
-	// again, and RetryMin per second of it whatever the traffic. Defaults 20 and 10, as
+	// RetryPercent of the first attempts within Window may be retried, but at
+	// least RetryMin per second of it. Defaults 20 and 10, as
 	// in Gateway API's retry budget.
 	RetryPercent, RetryMin int
 	// MaxConnections, MaxPending and MaxRequests bound what one gateway has at one
 	// target: accepted connections, attempts without an answer, HTTP requests.
 	// Defaults 16384, 4096 and 16384.
 	MaxConnections, MaxPending, MaxRequests int
-	// Window is how far back outcomes count. Default 10 s.
+	// Window is how far back the retry budget counts. Default 10 s.
 	Window time.Duration
-	// Streak of failures without a success between, or MinFailures that are at least half
-	// of the window's outcomes, hold a target back. Defaults 5 and 10.
+	// Streak of refusals in a row, or MinFailures of them among twice as many attempts,
+	// hold a target back without a comparison. Defaults 5 and 10.
 	Streak, MinFailures int
 	// HoldMin is how long the first hold lasts until trials begin; it doubles with each
-	// one that follows, up to HoldMax. Defaults 1 s and 1 min.
+	// one that follows, up to HoldMax. Defaults 1 s and 20 s.
 	HoldMin, HoldMax time.Duration
 	// TrialEvery is the mean interval of trials, and Proof how long they have to be good.
 	// Defaults 300 ms and 5 s.
@@ -37,10 +39,11 @@ type Config struct {
 
 // DefaultConfig has every default.
 func DefaultConfig() Config {
+	d := degraded.DefaultConfig()
 	return Config{
 		RetryPercent: 20, RetryMin: 10, MaxConnections: 16384, MaxPending: 4096, MaxRequests: 16384,
-		Window: 10 * time.Second, Streak: 5, MinFailures: 10, HoldMin: time.Second, HoldMax: time.Minute,
-		TrialEvery: 300 * time.Millisecond, Proof: 5 * time.Second, Ramp: 10 * time.Second, LearnDouble: 2 * time.Second,
+		Window: 10 * time.Second, Streak: d.Streak, MinFailures: d.MinRefusals, HoldMin: d.HoldMin, HoldMax: d.HoldMax,
+		TrialEvery: d.TrialEvery, Proof: d.Proof, Ramp: d.Ramp, LearnDouble: 2 * time.Second,
 	}
 }
 

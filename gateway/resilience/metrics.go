@@ -20,7 +20,7 @@ var (
 	standingDesc = describe("target_standing_state", "1 for a target's current state in outlier detection.", "standing")
 	heldDesc     = describe("target_held_total", "Times that outlier detection ejected a target.")
 	shedDesc     = describe("target_shed_total", "Attempts that the circuit breaker has kept from a target, by limit.", "limit")
-	retriesDesc  = describe("retries_total", "Retries at a target that the same connection or request had already tried, by whether the retry budget allowed them.", "outcome")
+	retriesDesc  = describe("retries_total", "Retries of connections and requests that a target has failed, by whether its retry budget allowed them.", "outcome")
 	budgetDesc   = describe("retry_budget_left", "Retries that the budget of a target would allow at once.")
 	omittedDesc  = prometheus.NewDesc("causeway_gateway_targets_omitted", "Targets that have no series of their own, because the gateway has more than 3,000.", nil, nil)
 )
@@ -89,14 +89,13 @@ func (f *firstKeys) cut() []Key {
 func (t *Target) wasEjected() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return t.counters.held > 0
+	return t.health.Holds() > 0
 }
 
 func (t *Target) collect(ch chan<- prometheus.Metric, k Key) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	now := t.now()
-	t.outlier.advance(now, t.cfg)
 	labels := []string{k.Port.String(), string(k.Cluster)}
 	send := func(d *prometheus.Desc, kind prometheus.ValueType, v int, more ...string) {
 		ch <- prometheus.MustNewConstMetric(d, kind, float64(v), append(labels[:2:2], more...)...)
@@ -106,8 +105,8 @@ func (t *Target) collect(ch chan<- prometheus.Metric, k Key) {
 	send(usedDesc, gauge, t.breaker.use.Pending, "pending")
 	send(usedDesc, gauge, t.breaker.use.Requests, "requests")
 	send(limitDesc, gauge, t.breaker.limit(now, t.cfg))
-	send(standingDesc, gauge, 1, t.outlier.standing.String())
-	send(heldDesc, counter, t.counters.held)
+	send(standingDesc, gauge, 1, Standing(t.health.State()).String())
+	send(heldDesc, counter, t.health.Holds())
 	for limit, n := range t.counters.shed {
 		send(shedDesc, counter, n, limit)
 	}

@@ -4,13 +4,15 @@ import (
 	"math/rand/v2"
 	"testing"
 	"time"
+
+	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 func (t *Target) standing() Standing {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.outlier.advance(t.now(), t.cfg)
-	return t.outlier.standing
+	return Standing(t.health.State())
 }
 
 func TestAStreakOfFailuresHoldsOneServiceOfOneCluster(t *testing.T) {
@@ -43,32 +45,62 @@ func TestFailuresOfGatewaysAndClientsHoldNoService(t *testing.T) {
 	}
 }
 
-func TestAcceptedAndBrokenAtOnceIsFailure(t *testing.T) {
-	b, _ := bookOf(t, nil)
-	target := b.Target(Key{checkout, "a"})
-	for range 5 {
-		a, err := target.Begin(false)
-		if err != nil {
-			t.Fatal(err)
-		}
-		a.Accepted()
-		a.Ended(Services)
+// A call that was accepted cannot go elsewhere, so its failure holds a target only if another one does better.
+func TestFailuresHoldATargetOnlyIfAnotherDoesBetter(t *testing.T) {
+	calls := map[string]func(*Target, Verdict){
+		"connections": func(target *Target, v Verdict) {
+			a, err := target.Begin(false)
+			if err != nil {
+				t.Fatal(err)
+			}
+			a.Accepted()
+			a.Ended(v)
+		},
+		"requests": func(target *Target, v Verdict) {
+			r, err := target.BeginRequest(false, false)
+			if err != nil {
+				t.Fatal(err)
+			}
+			r.Answered(v)
+			r.Done()
+		},
 	}
-	if s := target.standing(); s != Held {
-		t.Errorf("it is %s, though nobody was served", s)
+	for name, call := range calls {
+		for _, c := range []struct {
+			other Verdict
+			route table.Route
+			held  bool
+		}{
+			{other: NoFailure, held: true},
+			{other: Services},
+			{other: NoFailure, route: table.Route{Affinity: true}},
+			{other: NoFailure, route: table.Route{Degraded: federation.DegradedPolicy{Off: true}}},
+		} {
+			b, clock := bookOf(t, nil)
+			b.SetRoutes(map[federation.ServicePort]table.Route{checkout: c.route})
+			first, second := b.Target(Key{checkout, "a"}), b.Target(Key{checkout, "b"})
+			for i := range 40 {
+				if clock.now += time.Millisecond; first.First(float64(i%2) * 0.9) {
+					call(first, Services)
+				} else {
+					call(second, c.other)
+				}
+			}
+			if held := first.standing() == Held; held != c.held || !first.Ill() {
+				t.Errorf("%s, %+v: it is %s, and ill is %t", name, c, first.standing(), first.Ill())
+			}
+			if got := b.Degraded(); len(got) == 0 || got[0].Cluster != "a" || (got[0].Other == "b") != c.held {
+				t.Errorf("%s, %+v: the report is %+v", name, c, got)
+			}
+		}
 	}
 }
 
-func TestHalfOfTheRequestsIsAnOutlierToo(t *testing.T) {
+func TestRefusalsOfHalfTheAttemptsHoldATarget(t *testing.T) {
 	b, _ := bookOf(t, nil)
 	target := b.Target(Key{checkout, "a"})
-	for i := range 40 {
-		r, err := target.BeginRequest(false, false)
-		if err != nil {
-			t.Fatal(err)
-		}
-		r.Answered([]Verdict{NoFailure, Services}[i%2])
-		r.Done()
+	for i := range 20 {
+		connect(t, target, []Verdict{NoFailure, Services}[i%2])
 	}
 	if s := target.standing(); s != Held {
 		t.Errorf("it is %s", s)

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"sync"
 	"time"
+
+	"github.com/causeway-mesh/causeway/federation/degraded"
 )
 
 // The reasons why an attempt may not be made.
@@ -18,70 +20,108 @@ type Target struct {
 	cfg Config
 	now func() time.Duration
 
-	mu       sync.Mutex
+	mu       *sync.Mutex // of all targets of its port
 	budget   budget
 	breaker  breaker
-	outlier  outlier
-	suspects suspects
+	health   *degraded.Target
+	ill      bool
+	illUntil time.Duration
 	counters counters
 }
 
 // counters only grow.
 type counters struct {
-	held    int            // times that it was held back
 	shed    map[string]int // by limit
 	retries int
 	denied  int // retries, for want of budget
 }
 
-// First says whether the target takes its turn for one more client; if not, it goes
+// First is Takes for a call of the target's own, of no known kind.
+func (t *Target) First(chance float64) bool { return t.Takes(degraded.Own, degraded.Kind{}, chance) }
+
+// Takes says whether the target takes its turn for one more call; if not, it goes
 // behind those that do. chance is a random number from [0, 1).
-func (t *Target) First(chance float64) bool {
+func (t *Target) Takes(turn degraded.Turn, k degraded.Kind, chance float64) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	now := t.now()
-	return t.outlier.first(now, chance, t.cfg) && !t.breaker.saturated(now, t.cfg)
+	return t.health.Takes(now, turn, k, chance) && !t.breaker.saturated(now, t.cfg)
 }
 
-// Trusted says whether nothing speaks against the target.
+// Trusted says whether the target gets all of its calls.
 func (t *Target) Trusted() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.outlier.advance(t.now(), t.cfg)
-	return t.outlier.standing == Trusted
+	return t.health.State() == degraded.Trusted || t.health.State() == degraded.Suspected
 }
 
-// Begin is called before an attempt to connect. again says that the same client has
-// been here before. The attempt is the caller's to Accept or Refuse.
-func (t *Target) Begin(again bool) (*Attempt, error) {
+// Call describes a connection or request that is about to be tried.
+type Call struct {
+	Kind degraded.Kind
+	// RetryOf is the target of the same port whose budget pays for it; nil is no retry.
+	RetryOf *Target
+}
+
+// Begin is BeginCall for a call of no known kind. again says that the same client has been here before.
+func (t *Target) Begin(again bool) (*Attempt, error) { return t.BeginCall(t.again(again)) }
+
+func (t *Target) again(again bool) Call {
+	if again {
+		return Call{RetryOf: t}
+	}
+	return Call{}
+}
+
+// BeginCall is called before an attempt to connect. The attempt is the caller's to Accept or Refuse.
+func (t *Target) BeginCall(c Call) (*Attempt, error) {
+	if err := c.pay(); err != nil {
+		return nil, err
+	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if limit := t.breaker.full(t.cfg); limit != "" {
 		return nil, t.shed(limit)
 	}
-	if err := t.retry(again); err != nil {
-		return nil, err
-	}
 	t.breaker.use.Pending++
-	return &Attempt{t: t, began: t.now(), pending: true}, nil
+	return &Attempt{outcomes: t.begin(c, true), pending: true}, nil
 }
 
-// BeginRequest is called before an HTTP request is sent on a connection; again as in
-// Begin. Done ends it.
-// The retry budget has counted the first request of a connection with its attempt.
+// BeginRequest is BeginRequestCall for a call of no known kind; again as in Begin.
 func (t *Target) BeginRequest(again, first bool) (*Request, error) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if t.breaker.use.Requests >= t.cfg.MaxRequests {
-		return nil, t.shed("requests")
-	}
+	return t.BeginRequestCall(t.again(again), first)
+}
+
+// BeginRequestCall is called before an HTTP request is sent on a connection. Done ends it.
+// The retry budget has counted the first request of a connection with its attempt.
+func (t *Target) BeginRequestCall(c Call, first bool) (*Request, error) {
 	if !first {
-		if err := t.retry(again); err != nil {
+		if err := c.pay(); err != nil {
 			return nil, err
 		}
 	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if err := t.takeRequest(); err != nil {
+		return nil, err
+	}
+	return &Request{outcomes: t.begin(c, !first)}, nil
+}
+
+func (t *Target) takeRequest() error {
+	if t.breaker.use.Requests >= t.cfg.MaxRequests {
+		return t.shed("requests")
+	}
 	t.breaker.use.Requests++
-	return &Request{t: t, began: t.now()}, nil
+	return nil
+}
+
+// begin enters a call. One that is no retry earns retries, if it counts. The caller holds the lock.
+func (t *Target) begin(c Call, counts bool) outcomes {
+	now := t.now()
+	if counts && c.RetryOf == nil {
+		t.budget.first(now, t.cfg)
+	}
+	return outcomes{t, t.health.Begin(now, c.Kind)}
 }
 
 func (t *Target) shed(limit string) error {
@@ -92,13 +132,15 @@ func (t *Target) shed(limit string) error {
 	return fmt.Errorf("%w (%s)", ErrFull, limit)
 }
 
-func (t *Target) retry(again bool) error {
-	now := t.now()
-	if !again {
-		t.budget.first(now, t.cfg)
+// pay takes a retry from its budget.
+func (c Call) pay() error {
+	t := c.RetryOf
+	if t == nil {
 		return nil
 	}
-	if !t.budget.take(now, t.cfg) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if !t.budget.take(t.now(), t.cfg) {
 		t.counters.denied++
 		return ErrBudget
 	}
@@ -106,18 +148,10 @@ func (t *Target) retry(again bool) error {
 	return nil
 }
 
-// note takes in an event; the caller holds the lock.
-func (t *Target) note(began time.Duration, e Event) {
-	if t.outlier.note(t.now(), began, e, t.cfg) {
-		t.counters.held++
-	}
-}
-
-// Attempt is one connection from before it is there to its end. It is used by one
+// Attempt is one connection from before it is there to its end. Except for Tell, it is used by one
 // goroutine.
 type Attempt struct {
-	t       *Target
-	began   time.Duration
+	outcomes
 	pending bool
 	done    bool
 }
@@ -129,19 +163,26 @@ func (a *Attempt) Accepted() {
 	a.pending = false
 	a.t.breaker.use.Pending--
 	a.t.breaker.use.Connections++
-	a.t.note(a.began, Accepted)
+	a.call.Accepted()
 }
 
-// AcceptedRequest is Accepted for an attempt that carries a single request. Only the response counts for
-// the target, so that acceptances do not dilute failures.
-func (a *Attempt) AcceptedRequest() {
+// AcceptedRequest is Accepted.
+//
+// Deprecated: Use Accepted.
+func (a *Attempt) AcceptedRequest() { a.Accepted() }
+
+// Request is BeginRequestCall for an attempt that carries a single request. Both are one call.
+func (a *Attempt) Request() (*Request, error) {
 	a.t.mu.Lock()
 	defer a.t.mu.Unlock()
-	a.pending = false
-	a.t.breaker.use.Pending--
-	a.t.breaker.use.Connections++
-	a.t.outlier.refused = streak{}
+	if err := a.t.takeRequest(); err != nil {
+		return nil, err
+	}
+	return &Request{outcomes: a.outcomes}, nil
 }
+
+// Ill is that of the attempt's target.
+func (a *Attempt) Ill() bool { return a.t.Ill() }
 
 // Verdict is whose fault a failure was.
 type Verdict uint8
@@ -163,12 +204,14 @@ func (a *Attempt) Refused(v Verdict) {
 	}
 	a.done = true
 	a.t.breaker.use.Pending--
+	outcome := degraded.Declined
 	switch v {
 	case Services:
-		a.t.note(a.began, Refused)
+		outcome = degraded.Refused
 	case TooMuch:
 		a.t.breaker.overloaded(a.t.now())
 	}
+	a.call.End(a.t.now(), outcome)
 }
 
 // Ended ends a connection that was accepted.
@@ -180,49 +223,24 @@ func (a *Attempt) Ended(v Verdict) {
 	}
 	a.done = true
 	a.t.breaker.use.Connections--
-	a.t.judge(a.began, v)
-}
-
-func (t *Target) judge(began time.Duration, v Verdict) {
-	switch v {
-	case Services:
-		t.note(began, Broken)
-	case NoFailure:
-		t.note(began, Served)
+	if a.Sampled() {
+		a.call.End(a.t.now(), v.outcome())
 	}
 }
 
 // Request is one HTTP request at a target.
 type Request struct {
-	t     *Target
-	began time.Duration
-	done  bool
-	told  bool
+	outcomes
+	done bool
 }
 
 // Answered tells of the answer as soon as it is known; the request may go on.
-func (r *Request) Answered(v Verdict) {
-	r.t.mu.Lock()
-	defer r.t.mu.Unlock()
-	if !r.told {
-		r.told = true
-		r.t.judge(r.began, v)
-		if v == NoFailure {
-			r.t.suspects.success()
-		}
-	}
-}
+func (r *Request) Answered(v Verdict) { r.Tell(v.outcome()) }
 
-// Failed is Answered for a failure that may be the request's own. It counts against the target only if
-// requests with other keys fail there too. key stands for the client and the path.
-func (r *Request) Failed(key uint64) {
-	r.t.mu.Lock()
-	defer r.t.mu.Unlock()
-	if !r.told && r.t.suspects.failure(key, r.t.now(), r.t.cfg.Window) {
-		r.t.judge(r.began, Services)
-	}
-	r.told = true
-}
+// Failed is Answered for a failure.
+//
+// Deprecated: Use Tell. The kind of a request is part of its Call.
+func (r *Request) Failed(uint64) { r.Tell(degraded.Failed) }
 
 // Done gives the request's place back. A second call has no effect.
 func (r *Request) Done() {

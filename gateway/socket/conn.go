@@ -31,6 +31,7 @@ type Conn struct {
 	file    *os.File // has the descriptor since the reader has moved over; set during a call
 
 	delayed atomic.Pointer[delayLine] // see Delay; nil is none
+	watcher atomic.Pointer[Watcher]
 }
 
 const closing = 1 << 30
@@ -56,6 +57,7 @@ func (c *Conn) release() {
 
 // Close implements net.Conn.
 func (c *Conn) Close() error {
+	c.tell(Closed)
 	n := c.calls.Or(closing)
 	if n >= closing {
 		return net.ErrClosed
@@ -123,11 +125,14 @@ func (c *Conn) Take(p []byte) (int, error) {
 		c.more = false
 		return 0, err
 	case err != nil:
+		c.tell(GotError)
 		return 0, fail("read", os.NewSyscallError("read", err))
 	case n == 0 && len(p) > 0:
 		c.more = true // it will be so for ever
+		c.tell(GotEnd)
 		return 0, io.EOF
 	}
+	c.tell(GotData)
 	c.more, c.reads = c.more || n == len(p), min(c.reads+1, talkative)
 	return n, nil
 }
@@ -209,6 +214,7 @@ func (c *Conn) WriteAll(pieces [][]byte) (int64, error) {
 }
 
 func (c *Conn) beginWrite() {
+	c.tell(SentData)
 	if c.calm && !c.fresh { // the first write has nothing to wait for
 		c.calm = false
 		_ = c.do(hasten)
@@ -260,6 +266,7 @@ func (c *Conn) do(f func(fd int) error) error {
 
 // CloseWrite ends our output.
 func (c *Conn) CloseWrite() error {
+	c.tell(SentEnd)
 	return c.do(func(fd int) error { return shutdown(fd, unix.SHUT_WR) })
 }
 

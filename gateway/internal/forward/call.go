@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"net/netip"
 	"slices"
 	"time"
 
@@ -35,7 +34,6 @@ type Policy struct {
 // Call is one request's way to an answer. The caller sets the exported fields, and calls Run.
 type Call struct {
 	Request *httpproxy.Request
-	Client  netip.Addr
 	Policy  Policy
 	Targets Targets
 
@@ -47,19 +45,19 @@ type Call struct {
 	sent     []federation.ClusterName // of each failed try that a pod may have seen
 	another  bool                     // the last try's cluster has another pod
 	failures []failure
-	held     *Try  // a failed response, which is the answer unless a better one comes
-	lost     error // the latest *LostError
+	failedAt federation.ClusterName // of the first pod that has failed the request
+	held     *Try                   // a failed response, which is the answer unless a better one comes
+	lost     error                  // the latest *LostError
 }
 
 // Run tries targets until one answers. The answer's try is open, unless held says that the whole response
-// is in First. After an open one the caller calls Settle and releases it.
+// is in First. The caller releases an open one.
 func (c *Call) Run(ctx context.Context) (answer *Try, held bool, err error) {
 	c.ctx, c.giveUp = ctx, time.Now().Add(c.Policy.Budget)
 	c.repeatable = c.Policy.Retries.Attempts > 0 && c.Request.Repeatable()
 	if answer, err = c.rounds(); answer != nil {
 		return answer, false, nil
 	}
-	c.Settle(nil)
 	if c.held != nil && ctx.Err() == nil {
 		return c.held, true, nil
 	}
@@ -127,7 +125,7 @@ func (c *Call) round(times time.Duration) (answer *Try, again bool, err error) {
 func (c *Call) try(ctx context.Context, cand balance.Candidate, times time.Duration) (answer *Try, more bool, err error) {
 	for resends := 0; ; resends++ {
 		t, err := c.Targets.Send(ctx, cand, Attempt{Times: times, Until: c.giveUp, Repeatable: c.repeatable, Stale: c.stale,
-			Retry: slices.Contains(c.sent, cand.Cluster), Avoid: c.avoid(cand.Cluster)})
+			Retry: slices.Contains(c.sent, cand.Cluster), FailedAt: c.failedAt, Avoid: c.avoid(cand.Cluster)})
 		switch {
 		case t == nil && tunnel.WrongTunnel(err) && !c.over(ctx):
 			continue

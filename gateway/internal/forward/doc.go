@@ -1,5 +1,5 @@
 // Package forward takes one HTTP request to its answer: it tries targets in turn, retries as the policy
-// allows, and decides which clusters are to blame for failed tries.
+// allows.
 //
 // It leaves the choice of a target and the way to it to Targets, which gateway/egress implements, and HTTP's
 // messages to gateway/internal/httpproxy.
@@ -9,5 +9,5 @@
 // Invariants:
 //  1. A request that a pod may have seen is sent again only if it is idempotent and whole in memory.
 //  2. At most one try is open at a time.
-//  3. A request that fails everywhere counts against a cluster only together with other clients or paths.
+//  3. Every try after a pod's failure is paid for by one retry budget, whichever cluster it goes to.
 package forward

@@ -8,7 +8,6 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/gateway/balance"
 	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy"
-	"github.com/causeway-mesh/causeway/gateway/resilience"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
 )
 
@@ -38,6 +37,8 @@ type Attempt struct {
 	Repeatable, Stale bool
 	// Retry says that the candidate's cluster has failed the request, so this try needs retry budget.
 	Retry bool
+	// FailedAt is the cluster in which a pod has first failed the request, if one has. Its budget pays for each further try.
+	FailedAt federation.ClusterName
 	// Avoid are the pods there that have failed it last; 0 is none.
 	Avoid [4]uint32
 }
@@ -50,8 +51,6 @@ type Try struct {
 	First httpproxy.Part
 	// Pod is the pod that has got the request; zero where that is not known.
 	Pod httpproxy.Choice
-	// Account takes the verdict on the cluster.
-	Account *resilience.Request
 	// Stream carries the request; nil within our own cluster.
 	Stream *tunnel.Stream
 }

@@ -1,13 +1,14 @@
 package httpproxy
 
 import (
+	"context"
 	"errors"
-	"hash/maphash"
 	"net/http"
 	"time"
 
 	"golang.org/x/net/http2"
 
+	"github.com/causeway-mesh/causeway/federation/degraded"
 	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy/h2"
 )
 
@@ -19,14 +20,36 @@ const (
 	Unknown Outcome = iota // not yet known, or the client's doing
 	Served
 	Failed
+	Abandoned // the client has left while it was waiting for the pod
 )
 
-// Result is an outcome, and the request that had it.
-type Result struct {
-	Outcome Outcome
-	// Path is a hash of the request's path. A path that fails at every pod says nothing against one of them.
-	Path uint64
+// Judge learns what a try has brought its client, as soon as that is known and again if it changes.
+type Judge interface{ Tell(degraded.Outcome) }
+
+func (t *Try) tell(o Outcome) {
+	told := [...]degraded.Outcome{Unknown: degraded.Declined, Served: degraded.Served, Failed: degraded.Failed, Abandoned: degraded.Abandoned}[o]
+	for _, j := range [...]Judge{t.limits.Cluster, t.limits.Pod} {
+		if j != nil {
+			j.Tell(told)
+		}
+	}
 }
+
+// tellHead tells of a response as it begins. One of a known length is an answer only when it is whole, and a gRPC
+// call's status may still undo it.
+func (t *Try) tellHead(p Part) {
+	if t.sized = !p.End && !t.seen.grpc && p.Head.Get("content-length") != ""; t.sized {
+		return
+	}
+	if o := t.outcome(); o != Unknown {
+		t.tell(o)
+	} else {
+		t.tell(Served)
+	}
+}
+
+// Result is how a try has ended.
+type Result struct{ Outcome Outcome }
 
 // The gRPC status codes that are the server's failure. The others are about the call.
 const (
@@ -58,30 +81,36 @@ func (o *observed) part(p Part) {
 	o.data = o.data || len(p.Data) > 0
 }
 
-var pathSeed = maphash.MakeSeed()
-
 // Result is what the try says of the pod so far. For gRPC that is known only at the end of the response.
-func (t *Try) Result() Result {
-	return Result{Outcome: t.outcome(), Path: maphash.String(pathSeed, t.r.Head.Path())}
-}
+func (t *Try) Result() Result { return Result{t.outcome()} }
 
 func (t *Try) outcome() Outcome {
 	switch status := t.seen.status; {
+	case t.left.Load(): // some servers answer a client that has gone
+		return Abandoned
 	case status == 0:
 		return t.unanswered()
 	case t.seen.grpc:
 		return t.grpcOutcome()
 	case status >= 500 && status != http.StatusNotImplemented && status != http.StatusHTTPVersionNotSupported:
 		return Failed
+	case t.sized && t.seen.err != nil && t.clientGone():
+		return Abandoned
+	case t.sized && t.seen.err != nil && t.ctx.Err() == nil:
+		return Failed
 	}
 	return Served
 }
+
+func (t *Try) clientGone() bool { return errors.Is(context.Cause(t.r.ctx), errClientGone) }
 
 func (t *Try) unanswered() Outcome {
 	t.r.mu.Lock()
 	waiting, halfClosed := t.r.waiting, t.r.halfClosed
 	t.r.mu.Unlock()
 	switch err := t.seen.err; {
+	case !waiting && t.clientGone() && (!t.overdue() || !t.fair()):
+		return Abandoned
 	case err == nil, halfClosed, errors.Is(err, ErrUnprocessed), errors.Is(err, ErrStale), errors.Is(err, h2.ErrRequestHeaderTooLarge):
 		return Unknown
 	case errors.Is(err, ErrTimeout) || t.ctx.Err() != nil:

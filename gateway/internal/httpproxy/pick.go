@@ -7,13 +7,15 @@ import (
 	"net/netip"
 	"slices"
 	"time"
+
+	"github.com/causeway-mesh/causeway/federation/degraded"
 )
 
 // Choice says which pod has a request.
 type Choice struct {
 	// Pod is for Want.Avoid. It is never 0, and means something only to the gateway that has chosen.
 	Pod uint32
-	// Another says that a retry would find another pod that is neither avoided nor ejected.
+	// Another says that a retry would find another pod that is neither avoided nor degraded.
 	Another bool
 }
 
@@ -23,6 +25,8 @@ type service struct {
 	pods      []*pod   // in the same order
 	aside     []string // the endpoints of the pods that are set aside
 	usedAt    time.Time
+	// group compares the pods; nil until there is one.
+	group *degraded.Group
 }
 
 // pod is an endpoint, and our connections to it.
@@ -31,15 +35,17 @@ type pod struct {
 	at      netip.AddrPort
 	id      uint32
 	load    int // open exchanges
-	health  health
+	health  *degraded.Target
 	aside   bool    // it does not answer; see podwatch
 	idle    []*Conn // HTTP/1; the last one was used last
 	shared  []*Conn // HTTP/2
 }
 
-func newPod(address string) *pod {
-	at, _ := netip.ParseAddrPort(address)                                                    // dialing it tells what is wrong
-	return &pod{address: address, at: at, id: uint32(maphash.String(pathSeed, address)) | 1} //nolint:gosec // a hash
+var podSeed = maphash.MakeSeed()
+
+func (s *service) newPod(address string) *pod {
+	at, _ := netip.ParseAddrPort(address)                                                                                 // dialing it tells what is wrong
+	return &pod{address: address, at: at, health: s.group.Add(address), id: uint32(maphash.String(podSeed, address)) | 1} //nolint:gosec // a hash
 }
 
 // update follows the table. A pod that is no longer in it gets no new request, and its connections idle out.
@@ -48,6 +54,10 @@ func (s *service) update(endpoints []string) {
 	if sameTable {
 		return
 	}
+	if s.group == nil {
+		s.group = degraded.NewGroup(degraded.DefaultConfig())
+	}
+	s.group.MaxDegraded = max(1, 2*len(endpoints)/3)
 	known := make(map[string]*pod, len(s.pods))
 	for _, p := range s.pods {
 		known[p.address] = p
@@ -55,8 +65,12 @@ func (s *service) update(endpoints []string) {
 	s.endpoints, s.pods = endpoints, make([]*pod, len(endpoints))
 	for i, address := range endpoints {
 		if s.pods[i] = known[address]; s.pods[i] == nil {
-			s.pods[i] = newPod(address)
+			s.pods[i] = s.newPod(address)
 		}
+		delete(known, address)
+	}
+	for _, gone := range known {
+		s.group.Remove(gone.health)
 	}
 }
 
@@ -71,10 +85,10 @@ func (s *service) setAside(addresses []string) {
 	}
 }
 
-// rank is 0 for a pod that nothing speaks against. One that has failed this request comes after an
-// ejected one, and one that does not answer is the last choice.
-func (p *pod) rank(avoid []uint32, now time.Time) (rank int) {
-	if p.health.ejected(now) {
+// rank is 0 for a pod that nothing speaks against. One that has failed this request comes after a
+// degraded one, and one that does not answer is the last choice.
+func (p *pod) rank(avoid []uint32, now time.Time, turn degraded.Turn) (rank int) {
+	if !p.health.Takes(now.Sub(epoch), turn, degraded.Kind{}, rand.Float64()) {
 		rank++
 	}
 	if slices.Contains(avoid, p.id) {
@@ -86,26 +100,28 @@ func (p *pod) rank(avoid []uint32, now time.Time) (rank int) {
 	return rank
 }
 
-// pick returns the less loaded of two random pods of the best rank, and whether both have rank 0. There
-// must be a pod.
+// pick returns the less loaded of two random pods of the best rank, and whether both have rank 0. Load does not count for
+// a doubted pod: a pod that fails has little of it, and a pod that hangs needs requests to show its cure. There must be a pod.
 func (s *service) pick(avoid []uint32, now time.Time) (chosen *pod, another bool) {
-	first, firstRank := s.draw(nil, avoid, now)
-	second, secondRank := s.draw(first, avoid, now)
+	first, firstRank := s.draw(nil, avoid, now, degraded.Own)
+	second, secondRank := s.draw(first, avoid, now, degraded.Fallback)
 	if second == nil || secondRank > firstRank {
 		return first, false
 	}
-	if second.load < first.load {
+	if second.load < first.load && !doubted(first) && !doubted(second) {
 		first = second
 	}
 	return first, secondRank == 0
 }
 
+func doubted(p *pod) bool { return p.health.State() != degraded.Trusted }
+
 // draw returns the first pod of the best rank from a random one on, leaving one out.
-func (s *service) draw(except *pod, avoid []uint32, now time.Time) (best *pod, bestRank int) {
+func (s *service) draw(except *pod, avoid []uint32, now time.Time, turn degraded.Turn) (best *pod, bestRank int) {
 	start := rand.IntN(len(s.pods))
 	for i := range s.pods {
 		p := s.pods[(start+i)%len(s.pods)]
-		if rank := p.rank(avoid, now); p != except && (best == nil || rank < bestRank) {
+		if rank := p.rank(avoid, now, turn); p != except && (best == nil || rank < bestRank) {
 			if best, bestRank = p, rank; rank == 0 {
 				break
 			}
@@ -118,7 +134,9 @@ func (s *service) draw(except *pod, avoid []uint32, now time.Time) (best *pod, b
 func (s *service) dialOrder(first *pod, avoid []uint32, now time.Time) []string {
 	start := rand.IntN(len(s.pods))
 	pods := slices.Concat(s.pods[start:], s.pods[:start])
-	slices.SortStableFunc(pods, func(a, b *pod) int { return cmp.Compare(a.rank(avoid, now), b.rank(avoid, now)) })
+	slices.SortStableFunc(pods, func(a, b *pod) int {
+		return cmp.Compare(a.rank(avoid, now, degraded.Fallback), b.rank(avoid, now, degraded.Fallback))
+	})
 	order := append(make([]string, 0, len(pods)), first.address)
 	for _, p := range pods {
 		if p != first {
@@ -133,5 +151,7 @@ func (s *service) find(at netip.AddrPort) *pod {
 	if i := slices.IndexFunc(s.pods, func(p *pod) bool { return p.at == at }); i >= 0 {
 		return s.pods[i]
 	}
-	return newPod(at.String())
+	p := s.newPod(at.String())
+	s.group.Remove(p.health)
+	return p
 }

@@ -2,8 +2,11 @@ package httpproxy
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
+
+	"github.com/causeway-mesh/causeway/federation/degraded"
 )
 
 func serviceOf(pods int) *service {
@@ -15,63 +18,70 @@ func serviceOf(pods int) *service {
 	return s
 }
 
-func (s *service) ejected(now time.Time) (pods []int) {
-	for i, p := range s.pods {
-		if p.health.ejected(now) {
-			pods = append(pods, i)
+// serve sends a request every 10 ms for a minute, and returns the pods that get hardly any in its second half.
+func (s *service) serve(outcome func(pod int) (degraded.Outcome, time.Duration)) (left []int) {
+	type ending struct {
+		call    degraded.Call
+		outcome degraded.Outcome
+	}
+	const step, steps = 10 * time.Millisecond, 6000
+	got, ends := make([]int, len(s.pods)), map[int][]ending{}
+	for i := range steps {
+		now := time.Duration(i+1) * step
+		for _, e := range ends[i] {
+			e.call.End(now, e.outcome)
+		}
+		p, _ := s.pick(nil, epoch.Add(now))
+		n := slices.Index(s.pods, p)
+		o, took := outcome(n)
+		end := i + 1 + int(took/step)
+		if ends[end] = append(ends[end], ending{p.health.Begin(now, degraded.Kind{}), o}); i >= steps/2 {
+			got[n]++
 		}
 	}
-	return pods
+	for n := range got {
+		if got[n] < steps/100 {
+			left = append(left, n)
+		}
+	}
+	return left
 }
 
-func TestAPodIsEjectedOnlyForFailuresOfItsOwn(t *testing.T) {
-	served, failed := Result{Served, 1}, Result{Failed, 1}
+func TestAPodIsLeftOnlyIfOthersDoBetter(t *testing.T) {
 	for name, c := range map[string]struct {
-		rounds [][]Result // the result of each pod
-		want   string
+		pods, ill int // the first ones
+		outcome   degraded.Outcome
+		took      time.Duration
+		left      int
 	}{
-		"one fails":              {[][]Result{{failed, served, served}}, "[0]"},
-		"two fail":               {[][]Result{{failed, failed, served}}, "[0 1]"},
-		"all fail":               {[][]Result{{failed, failed, failed}}, "[]"},
-		"the only one fails":     {[][]Result{{failed}}, "[]"},
-		"more than two thirds":   {[][]Result{{failed, failed, failed, served}}, "[0 1]"},
-		"siblings fail at times": {[][]Result{{failed, failed, failed}, {failed, served, served}}, "[0]"},
-		"a path fails at all":    {[][]Result{{{Failed, 2}, {Failed, 2}, {Failed, 2}}, {{}, served, served}}, "[]"},
-		"clients give up":        {[][]Result{{{Unknown, 1}, served, served}}, "[]"},
+		"one fails":            {3, 1, degraded.Failed, 0, 1},
+		"two fail":             {3, 2, degraded.Failed, 0, 2},
+		"all fail":             {3, 3, degraded.Failed, 0, 0},
+		"the only one fails":   {1, 1, degraded.Failed, 0, 0},
+		"more than two thirds": {4, 3, degraded.Refused, 0, 2},
+		"one hangs":            {3, 1, degraded.Abandoned, 3 * time.Second, 1},
+		"one is slow":          {3, 1, degraded.Served, 2 * time.Second, 1},
+		"all are slow":         {3, 3, degraded.Served, 2 * time.Second, 0},
+		"clients are at fault": {3, 1, degraded.Declined, 0, 0},
 	} {
-		s, now := serviceOf(len(c.rounds[0])), time.Unix(1000, 0)
-		for range 2 * ejectAfter {
-			for _, round := range c.rounds {
-				for i, r := range round {
-					now = now.Add(time.Millisecond)
-					s.note(s.pods[i], r, now)
-				}
+		left := serviceOf(c.pods).serve(func(pod int) (degraded.Outcome, time.Duration) {
+			if pod < c.ill {
+				return c.outcome, c.took
 			}
-		}
-		if got := fmt.Sprint(s.ejected(now)); got != c.want {
-			t.Errorf("%s: %s are ejected, want %s", name, got, c.want)
-		}
-	}
-}
-
-func TestAnEjectedPodIsTriedAgainLaterEachTime(t *testing.T) {
-	s, now := serviceOf(2), time.Unix(1000, 0)
-	for range ejectAfter - 1 {
-		s.note(s.pods[0], Result{Failed, 1}, now)
-	}
-	s.note(s.pods[1], Result{Served, 1}, now)
-	for _, seconds := range []time.Duration{5, 10, 20, 40, 40} {
-		s.note(s.pods[0], Result{Failed, 1}, now)
-		now = now.Add(seconds * time.Second)
-		if before, after := s.ejected(now.Add(-1)), s.ejected(now); len(before) != 1 || len(after) != 0 {
-			t.Fatalf("around %d s %v and %v are ejected", seconds, before, after)
+			return degraded.Served, 0
+		})
+		if len(left) != c.left || slices.ContainsFunc(left, func(pod int) bool { return pod >= c.ill }) {
+			t.Errorf("%s: %v are left, want %d of the ill ones", name, left, c.left)
 		}
 	}
 }
 
 func TestPickPrefersLessLoadAndAvoidsWhatHasFailed(t *testing.T) {
-	s, now := serviceOf(4), time.Unix(1000, 0)
-	s.pods[0].load, s.pods[1].health.ejectedUntil = 5, now.Add(time.Second)
+	s, now := serviceOf(4), epoch.Add(time.Second)
+	s.pods[0].load = 5
+	for range degraded.DefaultConfig().Streak {
+		s.pods[1].health.Begin(time.Second, degraded.Kind{}).End(time.Second, degraded.Refused)
+	}
 	for range 100 {
 		if got, another := s.pick([]uint32{s.pods[2].id}, now); got != s.pods[3] || !another {
 			t.Fatalf("%s, another: %t", got.address, another)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/degraded"
 	"github.com/causeway-mesh/causeway/federation/table"
 	"github.com/causeway-mesh/causeway/gateway/admission"
 	"github.com/causeway-mesh/causeway/gateway/endpoint"
@@ -65,6 +66,7 @@ type PodExchange struct {
 	service *service
 	pod     *pod
 	conn    *Conn
+	call    degraded.Call
 }
 
 // Address is the pod's "ip:port".
@@ -93,6 +95,7 @@ func (p *Pods) Open(ctx context.Context, port federation.ServicePort, want Want)
 		p.mu.Lock()
 		defer p.mu.Unlock()
 		x.pod.load--
+		x.call.End(time.Since(epoch), degraded.Declined)
 		return nil, err
 	}
 	return x, nil
@@ -117,9 +120,23 @@ func (p *Pods) pick(port federation.ServicePort, want Want) *PodExchange {
 	} else {
 		x.pod, x.Choice.Another = x.service.pick(want.Avoid, x.service.usedAt)
 	}
-	x.Choice.Pod = x.pod.id
-	x.pod.load++
+	x.begin(x.service.usedAt)
 	return x
+}
+
+// begin gives the request to x.pod. The caller holds the lock.
+func (x *PodExchange) begin(now time.Time) {
+	x.Choice.Pod, x.call = x.pod.id, x.pod.health.Begin(now.Sub(epoch), degraded.Kind{})
+	x.pod.load++
+}
+
+// Tell implements Judge.
+func (x *PodExchange) Tell(o degraded.Outcome) {
+	if x.call.Sampled() {
+		x.pods.mu.Lock()
+		defer x.pods.mu.Unlock()
+		x.call.End(time.Since(epoch), o)
+	}
 }
 
 // service is called with the lock held.
@@ -192,11 +209,10 @@ func (x *PodExchange) adopt(c *socket.Conn, want Want) error {
 	p := x.pods
 	p.mu.Lock()
 	if c.Remote() != x.pod.at {
-		x.service.note(x.pod, Result{Outcome: Failed}, time.Now())
+		x.call.End(time.Since(epoch), degraded.Refused)
 		x.pod.load--
 		x.pod = x.service.find(c.Remote())
-		x.pod.load++
-		x.Choice.Pod = x.pod.id
+		x.begin(time.Now())
 	}
 	p.mu.Unlock()
 	if want.HTTP2 && x.reuse(want) { // another request has dialed meanwhile
@@ -223,7 +239,10 @@ func (x *PodExchange) Close(r Result) {
 	x.pods.mu.Lock()
 	defer x.pods.mu.Unlock()
 	x.pod.load--
-	x.service.note(x.pod, r, time.Now())
+	x.call.Accepted()
+	if x.call.Sampled() {
+		x.call.End(time.Since(epoch), degraded.Void) // if no try has told more
+	}
 	switch {
 	case x.conn.isClosed():
 		delete(x.pods.conns, x.conn)
@@ -232,7 +251,7 @@ func (x *PodExchange) Close(r Result) {
 	}
 }
 
-// epoch is where the monotonic clock for tunnel.Acks begins.
+// epoch is where the monotonic clock for tunnel.Acks and the pods' health begins.
 var epoch = time.Now()
 
 // sweep closes the connections that have been idle for too long, or whose pod has died without a word.

@@ -41,14 +41,15 @@ type Request struct {
 	written   written
 	last      bool // its client is asked to connect again
 
-	mu         sync.Mutex
-	current    *Try  // nil between tries
-	outgoing   *Head // what the next try sends: Head, or a copy with another traceparent
-	kept       Part  // the body so far, without a Head
-	received   int64 // bytes of it
-	dropped    bool  // kept no longer has its beginning
-	waiting    bool  // for the client to send more
-	halfClosed bool
+	mu           sync.Mutex
+	current      *Try  // nil between tries
+	outgoing     *Head // what the next try sends: Head, or a copy with another traceparent
+	kept         Part  // the body so far, without a Head
+	received     int64 // bytes of it
+	dropped      bool  // kept no longer has its beginning
+	waiting      bool  // for the client to send more
+	halfClosed   bool
+	halfClosedAt time.Time
 }
 
 // newRequest takes the first part of a request. length is as requestHead returns it.
@@ -197,7 +198,7 @@ const halfClosedTimeout = time.Minute
 // that for the client's departure, so it is told.
 func (r *Request) halfClose() {
 	r.mu.Lock()
-	r.halfClosed = true
+	r.halfClosed, r.halfClosedAt = true, time.Now()
 	t := r.current
 	r.mu.Unlock()
 	if t != nil {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -32,6 +33,8 @@ type Limits struct {
 	Fair time.Duration
 	// Unaccepted says that the request may be refused until Response is called. All of it is kept until then.
 	Unaccepted bool
+	// Cluster and Pod judge the try; either may be nil.
+	Cluster, Pod Judge
 }
 
 // Timeout is how long a pod has for the head of its response; 0 is for ever.
@@ -52,6 +55,9 @@ type Try struct {
 	unwatch  func() bool
 	uploader sync.WaitGroup
 	seen     observed // the handler's
+	sized    bool     // the handler's: the response's body has a known length, and has not come with the head
+	// left says that the client has closed its sending side after waiting for the response. It has most likely given up.
+	left atomic.Bool
 
 	// Guarded by the request's lock.
 	timer     *time.Timer
@@ -145,10 +151,17 @@ func (t *Try) TimedOut() bool {
 	return t.timedOut
 }
 
+// atOnce is how soon a client closes its sending side if it does so with each request, and still wants the response.
+const atOnce = 20 * time.Millisecond
+
 func (t *Try) passHalfClose() {
 	t.r.mu.Lock()
 	due := t.r.halfClosed && t.sent && t.listening && t.r.current == t
+	left := due && !t.answered && t.r.halfClosedAt.Sub(t.began) >= atOnce
 	t.r.mu.Unlock()
+	if left && !t.left.Swap(true) {
+		t.tell(Abandoned)
+	}
 	if due {
 		t.x.CloseWrite()
 	}
@@ -173,7 +186,10 @@ func (t *Try) Response() (Part, error) {
 		err = ErrTimeout
 	}
 	t.r.mu.Unlock()
-	return t.observe(p, err)
+	if p, err = t.observe(p, err); err == nil {
+		t.tellHead(p)
+	}
+	return p, err
 }
 
 func (t *Try) observe(p Part, err error) (Part, error) {
@@ -233,6 +249,7 @@ func (t *Try) Hold(p Part) (held Part, whole bool, err error) {
 // Close ends the try, and returns what it says of the pod.
 func (t *Try) Close() Result {
 	result := t.Result()
+	t.tell(result.Outcome)
 	if t.unwatch != nil {
 		t.unwatch()
 	}

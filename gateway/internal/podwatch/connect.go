@@ -16,7 +16,7 @@ func (w *Watch) Connect(ctx context.Context, served table.Served, r endpoint.Req
 	}
 	aside, some := w.Aside(served), served
 	some.Endpoints = without(served.Endpoints, aside)
-	c, err := endpoint.Connect(ctx, some, r, w.Dialing(served, wait))
+	c, err := w.connect(ctx, served, some, r, w.Dialing(served, wait))
 	if err != nil && len(aside) > 0 && !wait.Over(err) {
 		if some.Endpoints = without(aside, w.silent(served)); len(some.Endpoints) > 0 {
 			c, err = endpoint.Connect(ctx, some, r, w.Dialing(served, wait))
@@ -24,6 +24,19 @@ func (w *Watch) Connect(ctx context.Context, served table.Served, r endpoint.Req
 	}
 	if err == nil {
 		w.Dialed(served, c)
+	}
+	return c, err
+}
+
+// connect dials one of some of served's endpoints. Without affinity it begins with one that is not degraded.
+func (w *Watch) connect(ctx context.Context, served, some table.Served, r endpoint.Request, wait endpoint.Wait) (*socket.Conn, error) {
+	if served.Affinity {
+		return endpoint.Connect(ctx, some, r, wait)
+	}
+	pods := w.compared.of(served.Port)
+	c, err := endpoint.DialFrom(ctx, some.Endpoints, pods.draw(served, some.Endpoints), wait)
+	if err == nil {
+		pods.dialed(c)
 	}
 	return c, err
 }

@@ -5,7 +5,8 @@
 // connection that ends at once, as the kubelet's TCP probe does. A live server reacts to that, whatever
 // its protocol: it closes, resets or greets.
 //
-// Where an export asks for a health check, the pods that fail it are set aside too.
+// Where an export asks for a health check, the pods that fail it are set aside too. A pod that serves plain
+// TCP connections worse than its siblings is not set aside, but drawn only as federation/degraded says.
 //
 // It owns the verdict. It leaves to its callers which pod gets a client. Any goroutine may call it, and a
 // nil Watch sets no pod aside.
@@ -31,6 +32,7 @@ import (
 
 	"golang.org/x/sync/semaphore"
 
+	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/table"
 	"github.com/causeway-mesh/causeway/gateway/socket"
 )
@@ -61,6 +63,7 @@ type Watch struct {
 	// checks is never nil, and checking has a unit for each check of an endpoint that is under way.
 	checks   atomic.Pointer[checks]
 	checking *semaphore.Weighted
+	compared comparisons
 
 	mu      sync.Mutex
 	pods    map[netip.AddrPort]*pod
@@ -77,6 +80,7 @@ type pod struct {
 func New(log *slog.Logger) *Watch {
 	w := &Watch{log: log, pods: map[netip.AddrPort]*pod{}, checking: semaphore.NewWeighted(maxChecks)}
 	w.checks.Store(new(checks))
+	w.compared.ports = map[federation.ServicePort]*siblings{}
 	w.ctx, w.stop = context.WithCancel(context.Background())
 	return w
 }

@@ -1,0 +1,85 @@
+// Package answer finds out what the client of a plain TCP connection gets. The gateway cannot read the protocol, so
+// the pod's first byte counts as the answer, and before it only who ends the connection tells anything.
+//
+// It leaves to its callers what an outcome counts for. Any goroutine may use a Watch.
+package answer
+
+import (
+	"sync"
+	"time"
+
+	"github.com/causeway-mesh/causeway/federation/degraded"
+	"github.com/causeway-mesh/causeway/gateway/socket"
+)
+
+// Watch follows one connection until its answer.
+type Watch struct {
+	atPod bool
+	began time.Time
+	tell  func(degraded.Outcome)
+
+	mu          sync.Mutex
+	clientEnded bool
+	told        degraded.Outcome
+}
+
+// AtClient watches a client's connection, which a pod has just accepted. The caller calls End. tell gets each outcome,
+// one at a time; a client that seemed to have left may be served after all.
+func AtClient(c *socket.Conn, tell func(degraded.Outcome)) *Watch {
+	w := &Watch{began: time.Now(), tell: tell}
+	c.Watch(w)
+	return w
+}
+
+// AtPod is AtClient for a new connection to a pod. The watch ends with the connection.
+func AtPod(c *socket.Conn, tell func(degraded.Outcome)) {
+	c.Watch(&Watch{atPod: true, began: time.Now(), tell: tell})
+}
+
+// Happened implements socket.Watcher.
+func (w *Watch) Happened(e socket.Event) bool {
+	answer, clientEnd, podEnd := socket.SentData, socket.GotEnd, socket.SentEnd
+	if w.atPod {
+		answer, clientEnd, podEnd = socket.GotData, socket.SentEnd, socket.GotEnd
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	switch {
+	case e == answer:
+		w.note(degraded.Served)
+	case e == clientEnd: // a client that ends at once has only said all that it had to say
+		if w.clientEnded = true; time.Since(w.began) >= degraded.Impatient {
+			w.note(degraded.Abandoned)
+		}
+	case e == podEnd && !w.clientEnded:
+		w.note(degraded.Dropped)
+	case w.atPod && e == socket.GotError:
+		w.end(degraded.Failed)
+	case w.atPod && e == socket.Closed:
+		w.end(degraded.Abandoned)
+	}
+	return w.told != degraded.Served
+}
+
+// End takes the end of the connection. how is Failed if the pod has reset it, Declined if the network or a gateway has, and
+// else Abandoned.
+func (w *Watch) End(how degraded.Outcome) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.end(how)
+}
+
+func (w *Watch) end(how degraded.Outcome) {
+	if w.clientEnded && how == degraded.Failed {
+		how = degraded.Abandoned
+	}
+	w.note(how)
+}
+
+// note keeps the first outcome, unless an answer follows it.
+func (w *Watch) note(o degraded.Outcome) {
+	if w.told == 0 || o == degraded.Served && w.told != o {
+		w.told = o
+		w.tell(o)
+	}
+}

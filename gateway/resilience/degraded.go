@@ -1,0 +1,107 @@
+package resilience
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/degraded"
+	"github.com/causeway-mesh/causeway/federation/table"
+)
+
+// group is the targets of one service port, which are compared with each other and share a lock.
+type group struct {
+	sync.Mutex
+	*degraded.Group
+	size int // guarded by the book's lock
+}
+
+func (c Config) degraded() degraded.Config {
+	return degraded.Config{Streak: c.Streak, MinRefusals: c.MinFailures, HoldMin: c.HoldMin, HoldMax: c.HoldMax, TrialEvery: c.TrialEvery, Proof: c.Proof, Ramp: c.Ramp}
+}
+
+// policyOf is a route's policy. Affinity turns moving off: each gateway judges alone, and they would disagree on a
+// client's cluster.
+func policyOf(r table.Route) federation.DegradedPolicy {
+	p := r.Degraded
+	p.Off = p.Off || r.Affinity
+	return p
+}
+
+// SetRoutes gives each port the policy of its route.
+func (b *Book) SetRoutes(routes map[federation.ServicePort]table.Route) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.routes = routes
+	for port, g := range b.groups {
+		g.Lock()
+		g.SetPolicy(policyOf(routes[port]))
+		g.Unlock()
+	}
+}
+
+// Degraded lists the evidence against the targets that serve badly, by name, up to table.MaxReportedDegraded.
+func (b *Book) Degraded() (all []table.DegradedTarget) {
+	b.mu.RLock()
+	targets := maps.Clone(b.targets)
+	b.mu.RUnlock()
+	for k, t := range targets {
+		t.mu.Lock()
+		evidence, is := t.health.Evidence(t.now())
+		t.mu.Unlock()
+		if is {
+			all = append(all, table.DegradedTarget{Port: k.Port, Cluster: k.Cluster, Degradation: evidence})
+		}
+	}
+	slices.SortFunc(all, func(a, b table.DegradedTarget) int {
+		return cmp.Or(a.Port.Compare(b.Port), cmp.Compare(a.Cluster, b.Cluster))
+	})
+	return all[:min(len(all), table.MaxReportedDegraded)]
+}
+
+// illFor is how long an answer of Ill is reused.
+const illFor = 100 * time.Millisecond
+
+// Ill says whether there is evidence against the target. A client that leaves it without an answer has then been failed.
+func (t *Target) Ill() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if now := t.now(); now >= t.illUntil {
+		_, t.ill = t.health.Evidence(now)
+		t.illUntil = now + illFor
+	}
+	return t.ill
+}
+
+// outcomes takes what a caller has got. Any goroutine may use it.
+type outcomes struct {
+	t    *Target
+	call degraded.Call
+}
+
+// Sampled says whether Tell makes a difference. A busy target judges only a sample of its calls.
+func (o *outcomes) Sampled() bool { return o.call.Sampled() }
+
+// Tell gives the outcome as soon as it is known, and again if it changes; see degraded.Call.End.
+func (o *outcomes) Tell(outcome degraded.Outcome) {
+	if o.call.Sampled() {
+		o.t.mu.Lock()
+		defer o.t.mu.Unlock()
+		o.call.End(o.t.now(), outcome)
+	}
+}
+
+// outcome is that of a call that was accepted.
+func (v Verdict) outcome() degraded.Outcome {
+	switch v {
+	case Services:
+		return degraded.Failed
+	case NoFailure:
+		return degraded.Served
+	default:
+		return degraded.Declined
+	}
+}

@@ -1,0 +1,34 @@
+package resilience
+
+import "github.com/causeway-mesh/causeway/federation/degraded"
+
+// Standing is how far a target is doubted: a degraded.State under the names that metrics use.
+type Standing uint8
+
+// The standings of a target.
+const (
+	Trusted   = Standing(degraded.Trusted)   // takes its turn
+	Held      = Standing(degraded.Held)      // goes behind the others
+	OnTrial   = Standing(degraded.OnTrial)   // so too, but for single trials
+	Ramping   = Standing(degraded.Shifting)  // takes a part of its turns
+	Suspected = Standing(degraded.Suspected) // takes all turns but those of a comparison
+)
+
+func (s Standing) String() string {
+	return [...]string{Trusted: "Trusted", Held: "Held", OnTrial: "OnTrial", Ramping: "Ramping", Suspected: "Suspected"}[s]
+}
+
+// Event is what became of something at a target.
+//
+// Deprecated: Use degraded.Outcome.
+type Event uint8
+
+// The events.
+//
+// Deprecated: Use the values of degraded.Outcome.
+const (
+	Accepted Event = iota
+	Refused
+	Served
+	Broken
+)
