@@ -10,13 +10,15 @@ import (
 func TestExplainAndStatusShowADegradedClusterWithItsEvidence(t *testing.T) {
 	const evidence = "41 % abandoned here, 0 % in us-west"
 	s := explain.Service{Service: "shop/checkout", Port: 80, From: "eu-west", Goes: "us-west", Rule: "default", Candidates: []explain.Candidate{
-		{Cluster: "us-east", In: true, Reason: "Degraded", Share: 0.05, Want: 1, Degraded: &explain.Degraded{Evidence: evidence, Better: "us-west", Moved: 0.95}},
+		{Cluster: "us-east", In: true, Reason: "Degraded", Share: 0.05, Want: 1, Degraded: &explain.Degraded{
+			Symptom: "Abandoned", Evidence: evidence, Here: 0.41, Better: "us-west", Moved: 0.95,
+		}},
 		{Cluster: "us-west", In: true, Tier: 1, Reason: "Healthy", Share: 0.95},
 	}}
 	lines := table(t, func(w io.Writer) { explainTable(w, []explain.Service{s}) })
 	wantLine(t, lines, "shop/checkout:80 from eu-west goes to us-west 95")
 	wantLine(t, lines, "Degraded in us-east: "+evidence+"; 95 % of its traffic has moved")
-	wantLine(t, lines, "us-east in 0 5.0% 100.0% Degraded")
+	wantLine(t, lines, "us-east in 0 5.0% 100.0% Degraded unknown - - 41.0%")
 
 	gateway := explain.Gateway{Instance: "gw-0", DegradedPaths: []explain.DegradedPath{{Cluster: "us-east", Address: "10.0.0.1:15443", Evidence: "20 % of packets lost"}}}
 	lines = table(t, func(w io.Writer) {

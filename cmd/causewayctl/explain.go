@@ -4,10 +4,12 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"math"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
+	"k8s.io/utils/ptr"
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/adminapi"
@@ -111,7 +113,7 @@ func explainTable(w io.Writer, services []explain.Service) {
 		_, _ = fmt.Fprintln(w, "CLUSTER\tREGION\tIN\tTIER\tSHARE\tWANTED\tWHY\tREADY\tCAP\tLOAD\tERRORS\tZONES\tHEALTH AGE\tVERDICT\tFOR\tRTT")
 		for _, c := range s.Candidates {
 			_, _ = fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%.1f%%\t%.1f%%\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n", c.Cluster, c.Region, in(c), unless(!c.In, fmt.Sprint(c.Tier)),
-				100*c.Share, 100*c.Want, c.Reason, ready(c), capacity(c), percent(c.LoadPerMille), percent(c.ErrorsPerMille), zones(c), unless(!c.HealthKnown, age(c.HealthAgeMS)), c.Verdict, unless(c.Cluster == s.From, age(c.VerdictAgeMS)), rtt(c.RTTMS))
+				100*c.Share, 100*c.Want, c.Reason, ready(c), capacity(c), percent(c.LoadPerMille), errorsText(c), zones(c), unless(!c.HealthKnown, age(c.HealthAgeMS)), c.Verdict, unless(c.Cluster == s.From, age(c.VerdictAgeMS)), rtt(c.RTTMS))
 		}
 		for _, c := range s.Candidates {
 			stepsText(w, c)
@@ -198,6 +200,15 @@ func ready(c explain.Candidate) string {
 }
 
 func capacity(c explain.Candidate) string { return unless(c.Capacity == 0, fmt.Sprint(c.Capacity)) }
+
+// errorsText is the worse of what the exporter counts, which is connections, and what callers get from a degraded one.
+func errorsText(c explain.Candidate) string {
+	d := c.Degraded
+	if d == nil || d.Symptom != federation.SymptomFailed && d.Symptom != federation.SymptomAbandoned {
+		return percent(c.ErrorsPerMille)
+	}
+	return percent(new(max(ptr.Deref(c.ErrorsPerMille, 0), uint16(math.Round(1000*d.Here)))))
+}
 
 // percent shows thousandths; what has not been measured is no number.
 func percent(perMille *uint16) string {

@@ -112,7 +112,7 @@ func statusTable(w io.Writer, s explain.Status) {
 	for _, svc := range s.Services {
 		c := goesTo(svc)
 		_, _ = fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n", svc.Service, portText(svc.Port, svc.Protocol), orNone(svc.Goes),
-			unless(svc.Goes == "", ready(c)), capacity(c), percent(c.LoadPerMille), percent(c.ErrorsPerMille), svc.Rule)
+			unless(svc.Goes == "", ready(c)), capacity(c), percent(c.LoadPerMille), errorsText(c), svc.Rule)
 	}
 	degradedTable(w, s.Services)
 }

@@ -31,11 +31,12 @@ func countAvoided(calls []federation.ServiceCalls, r *round, router *routing.Rou
 }
 
 // countDegraded gives the gates of a rollout what callers would get from the shares that the policy asks for.
-// Gateways move calls away from a degraded cluster, so a change that prefers it would otherwise pass.
+// Gateways move calls away from a degraded cluster, so a change that prefers it would otherwise pass. So would
+// one whose few callers hang: too few of their calls end to make a measurement.
 func countDegraded(calls []federation.ServiceCalls, r *round, decisions map[federation.ServicePort]routing.Decision) {
 	for port, c := range (&View{Decisions: decisions}).Degraded() {
 		i := slices.IndexFunc(calls, func(c federation.ServiceCalls) bool { return c.Service == port.Service })
-		if i < 0 || c.Degraded.Moved == 0 || !underWay(r.stored.Rollouts[decisions[port].Policy]) {
+		if i < 0 || !underWay(r.stored.Rollouts[decisions[port].Policy]) {
 			continue
 		}
 		switch bad := part(c.Want, c.Degraded.Here); {

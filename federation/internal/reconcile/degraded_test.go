@@ -240,6 +240,15 @@ func TestAGateSeesTheFailuresThatGatewaysSpareTheCallers(t *testing.T) {
 	}
 }
 
+func TestAGateSeesAHangThatLeavesTooFewCallsToMeasure(t *testing.T) {
+	r := preferringWest(federation.Rules{}, federation.RolloutProgressing)
+	r.now += measureEvery
+	r.finds("gw-1", enoughCalls-1, federation.Degradation{Symptom: federation.SymptomAbandoned, Here: 1000})
+	if got := r.step().Presence.Calls[0].Errors; got != (federation.Measure{Known: true, PerMille: 1000}) {
+		t.Errorf("got %+v", got)
+	}
+}
+
 func TestAnswersThatAreLaterThanElsewhereBurnTheBudget(t *testing.T) {
 	for other, burns := range map[federation.ClusterName]bool{"us-east": true, "": false} {
 		r := preferringWest(federation.Rules{Degraded: federation.DegradedReport, Objectives: federation.Objectives{LatencyP99: 800 * time.Millisecond}}, "")
