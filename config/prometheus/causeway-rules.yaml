@@ -333,10 +333,10 @@ groups:
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: "Too many calls to {{ $labels.service }} get no answer, or are accepted late, for its objectives."
+          summary: "Too many calls to {{ $labels.service }} fail or are late for its objectives."
           description: >-
             Rollouts and drills wait until the burn slows. Run `causewayctl explain` for the service: it shows whether a cluster with
-            ready endpoints is reachable, and how far away it is.
+            ready endpoints is reachable or degraded, and how far away it is.
       - alert: CausewayRequestBudgetBurning
         expr: causeway:request_budget_burn:rate5m > 14.4 and causeway:request_budget_burn:rate1h > 14.4
         for: 2m

@@ -85,7 +85,7 @@ func (s *scene) countsRequests(t *testing.T, w *watch) {
 		{`service: panel "Intended share" A`, target, 1, 1},
 		{`service: panel "Actual share" A`, target, 1, 1},
 		{`service: panel "Drift" A`, nil, 0, 0},
-		{`service: panel "Budget burn" A`, nil, 0, 1},
+		{`service: panel "Budget burn" A`, nil, 2, 3},
 		{`service: panel "Burn by failed requests" A`, nil, 2.3, 2.7}, // 25 % fail, and 10 % may
 		{`service: panel "Ready endpoints" A`, observe.Series{"observer": "us-east"}, 1, 1},
 	} {

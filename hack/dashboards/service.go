@@ -67,7 +67,7 @@ func service() *builder {
 				lines(series(highest("observer, service, peer", degradedMoved, ofService), "{{observer}}: from {{peer}} ({{service}})")).Max(1),
 		),
 		open("Error budget",
-			panel{title: "Burn by unanswered and late calls", about: "What holds rollouts and drills back. At 1 the objectives are just met.", width: 12}.
+			panel{title: "Burn by failed and late calls", about: "What holds rollouts and drills back. At 1 the objectives are just met.", width: 12}.
 				lines(series(highest("observer, window", burn, ofService), "{{observer}}, {{window}}")).Thresholds(alarm).ThresholdsStyle(dashed),
 			panel{title: "Burn by failed requests", about: "Against the availability objective, with the pods' own 5xx and gRPC errors.", width: 12}.
 				lines(requestBurn("5m"), requestBurn("1h")).Thresholds(alarm).ThresholdsStyle(dashed),
