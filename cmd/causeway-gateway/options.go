@@ -91,7 +91,7 @@ func (o *options) bindLimits(f *pflag.FlagSet) {
 	f.StringToInt64Var(&o.classBandwidth, "class-bandwidth", nil, "limits like --cluster-bandwidth for each RoutingPolicy priority, such as Low=1000000,Normal=50000000")
 	f.DurationVar(&c.ResponseTimeout, "http-response-timeout", 0, "how long to wait for the response header after an HTTP or gRPC request is sent, unless a RoutingPolicy sets http.perTryTimeout; 0 is no limit")
 	f.StringVar(&c.LossyCongestion, "lossy-congestion-control", c.LossyCongestion, "TCP congestion control for a tunnel that loses packets while several streams send bulk data on it, if the node's kernel allows it; empty keeps the node's")
-	f.IntVar(&r.RetryPercent, "retry-budget-percent", r.RetryPercent, "retries allowed at the same cluster, in percent of a service's first attempts there")
+	f.IntVar(&r.RetryPercent, "retry-budget-percent", r.RetryPercent, "retries allowed of what a cluster has failed, in percent of a service's first attempts there")
 	f.IntVar(&r.RetryMin, "retry-budget-min", r.RetryMin, "retries per second allowed in addition to --retry-budget-percent")
 	f.IntVar(&r.MaxConnections, "max-target-connections", r.MaxConnections, "circuit breaker: maximum connections to one service port in one cluster")
 	f.IntVar(&r.MaxPending, "max-target-pending", r.MaxPending, "circuit breaker: maximum unanswered connection attempts to one service port in one cluster")

@@ -320,9 +320,6 @@ func newRig(t *testing.T, route table.Route, local []string, peers ...*far) *rig
 	if route.Rule == impatient {
 		cfg.ResponseTimeout, cfg.HeaderTimeout = time.Second, time.Second
 	}
-	if route.Rule == noMinimum {
-		cfg.Resilience.RetryMin = 0
-	}
 	if route.Rule == noRetries {
 		cfg.Resilience.RetryPercent, cfg.Resilience.RetryMin = 0, 0
 	}

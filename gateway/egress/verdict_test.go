@@ -18,9 +18,6 @@ import (
 	"github.com/causeway-mesh/causeway/federation/table"
 )
 
-// noMinimum is the rule of a route whose retry budget is a share of its requests alone.
-const noMinimum = "no minimum"
-
 const preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
 
 // broken is a rig whose first target does what goes wrong, and whose second one answers "b".
@@ -186,13 +183,13 @@ func TestCallsThatBreakBeforeTheirFirstMessageHoldTheirTargetBack(t *testing.T) 
 }
 
 func TestARequestAndItsConnectionAreOneAttemptInTheRetryBudget(t *testing.T) {
-	r := broken(t, table.Route{AppProtocol: "http", Rule: noMinimum}, nil)
+	r := broken(t, httpRoute, nil)
 	began := time.Now()
 	for range 10 {
 		r.post(t.Context(), browser(t, false))
 	}
-	if got := r.count(t, "causeway_gateway_retry_budget_left", "a"); got > 2 || got < 2 && time.Since(began) < 5*time.Second {
-		t.Errorf("%g retries are left, want a fifth of 10 requests", got)
+	if got := r.count(t, "causeway_gateway_retry_budget_left", "a"); got > 102 || got < 102 && time.Since(began) < 5*time.Second {
+		t.Errorf("%g retries are left, want 10 for each of 10 s and a fifth of 10 requests", got)
 	}
 }
 

@@ -3,7 +3,7 @@ package resilience
 import "time"
 
 // budget says how often the same may be tried again: retries of the last window are at
-// most a part of its first attempts, or a minimum, so that quiet services have some.
+// most a part of its first attempts, and a few more, so that quiet services have some.
 type budget struct{ window window }
 
 // first counts an attempt that is no retry.
@@ -20,5 +20,5 @@ func (b *budget) take(now time.Duration, c Config) bool {
 
 func (b *budget) left(now time.Duration, c Config) int {
 	firsts, retries := b.window.sum(now, c.Window)
-	return max(firsts*c.RetryPercent/100, int(c.Window.Seconds()*float64(c.RetryMin))) - retries
+	return firsts*c.RetryPercent/100 + int(c.Window.Seconds()*float64(c.RetryMin)) - retries
 }

@@ -8,7 +8,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-func TestRetriesAreAFifthOfTheTrafficOrTenPerSecond(t *testing.T) {
+func TestRetriesAreAFifthOfTheTrafficAndTenPerSecond(t *testing.T) {
 	b, clock := bookOf(t, nil)
 	target := b.Target(Key{checkout, "a"})
 	for range 1000 {
@@ -23,7 +23,7 @@ func TestRetriesAreAFifthOfTheTrafficOrTenPerSecond(t *testing.T) {
 		allowed++
 		a.Refused(Nobodys)
 	}
-	if want := 200; allowed != want {
+	if want := 200 + 100; allowed != want { // of ten seconds
 		t.Errorf("%d retries were allowed, want %d", allowed, want)
 	}
 	clock.now += 20 * time.Second
@@ -56,7 +56,7 @@ func TestPropertyBudget(t *testing.T) {
 			}
 			retries = append(retries, now)
 			// A window forgets by slots, so that it may know one slot less.
-			most := max(since(firsts, now-c.Window)*c.RetryPercent/100, 10*c.RetryMin)
+			most := since(firsts, now-c.Window)*c.RetryPercent/100 + 10*c.RetryMin
 			if got := since(retries, now-c.Window+c.Window/slots); got > most {
 				t.Fatalf("%d retries within the window, want at most %d", got, most)
 			}

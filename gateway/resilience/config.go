@@ -11,8 +11,8 @@ import (
 // Config is for each (service port, target cluster) alike. DefaultConfig is meant to be
 // right without a look at it.
 type Config struct {
-	// RetryPercent of the first attempts within Window may be retried, but at
-	// least RetryMin per second of it. Defaults 20 and 10, as
+	// RetryPercent of the first attempts within Window may be retried,
+	// and RetryMin per second of it whatever the traffic. Defaults 20 and 10, as
 	// in Gateway API's retry budget.
 	RetryPercent, RetryMin int
 	// MaxConnections, MaxPending and MaxRequests bound what one gateway has at one
