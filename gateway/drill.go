@@ -23,7 +23,12 @@ func (g *Gateway) makeDrills() {
 			cluster, attempts, end, err := g.egress.Probe(ctx, port)
 			return fault.Probed{Cluster: cluster, Attempts: attempts, End: end, Err: err}
 		},
-		Log: g.deps.Log.With("room", "fault"),
+		Request: func(ctx context.Context, port federation.ServicePort) fault.Probed {
+			cluster, attempts, err := g.egress.ProbeRequest(ctx, port)
+			return fault.Probed{Cluster: cluster, Attempts: attempts, Err: err}
+		},
+		Degraded: func() []table.DegradedTarget { return g.egress.Degraded() },
+		Log:      g.deps.Log.With("room", "fault"),
 	})
 	g.deps.Identity.Lapse(func(peer identity.ID) bool {
 		return peer.Role == identity.RoleGateway && g.drills.Expired(peer.Cluster)

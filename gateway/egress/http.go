@@ -10,12 +10,15 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
+
 	"github.com/causeway-mesh/causeway/federation/table"
 	"github.com/causeway-mesh/causeway/gateway/endpoint"
 	"github.com/causeway-mesh/causeway/gateway/internal/forward"
 	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy"
 	"github.com/causeway-mesh/causeway/gateway/resilience"
 	"github.com/causeway-mesh/causeway/gateway/socket"
+	"github.com/causeway-mesh/causeway/gateway/telemetry"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
 )
 
@@ -26,10 +29,12 @@ type front struct {
 	// dedicated is the set of each dedicatedKey that has lately taken no request stream.
 	dedicated sync.Map
 	sizes     serviceSizes
+	// unreported counts a drill's requests, which are no client's. Nobody reads it.
+	unreported *telemetry.Recorder
 }
 
 func newFront(e *Egress) *front {
-	f := &front{sizes: serviceSizes{seed: maphash.MakeSeed()}}
+	f := &front{sizes: serviceSizes{seed: maphash.MakeSeed()}, unreported: telemetry.New(prometheus.NewRegistry(), e.deps.Log)}
 	f.server.MaxHeader, f.server.HeaderTimeout, f.server.Go = e.cfg.MaxHeader, e.cfg.HeaderTimeout, e.workers.Go
 	f.pods.Room, f.pods.Watch = e.deps.Room, e.deps.Pods
 	return f

@@ -82,7 +82,7 @@ func (s *session) refusal(routed, shed bool) error {
 
 // count enters the request among the port's calls, once.
 func (w *request) count(failed bool) {
-	switch calls := w.s.e.deps.Recorder.Calls(); {
+	switch calls := w.s.calls; {
 	case w.counted.Swap(true):
 	case failed:
 		calls.Failed(w.s.port)

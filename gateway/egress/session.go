@@ -27,8 +27,9 @@ type session struct {
 	port    federation.ServicePort
 	service string // port, as a label
 	h2      bool
-	// requests counts the requests to port.
+	// requests counts the requests to port, and calls what became of them.
 	requests *telemetry.Service
+	calls    *telemetry.Calls
 	// client is where the connection comes from.
 	client netip.AddrPort
 	kind   degraded.Kind
@@ -51,14 +52,14 @@ type session struct {
 
 func (e *Egress) newSession(ctx context.Context, port federation.ServicePort, c *socket.Conn, h2 bool) *session {
 	s := &session{e: e, port: port, service: port.String(), h2: h2, client: c.Remote(), kind: kindOf(c.Remote().Addr()), quiet: quietFor(c), usual: e.front.sizes.of(port)}
-	s.requests = e.deps.Recorder.Requests().Service(port)
+	s.requests, s.calls = e.deps.Recorder.Requests().Service(port), e.deps.Recorder.Calls()
 	s.life, s.cut = context.WithCancel(ctx)
 	return s
 }
 
 // accepted notes that a candidate has taken a request that has no link.
 func (s *session) accepted(cand balance.Candidate, took time.Duration) {
-	s.e.deps.Recorder.Calls().Waited(s.port, took)
+	s.calls.Waited(s.port, took)
 	s.leadsTo(cand)
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -228,7 +229,7 @@ func (s *session) connect(way *search, cand balance.Candidate, times time.Durati
 // connected notes that an endpoint has accepted a link, which takes the place of those before it: each would
 // cost the service a connection. An HTTP/2 client may have requests that are just going to one.
 func (s *session) connected(l *link, took time.Duration) {
-	s.e.deps.Recorder.Calls().Waited(s.port, took)
+	s.calls.Waited(s.port, took)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.last.Connect = took
