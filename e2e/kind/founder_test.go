@@ -108,7 +108,10 @@ func (s *founderStory) upgrade(t *testing.T) {
 	if err := upgraded(lost); err != nil {
 		t.Fatal(err)
 	}
-	refused(t, lost, "store grow "+backup+" "+consumer, consumer+", "+backup+" are too old")
+	// The members of the previous release still follow the new founder's charter.
+	if text := ctl(t, lost, "authors"); strings.Contains(text, "too old") || strings.Contains(text, "Warning") {
+		t.Errorf("beside the previous release, the founder says:\n%s", text)
+	}
 	inEveryCluster(t, upgraded)
 
 	says(t, ctl(t, consumer, "status"), "Authors: "+lost, "store grow")
