@@ -99,9 +99,8 @@ func TestAnIllClusterIsLeft(t *testing.T) {
 			d := b.evidence()
 			return d.Moved == 1000 && d.Other == "us-west" && d.Symptom == c.symptom && d.Here > d.There
 		})
-		if far := b.split(t, 60); far < 54 {
-			t.Errorf("%d of 60 calls have gone to the cluster that is well", far)
-		}
+		// While this process stalls, its paths are suspect, and a suspect path comes after a degraded cluster.
+		b.await(t, "57 of 60 calls at the cluster that is well", func() bool { return b.split(t, 60) >= 57 })
 	})
 }
 
@@ -215,4 +214,22 @@ func TestAnIllPodIsLeft(t *testing.T) {
 		b.load(t, c.call)
 		b.await(t, "58 of 60 calls at the pod that is well", func() bool { return b.split(t, 60) >= 58 })
 	})
+}
+
+func TestRequestsWhosePodDiesGoElsewhereWithoutBudget(t *testing.T) {
+	t.Parallel()
+	const requests = 20
+	dies := illness{http: func(_ int64, _ http.ResponseWriter, r *http.Request) {
+		linger(r.Context(), 1200*time.Millisecond)
+		panic(http.ErrAbortHandler)
+	}}
+	b := throughPair.brownout(t, dies, httpExport{configure: func(c *gateway.Config) { c.Resilience.RetryMin, c.Resilience.RetryPercent = 0, 0 }})
+	b.near.ill.Store(true)
+	var all sync.WaitGroup
+	for range requests {
+		all.Go(func() { b.once(t, http1, http.MethodGet, "/") })
+	}
+	if all.Wait(); b.far.calls.Load() != requests {
+		t.Errorf("%d of %d requests were served elsewhere", b.far.calls.Load(), requests)
+	}
 }

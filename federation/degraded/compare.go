@@ -52,6 +52,7 @@ func (t *Target) suspect(now time.Duration) {
 		if t.group.mayDegrade() && !t.isLast() {
 			t.comparison = comparison{measure: i, began: now, enough: enough}
 			t.measure, t.comparison.onset = m.narrowed(t.log.calls, needed, now)
+			t.measure = t.measure.tolerant(t.log.calls, now)
 			t.enter(now, Suspected)
 		}
 		return

@@ -281,3 +281,63 @@ func TestAClusterThatWasIllLongAgoCanTakeOver(t *testing.T) {
 		t.Errorf("%+v", r)
 	}
 }
+
+func TestAClusterThatHangsIsNotBetterThanOneThatFails(t *testing.T) {
+	for seed := range uint64(seeds) {
+		w := newWorld(seed, 20, noPolicy, sometimes(0.2, fails), hangs)
+		w.client = clients(1, 1, time.Minute)
+		if r := w.run(time.Minute); r.movedPercent() > 1 {
+			t.Errorf("seed %d: %+v", seed, r)
+		}
+	}
+}
+
+func TestCallsWithoutAnAnswerHideNoFailures(t *testing.T) {
+	for name, timeout := range map[string]time.Duration{"long polls": time.Minute, "cancelled calls": 500 * time.Millisecond} {
+		usual := sometimes(0.2, hangs)
+		w := newWorld(1, 20, noPolicy, usual, usual)
+		w.client = clients(1, 1, timeout)
+		w.run(time.Minute)
+		w.servers[0] = func(w *world, r request) (time.Duration, degraded.Outcome) {
+			if w.rng.Float64() < 0.3 {
+				return fails(w, r)
+			}
+			return usual(w, r)
+		}
+		if w.until(time.Minute, left) == never {
+			t.Errorf("%s: the calls stay", name)
+		}
+	}
+}
+
+func TestAOneWayServiceReturnsAfterRefusals(t *testing.T) {
+	for _, outcome := range []degraded.Outcome{degraded.Canceled, degraded.Abandoned, degraded.Dropped} {
+		oneWay := always(time.Second, outcome)
+		for _, servers := range [][]server{{nil}, {nil, oneWay}} {
+			servers[0] = always(0, degraded.Refused)
+			w := newWorld(1, 20, noPolicy, servers...)
+			w.run(5 * time.Second)
+			w.servers[0] = oneWay
+			w.run(time.Minute)
+			if d, ill := w.targets[0].Evidence(w.now); ill {
+				t.Errorf("outcome %d, %d clusters: %s", outcome, len(servers), d)
+			}
+		}
+	}
+}
+
+func TestAHangIsReportedBeforeAnyClientGivesUp(t *testing.T) {
+	for want, then := range map[string]server{
+		"100 % slower than 5s here, and no other cluster is known to do better": hangs,
+		"": sometimes(0.8, always(30*time.Second, degraded.Served)), // long polls
+	} {
+		w := newWorld(1, 20, noPolicy, well)
+		w.client = clients(1, 1, time.Minute)
+		w.run(5 * time.Second)
+		w.servers[0] = then
+		w.run(10 * time.Second)
+		if d, ok := w.targets[0].Evidence(w.now); ok != (want != "") || ok && d.String() != want {
+			t.Errorf("%q (%t), want %q", d, ok, want)
+		}
+	}
+}

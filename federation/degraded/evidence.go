@@ -7,11 +7,12 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 )
 
-// current is how far back calls count for a target that has not been left.
-const current = 15 * time.Second
+// For a target that has not been left, the calls of the last current count. One that is still waiting after hung counts
+// if no other call has been answered meanwhile, which tells it from a long poll.
+const current, hung = 15 * time.Second, 5 * time.Second
 
 // Evidence says why a target is degraded. For one that has not been left, there is evidence if most of its calls fail,
-// or are abandoned although the service is known to answer; Other is empty then.
+// or get no answer although the service is known to answer; Other is empty then.
 func (t *Target) Evidence(now time.Duration) (federation.Degradation, bool) {
 	if t.expire(now); !t.degraded() {
 		return t.unrelieved(now)
@@ -29,10 +30,12 @@ func (t *Target) Evidence(now time.Duration) (federation.Degradation, bool) {
 }
 
 func (t *Target) unrelieved(now time.Duration) (federation.Degradation, bool) {
-	by, all := outcomes(t.log.since(now-current), func(c *call) bool { return c.outcome != pending && c.outcome != Void })
+	by, all := outcomes(t.log.since(now-current), func(c *call) bool {
+		return c.outcome != Void && (c.outcome != pending || now-c.began > hung && c.began > t.served)
+	})
 	failed, abandoned := by[Failed]+by[Refused], 0
 	if t.group.answers {
-		failed, abandoned = failed+by[Dropped], by[Abandoned]
+		failed, abandoned = failed+by[Dropped], by[Abandoned]+by[pending]
 	}
 	if failed+abandoned < max(suspicious, all/2) {
 		return federation.Degradation{}, false
@@ -40,6 +43,9 @@ func (t *Target) unrelieved(now time.Duration) (federation.Degradation, bool) {
 	d := federation.Degradation{Symptom: federation.SymptomFailed, Here: thousandths(float64(failed) / float64(all))}
 	if abandoned > failed {
 		d.Symptom, d.Here = federation.SymptomAbandoned, thousandths(float64(abandoned)/float64(all))
+	}
+	if abandoned > failed && by[pending] > by[Abandoned] {
+		d.Symptom, d.Limit = federation.SymptomSlow, hung
 	}
 	return d, true
 }

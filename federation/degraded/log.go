@@ -19,8 +19,10 @@ const (
 	Failed
 	// Refused is a call that no endpoint has accepted. It goes on to the next target.
 	Refused
-	// Abandoned is a client that has left without an answer. One that left within Impatient counts as Declined.
+	// Abandoned is a client that has left without an answer. One that left within Impatient counts as Canceled.
 	Abandoned
+	// Canceled is a client that has left before it could expect an answer. It does not count against the target.
+	Canceled
 	// Dropped is a connection that the server has closed without a byte. In a one-way protocol that is normal.
 	Dropped
 	// Declined is a call that was not served, through no fault of the service. It does not count against the
@@ -29,8 +31,6 @@ const (
 	// Void is an attempt that was no call.
 	Void
 )
-
-func (o Outcome) failure() bool { return o == Failed || o == Refused || o == Dropped }
 
 // Impatient is how long a client must have waited for its departure to count against a target.
 const Impatient = 100 * time.Millisecond

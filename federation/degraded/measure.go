@@ -15,6 +15,10 @@ type measure struct {
 	share float64
 	// horizon is how long a call may take to turn out as an error.
 	horizon time.Duration
+	// unanswered says that calls without an answer are normal for the service, as long polls and one-way protocols are.
+	unanswered bool
+	// oneWay says that a server may also close a connection without an answer.
+	oneWay bool
 	// only restricts the measure to one client or path.
 	only Kind
 }
@@ -40,7 +44,7 @@ func badIf(is bool) grade {
 // counts no sooner than a slow one could, or the newest calls would all seem good.
 func (m measure) against(c *call, now time.Duration) grade {
 	switch {
-	case c.outcome == Void || !m.only.covers(c.kind), m.abandoned && c.outcome == Declined:
+	case c.outcome == Void || !m.only.covers(c.kind), m.abandoned && (c.outcome == Canceled || c.outcome == Declined):
 		return unrelated
 	case m.limit > 0 && now-c.began <= m.limit:
 		return open
@@ -49,7 +53,11 @@ func (m measure) against(c *call, now time.Duration) grade {
 	case c.outcome == pending && now-c.began < m.horizon:
 		return open
 	}
-	return badIf(m.abandoned && c.outcome == Abandoned || !m.abandoned && c.outcome.failure())
+	return badIf(m.abandoned && c.outcome == Abandoned || !m.abandoned && m.failure(c.outcome))
+}
+
+func (m measure) failure(o Outcome) bool {
+	return o == Failed || o == Refused || o == Dropped && !m.oneWay
 }
 
 // inFavor grades a call as evidence for its target: it is good only if nothing was wrong with it.
@@ -59,12 +67,30 @@ func (m measure) inFavor(c *call, now time.Duration) grade {
 		return unrelated
 	case m.limit > 0 && c.waited(now) > m.limit:
 		return bad
-	case c.outcome != pending:
-		return badIf(c.outcome != Served)
-	case m.limit > 0 || now-c.began < m.horizon:
+	case c.outcome == pending && (m.limit > 0 || now-c.began < m.horizon):
 		return open
+	case c.outcome == pending:
+		return badIf(!m.unanswered && !m.abandoned)
+	case c.outcome == Abandoned || c.outcome == Canceled || c.outcome == Dropped && m.oneWay:
+		return badIf(!m.unanswered)
 	}
-	return good
+	return badIf(c.outcome != Served)
+}
+
+// tolerant fits a measure of failures to a service of which one call in 20 or more, of those that do not fail, gets no
+// prompt answer. Such calls then do not count against other targets. If all calls fail, nothing could be worse.
+func (m measure) tolerant(calls []call, now time.Duration) measure {
+	if m.limit > 0 || m.abandoned {
+		return m
+	}
+	var late tally
+	for c := range newestFirst(calls) {
+		if m.against(c, now) == good && c.outcome != Declined {
+			late.add(badIf(c.outcome != Served || c.took > m.horizon))
+		}
+	}
+	m.unanswered = late.all == 0 || late.share() >= 0.05
+	return m
 }
 
 // forOthers is the measure that other targets must pass to be clearly better.

@@ -170,6 +170,10 @@ func (t *Target) reviewHold(now time.Duration) {
 	}
 	trials := t.trials(now)
 	switch odds := stillIll(trials, m.found, there.share()); {
+	case m.refused && there.all == 0: // with nothing to compare, only a refusal holds it again
+		if now-t.since >= cfg.Proof && trials.all >= cfg.Streak {
+			t.comeBack(now, 1)
+		}
 	case odds > ill:
 		t.hold(now)
 	case now-t.since >= cfg.Proof && (odds < cured || trials.all >= maxTrials && odds < 0):

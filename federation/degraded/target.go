@@ -33,10 +33,11 @@ const (
 
 // Target is one of a Group's. All times are of one monotonic clock.
 type Target struct {
-	group *Group
-	name  string
-	log   log
-	calls uint64 // all that have begun
+	group  *Group
+	name   string
+	log    log
+	calls  uint64        // all that have begun
+	served time.Duration // when the latest answer came
 	// refusals has a bit for each of the latest attempts, the newest lowest.
 	refusals uint64
 
@@ -163,22 +164,22 @@ func (c Call) Accepted() {
 	}
 }
 
-// End tells the outcome. It may be told again, as when an answer breaks off or comes after all; but Declined and Void
-// replace no other outcome, and an answer's time stays.
+// End tells the outcome. It may be told again, as when an answer breaks off or comes after all; but Canceled, Declined
+// and Void replace no other outcome, and an answer's time stays.
 func (c Call) End(now time.Duration, o Outcome) {
 	t := c.target
 	if t == nil {
 		return
 	}
 	if o == Abandoned && now-c.began < Impatient {
-		o = Declined
+		o = Canceled
 	}
-	if entry := t.log.find(c.number); entry != nil && entry.outcome != o && (entry.outcome == pending || o != Declined && o != Void) {
+	if entry := t.log.find(c.number); entry != nil && entry.outcome != o && (entry.outcome == pending || o != Canceled && o != Declined && o != Void) {
 		if entry.outcome != Served {
 			entry.took = now - c.began
 		}
 		entry.outcome = o
-		t.noted(o)
+		t.noted(now, o)
 	}
 	if o == Refused && (!t.degraded() || c.began >= t.since) { // what began before a hold says nothing new
 		t.refuse(now)
@@ -188,14 +189,15 @@ func (c Call) End(now time.Duration, o Outcome) {
 // habit is how many answers in a row show that a service answers.
 const habit = 20
 
-func (t *Target) noted(o Outcome) {
+func (t *Target) noted(now time.Duration, o Outcome) {
 	g := t.group
 	g.ended++
 	switch o {
 	case Served:
+		t.served = now
 		g.served++
 		g.answers = g.answers || g.served >= habit
-	case Declined, Void:
+	case Canceled, Declined, Void:
 	default:
 		g.served, t.alarmed = 0, true
 	}
@@ -224,6 +226,7 @@ func (t *Target) refuse(now time.Duration) {
 	}
 	if !t.degraded() {
 		t.measure = t.group.measures[0]
+		t.measure.unanswered, t.measure.oneWay = true, true // only refusals are in question
 		t.leave(now, max(0.5, t.measure.recent(t.log.calls, streak, now).share()))
 		t.move.refused = true
 	}

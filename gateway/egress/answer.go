@@ -67,7 +67,7 @@ func (v *visit) count(o degraded.Outcome) {
 	}
 	v.uncounted = nil
 	calls := v.e.deps.Recorder.Calls()
-	if v.failed = o != degraded.Served && o != degraded.Declined; v.failed {
+	if v.failed = o == degraded.Failed || o == degraded.Dropped || o == degraded.Abandoned; v.failed {
 		calls.Failed(v.port)
 		v.observe(t, telemetry.Failure)
 		return

@@ -29,6 +29,7 @@ type request struct {
 	call    forward.Call
 	attempt forward.Attempt        // the latest
 	open    *leg                   // the latest that was accepted
+	retried *leg                   // the latest whose retry has begun
 	target  federation.ClusterName // has answered, or was tried last
 	// counted says that it is among the port's calls, and abandoned that an ill target has left it without an answer.
 	counted, abandoned atomic.Bool
@@ -157,7 +158,10 @@ func (w *request) Send(ctx context.Context, cand balance.Candidate, a forward.At
 		e.deps.Recorder.Forbidden(telemetry.Egress, why)
 		return nil, why
 	}
-	if w.attempt, w.way.failedAt = a, a.FailedAt; a.Retry {
+	if w.open != w.retried {
+		w.retried, w.way.failedAt = w.open, a.FailedAt
+	}
+	if w.attempt = a; a.Retry {
 		w.way.ask(cand.Cluster)
 	}
 	w.way.traceAttempt(cand)

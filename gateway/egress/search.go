@@ -58,7 +58,7 @@ type search struct {
 	// asked are the clusters whose service may have seen this client already: another
 	// try there is a retry, and needs budget.
 	asked map[federation.ClusterName]bool
-	// failedAt is the cluster in which a pod has failed the request first; empty is none.
+	// failedAt is the cluster whose retry budget has yet to pay for the next try; empty is none.
 	failedAt federation.ClusterName
 	kind     degraded.Kind
 	// call records the attempts; nil unless the client is sampled.
@@ -144,6 +144,7 @@ func (e *Egress) attempt(ctx context.Context, s *search, cand balance.Candidate,
 		e.deps.Recorder.Attempt(cand.Cluster, outcome(err))
 		return upstream{}, err
 	}
+	s.failedAt = "" // if this candidate does not accept, the next one is still the same try
 	s.rec.Attempts++
 	s.rec.Cluster, s.rec.Gateway = cand.Cluster, cand.Gateway.Instance
 	up, err := e.try(ctx, s, cand, times)

@@ -70,8 +70,9 @@ func (w *Watch) End(how degraded.Outcome) {
 }
 
 func (w *Watch) end(how degraded.Outcome) {
-	if w.clientEnded && how == degraded.Failed {
-		how = degraded.Abandoned
+	// A client that has ended after a wait is noted already.
+	if w.clientEnded && how != degraded.Declined || how == degraded.Abandoned && time.Since(w.began) < degraded.Impatient {
+		how = degraded.Canceled
 	}
 	w.note(how)
 }

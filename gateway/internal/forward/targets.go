@@ -38,6 +38,7 @@ type Attempt struct {
 	// Retry says that the candidate's cluster has failed the request, so this try needs retry budget.
 	Retry bool
 	// FailedAt is the cluster in which a pod has first failed the request, if one has. Its budget pays for each further try.
+	// A link or a pod that dies takes all requests along at once, and they may all go elsewhere.
 	FailedAt federation.ClusterName
 	// Avoid are the pods there that have failed it last; 0 is none.
 	Avoid [4]uint32

@@ -102,6 +102,11 @@ func (t *Try) outcome() Outcome {
 	return Served
 }
 
+// PodDied says that the pod had worked on the request for a second or more when its connection broke.
+func (t *Try) PodDied() bool {
+	return t.seen.status == 0 && t.seen.err != nil && !errors.Is(t.seen.err, ErrTimeout) && time.Since(t.began) >= time.Second
+}
+
 func (t *Try) clientGone() bool { return errors.Is(context.Cause(t.r.ctx), errClientGone) }
 
 func (t *Try) unanswered() Outcome {

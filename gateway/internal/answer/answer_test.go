@@ -1,0 +1,44 @@
+package answer
+
+import (
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/causeway-mesh/causeway/federation/degraded"
+	"github.com/causeway-mesh/causeway/gateway/socket"
+)
+
+func TestWhatTheClientHasGot(t *testing.T) {
+	type outcomes = []degraded.Outcome
+	// In a script, a is the pod's answer, c the client's end, p the pod's end, r its reset, and a dot a second.
+	events := map[rune]socket.Event{'a': socket.GotData, 'c': socket.SentEnd, 'p': socket.GotEnd, 'r': socket.GotError}
+	for script, want := range map[string]outcomes{
+		"a.r":  {degraded.Served},
+		"c.ap": {degraded.Served},
+		".ca":  {degraded.Abandoned, degraded.Served},
+		".c.p": {degraded.Abandoned},
+		".":    {degraded.Abandoned},
+		"":     {degraded.Canceled},
+		"c.p":  {degraded.Canceled},
+		"c.r":  {degraded.Canceled},
+		"p.c":  {degraded.Dropped},
+		"r":    {degraded.Failed},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			var got outcomes
+			w := &Watch{atPod: true, began: time.Now(), tell: func(o degraded.Outcome) { got = append(got, o) }}
+			for _, step := range script {
+				if step == '.' {
+					<-time.After(time.Second)
+				} else {
+					w.Happened(events[step])
+				}
+			}
+			if w.Happened(socket.Closed); !slices.Equal(got, want) {
+				t.Errorf("%q: %v, want %v", script, got, want)
+			}
+		})
+	}
+}
