@@ -12,19 +12,26 @@ import (
 
 	"github.com/causeway-mesh/causeway/cmd/internal/serviceexport"
 	"github.com/causeway-mesh/causeway/controllers/clusterdns"
+	"github.com/causeway-mesh/causeway/federation"
 )
 
 func exportCommand(f *flags) *cobra.Command {
-	return serviceCommand(f, &cobra.Command{
+	var check federation.HealthCheckSettings
+	cmd := serviceCommand(f, &cobra.Command{
 		Use:   "export SERVICE",
 		Short: "Make a Service reachable from all clusters",
 		Long: `Create a ServiceExport for a Service, and wait until it is published. Pods in every
 cluster that has the namespace can then call NAME.NAMESPACE.svc.clusterset.local.
 
+With --health-check, the cluster's gateways check the Service's pods, and traffic leaves
+those that fail. The flags replace the export's check; without them it stays as it is.
+Give every cluster's export the same check.
+
 SERVICE is name or namespace/name.`,
-		Example: "  causewayctl export shop/checkout --context us-east",
+		Example: `  causewayctl export shop/checkout --context us-east
+  causewayctl export shop/checkout --health-check HTTP --health-check-path /healthz`,
 	}, func(ctx context.Context, kube client.Client, service client.ObjectKey) error {
-		warnings, err := serviceexport.Export(ctx, kube, service)
+		warnings, err := serviceexport.Export(ctx, kube, service, check)
 		if err != nil {
 			return err
 		}
@@ -34,6 +41,12 @@ SERVICE is name or namespace/name.`,
 		_, err = fmt.Fprintf(f.out, "%s is exported as %s.%s.svc.%s\n", service, service.Name, service.Namespace, clusterdns.Zone)
 		return err
 	})
+	cmd.Flags().StringVar(&check.Protocol, "health-check", "", "protocol of a health check: HTTP, HTTPS or GRPC")
+	cmd.Flags().StringVar(&check.Port, "health-check-port", "", "name or number of the Service's port that is checked (default: its only TCP port)")
+	cmd.Flags().StringVar(&check.Path, "health-check-path", "", "path of an HTTP or HTTPS check (default: /)")
+	cmd.Flags().StringVar(&check.Service, "health-check-service", "", "service that a GRPC check asks about (default: the whole server)")
+	cmd.Flags().StringVar(&check.Interval, "health-check-interval", "", "time between checks, from 500ms to 5m (default: 1s)")
+	return cmd
 }
 
 func unexportCommand(f *flags) *cobra.Command {

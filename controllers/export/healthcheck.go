@@ -23,6 +23,7 @@ type healthCheck struct {
 	fault error
 }
 
+// String is the message of HealthCheckValid, which `causewayctl export` waits for.
 func (h healthCheck) String() string { return fmt.Sprintf("%s on port %d", h.check, h.port) }
 
 // readCheck reads an export's annotations. If they are refused the last valid check stays, so that a

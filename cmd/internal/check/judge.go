@@ -45,6 +45,7 @@ const (
 	serviceImport     id = "service-import"
 	serviceName       id = "service-name"
 	serviceGateways   id = "service-gateways"
+	serviceProtocol   id = "service-protocol"
 	serviceRoute      id = "service-route"
 	servicePods       id = "service-pods"
 )

@@ -30,6 +30,7 @@ func (j judge) service() []Result {
 	if imported.Spec.Type == mcs.Headless { // its pods are called by name, so there is no route to choose
 		return out
 	}
+	out = append(out, j.protocols(imported)...)
 	if j.Status.Err != nil || j.leaderless {
 		return append(out, serviceRoute.unread(cmp.Or(j.Status.Err, ErrNoLeader)))
 	}

@@ -19,6 +19,8 @@ import (
 	mcs "sigs.k8s.io/mcs-api/pkg/apis/v1beta1"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
+	"github.com/causeway-mesh/causeway/cmd/internal/httpport"
+	"github.com/causeway-mesh/causeway/federation"
 )
 
 const pollEvery = 200 * time.Millisecond
@@ -30,8 +32,8 @@ func object(service client.ObjectKey) *mcs.ServiceExport {
 }
 
 // Export exports a Service and waits until the export is published or ctx ends. It returns the
-// export's warnings, such as a conflict with another cluster's.
-func Export(ctx context.Context, kube client.Client, service client.ObjectKey) (warnings []string, err error) {
+// export's warnings, such as a conflict with another cluster's. Settings other than the zero value replace its health check.
+func Export(ctx context.Context, kube client.Client, service client.ObjectKey, settings federation.HealthCheckSettings) (warnings []string, err error) {
 	var s corev1.Service
 	switch err := kube.Get(ctx, service, &s); {
 	case apierrors.IsNotFound(err):
@@ -41,6 +43,10 @@ func Export(ctx context.Context, kube client.Client, service client.ObjectKey) (
 	case s.Spec.Type == corev1.ServiceTypeExternalName:
 		return nil, fmt.Errorf("the Service %s is of type ExternalName, which has no endpoints to export", service)
 	}
+	check, err := parseCheck(settings, &s)
+	if err != nil {
+		return nil, err
+	}
 	export := object(service)
 	switch err := kube.Create(ctx, export); {
 	case meta.IsNoMatchError(err):
@@ -48,7 +54,11 @@ func Export(ctx context.Context, kube client.Client, service client.ObjectKey) (
 	case client.IgnoreAlreadyExists(err) != nil:
 		return nil, fmt.Errorf("creating the ServiceExport: %w", err)
 	}
+	if err := check.set(ctx, kube, export); err != nil {
+		return nil, err
+	}
 	state := "no operator has looked at it; see `causewayctl status`"
+	published := false
 	err = wait.PollUntilContextCancel(ctx, pollEvery, true, func(ctx context.Context) (bool, error) {
 		if err := kube.Get(ctx, service, export); err != nil {
 			return false, err
@@ -64,15 +74,31 @@ func Export(ctx context.Context, kube client.Client, service client.ObjectKey) (
 		if ready.Status == metav1.ConditionFalse && !temporary(ready.Reason) {
 			return false, errors.New(state)
 		}
-		return ready.Status == metav1.ConditionTrue, nil
+		published = ready.Status == metav1.ConditionTrue
+		return published && check.accepted(export), nil
 	})
 	switch {
+	case err != nil && ctx.Err() != nil && published:
+		return nil, fmt.Errorf("the ServiceExport %s is published, but no operator has accepted its health check: an older one needs `causewayctl upgrade`", service)
 	case err != nil && ctx.Err() != nil:
 		return nil, fmt.Errorf("the ServiceExport %s exists, and is not published yet: %s", service, state)
 	case err != nil:
 		return nil, fmt.Errorf("the ServiceExport %s is not published: %w", service, err)
 	}
-	return warningsOf(export), nil
+	return append(warningsOf(export), hints(&s, export)...), nil
+}
+
+// hints point out the ports that look like HTTP and are carried as TCP, unless that is by choice or cannot be changed.
+func hints(service *corev1.Service, export *mcs.ServiceExport) (out []string) {
+	if service.Spec.ClusterIP == corev1.ClusterIPNone || export.Annotations[api.AnnotationHTTP] == api.HTTPPassthrough {
+		return nil
+	}
+	for _, p := range service.Spec.Ports {
+		if finding, remedy := (httpport.Port{Name: p.Name, Number: p.Port, Protocol: p.Protocol, AppProtocol: p.AppProtocol}).Hint(); finding != "" {
+			out = append(out, finding+". "+remedy)
+		}
+	}
+	return out
 }
 
 func temporary(reason string) bool {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/cmd/internal/serviceexport"
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
+	"github.com/causeway-mesh/causeway/federation"
 )
 
 var kube client.Client
@@ -27,7 +28,7 @@ func TestExportTellsTheOperatorsAnswerAndUnexportUndoesIt(t *testing.T) {
 	export := &mcs.ServiceExport{ObjectMeta: name}
 	fails := func(ctx context.Context, says string) {
 		t.Helper()
-		if _, err := serviceexport.Export(ctx, kube, key); err == nil || !strings.Contains(err.Error(), says) {
+		if _, err := serviceexport.Export(ctx, kube, key, federation.HealthCheckSettings{}); err == nil || !strings.Contains(err.Error(), says) {
 			t.Errorf("got %v, want %q", err, says)
 		}
 	}
@@ -53,7 +54,8 @@ func TestExportTellsTheOperatorsAnswerAndUnexportUndoesIt(t *testing.T) {
 	answer(metav1.ConditionFalse, "TooManyPorts")
 	fails(t.Context(), "TooManyPorts")
 	answer(metav1.ConditionTrue, "Exported")
-	if warnings, err := serviceexport.Export(t.Context(), kube, key); err != nil || strings.Join(warnings, "\n") != "PortConflict: port 80" {
+	warnings, err := serviceexport.Export(t.Context(), kube, key, federation.HealthCheckSettings{})
+	if err != nil || len(warnings) != 2 || warnings[0] != "PortConflict: port 80" || !strings.Contains(warnings[1], "Set `appProtocol: http`") {
 		t.Errorf("got %q, %v", warnings, err)
 	}
 	for _, want := range []bool{true, false} {
