@@ -28,6 +28,7 @@ func TestRouting(t *testing.T) {
 	pods := s.grow(t)
 	s.patch(t, `{"spill":{"threshold":"70%","ramp":"2s","dwell":"1s"}}`)
 	t.Run("traffic follows the ready pods of a region in proportion, and ramps back", func(t *testing.T) { s.spills(t, pods) })
+	t.Run("a cluster whose pods fail the health check is left and rejoined", s.leavesByHealthCheck)
 	t.Run("each HTTP request of one connection goes where it should", s.routesRequests)
 	t.Run("simulate says what the loss of a region would do", s.simulates)
 	t.Run("a drain takes a region off and gives it back", s.drains)
