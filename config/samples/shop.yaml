@@ -17,3 +17,4 @@ spec:
     - name: http
       port: 80
       targetPort: http
+      appProtocol: http # gateways route each request, and see its status

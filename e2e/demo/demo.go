@@ -148,9 +148,9 @@ func (d *demo) setUp(ctx context.Context) (*mesh.Mesh, *mesh.Client, firstReques
 
 // applyShop is what a user does: a service, its pods, exports and a policy.
 func (d *demo) applyShop(ctx context.Context, m *mesh.Mesh) error {
-	d.say("kubectl apply -f config/samples/shop.yaml; two pods of checkout in %s and in %s", lost, backup)
+	d.say("kubectl apply -f config/samples/shop.yaml, as plain TCP; two pods of checkout in %s and in %s", lost, backup)
 	for _, c := range d.world.Clusters {
-		if err := m.ApplySample(ctx, c, "shop.yaml"); err != nil {
+		if err := m.ApplyShop(ctx, c); err != nil {
 			return err
 		}
 	}

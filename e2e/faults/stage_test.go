@@ -119,7 +119,7 @@ func newStage(t *testing.T, storeSize, inRegion int) *stage {
 	s.Step, s.StoreSize = t.Logf, storeSize
 	must(t, s.Install(ctx, bounded))
 	for _, c := range world.Clusters {
-		must(t, s.ApplySample(bounded, c, "shop.yaml"))
+		must(t, s.ApplyShop(bounded, c))
 	}
 	must(t, s.startShop(bounded, s.exporters()...))
 	for _, name := range s.exporters() {

@@ -62,7 +62,7 @@ func TestBlueGreen(t *testing.T) {
 	cfg.Clusters = slices.DeleteFunc(cfg.Clusters, func(c testbed.ClusterConfig) bool { return c.Region != "us-east" && c.Name != "eu-west" })
 	s := newSceneIn(t, cfg, func(*mesh.Mesh) {})
 	for _, c := range s.world.Clusters {
-		noError(t, s.ApplySample(t.Context(), c, "shop.yaml"))
+		noError(t, s.ApplyShop(t.Context(), c))
 	}
 	noError(t, s.world.Clusters["eu-west"].Apply(t.Context(), `{"apiVersion":"federation.causeway.dev/v1alpha1","kind":"RoutingPolicy",
 		"metadata":{"name":"checkout","namespace":"shop"},"spec":{"targetRefs":[{"name":"checkout"}],"spill":{"ramp":"1s","dwell":"1s"},`+weights(0)+`}}`))

@@ -139,7 +139,7 @@ metadata: {name: checkout, namespace: shop, annotations: {federation.causeway.de
 func (s *joinScene) thirdJoins(t *testing.T) {
 	s.joins(t, "eu-west", s.invite(t, "eu-west", "--jurisdiction", "EU"))
 	for _, name := range []string{"us-west", "eu-west"} {
-		s.must(t, s.ApplySample(t.Context(), s.world.Clusters[name], "shop.yaml"))
+		s.must(t, s.ApplyShop(t.Context(), s.world.Clusters[name]))
 	}
 	s.must(t, s.StartShop(t.Context(), "us-west", "eu-west"))
 	s.serves(t, "us-west", "eu-west")

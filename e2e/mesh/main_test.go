@@ -108,7 +108,7 @@ func (s *scene) setUp(t *testing.T, ctx, bounded context.Context, prepare func(*
 		return // the other clusters have yet to join, or are not the shop's
 	}
 	for _, c := range s.world.Clusters {
-		must(s.ApplySample(bounded, c, "shop.yaml"))
+		must(s.ApplyShop(bounded, c))
 	}
 	must(s.StartShop(bounded, "us-east", "us-west"))
 	for _, name := range []string{"us-east", "us-west"} {

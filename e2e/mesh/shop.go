@@ -3,10 +3,22 @@ package mesh
 import (
 	"context"
 	"fmt"
+	"io/fs"
+	"regexp"
 	"slices"
 
+	"github.com/causeway-mesh/causeway/config"
 	"github.com/causeway-mesh/causeway/e2e/testbed"
 )
+
+// ApplyShop applies the sample shop.yaml without its appProtocol: the demo and most tests are about TCP connections.
+func (m *Mesh) ApplyShop(ctx context.Context, c *testbed.Cluster) error {
+	data, err := fs.ReadFile(config.Files, "samples/shop.yaml")
+	if err != nil {
+		return err
+	}
+	return c.Apply(ctx, regexp.MustCompile(`(?m)^ +appProtocol:.*\n`).ReplaceAllString(string(data), ""))
+}
 
 // StartShop starts two ready pods of shop/checkout in each of the named clusters.
 func (m *Mesh) StartShop(ctx context.Context, clusters ...string) error {

@@ -65,7 +65,7 @@ func newTrustScene(t *testing.T) *trustScene {
 	s.joins(t, "us-west", s.invite(t, "us-west", "--jurisdiction", "US"))
 	s.joins(t, "eu-west", s.invite(t, "eu-west", "--jurisdiction", "EU"))
 	for name, c := range s.world.Clusters {
-		s.must(t, s.ApplySample(t.Context(), c, "shop.yaml"))
+		s.must(t, s.ApplyShop(t.Context(), c))
 		s.must(t, s.StartShop(t.Context(), name))
 		s.exportEcho(t, name, loadNamespace, name, loadPod)
 	}
