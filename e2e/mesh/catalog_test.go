@@ -70,7 +70,12 @@ func (s *scene) newCatalog(t *testing.T) *catalog {
 	if err := west.Apply(t.Context(), catalogPolicy); err != nil {
 		t.Fatal(err)
 	}
-	client := mesh.NewClient(west, "shop", "catalog")
+	return s.callCatalog(t)
+}
+
+// callCatalog waits until the service answers eu-west.
+func (s *scene) callCatalog(t *testing.T) *catalog {
+	client := mesh.NewClient(s.world.Clusters["eu-west"], "shop", "catalog")
 	go client.Run(t.Context())
 	transport := &http.Transport{DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) { return client.Dial(ctx) }}
 	t.Cleanup(transport.CloseIdleConnections)

@@ -38,7 +38,7 @@ func dashboards(t *testing.T) (all []observe.Query) {
 }
 
 // needsFault matches the queries that have an answer only once something has gone wrong, or was rehearsed.
-var needsFault = regexp.MustCompile(`^failovers: panel|annotation|panel "(Failover|Failed attempts|Failed dials)`)
+var needsFault = regexp.MustCompile(`^failovers: panel|annotation|panel "(Failover|Degraded|Failed attempts|Failed dials)`)
 
 // offered is what each variable of the dashboards must offer.
 func offered() map[string][]string {
