@@ -67,7 +67,7 @@ func serve(ctx context.Context, args []string) error {
 	}
 	server := &http.Server{
 		Addr: *listen, ReadHeaderTimeout: 10 * time.Second,
-		Handler: echo.Handler(os.Getenv("CLUSTER") + "/" + os.Getenv("POD_NAME")),
+		Handler: hangable(echo.Handler(os.Getenv("CLUSTER") + "/" + os.Getenv("POD_NAME"))),
 	}
 	if *sick {
 		server.Handler = http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusServiceUnavailable) })

@@ -57,6 +57,7 @@ func TestCauseway(t *testing.T) {
 		{"TheLastPodServesWhileItTerminates", lastPodTerminating},
 		{"AnImportWithoutPodsRefusesConnections", withoutPods},
 		{"HTTPRequestsAreBalancedUnchangedAndBounded", httpRequests},
+		{"AHungRegionIsLeftAndRejoined", hungRegion},
 		{"AnAccessPolicyTellsNamespacesApart", accessPolicy},
 		{"TheSampleDrillPassesAndAPodSeesTheSame", sampleDrill},
 		{"DrillsOfEveryFaultPass", everyFault},
