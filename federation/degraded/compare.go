@@ -8,6 +8,8 @@ import (
 const (
 	// suspicious bad calls raise a suspicion, if they make up the measure's share of the newest calls.
 	suspicious = 5
+	// leastCompared calls must have gone elsewhere. If half of all calls are bad, fewer are too often good by chance.
+	leastCompared = 10
 	// A comparison goes on to further targets while it has sent fewer than cheap calls elsewhere, in at most maxRounds.
 	cheap, maxRounds = 6, 3
 )
@@ -120,8 +122,10 @@ func (t *Target) compare(now time.Duration) {
 		c.unanswered = 0
 	}
 	lasts := here.share() >= m.share && fresh.share() >= here.share()/2
+	// The calls that have raised the suspicion were picked for being bad, so those since must tell the same.
+	better := there.all >= leastCompared && worse(here, there) && differ(here, there) >= certain && worse(fresh, there) && differ(fresh, there) >= certain-2
 	switch {
-	case lasts && fresh.bad >= 3 && worse(fresh, there) && worse(here, there) && differ(here, there) >= certain && t.group.mayDegrade():
+	case lasts && better && t.group.mayDegrade():
 		t.leave(now, fresh.share())
 	case there.bad >= c.enough && !worse(here, there):
 		t.passOver(now, here)
@@ -133,7 +137,7 @@ func (t *Target) compare(now time.Duration) {
 		t.dismiss(now)
 	case here.share() >= m.share && fresh.share() >= here.share()/3: // more calls may be under way as they succeed
 		c.credit = min(1+(there.all-there.bad)/2-there.open, 2*fresh.all-there.all-there.open)
-		if c.pace = 0.5; there.bad == 0 && there.all >= 2*suspicious {
+		if c.pace = 0.5; there.bad == 0 && there.all >= 3 {
 			c.pace = 0.7
 		}
 	default:

@@ -341,3 +341,21 @@ func TestAHangIsReportedBeforeAnyClientGivesUp(t *testing.T) {
 		}
 	}
 }
+
+func TestAnIllnessThatBeginsEverywhereCostsFewCalls(t *testing.T) {
+	for name, all := range map[string]server{"all fail": fails, "all hang": hangs, "half fail": sometimes(0.5, fails), "half hang": sometimes(0.5, hangs)} {
+		var moved []float64
+		for seed := range uint64(5 * seeds) {
+			w := newWorld(seed, 20, noPolicy, well, well, well)
+			w.run(5 * time.Second)
+			w.servers = []server{all, all, all}
+			r := w.run(30 * time.Second)
+			moved = append(moved, float64(r.calls-r.at[0]))
+		}
+		usual, _ := spread(moved)
+		// A comparison is a statistical test, and errs now and then.
+		if rare := moved[len(moved)*98/100-1]; usual > 12 || rare > 60 {
+			t.Errorf("%s: %.0f calls have moved, and %.0f at the 98th percentile; want 12 and 60", name, usual, rare)
+		}
+	}
+}

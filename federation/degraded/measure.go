@@ -149,7 +149,7 @@ func inOrder(calls []call, now time.Duration, by func(*call, time.Duration) grad
 func worse(here, there tally) bool { return here.bad > 0 && 2*there.share() <= here.share() }
 
 // Thresholds of the G-test. Two tallies of the same calls reach likely once in 40 times, and certain once in 600.
-// Four bad calls against four good ones are certain, and so are 7 of 35 against none of 35.
+// 7 bad calls of 35 against none of 35 are certain.
 const likely, certain = 5, 10
 
 // differ is the G-test's statistic for two tallies.

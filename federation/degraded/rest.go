@@ -45,14 +45,16 @@ func (t *Target) learn(i int, now time.Duration, by func(measure, *call, time.Du
 	for o := range t.others() {
 		there = there.plus(newest(o.log.since(r.compared), maxCalls, now, func(c *call, now time.Duration) grade { return by(others, c, now) }))
 	}
-	here := newest(t.log.calls, minRest, now, func(c *call, now time.Duration) grade {
+	shared := func(c *call, now time.Duration) grade {
 		g := m.against(c, now)
 		if g == bad && !r.only.covers(c.kind) {
 			return good
 		}
 		return g
-	})
-	r.usual[i], r.known[i] = max(r.usual[i], min(here.share(), there.share())), there.all > 0 || there.open == 0
+	}
+	// The long window is steadier, and the short one knows of an illness that has just begun.
+	here := max(newest(t.log.calls, minRest, now, shared).share(), newest(t.log.calls, suspicious+2, now, shared).share())
+	r.usual[i], r.known[i] = max(r.usual[i], min(here, there.share())), there.all > 0 || there.open == 0
 }
 
 // unusual says whether needed bad calls are among so few of the newest that they call for a comparison.

@@ -49,7 +49,7 @@ func (t *Target) balance(now time.Duration) {
 	s.from = now + settle
 	switch hereWorse := differs && worse(here, there); {
 	case hereWorse && s.offers > 0: // the queue has been growing for some offers
-		t.move.part += 3 * s.step
+		t.move.part += min(3*s.step, 0.25)
 		s.step, s.run, s.offers, s.from = minStep, 0, 0, s.from+observe
 		s.calm, s.dwell = now, maxDwell
 	case hereWorse:
