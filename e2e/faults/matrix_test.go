@@ -92,6 +92,8 @@ var matrix = []scenario{
 	{row: 26, name: "the region on the previous version", inject: previousBeside(first), lasts: time.Second, order: stays},
 	// Its operators take a rolling restart elsewhere for the end of the region, for a moment: nobody may fail.
 	{row: 26, name: "its clients too", inject: previousBeside(consumer, first), lasts: time.Second},
+	{row: 26, name: "pods hang in a region on the previous version", alone: previousExporterHangs},
+	{row: 26, name: "clients on the previous version", alone: previousCaller},
 	{row: 27, name: "pods flap", inject: flap, lasts: 20 * time.Second, order: moves, parts: true, struck: true},
 	{row: 28, name: "failover target overloaded", alone: overload},
 	{row: 29, name: "every operator restarted at once", inject: restartOperators, lasts: time.Second, order: stays, healed: everybodyReachable},

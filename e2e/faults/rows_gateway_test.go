@@ -372,23 +372,7 @@ func churn(x *strike) {
 // one first.
 func previousBeside(clusters ...string) func(*strike) func() {
 	return func(x *strike) func() {
-		bin, err := testbed.FindBin()
-		x.must(err)
-		previous := filepath.Join(bin, "previous")
-		if _, err := os.Stat(filepath.Join(previous, "causeway-operator")); err != nil {
-			x.t.Fatalf("%v: run hack/previous.sh first", err)
-		}
-		defer func() { x.Amend = nil }()
-		x.Amend = func(c *testbed.Command) { c.Path = filepath.Join(previous, filepath.Base(c.Path)) }
-		var back []func()
-		for _, c := range clusters {
-			back = append(back, x.undo(func() { x.roll(c) }))
-			x.roll(c)
-		}
-		x.Amend = nil
-		for _, roll := range slices.Backward(back) {
-			roll()
-		}
+		x.rollToPrevious(clusters...)()
 		elsewhere := 0
 		for _, r := range x.loads[consumer].Results() {
 			if r.Err == nil && x.regions[clusterOf(r.Served)] != first {
@@ -397,6 +381,28 @@ func previousBeside(clusters ...string) func(*strike) func() {
 		}
 		x.figure("served_elsewhere", float64(elsewhere), "connections")
 		return func() {}
+	}
+}
+
+// rollToPrevious rolls clusters to the previous version. The returned function rolls them back, the last one first.
+func (x *strike) rollToPrevious(clusters ...string) (undo func()) {
+	bin, err := testbed.FindBin()
+	x.must(err)
+	previous := filepath.Join(bin, "previous")
+	if _, err := os.Stat(filepath.Join(previous, "causeway-operator")); err != nil {
+		x.t.Fatalf("%v: run hack/previous.sh first", err)
+	}
+	defer func() { x.Amend = nil }()
+	x.Amend = func(c *testbed.Command) { c.Path = filepath.Join(previous, filepath.Base(c.Path)) }
+	var back []func()
+	for _, c := range clusters {
+		back = append(back, x.undo(func() { x.roll(c) }))
+		x.roll(c)
+	}
+	return func() {
+		for _, roll := range slices.Backward(back) {
+			roll()
+		}
 	}
 }
 
