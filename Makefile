@@ -184,7 +184,7 @@ e2e-kind: kind-prerequisites packaging-tools build $(if $(CONFORMANCE),conforman
 
 ##@ Longer suites, run by hand
 
-SUITES ?= lint lint-workflows verify test race compat sim sim-mutants sim-orders policy-histories fuzz h2spec hiccups siege soak siege-memory \
+SUITES ?= lint lint-workflows verify test race compat sim sim-mutants sim-orders policy-histories fuzz h2spec hiccups bench-brownout siege soak siege-memory \
   e2e faults test-oldest-kubernetes e2e-kind-all e2e-balancer conformance
 .PHONY: test-all
 test-all: ## every suite, one after another, with each one's result at the end; takes hours, and needs root, Docker and micromamba; SUITES= selects

@@ -16,6 +16,12 @@ bench-failover: build proxies ## failover time that clients see, compared with h
 	@go test -tags bench -count=1 -v -timeout 60m ./e2e/failoverbench -run '^TestBench($(or $(RUN),Failover|Outbound|Busy|FalseMoves))$$/$(FAULT)' -args -out "$(CURDIR)/out/bench" -runs $(or $(RUNS),30) | $(GOSSIP_LINES)
 	@go test -tags bench -count=1 -v ./e2e/failoverbench -run '^TestFailoverFigures$$' -args -out "$(CURDIR)/out/bench" | $(GOSSIP_LINES)
 
+# Three process clusters. RUN= is a regular expression for the workloads' names; FLAGS= goes to the test (-ill-for 2m, -haproxy=false).
+.PHONY: bench-brownout
+bench-brownout: assets build proxies ## bad calls while a region answers badly, and moves without a reason, compared with haproxy; RUN= selects
+	@go test -tags bench -count=1 -v -timeout 60m ./e2e/failoverbench -run '^TestBenchBrownout$$' -args -out "$(CURDIR)/out/bench" -workloads '$(RUN)' $(FLAGS) | \
+	  grep --line-buffered -vE '^(=== | *--- PASS|PASS$$)'
+
 # Ours, haproxy's and nginx's, each an egress and an ingress, take turns; processor time and memory are compared. ROUNDS= (7), BURST= (1000),
 # RUN= selects (NewConnections, Bulk, Keepalive, Handshakes, Idle, FirstByte, Burst, IdleLink, Flood, Payload, Loss, LongLink, UDP, Message, HTTP;
 # HTTP/http1, HTTP/newconn and HTTP/http2 are its parts),

@@ -7,6 +7,9 @@
 // still, so that what is measured is what a gateway sees and does by itself. The whole
 // system is e2e/faults' to strike.
 //
+// The brownout benchmark measures regions that go on answering, but badly. Health checks and
+// EndpointSlices take part in that, so its clusters are whole ones, with operators (e2e/mesh).
+//
 // The rig belongs to one test; Recovery, Summary and Plot are pure.
 //
 // Invariants:

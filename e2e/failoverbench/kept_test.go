@@ -47,15 +47,20 @@ func (r *rig) keptClient(method string) load.Do {
 			return "", err
 		}
 		req.Header.Set("Request-Id", strconv.FormatInt(r.posts.sent.Add(1), 10))
-		resp, err := pool.RoundTrip(req)
-		if err != nil {
-			return "", err
-		}
-		defer resp.Body.Close()
-		served, err := io.ReadAll(resp.Body)
-		if err == nil && resp.StatusCode != http.StatusOK {
-			err = fmt.Errorf("answer %s", resp.Status)
-		}
-		return strings.TrimSpace(string(served)), err
+		return onKeptConnection(pool, req)
 	}
+}
+
+// onKeptConnection makes a request and says who has answered.
+func onKeptConnection(pool *http.Transport, req *http.Request) (string, error) {
+	resp, err := pool.RoundTrip(req)
+	if err != nil {
+		return "", err
+	}
+	defer resp.Body.Close()
+	served, err := io.ReadAll(resp.Body)
+	if err == nil && resp.StatusCode != http.StatusOK {
+		err = fmt.Errorf("answer %s", resp.Status)
+	}
+	return strings.TrimSpace(string(served)), err
 }

@@ -77,11 +77,11 @@ func must(t testing.TB, err error) {
 	}
 }
 
-func newRig(t *testing.T, outbound bool) *rig {
+// newSites is a rig in which only the network runs. It ends with the returned context, and waits for the group.
+func newSites(t *testing.T, cfg testbed.Config) (*rig, context.Context, *sync.WaitGroup) {
 	t.Helper()
 	bin, err := testbed.FindBin()
 	must(t, err)
-	cfg := testbed.DefaultConfig().PerRegion(perRegion)
 	cfg.Bin, cfg.Dir = bin, t.TempDir()
 	world, err := testbed.New(cfg, testbed.Deps{Host: host})
 	must(t, err)
@@ -93,17 +93,25 @@ func newRig(t *testing.T, outbound bool) *rig {
 		}
 	})
 	t.Cleanup(func() { cancel(); wg.Wait() })
-	r := &rig{world: world, outbound: outbound, regions: map[string]string{}, bin: bin, ca: identitytest.NewCA(t, trustDomain), gateways: map[string][]*testbed.Process{}, proxies: map[string][]*testbed.Process{}}
-	r.ca.LeafLifetime = 24 * time.Hour
+	r := &rig{world: world, regions: map[string]string{}, bin: bin, gateways: map[string][]*testbed.Process{}, proxies: map[string][]*testbed.Process{}}
 	t.Cleanup(func() { r.tails(t) })
 	for _, c := range cfg.Clusters {
 		r.regions[c.Name] = c.Region
 	}
+	return r, ctx, &wg
+}
+
+func newRig(t *testing.T, outbound bool) *rig {
+	t.Helper()
+	cfg := testbed.DefaultConfig().PerRegion(perRegion)
+	r, ctx, wg := newSites(t, cfg)
+	r.outbound, r.ca = outbound, identitytest.NewCA(t, trustDomain)
+	r.ca.LeafLifetime = 24 * time.Hour
 	for _, c := range cfg.Clusters {
 		if c.Region != consumer {
 			r.startPods(t, c.Name)
 		}
-		r.startFeed(t, ctx, &wg, c.Name)
+		r.startFeed(t, ctx, wg, c.Name)
 		for n := 1; n <= replicas; n++ {
 			r.gateways[c.Name] = append(r.gateways[c.Name], r.startGateway(t, c.Name, n))
 		}
@@ -143,7 +151,7 @@ func (r *rig) servedIn(region, served string) bool {
 	return r.regions[cluster] == region
 }
 
-func (r *rig) site(cluster string) *testbed.Site { return r.world.Clusters[cluster].Site }
+func (r *rig) site(cluster string) *testbed.Site { return r.world.Site(cluster) }
 
 func instance(n int) string { return fmt.Sprintf("gateway-%d", n) }
 
@@ -152,12 +160,18 @@ func instance(n int) string { return fmt.Sprintf("gateway-%d", n) }
 func (r *rig) startPods(t *testing.T, cluster string) {
 	t.Helper()
 	for n := 1; n <= replicas; n++ {
-		l, err := r.site(cluster).Listen("tcp", at(r.site(cluster).PodAddr(n), podPort))
-		must(t, err)
-		server := &http.Server{Handler: r.posts.count(echo.Handler(fmt.Sprintf("%s/checkout-%d", cluster, n))), ReadHeaderTimeout: 10 * time.Second}
-		go func() { _ = server.Serve(l) }()
-		t.Cleanup(func() { _ = server.Close() })
+		r.serve(t, cluster, n, podPort, r.posts.count(echo.Handler(fmt.Sprintf("%s/checkout-%d", cluster, n))))
 	}
+}
+
+// serve answers on a port of a cluster's n-th pod until the test ends.
+func (r *rig) serve(t *testing.T, cluster string, n, port int, handler http.Handler) {
+	t.Helper()
+	l, err := r.site(cluster).Listen("tcp", at(r.site(cluster).PodAddr(n), port))
+	must(t, err)
+	server := &http.Server{Handler: handler, ReadHeaderTimeout: 10 * time.Second}
+	go func() { _ = server.Serve(l) }()
+	t.Cleanup(func() { _ = server.Close() })
 }
 
 func id(cluster string, role identity.Role) identity.ID {

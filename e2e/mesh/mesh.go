@@ -46,6 +46,9 @@ type Mesh struct {
 	Founder string
 	// Amend, if not nil, may change the command of each operator and gateway that starts from then on.
 	Amend func(*testbed.Command)
+	// GatewaySites, when set before Install, has the sites of the gateways that run outside their cluster's, by the
+	// names of their processes, such as eu-west-gateway-2. Their links can fail apart from the cluster's.
+	GatewaySites map[string]*testbed.Site
 	// Step is called as each step begins, for whoever watches.
 	Step func(format string, args ...any)
 

@@ -85,17 +85,19 @@ func (m *Mesh) startGateway(ctx, bounded context.Context, c *testbed.Cluster, n 
 // StartGateway starts a cluster's n-th gateway, from 1, whose Pod must not exist; it takes
 // the place of one that has ended, with its identity.
 func (m *Mesh) StartGateway(ctx context.Context, c *testbed.Cluster, n int) error {
-	name, addr := gatewayName(n), c.Site.GatewayAddr(n)
+	process := c.Name + "-gateway-" + fmt.Sprint(n)
+	site := cmp.Or(m.GatewaySites[process], c.Site)
+	name, addr := gatewayName(n), site.GatewayAddr(n)
 	var operators []string
 	for i := 1; i <= m.replicas(); i++ {
 		operators = append(operators, at(c.Site.OperatorAddr(i), feedPort))
 	}
 	pod, err := c.StartPodProcess(ctx, testbed.PodSpec{
-		Namespace: Namespace, Name: name, Labels: labels("causeway-gateway"), Addr: addr, ServiceAccount: "causeway-gateway",
+		Namespace: Namespace, Name: name, Labels: labels("causeway-gateway"), Addr: addr, Site: site, ServiceAccount: "causeway-gateway",
 		Ports: map[string]uint16{"gateway": gatewayPort, "admin": adminPort},
 		Ready: accepts(c.Site, at(addr, gatewayPort)),
 	}, m.amended(testbed.Command{
-		Name: c.Name + "-gateway-" + fmt.Sprint(n), Path: filepath.Join(m.bin, "causeway-gateway"),
+		Name: process, Path: filepath.Join(m.bin, "causeway-gateway"),
 		Args: []string{
 			"--instance", name, "--cluster", c.Name, "--federation", Federation, "--identity-dir", identityDir(c, n),
 			"--listen", at(addr, gatewayPort), "--advertise", at(addr, gatewayPort), "--local-address", addr.String(),

@@ -1,6 +1,7 @@
 package testbed
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -24,6 +25,8 @@ type PodSpec struct {
 	Labels    map[string]string
 	Addr      netip.Addr        // one of the site's, such as Site.PodAddr(1)
 	Ports     map[string]uint16 // container ports by name
+	// Site is where the process runs, if not in the cluster's own: a node with links of its own.
+	Site *Site
 	// ServiceAccount is "default" when empty.
 	ServiceAccount string
 	// Ready is the readiness probe: nil error means ready. Called every second from
@@ -72,7 +75,7 @@ func (c *Cluster) StartPodProcess(ctx context.Context, spec PodSpec, cmd Command
 	if err := c.createPod(ctx, spec); err != nil {
 		return nil, err
 	}
-	proc, err := c.w.StartProcess(c.Site, cmd)
+	proc, err := c.w.StartProcess(cmp.Or(spec.Site, c.Site), cmd)
 	if err != nil {
 		return nil, err
 	}
