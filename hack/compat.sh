@@ -27,12 +27,12 @@ record() {
   data=$root/$checks/testdata/${commit:0:7}
   [ ! -e "$data" ] || { echo "$data exists, and a release's data is never replaced: if an attempt failed, remove what it left" >&2; exit 1; }
   unpack "$commit"
-  cp --parents e2e/mesh/record*_test.go $checks/*.go "bin/releases/$commit"
+  cp --parents e2e/mesh/record*_test.go e2e/internal/restore/record_test.go cmd/internal/backup/putbackup/main.go $checks/*.go "bin/releases/$commit"
   cd "bin/releases/$commit"
   for part in etcd kube-apiserver kube-controller-manager cert-manager-controller kubectl crds; do
     [ ! -e "$root/bin/$part" ] || ln -sfn "$root/bin/$part" "bin/$part"
   done
-  go test -tags record -count=1 -v -timeout 20m ./e2e/mesh -run '^TestRecord' -args -record "$data"
+  go test -tags record -count=1 -v -timeout 20m -p 1 ./e2e/mesh ./e2e/internal/restore -run '^TestRecord' -args -record "$data"
   go test -tags compat,record -count=1 -v ./$checks -run '^TestDescribe$' -args -describe "$data"
 }
 

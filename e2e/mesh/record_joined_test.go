@@ -64,11 +64,7 @@ spec:
 // TestRecordJoined is TestRecord for a federation that has grown by tokens, with the built-in store.
 func TestRecordJoined(t *testing.T) {
 	to, work := filepath.Join(recordDirectory(t), "joined"), t.TempDir()
-	s := newTrustScene(t)
-	founding := s.Amend
-	s.Amend = func(c *testbed.Command) { c.Args = append(c.Args, "--state-dir", work) }
-	s.must(t, s.ReplaceGateway(t.Context(), s.world.Clusters[recordedMember], 1))
-	s.Amend = founding
+	s := newRecordedScene(t, work)
 
 	s.exportEverything(t)
 	s.changeTrust(t)
@@ -77,16 +73,39 @@ func TestRecordJoined(t *testing.T) {
 	s.copyStore(t, work)
 	s.beginToGrow(t)
 
-	s.must(t, os.MkdirAll(to, 0o750))
-	save := func(file, text string) { s.must(t, os.WriteFile(file, []byte(text), 0o600)) }
-	save(filepath.Join(to, "resources.json"), s.kubectl(t, recordedMember, "get", "causeway,serviceexports,serviceimports", "--all-namespaces", "-o", "json"))
+	s.saveObjects(t, to, work)
+	s.save(t, filepath.Join(to, "resources.json"), s.kubectl(t, recordedMember, "get", "causeway,serviceexports,serviceimports", "--all-namespaces", "-o", "json"))
+	pack(t, to, "--exclude=*.tmp", "-C", work, "table", "backup.db", "data", "token", recordedFounder+".json", recordedMember+".json")
+}
+
+// newRecordedScene has a gateway of the member keep its route table in a directory.
+func newRecordedScene(t *testing.T, dir string) *trustScene {
+	t.Helper()
+	s := newTrustScene(t)
+	founding := s.Amend
+	s.Amend = func(c *testbed.Command) { c.Args = append(c.Args, "--state-dir", dir) }
+	s.must(t, s.ReplaceGateway(t.Context(), s.world.Clusters[recordedMember], 1))
+	s.Amend = founding
+	return s
+}
+
+// saveObjects writes the roots of founder and member into one directory, and their Secrets and ConfigMaps into another.
+func (s *trustScene) saveObjects(t *testing.T, roots, objects string) {
 	for _, cluster := range []string{recordedFounder, recordedMember} {
-		save(filepath.Join(to, cluster+".pem"), string(s.secretKey(t, cluster, "causeway-operator", "ca.crt")))
+		s.saveRoot(t, roots, cluster)
 		// The identities are cert-manager's, and end within days.
-		save(filepath.Join(work, cluster+".json"), s.kubectl(t, cluster, "get", "meshfederations,secrets,configmaps", "-n", mesh.Namespace, "-o", "json",
+		s.save(t, filepath.Join(objects, cluster+".json"), s.kubectl(t, cluster, "get", "meshfederations,secrets,configmaps", "-n", mesh.Namespace, "-o", "json",
 			"--field-selector", "metadata.name!=causeway-operator,metadata.name!=causeway-gateway"))
 	}
-	pack(t, to, "--exclude=*.tmp", "-C", work, "table", "backup.db", "data", "token", recordedFounder+".json", recordedMember+".json")
+}
+
+func (s *trustScene) saveRoot(t *testing.T, dir, cluster string) {
+	s.save(t, filepath.Join(dir, cluster+".pem"), string(s.secretKey(t, cluster, "causeway-operator", "ca.crt")))
+}
+
+func (s *trustScene) save(t *testing.T, file, text string) {
+	t.Helper()
+	s.must(t, errors.Join(os.MkdirAll(filepath.Dir(file), 0o750), os.WriteFile(file, []byte(text), 0o600)))
 }
 
 // exportEverything leaves pod lists, UDP ports, rules for HTTP, for callers and for exporters.

@@ -40,9 +40,15 @@ type recording struct {
 
 // recordings are those in a release's data.
 func recordings(data string) []recording {
-	all := []recording{{data, storedData()}}
-	if filepath.Base(data) != firstRelease[:7] {
-		all = append(all, recording{filepath.Join(data, "joined"), joinedData()})
+	all := []recording{
+		{data, storedData()}, {filepath.Join(data, "joined"), joinedData()},
+		{filepath.Join(data, "authors"), authorsData()}, {filepath.Join(data, "founder"), founderData()},
+	}
+	switch filepath.Base(data) {
+	case firstRelease[:7]:
+		return all[:1]
+	case "31fdecf": // it has no charter, fence, binding or backup of a founder
+		return all[:2]
 	}
 	return all
 }

@@ -2,7 +2,7 @@
 // worked with a release keep working, and the data that it stored opens whole.
 //
 // It holds only tests, behind the build tag "compat"; `make compat` prepares and runs them.
-// hack/compat.sh unpacks and builds the releases, and e2e/mesh/record*_test.go make a release
+// hack/compat.sh unpacks and builds the releases, and the tests with the build tag "record" make a release
 // write its data. Wire formats are left to the fixtures beside each protocol.
 //
 // Invariants:

@@ -8,6 +8,7 @@ import (
 	"maps"
 	"net/netip"
 	"path/filepath"
+	"strings"
 	"sync"
 	"testing"
 
@@ -31,8 +32,8 @@ func joinedData() []stored {
 	state := []string{".Admissions[0].Bundle", ".Removed[eu-west].Removal.Reason", ".ExportRules[", ".Members[us-east].Trust", ".Exports[shop/db][0].Pods[", ".Policies[0].PolicyVersion.Rules.HTTP."}
 	store := append([]string{".Credentials.Certificate"}, state...)
 	return []stored{
-		{"store", func(t *testing.T, dir string) facts { return openBuiltin(t, dir, filepath.Join(dir, "data")) }, store},
-		{"backup", func(t *testing.T, dir string) facts { return openBuiltin(t, dir, restored(t, dir)) }, store},
+		{"store", openBuiltinStore, store},
+		{"backup", openBuiltinBackup, store},
 		{"founder", openFounder, []string{".Enrolled[", ".Tokens[", ".Admitted.Admissions[", ".Store.Members[", ".Config.Members[", ".Root.Endpoints[", ".Rotated[us-west]."}},
 		{"member", openMember, append([]string{".Settings.Authors[", ".Settings.Locations[", ".Settings.StoreCert", ".Rotation.Rotation.Roots"}, state...)},
 		{"token", openToken, []string{".Secret", ".Inviter.Bundle"}},
@@ -51,12 +52,18 @@ func openToken(t *testing.T, dir string) facts {
 	return factsOf(token)
 }
 
+func openBuiltinStore(t *testing.T, dir string) facts {
+	return openBuiltin(t, dir, filepath.Join(dir, "data"))
+}
+
+func openBuiltinBackup(t *testing.T, dir string) facts { return openBuiltin(t, dir, restored(t, dir)) }
+
 // openBuiltin starts a store whose authentication is on, and reads it as the member's user.
 func openBuiltin(t *testing.T, dir, data string) facts {
 	cfg, access := builtinTLS(t)
 	cfg.Name, cfg.DataDir = string(recordedFounder), data
 	endpoint := "https://" + serveWith(t, cfg)
-	f := readJoined(t, dir, endpoint, access, nil)
+	f := readJoined(t, dir, recordedMember, endpoint, access, nil)
 
 	store, err := admin.Connect(t.Context(), admin.Config{Endpoints: []string{endpoint}, TLS: access})
 	must(t, err)
@@ -64,6 +71,9 @@ func openBuiltin(t *testing.T, dir, data string) facts {
 	credentials, err := store.Credentials(t.Context(), recordedFederation, recordedMember)
 	must(t, err)
 	include(f, ".Credentials", credentials)
+	directory, err := store.Directory(t.Context(), recordedFederation)
+	must(t, err)
+	include(f, ".Directory", directory)
 	return f
 }
 
@@ -86,19 +96,23 @@ func builtinTLS(t *testing.T) (server.Config, *tls.Config) {
 	return cfg, &tls.Config{RootCAs: roots, Certificates: []tls.Certificate{pair}}
 }
 
-// readJoined is readState in the member, with the admissions whose signatures verify.
-func readJoined(t *testing.T, dir, endpoint string, access *tls.Config, known policystore.Memory) facts {
+// readJoined is readState in one cluster, with the admissions whose signatures verify. It trusts the roots in dir.
+func readJoined(t *testing.T, dir string, reader federation.ClusterName, endpoint string, access *tls.Config, known policystore.Memory) facts {
 	t.Helper()
 	trust := identity.NewSource()
-	for _, cluster := range []federation.ClusterName{recordedFounder, recordedMember} {
-		must(t, trust.SetBundle(ownDomain(cluster), renewedRoot(t, read(t, dir, string(cluster)+".pem"))))
+	roots, err := filepath.Glob(filepath.Join(dir, "*.pem"))
+	must(t, err)
+	for _, root := range roots {
+		cluster := federation.ClusterName(strings.TrimSuffix(filepath.Base(root), ".pem"))
+		must(t, trust.SetBundle(ownDomain(cluster), renewedRoot(t, read(t, root))))
 	}
 	cfg := policystore.DefaultConfig()
-	cfg.Cluster, cfg.Endpoints, cfg.TLS = recordedMember, []string{endpoint}, access
+	cfg.Cluster, cfg.Endpoints, cfg.TLS = reader, []string{endpoint}, access
 	var mu sync.Mutex
 	admissions := facts{}
 	f := readStateWith(t, cfg, policystore.Deps{
 		Memory: known, VerifyChain: trust.VerifyRested,
+		MayAmend:  func(author federation.ClusterName) bool { return author == recordedFounder || author == recordedMember },
 		MayRemove: func(author, _ federation.ClusterName) bool { return author == recordedFounder },
 		Admit: func(signed []federation.Admission, _ map[federation.ClusterName]federation.TrustDomain) (map[federation.ClusterName]federation.Admission, bool) {
 			mu.Lock()

@@ -3,6 +3,7 @@
 package compat_test
 
 import (
+	"errors"
 	"maps"
 	"os"
 	"path/filepath"
@@ -53,7 +54,13 @@ func openFounder(t *testing.T, dir string) facts {
 func openMember(t *testing.T, dir string) facts {
 	kube, owner := restoreCluster(t, dir, recordedMember)
 	f := sharedFacts(t, kube, owner)
-	maps.Copy(f, readJoined(t, dir, testport.Reserve(t), nil, memory.New(kube, recordedNamespace)))
+	maps.Copy(f, readJoined(t, dir, recordedMember, testport.Reserve(t), nil, memory.New(kube, recordedNamespace)))
+
+	if root, _, err := builtinstore.AsRoot(t.Context(), kube, recordedNamespace); !errors.Is(err, builtinstore.ErrAbsent) { // it is an author
+		must(t, err)
+		include(f, ".Root.Endpoints", root.Endpoints)
+		include(f, ".Root.Chain", root.TLS.Certificates[0].Certificate)
+	}
 
 	// Only the controller reads what the inviter has answered. As a standby it writes nothing and asks nobody.
 	idle, _ := controllertest.NewEngine(t, 1)

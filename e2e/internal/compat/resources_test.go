@@ -5,6 +5,7 @@ package compat_test
 import (
 	"encoding/json"
 	"fmt"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -14,6 +15,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/client-go/tools/clientcmd"
+	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/log"
 
@@ -42,11 +45,28 @@ func TestCustomResources(t *testing.T) {
 
 func apiServer(t *testing.T) client.Client {
 	t.Helper()
+	return startAPIServer(t).Client
+}
+
+func startAPIServer(t *testing.T) *controllertest.APIServer {
+	t.Helper()
 	log.SetLogger(logr.Discard()) // without one, controller-runtime prints a stack trace
 	s, err := controllertest.Start(controllertest.Causeway, controllertest.MCS)
 	must(t, err)
 	t.Cleanup(func() { must(t, s.Stop()) })
-	return s.Client
+	return s
+}
+
+// kubeconfig returns a file with which a program is the administrator of an API server.
+func kubeconfig(t *testing.T, s *controllertest.APIServer) string {
+	t.Helper()
+	file := filepath.Join(t.TempDir(), "kubeconfig")
+	must(t, clientcmd.WriteToFile(clientcmdapi.Config{
+		Clusters:  map[string]*clientcmdapi.Cluster{"c": {Server: s.Config.Host, CertificateAuthorityData: s.Config.CAData}},
+		AuthInfos: map[string]*clientcmdapi.AuthInfo{"c": {ClientCertificateData: s.Config.CertData, ClientKeyData: s.Config.KeyData}},
+		Contexts:  map[string]*clientcmdapi.Context{"c": {Cluster: "c", AuthInfo: "c"}}, CurrentContext: "c",
+	}, file))
+	return file
 }
 
 // objects reads a list that kubectl wrote, without what only its own API server may set.
