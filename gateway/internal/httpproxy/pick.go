@@ -74,14 +74,16 @@ func (s *service) update(endpoints []string) {
 	}
 }
 
-// setAside marks the pods that do not answer, and no others.
+// setAside marks the pods that do not answer, and no others. addresses are in the order of the endpoints.
 func (s *service) setAside(addresses []string) {
 	if len(addresses)+len(s.aside) == 0 {
 		return
 	}
 	s.aside = addresses
 	for _, p := range s.pods {
-		p.aside = slices.Contains(addresses, p.address)
+		if p.aside = len(addresses) > 0 && addresses[0] == p.address; p.aside {
+			addresses = addresses[1:]
+		}
 	}
 }
 
