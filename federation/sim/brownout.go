@@ -16,7 +16,8 @@ const (
 	// returnCalls is how soon after its last bad call a cluster gets all of its calls again.
 	returnCalls = int(45 * time.Second / step)
 	// comparedCalls, and one call in a hundred, may go elsewhere while all clusters are ill.
-	comparedCalls = 60
+	// erringCalls are what one comparison moves that errs.
+	comparedCalls, erringCalls = 20, 400
 )
 
 // checkCall judges where one call goes first. turns are the targets in the table's order.
@@ -78,12 +79,20 @@ func (w *World) checkLeft(c *caller, turns []*callee, first *callee, now time.Du
 	}
 }
 
-// checkEqual: an illness that all clusters have moves only the calls that find that out.
+// checkEqual: an illness that all clusters have moves only the calls that find that out. If it spoils calls at random,
+// a comparison errs now and then, so all callers are judged together.
 func (w *World) checkEqual(c *caller, moved bool) {
-	if c.equal.calls++; moved {
-		c.equal.moved++
+	of, allowed := &c.equal, comparedCalls
+	if w.plan.illness.share < 1 {
+		of, allowed = &w.equal, erringCalls+comparedCalls*len(w.clusters)
 	}
-	if c.equal.moved > comparedCalls+c.equal.calls/100 {
-		w.fail("equally ill", "c%d has moved %d of %d calls of %s, and all clusters are ill", c.cluster, c.equal.moved, c.equal.calls, servicePort(c.service))
+	if of.calls++; moved {
+		of.moved++
+	}
+	if of.moved > allowed+of.calls/100 {
+		w.fail("equally ill", "%d of %d calls of %s have moved, the last one c%d's, and all clusters are ill", of.moved, of.calls, servicePort(c.service), c.cluster)
 	}
 }
+
+// moves counts calls while all clusters are ill.
+type moves struct{ calls, moved int }

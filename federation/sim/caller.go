@@ -27,8 +27,7 @@ type caller struct {
 	group            *degraded.Group
 	targets          map[int]*callee
 	underWay         []answer // by time
-	// equal counts the calls, and those that were moved, while all clusters are ill.
-	equal struct{ calls, moved int }
+	equal            moves
 }
 
 // callee is a cluster in a caller's route.

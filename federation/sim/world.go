@@ -20,6 +20,8 @@ const step = 50 * time.Millisecond
 
 // World is one simulated federation.
 type World struct {
+	equal moves // of all callers
+
 	plan       Plan
 	start      time.Time
 	net        *memnet.Net
