@@ -19,6 +19,7 @@ func TestDrill(t *testing.T) {
 	s := newScene(t)
 	t.Run("the sample ends in Passed with a report", s.rehearses)
 	t.Run("every other target and fault, in short", s.others)
+	t.Run("a region whose pods hang is left and rejoined", s.rehearsesBrownout)
 	t.Run("kill -9 of the coordinator ends the fault in time", s.losesCoordinator)
 }
 
