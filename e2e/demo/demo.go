@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"os"
@@ -73,6 +74,11 @@ func (d *demo) play(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	second, err := d.brownout(ctx, m, client)
+	if err != nil {
+		return err
+	}
+	figures = append(figures, second...)
 	figures = append([]figure{
 		{"clusters", float64(len(d.world.Clusters)), "count"},
 		{"demo_start_to_first_request_ms", ms(first.at.Sub(d.started)), "ms"},
@@ -205,9 +211,10 @@ func (d *demo) loseRegion(ctx context.Context, client *mesh.Client) ([]figure, e
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
-	if err := d.keep(begin, recorder.Results(), established.Results()); err != nil {
+	if err := errors.Join(d.keep("requests.csv", begin, recorder.Results()), d.keep("established.csv", begin, established.Results())); err != nil {
 		return nil, err
 	}
+	d.say("every request is recorded in %s", filepath.Join(d.out, "requests.csv"))
 	return d.figures(recorder.Results(), established, fault, healed, back), nil
 }
 
@@ -241,9 +248,13 @@ func (d *demo) reportShares(ctx context.Context) {
 
 // await waits at most 30 s for a condition, which it evaluates under d.mu.
 func (d *demo) await(ctx context.Context, condition func() bool) bool {
+	return d.awaitWithin(ctx, 30*time.Second, condition)
+}
+
+func (d *demo) awaitWithin(ctx context.Context, limit time.Duration, condition func() bool) bool {
 	ticker := time.NewTicker(20 * time.Millisecond)
 	defer ticker.Stop()
-	for began := time.Now(); time.Since(began) < 30*time.Second; {
+	for began := time.Now(); time.Since(began) < limit; {
 		d.mu.Lock()
 		met := condition()
 		d.mu.Unlock()
@@ -259,21 +270,12 @@ func (d *demo) await(ctx context.Context, condition func() bool) bool {
 	return false
 }
 
-func (d *demo) keep(begin time.Time, requests, established []load.Result) error {
-	for name, results := range map[string][]load.Result{"requests.csv": requests, "established.csv": established} {
-		f, err := os.Create(filepath.Join(d.out, name))
-		if err != nil {
-			return err
-		}
-		if err := load.WriteCSV(f, begin, results); err != nil {
-			return err
-		}
-		if err := f.Close(); err != nil {
-			return err
-		}
+func (d *demo) keep(name string, begin time.Time, results []load.Result) error {
+	f, err := os.Create(filepath.Join(d.out, name))
+	if err != nil {
+		return err
 	}
-	d.say("every request is recorded in %s", filepath.Join(d.out, "requests.csv"))
-	return nil
+	return errors.Join(load.WriteCSV(f, begin, results), f.Close())
 }
 
 // keepCalling gives the console traffic to show, until ctx ends. It keeps no results.
@@ -323,6 +325,8 @@ Look around in another terminal:
 Rehearse the loss of the region, and see how long clients notice it:
 
   %[2]s/causewayctl drill run -f config/samples/failoverdrill-region.yaml --context eu-west
+
+Or a brownout, with config/samples/failoverdrill-brownout.yaml.
 
 Kill any process to see the effect; the demo restarts none:
 

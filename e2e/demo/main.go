@@ -1,5 +1,5 @@
 // Command causeway-demo is `make demo`: three real Kubernetes clusters in three
-// regions on one machine, one service, a region that dies, traffic that moves.
+// regions on one machine, one service, a region that dies and later hangs, traffic that moves.
 //
 // ONCE=1 (or --once) exits after the figures, non-zero if anything that the demo
 // promises did not happen; otherwise everything stays up until Ctrl-C.

@@ -35,6 +35,8 @@ type Mesh struct {
 	StoreMembers []*testbed.Process
 	Operators    map[string][]*testbed.Pod
 	Gateways     map[string][]*testbed.Pod
+	// Shop are the pods that StartShop has started, by cluster.
+	Shop map[string][]*testbed.Pod
 	// UserStore, when set before Install, is used instead of a store of ours.
 	UserStore *UserStore
 	// StoreSize is how many members a store of ours has, 0 is one. Set it before Install.
@@ -74,7 +76,7 @@ func (m *Mesh) set(pods map[string][]*testbed.Pod, cluster string, p *testbed.Po
 // New prepares an installation; bin is the directory of Causeway's own binaries.
 func New(w *testbed.World, bin string) (*Mesh, error) {
 	m := &Mesh{
-		World: w, bin: bin, Operators: map[string][]*testbed.Pod{}, Gateways: map[string][]*testbed.Pod{},
+		World: w, bin: bin, Operators: map[string][]*testbed.Pod{}, Gateways: map[string][]*testbed.Pod{}, Shop: map[string][]*testbed.Pod{},
 		Step: func(string, ...any) {},
 	}
 	var err error

@@ -32,6 +32,7 @@ func (m *Mesh) StartShop(ctx context.Context, clusters ...string) error {
 			if err != nil {
 				return err
 			}
+			m.Shop[name] = append(m.Shop[name], pod)
 			if err := pod.AwaitReady(ctx); err != nil {
 				return err
 			}
