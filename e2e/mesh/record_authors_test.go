@@ -64,12 +64,14 @@ func (s *trustScene) fenceServices(t *testing.T) {
 	for _, cluster := range []string{recordedMember, recordedAbsentee} {
 		s.exportEcho(t, cluster, "shop", "orders", loadPod-1)
 	}
-	s.must(t, founder.Apply(t.Context(), fmt.Sprintf(recordedPolicy, "shop", "checkout", "checkout", "active: {cluster: "+recordedFounder+", lease: 1m}")+
-		fmt.Sprintf(recordedPolicy, "shop", "orders", "orders", "active: {cluster: "+recordedAbsentee+", lease: 10m}")+
+	s.must(t, founder.Apply(t.Context(), fmt.Sprintf(recordedPolicy, "shop", "checkout", "checkout", "active: {cluster: "+recordedFounder+"}")+
+		fmt.Sprintf(recordedPolicy, "shop", "orders", "orders", "active: {cluster: "+recordedAbsentee+"}")+
 		fmt.Sprintf(recordedPolicy, loadNamespace, "paused", recordedFounder, "active: {cluster: "+recordedFounder+", paused: true}")))
 	s.awaitPhase(t, "shop", "checkout", "Open")
 	s.awaitPhase(t, "shop", "orders", "Open")
 	s.awaitPhase(t, loadNamespace, "paused", "Paused")
+	// A first opening waits for the lease. A long one now keeps the later claim waiting.
+	s.kubectl(t, recordedFounder, "patch", "routingpolicy", "orders", "-n", "shop", "--type=merge", "-p", "spec: {active: {lease: 10m}}")
 	s.promote(t, recordedFounder, "shop/checkout --to "+recordedMember)
 }
 
