@@ -72,3 +72,24 @@ func since(at []time.Duration, from time.Duration) (n int) {
 	}
 	return n
 }
+
+func TestTheMinimumIsKeptForRetriesThatMayHelp(t *testing.T) {
+	b, _ := bookOf(t, nil)
+	failing, other := b.Target(Key{checkout, "a"}), b.Target(Key{checkout, "b"})
+	for range 100 {
+		r, _ := failing.BeginRequest(false, false)
+		r.Answered(Services)
+		r.Done()
+	}
+	allowed := func(at *Target) (n int) {
+		for ; n < 1000; n++ {
+			if _, err := at.BeginCall(Call{RetryOf: failing}); err != nil {
+				break
+			}
+		}
+		return n
+	}
+	if here, there := allowed(failing), allowed(other); here != 20 || there != 100 {
+		t.Errorf("%d retries where all fail, and %d elsewhere; want 20 and 100", here, there)
+	}
+}

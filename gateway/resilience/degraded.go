@@ -62,18 +62,31 @@ func (b *Book) Degraded() (all []table.DegradedTarget) {
 	return all[:min(len(all), table.MaxReportedDegraded)]
 }
 
-// illFor is how long an answer of Ill is reused.
+// illFor is how long evidence is reused.
 const illFor = 100 * time.Millisecond
 
 // Ill says whether there is evidence against the target. A client that leaves it without an answer has then been failed.
 func (t *Target) Ill() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	return !t.illness().IsZero()
+}
+
+// illness is the evidence against the target. The caller holds the lock.
+func (t *Target) illness() federation.Degradation {
 	if now := t.now(); now >= t.illUntil {
-		_, t.ill = t.health.Evidence(now)
-		t.illUntil = now + illFor
+		t.evidence, t.illUntil = federation.Degradation{}, now+illFor
+		if evidence, is := t.health.Evidence(now); is {
+			t.evidence = evidence
+		}
 	}
-	return t.ill
+	return t.evidence
+}
+
+// failsAll says whether nearly all of the target's calls fail. The caller holds the lock.
+func (t *Target) failsAll() bool {
+	d := t.illness()
+	return d.Symptom == federation.SymptomFailed && d.Here >= 950
 }
 
 // outcomes takes what a caller has got. Any goroutine may use it.

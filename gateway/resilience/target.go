@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/degraded"
 )
 
@@ -24,7 +25,7 @@ type Target struct {
 	budget   budget
 	breaker  breaker
 	health   *degraded.Target
-	ill      bool
+	evidence federation.Degradation // until illUntil
 	illUntil time.Duration
 	counters counters
 }
@@ -74,7 +75,7 @@ func (t *Target) again(again bool) Call {
 
 // BeginCall is called before an attempt to connect. The attempt is the caller's to Accept or Refuse.
 func (t *Target) BeginCall(c Call) (*Attempt, error) {
-	if err := c.pay(); err != nil {
+	if err := c.pay(t); err != nil {
 		return nil, err
 	}
 	t.mu.Lock()
@@ -95,7 +96,7 @@ func (t *Target) BeginRequest(again, first bool) (*Request, error) {
 // The retry budget has counted the first request of a connection with its attempt.
 func (t *Target) BeginRequestCall(c Call, first bool) (*Request, error) {
 	if !first {
-		if err := c.pay(); err != nil {
+		if err := c.pay(t); err != nil {
 			return nil, err
 		}
 	}
@@ -132,15 +133,20 @@ func (t *Target) shed(limit string) error {
 	return fmt.Errorf("%w (%s)", ErrFull, limit)
 }
 
-// pay takes a retry from its budget.
-func (c Call) pay() error {
+// pay takes a retry from its budget. One at a target that fails nearly all calls gets nothing of the budget's minimum,
+// which is kept for those that may help.
+func (c Call) pay(at *Target) error {
 	t := c.RetryOf
 	if t == nil {
 		return nil
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if !t.budget.take(t.now(), t.cfg) {
+	cfg := t.cfg
+	if at.failsAll() {
+		cfg.RetryMin = 0
+	}
+	if !t.budget.take(t.now(), cfg) {
 		t.counters.denied++
 		return ErrBudget
 	}
