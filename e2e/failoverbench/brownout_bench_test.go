@@ -70,6 +70,7 @@ func TestBenchBrownout(t *testing.T) {
 	if phases = slices.DeleteFunc(phases, func(p phase) bool { return len(p.workloads) == 0 }); len(phases) == 0 {
 		t.Fatalf("no workload's name matches %q: docs/benchmarks.md lists them", *chosen)
 	}
+	phases = inBatches(phases)
 	r, scores, port := newBrownoutRig(t), scores{}, firstPodPort
 	for _, p := range phases {
 		t.Run(p.name, func(t *testing.T) {
@@ -98,6 +99,19 @@ func TestBenchBrownout(t *testing.T) {
 		})
 	}
 	scores.print(t)
+}
+
+// inBatches splits phases so that two cores carry each one's calls, through the link emulator, without delaying them.
+func inBatches(phases []phase) (batches []phase) {
+	const most = 6
+	for _, p := range phases {
+		for some := range slices.Chunk(p.workloads, most) {
+			batch := p
+			batch.workloads = some
+			batches = append(batches, batch)
+		}
+	}
+	return batches
 }
 
 // play runs the clients through the onset and the cure, and returns when all their calls have ended. Pods that are ill
