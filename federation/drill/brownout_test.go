@@ -88,7 +88,9 @@ func TestABrownoutIsRefusedWithItsCause(t *testing.T) {
 		"objectives.maxErrorRate is 0%":                {func(r *rig) { r.in.Drills[0].DrillSpec.Objectives.Errors.PerMille = 0 }, ReasonOutOfReach},
 		"degraded: Report":                             {rules(federation.Rules{Degraded: federation.DegradedReport}), ReasonOutOfReach},
 		"mode: Advise":                                 {rules(federation.Rules{Mode: federation.ModeAdvise}), ReasonOutOfReach},
-		"session affinity":                             {func(r *rig) { r.in.World.Inputs.Exports[cart.Service][0].Properties = &federation.ServiceProperties{SessionAffinity: true} }, ReasonOutOfReach},
+		"session affinity": {func(r *rig) {
+			r.in.World.Inputs.Exports[cart.Service][0].Properties = &federation.ServiceProperties{SessionAffinity: true}
+		}, ReasonOutOfReach},
 	} {
 		t.Run(says, func(t *testing.T) {
 			r := brownout(t, federation.FaultHang)
