@@ -25,7 +25,7 @@ func TestRoutesThatDifferInAnyFieldMakeAnotherTable(t *testing.T) {
 		case reflect.Bool:
 			field.SetBool(true)
 		case reflect.Struct:
-			field.Set(reflect.ValueOf(Route{Port: port, HTTP: federation.HTTPPolicy{Timeout: 1}, Fence: Fence{On: true}}).Field(i))
+			field.Set(reflect.ValueOf(Route{Port: port, HTTP: federation.HTTPPolicy{Timeout: 1}, Fence: Fence{On: true}, Degraded: federation.DegradedPolicy{Off: true}}).Field(i))
 		default:
 			field.Set(reflect.ValueOf(1).Convert(field.Type()))
 		}
