@@ -9,6 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/table"
 	"github.com/causeway-mesh/causeway/gateway"
@@ -18,7 +20,7 @@ import (
 var (
 	hangsOnRequests = illness{http: func(_ int64, _ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }}
 	failsRequests   = illness{http: func(_ int64, w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusInternalServerError) }}
-	hangsOnBytes    = illness{tcp: func(ctx context.Context, _ net.Conn) { <-ctx.Done() }}
+	hangsOnBytes    = illness{tcp: func(ctx context.Context, _ net.Conn) { linger(ctx, 5*time.Second) }}
 	resets          = illness{tcp: func(_ context.Context, c net.Conn) { _, _ = c.Read(make([]byte, 1)); tunnel.Reset(c) }}
 )
 
@@ -46,13 +48,17 @@ func everyFourth(timeout time.Duration) caller {
 	}
 }
 
-// together runs subtests at the same time, however few cores there are: they mostly wait.
+// together runs three subtests at a time. They mostly wait, but more of them would starve each other under the race detector.
 func together[T any](t *testing.T, cases map[string]T, test func(*testing.T, T)) {
-	var all sync.WaitGroup
+	var all errgroup.Group
+	all.SetLimit(3)
 	for name, c := range cases {
-		all.Go(func() { t.Run(name, func(t *testing.T) { test(t, c) }) })
+		all.Go(func() error {
+			t.Run(name, func(t *testing.T) { test(t, c) })
+			return nil
+		})
 	}
-	all.Wait()
+	_ = all.Wait() // no function fails
 }
 
 func TestAnIllClusterIsLeft(t *testing.T) {
@@ -66,7 +72,7 @@ func TestAnIllClusterIsLeft(t *testing.T) {
 	}
 	const failed, abandoned, slow = federation.SymptomFailed, federation.SymptomAbandoned, federation.SymptomSlow
 	closes := illness{tcp: func(_ context.Context, c net.Conn) { _, _ = c.Read(make([]byte, 1)) }}
-	deaf := illness{http: func(_ int64, _ http.ResponseWriter, _ *http.Request) { <-t.Context().Done() }}
+	deaf := illness{http: func(_ int64, _ http.ResponseWriter, _ *http.Request) { linger(t.Context(), 5*time.Second) }}
 	fifth := illness{http: func(n int64, w http.ResponseWriter, r *http.Request) {
 		if n%5 == 0 {
 			failsRequests.http(n, w, r)
@@ -100,7 +106,7 @@ func TestAnIllClusterIsLeft(t *testing.T) {
 			return d.Moved == 1000 && d.Other == "us-west" && d.Symptom == c.symptom && d.Here > d.There
 		})
 		// While this process stalls, its paths are suspect, and a suspect path comes after a degraded cluster.
-		b.await(t, "57 of 60 calls at the cluster that is well", func() bool { return b.split(t, 60) >= 57 })
+		b.await(t, "38 of 40 calls at the cluster that is well", func() bool { return b.split(t, 40) >= 38 })
 	})
 }
 
@@ -110,13 +116,11 @@ func TestACuredClusterIsRejoined(t *testing.T) {
 		c.Resilience.Proof, c.Resilience.Ramp = time.Second, time.Second
 	}})
 	b.near.ill.Store(true)
-	b.load(t, posts(300*time.Millisecond))
+	b.load(t, posts(time.Second))
 	b.await(t, "move", func() bool { return b.evidence().Moved == 1000 })
 	b.near.ill.Store(false)
 	b.await(t, "return", func() bool { return b.evidence() == table.DegradedTarget{} })
-	if far := b.split(t, 40); far > 1 { // one may have been under way
-		t.Errorf("%d of 40 calls still go elsewhere", far)
-	}
+	b.await(t, "40 calls in a row at the cured cluster", func() bool { return b.split(t, 40) == 0 })
 }
 
 func TestHarmlessCallsMoveNothing(t *testing.T) {
@@ -144,8 +148,8 @@ func TestHarmlessCallsMoveNothing(t *testing.T) {
 		b.far.ill.Store(true)
 		b.load(t, c.call)
 		// The first comparison takes a few calls, and a second one may follow if the first had few samples.
-		if far := b.split(t, 240); far > 12 || b.evidence().Moved > 0 {
-			t.Errorf("%d of 240 calls have moved; the evidence is %+v", far, b.evidence())
+		if far := b.split(t, 160); far > 12 || b.evidence().Moved > 0 {
+			t.Errorf("%d of 160 calls have moved; the evidence is %+v", far, b.evidence())
 		}
 	})
 }

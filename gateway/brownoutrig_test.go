@@ -114,12 +114,12 @@ func connects(timeout time.Duration) caller {
 	}
 }
 
-// load begins a call every 25 ms until the test ends, whether the earlier ones are answered or not.
+// load begins a call every 40 ms until the test ends, whether the earlier ones are answered or not.
 func (b *brownout) load(t *testing.T, call caller) {
 	var all sync.WaitGroup
 	t.Cleanup(all.Wait)
 	all.Go(func() {
-		tick := time.NewTicker(25 * time.Millisecond)
+		tick := time.NewTicker(40 * time.Millisecond)
 		defer tick.Stop()
 		for t.Context().Err() == nil {
 			<-tick.C
@@ -142,7 +142,9 @@ func (b *brownout) split(t *testing.T, n int64) (far int64) {
 
 func (b *brownout) await(t *testing.T, what string, done func() bool) {
 	t.Helper()
-	polltest.AwaitFor(t, time.Minute, what, done)
+	if !polltest.Within(time.Minute, done) {
+		t.Fatalf("waited in vain for %s: of %d calls the pods have got %d and %d, and the evidence is %#v", what, b.sent.Load(), b.near.calls.Load(), b.far.calls.Load(), b.evidence().Degradation)
+	}
 }
 
 // evidence is what the caller's gateway reports against the preferred cluster.
