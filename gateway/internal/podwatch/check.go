@@ -173,11 +173,12 @@ func (w *Watch) round(ctx context.Context, served table.Served) []error {
 // next is the result after a round with these errors.
 func (r *checkResult) next(served table.Served, errs []error) *checkResult {
 	out := &checkResult{port: served.Port, endpoints: make(map[string]verdict, len(errs)), pods: make(map[string]bool, len(errs))}
-	for i, address := range served.Endpoints {
+	for i, err := range errs {
+		address := served.Endpoints[i]
 		v, known := r.endpoints[address]
 		switch {
-		case !admission.Scarce(errs[i]): // this gateway's lack of descriptors says nothing about the pod
-			v = v.after(errs[i], !known)
+		case !admission.Scarce(err): // this gateway's lack of descriptors says nothing about the pod
+			v = v.after(err, !known)
 		case !known:
 			continue
 		}
