@@ -75,7 +75,7 @@ func objects(t *testing.T, dir, name string) []unstructured.Unstructured {
 	var list unstructured.UnstructuredList
 	must(t, json.Unmarshal(read(t, dir, name), &list))
 	for _, o := range list.Items {
-		for _, field := range []string{"resourceVersion", "uid", "creationTimestamp", "generation"} {
+		for _, field := range []string{"resourceVersion", "uid", "creationTimestamp", "generation", "managedFields"} {
 			unstructured.RemoveNestedField(o.Object, "metadata", field)
 		}
 	}
