@@ -58,6 +58,8 @@ type Deps struct {
 	Metrics prometheus.Registerer
 	// ResolvConf is the path of the pod's resolv.conf, whose name servers a Runner watches. It is empty outside a pod.
 	ResolvConf string
+	// DialPeer connects to another cluster's gateway, to redeem a join token; nil dials it directly.
+	DialPeer federation.Dialer
 
 	// monitored and dns are set by NewRunner, whose managers come and go.
 	monitored *monitor.Metrics
@@ -85,7 +87,7 @@ func All(mgr ctrl.Manager, d Deps) []Controller {
 		admission.NewController(admission.Deps{Client: mgr.GetClient(), Reader: mgr.GetAPIReader(), Engine: d.Engine, Store: store, Namespace: d.Namespace, Elected: elected}),
 		removal.NewController(removal.Deps{Client: mgr.GetClient(), Events: recorder, Engine: d.Engine, Store: store}),
 		charter.NewController(mgr.GetClient(), d.Engine),
-		federation.NewController(mgr.GetClient(), mgr.GetAPIReader(), recorder, d.Engine, d.Namespace, elected).WithDNS(dns.Condition),
+		federation.NewController(mgr.GetClient(), mgr.GetAPIReader(), recorder, d.Engine, d.Namespace, elected).WithDNS(dns.Condition).WithDialer(d.DialPeer),
 		rotation.NewController(rotation.Deps{Client: mgr.GetClient(), Reader: mgr.GetAPIReader(), Events: recorder, Engine: d.Engine, Store: store, Namespace: d.Namespace, Elected: elected}),
 		export.NewController(mgr.GetClient(), recorder, d.Engine, elected),
 		serviceimport.NewController(mgr.GetClient(), recorder, d.Engine, elected),

@@ -17,6 +17,8 @@ type Drain struct {
 	Region  Region
 	Cluster ClusterName
 	Service ServiceName
+	// Zone makes the place the gateways and pods of that zone, in Cluster or else in every member.
+	Zone Zone `json:",omitempty"`
 	// For is how long it holds from when it was asked for; 0 is until it is undone. Its
 	// author ends it then. Each other cluster counts for itself, from when it first saw it,
 	// and so ends it without its author too, and without comparing clocks.
@@ -33,12 +35,18 @@ const (
 	MaxDrains = 256
 	// MaxDrainText bounds who asked and why.
 	MaxDrainText = 1024
+	// maxZoneName is the length of a label's value.
+	maxZoneName = 63
 )
 
 // Validate says what keeps a drain from being meant.
 func (d Drain) Validate() error {
 	switch {
-	case (d.Region == "") == (d.Cluster == ""):
+	case d.Zone != "" && (d.Region != "" || d.Service != ServiceName{}):
+		return errors.New("a drain of a zone may name a cluster, but no region and no service")
+	case len(d.Zone) > maxZoneName:
+		return fmt.Errorf("the name of a zone may have %d bytes", maxZoneName)
+	case d.Zone == "" && (d.Region == "") == (d.Cluster == ""):
 		return errors.New("a drain must name a region or a cluster, one of the two")
 	case d.For < 0:
 		return fmt.Errorf("a drain cannot hold for %s", d.For)
@@ -48,8 +56,12 @@ func (d Drain) Validate() error {
 	return nil
 }
 
-// Covers says whether a member's endpoints of a service are drained.
+// Covers says whether all of a member's endpoints of a service are drained. A zone covers the members that
+// lie wholly in it; see DrainedZones for the others.
 func (d Drain) Covers(m Member, svc ServiceName) bool {
+	if d.Zone != "" {
+		return d.Zone == m.Zone && (d.Cluster == "" || d.Cluster == m.Name)
+	}
 	if d.Service != (ServiceName{}) && d.Service != svc {
 		return false
 	}
@@ -59,7 +71,12 @@ func (d Drain) Covers(m Member, svc ServiceName) bool {
 // Place says in words what is drained.
 func (d Drain) Place() string {
 	place := "region " + string(d.Region)
-	if d.Cluster != "" {
+	switch {
+	case d.Zone != "" && d.Cluster != "":
+		place = "zone " + string(d.Zone) + " of cluster " + string(d.Cluster)
+	case d.Zone != "":
+		place = "zone " + string(d.Zone)
+	case d.Cluster != "":
 		place = "cluster " + string(d.Cluster)
 	}
 	if d.Service != (ServiceName{}) {

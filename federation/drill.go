@@ -48,6 +48,8 @@ type DrillTarget struct {
 	// Cluster fails whole, or only its gateway replica Gateway, if that is set.
 	Cluster ClusterName `json:"cluster,omitempty"`
 	Gateway string      `json:"gateway,omitempty"`
+	// Zone restricts the failure of Cluster to its gateways and pods there. Gateway is ZoneGateways then.
+	Zone Zone `json:"zone,omitempty"`
 	// From and To are a direction: nothing that From sends reaches To.
 	From ClusterName `json:"from,omitempty"`
 	To   ClusterName `json:"to,omitempty"`
@@ -57,6 +59,18 @@ type DrillTarget struct {
 	// Service restricts a region's or cluster's failure to one service; the zero value
 	// is none.
 	Service ServiceName `json:"service"`
+}
+
+// ZoneGateways is the Gateway of a target with a Zone. No replica has this name, so releases that do not
+// know zones break nothing, where they would otherwise break the whole cluster.
+const ZoneGateways = "*"
+
+// Gateways names the replicas of the member that a target of a gateway or zone hits.
+func (t DrillTarget) Gateways(m Member) []string {
+	if t.Zone != "" {
+		return m.GatewaysIn(t.Zone)
+	}
+	return []string{t.Gateway}
 }
 
 // ControlPlane is a part of what an operator works with.

@@ -36,6 +36,8 @@ type Member struct {
 	ReadsPromotions bool `json:",omitempty"`
 	// PodFaults is false while the leader or a gateway is of a release that ignores Order.AtPods.
 	PodFaults bool `json:",omitempty"`
+	// Transit says that the cluster relays tunnels between other members.
+	Transit bool `json:",omitempty"`
 	// Trust is a rotation.Statement, as JSON. It is empty for a leader of a release without rotations.
 	Trust string
 }
@@ -44,6 +46,10 @@ type Member struct {
 type GatewayAddress struct {
 	Instance string // the replica's name (its pod's); unique in its cluster
 	Address  string // "host:port", reachable from every other member
+	// SecondIP is the address of the other IP family at which a dual-stack gateway has the same port.
+	SecondIP string `json:",omitempty"`
+	// Zone is that of the replica's node; empty is unknown.
+	Zone Zone `json:",omitempty"`
 }
 
 // MaxGatewaysPerCluster bounds how many gateway replicas a cluster advertises;

@@ -16,6 +16,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/hostdial"
 	"github.com/causeway-mesh/causeway/federation/identity"
 	"github.com/causeway-mesh/causeway/gateway/admission"
 	"github.com/causeway-mesh/causeway/gateway/ingress"
@@ -45,6 +46,8 @@ type Config struct {
 	// ShutdownDelay is how long new connections are still taken after the end was
 	// asked for, so that whoever sends clients here can learn of it first. Default 0.
 	ShutdownDelay time.Duration
+	// MaxShutdownDelay is up to which time ShutdownDelay is extended while local clients still connect. Default 0.
+	MaxShutdownDelay time.Duration
 	// Drain is how long connections may go on after that. Default 30 s.
 	Drain time.Duration
 	// ConnectionDrain is how long an established connection may stay at a cluster that new
@@ -136,7 +139,7 @@ func (c Config) Validate() error {
 	if c.AttemptMin <= 0 {
 		errs = append(errs, errors.New("the minimum timeout of an attempt (AttemptMin) must be positive"))
 	}
-	if c.Drain < 0 || c.ConnectionDrain < 0 || c.ResponseTimeout < 0 || c.ShutdownDelay < 0 || c.FeederSilence <= 0 {
+	if c.Drain < 0 || c.ConnectionDrain < 0 || c.ResponseTimeout < 0 || c.ShutdownDelay < 0 || c.MaxShutdownDelay < 0 || c.FeederSilence <= 0 {
 		errs = append(errs, errors.New("drain times, shutdown delay and response timeout must not be negative, and the timeout for a silent operator (FeederSilence) must be positive"))
 	}
 	if in := ingress.DefaultConfig(); min(c.MaxPeerStreams, c.MaxServiceStreams) < 1 || c.MaxPeerStreams > in.MaxTunnels || c.MaxServiceStreams > in.MaxStreams {
@@ -208,6 +211,8 @@ type Deps struct {
 	Listen func(netip.AddrPort) (*net.TCPListener, error)
 	// Lookup resolves the hostnames of peer gateways; nil is the system's resolver.
 	Lookup func(ctx context.Context, name string) ([]netip.Addr, error)
+	// Proxy leads to the peers that it takes; nil is none.
+	Proxy *hostdial.Proxy
 	// Last keeps the table for the next start; nil keeps none.
 	Last    *lasttable.Keeper
 	Log     *slog.Logger

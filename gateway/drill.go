@@ -40,7 +40,7 @@ func (g *Gateway) makeDrills() {
 func (g *Gateway) connections(visit func(federation.ClusterName, string, net.Conn) error) {
 	judge := func(t *tunnel.Tunnel) error {
 		conn, ok := t.Conn().(*tls.Conn)
-		if !ok {
+		if !ok || t.Via() != "" { // a relayed one meets the faults of the two links that it takes
 			return nil
 		}
 		id, err := identity.PeerID(conn.ConnectionState())

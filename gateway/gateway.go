@@ -5,7 +5,6 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
-	"fmt"
 	"net"
 	"sync"
 	"sync/atomic"
@@ -24,8 +23,8 @@ import (
 	"github.com/causeway-mesh/causeway/gateway/fault"
 	"github.com/causeway-mesh/causeway/gateway/ingress"
 	"github.com/causeway-mesh/causeway/gateway/internal/podwatch"
-	"github.com/causeway-mesh/causeway/gateway/internal/tlsconn"
 	"github.com/causeway-mesh/causeway/gateway/internal/tracing"
+	"github.com/causeway-mesh/causeway/gateway/internal/transit"
 	"github.com/causeway-mesh/causeway/gateway/telemetry"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
 )
@@ -37,11 +36,13 @@ type Gateway struct {
 	cfg         Config
 	deps        Deps
 	start       time.Time
-	table       atomic.Pointer[table.Table] // never nil
-	applying    sync.Mutex                  // feeds of several operators take turns
-	heating     sync.Mutex                  // held by heat
-	moved       chan struct{}               // from onPath to follow; buffer 1, full = already told
-	retabled    chan struct{}               // from revoke to reviewCallers; buffer 1, full = already told
+	table       atomic.Pointer[table.Table]            // never nil
+	applying    sync.Mutex                             // feeds of several operators take turns
+	heating     sync.Mutex                             // held by heat
+	heated      map[federation.ClusterName]tunnel.Heat // by heat, which replaces it
+	transit     transit.Planner                        // guarded by applying
+	moved       chan struct{}                          // from onPath and enforce to follow; buffer 1, full = already told
+	retabled    chan struct{}                          // from revoke to reviewCallers; buffer 1, full = already told
 	obeyed      feeder
 	withdrawals withdrawals
 	leases      leases
@@ -118,7 +119,7 @@ func (g *Gateway) makeEgress() (err error) {
 	cfg.Resilience, cfg.ResponseTimeout, cfg.SilenceTimeout = g.cfg.Resilience, g.cfg.ResponseTimeout, g.cfg.SilenceTimeout
 	cfg.ConnectBudget = max(cfg.ConnectBudget, cfg.AttemptMin)
 	g.egress, err = egress.New(cfg, egress.Deps{
-		Table: g.Table, Permits: g.permitsTarget, Serves: g.serves, Paths: g.paths, Recorder: g.recorder, Room: g.deps.Room, Listen: g.deps.Listen, Log: g.deps.Log.With("room", "egress"),
+		Table: g.Table, Permits: g.permitsTarget, PermitsRelay: g.permitsRelay, Serves: g.serves, Paths: g.paths, Recorder: g.recorder, Room: g.deps.Room, Listen: g.deps.Listen, Log: g.deps.Log.With("room", "egress"),
 		OnPorts: func() { g.feed.Poke() }, Metrics: g.deps.Metrics, Opening: g.drills.Opening, Tracer: g.tracer, Callers: g.callers, Pods: g.pods,
 	})
 	return err
@@ -133,7 +134,7 @@ func (g *Gateway) makeIngress() (err error) {
 	g.ingress, err = ingress.New(cfg, ingress.Deps{
 		Table: g.Table, Permits: g.permitsCaller, Identity: g.deps.Identity, Paths: g.paths, Recorder: g.recorder, Room: g.deps.Room, Metrics: g.tunnels.UnknownFrame,
 		Log: g.deps.Log.With("room", "ingress"), Now: g.now, Clients: g.left, ProxyProtocolFrom: g.cfg.ProxyProtocolFrom, Budget: g.budget, Tracer: g.tracer,
-		Pods: g.pods, PodFault: g.drills.PodFault,
+		Pods: g.pods, PodFault: g.drills.PodFault, Registry: g.deps.Metrics,
 	})
 	return err
 }
@@ -159,7 +160,7 @@ func (g *Gateway) ownOperator(peer identity.ID) error {
 	return identity.Exactly(own)(peer)
 }
 
-// Run forwards until ctx ends; then it takes new connections for ShutdownDelay
+// Run forwards until ctx ends; then it takes new connections for at least ShutdownDelay
 // more, while Ready, the report and DRAIN to the peers say that it is going; then it
 // drains: no new clients, at most Config.Drain for what is under way. When ctx ends with
 // ErrSucceeded it drains at once, and nobody is told: our addresses go on serving.
@@ -231,45 +232,13 @@ func (g *Gateway) Run(ctx context.Context) error {
 	return errors.Join(err, rest.Wait())
 }
 
-// leave tells everybody that we are going, and stops the front after ShutdownDelay.
-func (g *Gateway) leave(stop context.CancelFunc) {
-	g.draining.Store(true)
-	g.feed.Poke()
-	g.ingress.Announce()
-	g.egress.Leave()
-	time.AfterFunc(g.cfg.ShutdownDelay, stop)
-}
-
-// dial connects to a peer gateway, at the first of its host's addresses that completes a handshake.
-func (g *Gateway) dial(ctx context.Context, k tunnel.Key) (net.Conn, error) {
-	if (federation.GatewayAddress{Address: k.Address}).OutboundOnly() {
-		return nil, errors.New("it only dials out, and its heartbeats do not arrive")
-	}
-	return g.hosts.Race(ctx, k.Address, func(ctx context.Context, address string) (net.Conn, error) { return g.dialAt(ctx, k, address) })
-}
-
 func (g *Gateway) peerAddresses() (out []string) {
 	for _, k := range keys(*g.Table()) {
-		out = append(out, k.Address)
+		if !g.deps.Proxy.Takes(k.Address) { // else the proxy resolves it
+			out = append(out, k.Address)
+		}
 	}
 	return out
-}
-
-// dialAt connects to one address of a peer gateway and proves both ends.
-func (g *Gateway) dialAt(ctx context.Context, k tunnel.Key, address string) (net.Conn, error) {
-	conn, err := g.drills.Dial(ctx, address, k.Cluster, k.Instance)
-	if err != nil {
-		return nil, err
-	}
-	client, err := tlsconn.Client(ctx, conn, g.clientConfig(k))
-	if err != nil {
-		_ = conn.Close()
-		if ctx.Err() != nil {
-			err = fmt.Errorf("%w: %w", tunnel.ErrHung, err)
-		}
-		return nil, err
-	}
-	return client, nil
 }
 
 // clientConfig admits the gateways of k's cluster, while that is a member.
@@ -307,8 +276,12 @@ func (g *Gateway) onOpen(in *tunnel.Incoming) {
 }
 
 func (g *Gateway) onPath(k tunnel.Key, state table.PathState, cause string) {
-	g.deps.Log.Info("path to peer gateway", "cluster", string(k.Cluster), "gateway", k.Instance, "address", k.Address, "state", string(state), "cause", cause)
-	if state == table.PathDown {
+	log := g.deps.Log
+	if k.Via != "" {
+		log = log.With("via", string(k.Via))
+	}
+	log.Info("path to peer gateway", "cluster", string(k.Cluster), "gateway", k.Instance, "address", k.Address, "state", string(state), "cause", cause)
+	if state == table.PathDown && k.Via == "" {
 		g.ingress.Doubt(k.Cluster, k.Instance)
 	}
 	g.pathsChanged()
@@ -342,6 +315,8 @@ func (g *Gateway) follow(ctx context.Context) {
 		case <-g.moved:
 			g.heat()
 			g.recorder.Suspect(g.alone())
+		case <-g.nextTransit():
 		}
+		g.planTransit()
 	}
 }

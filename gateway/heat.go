@@ -15,7 +15,14 @@ func (g *Gateway) heat() {
 	for _, c := range g.paths.Degraded() {
 		states[c] = table.PathDown // its traffic may go to the next tier, so the one behind that is spare
 	}
-	g.paths.Heat(heatOf(g.Table(), states))
+	t := g.Table()
+	g.heated = heatOf(t, states)
+	for name, peer := range t.Peers {
+		if peer.Transit && len(t.Routes)+len(t.PodRoutes) > 0 { // traffic may have to pass there next
+			g.heated[name] = max(g.heated[name], tunnel.Spare)
+		}
+	}
+	g.paths.Heat(g.heated)
 }
 
 // heatOf finds each route's clusters hot up to the first tier that can be reached: where

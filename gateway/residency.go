@@ -31,6 +31,7 @@ func (g *Gateway) forbid() {
 	type pair struct {
 		port  federation.ServicePort
 		peer  federation.ClusterName
+		via   federation.ClusterName
 		calls bool
 	}
 	verdicts := map[pair]*table.Forbidden{} // many streams have the same
@@ -43,13 +44,16 @@ func (g *Gateway) forbid() {
 				return nil
 			}
 			for _, s := range t.Streams() {
-				at := pair{s.Port(), peer.Cluster, s.FromPeer()}
+				at := pair{s.Port(), peer.Cluster, t.Via(), s.FromPeer()}
 				why, judged := verdicts[at]
 				if !judged {
 					if at.calls {
 						why = g.permitsCaller(at.port, at.peer)
 					} else {
 						why = g.permitsTarget(at.port, at.peer)
+					}
+					if why == nil && at.via != "" {
+						why = g.permitsRelay(at.port, at.via)
 					}
 					verdicts[at] = why
 				}

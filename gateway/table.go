@@ -100,13 +100,17 @@ func (g *Gateway) enforce(t table.Table) {
 			g.deps.Log.Warn("the route table's trust bundles cannot be applied, keeping the previous ones", "error", err)
 		}
 	}
-	g.revoke(g.table.Swap(&t))
+	was := g.table.Swap(&t)
+	g.revoke(was)
 	g.first.Do(func() { close(g.tabled) })
 	g.heat() // new paths know at once what they are wanted for
-	if g.paths.Sync(keys(t)) {
-		g.ingress.Offer()
-	}
+	g.syncPaths(&t)
 	g.heat()
+	if !federation.SameMap(was.Peers, t.Peers) { // relays may have come or gone
+		g.pathsChanged()
+	}
+	g.pods.SetZone(t.Replicas[g.cfg.Instance].Zone)
+	g.egress.SetDrained(t.Replicas[g.cfg.Instance].Drained)
 	g.egress.Sync()
 	g.pods.Check(t.Served, g.feed.Poke)
 }
@@ -195,8 +199,11 @@ func (g *Gateway) Report() table.GatewayReport {
 	r.Callers = callingClusters(g.ingress.Callers())
 	r.Trust, r.Checks = g.trustReport(tbl), g.pods.Checks()
 	views := g.paths.Views()
-	r.Paths = make([]table.PathReport, 0, len(views))
+	r.Paths, r.Relayed = make([]table.PathReport, 0, len(views)), relayedPaths(views)
 	for _, v := range views {
+		if v.Via != "" {
+			continue
+		}
 		r.Paths = append(r.Paths, table.PathReport{
 			Cluster: v.Cluster, Address: v.Address, State: v.State, RTT: v.RTT, Silence: v.Silence,
 			Refused: v.Refused, Cause: v.Cause, Jitter: v.Jitter, Loss: v.Loss,

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/gateway/internal/transit"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
 )
 
@@ -30,6 +31,9 @@ func (g *Gateway) withdraw() {
 	now, served, since := g.now(), g.Table().Served, map[federation.ServicePort]time.Duration{}
 	over := func(port federation.ServicePort) error {
 		if _, ok := served[port]; ok {
+			return nil
+		}
+		if target, ok := transit.Target(port); ok && (target == g.cfg.Cluster || g.Table().Transit) {
 			return nil
 		}
 		from, known := w.since[port]

@@ -45,6 +45,10 @@ A flag overrides the environment variable named with it. These variables have no
   CAUSEWAY_STORE_ADDRESS, CAUSEWAY_STORE_PEER_ADDRESS
                          host:port of the client and peer ports of this cluster's
                          member of the built-in policy store (default: none)
+  CAUSEWAY_PROXY, CAUSEWAY_NO_PROXY, CAUSEWAY_PROXY_CREDENTIALS
+                         http://host:port of a proxy for connections to other clusters,
+                         the addresses that bypass it, and a directory with the files
+                         username and password (see docs/reference/networks.md)
   OTEL_*                 OpenTelemetry's settings; OTEL_EXPORTER_OTLP_ENDPOINT turns
                          tracing on (see docs/reference/traces.md)
   CAUSEWAY_TRACES_PER_SECOND

@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/hostdial"
 	"github.com/causeway-mesh/causeway/federation/sever"
 	"github.com/causeway-mesh/causeway/gateway"
 	"github.com/causeway-mesh/causeway/gateway/admission"
@@ -35,6 +36,8 @@ type options struct {
 	healthAddress  string
 	logLevel       string
 	delay          time.Duration
+	maxDelay       string          // text until config, as in balancerOptions
+	proxy          *hostdial.Proxy // config reads it from the environment
 	drain          time.Duration
 	stateDir       string
 	handover       string
@@ -75,6 +78,7 @@ func (o *options) bind(f *pflag.FlagSet) {
 	f.StringVar(&o.healthAddress, "service-health-address", envOr("CAUSEWAY_SERVICE_HEALTH_ADDRESS", ""), "listen address for load balancers' health checks of services (plain HTTP); disabled if empty (env CAUSEWAY_SERVICE_HEALTH_ADDRESS)")
 	f.StringVar(&o.logLevel, "log-level", o.logLevel, "log level: debug, info, warn or error")
 	f.DurationVar(&o.delay, "shutdown-delay", o.delay, "how long to keep accepting connections after SIGTERM while /readyz already fails; set a few seconds in a pod")
+	f.StringVar(&o.maxDelay, "max-shutdown-delay", envOr("CAUSEWAY_MAX_SHUTDOWN_DELAY", "0s"), "longest `duration` after SIGTERM to which --shutdown-delay is extended while local clients still connect (env CAUSEWAY_MAX_SHUTDOWN_DELAY)")
 	f.DurationVar(&o.drain, "drain-timeout", o.drain, "how long open connections may continue after --shutdown-delay")
 	f.StringVar(&o.stateDir, "state-dir", o.stateDir, "directory, not shared with other replicas, in which the last route table is saved for use after a restart; nothing is saved if it does not exist")
 	f.StringVar(&o.handover, "handover", o.handover, "Unix socket through which a new process on this host takes over the listening sockets of the old one; disabled if empty")
@@ -118,6 +122,15 @@ func (o *options) config() (gateway.Config, error) {
 		errs = append(errs, fmt.Errorf("--local-address %q is not an IP address: set it, or POD_IP", o.local))
 	} else if o.advertise == "" && cfg.Local.IsUnspecified() {
 		errs = append(errs, fmt.Errorf("--local-address %s cannot be reached by other clusters: give a specific address, or set --advertise", o.local))
+	}
+	if cfg.MaxShutdownDelay, err = time.ParseDuration(cmp.Or(o.maxDelay, "0")); err != nil {
+		errs = append(errs, fmt.Errorf("--max-shutdown-delay %q: want a duration such as 30s, or 0", o.maxDelay))
+	}
+	if o.proxy, err = hostdial.ProxyFromEnv(os.Getenv); err != nil {
+		errs = append(errs, err)
+	}
+	if host, port, err := net.SplitHostPort(cfg.Advertise); err == nil { // the chart puts a node's IP in brackets, whatever its family
+		cfg.Advertise = net.JoinHostPort(host, port)
 	}
 	if cfg.FaultMeans, err = sever.ParseMeans(os.Getenv(sever.MeansVariable)); err != nil {
 		errs = append(errs, err)

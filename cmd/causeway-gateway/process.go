@@ -90,7 +90,7 @@ func (p *process) forward(ctx context.Context, source *identity.Source, metrics 
 		"gateway", cfg.Instance, "advertises", cfg.Advertise)
 	g, err := gateway.New(cfg, gateway.Deps{
 		Identity: source, Listener: p.listener, Log: p.log, Metrics: metrics, AccessLog: os.Stdout,
-		Room: admission.NewRoom(), Listen: p.heritage.Listen, Last: p.keeper(source),
+		Room: admission.NewRoom(), Listen: p.heritage.Listen, Last: p.keeper(source), Proxy: p.options.proxy,
 	})
 	if err != nil {
 		return err

@@ -16,13 +16,13 @@ import (
 // lines are the operator's ways to its control plane, which drills may cut.
 type lines map[federation.ControlPlane]*sever.Line
 
-// newLines leaves out the policy store where the environment names a proxy: gRPC finds the way
+// newLines leaves out the policy store where only HTTPS_PROXY names a proxy: gRPC finds the way
 // then, and it cannot be cut.
-func newLines(allowed []federation.FaultMeans) lines {
+func newLines(allowed []federation.FaultMeans, proxy *hostdial.Proxy) lines {
 	means, err := sever.Choose(allowed)
 	chosen := func() (federation.FaultMeans, error) { return means, err }
 	all := lines{federation.PartAPIServer: sever.NewLine(chosen), federation.PartGossip: sever.NewLine(chosen)}
-	if os.Getenv("HTTPS_PROXY")+os.Getenv("https_proxy") == "" {
+	if proxy != nil || os.Getenv("HTTPS_PROXY")+os.Getenv("https_proxy") == "" {
 		all[federation.PartPolicyStore] = sever.NewLine(chosen)
 	}
 	return all
@@ -56,17 +56,36 @@ func (l lines) cutter(log *slog.Logger) func(federation.ControlPlane, federation
 }
 
 // dialStore is nil where the policy store's way is gRPC's.
-func (l lines) dialStore(hosts *hostdial.Dialer) func(context.Context, string) (net.Conn, error) {
+func (l lines) dialStore(hosts *hostdial.Dialer, proxy *hostdial.Proxy) func(context.Context, string) (net.Conn, error) {
 	line := l[federation.PartPolicyStore]
 	if line == nil {
 		return nil
 	}
-	return dialByName(hosts, line)
+	return dialByName(hosts, proxy, line)
 }
 
-// dialByName connects on a line, to any address of a host.
-func dialByName(hosts *hostdial.Dialer, line *sever.Line) hostdial.Connect {
+// dialByName connects on a line, to any address of a host or through a proxy that takes it.
+func dialByName(hosts *hostdial.Dialer, proxy *hostdial.Proxy, line *sever.Line) hostdial.Connect {
+	connect := func(ctx context.Context, at string) (net.Conn, error) { return line.Dial(ctx, "tcp", at) }
 	return func(ctx context.Context, address string) (net.Conn, error) {
-		return hosts.Race(ctx, address, func(ctx context.Context, at string) (net.Conn, error) { return line.Dial(ctx, "tcp", at) })
+		if proxy.Takes(address) {
+			return hosts.Through(ctx, proxy, address, connect)
+		}
+		return hosts.Race(ctx, address, connect)
 	}
 }
+
+// race tries all addresses of a host, unless a proxy takes it and resolves it.
+func race(hosts *hostdial.Dialer, proxy *hostdial.Proxy) func(context.Context, string, hostdial.Connect) (net.Conn, error) {
+	return func(ctx context.Context, address string, connect hostdial.Connect) (net.Conn, error) {
+		if proxy.Takes(address) {
+			return connect(ctx, address)
+		}
+		return hosts.Race(ctx, address, connect)
+	}
+}
+
+// dialFunc is a function as the controllers take it.
+type dialFunc hostdial.Connect
+
+func (f dialFunc) Dial(ctx context.Context, address string) (net.Conn, error) { return f(ctx, address) }

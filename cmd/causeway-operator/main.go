@@ -39,8 +39,12 @@ A flag overrides the environment variable named with it. These variables have no
 
   CAUSEWAY_FAULT_MEANS   how drills may drop traffic: a comma-separated list of
                          SocketFilter, MinTTL and HeldBytes, or None (default: all)
-  HTTPS_PROXY            (or https_proxy) the usual proxy setting; while it is set,
-                         drills cannot cut the connection to the policy store
+  CAUSEWAY_PROXY, CAUSEWAY_NO_PROXY, CAUSEWAY_PROXY_CREDENTIALS
+                         http://host:port of a proxy for connections to other clusters
+                         and the policy store, the addresses that bypass it, and a
+                         directory with the files username and password
+  HTTPS_PROXY            (or https_proxy) without CAUSEWAY_PROXY, a proxy for the policy
+                         store alone; drills cannot cut that connection then
   GOGC                   Go's garbage collection target (default: 50)`,
 		Example:       "  causeway-operator --kubeconfig ~/.kube/config --replica operator-1 --pod-ip 10.0.0.7",
 		Version:       version.String(),

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/hostdial"
 	"github.com/causeway-mesh/causeway/federation/sever"
 	"github.com/causeway-mesh/causeway/gateway/admission"
 )
@@ -32,6 +33,8 @@ type options struct {
 	pprof         bool
 	// faultMeans are what drills may use here; validate reads them from the environment.
 	faultMeans []federation.FaultMeans
+	// proxy leads to other clusters; nil is none. Also from the environment.
+	proxy *hostdial.Proxy
 	// loopbackOnly keeps all but health and metrics off the pod's address; also from the environment.
 	loopbackOnly bool
 	// consoleAddress is empty if the console is off.
@@ -71,6 +74,9 @@ func (o *options) validate() error {
 	var errs []error
 	var err error
 	if o.faultMeans, err = sever.ParseMeans(os.Getenv(sever.MeansVariable)); err != nil {
+		errs = append(errs, err)
+	}
+	if o.proxy, err = hostdial.ProxyFromEnv(os.Getenv); err != nil {
 		errs = append(errs, err)
 	}
 	if o.loopbackOnly, err = admission.LoopbackOnlyFromEnv(); err != nil {

@@ -111,7 +111,8 @@ func newOperator(o *options, log *slog.Logger, config *rest.Config) *operator {
 	_, gossipPort, _ := net.SplitHostPort(o.gossipAddress)
 	cfg := engine.DefaultConfig()
 	cfg.Replica, cfg.GossipAddress = o.replica, net.JoinHostPort(o.podIP, gossipPort)
-	lines := newLines(o.faultMeans)
+	lines := newLines(o.faultMeans, o.proxy)
+	dialPeer := dialByName(&op.hosts, o.proxy, lines[federation.PartGossip])
 	if config != nil {
 		config.Dial = lines[federation.PartAPIServer].Dial
 	}
@@ -124,22 +125,23 @@ func newOperator(o *options, log *slog.Logger, config *rest.Config) *operator {
 			}
 			return lines[federation.PartGossip].Listener(l), nil
 		},
-		Dial:       dialByName(&op.hosts, lines[federation.PartGossip]),
-		Race:       op.hosts.Race,
+		Dial:       dialPeer,
+		DialLocal:  dialByName(&op.hosts, nil, lines[federation.PartGossip]),
+		Race:       race(&op.hosts, o.proxy),
 		Publish:    func(t routing.Table) { op.feed.Publish(t) },
 		Confirm:    func(v routing.TableVersion, at time.Time) { op.feed.Confirm(v, at) },
 		Silence:    func() { op.feed.Silence() },
 		Order:      func(o []federation.Order) { op.feed.Order(o) },
 		Sever:      lines.cutter(log),
 		SeverMeans: lines.means,
-		DialStore:  lines.dialStore(&op.hosts),
+		DialStore:  lines.dialStore(&op.hosts, o.proxy),
 		Superseded: func(epoch uint64) { op.runner.Superseded(epoch) },
 		Memory:     op.memory(),
 		Log:        log, Metrics: op.metrics,
 	})
 	op.runner = controllers.NewRunner(
 		controllers.RunnerConfig{APIServer: config, Replica: o.replica, LeaseDuration: o.lease, RenewDeadline: o.renew, RetryPeriod: o.retry},
-		controllers.Deps{Engine: op.engine, Namespace: o.namespace, Metrics: op.metrics, ResolvConf: resolvConf(o.kubeconfig)}, log)
+		controllers.Deps{Engine: op.engine, Namespace: o.namespace, Metrics: op.metrics, ResolvConf: resolvConf(o.kubeconfig), DialPeer: dialFunc(dialPeer)}, log)
 	op.api = op.newAPI()
 	unknown := prometheus.NewCounter(prometheus.CounterOpts{
 		Name: "causeway_routefeed_unknown_messages_total", Help: "Messages of gateways that this version does not know, as a later one may send; skipped.",

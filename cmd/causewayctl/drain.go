@@ -1,10 +1,12 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -24,7 +26,7 @@ import (
 const applyTimeout = 30 * time.Second
 
 // place is what is drained, as the command line says it.
-type place struct{ region, cluster, service string }
+type place struct{ region, cluster, zone, service string }
 
 // drainOptions is what a call of drain is about.
 type drainOptions struct {
@@ -38,17 +40,18 @@ type drainOptions struct {
 func drainCommand(f *flags) *cobra.Command {
 	var o drainOptions
 	cmd := &cobra.Command{
-		Use:   "drain region|cluster|service NAME",
-		Short: "Move traffic away from a region or a cluster",
+		Use:   "drain region|cluster|zone|service NAME",
+		Short: "Move traffic away from a region, a cluster or a zone",
 		Long: `Move traffic away from a region or a cluster, for all services or for one. All clusters
 of the federation follow the drain until you run "causewayctl undrain", or until the
-time given with --for has passed.
+time given with --for has passed. A drain of a zone takes its gateways and pods out of use.
 
 The command first prints what will move. It refuses a drain that would leave a service
-without eligible endpoints, unless you give --force. It creates a Drain object, which
-records your user name and the reason.`,
+without eligible endpoints, or a cluster without gateways, unless you give --force.
+It creates a Drain object, which records your user name and the reason.`,
 		Example: `  causewayctl drain region us-east --for 2h --reason "network maintenance"
   causewayctl drain cluster us-east-2 --preview
+  causewayctl drain zone us-east-1a
   causewayctl drain service shop/checkout --region us-east`,
 		Args: cobra.ExactArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -71,13 +74,16 @@ records your user name and the reason.`,
 
 func (p *place) flags(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&p.region, "region", "", "for a service: the region in which it is drained")
-	cmd.Flags().StringVar(&p.cluster, "cluster", "", "for a service: the cluster in which it is drained")
+	cmd.Flags().StringVar(&p.cluster, "cluster", "", "for a service or a zone: the cluster in which it is drained")
 }
 
-// read takes "region|cluster|service NAME".
+// read takes "region|cluster|zone|service NAME".
 func (p *place) read(args []string) error {
 	what, name := args[0], args[1]
-	if what != "service" && p.region+p.cluster != "" {
+	if what == "zone" && p.region != "" {
+		return errors.New("--region does not apply to a zone: give --cluster, or neither")
+	}
+	if what != "service" && what != "zone" && p.region+p.cluster != "" {
 		return fmt.Errorf("--region and --cluster apply only to a service, not to %s %s", what, name)
 	}
 	switch what {
@@ -85,15 +91,19 @@ func (p *place) read(args []string) error {
 		p.region = name
 	case "cluster":
 		p.cluster = name
+	case "zone":
+		if p.zone = name; name == "" {
+			return errors.New("the zone's name is empty")
+		}
 	case "service":
 		p.service = name
 		if (p.region == "") == (p.cluster == "") {
 			return errors.New("a service needs exactly one of --region and --cluster")
 		}
 	default:
-		return fmt.Errorf("%q: want region, cluster or service", what)
+		return fmt.Errorf("%q: want region, cluster, zone or service", what)
 	}
-	_, err := explain.PlanDrain{Region: p.region, Cluster: p.cluster, Service: p.service}.Drain()
+	_, err := explain.PlanDrain{Region: p.region, Cluster: p.cluster, Zone: p.zone, Service: p.service}.Drain()
 	return err
 }
 
@@ -112,9 +122,12 @@ func (f *flags) drain(ctx context.Context, o drainOptions) error {
 	if err != nil { // in the middle of an incident, say
 		warn("the preview failed; draining anyway because of --force: %v", err)
 	}
+	obstacle := slices.IndexFunc(answer.Zones, func(z explain.PlanZone) bool { return z.Obstacle != "" })
 	switch {
 	case o.preview:
 		return verdict(answer)
+	case obstacle >= 0 && !o.force:
+		return fmt.Errorf("nothing was drained: %s; use --force to drain anyway", answer.Zones[obstacle].Obstacle)
 	case answer.DrainsActive != "" && !o.force:
 		return fmt.Errorf("nothing was drained: %s, or use --force to drain the other services", answer.DrainsActive)
 	case len(answer.Homeless) > 0 && !o.force:
@@ -137,7 +150,7 @@ func (f *flags) foresee(ctx context.Context, o drainOptions) (explain.Plan, erro
 	if err != nil {
 		return explain.Plan{}, err
 	}
-	request := explain.PlanRequest{Delete: []string{}, Drain: []explain.PlanDrain{{Region: o.region, Cluster: o.cluster, Service: o.service}}}
+	request := explain.PlanRequest{Delete: []string{}, Drain: []explain.PlanDrain{{Region: o.region, Cluster: o.cluster, Zone: o.zone, Service: o.service}}}
 	return op.Plan(ctx, request)
 }
 
@@ -163,6 +176,9 @@ func (o drainOptions) create(ctx context.Context, kube client.Client) (*api.Drai
 	d := &api.Drain{ObjectMeta: metav1.ObjectMeta{GenerateName: o.prefix()}, Spec: api.DrainSpec{
 		Region: api.RegionName(o.region), Cluster: api.ClusterName(o.cluster), By: self.Status.UserInfo.Username, Why: o.reason, Force: o.force,
 	}}
+	if o.zone != "" {
+		d.Spec.Cluster, d.Spec.Zone = "", &api.DrainedZone{Name: o.zone, Cluster: api.ClusterName(o.cluster)}
+	}
 	if namespace, name, ok := strings.Cut(o.service, "/"); ok {
 		d.Spec.Service = &api.DrainedService{Namespace: namespace, Name: name}
 	}
@@ -182,7 +198,7 @@ func (p place) prefix() string {
 			return r
 		}
 		return '-'
-	}, strings.ToLower(p.region+p.cluster))
+	}, strings.ToLower(cmp.Or(p.zone, p.region+p.cluster)))
 	return strings.Trim(name, "-") + "-"
 }
 

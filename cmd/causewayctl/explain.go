@@ -184,6 +184,8 @@ func maxAge(ms int64) string {
 
 func in(c explain.Candidate) string {
 	switch {
+	case c.In && c.Via != "":
+		return "via " + c.Via
 	case c.LastResort:
 		return "last resort"
 	case c.In:

@@ -34,6 +34,12 @@ func planDetailsText(w io.Writer, p explain.Plan) {
 	for _, place := range p.Drains {
 		say(w, "+ drain %s", place)
 	}
+	for _, z := range p.Zones {
+		say(w, "  in %s: gateways %s; ready pods of exports: %d", z.Cluster, orNone(strings.Join(z.Gateways, ", ")), z.Pods)
+		if z.Obstacle != "" {
+			say(w, "! %s", z.Obstacle)
+		}
+	}
 	for _, s := range p.Services {
 		say(w, "")
 		planServiceText(w, s)

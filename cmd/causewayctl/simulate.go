@@ -27,8 +27,8 @@ func simulateCommand(f *flags) *cobra.Command {
 	var each bool
 	cmd := &cobra.Command{
 		Use:   "simulate --lose region=NAME | --each-region",
-		Short: "Predict the effect of losing a region or a cluster",
-		Long: `Predict where each service's connections would go if a region or a cluster were lost.
+		Short: "Predict the effect of losing a region, a cluster or a zone",
+		Long: `Predict where each service's connections would go if a region, cluster or zone were lost.
 The result shows which clusters would be over capacity, which services would have no
 eligible endpoints, and which residency rules exclude a remaining cluster. Nothing is
 changed. The operator predicts for all clusters, with the code that does the routing.
@@ -55,7 +55,7 @@ unknown.`,
 			return f.simulate(cmd.Context(), request)
 		},
 	}
-	cmd.Flags().StringArrayVar(&lose, "lose", nil, "what is lost: region=NAME or cluster=NAME; append ,service=NAMESPACE/NAME to lose only that service there; may be repeated")
+	cmd.Flags().StringArrayVar(&lose, "lose", nil, "what is lost: region=NAME or cluster=NAME; append ,service=NAMESPACE/NAME to lose only that service there; or zone=NAME, with ,cluster=NAME for one member; may be repeated")
 	cmd.Flags().BoolVar(&each, "each-region", false, "simulate the loss of each region in turn, in addition to --lose")
 	cmd.Flags().StringVar(&load, "load", "", "JSON file that replaces the measured load with the number of endpoints that each calling cluster keeps busy: {\"shop/checkout\": {\"eu-west\": 12}}")
 	return cmd

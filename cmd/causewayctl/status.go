@@ -175,6 +175,9 @@ func trouble(g explain.Gateway) string {
 	if len(g.NotReachedBy) > 0 {
 		out = append(out, "not reached by "+strings.Join(g.NotReachedBy, ", "))
 	}
+	if g.Drained {
+		out = append(out, "zone "+g.Zone+" is out of use")
+	}
 	if g.Isolated {
 		out = append(out, "reaches no other cluster, and gets no new clients")
 	}

@@ -22,10 +22,10 @@ import (
 func undrainCommand(f *flags) *cobra.Command {
 	var p place
 	cmd := &cobra.Command{
-		Use:   "undrain region|cluster|service NAME",
+		Use:   "undrain region|cluster|zone|service NAME",
 		Short: "End a drain, so that traffic returns",
-		Long: `End a drain. Traffic returns gradually. Name the region, cluster or service exactly as
-you did for "causewayctl drain". --context is any author: the command also ends the
+		Long: `End a drain. Traffic returns gradually. Name the region, cluster, zone or service exactly
+as you did for "causewayctl drain". --context is any author: the command also ends the
 drains of other authors, which may be down. "causewayctl policy list" shows them all. The
 command waits until the drain is withdrawn from the federation.`,
 		Example: "  causewayctl undrain region us-east\n  causewayctl undrain service shop/checkout --region us-east",
@@ -88,7 +88,7 @@ func (f *flags) undrainOthers(ctx context.Context, p place, needed bool) (ended 
 		var change federation.Amendment
 		var names []string
 		for _, v := range now.Values {
-			if v.Drain != nil && !now.Owns(v) && (place{region: v.Drain.Region, cluster: v.Drain.Cluster, service: v.Drain.Service}) == p {
+			if v.Drain != nil && !now.Owns(v) && (place{region: v.Drain.Region, cluster: v.Drain.Cluster, zone: v.Drain.Zone, service: v.Drain.Service}) == p {
 				change.Revoke, names = append(change.Revoke, v.Revocation()), append(names, v.Name)
 			}
 		}
@@ -167,6 +167,9 @@ func refusedFor(d *api.Drain) string {
 // of is the place that a drain speaks of.
 func (place) of(d *api.Drain) place {
 	out := place{region: string(d.Spec.Region), cluster: string(d.Spec.Cluster)}
+	if z := d.Spec.Zone; z != nil {
+		out.zone, out.cluster = z.Name, string(z.Cluster)
+	}
 	if s := d.Spec.Service; s != nil {
 		out.service = s.Namespace + "/" + s.Name
 	}

@@ -355,11 +355,38 @@ spec:
                     - name
                     - namespace
                     type: object
+                  zone:
+                    description: |-
+                      zone is one zone of a cluster. Its gateways get the fault, and its pods are out of use
+                      unless the fault is Loss, Delay or Capacity.
+                    properties:
+                      cluster:
+                        description: cluster is the member.
+                        maxLength: 63
+                        minLength: 1
+                        type: string
+                        x-kubernetes-validations:
+                        - message: 'a cluster name must be a DNS label: lower-case
+                            letters, digits and ''-'', beginning and ending with a
+                            letter or digit'
+                          rule: self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                      name:
+                        description: name is the value of the nodes' label topology.kubernetes.io/zone.
+                        maxLength: 63
+                        minLength: 1
+                        type: string
+                    required:
+                    - cluster
+                    - name
+                    type: object
                 type: object
                 x-kubernetes-validations:
-                - message: target must name exactly one of region, cluster and link
-                  rule: '[has(self.region), has(self.cluster), has(self.link)].filter(x,
+                - message: target must name exactly one of region, cluster and link,
+                    or a zone
+                  rule: '[has(self.region), has(self.cluster), has(self.link), has(self.zone)].filter(x,
                     x).size() == 1'
+                - message: target.zone cannot be combined with controlPlane or service
+                  rule: '!has(self.zone) || !has(self.controlPlane) && !has(self.service)'
                 - message: target.gateway needs target.cluster
                   rule: '!has(self.gateway) || has(self.cluster)'
                 - message: target.controlPlane cannot be combined with gateway, link

@@ -93,8 +93,10 @@ func (s snapshot) status(awaited []federation.ClusterName) tokenstore.Status {
 		}),
 	}
 	for _, g := range self.Gateways {
-		if !g.OutboundOnly() && !slices.Contains(out.Inviter.Addresses, g.Address) {
-			out.Inviter.Addresses = append(out.Inviter.Addresses, g.Address)
+		for _, address := range g.Addresses() {
+			if !g.OutboundOnly() && !slices.Contains(out.Inviter.Addresses, address) {
+				out.Inviter.Addresses = append(out.Inviter.Addresses, address)
+			}
 		}
 	}
 	return out

@@ -143,8 +143,10 @@ func (r *round) close() {
 func (r *round) gateways(cluster federation.ClusterName) []string {
 	var urls []string
 	for _, g := range r.registered[cluster].Gateways {
-		if !g.OutboundOnly() && !strings.ContainsAny(g.Address, ",= ") { // the separators of etcd's lists
-			urls = append(urls, "https://"+g.Address)
+		for _, address := range g.Addresses() {
+			if !g.OutboundOnly() && !strings.ContainsAny(address, ",= ") { // the separators of etcd's lists
+				urls = append(urls, "https://"+address)
+			}
 		}
 	}
 	return sorted(urls)

@@ -27,6 +27,9 @@ func valueOf(self federation.ClusterName, drain *api.Drain) federation.Drain {
 		Region: federation.Region(drain.Spec.Region), Cluster: federation.ClusterName(drain.Spec.Cluster),
 		By: drain.Spec.By, Why: drain.Spec.Why,
 	}
+	if z := drain.Spec.Zone; z != nil {
+		d.Zone, d.Cluster = federation.Zone(z.Name), federation.ClusterName(z.Cluster)
+	}
 	if s := drain.Spec.Service; s != nil {
 		d.Service = federation.ServiceName{Namespace: s.Namespace, Name: s.Name}
 	}
@@ -138,18 +141,27 @@ func refused(drain *api.Drain) bool {
 // refusal says what stands against a new drain; "" is nothing.
 func (c *Controller) refusal(view *engine.View, d federation.Drain, force bool) (reason, message string) {
 	everywhere := federation.Drain{Region: d.Region, Cluster: d.Cluster}
-	if !slices.ContainsFunc(view.Members, func(m engine.MemberView) bool { return everywhere.Covers(m.Member, d.Service) }) {
+	if d.Zone == "" && !slices.ContainsFunc(view.Members, func(m engine.MemberView) bool { return everywhere.Covers(m.Member, d.Service) }) {
 		return api.ReasonUnknownPlace, "no member matches " + everywhere.Place() + ": look up the name with `causewayctl status`, and create the Drain again"
+	}
+	if force && d.Zone == "" {
+		return "", ""
+	}
+	p, err := c.engine.Plan(plan.Change{Drain: []federation.Drain{d}})
+	if errors.Is(err, plan.ErrUnknownZone) {
+		return api.ReasonUnknownPlace, err.Error()
 	}
 	if force {
 		return "", ""
 	}
-	p, err := c.engine.Plan(plan.Change{Drain: []federation.Drain{d}})
 	if errors.Is(err, engine.ErrNotLeading) || errors.Is(err, engine.ErrNotDecided) {
 		return api.ReasonPending, "waits until the drain's effect can be computed: " + err.Error() // the leader has just changed
 	}
 	if err != nil {
 		return api.ReasonInvalid, "the drain's effect cannot be computed, so nothing is drained; create it again with spec.force to drain anyway: " + err.Error()
+	}
+	if why := p.ZoneObstacle(); why != "" {
+		return api.ReasonHomeless, why + "; nothing is drained; create it again with spec.force to drain anyway"
 	}
 	if why := p.DrainsActive(); why != "" {
 		return api.ReasonHomeless, why + "; nothing is drained; create it again with spec.force to drain the other services"

@@ -27,6 +27,9 @@ func Spec(s api.FailoverDrillSpec) (federation.DrillSpec, error) {
 	t := &out.Target
 	t.Region, t.Cluster, t.Gateway = federation.Region(value(s.Target.Region)), federation.ClusterName(value(s.Target.Cluster)), value(s.Target.Gateway)
 	t.ControlPlane = federation.ControlPlane(value(s.Target.ControlPlane))
+	if z := s.Target.Zone; z != nil {
+		t.Cluster, t.Zone, t.Gateway = federation.ClusterName(z.Cluster), federation.Zone(z.Name), federation.ZoneGateways
+	}
 	if l := s.Target.Link; l != nil {
 		t.From, t.To = federation.ClusterName(l.From), federation.ClusterName(l.To)
 	}
@@ -39,7 +42,7 @@ func Spec(s api.FailoverDrillSpec) (federation.DrillSpec, error) {
 	}
 	if out.Fault.Kind.Brownout() {
 		if t.Gateway != "" || t.From != "" {
-			return out, fmt.Errorf("spec.target: %s is a fault of pods, not of a gateway or link: name a region or cluster, and optionally a service", out.Fault.Kind)
+			return out, fmt.Errorf("spec.target: %s is a fault of pods, not of a gateway, zone or link: name a region or cluster, and optionally a service", out.Fault.Kind)
 		}
 		if p := s.Fault.Percent; p != nil && *p <= 0 {
 			return out, fmt.Errorf("spec.fault.percent: %d breaks nothing: it is the share of the calls that %s affects, from 1 to 100", *p, out.Fault.Kind)

@@ -118,6 +118,9 @@ func rehearsed(s federation.DrillSpec) *api.DrillRehearsal {
 		Duration:   metav1.Duration{Duration: s.Duration},
 		Objectives: api.DrillObjectives{RecoveryTime: lasting(s.Objectives.Recovery), Latency: lasting(s.Objectives.Latency)},
 	}
+	if t.Zone != "" {
+		out.Target = api.DrillTarget{Zone: &api.DrillZone{Cluster: api.ClusterName(t.Cluster), Name: string(t.Zone)}}
+	}
 	if t.From != "" {
 		out.Target.Link = &api.DrillLink{From: api.ClusterName(t.From), To: api.ClusterName(t.To)}
 	}

@@ -17,6 +17,8 @@ func Target(t api.DrillTarget) string {
 	switch {
 	case t.Region != nil:
 		text = "region " + string(*t.Region)
+	case t.Zone != nil:
+		text = "zone " + t.Zone.Name + " of " + string(t.Zone.Cluster)
 	case t.Cluster != nil && t.Gateway != nil:
 		text = "gateway " + *t.Gateway + " of " + string(*t.Cluster)
 	case t.Cluster != nil:

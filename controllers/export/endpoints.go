@@ -133,7 +133,7 @@ type endpoint struct {
 
 func count(addresses map[string]endpoint) engine.PortEndpoints {
 	out := engine.PortEndpoints{Ready: []string{}}
-	zones := map[federation.Zone]federation.ZoneCount{}
+	zones, byZone := map[federation.Zone]federation.ZoneCount{}, map[federation.Zone][]string{}
 	for address, e := range addresses {
 		if !e.wanted {
 			if e.lingers {
@@ -148,11 +148,18 @@ func count(addresses map[string]endpoint) engine.PortEndpoints {
 		if e.ready {
 			z.Ready++
 			out.Ready = append(out.Ready, address)
+			if e.zone != "" {
+				byZone[e.zone] = append(byZone[e.zone], address)
+			}
 		}
 		zones[e.zone] = z
 	}
 	delete(zones, "")
 	slices.Sort(out.Ready)
+	for _, ready := range byZone {
+		slices.Sort(ready)
+		out.ByZone = byZone
+	}
 	if slices.Sort(out.Terminating); len(out.Ready) > 0 {
 		out.Terminating = nil
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	discoveryv1 "k8s.io/api/discovery/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/tools/events"
@@ -57,9 +58,12 @@ type Controller struct {
 	elected   <-chan struct{}
 	now       func() time.Time
 	dnsResult func() *metav1.Condition // see WithDNS
+	dialer    Dialer                   // see WithDialer
 
 	kept  kept  // Reconcile only
 	leave leave // Reconcile only
+	// absent is since when the pods have been missing for which scaling has added a Service. Reconcile only.
+	absent map[string]time.Time
 	// reasons are those of the verdicts in status.members; Reconcile only.
 	reasons map[federation.ClusterName]string
 	// revised is when status.storeRevision was last set; Reconcile only.
@@ -81,6 +85,7 @@ func (c *Controller) Register(mgr ctrl.Manager) error {
 	return ctrl.NewControllerManagedBy(mgr).Named(c.Name()).
 		For(&api.MeshFederation{}).
 		Watches(&corev1.Service{}, handler.EnqueueRequestsFromMapFunc(c.ofGateway)).
+		Watches(&discoveryv1.EndpointSlice{}, handler.EnqueueRequestsFromMapFunc(c.ofGatewayPod)).
 		WatchesRawSource(trigger.Source(trigger.Config{Signal: trigger.OfMembership(c.engine), Elected: c.elected, Requests: c.all})).
 		WithOptions(controller.Options{NeedLeaderElection: &everywhere, NewQueue: trigger.Queue}).
 		Complete(c)
@@ -133,7 +138,7 @@ func (c *Controller) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Resu
 	if err != nil {
 		return ctrl.Result{}, err
 	}
-	return ctrl.Result{RequeueAfter: wait}, errors.Join(c.backShared(ctx), c.patch(ctx, before, f))
+	return ctrl.Result{RequeueAfter: wait}, errors.Join(c.scale(ctx, f), c.backShared(ctx), c.patch(ctx, before, f))
 }
 
 // join runs the steps in order; each writes its condition into f's status.

@@ -10,7 +10,6 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
@@ -32,6 +31,9 @@ func (c *Controller) exposed(ctx context.Context, s *engine.Settings) error {
 	if err := c.client.List(ctx, &list, client.InNamespace(c.namespace), client.HasLabels{api.LabelGatewayInstance}); err != nil {
 		return err
 	}
+	slices.SortFunc(list.Items, func(a, b corev1.Service) int { // the chart's Service replaces one that scaling has added
+		return cmp.Or(cmp.Compare(b.Labels[labelScaled], a.Labels[labelScaled]), cmp.Compare(a.Name, b.Name))
+	})
 	for i := range list.Items {
 		service := &list.Items[i]
 		instance := service.Labels[api.LabelGatewayInstance]
@@ -39,28 +41,40 @@ func (c *Controller) exposed(ctx context.Context, s *engine.Settings) error {
 		if instance == "" || port == nil {
 			continue
 		}
-		host, number := "", port.Port
+		var hosts []string
+		number := port.Port
 		switch service.Spec.Type {
 		case corev1.ServiceTypeLoadBalancer:
-			host = ingressHost(service)
+			hosts = ingressHosts(service)
 		case corev1.ServiceTypeNodePort:
 			var err error
-			if host, err = c.nodeOf(ctx, instance); err != nil {
+			if hosts, err = c.nodeOf(ctx, instance, service.Spec.IPFamilies); err != nil {
 				return err
 			}
 			number = port.NodePort
 		default:
 			continue // not meant for other clusters
 		}
-		if s.Exposed == nil {
-			s.Exposed = map[string]string{}
-		}
-		s.Exposed[instance] = ""
-		if host != "" && number != 0 {
-			s.Exposed[instance] = hostPort(host, number)
-		}
+		expose(s, instance, hosts, number)
 	}
-	return c.exposedShared(ctx, s)
+	if err := c.exposedShared(ctx, s); err != nil {
+		return err
+	}
+	return c.replicas(ctx, s)
+}
+
+// expose notes where a Service exposes a gateway. Without a host or port it takes nothing from an earlier Service.
+func expose(s *engine.Settings, instance string, hosts []string, port int32) {
+	if s.Exposed == nil {
+		s.Exposed = map[string]string{}
+	}
+	if _, known := s.Exposed[instance]; !known {
+		s.Exposed[instance] = ""
+	}
+	if len(hosts) > 0 && port != 0 {
+		s.Exposed[instance] = hostPort(hosts[0], port)
+		describe(s, instance, func(r *engine.Replica) { r.SecondIP = secondIP(hosts) })
+	}
 }
 
 func hostPort(host string, port int32) string { return net.JoinHostPort(host, strconv.Itoa(int(port))) }
@@ -75,29 +89,39 @@ func gatewayPort(service *corev1.Service) *corev1.ServicePort {
 	return nil
 }
 
-// ingressHost is what the load balancer says of itself: addresses before names,
+// ingressHosts are what the load balancer says of itself: addresses before names,
 // since a name depends on every peer's DNS.
-func ingressHost(service *corev1.Service) string {
+func ingressHosts(service *corev1.Service) (hosts []string) {
 	ingress := slices.Clone(service.Status.LoadBalancer.Ingress)
 	slices.SortStableFunc(ingress, func(a, b corev1.LoadBalancerIngress) int {
 		return cmp.Compare(strconv.FormatBool(a.IP == ""), strconv.FormatBool(b.IP == ""))
 	})
 	for _, i := range ingress {
 		if host := cmp.Or(i.IP, i.Hostname); host != "" {
-			return host
+			hosts = append(hosts, host)
 		}
 	}
-	return ""
+	return hosts
 }
 
-// nodeOf is the address of the node that runs a gateway; empty while it has none.
-func (c *Controller) nodeOf(ctx context.Context, pod string) (string, error) {
+// nodeOf are the addresses of the node that runs a gateway, of its Service's IP families; none while it has no node.
+func (c *Controller) nodeOf(ctx context.Context, pod string, families []corev1.IPFamily) ([]string, error) {
 	var p corev1.Pod
-	err := c.reader.Get(ctx, types.NamespacedName{Namespace: c.namespace, Name: pod}, &p)
-	if apierrors.IsNotFound(err) {
-		return "", nil
+	if err := c.reader.Get(ctx, types.NamespacedName{Namespace: c.namespace, Name: pod}, &p); err != nil || p.Status.HostIP == "" {
+		return nil, client.IgnoreNotFound(err)
 	}
-	return p.Status.HostIP, err
+	served := slices.DeleteFunc(nodeIPs(&p), func(ip string) bool { return !slices.Contains(families, familyOf(ip)) })
+	if len(served) == 0 {
+		return []string{p.Status.HostIP}, nil
+	}
+	return served, nil
+}
+
+func familyOf(ip string) corev1.IPFamily {
+	if strings.Contains(ip, ":") {
+		return corev1.IPv6Protocol
+	}
+	return corev1.IPv4Protocol
 }
 
 // addressed says of connected gateways which ones cannot be advertised yet, or at addresses
@@ -108,6 +132,11 @@ func addressed(gateways finding, v *engine.View, s engine.Settings) finding {
 	}
 	var waiting []string
 	for _, g := range v.Gateways {
+		listed := func(a federation.GatewayAddress) bool { return a.Instance == g.Instance }
+		if _, isPod := s.Exposed[g.Instance]; gateways.ok && isPod && g.Connected && !g.Draining && len(s.GatewayAddresses) > 0 &&
+			!outboundOnly(s.GatewayAddresses) && !slices.ContainsFunc(s.GatewayAddresses, listed) {
+			gateways.message += fmt.Sprintf("; %s serves only this cluster's clients, because spec.gateway.addresses has no address for it", g.Instance)
+		}
 		if address, known := s.Exposed[g.Instance]; g.Connected && known && address == "" && len(s.GatewayAddresses) == 0 {
 			waiting = append(waiting, g.Instance)
 		}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"strings"
 	"time"
 
@@ -126,6 +127,9 @@ func (c *Controller) redeem(ctx context.Context, f *api.MeshFederation, s *engin
 			return finding{}, err
 		}
 	}
+	if c.dialer != nil {
+		n.Dial = c.dialer.Dial
+	}
 	welcome, err := join.Redeem(ctx, t, t.Inviter.Addresses[r.attempts%len(t.Inviter.Addresses)], n)
 	r.attempts++
 	if err != nil {
@@ -212,4 +216,15 @@ func outdated(v *engine.View) (names []string) {
 		}
 	}
 	return names
+}
+
+// Dialer connects to another cluster's gateway at "host:port".
+type Dialer interface {
+	Dial(ctx context.Context, address string) (net.Conn, error)
+}
+
+// WithDialer has join tokens redeemed through d; nil dials the inviter directly.
+func (c *Controller) WithDialer(d Dialer) *Controller {
+	c.dialer = d
+	return c
 }

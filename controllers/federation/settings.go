@@ -32,7 +32,7 @@ func (c *Controller) settings(ctx context.Context, f *api.MeshFederation) (engin
 		Zone: federation.Zone(f.Spec.Cluster.Zone), Jurisdiction: federation.Jurisdiction(f.Spec.Cluster.Jurisdiction),
 		TrustDomain: federation.TrustDomain(f.Spec.TrustDomain), InstanceID: cmp.Or(f.Spec.Cluster.InstanceID, instance), Bundles: map[federation.TrustDomain][]byte{},
 		AcceptUnsigned: f.Spec.PolicyStore.UnsignedValues == api.UnsignedAccept, FlatPodNetwork: f.Spec.PodNetwork == api.PodNetworkFlat,
-		DenyByDefault: f.Spec.Access != nil && f.Spec.Access.Default == api.AccessDeny,
+		DenyByDefault: f.Spec.Access != nil && f.Spec.Access.Default == api.AccessDeny, Transit: f.Spec.Gateway.Transit,
 	}
 	authority(&s, f.Spec.Authority)
 	attestFounder(f, &s)

@@ -33,14 +33,8 @@ func (c *Controller) sharedBalancers(ctx context.Context) ([]corev1.Service, err
 func (c *Controller) exposedShared(ctx context.Context, s *engine.Settings) error {
 	services, err := c.sharedBalancers(ctx)
 	for i := range services {
-		host := ingressHost(&services[i])
 		for _, port := range services[i].Spec.Ports {
-			if s.Exposed == nil {
-				s.Exposed = map[string]string{}
-			}
-			if s.Exposed[port.Name] = ""; host != "" {
-				s.Exposed[port.Name] = hostPort(host, port.Port)
-			}
+			expose(s, port.Name, ingressHosts(&services[i]), port.Port)
 		}
 	}
 	return err
@@ -85,7 +79,7 @@ func (c *Controller) backPort(ctx context.Context, service *corev1.Service, port
 // podEndpoints has the pod whether it is ready or not: it becomes ready only once peers have reached it.
 func podEndpoints(pod *corev1.Pod, family corev1.IPFamily) []discoveryv1.Endpoint {
 	for _, ip := range pod.Status.PodIPs {
-		if strings.Contains(ip.IP, ":") == (family == corev1.IPv6Protocol) {
+		if familyOf(ip.IP) == family {
 			return []discoveryv1.Endpoint{{
 				Addresses: []string{ip.IP}, Conditions: discoveryv1.EndpointConditions{Ready: new(true)}, NodeName: &pod.Spec.NodeName,
 				TargetRef: &corev1.ObjectReference{Kind: "Pod", Namespace: pod.Namespace, Name: pod.Name, UID: pod.UID},

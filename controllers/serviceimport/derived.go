@@ -38,6 +38,8 @@ type derived struct {
 	mcsLabels map[string]string
 	// dualStack asks for a cluster IP of each family; nil leaves the Service as it is.
 	dualStack *bool
+	// prefersZone has kube-proxy send clients to the gateways of their own zone.
+	prefersZone bool
 }
 
 // clusterSetService is the Service behind an import's ClusterSet IP. The endpoints in its slices
@@ -45,8 +47,9 @@ type derived struct {
 func clusterSetService(view *engine.View, i *mcs.ServiceImport, m merged, egress map[uint16]uint16) derived {
 	return derived{
 		owner: owner{service: nameOf(i)}, name: DerivedName(nameOf(i)), ports: m.ports, egress: egress, dualStack: dualStack(view, m),
-		labels:    map[string]string{mcs.LabelServiceName: i.Name},
-		mcsLabels: map[string]string{mcs.LabelServiceName: i.Name, mcs.LabelSourceCluster: string(view.Self)},
+		prefersZone: federation.PrefersZone(m.properties.TrafficDistribution),
+		labels:      map[string]string{mcs.LabelServiceName: i.Name},
+		mcsLabels:   map[string]string{mcs.LabelServiceName: i.Name, mcs.LabelSourceCluster: string(view.Self)},
 	}
 }
 
@@ -107,6 +110,9 @@ func (c *Controller) writeService(ctx context.Context, i *mcs.ServiceImport, d d
 			Port: int32(p.Port), TargetPort: intstr.FromInt32(int32(p.Port)),
 		})
 	}
+	if want.Spec.TrafficDistribution = nil; d.prefersZone { // some proxies read hints only then; every supported Kubernetes knows this value
+		want.Spec.TrafficDistribution = ptr.To(preferClose)
+	}
 	switch spec := &want.Spec; {
 	case d.dualStack == nil:
 	case *d.dualStack:
@@ -140,12 +146,14 @@ func (c *Controller) writeSlices(ctx context.Context, view *engine.View, i *mcs.
 	addresses, wait := next(now, existing, usable, declined, last)
 	since, soon := away(now, usable, last)
 	out.away, out.wait, out.endpoints = since, sooner(out.wait, sooner(soon, wait)), len(addresses)
-	families := map[discoveryv1.AddressType][]string{}
+	families := map[discoveryv1.AddressType][]discoveryv1.Endpoint{}
 	for _, slice := range list { // a family may have no gateway any more
 		families[slice.AddressType] = nil
 	}
-	for _, address := range addresses {
-		families[addressType(address)] = append(families[addressType(address)], address)
+	for _, e := range d.endpoints(addresses, view.Gateways) {
+		if family := addressType(e.Addresses[0]); isReady(e) || len(families[family]) > 0 {
+			families[family] = append(families[family], e)
+		}
 	}
 	for _, family := range slices.Sorted(maps.Keys(families)) {
 		slice := d.slice(i.Namespace, family, families[family])
@@ -166,15 +174,9 @@ func (c *Controller) writeSlices(ctx context.Context, view *engine.View, i *mcs.
 }
 
 // slice is the EndpointSlice that names the gateways of one family.
-func (d derived) slice(namespace string, family discoveryv1.AddressType, gateways []string) *discoveryv1.EndpointSlice {
-	slice := &discoveryv1.EndpointSlice{ObjectMeta: gatewaySliceMeta(namespace, d.name, family, d.protocol()), AddressType: family, Endpoints: []discoveryv1.Endpoint{}}
+func (d derived) slice(namespace string, family discoveryv1.AddressType, gateways []discoveryv1.Endpoint) *discoveryv1.EndpointSlice {
+	slice := &discoveryv1.EndpointSlice{ObjectMeta: gatewaySliceMeta(namespace, d.name, family, d.protocol()), AddressType: family, Endpoints: append([]discoveryv1.Endpoint{}, gateways...)}
 	slice.Labels = map[string]string{discoveryv1.LabelServiceName: d.name}
-	for _, address := range gateways {
-		slice.Endpoints = append(slice.Endpoints, discoveryv1.Endpoint{
-			Addresses:  []string{address},
-			Conditions: discoveryv1.EndpointConditions{Ready: ptr.To(true), Serving: ptr.To(true), Terminating: ptr.To(false)},
-		})
-	}
 	for _, p := range d.ports {
 		// kube-proxy rejects a port that no slice has. The import's conditions say why it has none.
 		if egress, has := d.egress[p.Port]; has && p.Protocol == d.protocol() {
@@ -275,11 +277,14 @@ func addressType(address string) discoveryv1.AddressType {
 	return discoveryv1.AddressTypeIPv4
 }
 
+// addressesOf are the gateways that get new clients.
 func addressesOf(list []discoveryv1.EndpointSlice) []string {
 	var out []string
 	for _, slice := range list {
 		for _, e := range slice.Endpoints {
-			out = append(out, e.Addresses...)
+			if isReady(e) {
+				out = append(out, e.Addresses...)
+			}
 		}
 	}
 	slices.Sort(out)

@@ -14,6 +14,7 @@
 //     too: the annotation is written before any gateway is told to listen.
 //  2. Slices never become empty on account of gateways: one is taken out only if
 //     another is left: when it is silent or declines, else 3 s after it was last seen.
+//     One that still serves its open connections stays as terminating.
 //  3. An import is deleted only if the store has been read in full and holds no
 //     export of it that this cluster may call.
 //  4. A pod with a hostname keeps its cluster IP while its cluster lists it, and for

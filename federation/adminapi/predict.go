@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
@@ -127,6 +128,15 @@ func (s *Server) simulate(w http.ResponseWriter, r *http.Request) {
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
+	}
+	for _, l := range slices.Concat(scenarios...) {
+		if l.Zone == "" {
+			continue
+		}
+		if err := fleet.Inputs.CheckZone(l.Zone, l.Cluster); err != nil {
+			http.Error(w, err.Error(), http.StatusBadRequest)
+			return
+		}
 	}
 	response := []explain.Simulation{}
 	for _, lost := range scenarios {

@@ -26,6 +26,7 @@ var causeTexts = map[string]string{
 	string(federation.Unknown):             "state unknown",
 	string(routing.ReasonHealthy):          "healthy again, traffic is about to return",
 	string(routing.ReasonDegraded):         "degraded",
+	string(routing.ReasonRelayed):          "reached only through a relay",
 	string(routing.ReasonPathDead):         "unreachable",
 	string(routing.ReasonPartitioned):      "unreachable",
 	string(routing.ReasonDrained):          "drained",

@@ -38,7 +38,7 @@ func (h homes) left(d routing.Decision) (home routing.Candidate, away bool) {
 // impaired reports whether a candidate is held back by a fault or a drain, and not by a lasting rule.
 func impaired(c routing.Candidate) bool {
 	switch c.Reason {
-	case routing.ReasonPathDead, routing.ReasonPartitioned, routing.ReasonRecordTooOld, routing.ReasonNoReadyEndpoints,
+	case routing.ReasonPathDead, routing.ReasonRelayed, routing.ReasonPartitioned, routing.ReasonRecordTooOld, routing.ReasonNoReadyEndpoints,
 		routing.ReasonTerminating, routing.ReasonDraining, routing.ReasonDrained, routing.ReasonDegraded:
 		return true
 	}

@@ -65,6 +65,8 @@ type cluster struct {
 	AgeMS   int64                  `json:"ageMs"`
 	// Drained says that a drain of all services covers the cluster.
 	Drained bool `json:"drained"`
+	// Via are the relays through which it is reached while it is Down.
+	Via []federation.ClusterName `json:"via,omitempty"`
 	// Degraded is the evidence that it serves some imported port badly.
 	Degraded string `json:"degraded,omitempty"`
 }
@@ -122,7 +124,7 @@ func regions(v *engine.View, pairs []explain.RegionPair) []region {
 			r.Own, own = true, m.Region
 		}
 		r.Clusters = append(r.Clusters, cluster{
-			Name: m.Name, Verdict: m.Verdict.Kind, Down: m.Verdict.Kind.Dead(), Cause: m.Verdict.Cause, AgeMS: m.Verdict.Age.Milliseconds(), Degraded: degraded[m.Name],
+			Name: m.Name, Verdict: m.Verdict.Kind, Down: m.Verdict.Kind.Dead(), Cause: m.Verdict.Cause, AgeMS: m.Verdict.Age.Milliseconds(), Degraded: degraded[m.Name], Via: m.Via,
 			Drained: slices.ContainsFunc(v.Drains, func(d engine.HeldDrain) bool { return d.Holds && d.Covers(m.Member, federation.ServiceName{}) }),
 		})
 	}

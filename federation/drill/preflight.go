@@ -92,7 +92,13 @@ func losses(all members, specs []federation.DrillSpec) []routing.Loss {
 			if replicas[t.Cluster] == nil {
 				replicas[t.Cluster] = map[string]bool{}
 			}
-			if replicas[t.Cluster][t.Gateway] = true; len(replicas[t.Cluster]) < len(all[t.Cluster].Gateways) {
+			for _, replica := range t.Gateways(all[t.Cluster]) {
+				replicas[t.Cluster][replica] = true
+			}
+			if t.Zone != "" {
+				lost[routing.Loss{Cluster: t.Cluster, Zone: t.Zone}] = true
+			}
+			if len(replicas[t.Cluster]) < len(all[t.Cluster].Gateways) {
 				continue
 			}
 		}

@@ -62,7 +62,10 @@ func unknown(t federation.DrillTarget, all members) string {
 	case t.From != "" && t.From == t.To:
 		return fmt.Sprintf("a direction leads from one cluster to another, not from %q to itself", t.From)
 	}
-	if t.Gateway != "" && !slices.ContainsFunc(all[t.Cluster].Gateways, func(g federation.GatewayAddress) bool { return g.Instance == t.Gateway }) {
+	if t.Zone != "" && len(t.Gateways(all[t.Cluster])) == 0 {
+		return fmt.Sprintf("cluster %q has no gateway in zone %q: see `causewayctl status` there, or rehearse the loss of its pods with `causewayctl drain zone`", t.Cluster, t.Zone)
+	}
+	if t.Gateway != "" && t.Zone == "" && !slices.ContainsFunc(all[t.Cluster].Gateways, func(g federation.GatewayAddress) bool { return g.Instance == t.Gateway }) {
 		return fmt.Sprintf("cluster %q has no gateway %q", t.Cluster, t.Gateway)
 	}
 	return ""
@@ -115,15 +118,17 @@ func Orders(self federation.ClusterName, r federation.DrillRun, all members) (fe
 		if name == self || !between(t, own, peer) || t.Hits(own) && t.Service != (federation.ServiceName{}) && !o.AtPods {
 			continue // a service that fails here is for the others to miss: our clients may call theirs
 		}
-		cut := federation.Cut{Cluster: name, Deaf: t.From != self, Service: t.Service}
-		if t.Hits(own) {
-			cut.Own = t.Gateway
-		} else {
-			cut.Gateway = t.Gateway
+		for _, replica := range t.Gateways(all[t.Cluster]) {
+			cut := federation.Cut{Cluster: name, Deaf: t.From != self, Service: t.Service}
+			if t.Hits(own) {
+				cut.Own = replica
+			} else {
+				cut.Gateway = replica
+			}
+			o.Cuts = append(o.Cuts, cut)
 		}
-		o.Cuts = append(o.Cuts, cut)
 	}
-	slices.SortFunc(o.Cuts, func(a, b federation.Cut) int { return cmp.Compare(a.Cluster, b.Cluster) })
+	slices.SortStableFunc(o.Cuts, func(a, b federation.Cut) int { return cmp.Compare(a.Cluster, b.Cluster) })
 	o.Measure = !t.Hits(own)
 	switch {
 	case t.ControlPlane != "":

@@ -54,6 +54,8 @@ type Deps struct {
 	ListenGossip func() (net.Listener, error)
 	// Dial opens plain TCP connections to the peers' gateways.
 	Dial func(ctx context.Context, address string) (net.Conn, error)
+	// DialLocal opens them to this cluster's own gateways; nil is Dial.
+	DialLocal func(ctx context.Context, address string) (net.Conn, error)
 	// Race has gossip try all addresses of a gateway's hostname; see gossip.Deps. May be nil.
 	Race func(ctx context.Context, address string, connect func(context.Context, string) (net.Conn, error)) (net.Conn, error)
 	// Publish hands a table to the route feed; Silence stops it.

@@ -15,6 +15,9 @@ import (
 // forgetAfter is how long a gateway that went away is remembered.
 const forgetAfter = 10 * time.Minute
 
+// outboundSuffix makes the address of a gateway that only dials out, as the chart writes it.
+const outboundSuffix = ".outbound-only.invalid.:15443"
+
 // OnReport takes a gateway's evidence; the route feed calls it. A gateway that holds a table of
 // a newer epoch follows none of ours.
 func (e *Engine) OnReport(r routing.GatewayReport) {
@@ -73,7 +76,7 @@ func sameReport(a, b routing.GatewayReport) bool {
 	}
 	return a.Advertise == b.Advertise && a.Local == b.Local && a.Draining == b.Draining && a.CarriesUDP == b.CarriesUDP &&
 		slices.EqualFunc(a.Paths, b.Paths, state) && maps.Equal(a.FailedPorts, b.FailedPorts) &&
-		maps.Equal(a.TrustErrors, b.TrustErrors) && maps.Equal(a.Checks, b.Checks) && len(a.Degraded) == len(b.Degraded)
+		maps.Equal(a.TrustErrors, b.TrustErrors) && maps.Equal(a.Checks, b.Checks) && len(a.Degraded) == len(b.Degraded) && len(a.Relayed) == len(b.Relayed)
 }
 
 // abilities says what no connected gateway is too old for.
@@ -93,19 +96,28 @@ func (g *gatewayRegistry) abilities() (fences, podFaults bool) {
 // registered but not connected stays for the grace: its successor at the same
 // name may be on its way, and a new leader hears its gateways one by one.
 func (g *gatewayRegistry) advertised(r *role, registered []federation.GatewayAddress, grace, now time.Duration) []federation.GatewayAddress {
-	if len(r.settings.GatewayAddresses) > 0 {
-		return r.settings.GatewayAddresses
-	}
 	all, byName := g.snapshot(now), map[string]federation.GatewayAddress{}
+	static, outbound := len(r.settings.GatewayAddresses) > 0, r.settings.outboundOnly()
+	if static && !outbound {
+		registered = nil
+	}
 	for _, a := range registered {
-		if now-max(r.leaderSince, all[a.Instance].Gone) <= grace {
+		if now-max(r.leaderSince, all[a.Instance].Gone) <= grace && (!outbound || a.OutboundOnly()) {
 			byName[a.Instance] = a
 		}
 	}
 	for name, one := range all {
-		if address := r.spec.GatewayAddress(one.Report); address != "" && one.Connected && !one.Report.Draining {
-			byName[name] = federation.GatewayAddress{Instance: name, Address: address}
+		address := r.spec.GatewayAddress(one.Report)
+		if outbound { // a replica that scaling has added needs no more than a name
+			address = name + outboundSuffix
 		}
+		if address != "" && one.Connected && !one.Report.Draining && (!static || outbound) {
+			byName[name] = r.spec.Describe(federation.GatewayAddress{Instance: name, Address: address}, one.Report)
+		}
+	}
+	for _, a := range r.settings.GatewayAddresses {
+		a.Zone = r.spec.Replicas[a.Instance].Zone
+		byName[a.Instance] = a
 	}
 	if len(byName) == 0 {
 		return registered // never the last one

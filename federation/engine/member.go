@@ -115,10 +115,13 @@ func (m *gossipMember) follow(ctx context.Context, r *role) {
 	}
 	cfg := gossip.DefaultConfig()
 	cfg.Federation, cfg.Cluster = r.settings.Federation, r.settings.Cluster
-	registry, trust := newRegistry(), m.trust(r)
+	registry, trust, dial := newRegistry(), m.trust(r), m.deps.DialLocal
+	if dial == nil {
+		dial = m.deps.Dial
+	}
 	f, err := gossip.NewFollower(cfg, gossip.FollowerDeps{
 		Addresses: func() []string { return m.gateways.addresses(m.role.Load().spec, m.now()) },
-		Dial:      m.deps.Dial, TLS: trust.leaderTLS(), VerifyChain: trust.verifyFollowed, Start: m.start,
+		Dial:      dial, TLS: trust.leaderTLS(), VerifyChain: trust.verifyFollowed, Start: m.start,
 		Log: m.deps.Log.With("room", "gossip"), Metrics: registry,
 	})
 	if err != nil {

@@ -47,6 +47,10 @@ type Settings struct {
 	// itself; an empty one is not known yet, and the gateway is not advertised until
 	// it is.
 	Exposed map[string]string
+	// Replicas are what Kubernetes says of the gateways' pods, by instance.
+	Replicas map[string]Replica
+	// Transit offers the gateways as a relay between other members.
+	Transit bool
 	Seeds   []Seed
 	Bundles map[federation.TrustDomain][]byte
 	// Rotated are the bundles of admitted clusters that have replaced a key since their admission.
@@ -66,6 +70,9 @@ type Settings struct {
 	// CertPEM and KeyPEM are the operator's identity; nil until it is issued.
 	CertPEM, KeyPEM []byte
 }
+
+// Replica is one gateway's pod.
+type Replica = reconcile.Replica
 
 // Seed is a member whose gateways can be reached before the store was read.
 type Seed struct {
@@ -141,7 +148,7 @@ func (s Settings) equal(o Settings) bool { return reflect.DeepEqual(s, o) }
 // spec is the part of the settings that decisions depend on.
 func (s Settings) spec() *reconcile.Spec {
 	return &reconcile.Spec{
-		Federation: s.Federation, Cluster: s.Cluster, Region: s.Region, Seeds: s.seedPeers(), Exposed: s.Exposed,
+		Federation: s.Federation, Cluster: s.Cluster, Region: s.Region, Seeds: s.seedPeers(), Exposed: s.Exposed, Replicas: s.Replicas,
 		Bundles: s.Bundles, Authors: s.Authors, Locations: s.Locations, FlatPodNetwork: s.FlatPodNetwork, Domains: s.domains(),
 		DenyByDefault: s.DenyByDefault, Initial: s.Initial,
 	}

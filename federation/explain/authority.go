@@ -117,6 +117,7 @@ type DrainTarget struct {
 	Region  string `json:"region,omitempty"`
 	Cluster string `json:"cluster,omitempty"`
 	Service string `json:"service,omitempty"`
+	Zone    string `json:"zone,omitempty"`
 }
 
 // Title is the value's name in commands: namespace/name, "defaults" or "exporters"; of a drain, drain/name.

@@ -108,6 +108,10 @@ type Member struct {
 	JitterMS float64  `json:"jitterMs,omitempty"`
 	Loss     float64  `json:"loss,omitempty"` // 0 to 1
 	Gateways []string `json:"gateways"`
+	// Transit says that it relays tunnels between other members.
+	Transit bool `json:"transit,omitempty"`
+	// Via are the relays through which it is reached while the direct path is dead, the nearest first.
+	Via []string `json:"via,omitempty"`
 }
 
 // Gateway is one replica of the own cluster.
@@ -123,6 +127,9 @@ type Gateway struct {
 	Untrusted   map[string]string `json:"trustErrors,omitempty"`
 	// Isolated says that it reaches no peer while another gateway does, and gets no new clients.
 	Isolated bool `json:"isolated,omitempty"`
+	// Zone is that of its node. Drained says that the zone is out of use.
+	Zone    string `json:"zone,omitempty"`
+	Drained bool   `json:"drained,omitempty"`
 	// NotReachedBy are the other members that have no connection to this gateway and are not known to be down.
 	NotReachedBy []string `json:"notReachedBy,omitempty"`
 	// DegradedPaths are its paths that are up and carry badly.
@@ -172,6 +179,7 @@ type Candidate struct {
 	Tier        int    `json:"tier"`
 	LastResort  bool   `json:"lastResort,omitempty"`
 	Reason      string `json:"reason"`
+	Via         string `json:"via,omitempty"` // the relay that leads there while the direct path is dead
 	HealthKnown bool   `json:"healthKnown"`
 	Ready       uint32 `json:"ready"`
 	Total       uint32 `json:"total"`
@@ -229,7 +237,7 @@ func service(d routing.Decision) Service {
 	}
 	for _, c := range d.Candidates {
 		s.Candidates = append(s.Candidates, Candidate{
-			Cluster: string(c.Cluster), Region: string(c.Region), In: c.In, Tier: c.Tier, LastResort: c.LastResort,
+			Cluster: string(c.Cluster), Region: string(c.Region), In: c.In, Tier: c.Tier, LastResort: c.LastResort, Via: string(c.Via),
 			Reason: string(c.Reason), HealthKnown: c.HealthKnown, Ready: c.Ready, Total: c.Total, HealthAgeMS: c.HealthAge.Milliseconds(),
 			Verdict: string(c.Verdict.Kind), VerdictCause: c.Verdict.Cause, VerdictAgeMS: c.Verdict.Age.Milliseconds(),
 			RTTMS: Millis(c.Verdict.RTT), Order: c.Order,

@@ -59,11 +59,13 @@ type PlanDrain struct {
 	Region  string `json:"region,omitempty"`
 	Cluster string `json:"cluster,omitempty"`
 	Service string `json:"service,omitempty"` // namespace/name
+	// Zone makes the place that zone, of Cluster or else of every member.
+	Zone string `json:"zone,omitempty"`
 }
 
 // Drain reads it; its ID is the caller's to give.
 func (d PlanDrain) Drain() (federation.Drain, error) {
-	out := federation.Drain{Region: federation.Region(d.Region), Cluster: federation.ClusterName(d.Cluster)}
+	out := federation.Drain{Region: federation.Region(d.Region), Cluster: federation.ClusterName(d.Cluster), Zone: federation.Zone(d.Zone)}
 	if d.Service != "" {
 		var err error
 		if out.Service, err = federation.ParseServiceName(d.Service); err != nil {
@@ -89,6 +91,8 @@ type Plan struct {
 	Homeless []string `json:"homeless"`
 	// DrainsActive names a service whose active cluster would be drained, and the remedy.
 	DrainsActive string `json:"drainsActive,omitempty"`
+	// Zones are what drains of zones take out of each cluster.
+	Zones []PlanZone `json:"zones,omitempty"`
 	// Stale says for how long the policy store has not been heard: what was written since is not
 	// in the plan. Empty is that it is up to date.
 	Stale string `json:"stale,omitempty"`
@@ -187,6 +191,7 @@ func PlanOf(p plan.Plan) Plan {
 		Cluster: string(p.Self), Assumes: planAssumes, Changes: p.Changes(), Refused: p.Refused(),
 		Policies: each(p.Policies, planPolicy), Services: each(p.Services, planService), Dormant: each(p.Dormant, federation.ServiceName.String),
 		Drains: each(p.Drains, federation.Drain.Place), Homeless: each(p.Homeless(), federation.ServiceName.String), DrainsActive: p.DrainsActive(),
+		Zones: planZones(p.Zones),
 	}
 }
 

@@ -88,7 +88,7 @@ func (r SimulateRequest) Questions(members map[federation.ClusterName]federation
 			return nil, nil, err
 		}
 		known := func(m federation.Member) bool { return m.Name == l.Cluster || l.Cluster == "" && m.Region == l.Region }
-		if !slices.ContainsFunc(slices.Collect(maps.Values(members)), known) {
+		if l.Zone == "" && !slices.ContainsFunc(slices.Collect(maps.Values(members)), known) { // the caller knows the zones
 			return nil, nil, fmt.Errorf("loss %q: no member matches", text)
 		}
 		if l.Service != (federation.ServiceName{}) && len(exports[l.Service]) == 0 {

@@ -39,9 +39,30 @@ func (d *Dialer) Race(ctx context.Context, address string, connect Connect) (net
 	if !named {
 		return connect(ctx, address)
 	}
+	return d.race(ctx, d.find(host), port, connect)
+}
+
+// RaceBoth is Race for an "ip:port" whose host has a second address, of the other IP family. It is Race itself
+// for a name, and if second is invalid.
+func (d *Dialer) RaceBoth(ctx context.Context, address string, second netip.Addr, connect Connect) (net.Conn, error) {
+	if !second.IsValid() {
+		return d.Race(ctx, address, connect)
+	}
+	first, err := netip.ParseAddrPort(address)
+	if err != nil {
+		return d.Race(ctx, address, connect)
+	}
+	n := d.find(first.Addr().String() + "," + second.String())
+	d.mu.Lock()
+	n.addresses, n.fixed = []netip.Addr{first.Addr(), second}, true
+	d.mu.Unlock()
+	return d.race(ctx, n, first.Port(), connect)
+}
+
+func (d *Dialer) race(ctx context.Context, n *name, port uint16, connect Connect) (net.Conn, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	r := race{d: d, name: d.find(host), port: port, connect: connect, results: make(chan result)}
+	r := race{d: d, name: n, port: port, connect: connect, results: make(chan result)}
 	return r.run(ctx)
 }
 

@@ -39,6 +39,7 @@ type Dialer struct {
 type name struct {
 	host      string
 	addresses []netip.Addr // replaced as a whole
+	fixed     bool         // it is no name, and never looked up
 	absolute  bool         // it has resolved without the search list
 	err       error        // of the latest lookup
 	asked     time.Time    // when the latest lookup ended
@@ -93,7 +94,7 @@ func (d *Dialer) refresh(n *name, maxAge time.Duration) <-chan struct{} {
 	if len(n.addresses) == 0 {
 		maxAge = retryAfter
 	}
-	if n.pending == nil && time.Since(n.asked) >= maxAge {
+	if n.pending == nil && !n.fixed && time.Since(n.asked) >= maxAge {
 		n.pending = make(chan struct{})
 		go d.resolve(n, !n.absolute)
 	}

@@ -32,6 +32,8 @@ type Newcomer struct {
 	InstanceID              string
 	// StoreRequest is as in Request.
 	StoreRequest []byte
+	// Dial connects to the inviter; nil dials it directly.
+	Dial hostdial.Connect
 }
 
 // Redeem presents a token at one of the inviter's addresses. If the inviter says no, the error is
@@ -48,7 +50,10 @@ func Redeem(ctx context.Context, token jointoken.Token, address string, n Newcom
 	defer cancel()
 	dialling, stop := context.WithTimeout(ctx, dialTimeout)
 	defer stop()
-	raw, err := new(hostdial.Dialer).Dial(dialling, address)
+	if n.Dial == nil {
+		n.Dial = new(hostdial.Dialer).Dial
+	}
+	raw, err := n.Dial(dialling, address)
 	if err != nil {
 		return Welcome{}, err
 	}

@@ -298,7 +298,8 @@ func (a atlas) drained(drains []federation.Drain) []federation.ServiceName {
 	var out []federation.ServiceName
 	for svc, exports := range a.Inputs.Exports {
 		if slices.ContainsFunc(exports, func(e federation.Export) bool {
-			return slices.ContainsFunc(drains, func(d federation.Drain) bool { return d.Covers(a.Inputs.Members[e.Cluster], svc) })
+			return slices.ContainsFunc(drains, func(d federation.Drain) bool { return d.Covers(a.Inputs.Members[e.Cluster], svc) }) ||
+				a.Inputs.ReadyIn(&e, federation.DrainedZones(drains, e.Cluster)) > 0
 		}) {
 			out = append(out, svc)
 		}

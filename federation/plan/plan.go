@@ -26,6 +26,8 @@ type Plan struct {
 	Policies []Outcome
 	// Drains are the new ones.
 	Drains []federation.Drain
+	// Zones are what the new drains of zones take out, by cluster.
+	Zones []DrainedZone
 	// Services are the exported ports for which something changes, sorted.
 	Services []Service
 	// Dormant are services whose rules change and that no cluster exports.
@@ -34,7 +36,7 @@ type Plan struct {
 
 // Changes says whether anything would be other than it is: a table, or the rules that
 // hold for a service. A policy that only says again what holds changes nothing.
-func (p Plan) Changes() bool { return len(p.Services) > 0 || len(p.Dormant) > 0 }
+func (p Plan) Changes() bool { return len(p.Services) > 0 || len(p.Dormant) > 0 || len(p.Zones) > 0 }
 
 // Refused says whether a policy would not be accepted.
 func (p Plan) Refused() bool {
@@ -131,14 +133,19 @@ func (s Service) Evacuated() []federation.Region {
 }
 
 // Make predicts what a change would do. It errs when the change as a whole cannot be
-// planned: a policy of another cluster, one named twice, too many (ErrTooLarge).
+// planned: a policy of another cluster, one named twice, too many (ErrTooLarge), a zone that
+// nobody has (ErrUnknownZone).
 func Make(w World, c Change) (Plan, error) {
 	if err := c.validate(w.Inputs.Self); err != nil {
 		return Plan{}, err
 	}
 	a := survey(w)
+	zones, err := a.drainedZones(c.Drain)
+	if err != nil {
+		return Plan{}, err
+	}
 	d := a.settle(c)
-	out := Plan{Self: w.Inputs.Self, Policies: d.outcomes, Drains: c.Drain}
+	out := Plan{Self: w.Inputs.Self, Policies: d.outcomes, Drains: c.Drain, Zones: zones}
 	ports := 0
 	for port := range a.exported {
 		if d.services[port.Service] {
@@ -158,12 +165,15 @@ func (a atlas) compare(d draft) []Service {
 	found := map[federation.ServicePort]*account{}
 	then := a
 	then.Inputs.Drains = d.drains
+	health := a.Inputs.HealthAfter(d.drains)
 	members := slices.Sorted(maps.Keys(a.Inputs.Members))
 	for _, name := range members {
 		before := a.InForce(a.Inputs.Members[name])
 		now, after := a.others.Settle(a.inputs(name, before, d.services)), d.over(before)
 		had := a.sides(now, before)
-		gets := a.sides(a.others.Then(now, then.inputs(name, after, d.services)), after)
+		in := then.inputs(name, after, d.services)
+		in.Health = health
+		gets := a.sides(a.others.Then(now, in), after)
 		for port, side := range had {
 			if found[port] == nil {
 				found[port] = &account{Service: Service{Port: port}}

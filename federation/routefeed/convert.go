@@ -45,9 +45,9 @@ func port16(n uint32) (uint16, error) {
 }
 
 func peerToPB(p table.Peer) *pb.Peer {
-	out := &pb.Peer{Cluster: string(p.Cluster), Region: string(p.Region), TrustDomain: string(p.TrustDomain), Place: placeToPB(p.Place)}
+	out := &pb.Peer{Cluster: string(p.Cluster), Region: string(p.Region), TrustDomain: string(p.TrustDomain), Place: placeToPB(p.Place), Drained: p.Drained, Transit: p.Transit}
 	for _, g := range p.Gateways {
-		out.Gateways = append(out.Gateways, &pb.GatewayAddress{Instance: g.Instance, Address: g.Address})
+		out.Gateways = append(out.Gateways, &pb.GatewayAddress{Instance: g.Instance, Address: g.Address, SecondIp: g.SecondIP, Zone: string(g.Zone)})
 	}
 	return out
 }
@@ -55,10 +55,10 @@ func peerToPB(p table.Peer) *pb.Peer {
 func peerFromPB(p *pb.Peer) table.Peer {
 	out := table.Peer{
 		Cluster: federation.ClusterName(p.GetCluster()), Region: federation.Region(p.GetRegion()),
-		TrustDomain: federation.TrustDomain(p.GetTrustDomain()), Place: placeFromPB(p.GetPlace()),
+		TrustDomain: federation.TrustDomain(p.GetTrustDomain()), Place: placeFromPB(p.GetPlace()), Drained: p.GetDrained(), Transit: p.GetTransit(),
 	}
 	for _, g := range p.GetGateways() {
-		out.Gateways = append(out.Gateways, federation.GatewayAddress{Instance: g.GetInstance(), Address: g.GetAddress()})
+		out.Gateways = append(out.Gateways, federation.GatewayAddress{Instance: g.GetInstance(), Address: g.GetAddress(), SecondIP: g.GetSecondIp(), Zone: federation.Zone(g.GetZone())})
 	}
 	return out
 }
@@ -116,14 +116,15 @@ func routeFromPB(r *pb.Route) (table.Route, error) {
 
 func servedToPB(s table.Served) *pb.Served {
 	return &pb.Served{Port: portToPB(s.Port), Endpoints: s.Endpoints, Residencies: servedRulesToPB(s),
-		ProxyProtocol: s.ProxyProtocol, Limit: s.Limit, Pods: s.Pods, Affinity: s.Affinity, Http: s.HTTP, Check: checkToPB(s.Check)}
+		ProxyProtocol: s.ProxyProtocol, Limit: s.Limit, Pods: s.Pods, Affinity: s.Affinity, Http: s.HTTP, Check: checkToPB(s.Check), Zones: zonesToPB(s.Zones)}
 }
 
 func servedFromPB(s *pb.Served) (table.Served, error) {
 	port, err := portFromPB(s.GetPort())
 	residencies, fence := servedRulesFromPB(s.GetResidencies())
 	return table.Served{Port: port, Endpoints: s.GetEndpoints(), Residencies: residencies, Fence: fence,
-		ProxyProtocol: s.GetProxyProtocol(), Limit: s.GetLimit(), Pods: s.GetPods(), Affinity: s.GetAffinity(), HTTP: s.GetHttp(), Check: checkFromPB(s.GetCheck())}, err
+		ProxyProtocol: s.GetProxyProtocol(), Limit: s.GetLimit(), Pods: s.GetPods(), Affinity: s.GetAffinity(), HTTP: s.GetHttp(), Check: checkFromPB(s.GetCheck()),
+		Zones: zonesFromPB(s.GetZones())}, err
 }
 
 func operatorsToPB(ops []table.Operator) []*pb.Operator {
@@ -163,6 +164,7 @@ func tableToPB(t table.Table) *pb.Table {
 		Version: versionToPB(t.Version), Self: string(t.Self), Federation: t.Federation,
 		Bundles: bundlesToPB(t.Bundles), Operators: operatorsToPB(t.Operators), Place: placeToPB(t.Place),
 		PolicyAgeMs: ageToPB(t.PolicyAge), NoCallers: t.NoCallers, Region: string(t.Region), ServiceHealth: diffHealth(nil, t.ServiceHealth),
+		Replicas: replicasToPB(t.Replicas), Transit: t.Transit,
 	}
 	for _, name := range slices.Sorted(maps.Keys(t.Peers)) {
 		out.Peers = append(out.Peers, peerToPB(t.Peers[name]))
@@ -194,6 +196,7 @@ func tableFromPB(t *pb.Table) (table.Table, error) {
 		Served:  make(map[federation.ServicePort]table.Served, len(t.GetServed())),
 		Bundles: bundlesFromPB(t.GetBundles()), Operators: operatorsFromPB(t.GetOperators()), Place: placeFromPB(t.GetPlace()),
 		PolicyAge: ageFromPB(t.GetPolicyAgeMs()), NoCallers: t.GetNoCallers(), Region: federation.Region(t.GetRegion()),
+		Replicas: replicasFromPB(t.GetReplicas()), Transit: t.GetTransit(),
 	}
 	err := errors.Join(fill(&out, t.GetPeers(), t.GetRoutes(), t.GetServed()), fill(&out, nil, t.GetUdpRoutes(), t.GetUdpServed()),
 		fill(&out, nil, nil, t.GetGuardedServed()), fillPods(&out, t.GetPodRoutes()))
@@ -229,7 +232,7 @@ func reportToPB(r table.GatewayReport) *pb.Report {
 	out := &pb.Report{
 		Instance: r.Instance, Advertise: r.Advertise, Local: r.Local, Applied: versionToPB(r.Applied),
 		Draining: r.Draining, TrustErrors: map[string]string{}, LocalIps: r.LocalIPs, RoutesPods: r.RoutesPods, CarriesUdp: r.CarriesUDP,
-		EnforcesAccess: r.EnforcesAccess, Fences: r.Fences, PodFaults: r.PodFaults,
+		EnforcesAccess: r.EnforcesAccess, Fences: r.Fences, PodFaults: r.PodFaults, Relayed: relayedToPB(r.Relayed),
 	}
 	out.Callers, out.Checks = callersToPB(r.Callers), checkResultsToPB(r.Checks)
 	out.Paths = make([]*pb.Path, 0, len(r.Paths))
@@ -335,7 +338,7 @@ func reportFromPB(r *pb.Report) (table.GatewayReport, error) {
 			Hung: p.GetHung(), Unheard: p.GetUnheard(), Draining: p.GetDraining(), Degraded: degradationFromPB(p.GetDegraded()),
 		})
 	}
-	out.Checks = checkResultsFromPB(r.GetChecks())
+	out.Checks, out.Relayed = checkResultsFromPB(r.GetChecks()), relayedFromPB(r.GetRelayed())
 	out.Trust = table.TrustReport{Key: r.GetIdentityKey(), Bundles: r.GetBundlesDigest(), RetiringTunnels: r.GetRetiringTunnels()}
 	for _, f := range slices.Concat(r.GetFailedPorts(), r.GetUdpFailedPorts()) {
 		port, err := portFromPB(f.GetPort())

@@ -54,15 +54,17 @@ func diff(base, next table.Table) *pb.Delta {
 	d.RemovedRoutes, d.RemovedUdpRoutes = splitUDPPorts(removed(base.Routes, next.Routes, portToPB))
 	d.RemovedPodRoutes = removed(base.PodRoutes, next.PodRoutes, podPortToPB)
 	d.RemovedServed, d.RemovedUdpServed = splitUDPPorts(unserved)
-	if base.Place != next.Place || base.Region != next.Region || !slices.Equal(base.Operators, next.Operators) || !maps.EqualFunc(base.Bundles, next.Bundles, bytes.Equal) {
-		d.ReplaceRest, d.Region = true, string(next.Region)
+	if base.Place != next.Place || base.Region != next.Region || !slices.Equal(base.Operators, next.Operators) || !maps.EqualFunc(base.Bundles, next.Bundles, bytes.Equal) ||
+		base.Transit != next.Transit || !maps.Equal(base.Replicas, next.Replicas) {
+		d.ReplaceRest, d.Region, d.Transit, d.Replicas = true, string(next.Region), next.Transit, replicasToPB(next.Replicas)
 		d.Operators, d.Bundles, d.Place = operatorsToPB(next.Operators), bundlesToPB(next.Bundles), placeToPB(next.Place)
 	}
 	return d
 }
 
 func equalPeer(a, b table.Peer) bool {
-	return a.Cluster == b.Cluster && a.Place == b.Place && a.Region == b.Region && a.TrustDomain == b.TrustDomain && slices.Equal(a.Gateways, b.Gateways)
+	return a.Cluster == b.Cluster && a.Place == b.Place && a.Region == b.Region && a.TrustDomain == b.TrustDomain && slices.Equal(a.Gateways, b.Gateways) &&
+		a.Transit == b.Transit && slices.Equal(a.Drained, b.Drained)
 }
 
 // changed lists the keys that next adds or has another value for.
@@ -140,7 +142,7 @@ func apply(base table.Table, d *pb.Delta) (table.Table, error) {
 		}
 	}
 	if d.GetReplaceRest() {
-		next.Region = federation.Region(d.GetRegion())
+		next.Region, next.Transit, next.Replicas = federation.Region(d.GetRegion()), d.GetTransit(), replicasFromPB(d.GetReplicas())
 		next.Operators, next.Bundles, next.Place = operatorsFromPB(d.GetOperators()), bundlesFromPB(d.GetBundles()), placeFromPB(d.GetPlace())
 	}
 	if err := errors.Join(fill(&next, d.GetPeers(), routes, served), fillPods(&next, d.GetPodRoutes())); err != nil {

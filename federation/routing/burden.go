@@ -1,6 +1,7 @@
 package routing
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -32,8 +33,9 @@ func (s *simulation) bear(i *Impact) {
 	for _, name := range slices.Sorted(maps.Keys(before)) {
 		b := Burden{Cluster: name}
 		if capacity := float64(s.atlas.Fleet.Inputs.Health[name][i.Port].Capacity); capacity > 0 && calls != nil {
-			b.Known, b.Before, b.After = true, before[name]/capacity, after[name]/capacity
-			served -= max(0, after[name]-capacity)
+			left := cmp.Or(float64(s.left[name][i.Port].Capacity), capacity) // less without a zone
+			b.Known, b.Before, b.After = true, before[name]/capacity, after[name]/left
+			served -= max(0, after[name]-left)
 		} else if i.Objectives.Availability > 0 && after[name] > 0 {
 			i.Unjudged = append(i.Unjudged, name)
 		}

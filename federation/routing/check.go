@@ -1,6 +1,7 @@
 package routing
 
 import (
+	"slices"
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
@@ -161,9 +162,13 @@ func (w *weighing) path(c *Candidate, x *exporter) finding {
 	case !c.Verdict.Kind.Dead():
 		return finding{}
 	}
+	reason := ReasonPathDead
+	if c.Via = w.relay(c.Cluster); c.Via != "" {
+		reason = ReasonRelayed
+	}
 	switch w.rules.OnPartition {
 	case federation.PartitionKeep:
-		return finding{Passed, ReasonPathDead}
+		return finding{Passed, reason}
 	case federation.PartitionWithdraw:
 		return finding{Out, ReasonPartitioned}
 	case federation.PartitionWithdrawWithQuorum:
@@ -171,8 +176,22 @@ func (w *weighing) path(c *Candidate, x *exporter) finding {
 			return finding{Out, ReasonPartitioned}
 		}
 	}
-	return finding{LastResort, ReasonPathDead}
+	return finding{LastResort, reason}
 }
+
+// relay is the nearest one to a cluster that every residency allows; empty is none.
+func (w *weighing) relay(to federation.ClusterName) federation.ClusterName {
+	for _, via := range w.in.Relays[to] {
+		at := w.ground.sites[via]
+		if !slices.ContainsFunc(w.residencies, func(r BoundResidency) bool { _, ok := r.Permits(at.location, at.attested); return !ok }) {
+			return via
+		}
+	}
+	return ""
+}
+
+// cutOff says whether no path to the candidate is known to work, direct or relayed.
+func (c *Candidate) cutOff() bool { return c.Verdict.Kind.Dead() && c.Via == "" }
 
 func (w *weighing) drain(c *Candidate, x *exporter) finding {
 	for _, d := range w.in.Drains {

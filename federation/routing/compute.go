@@ -25,6 +25,8 @@ type Inputs struct {
 	Read map[federation.ClusterName]Reading
 	// Verdicts are ours on the other members.
 	Verdicts map[federation.ClusterName]federation.Verdict
+	// Relays are, for members that our gateways reach only through others, those others, the nearest first.
+	Relays map[federation.ClusterName][]federation.ClusterName
 	// Drains are those in force now; what is over is not in it.
 	Drains []federation.Drain
 	// Locations are the places that the federation's authority attests. A cluster that is
@@ -133,7 +135,7 @@ const ageStep = 10 * time.Second
 func frame(in *Inputs, book *rulebook) Table {
 	t := Table{
 		Self: in.Self, Region: in.Members[in.Self].Region, Federation: in.Federation, Peers: peers(in),
-		Served: in.Served, Operators: in.Operators, Bundles: in.Bundles, PodRoutes: podRoutes(in, book),
+		Served: in.Served, Operators: in.Operators, Bundles: in.Bundles, PodRoutes: podRoutes(in, book), Transit: in.Members[in.Self].Transit,
 	}
 	t.Place.Location, t.Place.Attested = in.Locations[in.Self]
 	if book.restricts > 0 {
@@ -190,7 +192,8 @@ func peers(in *Inputs) map[federation.ClusterName]Peer {
 		}
 		var place Place
 		place.Location, place.Attested = in.Locations[name]
-		out[name] = Peer{Cluster: name, Region: m.Region, TrustDomain: m.TrustDomain, Gateways: m.Gateways, Place: place}
+		out[name] = Peer{Cluster: name, Region: m.Region, TrustDomain: m.TrustDomain, Gateways: m.Gateways, Place: place,
+			Drained: m.GatewaysIn(federation.DrainedZones(in.Drains, name)...), Transit: m.Transit}
 	}
 	return out
 }

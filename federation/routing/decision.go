@@ -15,12 +15,13 @@ const RuleDefault = "default: own cluster, own zone, own region, then by round t
 // Reason says why a candidate is in or out.
 type Reason string
 
-// The reasons. The first eight may keep a candidate in.
+// The reasons. The first nine may keep a candidate in.
 const (
 	ReasonHealthy          Reason = "Healthy"
 	ReasonHealthUnknown    Reason = "HealthUnknown"    // exported, but its owner has not been heard yet
 	ReasonDegraded         Reason = "Degraded"         // it answers, and serves badly: see Candidate.Degraded
 	ReasonPathDead         Reason = "PathDead"         // kept, by default as a last resort
+	ReasonRelayed          Reason = "Relayed"          // as PathDead, but a relay leads there: see Candidate.Via
 	ReasonDraining         Reason = "Draining"         // its gateways are going: kept as a last resort
 	ReasonDrained          Reason = "Drained"          // a drain covers it: kept as a last resort
 	ReasonTerminating      Reason = "Terminating"      // its endpoints terminate but serve, and no cluster has a ready one
@@ -100,6 +101,8 @@ type Candidate struct {
 	Forbidden     string
 	ForbiddenBy   federation.PolicyID
 	ForbidsCaller bool
+	// Via is the nearest relay that leads there and that the residencies allow, while the direct path is dead.
+	Via federation.ClusterName `json:",omitempty"`
 	// Drain is the first that covers it.
 	Drain federation.PolicyID
 	// Degraded is the evidence that it serves badly; zero is none. The solver knows that of the export's

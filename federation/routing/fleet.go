@@ -73,7 +73,7 @@ func (a *Atlas) Inputs(consumer federation.ClusterName) Inputs {
 	if consumer == in.Self {
 		return in
 	}
-	in.Self = consumer
+	in.Self, in.Relays = consumer, nil
 	in.Verdicts = make(map[federation.ClusterName]federation.Verdict, len(in.Members))
 	for to := range in.Members {
 		if to != consumer {

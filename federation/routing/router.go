@@ -50,7 +50,8 @@ func (r *Router) Update(in Inputs, news News, now time.Duration) {
 	far := r.state.far.measure(in, now)
 	ground := survey(&in, far, r.state.book)
 	aged := in.PolicyAge > r.in.PolicyAge+now-r.at // by more than time: another one tells it
-	all := news.All || aged || r.routes == nil || !r.ground.equal(&ground) || !slices.Equal(r.in.Drains, in.Drains)
+	all := news.All || aged || r.routes == nil || !r.ground.equal(&ground) || !slices.Equal(r.in.Drains, in.Drains) ||
+		!maps.EqualFunc(r.in.Relays, in.Relays, slices.Equal)
 	was, book := r.in, r.state.book
 	r.in, r.at, r.state.book = in, now, ground.book
 	r.ground, r.w.in, r.w.ground, r.w.now = ground, &r.in, &r.ground, now
@@ -167,7 +168,7 @@ func (d *Decision) alike(o *Decision) bool {
 		a, b := &d.Candidates[i], &o.Candidates[i]
 		if a.Cluster != b.Cluster || a.In != b.In || a.Tier != b.Tier || a.LastResort != b.LastResort || a.Reason != b.Reason ||
 			a.Share != b.Share || a.Want != b.Want || a.Weight != b.Weight || a.Ready != b.Ready || a.Total != b.Total ||
-			a.Capacity != b.Capacity || a.Failing != b.Failing || a.Degraded != b.Degraded || a.Trace != b.Trace || a.Verdict.Kind != b.Verdict.Kind || a.Region != b.Region {
+			a.Capacity != b.Capacity || a.Failing != b.Failing || a.Degraded != b.Degraded || a.Trace != b.Trace || a.Verdict.Kind != b.Verdict.Kind || a.Region != b.Region || a.Via != b.Via {
 			return false
 		}
 	}

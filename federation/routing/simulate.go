@@ -17,10 +17,12 @@ type Loss struct {
 	Region  federation.Region
 	Cluster federation.ClusterName
 	Service federation.ServiceName
+	// Zone makes it the gateways and pods of that zone, in Cluster or else in every member.
+	Zone federation.Zone `json:",omitempty"`
 }
 
 // ParseLoss reads "region=NAME" or "cluster=NAME", each with ",service=NAMESPACE/NAME" if
-// wanted.
+// wanted, or "zone=NAME", with ",cluster=NAME" if wanted.
 func ParseLoss(s string) (Loss, error) {
 	var l Loss
 	for field := range strings.SplitSeq(s, ",") {
@@ -33,16 +35,21 @@ func ParseLoss(s string) (Loss, error) {
 			l.Region = federation.Region(value)
 		case key == "cluster":
 			l.Cluster = federation.ClusterName(value)
+		case key == "zone":
+			l.Zone = federation.Zone(value)
 		case key == "service":
 			l.Service, err = federation.ParseServiceName(value)
 		default:
-			err = fmt.Errorf("%q is none of region, cluster and service", key)
+			err = fmt.Errorf("%q is none of region, cluster, zone and service", key)
 		}
 		if err != nil {
 			return l, fmt.Errorf("loss %q: %w", s, err)
 		}
 	}
-	if (l.Region == "") == (l.Cluster == "") {
+	if l.Zone != "" && (l.Region != "" || l.Service != federation.ServiceName{}) {
+		return l, fmt.Errorf("loss %q: a zone may be combined only with a cluster", s)
+	}
+	if l.Zone == "" && (l.Region == "") == (l.Cluster == "") {
 		return l, fmt.Errorf("loss %q: name a region or a cluster, and not both", s)
 	}
 	return l, nil
@@ -51,7 +58,12 @@ func ParseLoss(s string) (Loss, error) {
 // String is what ParseLoss reads.
 func (l Loss) String() string {
 	out := "region=" + string(l.Region)
-	if l.Cluster != "" {
+	switch {
+	case l.Zone != "" && l.Cluster != "":
+		out = "zone=" + string(l.Zone) + ",cluster=" + string(l.Cluster)
+	case l.Zone != "":
+		out = "zone=" + string(l.Zone)
+	case l.Cluster != "":
 		out = "cluster=" + string(l.Cluster)
 	}
 	if l.Service != (federation.ServiceName{}) {
@@ -60,14 +72,9 @@ func (l Loss) String() string {
 	return out
 }
 
-// takes says whether a member no longer serves a service.
-func (l Loss) takes(m federation.Member, svc federation.ServiceName) bool {
-	return federation.Drain{Region: l.Region, Cluster: l.Cluster, Service: l.Service}.Covers(m, svc)
-}
-
-// ends says whether a member is gone altogether.
-func (l Loss) ends(m federation.Member) bool {
-	return l.Service == (federation.ServiceName{}) && l.takes(m, federation.ServiceName{})
+// place is the loss as a drain, which names places in the same way.
+func (l Loss) place() federation.Drain {
+	return federation.Drain{Region: l.Region, Cluster: l.Cluster, Zone: l.Zone, Service: l.Service}
 }
 
 // Calls is how much capacity each cluster's calls to a service use, in the unit of
@@ -137,7 +144,10 @@ type Burden struct {
 // Simulate says where everything would go if something were lost. calls may be nil: they are
 // then told from the loads that the clusters measure. It changes nothing.
 func Simulate(f Fleet, lost []Loss, calls Calls) Simulation {
-	s := simulation{atlas: NewAtlas(f), lost: lost, calls: calls, impacts: map[federation.ServicePort]*Impact{}}
+	s := simulation{atlas: NewAtlas(f), calls: calls, impacts: map[federation.ServicePort]*Impact{}}
+	for _, l := range lost {
+		s.places = append(s.places, l.place())
+	}
 	s.without()
 	callers := s.callers()
 	if len(calls) > 0 {
@@ -160,10 +170,10 @@ func Simulate(f Fleet, lost []Loss, calls Calls) Simulation {
 
 // simulation is one in the making.
 type simulation struct {
-	atlas *Atlas
-	lost  []Loss
-	calls Calls
-	// gone are the exporters of each service that loses one.
+	atlas  *Atlas
+	places []federation.Drain // that are lost
+	calls  Calls
+	// gone are the exporters of each service that loses one. Those that lose only a zone are false.
 	gone map[federation.ServiceName]map[federation.ClusterName]bool
 	// left is the health book without them.
 	left    map[federation.ClusterName]map[federation.ServicePort]federation.HeldRecord
@@ -176,6 +186,17 @@ type caller struct {
 	before Outlook
 }
 
+// takes says whether a member no longer serves a service or, with the zero value, is gone altogether. It is
+// also gone with the zones of all its gateways.
+func (s *simulation) takes(m federation.Member, svc federation.ServiceName) bool {
+	return losesGateways(m, federation.DrainedZones(s.places, m.Name)) || slices.ContainsFunc(s.places, func(d federation.Drain) bool { return d.Covers(m, svc) })
+}
+
+// thins says whether an export loses ready endpoints with a zone.
+func (s *simulation) thins(e *federation.Export) bool {
+	return s.atlas.Fleet.Inputs.ReadyIn(e, federation.DrainedZones(s.places, e.Cluster)) > 0
+}
+
 // without finds the services that lose an exporter.
 func (s *simulation) without() {
 	s.gone = map[federation.ServiceName]map[federation.ClusterName]bool{}
@@ -183,13 +204,13 @@ func (s *simulation) without() {
 	for svc, exports := range in.Exports {
 		for _, e := range exports {
 			m, ok := in.Members[e.Cluster]
-			if !ok || !slices.ContainsFunc(s.lost, func(l Loss) bool { return l.takes(m, svc) }) {
+			if !ok || !s.takes(m, svc) && !s.thins(&e) {
 				continue
 			}
 			if s.gone[svc] == nil {
 				s.gone[svc] = map[federation.ClusterName]bool{}
 			}
-			s.gone[svc][e.Cluster] = true
+			s.gone[svc][e.Cluster] = s.takes(m, svc)
 		}
 	}
 }
@@ -198,7 +219,7 @@ func (s *simulation) without() {
 func (s *simulation) callers() (out []caller) {
 	members := s.atlas.Fleet.Inputs.Members
 	for _, name := range slices.Sorted(maps.Keys(members)) {
-		if slices.ContainsFunc(s.lost, func(l Loss) bool { return l.ends(members[name]) }) {
+		if s.takes(members[name], federation.ServiceName{}) {
 			continue
 		}
 		in := s.atlas.Inputs(name)
@@ -255,14 +276,14 @@ func (s *simulation) bereft() map[federation.ClusterName]map[federation.ServiceP
 	in := &s.atlas.Fleet.Inputs
 	out := rewritten(in.Health, func(r federation.HeldRecord) federation.HeldRecord {
 		if !s.gone[r.Port.Service][r.Cluster] {
-			return r
+			return withoutZones(r, federation.DrainedZones(s.places, r.Cluster))
 		}
 		dead := federation.HeldRecord{HealthRecord: federation.HealthRecord{Cluster: r.Cluster, Port: r.Port, Total: r.Total, Withdrawn: r.Withdrawn}, Age: r.Age}
 		return dead.Follows(r)
 	})
 	for port := range s.atlas.Exported() { // nobody may have heard of it yet
-		for c := range s.gone[port.Service] {
-			if _, held := out[c][port]; !held {
+		for c, wholly := range s.gone[port.Service] {
+			if _, held := out[c][port]; wholly && !held {
 				if out[c] == nil {
 					out[c] = map[federation.ServicePort]federation.HeldRecord{}
 				}
@@ -298,7 +319,7 @@ func (s *simulation) reroute(c caller) {
 
 // dark says whether nobody takes connections to whom a way is known to stand.
 func dark(d Decision) bool {
-	return !slices.ContainsFunc(d.Candidates, func(c Candidate) bool { return c.Share > 0 && !c.Verdict.Kind.Dead() })
+	return !slices.ContainsFunc(d.Candidates, func(c Candidate) bool { return c.Share > 0 && !c.cutOff() })
 }
 
 func sharesOf(d Decision) Shares {

@@ -111,7 +111,7 @@ func rung(c *Candidate) uint8 {
 	switch {
 	case !c.LastResort:
 		return 0
-	case c.Trace[CheckPath] == LastResort && c.Verdict.Kind.Dead():
+	case c.Trace[CheckPath] == LastResort && c.cutOff():
 		return 2
 	}
 	return 1

@@ -163,7 +163,7 @@ func (w *weighing) candidates() []Candidate {
 // reached has a ready one. kube-proxy falls back to them in the same case.
 func onlyTerminating(cs []Candidate) bool {
 	return slices.ContainsFunc(cs, func(c Candidate) bool { return c.Ready == 0 && c.Capacity > 0 }) &&
-		!slices.ContainsFunc(cs, func(c Candidate) bool { return c.In && !c.Verdict.Kind.Dead() })
+		!slices.ContainsFunc(cs, func(c Candidate) bool { return c.In && !c.cutOff() })
 }
 
 // byCapacity weighs the targets of a tier by what they bear, where all of them tell it; else

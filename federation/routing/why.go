@@ -106,6 +106,9 @@ var explain = [Checks]func(*Decision, *Candidate) Step{
 		} else if c.Verdict.Kind.Dead() {
 			s.Value += fmt.Sprintf("; on a partition: %s, %d of %d agree", d.OnPartition, c.Verdict.Agree, c.Verdict.Of)
 		}
+		if c.Via != "" {
+			s.Value = fmt.Sprintf("via %s; %s", c.Via, s.Value)
+		}
 		return s
 	},
 	CheckDrain: func(_ *Decision, c *Candidate) Step {

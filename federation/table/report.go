@@ -31,6 +31,8 @@ type GatewayReport struct {
 	Applied Version
 	// Paths is what the gateway's probes say of each peer gateway.
 	Paths []PathReport
+	// Relayed are the peers that it reaches only through a relay, once for each such relay.
+	Relayed []RelayedPath `json:",omitempty"`
 	// Callers are the clusters whose gateways have dialled a heartbeat connection to this one, by
 	// name: they reach its address. Nil is unknown: a gateway that does not tell.
 	Callers []federation.ClusterName
@@ -63,6 +65,12 @@ type GatewayReport struct {
 	Unsettled Unsettled
 	// Trust is how far it has followed rotations.
 	Trust TrustReport
+}
+
+// RelayedPath is a path that is up, to a gateway of Cluster through one of Via.
+type RelayedPath struct {
+	Cluster, Via federation.ClusterName
+	RTT          time.Duration
 }
 
 // MaxReportedDegraded bounds a GatewayReport's Degraded.

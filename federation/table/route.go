@@ -117,10 +117,13 @@ type Served struct {
 	// Check is the export's health check, on the one port that it goes to. Its result holds for all
 	// ports of the service.
 	Check federation.HealthCheck `json:",omitzero"`
+	// Zones split Endpoints where the service prefers the caller's zone; see DrawZone.
+	Zones []ServedZone `json:",omitempty"`
 }
 
 // Equal says whether two served ports differ in nothing.
 func (s Served) Equal(o Served) bool {
 	return s.Port == o.Port && s.Fence == o.Fence && s.Check == o.Check && s.Affinity == o.Affinity && s.HTTP == o.HTTP && s.ProxyProtocol == o.ProxyProtocol && s.Limit == o.Limit &&
-		slices.Equal(s.Endpoints, o.Endpoints) && maps.Equal(s.Pods, o.Pods) && SameResidencies(s.Residencies, o.Residencies)
+		slices.Equal(s.Endpoints, o.Endpoints) && maps.Equal(s.Pods, o.Pods) && SameResidencies(s.Residencies, o.Residencies) &&
+		slices.EqualFunc(s.Zones, o.Zones, ServedZone.equal)
 }

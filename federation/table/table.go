@@ -51,6 +51,17 @@ type Table struct {
 	// NoCallers says that no peer has a connection to any gateway of this cluster, so that a new
 	// gateway need not wait for one. False is also that the operator does not know.
 	NoCallers bool
+	// Replicas are those of this cluster's gateways whose zone is known, by instance.
+	Replicas map[string]Replica `json:",omitempty"`
+	// Transit says that this cluster relays tunnels between its peers.
+	Transit bool `json:",omitempty"`
+}
+
+// Replica is one of this cluster's gateways.
+type Replica struct {
+	Zone federation.Zone
+	// Drained says that its zone is out of use, and that another replica takes its clients.
+	Drained bool `json:",omitempty"`
 }
 
 // Same says whether two tables differ in nothing. Routes that are the same map are not looked at.
@@ -104,6 +115,10 @@ type Peer struct {
 	Place       Place
 	TrustDomain federation.TrustDomain
 	Gateways    []federation.GatewayAddress
+	// Drained names those of Gateways whose zone is drained. They are tried after the others.
+	Drained []string `json:",omitempty"`
+	// Transit says that it relays tunnels to other peers.
+	Transit bool `json:",omitempty"`
 }
 
 // Operator is one operator replica of this cluster.

@@ -7,7 +7,7 @@
 // Everything here is a pure function; randomness is passed in.
 //
 // Invariants:
-//  1. Every gateway of every target is a candidate exactly once: a wrong verdict
+//  1. Every gateway of every target is a candidate exactly once on its direct path: a wrong verdict
 //     can make one the last, never remove it (fail static).
 //  2. A path that is known to be down comes after all that are not, a table's last
 //     resort after what is no last resort, and a target that is held back after those
@@ -17,4 +17,5 @@
 //  4. With Affinity the order of the clusters depends on the route, the client's address and
 //     the paths that are down, and on nothing else.
 //  5. A degraded path is held back only behind a path that is clearly better.
+//  6. A relayed path is a candidate only while all direct ones to its cluster are down, and then as a last resort.
 package balance

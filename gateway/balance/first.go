@@ -21,7 +21,7 @@ func (in Input) each(yield func(Candidate) bool) {
 		return
 	}
 	for _, c := range Order(in) {
-		if ok && c.Cluster == first.Cluster && c.Gateway == first.Gateway {
+		if ok && c.Cluster == first.Cluster && c.Gateway == first.Gateway && c.Via == "" {
 			continue
 		}
 		if !yield(c) {
@@ -60,7 +60,7 @@ func (in *Input) best() (c Candidate, ok bool) {
 	var least Path
 	for i := range gateways {
 		g := gateways[(start+i)%len(gateways)]
-		p := in.Path(t.Cluster, g)
+		p := in.path(t.Cluster, g)
 		if p.State != table.PathDown && !in.avoids(p) && (!ok || p.better(least)) {
 			c, least, ok = Candidate{Cluster: t.Cluster, Gateway: g}, p, true
 		}

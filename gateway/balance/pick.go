@@ -17,6 +17,8 @@ type Candidate struct {
 	// cluster is our own and its endpoints are dialled directly.
 	Gateway federation.GatewayAddress
 	Local   bool
+	// Via is the cluster that relays the path to Gateway; empty is none.
+	Via federation.ClusterName
 	// LastResort is set when only the lack of anything better justifies the try.
 	LastResort bool
 }
@@ -40,6 +42,8 @@ type Input struct {
 	Peers map[federation.ClusterName]table.Peer
 	// Path tells the state of a peer gateway.
 	Path func(federation.ClusterName, federation.GatewayAddress) Path
+	// Relayed lists the paths to a cluster that lead through a relay and that the port's bytes may take; nil is none.
+	Relayed func(federation.ServicePort, federation.ClusterName) []RelayedPath
 	// First says whether a target takes its turn for this client of the route's port; nil is
 	// always. One that does not goes behind those that do.
 	First func(federation.ServicePort, federation.ClusterName) bool
@@ -146,7 +150,7 @@ func (in *Input) gateways(target table.Target, turn degraded.Turn) []ranked {
 	var rs []ranked
 	for i := range gateways {
 		g := gateways[(start+i)%len(gateways)]
-		path := in.Path(target.Cluster, g)
+		path := in.path(target.Cluster, g)
 		r := ranked{Candidate: Candidate{Cluster: target.Cluster, Gateway: g, LastResort: target.LastResort},
 			rank: rank, health: health(path), load: path.InFlight, path: path}
 		if in.avoids(path) {
@@ -163,7 +167,17 @@ func (in *Input) gateways(target table.Target, turn degraded.Turn) []ranked {
 	slices.SortStableFunc(rs, func(a, b ranked) int {
 		return cmp.Or(cmp.Compare(a.health, b.health), cmp.Compare(a.load, b.load))
 	})
+	if !slices.ContainsFunc(rs, func(r ranked) bool { return r.rank < down }) {
+		return append(in.relayed(target.Cluster), rs...)
+	}
 	return rs
+}
+
+// path is that to a peer gateway. One in a drained zone counts as one that is going.
+func (in *Input) path(c federation.ClusterName, g federation.GatewayAddress) Path {
+	p := in.Path(c, g)
+	p.Draining = p.Draining || g.Zone != "" && slices.Contains(in.Peers[c].Drained, g.Instance)
+	return p
 }
 
 // avoids says whether a suspect path sends the client to another cluster.

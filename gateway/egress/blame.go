@@ -67,7 +67,7 @@ func (e *Egress) blame(ctx context.Context, cand balance.Candidate, err error) r
 	if !errors.As(err, &nack) || nack.Reason != tunnel.Full {
 		return blame(ctx, cand, err)
 	}
-	if p := e.deps.Paths.Path(tunnel.KeyOf(cand.Cluster, cand.Gateway)); p != nil {
+	if p := e.deps.Paths.Path(keyOf(cand)); p != nil {
 		p.Full()
 	}
 	another := func(g federation.GatewayAddress) bool { return e.stands(cand.Cluster, g) }

@@ -8,6 +8,7 @@ import (
 	"net/netip"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -31,6 +32,8 @@ type Deps struct {
 	Table func() *table.Table
 	// Permits says whether a residency keeps a service port's bytes from a cluster.
 	Permits func(federation.ServicePort, federation.ClusterName) *table.Forbidden
+	// PermitsRelay is the same for a cluster that would relay them. Nil allows no relay.
+	PermitsRelay func(federation.ServicePort, federation.ClusterName) *table.Forbidden
 	// Serves says whether a fence keeps a service port's bytes from our own pods. May be nil.
 	Serves func(federation.ServicePort) *table.Forbidden
 	Paths  *tunnel.Set
@@ -69,6 +72,9 @@ type Egress struct {
 	workers worker.Pool          // serve clients
 	// evidence is what each choice among candidates has in common.
 	evidence balance.Input
+	// drained says that the gateway's zone is out of use, and accepted when the latest client came.
+	drained  atomic.Bool
+	accepted atomic.Int64
 
 	mu      sync.Mutex
 	failed  map[federation.ServicePort]string
@@ -83,6 +89,13 @@ type Egress struct {
 
 // Leave asks clients that speak HTTP to come again elsewhere; all goes on being served.
 func (e *Egress) Leave() { e.front.server.Leave() }
+
+// SetDrained says whether the gateway's zone is out of use. Clients that speak HTTP are then asked to connect again,
+// and other connections end as those to a drained cluster do.
+func (e *Egress) SetDrained(drained bool) { e.drained.Store(drained) }
+
+// Idle is how long ago the latest client has connected.
+func (e *Egress) Idle() time.Duration { return e.now() - time.Duration(e.accepted.Load()) }
 
 // New checks cfg.
 func New(cfg Config, deps Deps) (*Egress, error) {
@@ -234,6 +247,7 @@ func (e *Egress) accept(ctx context.Context, l listener) {
 		if err != nil {
 			return
 		}
+		e.accepted.Store(int64(e.now()))
 		if !e.deps.Room.Take() {
 			e.deps.Recorder.Shed(admission.NoMemory)
 			tunnel.Reset(conn)

@@ -125,7 +125,7 @@ func (w *request) send(ctx context.Context, cand balance.Candidate, times time.D
 		}
 		return w.sendAlone(ctx, cand, times)
 	}
-	key, dedicated := dedicatedKey{w.s.port, tunnel.KeyOf(cand.Cluster, cand.Gateway)}, &w.s.e.front.dedicated
+	key, dedicated := dedicatedKey{w.s.port, keyOf(cand)}, &w.s.e.front.dedicated
 	old, _ := w.s.find(cand.Cluster)
 	if _, known := dedicated.Load(key); known || old != nil && !old.goes() {
 		return w.sendOnLink(ctx, cand, times)
@@ -154,7 +154,7 @@ func (w *request) limits(cand balance.Candidate) httpproxy.Limits {
 		limits.Deadline = max(time.Until(deadline), 1)
 	}
 	if limits.Timeout() > 0 {
-		if p := e.deps.Paths.Path(tunnel.KeyOf(cand.Cluster, cand.Gateway)); p != nil {
+		if p := e.deps.Paths.Path(keyOf(cand)); p != nil {
 			limits.Fair += 2 * p.RTT()
 		}
 	}

@@ -7,7 +7,6 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation/table"
 	"github.com/causeway-mesh/causeway/gateway/balance"
-	"github.com/causeway-mesh/causeway/gateway/tunnel"
 )
 
 var errDead = errors.New("every reachable target has refused, and the others do not answer")
@@ -71,7 +70,7 @@ func (e *Egress) died(cand balance.Candidate) bool {
 	if cand.Local {
 		return false
 	}
-	path := e.deps.Paths.Path(tunnel.KeyOf(cand.Cluster, cand.Gateway))
+	path := e.deps.Paths.Path(keyOf(cand))
 	return path != nil && path.State() == table.PathDown
 }
 

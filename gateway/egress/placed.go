@@ -104,7 +104,7 @@ func (e *Egress) retire(now time.Duration) {
 	var spare []func()
 	e.mu.Lock()
 	for c := range e.carried {
-		if c.due(now, c.pinned || placed(tbl.Routes[c.port], c.cluster, well(c.port))) {
+		if c.due(now, !e.drained.Load() && (c.pinned || placed(tbl.Routes[c.port], c.cluster, well(c.port)))) {
 			over = append(over, c)
 		} else if c.spare != nil {
 			spare = append(spare, c.spare)

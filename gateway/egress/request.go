@@ -41,7 +41,9 @@ func (s *session) handle(req *httpproxy.Request) {
 	e, began := s.e, time.Now()
 	call := s.traceRequest(req)
 	defer call.End()
-	e.deps.Room.Request()
+	if e.deps.Room.Request(); e.drained.Load() {
+		req.Reconnect()
+	}
 	table := e.deps.Table()
 	route, ok := table.Routes[s.port]
 	if err := s.refusal(ok, shed(route)); err != nil {

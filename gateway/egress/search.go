@@ -135,7 +135,7 @@ func (e *Egress) late(cand balance.Candidate, err error) bool {
 
 // attempt tries one candidate, if its breaker and its retry budget have room.
 func (e *Egress) attempt(ctx context.Context, s *search, cand balance.Candidate, times time.Duration) (upstream, error) {
-	if why := e.deps.Permits(s.route.Port, cand.Cluster); why != nil {
+	if why := e.permits(s.route.Port, cand); why != nil {
 		e.deps.Recorder.Forbidden(telemetry.Egress, why)
 		return upstream{}, why
 	}
@@ -191,7 +191,7 @@ func (e *Egress) routeTarget(r *table.Route, c federation.ClusterName) *resilien
 
 // lives says whether beats go through to a candidate.
 func (e *Egress) lives(cand balance.Candidate) bool {
-	p := e.deps.Paths.Path(tunnel.KeyOf(cand.Cluster, cand.Gateway))
+	p := e.deps.Paths.Path(keyOf(cand))
 	return p != nil && p.View().State == table.PathUp
 }
 
@@ -204,7 +204,7 @@ func (e *Egress) input(s *search) balance.Input {
 // newEvidence is what a choice asks us. It is made once, so that a client's costs no allocation.
 func (e *Egress) newEvidence() balance.Input {
 	return balance.Input{
-		Random: rand.Uint64N,
+		Random: rand.Uint64N, Relayed: e.relayed,
 		Takes: func(port federation.ServicePort, c federation.ClusterName, turn degraded.Turn, k degraded.Kind) bool {
 			return e.target(port, c).Takes(turn, k, rand.Float64()) //nolint:gosec // spreads load
 		},
@@ -213,12 +213,7 @@ func (e *Egress) newEvidence() balance.Input {
 			if p == nil {
 				return balance.Path{State: table.PathUnknown}
 			}
-			v := p.View()
-			if v.NoDial && v.Idle+v.Shared == 0 {
-				v.State = table.PathDown // it lives, but has nothing for a new client
-			}
-			return balance.Path{State: v.State, Draining: v.Draining, Suspect: v.Suspect, Full: v.Full, InFlight: v.Load(),
-				Degraded: v.Degraded.Symptom != "", Quality: balance.Quality(v.Quality), Better: balance.Quality(v.Better)}
+			return pathState(p.View())
 		},
 	}
 }
@@ -238,7 +233,7 @@ func (e *Egress) try(ctx context.Context, s *search, cand balance.Candidate, tim
 		}
 		return upstream{endpoint: c}, err
 	}
-	path := e.deps.Paths.Path(tunnel.KeyOf(cand.Cluster, cand.Gateway))
+	path := e.deps.Paths.Path(keyOf(cand))
 	if path == nil {
 		return upstream{}, tunnel.ErrPathDown
 	}

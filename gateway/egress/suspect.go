@@ -37,7 +37,7 @@ func (e *Egress) suspect(cand balance.Candidate) bool {
 	if cand.Local {
 		return false
 	}
-	path := e.deps.Paths.Path(tunnel.KeyOf(cand.Cluster, cand.Gateway))
+	path := e.deps.Paths.Path(keyOf(cand))
 	return path != nil && path.Suspect()
 }
 

@@ -142,6 +142,7 @@ func (u *udpPorts) carry(f *udp.Flow, up upstream, v *visit, relay udp.Relay) (u
 // dialUDP connects a flow to a pod of our own cluster.
 func (e *Egress) dialUDP(s *search) (upstream, error) {
 	r := endpoint.Request{Pod: s.route.Pod, Cluster: s.table.Self, Client: s.client.Addr()}
-	pod, err := e.udp.pods.Dial(s.table.Served[s.route.Port], r, e.deps.Room, e.deps.Recorder.UDP(telemetry.Egress, s.route.Port))
+	served := s.table.Served[s.route.Port]
+	pod, err := e.udp.pods.Dial(served, e.deps.Pods.Near(served, r), e.deps.Room, e.deps.Recorder.UDP(telemetry.Egress, s.route.Port))
 	return upstream{pod: pod}, err
 }

@@ -23,6 +23,8 @@ type Request struct {
 	// no affinity.
 	Cluster federation.ClusterName
 	Client  netip.Addr
+	// First is the endpoint that Order begins with, unless there is a Pod or affinity; empty is any.
+	First string
 	// Budget is how long the caller waits in all.
 	Budget time.Duration
 }

@@ -24,7 +24,10 @@ func Order(served table.Served, r Request) ([]string, error) {
 	case served.Affinity && r.Client.IsValid():
 		return rank(served.Endpoints, rendezvous.Client{Cluster: r.Cluster, Addr: r.Client}), nil
 	default:
-		start := rand.IntN(len(served.Endpoints))
+		start, found := slices.BinarySearch(served.Endpoints, r.First)
+		if !found {
+			start = rand.IntN(len(served.Endpoints))
+		}
 		return slices.Concat(served.Endpoints[start:], served.Endpoints[:start]), nil
 	}
 }

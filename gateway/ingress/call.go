@@ -19,6 +19,7 @@ import (
 // call is what a peer asks of an endpoint of ours, whatever way it came.
 type call struct {
 	id     identity.ID
+	via    federation.ClusterName // relays its tunnel; empty is none
 	port   federation.ServicePort
 	pod    string         // the only one that may take it; empty is any endpoint
 	client netip.AddrPort // whom an endpoint is told of; invalid is unknown
@@ -36,13 +37,7 @@ const allowed tunnel.Reason = 0
 // there is a reason to refuse it. A service that does not exist and one that the caller
 // may not reach have one reason, except that a member is told of access rules.
 func (g *Ingress) begin(c call) (served table.Served, end func(), reason tunnel.Reason) {
-	g.mu.Lock()
-	draining := g.draining
-	if !draining {
-		g.serving.Add(1)
-	}
-	g.mu.Unlock()
-	if draining {
+	if !g.enter() {
 		return served, nil, tunnel.Draining
 	}
 	served, reason = g.allow(c)
@@ -58,10 +53,24 @@ func (g *Ingress) begin(c call) (served table.Served, end func(), reason tunnel.
 	}, allowed
 }
 
+// enter counts a stream in serving, unless the ingress drains.
+func (g *Ingress) enter() bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if !g.draining {
+		g.serving.Add(1)
+	}
+	return !g.draining
+}
+
 func (g *Ingress) allow(c call) (table.Served, tunnel.Reason) {
 	tbl := g.deps.Table() // endpoints and access rules must be of one table
 	served, ok := tbl.Served[c.port]
-	if why := g.deps.Permits(c.port, c.id.Cluster); why != nil {
+	why := g.deps.Permits(c.port, c.id.Cluster)
+	if why == nil && c.via != "" {
+		why = g.deps.Permits(c.port, c.via)
+	}
+	if why != nil {
 		g.deps.Recorder.Forbidden(telemetry.Ingress, why)
 		return served, tunnel.Refused
 	}

@@ -36,7 +36,7 @@ type callers struct {
 }
 
 func (c *callers) add(t *tunnel.Tunnel, h tunnel.Hello) {
-	if h.Purpose != tunnel.ForBeats {
+	if h.Purpose != tunnel.ForBeats || t.Via() != "" {
 		return
 	}
 	c.mu.Lock()

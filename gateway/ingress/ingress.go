@@ -11,6 +11,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
+
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/identity"
 	"github.com/causeway-mesh/causeway/federation/table"
@@ -20,6 +22,7 @@ import (
 	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy"
 	"github.com/causeway-mesh/causeway/gateway/internal/podwatch"
 	"github.com/causeway-mesh/causeway/gateway/internal/tracing"
+	"github.com/causeway-mesh/causeway/gateway/internal/transit"
 	"github.com/causeway-mesh/causeway/gateway/socket"
 	"github.com/causeway-mesh/causeway/gateway/telemetry"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
@@ -52,6 +55,8 @@ type Deps struct {
 	Tracer *tracing.Tracer
 	// Pods finds this cluster's pods that do not answer; nil finds none.
 	Pods *podwatch.Watch
+	// Registry gets the metrics of relayed tunnels; nil is nobody.
+	Registry prometheus.Registerer
 	// PodFault is asked for each TCP connection and request, for drills; nil is nobody.
 	PodFault func(caller federation.ClusterName, service federation.ServiceName) *fault.AtPod
 }
@@ -63,6 +68,7 @@ type Ingress struct {
 	tls  *tls.Config
 
 	port     *dispatch.Dispatcher
+	relay    *transit.Relay
 	callers  callers
 	workers  worker.Pool // serve streams
 	udp      *udpFlows
@@ -103,7 +109,7 @@ func New(cfg Config, deps Deps) (*Ingress, error) {
 		MaxGossip: cfg.MaxGossip, MaxGossipPerSource: cfg.MaxGossipPerSource, GossipIdle: cfg.GossipIdle,
 		StoreClient: cfg.Store.Client, StorePeer: cfg.Store.Peer, ProxyProtocolFrom: deps.ProxyProtocolFrom,
 	}, dispatch.Deps{Tunnel: g.tunnel, Plain: g.plain, IsService: isService, Table: deps.Table, Recorder: deps.Recorder, Log: deps.Log, Now: deps.Now})
-	g.udp, g.onCaller = newUDPFlows(g), g.reviewCaller
+	g.udp, g.onCaller, g.relay = newUDPFlows(g), g.reviewCaller, transit.NewRelay(deps.Paths, deps.Registry)
 	g.pods.Room, g.pods.Watch = deps.Room, deps.Pods
 	g.tls = deps.Identity.ServerConfig(identity.Members(cfg.Federation, identity.RoleGateway, g.member), federation.ALPNTunnel)
 	g.tls.DynamicRecordSizingDisabled = true

@@ -3,10 +3,10 @@ package ingress
 import "github.com/causeway-mesh/causeway/gateway/tunnel"
 
 // dialler is the path to whoever has dialled a tunnel; nil if the table does not have it, or
-// the tunnel has another purpose, or has not said HELLO.
+// the tunnel has another purpose, is relayed, or has not said HELLO.
 func (g *Ingress) dialler(t *tunnel.Tunnel, purpose tunnel.Purpose) *tunnel.Path {
 	h, ok := t.Peer()
-	if !ok || h.Purpose != purpose {
+	if !ok || h.Purpose != purpose || t.Via() != "" {
 		return nil
 	}
 	return g.deps.Paths.Find(h.Cluster, h.Instance) // the cluster is the certificate's

@@ -6,6 +6,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/identity"
+	"github.com/causeway-mesh/causeway/gateway/internal/transit"
 	"github.com/causeway-mesh/causeway/gateway/telemetry"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
 )
@@ -25,7 +26,13 @@ func (g *Ingress) admitStream(ctx context.Context, in *tunnel.Incoming, id ident
 		g.deps.Recorder.Refused(r.String())
 		_ = in.Nack(r)
 	}
-	c := call{id: id, port: in.Request.Port, pod: in.Request.Pod, client: in.Request.Client, gone: in.Done(), expired: in.Expired, budget: in.Request.Budget}
+	if target, ok := transit.Target(in.Request.Port); ok {
+		if reason := g.serveTransit(ctx, in, id, target); reason != allowed {
+			nack(reason)
+		}
+		return nil
+	}
+	c := call{id: id, via: in.Tunnel().Via(), port: in.Request.Port, pod: in.Request.Pod, client: in.Request.Client, gone: in.Done(), expired: in.Expired, budget: in.Request.Budget}
 	c.caller = in.WatchCaller(g.onCaller)
 	served, end, reason := g.begin(c)
 	if reason != allowed {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/tls"
 
+	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/identity"
 	"github.com/causeway-mesh/causeway/gateway/internal/dispatch"
 	"github.com/causeway-mesh/causeway/gateway/internal/tlsconn"
@@ -22,7 +23,7 @@ func (g *Ingress) keep(ctx context.Context, a *dispatch.Conn, conn *tls.Conn, id
 		g.deps.Recorder.Refused("tunnel_limit")
 		return
 	}
-	t, ended := g.newTunnel(ctx, conn, id)
+	t, ended := g.newTunnel(ctx, conn, id, "")
 	a.Then(func() {
 		ended(t.Run(ctx))
 		g.tunnels.Give(id.Cluster)
@@ -30,8 +31,8 @@ func (g *Ingress) keep(ctx context.Context, a *dispatch.Conn, conn *tls.Conn, id
 }
 
 // newTunnel makes a peer's tunnel known; ended is told the cause of its end.
-func (g *Ingress) newTunnel(ctx context.Context, conn *tls.Conn, id identity.ID) (t *tunnel.Tunnel, ended func(error)) {
-	cfg := tunnel.Config{Instance: g.cfg.Instance, Cluster: g.cfg.Cluster, Peer: id.Cluster, Pods: true, UDP: true, HTTP: true, Budget: g.deps.Budget, Workers: &g.workers,
+func (g *Ingress) newTunnel(ctx context.Context, conn *tls.Conn, id identity.ID, via federation.ClusterName) (t *tunnel.Tunnel, ended func(error)) {
+	cfg := tunnel.Config{Instance: g.cfg.Instance, Cluster: g.cfg.Cluster, Peer: id.Cluster, Via: via, Pods: true, UDP: true, HTTP: true, Budget: g.deps.Budget, Workers: &g.workers,
 		LossyCongestion: g.cfg.LossyCongestion}
 	t = tunnel.New(conn, cfg, tunnel.Hooks{
 		OnHello:   func(t *tunnel.Tunnel, h tunnel.Hello) { g.callers.add(t, h); g.greet(t, h); g.vouch(t); g.offer(t) },

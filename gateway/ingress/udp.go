@@ -53,7 +53,7 @@ func (g *Ingress) admitFlow(ctx context.Context, in *tunnel.Incoming, c call, se
 
 func (g *Ingress) openFlow(ctx context.Context, in *tunnel.Incoming, c call, served table.Served) (*udp.Flow, *udp.Pod, tunnel.Reason) {
 	metrics := g.deps.Recorder.UDP(telemetry.Ingress, c.port)
-	pod, err := g.udp.pods.Dial(served, c.request(), g.deps.Room, metrics)
+	pod, err := g.udp.pods.Dial(served, g.deps.Pods.Near(served, c.request()), g.deps.Room, metrics)
 	if admission.Scarce(err) {
 		g.udp.table.Evict()
 		return nil, nil, tunnel.Full

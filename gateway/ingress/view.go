@@ -13,9 +13,10 @@ type View struct {
 	Cluster federation.ClusterName
 	// Gateway is the peer's instance, empty until it has said HELLO.
 	Gateway string
-	Remote  string // where it comes from
-	Beats   bool   // it carries no streams
-	Busy    bool   // it carries streams
+	Remote  string                 // where it comes from
+	Via     federation.ClusterName `json:",omitempty"` // relays it
+	Beats   bool                   // it carries no streams
+	Busy    bool                   // it carries streams
 }
 
 // Load is what the ingress has in hand.
@@ -32,7 +33,7 @@ func (g *Ingress) Views() []View {
 	g.mu.Lock()
 	out := make([]View, 0, len(g.live))
 	for t, id := range g.live {
-		v := View{Cluster: id.Cluster, Remote: t.Conn().RemoteAddr().String(), Busy: !t.Idle()}
+		v := View{Cluster: id.Cluster, Via: t.Via(), Remote: t.Conn().RemoteAddr().String(), Busy: !t.Idle()}
 		if h, ok := t.Peer(); ok {
 			v.Gateway, v.Beats = h.Instance, h.Purpose == tunnel.ForBeats
 		}

@@ -69,7 +69,7 @@ func (p *Path) dial(ctx context.Context, purpose Purpose, hooks Hooks) (*Tunnel,
 		return nil, err
 	}
 	p.prober.Heard(p.deps.Now()) // the handshake is the gateway's own, not its host's
-	cfg := Config{Dialer: true, Instance: p.cfg.Instance, Cluster: p.cfg.Cluster, Purpose: purpose, Peer: p.key.Cluster, Pods: p.deps.Pods, UDP: p.deps.UDP, HTTP: p.deps.HTTP}
+	cfg := Config{Dialer: true, Instance: p.cfg.Instance, Cluster: p.cfg.Cluster, Purpose: purpose, Peer: p.key.Cluster, Via: p.key.Via, Pods: p.deps.Pods, UDP: p.deps.UDP, HTTP: p.deps.HTTP}
 	if purpose == ForData {
 		cfg.Budget, cfg.LossyCongestion = p.deps.Budget, p.cfg.LossyCongestion
 	}

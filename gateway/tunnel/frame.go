@@ -122,9 +122,14 @@ const (
 	// Denied is the verdict of the service's access rules. It concerns one caller, and says nothing of the
 	// service's health. Only members get it, and only for an exported port.
 	Denied Reason = 9
+	// The others refuse a stream that is to carry a tunnel: the cluster has not opted in to relay, the target
+	// is no member's gateway, or the stream has come through a relay already.
+	NoTransit  Reason = 10
+	NotAMember Reason = 11
+	SecondHop  Reason = 12
 )
 
-var reasonNames = [...]string{"Unspecified", "Refused", "NoEndpoint", "Overloaded", "Draining", "Busy", "Expired", "Full", "Dedicated", "Denied"}
+var reasonNames = [...]string{"Unspecified", "Refused", "NoEndpoint", "Overloaded", "Draining", "Busy", "Expired", "Full", "Dedicated", "Denied", "NoTransit", "NotAMember", "SecondHop"}
 
 func (r Reason) String() string {
 	if int(r) < len(reasonNames) {

@@ -20,6 +20,8 @@ type Key struct {
 	Cluster  federation.ClusterName
 	Instance string
 	Address  string
+	// Via is the cluster that relays the path; empty is none.
+	Via federation.ClusterName `json:",omitempty"`
 }
 
 // KeyOf names a cluster's gateway as the table has it.
@@ -92,19 +94,24 @@ type Path struct {
 
 // NewPath returns a path; Run makes it dial.
 func NewPath(key Key, cfg PathConfig, deps PathDeps) *Path {
+	shared := maxShared
+	if key.Via != "" {
+		shared, cfg.DialTimeout = maxRelayedShared, relayedDials*cfg.DialTimeout
+		deps.Metrics = nil // they describe the direct links
+	}
 	p := &Path{key: key, cfg: cfg, deps: deps, bulk: &bulkMeter{}, wake: make(chan struct{}, 1), retired: make(chan struct{})}
 	p.usage.heat.Store(uint32(Hot)) // until somebody says otherwise
 	p.dialer = dialer.New(dialer.Config{Timeout: cfg.DialTimeout, BackoffMin: cfg.BackoffMin, BackoffMax: cfg.BackoffMax}, dialer.Deps{
 		Connect: func(ctx context.Context) (net.Conn, error) { return deps.Dial(ctx, key) },
 		Alive:   func() bool { return p.prober.Alive() }, RTT: p.RTT, Now: deps.Now,
 	})
-	p.outboundOnly = federation.GatewayAddress{Address: key.Address}.OutboundOnly()
+	p.outboundOnly = key.Via == "" && federation.GatewayAddress{Address: key.Address}.OutboundOnly()
 	p.prober = prober.New(prober.Config{Interval: cfg.Beat, IdleInterval: cfg.IdleBeat, Silence: cfg.Silence, JitterMax: cfg.JitterMax, Group: string(key.Cluster)}, prober.Deps{
 		Connect: p.dialBeats, Measure: p.dialer.Measure, Backoff: p.dialer.Backoff, Untrusted: deps.Untrusted,
 		Pace: p.pace, AskOthers: func() { p.ping(ForData) }, Changed: p.changed, Wake: p.ask, Now: deps.Now,
 		Bulk: p.carriesBulk, Compare: p.inDoubt, Degraded: p.degraded,
 	})
-	p.pool = pool.New(pool.Config{MaxIdle: cfg.MaxIdle, MaxTunnels: cfg.MaxTunnels, MaxShared: maxShared, BorrowTimeout: cfg.DialTimeout}, pool.Deps[*pooled]{
+	p.pool = pool.New(pool.Config{MaxIdle: cfg.MaxIdle, MaxTunnels: cfg.MaxTunnels, MaxShared: shared, BorrowTimeout: cfg.DialTimeout}, pool.Deps[*pooled]{
 		Dial: p.dialData, Parallel: p.dialer.Parallel, Backoff: func() time.Duration { return p.dialer.Backoff(1) },
 		Streams: func() int { return int(max(p.usage.streams.Load()+1, p.answers.opening.Load())) },
 		Warm:    p.warm, Draining: p.prober.Draining, Reaches: p.prober.PeerConnected, Now: deps.Now,

@@ -112,7 +112,9 @@ func (s *Set) enter(k Key) *entry {
 		if e.gone.Load() {
 			return
 		}
-		s.deps.Metrics.changed(k, string(st))
+		if k.Via == "" {
+			s.deps.Metrics.changed(k, string(st))
+		}
 		if s.deps.OnChange != nil {
 			s.deps.OnChange(k, st, cause)
 		}
@@ -161,12 +163,15 @@ func (s *Set) Retry() {
 	}
 }
 
-// States tells of each cluster the best state of the paths to it: Up, then Unknown.
+// States tells of each cluster the best state of the direct paths to it: Up, then Unknown.
 func (s *Set) States() map[federation.ClusterName]table.PathState {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	states := map[federation.ClusterName]table.PathState{}
 	for k, e := range s.paths {
+		if k.Via != "" {
+			continue
+		}
 		best, known := states[k.Cluster]
 		if state := e.path.State(); !known || state == table.PathUp || best == table.PathDown {
 			states[k.Cluster] = state
@@ -185,7 +190,7 @@ func (s *Set) Isolated() bool {
 func (s *Set) Degraded() []federation.ClusterName {
 	all := map[federation.ClusterName]bool{}
 	for _, p := range s.list() {
-		if status := p.prober.Status(); status.State == table.PathUp {
+		if status := p.prober.Status(); status.State == table.PathUp && p.key.Via == "" {
 			others, known := all[p.key.Cluster]
 			all[p.key.Cluster] = status.Degraded.Symptom != "" && (others || !known)
 		}
@@ -204,12 +209,12 @@ func (s *Set) Path(k Key) *Path {
 	return nil
 }
 
-// Find returns the path to the peer gateway of that name, whatever its address. The ingress asks at
+// Find returns the direct path to the peer gateway of that name, whatever its address. The ingress asks at
 // the end of every stream.
 func (s *Set) Find(c federation.ClusterName, instance string) *Path {
 	paths := s.list()
 	i, found := slices.BinarySearchFunc(paths, Key{Cluster: c, Instance: instance}, func(p *Path, k Key) int { return p.key.compareNames(k) })
-	if !found {
+	if !found || paths[i].key.Via != "" {
 		return nil
 	}
 	return paths[i]
@@ -254,7 +259,7 @@ func Review(ts []*Tunnel, judge func(*Tunnel) error) int {
 	return closed
 }
 
-// list are the paths now, by cluster, instance and address. Nobody may change it.
+// list are the paths now, by cluster, instance, relay and address. Nobody may change it.
 func (s *Set) list() []*Path {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -263,7 +268,7 @@ func (s *Set) list() []*Path {
 			s.sorted = append(s.sorted, e.path)
 		}
 		slices.SortFunc(s.sorted, func(a, b *Path) int {
-			return cmp.Or(a.key.compareNames(b.key), cmp.Compare(a.key.Address, b.key.Address))
+			return cmp.Or(a.key.compareNames(b.key), cmp.Compare(a.key.Via, b.key.Via), cmp.Compare(a.key.Address, b.key.Address))
 		})
 	}
 	return s.sorted

@@ -49,6 +49,8 @@ type Config struct {
 	Purpose  Purpose
 	// Peer is the cluster that the peer's certificate names; its HELLO must agree.
 	Peer federation.ClusterName
+	// Via is the cluster that relays the tunnel; empty is none.
+	Via federation.ClusterName
 	// Pods, UDP and HTTP are for HELLO.
 	Pods, UDP, HTTP bool
 	// Budget offers the peer to share the tunnel among streams; nil is wire version 1.

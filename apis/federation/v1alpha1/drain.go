@@ -4,7 +4,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// Drain moves new connections away from a region or cluster, for all services or for one.
+// Drain moves new connections away from a region or cluster, for all services or for one, or from a zone.
 // Create it in any member cluster; it applies in all of them until it is deleted or
 // expires. Established connections are closed gracefully.
 //
@@ -26,6 +26,7 @@ import (
 // +kubebuilder:printcolumn:name="Ends",type=string,JSONPath=`.status.endsAt`
 // +kubebuilder:printcolumn:name="By",type=string,JSONPath=`.spec.by`
 // +kubebuilder:printcolumn:name="Age",type=date,JSONPath=`.metadata.creationTimestamp`
+// +kubebuilder:printcolumn:name="Zone",type=string,JSONPath=`.spec.zone.name`
 // +kubebuilder:printcolumn:name="Why",type=string,JSONPath=`.spec.why`,priority=1
 // +kubebuilder:printcolumn:name="Message",type=string,JSONPath=`.status.conditions[?(@.type=="Active")].message`,priority=1
 type Drain struct {
@@ -54,7 +55,8 @@ type DrainList struct {
 
 // DrainSpec is what is drained.
 //
-// +kubebuilder:validation:XValidation:rule="has(self.region) != has(self.cluster)",message="a drain needs a region or a cluster, and not both"
+// +kubebuilder:validation:XValidation:rule="has(self.zone) || has(self.region) != has(self.cluster)",message="a drain needs a region or a cluster, and not both"
+// +kubebuilder:validation:XValidation:rule="!has(self.zone) || !has(self.region) && !has(self.cluster) && !has(self.service)",message="zone cannot be combined with region, cluster or service: zone.cluster restricts it to one member"
 // +kubebuilder:validation:XValidation:rule="self == oldSelf",message="a drain cannot be changed: delete it (causewayctl undrain) and ask for another one"
 type DrainSpec struct {
 	// region is the region whose clusters are drained.
@@ -64,6 +66,10 @@ type DrainSpec struct {
 	// cluster is the member that is drained.
 	// +optional
 	Cluster ClusterName `json:"cluster,omitempty"`
+
+	// zone is the zone whose gateways and pods are drained.
+	// +optional
+	Zone *DrainedZone `json:"zone,omitempty"`
 
 	// service restricts the drain to one service. Default: all services.
 	// +optional
@@ -94,6 +100,19 @@ type DrainSpec struct {
 	// drained cluster as a last resort, or refused.
 	// +optional
 	Force bool `json:"force,omitempty"`
+}
+
+// DrainedZone names a zone.
+type DrainedZone struct {
+	// name is the value of the nodes' label topology.kubernetes.io/zone.
+	// +required
+	// +kubebuilder:validation:MinLength=1
+	// +kubebuilder:validation:MaxLength=63
+	Name string `json:"name"`
+
+	// cluster restricts the drain to one member. Default: all members that have the zone.
+	// +optional
+	Cluster ClusterName `json:"cluster,omitempty"`
 }
 
 // DrainedService names a service.

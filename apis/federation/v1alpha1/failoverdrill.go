@@ -97,9 +97,10 @@ type FailoverDrillSpec struct {
 	DryRun bool `json:"dryRun,omitempty"`
 }
 
-// DrillTarget is what fails: exactly one of region, cluster and link.
+// DrillTarget is what fails: exactly one of region, cluster, zone and link.
 //
-// +kubebuilder:validation:XValidation:rule="[has(self.region), has(self.cluster), has(self.link)].filter(x, x).size() == 1",message="target must name exactly one of region, cluster and link"
+// +kubebuilder:validation:XValidation:rule="[has(self.region), has(self.cluster), has(self.link), has(self.zone)].filter(x, x).size() == 1",message="target must name exactly one of region, cluster and link, or a zone"
+// +kubebuilder:validation:XValidation:rule="!has(self.zone) || !has(self.controlPlane) && !has(self.service)",message="target.zone cannot be combined with controlPlane or service"
 // +kubebuilder:validation:XValidation:rule="!has(self.gateway) || has(self.cluster)",message="target.gateway needs target.cluster"
 // +kubebuilder:validation:XValidation:rule="!has(self.controlPlane) || !has(self.gateway) && !has(self.link) && !has(self.service)",message="target.controlPlane cannot be combined with gateway, link or service"
 // +kubebuilder:validation:XValidation:rule="!has(self.service) || !has(self.gateway) && !has(self.link)",message="target.service cannot be combined with gateway or link"
@@ -118,6 +119,11 @@ type DrillTarget struct {
 	// +kubebuilder:validation:MaxLength=253
 	Gateway *string `json:"gateway,omitempty"`
 
+	// zone is one zone of a cluster. Its gateways get the fault, and its pods are out of use
+	// unless the fault is Loss, Delay or Capacity.
+	// +optional
+	Zone *DrillZone `json:"zone,omitempty"`
+
 	// link is one direction between two clusters.
 	// +optional
 	Link *DrillLink `json:"link,omitempty"`
@@ -131,6 +137,17 @@ type DrillTarget struct {
 	// service restricts the failure of a region or cluster to one service.
 	// +optional
 	Service *DrillService `json:"service,omitempty"`
+}
+
+// DrillZone names a zone of a cluster.
+type DrillZone struct {
+	// cluster is the member.
+	Cluster ClusterName `json:"cluster"`
+
+	// name is the value of the nodes' label topology.kubernetes.io/zone.
+	// +kubebuilder:validation:MinLength=1
+	// +kubebuilder:validation:MaxLength=63
+	Name string `json:"name"`
 }
 
 // DrillLink is a direction.

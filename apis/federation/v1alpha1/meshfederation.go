@@ -284,6 +284,12 @@ type GatewaySpec struct {
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=65535
 	Port int32 `json:"port,omitempty"`
+
+	// transit lets this cluster's gateways relay tunnels between other members that cannot reach
+	// each other. The tunnels stay encrypted from end to end, and carry only services whose
+	// residency allows this cluster's location. Default: false.
+	// +optional
+	Transit bool `json:"transit,omitempty"`
 }
 
 // GatewayAddress is where one gateway replica is reached.

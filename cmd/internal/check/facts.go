@@ -111,7 +111,9 @@ type Pod struct {
 // Path is a gateway's view of one peer gateway, as its route /tunnels has it.
 type Path struct {
 	Cluster, Address string
-	State            table.PathState
+	// Via is the cluster that relays it; empty is none.
+	Via   string
+	State table.PathState
 	// Cause says why it is down. Trust is the last certificate error.
 	Cause, Trust string
 }

@@ -64,10 +64,12 @@ func (j judge) links() []Result {
 	}
 	var own, others, losses, operators []Result
 	var names []string
+	relays := slices.ContainsFunc(j.Status.Value.Members, func(m explain.Member) bool { return m.Transit })
+	dialsOut := slices.ContainsFunc(j.Status.Value.Members, func(m explain.Member) bool { return m.Self && dialsOutOnly(m.Gateways) })
 	for _, p := range peers {
 		names = append(names, p.Name)
 		back := legs[pair{p.Name, self}]
-		own = append(own, outbound(self, p, back, paths[p.Name], untrusted[p.Name] != ""))
+		own = append(own, outbound(self, p, back, paths[p.Name], untrusted[p.Name] != "", dialsOut))
 		losses = append(losses, lossy(pair{self, p.Name}, p.Loss)...)
 		operators = append(operators, operatorOf(p)...)
 		for _, to := range j.Status.Value.Members {
@@ -75,7 +77,7 @@ func (j judge) links() []Result {
 				continue
 			}
 			l := legs[pair{p.Name, to.Name}]
-			if result := reported(p, to, l); to.Self {
+			if result := reported(p, to, l, relays); to.Self {
 				own = append(own, result)
 			} else {
 				others = append(others, result)
@@ -104,7 +106,9 @@ func (j judge) paths() map[string][]Path {
 	out := map[string][]Path{}
 	for _, g := range j.Gateways.Value {
 		for _, p := range g.Paths.Value {
-			out[p.Cluster] = append(out[p.Cluster], p)
+			if p.Via == "" {
+				out[p.Cluster] = append(out[p.Cluster], p)
+			}
 		}
 	}
 	return out
@@ -128,16 +132,20 @@ func dialsOutOnly(addresses []string) bool {
 
 func openPort(p pair, addresses []string) string {
 	if dialsOutOnly(addresses) {
-		return fmt.Sprintf("%s only dials out: its gateways must be ready, and reach those of %s. If both only dial out, expose the gateways of one.", p.to, p.from)
+		return fmt.Sprintf("%s only dials out: its gateways must be ready, and reach those of %s. If both only dial out, expose the gateways of one, or set gateway.transit in a third cluster.", p.to, p.from)
 	}
 	return fmt.Sprintf("Allow TCP from the pods of %s to %s, in firewalls, load balancers and NetworkPolicies.", p.from, cmp.Or(list(addresses), "the gateways of "+p.to))
 }
 
 // outbound judges the connections that this cluster makes to a peer. back is the peer's report of the other direction.
-func outbound(self string, peer explain.Member, back explain.Leg, paths []Path, untrusted bool) Result {
+func outbound(self string, peer explain.Member, back explain.Leg, paths []Path, untrusted, dialsOut bool) Result {
 	p := pair{self, peer.Name}
 	failed := link.fail("%s: %s: %s", p, peer.Verdict, peer.Cause)
 	switch kind := federation.VerdictKind(peer.Verdict); {
+	case len(peer.Via) > 0 && dialsOutOnly(peer.Gateways) && dialsOut:
+		return link.ok("%s: both only dial out; reached via %s", p, list(peer.Via))
+	case len(peer.Via) > 0:
+		return link.warn("%s: %s: %s", p, peer.Verdict, peer.Cause).fix("Calls that no other cluster can take go via %s, if their residency allows it. %s", list(peer.Via), openPort(p, peer.Gateways))
 	case peer.Reason == liveness.ReasonFlapping:
 		return link.warn("%s: %s", p, peer.Cause).fix("Find why the link or the gateways of %s keep failing. Traffic returns 30 s after the last recovery.", p.to)
 	case kind == federation.Draining:
@@ -174,11 +182,13 @@ func outbound(self string, peer explain.Member, back explain.Leg, paths []Path, 
 }
 
 // reported judges a link that only the peer at its start can measure.
-func reported(from, to explain.Member, l explain.Leg) Result {
+func reported(from, to explain.Member, l explain.Leg, relays bool) Result {
 	p := pair{from.Name, to.Name}
 	switch {
 	case !current(l, from):
 		return link.skip("%s: no current report has arrived from %s", p, p.from).fix("Run the check in %s.", p.from)
+	case l.State == string(table.PathDown) && dialsOutOnly(from.Gateways) && dialsOutOnly(to.Gateways) && relays:
+		return link.ok("%s: both only dial out, and need a relay", p)
 	case l.State == string(table.PathDown):
 		return link.fail("%s: down, as %s reports", p, p.from).fix("%s The check in %s shows the cause.", openPort(p, to.Gateways), p.from)
 	case l.Estimated:
@@ -227,7 +237,7 @@ func (j judge) linksWithoutOperator() []Result {
 	if len(own) == 0 && j.federation != nil && !j.leaderless {
 		for _, m := range j.federation.Status.Members {
 			if !m.Self {
-				own = append(own, outbound(self, explain.Member{Name: m.Name, Verdict: m.Verdict, Cause: m.Cause}, explain.Leg{}, nil, false))
+				own = append(own, outbound(self, explain.Member{Name: m.Name, Verdict: m.Verdict, Cause: m.Cause}, explain.Leg{}, nil, false, false))
 			}
 		}
 	}

@@ -157,7 +157,11 @@ func (j judge) route(s explain.Service) []Result {
 			excluded = append(excluded, fmt.Sprintf("%s (%s)", c.Cluster, c.Reason))
 		}
 		if c.Share > 0 {
-			shares = append(shares, fmt.Sprintf("%s (%.0f%%)", c.Cluster, 100*c.Share))
+			name := c.Cluster
+			if c.Via != "" {
+				name, healthy = name+" via "+c.Via, healthy || routing.Reason(c.Reason) == routing.ReasonRelayed // the link has a result of its own
+			}
+			shares = append(shares, fmt.Sprintf("%s (%.0f%%)", name, 100*c.Share))
 		}
 		pods = append(pods, j.exporterPods(port, c)...)
 	}

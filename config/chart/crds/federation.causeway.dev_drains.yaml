@@ -39,6 +39,9 @@ spec:
     - jsonPath: .metadata.creationTimestamp
       name: Age
       type: date
+    - jsonPath: .spec.zone.name
+      name: Zone
+      type: string
     - jsonPath: .spec.why
       name: Why
       priority: 1
@@ -51,7 +54,7 @@ spec:
     schema:
       openAPIV3Schema:
         description: |-
-          Drain moves new connections away from a region or cluster, for all services or for one.
+          Drain moves new connections away from a region or cluster, for all services or for one, or from a zone.
           Create it in any member cluster; it applies in all of them until it is deleted or
           expires. Established connections are closed gracefully.
 
@@ -145,12 +148,37 @@ spec:
                 description: why is the reason for the drain, as free text.
                 maxLength: 512
                 type: string
+              zone:
+                description: zone is the zone whose gateways and pods are drained.
+                properties:
+                  cluster:
+                    description: 'cluster restricts the drain to one member. Default:
+                      all members that have the zone.'
+                    maxLength: 63
+                    minLength: 1
+                    type: string
+                    x-kubernetes-validations:
+                    - message: 'a cluster name must be a DNS label: lower-case letters,
+                        digits and ''-'', beginning and ending with a letter or digit'
+                      rule: self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                  name:
+                    description: name is the value of the nodes' label topology.kubernetes.io/zone.
+                    maxLength: 63
+                    minLength: 1
+                    type: string
+                required:
+                - name
+                type: object
             required:
             - by
             type: object
             x-kubernetes-validations:
             - message: a drain needs a region or a cluster, and not both
-              rule: has(self.region) != has(self.cluster)
+              rule: has(self.zone) || has(self.region) != has(self.cluster)
+            - message: 'zone cannot be combined with region, cluster or service: zone.cluster
+                restricts it to one member'
+              rule: '!has(self.zone) || !has(self.region) && !has(self.cluster) &&
+                !has(self.service)'
             - message: 'a drain cannot be changed: delete it (causewayctl undrain)
                 and ask for another one'
               rule: self == oldSelf

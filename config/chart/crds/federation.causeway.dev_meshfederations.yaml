@@ -797,6 +797,12 @@ spec:
                     maximum: 65535
                     minimum: 1
                     type: integer
+                  transit:
+                    description: |-
+                      transit lets this cluster's gateways relay tunnels between other members that cannot reach
+                      each other. The tunnels stay encrypted from end to end, and carry only services whose
+                      residency allows this cluster's location. Default: false.
+                    type: boolean
                 type: object
               identity:
                 default:

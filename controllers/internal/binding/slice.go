@@ -32,10 +32,11 @@ func copies(service, derived *corev1.Service, sources []discoveryv1.EndpointSlic
 			OwnerReferences: []metav1.OwnerReference{{APIVersion: "v1", Kind: "Service", Name: service.Name, UID: service.UID}},
 		}}
 		for _, e := range source.Endpoints {
-			slice.Endpoints = append(slice.Endpoints, discoveryv1.Endpoint{
-				Addresses:  slices.Clone(e.Addresses),
-				Conditions: discoveryv1.EndpointConditions{Ready: ptr.To(!standby), Serving: ptr.To(true), Terminating: ptr.To(standby)},
-			})
+			e := *e.DeepCopy()
+			if standby { // one that is stopping must not be turned to
+				e.Conditions = discoveryv1.EndpointConditions{Ready: ptr.To(false), Serving: ptr.To(ptr.Deref(e.Conditions.Ready, true)), Terminating: ptr.To(true)}
+			}
+			slice.Endpoints = append(slice.Endpoints, e)
 		}
 		out = append(out, slice)
 	}

@@ -18,7 +18,7 @@ type strike struct {
 func (a *Agent) updateStrikes(in Inputs, alive []federation.DrillRun, now time.Duration) {
 	for _, r := range alive {
 		reachable := r.DrillSpec.Fault.Kind.Soft() || r.DrillSpec.Fault.Kind.Brownout()
-		if t := r.DrillSpec.Target; t.ControlPlane == "" && t.Gateway == "" && t.From == "" && !reachable {
+		if t := r.DrillSpec.Target; t.ControlPlane == "" && (t.Gateway == "" || t.Zone != "") && t.From == "" && !reachable {
 			a.strikes[r.Name] = strike{run: r.Run, target: t, until: now + drill.Holds}
 		}
 	}

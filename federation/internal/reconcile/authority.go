@@ -45,7 +45,7 @@ func (s *Spec) Authority(st *policystore.State) (explain.Authority, []federation
 	for _, d := range st.Drains {
 		if s.MayAuthor(d.ID.Origin) && !s.revokes(d.ID, 0) {
 			v := explain.AuthoredValue{Kind: explain.KindDrain, Origin: string(d.ID.Origin), Name: d.ID.Name, Says: fmt.Sprintf("%s, by %q", d.Place(), d.By)}
-			v.Drain = &explain.DrainTarget{Region: string(d.Region), Cluster: string(d.Cluster)}
+			v.Drain = &explain.DrainTarget{Region: string(d.Region), Cluster: string(d.Cluster), Zone: string(d.Zone)}
 			if d.Service != (federation.ServiceName{}) {
 				v.Drain.Service = d.Service.String()
 			}

@@ -17,6 +17,8 @@ type PortEndpoints struct {
 	Pods map[string]string
 	// Zones splits the counts by zone, by name; endpoints without a zone are in none.
 	Zones []federation.ZoneCount
+	// ByZone splits Ready by zone; endpoints without a zone are in none.
+	ByZone map[federation.Zone][]string
 	// Weight is the capacity of one endpoint; 0 is read as 1.
 	Weight uint32
 	// Connections is how many one endpoint can take at a time; 0 is not stated.

@@ -10,6 +10,7 @@ import (
 type exporter struct {
 	last  *offer
 	flaps flaps
+	zones zoneWatch
 	// checks are the results of our health checks, as of the last round. The map is replaced, never changed.
 	checks map[federation.ServiceName]table.CheckResult
 }
@@ -22,24 +23,27 @@ type offer struct {
 	complete bool
 	// healthPaths are the services that have one, and checked those that have a health check.
 	healthPaths, checked []federation.ServiceName
+	// zonal are the ports that prefer the caller's zone.
+	zonal []federation.ServicePort
 
 	exports  map[federation.ServiceName][]federation.Export
 	local    Local
 	self     federation.ClusterName
 	gateways int
+	zones    *zoning
 }
 
 func (e *exporter) offer(r *round) *offer {
 	gateways := r.Gateways.accepting()
-	if o := e.last; o != nil && o.self == r.self && o.gateways == gateways && federation.SameMap(o.exports, r.stored.Exports) &&
+	if o := e.last; o != nil && o.self == r.self && o.gateways == gateways && o.zones == e.zones.current && federation.SameMap(o.exports, r.stored.Exports) &&
 		federation.SameMap(o.local.TCP, r.Local.TCP) && federation.SameMap(o.local.UDP, r.Local.UDP) {
 		return o
 	}
-	o := &offer{ports: make(map[federation.ServicePort]routing.Served, len(r.Local.TCP)), complete: true, exports: r.stored.Exports, local: r.Local, self: r.self, gateways: gateways}
+	o := &offer{ports: make(map[federation.ServicePort]routing.Served, len(r.Local.TCP)), complete: true, exports: r.stored.Exports, local: r.Local, self: r.self, gateways: gateways, zones: e.zones.current}
 	for _, all := range o.exports {
 		for _, x := range all {
 			if x.Cluster == o.self {
-				o.add(x, federation.HasAffinity(all))
+				o.add(x, federation.HasAffinity(all), federation.PrefersZone(federation.PropertiesOf(all).TrafficDistribution))
 			}
 		}
 	}
@@ -47,7 +51,7 @@ func (e *exporter) offer(r *round) *offer {
 	return o
 }
 
-func (o *offer) add(x federation.Export, affinity bool) {
+func (o *offer) add(x federation.Export, affinity, prefersZone bool) {
 	_, lookedUp := o.local.TCP[x.Service]
 	o.complete = o.complete && lookedUp
 	if hasHealthPath(&x) {
@@ -55,7 +59,11 @@ func (o *offer) add(x federation.Export, affinity bool) {
 	}
 	for p := range x.CarriedPorts() {
 		port := p.Of(x.Service)
-		served := o.local.endpoints(port).served(port, o.gateways)
+		endpoints := o.zones.inUse(o.local.endpoints(port))
+		served := endpoints.served(port, o.gateways)
+		if prefersZone && !affinity {
+			served.Zones, o.zonal = o.zones.split(port, endpoints), append(o.zonal, port)
+		}
 		served.Affinity, served.HTTP = affinity, port.Protocol == "" && federation.IsHTTP(p.AppProtocol)
 		o.ports[port] = served
 		if served.Check.Protocol != "" {
@@ -79,7 +87,7 @@ func (e *exporter) health(r *round) (*offer, map[federation.ServicePort]federati
 	noUDP := !r.awaitsGateway() && lackUDP(r.Gateways.views(r.Spec, r.now))
 	out := make(map[federation.ServicePort]federation.Health, len(o.ports))
 	for port := range o.ports {
-		endpoints := r.Local.endpoints(port)
+		endpoints := o.zones.inUse(r.Local.endpoints(port))
 		if noUDP && port.Protocol == federation.UDP {
 			endpoints = PortEndpoints{Total: endpoints.Total} // none can be reached, so none is ready
 		}

@@ -18,6 +18,9 @@ type GatewayView struct {
 	Silent bool `json:",omitempty"`
 	// Isolated says that it reaches no peer while another gateway of this cluster does.
 	Isolated bool `json:",omitempty"`
+	// Zone is that of its node. Drained says that the zone is out of use, and that another gateway takes its clients.
+	Zone    federation.Zone `json:",omitempty"`
+	Drained bool            `json:",omitempty"`
 	// Age is the time since its last report, Gone since its stream ended (0 while
 	// connected).
 	Age, Gone time.Duration

@@ -111,7 +111,7 @@ func exportHealth(x *federation.Export, in *routing.Inputs, struck []federation.
 	case !known || !ready:
 		return noReadyEndpoints
 	case slices.ContainsFunc(struck, func(t federation.DrillTarget) bool {
-		return t.Hits(member) && (t.Service == federation.ServiceName{} || t.Service == x.Service)
+		return t.Hits(member) && t.Zone == "" && (t.Service == federation.ServiceName{} || t.Service == x.Service)
 	}):
 		return table.ServiceHealth{Reason: "Drill"}
 	case slices.ContainsFunc(in.Drains, func(d federation.Drain) bool { return d.Covers(member, x.Service) }):

@@ -29,7 +29,7 @@ func healthPathOf(in routing.Inputs) table.ServiceHealth {
 	var t routes
 	t.router.Update(in, routing.News{All: true}, time.Second)
 	t.inputs = in
-	return t.nextTable(ready().round(), nil, []federation.ServiceName{checkout}, &fences{}, &gatewayEvidence{}).ServiceHealth[checkout]
+	return t.nextTable(ready().round(), nil, &offer{healthPaths: []federation.ServiceName{checkout}, zones: &zoning{}}, &fences{}, &gatewayEvidence{}).ServiceHealth[checkout]
 }
 
 func TestAFailingCheckFailsTheHealthPathOnlyIfAnotherClusterTakesOver(t *testing.T) {

@@ -46,13 +46,14 @@ func (t *routes) decide(r *round, in routing.Inputs, news routing.News) map[fede
 }
 
 // nextTable is the table of the last decision, or nil if it has been published in this epoch.
-func (t *routes) nextTable(r *round, rules map[federation.ServiceName]*access.Rules, healthPaths []federation.ServiceName, fences *fences, evidence *gatewayEvidence) *routing.Table {
+func (t *routes) nextTable(r *round, rules map[federation.ServiceName]*access.Rules, offer *offer, fences *fences, evidence *gatewayEvidence) *routing.Table {
 	t.revision = r.stored.ContentRevision
 	next := t.router.Table()
-	next.Access, next.ServiceHealth = rules, serviceHealth(healthPaths, &t.inputs, r.Drills.Struck)
+	next.Access, next.ServiceHealth = rules, serviceHealth(offer.healthPaths, &t.inputs, r.Drills.Struck)
 	markFailingChecks(next.ServiceHealth, &t.inputs, &t.router, r.Drills.Struck)
 	evidence.mark(next.ServiceHealth)
 	fences.restrict(&next)
+	next.Replicas = offer.zones.replicas
 	next.Version, next.NoCallers = t.table.Version, r.Gateways.noCallers(r.stored.Members[r.self].Gateways)
 	if next.Version.Epoch == r.Epoch && next.Same(&t.table) {
 		return nil

@@ -2,6 +2,7 @@ package reconcile
 
 import (
 	"maps"
+	"net"
 	"slices"
 
 	"github.com/causeway-mesh/causeway/federation"
@@ -18,7 +19,9 @@ type Spec struct {
 	// Exposed are the addresses at which Services expose the gateways, by instance. An empty one is
 	// not known yet.
 	Exposed map[string]string
-	Bundles map[federation.TrustDomain][]byte
+	// Replicas are what Kubernetes says of the gateways' pods, by instance.
+	Replicas map[string]Replica
+	Bundles  map[federation.TrustDomain][]byte
 	// Authors are the clusters whose policies, drains and drills count; empty is every member.
 	Authors []federation.ClusterName
 	// Locations are where the federation's authority says that clusters are.
@@ -33,6 +36,13 @@ type Spec struct {
 	Charter federation.Charter
 	// Admissions are those whose bundles and locations With has added.
 	Admissions Admitted
+}
+
+// Replica is one gateway's pod. An empty field is unknown.
+type Replica struct {
+	Zone federation.Zone
+	// SecondIP is the address of the other IP family at which it is exposed.
+	SecondIP string
 }
 
 // MayAuthor says whether a cluster's policies, drains and drills count here. Under a nil Spec none do.
@@ -50,6 +60,17 @@ func (s *Spec) GatewayAddress(r routing.GatewayReport) string {
 	return r.Advertise
 }
 
+// Describe completes the address of one of our gateways, of which r is the last report.
+func (s *Spec) Describe(a federation.GatewayAddress, r routing.GatewayReport) federation.GatewayAddress {
+	if replica, known := s.Replicas[a.Instance]; known {
+		a.Zone, a.SecondIP = replica.Zone, replica.SecondIP
+	}
+	if host, _, _ := net.SplitHostPort(a.Address); len(r.LocalIPs) == 2 && host == r.LocalIPs[0] { // peers dial the pod itself
+		a.SecondIP = r.LocalIPs[1]
+	}
+	return a
+}
+
 // PeerAddresses are the gateways of the other members, and of the seeds that have registered none.
 func (s *Spec) PeerAddresses(members map[federation.ClusterName]federation.Member) map[federation.ClusterName][]string {
 	out := make(map[federation.ClusterName][]string, len(members))
@@ -60,7 +81,7 @@ func (s *Spec) PeerAddresses(members map[federation.ClusterName]federation.Membe
 		}
 		addresses := make([]string, 0, len(m.Gateways))
 		for _, g := range m.Gateways {
-			addresses = append(addresses, g.Address)
+			addresses = append(addresses, g.Addresses()...)
 		}
 		out[name] = addresses
 	}

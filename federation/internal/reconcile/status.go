@@ -36,12 +36,15 @@ func (v *View) Status() explain.Status {
 
 func member(m MemberView) explain.Member {
 	out := explain.Member{
-		Name: string(m.Name), Region: string(m.Region), Zone: string(m.Zone), Self: m.Self,
+		Name: string(m.Name), Region: string(m.Region), Zone: string(m.Zone), Self: m.Self, Transit: m.Transit,
 		Verdict: string(m.Verdict.Kind), Reason: m.Verdict.Reason, Cause: m.Verdict.Cause, AgeMS: m.Verdict.Age.Milliseconds(),
 		ProofMS: m.Verdict.ProofAge.Milliseconds(), RTTMS: explain.Millis(m.Verdict.RTT), JitterMS: explain.Millis(m.Verdict.Jitter), Loss: m.Verdict.Loss, Gateways: []string{},
 	}
 	for _, g := range m.Gateways {
 		out.Gateways = append(out.Gateways, g.Address)
+	}
+	for _, via := range m.Via {
+		out.Via = append(out.Via, string(via))
 	}
 	return out
 }
@@ -79,6 +82,7 @@ func (v *View) gateway(g GatewayView) explain.Gateway {
 		}
 		out.FailedPorts[port.String()] = reason
 	}
+	out.Zone, out.Drained = string(g.Zone), g.Drained
 	for cluster, reason := range g.TrustErrors {
 		if out.Untrusted == nil {
 			out.Untrusted = map[string]string{}

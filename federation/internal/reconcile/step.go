@@ -2,6 +2,7 @@ package reconcile
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"time"
 
@@ -17,6 +18,7 @@ type State struct {
 	access     accessCache
 	health     healthCache
 	verdicts   map[federation.ClusterName]liveness.Held
+	relays     map[federation.ClusterName][]federation.ClusterName
 	policies   policyCache
 	drains     drainClock
 	routes     routes
@@ -64,6 +66,9 @@ func (s *State) Step(in Inputs, now time.Duration, exchange Exchange) Output {
 		s.failovers = failovers{}
 	}
 	paths := in.Gateways.paths(now)
+	s.drains.recall(r.stored.Drains, r.stored.DrainsSeen, in.Wall, now)
+	drains := s.drains.hold(r.stored.Drains, in.Spec, now)
+	s.exporter.zones.update(r, inForceDrains(drains), s.exporter.last)
 	offer, own := s.exporter.health(r)
 	s.access.update(r, offer)
 	s.access.withhold(r, own)
@@ -80,10 +85,9 @@ func (s *State) Step(in Inputs, now time.Duration, exchange Exchange) Output {
 
 	news := s.health.update(r.Peers.News, r.self, own, r.stored.Exports, now)
 	s.verdicts = liveness.Judge(evidence(r, paths), s.verdicts, now)
+	s.relays = r.Gateways.relays(s.relays, now)
 	s.policies.update(r)
 	s.fences.update(r, s.policies.Followed)
-	s.drains.recall(r.stored.Drains, r.stored.DrainsSeen, in.Wall, now)
-	drains := s.drains.hold(r.stored.Drains, in.Spec, now)
 
 	var out Output
 	var decisions map[federation.ServicePort]routing.Decision
@@ -94,7 +98,7 @@ func (s *State) Step(in Inputs, now time.Duration, exchange Exchange) Output {
 	}
 	decisions = s.degraded.update(r, decisions)
 	if loaded && in.Epoch != 0 && in.Local.Egress != nil && !s.access.access.Pending {
-		out.Table = s.routes.nextTable(r, s.access.rules, offer.healthPaths, &s.fences, &s.degraded.evidence)
+		out.Table = s.routes.nextTable(r, s.access.rules, offer, &s.fences, &s.degraded.evidence)
 		out.Confirmed = s.fences.published(r, s.routes.table.Version)
 	}
 	s.budgets.update(r, s.policies.Followed, &s.routes.router)
@@ -114,7 +118,7 @@ func (s *State) routingInputs(r *round, offer *offer, drains []HeldDrain) routin
 	return routing.Inputs{
 		Self: r.self, Federation: r.Spec.Federation,
 		Members: r.stored.Members, Exports: r.stored.Exports, Policies: s.policies.Followed, PolicyAge: s.policies.age(r.now),
-		Health: s.health.records, Read: s.health.read, Verdicts: s.verdictsAt(r.now),
+		Health: s.health.records, Read: s.health.read, Verdicts: s.verdictsAt(r.now), Relays: s.relays,
 		Egress: r.Local.Egress, PodEgress: r.Local.PodEgress, Served: offer.ports,
 		Drains: inForceDrains(drains), Locations: r.Spec.attested(r.stored.Members), Bundles: r.Spec.Bundles,
 		Operators: []routing.Operator{{Name: s.cfg.Replica, GossipAddress: s.cfg.GossipAddress, Leader: true}},
@@ -142,6 +146,7 @@ func (s *State) view(r *round, links []federation.Leg) *View {
 	if r.Spec == nil {
 		return v
 	}
+	s.exporter.zones.current.show(v.Gateways)
 	v.Self, v.NoAuthor, v.Locations = r.self, !r.Spec.MayAuthor(r.self), r.Spec.Locations
 	v.Authors, v.Charter, v.Steward = r.Spec.Authors, r.Spec.Charter, r.Spec.Steward(r.stored)
 	v.Revoked, v.Disagreements = s.succession.revoked, s.agreement.disagreements(r)
@@ -152,6 +157,9 @@ func (s *State) view(r *round, links []federation.Leg) *View {
 	for _, m := range r.stored.Members {
 		mv := MemberView{Member: m, Self: m.Name == r.self, Verdict: s.verdicts[m.Name].Verdict(r.now)}
 		_, mv.Present = r.stored.Presence[m.Name]
+		if via := s.relays[m.Name]; mv.Verdict.Kind.Dead() && len(via) > 0 {
+			mv.Via, mv.Verdict.Cause = via, fmt.Sprintf("reached via %s; %s", via[0], mv.Verdict.Cause)
+		}
 		mv.Advertised = r.Peers.Advertised[m.Name]
 		_, mv.DialsUs = r.Peers.APIServers[m.Name] // it is said only on a peer's own link
 		if mv.Self {

@@ -118,6 +118,8 @@ type MemberView struct {
 	federation.Member
 	Self    bool
 	Verdict federation.Verdict
+	// Via are the relays through which our gateways reach it while the direct path is dead, the nearest first.
+	Via []federation.ClusterName `json:",omitempty"`
 	// Present says that its operator holds a lease in the policy store.
 	Present bool
 	// Advertised is the gateway address that another member spreads by gossip, which needs no policy store.
@@ -149,7 +151,7 @@ func (v *View) material() View {
 			g.Gone = 1
 		}
 		g.Paths, g.Uses, g.Calls, g.Drills, g.Faults, g.Unsettled = nil, nil, nil, nil, nil, nil
-		g.Requests, g.Checks, g.Degraded = nil, nil, nil
+		g.Requests, g.Checks, g.Degraded, g.Relayed = nil, nil, nil, nil
 		m.Gateways = append(m.Gateways, g)
 	}
 	// With many services decisions change all the time, and no controller acts on them; but see advised.

@@ -702,6 +702,10 @@ type Table struct {
 	// no other field, so to an older gateway they are not exported.
 	GuardedServed []*Served        `protobuf:"bytes,17,rep,name=guarded_served,json=guardedServed,proto3" json:"guarded_served,omitempty"`
 	ServiceHealth []*ServiceHealth `protobuf:"bytes,18,rep,name=service_health,json=serviceHealth,proto3" json:"service_health,omitempty"`
+	// Those of this cluster's gateways whose zone is known, by instance.
+	Replicas map[string]*Replica `protobuf:"bytes,19,rep,name=replicas,proto3" json:"replicas,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// This cluster relays tunnels between its peers.
+	Transit       bool `protobuf:"varint,20,opt,name=transit,proto3" json:"transit,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -862,6 +866,73 @@ func (x *Table) GetServiceHealth() []*ServiceHealth {
 	return nil
 }
 
+func (x *Table) GetReplicas() map[string]*Replica {
+	if x != nil {
+		return x.Replicas
+	}
+	return nil
+}
+
+func (x *Table) GetTransit() bool {
+	if x != nil {
+		return x.Transit
+	}
+	return false
+}
+
+type Replica struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Zone  string                 `protobuf:"bytes,1,opt,name=zone,proto3" json:"zone,omitempty"`
+	// Its zone is out of use, and another replica takes its clients.
+	Drained       bool `protobuf:"varint,2,opt,name=drained,proto3" json:"drained,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Replica) Reset() {
+	*x = Replica{}
+	mi := &file_feedpb_feed_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Replica) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Replica) ProtoMessage() {}
+
+func (x *Replica) ProtoReflect() protoreflect.Message {
+	mi := &file_feedpb_feed_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Replica.ProtoReflect.Descriptor instead.
+func (*Replica) Descriptor() ([]byte, []int) {
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *Replica) GetZone() string {
+	if x != nil {
+		return x.Zone
+	}
+	return ""
+}
+
+func (x *Replica) GetDrained() bool {
+	if x != nil {
+		return x.Drained
+	}
+	return false
+}
+
 // What the health path of one service answers.
 type ServiceHealth struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -874,7 +945,7 @@ type ServiceHealth struct {
 
 func (x *ServiceHealth) Reset() {
 	*x = ServiceHealth{}
-	mi := &file_feedpb_feed_proto_msgTypes[9]
+	mi := &file_feedpb_feed_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -886,7 +957,7 @@ func (x *ServiceHealth) String() string {
 func (*ServiceHealth) ProtoMessage() {}
 
 func (x *ServiceHealth) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[9]
+	mi := &file_feedpb_feed_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -899,7 +970,7 @@ func (x *ServiceHealth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServiceHealth.ProtoReflect.Descriptor instead.
 func (*ServiceHealth) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{9}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ServiceHealth) GetService() *ServiceName {
@@ -956,13 +1027,16 @@ type Delta struct {
 	GuardedServed        []*Served        `protobuf:"bytes,24,rep,name=guarded_served,json=guardedServed,proto3" json:"guarded_served,omitempty"`
 	ServiceHealth        []*ServiceHealth `protobuf:"bytes,25,rep,name=service_health,json=serviceHealth,proto3" json:"service_health,omitempty"`
 	RemovedServiceHealth []*ServiceName   `protobuf:"bytes,26,rep,name=removed_service_health,json=removedServiceHealth,proto3" json:"removed_service_health,omitempty"`
-	unknownFields        protoimpl.UnknownFields
-	sizeCache            protoimpl.SizeCache
+	// Both belong to what replace_rest replaces.
+	Replicas      map[string]*Replica `protobuf:"bytes,27,rep,name=replicas,proto3" json:"replicas,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	Transit       bool                `protobuf:"varint,28,opt,name=transit,proto3" json:"transit,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Delta) Reset() {
 	*x = Delta{}
-	mi := &file_feedpb_feed_proto_msgTypes[10]
+	mi := &file_feedpb_feed_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -974,7 +1048,7 @@ func (x *Delta) String() string {
 func (*Delta) ProtoMessage() {}
 
 func (x *Delta) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[10]
+	mi := &file_feedpb_feed_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -987,7 +1061,7 @@ func (x *Delta) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Delta.ProtoReflect.Descriptor instead.
 func (*Delta) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{10}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Delta) GetBase() *TableVersion {
@@ -1172,6 +1246,20 @@ func (x *Delta) GetRemovedServiceHealth() []*ServiceName {
 	return nil
 }
 
+func (x *Delta) GetReplicas() map[string]*Replica {
+	if x != nil {
+		return x.Replicas
+	}
+	return nil
+}
+
+func (x *Delta) GetTransit() bool {
+	if x != nil {
+		return x.Transit
+	}
+	return false
+}
+
 type ServiceName struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Namespace     string                 `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
@@ -1182,7 +1270,7 @@ type ServiceName struct {
 
 func (x *ServiceName) Reset() {
 	*x = ServiceName{}
-	mi := &file_feedpb_feed_proto_msgTypes[11]
+	mi := &file_feedpb_feed_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1194,7 +1282,7 @@ func (x *ServiceName) String() string {
 func (*ServiceName) ProtoMessage() {}
 
 func (x *ServiceName) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[11]
+	mi := &file_feedpb_feed_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1207,7 +1295,7 @@ func (x *ServiceName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServiceName.ProtoReflect.Descriptor instead.
 func (*ServiceName) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{11}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ServiceName) GetNamespace() string {
@@ -1236,7 +1324,7 @@ type Access struct {
 
 func (x *Access) Reset() {
 	*x = Access{}
-	mi := &file_feedpb_feed_proto_msgTypes[12]
+	mi := &file_feedpb_feed_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1248,7 +1336,7 @@ func (x *Access) String() string {
 func (*Access) ProtoMessage() {}
 
 func (x *Access) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[12]
+	mi := &file_feedpb_feed_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1261,7 +1349,7 @@ func (x *Access) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Access.ProtoReflect.Descriptor instead.
 func (*Access) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{12}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Access) GetService() *ServiceName {
@@ -1297,7 +1385,7 @@ type AccessPolicy struct {
 
 func (x *AccessPolicy) Reset() {
 	*x = AccessPolicy{}
-	mi := &file_feedpb_feed_proto_msgTypes[13]
+	mi := &file_feedpb_feed_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1309,7 +1397,7 @@ func (x *AccessPolicy) String() string {
 func (*AccessPolicy) ProtoMessage() {}
 
 func (x *AccessPolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[13]
+	mi := &file_feedpb_feed_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1322,7 +1410,7 @@ func (x *AccessPolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AccessPolicy.ProtoReflect.Descriptor instead.
 func (*AccessPolicy) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{13}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *AccessPolicy) GetName() string {
@@ -1365,7 +1453,7 @@ type AccessRule struct {
 
 func (x *AccessRule) Reset() {
 	*x = AccessRule{}
-	mi := &file_feedpb_feed_proto_msgTypes[14]
+	mi := &file_feedpb_feed_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1377,7 +1465,7 @@ func (x *AccessRule) String() string {
 func (*AccessRule) ProtoMessage() {}
 
 func (x *AccessRule) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[14]
+	mi := &file_feedpb_feed_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1390,7 +1478,7 @@ func (x *AccessRule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AccessRule.ProtoReflect.Descriptor instead.
 func (*AccessRule) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{14}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *AccessRule) GetClusters() []string {
@@ -1425,7 +1513,7 @@ type AccessCaller struct {
 
 func (x *AccessCaller) Reset() {
 	*x = AccessCaller{}
-	mi := &file_feedpb_feed_proto_msgTypes[15]
+	mi := &file_feedpb_feed_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1437,7 +1525,7 @@ func (x *AccessCaller) String() string {
 func (*AccessCaller) ProtoMessage() {}
 
 func (x *AccessCaller) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[15]
+	mi := &file_feedpb_feed_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1450,7 +1538,7 @@ func (x *AccessCaller) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AccessCaller.ProtoReflect.Descriptor instead.
 func (*AccessCaller) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{15}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *AccessCaller) GetNamespace() string {
@@ -1481,7 +1569,7 @@ type ServicePort struct {
 
 func (x *ServicePort) Reset() {
 	*x = ServicePort{}
-	mi := &file_feedpb_feed_proto_msgTypes[16]
+	mi := &file_feedpb_feed_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1493,7 +1581,7 @@ func (x *ServicePort) String() string {
 func (*ServicePort) ProtoMessage() {}
 
 func (x *ServicePort) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[16]
+	mi := &file_feedpb_feed_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1506,7 +1594,7 @@ func (x *ServicePort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServicePort.ProtoReflect.Descriptor instead.
 func (*ServicePort) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{16}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ServicePort) GetNamespace() string {
@@ -1538,16 +1626,19 @@ func (x *ServicePort) GetUdp() bool {
 }
 
 type GatewayAddress struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Instance      string                 `protobuf:"bytes,1,opt,name=instance,proto3" json:"instance,omitempty"`
-	Address       string                 `protobuf:"bytes,2,opt,name=address,proto3" json:"address,omitempty"`
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Instance string                 `protobuf:"bytes,1,opt,name=instance,proto3" json:"instance,omitempty"`
+	Address  string                 `protobuf:"bytes,2,opt,name=address,proto3" json:"address,omitempty"`
+	// The IP of the other family at which a dual-stack gateway has the same port.
+	SecondIp      string `protobuf:"bytes,3,opt,name=second_ip,json=secondIp,proto3" json:"second_ip,omitempty"`
+	Zone          string `protobuf:"bytes,4,opt,name=zone,proto3" json:"zone,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *GatewayAddress) Reset() {
 	*x = GatewayAddress{}
-	mi := &file_feedpb_feed_proto_msgTypes[17]
+	mi := &file_feedpb_feed_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1559,7 +1650,7 @@ func (x *GatewayAddress) String() string {
 func (*GatewayAddress) ProtoMessage() {}
 
 func (x *GatewayAddress) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[17]
+	mi := &file_feedpb_feed_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1572,7 +1663,7 @@ func (x *GatewayAddress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GatewayAddress.ProtoReflect.Descriptor instead.
 func (*GatewayAddress) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{17}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *GatewayAddress) GetInstance() string {
@@ -1589,6 +1680,20 @@ func (x *GatewayAddress) GetAddress() string {
 	return ""
 }
 
+func (x *GatewayAddress) GetSecondIp() string {
+	if x != nil {
+		return x.SecondIp
+	}
+	return ""
+}
+
+func (x *GatewayAddress) GetZone() string {
+	if x != nil {
+		return x.Zone
+	}
+	return ""
+}
+
 type Peer struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
 	Cluster     string                 `protobuf:"bytes,1,opt,name=cluster,proto3" json:"cluster,omitempty"`
@@ -1596,14 +1701,18 @@ type Peer struct {
 	TrustDomain string                 `protobuf:"bytes,3,opt,name=trust_domain,json=trustDomain,proto3" json:"trust_domain,omitempty"`
 	Gateways    []*GatewayAddress      `protobuf:"bytes,4,rep,name=gateways,proto3" json:"gateways,omitempty"`
 	// Absent: not attested.
-	Place         *Place `protobuf:"bytes,5,opt,name=place,proto3" json:"place,omitempty"`
+	Place *Place `protobuf:"bytes,5,opt,name=place,proto3" json:"place,omitempty"`
+	// The instances of the gateways whose zone is drained.
+	Drained []string `protobuf:"bytes,6,rep,name=drained,proto3" json:"drained,omitempty"`
+	// It relays tunnels to other peers.
+	Transit       bool `protobuf:"varint,7,opt,name=transit,proto3" json:"transit,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Peer) Reset() {
 	*x = Peer{}
-	mi := &file_feedpb_feed_proto_msgTypes[18]
+	mi := &file_feedpb_feed_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1615,7 +1724,7 @@ func (x *Peer) String() string {
 func (*Peer) ProtoMessage() {}
 
 func (x *Peer) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[18]
+	mi := &file_feedpb_feed_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1628,7 +1737,7 @@ func (x *Peer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Peer.ProtoReflect.Descriptor instead.
 func (*Peer) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{18}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Peer) GetCluster() string {
@@ -1666,6 +1775,20 @@ func (x *Peer) GetPlace() *Place {
 	return nil
 }
 
+func (x *Peer) GetDrained() []string {
+	if x != nil {
+		return x.Drained
+	}
+	return nil
+}
+
+func (x *Peer) GetTransit() bool {
+	if x != nil {
+		return x.Transit
+	}
+	return false
+}
+
 // Place is where a cluster stands by the word of the federation's authority.
 type Place struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1677,7 +1800,7 @@ type Place struct {
 
 func (x *Place) Reset() {
 	*x = Place{}
-	mi := &file_feedpb_feed_proto_msgTypes[19]
+	mi := &file_feedpb_feed_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1689,7 +1812,7 @@ func (x *Place) String() string {
 func (*Place) ProtoMessage() {}
 
 func (x *Place) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[19]
+	mi := &file_feedpb_feed_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1702,7 +1825,7 @@ func (x *Place) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Place.ProtoReflect.Descriptor instead.
 func (*Place) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{19}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Place) GetRegion() string {
@@ -1738,7 +1861,7 @@ type Residency struct {
 
 func (x *Residency) Reset() {
 	*x = Residency{}
-	mi := &file_feedpb_feed_proto_msgTypes[20]
+	mi := &file_feedpb_feed_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1750,7 +1873,7 @@ func (x *Residency) String() string {
 func (*Residency) ProtoMessage() {}
 
 func (x *Residency) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[20]
+	mi := &file_feedpb_feed_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1763,7 +1886,7 @@ func (x *Residency) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Residency.ProtoReflect.Descriptor instead.
 func (*Residency) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{20}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Residency) GetOrigin() string {
@@ -1840,7 +1963,7 @@ type Operator struct {
 
 func (x *Operator) Reset() {
 	*x = Operator{}
-	mi := &file_feedpb_feed_proto_msgTypes[21]
+	mi := &file_feedpb_feed_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1852,7 +1975,7 @@ func (x *Operator) String() string {
 func (*Operator) ProtoMessage() {}
 
 func (x *Operator) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[21]
+	mi := &file_feedpb_feed_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1865,7 +1988,7 @@ func (x *Operator) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Operator.ProtoReflect.Descriptor instead.
 func (*Operator) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{21}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Operator) GetName() string {
@@ -1927,7 +2050,7 @@ type Route struct {
 
 func (x *Route) Reset() {
 	*x = Route{}
-	mi := &file_feedpb_feed_proto_msgTypes[22]
+	mi := &file_feedpb_feed_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1939,7 +2062,7 @@ func (x *Route) String() string {
 func (*Route) ProtoMessage() {}
 
 func (x *Route) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[22]
+	mi := &file_feedpb_feed_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1952,7 +2075,7 @@ func (x *Route) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Route.ProtoReflect.Descriptor instead.
 func (*Route) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{22}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Route) GetPort() *ServicePort {
@@ -2102,7 +2225,7 @@ type DegradedPolicy struct {
 
 func (x *DegradedPolicy) Reset() {
 	*x = DegradedPolicy{}
-	mi := &file_feedpb_feed_proto_msgTypes[23]
+	mi := &file_feedpb_feed_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2114,7 +2237,7 @@ func (x *DegradedPolicy) String() string {
 func (*DegradedPolicy) ProtoMessage() {}
 
 func (x *DegradedPolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[23]
+	mi := &file_feedpb_feed_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2127,7 +2250,7 @@ func (x *DegradedPolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DegradedPolicy.ProtoReflect.Descriptor instead.
 func (*DegradedPolicy) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{23}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *DegradedPolicy) GetOff() bool {
@@ -2166,7 +2289,7 @@ type HTTPPolicy struct {
 
 func (x *HTTPPolicy) Reset() {
 	*x = HTTPPolicy{}
-	mi := &file_feedpb_feed_proto_msgTypes[24]
+	mi := &file_feedpb_feed_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2178,7 +2301,7 @@ func (x *HTTPPolicy) String() string {
 func (*HTTPPolicy) ProtoMessage() {}
 
 func (x *HTTPPolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[24]
+	mi := &file_feedpb_feed_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2191,7 +2314,7 @@ func (x *HTTPPolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HTTPPolicy.ProtoReflect.Descriptor instead.
 func (*HTTPPolicy) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{24}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *HTTPPolicy) GetTimeoutUs() uint64 {
@@ -2229,7 +2352,7 @@ type HTTPRetries struct {
 
 func (x *HTTPRetries) Reset() {
 	*x = HTTPRetries{}
-	mi := &file_feedpb_feed_proto_msgTypes[25]
+	mi := &file_feedpb_feed_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2241,7 +2364,7 @@ func (x *HTTPRetries) String() string {
 func (*HTTPRetries) ProtoMessage() {}
 
 func (x *HTTPRetries) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[25]
+	mi := &file_feedpb_feed_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2254,7 +2377,7 @@ func (x *HTTPRetries) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HTTPRetries.ProtoReflect.Descriptor instead.
 func (*HTTPRetries) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{25}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *HTTPRetries) GetAttempts() uint32 {
@@ -2291,7 +2414,7 @@ type PodRoute struct {
 
 func (x *PodRoute) Reset() {
 	*x = PodRoute{}
-	mi := &file_feedpb_feed_proto_msgTypes[26]
+	mi := &file_feedpb_feed_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2303,7 +2426,7 @@ func (x *PodRoute) String() string {
 func (*PodRoute) ProtoMessage() {}
 
 func (x *PodRoute) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[26]
+	mi := &file_feedpb_feed_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2316,7 +2439,7 @@ func (x *PodRoute) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PodRoute.ProtoReflect.Descriptor instead.
 func (*PodRoute) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{26}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *PodRoute) GetPod() *PodID {
@@ -2343,7 +2466,7 @@ type PodID struct {
 
 func (x *PodID) Reset() {
 	*x = PodID{}
-	mi := &file_feedpb_feed_proto_msgTypes[27]
+	mi := &file_feedpb_feed_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2355,7 +2478,7 @@ func (x *PodID) String() string {
 func (*PodID) ProtoMessage() {}
 
 func (x *PodID) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[27]
+	mi := &file_feedpb_feed_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2368,7 +2491,7 @@ func (x *PodID) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PodID.ProtoReflect.Descriptor instead.
 func (*PodID) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{27}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *PodID) GetCluster() string {
@@ -2395,7 +2518,7 @@ type PodPort struct {
 
 func (x *PodPort) Reset() {
 	*x = PodPort{}
-	mi := &file_feedpb_feed_proto_msgTypes[28]
+	mi := &file_feedpb_feed_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2407,7 +2530,7 @@ func (x *PodPort) String() string {
 func (*PodPort) ProtoMessage() {}
 
 func (x *PodPort) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[28]
+	mi := &file_feedpb_feed_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2420,7 +2543,7 @@ func (x *PodPort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PodPort.ProtoReflect.Descriptor instead.
 func (*PodPort) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{28}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *PodPort) GetPort() *ServicePort {
@@ -2447,7 +2570,7 @@ type Tier struct {
 
 func (x *Tier) Reset() {
 	*x = Tier{}
-	mi := &file_feedpb_feed_proto_msgTypes[29]
+	mi := &file_feedpb_feed_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2459,7 +2582,7 @@ func (x *Tier) String() string {
 func (*Tier) ProtoMessage() {}
 
 func (x *Tier) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[29]
+	mi := &file_feedpb_feed_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2472,7 +2595,7 @@ func (x *Tier) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tier.ProtoReflect.Descriptor instead.
 func (*Tier) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{29}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Tier) GetRegion() string {
@@ -2502,7 +2625,7 @@ type Target struct {
 
 func (x *Target) Reset() {
 	*x = Target{}
-	mi := &file_feedpb_feed_proto_msgTypes[30]
+	mi := &file_feedpb_feed_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2514,7 +2637,7 @@ func (x *Target) String() string {
 func (*Target) ProtoMessage() {}
 
 func (x *Target) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[30]
+	mi := &file_feedpb_feed_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2527,7 +2650,7 @@ func (x *Target) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Target.ProtoReflect.Descriptor instead.
 func (*Target) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{30}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Target) GetCluster() string {
@@ -2572,14 +2695,16 @@ type Served struct {
 	// The port's appProtocol promises HTTP.
 	Http bool `protobuf:"varint,8,opt,name=http,proto3" json:"http,omitempty"`
 	// The export's health check, if it goes to this port.
-	Check         *HealthCheck `protobuf:"bytes,9,opt,name=check,proto3" json:"check,omitempty"`
+	Check *HealthCheck `protobuf:"bytes,9,opt,name=check,proto3" json:"check,omitempty"`
+	// Set where the service prefers the caller's zone.
+	Zones         []*ServedZone `protobuf:"bytes,10,rep,name=zones,proto3" json:"zones,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Served) Reset() {
 	*x = Served{}
-	mi := &file_feedpb_feed_proto_msgTypes[31]
+	mi := &file_feedpb_feed_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2591,7 +2716,7 @@ func (x *Served) String() string {
 func (*Served) ProtoMessage() {}
 
 func (x *Served) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[31]
+	mi := &file_feedpb_feed_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2604,7 +2729,7 @@ func (x *Served) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Served.ProtoReflect.Descriptor instead.
 func (*Served) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{31}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Served) GetPort() *ServicePort {
@@ -2670,6 +2795,82 @@ func (x *Served) GetCheck() *HealthCheck {
 	return nil
 }
 
+func (x *Served) GetZones() []*ServedZone {
+	if x != nil {
+		return x.Zones
+	}
+	return nil
+}
+
+// ServedZone is the endpoints in one zone; see table.ServedZone.
+type ServedZone struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Zone          string                 `protobuf:"bytes,1,opt,name=zone,proto3" json:"zone,omitempty"`
+	Endpoints     []string               `protobuf:"bytes,2,rep,name=endpoints,proto3" json:"endpoints,omitempty"`
+	Keep          uint32                 `protobuf:"varint,3,opt,name=keep,proto3" json:"keep,omitempty"`
+	Spare         uint32                 `protobuf:"varint,4,opt,name=spare,proto3" json:"spare,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ServedZone) Reset() {
+	*x = ServedZone{}
+	mi := &file_feedpb_feed_proto_msgTypes[33]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ServedZone) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ServedZone) ProtoMessage() {}
+
+func (x *ServedZone) ProtoReflect() protoreflect.Message {
+	mi := &file_feedpb_feed_proto_msgTypes[33]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ServedZone.ProtoReflect.Descriptor instead.
+func (*ServedZone) Descriptor() ([]byte, []int) {
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{33}
+}
+
+func (x *ServedZone) GetZone() string {
+	if x != nil {
+		return x.Zone
+	}
+	return ""
+}
+
+func (x *ServedZone) GetEndpoints() []string {
+	if x != nil {
+		return x.Endpoints
+	}
+	return nil
+}
+
+func (x *ServedZone) GetKeep() uint32 {
+	if x != nil {
+		return x.Keep
+	}
+	return 0
+}
+
+func (x *ServedZone) GetSpare() uint32 {
+	if x != nil {
+		return x.Spare
+	}
+	return 0
+}
+
 type HealthCheck struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// HTTP, HTTPS or GRPC. A gateway does not run a check of another protocol.
@@ -2683,7 +2884,7 @@ type HealthCheck struct {
 
 func (x *HealthCheck) Reset() {
 	*x = HealthCheck{}
-	mi := &file_feedpb_feed_proto_msgTypes[32]
+	mi := &file_feedpb_feed_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2695,7 +2896,7 @@ func (x *HealthCheck) String() string {
 func (*HealthCheck) ProtoMessage() {}
 
 func (x *HealthCheck) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[32]
+	mi := &file_feedpb_feed_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2708,7 +2909,7 @@ func (x *HealthCheck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HealthCheck.ProtoReflect.Descriptor instead.
 func (*HealthCheck) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{32}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *HealthCheck) GetProtocol() string {
@@ -2752,7 +2953,7 @@ type CheckResult struct {
 
 func (x *CheckResult) Reset() {
 	*x = CheckResult{}
-	mi := &file_feedpb_feed_proto_msgTypes[33]
+	mi := &file_feedpb_feed_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2764,7 +2965,7 @@ func (x *CheckResult) String() string {
 func (*CheckResult) ProtoMessage() {}
 
 func (x *CheckResult) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[33]
+	mi := &file_feedpb_feed_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2777,7 +2978,7 @@ func (x *CheckResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckResult.ProtoReflect.Descriptor instead.
 func (*CheckResult) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{33}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *CheckResult) GetService() *ServiceName {
@@ -2850,14 +3051,16 @@ type Report struct {
 	// The gateway obeys an order's at_pods.
 	PodFaults bool `protobuf:"varint,40,opt,name=pod_faults,json=podFaults,proto3" json:"pod_faults,omitempty"`
 	// Every reader of this field knows UDP ports.
-	Degraded      []*DegradedTarget `protobuf:"bytes,24,rep,name=degraded,proto3" json:"degraded,omitempty"`
+	Degraded []*DegradedTarget `protobuf:"bytes,24,rep,name=degraded,proto3" json:"degraded,omitempty"`
+	// These are never among paths, which say whether the direct links work.
+	Relayed       []*RelayedPath `protobuf:"bytes,25,rep,name=relayed,proto3" json:"relayed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Report) Reset() {
 	*x = Report{}
-	mi := &file_feedpb_feed_proto_msgTypes[34]
+	mi := &file_feedpb_feed_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2869,7 +3072,7 @@ func (x *Report) String() string {
 func (*Report) ProtoMessage() {}
 
 func (x *Report) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[34]
+	mi := &file_feedpb_feed_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2882,7 +3085,7 @@ func (x *Report) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Report.ProtoReflect.Descriptor instead.
 func (*Report) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{34}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Report) GetInstance() string {
@@ -3088,6 +3291,74 @@ func (x *Report) GetDegraded() []*DegradedTarget {
 	return nil
 }
 
+func (x *Report) GetRelayed() []*RelayedPath {
+	if x != nil {
+		return x.Relayed
+	}
+	return nil
+}
+
+// RelayedPath is a path that is up, to a gateway of cluster through one of via.
+type RelayedPath struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Cluster       string                 `protobuf:"bytes,1,opt,name=cluster,proto3" json:"cluster,omitempty"`
+	Via           string                 `protobuf:"bytes,2,opt,name=via,proto3" json:"via,omitempty"`
+	RttUs         uint64                 `protobuf:"varint,3,opt,name=rtt_us,json=rttUs,proto3" json:"rtt_us,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RelayedPath) Reset() {
+	*x = RelayedPath{}
+	mi := &file_feedpb_feed_proto_msgTypes[37]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RelayedPath) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RelayedPath) ProtoMessage() {}
+
+func (x *RelayedPath) ProtoReflect() protoreflect.Message {
+	mi := &file_feedpb_feed_proto_msgTypes[37]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RelayedPath.ProtoReflect.Descriptor instead.
+func (*RelayedPath) Descriptor() ([]byte, []int) {
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{37}
+}
+
+func (x *RelayedPath) GetCluster() string {
+	if x != nil {
+		return x.Cluster
+	}
+	return ""
+}
+
+func (x *RelayedPath) GetVia() string {
+	if x != nil {
+		return x.Via
+	}
+	return ""
+}
+
+func (x *RelayedPath) GetRttUs() uint64 {
+	if x != nil {
+		return x.RttUs
+	}
+	return 0
+}
+
 // DegradedTarget is the gateway's evidence against one cluster's share in an imported port.
 type DegradedTarget struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -3100,7 +3371,7 @@ type DegradedTarget struct {
 
 func (x *DegradedTarget) Reset() {
 	*x = DegradedTarget{}
-	mi := &file_feedpb_feed_proto_msgTypes[35]
+	mi := &file_feedpb_feed_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3112,7 +3383,7 @@ func (x *DegradedTarget) String() string {
 func (*DegradedTarget) ProtoMessage() {}
 
 func (x *DegradedTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[35]
+	mi := &file_feedpb_feed_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3125,7 +3396,7 @@ func (x *DegradedTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DegradedTarget.ProtoReflect.Descriptor instead.
 func (*DegradedTarget) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{35}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *DegradedTarget) GetPort() *ServicePort {
@@ -3165,7 +3436,7 @@ type Degradation struct {
 
 func (x *Degradation) Reset() {
 	*x = Degradation{}
-	mi := &file_feedpb_feed_proto_msgTypes[36]
+	mi := &file_feedpb_feed_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3177,7 +3448,7 @@ func (x *Degradation) String() string {
 func (*Degradation) ProtoMessage() {}
 
 func (x *Degradation) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[36]
+	mi := &file_feedpb_feed_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3190,7 +3461,7 @@ func (x *Degradation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Degradation.ProtoReflect.Descriptor instead.
 func (*Degradation) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{36}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Degradation) GetSymptom() string {
@@ -3245,7 +3516,7 @@ type Callers struct {
 
 func (x *Callers) Reset() {
 	*x = Callers{}
-	mi := &file_feedpb_feed_proto_msgTypes[37]
+	mi := &file_feedpb_feed_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3257,7 +3528,7 @@ func (x *Callers) String() string {
 func (*Callers) ProtoMessage() {}
 
 func (x *Callers) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[37]
+	mi := &file_feedpb_feed_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3270,7 +3541,7 @@ func (x *Callers) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Callers.ProtoReflect.Descriptor instead.
 func (*Callers) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{37}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Callers) GetClusters() []string {
@@ -3291,7 +3562,7 @@ type FaultObstacle struct {
 
 func (x *FaultObstacle) Reset() {
 	*x = FaultObstacle{}
-	mi := &file_feedpb_feed_proto_msgTypes[38]
+	mi := &file_feedpb_feed_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3303,7 +3574,7 @@ func (x *FaultObstacle) String() string {
 func (*FaultObstacle) ProtoMessage() {}
 
 func (x *FaultObstacle) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[38]
+	mi := &file_feedpb_feed_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3316,7 +3587,7 @@ func (x *FaultObstacle) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FaultObstacle.ProtoReflect.Descriptor instead.
 func (*FaultObstacle) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{38}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *FaultObstacle) GetKind() string {
@@ -3346,7 +3617,7 @@ type FaultStatus struct {
 
 func (x *FaultStatus) Reset() {
 	*x = FaultStatus{}
-	mi := &file_feedpb_feed_proto_msgTypes[39]
+	mi := &file_feedpb_feed_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3358,7 +3629,7 @@ func (x *FaultStatus) String() string {
 func (*FaultStatus) ProtoMessage() {}
 
 func (x *FaultStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[39]
+	mi := &file_feedpb_feed_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3371,7 +3642,7 @@ func (x *FaultStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FaultStatus.ProtoReflect.Descriptor instead.
 func (*FaultStatus) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{39}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *FaultStatus) GetDrill() string {
@@ -3413,7 +3684,7 @@ type Shares struct {
 
 func (x *Shares) Reset() {
 	*x = Shares{}
-	mi := &file_feedpb_feed_proto_msgTypes[40]
+	mi := &file_feedpb_feed_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3425,7 +3696,7 @@ func (x *Shares) String() string {
 func (*Shares) ProtoMessage() {}
 
 func (x *Shares) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[40]
+	mi := &file_feedpb_feed_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3438,7 +3709,7 @@ func (x *Shares) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Shares.ProtoReflect.Descriptor instead.
 func (*Shares) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{40}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Shares) GetPort() *ServicePort {
@@ -3486,7 +3757,7 @@ type DrillReading struct {
 
 func (x *DrillReading) Reset() {
 	*x = DrillReading{}
-	mi := &file_feedpb_feed_proto_msgTypes[41]
+	mi := &file_feedpb_feed_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3498,7 +3769,7 @@ func (x *DrillReading) String() string {
 func (*DrillReading) ProtoMessage() {}
 
 func (x *DrillReading) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[41]
+	mi := &file_feedpb_feed_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3511,7 +3782,7 @@ func (x *DrillReading) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrillReading.ProtoReflect.Descriptor instead.
 func (*DrillReading) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{41}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *DrillReading) GetDrill() string {
@@ -3672,7 +3943,7 @@ type Calls struct {
 
 func (x *Calls) Reset() {
 	*x = Calls{}
-	mi := &file_feedpb_feed_proto_msgTypes[42]
+	mi := &file_feedpb_feed_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3684,7 +3955,7 @@ func (x *Calls) String() string {
 func (*Calls) ProtoMessage() {}
 
 func (x *Calls) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[42]
+	mi := &file_feedpb_feed_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3697,7 +3968,7 @@ func (x *Calls) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Calls.ProtoReflect.Descriptor instead.
 func (*Calls) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{42}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *Calls) GetPorts() []*PortCalls {
@@ -3730,7 +4001,7 @@ type PortCalls struct {
 
 func (x *PortCalls) Reset() {
 	*x = PortCalls{}
-	mi := &file_feedpb_feed_proto_msgTypes[43]
+	mi := &file_feedpb_feed_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3742,7 +4013,7 @@ func (x *PortCalls) String() string {
 func (*PortCalls) ProtoMessage() {}
 
 func (x *PortCalls) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[43]
+	mi := &file_feedpb_feed_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3755,7 +4026,7 @@ func (x *PortCalls) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PortCalls.ProtoReflect.Descriptor instead.
 func (*PortCalls) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{43}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *PortCalls) GetPort() *ServicePort {
@@ -3804,7 +4075,7 @@ type Uses struct {
 
 func (x *Uses) Reset() {
 	*x = Uses{}
-	mi := &file_feedpb_feed_proto_msgTypes[44]
+	mi := &file_feedpb_feed_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3816,7 +4087,7 @@ func (x *Uses) String() string {
 func (*Uses) ProtoMessage() {}
 
 func (x *Uses) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[44]
+	mi := &file_feedpb_feed_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3829,7 +4100,7 @@ func (x *Uses) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Uses.ProtoReflect.Descriptor instead.
 func (*Uses) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{44}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *Uses) GetPorts() []*PortUse {
@@ -3859,7 +4130,7 @@ type PortUse struct {
 
 func (x *PortUse) Reset() {
 	*x = PortUse{}
-	mi := &file_feedpb_feed_proto_msgTypes[45]
+	mi := &file_feedpb_feed_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3871,7 +4142,7 @@ func (x *PortUse) String() string {
 func (*PortUse) ProtoMessage() {}
 
 func (x *PortUse) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[45]
+	mi := &file_feedpb_feed_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3884,7 +4155,7 @@ func (x *PortUse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PortUse.ProtoReflect.Descriptor instead.
 func (*PortUse) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{45}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *PortUse) GetPort() *ServicePort {
@@ -3938,7 +4209,7 @@ type Path struct {
 
 func (x *Path) Reset() {
 	*x = Path{}
-	mi := &file_feedpb_feed_proto_msgTypes[46]
+	mi := &file_feedpb_feed_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3950,7 +4221,7 @@ func (x *Path) String() string {
 func (*Path) ProtoMessage() {}
 
 func (x *Path) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[46]
+	mi := &file_feedpb_feed_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3963,7 +4234,7 @@ func (x *Path) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Path.ProtoReflect.Descriptor instead.
 func (*Path) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{46}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *Path) GetCluster() string {
@@ -4067,7 +4338,7 @@ type FailedPort struct {
 
 func (x *FailedPort) Reset() {
 	*x = FailedPort{}
-	mi := &file_feedpb_feed_proto_msgTypes[47]
+	mi := &file_feedpb_feed_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4079,7 +4350,7 @@ func (x *FailedPort) String() string {
 func (*FailedPort) ProtoMessage() {}
 
 func (x *FailedPort) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[47]
+	mi := &file_feedpb_feed_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4092,7 +4363,7 @@ func (x *FailedPort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FailedPort.ProtoReflect.Descriptor instead.
 func (*FailedPort) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{47}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *FailedPort) GetPort() *ServicePort {
@@ -4119,7 +4390,7 @@ type Requests struct {
 
 func (x *Requests) Reset() {
 	*x = Requests{}
-	mi := &file_feedpb_feed_proto_msgTypes[48]
+	mi := &file_feedpb_feed_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4131,7 +4402,7 @@ func (x *Requests) String() string {
 func (*Requests) ProtoMessage() {}
 
 func (x *Requests) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[48]
+	mi := &file_feedpb_feed_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4144,7 +4415,7 @@ func (x *Requests) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Requests.ProtoReflect.Descriptor instead.
 func (*Requests) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{48}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *Requests) GetPorts() []*PortRequests {
@@ -4164,7 +4435,7 @@ type PortRequests struct {
 
 func (x *PortRequests) Reset() {
 	*x = PortRequests{}
-	mi := &file_feedpb_feed_proto_msgTypes[49]
+	mi := &file_feedpb_feed_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4176,7 +4447,7 @@ func (x *PortRequests) String() string {
 func (*PortRequests) ProtoMessage() {}
 
 func (x *PortRequests) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[49]
+	mi := &file_feedpb_feed_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4189,7 +4460,7 @@ func (x *PortRequests) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PortRequests.ProtoReflect.Descriptor instead.
 func (*PortRequests) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{49}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *PortRequests) GetPort() *ServicePort {
@@ -4222,7 +4493,7 @@ type TargetRequests struct {
 
 func (x *TargetRequests) Reset() {
 	*x = TargetRequests{}
-	mi := &file_feedpb_feed_proto_msgTypes[50]
+	mi := &file_feedpb_feed_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4234,7 +4505,7 @@ func (x *TargetRequests) String() string {
 func (*TargetRequests) ProtoMessage() {}
 
 func (x *TargetRequests) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[50]
+	mi := &file_feedpb_feed_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4247,7 +4518,7 @@ func (x *TargetRequests) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TargetRequests.ProtoReflect.Descriptor instead.
 func (*TargetRequests) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{50}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *TargetRequests) GetCluster() string {
@@ -4338,7 +4609,7 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\fTableVersion\x12\x14\n" +
 	"\x05epoch\x18\x01 \x01(\x04R\x05epoch\x12\x16\n" +
 	"\x06feeder\x18\x02 \x01(\tR\x06feeder\x12\x1a\n" +
-	"\bsequence\x18\x03 \x01(\x04R\bsequence\"\xee\a\n" +
+	"\bsequence\x18\x03 \x01(\x04R\bsequence\"\xad\t\n" +
 	"\x05Table\x12=\n" +
 	"\aversion\x18\x01 \x01(\v2#.causeway.routefeed.v1.TableVersionR\aversion\x12\x12\n" +
 	"\x04self\x18\x02 \x01(\tR\x04self\x12\x1e\n" +
@@ -4364,14 +4635,22 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"no_callers\x18\x0f \x01(\bR\tnoCallers\x125\n" +
 	"\x06access\x18\x10 \x03(\v2\x1d.causeway.routefeed.v1.AccessR\x06access\x12D\n" +
 	"\x0eguarded_served\x18\x11 \x03(\v2\x1d.causeway.routefeed.v1.ServedR\rguardedServed\x12K\n" +
-	"\x0eservice_health\x18\x12 \x03(\v2$.causeway.routefeed.v1.ServiceHealthR\rserviceHealth\x1a:\n" +
+	"\x0eservice_health\x18\x12 \x03(\v2$.causeway.routefeed.v1.ServiceHealthR\rserviceHealth\x12F\n" +
+	"\breplicas\x18\x13 \x03(\v2*.causeway.routefeed.v1.Table.ReplicasEntryR\breplicas\x12\x18\n" +
+	"\atransit\x18\x14 \x01(\bR\atransit\x1a:\n" +
 	"\fBundlesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\fR\x05value:\x028\x01\"\x7f\n" +
+	"\x05value\x18\x02 \x01(\fR\x05value:\x028\x01\x1a[\n" +
+	"\rReplicasEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x124\n" +
+	"\x05value\x18\x02 \x01(\v2\x1e.causeway.routefeed.v1.ReplicaR\x05value:\x028\x01\"7\n" +
+	"\aReplica\x12\x12\n" +
+	"\x04zone\x18\x01 \x01(\tR\x04zone\x12\x18\n" +
+	"\adrained\x18\x02 \x01(\bR\adrained\"\x7f\n" +
 	"\rServiceHealth\x12<\n" +
 	"\aservice\x18\x01 \x01(\v2\".causeway.routefeed.v1.ServiceNameR\aservice\x12\x18\n" +
 	"\ahealthy\x18\x02 \x01(\bR\ahealthy\x12\x16\n" +
-	"\x06reason\x18\x03 \x01(\tR\x06reason\"\xe8\f\n" +
+	"\x06reason\x18\x03 \x01(\tR\x06reason\"\xa7\x0e\n" +
 	"\x05Delta\x127\n" +
 	"\x04base\x18\x01 \x01(\v2#.causeway.routefeed.v1.TableVersionR\x04base\x12=\n" +
 	"\aversion\x18\x02 \x01(\v2#.causeway.routefeed.v1.TableVersionR\aversion\x121\n" +
@@ -4403,10 +4682,15 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\x0eremoved_access\x18\x17 \x03(\v2\".causeway.routefeed.v1.ServiceNameR\rremovedAccess\x12D\n" +
 	"\x0eguarded_served\x18\x18 \x03(\v2\x1d.causeway.routefeed.v1.ServedR\rguardedServed\x12K\n" +
 	"\x0eservice_health\x18\x19 \x03(\v2$.causeway.routefeed.v1.ServiceHealthR\rserviceHealth\x12X\n" +
-	"\x16removed_service_health\x18\x1a \x03(\v2\".causeway.routefeed.v1.ServiceNameR\x14removedServiceHealth\x1a:\n" +
+	"\x16removed_service_health\x18\x1a \x03(\v2\".causeway.routefeed.v1.ServiceNameR\x14removedServiceHealth\x12F\n" +
+	"\breplicas\x18\x1b \x03(\v2*.causeway.routefeed.v1.Delta.ReplicasEntryR\breplicas\x12\x18\n" +
+	"\atransit\x18\x1c \x01(\bR\atransit\x1a:\n" +
 	"\fBundlesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\fR\x05value:\x028\x01\"?\n" +
+	"\x05value\x18\x02 \x01(\fR\x05value:\x028\x01\x1a[\n" +
+	"\rReplicasEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x124\n" +
+	"\x05value\x18\x02 \x01(\v2\x1e.causeway.routefeed.v1.ReplicaR\x05value:\x028\x01\"?\n" +
 	"\vServiceName\x12\x1c\n" +
 	"\tnamespace\x18\x01 \x01(\tR\tnamespace\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\"\xaa\x01\n" +
@@ -4431,16 +4715,20 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\tnamespace\x18\x01 \x01(\tR\tnamespace\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
 	"\x04port\x18\x03 \x01(\rR\x04port\x12\x10\n" +
-	"\x03udp\x18\x04 \x01(\bR\x03udp\"F\n" +
+	"\x03udp\x18\x04 \x01(\bR\x03udp\"w\n" +
 	"\x0eGatewayAddress\x12\x1a\n" +
 	"\binstance\x18\x01 \x01(\tR\binstance\x12\x18\n" +
-	"\aaddress\x18\x02 \x01(\tR\aaddress\"\xd2\x01\n" +
+	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x1b\n" +
+	"\tsecond_ip\x18\x03 \x01(\tR\bsecondIp\x12\x12\n" +
+	"\x04zone\x18\x04 \x01(\tR\x04zone\"\x86\x02\n" +
 	"\x04Peer\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12\x16\n" +
 	"\x06region\x18\x02 \x01(\tR\x06region\x12!\n" +
 	"\ftrust_domain\x18\x03 \x01(\tR\vtrustDomain\x12A\n" +
 	"\bgateways\x18\x04 \x03(\v2%.causeway.routefeed.v1.GatewayAddressR\bgateways\x122\n" +
-	"\x05place\x18\x05 \x01(\v2\x1c.causeway.routefeed.v1.PlaceR\x05place\"C\n" +
+	"\x05place\x18\x05 \x01(\v2\x1c.causeway.routefeed.v1.PlaceR\x05place\x12\x18\n" +
+	"\adrained\x18\x06 \x03(\tR\adrained\x12\x18\n" +
+	"\atransit\x18\a \x01(\bR\atransit\"C\n" +
 	"\x05Place\x12\x16\n" +
 	"\x06region\x18\x01 \x01(\tR\x06region\x12\"\n" +
 	"\fjurisdiction\x18\x02 \x01(\tR\fjurisdiction\"\xec\x02\n" +
@@ -4514,7 +4802,7 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\x06weight\x18\x02 \x01(\rR\x06weight\x12\x1f\n" +
 	"\vlast_resort\x18\x03 \x01(\bR\n" +
 	"lastResort\x12\x14\n" +
-	"\x05share\x18\x04 \x01(\rR\x05share\"\xbf\x03\n" +
+	"\x05share\x18\x04 \x01(\rR\x05share\"\xf8\x03\n" +
 	"\x06Served\x126\n" +
 	"\x04port\x18\x01 \x01(\v2\".causeway.routefeed.v1.ServicePortR\x04port\x12\x1c\n" +
 	"\tendpoints\x18\x02 \x03(\tR\tendpoints\x12B\n" +
@@ -4524,10 +4812,18 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\x04pods\x18\x06 \x03(\v2'.causeway.routefeed.v1.Served.PodsEntryR\x04pods\x12\x1a\n" +
 	"\baffinity\x18\a \x01(\bR\baffinity\x12\x12\n" +
 	"\x04http\x18\b \x01(\bR\x04http\x128\n" +
-	"\x05check\x18\t \x01(\v2\".causeway.routefeed.v1.HealthCheckR\x05check\x1a7\n" +
+	"\x05check\x18\t \x01(\v2\".causeway.routefeed.v1.HealthCheckR\x05check\x127\n" +
+	"\x05zones\x18\n" +
+	" \x03(\v2!.causeway.routefeed.v1.ServedZoneR\x05zones\x1a7\n" +
 	"\tPodsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"x\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"h\n" +
+	"\n" +
+	"ServedZone\x12\x12\n" +
+	"\x04zone\x18\x01 \x01(\tR\x04zone\x12\x1c\n" +
+	"\tendpoints\x18\x02 \x03(\tR\tendpoints\x12\x12\n" +
+	"\x04keep\x18\x03 \x01(\rR\x04keep\x12\x14\n" +
+	"\x05spare\x18\x04 \x01(\rR\x05spare\"x\n" +
 	"\vHealthCheck\x12\x1a\n" +
 	"\bprotocol\x18\x01 \x01(\tR\bprotocol\x12\x12\n" +
 	"\x04path\x18\x02 \x01(\tR\x04path\x12\x18\n" +
@@ -4538,7 +4834,7 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\aservice\x18\x01 \x01(\v2\".causeway.routefeed.v1.ServiceNameR\aservice\x12\x18\n" +
 	"\achecked\x18\x02 \x01(\rR\achecked\x12\x18\n" +
 	"\afailing\x18\x03 \x01(\rR\afailing\x12\x14\n" +
-	"\x05cause\x18\x04 \x01(\tR\x05cause\"\xd9\v\n" +
+	"\x05cause\x18\x04 \x01(\tR\x05cause\"\x97\f\n" +
 	"\x06Report\x12\x1a\n" +
 	"\binstance\x18\x01 \x01(\tR\binstance\x12\x1c\n" +
 	"\tadvertise\x18\x02 \x01(\tR\tadvertise\x12\x14\n" +
@@ -4572,10 +4868,15 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\x06checks\x18! \x03(\v2\".causeway.routefeed.v1.CheckResultR\x06checks\x12\x1d\n" +
 	"\n" +
 	"pod_faults\x18( \x01(\bR\tpodFaults\x12A\n" +
-	"\bdegraded\x18\x18 \x03(\v2%.causeway.routefeed.v1.DegradedTargetR\bdegraded\x1a>\n" +
+	"\bdegraded\x18\x18 \x03(\v2%.causeway.routefeed.v1.DegradedTargetR\bdegraded\x12<\n" +
+	"\arelayed\x18\x19 \x03(\v2\".causeway.routefeed.v1.RelayedPathR\arelayed\x1a>\n" +
 	"\x10TrustErrorsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xa2\x01\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"P\n" +
+	"\vRelayedPath\x12\x18\n" +
+	"\acluster\x18\x01 \x01(\tR\acluster\x12\x10\n" +
+	"\x03via\x18\x02 \x01(\tR\x03via\x12\x15\n" +
+	"\x06rtt_us\x18\x03 \x01(\x04R\x05rttUs\"\xa2\x01\n" +
 	"\x0eDegradedTarget\x126\n" +
 	"\x04port\x18\x01 \x01(\v2\".causeway.routefeed.v1.ServicePortR\x04port\x12\x18\n" +
 	"\acluster\x18\x02 \x01(\tR\acluster\x12>\n" +
@@ -4695,7 +4996,7 @@ func file_feedpb_feed_proto_rawDescGZIP() []byte {
 	return file_feedpb_feed_proto_rawDescData
 }
 
-var file_feedpb_feed_proto_msgTypes = make([]protoimpl.MessageInfo, 56)
+var file_feedpb_feed_proto_msgTypes = make([]protoimpl.MessageInfo, 61)
 var file_feedpb_feed_proto_goTypes = []any{
 	(*GatewayMessage)(nil),  // 0: causeway.routefeed.v1.GatewayMessage
 	(*OperatorMessage)(nil), // 1: causeway.routefeed.v1.OperatorMessage
@@ -4706,162 +5007,173 @@ var file_feedpb_feed_proto_goTypes = []any{
 	(*Cut)(nil),             // 6: causeway.routefeed.v1.Cut
 	(*TableVersion)(nil),    // 7: causeway.routefeed.v1.TableVersion
 	(*Table)(nil),           // 8: causeway.routefeed.v1.Table
-	(*ServiceHealth)(nil),   // 9: causeway.routefeed.v1.ServiceHealth
-	(*Delta)(nil),           // 10: causeway.routefeed.v1.Delta
-	(*ServiceName)(nil),     // 11: causeway.routefeed.v1.ServiceName
-	(*Access)(nil),          // 12: causeway.routefeed.v1.Access
-	(*AccessPolicy)(nil),    // 13: causeway.routefeed.v1.AccessPolicy
-	(*AccessRule)(nil),      // 14: causeway.routefeed.v1.AccessRule
-	(*AccessCaller)(nil),    // 15: causeway.routefeed.v1.AccessCaller
-	(*ServicePort)(nil),     // 16: causeway.routefeed.v1.ServicePort
-	(*GatewayAddress)(nil),  // 17: causeway.routefeed.v1.GatewayAddress
-	(*Peer)(nil),            // 18: causeway.routefeed.v1.Peer
-	(*Place)(nil),           // 19: causeway.routefeed.v1.Place
-	(*Residency)(nil),       // 20: causeway.routefeed.v1.Residency
-	(*Operator)(nil),        // 21: causeway.routefeed.v1.Operator
-	(*Route)(nil),           // 22: causeway.routefeed.v1.Route
-	(*DegradedPolicy)(nil),  // 23: causeway.routefeed.v1.DegradedPolicy
-	(*HTTPPolicy)(nil),      // 24: causeway.routefeed.v1.HTTPPolicy
-	(*HTTPRetries)(nil),     // 25: causeway.routefeed.v1.HTTPRetries
-	(*PodRoute)(nil),        // 26: causeway.routefeed.v1.PodRoute
-	(*PodID)(nil),           // 27: causeway.routefeed.v1.PodID
-	(*PodPort)(nil),         // 28: causeway.routefeed.v1.PodPort
-	(*Tier)(nil),            // 29: causeway.routefeed.v1.Tier
-	(*Target)(nil),          // 30: causeway.routefeed.v1.Target
-	(*Served)(nil),          // 31: causeway.routefeed.v1.Served
-	(*HealthCheck)(nil),     // 32: causeway.routefeed.v1.HealthCheck
-	(*CheckResult)(nil),     // 33: causeway.routefeed.v1.CheckResult
-	(*Report)(nil),          // 34: causeway.routefeed.v1.Report
-	(*DegradedTarget)(nil),  // 35: causeway.routefeed.v1.DegradedTarget
-	(*Degradation)(nil),     // 36: causeway.routefeed.v1.Degradation
-	(*Callers)(nil),         // 37: causeway.routefeed.v1.Callers
-	(*FaultObstacle)(nil),   // 38: causeway.routefeed.v1.FaultObstacle
-	(*FaultStatus)(nil),     // 39: causeway.routefeed.v1.FaultStatus
-	(*Shares)(nil),          // 40: causeway.routefeed.v1.Shares
-	(*DrillReading)(nil),    // 41: causeway.routefeed.v1.DrillReading
-	(*Calls)(nil),           // 42: causeway.routefeed.v1.Calls
-	(*PortCalls)(nil),       // 43: causeway.routefeed.v1.PortCalls
-	(*Uses)(nil),            // 44: causeway.routefeed.v1.Uses
-	(*PortUse)(nil),         // 45: causeway.routefeed.v1.PortUse
-	(*Path)(nil),            // 46: causeway.routefeed.v1.Path
-	(*FailedPort)(nil),      // 47: causeway.routefeed.v1.FailedPort
-	(*Requests)(nil),        // 48: causeway.routefeed.v1.Requests
-	(*PortRequests)(nil),    // 49: causeway.routefeed.v1.PortRequests
-	(*TargetRequests)(nil),  // 50: causeway.routefeed.v1.TargetRequests
-	nil,                     // 51: causeway.routefeed.v1.Table.BundlesEntry
-	nil,                     // 52: causeway.routefeed.v1.Delta.BundlesEntry
-	nil,                     // 53: causeway.routefeed.v1.Served.PodsEntry
-	nil,                     // 54: causeway.routefeed.v1.Report.TrustErrorsEntry
-	nil,                     // 55: causeway.routefeed.v1.Shares.ClustersEntry
+	(*Replica)(nil),         // 9: causeway.routefeed.v1.Replica
+	(*ServiceHealth)(nil),   // 10: causeway.routefeed.v1.ServiceHealth
+	(*Delta)(nil),           // 11: causeway.routefeed.v1.Delta
+	(*ServiceName)(nil),     // 12: causeway.routefeed.v1.ServiceName
+	(*Access)(nil),          // 13: causeway.routefeed.v1.Access
+	(*AccessPolicy)(nil),    // 14: causeway.routefeed.v1.AccessPolicy
+	(*AccessRule)(nil),      // 15: causeway.routefeed.v1.AccessRule
+	(*AccessCaller)(nil),    // 16: causeway.routefeed.v1.AccessCaller
+	(*ServicePort)(nil),     // 17: causeway.routefeed.v1.ServicePort
+	(*GatewayAddress)(nil),  // 18: causeway.routefeed.v1.GatewayAddress
+	(*Peer)(nil),            // 19: causeway.routefeed.v1.Peer
+	(*Place)(nil),           // 20: causeway.routefeed.v1.Place
+	(*Residency)(nil),       // 21: causeway.routefeed.v1.Residency
+	(*Operator)(nil),        // 22: causeway.routefeed.v1.Operator
+	(*Route)(nil),           // 23: causeway.routefeed.v1.Route
+	(*DegradedPolicy)(nil),  // 24: causeway.routefeed.v1.DegradedPolicy
+	(*HTTPPolicy)(nil),      // 25: causeway.routefeed.v1.HTTPPolicy
+	(*HTTPRetries)(nil),     // 26: causeway.routefeed.v1.HTTPRetries
+	(*PodRoute)(nil),        // 27: causeway.routefeed.v1.PodRoute
+	(*PodID)(nil),           // 28: causeway.routefeed.v1.PodID
+	(*PodPort)(nil),         // 29: causeway.routefeed.v1.PodPort
+	(*Tier)(nil),            // 30: causeway.routefeed.v1.Tier
+	(*Target)(nil),          // 31: causeway.routefeed.v1.Target
+	(*Served)(nil),          // 32: causeway.routefeed.v1.Served
+	(*ServedZone)(nil),      // 33: causeway.routefeed.v1.ServedZone
+	(*HealthCheck)(nil),     // 34: causeway.routefeed.v1.HealthCheck
+	(*CheckResult)(nil),     // 35: causeway.routefeed.v1.CheckResult
+	(*Report)(nil),          // 36: causeway.routefeed.v1.Report
+	(*RelayedPath)(nil),     // 37: causeway.routefeed.v1.RelayedPath
+	(*DegradedTarget)(nil),  // 38: causeway.routefeed.v1.DegradedTarget
+	(*Degradation)(nil),     // 39: causeway.routefeed.v1.Degradation
+	(*Callers)(nil),         // 40: causeway.routefeed.v1.Callers
+	(*FaultObstacle)(nil),   // 41: causeway.routefeed.v1.FaultObstacle
+	(*FaultStatus)(nil),     // 42: causeway.routefeed.v1.FaultStatus
+	(*Shares)(nil),          // 43: causeway.routefeed.v1.Shares
+	(*DrillReading)(nil),    // 44: causeway.routefeed.v1.DrillReading
+	(*Calls)(nil),           // 45: causeway.routefeed.v1.Calls
+	(*PortCalls)(nil),       // 46: causeway.routefeed.v1.PortCalls
+	(*Uses)(nil),            // 47: causeway.routefeed.v1.Uses
+	(*PortUse)(nil),         // 48: causeway.routefeed.v1.PortUse
+	(*Path)(nil),            // 49: causeway.routefeed.v1.Path
+	(*FailedPort)(nil),      // 50: causeway.routefeed.v1.FailedPort
+	(*Requests)(nil),        // 51: causeway.routefeed.v1.Requests
+	(*PortRequests)(nil),    // 52: causeway.routefeed.v1.PortRequests
+	(*TargetRequests)(nil),  // 53: causeway.routefeed.v1.TargetRequests
+	nil,                     // 54: causeway.routefeed.v1.Table.BundlesEntry
+	nil,                     // 55: causeway.routefeed.v1.Table.ReplicasEntry
+	nil,                     // 56: causeway.routefeed.v1.Delta.BundlesEntry
+	nil,                     // 57: causeway.routefeed.v1.Delta.ReplicasEntry
+	nil,                     // 58: causeway.routefeed.v1.Served.PodsEntry
+	nil,                     // 59: causeway.routefeed.v1.Report.TrustErrorsEntry
+	nil,                     // 60: causeway.routefeed.v1.Shares.ClustersEntry
 }
 var file_feedpb_feed_proto_depIdxs = []int32{
-	34,  // 0: causeway.routefeed.v1.GatewayMessage.report:type_name -> causeway.routefeed.v1.Report
+	36,  // 0: causeway.routefeed.v1.GatewayMessage.report:type_name -> causeway.routefeed.v1.Report
 	8,   // 1: causeway.routefeed.v1.OperatorMessage.full:type_name -> causeway.routefeed.v1.Table
-	10,  // 2: causeway.routefeed.v1.OperatorMessage.delta:type_name -> causeway.routefeed.v1.Delta
+	11,  // 2: causeway.routefeed.v1.OperatorMessage.delta:type_name -> causeway.routefeed.v1.Delta
 	4,   // 3: causeway.routefeed.v1.OperatorMessage.orders:type_name -> causeway.routefeed.v1.Orders
 	2,   // 4: causeway.routefeed.v1.OperatorMessage.confirmation:type_name -> causeway.routefeed.v1.Confirmation
 	7,   // 5: causeway.routefeed.v1.Confirmation.version:type_name -> causeway.routefeed.v1.TableVersion
 	5,   // 6: causeway.routefeed.v1.Orders.orders:type_name -> causeway.routefeed.v1.Order
 	6,   // 7: causeway.routefeed.v1.Order.cuts:type_name -> causeway.routefeed.v1.Cut
 	7,   // 8: causeway.routefeed.v1.Table.version:type_name -> causeway.routefeed.v1.TableVersion
-	18,  // 9: causeway.routefeed.v1.Table.peers:type_name -> causeway.routefeed.v1.Peer
-	22,  // 10: causeway.routefeed.v1.Table.routes:type_name -> causeway.routefeed.v1.Route
-	31,  // 11: causeway.routefeed.v1.Table.served:type_name -> causeway.routefeed.v1.Served
-	51,  // 12: causeway.routefeed.v1.Table.bundles:type_name -> causeway.routefeed.v1.Table.BundlesEntry
-	21,  // 13: causeway.routefeed.v1.Table.operators:type_name -> causeway.routefeed.v1.Operator
-	19,  // 14: causeway.routefeed.v1.Table.place:type_name -> causeway.routefeed.v1.Place
-	26,  // 15: causeway.routefeed.v1.Table.pod_routes:type_name -> causeway.routefeed.v1.PodRoute
-	22,  // 16: causeway.routefeed.v1.Table.udp_routes:type_name -> causeway.routefeed.v1.Route
-	31,  // 17: causeway.routefeed.v1.Table.udp_served:type_name -> causeway.routefeed.v1.Served
-	12,  // 18: causeway.routefeed.v1.Table.access:type_name -> causeway.routefeed.v1.Access
-	31,  // 19: causeway.routefeed.v1.Table.guarded_served:type_name -> causeway.routefeed.v1.Served
-	9,   // 20: causeway.routefeed.v1.Table.service_health:type_name -> causeway.routefeed.v1.ServiceHealth
-	11,  // 21: causeway.routefeed.v1.ServiceHealth.service:type_name -> causeway.routefeed.v1.ServiceName
-	7,   // 22: causeway.routefeed.v1.Delta.base:type_name -> causeway.routefeed.v1.TableVersion
-	7,   // 23: causeway.routefeed.v1.Delta.version:type_name -> causeway.routefeed.v1.TableVersion
-	18,  // 24: causeway.routefeed.v1.Delta.peers:type_name -> causeway.routefeed.v1.Peer
-	22,  // 25: causeway.routefeed.v1.Delta.routes:type_name -> causeway.routefeed.v1.Route
-	16,  // 26: causeway.routefeed.v1.Delta.removed_routes:type_name -> causeway.routefeed.v1.ServicePort
-	31,  // 27: causeway.routefeed.v1.Delta.served:type_name -> causeway.routefeed.v1.Served
-	16,  // 28: causeway.routefeed.v1.Delta.removed_served:type_name -> causeway.routefeed.v1.ServicePort
-	52,  // 29: causeway.routefeed.v1.Delta.bundles:type_name -> causeway.routefeed.v1.Delta.BundlesEntry
-	21,  // 30: causeway.routefeed.v1.Delta.operators:type_name -> causeway.routefeed.v1.Operator
-	19,  // 31: causeway.routefeed.v1.Delta.place:type_name -> causeway.routefeed.v1.Place
-	26,  // 32: causeway.routefeed.v1.Delta.pod_routes:type_name -> causeway.routefeed.v1.PodRoute
-	28,  // 33: causeway.routefeed.v1.Delta.removed_pod_routes:type_name -> causeway.routefeed.v1.PodPort
-	22,  // 34: causeway.routefeed.v1.Delta.udp_routes:type_name -> causeway.routefeed.v1.Route
-	16,  // 35: causeway.routefeed.v1.Delta.removed_udp_routes:type_name -> causeway.routefeed.v1.ServicePort
-	31,  // 36: causeway.routefeed.v1.Delta.udp_served:type_name -> causeway.routefeed.v1.Served
-	16,  // 37: causeway.routefeed.v1.Delta.removed_udp_served:type_name -> causeway.routefeed.v1.ServicePort
-	12,  // 38: causeway.routefeed.v1.Delta.access:type_name -> causeway.routefeed.v1.Access
-	11,  // 39: causeway.routefeed.v1.Delta.removed_access:type_name -> causeway.routefeed.v1.ServiceName
-	31,  // 40: causeway.routefeed.v1.Delta.guarded_served:type_name -> causeway.routefeed.v1.Served
-	9,   // 41: causeway.routefeed.v1.Delta.service_health:type_name -> causeway.routefeed.v1.ServiceHealth
-	11,  // 42: causeway.routefeed.v1.Delta.removed_service_health:type_name -> causeway.routefeed.v1.ServiceName
-	11,  // 43: causeway.routefeed.v1.Access.service:type_name -> causeway.routefeed.v1.ServiceName
-	13,  // 44: causeway.routefeed.v1.Access.policies:type_name -> causeway.routefeed.v1.AccessPolicy
-	14,  // 45: causeway.routefeed.v1.AccessPolicy.allow:type_name -> causeway.routefeed.v1.AccessRule
-	15,  // 46: causeway.routefeed.v1.AccessRule.callers:type_name -> causeway.routefeed.v1.AccessCaller
-	17,  // 47: causeway.routefeed.v1.Peer.gateways:type_name -> causeway.routefeed.v1.GatewayAddress
-	19,  // 48: causeway.routefeed.v1.Peer.place:type_name -> causeway.routefeed.v1.Place
-	3,   // 49: causeway.routefeed.v1.Residency.fence:type_name -> causeway.routefeed.v1.Fence
-	16,  // 50: causeway.routefeed.v1.Route.port:type_name -> causeway.routefeed.v1.ServicePort
-	29,  // 51: causeway.routefeed.v1.Route.tiers:type_name -> causeway.routefeed.v1.Tier
-	20,  // 52: causeway.routefeed.v1.Route.residencies:type_name -> causeway.routefeed.v1.Residency
-	24,  // 53: causeway.routefeed.v1.Route.http:type_name -> causeway.routefeed.v1.HTTPPolicy
-	29,  // 54: causeway.routefeed.v1.Route.guarded_tiers:type_name -> causeway.routefeed.v1.Tier
-	3,   // 55: causeway.routefeed.v1.Route.fence:type_name -> causeway.routefeed.v1.Fence
-	23,  // 56: causeway.routefeed.v1.Route.degraded:type_name -> causeway.routefeed.v1.DegradedPolicy
-	25,  // 57: causeway.routefeed.v1.HTTPPolicy.retries:type_name -> causeway.routefeed.v1.HTTPRetries
-	27,  // 58: causeway.routefeed.v1.PodRoute.pod:type_name -> causeway.routefeed.v1.PodID
-	22,  // 59: causeway.routefeed.v1.PodRoute.route:type_name -> causeway.routefeed.v1.Route
-	16,  // 60: causeway.routefeed.v1.PodPort.port:type_name -> causeway.routefeed.v1.ServicePort
-	27,  // 61: causeway.routefeed.v1.PodPort.pod:type_name -> causeway.routefeed.v1.PodID
-	30,  // 62: causeway.routefeed.v1.Tier.targets:type_name -> causeway.routefeed.v1.Target
-	16,  // 63: causeway.routefeed.v1.Served.port:type_name -> causeway.routefeed.v1.ServicePort
-	20,  // 64: causeway.routefeed.v1.Served.residencies:type_name -> causeway.routefeed.v1.Residency
-	53,  // 65: causeway.routefeed.v1.Served.pods:type_name -> causeway.routefeed.v1.Served.PodsEntry
-	32,  // 66: causeway.routefeed.v1.Served.check:type_name -> causeway.routefeed.v1.HealthCheck
-	11,  // 67: causeway.routefeed.v1.CheckResult.service:type_name -> causeway.routefeed.v1.ServiceName
-	7,   // 68: causeway.routefeed.v1.Report.applied:type_name -> causeway.routefeed.v1.TableVersion
-	46,  // 69: causeway.routefeed.v1.Report.paths:type_name -> causeway.routefeed.v1.Path
-	47,  // 70: causeway.routefeed.v1.Report.failed_ports:type_name -> causeway.routefeed.v1.FailedPort
-	54,  // 71: causeway.routefeed.v1.Report.trust_errors:type_name -> causeway.routefeed.v1.Report.TrustErrorsEntry
-	44,  // 72: causeway.routefeed.v1.Report.uses:type_name -> causeway.routefeed.v1.Uses
-	42,  // 73: causeway.routefeed.v1.Report.calls:type_name -> causeway.routefeed.v1.Calls
-	41,  // 74: causeway.routefeed.v1.Report.drills:type_name -> causeway.routefeed.v1.DrillReading
-	40,  // 75: causeway.routefeed.v1.Report.unsettled:type_name -> causeway.routefeed.v1.Shares
-	37,  // 76: causeway.routefeed.v1.Report.callers:type_name -> causeway.routefeed.v1.Callers
-	38,  // 77: causeway.routefeed.v1.Report.obstacles:type_name -> causeway.routefeed.v1.FaultObstacle
-	39,  // 78: causeway.routefeed.v1.Report.faults:type_name -> causeway.routefeed.v1.FaultStatus
-	47,  // 79: causeway.routefeed.v1.Report.udp_failed_ports:type_name -> causeway.routefeed.v1.FailedPort
-	40,  // 80: causeway.routefeed.v1.Report.udp_unsettled:type_name -> causeway.routefeed.v1.Shares
-	48,  // 81: causeway.routefeed.v1.Report.requests:type_name -> causeway.routefeed.v1.Requests
-	33,  // 82: causeway.routefeed.v1.Report.checks:type_name -> causeway.routefeed.v1.CheckResult
-	35,  // 83: causeway.routefeed.v1.Report.degraded:type_name -> causeway.routefeed.v1.DegradedTarget
-	16,  // 84: causeway.routefeed.v1.DegradedTarget.port:type_name -> causeway.routefeed.v1.ServicePort
-	36,  // 85: causeway.routefeed.v1.DegradedTarget.evidence:type_name -> causeway.routefeed.v1.Degradation
-	16,  // 86: causeway.routefeed.v1.Shares.port:type_name -> causeway.routefeed.v1.ServicePort
-	55,  // 87: causeway.routefeed.v1.Shares.clusters:type_name -> causeway.routefeed.v1.Shares.ClustersEntry
-	16,  // 88: causeway.routefeed.v1.DrillReading.port:type_name -> causeway.routefeed.v1.ServicePort
-	43,  // 89: causeway.routefeed.v1.Calls.ports:type_name -> causeway.routefeed.v1.PortCalls
-	43,  // 90: causeway.routefeed.v1.Calls.udp_ports:type_name -> causeway.routefeed.v1.PortCalls
-	16,  // 91: causeway.routefeed.v1.PortCalls.port:type_name -> causeway.routefeed.v1.ServicePort
-	45,  // 92: causeway.routefeed.v1.Uses.ports:type_name -> causeway.routefeed.v1.PortUse
-	45,  // 93: causeway.routefeed.v1.Uses.udp_ports:type_name -> causeway.routefeed.v1.PortUse
-	16,  // 94: causeway.routefeed.v1.PortUse.port:type_name -> causeway.routefeed.v1.ServicePort
-	36,  // 95: causeway.routefeed.v1.Path.degraded:type_name -> causeway.routefeed.v1.Degradation
-	16,  // 96: causeway.routefeed.v1.FailedPort.port:type_name -> causeway.routefeed.v1.ServicePort
-	49,  // 97: causeway.routefeed.v1.Requests.ports:type_name -> causeway.routefeed.v1.PortRequests
-	16,  // 98: causeway.routefeed.v1.PortRequests.port:type_name -> causeway.routefeed.v1.ServicePort
-	50,  // 99: causeway.routefeed.v1.PortRequests.targets:type_name -> causeway.routefeed.v1.TargetRequests
-	0,   // 100: causeway.routefeed.v1.RouteFeed.Feed:input_type -> causeway.routefeed.v1.GatewayMessage
-	1,   // 101: causeway.routefeed.v1.RouteFeed.Feed:output_type -> causeway.routefeed.v1.OperatorMessage
-	101, // [101:102] is the sub-list for method output_type
-	100, // [100:101] is the sub-list for method input_type
-	100, // [100:100] is the sub-list for extension type_name
-	100, // [100:100] is the sub-list for extension extendee
-	0,   // [0:100] is the sub-list for field type_name
+	19,  // 9: causeway.routefeed.v1.Table.peers:type_name -> causeway.routefeed.v1.Peer
+	23,  // 10: causeway.routefeed.v1.Table.routes:type_name -> causeway.routefeed.v1.Route
+	32,  // 11: causeway.routefeed.v1.Table.served:type_name -> causeway.routefeed.v1.Served
+	54,  // 12: causeway.routefeed.v1.Table.bundles:type_name -> causeway.routefeed.v1.Table.BundlesEntry
+	22,  // 13: causeway.routefeed.v1.Table.operators:type_name -> causeway.routefeed.v1.Operator
+	20,  // 14: causeway.routefeed.v1.Table.place:type_name -> causeway.routefeed.v1.Place
+	27,  // 15: causeway.routefeed.v1.Table.pod_routes:type_name -> causeway.routefeed.v1.PodRoute
+	23,  // 16: causeway.routefeed.v1.Table.udp_routes:type_name -> causeway.routefeed.v1.Route
+	32,  // 17: causeway.routefeed.v1.Table.udp_served:type_name -> causeway.routefeed.v1.Served
+	13,  // 18: causeway.routefeed.v1.Table.access:type_name -> causeway.routefeed.v1.Access
+	32,  // 19: causeway.routefeed.v1.Table.guarded_served:type_name -> causeway.routefeed.v1.Served
+	10,  // 20: causeway.routefeed.v1.Table.service_health:type_name -> causeway.routefeed.v1.ServiceHealth
+	55,  // 21: causeway.routefeed.v1.Table.replicas:type_name -> causeway.routefeed.v1.Table.ReplicasEntry
+	12,  // 22: causeway.routefeed.v1.ServiceHealth.service:type_name -> causeway.routefeed.v1.ServiceName
+	7,   // 23: causeway.routefeed.v1.Delta.base:type_name -> causeway.routefeed.v1.TableVersion
+	7,   // 24: causeway.routefeed.v1.Delta.version:type_name -> causeway.routefeed.v1.TableVersion
+	19,  // 25: causeway.routefeed.v1.Delta.peers:type_name -> causeway.routefeed.v1.Peer
+	23,  // 26: causeway.routefeed.v1.Delta.routes:type_name -> causeway.routefeed.v1.Route
+	17,  // 27: causeway.routefeed.v1.Delta.removed_routes:type_name -> causeway.routefeed.v1.ServicePort
+	32,  // 28: causeway.routefeed.v1.Delta.served:type_name -> causeway.routefeed.v1.Served
+	17,  // 29: causeway.routefeed.v1.Delta.removed_served:type_name -> causeway.routefeed.v1.ServicePort
+	56,  // 30: causeway.routefeed.v1.Delta.bundles:type_name -> causeway.routefeed.v1.Delta.BundlesEntry
+	22,  // 31: causeway.routefeed.v1.Delta.operators:type_name -> causeway.routefeed.v1.Operator
+	20,  // 32: causeway.routefeed.v1.Delta.place:type_name -> causeway.routefeed.v1.Place
+	27,  // 33: causeway.routefeed.v1.Delta.pod_routes:type_name -> causeway.routefeed.v1.PodRoute
+	29,  // 34: causeway.routefeed.v1.Delta.removed_pod_routes:type_name -> causeway.routefeed.v1.PodPort
+	23,  // 35: causeway.routefeed.v1.Delta.udp_routes:type_name -> causeway.routefeed.v1.Route
+	17,  // 36: causeway.routefeed.v1.Delta.removed_udp_routes:type_name -> causeway.routefeed.v1.ServicePort
+	32,  // 37: causeway.routefeed.v1.Delta.udp_served:type_name -> causeway.routefeed.v1.Served
+	17,  // 38: causeway.routefeed.v1.Delta.removed_udp_served:type_name -> causeway.routefeed.v1.ServicePort
+	13,  // 39: causeway.routefeed.v1.Delta.access:type_name -> causeway.routefeed.v1.Access
+	12,  // 40: causeway.routefeed.v1.Delta.removed_access:type_name -> causeway.routefeed.v1.ServiceName
+	32,  // 41: causeway.routefeed.v1.Delta.guarded_served:type_name -> causeway.routefeed.v1.Served
+	10,  // 42: causeway.routefeed.v1.Delta.service_health:type_name -> causeway.routefeed.v1.ServiceHealth
+	12,  // 43: causeway.routefeed.v1.Delta.removed_service_health:type_name -> causeway.routefeed.v1.ServiceName
+	57,  // 44: causeway.routefeed.v1.Delta.replicas:type_name -> causeway.routefeed.v1.Delta.ReplicasEntry
+	12,  // 45: causeway.routefeed.v1.Access.service:type_name -> causeway.routefeed.v1.ServiceName
+	14,  // 46: causeway.routefeed.v1.Access.policies:type_name -> causeway.routefeed.v1.AccessPolicy
+	15,  // 47: causeway.routefeed.v1.AccessPolicy.allow:type_name -> causeway.routefeed.v1.AccessRule
+	16,  // 48: causeway.routefeed.v1.AccessRule.callers:type_name -> causeway.routefeed.v1.AccessCaller
+	18,  // 49: causeway.routefeed.v1.Peer.gateways:type_name -> causeway.routefeed.v1.GatewayAddress
+	20,  // 50: causeway.routefeed.v1.Peer.place:type_name -> causeway.routefeed.v1.Place
+	3,   // 51: causeway.routefeed.v1.Residency.fence:type_name -> causeway.routefeed.v1.Fence
+	17,  // 52: causeway.routefeed.v1.Route.port:type_name -> causeway.routefeed.v1.ServicePort
+	30,  // 53: causeway.routefeed.v1.Route.tiers:type_name -> causeway.routefeed.v1.Tier
+	21,  // 54: causeway.routefeed.v1.Route.residencies:type_name -> causeway.routefeed.v1.Residency
+	25,  // 55: causeway.routefeed.v1.Route.http:type_name -> causeway.routefeed.v1.HTTPPolicy
+	30,  // 56: causeway.routefeed.v1.Route.guarded_tiers:type_name -> causeway.routefeed.v1.Tier
+	3,   // 57: causeway.routefeed.v1.Route.fence:type_name -> causeway.routefeed.v1.Fence
+	24,  // 58: causeway.routefeed.v1.Route.degraded:type_name -> causeway.routefeed.v1.DegradedPolicy
+	26,  // 59: causeway.routefeed.v1.HTTPPolicy.retries:type_name -> causeway.routefeed.v1.HTTPRetries
+	28,  // 60: causeway.routefeed.v1.PodRoute.pod:type_name -> causeway.routefeed.v1.PodID
+	23,  // 61: causeway.routefeed.v1.PodRoute.route:type_name -> causeway.routefeed.v1.Route
+	17,  // 62: causeway.routefeed.v1.PodPort.port:type_name -> causeway.routefeed.v1.ServicePort
+	28,  // 63: causeway.routefeed.v1.PodPort.pod:type_name -> causeway.routefeed.v1.PodID
+	31,  // 64: causeway.routefeed.v1.Tier.targets:type_name -> causeway.routefeed.v1.Target
+	17,  // 65: causeway.routefeed.v1.Served.port:type_name -> causeway.routefeed.v1.ServicePort
+	21,  // 66: causeway.routefeed.v1.Served.residencies:type_name -> causeway.routefeed.v1.Residency
+	58,  // 67: causeway.routefeed.v1.Served.pods:type_name -> causeway.routefeed.v1.Served.PodsEntry
+	34,  // 68: causeway.routefeed.v1.Served.check:type_name -> causeway.routefeed.v1.HealthCheck
+	33,  // 69: causeway.routefeed.v1.Served.zones:type_name -> causeway.routefeed.v1.ServedZone
+	12,  // 70: causeway.routefeed.v1.CheckResult.service:type_name -> causeway.routefeed.v1.ServiceName
+	7,   // 71: causeway.routefeed.v1.Report.applied:type_name -> causeway.routefeed.v1.TableVersion
+	49,  // 72: causeway.routefeed.v1.Report.paths:type_name -> causeway.routefeed.v1.Path
+	50,  // 73: causeway.routefeed.v1.Report.failed_ports:type_name -> causeway.routefeed.v1.FailedPort
+	59,  // 74: causeway.routefeed.v1.Report.trust_errors:type_name -> causeway.routefeed.v1.Report.TrustErrorsEntry
+	47,  // 75: causeway.routefeed.v1.Report.uses:type_name -> causeway.routefeed.v1.Uses
+	45,  // 76: causeway.routefeed.v1.Report.calls:type_name -> causeway.routefeed.v1.Calls
+	44,  // 77: causeway.routefeed.v1.Report.drills:type_name -> causeway.routefeed.v1.DrillReading
+	43,  // 78: causeway.routefeed.v1.Report.unsettled:type_name -> causeway.routefeed.v1.Shares
+	40,  // 79: causeway.routefeed.v1.Report.callers:type_name -> causeway.routefeed.v1.Callers
+	41,  // 80: causeway.routefeed.v1.Report.obstacles:type_name -> causeway.routefeed.v1.FaultObstacle
+	42,  // 81: causeway.routefeed.v1.Report.faults:type_name -> causeway.routefeed.v1.FaultStatus
+	50,  // 82: causeway.routefeed.v1.Report.udp_failed_ports:type_name -> causeway.routefeed.v1.FailedPort
+	43,  // 83: causeway.routefeed.v1.Report.udp_unsettled:type_name -> causeway.routefeed.v1.Shares
+	51,  // 84: causeway.routefeed.v1.Report.requests:type_name -> causeway.routefeed.v1.Requests
+	35,  // 85: causeway.routefeed.v1.Report.checks:type_name -> causeway.routefeed.v1.CheckResult
+	38,  // 86: causeway.routefeed.v1.Report.degraded:type_name -> causeway.routefeed.v1.DegradedTarget
+	37,  // 87: causeway.routefeed.v1.Report.relayed:type_name -> causeway.routefeed.v1.RelayedPath
+	17,  // 88: causeway.routefeed.v1.DegradedTarget.port:type_name -> causeway.routefeed.v1.ServicePort
+	39,  // 89: causeway.routefeed.v1.DegradedTarget.evidence:type_name -> causeway.routefeed.v1.Degradation
+	17,  // 90: causeway.routefeed.v1.Shares.port:type_name -> causeway.routefeed.v1.ServicePort
+	60,  // 91: causeway.routefeed.v1.Shares.clusters:type_name -> causeway.routefeed.v1.Shares.ClustersEntry
+	17,  // 92: causeway.routefeed.v1.DrillReading.port:type_name -> causeway.routefeed.v1.ServicePort
+	46,  // 93: causeway.routefeed.v1.Calls.ports:type_name -> causeway.routefeed.v1.PortCalls
+	46,  // 94: causeway.routefeed.v1.Calls.udp_ports:type_name -> causeway.routefeed.v1.PortCalls
+	17,  // 95: causeway.routefeed.v1.PortCalls.port:type_name -> causeway.routefeed.v1.ServicePort
+	48,  // 96: causeway.routefeed.v1.Uses.ports:type_name -> causeway.routefeed.v1.PortUse
+	48,  // 97: causeway.routefeed.v1.Uses.udp_ports:type_name -> causeway.routefeed.v1.PortUse
+	17,  // 98: causeway.routefeed.v1.PortUse.port:type_name -> causeway.routefeed.v1.ServicePort
+	39,  // 99: causeway.routefeed.v1.Path.degraded:type_name -> causeway.routefeed.v1.Degradation
+	17,  // 100: causeway.routefeed.v1.FailedPort.port:type_name -> causeway.routefeed.v1.ServicePort
+	52,  // 101: causeway.routefeed.v1.Requests.ports:type_name -> causeway.routefeed.v1.PortRequests
+	17,  // 102: causeway.routefeed.v1.PortRequests.port:type_name -> causeway.routefeed.v1.ServicePort
+	53,  // 103: causeway.routefeed.v1.PortRequests.targets:type_name -> causeway.routefeed.v1.TargetRequests
+	9,   // 104: causeway.routefeed.v1.Table.ReplicasEntry.value:type_name -> causeway.routefeed.v1.Replica
+	9,   // 105: causeway.routefeed.v1.Delta.ReplicasEntry.value:type_name -> causeway.routefeed.v1.Replica
+	0,   // 106: causeway.routefeed.v1.RouteFeed.Feed:input_type -> causeway.routefeed.v1.GatewayMessage
+	1,   // 107: causeway.routefeed.v1.RouteFeed.Feed:output_type -> causeway.routefeed.v1.OperatorMessage
+	107, // [107:108] is the sub-list for method output_type
+	106, // [106:107] is the sub-list for method input_type
+	106, // [106:106] is the sub-list for extension type_name
+	106, // [106:106] is the sub-list for extension extendee
+	0,   // [0:106] is the sub-list for field type_name
 }
 
 func init() { file_feedpb_feed_proto_init() }
@@ -4881,7 +5193,7 @@ func file_feedpb_feed_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_feedpb_feed_proto_rawDesc), len(file_feedpb_feed_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   56,
+			NumMessages:   61,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -76,24 +76,48 @@ func (p *pod) rank(avoid []uint32, now time.Time, turn degraded.Turn) (rank int)
 	return rank
 }
 
+// pickNear is pick among the preferred pods, which are sorted, if nothing speaks against one of them.
+func (s *service) pickNear(preferred []string, avoid []uint32, now time.Time) (chosen *pod, another bool) {
+	if len(preferred) == 0 {
+		return s.pick(avoid, now)
+	}
+	elsewhere := func(p *pod) bool { _, near := slices.BinarySearch(preferred, p.address); return !near }
+	first, rank := s.draw(elsewhere, avoid, now, degraded.Own)
+	if first == nil || rank > 0 {
+		return s.pick(avoid, now)
+	}
+	second, rank := s.draw(func(p *pod) bool { return p == first || elsewhere(p) }, avoid, now, degraded.Fallback)
+	if second != nil && rank == 0 {
+		return lessLoaded(first, second), true
+	}
+	second, rank = s.draw(first.is, avoid, now, degraded.Fallback)
+	return first, second != nil && rank == 0
+}
+
+func (p *pod) is(o *pod) bool { return p == o }
+
 // pick returns the less loaded of two random pods of the best rank, and whether both have rank 0. Load does not count for
 // a doubted pod: a pod that fails has little of it, and a pod that hangs needs requests to show its cure. There must be a pod.
 func (s *service) pick(avoid []uint32, now time.Time) (chosen *pod, another bool) {
-	first, firstRank := s.draw(nil, avoid, now, degraded.Own)
-	second, secondRank := s.draw(first, avoid, now, degraded.Fallback)
+	first, firstRank := s.draw((*pod)(nil).is, avoid, now, degraded.Own)
+	second, secondRank := s.draw(first.is, avoid, now, degraded.Fallback)
 	if second == nil || secondRank > firstRank {
 		return first, false
 	}
+	return lessLoaded(first, second), secondRank == 0
+}
+
+func lessLoaded(first, second *pod) *pod {
 	if second.load < first.load && !doubted(first) && !doubted(second) {
-		first = second
+		return second
 	}
-	return first, secondRank == 0
+	return first
 }
 
 func doubted(p *pod) bool { return p.health.State() != degraded.Trusted }
 
-// draw returns any pod of the best rank with equal chance, leaving one out. It shuffles only as far as it has to look.
-func (s *service) draw(except *pod, avoid []uint32, now time.Time, turn degraded.Turn) (best *pod, bestRank int) {
+// draw returns any pod of the best rank with equal chance, leaving some out. It shuffles only as far as it has to look.
+func (s *service) draw(except func(*pod) bool, avoid []uint32, now time.Time, turn degraded.Turn) (best *pod, bestRank int) {
 	pods := s.pods.All()
 	if len(s.order) != len(pods) {
 		s.order = rand.Perm(len(pods))
@@ -102,7 +126,10 @@ func (s *service) draw(except *pod, avoid []uint32, now time.Time, turn degraded
 		j := i + rand.IntN(len(pods)-i)
 		s.order[i], s.order[j] = s.order[j], s.order[i]
 		p := pods[s.order[i]]
-		if rank := p.rank(avoid, now, turn); p != except && (best == nil || rank < bestRank) {
+		if except(p) {
+			continue
+		}
+		if rank := p.rank(avoid, now, turn); best == nil || rank < bestRank {
 			if best, bestRank = p, rank; rank == 0 {
 				break
 			}

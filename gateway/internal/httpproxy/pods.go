@@ -109,7 +109,7 @@ func (p *Pods) pick(port federation.ServicePort, want Want) *PodExchange {
 		order, _ := endpoint.Order(p.Watch.Answering(want.Served), want.From) // there are endpoints
 		own = order[0]
 	}
-	aside := p.Watch.Aside(want.Served)
+	aside, preferred := p.Watch.Aside(want.Served), p.Watch.Preferred(&want.Served)
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	x := &PodExchange{pods: p, service: p.service(port)}
@@ -118,7 +118,7 @@ func (p *Pods) pick(port federation.ServicePort, want Want) *PodExchange {
 	if x.service.usedAt = time.Now(); own != "" {
 		x.pod = x.service.pods.All()[slices.Index(want.Served.Endpoints, own)]
 	} else {
-		x.pod, x.Choice.Another = x.service.pick(want.Avoid, x.service.usedAt)
+		x.pod, x.Choice.Another = x.service.pickNear(preferred, want.Avoid, x.service.usedAt)
 	}
 	x.begin(x.service.usedAt)
 	return x

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"math/rand/v2"
 	"net/netip"
+	"slices"
 	"sync"
 	"time"
 
@@ -52,13 +53,20 @@ func (c *comparisons) of(port federation.ServicePort) *siblings {
 // maxDraws bounds the search for a pod that takes a connection. At most two thirds are degraded.
 const maxDraws = 16
 
-// draw returns the index of a random one of some of served's endpoints that takes a connection.
-func (s *siblings) draw(served table.Served, some []string) (i int) {
+// draw returns the index of a random one of some of served's endpoints that takes a connection. Its first draws
+// are among the preferred ones.
+func (s *siblings) draw(served table.Served, some, preferred []string) (i int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.pods.Update(served.Endpoints)
-	for range maxDraws {
+	for n := range maxDraws {
 		i = rand.IntN(len(some))
+		if len(preferred) > 0 && n < maxDraws/2 {
+			var found bool
+			if i, found = slices.BinarySearch(some, preferred[rand.IntN(len(preferred))]); !found {
+				continue
+			}
+		}
 		at, _ := netip.ParseAddrPort(some[i])
 		if s.pods.Find(at).Takes(time.Since(epoch), degraded.Own, degraded.Kind{}, rand.Float64()) {
 			break

@@ -28,13 +28,14 @@ func (w *Watch) Connect(ctx context.Context, served table.Served, r endpoint.Req
 	return c, err
 }
 
-// connect dials one of some of served's endpoints. Without affinity it begins with one that is not degraded.
+// connect dials one of some of served's endpoints. Without affinity it begins with one that is not degraded, of the preferred
+// zone if that has any.
 func (w *Watch) connect(ctx context.Context, served, some table.Served, r endpoint.Request, wait endpoint.Wait) (*socket.Conn, error) {
 	if served.Affinity {
 		return endpoint.Connect(ctx, some, r, wait)
 	}
 	pods := w.compared.of(served.Port)
-	c, err := endpoint.DialFrom(ctx, some.Endpoints, pods.draw(served, some.Endpoints), wait)
+	c, err := endpoint.DialFrom(ctx, some.Endpoints, pods.draw(served, some.Endpoints, w.Preferred(&served)), wait)
 	if err == nil {
 		pods.dialed(c)
 	}

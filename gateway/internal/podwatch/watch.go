@@ -64,6 +64,7 @@ type Watch struct {
 	checks   atomic.Pointer[checks]
 	checking *semaphore.Weighted
 	compared comparisons
+	zone     atomic.Pointer[federation.Zone] // never nil
 
 	mu      sync.Mutex
 	pods    map[netip.AddrPort]*pod
@@ -80,6 +81,7 @@ type pod struct {
 func New(log *slog.Logger) *Watch {
 	w := &Watch{log: log, pods: map[netip.AddrPort]*pod{}, checking: semaphore.NewWeighted(maxChecks)}
 	w.checks.Store(new(checks))
+	w.SetZone("")
 	w.compared.ports = map[federation.ServicePort]*siblings{}
 	w.ctx, w.stop = context.WithCancel(context.Background())
 	return w

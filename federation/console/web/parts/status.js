@@ -54,14 +54,15 @@ export function drillState(phase) {
   return [{ Passed: 'good', Failed: 'bad', Simulated: 'info' }[phase] ?? 'warn', phase];
 }
 
-export function clusterState({ verdict, down, drained, degraded }) {
+export function clusterState({ verdict, down, drained, degraded, via }) {
+  if (via) return ['warn', `Link down, via ${via[0]}`];
   if (down) return ['bad', { LinkDown: 'Link down', GatewayDown: 'Gateways down' }[verdict] ?? 'Down'];
   if (drained) return ['warn', 'Drained'];
   if (degraded) return ['warn', 'Degraded'];
   return { Reachable: ['good', 'Healthy'], ControlPlaneDown: ['warn', 'Control plane down'], Draining: ['warn', 'Shutting down'] }[verdict] ?? ['none', 'Unknown'];
 }
 
-export const isDown = (region) => region.clusters.every(({ down }) => down);
+export const isDown = (region) => region.clusters.every(({ down, via }) => down && !via);
 
 export function regionState(region) {
   const states = region.clusters.map(clusterState);

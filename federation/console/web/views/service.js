@@ -73,7 +73,8 @@ function degradedNote({ cluster, share, want, degraded: { evidence, moved } }, {
   return `${cluster} is degraded: ${evidence}${outcome}.`;
 }
 
-function candidateState({ in: eligible, lastResort, share, reason }) {
+function candidateState({ in: eligible, lastResort, share, reason, via }) {
+  if (reason === 'Relayed') return ['warn', `${share ? 'Serving' : 'Standing by'} via ${via}`];
   if (reason === 'Healthy') return share ? ['good', 'Serving'] : ['none', 'Standing by'];
   if (reason === 'HealthUnknown') return ['none', 'Health unknown'];
   if (reason === 'Degraded') return ['warn', reason];

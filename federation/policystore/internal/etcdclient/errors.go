@@ -8,6 +8,8 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+
+	"github.com/causeway-mesh/causeway/federation/hostdial"
 )
 
 // The errors that Classify tells apart. Package policystore exports and documents them.
@@ -40,7 +42,9 @@ func (c Config) Classify(err error) error {
 	case code == codes.PermissionDenied || code == codes.Unauthenticated:
 		return fmt.Errorf("%w: %w", ErrForbidden, err)
 	case errors.Is(err, context.DeadlineExceeded) || code == codes.Unavailable || code == codes.DeadlineExceeded:
-		if why := c.handshake(); why != nil {
+		if why := c.handshake(); errors.Is(why, hostdial.ErrProxy) {
+			return fmt.Errorf("%w: %w", ErrUnreachable, why)
+		} else if why != nil {
 			return fmt.Errorf("%w: %w", ErrUntrusted, why)
 		}
 		return fmt.Errorf("%w: %w", ErrUnreachable, err)

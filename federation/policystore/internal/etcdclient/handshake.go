@@ -10,24 +10,26 @@ import (
 	"net/url"
 	"strings"
 	"time"
+
+	"github.com/causeway-mesh/causeway/federation/hostdial"
 )
 
 // handshake dials the endpoints the way the client does and returns an error only
-// if one answers but trust fails. gRPC reports such failures as text alone; the TLS
+// if one answers but trust fails, or a proxy refuses. gRPC reports such failures as text alone; the TLS
 // library's own errors have types.
 func (c Config) handshake() error {
 	if c.TLS == nil {
 		return nil
 	}
 	for _, e := range c.Endpoints {
-		if err := handshakeWith(e, c.TLS, min(c.RequestTimeout, time.Second)); isTrustError(err) {
+		if err := c.handshakeWith(e, min(c.RequestTimeout, time.Second)); isTrustError(err) || errors.Is(err, hostdial.ErrProxy) {
 			return fmt.Errorf("%s: %w", e, err)
 		}
 	}
 	return nil
 }
 
-func handshakeWith(endpoint string, cfg *tls.Config, timeout time.Duration) error {
+func (c Config) handshakeWith(endpoint string, timeout time.Duration) error {
 	host := endpoint
 	if strings.Contains(endpoint, "://") {
 		u, err := url.Parse(endpoint)
@@ -36,13 +38,27 @@ func handshakeWith(endpoint string, cfg *tls.Config, timeout time.Duration) erro
 		}
 		host = u.Host
 	}
-	cfg = cfg.Clone()
+	cfg, dial := c.TLS.Clone(), c.Dial
 	cfg.NextProtos = []string{"h2"}
-	conn, err := tls.DialWithDialer(&net.Dialer{Timeout: timeout}, "tcp", host, cfg)
+	if cfg.ServerName == "" {
+		cfg.ServerName, _, _ = net.SplitHostPort(host)
+	}
+	if dial == nil {
+		dial = func(ctx context.Context, address string) (net.Conn, error) {
+			return new(net.Dialer).DialContext(ctx, "tcp", address)
+		}
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
+	defer cancel()
+	raw, err := dial(ctx, host)
 	if err != nil {
 		return err
 	}
-	defer func() { _ = conn.Close() }()
+	defer func() { _ = raw.Close() }()
+	conn := tls.Client(raw, cfg)
+	if err := conn.HandshakeContext(ctx); err != nil {
+		return err
+	}
 	// TLS 1.3 servers judge the client's certificate after the client believes to be
 	// done: their refusal is the first thing to be read.
 	if err := conn.SetReadDeadline(time.Now().Add(timeout)); err != nil {

@@ -18,10 +18,21 @@ type drainValue struct {
 	For string `json:"for"`
 	By  string `json:"by"`
 	Why string `json:"why"`
+	// Zone leaves Region and Cluster empty, so that a release without zones refuses the value instead of
+	// draining a whole cluster. It counts only then: such a release keeps the field when it writes the key.
+	Zone *zoneValue `json:"zone,omitempty"`
+}
+
+type zoneValue struct {
+	Name    federation.Zone        `json:"name"`
+	Cluster federation.ClusterName `json:"cluster"`
 }
 
 func drainToValue(d federation.Drain) drainValue {
 	v := drainValue{header: header{schemaVersion}, Region: d.Region, Cluster: d.Cluster, For: durationText(d.For), By: d.By, Why: d.Why}
+	if d.Zone != "" {
+		v.Cluster, v.Zone = "", &zoneValue{Name: d.Zone, Cluster: d.Cluster}
+	}
 	if d.Service != (federation.ServiceName{}) {
 		v.Service = d.Service.String()
 	}
@@ -41,6 +52,9 @@ func DecodeDrain(at Ref, data []byte, revision uint64) (federation.Drain, error)
 	}
 	d := federation.Drain{
 		ID: federation.PolicyID{Origin: at.Cluster, Name: at.Name}, Region: v.Region, Cluster: v.Cluster, By: v.By, Why: v.Why, Revision: revision,
+	}
+	if v.Zone != nil && v.Region == "" && v.Cluster == "" {
+		d.Zone, d.Cluster = v.Zone.Name, v.Zone.Cluster
 	}
 	var faults [2]error
 	if v.Service != "" {

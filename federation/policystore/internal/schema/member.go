@@ -35,14 +35,18 @@ type memberValue struct {
 	FencesEpoch *uint64 `json:"fencesEpoch,omitempty"`
 	// PodFaultsEpoch is the same for drills' faults at pods.
 	PodFaultsEpoch *uint64 `json:"podFaultsEpoch,omitempty"`
+	// TransitEpoch is the same for a cluster that relays tunnels.
+	TransitEpoch *uint64 `json:"transitEpoch,omitempty"`
 	// Trust is a rotation.Statement, and TrustEpoch the Epoch of the leader that has written it.
 	Trust      json.RawMessage `json:"trust,omitempty"`
 	TrustEpoch uint64          `json:"trustEpoch,omitempty"`
 }
 
 type gatewayValue struct {
-	Instance string `json:"instance"`
-	Address  string `json:"address"`
+	Instance string          `json:"instance"`
+	Address  string          `json:"address"`
+	SecondIP string          `json:"secondIP,omitempty"`
+	Zone     federation.Zone `json:"zone,omitempty"`
 }
 
 func memberToValue(m federation.Member) memberValue {
@@ -77,16 +81,16 @@ func memberToValue(m federation.Member) memberValue {
 // EncodeMember encodes a registration over old, the value that its key holds.
 func EncodeMember(m federation.Member, old []byte) ([]byte, error) {
 	v := memberToValue(m)
-	if m.Fences {
-		v.FencesEpoch = &m.Epoch
-	} else if bytes.Contains(old, []byte(`"fencesEpoch"`)) { // an older gateway can end it within one epoch
-		v.FencesEpoch = new(uint64)
+	epochIf := func(on bool, field string) *uint64 {
+		switch {
+		case on:
+			return &m.Epoch
+		case bytes.Contains(old, []byte(`"`+field+`"`)): // it can end within one epoch, and a field that is left out would stay
+			return new(uint64)
+		}
+		return nil
 	}
-	if m.PodFaults {
-		v.PodFaultsEpoch = &m.Epoch
-	} else if bytes.Contains(old, []byte(`"podFaultsEpoch"`)) {
-		v.PodFaultsEpoch = new(uint64)
-	}
+	v.FencesEpoch, v.PodFaultsEpoch, v.TransitEpoch = epochIf(m.Fences, "fencesEpoch"), epochIf(m.PodFaults, "podFaultsEpoch"), epochIf(m.Transit, "transitEpoch")
 	return encodeValue(v, old)
 }
 
@@ -120,6 +124,7 @@ func DecodeMember(r Ref, data []byte) (federation.Member, error) {
 		ReadsPromotions:  v.Epoch != 0 && v.PromotionsEpoch == v.Epoch,
 		Fences:           v.Epoch != 0 && v.FencesEpoch != nil && *v.FencesEpoch == v.Epoch,
 		PodFaults:        v.Epoch != 0 && v.PodFaultsEpoch != nil && *v.PodFaultsEpoch == v.Epoch,
+		Transit:          v.Epoch != 0 && v.TransitEpoch != nil && *v.TransitEpoch == v.Epoch,
 		ReadsRemovals:    v.Epoch != 0 && v.RemovalsEpoch == v.Epoch,
 	}
 	if v.TrustEpoch == v.Epoch {
