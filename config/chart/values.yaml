@@ -113,8 +113,17 @@ operator:
     minAvailable: 1
 
 gateway:
-  # Number of replicas, 1 to 16. Other clusters reach each at its own address.
+  # Number of replicas, 1 to 16. Other clusters reach each at its own address. With autoscaling, the least number.
   replicas: 2
+  autoscaling:
+    # Whether to create a HorizontalPodAutoscaler, which needs the metrics API. Not with expose.addresses or expose.nodePorts. See docs/reference/networks.md.
+    enabled: false
+    # The greatest number of replicas, up to 16.
+    maxReplicas: 8
+    # The average CPU use of a replica that the autoscaler aims at.
+    targetCPU: 700m
+  # Whether the gateways relay tunnels between other members that cannot reach each other. See docs/reference/transit.md.
+  transit: false
   expose:
     # How other clusters reach the gateways: LoadBalancer or NodePort (a Service per replica), HostPort (the node's own port; the namespace must not enforce the Pod Security levels baseline or restricted), None (flat pod network: the pod's IP), Outbound (not at all: this cluster only dials out, and is called over its own tunnels).
     type: LoadBalancer
@@ -122,7 +131,7 @@ gateway:
     port: 15443
     # NodePort only: fixed node ports, one for each replica in order. Empty: Kubernetes chooses.
     nodePorts: []
-    # HostPort only: the port on the node, whose address must be IPv4 (else give addresses). Gateways then never share a node.
+    # HostPort only: the port on the node. Gateways then never share a node.
     hostPort: 15443
     # Addresses to advertise instead of the discovered ones: `host` or `host:port`, one for each replica in order. The default port is the node port, host port or load balancer port, or else 15443.
     addresses: []
@@ -134,6 +143,8 @@ gateway:
     shared: false
     # CIDRs from which gateways accept a PROXY protocol header (version 1 or 2), at most 64: those of a load balancer that sends one. Empty: none.
     proxyProtocolFrom: []
+    # IP family policy of the Services: SingleStack, PreferDualStack or RequireDualStack. Empty: PreferDualStack for NodePort, and SingleStack for LoadBalancer, which some clouds replace on a change.
+    ipFamilyPolicy: ""
     # LoadBalancer only: class of the load balancer. Empty: the cluster's default.
     loadBalancerClass: ""
     # LoadBalancer only: CIDRs that may connect. Empty: all.
@@ -147,7 +158,9 @@ gateway:
     annotations: {}
   # Seconds for which a gateway keeps accepting connections after SIGTERM, so that kube-proxy and peers can switch to another.
   shutdownDelaySeconds: 5
-  # Seconds that open connections get to finish after shutdownDelaySeconds.
+  # Seconds after SIGTERM up to which that delay is extended while local clients still connect, 0 to 300.
+  maxShutdownDelaySeconds: 30
+  # Seconds that open connections get to finish after the delay.
   drainSeconds: 30
   # Seconds for which a new replica at most stays unready until other clusters have connected to it, 0 to 3600. Rolling updates and node drains wait meanwhile. Unused with expose.type None.
   peerWaitSeconds: 180
@@ -170,6 +183,14 @@ gateway:
   podDisruptionBudget:
     # Replicas that must stay available during a voluntary disruption. With one replica, set 0, or node drains block.
     minAvailable: 1
+
+proxy:
+  # HTTP proxy through which operators and gateways connect to other clusters and the policy store, as `http://host:port`. It must allow CONNECT to their ports. See docs/reference/networks.md. Empty: none.
+  url: ""
+  # Secret in causeway-system with the keys username and password, for Basic authentication. Empty: none.
+  credentialsSecretName: ""
+  # Hosts, domains and CIDRs that are reached directly, at most 64. The cluster's own Services always are.
+  noProxy: []
 
 store:
   # Whether this cluster runs a member of the built-in policy store; see docs/reference/policy-store.md. Its data and CA survive an uninstall.

@@ -1,5 +1,5 @@
 # Rendered from config/chart by `make generate`: edit there.
-# The StatefulSet's own: gives its pods names. Nobody is reached through it.
+# The StatefulSet's own: gives its pods names, and tells the operator their zones. Nobody is reached through it.
 apiVersion: v1
 kind: Service
 metadata:

@@ -33,7 +33,7 @@ spec:
       serviceAccountName: causeway-gateway
       automountServiceAccountToken: false
       # Longer than delay and drain together, or the kubelet cuts connections.
-      terminationGracePeriodSeconds: 45
+      terminationGracePeriodSeconds: 70
       enableServiceLinks: false
       securityContext:
         runAsNonRoot: true
@@ -89,6 +89,8 @@ spec:
               value: "483183820"
             - name: CAUSEWAY_PEER_WAIT
               value: 180s
+            - name: CAUSEWAY_MAX_SHUTDOWN_DELAY
+              value: 30s
             - name: POD_IPS
               valueFrom: {fieldRef: {fieldPath: status.podIPs}}
           ports:

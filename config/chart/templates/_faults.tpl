@@ -8,6 +8,8 @@ and what to do. templates/faults.yaml fails with all of them at once.
 {{ include "causeway.faults.replicas" . }}
 {{ include "causeway.faults.expose" . }}
 {{ include "causeway.faults.balancer" . }}
+{{ include "causeway.faults.autoscaling" . }}
+{{ include "causeway.faults.proxy" . }}
 {{ if .Values.networkPolicy.enabled }}{{ include "causeway.faults.peers" . }}{{ end }}
 {{ include "causeway.faults.hooks" . }}
 {{ include "causeway.faults.store" . }}

@@ -16,6 +16,7 @@ spec:
   externalTrafficPolicy: Local
   # A new gateway is ready only once peers have reached it, and one that stops keeps its connections.
   publishNotReadyAddresses: true
+  ipFamilyPolicy: PreferDualStack
   selector:
     statefulset.kubernetes.io/pod-name: causeway-gateway-0
   ports:
@@ -40,6 +41,7 @@ spec:
   externalTrafficPolicy: Local
   # A new gateway is ready only once peers have reached it, and one that stops keeps its connections.
   publishNotReadyAddresses: true
+  ipFamilyPolicy: PreferDualStack
   selector:
     statefulset.kubernetes.io/pod-name: causeway-gateway-1
   ports:

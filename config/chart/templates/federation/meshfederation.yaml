@@ -54,9 +54,14 @@ spec:
     commonName: {{ . | quote }}
     {{- end }}
   {{- $expose := .Values.gateway.expose }}
-  {{- if eq $expose.type "Outbound" }}
-  # Names that never resolve. A pod's IP could belong to another pod in a peer's network.
+  {{- if or .Values.gateway.transit $expose.addresses (eq $expose.type "Outbound") }}
   gateway:
+  {{- end }}
+  {{- if .Values.gateway.transit }}
+    transit: true
+  {{- end }}
+  {{- if eq $expose.type "Outbound" }}
+    # Names that never resolve. A pod's IP could belong to another pod in a peer's network.
     addresses:
       {{- range $n := until (int .Values.gateway.replicas) }}
       - instance: causeway-gateway-{{ $n }}
@@ -65,7 +70,6 @@ spec:
   {{- end }}
   {{- with $expose.addresses }}
   {{- $port := get (dict "LoadBalancer" $expose.port "HostPort" $expose.hostPort) $expose.type | default 15443 | int }}
-  gateway:
     addresses:
       {{- range $n, $address := . }}
       {{- if and (eq $expose.type "NodePort") (lt $n (len $expose.nodePorts)) }}

@@ -24,6 +24,9 @@ spec:
   externalTrafficPolicy: Local
   # A new gateway is ready only once peers have reached it, and one that stops keeps its connections.
   publishNotReadyAddresses: true
+  {{- with $expose.ipFamilyPolicy | default (ternary "PreferDualStack" "" (eq $expose.type "NodePort")) }}
+  ipFamilyPolicy: {{ . }}
+  {{- end }}
   {{- with $expose.loadBalancerClass }}
   loadBalancerClass: {{ . }}
   {{- end }}

@@ -1,4 +1,4 @@
-# The StatefulSet's own: gives its pods names. Nobody is reached through it.
+# The StatefulSet's own: gives its pods names, and tells the operator their zones. Nobody is reached through it.
 apiVersion: v1
 kind: Service
 metadata:

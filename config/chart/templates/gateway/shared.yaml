@@ -17,6 +17,9 @@ spec:
   type: LoadBalancer
   # Local has one health check for all ports, and would send a replica's peers to another replica's node.
   externalTrafficPolicy: Cluster
+  {{- with $expose.ipFamilyPolicy }}
+  ipFamilyPolicy: {{ . }}
+  {{- end }}
   {{- with $expose.loadBalancerClass }}
   loadBalancerClass: {{ . }}
   {{- end }}
@@ -25,7 +28,7 @@ spec:
     {{- toYaml . | nindent 4 }}
   {{- end }}
   ports:
-    {{- range $n := until (int .Values.gateway.replicas) }}
+    {{- range $n := until (int (include "causeway.maxGateways" .)) }}
     - {name: causeway-gateway-{{ $n }}, port: {{ add $expose.port $n }}, targetPort: 15443}
     {{- end }}
 {{- end }}

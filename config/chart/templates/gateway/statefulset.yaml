@@ -1,5 +1,6 @@
 {{- $name := dict "root" . "name" "gateway" }}
 {{- $expose := .Values.gateway.expose }}
+{{- $maxDelay := dig "maxShutdownDelaySeconds" 30 .Values.gateway | int }}
 {{- if eq $expose.type "HostPort" }}
 {{- $selector := dict "matchLabels" (dict "app.kubernetes.io/name" "causeway-gateway") }}
 {{- $term := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" $selector }}
@@ -15,7 +16,14 @@ metadata:
   labels:
     {{- include "causeway.componentLabels" $name | nindent 4 }}
 spec:
+  {{- if not (.Values.gateway.autoscaling).enabled }}
   replicas: {{ .Values.gateway.replicas }}
+  {{- else }}
+  {{- /* Kubernetes would set a number that the manifest drops back to 1. */}}
+  {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace "causeway-gateway" }}
+  replicas: {{ .spec.replicas }}
+  {{- end }}
+  {{- end }}
   serviceName: causeway-gateway
   podManagementPolicy: Parallel
   minReadySeconds: {{ .Values.gateway.minReadySeconds }}
@@ -36,7 +44,7 @@ spec:
       serviceAccountName: causeway-gateway
       automountServiceAccountToken: false
       # Longer than delay and drain together, or the kubelet cuts connections.
-      terminationGracePeriodSeconds: {{ add .Values.gateway.shutdownDelaySeconds .Values.gateway.drainSeconds 10 }}
+      terminationGracePeriodSeconds: {{ add (max .Values.gateway.shutdownDelaySeconds $maxDelay) .Values.gateway.drainSeconds 10 }}
       {{- include "causeway.podSpec" $name | nindent 6 }}
       containers:
         - name: gateway
@@ -67,6 +75,11 @@ spec:
             {{- . | nindent 12 }}
             {{- end }}
             {{- include "causeway.balancerEnv" . | nindent 12 }}
+            - name: CAUSEWAY_MAX_SHUTDOWN_DELAY
+              value: {{ $maxDelay }}s
+            {{- with include "causeway.proxyEnv" . }}
+            {{- . | nindent 12 }}
+            {{- end }}
             {{- with include "causeway.tracingEnv" . | trim }}
             {{- . | nindent 12 }}
             {{- end }}
@@ -80,7 +93,7 @@ spec:
             - name: HOST_IP
               valueFrom: {fieldRef: {fieldPath: status.hostIP}}
             - name: CAUSEWAY_ADVERTISE
-              value: $(HOST_IP):{{ $expose.hostPort }}
+              value: "[$(HOST_IP)]:{{ $expose.hostPort }}"
             {{- end }}
           ports:
             - name: tunnel
@@ -113,7 +126,13 @@ spec:
               mountPath: /var/run/causeway/tracing
               readOnly: true
             {{- end }}
+            {{- with include "causeway.proxyMount" . }}
+            {{- . | nindent 12 }}
+            {{- end }}
       volumes:
+        {{- with include "causeway.proxyVolume" . }}
+        {{- . | nindent 8 }}
+        {{- end }}
         {{- with include "causeway.tracingCA" . }}
         - name: tracing-ca
           secret:

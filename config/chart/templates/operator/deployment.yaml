@@ -47,6 +47,9 @@ spec:
             {{- with include "causeway.faultMeans" . }}
             {{- . | nindent 12 }}
             {{- end }}
+            {{- with include "causeway.proxyEnv" . }}
+            {{- . | nindent 12 }}
+            {{- end }}
           ports:
             - {name: feed, containerPort: 15010}
             - {name: gossip, containerPort: 15011}
@@ -56,3 +59,9 @@ spec:
             {{- toYaml .Values.operator.resources | nindent 12 }}
           securityContext:
             {{- include "causeway.containerSecurity" . | nindent 12 }}
+      {{- if (.Values.proxy).credentialsSecretName }}
+          volumeMounts:
+            {{- include "causeway.proxyMount" . | nindent 12 }}
+      volumes:
+        {{- include "causeway.proxyVolume" . | nindent 8 }}
+      {{- end }}
