@@ -3,6 +3,7 @@ package federation
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 )
 
@@ -60,7 +61,8 @@ func (d Drain) Validate() error {
 // lie wholly in it; see DrainedZones for the others.
 func (d Drain) Covers(m Member, svc ServiceName) bool {
 	if d.Zone != "" {
-		return d.Zone == m.Zone && (d.Cluster == "" || d.Cluster == m.Name)
+		elsewhere := func(g GatewayAddress) bool { return g.Zone != "" && g.Zone != m.Zone } // the cluster has outgrown its zone
+		return d.Zone == m.Zone && (d.Cluster == "" || d.Cluster == m.Name) && !slices.ContainsFunc(m.Gateways, elsewhere)
 	}
 	if d.Service != (ServiceName{}) && d.Service != svc {
 		return false

@@ -140,6 +140,7 @@ func (f *flags) check(ctx context.Context, o inspect.Options, timeout time.Durat
 			return clusterdns.Check(ctx, kube, f.namespace)
 		},
 		DNSProvider: func(ctx context.Context) clusterdns.Finding { return clusterdns.CheckProvider(ctx, kube) },
+		DNSShutdown: func(ctx context.Context) clusterdns.Finding { return clusterdns.CheckShutdown(ctx, kube) },
 	})
 	if err != nil {
 		return check.Report{}, err

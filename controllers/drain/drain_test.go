@@ -33,7 +33,9 @@ type fake struct {
 	view    engine.View
 	err     error
 	planErr error
-	written uint64 // the revision of the last drain in the store
+	// otherwise is the plan of a drain that is not of the region us-east.
+	otherwise plan.Plan
+	written   uint64 // the revision of the last drain in the store
 }
 
 func newFake() *fake {
@@ -52,7 +54,7 @@ func (f *fake) Plan(c plan.Change) (plan.Plan, error) {
 		return plan.Plan{}, f.planErr
 	}
 	if c.Drain[0].Region != "us-east" {
-		return plan.Plan{}, nil
+		return f.otherwise, nil
 	}
 	home := plan.Side{Tiers: []routing.Tier{{Targets: []routing.Target{{Cluster: "us-east"}}}}}
 	port := federation.ServicePort{Service: federation.ServiceName{Namespace: "shop", Name: "checkout"}, Port: 80}

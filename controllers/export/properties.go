@@ -42,15 +42,20 @@ func properties(export *mcs.ServiceExport, service *corev1.Service, unsupported 
 
 // ignoredFields describes the fields that steer kube-proxy but not gateways.
 func ignoredFields(service *corev1.Service, p *federation.ServiceProperties) (out []string) {
-	const anyZone = "gateways prefer the nearest cluster, but within a cluster they use the pods of every node and zone"
 	if p.InternalTrafficPolicy == string(corev1.ServiceInternalTrafficPolicyLocal) {
 		out = append(out, "internalTrafficPolicy Local is shown on imports and not enforced: clients reach pods on any node")
 	}
-	if p.TrafficDistribution != "" {
-		out = append(out, "trafficDistribution "+p.TrafficDistribution+" is shown on imports: "+anyZone)
+	switch distribution := "trafficDistribution " + p.TrafficDistribution; {
+	case p.TrafficDistribution == "":
+	case !federation.PrefersZone(p.TrafficDistribution):
+		out = append(out, distribution+" is shown on imports, and has no effect")
+	case p.SessionAffinity:
+		out = append(out, distribution+" picks the gateway but not the pod: with session affinity a client keeps its pod in any zone")
+	case p.TrafficDistribution == corev1.ServiceTrafficDistributionPreferSameNode:
+		out = append(out, distribution+" keeps calls in their zone, but not on their node")
 	}
-	if strings.EqualFold(service.Annotations[corev1.AnnotationTopologyMode], "Auto") {
-		out = append(out, "annotation "+corev1.AnnotationTopologyMode+" has no effect on imports: "+anyZone)
+	if strings.EqualFold(service.Annotations[corev1.AnnotationTopologyMode], "Auto") && p.TrafficDistribution == "" {
+		out = append(out, "annotation "+corev1.AnnotationTopologyMode+" has no effect on imports: set spec.trafficDistribution to keep calls in their zone")
 	}
 	if p.SessionAffinity && p.AffinitySeconds != 0 && p.AffinitySeconds != corev1.DefaultClientIPServiceAffinitySeconds {
 		out = append(out, "sessionAffinityConfig's timeout is shown on imports and never ends an affinity: a client keeps its pod until pods or weights change")

@@ -150,7 +150,7 @@ func (c *Controller) writeSlices(ctx context.Context, view *engine.View, i *mcs.
 	for _, slice := range list { // a family may have no gateway any more
 		families[slice.AddressType] = nil
 	}
-	for _, e := range d.endpoints(addresses, view.Gateways) {
+	for _, e := range d.endpoints(addresses, view.Gateways) { // the ready ones come first
 		if family := addressType(e.Addresses[0]); isReady(e) || len(families[family]) > 0 {
 			families[family] = append(families[family], e)
 		}

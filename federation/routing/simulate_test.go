@@ -134,7 +134,7 @@ func TestLossesAreReadAndWritten(t *testing.T) {
 			t.Errorf("%s: %s, %v", text, l, err)
 		}
 	}
-	for _, text := range []string{"", "us-east", "region=", "region=a,cluster=b", "service=shop/checkout", "zone=a", "region=a,service=x"} {
+	for _, text := range []string{"", "us-east", "region=", "region=a,cluster=b", "service=shop/checkout", "rack=a", "region=a,service=x"} {
 		if l, err := routing.ParseLoss(text); err == nil {
 			t.Errorf("%q is read as %s", text, l)
 		}

@@ -66,3 +66,13 @@ func requestFailed(err error) bool {
 	var transport *url.Error
 	return errors.As(err, &status) || errors.As(err, &transport) || errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled)
 }
+
+// dnsShutdown names the setting outside the chart without which a node drain fails calls. A cluster of one node has no such drain.
+func (j judge) dnsShutdown() []Result {
+	pods, f := slices.Concat(j.Operators.Value, j.Gateways.Value), j.DNSShutdown
+	pods = slices.DeleteFunc(pods, func(p Pod) bool { return p.Node == "" })
+	if f.Remedy == "" || !slices.ContainsFunc(pods, func(p Pod) bool { return p.Node != pods[0].Node }) {
+		return nil
+	}
+	return []Result{dnsShutdown.warn("%s", strings.TrimSuffix(f.Message, ": "+f.Remedy)).fix("To prevent that, %s: docs/reference/nodes.md#node-drains", f.Remedy)}
+}

@@ -49,6 +49,8 @@ type Facts struct {
 	InUse Fact[explain.Certificates]
 	// DNS is empty if Causeway's DNS servers are not installed.
 	DNS Fact[[]clusterdns.Finding]
+	// DNSShutdown is clusterdns.CheckShutdown; zero if it was not asked.
+	DNSShutdown clusterdns.Finding
 
 	// Denied are the permissions for installing that the user lacks. Only with Pre.
 	Denied Fact[[]string]
@@ -99,8 +101,8 @@ type Issuer struct {
 
 // Pod is an operator or a gateway.
 type Pod struct {
-	Name  string
-	Ready bool
+	Name, Node string
+	Ready      bool
 	// Problem says why it is not ready.
 	Problem string
 	// Version and Paths are read only from a ready pod; Paths only from a gateway.

@@ -33,6 +33,7 @@ const (
 	localClock        id = "local-clock"
 	clockSkew         id = "clock-skew"
 	dns               id = "dns"
+	dnsShutdown       id = "dns-shutdown"
 	trust             id = "trust"
 	link              id = "link"
 	linkLoss          id = "link-loss"
@@ -82,7 +83,7 @@ func Judge(f *Facts) Report {
 	r.add("Certificates", slices.Concat([]Result{j.issuer()}, j.identities(), j.expiry()))
 	r.add("Federation", j.membership())
 	r.add("Clocks", append([]Result{j.localClock()}, j.clockSkew()...))
-	r.add("DNS", j.dns())
+	r.add("DNS", append(j.dns(), j.dnsShutdown()...))
 	r.add("Links", j.links())
 	r.add("Bound Services", j.bindings())
 	r.add("Exports", j.sharedPods())

@@ -40,6 +40,8 @@ type Deps struct {
 	// DNS is clusterdns.Check, and DNSProvider is clusterdns.CheckProvider.
 	DNS         func(context.Context) ([]clusterdns.Finding, error)
 	DNSProvider func(context.Context) clusterdns.Finding
+	// DNSShutdown is clusterdns.CheckShutdown. It may be nil.
+	DNSShutdown func(context.Context) clusterdns.Finding
 }
 
 // Cluster reads one cluster.
@@ -105,6 +107,9 @@ func (c *Cluster) Gather(ctx context.Context, o Options) (*check.Facts, error) {
 	all.Go(func() { f.SharedPods = check.Read(c.sharedPods(ctx, slices)) })
 	all.Go(func() { f.Gateways = check.Read(c.pods(ctx, gateway)) })
 	all.Go(func() { f.DNS = check.Read(c.dns(ctx)) })
+	if c.deps.DNSShutdown != nil {
+		all.Go(func() { f.DNSShutdown = c.deps.DNSShutdown(ctx) })
+	}
 	all.Go(func() {
 		f.Policies = check.Read(list[api.RoutingPolicy](ctx, c.objects.Resource(api.GroupVersion.WithResource("routingpolicies"))))
 	})

@@ -2,7 +2,7 @@ package reconcile
 
 import (
 	"maps"
-	"net"
+	"net/netip"
 	"slices"
 
 	"github.com/causeway-mesh/causeway/federation"
@@ -65,7 +65,7 @@ func (s *Spec) Describe(a federation.GatewayAddress, r routing.GatewayReport) fe
 	if replica, known := s.Replicas[a.Instance]; known {
 		a.Zone, a.SecondIP = replica.Zone, replica.SecondIP
 	}
-	if host, _, _ := net.SplitHostPort(a.Address); len(r.LocalIPs) == 2 && host == r.LocalIPs[0] { // peers dial the pod itself
+	if at, err := netip.ParseAddrPort(a.Address); err == nil && len(r.LocalIPs) == 2 && at.Addr().String() == r.LocalIPs[0] { // peers dial the pod itself
 		a.SecondIP = r.LocalIPs[1]
 	}
 	return a
