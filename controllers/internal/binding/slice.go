@@ -33,9 +33,8 @@ func copies(service, derived *corev1.Service, sources []discoveryv1.EndpointSlic
 		}}
 		for _, e := range source.Endpoints {
 			e := *e.DeepCopy()
-			if standby { // one that is stopping must not be turned to
-				e.Conditions = discoveryv1.EndpointConditions{Ready: ptr.To(false), Serving: ptr.To(ptr.Deref(e.Conditions.Ready, true)), Terminating: ptr.To(true)}
-			}
+			inUse := ptr.Deref(e.Conditions.Ready, true) // on standby, one that is stopping must not be turned to
+			e.Conditions = discoveryv1.EndpointConditions{Ready: ptr.To(inUse && !standby), Serving: ptr.To(inUse || !standby), Terminating: ptr.To(!inUse || standby)}
 			slice.Endpoints = append(slice.Endpoints, e)
 		}
 		out = append(out, slice)

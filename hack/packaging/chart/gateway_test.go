@@ -75,7 +75,7 @@ func TestHostPortKeepsGatewaysApartAndAdvertisesTheNode(t *testing.T) {
 	}
 	var names []string
 	for _, e := range spec.Containers[0].Env {
-		if names = append(names, e.Name); e.Name == "CAUSEWAY_ADVERTISE" && e.Value != "$(HOST_IP):15443" {
+		if names = append(names, e.Name); e.Name == "CAUSEWAY_ADVERTISE" && e.Value != "[$(HOST_IP)]:15443" {
 			t.Errorf("advertises %s", e.Value)
 		}
 	}
