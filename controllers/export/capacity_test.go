@@ -121,7 +121,8 @@ func TestEndpointsAreCountedByTheZoneThatTheirSliceNames(t *testing.T) {
 	r.reconcile()
 	want := engine.PortEndpoints{
 		Ready: []string{"10.0.0.1:8080", "10.0.0.2:8080", "10.0.0.4:8080"}, Total: 4,
-		Zones: []federation.ZoneCount{{Zone: "eu-west-1a", Ready: 1, Total: 2}, {Zone: "eu-west-1b", Ready: 1, Total: 1}},
+		Zones:  []federation.ZoneCount{{Zone: "eu-west-1a", Ready: 1, Total: 2}, {Zone: "eu-west-1b", Ready: 1, Total: 1}},
+		ByZone: map[federation.Zone][]string{"eu-west-1a": {"10.0.0.2:8080"}, "eu-west-1b": {"10.0.0.1:8080"}},
 	}
 	if d := cmp.Diff(want, f.endpoints[r.name][80]); d != "" {
 		t.Error(d)

@@ -75,7 +75,7 @@ func TestTheLossOfAZoneIsSimulated(t *testing.T) {
 		}
 		return routing.Simulate(routing.Fleet{Inputs: zoned().Inputs}, lost, nil).Services[0]
 	}
-	if i := lose("zone=a,cluster=us-east"); len(i.Callers) != 3 || i.Callers[0].Dark || i.Targets[0].Before != 0.5 || i.Targets[0].After != 2 {
+	if i := lose("zone=a,cluster=us-east"); len(i.Callers) != 3 || i.Callers[0].Dark || i.Targets[0].Before != 0.5 || i.Targets[0].After != 1.25 || i.Callers[0].Shed != 375 {
 		t.Errorf("one zone: %+v", i)
 	}
 	if i := lose("zone=a", "zone=b"); len(i.Callers) != 2 || !i.Callers[0].Dark {
