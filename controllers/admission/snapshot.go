@@ -94,7 +94,7 @@ func (s snapshot) status(awaited []federation.ClusterName) tokenstore.Status {
 	}
 	for _, g := range self.Gateways {
 		for _, address := range g.Addresses() {
-			if !g.OutboundOnly() && !slices.Contains(out.Inviter.Addresses, address) {
+			if !g.OutboundOnly() && !slices.Contains(out.Inviter.Addresses, address) && len(out.Inviter.Addresses) < federation.MaxGatewaysPerCluster {
 				out.Inviter.Addresses = append(out.Inviter.Addresses, address)
 			}
 		}

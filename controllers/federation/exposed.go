@@ -137,7 +137,7 @@ func addressed(gateways finding, v *engine.View, s engine.Settings) finding {
 			!outboundOnly(s.GatewayAddresses) && !slices.ContainsFunc(s.GatewayAddresses, listed) {
 			gateways.message += fmt.Sprintf("; %s serves only this cluster's clients, because spec.gateway.addresses has no address for it", g.Instance)
 		}
-		if address, known := s.Exposed[g.Instance]; g.Connected && known && address == "" && len(s.GatewayAddresses) == 0 {
+		if address, known := s.Exposed[g.Instance]; g.Connected && !g.Draining && known && address == "" && len(s.GatewayAddresses) == 0 {
 			waiting = append(waiting, g.Instance)
 		}
 	}

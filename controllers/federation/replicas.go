@@ -21,16 +21,16 @@ const gatewaySet = "causeway-gateway"
 
 // gatewayPods are the gateways that have an address, ready or not, with their nodes' zones. The EndpointSlices of
 // their headless Service tell both, so the operator needs no right to read nodes.
-func (c *Controller) gatewayPods(ctx context.Context) (map[string]federation.Zone, error) {
+func (c *Controller) gatewayPods(ctx context.Context) (map[string]discoveryv1.Endpoint, error) {
 	var list discoveryv1.EndpointSliceList
 	if err := c.client.List(ctx, &list, client.InNamespace(c.namespace), client.MatchingLabels{discoveryv1.LabelServiceName: gatewaySet}); err != nil {
 		return nil, fmt.Errorf("listing the gateways' EndpointSlices: %w", err)
 	}
-	pods := map[string]federation.Zone{}
+	pods := map[string]discoveryv1.Endpoint{}
 	for _, slice := range list.Items {
 		for _, e := range slice.Endpoints {
 			if e.TargetRef != nil {
-				pods[e.TargetRef.Name] = federation.Zone(ptr.Deref(e.Zone, ""))
+				pods[e.TargetRef.Name] = e
 			}
 		}
 	}
@@ -50,8 +50,8 @@ func (c *Controller) ofGatewayPod(ctx context.Context, slice client.Object) []re
 func (c *Controller) replicas(ctx context.Context, s *engine.Settings) error {
 	pods, err := c.gatewayPods(ctx)
 	byServices := len(s.Exposed) > 0
-	for instance, zone := range pods {
-		describe(s, instance, func(r *engine.Replica) { r.Zone = zone })
+	for instance, pod := range pods {
+		describe(s, instance, func(r *engine.Replica) { r.Zone = federation.Zone(ptr.Deref(pod.Zone, "")) })
 		if _, known := s.Exposed[instance]; byServices && !known {
 			s.Exposed[instance] = ""
 		}

@@ -16,6 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
@@ -36,7 +37,10 @@ func (c *Controller) scale(ctx context.Context, f *api.MeshFederation) error {
 	if err != nil {
 		return err
 	}
-	instances := slices.DeleteFunc(slices.Sorted(maps.Keys(pods)), func(name string) bool { _, ok := ordinal(name); return !ok })
+	instances := slices.DeleteFunc(slices.Sorted(maps.Keys(pods)), func(name string) bool {
+		_, ok := ordinal(name)
+		return !ok || ptr.Deref(pods[name].Conditions.Terminating, false) // a release with fewer replicas has just deleted its Service
+	})
 	if len(f.Spec.Gateway.Addresses) > 0 {
 		instances = nil // no other address would be advertised
 	}

@@ -21,6 +21,8 @@ type scaling struct {
 	t   *testing.T
 	c   *Controller
 	now time.Time
+	// stopping says that the last pod is terminating.
+	stopping bool
 }
 
 func newScaling(t *testing.T) *scaling {
@@ -38,6 +40,7 @@ func (s *scaling) run(pods int) (out engine.Settings) {
 		digit := "0123"[i : i+1]
 		slice.Endpoints = append(slice.Endpoints, discoveryv1.Endpoint{Addresses: []string{"10.0.0.1" + digit}, Zone: new("abab"[i : i+1]), TargetRef: &corev1.ObjectReference{Name: gatewaySet + "-" + digit}})
 	}
+	slice.Endpoints[pods-1].Conditions.Terminating = &s.stopping
 	if err := client.IgnoreNotFound(kube.Delete(s.t.Context(), slice)); err != nil {
 		s.t.Fatal(err)
 	}
@@ -101,6 +104,10 @@ func TestAReplicaThatScalingAddsIsExposedLikeTheOthers(t *testing.T) {
 	s.now = s.now.Add(scaledRetention)
 	if s.run(3); s.service(fourth+"-scaled") != nil {
 		t.Error("the Service of a pod that has gone stays")
+	}
+	s.stopping = true
+	if s.run(4); s.service(fourth+"-scaled") != nil {
+		t.Error("a pod that is stopping has got a Service")
 	}
 }
 
