@@ -141,12 +141,12 @@ func TestForcedDrainGoesOnWithoutAPreview(t *testing.T) {
 
 func TestDrainOfNoPlaceSaysWhatIsWanted(t *testing.T) {
 	for says, args := range map[string][]string{
-		"want region, cluster or service": {"zone", "a"},
-		"needs exactly one of":            {"service", "shop/checkout"},
-		"apply only to a service":         {"region", "a", "--cluster", "b"},
-		"want namespace/name":             {"service", "checkout", "--region", "a"},
-		"--for -2h0m0s: want 1m to 720h":  {"region", "a", "--for=-2h"},
-		"--for 2s: want 1m to 720h":       {"region", "a", "--for", "2s"},
+		"want region, cluster, zone or":  {"node", "a"},
+		"needs exactly one of":           {"service", "shop/checkout"},
+		"apply only to a service":        {"region", "a", "--cluster", "b"},
+		"want namespace/name":            {"service", "checkout", "--region", "a"},
+		"--for -2h0m0s: want 1m to 720h": {"region", "a", "--for=-2h"},
+		"--for 2s: want 1m to 720h":      {"region", "a", "--for", "2s"},
 	} {
 		cmd := command(&strings.Builder{})
 		cmd.SetArgs(append([]string{"drain"}, args...))
