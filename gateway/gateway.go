@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
+	"log/slog"
 	"net"
 	"sync"
 	"sync/atomic"
@@ -120,7 +121,7 @@ func (g *Gateway) makeEgress() (err error) {
 	cfg.ConnectBudget = max(cfg.ConnectBudget, cfg.AttemptMin)
 	g.egress, err = egress.New(cfg, egress.Deps{
 		Table: g.Table, Permits: g.permitsTarget, PermitsRelay: g.permitsRelay, Serves: g.serves, Paths: g.paths, Recorder: g.recorder, Room: g.deps.Room, Listen: g.deps.Listen, Log: g.deps.Log.With("room", "egress"),
-		OnPorts: func() { g.feed.Poke() }, Metrics: g.deps.Metrics, Opening: g.drills.Opening, Tracer: g.tracer, Callers: g.callers, Pods: g.pods,
+		OnPorts: func() { g.feed.Poke() }, Metrics: g.deps.Metrics, Opening: g.drills.Opening, Tracer: g.tracer, Callers: g.callers, Pods: g.pods, PlanRelays: g.planTransit,
 	})
 	return err
 }
@@ -275,12 +276,16 @@ func (g *Gateway) onOpen(in *tunnel.Incoming) {
 	g.ingress.Serve(context.Background(), in, id)
 }
 
-func (g *Gateway) onPath(k tunnel.Key, state table.PathState, cause string) {
-	log := g.deps.Log
+func (g *Gateway) pathLog(k tunnel.Key) *slog.Logger {
+	log := g.deps.Log.With("cluster", string(k.Cluster), "gateway", k.Instance, "address", k.Address)
 	if k.Via != "" {
-		log = log.With("via", string(k.Via))
+		return log.With("via", string(k.Via))
 	}
-	log.Info("path to peer gateway", "cluster", string(k.Cluster), "gateway", k.Instance, "address", k.Address, "state", string(state), "cause", cause)
+	return log
+}
+
+func (g *Gateway) onPath(k tunnel.Key, state table.PathState, cause string) {
+	g.pathLog(k).Info("path to peer gateway", "state", string(state), "cause", cause)
 	if state == table.PathDown && k.Via == "" {
 		g.ingress.Doubt(k.Cluster, k.Instance)
 	}
@@ -288,7 +293,7 @@ func (g *Gateway) onPath(k tunnel.Key, state table.PathState, cause string) {
 }
 
 func (g *Gateway) onDegraded(k tunnel.Key, evidence federation.Degradation) {
-	log := g.deps.Log.With("cluster", string(k.Cluster), "gateway", k.Instance, "address", k.Address)
+	log := g.pathLog(k)
 	if evidence.Symptom == "" {
 		log.Info("path to peer gateway is no longer degraded")
 	} else {

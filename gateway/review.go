@@ -28,6 +28,7 @@ func (g *Gateway) reviews(ctx context.Context) {
 		g.paths.Renew(g.worn)
 		g.recorder.Requests().Prune(g.Table())
 		g.moveOffRetiringKeys()
+		g.releaseCarriers()
 		var soon <-chan time.Time
 		if g.deps.Identity.AnyRetiring() {
 			soon = time.After(moveEvery)

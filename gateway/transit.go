@@ -30,8 +30,18 @@ func (g *Gateway) planTransit() {
 		g.syncPaths(t)
 	}
 	if len(g.transit.Keys()) > 0 {
-		g.paths.Renew((*tunnel.Tunnel).RelayLeaving)
+		g.paths.Renew((*tunnel.Tunnel).CarrierEnds)
 	}
+}
+
+// releaseCarriers has peers replace the relayed tunnels that keep a worn tunnel from the relay open: the peers cannot see that one.
+func (g *Gateway) releaseCarriers() {
+	g.ingress.Review(func(t *tunnel.Tunnel) error {
+		if t.CarrierEnds() && (!t.ForHeartbeats() || g.rotation.mayMove(time.Now())) {
+			return tunnel.ErrOld
+		}
+		return nil
+	})
 }
 
 // nextTransit tells when planTransit is due; never without a relay.

@@ -34,6 +34,8 @@ type Deps struct {
 	Permits func(federation.ServicePort, federation.ClusterName) *table.Forbidden
 	// PermitsRelay is the same for a cluster that would relay them. Nil allows no relay.
 	PermitsRelay func(federation.ServicePort, federation.ClusterName) *table.Forbidden
+	// PlanRelays brings the relayed paths up to date with the direct ones. May be nil.
+	PlanRelays func()
 	// Serves says whether a fence keeps a service port's bytes from our own pods. May be nil.
 	Serves func(federation.ServicePort) *table.Forbidden
 	Paths  *tunnel.Set

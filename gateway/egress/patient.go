@@ -18,6 +18,8 @@ type patient struct {
 	e           *Egress
 	lived, dead bool               // whose turn it has been, and is
 	end         context.CancelFunc // nil until the dead are bounded
+	cut         bool               // a path has gone down while it was tried
+	relayed     bool               // a relayed path has been tried
 }
 
 // candidates are those of a route, the suspect ones later and the dead ones last: some may have become so since all were listed.
@@ -36,7 +38,7 @@ func (p *patient) each(in balance.Input, yield func(balance.Candidate) bool) {
 		case cand.LastResort && !p.living(&suspect, &dead, yield):
 			return
 		default:
-			if p.lived = true; !yield(cand) {
+			if !p.try(cand, yield) {
 				return
 			}
 		}
@@ -44,12 +46,43 @@ func (p *patient) each(in balance.Input, yield func(balance.Candidate) bool) {
 	if !p.living(&suspect, &dead, yield) {
 		return
 	}
-	p.dead = true
 	for _, cand := range dead {
-		if !yield(cand) {
+		if !p.detour(in, yield) {
+			return
+		}
+		if p.dead = true; !yield(cand) {
 			return
 		}
 	}
+	p.detour(in, yield)
+}
+
+// try yields a candidate whose path is not down. It returns false at the end of the search.
+func (p *patient) try(cand balance.Candidate, yield func(balance.Candidate) bool) bool {
+	p.lived, p.relayed = true, p.relayed || cand.Via != ""
+	if !yield(cand) {
+		return false
+	}
+	p.cut = p.cut || p.e.died(cand)
+	return true
+}
+
+// detour yields the relayed candidates that have come since all were listed. It returns false at the end of the search.
+func (p *patient) detour(in balance.Input, yield func(balance.Candidate) bool) bool {
+	if p.relayed || p.e.deps.PlanRelays == nil {
+		return true
+	}
+	if p.cut { // the client may have heard of it before the planner
+		p.cut = false
+		p.e.deps.PlanRelays()
+	}
+	in.Takes = nil // asking would use up a held target's trial
+	for _, cand := range balance.Order(in) {
+		if cand.Via != "" && !p.try(cand, yield) {
+			return false
+		}
+	}
+	return true
 }
 
 // living yields the suspect candidates that have been put off, unless they have died meanwhile. It returns false at the end of the search.
@@ -59,7 +92,7 @@ func (p *patient) living(suspect, dead *[]balance.Candidate, yield func(balance.
 	for _, cand := range all {
 		if p.e.died(cand) {
 			*dead = append(*dead, cand)
-		} else if p.lived = true; !yield(cand) {
+		} else if !p.try(cand, yield) {
 			return false
 		}
 	}

@@ -126,16 +126,23 @@ const maxShared = 128
 // Run keeps the path warm and probed until ctx ends, or until it is retired and its
 // last stream has ended; then it closes all its tunnels.
 func (p *Path) Run(ctx context.Context) error {
+	p.start(ctx)()
+	return nil
+}
+
+// start lets the path take streams at once, and returns the rest of Run.
+func (p *Path) start(ctx context.Context) (run func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	p.dialled.ctx = ctx
 	p.pool.Start(ctx)
-	p.dialled.work.Go(func() { p.prober.Run(ctx) })
-	p.maintain(ctx)
-	cancel()
-	p.pool.Stop()
-	p.dialled.closeAll(ErrClosed)
-	p.dialled.work.Wait()
-	return nil
+	return func() {
+		p.dialled.work.Go(func() { p.prober.Run(ctx) })
+		p.maintain(ctx)
+		cancel()
+		p.pool.Stop()
+		p.dialled.closeAll(ErrClosed)
+		p.dialled.work.Wait()
+	}
 }
 
 // maintain keeps the pool at its size, and finds tunnels that are dead by themselves. A retired path

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/table"
 	"github.com/causeway-mesh/causeway/gateway/tunnel/internal/tcpinfo"
 )
 
@@ -18,19 +19,35 @@ const (
 // Via is the cluster that relays the tunnel; empty is none.
 func (t *Tunnel) Via() federation.ClusterName { return t.cfg.Via }
 
-// RelayLeaving says whether the gateway that relays the tunnel is going.
-func (t *Tunnel) RelayLeaving() bool {
+// CarrierEnds says whether the tunnel lies on another one that waits for its streams to end: the relay's gateway is
+// going, or that tunnel's certificates or keys are due for renewal.
+func (t *Tunnel) CarrierEnds() bool {
 	below, relayed := tcpinfo.Below(t.conn).(*Conn)
-	return relayed && below.s.Leaving()
+	if !relayed {
+		return false
+	}
+	carrier := below.s.t
+	carrier.mu.Lock()
+	retired := carrier.leave.retired || carrier.leave.peerRetired
+	carrier.mu.Unlock()
+	return retired || below.s.Leaving()
 }
 
-// Relayed shows the paths to a cluster that lead through a relay.
+// Works says whether the path can carry a stream, be it on a tunnel that the peer has dialled.
+func (p *Path) Works() bool { return p.State() != table.PathDown || p.worksByPeer() }
+
+// worksByPeer is Lends without the seconds after a cut, in which the peer's tunnels still stand.
+func (p *Path) worksByPeer() bool { return p.Lends() && p.prober.PeerOutlivesPath() }
+
+// Relayed shows the paths to a cluster that lead through a relay: none while we can use tunnels that it has dialled.
 func (s *Set) Relayed(c federation.ClusterName) (views []View) {
 	paths := s.list()
 	i, _ := slices.BinarySearchFunc(paths, c, func(p *Path, c federation.ClusterName) int { return cmp.Compare(p.key.Cluster, c) })
 	for ; i < len(paths) && paths[i].key.Cluster == c; i++ {
 		if paths[i].key.Via != "" {
 			views = append(views, paths[i].View())
+		} else if paths[i].worksByPeer() {
+			return nil
 		}
 	}
 	return views

@@ -65,8 +65,9 @@ func (s *Set) Run(ctx context.Context) error {
 func (s *Set) start(e *entry) {
 	ctx, stop := context.WithCancel(s.ctx)
 	e.stop = stop
+	run := e.path.start(ctx) // a client may be waiting for this very path
 	s.work.Go(func() {
-		_ = e.path.Run(ctx)
+		run()
 		stop()
 		s.mu.Lock()
 		delete(s.going, e)

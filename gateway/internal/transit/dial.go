@@ -30,13 +30,10 @@ func Target(port federation.ServicePort) (target federation.ClusterName, ok bool
 	return federation.ClusterName(port.Service.Name), port.Service.Namespace == namespace
 }
 
-// works says whether a direct path can carry a stream, be it on a tunnel that the peer has dialled.
-func works(p *tunnel.Path) bool { return p != nil && (p.State() != table.PathDown || p.Lends()) }
-
 // direct are the paths to a peer's gateways that work.
 func direct(paths *tunnel.Set, peer table.Peer) (out []*tunnel.Path) {
 	for _, g := range peer.Gateways {
-		if p := paths.Path(tunnel.KeyOf(peer.Cluster, g)); works(p) {
+		if p := paths.Path(tunnel.KeyOf(peer.Cluster, g)); p != nil && p.Works() {
 			out = append(out, p)
 		}
 	}
@@ -76,7 +73,7 @@ var refusals = map[tunnel.Reason]string{
 	tunnel.NotAMember: "the target is no gateway of a member there",
 	tunnel.SecondHop:  "a relayed tunnel is not relayed again",
 	tunnel.NoEndpoint: "it does not reach the target either",
-	tunnel.Full:       "it is at its limit of relayed tunnels",
+	tunnel.Full:       "it or the target is at its limit of relayed tunnels",
 	tunnel.Refused:    "its gateway or the target's is too old for transit: upgrade them",
 }
 

@@ -46,15 +46,15 @@ func (r *Relay) Serve(ctx context.Context, t *table.Table, in *tunnel.Incoming, 
 		return tunnel.NoTransit
 	case path == nil || to == from:
 		return tunnel.NotAMember
-	case !works(path):
+	case !path.Works():
 		return tunnel.NoEndpoint
 	case !r.limit.Take(from):
 		return tunnel.Full
 	}
 	defer r.limit.Give(from)
 	onward, err := openFor(ctx, in, path, to)
-	if nack, refused := errors.AsType[*tunnel.NackError](err); refused && nack.Reason == tunnel.Refused {
-		return tunnel.Refused
+	if nack, refused := errors.AsType[*tunnel.NackError](err); refused && (nack.Reason == tunnel.Refused || nack.Reason == tunnel.Full) {
+		return nack.Reason
 	} else if err != nil {
 		return tunnel.NoEndpoint
 	}

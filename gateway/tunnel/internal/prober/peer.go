@@ -35,6 +35,7 @@ type peerSide struct {
 	conns  map[PeerConn]arrivals
 	heard  time.Duration // no later than something last came on one of them
 	gaveUp time.Duration // when the peer last ended one for want of our answers
+	lostAt time.Duration // when our own heartbeats last found the path down
 	// absentSince is when the path came up or, if later, the last of them ended.
 	absentSince time.Duration
 }
@@ -112,6 +113,18 @@ func (p *Prober) PeerConnected() bool {
 func (p *Prober) PeerSpeaks() bool {
 	_, speaks := p.PeerSilence()
 	return speaks
+}
+
+// PeerOutlivesPath says whether one of them has been heard since our own heartbeats found the path down. After a cut none is.
+func (p *Prober) PeerOutlivesPath() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for c := range p.peer.conns {
+		if c.Heard() > p.peer.lostAt {
+			return true
+		}
+	}
+	return false
 }
 
 // PeerSilence is how long ago one of them was last heard; it is valid if PeerSpeaks.

@@ -85,7 +85,7 @@ func (p *Prober) conclude(i int) {
 		s.Unheard = s.Unheard || p.peerOutlivesItsAnswers()
 	case state == table.PathDown:
 		s.Unheard, p.witnesses = p.peerOutlivesItsAnswers(), [heartbeats]witness{}
-		p.witnesses[i] = witness{failed, cause}
+		p.witnesses[i], p.peer.lostAt = witness{failed, cause}, p.deps.Now()
 	case state != was:
 		s.Draining, s.Unheard = false, false
 		p.watchSole()

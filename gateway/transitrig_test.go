@@ -1,0 +1,204 @@
+package gateway_test
+
+import (
+	"context"
+	"crypto/tls"
+	"net"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/identity"
+	"github.com/causeway-mesh/causeway/federation/identity/identitytest"
+	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/gateway"
+	"github.com/causeway-mesh/causeway/gateway/internal/transit"
+	"github.com/causeway-mesh/causeway/gateway/tunnel"
+)
+
+// cable is a link that can be cut and mended. A connection that has lost bytes stays silent.
+type cable struct{ cut atomic.Bool }
+
+func (c *cable) before(t *testing.T, target string) string {
+	t.Helper()
+	return rawPod(t, func(near net.Conn) { c.join(near, target) })
+}
+
+func (c *cable) join(near net.Conn, target string) {
+	far, err := net.Dial("tcp", target)
+	if err != nil {
+		_ = near.Close()
+		return
+	}
+	var wg sync.WaitGroup
+	wg.Go(func() { c.carry(far, near) })
+	c.carry(near, far)
+	wg.Wait()
+}
+
+func (c *cable) carry(to, from net.Conn) {
+	defer func() { _ = to.Close() }()
+	for buf, lost := make([]byte, 32<<10), false; ; {
+		n, err := from.Read(buf)
+		if err != nil {
+			return
+		}
+		if lost = lost || c.cut.Load(); !lost {
+			_, _ = to.Write(buf[:n]) // a failure ends the other direction's reader
+		}
+	}
+}
+
+// triangle has a client in eu-west, a service in us-east, and a relay in us-west.
+type triangle struct {
+	ca             *identitytest.CA
+	eu, east, west *node
+	direct         cable // between eu-west and us-east
+	egress         string
+}
+
+const outboundOnly = "gw-1.outbound-only.invalid.:15443"
+
+// newTriangle returns once the client's gateway has a verdict on both its paths. With outbound, only us-west can be dialled.
+func newTriangle(t *testing.T, outbound bool) *triangle {
+	t.Helper()
+	ca := identitytest.NewCA(t, domain)
+	s := &triangle{ca: ca, eu: start(t, ca, "eu-west"), east: start(t, ca, "us-east")}
+	s.west = startWith(t, ca, "us-west", func(c *gateway.Config) { c.Drain = time.Minute })
+	for _, ends := range [][2]*node{{s.eu, s.east}, {s.east, s.eu}} {
+		n, other := ends[0], ends[1]
+		across, fromRelay := outboundOnly, outboundOnly
+		if !outbound {
+			across, fromRelay = s.direct.before(t, other.address), n.address
+		}
+		s.west.publish(t, func(x *table.Table) { x.Transit, x.Peers[n.cluster] = true, peer(n, fromRelay) })
+		n.publish(t, func(x *table.Table) {
+			relay := peer(s.west, s.west.address)
+			relay.Transit = true
+			x.Peers[relay.Cluster], x.Peers[other.cluster] = relay, peer(other, across)
+		})
+	}
+	s.east.serve(t, rawPod(t, named("east")))
+	s.egress = s.imports(t, port, "")
+	s.eu.awaitPath(t, "us-west", "", table.PathUp)
+	if outbound {
+		s.eu.awaitPath(t, "us-east", "", table.PathDown)
+	} else {
+		s.eu.awaitPath(t, "us-east", "", table.PathUp)
+	}
+	return s
+}
+
+// imports routes a TCP port to us-east, and returns where clients connect.
+func (s *triangle) imports(t *testing.T, p federation.ServicePort, appProtocol string) (address string) {
+	t.Helper()
+	for address == "" { // a parallel test may take the port first
+		at := unusedAddress(t)
+		s.eu.publish(t, func(x *table.Table) {
+			x.Routes[p] = table.Route{Port: p, EgressPort: at.Port(), AppProtocol: appProtocol, Tiers: tiersOf("us-east")}
+		})
+		await(t, "the egress port", func() bool {
+			if slices.ContainsFunc(s.eu.gw.Sockets(), func(l *net.TCPListener) bool { return l.Addr().String() == at.String() }) {
+				address = at.String()
+			}
+			return address != "" || strings.Contains(s.eu.gw.Report().FailedPorts[p], at.String())
+		})
+	}
+	return address
+}
+
+func (s *triangle) awaitRelayed(t *testing.T) {
+	t.Helper()
+	s.eu.awaitPath(t, "us-east", "us-west", table.PathUp)
+}
+
+// path is the first to a cluster through a relay, or through none.
+func (n *node) path(to, via federation.ClusterName) tunnel.View {
+	for _, v := range n.gw.Paths() {
+		if v.Cluster == to && v.Via == via {
+			return v
+		}
+	}
+	return tunnel.View{}
+}
+
+func (n *node) awaitPath(t *testing.T, to, via federation.ClusterName, state table.PathState) {
+	t.Helper()
+	await(t, "the path to "+string(to)+" via "+string(via)+" to be "+string(state), func() bool { return n.path(to, via).State == state })
+}
+
+// keepAsking makes one call after the other, none of which may fail, until the returned function has seen ten more.
+func keepAsking(t *testing.T, egress string) (stop func()) {
+	t.Helper()
+	var wg sync.WaitGroup
+	var stopped atomic.Bool
+	wg.Go(func() {
+		for left := 10; left > 0 && t.Context().Err() == nil; <-time.After(5 * time.Millisecond) { // each uses up a port of the machine's
+			if got, err := ask(egress); err != nil || got != "east hello" {
+				t.Errorf("a call has got %q, %v", got, err)
+				return
+			}
+			if stopped.Load() {
+				left--
+			}
+		}
+	})
+	t.Cleanup(wg.Wait)
+	return func() { stopped.Store(true); wg.Wait() }
+}
+
+// ownPaths are paths with the identity of a gateway of eu-west, on which a test asks for what a gateway would not.
+type ownPaths struct {
+	*tunnel.Set
+	table *table.Table
+}
+
+// pathTo keeps one path to a node, over the connections that connect makes.
+func (s *triangle) pathTo(t *testing.T, n *node, connect func(context.Context) (net.Conn, error)) ownPaths {
+	t.Helper()
+	config := s.ca.Source(id("eu-west", identity.RoleGateway)).ClientConfig(identity.Exactly(id(n.cluster, identity.RoleGateway)),
+		federation.GatewayServerName(fed, n.cluster), federation.ALPNTunnel)
+	cfg, began := tunnel.DefaultPathConfig(), time.Now()
+	cfg.Instance, cfg.Cluster = "gw-9", "eu-west"
+	set, err := tunnel.NewSet(cfg, tunnel.PathDeps{
+		Budget: tunnel.NewBudget(func() int64 { return 64 << 20 }), Now: func() time.Duration { return time.Since(began) },
+		Dial: func(ctx context.Context, _ tunnel.Key) (net.Conn, error) {
+			raw, err := connect(ctx)
+			if err != nil {
+				return nil, err
+			}
+			conn := tls.Client(raw, config)
+			if err := conn.HandshakeContext(ctx); err != nil {
+				_ = raw.Close()
+				return nil, err
+			}
+			return conn, nil
+		},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	to := peer(n, n.address)
+	set.Sync([]tunnel.Key{tunnel.KeyOf(n.cluster, to.Gateways[0])})
+	var wg sync.WaitGroup
+	wg.Go(func() { _ = set.Run(t.Context()) })
+	t.Cleanup(wg.Wait)
+	await(t, "the test's own path", func() bool { return set.Views()[0].State == table.PathUp })
+	return ownPaths{set, &table.Table{Peers: map[federation.ClusterName]table.Peer{n.cluster: to}}}
+}
+
+func (s *triangle) pathToRelay(t *testing.T) ownPaths {
+	t.Helper()
+	return s.pathTo(t, s.west, func(ctx context.Context) (net.Conn, error) {
+		return new(net.Dialer).DialContext(ctx, "tcp", s.west.address)
+	})
+}
+
+// onward asks the gateway at the end of the path for a stream to a gateway of another cluster.
+func (p ownPaths) onward(ctx context.Context, to federation.ClusterName, instance string) (net.Conn, error) {
+	return transit.Dial(ctx, p.Set, p.table, tunnel.Key{Cluster: to, Instance: instance, Via: p.Views()[0].Cluster})
+}
