@@ -60,6 +60,8 @@ type Deps struct {
 	ResolvConf string
 	// DialPeer connects to another cluster's gateway, to redeem a join token; nil dials it directly.
 	DialPeer federation.Dialer
+	// DialStore connects to a member of the built-in store, to follow or administer it; nil dials it directly.
+	DialStore builtinstore.Dialer
 
 	// monitored and dns are set by NewRunner, whose managers come and go.
 	monitored *monitor.Metrics
@@ -80,7 +82,7 @@ func Scheme() *runtime.Scheme {
 // All lists the controllers for a manager.
 func All(mgr ctrl.Manager, d Deps) []Controller {
 	recorder, elected := mgr.GetEventRecorder("causeway-operator"), mgr.Elected()
-	store := builtinstore.New(mgr.GetClient(), mgr.GetAPIReader(), d.Engine, d.Namespace)
+	store := builtinstore.New(mgr.GetClient(), mgr.GetAPIReader(), d.Engine, d.Namespace).WithDialer(d.DialStore)
 	dns := cmp.Or(d.dns, dnswatch.New(nil, d.Namespace, nil))
 	return []Controller{
 		store,

@@ -8,6 +8,7 @@ import (
 	"os"
 	"time"
 
+	"github.com/causeway-mesh/causeway/controllers/builtinstore"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/hostdial"
 	"github.com/causeway-mesh/causeway/federation/sever"
@@ -62,6 +63,14 @@ func (l lines) dialStore(hosts *hostdial.Dialer, proxy *hostdial.Proxy) func(con
 		return nil
 	}
 	return dialByName(hosts, proxy, line)
+}
+
+// administerStore is how the controllers reach the built-in store; nil without a proxy.
+func (l lines) administerStore(hosts *hostdial.Dialer, proxy *hostdial.Proxy) builtinstore.Dialer {
+	if proxy == nil {
+		return nil
+	}
+	return dialFunc(l.dialStore(hosts, proxy))
 }
 
 // dialByName connects on a line, to any address of a host or through a proxy that takes it.

@@ -141,7 +141,8 @@ func newOperator(o *options, log *slog.Logger, config *rest.Config) *operator {
 	})
 	op.runner = controllers.NewRunner(
 		controllers.RunnerConfig{APIServer: config, Replica: o.replica, LeaseDuration: o.lease, RenewDeadline: o.renew, RetryPeriod: o.retry},
-		controllers.Deps{Engine: op.engine, Namespace: o.namespace, Metrics: op.metrics, ResolvConf: resolvConf(o.kubeconfig), DialPeer: dialFunc(dialPeer)}, log)
+		controllers.Deps{Engine: op.engine, Namespace: o.namespace, Metrics: op.metrics, ResolvConf: resolvConf(o.kubeconfig), DialPeer: dialFunc(dialPeer),
+			DialStore: lines.administerStore(&op.hosts, o.proxy)}, log)
 	op.api = op.newAPI()
 	unknown := prometheus.NewCounter(prometheus.CounterOpts{
 		Name: "causeway_routefeed_unknown_messages_total", Help: "Messages of gateways that this version does not know, as a later one may send; skipped.",

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"slices"
 	"strings"
 	"sync"
@@ -29,6 +30,7 @@ type Store struct {
 	objects
 	engine Engine
 	now    func() time.Time
+	dial   func(ctx context.Context, address string) (net.Conn, error) // nil is TCP
 
 	// mu makes rounds, enrolments and removals take turns, so that a round brings no removed user back.
 	mu       sync.Mutex
@@ -39,6 +41,19 @@ type Store struct {
 // New starts nothing. reader must not cache. A manager has one Store.
 func New(c client.Client, reader client.Reader, e Engine, namespace string) *Store {
 	return &Store{objects: objects{client: c, reader: reader, namespace: namespace}, engine: e, now: time.Now}
+}
+
+// Dialer connects to a member of the store at "host:port".
+type Dialer interface {
+	Dial(ctx context.Context, address string) (net.Conn, error)
+}
+
+// WithDialer has the store's members reached through d; nil dials them directly.
+func (s *Store) WithDialer(d Dialer) *Store {
+	if d != nil {
+		s.dial = d.Dial
+	}
+	return s
 }
 
 // errOtherStore ends a round in a cluster whose Secret is no longer that of the built-in store.
@@ -125,7 +140,7 @@ func (r *round) connect(ctx context.Context, secret string) (err error) {
 	if r.cfg.Role == Founder && len(r.status.Endpoints) == 0 {
 		given = append(given, r.cfg.Endpoint)
 	}
-	if r.admin, err = admin.Connect(ctx, admin.Config{Endpoints: r.status.With(given...), TLS: trust}); err != nil {
+	if r.admin, err = admin.Connect(ctx, admin.Config{Endpoints: r.status.With(given...), TLS: trust, Dial: r.dial}); err != nil {
 		return err
 	}
 	r.members, err = r.admin.Membership(ctx)

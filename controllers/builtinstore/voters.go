@@ -54,7 +54,7 @@ func (s *Store) ProbeVoters(ctx context.Context) (map[federation.ClusterName]boo
 			endpoints = []string{cfg.Endpoint}
 		}
 		all.Go(func() {
-			err := admin.Ping(ctx, admin.Config{Endpoints: endpoints, TLS: trust})
+			err := admin.Ping(ctx, admin.Config{Endpoints: endpoints, TLS: trust, Dial: s.dial})
 			mu.Lock()
 			defer mu.Unlock()
 			up[m.Cluster] = err == nil

@@ -13,6 +13,7 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -45,10 +46,10 @@ func ProxyFromEnv(getenv func(string) string) (*Proxy, error) {
 		return nil, nil
 	}
 	u, err := url.Parse(text) // no error repeats the text, which may hold a password
-	if err == nil && u.User != nil {
+	if strings.Contains(text, "@") {
 		return nil, errors.New("CAUSEWAY_PROXY has credentials in it: put them into the files username and password of the directory CAUSEWAY_PROXY_CREDENTIALS")
 	}
-	if err != nil || u.Scheme != "http" || u.Hostname() == "" || !validPort(u.Port()) || strings.Trim(u.Path, "/") != "" {
+	if err != nil || u.Scheme != "http" || u.Hostname() == "" || !validPort(u.Port()) || strings.Trim(u.Path, "/")+u.RawQuery+u.Fragment != "" {
 		return nil, errors.New("CAUSEWAY_PROXY: want http://host:port, an IPv6 address in brackets")
 	}
 	rules := httpproxy.Config{HTTPSProxy: text, NoProxy: getenv("CAUSEWAY_NO_PROXY")}
@@ -67,8 +68,8 @@ func (p *Proxy) Takes(address string) bool {
 		return false
 	}
 	if host, _, named := split(address); named {
-		name := strings.TrimSuffix(host, ".") + "."
-		if strings.Count(name, ".") == 1 || strings.Contains(name, ".svc.") || strings.HasSuffix(name, ".invalid.") {
+		labels := strings.Split(strings.ToLower(strings.TrimSuffix(host, ".")), ".")
+		if len(labels) == 1 || slices.Contains(labels[2:], "svc") || labels[len(labels)-1] == "invalid" { // service.namespace.svc
 			return false
 		}
 	}
@@ -153,6 +154,9 @@ func (p *Proxy) login() (string, error) {
 	}
 	if parts[0] == "" {
 		return "", nil
+	}
+	if strings.Contains(parts[0], ":") {
+		return "", errors.New("its username has a colon, which Basic authentication does not allow: correct the proxy's Secret")
 	}
 	return parts[0] + ":" + parts[1], nil
 }
