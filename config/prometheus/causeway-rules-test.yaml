@@ -104,6 +104,19 @@ tests:
           - {labels: 'ALERTS{alertname="CausewayStoreVoterDown", alertstate="firing", severity="warning", observer="b"}', value: 1}
           - {labels: 'ALERTS{alertname="CausewayStoreFilling", alertstate="firing", severity="warning", observer="b"}', value: 1}
 
+  - name: relays
+    interval: 5s
+    input_series:
+      - {series: 'causeway_engine_verdict_info{observer="a", peer="b", region="r", verdict="LinkDown", cause="OthersReachIt"}', values: "1x30"}
+      - {series: 'causeway_engine_verdict_info{observer="a", peer="c", region="r", verdict="LinkDown", cause="OthersReachIt"}', values: "1x30"}
+      - {series: 'causeway_engine_relayed_info{observer="a", peer="b", via="d", link="down"}', values: "1x30"}
+      - {series: 'causeway_engine_relayed_info{observer="a", peer="c", via="d", link="none"}', values: "1x30"}
+    promql_expr_test:
+      - expr: 'ALERTS{alertname="CausewayPeerDead"}'
+        eval_time: 1m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="CausewayPeerDead", alertstate="firing", severity="critical", observer="a", peer="b", region="r", verdict="LinkDown", cause="OthersReachIt"}', value: 1}
+
   - name: verdicts
     interval: 5s
     input_series:

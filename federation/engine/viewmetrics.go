@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -16,7 +17,7 @@ import (
 type viewMetrics struct {
 	shown                                              atomic.Pointer[View] // nil before the first round
 	leading, gateways, routes, advised, burn, storeAge *prometheus.Desc
-	verdict, verdictAge, info, rtt, recordAge          *prometheus.Desc
+	verdict, verdictAge, info, rtt, recordAge, relayed *prometheus.Desc
 	regions                                            legMetrics
 }
 
@@ -44,6 +45,7 @@ func newViewMetrics() *viewMetrics {
 		info:       desc("causeway_engine_verdict_info", "1 for the current verdict on a peer cluster, with its cause in one word.", "peer", "region", "verdict", "cause"),
 		rtt:        desc("causeway_liveness_rtt_seconds", "Smoothed round trip to a peer cluster's nearest gateway.", "peer", "region"),
 		recordAge:  desc("causeway_engine_record_age_seconds", "Age of the oldest health record held of a peer cluster.", "peer", "region"),
+		relayed:    desc("causeway_engine_relayed_info", "1 for each relay through which a peer cluster is reached. The direct link is down, or none between two clusters that only dial out.", "peer", "via", "link"),
 		regions:    newLegMetrics(),
 	}
 }
@@ -51,7 +53,7 @@ func newViewMetrics() *viewMetrics {
 // Describe lists all that Collect may send.
 func (m *viewMetrics) Describe(ch chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{
-		m.leading, m.gateways, m.routes, m.advised, m.burn, m.storeAge, m.verdict, m.verdictAge, m.info, m.rtt, m.recordAge,
+		m.leading, m.gateways, m.routes, m.advised, m.burn, m.storeAge, m.verdict, m.verdictAge, m.info, m.rtt, m.recordAge, m.relayed,
 		m.regions.rtt, m.regions.estimate, m.regions.jitter, m.regions.loss,
 	} {
 		ch <- d
@@ -77,6 +79,7 @@ func (m *viewMetrics) Collect(ch chan<- prometheus.Metric) {
 	for _, one := range v.Members {
 		if !one.Self {
 			m.peer(show, one, v.RecordAges)
+			m.relays(show, one, v.Members)
 		}
 	}
 	for port, d := range v.Decisions {
@@ -117,6 +120,21 @@ func (m *viewMetrics) peer(show shower, one MemberView, ages map[federation.Clus
 	if age, held := ages[one.Name]; held {
 		show(m.recordAge, age.Seconds(), name, region)
 	}
+}
+
+// relays tells through which members a peer is reached, and whether a direct link is to be expected.
+func (m *viewMetrics) relays(show shower, peer MemberView, members []MemberView) {
+	for _, via := range peer.Via {
+		link := "down"
+		if dialsOutOnly(peer) && slices.ContainsFunc(members, func(own MemberView) bool { return own.Self && dialsOutOnly(own) }) {
+			link = "none"
+		}
+		show(m.relayed, 1, string(peer.Name), string(via), link)
+	}
+}
+
+func dialsOutOnly(m MemberView) bool {
+	return len(m.Gateways) > 0 && !slices.ContainsFunc(m.Gateways, func(g federation.GatewayAddress) bool { return !g.OutboundOnly() })
 }
 
 func connected(gateways []GatewayView) int {

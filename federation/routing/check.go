@@ -162,19 +162,16 @@ func (w *weighing) path(c *Candidate, x *exporter) finding {
 	case !c.Verdict.Kind.Dead():
 		return finding{}
 	}
+	onPartition := w.rules.OnPartition
+	if onPartition == federation.PartitionWithdraw || onPartition == federation.PartitionWithdrawWithQuorum && c.Verdict.Quorum() {
+		return finding{Out, ReasonPartitioned}
+	}
 	reason := ReasonPathDead
 	if c.Via = w.relay(c.Cluster); c.Via != "" {
 		reason = ReasonRelayed
 	}
-	switch w.rules.OnPartition {
-	case federation.PartitionKeep:
+	if onPartition == federation.PartitionKeep {
 		return finding{Passed, reason}
-	case federation.PartitionWithdraw:
-		return finding{Out, ReasonPartitioned}
-	case federation.PartitionWithdrawWithQuorum:
-		if c.Verdict.Quorum() {
-			return finding{Out, ReasonPartitioned}
-		}
 	}
 	return finding{LastResort, reason}
 }

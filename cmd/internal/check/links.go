@@ -65,7 +65,7 @@ func (j judge) links() []Result {
 	var own, others, losses, operators []Result
 	var names []string
 	relays := slices.ContainsFunc(j.Status.Value.Members, func(m explain.Member) bool { return m.Transit })
-	dialsOut := slices.ContainsFunc(j.Status.Value.Members, func(m explain.Member) bool { return m.Self && dialsOutOnly(m.Gateways) })
+	dialsOut := j.dialsOut()
 	for _, p := range peers {
 		names = append(names, p.Name)
 		back := legs[pair{p.Name, self}]
@@ -130,6 +130,16 @@ func dialsOutOnly(addresses []string) bool {
 	return len(addresses) > 0 && !slices.ContainsFunc(addresses, func(a string) bool { return !federation.GatewayAddress{Address: a}.OutboundOnly() })
 }
 
+// dialsOut says whether this cluster only dials out.
+func (j judge) dialsOut() bool {
+	return slices.ContainsFunc(j.Status.Value.Members, func(m explain.Member) bool { return m.Self && dialsOutOnly(m.Gateways) })
+}
+
+// relayedByDesign says whether a relay leads to a peer with which this cluster can have no direct link.
+func relayedByDesign(peer explain.Member, dialsOut bool) bool {
+	return dialsOut && len(peer.Via) > 0 && dialsOutOnly(peer.Gateways)
+}
+
 func openPort(p pair, addresses []string) string {
 	if dialsOutOnly(addresses) {
 		return fmt.Sprintf("%s only dials out: its gateways must be ready, and reach those of %s. If both only dial out, expose the gateways of one, or set gateway.transit in a third cluster.", p.to, p.from)
@@ -142,7 +152,7 @@ func outbound(self string, peer explain.Member, back explain.Leg, paths []Path, 
 	p := pair{self, peer.Name}
 	failed := link.fail("%s: %s: %s", p, peer.Verdict, peer.Cause)
 	switch kind := federation.VerdictKind(peer.Verdict); {
-	case len(peer.Via) > 0 && dialsOutOnly(peer.Gateways) && dialsOut:
+	case relayedByDesign(peer, dialsOut):
 		return link.ok("%s: both only dial out; reached via %s", p, list(peer.Via))
 	case len(peer.Via) > 0:
 		return link.warn("%s: %s: %s", p, peer.Verdict, peer.Cause).fix("Calls that no other cluster can take go via %s, if their residency allows it. %s", list(peer.Via), openPort(p, peer.Gateways))

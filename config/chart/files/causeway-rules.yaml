@@ -40,7 +40,9 @@ groups:
   - name: causeway-peers
     rules:
       - alert: CausewayPeerDead
-        expr: max by (observer, peer, region, verdict, cause) (causeway_engine_verdict_info{verdict=~"LinkDown|GatewayDown|ClusterDown"}) == 1
+        expr: |
+          max by (observer, peer, region, verdict, cause) (causeway_engine_verdict_info{verdict=~"LinkDown|GatewayDown|ClusterDown"}) == 1
+          unless on (observer, peer) causeway_engine_relayed_info{link="none"}
         for: 10s
         labels: {severity: critical}
         annotations:
@@ -49,7 +51,7 @@ groups:
             Traffic has moved to the next region of each RoutingPolicy, except where {{ $labels.peer }} is a service's active cluster: those
             calls fail until it is back, or you run `causewayctl promote`. For LinkDown, check the network between the two clusters; for
             GatewayDown, the gateway pods of {{ $labels.peer }}; for ClusterDown, the whole cluster. `causewayctl status` shows the full
-            cause.
+            cause. If that begins with "reached via", a relay carries the calls that it may, and they need no promotion.
       - alert: CausewayPeerUnproved
         expr: max by (observer, peer, region, cause) (causeway_engine_verdict_info{verdict="Unknown", cause!="SelfSuspected"}) == 1
         for: 5m

@@ -1,0 +1,52 @@
+package check
+
+import (
+	"slices"
+	"testing"
+)
+
+// relayed has "a" and "b" reach each other only through "c".
+func relayed() *Facts {
+	f := healthy(2)
+	f.verdictOnB("LinkDown", "Silent")
+	status := &f.Status.Value
+	status.Members[1].Via, status.Members[1].Cause, status.Members[2].Transit = []string{"c"}, "reached via c; silent", true
+	f.leg("a", "b").State, f.leg("b", "a").State = "Down", "Down"
+	b := &status.Services[0].Candidates[0]
+	b.LastResort, b.Reason, b.Via = true, "Relayed", "c"
+	f.Gateways.Value[0].Paths.Value = []Path{{Cluster: "b", Address: "b:1", State: "Down"}, {Cluster: "b", Address: "b:1", Via: "c", State: "Up"}}
+	return f
+}
+
+func wantOK(t *testing.T, r Report, message string) {
+	t.Helper()
+	if !slices.ContainsFunc(r.Results(OK), func(r Result) bool { return r.Message == message }) {
+		t.Errorf("no %q in %+v", message, r.Results(OK))
+	}
+}
+
+func TestACutLinkIsReportedWithItsRelay(t *testing.T) {
+	r := Judge(relayed())
+	want := []string{"skipped clock-skew", "warning link: a -> b: LinkDown: reached via c*go via c*Allow TCP", "failed link: b -> a: down"}
+	if got := findings(t, r); !slices.EqualFunc(got, want, matches) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+	wantOK(t, r, "port 80 goes to b via c (100%)")
+}
+
+func TestARelayBetweenClustersThatOnlyDialOutIsNoFinding(t *testing.T) {
+	f := relayed()
+	for i := range 2 {
+		f.Status.Value.Members[i].Gateways = []string{"gw.outbound-only.invalid.:15443"}
+	}
+	r := Judge(f)
+	if got := findings(t, r); len(got) > 0 {
+		t.Errorf("%q", got)
+	}
+	wantOK(t, r, "a -> b: both only dial out; reached via c")
+
+	f.Status.Value.Members[1].Via = nil
+	if got := findings(t, Judge(f)); len(got) != 2 || !matches(got[1], "failed link: a -> b*set gateway.transit") {
+		t.Errorf("without a relayed path: %q", got)
+	}
+}

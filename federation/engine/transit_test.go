@@ -1,0 +1,25 @@
+package engine
+
+import (
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/causeway-mesh/causeway/federation"
+)
+
+func TestMetricsTellACutLinkFromOneThatCannotExist(t *testing.T) {
+	member := func(name federation.ClusterName, address string, via ...federation.ClusterName) MemberView {
+		return MemberView{Member: federation.Member{Name: name, Gateways: []federation.GatewayAddress{{Address: address}}}, Self: name == "a", Via: via}
+	}
+	reg, m := prometheus.NewRegistry(), newViewMetrics()
+	reg.MustRegister(m)
+	m.shown.Store(&View{Leading: true, Members: []MemberView{
+		member("a", "a"+outboundSuffix), member("b", "b"+outboundSuffix, "d"), member("c", "10.0.0.3:15443", "d"), member("d", "10.0.0.4:15443"),
+	}})
+	want := []string{"causeway_engine_relayed_info link=down peer=c via=d 1", "causeway_engine_relayed_info link=none peer=b via=d 1"}
+	if d := cmp.Diff(want, values(t, reg, "causeway_engine_relayed")); d != "" {
+		t.Error(d)
+	}
+}
