@@ -131,7 +131,7 @@ verify: ## check that generated files, go.mod and pinned versions are up to date
 ##@ Long suites that CI runs (.ci/run)
 
 # The tests that CI has no time for. SHORT=1 leaves them out, and the targets e2e-long and e2e-kind-long run them.
-LONG_MESH := ^Test(A\w+IsRestored\w+|BlueGreen|Check|Drill|Links|Postgres|Routing|ThePolicyStoreMayBeTheUsers|Trust)\b
+LONG_MESH := ^Test(A\w+IsRestored\w+|BlueGreen|Check|Drill|Links|Postgres|Proxy|Routing|ThePolicyStoreMayBeTheUsers|Transit|Trust)\b
 LONG_JOIN := ARootIsReplaced|CommandsCanBeRepeated|OnlyOneNamespace|AUsedToken|TheFounderRemoves|TheAuditRecords|LeaveUndoesAll
 LONG_KIND := IdleFootprint|DNSIsWatched|DrillsOfEveryFault|RequestsSurviveOperatorRollouts|RequestsSurviveGatewayRollouts|RequestsSurviveAnAPIServerRestart|UpgradeAsTheGuideSays|ADrillWithoutMeans|AClusterLeavesAndComesBack
 # CI checks these on process clusters or on loopback instead.
@@ -155,9 +155,13 @@ SIM   = go test -count=1 -timeout 24h ./federation/sim
 sim: prerequisites ## simulate SEEDS= (20) federations with random faults; SEED= runs one of them, REPEAT= times
 	$(SIM) -run '^Test(Worlds|Promotions|OldManifests)$$' $(if $(SEED),-v) -args -out "$(CURDIR)/out/sim" -seeds $(SEEDS) $(if $(SEED),-seed $(SEED)) $(if $(REPEAT),-repeat $(REPEAT))
 
+# Whether RUN and SKIP leave a test in: $1 is its name, and $2 the same without the initial, whose case RUN ignores.
+selected = $(if $(findstring $1,$(SKIP)),,$(findstring $2,$(or $(RUN),$2)))
+
 .PHONY: e2e
 e2e: preflight assets build prometheus chromium otlp-receiver ## all end-to-end tests on clusters of local processes; RUN= selects, such as RUN=links, and SKIP= leaves out
-	@$(if $(findstring Postgres,$(SKIP)),,$(if $(findstring ostgres,$(or $(RUN),postgres)),hack/debian.sh postgresql))
+	@$(if $(call selected,Postgres,ostgres)$(call selected,Transit,ransit),hack/debian.sh postgresql)
+	@$(if $(call selected,Proxy,roxy),hack/debian.sh tinyproxy)
 	@hack/test.sh "./e2e/testbed ./e2e/mesh ./e2e/internal/restore" -count=1 -p 1 $(VERBOSITY) -timeout 45m $(if $(RUN),-run '(?i)$(RUN)') $(if $(SKIP),-skip '$(SKIP)')
 
 .PHONY: faults-fast

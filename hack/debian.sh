@@ -1,16 +1,17 @@
 #!/usr/bin/env bash
 # Checks for programs that tests and benchmarks take from Debian. As root where apt-get is, it installs what is missing;
 # otherwise it says what to install.
-#   hack/debian.sh chromium|postgresql|proxies
+#   hack/debian.sh chromium|postgresql|proxies|tinyproxy
 set -euo pipefail
 PATH=$PATH:/usr/sbin
 
 # needs are commands, or patterns of absolute paths.
 case ${1:-} in
   chromium) needs=(chromium) packages=(chromium fonts-inter) otherwise='link Chrome, 123 or newer, into a directory of PATH under the name chromium' ;;
-  postgresql) needs=('/usr/lib/postgresql/*/bin/initdb') packages=(postgresql) otherwise='leave its test out with SKIP=Postgres' ;;
+  postgresql) needs=('/usr/lib/postgresql/*/bin/initdb') packages=(postgresql) otherwise='leave its tests out with SKIP="Postgres|Transit"' ;;
   proxies) needs=(haproxy nginx h2load /usr/lib/nginx/modules/ngx_stream_module.so) packages=(haproxy nginx-light libnginx-mod-stream nghttp2-client) otherwise= ;;
-  *) echo "hack/debian.sh: give chromium, postgresql or proxies" >&2; exit 2 ;;
+  tinyproxy) needs=(tinyproxy) packages=(tinyproxy-bin) otherwise='leave its test out with SKIP=Proxy' ;;
+  *) echo "hack/debian.sh: give chromium, postgresql, proxies or tinyproxy" >&2; exit 2 ;;
 esac
 
 missing() {

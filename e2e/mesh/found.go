@@ -14,7 +14,11 @@ import (
 // found is Install as `causewayctl init` and `join` do it: each cluster has a root of its own.
 func (m *Mesh) found(ctx, bounded context.Context, founder *testbed.Cluster) error {
 	store := at(founder.Site.PodAddr(9), StorePort)
+	amend := m.Amend
 	m.Amend = func(c *testbed.Command) {
+		if amend != nil {
+			amend(c)
+		}
 		if strings.HasPrefix(c.Name, founder.Name+"-gateway-") {
 			c.Env = append(c.Env, "CAUSEWAY_STORE_ADDRESS="+store)
 		}

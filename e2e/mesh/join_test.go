@@ -35,6 +35,8 @@ type joinScene struct {
 	*scene
 	// used and spare are tokens for us-west, of which it has redeemed the first.
 	used, spare jointoken.Token
+	// alsoOutbound only dials out, as eu-west does; empty is none.
+	alsoOutbound string
 }
 
 func (s *joinScene) must(t *testing.T, err error) {
@@ -61,7 +63,7 @@ func (s *joinScene) present(t *testing.T, cluster string, token jointoken.Token,
 	text, err := token.Encode()
 	s.must(t, err)
 	spec := fmt.Sprintf("join: {tokenSecretRef: {name: join-%s}}", token.ID)
-	if cluster == "eu-west" { // as the chart's gateway.expose.type Outbound
+	if cluster == "eu-west" || cluster == s.alsoOutbound { // as the chart's gateway.expose.type Outbound
 		spec += ", gateway: {addresses: [{instance: causeway-gateway-1, address: one.outbound-only.invalid.}, {instance: causeway-gateway-2, address: two.outbound-only.invalid.}]}"
 	}
 	s.must(t, s.world.Clusters[cluster].Apply(t.Context(), fmt.Sprintf(

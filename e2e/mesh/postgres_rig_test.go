@@ -5,6 +5,7 @@ import (
 	"context"
 	"database/sql"
 	"fmt"
+	"maps"
 	"net"
 	"os"
 	"os/exec"
@@ -123,7 +124,7 @@ type write struct {
 	at     time.Time
 }
 
-// writers insert rows through Causeway from every cluster, each on a connection that it keeps for as long as it works.
+// writers insert rows through Causeway from several clusters, each on a connection that it keeps for as long as it works.
 type writers struct {
 	stop func()
 	next atomic.Int64
@@ -134,12 +135,17 @@ type writers struct {
 
 func (s *scene) startWriters(t *testing.T) *writers {
 	t.Helper()
+	return s.startWritersIn(t, slices.Collect(maps.Keys(s.world.Clusters))...)
+}
+
+func (s *scene) startWritersIn(t *testing.T, clusters ...string) *writers {
+	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
 	var wg sync.WaitGroup
 	w := &writers{stop: func() { cancel(); wg.Wait() }}
 	t.Cleanup(w.stop)
-	for _, c := range s.world.Clusters {
-		client := mesh.NewClient(c, "shop", "orders-db")
+	for _, name := range clusters {
+		client := mesh.NewClient(s.world.Clusters[name], "shop", "orders-db")
 		db := openSQL(t, func(context.Context) (net.Conn, error) {
 			conn, err := client.Dial(ctx)
 			if err == nil {
