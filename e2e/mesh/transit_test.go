@@ -130,7 +130,10 @@ func (s *scene) showsRelay(t *testing.T) {
 	s.awaitCtl(t, "eu-west", "check", "go via us-west")
 	console := mesh.ConsoleAddr(s.Operators["eu-west"][0])
 	awaitText(t, `"via":["us-west"]`, func() string { return s.page(t, "eu-west", console, "/api/overview") })
-	awaitText(t, `"via":"us-west"`, func() string { return s.page(t, "eu-west", console, "/api/services/shop/orders-db") })
+	awaitText(t, "Relayed", func() string { return s.page(t, "eu-west", console, "/v1/explain?service=shop/orders-db") })
+	if page := s.page(t, "eu-west", console, "/api/services/shop/orders-db"); !strings.Contains(page, "us-east") || strings.Contains(strings.ToLower(page), "unserved") {
+		t.Errorf("the console does not show the service as served: %s", page)
+	}
 	awaitText(t, `causeway_transit_bytes_total{from="eu-west",to="us-east"}`, func() string {
 		return s.page(t, "us-west", adminAddr(s.Gateways["us-west"][0]), "/metrics")
 	})

@@ -150,7 +150,7 @@ func (m moment) port(d routing.Decision, traffic engine.PortTraffic) port {
 		}
 	}
 	switch {
-	case !served || winner.Verdict.Kind.Dead():
+	case !served || winner.Verdict.Kind.Dead() && winner.Via == "":
 		p.State = routeUnserved
 	case d.Shed > 0:
 		p.State = routeShedding
