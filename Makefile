@@ -139,7 +139,7 @@ LONG_KIND := $(LONG_KIND)|EtcdForms|AHungRegion|TheSampleDrill|ADrainMoves|APoli
 LONG_KIND := $(LONG_KIND)|SessionAffinity|HTTPRequests|RequestsSurviveADowngrade|AnUnknownIssuer
 ifdef SHORT
 e2e: SKIP = ^TestFailover\b|$(LONG_MESH)
-e2e-kind: SKIP = ^TestJoin/($(LONG_JOIN))|^TestGrow|^TestRestore|^TestFounder|^TestNames|^TestNodes|^TestTheGuideInOrder|^TestCauseway/($(LONG_KIND))
+e2e-kind: SKIP = ^TestJoin/($(LONG_JOIN))|^TestGrow|^TestRestore|^TestFounder|^TestNames|^TestNodes|^TestZones|^TestNetworks|^TestTheGuideInOrder|^TestCauseway/($(LONG_KIND))
 endif
 
 # The detector needs cgo. A test that builds programs itself does so without, and finds their dependencies compiled.
@@ -190,8 +190,10 @@ compat: assets build ## check that the Go API, commands and their JSON, admin ro
 # namespace of its own; E2E_KEEP=1 leaves the clusters up, E2E_REUSE=1 takes those that are. docs/design/testing.md has the rest.
 # A kind lab's kubectl comes first: it has the version of the lab's clusters, and a prebuilt one in bin/ is older.
 KIND_SUITE = PATH="$(if $(KINDLAB),$(KINDLAB)/bin:)$(BIN):$$PATH" E2E_BIN="$(BIN)" E2E_OUT="$(CURDIR)/out/e2e-kind" IMAGE_TAG="$(VERSION)" E2E_CONFORMANCE="$(CONFORMANCE)" \
-  E2E_WORKERS=$(if $(findstring Nodes,$(RUN)),2,0) E2E_WIRE="$(or $(E2E_WIRE),$(if $(KINDLAB),bash $(abspath $(KINDLAB_SH)) wire))" $(if $(findstring Names,$(RUN)),$(NAMES_TOOLS)) \
+  E2E_LAYOUT=$(LAYOUT) E2E_WIRE="$(or $(E2E_WIRE),$(if $(KINDLAB),bash $(abspath $(KINDLAB_SH)) wire))" $(if $(findstring Names,$(RUN)),$(NAMES_TOOLS)) \
   $(E2E_EXEC) "$(BIN)/e2e-kind.test" -test.v -test.timeout $(if $(SHORT),50m,2h) $(if $(RUN),-test.run '$(RUN)') $(if $(SKIP),-test.skip '$(SKIP)')
+# These tests need clusters of their own.
+LAYOUT = $(firstword $(foreach name,Nodes Zones Networks,$(findstring $(name),$(RUN))))
 NAMES_TOOLS = E2E_TRAEFIK="$(BIN)/traefik/bin/traefik" E2E_HAPROXY="$$(PATH=$$PATH:/usr/sbin command -v haproxy)" \
   E2E_GATEWAY_API="$(shell go mod download sigs.k8s.io/gateway-api && go list -m -f '{{.Dir}}' sigs.k8s.io/gateway-api)/config/crd/standard"
 KINDLAB_SH ?= ../shared/kindlab/kindlab.sh
@@ -199,7 +201,7 @@ KINDLAB_SH ?= ../shared/kindlab/kindlab.sh
 .PHONY: e2e-kind
 e2e-kind: kind-prerequisites packaging-tools build $(if $(CONFORMANCE),conformance-suite) ## install, use, disturb, upgrade and uninstall on three kind clusters; needs Docker; RUN= selects, and SKIP= leaves out
 	@$(MAKE) --no-print-directory images ARCHS=amd64
-	@$(if $(filter Join Nodes Names InOrder,$(RUN)),,hack/previous.sh)
+	@$(if $(LAYOUT)$(filter Join Names InOrder,$(RUN)),,hack/previous.sh)
 	@$(if $(findstring Names,$(RUN)),hack/traefik.sh && hack/debian.sh proxies)
 	@$(GOBUILD) -o "$(BIN)/e2e-app" ./e2e/app
 	@go test -c -tags e2ekind -o "$(BIN)/e2e-kind.test" ./e2e/kind
@@ -231,10 +233,12 @@ e2e-long: ## the end-to-end tests on local processes that CI leaves out
 	@$(MAKE) --no-print-directory e2e RUN='$(LONG_MESH)'
 
 .PHONY: e2e-kind-long
-e2e-kind-long: ## the kind tests that CI leaves out, with trust, leave, store grow, a restore, the loss of the founder, ordinary names, the guide in its order, and nodes that die
+e2e-kind-long: ## the kind tests that CI leaves out, with trust, leave, store grow, a restore, the loss of the founder, ordinary names, the guide in its order, nodes that die, zones, and IPv6
 	@$(MAKE) --no-print-directory e2e-kind RUN='^TestCauseway/(Install|PodsReach|$(LONG_KIND)|Uninstall)|^TestJoin|^TestGrow|^TestRestore|^TestFounder|^TestNames'
 	@$(MAKE) --no-print-directory e2e-kind RUN=InOrder
 	@$(MAKE) --no-print-directory e2e-kind RUN=Nodes
+	@$(MAKE) --no-print-directory e2e-kind RUN=Zones
+	@$(MAKE) --no-print-directory e2e-kind RUN=Networks
 
 # RUN= are rows of the fault matrix, such as 5 or 5,6; SLACK= stretches bounds of time on a busy machine; CLUSTERS= (2) are those of a region.
 .PHONY: faults

@@ -31,7 +31,9 @@ type Config struct {
 	Reuse bool
 	// Workers is the number of worker nodes of a cluster. One without any runs its pods on its control plane.
 	Workers map[string]int
-	// Wire is a command that routes pods between the nodes of a new cluster with workers, where
+	// Networks are those of the clusters that do not have kind's default, IPv4 with iptables.
+	Networks map[string]Network
+	// Wire is a command that connects the pods of a new cluster with workers or a Network, where
 	// KindConfig turns kind's own network plugin off. It is given the name that kind has for the cluster.
 	Wire []string
 }

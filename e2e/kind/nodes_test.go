@@ -26,7 +26,7 @@ const (
 
 // nodesStory loses and drains the nodes of the consumer's cluster, which calls the first region and is called by it.
 func nodesStory(t *testing.T) {
-	if workers() < 2 {
+	if layout() != nodesLayout {
 		t.Skip("it needs a cluster with workers: make e2e-kind RUN=Nodes")
 	}
 	playStory(t,
@@ -40,8 +40,19 @@ func nodesStory(t *testing.T) {
 
 func nodesInstall(t *testing.T) {
 	kubectl(t, consumer, "uncordon", "--selector", "kubernetes.io/hostname") // after a run that failed
-	// While pods start on every node of one machine, kube-proxy takes up to 10 s to follow a change. Whatever stops
-	// has to serve for longer than that: the gateways, and the cluster's DNS.
+	slowDownDNS(t)
+	federate(t, []string{consumer}, "--set", "gateway.shutdownDelaySeconds=15")
+	s := shop(t)
+	s.start(lost, kind.Pod{Name: "far", App: "far"})
+	s.export(lost, "far", fmt.Sprintf(tcpSpec, "far"))
+	s.awaitImport(consumer, "far")
+	ctl(t, consumer, "bind shop/far")
+}
+
+// slowDownDNS lets the consumer's CoreDNS stop as docs/reference/nodes.md asks. While pods start on every node of one
+// machine, kube-proxy takes up to 10 s to follow a change.
+func slowDownDNS(t *testing.T) {
+	t.Helper()
 	corefile := kubectl(t, consumer, "--namespace", "kube-system", "get", "configmap", "coredns", "--output", "jsonpath={.data.Corefile}")
 	kubectl(t, consumer, "--namespace", "kube-system", "patch", "configmap", "coredns", "--patch",
 		fmt.Sprintf(`{"data": {"Corefile": %q}}`, strings.Replace(corefile, "lameduck 5s", "lameduck 15s", 1)))
@@ -50,12 +61,6 @@ func nodesInstall(t *testing.T) {
 	kubectl(t, consumer, "--namespace", "kube-system", "patch", "deployment", "coredns", "--patch",
 		`{"spec":{"template":{"spec":{"containers":[{"name":"coredns","readinessProbe":{"periodSeconds":2}}]}}}}`)
 	kubectl(t, consumer, "--namespace", "kube-system", "rollout", "status", "deployment/coredns", "--timeout=120s", "--request-timeout=0")
-	federate(t, []string{consumer}, "--set", "gateway.shutdownDelaySeconds=15")
-	s := shop(t)
-	s.start(lost, kind.Pod{Name: "far", App: "far"})
-	s.export(lost, "far", fmt.Sprintf(tcpSpec, "far"))
-	s.awaitImport(consumer, "far")
-	ctl(t, consumer, "bind shop/far")
 }
 
 func (c testCase) awaitImport(cluster, name string) {
@@ -74,7 +79,8 @@ func settled(t *testing.T) (leaders, other string) {
 	}
 	awaitNil(t, "an operator and a gateway on each worker", func() error {
 		nodes := ready("gateway", ".spec.nodeName")
-		inUse := slices.Sorted(strings.FieldsSeq(shop(t).kubectl(consumer, "get", "endpointslice", "far-causeway-ipv4", "--output", "jsonpath={.endpoints[*].addresses[0]}")))
+		inUse := slices.Sorted(strings.FieldsSeq(shop(t).kubectl(consumer, "get", "endpointslice", "far-causeway-ipv4",
+			"--output", "jsonpath={.endpoints[?(@.conditions.ready==true)].addresses[0]}")))
 		if len(distinct(nodes)) != 2 || !slices.Equal(nodes, ready("operator", ".spec.nodeName")) || !slices.Equal(inUse, ready("gateway", ".status.podIP")) {
 			return fmt.Errorf("gateways run on %v, and %v take clients", nodes, inUse)
 		}
@@ -97,7 +103,7 @@ func posts(t *testing.T, from, name, host string) *kind.Load {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = l.Stop(context.WithoutCancel(t.Context())) })
-	if err := l.AwaitServedBy(within(t, time.Minute), map[string]string{lost: consumer, consumer: lost}[from], 30); err != nil {
+	if err := l.AwaitServedBy(within(t, time.Minute), peerOf(from), 30); err != nil {
 		t.Fatal(err)
 	}
 	return l

@@ -124,7 +124,12 @@ func (d *Load) last(ctx context.Context, n int) ([]load.Result, error) {
 
 // AwaitServedBy waits until the last n requests were all answered by a cluster.
 func (d *Load) AwaitServedBy(ctx context.Context, cluster string, n int) error {
-	return Await(ctx, "answers from "+cluster, func(ctx context.Context) error {
+	return d.AwaitAnswers(ctx, cluster+"/", n)
+}
+
+// AwaitAnswers waits until the answers to the last n requests all begin with prefix.
+func (d *Load) AwaitAnswers(ctx context.Context, prefix string, n int) error {
+	return Await(ctx, "answers to "+d.name+" from "+prefix, func(ctx context.Context) error {
 		results, err := d.last(ctx, n)
 		if err != nil {
 			return err
@@ -133,7 +138,7 @@ func (d *Load) AwaitServedBy(ctx context.Context, cluster string, n int) error {
 			return fmt.Errorf("%d requests have ended", len(results))
 		}
 		for _, r := range results {
-			if !strings.HasPrefix(r.Served, cluster+"/") {
+			if !strings.HasPrefix(r.Served, prefix) {
 				return fmt.Errorf("answered by %q, error %v", r.Served, r.Err)
 			}
 		}

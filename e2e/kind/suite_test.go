@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -28,13 +27,36 @@ const (
 	every = 20 * time.Millisecond
 )
 
-func clusters() []string { return []string{lost, backup, consumer} }
+// The layouts are the values of E2E_LAYOUT. Each is named after the test that needs it.
+const (
+	nodesLayout    = "Nodes"
+	zonesLayout    = "Zones"
+	networksLayout = "Networks"
+)
+
+func layout() string { return env("E2E_LAYOUT") }
+
+func clusters() []string {
+	if layout() == zonesLayout || layout() == networksLayout {
+		return []string{lost, consumer}
+	}
+	return []string{lost, backup, consumer}
+}
 
 // workers is the number of worker nodes in the consumer's cluster. The others have none: more nodes
 // would take the processor time that the measurements need.
 func workers() int {
-	n, _ := strconv.Atoi(env("E2E_WORKERS"))
-	return n
+	if layout() == nodesLayout || layout() == zonesLayout {
+		return 2
+	}
+	return 0
+}
+
+func networks() map[string]kind.Network {
+	if layout() != networksLayout {
+		return nil
+	}
+	return map[string]kind.Network{lost: {IPFamily: "dual"}, consumer: {IPFamily: "ipv6", KubeProxyMode: "nftables"}}
 }
 
 // The suite's only state: made by TestMain, read by the tests.
@@ -103,7 +125,7 @@ func setUp(ctx context.Context) error {
 	}
 	began := time.Now()
 	step := func(what string) { fmt.Printf("[%5.1fs] %s\n", time.Since(began).Seconds(), what) }
-	step("three kind clusters")
+	step("the kind clusters " + strings.Join(clusters(), ", "))
 	if err := openLab(ctx, env("E2E_REUSE") != ""); err != nil {
 		return err
 	}
@@ -126,7 +148,7 @@ func setUp(ctx context.Context) error {
 func openLab(ctx context.Context, reuse bool) (err error) {
 	lab, err = kind.New(ctx, kind.Config{
 		Clusters: clusters(), NodeImage: env("KIND_NODE_IMAGE"), KindConfig: env("KIND_CONFIG"), Dir: out, Reuse: reuse,
-		Workers: map[string]int{consumer: workers()}, Wire: strings.Fields(env("E2E_WIRE")),
+		Workers: map[string]int{consumer: workers()}, Networks: networks(), Wire: strings.Fields(env("E2E_WIRE")),
 	})
 	return err
 }
@@ -153,8 +175,8 @@ func loadImages(ctx context.Context) error {
 	}
 	var ours []string
 	for _, dir := range []string{filepath.Join(bin, "images"), filepath.Join(bin, "previous", "images")} {
-		if _, err := os.Stat(dir); err != nil && ours != nil {
-			continue // RUN=Join builds no previous version
+		if _, err := os.Stat(dir); ours != nil && (err != nil || layout() != "") {
+			continue // RUN=Join builds no previous version, and no layout's test uses one
 		}
 		for _, name := range []string{"causeway-operator", "causeway-gateway"} {
 			ours = append(ours, filepath.Join(dir, name+"-amd64.tar"))

@@ -3,6 +3,7 @@ package kind
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -13,10 +14,22 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
+// Network is a cluster's network, in the words of kind's configuration. An empty field is kind's default.
+type Network struct {
+	// IPFamily is ipv4, ipv6 or dual.
+	IPFamily string `json:"ipFamily,omitempty"`
+	// KubeProxyMode is iptables or nftables.
+	KubeProxyMode string `json:"kubeProxyMode,omitempty"`
+}
+
+// isDefault says whether a cluster is made from Config.KindConfig as it is.
+func (l *Lab) isDefault(cluster string) bool {
+	return l.cfg.Workers[cluster] == 0 && l.cfg.Networks[cluster] == Network{}
+}
+
 // kindConfig returns the file that kind makes a cluster from; "" is kind's default.
 func (l *Lab) kindConfig(cluster string) (string, error) {
-	workers := l.cfg.Workers[cluster]
-	if workers == 0 {
+	if l.isDefault(cluster) {
 		return l.cfg.KindConfig, nil
 	}
 	text := []byte("{kind: Cluster, apiVersion: kind.x-k8s.io/v1alpha4}")
@@ -30,18 +43,34 @@ func (l *Lab) kindConfig(cluster string) (string, error) {
 	if err := yaml.Unmarshal(text, &config); err != nil {
 		return "", fmt.Errorf("reading %s: %w", l.cfg.KindConfig, err)
 	}
-	config["nodes"] = []byte(`[{"role": "control-plane"}` + strings.Repeat(`, {"role": "worker"}`, workers) + `]`)
-	text, err := yaml.Marshal(config)
-	if err != nil {
+	config["nodes"] = []byte(`[{"role": "control-plane"}` + strings.Repeat(`, {"role": "worker"}`, l.cfg.Workers[cluster]) + `]`)
+	var err error
+	if config["networking"], err = l.cfg.Networks[cluster].over(config["networking"]); err != nil {
+		return "", fmt.Errorf("reading %s: %w", l.cfg.KindConfig, err)
+	}
+	if text, err = yaml.Marshal(config); err != nil {
 		return "", err
 	}
 	file := filepath.Join(l.cfg.Dir, "kind-"+cluster+".yaml")
 	return file, os.WriteFile(file, text, 0o600)
 }
 
+// over returns kind's section "networking", which may be empty, with the fields that n sets.
+func (n Network) over(section json.RawMessage) (json.RawMessage, error) {
+	fields := map[string]any{"apiServerAddress": "127.0.0.1"} // not ::1 for IPv6: the machine may lack it
+	own, err := json.Marshal(n)
+	if len(section) > 0 {
+		err = errors.Join(err, json.Unmarshal(section, &fields))
+	}
+	if err := errors.Join(err, json.Unmarshal(own, &fields)); err != nil {
+		return nil, err
+	}
+	return json.Marshal(fields)
+}
+
 // wire runs Config.Wire, and replaces the pods that got their addresses before it.
 func (l *Lab) wire(ctx context.Context, cluster string) error {
-	if l.cfg.Workers[cluster] == 0 || len(l.cfg.Wire) == 0 {
+	if l.isDefault(cluster) || len(l.cfg.Wire) == 0 {
 		return nil
 	}
 	if _, err := run(ctx, nil, l.cfg.Wire[0], slices.Concat(l.cfg.Wire[1:], []string{Prefix + cluster})...); err != nil {
@@ -63,9 +92,14 @@ func SetFrozen(ctx context.Context, node string, frozen bool) error {
 
 // StartPosts is StartLoad with POSTs, which no gateway may send twice, from the cluster's control plane.
 func (l *Lab) StartPosts(ctx context.Context, cluster, name, url string, every time.Duration) (*Load, error) {
+	return l.StartPostsOn(ctx, cluster, Node(cluster), name, url, every)
+}
+
+// StartPostsOn is StartPosts from any node.
+func (l *Lab) StartPostsOn(ctx context.Context, cluster, node, name, url string, every time.Duration) (*Load, error) {
 	return l.startClient(ctx, cluster, name, fmt.Sprintf(`%s
         image: %s
         args: [load, -url, %q, -every, %s, -method, POST, -timeout, 3s]
       nodeName: %s
-      dnsConfig: {options: [{name: ndots, value: "1"}]}`, small(), tag("app"), url, every, Node(cluster)))
+      dnsConfig: {options: [{name: ndots, value: "1"}]}`, small(), tag("app"), url, every, node))
 }
