@@ -292,7 +292,6 @@ func rolloutOperators(t *testing.T) {
 }
 
 func rolloutGateways(t *testing.T) {
-	outlastKubeProxy(t, consumer)
 	whilePodsStart(t, "gateway-rollout", func(*kind.Load) {
 		for _, cluster := range clusters() {
 			rollout(t, cluster, "statefulset/causeway-gateway")

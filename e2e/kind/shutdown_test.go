@@ -8,8 +8,9 @@ import (
 	"time"
 )
 
-// outlastKubeProxy gives a cluster's gateways the shutdown delay that docs/reference/nodes.md asks for. While pods
-// start in three clusters on two cores, a change of an EndpointSlice takes up to 10 s to reach iptables.
+// outlastKubeProxy gives a cluster's gateways a longer shutdown delay, which those of the previous release do not extend
+// while clients still come. While pods start in three clusters on two cores, a change of an EndpointSlice
+// takes up to 10 s to reach iptables.
 func outlastKubeProxy(t *testing.T, cluster string) {
 	t.Helper()
 	const gateways, delay = "statefulset/causeway-gateway", "--shutdown-delay=15s"

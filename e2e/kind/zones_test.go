@@ -58,6 +58,9 @@ func zonesInstall(t *testing.T) {
 		kubectl(t, consumer, "uncordon", node) // after a run that failed
 	}
 	federate(t, []string{consumer})
+	// Before any load: the CoreDNS pods that this replaces lose queries as they stop.
+	says(t, ctl(t, consumer, "check --wait 90s"), "dns-shutdown", "lameduck 15s")
+	slowDownDNS(t)
 	s := shop(t)
 	s.start(lost, kind.Pod{Name: "far", App: "far"})
 	s.start(consumer, kind.Pod{Name: zoneA, App: "near", Node: zoneNodes()[zoneA]}, kind.Pod{Name: zoneB, App: "near", Node: zoneNodes()[zoneB]})
@@ -69,6 +72,7 @@ func zonesInstall(t *testing.T) {
 	s.awaitImport(lost, "near-http")
 	ctl(t, consumer, "bind shop/far")
 	settled(t)
+	passesChecks(t, consumer, nil, "dns", "link", "region-loss")
 }
 
 // zoneLoads starts the loads unless they run, and returns them once each is answered from where it should be.
@@ -225,7 +229,6 @@ func awaitInSlices(t *testing.T, addresses []string, condition string) {
 
 // drainWorkers evicts all but the test's own pods.
 func drainWorkers(t *testing.T) {
-	slowDownDNS(t)
 	loads, begin := zoneLoads(t), time.Now()
 	for _, zone := range []string{zoneA, zoneB} {
 		kubectl(t, consumer, "drain", zoneNodes()[zone], "--ignore-daemonsets", "--delete-emptydir-data", "--timeout=5m", "--request-timeout=0",
