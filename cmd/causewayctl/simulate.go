@@ -143,9 +143,9 @@ func verdictText(s explain.Simulation) string {
 	case broken > 0:
 		return fmt.Sprintf("Service ports that would break: %d of %d.", broken, len(s.Services))
 	case unjudged > 0:
-		return fmt.Sprintf("Service ports that move: %d. All keep eligible endpoints; the availability of %d cannot be checked.", len(s.Services), unjudged)
+		return fmt.Sprintf("Service ports that are affected: %d. All keep eligible endpoints; the availability of %d cannot be checked.", len(s.Services), unjudged)
 	}
-	return fmt.Sprintf("Service ports that move: %d. All keep eligible endpoints and meet their objectives.", len(s.Services))
+	return fmt.Sprintf("Service ports that are affected: %d. All keep eligible endpoints and meet their objectives.", len(s.Services))
 }
 
 func partsText(parts map[string]float64) string {
