@@ -126,7 +126,7 @@ func attest(x *table.Table, inEU ...federation.ClusterName) {
 	for name, p := range x.Peers {
 		p.Place = table.Place{Attested: true, Location: federation.Location{Jurisdiction: "US"}}
 		if slices.Contains(inEU, name) {
-			p.Place.Location.Jurisdiction = "EU"
+			p.Place.Jurisdiction = "EU"
 		}
 		x.Peers[name] = p
 	}

@@ -25,7 +25,7 @@ func TestAZoneIsDrainedUnlessItIsUnknownOrTheLast(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := newRig(t)
-			r.fake.otherwise, r.fake.planErr = c.plan, c.err
+			r.otherwise, r.planErr = c.plan, c.err
 			d := r.ask(api.DrainSpec{Zone: &api.DrainedZone{Name: "z1", Cluster: "us-east"}, Force: c.force})
 			r.look(d)
 			status := metav1.ConditionFalse

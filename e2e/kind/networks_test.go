@@ -85,15 +85,14 @@ func awaitProbe(t *testing.T, cluster string, ok func(line string) bool, args ..
 }
 
 // reachesPeer calls a name, and then each of its addresses.
-func reachesPeer(t *testing.T, cluster, name, port string) (addresses string) {
+func reachesPeer(t *testing.T, cluster, name, port string) {
 	t.Helper()
 	answered := func(line string) bool { return line == peerOf(cluster)+"/web" }
 	awaitProbe(t, cluster, answered, "get", "http://"+net.JoinHostPort(name, port))
-	addresses = awaitProbe(t, cluster, func(line string) bool { return !strings.Contains(families(line), "?") }, "lookup", name)
+	addresses := awaitProbe(t, cluster, func(line string) bool { return !strings.Contains(families(line), "?") }, "lookup", name)
 	for address := range strings.FieldsSeq(addresses) {
 		awaitProbe(t, cluster, answered, "get", "http://"+net.JoinHostPort(address, port))
 	}
-	return addresses
 }
 
 func callAcrossFamilies(t *testing.T) {

@@ -99,9 +99,9 @@ func healthy(peers int) *Facts {
 	return f
 }
 
-func (f *Facts) verdictOnB(verdict, reason string) {
+func (f *Facts) linkToBDown(reason string) {
 	b := &f.Status.Value.Members[1]
-	b.Verdict, b.Reason, b.AgeMS = verdict, reason, 8000
+	b.Verdict, b.Reason, b.AgeMS = "LinkDown", reason, 8000
 }
 
 func (f *Facts) leg(from, to string) *explain.Leg {
@@ -111,7 +111,7 @@ func (f *Facts) leg(from, to string) *explain.Leg {
 
 // silenceB has b's last reports older than the verdict on it.
 func (f *Facts) silenceB(reason string) {
-	f.verdictOnB("LinkDown", reason)
+	f.linkToBDown(reason)
 	f.leg("b", "a").AgeMS, f.leg("b", "c").AgeMS = 9000, 9000
 }
 
@@ -247,7 +247,7 @@ func TestEachFaultHasExactlyItsFindings(t *testing.T) {
 			f.Gateways.Value[0].Paths.Value = append(f.Gateways.Value[0].Paths.Value, Path{Cluster: "b", Address: "b:2", State: "Down", Cause: "timeout"})
 		}, []string{"warning link: a -> b: some tunnels are down: b:2 (timeout)"}},
 		"the port is blocked": {
-			func(f *Facts) { f.verdictOnB("LinkDown", "TheyDoNotHearUs") }, []string{"skipped clock-skew", "failed link: a -> b: the gateway port is blocked*Allow TCP from the pods of a to b:1"},
+			func(f *Facts) { f.linkToBDown("TheyDoNotHearUs") }, []string{"skipped clock-skew", "failed link: a -> b: the gateway port is blocked*Allow TCP from the pods of a to b:1"},
 		},
 		"packets are lost one way": {
 			func(f *Facts) { f.silenceB("TheyDoNotHearUs") }, append([]string{"skipped clock-skew", "failed link: a -> b*Packets from a to b are lost"}, silentB...),
@@ -289,7 +289,7 @@ func TestEachFaultHasExactlyItsFindings(t *testing.T) {
 		}, []string{"failed trust*that b is admitted"}},
 		"a peer that only dials out is not heard": {func(f *Facts) {
 			f.Status.Value.Members[1].Gateways = []string{"gw.outbound-only.invalid.:15443"}
-			f.verdictOnB("LinkDown", "OthersReachIt")
+			f.linkToBDown("OthersReachIt")
 			f.leg("c", "b").State = "Down"
 		}, []string{"skipped clock-skew", "failed link: a -> b: LinkDown*b only dials out", "failed link: c -> b*b only dials out"}},
 		"a causewayctl without a commit": {func(f *Facts) {

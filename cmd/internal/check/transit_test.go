@@ -8,7 +8,7 @@ import (
 // relayed has "a" and "b" reach each other only through "c".
 func relayed() *Facts {
 	f := healthy(2)
-	f.verdictOnB("LinkDown", "Silent")
+	f.linkToBDown("Silent")
 	status := &f.Status.Value
 	status.Members[1].Via, status.Members[1].Cause, status.Members[2].Transit = []string{"c"}, "reached via c; silent", true
 	f.leg("a", "b").State, f.leg("b", "a").State = "Down", "Down"

@@ -12,8 +12,12 @@ import (
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
 )
 
-// MaxTunnels bounds the tunnels that one gateway relays, and MaxClusterTunnels those of one calling cluster.
-const MaxTunnels, MaxClusterTunnels = 4096, 512
+const (
+	// MaxTunnels bounds the tunnels that one gateway relays.
+	MaxTunnels = 4096
+	// MaxClusterTunnels bounds those of one calling cluster.
+	MaxClusterTunnels = 512
+)
 
 // Relay joins streams between other members.
 type Relay struct {
