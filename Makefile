@@ -190,8 +190,10 @@ compat: assets build ## check that the Go API, commands and their JSON, admin ro
 # namespace of its own; E2E_KEEP=1 leaves the clusters up, E2E_REUSE=1 takes those that are. docs/design/testing.md has the rest.
 # A kind lab's kubectl comes first: it has the version of the lab's clusters, and a prebuilt one in bin/ is older.
 KIND_SUITE = PATH="$(if $(KINDLAB),$(KINDLAB)/bin:)$(BIN):$$PATH" E2E_BIN="$(BIN)" E2E_OUT="$(CURDIR)/out/e2e-kind" IMAGE_TAG="$(VERSION)" E2E_CONFORMANCE="$(CONFORMANCE)" \
-  E2E_LAYOUT=$(LAYOUT) E2E_WIRE="$(or $(E2E_WIRE),$(if $(KINDLAB),bash $(abspath $(KINDLAB_SH)) wire))" $(if $(findstring Names,$(RUN)),$(NAMES_TOOLS)) \
+  E2E_LAYOUT=$(LAYOUT) E2E_PREVIOUS=$(WITH_PREVIOUS) E2E_WIRE="$(or $(E2E_WIRE),$(if $(KINDLAB),bash $(abspath $(KINDLAB_SH)) wire))" $(if $(findstring Names,$(RUN)),$(NAMES_TOOLS)) \
   $(E2E_EXEC) "$(BIN)/e2e-kind.test" -test.v -test.timeout $(if $(SHORT),50m,2h) $(if $(RUN),-test.run '$(RUN)') $(if $(SKIP),-test.skip '$(SKIP)')
+# Whether a selected test may run the previous release.
+WITH_PREVIOUS = $(if $(SHORT)$(LAYOUT)$(filter Join Names InOrder,$(RUN)),,1)
 # These tests need clusters of their own.
 LAYOUT = $(firstword $(foreach name,Nodes Zones Networks,$(findstring $(name),$(RUN))))
 NAMES_TOOLS = E2E_TRAEFIK="$(BIN)/traefik/bin/traefik" E2E_HAPROXY="$$(PATH=$$PATH:/usr/sbin command -v haproxy)" \
@@ -201,7 +203,7 @@ KINDLAB_SH ?= ../shared/kindlab/kindlab.sh
 .PHONY: e2e-kind
 e2e-kind: kind-prerequisites packaging-tools build $(if $(CONFORMANCE),conformance-suite) ## install, use, disturb, upgrade and uninstall on three kind clusters; needs Docker; RUN= selects, and SKIP= leaves out
 	@$(MAKE) --no-print-directory images ARCHS=amd64
-	@$(if $(LAYOUT)$(filter Join Names InOrder,$(RUN)),,hack/previous.sh)
+	@$(if $(WITH_PREVIOUS),hack/previous.sh)
 	@$(if $(findstring Names,$(RUN)),hack/traefik.sh && hack/debian.sh proxies)
 	@$(GOBUILD) -o "$(BIN)/e2e-app" ./e2e/app
 	@go test -c -tags e2ekind -o "$(BIN)/e2e-kind.test" ./e2e/kind

@@ -175,8 +175,8 @@ func loadImages(ctx context.Context) error {
 	}
 	var ours []string
 	for _, dir := range []string{filepath.Join(bin, "images"), filepath.Join(bin, "previous", "images")} {
-		if _, err := os.Stat(dir); ours != nil && (err != nil || layout() != "") {
-			continue // RUN=Join builds no previous version, and no layout's test uses one
+		if ours != nil && env("E2E_PREVIOUS") == "" {
+			break
 		}
 		for _, name := range []string{"causeway-operator", "causeway-gateway"} {
 			ours = append(ours, filepath.Join(dir, name+"-amd64.tar"))
