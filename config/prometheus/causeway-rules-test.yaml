@@ -109,13 +109,16 @@ tests:
     input_series:
       - {series: 'causeway_engine_verdict_info{observer="a", peer="b", region="r", verdict="LinkDown", cause="OthersReachIt"}', values: "1x30"}
       - {series: 'causeway_engine_verdict_info{observer="a", peer="c", region="r", verdict="LinkDown", cause="OthersReachIt"}', values: "1x30"}
-      - {series: 'causeway_engine_relayed_info{observer="a", peer="b", via="d", link="down"}', values: "1x30"}
-      - {series: 'causeway_engine_relayed_info{observer="a", peer="c", via="d", link="none"}', values: "1x30"}
+      - {series: 'causeway_engine_relays{observer="a", peer="b", link="direct"}', values: "1x30"}
+      - {series: 'causeway_engine_relays{observer="a", peer="c", link="none"}', values: "1x30"}
+      - {series: 'causeway_engine_verdict_info{observer="a", peer="e", region="r", verdict="LinkDown", cause="OthersReachIt"}', values: "1x30"}
+      - {series: 'causeway_engine_relays{observer="a", peer="e", link="none"}', values: "0x30"}
     promql_expr_test:
       - expr: 'ALERTS{alertname="CausewayPeerDead"}'
         eval_time: 1m
         exp_samples:
           - {labels: 'ALERTS{alertname="CausewayPeerDead", alertstate="firing", severity="critical", observer="a", peer="b", region="r", verdict="LinkDown", cause="OthersReachIt"}', value: 1}
+          - {labels: 'ALERTS{alertname="CausewayPeerDead", alertstate="firing", severity="critical", observer="a", peer="e", region="r", verdict="LinkDown", cause="OthersReachIt"}', value: 1}
 
   - name: verdicts
     interval: 5s

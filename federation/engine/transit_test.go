@@ -18,8 +18,8 @@ func TestMetricsTellACutLinkFromOneThatCannotExist(t *testing.T) {
 	m.shown.Store(&View{Leading: true, Members: []MemberView{
 		member("a", "a"+outboundSuffix), member("b", "b"+outboundSuffix, "d"), member("c", "10.0.0.3:15443", "d"), member("d", "10.0.0.4:15443"),
 	}})
-	want := []string{"causeway_engine_relayed_info link=down peer=c via=d 1", "causeway_engine_relayed_info link=none peer=b via=d 1"}
-	if d := cmp.Diff(want, values(t, reg, "causeway_engine_relayed")); d != "" {
+	want := []string{"causeway_engine_relays link=direct peer=c 1", "causeway_engine_relays link=direct peer=d 0", "causeway_engine_relays link=none peer=b 1"}
+	if d := cmp.Diff(want, values(t, reg, "causeway_engine_relays")); d != "" {
 		t.Error(d)
 	}
 }

@@ -45,7 +45,7 @@ func newViewMetrics() *viewMetrics {
 		info:       desc("causeway_engine_verdict_info", "1 for the current verdict on a peer cluster, with its cause in one word.", "peer", "region", "verdict", "cause"),
 		rtt:        desc("causeway_liveness_rtt_seconds", "Smoothed round trip to a peer cluster's nearest gateway.", "peer", "region"),
 		recordAge:  desc("causeway_engine_record_age_seconds", "Age of the oldest health record held of a peer cluster.", "peer", "region"),
-		relayed:    desc("causeway_engine_relayed_info", "1 for each relay through which a peer cluster is reached. The direct link is down, or none between two clusters that only dial out.", "peer", "via", "link"),
+		relayed:    desc("causeway_engine_relays", "Relays through which a peer cluster is reached while no direct path works. The link is none between two clusters that only dial out, and else direct.", "peer", "link"),
 		regions:    newLegMetrics(),
 	}
 }
@@ -122,15 +122,13 @@ func (m *viewMetrics) peer(show shower, one MemberView, ages map[federation.Clus
 	}
 }
 
-// relays tells through which members a peer is reached, and whether a direct link is to be expected.
+// relays tells through how many members a peer is reached, and whether a direct link is to be expected.
 func (m *viewMetrics) relays(show shower, peer MemberView, members []MemberView) {
-	for _, via := range peer.Via {
-		link := "down"
-		if dialsOutOnly(peer) && slices.ContainsFunc(members, func(own MemberView) bool { return own.Self && dialsOutOnly(own) }) {
-			link = "none"
-		}
-		show(m.relayed, 1, string(peer.Name), string(via), link)
+	link := "direct"
+	if dialsOutOnly(peer) && slices.ContainsFunc(members, func(own MemberView) bool { return own.Self && dialsOutOnly(own) }) {
+		link = "none"
 	}
+	show(m.relayed, float64(len(peer.Via)), string(peer.Name), link)
 }
 
 func dialsOutOnly(m MemberView) bool {

@@ -42,7 +42,7 @@ groups:
       - alert: CausewayPeerDead
         expr: |
           max by (observer, peer, region, verdict, cause) (causeway_engine_verdict_info{verdict=~"LinkDown|GatewayDown|ClusterDown"}) == 1
-          unless on (observer, peer) causeway_engine_relayed_info{link="none"}
+          unless on (observer, peer) causeway_engine_relays{link="none"} > 0
         for: 10s
         labels: {severity: critical}
         annotations:
