@@ -138,9 +138,11 @@ func (s Settings) sameSeat(o Settings) bool {
 }
 
 // outboundOnly reports whether no gateway of this cluster can be dialled.
-func (s Settings) outboundOnly() bool {
+func (s Settings) outboundOnly() bool { return dialsOutOnly(s.GatewayAddresses) }
+
+func dialsOutOnly(gateways []federation.GatewayAddress) bool {
 	dialable := func(g federation.GatewayAddress) bool { return !g.OutboundOnly() }
-	return len(s.GatewayAddresses) > 0 && !slices.ContainsFunc(s.GatewayAddresses, dialable)
+	return len(gateways) > 0 && !slices.ContainsFunc(gateways, dialable)
 }
 
 func (s Settings) equal(o Settings) bool { return reflect.DeepEqual(s, o) }

@@ -125,14 +125,10 @@ func (m *viewMetrics) peer(show shower, one MemberView, ages map[federation.Clus
 // relays tells through how many members a peer is reached, and whether a direct link is to be expected.
 func (m *viewMetrics) relays(show shower, peer MemberView, members []MemberView) {
 	link := "direct"
-	if dialsOutOnly(peer) && slices.ContainsFunc(members, func(own MemberView) bool { return own.Self && dialsOutOnly(own) }) {
+	if dialsOutOnly(peer.Gateways) && slices.ContainsFunc(members, func(own MemberView) bool { return own.Self && dialsOutOnly(own.Gateways) }) {
 		link = "none"
 	}
 	show(m.relayed, float64(len(peer.Via)), string(peer.Name), link)
-}
-
-func dialsOutOnly(m MemberView) bool {
-	return len(m.Gateways) > 0 && !slices.ContainsFunc(m.Gateways, func(g federation.GatewayAddress) bool { return !g.OutboundOnly() })
 }
 
 func connected(gateways []GatewayView) int {
