@@ -3,7 +3,7 @@
 // that a gateway needs of the control plane.
 //
 // It leaves computing tables to federation/routing and transporting both values to
-// federation/routefeed, and imports only the packages federation and access.
+// federation/routefeed, and imports only the packages federation, access and httprule.
 //
 // A published Table is never changed, so any goroutine may read it and call its methods.
 //

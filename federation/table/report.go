@@ -27,6 +27,9 @@ type GatewayReport struct {
 	Fences bool `json:",omitempty"`
 	// PodFaults says that the gateway obeys federation.Order.AtPods.
 	PodFaults bool `json:",omitempty"`
+	// RoutesRequests says that the gateway applies Route.HTTPRules. One that does not sends every request to the
+	// port that was called.
+	RoutesRequests bool `json:",omitempty"`
 	// Applied is the version of the table in force.
 	Applied Version
 	// Paths is what the gateway's probes say of each peer gateway.

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/httprule"
 )
 
 // PodPort is one port of one pod of a headless service. Port has the Service's port number, not
@@ -52,6 +53,9 @@ type Route struct {
 	Promise time.Duration
 	// HTTP holds the timeouts and retries of requests, where AppProtocol promises HTTP.
 	HTTP federation.HTTPPolicy `json:",omitzero"`
+	// HTTPRules, unless empty, choose for each request the imported port whose route it takes. They are in the
+	// order of precedence, and a request that matches none gets status 404.
+	HTTPRules []httprule.Rule `json:",omitempty"`
 	// SilenceTimeout is how long open connections outlive a path that is down; 0 is the gateway's default.
 	SilenceTimeout time.Duration `json:",omitempty"`
 	// Fence names the only cluster that may be called; see Table.PermitsTarget.
@@ -67,6 +71,7 @@ func (r *Route) equal(o *Route) bool {
 	return r.Port == o.Port && r.EgressPort == o.EgressPort && r.AppProtocol == o.AppProtocol && r.EarlyData == o.EarlyData &&
 		r.Pod == o.Pod && r.Fence == o.Fence && r.NeedsCallers == o.NeedsCallers && r.Affinity == o.Affinity && r.Rule == o.Rule && r.Shed == o.Shed && r.Priority == o.Priority && r.Promise == o.Promise && r.Unsettled == o.Unsettled &&
 		slices.Equal(r.Forbidden, o.Forbidden) && SameResidencies(r.Residencies, o.Residencies) && r.HTTP.Equal(o.HTTP) && r.SilenceTimeout == o.SilenceTimeout && r.Degraded == o.Degraded &&
+		httprule.Equal(r.HTTPRules, o.HTTPRules) &&
 		slices.EqualFunc(r.Tiers, o.Tiers, func(a, b Tier) bool { return a.Region == b.Region && slices.Equal(a.Targets, b.Targets) })
 }
 

@@ -9,7 +9,7 @@
 //
 // Invariants:
 //  1. A pod gets the HTTP version that the client spoke. An HTTP/1 message arrives byte for byte, but
-//     for its hop-by-hop lines and what Request.SetTraceParent and Stamp change.
+//     for its hop-by-hop lines and what Request.Filter, Request.SetTraceParent and Stamp change.
 //  2. An HTTP/1 connection is reused only after a request and a response that both ended as their heads
 //     said, in that order, with nothing behind them.
 //  3. What needs a connection of its own (an upgrade, CONNECT, NTLM, bytes that are not HTTP) is not

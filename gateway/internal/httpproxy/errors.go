@@ -44,8 +44,8 @@ func (e *Error) Error() string { return e.Detail }
 
 const requestError = "http_request_error"
 
-// grpcPermissionDenied is the grpc-status that stands for our own 403.
-const grpcPermissionDenied = "7"
+// The values of grpc-status that stand for our own 403 and 404.
+const grpcPermissionDenied, grpcUnimplemented = "7", "12"
 
 func badRequest(detail string) *Error {
 	return &Error{Status: http.StatusBadRequest, Type: requestError, Detail: detail}
@@ -139,6 +139,8 @@ func (e *Error) grpcStatus() string {
 		return grpcDeadlineExceeded
 	case e.Status == http.StatusForbidden:
 		return grpcPermissionDenied
+	case e.Status == http.StatusNotFound:
+		return grpcUnimplemented
 	case e.Status < http.StatusInternalServerError:
 		return grpcInternal
 	}

@@ -40,10 +40,12 @@ type Request struct {
 	failure   error // what has broken the response off
 	written   written
 	last      bool // its client is asked to connect again
+	filters   filterChain
+	filtered  *Head // Head after Filter; nil if that has changed nothing
 
 	mu           sync.Mutex
 	current      *Try  // nil between tries
-	outgoing     *Head // what the next try sends: Head, or a copy with another traceparent
+	outgoing     *Head // what the next try sends: Head, or a copy after Filter and SetTraceParent
 	kept         Part  // the body so far, without a Head
 	received     int64 // bytes of it
 	dropped      bool  // kept no longer has its beginning
@@ -257,8 +259,10 @@ func (r *Request) Fail(e *Error) {
 }
 
 func (r *Request) write(p Part) error {
-	r.begun = r.begun || p.Head != nil && !p.Head.informational()
 	r.written.part(p)
+	if p.Head != nil && !p.Head.informational() {
+		r.begun, p.Head = true, r.filters.response(p.Head)
+	}
 	if err := r.client.write(p); err != nil {
 		r.cancel(errClientGone)
 		return errClientGone

@@ -1,6 +1,7 @@
 package httpproxy
 
 import (
+	"cmp"
 	"slices"
 
 	"golang.org/x/net/http2/hpack"
@@ -59,7 +60,7 @@ func (r *Request) SetTraceParent(value string, keepState bool) {
 	if keepState {
 		drop = drop[:1]
 	}
-	head := *r.Head
+	head := *cmp.Or(r.filtered, r.Head)
 	if head.v1 != nil {
 		head.v1 = head.v1.With(traceParent, value, drop...)
 	} else {
