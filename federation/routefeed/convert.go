@@ -69,6 +69,7 @@ func routeToPB(r table.Route) *pb.Route {
 		Port: portToPB(r.Port), EgressPort: uint32(r.EgressPort), AppProtocol: r.AppProtocol,
 		EarlyData: r.EarlyData, Rule: r.Rule, Shed: uint32(r.Shed), Residencies: residenciesToPB(r.Residencies),
 		Unsettled: r.Unsettled, Priority: string(r.Priority), Affinity: r.Affinity, Http: httpToPB(r.HTTP), NeedsCallers: r.NeedsCallers,
+		HttpRules: convertAll(r.HTTPRules, httpRuleToPB),
 	}
 	for _, c := range r.Forbidden {
 		out.Forbidden = append(out.Forbidden, string(c))
@@ -98,6 +99,7 @@ func routeFromPB(r *pb.Route) (table.Route, error) {
 		EarlyData: r.GetEarlyData(), Rule: r.GetRule(), Shed: perMille(r.GetShed()), Residencies: residenciesFromPB(r.GetResidencies()),
 		Unsettled: r.GetUnsettled(), Priority: federation.Priority(r.GetPriority()), Affinity: r.GetAffinity(), HTTP: httpFromPB(r.GetHttp()),
 		NeedsCallers: r.GetNeedsCallers(), Fence: fenceFromPB(r.GetFence()), Degraded: degradedPolicyFromPB(r.GetDegraded()),
+		HTTPRules: convertAll(r.GetHttpRules(), httpRuleFromPB),
 	}
 	for _, c := range r.GetForbidden() {
 		out.Forbidden = append(out.Forbidden, federation.ClusterName(c))
@@ -232,7 +234,7 @@ func reportToPB(r table.GatewayReport) *pb.Report {
 	out := &pb.Report{
 		Instance: r.Instance, Advertise: r.Advertise, Local: r.Local, Applied: versionToPB(r.Applied),
 		Draining: r.Draining, TrustErrors: map[string]string{}, LocalIps: r.LocalIPs, RoutesPods: r.RoutesPods, CarriesUdp: r.CarriesUDP,
-		EnforcesAccess: r.EnforcesAccess, Fences: r.Fences, PodFaults: r.PodFaults, Relayed: relayedToPB(r.Relayed),
+		EnforcesAccess: r.EnforcesAccess, Fences: r.Fences, PodFaults: r.PodFaults, Relayed: relayedToPB(r.Relayed), RoutesRequests: r.RoutesRequests,
 	}
 	out.Callers, out.Checks = callersToPB(r.Callers), checkResultsToPB(r.Checks)
 	out.Paths = make([]*pb.Path, 0, len(r.Paths))
@@ -328,6 +330,7 @@ func reportFromPB(r *pb.Report) (table.GatewayReport, error) {
 		Instance: r.GetInstance(), Advertise: r.GetAdvertise(), Local: r.GetLocal(),
 		Applied: versionFromPB(r.GetApplied()), Draining: r.GetDraining(), LocalIPs: r.GetLocalIps(), RoutesPods: r.GetRoutesPods(),
 		CarriesUDP: r.GetCarriesUdp(), Callers: callersFromPB(r.GetCallers()), EnforcesAccess: r.GetEnforcesAccess(), Fences: r.GetFences(), PodFaults: r.GetPodFaults(),
+		RoutesRequests: r.GetRoutesRequests(),
 	}
 	for _, p := range r.GetPaths() {
 		out.Paths = append(out.Paths, table.PathReport{

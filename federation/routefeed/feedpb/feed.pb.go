@@ -2043,7 +2043,9 @@ type Route struct {
 	SilenceTimeoutMs uint64 `protobuf:"varint,17,opt,name=silence_timeout_ms,json=silenceTimeoutMs,proto3" json:"silence_timeout_ms,omitempty"`
 	Fence            *Fence `protobuf:"bytes,18,opt,name=fence,proto3" json:"fence,omitempty"`
 	// Absent is the default: calls leave a target that is grossly worse than another.
-	Degraded      *DegradedPolicy `protobuf:"bytes,19,opt,name=degraded,proto3" json:"degraded,omitempty"`
+	Degraded *DegradedPolicy `protobuf:"bytes,19,opt,name=degraded,proto3" json:"degraded,omitempty"`
+	// In the order of precedence. A gateway that does not report routes_requests ignores them.
+	HttpRules     []*HTTPRule `protobuf:"bytes,20,rep,name=http_rules,json=httpRules,proto3" json:"http_rules,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2211,6 +2213,702 @@ func (x *Route) GetDegraded() *DegradedPolicy {
 	return nil
 }
 
+func (x *Route) GetHttpRules() []*HTTPRule {
+	if x != nil {
+		return x.HttpRules
+	}
+	return nil
+}
+
+// HTTPRule is one match of an HTTPRoute's or GRPCRoute's rule; see package httprule.
+type HTTPRule struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Match *HTTPMatch             `protobuf:"bytes,2,opt,name=match,proto3" json:"match,omitempty"`
+	// Why its requests get status 500; empty if the rule is valid.
+	Invalid  string         `protobuf:"bytes,3,opt,name=invalid,proto3" json:"invalid,omitempty"`
+	Filters  *HTTPFilters   `protobuf:"bytes,4,opt,name=filters,proto3" json:"filters,omitempty"`
+	Backends []*HTTPBackend `protobuf:"bytes,5,rep,name=backends,proto3" json:"backends,omitempty"`
+	// Both last to the end of the response: of all tries, and of one. 0 is not set.
+	TimeoutUs        uint64 `protobuf:"varint,6,opt,name=timeout_us,json=timeoutUs,proto3" json:"timeout_us,omitempty"`
+	BackendTimeoutUs uint64 `protobuf:"varint,7,opt,name=backend_timeout_us,json=backendTimeoutUs,proto3" json:"backend_timeout_us,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
+}
+
+func (x *HTTPRule) Reset() {
+	*x = HTTPRule{}
+	mi := &file_feedpb_feed_proto_msgTypes[24]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HTTPRule) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HTTPRule) ProtoMessage() {}
+
+func (x *HTTPRule) ProtoReflect() protoreflect.Message {
+	mi := &file_feedpb_feed_proto_msgTypes[24]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HTTPRule.ProtoReflect.Descriptor instead.
+func (*HTTPRule) Descriptor() ([]byte, []int) {
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{24}
+}
+
+func (x *HTTPRule) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *HTTPRule) GetMatch() *HTTPMatch {
+	if x != nil {
+		return x.Match
+	}
+	return nil
+}
+
+func (x *HTTPRule) GetInvalid() string {
+	if x != nil {
+		return x.Invalid
+	}
+	return ""
+}
+
+func (x *HTTPRule) GetFilters() *HTTPFilters {
+	if x != nil {
+		return x.Filters
+	}
+	return nil
+}
+
+func (x *HTTPRule) GetBackends() []*HTTPBackend {
+	if x != nil {
+		return x.Backends
+	}
+	return nil
+}
+
+func (x *HTTPRule) GetTimeoutUs() uint64 {
+	if x != nil {
+		return x.TimeoutUs
+	}
+	return 0
+}
+
+func (x *HTTPRule) GetBackendTimeoutUs() uint64 {
+	if x != nil {
+		return x.BackendTimeoutUs
+	}
+	return 0
+}
+
+// A field that the gateway does not know makes the rule invalid.
+type HTTPMatch struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Path          *TextMatch             `protobuf:"bytes,1,opt,name=path,proto3" json:"path,omitempty"`
+	Method        string                 `protobuf:"bytes,2,opt,name=method,proto3" json:"method,omitempty"`
+	Headers       []*TextMatch           `protobuf:"bytes,3,rep,name=headers,proto3" json:"headers,omitempty"`
+	Query         []*TextMatch           `protobuf:"bytes,4,rep,name=query,proto3" json:"query,omitempty"`
+	GrpcService   *TextMatch             `protobuf:"bytes,5,opt,name=grpc_service,json=grpcService,proto3" json:"grpc_service,omitempty"`
+	GrpcMethod    *TextMatch             `protobuf:"bytes,6,opt,name=grpc_method,json=grpcMethod,proto3" json:"grpc_method,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *HTTPMatch) Reset() {
+	*x = HTTPMatch{}
+	mi := &file_feedpb_feed_proto_msgTypes[25]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HTTPMatch) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HTTPMatch) ProtoMessage() {}
+
+func (x *HTTPMatch) ProtoReflect() protoreflect.Message {
+	mi := &file_feedpb_feed_proto_msgTypes[25]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HTTPMatch.ProtoReflect.Descriptor instead.
+func (*HTTPMatch) Descriptor() ([]byte, []int) {
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{25}
+}
+
+func (x *HTTPMatch) GetPath() *TextMatch {
+	if x != nil {
+		return x.Path
+	}
+	return nil
+}
+
+func (x *HTTPMatch) GetMethod() string {
+	if x != nil {
+		return x.Method
+	}
+	return ""
+}
+
+func (x *HTTPMatch) GetHeaders() []*TextMatch {
+	if x != nil {
+		return x.Headers
+	}
+	return nil
+}
+
+func (x *HTTPMatch) GetQuery() []*TextMatch {
+	if x != nil {
+		return x.Query
+	}
+	return nil
+}
+
+func (x *HTTPMatch) GetGrpcService() *TextMatch {
+	if x != nil {
+		return x.GrpcService
+	}
+	return nil
+}
+
+func (x *HTTPMatch) GetGrpcMethod() *TextMatch {
+	if x != nil {
+		return x.GrpcMethod
+	}
+	return nil
+}
+
+type TextMatch struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Of a header or query parameter.
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// Exact, PathPrefix or RegularExpression.
+	Type          string `protobuf:"bytes,2,opt,name=type,proto3" json:"type,omitempty"`
+	Value         string `protobuf:"bytes,3,opt,name=value,proto3" json:"value,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TextMatch) Reset() {
+	*x = TextMatch{}
+	mi := &file_feedpb_feed_proto_msgTypes[26]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TextMatch) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TextMatch) ProtoMessage() {}
+
+func (x *TextMatch) ProtoReflect() protoreflect.Message {
+	mi := &file_feedpb_feed_proto_msgTypes[26]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TextMatch.ProtoReflect.Descriptor instead.
+func (*TextMatch) Descriptor() ([]byte, []int) {
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{26}
+}
+
+func (x *TextMatch) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *TextMatch) GetType() string {
+	if x != nil {
+		return x.Type
+	}
+	return ""
+}
+
+func (x *TextMatch) GetValue() string {
+	if x != nil {
+		return x.Value
+	}
+	return ""
+}
+
+type HTTPBackend struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Port   *ServicePort           `protobuf:"bytes,1,opt,name=port,proto3" json:"port,omitempty"`
+	Weight uint32                 `protobuf:"varint,2,opt,name=weight,proto3" json:"weight,omitempty"`
+	// Why its share gets status 500; empty if the backend is valid.
+	Invalid       string       `protobuf:"bytes,3,opt,name=invalid,proto3" json:"invalid,omitempty"`
+	Filters       *HTTPFilters `protobuf:"bytes,4,opt,name=filters,proto3" json:"filters,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *HTTPBackend) Reset() {
+	*x = HTTPBackend{}
+	mi := &file_feedpb_feed_proto_msgTypes[27]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HTTPBackend) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HTTPBackend) ProtoMessage() {}
+
+func (x *HTTPBackend) ProtoReflect() protoreflect.Message {
+	mi := &file_feedpb_feed_proto_msgTypes[27]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HTTPBackend.ProtoReflect.Descriptor instead.
+func (*HTTPBackend) Descriptor() ([]byte, []int) {
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{27}
+}
+
+func (x *HTTPBackend) GetPort() *ServicePort {
+	if x != nil {
+		return x.Port
+	}
+	return nil
+}
+
+func (x *HTTPBackend) GetWeight() uint32 {
+	if x != nil {
+		return x.Weight
+	}
+	return 0
+}
+
+func (x *HTTPBackend) GetInvalid() string {
+	if x != nil {
+		return x.Invalid
+	}
+	return ""
+}
+
+func (x *HTTPBackend) GetFilters() *HTTPFilters {
+	if x != nil {
+		return x.Filters
+	}
+	return nil
+}
+
+// A field that the gateway does not know makes the rule or backend invalid.
+type HTTPFilters struct {
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	RequestHeaders  *HeaderChanges         `protobuf:"bytes,1,opt,name=request_headers,json=requestHeaders,proto3" json:"request_headers,omitempty"`
+	ResponseHeaders *HeaderChanges         `protobuf:"bytes,2,opt,name=response_headers,json=responseHeaders,proto3" json:"response_headers,omitempty"`
+	Redirect        *HTTPRedirect          `protobuf:"bytes,3,opt,name=redirect,proto3" json:"redirect,omitempty"`
+	Rewrite         *URLChange             `protobuf:"bytes,4,opt,name=rewrite,proto3" json:"rewrite,omitempty"`
+	Mirrors         []*HTTPMirror          `protobuf:"bytes,5,rep,name=mirrors,proto3" json:"mirrors,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
+}
+
+func (x *HTTPFilters) Reset() {
+	*x = HTTPFilters{}
+	mi := &file_feedpb_feed_proto_msgTypes[28]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HTTPFilters) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HTTPFilters) ProtoMessage() {}
+
+func (x *HTTPFilters) ProtoReflect() protoreflect.Message {
+	mi := &file_feedpb_feed_proto_msgTypes[28]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HTTPFilters.ProtoReflect.Descriptor instead.
+func (*HTTPFilters) Descriptor() ([]byte, []int) {
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{28}
+}
+
+func (x *HTTPFilters) GetRequestHeaders() *HeaderChanges {
+	if x != nil {
+		return x.RequestHeaders
+	}
+	return nil
+}
+
+func (x *HTTPFilters) GetResponseHeaders() *HeaderChanges {
+	if x != nil {
+		return x.ResponseHeaders
+	}
+	return nil
+}
+
+func (x *HTTPFilters) GetRedirect() *HTTPRedirect {
+	if x != nil {
+		return x.Redirect
+	}
+	return nil
+}
+
+func (x *HTTPFilters) GetRewrite() *URLChange {
+	if x != nil {
+		return x.Rewrite
+	}
+	return nil
+}
+
+func (x *HTTPFilters) GetMirrors() []*HTTPMirror {
+	if x != nil {
+		return x.Mirrors
+	}
+	return nil
+}
+
+type HeaderChanges struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Remove        []string               `protobuf:"bytes,1,rep,name=remove,proto3" json:"remove,omitempty"`
+	Set           []*HeaderField         `protobuf:"bytes,2,rep,name=set,proto3" json:"set,omitempty"`
+	Add           []*HeaderField         `protobuf:"bytes,3,rep,name=add,proto3" json:"add,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *HeaderChanges) Reset() {
+	*x = HeaderChanges{}
+	mi := &file_feedpb_feed_proto_msgTypes[29]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HeaderChanges) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HeaderChanges) ProtoMessage() {}
+
+func (x *HeaderChanges) ProtoReflect() protoreflect.Message {
+	mi := &file_feedpb_feed_proto_msgTypes[29]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HeaderChanges.ProtoReflect.Descriptor instead.
+func (*HeaderChanges) Descriptor() ([]byte, []int) {
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{29}
+}
+
+func (x *HeaderChanges) GetRemove() []string {
+	if x != nil {
+		return x.Remove
+	}
+	return nil
+}
+
+func (x *HeaderChanges) GetSet() []*HeaderField {
+	if x != nil {
+		return x.Set
+	}
+	return nil
+}
+
+func (x *HeaderChanges) GetAdd() []*HeaderField {
+	if x != nil {
+		return x.Add
+	}
+	return nil
+}
+
+type HeaderField struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Value         string                 `protobuf:"bytes,2,opt,name=value,proto3" json:"value,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *HeaderField) Reset() {
+	*x = HeaderField{}
+	mi := &file_feedpb_feed_proto_msgTypes[30]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HeaderField) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HeaderField) ProtoMessage() {}
+
+func (x *HeaderField) ProtoReflect() protoreflect.Message {
+	mi := &file_feedpb_feed_proto_msgTypes[30]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HeaderField.ProtoReflect.Descriptor instead.
+func (*HeaderField) Descriptor() ([]byte, []int) {
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{30}
+}
+
+func (x *HeaderField) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *HeaderField) GetValue() string {
+	if x != nil {
+		return x.Value
+	}
+	return ""
+}
+
+type HTTPRedirect struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Status        uint32                 `protobuf:"varint,1,opt,name=status,proto3" json:"status,omitempty"`
+	Scheme        string                 `protobuf:"bytes,2,opt,name=scheme,proto3" json:"scheme,omitempty"`
+	Port          uint32                 `protobuf:"varint,3,opt,name=port,proto3" json:"port,omitempty"`
+	Url           *URLChange             `protobuf:"bytes,4,opt,name=url,proto3" json:"url,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *HTTPRedirect) Reset() {
+	*x = HTTPRedirect{}
+	mi := &file_feedpb_feed_proto_msgTypes[31]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HTTPRedirect) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HTTPRedirect) ProtoMessage() {}
+
+func (x *HTTPRedirect) ProtoReflect() protoreflect.Message {
+	mi := &file_feedpb_feed_proto_msgTypes[31]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HTTPRedirect.ProtoReflect.Descriptor instead.
+func (*HTTPRedirect) Descriptor() ([]byte, []int) {
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{31}
+}
+
+func (x *HTTPRedirect) GetStatus() uint32 {
+	if x != nil {
+		return x.Status
+	}
+	return 0
+}
+
+func (x *HTTPRedirect) GetScheme() string {
+	if x != nil {
+		return x.Scheme
+	}
+	return ""
+}
+
+func (x *HTTPRedirect) GetPort() uint32 {
+	if x != nil {
+		return x.Port
+	}
+	return 0
+}
+
+func (x *HTTPRedirect) GetUrl() *URLChange {
+	if x != nil {
+		return x.Url
+	}
+	return nil
+}
+
+type URLChange struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Host  string                 `protobuf:"bytes,1,opt,name=host,proto3" json:"host,omitempty"`
+	// ReplaceFullPath or ReplacePrefixMatch; empty keeps the path.
+	PathType      string `protobuf:"bytes,2,opt,name=path_type,json=pathType,proto3" json:"path_type,omitempty"`
+	Path          string `protobuf:"bytes,3,opt,name=path,proto3" json:"path,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *URLChange) Reset() {
+	*x = URLChange{}
+	mi := &file_feedpb_feed_proto_msgTypes[32]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *URLChange) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*URLChange) ProtoMessage() {}
+
+func (x *URLChange) ProtoReflect() protoreflect.Message {
+	mi := &file_feedpb_feed_proto_msgTypes[32]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use URLChange.ProtoReflect.Descriptor instead.
+func (*URLChange) Descriptor() ([]byte, []int) {
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{32}
+}
+
+func (x *URLChange) GetHost() string {
+	if x != nil {
+		return x.Host
+	}
+	return ""
+}
+
+func (x *URLChange) GetPathType() string {
+	if x != nil {
+		return x.PathType
+	}
+	return ""
+}
+
+func (x *URLChange) GetPath() string {
+	if x != nil {
+		return x.Path
+	}
+	return ""
+}
+
+type HTTPMirror struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Port          *ServicePort           `protobuf:"bytes,1,opt,name=port,proto3" json:"port,omitempty"`
+	Numerator     uint32                 `protobuf:"varint,2,opt,name=numerator,proto3" json:"numerator,omitempty"`
+	Denominator   uint32                 `protobuf:"varint,3,opt,name=denominator,proto3" json:"denominator,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *HTTPMirror) Reset() {
+	*x = HTTPMirror{}
+	mi := &file_feedpb_feed_proto_msgTypes[33]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HTTPMirror) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HTTPMirror) ProtoMessage() {}
+
+func (x *HTTPMirror) ProtoReflect() protoreflect.Message {
+	mi := &file_feedpb_feed_proto_msgTypes[33]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HTTPMirror.ProtoReflect.Descriptor instead.
+func (*HTTPMirror) Descriptor() ([]byte, []int) {
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{33}
+}
+
+func (x *HTTPMirror) GetPort() *ServicePort {
+	if x != nil {
+		return x.Port
+	}
+	return nil
+}
+
+func (x *HTTPMirror) GetNumerator() uint32 {
+	if x != nil {
+		return x.Numerator
+	}
+	return 0
+}
+
+func (x *HTTPMirror) GetDenominator() uint32 {
+	if x != nil {
+		return x.Denominator
+	}
+	return 0
+}
+
 // DegradedPolicy says when gateways move calls away from a target that serves worse than another.
 type DegradedPolicy struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -2225,7 +2923,7 @@ type DegradedPolicy struct {
 
 func (x *DegradedPolicy) Reset() {
 	*x = DegradedPolicy{}
-	mi := &file_feedpb_feed_proto_msgTypes[24]
+	mi := &file_feedpb_feed_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2237,7 +2935,7 @@ func (x *DegradedPolicy) String() string {
 func (*DegradedPolicy) ProtoMessage() {}
 
 func (x *DegradedPolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[24]
+	mi := &file_feedpb_feed_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2250,7 +2948,7 @@ func (x *DegradedPolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DegradedPolicy.ProtoReflect.Descriptor instead.
 func (*DegradedPolicy) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{24}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *DegradedPolicy) GetOff() bool {
@@ -2289,7 +2987,7 @@ type HTTPPolicy struct {
 
 func (x *HTTPPolicy) Reset() {
 	*x = HTTPPolicy{}
-	mi := &file_feedpb_feed_proto_msgTypes[25]
+	mi := &file_feedpb_feed_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2301,7 +2999,7 @@ func (x *HTTPPolicy) String() string {
 func (*HTTPPolicy) ProtoMessage() {}
 
 func (x *HTTPPolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[25]
+	mi := &file_feedpb_feed_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2314,7 +3012,7 @@ func (x *HTTPPolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HTTPPolicy.ProtoReflect.Descriptor instead.
 func (*HTTPPolicy) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{25}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *HTTPPolicy) GetTimeoutUs() uint64 {
@@ -2352,7 +3050,7 @@ type HTTPRetries struct {
 
 func (x *HTTPRetries) Reset() {
 	*x = HTTPRetries{}
-	mi := &file_feedpb_feed_proto_msgTypes[26]
+	mi := &file_feedpb_feed_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2364,7 +3062,7 @@ func (x *HTTPRetries) String() string {
 func (*HTTPRetries) ProtoMessage() {}
 
 func (x *HTTPRetries) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[26]
+	mi := &file_feedpb_feed_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2377,7 +3075,7 @@ func (x *HTTPRetries) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HTTPRetries.ProtoReflect.Descriptor instead.
 func (*HTTPRetries) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{26}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *HTTPRetries) GetAttempts() uint32 {
@@ -2414,7 +3112,7 @@ type PodRoute struct {
 
 func (x *PodRoute) Reset() {
 	*x = PodRoute{}
-	mi := &file_feedpb_feed_proto_msgTypes[27]
+	mi := &file_feedpb_feed_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2426,7 +3124,7 @@ func (x *PodRoute) String() string {
 func (*PodRoute) ProtoMessage() {}
 
 func (x *PodRoute) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[27]
+	mi := &file_feedpb_feed_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2439,7 +3137,7 @@ func (x *PodRoute) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PodRoute.ProtoReflect.Descriptor instead.
 func (*PodRoute) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{27}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *PodRoute) GetPod() *PodID {
@@ -2466,7 +3164,7 @@ type PodID struct {
 
 func (x *PodID) Reset() {
 	*x = PodID{}
-	mi := &file_feedpb_feed_proto_msgTypes[28]
+	mi := &file_feedpb_feed_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2478,7 +3176,7 @@ func (x *PodID) String() string {
 func (*PodID) ProtoMessage() {}
 
 func (x *PodID) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[28]
+	mi := &file_feedpb_feed_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2491,7 +3189,7 @@ func (x *PodID) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PodID.ProtoReflect.Descriptor instead.
 func (*PodID) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{28}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *PodID) GetCluster() string {
@@ -2518,7 +3216,7 @@ type PodPort struct {
 
 func (x *PodPort) Reset() {
 	*x = PodPort{}
-	mi := &file_feedpb_feed_proto_msgTypes[29]
+	mi := &file_feedpb_feed_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2530,7 +3228,7 @@ func (x *PodPort) String() string {
 func (*PodPort) ProtoMessage() {}
 
 func (x *PodPort) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[29]
+	mi := &file_feedpb_feed_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2543,7 +3241,7 @@ func (x *PodPort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PodPort.ProtoReflect.Descriptor instead.
 func (*PodPort) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{29}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *PodPort) GetPort() *ServicePort {
@@ -2570,7 +3268,7 @@ type Tier struct {
 
 func (x *Tier) Reset() {
 	*x = Tier{}
-	mi := &file_feedpb_feed_proto_msgTypes[30]
+	mi := &file_feedpb_feed_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2582,7 +3280,7 @@ func (x *Tier) String() string {
 func (*Tier) ProtoMessage() {}
 
 func (x *Tier) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[30]
+	mi := &file_feedpb_feed_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2595,7 +3293,7 @@ func (x *Tier) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tier.ProtoReflect.Descriptor instead.
 func (*Tier) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{30}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Tier) GetRegion() string {
@@ -2625,7 +3323,7 @@ type Target struct {
 
 func (x *Target) Reset() {
 	*x = Target{}
-	mi := &file_feedpb_feed_proto_msgTypes[31]
+	mi := &file_feedpb_feed_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2637,7 +3335,7 @@ func (x *Target) String() string {
 func (*Target) ProtoMessage() {}
 
 func (x *Target) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[31]
+	mi := &file_feedpb_feed_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2650,7 +3348,7 @@ func (x *Target) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Target.ProtoReflect.Descriptor instead.
 func (*Target) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{31}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Target) GetCluster() string {
@@ -2704,7 +3402,7 @@ type Served struct {
 
 func (x *Served) Reset() {
 	*x = Served{}
-	mi := &file_feedpb_feed_proto_msgTypes[32]
+	mi := &file_feedpb_feed_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2716,7 +3414,7 @@ func (x *Served) String() string {
 func (*Served) ProtoMessage() {}
 
 func (x *Served) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[32]
+	mi := &file_feedpb_feed_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2729,7 +3427,7 @@ func (x *Served) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Served.ProtoReflect.Descriptor instead.
 func (*Served) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{32}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Served) GetPort() *ServicePort {
@@ -2815,7 +3513,7 @@ type ServedZone struct {
 
 func (x *ServedZone) Reset() {
 	*x = ServedZone{}
-	mi := &file_feedpb_feed_proto_msgTypes[33]
+	mi := &file_feedpb_feed_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2827,7 +3525,7 @@ func (x *ServedZone) String() string {
 func (*ServedZone) ProtoMessage() {}
 
 func (x *ServedZone) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[33]
+	mi := &file_feedpb_feed_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2840,7 +3538,7 @@ func (x *ServedZone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServedZone.ProtoReflect.Descriptor instead.
 func (*ServedZone) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{33}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *ServedZone) GetZone() string {
@@ -2884,7 +3582,7 @@ type HealthCheck struct {
 
 func (x *HealthCheck) Reset() {
 	*x = HealthCheck{}
-	mi := &file_feedpb_feed_proto_msgTypes[34]
+	mi := &file_feedpb_feed_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2896,7 +3594,7 @@ func (x *HealthCheck) String() string {
 func (*HealthCheck) ProtoMessage() {}
 
 func (x *HealthCheck) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[34]
+	mi := &file_feedpb_feed_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2909,7 +3607,7 @@ func (x *HealthCheck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HealthCheck.ProtoReflect.Descriptor instead.
 func (*HealthCheck) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{34}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *HealthCheck) GetProtocol() string {
@@ -2953,7 +3651,7 @@ type CheckResult struct {
 
 func (x *CheckResult) Reset() {
 	*x = CheckResult{}
-	mi := &file_feedpb_feed_proto_msgTypes[35]
+	mi := &file_feedpb_feed_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2965,7 +3663,7 @@ func (x *CheckResult) String() string {
 func (*CheckResult) ProtoMessage() {}
 
 func (x *CheckResult) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[35]
+	mi := &file_feedpb_feed_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2978,7 +3676,7 @@ func (x *CheckResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckResult.ProtoReflect.Descriptor instead.
 func (*CheckResult) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{35}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *CheckResult) GetService() *ServiceName {
@@ -3053,14 +3751,16 @@ type Report struct {
 	// Every reader of this field knows UDP ports.
 	Degraded []*DegradedTarget `protobuf:"bytes,24,rep,name=degraded,proto3" json:"degraded,omitempty"`
 	// These are never among paths, which say whether the direct links work.
-	Relayed       []*RelayedPath `protobuf:"bytes,25,rep,name=relayed,proto3" json:"relayed,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Relayed []*RelayedPath `protobuf:"bytes,25,rep,name=relayed,proto3" json:"relayed,omitempty"`
+	// The gateway applies a route's http_rules.
+	RoutesRequests bool `protobuf:"varint,26,opt,name=routes_requests,json=routesRequests,proto3" json:"routes_requests,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Report) Reset() {
 	*x = Report{}
-	mi := &file_feedpb_feed_proto_msgTypes[36]
+	mi := &file_feedpb_feed_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3072,7 +3772,7 @@ func (x *Report) String() string {
 func (*Report) ProtoMessage() {}
 
 func (x *Report) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[36]
+	mi := &file_feedpb_feed_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3085,7 +3785,7 @@ func (x *Report) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Report.ProtoReflect.Descriptor instead.
 func (*Report) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{36}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *Report) GetInstance() string {
@@ -3298,6 +3998,13 @@ func (x *Report) GetRelayed() []*RelayedPath {
 	return nil
 }
 
+func (x *Report) GetRoutesRequests() bool {
+	if x != nil {
+		return x.RoutesRequests
+	}
+	return false
+}
+
 // RelayedPath is a path that is up, to a gateway of cluster through one of via.
 type RelayedPath struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -3310,7 +4017,7 @@ type RelayedPath struct {
 
 func (x *RelayedPath) Reset() {
 	*x = RelayedPath{}
-	mi := &file_feedpb_feed_proto_msgTypes[37]
+	mi := &file_feedpb_feed_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3322,7 +4029,7 @@ func (x *RelayedPath) String() string {
 func (*RelayedPath) ProtoMessage() {}
 
 func (x *RelayedPath) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[37]
+	mi := &file_feedpb_feed_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3335,7 +4042,7 @@ func (x *RelayedPath) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RelayedPath.ProtoReflect.Descriptor instead.
 func (*RelayedPath) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{37}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *RelayedPath) GetCluster() string {
@@ -3371,7 +4078,7 @@ type DegradedTarget struct {
 
 func (x *DegradedTarget) Reset() {
 	*x = DegradedTarget{}
-	mi := &file_feedpb_feed_proto_msgTypes[38]
+	mi := &file_feedpb_feed_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3383,7 +4090,7 @@ func (x *DegradedTarget) String() string {
 func (*DegradedTarget) ProtoMessage() {}
 
 func (x *DegradedTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[38]
+	mi := &file_feedpb_feed_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3396,7 +4103,7 @@ func (x *DegradedTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DegradedTarget.ProtoReflect.Descriptor instead.
 func (*DegradedTarget) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{38}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *DegradedTarget) GetPort() *ServicePort {
@@ -3436,7 +4143,7 @@ type Degradation struct {
 
 func (x *Degradation) Reset() {
 	*x = Degradation{}
-	mi := &file_feedpb_feed_proto_msgTypes[39]
+	mi := &file_feedpb_feed_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3448,7 +4155,7 @@ func (x *Degradation) String() string {
 func (*Degradation) ProtoMessage() {}
 
 func (x *Degradation) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[39]
+	mi := &file_feedpb_feed_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3461,7 +4168,7 @@ func (x *Degradation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Degradation.ProtoReflect.Descriptor instead.
 func (*Degradation) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{39}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *Degradation) GetSymptom() string {
@@ -3516,7 +4223,7 @@ type Callers struct {
 
 func (x *Callers) Reset() {
 	*x = Callers{}
-	mi := &file_feedpb_feed_proto_msgTypes[40]
+	mi := &file_feedpb_feed_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3528,7 +4235,7 @@ func (x *Callers) String() string {
 func (*Callers) ProtoMessage() {}
 
 func (x *Callers) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[40]
+	mi := &file_feedpb_feed_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3541,7 +4248,7 @@ func (x *Callers) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Callers.ProtoReflect.Descriptor instead.
 func (*Callers) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{40}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *Callers) GetClusters() []string {
@@ -3562,7 +4269,7 @@ type FaultObstacle struct {
 
 func (x *FaultObstacle) Reset() {
 	*x = FaultObstacle{}
-	mi := &file_feedpb_feed_proto_msgTypes[41]
+	mi := &file_feedpb_feed_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3574,7 +4281,7 @@ func (x *FaultObstacle) String() string {
 func (*FaultObstacle) ProtoMessage() {}
 
 func (x *FaultObstacle) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[41]
+	mi := &file_feedpb_feed_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3587,7 +4294,7 @@ func (x *FaultObstacle) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FaultObstacle.ProtoReflect.Descriptor instead.
 func (*FaultObstacle) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{41}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *FaultObstacle) GetKind() string {
@@ -3617,7 +4324,7 @@ type FaultStatus struct {
 
 func (x *FaultStatus) Reset() {
 	*x = FaultStatus{}
-	mi := &file_feedpb_feed_proto_msgTypes[42]
+	mi := &file_feedpb_feed_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3629,7 +4336,7 @@ func (x *FaultStatus) String() string {
 func (*FaultStatus) ProtoMessage() {}
 
 func (x *FaultStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[42]
+	mi := &file_feedpb_feed_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3642,7 +4349,7 @@ func (x *FaultStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FaultStatus.ProtoReflect.Descriptor instead.
 func (*FaultStatus) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{42}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *FaultStatus) GetDrill() string {
@@ -3684,7 +4391,7 @@ type Shares struct {
 
 func (x *Shares) Reset() {
 	*x = Shares{}
-	mi := &file_feedpb_feed_proto_msgTypes[43]
+	mi := &file_feedpb_feed_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3696,7 +4403,7 @@ func (x *Shares) String() string {
 func (*Shares) ProtoMessage() {}
 
 func (x *Shares) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[43]
+	mi := &file_feedpb_feed_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3709,7 +4416,7 @@ func (x *Shares) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Shares.ProtoReflect.Descriptor instead.
 func (*Shares) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{43}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *Shares) GetPort() *ServicePort {
@@ -3757,7 +4464,7 @@ type DrillReading struct {
 
 func (x *DrillReading) Reset() {
 	*x = DrillReading{}
-	mi := &file_feedpb_feed_proto_msgTypes[44]
+	mi := &file_feedpb_feed_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3769,7 +4476,7 @@ func (x *DrillReading) String() string {
 func (*DrillReading) ProtoMessage() {}
 
 func (x *DrillReading) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[44]
+	mi := &file_feedpb_feed_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3782,7 +4489,7 @@ func (x *DrillReading) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrillReading.ProtoReflect.Descriptor instead.
 func (*DrillReading) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{44}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *DrillReading) GetDrill() string {
@@ -3943,7 +4650,7 @@ type Calls struct {
 
 func (x *Calls) Reset() {
 	*x = Calls{}
-	mi := &file_feedpb_feed_proto_msgTypes[45]
+	mi := &file_feedpb_feed_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3955,7 +4662,7 @@ func (x *Calls) String() string {
 func (*Calls) ProtoMessage() {}
 
 func (x *Calls) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[45]
+	mi := &file_feedpb_feed_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3968,7 +4675,7 @@ func (x *Calls) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Calls.ProtoReflect.Descriptor instead.
 func (*Calls) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{45}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *Calls) GetPorts() []*PortCalls {
@@ -4001,7 +4708,7 @@ type PortCalls struct {
 
 func (x *PortCalls) Reset() {
 	*x = PortCalls{}
-	mi := &file_feedpb_feed_proto_msgTypes[46]
+	mi := &file_feedpb_feed_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4013,7 +4720,7 @@ func (x *PortCalls) String() string {
 func (*PortCalls) ProtoMessage() {}
 
 func (x *PortCalls) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[46]
+	mi := &file_feedpb_feed_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4026,7 +4733,7 @@ func (x *PortCalls) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PortCalls.ProtoReflect.Descriptor instead.
 func (*PortCalls) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{46}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *PortCalls) GetPort() *ServicePort {
@@ -4075,7 +4782,7 @@ type Uses struct {
 
 func (x *Uses) Reset() {
 	*x = Uses{}
-	mi := &file_feedpb_feed_proto_msgTypes[47]
+	mi := &file_feedpb_feed_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4087,7 +4794,7 @@ func (x *Uses) String() string {
 func (*Uses) ProtoMessage() {}
 
 func (x *Uses) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[47]
+	mi := &file_feedpb_feed_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4100,7 +4807,7 @@ func (x *Uses) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Uses.ProtoReflect.Descriptor instead.
 func (*Uses) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{47}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *Uses) GetPorts() []*PortUse {
@@ -4130,7 +4837,7 @@ type PortUse struct {
 
 func (x *PortUse) Reset() {
 	*x = PortUse{}
-	mi := &file_feedpb_feed_proto_msgTypes[48]
+	mi := &file_feedpb_feed_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4142,7 +4849,7 @@ func (x *PortUse) String() string {
 func (*PortUse) ProtoMessage() {}
 
 func (x *PortUse) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[48]
+	mi := &file_feedpb_feed_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4155,7 +4862,7 @@ func (x *PortUse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PortUse.ProtoReflect.Descriptor instead.
 func (*PortUse) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{48}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *PortUse) GetPort() *ServicePort {
@@ -4209,7 +4916,7 @@ type Path struct {
 
 func (x *Path) Reset() {
 	*x = Path{}
-	mi := &file_feedpb_feed_proto_msgTypes[49]
+	mi := &file_feedpb_feed_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4221,7 +4928,7 @@ func (x *Path) String() string {
 func (*Path) ProtoMessage() {}
 
 func (x *Path) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[49]
+	mi := &file_feedpb_feed_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4234,7 +4941,7 @@ func (x *Path) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Path.ProtoReflect.Descriptor instead.
 func (*Path) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{49}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *Path) GetCluster() string {
@@ -4338,7 +5045,7 @@ type FailedPort struct {
 
 func (x *FailedPort) Reset() {
 	*x = FailedPort{}
-	mi := &file_feedpb_feed_proto_msgTypes[50]
+	mi := &file_feedpb_feed_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4350,7 +5057,7 @@ func (x *FailedPort) String() string {
 func (*FailedPort) ProtoMessage() {}
 
 func (x *FailedPort) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[50]
+	mi := &file_feedpb_feed_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4363,7 +5070,7 @@ func (x *FailedPort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FailedPort.ProtoReflect.Descriptor instead.
 func (*FailedPort) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{50}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *FailedPort) GetPort() *ServicePort {
@@ -4390,7 +5097,7 @@ type Requests struct {
 
 func (x *Requests) Reset() {
 	*x = Requests{}
-	mi := &file_feedpb_feed_proto_msgTypes[51]
+	mi := &file_feedpb_feed_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4402,7 +5109,7 @@ func (x *Requests) String() string {
 func (*Requests) ProtoMessage() {}
 
 func (x *Requests) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[51]
+	mi := &file_feedpb_feed_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4415,7 +5122,7 @@ func (x *Requests) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Requests.ProtoReflect.Descriptor instead.
 func (*Requests) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{51}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *Requests) GetPorts() []*PortRequests {
@@ -4435,7 +5142,7 @@ type PortRequests struct {
 
 func (x *PortRequests) Reset() {
 	*x = PortRequests{}
-	mi := &file_feedpb_feed_proto_msgTypes[52]
+	mi := &file_feedpb_feed_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4447,7 +5154,7 @@ func (x *PortRequests) String() string {
 func (*PortRequests) ProtoMessage() {}
 
 func (x *PortRequests) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[52]
+	mi := &file_feedpb_feed_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4460,7 +5167,7 @@ func (x *PortRequests) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PortRequests.ProtoReflect.Descriptor instead.
 func (*PortRequests) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{52}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *PortRequests) GetPort() *ServicePort {
@@ -4493,7 +5200,7 @@ type TargetRequests struct {
 
 func (x *TargetRequests) Reset() {
 	*x = TargetRequests{}
-	mi := &file_feedpb_feed_proto_msgTypes[53]
+	mi := &file_feedpb_feed_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4505,7 +5212,7 @@ func (x *TargetRequests) String() string {
 func (*TargetRequests) ProtoMessage() {}
 
 func (x *TargetRequests) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[53]
+	mi := &file_feedpb_feed_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4518,7 +5225,7 @@ func (x *TargetRequests) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TargetRequests.ProtoReflect.Descriptor instead.
 func (*TargetRequests) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{53}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *TargetRequests) GetCluster() string {
@@ -4745,7 +5452,7 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\bOperator\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12%\n" +
 	"\x0egossip_address\x18\x02 \x01(\tR\rgossipAddress\x12\x16\n" +
-	"\x06leader\x18\x03 \x01(\bR\x06leader\"\x97\x06\n" +
+	"\x06leader\x18\x03 \x01(\bR\x06leader\"\xd7\x06\n" +
 	"\x05Route\x126\n" +
 	"\x04port\x18\x01 \x01(\v2\".causeway.routefeed.v1.ServicePortR\x04port\x12\x1f\n" +
 	"\vegress_port\x18\x02 \x01(\rR\n" +
@@ -4769,7 +5476,62 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\rguarded_tiers\x18\x10 \x03(\v2\x1b.causeway.routefeed.v1.TierR\fguardedTiers\x12,\n" +
 	"\x12silence_timeout_ms\x18\x11 \x01(\x04R\x10silenceTimeoutMs\x122\n" +
 	"\x05fence\x18\x12 \x01(\v2\x1c.causeway.routefeed.v1.FenceR\x05fence\x12A\n" +
-	"\bdegraded\x18\x13 \x01(\v2%.causeway.routefeed.v1.DegradedPolicyR\bdegraded\"s\n" +
+	"\bdegraded\x18\x13 \x01(\v2%.causeway.routefeed.v1.DegradedPolicyR\bdegraded\x12>\n" +
+	"\n" +
+	"http_rules\x18\x14 \x03(\v2\x1f.causeway.routefeed.v1.HTTPRuleR\thttpRules\"\xbb\x02\n" +
+	"\bHTTPRule\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x126\n" +
+	"\x05match\x18\x02 \x01(\v2 .causeway.routefeed.v1.HTTPMatchR\x05match\x12\x18\n" +
+	"\ainvalid\x18\x03 \x01(\tR\ainvalid\x12<\n" +
+	"\afilters\x18\x04 \x01(\v2\".causeway.routefeed.v1.HTTPFiltersR\afilters\x12>\n" +
+	"\bbackends\x18\x05 \x03(\v2\".causeway.routefeed.v1.HTTPBackendR\bbackends\x12\x1d\n" +
+	"\n" +
+	"timeout_us\x18\x06 \x01(\x04R\ttimeoutUs\x12,\n" +
+	"\x12backend_timeout_us\x18\a \x01(\x04R\x10backendTimeoutUs\"\xd5\x02\n" +
+	"\tHTTPMatch\x124\n" +
+	"\x04path\x18\x01 \x01(\v2 .causeway.routefeed.v1.TextMatchR\x04path\x12\x16\n" +
+	"\x06method\x18\x02 \x01(\tR\x06method\x12:\n" +
+	"\aheaders\x18\x03 \x03(\v2 .causeway.routefeed.v1.TextMatchR\aheaders\x126\n" +
+	"\x05query\x18\x04 \x03(\v2 .causeway.routefeed.v1.TextMatchR\x05query\x12C\n" +
+	"\fgrpc_service\x18\x05 \x01(\v2 .causeway.routefeed.v1.TextMatchR\vgrpcService\x12A\n" +
+	"\vgrpc_method\x18\x06 \x01(\v2 .causeway.routefeed.v1.TextMatchR\n" +
+	"grpcMethod\"I\n" +
+	"\tTextMatch\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
+	"\x04type\x18\x02 \x01(\tR\x04type\x12\x14\n" +
+	"\x05value\x18\x03 \x01(\tR\x05value\"\xb5\x01\n" +
+	"\vHTTPBackend\x126\n" +
+	"\x04port\x18\x01 \x01(\v2\".causeway.routefeed.v1.ServicePortR\x04port\x12\x16\n" +
+	"\x06weight\x18\x02 \x01(\rR\x06weight\x12\x18\n" +
+	"\ainvalid\x18\x03 \x01(\tR\ainvalid\x12<\n" +
+	"\afilters\x18\x04 \x01(\v2\".causeway.routefeed.v1.HTTPFiltersR\afilters\"\xe7\x02\n" +
+	"\vHTTPFilters\x12M\n" +
+	"\x0frequest_headers\x18\x01 \x01(\v2$.causeway.routefeed.v1.HeaderChangesR\x0erequestHeaders\x12O\n" +
+	"\x10response_headers\x18\x02 \x01(\v2$.causeway.routefeed.v1.HeaderChangesR\x0fresponseHeaders\x12?\n" +
+	"\bredirect\x18\x03 \x01(\v2#.causeway.routefeed.v1.HTTPRedirectR\bredirect\x12:\n" +
+	"\arewrite\x18\x04 \x01(\v2 .causeway.routefeed.v1.URLChangeR\arewrite\x12;\n" +
+	"\amirrors\x18\x05 \x03(\v2!.causeway.routefeed.v1.HTTPMirrorR\amirrors\"\x93\x01\n" +
+	"\rHeaderChanges\x12\x16\n" +
+	"\x06remove\x18\x01 \x03(\tR\x06remove\x124\n" +
+	"\x03set\x18\x02 \x03(\v2\".causeway.routefeed.v1.HeaderFieldR\x03set\x124\n" +
+	"\x03add\x18\x03 \x03(\v2\".causeway.routefeed.v1.HeaderFieldR\x03add\"7\n" +
+	"\vHeaderField\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value\"\x86\x01\n" +
+	"\fHTTPRedirect\x12\x16\n" +
+	"\x06status\x18\x01 \x01(\rR\x06status\x12\x16\n" +
+	"\x06scheme\x18\x02 \x01(\tR\x06scheme\x12\x12\n" +
+	"\x04port\x18\x03 \x01(\rR\x04port\x122\n" +
+	"\x03url\x18\x04 \x01(\v2 .causeway.routefeed.v1.URLChangeR\x03url\"P\n" +
+	"\tURLChange\x12\x12\n" +
+	"\x04host\x18\x01 \x01(\tR\x04host\x12\x1b\n" +
+	"\tpath_type\x18\x02 \x01(\tR\bpathType\x12\x12\n" +
+	"\x04path\x18\x03 \x01(\tR\x04path\"\x84\x01\n" +
+	"\n" +
+	"HTTPMirror\x126\n" +
+	"\x04port\x18\x01 \x01(\v2\".causeway.routefeed.v1.ServicePortR\x04port\x12\x1c\n" +
+	"\tnumerator\x18\x02 \x01(\rR\tnumerator\x12 \n" +
+	"\vdenominator\x18\x03 \x01(\rR\vdenominator\"s\n" +
 	"\x0eDegradedPolicy\x12\x10\n" +
 	"\x03off\x18\x01 \x01(\bR\x03off\x12)\n" +
 	"\x10availability_ppm\x18\x02 \x01(\rR\x0favailabilityPpm\x12$\n" +
@@ -4834,7 +5596,7 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\aservice\x18\x01 \x01(\v2\".causeway.routefeed.v1.ServiceNameR\aservice\x12\x18\n" +
 	"\achecked\x18\x02 \x01(\rR\achecked\x12\x18\n" +
 	"\afailing\x18\x03 \x01(\rR\afailing\x12\x14\n" +
-	"\x05cause\x18\x04 \x01(\tR\x05cause\"\x97\f\n" +
+	"\x05cause\x18\x04 \x01(\tR\x05cause\"\xc0\f\n" +
 	"\x06Report\x12\x1a\n" +
 	"\binstance\x18\x01 \x01(\tR\binstance\x12\x1c\n" +
 	"\tadvertise\x18\x02 \x01(\tR\tadvertise\x12\x14\n" +
@@ -4869,7 +5631,8 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\n" +
 	"pod_faults\x18( \x01(\bR\tpodFaults\x12A\n" +
 	"\bdegraded\x18\x18 \x03(\v2%.causeway.routefeed.v1.DegradedTargetR\bdegraded\x12<\n" +
-	"\arelayed\x18\x19 \x03(\v2\".causeway.routefeed.v1.RelayedPathR\arelayed\x1a>\n" +
+	"\arelayed\x18\x19 \x03(\v2\".causeway.routefeed.v1.RelayedPathR\arelayed\x12'\n" +
+	"\x0froutes_requests\x18\x1a \x01(\bR\x0eroutesRequests\x1a>\n" +
 	"\x10TrustErrorsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"P\n" +
@@ -4996,7 +5759,7 @@ func file_feedpb_feed_proto_rawDescGZIP() []byte {
 	return file_feedpb_feed_proto_rawDescData
 }
 
-var file_feedpb_feed_proto_msgTypes = make([]protoimpl.MessageInfo, 61)
+var file_feedpb_feed_proto_msgTypes = make([]protoimpl.MessageInfo, 71)
 var file_feedpb_feed_proto_goTypes = []any{
 	(*GatewayMessage)(nil),  // 0: causeway.routefeed.v1.GatewayMessage
 	(*OperatorMessage)(nil), // 1: causeway.routefeed.v1.OperatorMessage
@@ -5022,46 +5785,56 @@ var file_feedpb_feed_proto_goTypes = []any{
 	(*Residency)(nil),       // 21: causeway.routefeed.v1.Residency
 	(*Operator)(nil),        // 22: causeway.routefeed.v1.Operator
 	(*Route)(nil),           // 23: causeway.routefeed.v1.Route
-	(*DegradedPolicy)(nil),  // 24: causeway.routefeed.v1.DegradedPolicy
-	(*HTTPPolicy)(nil),      // 25: causeway.routefeed.v1.HTTPPolicy
-	(*HTTPRetries)(nil),     // 26: causeway.routefeed.v1.HTTPRetries
-	(*PodRoute)(nil),        // 27: causeway.routefeed.v1.PodRoute
-	(*PodID)(nil),           // 28: causeway.routefeed.v1.PodID
-	(*PodPort)(nil),         // 29: causeway.routefeed.v1.PodPort
-	(*Tier)(nil),            // 30: causeway.routefeed.v1.Tier
-	(*Target)(nil),          // 31: causeway.routefeed.v1.Target
-	(*Served)(nil),          // 32: causeway.routefeed.v1.Served
-	(*ServedZone)(nil),      // 33: causeway.routefeed.v1.ServedZone
-	(*HealthCheck)(nil),     // 34: causeway.routefeed.v1.HealthCheck
-	(*CheckResult)(nil),     // 35: causeway.routefeed.v1.CheckResult
-	(*Report)(nil),          // 36: causeway.routefeed.v1.Report
-	(*RelayedPath)(nil),     // 37: causeway.routefeed.v1.RelayedPath
-	(*DegradedTarget)(nil),  // 38: causeway.routefeed.v1.DegradedTarget
-	(*Degradation)(nil),     // 39: causeway.routefeed.v1.Degradation
-	(*Callers)(nil),         // 40: causeway.routefeed.v1.Callers
-	(*FaultObstacle)(nil),   // 41: causeway.routefeed.v1.FaultObstacle
-	(*FaultStatus)(nil),     // 42: causeway.routefeed.v1.FaultStatus
-	(*Shares)(nil),          // 43: causeway.routefeed.v1.Shares
-	(*DrillReading)(nil),    // 44: causeway.routefeed.v1.DrillReading
-	(*Calls)(nil),           // 45: causeway.routefeed.v1.Calls
-	(*PortCalls)(nil),       // 46: causeway.routefeed.v1.PortCalls
-	(*Uses)(nil),            // 47: causeway.routefeed.v1.Uses
-	(*PortUse)(nil),         // 48: causeway.routefeed.v1.PortUse
-	(*Path)(nil),            // 49: causeway.routefeed.v1.Path
-	(*FailedPort)(nil),      // 50: causeway.routefeed.v1.FailedPort
-	(*Requests)(nil),        // 51: causeway.routefeed.v1.Requests
-	(*PortRequests)(nil),    // 52: causeway.routefeed.v1.PortRequests
-	(*TargetRequests)(nil),  // 53: causeway.routefeed.v1.TargetRequests
-	nil,                     // 54: causeway.routefeed.v1.Table.BundlesEntry
-	nil,                     // 55: causeway.routefeed.v1.Table.ReplicasEntry
-	nil,                     // 56: causeway.routefeed.v1.Delta.BundlesEntry
-	nil,                     // 57: causeway.routefeed.v1.Delta.ReplicasEntry
-	nil,                     // 58: causeway.routefeed.v1.Served.PodsEntry
-	nil,                     // 59: causeway.routefeed.v1.Report.TrustErrorsEntry
-	nil,                     // 60: causeway.routefeed.v1.Shares.ClustersEntry
+	(*HTTPRule)(nil),        // 24: causeway.routefeed.v1.HTTPRule
+	(*HTTPMatch)(nil),       // 25: causeway.routefeed.v1.HTTPMatch
+	(*TextMatch)(nil),       // 26: causeway.routefeed.v1.TextMatch
+	(*HTTPBackend)(nil),     // 27: causeway.routefeed.v1.HTTPBackend
+	(*HTTPFilters)(nil),     // 28: causeway.routefeed.v1.HTTPFilters
+	(*HeaderChanges)(nil),   // 29: causeway.routefeed.v1.HeaderChanges
+	(*HeaderField)(nil),     // 30: causeway.routefeed.v1.HeaderField
+	(*HTTPRedirect)(nil),    // 31: causeway.routefeed.v1.HTTPRedirect
+	(*URLChange)(nil),       // 32: causeway.routefeed.v1.URLChange
+	(*HTTPMirror)(nil),      // 33: causeway.routefeed.v1.HTTPMirror
+	(*DegradedPolicy)(nil),  // 34: causeway.routefeed.v1.DegradedPolicy
+	(*HTTPPolicy)(nil),      // 35: causeway.routefeed.v1.HTTPPolicy
+	(*HTTPRetries)(nil),     // 36: causeway.routefeed.v1.HTTPRetries
+	(*PodRoute)(nil),        // 37: causeway.routefeed.v1.PodRoute
+	(*PodID)(nil),           // 38: causeway.routefeed.v1.PodID
+	(*PodPort)(nil),         // 39: causeway.routefeed.v1.PodPort
+	(*Tier)(nil),            // 40: causeway.routefeed.v1.Tier
+	(*Target)(nil),          // 41: causeway.routefeed.v1.Target
+	(*Served)(nil),          // 42: causeway.routefeed.v1.Served
+	(*ServedZone)(nil),      // 43: causeway.routefeed.v1.ServedZone
+	(*HealthCheck)(nil),     // 44: causeway.routefeed.v1.HealthCheck
+	(*CheckResult)(nil),     // 45: causeway.routefeed.v1.CheckResult
+	(*Report)(nil),          // 46: causeway.routefeed.v1.Report
+	(*RelayedPath)(nil),     // 47: causeway.routefeed.v1.RelayedPath
+	(*DegradedTarget)(nil),  // 48: causeway.routefeed.v1.DegradedTarget
+	(*Degradation)(nil),     // 49: causeway.routefeed.v1.Degradation
+	(*Callers)(nil),         // 50: causeway.routefeed.v1.Callers
+	(*FaultObstacle)(nil),   // 51: causeway.routefeed.v1.FaultObstacle
+	(*FaultStatus)(nil),     // 52: causeway.routefeed.v1.FaultStatus
+	(*Shares)(nil),          // 53: causeway.routefeed.v1.Shares
+	(*DrillReading)(nil),    // 54: causeway.routefeed.v1.DrillReading
+	(*Calls)(nil),           // 55: causeway.routefeed.v1.Calls
+	(*PortCalls)(nil),       // 56: causeway.routefeed.v1.PortCalls
+	(*Uses)(nil),            // 57: causeway.routefeed.v1.Uses
+	(*PortUse)(nil),         // 58: causeway.routefeed.v1.PortUse
+	(*Path)(nil),            // 59: causeway.routefeed.v1.Path
+	(*FailedPort)(nil),      // 60: causeway.routefeed.v1.FailedPort
+	(*Requests)(nil),        // 61: causeway.routefeed.v1.Requests
+	(*PortRequests)(nil),    // 62: causeway.routefeed.v1.PortRequests
+	(*TargetRequests)(nil),  // 63: causeway.routefeed.v1.TargetRequests
+	nil,                     // 64: causeway.routefeed.v1.Table.BundlesEntry
+	nil,                     // 65: causeway.routefeed.v1.Table.ReplicasEntry
+	nil,                     // 66: causeway.routefeed.v1.Delta.BundlesEntry
+	nil,                     // 67: causeway.routefeed.v1.Delta.ReplicasEntry
+	nil,                     // 68: causeway.routefeed.v1.Served.PodsEntry
+	nil,                     // 69: causeway.routefeed.v1.Report.TrustErrorsEntry
+	nil,                     // 70: causeway.routefeed.v1.Shares.ClustersEntry
 }
 var file_feedpb_feed_proto_depIdxs = []int32{
-	36,  // 0: causeway.routefeed.v1.GatewayMessage.report:type_name -> causeway.routefeed.v1.Report
+	46,  // 0: causeway.routefeed.v1.GatewayMessage.report:type_name -> causeway.routefeed.v1.Report
 	8,   // 1: causeway.routefeed.v1.OperatorMessage.full:type_name -> causeway.routefeed.v1.Table
 	11,  // 2: causeway.routefeed.v1.OperatorMessage.delta:type_name -> causeway.routefeed.v1.Delta
 	4,   // 3: causeway.routefeed.v1.OperatorMessage.orders:type_name -> causeway.routefeed.v1.Orders
@@ -5072,40 +5845,40 @@ var file_feedpb_feed_proto_depIdxs = []int32{
 	7,   // 8: causeway.routefeed.v1.Table.version:type_name -> causeway.routefeed.v1.TableVersion
 	19,  // 9: causeway.routefeed.v1.Table.peers:type_name -> causeway.routefeed.v1.Peer
 	23,  // 10: causeway.routefeed.v1.Table.routes:type_name -> causeway.routefeed.v1.Route
-	32,  // 11: causeway.routefeed.v1.Table.served:type_name -> causeway.routefeed.v1.Served
-	54,  // 12: causeway.routefeed.v1.Table.bundles:type_name -> causeway.routefeed.v1.Table.BundlesEntry
+	42,  // 11: causeway.routefeed.v1.Table.served:type_name -> causeway.routefeed.v1.Served
+	64,  // 12: causeway.routefeed.v1.Table.bundles:type_name -> causeway.routefeed.v1.Table.BundlesEntry
 	22,  // 13: causeway.routefeed.v1.Table.operators:type_name -> causeway.routefeed.v1.Operator
 	20,  // 14: causeway.routefeed.v1.Table.place:type_name -> causeway.routefeed.v1.Place
-	27,  // 15: causeway.routefeed.v1.Table.pod_routes:type_name -> causeway.routefeed.v1.PodRoute
+	37,  // 15: causeway.routefeed.v1.Table.pod_routes:type_name -> causeway.routefeed.v1.PodRoute
 	23,  // 16: causeway.routefeed.v1.Table.udp_routes:type_name -> causeway.routefeed.v1.Route
-	32,  // 17: causeway.routefeed.v1.Table.udp_served:type_name -> causeway.routefeed.v1.Served
+	42,  // 17: causeway.routefeed.v1.Table.udp_served:type_name -> causeway.routefeed.v1.Served
 	13,  // 18: causeway.routefeed.v1.Table.access:type_name -> causeway.routefeed.v1.Access
-	32,  // 19: causeway.routefeed.v1.Table.guarded_served:type_name -> causeway.routefeed.v1.Served
+	42,  // 19: causeway.routefeed.v1.Table.guarded_served:type_name -> causeway.routefeed.v1.Served
 	10,  // 20: causeway.routefeed.v1.Table.service_health:type_name -> causeway.routefeed.v1.ServiceHealth
-	55,  // 21: causeway.routefeed.v1.Table.replicas:type_name -> causeway.routefeed.v1.Table.ReplicasEntry
+	65,  // 21: causeway.routefeed.v1.Table.replicas:type_name -> causeway.routefeed.v1.Table.ReplicasEntry
 	12,  // 22: causeway.routefeed.v1.ServiceHealth.service:type_name -> causeway.routefeed.v1.ServiceName
 	7,   // 23: causeway.routefeed.v1.Delta.base:type_name -> causeway.routefeed.v1.TableVersion
 	7,   // 24: causeway.routefeed.v1.Delta.version:type_name -> causeway.routefeed.v1.TableVersion
 	19,  // 25: causeway.routefeed.v1.Delta.peers:type_name -> causeway.routefeed.v1.Peer
 	23,  // 26: causeway.routefeed.v1.Delta.routes:type_name -> causeway.routefeed.v1.Route
 	17,  // 27: causeway.routefeed.v1.Delta.removed_routes:type_name -> causeway.routefeed.v1.ServicePort
-	32,  // 28: causeway.routefeed.v1.Delta.served:type_name -> causeway.routefeed.v1.Served
+	42,  // 28: causeway.routefeed.v1.Delta.served:type_name -> causeway.routefeed.v1.Served
 	17,  // 29: causeway.routefeed.v1.Delta.removed_served:type_name -> causeway.routefeed.v1.ServicePort
-	56,  // 30: causeway.routefeed.v1.Delta.bundles:type_name -> causeway.routefeed.v1.Delta.BundlesEntry
+	66,  // 30: causeway.routefeed.v1.Delta.bundles:type_name -> causeway.routefeed.v1.Delta.BundlesEntry
 	22,  // 31: causeway.routefeed.v1.Delta.operators:type_name -> causeway.routefeed.v1.Operator
 	20,  // 32: causeway.routefeed.v1.Delta.place:type_name -> causeway.routefeed.v1.Place
-	27,  // 33: causeway.routefeed.v1.Delta.pod_routes:type_name -> causeway.routefeed.v1.PodRoute
-	29,  // 34: causeway.routefeed.v1.Delta.removed_pod_routes:type_name -> causeway.routefeed.v1.PodPort
+	37,  // 33: causeway.routefeed.v1.Delta.pod_routes:type_name -> causeway.routefeed.v1.PodRoute
+	39,  // 34: causeway.routefeed.v1.Delta.removed_pod_routes:type_name -> causeway.routefeed.v1.PodPort
 	23,  // 35: causeway.routefeed.v1.Delta.udp_routes:type_name -> causeway.routefeed.v1.Route
 	17,  // 36: causeway.routefeed.v1.Delta.removed_udp_routes:type_name -> causeway.routefeed.v1.ServicePort
-	32,  // 37: causeway.routefeed.v1.Delta.udp_served:type_name -> causeway.routefeed.v1.Served
+	42,  // 37: causeway.routefeed.v1.Delta.udp_served:type_name -> causeway.routefeed.v1.Served
 	17,  // 38: causeway.routefeed.v1.Delta.removed_udp_served:type_name -> causeway.routefeed.v1.ServicePort
 	13,  // 39: causeway.routefeed.v1.Delta.access:type_name -> causeway.routefeed.v1.Access
 	12,  // 40: causeway.routefeed.v1.Delta.removed_access:type_name -> causeway.routefeed.v1.ServiceName
-	32,  // 41: causeway.routefeed.v1.Delta.guarded_served:type_name -> causeway.routefeed.v1.Served
+	42,  // 41: causeway.routefeed.v1.Delta.guarded_served:type_name -> causeway.routefeed.v1.Served
 	10,  // 42: causeway.routefeed.v1.Delta.service_health:type_name -> causeway.routefeed.v1.ServiceHealth
 	12,  // 43: causeway.routefeed.v1.Delta.removed_service_health:type_name -> causeway.routefeed.v1.ServiceName
-	57,  // 44: causeway.routefeed.v1.Delta.replicas:type_name -> causeway.routefeed.v1.Delta.ReplicasEntry
+	67,  // 44: causeway.routefeed.v1.Delta.replicas:type_name -> causeway.routefeed.v1.Delta.ReplicasEntry
 	12,  // 45: causeway.routefeed.v1.Access.service:type_name -> causeway.routefeed.v1.ServiceName
 	14,  // 46: causeway.routefeed.v1.Access.policies:type_name -> causeway.routefeed.v1.AccessPolicy
 	15,  // 47: causeway.routefeed.v1.AccessPolicy.allow:type_name -> causeway.routefeed.v1.AccessRule
@@ -5114,66 +5887,86 @@ var file_feedpb_feed_proto_depIdxs = []int32{
 	20,  // 50: causeway.routefeed.v1.Peer.place:type_name -> causeway.routefeed.v1.Place
 	3,   // 51: causeway.routefeed.v1.Residency.fence:type_name -> causeway.routefeed.v1.Fence
 	17,  // 52: causeway.routefeed.v1.Route.port:type_name -> causeway.routefeed.v1.ServicePort
-	30,  // 53: causeway.routefeed.v1.Route.tiers:type_name -> causeway.routefeed.v1.Tier
+	40,  // 53: causeway.routefeed.v1.Route.tiers:type_name -> causeway.routefeed.v1.Tier
 	21,  // 54: causeway.routefeed.v1.Route.residencies:type_name -> causeway.routefeed.v1.Residency
-	25,  // 55: causeway.routefeed.v1.Route.http:type_name -> causeway.routefeed.v1.HTTPPolicy
-	30,  // 56: causeway.routefeed.v1.Route.guarded_tiers:type_name -> causeway.routefeed.v1.Tier
+	35,  // 55: causeway.routefeed.v1.Route.http:type_name -> causeway.routefeed.v1.HTTPPolicy
+	40,  // 56: causeway.routefeed.v1.Route.guarded_tiers:type_name -> causeway.routefeed.v1.Tier
 	3,   // 57: causeway.routefeed.v1.Route.fence:type_name -> causeway.routefeed.v1.Fence
-	24,  // 58: causeway.routefeed.v1.Route.degraded:type_name -> causeway.routefeed.v1.DegradedPolicy
-	26,  // 59: causeway.routefeed.v1.HTTPPolicy.retries:type_name -> causeway.routefeed.v1.HTTPRetries
-	28,  // 60: causeway.routefeed.v1.PodRoute.pod:type_name -> causeway.routefeed.v1.PodID
-	23,  // 61: causeway.routefeed.v1.PodRoute.route:type_name -> causeway.routefeed.v1.Route
-	17,  // 62: causeway.routefeed.v1.PodPort.port:type_name -> causeway.routefeed.v1.ServicePort
-	28,  // 63: causeway.routefeed.v1.PodPort.pod:type_name -> causeway.routefeed.v1.PodID
-	31,  // 64: causeway.routefeed.v1.Tier.targets:type_name -> causeway.routefeed.v1.Target
-	17,  // 65: causeway.routefeed.v1.Served.port:type_name -> causeway.routefeed.v1.ServicePort
-	21,  // 66: causeway.routefeed.v1.Served.residencies:type_name -> causeway.routefeed.v1.Residency
-	58,  // 67: causeway.routefeed.v1.Served.pods:type_name -> causeway.routefeed.v1.Served.PodsEntry
-	34,  // 68: causeway.routefeed.v1.Served.check:type_name -> causeway.routefeed.v1.HealthCheck
-	33,  // 69: causeway.routefeed.v1.Served.zones:type_name -> causeway.routefeed.v1.ServedZone
-	12,  // 70: causeway.routefeed.v1.CheckResult.service:type_name -> causeway.routefeed.v1.ServiceName
-	7,   // 71: causeway.routefeed.v1.Report.applied:type_name -> causeway.routefeed.v1.TableVersion
-	49,  // 72: causeway.routefeed.v1.Report.paths:type_name -> causeway.routefeed.v1.Path
-	50,  // 73: causeway.routefeed.v1.Report.failed_ports:type_name -> causeway.routefeed.v1.FailedPort
-	59,  // 74: causeway.routefeed.v1.Report.trust_errors:type_name -> causeway.routefeed.v1.Report.TrustErrorsEntry
-	47,  // 75: causeway.routefeed.v1.Report.uses:type_name -> causeway.routefeed.v1.Uses
-	45,  // 76: causeway.routefeed.v1.Report.calls:type_name -> causeway.routefeed.v1.Calls
-	44,  // 77: causeway.routefeed.v1.Report.drills:type_name -> causeway.routefeed.v1.DrillReading
-	43,  // 78: causeway.routefeed.v1.Report.unsettled:type_name -> causeway.routefeed.v1.Shares
-	40,  // 79: causeway.routefeed.v1.Report.callers:type_name -> causeway.routefeed.v1.Callers
-	41,  // 80: causeway.routefeed.v1.Report.obstacles:type_name -> causeway.routefeed.v1.FaultObstacle
-	42,  // 81: causeway.routefeed.v1.Report.faults:type_name -> causeway.routefeed.v1.FaultStatus
-	50,  // 82: causeway.routefeed.v1.Report.udp_failed_ports:type_name -> causeway.routefeed.v1.FailedPort
-	43,  // 83: causeway.routefeed.v1.Report.udp_unsettled:type_name -> causeway.routefeed.v1.Shares
-	51,  // 84: causeway.routefeed.v1.Report.requests:type_name -> causeway.routefeed.v1.Requests
-	35,  // 85: causeway.routefeed.v1.Report.checks:type_name -> causeway.routefeed.v1.CheckResult
-	38,  // 86: causeway.routefeed.v1.Report.degraded:type_name -> causeway.routefeed.v1.DegradedTarget
-	37,  // 87: causeway.routefeed.v1.Report.relayed:type_name -> causeway.routefeed.v1.RelayedPath
-	17,  // 88: causeway.routefeed.v1.DegradedTarget.port:type_name -> causeway.routefeed.v1.ServicePort
-	39,  // 89: causeway.routefeed.v1.DegradedTarget.evidence:type_name -> causeway.routefeed.v1.Degradation
-	17,  // 90: causeway.routefeed.v1.Shares.port:type_name -> causeway.routefeed.v1.ServicePort
-	60,  // 91: causeway.routefeed.v1.Shares.clusters:type_name -> causeway.routefeed.v1.Shares.ClustersEntry
-	17,  // 92: causeway.routefeed.v1.DrillReading.port:type_name -> causeway.routefeed.v1.ServicePort
-	46,  // 93: causeway.routefeed.v1.Calls.ports:type_name -> causeway.routefeed.v1.PortCalls
-	46,  // 94: causeway.routefeed.v1.Calls.udp_ports:type_name -> causeway.routefeed.v1.PortCalls
-	17,  // 95: causeway.routefeed.v1.PortCalls.port:type_name -> causeway.routefeed.v1.ServicePort
-	48,  // 96: causeway.routefeed.v1.Uses.ports:type_name -> causeway.routefeed.v1.PortUse
-	48,  // 97: causeway.routefeed.v1.Uses.udp_ports:type_name -> causeway.routefeed.v1.PortUse
-	17,  // 98: causeway.routefeed.v1.PortUse.port:type_name -> causeway.routefeed.v1.ServicePort
-	39,  // 99: causeway.routefeed.v1.Path.degraded:type_name -> causeway.routefeed.v1.Degradation
-	17,  // 100: causeway.routefeed.v1.FailedPort.port:type_name -> causeway.routefeed.v1.ServicePort
-	52,  // 101: causeway.routefeed.v1.Requests.ports:type_name -> causeway.routefeed.v1.PortRequests
-	17,  // 102: causeway.routefeed.v1.PortRequests.port:type_name -> causeway.routefeed.v1.ServicePort
-	53,  // 103: causeway.routefeed.v1.PortRequests.targets:type_name -> causeway.routefeed.v1.TargetRequests
-	9,   // 104: causeway.routefeed.v1.Table.ReplicasEntry.value:type_name -> causeway.routefeed.v1.Replica
-	9,   // 105: causeway.routefeed.v1.Delta.ReplicasEntry.value:type_name -> causeway.routefeed.v1.Replica
-	0,   // 106: causeway.routefeed.v1.RouteFeed.Feed:input_type -> causeway.routefeed.v1.GatewayMessage
-	1,   // 107: causeway.routefeed.v1.RouteFeed.Feed:output_type -> causeway.routefeed.v1.OperatorMessage
-	107, // [107:108] is the sub-list for method output_type
-	106, // [106:107] is the sub-list for method input_type
-	106, // [106:106] is the sub-list for extension type_name
-	106, // [106:106] is the sub-list for extension extendee
-	0,   // [0:106] is the sub-list for field type_name
+	34,  // 58: causeway.routefeed.v1.Route.degraded:type_name -> causeway.routefeed.v1.DegradedPolicy
+	24,  // 59: causeway.routefeed.v1.Route.http_rules:type_name -> causeway.routefeed.v1.HTTPRule
+	25,  // 60: causeway.routefeed.v1.HTTPRule.match:type_name -> causeway.routefeed.v1.HTTPMatch
+	28,  // 61: causeway.routefeed.v1.HTTPRule.filters:type_name -> causeway.routefeed.v1.HTTPFilters
+	27,  // 62: causeway.routefeed.v1.HTTPRule.backends:type_name -> causeway.routefeed.v1.HTTPBackend
+	26,  // 63: causeway.routefeed.v1.HTTPMatch.path:type_name -> causeway.routefeed.v1.TextMatch
+	26,  // 64: causeway.routefeed.v1.HTTPMatch.headers:type_name -> causeway.routefeed.v1.TextMatch
+	26,  // 65: causeway.routefeed.v1.HTTPMatch.query:type_name -> causeway.routefeed.v1.TextMatch
+	26,  // 66: causeway.routefeed.v1.HTTPMatch.grpc_service:type_name -> causeway.routefeed.v1.TextMatch
+	26,  // 67: causeway.routefeed.v1.HTTPMatch.grpc_method:type_name -> causeway.routefeed.v1.TextMatch
+	17,  // 68: causeway.routefeed.v1.HTTPBackend.port:type_name -> causeway.routefeed.v1.ServicePort
+	28,  // 69: causeway.routefeed.v1.HTTPBackend.filters:type_name -> causeway.routefeed.v1.HTTPFilters
+	29,  // 70: causeway.routefeed.v1.HTTPFilters.request_headers:type_name -> causeway.routefeed.v1.HeaderChanges
+	29,  // 71: causeway.routefeed.v1.HTTPFilters.response_headers:type_name -> causeway.routefeed.v1.HeaderChanges
+	31,  // 72: causeway.routefeed.v1.HTTPFilters.redirect:type_name -> causeway.routefeed.v1.HTTPRedirect
+	32,  // 73: causeway.routefeed.v1.HTTPFilters.rewrite:type_name -> causeway.routefeed.v1.URLChange
+	33,  // 74: causeway.routefeed.v1.HTTPFilters.mirrors:type_name -> causeway.routefeed.v1.HTTPMirror
+	30,  // 75: causeway.routefeed.v1.HeaderChanges.set:type_name -> causeway.routefeed.v1.HeaderField
+	30,  // 76: causeway.routefeed.v1.HeaderChanges.add:type_name -> causeway.routefeed.v1.HeaderField
+	32,  // 77: causeway.routefeed.v1.HTTPRedirect.url:type_name -> causeway.routefeed.v1.URLChange
+	17,  // 78: causeway.routefeed.v1.HTTPMirror.port:type_name -> causeway.routefeed.v1.ServicePort
+	36,  // 79: causeway.routefeed.v1.HTTPPolicy.retries:type_name -> causeway.routefeed.v1.HTTPRetries
+	38,  // 80: causeway.routefeed.v1.PodRoute.pod:type_name -> causeway.routefeed.v1.PodID
+	23,  // 81: causeway.routefeed.v1.PodRoute.route:type_name -> causeway.routefeed.v1.Route
+	17,  // 82: causeway.routefeed.v1.PodPort.port:type_name -> causeway.routefeed.v1.ServicePort
+	38,  // 83: causeway.routefeed.v1.PodPort.pod:type_name -> causeway.routefeed.v1.PodID
+	41,  // 84: causeway.routefeed.v1.Tier.targets:type_name -> causeway.routefeed.v1.Target
+	17,  // 85: causeway.routefeed.v1.Served.port:type_name -> causeway.routefeed.v1.ServicePort
+	21,  // 86: causeway.routefeed.v1.Served.residencies:type_name -> causeway.routefeed.v1.Residency
+	68,  // 87: causeway.routefeed.v1.Served.pods:type_name -> causeway.routefeed.v1.Served.PodsEntry
+	44,  // 88: causeway.routefeed.v1.Served.check:type_name -> causeway.routefeed.v1.HealthCheck
+	43,  // 89: causeway.routefeed.v1.Served.zones:type_name -> causeway.routefeed.v1.ServedZone
+	12,  // 90: causeway.routefeed.v1.CheckResult.service:type_name -> causeway.routefeed.v1.ServiceName
+	7,   // 91: causeway.routefeed.v1.Report.applied:type_name -> causeway.routefeed.v1.TableVersion
+	59,  // 92: causeway.routefeed.v1.Report.paths:type_name -> causeway.routefeed.v1.Path
+	60,  // 93: causeway.routefeed.v1.Report.failed_ports:type_name -> causeway.routefeed.v1.FailedPort
+	69,  // 94: causeway.routefeed.v1.Report.trust_errors:type_name -> causeway.routefeed.v1.Report.TrustErrorsEntry
+	57,  // 95: causeway.routefeed.v1.Report.uses:type_name -> causeway.routefeed.v1.Uses
+	55,  // 96: causeway.routefeed.v1.Report.calls:type_name -> causeway.routefeed.v1.Calls
+	54,  // 97: causeway.routefeed.v1.Report.drills:type_name -> causeway.routefeed.v1.DrillReading
+	53,  // 98: causeway.routefeed.v1.Report.unsettled:type_name -> causeway.routefeed.v1.Shares
+	50,  // 99: causeway.routefeed.v1.Report.callers:type_name -> causeway.routefeed.v1.Callers
+	51,  // 100: causeway.routefeed.v1.Report.obstacles:type_name -> causeway.routefeed.v1.FaultObstacle
+	52,  // 101: causeway.routefeed.v1.Report.faults:type_name -> causeway.routefeed.v1.FaultStatus
+	60,  // 102: causeway.routefeed.v1.Report.udp_failed_ports:type_name -> causeway.routefeed.v1.FailedPort
+	53,  // 103: causeway.routefeed.v1.Report.udp_unsettled:type_name -> causeway.routefeed.v1.Shares
+	61,  // 104: causeway.routefeed.v1.Report.requests:type_name -> causeway.routefeed.v1.Requests
+	45,  // 105: causeway.routefeed.v1.Report.checks:type_name -> causeway.routefeed.v1.CheckResult
+	48,  // 106: causeway.routefeed.v1.Report.degraded:type_name -> causeway.routefeed.v1.DegradedTarget
+	47,  // 107: causeway.routefeed.v1.Report.relayed:type_name -> causeway.routefeed.v1.RelayedPath
+	17,  // 108: causeway.routefeed.v1.DegradedTarget.port:type_name -> causeway.routefeed.v1.ServicePort
+	49,  // 109: causeway.routefeed.v1.DegradedTarget.evidence:type_name -> causeway.routefeed.v1.Degradation
+	17,  // 110: causeway.routefeed.v1.Shares.port:type_name -> causeway.routefeed.v1.ServicePort
+	70,  // 111: causeway.routefeed.v1.Shares.clusters:type_name -> causeway.routefeed.v1.Shares.ClustersEntry
+	17,  // 112: causeway.routefeed.v1.DrillReading.port:type_name -> causeway.routefeed.v1.ServicePort
+	56,  // 113: causeway.routefeed.v1.Calls.ports:type_name -> causeway.routefeed.v1.PortCalls
+	56,  // 114: causeway.routefeed.v1.Calls.udp_ports:type_name -> causeway.routefeed.v1.PortCalls
+	17,  // 115: causeway.routefeed.v1.PortCalls.port:type_name -> causeway.routefeed.v1.ServicePort
+	58,  // 116: causeway.routefeed.v1.Uses.ports:type_name -> causeway.routefeed.v1.PortUse
+	58,  // 117: causeway.routefeed.v1.Uses.udp_ports:type_name -> causeway.routefeed.v1.PortUse
+	17,  // 118: causeway.routefeed.v1.PortUse.port:type_name -> causeway.routefeed.v1.ServicePort
+	49,  // 119: causeway.routefeed.v1.Path.degraded:type_name -> causeway.routefeed.v1.Degradation
+	17,  // 120: causeway.routefeed.v1.FailedPort.port:type_name -> causeway.routefeed.v1.ServicePort
+	62,  // 121: causeway.routefeed.v1.Requests.ports:type_name -> causeway.routefeed.v1.PortRequests
+	17,  // 122: causeway.routefeed.v1.PortRequests.port:type_name -> causeway.routefeed.v1.ServicePort
+	63,  // 123: causeway.routefeed.v1.PortRequests.targets:type_name -> causeway.routefeed.v1.TargetRequests
+	9,   // 124: causeway.routefeed.v1.Table.ReplicasEntry.value:type_name -> causeway.routefeed.v1.Replica
+	9,   // 125: causeway.routefeed.v1.Delta.ReplicasEntry.value:type_name -> causeway.routefeed.v1.Replica
+	0,   // 126: causeway.routefeed.v1.RouteFeed.Feed:input_type -> causeway.routefeed.v1.GatewayMessage
+	1,   // 127: causeway.routefeed.v1.RouteFeed.Feed:output_type -> causeway.routefeed.v1.OperatorMessage
+	127, // [127:128] is the sub-list for method output_type
+	126, // [126:127] is the sub-list for method input_type
+	126, // [126:126] is the sub-list for extension type_name
+	126, // [126:126] is the sub-list for extension extendee
+	0,   // [0:126] is the sub-list for field type_name
 }
 
 func init() { file_feedpb_feed_proto_init() }
@@ -5193,7 +5986,7 @@ func file_feedpb_feed_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_feedpb_feed_proto_rawDesc), len(file_feedpb_feed_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   61,
+			NumMessages:   71,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
