@@ -61,6 +61,8 @@ type Local struct {
 	PodEgress map[routing.PodPort]uint16
 	// Access is nil where no controller provides AccessPolicies.
 	Access *AccessPolicies
+	// HTTPRules is nil where no controller provides routes.
+	HTTPRules *HTTPRules
 }
 
 // Drills is this operator's own part in the drills under way.

@@ -18,6 +18,7 @@ const (
 // routes keeps the router and numbers its tables.
 type routes struct {
 	router      routing.Router
+	http        httpRouter
 	refreshedAt time.Duration
 	// last is the round of the last decision, and inputs what the router was given; nil without one.
 	last   *round
@@ -53,6 +54,7 @@ func (t *routes) nextTable(r *round, rules map[federation.ServiceName]*access.Ru
 	markFailingChecks(next.ServiceHealth, &t.inputs, &t.router, r.Drills.Struck)
 	evidence.mark(next.ServiceHealth)
 	fences.restrict(&next)
+	t.http.attach(&next, r.Local.HTTPRules)
 	next.Replicas = offer.zones.replicas
 	next.Version, next.NoCallers = t.table.Version, r.Gateways.noCallers(r.stored.Members[r.self].Gateways)
 	if next.Version.Epoch == r.Epoch && next.Same(&t.table) {

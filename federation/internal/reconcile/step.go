@@ -97,9 +97,11 @@ func (s *State) Step(in Inputs, now time.Duration, exchange Exchange) Output {
 		s.routes.reset()
 	}
 	decisions = s.degraded.update(r, decisions)
-	if loaded && in.Epoch != 0 && in.Local.Egress != nil && !s.access.access.Pending {
+	if loaded && in.Epoch != 0 && in.Local.Egress != nil && !s.access.access.Pending && !in.Local.HTTPRules.pending(in.Epoch) {
 		out.Table = s.routes.nextTable(r, s.access.rules, offer, &s.fences, &s.degraded.evidence)
 		out.Confirmed = s.fences.published(r, s.routes.table.Version)
+	} else {
+		s.routes.http = httpRouter{}
 	}
 	s.budgets.update(r, s.policies.Followed, &s.routes.router)
 	if in.Spec != nil {
@@ -141,7 +143,7 @@ func (s *State) view(r *round, links []federation.Leg) *View {
 		Revision: r.stored.ContentRevision, Exports: r.stored.Exports, Drills: r.stored.Drills, DrillRuns: r.stored.DrillRuns,
 		Policies: s.policies.Held, Gateways: r.Gateways.views(r.Spec, r.now), Table: s.routes.table.Version,
 		RecordAges: s.health.ages(), Untold: r.Peers.Untold, Burns: s.budgets.burns, Failovers: s.recoveries.events,
-		Access: s.access.access, Fences: s.fences.statements, Checks: s.exporter.checks,
+		Access: s.access.access, Fences: s.fences.statements, Checks: s.exporter.checks, HTTPRouting: s.routes.http.current,
 	}
 	if r.Spec == nil {
 		return v

@@ -88,6 +88,8 @@ type View struct {
 	FlatPodNetwork bool
 	// Access gives the access rules and the audience of our exports.
 	Access Access
+	// HTTPRouting has the rules of HTTPRoutes and GRPCRoutes. It is zero while this replica makes no tables.
+	HTTPRouting HTTPRouting
 	// Fences are what our exports have to state; none for a service that is missing. Read only.
 	Fences map[federation.ServiceName]federation.Fence
 	// ForbiddenPods are, by headless service, the clusters whose pods a residency keeps ours from.
@@ -174,7 +176,7 @@ func (v *View) membership() *View {
 	m := *v
 	m.Exports, m.IgnoredExports, m.Untold, m.ForbiddenPods, m.Access = nil, nil, nil, nil, Access{}
 	m.Drills, m.DrillRuns, m.Drains, m.RefusedBy, m.Policies, m.Fences = nil, nil, nil, nil, nil, nil
-	m.Checks = nil
+	m.Checks, m.HTTPRouting = nil, HTTPRouting{}
 	for _, p := range v.Policies {
 		if p.ID == federation.DefaultsOf(p.ID.Origin) {
 			m.Policies = append(m.Policies, p)
@@ -202,6 +204,7 @@ func (v *View) ChangedServices(since *View) (services []federation.ServiceName, 
 	now.IgnoredExports, then.IgnoredExports = nil, nil
 	now.Fences, then.Fences = nil, nil
 	now.Checks, then.Checks = nil, nil
+	now.HTTPRouting, then.HTTPRouting = HTTPRouting{}, HTTPRouting{}
 	now.DrillRuns, then.DrillRuns = nil, nil // a run changes with each reading, and is in no export or import
 	if !SameMaterial(&now, &then) {
 		return nil, true
