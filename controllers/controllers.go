@@ -20,6 +20,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
 	ctrl "sigs.k8s.io/controller-runtime"
+	gatewayapi "sigs.k8s.io/gateway-api/apis/v1"
 	mcs "sigs.k8s.io/mcs-api/pkg/apis/v1beta1"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
@@ -35,6 +36,7 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/internal/charter"
 	"github.com/causeway-mesh/causeway/controllers/internal/deadgateway"
 	"github.com/causeway-mesh/causeway/controllers/internal/dnswatch"
+	"github.com/causeway-mesh/causeway/controllers/internal/httproute"
 	"github.com/causeway-mesh/causeway/controllers/internal/monitor"
 	"github.com/causeway-mesh/causeway/controllers/policy"
 	"github.com/causeway-mesh/causeway/controllers/removal"
@@ -69,7 +71,7 @@ type Deps struct {
 // Scheme knows every kind that a controller touches.
 func Scheme() *runtime.Scheme {
 	s := runtime.NewScheme()
-	for _, add := range []func(*runtime.Scheme) error{clientgoscheme.AddToScheme, api.AddToScheme, mcs.AddToScheme, certmanager.AddToScheme} {
+	for _, add := range []func(*runtime.Scheme) error{clientgoscheme.AddToScheme, api.AddToScheme, mcs.AddToScheme, certmanager.AddToScheme, gatewayapi.Install} {
 		if err := add(s); err != nil {
 			panic(err) // two types of one kind: a fault of the build
 		}
@@ -94,6 +96,7 @@ func All(mgr ctrl.Manager, d Deps) []Controller {
 		deadgateway.NewController(mgr.GetClient(), d.Engine, elected),
 		binding.NewController(mgr.GetClient(), recorder),
 		accesspolicy.NewController(recorder, d.Engine),
+		httproute.NewController(recorder, d.Engine),
 		policy.NewController(mgr.GetClient(), recorder, d.Engine),
 		drain.NewController(mgr.GetClient(), recorder, d.Engine),
 		effectivepolicy.NewController(mgr.GetClient(), d.Engine, d.Namespace),

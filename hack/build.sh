@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Puts what is missing of the parts of a test cluster into bin/:
 #   kube-apiserver kube-controller-manager etcd cert-manager-controller, kubectl only where none is on PATH,
-#   and the CustomResourceDefinitions of cert-manager and of the MCS API into bin/crds/.
+#   and the CustomResourceDefinitions of cert-manager, the MCS API and Gateway API's routes into bin/crds/.
 # With micromamba on PATH, Kubernetes' programs and golangci-lint come prebuilt from conda-forge. Without it, Kubernetes'
 # come from its official release. All else, and these too if that fails, is built from the Go module that its project publishes.
 # Needs Go, bash and coreutils; no root, no compiler for C. Versions: hack/versions.env, nowhere else.
@@ -152,5 +152,7 @@ fi
 build_queue
 MCS_VERSION=$(cd "$ROOT" && go list -m -f '{{.Version}}' sigs.k8s.io/mcs-api)
 crds cert-manager "$CERT_MANAGER_VERSION" "$HACK/certmanager" github.com/cert-manager/cert-manager deploy/crds 'cert-manager.io_*.yaml acme.cert-manager.io_*.yaml'
+GATEWAY_API_VERSION=$(cd "$ROOT" && go list -m -f '{{.Version}}' sigs.k8s.io/gateway-api)
+crds gateway-api "$GATEWAY_API_VERSION" "$ROOT" sigs.k8s.io/gateway-api config/crd/standard '*_httproutes.yaml *_grpcroutes.yaml'
 crds mcs-api "$MCS_VERSION" "$ROOT" sigs.k8s.io/mcs-api config/crd 'multicluster.x-k8s.io_*.yaml'
 if [ "$SECONDS" -gt 2 ]; then say "bin/ is complete after $SECONDS s"; fi

@@ -130,6 +130,22 @@ rules:
   - update
   - watch
 - apiGroups:
+  - gateway.networking.k8s.io
+  resources:
+  - grpcroutes
+  - httproutes
+  verbs:
+  - get
+  - list
+  - watch
+- apiGroups:
+  - gateway.networking.k8s.io
+  resources:
+  - grpcroutes/status
+  - httproutes/status
+  verbs:
+  - patch
+- apiGroups:
   - multicluster.x-k8s.io
   resources:
   - serviceexports

@@ -100,7 +100,7 @@ func Events(recorder events.EventRecorder, about runtime.Object, before, after [
 }
 
 // bad says that a condition is wanted False.
-func bad(kind string) bool { return kind == "Conflict" }
+func bad(kind string) bool { return kind == "Conflict" || kind == "PartiallyInvalid" }
 
 // note keeps to the 1024 bytes that the events API admits.
 func note(message string) string {

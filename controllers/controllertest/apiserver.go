@@ -16,6 +16,7 @@ import (
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/envtest"
+	gatewayapi "sigs.k8s.io/gateway-api/apis/v1"
 	mcs "sigs.k8s.io/mcs-api/pkg/apis/v1beta1"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
@@ -26,6 +27,8 @@ const (
 	Causeway    = "config/crd"
 	MCS         = "crds/mcs-api.yaml"
 	CertManager = "crds/cert-manager.yaml"
+	// GatewayAPI is not among those that Start installs by default.
+	GatewayAPI = "crds/gateway-api.yaml"
 )
 
 // patience is for busy machines: what it bounds takes seconds elsewhere.
@@ -40,7 +43,7 @@ type APIServer struct {
 	ports  *[3]func() // each releases one
 }
 
-// Start starts an API server with the given CRDs; none means all of them. The
+// Start starts an API server with the given CRDs; none means those that Causeway needs. The
 // caller calls Stop.
 func Start(crds ...string) (*APIServer, error) { return start("", crds) }
 
@@ -132,7 +135,7 @@ func Run(m *testing.M, kube *client.Client) int {
 // Scheme knows the kinds that the controllers touch.
 func Scheme() *kuberuntime.Scheme {
 	s := kuberuntime.NewScheme()
-	for _, add := range []func(*kuberuntime.Scheme) error{clientgoscheme.AddToScheme, api.AddToScheme, mcs.AddToScheme, certmanager.AddToScheme} {
+	for _, add := range []func(*kuberuntime.Scheme) error{clientgoscheme.AddToScheme, api.AddToScheme, mcs.AddToScheme, certmanager.AddToScheme, gatewayapi.Install} {
 		if err := add(s); err != nil {
 			panic(err) // two types of one kind: a fault of the build
 		}

@@ -6,6 +6,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	mcs "sigs.k8s.io/mcs-api/pkg/apis/v1beta1"
 
+	"github.com/causeway-mesh/causeway/controllers/internal/importports"
 	"github.com/causeway-mesh/causeway/federation"
 )
 
@@ -20,10 +21,9 @@ type merged struct {
 	families   []federation.IPFamily // of all exports, the oldest one's first
 }
 
-// merge unites the ports of all exports; where two differ about a number and protocol
-// or a name, the lowest order counts (KEP-1645). exports come sorted by order.
+// merge unites all exports, which come sorted by order.
 func merge(exports []federation.Export) merged {
-	m := merged{headless: federation.HeadlessService(exports), properties: federation.PropertiesOf(exports)}
+	m := merged{ports: importports.Merge(exports), headless: federation.HeadlessService(exports), properties: federation.PropertiesOf(exports)}
 	for _, x := range exports {
 		m.clusters = append(m.clusters, string(x.Cluster))
 		if x.Properties != nil {
@@ -31,20 +31,9 @@ func merge(exports []federation.Export) merged {
 				return slices.Contains(m.families, f) || f != federation.IPv4 && f != federation.IPv6
 			})...)
 		}
-		for _, p := range x.AllPorts() {
-			clash := slices.ContainsFunc(m.ports, func(q federation.ExportedPort) bool {
-				return q.Of(x.Service) == p.Of(x.Service) || q.Name == p.Name
-			})
-			if !clash {
-				m.ports = append(m.ports, p)
-			}
-		}
 	}
 	slices.Sort(m.clusters)
 	m.clusters = slices.Compact(m.clusters)
-	slices.SortFunc(m.ports, func(a, b federation.ExportedPort) int {
-		return a.Of(federation.ServiceName{}).Compare(b.Of(federation.ServiceName{}))
-	})
 	return m
 }
 

@@ -1,0 +1,136 @@
+package httproute
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	gatewayapi "sigs.k8s.io/gateway-api/apis/v1"
+
+	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/httprule"
+)
+
+// maxTotalSize bounds the size of all ports' rules, which every gateway receives in its first table.
+const maxTotalSize = 8 << 20
+
+// reasonConflicted is the reason that GEP-1294 gives to a route that one of another kind displaces.
+const reasonConflicted gatewayapi.RouteConditionReason = "Conflicted"
+
+// compilation is all routes of the cluster, with the rules that they give each port.
+type compilation struct {
+	rules    map[federation.ServicePort][]httprule.Rule
+	outcomes []outcome
+
+	directory directory
+	claims    map[federation.ServicePort]claim
+	totalSize int
+}
+
+// claim is what the routes that were accepted so far have of a port.
+type claim struct {
+	first *route
+	size  int
+}
+
+// outcome is what became of a route at each parent that is Causeway's.
+type outcome struct {
+	route   *route
+	parents []parentOutcome
+}
+
+type parentOutcome struct {
+	ref gatewayapi.ParentReference
+	// There is either a problem or an attachment for each selected port.
+	problem     *problem
+	attachments []attachment
+}
+
+type attachment struct {
+	*translation
+	// refusal is nil if the rules are among the port's.
+	refusal *problem
+}
+
+// compile sorts routes.
+func compile(d directory, routes []*route) *compilation {
+	c := &compilation{directory: d, rules: map[federation.ServicePort][]httprule.Rule{}, claims: map[federation.ServicePort]claim{}}
+	slices.SortFunc(routes, compareRoutes)
+	for _, r := range routes {
+		c.outcomes = append(c.outcomes, c.add(r))
+	}
+	for _, rules := range c.rules {
+		slices.SortStableFunc(rules, func(a, b httprule.Rule) int { return compareMatches(&a.Match, &b.Match) })
+	}
+	return c
+}
+
+func (c *compilation) add(r *route) outcome {
+	out := outcome{route: r}
+	attached := map[federation.ServicePort]attachment{} // a Service and its import may both be parents
+	for _, ref := range r.parents {
+		ports, p := c.directory.parentPorts(r.GetNamespace(), ref)
+		if len(ports) == 0 && p == nil {
+			continue
+		}
+		parent := parentOutcome{ref: ref, problem: p}
+		for _, port := range ports {
+			if _, done := attached[port]; !done {
+				t := translate(c.directory, r, port)
+				attached[port] = attachment{t, c.attach(r, t)}
+			}
+			parent.attachments = append(parent.attachments, attached[port])
+		}
+		out.parents = append(out.parents, parent)
+	}
+	return out
+}
+
+// attach gives a port all of a route's rules, or says why it gets none.
+func (c *compilation) attach(r *route, t *translation) *problem {
+	held, size := c.claims[t.port], 0
+	for i := range t.rules {
+		size += t.rules[i].Size()
+	}
+	switch count := len(c.rules[t.port]) + len(t.rules); {
+	case len(r.rules) == 0:
+		return problemf(gatewayapi.RouteReasonUnsupportedValue, "the route has no rules: add one")
+	case len(t.dropped) == len(r.rules):
+		return problemf(t.dropped[0].reason, "no rule is valid. Rule %s", joined(t.dropped, ". Rule "))
+	case held.first != nil && held.first.kind != r.kind:
+		return problemf(reasonConflicted, "the %s %s displaces it on %s: give each route's parentRef a port of its own", held.first.kind, held.first.GetName(), t.port)
+	case count > httprule.MaxRules:
+		return problemf(gatewayapi.RouteReasonUnsupportedValue, "with the older routes, %s would have %d matches, and the limit is %d: remove some", t.port, count, httprule.MaxRules)
+	case held.size+size > httprule.MaxSize:
+		return problemf(gatewayapi.RouteReasonUnsupportedValue, "with the older routes, the rules of %s would have %d bytes, and the limit is %d: remove some", t.port, held.size+size, httprule.MaxSize)
+	case c.totalSize+size > maxTotalSize:
+		return problemf(gatewayapi.RouteReasonUnsupportedValue, "with the older routes, the cluster's rules would have %d bytes, and the limit is %d: remove some", c.totalSize+size, maxTotalSize)
+	}
+	c.rules[t.port] = append(c.rules[t.port], t.rules...)
+	c.claims[t.port], c.totalSize = claim{cmp.Or(held.first, r), held.size + size}, c.totalSize+size
+	return nil
+}
+
+// compareMatches puts the match that takes precedence first. The matches of a port are all of one kind, so the
+// criteria of the other kind tie.
+func compareMatches(a, b *httprule.Match) int {
+	return cmp.Or(
+		cmp.Compare(pathRank(a.Path), pathRank(b.Path)), cmp.Compare(prefixLength(b.Path), prefixLength(a.Path)),
+		cmp.Compare(min(len(b.Method), 1), min(len(a.Method), 1)),
+		cmp.Compare(len(b.GRPCService.Value), len(a.GRPCService.Value)), cmp.Compare(len(b.GRPCMethod.Value), len(a.GRPCMethod.Value)),
+		cmp.Compare(len(b.Headers), len(a.Headers)), cmp.Compare(len(b.Query), len(a.Query)),
+	)
+}
+
+// pathRank has expressions before prefixes. Gateway API leaves their place open, and the prefix / would hide them.
+func pathRank(path httprule.Text) int {
+	return slices.Index([]httprule.MatchType{httprule.Exact, httprule.Regexp, httprule.Prefix}, path.Type)
+}
+
+// prefixLength does not count a trailing slash, which means nothing in a prefix.
+func prefixLength(path httprule.Text) int {
+	if path.Type != httprule.Prefix {
+		return 0
+	}
+	return len(strings.TrimSuffix(path.Value, "/"))
+}

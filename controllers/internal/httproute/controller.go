@@ -1,0 +1,198 @@
+package httproute
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
+	"k8s.io/apimachinery/pkg/api/meta"
+	toolscache "k8s.io/client-go/tools/cache"
+	"k8s.io/client-go/tools/events"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/cache"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/log"
+	"sigs.k8s.io/controller-runtime/pkg/manager"
+
+	"github.com/causeway-mesh/causeway/controllers/trigger"
+	"github.com/causeway-mesh/causeway/federation/engine"
+)
+
+const (
+	// debounce collects changes before the routes are compiled again.
+	debounce = 20 * time.Millisecond
+	// retryInterval is the pause before a failed list, or a failed write of a status, is repeated.
+	retryInterval = time.Second
+	// absentInterval is how often a missing CRD is looked for.
+	absentInterval = 10 * time.Second
+	// requestTimeout bounds a list and a write.
+	requestTimeout = 10 * time.Second
+)
+
+// Engine is what this controller asks of federation/engine.
+type Engine interface {
+	trigger.Signal
+	View() *engine.View
+	RequireHTTPRules()
+	SetHTTPRules(engine.HTTPRules)
+}
+
+// Controller puts HTTPRoutes and GRPCRoutes in force.
+type Controller struct {
+	engine Engine
+	writer statusWriter
+	// watcher is the pattern of each kind's, and services the manager's cache. Register completes them.
+	watcher  watcher
+	services cache.Cache
+	// serviceChanged is signalled by the cache's informer. Its buffer is 1, and it is never closed.
+	serviceChanged chan struct{}
+}
+
+// NewController returns a controller that Register starts.
+func NewController(recorder events.EventRecorder, e Engine) *Controller {
+	return &Controller{
+		engine: e, writer: statusWriter{events: recorder, pending: make(chan []statusChange, 1)},
+		watcher: watcher{absentInterval: absentInterval}, serviceChanged: make(chan struct{}, 1),
+	}
+}
+
+// Name is the controller's name in logs.
+func (c *Controller) Name() string { return "httproute" }
+
+// +kubebuilder:rbac:groups=gateway.networking.k8s.io,resources=httproutes;grpcroutes,verbs=get;list;watch
+// +kubebuilder:rbac:groups=gateway.networking.k8s.io,resources=httproutes/status;grpcroutes/status,verbs=patch
+
+// Register adds the controller to mgr. From then on the engine waits for the routes in each leader term.
+func (c *Controller) Register(mgr ctrl.Manager) error {
+	c.engine.RequireHTTPRules()
+	known := meta.NewDefaultRESTMapper(nil) // so that a missing CRD costs one request, and no discovery
+	for _, k := range kinds() {
+		known.Add(k.gvk(), meta.RESTScopeNamespace)
+	}
+	routes, err := client.NewWithWatch(mgr.GetConfig(), client.Options{HTTPClient: mgr.GetHTTPClient(), Scheme: mgr.GetScheme(), Mapper: known})
+	if err != nil {
+		return fmt.Errorf("creating the client: %w", err)
+	}
+	c.writer.client, c.watcher.client, c.watcher.discovery, c.services = routes, routes, mgr.GetRESTMapper(), mgr.GetCache()
+	if err := c.watchServices(); err != nil {
+		return fmt.Errorf("watching Services: %w", err)
+	}
+	return mgr.Add(manager.RunnableFunc(func(ctx context.Context) error {
+		c.run(log.IntoContext(ctx, mgr.GetLogger().WithValues("controller", c.Name())))
+		return nil
+	}))
+}
+
+func (c *Controller) watchServices() error {
+	informer, err := c.services.GetInformer(context.Background(), &corev1.Service{}, cache.BlockUntilSynced(false))
+	if err != nil {
+		return err
+	}
+	signal := func(any) {
+		select {
+		case c.serviceChanged <- struct{}{}:
+		default:
+		}
+	}
+	_, err = informer.AddEventHandler(toolscache.ResourceEventHandlerFuncs{AddFunc: signal, DeleteFunc: signal, UpdateFunc: func(_, o any) { signal(o) }})
+	return err
+}
+
+// run follows the routes in each leader term, until ctx ends.
+func (c *Controller) run(ctx context.Context) {
+	var writer sync.WaitGroup
+	defer writer.Wait()
+	writer.Go(func() { c.writer.run(ctx) })
+	changed, unsubscribe := c.engine.Subscribe()
+	defer unsubscribe()
+	for ctx.Err() == nil {
+		if epoch := c.engine.View().Epoch; epoch != 0 {
+			c.lead(ctx, epoch, changed)
+			continue
+		}
+		select {
+		case <-ctx.Done():
+		case <-changed:
+		}
+	}
+}
+
+// lead lists the routes anew, and applies their changes until the leader term or ctx ends.
+func (c *Controller) lead(ctx context.Context, epoch uint64, changed <-chan struct{}) {
+	var watchers sync.WaitGroup
+	defer watchers.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	listings := make(chan listing)
+	for _, k := range kinds() {
+		w := c.watcher
+		w.kind, w.out = k, listings
+		watchers.Go(func() { w.run(ctx) })
+	}
+	objects := map[kind][]client.Object{}
+	var due <-chan time.Time // nil while nothing has changed
+	for c.engine.View().Epoch == epoch {
+		select {
+		case <-ctx.Done():
+			return
+		case <-due:
+			due = nil
+			if err := c.apply(ctx, epoch, objects); err != nil {
+				log.FromContext(ctx).Error(err, "compiling routes")
+				due = time.After(retryInterval)
+			}
+			continue
+		case l := <-listings:
+			if _, read := objects[l.kind]; !read || !l.forbidden { // routes outlast a lost permission
+				objects[l.kind] = l.objects
+			}
+		case <-changed:
+		case <-c.serviceChanged:
+		}
+		if due == nil && len(objects) == len(kinds()) {
+			due = time.After(debounce)
+		}
+	}
+}
+
+// apply compiles all routes for the engine. Once a table has the result, it has their statuses written.
+func (c *Controller) apply(ctx context.Context, epoch uint64, objects map[kind][]client.Object) error {
+	var routes []*route
+	for _, list := range objects {
+		for _, o := range list {
+			routes = append(routes, routeOf(o))
+		}
+	}
+	view := c.engine.View()
+	if exportsKnown := view.StoreSynced || len(view.Members) > 0; view.Epoch != epoch || len(routes) > 0 && !exportsKnown {
+		return nil // there is no table either
+	}
+	var errs []error
+	compiled := compile(directory{exports: view.Exports, service: func(key client.ObjectKey) *corev1.Service {
+		service := &corev1.Service{}
+		if err := c.services.Get(ctx, key, service, client.UnsafeDisableDeepCopy); err != nil {
+			errs = append(errs, client.IgnoreNotFound(err))
+			return nil
+		}
+		return service
+	}}, routes)
+	if err := errors.Join(errs...); err != nil {
+		return fmt.Errorf("reading Services: %w", err)
+	}
+	rules := engine.HTTPRules{Epoch: epoch, ByPort: compiled.rules}
+	if c.engine.SetHTTPRules(rules); !view.HTTPRouting.Follows(&rules) {
+		return nil // the next table changes the View
+	}
+	var changes []statusChange
+	for _, o := range compiled.outcomes {
+		if parents := o.status(view); !equality.Semantic.DeepEqual(parents, statusOf(o.route.Object).Parents) {
+			changes = append(changes, statusChange{o.route.Object, parents})
+		}
+	}
+	c.writer.offer(changes)
+	return nil
+}

@@ -1,0 +1,165 @@
+package httproute
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/utils/ptr"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	gatewayapi "sigs.k8s.io/gateway-api/apis/v1"
+	mcs "sigs.k8s.io/mcs-api/pkg/apis/v1beta1"
+
+	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
+	"github.com/causeway-mesh/causeway/controllers/boundservice"
+	"github.com/causeway-mesh/causeway/controllers/internal/importports"
+	"github.com/causeway-mesh/causeway/federation"
+)
+
+// notHTTPRemedy ends the message on a port whose requests the gateways do not read.
+const notHTTPRemedy = "set appProtocol to http, http2 or grpc on the exported Service, and do not mark the export Passthrough"
+
+// problem is a reason of Gateway API, with cause and remedy.
+type problem struct {
+	reason  gatewayapi.RouteConditionReason
+	message string
+}
+
+func problemf(reason gatewayapi.RouteConditionReason, format string, args ...any) *problem {
+	return &problem{reason, fmt.Sprintf(format, args...)}
+}
+
+// directory resolves the references of routes. It goes by the exports and not by the ServiceImport objects, so that
+// a port has its rules before it has clients, and keeps them if somebody deletes the object.
+type directory struct {
+	exports map[federation.ServiceName][]federation.Export
+	// service returns a read-only Service, or nil if there is none.
+	service func(client.ObjectKey) *corev1.Service
+}
+
+// reference names a Service or a ServiceImport.
+type reference struct {
+	client.ObjectKey
+	isImport bool
+}
+
+func (r reference) String() string {
+	if r.isImport {
+		return "ServiceImport " + r.Name
+	}
+	return "Service " + r.Name
+}
+
+// referenceTo returns false for any other kind.
+func referenceTo(group gatewayapi.Group, kind gatewayapi.Kind, namespace gatewayapi.Namespace, name gatewayapi.ObjectName) (reference, bool) {
+	r := reference{ObjectKey: client.ObjectKey{Namespace: string(namespace), Name: string(name)}, isImport: group == mcs.GroupName && kind == "ServiceImport"}
+	return r, r.isImport || kind == "Service" && (group == corev1.GroupName || group == "core")
+}
+
+// imported is an import with the TCP ports that a reference leads to, under the names that they have there.
+type imported struct {
+	name  federation.ServiceName
+	ports []federation.ExportedPort
+}
+
+// resolve returns the import that a reference stands for, or why there is none.
+func (d directory) resolve(r reference) (out imported, cause string) {
+	if r.isImport {
+		return d.importOf(federation.ServiceName{Namespace: r.Namespace, Name: r.Name})
+	}
+	service := d.service(r.ObjectKey)
+	switch {
+	case service == nil:
+		return out, fmt.Sprintf("there is no %s: correct the name, or name a ServiceImport", r)
+	case !isBound(service):
+		return out, fmt.Sprintf("the %s is not bound to an import: export it and run `causewayctl bind --always`, or name a ServiceImport", r)
+	case boundservice.SelectsPods(service):
+		return out, fmt.Sprintf("the %s has a selector, which leads its callers past the gateways: run `causewayctl bind --always`, or name the ServiceImport", r)
+	case service.Spec.ClusterIP == corev1.ClusterIPNone || service.Spec.Type == corev1.ServiceTypeExternalName:
+		return out, fmt.Sprintf("the %s has no cluster IP that could lead to the gateways: name the ServiceImport", r)
+	}
+	all, cause := d.importOf(federation.ServiceName{Namespace: r.Namespace, Name: service.Annotations[api.AnnotationImport]})
+	out.name = all.name
+	for _, port := range all.ports {
+		i := slices.IndexFunc(service.Spec.Ports, func(p corev1.ServicePort) bool {
+			return p.Port == int32(port.Port) && cmp.Or(p.Protocol, corev1.ProtocolTCP) == corev1.ProtocolTCP
+		})
+		if i >= 0 {
+			port.Name = service.Spec.Ports[i].Name
+			out.ports = append(out.ports, port)
+		}
+	}
+	return out, cause
+}
+
+func isBound(service *corev1.Service) bool {
+	return service != nil && service.Annotations[api.AnnotationImport] != ""
+}
+
+func (d directory) importOf(name federation.ServiceName) (out imported, cause string) {
+	exports := d.exports[name]
+	switch {
+	case len(exports) == 0:
+		return out, fmt.Sprintf("no cluster exports %s: export it, or correct the name", name)
+	case federation.HeadlessService(exports):
+		return out, fmt.Sprintf("the import %s is headless: export a Service with a cluster IP", name)
+	}
+	return imported{name, slices.DeleteFunc(importports.Merge(exports), func(p federation.ExportedPort) bool { return p.Protocol != federation.TCP })}, ""
+}
+
+// parentPorts returns the HTTP ports that a parentRef of a route in namespace selects. It returns neither ports nor
+// a problem for a parent that is another controller's: a Gateway, or a Service that is not bound.
+func (d directory) parentPorts(namespace string, ref gatewayapi.ParentReference) ([]federation.ServicePort, *problem) {
+	r, known := referenceTo(ptr.Deref(ref.Group, gatewayapi.GroupName), ptr.Deref(ref.Kind, "Gateway"), ptr.Deref(ref.Namespace, gatewayapi.Namespace(namespace)), ref.Name)
+	switch {
+	case !known || !r.isImport && !isBound(d.service(r.ObjectKey)):
+		return nil, nil
+	case r.Namespace != namespace:
+		return nil, problemf(gatewayapi.RouteReasonUnsupportedValue, "consumer routes are not supported: move the route to the namespace %s", r.Namespace)
+	}
+	parent, cause := d.resolve(r)
+	if cause != "" {
+		return nil, &problem{gatewayapi.RouteReasonNoMatchingParent, cause}
+	}
+	selected := slices.DeleteFunc(parent.ports, func(p federation.ExportedPort) bool {
+		return ref.Port != nil && *ref.Port != int32(p.Port) || ref.SectionName != nil && string(*ref.SectionName) != p.Name
+	})
+	var ports []federation.ServicePort
+	for _, p := range selected {
+		if federation.IsHTTP(p.AppProtocol) {
+			ports = append(ports, p.Of(parent.name))
+		}
+	}
+	switch {
+	case len(selected) == 0:
+		return nil, problemf(gatewayapi.RouteReasonNoMatchingParent, "the %s has no such TCP port: correct port or sectionName", r)
+	case len(ports) == 0:
+		return nil, problemf(gatewayapi.RouteReasonNoMatchingParent, "no selected port of the %s carries HTTP: %s", r, notHTTPRemedy)
+	}
+	return ports, nil
+}
+
+// backendPort resolves a backendRef of a rule on parent. Without a port it has the parent's.
+func (d directory) backendPort(parent federation.ServicePort, ref gatewayapi.BackendObjectReference) (federation.ServicePort, *problem) {
+	namespace, number := parent.Service.Namespace, ptr.Deref(ref.Port, int32(parent.Port))
+	r, known := referenceTo(ptr.Deref(ref.Group, corev1.GroupName), ptr.Deref(ref.Kind, "Service"), ptr.Deref(ref.Namespace, gatewayapi.Namespace(namespace)), ref.Name)
+	var none federation.ServicePort
+	switch {
+	case !known:
+		return none, problemf(gatewayapi.RouteReasonInvalidKind, "%s is neither a Service nor a ServiceImport of the group %s: correct group and kind", ref.Name, mcs.GroupName)
+	case r.Namespace != namespace:
+		return none, problemf(gatewayapi.RouteReasonRefNotPermitted, "the %s is in the namespace %s: name a backend in the route's own namespace", r, r.Namespace)
+	}
+	backend, cause := d.resolve(r)
+	i := slices.IndexFunc(backend.ports, func(p federation.ExportedPort) bool { return int32(p.Port) == number })
+	switch {
+	case cause != "":
+		return none, &problem{gatewayapi.RouteReasonBackendNotFound, cause}
+	case i < 0:
+		return none, problemf(gatewayapi.RouteReasonBackendNotFound, "the %s has no TCP port %d: correct the port", r, number)
+	case !federation.IsHTTP(backend.ports[i].AppProtocol):
+		return none, problemf(gatewayapi.RouteReasonUnsupportedProtocol, "the port %d of the %s does not carry HTTP: %s", number, r, notHTTPRemedy)
+	}
+	return backend.ports[i].Of(backend.name), nil
+}

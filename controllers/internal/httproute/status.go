@@ -1,0 +1,150 @@
+package httproute
+
+import (
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	gatewayapi "sigs.k8s.io/gateway-api/apis/v1"
+
+	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
+	"github.com/causeway-mesh/causeway/controllers/condition"
+	"github.com/causeway-mesh/causeway/federation/engine"
+)
+
+// controllerName marks Causeway's entries in status.parents.
+const controllerName gatewayapi.GatewayController = api.GroupName + "/mesh"
+
+const (
+	conditionAccepted         = string(gatewayapi.RouteConditionAccepted)
+	conditionResolvedRefs     = string(gatewayapi.RouteConditionResolvedRefs)
+	conditionPartiallyInvalid = string(gatewayapi.RouteConditionPartiallyInvalid)
+	// conditionSupported says whether all connected gateways apply routes. Only an accepted route has it.
+	conditionSupported = api.GroupName + "/GatewaysSupportRoutes"
+	reasonSupported    = "Supported"
+)
+
+// maxListed bounds the problems in one message.
+const maxListed = 5
+
+// status returns the route's status.parents. Other controllers' entries, and the order of all, stay as they are.
+func (o *outcome) status(view *engine.View) []gatewayapi.RouteParentStatus {
+	out := statusOf(o.route.Object).DeepCopy().Parents
+	out = slices.DeleteFunc(out, func(entry gatewayapi.RouteParentStatus) bool {
+		return entry.ControllerName == controllerName && !slices.ContainsFunc(o.parents, func(p parentOutcome) bool { return p.owns(entry) })
+	})
+	for _, p := range o.parents {
+		i := slices.IndexFunc(out, p.owns)
+		if i < 0 {
+			i, out = len(out), append(out, gatewayapi.RouteParentStatus{ParentRef: p.ref, ControllerName: controllerName})
+		}
+		p.tell(&out[i].Conditions, view, o.route.GetGeneration())
+	}
+	return out
+}
+
+func (p *parentOutcome) owns(entry gatewayapi.RouteParentStatus) bool {
+	return entry.ControllerName == controllerName && reflect.DeepEqual(entry.ParentRef, p.ref)
+}
+
+// findings are those of all ports of a parent.
+type findings struct {
+	ports                         []string // on which the route applies
+	refusals, dropped, unresolved []problem
+}
+
+func (p *parentOutcome) findings(routing *engine.HTTPRouting) (f findings) {
+	if p.problem != nil {
+		f.refusals = append(f.refusals, *p.problem)
+	}
+	for _, a := range p.attachments {
+		f.unresolved = append(f.unresolved, a.unresolved...)
+		switch _, imported := routing.Rules[a.port]; {
+		case a.refusal != nil:
+			f.refusals = append(f.refusals, *a.refusal)
+		case !imported:
+			f.refusals = append(f.refusals, *problemf(gatewayapi.RouteReasonNoMatchingParent, "%s is not imported in this cluster: see `causewayctl explain %[1]s`", a.port))
+		default:
+			f.ports, f.dropped = append(f.ports, a.port.String()), append(f.dropped, a.dropped...)
+			f.unresolved = append(f.unresolved, refusedUses(a.uses, routing)...)
+		}
+	}
+	return f
+}
+
+func refusedUses(uses []engine.BackendUse, routing *engine.HTTPRouting) (out []problem) {
+	for _, use := range uses {
+		refusal, refused := routing.Refused[use]
+		if !refused {
+			continue
+		}
+		reason, effect := gatewayapi.RouteReasonRefNotPermitted, backendEffect
+		if refusal.NotImported {
+			reason = gatewayapi.RouteReasonBackendNotFound
+		}
+		if use.Mirror {
+			effect = mirrorEffect
+		}
+		out = append(out, problem{reason, refusal.Message + ". " + effect})
+	}
+	return out
+}
+
+// tell sets the conditions of one parent.
+func (p *parentOutcome) tell(list *[]metav1.Condition, view *engine.View, generation int64) {
+	f := p.findings(&view.HTTPRouting)
+	if len(f.ports) == 0 {
+		condition.False(list, conditionAccepted, string(f.refusals[0].reason), joined(f.refusals, "; "), generation)
+		meta.RemoveStatusCondition(list, conditionSupported)
+	} else {
+		message := "the route applies to " + strings.Join(f.ports, ", ")
+		if len(f.refusals) > 0 {
+			message += ", but not to all ports: " + joined(f.refusals, "; ")
+		}
+		condition.True(list, conditionAccepted, string(gatewayapi.RouteReasonAccepted), message, generation)
+		tellSupport(list, view.GatewaysWithoutHTTPRules(), generation)
+	}
+
+	switch {
+	case len(f.unresolved) > 0:
+		condition.False(list, conditionResolvedRefs, string(f.unresolved[0].reason), joined(f.unresolved, ". "), generation)
+	case len(f.ports) == 0:
+		condition.Unknown(list, conditionResolvedRefs, string(gatewayapi.RouteReasonPending), "backends are checked once the route is accepted", generation)
+	default:
+		condition.True(list, conditionResolvedRefs, string(gatewayapi.RouteReasonResolvedRefs), "all backends are imported", generation)
+	}
+
+	if len(f.dropped) == 0 {
+		meta.RemoveStatusCondition(list, conditionPartiallyInvalid)
+		return
+	}
+	message := "Dropped Rule " + joined(f.dropped, ". Rule ") + ". Requests that such a rule matches get status 500"
+	condition.True(list, conditionPartiallyInvalid, string(gatewayapi.RouteReasonUnsupportedValue), message, generation)
+}
+
+func tellSupport(list *[]metav1.Condition, outdated []string, generation int64) {
+	if len(outdated) == 0 {
+		condition.True(list, conditionSupported, reasonSupported, "all connected gateways apply routes", generation)
+		return
+	}
+	message := "these gateways ignore routes, and send every request to the parent: " + strings.Join(outdated, ", ") + ". Upgrade them"
+	condition.False(list, conditionSupported, api.ReasonGatewayOutdated, message, generation)
+}
+
+// joined lists the messages of problems, each once.
+func joined(problems []problem, separator string) string {
+	var messages []string
+	for _, p := range problems {
+		if !slices.Contains(messages, p.message) {
+			messages = append(messages, p.message)
+		}
+	}
+	more := ""
+	if len(messages) > maxListed {
+		messages, more = messages[:maxListed], fmt.Sprintf(" (and %d more)", len(messages)-maxListed)
+	}
+	return strings.Join(messages, separator) + more
+}

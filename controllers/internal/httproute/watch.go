@@ -1,0 +1,146 @@
+package httproute
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/watch"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/log"
+	gatewayapi "sigs.k8s.io/gateway-api/apis/v1"
+)
+
+// kind is HTTPRoute or GRPCRoute.
+type kind string
+
+const (
+	httpKind kind = "HTTPRoute"
+	grpcKind kind = "GRPCRoute"
+)
+
+func kinds() []kind { return []kind{httpKind, grpcKind} }
+
+func (k kind) gvk() schema.GroupVersionKind { return gatewayapi.SchemeGroupVersion.WithKind(string(k)) }
+
+func (k kind) newList() client.ObjectList {
+	if k == grpcKind {
+		return &gatewayapi.GRPCRouteList{}
+	}
+	return &gatewayapi.HTTPRouteList{}
+}
+
+// listing is all routes of one kind at one moment. The objects are read only.
+type listing struct {
+	kind    kind
+	objects []client.Object
+	// forbidden says that the operator may not list the kind. objects is then empty.
+	forbidden bool
+}
+
+// watcher follows one kind, whose CRD may come and go. An informer would fail without the CRD, and its first
+// listing may be older than the table of the last leader.
+type watcher struct {
+	kind   kind
+	client client.WithWatch
+	// discovery tells a missing CRD from a missing permission, which the API server checks first.
+	discovery meta.RESTMapper
+	// absentInterval is the pause between lists while the CRD or the permission is missing.
+	absentInterval time.Duration
+	// out is received from by the controller. It has no buffer, and is never closed.
+	out chan<- listing
+}
+
+// run sends a listing after each change, until ctx ends. It sends none while the API server fails.
+func (w *watcher) run(ctx context.Context) {
+	for logged := ""; ctx.Err() == nil; {
+		pause, err := retryInterval, w.follow(ctx)
+		switch {
+		case apierrors.IsNotFound(err) || apierrors.IsForbidden(err) && w.lacksCRD():
+			w.send(ctx, listing{kind: w.kind})
+			pause, err = w.absentInterval, nil
+		case apierrors.IsForbidden(err):
+			w.send(ctx, listing{kind: w.kind, forbidden: true})
+			pause, err = w.absentInterval, fmt.Errorf("upgrade the chart, or apply config/rbac: %w", err)
+		}
+		if err == nil {
+			logged = ""
+		} else if ctx.Err() == nil && err.Error() != logged {
+			logged = err.Error()
+			log.FromContext(ctx).Error(err, "cannot read routes: changes to them have no effect", "kind", w.kind)
+		}
+		select {
+		case <-ctx.Done():
+		case <-time.After(pause):
+		}
+	}
+}
+
+func (w *watcher) lacksCRD() bool {
+	gvk := w.kind.gvk()
+	_, err := w.discovery.RESTMapping(gvk.GroupKind(), gvk.Version)
+	return meta.IsNoMatchError(err)
+}
+
+// follow lists the routes and sends their changes, until the watch ends.
+func (w *watcher) follow(ctx context.Context) error {
+	objects, revision, err := w.list(ctx)
+	if err != nil {
+		return fmt.Errorf("listing: %w", err)
+	}
+	send := func() { w.send(ctx, listing{kind: w.kind, objects: slices.Collect(maps.Values(objects))}) }
+	send()
+	events, err := w.client.Watch(ctx, w.kind.newList(), &client.ListOptions{Raw: &metav1.ListOptions{ResourceVersion: revision}})
+	if err != nil {
+		return fmt.Errorf("watching: %w", err)
+	}
+	defer events.Stop()
+	for event := range events.ResultChan() {
+		o, ok := event.Object.(client.Object)
+		switch {
+		case !ok: // the watch has expired
+			return nil
+		case event.Type == watch.Deleted:
+			delete(objects, o.GetUID())
+		default:
+			o.SetManagedFields(nil)
+			objects[o.GetUID()] = o
+		}
+		send()
+	}
+	return nil
+}
+
+// list reads the routes at the API server's latest revision.
+func (w *watcher) list(ctx context.Context) (objects map[types.UID]client.Object, revision string, err error) {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	list := w.kind.newList()
+	if err := w.client.List(ctx, list); err != nil {
+		return nil, "", err
+	}
+	objects = map[types.UID]client.Object{}
+	err = meta.EachListItem(list, func(item runtime.Object) error {
+		if o, ok := item.(client.Object); ok {
+			o.SetManagedFields(nil)
+			objects[o.GetUID()] = o
+		}
+		return nil
+	})
+	return objects, list.GetResourceVersion(), err
+}
+
+func (w *watcher) send(ctx context.Context, l listing) {
+	select {
+	case <-ctx.Done():
+	case w.out <- l:
+	}
+}
