@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"net/http"
 	"slices"
 	"strings"
 
@@ -18,6 +19,7 @@ import (
 
 func explainCommand(f *flags) *cobra.Command {
 	var from, namespace string
+	var request explain.Request
 	cmd := &cobra.Command{
 		Use:   "explain SERVICE --from CLUSTER",
 		Short: "Show where a service's traffic goes, and why",
@@ -25,9 +27,14 @@ func explainCommand(f *flags) *cobra.Command {
 exports the service it prints the share of traffic, the result of every routing rule,
 and the age of the data that the rule used. Tier 0 is tried first.
 
-SERVICE is name, namespace/name or namespace/name:port. Add /UDP after a UDP port.`,
-		Example: "  causewayctl explain checkout -n shop --from eu-west\n  causewayctl explain shop/checkout:80 --from eu-west -o json",
-		Args:    cobra.ExactArgs(1),
+SERVICE is name, namespace/name or namespace/name:port. Add /UDP after a UDP port.
+
+With --method, --path or --header it shows which rule of an HTTPRoute or GRPCRoute such
+a request matches, and then explains that rule's backends. A gRPC call is a POST to
+/SERVICE/METHOD.`,
+		Example: "  causewayctl explain checkout -n shop --from eu-west\n  causewayctl explain shop/checkout:80 --from eu-west -o json\n" +
+			"  causewayctl explain shop/orders --from eu-west --method POST --path /carts -H 'X-Tenant: acme'",
+		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if from == "" {
 				from = f.context
@@ -43,19 +50,37 @@ SERVICE is name, namespace/name or namespace/name:port. Add /UDP after a UDP por
 				}
 				service = namespace + "/" + service
 			}
-			answer, err := op.Explain(cmd.Context(), service)
-			if err != nil {
-				return err
+			if slices.ContainsFunc([]string{"method", "path", "header"}, cmd.Flags().Changed) {
+				return f.explain(cmd.Context(), op, service, &request)
 			}
-			if len(answer) == 0 {
-				return notImported(cmd.Context(), op, service)
-			}
-			return f.print(answer, func(w io.Writer) { explainTable(w, answer) })
+			return f.explain(cmd.Context(), op, service, nil)
 		},
 	}
 	cmd.Flags().StringVar(&from, "from", "", "kubeconfig context of the calling cluster (default: --context)")
 	cmd.Flags().StringVarP(&namespace, "namespace", "n", "", "namespace of SERVICE, if it names none (default: the context's namespace)")
+	cmd.Flags().StringVar(&request.Method, "method", http.MethodGet, "method of a request to explain")
+	cmd.Flags().StringVar(&request.Path, "path", "/", "path of a request to explain, with its query")
+	cmd.Flags().StringArrayVarP(&request.Headers, "header", "H", nil, "header of a request to explain, as 'Name: value'; may be repeated")
 	return cmd
+}
+
+// explain prints the decisions for a service or, unless request is nil, for that request to it.
+func (f *flags) explain(ctx context.Context, op *adminapi.Client, service string, request *explain.Request) (err error) {
+	var answer []explain.Service
+	text := func(w io.Writer) { explainTable(w, answer) }
+	if request == nil {
+		answer, err = op.Explain(ctx, service)
+	} else {
+		answer, err = op.ExplainRequest(ctx, service, *request)
+		text = func(w io.Writer) { explainRequestText(w, *request, answer) }
+	}
+	if err != nil {
+		return err
+	}
+	if len(answer) == 0 {
+		return notImported(ctx, op, service)
+	}
+	return f.print(answer, text)
 }
 
 // notImported says why there is nothing to explain: most often the port is another.
@@ -108,6 +133,7 @@ func explainTable(w io.Writer, services []explain.Service) {
 			_, _ = fmt.Fprintf(w, "A degraded cluster keeps its traffic, because of %s\n", s.Stays)
 		}
 		explainHTTPText(w, s.HTTP)
+		explainRulesText(w, s)
 		ignoredText(w, s.IgnoredExports)
 		_, _ = fmt.Fprintln(w)
 		_, _ = fmt.Fprintln(w, "CLUSTER\tREGION\tIN\tTIER\tSHARE\tWANTED\tWHY\tREADY\tCAP\tLOAD\tERRORS\tZONES\tHEALTH AGE\tVERDICT\tFOR\tRTT")

@@ -121,6 +121,9 @@ func impactText(w io.Writer, i explain.Impact) {
 	for _, rule := range slices.Sorted(maps.Keys(rules)) {
 		say(w, "  residency excludes %s", rule)
 	}
+	if len(i.HTTPRoutes) > 0 {
+		say(w, "  %s routes requests from or to this port; the prediction is for this import alone", strings.Join(i.HTTPRoutes, ", "))
+	}
 	if len(i.Unjudged) > 0 {
 		say(w, "  UNKNOWN whether the availability objective is met: no capacity or load is known for %s", strings.Join(i.Unjudged, ", "))
 	}

@@ -1,7 +1,9 @@
 package drill
 
 import (
+	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -30,7 +32,7 @@ func show(d *api.FailoverDrill, view *engine.View) {
 	}
 	sum := drill.Sum(r.Readings)
 	s.Rehearsed = rehearsed(r.DrillSpec)
-	s.Run, s.Phase, s.Reason, s.Message = r.Run, string(r.Phase), r.Reason, short(r.Message)
+	s.Run, s.Phase, s.Reason, s.Message = r.Run, string(r.Phase), r.Reason, short(r.Message+routesNote(r, view))
 	s.StartTime, s.Coordinator = &metav1.Time{Time: r.Began}, string(r.Coordinator)
 	s.Recovery, s.Connections, s.Failed = "", int64(sum.Connections), int64(sum.Failed)
 	if sum.Recovery > 0 {
@@ -58,6 +60,21 @@ func show(d *api.FailoverDrill, view *engine.View) {
 		})
 	}
 	passed(d, view.Self, r)
+}
+
+// routesNote continues a run's message if this cluster has routes for a service that was measured.
+func routesNote(r federation.DrillRun, view *engine.View) string {
+	var names []string
+	for port, routes := range view.HTTPRouting.Routes() {
+		if slices.ContainsFunc(r.Readings, func(one federation.DrillReading) bool { return one.Service == port }) {
+			names = append(names, routes...)
+		}
+	}
+	if len(names) == 0 {
+		return ""
+	}
+	slices.Sort(names)
+	return "; the figures are those of single imports, between which " + strings.Join(slices.Compact(names), ", ") + " in " + string(view.Self) + " routes requests"
 }
 
 // maxMeans is how many entries status.means may have.

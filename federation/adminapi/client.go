@@ -46,6 +46,16 @@ func (c *Client) Explain(ctx context.Context, service string) ([]explain.Service
 	return call[[]explain.Service](ctx, c, explainRoute, url.Values{serviceParameter: {service}}, nil)
 }
 
+// ExplainRequest is Explain for one service, with what each port's HTTPRoutes or GRPCRoutes do with a request.
+func (c *Client) ExplainRequest(ctx context.Context, service string, request explain.Request) ([]explain.Service, error) {
+	query := url.Values{serviceParameter: {service}, methodParameter: {request.Method}, pathParameter: {request.Path}, headerParameter: request.Headers}
+	services, err := call[[]explain.Service](ctx, c, explainRoute, query, nil)
+	if len(services) > 0 && services[0].Request == nil { // an older operator ignores the parameters
+		return nil, fmt.Errorf("querying %s: %w", c.name, &StatusError{Code: http.StatusNotFound})
+	}
+	return services, err
+}
+
 // Latency returns the round trips between all regions. Only the leader answers.
 func (c *Client) Latency(ctx context.Context) (explain.Latency, error) {
 	return call[explain.Latency](ctx, c, latencyRoute, nil, nil)

@@ -138,12 +138,17 @@ func (s *Server) simulate(w http.ResponseWriter, r *http.Request) {
 			return
 		}
 	}
-	response := []explain.Simulation{}
+	response, routes := []explain.Simulation{}, s.deps.Engine.View().HTTPRouting.Routes()
 	for _, lost := range scenarios {
 		if r.Context().Err() != nil {
 			return // the client has disconnected
 		}
-		response = append(response, explain.SimulationOf(fleet.Inputs.Self, routing.Simulate(fleet, lost, calls)))
+		simulation := explain.SimulationOf(fleet.Inputs.Self, routing.Simulate(fleet, lost, calls))
+		for i := range simulation.Services {
+			impact := &simulation.Services[i]
+			impact.HTTPRoutes = routes[portOf(impact.Service, impact.Port, impact.Protocol)]
+		}
+		response = append(response, simulation)
 	}
 	writeJSON(w, response)
 }

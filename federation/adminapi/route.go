@@ -33,8 +33,8 @@ var (
 // The query parameters of latencyHistoryRoute.
 const fromParameter, toParameter = "from", "to"
 
-// serviceParameter is the query parameter of explainRoute.
-const serviceParameter = "service"
+// The query parameters of explainRoute.
+const serviceParameter, methodParameter, pathParameter, headerParameter = "service", "method", "path", "header"
 
 // pattern is the route as http.ServeMux takes it.
 func (r route) pattern() string { return r.method + " " + r.path }

@@ -3,7 +3,6 @@ package adminapi
 import (
 	"context"
 	"encoding/json"
-	"fmt"
 	"net/http"
 	"sync"
 
@@ -94,44 +93,6 @@ func (s *Server) status(w http.ResponseWriter, _ *http.Request) {
 		status.Federation = name
 	}
 	writeJSON(w, status)
-}
-
-func (s *Server) explain(w http.ResponseWriter, r *http.Request) {
-	only, err := parseSelector(r.URL.Query().Get(serviceParameter))
-	if err != nil {
-		http.Error(w, err.Error(), http.StatusBadRequest)
-		return
-	}
-	s.explaining.Lock()
-	decisions, err := s.deps.Engine.Explain(only)
-	s.explaining.Unlock()
-	if err != nil {
-		http.Error(w, err.Error(), http.StatusServiceUnavailable)
-		return
-	}
-	services, view := explain.Explained(decisions), s.deps.Engine.View()
-	for i := range services {
-		if name, err := federation.ParseServiceName(services[i].Service); err == nil {
-			services[i].IgnoredExports = view.Ignored(name)
-		}
-	}
-	writeJSON(w, services)
-}
-
-// parseSelector reads "namespace/name" or "namespace/name:port". For "" it returns nil, which
-// selects every service port.
-func parseSelector(s string) (func(federation.ServicePort) bool, error) {
-	if s == "" {
-		return nil, nil
-	}
-	if port, err := federation.ParseServicePort(s); err == nil {
-		return func(p federation.ServicePort) bool { return p == port }, nil
-	}
-	name, err := federation.ParseServiceName(s)
-	if err != nil {
-		return nil, fmt.Errorf("service %q: want namespace/name or namespace/name:port, with /UDP after a UDP port", s)
-	}
-	return func(p federation.ServicePort) bool { return p.Service == name }, nil
 }
 
 func writeJSON[T any](w http.ResponseWriter, response T) {

@@ -169,6 +169,11 @@ type Service struct {
 	HTTP *HTTP `json:"http,omitempty"`
 	// AccessDenied says that the port is not imported, because the cluster may call none of its exporters.
 	AccessDenied bool `json:"accessDenied,omitempty"`
+	// HTTPRules pick an import for each request, in this order. IgnoreHTTPRules are the gateways that are too old
+	// to apply them. Request is present if one was asked about. Only explain tells these three.
+	HTTPRules       []HTTPRule     `json:"httpRules,omitempty"`
+	IgnoreHTTPRules []string       `json:"ignoreHttpRules,omitempty"`
+	Request         *RequestResult `json:"request,omitempty"`
 }
 
 // Candidate is one exporter as the operator weighed it.

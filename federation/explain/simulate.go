@@ -54,6 +54,8 @@ type Impact struct {
 	// Unjudged are clusters that would take calls and do not tell their capacity and load, where
 	// an availability is promised.
 	Unjudged []string `json:"unjudged,omitempty"`
+	// HTTPRoutes are the answering cluster's routes that send requests from or to the port. The prediction ignores them.
+	HTTPRoutes []string `json:"httpRoutes,omitempty"`
 }
 
 // ImpactCaller is where one cluster's new connections go, in parts of 1 by cluster.

@@ -5,7 +5,7 @@ import { age, exactPercent, ms, number, percent, plural, rate, sentence, unknown
 import { bar, command, empty, figures, heading, loading, muted, panel, table } from '../parts/layout.js';
 import { requestColumns } from '../parts/ports.js';
 import { badge, icon, objectiveStates, routeStates } from '../parts/status.js';
-import { link } from '../route.js';
+import { link, serviceLink } from '../route.js';
 
 // A service that all clusters export has hundreds of candidates.
 const maxCandidates = 24;
@@ -28,7 +28,7 @@ export function render({ overview, route: { args }, data }) {
   }
   return data.ports.map((port) => {
     const decision = data.decisions.find((one) => port.port === (one.protocol ? `${one.port}/${one.protocol}` : String(one.port)));
-    return decision && el('article.port', { key: `${port.service}:${port.port}` }, summary(port, decision), targets(port, decision), reasons(port, decision));
+    return decision && el('article.port', { key: `${port.service}:${port.port}` }, summary(port, decision), httpRules(decision), targets(port, decision), reasons(port, decision));
   });
 }
 
@@ -71,6 +71,26 @@ function summary(port, decision) {
 function degradedNote({ cluster, share, want, degraded: { evidence, moved } }, { staysBecause }) {
   const outcome = moved && (share || want) ? `; ${percent(moved)} of its traffic has moved` : share && staysBecause ? `; traffic stays because of ${staysBecause}` : '';
   return `${cluster} is degraded: ${evidence}${outcome}.`;
+}
+
+function httpRules({ httpRules: rules, ignoreHttpRules: outdated }) {
+  if (!rules) return null;
+  const shares = (backends = []) => backends.filter(({ share }) => share).map(({ backend, share, invalid }) => (invalid
+    ? el('span.wrap', badge(['bad', `${percent(share)} get status 500`]), el('span.instead', invalid))
+    : el('span.wrap', el('a.name', { href: serviceLink(backend.split(':')[0]) }, backend), muted(` ${percent(share)} `))));
+  const action = ({ invalid, redirect, backends }) => {
+    if (redirect) return `A redirect with status ${redirect}`;
+    const targets = invalid ? [] : shares(backends);
+    return targets.length ? targets : el('span.wrap', badge(['bad', 'Status 500']), el('span.instead', invalid ?? 'No backend has a weight'));
+  };
+  return panel({ title: 'Routes', name: 'routes', note: 'The first rule that matches picks an import. All else on this page is about this import alone' },
+    table([
+      { label: 'Rule', cell: ({ name }) => name },
+      { label: 'Matches', cell: ({ match }) => el('span.wrap', sentence(match)) },
+      { label: 'Goes to', cell: action },
+      { label: 'Copies', cell: ({ mirrors }) => shares(mirrors) },
+    ], rules.map((rule, place) => ({ ...rule, place })), ({ place }) => String(place)),
+    outdated && el('p.more', `These gateways are too old, and ignore the rules: ${outdated.join(', ')}.`));
 }
 
 function candidateState({ in: eligible, lastResort, share, reason, via }) {

@@ -24,7 +24,7 @@ export async function load({ args: [region] }, { regions }) {
 }
 
 /** Sums up one port's impact over its callers, each of which is taken to send the same amount. */
-function digest({ service, port, protocol, callers, targets, broken, unjudged }, regionOf) {
+function digest({ service, port, protocol, callers, targets, broken, unjudged, httpRoutes }, regionOf) {
   const gains = new Map();
   for (const { before, after } of callers) {
     for (const [cluster, share] of Object.entries(after)) {
@@ -42,7 +42,7 @@ function digest({ service, port, protocol, callers, targets, broken, unjudged },
     [0, ['none', 'Unaffected']],
   ].find(Boolean);
   const loads = targets.map(({ after }) => after).filter((load) => load !== null);
-  return { service, port: protocol ? `${port}/${protocol}` : port, rank, state, note, gains, peak: loads.length ? Math.max(...loads) : null };
+  return { service, port: protocol ? `${port}/${protocol}` : port, rank, state, note, httpRoutes, gains, peak: loads.length ? Math.max(...loads) : null };
 }
 
 export function render({ overview, route: { args: [region] }, data, loading, reload }) {
@@ -102,6 +102,6 @@ const services = (impacts) =>
       { label: 'Outcome', cell: ({ state }) => badge(state) },
       { label: 'Moves to', cell: ({ gains }) => names(largestFirst(gains).map(([region]) => region)) || unknown },
       { label: 'Peak load', numeric: true, cell: ({ peak }) => (peak === null ? unknown : percent(peak)) },
-      { label: 'Why', cell: ({ note }) => el('span.wrap', muted(sentence(note))) },
+      { label: 'Why', cell: ({ note, httpRoutes }) => el('span.wrap', muted(sentence(note)), httpRoutes && el('span.instead', `For this import alone, without ${names(httpRoutes)}`)) },
     ], impacts.slice(0, maxRows)),
     impacts.length > maxRows && el('p.more', `The first ${maxRows} of ${count(impacts.length)}. All are in `, el('code', 'causewayctl simulate'), '.'));
