@@ -2,90 +2,131 @@ package httprule
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strings"
 )
 
-// Matcher finds the rule that a request matches.
+// Matcher finds the rule that a request matches. It files each rule under one text that its requests must have,
+// and evaluates only the rules that are filed under a text of the request.
 type Matcher struct {
 	rules   []Rule
 	matches []compiledMatch
-	// The names that some rule asks for, numbered. Those of headers are in lower case.
-	headers, params map[string]int
+	// The headers, in lower case, and the parameters that some rule asks for.
+	headers, params map[string]part
+	// index has, by part and text, the positions of rules in ascending order. A path is filed as a prefix.
+	index []map[string][]int
+	// longestPath bounds the work for a path of many segments.
+	longestPath int
 }
+
+// part numbers the parts of a request. Those from firstNamed on are headers and parameters.
+type part int
+
+const (
+	pathPart part = iota
+	grpcServicePart
+	grpcMethodPart
+	firstNamed
+)
 
 // NewMatcher prepares a port's rules, which are in the order of precedence. It marks a rule that fails Validate
 // as Invalid. Such a rule ignores the conditions that cannot be evaluated, so that its requests do not reach a
 // later one.
 func NewMatcher(rules []Rule) *Matcher {
-	m := &Matcher{rules: slices.Clone(rules), headers: map[string]int{}, params: map[string]int{}}
+	m := &Matcher{rules: slices.Clone(rules), headers: map[string]part{}, params: map[string]part{}, index: make([]map[string][]int, firstNamed)}
 	for i := range m.rules {
 		r := &m.rules[i]
 		if err := r.Validate(); err != nil {
 			r.Invalid = cmp.Or(r.Invalid, err.Error())
 		}
 		m.matches = append(m.matches, m.compile(&r.Match))
+		m.file(i)
 	}
 	return m
 }
 
+// file adds a rule to the index, under that of its texts which has the fewest rules so far.
+func (m *Matcher) file(rule int) {
+	c := &m.matches[rule]
+	under, text := pathPart, c.path.text
+	if c.path.kind == expression {
+		text = text[:max(strings.LastIndexByte(text, '/'), 0)]
+	}
+	for _, other := range c.others {
+		if other.kind == exactText && len(m.index[other.part][other.text]) <= len(m.index[under][text]) {
+			under, text = other.part, other.text
+		}
+	}
+	if m.index[under] == nil {
+		m.index[under] = map[string][]int{}
+	}
+	if m.index[under][text] = append(m.index[under][text], rule); under == pathPart {
+		m.longestPath = max(m.longestPath, len(text))
+	}
+}
+
 // Match returns the first rule that a request matches and its index, or -1 and nil. It allocates only for a
-// path that is not in normal form, for escapes in a query, and for headers that rules ask for if one is repeated
-// or there are more than eight.
+// path that is not in normal form, for escapes in a query, for a repeated header that a rule asks for, and for
+// more than six headers and parameters that rules ask for.
 func (m *Matcher) Match(method, requestTarget string, header Header) (index int, rule *Rule) {
 	t := splitTarget(requestTarget)
 	path := normalize(t.path)
-	service, grpcMethod, isCall := splitCall(path)
-	var (
-		headerSpace, paramSpace [8]namedValue
-		headers, params         []namedValue // nil until a rule needs them
-	)
-	for i := range m.matches {
-		c := &m.matches[i]
-		if c.method != "" && c.method != method || !c.path.accepts(path) {
-			continue
-		}
-		if c.grpc && (!isCall || !c.service.accepts(service) || !c.grpcMethod.accepts(grpcMethod)) {
-			continue
-		}
-		if headers == nil && len(c.headers) > 0 {
-			headers = m.readHeaders(headerSpace[:0], header, t.host())
-		}
-		if params == nil && len(c.params) > 0 {
-			params = m.readParams(paramSpace[:0], t.query)
-		}
-		if allAccept(c.headers, headers) && allAccept(c.params, params) {
-			return i, &m.rules[i]
+	values := readCall(make([]partValue, 0, 8), path)
+	if len(m.headers) > 0 {
+		values = m.readHeaders(values, header, t.host())
+	}
+	if len(m.params) > 0 {
+		values = m.readParams(values, t.query)
+	}
+	first := len(m.rules)
+	try := func(candidates []int) {
+		for _, i := range candidates {
+			if i < first && m.matches[i].accepts(method, path, values) {
+				first = i
+			}
 		}
 	}
-	return -1, nil
+	for end := range min(len(path), m.longestPath) + 1 {
+		if end == len(path) || path[end] == '/' {
+			try(m.index[pathPart][path[:end]])
+		}
+	}
+	for _, v := range values {
+		try(m.index[v.part][v.value])
+	}
+	if first == len(m.rules) {
+		return -1, nil
+	}
+	return first, &m.rules[first]
 }
 
-// splitCall reads the path of a gRPC call.
-func splitCall(path string) (service, method string, ok bool) {
-	service, method, _ = strings.Cut(strings.TrimPrefix(path, "/"), "/")
-	return service, method, service != "" && method != "" && !strings.Contains(method, "/")
-}
-
-// namedValue is a header or parameter of a request, by the number of its name.
-type namedValue struct {
-	name  int
+// partValue is what a request has in one of its parts.
+type partValue struct {
+	part  part
 	value string
 }
 
-func find(values []namedValue, name int) int {
+func find(values []partValue, p part) int {
 	for i := range values {
-		if values[i].name == name {
+		if values[i].part == p {
 			return i
 		}
 	}
 	return -1
 }
 
+// readCall appends the service and method, if the path is that of a gRPC call.
+func readCall(values []partValue, path string) []partValue {
+	service, method, _ := strings.Cut(strings.TrimPrefix(path, "/"), "/")
+	if service == "" || method == "" || strings.Contains(method, "/") {
+		return values
+	}
+	return append(values, partValue{grpcServicePart, service}, partValue{grpcMethodPart, method})
+}
+
 // readHeaders appends the headers that some rule asks for. Unless host is empty, it replaces the Host header.
-func (m *Matcher) readHeaders(values []namedValue, header Header, host string) []namedValue {
-	var repeated map[int][]string // joined at the end, or a header of many lines would take quadratic time
+func (m *Matcher) readHeaders(values []partValue, header Header, host string) []partValue {
+	var repeated map[part][]string // joined at the end, or a header of many lines would take quadratic time
 	lower := make([]byte, 0, 64)
 	for name, value, at := header.Field(0); at != 0; name, value, at = header.Field(at) {
 		lower = appendLower(lower[:0], name)
@@ -94,11 +135,11 @@ func (m *Matcher) readHeaders(values []namedValue, header Header, host string) [
 			continue
 		}
 		if find(values, id) < 0 {
-			values = append(values, namedValue{id, value})
+			values = append(values, partValue{id, value})
 			continue
 		}
 		if repeated == nil {
-			repeated = map[int][]string{}
+			repeated = map[part][]string{}
 		}
 		repeated[id] = append(repeated[id], value)
 	}
@@ -110,7 +151,7 @@ func (m *Matcher) readHeaders(values []namedValue, header Header, host string) [
 		values[find(values, id)].value += separator + strings.Join(more, separator)
 	}
 	if id, wanted := m.headers["host"]; wanted && host != "" {
-		values = append(values, namedValue{id, host})
+		values = append(values, partValue{id, host})
 	}
 	return values
 }
@@ -127,116 +168,16 @@ func appendLower(b []byte, s string) []byte {
 }
 
 // readParams appends the first value of each parameter that some rule asks for.
-func (m *Matcher) readParams(values []namedValue, query string) []namedValue {
+func (m *Matcher) readParams(values []partValue, query string) []partValue {
 	for rest := strings.TrimPrefix(query, "?"); rest != ""; {
 		var param string
 		param, rest, _ = strings.Cut(rest, "&")
 		name, value, _ := strings.Cut(param, "=")
 		if id, wanted := m.params[unescapeQuery(name)]; wanted && find(values, id) < 0 {
-			values = append(values, namedValue{id, unescapeQuery(value)})
+			values = append(values, partValue{id, unescapeQuery(value)})
 		}
 	}
 	return values
 }
 
 func unescapeQuery(s string) string { return unescape(strings.ReplaceAll(s, "+", " ")) }
-
-type compiledMatch struct {
-	method              string
-	path                condition
-	headers, params     []condition
-	grpc                bool
-	service, grpcMethod condition
-}
-
-func (m *Matcher) compile(match *Match) compiledMatch {
-	c := compiledMatch{
-		method: match.Method, path: compileText(match.Path), service: compileText(match.GRPCService), grpcMethod: compileText(match.GRPCMethod),
-		grpc: match.GRPCService != Text{} || match.GRPCMethod != Text{},
-	}
-	if strings.HasPrefix(match.Path.Value, "/") {
-		switch match.Path.Type {
-		case Exact:
-			c.path.text = normalize(match.Path.Value)
-		case Prefix:
-			c.path = condition{kind: pathPrefix, text: prefixOf(match.Path)}
-		case Regexp:
-		}
-	}
-	for _, h := range match.Headers {
-		c.headers = append(c.headers, compileNamed(m.headers, strings.ToLower(h.Name), h.Text))
-	}
-	for _, p := range match.Query {
-		c.params = append(c.params, compileNamed(m.params, p.Name, p.Text))
-	}
-	return c
-}
-
-type conditionKind uint8
-
-const (
-	anything conditionKind = iota
-	exactText
-	pathPrefix
-	expression
-)
-
-// condition is a compiled Text.
-type condition struct {
-	kind conditionKind
-	// text is the value or, of an expression, the literal with which all its matches begin.
-	text   string
-	regexp *regexp.Regexp
-	name   int // of a header or parameter
-}
-
-func compileText(t Text) condition {
-	if t.Type == Exact {
-		return condition{kind: exactText, text: t.Value}
-	}
-	if t.Type == Regexp {
-		if whole, err := compileRegexp(t.Value); err == nil {
-			return condition{kind: expression, text: literalPrefix(t.Value), regexp: whole}
-		}
-	}
-	return condition{}
-}
-
-// literalPrefix compiles the expression without anchors, since regexp finds few prefixes behind one.
-func literalPrefix(expr string) (prefix string) {
-	if bare, err := regexp.Compile(expr); err == nil {
-		prefix, _ = bare.LiteralPrefix()
-	}
-	return prefix
-}
-
-func compileNamed(names map[string]int, name string, t Text) condition {
-	if _, known := names[name]; !known {
-		names[name] = len(names)
-	}
-	c := compileText(t)
-	c.name = names[name]
-	return c
-}
-
-func (c *condition) accepts(s string) bool {
-	switch c.kind {
-	case exactText:
-		return s == c.text
-	case pathPrefix:
-		return hasPathPrefix(s, c.text)
-	case expression:
-		return strings.HasPrefix(s, c.text) && c.regexp.MatchString(s)
-	case anything:
-	}
-	return true
-}
-
-func allAccept(conditions []condition, values []namedValue) bool {
-	for i := range conditions {
-		if at := find(values, conditions[i].name); at < 0 || !conditions[i].accepts(values[at].value) {
-			return false
-		}
-	}
-	return true
-}

@@ -4,8 +4,12 @@ import (
 	"fmt"
 	"net/url"
 	"path"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
+
+	"pgregory.net/rapid"
 
 	"github.com/causeway-mesh/causeway/federation/httprule"
 )
@@ -94,6 +98,42 @@ func TestAnInvalidRuleKeepsItsRequestsAndLeavesTheOthers(t *testing.T) {
 	if rules[0].Invalid != "" {
 		t.Error("the published rules have been changed")
 	}
+}
+
+// Invariant 1, however the rules are filed.
+func TestTheFirstRuleThatMatchesDecides(t *testing.T) {
+	optional := func(name string) *rapid.Generator[[]httprule.NamedText] {
+		return rapid.SampledFrom([][]httprule.NamedText{nil, named(name, exact("1")), named(name, exact("2")), named(name, regex("."))})
+	}
+	rules := rapid.SliceOf(rapid.Custom(func(t *rapid.T) httprule.Rule {
+		return httprule.Rule{Match: httprule.Match{
+			Path:       rapid.SampledFrom([]httprule.Text{{}, prefix("/"), prefix("/a"), prefix("/a/b"), exact("/"), exact("/a/"), exact("/a/b"), regex("/a/.*"), regex("/a.*"), regex(".*b")}).Draw(t, "path"),
+			GRPCMethod: rapid.SampledFrom([]httprule.Text{{}, {}, exact("b")}).Draw(t, "method"),
+			Headers:    optional("x").Draw(t, "header"), Query: optional("x").Draw(t, "query"),
+		}}
+	}))
+	holds := func(c httprule.Text, s string) bool {
+		switch c.Type {
+		case httprule.Exact:
+			return s == c.Value
+		case httprule.Prefix:
+			return isUnder(s, strings.TrimSuffix(c.Value, "/"))
+		default:
+			return c.Value == "" || regexp.MustCompile("^"+c.Value+"$").MatchString(s)
+		}
+	}
+	rapid.Check(t, func(t *rapid.T) {
+		list, value := rules.Draw(t, "rules"), rapid.SampledFrom([]string{"", "1", "2"})
+		p, header, param := rapid.SampledFrom([]string{"/", "/a", "/a/", "/ab", "/a/b", "/a/b/c", "/c/b"}).Draw(t, "path"), value.Draw(t, "header"), value.Draw(t, "query")
+		want := slices.IndexFunc(list, func(r httprule.Rule) bool {
+			m := r.Match
+			return holds(m.Path, p) && (m.GRPCMethod.Value == "" || path.Base(p) == "b") &&
+				(m.Headers == nil || holds(m.Headers[0].Text, header)) && (m.Query == nil || holds(m.Query[0].Text, param))
+		})
+		if got, _ := httprule.NewMatcher(list).Match("GET", p+"?x="+param, httprule.Fields{{Name: "X", Value: header}}); got != want {
+			t.Fatalf("rule %d matches, want %d", got, want)
+		}
+	})
 }
 
 // hundredRules returns rules that the request of the tests below matches only at the last.

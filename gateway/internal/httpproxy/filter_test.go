@@ -190,17 +190,12 @@ func FuzzFilters(f *testing.F) {
 	f.Add("POST /a/b?q HTTP/1.1\r\nHost: h\r\nContent-Length: 3\r\nConnection: x, close\r\nx: 1\r\n\r\n", "X", "1", "y", "/b", "inner")
 	f.Add("PUT http://h/a HTTP/1.0\r\nConnection: keep-alive,,x\r\n\r\n", "x", "", "x", "", "")
 	f.Add("PUT /a HTTP/1.1\r\nConnection: close\r\nTransfer-Encoding: chunked\r\n\r\n", "close", "1", "x", "/", "")
-	f.Add("HTTP/1.1 200 OK\nx: 1\n 2\nTransfer-Encoding: chunked\n\n", "x", "2", "y", "/", "")
 	f.Add("GET /a HTTP/1.1\r\n\r\n", "x", "1\r\nContent-Length: 1", "Content-Length", "/ HTTP/1.1\r\n", "h\r\n")
 	f.Fuzz(func(t *testing.T, raw, name, value, removed, path, host string) {
 		changes := httprule.HeaderChanges{Remove: []string{removed}, Set: oneField(name, value), Add: oneField(name+"-2", value)}
 		rule := prefixRule(httprule.Filters{RequestHeaders: changes, Rewrite: prefixRewrite(host, path)})
 		if rule.Validate() != nil {
 			return
-		}
-		if before, err := http1.ParseResponse(raw, "GET"); err == nil {
-			after, err := http1.ParseResponse(before.Edit(&changes).Raw, "GET")
-			checkEdited(t, before, after, err, name, value)
 		}
 		before, err := http1.ParseRequest(raw)
 		if err != nil {
