@@ -2,7 +2,7 @@
 // is the best, and each of the others is worth a try when those before it fail.
 //
 // It owns the order. It leaves the table to federation/routing, the state of paths
-// to gateway/tunnel and the trying to gateway/egress.
+// to gateway/tunnel and the trying to gateway/internal/upstream.
 //
 // Everything here is a pure function; randomness is passed in.
 //

@@ -2,9 +2,9 @@ package egress
 
 import (
 	"errors"
-	"hash/maphash"
-	"net/netip"
+	"time"
 
+	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/degraded"
 	"github.com/causeway-mesh/causeway/federation/table"
 	"github.com/causeway-mesh/causeway/gateway/internal/answer"
@@ -12,26 +12,11 @@ import (
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
 )
 
-var kindSeed = maphash.MakeSeed()
-
-// kindOf tells a client's connections from others'. A request adds its path.
-func kindOf(client netip.Addr) degraded.Kind {
-	return degraded.Kind{Client: uint32(maphash.Comparable(kindSeed, client)) | 1} //nolint:gosec // a hash
-}
-
-func withPath(k degraded.Kind, path string) degraded.Kind {
-	k.Path = uint32(maphash.String(kindSeed, path)) | 1 //nolint:gosec // a hash
-	return k
-}
-
-// Degraded lists the targets that serve local clients badly.
-func (e *Egress) Degraded() []table.DegradedTarget { return e.targets.Degraded() }
-
 // watchAnswer watches the client's connection, if anybody wants to know what it gets.
 func (p *passage) watchAnswer() {
-	if p.up.attempt.Sampled() || p.uncounted != nil {
+	if p.up.Attempt.Sampled() || p.uncounted != nil {
 		p.answer = answer.AtClient(p.client, func(o degraded.Outcome) {
-			p.up.attempt.Tell(o)
+			p.up.Attempt.Tell(o)
 			p.count(o)
 		})
 	}
@@ -43,7 +28,7 @@ func (p *passage) endAnswer(res tunnel.Result, err error) {
 	case p.answer == nil:
 	case err == nil || res.LocalFailed && p.ctx.Err() == nil:
 		p.answer.End(degraded.Abandoned)
-	case !res.LocalFailed && (p.up.stream == nil || errors.Is(err, tunnel.ErrReset)):
+	case !res.LocalFailed && (p.up.Stream == nil || errors.Is(err, tunnel.ErrReset)):
 		p.answer.End(degraded.Failed)
 	default:
 		p.answer.End(degraded.Declined)
@@ -74,4 +59,16 @@ func (v *visit) count(o degraded.Outcome) {
 	}
 	calls.Served(v.port)
 	v.observe(t, telemetry.Success)
+}
+
+// observe counts a connection or flow once an endpoint has accepted it, or none has.
+func (v *visit) observe(t *table.Table, result telemetry.Result) {
+	r := telemetry.Request{Cluster: v.rec.Cluster, Protocol: telemetry.ProtocolTCP, Result: result, Duration: time.Since(v.began), TraceID: v.rec.TraceID}
+	if v.rec.Connect > 0 {
+		r.Duration = v.rec.Connect // it may be counted later
+	}
+	if v.port.Protocol == federation.UDP {
+		r.Protocol = telemetry.ProtocolUDP
+	}
+	v.e.deps.Recorder.Requests().Service(v.port).Observe(t, r)
 }

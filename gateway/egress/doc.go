@@ -1,11 +1,16 @@
 // Package egress takes local clients of imported services and carries them to the
 // best gateway that accepts them.
 //
-// It owns the listeners of imported service ports and pods, the attempts for one client, what of a
-// client's bytes or requests may be sent twice, and how long a connection may stay where
-// it is. It leaves the order of the attempts to gateway/balance, how much each target gets
-// to gateway/resilience, an HTTP request's retries to gateway/internal/forward, HTTP's messages and pods to
-// gateway/internal/httpproxy, and the tunnels to gateway/tunnel.
+// It owns the listeners of imported service ports and pods, and the bytes of TCP connections and UDP flows.
+// A client passes through these, in this order:
+//
+//	ports.go, egress.go   its port is opened, and it is accepted
+//	serve.go              it is found to speak HTTP, or not
+//	internal/session      HTTP: each request goes its own way; that package's comment leads on
+//	internal/upstream     a pod or a peer gateway is found that accepts
+//	passage.go            TCP: bytes are copied to the connection's end (udpflow.go for UDP)
+//
+// Meanwhile gateway/internal/inflight ends what has lost its access or its place, when review.go asks.
 //
 // Sync, Leave, FailedPorts, ReviewAccess and ReviewCallers may be called from any goroutine.
 //
@@ -23,12 +28,9 @@
 //  6. Opening and closing ports never touches a connection.
 //  7. A client is read as HTTP only if its first line is HTTP's, whatever the service
 //     promises. Anything else is carried as it is, with all that was read of it.
-//  8. A connection's first HTTP request waits until an endpoint has accepted, unless it may be sent twice.
-//  9. A request that follows its OPEN at once is kept until it is accepted.
-//  10. A client of a pod's port reaches that pod or none.
-//  11. A port whose route has no target is closed, unless a residency is the cause.
-//  12. Invariants 1, 3, 5 and 6 are TCP's. A UDP flow always sends early data, searches again when
+//  8. A client of a pod's port reaches that pod or none.
+//  9. A port whose route has no target is closed, unless a residency is the cause.
+//  10. Invariants 1, 3, 5 and 6 are TCP's. A UDP flow always sends early data, searches again when
 //     its stream has ended, and ends with its port.
-//
-// 13. A call that access rules refuse or end counts against no target, and is no failure of the service.
+//  11. A call that access rules refuse or end counts against no target, and is no failure of the service.
 package egress

@@ -16,9 +16,11 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/table"
 	"github.com/causeway-mesh/causeway/gateway/admission"
-	"github.com/causeway-mesh/causeway/gateway/balance"
+	"github.com/causeway-mesh/causeway/gateway/internal/inflight"
 	"github.com/causeway-mesh/causeway/gateway/internal/podwatch"
+	"github.com/causeway-mesh/causeway/gateway/internal/session"
 	"github.com/causeway-mesh/causeway/gateway/internal/tracing"
+	"github.com/causeway-mesh/causeway/gateway/internal/upstream"
 	"github.com/causeway-mesh/causeway/gateway/resilience"
 	"github.com/causeway-mesh/causeway/gateway/socket"
 	"github.com/causeway-mesh/causeway/gateway/telemetry"
@@ -61,34 +63,31 @@ type Deps struct {
 type Egress struct {
 	cfg     Config
 	deps    Deps
-	sync    chan struct{} // from Sync to Run; buffer 1, full = already told
-	targets *resilience.Book
-	front   *front
-	udp     *udpPorts
-	metrics metrics
-	grants  grants
-	pipes   chan struct{}        // holds one for each that local clients use; full = all are in use
 	now     func() time.Duration // monotonic
-	workers worker.Pool          // serve clients
-	// evidence is what each choice among candidates has in common.
-	evidence balance.Input
+	sync    chan struct{}        // from Sync to Run; buffer 1, full = already told
+	metrics metrics
+	workers worker.Pool // serve clients
+
+	ports     *ports
+	targets   *resilience.Book
+	connector *upstream.Connector
+	sessions  *session.Server
+	pipes     pipes
+	// What is under way.
+	grants     inflight.Grants
+	placements inflight.Placements
+	shaper     inflight.Shaper
 	// drained says that the gateway's zone is out of use, and accepted when the latest client came.
 	drained  atomic.Bool
 	accepted atomic.Int64
 
 	mu      sync.Mutex
-	failed  map[federation.ServicePort]string
-	failing time.Duration      // when failed last changed
-	open    []*net.TCPListener // after the latest change
-	synced  *table.Table       // that it was for
 	clients map[net.Conn]struct{}
-	carried map[*carried]struct{}
-	flowing map[*flow]struct{}
 	work    sync.WaitGroup
 }
 
 // Leave asks clients that speak HTTP to come again elsewhere; all goes on being served.
-func (e *Egress) Leave() { e.front.server.Leave() }
+func (e *Egress) Leave() { e.sessions.Leave() }
 
 // SetDrained says whether the gateway's zone is out of use. Clients that speak HTTP are then asked to connect again,
 // and other connections end as those to a drained cluster do.
@@ -120,8 +119,21 @@ func New(cfg Config, deps Deps) (*Egress, error) {
 		deps.Metrics.MustRegister(targets)
 	}
 	e := &Egress{cfg: cfg, deps: deps, sync: make(chan struct{}, 1), targets: targets, now: now,
-		metrics: newMetrics(deps.Metrics), pipes: make(chan struct{}, maxPipes), clients: map[net.Conn]struct{}{}, carried: map[*carried]struct{}{}, flowing: map[*flow]struct{}{}}
-	e.front, e.evidence, e.udp = newFront(e), e.newEvidence(), newUDPPorts(e)
+		metrics: newMetrics(deps.Metrics), pipes: make(pipes, maxPipes), clients: map[net.Conn]struct{}{}}
+	e.ports = &ports{e: e, udp: newUDPPorts(e), tcp: map[netip.AddrPort]listener{}}
+	e.grants = inflight.Grants{Table: deps.Table, Serves: deps.Serves, Caller: deps.Callers.Lookup, Recorder: deps.Recorder}
+	e.placements.Drain = cfg.ConnectionDrain
+	e.shaper.Limit, e.shaper.Paced = cfg.Bandwidth, e.metrics.paced
+	e.connector = upstream.New(
+		upstream.Config{ConnectBudget: cfg.ConnectBudget, AttemptMin: cfg.AttemptMin, AttemptSlack: cfg.AttemptSlack, AttemptMax: cfg.AttemptMax,
+			FirstContact: cfg.FirstContact, EndpointTimeout: cfg.EndpointTimeout, SilenceTimeout: cfg.SilenceTimeout},
+		upstream.Deps{Table: deps.Table, Permits: deps.Permits, PermitsRelay: deps.PermitsRelay, Paths: deps.Paths, Opening: deps.Opening,
+			Recorder: deps.Recorder, Room: deps.Room, Pods: deps.Pods, Caller: deps.Callers.Lookup, Targets: targets})
+	e.sessions = session.New(
+		session.Config{ConnectBudget: cfg.ConnectBudget, AttemptSlack: cfg.AttemptSlack, ResponseTimeout: cfg.ResponseTimeout, HeaderTimeout: cfg.HeaderTimeout,
+			LinkAge: cfg.LinkAge, LinkRest: cfg.LinkRest, MaxHeader: cfg.MaxHeader, MaxEarly: cfg.MaxEarly},
+		session.Deps{Table: deps.Table, Connector: e.connector, Grants: &e.grants, Placements: &e.placements, Shaper: &e.shaper, Paths: deps.Paths,
+			Recorder: deps.Recorder, Room: deps.Room, Tracer: deps.Tracer, Log: deps.Log, Drained: &e.drained, Go: e.workers.Go, Work: &e.work})
 	return e, nil
 }
 
@@ -135,9 +147,9 @@ func (e *Egress) Sync() {
 
 // FailedPorts are the service ports whose egress port could not be opened, and why.
 func (e *Egress) FailedPorts() map[federation.ServicePort]string {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	return maps.Clone(e.failed)
+	e.ports.mu.Lock()
+	defer e.ports.mu.Unlock()
+	return maps.Clone(e.ports.failed)
 }
 
 // listener is an open egress port.
@@ -149,7 +161,6 @@ type listener struct {
 // Run serves until ctx ends, then closes the ports and waits for the clients, at
 // most Drain.
 func (e *Egress) Run(ctx context.Context) error {
-	open := map[netip.AddrPort]listener{}
 	var retry <-chan time.Time // never, while all ports are open
 	retire := time.NewTicker(retireEvery(e.cfg.ConnectionDrain))
 	defer retire.Stop()
@@ -165,35 +176,55 @@ func (e *Egress) Run(ctx context.Context) error {
 	life, cut := context.WithCancel(context.WithoutCancel(ctx))
 	defer cut()
 	defer e.workers.Close()
-	defer e.front.pods.Close()
+	defer e.connector.Close()
 	e.Sync()
 	for done := false; !done; {
 		select {
 		case <-ctx.Done():
 			done = true
 		case <-e.sync:
-			e.apply(life, open)
-			retry = e.nextRetry()
+			e.ports.apply(life)
+			retry = e.ports.nextRetry()
 		case <-weigh:
 			now := e.now()
-			e.pace(now - weighed)
+			e.shaper.Pace(e.deps.Table(), now-weighed)
 			weighed = now
 		case <-retire.C:
-			e.retire(e.now())
+			e.retire()
 		case <-bury.C:
-			e.bury(e.now())
+			e.placements.EvictDead(e.now())
 		case <-retry:
-			e.apply(life, open)
-			retry = e.nextRetry()
+			e.ports.apply(life)
+			retry = e.ports.nextRetry()
 		}
 	}
-	for _, l := range open {
+	for _, l := range e.ports.tcp {
 		_ = l.Close()
 	}
 	e.work.Go(func() { e.stopHTTP(life) })
-	e.work.Go(e.udp.stop)
+	e.work.Go(e.ports.udp.stop)
 	e.drain(cut)
 	return nil
+}
+
+// farewell is how long clients that keep a connection have for one more request, whose answer tells them to come
+// again elsewhere, and those that have just come for their first. Whoever ends an idle connection may meet a request
+// on its way.
+const farewell = 2 * time.Second
+
+// stopHTTP ends idle connections after farewell, and the others after what is under way on them (HTTP/2 by
+// GOAWAY, HTTP/1 by `Connection: close`).
+func (e *Egress) stopHTTP(ctx context.Context) {
+	e.Leave()
+	serves := func() bool {
+		e.mu.Lock()
+		defer e.mu.Unlock()
+		return len(e.clients) > 0
+	}
+	for end := time.Now().Add(farewell); serves() && ctx.Err() == nil && time.Now().Before(end); {
+		time.Sleep(farewell / 100)
+	}
+	e.sessions.Shutdown()
 }
 
 // drain waits for the clients, and resets those that stay too long.
@@ -210,21 +241,24 @@ func (e *Egress) drain(cut context.CancelFunc) {
 	e.work.Wait()
 }
 
+// Degraded lists the targets that serve local clients badly.
+func (e *Egress) Degraded() []table.DegradedTarget { return e.targets.Degraded() }
+
 // Config is the one in force.
 func (e *Egress) Config() Config { return e.cfg }
 
 // Listeners are the open TCP ports.
 func (e *Egress) Listeners() []*net.TCPListener {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	return slices.Clone(e.open)
+	e.ports.mu.Lock()
+	defer e.ports.mu.Unlock()
+	return slices.Clone(e.ports.open)
 }
 
 // Synced says whether ports are open as the table in force says.
 func (e *Egress) Synced() bool {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	return e.synced == e.deps.Table()
+	e.ports.mu.Lock()
+	defer e.ports.mu.Unlock()
+	return e.ports.synced == e.deps.Table()
 }
 
 // has says whether a cluster is among a route's targets.

@@ -4,6 +4,7 @@ import (
 	"math"
 	"net/http"
 	"strings"
+	"syscall"
 	"testing"
 
 	"golang.org/x/sys/unix"
@@ -20,13 +21,16 @@ func TestAClientThatHasComeHomeIsNotSlowedDownAnyMore(t *testing.T) {
 		ask(t, c, http.MethodGet, "http://"+r.address, "")
 		r.egress.mu.Lock()
 		defer r.egress.mu.Unlock()
-		for f := range r.egress.flowing {
-			var rate uint64
-			if err := control(f.client, func(fd int) (err error) {
-				rate, err = unix.GetsockoptUint64(fd, unix.SOL_SOCKET, unix.SO_MAX_PACING_RATE)
-				return err
-			}); err != nil {
+		for c := range r.egress.clients {
+			raw, err := c.(syscall.Conn).SyscallConn()
+			if err != nil {
 				t.Fatal(err)
+			}
+			var rate uint64
+			if failed := raw.Control(func(fd uintptr) {
+				rate, err = unix.GetsockoptUint64(int(fd), unix.SOL_SOCKET, unix.SO_MAX_PACING_RATE)
+			}); failed != nil || err != nil {
+				t.Fatal(failed, err)
 			}
 			return rate != math.MaxUint64 && rate != math.MaxInt64
 		}

@@ -93,7 +93,7 @@ func TestARequestThatMeetsTheBeginningOfTheDrainIsAnswered(t *testing.T) {
 		if err == nil {
 			tunnel.Reset(c)
 		}
-		return err != nil && r.egress.front.server.Leaving()
+		return err != nil && r.egress.sessions.Leaving()
 	})
 	for who, c := range map[string]net.Conn{"kept": kept, "new": fresh} {
 		if res := asks(who, c); !res.Close {

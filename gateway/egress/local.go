@@ -1,60 +1,14 @@
 package egress
 
 import (
-	"context"
 	"errors"
 	"io"
 	"net"
 	"sync"
 
-	"github.com/causeway-mesh/causeway/federation/table"
-	"github.com/causeway-mesh/causeway/gateway/admission"
-	"github.com/causeway-mesh/causeway/gateway/endpoint"
-	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy"
-	"github.com/causeway-mesh/causeway/gateway/proxyproto"
 	"github.com/causeway-mesh/causeway/gateway/socket"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
 )
-
-// dialEndpoint connects to an endpoint of our own cluster, and tells it of the client if it wants to
-// know.
-func (e *Egress) dialEndpoint(ctx context.Context, served table.Served, s *search) (*socket.Conn, error) {
-	c, err := e.deps.Pods.Connect(ctx, served, e.endpointRequest(s), e.endpointWait(ctx))
-	if err != nil {
-		return nil, err
-	}
-	if e.deps.Room.Reserved(c) {
-		tunnel.Reset(c)
-		return nil, errNoRoom
-	}
-	if served.ProxyProtocol {
-		if _, err := c.Write(proxyproto.Header(s.client, c.RemoteAddr())); err != nil {
-			tunnel.Reset(c)
-			return nil, err
-		}
-	}
-	return c, nil
-}
-
-func (e *Egress) endpointRequest(s *search) endpoint.Request {
-	return endpoint.Request{Pod: s.route.Pod, Cluster: s.table.Self, Client: s.client.Addr(), Budget: e.cfg.ConnectBudget}
-}
-
-func (e *Egress) endpointWait(ctx context.Context) endpoint.Wait {
-	return endpoint.Wait{Patience: e.cfg.EndpointTimeout, Over: func(err error) bool { return ctx.Err() != nil || admission.Scarce(err) }}
-}
-
-// pickPod is dialEndpoint for a request.
-func (e *Egress) pickPod(ctx context.Context, s *search) (upstream, error) {
-	avoid := s.request.Avoid
-	x, err := e.front.pods.Open(ctx, s.route.Port, httpproxy.Want{Served: e.deps.Table().Served[s.route.Port], From: e.endpointRequest(s),
-		Wait: e.endpointWait(ctx), HTTP2: s.request.Version == 2, Repeatable: s.request.Repeatable, Avoid: avoid[:]})
-	if errors.Is(err, httpproxy.ErrNoCapacity) {
-		e.deps.Paths.Shrink()
-		err = errNoRoom
-	}
-	return upstream{pooled: x}, err
-}
 
 const (
 	// maxPipes bounds how many directions of local clients are copied by the kernel alone. Each holds a
@@ -64,15 +18,18 @@ const (
 	piped = 8 << 20
 )
 
+// pipes holds a value for each pipe that local clients use; full = all are in use.
+type pipes chan struct{}
+
 // carry copies what src gives until its end.
-func (e *Egress) carry(dst, src *socket.Conn) (int64, error) {
+func (p pipes) carry(dst, src *socket.Conn) (int64, error) {
 	n, bulk, err := tunnel.Copy(dst, src)
 	for bulk {
 		var more int64
 		select {
-		case e.pipes <- struct{}{}:
+		case p <- struct{}{}:
 			more, err = socket.Move(dst, src, piped)
-			<-e.pipes
+			<-p
 			if n += more; err != nil {
 				if errors.Is(err, io.EOF) {
 					err = nil
@@ -89,7 +46,7 @@ func (e *Egress) carry(dst, src *socket.Conn) (int64, error) {
 
 // splice carries bytes between a client and an endpoint of our own cluster, first
 // those that were read early. A failure resets both.
-func (e *Egress) splice(client, endpoint *socket.Conn, first []byte) (tunnel.Result, error) {
+func (p pipes) splice(client, endpoint *socket.Conn, first []byte) (tunnel.Result, error) {
 	var wg sync.WaitGroup
 	var sent int64
 	var outErr error
@@ -98,12 +55,12 @@ func (e *Egress) splice(client, endpoint *socket.Conn, first []byte) (tunnel.Res
 		sent = int64(n)
 		if err == nil {
 			var more int64
-			more, err = e.carry(endpoint, client)
+			more, err = p.carry(endpoint, client)
 			sent += more
 		}
 		outErr = halfClose(endpoint, client, err)
 	})
-	received, inErr := e.carry(client, endpoint)
+	received, inErr := p.carry(client, endpoint)
 	inErr = halfClose(client, endpoint, inErr)
 	wg.Wait()
 	_ = client.Close()

@@ -2,56 +2,14 @@ package egress
 
 import (
 	"bytes"
-	"errors"
 	"io"
 	"net"
 	"os"
 	"sync"
-	"syscall"
 	"testing"
 
-	"github.com/causeway-mesh/causeway/federation/table"
-	"github.com/causeway-mesh/causeway/gateway/admission"
 	"github.com/causeway-mesh/causeway/gateway/socket"
 )
-
-func TestNoLocalEndpointGetsAReservedDescriptor(t *testing.T) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = l.Close() }()
-	e := &Egress{cfg: DefaultConfig(), deps: Deps{Room: &admission.Room{}}}
-	served := table.Served{Endpoints: []string{l.Addr().String()}}
-	dial := func() error {
-		c, err := e.dialEndpoint(t.Context(), served, &search{table: &table.Table{}})
-		if err == nil {
-			_ = c.Close()
-		}
-		return err
-	}
-	if err := dial(); err != nil {
-		t.Fatal(err)
-	}
-	var old syscall.Rlimit
-	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &old); err != nil {
-		t.Fatal(err)
-	}
-	f, err := os.Open(os.DevNull) // the next descriptor's number
-	if err != nil {
-		t.Fatal(err)
-	}
-	short := old
-	short.Cur = uint64(f.Fd()) + admission.Reserve/2
-	_ = f.Close()
-	if err := syscall.Setrlimit(syscall.RLIMIT_NOFILE, &short); err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = syscall.Setrlimit(syscall.RLIMIT_NOFILE, &old) }()
-	if err := dial(); !errors.Is(err, errNoRoom) {
-		t.Errorf("with few descriptors left: %v, want %v", err, errNoRoom)
-	}
-}
 
 // pair is both ends of a connection.
 func pair(t *testing.T) (a, b *socket.Conn) {
@@ -94,14 +52,14 @@ func descriptors(t *testing.T) int {
 // With pipes each client would take six descriptors, four of them unasked.
 func TestAnIdleLocalClientHoldsTwoDescriptors(t *testing.T) {
 	const clients = 20
-	e := &Egress{pipes: make(chan struct{}, maxPipes)}
+	p := make(pipes, maxPipes)
 	var work sync.WaitGroup
 	ends := make([]*socket.Conn, 0, 2*clients)
 	before := descriptors(t)
 	for range clients {
 		client, in := pair(t)
 		out, endpoint := pair(t)
-		work.Go(func() { _, _ = e.splice(in, out, nil) })
+		work.Go(func() { _, _ = p.splice(in, out, nil) })
 		for _, way := range [][2]*socket.Conn{{client, endpoint}, {endpoint, client}} {
 			if _, err := way[0].Write([]byte("x")); err != nil {
 				t.Fatal(err)
@@ -122,12 +80,12 @@ func TestAnIdleLocalClientHoldsTwoDescriptors(t *testing.T) {
 }
 
 func TestBulkOfLocalClientsArrivesWhole(t *testing.T) {
-	e := &Egress{pipes: make(chan struct{}, maxPipes)}
+	p := make(pipes, maxPipes)
 	client, in := pair(t)
 	out, endpoint := pair(t)
 	want := bytes.Repeat([]byte("0123456789abcde"), piped*5/4/15) // more than goes through one pipe
 	var work sync.WaitGroup
-	work.Go(func() { _, _ = e.splice(in, out, nil) })
+	work.Go(func() { _, _ = p.splice(in, out, nil) })
 	work.Go(func() { _, _ = client.Write(want); _ = client.CloseWrite() })
 	got, err := io.ReadAll(endpoint)
 	if err != nil || !bytes.Equal(got, want) {

@@ -2,10 +2,13 @@ package egress
 
 import (
 	"context"
+	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/table"
 	"github.com/causeway-mesh/causeway/gateway/internal/answer"
+	"github.com/causeway-mesh/causeway/gateway/internal/inflight"
+	"github.com/causeway-mesh/causeway/gateway/internal/upstream"
 	"github.com/causeway-mesh/causeway/gateway/resilience"
 	"github.com/causeway-mesh/causeway/gateway/socket"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
@@ -14,53 +17,58 @@ import (
 // passage is a client whose bytes go to what has accepted it.
 type passage struct {
 	*visit
-	ctx    context.Context // cuts it off
-	client *socket.Conn
-	up     upstream
-	first  *early
-	stop   func() bool // of what waits for ctx
-	gone   [2]func()   // end the eyes on where the route goes, and on how much comes
-	grant  grant
-	answer *answer.Watch // nil if nobody wants to know
+	ctx       context.Context // cuts it off
+	client    *socket.Conn
+	up        upstream.Conn
+	first     *upstream.Early
+	stop      func() bool // of what waits for ctx
+	unshape   func()      // ends the measuring of its bandwidth
+	grant     inflight.Grant
+	placement inflight.Placement
+	answer    *answer.Watch // nil if nobody wants to know
 }
 
 // live carries both directions to their end. Thousands of idle clients wait in it: what
 // comes before and after is done in calls of their own, so that the stack is small.
 func (p *passage) live() {
 	if p.begin() {
-		p.end(p.up.stream.Relay(p.client))
+		p.end(p.up.Stream.Relay(p.client))
 	}
 }
 
 // cut ends what has accepted the client, however long that would go on by itself.
 func (p *passage) cut() {
-	if p.up.endpoint != nil {
-		tunnel.Reset(p.up.endpoint)
+	if p.up.Endpoint != nil {
+		tunnel.Reset(p.up.Endpoint)
 		return
 	}
-	p.up.stream.Abort()
+	p.up.Stream.Abort()
 }
 
 // target is who carries it; its cluster is known from the start, and stays.
-func (p *passage) target() (federation.ClusterName, pacer) {
-	if p.up.stream == nil {
-		return p.rec.Cluster, nil
+func (p *passage) target() (destination, federation.ClusterName, inflight.Pacer) {
+	to := destination{Port: p.port, Pod: p.pod}
+	if p.up.Stream == nil {
+		return to, p.rec.Cluster, nil
 	}
-	return p.rec.Cluster, p.up.stream
+	return to, p.rec.Cluster, p.up.Stream
 }
 
-// retire ends the passage at both ends, so that its client makes a new connection.
-func (p *passage) retire() {
+// Quiet implements inflight.Evictable.
+func (p *passage) Quiet() time.Duration { return inflight.Quiet(p.client) }
+
+// Evict ends the passage at both ends, so that its client makes a new connection.
+func (p *passage) Evict() {
 	p.cut()
 	tunnel.Reset(p.client)
 }
 
-// revoke implements revocable.
-func (p *passage) revoke() {
-	if p.up.stream != nil {
-		p.up.stream.Reset(tunnel.ErrDenied)
+// Revoke implements inflight.Revocable.
+func (p *passage) Revoke() {
+	if p.up.Stream != nil {
+		p.up.Stream.Reset(tunnel.ErrDenied)
 	}
-	p.retire()
+	p.Evict()
 }
 
 // begin sends what is kept of the early bytes. It returns false when nothing is left to
@@ -68,33 +76,34 @@ func (p *passage) revoke() {
 // not read any more, so that its reset alone would leave an upstream that never ends.
 func (p *passage) begin() bool {
 	p.stop = context.AfterFunc(p.ctx, p.cut)
-	p.gone[0] = p.e.carries(&carried{port: p.port, pinned: p.pod.Name != "", cluster: p.rec.Cluster, quiet: quietFor(p.client), cut: p.retire, dead: p.up.dead()})
-	p.gone[1] = p.e.flows(&flow{client: p.client, port: p.port, pod: p.pod, target: p.target})
-	rest, gone := p.first.from(p.up.earlySent)
+	p.placement = inflight.Placement{Port: p.port, Cluster: p.rec.Cluster, Conn: p, Pinned: p.pod.Name != "", Dead: p.up.DeadCheck()}
+	p.e.placements.Add(&p.placement)
+	p.unshape = p.e.shaper.Add(&inflight.Flow{Client: p.client, Target: p.target})
+	rest, gone := p.first.Data[p.up.EarlySent:], p.first.Err
 	p.first = nil
 	p.watchAnswer()
 	if gone != nil { // the kernel tells of a reset once: whoever reads next would take it for an end
 		p.cut()
 		tunnel.Reset(p.client)
-		p.end(tunnel.Result{LocalFailed: true}, &clientGone{gone})
+		p.end(tunnel.Result{LocalFailed: true}, &upstream.ClientGoneError{Cause: gone})
 		return false
 	}
-	p.grant = grant{to: destination{p.port, p.pod}, client: p.rec.Client.Addr(), stream: p.up.stream, call: p, caller: p.caller, verbatim: p.up.stream == nil}
-	t := p.e.hold(&p.grant)
+	p.grant = inflight.Grant{To: destination{Port: p.port, Pod: p.pod}, Client: p.rec.Client.Addr(), Stream: p.up.Stream, Call: p, Caller: p.caller, Verbatim: p.up.Stream == nil}
+	t := p.e.grants.Hold(&p.grant)
 	if t == nil {
-		p.retire()
+		p.Evict()
 		p.end(tunnel.Result{}, tunnel.ErrDenied)
 		return false
 	}
-	if p.up.endpoint != nil {
+	if p.up.Endpoint != nil {
 		p.splice(t, rest)
 		return false
 	}
 	if len(rest) == 0 {
 		return true
 	}
-	if err := p.up.stream.Early(rest); err != nil {
-		p.up.stream.Abort()
+	if err := p.up.Stream.Early(rest); err != nil {
+		p.up.Stream.Abort()
 		tunnel.Reset(p.client)
 		p.end(tunnel.Result{}, err)
 		return false
@@ -107,27 +116,27 @@ func (p *passage) begin() bool {
 func (p *passage) splice(t *table.Table, rest []byte) {
 	ports := p.e.deps.Recorder.Ports()
 	ports.Take(p.port)
-	splice := p.e.splice
+	splice := p.e.pipes.splice
 	if t.StampsBytes(p.port) {
 		splice = p.stampedSplice
 	}
-	res, err := splice(p.client, p.up.endpoint, rest)
+	res, err := splice(p.client, p.up.Endpoint, rest)
 	ports.Give(p.port)
 	p.end(res, err)
 }
 
 func (p *passage) end(res tunnel.Result, err error) {
 	p.stop()
-	p.gone[0]()
-	p.gone[1]()
-	p.e.release(&p.grant)
+	p.placement.Remove()
+	p.unshape()
+	p.grant.Release()
 	p.rec.Sent, p.rec.Received, p.rec.Err = p.rec.Sent+res.Sent, p.rec.Received+res.Received, err // HTTP may have come before
 	p.endAnswer(res, err)
-	p.up.attempt.Ended(resilience.Nobodys) // its answer has been judged
+	p.up.Attempt.Ended(resilience.Nobodys) // its answer has been judged
 	if err != nil {
 		p.rec.Outcome = "reset"
 	}
-	if err != nil && !res.LocalFailed && !p.failed && p.ctx.Err() == nil && !denied(err) {
+	if err != nil && !res.LocalFailed && !p.failed && p.ctx.Err() == nil && !upstream.Denied(err) {
 		p.e.deps.Recorder.Calls().Failed(p.port)
 	}
 	p.visit.end()

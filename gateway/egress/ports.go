@@ -1,45 +1,35 @@
 package egress
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"maps"
+	"net"
 	"net/netip"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/gateway/internal/upstream"
 	"github.com/causeway-mesh/causeway/gateway/resilience"
 	"github.com/causeway-mesh/causeway/gateway/socket"
 )
 
-// destination is where an egress port leads: a service port or, if Pod is set, one pod's.
-type destination table.PodPort
+type destination = upstream.Destination
 
-func (d destination) isPod() bool { return d.Pod.Name != "" }
+// ports are the open egress ports. Only Run changes them.
+type ports struct {
+	e   *Egress
+	tcp map[netip.AddrPort]listener
+	udp *udpPorts
 
-func (d destination) isUDP() bool { return d.Port.Protocol == federation.UDP }
-
-func (d destination) route(t *table.Table) (r table.Route, ok bool) {
-	if d.isPod() {
-		r, ok = t.PodRoutes[table.PodPort(d)]
-	} else {
-		r, ok = t.Routes[d.Port]
-	}
-	return r, ok
-}
-
-func (d destination) compare(o destination) int {
-	return cmp.Or(d.Pod.Compare(o.Pod), d.Port.Compare(o.Port)) // services before pods
-}
-
-func (d destination) String() string {
-	if d.isPod() {
-		return fmt.Sprintf("pod %s of %s", d.Pod, d.Port)
-	}
-	return d.Port.String()
+	mu      sync.Mutex
+	failed  map[federation.ServicePort]string
+	failing time.Duration      // when failed last changed
+	open    []*net.TCPListener // after the latest change
+	synced  *table.Table       // that it was for
 }
 
 // listens says whether a route's port is open. Without a target it is closed, so that clients are
@@ -57,7 +47,7 @@ func wanted(t *table.Table) (want map[uint16]destination, displaced []destinatio
 			return
 		}
 		if other, taken := want[r.EgressPort]; taken {
-			if other.compare(to) < 0 {
+			if other.Compare(to) < 0 {
 				to, other = other, to
 			}
 			displaced = append(displaced, other)
@@ -74,9 +64,10 @@ func wanted(t *table.Table) (want map[uint16]destination, displaced []destinatio
 }
 
 // apply opens and closes ports; connections that came through a port stay.
-func (e *Egress) apply(ctx context.Context, open map[netip.AddrPort]listener) {
+func (p *ports) apply(ctx context.Context) {
+	e, open := p.e, p.tcp
 	tbl := e.deps.Table()
-	if e.unchanged(tbl) {
+	if p.unchanged(tbl) {
 		return
 	}
 	e.targets.Keep(func(k resilience.Key) bool { return has(tbl.Routes[k.Port], k.Cluster) })
@@ -85,7 +76,7 @@ func (e *Egress) apply(ctx context.Context, open map[netip.AddrPort]listener) {
 	want, displaced := wanted(tbl)
 	failed := map[destination]string{}
 	for _, to := range displaced {
-		r, _ := to.route(tbl)
+		r, _ := to.Route(tbl)
 		failed[to] = fmt.Sprintf("egress port %d is already given to %s", r.EgressPort, want[r.EgressPort])
 	}
 	for at, l := range open {
@@ -94,9 +85,9 @@ func (e *Egress) apply(ctx context.Context, open map[netip.AddrPort]listener) {
 			delete(open, at)
 		}
 	}
-	e.udp.apply(ctx, want, failed)
+	p.udp.apply(ctx, want, failed)
 	for n, to := range want {
-		if to.isUDP() {
+		if to.IsUDP() {
 			continue
 		}
 		for _, ip := range [...]netip.Addr{e.cfg.Local, e.cfg.SecondLocal} {
@@ -104,7 +95,7 @@ func (e *Egress) apply(ctx context.Context, open map[netip.AddrPort]listener) {
 			if _, ok := open[at]; ok || !ip.IsValid() {
 				continue
 			}
-			l, err := e.listen(at)
+			l, err := p.listen(at)
 			if err != nil {
 				failed[to] = err.Error()
 				continue
@@ -113,29 +104,29 @@ func (e *Egress) apply(ctx context.Context, open map[netip.AddrPort]listener) {
 			e.work.Go(func() { e.accept(ctx, listener{l, to}) })
 		}
 	}
-	e.setFailed(byServicePort(failed))
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	e.synced, e.open = tbl, e.open[:0]
+	p.setFailed(byServicePort(failed))
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.synced, p.open = tbl, p.open[:0]
 	for _, l := range open {
-		e.open = append(e.open, l.TCPListener)
+		p.open = append(p.open, l.TCPListener)
 	}
 }
 
 // unchanged says whether all ports are already as a table wants them, and notes the table if so.
-func (e *Egress) unchanged(t *table.Table) bool {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	was := e.synced
-	if was == nil || len(e.failed) > 0 || !federation.SameMap(was.Routes, t.Routes) || !federation.SameMap(was.PodRoutes, t.PodRoutes) {
+func (p *ports) unchanged(t *table.Table) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	was := p.synced
+	if was == nil || len(p.failed) > 0 || !federation.SameMap(was.Routes, t.Routes) || !federation.SameMap(was.PodRoutes, t.PodRoutes) {
 		return false
 	}
-	e.synced = t
+	p.synced = t
 	return true
 }
 
-func (e *Egress) listen(at netip.AddrPort) (*socket.Listener, error) {
-	l, err := e.deps.Listen(at)
+func (p *ports) listen(at netip.AddrPort) (*socket.Listener, error) {
+	l, err := p.e.deps.Listen(at)
 	if err != nil {
 		return nil, err
 	}
@@ -145,36 +136,36 @@ func (e *Egress) listen(at netip.AddrPort) (*socket.Listener, error) {
 // byServicePort keeps one reason for each service port: of several pods, that of the first.
 func byServicePort(failed map[destination]string) map[federation.ServicePort]string {
 	out := map[federation.ServicePort]string{}
-	for _, to := range slices.SortedFunc(maps.Keys(failed), destination.compare) {
+	for _, to := range slices.SortedFunc(maps.Keys(failed), destination.Compare) {
 		if _, ok := out[to.Port]; ok {
 			continue
 		}
 		out[to.Port] = failed[to]
-		if to.isPod() {
+		if to.IsPod() {
 			out[to.Port] = fmt.Sprintf("pod %s: %s", to.Pod, failed[to])
 		}
 	}
 	return out
 }
 
-func (e *Egress) setFailed(failed map[federation.ServicePort]string) {
-	e.mu.Lock()
-	was := e.failed
+func (p *ports) setFailed(failed map[federation.ServicePort]string) {
+	p.mu.Lock()
+	was := p.failed
 	changed := !maps.Equal(failed, was)
-	if e.failed = failed; changed {
-		e.failing = e.now()
+	if p.failed = failed; changed {
+		p.failing = p.e.now()
 	}
-	e.mu.Unlock()
+	p.mu.Unlock()
 	if !changed {
 		return
 	}
 	for sp, why := range failed {
 		if was[sp] != why {
-			e.deps.Log.Warn("egress port cannot be opened, trying again", "service", sp.String(), "error", why)
+			p.e.deps.Log.Warn("egress port cannot be opened, trying again", "service", sp.String(), "error", why)
 		}
 	}
-	if e.deps.OnPorts != nil {
-		e.deps.OnPorts()
+	if p.e.deps.OnPorts != nil {
+		p.e.deps.OnPorts()
 	}
 }
 
@@ -183,15 +174,15 @@ func (e *Egress) setFailed(failed map[federation.ServicePort]string) {
 const retrySoon, retrySoonFor = 100 * time.Millisecond, 15 * time.Second
 
 // nextRetry fires when the ports that have failed are to be tried again; nil if there are none.
-func (e *Egress) nextRetry() <-chan time.Time {
-	e.mu.Lock()
-	defer e.mu.Unlock()
+func (p *ports) nextRetry() <-chan time.Time {
+	p.mu.Lock()
+	defer p.mu.Unlock()
 	switch {
-	case len(e.failed) == 0:
+	case len(p.failed) == 0:
 		return nil
-	case e.now()-e.failing < retrySoonFor:
-		return time.After(min(retrySoon, e.cfg.RetryPorts))
+	case p.e.now()-p.failing < retrySoonFor:
+		return time.After(min(retrySoon, p.e.cfg.RetryPorts))
 	default:
-		return time.After(e.cfg.RetryPorts)
+		return time.After(p.e.cfg.RetryPorts)
 	}
 }

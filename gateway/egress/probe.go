@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/gateway/internal/upstream"
 	"github.com/causeway-mesh/causeway/gateway/resilience"
 	"github.com/causeway-mesh/causeway/gateway/telemetry"
 )
@@ -25,26 +26,26 @@ func (e *Egress) Probe(ctx context.Context, sp federation.ServicePort) (c federa
 	table := e.deps.Table()
 	route, ok := table.Routes[sp]
 	if !ok {
-		return "", 0, nil, errNoRoute
+		return "", 0, nil, upstream.ErrNoRoute
 	}
 	var rec telemetry.Access
-	up, err := e.connect(ctx, &search{egress: e, table: table, route: route, rec: &rec})
+	up, err := (&upstream.Search{Connector: e.connector, Table: table, Route: route, Record: &rec}).Connect(ctx)
 	if err != nil {
 		return "", rec.Attempts, nil, err
 	}
-	return rec.Cluster, rec.Attempts, up.leave, nil
+	return rec.Cluster, rec.Attempts, func() { leave(up) }, nil
 }
 
 // leave ends a connection politely, so that its tunnel can be used again.
-func (up upstream) leave() {
-	defer up.attempt.Ended(resilience.NoFailure)
-	if up.endpoint != nil {
-		_ = up.endpoint.Close()
+func leave(up upstream.Conn) {
+	defer up.Attempt.Ended(resilience.NoFailure)
+	if up.Endpoint != nil {
+		_ = up.Endpoint.Close()
 		return
 	}
-	late := time.AfterFunc(probeEnd, up.stream.Abort)
+	late := time.AfterFunc(probeEnd, up.Stream.Abort)
 	defer late.Stop()
-	_, _ = up.stream.Relay(nobody{}) // whatever the endpoint has to say
+	_, _ = up.Stream.Relay(nobody{}) // whatever the endpoint has to say
 }
 
 // nobody is a client that has nothing to say and does not listen.

@@ -7,22 +7,17 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"net/netip"
-	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/degraded"
-	"github.com/causeway-mesh/causeway/federation/table"
 	"github.com/causeway-mesh/causeway/gateway/internal/forward"
 	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy"
+	"github.com/causeway-mesh/causeway/gateway/internal/upstream"
 	"github.com/causeway-mesh/causeway/gateway/resilience"
 	"github.com/causeway-mesh/causeway/gateway/telemetry"
 )
 
 var errNoAnswer = errors.New("no complete answer")
-
-// probeKind tells probes from clients' calls.
-var probeKind = kindOf(netip.Addr{})
 
 // ProbeRequest is Probe up to a pod's answer. It gives up when ctx ends, as a client does, and its outcome counts
 // for or against a cluster like a client's.
@@ -35,24 +30,18 @@ func (e *Egress) ProbeRequest(ctx context.Context, sp federation.ServicePort) (c
 	var rec telemetry.Access
 	switch {
 	case !ok || sp.Protocol != "":
-		err = errNoRoute
+		err = upstream.ErrNoRoute
 	case federation.IsHTTP(route.AppProtocol):
-		err = e.probeHTTP(ctx, route, &rec)
+		err = probeError(ctx, e.sessions.Probe(ctx, &route, &rec))
 	default:
-		err = e.probeTCP(ctx, tbl, route, &rec)
+		err = probeTCP(ctx, &upstream.Search{Connector: e.connector, Table: tbl, Route: route, Record: &rec, Kind: upstream.ProbeKind})
 	}
 	return rec.Cluster, rec.Attempts, err
 }
 
-func (e *Egress) probeHTTP(ctx context.Context, route table.Route, rec *telemetry.Access) error {
-	sp := route.Port
-	req := httpproxy.NewProbe(route.AppProtocol, sp.Service.Name+"."+sp.Service.Namespace+".svc.clusterset.local")
-	s := &session{e: e, port: sp, service: sp.String(), h2: req.Head.HTTP2(), quiet: func() time.Duration { return 0 }, usual: new(sizes)}
-	s.kind, s.requests, s.calls = probeKind, e.front.unreported.Requests().Service(sp), e.front.unreported.Calls()
-	s.life, s.cut = context.WithCancel(context.WithoutCancel(ctx))
-	defer s.close()
-	sent := httpproxy.ServeProbe(ctx, req, s.handle)
-	switch s.tell(rec); {
+// probeError says what is wrong with the answer to a probe.
+func probeError(ctx context.Context, sent httpproxy.Summary) error {
+	switch {
 	case sent.Own != nil:
 		return sent.Own
 	case !sent.Complete:
@@ -63,36 +52,36 @@ func (e *Egress) probeHTTP(ctx context.Context, route table.Route, rec *telemetr
 	return nil
 }
 
-func (e *Egress) probeTCP(ctx context.Context, tbl *table.Table, route table.Route, rec *telemetry.Access) error {
-	up, err := e.connect(ctx, &search{egress: e, table: tbl, route: route, rec: rec, kind: probeKind})
+func probeTCP(ctx context.Context, search *upstream.Search) error {
+	up, err := search.Connect(ctx)
 	if err != nil {
 		return err
 	}
-	defer up.attempt.Ended(resilience.Nobodys) // unless it is judged below
-	switch err = up.awaitReaction(ctx); {
+	defer up.Attempt.Ended(resilience.Nobodys) // unless it is judged below
+	switch err = awaitReaction(ctx, up); {
 	case err == nil:
-		up.attempt.Tell(degraded.Served)
+		up.Attempt.Tell(degraded.Served)
 	case ctx.Err() != nil:
-		up.attempt.Tell(degraded.Abandoned)
-	case !forward.CutOff(up.stream):
-		up.attempt.Tell(degraded.Failed)
+		up.Attempt.Tell(degraded.Abandoned)
+	case !forward.CutOff(up.Stream):
+		up.Attempt.Tell(degraded.Failed)
 	}
 	return err
 }
 
 // awaitReaction closes the sending side of a new connection, waits for the pod's first byte or its end, and ends the connection.
-func (up upstream) awaitReaction(ctx context.Context) (err error) {
+func awaitReaction(ctx context.Context, up upstream.Conn) (err error) {
 	var conn interface {
 		net.Conn
 		CloseWrite() error
-	} = up.endpoint
-	if up.stream != nil {
-		if conn, err = up.stream.Conn(); err != nil {
+	} = up.Endpoint
+	if up.Stream != nil {
+		if conn, err = up.Stream.Conn(); err != nil {
 			return err
 		}
-		defer context.AfterFunc(ctx, up.stream.Abort)()
+		defer context.AfterFunc(ctx, up.Stream.Abort)()
 	} else {
-		defer context.AfterFunc(ctx, func() { _ = up.endpoint.Close() })()
+		defer context.AfterFunc(ctx, func() { _ = up.Endpoint.Close() })()
 	}
 	defer func() { _ = conn.Close() }()
 	_ = conn.CloseWrite() // the read tells of a connection that has ended

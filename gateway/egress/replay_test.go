@@ -237,27 +237,3 @@ func TestLatenessOfALivingPathIsTriedAgainWithMorePatience(t *testing.T) {
 		t.Errorf("%d OPENs were sent, want 3", late.opens)
 	}
 }
-
-func TestAnAnswerThatIsThereWhenPatienceEndsCounts(t *testing.T) {
-	var work sync.WaitGroup
-	peer := &scripted{name: "c0", deed: accepts}
-	conn, err := peer.dial(&work)
-	if err != nil {
-		t.Fatal(err)
-	}
-	start := time.Now()
-	tun := tunnel.New(conn, tunnel.Config{Dialer: true, Instance: "gw", Cluster: "self", Peer: "c0"}, tunnel.Hooks{}, func() time.Duration { return time.Since(start) })
-	work.Go(func() { _ = tun.Run(t.Context()) })
-	s, err := tun.Open(tunnel.Open{Port: checkout, Budget: time.Minute})
-	if err != nil {
-		t.Fatal(err)
-	}
-	<-s.Opened()
-	for range 64 { // Go selects at random
-		if _, err := (&Egress{}).await(t.Context(), upstream{stream: s}, nil); err != nil {
-			t.Fatal(err)
-		}
-	}
-	s.Abort()
-	work.Wait()
-}

@@ -49,7 +49,8 @@ type far struct {
 	// awaitsBody is how many bytes of a stream it reads before it refuses that.
 	awaitsBody int64
 	opens      int
-	live       int // streams under way
+	upload     int64 // what the latest has announced
+	live       int   // streams under way
 	tunnels    []*tunnel.Tunnel
 	work       sync.WaitGroup
 }
@@ -85,6 +86,7 @@ func (f *far) opened() int {
 func (f *far) serve(in *tunnel.Incoming, gateway string) {
 	f.mu.Lock()
 	f.opens++
+	f.upload = in.Request.Upload
 	refuses, slow, endpoint, awaitsBody := f.refuses, f.slow, f.endpoint, f.awaitsBody
 	if len(f.first) > 0 {
 		refuses, f.first = f.first[0], f.first[1:]
@@ -384,7 +386,7 @@ func (r *rig) another(t *testing.T, f *far) {
 	}
 	r.egress.deps.Paths.Sync(keys)
 	r.table.Store(&x)
-	eventually(t, "way to the second gateway", func() bool { return r.egress.stands(f.name, second) })
+	eventually(t, "way to the second gateway", func() bool { return r.egress.connector.Available(f.name, second) })
 }
 
 // swap makes the second tier the first.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation/table"
 	"github.com/causeway-mesh/causeway/gateway/balance"
+	"github.com/causeway-mesh/causeway/gateway/internal/upstream"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
 )
 
@@ -20,12 +21,11 @@ func TestTheUsualChoiceAllocatesNothing(t *testing.T) {
 	route.Tiers = []table.Tier{{Targets: []table.Target{{Cluster: "a", Weight: 1, Share: 1000}}}}
 	got := balance.Candidate{}
 	if n := testing.AllocsPerRun(1000, func() { // many: the rig allocates meanwhile
-		wait := patient{e: r.egress}
-		for c := range wait.candidates(r.egress.input(&search{table: tbl, route: route})) {
+		search := upstream.Search{Connector: r.egress.connector, Table: tbl, Route: route}
+		for _, c := range search.Candidates(t.Context()) {
 			got = c
 			break
 		}
-		wait.over()
 	}); n != 0 || got.Cluster != "a" {
 		t.Errorf("%v allocations for %+v", n, got)
 	}
@@ -53,11 +53,9 @@ func TestWhoHasDiedMeanwhileComesLast(t *testing.T) {
 	a, b, c, d := &far{name: "a"}, &far{name: "b"}, &far{name: "c"}, &far{name: "d"}
 	r := newRig(t, table.Route{Rule: longDials}, nil, a, b, c, d)
 	tbl := r.table.Load()
-	wait := patient{e: r.egress}
-	defer wait.over()
 	var got string
-	for cand := range wait.candidates(r.egress.input(&search{table: tbl, route: tbl.Routes[checkout]})) {
-		ctx := wait.turn(t.Context())
+	search := upstream.Search{Connector: r.egress.connector, Table: tbl, Route: tbl.Routes[checkout]}
+	for ctx, cand := range search.Candidates(t.Context()) {
 		if _, bounded := ctx.Deadline(); bounded != (cand.Cluster == "c") {
 			t.Errorf("the time for %s is bounded: %t", cand.Cluster, bounded)
 		}

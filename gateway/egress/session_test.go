@@ -16,6 +16,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/gateway/internal/upstream"
 	"github.com/causeway-mesh/causeway/gateway/telemetry"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
 )
@@ -122,9 +123,7 @@ func TestConnectionsThatHaveEndedAreForgottenAtOnce(t *testing.T) {
 		ask(t, c, http.MethodGet, "http://"+r.address, "")
 	}
 	eventually(t, "end", func() bool {
-		r.egress.mu.Lock()
-		defer r.egress.mu.Unlock()
-		return len(r.egress.carried) == 0
+		return r.egress.placements.Len() == 0
 	})
 }
 
@@ -134,7 +133,7 @@ func TestAClientThatResetsWhileAnEndpointAcceptsIsNoEnd(t *testing.T) {
 	a := &far{name: "a", endpoint: mirror(t, "")}
 	r := newRig(t, table.Route{}, nil, a)
 	near := dial(t, a.endpoint) // stands for the client's
-	target := r.egress.target(checkout, "a")
+	target := r.egress.connector.Target(checkout, "a")
 	attempt, err := target.Begin(false)
 	if err != nil {
 		t.Fatal(err)
@@ -145,7 +144,7 @@ func TestAClientThatResetsWhileAnEndpointAcceptsIsNoEnd(t *testing.T) {
 		t.Fatal(err)
 	}
 	v := &visit{e: r.egress, port: checkout, gone: func() {}, rec: telemetry.Access{Side: telemetry.Egress, Cluster: "a"}}
-	p := &passage{visit: v, ctx: t.Context(), client: adopted(t, near), up: upstream{stream: s, attempt: attempt}, first: &early{err: syscall.ECONNRESET}}
+	p := &passage{visit: v, ctx: t.Context(), client: adopted(t, near), up: upstream.Conn{Stream: s, Attempt: attempt}, first: &upstream.Early{Err: syscall.ECONNRESET}}
 	defer s.Abort()
 	if p.begin() {
 		t.Fatal("half a request goes on")

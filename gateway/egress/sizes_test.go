@@ -45,15 +45,16 @@ func TestALargeRequestThatIsRefusedReachesTheNextClusterWhole(t *testing.T) {
 
 func TestAClientStartsWithItsServicesSizes(t *testing.T) {
 	const size = 300 << 10
-	r := newRig(t, httpRoute, nil, &far{name: "a", endpoint: echoing(t, "")})
+	a := &far{name: "a", endpoint: echoing(t, "")}
+	r := newRig(t, httpRoute, nil, a)
 	ask(t, browser(t, false), http.MethodPost, "http://"+r.address, strings.Repeat("x", size))
-	next := &session{usual: r.egress.front.sizes.of(checkout)}
-	eventually(t, "estimate", func() bool {
-		request, response := next.expect(-1)
-		return request >= size && response >= size && request+response < 3*size
+	eventually(t, "estimate for a new client's request of unknown length", func() bool {
+		opens, c := a.opened(), dial(t, r.address)
+		defer func() { _ = c.Close() }()
+		_, _ = io.WriteString(c, "POST / HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n")
+		eventually(t, "OPEN", func() bool { return a.opened() > opens })
+		a.mu.Lock()
+		defer a.mu.Unlock()
+		return a.upload >= size && a.upload < 2*size
 	})
-	next.own.response.Store(100)
-	if request, response := next.expect(7); request != 7 || response != 100 {
-		t.Errorf("a client with sizes of its own expects %d and %d bytes", request, response)
-	}
 }

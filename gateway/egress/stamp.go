@@ -5,17 +5,16 @@ import (
 	"io"
 	"sync"
 
-	"github.com/causeway-mesh/causeway/federation/access"
 	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy"
 	"github.com/causeway-mesh/causeway/gateway/socket"
 	"github.com/causeway-mesh/causeway/gateway/telemetry"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
 )
 
-// stampedSplice is Egress.splice for a pod that gets the caller header.
+// stampedSplice is pipes.splice for a pod that gets the caller header.
 func (p *passage) stampedSplice(client, endpoint *socket.Conn, first []byte) (tunnel.Result, error) {
 	e, self := p.e, p.rec.Cluster
-	caller := func() access.Caller { return e.callerOf(&p.grant) }
+	caller := p.grant.CurrentCaller
 	pod := httpproxy.NewStampedConn(endpoint, self, caller, func(error) {
 		e.deps.Recorder.Refusals().Closed(telemetry.Egress, p.port, self, caller(), telemetry.ReasonUnstampable)
 	})

@@ -6,8 +6,9 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation/degraded"
-	"github.com/causeway-mesh/causeway/gateway/endpoint"
+	"github.com/causeway-mesh/causeway/gateway/internal/inflight"
 	"github.com/causeway-mesh/causeway/gateway/internal/udp"
+	"github.com/causeway-mesh/causeway/gateway/internal/upstream"
 	"github.com/causeway-mesh/causeway/gateway/resilience"
 	"github.com/causeway-mesh/causeway/gateway/telemetry"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
@@ -42,50 +43,51 @@ func (u *udpPorts) visit(f *udp.Flow, key flowKey) {
 	e.deps.Recorder.Began(telemetry.Egress)
 	defer v.end()
 
-	first := &early{queued: f.Early, more: f.More(), room: e.cfg.MaxEarly}
+	first := upstream.QueuedEarly(f.Early, f.More(), e.cfg.MaxEarly)
 	up, err := u.search(f.Context(), to, first, v)
 	if err != nil {
-		if v.rec.Outcome, v.rec.Err = "unreachable", err; denied(err) {
+		if v.rec.Outcome, v.rec.Err = "unreachable", err; upstream.Denied(err) {
 			v.rec.Outcome = "denied"
 		}
-		f.Discard(first.buf)
+		f.Discard(first.Data)
 		return
 	}
 	v.rec.Connect, v.rec.Outcome = time.Since(v.began), "ok"
 	e.deps.Recorder.Calls().Taken(v.port, v.rec.Connect)
 
-	up.attempt.Tell(degraded.Served) // a flow need not get an answer; a refusal corrects this
-	res, err := u.carry(f, up, v, udp.Relay{Early: first.buf, EarlySent: up.earlySent, Deliver: key.port.Sender(key.client)})
+	up.Attempt.Tell(degraded.Served) // a flow need not get an answer; a refusal corrects this
+	res, err := u.carry(f, up, v, udp.Relay{Early: first.Data, EarlySent: up.EarlySent, Deliver: key.port.Sender(key.client)})
 	v.rec.Sent, v.rec.Received, v.rec.Err = res.Sent, res.Received, err
-	verdict := blameEnd(err, false, res.Received)
+	verdict := blameEnd(err, res.Received)
 	if err != nil {
 		v.rec.Outcome = "reset"
 	}
 	if errors.Is(err, udp.ErrRefused) && res.Received == 0 {
 		verdict = resilience.Services
 	}
-	up.attempt.Ended(verdict)
+	up.Attempt.Ended(verdict)
 }
 
 // search is that of a TCP client, for no longer than a datagram may wait.
-func (u *udpPorts) search(flow context.Context, to destination, first *early, v *visit) (upstream, error) {
+func (u *udpPorts) search(flow context.Context, to destination, first *upstream.Early, v *visit) (upstream.Conn, error) {
 	e, table := u.e, u.e.deps.Table()
-	route, ok := to.route(table)
+	route, ok := to.Route(table)
 	if !ok {
-		return upstream{}, errNoRoute
+		return upstream.Conn{}, upstream.ErrNoRoute
 	}
-	ctx, cancel := context.WithTimeoutCause(flow, max(u.cfg.MaxDelay, e.cfg.AttemptMin), errBudget)
+	ctx, cancel := context.WithTimeoutCause(flow, max(u.cfg.MaxDelay, e.cfg.AttemptMin), upstream.ErrConnectBudget)
 	defer cancel()
-	v.caller = e.identify(table, &route, v.rec.Client)
-	up, err := e.connect(ctx, &search{egress: e, table: table, route: route, first: first, rec: &v.rec, client: v.rec.Client, caller: v.caller, call: v.traceConnect()})
+	search := v.search(table, route)
+	search.Early = first
+	up, err := search.Connect(ctx)
 	if err == nil {
 		v.observe(table, telemetry.Success)
-	} else if denied(err) {
+	} else if upstream.Denied(err) {
 		v.observe(table, telemetry.Denied)
 	} else if flow.Err() == nil {
 		v.observe(table, telemetry.Failure)
 		e.deps.Recorder.Calls().Failed(v.port)
-		e.forbidden(route, err)
+		search.CountForbidden(err)
 		if errors.Is(err, tunnel.ErrUDPUnsupported) || errors.Is(err, tunnel.ErrPodsUnsupported) {
 			u.warnUnsupported(to, err)
 		}
@@ -103,14 +105,14 @@ func (u *udpPorts) warnUnsupported(to destination, err error) {
 }
 
 // carry completes a relay with the link that has accepted, and runs it.
-func (u *udpPorts) carry(f *udp.Flow, up upstream, v *visit, relay udp.Relay) (udp.Result, error) {
+func (u *udpPorts) carry(f *udp.Flow, up upstream.Conn, v *visit, relay udp.Relay) (udp.Result, error) {
 	e, cluster := u.e, v.rec.Cluster
-	if up.pod != nil {
-		relay.Link = up.pod
+	if up.UDP != nil {
+		relay.Link = up.UDP
 		e.deps.Recorder.Ports().Take(v.port)
 		defer e.deps.Recorder.Ports().Give(v.port)
 	} else {
-		stream, err := udp.NewStream(up.stream)
+		stream, err := udp.NewStream(up.Stream)
 		if err != nil {
 			return udp.Result{}, err
 		}
@@ -121,28 +123,43 @@ func (u *udpPorts) carry(f *udp.Flow, up upstream, v *visit, relay udp.Relay) (u
 			e.deps.Recorder.Forbidden(telemetry.Egress, why)
 			return why
 		}
-		if up.pod != nil {
-			return up.pod.Check(e.deps.Table().Served[v.port])
+		if up.UDP != nil {
+			return up.UDP.Check(e.deps.Table().Served[v.port])
 		}
 		return nil
 	}
 	ctx, stop := context.WithCancelCause(f.Context())
 	move := func() { stop(nil) }
 	defer move()
-	held := &grant{to: destination{v.port, v.pod}, client: v.rec.Client.Addr(), stream: up.stream, caller: v.caller, call: revokeFunc(func() { stop(tunnel.ErrDenied) })}
-	if e.hold(held) == nil {
+	held := &inflight.Grant{To: destination{Port: v.port, Pod: v.pod}, Client: v.rec.Client.Addr(), Stream: up.Stream, Caller: v.caller, Call: inflight.RevokeFunc(func() { stop(tunnel.ErrDenied) })}
+	if e.grants.Hold(held) == nil {
 		relay.Link.Close()
 		return udp.Result{}, tunnel.ErrDenied
 	}
-	defer e.release(held)
-	defer e.carries(&carried{port: v.port, cluster: cluster, pinned: v.pod.Name != "", quiet: f.Quiet, cut: move})()
+	defer held.Release()
+	placement := &inflight.Placement{Port: v.port, Cluster: cluster, Pinned: v.pod.Name != "", Conn: movableFlow{f, move}}
+	e.placements.Add(placement)
+	defer placement.Remove()
 	return f.Carry(ctx, relay)
 }
 
-// dialUDP connects a flow to a pod of our own cluster.
-func (e *Egress) dialUDP(s *search) (upstream, error) {
-	r := endpoint.Request{Pod: s.route.Pod, Cluster: s.table.Self, Client: s.client.Addr()}
-	served := s.table.Served[s.route.Port]
-	pod, err := e.udp.pods.Dial(served, e.deps.Pods.Near(served, r), e.deps.Room, e.deps.Recorder.UDP(telemetry.Egress, s.route.Port))
-	return upstream{pod: pod}, err
+// movableFlow is an inflight.Evictable: an evicted flow searches again.
+type movableFlow struct {
+	*udp.Flow
+	move func()
+}
+
+func (f movableFlow) Evict() { f.move() }
+
+// blameEnd says whose fault the end of an accepted flow is. One that has got an
+// answer was served, however it ended.
+func blameEnd(err error, received int64) resilience.Verdict {
+	switch {
+	case err == nil || received > 0:
+		return resilience.NoFailure
+	case errors.Is(err, tunnel.ErrReset):
+		return resilience.Services
+	default:
+		return resilience.Nobodys
+	}
 }

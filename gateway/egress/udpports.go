@@ -15,7 +15,6 @@ type udpPorts struct {
 	e       *Egress
 	cfg     udp.Config
 	table   *udp.Table[flowKey]
-	pods    udp.Dialer
 	open    map[netip.AddrPort]*udpPort // only Run uses it
 	leaving atomic.Bool
 	warned  atomic.Int64 // the second of the latest warning
@@ -59,7 +58,7 @@ func (u *udpPorts) apply(ctx context.Context, want map[uint16]destination, faile
 	for n, to := range want {
 		for _, ip := range [...]netip.Addr{u.e.cfg.Local, u.e.cfg.SecondLocal} {
 			at := netip.AddrPortFrom(ip, n)
-			if !to.isUDP() || !ip.IsValid() || u.open[at] != nil {
+			if !to.IsUDP() || !ip.IsValid() || u.open[at] != nil {
 				continue
 			}
 			if err := u.listen(ctx, at, to); err != nil {

@@ -4,7 +4,7 @@
 // It owns the frames, the life of a stream, and the Path to each peer gateway, which joins a pool of
 // tunnels, a dialer and a prober (internal/). In wire version 2 many streams share a tunnel, each
 // with credit of its own; a version 1 tunnel carries one at a time. It leaves to others who may call
-// (gateway/ingress), where to go (gateway/balance) and when to try again elsewhere (gateway/egress).
+// (gateway/ingress), where to go (gateway/balance) and when to try again elsewhere (gateway/internal/upstream).
 //
 // A Tunnel, a Stream, a Path and a Set may be used from any goroutine. Run of each blocks until
 // everything it started has ended.

@@ -41,6 +41,7 @@ type Call struct {
 	repeatable bool
 	giveUp     time.Time // when the search for the next try's target ends
 	stale      bool      // a try has met a connection that was closing
+	current    Round
 
 	sent     []federation.ClusterName // of each failed try that a pod may have seen
 	another  bool                     // the last try's cluster has another pod
@@ -87,38 +88,57 @@ func (c *Call) rounds() (*Try, error) {
 // over says whether no further try may begin.
 func (c *Call) over(ctx context.Context) bool { return ctx.Err() != nil || time.Until(c.giveUp) <= 0 }
 
-// round tries each cluster once, and a second pod there if it has one. again says that another round may help.
+// Round tries each cluster once, and a second pod there if it has one.
+type Round struct {
+	call  *Call
+	times time.Duration
+	sends int // the length of call.sent at its beginning
+
+	final  bool // no try may follow: answer and err are the call's
+	answer *Try
+	err    error // else the last failure that was no denial
+	again  bool  // another round may help
+}
+
 func (c *Call) round(times time.Duration) (answer *Try, again bool, err error) {
-	var last error
-	sends := len(c.sent)
-	for ctx, cand := range c.Targets.Candidates(c.ctx) {
-		if c.over(ctx) {
-			break
-		}
-		if slices.Contains(c.sent[sends:], cand.Cluster) { // its other gateways lead to the same pods
-			continue
-		}
-		before := len(c.sent)
-		answer, more, err := c.try(ctx, cand, times)
-		if more && len(c.sent) > before && c.another {
-			answer, more, err = c.try(ctx, cand, times)
-		}
-		if !more {
-			return answer, false, err
-		}
-		denied, late := c.Targets.Failed(cand, err)
-		if denied {
-			continue
-		}
-		if err != nil {
-			last = &ClusterError{cand.Cluster, err}
-		}
-		again = again || len(c.sent) > 0 && !Spent(err) || late
+	r := &c.current
+	*r = Round{call: c, times: times, sends: len(c.sent)}
+	if c.Targets.Offer(c.ctx, r); r.final {
+		return r.answer, false, r.err
 	}
-	if c.held != nil && len(c.sent) == sends {
-		again = false // a request with an answer does not wait for a target that might give a better one
+	if c.held != nil && len(c.sent) == r.sends {
+		r.again = false // a request with an answer does not wait for a target that might give a better one
 	}
-	return nil, again, c.Targets.Exhausted(last)
+	return nil, r.again, c.Targets.Exhausted(r.err)
+}
+
+// Try sends the request to a candidate, which ctx bounds the wait for. It returns false at the end of the round.
+func (r *Round) Try(ctx context.Context, cand balance.Candidate) bool {
+	c := r.call
+	if c.over(ctx) {
+		return false
+	}
+	if slices.Contains(c.sent[r.sends:], cand.Cluster) { // its other gateways lead to the same pods
+		return true
+	}
+	before := len(c.sent)
+	answer, more, err := c.try(ctx, cand, r.times)
+	if more && len(c.sent) > before && c.another {
+		answer, more, err = c.try(ctx, cand, r.times)
+	}
+	if !more {
+		r.final, r.answer, r.err = true, answer, err
+		return false
+	}
+	denied, late := c.Targets.Failed(cand, err)
+	if denied {
+		return true
+	}
+	if err != nil {
+		r.err = &ClusterError{cand.Cluster, err}
+	}
+	r.again = r.again || len(c.sent) > 0 && !Spent(err) || late
+	return true
 }
 
 // try sends the request to one candidate's cluster. more says that another try may follow.

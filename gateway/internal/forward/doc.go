@@ -1,7 +1,7 @@
 // Package forward takes one HTTP request to its answer: it tries targets in turn, retries as the policy
 // allows.
 //
-// It leaves the choice of a target and the way to it to Targets, which gateway/egress implements, and HTTP's
+// It leaves the choice of a target and the way to it to Targets, which gateway/internal/session implements, and HTTP's
 // messages to gateway/internal/httpproxy.
 //
 // A Call is used by its request's handler only.

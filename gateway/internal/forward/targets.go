@@ -2,7 +2,6 @@ package forward
 
 import (
 	"context"
-	"iter"
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
@@ -13,8 +12,9 @@ import (
 
 // Targets chooses and reaches the targets of one request.
 type Targets interface {
-	// Candidates yields the targets of one round in order, each with the context for reaching it.
-	Candidates(context.Context) iter.Seq2[context.Context, balance.Candidate]
+	// Offer passes the candidates of one round to its Try, in order, until that returns false. An iterator
+	// behind an interface would cost each request several allocations.
+	Offer(context.Context, *Round)
 	// Send sends the request to a candidate, and waits for the head of the response. The try is nil unless the
 	// candidate has accepted; a *LostError then says that a pod may have got the request nevertheless.
 	Send(context.Context, balance.Candidate, Attempt) (*Try, error)

@@ -2,7 +2,7 @@
 // and access log entries.
 //
 // It owns the sampling decision, W3C Trace Context, the spans' names and attributes, and their export. It
-// leaves the log's format to gateway/internal/accesslog, and the reason for a target to gateway/egress.
+// leaves the log's format to gateway/internal/accesslog, and the reason for a target to gateway/internal/upstream.
 //
 // A Tracer may be used from any goroutine, a Call from the one that serves it. A nil Tracer and a nil Call
 // do nothing.

@@ -5,7 +5,7 @@
 // as their pod. Streams go in either direction of a tunnel, so neither end has to accept connections.
 //
 // It owns which relayed paths a gateway keeps, their first stream, and the relay between the two streams. It leaves
-// the end of the second stream to gateway/ingress, and which client may take a relayed path to gateway/egress.
+// the end of the second stream to gateway/ingress, and which client may take a relayed path to gateway/internal/upstream.
 //
 // A Relay may be used from any goroutine, and a Planner from one at a time.
 //

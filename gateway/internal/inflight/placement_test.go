@@ -1,0 +1,67 @@
+package inflight
+
+import (
+	"testing"
+	"time"
+
+	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/table"
+)
+
+func TestAPlaceIsLostToABetterTierOnly(t *testing.T) {
+	tier := func(c federation.ClusterName, last bool) table.Tier {
+		return table.Tier{Targets: []table.Target{{Cluster: "x", LastResort: true}, {Cluster: c, LastResort: last}}}
+	}
+	share := func(c federation.ClusterName, share uint16) table.Tier {
+		return table.Tier{Targets: []table.Target{{Cluster: c, Share: share}}}
+	}
+	for _, test := range []struct {
+		name  string
+		route table.Route
+		want  bool
+	}{
+		{"it is the first", table.Route{Tiers: []table.Tier{tier("a", false), tier("b", false)}}, true},
+		{"another is", table.Route{Tiers: []table.Tier{tier("b", false), tier("a", false)}}, false},
+		{"another would be, and is ill", table.Route{Tiers: []table.Tier{tier("ill", false), tier("a", false)}}, true},
+		{"the other one is a last resort", table.Route{Tiers: []table.Tier{tier("b", true), tier("a", false)}}, true},
+		{"it has a share of what spills", table.Route{Tiers: []table.Tier{share("b", 900), share("a", 100)}}, true},
+		{"all shares are another's", table.Route{Tiers: []table.Tier{share("a", 0), share("b", 1000)}}, false},
+		{"who has all shares is ill", table.Route{Tiers: []table.Tier{share("ill", 1000), share("a", 0)}}, true},
+		{"it drains, and is all there is", table.Route{Tiers: []table.Tier{tier("a", true)}}, true},
+		{"it drains", table.Route{Tiers: []table.Tier{tier("a", true), tier("b", false)}}, false},
+		{"it has gone, and nothing else is there", table.Route{}, true},
+		{"it has gone", table.Route{Tiers: []table.Tier{tier("b", false)}}, false},
+	} {
+		if got := preferred(test.route, "a", func(c federation.ClusterName) bool { return c != "ill" }); got != test.want {
+			t.Errorf("%s: preferred %t, want %t", test.name, got, test.want)
+		}
+	}
+}
+
+func TestAConnectionInUseStaysTwiceAsLong(t *testing.T) {
+	conn := &fakeConn{}
+	c := &Placement{grace: time.Minute, Conn: conn}
+	due := func(at time.Duration, preferred, want bool) {
+		t.Helper()
+		if got := c.due(at, preferred); got != want {
+			t.Errorf("at %s: due %t, want %t", at, got, want)
+		}
+	}
+	due(time.Second, true, false)
+	due(2*time.Second, false, false)
+	due(time.Minute, true, false) // the place is back
+	due(2*time.Minute, false, false)
+	due(3*time.Minute, false, false) // in use
+	conn.quiet = time.Second
+	due(3*time.Minute, false, true)
+	conn.quiet = 0
+	due(4*time.Minute, false, true)
+}
+
+type fakeConn struct {
+	quiet   time.Duration
+	evicted bool
+}
+
+func (c *fakeConn) Quiet() time.Duration { return c.quiet }
+func (c *fakeConn) Evict()               { c.evicted = true }

@@ -1,0 +1,21 @@
+// Package session serves the connections of local clients that speak HTTP. It takes each request to an import,
+// and the response back.
+//
+// A request passes through these files, in this order:
+//
+//	server.go   a client's connection becomes a session
+//	session.go  the session picks the request's backend: an import's port, with its own connections (backend.go)
+//	request.go  gateway/internal/forward takes the request through its tries, and the answer is relayed
+//	send.go     one try goes on a tunnel stream or a pooled connection, or else on a link (link.go)
+//	try.go      the try waits for its response, and gives back what it has taken
+//
+// The package leaves the choice of a cluster to gateway/internal/upstream, HTTP's messages to
+// gateway/internal/httpproxy, and the review of open requests to gateway/internal/inflight.
+//
+// A Server may be used from any goroutine. The requests of an HTTP/2 client share their session and its backends.
+//
+// Invariants:
+//  1. A connection's first request waits until an endpoint has accepted, unless it may be sent twice.
+//  2. A request that follows its OPEN at once is kept until it is accepted.
+//  3. All that is checked, counted or reused for a request is its backend's. Backends share no link.
+package session

@@ -1,0 +1,91 @@
+package session
+
+import (
+	"cmp"
+	"errors"
+	"time"
+
+	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/degraded"
+	"github.com/causeway-mesh/causeway/gateway/internal/forward"
+	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy"
+	"github.com/causeway-mesh/causeway/gateway/internal/tracing"
+	"github.com/causeway-mesh/causeway/gateway/internal/upstream"
+	"github.com/causeway-mesh/causeway/gateway/telemetry"
+)
+
+func (r *request) protocol() telemetry.Protocol {
+	if r.req.GRPC() {
+		return telemetry.ProtocolGRPC
+	}
+	return telemetry.ProtocolHTTP
+}
+
+// responded counts the head of a cluster's response; status 0 is that none has come.
+func (r *request) responded(c federation.ClusterName, status int) {
+	r.target = c
+	r.b.requests.Responded(r.search.Table, c, r.protocol(), status)
+}
+
+// count enters the request among the port's calls, once.
+func (r *request) count(failed bool) {
+	switch calls := r.b.s.recorder.Calls(); {
+	case r.counted.Swap(true):
+	case failed:
+		calls.Failed(r.b.port)
+	default:
+		calls.Served(r.b.port)
+	}
+}
+
+// abandon notes that the client has given up on a cluster. That is a failure only if the cluster is degraded:
+// some clients always leave early. Any goroutine may call it.
+func (r *request) abandon(c federation.ClusterName) {
+	if time.Since(r.began) >= degraded.Impatient && r.search.Connector.Target(r.b.port, c).Ill() {
+		r.abandoned.Store(true)
+		r.count(true)
+	}
+}
+
+// observe counts the request at its end.
+func (r *request) observe() {
+	sent := r.req.Summary()
+	ended := telemetry.Request{Cluster: r.target, Protocol: r.protocol(), Status: sent.Status, GRPCStatus: sent.GRPCStatus,
+		Result: telemetry.Failure, Duration: time.Since(r.began), TraceID: r.search.Trace.TraceID()}
+	switch {
+	case r.abandoned.Load():
+	case sent.Complete:
+		ended.Result = telemetry.Success
+	case sent.ClientGone:
+		ended.Result = telemetry.Canceled
+	}
+	r.b.requests.Observe(r.search.Table, ended)
+}
+
+// traceRefusal ends the attempt of a request that the candidate has not accepted.
+func (r *request) traceRefusal(err error) {
+	if lost, ok := errors.AsType[*forward.LostError](err); ok && r.search.Trace != nil && !errors.Is(err, upstream.ErrNoAnswer) {
+		r.search.Trace.Failed(httpproxy.Lost(lost.Cause).Type, err, "")
+		return
+	}
+	r.search.TraceAcceptance(err)
+}
+
+// traceResponse ends the attempt of a request that has been sent; err says why it has no response.
+func (r *request) traceResponse(t *try, err error) {
+	trace, endpoint := r.search.Trace, ""
+	if trace == nil {
+		return
+	}
+	if t.up.Pooled != nil {
+		endpoint = t.up.Pooled.Address()
+	}
+	switch {
+	case err == nil:
+		trace.Answered(t.First.Head.Status, endpoint)
+	case r.req.Context().Err() != nil:
+		trace.Failed(tracing.FailureCanceled, err, endpoint)
+	default:
+		trace.Failed(ProxyError(&r.search.Route, cmp.Or(r.ctx.Err(), forward.Lost(t.Cluster, err))).Type, err, endpoint)
+	}
+}

@@ -1,0 +1,166 @@
+package session
+
+import (
+	"context"
+	"errors"
+	"sync/atomic"
+	"time"
+
+	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/gateway/balance"
+	"github.com/causeway-mesh/causeway/gateway/internal/forward"
+	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy"
+	"github.com/causeway-mesh/causeway/gateway/internal/inflight"
+	"github.com/causeway-mesh/causeway/gateway/internal/upstream"
+	"github.com/causeway-mesh/causeway/gateway/telemetry"
+	"github.com/causeway-mesh/causeway/gateway/tunnel"
+)
+
+// request is one request to a backend. It is the forward.Targets of its call.
+type request struct {
+	b      *backend
+	req    *httpproxy.Request
+	began  time.Time
+	ctx    context.Context // the request's, with its deadline
+	search upstream.Search
+	rec    telemetry.Access
+	call   forward.Call
+
+	attempt forward.Attempt        // the latest
+	first   try                    // most requests have no other, and need no allocation for it
+	open    *try                   // the latest that was accepted
+	retried *try                   // the latest whose retry has begun
+	target  federation.ClusterName // has answered, or was tried last
+	// counted says that it is among the port's calls, and abandoned that a degraded target has left it without an answer.
+	counted, abandoned atomic.Bool
+}
+
+// run finds a target that answers, and relays the answer.
+func (r *request) run() {
+	srv, route := r.b.s.srv, &r.search.Route
+	switch {
+	case upstream.Shed(route):
+		r.refuse(upstream.ErrShed)
+		return
+	case r.b.s.h2 && srv.deps.Room.Full(): // each of its streams may hold as much as a new client
+		r.refuse(upstream.ErrNoCapacity)
+		return
+	}
+	r.ctx = r.req.Context()
+	if timeout := r.timeout(); timeout.after > 0 {
+		var cancel context.CancelFunc
+		r.ctx, cancel = context.WithTimeoutCause(r.ctx, timeout.after, timeout)
+		defer cancel()
+	}
+	r.search.Identify()
+	r.call = forward.Call{Request: r.req, Targets: r,
+		Policy: forward.Policy{Retries: route.HTTP.EffectiveRetries(), Affinity: route.Affinity, Budget: srv.cfg.ConnectBudget}}
+	answer, held, err := r.call.Run(r.ctx)
+	if err != nil {
+		r.fail(err)
+		return
+	}
+	if r.responded(answer.Cluster, answer.First.Head.Status); held {
+		r.count(true)
+		r.req.Respond(answer.First)
+	} else {
+		r.relay(r.open)
+	}
+}
+
+// timeout is the shorter of the policy's and a gRPC client's own.
+func (r *request) timeout() timeoutError {
+	return timeoutError{r.search.Route.HTTP.Timeout, byPolicy}.orSooner(r.req.Head.GRPCTimeout(), byClient)
+}
+
+// Offer implements forward.Targets.
+func (r *request) Offer(ctx context.Context, round *forward.Round) {
+	for ctx, cand := range r.search.Candidates(ctx) {
+		if !round.Try(ctx, cand) {
+			return
+		}
+	}
+}
+
+// Send implements forward.Targets.
+func (r *request) Send(ctx context.Context, cand balance.Candidate, a forward.Attempt) (*forward.Try, error) {
+	if err := r.search.Permitted(cand); err != nil { // a link may be older than the rule
+		return nil, err
+	}
+	if r.open != r.retried {
+		r.retried, r.search.FailedAt = r.open, a.FailedAt
+	}
+	if r.attempt = a; a.Retry {
+		r.search.Reached(cand.Cluster)
+	}
+	r.search.TraceAttempt(cand)
+	if err := r.search.Authorize(cand); err != nil {
+		r.traceRefusal(err)
+		return nil, err
+	}
+	t, err := r.send(ctx, cand)
+	if err != nil {
+		if r.traceRefusal(err); upstream.MayHaveReached(err) && !tunnel.WrongTunnel(err) {
+			r.search.Reached(cand.Cluster)
+		}
+		return nil, err
+	}
+	r.open = t
+	err = t.awaitResponse()
+	r.traceResponse(t, err)
+	return &t.Try, err
+}
+
+// Release implements forward.Targets.
+func (r *request) Release() { r.open.close() }
+
+// Failed implements forward.Targets.
+func (r *request) Failed(cand balance.Candidate, err error) (denied, late bool) {
+	return r.search.Failed(cand, err)
+}
+
+// Exhausted implements forward.Targets.
+func (r *request) Exhausted(last error) error { return r.search.Exhausted(last) }
+
+// relay sends an answer to the client. One that lasts may be evicted like a connection.
+func (r *request) relay(t *try) {
+	deps := &r.b.s.srv.deps
+	if outcome := t.Result().Outcome; outcome != httpproxy.Unknown { // gRPC tells only at the end
+		r.count(outcome == httpproxy.Failed)
+	}
+	if !t.First.End && t.link == nil {
+		t.placement = inflight.Placement{Port: r.b.port, Cluster: t.Cluster, Conn: t}
+		deps.Placements.Add(&t.placement)
+		defer t.placement.Remove()
+	}
+	if err := t.Relay(t.First); err != nil {
+		deps.Log.Debug("response broken off", "service", r.b.port.String(), "error", err)
+	}
+	r.count(t.Result().Outcome == httpproxy.Failed)
+	t.close()
+}
+
+// refuse answers a request for which no target is tried.
+func (r *request) refuse(err error) { r.req.Fail(ProxyError(&r.search.Route, err)) }
+
+// fail answers a request that has got no answer, unless its client has gone.
+func (r *request) fail(err error) {
+	deps := &r.b.s.srv.deps
+	deps.Log.Debug("request without an answer", "service", r.b.port.String(), "error", err)
+	r.responded(r.rec.Cluster, 0)
+	if r.rec.Cluster != r.search.Table.Self && deps.Paths.Isolated() {
+		r.req.Reconnect() // the next connection may get a gateway that reaches a peer
+	}
+	timeout, _ := errors.AsType[timeoutError](err)
+	if r.open != nil && (timeout.by == byClient || r.req.Summary().ClientGone) {
+		r.abandon(r.open.Cluster)
+	}
+	if r.req.Context().Err() != nil {
+		return
+	}
+	if timeout.by != byClient && !r.req.HalfClosed() && !upstream.Denied(err) {
+		r.count(true)
+		r.search.CountForbidden(err)
+	}
+	r.refuse(err)
+}

@@ -1,0 +1,139 @@
+package session
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/causeway-mesh/causeway/federation/degraded"
+	"github.com/causeway-mesh/causeway/gateway/balance"
+	"github.com/causeway-mesh/causeway/gateway/internal/forward"
+	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy"
+	"github.com/causeway-mesh/causeway/gateway/internal/inflight"
+	"github.com/causeway-mesh/causeway/gateway/internal/upstream"
+	"github.com/causeway-mesh/causeway/gateway/resilience"
+	"github.com/causeway-mesh/causeway/gateway/tunnel"
+)
+
+// try is one try of a request at one cluster.
+type try struct {
+	forward.Try
+	r         *request
+	up        upstream.Conn
+	exchange  httpproxy.Exchange
+	stream    *httpproxy.StreamExchange // nil unless the try has a stream of its own
+	link      *link                     // nil unless it goes on one
+	account   *resilience.Request
+	grant     inflight.Grant
+	placement inflight.Placement
+}
+
+// newTry never returns the same try twice: a review may still hold one that has been closed.
+func (r *request) newTry(cand balance.Candidate, up upstream.Conn) *try {
+	t := &r.first
+	if t.r != nil {
+		t = new(try)
+	}
+	t.r, t.up, t.Cluster, t.Stream = r, up, cand.Cluster, up.Stream
+	return t
+}
+
+// limits are those of a try that begins now.
+func (r *request) limits(cand balance.Candidate) httpproxy.Limits {
+	cfg := &r.b.s.srv.cfg
+	limits := httpproxy.Limits{PerTry: cmp.Or(r.search.Route.HTTP.PerTryTimeout, cfg.ResponseTimeout), Fair: cfg.AttemptSlack}
+	if deadline, bounded := r.ctx.Deadline(); bounded {
+		limits.Deadline = max(time.Until(deadline), 1)
+	}
+	if limits.Timeout() > 0 {
+		if p := r.search.Connector.Path(cand); p != nil {
+			limits.Fair += 2 * p.RTT()
+		}
+	}
+	return limits
+}
+
+// hold keeps the try under review until it is closed, and gives a request to a pod of this cluster the
+// caller header if the service asks for it.
+func (t *try) hold() error {
+	b, caller := t.r.b, t.r.search.Caller
+	t.grant = inflight.Grant{To: upstream.Destination{Port: b.port}, Client: b.s.client.Addr(), Stream: t.Stream, Call: t, Caller: caller}
+	switch tbl := b.s.srv.deps.Grants.Hold(&t.grant); {
+	case tbl == nil:
+		return tunnel.ErrDenied
+	case t.Stream == nil && tbl.Access[b.port.Service].CallerHeader():
+		t.exchange = httpproxy.Stamp(t.exchange, tbl.Self, caller)
+	case t.Stream != nil && t.link != nil:
+		t.Stream.SetCaller(caller) // it was opened for an earlier request
+	}
+	return nil
+}
+
+// start sends the request on the try's exchange.
+func (t *try) start(limits httpproxy.Limits) {
+	limits.Cluster = t
+	t.Try.Try = t.r.req.Send(t.r.ctx, t.exchange, limits)
+}
+
+func (t *try) started() bool { return t.Try.Try != nil }
+
+// awaitResponse waits for the head of the response, and notes which pod has got the request.
+func (t *try) awaitResponse() (err error) {
+	t.First, err = t.Response()
+	if t.up.Pooled != nil {
+		t.Pod = t.up.Pooled.Choice
+	} else if t.stream != nil {
+		t.Pod = t.stream.Choice()
+	}
+	switch {
+	case t.Stream == nil:
+	case err != nil && upstream.Denied(t.Stream.Cut()):
+		return tunnel.ErrDenied
+	case err == nil && !t.Stream.Stay():
+		return tunnel.ErrSuspect
+	}
+	return err
+}
+
+// close gives back all that the try has taken.
+func (t *try) close() {
+	b := t.r.b
+	t.grant.Release()
+	if t.started() {
+		t.Close()
+	} else if t.exchange != nil {
+		t.exchange.Close(httpproxy.Result{})
+	}
+	if t.stream != nil && t.First.Head != nil {
+		b.own.note(t.Stream)
+		b.usual.note(t.Stream)
+	}
+	if t.account != nil {
+		t.account.Tell(degraded.Void) // unless the try has told more
+		t.account.Done()
+	}
+	if t.up.Pooled != nil {
+		b.s.srv.deps.Recorder.Ports().Give(b.port)
+	}
+	if t.link == nil {
+		t.up.Attempt.Ended(resilience.Nobodys) // its request is judged by itself
+	}
+}
+
+// Tell implements httpproxy.Judge.
+func (t *try) Tell(o degraded.Outcome) {
+	if o == degraded.Failed && forward.CutOff(t.Stream) {
+		o = degraded.Declined
+	}
+	if t.account.Tell(o); o == degraded.Abandoned {
+		t.r.abandon(t.Cluster)
+	}
+}
+
+// Revoke implements inflight.Revocable.
+func (t *try) Revoke() { t.r.req.Cancel(deniedError(maybeSeen)) }
+
+// Quiet implements inflight.Evictable.
+func (t *try) Quiet() time.Duration { return t.r.b.s.quiet() }
+
+// Evict implements inflight.Evictable.
+func (t *try) Evict() { t.exchange.Abort() }

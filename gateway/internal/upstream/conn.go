@@ -1,0 +1,52 @@
+package upstream
+
+import (
+	"context"
+	"time"
+
+	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy"
+	"github.com/causeway-mesh/causeway/gateway/internal/udp"
+	"github.com/causeway-mesh/causeway/gateway/resilience"
+	"github.com/causeway-mesh/causeway/gateway/socket"
+	"github.com/causeway-mesh/causeway/gateway/tunnel"
+)
+
+// Conn leads to the target that has taken a client. One of its first four fields is set.
+type Conn struct {
+	// Stream leads to another cluster.
+	Stream *tunnel.Stream
+	// Endpoint, UDP and Pooled lead to a pod of this cluster: for a connection, a flow and a request.
+	Endpoint *socket.Conn
+	UDP      *udp.Pod
+	Pooled   *httpproxy.PodExchange
+	// EarlySent is how many of the client's early bytes have been sent.
+	EarlySent int
+	// Attempt has been accepted, unless the Conn is pending. The caller ends it.
+	Attempt *resilience.Attempt
+
+	// Of a stream whose OPEN has no answer yet.
+	timeout time.Duration
+	path    *tunnel.Path
+	search  *Search
+}
+
+// Pending says that the Conn was returned before the answer to its OPEN. The caller calls Await, and
+// reports the result to Attempt.
+func (up *Conn) Pending() bool { return up.timeout > 0 }
+
+// Await waits for the answer to a pending Conn's OPEN; nil is an acceptance.
+func (up *Conn) Await(ctx context.Context) error {
+	_, err := up.answer(ctx, nil)
+	return err
+}
+
+// DeadCheck returns a function that tells whether the endpoint has stopped acknowledging data. It is nil for a
+// stream, which its tunnel watches.
+func (up *Conn) DeadCheck() func(now time.Duration) bool {
+	endpoint := up.Endpoint
+	if endpoint == nil {
+		return nil
+	}
+	var acks tunnel.Acks
+	return func(now time.Duration) bool { return acks.Dead(endpoint, now) }
+}

@@ -1,0 +1,73 @@
+package upstream
+
+import (
+	"context"
+	"errors"
+
+	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/gateway/admission"
+	"github.com/causeway-mesh/causeway/gateway/endpoint"
+	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy"
+	"github.com/causeway-mesh/causeway/gateway/proxyproto"
+	"github.com/causeway-mesh/causeway/gateway/socket"
+	"github.com/causeway-mesh/causeway/gateway/telemetry"
+	"github.com/causeway-mesh/causeway/gateway/tunnel"
+)
+
+// openLocal connects to a pod of this cluster.
+func (s *Search) openLocal(ctx context.Context) (up Conn, err error) {
+	c := s.Connector
+	switch {
+	case s.Route.Port.Protocol == federation.UDP:
+		served, from := s.Table.Served[s.Route.Port], s.endpointRequest()
+		from.Budget = 0 // nothing is waited for
+		up.UDP, err = c.udpPods.Dial(served, c.deps.Pods.Near(served, from), c.deps.Room, c.deps.Recorder.UDP(telemetry.Egress, s.Route.Port))
+	case s.Request.Version != 0:
+		up.Pooled, err = s.pickPod(ctx)
+	default:
+		up.Endpoint, err = s.dialEndpoint(ctx)
+	}
+	if errors.Is(err, ErrNoCapacity) {
+		c.deps.Paths.Shrink()
+	}
+	return up, err
+}
+
+// dialEndpoint opens a TCP connection, and sends the PROXY protocol's header if the service asks for it.
+func (s *Search) dialEndpoint(ctx context.Context) (*socket.Conn, error) {
+	deps, served := &s.Connector.deps, s.Table.Served[s.Route.Port]
+	conn, err := deps.Pods.Connect(ctx, served, s.endpointRequest(), s.endpointWait(ctx))
+	if err != nil {
+		return nil, err
+	}
+	if deps.Room.Reserved(conn) {
+		tunnel.Reset(conn)
+		return nil, ErrNoCapacity
+	}
+	if served.ProxyProtocol {
+		if _, err := conn.Write(proxyproto.Header(s.Client, conn.RemoteAddr())); err != nil {
+			tunnel.Reset(conn)
+			return nil, err
+		}
+	}
+	return conn, nil
+}
+
+// pickPod takes a connection for one request from the pool.
+func (s *Search) pickPod(ctx context.Context) (*httpproxy.PodExchange, error) {
+	c := s.Connector
+	x, err := c.httpPods.Open(ctx, s.Route.Port, httpproxy.Want{Served: c.deps.Table().Served[s.Route.Port], From: s.endpointRequest(),
+		Wait: s.endpointWait(ctx), HTTP2: s.Request.Version == 2, Repeatable: s.Request.Repeatable, Avoid: s.Request.Avoid[:]})
+	if errors.Is(err, httpproxy.ErrNoCapacity) {
+		err = ErrNoCapacity
+	}
+	return x, err
+}
+
+func (s *Search) endpointRequest() endpoint.Request {
+	return endpoint.Request{Pod: s.Route.Pod, Cluster: s.Table.Self, Client: s.Client.Addr(), Budget: s.Connector.cfg.ConnectBudget}
+}
+
+func (s *Search) endpointWait(ctx context.Context) endpoint.Wait {
+	return endpoint.Wait{Patience: s.Connector.cfg.EndpointTimeout, Over: func(err error) bool { return ctx.Err() != nil || admission.Scarce(err) }}
+}

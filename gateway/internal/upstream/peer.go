@@ -1,0 +1,189 @@
+package upstream
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/gateway/balance"
+	"github.com/causeway-mesh/causeway/gateway/endpoint"
+	"github.com/causeway-mesh/causeway/gateway/tunnel"
+)
+
+// openPeer opens a stream to another cluster's gateway.
+func (s *Search) openPeer(ctx context.Context, cand balance.Candidate, times time.Duration) (Conn, error) {
+	c := s.Connector
+	path := c.Path(cand)
+	if path == nil {
+		return Conn{}, tunnel.ErrPathDown
+	}
+	timeout := times * c.answerTimeout(path)
+	if c.deps.Opening != nil {
+		if err := c.deps.Opening(ctx, cand.Cluster, cand.Gateway.Instance, s.Route.Port.Service, timeout); err != nil {
+			return Conn{}, err
+		}
+	}
+	if s.Route.Affinity && s.Route.Port.Protocol != federation.UDP { // the peer waits that long for the client's own pod
+		timeout += endpoint.AffinityTimeout
+	}
+	for {
+		stream, _, err := path.OpenEarly(ctx, tunnel.Open{Port: s.Route.Port, Budget: timeout, EarlyData: s.Early != nil || s.Ahead, Client: s.Client, Pod: s.Route.Pod,
+			HTTP: s.Request, Caller: s.Caller, SilenceTimeout: s.silenceTimeout(), Movable: s.movable(), Upload: s.Upload, Download: s.Download}, s.Early.sofar)
+		if err != nil {
+			return Conn{}, err
+		}
+		up := Conn{Stream: stream, path: path, timeout: timeout, search: s}
+		if s.Ahead {
+			return up, nil
+		}
+		sent, err := up.answer(ctx, s.Early)
+		if err == nil && !stream.Stay() {
+			err = tunnel.ErrSuspect
+		}
+		if err == nil {
+			return Conn{Stream: stream, EarlySent: sent}, nil
+		}
+		stream.Abort() // no effect after a NACK
+		if !tunnel.WrongTunnel(err) || ctx.Err() != nil {
+			return Conn{}, err
+		}
+	}
+}
+
+// answerTimeout is how long an attempt waits for its answer, by the measured round trip and by recent answers.
+func (c *Connector) answerTimeout(path *tunnel.Path) time.Duration {
+	rtt := path.RTT()
+	if rtt == 0 {
+		return max(c.cfg.FirstContact, 2*path.Overdue(0)) // a peer that only dials out may be far away
+	}
+	return max(2*rtt+c.cfg.AttemptSlack, c.cfg.AttemptMin, min(2*path.AnswerTime(), c.cfg.AttemptMax))
+}
+
+// answer is await, and tells the path how long it took. With affinity the wait may be for the client's own pod,
+// and says nothing of the gateway.
+func (up *Conn) answer(ctx context.Context, first *Early) (int, error) {
+	began := time.Now()
+	sent, err := up.await(ctx, first)
+	if late := gatewayLate(err); !up.search.Route.Affinity && (err == nil || late && up.path.State() == table.PathUp && !up.path.Suspect()) {
+		up.path.Answered(time.Since(began), late)
+	}
+	return sent, err
+}
+
+// gatewayLate says whether an attempt ended because the peer gateway was too slow, and not its service.
+func gatewayLate(err error) bool {
+	return errors.Is(err, ErrNoAnswer) && !errors.Is(err, errServiceSilent)
+}
+
+// await waits for the answer to OPEN, and meanwhile sends the client's early bytes. It returns how many it has sent.
+//
+// Once the answer is overdue it probes the path, and asks whether the peer gateway has read the OPEN. The time that
+// a burst adds to the stream's budget is for a gateway that has not: a silent service gets one more timeout at most.
+func (up *Conn) await(ctx context.Context, first *Early) (int, error) {
+	c, s := up.search.Connector, up.Stream
+	sent := int(s.Sent()) // with OPEN
+	var more <-chan struct{}
+	if first != nil {
+		if first.Err != nil {
+			return sent, &ClientGoneError{first.Err}
+		}
+		more = first.more
+	}
+	overdue := up.timeout / 2
+	if up.path != nil {
+		overdue = min(overdue, up.path.Overdue(c.answerFloor()))
+	}
+	timer := c.startTimer(overdue)
+	defer c.stopTimer(timer)
+	asked, extra := false, s.Budget()-up.timeout
+	for {
+		select {
+		case <-s.Opened():
+			return sent, nil
+		case <-s.Done():
+			return sent, s.Refusal()
+		case <-more:
+			first.gather()
+			n, err := sendEarly(s, first, sent)
+			if err != nil {
+				return sent, err
+			}
+			sent = n
+		case <-timer.C:
+			switch {
+			case !asked:
+				asked = true
+				s.Ask()
+				up.search.probeRegion(up.path)
+				timer.Reset(up.timeout - overdue)
+			case extra > 0:
+				step := min(extra, up.timeout)
+				if extra -= step; s.Arrived() {
+					extra = 0
+				}
+				timer.Reset(step)
+			default:
+				return sent, timedOut(s, up.timeout)
+			}
+		case <-ctx.Done():
+			return sent, context.Cause(ctx)
+		}
+	}
+}
+
+func (c *Connector) startTimer(d time.Duration) *time.Timer {
+	timer, reused := c.timers.Get().(*time.Timer)
+	if !reused {
+		return time.NewTimer(d)
+	}
+	timer.Reset(d)
+	return timer
+}
+
+func (c *Connector) stopTimer(timer *time.Timer) {
+	timer.Stop()
+	c.timers.Put(timer)
+}
+
+// timedOut is the result of an OPEN whose timeout has passed.
+func timedOut(s *tunnel.Stream, timeout time.Duration) error {
+	select {
+	case <-s.Opened(): // both were ready, and Go selects at random
+		return nil
+	default:
+	}
+	if s.Arrived() {
+		return fmt.Errorf("%w: waited %s", errServiceSilent, timeout)
+	}
+	return fmt.Errorf("%w: waited %s", ErrNoAnswer, timeout)
+}
+
+// sendEarly sends the early bytes behind the first sent. It fails only where the peer has not accepted.
+func sendEarly(s *tunnel.Stream, first *Early, sent int) (int, error) {
+	if first.Err != nil {
+		return sent, &ClientGoneError{first.Err}
+	}
+	p := first.Data[sent:]
+	if len(p) == 0 {
+		return sent, nil
+	}
+	select {
+	case <-s.Done():
+		return sent, s.Refusal()
+	default:
+	}
+	if err := s.Early(p); err != nil {
+		select {
+		case <-s.Opened():
+			return sent, nil
+		case <-s.Done():
+			return sent, s.Refusal()
+		default:
+			return sent, err
+		}
+	}
+	return sent + len(p), nil
+}

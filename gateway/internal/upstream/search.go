@@ -1,0 +1,203 @@
+package upstream
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"hash/maphash"
+	"maps"
+	"math/rand/v2"
+	"net/netip"
+	"time"
+
+	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/access"
+	"github.com/causeway-mesh/causeway/federation/degraded"
+	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/gateway/balance"
+	"github.com/causeway-mesh/causeway/gateway/internal/tracing"
+	"github.com/causeway-mesh/causeway/gateway/resilience"
+	"github.com/causeway-mesh/causeway/gateway/telemetry"
+	"github.com/causeway-mesh/causeway/gateway/tunnel"
+)
+
+// Search is one client's attempts at the candidates of a route. Its caller sets the exported fields.
+type Search struct {
+	Connector *Connector
+	Table     *table.Table
+	Route     table.Route
+	// Record gets the number of attempts, and where the latest went.
+	Record *telemetry.Access
+	// Client is the address that a pod is told of, if it asks for the PROXY protocol.
+	Client netip.AddrPort
+	// Caller is the client's identity; zero unless an access rule needs it and it is known.
+	Caller access.Caller
+	Kind   degraded.Kind
+	// Trace records the attempts; nil unless the client is sampled.
+	Trace *tracing.Call
+	// Early is the client's first bytes; nil without early data.
+	Early *Early
+
+	// Ahead is set where data may follow OPEN before its answer. Attempt then returns a pending Conn.
+	Ahead bool
+	// Request is set where one HTTP request needs a pod, and no connection.
+	Request tunnel.HTTPRequest
+	// Upload and Download are the expected sizes of that request and its response, in bytes.
+	Upload, Download int64
+	// FailedAt is the cluster whose retry budget has yet to pay for the next attempt; empty is none.
+	FailedAt federation.ClusterName
+
+	link    bool // it is for an HTTP client's own connection to a pod
+	denials denials
+	// reached are the clusters whose service may have seen the client. Another attempt there needs retry budget.
+	reached map[federation.ClusterName]bool
+}
+
+var kindSeed = maphash.MakeSeed()
+
+// ProbeKind tells probes from clients' calls.
+var ProbeKind = KindOf(netip.Addr{})
+
+// KindOf tells a client's calls from others'.
+func KindOf(client netip.Addr) degraded.Kind {
+	return degraded.Kind{Client: uint32(maphash.Comparable(kindSeed, client)) | 1} //nolint:gosec // a hash
+}
+
+// WithPath adds a request's path to its client's kind.
+func WithPath(k degraded.Kind, path string) degraded.Kind {
+	k.Path = uint32(maphash.String(kindSeed, path)) | 1 //nolint:gosec // a hash
+	return k
+}
+
+// Shed says whether one more client is among those for which no target has headroom.
+func Shed(r *table.Route) bool { return r.Shed > 0 && rand.N(1000) < int(r.Shed) }
+
+// ForLink returns a search for the client's own connection to a pod. It may outlive the request that s is for.
+func (s *Search) ForLink() *Search {
+	return &Search{Connector: s.Connector, Table: s.Table, Route: s.Route, Record: &telemetry.Access{}, Client: s.Client, Caller: s.Caller,
+		Ahead: s.Ahead, FailedAt: s.FailedAt, link: true, reached: maps.Clone(s.reached)}
+}
+
+// Connect tries the candidates in order until one accepts. If one with a live path was merely late, all are
+// tried again with twice the timeout: a reset would be the worse answer to a client that can still wait.
+func (s *Search) Connect(ctx context.Context) (_ Conn, err error) {
+	defer func() { s.Trace.Connected(err) }()
+	if Shed(&s.Route) {
+		return Conn{}, ErrShed
+	}
+	ctx, cancel := context.WithTimeoutCause(ctx, s.Connector.cfg.ConnectBudget, ErrConnectBudget)
+	defer cancel()
+	for times := time.Duration(1); ; times *= 2 {
+		up, late, err := s.round(ctx, times)
+		if err == nil || !late || ctx.Err() != nil {
+			return up, err
+		}
+	}
+}
+
+// round tries each candidate once, with times the usual timeout. late says that another round may help.
+func (s *Search) round(ctx context.Context, times time.Duration) (up Conn, late bool, err error) {
+	last := ErrEmptyRoute
+	for ctx, cand := range s.Candidates(ctx) {
+		if ctx.Err() != nil {
+			return Conn{}, late, fmt.Errorf("%w: %w; the last attempt: %w", ErrNoTarget, context.Cause(ctx), last)
+		}
+		s.TraceAttempt(cand)
+		if err = s.Authorize(cand); err == nil {
+			up, err = s.Attempt(ctx, cand, times)
+		}
+		if s.TraceAcceptance(err); err == nil {
+			return up, late, nil
+		}
+		denied, mayAccept := s.Failed(cand, err)
+		if denied {
+			continue
+		}
+		last = fmt.Errorf("%s %s: %w", cand.Cluster, cand.Gateway.Instance, err)
+		if ClientGone(err) {
+			return Conn{}, false, fmt.Errorf("%w: %w", ErrNoTarget, last)
+		}
+		late = late || mayAccept
+	}
+	return Conn{}, late, s.Exhausted(last)
+}
+
+// Attempt tries one candidate, if residency, fence, circuit breaker and retry budget allow that.
+// times multiplies the timeout for its answer.
+func (s *Search) Attempt(ctx context.Context, cand balance.Candidate, times time.Duration) (Conn, error) {
+	c := s.Connector
+	if err := s.Permitted(cand); err != nil {
+		return Conn{}, err
+	}
+	a, err := s.target(cand.Cluster).BeginCall(s.CallAt(cand.Cluster))
+	if err != nil {
+		c.CountAttempt(cand, err)
+		return Conn{}, err
+	}
+	s.FailedAt = "" // if this candidate does not accept, the next one is still the same try
+	s.Record.Attempts++
+	s.Record.Cluster, s.Record.Gateway = cand.Cluster, cand.Gateway.Instance
+	var up Conn
+	if cand.Local {
+		up, err = s.openLocal(ctx)
+	} else {
+		up, err = s.openPeer(ctx, cand, times)
+	}
+	if up.Attempt = a; s.link { // its requests are judged, each by itself
+		a.Tell(degraded.Void)
+	}
+	if err == nil && up.Pending() {
+		return up, nil
+	}
+	if c.CountAttempt(cand, err); err != nil {
+		c.Refused(ctx, a, cand, err)
+		if MayHaveReached(err) {
+			s.Reached(cand.Cluster)
+		}
+		return Conn{}, err
+	}
+	a.Accepted()
+	return up, nil
+}
+
+// Reached notes that a cluster's service may have seen the client.
+func (s *Search) Reached(c federation.ClusterName) {
+	if s.reached == nil {
+		s.reached = map[federation.ClusterName]bool{}
+	}
+	s.reached[c] = true
+}
+
+// Failed notes why a candidate has not taken the client. denied says that access rules refuse the client there.
+// late says that the candidate, or its successor at the same address, may accept in another round.
+func (s *Search) Failed(cand balance.Candidate, err error) (denied, late bool) {
+	if errors.Is(err, ErrNoAnswer) || errors.Is(err, tunnel.ErrSuspect) || tunnel.Leaving(err) {
+		p := s.Connector.Path(cand)
+		late = p != nil && p.View().State == table.PathUp
+	}
+	return s.denials.note(cand.Cluster, err), late
+}
+
+// Exhausted is the error of a round without success. last is its last failure that was no denial, or nil.
+func (s *Search) Exhausted(last error) error {
+	return fmt.Errorf("%w: %w", ErrNoTarget, s.denials.cause(cmp.Or(last, ErrEmptyRoute)))
+}
+
+// CallAt describes the next attempt, which goes to a cluster.
+func (s *Search) CallAt(c federation.ClusterName) resilience.Call {
+	call := resilience.Call{Kind: s.Kind}
+	if s.FailedAt != "" || s.reached[c] {
+		call.RetryOf = s.target(cmp.Or(s.FailedAt, c))
+	}
+	return call
+}
+
+// target is the route's pod if it has one, else the cluster.
+func (s *Search) target(c federation.ClusterName) *resilience.Target {
+	r := &s.Route
+	if r.Pod == "" {
+		return s.Connector.Target(r.Port, c)
+	}
+	return s.Connector.deps.Targets.PodTarget(table.PodPort{Port: r.Port, Pod: federation.PodID{Cluster: c, Name: r.Pod}})
+}
