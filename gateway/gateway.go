@@ -119,7 +119,7 @@ func (g *Gateway) makeEgress() (err error) {
 	cfg.Resilience, cfg.ResponseTimeout, cfg.SilenceTimeout = g.cfg.Resilience, g.cfg.ResponseTimeout, g.cfg.SilenceTimeout
 	cfg.ConnectBudget = max(cfg.ConnectBudget, cfg.AttemptMin)
 	g.egress, err = egress.New(cfg, egress.Deps{
-		Table: g.Table, Permits: g.permitsTarget, PermitsRelay: g.permitsRelay, Serves: g.serves, Paths: g.paths, Recorder: g.recorder, Room: g.deps.Room, Listen: g.deps.Listen, Log: g.deps.Log.With("room", "egress"),
+		Table: g.Table, Permits: g.permitsTarget, PermitsRelay: g.permitsRelay, PermitsParent: g.permitsParent, Serves: g.serves, Paths: g.paths, Recorder: g.recorder, Room: g.deps.Room, Listen: g.deps.Listen, Log: g.deps.Log.With("room", "egress"),
 		OnPorts: func() { g.feed.Poke() }, Metrics: g.deps.Metrics, Opening: g.drills.Opening, Tracer: g.tracer, Callers: g.callers, Pods: g.pods,
 	})
 	return err

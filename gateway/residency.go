@@ -25,6 +25,11 @@ func (g *Gateway) permitsTarget(port federation.ServicePort, target federation.C
 	return g.serves(port)
 }
 
+// permitsParent says whether the requests to a port may go to a cluster under another port's name. A fence guards only the port's own pods.
+func (g *Gateway) permitsParent(port federation.ServicePort, target federation.ClusterName) *table.Forbidden {
+	return g.Table().Permits(port, target, g.obeyed.silent(g.now()))
+}
+
 // forbid cuts the connections, of either direction, that would be refused if they came now: a
 // residency has become stricter, or its rules too old, or a fence has closed.
 func (g *Gateway) forbid() {
@@ -65,6 +70,7 @@ func (g *Gateway) forbid() {
 			return nil
 		})
 	}
+	g.egress.ReviewParents()
 	if g.leases.held.Load() != nil {
 		g.egress.ReviewFences()
 	}

@@ -12,7 +12,7 @@
 //
 // Meanwhile gateway/internal/inflight ends what has lost its access or its place, when review.go asks.
 //
-// Sync, Leave, FailedPorts, ReviewAccess and ReviewCallers may be called from any goroutine.
+// Sync, Leave, FailedPorts and the reviews may be called from any goroutine.
 //
 // Invariants:
 //  1. Without EarlyData no client byte is read before an endpoint has accepted, so
@@ -29,8 +29,9 @@
 //  7. A client is read as HTTP only if its first line is HTTP's, whatever the service
 //     promises. Anything else is carried as it is, with all that was read of it.
 //  8. A client of a pod's port reaches that pod or none.
-//  9. A port whose route has no target is closed, unless a residency is the cause.
+//  9. A port whose route has no target is closed, unless a residency is the cause, or it has rules.
 //  10. Invariants 1, 3, 5 and 6 are TCP's. A UDP flow always sends early data, searches again when
 //     its stream has ended, and ends with its port.
 //  11. A call that access rules refuse or end counts against no target, and is no failure of the service.
+//  12. On a port with rules, 7 does not hold: a WebSocket is routed by its handshake, and all else that is no request is refused.
 package egress

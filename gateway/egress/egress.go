@@ -36,6 +36,8 @@ type Deps struct {
 	Permits func(federation.ServicePort, federation.ClusterName) *table.Forbidden
 	// PermitsRelay is the same for a cluster that would relay them. Nil allows no relay.
 	PermitsRelay func(federation.ServicePort, federation.ClusterName) *table.Forbidden
+	// PermitsParent is Permits without fences, for a port whose rules send requests to another. Nil is Permits.
+	PermitsParent func(federation.ServicePort, federation.ClusterName) *table.Forbidden
 	// Serves says whether a fence keeps a service port's bytes from our own pods. May be nil.
 	Serves func(federation.ServicePort) *table.Forbidden
 	Paths  *tunnel.Set
@@ -106,6 +108,9 @@ func New(cfg Config, deps Deps) (*Egress, error) {
 			return net.ListenTCP("tcp", net.TCPAddrFromAddrPort(at))
 		}
 	}
+	if deps.PermitsParent == nil {
+		deps.PermitsParent = deps.Permits
+	}
 	if deps.Callers == nil {
 		deps.Callers = noCallers{}
 	}
@@ -121,14 +126,14 @@ func New(cfg Config, deps Deps) (*Egress, error) {
 	e := &Egress{cfg: cfg, deps: deps, sync: make(chan struct{}, 1), targets: targets, now: now,
 		metrics: newMetrics(deps.Metrics), pipes: make(pipes, maxPipes), clients: map[net.Conn]struct{}{}}
 	e.ports = &ports{e: e, udp: newUDPPorts(e), tcp: map[netip.AddrPort]listener{}}
-	e.grants = inflight.Grants{Table: deps.Table, Serves: deps.Serves, Caller: deps.Callers.Lookup, Recorder: deps.Recorder}
 	e.placements.Drain = cfg.ConnectionDrain
 	e.shaper.Limit, e.shaper.Paced = cfg.Bandwidth, e.metrics.paced
 	e.connector = upstream.New(
 		upstream.Config{ConnectBudget: cfg.ConnectBudget, AttemptMin: cfg.AttemptMin, AttemptSlack: cfg.AttemptSlack, AttemptMax: cfg.AttemptMax,
 			FirstContact: cfg.FirstContact, EndpointTimeout: cfg.EndpointTimeout, SilenceTimeout: cfg.SilenceTimeout},
-		upstream.Deps{Table: deps.Table, Permits: deps.Permits, PermitsRelay: deps.PermitsRelay, Paths: deps.Paths, Opening: deps.Opening,
+		upstream.Deps{Table: deps.Table, Permits: deps.Permits, PermitsRelay: deps.PermitsRelay, PermitsParent: deps.PermitsParent, Paths: deps.Paths, Opening: deps.Opening,
 			Recorder: deps.Recorder, Room: deps.Room, Pods: deps.Pods, Caller: deps.Callers.Lookup, Targets: targets})
+	e.grants = inflight.Grants{Table: deps.Table, Serves: deps.Serves, Caller: deps.Callers.Lookup, Recorder: deps.Recorder, Connector: e.connector}
 	e.sessions = session.New(
 		session.Config{ConnectBudget: cfg.ConnectBudget, AttemptSlack: cfg.AttemptSlack, ResponseTimeout: cfg.ResponseTimeout, HeaderTimeout: cfg.HeaderTimeout,
 			LinkAge: cfg.LinkAge, LinkRest: cfg.LinkRest, MaxHeader: cfg.MaxHeader, MaxEarly: cfg.MaxEarly},

@@ -32,8 +32,16 @@ type passage struct {
 // comes before and after is done in calls of their own, so that the stack is small.
 func (p *passage) live() {
 	if p.begin() {
-		p.end(p.up.Stream.Relay(p.client))
+		p.end(p.up.Stream.Relay(p.local()))
 	}
+}
+
+// local is the client's connection as the relay uses it.
+func (p *passage) local() tunnel.Local {
+	if p.upgrade != nil {
+		return p.upgrade.Conn
+	}
+	return p.client
 }
 
 // cut ends what has accepted the client, however long that would go on by itself.
@@ -64,9 +72,9 @@ func (p *passage) Evict() {
 }
 
 // Revoke implements inflight.Revocable.
-func (p *passage) Revoke() {
+func (p *passage) Revoke(cause error) {
 	if p.up.Stream != nil {
-		p.up.Stream.Reset(tunnel.ErrDenied)
+		p.up.Stream.Reset(cause)
 	}
 	p.Evict()
 }
@@ -88,11 +96,12 @@ func (p *passage) begin() bool {
 		p.end(tunnel.Result{LocalFailed: true}, &upstream.ClientGoneError{Cause: gone})
 		return false
 	}
-	p.grant = inflight.Grant{To: destination{Port: p.port, Pod: p.pod}, Client: p.rec.Client.Addr(), Stream: p.up.Stream, Call: p, Caller: p.caller, Verbatim: p.up.Stream == nil}
-	t := p.e.grants.Hold(&p.grant)
-	if t == nil {
+	p.grant = inflight.Grant{To: destination{Port: p.port, Pod: p.pod}, Client: p.rec.Client.Addr(), Stream: p.up.Stream, Call: p, Caller: p.caller, Verbatim: p.up.Stream == nil,
+		Parent: p.parent, Cluster: p.rec.Cluster, Via: p.up.Via}
+	t, err := p.e.grants.Hold(&p.grant)
+	if err != nil {
 		p.Evict()
-		p.end(tunnel.Result{}, tunnel.ErrDenied)
+		p.end(tunnel.Result{}, err)
 		return false
 	}
 	if p.up.Endpoint != nil {
@@ -116,11 +125,16 @@ func (p *passage) begin() bool {
 func (p *passage) splice(t *table.Table, rest []byte) {
 	ports := p.e.deps.Recorder.Ports()
 	ports.Take(p.port)
-	splice := p.e.pipes.splice
-	if t.StampsBytes(p.port) {
-		splice = p.stampedSplice
+	var res tunnel.Result
+	var err error
+	switch {
+	case t.StampsBytes(p.port):
+		res, err = p.copyBoth(p.stamped(), rest)
+	case p.upgrade != nil:
+		res, err = p.copyBoth(p.up.Endpoint, rest)
+	default:
+		res, err = p.e.pipes.splice(p.client, p.up.Endpoint, rest)
 	}
-	res, err := splice(p.client, p.up.Endpoint, rest)
 	ports.Give(p.port)
 	p.end(res, err)
 }

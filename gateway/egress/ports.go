@@ -34,8 +34,9 @@ type ports struct {
 
 // listens says whether a route's port is open. Without a target it is closed, so that clients are
 // refused as kube-proxy refuses them. Where a residency is the cause they are accepted, counted and reset.
+// A port with rules needs no target of its own.
 func listens(r table.Route) bool {
-	return r.EgressPort != 0 && (len(r.Tiers) > 0 || len(r.Forbidden) > 0)
+	return r.EgressPort != 0 && (len(r.Tiers) > 0 || len(r.Forbidden) > 0 || len(r.HTTPRules) > 0)
 }
 
 // wanted gives each egress port that shall be open its destination, and lists those whose port
@@ -73,6 +74,7 @@ func (p *ports) apply(ctx context.Context) {
 	e.targets.Keep(func(k resilience.Key) bool { return has(tbl.Routes[k.Port], k.Cluster) })
 	e.targets.SetRoutes(tbl.Routes)
 	e.targets.KeepPods(tbl.PodRoutes)
+	e.sessions.Prune()
 	want, displaced := wanted(tbl)
 	failed := map[destination]string{}
 	for _, to := range displaced {

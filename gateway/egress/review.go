@@ -37,6 +37,9 @@ func (e *Egress) ReviewAccess() { e.grants.ReviewAccess() }
 // ReviewFences ends the calls to our own cluster's pods that a fence no longer allows.
 func (e *Egress) ReviewFences() { e.grants.ReviewFences() }
 
+// ReviewParents ends the routed requests that the residency of the port that they have called no longer allows.
+func (e *Egress) ReviewParents() { e.grants.ReviewParents() }
+
 // ReviewCallers identifies the clients of open calls again. A call ends if its address has passed to another
 // caller. If its caller has become known or unknown, the cluster that serves it judges it again.
 func (e *Egress) ReviewCallers() { e.grants.ReviewCallers() }

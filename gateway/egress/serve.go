@@ -26,7 +26,7 @@ func (e *Egress) serve(ctx context.Context, c *socket.Conn, to destination, gone
 	e.deps.Recorder.Began(telemetry.Egress)
 	tbl := e.deps.Table()
 	route, ok := to.Route(tbl)
-	if tbl.CallerNeeded(&route) { // its pod may have only just started
+	if e.sessions.CallerNeeded(tbl, &route) { // its pod may have only just started
 		e.deps.Callers.Await(ctx, v.rec.Client.Addr())
 		tbl = e.deps.Table()
 		route, ok = to.Route(tbl)
@@ -39,39 +39,22 @@ func (e *Egress) serve(ctx context.Context, c *socket.Conn, to destination, gone
 	}
 	var head []byte
 	if !to.IsPod() && federation.IsHTTP(route.AppProtocol) {
-		var p httpproxy.Protocol
-		var err error
-		if head, p, err = httpproxy.Sniff(c, e.cfg.Sniff); err != nil {
-			v.rec.Outcome, v.rec.Err = "reset", &upstream.ClientGoneError{Cause: err}
-			tunnel.Reset(c)
-			v.end()
-			return nil
-		}
-		silent := len(head) == 0
 		var carried *passage
-		if silent {
-			tbl = e.deps.Table()
-			head, p, carried = v.serveSilent(ctx, c, tbl, tbl.Routes[sp])
-		}
-		e.metrics.clients.WithLabelValues(sp.String(), p.String()).Inc()
-		if carried != nil {
+		if head, carried = v.serveHTTP(ctx, c); carried != nil {
 			return carried.live
-		} else if silent && p == httpproxy.Opaque {
+		} else if head == nil {
 			v.end()
 			return nil
-		}
-		if p != httpproxy.Opaque {
-			if head = e.sessions.Serve(ctx, c, head, p, &v.rec); silent && httpproxy.IsHTTP2(head) { // it was taken for HTTP/1 before its first byte
-				head = e.sessions.Serve(ctx, c, head, httpproxy.HTTP2, &v.rec)
-			}
-			if head == nil {
-				v.end()
-				return nil
-			}
-			v.began, v.handedOver = time.Now(), true
 		}
 		tbl = e.deps.Table()   // time has passed
 		route = tbl.Routes[sp] // which has no target if it is gone
+		if len(route.HTTPRules) > 0 {
+			if !v.routeUpgrade(c, tbl, &route, head) {
+				v.end()
+				return nil
+			}
+			route, head = tbl.Routes[v.port], v.upgrade.Request
+		}
 	}
 	up, first := v.reach(ctx, c, tbl, route, head)
 	if first == nil {
@@ -94,22 +77,74 @@ type visit struct {
 	call   *tracing.Call // of the search for its endpoint; nil unless that is traced
 	// handedOver is set once an HTTP client has gone on with something that needs a connection of its own.
 	handedOver bool
+	// upgrade is set once a rule has picked port for the client's WebSocket. parent is the port that it has called,
+	// if that is another.
+	upgrade *session.Upgrade
+	parent  federation.ServicePort
+	// refusal is the status of the gateway's own response to what was handed over; 0 is none.
+	refusal int
 	// uncounted is the table that it was routed by, while its count waits for the answer. failed says how it was counted.
 	uncounted *table.Table
 	failed    bool
 }
 
 func (v *visit) end() {
+	if v.upgrade != nil {
+		v.upgrade.Ended(v.refusal)
+	}
 	v.rec.Duration = time.Since(v.began)
 	v.e.deps.Recorder.Ended(v.rec)
 	v.e.deps.Tracer.Connection(&v.rec, v.call)
 	v.gone()
 }
 
+// serveHTTP takes a client of a port that promises HTTP. If the client needs a connection of its own, it returns
+// what has been read of that, or the passage that a silent client already has. Neither is the client's end.
+func (v *visit) serveHTTP(ctx context.Context, c *socket.Conn) (head []byte, carried *passage) {
+	e := v.e
+	head, p, err := httpproxy.Sniff(c, e.cfg.Sniff)
+	if err != nil {
+		v.rec.Outcome, v.rec.Err = "reset", &upstream.ClientGoneError{Cause: err}
+		tunnel.Reset(c)
+		return nil, nil
+	}
+	guessed := false // it may be taken for HTTP/1 before it has spoken
+	if p == httpproxy.Opaque {
+		t := e.deps.Table()
+		if route := t.Routes[v.port]; len(route.HTTPRules) > 0 { // nothing is carried unread, however slowly it comes
+			p, guessed = httpproxy.HTTP1, true
+		} else if guessed = len(head) == 0; guessed {
+			head, p, carried = v.serveSilent(ctx, c, t, route)
+		}
+	}
+	e.metrics.clients.WithLabelValues(v.port.String(), p.String()).Inc()
+	if p == httpproxy.Opaque {
+		return head, carried
+	}
+	if head = e.sessions.Serve(ctx, c, head, p, &v.rec); guessed && httpproxy.IsHTTP2(head) {
+		head = e.sessions.Serve(ctx, c, head, httpproxy.HTTP2, &v.rec)
+	}
+	if head != nil {
+		v.began, v.handedOver = time.Now(), true
+	}
+	return head, nil
+}
+
+// routeUpgrade applies a port's rules to what needs a connection of its own. It returns false if the client has been answered.
+func (v *visit) routeUpgrade(c *socket.Conn, t *table.Table, parent *table.Route, head []byte) bool {
+	if v.upgrade = v.e.sessions.RouteUpgrade(t, parent, c, head); v.upgrade == nil {
+		return false
+	}
+	if backend := v.upgrade.Backend; backend != v.port {
+		v.parent, v.port, v.rec.Service = v.port, backend, backend
+	}
+	return true
+}
+
 // search begins the search for the client's endpoint: it identifies the client, and samples a trace.
 func (v *visit) search(t *table.Table, route table.Route) *upstream.Search {
 	v.call = v.e.deps.Tracer.Connect(tracing.Origin{Side: telemetry.Egress, Service: v.port, Client: v.rec.Client, Began: v.began})
-	s := &upstream.Search{Connector: v.e.connector, Table: t, Route: route, Record: &v.rec, Client: v.rec.Client, Trace: v.call}
+	s := &upstream.Search{Connector: v.e.connector, Table: t, Route: route, Parent: v.parent, Record: &v.rec, Client: v.rec.Client, Trace: v.call}
 	s.Identify()
 	v.caller, v.rec.TraceID = s.Caller, v.call.TraceID()
 	return s
@@ -140,7 +175,9 @@ func (v *visit) reach(ctx context.Context, c *socket.Conn, tbl *table.Table, rou
 			calls.Failed(v.port)
 		}
 		v.observe(tbl, result) // a refusal is counted before its client learns of it
-		if !v.handedOver || !httpproxy.Refuse(c, head, session.ProxyError(&route, err)) {
+		if refusal := session.ProxyError(&route, err); v.handedOver && httpproxy.Refuse(c, head, refusal) {
+			v.refusal = refusal.Status
+		} else {
 			tunnel.Reset(c)
 		}
 		if result == telemetry.Failure { // these may wait for the log

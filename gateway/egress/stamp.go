@@ -6,29 +6,31 @@ import (
 	"sync"
 
 	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy"
-	"github.com/causeway-mesh/causeway/gateway/socket"
 	"github.com/causeway-mesh/causeway/gateway/telemetry"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
 )
 
-// stampedSplice is pipes.splice for a pod that gets the caller header.
-func (p *passage) stampedSplice(client, endpoint *socket.Conn, first []byte) (tunnel.Result, error) {
-	e, self := p.e, p.rec.Cluster
-	caller := p.grant.CurrentCaller
-	pod := httpproxy.NewStampedConn(endpoint, self, caller, func(error) {
+// stamped is the connection to a pod that gets the caller header.
+func (p *passage) stamped() io.ReadWriteCloser {
+	e, self, caller := p.e, p.rec.Cluster, p.grant.CurrentCaller
+	return httpproxy.NewStampedConn(p.up.Endpoint, self, caller, func(error) {
 		e.deps.Recorder.Refusals().Closed(telemetry.Egress, p.port, self, caller(), telemetry.ReasonUnstampable)
 	})
+}
+
+// copyBoth is pipes.splice where the bytes are read on their way. pod leads to the passage's endpoint.
+func (p *passage) copyBoth(pod io.ReadWriteCloser, first []byte) (tunnel.Result, error) {
 	var wg sync.WaitGroup
 	var sent int64
 	var outErr error
 	wg.Go(func() {
-		sent, outErr = io.Copy(pod, io.MultiReader(bytes.NewReader(first), client))
-		outErr = halfClose(endpoint, client, outErr)
+		sent, outErr = io.Copy(pod, io.MultiReader(bytes.NewReader(first), p.local()))
+		outErr = halfClose(p.up.Endpoint, p.client, outErr)
 	})
-	received, err := io.Copy(client, pod)
-	err = halfClose(client, endpoint, err)
+	received, err := io.Copy(p.local(), pod)
+	err = halfClose(p.client, p.up.Endpoint, err)
 	wg.Wait()
-	_ = client.Close()
+	_ = p.client.Close()
 	_ = pod.Close()
 	return spliced(sent, received, outErr, err)
 }

@@ -131,10 +131,10 @@ func (u *udpPorts) carry(f *udp.Flow, up upstream.Conn, v *visit, relay udp.Rela
 	ctx, stop := context.WithCancelCause(f.Context())
 	move := func() { stop(nil) }
 	defer move()
-	held := &inflight.Grant{To: destination{Port: v.port, Pod: v.pod}, Client: v.rec.Client.Addr(), Stream: up.Stream, Caller: v.caller, Call: inflight.RevokeFunc(func() { stop(tunnel.ErrDenied) })}
-	if e.grants.Hold(held) == nil {
+	held := &inflight.Grant{To: destination{Port: v.port, Pod: v.pod}, Client: v.rec.Client.Addr(), Stream: up.Stream, Caller: v.caller, Call: inflight.RevokeFunc(stop)}
+	if _, err := e.grants.Hold(held); err != nil {
 		relay.Link.Close()
-		return udp.Result{}, tunnel.ErrDenied
+		return udp.Result{}, err
 	}
 	defer held.Release()
 	placement := &inflight.Placement{Port: v.port, Cluster: cluster, Pinned: v.pod.Name != "", Conn: movableFlow{f, move}}

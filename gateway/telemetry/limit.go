@@ -14,6 +14,8 @@ const (
 	maxResponseSeries   = 10_000
 	maxConnectionSeries = 10_000
 	maxRefusalSeries    = 2000
+	maxRouteSeries      = 10_000
+	maxMirrorSeries     = 2000
 )
 
 // overflow replaces the value of one label in label sets beyond a limit. No cluster or service has that name.
@@ -49,10 +51,15 @@ func (l *seriesLimit) admit(values ...string) []string {
 
 // release frees the label sets whose limited label has one of the values in gone, and passes each to remove.
 func (l *seriesLimit) release(gone map[string]bool, remove func(values ...string) bool) {
+	l.releaseIf(func(values []string) bool { return gone[values[l.label]] }, remove)
+}
+
+// releaseIf frees the label sets for which gone is true, and passes each to remove.
+func (l *seriesLimit) releaseIf(gone func(values []string) bool, remove func(values ...string) bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for key, values := range l.admitted {
-		if gone[values[l.label]] {
+		if gone(values) {
 			delete(l.admitted, key)
 			remove(values...)
 		}

@@ -20,6 +20,7 @@ type Requests struct {
 	total, responses                         *prometheus.CounterVec
 	duration                                 *prometheus.HistogramVec
 	totalLimit, responseLimit, durationLimit *seriesLimit
+	routes                                   *Routes
 
 	mu       sync.RWMutex // guards services, and is held to change the targets of one
 	services map[federation.ServicePort]*Service
@@ -31,7 +32,7 @@ func newRequests(reg prometheus.Registerer, now func() time.Duration) *Requests 
 		buckets = append(buckets, bound.Seconds())
 	}
 	r := &Requests{
-		now: now, services: map[federation.ServicePort]*Service{},
+		now: now, routes: newRoutes(reg), services: map[federation.ServicePort]*Service{},
 		total: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "causeway_gateway_requests_total",
 			Help: "Ended requests of local clients, or with TCP and UDP their connections, by region pair, status and result (success, failure, canceled, denied).",

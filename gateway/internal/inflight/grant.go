@@ -18,6 +18,9 @@ const reasonCallerChanged access.Reason = "CallerChanged"
 type Grant struct {
 	To     upstream.Destination
 	Client netip.Addr
+	// Parent is as in upstream.Search. Cluster and Via say where the call goes, and are needed only with it.
+	Parent       federation.ServicePort
+	Cluster, Via federation.ClusterName
 	// Stream is nil where the call goes to a pod of this cluster.
 	Stream *tunnel.Stream
 	Call   Revocable
@@ -35,15 +38,15 @@ type Grant struct {
 
 // Revocable is what a Grant ends.
 type Revocable interface {
-	// Revoke must not block.
-	Revoke()
+	// Revoke must not block. cause is tunnel.ErrDenied, or a *table.Forbidden.
+	Revoke(cause error)
 }
 
 // RevokeFunc is a Revocable.
-type RevokeFunc func()
+type RevokeFunc func(cause error)
 
 // Revoke implements Revocable.
-func (f RevokeFunc) Revoke() { f() }
+func (f RevokeFunc) Revoke(cause error) { f(cause) }
 
 // Release ends the review of a grant, if that has begun.
 func (g *Grant) Release() { g.shard.remove(g) }
@@ -57,43 +60,70 @@ func (g *Grant) CurrentCaller() access.Caller {
 
 // Grants are the calls under way. egress.Deps describes the fields.
 type Grants struct {
-	Table    func() *table.Table
-	Serves   func(federation.ServicePort) *table.Forbidden
-	Caller   func(netip.Addr) (access.Caller, bool)
-	Recorder *telemetry.Recorder
+	Table     func() *table.Table
+	Serves    func(federation.ServicePort) *table.Forbidden
+	Caller    func(netip.Addr) (access.Caller, bool)
+	Recorder  *telemetry.Recorder
+	Connector *upstream.Connector
 
 	open set[Grant]
 }
 
-// Hold keeps a grant under review until its Release. It returns the table by which that begins, or nil if a
+// Hold keeps a grant under review until its Release. It returns the table by which that begins, or an error if a
 // table that came during the search has already taken the access away.
-func (gs *Grants) Hold(g *Grant) *table.Table {
+func (gs *Grants) Hold(g *Grant) (*table.Table, error) {
 	g.shard = gs.open.pick()
 	g.shard.mu.Lock()
 	defer g.shard.mu.Unlock()
 	t := gs.Table() // under the lock: the review of a later table finds g
 	g.current, g.known, g.unstamped = g.Caller, g.Caller, g.Verbatim && !t.StampsBytes(g.To.Port)
 	if g.Stream == nil && (gs.revoked(t, g) || gs.fenced(g)) {
-		return nil
+		return nil, tunnel.ErrDenied
+	}
+	if err := gs.parentForbids(g); err != nil {
+		return nil, err
 	}
 	g.shard.add(g)
-	return t
+	return t, nil
 }
 
-// review ends the grants for which ends is true. ends is called with the grant's lock held.
-func (gs *Grants) review(ends func(*table.Table, *Grant) bool) {
+// end ends the grants for which cause returns an error. cause is called with the grant's lock held.
+func (gs *Grants) end(cause func(*Grant) error) {
 	for _, g := range gs.open.all() {
+		var err error
 		g.shard.mu.Lock()
-		_, open := g.shard.items[g]
-		over := open && ends(gs.Table(), g)
-		if over {
-			delete(g.shard.items, g)
+		if _, open := g.shard.items[g]; open {
+			if err = cause(g); err != nil {
+				delete(g.shard.items, g)
+			}
 		}
 		g.shard.mu.Unlock()
-		if over {
-			g.Call.Revoke()
+		if err != nil {
+			g.Call.Revoke(err)
 		}
 	}
+}
+
+// review is end for the grants that denies is true of.
+func (gs *Grants) review(denies func(*table.Table, *Grant) bool) {
+	gs.end(func(g *Grant) error {
+		if denies(gs.Table(), g) {
+			return tunnel.ErrDenied
+		}
+		return nil
+	})
+}
+
+// ReviewParents ends the routed calls that their parent's residency no longer allows.
+func (gs *Grants) ReviewParents() { gs.end(gs.parentForbids) }
+
+func (gs *Grants) parentForbids(g *Grant) error {
+	why := gs.Connector.ParentForbids(g.Parent, g.Cluster, g.Via)
+	if why == nil {
+		return nil
+	}
+	gs.Recorder.Forbidden(telemetry.Egress, why)
+	return why
 }
 
 // ReviewAccess ends the calls to this cluster's pods that the table in force no longer allows, and the

@@ -4,7 +4,8 @@
 // A request passes through these files, in this order:
 //
 //	server.go   a client's connection becomes a session
-//	session.go  the session picks the request's backend: an import's port, with its own connections (backend.go)
+//	session.go  the request gets a backend: an import's port, with its own connections (backend.go)
+//	route.go    if the port has rules, they pick that backend or answer; mirror.go sends copies, upgrade.go routes WebSockets
 //	request.go  gateway/internal/forward takes the request through its tries, and the answer is relayed
 //	send.go     one try goes on a tunnel stream or a pooled connection, or else on a link (link.go)
 //	try.go      the try waits for its response, and gives back what it has taken
@@ -18,4 +19,8 @@
 //  1. A connection's first request waits until an endpoint has accepted, unless it may be sent twice.
 //  2. A request that follows its OPEN at once is kept until it is accepted.
 //  3. All that is checked, counted or reused for a request is its backend's. Backends share no link.
+//  4. A request is matched once. The rules of its backend are not applied, and it never falls back to another backend.
+//  5. The parent's residency holds for a routed request and its copies, beside the backend's, until they end.
+//     The parent's fence and access rules do not.
+//  6. A copy is sent once, never to a port with a fence, and its client does not wait for it.
 package session

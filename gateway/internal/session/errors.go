@@ -25,6 +25,8 @@ type timeoutError struct {
 // What has set a timeout.
 const (
 	byPolicy = "the RoutingPolicy's http.timeout"
+	byRule   = "the route's timeouts.request"
+	byMirror = "the limit of a mirrored request"
 	byClient = "the call's grpc-timeout"
 )
 
@@ -40,6 +42,17 @@ func (e timeoutError) orSooner(after time.Duration, by string) timeoutError {
 		return timeoutError{after, by}
 	}
 	return e
+}
+
+// backendTimeoutError ends one try at its rule's BackendTimeout.
+type backendTimeoutError time.Duration
+
+func (e backendTimeoutError) Error() string {
+	return fmt.Sprintf("its response has not ended within %s (the route's timeouts.backendRequest)", time.Duration(e))
+}
+
+func (backendTimeoutError) Unwrap() []error {
+	return []error{httpproxy.ErrTimeout, context.DeadlineExceeded}
 }
 
 // ProxyError is the response to a request that has got none, for err.
@@ -73,6 +86,16 @@ func deniedError(fate string) *httpproxy.Error {
 	return &httpproxy.Error{Status: http.StatusForbidden, Type: "http_request_denied", Detail: tunnel.ErrDenied.Error() + "; " + fate}
 }
 
+// revokedError is the response to a request that a review has ended with cause.
+func revokedError(cause error) *httpproxy.Error {
+	if upstream.Denied(cause) {
+		return deniedError(maybeSeen)
+	}
+	return &httpproxy.Error{Status: http.StatusServiceUnavailable, Type: "http_request_denied", Detail: byResidency + "; " + maybeSeen}
+}
+
+const byResidency = "a residency rule forbids the clusters that export the service"
+
 // unavailable says why no pod has taken a request: as a proxy error type, and in words.
 func unavailable(route *table.Route, err error) (kind, why string) {
 	reason := upstream.NackReason(err)
@@ -83,7 +106,7 @@ func unavailable(route *table.Route, err error) (kind, why string) {
 	case route.Fence.On && (route.Fence.Active == "" || reason == tunnel.Refused || forbidden && (rule.Rule == table.RuleActive || rule.Rule == table.RuleLease)):
 		return "destination_unavailable", "the service's active cluster is closed: a promotion is under way, or it has no lease"
 	case forbidden, errors.Is(err, upstream.ErrEmptyRoute) && len(route.Forbidden) > 0:
-		return "http_request_denied", "a residency rule forbids the clusters that export the service"
+		return "http_request_denied", byResidency
 	case reason == tunnel.Refused:
 		return "http_request_denied", "the cluster does not export the service to this one"
 	case errors.Is(err, upstream.ErrShed):
@@ -101,4 +124,9 @@ func unavailable(route *table.Route, err error) (kind, why string) {
 		err = last.Cause
 	}
 	return "destination_unavailable", "no cluster can be reached: " + err.Error()
+}
+
+func forbidden(err error) bool {
+	_, is := errors.AsType[*table.Forbidden](err)
+	return is
 }

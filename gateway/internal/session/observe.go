@@ -62,6 +62,19 @@ func (r *request) observe() {
 	r.b.requests.Observe(r.search.Table, ended)
 }
 
+// sample starts the request's trace. The result is nil for most requests.
+func (r *request) sample() *tracing.Call {
+	s := r.b.s
+	r.search.Trace = s.srv.deps.Tracer.Request(tracing.Origin{Side: telemetry.Egress, Service: r.b.port, Client: s.client}, r.req)
+	return r.search.Trace
+}
+
+// answered traces and counts a request that the gateway has answered before it had a backend.
+func (r *request) answered() {
+	defer r.sample().End()
+	r.observe()
+}
+
 // traceRefusal ends the attempt of a request that the candidate has not accepted.
 func (r *request) traceRefusal(err error) {
 	if lost, ok := errors.AsType[*forward.LostError](err); ok && r.search.Trace != nil && !errors.Is(err, upstream.ErrNoAnswer) {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/httprule"
 	"github.com/causeway-mesh/causeway/gateway/balance"
 	"github.com/causeway-mesh/causeway/gateway/internal/forward"
 	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy"
@@ -26,6 +27,10 @@ type request struct {
 	rec    telemetry.Access
 	call   forward.Call
 
+	rule     *httprule.Rule // nil on a port without rules
+	mirrors  *mirrors       // that have yet to be sent; nil is none
+	mirrored bool           // it is itself a copy
+
 	attempt forward.Attempt        // the latest
 	first   try                    // most requests have no other, and need no allocation for it
 	open    *try                   // the latest that was accepted
@@ -33,6 +38,13 @@ type request struct {
 	target  federation.ClusterName // has answered, or was tried last
 	// counted says that it is among the port's calls, and abandoned that a degraded target has left it without an answer.
 	counted, abandoned atomic.Bool
+}
+
+// serve is run, with a trace and with metrics.
+func (r *request) serve() {
+	defer r.sample().End()
+	defer r.observe()
+	r.run()
 }
 
 // run finds a target that answers, and relays the answer.
@@ -55,11 +67,15 @@ func (r *request) run() {
 	r.search.Identify()
 	r.call = forward.Call{Request: r.req, Targets: r,
 		Policy: forward.Policy{Retries: route.HTTP.EffectiveRetries(), Affinity: route.Affinity, Budget: srv.cfg.ConnectBudget}}
+	if r.mirrored {
+		r.call.Policy.Retries = federation.HTTPRetries{}
+	}
 	answer, held, err := r.call.Run(r.ctx)
 	if err != nil {
 		r.fail(err)
 		return
 	}
+	r.mirror(false)
 	if r.responded(answer.Cluster, answer.First.Head.Status); held {
 		r.count(true)
 		r.req.Respond(answer.First)
@@ -68,9 +84,16 @@ func (r *request) run() {
 	}
 }
 
-// timeout is the shorter of the policy's and a gRPC client's own.
+// timeout is the shortest of the policy's, the rule's, a mirror's, and a gRPC client's own.
 func (r *request) timeout() timeoutError {
-	return timeoutError{r.search.Route.HTTP.Timeout, byPolicy}.orSooner(r.req.Head.GRPCTimeout(), byClient)
+	timeout := timeoutError{r.search.Route.HTTP.Timeout, byPolicy}
+	if r.rule != nil {
+		timeout = timeout.orSooner(r.rule.Timeout, byRule)
+	}
+	if r.mirrored {
+		timeout = timeout.orSooner(mirrorTimeout, byMirror)
+	}
+	return timeout.orSooner(r.req.Head.GRPCTimeout(), byClient)
 }
 
 // Offer implements forward.Targets.

@@ -132,6 +132,8 @@ func (t *try) awaitAcceptance(ctx context.Context, cand balance.Candidate, faile
 		return err
 	case t.TimedOut():
 		return forward.Lost(cand.Cluster, httpproxy.ErrTimeout)
+	case errors.Is(context.Cause(t.ctx), httpproxy.ErrTimeout):
+		return forward.Lost(cand.Cluster, context.Cause(t.ctx))
 	}
 	return forward.Lost(cand.Cluster, fmt.Errorf("its gateway has not answered: %w", err))
 }
@@ -145,7 +147,7 @@ func (r *request) sendOnLink(ctx context.Context, cand balance.Candidate) (*try,
 			return nil, err
 		}
 		t, err := r.useLink(ctx, l)
-		if err == nil || ctx.Err() != nil || tries == forward.MaxResends || forward.Spent(err) || upstream.Denied(err) {
+		if err == nil || ctx.Err() != nil || tries == forward.MaxResends || forward.Spent(err) || upstream.Denied(err) || forbidden(err) {
 			return t, err
 		}
 		if !errors.Is(err, httpproxy.ErrUnprocessed) && !r.fallBack(cand) {

@@ -57,6 +57,8 @@ type Server struct {
 	http      httpproxy.Server
 	dedicated dedicatedPeers
 	sizes     serviceSizes
+	rules     ruleSets
+	mirroring atomic.Int32 // the mirrored requests under way
 	// unreported counts the requests that are no client's. It is never read.
 	unreported *telemetry.Recorder
 }
@@ -64,7 +66,7 @@ type Server struct {
 // New starts nothing.
 func New(cfg Config, deps Deps) *Server {
 	srv := &Server{cfg: cfg, deps: deps, unreported: telemetry.New(prometheus.NewRegistry(), deps.Log)}
-	srv.sizes.seed = maphash.MakeSeed()
+	srv.sizes.seed, srv.rules.metrics = maphash.MakeSeed(), deps.Recorder.Requests().Routes()
 	srv.http.MaxHeader, srv.http.HeaderTimeout, srv.http.Go = cfg.MaxHeader, cfg.HeaderTimeout, deps.Go
 	return srv
 }

@@ -14,7 +14,6 @@ import (
 	"github.com/causeway-mesh/causeway/gateway/balance"
 	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy"
 	"github.com/causeway-mesh/causeway/gateway/internal/inflight"
-	"github.com/causeway-mesh/causeway/gateway/internal/tracing"
 	"github.com/causeway-mesh/causeway/gateway/internal/upstream"
 	"github.com/causeway-mesh/causeway/gateway/socket"
 	"github.com/causeway-mesh/causeway/gateway/telemetry"
@@ -28,16 +27,20 @@ type session struct {
 	kind     degraded.Kind
 	h2       bool
 	recorder *telemetry.Recorder // counts its requests
+	gateway  context.Context     // ends when the gateway stops waiting for its clients
 	life     context.Context     // ends with the connection
 	end      context.CancelFunc
 	// home is the port that the client has connected to.
 	home backend
+	// rules are those of home that the latest routed request has used.
+	rules atomic.Pointer[ruleSet]
 	// kept says that a request has been accepted: the client has kept its connection for the next.
 	kept atomic.Bool
 	pace atomic.Pointer[rate.Limiter]
 
-	mu   sync.Mutex
-	last placed
+	mu     sync.Mutex
+	last   placed
+	others map[federation.ServicePort]*backend // that rules have picked
 }
 
 // placed is where a session's latest request went.
@@ -51,34 +54,45 @@ type placed struct {
 }
 
 func (s *session) open(ctx context.Context, port federation.ServicePort) {
+	s.gateway = ctx
 	s.life, s.end = context.WithCancel(ctx)
 	s.home.init(s, port)
 }
 
+// close is called after the last handler has returned.
 func (s *session) close() {
 	s.end()
 	s.home.close()
+	for _, b := range s.others {
+		b.close()
+	}
 }
 
 // handle takes one request to the end of its response.
 func (s *session) handle(req *httpproxy.Request) {
 	deps := &s.srv.deps
-	r := &request{b: &s.home, req: req, began: time.Now()}
-	trace := deps.Tracer.Request(tracing.Origin{Side: telemetry.Egress, Service: s.home.port, Client: s.client}, req)
-	defer trace.End()
 	if deps.Room.Request(); deps.Drained.Load() {
 		req.Reconnect()
 	}
-	t := deps.Table()
-	route, imported := t.Routes[s.home.port]
-	r.search = upstream.Search{Connector: deps.Connector, Table: t, Route: route, Record: &r.rec, Client: s.client,
-		Kind: upstream.WithPath(s.kind, req.Head.Path()), Trace: trace}
-	defer r.observe()
-	if !imported {
+	r := s.newRequest(req)
+	route, imported := r.search.Table.Routes[s.home.port]
+	switch r.search.Route = route; {
+	case !imported:
 		r.refuse(upstream.ErrNoRoute)
-		return
+		r.answered()
+	case len(route.HTTPRules) > 0 && s.conn != nil: // a probe is for one import
+		s.route(r, route.HTTPRules)
+	default:
+		r.serve()
 	}
-	r.run()
+}
+
+// newRequest returns a request to the session's own port, without a route.
+func (s *session) newRequest(req *httpproxy.Request) *request {
+	r := &request{b: &s.home, req: req, began: time.Now()}
+	r.search.Connector, r.search.Table, r.search.Record = s.srv.deps.Connector, s.srv.deps.Table(), &r.rec
+	r.search.Client, r.search.Kind = s.client, upstream.WithPath(s.kind, req.Head.Path())
+	return r
 }
 
 // quiet is how long nothing has moved on the connection.

@@ -2,6 +2,7 @@ package session
 
 import (
 	"cmp"
+	"context"
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation/degraded"
@@ -17,14 +18,16 @@ import (
 // try is one try of a request at one cluster.
 type try struct {
 	forward.Try
-	r         *request
-	up        upstream.Conn
-	exchange  httpproxy.Exchange
-	stream    *httpproxy.StreamExchange // nil unless the try has a stream of its own
-	link      *link                     // nil unless it goes on one
-	account   *resilience.Request
-	grant     inflight.Grant
-	placement inflight.Placement
+	r           *request
+	up          upstream.Conn
+	exchange    httpproxy.Exchange
+	stream      *httpproxy.StreamExchange // nil unless the try has a stream of its own
+	link        *link                     // nil unless it goes on one
+	stopTimeout context.CancelFunc        // nil unless the rule has a BackendTimeout
+	ctx         context.Context           // ends the try; nil until it has started
+	account     *resilience.Request
+	grant       inflight.Grant
+	placement   inflight.Placement
 }
 
 // newTry never returns the same try twice: a review may still hold one that has been closed.
@@ -44,6 +47,9 @@ func (r *request) limits(cand balance.Candidate) httpproxy.Limits {
 	if deadline, bounded := r.ctx.Deadline(); bounded {
 		limits.Deadline = max(time.Until(deadline), 1)
 	}
+	if d := r.backendTimeout(); d > 0 && (limits.Deadline == 0 || d < limits.Deadline) {
+		limits.Deadline = d
+	}
 	if limits.Timeout() > 0 {
 		if p := r.search.Connector.Path(cand); p != nil {
 			limits.Fair += 2 * p.RTT()
@@ -52,14 +58,23 @@ func (r *request) limits(cand balance.Candidate) httpproxy.Limits {
 	return limits
 }
 
+// backendTimeout bounds a try to the end of its response; 0 is no bound.
+func (r *request) backendTimeout() time.Duration {
+	if r.rule == nil {
+		return 0
+	}
+	return r.rule.BackendTimeout
+}
+
 // hold keeps the try under review until it is closed, and gives a request to a pod of this cluster the
 // caller header if the service asks for it.
 func (t *try) hold() error {
 	b, caller := t.r.b, t.r.search.Caller
-	t.grant = inflight.Grant{To: upstream.Destination{Port: b.port}, Client: b.s.client.Addr(), Stream: t.Stream, Call: t, Caller: caller}
-	switch tbl := b.s.srv.deps.Grants.Hold(&t.grant); {
-	case tbl == nil:
-		return tunnel.ErrDenied
+	t.grant = inflight.Grant{To: upstream.Destination{Port: b.port}, Client: b.s.client.Addr(), Stream: t.Stream, Call: t, Caller: caller,
+		Parent: t.r.search.Parent, Cluster: t.Cluster, Via: t.up.Via}
+	switch tbl, err := b.s.srv.deps.Grants.Hold(&t.grant); {
+	case err != nil:
+		return err
 	case t.Stream == nil && tbl.Access[b.port.Service].CallerHeader():
 		t.exchange = httpproxy.Stamp(t.exchange, tbl.Self, caller)
 	case t.Stream != nil && t.link != nil:
@@ -71,7 +86,11 @@ func (t *try) hold() error {
 // start sends the request on the try's exchange.
 func (t *try) start(limits httpproxy.Limits) {
 	limits.Cluster = t
-	t.Try.Try = t.r.req.Send(t.r.ctx, t.exchange, limits)
+	t.ctx = t.r.ctx
+	if d := t.r.backendTimeout(); d > 0 {
+		t.ctx, t.stopTimeout = context.WithTimeoutCause(t.ctx, d, backendTimeoutError(d))
+	}
+	t.Try.Try = t.r.req.Send(t.ctx, t.exchange, limits)
 }
 
 func (t *try) started() bool { return t.Try.Try != nil }
@@ -103,6 +122,9 @@ func (t *try) close() {
 	} else if t.exchange != nil {
 		t.exchange.Close(httpproxy.Result{})
 	}
+	if t.stopTimeout != nil {
+		t.stopTimeout()
+	}
 	if t.stream != nil && t.First.Head != nil {
 		b.own.note(t.Stream)
 		b.usual.note(t.Stream)
@@ -130,7 +152,7 @@ func (t *try) Tell(o degraded.Outcome) {
 }
 
 // Revoke implements inflight.Revocable.
-func (t *try) Revoke() { t.r.req.Cancel(deniedError(maybeSeen)) }
+func (t *try) Revoke(cause error) { t.r.req.Cancel(revokedError(cause)) }
 
 // Quiet implements inflight.Evictable.
 func (t *try) Quiet() time.Duration { return t.r.b.s.quiet() }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/table"
 	"github.com/causeway-mesh/causeway/gateway/balance"
 	"github.com/causeway-mesh/causeway/gateway/telemetry"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
@@ -19,11 +20,30 @@ func (s *Search) Identify() {
 
 // Permitted returns the *table.Forbidden that keeps the client from a candidate, and counts it; nil if there is none.
 func (s *Search) Permitted(cand balance.Candidate) error {
-	if why := s.Connector.permits(s.Route.Port, cand); why != nil {
+	if why := s.forbidden(cand); why != nil {
 		s.Connector.deps.Recorder.Forbidden(telemetry.Egress, why)
 		return why
 	}
 	return nil
+}
+
+func (s *Search) forbidden(cand balance.Candidate) *table.Forbidden {
+	if why := s.Connector.permits(s.Route.Port, cand); why != nil {
+		return why
+	}
+	return s.Connector.ParentForbids(s.Parent, cand.Cluster, cand.Via)
+}
+
+// ParentForbids returns the residency of a route's parent that keeps its bytes from a cluster, or from the relay via.
+// parent and via may be zero.
+func (c *Connector) ParentForbids(parent federation.ServicePort, cluster, via federation.ClusterName) *table.Forbidden {
+	if parent.Port == 0 {
+		return nil
+	}
+	if why := c.deps.PermitsParent(parent, cluster); why != nil || via == "" {
+		return why
+	}
+	return c.deps.PermitsParent(parent, via)
 }
 
 // CountForbidden counts and logs the clusters that a residency has kept from a search that has ended with err.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy"
 	"github.com/causeway-mesh/causeway/gateway/internal/udp"
 	"github.com/causeway-mesh/causeway/gateway/resilience"
@@ -19,6 +20,8 @@ type Conn struct {
 	Endpoint *socket.Conn
 	UDP      *udp.Pod
 	Pooled   *httpproxy.PodExchange
+	// Via is the cluster that relays Stream; empty is none.
+	Via federation.ClusterName
 	// EarlySent is how many of the client's early bytes have been sent.
 	EarlySent int
 	// Attempt has been accepted, unless the Conn is pending. The caller ends it.

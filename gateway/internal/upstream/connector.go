@@ -33,13 +33,13 @@ type Config struct {
 
 // Deps are what a Connector works with. egress.Deps describes those that it has too.
 type Deps struct {
-	Table                 func() *table.Table
-	Permits, PermitsRelay func(federation.ServicePort, federation.ClusterName) *table.Forbidden
-	Paths                 *tunnel.Set
-	Opening               func(ctx context.Context, c federation.ClusterName, gateway string, service federation.ServiceName, timeout time.Duration) error
-	Recorder              *telemetry.Recorder
-	Room                  *admission.Room
-	Pods                  *podwatch.Watch
+	Table                                func() *table.Table
+	Permits, PermitsRelay, PermitsParent func(federation.ServicePort, federation.ClusterName) *table.Forbidden
+	Paths                                *tunnel.Set
+	Opening                              func(ctx context.Context, c federation.ClusterName, gateway string, service federation.ServiceName, timeout time.Duration) error
+	Recorder                             *telemetry.Recorder
+	Room                                 *admission.Room
+	Pods                                 *podwatch.Watch
 	// Caller identifies the pod that has an address. It does not wait.
 	Caller func(netip.Addr) (access.Caller, bool)
 	// Targets holds the circuit breakers and retry budgets.

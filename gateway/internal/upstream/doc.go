@@ -10,7 +10,7 @@
 // A Connector may be used from any goroutine, and a Search from one at a time.
 //
 // Invariants:
-//  1. No attempt is made that a residency or a fence forbids.
+//  1. No attempt is made that a residency or a fence forbids, or the residency of a route's parent.
 //  2. An attempt that was given up is reset before the next one begins.
 //  3. Every candidate gets all the early bytes of a client.
 //  4. A refusal by access rules counts against no target.

@@ -27,6 +27,8 @@ type Search struct {
 	Connector *Connector
 	Table     *table.Table
 	Route     table.Route
+	// Parent is the port that the client has called, if a rule of that has picked Route. Its residency holds too.
+	Parent federation.ServicePort
 	// Record gets the number of attempts, and where the latest went.
 	Record *telemetry.Access
 	// Client is the address that a pod is told of, if it asks for the PROXY protocol.
@@ -75,7 +77,7 @@ func Shed(r *table.Route) bool { return r.Shed > 0 && rand.N(1000) < int(r.Shed)
 
 // ForLink returns a search for the client's own connection to a pod. It may outlive the request that s is for.
 func (s *Search) ForLink() *Search {
-	return &Search{Connector: s.Connector, Table: s.Table, Route: s.Route, Record: &telemetry.Access{}, Client: s.Client, Caller: s.Caller,
+	return &Search{Connector: s.Connector, Table: s.Table, Route: s.Route, Parent: s.Parent, Record: &telemetry.Access{}, Client: s.Client, Caller: s.Caller,
 		Ahead: s.Ahead, FailedAt: s.FailedAt, link: true, reached: maps.Clone(s.reached)}
 }
 
@@ -144,7 +146,7 @@ func (s *Search) Attempt(ctx context.Context, cand balance.Candidate, times time
 	} else {
 		up, err = s.openPeer(ctx, cand, times)
 	}
-	if up.Attempt = a; s.link { // its requests are judged, each by itself
+	if up.Attempt, up.Via = a, cand.Via; s.link { // its requests are judged, each by itself
 		a.Tell(degraded.Void)
 	}
 	if err == nil && up.Pending() {
