@@ -122,15 +122,15 @@ func TestAMirrorGetsOneCopyOfEachSmallRequest(t *testing.T) {
 	eachPlacementAndVersion(t, func(t *testing.T, at placement, v httpVersion) {
 		s, shadow := at.mirroredImport(t)
 		c, body := s.client(t, v), strings.Repeat("x", 16<<10)
-		c.post(t, "/", strings.NewReader(body)).wantPod(t, s.parent)
+		c.post(t, strings.NewReader(body)).wantPod(t, s.parent)
 		s.awaitSum(t, 1, mirroredRequests, port.String(), "HTTPRoute/test/0", shadow.port.String(), "answered")
-		c.post(t, "/", io.MultiReader(strings.NewReader("of unknown length"))).wantPod(t, s.parent)
+		c.post(t, io.MultiReader(strings.NewReader("of unknown length"))).wantPod(t, s.parent)
 		s.awaitSum(t, 2, mirroredRequests, "answered")
 		if got := shadow.seen(); got[0].body != body || got[0].Header.Get("Tenant") != "eu" || got[1].body != "of unknown length" {
 			t.Errorf("the copies have %d bytes with %v, and %q", len(got[0].body), got[0].Header, got[1].body)
 		}
-		c.post(t, "/", strings.NewReader(body+"x")).wantPod(t, s.parent)
-		c.post(t, "/", io.MultiReader(strings.NewReader(body+"x"))).wantPod(t, s.parent)
+		c.post(t, strings.NewReader(body+"x")).wantPod(t, s.parent)
+		c.post(t, io.MultiReader(strings.NewReader(body+"x"))).wantPod(t, s.parent)
 		s.awaitSum(t, 2, mirroredRequests, "too_large")
 
 		shadow.set(func() { shadow.fail = true })

@@ -199,9 +199,9 @@ func (r httpReply) wantPod(t *testing.T, p *routePod) {
 	}
 }
 
-func (c *httpClient) post(t *testing.T, path string, body io.Reader) httpReply {
+func (c *httpClient) post(t *testing.T, body io.Reader) httpReply {
 	t.Helper()
-	response, err := c.Post(c.url+path, "text/plain", body)
+	response, err := c.Post(c.url, "text/plain", body)
 	if err != nil {
 		t.Fatal(err)
 	}
