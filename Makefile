@@ -204,7 +204,7 @@ e2e-kind: kind-prerequisites packaging-tools build $(if $(CONFORMANCE),conforman
 ##@ Longer suites, run by hand
 
 SUITES ?= lint lint-workflows verify test scripts-test dashboards-test race compat sim sim-mutants sim-orders policy-histories fuzz h2spec hiccups bench-brownout siege soak siege-memory \
-  e2e faults test-oldest-kubernetes e2e-kind-all e2e-balancer conformance
+  e2e faults test-oldest-kubernetes e2e-kind-all e2e-balancer conformance conformance-routes
 .PHONY: test-all
 test-all: ## every suite, one after another, with each one's result at the end; takes hours, and needs root, Docker, Node.js and micromamba; SUITES= selects
 	@MUTANTS=1 hack/test-all.sh $(SUITES)
@@ -260,6 +260,13 @@ siege-memory: build ## overload a gateway in a memory cgroup (version 1, as root
 .PHONY: conformance
 conformance: ## the Multi-Cluster Services conformance suite on kind; CONFORMANCE=required leaves out its optional specs
 	@$(MAKE) --no-print-directory e2e-kind CONFORMANCE=$(or $(CONFORMANCE),all) RUN='TestCauseway/(Install|MCSConformance)'
+
+.PHONY: conformance-routes
+conformance-routes: kind-prerequisites build routes-suite ## Gateway API's mesh tests on two kind clusters, compared with Traefik; needs Docker and micromamba; RUN= selects
+	@$(MAKE) --no-print-directory images ARCHS=amd64
+	@cd e2e/kind/internal/routes && PATH="$(if $(KINDLAB),$(KINDLAB)/bin:)$(BIN):$$PATH" E2E_BIN="$(BIN)" E2E_OUT="$(CURDIR)/out/conformance-routes" IMAGE_TAG="$(VERSION)" E2E_RUN='$(RUN)' \
+	  E2E_GATEWAY_API="$$(go -C "$(CURDIR)/hack/routeconformance" list -m -f '{{.Dir}}' sigs.k8s.io/gateway-api)/config/crd/standard" \
+	  $(E2E_EXEC) "$(BIN)/routeconformance/clusters.test" -test.v -test.timeout 1h
 
 .PHONY: e2e-balancer
 e2e-balancer: kind-prerequisites packaging-tools build ## upgrade and evict gateways behind slow load balancers, on two kind clusters; needs Docker
@@ -365,6 +372,14 @@ otlp-receiver: prerequisites
 conformance-suite: kind-prerequisites
 	@cd hack/conformance && go test -c -o "$(BIN)/conformance.test" .
 	@$(if $(KINDLAB),bash "$(KINDLAB_SH)" toolbox)
+
+.PHONY: routes-suite
+routes-suite: packaging-tools
+	@hack/traefik.sh
+	@$(GOBUILD) -o "$(BIN)/e2e-app" ./e2e/app
+	@go test -c -tags e2ekind -o "$(BIN)/routeconformance/clusters.test" ./e2e/kind/internal/routes
+	@cd hack/routeconformance && go test -c -o "$(BIN)/routeconformance/suite.test" . && \
+	  CGO_ENABLED=0 go build -o "$(BIN)/routeconformance/image/" ./echo sigs.k8s.io/gateway-api/conformance/echo-basic
 
 # These two only fill Go's build cache and bin/ for later targets. .ci/run has them done while tests wait.
 .PHONY: precompile-race
