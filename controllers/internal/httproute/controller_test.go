@@ -187,6 +187,17 @@ func TestRoutesOnAnAPIServer(t *testing.T) {
 		controllertest.Await(t, "the GRPCRoute's rules to go", func() bool { return s.rules(7070) == "" && s.rules(80) == want })
 	})
 
+	role := &rbacv1.ClusterRole{ObjectMeta: metav1.ObjectMeta{Name: "causeway-operator"}}
+	controllertest.Exists(t, s.kube, role)
+	rights := role.DeepCopy().Rules
+	s.patch(t, role, `{"rules":[{"apiGroups":[""],"resources":["services"],"verbs":["list","watch"]}]}`)
+	s.restart(t) // the role of an earlier release holds no table back
+	role.Rules = rights
+	if err := s.kube.Update(t.Context(), role); err != nil {
+		t.Fatal(err)
+	}
+	controllertest.Await(t, "the rules to come with the permission", func() bool { return s.rules(80) == want })
+
 	if err := s.apiserver.Uninstall(controllertest.GatewayAPI); err != nil {
 		t.Fatal(err)
 	}
