@@ -11,6 +11,8 @@ type Page struct {
 	File string
 	// Aside is a page that a reader of install.md does not follow on those clusters.
 	Aside bool
+	// OwnTest is the test of e2e/mesh that follows the page in place of TestGuide, on clusters of its own.
+	OwnTest string
 	// DemoOutput are the sections whose output on other clusters is not the one shown.
 	DemoOutput []string
 	// Kind are the sections that need empty clusters, pods or Helm, and run only in e2e/kind.
@@ -19,9 +21,9 @@ type Page struct {
 	NotRun map[string]string
 }
 
-// RunsOnDemo reports whether e2e/mesh runs the section.
+// RunsOnDemo reports whether TestGuide of e2e/mesh runs the section.
 func (p Page) RunsOnDemo(section string) bool {
-	return !slices.Contains(p.Kind, section) && p.NotRun[section] == ""
+	return p.OwnTest == "" && !slices.Contains(p.Kind, section) && p.NotRun[section] == ""
 }
 
 // Pages are all pages of the guide, in reading order.
@@ -41,6 +43,7 @@ func Pages() []Page {
 		{File: "brownouts.md"},
 		{File: "moves.md"},
 		{File: "databases.md"},
+		{File: "requests.md", Aside: true, OwnTest: "TestRoutes"},
 		{File: "residency.md"},
 		{File: "drills.md"},
 		{File: "console.md", NotRun: map[string]string{

@@ -58,6 +58,7 @@ func TestPagesAreThoseOfTheIndexInItsOrder(t *testing.T) {
 // On kind, TestTheGuideInOrder runs every section that is not aside, so only those can be left out.
 func TestEveryShellBlockIsRun(t *testing.T) {
 	kindSuite, _ := contents(t, "e2e/kind/*.go")
+	meshSuite, _ := contents(t, "e2e/mesh/*.go")
 	for _, page := range Pages() {
 		blocks, err := Read(filepath.Join(root, Dir, page.File))
 		if err != nil {
@@ -73,6 +74,11 @@ func TestEveryShellBlockIsRun(t *testing.T) {
 		for _, section := range slices.AppendSeq(slices.Clone(page.Kind), maps.Keys(page.NotRun)) {
 			if !hasCommands[section] {
 				t.Errorf("%s has no shell block under %q, which Pages names", page.File, section)
+			}
+		}
+		for section, has := range hasCommands {
+			if has && page.OwnTest != "" && !strings.Contains(meshSuite, strconv.Quote(section)) {
+				t.Errorf("%s: %s does not run the section %q", page.File, page.OwnTest, section)
 			}
 		}
 		for _, section := range page.Kind {
