@@ -78,8 +78,14 @@ func spread() {
 	}
 }
 
+// mutexSampling is one in how many waits for a lock the mutex profile records.
+const mutexSampling = 10
+
 func run(ctx context.Context, o *options) error {
 	spread()
+	if o.pprof {
+		runtime.SetMutexProfileFraction(mutexSampling)
+	}
 	cfg, err := o.config()
 	if err != nil {
 		return err

@@ -45,7 +45,7 @@ func median(vs []float64) float64 {
 // print says each pair's median, and keeps what it is made of.
 func (c costs) print(name, unit string) {
 	c.keep(name, unit)
-	for _, who := range []string{"causeway", "released", "previous", "haproxy", "haproxy_1thread", "nginx", "cleartext", "direct"} {
+	for _, who := range []string{"causeway", "released", "previous", "haproxy", "haproxy_1thread", "nginx", "relay", "cleartext", "direct"} {
 		if vs := c[who]; len(vs) > 0 {
 			line(name+"_"+who, median(vs), unit)
 		}
@@ -115,7 +115,7 @@ func turns(t *testing.T, pairs []*pair, work func(*pair)) {
 // end.
 func profile(t *testing.T, p *pair) (end func()) {
 	t.Helper()
-	if *profiles == "" || p.egress.admin == "" {
+	if *profiles == "" || p.name == string(previous) || p.egress.admin == "" || p.receive.admin == "" {
 		return func() {}
 	}
 	if err := os.MkdirAll(*profiles, 0o755); err != nil {
@@ -133,7 +133,7 @@ func profile(t *testing.T, p *pair) (end func()) {
 	}
 	save("profile?seconds=2", "cpu")
 	time.Sleep(50 * time.Millisecond) // it has begun
-	return func() { save("heap", "heap"); save("heap?debug=1", "txt"); wg.Wait() }
+	return func() { save("heap", "heap"); save("heap?debug=1", "txt"); save("mutex", "mutex"); wg.Wait() }
 }
 
 // explain logs what our egress counts of its attempts.

@@ -31,10 +31,14 @@ type httpLoad struct {
 //   - http1: 32 kept HTTP/1.1 connections.
 //   - newconn: the same, with a connection for each request.
 //   - http2: 4 h2c connections with 16 streams each.
+//   - latency: see addedLatency.
+//
+// The previous version's gateways and a bare relay take their turns too.
 func TestBenchHTTP(t *testing.T) {
 	t.Run("http1", keptHTTP1.compare)
 	t.Run("newconn", newHTTP1.compare)
 	t.Run("http2", keptHTTP2.compare)
+	t.Run("latency", addedLatency)
 }
 
 var (
@@ -43,7 +47,28 @@ var (
 	keptHTTP2 = httpLoad{"http2", http2, []string{"-c", "4", "-m", "16"}}
 )
 
-// TestBenchPrevious: the same workloads beside the previous version's gateways.
+func (l httpLoad) compare(t *testing.T) {
+	w := newWorld(t, loopback, loopback)
+	w.endpoint = w.webServer(l.version)
+	pairs := []*pair{w.httpGateways(l.version), w.poolingHaproxy(l.version, "haproxy", 2), w.poolingHaproxy(l.version, "haproxy_1thread", 1)}
+	if *previousProgram != "" {
+		pairs = append(pairs, w.httpGatewaysOf(previous, l.version))
+	}
+	if l.name != newHTTP1.name { // it would make a handshake for each request
+		pairs = append(pairs, w.bareRelay())
+	}
+	cpu, rate := l.measure(w, pairs...)
+	rate.print(l.name+"_rate", "requests/s")
+	cpu.print(l.name+"_cpu", "us")
+	line(l.name+"_cpu_ratio", max(cpu.ratio("haproxy"), cpu.ratio("haproxy_1thread")), "ratio")
+	for _, other := range []string{string(previous), "relay"} {
+		if len(cpu[other]) > 0 {
+			line(l.name+"_vs_"+other+"_cpu_ratio", cpu.ratio(other), "ratio")
+		}
+	}
+}
+
+// TestBenchPrevious: the same workloads beside the previous version's gateways alone.
 func TestBenchPrevious(t *testing.T) {
 	if *previousProgram == "" {
 		t.Skip("no -previous")
@@ -57,15 +82,6 @@ func TestBenchPrevious(t *testing.T) {
 			line(l.name+"_vs_previous_cpu_ratio", cpu.ratio(string(previous)), "ratio")
 		})
 	}
-}
-
-func (l httpLoad) compare(t *testing.T) {
-	w := newWorld(t, loopback, loopback)
-	w.endpoint = w.webServer(l.version)
-	cpu, rate := l.measure(w, w.httpGateways(l.version), w.poolingHaproxy(l.version, "haproxy", 2), w.poolingHaproxy(l.version, "haproxy_1thread", 1))
-	rate.print(l.name+"_rate", "requests/s")
-	cpu.print(l.name+"_cpu", "us")
-	line(l.name+"_cpu_ratio", max(cpu.ratio("haproxy"), cpu.ratio("haproxy_1thread")), "ratio")
 }
 
 // measure has the pairs take turns.

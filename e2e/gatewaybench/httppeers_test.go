@@ -7,7 +7,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/polltest"
+	"github.com/causeway-mesh/causeway/federation/routing"
 )
 
 // httpVersion is what both the clients and the endpoint speak, without TLS.
@@ -58,12 +60,40 @@ func (w *world) httpGatewaysOf(c contender, v httpVersion) *pair {
 	return w.gateways(c, eastOnly, e)
 }
 
+// localGateway is one gateway whose own cluster has the endpoint.
+func (w *world) localGateway() *pair {
+	w.t.Helper()
+	e := w.export("web", w.endpoint)
+	listen, _ := w.addresses()
+	egress, _ := w.fedGateway(*program, w.west, west, listen, routing.Table{
+		Routes: map[federation.ServicePort]routing.Route{e.port: {Port: e.port, EgressPort: number(e.egress), Tiers: eastSpare[:1], AppProtocol: "http"}},
+		Served: map[federation.ServicePort]routing.Served{e.port: {Port: e.port, Endpoints: []string{e.endpoint}, HTTP: true}},
+	})
+	w.awaitListening(w.west, e.egress)
+	return &pair{name: string(current), address: e.egress, egress: egress}
+}
+
+// localHaproxy is one haproxy with one thread, which pools its connections to the endpoint.
+func (w *world) localHaproxy() *pair {
+	w.t.Helper()
+	client, _ := w.addresses()
+	config := w.file("haproxy-local.cfg", fmt.Appendf(nil, poolingConfig(1), client, "", w.endpoint, ""))
+	p := &pair{name: "haproxy_1thread", address: client, egress: w.run(w.west, w.find("haproxy"), "-db", "-f", config)}
+	w.awaitListening(w.west, client)
+	return p
+}
+
+// poolingConfig is a format for the address and options at which a haproxy listens, and those of its server.
+func poolingConfig(threads int) string {
+	common := strings.Replace(haproxyCommon, "nbthread 2", fmt.Sprint("nbthread ", threads), 1)
+	return common + "listen relay\n  mode http\n  http-reuse always\n  bind %s %s\n  server next %s %s\n"
+}
+
 // poolingHaproxy is haproxy at its best for HTTP: requests of all clients share HTTP/2 connections over
 // mutual TLS between the two, and pooled connections to the endpoint.
 func (w *world) poolingHaproxy(v httpVersion, name string, threads int) *pair {
 	w.t.Helper()
-	common := strings.Replace(haproxyCommon, "nbthread 2", fmt.Sprint("nbthread ", threads), 1)
-	relay := common + "listen relay\n  mode http\n  http-reuse always\n  bind %s %s\n  server next %s %s\n"
+	relay := poolingConfig(threads)
 	const mutual = "ssl verify required ca-file %s crt %s alpn h2"
 	program, from, to := w.find("haproxy"), w.credentials(west), w.credentials(east)
 	client, ingress := w.addresses()

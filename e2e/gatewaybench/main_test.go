@@ -14,6 +14,10 @@ import (
 )
 
 func TestMain(m *testing.M) {
+	if args := os.Args[1:]; len(args) == 6 && args[0] == relayCommand {
+		fmt.Fprintln(os.Stderr, runRelay(args[1], args[2], args[3], args[4], args[5]))
+		os.Exit(1)
+	}
 	_, err := testbed.Enter(testbed.Outside{})
 	if err == nil {
 		err = loopbackUp()
