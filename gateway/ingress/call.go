@@ -33,24 +33,26 @@ type call struct {
 // allowed is the reason that refuses nothing.
 const allowed tunnel.Reason = 0
 
-// begin authorizes a call and counts it; the caller calls end when it is over, unless
+// begin authorizes a call and counts it; the caller calls g.end when it is over, unless
 // there is a reason to refuse it. A service that does not exist and one that the caller
 // may not reach have one reason, except that a member is told of access rules.
-func (g *Ingress) begin(c call) (served table.Served, end func(), reason tunnel.Reason) {
+func (g *Ingress) begin(c call) (served table.Served, reason tunnel.Reason) {
 	if !g.enter() {
-		return served, nil, tunnel.Draining
+		return served, tunnel.Draining
 	}
 	served, reason = g.allow(c)
 	if reason != allowed {
 		g.serving.Done()
-		return served, nil, reason
 	}
-	return served, func() {
-		g.deps.Room.Give()
-		g.services.Give(c.port)
-		g.streams.Give(c.id.Cluster)
-		g.serving.Done()
-	}, allowed
+	return served, reason
+}
+
+// end gives back what begin has counted.
+func (g *Ingress) end(port federation.ServicePort, caller federation.ClusterName) {
+	g.deps.Room.Give()
+	g.services.Give(port)
+	g.streams.Give(caller)
+	g.serving.Done()
 }
 
 // enter counts a stream in serving, unless the ingress drains.
@@ -151,11 +153,5 @@ func blames(ctx context.Context, c call, waited time.Duration) bool {
 	if ctx.Err() != nil {
 		return false // we are going
 	}
-	gone := c.expired()
-	select {
-	case <-c.gone:
-		gone = true
-	default:
-	}
-	return !gone || waited >= c.budget/2
+	return !over(c.gone, c.expired) || waited >= c.budget/2
 }

@@ -19,16 +19,17 @@ func (c call) request() endpoint.Request {
 }
 
 func (g *Ingress) wait(ctx context.Context, in call) endpoint.Wait {
-	return endpoint.Wait{Patience: g.cfg.EndpointTimeout, Gone: in.gone,
-		Over: func(err error) bool { return ctx.Err() != nil || over(in) || admission.Scarce(err) }}
+	gone, expired := in.gone, in.expired // capturing in would move all of it to the heap
+	return endpoint.Wait{Patience: g.cfg.EndpointTimeout, Gone: gone,
+		Over: func(err error) bool { return ctx.Err() != nil || over(gone, expired) || admission.Scarce(err) }}
 }
 
 // over says whether nobody waits for the answer any more.
-func over(in call) bool {
+func over(gone <-chan struct{}, expired func() bool) bool {
 	select {
-	case <-in.gone:
+	case <-gone:
 		return true
 	default:
-		return in.expired()
+		return expired()
 	}
 }

@@ -110,12 +110,12 @@ func (g *Ingress) call(ctx context.Context, a *dispatch.Conn, h dispatch.Hello, 
 		at := from.AddrPort()
 		c.client = netip.AddrPortFrom(at.Addr().Unmap(), at.Port())
 	}
-	served, end, reason := g.begin(c)
+	served, reason := g.begin(c)
 	if reason != allowed {
 		g.turnAway(a, reason)
 		return
 	}
-	defer end()
+	defer g.end(port, id.Cluster)
 	began := time.Now()
 	endpoint, reason := g.reach(ctx, c, served)
 	if reason != allowed {
@@ -129,7 +129,7 @@ func (g *Ingress) call(ctx context.Context, a *dispatch.Conn, h dispatch.Hello, 
 	if g.revoked(g.deps.Table(), port, id.Cluster, c.caller) || g.deps.Permits(port, id.Cluster) != nil { // by a table that came before a review could find it
 		tunnel.Reset(a.Conn)
 	}
-	done := g.account(g.record(c, time.Since(began)))
+	done := g.account(new(g.record(c, time.Since(began))))
 	done(splice(conn, a.Conn, g.drilledConn(g.stamped(endpoint, &c, nil, &held.verbatim), endpoint, &c)))
 }
 

@@ -17,7 +17,7 @@ import (
 func (g *Ingress) serveRequest(ctx context.Context, in *tunnel.Incoming, c call, served table.Served) {
 	began := time.Now()
 	stamp := g.deps.Table().Access[c.port.Service].CallerHeader() // the rules go with their export, before its streams do
-	x, reason := g.pickPod(ctx, in.Request.HTTP, c, served)
+	x, reason := g.pickPod(ctx, &in.Request.HTTP, c, served)
 	if reason != allowed {
 		g.reaching.Give(c.port)
 		if reason != tunnel.Dedicated { // the peer comes again at once
@@ -42,17 +42,17 @@ func (g *Ingress) serveRequest(ctx context.Context, in *tunnel.Incoming, c call,
 			x.Exchange = httpproxy.Stamp(x.Exchange, c.id.Cluster, in.Caller())
 		}
 		x.Exchange = g.drilledExchange(x.Exchange, &c, r.Head)
-		traced = g.traceRequest(rec, began, r)
+		traced = g.traceRequest(&rec, began, r)
 	})
 	traced.Served(x.Address(), err)
 	// A failed request is not counted against the service's health, which all clusters route by: it may be one
 	// client's bad path. The peers judge that.
-	g.ended(rec, time.Since(began)-rec.Connect, tunnel.Result{Sent: in.Sent(), Received: in.Received()}, err)
+	g.ended(&rec, time.Since(began)-rec.Connect, tunnel.Result{Sent: in.Sent(), Received: in.Received()}, err)
 	<-in.Done()
 }
 
 // pickPod is connect for a request.
-func (g *Ingress) pickPod(ctx context.Context, request tunnel.HTTPRequest, c call, served table.Served) (*httpproxy.PodExchange, tunnel.Reason) {
+func (g *Ingress) pickPod(ctx context.Context, request *tunnel.HTTPRequest, c call, served table.Served) (*httpproxy.PodExchange, tunnel.Reason) {
 	if served.ProxyProtocol {
 		return nil, tunnel.Dedicated
 	}

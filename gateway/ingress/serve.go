@@ -34,50 +34,50 @@ func (g *Ingress) admitStream(ctx context.Context, in *tunnel.Incoming, id ident
 	}
 	c := call{id: id, via: in.Tunnel().Via(), port: in.Request.Port, pod: in.Request.Pod, client: in.Request.Client, gone: in.Done(), expired: in.Expired, budget: in.Request.Budget}
 	c.caller = in.WatchCaller(g.onCaller)
-	served, end, reason := g.begin(c)
+	served, reason := g.begin(c)
 	if reason != allowed {
 		nack(reason)
 		return nil
 	}
 	if c.port.Protocol == federation.UDP {
-		return g.admitFlow(ctx, in, c, served, end)
+		return g.admitFlow(ctx, in, c, served)
 	}
 	if in.Request.HTTP.Version != 0 {
 		g.serveRequest(ctx, in, c, served)
-		end()
+		g.end(c.port, c.id.Cluster)
 		return nil
 	}
 	began := time.Now()
 	endpoint, reason := g.reach(ctx, c, served)
 	if reason != allowed {
-		end()
+		g.end(c.port, c.id.Cluster)
 		nack(reason)
 		return nil
 	}
 	if err := in.Accept(); err != nil {
 		g.reaching.Give(c.port)
 		tunnel.Reset(endpoint)
-		end()
+		g.end(c.port, c.id.Cluster)
 		return nil
 	}
-	rec := g.recordStream(in, c, time.Since(began))
+	rec := new(g.recordStream(in, c, time.Since(began)))
 	done := g.account(rec)
 	local := g.drilledConn(g.stamped(endpoint, &c, in.Stream, in.Verbatim()), endpoint, &c)
 	// Thousands of idle calls wait here: what is on the stack meanwhile decides whether that can
 	// shrink to 4 KiB.
-	return func() { done(in.Relay(local)); end() }
+	return func() { done(in.Relay(local)); g.end(rec.Service, rec.Cluster) }
 }
 
 // record begins the account of a call that an endpoint has taken after connect.
-func (g *Ingress) record(c call, connect time.Duration) *telemetry.Access {
+func (g *Ingress) record(c call, connect time.Duration) telemetry.Access {
 	g.deps.Recorder.Began(telemetry.Ingress)
 	g.deps.Recorder.Ports().Take(c.port)
 	g.reaching.Give(c.port) // only now: it is never counted less than once
-	return &telemetry.Access{Side: telemetry.Ingress, Service: c.port, Pod: c.pod, Cluster: c.id.Cluster, Client: c.client, Attempts: 1, Connect: connect, Outcome: "ok"}
+	return telemetry.Access{Side: telemetry.Ingress, Service: c.port, Pod: c.pod, Cluster: c.id.Cluster, Client: c.client, Attempts: 1, Connect: connect, Outcome: "ok"}
 }
 
 // recordStream is record for a call that has come on a tunnel, whose gateway it names.
-func (g *Ingress) recordStream(in *tunnel.Incoming, c call, connect time.Duration) *telemetry.Access {
+func (g *Ingress) recordStream(in *tunnel.Incoming, c call, connect time.Duration) telemetry.Access {
 	rec := g.record(c, connect)
 	if h, ok := in.Tunnel().Peer(); ok {
 		rec.Gateway = h.Instance

@@ -30,24 +30,24 @@ func newUDPFlows(g *Ingress) *udpFlows {
 	})}
 }
 
-// admitFlow is the rest of admitStream for a UDP port; end is begin's.
-func (g *Ingress) admitFlow(ctx context.Context, in *tunnel.Incoming, c call, served table.Served, end func()) (rest func()) {
+// admitFlow is the rest of admitStream for a UDP port; it calls g.end.
+func (g *Ingress) admitFlow(ctx context.Context, in *tunnel.Incoming, c call, served table.Served) (rest func()) {
 	flow, pod, reason := g.openFlow(ctx, in, c, served)
 	if reason != allowed {
 		g.reaching.Give(c.port)
-		end()
+		g.end(c.port, c.id.Cluster)
 		g.deps.Recorder.Refused(reason.String())
 		_ = in.Nack(reason)
 		return nil
 	}
 	rec := g.recordStream(in, c, 0)
-	done := g.account(rec)
+	done := g.account(&rec)
 	return func() {
 		res, err := g.carryFlow(in, c, flow, pod)
 		pod.Close()
 		flow.End()
 		done(tunnel.Result{Sent: res.Sent, Received: res.Received, LocalFailed: errors.Is(err, udp.ErrRefused)}, err)
-		end()
+		g.end(c.port, c.id.Cluster)
 	}
 }
 
