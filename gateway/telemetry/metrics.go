@@ -25,7 +25,9 @@ type Recorder struct {
 	revoked     prometheus.Counter
 	suspect     prometheus.Gauge
 	forbidden   *prometheus.CounterVec
-	ended       book
+	began       book[string, prometheus.Gauge]
+	ended       book[kind, *series]
+	attempted   book[attemptKind, prometheus.Counter]
 	ports       *Ports
 	calls       *Calls
 	udp         udpMetrics
@@ -40,7 +42,7 @@ func New(reg prometheus.Registerer, log *slog.Logger) *Recorder {
 	start := time.Now()
 	now := func() time.Duration { return time.Since(start) }
 	r := &Recorder{
-		log: log, ended: book{series: map[kind]*series{}}, ports: NewPorts(now), calls: NewCalls(now),
+		log: log, ports: NewPorts(now), calls: NewCalls(now),
 		connections: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "causeway_gateway_connections_total", Help: "Ended connections by side, service, the cluster at the other end and outcome.",
 		}, []string{"side", "service", "cluster", "outcome"}),
@@ -114,12 +116,14 @@ type Access struct {
 }
 
 // Began counts a connection as active; Ended takes it back.
-func (r *Recorder) Began(side string) { r.active.WithLabelValues(side).Inc() }
+func (r *Recorder) Began(side string) {
+	r.began.of(side, func() prometheus.Gauge { return r.active.WithLabelValues(side) }).Inc()
+}
 
 // Ended counts and logs a connection that Began has counted.
 func (r *Recorder) Ended(a Access) {
-	r.active.WithLabelValues(a.Side).Dec()
 	s := r.ended.of(kind{a.Side, a.Service, a.Cluster, a.Outcome, a.Connect > 0}, func() *series { return r.series(a) })
+	s.active.Dec()
 	s.connections.Inc()
 	s.out.Add(float64(a.Sent))
 	s.in.Add(float64(a.Received))
@@ -148,7 +152,7 @@ func (r *Recorder) Ended(a Access) {
 func (r *Recorder) series(a Access) *series {
 	service := a.Service.String()
 	s := &series{connections: r.connections.WithLabelValues(r.connectionLimit.admit(a.Side, service, string(a.Cluster), a.Outcome)...),
-		out: r.bytes.WithLabelValues(a.Side, service, "out"), in: r.bytes.WithLabelValues(a.Side, service, "in")}
+		out: r.bytes.WithLabelValues(a.Side, service, "out"), in: r.bytes.WithLabelValues(a.Side, service, "in"), active: r.active.WithLabelValues(a.Side)}
 	if a.Connect > 0 && a.Side == Egress {
 		s.connect = r.connect.WithLabelValues(string(a.Cluster))
 	}
@@ -157,7 +161,7 @@ func (r *Recorder) series(a Access) *series {
 
 // Attempt counts one try of the egress.
 func (r *Recorder) Attempt(c federation.ClusterName, outcome string) {
-	r.attempts.WithLabelValues(string(c), outcome).Inc()
+	r.attempted.of(attemptKind{c, outcome}, func() prometheus.Counter { return r.attempts.WithLabelValues(string(c), outcome) }).Inc()
 }
 
 // Refused counts what the ingress has turned away.
