@@ -32,7 +32,7 @@ func (s *Stream) Conn() (*Conn, error) {
 	}
 	s.read = true
 	s.deliver()
-	return &Conn{s: s}, nil
+	return &s.conn, nil
 }
 
 // Read implements net.Conn.

@@ -3,7 +3,7 @@ package tunnel
 import (
 	"encoding/binary"
 	"math"
-	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/causeway-mesh/causeway/gateway/tunnel/internal/mux"
@@ -88,10 +88,13 @@ const (
 // batch keeps requests that follow each other closely on one tunnel, where one write carries many of them.
 // The pool would give each an empty tunnel.
 type batch struct {
-	mu      sync.Mutex
-	on      *Tunnel // nil is no batch
-	traffic int64   // the tunnel's, when the batch began
-	last    time.Duration
+	on   atomic.Pointer[batchTunnel] // nil is no batch
+	last atomic.Int64                // our clock at the latest request
+}
+
+type batchTunnel struct {
+	t       *Tunnel
+	traffic int64 // its count when the batch began
 }
 
 // batched says whether o is a request that is known to be small. Any other needs a congestion window of its own.
@@ -104,22 +107,23 @@ func (b *batch) tunnel(o Open, clock func() time.Duration) *Tunnel {
 	if !o.batched() {
 		return nil
 	}
-	b.mu.Lock()
-	defer b.mu.Unlock()
 	now := clock()
-	if t := b.on; t != nil && (now-b.last > batchGap || t.traffic.Load()-b.traffic > batchBytes || t.streamCount() >= batchStreams) {
-		b.on = nil
+	gap, on := now-time.Duration(b.last.Swap(int64(now))), b.on.Load()
+	if on == nil {
+		return nil
 	}
-	b.last = now
-	return b.on
+	if gap > batchGap || on.t.traffic.Load()-on.traffic > batchBytes || on.t.streamCount() >= batchStreams {
+		b.on.CompareAndSwap(on, nil)
+		return nil
+	}
+	return on.t
 }
 
 // begin starts a batch with a request that the pool has given a tunnel of our own.
 func (b *batch) begin(o Open, t *Tunnel, clock func() time.Duration) {
 	if o.batched() && t.cfg.Dialer {
-		b.mu.Lock()
-		defer b.mu.Unlock()
-		b.on, b.traffic, b.last = t, t.traffic.Load(), clock()
+		b.last.Store(int64(clock()))
+		b.on.Store(&batchTunnel{t, t.traffic.Load()})
 	}
 }
 

@@ -21,14 +21,40 @@ type Set struct {
 	nextShrink  atomic.Int64 // our clock, before which Shrink does nothing
 	nextCompare atomic.Int64 // likewise for compare
 
-	mu     sync.Mutex
-	ctx    context.Context // of Run; nil outside it
-	paths  map[Key]*entry
-	sorted []*Path // the same for list; nil is to be made
-	heat   map[federation.ClusterName]Heat
-	told   bool                // somebody has said what is in heat
-	going  map[*entry]struct{} // no longer in the table, with streams that are still under way
-	work   sync.WaitGroup
+	// index is paths for readers without the lock; nil until there is one.
+	index atomic.Pointer[pathIndex]
+
+	mu    sync.Mutex
+	ctx   context.Context // of Run; nil outside it
+	paths map[Key]*entry
+	heat  map[federation.ClusterName]Heat
+	told  bool                // somebody has said what is in heat
+	going map[*entry]struct{} // no longer in the table, with streams that are still under way
+	work  sync.WaitGroup
+}
+
+// pathIndex is the paths at one moment. It is never changed.
+type pathIndex struct {
+	byKey  map[Key]*entry
+	sorted []*Path // by cluster, instance, relay and address
+}
+
+func indexOf(paths map[Key]*entry) *pathIndex {
+	index := &pathIndex{byKey: maps.Clone(paths)}
+	for _, e := range paths {
+		index.sorted = append(index.sorted, e.path)
+	}
+	slices.SortFunc(index.sorted, func(a, b *Path) int {
+		return cmp.Or(a.key.compareNames(b.key), cmp.Compare(a.key.Via, b.key.Via), cmp.Compare(a.key.Address, b.key.Address))
+	})
+	return index
+}
+
+func (s *Set) indexed() pathIndex {
+	if index := s.index.Load(); index != nil {
+		return *index
+	}
+	return pathIndex{}
 }
 
 type entry struct {
@@ -82,26 +108,32 @@ func (s *Set) Sync(keys []Key) (added bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	want := make(map[Key]bool, len(keys))
+	var come, gone []*entry
 	for _, k := range keys {
-		want[k] = true
-		if s.paths[k] != nil {
-			continue
-		}
-		e := s.enter(k)
-		s.paths[k], s.sorted, added = e, nil, true
-		if s.ctx != nil {
-			s.start(e)
+		if want[k] = true; s.paths[k] == nil {
+			s.paths[k] = s.enter(k)
+			come = append(come, s.paths[k])
 		}
 	}
 	for k, e := range s.paths {
 		e.path.usage.crowded.Store(len(want) > s.cfg.SparseAbove)
 		if !want[k] {
 			delete(s.paths, k)
-			s.sorted = nil
-			s.retire(e)
+			gone = append(gone, e)
 		}
 	}
-	return added
+	if len(come)+len(gone) > 0 {
+		s.index.Store(indexOf(s.paths)) // first: a path that runs can be found, and one that is retired cannot
+	}
+	for _, e := range gone {
+		s.retire(e)
+	}
+	for _, e := range come {
+		if s.ctx != nil {
+			s.start(e)
+		}
+	}
+	return len(come) > 0
 }
 
 // enter makes the path to k, which tells of its changes until it is gone.
@@ -201,9 +233,7 @@ func (s *Set) Degraded() []federation.ClusterName {
 
 // Path returns the path to a peer gateway; nil when the table does not have it.
 func (s *Set) Path(k Key) *Path {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if e := s.paths[k]; e != nil {
+	if e := s.indexed().byKey[k]; e != nil {
 		return e.path
 	}
 	return nil
@@ -260,19 +290,7 @@ func Review(ts []*Tunnel, judge func(*Tunnel) error) int {
 }
 
 // list are the paths now, by cluster, instance, relay and address. Nobody may change it.
-func (s *Set) list() []*Path {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.sorted == nil {
-		for _, e := range s.paths {
-			s.sorted = append(s.sorted, e.path)
-		}
-		slices.SortFunc(s.sorted, func(a, b *Path) int {
-			return cmp.Or(a.key.compareNames(b.key), cmp.Compare(a.key.Via, b.key.Via), cmp.Compare(a.key.Address, b.key.Address))
-		})
-	}
-	return s.sorted
-}
+func (s *Set) list() []*Path { return s.indexed().sorted }
 
 // Views lists all paths by cluster, instance and address.
 func (s *Set) Views() []View {

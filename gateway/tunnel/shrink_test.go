@@ -35,7 +35,7 @@ func TestIdleTunnelsMakeWayWhenThereIsNoRoom(t *testing.T) {
 				_, _ = s.Relay(&quickEnd{})
 			}
 			time.Sleep(time.Second) // for the dials that are under way
-			(&Set{deps: x.path.deps, sorted: []*Path{x.path}}).Shrink()
+			setOf(x.path).Shrink()
 			time.Sleep(time.Second)
 			if got := x.path.View().Idle; got < c.least || got > c.most {
 				t.Errorf("%s keeps %d, want %d to %d", name, got, c.least, c.most)
@@ -58,7 +58,7 @@ func TestShrinkingClosesNothingThatWouldBeDialledAgain(t *testing.T) {
 
 func TestAShrunkPoolDoesNotGrowBackAtOnce(t *testing.T) {
 	withSharing(t, func(x *fabric) {
-		(&Set{deps: x.path.deps, sorted: []*Path{x.path}}).Shrink()
+		setOf(x.path).Shrink()
 		for range 64 {
 			defer x.connect(plainOpen).Stream().Abort()
 		}
@@ -66,4 +66,10 @@ func TestAShrunkPoolDoesNotGrowBackAtOnce(t *testing.T) {
 			t.Errorf("64 streams have brought the pool to %d tunnels", x.path.View().Shared)
 		}
 	})
+}
+
+func setOf(p *Path) *Set {
+	s := &Set{deps: p.deps}
+	s.index.Store(indexOf(map[Key]*entry{p.key: {path: p}}))
+	return s
 }

@@ -56,6 +56,8 @@ type Stream struct {
 	caller   access.Caller
 	onCaller func(*Stream)
 
+	conn Conn // see Stream.Conn
+
 	state  mux.State     // guarded by the tunnel's lock
 	opened chan struct{} // closed by the tunnel's reader at OPENED, or by Accept
 	done   chan struct{} // closed once, when the stream has ended
@@ -108,7 +110,7 @@ type outbound struct {
 
 func newStream(t *Tunnel) *Stream {
 	s := &Stream{t: t, opened: make(chan struct{}), done: make(chan struct{})}
-	s.changed.L = &s.mu
+	s.conn.s, s.changed.L = s, &s.mu
 	s.credit.Store(mux.BaseWindow)
 	return s
 }
