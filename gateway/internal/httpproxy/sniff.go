@@ -6,6 +6,8 @@ import (
 	"io"
 	"net"
 	"os"
+	"slices"
+	"syscall"
 	"time"
 )
 
@@ -28,6 +30,8 @@ const (
 	maxRequestLine = 16 << 10
 	maxMethod      = 32
 	maxEmptyLines  = 4
+	// firstSniff is how much is read at first.
+	firstSniff = 1 << 10
 )
 
 // classify tells what a client's first bytes begin. Only a whole HTTP/1 request line or a
@@ -98,12 +102,14 @@ func SniffAfter(c net.Conn, begun []byte, wait time.Duration) (head []byte, p Pr
 	if p = classify(begun); p != undecided {
 		return begun, p, nil
 	}
+	if head, p, err = sniffArrived(c, begun); p != undecided {
+		return head, p, err
+	}
 	_ = c.SetReadDeadline(time.Now().Add(wait))
 	defer func() { _ = c.SetReadDeadline(time.Time{}) }()
-	head = append(make([]byte, 0, 1<<10), begun...)
 	for {
 		if len(head) == cap(head) {
-			head = append(make([]byte, 0, 2*cap(head)), head...)
+			head = append(make([]byte, 0, max(2*cap(head), firstSniff)), head...)
 		}
 		n, err := c.Read(head[len(head):cap(head)])
 		head = head[:len(head)+n]
@@ -117,6 +123,22 @@ func SniffAfter(c net.Conn, begun []byte, wait time.Duration) (head []byte, p Pr
 			return head, Opaque, err
 		}
 	}
+}
+
+// sniffArrived looks at what has come already. Most requests arrive before their connection is accepted, and then
+// cost neither a timer nor a wait.
+func sniffArrived(c net.Conn, begun []byte) (head []byte, p Protocol, err error) {
+	t, ok := c.(Transport)
+	if !ok {
+		return slices.Clip(begun), undecided, nil
+	}
+	buf := buffers.Get().(*[bufferSize]byte) //nolint:errcheck // the pool has nothing else
+	defer buffers.Put(buf)
+	n, err := t.Take(buf[:firstSniff])
+	if head = slices.Concat(begun, buf[:n]); err != nil && !errors.Is(err, syscall.EAGAIN) && !errors.Is(err, io.EOF) {
+		return head, Opaque, err
+	}
+	return head, classify(head), nil
 }
 
 // IsHTTP2 says whether a client's first bytes are HTTP/2's preface.
