@@ -24,17 +24,18 @@ bench-brownout: assets build proxies ## bad calls while a region answers badly, 
 
 # Ours, haproxy's and nginx's, each an egress and an ingress, take turns; processor time and memory are compared. ROUNDS= (7), BURST= (1000),
 # RUN= selects (NewConnections, Bulk, Keepalive, Handshakes, Idle, FirstByte, Burst, IdleLink, Flood, Payload, Loss, LongLink, UDP, Message, HTTP;
-# HTTP/http1, HTTP/newconn and HTTP/http2 are its parts),
+# HTTP/http1, HTTP/newconn, HTTP/http2, HTTP/routes and HTTP/latency are its parts),
 # PROFILE= is a directory for profiles, FLAGS= goes to the test (-loss-for 20s).
-# Payload and Loss compare with the first release's gateways, which are built unless RUN= names neither. Previous runs only by name,
-# and compares with the previous version's.
+# Payload and Loss compare with the first release's gateways, which are built unless RUN= names neither. HTTP and Previous compare with
+# the previous version's, if RUN= names them; Previous runs only then.
 FIRST_RELEASE = $(firstword $(shell cat hack/releases))
+BESIDE_PREVIOUS = $(findstring Previous,$(RUN))$(findstring HTTP,$(RUN))
 .PHONY: bench-gateway
 bench-gateway: measured-gateway proxies ## gateway CPU, memory and round trips, compared with haproxy and nginx (Debian's haproxy, nginx-light, libnginx-mod-stream, nghttp2-client)
 	@$(if $(or $(if $(RUN),,all),$(findstring Payload,$(RUN)),$(findstring Loss,$(RUN))),hack/compat.sh build $(FIRST_RELEASE))
-	@$(if $(findstring Previous,$(RUN)),hack/previous.sh)
+	@$(if $(BESIDE_PREVIOUS),hack/previous.sh)
 	@go test -tags bench -count=1 -v -timeout 90m ./e2e/gatewaybench -run '^TestBench$(RUN)' -args -gateway "$(MEASURED)" -out "$(CURDIR)/out/bench" \
-	  -released "$(CURDIR)/bin/releases/$(FIRST_RELEASE)/bin/causeway-gateway" $(if $(findstring Previous,$(RUN)),-previous "$(CURDIR)/bin/previous/causeway-gateway") $(FLAGS) \
+	  -released "$(CURDIR)/bin/releases/$(FIRST_RELEASE)/bin/causeway-gateway" $(if $(BESIDE_PREVIOUS),-previous "$(CURDIR)/bin/previous/causeway-gateway") $(FLAGS) \
 	  $(if $(ROUNDS),-rounds $(ROUNDS)) $(if $(BURST),-burst $(BURST)) $(if $(PROFILE),-profiles "$(abspath $(PROFILE))") | $(GOSSIP_LINES)
 
 .PHONY: measured-gateway
@@ -44,7 +45,7 @@ measured-gateway: prerequisites
 .PHONY: pgo
 pgo: ## renew the profile with which the released gateway is built
 	@rm -rf out/pgo
-	@$(MAKE) --no-print-directory bench-gateway RUN='(HTTP|NewConnections|Bulk)$$$$' ROUNDS=1 PROFILE=out/pgo FLAGS='-http-requests 60000'
+	@$(MAKE) --no-print-directory bench-gateway RUN='(HTTP|NewConnections|Bulk)$$$$' BESIDE_PREVIOUS= ROUNDS=1 PROFILE=out/pgo FLAGS='-http-requests 60000'
 	go tool pprof -proto out/pgo/*.cpu >cmd/causeway-gateway/release.pgo
 
 .PHONY: bench-routing

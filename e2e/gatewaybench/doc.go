@@ -5,7 +5,8 @@
 // one endpoint. All have the same certificates, clients and endpoint, and take turns
 // within a run. haproxy and nginx are Debian's, at their best: they resume TLS sessions.
 // For HTTP the peer is a pair of haproxies that pool their connections, nginx is the
-// endpoint and h2load the client.
+// endpoint and h2load the client. The previous version's gateways and a bare TLS relay in
+// Go take their turns there too.
 //
 // The benchmarks of packet loss and of bursts with a payload compare with the first
 // release's gateways instead, and those of a long link and of UDP with no proxy at all.

@@ -31,6 +31,7 @@ type httpLoad struct {
 //   - http1: 32 kept HTTP/1.1 connections.
 //   - newconn: the same, with a connection for each request.
 //   - http2: 4 h2c connections with 16 streams each.
+//   - routes: see routesCost.
 //   - latency: see addedLatency.
 //
 // The previous version's gateways and a bare relay take their turns too.
@@ -38,6 +39,7 @@ func TestBenchHTTP(t *testing.T) {
 	t.Run("http1", keptHTTP1.compare)
 	t.Run("newconn", newHTTP1.compare)
 	t.Run("http2", keptHTTP2.compare)
+	t.Run("routes", routesCost)
 	t.Run("latency", addedLatency)
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/access"
+	"github.com/causeway-mesh/causeway/federation/httprule"
 	"github.com/causeway-mesh/causeway/federation/routing"
 )
 
@@ -69,6 +70,8 @@ type export struct {
 	appProtocol string
 	// rules are the east's access rules; nil is none.
 	rules *access.Rules
+	// httpRules route the requests at the west; nil is none.
+	httpRules []httprule.Rule
 }
 
 // export gives a TCP service an egress port.
@@ -99,7 +102,7 @@ func (w *world) gateways(c contender, tiers []routing.Tier, exports ...export) *
 		routes := map[federation.ServicePort]routing.Route{}
 		for _, e := range exports {
 			routes[e.port] = routing.Route{Port: e.port, EgressPort: number(e.egress), Tiers: tiers, EarlyData: e.early, AppProtocol: e.appProtocol,
-				NeedsCallers: e.rules.NeedsCallers()}
+				NeedsCallers: e.rules.NeedsCallers(), HTTPRules: e.httpRules}
 		}
 		return routing.Table{Peers: peer(east, ingress), Routes: routes}
 	}
