@@ -60,6 +60,11 @@ func (l httpLoad) compare(t *testing.T) {
 		pairs = append(pairs, w.bareRelay())
 	}
 	cpu, rate := l.measure(w, pairs...)
+	for _, p := range pairs {
+		if p.egress.admin != "" {
+			line(l.name+"_allocations_"+p.name, l.allocations(w, p), "objects")
+		}
+	}
 	rate.print(l.name+"_rate", "requests/s")
 	cpu.print(l.name+"_cpu", "us")
 	line(l.name+"_cpu_ratio", max(cpu.ratio("haproxy"), cpu.ratio("haproxy_1thread")), "ratio")
@@ -99,6 +104,16 @@ func (l httpLoad) measure(w *world, pairs ...*pair) (cpu, rate costs) {
 		cpu.add(p, float64((p.cpu()-before).Microseconds())/float64(*httpRequests))
 	})
 	return cpu, rate
+}
+
+// allocations is how many objects both gateways of a pair allocate for a request.
+func (l httpLoad) allocations(w *world, p *pair) float64 {
+	const mallocs, requests = "go_memstats_mallocs_total", 4000
+	first := p.counter(w.t, mallocs)
+	before := p.counter(w.t, mallocs)
+	w.h2load(p, l, requests)
+	scrape := before - first
+	return (p.counter(w.t, mallocs) - before - scrape) / requests
 }
 
 // h2load sends n requests through a pair. Each must get a 2xx.
