@@ -38,6 +38,8 @@ type Deps struct {
 	PermitsRelay func(federation.ServicePort, federation.ClusterName) *table.Forbidden
 	// PermitsParent is Permits without fences, for a port whose rules send requests to another. Nil is Permits.
 	PermitsParent func(federation.ServicePort, federation.ClusterName) *table.Forbidden
+	// PlanRelays brings the relayed paths up to date with the direct ones. May be nil.
+	PlanRelays func()
 	// Serves says whether a fence keeps a service port's bytes from our own pods. May be nil.
 	Serves func(federation.ServicePort) *table.Forbidden
 	Paths  *tunnel.Set
@@ -132,7 +134,7 @@ func New(cfg Config, deps Deps) (*Egress, error) {
 		upstream.Config{ConnectBudget: cfg.ConnectBudget, AttemptMin: cfg.AttemptMin, AttemptSlack: cfg.AttemptSlack, AttemptMax: cfg.AttemptMax,
 			FirstContact: cfg.FirstContact, EndpointTimeout: cfg.EndpointTimeout, SilenceTimeout: cfg.SilenceTimeout},
 		upstream.Deps{Table: deps.Table, Permits: deps.Permits, PermitsRelay: deps.PermitsRelay, PermitsParent: deps.PermitsParent, Paths: deps.Paths, Opening: deps.Opening,
-			Recorder: deps.Recorder, Room: deps.Room, Pods: deps.Pods, Caller: deps.Callers.Lookup, Targets: targets})
+			Recorder: deps.Recorder, Room: deps.Room, Pods: deps.Pods, Caller: deps.Callers.Lookup, Targets: targets, PlanRelays: deps.PlanRelays})
 	e.grants = inflight.Grants{Table: deps.Table, Serves: deps.Serves, Caller: deps.Callers.Lookup, Recorder: deps.Recorder, Connector: e.connector}
 	e.sessions = session.New(
 		session.Config{ConnectBudget: cfg.ConnectBudget, AttemptSlack: cfg.AttemptSlack, ResponseTimeout: cfg.ResponseTimeout, HeaderTimeout: cfg.HeaderTimeout,

@@ -40,6 +40,7 @@ type Deps struct {
 	Recorder                             *telemetry.Recorder
 	Room                                 *admission.Room
 	Pods                                 *podwatch.Watch
+	PlanRelays                           func()
 	// Caller identifies the pod that has an address. It does not wait.
 	Caller func(netip.Addr) (access.Caller, bool)
 	// Targets holds the circuit breakers and retry budgets.

@@ -18,13 +18,35 @@ func (s *Search) Candidates(ctx context.Context) iter.Seq2[context.Context, bala
 func (s *Search) each(ctx context.Context, yield func(context.Context, balance.Candidate) bool) {
 	c := s.Connector
 	var suspect, down []balance.Candidate
-	anyUp := false
-	offer := func(cand balance.Candidate) bool { return s.denials.has(cand.Cluster) || yield(ctx, cand) }
+	var anyUp, relayed, cut bool // one whose path is up has been offered; one through a relay; one's path went down meanwhile
+	offer := func(cand balance.Candidate) bool {
+		anyUp, relayed = true, relayed || cand.Via != ""
+		goOn := s.denials.has(cand.Cluster) || yield(ctx, cand)
+		cut = cut || goOn && c.down(cand)
+		return goOn
+	}
+	offerNewRelays := func() bool {
+		if relayed || c.deps.PlanRelays == nil {
+			return true
+		}
+		if cut { // the client may have heard of it before the planner
+			cut = false
+			c.deps.PlanRelays()
+		}
+		in := s.input()
+		in.Takes = nil // asking would use up a held target's trial
+		for _, cand := range balance.Order(in) {
+			if cand.Via != "" && !offer(cand) {
+				return false
+			}
+		}
+		return true
+	}
 	offerSuspects := func() bool {
 		for ; len(suspect) > 0; suspect = suspect[1:] {
 			if c.down(suspect[0]) {
 				down = append(down, suspect[0])
-			} else if anyUp = true; !offer(suspect[0]) {
+			} else if !offer(suspect[0]) {
 				return false
 			}
 		}
@@ -39,23 +61,24 @@ func (s *Search) each(ctx context.Context, yield func(context.Context, balance.C
 		case cand.LastResort && !offerSuspects():
 			return
 		default:
-			if anyUp = true; !offer(cand) {
+			if !offer(cand) {
 				return
 			}
 		}
 	}
-	if !offerSuspects() || len(down) == 0 {
+	if !offerSuspects() || !offerNewRelays() || len(down) == 0 {
 		return
 	}
 	// A lost region has many gateways. If any other has refused, they get together as long as one dial
 	// that loses its first segment.
+	bounded := ctx
 	if anyUp {
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeoutCause(ctx, 2*c.cfg.FirstContact, errOnlyDownLeft)
+		bounded, cancel = context.WithTimeoutCause(ctx, 2*c.cfg.FirstContact, errOnlyDownLeft)
 		defer cancel()
 	}
 	for _, cand := range down {
-		if !offer(cand) {
+		if !s.denials.has(cand.Cluster) && !yield(bounded, cand) || !offerNewRelays() {
 			return
 		}
 	}
