@@ -19,12 +19,13 @@ import (
 	"errors"
 	"io"
 	"math"
-	"runtime"
 	"sync"
 	"time"
 
 	"golang.org/x/net/http2"
 	"golang.org/x/net/http2/hpack"
+
+	"github.com/causeway-mesh/causeway/gateway/internal/sched"
 )
 
 const (
@@ -253,13 +254,12 @@ func (c *Conn) queued(err error) {
 func (c *Conn) flushSoon() {
 	if !c.out.flushing {
 		c.out.flushing = true
-		go c.flush()
+		sched.GoLast(c.flush) // other streams add their frames first
 	}
 }
 
-// flush writes until the queue is empty. It first lets other streams add their frames.
+// flush writes until the queue is empty.
 func (c *Conn) flush() {
-	runtime.Gosched()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for buf := c.out.queue.buf; buf != nil; buf = c.out.queue.buf {

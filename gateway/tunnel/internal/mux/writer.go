@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"errors"
 	"net"
-	"runtime"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/causeway-mesh/causeway/gateway/internal/sched"
 	"github.com/causeway-mesh/causeway/gateway/internal/tlsconn"
 	"github.com/causeway-mesh/causeway/gateway/worker"
 )
@@ -88,14 +88,19 @@ func (w *Writer) FlushSoon(gather bool) {
 		return
 	}
 	w.flusher = true
-	w.work.Go(func() { // under the lock: Close comes before or after, so Wait sees it
-		worker.Deepen()
-		if gather {
-			runtime.Gosched()
-		}
-		w.turn <- struct{}{}
-		_ = w.write(nil, true) // failed has been told
-	})
+	w.work.Add(1) // under the lock: Close comes before or after, so Wait sees it
+	if gather {
+		sched.GoLast(w.flush)
+	} else {
+		go w.flush()
+	}
+}
+
+func (w *Writer) flush() {
+	defer w.work.Done()
+	worker.Deepen()
+	w.turn <- struct{}{}
+	_ = w.write(nil, true) // failed has been told
 }
 
 // maxDelay is how long FlushLater waits. It is small beside the 10 ms by which an answer may be late.
