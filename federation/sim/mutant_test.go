@@ -70,7 +70,7 @@ var mutants = []mutant{
 		{"../liveness/paths.go", "		s.state = routing.PathDown\n", "		s.state, s.up = routing.PathUp, 1\n"},
 	}},
 	{"a withdrawing policy keeps", "forbidden", false, []edit{
-		{"../routing/check.go", "	case federation.PartitionWithdraw:\n		return finding{Out, ReasonPartitioned}\n", "	case federation.PartitionWithdraw:\n		return finding{LastResort, ReasonPathDead}\n"},
+		{"../routing/check.go", "return finding{Out, ReasonPartitioned}", "return finding{LastResort, ReasonPathDead}"},
 	}},
 	{"the last resort is no target", "never all off", false, []edit{
 		{"../routing/check.go", "c.In, c.LastResort = worst != Out, worst == LastResort", "c.In, c.LastResort = worst != Out && worst != LastResort, false"},
