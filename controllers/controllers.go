@@ -43,6 +43,7 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/rotation"
 	"github.com/causeway-mesh/causeway/controllers/serviceimport"
 	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/hostdial"
 )
 
 // Controller is one of them.
@@ -61,9 +62,9 @@ type Deps struct {
 	// ResolvConf is the path of the pod's resolv.conf, whose name servers a Runner watches. It is empty outside a pod.
 	ResolvConf string
 	// DialPeer connects to another cluster's gateway, to redeem a join token; nil dials it directly.
-	DialPeer federation.Dialer
+	DialPeer hostdial.Connector
 	// DialStore connects to a member of the built-in store, to follow or administer it; nil dials it directly.
-	DialStore builtinstore.Dialer
+	DialStore hostdial.Connector
 
 	// monitored and dns are set by NewRunner, whose managers come and go.
 	monitored *monitor.Metrics

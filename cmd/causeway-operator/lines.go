@@ -8,7 +8,6 @@ import (
 	"os"
 	"time"
 
-	"github.com/causeway-mesh/causeway/controllers/builtinstore"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/hostdial"
 	"github.com/causeway-mesh/causeway/federation/sever"
@@ -66,7 +65,7 @@ func (l lines) dialStore(hosts *hostdial.Dialer, proxy *hostdial.Proxy) func(con
 }
 
 // administerStore is how the controllers reach the built-in store; nil without a proxy.
-func (l lines) administerStore(hosts *hostdial.Dialer, proxy *hostdial.Proxy) builtinstore.Dialer {
+func (l lines) administerStore(hosts *hostdial.Dialer, proxy *hostdial.Proxy) hostdial.Connector {
 	if proxy == nil {
 		return nil
 	}

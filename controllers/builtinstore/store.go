@@ -16,6 +16,7 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/internal/inforce"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/hostdial"
 	"github.com/causeway-mesh/causeway/federation/policystore"
 	"github.com/causeway-mesh/causeway/federation/policystore/admin"
 )
@@ -43,13 +44,8 @@ func New(c client.Client, reader client.Reader, e Engine, namespace string) *Sto
 	return &Store{objects: objects{client: c, reader: reader, namespace: namespace}, engine: e, now: time.Now}
 }
 
-// Dialer connects to a member of the store at "host:port".
-type Dialer interface {
-	Dial(ctx context.Context, address string) (net.Conn, error)
-}
-
 // WithDialer has the store's members reached through d; nil dials them directly.
-func (s *Store) WithDialer(d Dialer) *Store {
+func (s *Store) WithDialer(d hostdial.Connector) *Store {
 	if d != nil {
 		s.dial = d.Dial
 	}

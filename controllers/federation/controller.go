@@ -27,6 +27,7 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/trigger"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/hostdial"
 )
 
 const (
@@ -58,7 +59,7 @@ type Controller struct {
 	elected   <-chan struct{}
 	now       func() time.Time
 	dnsResult func() *metav1.Condition // see WithDNS
-	dialer    Dialer                   // see WithDialer
+	dialer    hostdial.Connector       // see WithDialer
 
 	kept  kept  // Reconcile only
 	leave leave // Reconcile only

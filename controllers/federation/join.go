@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"strings"
 	"time"
 
@@ -15,6 +14,7 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/hostdial"
 	"github.com/causeway-mesh/causeway/federation/join"
 	"github.com/causeway-mesh/causeway/federation/jointoken"
 )
@@ -218,13 +218,8 @@ func outdated(v *engine.View) (names []string) {
 	return names
 }
 
-// Dialer connects to another cluster's gateway at "host:port".
-type Dialer interface {
-	Dial(ctx context.Context, address string) (net.Conn, error)
-}
-
 // WithDialer has join tokens redeemed through d; nil dials the inviter directly.
-func (c *Controller) WithDialer(d Dialer) *Controller {
+func (c *Controller) WithDialer(d hostdial.Connector) *Controller {
 	c.dialer = d
 	return c
 }

@@ -24,6 +24,11 @@ const (
 // leads nowhere loses the race too.
 type Connect = func(ctx context.Context, address string) (net.Conn, error)
 
+// Connector makes a connection to "host:port". Unlike a function, it leaves a struct that holds it comparable.
+type Connector interface {
+	Dial(ctx context.Context, address string) (net.Conn, error)
+}
+
 // Dial opens a TCP connection to "host:port".
 func (d *Dialer) Dial(ctx context.Context, address string) (net.Conn, error) {
 	return d.Race(ctx, address, func(ctx context.Context, address string) (net.Conn, error) {
