@@ -73,6 +73,10 @@ func (c *compilation) add(r *route) outcome {
 		if len(ports) == 0 && p == nil {
 			continue
 		}
+		if other := r.meshOn(ref); other != "" {
+			ports, p = nil, problemf(reasonConflicted, "the controller %s applies this route to the Service, and it must not be applied twice: "+
+				"to have Causeway apply it, name the ServiceImport as the parent", other)
+		}
 		parent := parentOutcome{ref: ref, problem: p}
 		for _, port := range ports {
 			if _, done := attached[port]; !done {

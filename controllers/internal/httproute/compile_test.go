@@ -214,6 +214,36 @@ func TestParents(t *testing.T) {
 	}
 }
 
+func TestARouteThatAnotherMeshAppliesIsNotAppliedAgain(t *testing.T) {
+	const service = "{group: '', kind: Service, name: orders, port: 80}"
+	for name, c := range map[string]struct {
+		parent   string
+		theirs   gatewayapi.Kind
+		accepted metav1.ConditionStatus
+		applied  bool
+	}{
+		"the mesh has accepted it":       {service, "Service", metav1.ConditionTrue, false},
+		"the mesh has refused it":        {service, "Service", metav1.ConditionFalse, true},
+		"a Gateway has the same name":    {service, "Gateway", metav1.ConditionTrue, true},
+		"the parent is the import again": {"{" + isImport + ", name: orders, port: 80}", "Service", metav1.ConditionTrue, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			o := parse(t, httpKind, "r", "parentRefs: ["+c.parent+"]\nrules: [{"+toOrders+"}]")
+			statusOf(o).Parents = []gatewayapi.RouteParentStatus{{
+				ParentRef: gatewayapi.ParentReference{Kind: &c.theirs, Name: "orders"}, ControllerName: "example.org/mesh",
+				Conditions: []metav1.Condition{{Type: "Accepted", Status: c.accepted}},
+			}}
+			rules, statuses := compiled(o)
+			if applied := len(rules) > 0; applied != c.applied || len(statuses["r"]) != 2 {
+				t.Fatalf("rules %v, status %v", rules, statuses)
+			}
+			if !c.applied {
+				controllertest.Want(t, statuses["r"][1].Conditions, "Accepted", metav1.ConditionFalse, "Conflicted", "example.org/mesh")
+			}
+		})
+	}
+}
+
 func TestABadBackendFailsOnlyItsShare(t *testing.T) {
 	for ref, c := range map[string]struct{ reason, says string }{
 		"name: missing, port: 80":                 {"BackendNotFound", "status 500"},

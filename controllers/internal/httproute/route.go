@@ -3,6 +3,7 @@ package httproute
 import (
 	"cmp"
 
+	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	gatewayapi "sigs.k8s.io/gateway-api/apis/v1"
@@ -53,6 +54,22 @@ func statusOf(o client.Object) *gatewayapi.RouteStatus {
 		return &grpc.Status.RouteStatus
 	}
 	return &o.(*gatewayapi.HTTPRoute).Status.RouteStatus //nolint:errcheck // there are two kinds
+}
+
+// meshOn returns another controller that has accepted the route for a parent that is a Service, or "".
+func (r *route) meshOn(parent gatewayapi.ParentReference) gatewayapi.GatewayController {
+	for _, entry := range statusOf(r.Object).Parents {
+		// A mesh may leave out the port, or write the group and the namespace in another way.
+		isParent := entry.ParentRef.Name == parent.Name && isService(entry.ParentRef) && isService(parent)
+		if isParent && entry.ControllerName != controllerName && meta.IsStatusConditionTrue(entry.Conditions, conditionAccepted) {
+			return entry.ControllerName
+		}
+	}
+	return ""
+}
+
+func isService(parent gatewayapi.ParentReference) bool {
+	return ptr.Deref(parent.Kind, "") == "Service"
 }
 
 // compareRoutes is the order in which routes claim a port and win ties: GRPCRoutes, then the oldest, then by name.
