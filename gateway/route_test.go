@@ -12,6 +12,8 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/httprule"
 	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/gateway/internal/accesslog"
+	"github.com/causeway-mesh/causeway/gateway/telemetry"
 )
 
 func TestRulesPickBackendsAndChangeMessages(t *testing.T) {
@@ -58,6 +60,19 @@ func TestRulesPickBackendsAndChangeMessages(t *testing.T) {
 		s.setRules(t)
 		c.get(t, "/split").wantPod(t, s.parent)
 	})
+}
+
+func TestSpansAndTheAccessLogNameTheRule(t *testing.T) {
+	c := startCollector(t, telemetry.OTLPOverHTTP)
+	parent := startRoutePod(t, port.Service.Name, listen(t))
+	s := &routedImport{ownCluster.imports(t, httpExport{pods: []string{parent.address}, configure: c.configure}), parent}
+	reads := s.backend(t, "reads")
+	s.setRules(t, prefixRule("carts", reads.only()))
+	s.once(t, http1, http.MethodGet, "/carts").wantPod(t, reads)
+	c.take(t, 2)[0].want(t, "causeway.route.http_rule=HTTPRoute/test/carts", "causeway.service="+reads.port.String())
+	if e := s.consumer.access.entries(t, accesslog.Request, 1)[0]; e.HTTPRule != "HTTPRoute/test/carts" {
+		t.Errorf("the egress has logged %+v", e)
+	}
 }
 
 func TestNoRequestFallsBack(t *testing.T) {

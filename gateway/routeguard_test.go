@@ -146,6 +146,30 @@ func TestAMirrorGetsOneCopyOfEachSmallRequest(t *testing.T) {
 	})
 }
 
+func TestAMirrorGetsNoPartOfARequest(t *testing.T) {
+	t.Parallel()
+	s, shadow := ownCluster.mirroredImport(t)
+	c := dialFrom(t, "127.0.0.1", s.address)
+	_, _ = io.WriteString(c, "POST / HTTP/1.1\r\nHost: shop\r\nContent-Length: 10\r\n\r\nhalf")
+	_ = c.Close()
+	s.awaitSum(t, 1, mirroredRequests, "incomplete")
+	shadow.wantRequests(t, 0)
+}
+
+func TestAMirrorThatNeverAnswersIsGivenUp(t *testing.T) {
+	t.Parallel()
+	s, shadow := ownCluster.mirroredImport(t)
+	shadow.set(func() { shadow.hold = make(chan struct{}) })
+	s.client(t, http1).get(t, "/").wantPod(t, s.parent)
+	await(t, "the copy", func() bool { return len(shadow.seen()) == 1 })
+	select {
+	case <-shadow.seen()[0].Context().Done():
+	case <-time.After(time.Minute):
+		t.Fatal("the copy is still open")
+	}
+	s.awaitSum(t, 1, mirroredRequests, "failed")
+}
+
 func TestAStalledMirrorDelaysNoClientAndIsBounded(t *testing.T) {
 	t.Parallel()
 	const limit = 256

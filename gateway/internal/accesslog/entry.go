@@ -21,6 +21,7 @@ type Entry struct {
 	Protocol      string    `json:"protocol"`
 	Method        string    `json:"method,omitempty"`
 	Path          string    `json:"path,omitempty"`
+	HTTPRule      string    `json:"http_rule,omitempty"`
 	Status        int       `json:"status,omitempty"`
 	GRPCStatus    string    `json:"grpc_status,omitempty"`
 	Peer          string    `json:"peer,omitempty"`

@@ -65,7 +65,11 @@ func (r *request) observe() {
 // sample starts the request's trace. The result is nil for most requests.
 func (r *request) sample() *tracing.Call {
 	s := r.b.s
-	r.search.Trace = s.srv.deps.Tracer.Request(tracing.Origin{Side: telemetry.Egress, Service: r.b.port, Client: s.client}, r.req)
+	from := tracing.Origin{Side: telemetry.Egress, Service: r.b.port, Client: s.client}
+	if r.rule != nil {
+		from.HTTPRule = r.rule.Name
+	}
+	r.search.Trace = s.srv.deps.Tracer.Request(from, r.req)
 	return r.search.Trace
 }
 

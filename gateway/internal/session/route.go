@@ -70,14 +70,14 @@ func (s *session) route(r *request, rules []httprule.Rule) {
 	t := r.search.Table
 	d, forward := set.apply(t, r.req)
 	defer func() { d.count(statusOf(r.req)) }()
-	if !forward {
+	if r.rule = d.rule; !forward {
 		r.answered()
 		return
 	}
 	if port := d.backend.Port; port != s.home.port { // the backend's own rules are not applied, so nothing loops
 		r.b, r.search.Route, r.search.Parent = s.backend(port), t.Routes[port], s.home.port
 	}
-	r.rule, r.mirrors = d.rule, d.sampleMirrors()
+	r.mirrors = d.sampleMirrors()
 	r.mirror(false)
 	defer r.mirror(true)
 	r.serve()

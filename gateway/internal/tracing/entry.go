@@ -17,7 +17,7 @@ func (c *Call) entry() *accesslog.Entry {
 	e.Protocol, e.Method, e.Path = "HTTP/"+c.message.version, c.message.method, c.message.path
 	e.Status, e.GRPCStatus, e.RequestBytes, e.ResponseBytes = c.result.status, c.result.grpcStatus, c.result.requestBytes, c.result.responseBytes
 	e.Peer, e.PeerGateway = string(cmp.Or(c.from.Cluster, to.Cluster)), cmp.Or(c.from.Gateway, to.Gateway)
-	e.Endpoint, e.Reason, e.Attempts = to.endpoint, to.Reason, c.count
+	e.HTTPRule, e.Endpoint, e.Reason, e.Attempts = c.from.HTTPRule, to.endpoint, to.Reason, c.count
 	e.Outcome, e.Error = c.result.outcome(), c.result.detail
 	c.identify(e)
 	return e

@@ -24,6 +24,7 @@ const (
 	attemptsKey      = attribute.Key("causeway.attempts")
 	outcomeKey       = attribute.Key("causeway.outcome")
 	ruleKey          = attribute.Key("causeway.route.rule")
+	httpRuleKey      = attribute.Key("causeway.route.http_rule")
 	demotedKey       = attribute.Key("causeway.route.demoted")
 	sourceClusterKey = attribute.Key("causeway.source.cluster")
 	sourceGatewayKey = attribute.Key("causeway.source.gateway")
@@ -134,7 +135,8 @@ func (c *Call) host() string {
 
 func (c *Call) serverAttributes() []attribute.KeyValue {
 	out := append(c.deciding().attributes(), attemptsKey.Int(c.count))
-	out = append(out, nonEmpty(sourceClusterKey.String(string(c.from.Cluster)), sourceGatewayKey.String(c.from.Gateway), ruleKey.String(c.route.Rule))...)
+	out = append(out, nonEmpty(sourceClusterKey.String(string(c.from.Cluster)), sourceGatewayKey.String(c.from.Gateway),
+		ruleKey.String(c.route.Rule), httpRuleKey.String(c.from.HTTPRule))...)
 	if len(c.route.Demoted) > 0 {
 		out = append(out, demotedKey.StringSlice(c.route.Demoted))
 	}

@@ -90,6 +90,8 @@ type Origin struct {
 	// Side is telemetry.Egress or telemetry.Ingress.
 	Side    string
 	Service federation.ServicePort
+	// HTTPRule names the rule of a route that the request has matched; empty is none.
+	HTTPRule string
 	// Client is invalid where it is not known.
 	Client netip.AddrPort
 	// Cluster and Gateway name the calling gateway. Only the ingress has one.
