@@ -111,6 +111,7 @@ var (
 
 // shares returns the share of each distinct response in the echo client's output.
 func shares(output string) map[string]float64 {
+	output = strings.ReplaceAll(output, "=Location://", "=Location:http://") // Traefik leaves out a scheme that stays
 	responses := strings.Split(strings.TrimSpace(podSuffix.ReplaceAllString(incidental.ReplaceAllString(output, ""), "$1")), "\n\n")
 	out := map[string]float64{}
 	for _, response := range responses {

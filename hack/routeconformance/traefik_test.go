@@ -31,6 +31,14 @@ func listener(service, port string) string {
 	return fmt.Sprint(8000 + i*len(meshPorts) + j)
 }
 
+// beyondTraefik are the tests whose routes Traefik 3.7 cannot follow. Only the tests themselves judge those.
+var beyondTraefik = map[string]string{
+	"MeshHTTPRoute303Redirect":                  "it redirects only with 301 and 302",
+	"MeshHTTPRoute307Redirect":                  "it redirects only with 301 and 302",
+	"MeshHTTPRoute308Redirect":                  "it redirects only with 301 and 302",
+	"MeshHTTPRouteBackendRequestHeaderModifier": "where several rules name one backend, it gives all the last one's filters",
+}
+
 // traefik is a second implementation of the routes, as a Gateway.
 type traefik struct {
 	cluster cluster
@@ -92,6 +100,10 @@ func (tr *traefik) routes(t *testing.T, test suite.ConformanceTest) (routes []ob
 // through both. It checks more than the test: the status, the backend and its cluster, the request as the backend
 // sees it, and the response's header with its Location. It returns the number of requests with equal results.
 func (tr *traefik) compare(t *testing.T, test suite.ConformanceTest, requests []request, from caller, backends string) (equal int) {
+	if why := beyondTraefik[test.ShortName]; why != "" {
+		t.Logf("not compared with Traefik: %s", why)
+		return 0
+	}
 	routes, listeners := tr.routes(t, test)
 	tr.cluster.apply(t, routes...)
 	defer tr.cluster.delete(t, routes...)
