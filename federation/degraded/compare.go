@@ -30,6 +30,8 @@ type comparison struct {
 	pace             float64
 	// unanswered counts this round's diverted calls until one shows up at another target.
 	unanswered int
+	// allBad says that no call has been good since the onset, so nothing shows yet what sets the bad ones apart.
+	allBad bool
 }
 
 // suspect starts a comparison if the newest calls give cause. One by a slow measure takes long, and gives way to an
@@ -60,6 +62,7 @@ func (t *Target) suspect(now time.Duration) {
 			}
 			t.comparison = comparison{measure: i, began: now, enough: enough}
 			t.measure, t.comparison.onset = m.narrowed(t.log.calls, needed, now)
+			t.comparison.allBad = !m.anyGood(t.log.since(t.comparison.onset), now)
 			t.measure = t.measure.tolerant(t.log.calls, now)
 			t.enter(now, Suspected)
 		}
@@ -96,6 +99,24 @@ func (m measure) narrowed(calls []call, n int, now time.Duration) (_ measure, on
 	return m, onset
 }
 
+func (m measure) anyGood(calls []call, now time.Duration) bool {
+	t := m.recent(calls, maxCalls, now)
+	return t.bad < t.all
+}
+
+// narrowLate narrows a comparison at the first good call, and then starts it anew. Otherwise a burst of bad calls of one
+// kind would be weighed against the good calls of other kinds that follow it.
+func (t *Target) narrowLate(now time.Duration) {
+	c := &t.comparison
+	if !c.allBad || !t.measure.anyGood(t.log.since(c.onset), now) {
+		return
+	}
+	c.allBad = false
+	if m, _ := t.measure.narrowed(t.log.calls, suspicious, now); m.only != (Kind{}) {
+		t.measure.only, t.since = m.only, now
+	}
+}
+
 // shared is what two kinds have in common.
 func (k Kind) shared(o Kind) Kind {
 	if k.Client != o.Client {
@@ -121,6 +142,7 @@ func (c *comparison) diverts(m measure, k Kind, chance float64) bool {
 // compare weighs the target's calls against those that the others have got since the suspicion. The target's must have
 // stayed bad meanwhile: a fault that has passed, or a client that has stopped, would make any other target look better.
 func (t *Target) compare(now time.Duration) {
+	t.narrowLate(now)
 	m, c := t.measure, &t.comparison
 	here, fresh := m.recent(t.log.since(c.onset), maxCalls, now), m.recent(t.log.since(t.since+1), maxCalls, now)
 	there := t.elsewhere(now)

@@ -422,6 +422,30 @@ func TestAFirstCallThatFailsElsewhereEndsNoComparison(t *testing.T) {
 	}
 }
 
+// Some calls in a row are for one path, which fails everywhere. Then come only others.
+func TestABurstOfBadCallsOfOneKindMovesNothing(t *testing.T) {
+	broken := degraded.Kind{Path: 2}
+	for burst := 5; burst <= 20; burst++ {
+		for seed := range uint64(seeds) {
+			w := newWorld(seed, 25, noPolicy, only(broken, fails), only(broken, fails))
+			calls := 0
+			w.client = func(*world) request {
+				if calls++; calls <= burst {
+					return request{degraded.Kind{Client: 1, Path: broken.Path}, time.Second}
+				}
+				return request{degraded.Kind{Client: 1, Path: 1}, time.Second}
+			}
+			w.run(time.Duration(burst+5) * time.Second / 25) // until the first good answer
+			if r := w.run(5 * time.Second); !home(r) {
+				t.Errorf("%d bad calls, seed %d: %.1f %% of the good ones went elsewhere", burst, seed, r.movedPercent())
+			}
+			if w.servers[0] = fails; w.until(15*time.Second, left) == never { // with the pause after a comparison
+				t.Errorf("%d bad calls, seed %d: they hide a later illness", burst, seed)
+			}
+		}
+	}
+}
+
 func TestACuredClusterIsNotBlamedForItsOldCalls(t *testing.T) {
 	for seed := range uint64(seeds) {
 		w := newWorld(seed, 2, noPolicy, hangs, well)
