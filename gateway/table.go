@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"maps"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
@@ -17,9 +18,10 @@ import (
 type feeder struct {
 	silence time.Duration
 
-	mu    sync.Mutex
-	held  table.Version
-	heard time.Duration // when the held feeder last spoke
+	mu   sync.Mutex
+	held table.Version
+	// heard is the time.Duration at which the held feeder last spoke. Every request reads it, without the lock.
+	heard atomic.Int64
 }
 
 // take says whether a table of version v replaces the held one, and remembers it
@@ -34,30 +36,23 @@ func (f *feeder) take(v table.Version, now time.Duration) bool {
 	case v.Feeder == f.held.Feeder:
 		newer = v.Sequence > f.held.Sequence
 		if !newer {
-			f.heard = now // the feeder repeats itself: it lives
+			f.since(now) // the feeder repeats itself: it lives
 		}
 	default:
-		newer = now-f.heard > f.silence
+		newer = f.silent(now) > f.silence
 	}
 	if newer {
-		f.held, f.heard = v, now
+		f.held = v
+		f.since(now)
 	}
 	return newer
 }
 
-// since says when somebody last spoke, for a table that none of ours has.
-func (f *feeder) since(heard time.Duration) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	f.heard = heard
-}
+// since says when somebody last spoke.
+func (f *feeder) since(heard time.Duration) { f.heard.Store(int64(heard)) }
 
 // silent is how long ago the feeder last spoke.
-func (f *feeder) silent(now time.Duration) time.Duration {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	return now - f.heard
-}
+func (f *feeder) silent(now time.Duration) time.Duration { return now - time.Duration(f.heard.Load()) }
 
 // apply is called by the feed with a complete table.
 func (g *Gateway) apply(t table.Table) {
