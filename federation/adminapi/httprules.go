@@ -81,6 +81,27 @@ func (r *request) result(port federation.ServicePort, rules []httprule.Rule) (ou
 
 func usable(b httprule.Backend) bool { return b.Weight > 0 && b.Invalid == "" }
 
+// failingRules lists each rule once, whatever its matches and ports. A rule without backends is a way to refuse requests, and no fault.
+func failingRules(byPort map[federation.ServicePort][]httprule.Rule) (out []explain.FailingHTTPRule) {
+	for port, rules := range byPort {
+		for i := range rules {
+			why := rules[i].Invalid
+			for n := range rules[i].Backends {
+				if b := &rules[i].Backends[n]; b.Weight > 0 {
+					why = cmp.Or(why, b.Invalid)
+				}
+			}
+			if why != "" {
+				out = append(out, explain.FailingHTTPRule{Service: port.Service.String(), Name: rules[i].Name, Why: why})
+			}
+		}
+	}
+	slices.SortFunc(out, func(a, b explain.FailingHTTPRule) int {
+		return cmp.Or(cmp.Compare(a.Service, b.Service), cmp.Compare(a.Name, b.Name), cmp.Compare(a.Why, b.Why))
+	})
+	return slices.CompactFunc(out, func(a, b explain.FailingHTTPRule) bool { return a.Service == b.Service && a.Name == b.Name })
+}
+
 func (r *request) host(service federation.ServiceName) string {
 	for _, f := range r.header {
 		if strings.EqualFold(f.Name, "Host") {

@@ -34,6 +34,21 @@ func routedFixture() fixture {
 	return f
 }
 
+func TestStatusListsTheRulesThatFailRequests(t *testing.T) {
+	f := routedFixture()
+	for port, rules := range f.engine.view.HTTPRouting.Rules {
+		unweighted := httprule.Rule{Name: "unweighted", Backends: []httprule.Backend{{Port: port, Weight: 1}, {Invalid: "missing"}}}
+		f.engine.view.HTTPRouting.Rules[port] = append(rules, unweighted, rules[0])
+	}
+	var status explain.Status
+	if err := json.Unmarshal(f.do("GET /v1/status", "").Body.Bytes(), &status); err != nil {
+		t.Fatal(err)
+	}
+	if got := fmt.Sprint(status.FailingHTTPRules); got != "[{shop/orders broken a bad filter} {shop/orders tenant missing}]" {
+		t.Error(got)
+	}
+}
+
 func TestExplainOfARequest(t *testing.T) {
 	for query, want := range map[string]string{
 		"orders&method=POST&header=X-Tenant:+a:+b": `tenant (method is POST, header x-tenant is "a: b") [{shop/orders-eu:80 0.75 } { 0.25 missing} {shop/unused:80 0 }] 0  shop/orders-eu`,

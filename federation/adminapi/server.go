@@ -87,11 +87,13 @@ func (s *Server) version(w http.ResponseWriter, _ *http.Request) {
 }
 
 func (s *Server) status(w http.ResponseWriter, _ *http.Request) {
-	status := s.deps.Engine.View().Status()
+	view := s.deps.Engine.View()
+	status := view.Status()
 	status.Replica, status.Version = s.deps.Replica, version.String()
 	if name := s.deps.Federation(); name != "" {
 		status.Federation = name
 	}
+	status.FailingHTTPRules = failingRules(view.HTTPRouting.Rules)
 	writeJSON(w, status)
 }
 

@@ -52,6 +52,8 @@ type Status struct {
 	Fences []Fence `json:"fences,omitempty"`
 	// IgnorePromotions are the members whose release does. It is empty without Fences.
 	IgnorePromotions []string `json:"ignorePromotions,omitempty"`
+	// FailingHTTPRules are by service and rule.
+	FailingHTTPRules []FailingHTTPRule `json:"failingHttpRules,omitempty"`
 }
 
 // Leg is one directed pair of clusters.

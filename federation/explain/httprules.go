@@ -24,6 +24,15 @@ type HTTPBackend struct {
 	Invalid string `json:"invalid,omitempty"`
 }
 
+// FailingHTTPRule is a rule for which the gateways answer all requests, or a backend's share, with status 500.
+type FailingHTTPRule struct {
+	// Service is the route's parent: "namespace/name".
+	Service string `json:"service"`
+	// Name is that of the HTTPRule.
+	Name string `json:"name"`
+	Why  string `json:"why"`
+}
+
 // Request is an HTTP request whose routing is asked about.
 type Request struct {
 	Method string

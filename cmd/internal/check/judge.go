@@ -40,6 +40,7 @@ const (
 	gatewayIsolated   id = "gateway-isolated"
 	linkDegraded      id = "link-degraded"
 	degraded          id = "degraded"
+	httpRule          id = "http-rule"
 	peerOperator      id = "peer-operator"
 	binding           id = "binding"
 	secondExport      id = "second-export"
@@ -87,7 +88,7 @@ func Judge(f *Facts) Report {
 	r.add("Links", j.links())
 	r.add("Bound Services", j.bindings())
 	r.add("Exports", j.sharedPods())
-	r.add("Traffic", j.degradedTargets())
+	r.add("Traffic", append(j.degradedTargets(), j.httpRules()...))
 	r.add("Active clusters", j.fences())
 	r.Notes = []string{
 		"Links from other clusters are as those clusters report them. Their versions, certificates and DNS are not visible here: run the check in each.",

@@ -1,0 +1,16 @@
+package check
+
+// httpRules fails for each rule of an HTTPRoute or GRPCRoute whose requests get status 500, on all imports or on one.
+func (j judge) httpRules() []Result {
+	if j.Status.Err != nil || j.leaderless {
+		return nil // the check of the leader says so
+	}
+	var out []Result
+	for _, rule := range j.Status.Value.FailingHTTPRules {
+		if j.Service == nil || rule.Service == j.Service.Name.String() {
+			out = append(out, httpRule.fail("requests to %s get status 500 by %s: %s", rule.Service, rule.Name, rule.Why).
+				fix("Mend the route or its backend. `causewayctl explain %s` lists the rules.", rule.Service))
+		}
+	}
+	return bounded(httpRule, out)
+}
