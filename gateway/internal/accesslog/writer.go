@@ -5,9 +5,12 @@ import (
 	"context"
 	"encoding/json"
 	"io"
+	"iter"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/causeway-mesh/causeway/gateway/internal/sched"
 )
 
 const (
@@ -22,20 +25,19 @@ const (
 // Writer passes entries to an output that may be slow or blocked.
 type Writer struct {
 	out     io.Writer
-	queue   chan *Entry // from Add to Run; never closed; full = the entry is dropped
+	queue   *sched.Queue[*Entry] // from Add to Run; full = the entry is dropped
+	lines   bytes.Buffer         // Run's
 	dropped prometheus.Counter
 }
 
 // New starts nothing. dropped counts the entries that the output has not taken.
 func New(out io.Writer, dropped prometheus.Counter) *Writer {
-	return &Writer{out: out, queue: make(chan *Entry, queueSize), dropped: dropped}
+	return &Writer{out: out, queue: sched.NewQueue[*Entry](queueSize), dropped: dropped}
 }
 
 // Add queues an entry, which the caller must not change afterwards.
 func (w *Writer) Add(e *Entry) {
-	select {
-	case w.queue <- e:
-	default:
+	if !w.queue.Add(e) {
 		w.dropped.Inc()
 	}
 }
@@ -46,7 +48,7 @@ func (w *Writer) Run(ctx context.Context) {
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		w.drain(ctx)
+		w.queue.Run(ctx, w.write)
 	}()
 	<-ctx.Done()
 	select {
@@ -55,30 +57,25 @@ func (w *Writer) Run(ctx context.Context) {
 	}
 }
 
-func (w *Writer) drain(ctx context.Context) {
-	var batch bytes.Buffer
-	for ctx.Err() == nil || len(w.queue) > 0 {
-		select {
-		case first := <-w.queue:
-			w.write(&batch, first)
-		case <-ctx.Done():
-		}
-	}
-}
-
-// write sends an entry together with those that wait behind it.
-func (w *Writer) write(batch *bytes.Buffer, first *Entry) {
-	batch.Reset()
-	encoder := json.NewEncoder(batch)
-	for e := first; ; e = <-w.queue {
+// write sends entries in few writes.
+func (w *Writer) write(entries iter.Seq[*Entry]) {
+	encoder := json.NewEncoder(&w.lines)
+	for e := range entries {
 		if err := encoder.Encode(e); err != nil {
 			w.dropped.Inc()
 		}
-		if len(w.queue) == 0 || batch.Len() >= batchBytes {
-			break
+		if w.lines.Len() >= batchBytes {
+			w.flush()
 		}
 	}
-	if n, err := w.out.Write(batch.Bytes()); err != nil {
-		w.dropped.Add(float64(bytes.Count(batch.Bytes()[n:], []byte("\n"))))
+	if w.lines.Len() > 0 {
+		w.flush()
 	}
+}
+
+func (w *Writer) flush() {
+	if n, err := w.out.Write(w.lines.Bytes()); err != nil {
+		w.dropped.Add(float64(bytes.Count(w.lines.Bytes()[n:], []byte("\n"))))
+	}
+	w.lines.Reset()
 }

@@ -73,7 +73,8 @@ func TestABlockedOutputBlocksNobody(t *testing.T) {
 		go func() {
 			defer cancel()
 			w.Add(&Entry{})
-			synctest.Wait() // the write is under way
+			time.Sleep(time.Second) // the write is under way
+			began = time.Now()
 			for range queueSize + 10 {
 				w.Add(&Entry{})
 			}

@@ -1,4 +1,4 @@
-// Package sched has what the gateway asks of the order in which Go runs goroutines.
+// Package sched lets work gather before a goroutine is woken for it.
 package sched
 
 // GoLast calls f on a new goroutine that, as a rule, runs after those that are ready now. It is for a writer

@@ -176,12 +176,7 @@ func (c *Call) Connected(err error) {
 }
 
 func (c *Call) export() {
-	if !c.trace.IsValid() {
-		return
-	}
-	select {
-	case c.tracer.queue <- c:
-	default:
+	if c.trace.IsValid() && !c.tracer.queue.Add(c) {
 		c.tracer.metrics.queueFull.Add(float64(1 + len(c.attempts)))
 	}
 }

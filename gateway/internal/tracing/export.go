@@ -2,6 +2,7 @@ package tracing
 
 import (
 	"context"
+	"iter"
 	"log/slog"
 	"time"
 
@@ -44,13 +45,11 @@ func (t *Tracer) export(ctx context.Context) {
 	provider := sdktrace.NewTracerProvider(sdktrace.WithBatcher(exporter, sdktrace.WithBlocking()),
 		sdktrace.WithSampler(sdktrace.AlwaysSample()), sdktrace.WithIDGenerator(w), sdktrace.WithResource(t.resource(flushing)))
 	w.tracer = provider.Tracer(scope, trace.WithInstrumentationVersion(version.Version), trace.WithSchemaURL(semconv.SchemaURL))
-	for ctx.Err() == nil || len(t.queue) > 0 {
-		select {
-		case c := <-t.queue:
+	t.queue.Run(ctx, func(calls iter.Seq[*Call]) {
+		for c := range calls {
 			w.write(c)
-		case <-ctx.Done():
 		}
-	}
+	})
 	if err := provider.Shutdown(context.WithoutCancel(ctx)); err != nil { // the exporter bounds it
 		t.log.Warn("closing the OTLP exporter", "error", err)
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/gateway/internal/accesslog"
 	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy"
+	"github.com/causeway-mesh/causeway/gateway/internal/sched"
 	"github.com/causeway-mesh/causeway/gateway/telemetry"
 )
 
@@ -42,16 +43,16 @@ type Tracer struct {
 	cfg     Config
 	log     *slog.Logger
 	metrics metrics
-	sampler *sampler          // nil without tracing
-	lines   *accesslog.Writer // nil without an access log
-	queue   chan *Call        // from Call.End to Run; never closed; full = the call's spans are dropped
+	sampler *sampler            // nil without tracing
+	lines   *accesslog.Writer   // nil without an access log
+	queue   *sched.Queue[*Call] // from Call.End to Run; full = the call's spans are dropped
 }
 
 // New registers the metrics and starts nothing. It returns nil where both traces and the access log are off.
 func New(cfg Config, deps Deps) (*Tracer, error) {
 	t := &Tracer{cfg: cfg, log: deps.Log, metrics: newMetrics(deps.Metrics)}
 	if cfg.Traces.Endpoint != "" {
-		t.sampler, t.queue = newSampler(cfg.Traces, t.metrics.limited), make(chan *Call, queueSize)
+		t.sampler, t.queue = newSampler(cfg.Traces, t.metrics.limited), sched.NewQueue[*Call](queueSize)
 	}
 	if cfg.AccessLog.Enabled {
 		if deps.AccessLog == nil {
