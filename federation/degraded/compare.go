@@ -117,6 +117,25 @@ func (t *Target) narrowLate(now time.Duration) {
 	}
 }
 
+// widen ends the narrowing of a comparison once the calls that it leaves out would raise a suspicion themselves.
+// Its own calls may have stopped, and it would keep any other from starting.
+func (t *Target) widen(now time.Duration) {
+	wide, only := t.measure, t.measure.only
+	if only == (Kind{}) {
+		return
+	}
+	wide.only = Kind{}
+	leftOut := newest(t.log.since(t.since), int(suspicious/wide.share), now, func(c *call, now time.Duration) grade {
+		if only.covers(c.kind) {
+			return unrelated
+		}
+		return wide.against(c, now)
+	})
+	if leftOut.bad >= suspicious {
+		t.measure, t.since = wide, now
+	}
+}
+
 // shared is what two kinds have in common.
 func (k Kind) shared(o Kind) Kind {
 	if k.Client != o.Client {
@@ -143,6 +162,7 @@ func (c *comparison) diverts(m measure, k Kind, chance float64) bool {
 // stayed bad meanwhile: a fault that has passed, or a client that has stopped, would make any other target look better.
 func (t *Target) compare(now time.Duration) {
 	t.narrowLate(now)
+	t.widen(now)
 	m, c := t.measure, &t.comparison
 	here, fresh := m.recent(t.log.since(c.onset), maxCalls, now), m.recent(t.log.since(t.since+1), maxCalls, now)
 	there := t.elsewhere(now)

@@ -446,6 +446,20 @@ func TestABurstOfBadCallsOfOneKindMovesNothing(t *testing.T) {
 	}
 }
 
+func TestAComparisonOfAClientThatHasLeftHidesNoIllness(t *testing.T) {
+	for seed := range uint64(seeds) {
+		w := newWorld(seed, 5, noPolicy, only(degraded.Kind{Client: 2}, fails), well)
+		for _, client := range []uint32{2, 2, 2, 2, 2, 2, 1, 2, 2} {
+			w.client = func(*world) request { return request{degraded.Kind{Client: client, Path: client}, time.Second} }
+			w.run(time.Second / 5)
+		}
+		w.client, w.servers[0], w.rate = clients(1, 1, time.Second), fails, 25
+		if w.until(5*time.Second, left) == never {
+			t.Errorf("seed %d: the calls stay", seed)
+		}
+	}
+}
+
 func TestACuredClusterIsNotBlamedForItsOldCalls(t *testing.T) {
 	for seed := range uint64(seeds) {
 		w := newWorld(seed, 2, noPolicy, hangs, well)
