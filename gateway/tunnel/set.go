@@ -76,7 +76,7 @@ func (s *Set) Run(ctx context.Context) error {
 	s.mu.Lock()
 	s.ctx = ctx
 	for _, e := range s.paths {
-		s.start(e)
+		s.work.Go(s.start(e))
 	}
 	s.mu.Unlock()
 	<-ctx.Done()
@@ -87,18 +87,18 @@ func (s *Set) Run(ctx context.Context) error {
 	return nil
 }
 
-// start runs a path; the caller holds the lock.
-func (s *Set) start(e *entry) {
+// start lets a path take streams, and returns what runs it. The caller holds the lock.
+func (s *Set) start(e *entry) func() {
 	ctx, stop := context.WithCancel(s.ctx)
 	e.stop = stop
-	run := e.path.start(ctx) // a client may be waiting for this very path
-	s.work.Go(func() {
+	run := e.path.start(ctx)
+	return func() {
 		run()
 		stop()
 		s.mu.Lock()
 		delete(s.going, e)
 		s.mu.Unlock()
-	})
+	}
 }
 
 // Sync makes the set equal to keys. A path that stays keeps its tunnels. One that goes
@@ -123,16 +123,21 @@ func (s *Set) Sync(keys []Key) (added bool) {
 			gone = append(gone, e)
 		}
 	}
+	// A path that can be found takes streams, one that runs can be found, and one that is retired cannot.
+	var runs []func()
+	for _, e := range come {
+		if s.ctx != nil {
+			runs = append(runs, s.start(e))
+		}
+	}
 	if len(come)+len(gone) > 0 {
-		s.index.Store(indexOf(s.paths)) // first: a path that runs can be found, and one that is retired cannot
+		s.index.Store(indexOf(s.paths))
 	}
 	for _, e := range gone {
 		s.retire(e)
 	}
-	for _, e := range come {
-		if s.ctx != nil {
-			s.start(e)
-		}
+	for _, run := range runs {
+		s.work.Go(run)
 	}
 	return len(come) > 0
 }
