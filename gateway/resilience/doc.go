@@ -4,7 +4,7 @@
 //
 // It owns the retry budget and the circuit breaker, and drives federation/degraded with
 // each port's calls. It leaves the order of targets to gateway/balance, the trying to
-// gateway/egress, and dead gateways and links to gateway/tunnel: nothing here ever
+// gateway/internal/upstream, and dead gateways and links to gateway/tunnel: nothing here ever
 // speaks against a gateway, only against one service of one cluster.
 //
 // Budget and breaker are pure: they know no clock, no lock and no chance but

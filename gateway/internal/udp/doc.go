@@ -2,7 +2,7 @@
 // port. On a tunnel it is one stream, in which each datagram follows its length.
 //
 // It owns the sockets, that framing, the queues and the lifetime of flows. It leaves the choice of a
-// cluster to gateway/egress, authorization to gateway/ingress, and the order of pods to
+// cluster to gateway/internal/upstream, authorization to gateway/ingress, and the order of pods to
 // gateway/endpoint.
 //
 // One goroutine owns a flow and calls Early, Carry, Discard and EndIfEmpty. Everything else may be

@@ -69,16 +69,22 @@ func (s *Search) each(ctx context.Context, yield func(context.Context, balance.C
 	if !offerSuspects() || !offerNewRelays() || len(down) == 0 {
 		return
 	}
-	// A lost region has many gateways. If any other has refused, they get together as long as one dial
+	// A lost region has many gateways. Once any other has refused, they get together as long as one dial
 	// that loses its first segment.
-	bounded := ctx
-	if anyUp {
-		var cancel context.CancelFunc
-		bounded, cancel = context.WithTimeoutCause(ctx, 2*c.cfg.FirstContact, errOnlyDownLeft)
-		defer cancel()
+	offerDown := func(ctx context.Context) bool {
+		cand := down[0]
+		down = down[1:]
+		return (s.denials.has(cand.Cluster) || yield(ctx, cand)) && offerNewRelays()
 	}
-	for _, cand := range down {
-		if !s.denials.has(cand.Cluster) && !yield(bounded, cand) || !offerNewRelays() {
+	for len(down) > 0 && !anyUp {
+		if !offerDown(ctx) {
+			return
+		}
+	}
+	bounded, cancel := context.WithTimeoutCause(ctx, 2*c.cfg.FirstContact, errOnlyDownLeft)
+	defer cancel()
+	for len(down) > 0 {
+		if !offerDown(bounded) {
 			return
 		}
 	}
