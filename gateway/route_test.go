@@ -121,6 +121,20 @@ func TestNoRequestFallsBack(t *testing.T) {
 	})
 }
 
+func TestAnInvalidBackendsRequestsCountForRolloutGates(t *testing.T) {
+	t.Parallel()
+	s := ownCluster.routed(t)
+	weaker := s.backend(t, "weaker")
+	s.setRules(t, prefixRule("refused", []httprule.Backend{{Port: weaker.port, Weight: 1, Invalid: "it has a weaker residency"}}))
+	c := s.client(t, http1)
+	c.get(t, "/unknown").wantStatus(t, http.StatusNotFound)
+	c.get(t, "/refused").wantStatus(t, http.StatusInternalServerError)
+	s.awaitSum(t, 2, routeRequests)
+	if calls := s.consumer.gw.Report().Calls; calls[port].Failed != 1 || calls[weaker.port].Failed != 1 {
+		t.Errorf("the reported calls are %+v, want one failure of the parent and one of the backend", calls)
+	}
+}
+
 func TestAParentNeedsNoPods(t *testing.T) {
 	t.Parallel()
 	s := ownCluster.routed(t)

@@ -19,7 +19,7 @@ type UpgradeClient interface {
 }
 
 var errUnroutable = badRequest("this port has routes, so it takes only HTTP requests and WebSockets; " +
-	"CONNECT, NTLM, other upgrades, request lines above 16 KiB and other protocols need a port without routes")
+	"CONNECT, NTLM and Negotiate, other upgrades, request lines above 16 KiB and other protocols need a port without routes")
 
 // RouteWebSocket takes what Serve has given back, where no request may bypass the port's routes. If that is a
 // WebSocket handshake, it calls route, which may answer the request or Filter it. It returns the connection to

@@ -71,6 +71,12 @@ func (s *session) route(r *request, rules []httprule.Rule) {
 	d, forward := set.apply(t, r.req)
 	defer func() { d.count(statusOf(r.req)) }()
 	if r.rule = d.rule; !forward {
+		if statusOf(r.req) == http.StatusInternalServerError {
+			r.count(true)
+			if _, imported := t.Routes[d.port()]; imported && d.port() != s.home.port { // a change of its policy may be the cause
+				s.recorder.Calls().Failed(d.port())
+			}
+		}
 		r.answered()
 		return
 	}
