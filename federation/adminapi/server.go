@@ -93,7 +93,7 @@ func (s *Server) status(w http.ResponseWriter, _ *http.Request) {
 	if name := s.deps.Federation(); name != "" {
 		status.Federation = name
 	}
-	status.FailingHTTPRules = failingRules(view.HTTPRouting.Rules)
+	status.FailingHTTPRules, status.HTTPRouteWarnings = failingRules(view.HTTPRouting.Rules), view.HTTPRouting.Warnings()
 	writeJSON(w, status)
 }
 

@@ -54,6 +54,8 @@ type Status struct {
 	IgnorePromotions []string `json:"ignorePromotions,omitempty"`
 	// FailingHTTPRules are by service and rule.
 	FailingHTTPRules []FailingHTTPRule `json:"failingHttpRules,omitempty"`
+	// HTTPRouteWarnings describe the HTTPRoutes and GRPCRoutes that are not accepted, or cannot be read.
+	HTTPRouteWarnings []string `json:"httpRouteWarnings,omitempty"`
 }
 
 // Leg is one directed pair of clusters.

@@ -1,6 +1,7 @@
 package check
 
 // httpRules fails for each rule of an HTTPRoute or GRPCRoute whose requests get status 500, on all imports or on one.
+// It warns of the cluster's routes that have no effect.
 func (j judge) httpRules() []Result {
 	if j.Status.Err != nil || j.leaderless {
 		return nil // the check of the leader says so
@@ -11,6 +12,9 @@ func (j judge) httpRules() []Result {
 			out = append(out, httpRule.fail("requests to %s get status 500 by %s: %s", rule.Service, rule.Name, rule.Why).
 				fix("Mend the route or its backend. `causewayctl explain %s` lists the rules.", rule.Service))
 		}
+	}
+	for _, warning := range j.Status.Value.HTTPRouteWarnings {
+		out = append(out, httpRule.warn("%s", warning).fix("Mend the cause. Requests for a port without routes go to its own import."))
 	}
 	return bounded(httpRule, out)
 }

@@ -22,3 +22,11 @@ func TestARuleThatAnswersWithStatus500FailsTheCheck(t *testing.T) {
 		t.Errorf("the check of the cluster has found %q", got)
 	}
 }
+
+func TestARouteWithoutEffectIsAWarning(t *testing.T) {
+	f := healthy(2)
+	f.Status.Value.HTTPRouteWarnings = []string{"the HTTPRoute shop/orders has no effect"}
+	if got := findings(t, Judge(f)); !slices.EqualFunc(got, []string{"warning http-rule: the HTTPRoute shop/orders has no effect"}, matches) {
+		t.Errorf("got %q", got)
+	}
+}

@@ -2,9 +2,11 @@ package httproute
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 
+	"sigs.k8s.io/controller-runtime/pkg/client"
 	gatewayapi "sigs.k8s.io/gateway-api/apis/v1"
 
 	"github.com/causeway-mesh/causeway/federation"
@@ -41,8 +43,9 @@ type outcome struct {
 
 type parentOutcome struct {
 	ref gatewayapi.ParentReference
-	// There is either a problem or an attachment for each selected port.
-	problem     *problem
+	// problem is one of the parent as a whole.
+	problem *problem
+	// attachments has one for each selected port.
 	attachments []attachment
 }
 
@@ -69,13 +72,9 @@ func (c *compilation) add(r *route) outcome {
 	out := outcome{route: r}
 	attached := map[federation.ServicePort]attachment{} // a Service and its import may both be parents
 	for _, ref := range r.parents {
-		ports, p := c.directory.parentPorts(r.GetNamespace(), ref)
+		ports, p := c.directory.parentPorts(r, ref)
 		if len(ports) == 0 && p == nil {
 			continue
-		}
-		if other := r.meshOn(ref); other != "" {
-			ports, p = nil, problemf(reasonConflicted, "the controller %s applies this route to the Service, and it must not be applied twice: "+
-				"to have Causeway apply it, name the ServiceImport as the parent", other)
 		}
 		parent := parentOutcome{ref: ref, problem: p}
 		for _, port := range ports {
@@ -113,6 +112,23 @@ func (c *compilation) attach(r *route, t *translation) *problem {
 	c.rules[t.port] = append(c.rules[t.port], t.rules...)
 	c.claims[t.port], c.totalSize = claim{cmp.Or(held.first, r), held.size + size}, c.totalSize+size
 	return nil
+}
+
+// refused describes the routes that apply to no port of a parent, unless they are left to another.
+func (c *compilation) refused() (out []string) {
+	for _, o := range c.outcomes {
+		for _, parent := range o.parents {
+			why := parent.problem
+			if len(parent.attachments) > 0 {
+				why = parent.attachments[0].refusal
+			}
+			applies := slices.ContainsFunc(parent.attachments, func(a attachment) bool { return a.refusal == nil })
+			if !applies && why.reason != reasonConflicted {
+				out = append(out, fmt.Sprintf("the %s %s has no effect on %s: %s", o.route.kind, client.ObjectKeyFromObject(o.route), parent.ref.Name, why.message))
+			}
+		}
+	}
+	return out
 }
 
 // compareMatches puts the match that takes precedence first. The matches of a port are all of one kind, so the

@@ -53,15 +53,19 @@ func serviceOf(name string) *corev1.Service {
 }
 
 func shop() directory {
-	d := directory{exports: map[federation.ServiceName][]federation.Export{}, service: func(key client.ObjectKey) *corev1.Service {
+	exports := map[federation.ServiceName][]federation.Export{}
+	d := directory{self: "us-east", exports: func(name federation.ServiceName) []federation.Export { return exports[name] }, service: func(key client.ObjectKey) *corev1.Service {
 		if key.Name == "missing" {
 			return nil
 		}
 		return serviceOf(key.Name)
 	}}
 	for _, name := range []string{"orders", "orders-read", "headless"} {
-		d.exports[portOf(name, 0).Service] = []federation.Export{exportOf(name)}
+		exports[portOf(name, 0).Service] = []federation.Export{exportOf(name)}
 	}
+	closed, plain := exportOf("mixed"), exportOf("mixed")
+	closed.Audience, plain.Ports[0].AppProtocol = &federation.Audience{Restricted: true}, ""
+	exports[closed.Service], exports[portOf("closed", 0).Service] = []federation.Export{closed, plain}, []federation.Export{closed}
 	return d
 }
 
@@ -195,6 +199,8 @@ func TestParents(t *testing.T) {
 		"{" + isImport + ", name: orders, port: 5432}":                              {0, 0, "NoMatchingParent", "appProtocol"},
 		"{" + isImport + ", name: orders, port: 80, sectionName: grpc}":             {0, 0, "NoMatchingParent", "no such TCP port"},
 		"{" + isImport + ", name: typo}":                                            {0, 0, "NoMatchingParent", "no cluster exports shop/typo"},
+		"{" + isImport + ", name: mixed, port: 80}":                                 {0, 0, "NoMatchingParent", "appProtocol"},
+		"{" + isImport + ", name: closed}":                                          {0, 0, "NoMatchingParent", "allows this cluster"},
 		"{" + isImport + ", name: headless}":                                        {0, 0, "NoMatchingParent", "is headless"},
 		"{" + isImport + ", name: orders, namespace: other}":                        {0, 0, "UnsupportedValue", "consumer routes"},
 		"{group: '', kind: Service, name: selecting}":                               {0, 0, "NoMatchingParent", "bind --always"},
@@ -211,6 +217,36 @@ func TestParents(t *testing.T) {
 				controllertest.Want(t, statuses["r"][0].Conditions, "Accepted", status, c.reason, c.says)
 			}
 		})
+	}
+}
+
+func TestARouteOutlastsASelectorThatGitPutsBack(t *testing.T) {
+	o := parse(t, httpKind, "r", "parentRefs: [{group: '', kind: Service, name: selecting}]\nrules: [{backendRefs: [{name: selecting, port: 80}]}]")
+	if refused := compile(shop(), []*route{routeOf(o)}).refused(); len(refused) != 1 || !strings.Contains(refused[0], "shop/r has no effect on selecting") {
+		t.Errorf("a new route for such a Service is refused with %q", refused)
+	}
+	statusOf(o).Parents = []gatewayapi.RouteParentStatus{{
+		ParentRef: routeOf(o).parents[0], ControllerName: controllerName, Conditions: []metav1.Condition{{Type: "Accepted", Status: metav1.ConditionTrue}},
+	}}
+	rules, statuses := compiled(o)
+	if got := rules[portOf("orders", 80)]; len(got) != 1 || got[0].Backends[0].Invalid != "" {
+		t.Errorf("the rules are %+v", got)
+	}
+	controllertest.Want(t, statuses["r"][0].Conditions, "Accepted", metav1.ConditionTrue, "Accepted", "not to all requests: the Service selecting has a selector")
+}
+
+func TestAServiceKeepsItsExportsWhileARouteRefersToIt(t *testing.T) {
+	var known term
+	orders := exportOf("orders")
+	known.exportsOf(&engine.View{Exports: map[federation.ServiceName][]federation.Export{orders.Service: {orders}}})(orders.Service)
+	for range 2 {
+		if got := known.exportsOf(&engine.View{})(orders.Service); len(got) != 1 {
+			t.Fatalf("after its export has gone, it has %v", got)
+		}
+	}
+	known.exportsOf(&engine.View{}) // no route asks for it
+	if got := known.exportsOf(&engine.View{})(orders.Service); len(got) != 0 {
+		t.Errorf("it still has %v", got)
 	}
 }
 
@@ -249,7 +285,6 @@ func TestABadBackendFailsOnlyItsShare(t *testing.T) {
 		"name: missing, port: 80":                 {"BackendNotFound", "status 500"},
 		"name: missing, port: 80, weight: 0":      {"BackendNotFound", "no request fails"},
 		"name: plain, port: 80":                   {"BackendNotFound", "not bound"},
-		"name: selecting, port: 80":               {"BackendNotFound", "has a selector"},
 		"name: bound, port: 7070":                 {"BackendNotFound", "no TCP port 7070"},
 		"name: bound, port: 5432":                 {"UnsupportedProtocol", "appProtocol"},
 		"name: bound, port: 80, namespace: other": {"RefNotPermitted", "own namespace"},

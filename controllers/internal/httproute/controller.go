@@ -19,6 +19,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/manager"
 
 	"github.com/causeway-mesh/causeway/controllers/trigger"
+	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/engine"
 )
 
@@ -29,6 +30,8 @@ const (
 	retryInterval = time.Second
 	// absentInterval is how often a missing CRD is looked for.
 	absentInterval = 10 * time.Second
+	// listPatience is how long a new leader's first table waits for routes that the API server answers with errors for.
+	listPatience = 20 * time.Second
 	// requestTimeout bounds a list and a write.
 	requestTimeout = 10 * time.Second
 )
@@ -56,7 +59,7 @@ type Controller struct {
 func NewController(recorder events.EventRecorder, e Engine) *Controller {
 	return &Controller{
 		engine: e, writer: statusWriter{events: recorder, pending: make(chan []statusChange, 1)},
-		watcher: watcher{absentInterval: absentInterval}, serviceChanged: make(chan struct{}, 1),
+		watcher: watcher{absentInterval: absentInterval, patience: listPatience}, serviceChanged: make(chan struct{}, 1),
 	}
 }
 
@@ -133,7 +136,7 @@ func (c *Controller) lead(ctx context.Context, epoch uint64, changed <-chan stru
 		w.kind, w.out = k, listings
 		watchers.Go(func() { w.run(ctx) })
 	}
-	objects := map[kind][]client.Object{}
+	known := term{epoch: epoch, listings: map[kind]listing{}}
 	var due <-chan time.Time // nil while nothing has changed
 	for c.engine.View().Epoch == epoch {
 		select {
@@ -141,38 +144,65 @@ func (c *Controller) lead(ctx context.Context, epoch uint64, changed <-chan stru
 			return
 		case <-due:
 			due = nil
-			if err := c.apply(ctx, epoch, objects); err != nil {
+			if err := c.apply(ctx, &known); err != nil {
 				log.FromContext(ctx).Error(err, "compiling routes")
 				due = time.After(retryInterval)
 			}
 			continue
 		case l := <-listings:
-			if _, read := objects[l.kind]; !read || !l.forbidden { // routes outlast a lost permission
-				objects[l.kind] = l.objects
+			if l.refusal != nil {
+				l.objects = known.listings[l.kind].objects // routes outlast a lost permission
 			}
+			known.listings[l.kind] = l
 		case <-changed:
 		case <-c.serviceChanged:
 		}
-		if due == nil && len(objects) == len(kinds()) {
+		if due == nil && len(known.listings) == len(kinds()) {
 			due = time.After(debounce)
 		}
 	}
 }
 
+// term is what the controller knows in one leader term.
+type term struct {
+	epoch    uint64
+	listings map[kind]listing
+	// exports are the last ones of each service that a route refers to. If those go and return, the service's port
+	// may be back in a table before the routes are compiled again, and must not be there without its rules.
+	exports map[federation.ServiceName][]federation.Export
+}
+
+// exportsOf returns the lookup for one compilation.
+func (t *term) exportsOf(view *engine.View) func(federation.ServiceName) []federation.Export {
+	last := t.exports
+	t.exports = map[federation.ServiceName][]federation.Export{}
+	return func(name federation.ServiceName) []federation.Export {
+		if t.exports[name] = view.Exports[name]; len(t.exports[name]) == 0 {
+			t.exports[name] = last[name]
+		}
+		return t.exports[name]
+	}
+}
+
 // apply compiles all routes for the engine. Once a table has the result, it has their statuses written.
-func (c *Controller) apply(ctx context.Context, epoch uint64, objects map[kind][]client.Object) error {
+func (c *Controller) apply(ctx context.Context, known *term) error {
 	var routes []*route
-	for _, list := range objects {
-		for _, o := range list {
+	var unread []string
+	for _, k := range kinds() {
+		l := known.listings[k]
+		for _, o := range l.objects {
 			routes = append(routes, routeOf(o))
+		}
+		if l.refusal != nil {
+			unread = append(unread, fmt.Sprintf("the operator cannot read %ss, and applies the %d that it knows: %v", k, len(l.objects), l.refusal))
 		}
 	}
 	view := c.engine.View()
-	if exportsKnown := view.StoreSynced || len(view.Members) > 0; view.Epoch != epoch || len(routes) > 0 && !exportsKnown {
+	if exportsKnown := view.StoreSynced || len(view.Members) > 0; view.Epoch != known.epoch || len(routes) > 0 && !exportsKnown {
 		return nil // there is no table either
 	}
 	var errs []error
-	compiled := compile(directory{exports: view.Exports, service: func(key client.ObjectKey) *corev1.Service {
+	compiled := compile(directory{self: view.Self, exports: known.exportsOf(view), service: func(key client.ObjectKey) *corev1.Service {
 		service := &corev1.Service{}
 		if err := c.services.Get(ctx, key, service, client.UnsafeDisableDeepCopy); err != nil {
 			errs = append(errs, client.IgnoreNotFound(err))
@@ -183,7 +213,7 @@ func (c *Controller) apply(ctx context.Context, epoch uint64, objects map[kind][
 	if err := errors.Join(errs...); err != nil {
 		return fmt.Errorf("reading Services: %w", err)
 	}
-	rules := engine.HTTPRules{Epoch: epoch, ByPort: compiled.rules}
+	rules := engine.HTTPRules{Epoch: known.epoch, ByPort: compiled.rules, Warnings: append(unread, compiled.refused()...)}
 	if c.engine.SetHTTPRules(rules); !view.HTTPRouting.Follows(&rules) {
 		return nil // the next table changes the View
 	}

@@ -191,12 +191,17 @@ func TestRoutesOnAnAPIServer(t *testing.T) {
 	controllertest.Exists(t, s.kube, role)
 	rights := role.DeepCopy().Rules
 	s.patch(t, role, `{"rules":[{"apiGroups":[""],"resources":["services"],"verbs":["list","watch"]}]}`)
-	s.restart(t) // the role of an earlier release holds no table back
+	// The role of an earlier release holds no table back.
+	if got := s.restart(t).HTTPRouting.Warnings(); len(got) != 2 || !strings.Contains(got[0], "cannot read HTTPRoutes") {
+		t.Errorf("without the permission, the warnings are %q", got)
+	}
 	role.Rules = rights
 	if err := s.kube.Update(t.Context(), role); err != nil {
 		t.Fatal(err)
 	}
-	controllertest.Await(t, "the rules to come with the permission", func() bool { return s.rules(80) == want })
+	controllertest.Await(t, "the rules to come with the permission", func() bool {
+		return s.rules(80) == want && len(s.engine.View().HTTPRouting.Warnings()) == 0
+	})
 
 	if err := s.apiserver.Uninstall(controllertest.GatewayAPI); err != nil {
 		t.Fatal(err)

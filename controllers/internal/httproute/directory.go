@@ -33,7 +33,8 @@ func problemf(reason gatewayapi.RouteConditionReason, format string, args ...any
 // directory resolves the references of routes. It goes by the exports and not by the ServiceImport objects, so that
 // a port has its rules before it has clients, and keeps them if somebody deletes the object.
 type directory struct {
-	exports map[federation.ServiceName][]federation.Export
+	self    federation.ClusterName
+	exports func(federation.ServiceName) []federation.Export
 	// service returns a read-only Service, or nil if there is none.
 	service func(client.ObjectKey) *corev1.Service
 }
@@ -61,6 +62,8 @@ func referenceTo(group gatewayapi.Group, kind gatewayapi.Kind, namespace gateway
 type imported struct {
 	name  federation.ServiceName
 	ports []federation.ExportedPort
+	// bypass says why callers of the Service do not pass the gateways; empty if they do.
+	bypass string
 }
 
 // resolve returns the import that a reference stands for, or why there is none.
@@ -74,13 +77,13 @@ func (d directory) resolve(r reference) (out imported, cause string) {
 		return out, fmt.Sprintf("there is no %s: correct the name, or name a ServiceImport", r)
 	case !isBound(service):
 		return out, fmt.Sprintf("the %s is not bound to an import: export it and run `causewayctl bind --always`, or name a ServiceImport", r)
-	case boundservice.SelectsPods(service):
-		return out, fmt.Sprintf("the %s has a selector, which leads its callers past the gateways: run `causewayctl bind --always`, or name the ServiceImport", r)
 	case service.Spec.ClusterIP == corev1.ClusterIPNone || service.Spec.Type == corev1.ServiceTypeExternalName:
 		return out, fmt.Sprintf("the %s has no cluster IP that could lead to the gateways: name the ServiceImport", r)
 	}
 	all, cause := d.importOf(federation.ServiceName{Namespace: r.Namespace, Name: service.Annotations[api.AnnotationImport]})
-	out.name = all.name
+	if out.name = all.name; boundservice.SelectsPods(service) {
+		out.bypass = fmt.Sprintf("the %s has a selector, which leads its callers past the gateways: run `causewayctl bind --always`, or name the ServiceImport", r)
+	}
 	for _, port := range all.ports {
 		i := slices.IndexFunc(service.Spec.Ports, func(p corev1.ServicePort) bool {
 			return p.Port == int32(port.Port) && cmp.Or(p.Protocol, corev1.ProtocolTCP) == corev1.ProtocolTCP
@@ -98,27 +101,38 @@ func isBound(service *corev1.Service) bool {
 }
 
 func (d directory) importOf(name federation.ServiceName) (out imported, cause string) {
-	exports := d.exports[name]
+	exports := d.exports(name)
+	callable := federation.Callable(exports, d.self)
 	switch {
 	case len(exports) == 0:
 		return out, fmt.Sprintf("no cluster exports %s: export it, or correct the name", name)
+	case len(callable) == 0:
+		return out, fmt.Sprintf("no exporter of %s allows this cluster to call it: see `causewayctl explain %[1]s`", name)
 	case federation.HeadlessService(exports):
 		return out, fmt.Sprintf("the import %s is headless: export a Service with a cluster IP", name)
 	}
-	return imported{name, slices.DeleteFunc(importports.Merge(exports), func(p federation.ExportedPort) bool { return p.Protocol != federation.TCP })}, ""
+	return imported{name: name, ports: slices.DeleteFunc(importports.Merge(callable), func(p federation.ExportedPort) bool { return p.Protocol != federation.TCP })}, ""
 }
 
-// parentPorts returns the HTTP ports that a parentRef of a route in namespace selects. It returns neither ports nor
-// a problem for a parent that is another controller's: a Gateway, or a Service that is not bound.
-func (d directory) parentPorts(namespace string, ref gatewayapi.ParentReference) ([]federation.ServicePort, *problem) {
+// parentPorts returns the HTTP ports that a route's parentRef selects. It returns neither ports nor a problem for a
+// parent that is another controller's: a Gateway, or a Service that is not bound. It returns both for a Service that
+// has got a selector since the route was accepted, as by a sync from Git: the import's other callers still need the route.
+func (d directory) parentPorts(of *route, ref gatewayapi.ParentReference) ([]federation.ServicePort, *problem) {
+	namespace := of.GetNamespace()
 	r, known := referenceTo(ptr.Deref(ref.Group, gatewayapi.GroupName), ptr.Deref(ref.Kind, "Gateway"), ptr.Deref(ref.Namespace, gatewayapi.Namespace(namespace)), ref.Name)
-	switch {
+	switch mesh := of.meshOn(ref); {
 	case !known || !r.isImport && !isBound(d.service(r.ObjectKey)):
 		return nil, nil
+	case mesh != "":
+		return nil, problemf(reasonConflicted, "the controller %s applies this route to the Service, and it must not be applied twice: "+
+			"to have Causeway apply it, name the ServiceImport as the parent", mesh)
 	case r.Namespace != namespace:
 		return nil, problemf(gatewayapi.RouteReasonUnsupportedValue, "consumer routes are not supported: move the route to the namespace %s", r.Namespace)
 	}
 	parent, cause := d.resolve(r)
+	if !of.acceptedFor(ref) {
+		cause = cmp.Or(parent.bypass, cause)
+	}
 	if cause != "" {
 		return nil, &problem{gatewayapi.RouteReasonNoMatchingParent, cause}
 	}
@@ -136,6 +150,8 @@ func (d directory) parentPorts(namespace string, ref gatewayapi.ParentReference)
 		return nil, problemf(gatewayapi.RouteReasonNoMatchingParent, "the %s has no such TCP port: correct port or sectionName", r)
 	case len(ports) == 0:
 		return nil, problemf(gatewayapi.RouteReasonNoMatchingParent, "no selected port of the %s carries HTTP: %s", r, notHTTPRemedy)
+	case parent.bypass != "":
+		return ports, &problem{gatewayapi.RouteReasonNoMatchingParent, parent.bypass}
 	}
 	return ports, nil
 }

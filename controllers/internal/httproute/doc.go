@@ -7,7 +7,8 @@
 // It runs on the leader. One goroutine watches each kind, one compiles, and one writes statuses.
 //
 // Invariants:
-//  1. No table of a leader term goes out before both kinds have been listed in that term.
+//  1. No table of a leader term goes out before both kinds have been listed in that term, or the API server has
+//     refused to list them.
 //  2. An invalid route, rule or backend affects only the requests that it matches. The one exception is Gateway API's:
 //     a request that no rule of an accepted route matches gets status 404.
 //  3. A filter is never skipped, but for a mirror: its rule answers with status 500.

@@ -2,6 +2,7 @@ package httproute
 
 import (
 	"cmp"
+	"slices"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/utils/ptr"
@@ -66,6 +67,13 @@ func (r *route) meshOn(parent gatewayapi.ParentReference) gatewayapi.GatewayCont
 		}
 	}
 	return ""
+}
+
+// acceptedFor says whether the status has the route as accepted by Causeway for a parent.
+func (r *route) acceptedFor(parent gatewayapi.ParentReference) bool {
+	return slices.ContainsFunc(statusOf(r.Object).Parents, func(entry gatewayapi.RouteParentStatus) bool {
+		return isOurs(entry, parent) && meta.IsStatusConditionTrue(entry.Conditions, conditionAccepted)
+	})
 }
 
 func isService(parent gatewayapi.ParentReference) bool {

@@ -46,8 +46,10 @@ func (o *outcome) status(view *engine.View) []gatewayapi.RouteParentStatus {
 	return out
 }
 
-func (p *parentOutcome) owns(entry gatewayapi.RouteParentStatus) bool {
-	return entry.ControllerName == controllerName && reflect.DeepEqual(entry.ParentRef, p.ref)
+func (p *parentOutcome) owns(entry gatewayapi.RouteParentStatus) bool { return isOurs(entry, p.ref) }
+
+func isOurs(entry gatewayapi.RouteParentStatus, parent gatewayapi.ParentReference) bool {
+	return entry.ControllerName == controllerName && reflect.DeepEqual(entry.ParentRef, parent)
 }
 
 // findings are those of all ports of a parent.
@@ -102,7 +104,7 @@ func (p *parentOutcome) tell(list *[]metav1.Condition, view *engine.View, genera
 	} else {
 		message := "the route applies to " + strings.Join(f.ports, ", ")
 		if len(f.refusals) > 0 {
-			message += ", but not to all ports: " + joined(f.refusals, "; ")
+			message += ", but not to all requests: " + joined(f.refusals, "; ")
 		}
 		condition.True(list, conditionAccepted, string(gatewayapi.RouteReasonAccepted), message, generation)
 		tellSupport(list, view.GatewaysWithoutHTTPRules(), generation)

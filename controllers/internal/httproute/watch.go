@@ -2,6 +2,7 @@ package httproute
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -42,8 +43,8 @@ func (k kind) newList() client.ObjectList {
 type listing struct {
 	kind    kind
 	objects []client.Object
-	// forbidden says that the operator may not list the kind. objects is then empty.
-	forbidden bool
+	// refusal is why the API server does not list the kind. objects is then empty.
+	refusal error
 }
 
 // watcher follows one kind, whose CRD may come and go. An informer would fail without the CRD, and its first
@@ -55,21 +56,29 @@ type watcher struct {
 	discovery meta.RESTMapper
 	// absentInterval is the pause between lists while the CRD or the permission is missing.
 	absentInterval time.Duration
+	// patience is how long the API server may answer with errors before the controller goes on without the kind.
+	patience time.Duration
 	// out is received from by the controller. It has no buffer, and is never closed.
 	out chan<- listing
 }
 
-// run sends a listing after each change, until ctx ends. It sends none while the API server fails.
+// run sends a listing after each change, until ctx ends. It sends none while the API server does not answer.
 func (w *watcher) run(ctx context.Context) {
+	refusedSince := time.Now()
 	for logged := ""; ctx.Err() == nil; {
 		pause, err := retryInterval, w.follow(ctx)
+		if _, refused := errors.AsType[*apierrors.StatusError](err); !refused {
+			refusedSince = time.Now()
+		}
 		switch {
 		case apierrors.IsNotFound(err) || apierrors.IsForbidden(err) && w.lacksCRD():
 			w.send(ctx, listing{kind: w.kind})
 			pause, err = w.absentInterval, nil
 		case apierrors.IsForbidden(err):
-			w.send(ctx, listing{kind: w.kind, forbidden: true})
 			pause, err = w.absentInterval, fmt.Errorf("upgrade the chart, or apply config/rbac: %w", err)
+			w.send(ctx, listing{kind: w.kind, refusal: err})
+		case time.Since(refusedSince) >= w.patience: // a broken CRD must not hold back the tables of all services
+			w.send(ctx, listing{kind: w.kind, refusal: err})
 		}
 		if err == nil {
 			logged = ""

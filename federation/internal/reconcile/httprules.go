@@ -19,6 +19,8 @@ type HTTPRules struct {
 	Epoch uint64
 	// ByPort has each parent's rules in the order of precedence.
 	ByPort map[federation.ServicePort][]httprule.Rule
+	// Warnings describe the routes that are not among them.
+	Warnings []string
 }
 
 // pending says that a controller provides rules, and has not read them in this leader term. h may be nil.
@@ -48,6 +50,14 @@ type HTTPRouting struct {
 
 // Follows says whether the table was made from these rules.
 func (h *HTTPRouting) Follows(rules *HTTPRules) bool { return reflect.DeepEqual(h.declared, rules) }
+
+// Warnings are those of the HTTPRules.
+func (h *HTTPRouting) Warnings() []string {
+	if h.declared == nil {
+		return nil
+	}
+	return h.declared.Warnings
+}
 
 // Routes names, for each port, the routes that have it as their parent or as a backend: "HTTPRoute/orders".
 func (h *HTTPRouting) Routes() map[federation.ServicePort][]string {
