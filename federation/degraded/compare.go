@@ -31,7 +31,9 @@ type comparison struct {
 	// unanswered counts this round's diverted calls until one shows up at another target.
 	unanswered int
 	// allBad says that no call has been good since the onset, so nothing shows yet what sets the bad ones apart.
+	// Until then only calls that are alike go elsewhere: what becomes of the others here shows it.
 	allBad bool
+	alike  Kind
 }
 
 // suspect starts a comparison if the newest calls give cause. One by a slow measure takes long, and gives way to an
@@ -62,7 +64,7 @@ func (t *Target) suspect(now time.Duration) {
 			}
 			t.comparison = comparison{measure: i, began: now, enough: enough}
 			t.measure, t.comparison.onset = m.narrowed(t.log.calls, needed, now)
-			t.comparison.allBad = !m.anyGood(t.log.since(t.comparison.onset), now)
+			t.comparison.alike, t.comparison.allBad = m.allBad(t.log.since(t.comparison.onset), now)
 			t.measure = t.measure.tolerant(t.log.calls, now)
 			t.enter(now, Suspected)
 		}
@@ -99,19 +101,32 @@ func (m measure) narrowed(calls []call, n int, now time.Duration) (_ measure, on
 	return m, onset
 }
 
-func (m measure) anyGood(calls []call, now time.Duration) bool {
-	t := m.recent(calls, maxCalls, now)
-	return t.bad < t.all
+// allBad says whether none of the calls is good, and then what the bad ones have in common.
+func (m measure) allBad(calls []call, now time.Duration) (common Kind, all bool) {
+	first := true
+	for c := range newestFirst(calls) {
+		switch g := m.against(c, now); {
+		case g == good:
+			return Kind{}, false
+		case g == bad && first:
+			common, first = c.kind, false
+		case g == bad:
+			common = common.shared(c.kind)
+		}
+	}
+	return common, true
 }
 
 // narrowLate narrows a comparison at the first good call, and then starts it anew. Otherwise a burst of bad calls of one
 // kind would be weighed against the good calls of other kinds that follow it.
 func (t *Target) narrowLate(now time.Duration) {
 	c := &t.comparison
-	if !c.allBad || !t.measure.anyGood(t.log.since(c.onset), now) {
+	if !c.allBad {
 		return
 	}
-	c.allBad = false
+	if c.alike, c.allBad = t.measure.allBad(t.log.since(c.onset), now); c.allBad {
+		return
+	}
 	if m, _ := t.measure.narrowed(t.log.calls, suspicious, now); m.only != (Kind{}) {
 		t.measure.only, t.since = m.only, now
 	}
@@ -149,7 +164,7 @@ func (k Kind) shared(o Kind) Kind {
 
 // diverts says whether a call goes elsewhere for the comparison. Chance keeps a periodic load from fooling it.
 func (c *comparison) diverts(m measure, k Kind, chance float64) bool {
-	if c.credit <= 0 || chance >= c.pace || !m.only.covers(k) {
+	if c.credit <= 0 || chance >= c.pace || !m.only.covers(k) || !c.alike.covers(k) {
 		return false
 	}
 	c.credit--

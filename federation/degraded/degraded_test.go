@@ -428,14 +428,9 @@ func TestABurstOfBadCallsOfOneKindMovesNothing(t *testing.T) {
 	for burst := 5; burst <= 20; burst++ {
 		for seed := range uint64(seeds) {
 			w := newWorld(seed, 25, noPolicy, only(broken, fails), only(broken, fails))
-			calls := 0
-			w.client = func(*world) request {
-				if calls++; calls <= burst {
-					return request{degraded.Kind{Client: 1, Path: broken.Path}, time.Second}
-				}
-				return request{degraded.Kind{Client: 1, Path: 1}, time.Second}
-			}
-			w.run(time.Duration(burst+5) * time.Second / 25) // until the first good answer
+			w.client = func(*world) request { return request{degraded.Kind{Client: 1, Path: broken.Path}, time.Second} }
+			w.run(time.Duration(burst) * time.Second / 25)
+			w.client = clients(1, 1, time.Second)
 			if r := w.run(5 * time.Second); !home(r) {
 				t.Errorf("%d bad calls, seed %d: %.1f %% of the good ones went elsewhere", burst, seed, r.movedPercent())
 			}
