@@ -33,7 +33,7 @@ With --method, --path or --header it shows which rule of an HTTPRoute or GRPCRou
 a request matches, and then explains that rule's backends. A gRPC call is a POST to
 /SERVICE/METHOD.`,
 		Example: "  causewayctl explain checkout -n shop --from eu-west\n  causewayctl explain shop/checkout:80 --from eu-west -o json\n" +
-			"  causewayctl explain shop/orders --from eu-west --method POST --path /carts -H 'X-Tenant: acme'",
+			"  causewayctl explain shop/orders --from eu-west --method POST --path /carts -H X-Tenant:acme",
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if from == "" {
