@@ -30,7 +30,9 @@ const (
 
 func kinds() []kind { return []kind{httpKind, grpcKind} }
 
-func (k kind) gvk() schema.GroupVersionKind { return gatewayapi.SchemeGroupVersion.WithKind(string(k)) }
+func (k kind) gvk() schema.GroupVersionKind {
+	return schema.GroupVersion(gatewayapi.GroupVersion).WithKind(string(k))
+}
 
 func (k kind) newList() client.ObjectList {
 	if k == grpcKind {
