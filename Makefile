@@ -85,7 +85,7 @@ clean: ## remove bin/ and out/
 unit: assets prometheus ## only the unit and API server tests of `make test`
 	@$(if $(RACE),$(MAKE) --no-print-directory --jobs 2 --keep-going race installer-test)
 	@hack/test.sh "$(if $(RACE),$(filter-out $(CONCURRENT) $(INSTALLER),$(UNIT)) ./federation/gossip ./federation/sim,$(UNIT))" $(call PACKAGES_AT_ONCE,6) -timeout 20m -skip '$(SIM_TARGETS)'
-	@$(if $(RACE),hack/test.sh './gateway ./gateway/tunnel' -timeout 20m -run 'Slowloris|LossIsNotDeath')
+	@$(if $(RACE),hack/test.sh './gateway ./gateway/tunnel' -timeout 20m -run 'Slowloris|LossIsNotDeath|KeepsToItsAllocations')
 
 .PHONY: installer-test
 installer-test: assets ## only the tests of init, join, leave, upgrade and store grow against API servers
