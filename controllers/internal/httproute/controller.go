@@ -30,8 +30,8 @@ const (
 	retryInterval = time.Second
 	// absentInterval is how often a missing CRD is looked for.
 	absentInterval = 10 * time.Second
-	// listPatience is how long a new leader's first table waits for routes that the API server answers with errors for.
-	listPatience = 20 * time.Second
+	// refusalTimeout is how long a new leader's first table waits for routes that the API server answers with errors for.
+	refusalTimeout = 20 * time.Second
 	// requestTimeout bounds a list and a write.
 	requestTimeout = 10 * time.Second
 )
@@ -59,7 +59,7 @@ type Controller struct {
 func NewController(recorder events.EventRecorder, e Engine) *Controller {
 	return &Controller{
 		engine: e, writer: statusWriter{events: recorder, pending: make(chan []statusChange, 1)},
-		watcher: watcher{absentInterval: absentInterval, patience: listPatience}, serviceChanged: make(chan struct{}, 1),
+		watcher: watcher{absentInterval: absentInterval}, serviceChanged: make(chan struct{}, 1),
 	}
 }
 

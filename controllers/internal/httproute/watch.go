@@ -58,8 +58,6 @@ type watcher struct {
 	discovery meta.RESTMapper
 	// absentInterval is the pause between lists while the CRD or the permission is missing.
 	absentInterval time.Duration
-	// patience is how long the API server may answer with errors before the controller goes on without the kind.
-	patience time.Duration
 	// out is received from by the controller. It has no buffer, and is never closed.
 	out chan<- listing
 }
@@ -79,7 +77,7 @@ func (w *watcher) run(ctx context.Context) {
 		case apierrors.IsForbidden(err):
 			pause, err = w.absentInterval, fmt.Errorf("upgrade the chart, or apply config/rbac: %w", err)
 			w.send(ctx, listing{kind: w.kind, refusal: err})
-		case time.Since(refusedSince) >= w.patience: // a broken CRD must not hold back the tables of all services
+		case time.Since(refusedSince) >= refusalTimeout: // a broken CRD must not hold back the tables of all services
 			w.send(ctx, listing{kind: w.kind, refusal: err})
 		}
 		if err == nil {

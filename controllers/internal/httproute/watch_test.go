@@ -23,12 +23,12 @@ func (c failingLists) List(context.Context, client.ObjectList, ...client.ListOpt
 }
 
 func TestOnlyAnAPIServerThatDoesNotAnswerHoldsTablesBackForLong(t *testing.T) {
-	for err, want := range map[error]time.Duration{apierrors.NewInternalError(errors.New("conversion failed")): listPatience, io.EOF: time.Hour} {
+	for err, want := range map[error]time.Duration{apierrors.NewInternalError(errors.New("conversion failed")): refusalTimeout, io.EOF: time.Hour} {
 		synctest.Test(t, func(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
 			defer cancel()
 			listings, began := make(chan listing), time.Now()
-			go (&watcher{kind: httpKind, client: failingLists{err: err}, patience: listPatience, out: listings}).run(ctx)
+			go (&watcher{kind: httpKind, client: failingLists{err: err}, out: listings}).run(ctx)
 			select {
 			case l := <-listings:
 				if !errors.Is(l.refusal, err) {
