@@ -170,7 +170,7 @@ faults-fast: assets build ## the fast rows of the fault matrix, with one cluster
 
 .PHONY: faults-mixed
 faults-mixed: assets build ## roll process clusters to the previous release and back, under load
-	@hack/previous.sh
+	@hack/previous.sh --binaries
 	@hack/test.sh ./e2e/faults -count=1 $(VERBOSITY) -timeout 15m -run '^TestFaults$$' -skip '^TestFaults$$/_(pods_hang|clients_on)_' -args -rows 26 -slack 4 -per-region 1
 
 .PHONY: siege
@@ -245,7 +245,7 @@ e2e-kind-long: ## the kind tests that CI leaves out, with trust, leave, store gr
 # RUN= are rows of the fault matrix, such as 5 or 5,6; SLACK= stretches bounds of time on a busy machine; CLUSTERS= (2) are those of a region.
 .PHONY: faults
 faults: assets build ## the whole fault matrix, with two clusters in each region; RUN= selects rows; histories in out/faults
-	@$(if $(filter all 26,$(subst $(comma), ,$(or $(RUN),all))),hack/previous.sh)
+	@$(if $(filter all 26,$(subst $(comma), ,$(or $(RUN),all))),hack/previous.sh --binaries)
 	@go test -c -o "$(BIN)/gossip.test" ./federation/gossip # the member that means harm
 	@go test -count=1 -v -timeout 60m ./e2e/faults -run '^TestFaults$$' -args -rows $(or $(RUN),all) -slack $(or $(SLACK),1) -per-region $(or $(CLUSTERS),2) -out "$(CURDIR)/out/faults"
 
@@ -398,7 +398,7 @@ precompile-race: race-prerequisites
 
 .PHONY: precompile-tools
 precompile-tools: packaging-tools
-	@hack/previous.sh
+	@hack/previous.sh --binaries
 	@hack/build.sh --apidiff
 	@GOARCH=amd64 go build $(PROFILED) -o /dev/null ./cmd/causeway-gateway
 	@cd hack/tools && go build -o /dev/null sigs.k8s.io/controller-tools/cmd/controller-gen

@@ -5,7 +5,8 @@
 # With micromamba on PATH, Kubernetes' programs and golangci-lint come prebuilt from conda-forge. Without it, Kubernetes'
 # come from its official release. All else, and these too if that fails, is built from the Go module that its project publishes.
 # Needs Go, bash and coreutils; no root, no compiler for C. Versions: hack/versions.env, nowhere else.
-# A second run does nothing. A directory in KUBEBUILDER_ASSETS is used as it is: what lies there is not built.
+# A second run does nothing, and another clone takes the programs from hack/cache.sh.
+# A directory in KUBEBUILDER_ASSETS is used as it is: what lies there is not built.
 #   --packaging   helm as well, for tests that install the chart
 #   --lint, --apidiff, --vulncheck, --h2spec   golangci-lint, apidiff, govulncheck or h2spec, and nothing else
 #   --otlp   the OpenTelemetry Collector's OTLP receiver, and nothing else; conda-forge has no server that speaks OTLP
@@ -45,6 +46,14 @@ command -v go >/dev/null || die "go is not on PATH; install Go 1.26 (https://go.
 have() { [ -e "$BIN/$1" ] && [ "$(cat "$STAMPS/$1" 2>/dev/null)" = "$2" ]; }
 # put FILE NAME STAMP: the stamp is written only after the file is in place.
 put() { rm -f "$STAMPS/$2" && mv -f "$1" "$BIN/$2" && printf '%s' "$3" >"$STAMPS/$2"; }
+# cached NAME STAMP [INPUTS]: takes a program from the cache, or fails.
+cached() { "$HACK/cache.sh" get "$1" "$2 ${3:-}" "$TMP" && put "$TMP/$1" "$1" "$2"; }
+# keep DIR NAME STAMP [INPUTS]: puts a new program into the cache, and in place.
+keep() { "$HACK/cache.sh" put "$2" "$3 ${4:-}" "$1" "$2" && put "$1/$2" "$2" "$3"; }
+# digest MODULE_DIR PATTERN: a checksum of the module's files with such a name.
+digest() { (cd "$HACK/$1" && find . -type f -name "$2" -exec sha256sum {} + | LC_ALL=C sort | sha256sum | cut -c 1-16); }
+# inputs MODULE_DIR PACKAGE LDFLAGS: what a build depends on besides its stamp.
+inputs() { echo "$(digest "$1" 'go.*') $2 $3"; }
 
 # prebuilt NAME PACKAGE=VERSION: takes a program from conda-forge, or fails. These programs need no other package.
 prebuilt() {
@@ -56,7 +65,7 @@ prebuilt() {
       { tail -n 20 "$prefix.log" >&2; rm -rf "$prefix"; }
   fi
   if cp "$prefix/bin/$name" "$TMP/$name" 2>/dev/null && "$TMP/$name" --help >/dev/null 2>&1; then
-    put "$TMP/$name" "$name" "conda-forge $spec"
+    keep "$TMP" "$name" "conda-forge $spec"
   else
     say "$name: conda-forge gave no $spec that runs here"
     return 1
@@ -72,21 +81,24 @@ released() {
     say "$name: downloading Kubernetes $RELEASED_KUBERNETES_VERSION"
     "$HACK/kubernetes-release.sh" "$dir" || say "Kubernetes is built from source instead"
   fi
-  [ -e "$dir/$name" ] && put "$dir/$name" "$name" "release $RELEASED_KUBERNETES_VERSION"
+  [ -e "$dir/$name" ] && keep "$dir" "$name" "release $RELEASED_KUBERNETES_VERSION"
 }
 
-# want NAME VERSION MODULE_DIR PACKAGE LDFLAGS MINUTES [CONDA_PACKAGE=VERSION]: queues a build, unless the program is there
-# or comes prebuilt. MINUTES is what the build takes on two cores with an empty build cache.
+# want NAME VERSION MODULE_DIR PACKAGE LDFLAGS MINUTES [CONDA_PACKAGE=VERSION]: queues a build, unless the program is there,
+# is cached or comes prebuilt. MINUTES is what the build takes on two cores with an empty build cache.
 queue=() minutes=0
 want() {
   local name=$1 version=$2 spec=${7:-}
   if [ -n "$ASSETS" ] && [ -x "$ASSETS/$name" ]; then say "$name: using $ASSETS/$name"; return; fi
+  if [ "$4" = . ]; then version+="+$(digest "$3" '*.go')"; fi # its main package is ours
   if have "$name" "$version"; then return; fi
   if [ -n "$spec" ] && [ -z "${FROM_SOURCE:-}" ]; then
     if have "$name" "conda-forge $spec" || have "$name" "release $RELEASED_KUBERNETES_VERSION"; then return; fi
+    if cached "$name" "conda-forge $spec" || cached "$name" "release $RELEASED_KUBERNETES_VERSION"; then return; fi
     if prebuilt "$name" "$spec" || released "$name"; then return; fi
   fi
-  queue+=("$1|$2|$3|$4|$5|$6")
+  if cached "$name" "$version" "$(inputs "$3" "$4" "$5")"; then return; fi
+  queue+=("$1|$version|$3|$4|$5|$6")
   minutes=$((minutes + $6))
 }
 
@@ -100,7 +112,7 @@ build_queue() {
     afterwards=
     [ "$minutes" = 0 ] || afterwards="then about $minutes min for the other programs"
     (cd "$HACK/$dir" && AFTERWARDS=$afterwards "$HACK/go-build.sh" "$name $version" "$TMP/$name" "$ldflags" "$pkg")
-    put "$TMP/$name" "$name" "$version"
+    keep "$TMP" "$name" "$version" "$(inputs "$dir" "$pkg" "$ldflags")"
   done
 }
 

@@ -13,7 +13,7 @@ func withKubernetesMirror(t *testing.T) (*shell, *atomic.Int32) {
 	s.env = append(s.env, "KUBERNETES_MIRROR="+url, "no_proxy=127.0.0.1")
 	s.succeeds(`. $REPO/hack/versions.env
 		mkdir -p hack kubernetes/server/bin mirror/$RELEASED_KUBERNETES_VERSION
-		cp $REPO/hack/{build.sh,kubernetes-release.sh,versions.env} hack
+		cp $REPO/hack/{build.sh,cache.sh,kubernetes-release.sh,versions.env} hack
 		for p in kube-apiserver kube-controller-manager kubectl; do printf '#!/bin/sh\necho %s runs\n' $p >kubernetes/server/bin/$p; done
 		chmod +x kubernetes/server/bin/*
 		tar -czf mirror/other kubernetes
@@ -46,8 +46,9 @@ func TestWithoutMicromambaKubernetesIsDownloadedOrElseBuilt(t *testing.T) {
 	s.stub("go", `case $* in *.Dir*) echo "$MODULE";; *.Version*) echo v1;; esac`)
 	s.write("hack/go-build.sh", "#!/bin/sh\necho \"compiled $1\"; touch \"$2\"\n")
 	s.env = append(s.env, "MODULE="+s.dir+"/module", "KUBEBUILDER_ASSETS=")
-	s.succeeds(`mkdir -p path hack/{etcd,kube,certmanager} module/{deploy/crds,config/crd}
+	s.succeeds(`mkdir -p path hack/{etcd,kube,certmanager} module/{deploy/crds,config/crd/standard}
 		touch module/deploy/crds/{,acme.}cert-manager.io_a.yaml module/config/crd/multicluster.x-k8s.io_a.yaml
+		touch module/config/crd/standard/a_{http,grpc}routes.yaml
 		ln -s /usr/bin/* path; rm -f path/micromamba path/kubectl`)
 
 	damage.Store(corrupted)
@@ -57,5 +58,6 @@ func TestWithoutMicromambaKubernetesIsDownloadedOrElseBuilt(t *testing.T) {
 	s.succeeds("rm -r bin; "+assets+runs, "kube-apiserver runs", "kube-controller-manager runs", "kubectl runs")
 	damage.Store(corrupted)
 	s.succeeds(`test -z "$(` + assets + ` 2>&1)"` + runs) // a second run does nothing
-	s.succeeds("FROM_SOURCE=1 "+assets, "compiled kube-apiserver")
+	s.succeeds("rm -r bin; "+assets+runs, "kube-apiserver: taken from", "kube-apiserver runs")
+	s.succeeds("rm -r kept; FROM_SOURCE=1 "+assets, "compiled kube-apiserver")
 }

@@ -13,7 +13,7 @@ import (
 	"testing"
 )
 
-// shell runs commands in a scratch directory. $REPO is the repository, and stubs/ comes first on PATH.
+// shell runs commands in a scratch directory. $REPO is the repository, stubs/ comes first on PATH, and kept/ is the cache of builds.
 type shell struct {
 	t   *testing.T
 	dir string
@@ -27,7 +27,7 @@ func newShell(t *testing.T) *shell {
 		t.Fatal(err)
 	}
 	dir := t.TempDir()
-	return &shell{t, dir, append(os.Environ(), "REPO="+repo, "PATH="+dir+"/stubs:"+os.Getenv("PATH"), "MAKEFLAGS=", "LC_ALL=C")}
+	return &shell{t, dir, append(os.Environ(), "REPO="+repo, "PATH="+dir+"/stubs:"+os.Getenv("PATH"), "MAKEFLAGS=", "LC_ALL=C", "CAUSEWAY_CACHE="+dir+"/kept")}
 }
 
 func (s *shell) write(name, content string) {

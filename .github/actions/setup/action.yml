@@ -19,7 +19,7 @@ runs:
       run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
     - uses: actions/cache@v4
       with:
-        key: assets-${{ runner.arch }}-${{ hashFiles('hack/versions.env', 'hack/build.sh', 'go.mod') }}
+        key: assets-${{ runner.arch }}-${{ hashFiles('hack/versions.env', 'hack/build.sh', 'hack/certmanager/**', 'go.mod') }}
         path: |
           bin/.versions
           bin/crds
