@@ -64,6 +64,7 @@ func (s *trustScene) fenceServices(t *testing.T) {
 	for _, cluster := range []string{recordedMember, recordedAbsentee} {
 		s.exportEcho(t, cluster, "shop", "orders", loadPod-1)
 	}
+	s.succeeds(t, recordedMember, "bind shop/orders") // it keeps its selector, which is refused once there is a fence
 	s.must(t, founder.Apply(t.Context(), fmt.Sprintf(recordedPolicy, "shop", "checkout", "checkout", "active: {cluster: "+recordedFounder+"}")+
 		fmt.Sprintf(recordedPolicy, "shop", "orders", "orders", "active: {cluster: "+recordedAbsentee+"}")+
 		fmt.Sprintf(recordedPolicy, loadNamespace, "paused", recordedFounder, "active: {cluster: "+recordedFounder+", paused: true}")))
@@ -75,9 +76,8 @@ func (s *trustScene) fenceServices(t *testing.T) {
 	s.promote(t, recordedFounder, "shop/checkout --to "+recordedMember)
 }
 
-// bindServices binds a Service of the member in each of the three ways, and gives one a health path.
+// bindServices binds Services of the member in the two ways that a fence allows, and gives one a health path.
 func (s *trustScene) bindServices(t *testing.T) {
-	s.succeeds(t, recordedMember, "bind shop/orders")
 	s.succeeds(t, recordedMember, "bind shop/checkout-global --import checkout")
 	s.succeeds(t, recordedMember, "bind shop/checkout --always")
 	s.kubectl(t, recordedMember, "label", "serviceexport", "checkout", "-n", "shop", "federation.causeway.dev/health-path=true")

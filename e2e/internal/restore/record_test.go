@@ -23,7 +23,7 @@ const (
 	recordedEndpoints = `{apiVersion: discovery.k8s.io/v1, kind: EndpointSlice, addressType: IPv4, ports: [{name: '', port: 8080}], endpoints: [{addresses: [192.0.2.1]}],
   metadata: {namespace: shop, name: orders, labels: {` + discoveryv1.LabelServiceName + `: orders}}}`
 	recordedActive = `{apiVersion: federation.causeway.dev/v1alpha1, kind: RoutingPolicy, metadata: {namespace: shop, name: orders},
-  spec: {targetRefs: [{name: orders}], active: {cluster: us-east, lease: 1m}}}`
+  spec: {targetRefs: [{name: orders}], active: {cluster: us-east, promotion: 3, lease: 1m}}}`
 	recordedAccess = `{apiVersion: federation.causeway.dev/v1alpha1, kind: AccessPolicy, metadata: {namespace: shop, name: orders},
   spec: {services: [orders], allow: [{clusters: [us-west]}]}}`
 	recordedDrain = `{apiVersion: federation.causeway.dev/v1alpha1, kind: Drain, metadata: {name: us-west}, spec: {cluster: us-west, for: 1h, by: admin, force: true}}`
