@@ -1,7 +1,9 @@
 #!/usr/bin/env bash
 # Checks this tree against each commit in hack/releases; e2e/internal/compat has the checks. Run it by `make compat`.
 #   hack/compat.sh [go test flags]
-#   SHORT=1   compares the Go API only with the newest release, which has all that the earlier ones have
+#   SHORT=1   builds no release, and reads their commands, JSON and routes from testdata/interfaces.
+#             It compares the Go API only with the newest release, which has all that the earlier ones have
+#   hack/compat.sh -args -write   also writes testdata/interfaces, from the releases
 #   hack/compat.sh record COMMIT   lets that release write its data into e2e/internal/compat/testdata; needs `make assets`
 #   hack/compat.sh build COMMIT    only builds that release's commands, into bin/releases/COMMIT/bin
 set -euo pipefail
@@ -9,15 +11,30 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 root=$PWD
 checks=e2e/internal/compat
 
-# unpack COMMIT: its tree in bin/releases/COMMIT, with its commands built. A second run builds nothing.
+# unpack COMMIT: its tree in bin/releases/COMMIT.
 unpack() {
   local tree=bin/releases/$1
-  [ ! -f "$tree/.built" ] || return 0
+  [ ! -f "$tree/.unpacked" ] || return 0
   git cat-file -e "$1^{commit}" 2>/dev/null || { echo "hack/releases names $1, which this clone does not have: run git fetch --unshallow" >&2; exit 1; }
   rm -rf "$tree"
   mkdir -p "$tree"
   git archive "$1" | tar -x -C "$tree"
-  make --no-print-directory -C "$tree" build VERSION="${1:0:7}" COMMIT="${1:0:7}"
+  touch "$tree/.unpacked"
+}
+
+# build COMMIT: the same, with its commands in its bin/. A second run builds nothing, nor does another clone.
+build() {
+  local tree=bin/releases/$1 commit programs
+  unpack "$1"
+  [ ! -f "$tree/.built" ] || return 0
+  commit=$(git rev-parse "$1^{commit}")
+  if ! hack/cache.sh get "release-${commit:0:7}" "$commit" "$tree/bin"; then
+    rm -f "$tree/.unpacked" # what is kept under a commit is built from nothing else
+    unpack "$1"
+    make --no-print-directory -C "$tree" build VERSION="${commit:0:7}" COMMIT="${commit:0:7}"
+    programs=("$tree"/bin/*)
+    hack/cache.sh put "release-${commit:0:7}" "$commit" "$tree/bin" "${programs[@]##*/}"
+  fi
   touch "$tree/.built"
 }
 
@@ -27,7 +44,7 @@ record() {
   commit=$(git rev-parse --verify "$1^{commit}")
   data=$root/$checks/testdata/${commit:0:7}
   [ ! -e "$data" ] || { echo "$data exists, and a release's data is never replaced: if an attempt failed, remove what it left" >&2; exit 1; }
-  unpack "$commit"
+  build "$commit"
   cp --parents e2e/mesh/record*_test.go e2e/internal/restore/record_test.go cmd/internal/backup/putbackup/main.go $checks/*.go "bin/releases/$commit"
   cd "bin/releases/$commit"
   for part in etcd kube-apiserver kube-controller-manager cert-manager-controller kubectl crds; do
@@ -39,11 +56,13 @@ record() {
 
 case ${1:-} in
   record) record "${2:?give the commit: hack/compat.sh record COMMIT}"; exit ;;
-  build) unpack "${2:?give the commit: hack/compat.sh build COMMIT}"; exit ;;
+  build) build "${2:?give the commit: hack/compat.sh build COMMIT}"; exit ;;
 esac
 hack/build.sh --apidiff
-for commit in $(cut -d ' ' -f 1 hack/releases); do unpack "$commit"; done
+for commit in $(cut -d ' ' -f 1 hack/releases); do
+  if [ -n "${SHORT:-}" ]; then unpack "$commit"; else build "$commit"; fi
+done
 # The checks read metrics from the docs; these tests hold the docs to what the binaries register.
 go test ./cmd/causeway-operator ./cmd/causeway-gateway -run '^TestPageOfMetrics'
 earlier=$(sed '$d' hack/releases | cut -c 1-7 | paste -sd '|')
-go test -tags compat -count=1 -timeout 15m ./$checks ${SHORT:+-skip "^TestGoAPI\$/^($earlier)\$"} "$@"
+go test -tags compat -count=1 -parallel 8 -timeout 15m ./$checks ${SHORT:+-short -skip "^TestGoAPI\$/^($earlier)\$"} "$@"

@@ -10,6 +10,7 @@ import (
 )
 
 func TestGoAPI(t *testing.T) {
+	t.Parallel()
 	eachRelease(t, func(t *testing.T, r release) {
 		report(t, apiBreaks(t, "github.com/causeway-mesh/causeway", r.tree, today))
 	})

@@ -27,7 +27,7 @@ const boundNamespace = "shop"
 
 // openBindings has the controller take over the slices of a release's bindings, and then undoes `bind --always`.
 func openBindings(t *testing.T, dir string) facts {
-	cluster := startAPIServer(t)
+	cluster := emptyAPIServer(t)
 	kube, f := cluster.Client, facts{}
 	restoreBindings(t, kube, dir)
 	runBindingController(t, cluster)
@@ -46,7 +46,11 @@ func openBindings(t *testing.T, dir string) facts {
 
 	ctl, err := controllertest.Asset("causewayctl")
 	must(t, err)
-	run(t, dir, ctl, "unbind", boundNamespace+"/checkout", "--kubeconfig", kubeconfig(t, cluster))
+	unbind := []string{"unbind", boundNamespace + "/checkout", "--kubeconfig", kubeconfig(t, cluster)}
+	if strings.Contains(string(read(t, dir, "bindings.json")), `"federation.causeway.dev/fenced"`) { // the release itself asks for it
+		unbind = append(unbind, "--force")
+	}
+	run(t, dir, ctl, unbind...)
 	var services corev1.ServiceList
 	must(t, kube.List(t.Context(), &services, client.InNamespace(boundNamespace)))
 	var names []string
@@ -64,7 +68,7 @@ func openBindings(t *testing.T, dir string) facts {
 // restoreBindings leaves the slices of bound Services without endpoints: only a controller that knows them as its own fills them.
 func restoreBindings(t *testing.T, kube client.Client, dir string) {
 	t.Helper()
-	controllertest.Create(t, kube, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: boundNamespace}})
+	ensureNamespace(t, kube, boundNamespace)
 	uids := map[string]types.UID{}
 	for _, o := range append(objects(t, dir, "bindings.json"), objects(t, dir, "slices.json")...) {
 		unstructured.RemoveNestedField(o.Object, "spec", "clusterIP") // they are of another range

@@ -16,29 +16,32 @@ import (
 )
 
 func TestCommandsAndFlags(t *testing.T) {
-	now := map[string]facts{} // by program: each help text costs a process
-	eachRelease(t, func(t *testing.T, r release) {
-		binaries, err := os.ReadDir(filepath.Join(r.tree, "cmd"))
-		must(t, err)
-		names := []string{"causeway-demo"}
-		for _, b := range binaries {
-			if b.Name() != "internal" {
-				names = append(names, b.Name())
-			}
+	t.Parallel()
+	now := programFacts(t, today)
+	eachRelease(t, func(t *testing.T, r release) { report(t, lost(interfaceOf(t, r, "commands", programFacts), now)) })
+}
+
+// programFacts are the commandFacts of all programs of a tree.
+func programFacts(t *testing.T, tree string) facts {
+	t.Helper()
+	binaries, err := os.ReadDir(filepath.Join(tree, "cmd"))
+	must(t, err)
+	names := []string{"causeway-demo"}
+	for _, b := range binaries {
+		if b.Name() != "internal" {
+			names = append(names, b.Name())
 		}
-		for _, name := range names {
-			of := func(tree string) facts {
-				return commandFacts([]string{name}, func(command []string) string {
-					// The standard library's flag package writes its help to standard error.
-					return run(t, tree, "sh", slices.Concat([]string{"-c", `"$@" --help 2>&1`, "sh", "bin/" + name}, command[1:])...)
-				})
-			}
-			if now[name] == nil {
-				now[name] = of(today)
-			}
-			report(t, lost(of(r.tree), now[name]))
-		}
-	})
+	}
+	f := facts{}
+	for _, name := range names {
+		maps.Copy(f, commandFacts([]string{name}, func(command []string) string {
+			// The standard library's flag package writes its help to standard error. Some defaults come from
+			// the environment or the host's name, and must be the same on every machine.
+			const help = `env -i POD_NAME=pod ${GOCOVERDIR:+"GOCOVERDIR=$GOCOVERDIR"} "$@" --help 2>&1`
+			return run(t, tree, "sh", slices.Concat([]string{"-c", help, "sh", "bin/" + name}, command[1:])...)
+		}))
+	}
+	return f
 }
 
 var (

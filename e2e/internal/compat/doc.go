@@ -9,4 +9,5 @@
 //  1. An addition passes; whatever is removed, changed or narrowed fails.
 //  2. A check that finds nothing to compare in a release fails.
 //  3. What lies in testdata was written by the release that it is named after, and is never edited.
+//  4. What lies in testdata/interfaces is derived from the releases. Every run that is not short derives it again, and compares.
 package compat

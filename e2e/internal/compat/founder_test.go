@@ -12,12 +12,10 @@ import (
 	"testing"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/builtinstore"
-	"github.com/causeway-mesh/causeway/controllers/controllertest"
 	"github.com/causeway-mesh/causeway/controllers/memory"
 	"github.com/causeway-mesh/causeway/controllers/tokenstore"
 	"github.com/causeway-mesh/causeway/federation/policystore"
@@ -34,9 +32,9 @@ func founderData() []stored {
 
 // openFounderBackup decrypts the file of `causewayctl backup`, puts it into an empty cluster, and reads that as an operator does.
 func openFounderBackup(t *testing.T, dir string) facts {
-	server := startAPIServer(t)
+	server := emptyAPIServer(t)
 	kube := server.Client
-	controllertest.Create(t, kube, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: recordedNamespace}})
+	ensureNamespace(t, kube, recordedNamespace)
 	text := run(t, today, "go", "run", "-tags", "compat", "./cmd/internal/backup/putbackup",
 		filepath.Join(dir, "founder.backup"), string(read(t, dir, "passphrase")), kubeconfig(t, server))
 	var file map[string]any

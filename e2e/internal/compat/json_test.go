@@ -4,6 +4,7 @@ package compat_test
 
 import (
 	"cmp"
+	"fmt"
 	"go/ast"
 	"go/types"
 	"maps"
@@ -15,6 +16,15 @@ import (
 
 // documents are the JSON documents of commands or routes, by their name. Each has a fact for the type of every field.
 type documents map[string][]facts
+
+// sorted puts the documents of each name into one order, and drops repeated ones.
+func (d documents) sorted() documents {
+	for name, list := range d {
+		slices.SortFunc(list, func(a, b facts) int { return cmp.Compare(fmt.Sprint(a), fmt.Sprint(b)) })
+		d[name] = slices.CompactFunc(list, maps.Equal)
+	}
+	return d
+}
 
 // lostDocuments compares each document of was with the most similar one of its name.
 func lostDocuments(was, now documents) (breaks []string) {

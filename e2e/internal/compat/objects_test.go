@@ -11,8 +11,6 @@ import (
 	"strings"
 	"testing"
 
-	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/tools/events"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -120,7 +118,7 @@ func sharedFacts(t *testing.T, kube client.Client, owner *api.MeshFederation) fa
 func restoreCluster(t *testing.T, dir string, cluster federation.ClusterName) (client.Client, *api.MeshFederation) {
 	t.Helper()
 	kube, owner := apiServer(t), &api.MeshFederation{}
-	controllertest.Create(t, kube, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: recordedNamespace}})
+	ensureNamespace(t, kube, recordedNamespace)
 	for _, o := range objects(t, dir, string(cluster)+".json") { // the MeshFederation is the first
 		references := o.GetOwnerReferences()
 		for i := range references {

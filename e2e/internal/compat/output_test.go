@@ -10,11 +10,12 @@ import (
 )
 
 func TestCommandJSON(t *testing.T) {
-	of := func(tree string) documents {
-		return loadSource(t, tree, "cmd/causewayctl", "controllers/drillreport").outputs()
+	t.Parallel()
+	of := func(t *testing.T, tree string) documents {
+		return loadSource(t, tree, "cmd/causewayctl", "controllers/drillreport").outputs().sorted()
 	}
-	now := of(today)
-	eachRelease(t, func(t *testing.T, r release) { report(t, lostDocuments(of(r.tree), now)) })
+	now := of(t, today)
+	eachRelease(t, func(t *testing.T, r release) { report(t, lostDocuments(interfaceOf(t, r, "output", of), now)) })
 }
 
 // outputs are the documents that commands print, by the last word of the command.

@@ -18,7 +18,7 @@ const firstRelease = "101649424b0fa23c22bfe4398495c3f1c116fd79"
 
 // release is one commit of hack/releases.
 type release struct {
-	tree string // its sources, with its commands in bin/
+	tree string // its sources, with its commands in bin/ unless the run is short
 	data string // what it stored
 }
 

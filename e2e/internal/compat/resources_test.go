@@ -10,29 +10,28 @@ import (
 	"testing"
 	"time"
 
-	"github.com/go-logr/logr"
-	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/client-go/tools/clientcmd"
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/log"
 
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
 )
 
 // TestCustomResources gives a release's objects to an API server with today's CRDs.
 func TestCustomResources(t *testing.T) {
+	t.Parallel()
 	eachRelease(t, func(t *testing.T, r release) {
 		kinds := map[string]bool{}
 		for _, recorded := range recordings(r.data) {
-			kube := apiServer(t)
-			for _, o := range objects(t, recorded.dir, "resources.json") {
-				kinds[o.GetKind()] = true
-				report(t, resourceBreaks(t, kube, &o))
-			}
+			t.Run(filepath.Base(recorded.dir), func(t *testing.T) {
+				kube := apiServer(t)
+				for _, o := range objects(t, recorded.dir, "resources.json") {
+					kinds[o.GetKind()] = true
+					report(t, resourceBreaks(t, kube, &o))
+				}
+			})
 		}
 		definitions, _ := crds(t, r.tree)
 		for name, kind := range definitions {
@@ -41,20 +40,6 @@ func TestCustomResources(t *testing.T) {
 			}
 		}
 	})
-}
-
-func apiServer(t *testing.T) client.Client {
-	t.Helper()
-	return startAPIServer(t).Client
-}
-
-func startAPIServer(t *testing.T) *controllertest.APIServer {
-	t.Helper()
-	log.SetLogger(logr.Discard()) // without one, controller-runtime prints a stack trace
-	s, err := controllertest.Start(controllertest.Causeway, controllertest.MCS)
-	must(t, err)
-	t.Cleanup(func() { must(t, s.Stop()) })
-	return s
 }
 
 // kubeconfig returns a file with which a program is the administrator of an API server.
@@ -88,7 +73,7 @@ func resourceBreaks(t *testing.T, kube client.Client, was *unstructured.Unstruct
 	t.Helper()
 	name := was.GetKind() + " " + was.GetName()
 	if namespace := was.GetNamespace(); namespace != "" {
-		must(t, client.IgnoreAlreadyExists(kube.Create(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespace}})))
+		ensureNamespace(t, kube, namespace)
 	}
 	o := was.DeepCopy()
 	err := kube.Create(t.Context(), o)

@@ -10,13 +10,15 @@ import (
 )
 
 func TestAdminRoutes(t *testing.T) {
+	t.Parallel()
 	for name, dirs := range map[string][]string{
 		"operator": {"cmd/causeway-operator", "federation/adminapi"},
 		"gateway":  {"gateway/admin"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			now := loadSource(t, today, dirs...).routes(t)
-			eachRelease(t, func(t *testing.T, r release) { report(t, lostDocuments(loadSource(t, r.tree, dirs...).routes(t), now)) })
+			of := func(t *testing.T, tree string) documents { return loadSource(t, tree, dirs...).routes(t).sorted() }
+			now := of(t, today)
+			eachRelease(t, func(t *testing.T, r release) { report(t, lostDocuments(interfaceOf(t, r, name+"-routes", of), now)) })
 		})
 	}
 }

@@ -15,9 +15,6 @@ import (
 	"testing"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
 	"github.com/causeway-mesh/causeway/controllers/memory"
 	"github.com/causeway-mesh/causeway/federation/identity"
@@ -49,7 +46,7 @@ func restored(t *testing.T, dir string) string {
 // openKnown starts a client from the causeway-known ConfigMaps, with no store to ask.
 func openKnown(t *testing.T, dir string) facts {
 	kube := apiServer(t)
-	controllertest.Create(t, kube, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: recordedNamespace}})
+	ensureNamespace(t, kube, recordedNamespace)
 	for _, o := range objects(t, dir, "configmaps.json") {
 		controllertest.Create(t, kube, &o)
 	}
