@@ -7,6 +7,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -28,7 +29,7 @@ type stored struct {
 	name string
 	// open reads the data in a directory with the code of this tree.
 	open func(t *testing.T, dir string) facts
-	// holds are prefixes of facts that a recording must have.
+	// holds are prefixes of facts, written as name=value, that a recording must have. * is any text.
 	holds []string
 }
 
@@ -42,13 +43,17 @@ type recording struct {
 func recordings(data string) []recording {
 	all := []recording{
 		{data, storedData()}, {filepath.Join(data, "joined"), joinedData()},
-		{filepath.Join(data, "authors"), authorsData()}, {filepath.Join(data, "founder"), founderData()},
+		{filepath.Join(data, "authors"), authorsData()}, {filepath.Join(data, "founder"), numberedFounderData()},
+		{filepath.Join(data, "routed"), routedData()},
 	}
 	switch filepath.Base(data) {
 	case firstRelease[:7]:
 		return all[:1]
 	case "31fdecf": // it has no charter, fence, binding or backup of a founder
 		return all[:2]
+	case "77b1f22": // it has no numbered promotion, zone, relay, health check or route
+		all[3].kinds = founderData()
+		return all[:4]
 	}
 	return all
 }
@@ -82,8 +87,9 @@ func (s stored) expected(t *testing.T, dir string) facts {
 	must(t, json.Unmarshal(read(t, dir, s.name+".facts.json"), &f))
 	names := slices.Collect(maps.Keys(f))
 	for _, prefix := range s.holds {
-		if !slices.ContainsFunc(names, func(name string) bool { return strings.HasPrefix(name, prefix) }) {
-			t.Fatalf("the recorded %s has no %s…]: record it again", s.name, prefix)
+		pattern := regexp.MustCompile("^" + strings.ReplaceAll(regexp.QuoteMeta(prefix), `\*`, ".*"))
+		if !slices.ContainsFunc(names, func(name string) bool { return pattern.MatchString(name + "=" + f[name]) }) {
+			t.Errorf("the recorded %s has no %s…: record it again", s.name, prefix)
 		}
 	}
 	return f
@@ -91,7 +97,9 @@ func (s stored) expected(t *testing.T, dir string) facts {
 
 // TestStoredData wants every field that a release read from its own data to be read the same today.
 func TestStoredData(t *testing.T) {
+	t.Parallel()
 	eachRelease(t, func(t *testing.T, r release) {
+		t.Parallel() // each store waits for its election
 		for _, recorded := range recordings(r.data) {
 			dir := unpacked(t, recorded.dir)
 			for _, s := range recorded.kinds {
@@ -105,6 +113,7 @@ func TestStoredData(t *testing.T) {
 // TestUnreadDataIsCaught has the readers skip values without an error, as they do when a
 // signature does not verify.
 func TestUnreadDataIsCaught(t *testing.T) {
+	t.Parallel()
 	dir := unpacked(t, "testdata/1016494")
 	must(t, os.WriteFile(filepath.Join(dir, "roots.pem"), identitytest.NewCA(t, recordedDomain).Bundle(), 0o600))
 	for _, s := range storedData()[:3] { // a table has no signature
