@@ -25,6 +25,8 @@ const (
 	SymptomAbandoned Symptom = "Abandoned"
 	// SymptomSlow is answers that take longer than Degradation.Limit.
 	SymptomSlow Symptom = "Slow"
+	// SymptomDifferent is statuses that the service does not usually give, such as 404 in place of 200.
+	SymptomDifferent Symptom = "Different"
 	// SymptomLoss is packets that the network path loses.
 	SymptomLoss Symptom = "Loss"
 	// SymptomQueueing is probes that wait on the network path, or data that makes no progress there.
@@ -44,11 +46,54 @@ type Degradation struct {
 	Other ClusterName `json:",omitempty"`
 	// Moved is the part of the cluster's calls that goes elsewhere first, in thousandths.
 	Moved uint16
+	// Only is the class of the calls that have the symptom, if the others do not. The figures are still of all calls.
+	Only CallClass `json:",omitempty"`
+	// Veto says why the calls stay; zero if they move, or if no other cluster has been tried.
+	Veto Veto `json:",omitzero"`
+}
+
+// CallClass is a part of a service's calls that is judged and moved by itself.
+type CallClass string
+
+// The classes.
+const (
+	// Reads are requests with a safe method, and all connections and flows.
+	Reads CallClass = "reads"
+	// Writes are all other requests.
+	Writes CallClass = "writes"
+)
+
+// Veto is why a move was refused or taken back.
+type Veto struct {
+	// Cluster has got some of the calls, of which Share thousandths had the Symptom.
+	Cluster ClusterName
+	Symptom Symptom
+	Share   uint16
+	// TakenBack says that the calls had moved.
+	TakenBack bool `json:",omitempty"`
+}
+
+// String is such as "a move to us-west was refused: 40 % failed there".
+func (v Veto) String() string {
+	verb, what := "refused", Degradation{Symptom: v.Symptom}.what()
+	if v.TakenBack {
+		verb = "taken back"
+	}
+	if v.Symptom == SymptomSlow {
+		what = "were slow"
+	}
+	return fmt.Sprintf("a move to %s was %s: %s %s there", v.Cluster, verb, percent(v.Share), what)
 }
 
 // String gives the evidence, such as "41 % abandoned here, 0 % in us-west".
 func (d Degradation) String() string {
 	here := d.Finding() + " here"
+	if d.Only != "" {
+		here += " (only " + string(d.Only) + ")"
+	}
+	if d.Other == "" && d.Veto.Cluster != "" {
+		return here + ", and no other cluster is known to do better; " + d.Veto.String()
+	}
 	if d.Other == "" {
 		return here + ", and no other cluster is known to do better"
 	}
@@ -69,6 +114,8 @@ func (d Degradation) what() string {
 		return "abandoned"
 	case SymptomSlow:
 		return "slower than " + d.Limit.String()
+	case SymptomDifferent:
+		return "got an unusual status"
 	case SymptomLoss:
 		return "of packets lost"
 	case SymptomQueueing:

@@ -131,6 +131,8 @@ type Rules struct {
 	SilenceTimeout time.Duration
 	// Degraded says what becomes of the traffic of a degraded target; empty is DegradedMove.
 	Degraded DegradedAction `json:",omitempty"`
+	// FailureCodes are further HTTP statuses that count as failures when clusters are compared.
+	FailureCodes []int `json:",omitempty"`
 }
 
 // DegradedAction is what becomes of the traffic of a cluster that serves worse than another.
@@ -256,6 +258,7 @@ func (r Rules) canonical() Rules {
 	r.OnPartition = r.OnPartition.Or()
 	r.BeyondLatency = cmp.Or(r.BeyondLatency, BeyondShed)
 	r.Mode, r.Priority = cmp.Or(r.Mode, ModeAutomatic), cmp.Or(r.Priority, PriorityNormal)
+	r.FailureCodes = slices.Compact(slices.Sorted(slices.Values(r.FailureCodes)))
 	r.Degraded = cmp.Or(r.Degraded, DegradedMove)
 	r.Regions, r.Weights = orNil(r.Regions), orNil(r.Weights)
 	r.Clusters, r.ClusterWeights = orNil(r.Clusters), orNil(r.ClusterWeights)

@@ -27,7 +27,7 @@ func (p Policy) Validate() error {
 func (v PolicyVersion) Validate(id PolicyID) error {
 	for name, n := range map[string]int{
 		"targets": len(v.Targets), "labels": len(v.Labels), "regions": len(v.Regions), "region weights": len(v.Weights),
-		"clusters": len(v.Clusters), "cluster weights": len(v.ClusterWeights),
+		"clusters": len(v.Clusters), "cluster weights": len(v.ClusterWeights), "failure codes": len(v.FailureCodes),
 		"allowed regions": len(v.Residency.AllowedRegions), "denied regions": len(v.Residency.DeniedRegions),
 		"allowed jurisdictions": len(v.Residency.AllowedJurisdictions), "denied jurisdictions": len(v.Residency.DeniedJurisdictions),
 	} {
@@ -46,6 +46,11 @@ func (v PolicyVersion) Validate(id PolicyID) error {
 	for _, t := range v.Targets {
 		if t.Namespace != id.Namespace {
 			return fmt.Errorf("policy with the target %s, which lies outside its namespace", t)
+		}
+	}
+	for _, code := range v.FailureCodes {
+		if code < MinRetryCode || code > MaxRetryCode {
+			return fmt.Errorf("policy with the failure code %d, %d to %d are allowed", code, MinRetryCode, MaxRetryCode)
 		}
 	}
 	if err := v.HTTP.Validate(); err != nil {

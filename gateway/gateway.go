@@ -144,6 +144,7 @@ func (g *Gateway) makeFeed() (err error) {
 	g.feed, err = routefeed.NewClient(routefeed.ClientConfig{Operators: g.cfg.Operators}, routefeed.ClientDeps{
 		TLS:    g.deps.Identity.ClientConfig(g.ownOperator, ""),
 		Report: g.Report, Apply: g.apply, Confirm: g.confirm, Order: g.drills.Order, OnUnknown: func() { g.recorder.Table("unknown") }, Log: g.deps.Log.With("room", "routefeed"),
+		Counts: g.egress.Counts, Pool: g.egress.Pool,
 		Connected: func(ctx context.Context, conn grpc.ClientConnInterface) {
 			g.callers.Follow(ctx, conn, g.deps.Log.With("room", "callerfeed"))
 		},

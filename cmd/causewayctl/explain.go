@@ -127,6 +127,11 @@ func explainTable(w io.Writer, services []explain.Service) {
 				_, _ = fmt.Fprintf(w, "Degraded in %s: %s\n", c.Cluster, s.DegradedText(c))
 			}
 		}
+		for _, c := range s.Candidates {
+			if c.Answers != nil {
+				_, _ = fmt.Fprintf(w, "Callers got from %s in the last 10 s: %s\n", c.Cluster, c.Answers)
+			}
+		}
 		_, _ = fmt.Fprintf(w, "Ordered by %s\n", s.Rule)
 		_, _ = fmt.Fprintf(w, "On a partition: %s; health records: %s\n", orNone(s.OnPartition), maxAge(s.MaxRecordAgeMS))
 		if s.Stays != "" {
@@ -229,8 +234,11 @@ func ready(c explain.Candidate) string {
 
 func capacity(c explain.Candidate) string { return unless(c.Capacity == 0, fmt.Sprint(c.Capacity)) }
 
-// errorsText is the worse of what the exporter counts, which is connections, and what callers get from a degraded one.
+// errorsText is the worse of what the exporter counts, which is connections, and what callers get.
 func errorsText(c explain.Candidate) string {
+	if a := c.Answers; a != nil && a.Failed > 0 {
+		c.ErrorsPerMille = new(max(ptr.Deref(c.ErrorsPerMille, 0), uint16(math.Round(1000*float64(a.Failed)/float64(a.Calls)))))
+	}
 	d := c.Degraded
 	if d == nil || d.Symptom != federation.SymptomFailed && d.Symptom != federation.SymptomAbandoned {
 		return percent(c.ErrorsPerMille)

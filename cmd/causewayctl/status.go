@@ -117,6 +117,7 @@ func statusTable(w io.Writer, s explain.Status) {
 		_, _ = fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n", svc.Service, portText(svc.Port, svc.Protocol), orNone(svc.Goes),
 			unless(svc.Goes == "", ready(c)), capacity(c), percent(c.LoadPerMille), errorsText(c), svc.Rule)
 	}
+	answersTable(w, s.Services)
 	degradedTable(w, s.Services)
 	fenceTable(w, s.Fences)
 }
@@ -138,6 +139,17 @@ func fenceTable(w io.Writer, fences []explain.Fence) {
 		}
 		_, _ = fmt.Fprintf(w, "%s%s\t%s\t%s\t%s\t%s\n", header, f.Service, f.Active, unless(f.Promotion == 0, fmt.Sprint(f.Promotion)), f.Policy, state)
 		header = ""
+	}
+}
+
+// answersTable lists what this cluster's callers get from the ports that they call.
+func answersTable(w io.Writer, services []explain.Service) {
+	header := "\nSERVICE\tPORT\tCALLERS GOT (LAST 10 S)\n"
+	for _, s := range services {
+		if s.Answers != nil {
+			_, _ = fmt.Fprintf(w, "%s%s\t%s\t%s\n", header, s.Service, portText(s.Port, s.Protocol), s.Answers)
+			header = ""
+		}
 	}
 }
 

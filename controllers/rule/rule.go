@@ -38,6 +38,9 @@ func Of(spec api.RoutingRules) (federation.Rules, error) {
 		SilenceTimeout:  duration(spec.SilenceTimeout),
 		Degraded:        federation.DegradedAction(spec.Degraded),
 	}
+	for _, code := range spec.FailureCodes {
+		r.FailureCodes = append(r.FailureCodes, int(code))
+	}
 	for _, w := range spec.RegionWeights {
 		r.Weights = append(r.Weights, federation.RegionWeight{Region: federation.Region(w.Region), Weight: uint32(max(0, w.Weight))}) //nolint:gosec // the schema bounds it
 	}

@@ -19,6 +19,9 @@ func Spec(r federation.Rules) api.RoutingRules {
 		BeyondLatency: api.BeyondLatency(r.BeyondLatency), Mode: api.RoutingMode(r.Mode), Priority: api.PriorityClass(r.Priority),
 		Degraded: api.DegradedAction(r.Degraded),
 	}
+	for _, code := range r.FailureCodes {
+		spec.FailureCodes = append(spec.FailureCodes, api.HTTPStatusCode(code)) //nolint:gosec // at most MaxRetryCode
+	}
 	for _, w := range r.Weights {
 		spec.RegionWeights = append(spec.RegionWeights, api.RegionWeight{Region: api.RegionName(w.Region), Weight: int32(min(w.Weight, math.MaxInt32))}) //nolint:gosec // bounded
 	}

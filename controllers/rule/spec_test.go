@@ -26,6 +26,7 @@ beyondLatency: Shed
 spill: {threshold: 70.5%, floor: 10%, ramp: 2s, dwell: 3s}
 mode: Advise
 degraded: Report
+failureCodes: [429]
 residency: {allowedRegions: [a], deniedRegions: [c], allowedJurisdictions: [EU], deniedJurisdictions: [US], maxPolicyAge: 2h}
 objectives: {availability: 99.95%, latencyP99: 300ms}
 priority: High

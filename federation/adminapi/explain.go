@@ -39,6 +39,7 @@ func (s *Server) decisions(only func(federation.ServicePort) bool) ([]explain.Se
 		return nil, err
 	}
 	services, view := explain.Explained(decisions), s.deps.Engine.View()
+	view.AddAnswers(services)
 	for i := range services {
 		services[i].IgnoredExports = view.Ignored(portOf(services[i].Service, services[i].Port, services[i].Protocol).Service)
 	}

@@ -79,10 +79,12 @@ type requests struct {
 	Errors    float64 `json:"errors"` // 0 to 1
 	P50MS     float64 `json:"p50Ms"`
 	P99MS     float64 `json:"p99Ms"`
+	// Statuses counts the HTTP responses of the classes 2xx to 5xx.
+	Statuses [4]uint32 `json:"statuses,omitzero"`
 }
 
 func requestsOf(s table.RequestStats) requests {
-	return requests{PerSecond: s.Rate(), Errors: s.ErrorRatio(), P50MS: explain.Millis(s.Quantile(0.5)), P99MS: explain.Millis(s.Quantile(0.99))}
+	return requests{PerSecond: s.Rate(), Errors: s.ErrorRatio(), P50MS: explain.Millis(s.Quantile(0.5)), P99MS: explain.Millis(s.Quantile(0.99)), Statuses: s.Statuses}
 }
 
 type objectives struct {

@@ -1,10 +1,6 @@
 package degraded
 
-import (
-	"time"
-
-	"github.com/causeway-mesh/causeway/federation"
-)
+import "time"
 
 // Config says how fast a target is held and brought back. All values are positive.
 type Config struct {
@@ -25,30 +21,40 @@ func DefaultConfig() Config {
 		TrialEvery: 300 * time.Millisecond, Proof: 5 * time.Second, Ramp: 10 * time.Second}
 }
 
+// These are all other values that the rule depends on. `make bench-regret` judges a change to one.
 const (
-	// Without objectives, grossErrors of the calls must fail, or grossSlow must take longer than slowLimit.
-	grossErrors, grossSlow = 0.1, 0.25
-	slowLimit              = time.Second
-	// finest is the least share that objectives can ask for. The log is too short to prove a smaller one.
-	finest = 0.02
+	// A log keeps at most maxCalls, for at most memory. It takes one call for each sampleEvery, and sampleBurst at once,
+	// so a busy target costs no more than a quiet one.
+	maxCalls, memory         = 512, 2 * time.Minute
+	sampleEvery, sampleBurst = 40 * time.Millisecond, 128
+	// reviewEvery is how often a class is reviewed without news. Calls that hang bring none.
+	reviewEvery = 200 * time.Millisecond
+
+	// A baseline counts from habit calls on, and is halved at baselineCalls.
+	habit, baselineCalls = 20, 16384
+	// A call is slow slowBuckets above the usual median, which is about three times that, and after minLimit at least. It is
+	// slow after defaultLimit too, unless such calls are usual. After noAnswer it counts as abandoned.
+	slowBuckets                      = 3
+	minLimit, defaultLimit, noAnswer = 300 * time.Millisecond, time.Second, 10 * time.Second
+
+	// Thresholds of the G-test. Chance reaches likely once in 70 tests, certain once in 2,000, and beyondDoubt once in 45,000.
+	likely, certain, beyondDoubt = 6, 12, 18
+	// An illness spoils at least suspicious calls, or few that span stall; slow ones must always span that. It adds at
+	// least minWrong or minSlow to the usual share.
+	suspicious, few, stall = 5, 3, 1500 * time.Millisecond
+	minWrong, minSlow      = 0.02, 0.1
+	// A move helps if it leaves at most this part of the bad calls.
+	helpful = 0.7
+	// nearlyAll is the share of failures at which a call has nothing to lose.
+	nearlyAll = 0.9
+
+	// A comparison that moves nothing is paid for with restPerCall calls for each that it has taken, within maxRest.
+	// What is saved up, to at most maxWarming, may warm a cold target.
+	restPerCall, maxRest, maxWarming = 200, 5 * time.Minute, 200
+	// trialShare of the calls may be trials, and as much again for each good one.
+	trialShare = 0.05
+	// An illness that returns needs relapseFactor times the proof of its cure, up to memory.
+	relapseFactor = 4
+	// A split changes by minStep at least. The calls of the next settle are ignored, and those of another settle decide.
+	minStep, settle = 0.04, 2 * time.Second
 )
-
-// measures are the ways in which calls can be bad, in the order in which they are looked at. The limit doubles several
-// times, so that a service that is always slow can still get clearly slower. One with no share is not in use.
-type measures [8]measure
-
-func measuresFor(o federation.Objectives) measures {
-	errors := grossErrors
-	if o.Availability > 0 {
-		errors = min(errors, max(finest, 2*(1-float64(o.Availability)/1e6)))
-	}
-	m := measures{{share: errors, horizon: slowLimit}}
-	if o.LatencyP99 > 0 {
-		m[1] = measure{share: finest, limit: o.LatencyP99}
-	}
-	for i := range 5 {
-		m[2+i] = measure{share: grossSlow, limit: slowLimit << i}
-	}
-	m[7] = measure{share: errors, horizon: slowLimit, abandoned: true}
-	return m
-}

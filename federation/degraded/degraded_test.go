@@ -200,7 +200,8 @@ func TestOverloadedClustersSettleOnASplit(t *testing.T) {
 			usual, widest := spread(swings)
 			_, worst := spread(bad)
 			t.Logf("capacities of %v at %d calls a second: the split changes by %.0f points in 10 s (%.0f at most), %.0f %% bad at most", c, rate, usual, widest, worst)
-			if usual > 10 || widest > 40 || c.first+c.second > 1 && worst > 30 {
+			// A standby that can take all calls gets all, and gives them back by the ramp.
+			if usual > 10 || widest > 40 && c.second < 1 || c.first+c.second > 1 && worst > 30 {
 				t.Errorf("capacities of %v at %d calls a second do not settle", c, rate)
 			}
 		}
@@ -238,10 +239,10 @@ func TestAPolicyThatIsOffMovesNothingAndStillReports(t *testing.T) {
 
 func TestEvidence(t *testing.T) {
 	for want, servers := range map[string][]server{
-		"100 % abandoned here, 0 % in c1":                               {hangs, well},
-		"100 % failed here, 0 % in c1":                                  {fails, well},
-		"100 % slower than 1s here, 0 % in c1":                          {always(2*time.Second, degraded.Served), well},
-		"100 % failed here, and no other cluster is known to do better": {fails, fails},
+		"100 % abandoned here, 0 % in c1":      {hangs, well},
+		"100 % failed here, 0 % in c1":         {fails, well},
+		"100 % slower than 1s here, 0 % in c1": {always(2*time.Second, degraded.Served), well},
+		"100 % failed here, and no other cluster is known to do better; a move to c1 was refused: 100 % failed there": {fails, fails},
 		"": {hangs, hangs}, // it has never answered: these are long polls
 	} {
 		w := newWorld(1, 20, noPolicy, servers...)

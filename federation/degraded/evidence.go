@@ -1,78 +1,124 @@
 package degraded
 
 import (
+	"cmp"
 	"math"
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
 )
 
-// For a target that has not been left, the calls of the last current count. One that is still waiting after hung counts
-// if no other call has been answered meanwhile, which tells it from a long poll.
-const current, hung = 15 * time.Second, 5 * time.Second
-
-// Evidence says why a target is degraded. For one that has not been left, there is evidence if most of its calls fail,
-// or get no answer although the service is known to answer; Other is empty then.
+// Evidence says why a target is degraded. For one that has not been left, there is evidence if a move was refused for a
+// flaw of the others, or if most of its calls fail, or get no answer although the service is known to answer.
+// Other is empty then.
 func (t *Target) Evidence(now time.Duration) (federation.Degradation, bool) {
-	if t.expire(now); !t.degraded() {
-		return t.unrelieved(now)
+	if t.group.expire(now); t.refusals.degraded() {
+		return t.refusing(now), true
 	}
-	there, other := t.lately(now)
-	d := federation.Degradation{Symptom: t.symptom(now), Here: thousandths(t.move.found), There: thousandths(there.share()),
-		Other: federation.ClusterName(other), Moved: thousandths(t.moved())}
-	if d.Symptom == federation.SymptomSlow {
-		d.Limit = t.measure.limit
+	main := t.class(t.group.writes > 0.5)
+	rare := main.sibling()
+	d, e := main.evidence(now), rare.evidence(now)
+	sum := d
+	if d.IsZero() || e.Moved > d.Moved {
+		sum = e
 	}
-	if other == "" {
-		d.Moved = 0 // it is tried last, and still gets them all
+	mean := func(a, b uint16) uint16 {
+		return thousandths((main.weight()*float64(a) + rare.weight()*float64(b)) / 1000)
 	}
-	return d, true
-}
-
-func (t *Target) unrelieved(now time.Duration) (federation.Degradation, bool) {
-	by, all := outcomes(t.log.since(now-current), func(c *call) bool {
-		return c.outcome != Void && (c.outcome != pending || now-c.began > hung && c.began > t.served)
-	})
-	failed, abandoned := by[Failed]+by[Refused], 0
-	if t.group.answers {
-		failed, abandoned = failed+by[Dropped], by[Abandoned]+by[pending]
-	}
-	if failed+abandoned < max(suspicious, all/2) {
-		return federation.Degradation{}, false
-	}
-	d := federation.Degradation{Symptom: federation.SymptomFailed, Here: thousandths(float64(failed) / float64(all))}
-	if abandoned > failed {
-		d.Symptom, d.Here = federation.SymptomAbandoned, thousandths(float64(abandoned)/float64(all))
-	}
-	if abandoned > failed && by[pending] > by[Abandoned] {
-		d.Symptom, d.Limit = federation.SymptomSlow, hung
-	}
-	return d, true
-}
-
-// symptom names what was wrong with most of the newest bad calls.
-func (t *Target) symptom(now time.Duration) federation.Symptom {
-	by, all := outcomes(t.log.calls, func(c *call) bool { return t.measure.against(c, now) == bad })
+	sum.Here, sum.There, sum.Moved = mean(d.Here, e.Here), mean(d.There, e.There), mean(d.Moved, e.Moved)
 	switch {
-	case t.measure.abandoned, 2*by[Abandoned] > all-by[pending]:
-		return federation.SymptomAbandoned
-	case t.measure.limit > 0:
-		return federation.SymptomSlow
+	case sum.Here == 0:
+		return federation.Degradation{}, false
+	case d.IsZero():
+		sum.Only = rare.name()
+	case e.IsZero() && thousandths(rare.weight()) > 0:
+		sum.Only = main.name()
 	}
-	return federation.SymptomFailed
+	return sum, true
 }
 
-// outcomes counts the newest calls that are wanted, by their outcome.
-func outcomes(calls []call, wanted func(*call) bool) (by [Void + 1]int, all int) {
-	for c := range newestFirst(calls) {
-		if wanted(c) {
-			by[c.outcome]++
-			if all++; all == habit {
-				break
-			}
+// weight is the class's share in the calls.
+func (c *class) weight() float64 {
+	if c.write {
+		return c.group.writes
+	}
+	return 1 - c.group.writes
+}
+
+func (c *class) name() federation.CallClass {
+	if c.write {
+		return federation.Writes
+	}
+	return federation.Reads
+}
+
+func (t *Target) refusing(now time.Duration) federation.Degradation {
+	d := federation.Degradation{Symptom: federation.SymptomFailed, Here: thousandths(t.refusals.found)}
+	// Without another target it is tried last, and still gets all calls.
+	if there, other := t.class(t.group.writes > 0.5).there(t.refusals.asked-noAnswer, now, habit); other != "" {
+		d.Other, d.There, d.Moved = federation.ClusterName(other), thousandths(there.showing(1<<Failed).share()), thousandths(t.refusals.part)
+	}
+	return d
+}
+
+func (c *class) evidence(now time.Duration) (d federation.Degradation) {
+	if c.log.dropBefore(now - memory); c.degraded() {
+		there, other := c.there(c.onset, now, few*habit)
+		if d = c.finding(&c.move.found, c.move.illness); other != "" {
+			d.Other, d.There, d.Moved = federation.ClusterName(other), thousandths(there.showing(c.move.illness).share()), thousandths(c.part)
+		}
+		return d
+	}
+	vetoed := c.rest.veto.Cluster != "" && now < c.rest.latest
+	if d = c.outage(now); d.IsZero() && vetoed && c.rest.alone && (!c.rest.harmless || c.group.policy.Objectives != federation.Objectives{}) {
+		n, here := c.norm(c.limit), c.here(now-noAnswer, now)
+		if illness := n.unusual(&here, c.group.ills(), likely); illness != 0 {
+			d = c.finding(&here, illness)
 		}
 	}
-	return by, all
+	if !d.IsZero() && vetoed {
+		d.Veto = c.rest.veto
+	}
+	return d
+}
+
+func (c *class) finding(t *tally, illness signs) federation.Degradation {
+	n := c.norm(c.limit)
+	d := federation.Degradation{Symptom: n.cost(t, illness).chief.symptom(), Here: thousandths(t.showing(illness).share())}
+	if d.Symptom == federation.SymptomSlow || d.Symptom == federation.SymptomAbandoned && 2*t.waiting > t.by[Abandoned] {
+		d.Symptom, d.Limit = federation.SymptomSlow, c.limit
+	}
+	return d
+}
+
+// outage is the evidence that most of the newest calls fail. One that still waits counts if no other has been answered
+// meanwhile, which tells it from a long poll.
+func (c *class) outage(now time.Duration) federation.Degradation {
+	const hung = noAnswer / 2
+	var by [outcomes]int
+	all, calls := 0, c.log.since(now-noAnswer-hung)
+	for i := len(calls) - 1; i >= 0 && all < habit; i-- {
+		if call := &calls[i]; call.outcome != Void && !call.pooled && (call.outcome != pending || now-call.began > hung && call.began > c.target.served) {
+			by[call.outcome]++
+			all++
+		}
+	}
+	failed, abandoned := by[Failed]+by[Refused], 0
+	if c.group.answers {
+		failed, abandoned = failed+by[Dropped], by[Abandoned]+by[pending]
+	}
+	d := federation.Degradation{Here: thousandths(float64(max(failed, abandoned)) / float64(cmp.Or(all, 1)))}
+	switch {
+	case failed+abandoned < max(suspicious, all/2):
+		return federation.Degradation{}
+	case failed >= abandoned:
+		d.Symptom = federation.SymptomFailed
+	case by[pending] > by[Abandoned]:
+		d.Symptom, d.Limit = federation.SymptomSlow, hung
+	default:
+		d.Symptom = federation.SymptomAbandoned
+	}
+	return d
 }
 
 func thousandths(share float64) uint16 { return uint16(math.Round(1000 * min(max(share, 0), 1))) }

@@ -1,7 +1,6 @@
 package degraded
 
 import (
-	"iter"
 	"slices"
 	"time"
 
@@ -12,16 +11,24 @@ import (
 type Group struct {
 	// MaxDegraded bounds how many targets may be left at once; 0 is no bound.
 	MaxDegraded int
+	// Replicas says that the targets are the pods of one cluster. They have one baseline, are left sooner, and Throttled
+	// counts against them. It is set before the first Add.
+	Replicas bool
 
-	cfg      Config
-	policy   federation.DegradedPolicy
-	measures measures
-	targets  []*Target
-	// doubted are the targets that are not Trusted.
-	doubted []*Target
+	cfg     Config
+	policy  federation.DegradedPolicy
+	targets []*Target
+	// doubted are the classes that are not Trusted.
+	doubted []*class
+	// usual are the baselines of Replicas.
+	usual [2]baseline
+	// writes is their share in the latest calls, and sampled how many calls that is a mean of.
+	writes, sampled float64
 	// ended counts the outcomes in all logs, and called is when the latest call began.
 	ended  uint64
 	called time.Duration
+	// active is called, or when the latest counts were pooled. expired is when doubts were last looked over.
+	active, expired time.Duration
 	// served counts answers in a row. answers says that there were once many, so clients expect one.
 	served  int
 	answers bool
@@ -29,7 +36,7 @@ type Group struct {
 
 // NewGroup has no target, and the zero policy.
 func NewGroup(cfg Config) *Group {
-	return &Group{cfg: cfg, measures: measuresFor(federation.Objectives{})}
+	return &Group{cfg: cfg}
 }
 
 // SetPolicy applies to all that follows. Turning it off ends comparisons, and the moves that came of them.
@@ -37,53 +44,72 @@ func (g *Group) SetPolicy(p federation.DegradedPolicy) {
 	if p == g.policy {
 		return
 	}
-	g.policy, g.measures = p, measuresFor(p.Objectives)
+	g.policy = p
 	for _, t := range g.targets {
-		if t.rest = (rest{}); t.state == Suspected || p.Off && !t.move.refused {
-			t.enter(t.since, Trusted)
+		for i := range t.classes {
+			c := &t.classes[i]
+			if c.rest = (rest{}); c.state == Suspected || p.Off && c.degraded() {
+				c.trust(c.judged)
+			}
 		}
 	}
 }
 
 // Add makes a target, which may be as late as its first call. Its name appears in the evidence against others.
 func (g *Group) Add(name string) *Target {
-	t := &Target{group: g, name: name}
+	t := &Target{group: g, name: name, refusals: refusals{hold: hold{cfg: &g.cfg}}}
+	for i := range t.classes {
+		t.classes[i] = class{group: g, target: t, write: i == 1, usual: &g.usual[i], hold: hold{cfg: &g.cfg}}
+		if !g.Replicas {
+			t.classes[i].usual = new(baseline)
+		}
+	}
 	g.targets = append(g.targets, t)
 	return t
 }
 
 // Remove takes a target out of all comparisons. Its calls may still be ended.
 func (g *Group) Remove(t *Target) {
-	is := func(o *Target) bool { return o == t }
-	g.targets, g.doubted = slices.DeleteFunc(g.targets, is), slices.DeleteFunc(g.doubted, is)
+	g.targets = slices.DeleteFunc(g.targets, func(o *Target) bool { return o == t })
+	g.doubted = slices.DeleteFunc(g.doubted, func(c *class) bool { return c.target == t })
 }
 
-// others are the targets that t is compared with.
-func (t *Target) others() iter.Seq[*Target] {
-	return func(yield func(*Target) bool) {
-		for _, o := range t.group.targets {
-			if o != t && !o.degraded() && !slices.Contains(t.noBetter, o) && !yield(o) {
-				return
-			}
-		}
+// ills are the signs that count against a target.
+func (g *Group) ills() signs {
+	const all = slowness | failures | silence | statuses
+	if g.Replicas {
+		return all
 	}
+	return all &^ (1 << Throttled)
 }
 
-// isLast says that there are other targets, and all of them are degraded.
-func (t *Target) isLast() bool {
-	for range t.others() {
-		return false
-	}
-	return len(t.group.targets) > 1
-}
-
-// mayDegrade says whether MaxDegraded allows one more.
-func (g *Group) mayDegrade() bool {
+// mayDegrade says whether MaxDegraded allows a target to be left.
+func (g *Group) mayDegrade(t *Target) bool {
 	n := 0
-	for _, t := range g.doubted {
-		if t.degraded() {
+	for _, o := range g.targets {
+		if o != t && (o.refusals.degraded() || o.classes[0].degraded() || o.classes[1].degraded()) {
 			n++
 		}
 	}
 	return g.MaxDegraded == 0 || n < g.MaxDegraded
+}
+
+// expire ends the doubts of targets that are not offered the group's calls, and of classes that have none. Nothing
+// could clear them, and they would keep their targets out of other comparisons.
+func (g *Group) expire(now time.Duration) {
+	if now-g.expired < reviewEvery {
+		return
+	}
+	g.expired = now
+	for _, t := range g.targets {
+		unasked := now-g.active > memory || g.called-t.refusals.asked > noAnswer
+		if unasked {
+			t.refusals.enter(now, Trusted)
+		}
+		for i := range t.classes {
+			if c := &t.classes[i]; c.state != Trusted && (unasked || now-c.judged > memory) {
+				c.trust(now)
+			}
+		}
+	}
 }

@@ -1,203 +1,115 @@
 package degraded
 
-import (
-	"math"
-	"time"
-)
+import "time"
 
-const (
-	// leaveSpeed is the part of a target's calls that moves away in a second.
-	leaveSpeed = 1.2
-	// A target that is worse again within relapseWithin of its return is taken for overloaded. Its holds are
-	// forgotten after forgiveAfter.
-	relapseWithin, forgiveAfter = 20 * time.Second, time.Minute
-	// Thresholds of stillIll: above ill a target is still as it was found, and below cured it is not.
-	ill, cured = 2, -5
-)
-
-// move is the state of a degraded target.
+// move is the state of a degraded class.
 type move struct {
-	// part of its calls goes elsewhere while it is Shifting. It grows while away is set, and else shrinks, unless
-	// there is a split.
-	part  float64
-	away  bool
-	split split
-	// found is its share of bad calls when it was found worse. Only calls from since on count.
-	found float64
-	since time.Duration
-	// refused says that it was left for refusals.
-	refused bool
-	// holds counts those in a row, and total all times that it was left or held again.
-	holds, total int
-	trial        time.Duration // when the next one may go
-	back         time.Duration // when it last got all of its calls again; 0 is never
+	// illness is the signs that it was left for. found is its calls from the onset until it was left, which stand for staying.
+	illness signs
+	found   tally
+	left    time.Duration
+	// from is when the others' calls begin that count.
+	from time.Duration
+	// trialShare of the calls may be trials now.
+	trialShare float64
+	split      split
 }
 
-// moved is the part of the target's calls that goes elsewhere.
-func (t *Target) moved() float64 {
-	switch t.state {
-	case Held, OnTrial:
-		return 1
-	case Shifting:
-		return t.move.part
-	default:
-		return 0
-	}
-}
-
-// Holds counts the times that the target was left, or held again after a trial.
-func (t *Target) Holds() int { return t.move.total }
-
-// leave begins to move calls away, of which the share found is bad.
-func (t *Target) leave(now time.Duration, found float64) {
-	old := t.move
-	t.move, t.rest = move{part: 0.5, away: true, found: found, since: t.since, total: old.total + 1}, rest{}
-	if old.back != 0 && now-old.back < forgiveAfter {
-		t.move.holds = old.holds
-	}
-	switch t.enter(now, Shifting); {
-	case t.measure.failsAll(found):
-		t.hold(now)
-	case old.back != 0 && now-old.back < relapseWithin:
-		t.divide(now, 0)
-	}
-}
-
-// failsAll says that nearly all calls fail, so that a smaller load is unlikely to help.
-func (m measure) failsAll(share float64) bool { return share >= 0.9 && m.limit == 0 && !m.abandoned }
-
-// window is how many calls the illness would spoil several of.
-func (m *move) window() int {
-	return max(2*suspicious, int(math.Ceil(suspicious/max(m.found, finest))))
-}
-
-// lately tallies the others' newest calls, and names the one that has had most of them.
-func (t *Target) lately(now time.Duration) (sum tally, busiest string) {
-	m, most := t.measure.forOthers(), 0
-	for o := range t.others() {
-		one := newest(o.log.since(t.move.since), 4*t.move.window(), now, m.inFavor)
-		if sum = sum.plus(one); one.all > most {
-			busiest, most = o.name, one.all
-		}
-	}
-	return sum, busiest
-}
-
-// inVain says that the others now do about as badly as the target did.
-func (m *move) inVain(there tally) bool { return there.bad >= suspicious && 2*there.share() > m.found }
-
-// shift moves calls away while the others do better, and else back.
-func (t *Target) shift(now, elapsed time.Duration) {
-	m := &t.move
-	here := t.measure.recent(t.log.since(m.since), m.window(), now)
-	there, _ := t.lately(now)
-	relapse := worse(here, there) && differ(here, there) >= certain
-	if relapse {
-		m.found = max(m.found, here.share())
-	}
-	switch {
-	case relapse && t.measure.failsAll(here.share()):
-		m.part = 1
-	case m.split.step > 0:
-		t.balance(now)
-	case m.away && m.inVain(there):
-		t.giveUp(now)
-	case m.away && worse(here, there):
-		m.part += leaveSpeed * elapsed.Seconds()
-		m.found = t.measure.recent(t.log.since(m.since), maxCalls, now).share()
-	case relapse:
-		t.divide(now, m.part)
-	default:
-		m.away = false
-		m.part -= float64(elapsed) / float64(t.group.cfg.Ramp)
-	}
-	switch {
-	case m.part >= 1:
-		t.hold(now)
-	case m.part <= 0:
-		m.back = now
-		t.log.dropBefore(m.since) // with few calls they would raise a new suspicion
-		t.enter(now, Trusted)
-	}
-}
-
-// giveUp ends a move that has not helped. Others that have become slow may be overloaded by it, and share the calls.
-func (t *Target) giveUp(now time.Duration) {
-	step := t.move.split.step
-	switch t.comeBack(now, min(t.moved(), 0.5)); {
-	case step > 0: // the last step was too far
-		t.divide(now, 1-min(step, 0.5))
-	case t.measure.limit > 0:
-		t.divide(now, 0)
-	}
-}
-
-// comeBack starts the ramp. The calls before it have been judged.
-func (t *Target) comeBack(now time.Duration, part float64) {
-	t.move.part, t.move.away, t.move.split, t.move.since = min(part, 0.9), false, split{}, now
-	t.enter(now, Shifting)
-}
-
-func (t *Target) hold(now time.Duration) {
-	switch t.state {
-	case Held:
-		return
-	case OnTrial:
-		t.move.total++
-	default:
-	}
-	t.move.holds++
-	t.refusals = 0
-	t.enter(now, Held)
-}
-
-// maxTrials bounds how long a mild illness keeps a cured target on trial.
-const maxTrials = 60
-
-// reviewHold starts the trials when the hold is over, and judges them.
-func (t *Target) reviewHold(now time.Duration) {
-	m, cfg := &t.move, t.group.cfg
-	there, _ := t.lately(now)
-	if m.inVain(there) && !m.refused {
-		t.giveUp(now)
-		return
-	}
-	if t.state == Held {
-		if now-t.since >= min(cfg.HoldMin<<min(m.holds-1, 16), cfg.HoldMax) {
-			m.trial = now
-			t.enter(now, OnTrial)
-		}
-		return
-	}
-	trials := t.trials(now)
-	switch odds := stillIll(trials, m.found, there.share()); {
-	case m.refused && there.all == 0: // with nothing to compare, only a refusal holds it again
-		if now-t.since >= cfg.Proof && trials.all >= cfg.Streak {
-			t.comeBack(now, 1)
-		}
-	case odds > ill:
-		t.hold(now)
-	case now-t.since >= cfg.Proof && (odds < cured || trials.all >= maxTrials && odds < 0):
-		t.comeBack(now, 1)
-	}
-}
-
-func (t *Target) trials(now time.Duration) tally {
-	return newest(t.log.since(t.since), maxCalls, now, t.measure.inFavor)
-}
-
-// tries says whether a call is a trial. There is one at a time, at irregular intervals, or a target that flaps in step with
-// them would pass. It is of the kind that was bad, unless none such comes.
-func (t *Target) tries(now time.Duration, k Kind, chance float64) bool {
-	if now < t.move.trial || t.trials(now).open > 0 {
-		return false
-	}
-	if now-t.move.trial > t.group.cfg.HoldMax/2 {
-		t.measure.only = Kind{}
-	}
-	if !t.measure.only.covers(k) {
-		return false
-	}
-	t.move.trial = now + time.Duration((0.5+chance)*float64(t.group.cfg.TrialEvery))
+// tried puts off further trials until the next review.
+func (m *move) tried() bool {
+	m.trialShare = 0
 	return true
+}
+
+// leave sends all calls elsewhere.
+func (c *class) leave(now time.Duration, illness signs) {
+	c.move = &move{illness: illness, found: c.here(c.onset, now), left: now, from: c.since}
+	c.rest = rest{untilCall: c.rest.untilCall, undone: c.rest.undone}
+	c.begin(now)
+}
+
+// reviewHold judges the calls that have moved, and the trials.
+func (c *class) reviewHold(now time.Duration) {
+	m := c.move
+	if m.found.open+m.found.by[pending] > 0 { // a slow call may yet turn out to hang
+		m.found = tally{}
+		m.found.add(c.log.calls[c.log.index(c.onset):c.log.index(m.left)], now, c.limit)
+	}
+	var there tally
+	var v verdict
+	for _, n := range [...]int{maxCalls, habit} { // the first shows a small flaw, and the second a collapse
+		var other string
+		there, other = c.there(m.from, now, n)
+		v = c.weigh(&m.found, &there)
+		if m.illness |= v.cures; v.harms || v.there.bad >= nearlyAll*v.here.bad && v.there.wrong >= nearlyAll*v.here.wrong && v.there.bad*float64(there.all) >= habit/2 {
+			c.retreat(now, &v, other)
+			return
+		}
+	}
+	// The worse the others do, the less a trial costs, and the more a late return does.
+	if v.there.bad > minSlow*v.here.bad {
+		c.lasts, c.proof = min(c.lasts, time.Duration(float64(c.cfg.HoldMin)*v.here.bad/v.there.bad)), c.cfg.Proof
+	}
+	if c.awaitTrials(now); c.state == OnTrial {
+		c.judgeTrials(now, v.there.bad)
+	}
+}
+
+// judgeTrials tests whether the trials are as the illness was, or as usual. It assumes a milder illness than was found,
+// which is an estimate, and allows for a rare bad call of a cured target.
+func (c *class) judgeTrials(now time.Duration, badThere float64) {
+	m, n, trials := c.move, c.norm(c.limit), c.here(c.since, now)
+	usual := c.usual.norm(c.limit, habit)
+	s := m.illness | usual.unusual(&trials, c.group.ills(), certain)
+	ill := max(m.found.showing(s).share(), minWrong)
+	well := min(max(n.showing(s).share(), minWrong*ill), helpful*ill)
+	ill = well + helpful*(ill-well)
+	r := trials.showing(s)
+	var latest tally
+	latest.add(newest(c.log.since(c.since), habit/2), now, c.limit)
+	switch {
+	case r.favors(ill, well) >= few, latest.showing(s).bad >= few && latest.showing(s).exceeds(ratio{well * maxCalls, maxCalls}) >= certain:
+		c.begin(now)
+	case r.favors(well, ill) >= certain && badThere >= ill/2:
+		c.divide(now)
+	case now-c.since >= c.proof && (r.favors(well, ill) >= certain || r.all >= few*habit), c.sibling().returned > m.left && r.bad == 0 && r.all > 0:
+		m.from = now
+		c.comeBack(now)
+	case float64(trials.open+trials.by[pending]) <= (r.all-r.bad)/2+habit*n.of[pending].share():
+		m.trialShare = min(1, badThere+trialShare*(1+r.all-r.bad), (1+r.all-r.bad)/c.pooledRate(now))
+	}
+}
+
+// shift gives calls back by the ramp, unless the illness returns with them.
+func (c *class) shift(now time.Duration) {
+	m := c.move
+	here := c.here(m.from, now)
+	there, other := c.there(m.from, now, maxCalls)
+	v := c.weigh(&here, &there)
+	if m.split.step > 0 {
+		c.balance(now, &v, &here, &there, other)
+		return
+	}
+	if v.harms && here.all >= few {
+		c.divide(now)
+		return
+	}
+	c.learned = m.from
+	onset, ill := c.sickened(now, c.limit, c.group.ills())
+	if !ill {
+		if c.ramp(now) {
+			c.trust(now)
+			c.learned, c.rest.undone = m.from, 0
+		}
+		return
+	}
+	here = c.here(onset, now)
+	there, _ = c.there(onset, now, maxCalls)
+	switch v = c.weigh(&here, &there); {
+	case v.proof(&here, &there) < likely && c.ramp(now):
+		c.trust(now)
+	case v.proof(&here, &there) >= likely:
+		c.onset = onset
+		c.leave(now, v.cures)
+	}
 }

@@ -1,79 +1,57 @@
 package degraded
 
-import "time"
+import (
+	"time"
 
-// A comparison that finds nothing is paid for with restPerCall calls for each one that it has sent elsewhere.
-const restPerCall, minRest, maxRest = 200, 100, 10 * time.Minute
+	"github.com/causeway-mesh/causeway/federation"
+)
 
-// rest is the pause after a comparison that has found nothing. Only calls that get much worse cut it short.
+// rest is the pause after a move was refused or taken back. Only calls that get clearly worse cut it short.
 type rest struct {
-	untilCall uint64
-	until     time.Duration
-	// compared is when others last began to get calls of the kind only, and did no better; 0 is never.
-	compared time.Duration
-	only     Kind
-	// usual is the share of bad calls that the others have too, for each measure that is known.
-	usual [len(measures{})]float64
-	known [len(measures{})]bool
+	// excused is the calls of the illness, which stand in for the baseline meanwhile; nil is no rest.
+	excused *baseline
+	// harmless says that they may be no illness but the workload, which the baseline learns too.
+	harmless bool
+	// It lasts until the class has had untilCall calls, within the two times.
+	untilCall        int
+	earliest, latest time.Duration
+	veto             federation.Veto
+	// alone says that the others lack the illness, and have another flaw.
+	alone bool
+	// undone counts the moves that were taken back since one last ended with a cure.
+	undone int
 }
 
-func (t *Target) resting(now time.Duration) bool {
-	return t.calls < t.rest.untilCall && now < t.rest.until
-}
-
-// dismiss ends a comparison that has found no better target.
-func (t *Target) dismiss(now time.Duration) {
-	r := &t.rest
-	r.untilCall = max(max(r.untilCall, t.calls)+restPerCall*uint64(t.comparison.diverted), t.calls+minRest) //nolint:gosec // a count
-	r.until = now + maxRest
-	t.enter(now, Trusted)
-}
-
-// excuse notes that others do as badly by the measure that is being compared.
-func (t *Target) excuse(now time.Duration) {
-	t.rest.compared, t.rest.only, t.rest.known = t.comparison.began, t.measure.only, [len(t.rest.known)]bool{}
-	t.learn(t.comparison.measure, now, measure.inFavor)
-}
-
-// learn works out a measure's usual share from the calls of the last comparison. Long polls are thus compared once,
-// and not again at each limit that they pass.
-func (t *Target) learn(i int, now time.Duration, by func(measure, *call, time.Duration) grade) {
-	r, m := &t.rest, t.group.measures[i]
-	others := m.forOthers()
-	others.only = r.only
-	var there tally
-	for o := range t.others() {
-		there = there.plus(newest(o.log.since(r.compared), maxCalls, now, func(c *call, now time.Duration) grade { return by(others, c, now) }))
+func (r *rest) review(now time.Duration, calls int) {
+	if r.excused != nil && (now >= r.latest || now >= r.earliest && calls >= r.untilCall) {
+		r.excused, r.harmless, r.untilCall = nil, false, min(r.untilCall, calls)
 	}
-	shared := func(c *call, now time.Duration) grade {
-		g := m.against(c, now)
-		if g == bad && !r.only.covers(c.kind) {
-			return good
+	if now >= r.latest {
+		r.veto = federation.Veto{}
+	}
+}
+
+// stay gives the class all of its calls, because the others do not help.
+func (c *class) stay(now time.Duration, v *verdict, other string) {
+	r, pause := &c.rest, c.cfg.Proof
+	if c.degraded() {
+		pause = c.cfg.HoldMax << min(r.undone, few)
+		r.undone++
+	}
+	if !c.group.Replicas {
+		r.untilCall = max(r.untilCall, c.calls) + restPerCall*min(c.comparison.spent, habit)
+	}
+	r.earliest, r.latest, r.excused = now+pause, now+maxRest, new(baseline)
+	r.veto = federation.Veto{Cluster: federation.ClusterName(other), Symptom: v.there.chief.symptom(), Share: thousandths(v.chiefThere), TakenBack: c.degraded()}
+	r.alone = c.degraded() || !v.shared
+	r.harmless = !c.usual.known() || c.strict || !r.alone && v.illness&^statuses == 0
+	c.usual.confirmed = c.usual.confirmed || r.harmless && !r.alone && v.here.wrong < nearlyAll
+	c.trust(now)
+	c.learned = c.onset
+	c.learn(now, now)
+	if r.excused.all < suspicious { // its calls still wait, and only that is excused
+		for range habit {
+			r.excused.add(noAnswer, Reached)
 		}
-		return g
 	}
-	// The long window is steadier. The others know of an illness that has just begun, which would else be compared twice.
-	here := max(newest(t.log.calls, minRest, now, shared).share(), newest(t.log.calls, suspicious+2, now, shared).share(),
-		newest(t.log.since(t.comparison.onset), maxCalls, now, shared).share())
-	known := there.all > 0 || there.open == 0
-	if there.all > 0 {
-		there.add(bad) // so few calls are often all good by chance, which would soon cost another comparison
-	}
-	r.usual[i], r.known[i] = max(r.usual[i], min(here, there.share())), known
-}
-
-// unusual says whether needed bad calls are among so few of the newest that they call for a comparison.
-func (t *Target) unusual(i, needed int, now time.Duration) bool {
-	r, m := &t.rest, t.group.measures[i]
-	exceeds := func() bool {
-		share := max(m.share, min(3*r.usual[i], 0.55+0.6*r.usual[i]))
-		return m.recent(t.log.calls, int(float64(needed)/share), now).bad >= needed
-	}
-	if !exceeds() {
-		return false
-	}
-	if r.compared != 0 && !r.known[i] {
-		t.learn(i, now, measure.against)
-	}
-	return (r.compared == 0 || r.known[i]) && exceeds()
 }

@@ -21,6 +21,10 @@ type Degraded struct {
 	Better string `json:"better,omitempty"`
 	// Moved is the part of the candidate's calls that goes elsewhere first, 0 to 1.
 	Moved float64 `json:"moved"`
+	// Only is "reads" or "writes" if the other calls are well.
+	Only federation.CallClass `json:"only,omitempty"`
+	// Veto says in words why a move was refused or taken back.
+	Veto string `json:"veto,omitempty"`
 }
 
 // DegradedPath is a gateway's network path to a peer gateway that carries badly.
@@ -50,10 +54,15 @@ func degradedOf(d federation.Degradation) *Degraded {
 	if d.IsZero() {
 		return nil
 	}
-	return &Degraded{
+	out := &Degraded{
+		Only:    d.Only,
 		Symptom: d.Symptom, Evidence: d.String(), LimitMS: Millis(d.Limit),
 		Here: float64(d.Here) / 1000, There: float64(d.There) / 1000, Better: string(d.Other), Moved: float64(d.Moved) / 1000,
 	}
+	if d.Veto.Cluster != "" {
+		out.Veto = d.Veto.String()
+	}
+	return out
 }
 
 // DegradedText is a candidate's evidence, and what has become of its traffic; "" if it is not degraded.

@@ -164,6 +164,8 @@ type Service struct {
 	Advised bool   `json:"advised,omitempty"`
 	// Stays is the setting that keeps traffic at a degraded cluster, such as "mode Manual".
 	Stays string `json:"staysBecause,omitempty"`
+	// Answers is absent if nobody here has called the port lately.
+	Answers *Answers `json:"answers,omitempty"`
 	// Shed is the part of new connections that is refused for want of headroom, 0 to 1.
 	Shed       float64     `json:"shed,omitempty"`
 	Candidates []Candidate `json:"candidates"`
@@ -208,6 +210,8 @@ type Candidate struct {
 	Want  float64 `json:"want"`
 	// Degraded is absent unless it serves badly.
 	Degraded *Degraded `json:"degraded,omitempty"`
+	// Answers is absent if it has had no calls from here lately.
+	Answers *Answers `json:"answers,omitempty"`
 	// Steps are the rules that it went through; only explain tells them.
 	Steps []Step `json:"steps,omitempty"`
 }

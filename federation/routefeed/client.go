@@ -16,6 +16,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/backoff"
+	"github.com/causeway-mesh/causeway/federation/degraded"
 	pb "github.com/causeway-mesh/causeway/federation/routefeed/feedpb"
 	"github.com/causeway-mesh/causeway/federation/table"
 )
@@ -72,6 +73,10 @@ type ClientDeps struct {
 	Confirm func(table.Version, time.Time)
 	// Order takes all drills that concern the gateway. May be nil.
 	Order func([]federation.Order)
+	// Counts returns the calls that have ended since it was last called, and Pool takes those of the cluster's other
+	// gateways. Both or neither may be nil.
+	Counts func() degraded.Counts
+	Pool   func(degraded.Counts)
 	// OnUnknown counts messages of a kind that a later version may send; they are
 	// skipped. May be nil.
 	OnUnknown func()
@@ -93,6 +98,8 @@ type Client struct {
 
 	mu   sync.Mutex
 	wake chan struct{} // closed and replaced by Poke
+
+	counts ownCounts
 }
 
 // NewClient checks cfg; Run makes it work.
@@ -250,7 +257,7 @@ func (c *Client) report(ctx context.Context, feed pb.RouteFeed_FeedClient, resyn
 		msg := &pb.GatewayMessage{Heartbeat: true, Resync: again}
 		if due {
 			poked = c.poked()
-			msg.Report = reportToPB(c.deps.Report())
+			msg.Report, msg.Counts = reportToPB(c.deps.Report()), c.counts.latest(c.deps.Counts)
 		}
 		if c.deps.Confirm != nil {
 			msg.ClockUs = max(1, time.Since(c.zero).Microseconds())
@@ -292,6 +299,12 @@ func (c *Client) receive(feed pb.RouteFeed_FeedClient, resync chan<- struct{}) e
 		}
 		if orders := msg.GetOrders(); orders != nil {
 			c.order(orders)
+			continue
+		}
+		if counts := msg.GetCounts(); counts != nil {
+			if c.deps.Pool != nil {
+				c.deps.Pool(countsFromPB(counts))
+			}
 			continue
 		}
 		if confirmed := msg.GetConfirmation(); confirmed != nil {

@@ -34,6 +34,7 @@ func degradationToPB(d federation.Degradation) *pb.Degradation {
 	return &pb.Degradation{
 		Symptom: string(d.Symptom), LimitUs: micros(d.Limit),
 		Here: uint32(d.Here), There: uint32(d.There), Other: string(d.Other), Moved: uint32(d.Moved),
+		Only: string(d.Only), Veto: vetoToPB(d.Veto),
 	}
 }
 
@@ -42,7 +43,35 @@ func degradationFromPB(d *pb.Degradation) federation.Degradation {
 	return federation.Degradation{
 		Symptom: federation.Symptom(d.GetSymptom()), Limit: latencyFromPB(d.GetLimitUs()),
 		Here: perMille(d.GetHere()), There: perMille(d.GetThere()), Other: federation.ClusterName(d.GetOther()), Moved: perMille(d.GetMoved()),
+		Only: federation.CallClass(d.GetOnly()), Veto: vetoFromPB(d.GetVeto()),
 	}
+}
+
+func vetoToPB(v federation.Veto) *pb.Veto {
+	if v == (federation.Veto{}) {
+		return nil
+	}
+	return &pb.Veto{Cluster: string(v.Cluster), Symptom: string(v.Symptom), Share: uint32(v.Share), TakenBack: v.TakenBack}
+}
+
+func vetoFromPB(v *pb.Veto) federation.Veto {
+	return federation.Veto{Cluster: federation.ClusterName(v.GetCluster()), Symptom: federation.Symptom(v.GetSymptom()), Share: perMille(v.GetShare()), TakenBack: v.GetTakenBack()}
+}
+
+func failureCodesToPB(codes []int) (out []uint32) {
+	for _, code := range codes {
+		out = append(out, uint32(code)) //nolint:gosec // a status
+	}
+	return out
+}
+
+func failureCodesFromPB(codes []uint32) (out []int) {
+	for _, code := range codes[:min(len(codes), federation.MaxPolicyList)] {
+		if code >= federation.MinRetryCode && code <= federation.MaxRetryCode {
+			out = append(out, int(code))
+		}
+	}
+	return out
 }
 
 func degradedToPB(targets []table.DegradedTarget) []*pb.DegradedTarget {

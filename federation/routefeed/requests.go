@@ -48,6 +48,9 @@ func requestsFromPB(in *pb.Requests) (table.Requests, error) {
 
 func statsToPB(cluster federation.ClusterName, s table.RequestStats) *pb.TargetRequests {
 	out := &pb.TargetRequests{Cluster: string(cluster), Failed: s.Failed, Durations: s.Durations[:], Fine: s.Fine[:]}
+	if s.Statuses != [len(s.Statuses)]uint32{} {
+		out.Statuses = s.Statuses[:]
+	}
 	for len(out.Fine) > 0 && out.Fine[len(out.Fine)-1] == 0 {
 		out.Fine = out.Fine[:len(out.Fine)-1]
 	}
@@ -58,6 +61,7 @@ func statsToPB(cluster federation.ClusterName, s table.RequestStats) *pb.TargetR
 }
 
 func statsFromPB(t *pb.TargetRequests) (s table.RequestStats) {
+	copy(s.Statuses[:], t.GetStatuses())
 	copy(s.Durations[:], t.GetDurations())
 	copy(s.Fine[min(int(t.GetFineOffset()), len(s.Fine)):], t.GetFine())
 	for _, n := range s.Durations {

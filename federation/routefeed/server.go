@@ -20,7 +20,7 @@ import (
 )
 
 // maxReport bounds one report: 250 peers with two gateways each take 60 KiB, 10,000 busy service
-// ports and what Table.Unsettled tells up to 2 MiB, and the counts of requests up to 1.2 MiB.
+// ports and what Table.Unsettled tells up to 2 MiB, and the counts of requests up to 1.2 MiB. Pooled counts add 0.2 MiB.
 const maxReport = 4 << 20
 
 // aliveEvery is how often a feeder with nothing new to say shows that it lives. A
@@ -73,6 +73,7 @@ type Server struct {
 type feed struct {
 	instance string
 	clock    gatewayClock
+	pool     pooledCounts
 }
 
 // NewServer returns a server; Serve makes it work.
@@ -148,7 +149,7 @@ func (s *Server) Serve(ctx context.Context, l net.Listener) error {
 func (s *Server) Feed(stream grpc.BidiStreamingServer[pb.GatewayMessage, pb.OperatorMessage]) error {
 	resync := make(chan struct{}, 1) // receiver sends, sender drains; one pending request is enough
 	received := make(chan error, 1)
-	f := &feed{}
+	f := &feed{pool: pooledCounts{due: make(chan struct{}, 1)}}
 	ready := make(chan struct{}) // closed after the first report
 	go func() { received <- s.receive(stream, f, ready, resync) }()
 
@@ -211,6 +212,7 @@ func (s *Server) receive(stream grpc.BidiStreamingServer[pb.GatewayMessage, pb.O
 		if report.Instance != f.instance {
 			return fmt.Errorf("gateway %q changed its name to %q", f.instance, report.Instance)
 		}
+		s.pool(f, msg.GetCounts())
 		if s.deps.OnReport(report); msg.GetHeartbeat() {
 			s.heartbeat(f)
 		}
@@ -264,6 +266,12 @@ func (s *Server) send(stream grpc.BidiStreamingServer[pb.GatewayMessage, pb.Oper
 		case <-wake:
 		case <-alive.C:
 			again = true
+		case <-f.pool.due:
+			if counts := f.pool.take(); tbl != nil && len(counts) > 0 { // only the leader relays, or calls would count twice
+				if err := stream.Send(&pb.OperatorMessage{Body: &pb.OperatorMessage_Counts{Counts: countsToPB(counts)}}); err != nil {
+					return err
+				}
+			}
 		case <-resync:
 			sent = nil
 		case err := <-received:

@@ -236,7 +236,7 @@ func TestNoFixtureIsForgotten(t *testing.T) {
 		"operator-full": true, "operator-delta": true, "operator-alive": true, "operator-full-from-a-later-version": true,
 		"operator-full-with-pods": true, "operator-delta-first-pod": true, "operator-delta-replacing-pod": true,
 		"operator-full-with-http": true, "operator-full-with-http-rules": true, "operator-full-with-access": true,
-		"operator-full-with-degraded": true, "gateway-report-with-degraded": true,
+		"operator-full-with-degraded": true, "gateway-report-with-degraded": true, "gateway-report-with-counts": true,
 		"operator-full-with-udp": true, "operator-delta-adding-udp": true, "operator-delta-removing-udp": true,
 		"operator-message-of-a-later-version": true, "gateway-message-of-a-later-version": true,
 		"gateway-report": true, "gateway-first-report": true, "gateway-ack": true, "gateway-resync": true, "gateway-report-with-uses": true, "gateway-report-from-a-later-version": true,

@@ -61,6 +61,8 @@ type Decision struct {
 	SilenceTimeout time.Duration
 	// OnDegraded is the policy's field degraded; see MovesDegraded.
 	OnDegraded federation.DegradedAction
+	// FailureCodes are the policy's.
+	FailureCodes []int `json:",omitempty"`
 	// Residencies bind whoever decides; PolicyAge is how old the policy store's last proof of all
 	// policies is.
 	Residencies []BoundResidency

@@ -112,13 +112,13 @@ var mutants = []mutant{
 		{"../internal/reconcile/routes.go", " && next.Same(&t.table)", ""},
 	}},
 	{"no cluster is suspected", "ill is left", false, []edit{
-		{"../degraded/compare.go", "func (t *Target) suspect(now time.Duration) {", "func (t *Target) suspect(now time.Duration) {\nreturn"},
+		{"../degraded/suspect.go", "func (c *class) suspect(now time.Duration) {", "func (c *class) suspect(now time.Duration) {\nreturn"},
 	}},
 	{"a suspect is left without a comparison", "equally ill", false, []edit{
-		{"../degraded/compare.go", "t.enter(now, Suspected)", "t.hold(now)"},
+		{"../degraded/suspect.go", "c.doubt(now, onset, c.usual.limit())", "c.doubt(now, onset, c.usual.limit())\nc.leave(now, g.ills())"},
 	}},
 	{"a held cluster gets no trials", "traffic returns", false, []edit{
-		{"../degraded/move.go", "t.enter(now, OnTrial)", ""},
+		{"../degraded/hold.go", "h.enter(now, OnTrial)", ""},
 	}},
 	{"a table marks no last resort", "drains hold", false, []edit{
 		{"../routing/decision.go", "Share: c.Share, LastResort: c.LastResort}", "Share: c.Share}"},

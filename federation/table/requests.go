@@ -36,6 +36,8 @@ type RequestStats struct {
 	// Fine counts them again, in four buckets for each doubling from 100 µs on, as part of the route feed's
 	// wire format. It lacks the requests of gateways that do not report it.
 	Fine [80]uint32 `json:",omitzero"`
+	// Statuses counts the HTTP responses of the classes 2xx to 5xx. It too lacks the requests of gateways that do not report it.
+	Statuses [4]uint32 `json:",omitzero"`
 }
 
 // The middle of a fine bucket is within 9.1 % of its edges.
@@ -55,11 +57,21 @@ func (s *RequestStats) Observe(took time.Duration, failed bool) {
 	}
 }
 
+// ObserveStatus counts the status of a request that Observe has counted; 0 is none.
+func (s *RequestStats) ObserveStatus(status int) {
+	if i := status/100 - 2; i >= 0 && i < len(s.Statuses) {
+		s.Statuses[i]++
+	}
+}
+
 // Plus returns the sum of two counts.
 func (s RequestStats) Plus(o RequestStats) RequestStats {
 	s.Count, s.Failed = s.Count+o.Count, s.Failed+o.Failed
 	for i, n := range o.Durations {
 		s.Durations[i] += n
+	}
+	for i, n := range o.Statuses {
+		s.Statuses[i] += n
 	}
 	for i, n := range o.Fine {
 		s.Fine[i] += n

@@ -14,6 +14,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/degraded"
 	"github.com/causeway-mesh/causeway/federation/table"
 	"github.com/causeway-mesh/causeway/gateway/admission"
 	"github.com/causeway-mesh/causeway/gateway/internal/inflight"
@@ -250,6 +251,12 @@ func (e *Egress) drain(cut context.CancelFunc) {
 
 // Degraded lists the targets that serve local clients badly.
 func (e *Egress) Degraded() []table.DegradedTarget { return e.targets.Degraded() }
+
+// Counts returns the sampled calls that have ended since it was last called.
+func (e *Egress) Counts() degraded.Counts { return e.targets.Counts() }
+
+// Pool takes the counts of the cluster's other gateways.
+func (e *Egress) Pool(counts degraded.Counts) { e.targets.Pool(counts) }
 
 // Config is the one in force.
 func (e *Egress) Config() Config { return e.cfg }

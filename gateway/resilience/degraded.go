@@ -22,7 +22,7 @@ func (c Config) degraded() degraded.Config {
 	return degraded.Config{Streak: c.Streak, MinRefusals: c.MinFailures, HoldMin: c.HoldMin, HoldMax: c.HoldMax, TrialEvery: c.TrialEvery, Proof: c.Proof, Ramp: c.Ramp}
 }
 
-// policyOf is a route's policy. Affinity turns moving off: each gateway judges alone, and they would disagree on a
+// policyOf is a route's policy. Affinity turns moving off: each gateway decides by itself, and they would disagree on a
 // client's cluster.
 func policyOf(r table.Route) federation.DegradedPolicy {
 	p := r.Degraded

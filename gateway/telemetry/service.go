@@ -71,7 +71,9 @@ func (s *Service) Observe(t *table.Table, r Request) {
 	if to.recent == nil {
 		to.recent = new(ring[table.RequestStats])
 	}
-	to.recent.turn(now).Observe(r.Duration, o.result == Failure)
+	recent := to.recent.turn(now)
+	recent.Observe(r.Duration, o.result == Failure)
+	recent.ObserveStatus(r.Status)
 	to.mu.Unlock()
 
 	total.Inc()

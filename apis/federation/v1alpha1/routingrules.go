@@ -105,6 +105,14 @@ type RoutingRules struct {
 	// +optional
 	Degraded DegradedAction `json:"degraded,omitempty"`
 
+	// failureCodes are further HTTP statuses that count as failures when clusters are compared:
+	// at most 32 different ones, each from 400 to 599. Without it, a 429 moves no traffic between
+	// clusters, because it may be a quota.
+	// +optional
+	// +listType=set
+	// +kubebuilder:validation:MaxItems=32
+	FailureCodes []HTTPStatusCode `json:"failureCodes,omitempty"`
+
 	// mode selects what moves traffic. Automatic, the default, follows the rules. Advise only
 	// reports what Automatic would do. Manual moves traffic only through drains and policy
 	// changes. In every mode, residency and deleted exports apply, and gateways avoid dead

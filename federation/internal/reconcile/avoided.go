@@ -41,7 +41,7 @@ func countDegraded(calls []federation.ServiceCalls, r *round, decisions map[fede
 		}
 		switch bad := part(c.Want, c.Degraded.Here); {
 		case bad == 0:
-		case c.Degraded.Symptom == federation.SymptomFailed || c.Degraded.Symptom == federation.SymptomAbandoned:
+		case c.Degraded.Symptom == federation.SymptomFailed || c.Degraded.Symptom == federation.SymptomAbandoned || c.Degraded.Symptom == federation.SymptomDifferent:
 			calls[i].Errors = calls[i].Errors.Worse(federation.Measure{Known: true, PerMille: bad})
 		case c.Degraded.Symptom == federation.SymptomSlow && bad > beyondP99:
 			calls[i].Errors.Known = true // a reading counts only with an error rate

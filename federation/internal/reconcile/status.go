@@ -22,6 +22,7 @@ func (v *View) Status() explain.Status {
 		IgnoredExports: v.allIgnored(), Authors: names(v.Authors), Disagreements: v.Disagreements, AuthorsWarning: v.authorsWarning(),
 		Fences: v.fenceStatus(),
 	}
+	v.AddAnswers(s.Services)
 	for _, m := range v.Members {
 		s.Members = append(s.Members, member(m))
 		if len(s.Fences) > 0 && !m.ReadsPromotions {
@@ -33,6 +34,9 @@ func (v *View) Status() explain.Status {
 	}
 	return s
 }
+
+// AddAnswers gives services what this cluster's callers have got from them.
+func (v *View) AddAnswers(services []explain.Service) { explain.AddAnswers(services, v.requests()) }
 
 func member(m MemberView) explain.Member {
 	out := explain.Member{

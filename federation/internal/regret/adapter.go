@@ -1,22 +1,41 @@
 package regret
 
 import (
+	"slices"
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation/degraded"
 )
 
-// This is the adapter for the rule of 62d671a6, which knows no classes, statuses or pooling.
+// This file has all that an earlier release's rule lacks. testdata has its counterpart for that release.
 
-func kindOf(q *request, _ bool) degraded.Kind { return degraded.Kind{Client: q.client, Path: q.path} }
-
-func outcomeOf(status int) degraded.Outcome {
-	if status >= 500 {
-		return degraded.Failed
-	}
-	return degraded.Served
+func kindOf(q *request, write bool) degraded.Kind {
+	return degraded.Kind{Client: q.client, Path: q.path, Write: write}
 }
 
+func outcomeOf(status int) degraded.Outcome { return degraded.OfStatus(status) }
+
+// operator is a model of the route feed, without its delay of up to a quarter of a second.
 type operator struct{}
 
-func (operator) relay(time.Duration, []gateway) {}
+// relay gives each gateway the sum of the others' counts.
+func (operator) relay(now time.Duration, gateways []gateway) {
+	own := make([][]degraded.Count, len(gateways))
+	for target := range slices.Backward(gateways[0].targets) {
+		var sum []degraded.Count
+		for i, g := range gateways {
+			own[i] = g.targets[target].Counts(now)
+			for _, n := range own[i] {
+				sum = degraded.AddCount(sum, n)
+			}
+		}
+		for i, g := range gateways {
+			others := slices.Clone(sum)
+			for _, n := range own[i] {
+				n.Calls = -n.Calls
+				others = degraded.AddCount(others, n)
+			}
+			g.targets[target].Pool(now, others)
+		}
+	}
+}

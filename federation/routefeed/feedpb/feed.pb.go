@@ -32,7 +32,9 @@ type GatewayMessage struct {
 	// between its reports have nothing else.
 	Heartbeat bool `protobuf:"varint,3,opt,name=heartbeat,proto3" json:"heartbeat,omitempty"`
 	// The gateway's monotonic clock, for confirmations; 0 from a gateway that does not fence.
-	ClockUs       int64 `protobuf:"varint,4,opt,name=clock_us,json=clockUs,proto3" json:"clock_us,omitempty"`
+	ClockUs int64 `protobuf:"varint,4,opt,name=clock_us,json=clockUs,proto3" json:"clock_us,omitempty"`
+	// Set, even if empty, beside each report of a gateway that pools its counts.
+	Counts        *Counts `protobuf:"bytes,5,opt,name=counts,proto3" json:"counts,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -95,6 +97,13 @@ func (x *GatewayMessage) GetClockUs() int64 {
 	return 0
 }
 
+func (x *GatewayMessage) GetCounts() *Counts {
+	if x != nil {
+		return x.Counts
+	}
+	return nil
+}
+
 type OperatorMessage struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Types that are valid to be assigned to Body:
@@ -103,6 +112,7 @@ type OperatorMessage struct {
 	//	*OperatorMessage_Delta
 	//	*OperatorMessage_Orders
 	//	*OperatorMessage_Confirmation
+	//	*OperatorMessage_Counts
 	Body          isOperatorMessage_Body `protobuf_oneof:"body"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -181,6 +191,15 @@ func (x *OperatorMessage) GetConfirmation() *Confirmation {
 	return nil
 }
 
+func (x *OperatorMessage) GetCounts() *Counts {
+	if x != nil {
+		if x, ok := x.Body.(*OperatorMessage_Counts); ok {
+			return x.Counts
+		}
+	}
+	return nil
+}
+
 type isOperatorMessage_Body interface {
 	isOperatorMessage_Body()
 }
@@ -201,6 +220,11 @@ type OperatorMessage_Confirmation struct {
 	Confirmation *Confirmation `protobuf:"bytes,4,opt,name=confirmation,proto3,oneof"`
 }
 
+type OperatorMessage_Counts struct {
+	// The sum of what the other gateways have counted, for a gateway that pools its own.
+	Counts *Counts `protobuf:"bytes,5,opt,name=counts,proto3,oneof"`
+}
+
 func (*OperatorMessage_Full) isOperatorMessage_Body() {}
 
 func (*OperatorMessage_Delta) isOperatorMessage_Body() {}
@@ -208,6 +232,192 @@ func (*OperatorMessage_Delta) isOperatorMessage_Body() {}
 func (*OperatorMessage_Orders) isOperatorMessage_Body() {}
 
 func (*OperatorMessage_Confirmation) isOperatorMessage_Body() {}
+
+func (*OperatorMessage_Counts) isOperatorMessage_Body() {}
+
+// Counts are the sampled calls that have ended in about one second; see package degraded.
+type Counts struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// A gateway repeats its counts under the same number until it has new ones.
+	Sequence      uint64          `protobuf:"varint,1,opt,name=sequence,proto3" json:"sequence,omitempty"`
+	Targets       []*TargetCounts `protobuf:"bytes,2,rep,name=targets,proto3" json:"targets,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Counts) Reset() {
+	*x = Counts{}
+	mi := &file_feedpb_feed_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Counts) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Counts) ProtoMessage() {}
+
+func (x *Counts) ProtoReflect() protoreflect.Message {
+	mi := &file_feedpb_feed_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Counts.ProtoReflect.Descriptor instead.
+func (*Counts) Descriptor() ([]byte, []int) {
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *Counts) GetSequence() uint64 {
+	if x != nil {
+		return x.Sequence
+	}
+	return 0
+}
+
+func (x *Counts) GetTargets() []*TargetCounts {
+	if x != nil {
+		return x.Targets
+	}
+	return nil
+}
+
+type TargetCounts struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Port          *ServicePort           `protobuf:"bytes,1,opt,name=port,proto3" json:"port,omitempty"`
+	Cluster       string                 `protobuf:"bytes,2,opt,name=cluster,proto3" json:"cluster,omitempty"`
+	Counts        []*Count               `protobuf:"bytes,3,rep,name=counts,proto3" json:"counts,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TargetCounts) Reset() {
+	*x = TargetCounts{}
+	mi := &file_feedpb_feed_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TargetCounts) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TargetCounts) ProtoMessage() {}
+
+func (x *TargetCounts) ProtoReflect() protoreflect.Message {
+	mi := &file_feedpb_feed_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TargetCounts.ProtoReflect.Descriptor instead.
+func (*TargetCounts) Descriptor() ([]byte, []int) {
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *TargetCounts) GetPort() *ServicePort {
+	if x != nil {
+		return x.Port
+	}
+	return nil
+}
+
+func (x *TargetCounts) GetCluster() string {
+	if x != nil {
+		return x.Cluster
+	}
+	return ""
+}
+
+func (x *TargetCounts) GetCounts() []*Count {
+	if x != nil {
+		return x.Counts
+	}
+	return nil
+}
+
+// Count is calls that have ended alike.
+type Count struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Write bool                   `protobuf:"varint,1,opt,name=write,proto3" json:"write,omitempty"`
+	// A degraded.Outcome. A gateway ignores one that it does not know.
+	Outcome       uint32 `protobuf:"varint,2,opt,name=outcome,proto3" json:"outcome,omitempty"`
+	TookUs        uint64 `protobuf:"varint,3,opt,name=took_us,json=tookUs,proto3" json:"took_us,omitempty"`
+	Calls         uint32 `protobuf:"varint,4,opt,name=calls,proto3" json:"calls,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Count) Reset() {
+	*x = Count{}
+	mi := &file_feedpb_feed_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Count) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Count) ProtoMessage() {}
+
+func (x *Count) ProtoReflect() protoreflect.Message {
+	mi := &file_feedpb_feed_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Count.ProtoReflect.Descriptor instead.
+func (*Count) Descriptor() ([]byte, []int) {
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *Count) GetWrite() bool {
+	if x != nil {
+		return x.Write
+	}
+	return false
+}
+
+func (x *Count) GetOutcome() uint32 {
+	if x != nil {
+		return x.Outcome
+	}
+	return 0
+}
+
+func (x *Count) GetTookUs() uint64 {
+	if x != nil {
+		return x.TookUs
+	}
+	return 0
+}
+
+func (x *Count) GetCalls() uint32 {
+	if x != nil {
+		return x.Calls
+	}
+	return 0
+}
 
 // Confirmation renews the leases of a table: the policy store stood by it at a moment.
 type Confirmation struct {
@@ -221,7 +431,7 @@ type Confirmation struct {
 
 func (x *Confirmation) Reset() {
 	*x = Confirmation{}
-	mi := &file_feedpb_feed_proto_msgTypes[2]
+	mi := &file_feedpb_feed_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -233,7 +443,7 @@ func (x *Confirmation) String() string {
 func (*Confirmation) ProtoMessage() {}
 
 func (x *Confirmation) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[2]
+	mi := &file_feedpb_feed_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -246,7 +456,7 @@ func (x *Confirmation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Confirmation.ProtoReflect.Descriptor instead.
 func (*Confirmation) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{2}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Confirmation) GetVersion() *TableVersion {
@@ -279,7 +489,7 @@ type Fence struct {
 
 func (x *Fence) Reset() {
 	*x = Fence{}
-	mi := &file_feedpb_feed_proto_msgTypes[3]
+	mi := &file_feedpb_feed_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -291,7 +501,7 @@ func (x *Fence) String() string {
 func (*Fence) ProtoMessage() {}
 
 func (x *Fence) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[3]
+	mi := &file_feedpb_feed_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -304,7 +514,7 @@ func (x *Fence) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fence.ProtoReflect.Descriptor instead.
 func (*Fence) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{3}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Fence) GetOrigin() string {
@@ -352,7 +562,7 @@ type Orders struct {
 
 func (x *Orders) Reset() {
 	*x = Orders{}
-	mi := &file_feedpb_feed_proto_msgTypes[4]
+	mi := &file_feedpb_feed_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -364,7 +574,7 @@ func (x *Orders) String() string {
 func (*Orders) ProtoMessage() {}
 
 func (x *Orders) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[4]
+	mi := &file_feedpb_feed_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -377,7 +587,7 @@ func (x *Orders) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Orders.ProtoReflect.Descriptor instead.
 func (*Orders) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{4}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Orders) GetOrders() []*Order {
@@ -413,7 +623,7 @@ type Order struct {
 
 func (x *Order) Reset() {
 	*x = Order{}
-	mi := &file_feedpb_feed_proto_msgTypes[5]
+	mi := &file_feedpb_feed_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -425,7 +635,7 @@ func (x *Order) String() string {
 func (*Order) ProtoMessage() {}
 
 func (x *Order) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[5]
+	mi := &file_feedpb_feed_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -438,7 +648,7 @@ func (x *Order) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Order.ProtoReflect.Descriptor instead.
 func (*Order) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{5}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Order) GetDrill() string {
@@ -547,7 +757,7 @@ type Cut struct {
 
 func (x *Cut) Reset() {
 	*x = Cut{}
-	mi := &file_feedpb_feed_proto_msgTypes[6]
+	mi := &file_feedpb_feed_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -559,7 +769,7 @@ func (x *Cut) String() string {
 func (*Cut) ProtoMessage() {}
 
 func (x *Cut) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[6]
+	mi := &file_feedpb_feed_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -572,7 +782,7 @@ func (x *Cut) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Cut.ProtoReflect.Descriptor instead.
 func (*Cut) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{6}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Cut) GetCluster() string {
@@ -628,7 +838,7 @@ type TableVersion struct {
 
 func (x *TableVersion) Reset() {
 	*x = TableVersion{}
-	mi := &file_feedpb_feed_proto_msgTypes[7]
+	mi := &file_feedpb_feed_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -640,7 +850,7 @@ func (x *TableVersion) String() string {
 func (*TableVersion) ProtoMessage() {}
 
 func (x *TableVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[7]
+	mi := &file_feedpb_feed_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -653,7 +863,7 @@ func (x *TableVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableVersion.ProtoReflect.Descriptor instead.
 func (*TableVersion) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{7}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *TableVersion) GetEpoch() uint64 {
@@ -712,7 +922,7 @@ type Table struct {
 
 func (x *Table) Reset() {
 	*x = Table{}
-	mi := &file_feedpb_feed_proto_msgTypes[8]
+	mi := &file_feedpb_feed_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -724,7 +934,7 @@ func (x *Table) String() string {
 func (*Table) ProtoMessage() {}
 
 func (x *Table) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[8]
+	mi := &file_feedpb_feed_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -737,7 +947,7 @@ func (x *Table) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Table.ProtoReflect.Descriptor instead.
 func (*Table) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{8}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Table) GetVersion() *TableVersion {
@@ -891,7 +1101,7 @@ type Replica struct {
 
 func (x *Replica) Reset() {
 	*x = Replica{}
-	mi := &file_feedpb_feed_proto_msgTypes[9]
+	mi := &file_feedpb_feed_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -903,7 +1113,7 @@ func (x *Replica) String() string {
 func (*Replica) ProtoMessage() {}
 
 func (x *Replica) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[9]
+	mi := &file_feedpb_feed_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -916,7 +1126,7 @@ func (x *Replica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replica.ProtoReflect.Descriptor instead.
 func (*Replica) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{9}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Replica) GetZone() string {
@@ -945,7 +1155,7 @@ type ServiceHealth struct {
 
 func (x *ServiceHealth) Reset() {
 	*x = ServiceHealth{}
-	mi := &file_feedpb_feed_proto_msgTypes[10]
+	mi := &file_feedpb_feed_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -957,7 +1167,7 @@ func (x *ServiceHealth) String() string {
 func (*ServiceHealth) ProtoMessage() {}
 
 func (x *ServiceHealth) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[10]
+	mi := &file_feedpb_feed_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -970,7 +1180,7 @@ func (x *ServiceHealth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServiceHealth.ProtoReflect.Descriptor instead.
 func (*ServiceHealth) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{10}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ServiceHealth) GetService() *ServiceName {
@@ -1036,7 +1246,7 @@ type Delta struct {
 
 func (x *Delta) Reset() {
 	*x = Delta{}
-	mi := &file_feedpb_feed_proto_msgTypes[11]
+	mi := &file_feedpb_feed_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1048,7 +1258,7 @@ func (x *Delta) String() string {
 func (*Delta) ProtoMessage() {}
 
 func (x *Delta) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[11]
+	mi := &file_feedpb_feed_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1061,7 +1271,7 @@ func (x *Delta) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Delta.ProtoReflect.Descriptor instead.
 func (*Delta) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{11}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Delta) GetBase() *TableVersion {
@@ -1270,7 +1480,7 @@ type ServiceName struct {
 
 func (x *ServiceName) Reset() {
 	*x = ServiceName{}
-	mi := &file_feedpb_feed_proto_msgTypes[12]
+	mi := &file_feedpb_feed_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1282,7 +1492,7 @@ func (x *ServiceName) String() string {
 func (*ServiceName) ProtoMessage() {}
 
 func (x *ServiceName) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[12]
+	mi := &file_feedpb_feed_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1295,7 +1505,7 @@ func (x *ServiceName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServiceName.ProtoReflect.Descriptor instead.
 func (*ServiceName) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{12}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ServiceName) GetNamespace() string {
@@ -1324,7 +1534,7 @@ type Access struct {
 
 func (x *Access) Reset() {
 	*x = Access{}
-	mi := &file_feedpb_feed_proto_msgTypes[13]
+	mi := &file_feedpb_feed_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1336,7 +1546,7 @@ func (x *Access) String() string {
 func (*Access) ProtoMessage() {}
 
 func (x *Access) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[13]
+	mi := &file_feedpb_feed_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1349,7 +1559,7 @@ func (x *Access) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Access.ProtoReflect.Descriptor instead.
 func (*Access) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{13}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Access) GetService() *ServiceName {
@@ -1385,7 +1595,7 @@ type AccessPolicy struct {
 
 func (x *AccessPolicy) Reset() {
 	*x = AccessPolicy{}
-	mi := &file_feedpb_feed_proto_msgTypes[14]
+	mi := &file_feedpb_feed_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1397,7 +1607,7 @@ func (x *AccessPolicy) String() string {
 func (*AccessPolicy) ProtoMessage() {}
 
 func (x *AccessPolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[14]
+	mi := &file_feedpb_feed_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1410,7 +1620,7 @@ func (x *AccessPolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AccessPolicy.ProtoReflect.Descriptor instead.
 func (*AccessPolicy) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{14}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *AccessPolicy) GetName() string {
@@ -1453,7 +1663,7 @@ type AccessRule struct {
 
 func (x *AccessRule) Reset() {
 	*x = AccessRule{}
-	mi := &file_feedpb_feed_proto_msgTypes[15]
+	mi := &file_feedpb_feed_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1465,7 +1675,7 @@ func (x *AccessRule) String() string {
 func (*AccessRule) ProtoMessage() {}
 
 func (x *AccessRule) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[15]
+	mi := &file_feedpb_feed_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1478,7 +1688,7 @@ func (x *AccessRule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AccessRule.ProtoReflect.Descriptor instead.
 func (*AccessRule) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{15}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *AccessRule) GetClusters() []string {
@@ -1513,7 +1723,7 @@ type AccessCaller struct {
 
 func (x *AccessCaller) Reset() {
 	*x = AccessCaller{}
-	mi := &file_feedpb_feed_proto_msgTypes[16]
+	mi := &file_feedpb_feed_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1525,7 +1735,7 @@ func (x *AccessCaller) String() string {
 func (*AccessCaller) ProtoMessage() {}
 
 func (x *AccessCaller) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[16]
+	mi := &file_feedpb_feed_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1538,7 +1748,7 @@ func (x *AccessCaller) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AccessCaller.ProtoReflect.Descriptor instead.
 func (*AccessCaller) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{16}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *AccessCaller) GetNamespace() string {
@@ -1569,7 +1779,7 @@ type ServicePort struct {
 
 func (x *ServicePort) Reset() {
 	*x = ServicePort{}
-	mi := &file_feedpb_feed_proto_msgTypes[17]
+	mi := &file_feedpb_feed_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1581,7 +1791,7 @@ func (x *ServicePort) String() string {
 func (*ServicePort) ProtoMessage() {}
 
 func (x *ServicePort) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[17]
+	mi := &file_feedpb_feed_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1594,7 +1804,7 @@ func (x *ServicePort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServicePort.ProtoReflect.Descriptor instead.
 func (*ServicePort) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{17}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ServicePort) GetNamespace() string {
@@ -1638,7 +1848,7 @@ type GatewayAddress struct {
 
 func (x *GatewayAddress) Reset() {
 	*x = GatewayAddress{}
-	mi := &file_feedpb_feed_proto_msgTypes[18]
+	mi := &file_feedpb_feed_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1650,7 +1860,7 @@ func (x *GatewayAddress) String() string {
 func (*GatewayAddress) ProtoMessage() {}
 
 func (x *GatewayAddress) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[18]
+	mi := &file_feedpb_feed_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1663,7 +1873,7 @@ func (x *GatewayAddress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GatewayAddress.ProtoReflect.Descriptor instead.
 func (*GatewayAddress) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{18}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *GatewayAddress) GetInstance() string {
@@ -1712,7 +1922,7 @@ type Peer struct {
 
 func (x *Peer) Reset() {
 	*x = Peer{}
-	mi := &file_feedpb_feed_proto_msgTypes[19]
+	mi := &file_feedpb_feed_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1724,7 +1934,7 @@ func (x *Peer) String() string {
 func (*Peer) ProtoMessage() {}
 
 func (x *Peer) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[19]
+	mi := &file_feedpb_feed_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1737,7 +1947,7 @@ func (x *Peer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Peer.ProtoReflect.Descriptor instead.
 func (*Peer) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{19}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Peer) GetCluster() string {
@@ -1800,7 +2010,7 @@ type Place struct {
 
 func (x *Place) Reset() {
 	*x = Place{}
-	mi := &file_feedpb_feed_proto_msgTypes[20]
+	mi := &file_feedpb_feed_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1812,7 +2022,7 @@ func (x *Place) String() string {
 func (*Place) ProtoMessage() {}
 
 func (x *Place) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[20]
+	mi := &file_feedpb_feed_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1825,7 +2035,7 @@ func (x *Place) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Place.ProtoReflect.Descriptor instead.
 func (*Place) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{20}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Place) GetRegion() string {
@@ -1861,7 +2071,7 @@ type Residency struct {
 
 func (x *Residency) Reset() {
 	*x = Residency{}
-	mi := &file_feedpb_feed_proto_msgTypes[21]
+	mi := &file_feedpb_feed_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1873,7 +2083,7 @@ func (x *Residency) String() string {
 func (*Residency) ProtoMessage() {}
 
 func (x *Residency) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[21]
+	mi := &file_feedpb_feed_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1886,7 +2096,7 @@ func (x *Residency) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Residency.ProtoReflect.Descriptor instead.
 func (*Residency) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{21}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Residency) GetOrigin() string {
@@ -1963,7 +2173,7 @@ type Operator struct {
 
 func (x *Operator) Reset() {
 	*x = Operator{}
-	mi := &file_feedpb_feed_proto_msgTypes[22]
+	mi := &file_feedpb_feed_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1975,7 +2185,7 @@ func (x *Operator) String() string {
 func (*Operator) ProtoMessage() {}
 
 func (x *Operator) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[22]
+	mi := &file_feedpb_feed_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1988,7 +2198,7 @@ func (x *Operator) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Operator.ProtoReflect.Descriptor instead.
 func (*Operator) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{22}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Operator) GetName() string {
@@ -2045,14 +2255,16 @@ type Route struct {
 	// Absent is the default: calls leave a target that is grossly worse than another.
 	Degraded *DegradedPolicy `protobuf:"bytes,19,opt,name=degraded,proto3" json:"degraded,omitempty"`
 	// In the order of precedence. A gateway that does not report routes_requests ignores them.
-	HttpRules     []*HTTPRule `protobuf:"bytes,20,rep,name=http_rules,json=httpRules,proto3" json:"http_rules,omitempty"`
+	HttpRules []*HTTPRule `protobuf:"bytes,20,rep,name=http_rules,json=httpRules,proto3" json:"http_rules,omitempty"`
+	// Further statuses that count as failures when targets are compared.
+	FailureCodes  []uint32 `protobuf:"varint,21,rep,packed,name=failure_codes,json=failureCodes,proto3" json:"failure_codes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Route) Reset() {
 	*x = Route{}
-	mi := &file_feedpb_feed_proto_msgTypes[23]
+	mi := &file_feedpb_feed_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2064,7 +2276,7 @@ func (x *Route) String() string {
 func (*Route) ProtoMessage() {}
 
 func (x *Route) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[23]
+	mi := &file_feedpb_feed_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2077,7 +2289,7 @@ func (x *Route) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Route.ProtoReflect.Descriptor instead.
 func (*Route) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{23}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Route) GetPort() *ServicePort {
@@ -2220,6 +2432,13 @@ func (x *Route) GetHttpRules() []*HTTPRule {
 	return nil
 }
 
+func (x *Route) GetFailureCodes() []uint32 {
+	if x != nil {
+		return x.FailureCodes
+	}
+	return nil
+}
+
 // HTTPRule is one match of an HTTPRoute's or GRPCRoute's rule; see package httprule.
 type HTTPRule struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -2238,7 +2457,7 @@ type HTTPRule struct {
 
 func (x *HTTPRule) Reset() {
 	*x = HTTPRule{}
-	mi := &file_feedpb_feed_proto_msgTypes[24]
+	mi := &file_feedpb_feed_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2250,7 +2469,7 @@ func (x *HTTPRule) String() string {
 func (*HTTPRule) ProtoMessage() {}
 
 func (x *HTTPRule) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[24]
+	mi := &file_feedpb_feed_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2263,7 +2482,7 @@ func (x *HTTPRule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HTTPRule.ProtoReflect.Descriptor instead.
 func (*HTTPRule) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{24}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *HTTPRule) GetName() string {
@@ -2330,7 +2549,7 @@ type HTTPMatch struct {
 
 func (x *HTTPMatch) Reset() {
 	*x = HTTPMatch{}
-	mi := &file_feedpb_feed_proto_msgTypes[25]
+	mi := &file_feedpb_feed_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2342,7 +2561,7 @@ func (x *HTTPMatch) String() string {
 func (*HTTPMatch) ProtoMessage() {}
 
 func (x *HTTPMatch) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[25]
+	mi := &file_feedpb_feed_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2355,7 +2574,7 @@ func (x *HTTPMatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HTTPMatch.ProtoReflect.Descriptor instead.
 func (*HTTPMatch) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{25}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *HTTPMatch) GetPath() *TextMatch {
@@ -2413,7 +2632,7 @@ type TextMatch struct {
 
 func (x *TextMatch) Reset() {
 	*x = TextMatch{}
-	mi := &file_feedpb_feed_proto_msgTypes[26]
+	mi := &file_feedpb_feed_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2425,7 +2644,7 @@ func (x *TextMatch) String() string {
 func (*TextMatch) ProtoMessage() {}
 
 func (x *TextMatch) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[26]
+	mi := &file_feedpb_feed_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2438,7 +2657,7 @@ func (x *TextMatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TextMatch.ProtoReflect.Descriptor instead.
 func (*TextMatch) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{26}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *TextMatch) GetName() string {
@@ -2475,7 +2694,7 @@ type HTTPBackend struct {
 
 func (x *HTTPBackend) Reset() {
 	*x = HTTPBackend{}
-	mi := &file_feedpb_feed_proto_msgTypes[27]
+	mi := &file_feedpb_feed_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2487,7 +2706,7 @@ func (x *HTTPBackend) String() string {
 func (*HTTPBackend) ProtoMessage() {}
 
 func (x *HTTPBackend) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[27]
+	mi := &file_feedpb_feed_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2500,7 +2719,7 @@ func (x *HTTPBackend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HTTPBackend.ProtoReflect.Descriptor instead.
 func (*HTTPBackend) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{27}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *HTTPBackend) GetPort() *ServicePort {
@@ -2545,7 +2764,7 @@ type HTTPFilters struct {
 
 func (x *HTTPFilters) Reset() {
 	*x = HTTPFilters{}
-	mi := &file_feedpb_feed_proto_msgTypes[28]
+	mi := &file_feedpb_feed_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2557,7 +2776,7 @@ func (x *HTTPFilters) String() string {
 func (*HTTPFilters) ProtoMessage() {}
 
 func (x *HTTPFilters) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[28]
+	mi := &file_feedpb_feed_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2570,7 +2789,7 @@ func (x *HTTPFilters) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HTTPFilters.ProtoReflect.Descriptor instead.
 func (*HTTPFilters) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{28}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *HTTPFilters) GetRequestHeaders() *HeaderChanges {
@@ -2619,7 +2838,7 @@ type HeaderChanges struct {
 
 func (x *HeaderChanges) Reset() {
 	*x = HeaderChanges{}
-	mi := &file_feedpb_feed_proto_msgTypes[29]
+	mi := &file_feedpb_feed_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2631,7 +2850,7 @@ func (x *HeaderChanges) String() string {
 func (*HeaderChanges) ProtoMessage() {}
 
 func (x *HeaderChanges) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[29]
+	mi := &file_feedpb_feed_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2644,7 +2863,7 @@ func (x *HeaderChanges) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeaderChanges.ProtoReflect.Descriptor instead.
 func (*HeaderChanges) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{29}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *HeaderChanges) GetRemove() []string {
@@ -2678,7 +2897,7 @@ type HeaderField struct {
 
 func (x *HeaderField) Reset() {
 	*x = HeaderField{}
-	mi := &file_feedpb_feed_proto_msgTypes[30]
+	mi := &file_feedpb_feed_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2690,7 +2909,7 @@ func (x *HeaderField) String() string {
 func (*HeaderField) ProtoMessage() {}
 
 func (x *HeaderField) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[30]
+	mi := &file_feedpb_feed_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2703,7 +2922,7 @@ func (x *HeaderField) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeaderField.ProtoReflect.Descriptor instead.
 func (*HeaderField) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{30}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *HeaderField) GetName() string {
@@ -2732,7 +2951,7 @@ type HTTPRedirect struct {
 
 func (x *HTTPRedirect) Reset() {
 	*x = HTTPRedirect{}
-	mi := &file_feedpb_feed_proto_msgTypes[31]
+	mi := &file_feedpb_feed_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2744,7 +2963,7 @@ func (x *HTTPRedirect) String() string {
 func (*HTTPRedirect) ProtoMessage() {}
 
 func (x *HTTPRedirect) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[31]
+	mi := &file_feedpb_feed_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2757,7 +2976,7 @@ func (x *HTTPRedirect) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HTTPRedirect.ProtoReflect.Descriptor instead.
 func (*HTTPRedirect) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{31}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *HTTPRedirect) GetStatus() uint32 {
@@ -2800,7 +3019,7 @@ type URLChange struct {
 
 func (x *URLChange) Reset() {
 	*x = URLChange{}
-	mi := &file_feedpb_feed_proto_msgTypes[32]
+	mi := &file_feedpb_feed_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2812,7 +3031,7 @@ func (x *URLChange) String() string {
 func (*URLChange) ProtoMessage() {}
 
 func (x *URLChange) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[32]
+	mi := &file_feedpb_feed_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2825,7 +3044,7 @@ func (x *URLChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use URLChange.ProtoReflect.Descriptor instead.
 func (*URLChange) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{32}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *URLChange) GetHost() string {
@@ -2860,7 +3079,7 @@ type HTTPMirror struct {
 
 func (x *HTTPMirror) Reset() {
 	*x = HTTPMirror{}
-	mi := &file_feedpb_feed_proto_msgTypes[33]
+	mi := &file_feedpb_feed_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2872,7 +3091,7 @@ func (x *HTTPMirror) String() string {
 func (*HTTPMirror) ProtoMessage() {}
 
 func (x *HTTPMirror) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[33]
+	mi := &file_feedpb_feed_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2885,7 +3104,7 @@ func (x *HTTPMirror) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HTTPMirror.ProtoReflect.Descriptor instead.
 func (*HTTPMirror) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{33}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *HTTPMirror) GetPort() *ServicePort {
@@ -2923,7 +3142,7 @@ type DegradedPolicy struct {
 
 func (x *DegradedPolicy) Reset() {
 	*x = DegradedPolicy{}
-	mi := &file_feedpb_feed_proto_msgTypes[34]
+	mi := &file_feedpb_feed_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2935,7 +3154,7 @@ func (x *DegradedPolicy) String() string {
 func (*DegradedPolicy) ProtoMessage() {}
 
 func (x *DegradedPolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[34]
+	mi := &file_feedpb_feed_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2948,7 +3167,7 @@ func (x *DegradedPolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DegradedPolicy.ProtoReflect.Descriptor instead.
 func (*DegradedPolicy) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{34}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *DegradedPolicy) GetOff() bool {
@@ -2987,7 +3206,7 @@ type HTTPPolicy struct {
 
 func (x *HTTPPolicy) Reset() {
 	*x = HTTPPolicy{}
-	mi := &file_feedpb_feed_proto_msgTypes[35]
+	mi := &file_feedpb_feed_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2999,7 +3218,7 @@ func (x *HTTPPolicy) String() string {
 func (*HTTPPolicy) ProtoMessage() {}
 
 func (x *HTTPPolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[35]
+	mi := &file_feedpb_feed_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3012,7 +3231,7 @@ func (x *HTTPPolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HTTPPolicy.ProtoReflect.Descriptor instead.
 func (*HTTPPolicy) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{35}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *HTTPPolicy) GetTimeoutUs() uint64 {
@@ -3050,7 +3269,7 @@ type HTTPRetries struct {
 
 func (x *HTTPRetries) Reset() {
 	*x = HTTPRetries{}
-	mi := &file_feedpb_feed_proto_msgTypes[36]
+	mi := &file_feedpb_feed_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3062,7 +3281,7 @@ func (x *HTTPRetries) String() string {
 func (*HTTPRetries) ProtoMessage() {}
 
 func (x *HTTPRetries) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[36]
+	mi := &file_feedpb_feed_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3075,7 +3294,7 @@ func (x *HTTPRetries) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HTTPRetries.ProtoReflect.Descriptor instead.
 func (*HTTPRetries) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{36}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *HTTPRetries) GetAttempts() uint32 {
@@ -3112,7 +3331,7 @@ type PodRoute struct {
 
 func (x *PodRoute) Reset() {
 	*x = PodRoute{}
-	mi := &file_feedpb_feed_proto_msgTypes[37]
+	mi := &file_feedpb_feed_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3124,7 +3343,7 @@ func (x *PodRoute) String() string {
 func (*PodRoute) ProtoMessage() {}
 
 func (x *PodRoute) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[37]
+	mi := &file_feedpb_feed_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3137,7 +3356,7 @@ func (x *PodRoute) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PodRoute.ProtoReflect.Descriptor instead.
 func (*PodRoute) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{37}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *PodRoute) GetPod() *PodID {
@@ -3164,7 +3383,7 @@ type PodID struct {
 
 func (x *PodID) Reset() {
 	*x = PodID{}
-	mi := &file_feedpb_feed_proto_msgTypes[38]
+	mi := &file_feedpb_feed_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3176,7 +3395,7 @@ func (x *PodID) String() string {
 func (*PodID) ProtoMessage() {}
 
 func (x *PodID) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[38]
+	mi := &file_feedpb_feed_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3189,7 +3408,7 @@ func (x *PodID) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PodID.ProtoReflect.Descriptor instead.
 func (*PodID) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{38}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *PodID) GetCluster() string {
@@ -3216,7 +3435,7 @@ type PodPort struct {
 
 func (x *PodPort) Reset() {
 	*x = PodPort{}
-	mi := &file_feedpb_feed_proto_msgTypes[39]
+	mi := &file_feedpb_feed_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3228,7 +3447,7 @@ func (x *PodPort) String() string {
 func (*PodPort) ProtoMessage() {}
 
 func (x *PodPort) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[39]
+	mi := &file_feedpb_feed_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3241,7 +3460,7 @@ func (x *PodPort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PodPort.ProtoReflect.Descriptor instead.
 func (*PodPort) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{39}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *PodPort) GetPort() *ServicePort {
@@ -3268,7 +3487,7 @@ type Tier struct {
 
 func (x *Tier) Reset() {
 	*x = Tier{}
-	mi := &file_feedpb_feed_proto_msgTypes[40]
+	mi := &file_feedpb_feed_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3280,7 +3499,7 @@ func (x *Tier) String() string {
 func (*Tier) ProtoMessage() {}
 
 func (x *Tier) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[40]
+	mi := &file_feedpb_feed_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3293,7 +3512,7 @@ func (x *Tier) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tier.ProtoReflect.Descriptor instead.
 func (*Tier) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{40}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Tier) GetRegion() string {
@@ -3323,7 +3542,7 @@ type Target struct {
 
 func (x *Target) Reset() {
 	*x = Target{}
-	mi := &file_feedpb_feed_proto_msgTypes[41]
+	mi := &file_feedpb_feed_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3335,7 +3554,7 @@ func (x *Target) String() string {
 func (*Target) ProtoMessage() {}
 
 func (x *Target) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[41]
+	mi := &file_feedpb_feed_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3348,7 +3567,7 @@ func (x *Target) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Target.ProtoReflect.Descriptor instead.
 func (*Target) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{41}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Target) GetCluster() string {
@@ -3402,7 +3621,7 @@ type Served struct {
 
 func (x *Served) Reset() {
 	*x = Served{}
-	mi := &file_feedpb_feed_proto_msgTypes[42]
+	mi := &file_feedpb_feed_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3414,7 +3633,7 @@ func (x *Served) String() string {
 func (*Served) ProtoMessage() {}
 
 func (x *Served) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[42]
+	mi := &file_feedpb_feed_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3427,7 +3646,7 @@ func (x *Served) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Served.ProtoReflect.Descriptor instead.
 func (*Served) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{42}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *Served) GetPort() *ServicePort {
@@ -3513,7 +3732,7 @@ type ServedZone struct {
 
 func (x *ServedZone) Reset() {
 	*x = ServedZone{}
-	mi := &file_feedpb_feed_proto_msgTypes[43]
+	mi := &file_feedpb_feed_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3525,7 +3744,7 @@ func (x *ServedZone) String() string {
 func (*ServedZone) ProtoMessage() {}
 
 func (x *ServedZone) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[43]
+	mi := &file_feedpb_feed_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3538,7 +3757,7 @@ func (x *ServedZone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServedZone.ProtoReflect.Descriptor instead.
 func (*ServedZone) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{43}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *ServedZone) GetZone() string {
@@ -3582,7 +3801,7 @@ type HealthCheck struct {
 
 func (x *HealthCheck) Reset() {
 	*x = HealthCheck{}
-	mi := &file_feedpb_feed_proto_msgTypes[44]
+	mi := &file_feedpb_feed_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3594,7 +3813,7 @@ func (x *HealthCheck) String() string {
 func (*HealthCheck) ProtoMessage() {}
 
 func (x *HealthCheck) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[44]
+	mi := &file_feedpb_feed_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3607,7 +3826,7 @@ func (x *HealthCheck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HealthCheck.ProtoReflect.Descriptor instead.
 func (*HealthCheck) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{44}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *HealthCheck) GetProtocol() string {
@@ -3651,7 +3870,7 @@ type CheckResult struct {
 
 func (x *CheckResult) Reset() {
 	*x = CheckResult{}
-	mi := &file_feedpb_feed_proto_msgTypes[45]
+	mi := &file_feedpb_feed_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3663,7 +3882,7 @@ func (x *CheckResult) String() string {
 func (*CheckResult) ProtoMessage() {}
 
 func (x *CheckResult) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[45]
+	mi := &file_feedpb_feed_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3676,7 +3895,7 @@ func (x *CheckResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckResult.ProtoReflect.Descriptor instead.
 func (*CheckResult) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{45}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *CheckResult) GetService() *ServiceName {
@@ -3760,7 +3979,7 @@ type Report struct {
 
 func (x *Report) Reset() {
 	*x = Report{}
-	mi := &file_feedpb_feed_proto_msgTypes[46]
+	mi := &file_feedpb_feed_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3772,7 +3991,7 @@ func (x *Report) String() string {
 func (*Report) ProtoMessage() {}
 
 func (x *Report) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[46]
+	mi := &file_feedpb_feed_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3785,7 +4004,7 @@ func (x *Report) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Report.ProtoReflect.Descriptor instead.
 func (*Report) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{46}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *Report) GetInstance() string {
@@ -4017,7 +4236,7 @@ type RelayedPath struct {
 
 func (x *RelayedPath) Reset() {
 	*x = RelayedPath{}
-	mi := &file_feedpb_feed_proto_msgTypes[47]
+	mi := &file_feedpb_feed_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4029,7 +4248,7 @@ func (x *RelayedPath) String() string {
 func (*RelayedPath) ProtoMessage() {}
 
 func (x *RelayedPath) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[47]
+	mi := &file_feedpb_feed_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4042,7 +4261,7 @@ func (x *RelayedPath) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RelayedPath.ProtoReflect.Descriptor instead.
 func (*RelayedPath) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{47}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *RelayedPath) GetCluster() string {
@@ -4078,7 +4297,7 @@ type DegradedTarget struct {
 
 func (x *DegradedTarget) Reset() {
 	*x = DegradedTarget{}
-	mi := &file_feedpb_feed_proto_msgTypes[48]
+	mi := &file_feedpb_feed_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4090,7 +4309,7 @@ func (x *DegradedTarget) String() string {
 func (*DegradedTarget) ProtoMessage() {}
 
 func (x *DegradedTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[48]
+	mi := &file_feedpb_feed_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4103,7 +4322,7 @@ func (x *DegradedTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DegradedTarget.ProtoReflect.Descriptor instead.
 func (*DegradedTarget) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{48}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *DegradedTarget) GetPort() *ServicePort {
@@ -4133,17 +4352,20 @@ type Degradation struct {
 	Symptom string                 `protobuf:"bytes,1,opt,name=symptom,proto3" json:"symptom,omitempty"`
 	LimitUs uint64                 `protobuf:"varint,2,opt,name=limit_us,json=limitUs,proto3" json:"limit_us,omitempty"`
 	// here, there and moved are in thousandths.
-	Here          uint32 `protobuf:"varint,3,opt,name=here,proto3" json:"here,omitempty"`
-	There         uint32 `protobuf:"varint,4,opt,name=there,proto3" json:"there,omitempty"`
-	Other         string `protobuf:"bytes,5,opt,name=other,proto3" json:"other,omitempty"`
-	Moved         uint32 `protobuf:"varint,6,opt,name=moved,proto3" json:"moved,omitempty"`
+	Here  uint32 `protobuf:"varint,3,opt,name=here,proto3" json:"here,omitempty"`
+	There uint32 `protobuf:"varint,4,opt,name=there,proto3" json:"there,omitempty"`
+	Other string `protobuf:"bytes,5,opt,name=other,proto3" json:"other,omitempty"`
+	Moved uint32 `protobuf:"varint,6,opt,name=moved,proto3" json:"moved,omitempty"`
+	// The class of calls that has the symptom; empty is all.
+	Only          string `protobuf:"bytes,7,opt,name=only,proto3" json:"only,omitempty"`
+	Veto          *Veto  `protobuf:"bytes,8,opt,name=veto,proto3" json:"veto,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Degradation) Reset() {
 	*x = Degradation{}
-	mi := &file_feedpb_feed_proto_msgTypes[49]
+	mi := &file_feedpb_feed_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4155,7 +4377,7 @@ func (x *Degradation) String() string {
 func (*Degradation) ProtoMessage() {}
 
 func (x *Degradation) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[49]
+	mi := &file_feedpb_feed_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4168,7 +4390,7 @@ func (x *Degradation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Degradation.ProtoReflect.Descriptor instead.
 func (*Degradation) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{49}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *Degradation) GetSymptom() string {
@@ -4213,6 +4435,89 @@ func (x *Degradation) GetMoved() uint32 {
 	return 0
 }
 
+func (x *Degradation) GetOnly() string {
+	if x != nil {
+		return x.Only
+	}
+	return ""
+}
+
+func (x *Degradation) GetVeto() *Veto {
+	if x != nil {
+		return x.Veto
+	}
+	return nil
+}
+
+// Veto is why a move was refused or taken back; see federation.Veto.
+type Veto struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Cluster       string                 `protobuf:"bytes,1,opt,name=cluster,proto3" json:"cluster,omitempty"`
+	Symptom       string                 `protobuf:"bytes,2,opt,name=symptom,proto3" json:"symptom,omitempty"`
+	Share         uint32                 `protobuf:"varint,3,opt,name=share,proto3" json:"share,omitempty"`
+	TakenBack     bool                   `protobuf:"varint,4,opt,name=taken_back,json=takenBack,proto3" json:"taken_back,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Veto) Reset() {
+	*x = Veto{}
+	mi := &file_feedpb_feed_proto_msgTypes[53]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Veto) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Veto) ProtoMessage() {}
+
+func (x *Veto) ProtoReflect() protoreflect.Message {
+	mi := &file_feedpb_feed_proto_msgTypes[53]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Veto.ProtoReflect.Descriptor instead.
+func (*Veto) Descriptor() ([]byte, []int) {
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{53}
+}
+
+func (x *Veto) GetCluster() string {
+	if x != nil {
+		return x.Cluster
+	}
+	return ""
+}
+
+func (x *Veto) GetSymptom() string {
+	if x != nil {
+		return x.Symptom
+	}
+	return ""
+}
+
+func (x *Veto) GetShare() uint32 {
+	if x != nil {
+		return x.Share
+	}
+	return 0
+}
+
+func (x *Veto) GetTakenBack() bool {
+	if x != nil {
+		return x.TakenBack
+	}
+	return false
+}
+
 // Callers are the clusters whose gateways have a heartbeat connection to the reporting one.
 type Callers struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -4223,7 +4528,7 @@ type Callers struct {
 
 func (x *Callers) Reset() {
 	*x = Callers{}
-	mi := &file_feedpb_feed_proto_msgTypes[50]
+	mi := &file_feedpb_feed_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4235,7 +4540,7 @@ func (x *Callers) String() string {
 func (*Callers) ProtoMessage() {}
 
 func (x *Callers) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[50]
+	mi := &file_feedpb_feed_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4248,7 +4553,7 @@ func (x *Callers) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Callers.ProtoReflect.Descriptor instead.
 func (*Callers) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{50}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *Callers) GetClusters() []string {
@@ -4269,7 +4574,7 @@ type FaultObstacle struct {
 
 func (x *FaultObstacle) Reset() {
 	*x = FaultObstacle{}
-	mi := &file_feedpb_feed_proto_msgTypes[51]
+	mi := &file_feedpb_feed_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4281,7 +4586,7 @@ func (x *FaultObstacle) String() string {
 func (*FaultObstacle) ProtoMessage() {}
 
 func (x *FaultObstacle) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[51]
+	mi := &file_feedpb_feed_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4294,7 +4599,7 @@ func (x *FaultObstacle) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FaultObstacle.ProtoReflect.Descriptor instead.
 func (*FaultObstacle) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{51}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *FaultObstacle) GetKind() string {
@@ -4324,7 +4629,7 @@ type FaultStatus struct {
 
 func (x *FaultStatus) Reset() {
 	*x = FaultStatus{}
-	mi := &file_feedpb_feed_proto_msgTypes[52]
+	mi := &file_feedpb_feed_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4336,7 +4641,7 @@ func (x *FaultStatus) String() string {
 func (*FaultStatus) ProtoMessage() {}
 
 func (x *FaultStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[52]
+	mi := &file_feedpb_feed_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4349,7 +4654,7 @@ func (x *FaultStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FaultStatus.ProtoReflect.Descriptor instead.
 func (*FaultStatus) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{52}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *FaultStatus) GetDrill() string {
@@ -4391,7 +4696,7 @@ type Shares struct {
 
 func (x *Shares) Reset() {
 	*x = Shares{}
-	mi := &file_feedpb_feed_proto_msgTypes[53]
+	mi := &file_feedpb_feed_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4403,7 +4708,7 @@ func (x *Shares) String() string {
 func (*Shares) ProtoMessage() {}
 
 func (x *Shares) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[53]
+	mi := &file_feedpb_feed_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4416,7 +4721,7 @@ func (x *Shares) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Shares.ProtoReflect.Descriptor instead.
 func (*Shares) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{53}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *Shares) GetPort() *ServicePort {
@@ -4464,7 +4769,7 @@ type DrillReading struct {
 
 func (x *DrillReading) Reset() {
 	*x = DrillReading{}
-	mi := &file_feedpb_feed_proto_msgTypes[54]
+	mi := &file_feedpb_feed_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4476,7 +4781,7 @@ func (x *DrillReading) String() string {
 func (*DrillReading) ProtoMessage() {}
 
 func (x *DrillReading) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[54]
+	mi := &file_feedpb_feed_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4489,7 +4794,7 @@ func (x *DrillReading) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrillReading.ProtoReflect.Descriptor instead.
 func (*DrillReading) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{54}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *DrillReading) GetDrill() string {
@@ -4650,7 +4955,7 @@ type Calls struct {
 
 func (x *Calls) Reset() {
 	*x = Calls{}
-	mi := &file_feedpb_feed_proto_msgTypes[55]
+	mi := &file_feedpb_feed_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4662,7 +4967,7 @@ func (x *Calls) String() string {
 func (*Calls) ProtoMessage() {}
 
 func (x *Calls) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[55]
+	mi := &file_feedpb_feed_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4675,7 +4980,7 @@ func (x *Calls) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Calls.ProtoReflect.Descriptor instead.
 func (*Calls) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{55}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *Calls) GetPorts() []*PortCalls {
@@ -4708,7 +5013,7 @@ type PortCalls struct {
 
 func (x *PortCalls) Reset() {
 	*x = PortCalls{}
-	mi := &file_feedpb_feed_proto_msgTypes[56]
+	mi := &file_feedpb_feed_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4720,7 +5025,7 @@ func (x *PortCalls) String() string {
 func (*PortCalls) ProtoMessage() {}
 
 func (x *PortCalls) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[56]
+	mi := &file_feedpb_feed_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4733,7 +5038,7 @@ func (x *PortCalls) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PortCalls.ProtoReflect.Descriptor instead.
 func (*PortCalls) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{56}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *PortCalls) GetPort() *ServicePort {
@@ -4782,7 +5087,7 @@ type Uses struct {
 
 func (x *Uses) Reset() {
 	*x = Uses{}
-	mi := &file_feedpb_feed_proto_msgTypes[57]
+	mi := &file_feedpb_feed_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4794,7 +5099,7 @@ func (x *Uses) String() string {
 func (*Uses) ProtoMessage() {}
 
 func (x *Uses) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[57]
+	mi := &file_feedpb_feed_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4807,7 +5112,7 @@ func (x *Uses) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Uses.ProtoReflect.Descriptor instead.
 func (*Uses) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{57}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *Uses) GetPorts() []*PortUse {
@@ -4837,7 +5142,7 @@ type PortUse struct {
 
 func (x *PortUse) Reset() {
 	*x = PortUse{}
-	mi := &file_feedpb_feed_proto_msgTypes[58]
+	mi := &file_feedpb_feed_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4849,7 +5154,7 @@ func (x *PortUse) String() string {
 func (*PortUse) ProtoMessage() {}
 
 func (x *PortUse) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[58]
+	mi := &file_feedpb_feed_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4862,7 +5167,7 @@ func (x *PortUse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PortUse.ProtoReflect.Descriptor instead.
 func (*PortUse) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{58}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *PortUse) GetPort() *ServicePort {
@@ -4916,7 +5221,7 @@ type Path struct {
 
 func (x *Path) Reset() {
 	*x = Path{}
-	mi := &file_feedpb_feed_proto_msgTypes[59]
+	mi := &file_feedpb_feed_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4928,7 +5233,7 @@ func (x *Path) String() string {
 func (*Path) ProtoMessage() {}
 
 func (x *Path) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[59]
+	mi := &file_feedpb_feed_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4941,7 +5246,7 @@ func (x *Path) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Path.ProtoReflect.Descriptor instead.
 func (*Path) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{59}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *Path) GetCluster() string {
@@ -5045,7 +5350,7 @@ type FailedPort struct {
 
 func (x *FailedPort) Reset() {
 	*x = FailedPort{}
-	mi := &file_feedpb_feed_proto_msgTypes[60]
+	mi := &file_feedpb_feed_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5057,7 +5362,7 @@ func (x *FailedPort) String() string {
 func (*FailedPort) ProtoMessage() {}
 
 func (x *FailedPort) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[60]
+	mi := &file_feedpb_feed_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5070,7 +5375,7 @@ func (x *FailedPort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FailedPort.ProtoReflect.Descriptor instead.
 func (*FailedPort) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{60}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *FailedPort) GetPort() *ServicePort {
@@ -5097,7 +5402,7 @@ type Requests struct {
 
 func (x *Requests) Reset() {
 	*x = Requests{}
-	mi := &file_feedpb_feed_proto_msgTypes[61]
+	mi := &file_feedpb_feed_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5109,7 +5414,7 @@ func (x *Requests) String() string {
 func (*Requests) ProtoMessage() {}
 
 func (x *Requests) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[61]
+	mi := &file_feedpb_feed_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5122,7 +5427,7 @@ func (x *Requests) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Requests.ProtoReflect.Descriptor instead.
 func (*Requests) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{61}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *Requests) GetPorts() []*PortRequests {
@@ -5142,7 +5447,7 @@ type PortRequests struct {
 
 func (x *PortRequests) Reset() {
 	*x = PortRequests{}
-	mi := &file_feedpb_feed_proto_msgTypes[62]
+	mi := &file_feedpb_feed_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5154,7 +5459,7 @@ func (x *PortRequests) String() string {
 func (*PortRequests) ProtoMessage() {}
 
 func (x *PortRequests) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[62]
+	mi := &file_feedpb_feed_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5167,7 +5472,7 @@ func (x *PortRequests) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PortRequests.ProtoReflect.Descriptor instead.
 func (*PortRequests) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{62}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *PortRequests) GetPort() *ServicePort {
@@ -5192,15 +5497,17 @@ type TargetRequests struct {
 	// All requests, in the buckets of table.DurationBounds.
 	Durations []uint32 `protobuf:"varint,3,rep,packed,name=durations,proto3" json:"durations,omitempty"`
 	// The same in the buckets of table.RequestStats.Fine, from the bucket fine_offset to the last one in use.
-	Fine          []uint32 `protobuf:"varint,4,rep,packed,name=fine,proto3" json:"fine,omitempty"`
-	FineOffset    uint32   `protobuf:"varint,5,opt,name=fine_offset,json=fineOffset,proto3" json:"fine_offset,omitempty"`
+	Fine       []uint32 `protobuf:"varint,4,rep,packed,name=fine,proto3" json:"fine,omitempty"`
+	FineOffset uint32   `protobuf:"varint,5,opt,name=fine_offset,json=fineOffset,proto3" json:"fine_offset,omitempty"`
+	// The responses of the classes 2xx to 5xx; empty without any.
+	Statuses      []uint32 `protobuf:"varint,6,rep,packed,name=statuses,proto3" json:"statuses,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *TargetRequests) Reset() {
 	*x = TargetRequests{}
-	mi := &file_feedpb_feed_proto_msgTypes[63]
+	mi := &file_feedpb_feed_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5212,7 +5519,7 @@ func (x *TargetRequests) String() string {
 func (*TargetRequests) ProtoMessage() {}
 
 func (x *TargetRequests) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[63]
+	mi := &file_feedpb_feed_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5225,7 +5532,7 @@ func (x *TargetRequests) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TargetRequests.ProtoReflect.Descriptor instead.
 func (*TargetRequests) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{63}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *TargetRequests) GetCluster() string {
@@ -5263,22 +5570,43 @@ func (x *TargetRequests) GetFineOffset() uint32 {
 	return 0
 }
 
+func (x *TargetRequests) GetStatuses() []uint32 {
+	if x != nil {
+		return x.Statuses
+	}
+	return nil
+}
+
 var File_feedpb_feed_proto protoreflect.FileDescriptor
 
 const file_feedpb_feed_proto_rawDesc = "" +
 	"\n" +
-	"\x11feedpb/feed.proto\x12\x15causeway.routefeed.v1\"\x98\x01\n" +
+	"\x11feedpb/feed.proto\x12\x15causeway.routefeed.v1\"\xcf\x01\n" +
 	"\x0eGatewayMessage\x125\n" +
 	"\x06report\x18\x01 \x01(\v2\x1d.causeway.routefeed.v1.ReportR\x06report\x12\x16\n" +
 	"\x06resync\x18\x02 \x01(\bR\x06resync\x12\x1c\n" +
 	"\theartbeat\x18\x03 \x01(\bR\theartbeat\x12\x19\n" +
-	"\bclock_us\x18\x04 \x01(\x03R\aclockUs\"\x87\x02\n" +
+	"\bclock_us\x18\x04 \x01(\x03R\aclockUs\x125\n" +
+	"\x06counts\x18\x05 \x01(\v2\x1d.causeway.routefeed.v1.CountsR\x06counts\"\xc0\x02\n" +
 	"\x0fOperatorMessage\x122\n" +
 	"\x04full\x18\x01 \x01(\v2\x1c.causeway.routefeed.v1.TableH\x00R\x04full\x124\n" +
 	"\x05delta\x18\x02 \x01(\v2\x1c.causeway.routefeed.v1.DeltaH\x00R\x05delta\x127\n" +
 	"\x06orders\x18\x03 \x01(\v2\x1d.causeway.routefeed.v1.OrdersH\x00R\x06orders\x12I\n" +
-	"\fconfirmation\x18\x04 \x01(\v2#.causeway.routefeed.v1.ConfirmationH\x00R\fconfirmationB\x06\n" +
-	"\x04body\"h\n" +
+	"\fconfirmation\x18\x04 \x01(\v2#.causeway.routefeed.v1.ConfirmationH\x00R\fconfirmation\x127\n" +
+	"\x06counts\x18\x05 \x01(\v2\x1d.causeway.routefeed.v1.CountsH\x00R\x06countsB\x06\n" +
+	"\x04body\"c\n" +
+	"\x06Counts\x12\x1a\n" +
+	"\bsequence\x18\x01 \x01(\x04R\bsequence\x12=\n" +
+	"\atargets\x18\x02 \x03(\v2#.causeway.routefeed.v1.TargetCountsR\atargets\"\x96\x01\n" +
+	"\fTargetCounts\x126\n" +
+	"\x04port\x18\x01 \x01(\v2\".causeway.routefeed.v1.ServicePortR\x04port\x12\x18\n" +
+	"\acluster\x18\x02 \x01(\tR\acluster\x124\n" +
+	"\x06counts\x18\x03 \x03(\v2\x1c.causeway.routefeed.v1.CountR\x06counts\"f\n" +
+	"\x05Count\x12\x14\n" +
+	"\x05write\x18\x01 \x01(\bR\x05write\x12\x18\n" +
+	"\aoutcome\x18\x02 \x01(\rR\aoutcome\x12\x17\n" +
+	"\atook_us\x18\x03 \x01(\x04R\x06tookUs\x12\x14\n" +
+	"\x05calls\x18\x04 \x01(\rR\x05calls\"h\n" +
 	"\fConfirmation\x12=\n" +
 	"\aversion\x18\x01 \x01(\v2#.causeway.routefeed.v1.TableVersionR\aversion\x12\x19\n" +
 	"\bclock_us\x18\x02 \x01(\x03R\aclockUs\"\x84\x01\n" +
@@ -5452,7 +5780,7 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\bOperator\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12%\n" +
 	"\x0egossip_address\x18\x02 \x01(\tR\rgossipAddress\x12\x16\n" +
-	"\x06leader\x18\x03 \x01(\bR\x06leader\"\xd7\x06\n" +
+	"\x06leader\x18\x03 \x01(\bR\x06leader\"\xfc\x06\n" +
 	"\x05Route\x126\n" +
 	"\x04port\x18\x01 \x01(\v2\".causeway.routefeed.v1.ServicePortR\x04port\x12\x1f\n" +
 	"\vegress_port\x18\x02 \x01(\rR\n" +
@@ -5478,7 +5806,8 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\x05fence\x18\x12 \x01(\v2\x1c.causeway.routefeed.v1.FenceR\x05fence\x12A\n" +
 	"\bdegraded\x18\x13 \x01(\v2%.causeway.routefeed.v1.DegradedPolicyR\bdegraded\x12>\n" +
 	"\n" +
-	"http_rules\x18\x14 \x03(\v2\x1f.causeway.routefeed.v1.HTTPRuleR\thttpRules\"\xbb\x02\n" +
+	"http_rules\x18\x14 \x03(\v2\x1f.causeway.routefeed.v1.HTTPRuleR\thttpRules\x12#\n" +
+	"\rfailure_codes\x18\x15 \x03(\rR\ffailureCodes\"\xbb\x02\n" +
 	"\bHTTPRule\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x126\n" +
 	"\x05match\x18\x02 \x01(\v2 .causeway.routefeed.v1.HTTPMatchR\x05match\x12\x18\n" +
@@ -5643,14 +5972,22 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\x0eDegradedTarget\x126\n" +
 	"\x04port\x18\x01 \x01(\v2\".causeway.routefeed.v1.ServicePortR\x04port\x12\x18\n" +
 	"\acluster\x18\x02 \x01(\tR\acluster\x12>\n" +
-	"\bevidence\x18\x03 \x01(\v2\".causeway.routefeed.v1.DegradationR\bevidence\"\x98\x01\n" +
+	"\bevidence\x18\x03 \x01(\v2\".causeway.routefeed.v1.DegradationR\bevidence\"\xdd\x01\n" +
 	"\vDegradation\x12\x18\n" +
 	"\asymptom\x18\x01 \x01(\tR\asymptom\x12\x19\n" +
 	"\blimit_us\x18\x02 \x01(\x04R\alimitUs\x12\x12\n" +
 	"\x04here\x18\x03 \x01(\rR\x04here\x12\x14\n" +
 	"\x05there\x18\x04 \x01(\rR\x05there\x12\x14\n" +
 	"\x05other\x18\x05 \x01(\tR\x05other\x12\x14\n" +
-	"\x05moved\x18\x06 \x01(\rR\x05moved\"%\n" +
+	"\x05moved\x18\x06 \x01(\rR\x05moved\x12\x12\n" +
+	"\x04only\x18\a \x01(\tR\x04only\x12/\n" +
+	"\x04veto\x18\b \x01(\v2\x1b.causeway.routefeed.v1.VetoR\x04veto\"o\n" +
+	"\x04Veto\x12\x18\n" +
+	"\acluster\x18\x01 \x01(\tR\acluster\x12\x18\n" +
+	"\asymptom\x18\x02 \x01(\tR\asymptom\x12\x14\n" +
+	"\x05share\x18\x03 \x01(\rR\x05share\x12\x1d\n" +
+	"\n" +
+	"taken_back\x18\x04 \x01(\bR\ttakenBack\"%\n" +
 	"\aCallers\x12\x1a\n" +
 	"\bclusters\x18\x01 \x03(\tR\bclusters\"9\n" +
 	"\rFaultObstacle\x12\x12\n" +
@@ -5736,14 +6073,15 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\x05ports\x18\x01 \x03(\v2#.causeway.routefeed.v1.PortRequestsR\x05ports\"\x87\x01\n" +
 	"\fPortRequests\x126\n" +
 	"\x04port\x18\x01 \x01(\v2\".causeway.routefeed.v1.ServicePortR\x04port\x12?\n" +
-	"\atargets\x18\x02 \x03(\v2%.causeway.routefeed.v1.TargetRequestsR\atargets\"\x95\x01\n" +
+	"\atargets\x18\x02 \x03(\v2%.causeway.routefeed.v1.TargetRequestsR\atargets\"\xb1\x01\n" +
 	"\x0eTargetRequests\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12\x16\n" +
 	"\x06failed\x18\x02 \x01(\rR\x06failed\x12\x1c\n" +
 	"\tdurations\x18\x03 \x03(\rR\tdurations\x12\x12\n" +
 	"\x04fine\x18\x04 \x03(\rR\x04fine\x12\x1f\n" +
 	"\vfine_offset\x18\x05 \x01(\rR\n" +
-	"fineOffset2f\n" +
+	"fineOffset\x12\x1a\n" +
+	"\bstatuses\x18\x06 \x03(\rR\bstatuses2f\n" +
 	"\tRouteFeed\x12Y\n" +
 	"\x04Feed\x12%.causeway.routefeed.v1.GatewayMessage\x1a&.causeway.routefeed.v1.OperatorMessage(\x010\x01B?Z=github.com/causeway-mesh/causeway/federation/routefeed/feedpbb\x06proto3"
 
@@ -5759,214 +6097,224 @@ func file_feedpb_feed_proto_rawDescGZIP() []byte {
 	return file_feedpb_feed_proto_rawDescData
 }
 
-var file_feedpb_feed_proto_msgTypes = make([]protoimpl.MessageInfo, 71)
+var file_feedpb_feed_proto_msgTypes = make([]protoimpl.MessageInfo, 75)
 var file_feedpb_feed_proto_goTypes = []any{
 	(*GatewayMessage)(nil),  // 0: causeway.routefeed.v1.GatewayMessage
 	(*OperatorMessage)(nil), // 1: causeway.routefeed.v1.OperatorMessage
-	(*Confirmation)(nil),    // 2: causeway.routefeed.v1.Confirmation
-	(*Fence)(nil),           // 3: causeway.routefeed.v1.Fence
-	(*Orders)(nil),          // 4: causeway.routefeed.v1.Orders
-	(*Order)(nil),           // 5: causeway.routefeed.v1.Order
-	(*Cut)(nil),             // 6: causeway.routefeed.v1.Cut
-	(*TableVersion)(nil),    // 7: causeway.routefeed.v1.TableVersion
-	(*Table)(nil),           // 8: causeway.routefeed.v1.Table
-	(*Replica)(nil),         // 9: causeway.routefeed.v1.Replica
-	(*ServiceHealth)(nil),   // 10: causeway.routefeed.v1.ServiceHealth
-	(*Delta)(nil),           // 11: causeway.routefeed.v1.Delta
-	(*ServiceName)(nil),     // 12: causeway.routefeed.v1.ServiceName
-	(*Access)(nil),          // 13: causeway.routefeed.v1.Access
-	(*AccessPolicy)(nil),    // 14: causeway.routefeed.v1.AccessPolicy
-	(*AccessRule)(nil),      // 15: causeway.routefeed.v1.AccessRule
-	(*AccessCaller)(nil),    // 16: causeway.routefeed.v1.AccessCaller
-	(*ServicePort)(nil),     // 17: causeway.routefeed.v1.ServicePort
-	(*GatewayAddress)(nil),  // 18: causeway.routefeed.v1.GatewayAddress
-	(*Peer)(nil),            // 19: causeway.routefeed.v1.Peer
-	(*Place)(nil),           // 20: causeway.routefeed.v1.Place
-	(*Residency)(nil),       // 21: causeway.routefeed.v1.Residency
-	(*Operator)(nil),        // 22: causeway.routefeed.v1.Operator
-	(*Route)(nil),           // 23: causeway.routefeed.v1.Route
-	(*HTTPRule)(nil),        // 24: causeway.routefeed.v1.HTTPRule
-	(*HTTPMatch)(nil),       // 25: causeway.routefeed.v1.HTTPMatch
-	(*TextMatch)(nil),       // 26: causeway.routefeed.v1.TextMatch
-	(*HTTPBackend)(nil),     // 27: causeway.routefeed.v1.HTTPBackend
-	(*HTTPFilters)(nil),     // 28: causeway.routefeed.v1.HTTPFilters
-	(*HeaderChanges)(nil),   // 29: causeway.routefeed.v1.HeaderChanges
-	(*HeaderField)(nil),     // 30: causeway.routefeed.v1.HeaderField
-	(*HTTPRedirect)(nil),    // 31: causeway.routefeed.v1.HTTPRedirect
-	(*URLChange)(nil),       // 32: causeway.routefeed.v1.URLChange
-	(*HTTPMirror)(nil),      // 33: causeway.routefeed.v1.HTTPMirror
-	(*DegradedPolicy)(nil),  // 34: causeway.routefeed.v1.DegradedPolicy
-	(*HTTPPolicy)(nil),      // 35: causeway.routefeed.v1.HTTPPolicy
-	(*HTTPRetries)(nil),     // 36: causeway.routefeed.v1.HTTPRetries
-	(*PodRoute)(nil),        // 37: causeway.routefeed.v1.PodRoute
-	(*PodID)(nil),           // 38: causeway.routefeed.v1.PodID
-	(*PodPort)(nil),         // 39: causeway.routefeed.v1.PodPort
-	(*Tier)(nil),            // 40: causeway.routefeed.v1.Tier
-	(*Target)(nil),          // 41: causeway.routefeed.v1.Target
-	(*Served)(nil),          // 42: causeway.routefeed.v1.Served
-	(*ServedZone)(nil),      // 43: causeway.routefeed.v1.ServedZone
-	(*HealthCheck)(nil),     // 44: causeway.routefeed.v1.HealthCheck
-	(*CheckResult)(nil),     // 45: causeway.routefeed.v1.CheckResult
-	(*Report)(nil),          // 46: causeway.routefeed.v1.Report
-	(*RelayedPath)(nil),     // 47: causeway.routefeed.v1.RelayedPath
-	(*DegradedTarget)(nil),  // 48: causeway.routefeed.v1.DegradedTarget
-	(*Degradation)(nil),     // 49: causeway.routefeed.v1.Degradation
-	(*Callers)(nil),         // 50: causeway.routefeed.v1.Callers
-	(*FaultObstacle)(nil),   // 51: causeway.routefeed.v1.FaultObstacle
-	(*FaultStatus)(nil),     // 52: causeway.routefeed.v1.FaultStatus
-	(*Shares)(nil),          // 53: causeway.routefeed.v1.Shares
-	(*DrillReading)(nil),    // 54: causeway.routefeed.v1.DrillReading
-	(*Calls)(nil),           // 55: causeway.routefeed.v1.Calls
-	(*PortCalls)(nil),       // 56: causeway.routefeed.v1.PortCalls
-	(*Uses)(nil),            // 57: causeway.routefeed.v1.Uses
-	(*PortUse)(nil),         // 58: causeway.routefeed.v1.PortUse
-	(*Path)(nil),            // 59: causeway.routefeed.v1.Path
-	(*FailedPort)(nil),      // 60: causeway.routefeed.v1.FailedPort
-	(*Requests)(nil),        // 61: causeway.routefeed.v1.Requests
-	(*PortRequests)(nil),    // 62: causeway.routefeed.v1.PortRequests
-	(*TargetRequests)(nil),  // 63: causeway.routefeed.v1.TargetRequests
-	nil,                     // 64: causeway.routefeed.v1.Table.BundlesEntry
-	nil,                     // 65: causeway.routefeed.v1.Table.ReplicasEntry
-	nil,                     // 66: causeway.routefeed.v1.Delta.BundlesEntry
-	nil,                     // 67: causeway.routefeed.v1.Delta.ReplicasEntry
-	nil,                     // 68: causeway.routefeed.v1.Served.PodsEntry
-	nil,                     // 69: causeway.routefeed.v1.Report.TrustErrorsEntry
-	nil,                     // 70: causeway.routefeed.v1.Shares.ClustersEntry
+	(*Counts)(nil),          // 2: causeway.routefeed.v1.Counts
+	(*TargetCounts)(nil),    // 3: causeway.routefeed.v1.TargetCounts
+	(*Count)(nil),           // 4: causeway.routefeed.v1.Count
+	(*Confirmation)(nil),    // 5: causeway.routefeed.v1.Confirmation
+	(*Fence)(nil),           // 6: causeway.routefeed.v1.Fence
+	(*Orders)(nil),          // 7: causeway.routefeed.v1.Orders
+	(*Order)(nil),           // 8: causeway.routefeed.v1.Order
+	(*Cut)(nil),             // 9: causeway.routefeed.v1.Cut
+	(*TableVersion)(nil),    // 10: causeway.routefeed.v1.TableVersion
+	(*Table)(nil),           // 11: causeway.routefeed.v1.Table
+	(*Replica)(nil),         // 12: causeway.routefeed.v1.Replica
+	(*ServiceHealth)(nil),   // 13: causeway.routefeed.v1.ServiceHealth
+	(*Delta)(nil),           // 14: causeway.routefeed.v1.Delta
+	(*ServiceName)(nil),     // 15: causeway.routefeed.v1.ServiceName
+	(*Access)(nil),          // 16: causeway.routefeed.v1.Access
+	(*AccessPolicy)(nil),    // 17: causeway.routefeed.v1.AccessPolicy
+	(*AccessRule)(nil),      // 18: causeway.routefeed.v1.AccessRule
+	(*AccessCaller)(nil),    // 19: causeway.routefeed.v1.AccessCaller
+	(*ServicePort)(nil),     // 20: causeway.routefeed.v1.ServicePort
+	(*GatewayAddress)(nil),  // 21: causeway.routefeed.v1.GatewayAddress
+	(*Peer)(nil),            // 22: causeway.routefeed.v1.Peer
+	(*Place)(nil),           // 23: causeway.routefeed.v1.Place
+	(*Residency)(nil),       // 24: causeway.routefeed.v1.Residency
+	(*Operator)(nil),        // 25: causeway.routefeed.v1.Operator
+	(*Route)(nil),           // 26: causeway.routefeed.v1.Route
+	(*HTTPRule)(nil),        // 27: causeway.routefeed.v1.HTTPRule
+	(*HTTPMatch)(nil),       // 28: causeway.routefeed.v1.HTTPMatch
+	(*TextMatch)(nil),       // 29: causeway.routefeed.v1.TextMatch
+	(*HTTPBackend)(nil),     // 30: causeway.routefeed.v1.HTTPBackend
+	(*HTTPFilters)(nil),     // 31: causeway.routefeed.v1.HTTPFilters
+	(*HeaderChanges)(nil),   // 32: causeway.routefeed.v1.HeaderChanges
+	(*HeaderField)(nil),     // 33: causeway.routefeed.v1.HeaderField
+	(*HTTPRedirect)(nil),    // 34: causeway.routefeed.v1.HTTPRedirect
+	(*URLChange)(nil),       // 35: causeway.routefeed.v1.URLChange
+	(*HTTPMirror)(nil),      // 36: causeway.routefeed.v1.HTTPMirror
+	(*DegradedPolicy)(nil),  // 37: causeway.routefeed.v1.DegradedPolicy
+	(*HTTPPolicy)(nil),      // 38: causeway.routefeed.v1.HTTPPolicy
+	(*HTTPRetries)(nil),     // 39: causeway.routefeed.v1.HTTPRetries
+	(*PodRoute)(nil),        // 40: causeway.routefeed.v1.PodRoute
+	(*PodID)(nil),           // 41: causeway.routefeed.v1.PodID
+	(*PodPort)(nil),         // 42: causeway.routefeed.v1.PodPort
+	(*Tier)(nil),            // 43: causeway.routefeed.v1.Tier
+	(*Target)(nil),          // 44: causeway.routefeed.v1.Target
+	(*Served)(nil),          // 45: causeway.routefeed.v1.Served
+	(*ServedZone)(nil),      // 46: causeway.routefeed.v1.ServedZone
+	(*HealthCheck)(nil),     // 47: causeway.routefeed.v1.HealthCheck
+	(*CheckResult)(nil),     // 48: causeway.routefeed.v1.CheckResult
+	(*Report)(nil),          // 49: causeway.routefeed.v1.Report
+	(*RelayedPath)(nil),     // 50: causeway.routefeed.v1.RelayedPath
+	(*DegradedTarget)(nil),  // 51: causeway.routefeed.v1.DegradedTarget
+	(*Degradation)(nil),     // 52: causeway.routefeed.v1.Degradation
+	(*Veto)(nil),            // 53: causeway.routefeed.v1.Veto
+	(*Callers)(nil),         // 54: causeway.routefeed.v1.Callers
+	(*FaultObstacle)(nil),   // 55: causeway.routefeed.v1.FaultObstacle
+	(*FaultStatus)(nil),     // 56: causeway.routefeed.v1.FaultStatus
+	(*Shares)(nil),          // 57: causeway.routefeed.v1.Shares
+	(*DrillReading)(nil),    // 58: causeway.routefeed.v1.DrillReading
+	(*Calls)(nil),           // 59: causeway.routefeed.v1.Calls
+	(*PortCalls)(nil),       // 60: causeway.routefeed.v1.PortCalls
+	(*Uses)(nil),            // 61: causeway.routefeed.v1.Uses
+	(*PortUse)(nil),         // 62: causeway.routefeed.v1.PortUse
+	(*Path)(nil),            // 63: causeway.routefeed.v1.Path
+	(*FailedPort)(nil),      // 64: causeway.routefeed.v1.FailedPort
+	(*Requests)(nil),        // 65: causeway.routefeed.v1.Requests
+	(*PortRequests)(nil),    // 66: causeway.routefeed.v1.PortRequests
+	(*TargetRequests)(nil),  // 67: causeway.routefeed.v1.TargetRequests
+	nil,                     // 68: causeway.routefeed.v1.Table.BundlesEntry
+	nil,                     // 69: causeway.routefeed.v1.Table.ReplicasEntry
+	nil,                     // 70: causeway.routefeed.v1.Delta.BundlesEntry
+	nil,                     // 71: causeway.routefeed.v1.Delta.ReplicasEntry
+	nil,                     // 72: causeway.routefeed.v1.Served.PodsEntry
+	nil,                     // 73: causeway.routefeed.v1.Report.TrustErrorsEntry
+	nil,                     // 74: causeway.routefeed.v1.Shares.ClustersEntry
 }
 var file_feedpb_feed_proto_depIdxs = []int32{
-	46,  // 0: causeway.routefeed.v1.GatewayMessage.report:type_name -> causeway.routefeed.v1.Report
-	8,   // 1: causeway.routefeed.v1.OperatorMessage.full:type_name -> causeway.routefeed.v1.Table
-	11,  // 2: causeway.routefeed.v1.OperatorMessage.delta:type_name -> causeway.routefeed.v1.Delta
-	4,   // 3: causeway.routefeed.v1.OperatorMessage.orders:type_name -> causeway.routefeed.v1.Orders
-	2,   // 4: causeway.routefeed.v1.OperatorMessage.confirmation:type_name -> causeway.routefeed.v1.Confirmation
-	7,   // 5: causeway.routefeed.v1.Confirmation.version:type_name -> causeway.routefeed.v1.TableVersion
-	5,   // 6: causeway.routefeed.v1.Orders.orders:type_name -> causeway.routefeed.v1.Order
-	6,   // 7: causeway.routefeed.v1.Order.cuts:type_name -> causeway.routefeed.v1.Cut
-	7,   // 8: causeway.routefeed.v1.Table.version:type_name -> causeway.routefeed.v1.TableVersion
-	19,  // 9: causeway.routefeed.v1.Table.peers:type_name -> causeway.routefeed.v1.Peer
-	23,  // 10: causeway.routefeed.v1.Table.routes:type_name -> causeway.routefeed.v1.Route
-	42,  // 11: causeway.routefeed.v1.Table.served:type_name -> causeway.routefeed.v1.Served
-	64,  // 12: causeway.routefeed.v1.Table.bundles:type_name -> causeway.routefeed.v1.Table.BundlesEntry
-	22,  // 13: causeway.routefeed.v1.Table.operators:type_name -> causeway.routefeed.v1.Operator
-	20,  // 14: causeway.routefeed.v1.Table.place:type_name -> causeway.routefeed.v1.Place
-	37,  // 15: causeway.routefeed.v1.Table.pod_routes:type_name -> causeway.routefeed.v1.PodRoute
-	23,  // 16: causeway.routefeed.v1.Table.udp_routes:type_name -> causeway.routefeed.v1.Route
-	42,  // 17: causeway.routefeed.v1.Table.udp_served:type_name -> causeway.routefeed.v1.Served
-	13,  // 18: causeway.routefeed.v1.Table.access:type_name -> causeway.routefeed.v1.Access
-	42,  // 19: causeway.routefeed.v1.Table.guarded_served:type_name -> causeway.routefeed.v1.Served
-	10,  // 20: causeway.routefeed.v1.Table.service_health:type_name -> causeway.routefeed.v1.ServiceHealth
-	65,  // 21: causeway.routefeed.v1.Table.replicas:type_name -> causeway.routefeed.v1.Table.ReplicasEntry
-	12,  // 22: causeway.routefeed.v1.ServiceHealth.service:type_name -> causeway.routefeed.v1.ServiceName
-	7,   // 23: causeway.routefeed.v1.Delta.base:type_name -> causeway.routefeed.v1.TableVersion
-	7,   // 24: causeway.routefeed.v1.Delta.version:type_name -> causeway.routefeed.v1.TableVersion
-	19,  // 25: causeway.routefeed.v1.Delta.peers:type_name -> causeway.routefeed.v1.Peer
-	23,  // 26: causeway.routefeed.v1.Delta.routes:type_name -> causeway.routefeed.v1.Route
-	17,  // 27: causeway.routefeed.v1.Delta.removed_routes:type_name -> causeway.routefeed.v1.ServicePort
-	42,  // 28: causeway.routefeed.v1.Delta.served:type_name -> causeway.routefeed.v1.Served
-	17,  // 29: causeway.routefeed.v1.Delta.removed_served:type_name -> causeway.routefeed.v1.ServicePort
-	66,  // 30: causeway.routefeed.v1.Delta.bundles:type_name -> causeway.routefeed.v1.Delta.BundlesEntry
-	22,  // 31: causeway.routefeed.v1.Delta.operators:type_name -> causeway.routefeed.v1.Operator
-	20,  // 32: causeway.routefeed.v1.Delta.place:type_name -> causeway.routefeed.v1.Place
-	37,  // 33: causeway.routefeed.v1.Delta.pod_routes:type_name -> causeway.routefeed.v1.PodRoute
-	39,  // 34: causeway.routefeed.v1.Delta.removed_pod_routes:type_name -> causeway.routefeed.v1.PodPort
-	23,  // 35: causeway.routefeed.v1.Delta.udp_routes:type_name -> causeway.routefeed.v1.Route
-	17,  // 36: causeway.routefeed.v1.Delta.removed_udp_routes:type_name -> causeway.routefeed.v1.ServicePort
-	42,  // 37: causeway.routefeed.v1.Delta.udp_served:type_name -> causeway.routefeed.v1.Served
-	17,  // 38: causeway.routefeed.v1.Delta.removed_udp_served:type_name -> causeway.routefeed.v1.ServicePort
-	13,  // 39: causeway.routefeed.v1.Delta.access:type_name -> causeway.routefeed.v1.Access
-	12,  // 40: causeway.routefeed.v1.Delta.removed_access:type_name -> causeway.routefeed.v1.ServiceName
-	42,  // 41: causeway.routefeed.v1.Delta.guarded_served:type_name -> causeway.routefeed.v1.Served
-	10,  // 42: causeway.routefeed.v1.Delta.service_health:type_name -> causeway.routefeed.v1.ServiceHealth
-	12,  // 43: causeway.routefeed.v1.Delta.removed_service_health:type_name -> causeway.routefeed.v1.ServiceName
-	67,  // 44: causeway.routefeed.v1.Delta.replicas:type_name -> causeway.routefeed.v1.Delta.ReplicasEntry
-	12,  // 45: causeway.routefeed.v1.Access.service:type_name -> causeway.routefeed.v1.ServiceName
-	14,  // 46: causeway.routefeed.v1.Access.policies:type_name -> causeway.routefeed.v1.AccessPolicy
-	15,  // 47: causeway.routefeed.v1.AccessPolicy.allow:type_name -> causeway.routefeed.v1.AccessRule
-	16,  // 48: causeway.routefeed.v1.AccessRule.callers:type_name -> causeway.routefeed.v1.AccessCaller
-	18,  // 49: causeway.routefeed.v1.Peer.gateways:type_name -> causeway.routefeed.v1.GatewayAddress
-	20,  // 50: causeway.routefeed.v1.Peer.place:type_name -> causeway.routefeed.v1.Place
-	3,   // 51: causeway.routefeed.v1.Residency.fence:type_name -> causeway.routefeed.v1.Fence
-	17,  // 52: causeway.routefeed.v1.Route.port:type_name -> causeway.routefeed.v1.ServicePort
-	40,  // 53: causeway.routefeed.v1.Route.tiers:type_name -> causeway.routefeed.v1.Tier
-	21,  // 54: causeway.routefeed.v1.Route.residencies:type_name -> causeway.routefeed.v1.Residency
-	35,  // 55: causeway.routefeed.v1.Route.http:type_name -> causeway.routefeed.v1.HTTPPolicy
-	40,  // 56: causeway.routefeed.v1.Route.guarded_tiers:type_name -> causeway.routefeed.v1.Tier
-	3,   // 57: causeway.routefeed.v1.Route.fence:type_name -> causeway.routefeed.v1.Fence
-	34,  // 58: causeway.routefeed.v1.Route.degraded:type_name -> causeway.routefeed.v1.DegradedPolicy
-	24,  // 59: causeway.routefeed.v1.Route.http_rules:type_name -> causeway.routefeed.v1.HTTPRule
-	25,  // 60: causeway.routefeed.v1.HTTPRule.match:type_name -> causeway.routefeed.v1.HTTPMatch
-	28,  // 61: causeway.routefeed.v1.HTTPRule.filters:type_name -> causeway.routefeed.v1.HTTPFilters
-	27,  // 62: causeway.routefeed.v1.HTTPRule.backends:type_name -> causeway.routefeed.v1.HTTPBackend
-	26,  // 63: causeway.routefeed.v1.HTTPMatch.path:type_name -> causeway.routefeed.v1.TextMatch
-	26,  // 64: causeway.routefeed.v1.HTTPMatch.headers:type_name -> causeway.routefeed.v1.TextMatch
-	26,  // 65: causeway.routefeed.v1.HTTPMatch.query:type_name -> causeway.routefeed.v1.TextMatch
-	26,  // 66: causeway.routefeed.v1.HTTPMatch.grpc_service:type_name -> causeway.routefeed.v1.TextMatch
-	26,  // 67: causeway.routefeed.v1.HTTPMatch.grpc_method:type_name -> causeway.routefeed.v1.TextMatch
-	17,  // 68: causeway.routefeed.v1.HTTPBackend.port:type_name -> causeway.routefeed.v1.ServicePort
-	28,  // 69: causeway.routefeed.v1.HTTPBackend.filters:type_name -> causeway.routefeed.v1.HTTPFilters
-	29,  // 70: causeway.routefeed.v1.HTTPFilters.request_headers:type_name -> causeway.routefeed.v1.HeaderChanges
-	29,  // 71: causeway.routefeed.v1.HTTPFilters.response_headers:type_name -> causeway.routefeed.v1.HeaderChanges
-	31,  // 72: causeway.routefeed.v1.HTTPFilters.redirect:type_name -> causeway.routefeed.v1.HTTPRedirect
-	32,  // 73: causeway.routefeed.v1.HTTPFilters.rewrite:type_name -> causeway.routefeed.v1.URLChange
-	33,  // 74: causeway.routefeed.v1.HTTPFilters.mirrors:type_name -> causeway.routefeed.v1.HTTPMirror
-	30,  // 75: causeway.routefeed.v1.HeaderChanges.set:type_name -> causeway.routefeed.v1.HeaderField
-	30,  // 76: causeway.routefeed.v1.HeaderChanges.add:type_name -> causeway.routefeed.v1.HeaderField
-	32,  // 77: causeway.routefeed.v1.HTTPRedirect.url:type_name -> causeway.routefeed.v1.URLChange
-	17,  // 78: causeway.routefeed.v1.HTTPMirror.port:type_name -> causeway.routefeed.v1.ServicePort
-	36,  // 79: causeway.routefeed.v1.HTTPPolicy.retries:type_name -> causeway.routefeed.v1.HTTPRetries
-	38,  // 80: causeway.routefeed.v1.PodRoute.pod:type_name -> causeway.routefeed.v1.PodID
-	23,  // 81: causeway.routefeed.v1.PodRoute.route:type_name -> causeway.routefeed.v1.Route
-	17,  // 82: causeway.routefeed.v1.PodPort.port:type_name -> causeway.routefeed.v1.ServicePort
-	38,  // 83: causeway.routefeed.v1.PodPort.pod:type_name -> causeway.routefeed.v1.PodID
-	41,  // 84: causeway.routefeed.v1.Tier.targets:type_name -> causeway.routefeed.v1.Target
-	17,  // 85: causeway.routefeed.v1.Served.port:type_name -> causeway.routefeed.v1.ServicePort
-	21,  // 86: causeway.routefeed.v1.Served.residencies:type_name -> causeway.routefeed.v1.Residency
-	68,  // 87: causeway.routefeed.v1.Served.pods:type_name -> causeway.routefeed.v1.Served.PodsEntry
-	44,  // 88: causeway.routefeed.v1.Served.check:type_name -> causeway.routefeed.v1.HealthCheck
-	43,  // 89: causeway.routefeed.v1.Served.zones:type_name -> causeway.routefeed.v1.ServedZone
-	12,  // 90: causeway.routefeed.v1.CheckResult.service:type_name -> causeway.routefeed.v1.ServiceName
-	7,   // 91: causeway.routefeed.v1.Report.applied:type_name -> causeway.routefeed.v1.TableVersion
-	59,  // 92: causeway.routefeed.v1.Report.paths:type_name -> causeway.routefeed.v1.Path
-	60,  // 93: causeway.routefeed.v1.Report.failed_ports:type_name -> causeway.routefeed.v1.FailedPort
-	69,  // 94: causeway.routefeed.v1.Report.trust_errors:type_name -> causeway.routefeed.v1.Report.TrustErrorsEntry
-	57,  // 95: causeway.routefeed.v1.Report.uses:type_name -> causeway.routefeed.v1.Uses
-	55,  // 96: causeway.routefeed.v1.Report.calls:type_name -> causeway.routefeed.v1.Calls
-	54,  // 97: causeway.routefeed.v1.Report.drills:type_name -> causeway.routefeed.v1.DrillReading
-	53,  // 98: causeway.routefeed.v1.Report.unsettled:type_name -> causeway.routefeed.v1.Shares
-	50,  // 99: causeway.routefeed.v1.Report.callers:type_name -> causeway.routefeed.v1.Callers
-	51,  // 100: causeway.routefeed.v1.Report.obstacles:type_name -> causeway.routefeed.v1.FaultObstacle
-	52,  // 101: causeway.routefeed.v1.Report.faults:type_name -> causeway.routefeed.v1.FaultStatus
-	60,  // 102: causeway.routefeed.v1.Report.udp_failed_ports:type_name -> causeway.routefeed.v1.FailedPort
-	53,  // 103: causeway.routefeed.v1.Report.udp_unsettled:type_name -> causeway.routefeed.v1.Shares
-	61,  // 104: causeway.routefeed.v1.Report.requests:type_name -> causeway.routefeed.v1.Requests
-	45,  // 105: causeway.routefeed.v1.Report.checks:type_name -> causeway.routefeed.v1.CheckResult
-	48,  // 106: causeway.routefeed.v1.Report.degraded:type_name -> causeway.routefeed.v1.DegradedTarget
-	47,  // 107: causeway.routefeed.v1.Report.relayed:type_name -> causeway.routefeed.v1.RelayedPath
-	17,  // 108: causeway.routefeed.v1.DegradedTarget.port:type_name -> causeway.routefeed.v1.ServicePort
-	49,  // 109: causeway.routefeed.v1.DegradedTarget.evidence:type_name -> causeway.routefeed.v1.Degradation
-	17,  // 110: causeway.routefeed.v1.Shares.port:type_name -> causeway.routefeed.v1.ServicePort
-	70,  // 111: causeway.routefeed.v1.Shares.clusters:type_name -> causeway.routefeed.v1.Shares.ClustersEntry
-	17,  // 112: causeway.routefeed.v1.DrillReading.port:type_name -> causeway.routefeed.v1.ServicePort
-	56,  // 113: causeway.routefeed.v1.Calls.ports:type_name -> causeway.routefeed.v1.PortCalls
-	56,  // 114: causeway.routefeed.v1.Calls.udp_ports:type_name -> causeway.routefeed.v1.PortCalls
-	17,  // 115: causeway.routefeed.v1.PortCalls.port:type_name -> causeway.routefeed.v1.ServicePort
-	58,  // 116: causeway.routefeed.v1.Uses.ports:type_name -> causeway.routefeed.v1.PortUse
-	58,  // 117: causeway.routefeed.v1.Uses.udp_ports:type_name -> causeway.routefeed.v1.PortUse
-	17,  // 118: causeway.routefeed.v1.PortUse.port:type_name -> causeway.routefeed.v1.ServicePort
-	49,  // 119: causeway.routefeed.v1.Path.degraded:type_name -> causeway.routefeed.v1.Degradation
-	17,  // 120: causeway.routefeed.v1.FailedPort.port:type_name -> causeway.routefeed.v1.ServicePort
-	62,  // 121: causeway.routefeed.v1.Requests.ports:type_name -> causeway.routefeed.v1.PortRequests
-	17,  // 122: causeway.routefeed.v1.PortRequests.port:type_name -> causeway.routefeed.v1.ServicePort
-	63,  // 123: causeway.routefeed.v1.PortRequests.targets:type_name -> causeway.routefeed.v1.TargetRequests
-	9,   // 124: causeway.routefeed.v1.Table.ReplicasEntry.value:type_name -> causeway.routefeed.v1.Replica
-	9,   // 125: causeway.routefeed.v1.Delta.ReplicasEntry.value:type_name -> causeway.routefeed.v1.Replica
-	0,   // 126: causeway.routefeed.v1.RouteFeed.Feed:input_type -> causeway.routefeed.v1.GatewayMessage
-	1,   // 127: causeway.routefeed.v1.RouteFeed.Feed:output_type -> causeway.routefeed.v1.OperatorMessage
-	127, // [127:128] is the sub-list for method output_type
-	126, // [126:127] is the sub-list for method input_type
-	126, // [126:126] is the sub-list for extension type_name
-	126, // [126:126] is the sub-list for extension extendee
-	0,   // [0:126] is the sub-list for field type_name
+	49,  // 0: causeway.routefeed.v1.GatewayMessage.report:type_name -> causeway.routefeed.v1.Report
+	2,   // 1: causeway.routefeed.v1.GatewayMessage.counts:type_name -> causeway.routefeed.v1.Counts
+	11,  // 2: causeway.routefeed.v1.OperatorMessage.full:type_name -> causeway.routefeed.v1.Table
+	14,  // 3: causeway.routefeed.v1.OperatorMessage.delta:type_name -> causeway.routefeed.v1.Delta
+	7,   // 4: causeway.routefeed.v1.OperatorMessage.orders:type_name -> causeway.routefeed.v1.Orders
+	5,   // 5: causeway.routefeed.v1.OperatorMessage.confirmation:type_name -> causeway.routefeed.v1.Confirmation
+	2,   // 6: causeway.routefeed.v1.OperatorMessage.counts:type_name -> causeway.routefeed.v1.Counts
+	3,   // 7: causeway.routefeed.v1.Counts.targets:type_name -> causeway.routefeed.v1.TargetCounts
+	20,  // 8: causeway.routefeed.v1.TargetCounts.port:type_name -> causeway.routefeed.v1.ServicePort
+	4,   // 9: causeway.routefeed.v1.TargetCounts.counts:type_name -> causeway.routefeed.v1.Count
+	10,  // 10: causeway.routefeed.v1.Confirmation.version:type_name -> causeway.routefeed.v1.TableVersion
+	8,   // 11: causeway.routefeed.v1.Orders.orders:type_name -> causeway.routefeed.v1.Order
+	9,   // 12: causeway.routefeed.v1.Order.cuts:type_name -> causeway.routefeed.v1.Cut
+	10,  // 13: causeway.routefeed.v1.Table.version:type_name -> causeway.routefeed.v1.TableVersion
+	22,  // 14: causeway.routefeed.v1.Table.peers:type_name -> causeway.routefeed.v1.Peer
+	26,  // 15: causeway.routefeed.v1.Table.routes:type_name -> causeway.routefeed.v1.Route
+	45,  // 16: causeway.routefeed.v1.Table.served:type_name -> causeway.routefeed.v1.Served
+	68,  // 17: causeway.routefeed.v1.Table.bundles:type_name -> causeway.routefeed.v1.Table.BundlesEntry
+	25,  // 18: causeway.routefeed.v1.Table.operators:type_name -> causeway.routefeed.v1.Operator
+	23,  // 19: causeway.routefeed.v1.Table.place:type_name -> causeway.routefeed.v1.Place
+	40,  // 20: causeway.routefeed.v1.Table.pod_routes:type_name -> causeway.routefeed.v1.PodRoute
+	26,  // 21: causeway.routefeed.v1.Table.udp_routes:type_name -> causeway.routefeed.v1.Route
+	45,  // 22: causeway.routefeed.v1.Table.udp_served:type_name -> causeway.routefeed.v1.Served
+	16,  // 23: causeway.routefeed.v1.Table.access:type_name -> causeway.routefeed.v1.Access
+	45,  // 24: causeway.routefeed.v1.Table.guarded_served:type_name -> causeway.routefeed.v1.Served
+	13,  // 25: causeway.routefeed.v1.Table.service_health:type_name -> causeway.routefeed.v1.ServiceHealth
+	69,  // 26: causeway.routefeed.v1.Table.replicas:type_name -> causeway.routefeed.v1.Table.ReplicasEntry
+	15,  // 27: causeway.routefeed.v1.ServiceHealth.service:type_name -> causeway.routefeed.v1.ServiceName
+	10,  // 28: causeway.routefeed.v1.Delta.base:type_name -> causeway.routefeed.v1.TableVersion
+	10,  // 29: causeway.routefeed.v1.Delta.version:type_name -> causeway.routefeed.v1.TableVersion
+	22,  // 30: causeway.routefeed.v1.Delta.peers:type_name -> causeway.routefeed.v1.Peer
+	26,  // 31: causeway.routefeed.v1.Delta.routes:type_name -> causeway.routefeed.v1.Route
+	20,  // 32: causeway.routefeed.v1.Delta.removed_routes:type_name -> causeway.routefeed.v1.ServicePort
+	45,  // 33: causeway.routefeed.v1.Delta.served:type_name -> causeway.routefeed.v1.Served
+	20,  // 34: causeway.routefeed.v1.Delta.removed_served:type_name -> causeway.routefeed.v1.ServicePort
+	70,  // 35: causeway.routefeed.v1.Delta.bundles:type_name -> causeway.routefeed.v1.Delta.BundlesEntry
+	25,  // 36: causeway.routefeed.v1.Delta.operators:type_name -> causeway.routefeed.v1.Operator
+	23,  // 37: causeway.routefeed.v1.Delta.place:type_name -> causeway.routefeed.v1.Place
+	40,  // 38: causeway.routefeed.v1.Delta.pod_routes:type_name -> causeway.routefeed.v1.PodRoute
+	42,  // 39: causeway.routefeed.v1.Delta.removed_pod_routes:type_name -> causeway.routefeed.v1.PodPort
+	26,  // 40: causeway.routefeed.v1.Delta.udp_routes:type_name -> causeway.routefeed.v1.Route
+	20,  // 41: causeway.routefeed.v1.Delta.removed_udp_routes:type_name -> causeway.routefeed.v1.ServicePort
+	45,  // 42: causeway.routefeed.v1.Delta.udp_served:type_name -> causeway.routefeed.v1.Served
+	20,  // 43: causeway.routefeed.v1.Delta.removed_udp_served:type_name -> causeway.routefeed.v1.ServicePort
+	16,  // 44: causeway.routefeed.v1.Delta.access:type_name -> causeway.routefeed.v1.Access
+	15,  // 45: causeway.routefeed.v1.Delta.removed_access:type_name -> causeway.routefeed.v1.ServiceName
+	45,  // 46: causeway.routefeed.v1.Delta.guarded_served:type_name -> causeway.routefeed.v1.Served
+	13,  // 47: causeway.routefeed.v1.Delta.service_health:type_name -> causeway.routefeed.v1.ServiceHealth
+	15,  // 48: causeway.routefeed.v1.Delta.removed_service_health:type_name -> causeway.routefeed.v1.ServiceName
+	71,  // 49: causeway.routefeed.v1.Delta.replicas:type_name -> causeway.routefeed.v1.Delta.ReplicasEntry
+	15,  // 50: causeway.routefeed.v1.Access.service:type_name -> causeway.routefeed.v1.ServiceName
+	17,  // 51: causeway.routefeed.v1.Access.policies:type_name -> causeway.routefeed.v1.AccessPolicy
+	18,  // 52: causeway.routefeed.v1.AccessPolicy.allow:type_name -> causeway.routefeed.v1.AccessRule
+	19,  // 53: causeway.routefeed.v1.AccessRule.callers:type_name -> causeway.routefeed.v1.AccessCaller
+	21,  // 54: causeway.routefeed.v1.Peer.gateways:type_name -> causeway.routefeed.v1.GatewayAddress
+	23,  // 55: causeway.routefeed.v1.Peer.place:type_name -> causeway.routefeed.v1.Place
+	6,   // 56: causeway.routefeed.v1.Residency.fence:type_name -> causeway.routefeed.v1.Fence
+	20,  // 57: causeway.routefeed.v1.Route.port:type_name -> causeway.routefeed.v1.ServicePort
+	43,  // 58: causeway.routefeed.v1.Route.tiers:type_name -> causeway.routefeed.v1.Tier
+	24,  // 59: causeway.routefeed.v1.Route.residencies:type_name -> causeway.routefeed.v1.Residency
+	38,  // 60: causeway.routefeed.v1.Route.http:type_name -> causeway.routefeed.v1.HTTPPolicy
+	43,  // 61: causeway.routefeed.v1.Route.guarded_tiers:type_name -> causeway.routefeed.v1.Tier
+	6,   // 62: causeway.routefeed.v1.Route.fence:type_name -> causeway.routefeed.v1.Fence
+	37,  // 63: causeway.routefeed.v1.Route.degraded:type_name -> causeway.routefeed.v1.DegradedPolicy
+	27,  // 64: causeway.routefeed.v1.Route.http_rules:type_name -> causeway.routefeed.v1.HTTPRule
+	28,  // 65: causeway.routefeed.v1.HTTPRule.match:type_name -> causeway.routefeed.v1.HTTPMatch
+	31,  // 66: causeway.routefeed.v1.HTTPRule.filters:type_name -> causeway.routefeed.v1.HTTPFilters
+	30,  // 67: causeway.routefeed.v1.HTTPRule.backends:type_name -> causeway.routefeed.v1.HTTPBackend
+	29,  // 68: causeway.routefeed.v1.HTTPMatch.path:type_name -> causeway.routefeed.v1.TextMatch
+	29,  // 69: causeway.routefeed.v1.HTTPMatch.headers:type_name -> causeway.routefeed.v1.TextMatch
+	29,  // 70: causeway.routefeed.v1.HTTPMatch.query:type_name -> causeway.routefeed.v1.TextMatch
+	29,  // 71: causeway.routefeed.v1.HTTPMatch.grpc_service:type_name -> causeway.routefeed.v1.TextMatch
+	29,  // 72: causeway.routefeed.v1.HTTPMatch.grpc_method:type_name -> causeway.routefeed.v1.TextMatch
+	20,  // 73: causeway.routefeed.v1.HTTPBackend.port:type_name -> causeway.routefeed.v1.ServicePort
+	31,  // 74: causeway.routefeed.v1.HTTPBackend.filters:type_name -> causeway.routefeed.v1.HTTPFilters
+	32,  // 75: causeway.routefeed.v1.HTTPFilters.request_headers:type_name -> causeway.routefeed.v1.HeaderChanges
+	32,  // 76: causeway.routefeed.v1.HTTPFilters.response_headers:type_name -> causeway.routefeed.v1.HeaderChanges
+	34,  // 77: causeway.routefeed.v1.HTTPFilters.redirect:type_name -> causeway.routefeed.v1.HTTPRedirect
+	35,  // 78: causeway.routefeed.v1.HTTPFilters.rewrite:type_name -> causeway.routefeed.v1.URLChange
+	36,  // 79: causeway.routefeed.v1.HTTPFilters.mirrors:type_name -> causeway.routefeed.v1.HTTPMirror
+	33,  // 80: causeway.routefeed.v1.HeaderChanges.set:type_name -> causeway.routefeed.v1.HeaderField
+	33,  // 81: causeway.routefeed.v1.HeaderChanges.add:type_name -> causeway.routefeed.v1.HeaderField
+	35,  // 82: causeway.routefeed.v1.HTTPRedirect.url:type_name -> causeway.routefeed.v1.URLChange
+	20,  // 83: causeway.routefeed.v1.HTTPMirror.port:type_name -> causeway.routefeed.v1.ServicePort
+	39,  // 84: causeway.routefeed.v1.HTTPPolicy.retries:type_name -> causeway.routefeed.v1.HTTPRetries
+	41,  // 85: causeway.routefeed.v1.PodRoute.pod:type_name -> causeway.routefeed.v1.PodID
+	26,  // 86: causeway.routefeed.v1.PodRoute.route:type_name -> causeway.routefeed.v1.Route
+	20,  // 87: causeway.routefeed.v1.PodPort.port:type_name -> causeway.routefeed.v1.ServicePort
+	41,  // 88: causeway.routefeed.v1.PodPort.pod:type_name -> causeway.routefeed.v1.PodID
+	44,  // 89: causeway.routefeed.v1.Tier.targets:type_name -> causeway.routefeed.v1.Target
+	20,  // 90: causeway.routefeed.v1.Served.port:type_name -> causeway.routefeed.v1.ServicePort
+	24,  // 91: causeway.routefeed.v1.Served.residencies:type_name -> causeway.routefeed.v1.Residency
+	72,  // 92: causeway.routefeed.v1.Served.pods:type_name -> causeway.routefeed.v1.Served.PodsEntry
+	47,  // 93: causeway.routefeed.v1.Served.check:type_name -> causeway.routefeed.v1.HealthCheck
+	46,  // 94: causeway.routefeed.v1.Served.zones:type_name -> causeway.routefeed.v1.ServedZone
+	15,  // 95: causeway.routefeed.v1.CheckResult.service:type_name -> causeway.routefeed.v1.ServiceName
+	10,  // 96: causeway.routefeed.v1.Report.applied:type_name -> causeway.routefeed.v1.TableVersion
+	63,  // 97: causeway.routefeed.v1.Report.paths:type_name -> causeway.routefeed.v1.Path
+	64,  // 98: causeway.routefeed.v1.Report.failed_ports:type_name -> causeway.routefeed.v1.FailedPort
+	73,  // 99: causeway.routefeed.v1.Report.trust_errors:type_name -> causeway.routefeed.v1.Report.TrustErrorsEntry
+	61,  // 100: causeway.routefeed.v1.Report.uses:type_name -> causeway.routefeed.v1.Uses
+	59,  // 101: causeway.routefeed.v1.Report.calls:type_name -> causeway.routefeed.v1.Calls
+	58,  // 102: causeway.routefeed.v1.Report.drills:type_name -> causeway.routefeed.v1.DrillReading
+	57,  // 103: causeway.routefeed.v1.Report.unsettled:type_name -> causeway.routefeed.v1.Shares
+	54,  // 104: causeway.routefeed.v1.Report.callers:type_name -> causeway.routefeed.v1.Callers
+	55,  // 105: causeway.routefeed.v1.Report.obstacles:type_name -> causeway.routefeed.v1.FaultObstacle
+	56,  // 106: causeway.routefeed.v1.Report.faults:type_name -> causeway.routefeed.v1.FaultStatus
+	64,  // 107: causeway.routefeed.v1.Report.udp_failed_ports:type_name -> causeway.routefeed.v1.FailedPort
+	57,  // 108: causeway.routefeed.v1.Report.udp_unsettled:type_name -> causeway.routefeed.v1.Shares
+	65,  // 109: causeway.routefeed.v1.Report.requests:type_name -> causeway.routefeed.v1.Requests
+	48,  // 110: causeway.routefeed.v1.Report.checks:type_name -> causeway.routefeed.v1.CheckResult
+	51,  // 111: causeway.routefeed.v1.Report.degraded:type_name -> causeway.routefeed.v1.DegradedTarget
+	50,  // 112: causeway.routefeed.v1.Report.relayed:type_name -> causeway.routefeed.v1.RelayedPath
+	20,  // 113: causeway.routefeed.v1.DegradedTarget.port:type_name -> causeway.routefeed.v1.ServicePort
+	52,  // 114: causeway.routefeed.v1.DegradedTarget.evidence:type_name -> causeway.routefeed.v1.Degradation
+	53,  // 115: causeway.routefeed.v1.Degradation.veto:type_name -> causeway.routefeed.v1.Veto
+	20,  // 116: causeway.routefeed.v1.Shares.port:type_name -> causeway.routefeed.v1.ServicePort
+	74,  // 117: causeway.routefeed.v1.Shares.clusters:type_name -> causeway.routefeed.v1.Shares.ClustersEntry
+	20,  // 118: causeway.routefeed.v1.DrillReading.port:type_name -> causeway.routefeed.v1.ServicePort
+	60,  // 119: causeway.routefeed.v1.Calls.ports:type_name -> causeway.routefeed.v1.PortCalls
+	60,  // 120: causeway.routefeed.v1.Calls.udp_ports:type_name -> causeway.routefeed.v1.PortCalls
+	20,  // 121: causeway.routefeed.v1.PortCalls.port:type_name -> causeway.routefeed.v1.ServicePort
+	62,  // 122: causeway.routefeed.v1.Uses.ports:type_name -> causeway.routefeed.v1.PortUse
+	62,  // 123: causeway.routefeed.v1.Uses.udp_ports:type_name -> causeway.routefeed.v1.PortUse
+	20,  // 124: causeway.routefeed.v1.PortUse.port:type_name -> causeway.routefeed.v1.ServicePort
+	52,  // 125: causeway.routefeed.v1.Path.degraded:type_name -> causeway.routefeed.v1.Degradation
+	20,  // 126: causeway.routefeed.v1.FailedPort.port:type_name -> causeway.routefeed.v1.ServicePort
+	66,  // 127: causeway.routefeed.v1.Requests.ports:type_name -> causeway.routefeed.v1.PortRequests
+	20,  // 128: causeway.routefeed.v1.PortRequests.port:type_name -> causeway.routefeed.v1.ServicePort
+	67,  // 129: causeway.routefeed.v1.PortRequests.targets:type_name -> causeway.routefeed.v1.TargetRequests
+	12,  // 130: causeway.routefeed.v1.Table.ReplicasEntry.value:type_name -> causeway.routefeed.v1.Replica
+	12,  // 131: causeway.routefeed.v1.Delta.ReplicasEntry.value:type_name -> causeway.routefeed.v1.Replica
+	0,   // 132: causeway.routefeed.v1.RouteFeed.Feed:input_type -> causeway.routefeed.v1.GatewayMessage
+	1,   // 133: causeway.routefeed.v1.RouteFeed.Feed:output_type -> causeway.routefeed.v1.OperatorMessage
+	133, // [133:134] is the sub-list for method output_type
+	132, // [132:133] is the sub-list for method input_type
+	132, // [132:132] is the sub-list for extension type_name
+	132, // [132:132] is the sub-list for extension extendee
+	0,   // [0:132] is the sub-list for field type_name
 }
 
 func init() { file_feedpb_feed_proto_init() }
@@ -5979,6 +6327,7 @@ func file_feedpb_feed_proto_init() {
 		(*OperatorMessage_Delta)(nil),
 		(*OperatorMessage_Orders)(nil),
 		(*OperatorMessage_Confirmation)(nil),
+		(*OperatorMessage_Counts)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -5986,7 +6335,7 @@ func file_feedpb_feed_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_feedpb_feed_proto_rawDesc), len(file_feedpb_feed_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   71,
+			NumMessages:   75,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -18,6 +18,9 @@ import (
 // MaxResends is how often a request that no pod has processed is sent to the same candidate again.
 const MaxResends = 3
 
+// maxBroken is how many connections to pods a request may break. It may be what crashes them.
+const maxBroken = 2
+
 // backoff bounds the wait before a second round. Like an attempt's timeout it doubles with each round in
 // which no pod has got the request, up to maxTimes.
 const backoff, maxTimes = 25 * time.Millisecond, 32
@@ -46,6 +49,7 @@ type Call struct {
 	sent     []federation.ClusterName // of each failed try that a pod may have seen
 	another  bool                     // the last try's cluster has another pod
 	failures []failure
+	broken   int                    // the tries whose connection to a pod has broken
 	failedAt federation.ClusterName // of the first pod that has failed the request
 	held     *Try                   // a failed response, which is the answer unless a better one comes
 	lost     error                  // the latest *LostError
@@ -168,7 +172,7 @@ func (c *Call) try(ctx context.Context, cand balance.Candidate, times time.Durat
 // resends says whether a try that has ended with err is made again without counting as a retry. After a
 // connection that was closing that happens once: the request itself may be what ends connections.
 func (c *Call) resends(err error) bool {
-	firstStale := errors.Is(err, httpproxy.ErrStale) && c.repeatable && !c.stale && !c.Request.HalfClosed()
+	firstStale := errors.Is(err, httpproxy.ErrStale) && c.repeatable && !c.stale && c.broken < maxBroken && !c.Request.HalfClosed()
 	c.stale = c.stale || firstStale
 	return (firstStale || errors.Is(err, httpproxy.ErrUnprocessed)) && c.Request.Replayable()
 }
@@ -184,7 +188,7 @@ func (c *Call) mayGoOn(err error) bool {
 
 // MayRetry says whether the policy allows another try after one that a pod may have seen.
 func (c *Call) MayRetry() bool {
-	return c.repeatable && len(c.sent) < c.Policy.Retries.Attempts && c.ctx.Err() == nil && c.Request.Replayable() && !c.Request.HalfClosed()
+	return c.repeatable && c.broken < maxBroken && len(c.sent) < c.Policy.Retries.Attempts && c.ctx.Err() == nil && c.Request.Replayable() && !c.Request.HalfClosed()
 }
 
 // backOff counts a failed try, and waits as the policy says. It returns false if there is no time for another.

@@ -18,6 +18,9 @@ type failure struct {
 func (c *Call) close(t *Try) {
 	c.another = t.Pod.Another && !c.Policy.Affinity
 	c.failures = append(c.failures, failure{t.Cluster, t.Pod.Pod})
+	if t.Broke() && !CutOff(t.Stream) {
+		c.broken++
+	}
 	if c.failedAt == "" && t.Result().Outcome == httpproxy.Failed && !CutOff(t.Stream) && !t.PodDied() {
 		c.failedAt = t.Cluster
 	}

@@ -73,6 +73,11 @@ func (h *Head) idempotent() bool {
 	return h.Get("idempotency-key") != ""
 }
 
+// Safe says whether a request's method only reads.
+func (h *Head) Safe() bool {
+	return h.Method == http.MethodGet || h.Method == http.MethodHead || h.Method == http.MethodOptions || h.Method == http.MethodTrace
+}
+
 // AsksToWait says whether a response has a Retry-After other than 0.
 func (h *Head) AsksToWait() bool { return strings.Trim(h.Get("retry-after"), "0") != "" }
 

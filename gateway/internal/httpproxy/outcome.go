@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"slices"
 	"time"
 
 	"golang.org/x/net/http2"
@@ -28,10 +29,21 @@ type Judge interface{ Tell(degraded.Outcome) }
 
 func (t *Try) tell(o Outcome) {
 	told := [...]degraded.Outcome{Unknown: degraded.Declined, Served: degraded.Served, Failed: degraded.Failed, Abandoned: degraded.Abandoned}[o]
-	for _, j := range [...]Judge{t.limits.Cluster, t.limits.Pod} {
-		if j != nil {
-			j.Tell(told)
+	status := 0
+	if o == Served {
+		status = t.seen.httpStatus()
+		if told = degraded.OfStatus(status); t.r.Head.Get("user-agent") == probeAgent {
+			status, told = 0, degraded.Reached
 		}
+	}
+	if t.limits.Pod != nil {
+		t.limits.Pod.Tell(told)
+	}
+	if slices.Contains(t.limits.Failures, status) {
+		told = degraded.Failed
+	}
+	if t.limits.Cluster != nil {
+		t.limits.Cluster.Tell(told)
 	}
 }
 
@@ -81,6 +93,25 @@ func (o *observed) part(p Part) {
 	o.data = o.data || len(p.Data) > 0
 }
 
+// httpStatus is the status, or for gRPC the one that corresponds to its code, unless that is a server's failure.
+func (o *observed) httpStatus() int {
+	switch o.grpcStatus {
+	case "", "0":
+		return o.status
+	case "5": // NOT_FOUND
+		return http.StatusNotFound
+	case "7": // PERMISSION_DENIED
+		return http.StatusForbidden
+	case "8": // RESOURCE_EXHAUSTED
+		return http.StatusTooManyRequests
+	case "12": // UNIMPLEMENTED
+		return http.StatusNotImplemented
+	case "16": // UNAUTHENTICATED
+		return http.StatusUnauthorized
+	}
+	return http.StatusBadRequest
+}
+
 // Result is what the try says of the pod so far. For gRPC that is known only at the end of the response.
 func (t *Try) Result() Result { return Result{t.outcome()} }
 
@@ -100,6 +131,12 @@ func (t *Try) outcome() Outcome {
 		return Failed
 	}
 	return Served
+}
+
+// Broke says that the connection has ended without a response, and not by a timeout or with the request unread.
+func (t *Try) Broke() bool {
+	err := t.seen.err
+	return t.seen.status == 0 && err != nil && t.ctx.Err() == nil && !errors.Is(err, ErrTimeout) && !errors.Is(err, ErrUnprocessed)
 }
 
 // PodDied says that the pod had worked on the request for a second or more when its connection broke.

@@ -35,6 +35,8 @@ type Limits struct {
 	Unaccepted bool
 	// Cluster and Pod judge the try; either may be nil.
 	Cluster, Pod Judge
+	// Failures are further statuses that count as failures of the cluster.
+	Failures []int
 }
 
 // Timeout is how long a pod has for the head of its response; 0 is for ever.

@@ -29,7 +29,9 @@ type member[P any] struct {
 
 // New returns an empty set. newPod makes the value for an endpoint that is new.
 func New[P any](newPod func(address string, at netip.AddrPort, health *degraded.Target) P) *Set[P] {
-	return &Set[P]{newPod: newPod, group: degraded.NewGroup(degraded.DefaultConfig())}
+	group := degraded.NewGroup(degraded.DefaultConfig())
+	group.Replicas = true
+	return &Set[P]{newPod: newPod, group: group}
 }
 
 // Update follows the table. It costs nothing for the same slice as before.

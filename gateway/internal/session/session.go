@@ -92,6 +92,7 @@ func (s *session) newRequest(req *httpproxy.Request) *request {
 	r := &request{b: &s.home, req: req, began: time.Now()}
 	r.search.Connector, r.search.Table, r.search.Record = s.srv.deps.Connector, s.srv.deps.Table(), &r.rec
 	r.search.Client, r.search.Kind = s.client, upstream.WithPath(s.kind, req.Head.Path())
+	r.search.Kind.Write = !req.Head.Safe()
 	return r
 }
 

@@ -85,7 +85,7 @@ func (t *try) hold() error {
 
 // start sends the request on the try's exchange.
 func (t *try) start(limits httpproxy.Limits) {
-	limits.Cluster = t
+	limits.Cluster, limits.Failures = t, t.r.search.Route.FailureCodes
 	t.ctx = t.r.ctx
 	if d := t.r.backendTimeout(); d > 0 {
 		t.ctx, t.stopTimeout = context.WithTimeoutCause(t.ctx, d, backendTimeoutError(d))

@@ -59,7 +59,7 @@ function summary(port, decision) {
     }),
     el('section.panel', figures([
       { label: 'Requests', value: rate(requests.perSecond), note: `from ${decision.from}, last 10 s` },
-      { label: 'Errors', value: requests.perSecond ? percent(requests.errors) : unknown },
+      { label: 'Errors', value: requests.perSecond ? percent(requests.errors) : unknown, note: statusClasses(requests) },
       { label: 'p99', value: ms(requests.p99Ms), note: `p50 ${ms(requests.p50Ms)}` },
       { label: 'Drift', value: drift === null ? unknown : percent(drift), note: 'goes elsewhere than intended' },
       { label: 'Objectives', value: word, tone, note: promised },
@@ -140,3 +140,9 @@ const stepColumns = [
   { label: 'Source', cell: ({ origin }) => muted(origin) },
   { label: 'Age', numeric: true, cell: ({ ageMs }) => muted(ageMs === null ? '' : age(ageMs)) },
 ];
+
+/** The share of each class among the HTTP responses, such as "2xx 60 %, 4xx 40 %". */
+function statusClasses({ statuses = [] }) {
+  const all = statuses.reduce((sum, n) => sum + n, 0);
+  return statuses.flatMap((n, i) => (n ? [`${i + 2}xx ${percent(n / all)}`] : [])).join(', ');
+}

@@ -83,6 +83,7 @@ func ruleFields() map[string]ruleField {
 		"HTTP.Retries.Codes":             {retries, []int{429}, everywhere},
 		"HTTP.Retries.Backoff":           {retries, time.Second, everywhere},
 		"SilenceTimeout":                 {none, time.Minute, inWords | inTable},
+		"FailureCodes":                   {none, []int{429}, inWords | inTable},
 		"Degraded":                       {none, federation.DegradedReport, everywhere},
 	}
 }

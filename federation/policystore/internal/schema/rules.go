@@ -40,6 +40,7 @@ type rulesValue struct {
 
 	SilenceTimeout string                    `json:"silenceTimeout,omitempty"`
 	Degraded       federation.DegradedAction `json:"degraded,omitempty"`
+	FailureCodes   []int                     `json:"failureCodes,omitempty"`
 
 	Clusters       []federation.ClusterName `json:"clusters,omitempty"`
 	ClusterWeights []clusterWeightValue     `json:"clusterWeights,omitempty"`
@@ -93,7 +94,7 @@ func rulesToValue(r federation.Rules) *rulesValue {
 		SpillThreshold: r.Spill.Threshold, SpillFloor: r.Spill.Floor, SpillRamp: durationText(r.Spill.Ramp), SpillDwell: durationText(r.Spill.Dwell),
 		Mode: r.Mode, Priority: r.Priority, Availability: r.Objectives.Availability, LatencyP99: durationText(r.Objectives.LatencyP99),
 		Residency: residencyToValue(r.Residency, r.Active.IsSet()), HTTP: httpToValue(r.HTTP), SilenceTimeout: durationText(r.SilenceTimeout),
-		Degraded: r.Degraded,
+		Degraded: r.Degraded, FailureCodes: r.FailureCodes,
 	}
 	for _, w := range r.Weights {
 		v.Weights = append(v.Weights, weightValue(w))
@@ -130,6 +131,7 @@ func (v *rulesValue) into(r *federation.Rules) error {
 	r.BeyondLatency = known(v.BeyondLatency, federation.BeyondShed, federation.BeyondServe)
 	r.Mode = known(v.Mode, federation.ModeAutomatic, federation.ModeAdvise, federation.ModeManual)
 	r.Priority = known(v.Priority, federation.PriorityHigh, federation.PriorityNormal, federation.PriorityLow)
+	r.FailureCodes = v.FailureCodes
 	r.Degraded = known(v.Degraded, federation.DegradedMove, federation.DegradedReport)
 	r.Spill.Threshold, r.Spill.Floor, r.Objectives.Availability = v.SpillThreshold, v.SpillFloor, v.Availability
 	r.Residency = readResidency(v.Residency)

@@ -1,0 +1,141 @@
+package degraded
+
+import (
+	"iter"
+	"slices"
+	"time"
+)
+
+// class is the reads or the writes of one target. Each is judged and moved by itself.
+type class struct {
+	group  *Group
+	target *Target
+	write  bool
+	log    log
+	calls  int // all that have begun, at any gateway of the pool
+	pooling
+
+	usual *baseline
+	// learned is when the calls begin that are in no baseline yet. Only they can raise a suspicion.
+	learned time.Duration
+
+	hold
+	// judged is when the state was last reviewed. seen is the group's count of outcomes then.
+	judged time.Duration
+	seen   uint64
+	// alarmed says that a call has failed since.
+	alarmed bool
+	// own says that the latest call was meant for it, and overrules that it takes calls in spite of its target's refusals.
+	own, overrules bool
+	weighed        time.Duration // when overrules was last looked at
+
+	// onset is when the latest illness began, and limit after how long its calls count as slow.
+	onset, limit time.Duration
+	// strict says that it is an illness only by the objectives, or that it may be older than the baseline.
+	strict bool
+	// noBetter are the others that have turned out not to help, and get none of its calls.
+	noBetter   []*class
+	comparison comparison
+	move       *move // nil unless it is degraded
+	rest       rest
+}
+
+func (c *class) takes(now time.Duration, turn Turn, k Kind, chance float64) bool {
+	c.own = turn == Own
+	if turn == Instead && slices.ContainsFunc(c.group.doubted, func(o *class) bool { return slices.Contains(o.noBetter, c) }) {
+		return false
+	}
+	if c.alarmed || now-c.judged >= reviewEvery || c.state == Suspected && c.seen != c.group.ended {
+		c.review(now)
+	}
+	switch c.state {
+	case Suspected:
+		return !c.comparison.diverts(k, chance)
+	case OnTrial:
+		return chance < c.move.trialShare && c.admits(now, chance/c.move.trialShare) && c.move.tried()
+	default:
+		return c.admits(now, chance)
+	}
+}
+
+func (c *class) review(now time.Duration) {
+	c.judged, c.seen, c.alarmed = now, c.group.ended, false
+	c.group.expire(now)
+	if c.state == Trusted {
+		c.suspect(now)
+	}
+	switch c.state {
+	case Suspected:
+		c.compare(now)
+	case Shifting:
+		c.shift(now)
+	case Held, OnTrial:
+		c.reviewHold(now)
+	case Trusted:
+	}
+	c.log.dropBefore(now - memory)
+}
+
+// doubt makes the class Suspected of an illness.
+func (c *class) doubt(now, onset, limit time.Duration) {
+	c.group.doubted = append(c.group.doubted, c)
+	c.onset, c.limit, c.comparison = onset, limit, comparison{floor: limit}
+	c.enter(now, Suspected)
+}
+
+// trust ends a doubt. The calls of its time are neither learned nor held against the target again.
+func (c *class) trust(now time.Duration) {
+	c.group.doubted = slices.DeleteFunc(c.group.doubted, func(o *class) bool { return o == c })
+	c.noBetter, c.move, c.learned = nil, nil, now
+	c.enter(now, Trusted)
+}
+
+func (c *class) sibling() *class { return c.target.class(!c.write) }
+
+func (c *class) norm(limit time.Duration) norm {
+	n := c.usual.norm(limit, habit)
+	n.of[Failed] = n.of[Failed].atMost(0.5) // it is never usual that most calls fail
+	if c.strict && !c.usual.confirmed {
+		n.plausible()
+	}
+	if c.strict {
+		n.within(c.group.policy.Objectives)
+	}
+	return n
+}
+
+// others are those that the class is compared with.
+func (c *class) others() iter.Seq[*class] {
+	return func(yield func(*class) bool) {
+		for _, t := range c.group.targets {
+			if o := t.class(c.write); o != c && !o.degraded() && t.refusals.part < 1 && !slices.Contains(c.noBetter, o) && !yield(o) {
+				return
+			}
+		}
+	}
+}
+
+func (c *class) hasOthers() bool {
+	for range c.others() {
+		return true
+	}
+	return false
+}
+
+// here tallies the class's calls from a time on.
+func (c *class) here(from, now time.Duration) (t tally) {
+	t.add(c.log.since(from), now, c.limit)
+	return t
+}
+
+// there tallies the newest n calls of each other from a time on, and names the one that has had most.
+func (c *class) there(from, now time.Duration, n int) (t tally, busiest string) {
+	most := 0
+	for o := range c.others() {
+		calls := o.log.since(from)
+		if t.add(newest(calls, n+len(o.log.since(now-min(c.limit, defaultLimit)))), now, c.limit); len(calls) > most {
+			most, busiest = len(calls), o.target.name
+		}
+	}
+	return t, busiest
+}

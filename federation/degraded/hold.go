@@ -1,0 +1,68 @@
+package degraded
+
+import "time"
+
+// hold is the way of a target that is left: Held, OnTrial, and back by a ramp. Its owner judges the trials.
+type hold struct {
+	cfg   *Config
+	state State
+	since time.Duration // when the state began
+	// part of the calls goes elsewhere.
+	part float64
+	// lasts is how long it is Held, and proof how long trials must be good.
+	lasts, proof time.Duration
+	trial        time.Duration // when the next one may go
+	returned     time.Duration // when the latest ramp began; 0 is never
+	// total counts the times that it was held.
+	total int
+}
+
+func (h *hold) degraded() bool { return h.state != Trusted && h.state != Suspected }
+
+func (h *hold) enter(now time.Duration, s State) {
+	if h.state, h.since = s, now; !h.degraded() {
+		h.part = 0
+	}
+}
+
+// begin sends all calls elsewhere. A failed trial doubles the hold, and an illness that returns needs a longer proof.
+func (h *hold) begin(now time.Duration) {
+	switch {
+	case h.state == OnTrial:
+		h.lasts = min(2*h.lasts, h.cfg.HoldMax)
+	case h.returned != 0 && now-h.returned < memory/2+h.proof:
+		h.lasts, h.proof = h.cfg.HoldMin, max(h.proof, min(relapseFactor*h.proof, memory))
+	default:
+		h.lasts, h.proof = h.cfg.HoldMin, h.cfg.Proof
+	}
+	h.total++
+	h.part, h.returned = 1, 0
+	h.enter(now, Held)
+}
+
+// awaitTrials starts the trials when the hold is over.
+func (h *hold) awaitTrials(now time.Duration) {
+	if h.state == Held && now-h.since >= h.lasts {
+		h.enter(now, OnTrial)
+	}
+}
+
+func (h *hold) comeBack(now time.Duration) {
+	h.part, h.returned = nearlyAll, now
+	h.enter(now, Shifting)
+}
+
+// ramp gives calls back, and says whether it has given all.
+func (h *hold) ramp(now time.Duration) bool {
+	h.part = nearlyAll - float64(now-h.since)/float64(h.cfg.Ramp)
+	return h.part <= 0
+}
+
+// admits says whether a call stays. Trials come at irregular intervals, or a target that flaps in step with them would pass.
+func (h *hold) admits(now time.Duration, chance float64) bool {
+	if h.state != OnTrial || now < h.trial {
+		return chance >= h.part
+	}
+	h.trial = now + time.Duration((0.5+chance)*float64(h.cfg.TrialEvery))
+	return true
+}

@@ -1,0 +1,93 @@
+package degraded
+
+import (
+	"math/bits"
+	"time"
+)
+
+// refusals holds a whole target that accepts no calls. That needs no comparison: a refused call goes on to the next target anyway.
+type refusals struct {
+	hold
+	// latest has a bit for each of the latest attempts, the newest lowest.
+	latest uint64
+	asked  time.Duration // when a call was last offered
+	// accepted counts the attempts since the last refusal.
+	accepted int
+	// found is the share of the attempts that were refused when it was held.
+	found float64
+	// costly says that the latest refusal has taken long.
+	costly bool
+}
+
+func (r *refusals) takes(now time.Duration, chance float64) bool {
+	r.asked = now
+	switch r.awaitTrials(now); {
+	case r.state == OnTrial && now-r.since >= r.proof && r.accepted >= r.cfg.Streak:
+		r.latest = 0
+		r.comeBack(now)
+	case r.state == Shifting && r.ramp(now):
+		r.enter(now, Trusted)
+	}
+	return r.admits(now, chance)
+}
+
+func (r *refusals) accept() {
+	r.latest <<= 1
+	r.accepted++
+}
+
+// refuse counts a refusal, and says whether that makes too many.
+func (r *refusals) refuse() bool {
+	r.latest, r.accepted = r.latest<<1|1, 0
+	streak := r.cfg.Streak
+	switch r.state {
+	case Held:
+		return false
+	case OnTrial:
+		return true
+	case Shifting:
+		streak = (streak + 1) / 2
+	case Trusted, Suspected:
+	}
+	return bits.TrailingZeros64(^r.latest) >= streak || bits.OnesCount64(r.latest&(1<<(2*r.cfg.MinRefusals)-1)) >= r.cfg.MinRefusals
+}
+
+// refused takes the refusal of a call that began at a time.
+func (t *Target) refused(began, now time.Duration) {
+	r := &t.refusals
+	if r.costly = now-began > minLimit; r.degraded() && began < r.since || !r.refuse() || !t.group.mayDegrade(t) { // what began before a hold says nothing new
+		return
+	}
+	if !r.degraded() {
+		t.classes[0].overrules, t.classes[1].overrules = false, false
+		r.asked, r.found = now, max(0.5, float64(bits.OnesCount64(r.latest&(1<<r.cfg.Streak-1)))/float64(r.cfg.Streak))
+	}
+	r.begin(now)
+	for i := range t.classes {
+		if c := &t.classes[i]; !c.degraded() {
+			c.trust(now)
+		}
+	}
+}
+
+// overrule says whether the class takes a call although its target is held for refusals. It does while the others serve
+// worse than it usually does: a quick refusal costs less than their answer.
+func (c *class) overrule(now time.Duration) bool {
+	if now-c.weighed >= reviewEvery && !c.degraded() {
+		c.weighed, c.limit = now, c.usual.limit()
+		there, _ := c.there(now-memory, now, maxCalls)
+		if n := c.norm(c.limit); n.unusual(&there, c.group.ills()|statuses, certain) != 0 {
+			c.overrules = true
+		}
+	}
+	if r := &c.target.refusals; c.overrules {
+		r.lasts = r.cfg.HoldMin
+	}
+	return c.overruling()
+}
+
+// overruling is false while the target refuses all calls: the next one is then asked in its own right, and may be left too.
+func (c *class) overruling() bool {
+	r := &c.target.refusals
+	return c.overrules && !c.degraded() && !r.costly && bits.TrailingZeros64(^r.latest) < habit
+}

@@ -1,0 +1,69 @@
+package explain
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/table"
+)
+
+// Answers is what this cluster's callers have got in the last table.UseWindow, after retries.
+type Answers struct {
+	Calls uint32 `json:"calls"`
+	// Failed includes those without a status, and failures that gRPC reports under status 200.
+	Failed uint32 `json:"failed"`
+	// Statuses counts the HTTP responses by their class, such as "2xx".
+	Statuses map[string]uint32 `json:"statuses,omitempty"`
+}
+
+// AnswersOf returns nil if there were no calls.
+func AnswersOf(s table.RequestStats) *Answers {
+	if s.Count == 0 {
+		return nil
+	}
+	a := &Answers{Calls: s.Count, Failed: s.Failed, Statuses: map[string]uint32{}}
+	for i, n := range s.Statuses {
+		if n > 0 {
+			a.Statuses[fmt.Sprintf("%dxx", i+2)] = n
+		}
+	}
+	return a
+}
+
+// String is such as "2xx 60.0%, 5xx 40.0%; 40.0% of 200 failed".
+func (a Answers) String() string {
+	percent := func(n uint32) float64 { return 100 * float64(n) / float64(max(a.Calls, 1)) }
+	var classes []string
+	for _, class := range slices.Sorted(maps.Keys(a.Statuses)) {
+		classes = append(classes, fmt.Sprintf("%s %.1f%%", class, percent(a.Statuses[class])))
+	}
+	return strings.TrimPrefix(fmt.Sprintf("%s; %.1f%% of %d failed", strings.Join(classes, ", "), percent(a.Failed), a.Calls), "; ")
+}
+
+// AddAnswers gives services and their candidates what callers have got from them.
+func AddAnswers(services []Service, requests table.Requests) {
+	type key struct {
+		service  string
+		port     uint16
+		protocol federation.Protocol
+	}
+	called := make(map[key]federation.ServicePort, len(requests))
+	for port := range requests {
+		called[key{port.Service.String(), port.Port, port.Protocol}] = port
+	}
+	for i := range services {
+		s := &services[i]
+		targets := requests[called[key{s.Service, s.Port, s.Protocol}]]
+		var all table.RequestStats
+		for cluster := range targets {
+			all = all.Plus(targets[cluster])
+		}
+		s.Answers = AnswersOf(all)
+		for j := range s.Candidates {
+			s.Candidates[j].Answers = AnswersOf(targets[federation.ClusterName(s.Candidates[j].Cluster)])
+		}
+	}
+}
