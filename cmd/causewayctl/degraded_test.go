@@ -4,7 +4,9 @@ import (
 	"io"
 	"testing"
 
+	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/explain"
+	routetable "github.com/causeway-mesh/causeway/federation/table"
 )
 
 func TestExplainAndStatusShowADegradedClusterWithItsEvidence(t *testing.T) {
@@ -26,4 +28,16 @@ func TestExplainAndStatusShowADegradedClusterWithItsEvidence(t *testing.T) {
 	})
 	wantLine(t, lines, "shop/checkout 80 us-east Degraded "+evidence+"; 95 % of its traffic has moved")
 	wantLine(t, lines, "the path to us-east at 10.0.0.1:15443 is degraded: 20 % of packets lost")
+}
+
+func TestExplainAndStatusShowWhatCallersGet(t *testing.T) {
+	services := []explain.Service{{Service: "shop/checkout", Port: 80, Goes: "us-east", Candidates: []explain.Candidate{{Cluster: "us-east", In: true}, {Cluster: "us-west"}}}}
+	explain.AddAnswers(services, routetable.Requests{{Service: federation.ServiceName{Namespace: "shop", Name: "checkout"}, Port: 80}: {
+		"us-east": {Count: 100, Failed: 40, Statuses: [4]uint32{60, 0, 0, 40}},
+		"us-west": {Count: 100, Statuses: [4]uint32{2: 100}},
+	}})
+	wantLine(t, table(t, func(w io.Writer) { explainTable(w, services) }), "Callers got from us-west in the last 10 s: 4xx 100.0%; 0.0% of 100 failed")
+	lines := table(t, func(w io.Writer) { statusTable(w, explain.Status{Services: services}) })
+	wantLine(t, lines, "shop/checkout 80 2xx 30.0%, 4xx 50.0%, 5xx 20.0%; 20.0% of 200 failed")
+	wantLine(t, lines, "shop/checkout 80 us-east unknown - - 40.0%")
 }

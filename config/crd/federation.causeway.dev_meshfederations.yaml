@@ -299,6 +299,21 @@ spec:
                     - Move
                     - Report
                     type: string
+                  failureCodes:
+                    description: |-
+                      failureCodes are further HTTP statuses that count as failures when clusters are compared:
+                      at most 32 different ones, each from 400 to 599. Without it, a 429 moves no traffic between
+                      clusters, because it may be a quota.
+                    items:
+                      description: HTTPStatusCode is the status of a failed response,
+                        400 to 599.
+                      format: int32
+                      maximum: 599
+                      minimum: 400
+                      type: integer
+                    maxItems: 32
+                    type: array
+                    x-kubernetes-list-type: set
                   http:
                     description: |-
                       http sets the timeouts and retries of requests. It applies to the TCP ports whose

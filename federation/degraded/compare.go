@@ -40,16 +40,9 @@ func (c *class) compare(now time.Duration) {
 	here, fresh := c.here(c.onset, now), c.here(from, now)
 	there, other := c.there(from, now, maxCalls)
 	v := c.weigh(&here, &there)
+	c.trimOnset(now, v.illness)
 	lull, alike := c.course(now, v.illness)
-	needed := float64(certain)
-	if v.cures == slowness && !c.group.Replicas {
-		needed = beyondDoubt
-	} else if here.showing(v.illness&^slowness).share() >= nearlyAll && now-c.since >= c.cfg.Proof { // few calls, and little to lose
-		needed = likely
-	}
-	n, flawed := c.norm(c.limit), there.showing(v.flaws)
-	doubtful := v.cures == v.illness && 2*v.there.bad > v.here.bad && v.proof(&here, &there) < 1
-	vain := (v.cures == 0 || doubtful) && flawed.bad >= 2 && (flawed.exceeds(n.showing(v.flaws)) >= likely || c.strict || flawed.bad >= suspicious || flawed.bad == flawed.all)
+	needed, vain, flawed := c.needed(now, &v, &here), c.inVain(&v, &here, &there), there.showing(v.flaws)
 	p.credit, p.pace, p.alike = 0, 0.5, Kind{}
 	switch {
 	case v.illness == 0 && here.all >= few: // a false alarm
@@ -62,11 +55,11 @@ func (c *class) compare(now time.Duration) {
 	// The calls that have raised the suspicion were picked for being bad, so those since must tell the same.
 	case v.proof(&here, &there) >= needed && v.proof(&fresh, &there) >= helpful*needed && c.group.mayDegrade(c.target):
 		c.leave(now, v.cures)
-	case vain && c.warms(&v, &there):
-		if p.credit, p.pace = habit-there.open, min(nearlyAll*v.here.bad, habit/c.pooledRate(now)); there.ended() >= habit { // judge it anew
+	case vain && c.warms(now, &v, &there):
+		if p.credit, p.pace = habit-there.open, min(helpful*v.here.bad, habit/c.pooledRate(now)); there.ended() >= habit { // judge it anew
 			p.spent, p.diverted, c.since = p.spent+there.all+there.open, 0, now
 		}
-	case vain && (v.harms || flawed.bad-float64(there.by[pending]) >= 2), there.all >= maxCalls/2, there.all+there.open == 0 && p.diverted >= suspicious:
+	case vain && flawed.bad-float64(there.by[pending]) >= 2, there.all >= maxCalls/2, there.all+there.open == 0 && p.diverted >= suspicious:
 		c.refuse(now, &v, &there, other)
 	case v.illness == slowness && here.slow[Served] > 0 && here.showing(slowness).bad < habit: // answers are right: no hurry
 	case !vain && (fresh.all == 0 || fresh.showing(v.illness).bad > 0): // more calls may be under way as they succeed
@@ -81,61 +74,38 @@ func (c *class) compare(now time.Duration) {
 	}
 }
 
-// limitFor is the limit that the others have to meet: half of what the slow calls take here. It is no stricter than the
-// usual limit and, unless that is, no laxer than defaultLimit. An objective bounds it too.
-func (c *class) limitFor(now time.Duration) time.Duration {
-	var slow []time.Duration
-	floor, limit := c.comparison.floor, defaultLimit
-	if c.strict && !c.usual.confirmed {
-		floor = min(floor, limit)
+// needed is the proof that a move takes.
+func (c *class) needed(now time.Duration, v *verdict, here *tally) float64 {
+	switch {
+	case v.cures == slowness && !c.group.Replicas:
+		return beyondDoubt
+	case here.showing(v.illness&^slowness).share() >= nearlyAll && now-c.since >= c.cfg.Proof: // few calls, and little to lose
+		return likely
 	}
-	for _, call := range c.log.since(c.onset) {
-		if waited, o := call.at(now); waited > floor && o != pending {
-			slow = append(slow, waited)
-		}
-	}
-	if slices.Sort(slow); len(slow) > 0 {
-		limit = min(limit, slow[len(slow)/2]/2)
-	}
-	limit = max(floor, limit.Round(Impatient))
-	if p99 := c.group.policy.Objectives.LatencyP99; p99 > 0 && (c.strict || p99 < limit || len(slow) == 0 || p99 < slow[len(slow)/2]) {
-		return p99
-	}
-	return limit
+	return certain
 }
 
-// course looks at the calls with the illness. lull is the proof that they have stopped, on the scale of the G-test.
-// alike is the client and path that they have in common: two such calls tell more than dozens that are picked at random.
-func (c *class) course(now time.Duration, illness signs) (lull float64, alike Kind) {
-	var bad, own, all, run float64
-	for _, call := range c.log.since(c.onset) {
-		waited, o := call.at(now)
-		switch slow := illness&slowness != 0; {
-		case o != pending && illness.has(o), slow && waited > c.limit:
-			if bad, all, run = bad+1, all+run+1, 0; call.pooled {
-				continue
-			}
-			if own++; own == 1 {
-				alike = call.kind
-			}
-			alike = alike.shared(call.kind)
-		case o == pending:
-			all, run = all+run, 0
-		case o != Void && !call.pooled: // the others' quick calls are known sooner than their slow ones
-			run++
-		default:
-			all++
-		}
+// inVain says that the others do not help, and have had too many bad calls for that to be bad luck. One is never
+// enough: an idle cluster may fail its first call.
+func (c *class) inVain(v *verdict, here, there *tally) bool {
+	n, flawed := c.norm(c.limit), there.showing(v.flaws)
+	doubtful := v.cures == v.illness && 2*v.there.bad > v.here.bad && v.proof(here, there) < 1
+	switch proof := flawed.exceeds(n.showing(v.flaws)); {
+	case v.cures != 0 && !doubtful, flawed.bad < 2:
+		return false
+	case v.harms, flawed.bad >= suspicious, proof >= beyondDoubt:
+		return true
+	default:
+		return v.shared && (proof >= likely || c.strict || flawed.bad == flawed.all)
 	}
-	if own < few {
-		alike = Kind{}
-	}
-	return run * bad / max(all, 1), alike
 }
 
 // warms says whether calls go on to others that have not helped yet, because they would fail here anyway. Others that
 // fail in the same way most likely share the cause, and get only the calls that have been saved up.
-func (c *class) warms(v *verdict, there *tally) bool {
+func (c *class) warms(now time.Duration, v *verdict, there *tally) bool {
+	if now-c.onset > noAnswer && len(slices.Collect(c.others())) > 1 { // the next one may be warm
+		return false
+	}
 	allowed := maxWarming
 	if saved := (c.calls - c.rest.untilCall) / restPerCall; v.flaws&^slowness == v.illness&^slowness {
 		allowed = min(allowed, saved)

@@ -51,7 +51,7 @@ const (
 	// A comparison that moves nothing is paid for with restPerCall calls for each that it has taken, within maxRest.
 	// What is saved up, to at most maxWarming, may warm a cold target.
 	restPerCall, maxRest, maxWarming = 200, 5 * time.Minute, 200
-	// trialShare of the calls may be trials, and as much again for each good one.
+	// trialShare of the calls may be trials, and as much again for each of the first good ones.
 	trialShare = 0.05
 	// An illness that returns needs relapseFactor times the proof of its cure, up to memory.
 	relapseFactor = 4

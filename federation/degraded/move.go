@@ -76,7 +76,7 @@ func (c *class) judgeTrials(now time.Duration, badThere float64) {
 		m.from = now
 		c.comeBack(now)
 	case float64(trials.open+trials.by[pending]) <= (r.all-r.bad)/2+habit*n.of[pending].share():
-		m.trialShare = min(1, badThere+trialShare*(1+r.all-r.bad), (1+r.all-r.bad)/c.pooledRate(now))
+		m.trialShare = min(1, badThere+trialShare*min(1+r.all-r.bad, suspicious), min(1+r.all-r.bad, few)/c.pooledRate(now))
 	}
 }
 

@@ -76,6 +76,11 @@ const (
 
 func (s signs) has(o Outcome) bool { return s&(1<<o) != 0 }
 
+// cover says whether a call has one of the signs.
+func (s signs) cover(o Outcome, slow bool) bool {
+	return o != pending && s.has(o) || slow && s&slowness != 0
+}
+
 func (o Outcome) symptom() federation.Symptom {
 	switch {
 	case o == pending:

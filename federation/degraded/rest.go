@@ -35,7 +35,7 @@ func (r *rest) review(now time.Duration, calls int) {
 func (c *class) stay(now time.Duration, v *verdict, other string) {
 	r, pause := &c.rest, c.cfg.Proof
 	if c.degraded() {
-		pause = c.cfg.HoldMax << min(r.undone, few)
+		pause = c.cfg.HoldMax << min(1+r.undone, few)
 		r.undone++
 	}
 	if !c.group.Replicas {

@@ -32,7 +32,7 @@ func (s *split) next(direction int) float64 {
 func (c *class) retreat(now time.Duration, v *verdict, other string) {
 	switch {
 	case c.passOver(now, other):
-	case v.here.bad < 0.5 && c.move.illness != slowness || v.spoils():
+	case v.here.bad < 0.5 || v.spoils:
 		c.stay(now, v, other)
 	default:
 		c.divide(now)
@@ -50,7 +50,7 @@ func (c *class) balance(now time.Duration, v *verdict, here, there *tally, other
 	m, s := c.move, &c.move.split
 	early := now < m.from+settle+defaultLimit+min(c.limit, noAnswer) || min(here.all, there.all) < habit/2 && now < m.from+c.cfg.HoldMax
 	overloaded := m.found.slow[Served] > 0 // only then can calls that come back do harm
-	urgent := v.spoils() || v.harms && !overloaded
+	urgent := v.spoils || v.harms && !overloaded
 	if early && (!urgent || here.all < few) {
 		return
 	}

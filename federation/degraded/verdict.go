@@ -10,7 +10,8 @@ type verdict struct {
 	// cures is the signs of the illness that are clearly rarer there, while nothing is worse. Zero says that a move does not help.
 	cures signs
 	// harms says that there are more wrong calls there, or more bad ones. Speed never makes up for a wrong answer.
-	harms bool
+	// spoils says that no queue explains that.
+	harms, spoils bool
 	// shared says that the others have the illness too, or have had no calls.
 	shared bool
 	// hanging says that the slow calls there may yet be abandoned, as they are here.
@@ -36,7 +37,7 @@ func (c *class) weigh(here, there *tally) (v verdict) {
 	v.hanging = v.illness&silence != 0 && there.by[pending] > 0 && there.slow[Served] == 0
 	switch {
 	case nearlyAll*proven.wrong > v.here.wrong+minWrong/2 || nearlyAll*proven.bad > v.here.bad+minWrong/2:
-		v.harms = true
+		v.harms, v.spoils = true, v.there.chief != pending && (v.there.chief != Abandoned || there.slow[Served] == 0 && v.there.bad < nearlyAll)
 	case v.there.bad < helpful*v.here.bad && v.there.wrong <= v.here.wrong+minWrong/2:
 		v.cures = v.illness
 	case v.there.wrong < helpful*v.here.wrong && nearlyAll*v.there.bad <= v.here.bad && there.ended() > 0 && !v.hanging:
@@ -53,9 +54,6 @@ func (v *verdict) proof(here, there *tally) float64 {
 	}
 	return max(here.showing(v.cures).exceeds(there.showing(v.cures)), here.showing(wrong).exceeds(there.showing(wrong)))
 }
-
-// spoils says that the harm is failures or other answers, which no queue explains.
-func (v *verdict) spoils() bool { return v.harms && !(slowness | silence).has(v.there.chief) }
 
 // allowFor raises the usual shares of the outcomes that are no illness to what the calls here have. More of them is still
 // another answer: a quota that only the others have, or a default page in place of the service's own 404.

@@ -122,3 +122,27 @@ func TestTheTargetInjectsAFaultAtPodsAndTheOthersMeasure(t *testing.T) {
 		}
 	}
 }
+
+// Readings trail the fault by 5 s here. Requests fail for the first 4 s of it, or throughout.
+func TestTheGuardJudgesTenSecondsOfRequestsThoughReadingsAreLate(t *testing.T) {
+	for failing, want := range map[uint32]federation.DrillPhase{40: federation.DrillInjected, 1000: federation.DrillAborted} {
+		r := brownout(t, federation.FaultHang)
+		r.report("b", injected)
+		spec := &r.in.Drills[0].DrillSpec
+		spec.Duration, spec.Guards.MaxErrors = time.Minute, federation.Measure{Known: true, PerMille: 600}
+		read := func(made uint32) {
+			for name := range r.in.Members {
+				r.reads[name] = federation.DrillReading{From: "b", Before: []uint32{10}, Connections: made, Failed: min(made, failing)}
+			}
+		}
+		read(0)
+		r.tick(4 + 5)
+		for second := range uint32(13) {
+			read(10 * (second + 1))
+			r.tick(1)
+		}
+		if got := r.in.Runs["d"]; got.Phase != want {
+			t.Errorf("%d failures: %s, %s", failing, got.Phase, got.Message)
+		}
+	}
+}

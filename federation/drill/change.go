@@ -168,6 +168,10 @@ func (c change) advance() (*federation.DrillRun, *watch) {
 		return c.end(r, ReasonCoordinatorLost, fmt.Sprintf("its coordinator in %s was lost; the fault ended by itself within %s", r.Coordinator, federation.FaultTTL)), nil
 	}
 	w = c.measure(w)
+	if r.Phase == federation.DrillInjected && r.DrillSpec.AtPods() && !measured(c.watch.readings) {
+		// Readings of requests trail the fault by seconds. A window from the injection on would have only its worst part.
+		w.marked = c.now
+	}
 	c.watch = w
 	r.Loads, r.Means = c.loads(w), c.means()
 	r.Beat++

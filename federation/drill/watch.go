@@ -124,6 +124,16 @@ func (c change) unmeasured(all []federation.DrillReading) string {
 	return fmt.Sprintf("; %d of the %d service ports there were measured", len(measured), len(served))
 }
 
+// measured says whether any reading has a probe that was made during the fault.
+func measured(all map[reader]federation.DrillReading) bool {
+	for _, r := range all {
+		if r.Injected && r.Connections > 0 {
+			return true
+		}
+	}
+	return false
+}
+
 // restored says whether traffic is where it was before, everywhere.
 func restored(all map[reader]federation.DrillReading) bool {
 	for _, r := range all {

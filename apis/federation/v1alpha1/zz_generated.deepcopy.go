@@ -1732,6 +1732,11 @@ func (in *RoutingRules) DeepCopyInto(out *RoutingRules) {
 		*out = new(Spill)
 		(*in).DeepCopyInto(*out)
 	}
+	if in.FailureCodes != nil {
+		in, out := &in.FailureCodes, &out.FailureCodes
+		*out = make([]HTTPStatusCode, len(*in))
+		copy(*out, *in)
+	}
 	if in.Residency != nil {
 		in, out := &in.Residency, &out.Residency
 		*out = new(Residency)
