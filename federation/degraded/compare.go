@@ -13,6 +13,8 @@ type comparison struct {
 	credit int
 	pace   float64
 	alike  Kind
+	// picked is what alike was at the first of them.
+	picked Kind
 	// diverted counts the calls that this round has sent elsewhere, and spent those that earlier rounds have taken.
 	diverted, spent int
 }
@@ -23,6 +25,9 @@ func (p *comparison) diverts(k Kind, chance float64) bool {
 		return false
 	}
 	p.credit--
+	if p.diverted == 0 {
+		p.picked = p.alike
+	}
 	p.diverted++
 	return true
 }
@@ -55,6 +60,8 @@ func (c *class) compare(now time.Duration) {
 	// The calls that have raised the suspicion were picked for being bad, so those since must tell the same.
 	case v.proof(&here, &there) >= needed && v.proof(&fresh, &there) >= helpful*needed && c.group.mayDegrade(c.target):
 		c.leave(now, v.cures)
+	case vain && p.picked != Kind{} && alike == Kind{}: // the illness has spread beyond the calls that were compared
+		c.since, p.picked, p.diverted = now, Kind{}, 0
 	case vain && c.warms(now, &v, &there):
 		if p.credit, p.pace = habit-there.open, min(helpful*v.here.bad, habit/c.pooledRate(now)); there.ended() >= habit { // judge it anew
 			p.spent, p.diverted, c.since = p.spent+there.all+there.open, 0, now
@@ -62,16 +69,25 @@ func (c *class) compare(now time.Duration) {
 	case vain && flawed.bad-float64(there.by[pending]) >= 2, there.all >= maxCalls/2, there.all+there.open == 0 && p.diverted >= suspicious:
 		c.refuse(now, &v, &there, other)
 	case v.illness == slowness && here.slow[Served] > 0 && here.showing(slowness).bad < habit: // answers are right: no hurry
-	case !vain && (fresh.all == 0 || fresh.showing(v.illness).bad > 0): // more calls may be under way as they succeed
-		good := there.all - int(there.showing(v.flaws&(v.cures|^slowness)).bad) - there.by[pending]
-		p.credit = min(1+good-there.open, 2*(fresh.all+fresh.open)-there.all-there.open)
-		if good >= 2 && flawed.bad == 0 {
-			p.pace = helpful
-		} else if good == 0 {
-			p.alike = alike
-		}
-		p.pace = min(p.pace, float64(2+good)/c.pooledRate(now)) // the other gateways do the same
+	case !vain && (fresh.all == 0 || fresh.showing(v.illness).bad > 0):
+		p.allow(&v, &fresh, &there, alike, c.pooledRate(now))
 	}
+}
+
+// allow lets more calls be under way at the others as they succeed. pooled is the rate of the other gateways, which do the same.
+func (p *comparison) allow(v *verdict, here, there *tally, alike Kind, pooled float64) {
+	good := there.all - int(there.showing(v.flaws&(v.cures|^slowness)).bad) - there.by[pending]
+	flawless := there.showing(v.flaws).bad == 0
+	p.credit = min(1+good-there.open, 2*(here.all+here.open)-there.all-there.open)
+	switch {
+	case good == 0:
+		p.alike = alike
+	case good >= 2 && flawless:
+		p.pace = helpful
+	case !flawless && v.here.bad < helpful: // one more bad call may settle it
+		good = 0
+	}
+	p.pace = min(p.pace, float64(2+good)/pooled)
 }
 
 // needed is the proof that a move takes.
@@ -95,8 +111,10 @@ func (c *class) inVain(v *verdict, here, there *tally) bool {
 		return false
 	case v.harms, flawed.bad >= suspicious, proof >= beyondDoubt:
 		return true
+	case c.strict, c.comparison.picked != Kind{} && flawed.bad == flawed.all:
+		return v.shared
 	default:
-		return v.shared && (proof >= likely || c.strict || flawed.bad == flawed.all)
+		return v.shared && proof >= likely && n.showing(v.flaws).share() < minSlow
 	}
 }
 
@@ -117,13 +135,13 @@ func (c *class) warms(now time.Duration, v *verdict, there *tally) bool {
 // refuse goes on to the others that have not been tried, or else ends the comparison.
 func (c *class) refuse(now time.Duration, v *verdict, there *tally, other string) {
 	p := &c.comparison
-	wasted := there.all + there.open
-	if !v.shared { // their flaw may pass, and their good calls have helped
+	wasted := max(there.all+there.open, int(few/max(v.here.bad, minWrong))) // or what the next comparison is likely to take
+	if !v.shared {                                                          // their flaw may pass, and their good calls have helped
 		wasted = int(there.showing(v.flaws).bad)
 	}
 	p.spent, p.diverted = p.spent+wasted, 0
 	// An illness that two clusters share is worth only a few more calls.
-	worthMore := v.harms || v.flaws != v.illness || len(c.noBetter) < few-1 && (v.here.bad >= nearlyAll || p.spent <= suspicious)
+	worthMore := v.harms || v.flaws != v.illness || len(c.noBetter) < few-1 && (v.here.bad >= nearlyAll || there.all <= suspicious)
 	if !worthMore || !c.passOver(now, other) {
 		c.stay(now, v, other)
 	}

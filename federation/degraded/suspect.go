@@ -92,7 +92,7 @@ func (c *class) sickened(now, limit time.Duration, among signs) (onset time.Dura
 	test := func(o Outcome, began time.Duration, all, margin float64) {
 		bad[o]++
 		r, lasted := ratio{bad[o], all}, now-began >= span
-		if r.bad < few || !lasted && (r.bad < least || o == pending) || helpful*r.share() < n.of[o].share() || r.share() < n.of[o].share()+margin {
+		if r.bad < few || !lasted && (r.bad < least || o == pending) || helpful*r.share() < n.of[o].share() && r.bad < r.all || r.share() < n.of[o].share()+margin {
 			return
 		}
 		proof := r.exceeds(n.of[o])

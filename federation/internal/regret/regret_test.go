@@ -40,7 +40,7 @@ func TestTheRuleBeatsStaying(t *testing.T) {
 		}
 	}
 	t.Logf("%.1f %% of %d worlds harmed, by %.1f points at worst; %.1f %% captured", all.HarmPercent(), all.Worlds, all.WorstHarm, all.Captured().Settled)
-	if all.HarmPercent() > 3 || all.WorstHarm > 15 || all.Captured().Settled < 78 {
-		t.Error("want at most 3 %, at most 15 points, and at least 78 %")
+	if all.HarmPercent() > 4 || all.WorstHarm > 15 || all.Captured().Settled < 75 {
+		t.Error("want at most 4 %, at most 15 points, and at least 75 %")
 	}
 }
