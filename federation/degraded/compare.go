@@ -125,7 +125,7 @@ func (c *class) warms(now time.Duration, v *verdict, there *tally) bool {
 		return false
 	}
 	allowed := maxWarming
-	if saved := (c.calls - c.rest.untilCall) / restPerCall; v.flaws&^slowness == v.illness&^slowness {
+	if saved := (c.calls - c.rest.untilCall) / restPerCall; v.shared || v.flaws&^slowness == v.illness&^slowness {
 		allowed = min(allowed, saved)
 	}
 	free := v.here.wrong >= nearlyAll || v.there.wrong == 0 && there.slow[Served] > 0

@@ -133,7 +133,7 @@ func countsFromPB(in *pb.Counts) degraded.Counts {
 		}
 		var some []degraded.Count
 		for _, n := range t.GetCounts() {
-			some = append(some, degraded.Count{Write: n.GetWrite(), Outcome: degraded.Outcome(min(n.GetOutcome(), math.MaxUint8)),
+			some = append(some, degraded.Count{Write: n.GetWrite(), Outcome: degraded.Outcome(min(n.GetOutcome(), math.MaxUint8)), //nolint:gosec // bounded
 				Took: latencyFromPB(n.GetTookUs()), Calls: min(n.GetCalls(), maxCalls)})
 		}
 		out[degraded.Key{Port: port, Cluster: federation.ClusterName(t.GetCluster())}] = some

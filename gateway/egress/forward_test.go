@@ -31,8 +31,8 @@ func TestAPostOnAKeptConnectionFollowsOpenAndSurvivesARefusal(t *testing.T) {
 }
 
 // Each pooled connection that it breaks looks like one that was just closing.
-func TestARequestThatBreaksConnectionsIsSentAsOftenAsThePolicySays(t *testing.T) {
-	for attempts, most := range map[int]int32{0: 1, 2: 4} {
+func TestARequestThatBreaksConnectionsIsSentAtMostTwice(t *testing.T) {
+	for attempts, want := range map[int]int32{0: 1, 2: 2, 5: 2} {
 		var seen atomic.Int32
 		pod := says(t, "a", func(_ http.ResponseWriter, r *http.Request) {
 			if r.URL.Path == "/breaks" {
@@ -43,7 +43,7 @@ func TestARequestThatBreaksConnectionsIsSentAsOftenAsThePolicySays(t *testing.T)
 		route := table.Route{AppProtocol: "http", HTTP: federation.HTTPPolicy{Retries: &federation.HTTPRetries{Attempts: attempts}}}
 		r, c := newRig(t, route, nil, &far{name: "a", endpoint: pod}), browser(t, false)
 		ask(t, c, http.MethodGet, "http://"+r.address, "")
-		if status, _ := ask(t, c, http.MethodGet, "http://"+r.address+"/breaks", ""); status != http.StatusBadGateway || seen.Load() > most || seen.Load() <= int32(attempts) {
+		if status, _ := ask(t, c, http.MethodGet, "http://"+r.address+"/breaks", ""); status != http.StatusBadGateway || seen.Load() != want {
 			t.Errorf("with %d attempts: status %d after %d tries", attempts, status, seen.Load())
 		}
 		c.CloseIdleConnections()
