@@ -129,7 +129,7 @@ func (c *class) warms(now time.Duration, v *verdict, there *tally) bool {
 		allowed = min(allowed, saved)
 	}
 	free := v.here.wrong >= nearlyAll || v.there.wrong == 0 && there.slow[Served] > 0
-	return free && v.flaws&statuses == 0 && !c.group.Replicas && c.comparison.spent+there.all+there.open < allowed
+	return free && v.flaws&(statuses|1<<Declined) == 0 && !c.group.Replicas && c.comparison.spent+there.all+there.open < allowed
 }
 
 // refuse goes on to the others that have not been tried, or else ends the comparison.
@@ -138,6 +138,9 @@ func (c *class) refuse(now time.Duration, v *verdict, there *tally, other string
 	wasted := max(there.all+there.open, int(few/max(v.here.bad, minWrong))) // or what the next comparison is likely to take
 	if !v.shared {                                                          // their flaw may pass, and their good calls have helped
 		wasted = int(there.showing(v.flaws).bad)
+	}
+	if there.all == there.by[Declined] { // no call has been accepted there, so none has been lost
+		wasted = 0
 	}
 	p.spent, p.diverted = p.spent+wasted, 0
 	// An illness that two clusters share is worth only a few more calls.

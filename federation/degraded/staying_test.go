@@ -189,3 +189,11 @@ func TestEndlessKindsAndCountsUseBoundedMemory(t *testing.T) {
 	}
 	runtime.KeepAlive(w)
 }
+
+func TestAStandbyThatAcceptedNoCallIsSoonTriedAgain(t *testing.T) {
+	w := afterOnset(1, 20, 0, fails, always(0, degraded.Declined))
+	w.run(30 * time.Second)
+	if w.servers[1] = well; w.until(10*time.Second, left) == never {
+		t.Error("the calls stay")
+	}
+}
