@@ -139,6 +139,9 @@ func (c *class) refuse(now time.Duration, v *verdict, there *tally, other string
 	if !v.shared {                                                          // their flaw may pass, and their good calls have helped
 		wasted = int(there.showing(v.flaws).bad)
 	}
+	if v.failsOnlyHere { // a stall may have spoilt the comparison
+		wasted = min(wasted, 2)
+	}
 	if there.all == there.by[Declined] { // no call has been accepted there, so none has been lost
 		wasted = 0
 	}

@@ -45,7 +45,7 @@ func (c *class) stay(now time.Duration, v *verdict, other string) {
 	r.veto = federation.Veto{Cluster: federation.ClusterName(other), Symptom: v.there.chief.symptom(), Share: thousandths(v.chiefThere), TakenBack: c.degraded()}
 	r.alone = c.degraded() || !v.shared
 	r.harmless = !c.usual.known() || c.strict || !r.alone && v.illness&^statuses == 0
-	c.usual.confirmed = c.usual.confirmed || r.harmless && !r.alone && v.here.wrong < nearlyAll
+	c.usual.confirmed = c.usual.confirmed || r.harmless && !r.alone && !v.failsOnlyHere && v.here.wrong < nearlyAll
 	c.trust(now)
 	c.learned = c.onset
 	c.learn(now, now)

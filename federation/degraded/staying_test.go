@@ -197,3 +197,22 @@ func TestAStandbyThatAcceptedNoCallIsSoonTriedAgain(t *testing.T) {
 		t.Error("the calls stay")
 	}
 }
+
+func TestAStallOfTheGatewayHidesNoFailures(t *testing.T) {
+	for seed := range uint64(3 * seeds) {
+		w := newWorld(seed, 25, noPolicy, sometimes(0.2, fails), well)
+		w.run(time.Duration(seed) * 100 * time.Millisecond)
+		servers := w.servers
+		w.servers = nil
+		for _, s := range servers {
+			w.servers = append(w.servers, func(w *world, r request) (time.Duration, degraded.Outcome) {
+				took, o := s(w, r)
+				return took + 1100*time.Millisecond, o
+			})
+		}
+		w.run(3 * time.Second)
+		if w.servers = servers; w.until(50*time.Second, left) == never {
+			t.Errorf("seed %d: the calls stay", seed)
+		}
+	}
+}

@@ -14,6 +14,8 @@ type verdict struct {
 	harms, spoils bool
 	// shared says that the others have the illness too, or have had no calls.
 	shared bool
+	// failsOnlyHere says that many calls have failed here, and none has gone wrong there.
+	failsOnlyHere bool
 	// hanging says that the slow calls there may yet be abandoned, as they are here.
 	hanging bool
 }
@@ -33,6 +35,7 @@ func (c *class) weigh(here, there *tally) (v verdict) {
 	v.there = n.cost(there, v.flaws)
 	v.chiefThere = there.showing(1 << v.there.chief).share()
 	v.shared = there.all == 0 || 2*there.showing(v.illness).share() >= here.showing(v.illness).share()
+	v.failsOnlyHere = here.showing(failures).share() >= minSlow && there.showing(failures).bad == 0 && v.there.wrong == 0
 	proven := n.cost(there, n.unusual(there, counted, beyondDoubt))
 	v.hanging = v.illness&silence != 0 && there.by[pending] > 0 && there.slow[Served] == 0
 	switch {
