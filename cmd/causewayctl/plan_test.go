@@ -15,7 +15,6 @@ import (
 	"testing"
 
 	coordinationv1 "k8s.io/api/coordination/v1"
-	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
@@ -43,11 +42,7 @@ const proxied = "/api/v1/namespaces/causeway-system/pods/http:op-1:8080/proxy/v1
 
 func newStage(t *testing.T) *stage {
 	t.Helper()
-	server, err := controllertest.Start(controllertest.Causeway)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = server.Stop() })
+	server := sharedServer(t)
 	s := &stage{t: t, kube: server.Client, code: http.StatusOK, answer: explain.Plan{}}
 	target, err := url.Parse(server.Config.Host)
 	if err != nil {
@@ -72,9 +67,6 @@ func newStage(t *testing.T) *stage {
 	config.CurrentContext = "us-east"
 	if err := clientcmd.WriteToFile(*config, s.kubeconfig); err != nil {
 		t.Fatal(err)
-	}
-	for _, name := range []string{"causeway-system", "shop"} {
-		controllertest.Create(t, s.kube, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name}})
 	}
 	return s
 }

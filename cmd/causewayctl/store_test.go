@@ -1,7 +1,6 @@
 package main
 
 import (
-	"context"
 	"encoding/json"
 	"path/filepath"
 	"strings"
@@ -9,6 +8,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation/policystore/admin"
 	"github.com/causeway-mesh/causeway/federation/policystore/server"
+	"github.com/causeway-mesh/causeway/federation/policystore/storetest"
 	"github.com/causeway-mesh/causeway/federation/testport"
 )
 
@@ -18,19 +18,7 @@ func serveStore(t *testing.T, certs string) string {
 	cfg := server.DefaultConfig()
 	cfg.DataDir, cfg.ListenClient = t.TempDir(), testport.Reserve(t)
 	cfg.CertFile, cfg.KeyFile, cfg.ClientCAFile = filepath.Join(certs, "store/tls.crt"), filepath.Join(certs, "store/tls.key"), filepath.Join(certs, "store/ca.crt")
-	s, err := server.New(cfg, server.Deps{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	ctx, cancel := context.WithCancel(context.Background())
-	done := make(chan error, 1)
-	go func() { done <- s.Run(ctx) }()
-	t.Cleanup(func() { cancel(); <-done })
-	select {
-	case <-s.Ready():
-	case err := <-done:
-		t.Fatal(err)
-	}
+	storetest.Start(t, cfg)
 	return "https://" + cfg.ListenClient
 }
 

@@ -53,7 +53,7 @@ type scene struct {
 
 func newScene(t *testing.T) *scene {
 	ctrl.SetLogger(logr.Discard())
-	apiserver, err := controllertest.Start()
+	apiserver, err := controllertest.Start(controllertest.Causeway, controllertest.MCS)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -36,7 +36,9 @@ import (
 // kube is a client of a real API server: the founder's.
 var kube client.Client
 
-func TestMain(m *testing.M) { os.Exit(controllertest.Run(m, &kube)) }
+func TestMain(m *testing.M) {
+	os.Exit(controllertest.RunWith(m, &kube, controllertest.Causeway, controllertest.MCS))
+}
 
 const fed = controllertest.Federation
 

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
-	"sync"
 	"testing"
 	"time"
 
@@ -21,6 +20,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation/pki"
 	"github.com/causeway-mesh/causeway/federation/policystore/admin"
 	"github.com/causeway-mesh/causeway/federation/policystore/server"
+	"github.com/causeway-mesh/causeway/federation/policystore/storetest"
 	"github.com/causeway-mesh/causeway/federation/testport"
 )
 
@@ -28,7 +28,9 @@ import (
 // cert-manager, gateways and growth are tested in cmd/internal/storegrow.
 var kube client.Client
 
-func TestMain(m *testing.M) { os.Exit(controllertest.Run(m, &kube)) }
+func TestMain(m *testing.M) {
+	os.Exit(controllertest.RunWith(m, &kube, controllertest.Causeway, controllertest.MCS))
+}
 
 func must[T any](v T, err error) T {
 	if err != nil {
@@ -105,18 +107,7 @@ func engineMember(name federation.ClusterName, addresses ...string) engine.Membe
 // startEmpty starts the member on a new volume.
 func (r *rig) startEmpty() {
 	r.member.DataDir = r.t.TempDir()
-	member := must(server.New(r.member, server.Deps{}))
-	ctx, cancel := context.WithCancel(context.Background())
-	done := make(chan error, 1)
-	go func() { done <- member.Run(ctx) }()
-	select {
-	case <-member.Ready():
-	case err := <-done:
-		cancel()
-		r.t.Fatal(err)
-	}
-	r.stop = sync.OnceFunc(func() { cancel(); <-done })
-	r.t.Cleanup(r.stop)
+	r.stop = storetest.Start(r.t, r.member)
 }
 
 func (r *rig) cluster(name string) *cluster {

@@ -16,7 +16,9 @@ import (
 
 var kube client.Client
 
-func TestMain(m *testing.M) { os.Exit(controllertest.Run(m, &kube)) }
+func TestMain(m *testing.M) {
+	os.Exit(controllertest.RunWith(m, &kube, controllertest.Causeway, controllertest.MCS))
+}
 
 const (
 	// plain has the shape of kubeadm's Corefile.

@@ -1,6 +1,7 @@
 package controllertest
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -68,6 +69,11 @@ func start(serviceRanges string, crds []string) (*APIServer, error) {
 		CRDDirectoryPaths: paths, ErrorIfCRDPathMissing: true, CRDInstallOptions: envtest.CRDInstallOptions{MaxTime: patience},
 		BinaryAssetsDirectory: dir, ControlPlaneStartTimeout: patience, ControlPlaneStopTimeout: patience,
 	}}
+	// These two save a third of the servers' CPU time. They inherit the environment, and envtest has no other way to set it.
+	s.env.ControlPlane.GetAPIServer().Configure().Set("enable-priority-and-fairness", "false")
+	if err := os.Setenv("GOGC", cmp.Or(os.Getenv("GOGC"), "300")); err != nil {
+		return nil, err
+	}
 	if serviceRanges != "" {
 		s.env.ControlPlane.GetAPIServer().Configure().Set("service-cluster-ip-range", serviceRanges)
 	}
@@ -121,8 +127,11 @@ func (s *APIServer) Stop() error {
 
 // Run is a TestMain's: it starts an API server with every CRD, sets kube to its
 // client, runs the tests, and returns the exit code.
-func Run(m *testing.M, kube *client.Client) int {
-	s, err := Start()
+func Run(m *testing.M, kube *client.Client) int { return RunWith(m, kube) }
+
+// RunWith is Run with the given CRDs. Those of cert-manager take a third of the time to start.
+func RunWith(m *testing.M, kube *client.Client, crds ...string) int {
+	s, err := Start(crds...)
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		return 1

@@ -24,7 +24,6 @@ func (s *Store) Backup() (restore func()) {
 		s.Stop()
 		s.cfg.DataDir = backup
 		s.Start()
-		s.t.Cleanup(s.Stop) // before the copy is deleted
 		pair, err := tls.X509KeyPair(s.CA, s.KeyPEM)
 		if err != nil {
 			s.t.Fatal(err)

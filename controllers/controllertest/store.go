@@ -13,7 +13,6 @@ import (
 	"net"
 	"os"
 	"path/filepath"
-	"sync"
 	"testing"
 	"time"
 
@@ -22,6 +21,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/policystore"
 	"github.com/causeway-mesh/causeway/federation/policystore/server"
+	"github.com/causeway-mesh/causeway/federation/policystore/storetest"
 	"github.com/causeway-mesh/causeway/federation/polltest"
 	"github.com/causeway-mesh/causeway/federation/testport"
 )
@@ -53,32 +53,13 @@ func NewStore(t testing.TB) *Store {
 	}
 	s.cfg.DataDir, s.cfg.ListenClient = filepath.Join(dir, "data"), testport.Reserve(t)
 	s.Start()
-	t.Cleanup(func() { s.Stop() })
 	return s
 }
 
 // Start serves, with what was there when it was stopped.
 func (s *Store) Start() {
 	s.t.Helper()
-	member, err := server.New(s.cfg, server.Deps{})
-	if err != nil {
-		s.t.Fatal(err)
-	}
-	ctx, cancel := context.WithCancel(context.Background())
-	done := make(chan error, 1)
-	go func() { done <- member.Run(ctx) }()
-	select {
-	case <-member.Ready():
-	case err := <-done:
-		cancel()
-		s.t.Fatalf("the store did not start: %v", err)
-	}
-	s.stopped = sync.OnceFunc(func() {
-		cancel()
-		if err := <-done; err != nil {
-			s.t.Errorf("stopping the store: %v", err)
-		}
-	})
+	s.stopped = storetest.Start(s.t, s.cfg)
 }
 
 // Stop takes the store away; its data stays.

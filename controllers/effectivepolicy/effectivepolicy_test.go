@@ -36,7 +36,9 @@ func TestPolicyThatItsRolloutHasNotBroughtHereIsNotReadyAndOverridesNothing(t *t
 	}
 }
 
-func TestMain(m *testing.M) { os.Exit(controllertest.Run(m, &kube)) }
+func TestMain(m *testing.M) {
+	os.Exit(controllertest.RunWith(m, &kube, controllertest.Causeway, controllertest.MCS))
+}
 
 type fake struct{ view engine.View }
 

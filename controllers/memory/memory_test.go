@@ -17,7 +17,9 @@ import (
 
 var kube client.Client
 
-func TestMain(m *testing.M) { os.Exit(controllertest.Run(m, &kube)) }
+func TestMain(m *testing.M) {
+	os.Exit(controllertest.RunWith(m, &kube, controllertest.Causeway, controllertest.MCS))
+}
 
 func newMemory(t *testing.T) *Memory {
 	t.Helper()

@@ -29,7 +29,9 @@ import (
 // kube is a client of a real API server; no controller runs but the one under test.
 var kube client.Client
 
-func TestMain(m *testing.M) { os.Exit(controllertest.Run(m, &kube)) }
+func TestMain(m *testing.M) {
+	os.Exit(controllertest.RunWith(m, &kube, controllertest.Causeway, controllertest.MCS))
+}
 
 // fake is an engine with a store that may refuse.
 type fake struct {

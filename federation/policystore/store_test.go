@@ -18,6 +18,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation/identity/identitytest"
 	"github.com/causeway-mesh/causeway/federation/policystore"
 	"github.com/causeway-mesh/causeway/federation/policystore/server"
+	"github.com/causeway-mesh/causeway/federation/policystore/storetest"
 	"github.com/causeway-mesh/causeway/federation/polltest"
 	"github.com/causeway-mesh/causeway/federation/testport"
 )
@@ -36,7 +37,6 @@ func startStore(t *testing.T) *store {
 	t.Helper()
 	s := &store{t: t, address: testport.Reserve(t), ca: identitytest.NewCA(t, "d"), dir: t.TempDir()}
 	s.start()
-	t.Cleanup(func() { s.stop() })
 	return s
 }
 
@@ -47,24 +47,7 @@ func (s *store) start() {
 	if s.quota > 0 {
 		cfg.QuotaBytes = s.quota
 	}
-	srv, err := server.New(cfg, server.Deps{})
-	if err != nil {
-		s.t.Fatal(err)
-	}
-	ctx, cancel := context.WithCancel(context.Background())
-	done := make(chan error, 1)
-	go func() { done <- srv.Run(ctx) }()
-	select {
-	case <-srv.Ready():
-	case err := <-done:
-		s.t.Fatalf("the store did not start: %v", err)
-	}
-	s.stop = sync.OnceFunc(func() {
-		cancel()
-		if err := <-done; err != nil {
-			s.t.Errorf("stopping the store: %v", err)
-		}
-	})
+	s.stop = storetest.Start(s.t, cfg)
 }
 
 // client is one cluster's store client; states keeps every State it was told.

@@ -1,11 +1,9 @@
 package policystore_test
 
 import (
-	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"log/slog"
-	"net"
 	"os"
 	"path/filepath"
 	"strings"
@@ -17,6 +15,8 @@ import (
 	"github.com/causeway-mesh/causeway/federation/identity/identitytest"
 	"github.com/causeway-mesh/causeway/federation/policystore"
 	"github.com/causeway-mesh/causeway/federation/policystore/server"
+	"github.com/causeway-mesh/causeway/federation/policystore/storetest"
+	"github.com/causeway-mesh/causeway/federation/testport"
 )
 
 func TestWrongCAIsToldAsUntrusted(t *testing.T) {
@@ -29,27 +29,10 @@ func TestWrongCAIsToldAsUntrusted(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
 	cfg := server.DefaultConfig()
-	cfg.DataDir, cfg.ListenClient = filepath.Join(dir, "data"), l.Addr().String()
+	cfg.DataDir, cfg.ListenClient = filepath.Join(dir, "data"), testport.Reserve(t)
 	cfg.CertFile, cfg.KeyFile, cfg.ClientCAFile = filepath.Join(dir, "tls.crt"), filepath.Join(dir, "tls.key"), filepath.Join(dir, "ca.crt")
-	_ = l.Close()
-	srv, err := server.New(cfg, server.Deps{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	ctx, cancel := context.WithCancel(context.Background())
-	served := make(chan error, 1)
-	go func() { served <- srv.Run(ctx) }()
-	t.Cleanup(func() { cancel(); <-served })
-	select {
-	case <-srv.Ready():
-	case err := <-served:
-		t.Fatal(err)
-	}
+	storetest.Start(t, cfg)
 	pair, err := tls.X509KeyPair(cert, key)
 	if err != nil {
 		t.Fatal(err)
@@ -65,8 +48,8 @@ func TestWrongCAIsToldAsUntrusted(t *testing.T) {
 		t.Fatal(err)
 	}
 	done := make(chan error, 1)
-	go func() { done <- s.Run(ctx) }()
-	t.Cleanup(func() { cancel(); <-done })
+	go func() { done <- s.Run(t.Context()) }()
+	t.Cleanup(func() { <-done })
 	await(t, "the distrust to be told", func() bool { return s.Status().Reason == policystore.Untrusted })
 	if m := s.Status().Message; !strings.Contains(m, "CA") && !strings.Contains(m, "ca.crt") && !strings.Contains(m, "authority") {
 		t.Errorf("the message does not say what to look at: %s", m)

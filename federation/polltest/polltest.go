@@ -11,6 +11,10 @@ import (
 // The pause between two looks starts short, for conditions in memory, and grows for those that cost a request.
 const firstPause, longestPause = time.Millisecond, 100 * time.Millisecond
 
+// A look that is slow, such as a run of kubectl, is followed by a rest three times as long, up to this limit.
+// Otherwise a test that only waits would take most of a core.
+const longestRest = 300 * time.Millisecond
+
 // Await looks until ok says yes. It ends the test after a minute, which is enough on a busy machine.
 func Await(t testing.TB, what string, ok func() bool) {
 	t.Helper()
@@ -36,12 +40,13 @@ func Eventually(t testing.TB, limit time.Duration, check func() string) {
 
 // Within reports whether ok said yes before the limit had passed.
 func Within(limit time.Duration, ok func() bool) bool {
-	for began := time.Now(); !ok(); {
+	began := time.Now()
+	for looked := began; !ok(); looked = time.Now() {
 		waited := time.Since(began)
 		if waited > limit {
 			return false
 		}
-		time.Sleep(min(max(firstPause, waited/10), longestPause))
+		time.Sleep(max(firstPause, min(waited/10, longestPause), min(3*time.Since(looked), longestRest)))
 	}
 	return true
 }

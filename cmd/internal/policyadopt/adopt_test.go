@@ -17,7 +17,9 @@ import (
 
 var kube client.Client
 
-func TestMain(m *testing.M) { os.Exit(controllertest.Run(m, &kube)) }
+func TestMain(m *testing.M) {
+	os.Exit(controllertest.RunWith(m, &kube, controllertest.Causeway, controllertest.MCS))
+}
 
 func adopt(in *authortest.Cluster, origin string) (string, error) {
 	return in.Run(func(ctx context.Context, a amend.Author) error {

@@ -23,7 +23,7 @@ var kube client.Client
 
 func TestMain(m *testing.M) {
 	_ = flag.Set("test.parallel", "9") // the tests mostly wait for leases
-	os.Exit(controllertest.Run(m, &kube))
+	os.Exit(controllertest.RunWith(m, &kube, controllertest.Causeway, controllertest.MCS))
 }
 
 // The first manifests, with and without a counter.

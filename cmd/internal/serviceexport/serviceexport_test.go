@@ -19,7 +19,9 @@ import (
 
 var kube client.Client
 
-func TestMain(m *testing.M) { os.Exit(controllertest.Run(m, &kube)) }
+func TestMain(m *testing.M) {
+	os.Exit(controllertest.RunWith(m, &kube, controllertest.Causeway, controllertest.MCS))
+}
 
 // No operator runs: the test writes its answers.
 func TestExportTellsTheOperatorsAnswerAndUnexportUndoesIt(t *testing.T) {

@@ -18,7 +18,9 @@ import (
 
 var kube client.Client
 
-func TestMain(m *testing.M) { os.Exit(controllertest.Run(m, &kube)) }
+func TestMain(m *testing.M) {
+	os.Exit(controllertest.RunWith(m, &kube, controllertest.Causeway, controllertest.MCS))
+}
 
 type fake struct{ view *engine.View }
 

@@ -30,7 +30,9 @@ import (
 // kube is a client of a real API server; no controller runs.
 var kube client.Client
 
-func TestMain(m *testing.M) { os.Exit(controllertest.Run(m, &kube)) }
+func TestMain(m *testing.M) {
+	os.Exit(controllertest.RunWith(m, &kube, controllertest.Causeway, controllertest.MCS))
+}
 
 // rig is a flow for one Drain, with a store that holds its value or not.
 type rig struct {

@@ -23,6 +23,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation/policystore"
 	"github.com/causeway-mesh/causeway/federation/policystore/admin"
 	"github.com/causeway-mesh/causeway/federation/policystore/server"
+	"github.com/causeway-mesh/causeway/federation/policystore/storetest"
 	"github.com/causeway-mesh/causeway/federation/polltest"
 	"github.com/causeway-mesh/causeway/federation/testport"
 )
@@ -74,25 +75,7 @@ func (r *rig) file(name string) string { return filepath.Join(r.certs, name) }
 
 func (r *rig) start() *rig {
 	r.t.Helper()
-	srv, err := server.New(r.config(), server.Deps{})
-	if err != nil {
-		r.t.Fatal(err)
-	}
-	ctx, cancel := context.WithCancel(context.Background())
-	done := make(chan error, 1)
-	go func() { done <- srv.Run(ctx) }()
-	select {
-	case <-srv.Ready():
-	case err := <-done:
-		r.t.Fatalf("the store did not start: %v", err)
-	}
-	r.stop = sync.OnceFunc(func() {
-		cancel()
-		if err := <-done; err != nil {
-			r.t.Errorf("stopping the store: %v", err)
-		}
-	})
-	r.t.Cleanup(r.stop)
+	r.stop = storetest.Start(r.t, r.config())
 	return r
 }
 
