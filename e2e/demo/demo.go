@@ -333,7 +333,9 @@ Rehearse the loss of the region, and see how long clients notice it:
 
   %[2]s/causewayctl drill run -f config/samples/failoverdrill-region.yaml --context eu-west
 
-Or a brownout, with config/samples/failoverdrill-brownout.yaml.
+Or a brownout:
+
+  %[2]s/causewayctl drill run -f config/samples/failoverdrill-brownout.yaml --context eu-west
 
 Kill any process to see the effect; the demo restarts none:
 

@@ -89,7 +89,7 @@ func newStage(t *testing.T, storeSize, inRegion int) *stage {
 	bin, err := testbed.FindBin()
 	must(t, err)
 	cfg := testbed.DefaultConfig().PerRegion(inRegion)
-	cfg.Bin, cfg.Dir = bin, t.TempDir()
+	cfg.Bin, cfg.Dir, cfg.LargeHeaps = bin, t.TempDir(), true
 	world, err := testbed.New(cfg, testbed.Deps{Host: host})
 	must(t, err)
 	s := &stage{world: world, regions: map[string]string{}, wire: &wan.TLSCheck{}, sorter: NewSorter(), clients: map[string]*mesh.Client{}, ledger: Ledger{}, revisions: Revisions{}}

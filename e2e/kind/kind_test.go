@@ -15,6 +15,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/causeway-mesh/causeway/e2e/internal/watchdog"
 	"github.com/causeway-mesh/causeway/e2e/kind"
 	"github.com/causeway-mesh/causeway/e2e/load"
 )
@@ -84,6 +85,9 @@ func TestCauseway(t *testing.T) {
 		passed := t.Run(chapter.name, func(t *testing.T) {
 			if done.Passed(chapter.name) {
 				t.Skip("passed in the run that this one resumes")
+			}
+			if chapter.name != "MCSConformance" { // a suite with timeouts of its own
+				watchdog.Start(t, hangAfter)
 			}
 			chapter.play(t)
 			if !t.Failed() {

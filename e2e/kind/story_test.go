@@ -7,9 +7,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/causeway-mesh/causeway/e2e/internal/watchdog"
 	"github.com/causeway-mesh/causeway/e2e/kind"
 	"github.com/causeway-mesh/causeway/e2e/load"
 )
+
+// hangAfter ends a chapter that hangs.
+const hangAfter = 15 * time.Minute
 
 type chapter struct {
 	name string
@@ -26,7 +30,7 @@ func playStory(t *testing.T, chapters ...chapter) {
 		t.Skip("passed in the run that this one resumes")
 	}
 	for _, c := range chapters {
-		if !t.Run(c.name, c.play) {
+		if !t.Run(c.name, func(t *testing.T) { watchdog.Start(t, hangAfter); c.play(t) }) {
 			return
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/causeway-mesh/causeway/e2e/internal/watchdog"
 	"github.com/causeway-mesh/causeway/e2e/mesh"
 	"github.com/causeway-mesh/causeway/e2e/testbed"
 	"github.com/causeway-mesh/causeway/e2e/wan"
@@ -24,6 +25,15 @@ func TestMain(m *testing.M) {
 		os.Exit(1)
 	}
 	os.Exit(m.Run())
+}
+
+// hangAfter is twice what the longest test takes on a slow machine.
+const hangAfter = 12 * time.Minute
+
+// inParallel lets a test run beside others. Each has clusters and a network of its own, and mostly waits.
+func inParallel(t *testing.T) {
+	t.Parallel()
+	watchdog.Start(t, hangAfter)
 }
 
 // scene is three clusters with Causeway and the shop, and a client in eu-west.
@@ -66,7 +76,7 @@ func newSceneWith(t *testing.T, prepare func(*mesh.Mesh)) *scene {
 func newSceneIn(t *testing.T, cfg testbed.Config, prepare func(*mesh.Mesh)) *scene {
 	t.Helper()
 	bin := findBin(t)
-	cfg.Bin, cfg.Dir = bin, t.TempDir()
+	cfg.Bin, cfg.Dir, cfg.LargeHeaps = bin, t.TempDir(), true
 	world, err := testbed.New(cfg, testbed.Deps{Host: host})
 	if err != nil {
 		t.Fatal(err)

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/causeway-mesh/causeway/e2e/internal/watchdog"
 	"github.com/causeway-mesh/causeway/e2e/load"
 	"github.com/causeway-mesh/causeway/e2e/mesh"
 	"github.com/causeway-mesh/causeway/e2e/testbed"
@@ -15,6 +16,7 @@ import (
 // TestTrust narrows, rotates and takes away trust among three clusters with three trust domains. Each
 // part can run alone, and all but the removal leave the federation as they found it.
 func TestTrust(t *testing.T) {
+	watchdog.Start(t, hangAfter) // it runs alone: its load takes up to a core
 	s := newTrustScene(t)
 	t.Run("baseline", func(t *testing.T) { s.underLoad(t, func() {}) })
 

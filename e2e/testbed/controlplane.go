@@ -9,9 +9,14 @@ import (
 	"time"
 )
 
-// smallHeap keeps Go's collector busy rather than the machine's memory: several control
+// heap by default keeps Go's collector busy rather than the machine's memory: several control
 // planes share one machine with everything else.
-func smallHeap() []string { return []string{"GOGC=50"} }
+func (c *Cluster) heap() []string {
+	if c.w.cfg.LargeHeaps {
+		return []string{"GOGC=300"}
+	}
+	return []string{"GOGC=50"}
+}
 
 func (c *Cluster) startEtcd(ctx context.Context) (err error) {
 	client := "https://" + netip.AddrPortFrom(c.Site.APIServerAddr(), 2379).String()
@@ -26,7 +31,7 @@ func (c *Cluster) startEtcd(ctx context.Context) (err error) {
 		"--peer-trusted-ca-file=" + c.path("ca.crt"), "--peer-client-cert-auth",
 		"--unsafe-no-fsync", // the data is thrown away with the test
 		"--snapshot-count=5000", "--quota-backend-bytes=268435456",
-	}, smallHeap())
+	}, c.heap())
 	return err
 }
 
@@ -41,7 +46,7 @@ func (c *Cluster) startAPIServer(ctx context.Context) (err error) {
 		"--service-account-issuer=https://kubernetes.default.svc", "--service-account-key-file=" + c.path("sa.crt"), "--service-account-signing-key-file=" + c.path("sa.key"),
 		"--service-cluster-ip-range=10.96.0.0/16", "--cert-dir=" + c.path("apiserver"),
 		"--profiling=false", "--event-ttl=1h", "--default-watch-cache-size=50",
-	}, smallHeap())
+	}, c.heap())
 	if err != nil {
 		return err
 	}
@@ -80,7 +85,7 @@ func (c *Cluster) startControllerManager(context.Context) error {
 		"--concurrent-gc-syncs=2", "--kube-api-qps=100", "--kube-api-burst=200",
 		// One second by default; what a person waits for in the demo.
 		"--endpointslice-updates-batch-period=0s",
-	}, smallHeap())
+	}, c.heap())
 	return err
 }
 
@@ -102,7 +107,7 @@ func (c *Cluster) installCertManager(ctx context.Context) error {
 	}
 	c.CertManager, err = c.start(binCertManager, []string{
 		"--kubeconfig=" + kubeconfig, "--namespace=cert-manager",
-	}, smallHeap())
+	}, c.heap())
 	return err
 }
 

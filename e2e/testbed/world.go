@@ -46,6 +46,8 @@ type Config struct {
 	// WatchMemory reads the memory of all processes every second, for PeakMiB. That takes 2 % of a core
 	// for each cluster.
 	WatchMemory bool
+	// LargeHeaps lets the control planes collect garbage less often: they need less CPU time, and more memory.
+	LargeHeaps bool
 }
 
 // DefaultConfig is the demo's three clusters in three regions.

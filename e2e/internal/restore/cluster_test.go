@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/go-logr/logr"
 	corev1 "k8s.io/api/core/v1"
@@ -24,6 +25,7 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
+	"github.com/causeway-mesh/causeway/e2e/internal/watchdog"
 	"github.com/causeway-mesh/causeway/federation/testport"
 )
 
@@ -50,6 +52,7 @@ type cluster struct {
 // newClusters starts a cluster for each pair of a context and a region.
 func newClusters(t *testing.T, contextsAndRegions ...string) []*cluster {
 	t.Helper()
+	watchdog.Start(t, 12*time.Minute)
 	log.SetLogger(logr.Discard())
 	all := make([]*cluster, len(contextsAndRegions)/2)
 	errs := make([]error, len(all))
