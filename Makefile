@@ -35,8 +35,8 @@ E2E_ONLY := /e2e/(mesh|siege|testbed|internal/restore)
 UNIT      = $(shell go list ./... 2>/dev/null | grep -vE '$(E2E_ONLY)$$')
 # These spend minutes waiting for the API server, and Helm is too slow under the race detector.
 INSTALLER := $(PKG)/cmd/internal/install $(PKG)/cmd/internal/storegrow
-# The race detector has nothing of theirs to find in these tests, and needs minutes for their operators and key derivation.
-SEQUENTIAL := $(addprefix $(PKG)/cmd/internal/,backup policyadopt promote servicebind)
+# The race detector has nothing of theirs to find in these tests, and needs minutes for their operators, key derivation and worlds.
+SEQUENTIAL := $(addprefix $(PKG)/cmd/internal/,backup policyadopt promote servicebind) $(PKG)/federation/internal/regret
 SIM_TARGETS := ^Test(Worlds|BrokenMergesAreCaught)$$
 # Those of UNIT that can have a data race: they or their tests import a package that goroutines are used with.
 CONCURRENT = $(filter-out $(INSTALLER) $(SEQUENTIAL),$(shell go list -f '{{.ImportPath}} {{.Imports}} {{.TestImports}} {{.XTestImports}}' ./... 2>/dev/null | \
@@ -63,7 +63,7 @@ else
 endif
 
 .PHONY: test
-test: preflight prometheus assets build ## vet, unit and API server tests, the chart, and one failover end to end; RACE=1 adds the race detector
+test: preflight prometheus assets build ## vet, unit and API server tests, the chart, and one failover end to end; RACE=1 adds the race detector and the installer's tests
 	@$(MAKE) --no-print-directory vet
 	@$(MAKE) --no-print-directory unit
 	@$(MAKE) --no-print-directory chart-test
@@ -84,11 +84,11 @@ clean: ## remove bin/ and out/
 .PHONY: unit
 unit: assets prometheus ## only the unit and API server tests of `make test`
 	@$(if $(RACE),$(MAKE) --no-print-directory --jobs 2 --keep-going race installer-test)
-	@hack/test.sh "$(if $(RACE),$(filter-out $(CONCURRENT) $(INSTALLER),$(UNIT)) ./federation/gossip ./federation/sim,$(UNIT))" $(call PACKAGES_AT_ONCE,6) -timeout 20m -skip '$(SIM_TARGETS)'
+	@hack/test.sh "$(if $(RACE),$(filter-out $(CONCURRENT) $(INSTALLER),$(UNIT)) ./federation/gossip ./federation/sim,$(filter-out $(INSTALLER),$(UNIT)))" $(call PACKAGES_AT_ONCE,6) -timeout 10m -skip '$(SIM_TARGETS)'
 	@$(if $(RACE),hack/test.sh './gateway ./gateway/tunnel' -timeout 20m -run 'Slowloris|LossIsNotDeath|KeepsToItsAllocations')
 
 .PHONY: installer-test
-installer-test: assets ## only the tests of init, join, leave, upgrade and store grow against API servers
+installer-test: assets ## the tests of init, join, leave, upgrade and store grow against API servers
 	@hack/test.sh "$(INSTALLER)" -p 1 -timeout 20m
 
 .PHONY: chart-test
@@ -130,22 +130,16 @@ verify: ## check that generated files, go.mod and pinned versions are up to date
 
 ##@ Long suites that CI runs (.ci/run)
 
-# The tests that CI has no time for. SHORT=1 leaves them out, and the targets e2e-long and e2e-kind-long run them.
-LONG_MESH := ^Test(A\w+IsRestored\w+|BlueGreen|Check|Drill|Links|Postgres|Proxy|Routes|Routing|ThePolicyStoreMayBeTheUsers|Transit|Trust)\b
-LONG_JOIN := ARootIsReplaced|CommandsCanBeRepeated|OnlyOneNamespace|AUsedToken|TheFounderRemoves|TheAuditRecords|LeaveUndoesAll
-LONG_KIND := IdleFootprint|DNSIsWatched|DrillsOfEveryFault|RequestsSurviveOperatorRollouts|RequestsSurviveGatewayRollouts|RequestsSurviveAnAPIServerRestart|UpgradeAsTheGuideSays|ADrillWithoutMeans|AClusterLeavesAndComesBack
-# CI checks these on process clusters or on loopback instead.
-LONG_KIND := $(LONG_KIND)|EtcdForms|AHungRegion|TheSampleDrill|ADrainMoves|APolicyRollsOut|ResidencyKeeps|APromotion|AKilledGateway|TheStoreIsSecured
-LONG_KIND := $(LONG_KIND)|SessionAffinity|HTTPRequests|RequestsSurviveADowngrade|AnUnknownIssuer
+# hack/suites lists the tests that CI has no time for. SHORT=1 leaves them out, and SUITE= runs those of one suite.
 ifdef SHORT
-e2e: SKIP = ^TestFailover\b|$(LONG_MESH)
-e2e-kind: SKIP = ^TestJoin/($(LONG_JOIN))|^TestGrow|^TestRestore|^TestFounder|^TestNames|^TestNodes|^TestZones|^TestNetworks|^TestTheGuideInOrder|^TestCauseway/($(LONG_KIND))
+e2e: SKIP = ^TestFailover$$|$(shell hack/suites.sh skip e2e-long)
+e2e-kind: SKIP = $(shell hack/suites.sh skip 'kind-.*')
 endif
+e2e e2e-kind: RUN ?= $(if $(SUITE),$(or $(shell hack/suites.sh run '$(SUITE)'),$(error hack/suites lists no tests under $(SUITE))))
 
-# The detector needs cgo. A test that builds programs itself does so without, and finds their dependencies compiled.
 .PHONY: race
 race: race-prerequisites assets prometheus ## the unit and API server tests of concurrent packages, with the race detector; needs a C compiler
-	@CGO_ENABLED=1 hack/test.sh "$(CONCURRENT)" -race -exec 'env CGO_ENABLED=0' $(call PACKAGES_AT_ONCE,4) -timeout 20m
+	@CGO_ENABLED=1 hack/test.sh "$(CONCURRENT)" -race $(call PACKAGES_AT_ONCE,4) -timeout 20m
 
 # Without the race detector, which crashes in bubbles this large. A seed that fails is kept in out/sim.
 SEEDS ?= 20
@@ -159,10 +153,10 @@ sim: prerequisites ## simulate SEEDS= (20) federations with random faults; SEED=
 selected = $(if $(findstring $1,$(SKIP)),,$(findstring $2,$(or $(RUN),$2)))
 
 .PHONY: e2e
-e2e: preflight assets build prometheus chromium otlp-receiver ## all end-to-end tests on clusters of local processes; RUN= selects, such as RUN=links, and SKIP= leaves out
-	@$(if $(call selected,Postgres,ostgres)$(call selected,Transit,ransit),hack/debian.sh postgresql)
+e2e: preflight assets build prometheus chromium otlp-receiver ## all end-to-end tests on clusters of local processes; RUN= selects, such as RUN=links, and SKIP= leaves out; PARALLEL= (3) run at once
+	@$(if $(SHORT)$(call selected,Postgres,ostgres)$(call selected,Transit,ransit),hack/debian.sh postgresql)
 	@$(if $(call selected,Proxy,roxy),hack/debian.sh tinyproxy)
-	@hack/test.sh "./e2e/testbed ./e2e/mesh ./e2e/internal/restore" -count=1 -p 1 $(VERBOSITY) -timeout 45m $(if $(RUN),-run '(?i)$(RUN)') $(if $(SKIP),-skip '$(SKIP)')
+	@hack/test.sh "./e2e/testbed ./e2e/mesh ./e2e/internal/restore" -count=1 -p 1 -parallel $(or $(PARALLEL),3) $(VERBOSITY) -timeout $(if $(SHORT),25m,45m) $(if $(RUN),-run '(?i)$(RUN)') $(if $(SKIP),-skip '$(SKIP)')
 
 .PHONY: faults-fast
 faults-fast: assets build ## the fast rows of the fault matrix, with one cluster in each region
@@ -171,7 +165,7 @@ faults-fast: assets build ## the fast rows of the fault matrix, with one cluster
 .PHONY: faults-mixed
 faults-mixed: assets build ## roll process clusters to the previous release and back, under load
 	@hack/previous.sh --binaries
-	@hack/test.sh ./e2e/faults -count=1 $(VERBOSITY) -timeout 15m -run '^TestFaults$$' -skip '^TestFaults$$/_(pods_hang|clients_on)_' -args -rows 26 -slack 4 -per-region 1
+	@hack/test.sh ./e2e/faults -count=1 $(VERBOSITY) -timeout 15m -run '^TestFaults$$' -args -rows 26 -slack 4 -per-region 1
 
 .PHONY: siege
 siege: build ## kill, stop, replace and starve gateway processes under load; RUN= selects
@@ -180,7 +174,7 @@ siege: build ## kill, stop, replace and starve gateway processes under load; RUN
 # Two gateway processes on loopback; descriptors, goroutines and memory must return to where they were.
 .PHONY: soak
 soak: build ## check for leaks with CONNS= (100000) connections through two gateways, spread over FOR=
-	go test -count=1 -v -timeout 24h ./e2e/siege -run '^TestSoakLeavesNothingBehind$$' -args -soak-conns $(or $(CONNS),100000) -soak-for $(or $(FOR),0s) -soak-out "$(CURDIR)/out/soak"
+	go test -count=1 -v -timeout $(if $(SHORT),5m,24h) ./e2e/siege -run '^TestSoakLeavesNothingBehind$$' -args -soak-conns $(or $(CONNS),$(if $(SHORT),30000,100000)) -soak-for $(or $(FOR),0s) -soak-out "$(CURDIR)/out/soak"
 
 .PHONY: compat
 compat: assets build ## check that the Go API, commands and their JSON, admin routes, CRDs, chart values, metrics and stored data of each release still work; RUN= selects
@@ -191,7 +185,7 @@ compat: assets build ## check that the Go API, commands and their JSON, admin ro
 # A kind lab's kubectl comes first: it has the version of the lab's clusters, and a prebuilt one in bin/ is older.
 KIND_SUITE = PATH="$(if $(KINDLAB),$(KINDLAB)/bin:)$(BIN):$$PATH" E2E_BIN="$(BIN)" E2E_OUT="$(CURDIR)/out/e2e-kind" IMAGE_TAG="$(VERSION)" E2E_CONFORMANCE="$(CONFORMANCE)" \
   E2E_LAYOUT=$(LAYOUT) E2E_PREVIOUS=$(WITH_PREVIOUS) E2E_WIRE="$(or $(E2E_WIRE),$(if $(KINDLAB),bash $(abspath $(KINDLAB_SH)) wire))" $(if $(findstring Names,$(RUN)),$(NAMES_TOOLS)) \
-  $(E2E_EXEC) "$(BIN)/e2e-kind.test" -test.v -test.timeout $(if $(SHORT),50m,2h) $(if $(RUN),-test.run '$(RUN)') $(if $(SKIP),-test.skip '$(SKIP)')
+  "$(CURDIR)/hack/timed.sh" $(E2E_EXEC) "$(BIN)/e2e-kind.test" -test.v -test.timeout $(if $(SHORT),50m,2h) $(if $(RUN),-test.run '$(RUN)') $(if $(SKIP),-test.skip '$(SKIP)')
 # Whether a selected test may run the previous release.
 WITH_PREVIOUS = $(if $(SHORT)$(LAYOUT)$(filter Join Names InOrder,$(RUN)),,1)
 # These tests need clusters of their own.
@@ -209,13 +203,11 @@ e2e-kind: kind-prerequisites packaging-tools build $(if $(CONFORMANCE),conforman
 	@go test -c -tags e2ekind -o "$(BIN)/e2e-kind.test" ./e2e/kind
 	@cd e2e/kind && "$(CURDIR)/hack/kind-attempts.sh" "$(BIN)/e2e-kind.log" env $(KIND_SUITE)
 
-##@ Longer suites, run by hand
+##@ Longer suites
 
-SUITES ?= lint lint-workflows verify test scripts-test dashboards-test race compat sim sim-mutants sim-orders policy-histories fuzz h2spec hiccups bench-brownout siege soak siege-memory \
-  e2e faults test-oldest-kubernetes e2e-kind-all e2e-balancer conformance conformance-routes
 .PHONY: test-all
-test-all: ## every suite, one after another, with each one's result at the end; takes hours, and needs root, Docker, Node.js and micromamba; SUITES= selects
-	@MUTANTS=1 hack/test-all.sh $(SUITES)
+test-all: ## every suite of hack/suites, which says what each needs and costs; takes hours; SUITES= selects, and RESUME=1 leaves out those that have passed
+	@hack/test-all.sh $(SUITES)
 
 .PHONY: scripts-test
 scripts-test: preflight prerequisites ## the build scripts and .ci/run against denied namespaces, broken downloads, a full disk and Ctrl-C; needs apt
@@ -232,15 +224,11 @@ e2e-kind-all: ## the kind tests of CI, and then those that it leaves out
 
 .PHONY: e2e-long
 e2e-long: ## the end-to-end tests on local processes that CI leaves out
-	@$(MAKE) --no-print-directory e2e RUN='$(LONG_MESH)'
+	@$(MAKE) --no-print-directory e2e SUITE=e2e-long
 
 .PHONY: e2e-kind-long
 e2e-kind-long: ## the kind tests that CI leaves out, with trust, leave, store grow, a restore, the loss of the founder, ordinary names, the guide in its order, nodes that die, zones, and IPv6
-	@$(MAKE) --no-print-directory e2e-kind RUN='^TestCauseway/(Install|PodsReach|$(LONG_KIND)|Uninstall)|^TestJoin|^TestGrow|^TestRestore|^TestFounder|^TestNames'
-	@$(MAKE) --no-print-directory e2e-kind RUN=InOrder
-	@$(MAKE) --no-print-directory e2e-kind RUN=Nodes
-	@$(MAKE) --no-print-directory e2e-kind RUN=Zones
-	@$(MAKE) --no-print-directory e2e-kind RUN=Networks
+	@hack/test-all.sh $$(hack/suites.sh rows long 'kind-.*' | cut -d ' ' -f 1)
 
 # RUN= are rows of the fault matrix, such as 5 or 5,6; SLACK= stretches bounds of time on a busy machine; CLUSTERS= (2) are those of a region.
 .PHONY: faults

@@ -1,0 +1,96 @@
+package scripttest
+
+import (
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"testing"
+)
+
+func TestAllSuitesRunAfterAFailureAndResume(t *testing.T) {
+	s := newShell(t)
+	s.env = append(s.env, "RESUME=")
+	s.write("hack/suites", "# comment\none ci 1 - first A=1\ntwo long 1 - second\n    TestLong\nthree idle 1 - third\n")
+	s.stub("make", `shift; echo "made $*"; [ ! -e "$1.broken" ]`)
+	s.succeeds("cp $REPO/hack/{suites,test-all}.sh hack")
+	for _, step := range []struct{ out, want string }{
+		{s.fails("touch second.broken; hack/test-all.sh", "FAILED  make second"), "first A=1,second,third"},
+		{s.fails("RESUME=1 hack/test-all.sh", "make third (in an earlier run"), "second"},
+		{s.succeeds("rm second.broken; RESUME=1 hack/test-all.sh"), "second"},
+		{s.fails("touch first.broken; hack/test-all.sh one target"), "first A=1,target"},
+		{s.fails("RESUME=1 hack/test-all.sh"), "first A=1"},
+	} {
+		if got := submatches(`made (.*)`, step.out); got != step.want {
+			t.Errorf("made %q, want %q", got, step.want)
+		}
+	}
+}
+
+func TestEverySuiteHasATierAndTargetsOfTheMakefile(t *testing.T) {
+	s := newShell(t)
+	s.succeeds(`cd $REPO; [ "$(hack/suites.sh rows)" = "$(hack/suites.sh rows 'ci|idle|long')" ]
+		hack/suites.sh rows | while read -r _ _ _ _ arguments; do
+			for word in $arguments; do [[ $word == *=* ]] || grep -q "^$word:" Makefile hack/bench.mk || { echo "no target $word"; exit 1; }; done
+		done`)
+}
+
+// withTests makes a module with the test scripts, and a package for each source.
+func withTests(t *testing.T, sources map[string]string) *shell {
+	t.Helper()
+	s := newShell(t)
+	s.env = append(s.env, "TEST_TIMES="+s.dir+"/times", "RERUN=1", "RETRIED=")
+	s.write("go.mod", "module example\n\ngo 1.26\n")
+	for name, source := range sources {
+		s.write(name+"/x_test.go", "package x\nimport (\"testing\"; \"time\")\nvar _ time.Time\n"+source+"\n")
+	}
+	s.succeeds("mkdir hack; cp $REPO/hack/{suites,test,timed,retried}.sh hack")
+	return s
+}
+
+func TestShortRunsLeaveOutExactlyTheListedTests(t *testing.T) {
+	s := withTests(t, map[string]string{"x": `func TestA(*testing.T) {}
+		func TestAB(t *testing.T) { for _, name := range []string{"it's (long)", "it's (long) no more"} { t.Run(name, func(*testing.T) {}) } }
+		func TestC(*testing.T) {}`})
+	s.write("hack/suites", "slow long 1 - slow\n    TestA\n    TestAB/it's_(long)\nother long 1 - other\n    TestC\n")
+	for flag, want := range map[string]string{
+		"skip": "TestAB,TestAB/it's_(long)_no_more,TestC",
+		"run":  "TestA,TestAB,TestAB/it's_(long),TestAB/it's_(long)_no_more",
+	} {
+		if got := submatches(`=== RUN +(.*)`, s.succeeds(`hack/test.sh ./x -v -`+flag+` "$(hack/suites.sh `+flag+` slow)"`)); got != want {
+			t.Errorf("-%s ran %q, want %q", flag, got, want)
+		}
+	}
+	s.fails("hack/suites.sh run misspelt")
+}
+
+func TestAHungPackageEndsWithItsStacksAndEveryPackageIsTimed(t *testing.T) {
+	s := withTests(t, map[string]string{
+		"hung":  "func TestHangs(*testing.T) { time.Sleep(time.Hour) }",
+		"quick": "func TestEnds(*testing.T) {}",
+	})
+	out := s.fails("hack/test.sh ./... -count=1 -timeout 2s", "hung.TestHangs(", "ok  \texample/quick")
+	if strings.Contains(out, "once more") {
+		t.Error("a test that hung got a second attempt")
+	}
+	if got := submatches(`\ds  (\w+)`, s.succeeds("hack/timed.sh --dearest")); got != "hung,quick" {
+		t.Errorf("the dearest packages are %q", got)
+	}
+}
+
+func TestTheTimesIncludeChildrenAndSignalsReachTheBinary(t *testing.T) {
+	s := withTests(t, nil)
+	s.write("binary", `#!/bin/bash
+		(ulimit -t 1; while :; do :; done)
+		trap 'echo stacks; exit 2' QUIT
+		kill -QUIT $PPID
+		while ((SECONDS < 60)); do sleep 0.1; done`)
+	s.fails("hack/timed.sh ./binary", "stacks")
+	times, err := os.ReadFile(filepath.Join(s.dir, "times"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if cpu, err := strconv.ParseFloat(strings.Fields(string(times))[1], 64); err != nil || cpu < 0.5 {
+		t.Errorf("a child's second of CPU time is missing from %q", times)
+	}
+}

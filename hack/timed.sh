@@ -1,0 +1,26 @@
+#!/usr/bin/env bash
+# For `go test -exec`: runs a package's tests, and adds a line to the file that TEST_TIMES names: seconds of wall time,
+# seconds of CPU time with that of the servers that they started, and the package.
+#   hack/timed.sh BINARY FLAGS…
+#   hack/timed.sh --dearest   prints the ten packages of that file that took longest, each summed over its runs
+set -u
+if [ "$1" = --dearest ]; then
+  printf '%7s %7s  %s\n' wall CPU package
+  LC_ALL=C awk '{ wall[$3] += $1; cpu[$3] += $2 } END { for (p in wall) printf "%6.0fs %6.0fs  %s\n", wall[p], cpu[p], p }' "$TEST_TIMES" | sort -rn | sed 10q
+  exit
+fi
+
+root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
+# The race detector needs cgo. A test that builds programs itself does so without, and finds their dependencies compiled.
+export CGO_ENABLED=0
+# In the background, so that signals can be passed on: `go test` asks a binary that hangs outside any test for its stacks.
+(trap - INT QUIT && exec "$@") &
+binary=$!
+for signal in INT QUIT TERM; do trap 'kill -'$signal' $binary 2>/dev/null' $signal; done
+await() { until wait $binary; status=$?; ! kill -0 $binary 2>/dev/null; do :; done; }
+took=$(mktemp)
+LC_ALL=C TIMEFORMAT='%R %U %S'
+{ time await; } 2>"$took"
+LC_ALL=C awk -v package="${PWD#"$root"/}" 'END { print $1, $2 + $3, package }' "$took" >>"${TEST_TIMES:-/dev/null}"
+rm -f "$took"
+exit "$status"
