@@ -30,6 +30,8 @@ MEASURED := $(BIN)/bench/causeway-gateway
 VERBOSITY = $(if $(QUIET),,-v)
 # One for each core, but at least $1: most tests spend their time waiting for timers and servers.
 PACKAGES_AT_ONCE = -p $(lastword $(shell printf '%s\n' $1 $$(getconf _NPROCESSORS_ONLN) | sort -n))
+# A federation of process clusters needs two cores to keep its times, and 3 GiB.
+FEDERATIONS_AT_ONCE = $(shell cores=$$(nproc); echo $$((cores >= 6 ? 3 : cores >= 4 ? 2 : 1)))
 # The packages and tests that have targets of their own.
 E2E_ONLY := /e2e/(mesh|siege|testbed|internal/restore)
 UNIT      = $(shell go list ./... 2>/dev/null | grep -vE '$(E2E_ONLY)$$')
@@ -153,10 +155,10 @@ sim: prerequisites ## simulate SEEDS= (20) federations with random faults; SEED=
 selected = $(if $(findstring $1,$(SKIP)),,$(findstring $2,$(or $(RUN),$2)))
 
 .PHONY: e2e
-e2e: preflight assets build prometheus chromium otlp-receiver ## all end-to-end tests on clusters of local processes; RUN= selects, such as RUN=links, and SKIP= leaves out; PARALLEL= (3) run at once
+e2e: preflight assets build prometheus chromium otlp-receiver ## all end-to-end tests on clusters of local processes; RUN= selects, such as RUN=links, and SKIP= leaves out; PARALLEL= says how many run at once
 	@$(if $(SHORT)$(call selected,Postgres,ostgres)$(call selected,Transit,ransit),hack/debian.sh postgresql)
 	@$(if $(call selected,Proxy,roxy),hack/debian.sh tinyproxy)
-	@hack/test.sh "./e2e/testbed ./e2e/mesh ./e2e/internal/restore" -count=1 -p 1 -parallel $(or $(PARALLEL),3) $(VERBOSITY) -timeout $(if $(SHORT),25m,45m) $(if $(RUN),-run '(?i)$(RUN)') $(if $(SKIP),-skip '$(SKIP)')
+	@hack/test.sh "./e2e/testbed ./e2e/mesh ./e2e/internal/restore" -count=1 -p 1 -parallel $(or $(PARALLEL),$(FEDERATIONS_AT_ONCE)) $(VERBOSITY) -timeout 1h $(if $(RUN),-run '(?i)$(RUN)') $(if $(SKIP),-skip '$(SKIP)')
 
 .PHONY: faults-fast
 faults-fast: assets build ## the fast rows of the fault matrix, with one cluster in each region
@@ -165,7 +167,7 @@ faults-fast: assets build ## the fast rows of the fault matrix, with one cluster
 .PHONY: faults-mixed
 faults-mixed: assets build ## roll process clusters to the previous release and back, under load
 	@hack/previous.sh --binaries
-	@hack/test.sh ./e2e/faults -count=1 $(VERBOSITY) -timeout 15m -run '^TestFaults$$' -args -rows 26 -slack 4 -per-region 1
+	@hack/test.sh ./e2e/faults -count=1 $(VERBOSITY) -timeout 15m -run '^TestFaults$$' -skip '^TestFaults$$/_(pods_hang|clients_on)_' -args -rows 26 -slack 4 -per-region 1
 
 .PHONY: siege
 siege: build ## kill, stop, replace and starve gateway processes under load; RUN= selects

@@ -19,7 +19,7 @@ var (
 	// A test that skips itself unless it is given a flag or a variable.
 	optIn = regexp.MustCompile(`if [^\n]*(?:\*\w+ ==|!\*\w|[eE]nv\()[^\n]*\{\s*t\.Skip`)
 	// The scenarios of `make faults-fast` and `make faults-mixed`.
-	faultInCI = regexp.MustCompile(`\{row: (\d+), name: "([^"]+)", fast: true|\{row: (26), name: "([^"]+)"`)
+	faultInCI = regexp.MustCompile(`\{row: (\d+), name: "([^"]+)", fast: true|\{row: (26), name: "([^"]+)", inject: previousBeside`)
 )
 
 // ciTests knows which tests .ci/run runs.

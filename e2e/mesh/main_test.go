@@ -30,7 +30,7 @@ func TestMain(m *testing.M) {
 // hangAfter is twice what the longest test takes on a slow machine.
 const hangAfter = 12 * time.Minute
 
-// inParallel lets a test run beside others. Each has clusters and a network of its own, and mostly waits.
+// inParallel lets a test run beside others. Each has clusters and a network of its own.
 func inParallel(t *testing.T) {
 	t.Parallel()
 	watchdog.Start(t, hangAfter)
