@@ -16,11 +16,11 @@ bench-failover: build proxies ## failover time that clients see, compared with h
 	@go test -tags bench -count=1 -v -timeout 60m ./e2e/failoverbench -run '^TestBench($(or $(RUN),Failover|Outbound|Busy|FalseMoves))$$/$(FAULT)' -args -out "$(CURDIR)/out/bench" -runs $(or $(RUNS),30) | $(GOSSIP_LINES)
 	@go test -tags bench -count=1 -v ./e2e/failoverbench -run '^TestFailoverFigures$$' -args -out "$(CURDIR)/out/bench" | $(GOSSIP_LINES)
 
-# Virtual time. FLAGS= goes to the test (-first-seed 0 -worlds 500 -each). RELEASE=62d671a6 judges that release's rule instead.
+# Virtual time. FLAGS= goes to the test (-first-seed 0 -worlds 500 -each). RELEASE=0.4.0 judges that release's rule instead.
 REGRET = federation/internal/regret
 .PHONY: bench-regret
 bench-regret: prerequisites ## compare the moves away from degraded clusters with staying, and with the best split, in 2,000 generated worlds
-	@$(if $(RELEASE),old=$$(mktemp -d) && trap 'rm -rf "$$old"' EXIT && git archive $(RELEASE) go.mod go.sum federation | tar -xC "$$old" && \
+	@$(if $(RELEASE),old=$$(mktemp -d) && trap 'rm -rf "$$old"' EXIT && git archive "$$(awk '$$2 == "$(RELEASE)" {print $$1}' hack/releases)" go.mod go.sum federation | tar -xC "$$old" && \
 	  cp -r $(REGRET) "$$old/$(REGRET)" && cd "$$old" && cp $(REGRET)/testdata/adapter-$(RELEASE).go $(REGRET)/adapter.go &&) \
 	  go test -tags bench -count=1 -v -timeout 30m ./$(REGRET) -run '^TestBenchRegret$$' -args $(FLAGS)
 

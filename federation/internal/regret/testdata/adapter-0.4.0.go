@@ -6,7 +6,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation/degraded"
 )
 
-// This is the adapter for the rule of 62d671a6, which knows no classes, statuses or pooling.
+// This is the adapter for the rule of release 0.4.0, which knows no classes, statuses or pooling.
 
 func kindOf(q *request, _ bool) degraded.Kind { return degraded.Kind{Client: q.client, Path: q.path} }
 
