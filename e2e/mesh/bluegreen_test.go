@@ -58,7 +58,7 @@ func weights(percent int) string {
 
 // TestBlueGreen moves a service between two clusters of one region.
 func TestBlueGreen(t *testing.T) {
-	inParallel(t)
+	besideOthers(t)
 	cfg := testbed.DefaultConfig().PerRegion(2)
 	cfg.Clusters = slices.DeleteFunc(cfg.Clusters, func(c testbed.ClusterConfig) bool { return c.Region != "us-east" && c.Name != "eu-west" })
 	s := newSceneIn(t, cfg, func(*mesh.Mesh) {})

@@ -23,7 +23,7 @@ import (
 
 // TestCheck plants one fault after another in one federation, and wants `causewayctl check` to name each with its fix.
 func TestCheck(t *testing.T) {
-	inParallel(t)
+	besideOthers(t)
 	d := &doctor{scene: newScene(t)}
 	d.installDNS(t)
 	t.Run("a healthy federation has no finding", d.healthy)

@@ -19,7 +19,7 @@ import (
 
 // TestConsole watches the console of eu-west in Chromium. Its screenshots are in out/console.
 func TestConsole(t *testing.T) {
-	inParallel(t)
+	besideOthers(t)
 	c := newOnCall(t)
 	t.Run("a healthy federation", c.healthy)
 	t.Run("a rollout, a drain and a drill are on the timeline", c.changes)

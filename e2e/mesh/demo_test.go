@@ -16,7 +16,7 @@ import (
 
 // TestDemo lets the demo play to its end, and then runs each command that it suggests, with the samples unchanged.
 func TestDemo(t *testing.T) {
-	inParallel(t)
+	besideOthers(t)
 	terminal := guide.Reader{Dir: "../..", Timeout: 3 * time.Minute, Env: []string{"HOME=" + t.TempDir(), "PATH=" + os.Getenv("PATH")}, Start: (*exec.Cmd).Start}
 	samples := 0
 	for line := range strings.Lines(playDemo(t)) {

@@ -16,7 +16,7 @@ import (
 // TestDrill rehearses the loss of a region with the sample, then loses the coordinator in
 // the middle of a rehearsal.
 func TestDrill(t *testing.T) {
-	inParallel(t)
+	besideOthers(t)
 	s := newScene(t)
 	t.Run("the sample ends in Passed with a report", s.rehearses)
 	t.Run("every other target and fault, in short", s.others)

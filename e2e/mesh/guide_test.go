@@ -17,7 +17,7 @@ import (
 // order, and compares what they print with what the pages show. The API server validates the
 // objects that the guide and the README show.
 func TestGuide(t *testing.T) {
-	inParallel(t)
+	besideOthers(t)
 	r := newReader(t, newScene(t))
 	for _, page := range guide.Pages() {
 		if !t.Run(page.File, func(t *testing.T) { r.follow(t, page) }) {

@@ -19,7 +19,7 @@ import (
 
 // TestLinks is the federation over links that are far, and then break one way.
 func TestLinks(t *testing.T) {
-	inParallel(t)
+	besideOthers(t)
 	s := newScene(t)
 	t.Run("measured round trips are the emulated ones", s.measures)
 	t.Run("a longer way is measured too", s.measuresLonger)

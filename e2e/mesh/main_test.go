@@ -30,8 +30,8 @@ func TestMain(m *testing.M) {
 // hangAfter is twice what the longest test takes on a slow machine.
 const hangAfter = 12 * time.Minute
 
-// inParallel lets a test run beside others. Each has clusters and a network of its own.
-func inParallel(t *testing.T) {
+// besideOthers makes a test parallel, and ends it if it hangs. Each has clusters and a network of its own.
+func besideOthers(t *testing.T) {
 	t.Parallel()
 	watchdog.Start(t, hangAfter)
 }

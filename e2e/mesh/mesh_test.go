@@ -17,7 +17,7 @@ import (
 
 // TestFailover is the short end-to-end run of `make test`: install, export a service, lose a region, get it back.
 func TestFailover(t *testing.T) {
-	inParallel(t)
+	besideOthers(t)
 	s := newScene(t)
 	s.tells(t) // waits until the client's cluster knows both regions
 	s.losesRegion(t)
@@ -26,7 +26,7 @@ func TestFailover(t *testing.T) {
 // TestThreeRegions is the federation as a user has it. The parts share one world
 // and run in order: what is killed is not restarted.
 func TestThreeRegions(t *testing.T) {
-	inParallel(t)
+	besideOthers(t)
 	s := newScene(t)
 	t.Run("kubectl shows every kind, ready", s.shows)
 	t.Run("operators and gateways have a pod's rights", s.restricted)

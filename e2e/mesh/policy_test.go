@@ -18,7 +18,7 @@ import (
 // TestPolicy is one policy for all regions: what a change would do, its waves, a gate that
 // takes it back, going back by hand, and a policy store that is lost or goes back.
 func TestPolicy(t *testing.T) {
-	inParallel(t)
+	besideOthers(t)
 	s := newScene(t)
 	t.Run("a plan lists each shift and writes nothing", s.plans)
 	t.Run("a change comes in waves and holds everywhere at the end", s.waves)

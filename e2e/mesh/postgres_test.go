@@ -68,14 +68,14 @@ func (d *database) overlap() time.Duration {
 func TestPostgres(t *testing.T) {
 	t.Parallel()
 	t.Run("a planned switch loses no row", func(t *testing.T) {
-		inParallel(t)
+		besideOthers(t)
 		d := newFencedDatabase(t, "lease: 30s")
 		d.refusesBadInput(t)
 		d.survivesRestarts(t)
 		d.switches(t)
 	})
 	t.Run("a partition leaves one writer", func(t *testing.T) {
-		inParallel(t)
+		besideOthers(t)
 		d := newFencedDatabase(t, "lease: 8s")
 		d.partition(t, func() {
 			d.promote(t, "eu-west", "shop/orders-db --to us-west --pause --adopt")
@@ -88,7 +88,7 @@ func TestPostgres(t *testing.T) {
 		d.refuses(t, "us-east", "promote shop/orders-db --to us-east", "belongs to eu-west")
 	})
 	t.Run("a sync of the first manifest opens nothing", func(t *testing.T) {
-		inParallel(t)
+		besideOthers(t)
 		d := newFencedDatabase(t, "promotion: 1, lease: 8s")
 		syncs := d.keepApplying(t)
 		d.promote(t, "us-east", "shop/orders-db --to us-west --pause")
@@ -114,7 +114,7 @@ func TestPostgres(t *testing.T) {
 		}
 	})
 	t.Run("without active it leaves two", func(t *testing.T) {
-		inParallel(t)
+		besideOthers(t)
 		d := newDatabase(t, "regions: [us-east, us-west]")
 		d.partition(t, func() { d.standby.text(t, "SELECT pg_promote()") })
 		if d.overlap() <= 0 {

@@ -19,7 +19,7 @@ import (
 
 // TestProxy has eu-west join from behind a firewall that lets it reach nothing but Debian's tinyproxy. The parts run in order.
 func TestProxy(t *testing.T) {
-	inParallel(t)
+	besideOthers(t)
 	cfg := testbed.DefaultConfig()
 	cfg.Sites = map[wan.Site]netip.Prefix{"proxy": netip.MustParsePrefix("10.50.0.0/16")}
 	s := &proxyScene{dir: t.TempDir()}

@@ -21,7 +21,7 @@ import (
 
 // TestRoutes follows the guide's page on routes, and sends requests from us-west after each section.
 func TestRoutes(t *testing.T) {
-	inParallel(t)
+	besideOthers(t)
 	r := newReader(t, newScene(t))
 	follow := func(page, section string) {
 		t.Helper()

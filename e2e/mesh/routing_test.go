@@ -24,7 +24,7 @@ var says = flag.String("says", "", "file that gets what explain and simulate pri
 
 // TestRouting is how traffic moves when nothing has failed outright.
 func TestRouting(t *testing.T) {
-	inParallel(t)
+	besideOthers(t)
 	s := newScene(t)
 	pods := s.grow(t)
 	s.patch(t, `{"spill":{"threshold":"70%","ramp":"2s","dwell":"1s"}}`)

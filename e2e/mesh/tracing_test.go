@@ -23,7 +23,7 @@ import (
 // TestTracing follows requests of a client in eu-west, which uses the OpenTelemetry SDK, to pods in other
 // regions. The spans are read back from the OpenTelemetry Collector's OTLP receiver.
 func TestTracing(t *testing.T) {
-	inParallel(t)
+	besideOthers(t)
 	s := newTracedScene(t)
 	t.Run("a request that us-east answers with 503 fails over, in one trace", s.tracesRetries)
 	t.Run("a request into a dead region fails over, in one trace", s.tracesLostRegion)

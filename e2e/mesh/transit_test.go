@@ -22,7 +22,7 @@ import (
 
 // TestTransit cuts links of eu-west while us-west relays. eu-west-2 is a second cluster in the EU. The parts run in order.
 func TestTransit(t *testing.T) {
-	inParallel(t)
+	besideOthers(t)
 	cfg := testbed.DefaultConfig().PerRegion(2)
 	spare := func(name wan.Site) bool { return name == "us-east-2" || name == "us-west-2" }
 	cfg.Clusters = slices.DeleteFunc(cfg.Clusters, func(c testbed.ClusterConfig) bool { return spare(wan.Site(c.Name)) })

@@ -135,7 +135,7 @@ func (e *ownEtcd) keys(t *testing.T, prefix string) (out []string) {
 // TestThePolicyStoreMayBeTheUsers runs the demo's set-up with an etcd of the user's
 // own, up to the first request from another region.
 func TestThePolicyStoreMayBeTheUsers(t *testing.T) {
-	inParallel(t)
+	besideOthers(t)
 	bin := findBin(t)
 	e := startOwnEtcd(t, bin)
 	for name, c := range map[string]struct{ endpoints, ca, says string }{
