@@ -60,10 +60,12 @@ func (c *class) compare(now time.Duration) {
 	// The calls that have raised the suspicion were picked for being bad, so those since must tell the same.
 	case v.proof(&here, &there) >= needed && v.proof(&fresh, &there) >= helpful*needed && c.group.mayDegrade(c.target):
 		c.leave(now, v.cures)
+	case lull >= nearlyAll && v.here.bad >= helpful && flawed.bad > 0 && (!vain || c.warms(now, &v, &there)): // the next call may have something to lose
 	case vain && p.picked != Kind{} && alike == Kind{}: // the illness has spread beyond the calls that were compared
 		c.since, p.picked, p.diverted = now, Kind{}, 0
 	case vain && c.warms(now, &v, &there):
-		if p.credit, p.pace = habit-there.open, min(helpful*v.here.bad, habit/c.pooledRate(now)); there.ended() >= habit { // judge it anew
+		p.credit = min(habit, 1+fresh.all+fresh.open-there.all) - there.open // as many stay, and show whether the illness lasts
+		if p.pace = min(helpful*v.here.bad, habit/c.pooledRate(now)); there.ended() >= habit { // judge it anew
 			p.spent, p.diverted, c.since = p.spent+there.all+there.open, 0, now
 		}
 	case vain && flawed.bad-float64(there.by[pending]) >= 2, there.all >= maxCalls/2, there.all+there.open == 0 && p.diverted >= suspicious:

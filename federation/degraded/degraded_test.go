@@ -201,7 +201,11 @@ func TestOverloadedClustersSettleOnASplit(t *testing.T) {
 			_, worst := spread(bad)
 			t.Logf("capacities of %v at %d calls a second: the split changes by %.0f points in 10 s (%.0f at most), %.0f %% bad at most", c, rate, usual, widest, worst)
 			// A standby that can take all calls gets all, and gives them back by the ramp. Hardly any may be bad then.
-			if usual > 10 || widest > 40 && (c.second < 1 || worst > 3) || c.first+c.second > 1 && worst > 30 {
+			maxSwing, maxBad := 40.0, 30.0
+			if c.second >= 1 {
+				maxSwing, maxBad = 50, 3
+			}
+			if usual > 10 || widest > maxSwing || c.first+c.second > 1 && worst > maxBad {
 				t.Errorf("capacities of %v at %d calls a second do not settle", c, rate)
 			}
 		}

@@ -37,7 +37,7 @@ func (c *class) reviewHold(now time.Duration) {
 	}
 	var there tally
 	var v verdict
-	for _, n := range [...]int{maxCalls, habit} { // the first shows a small flaw, and the second a collapse
+	for _, n := range [...]int{maxCalls, suspicious, habit} { // the first shows a small flaw, and the others a collapse
 		var other string
 		there, other = c.there(m.from, now, n)
 		v = c.weigh(&m.found, &there)
@@ -70,6 +70,8 @@ func (c *class) judgeTrials(now time.Duration, badThere float64) {
 	switch {
 	case r.favors(ill, well) >= few, latest.showing(s).bad >= few && latest.showing(s).exceeds(ratio{well * maxCalls, maxCalls}) >= certain:
 		c.begin(now)
+	case r.favors(well, ill) >= likely && badThere >= ill/2 && m.found.by[Served] == 0: // it was down and not overloaded, so it needs no ramp
+		c.trust(now)
 	case r.favors(well, ill) >= certain && badThere >= ill/2:
 		c.divide(now)
 	case now-c.since >= c.proof && (r.favors(well, ill) >= certain || r.all >= few*habit), c.sibling().returned > m.left && r.bad == 0 && r.all > 0:

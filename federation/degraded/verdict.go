@@ -37,6 +37,9 @@ func (c *class) weigh(here, there *tally) (v verdict) {
 	v.shared = there.all == 0 || 2*there.showing(v.illness).share() >= here.showing(v.illness).share()
 	v.failsOnlyHere = here.showing(failures).share() >= minSlow && there.showing(failures).bad == 0 && v.there.wrong == 0
 	proven := n.cost(there, n.unusual(there, counted, beyondDoubt))
+	if v.here.wrong == 0 { // to stay costs only time
+		proven.wrong = n.cost(there, n.unusual(there, counted, certain)).wrong
+	}
 	v.hanging = v.illness&silence != 0 && there.by[pending] > 0 && there.slow[Served] == 0
 	switch {
 	case nearlyAll*proven.wrong > v.here.wrong+minWrong/2 || nearlyAll*proven.bad > v.here.bad+minWrong/2:

@@ -65,7 +65,7 @@ func TestPropertyBreakerGivesBack(t *testing.T) {
 			switch v := Verdict(rapid.IntRange(0, 3).Draw(t, "verdict")); rapid.IntRange(0, 3).Draw(t, "step") { //nolint:gosec // 0 to 3
 			case 0, 1:
 				a, err := target.Begin(rapid.Bool().Draw(t, "again"))
-				if errors.Is(err, ErrBudget) { // a target that refuses all calls has no minimum of retries
+				if errors.Is(err, ErrBudget) && target.failsAll() { // a target that refuses all calls has no minimum of retries
 					continue
 				}
 				if err != nil {
