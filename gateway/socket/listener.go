@@ -11,6 +11,8 @@ import (
 type Listener struct {
 	*net.TCPListener       // whose options are those of all that is accepted
 	c                *Conn // waits at a descriptor of its own
+	// emptied says that the backlog has been empty. Until then it may hold connections that are older than the options.
+	emptied bool
 }
 
 // Listen takes a listener over.
@@ -21,7 +23,7 @@ func Listen(l *net.TCPListener) (*Listener, error) {
 	}
 	c.lasts = true
 	_, _ = hasten(c.fd), keepAlive(c.fd)
-	return &Listener{l, c}, nil
+	return &Listener{TCPListener: l, c: c}, nil
 }
 
 // Accept implements net.Listener. One goroutine may call it.
@@ -38,9 +40,12 @@ func (l *Listener) Accept() (net.Conn, error) {
 		l.c.more = !errors.Is(err, unix.EAGAIN)
 		switch {
 		case !l.c.more:
+			l.emptied = true
 			continue
 		case err != nil:
 			return nil, fail("accept", err)
+		case !l.emptied:
+			_, _ = hasten(fd), keepAlive(fd)
 		}
 		c := &Conn{fd: fd, remote: from}
 		if err := all.add(c); err != nil {
