@@ -130,6 +130,8 @@ func (f *flags) drain(ctx context.Context, o drainOptions) error {
 		return fmt.Errorf("nothing was drained: %s; use --force to drain anyway", answer.Zones[obstacle].Obstacle)
 	case answer.DrainsActive != "" && !o.force:
 		return fmt.Errorf("nothing was drained: %s, or use --force to drain the other services", answer.DrainsActive)
+	case answer.FailingHomes != "" && !o.force:
+		return fmt.Errorf("nothing was drained: %s, and would have no eligible endpoints; repair those pods, or use --force to drain anyway", answer.FailingHomes)
 	case len(answer.Homeless) > 0 && !o.force:
 		return fmt.Errorf("nothing was drained: it would leave %s without eligible endpoints; use --force to drain anyway", strings.Join(answer.Homeless, ", "))
 	}

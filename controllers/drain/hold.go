@@ -166,6 +166,9 @@ func (c *Controller) refusal(view *engine.View, d federation.Drain, force bool) 
 	if why := p.DrainsActive(); why != "" {
 		return api.ReasonHomeless, why + "; nothing is drained; create it again with spec.force to drain the other services"
 	}
+	if why := p.FailingHomes(); why != "" {
+		return api.ReasonHomeless, why + ", and would have no eligible endpoints: nothing is drained; repair those pods, or create it again with spec.force to drain anyway"
+	}
 	homeless := p.Homeless()
 	if len(homeless) == 0 {
 		return "", ""

@@ -16,6 +16,7 @@ import (
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/routing"
 )
 
 // importedPod is one pod of a headless import.
@@ -103,7 +104,10 @@ func importedPods(view *engine.View, name federation.ServiceName, m merged) []im
 			continue
 		}
 		verdict := view.Members[member].Verdict.Kind
-		lost[export.Cluster] = verdict == federation.ClusterDown || verdict.Dead() && !view.FlatPodNetwork
+		if verdict.Dead() {
+			rank, _ := routing.RankPath(verdict, view.Members[member].Via, routing.Rule(view.InForce(), name, view.Exports[name]).Residencies, view.Locations)
+			lost[export.Cluster] = !rank.Works() && (verdict == federation.ClusterDown || !view.FlatPodNetwork)
+		}
 		for _, set := range export.Pods {
 			carried := set.CarriedPorts(&export)
 			for _, p := range set.Pods {

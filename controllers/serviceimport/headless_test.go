@@ -192,6 +192,15 @@ func TestPodsOfALostClusterLeaveDNSUnlessTheyAreTheLast(t *testing.T) {
 	r.wantNames("db-0.us-east db-0.us-west")
 }
 
+func TestPodsBehindARelayStayInDNSIfTheirResidencyAllowsIt(t *testing.T) {
+	r := newHeadless(t)
+	r.fake.view.Members[0].Verdict.Kind, r.fake.view.Members[0].Via = federation.LinkDown, []federation.ClusterName{"hub"}
+	r.fake.view.Locations = map[federation.ClusterName]federation.Location{"hub": {Region: "ap-south"}}
+	r.wantNames("db-0.us-east db-0.us-west")
+	r.oldest().Residency.DeniedRegions = []federation.Region{"ap-south"}
+	r.wantNames("db-0.us-west")
+}
+
 func TestPodsThatAResidencyForbidsAreNotInDNS(t *testing.T) {
 	r := newHeadless(t)
 	r.fake.view.FlatPodNetwork = true

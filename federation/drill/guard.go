@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/routing"
 )
 
 // overlaps finds more drills under way than either side allows.
@@ -137,10 +138,10 @@ func (c change) served(port federation.ServicePort) bool {
 	})
 }
 
-// mayServe says whether a cluster has not said that nothing is ready there.
+// mayServe says whether a cluster has not said that none of its pods works.
 func (c change) mayServe(name federation.ClusterName, port federation.ServicePort) bool {
 	h, known := c.in.World.Inputs.Health[name][port]
-	return !known || h.Ready > 0
+	return !known || routing.RankPods(name, h.HealthRecord, c.in.World.Inputs.Drains).Works()
 }
 
 // guard ends a run that must not go on.

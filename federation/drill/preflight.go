@@ -167,25 +167,17 @@ func unserved(atlas *routing.Atlas, self federation.ClusterName, specs []federat
 			in.Verdicts[name] = federation.Verdict{Kind: federation.LinkDown}
 		}
 	}
-	after := homes(atlas.Then(before, in).Result)
+	in.Relays = in.RelaysWithout(func(via, to federation.Member) bool {
+		return slices.ContainsFunc(specs, func(s federation.DrillSpec) bool { return Broken(s.Target, own, via) || Broken(s.Target, via, to) })
+	})
+	after := atlas.Then(before, in).Decisions
 	var out []string
-	for port := range homes(before.Result) {
-		if !after[port] {
+	for port, d := range before.Decisions {
+		if d.Rank() < routing.RankCutOff && after[port].Rank() > d.Rank() {
 			out = append(out, port.String())
 		}
 	}
 	slices.Sort(out)
-	return out
-}
-
-// homes are the ports that somebody serves who is no last resort.
-func homes(r routing.Result) map[federation.ServicePort]bool {
-	out := map[federation.ServicePort]bool{}
-	for port, d := range r.Decisions {
-		if w, ok := d.Winner(); ok && !w.LastResort {
-			out[port] = true
-		}
-	}
 	return out
 }
 

@@ -89,6 +89,8 @@ type Plan struct {
 	// their last target that is more than a last resort.
 	Drains   []string `json:"drains"`
 	Homeless []string `json:"homeless"`
+	// FailingHomes names the targets that such a service would be left with, if they fail their health check.
+	FailingHomes string `json:"failingHomes,omitempty"`
 	// DrainsActive names a service whose active cluster would be drained, and the remedy.
 	DrainsActive string `json:"drainsActive,omitempty"`
 	// Zones are what drains of zones take out of each cluster.
@@ -190,7 +192,7 @@ func PlanOf(p plan.Plan) Plan {
 	return Plan{
 		Cluster: string(p.Self), Assumes: planAssumes, Changes: p.Changes(), Refused: p.Refused(),
 		Policies: each(p.Policies, planPolicy), Services: each(p.Services, planService), Dormant: each(p.Dormant, federation.ServiceName.String),
-		Drains: each(p.Drains, federation.Drain.Place), Homeless: each(p.Homeless(), federation.ServiceName.String), DrainsActive: p.DrainsActive(),
+		Drains: each(p.Drains, federation.Drain.Place), Homeless: each(p.Homeless(), federation.ServiceName.String), DrainsActive: p.DrainsActive(), FailingHomes: p.FailingHomes(),
 		Zones: planZones(p.Zones),
 	}
 }

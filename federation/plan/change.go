@@ -263,7 +263,7 @@ func (a atlas) fences() *fence.World {
 		Away: func(c federation.ClusterName) bool { return a.Inputs.Verdicts[c].Kind == federation.ClusterDown },
 		NoReadyPod: func(c federation.ClusterName, service federation.ServiceName) (none bool) {
 			for port, record := range a.Inputs.Health[c] {
-				if port.Service == service && record.Ready > 0 {
+				if port.Service == service && routing.RankPods(c, record.HealthRecord, a.Inputs.Drains) < routing.RankOut {
 					return false
 				}
 				none = none || port.Service == service

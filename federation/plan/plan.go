@@ -6,6 +6,7 @@ import (
 	"maps"
 	"reflect"
 	"slices"
+	"strings"
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/routing"
@@ -79,22 +80,32 @@ type Side struct {
 	// first promises HTTP and the second is false.
 	AppProtocol string
 	Headless    bool
+
+	Rank    routing.Rank // of the best target
+	Failing []string     // the targets that fail their health check
 }
 
 // NoTarget says whether calls have nowhere to go.
 func (s Side) NoTarget() bool { return len(s.Tiers) == 0 }
 
-// home says whether something serves that is more than a last resort.
-func (s Side) home() bool {
-	return slices.ContainsFunc(s.Tiers, func(t routing.Tier) bool {
-		return slices.ContainsFunc(t.Targets, func(t routing.Target) bool { return !t.LastResort })
-	})
+// homeless says whether the cluster's calls would go to a target of a worse rank. One that reaches none has none to lose.
+func (c Consumer) homeless() bool {
+	return c.Before.Rank < routing.RankCutOff && c.After.Rank > c.Before.Rank
 }
 
-// Homeless says whether a cluster that calls the service would lose the last target that is
-// more than a last resort.
-func (s Service) Homeless() bool {
-	return slices.ContainsFunc(s.Consumers, func(c Consumer) bool { return c.Before.home() && !c.After.home() })
+// Homeless says whether a cluster that calls the service would be left with last resorts, or with worse ones than before.
+func (s Service) Homeless() bool { return slices.ContainsFunc(s.Consumers, Consumer.homeless) }
+
+// FailingHomes names the targets that fail their health check, of the first service that would lose its home; "" is none.
+func (p Plan) FailingHomes() string {
+	for _, s := range p.Services {
+		for _, c := range s.Consumers {
+			if c.homeless() && len(c.After.Failing) > 0 {
+				return fmt.Sprintf("%s fails its health check in %s", s.Port.Service, strings.Join(c.After.Failing, ", "))
+			}
+		}
+	}
+	return ""
 }
 
 // Homeless are the services that would lose their home, sorted.
@@ -112,7 +123,7 @@ func (p Plan) Homeless() []federation.ServiceName {
 func (p Plan) DrainsActive() string {
 	for _, s := range p.Services {
 		for _, c := range s.Consumers {
-			if len(p.Drains) > 0 && c.After.Active != "" && c.Before.home() && !c.After.home() {
+			if len(p.Drains) > 0 && c.After.Active != "" && c.homeless() {
 				return fmt.Sprintf("%s is the active cluster of %s, which no drain moves: first run `causewayctl promote %[2]s --to CLUSTER`", c.After.Active, s.Port.Service)
 			}
 		}
@@ -203,6 +214,12 @@ func (a atlas) sides(result routing.Outlook, policies []*federation.Policy) map[
 		s.Rules, s.Residencies = rulesOf(policies, port.Service, a.Inputs.Exports[port.Service])
 		s.Headless = federation.HeadlessService(a.Inputs.Exports[port.Service])
 		s.Shares = shares(a.Inputs.Members, s.Tiers)
+		s.Rank = routing.RankOut
+		for _, c := range decision.Candidates {
+			if s.Rank = min(s.Rank, c.Rank()); c.Rank()&routing.RankFailing != 0 {
+				s.Failing = append(s.Failing, string(c.Cluster))
+			}
+		}
 		out[port] = s
 	}
 	return out
@@ -216,7 +233,7 @@ type account struct {
 
 func (t *account) add(c Consumer) {
 	t.before, t.after = append(t.before, c.Before.Shares), append(t.after, c.After.Shares)
-	if !c.Before.Rules.SameRules(c.After.Rules) || !reflect.DeepEqual(c.Before.Residencies, c.After.Residencies) || !reflect.DeepEqual(c.Before.Tiers, c.After.Tiers) {
+	if c.homeless() || !c.Before.Rules.SameRules(c.After.Rules) || !reflect.DeepEqual(c.Before.Residencies, c.After.Residencies) || !reflect.DeepEqual(c.Before.Tiers, c.After.Tiers) {
 		t.Consumers = append(t.Consumers, c)
 	}
 }

@@ -29,7 +29,7 @@ func checkFromPB(in *pb.HealthCheck) federation.HealthCheck {
 func checkResultsToPB(results map[federation.ServiceName]table.CheckResult) (out []*pb.CheckResult) {
 	for service, r := range results {
 		name := &pb.ServiceName{Namespace: service.Namespace, Name: service.Name}
-		out = append(out, &pb.CheckResult{Service: name, Checked: r.Checked, Failing: r.Failing, Cause: boundedCause(r.Cause)})
+		out = append(out, &pb.CheckResult{Service: name, Checked: r.Checked, Failing: r.Failing, DrainedPassing: r.DrainedPassing, Cause: boundedCause(r.Cause)})
 	}
 	return out
 }
@@ -41,7 +41,7 @@ func checkResultsFromPB(in []*pb.CheckResult) map[federation.ServiceName]table.C
 	out := make(map[federation.ServiceName]table.CheckResult, len(in))
 	for _, r := range in {
 		service := federation.ServiceName{Namespace: r.GetService().GetNamespace(), Name: r.GetService().GetName()}
-		out[service] = table.CheckResult{Checked: r.GetChecked(), Failing: min(r.GetFailing(), r.GetChecked()), Cause: boundedCause(r.GetCause())}
+		out[service] = table.CheckResult{Checked: r.GetChecked(), Failing: min(r.GetFailing(), r.GetChecked()), DrainedPassing: r.GetDrainedPassing(), Cause: boundedCause(r.GetCause())}
 	}
 	return out
 }

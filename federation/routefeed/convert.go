@@ -118,14 +118,14 @@ func routeFromPB(r *pb.Route) (table.Route, error) {
 }
 
 func servedToPB(s table.Served) *pb.Served {
-	return &pb.Served{Port: portToPB(s.Port), Endpoints: s.Endpoints, Residencies: servedRulesToPB(s),
+	return &pb.Served{Port: portToPB(s.Port), Endpoints: s.Endpoints, Drained: s.Drained, Residencies: servedRulesToPB(s),
 		ProxyProtocol: s.ProxyProtocol, Limit: s.Limit, Pods: s.Pods, Affinity: s.Affinity, Http: s.HTTP, Check: checkToPB(s.Check), Zones: zonesToPB(s.Zones)}
 }
 
 func servedFromPB(s *pb.Served) (table.Served, error) {
 	port, err := portFromPB(s.GetPort())
 	residencies, fence := servedRulesFromPB(s.GetResidencies())
-	return table.Served{Port: port, Endpoints: s.GetEndpoints(), Residencies: residencies, Fence: fence,
+	return table.Served{Port: port, Endpoints: s.GetEndpoints(), Drained: s.GetDrained(), Residencies: residencies, Fence: fence,
 		ProxyProtocol: s.GetProxyProtocol(), Limit: s.GetLimit(), Pods: s.GetPods(), Affinity: s.GetAffinity(), HTTP: s.GetHttp(), Check: checkFromPB(s.GetCheck()),
 		Zones: zonesFromPB(s.GetZones())}, err
 }

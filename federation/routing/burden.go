@@ -26,7 +26,9 @@ func (s *simulation) bear(i *Impact) {
 		for name, share := range r.After {
 			taken := call * float64(share) / whole * (whole - float64(r.Shed)) / whole
 			after[name] += taken
-			served += taken
+			if !r.Dark {
+				served += taken
+			}
 		}
 	}
 	maps.Copy(before, zeros(after, before))

@@ -1,7 +1,6 @@
 package routing
 
 import (
-	"slices"
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
@@ -131,7 +130,7 @@ func (w *weighing) health(c *Candidate, x *exporter) finding {
 	case r.Withdrawn:
 		return finding{Out, ReasonWithdrawn}
 	case r.Ready == 0 && r.Capacity > 0 && w.terminating:
-		return finding{LastResort, ReasonTerminating}
+		return c.demote(RankDrained, ReasonTerminating)
 	case r.Ready == 0:
 		return finding{Out, ReasonNoReadyEndpoints}
 	}
@@ -156,45 +155,37 @@ func (w *weighing) path(c *Candidate, x *exporter) finding {
 		return finding{}
 	}
 	c.Verdict = w.in.Verdicts[c.Cluster]
-	switch {
-	case c.Verdict.Kind == federation.Draining:
-		return finding{LastResort, ReasonDraining}
-	case !c.Verdict.Kind.Dead():
-		return finding{}
-	}
-	onPartition := w.rules.OnPartition
-	if onPartition == federation.PartitionWithdraw || onPartition == federation.PartitionWithdrawWithQuorum && c.Verdict.Quorum() {
-		return finding{Out, ReasonPartitioned}
-	}
+	var rank Rank
+	rank, c.Via = RankPath(c.Verdict.Kind, w.in.Relays[c.Cluster], w.residencies, w.in.Locations)
 	reason := ReasonPathDead
-	if c.Via = w.relay(c.Cluster); c.Via != "" {
+	if rank == RankRelayed {
 		reason = ReasonRelayed
 	}
-	if onPartition == federation.PartitionKeep {
+	switch on := w.rules.OnPartition; {
+	case rank == 0:
+		return finding{}
+	case rank == RankDrained:
+		return c.demote(rank, ReasonDraining)
+	case on == federation.PartitionWithdraw || on == federation.PartitionWithdrawWithQuorum && c.Verdict.Quorum():
+		c.Via = ""
+		return finding{Out, ReasonPartitioned}
+	case on == federation.PartitionKeep:
 		return finding{Passed, reason}
 	}
-	return finding{LastResort, reason}
+	return c.demote(rank, reason)
 }
 
-// relay is the nearest one to a cluster that every residency allows; empty is none.
-func (w *weighing) relay(to federation.ClusterName) federation.ClusterName {
-	for _, via := range w.in.Relays[to] {
-		at := w.ground.sites[via]
-		if !slices.ContainsFunc(w.residencies, func(r BoundResidency) bool { _, ok := r.Permits(at.location, at.attested); return !ok }) {
-			return via
-		}
-	}
-	return ""
+// demote makes the candidate a last resort for a drawback.
+func (c *Candidate) demote(drawback Rank, why Reason) finding {
+	c.Demotion |= drawback
+	return finding{LastResort, why}
 }
-
-// cutOff says whether no path to the candidate is known to work, direct or relayed.
-func (c *Candidate) cutOff() bool { return c.Verdict.Kind.Dead() && c.Via == "" }
 
 func (w *weighing) drain(c *Candidate, x *exporter) finding {
 	for _, d := range w.in.Drains {
 		if x.member && d.Covers(w.in.Members[c.Cluster], w.port.Service) {
 			c.Drain = d.ID
-			return finding{LastResort, ReasonDrained}
+			return c.demote(RankDrained, ReasonDrained)
 		}
 	}
 	return finding{}
@@ -212,7 +203,7 @@ func (w *weighing) latency(c *Candidate, x *exporter) finding {
 	case w.rules.MaxAddedLatency == 0 || c.Distance <= w.rules.MaxAddedLatency:
 		return finding{}
 	case w.rules.BeyondLatency == federation.BeyondServe:
-		return finding{LastResort, ReasonTooFar}
+		return c.demote(RankDrained, ReasonTooFar)
 	}
 	return finding{Out, ReasonTooFar}
 }

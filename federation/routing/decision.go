@@ -97,6 +97,8 @@ type Candidate struct {
 	Share, Want uint16
 	// Trace is what each check made of it.
 	Trace [Checks]Outcome
+	// Demotion is the part of its Rank that moves traffic under the policy.
+	Demotion Rank `json:",omitempty"`
 
 	// Forbidden is the rule of a residency that forbids it, ForbiddenBy whose that is, and
 	// ForbidsCaller says that it forbids our own cluster.

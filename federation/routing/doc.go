@@ -22,4 +22,5 @@
 //     candidate is In exactly if it is a target.
 //  5. A failing health check removes no target, and moves traffic only while a cluster that
 //     may take it has a clearly better result.
+//  6. New connections go to the candidates of the best Rank, as far as the policy lets its drawbacks move traffic.
 package routing

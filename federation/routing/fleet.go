@@ -2,6 +2,7 @@ package routing
 
 import (
 	"maps"
+	"slices"
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
@@ -27,6 +28,7 @@ type Atlas struct {
 	// nearest is the least round trip that any cluster of one region has to any of another.
 	nearest map[lane]time.Duration
 	exports map[federation.ServicePort]EgressPort
+	relays  []federation.ClusterName // the members with transit
 }
 
 // way is a directed pair of clusters, lane one of regions.
@@ -38,6 +40,7 @@ type (
 // NewAtlas sorts what a fleet knows.
 func NewAtlas(f Fleet) *Atlas {
 	a := &Atlas{Fleet: f, legs: map[way]federation.Leg{}, nearest: map[lane]time.Duration{}, exports: map[federation.ServicePort]EgressPort{}}
+	a.relays = slices.DeleteFunc(slices.Sorted(maps.Keys(f.Inputs.Members)), func(c federation.ClusterName) bool { return !f.Inputs.Members[c].Transit })
 	for _, l := range f.Legs {
 		a.legs[way{l.From, l.To}] = l
 		at := lane{f.Inputs.Members[l.From].Region, f.Inputs.Members[l.To].Region}
@@ -73,14 +76,30 @@ func (a *Atlas) Inputs(consumer federation.ClusterName) Inputs {
 	if consumer == in.Self {
 		return in
 	}
-	in.Self, in.Relays = consumer, nil
+	in.Self, in.Relays = consumer, map[federation.ClusterName][]federation.ClusterName{}
 	in.Verdicts = make(map[federation.ClusterName]federation.Verdict, len(in.Members))
 	for to := range in.Members {
 		if to != consumer {
 			in.Verdicts[to] = a.verdict(consumer, to)
 		}
 	}
+	for to, v := range in.Verdicts {
+		for _, via := range a.relays {
+			if v.Kind.Dead() && via != consumer && !in.Verdicts[via].Kind.Dead() && (!a.verdict(via, to).Kind.Dead() || slices.Contains(a.Fleet.Inputs.Relays[to], via)) {
+				in.Relays[to] = append(in.Relays[to], via)
+			}
+		}
+	}
 	return in
+}
+
+// RelaysWithout predicts Relays once some of those ways are lost.
+func (in *Inputs) RelaysWithout(lost func(via, to federation.Member) bool) map[federation.ClusterName][]federation.ClusterName {
+	out := maps.Clone(in.Relays)
+	for to, all := range out {
+		out[to] = slices.DeleteFunc(slices.Clone(all), func(via federation.ClusterName) bool { return lost(in.Members[via], in.Members[to]) })
+	}
+	return out
 }
 
 // Outlook is where one cluster's connections go in the end.

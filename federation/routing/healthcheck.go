@@ -41,7 +41,7 @@ func (w *weighing) degrade(cs []Candidate, was, next *course) {
 		if c.Reason == ReasonHealthy {
 			c.Reason = ReasonDegraded
 		}
-		best := w.bestChecked(cs)
+		best := w.bestChecked(cs, c)
 		if best == nil || !ChecksBetter(best.Failing, c.Failing) {
 			continue
 		}
@@ -53,11 +53,11 @@ func (w *weighing) degrade(cs []Candidate, was, next *course) {
 }
 
 // bestChecked is the first of the clusters that may take traffic and have the fewest failing endpoints; nil
-// is none. One without a result is not known to do better.
-func (w *weighing) bestChecked(cs []Candidate) (best *Candidate) {
+// is none. One without a result is not known to do better. A last resort counts only if no pod of ill passes.
+func (w *weighing) bestChecked(cs []Candidate, ill *Candidate) (best *Candidate) {
 	for i := range cs {
 		c := &cs[i]
-		eligible := c.In && !c.LastResort && !c.Verdict.Kind.Dead() && !below(c, w.rules.Spill.Floor)
+		eligible := c.Rank().Works() && (ill.Failing.PerMille == whole || c.Demotion == 0 && !below(c, w.rules.Spill.Floor))
 		if eligible && c.Failing.Known && (best == nil || c.Failing.PerMille < best.Failing.PerMille) {
 			best = c
 		}
@@ -88,7 +88,7 @@ func (w *weighing) demote(c *Candidate) {
 	w.discounts = append(w.discounts, part{c.Cluster, whole - counts})
 	c.Weight = max(1, uint32(float64(c.Weight)*w.counted(c)+0.5))
 	if counts == 0 {
-		c.LastResort, c.Trace[CheckHealth] = true, LastResort
+		c.LastResort, c.Trace[CheckHealth], c.Demotion = true, LastResort, c.Demotion|RankFailing
 	}
 }
 

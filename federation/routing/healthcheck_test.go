@@ -44,11 +44,11 @@ func TestAFailingHealthCheckMovesTrafficOnlyAsFarAsAnotherClusterDoesBetter(t *t
 		"the other is drained": {
 			east: 1000, also: func(f *fleet) {
 				f.in.Drains = []federation.Drain{{ID: federation.PolicyID{Name: "d"}, Cluster: "us-west"}}
-			}, keeps: 1000, evidence: &evidence{},
+			}, evidence: &evidence{"us-west", 1000},
 		},
 		"the other is below the floor": {
 			east: 1000, rules: func(r *federation.Rules) { r.Spill.Floor = 300 }, also: func(f *fleet) { f.ready("us-west", 1, 10); f.fails("us-west", 0) },
-			keeps: 1000, evidence: &evidence{},
+			evidence: &evidence{"us-west", 1000},
 		},
 		"residency forbids the other": {
 			east: 1000, rules: func(r *federation.Rules) { r.Residency.DeniedRegions = []federation.Region{"us-west"} }, keeps: 1000, evidence: &evidence{},

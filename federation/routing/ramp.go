@@ -212,7 +212,7 @@ func (m *motion) bears(i int) int {
 		return 0
 	case m.rules.Mode != federation.ModeAutomatic:
 		return whole
-	case rung(c) > m.rung && (c.Reason == ReasonPathDead || c.Reason == ReasonRelayed || c.Reason == ReasonDraining):
+	case c.Demotion > m.rung && (c.Reason == ReasonPathDead || c.Reason == ReasonRelayed || c.Reason == ReasonDraining):
 		return 0
 	case c.Total == 0 || c.Reason == ReasonTerminating:
 		return whole

@@ -5,7 +5,7 @@ import "slices"
 // resting is what the rules want while all endpoints are ready, all owners are heard and all
 // paths are alive: only what people say counts.
 func (w *weighing) resting(cs []Candidate) []part {
-	defer func(rung uint8, floor uint16) { w.rung, w.floor = rung, floor }(w.rung, w.floor) // they are the decision's
+	defer func(rung Rank, floor uint16) { w.rung, w.floor = rung, floor }(w.rung, w.floor) // they are the decision's
 	ins, at := make([]Candidate, 0, len(cs)), place{}
 	for i := range w.exporters {
 		x := &w.exporters[i]
@@ -21,7 +21,7 @@ func (w *weighing) resting(cs []Candidate) []part {
 			}
 		}
 		at = x.place
-		ins = append(ins, Candidate{Cluster: c.Cluster, Region: c.Region, In: true, LastResort: worst == LastResort, Tier: tier, Weight: max(1, c.Total), Trace: [Checks]Outcome{CheckLatency: c.Trace[CheckLatency]}})
+		ins = append(ins, Candidate{Cluster: c.Cluster, Region: c.Region, In: true, Demotion: RankDrained.when(worst == LastResort), Tier: tier, Weight: max(1, c.Total), Trace: [Checks]Outcome{CheckLatency: c.Trace[CheckLatency]}})
 	}
 	w.spread(ins, &course{}, &course{})
 	out := make([]part, 0, len(ins))

@@ -84,7 +84,7 @@ type Calls map[federation.ServiceName]map[federation.ClusterName]float64
 // Simulation is what a loss would do, once everything has moved that will.
 type Simulation struct {
 	Lost []Loss
-	// Services are the ports that a lost cluster exports, sorted.
+	// Services are the ports that a lost cluster exports or relays, sorted.
 	Services []Impact
 }
 
@@ -122,7 +122,7 @@ type Impact struct {
 type Reroute struct {
 	Cluster       federation.ClusterName
 	Before, After Shares
-	// Dark: nobody is left that may serve it and can be reached. Forbidden are those that could, but for a
+	// Dark: nobody is left that may serve it, can be reached and passes its check. Forbidden are those that could, but for a
 	// residency.
 	Dark      bool
 	Forbidden []Forbidden
@@ -173,7 +173,7 @@ type simulation struct {
 	atlas  *Atlas
 	places []federation.Drain // that are lost
 	calls  Calls
-	// gone are the exporters of each service that loses one. Those that lose only a zone are false.
+	// gone are the exporters of each service that loses one. Those that lose only a zone or a relay are false.
 	gone map[federation.ServiceName]map[federation.ClusterName]bool
 	// left is the health book without them.
 	left    map[federation.ClusterName]map[federation.ServicePort]federation.HeldRecord
@@ -192,19 +192,28 @@ func (s *simulation) takes(m federation.Member, svc federation.ServiceName) bool
 	return losesGateways(m, federation.DrainedZones(s.places, m.Name)) || slices.ContainsFunc(s.places, func(d federation.Drain) bool { return d.Covers(m, svc) })
 }
 
+func (s *simulation) takesRelay(via, _ federation.Member) bool {
+	return s.takes(via, federation.ServiceName{})
+}
+
 // thins says whether an export loses ready endpoints with a zone.
 func (s *simulation) thins(e *federation.Export) bool {
 	return s.atlas.Fleet.Inputs.ReadyIn(e, federation.DrainedZones(s.places, e.Cluster)) > 0
 }
 
-// without finds the services that lose an exporter.
+// without finds the services that lose an exporter, or a relay to one.
 func (s *simulation) without() {
 	s.gone = map[federation.ServiceName]map[federation.ClusterName]bool{}
-	in := &s.atlas.Fleet.Inputs
+	in, behind := &s.atlas.Fleet.Inputs, map[federation.ClusterName]bool{}
+	for name := range in.Members {
+		for to, relays := range s.atlas.Inputs(name).Relays {
+			behind[to] = behind[to] || slices.ContainsFunc(relays, func(via federation.ClusterName) bool { return s.takesRelay(in.Members[via], in.Members[to]) })
+		}
+	}
 	for svc, exports := range in.Exports {
 		for _, e := range exports {
 			m, ok := in.Members[e.Cluster]
-			if !ok || !s.takes(m, svc) && !s.thins(&e) {
+			if !ok || !s.takes(m, svc) && !s.thins(&e) && !behind[e.Cluster] {
 				continue
 			}
 			if s.gone[svc] == nil {
@@ -297,15 +306,15 @@ func (s *simulation) bereft() map[federation.ClusterName]map[federation.ServiceP
 // reroute compares one cluster's routes.
 func (s *simulation) reroute(c caller) {
 	in := c.in
-	in.Health = s.left
+	in.Health, in.Relays = s.left, in.RelaysWithout(s.takesRelay)
 	after := s.atlas.Then(c.before, in)
 	for port, d := range c.before.Decisions {
 		if s.impacts[port] == nil {
 			s.impacts[port] = &Impact{Port: port, Active: d.Fence.Active, Objectives: Rule(in.Policies, port.Service, in.Exports[port.Service]).Objectives()}
 		}
 		then := after.Decisions[port]
-		r := Reroute{Cluster: in.Self, Before: sharesOf(d), After: sharesOf(then), Shed: then.Shed, Dark: dark(then)}
-		if r.Dark && dark(d) {
+		r := Reroute{Cluster: in.Self, Before: sharesOf(d), After: sharesOf(then), Shed: then.Shed, Dark: !then.Rank().Works()}
+		if was := d.Rank(); r.Dark && (was >= RankCutOff || !was.Works() && then.Rank() < RankCutOff) {
 			continue // it has none now
 		}
 		for _, c := range then.Candidates {
@@ -315,11 +324,6 @@ func (s *simulation) reroute(c caller) {
 		}
 		s.impacts[port].Callers = append(s.impacts[port].Callers, r)
 	}
-}
-
-// dark says whether nobody takes connections to whom a way is known to stand.
-func dark(d Decision) bool {
-	return !slices.ContainsFunc(d.Candidates, func(c Candidate) bool { return c.Share > 0 && !c.cutOff() })
 }
 
 func sharesOf(d Decision) Shares {

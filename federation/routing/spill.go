@@ -105,25 +105,13 @@ func (w *weighing) group(cs []Candidate, was *course) {
 	}
 }
 
-// rung is how far down a candidate stands: 0 is no last resort, and what has a living path comes
-// before what has none, as gateways see it.
-func rung(c *Candidate) uint8 {
-	switch {
-	case !c.LastResort:
-		return 0
-	case c.Trace[CheckPath] == LastResort && c.cutOff():
-		return 2
-	}
-	return 1
-}
-
 // narrow says who may take new connections: last resorts only where there is nothing else, and
 // none below the floor unless all are.
 func (w *weighing) narrow(cs []Candidate) {
-	w.rung, w.floor = math.MaxUint8, 0
+	w.rung, w.floor = RankOut, 0
 	for i := range cs {
 		if cs[i].In {
-			w.rung = min(w.rung, rung(&cs[i]))
+			w.rung = min(w.rung, cs[i].Demotion)
 		}
 	}
 	for i := range cs {
@@ -142,7 +130,7 @@ func home(c *Candidate) bool {
 
 // takes says whether new connections may go to a candidate.
 func (w *weighing) takes(c *Candidate) bool {
-	return c.In && rung(c) == w.rung && !below(c, w.floor)
+	return c.In && c.Demotion == w.rung && !below(c, w.floor)
 }
 
 // below says whether less of a target is ready than the floor, in thousandths.

@@ -27,9 +27,9 @@ type weighing struct {
 	motion      motion
 	// discounts are the parts of clusters' ready endpoints that do not count, by their health checks.
 	discounts []part
-	// rung is that of the candidates that take new connections; above 0 there are only last
+	// rung is the demotion of the candidates that take new connections; above 0 there are only last
 	// resorts. floor is the policy's, or 0 where all are below.
-	rung  uint8
+	rung  Rank
 	floor uint16
 	// terminating: no endpoint is ready anywhere, so that those count that terminate but serve.
 	terminating bool
@@ -160,11 +160,11 @@ func (w *weighing) candidates() []Candidate {
 	return append(ins, w.outs...)
 }
 
-// onlyTerminating says whether some endpoints terminate but serve, while no cluster that can be
-// reached has a ready one. kube-proxy falls back to them in the same case.
+// onlyTerminating says whether some endpoints terminate but serve, while no cluster that
+// works has a ready one. kube-proxy falls back to them in the same case.
 func onlyTerminating(cs []Candidate) bool {
 	return slices.ContainsFunc(cs, func(c Candidate) bool { return c.Ready == 0 && c.Capacity > 0 }) &&
-		!slices.ContainsFunc(cs, func(c Candidate) bool { return c.In && !c.cutOff() })
+		!slices.ContainsFunc(cs, func(c Candidate) bool { return c.Rank().Works() })
 }
 
 // byCapacity weighs the targets of a tier by what they bear, where all of them tell it; else

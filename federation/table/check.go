@@ -7,6 +7,8 @@ const MaxCheckCause = 256
 type CheckResult struct {
 	// Checked counts the endpoints, and Failing those of them that fail.
 	Checked, Failing uint32
+	// DrainedPassing counts those of Served.Drained that pass.
+	DrainedPassing uint32 `json:",omitempty"`
 	// Cause names one failing endpoint, and how it fails.
 	Cause string `json:",omitempty"`
 }

@@ -11,7 +11,7 @@
 //     can make one the last, never remove it (fail static).
 //  2. A path that is known to be down comes after all that are not, a table's last
 //     resort after what is no last resort, and a target that is held back after those
-//     that take their turn, whatever the tiers say.
+//     that take their turn, whatever the tiers say. One that is held back and fails most calls comes after the last resorts.
 //  3. Otherwise the one whose turn it is by the table's shares comes first, and behind it
 //     a later tier never before an earlier one.
 //  4. With Affinity the order of the clusters depends on the route, the client's address and

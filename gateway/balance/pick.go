@@ -50,12 +50,16 @@ type Input struct {
 	// Takes is First for a caller that wants to know why a target is asked, and for which Call. It takes First's place.
 	Takes func(federation.ServicePort, federation.ClusterName, degraded.Turn, degraded.Kind) bool
 	Call  degraded.Kind
+	// Fails says whether most of a target's calls fail or get no answer; nil is never.
+	Fails func(federation.ServicePort, federation.ClusterName) bool
 	// Random returns a number in [0, n).
 	Random func(n uint64) uint64
 	// Client decides the order of the clusters where the route has Affinity; invalid is unknown.
 	Client netip.Addr
 
 	turn draw
+	// passedFailing says that a failing target has passed the call on, so that a last resort may get it.
+	passedFailing bool
 }
 
 // The ranks of a candidate, best first. Within a rank the tiers decide.
@@ -65,6 +69,7 @@ const (
 	held       // its failures or its load are against it, for this service, or its path is degraded
 	suspect    // its answers are overdue; a client with affinity stays with its cluster all the same
 	lastResort // the table doubts it, our own evidence does not
+	failing    // most of its calls fail, and it would pass this one on
 	down       // our own evidence is against the way to it
 	downLastResort
 	ranks
@@ -77,7 +82,9 @@ func Order(in Input) []Candidate {
 	for _, target := range in.turns() {
 		gateways := in.gateways(target, turn)
 		all = append(all, gateways...)
-		if slices.ContainsFunc(gateways, func(r ranked) bool { return r.rank == usable && !r.path.Degraded }) {
+		if slices.ContainsFunc(gateways, func(r ranked) bool {
+			return (r.rank == usable || r.rank == lastResort && target.Share > 0 && target.LastResort) && !r.path.Degraded
+		}) {
 			turn = degraded.Fallback
 		} else if turn == degraded.Own {
 			turn = degraded.Instead
@@ -130,10 +137,15 @@ type ranked struct {
 // degraded ones, then full ones, then draining ones, then suspect ones; least streams in flight first, and from a random start where equal.
 func (in *Input) gateways(target table.Target, turn degraded.Turn) []ranked {
 	rank := usable
-	switch {
-	case target.LastResort:
+	if target.LastResort {
 		rank = lastResort
+	}
+	switch {
+	case target.LastResort && (in.Fails == nil || target.Share == 0 && !in.passedFailing): // no call is meant for it
 	case in.takesTurn(target, turn):
+	case target.LastResort && target.Share == 0, in.hasLastResort() && in.Fails != nil && in.Fails(in.Route.Port, target.Cluster):
+		rank, in.passedFailing = failing, true
+	case target.LastResort:
 	case in.Takes != nil && turn != degraded.Fallback && in.ask(target.Cluster, degraded.Fallback):
 		rank = passing
 	default:
@@ -168,9 +180,15 @@ func (in *Input) gateways(target table.Target, turn degraded.Turn) []ranked {
 		return cmp.Or(cmp.Compare(a.health, b.health), cmp.Compare(a.load, b.load))
 	})
 	if !slices.ContainsFunc(rs, func(r ranked) bool { return r.rank < down }) {
-		return append(in.relayed(target.Cluster), rs...)
+		return append(in.relayed(target.Cluster, max(rank, lastResort)), rs...)
 	}
 	return rs
+}
+
+func (in *Input) hasLastResort() bool {
+	return slices.ContainsFunc(in.Route.Tiers, func(tier table.Tier) bool {
+		return slices.ContainsFunc(tier.Targets, func(t table.Target) bool { return t.LastResort })
+	})
 }
 
 // path is that to a peer gateway. One in a drained zone counts as one that is going.

@@ -20,7 +20,7 @@ type RelayedPath struct {
 const sameDistance = 5 * time.Millisecond
 
 // relayed ranks the relayed paths to a cluster that no direct path leads to. They are last resorts, the nearest first.
-func (in *Input) relayed(c federation.ClusterName) (rs []ranked) {
+func (in *Input) relayed(c federation.ClusterName, rank int) (rs []ranked) {
 	if in.Relayed == nil {
 		return nil
 	}
@@ -32,7 +32,7 @@ func (in *Input) relayed(c federation.ClusterName) (rs []ranked) {
 		if rtt := p.Quality.RTT; rtt > 0 && (nearest == 0 || rtt < nearest) {
 			nearest = rtt
 		}
-		rs = append(rs, ranked{Candidate: Candidate{Cluster: c, Gateway: p.Gateway, Via: p.Via, LastResort: true}, rank: lastResort, health: health(p.Path), load: p.InFlight, path: p.Path})
+		rs = append(rs, ranked{Candidate: Candidate{Cluster: c, Gateway: p.Gateway, Via: p.Via, LastResort: true}, rank: rank, health: health(p.Path), load: p.InFlight, path: p.Path})
 	}
 	distance := func(r ranked) time.Duration { return max(r.path.Quality.RTT, nearest+sameDistance) }
 	slices.SortStableFunc(rs, func(a, b ranked) int {

@@ -26,6 +26,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation/table"
 	"github.com/causeway-mesh/causeway/gateway/endpoint"
 	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy"
+	"github.com/causeway-mesh/causeway/gateway/internal/podwatch"
 	"github.com/causeway-mesh/causeway/gateway/telemetry"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
 )
@@ -37,6 +38,7 @@ type far struct {
 	// released is a gateway that takes no request streams.
 	released bool
 	pods     httpproxy.Pods
+	watched  sync.Once
 
 	mu      sync.Mutex
 	refuses tunnel.Reason // says so to every OPEN; 0 does not
@@ -129,6 +131,7 @@ func (f *far) serve(in *tunnel.Incoming, gateway string) {
 
 func (f *far) serveRequest(in *tunnel.Incoming, address string) {
 	request := in.Request.HTTP
+	f.watched.Do(func() { f.pods.Watch = new(podwatch.Watch) })
 	x, err := f.pods.Open(context.Background(), checkout, httpproxy.Want{Served: table.Served{Endpoints: []string{address}}, HTTP2: request.Version == 2,
 		Repeatable: request.Repeatable, Wait: endpoint.Wait{Patience: time.Minute, Over: func(error) bool { return false }}})
 	if err != nil {

@@ -115,7 +115,7 @@ func (g *Ingress) reach(ctx context.Context, c call, served table.Served) (*sock
 
 func (g *Ingress) connect(ctx context.Context, c call, served table.Served) (*socket.Conn, tunnel.Reason) {
 	began := time.Now()
-	endpoint, err := g.dial(ctx, c, served)
+	endpoint, err := g.deps.Pods.Connect(ctx, served, c.request(), g.wait(ctx, c))
 	switch {
 	case err == nil && c.expired():
 		tunnel.Reset(endpoint)

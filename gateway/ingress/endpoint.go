@@ -3,16 +3,9 @@ package ingress
 import (
 	"context"
 
-	"github.com/causeway-mesh/causeway/federation/table"
 	"github.com/causeway-mesh/causeway/gateway/admission"
 	"github.com/causeway-mesh/causeway/gateway/endpoint"
-	"github.com/causeway-mesh/causeway/gateway/socket"
 )
-
-// dial connects to an endpoint, unless the opener gives up first.
-func (g *Ingress) dial(ctx context.Context, in call, served table.Served) (*socket.Conn, error) {
-	return g.deps.Pods.Connect(ctx, served, in.request(), g.wait(ctx, in))
-}
 
 func (c call) request() endpoint.Request {
 	return endpoint.Request{Pod: c.pod, Cluster: c.id.Cluster, Client: c.client.Addr(), Budget: c.budget}

@@ -1,6 +1,7 @@
 package ingress
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"log/slog"
@@ -23,6 +24,7 @@ import (
 	"github.com/causeway-mesh/causeway/gateway/internal/podwatch"
 	"github.com/causeway-mesh/causeway/gateway/internal/tracing"
 	"github.com/causeway-mesh/causeway/gateway/internal/transit"
+	"github.com/causeway-mesh/causeway/gateway/internal/udp"
 	"github.com/causeway-mesh/causeway/gateway/socket"
 	"github.com/causeway-mesh/causeway/gateway/telemetry"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
@@ -71,7 +73,7 @@ type Ingress struct {
 	relay    *transit.Relay
 	callers  callers
 	workers  worker.Pool // serve streams
-	udp      *udpFlows
+	udp      *udp.Table[*tunnel.Incoming]
 	pods     httpproxy.Pods
 	onCaller func(*tunnel.Stream) // reviewCaller, made once
 	tunnels  *admission.Limit[federation.ClusterName]
@@ -93,6 +95,7 @@ func New(cfg Config, deps Deps) (*Ingress, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
 	}
+	deps.Pods = cmp.Or(deps.Pods, new(podwatch.Watch))
 	g := &Ingress{
 		cfg: cfg, deps: deps,
 		tunnels:  admission.NewLimit[federation.ClusterName](1<<30, cfg.MaxTunnels),

@@ -12,22 +12,16 @@ import (
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
 )
 
-// udpFlows are the peers' streams to UDP ports.
-type udpFlows struct {
-	table *udp.Table[*tunnel.Incoming]
-	pods  udp.Dialer
-}
-
 // newUDPFlows doubles the egress's limits: several gateways call, and each ends its own idle flows first.
-func newUDPFlows(g *Ingress) *udpFlows {
+func newUDPFlows(g *Ingress) *udp.Table[*tunnel.Incoming] {
 	cfg := udp.DefaultConfig()
 	cfg.MaxFlows, cfg.Idle, cfg.AnsweredIdle = 2*cfg.MaxFlows, 2*cfg.Idle, 2*cfg.AnsweredIdle
 	cfg.CrowdedIdle *= 2
-	return &udpFlows{table: udp.NewTable[*tunnel.Incoming](cfg, telemetry.Ingress, func() bool {
+	return udp.NewTable[*tunnel.Incoming](cfg, telemetry.Ingress, func() bool {
 		g.mu.Lock()
 		defer g.mu.Unlock()
 		return g.draining
-	})}
+	})
 }
 
 // admitFlow is the rest of admitStream for a UDP port; it calls g.end.
@@ -53,9 +47,9 @@ func (g *Ingress) admitFlow(ctx context.Context, in *tunnel.Incoming, c call, se
 
 func (g *Ingress) openFlow(ctx context.Context, in *tunnel.Incoming, c call, served table.Served) (*udp.Flow, *udp.Pod, tunnel.Reason) {
 	metrics := g.deps.Recorder.UDP(telemetry.Ingress, c.port)
-	pod, err := g.udp.pods.Dial(served, g.deps.Pods.Near(served, c.request()), g.deps.Room, metrics)
+	pod, err := udp.Dial(g.deps.Pods, served, c.request(), g.deps.Room, metrics)
 	if admission.Scarce(err) {
-		g.udp.table.Evict()
+		g.udp.Evict()
 		return nil, nil, tunnel.Full
 	}
 	if err != nil {
@@ -65,7 +59,7 @@ func (g *Ingress) openFlow(ctx context.Context, in *tunnel.Incoming, c call, ser
 		g.deps.Log.Debug("no endpoint", "service", c.port.String(), "error", err)
 		return nil, nil, tunnel.NoEndpoint
 	}
-	flow := g.udp.table.Open(ctx, in, metrics)
+	flow := g.udp.Open(ctx, in, metrics)
 	if flow == nil {
 		pod.Close()
 		return nil, nil, tunnel.Overloaded // Full would turn TCP away from this gateway too

@@ -70,6 +70,14 @@ func (t *Target) Ill() bool {
 	return !t.illness().IsZero()
 }
 
+// Fails says whether at least half of the target's calls fail or get no answer.
+func (t *Target) Fails() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	d := t.illness()
+	return d.Here >= 500 && (d.Symptom == federation.SymptomFailed || d.Symptom == federation.SymptomAbandoned)
+}
+
 // illness is the evidence against the target. The caller holds the lock.
 func (t *Target) illness() federation.Degradation {
 	if now := t.now(); now >= t.illUntil {

@@ -1,6 +1,8 @@
 package reconcile
 
 import (
+	"cmp"
+
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/table"
 )
@@ -28,10 +30,8 @@ func checkResults(r *round, checked []federation.ServiceName) map[federation.Ser
 
 // fewerFail is a total order, so that the result does not depend on the order of the gateways.
 func fewerFail(a, b table.CheckResult) bool {
-	if x, y := uint64(a.Failing)*uint64(b.Checked), uint64(b.Failing)*uint64(a.Checked); x != y {
-		return x < y
-	}
-	return a.Checked > b.Checked || a.Checked == b.Checked && a.Cause < b.Cause
+	return cmp.Or(cmp.Compare(uint64(a.Failing)*uint64(b.Checked), uint64(b.Failing)*uint64(a.Checked)),
+		cmp.Compare(b.DrainedPassing, a.DrainedPassing), cmp.Compare(b.Checked, a.Checked), cmp.Compare(a.Cause, b.Cause)) < 0
 }
 
 // failingPart is a result as a health record has it. It is 100 % only if no endpoint passes.

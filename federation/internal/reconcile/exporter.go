@@ -91,8 +91,13 @@ func (e *exporter) health(r *round) (*offer, map[federation.ServicePort]federati
 		if noUDP && port.Protocol == federation.UDP {
 			endpoints = PortEndpoints{Total: endpoints.Total} // none can be reached, so none is ready
 		}
+		check := e.checks[port.Service]
+		if check.Failing == check.Checked && check.DrainedPassing > 0 && len(endpoints.drained) > 0 { // only those serve
+			endpoints = PortEndpoints{Total: endpoints.Total, Terminating: endpoints.drained, Weight: endpoints.Weight}
+			check.Failing = 0
+		}
 		h := endpoints.health(uses[port], counted)
-		h.Failing = failingPart(e.checks[port.Service])
+		h.Failing = failingPart(check)
 		out[port] = h
 	}
 	return o, out

@@ -13,71 +13,90 @@ const healthPathLabel = "federation.causeway.dev/health-path"
 
 func hasHealthPath(x *federation.Export) bool { return x.Labels[healthPathLabel] == "true" }
 
-// serviceHealth decides what the health paths of our services answer. A drain yields only to a cluster
-// whose own path says 200 as far as we know, so drains never take the last cluster from a load balancer.
-func serviceHealth(services []federation.ServiceName, in *routing.Inputs, struck []federation.DrillTarget) map[federation.ServiceName]table.ServiceHealth {
+var (
+	serving          = table.ServiceHealth{Healthy: true, Reason: "Serving"}
+	degradedServing  = table.ServiceHealth{Healthy: true, Reason: string(routing.ReasonDegraded)}
+	degradedLeft     = table.ServiceHealth{Reason: string(routing.ReasonDegraded)}
+	noReadyEndpoints = table.ServiceHealth{Reason: "NoReadyEndpoints"}
+	drained          = table.ServiceHealth{Reason: "Drained"}
+	lastResort       = table.ServiceHealth{Healthy: true, Reason: "LastResort"}
+)
+
+// serviceHealth decides what the health paths of our services answer. A cluster that can serve yields only to one
+// of a better rank, so the best one always says 200.
+func serviceHealth(services []federation.ServiceName, in *routing.Inputs, struck []federation.DrillTarget, rule func(federation.ServiceName) routing.Ruling) map[federation.ServiceName]table.ServiceHealth {
 	if len(services) == 0 {
 		return nil
 	}
 	out := make(map[federation.ServiceName]table.ServiceHealth, len(services))
 	for _, service := range services {
-		own, relieved := noReadyEndpoints, false
+		own, others, moves := pathStanding{rank: routing.RankOut}, []pathStanding(nil), rule(service).MovesDegraded()
 		for i := range in.Exports[service] {
 			switch x := &in.Exports[service][i]; {
 			case x.Cluster == in.Self:
-				own = exportHealth(x, in, struck)
-			case !relieved:
-				relieved = takesOver(x, in, struck)
+				own = standingOf(x, in, struck, moves)
+			case hasHealthPath(x) && in.Verdicts[x.Cluster].Kind == federation.Reachable: // without an operator its answer may be stale
+				others = append(others, standingOf(x, in, struck, moves))
 			}
 		}
-		if own == drained && !relieved {
-			own = lastResort
-		}
-		out[service] = own
+		out[service] = own.answer(slices.ContainsFunc(others, own.yieldsTo))
 	}
 	return out
 }
 
-// markFailingChecks says Degraded for the services whose health check mostly fails here. The path fails only if
-// the policy lets traffic move, and another cluster serves and does clearly better.
-func markFailingChecks(health map[federation.ServiceName]table.ServiceHealth, in *routing.Inputs, router *routing.Router, struck []federation.DrillTarget) {
-	for service := range health {
-		exports := in.Exports[service]
-		own := slices.IndexFunc(exports, func(x federation.Export) bool { return x.Cluster == in.Self })
-		if health[service] != serving || own < 0 {
-			continue
-		}
-		here := checkResult(&exports[own], in)
-		if !routing.FailsCheck(here) {
-			continue
-		}
-		health[service] = degradedServing
-		if !router.Ruling(service).MovesDegraded() {
-			continue
-		}
-		for i := range exports {
-			x := &exports[i]
-			if there := checkResult(x, in); takesOver(x, in, struck) && !routing.FailsCheck(there) && routing.ChecksBetter(there, here) {
-				health[service] = degradedLeft
-			}
-		}
-	}
+// pathStanding is how one cluster stands for a load balancer.
+type pathStanding struct {
+	rank    routing.Rank
+	failing federation.Measure
+	struck  bool
+	// stale says that the result of its check is old. Two clusters that do not hear each other must not each yield to the other.
+	stale bool
 }
 
-// checkResult is the failing part of an export's endpoints. An old record counts as none: two clusters that
-// do not hear each other could otherwise each yield to the other.
-func checkResult(x *federation.Export, in *routing.Inputs) (failing federation.Measure) {
+// standingOf counts a cluster as failing if most of its pods do, because a load balancer cannot prefer the others.
+func standingOf(x *federation.Export, in *routing.Inputs, struck []federation.DrillTarget, moves bool) pathStanding {
+	s := pathStanding{rank: routing.RankOut}
+	member, known := in.Members[x.Cluster]
+	if !known {
+		return s
+	}
 	for p := range x.CarriedPorts() {
-		if record := in.Health[x.Cluster][p.Of(x.Service)]; x.Cluster == in.Self || in.Read[x.Cluster].Age(record) <= freshRecord {
-			failing = failing.Worse(record.Failing)
-		}
+		record := in.Health[x.Cluster][p.Of(x.Service)]
+		s.rank, s.failing = min(s.rank, routing.RankPods(x.Cluster, record.HealthRecord, in.Drains)&^routing.RankFailing), s.failing.Worse(record.Failing)
+		s.stale = s.stale || moves && record.Failing.Known && in.Read[x.Cluster].Age(record) > freshRecord
 	}
-	return failing
+	if moves && routing.FailsCheck(s.failing) {
+		s.rank |= routing.RankFailing
+	}
+	if slices.ContainsFunc(in.Drains, func(d federation.Drain) bool { return d.Covers(member, x.Service) }) {
+		s.rank |= routing.RankDrained
+	}
+	s.struck = slices.ContainsFunc(struck, func(t federation.DrillTarget) bool {
+		return t.Hits(member) && t.Zone == "" && (t.Service == federation.ServiceName{} || t.Service == x.Service)
+	})
+	return s
 }
 
-// takesOver says whether another cluster's own path says 200 as far as we know. Without an operator its answer may be stale.
-func takesOver(x *federation.Export, in *routing.Inputs, struck []federation.DrillTarget) bool {
-	return hasHealthPath(x) && in.Verdicts[x.Cluster].Kind == federation.Reachable && exportHealth(x, in, struck).Healthy
+func (s pathStanding) yieldsTo(o pathStanding) bool {
+	return !o.struck && !o.stale && o.rank < s.rank && (s.rank&routing.RankDrained != 0 || routing.ChecksBetter(o.failing, s.failing))
+}
+
+func (s pathStanding) answer(yields bool) table.ServiceHealth {
+	switch isDrained := s.rank&routing.RankDrained != 0; {
+	case s.rank >= routing.RankOut:
+		return noReadyEndpoints
+	case s.struck:
+		return table.ServiceHealth{Reason: "Drill"}
+	case isDrained && yields:
+		return drained
+	case isDrained:
+		return lastResort
+	case yields:
+		return degradedLeft
+	case routing.FailsCheck(s.failing):
+		return degradedServing
+	}
+	return serving
 }
 
 // mark says Degraded for the services that this cluster's own callers find degraded here. The status stays 200:
@@ -88,34 +107,4 @@ func (e *gatewayEvidence) mark(health map[federation.ServiceName]table.ServiceHe
 			health[t.port.Service] = degradedServing
 		}
 	}
-}
-
-var (
-	serving         = table.ServiceHealth{Healthy: true, Reason: "Serving"}
-	degradedServing = table.ServiceHealth{Healthy: true, Reason: string(routing.ReasonDegraded)}
-	degradedLeft    = table.ServiceHealth{Reason: string(routing.ReasonDegraded)}
-
-	noReadyEndpoints, drained = table.ServiceHealth{Reason: "NoReadyEndpoints"}, table.ServiceHealth{Reason: "Drained"}
-	lastResort                = table.ServiceHealth{Healthy: true, Reason: "LastResort"}
-)
-
-// exportHealth is one cluster's answer, without regard to the others.
-func exportHealth(x *federation.Export, in *routing.Inputs, struck []federation.DrillTarget) table.ServiceHealth {
-	member, known := in.Members[x.Cluster]
-	ready := false
-	for p := range x.CarriedPorts() {
-		record := in.Health[x.Cluster][p.Of(x.Service)]
-		ready = ready || record.Ready > 0 && !record.Withdrawn
-	}
-	switch {
-	case !known || !ready:
-		return noReadyEndpoints
-	case slices.ContainsFunc(struck, func(t federation.DrillTarget) bool {
-		return t.Hits(member) && t.Zone == "" && (t.Service == federation.ServiceName{} || t.Service == x.Service)
-	}):
-		return table.ServiceHealth{Reason: "Drill"}
-	case slices.ContainsFunc(in.Drains, func(d federation.Drain) bool { return d.Covers(member, x.Service) }):
-		return drained
-	}
-	return serving
 }

@@ -32,6 +32,8 @@ func TestOnlyALabelledExportHasAHealthPathAndItFollowsPodsAndDrills(t *testing.T
 	want(noReadyEndpoints)
 }
 
+func noRuling(federation.ServiceName) routing.Ruling { return routing.Ruling{} }
+
 // It goes through every combination of two clusters' states, as each of them sees it.
 func TestDrainsNeverTakeTheLastHealthyPath(t *testing.T) {
 	const drainedBit, podlessBit, struckBit, deadBit, unlabelledBit, states = 1, 2, 4, 8, 16, 32
@@ -62,9 +64,26 @@ func TestDrainsNeverTakeTheLastHealthyPath(t *testing.T) {
 			in.Self = c
 			own, other := state[i]&(drainedBit|podlessBit|struckBit), state[1-i]
 			want := own == 0 || own == drainedBit && other != 0
-			if got := serviceHealth([]federation.ServiceName{checkout}, &in, struck)[checkout]; got.Healthy != want {
+			if got := serviceHealth([]federation.ServiceName{checkout}, &in, struck, noRuling)[checkout]; got.Healthy != want {
 				t.Errorf("own state %05b, the other's %05b: %v", state[i], other, got)
 			}
+		}
+	}
+}
+
+func TestALoadBalancerGetsTheDrainedClusterRatherThanTheFailingOne(t *testing.T) {
+	s := stored()
+	in := routing.Inputs{Members: s.Members, Exports: s.Exports, Drains: []federation.Drain{{Cluster: "us-west"}},
+		Verdicts: map[federation.ClusterName]federation.Verdict{}, Health: map[federation.ClusterName]map[federation.ServicePort]federation.HeldRecord{}}
+	for i, c := range []federation.ClusterName{"us-east", "us-west"} {
+		s.Exports[checkout][i].Labels, in.Verdicts[c] = map[string]string{healthPathLabel: "true"}, federation.Verdict{Kind: federation.Reachable}
+		failing := federation.Measure{Known: true, PerMille: []uint16{1000, 0}[i]}
+		in.Health[c] = map[federation.ServicePort]federation.HeldRecord{port: {HealthRecord: federation.HealthRecord{Ready: 1, Failing: failing}}}
+	}
+	for c, want := range map[federation.ClusterName]table.ServiceHealth{"us-east": degradedLeft, "us-west": lastResort} {
+		in.Self = c
+		if got := serviceHealth([]federation.ServiceName{checkout}, &in, nil, noRuling)[checkout]; got != want {
+			t.Errorf("%s: %v", c, got)
 		}
 	}
 }

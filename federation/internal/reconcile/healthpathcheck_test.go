@@ -52,7 +52,6 @@ func TestAFailingCheckFailsTheHealthPathOnlyIfAnotherClusterTakesOver(t *testing
 		"the other has no check":       westRecord(func(r *federation.HeldRecord) { r.Failing = federation.Measure{} }),
 		"the other has no ready pod":   westRecord(func(r *federation.HeldRecord) { r.Ready = 0 }),
 		"the other's record is old":    westRecord(func(r *federation.HeldRecord) { r.Age = time.Minute }),
-		"the other is drained":         func(in *routing.Inputs) { in.Drains = []federation.Drain{{Cluster: "us-west"}} },
 		"the other is down":            func(in *routing.Inputs) { in.Verdicts["us-west"] = federation.Verdict{Kind: federation.ClusterDown} },
 		"the other has no health path": func(in *routing.Inputs) { in.Exports[checkout][1].Labels = nil },
 		"the policy only reports":      policy(federation.Rules{Degraded: federation.DegradedReport}),

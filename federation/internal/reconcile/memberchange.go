@@ -21,11 +21,11 @@ func (v *View) withoutLiveness() View {
 	return m
 }
 
-// newVerdicts are the members whose verdict is of another kind than in an earlier View with the same members.
+// newVerdicts are the members whose verdict or relays differ from an earlier View with the same members.
 func (v *View) newVerdicts(since *View) map[federation.ClusterName]bool {
 	out := map[federation.ClusterName]bool{}
 	for i, m := range v.Members {
-		if m.Verdict.Kind != since.Members[i].Verdict.Kind {
+		if m.Verdict.Kind != since.Members[i].Verdict.Kind || !slices.Equal(m.Via, since.Members[i].Via) {
 			out[m.Name] = true
 		}
 	}

@@ -3,6 +3,7 @@ package reconcile
 import (
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/internal/fence"
+	"github.com/causeway-mesh/causeway/federation/routing"
 )
 
 // ClusterRefusal is why a policy that names clusters is not accepted; the zero value is none.
@@ -79,7 +80,8 @@ func (v *View) noReadyPod(cluster federation.ClusterName, service federation.Ser
 	for port, d := range v.Decisions {
 		for i := 0; port.Service == service && i < len(d.Candidates); i++ {
 			if c := &d.Candidates[i]; c.Cluster == cluster && c.HealthKnown {
-				if c.Ready > 0 {
+				// Its check does not count: a standby may fail one that asks for the primary.
+				if routing.RankPods(cluster, federation.HealthRecord{Ready: c.Ready, Capacity: c.Capacity}, inForceDrains(v.Drains)) < routing.RankOut {
 					return false
 				}
 				none = true

@@ -50,8 +50,7 @@ func (t *routes) decide(r *round, in routing.Inputs, news routing.News) map[fede
 func (t *routes) nextTable(r *round, rules map[federation.ServiceName]*access.Rules, offer *offer, fences *fences, evidence *gatewayEvidence) *routing.Table {
 	t.revision = r.stored.ContentRevision
 	next := t.router.Table()
-	next.Access, next.ServiceHealth = rules, serviceHealth(offer.healthPaths, &t.inputs, r.Drills.Struck)
-	markFailingChecks(next.ServiceHealth, &t.inputs, &t.router, r.Drills.Struck)
+	next.Access, next.ServiceHealth = rules, serviceHealth(offer.healthPaths, &t.inputs, r.Drills.Struck, t.router.Ruling)
 	evidence.mark(next.ServiceHealth)
 	fences.restrict(&next)
 	t.http.attach(&next, r.Local.HTTPRules)

@@ -129,6 +129,8 @@ func (z *zoning) inUse(p PortEndpoints) PortEndpoints {
 	p.Ready = slices.DeleteFunc(slices.Clone(p.Ready), func(address string) bool { _, found := slices.BinarySearch(out, address); return found })
 	if len(p.Ready) == 0 {
 		p.Terminating = out
+	} else {
+		p.drained = out
 	}
 	p.ByZone, p.Zones = maps.Clone(p.ByZone), slices.Clone(p.Zones)
 	for _, zone := range z.out {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/routing"
 	"github.com/causeway-mesh/causeway/federation/table"
 )
 
@@ -144,5 +145,30 @@ func TestPeersLearnWhichGatewaysAreDrained(t *testing.T) {
 	r.in.Store.State.Members["us-west"] = west
 	if got := r.drainZones("w2").Table.Peers["us-west"].Drained; !slices.Equal(got, []string{"gw-2"}) {
 		t.Error(got)
+	}
+}
+
+func TestAClusterWhoseOnlyPassingPodsAreDrainedCountsAsDrained(t *testing.T) {
+	for passing, want := range map[uint32]routing.Rank{0: routing.RankFailing, 2: routing.RankDrained} {
+		r := zonal(2, 1)
+		e := r.in.Local.TCP[checkout][80]
+		e.Check = federation.HealthCheck{Protocol: federation.CheckHTTP}
+		r.serve(e)
+		r.report(table.GatewayReport{Instance: "gw-b", Checks: map[federation.ServiceName]table.CheckResult{checkout: {Checked: 1, Failing: 1, DrainedPassing: passing}}})
+		out := r.drainZones("a")
+		h := out.View.Own[port]
+		got := routing.RankPods("us-east", federation.HealthRecord{Ready: h.Ready, Capacity: h.Capacity, Failing: h.Failing}, inForceDrains(out.View.Drains))
+		if served := out.Table.Served[port]; got != want || !slices.Equal(served.Drained, e.ByZone["a"]) {
+			t.Errorf("%d drained pods pass: rank %d, %+v", passing, got, served)
+		}
+	}
+}
+
+func TestAStandbyInADrainedZoneCanBePromotedButNotOneThatTerminates(t *testing.T) {
+	v := View{Decisions: map[federation.ServicePort]routing.Decision{port: {Candidates: []routing.Candidate{{Cluster: "us-west", HealthKnown: true, Total: 1, Capacity: 1}}}}}
+	for cluster, want := range map[federation.ClusterName]bool{"us-west": false, "us-east": true} {
+		if v.Drains = []HeldDrain{{Drain: federation.Drain{Zone: "a", Cluster: cluster}, Holds: true}}; v.noReadyPod("us-west", checkout) != want {
+			t.Errorf("with a zone of %s drained, no ready pod is %t", cluster, !want)
+		}
 	}
 }

@@ -3614,7 +3614,9 @@ type Served struct {
 	// The export's health check, if it goes to this port.
 	Check *HealthCheck `protobuf:"bytes,9,opt,name=check,proto3" json:"check,omitempty"`
 	// Set where the service prefers the caller's zone.
-	Zones         []*ServedZone `protobuf:"bytes,10,rep,name=zones,proto3" json:"zones,omitempty"`
+	Zones []*ServedZone `protobuf:"bytes,10,rep,name=zones,proto3" json:"zones,omitempty"`
+	// Further ready endpoints, in drained zones.
+	Drained       []string `protobuf:"bytes,11,rep,name=drained,proto3" json:"drained,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3715,6 +3717,13 @@ func (x *Served) GetCheck() *HealthCheck {
 func (x *Served) GetZones() []*ServedZone {
 	if x != nil {
 		return x.Zones
+	}
+	return nil
+}
+
+func (x *Served) GetDrained() []string {
+	if x != nil {
+		return x.Drained
 	}
 	return nil
 }
@@ -3859,13 +3868,14 @@ func (x *HealthCheck) GetIntervalUs() uint64 {
 
 // CheckResult counts the endpoints of an exported service that a health check has asked, and those that fail.
 type CheckResult struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Service       *ServiceName           `protobuf:"bytes,1,opt,name=service,proto3" json:"service,omitempty"`
-	Checked       uint32                 `protobuf:"varint,2,opt,name=checked,proto3" json:"checked,omitempty"`
-	Failing       uint32                 `protobuf:"varint,3,opt,name=failing,proto3" json:"failing,omitempty"`
-	Cause         string                 `protobuf:"bytes,4,opt,name=cause,proto3" json:"cause,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	Service        *ServiceName           `protobuf:"bytes,1,opt,name=service,proto3" json:"service,omitempty"`
+	Checked        uint32                 `protobuf:"varint,2,opt,name=checked,proto3" json:"checked,omitempty"`
+	Failing        uint32                 `protobuf:"varint,3,opt,name=failing,proto3" json:"failing,omitempty"`
+	Cause          string                 `protobuf:"bytes,4,opt,name=cause,proto3" json:"cause,omitempty"`
+	DrainedPassing uint32                 `protobuf:"varint,5,opt,name=drained_passing,json=drainedPassing,proto3" json:"drained_passing,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *CheckResult) Reset() {
@@ -3924,6 +3934,13 @@ func (x *CheckResult) GetCause() string {
 		return x.Cause
 	}
 	return ""
+}
+
+func (x *CheckResult) GetDrainedPassing() uint32 {
+	if x != nil {
+		return x.DrainedPassing
+	}
+	return 0
 }
 
 type Report struct {
@@ -5893,7 +5910,7 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\x06weight\x18\x02 \x01(\rR\x06weight\x12\x1f\n" +
 	"\vlast_resort\x18\x03 \x01(\bR\n" +
 	"lastResort\x12\x14\n" +
-	"\x05share\x18\x04 \x01(\rR\x05share\"\xf8\x03\n" +
+	"\x05share\x18\x04 \x01(\rR\x05share\"\x92\x04\n" +
 	"\x06Served\x126\n" +
 	"\x04port\x18\x01 \x01(\v2\".causeway.routefeed.v1.ServicePortR\x04port\x12\x1c\n" +
 	"\tendpoints\x18\x02 \x03(\tR\tendpoints\x12B\n" +
@@ -5905,7 +5922,8 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\x04http\x18\b \x01(\bR\x04http\x128\n" +
 	"\x05check\x18\t \x01(\v2\".causeway.routefeed.v1.HealthCheckR\x05check\x127\n" +
 	"\x05zones\x18\n" +
-	" \x03(\v2!.causeway.routefeed.v1.ServedZoneR\x05zones\x1a7\n" +
+	" \x03(\v2!.causeway.routefeed.v1.ServedZoneR\x05zones\x12\x18\n" +
+	"\adrained\x18\v \x03(\tR\adrained\x1a7\n" +
 	"\tPodsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"h\n" +
@@ -5920,12 +5938,13 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\x04path\x18\x02 \x01(\tR\x04path\x12\x18\n" +
 	"\aservice\x18\x03 \x01(\tR\aservice\x12\x1f\n" +
 	"\vinterval_us\x18\x04 \x01(\x04R\n" +
-	"intervalUs\"\x95\x01\n" +
+	"intervalUs\"\xbe\x01\n" +
 	"\vCheckResult\x12<\n" +
 	"\aservice\x18\x01 \x01(\v2\".causeway.routefeed.v1.ServiceNameR\aservice\x12\x18\n" +
 	"\achecked\x18\x02 \x01(\rR\achecked\x12\x18\n" +
 	"\afailing\x18\x03 \x01(\rR\afailing\x12\x14\n" +
-	"\x05cause\x18\x04 \x01(\tR\x05cause\"\xc0\f\n" +
+	"\x05cause\x18\x04 \x01(\tR\x05cause\x12'\n" +
+	"\x0fdrained_passing\x18\x05 \x01(\rR\x0edrainedPassing\"\xc0\f\n" +
 	"\x06Report\x12\x1a\n" +
 	"\binstance\x18\x01 \x01(\tR\binstance\x12\x1c\n" +
 	"\tadvertise\x18\x02 \x01(\tR\tadvertise\x12\x14\n" +

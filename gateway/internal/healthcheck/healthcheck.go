@@ -4,7 +4,7 @@
 // Any goroutine may call it.
 //
 // Invariants:
-//  1. A check makes one connection, to the address that it is given. No proxy, redirect or name leads elsewhere.
+//  1. A check connects only to the address that it is given. No proxy, redirect or name leads elsewhere.
 //  2. It reads a bounded amount, and no error repeats what the endpoint has sent: errors are shown in a status.
 package healthcheck
 
@@ -39,7 +39,10 @@ const (
 	// maxHeader and maxBody bound what is read of an answer. The rest of a longer HTTP body is ignored.
 	maxHeader, maxBody = 32 << 10, 16 << 10
 	userAgent          = "causeway-health-check"
+	maxRedirects       = 10
 )
+
+var errRedirects = errors.New("too many redirects")
 
 // Run checks the endpoint at "ip:port" as served.Check asks. It returns nil for a pass. An error of the system
 // is a syscall.Errno.
@@ -60,22 +63,27 @@ func run(ctx context.Context, served table.Served, address string) error {
 	if err != nil {
 		return err
 	}
-	conn, err := new(net.Dialer).DialTCP(ctx, "tcp", netip.AddrPort{}, to)
-	if err != nil {
-		return plain(err, "no connection")
-	}
-	defer func() { _ = conn.Close() }()
-	if served.ProxyProtocol {
-		if _, err := conn.Write(proxyproto.Header(netip.AddrPort{}, conn.RemoteAddr())); err != nil {
-			return plain(err, "no connection")
+	connect := func() (net.Conn, error) {
+		conn, err := new(net.Dialer).DialTCP(ctx, "tcp", netip.AddrPort{}, to)
+		if err != nil {
+			return nil, err
 		}
+		context.AfterFunc(ctx, func() { _ = conn.Close() })
+		if served.ProxyProtocol {
+			_, err = conn.Write(proxyproto.Header(netip.AddrPort{}, conn.RemoteAddr()))
+		}
+		return conn, err
 	}
 	// The name that callers use, for servers that have several.
 	host := fmt.Sprintf("%s.%s.svc.clusterset.local", served.Port.Service.Name, served.Port.Service.Namespace)
-	if served.Check.Protocol == federation.CheckGRPC {
-		return askGRPC(ctx, once(conn), host, served.Check)
+	if served.Check.Protocol != federation.CheckGRPC {
+		return askHTTP(ctx, connect, host, served.Check)
 	}
-	return askHTTP(ctx, once(conn), host, served.Check)
+	conn, err := connect()
+	if err != nil {
+		return plain(err, "no connection")
+	}
+	return askGRPC(ctx, once(conn), host, served.Check)
 }
 
 // dialer gives a client its connection.
@@ -98,22 +106,30 @@ func askHTTP(ctx context.Context, dial dialer, host string, check federation.Hea
 		return err
 	}
 	request.Header.Set("User-Agent", userAgent)
-	// Unlike a Client, a Transport follows no redirect.
 	transport := &http.Transport{
 		DialContext:       func(context.Context, string, string) (net.Conn, error) { return dial() },
 		TLSClientConfig:   &tls.Config{InsecureSkipVerify: true}, //nolint:gosec // as the kubelet: no root is known, and nothing secret is sent
 		ForceAttemptHTTP2: true, DisableKeepAlives: true, DisableCompression: true, MaxResponseHeaderBytes: maxHeader,
 	}
-	response, err := transport.RoundTrip(request)
+	// As the kubelet's probe, it follows a redirect within the pod, and takes one that leads elsewhere for a pass.
+	client := http.Client{Transport: transport, CheckRedirect: func(next *http.Request, via []*http.Request) error {
+		if next.URL.Hostname() != host || next.URL.Scheme != request.URL.Scheme {
+			return http.ErrUseLastResponse
+		}
+		if len(via) >= maxRedirects {
+			return errRedirects
+		}
+		return nil
+	}}
+	response, err := client.Do(request)
+	if errors.Is(err, errRedirects) {
+		return errRedirects
+	}
 	if err != nil {
 		return plain(err, "no valid "+string(check.Protocol)+" response")
 	}
 	defer func() { _ = response.Body.Close() }()
-	switch response.StatusCode / 100 {
-	case 2:
-	case 3:
-		return fmt.Errorf("status %d, and a check follows no redirect", response.StatusCode)
-	default:
+	if response.StatusCode < http.StatusOK || response.StatusCode >= http.StatusBadRequest {
 		return fmt.Errorf("status %d", response.StatusCode)
 	}
 	if _, err := io.Copy(io.Discard, io.LimitReader(response.Body, maxBody)); err != nil {

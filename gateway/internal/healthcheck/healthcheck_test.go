@@ -61,6 +61,10 @@ func pod(t *testing.T, elsewhere string) *httptest.Server {
 			}
 		case "/moved":
 			http.Redirect(w, r, elsewhere, http.StatusFound)
+		case "/to?/up?deep=1", "/to?/ill":
+			http.Redirect(w, r, r.URL.RawQuery, http.StatusMovedPermanently)
+		case "/loop":
+			http.Redirect(w, r, "/loop", http.StatusFound)
 		case "/hang":
 			<-r.Context().Done()
 		case "/endless":
@@ -78,7 +82,7 @@ func pod(t *testing.T, elsewhere string) *httptest.Server {
 	return s
 }
 
-func TestHTTPAndHTTPSChecksPassOnlyOn2xxAndGoNowhereElse(t *testing.T) {
+func TestHTTPAndHTTPSChecksPassAsTheKubeletsDoAndGoNowhereElse(t *testing.T) {
 	var strayed atomic.Int32
 	other := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { strayed.Add(1) }))
 	defer other.Close()
@@ -91,7 +95,7 @@ func TestHTTPAndHTTPSChecksPassOnlyOn2xxAndGoNowhereElse(t *testing.T) {
 	for protocol, at := range map[federation.CheckProtocol]net.Addr{federation.CheckHTTP: plain.Listener.Addr(), federation.CheckHTTPS: secure.Listener.Addr()} {
 		for path, want := range map[string]string{
 			"/up?deep=1": "", "/endless": "", "/ill": "status 500", "//" + other.Listener.Addr().String(): "status 500",
-			"/moved": "status 302, and a check follows no redirect", "/headers": "no valid " + string(protocol) + " response",
+			"/moved": "", "/to?/up?deep=1": "", "/to?/ill": "status 500", "/loop": "too many redirects", "/headers": "no valid " + string(protocol) + " response",
 		} {
 			expect(t, served(federation.HealthCheck{Protocol: protocol, Path: path}), at, want)
 		}

@@ -3,6 +3,7 @@ package podwatch
 import (
 	"context"
 	"hash/fnv"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -23,13 +24,14 @@ const (
 	maxChecks, maxServiceChecks = 512, 128
 )
 
-// checks are the running health checks. The map is replaced, never changed.
+// checks are the running health checks.
 type checks map[federation.ServiceName]*check
 
 // check is one export's health check.
 type check struct {
 	served atomic.Pointer[table.Served]
 	result atomic.Pointer[checkResult] // nil before the first round
+	moved  chan struct{}               // the endpoints have changed
 	stop   context.CancelFunc
 }
 
@@ -54,7 +56,7 @@ type verdict struct {
 func (w *Watch) Check(served map[federation.ServicePort]table.Served, changed func()) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	was, next := *w.checks.Load(), checks{}
+	was, next := w.checks, checks{}
 	for port, s := range served {
 		if s.Check.Protocol != "" && w.ctx.Err() == nil && next[port.Service] == nil {
 			next[port.Service] = w.keep(was[port.Service], s, changed)
@@ -65,19 +67,21 @@ func (w *Watch) Check(served map[federation.ServicePort]table.Served, changed fu
 			c.stop()
 		}
 	}
-	w.checks.Store(&next)
+	w.checks = next
 }
 
 // keep returns c with served's endpoints, or a new check if c is nil or asks something else.
 func (w *Watch) keep(c *check, served table.Served, changed func()) *check {
 	if c != nil {
 		if old := c.served.Load(); old.Port == served.Port && old.Check == served.Check {
-			c.served.Store(&served)
+			if c.served.Store(&served); !old.Equal(served) && len(c.moved) == 0 { // the lock makes us the only sender
+				c.moved <- struct{}{}
+			}
 			return c
 		}
 	}
 	ctx, stop := context.WithCancel(w.ctx)
-	c = &check{stop: stop}
+	c = &check{stop: stop, moved: make(chan struct{}, 1)}
 	c.served.Store(&served)
 	w.probes.Go(func() { w.repeat(ctx, c, changed) })
 	return c
@@ -85,7 +89,9 @@ func (w *Watch) keep(c *check, served table.Served, changed func()) *check {
 
 // Checks are the results so far, by service.
 func (w *Watch) Checks() (out map[federation.ServiceName]table.CheckResult) {
-	for service, c := range *w.checks.Load() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for service, c := range w.checks {
 		if r := c.result.Load(); r != nil && r.Checked > 0 {
 			if out == nil {
 				out = map[federation.ServiceName]table.CheckResult{}
@@ -96,35 +102,50 @@ func (w *Watch) Checks() (out map[federation.ServiceName]table.CheckResult) {
 	return out
 }
 
-// failing returns the result of a service's check if some of its endpoints fail and others pass, and else nil.
-func (w *Watch) failing(service federation.ServiceName) *checkResult {
-	if c := (*w.checks.Load())[service]; c != nil {
-		if r := c.result.Load(); r != nil && r.Failing > 0 && r.Failing < r.Checked {
-			return r
+// mark sets the marks of any port's pods anew. checked is the port that the check goes to. r may be nil.
+func (r *checkResult) mark(s *service, checked *table.Served) {
+	somePass, fresh := r != nil && (r.Failing < r.Checked || r.DrainedPassing > 0), map[string]bool{}
+	if somePass {
+		for _, address := range r.unknown(checked) {
+			fresh[ipOf(address)] = true
 		}
 	}
-	return nil
+	for i, p := range s.pods {
+		if p.marks = 0; i >= len(s.endpoints) {
+			p.marks = rankDrained
+		}
+		if !somePass {
+			continue
+		}
+		passes, known := r.pods[ipOf(p.Address)]
+		if s.port == r.port {
+			v, has := r.endpoints[p.Address]
+			passes, known = !v.failing, has
+		}
+		if known && !passes {
+			p.marks |= rankFailing
+		} else if !known && (s.port == r.port || fresh[ipOf(p.Address)]) {
+			p.marks |= rankUnchecked
+		}
+	}
 }
 
-// fails says whether an endpoint of any port of the service belongs to a failing pod. r may be nil.
-func (r *checkResult) fails(port federation.ServicePort, address string) bool {
-	if r == nil {
-		return false
-	}
-	if port == r.port {
-		return r.endpoints[address].failing
-	}
-	passes, checked := r.pods[ipOf(address)]
-	return checked && !passes
+// unknown are the endpoints that have no verdict.
+func (r *checkResult) unknown(served *table.Served) []string {
+	return slices.DeleteFunc(slices.Concat(served.Endpoints, served.Drained), func(address string) bool { _, known := r.endpoints[address]; return known })
 }
 
 func ipOf(address string) string { return address[:max(0, strings.LastIndexByte(address, ':'))] }
 
 // repeat runs a check's rounds until ctx ends.
 func (w *Watch) repeat(ctx context.Context, c *check, changed func()) {
-	for was := new(checkResult); ; {
-		served, began := *c.served.Load(), time.Now()
-		result := was.next(served, w.round(ctx, served))
+	for was, due := new(checkResult), time.Now(); ; {
+		served := *c.served.Load()
+		addresses := was.unknown(&served) // new pods do not wait for the next round
+		if now := time.Now(); !now.Before(due) {
+			addresses, due = slices.Concat(served.Endpoints, served.Drained), nextRound(served, now)
+		}
+		result := was.next(served, w.round(ctx, served, addresses))
 		if ctx.Err() != nil {
 			return
 		}
@@ -136,7 +157,8 @@ func (w *Watch) repeat(ctx context.Context, c *check, changed func()) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-time.After(time.Until(nextRound(served, began))):
+		case <-c.moved:
+		case <-time.After(time.Until(due)):
 		}
 	}
 }
@@ -152,12 +174,12 @@ func nextRound(served table.Served, began time.Time) time.Time {
 	return earliest.Add(interval - (time.Duration(earliest.UnixNano())+offset)%interval)
 }
 
-// round checks each endpoint once, and returns the errors in their order.
-func (w *Watch) round(ctx context.Context, served table.Served) []error {
-	errs := make([]error, len(served.Endpoints))
+// round checks some endpoints once, and returns the outcome of each.
+func (w *Watch) round(ctx context.Context, served table.Served, addresses []string) map[string]error {
+	errs, out := make([]error, len(addresses)), make(map[string]error, len(addresses))
 	var group errgroup.Group
 	group.SetLimit(maxServiceChecks)
-	for i, address := range served.Endpoints {
+	for i, address := range addresses {
 		group.Go(func() error {
 			if errs[i] = w.checking.Acquire(ctx, 1); errs[i] == nil {
 				defer w.checking.Release(1)
@@ -167,23 +189,32 @@ func (w *Watch) round(ctx context.Context, served table.Served) []error {
 		})
 	}
 	_ = group.Wait() // no function fails
-	return errs
+	for i, address := range addresses {
+		out[address] = errs[i]
+	}
+	return out
 }
 
 // next is the result after a round with these errors.
-func (r *checkResult) next(served table.Served, errs []error) *checkResult {
+func (r *checkResult) next(served table.Served, errs map[string]error) *checkResult {
 	out := &checkResult{port: served.Port, endpoints: make(map[string]verdict, len(errs)), pods: make(map[string]bool, len(errs))}
-	for i, err := range errs {
-		address := served.Endpoints[i]
+	for i, address := range slices.Concat(served.Endpoints, served.Drained) {
+		err, asked := errs[address]
 		v, known := r.endpoints[address]
 		switch {
-		case !admission.Scarce(err): // this gateway's lack of descriptors says nothing about the pod
+		case asked && !admission.Scarce(err): // this gateway's lack of descriptors says nothing about the pod
 			v = v.after(err, !known)
 		case !known:
 			continue
 		}
 		out.endpoints[address] = v
 		out.pods[ipOf(address)] = out.pods[ipOf(address)] || !v.failing
+		if i >= len(served.Endpoints) {
+			if !v.failing {
+				out.DrainedPassing++
+			}
+			continue
+		}
 		out.Checked++
 		if !v.failing {
 			continue

@@ -24,7 +24,7 @@ func TestAVerdictChangesAfterTwoFailuresOrThreePasses(t *testing.T) {
 	for checks, want := range map[string]string{"+-+--++-+++": "++++------+", "-+++": "---+", "+???": "++++"} {
 		got, result := "", new(checkResult)
 		for _, c := range checks {
-			result = result.next(served, []error{outcomes[c]})
+			result = result.next(served, map[string]error{served.Endpoints[0]: outcomes[c]})
 			got += string("+-"[result.Failing])
 		}
 		if got != want {
@@ -85,6 +85,18 @@ func checking(t *testing.T, n int) (w *Watch, served table.Served, pods []*check
 	}
 }
 
+// setAside lists the endpoints that others precede.
+func setAside(w *Watch, served table.Served) (aside []string) {
+	s := w.lock(&served, time.Since(epoch))
+	defer s.mu.Unlock()
+	for _, address := range served.Endpoints {
+		if !slices.Contains(s.best(0), address) {
+			aside = append(aside, address)
+		}
+	}
+	return aside
+}
+
 func reached(t *testing.T, w *Watch, served table.Served) string {
 	t.Helper()
 	c, err := w.Connect(t.Context(), served, endpoint.Request{}, endpoint.Wait{Patience: time.Second, Over: func(error) bool { return false }})
@@ -103,7 +115,7 @@ func TestPodsThatFailTheCheckAreSetAsideUnlessAllDo(t *testing.T) {
 		}
 		await(ill)
 		aside := served.Endpoints[:ill%4]
-		if got := w.Aside(served); !slices.Equal(got, aside) {
+		if got := setAside(w, served); !slices.Equal(got, aside) {
 			t.Errorf("%d are ill: aside are %v, want %v", ill, got, aside)
 		}
 		for range 10 {
@@ -121,7 +133,7 @@ func TestAPodThatFailsTheCheckServesWhenTheOthersRefuse(t *testing.T) {
 	w, served, pods, await := checking(t, 2)
 	pods[0].ill.Store(true)
 	await(1)
-	(*w.checks.Load())[checkedPort.Service].stop() // the verdicts stay as they are
+	w.checks[checkedPort.Service].stop() // the verdicts stay as they are
 	pods[1].Close()
 	if got := reached(t, w, served); got != served.Endpoints[0] {
 		t.Errorf("reached %s", got)
@@ -131,13 +143,14 @@ func TestAPodThatFailsTheCheckServesWhenTheOthersRefuse(t *testing.T) {
 func TestAFailingPodIsSetAsideOnEveryPortOfItsService(t *testing.T) {
 	w, c := New(slog.New(slog.DiscardHandler)), new(check)
 	defer w.Close()
-	c.result.Store(new(checkResult).next(table.Served{Port: checkedPort, Endpoints: []string{"10.0.0.1:8008", "[fd00::2]:8008"}}, []error{nil, errors.New("status 503")}))
-	w.checks.Store(&checks{checkedPort.Service: c})
+	c.served.Store(&table.Served{Port: checkedPort, Endpoints: []string{"10.0.0.1:8008", "[fd00::2]:8008"}})
+	c.result.Store(new(checkResult).next(*c.served.Load(), map[string]error{"10.0.0.1:8008": nil, "[fd00::2]:8008": errors.New("status 503")}))
+	w.checks = checks{checkedPort.Service: c}
 	sql := table.Served{Port: federation.ServicePort{Service: checkedPort.Service, Port: 5432}, Endpoints: []string{"10.0.0.1:5432", "10.0.0.3:5432", "[fd00::2]:5432"}}
-	if got := w.Aside(sql); !slices.Equal(got, sql.Endpoints[2:]) {
+	if got := setAside(w, sql); !slices.Equal(got, sql.Endpoints[2:]) {
 		t.Errorf("aside are %v", got)
 	}
-	if sql.Endpoints = sql.Endpoints[2:]; w.Aside(sql) != nil {
+	if sql.Endpoints = sql.Endpoints[2:]; setAside(w, sql) != nil {
 		t.Error("the port's last pod is set aside")
 	}
 }

@@ -2,52 +2,74 @@ package podwatch
 
 import (
 	"context"
+	"time"
 
+	"github.com/causeway-mesh/causeway/federation/degraded"
 	"github.com/causeway-mesh/causeway/federation/table"
 	"github.com/causeway-mesh/causeway/gateway/endpoint"
+	"github.com/causeway-mesh/causeway/gateway/internal/answer"
 	"github.com/causeway-mesh/causeway/gateway/socket"
 )
 
-// Connect is endpoint.Connect among the pods that are not set aside, and then among those that only fail
-// the health check. It watches the one that it reaches.
+// Connect picks a pod for a plain TCP connection, dials it, and judges it by what becomes of the connection.
 func (w *Watch) Connect(ctx context.Context, served table.Served, r endpoint.Request, wait endpoint.Wait) (*socket.Conn, error) {
-	if w == nil || r.Pod != "" || len(served.Endpoints) < 2 {
+	if r.Pod != "" || len(served.Endpoints) < 2 && len(served.Drained) == 0 {
 		return endpoint.Connect(ctx, served, r, wait)
 	}
-	aside, some := w.Aside(served), served
-	some.Endpoints = without(served.Endpoints, aside)
-	c, err := w.connect(ctx, served, some, r, w.Dialing(served, wait))
-	if err != nil && len(aside) > 0 && !wait.Over(err) {
-		if some.Endpoints = without(aside, w.silent(served)); len(some.Endpoints) > 0 {
-			c, err = endpoint.Connect(ctx, some, r, w.Dialing(served, wait))
+	p, err := w.Pick(&served, r, nil)
+	if err != nil {
+		return nil, err
+	}
+	defer p.release()
+	c, err := p.Dial(ctx, r, nil, wait)
+	if err != nil {
+		p.Report(degraded.Declined)
+	} else if p.call.Sampled() {
+		answer.AtPod(c, new(p).Report) // a copy, so that only a sampled call allocates
+	}
+	return c, err
+}
+
+// Dial connects to the pod. If that fails, the next one by rank takes its place in p.
+func (p *Pick) Dial(ctx context.Context, r endpoint.Request, avoid []uint32, wait endpoint.Wait) (c *socket.Conn, err error) {
+	if p.alone {
+		return endpoint.DialInOrder(ctx, []string{p.Pod.Address}, wait)
+	}
+	over, ended, sticky, s := wait.Over, false, p.affinity && r.Client.IsValid(), p.service
+	wait.Over = func(err error) bool {
+		p.dialFailed(err)
+		ended = over(err)
+		return ended
+	}
+	if err = endpoint.ErrNone; !sticky {
+		c, err = endpoint.DialInOrder(ctx, []string{p.Pod.Address}, endpoint.Wait{Patience: min(wait.Patience, endpoint.Quick), Over: wait.Over})
+	}
+	var groups [][]string
+	if err != nil {
+		s.mu.Lock()
+		groups = s.dialOrder(p.Pod, avoid, time.Since(epoch))
+		s.mu.Unlock()
+	}
+	for ; err != nil && !ended && len(groups) > 0; groups = groups[1:] {
+		if sticky {
+			c, err = endpoint.Connect(ctx, table.Served{Endpoints: groups[0], Affinity: true}, r, wait)
+		} else {
+			c, err = endpoint.DialInOrder(ctx, groups[0], wait)
 		}
 	}
-	if err == nil {
-		w.Dialed(served, c)
+	if err != nil {
+		return nil, err
 	}
-	return c, err
-}
-
-// connect dials one of some of served's endpoints. Without affinity it begins with one that is not degraded, of the preferred
-// zone if that has any.
-func (w *Watch) connect(ctx context.Context, served, some table.Served, r endpoint.Request, wait endpoint.Wait) (*socket.Conn, error) {
-	if served.Affinity {
-		return endpoint.Connect(ctx, some, r, wait)
+	if c.Remote() != p.Pod.at {
+		s.mu.Lock()
+		p.call.End(time.Since(epoch), degraded.Refused)
+		p.Pod.load--
+		p.Pod = s.find(c.Remote())
+		p.begin(time.Since(epoch))
+		s.mu.Unlock()
 	}
-	pods := w.compared.of(served.Port)
-	c, err := endpoint.DialFrom(ctx, some.Endpoints, pods.draw(served, some.Endpoints, w.Preferred(&served)), wait)
-	if err == nil {
-		pods.dialed(c)
+	if p.sample() {
+		p.expect(c, 0) // a server that speaks first may have done so already
 	}
-	return c, err
-}
-
-// Dialing returns wait such that an endpoint whose dial times out becomes suspect.
-func (w *Watch) Dialing(served table.Served, wait endpoint.Wait) endpoint.Wait {
-	over := wait.Over
-	wait.Over = func(err error) bool {
-		w.dialFailed(served, err)
-		return over(err)
-	}
-	return wait
+	return c, nil
 }

@@ -1,22 +1,20 @@
-// Package podwatch finds pods that do not answer while Kubernetes still calls them ready: those of a dead
-// node, and frozen ones, whose kernel goes on accepting connections.
+// Package podwatch is a gateway's registry of its cluster's pods. It picks the pod for each connection, request and
+// flow, by one order: see rank. Zone drains, health checks, probes and the outcomes of calls go into that.
 //
-// A pod that sends nothing on a connection is only suspect: it may be working. It is then probed with a
-// connection that ends at once, as the kubelet's TCP probe does. A live server reacts to that, whatever
-// its protocol: it closes, resets or greets.
+// Probes find the pods that do not answer while Kubernetes still calls them ready: those of a dead node, and frozen
+// ones, whose kernel goes on accepting connections. A pod that sends nothing on a connection is only suspect: it may be
+// working. It is then probed with a connection that ends at once, as the kubelet's TCP probe does. A live server
+// reacts to that, whatever its protocol: it closes, resets or greets.
 //
-// Where an export asks for a health check, the pods that fail it are set aside too. A pod that serves plain
-// TCP connections worse than its siblings is not set aside, but drawn only as federation/degraded says.
-//
-// It owns the verdict. It leaves to its callers which pod gets a client. Any goroutine may call it, and a
-// nil Watch sets no pod aside.
+// It leaves pools of connections to its callers. Any goroutine may call it. A service's lock is taken before the Watch's.
 //
 // Invariants:
 //  1. Only a probe or a health check sets a pod aside or brings it back. No client is spent on finding out.
 //  2. A pod that answers its clients promptly is never probed, nor is the only pod of a service. A health
 //     check goes to every endpoint.
 //  3. While more than two thirds of a service's pods are silent, none is set aside for it: its server may just not react.
-//  4. A health check never sets aside the last pods that answer.
+//     At most two thirds are degraded at once.
+//  4. A pod that is drained or fails its check serves when no better one does.
 package podwatch
 
 import (
@@ -33,7 +31,6 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/table"
 	"github.com/causeway-mesh/causeway/gateway/socket"
 )
 
@@ -51,38 +48,36 @@ const (
 	maxProbes = 256
 )
 
-// Watch has the verdicts on the pods of this cluster.
+// Watch has the verdicts on the pods of this cluster. The zero value picks pods, but neither probes nor checks them.
 type Watch struct {
 	log *slog.Logger
 	// ctx ends the probes, which outlive the calls that cause them.
 	ctx    context.Context
 	stop   context.CancelFunc
 	probes sync.WaitGroup
-	// aside counts the pods that are set aside, so that as a rule no client needs the lock for that.
-	aside atomic.Int32
-	// checks is never nil, and checking has a unit for each check of an endpoint that is under way.
-	checks   atomic.Pointer[checks]
+	// checking has a unit for each check of an endpoint that is under way.
 	checking *semaphore.Weighted
-	compared comparisons
-	zone     atomic.Pointer[federation.Zone] // never nil
+	zone     atomic.Pointer[federation.Zone]
 
-	mu      sync.Mutex
-	pods    map[netip.AddrPort]*pod
-	probing int
-	swept   time.Time
+	mu       sync.Mutex
+	services map[federation.ServicePort]*service
+	checks   checks
+	pods     map[netip.AddrPort]*probed
+	silences uint64 // counts the times that a pod was set aside or came back
+	probing  int
+	swept    time.Time
 }
 
-type pod struct {
+// probed is what the probes know of an address.
+type probed struct {
 	wanted, sampled, reacted time.Time
 	probing, aside           bool
 }
 
 // New returns a Watch. The caller calls Close.
 func New(log *slog.Logger) *Watch {
-	w := &Watch{log: log, pods: map[netip.AddrPort]*pod{}, checking: semaphore.NewWeighted(maxChecks)}
-	w.checks.Store(new(checks))
+	w := &Watch{log: log, pods: map[netip.AddrPort]*probed{}, checking: semaphore.NewWeighted(maxChecks)}
 	w.SetZone("")
-	w.compared.ports = map[federation.ServicePort]*siblings{}
 	w.ctx, w.stop = context.WithCancel(context.Background())
 	return w
 }
@@ -95,138 +90,81 @@ func (w *Watch) Close() {
 	w.probes.Wait()
 }
 
-// Aside lists those of a port's endpoints that are set aside, in their order.
-func (w *Watch) Aside(served table.Served) []string {
-	if w == nil {
-		return nil
-	}
-	silent, result := w.silent(served), w.failing(served.Port.Service)
-	if result == nil {
-		return silent
-	}
-	var aside []string
-	rest := silent
-	for _, address := range served.Endpoints {
-		if len(rest) > 0 && rest[0] == address {
-			aside, rest = append(aside, address), rest[1:]
-		} else if result.fails(served.Port, address) {
-			aside = append(aside, address)
-		}
-	}
-	if len(aside) == len(served.Endpoints) {
-		return silent
-	}
-	return aside
-}
-
-// silent lists the endpoints that do not react to a probe.
-func (w *Watch) silent(served table.Served) (aside []string) {
-	if w.aside.Load() == 0 {
-		return nil
-	}
+// markSilent marks the pods that do not react to a probe.
+func (w *Watch) markSilent(pods []*Pod) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	for _, address := range served.Endpoints {
-		at, _ := netip.ParseAddrPort(address) // dialing it tells what is wrong
-		if p := w.pods[at]; p != nil && p.aside {
-			aside, p.wanted = append(aside, address), time.Now()
+	var silent []*Pod
+	for _, one := range pods {
+		if p := w.pods[one.at]; p != nil && p.aside {
+			silent, p.wanted = append(silent, one), time.Now()
 		}
 	}
-	if 3*len(aside) > 2*len(served.Endpoints) {
-		return nil
-	}
-	return aside
-}
-
-// Answering returns served without the endpoints that are set aside.
-func (w *Watch) Answering(served table.Served) table.Served {
-	served.Endpoints = without(served.Endpoints, w.Aside(served))
-	return served
-}
-
-// without returns all but some, which are in the same order.
-func without(all, some []string) []string {
-	if len(some) == 0 {
-		return all
-	}
-	rest := make([]string, 0, len(all))
-	for _, address := range all {
-		if len(some) > 0 && some[0] == address {
-			some = some[1:]
-		} else {
-			rest = append(rest, address)
-		}
-	}
-	return rest
-}
-
-// Dialed says that a client has just been given a new connection to one of served's endpoints, which is
-// suspect unless it sends something soon.
-func (w *Watch) Dialed(served table.Served, c *socket.Conn) {
-	if w.sample(served, c.Remote()) {
-		w.expect(served, c, 0) // a server that speaks first may have done so already
+	for i := 0; i < len(silent) && 3*len(silent) <= 2*len(pods); i++ {
+		silent[i].marks |= rankSilent
 	}
 }
 
-// Reused is Dialed for a pooled connection, on which a request is about to be sent.
-func (w *Watch) Reused(served table.Served, c *socket.Conn) {
-	if w.sample(served, c.Remote()) {
+// Reused says that a request is about to be sent on a pooled connection.
+func (p *Pick) Reused(c *socket.Conn) {
+	if p.sample() {
 		before, _ := received(c)
-		w.expect(served, c, before)
+		p.expect(c, before)
 	}
 }
 
-func (w *Watch) expect(served table.Served, c *socket.Conn, before uint64) {
+// expect makes the pod suspect unless it sends something soon.
+func (p *Pick) expect(c *socket.Conn, before uint64) {
+	w, port, affinity := p.watch, p.service.port, p.affinity
 	time.AfterFunc(suspectAfter, func() {
 		if now, open := received(c); open && now == before {
-			w.suspect(served, c.Remote())
+			w.suspect(port, affinity, c.Remote())
 		}
 	})
 }
 
-// dialFailed takes the error of a dial to one of served's endpoints, which is suspect if it has timed out.
-func (w *Watch) dialFailed(served table.Served, err error) {
-	failed, ok := errors.AsType[*net.OpError](err)
-	if w == nil || len(served.Endpoints) < 2 || !ok || !failed.Timeout() {
-		return
-	}
-	if to, ok := failed.Addr.(*net.TCPAddr); ok {
-		w.suspect(served, netip.AddrPortFrom(to.AddrPort().Addr().Unmap(), to.AddrPort().Port()))
+// dialFailed takes the error of a dial to a pod, which is suspect if it has timed out.
+func (p *Pick) dialFailed(err error) {
+	if failed, ok := errors.AsType[*net.OpError](err); ok && failed.Timeout() && p.watch.ctx != nil {
+		if to, ok := failed.Addr.(*net.TCPAddr); ok {
+			p.watch.suspect(p.service.port, p.affinity, netip.AddrPortFrom(to.AddrPort().Addr().Unmap(), to.AddrPort().Port()))
+		}
 	}
 }
 
-// sample says whether it is time to look at another connection of a pod.
-func (w *Watch) sample(served table.Served, at netip.AddrPort) bool {
-	if w == nil || len(served.Endpoints) < 2 {
+// sample says whether it is time to look at another connection of the pod.
+func (p *Pick) sample() bool {
+	w := p.watch
+	if p.alone || w.ctx == nil {
 		return false
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	p := w.pod(at)
-	if p.probing || p.wanted.Sub(p.sampled) < sampleEvery {
+	state := w.pod(p.Pod.at)
+	if state.probing || state.wanted.Sub(state.sampled) < sampleEvery {
 		return false
 	}
-	p.sampled = p.wanted
+	state.sampled = state.wanted
 	return true
 }
 
 // pod is called with the lock held.
-func (w *Watch) pod(at netip.AddrPort) *pod {
+func (w *Watch) pod(at netip.AddrPort) *probed {
 	now := time.Now()
 	if now.Sub(w.swept) > forgetAfter {
 		w.swept = now
-		maps.DeleteFunc(w.pods, func(_ netip.AddrPort, p *pod) bool { return !p.probing && now.Sub(p.wanted) > forgetAfter })
+		maps.DeleteFunc(w.pods, func(_ netip.AddrPort, p *probed) bool { return !p.probing && now.Sub(p.wanted) > forgetAfter })
 	}
 	p := w.pods[at]
 	if p == nil {
-		p = new(pod)
+		p = new(probed)
 		w.pods[at] = p
 	}
 	p.wanted = now
 	return p
 }
 
-func (w *Watch) suspect(served table.Served, at netip.AddrPort) {
+func (w *Watch) suspect(port federation.ServicePort, affinity bool, at netip.AddrPort) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	p := w.pod(at)
@@ -235,21 +173,21 @@ func (w *Watch) suspect(served table.Served, at netip.AddrPort) {
 	}
 	p.probing = true
 	w.probing++
-	w.probes.Go(func() { w.judge(served, at, p) })
+	w.probes.Go(func() { w.judge(port, affinity, at, p) })
 }
 
 // judge probes a suspect, and keeps it aside until it reacts or no client wants it any more.
-func (w *Watch) judge(served table.Served, at netip.AddrPort, p *pod) {
+func (w *Watch) judge(port federation.ServicePort, affinity bool, at netip.AddrPort, p *probed) {
 	timeout := probeTimeout
-	if served.Affinity {
+	if affinity {
 		timeout = affinityProbeTimeout
 	}
 	if !reacts(w.ctx, at, timeout) && w.ctx.Err() == nil {
 		w.setAside(p, true)
-		w.log.Warn("a ready pod does not answer: it gets no new clients until it does", "service", served.Port.String(), "pod", at.String())
+		w.log.Warn("a ready pod does not answer: it gets no new clients until it does", "service", port.String(), "pod", at.String())
 		for w.ctx.Err() == nil && w.wanted(p) {
 			if reacts(w.ctx, at, heldProbeTimeout) {
-				w.log.Info("a pod that was set aside answers again", "service", served.Port.String(), "pod", at.String())
+				w.log.Info("a pod that was set aside answers again", "service", port.String(), "pod", at.String())
 				break
 			}
 		}
@@ -261,17 +199,14 @@ func (w *Watch) judge(served table.Served, at netip.AddrPort, p *pod) {
 	w.probing--
 }
 
-func (w *Watch) setAside(p *pod, aside bool) {
+func (w *Watch) setAside(p *probed, aside bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if p.aside = aside; aside {
-		w.aside.Add(1)
-	} else {
-		w.aside.Add(-1)
-	}
+	p.aside = aside
+	w.silences++
 }
 
-func (w *Watch) wanted(p *pod) bool {
+func (w *Watch) wanted(p *probed) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return time.Since(p.wanted) < forgetAfter

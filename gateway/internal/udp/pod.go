@@ -3,79 +3,50 @@ package udp
 import (
 	"errors"
 	"fmt"
-	"maps"
 	"net"
 	"net/netip"
-	"slices"
-	"sync"
 	"syscall"
-	"time"
 
 	"github.com/causeway-mesh/causeway/federation/table"
 	"github.com/causeway-mesh/causeway/gateway/admission"
 	"github.com/causeway-mesh/causeway/gateway/endpoint"
+	"github.com/causeway-mesh/causeway/gateway/internal/podwatch"
 	"github.com/causeway-mesh/causeway/gateway/telemetry"
 )
 
-const (
-	// podBuffer is asked for as the receive buffer of a flow's socket; only waiting datagrams use it.
-	podBuffer = 2 << 20
-	// refusedFor is how long a pod gets no new flow after it has refused a datagram.
-	refusedFor = time.Second
-)
+// podBuffer is asked for as the receive buffer of a flow's socket; only waiting datagrams use it.
+const podBuffer = 2 << 20
 
 // ErrRefused is an ICMP error for a datagram to a pod, usually "port unreachable".
 var ErrRefused = errors.New("the pod does not take datagrams on its port")
 
-// Dialer connects flows to the pods of this cluster. The zero value is ready.
-type Dialer struct {
-	mu      sync.Mutex
-	refused map[string]time.Time // by address
-}
-
-// Dial picks a pod as for a TCP connection. UDP has no handshake that would show a closed port, so
-// Dial skips the pods that have lately refused a datagram, unless r names one.
-func (d *Dialer) Dial(served table.Served, r endpoint.Request, room *admission.Room, metrics *telemetry.UDP) (*Pod, error) {
-	order, err := endpoint.Order(served, r)
-	if err != nil {
-		return nil, err
-	}
-	err = fmt.Errorf("%w: %w", endpoint.ErrNone, ErrRefused)
-	for _, address := range order {
-		if r.Pod == "" && d.skips(address) {
-			continue
+// Dial connects a flow to a pod of this cluster. UDP has no handshake that would show a closed port, so it fails
+// if all pods have lately refused a datagram, unless r names one.
+func Dial(pods *podwatch.Watch, served table.Served, r endpoint.Request, room *admission.Room, metrics *telemetry.UDP) (*Pod, error) {
+	for range 1 + len(served.Endpoints) + len(served.Drained) {
+		pick, err := pods.Pick(&served, r, nil)
+		if err != nil {
+			return nil, err
 		}
-		p := &Pod{dialer: d, metrics: metrics, name: r.Pod, address: address}
-		if err = p.dial(room); err == nil {
-			return p, nil
-		}
-		if admission.Scarce(err) {
+		if pick.Done(); pick.Closed {
 			break
 		}
+		p := &Pod{pods: pods, pick: pick, metrics: metrics, name: r.Pod, address: pick.Pod.Address}
+		switch err = p.dial(room); {
+		case err == nil:
+			return p, nil
+		case admission.Scarce(err) || r.Pod != "":
+			return nil, err
+		}
+		pick.ReportClosed()
 	}
-	return nil, err
-}
-
-func (d *Dialer) skips(address string) bool {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	at, ok := d.refused[address]
-	return ok && time.Since(at) < refusedFor
-}
-
-func (d *Dialer) noteRefusal(address string) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	if d.refused == nil {
-		d.refused = map[string]time.Time{}
-	}
-	maps.DeleteFunc(d.refused, func(_ string, at time.Time) bool { return time.Since(at) >= refusedFor })
-	d.refused[address] = time.Now()
+	return nil, fmt.Errorf("%w: %w", endpoint.ErrNone, ErrRefused)
 }
 
 // Pod is one flow's socket to a pod of this cluster.
 type Pod struct {
-	dialer        *Dialer
+	pods          *podwatch.Watch
+	pick          podwatch.Pick
 	metrics       *telemetry.UDP
 	name, address string // name is empty unless the client has asked for this pod
 	conn          *net.UDPConn
@@ -97,9 +68,9 @@ func (p *Pod) dial(room *admission.Room) error {
 	return nil
 }
 
-// Check returns ErrMove if the pod no longer serves the port.
+// Check returns ErrMove if the pod no longer serves the port, or should not.
 func (p *Pod) Check(served table.Served) error {
-	if p.name != "" && served.Pods[p.name] == p.address || p.name == "" && slices.Contains(served.Endpoints, p.address) {
+	if p.name != "" && served.Pods[p.name] == p.address || p.name == "" && p.pods.Keeps(&served, p.pick.Pod) {
 		return nil
 	}
 	return ErrMove
@@ -113,7 +84,7 @@ func (p *Pod) Send(datagram []byte) error {
 
 func (p *Pod) classify(err error) error {
 	if errors.Is(err, syscall.ECONNREFUSED) || errors.Is(err, syscall.EHOSTUNREACH) || errors.Is(err, syscall.ENETUNREACH) {
-		p.dialer.noteRefusal(p.address)
+		p.pick.ReportClosed()
 		return fmt.Errorf("%w: %s: %w", ErrRefused, p.address, err)
 	}
 	return err

@@ -1,6 +1,7 @@
 package upstream
 
 import (
+	"cmp"
 	"context"
 	"math/rand/v2"
 	"net/netip"
@@ -16,7 +17,6 @@ import (
 	"github.com/causeway-mesh/causeway/gateway/balance"
 	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy"
 	"github.com/causeway-mesh/causeway/gateway/internal/podwatch"
-	"github.com/causeway-mesh/causeway/gateway/internal/udp"
 	"github.com/causeway-mesh/causeway/gateway/resilience"
 	"github.com/causeway-mesh/causeway/gateway/telemetry"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
@@ -55,18 +55,21 @@ type Connector struct {
 	// a choice allocates nothing.
 	evidence balance.Input
 	httpPods httpproxy.Pods
-	udpPods  udp.Dialer
 	timers   sync.Pool // of stopped *time.Timer
 }
 
 // New starts nothing. The caller calls Close.
 func New(cfg Config, deps Deps) *Connector {
+	deps.Pods = cmp.Or(deps.Pods, new(podwatch.Watch))
 	c := &Connector{cfg: cfg, deps: deps}
 	c.httpPods.Room, c.httpPods.Watch = deps.Room, deps.Pods
 	c.evidence = balance.Input{
 		Random: rand.Uint64N, Relayed: c.relayed, Path: c.directPath,
 		Takes: func(port federation.ServicePort, cluster federation.ClusterName, turn degraded.Turn, k degraded.Kind) bool {
 			return c.Target(port, cluster).Takes(turn, k, rand.Float64())
+		},
+		Fails: func(port federation.ServicePort, cluster federation.ClusterName) bool {
+			return c.Target(port, cluster).Fails()
 		},
 	}
 	return c

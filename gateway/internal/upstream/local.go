@@ -8,6 +8,7 @@ import (
 	"github.com/causeway-mesh/causeway/gateway/admission"
 	"github.com/causeway-mesh/causeway/gateway/endpoint"
 	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy"
+	"github.com/causeway-mesh/causeway/gateway/internal/udp"
 	"github.com/causeway-mesh/causeway/gateway/proxyproto"
 	"github.com/causeway-mesh/causeway/gateway/socket"
 	"github.com/causeway-mesh/causeway/gateway/telemetry"
@@ -19,9 +20,7 @@ func (s *Search) openLocal(ctx context.Context) (up Conn, err error) {
 	c := s.Connector
 	switch {
 	case s.Route.Port.Protocol == federation.UDP:
-		served, from := s.Table.Served[s.Route.Port], s.endpointRequest()
-		from.Budget = 0 // nothing is waited for
-		up.UDP, err = c.udpPods.Dial(served, c.deps.Pods.Near(served, from), c.deps.Room, c.deps.Recorder.UDP(telemetry.Egress, s.Route.Port))
+		up.UDP, err = udp.Dial(c.deps.Pods, s.Table.Served[s.Route.Port], s.endpointRequest(), c.deps.Room, c.deps.Recorder.UDP(telemetry.Egress, s.Route.Port))
 	case s.Request.Version != 0:
 		up.Pooled, err = s.pickPod(ctx)
 	default:

@@ -1,4 +1,4 @@
-package httpproxy
+package podwatch
 
 import (
 	"fmt"
@@ -14,7 +14,7 @@ func serviceOf(pods int) *service {
 	for i := range endpoints {
 		endpoints[i] = fmt.Sprintf("10.0.0.%d:80", i)
 	}
-	s.pods.Update(endpoints)
+	s.update(endpoints, nil)
 	return s
 }
 
@@ -25,14 +25,14 @@ func (s *service) serve(outcome func(pod int) (degraded.Outcome, time.Duration))
 		outcome degraded.Outcome
 	}
 	const step, steps = 10 * time.Millisecond, 6000
-	got, ends := make([]int, len(s.pods.All())), map[int][]ending{}
+	got, ends := make([]int, len(s.pods)), map[int][]ending{}
 	for i := range steps {
 		now := time.Duration(i+1) * step
 		for _, e := range ends[i] {
 			e.call.End(now, e.outcome)
 		}
-		p, _ := s.pick(nil, epoch.Add(now))
-		n := slices.Index(s.pods.All(), p)
+		p, _ := s.pick(nil, now)
+		n := slices.Index(s.pods, p)
 		o, took := outcome(n)
 		end := i + 1 + int(took/step)
 		if ends[end] = append(ends[end], ending{p.health.Begin(now, degraded.Kind{}), o}); i >= steps/2 {
@@ -80,17 +80,17 @@ func TestAPodIsLeftOnlyIfOthersDoBetter(t *testing.T) {
 }
 
 func TestPickPrefersLessLoadAndAvoidsWhatHasFailed(t *testing.T) {
-	s, now := serviceOf(4), epoch.Add(time.Second)
-	s.pods.All()[0].load = 5
+	s, now := serviceOf(4), time.Second
+	s.pods[0].load = 5
 	for range degraded.DefaultConfig().Streak {
-		s.pods.All()[1].health.Begin(time.Second, degraded.Kind{}).End(time.Second, degraded.Refused)
+		s.pods[1].health.Begin(time.Second, degraded.Kind{}).End(time.Second, degraded.Refused)
 	}
 	for range 100 {
-		if got, another := s.pick([]uint32{s.pods.All()[2].id}, now); got != s.pods.All()[3] || !another {
-			t.Fatalf("%s, another: %t", got.address, another)
+		if got, another := s.pick([]uint32{s.pods[2].ID}, now); got != s.pods[3] || !another {
+			t.Fatalf("%s, another: %t", got.Address, another)
 		}
-		if got, another := s.pick([]uint32{s.pods.All()[0].id, s.pods.All()[2].id, s.pods.All()[3].id}, now); got != s.pods.All()[1] || another {
-			t.Fatalf("%s, another: %t; want the one that has not failed the request", got.address, another)
+		if got, another := s.pick([]uint32{s.pods[0].ID, s.pods[2].ID, s.pods[3].ID}, now); got != s.pods[1] || another {
+			t.Fatalf("%s, another: %t; want the one that has not failed the request", got.Address, another)
 		}
 	}
 }
@@ -99,21 +99,19 @@ func TestPickPrefersLessLoadAndAvoidsWhatHasFailed(t *testing.T) {
 func TestTheNeighbourOfPodsThatAreSetAsideGetsOnlyItsShare(t *testing.T) {
 	const aside, serving, each = 10, 20, 1000
 	s := serviceOf(aside + serving)
-	var addresses []string
-	for _, p := range s.pods.All()[:aside] {
-		addresses = append(addresses, p.address)
+	for _, p := range s.pods[:aside] {
+		p.marks = rankFailing
 	}
-	s.setAside(addresses)
 	picked, triedNext := map[string]int{}, map[string]int{}
 	for range serving * each {
-		p, _ := s.pick(nil, epoch)
-		picked[p.address]++
-		triedNext[s.dialOrder(p, nil, epoch)[1]]++
+		p, _ := s.pick(nil, 0)
+		picked[p.Address]++
+		triedNext[s.dialOrder(p, nil, 0)[0][0]]++
 	}
-	for _, p := range s.pods.All() {
-		for _, got := range []int{picked[p.address], triedNext[p.address]} {
-			if p.aside && got > 0 || !p.aside && (got < each*3/4 || got > each*5/4) {
-				t.Errorf("%s (set aside: %t) got %d, and an even share is %d", p.address, p.aside, got, each)
+	for _, p := range s.pods {
+		for _, got := range []int{picked[p.Address], triedNext[p.Address]} {
+			if p.marks != 0 && got > 0 || p.marks == 0 && (got < each*3/4 || got > each*5/4) {
+				t.Errorf("%s (set aside: %t) got %d, and an even share is %d", p.Address, p.marks != 0, got, each)
 			}
 		}
 	}

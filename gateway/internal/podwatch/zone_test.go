@@ -1,4 +1,4 @@
-package httpproxy
+package podwatch
 
 import (
 	"testing"
@@ -6,10 +6,10 @@ import (
 )
 
 func TestRequestsTakeThePreferredPodsUnlessSomethingSpeaksAgainstThem(t *testing.T) {
-	s, now := serviceOf(6), time.Now()
-	pods := s.pods.All()
-	preferred := []string{pods[2].address, pods[3].address}
-	seen := map[*pod]bool{}
+	s, now := serviceOf(6), time.Second
+	pods := s.pods
+	preferred := []string{pods[2].Address, pods[3].Address}
+	seen := map[*Pod]bool{}
 	for range 200 {
 		p, another := s.pickNear(preferred, nil, now)
 		if seen[p] = true; !another {
@@ -19,10 +19,10 @@ func TestRequestsTakeThePreferredPodsUnlessSomethingSpeaksAgainstThem(t *testing
 	if len(seen) != 2 || !seen[pods[2]] || !seen[pods[3]] {
 		t.Errorf("%d pods were picked", len(seen))
 	}
-	pods[2].aside = true
+	pods[2].marks = rankSilent
 	for range 200 {
-		if p, _ := s.pickNear(preferred, []uint32{pods[3].id}, now); p == pods[2] || p == pods[3] {
-			t.Fatalf("%s is picked though it is set aside, or has failed the request", p.address)
+		if p, _ := s.pickNear(preferred, []uint32{pods[3].ID}, now); p == pods[2] || p == pods[3] {
+			t.Fatalf("%s is picked though it is set aside, or has failed the request", p.Address)
 		}
 	}
 }

@@ -1,0 +1,123 @@
+//go:build e2ekind
+
+package kind_test
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/causeway-mesh/causeway/e2e/kind"
+)
+
+// checkedPorts have affinity, so that only the health check moves their calls.
+const checkedPorts = "sessionAffinity: ClientIP, ports: [{name: web, port: 80, targetPort: 8080}]"
+
+// rankingStory lets a failing health check meet drains and a relay. The consumer's pod web fails it throughout.
+func rankingStory(t *testing.T) {
+	playStory(t,
+		chapter{"APodFailsItsCheck", rankingInstall},
+		chapter{"ADrainedClusterPrecedesIt", drainBesideFailing},
+		chapter{"ADrainedZonePrecedesIt", drainZoneBesideFailing},
+		chapter{"ARelayedClusterPrecedesIt", relayBesideFailing},
+	)
+}
+
+func (c testCase) exportChecked(cluster, name, spec string) {
+	c.t.Helper()
+	c.export(cluster, name, spec)
+	c.kubectl(cluster, "annotate", "serviceexport", name, "federation.causeway.dev/health-check=HTTP")
+}
+
+// awaitExplain waits until `explain` in the consumer says something.
+func awaitExplain(t *testing.T, service, words string) {
+	t.Helper()
+	err := kind.Await(within(t, time.Minute), words, func(ctx context.Context) error {
+		text, err := lab.Ctl(ctx, consumer, "", "explain", "shop/"+service)
+		if err == nil && !strings.Contains(text, words) {
+			err = fmt.Errorf("explain says:\n%s", text)
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// servedBy waits until a pod answers ten of the consumer's calls in a row.
+func servedBy(t *testing.T, host, pod string) {
+	t.Helper()
+	err := kind.Await(within(t, 2*time.Minute), pod+" behind "+host, func(ctx context.Context) error {
+		lines, err := lab.Probe(ctx, consumer, "shop", "spare", "get", "-n", "10", "http://"+host)
+		if err == nil && !only(lines, pod) {
+			err = fmt.Errorf("got %q", lines)
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func rankingInstall(t *testing.T) {
+	federate(t, []string{backup, consumer})
+	kubectl(t, lost, "patch", "meshfederation", "demo", "--type=merge", "--patch", `{"spec":{"gateway":{"transit":true}}}`)
+	s := shop(t)
+	s.start(consumer, kind.Pod{Name: "spare", App: "spare"})
+	for _, cluster := range []string{backup, consumer} {
+		s.start(cluster, kind.Pod{Name: "web", App: "web"})
+		s.exportChecked(cluster, "web", "selector: {app: web}, "+checkedPorts)
+	}
+	servedBy(t, s.imported("web"), consumer+"/web")
+	s.tellPod(consumer, "web", "/hang")
+	awaitExplain(t, "web", "fail the health check here, 0 % in "+backup)
+	servedBy(t, s.imported("web"), backup+"/web")
+}
+
+func drainBesideFailing(t *testing.T) {
+	refused(t, lost, "drain cluster "+backup, "shop/web fails its health check in "+consumer)
+	ctl(t, lost, "drain cluster --force", backup)
+	awaitExplain(t, "web", "drained by")
+	awaitExplain(t, "web", "fail the health check here, 0 % in "+backup)
+	servedBy(t, shop(t).imported("web"), backup+"/web")
+	ctl(t, lost, "undrain cluster", backup)
+}
+
+// drainZoneBesideFailing writes the slice itself, because each cluster has one node.
+func drainZoneBesideFailing(t *testing.T) {
+	s := shop(t)
+	ip := func(pod string) string {
+		return s.kubectl(consumer, "get", "pod", pod, "--output", "jsonpath={.status.podIP}")
+	}
+	s.apply(consumer, fmt.Sprintf(`---
+{apiVersion: discovery.k8s.io/v1, kind: EndpointSlice, metadata: {name: zonal, labels: {kubernetes.io/service-name: zonal}},
+  addressType: IPv4, ports: [{name: web, port: 8080}], endpoints: [{addresses: [%s], zone: zone-a}, {addresses: [%s], zone: zone-b}]}`, ip("spare"), ip("web")))
+	s.exportChecked(consumer, "zonal", checkedPorts)
+	awaitExplain(t, "zonal", "50 % fail the health check")
+	ctl(t, lost, "drain zone zone-a --force")
+	awaitExplain(t, "zonal", "0 of 2 endpoints ready")
+	servedBy(t, s.imported("zonal"), consumer+"/spare")
+	ctl(t, lost, "undrain zone zone-a")
+}
+
+func relayBesideFailing(t *testing.T) {
+	s := shop(t)
+	for cluster, peer := range map[string]string{backup: consumer, consumer: backup} {
+		s.export(cluster, "pods", "clusterIP: None, selector: {app: web}, ports: [{name: web, port: 8080}]")
+		address := kubectl(t, peer, "get", "nodes", "--output", `jsonpath={.items[0].status.addresses[?(@.type=="InternalIP")].address}`)
+		rule := func(action string) {
+			if _, err := lab.Exec(context.WithoutCancel(t.Context()), cluster, "iptables", "-t", "mangle", action, "PREROUTING", "-s", address, "-j", "DROP"); err != nil {
+				t.Error(err)
+			}
+		}
+		rule("-I")
+		t.Cleanup(func() { rule("-D") })
+	}
+	awaitExplain(t, "web", "via "+lost)
+	servedBy(t, s.imported("web"), backup+"/web")
+	servedBy(t, "web."+backup+"."+s.imported("pods")+":8080", backup+"/web")
+	text, _ := lab.Ctl(t.Context(), consumer, "", "simulate", "--lose", "cluster="+lost) // its exit code says the same
+	says(t, text, "no cluster is left to serve "+consumer)
+}

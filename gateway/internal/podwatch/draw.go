@@ -1,0 +1,125 @@
+package podwatch
+
+import (
+	"cmp"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/causeway-mesh/causeway/federation/degraded"
+)
+
+// rank is the set of a pod's drawbacks, each of which outweighs all before it, as in routing.Rank.
+type rank uint8
+
+const (
+	rankDrained   rank = 1 << iota // its zone is drained
+	rankUnchecked                  // it is new, and its first health check is under way
+	rankDegraded                   // it serves worse than its siblings
+	rankAvoided                    // it has failed this request
+	rankFailing                    // it fails the health check
+	rankSilent                     // it does not react to a probe
+	rankClosed                     // it has just refused a datagram
+)
+
+// standing is the part of a pod's rank that is the same for all calls. It alone counts for a client with affinity.
+func (p *Pod) standing(now time.Duration) rank {
+	if now < p.closedUntil {
+		return p.marks | rankClosed
+	}
+	return p.marks
+}
+
+func (p *Pod) rank(avoid []uint32, now time.Duration, turn degraded.Turn) rank {
+	r := p.standing(now)
+	if !p.health.Takes(now, turn, degraded.Kind{}, rand.Float64()) {
+		r |= rankDegraded
+	}
+	if slices.Contains(avoid, p.ID) {
+		r |= rankAvoided
+	}
+	return r
+}
+
+// pickNear is pick among the preferred pods, which are sorted, if nothing speaks against one of them.
+func (s *service) pickNear(preferred []string, avoid []uint32, now time.Duration) (chosen *Pod, another bool) {
+	if len(preferred) == 0 {
+		return s.pick(avoid, now)
+	}
+	elsewhere := func(p *Pod) bool { _, near := slices.BinarySearch(preferred, p.Address); return !near }
+	first, rank := s.draw(elsewhere, avoid, now, degraded.Own)
+	if first == nil || rank > 0 {
+		return s.pick(avoid, now)
+	}
+	second, rank := s.draw(func(p *Pod) bool { return p == first || elsewhere(p) }, avoid, now, degraded.Fallback)
+	if second != nil && rank == 0 {
+		return lessLoaded(first, second), true
+	}
+	second, rank = s.draw(first.is, avoid, now, degraded.Fallback)
+	return first, second != nil && rank == 0
+}
+
+func (p *Pod) is(o *Pod) bool { return p == o }
+
+// pick returns the less loaded of two random pods of the best rank, and whether both have rank 0. Load does not count for
+// a doubted pod: a pod that fails has little of it, and a pod that hangs needs requests to show its cure. There must be a pod.
+func (s *service) pick(avoid []uint32, now time.Duration) (chosen *Pod, another bool) {
+	first, firstRank := s.draw((*Pod)(nil).is, avoid, now, degraded.Own)
+	second, secondRank := s.draw(first.is, avoid, now, degraded.Fallback)
+	if second == nil || secondRank > firstRank {
+		return first, false
+	}
+	return lessLoaded(first, second), secondRank == 0
+}
+
+func lessLoaded(first, second *Pod) *Pod {
+	if second.load < first.load && !doubted(first) && !doubted(second) {
+		return second
+	}
+	return first
+}
+
+func doubted(p *Pod) bool { return p.health.State() != degraded.Trusted }
+
+// draw returns any pod of the best rank with equal chance, leaving some out. It shuffles only as far as it has to look.
+func (s *service) draw(except func(*Pod) bool, avoid []uint32, now time.Duration, turn degraded.Turn) (best *Pod, bestRank rank) {
+	pods := s.pods
+	if len(s.order) != len(pods) {
+		s.order = rand.Perm(len(pods))
+	}
+	for i := range pods {
+		j := i + rand.IntN(len(pods)-i)
+		s.order[i], s.order[j] = s.order[j], s.order[i]
+		p := pods[s.order[i]]
+		if except(p) {
+			continue
+		}
+		if rank := p.rank(avoid, now, turn); best == nil || rank < bestRank {
+			if best, bestRank = p, rank; rank == 0 {
+				break
+			}
+		}
+	}
+	return best, bestRank
+}
+
+// dialOrder lists the addresses by rank, in groups of the same marks, without those of silent pods. A group has all the
+// caller's patience before the next is tried. Within its rank, tried comes last.
+func (s *service) dialOrder(tried *Pod, avoid []uint32, now time.Duration) (groups [][]string) {
+	pods := slices.DeleteFunc(slices.Clone(s.pods), tried.is)
+	rand.Shuffle(len(pods), func(i, j int) { pods[i], pods[j] = pods[j], pods[i] })
+	pods = append(pods, tried)
+	slices.SortStableFunc(pods, func(a, b *Pod) int {
+		return cmp.Or(cmp.Compare(a.marks, b.marks), cmp.Compare(a.rank(avoid, now, degraded.Fallback), b.rank(avoid, now, degraded.Fallback)))
+	})
+	for i, p := range pods {
+		if p.marks >= rankSilent {
+			break
+		}
+		if i == 0 || p.marks != pods[i-1].marks {
+			groups = append(groups, nil)
+		}
+		groups[len(groups)-1] = append(groups[len(groups)-1], p.Address)
+	}
+	return groups
+}

@@ -1,0 +1,116 @@
+package podwatch
+
+import (
+	"math/rand/v2"
+	"net/netip"
+	"slices"
+	"time"
+
+	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/degraded"
+	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/gateway/endpoint"
+)
+
+// closedFor is how long a pod comes last after it has refused a datagram.
+const closedFor = time.Second
+
+// Pick is one call's pod. The caller calls Done, once.
+type Pick struct {
+	Pod *Pod
+	// Another says that a retry would find a pod that nothing speaks against. Closed says that all pods refuse datagrams.
+	Another, Closed bool
+
+	watch           *Watch
+	service         *service
+	call            degraded.Call
+	affinity, alone bool
+}
+
+// SetZone says where this gateway is; empty is unknown.
+func (w *Watch) SetZone(zone federation.Zone) { w.zone.Store(&zone) }
+
+// Pick chooses the pod that r names, or else one of the best rank: the client's own with affinity, and otherwise one
+// with little load, of the preferred zone if that has any. avoid are the IDs of pods that have failed the call.
+func (w *Watch) Pick(served *table.Served, r endpoint.Request, avoid []uint32) (Pick, error) {
+	now := time.Since(epoch)
+	s := w.lock(served, now)
+	defer s.mu.Unlock()
+	p := Pick{watch: w, service: s, affinity: served.Affinity, alone: len(s.pods) < 2}
+	if r.Pod != "" || len(s.pods) == 0 || served.Affinity && r.Client.IsValid() {
+		order, err := endpoint.Order(table.Served{Pods: served.Pods, Affinity: true, Endpoints: s.best(now)}, r)
+		if err != nil {
+			return Pick{}, err
+		}
+		at, _ := netip.ParseAddrPort(order[0])
+		p.Pod = s.find(at)
+	} else {
+		var preferred []string
+		if zone := w.zone.Load(); zone != nil && len(served.Zones) > 0 {
+			preferred = served.DrawZone(*zone, rand.IntN)
+		}
+		p.Pod, p.Another = s.pickNear(preferred, avoid, now)
+	}
+	p.Closed = r.Pod == "" && now < p.Pod.closedUntil
+	p.begin(now)
+	return p, nil
+}
+
+// best are the addresses of the pods of the best standing.
+func (s *service) best(now time.Duration) []string {
+	addresses, least := make([]string, 0, len(s.pods)), ^rank(0)
+	for _, p := range s.pods {
+		if r := p.standing(now); r < least {
+			addresses, least = append(addresses[:0], p.Address), r
+		} else if r == least {
+			addresses = append(addresses, p.Address)
+		}
+	}
+	return addresses
+}
+
+// begin gives the call to p.Pod. The caller holds the lock.
+func (p *Pick) begin(now time.Duration) {
+	p.call = p.Pod.health.Begin(now, degraded.Kind{})
+	p.Pod.load++
+}
+
+// Report tells what the caller has got. Any goroutine may call it, also after Done.
+func (p *Pick) Report(o degraded.Outcome) {
+	if p.call.Sampled() {
+		p.service.mu.Lock()
+		defer p.service.mu.Unlock()
+		p.call.End(time.Since(epoch), o)
+	}
+}
+
+// ReportClosed tells that the pod has refused a datagram.
+func (p *Pick) ReportClosed() {
+	p.service.mu.Lock()
+	defer p.service.mu.Unlock()
+	p.Pod.closedUntil = time.Since(epoch) + closedFor
+}
+
+// Done ends the call. Without a report it does not count.
+func (p *Pick) Done() {
+	p.release()
+	p.Report(degraded.Void)
+}
+
+func (p *Pick) release() {
+	p.service.mu.Lock()
+	defer p.service.mu.Unlock()
+	p.Pod.load--
+	p.call.Accepted()
+}
+
+// Keeps says whether a flow stays with its pod: the table has it, and no pod that takes datagrams has better marks.
+func (w *Watch) Keeps(served *table.Served, pod *Pod) bool {
+	now := time.Since(epoch)
+	s := w.lock(served, now)
+	defer s.mu.Unlock()
+	pod = s.byAddress[pod.at]
+	return pod != nil && (pod.marks&^rankUnchecked == 0 || !slices.ContainsFunc(s.pods, func(o *Pod) bool {
+		return o.marks < pod.marks && (o.closedUntil == 0 || now-o.closedUntil > forgetAfter)
+	}))
+}

@@ -1,0 +1,128 @@
+package podwatch
+
+import (
+	"cmp"
+	"hash/maphash"
+	"maps"
+	"net/netip"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/degraded"
+	"github.com/causeway-mesh/causeway/federation/table"
+)
+
+// Pod is one endpoint of a service port. It stays the same for as long as the table has its address.
+type Pod struct {
+	// Address is its "ip:port".
+	Address string
+	// ID is never 0, and means something only to this gateway.
+	ID uint32
+
+	at netip.AddrPort
+	// The service's lock guards the rest.
+	health      *degraded.Target
+	load        int  // picks that are not done
+	marks       rank // what the table, the health check and the probes say
+	closedUntil time.Duration
+}
+
+var (
+	podSeed = maphash.MakeSeed()
+	epoch   = time.Now()
+)
+
+func newPod(address string, group *degraded.Group) *Pod {
+	at, _ := netip.ParseAddrPort(address)                                                                               // dialing it tells what is wrong
+	return &Pod{Address: address, at: at, health: group.Add(address), ID: uint32(maphash.String(podSeed, address)) | 1} //nolint:gosec // a hash
+}
+
+// service is the pods of one service port.
+type service struct {
+	port   federation.ServicePort
+	usedAt time.Duration // guarded by the Watch's lock
+
+	mu                 sync.Mutex
+	group              *degraded.Group
+	endpoints, drained []string // as the table has them
+	pods               []*Pod   // in the same order
+	byAddress          map[netip.AddrPort]*Pod
+	order              []int   // the pods' indexes, as the last draw has left them
+	marked             markers // what the pods' marks are of
+	markedAt           time.Duration
+}
+
+// markers are what marks depend on, beside the table.
+type markers struct {
+	valid    bool
+	checked  *table.Served
+	result   *checkResult
+	silences uint64
+}
+
+func newService() *service {
+	s := &service{group: degraded.NewGroup(degraded.DefaultConfig())}
+	s.group.Replicas = true
+	return s
+}
+
+// lock returns a port's pods, locked and up to date.
+func (w *Watch) lock(served *table.Served, now time.Duration) *service {
+	w.mu.Lock()
+	s := w.services[served.Port]
+	if s == nil {
+		if w.services == nil {
+			w.services = map[federation.ServicePort]*service{}
+		}
+		maps.DeleteFunc(w.services, func(_ federation.ServicePort, s *service) bool { return now-s.usedAt > forgetAfter })
+		s = newService()
+		s.port, w.services[served.Port] = served.Port, s
+	}
+	s.usedAt = now
+	m := markers{valid: true, silences: w.silences}
+	if c := w.checks[served.Port.Service]; c != nil {
+		m.checked, m.result = c.served.Load(), c.result.Load()
+	}
+	w.mu.Unlock()
+	s.mu.Lock()
+	if s.update(served.Endpoints, served.Drained); m != s.marked || now-s.markedAt > probeEvery { // which keeps the probes going
+		s.marked, s.markedAt = m, now
+		m.result.mark(s, m.checked)
+		w.markSilent(s.pods)
+	}
+	return s
+}
+
+func same(a, b []string) bool { return len(a) == len(b) && (len(a) == 0 || &a[0] == &b[0]) }
+
+// update follows the table. It costs nothing for the same slices as before.
+func (s *service) update(endpoints, drained []string) {
+	if same(endpoints, s.endpoints) && same(drained, s.drained) {
+		return
+	}
+	old := s.byAddress
+	s.endpoints, s.drained, s.marked, s.pods, s.byAddress = endpoints, drained, markers{}, nil, map[netip.AddrPort]*Pod{}
+	for _, address := range slices.Concat(endpoints, drained) {
+		at, _ := netip.ParseAddrPort(address)
+		p := cmp.Or(old[at], s.byAddress[at])
+		if p == nil {
+			p = newPod(address, s.group)
+		}
+		s.pods, s.byAddress[at] = append(s.pods, p), p
+		delete(old, at)
+	}
+	for _, gone := range old {
+		s.group.Remove(gone.health)
+	}
+	s.group.MaxDegraded = max(1, 2*len(s.byAddress)/3)
+}
+
+// find returns the pod at an address. If the table has just dropped it, that is a new one which is compared with no other.
+func (s *service) find(at netip.AddrPort) *Pod {
+	if p := s.byAddress[at]; p != nil {
+		return p
+	}
+	return newPod(at.String(), degraded.NewGroup(degraded.DefaultConfig()))
+}
