@@ -199,6 +199,9 @@ func (t *Try) observe(p Part, err error) (Part, error) {
 		t.seen.part(p)
 		return p, nil
 	}
+	if deadline, bounded := t.ctx.Deadline(); bounded && !time.Now().Before(deadline) {
+		<-t.ctx.Done() // a gRPC server resets the stream at the same deadline, and its timer may fire before ours
+	}
 	if t.ctx.Err() != nil {
 		err = context.Cause(t.ctx)
 	}
