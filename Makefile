@@ -35,6 +35,9 @@ FEDERATIONS_AT_ONCE = $(shell cores=$$(nproc); echo $$((cores >= 6 ? 3 : cores >
 # The packages and tests that have targets of their own.
 E2E_ONLY := /e2e/(mesh|siege|testbed|internal/restore)
 UNIT      = $(shell go list ./... 2>/dev/null | grep -vE '$(E2E_ONLY)$$')
+# These wait for timers for minutes and need little CPU, so they start first.
+WAITING  := $(addprefix $(PKG)/,gateway gateway/egress federation/policystore)
+waiting_first = $(filter $(WAITING),$1) $(filter-out $(WAITING),$1)
 # These spend minutes waiting for the API server, and Helm is too slow under the race detector.
 INSTALLER := $(PKG)/cmd/internal/install $(PKG)/cmd/internal/storegrow
 # The race detector has nothing of theirs to find in these tests, and needs minutes for their operators, key derivation and worlds.
@@ -86,7 +89,7 @@ clean: ## remove bin/ and out/
 .PHONY: unit
 unit: assets prometheus ## only the unit and API server tests of `make test`
 	@$(if $(RACE),$(MAKE) --no-print-directory --jobs 2 --keep-going race installer-test)
-	@hack/test.sh "$(if $(RACE),$(filter-out $(CONCURRENT) $(INSTALLER),$(UNIT)) ./federation/gossip ./federation/sim,$(filter-out $(INSTALLER),$(UNIT)))" $(call PACKAGES_AT_ONCE,6) -timeout 10m -skip '$(SIM_TARGETS)'
+	@hack/test.sh "$(if $(RACE),$(filter-out $(CONCURRENT) $(INSTALLER),$(UNIT)) ./federation/gossip ./federation/sim,$(call waiting_first,$(filter-out $(INSTALLER),$(UNIT))))" $(call PACKAGES_AT_ONCE,6) -timeout 15m -skip '$(SIM_TARGETS)'
 	@$(if $(RACE),hack/test.sh './gateway ./gateway/tunnel' -timeout 20m -run 'Slowloris|LossIsNotDeath|KeepsToItsAllocations')
 
 .PHONY: installer-test
@@ -141,7 +144,7 @@ e2e e2e-kind: RUN ?= $(if $(SUITE),$(or $(shell hack/suites.sh run '$(SUITE)'),$
 
 .PHONY: race
 race: race-prerequisites assets prometheus ## the unit and API server tests of concurrent packages, with the race detector; needs a C compiler
-	@CGO_ENABLED=1 hack/test.sh "$(CONCURRENT)" -race $(call PACKAGES_AT_ONCE,4) -timeout 20m
+	@CGO_ENABLED=1 hack/test.sh "$(call waiting_first,$(CONCURRENT))" -race $(call PACKAGES_AT_ONCE,5) -timeout 20m
 
 # Without the race detector, which crashes in bubbles this large. A seed that fails is kept in out/sim.
 SEEDS ?= 20

@@ -12,6 +12,7 @@ import (
 )
 
 func TestAfterACompactionOnlyWhatHasChangedIsRead(t *testing.T) {
+	t.Parallel()
 	const count = 300
 	s := startStore(t)
 	p, author := s.proxy(t), s.client(t, "a")

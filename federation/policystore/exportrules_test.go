@@ -16,6 +16,7 @@ import (
 var shopOfB = []federation.ExportRule{{Namespace: "shop", Clusters: []federation.ClusterName{"b"}}}
 
 func TestExportRulesTravelAndSurviveARestartWithoutTheStore(t *testing.T) {
+	t.Parallel()
 	s, m := startStore(t), &shelf{}
 	author, reader := s.client(t, "b"), m.client(t, s, s.ca.Source(operator("a")))
 	author.register(t, "b")

@@ -127,6 +127,7 @@ func TestTheNextProcessReadsOnlyWhatHasChangedSince(t *testing.T) {
 // Else a process that starts without the store would loosen what was tightened just before, or
 // bring back what a gate has taken back.
 func TestWhatRulesRoutesIsKeptAtOnce(t *testing.T) {
+	t.Parallel()
 	id := federation.PolicyID{Origin: "a", Namespace: "shop", Name: "home"}
 	for what, change := range map[string]func(a *client, l policystore.Leadership, n int) (uint64, error){
 		"policies": func(a *client, _ policystore.Leadership, n int) (uint64, error) {
@@ -257,6 +258,7 @@ func TestAStoreThatWentBackWhileNobodyRanIsRefused(t *testing.T) {
 }
 
 func TestAMemoryThatCouldNotBeReadIsNotWrittenOver(t *testing.T) {
+	t.Parallel()
 	for silent, want := range map[error]bool{errors.New("no answer"): false, policystore.ErrMemoryBroken: true} {
 		s, m := startStore(t), &shelf{silent: silent}
 		a := m.client(t, s, s.ca.Source(operator("a")))

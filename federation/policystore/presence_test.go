@@ -31,6 +31,7 @@ func (c *client) sees(cluster federation.ClusterName) bool {
 }
 
 func TestPresenceLastsWhileTheClientRunsAndTellsWhatIsApplied(t *testing.T) {
+	t.Parallel()
 	s := startStore(t)
 	a, b := s.brief(t, "a"), s.brief(t, "b")
 	if a.SetPresence(federation.Presence{Applied: 7}); b.sees("a") {
@@ -67,6 +68,7 @@ func TestPresenceLastsWhileTheClientRunsAndTellsWhatIsApplied(t *testing.T) {
 }
 
 func TestPresenceIsRenewedForLongerThanItsLease(t *testing.T) {
+	t.Parallel()
 	s := startStore(t)
 	a := s.open(t, "a", func(c *policystore.Config) { brief(c); c.PresenceTTL = briefest })
 	await(t, "the first read", func() bool { return a.Status().Synced })
@@ -108,6 +110,7 @@ func TestPresenceOfANameThatIsAnothersIsNotWritten(t *testing.T) {
 }
 
 func TestLosingTheStoreForLongerThanTheLeaseTakesNobodyOut(t *testing.T) {
+	t.Parallel()
 	s := startStore(t)
 	p := s.proxy(t)
 	a := s.brief(t, "a")

@@ -146,6 +146,7 @@ func (s *store) head(t *testing.T) int64 {
 }
 
 func TestStoreRestoredFromASnapshotIsRefusedUntilAPersonAccepts(t *testing.T) {
+	t.Parallel()
 	s := startStore(t)
 	c := s.open(t, "a", eager)
 	await(t, "the first read", func() bool { return c.Status().Synced })
@@ -201,6 +202,7 @@ func TestStoreRestoredFromASnapshotIsRefusedUntilAPersonAccepts(t *testing.T) {
 }
 
 func TestAcceptanceThatTheBackupBringsBackDoesNotCount(t *testing.T) {
+	t.Parallel()
 	s := startStore(t)
 	c := s.open(t, "a", eager)
 	await(t, "the first read", func() bool { return c.Status().Synced })
@@ -387,6 +389,7 @@ func TestSameStoreIsRecognisedAfterRestartAndCompaction(t *testing.T) {
 }
 
 func TestAnAcceptedStoreTakesNothingOutOfForceThatItLacks(t *testing.T) {
+	t.Parallel()
 	for what, backedUp := range map[string]bool{"an empty store": false, "a backup": true} {
 		t.Run(what, func(t *testing.T) { testAcceptedStore(t, backedUp) })
 	}

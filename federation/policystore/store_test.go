@@ -217,6 +217,7 @@ func TestNameOfAnotherClusterIsRefused(t *testing.T) {
 }
 
 func TestStoreAwayAndBackRemovesNothing(t *testing.T) {
+	t.Parallel()
 	s := startStore(t)
 	c, other := s.client(t, "a"), s.client(t, "b")
 	c.register(t, "a")

@@ -20,6 +20,7 @@ import (
 )
 
 func TestWrongCAIsToldAsUntrusted(t *testing.T) {
+	t.Parallel()
 	ca, other := identitytest.NewCA(t, "d"), identitytest.NewCA(t, "d")
 	id := identity.ID{TrustDomain: "d", Federation: "prod", Cluster: "a", Role: identity.RoleOperator}
 	cert, key := ca.Issue(id)

@@ -1,6 +1,7 @@
 package egress
 
 import (
+	"context"
 	"io"
 	"maps"
 	"net"
@@ -26,6 +27,7 @@ func browser(t *testing.T, h2 bool) *http.Client {
 	p.SetUnencryptedHTTP2(h2)
 	transport := &http.Transport{Protocols: &p, MaxConnsPerHost: 1}
 	t.Cleanup(transport.CloseIdleConnections)
+	context.AfterFunc(t.Context(), transport.CloseIdleConnections) // or the drain of a rig that was made later waits for it
 	return &http.Client{Transport: transport}
 }
 
