@@ -62,7 +62,10 @@ func compile(d directory, routes []*route) *compilation {
 	for _, r := range routes {
 		c.outcomes = append(c.outcomes, c.add(r))
 	}
-	for _, rules := range c.rules {
+	for port, rules := range c.rules {
+		if r := c.claims[port].first; len(rules) == 0 { // a port without rules would send all requests to the parent
+			c.rules[port] = []httprule.Rule{{Name: fmt.Sprintf("%s/%s/0", r.kind, r.GetName()), Invalid: "no match is valid: see the route's status"}}
+		}
 		slices.SortStableFunc(rules, func(a, b httprule.Rule) int { return compareMatches(&a.Match, &b.Match) })
 	}
 	return c
@@ -98,8 +101,8 @@ func (c *compilation) attach(r *route, t *translation) *problem {
 	switch count := len(c.rules[t.port]) + len(t.rules); {
 	case len(r.rules) == 0:
 		return problemf(gatewayapi.RouteReasonUnsupportedValue, "the route has no rules: add one")
-	case len(t.dropped) == len(r.rules):
-		return problemf(t.dropped[0].reason, "no rule is valid. Rule %s", joined(t.dropped, ". Rule "))
+	case t.invalid != nil && !slices.ContainsFunc(r.parents, r.inForceFor):
+		return t.invalid
 	case held.first != nil && held.first.kind != r.kind:
 		return problemf(reasonConflicted, "the %s %s displaces it on %s: give each route's parentRef a port of its own", held.first.kind, held.first.GetName(), t.port)
 	case count > httprule.MaxRules:
@@ -114,7 +117,7 @@ func (c *compilation) attach(r *route, t *translation) *problem {
 	return nil
 }
 
-// refused describes the routes that apply to no port of a parent, unless they are left to another.
+// refused describes the routes that apply to no port of a parent, unless they are left to another, and those with rules that serve no request.
 func (c *compilation) refused() (out []string) {
 	for _, o := range c.outcomes {
 		for _, parent := range o.parents {
@@ -125,6 +128,14 @@ func (c *compilation) refused() (out []string) {
 			applies := slices.ContainsFunc(parent.attachments, func(a attachment) bool { return a.refusal == nil })
 			if !applies && why.reason != reasonConflicted {
 				out = append(out, fmt.Sprintf("the %s %s has no effect on %s: %s", o.route.kind, client.ObjectKeyFromObject(o.route), parent.ref.Name, why.message))
+			}
+			if p := parent.unserved(); p != nil {
+				out = append(out, fmt.Sprintf("the %s %s fails requests to %s: %s", o.route.kind, client.ObjectKeyFromObject(o.route), parent.ref.Name, p.message))
+			}
+		}
+		for _, ref := range o.route.parents {
+			if why := c.directory.mistake(o.route, ref); why != "" {
+				out = append(out, fmt.Sprintf("the %s %s has no effect on %s: %s", o.route.kind, client.ObjectKeyFromObject(o.route), ref.Name, why))
 			}
 		}
 	}

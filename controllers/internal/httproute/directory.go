@@ -52,6 +52,10 @@ func (r reference) String() string {
 	return "Service " + r.Name
 }
 
+func (r reference) serviceName() federation.ServiceName {
+	return federation.ServiceName{Namespace: r.Namespace, Name: r.Name}
+}
+
 // referenceTo returns false for any other kind.
 func referenceTo(group gatewayapi.Group, kind gatewayapi.Kind, namespace gatewayapi.Namespace, name gatewayapi.ObjectName) (reference, bool) {
 	r := reference{ObjectKey: client.ObjectKey{Namespace: string(namespace), Name: string(name)}, isImport: group == mcs.GroupName && kind == "ServiceImport"}
@@ -69,18 +73,18 @@ type imported struct {
 // resolve returns the import that a reference stands for, or why there is none.
 func (d directory) resolve(r reference) (out imported, cause string) {
 	if r.isImport {
-		return d.importOf(federation.ServiceName{Namespace: r.Namespace, Name: r.Name})
+		return d.importOf(r.serviceName())
 	}
 	service := d.service(r.ObjectKey)
 	switch {
 	case service == nil:
 		return out, fmt.Sprintf("there is no %s: correct the name, or name a ServiceImport", r)
-	case !isBound(service):
-		return out, fmt.Sprintf("the %s is not bound to an import: export it and run `causewayctl bind --always`, or name a ServiceImport", r)
+	case !isBound(service) && !slices.ContainsFunc(d.exports(r.serviceName()), func(x federation.Export) bool { return x.Cluster == d.self }):
+		return out, fmt.Sprintf("the %s is not bound to an import, and this cluster does not export it: export it, or name a ServiceImport", r)
 	case service.Spec.ClusterIP == corev1.ClusterIPNone || service.Spec.Type == corev1.ServiceTypeExternalName:
 		return out, fmt.Sprintf("the %s has no cluster IP that could lead to the gateways: name the ServiceImport", r)
 	}
-	all, cause := d.importOf(federation.ServiceName{Namespace: r.Namespace, Name: service.Annotations[api.AnnotationImport]})
+	all, cause := d.importOf(federation.ServiceName{Namespace: r.Namespace, Name: cmp.Or(service.Annotations[api.AnnotationImport], r.Name)})
 	if out.name = all.name; boundservice.SelectsPods(service) {
 		out.bypass = fmt.Sprintf("the %s has a selector, which leads its callers past the gateways: run `causewayctl bind --always`, or name the ServiceImport", r)
 	}
@@ -114,23 +118,42 @@ func (d directory) importOf(name federation.ServiceName) (out imported, cause st
 	return imported{name: name, ports: slices.DeleteFunc(importports.Merge(callable), func(p federation.ExportedPort) bool { return p.Protocol != federation.TCP })}, ""
 }
 
+func parentOf(of *route, ref gatewayapi.ParentReference) (reference, bool) {
+	return referenceTo(ptr.Deref(ref.Group, gatewayapi.GroupName), ptr.Deref(ref.Kind, "Gateway"), ptr.Deref(ref.Namespace, gatewayapi.Namespace(of.GetNamespace())), ref.Name)
+}
+
+// mistake says what to write for a parent that is ignored, but probably meant for Causeway. It is for warnings
+// only: a controller may write no status for a parent that is not its own.
+func (d directory) mistake(of *route, ref gatewayapi.ParentReference) string {
+	asImport := fmt.Sprintf("write the parent as {group: %s, kind: ServiceImport, name: %s}", mcs.GroupName, ref.Name)
+	switch r, known := parentOf(of, ref); {
+	case r.isImport || of.meshOn(ref) != "":
+	case !known && isService(ref):
+		return `a Service as a parent needs group: "". Add that, or ` + asImport
+	case !known && ptr.Deref(ref.Kind, "") == "ServiceImport":
+		return "its group is wrong or missing: " + asImport
+	case known && !isBound(d.service(r.ObjectKey)) && len(d.exports(r.serviceName())) > 0:
+		return fmt.Sprintf("the Service is not bound, so its callers pass no gateway: run `causewayctl bind %s --always`, or %s", r.ObjectKey, asImport)
+	}
+	return ""
+}
+
 // parentPorts returns the HTTP ports that a route's parentRef selects. It returns neither ports nor a problem for a
 // parent that is another controller's: a Gateway, or a Service that is not bound. It returns both for a Service that
 // has got a selector since the route was accepted, as by a sync from Git: the import's other callers still need the route.
 func (d directory) parentPorts(of *route, ref gatewayapi.ParentReference) ([]federation.ServicePort, *problem) {
-	namespace := of.GetNamespace()
-	r, known := referenceTo(ptr.Deref(ref.Group, gatewayapi.GroupName), ptr.Deref(ref.Kind, "Gateway"), ptr.Deref(ref.Namespace, gatewayapi.Namespace(namespace)), ref.Name)
+	r, known := parentOf(of, ref)
 	switch mesh := of.meshOn(ref); {
 	case !known || !r.isImport && !isBound(d.service(r.ObjectKey)):
 		return nil, nil
 	case mesh != "":
 		return nil, problemf(reasonConflicted, "the controller %s applies this route to the Service, and it must not be applied twice: "+
 			"to have Causeway apply it, name the ServiceImport as the parent", mesh)
-	case r.Namespace != namespace:
+	case r.Namespace != of.GetNamespace():
 		return nil, problemf(gatewayapi.RouteReasonUnsupportedValue, "consumer routes are not supported: move the route to the namespace %s", r.Namespace)
 	}
 	parent, cause := d.resolve(r)
-	if !of.acceptedFor(ref) {
+	if !of.inForceFor(ref) {
 		cause = cmp.Or(parent.bypass, cause)
 	}
 	if cause != "" {

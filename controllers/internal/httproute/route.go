@@ -2,7 +2,6 @@ package httproute
 
 import (
 	"cmp"
-	"slices"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/utils/ptr"
@@ -69,11 +68,10 @@ func (r *route) meshOn(parent gatewayapi.ParentReference) gatewayapi.GatewayCont
 	return ""
 }
 
-// acceptedFor says whether the status has the route as accepted by Causeway for a parent.
-func (r *route) acceptedFor(parent gatewayapi.ParentReference) bool {
-	return slices.ContainsFunc(statusOf(r.Object).Parents, func(entry gatewayapi.RouteParentStatus) bool {
-		return isOurs(entry, parent) && meta.IsStatusConditionTrue(entry.Conditions, conditionAccepted)
-	})
+// inForceFor says whether the status has the route as applied by Causeway to a parent, if only to answer with errors.
+func (r *route) inForceFor(parent gatewayapi.ParentReference) bool {
+	conditions := conditionsFor(r.Object, parent)
+	return meta.IsStatusConditionTrue(conditions, conditionAccepted) || meta.IsStatusConditionFalse(conditions, conditionServes)
 }
 
 func isService(parent gatewayapi.ParentReference) bool {

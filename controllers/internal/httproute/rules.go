@@ -33,6 +33,9 @@ type translation struct {
 	rules []httprule.Rule
 	// dropped has a problem for each rule of the route that is invalid.
 	dropped []problem
+	// invalid is set if all rules are. backendless names the valid rules that lead nowhere.
+	invalid     *problem
+	backendless []string
 	// unresolved are the references that lead nowhere. uses are the others, which the engine may yet refuse.
 	unresolved []problem
 	uses       []engine.BackendUse
@@ -44,7 +47,12 @@ func translate(d directory, r *route, port federation.ServicePort) *translation 
 		name := cmp.Or(string(ptr.Deref(r.rules[i].Name, "")), strconv.Itoa(i))
 		if p := t.add(fmt.Sprintf("%s/%s/%s", r.kind, r.GetName(), name), &r.rules[i]); p != nil {
 			t.dropped = append(t.dropped, *problemf(p.reason, "%s: %s", name, p.message))
+		} else if added := &t.rules[len(t.rules)-1]; added.Filters.Redirect == nil && added.Pick(0) == nil {
+			t.backendless = append(t.backendless, name)
 		}
+	}
+	if len(r.rules) > 0 && len(t.dropped) == len(r.rules) {
+		t.invalid = problemf(t.dropped[0].reason, "no rule is valid. Rule %s", joined(t.dropped, ". Rule "))
 	}
 	return t
 }

@@ -25,6 +25,11 @@ const (
 	// conditionSupported says whether all connected gateways apply routes. Only an accepted route has it.
 	conditionSupported = api.GroupName + "/GatewaysSupportRoutes"
 	reasonSupported    = "Supported"
+	// conditionServes is False or absent. Gateway API's own cannot say that a rule without backends answers with
+	// status 500: its conformance tests want them True. It also tells a new leader that an invalid route was in force.
+	conditionServes   = api.GroupName + "/RulesServeRequests"
+	reasonNoBackend   = "NoBackend"
+	reasonNoValidRule = "NoValidRule"
 )
 
 // maxListed bounds the problems in one message.
@@ -67,6 +72,8 @@ func (p *parentOutcome) findings(routing *engine.HTTPRouting) (f findings) {
 		switch _, imported := routing.Rules[a.port]; {
 		case a.refusal != nil:
 			f.refusals = append(f.refusals, *a.refusal)
+		case a.invalid != nil:
+			f.refusals = append(f.refusals, *a.invalid)
 		case !imported:
 			f.refusals = append(f.refusals, *problemf(gatewayapi.RouteReasonNoMatchingParent, "%s is not imported in this cluster: see `causewayctl explain %[1]s`", a.port))
 		default:
@@ -75,6 +82,21 @@ func (p *parentOutcome) findings(routing *engine.HTTPRouting) (f findings) {
 		}
 	}
 	return f
+}
+
+// unserved returns why rules in force answer with an error, where no condition of Gateway API says so.
+func (p *parentOutcome) unserved() *problem {
+	for _, a := range p.attachments {
+		switch {
+		case a.refusal != nil:
+		case a.invalid != nil:
+			return problemf(reasonNoValidRule, "%s. The route's requests get status 500 until you mend or delete it", a.invalid.message)
+		case len(a.backendless) > 0:
+			return problemf(reasonNoBackend, "rule %s has no backend with a weight, so its requests get status 500: to serve them, add backendRefs, which may name the parent",
+				strings.Join(a.backendless, " and rule "))
+		}
+	}
+	return nil
 }
 
 func refusedUses(uses []engine.BackendUse, routing *engine.HTTPRouting) (out []problem) {
@@ -117,6 +139,12 @@ func (p *parentOutcome) tell(list *[]metav1.Condition, view *engine.View, genera
 		condition.Unknown(list, conditionResolvedRefs, string(gatewayapi.RouteReasonPending), "backends are checked once the route is accepted", generation)
 	default:
 		condition.True(list, conditionResolvedRefs, string(gatewayapi.RouteReasonResolvedRefs), "all backends are imported", generation)
+	}
+
+	if why := p.unserved(); why != nil {
+		condition.False(list, conditionServes, string(why.reason), why.message, generation)
+	} else {
+		meta.RemoveStatusCondition(list, conditionServes)
 	}
 
 	if len(f.dropped) == 0 {

@@ -84,16 +84,15 @@ func (w *statusWriter) write(ctx context.Context, change statusChange) error {
 	}
 	for _, entry := range change.parents {
 		if entry.ControllerName == controllerName {
-			condition.Events(w.events, next, formerConditions(change.route, entry.ParentRef), entry.Conditions)
+			condition.Events(w.events, next, conditionsFor(change.route, entry.ParentRef), entry.Conditions)
 		}
 	}
 	return nil
 }
 
-func formerConditions(o client.Object, ref gatewayapi.ParentReference) []metav1.Condition {
-	parent := parentOutcome{ref: ref}
+func conditionsFor(o client.Object, ref gatewayapi.ParentReference) []metav1.Condition {
 	for _, entry := range statusOf(o).Parents {
-		if parent.owns(entry) {
+		if isOurs(entry, ref) {
 			return entry.Conditions
 		}
 	}
