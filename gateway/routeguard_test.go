@@ -121,7 +121,7 @@ func TestAMirrorGetsOneCopyOfEachSmallRequest(t *testing.T) {
 	t.Parallel()
 	eachPlacementAndVersion(t, func(t *testing.T, at placement, v httpVersion) {
 		s, shadow := at.mirroredImport(t)
-		c, body := s.client(t, v), strings.Repeat("x", 16<<10)
+		c, body := s.client(t, v), strings.Repeat("x", 1<<20)
 		c.post(t, strings.NewReader(body)).wantPod(t, s.parent)
 		s.awaitSum(t, 1, mirroredRequests, port.String(), "HTTPRoute/test/0", shadow.port.String(), "answered")
 		c.post(t, io.MultiReader(strings.NewReader("of unknown length"))).wantPod(t, s.parent)

@@ -79,7 +79,7 @@ func spliced(sent, received int64, outErr, inErr error) (tunnel.Result, error) {
 }
 
 // halfClose passes on the end of src to dst, or resets both after a failure.
-func halfClose(dst, src *socket.Conn, err error) error {
+func halfClose(dst, src tunnel.Local, err error) error {
 	if err == nil {
 		_ = dst.CloseWrite() // fails only when dst is gone, which its reader sees
 		return nil

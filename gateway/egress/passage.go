@@ -104,6 +104,9 @@ func (p *passage) begin() bool {
 		p.end(tunnel.Result{}, err)
 		return false
 	}
+	if p.upgrade != nil {
+		p.upgrade.OnTimeout(p.cut)
+	}
 	if p.up.Endpoint != nil {
 		p.splice(t, rest)
 		return false

@@ -49,9 +49,12 @@ func (e *Egress) serve(ctx context.Context, c *socket.Conn, to destination, gone
 		tbl = e.deps.Table()   // time has passed
 		route = tbl.Routes[sp] // which has no target if it is gone
 		if len(route.HTTPRules) > 0 {
-			if !v.routeUpgrade(c, tbl, &route, head) {
+			if v.upgrade = e.sessions.RouteUpgrade(ctx, tbl, &route, c, head); v.upgrade == nil {
 				v.end()
 				return nil
+			}
+			if backend := v.upgrade.Backend; backend != sp {
+				v.parent, v.port, v.rec.Service = sp, backend, backend
 			}
 			route, head = tbl.Routes[v.port], v.upgrade.Request
 		}
@@ -130,17 +133,6 @@ func (v *visit) serveHTTP(ctx context.Context, c *socket.Conn) (head []byte, car
 	return head, nil
 }
 
-// routeUpgrade applies a port's rules to what needs a connection of its own. It returns false if the client has been answered.
-func (v *visit) routeUpgrade(c *socket.Conn, t *table.Table, parent *table.Route, head []byte) bool {
-	if v.upgrade = v.e.sessions.RouteUpgrade(t, parent, c, head); v.upgrade == nil {
-		return false
-	}
-	if backend := v.upgrade.Backend; backend != v.port {
-		v.parent, v.port, v.rec.Service = v.port, backend, backend
-	}
-	return true
-}
-
 // search begins the search for the client's endpoint: it identifies the client, and samples a trace.
 func (v *visit) search(t *table.Table, route table.Route) *upstream.Search {
 	v.call = v.e.deps.Tracer.Connect(tracing.Origin{Side: telemetry.Egress, Service: v.port, Client: v.rec.Client, Began: v.began})
@@ -162,10 +154,17 @@ func (v *visit) reach(ctx context.Context, c *socket.Conn, tbl *table.Table, rou
 		first = upstream.ReadEarly(c, e.cfg.MaxEarly)
 		way.Early = first
 	}
-	up, err := way.Connect(ctx)
+	connecting := ctx
+	if v.upgrade != nil {
+		connecting = v.upgrade.Handshake
+	}
+	up, err := way.Connect(connecting)
 	first.Stop()
 	calls := e.deps.Recorder.Calls()
 	if err != nil {
+		if connecting.Err() != nil && ctx.Err() == nil {
+			err = context.Cause(connecting) // the rule's timeout
+		}
 		v.rec.Outcome, v.rec.Err = "unreachable", err
 		result := telemetry.Canceled
 		if upstream.Denied(err) {

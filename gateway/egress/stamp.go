@@ -25,10 +25,10 @@ func (p *passage) copyBoth(pod io.ReadWriteCloser, first []byte) (tunnel.Result,
 	var outErr error
 	wg.Go(func() {
 		sent, outErr = io.Copy(pod, io.MultiReader(bytes.NewReader(first), p.local()))
-		outErr = halfClose(p.up.Endpoint, p.client, outErr)
+		outErr = halfClose(p.up.Endpoint, p.local(), outErr)
 	})
 	received, err := io.Copy(p.local(), pod)
-	err = halfClose(p.client, p.up.Endpoint, err)
+	err = halfClose(p.local(), p.up.Endpoint, err)
 	wg.Wait()
 	_ = p.client.Close()
 	_ = pod.Close()

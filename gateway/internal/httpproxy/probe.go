@@ -2,7 +2,6 @@ package httpproxy
 
 import (
 	"context"
-	"io"
 	"net/http"
 	"strings"
 
@@ -32,7 +31,7 @@ func NewProbe(appProtocol, host string) *Request {
 		head, _ := http1.ParseRequest("OPTIONS * HTTP/1.1\r\nHost: " + host + "\r\nUser-Agent: " + probeAgent + "\r\n\r\n")
 		first.Head = headOf(head)
 	}
-	return newRequest(probeClient{}, first, -1)
+	return newRequest(&probeClient{}, first, -1)
 }
 
 // ServeProbe runs a handler for what NewProbe has returned. Its client gives up when ctx ends.
@@ -45,11 +44,18 @@ func ServeProbe(ctx context.Context, r *Request, handle func(*Request)) (sent Su
 	return sent
 }
 
-// probeClient has sent its whole request, and discards the response.
-type probeClient struct{}
+// probeClient sends the rest of its request from memory, and discards the response.
+type probeClient struct{ rest Part }
 
-func (probeClient) read() (Part, error) { return Part{}, io.EOF }
-func (probeClient) write(Part) error    { return nil }
+func (c *probeClient) read() (p Part, _ error) {
+	if len(c.rest.Data) <= MaxReplay {
+		return c.rest, nil
+	}
+	p.Data, c.rest.Data = c.rest.Data[:MaxReplay], c.rest.Data[MaxReplay:]
+	return p, nil
+}
+
+func (*probeClient) write(Part) error { return nil }
 
 // Failed says whether the response's status is a server's failure, and not an answer to the request.
 func (s Summary) Failed() bool {

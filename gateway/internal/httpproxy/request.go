@@ -52,6 +52,7 @@ type Request struct {
 	waiting      bool  // for the client to send more
 	halfClosed   bool
 	halfClosedAt time.Time
+	tee          func([]byte) // nil unless the request is mirrored
 }
 
 // newRequest takes the first part of a request. length is as requestHead returns it.
@@ -142,6 +143,9 @@ func (r *Request) keep(p Part) error {
 	}
 	if !r.dropped {
 		r.kept.Data = append(r.kept.Data, p.Data...)
+	}
+	if r.tee != nil {
+		r.tee(p.Data)
 	}
 	r.kept.Trailer, r.kept.End = p.Trailer, p.End
 	return nil

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 
 	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy/http1"
@@ -78,15 +79,28 @@ type UpgradeConn struct {
 	filters filterChain
 	status  atomic.Int32 // of the final response; set before the client has it
 	ended   atomic.Bool  // the sending side is closed
+	expired atomic.Bool  // the response is Expire's
 
-	// The writer's.
-	head []byte // what has come of a response's head
-	body http1.Body
+	writing sync.Mutex // guards what follows
+	head    []byte     // what has come of a response's head
+	body    http1.Body
 }
 
 var errNotSwitched = errors.New("the client has sent more, and the pod has not accepted its WebSocket")
 
-// Status is that of the pod's response; 0 if none has come.
+// Expire answers with e unless a response has begun. It returns false if the handshake is already over.
+func (c *UpgradeConn) Expire(e *Error) bool {
+	c.writing.Lock()
+	defer c.writing.Unlock()
+	if !c.status.CompareAndSwap(0, int32(e.Status)) { //nolint:gosec // three digits
+		return c.Status() != http.StatusSwitchingProtocols && !c.ended.Load()
+	}
+	c.expired.Store(true)
+	_, _ = writeHTTP1(c.client, e.http1(http.MethodGet), "close") // the client may have gone
+	return true
+}
+
+// Status is that of the response; 0 if there is none yet.
 func (c *UpgradeConn) Status() int { return int(c.status.Load()) }
 
 // Read implements io.Reader.
@@ -100,12 +114,14 @@ func (c *UpgradeConn) Read(p []byte) (int, error) {
 
 // Write takes the pod's bytes.
 func (c *UpgradeConn) Write(p []byte) (n int, err error) {
+	c.writing.Lock()
+	defer c.writing.Unlock()
 	rest := p
 	for err == nil && len(rest) > 0 && c.Status() == 0 {
 		rest, err = c.writeHead(rest)
 	}
 	switch {
-	case err != nil || c.Status() == 0:
+	case err != nil || c.Status() == 0 || c.expired.Load():
 	case c.Status() != http.StatusSwitchingProtocols:
 		err = c.writeBody(rest)
 	case len(rest) > 0:
@@ -168,8 +184,13 @@ func (c *UpgradeConn) CloseWrite() error {
 	return c.client.CloseWrite()
 }
 
-// SetLinger is the client's connection's.
-func (c *UpgradeConn) SetLinger(seconds int) error { return c.client.SetLinger(seconds) }
+// SetLinger is the client's connection's, except that no reset may discard Expire's response.
+func (c *UpgradeConn) SetLinger(seconds int) error {
+	if c.expired.Load() {
+		return nil
+	}
+	return c.client.SetLinger(seconds)
+}
 
 // Close closes the client's connection.
 func (c *UpgradeConn) Close() error { return c.client.Close() }

@@ -24,10 +24,11 @@ type timeoutError struct {
 
 // What has set a timeout.
 const (
-	byPolicy = "the RoutingPolicy's http.timeout"
-	byRule   = "the route's timeouts.request"
-	byMirror = "the limit of a mirrored request"
-	byClient = "the call's grpc-timeout"
+	byPolicy  = "the RoutingPolicy's http.timeout"
+	byRule    = "the route's timeouts.request"
+	byBackend = "the route's timeouts.backendRequest"
+	byMirror  = "the limit of a mirrored request"
+	byClient  = "the call's grpc-timeout"
 )
 
 func (e timeoutError) Error() string {
@@ -48,7 +49,7 @@ func (e timeoutError) orSooner(after time.Duration, by string) timeoutError {
 type backendTimeoutError time.Duration
 
 func (e backendTimeoutError) Error() string {
-	return fmt.Sprintf("its response has not ended within %s (the route's timeouts.backendRequest)", time.Duration(e))
+	return fmt.Sprintf("its response has not ended within %s (%s)", time.Duration(e), byBackend)
 }
 
 func (backendTimeoutError) Unwrap() []error {

@@ -83,7 +83,7 @@ func (s *session) route(r *request, rules []httprule.Rule) {
 	if port := d.backend.Port; port != s.home.port { // the backend's own rules are not applied, so nothing loops
 		r.b, r.search.Route, r.search.Parent = s.backend(port), t.Routes[port], s.home.port
 	}
-	r.mirrors = d.sampleMirrors()
+	r.sampleMirrors(&d)
 	r.mirror(false)
 	defer r.mirror(true)
 	r.serve()

@@ -20,8 +20,8 @@ type ruleSet struct {
 	source  []httprule.Rule // the table's; not empty
 	matcher func() *httprule.Matcher
 	ports   func() []federation.ServicePort // of its backends and mirrors
-	// mirroring is the number of the port's mirrored requests under way. It is passed on to the port's next set.
-	mirroring *atomic.Int32
+	// mirroring is passed on to the port's next set.
+	mirroring *mirrorLoad
 	metrics   *telemetry.Routes
 	// counters has an entry for the requests that match no rule, and then one for each rule.
 	counters []counters
@@ -80,7 +80,7 @@ func (all *ruleSets) of(port federation.ServicePort, rules []httprule.Rule) *rul
 	if old.madeOf(rules) {
 		return old
 	}
-	set := &ruleSet{parent: port, source: rules, metrics: all.metrics, counters: make([]counters, 1+len(rules)), mirroring: new(atomic.Int32),
+	set := &ruleSet{parent: port, source: rules, metrics: all.metrics, counters: make([]counters, 1+len(rules)), mirroring: new(mirrorLoad),
 		matcher: sync.OnceValue(func() *httprule.Matcher { return httprule.NewMatcher(rules) }),
 		ports:   sync.OnceValue(func() []federation.ServicePort { return portsOf(rules) })}
 	if old != nil {

@@ -58,7 +58,7 @@ type Server struct {
 	dedicated dedicatedPeers
 	sizes     serviceSizes
 	rules     ruleSets
-	mirroring atomic.Int32 // the mirrored requests under way
+	mirroring mirrorLoad
 	// unreported counts the requests that are no client's. It is never read.
 	unreported *telemetry.Recorder
 }
