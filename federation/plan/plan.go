@@ -220,6 +220,7 @@ func (a atlas) sides(result routing.Outlook, policies []*federation.Policy) map[
 				s.Failing = append(s.Failing, string(c.Cluster))
 			}
 		}
+		s.Rank |= decision.Rank() & routing.RankFailing // the policy may keep the calls from a better one
 		out[port] = s
 	}
 	return out

@@ -78,7 +78,7 @@ func routeToPB(r table.Route) *pb.Route {
 	for _, t := range r.Tiers {
 		tier := &pb.Tier{Region: string(t.Region)}
 		for _, g := range t.Targets {
-			tier.Targets = append(tier.Targets, &pb.Target{Cluster: string(g.Cluster), Weight: g.Weight, LastResort: g.LastResort, Share: uint32(g.Share)})
+			tier.Targets = append(tier.Targets, &pb.Target{Cluster: string(g.Cluster), Weight: g.Weight, LastResort: g.LastResort, Failing: g.Failing, Share: uint32(g.Share)})
 		}
 		out.Tiers = append(out.Tiers, tier)
 	}
@@ -109,7 +109,7 @@ func routeFromPB(r *pb.Route) (table.Route, error) {
 		tier := table.Tier{Region: federation.Region(t.GetRegion())}
 		for _, g := range t.GetTargets() {
 			tier.Targets = append(tier.Targets, table.Target{
-				Cluster: federation.ClusterName(g.GetCluster()), Weight: max(1, g.GetWeight()), LastResort: g.GetLastResort(), Share: perMille(g.GetShare()),
+				Cluster: federation.ClusterName(g.GetCluster()), Weight: max(1, g.GetWeight()), LastResort: g.GetLastResort(), Failing: g.GetFailing(), Share: perMille(g.GetShare()),
 			})
 		}
 		out.Tiers = append(out.Tiers, tier)

@@ -129,7 +129,7 @@ func (w *weighing) health(c *Candidate, x *exporter) finding {
 	switch {
 	case r.Withdrawn:
 		return finding{Out, ReasonWithdrawn}
-	case r.Ready == 0 && r.Capacity > 0 && w.terminating:
+	case r.Ready == 0 && r.Capacity > 0 && (w.terminating || w.rules.Mode == federation.ModeAutomatic && RankPods(c.Cluster, r.HealthRecord, w.in.Drains) < RankOut):
 		return c.demote(RankDrained, ReasonTerminating)
 	case r.Ready == 0:
 		return finding{Out, ReasonNoReadyEndpoints}

@@ -24,7 +24,7 @@ const (
 	ReasonRelayed          Reason = "Relayed"          // as PathDead, but a relay leads there: see Candidate.Via
 	ReasonDraining         Reason = "Draining"         // its gateways are going: kept as a last resort
 	ReasonDrained          Reason = "Drained"          // a drain covers it: kept as a last resort
-	ReasonTerminating      Reason = "Terminating"      // its endpoints terminate but serve, and no cluster has a ready one
+	ReasonTerminating      Reason = "Terminating"      // its endpoints are in drained zones, or terminate while no cluster that works has a ready one
 	ReasonTooFar           Reason = "TooFar"           // beyond the policy's maxAddedLatency
 	ReasonPartitioned      Reason = "Partitioned"      // its path is dead, and the policy withdraws it then
 	ReasonRecordTooOld     Reason = "RecordTooOld"     // its owner has said nothing for longer than the policy allows
@@ -184,7 +184,7 @@ func (d Decision) tiers() []Tier {
 	}
 	out, targets := make([]Tier, 0, last+1), make([]Target, 0, n)
 	for _, c := range d.Candidates[:n] {
-		targets = append(targets, Target{Cluster: c.Cluster, Weight: c.Weight, Share: c.Share, LastResort: c.LastResort})
+		targets = append(targets, Target{Cluster: c.Cluster, Weight: c.Weight, Share: c.Share, LastResort: c.LastResort, Failing: c.Demotion&RankFailing != 0})
 		if c.Tier == len(out) {
 			out = append(out, Tier{Region: c.Region})
 		}

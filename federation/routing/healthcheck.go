@@ -22,9 +22,9 @@ const (
 // FailsCheck says whether so many of a cluster's endpoints fail the export's health check that it is degraded.
 func FailsCheck(failing federation.Measure) bool { return failing.PerMille > mostlyFailing }
 
-// ChecksBetter says whether one result of a health check is clearly better than another.
+// ChecksBetter says whether one result of a health check is clearly better than another. Any pod that passes is better than none.
 func ChecksBetter(failing, than federation.Measure) bool {
-	return failing.Known && failing.PerMille+clearlyBetter <= than.PerMille
+	return failing.Known && (failing.PerMille+clearlyBetter <= than.PerMille || than.PerMille == whole && failing.PerMille < whole)
 }
 
 // degrade compares the results of the exports' health checks. A cluster whose endpoints mostly fail counts as

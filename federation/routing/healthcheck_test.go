@@ -30,14 +30,15 @@ func TestAFailingHealthCheckMovesTrafficOnlyAsFarAsAnotherClusterDoesBetter(t *t
 		keeps      uint16    // us-east's share
 		evidence   *evidence // nil is healthy
 	}{
-		"all pass":                {keeps: 1000},
-		"half fail":               {east: 500, keeps: 1000},
-		"most fail":               {east: 800, keeps: 400, evidence: &evidence{"us-west", 600}},
-		"all fail":                {east: 1000, evidence: &evidence{"us-west", 1000}},
-		"all fail everywhere":     {east: 1000, west: 1000, keeps: 1000, evidence: &evidence{}},
-		"the other is little use": {east: 1000, west: 800, keeps: 1000, evidence: &evidence{}},
-		"the other is half ill":   {east: 800, west: 500, keeps: 800, evidence: &evidence{"us-west", 200}},
-		"the other has no check":  {east: 1000, also: func(f *fleet) { f.ready("us-west", 10, 10) }, keeps: 1000, evidence: &evidence{}},
+		"all pass":                 {keeps: 1000},
+		"half fail":                {east: 500, keeps: 1000},
+		"most fail":                {east: 800, keeps: 400, evidence: &evidence{"us-west", 600}},
+		"all fail":                 {east: 1000, evidence: &evidence{"us-west", 1000}},
+		"all fail everywhere":      {east: 1000, west: 1000, keeps: 1000, evidence: &evidence{}},
+		"the other is little use":  {east: 900, west: 800, keeps: 1000, evidence: &evidence{}},
+		"only the other has a pod": {east: 1000, west: 800, evidence: &evidence{"us-west", 1000}},
+		"the other is half ill":    {east: 800, west: 500, keeps: 800, evidence: &evidence{"us-west", 200}},
+		"the other has no check":   {east: 1000, also: func(f *fleet) { f.ready("us-west", 10, 10) }, keeps: 1000, evidence: &evidence{}},
 		"the other is dead": {
 			east: 1000, also: func(f *fleet) { f.in.Verdicts["us-west"] = federation.Verdict{Kind: federation.LinkDown} }, keeps: 1000, evidence: &evidence{},
 		},

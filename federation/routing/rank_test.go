@@ -78,6 +78,9 @@ func (s scene) inputs() routing.Inputs {
 		if x.pods == "ready" {
 			r.Ready = 2
 		}
+		if x.pods == "in a drained zone" {
+			in.Drains = append(in.Drains, federation.Drain{Cluster: c, Zone: "a"})
+		}
 		if x.pods != "none" {
 			r.Capacity = 2
 		}
@@ -166,5 +169,19 @@ func TestTheLossOfAnotherClustersOnlyRelayIsNotHarmless(t *testing.T) {
 	s := routing.Simulate(f, []routing.Loss{{Cluster: "eu-west"}}, nil)
 	if !s.Broken() || !slices.Equal(s.Services[0].Broken, []string{"no cluster is left to serve us-east"}) {
 		t.Errorf("%+v", s)
+	}
+}
+
+func TestTheLossOfWhatMayBeTheOnlyWorkingZoneIsNotHarmless(t *testing.T) {
+	for name, r := range map[string]federation.HealthRecord{
+		"half fail":     {Ready: 2, Total: 2, Failing: federation.Measure{Known: true, PerMille: 500}, Zones: []federation.ZoneCount{{Zone: "a", Ready: 1, Total: 1}}},
+		"it is drained": {Total: 2, Capacity: 1},
+	} {
+		in := world()
+		in.Exports[checkout], in.Drains = in.Exports[checkout][:1], []federation.Drain{{Zone: "a"}}
+		in.Health["us-west"][port] = federation.HeldRecord{HealthRecord: r}
+		if s := routing.Simulate(routing.Fleet{Inputs: in}, []routing.Loss{{Zone: "a"}}, nil); !s.Broken() {
+			t.Errorf("%s: %+v", name, s)
+		}
 	}
 }

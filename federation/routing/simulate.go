@@ -196,6 +196,17 @@ func (s *simulation) takesRelay(via, _ federation.Member) bool {
 	return s.takes(via, federation.ServiceName{})
 }
 
+// takesDrained says whether only pods in drained zones serve an export, and such a zone is lost.
+func (s *simulation) takesDrained(e *federation.Export) bool {
+	in, lost := &s.atlas.Fleet.Inputs, federation.DrainedZones(s.places, e.Cluster)
+	for p := range e.CarriedPorts() {
+		if RankPods(e.Cluster, in.Health[e.Cluster][p.Of(e.Service)].HealthRecord, in.Drains)&RankDrained != 0 {
+			return slices.ContainsFunc(federation.DrainedZones(in.Drains, e.Cluster), func(z federation.Zone) bool { return slices.Contains(lost, z) })
+		}
+	}
+	return false
+}
+
 // thins says whether an export loses ready endpoints with a zone.
 func (s *simulation) thins(e *federation.Export) bool {
 	return s.atlas.Fleet.Inputs.ReadyIn(e, federation.DrainedZones(s.places, e.Cluster)) > 0
@@ -213,13 +224,14 @@ func (s *simulation) without() {
 	for svc, exports := range in.Exports {
 		for _, e := range exports {
 			m, ok := in.Members[e.Cluster]
-			if !ok || !s.takes(m, svc) && !s.thins(&e) && !behind[e.Cluster] {
+			wholly := s.takes(m, svc) || s.takesDrained(&e)
+			if !ok || !wholly && !s.thins(&e) && !behind[e.Cluster] {
 				continue
 			}
 			if s.gone[svc] == nil {
 				s.gone[svc] = map[federation.ClusterName]bool{}
 			}
-			s.gone[svc][e.Cluster] = s.takes(m, svc)
+			s.gone[svc][e.Cluster] = wholly
 		}
 	}
 }
@@ -314,7 +326,10 @@ func (s *simulation) reroute(c caller) {
 		}
 		then := after.Decisions[port]
 		r := Reroute{Cluster: in.Self, Before: sharesOf(d), After: sharesOf(then), Shed: then.Shed, Dark: !then.Rank().Works()}
-		if was := d.Rank(); r.Dark && (was >= RankCutOff || !was.Works() && then.Rank() < RankCutOff) {
+		if !d.Rank().Works() { // pods serve on if all fail their check
+			r.Dark = then.Rank() >= RankCutOff
+		}
+		if r.Dark && d.Rank() >= RankCutOff {
 			continue // it has none now
 		}
 		for _, c := range then.Candidates {

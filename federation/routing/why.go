@@ -80,7 +80,7 @@ var explain = [Checks]func(*Decision, *Candidate) Step{
 		case c.Reason == ReasonWithdrawn:
 			s.Value, s.Instead = "withdrawn by its owner", c.name()+" exports the service again"
 		case c.Reason == ReasonTerminating:
-			s.Value += "; some terminate or are drained but still serve, and no other cluster has a ready one that works"
+			s.Value += "; some terminate or are drained, and serve as a last resort"
 			fallthrough
 		default:
 			s.Instead = "an endpoint becomes ready in " + c.name()

@@ -62,7 +62,10 @@ func withoutZones(r federation.HeldRecord, zones []federation.Zone) federation.H
 	if r.ReadyIn(zones...) == 0 {
 		return r
 	}
-	return federation.HeldRecord{HealthRecord: r.WithoutZones(zones...), Age: r.Age}.Follows(r)
+	left := r.WithoutZones(zones...)
+	failing := (r.Ready*uint32(r.Failing.PerMille) + whole/2) / whole // a record does not say in which zones, so all may be left
+	left.Failing.PerMille = part1000(min(failing, left.Ready), left.Ready)
+	return federation.HeldRecord{HealthRecord: left, Age: r.Age}.Follows(r)
 }
 
 // losesGateways says whether all of a member's gateways are in the zones.

@@ -96,6 +96,8 @@ type Target struct {
 	// is too far, or whose endpoints all fail a health check that others pass: kept so that a wrong verdict cannot remove the
 	// last route (fail static), tried only when everything else is exhausted.
 	LastResort bool
+	// Failing marks a last resort whose endpoints all fail the health check. It comes after the others.
+	Failing bool `json:",omitempty"`
 }
 
 // Served is one exported service port of this cluster.

@@ -70,6 +70,7 @@ const (
 	suspect    // its answers are overdue; a client with affinity stays with its cluster all the same
 	lastResort // the table doubts it, our own evidence does not
 	failing    // most of its calls fail, and it would pass this one on
+	failsCheck // all its pods fail their health check
 	down       // our own evidence is against the way to it
 	downLastResort
 	ranks
@@ -141,6 +142,8 @@ func (in *Input) gateways(target table.Target, turn degraded.Turn) []ranked {
 		rank = lastResort
 	}
 	switch {
+	case target.LastResort && target.Failing && target.Share == 0:
+		rank = failsCheck
 	case target.LastResort && (in.Fails == nil || target.Share == 0 && !in.passedFailing): // no call is meant for it
 	case in.takesTurn(target, turn):
 	case target.LastResort && target.Share == 0, in.hasLastResort() && in.Fails != nil && in.Fails(in.Route.Port, target.Cluster):

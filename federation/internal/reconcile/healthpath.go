@@ -23,7 +23,7 @@ var (
 )
 
 // serviceHealth decides what the health paths of our services answer. A cluster that can serve yields only to one
-// of a better rank, so the best one always says 200.
+// that stands better, so the best one always says 200.
 func serviceHealth(services []federation.ServiceName, in *routing.Inputs, struck []federation.DrillTarget, rule func(federation.ServiceName) routing.Ruling) map[federation.ServiceName]table.ServiceHealth {
 	if len(services) == 0 {
 		return nil
@@ -49,11 +49,12 @@ type pathStanding struct {
 	rank    routing.Rank
 	failing federation.Measure
 	struck  bool
+	// ill says that most of its pods fail, and that the policy lets traffic move.
+	ill bool
 	// stale says that the result of its check is old. Two clusters that do not hear each other must not each yield to the other.
 	stale bool
 }
 
-// standingOf counts a cluster as failing if most of its pods do, because a load balancer cannot prefer the others.
 func standingOf(x *federation.Export, in *routing.Inputs, struck []federation.DrillTarget, moves bool) pathStanding {
 	s := pathStanding{rank: routing.RankOut}
 	member, known := in.Members[x.Cluster]
@@ -62,11 +63,11 @@ func standingOf(x *federation.Export, in *routing.Inputs, struck []federation.Dr
 	}
 	for p := range x.CarriedPorts() {
 		record := in.Health[x.Cluster][p.Of(x.Service)]
-		s.rank, s.failing = min(s.rank, routing.RankPods(x.Cluster, record.HealthRecord, in.Drains)&^routing.RankFailing), s.failing.Worse(record.Failing)
+		s.rank, s.failing = min(s.rank, routing.RankPods(x.Cluster, record.HealthRecord, in.Drains)), s.failing.Worse(record.Failing)
 		s.stale = s.stale || moves && record.Failing.Known && in.Read[x.Cluster].Age(record) > freshRecord
 	}
-	if moves && routing.FailsCheck(s.failing) {
-		s.rank |= routing.RankFailing
+	if s.ill = moves && routing.FailsCheck(s.failing); !moves {
+		s.rank &^= routing.RankFailing
 	}
 	if slices.ContainsFunc(in.Drains, func(d federation.Drain) bool { return d.Covers(member, x.Service) }) {
 		s.rank |= routing.RankDrained
@@ -78,7 +79,8 @@ func standingOf(x *federation.Export, in *routing.Inputs, struck []federation.Dr
 }
 
 func (s pathStanding) yieldsTo(o pathStanding) bool {
-	return !o.struck && !o.stale && o.rank < s.rank && (s.rank&routing.RankDrained != 0 || routing.ChecksBetter(o.failing, s.failing))
+	better := routing.ChecksBetter(o.failing, s.failing)
+	return !o.struck && !o.stale && (o.rank < s.rank && (better || s.rank&routing.RankDrained != 0) || o.rank == s.rank && better && s.ill && !o.ill)
 }
 
 func (s pathStanding) answer(yields bool) table.ServiceHealth {

@@ -23,7 +23,9 @@ const (
 // zoning is what zones mean for this cluster's gateways and pods. It is immutable.
 type zoning struct {
 	// out are the zones that drains and drills take out of use, sorted.
-	out      []federation.Zone
+	out []federation.Zone
+	// drilled says that a drill has taken one of them. Their pods must not come to its rescue.
+	drilled  bool
 	replicas map[string]table.Replica
 	// gateways counts those that take new clients, by zone. The empty zone stands for unknown ones.
 	gateways map[federation.Zone]int
@@ -40,6 +42,7 @@ type zoneWatch struct {
 // update takes in a round. last is the offer of the round before, if any.
 func (w *zoneWatch) update(r *round, drains []federation.Drain, last *offer) {
 	next := &zoning{out: zonesOutOfUse(r, drains), gateways: map[federation.Zone]int{}}
+	next.drilled = len(zonesOutOfUse(r, nil)) > 0
 	next.place(r)
 	if w.current != nil {
 		next.demand = w.current.demand
@@ -129,7 +132,7 @@ func (z *zoning) inUse(p PortEndpoints) PortEndpoints {
 	p.Ready = slices.DeleteFunc(slices.Clone(p.Ready), func(address string) bool { _, found := slices.BinarySearch(out, address); return found })
 	if len(p.Ready) == 0 {
 		p.Terminating = out
-	} else {
+	} else if !z.drilled {
 		p.drained = out
 	}
 	p.ByZone, p.Zones = maps.Clone(p.ByZone), slices.Clone(p.Zones)

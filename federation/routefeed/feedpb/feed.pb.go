@@ -3535,7 +3535,9 @@ type Target struct {
 	Weight     uint32                 `protobuf:"varint,2,opt,name=weight,proto3" json:"weight,omitempty"`
 	LastResort bool                   `protobuf:"varint,3,opt,name=last_resort,json=lastResort,proto3" json:"last_resort,omitempty"`
 	// In thousandths of new connections; operators that know no shares leave it out everywhere.
-	Share         uint32 `protobuf:"varint,4,opt,name=share,proto3" json:"share,omitempty"`
+	Share uint32 `protobuf:"varint,4,opt,name=share,proto3" json:"share,omitempty"`
+	// A last resort that comes after the others.
+	Failing       bool `protobuf:"varint,5,opt,name=failing,proto3" json:"failing,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3596,6 +3598,13 @@ func (x *Target) GetShare() uint32 {
 		return x.Share
 	}
 	return 0
+}
+
+func (x *Target) GetFailing() bool {
+	if x != nil {
+		return x.Failing
+	}
+	return false
 }
 
 type Served struct {
@@ -5904,13 +5913,14 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\x03pod\x18\x02 \x01(\v2\x1c.causeway.routefeed.v1.PodIDR\x03pod\"W\n" +
 	"\x04Tier\x12\x16\n" +
 	"\x06region\x18\x01 \x01(\tR\x06region\x127\n" +
-	"\atargets\x18\x02 \x03(\v2\x1d.causeway.routefeed.v1.TargetR\atargets\"q\n" +
+	"\atargets\x18\x02 \x03(\v2\x1d.causeway.routefeed.v1.TargetR\atargets\"\x8b\x01\n" +
 	"\x06Target\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12\x16\n" +
 	"\x06weight\x18\x02 \x01(\rR\x06weight\x12\x1f\n" +
 	"\vlast_resort\x18\x03 \x01(\bR\n" +
 	"lastResort\x12\x14\n" +
-	"\x05share\x18\x04 \x01(\rR\x05share\"\x92\x04\n" +
+	"\x05share\x18\x04 \x01(\rR\x05share\x12\x18\n" +
+	"\afailing\x18\x05 \x01(\bR\afailing\"\x92\x04\n" +
 	"\x06Served\x126\n" +
 	"\x04port\x18\x01 \x01(\v2\".causeway.routefeed.v1.ServicePortR\x04port\x12\x1c\n" +
 	"\tendpoints\x18\x02 \x03(\tR\tendpoints\x12B\n" +

@@ -2,6 +2,7 @@ package podwatch
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation/degraded"
@@ -10,6 +11,9 @@ import (
 	"github.com/causeway-mesh/causeway/gateway/internal/answer"
 	"github.com/causeway-mesh/causeway/gateway/socket"
 )
+
+// groupPatience is how long a pod may take to accept before those with worse marks are tried too.
+const groupPatience = 4 * endpoint.Quick
 
 // Connect picks a pod for a plain TCP connection, dials it, and judges it by what becomes of the connection.
 func (w *Watch) Connect(ctx context.Context, served table.Served, r endpoint.Request, wait endpoint.Wait) (*socket.Conn, error) {
@@ -21,6 +25,7 @@ func (w *Watch) Connect(ctx context.Context, served table.Served, r endpoint.Req
 		return nil, err
 	}
 	defer p.release()
+	p.plain = true
 	c, err := p.Dial(ctx, r, nil, wait)
 	if err != nil {
 		p.Report(degraded.Declined)
@@ -47,17 +52,20 @@ func (p *Pick) Dial(ctx context.Context, r endpoint.Request, avoid []uint32, wai
 	var groups [][]string
 	if err != nil {
 		s.mu.Lock()
-		groups = s.dialOrder(p.Pod, avoid, time.Since(epoch))
+		groups = s.dialOrder(p.Pod, avoid, time.Since(epoch), !p.plain)
 		s.mu.Unlock()
 	}
-	for ; err != nil && !ended && len(groups) > 0; groups = groups[1:] {
-		if sticky {
-			c, err = endpoint.Connect(ctx, table.Served{Endpoints: groups[0], Affinity: true}, r, wait)
-		} else {
-			c, err = endpoint.DialInOrder(ctx, groups[0], wait)
+	for i := 0; err != nil && !ended && i < len(groups); i++ {
+		switch {
+		case sticky:
+			c, err = endpoint.Connect(ctx, table.Served{Endpoints: groups[i], Affinity: true}, r, wait)
+		case i < len(groups)-1:
+			c, err = endpoint.DialInOrder(ctx, groups[i], endpoint.Wait{Patience: min(wait.Patience, groupPatience), Over: wait.Over})
+		default:
+			c, err = endpoint.DialInOrder(ctx, slices.Concat(groups...), wait)
 		}
 	}
-	if err != nil {
+	if p.unreached = err != nil; p.unreached {
 		return nil, err
 	}
 	if c.Remote() != p.Pod.at {

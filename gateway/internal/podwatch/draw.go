@@ -103,9 +103,9 @@ func (s *service) draw(except func(*Pod) bool, avoid []uint32, now time.Duration
 	return best, bestRank
 }
 
-// dialOrder lists the addresses by rank, in groups of the same marks, without those of silent pods. A group has all the
-// caller's patience before the next is tried. Within its rank, tried comes last.
-func (s *service) dialOrder(tried *Pod, avoid []uint32, now time.Duration) (groups [][]string) {
+// dialOrder lists the addresses by rank, in groups of the same marks, with or without silent pods.
+// Within its rank, tried comes last.
+func (s *service) dialOrder(tried *Pod, avoid []uint32, now time.Duration, silent bool) (groups [][]string) {
 	pods := slices.DeleteFunc(slices.Clone(s.pods), tried.is)
 	rand.Shuffle(len(pods), func(i, j int) { pods[i], pods[j] = pods[j], pods[i] })
 	pods = append(pods, tried)
@@ -113,7 +113,7 @@ func (s *service) dialOrder(tried *Pod, avoid []uint32, now time.Duration) (grou
 		return cmp.Or(cmp.Compare(a.marks, b.marks), cmp.Compare(a.rank(avoid, now, degraded.Fallback), b.rank(avoid, now, degraded.Fallback)))
 	})
 	for i, p := range pods {
-		if p.marks >= rankSilent {
+		if p.marks >= rankSilent && !silent {
 			break
 		}
 		if i == 0 || p.marks != pods[i-1].marks {

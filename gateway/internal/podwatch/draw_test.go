@@ -106,7 +106,7 @@ func TestTheNeighbourOfPodsThatAreSetAsideGetsOnlyItsShare(t *testing.T) {
 	for range serving * each {
 		p, _ := s.pick(nil, 0)
 		picked[p.Address]++
-		triedNext[s.dialOrder(p, nil, 0)[0][0]]++
+		triedNext[s.dialOrder(p, nil, 0, true)[0][0]]++
 	}
 	for _, p := range s.pods {
 		for _, got := range []int{picked[p.Address], triedNext[p.Address]} {

@@ -25,6 +25,8 @@ type Pick struct {
 	service         *service
 	call            degraded.Call
 	affinity, alone bool
+	// plain is a TCP connection, which no timeout would free from a frozen pod. unreached says that Dial has failed.
+	plain, unreached bool
 }
 
 // SetZone says where this gateway is; empty is unknown.
@@ -38,7 +40,10 @@ func (w *Watch) Pick(served *table.Served, r endpoint.Request, avoid []uint32) (
 	defer s.mu.Unlock()
 	p := Pick{watch: w, service: s, affinity: served.Affinity, alone: len(s.pods) < 2}
 	if r.Pod != "" || len(s.pods) == 0 || served.Affinity && r.Client.IsValid() {
-		order, err := endpoint.Order(table.Served{Pods: served.Pods, Affinity: true, Endpoints: s.best(now)}, r)
+		best := s.best(now)
+		s.mu.Unlock() // hashing many pods takes long
+		order, err := endpoint.Order(table.Served{Pods: served.Pods, Affinity: true, Endpoints: best}, r)
+		s.mu.Lock()
 		if err != nil {
 			return Pick{}, err
 		}
@@ -100,17 +105,19 @@ func (p *Pick) Done() {
 func (p *Pick) release() {
 	p.service.mu.Lock()
 	defer p.service.mu.Unlock()
-	p.Pod.load--
-	p.call.Accepted()
+	if p.Pod.load--; !p.unreached {
+		p.call.Accepted()
+	}
 }
 
-// Keeps says whether a flow stays with its pod: the table has it, and no pod that takes datagrams has better marks.
+// Keeps says whether a flow stays with its pod: the table has it, and if it is drained or fails its check, no pod
+// that takes datagrams has better marks.
 func (w *Watch) Keeps(served *table.Served, pod *Pod) bool {
 	now := time.Since(epoch)
 	s := w.lock(served, now)
 	defer s.mu.Unlock()
 	pod = s.byAddress[pod.at]
-	return pod != nil && (pod.marks&^rankUnchecked == 0 || !slices.ContainsFunc(s.pods, func(o *Pod) bool {
+	return pod != nil && (pod.marks&(rankDrained|rankFailing) == 0 || !slices.ContainsFunc(s.pods, func(o *Pod) bool {
 		return o.marks < pod.marks && (o.closedUntil == 0 || now-o.closedUntil > forgetAfter)
 	}))
 }

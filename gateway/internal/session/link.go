@@ -161,7 +161,8 @@ func (l *link) renewIn(d time.Duration) {
 }
 
 func (l *link) ready(pod string) bool {
-	return slices.Contains(l.deps.Table().Served[l.b.port].Endpoints, pod)
+	served := l.deps.Table().Served[l.b.port]
+	return slices.Contains(served.Endpoints, pod) || slices.Contains(served.Drained, pod)
 }
 
 // closeIfUnused ends an idle link that has been replaced, or that would hold up its gateway's drain while another

@@ -20,7 +20,7 @@ func (s *Search) openLocal(ctx context.Context) (up Conn, err error) {
 	c := s.Connector
 	switch {
 	case s.Route.Port.Protocol == federation.UDP:
-		up.UDP, err = udp.Dial(c.deps.Pods, s.Table.Served[s.Route.Port], s.endpointRequest(), c.deps.Room, c.deps.Recorder.UDP(telemetry.Egress, s.Route.Port))
+		up.UDP, err = udp.Dial(c.deps.Pods, c.deps.Table().Served[s.Route.Port], s.endpointRequest(), c.deps.Room, c.deps.Recorder.UDP(telemetry.Egress, s.Route.Port))
 	case s.Request.Version != 0:
 		up.Pooled, err = s.pickPod(ctx)
 	default:
@@ -34,7 +34,7 @@ func (s *Search) openLocal(ctx context.Context) (up Conn, err error) {
 
 // dialEndpoint opens a TCP connection, and sends the PROXY protocol's header if the service asks for it.
 func (s *Search) dialEndpoint(ctx context.Context) (*socket.Conn, error) {
-	deps, served := &s.Connector.deps, s.Table.Served[s.Route.Port]
+	deps, served := &s.Connector.deps, s.Connector.deps.Table().Served[s.Route.Port]
 	conn, err := deps.Pods.Connect(ctx, served, s.endpointRequest(), s.endpointWait(ctx))
 	if err != nil {
 		return nil, err
