@@ -36,6 +36,7 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/internal/charter"
 	"github.com/causeway-mesh/causeway/controllers/internal/deadgateway"
 	"github.com/causeway-mesh/causeway/controllers/internal/dnswatch"
+	"github.com/causeway-mesh/causeway/controllers/internal/gatewayneed"
 	"github.com/causeway-mesh/causeway/controllers/internal/httproute"
 	"github.com/causeway-mesh/causeway/controllers/internal/monitor"
 	"github.com/causeway-mesh/causeway/controllers/policy"
@@ -98,6 +99,7 @@ func All(mgr ctrl.Manager, d Deps) []Controller {
 		serviceimport.NewController(mgr.GetClient(), recorder, d.Engine, elected),
 		deadgateway.NewController(mgr.GetClient(), d.Engine, elected),
 		binding.NewController(mgr.GetClient(), recorder),
+		gatewayneed.NewController(mgr.GetClient(), d.Engine),
 		accesspolicy.NewController(recorder, d.Engine),
 		httproute.NewController(recorder, d.Engine),
 		policy.NewController(mgr.GetClient(), recorder, d.Engine),
