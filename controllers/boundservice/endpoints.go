@@ -19,7 +19,7 @@ const OwnerDocs = "docs/reference/names.md#beside-a-database-operator"
 // endpointsPrefix begins the labels and annotations that Kubernetes' Endpoints controller writes.
 const endpointsPrefix = "endpoints.kubernetes.io/"
 
-// Ours says whether Causeway has written a slice, which then leads to the gateways.
+// Ours says whether Causeway has written a slice, which then leads to the gateways, unless it has LabelLocalPods.
 func Ours(slice *discoveryv1.EndpointSlice) bool {
 	return slice.Labels[discoveryv1.LabelManagedBy] == api.ManagedBy
 }

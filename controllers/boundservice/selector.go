@@ -1,6 +1,6 @@
 // Package boundservice has what the operator and causewayctl must agree on about a Service that is bound to an import.
 //
-// It owns the marks of `causewayctl bind --always`, the guard in a selector, and the rule for whose a Service's
+// It owns the marks of `causewayctl bind --always` and `bypass`, the guard in a selector, and the rule for whose a Service's
 // endpoints are. It leaves all reads and writes to controllers/internal/binding and cmd/internal/servicebind.
 //
 // It is pure, so any goroutine may call it.

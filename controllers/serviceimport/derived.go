@@ -18,6 +18,7 @@ import (
 	mcs "sigs.k8s.io/mcs-api/pkg/apis/v1beta1"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
+	"github.com/causeway-mesh/causeway/controllers/boundservice"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/engine"
 )
@@ -141,6 +142,10 @@ func (c *Controller) writeSlices(ctx context.Context, view *engine.View, i *mcs.
 		return !slices.Contains(service.Spec.IPFamilies, corev1.IPFamily(addressType(address)))
 	})
 	out.noFamily = out.noFamily || offered > 0 && len(usable) == 0
+	out.unserved = len(usable) == 0
+	if !out.unserved && boundservice.NoGateway(i) { // an earlier leader has given up on the others
+		declined = append(declined, existing...)
+	}
 	now := c.now()
 	last := c.seen.see(now, view.Gateways, usable, existing)
 	addresses, wait := next(now, existing, usable, declined, last)

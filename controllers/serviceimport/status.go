@@ -14,6 +14,7 @@ import (
 	mcs "sigs.k8s.io/mcs-api/pkg/apis/v1beta1"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
+	"github.com/causeway-mesh/causeway/controllers/boundservice"
 	"github.com/causeway-mesh/causeway/controllers/condition"
 	"github.com/causeway-mesh/causeway/controllers/internal/uncarried"
 	"github.com/causeway-mesh/causeway/federation"
@@ -33,6 +34,7 @@ type outcome struct {
 	idle      bool
 	endpoints int
 	away      time.Time // since when no gateway takes clients; zero is that one does
+	unserved  bool      // no gateway takes clients now, though one may be about to connect
 	failed    []string  // "gateway gw-1, port 80: address in use"
 	foreign   string    // what stands in the way: `Service "derived-x"`
 	wait      time.Duration
@@ -100,6 +102,9 @@ func setStatus(view *engine.View, i *mcs.ServiceImport, m merged, o outcome) {
 		condition.False(list, ready, string(mcs.ServiceImportReasonPending), "waits for a gateway of this cluster to connect to the operator", i.Generation)
 	case !o.away.IsZero():
 		condition.False(list, ready, string(mcs.ServiceImportReasonPending), "no gateway of this cluster has taken new clients since "+o.away.UTC().Format(time.RFC3339)+": look at its gateways", i.Generation)
+	case o.unserved && boundservice.NoGateway(i):
+		// A new leader waits for the gateways in the slices. Bound Services must not return to them meanwhile.
+		meta.FindStatusCondition(*list, ready).ObservedGeneration = i.Generation
 	default:
 		condition.True(list, ready, string(mcs.ServiceImportReasonReady), "clients reach it through this cluster's gateways", i.Generation)
 	}

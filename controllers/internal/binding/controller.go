@@ -8,10 +8,12 @@
 //
 // Invariants:
 //  1. It never writes a slice that is not ours. Of a user's Service it writes only the guard in the
-//     selector, and adds that only after `bind --always`, while the service has an active cluster.
+//     selector, and adds that only after `bind --always` or `bypass`, while the service has an active cluster.
 //  2. A binding that cannot work adds no slice. One that is in force when a port ceases to match
 //     keeps its other ports.
 //  3. While a Service with a selector has a ready pod, the gateways are not ready in its slices.
+//  4. Its slices have pods only while no gateway takes clients, and the import is known to need none.
+//  5. A bypassed Service gets no slice, and loses those that it has once it has a ready pod.
 package binding
 
 import (
@@ -42,8 +44,9 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 )
 
-// The cache's indexes: Services by the derived Service of the import that they name, and EndpointSlices by their Service.
-const byDerived, byService = "binding.derived", "binding.service"
+// The cache's indexes: Services by the derived Service of the import that they name, EndpointSlices by their
+// Service, and ServiceExports by the Service that has their pods.
+const byDerived, byService, bySource = "binding.derived", "binding.service", "binding.source"
 
 // Controller binds Services.
 type Controller struct {
@@ -72,6 +75,7 @@ func (c *Controller) Register(mgr ctrl.Manager) error {
 	c.reader = mgr.GetAPIReader()
 	ctx, indexer := context.Background(), mgr.GetFieldIndexer()
 	err := errors.Join(
+		indexer.IndexField(ctx, &mcs.ServiceExport{}, bySource, sourceOf),
 		indexer.IndexField(ctx, &corev1.Service{}, byDerived, func(service client.Object) []string {
 			if name, bound := service.GetAnnotations()[api.AnnotationImport]; bound {
 				return []string{derivedName(service.GetNamespace(), name)}
@@ -93,6 +97,7 @@ func (c *Controller) Register(mgr ctrl.Manager) error {
 		Watches(&corev1.Service{}, watch(client.Object.GetName)).
 		Watches(&discoveryv1.EndpointSlice{}, watch(func(o client.Object) string { return o.GetLabels()[discoveryv1.LabelServiceName] })).
 		Watches(&mcs.ServiceImport{}, watch(func(o client.Object) string { return derivedName(o.GetNamespace(), o.GetName()) })).
+		Watches(&mcs.ServiceExport{}, watch(client.Object.GetName)).
 		WithOptions(controller.Options{MaxConcurrentReconciles: 4, NewQueue: trigger.Queue}).
 		Complete(c)
 }
@@ -101,15 +106,19 @@ func derivedName(namespace, imported string) string {
 	return serviceimport.DerivedName(federation.ServiceName{Namespace: namespace, Name: imported})
 }
 
-// concerned are a Service and, if that is a derived one, those that are bound to its import.
+// concerned are a Service and the bound ones that may copy its slices.
 func (c *Controller) concerned(ctx context.Context, service client.ObjectKey) []reconcile.Request {
-	var bound corev1.ServiceList
-	if service.Name == "" || c.client.List(ctx, &bound, client.InNamespace(service.Namespace), client.MatchingFields{byDerived: service.Name}, client.UnsafeDisableDeepCopy) != nil {
-		return nil // a slice of no Service, or the cache is closed
+	if service.Name == "" {
+		return nil // a slice of no Service
 	}
 	out := []reconcile.Request{{NamespacedName: service}}
-	for i := range bound.Items {
-		out = append(out, reconcile.Request{NamespacedName: client.ObjectKeyFromObject(&bound.Items[i])})
+	for _, derived := range append(c.withoutGateways(ctx, service), service.Name) {
+		var bound corev1.ServiceList
+		// It fails only when the cache is closed.
+		_ = c.client.List(ctx, &bound, client.InNamespace(service.Namespace), client.MatchingFields{byDerived: derived}, client.UnsafeDisableDeepCopy)
+		for i := range bound.Items {
+			out = append(out, reconcile.Request{NamespacedName: client.ObjectKeyFromObject(&bound.Items[i])})
+		}
 	}
 	return out
 }
@@ -138,11 +147,7 @@ func (c *Controller) importOf(ctx context.Context, service *corev1.Service) (*mc
 	if !bound {
 		return nil, nil
 	}
-	var imported mcs.ServiceImport
-	if err := c.client.Get(ctx, client.ObjectKey{Namespace: service.Namespace, Name: name}, &imported); err != nil {
-		return nil, client.IgnoreNotFound(err)
-	}
-	return &imported, nil
+	return find[mcs.ServiceImport](ctx, c.client, service.Namespace, name)
 }
 
 // bind writes the slices of a Service, which is empty if it has gone. moved is as followSelector returns it.
@@ -160,6 +165,11 @@ func (c *Controller) bind(ctx context.Context, key client.ObjectKey, service *co
 		}
 	}
 	switch _, bound := service.Annotations[api.AnnotationImport]; {
+	case bound && boundservice.Bypassed(service):
+		c.tell(service, corev1.EventTypeWarning, "Bypassed", "calls go to the Service's own pods, past the gateways and their policies, until `causewayctl bypass --undo`")
+		if !anyReady(others) { // Kubernetes has yet to list the pods
+			return nil
+		}
 	case bound:
 		if want, err = c.wanted(ctx, service, imported, moved, have, others); err != nil {
 			return err
@@ -189,6 +199,10 @@ func (c *Controller) wanted(ctx context.Context, service *corev1.Service, import
 	name, selects := service.Annotations[api.AnnotationImport], boundservice.SelectsPods(service)
 	_, moving := service.Annotations[boundservice.AnnotationMoving]
 	inForce := slices.ContainsFunc(have, func(s discoveryv1.EndpointSlice) bool { return s.Labels[api.AnnotationImport] == name })
+	pods, err := c.localPods(ctx, service, imported)
+	if err != nil {
+		return nil, err
+	}
 	switch reason, cause, remedy := serviceimport.BindingFault(service, imported); {
 	case reason == "PortMismatch" && inForce:
 		c.tell(service, corev1.EventTypeWarning, reason, fmt.Sprintf("only some ports are bound, because %s: %s", cause, remedy))
@@ -198,6 +212,10 @@ func (c *Controller) wanted(ctx context.Context, service *corev1.Service, import
 	case selects && boundservice.Fenced(imported) && !moving:
 		c.tell(service, corev1.EventTypeWarning, api.ReasonBoundSelector, fmt.Sprintf("the import %s has an active cluster, but the Service's selector leads callers "+
 			"to its own pods, past the fence: see `causewayctl check`", name))
+	case len(pods) > 0:
+		c.tell(service, corev1.EventTypeWarning, "NoGateway", "no gateway takes clients, so calls go to this cluster's pods and follow no policy until one is back")
+	case service.Annotations[boundservice.AnnotationBypass] == boundservice.BypassEnding:
+		c.tell(service, corev1.EventTypeNormal, "Bound", "the bypass is being undone")
 	case selects && moved:
 		c.tell(service, corev1.EventTypeWarning, reasonChanged, "the Service has a selector again, so calls go to its own pods, past the gateways and their policies, "+
 			"while one is ready. Move the selector in the manifests: docs/reference/names.md#in-manifests")
@@ -210,10 +228,10 @@ func (c *Controller) wanted(ctx context.Context, service *corev1.Service, import
 	}
 	key, derived := client.ObjectKey{Namespace: service.Namespace, Name: derivedName(service.Namespace, name)}, &corev1.Service{}
 	if err := c.client.Get(ctx, key, derived); err != nil {
-		return nil, client.IgnoreNotFound(err) // its creation brings us here again
+		return pods, client.IgnoreNotFound(err) // its creation brings us here again
 	}
 	sources, err := c.slicesOf(ctx, key)
-	return copies(service, derived, sources, selects && anyReady(others)), err
+	return append(pods, copies(service, derived, sources, len(pods) > 0 || selects && anyReady(others))...), err
 }
 
 // write turns have into want, and deletes last.

@@ -68,13 +68,14 @@ func (c *Controller) inManifests(ctx context.Context, key client.ObjectKey) (boo
 // that is no longer bound. It updates service, and returns when to try again; 0 is no need.
 func (c *Controller) guardSelector(ctx context.Context, service *corev1.Service, imported *mcs.ServiceImport, moved bool) (time.Duration, error) {
 	_, bound := service.Annotations[api.AnnotationImport]
+	_, borrowed := service.Annotations[boundservice.AnnotationBorrowed] // a new fence ends a bypass
 	next := service.DeepCopy()
 	switch guarded := boundservice.Guarded(service); {
 	case guarded && !bound:
 		next.Spec.Selector = boundservice.Selector(service)
 		_, err := c.replace(ctx, service, next)
 		return 0, err
-	case guarded || !moved || !boundservice.Fenced(imported) || imported.Name != service.Name:
+	case guarded || !boundservice.Fenced(imported) || !borrowed && (!moved || imported.Name != service.Name):
 		return 0, nil
 	}
 	limiter, putBack := c.limiter(client.ObjectKeyFromObject(service)), boundservice.SelectsPods(service)

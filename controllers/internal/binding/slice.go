@@ -23,14 +23,7 @@ func copies(service, derived *corev1.Service, sources []discoveryv1.EndpointSlic
 		if len(ports) == 0 || source.Labels[discoveryv1.LabelManagedBy] != api.ManagedBy || !slices.Contains(service.Spec.IPFamilies, corev1.IPFamily(source.AddressType)) {
 			continue
 		}
-		slice := discoveryv1.EndpointSlice{AddressType: source.AddressType, Ports: ports, ObjectMeta: metav1.ObjectMeta{
-			Namespace: service.Namespace, Name: service.Name + "-causeway" + strings.TrimPrefix(source.Name, derived.Name),
-			Labels: map[string]string{
-				discoveryv1.LabelServiceName: service.Name, discoveryv1.LabelManagedBy: api.ManagedBy, api.LabelManagedBy: api.ManagedBy,
-				api.AnnotationImport: service.Annotations[api.AnnotationImport],
-			},
-			OwnerReferences: []metav1.OwnerReference{{APIVersion: "v1", Kind: "Service", Name: service.Name, UID: service.UID}},
-		}}
+		slice := emptySlice(service, strings.TrimPrefix(source.Name, derived.Name), source.AddressType, ports)
 		for _, e := range source.Endpoints {
 			e := *e.DeepCopy()
 			inUse := ptr.Deref(e.Conditions.Ready, true) // on standby, one that is stopping must not be turned to
@@ -42,7 +35,18 @@ func copies(service, derived *corev1.Service, sources []discoveryv1.EndpointSlic
 	return out
 }
 
-// portsOf gives each port of a Service the egress port that a derived Service's slice has for the same number and protocol.
+func emptySlice(service *corev1.Service, suffix string, family discoveryv1.AddressType, ports []discoveryv1.EndpointPort) discoveryv1.EndpointSlice {
+	return discoveryv1.EndpointSlice{AddressType: family, Ports: ports, ObjectMeta: metav1.ObjectMeta{
+		Namespace: service.Namespace, Name: service.Name + "-causeway" + suffix,
+		Labels: map[string]string{
+			discoveryv1.LabelServiceName: service.Name, discoveryv1.LabelManagedBy: api.ManagedBy, api.LabelManagedBy: api.ManagedBy,
+			api.AnnotationImport: service.Annotations[api.AnnotationImport],
+		},
+		OwnerReferences: []metav1.OwnerReference{{APIVersion: "v1", Kind: "Service", Name: service.Name, UID: service.UID}},
+	}}
+}
+
+// portsOf gives each port of a Service the target port that another Service's slice has for the same number and protocol.
 func portsOf(service, derived *corev1.Service, source *discoveryv1.EndpointSlice) (out []discoveryv1.EndpointPort) {
 	for _, p := range service.Spec.Ports {
 		same := slices.IndexFunc(derived.Spec.Ports, func(d corev1.ServicePort) bool { return d.Port == p.Port && d.Protocol == p.Protocol })
