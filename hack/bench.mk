@@ -154,6 +154,10 @@ bench-tracing: measured-gateway proxies otlp-receiver ## gateway CPU per HTTP re
 	@go test -tags bench -count=1 -v -timeout 30m ./e2e/gatewaybench -run '^TestTracingCost$$' -args -gateway "$(MEASURED)" -out "$(CURDIR)/out/bench" \
 	  -otlp-receiver "$(BIN)/otlp-receiver" $(FLAGS) $(if $(ROUNDS),-rounds $(ROUNDS)) $(if $(PROFILE),-profiles "$(abspath $(PROFILE))") | $(GOSSIP_LINES)
 
+.PHONY: bench-bypass
+bench-bypass: assets ## time to bypass 200 Services, compared with the API server's bare writes
+	@go test -tags bench -count=1 -v ./cmd/internal/servicebind -run '^TestBenchBypass$$' | $(GOSSIP_LINES)
+
 .PHONY: bench-wan
 bench-wan: prerequisites ## throughput of the link emulator; also builds bin/causeway-wan
 	@mkdir -p $(BIN) && $(GOBUILD) -o $(BIN)/causeway-wan ./e2e/wanctl

@@ -51,6 +51,7 @@ func unbindCommand(f *flags) *cobra.Command {
 		Long: `Undo "causewayctl bind". The Service stays. If its export takes the pods from another
 Service, it gets that one's selector, and NAME-pods is deleted if --always has created it.
 If the service has an active cluster, that leads callers past the fence, and needs --force.
+It works while operators and gateways are down.
 
 SERVICE is name or namespace/name.`,
 		Example: "  causewayctl unbind shop/checkout --context us-east",

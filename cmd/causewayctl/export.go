@@ -79,19 +79,10 @@ func serviceCommand(f *flags, cmd *cobra.Command, run func(context.Context, clie
 	given := cmd.Flags().StringP("namespace", "n", "", "namespace of SERVICE, if it names none (default: the context's namespace)")
 	timeout := cmd.Flags().Duration("timeout", time.Minute, "how long to wait for the operator")
 	cmd.Args = cobra.ExactArgs(1)
-	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
-		namespace, name, qualified := strings.Cut(args[0], "/")
-		if !qualified {
-			name = args[0]
-			if namespace, err = f.ofContext(*given, f.context); err != nil {
-				return err
-			}
-		}
-		if len(validation.IsDNS1123Label(namespace))+len(validation.IsDNS1123Label(name)) > 0 {
-			return fmt.Errorf("%.140q names no Service: write NAME or NAMESPACE/NAME", namespace+"/"+name)
-		}
-		if *given != "" && *given != namespace {
-			return fmt.Errorf("%s is not in --namespace %s: give the namespace once", args[0], *given)
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		service, err := f.serviceKey(args[0], *given)
+		if err != nil {
+			return err
 		}
 		kube, err := f.kube()
 		if err != nil {
@@ -99,7 +90,25 @@ func serviceCommand(f *flags, cmd *cobra.Command, run func(context.Context, clie
 		}
 		ctx, cancel := context.WithTimeout(cmd.Context(), *timeout)
 		defer cancel()
-		return run(ctx, kube, client.ObjectKey{Namespace: namespace, Name: name})
+		return run(ctx, kube, service)
 	}
 	return cmd
+}
+
+// serviceKey reads the argument SERVICE. given is the value of --namespace.
+func (f *flags) serviceKey(arg, given string) (key client.ObjectKey, err error) {
+	namespace, name, qualified := strings.Cut(arg, "/")
+	if !qualified {
+		name = arg
+		if namespace, err = f.ofContext(given, f.context); err != nil {
+			return key, err
+		}
+	}
+	if len(validation.IsDNS1123Label(namespace))+len(validation.IsDNS1123Label(name)) > 0 {
+		return key, fmt.Errorf("%.140q names no Service: write NAME or NAMESPACE/NAME", namespace+"/"+name)
+	}
+	if given != "" && given != namespace {
+		return key, fmt.Errorf("%s is not in --namespace %s: give the namespace once", arg, given)
+	}
+	return client.ObjectKey{Namespace: namespace, Name: name}, nil
 }

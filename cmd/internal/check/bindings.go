@@ -52,6 +52,8 @@ func (b Binding) judge() Result {
 	ours := func(slice discoveryv1.EndpointSlice) bool { return boundservice.Ours(&slice) }
 	selects, bypass := boundservice.SelectsPods(s), boundservice.Bypass(b.Slices)
 	switch reason, cause, remedy := serviceimport.BindingFault(s, b.Import); {
+	case metav1.HasAnnotation(s.ObjectMeta, boundservice.AnnotationBypass):
+		return b.judgeBypassed()
 	case reason != "":
 		return binding.fail("%s: %s", name, cause).fix("%s%s.", strings.ToUpper(remedy[:1]), remedy[1:])
 	case selects && fenced:
@@ -63,6 +65,8 @@ func (b Binding) judge() Result {
 			fix("See `kubectl --namespace %s describe service %s` and the import's conditions. The operator may need an upgrade, or the Service an IP family of the import.", s.Namespace, s.Name)
 	case metav1.HasAnnotation(s.ObjectMeta, boundservice.AnnotationMoving):
 		return binding.warn("`bind --always` or `unbind` has not finished with %s, whose calls go to its own pods", name).fix("Run that command again.")
+	case slices.ContainsFunc(b.Slices, hasLocalPods):
+		return binding.warn("no gateway takes the clients of %s, so its calls go to this cluster's pods and follow no policy", name).fix("Bring the gateways back. The calls then return by themselves.")
 	case selects && b.Moved:
 		return b.remedy(binding.warn("%s has its selector back, so calls go to its own pods, past the gateways and their policies", name))
 	case selects:

@@ -1,12 +1,13 @@
-// Package servicebind binds a Service to an import, and undoes that. It is behind `causewayctl bind` and `unbind`.
+// Package servicebind binds a Service to an import, and undoes that. It is behind `causewayctl bind`, `unbind` and `bypass`.
 //
-// It owns the order of the steps, in which the Service has endpoints throughout. It leaves the slices to the
-// operator. Any goroutine may call it, and a call that was interrupted can be repeated.
+// It owns the order of the steps, in which the Service has endpoints throughout. It leaves it to the operator to
+// write slices. Any goroutine may call it, and a call that was interrupted can be repeated.
 //
 // Invariants:
 //  1. It refuses before its first write.
-//  2. Of a Service's Endpoints and slices, it deletes only those that Kubernetes has made.
+//  2. Of a Service's Endpoints and slices, it deletes only those that Kubernetes or Causeway has made.
 //  3. It leaves no selector beside an active cluster that was not there before, unless it is forced.
+//  4. Unbind and Bypass need no operator and no gateway.
 package servicebind
 
 import (
@@ -58,6 +59,9 @@ func Bind(ctx context.Context, kube client.Client, key client.ObjectKey, o Optio
 		b.service = serviceFor(key, imported)
 	} else if err != nil {
 		return "", fmt.Errorf("reading Service %s: %w", key, err)
+	}
+	if metav1.HasAnnotation(b.service.ObjectMeta, boundservice.AnnotationBypass) {
+		return "", fmt.Errorf("%s is not changed, because it is bypassed: run `causewayctl bypass %[1]s --undo --yes` first", key)
 	}
 	before := b.service.DeepCopy()
 	metav1.SetMetaDataAnnotation(&b.service.ObjectMeta, api.AnnotationImport, name)

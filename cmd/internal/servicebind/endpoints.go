@@ -31,8 +31,12 @@ type endpoints struct {
 func (b binder) endpoints(ctx context.Context, service client.ObjectKey) (endpoints, error) {
 	var list discoveryv1.EndpointSliceList
 	err := b.kube.List(ctx, &list, client.InNamespace(service.Namespace), client.MatchingLabels{discoveryv1.LabelServiceName: service.Name})
-	out := endpoints{all: list.Items, pods: sets.New[string]()}
-	for _, slice := range list.Items {
+	return summarize(list.Items), err
+}
+
+func summarize(list []discoveryv1.EndpointSlice) endpoints {
+	out := endpoints{all: list, pods: sets.New[string]()}
+	for _, slice := range list {
 		ready := sets.New[string]()
 		for _, e := range slice.Endpoints {
 			if ptr.Deref(e.Conditions.Ready, true) {
@@ -41,12 +45,27 @@ func (b binder) endpoints(ctx context.Context, service client.ObjectKey) (endpoi
 		}
 		switch {
 		case boundservice.Ours(&slice):
-			out.imported, out.gatewaysReady = slice.Labels[api.AnnotationImport], out.gatewaysReady || len(ready) > 0
+			out.imported, out.gatewaysReady = slice.Labels[api.AnnotationImport], out.gatewaysReady || len(ready) > 0 && slice.Labels[boundservice.LabelLocalPods] == ""
 		case boundservice.FromKubernetes(&slice):
 			out.kubernetes, out.pods = append(out.kubernetes, slice), out.pods.Union(ready)
 		}
 	}
-	return out, err
+	return out
+}
+
+// mayNotDelete is why a command waits for the operator after all: Kubernetes' roles edit and admin lack that right.
+const mayNotDelete = "its EndpointSlices still lead to the gateways: no operator has removed them, and you need the right to delete endpointslices"
+
+// dropOurs deletes a binding's slices, in case no operator does.
+func dropOurs(ctx context.Context, kube client.Client, e endpoints) error {
+	for i := range e.all {
+		if slice := &e.all[i]; boundservice.Ours(slice) && slice.Labels[api.AnnotationImport] != "" {
+			if err := kube.Delete(ctx, slice); client.IgnoreNotFound(err) != nil {
+				return fmt.Errorf("deleting EndpointSlice %s: %w", slice.Name, err)
+			}
+		}
+	}
+	return nil
 }
 
 func (b binder) await(ctx context.Context, otherwise string, service client.ObjectKey, done func(endpoints) bool) error {

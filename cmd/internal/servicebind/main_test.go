@@ -18,6 +18,7 @@ import (
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/config"
 	metrics "sigs.k8s.io/controller-runtime/pkg/metrics/server"
 
 	"github.com/causeway-mesh/causeway/controllers"
@@ -72,22 +73,17 @@ func withCluster(m *testing.M) (err error) {
 		return err
 	}
 	defer func() { _, _ = manager.Process.Kill(), manager.Wait() }()
-	mgr, err := operator()
-	if err != nil {
+	if err := startOperator(); err != nil {
 		return err
 	}
-	ctx, cancel := context.WithCancel(context.Background())
-	ended := make(chan error)
-	go func() { ended <- mgr.Start(ctx) }()
 	if m.Run() != 0 {
 		err = errors.New("tests failed")
 	}
-	cancel()
-	return errors.Join(err, <-ended)
+	return errors.Join(err, stopOperator())
 }
 
 func operator() (ctrl.Manager, error) {
-	mgr, err := ctrl.NewManager(server.Config, ctrl.Options{Scheme: controllers.Scheme(), Metrics: metrics.Options{BindAddress: "0"}})
+	mgr, err := ctrl.NewManager(server.Config, ctrl.Options{Scheme: controllers.Scheme(), Metrics: metrics.Options{BindAddress: "0"}, Controller: config.Controller{SkipNameValidation: new(true)}})
 	if err != nil {
 		return nil, err
 	}

@@ -51,10 +51,16 @@ type rig struct {
 	name federation.ServiceName
 	// released is the manifest that Helm has applied last.
 	released string
+	// boundInGit says that the manifest has the binding, and no selector.
+	boundInGit bool
 }
 
 func newRig(t *testing.T) *rig {
 	t.Parallel()
+	return newSerialRig(t)
+}
+
+func newSerialRig(t *testing.T) *rig {
 	namespace := controllertest.Namespace(t, kube, "shop")
 	r := &rig{T: t, key: client.ObjectKey{Namespace: namespace, Name: "db"}, name: federation.ServiceName{Namespace: namespace, Name: "db"}}
 	for release, address := range map[string]string{"old": oldPod, "new": newPod} {
@@ -249,6 +255,9 @@ func (r *rig) checks(status check.Status, says ...string) check.Result {
 
 // manifest is the Service db of a release, as Git has it.
 func (r *rig) manifest(release string) string {
+	if r.boundInGit {
+		return r.boundManifest(release)
+	}
 	return fmt.Sprintf("apiVersion: v1\nkind: Service\nmetadata: {name: db, namespace: %s}\nspec: {selector: {app: db, %s: \"true\"}, ports: [{port: %d}]}\n", r.key.Namespace, release, port)
 }
 

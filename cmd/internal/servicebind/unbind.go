@@ -30,7 +30,9 @@ func Unbind(ctx context.Context, kube client.Client, key client.ObjectKey, force
 		return "", err
 	}
 	if !metav1.HasAnnotation(b.service.ObjectMeta, api.AnnotationImport) && pods == nil && !boundservice.Guarded(b.service) {
-		return fmt.Sprintf("nothing to do: %s is not bound", key), nil
+		if e, err := b.endpoints(ctx, key); err != nil || e.imported == "" { // slices outlast the annotation while no operator runs
+			return fmt.Sprintf("nothing to do: %s is not bound", key), err
+		}
 	}
 	if !boundservice.SelectsPods(b.service) && (pods != nil || boundservice.Selector(b.service) != nil) {
 		if err := b.maySelect(ctx, force); err != nil {
@@ -49,6 +51,7 @@ func Unbind(ctx context.Context, kube client.Client, key client.ObjectKey, force
 		b.service.Spec.Selector = boundservice.Selector(b.service)
 		delete(b.service.Annotations, api.AnnotationImport)
 		delete(b.service.Annotations, boundservice.AnnotationMoving)
+		forgetBypass(b.service)
 	})
 	if err != nil {
 		return "", err
@@ -60,7 +63,20 @@ func Unbind(ctx context.Context, kube client.Client, key client.ObjectKey, force
 			text += ": delete it if nothing else gives it endpoints"
 		}
 	}
-	return text, b.await(ctx, "the operator has not removed its slices; see `causewayctl check`", key, func(e endpoints) bool { return e.imported == "" })
+	return text, b.leaveGateways(ctx)
+}
+
+func (b binder) leaveGateways(ctx context.Context) error {
+	e, err := b.endpoints(ctx, b.key)
+	if err == nil {
+		err = dropOurs(ctx, b.kube, e)
+	}
+	if apierrors.IsForbidden(err) {
+		return b.await(ctx, mayNotDelete, b.key, func(e endpoints) bool { return e.imported == "" })
+	} else if err != nil {
+		return fmt.Errorf("the Service %s is changed, but may still lead to the gateways. Run the command again to go on: %w", b.key, err)
+	}
+	return nil
 }
 
 // maySelect refuses a selector that would lead past a fence, or have Kubernetes overwrite another controller's Endpoints.

@@ -1,0 +1,123 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"text/tabwriter"
+	"time"
+
+	"github.com/spf13/cobra"
+	"k8s.io/apimachinery/pkg/util/validation"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/causeway-mesh/causeway/cmd/internal/servicebind"
+	"github.com/causeway-mesh/causeway/controllers/boundservice"
+)
+
+type bypassFlags struct {
+	namespace string
+	yes, undo bool
+	ignore    []string
+	timeout   time.Duration
+}
+
+func bypassCommand(f *flags) *cobra.Command {
+	var o bypassFlags
+	cmd := &cobra.Command{
+		Use:   "bypass [SERVICE]",
+		Short: "Lead bound Services to their own pods, past Causeway",
+		Long: `Return the bound Services of a cluster, those of a namespace, or one SERVICE to this
+cluster's pods. It needs only the API server. Without --yes it shows what it would do.
+
+It lists and skips a Service that has no ready pod here, or whose fence, routes, residency
+or access rules need the gateways. Names in clusterset.local still lead to the gateways.
+
+A bypassed Service does not fail over, and follows no policy or drain. That lasts until
+--undo, which leaves each Service with its pods until the operator and a gateway are back.
+Both directions can be interrupted and run again.
+
+SERVICE is name or namespace/name.`,
+		Example: `  causewayctl bypass --context us-east
+  causewayctl bypass --context us-east --yes
+  causewayctl bypass --namespace shop --ignore route --yes
+  causewayctl bypass --context us-east --undo --yes`,
+		Args: cobra.MaximumNArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) (err error) {
+			scope := client.ObjectKey{Namespace: o.namespace}
+			switch {
+			case o.timeout <= 0:
+				err = fmt.Errorf("--timeout %s: give a positive duration", o.timeout)
+			case len(args) > 0:
+				scope, err = f.serviceKey(args[0], o.namespace)
+			case cmd.Flags().Changed("namespace") && len(validation.IsDNS1123Label(o.namespace)) > 0: // an empty variable must not mean all
+				err = fmt.Errorf("--namespace %.80q names no namespace: give one, or leave the flag out for the whole cluster", o.namespace)
+			}
+			if err != nil {
+				return err
+			}
+			kube, err := f.kube()
+			if err != nil {
+				return err
+			}
+			outcomes, err := o.run(cmd.Context(), kube, scope)
+			if err != nil && len(outcomes) == 0 {
+				return err
+			}
+			return errors.Join(err, o.print(f.out, scope, outcomes))
+		},
+	}
+	cmd.Flags().StringVarP(&o.namespace, "namespace", "n", "", "namespace of the Services (default: all, or for SERVICE the context's)")
+	cmd.Flags().BoolVar(&o.yes, "yes", false, "make the changes")
+	cmd.Flags().BoolVar(&o.undo, "undo", false, "bind bypassed Services as they were")
+	cmd.Flags().StringSliceVar(&o.ignore, "ignore", nil, "also bypass Services with these rules: access, residency, route, or unknown")
+	cmd.Flags().DurationVar(&o.timeout, "timeout", 2*time.Minute, "how long to wait for all Services")
+	cmd.MarkFlagsMutuallyExclusive("undo", "ignore")
+	return cmd
+}
+
+func (o bypassFlags) run(ctx context.Context, kube client.Client, scope client.ObjectKey) ([]servicebind.Outcome, error) {
+	ctx, cancel := context.WithTimeout(ctx, o.timeout)
+	defer cancel()
+	if o.undo {
+		if o.yes {
+			warn("Services keep their own pods until the operator has offered gateways for %s.", servicebind.DefaultSteady)
+		}
+		return servicebind.UndoBypass(ctx, kube, servicebind.UndoOptions{Scope: scope, Preview: !o.yes, Steady: servicebind.DefaultSteady})
+	}
+	options := servicebind.BypassOptions{Scope: scope, Preview: !o.yes}
+	for _, need := range o.ignore {
+		options.Ignore = append(options.Ignore, boundservice.Need(need))
+	}
+	return servicebind.Bypass(ctx, kube, options)
+}
+
+func (o bypassFlags) print(out io.Writer, scope client.ObjectKey, outcomes []servicebind.Outcome) error {
+	w, count := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0), map[servicebind.Result]int{}
+	line := func(format string, args ...any) { _, _ = fmt.Fprintf(w, format+"\n", args...) } // Flush reports an error
+	for i, one := range outcomes {
+		if count[one.Result]++; i == 0 {
+			line("SERVICE\tRESULT\tDETAIL")
+		}
+		line("%s\t%s\t%s", one.Service, one.Result, one.Detail)
+	}
+	state := "bound"
+	if o.undo {
+		state = "bypassed"
+	}
+	switch {
+	case len(outcomes) == 0 && scope.Name != "":
+		line("nothing to do: %s is not %s", scope, state)
+	case len(outcomes) == 0:
+		line("nothing to do: no Service in %s is %s", cmp.Or(scope.Namespace, "this cluster"), state)
+	case !o.yes:
+		line("\n%d planned, %d skipped. Nothing was changed: add --yes.", count[servicebind.Planned], count[servicebind.Skipped])
+	case o.undo:
+		line("\n%d restored. Open connections stay where they are.", count[servicebind.Restored])
+	default:
+		line("\n%d bypassed, %d skipped. Open connections stay where they are. To end the bypass, add --undo.", count[servicebind.Bypassed], count[servicebind.Skipped])
+	}
+	return w.Flush()
+}
