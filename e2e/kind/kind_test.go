@@ -69,6 +69,7 @@ func TestCauseway(t *testing.T) {
 		{"APromotionMovesTheActiveCluster", promotion},
 		{"AKilledGatewayCostsWhatWasOnIt", killGateways},
 		{"TheStoreIsSecuredBackedUpAndRestored", storeAdministration},
+		{"ABypassServesWhileCausewayIsStopped", bypass},
 		{"RequestsSurviveOperatorRollouts", rolloutOperators},
 		{"RequestsSurviveGatewayRollouts", rolloutGateways},
 		{"RequestsSurviveAnAPIServerRestart", restartAPIServer},
