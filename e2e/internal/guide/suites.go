@@ -54,6 +54,7 @@ func Pages() []Page {
 			"Turn them on": "it needs the reader's collector; the chart's tests render these values, and TestTracing runs gateways with their variables",
 		}},
 		{File: "troubleshoot.md", DemoOutput: []string{""}},
+		{File: "bypass.md"},
 		{File: "trust.md", Kind: []string{
 			"Decide who may call", "Decide who may export", "Replace a certificate", "Read the audit records", "Open the service again",
 		}},
