@@ -64,7 +64,7 @@ func (c *class) compare(now time.Duration) {
 	case vain && p.picked != Kind{} && alike == Kind{}: // the illness has spread beyond the calls that were compared
 		c.since, p.picked, p.diverted = now, Kind{}, 0
 	case vain && c.warms(now, &v, &there):
-		p.credit = min(habit, 1+fresh.all+fresh.open-there.all) - there.open // as many stay, and show whether the illness lasts
+		p.credit = min(habit, 1+fresh.all+fresh.open-there.all) - there.open                   // as many stay, and show whether the illness lasts
 		if p.pace = min(helpful*v.here.bad, habit/c.pooledRate(now)); there.ended() >= habit { // judge it anew
 			p.spent, p.diverted, c.since = p.spent+there.all+there.open, 0, now
 		}
