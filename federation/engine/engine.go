@@ -111,7 +111,7 @@ func New(cfg Config, deps Deps) *Engine {
 	e := &Engine{
 		shared: s, local: newLocalCache(), gateways: &gatewayRegistry{all: reconcile.Gateways{}},
 		state: reconcile.NewState(reconcile.Config{
-			Replica: cfg.Replica, GossipAddress: cfg.GossipAddress, GatewayGrace: cfg.GatewayGrace, LoadTimeout: cfg.LoadTimeout,
+			Replica: cfg.Replica, GossipAddress: cfg.GossipAddress, GatewayGrace: cfg.GatewayGrace, LoadTimeout: cfg.LoadTimeout, OnPanic: s.reportPanic,
 		}),
 		drills: drillagent.New(drillagent.Deps{Order: deps.Order, Sever: deps.Sever, SeverMeans: deps.SeverMeans}),
 	}

@@ -18,8 +18,8 @@ type (
 	BackendRefusal = reconcile.BackendRefusal
 )
 
-// RequireHTTPRules makes each leader term publish no table until SetHTTPRules has been called with its
-// epoch. Gateways keep their last table meanwhile. Call it before Lead.
+// RequireHTTPRules makes each leader term hold back its first table until SetHTTPRules has been called with its epoch:
+// for at most 30 s, or 2 s if a lease depends on it. Gateways keep their last table meanwhile. Call it before Lead.
 func (e *Engine) RequireHTTPRules() {
 	e.local.mu.Lock()
 	defer e.local.mu.Unlock()

@@ -36,6 +36,7 @@ type metrics struct {
 	rounds        prometheus.Histogram
 	failovers     *prometheus.CounterVec
 	recoveries    *recoveryMetrics
+	panics        *panicReports
 	// counted are the failovers that have a series of their own. Only a round uses it.
 	counted map[reconcile.Failover]bool
 }
@@ -45,7 +46,7 @@ const maxFailoverSeries = 10_000
 
 func newMetrics(reg prometheus.Registerer) *metrics {
 	m := &metrics{
-		view: newViewMetrics(), recoveries: newRecoveryMetrics(), counted: map[reconcile.Failover]bool{},
+		view: newViewMetrics(), recoveries: newRecoveryMetrics(), panics: newPanicReports(), counted: map[reconcile.Failover]bool{},
 		rounds: prometheus.NewHistogram(prometheus.HistogramOpts{
 			Name: "causeway_engine_round_seconds", Help: "Time of one round: verdicts, routing, publication.",
 			Buckets: prometheus.ExponentialBuckets(0.0001, 4, 8),
@@ -56,7 +57,7 @@ func newMetrics(reg prometheus.Registerer) *metrics {
 		}, []string{"service", "from", "to", "cause"}),
 	}
 	if reg != nil {
-		reg.MustRegister(&m.store, &m.gossip, m.view, m.rounds, m.failovers, m.recoveries.seconds)
+		reg.MustRegister(&m.store, &m.gossip, m.view, m.rounds, m.failovers, m.recoveries.seconds, m.panics.total)
 	}
 	return m
 }

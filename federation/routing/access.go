@@ -50,7 +50,7 @@ func (r *Router) ExplainDenied(only func(federation.ServicePort) bool) (decision
 					continue
 				}
 				seen[port] = true
-				if d, _ := r.w.weigh(port, course{}); d.Denied() {
+				if d, _, _ := r.solve(&r.w, port, course{}); d.Denied() {
 					decisions = append(decisions, d)
 				}
 			}

@@ -101,18 +101,22 @@ type Result struct {
 // Compute decides every imported port. now is the caller's monotonic clock, read
 // by rules that need time to pass. Router does the same for less where little has changed.
 func Compute(in Inputs, prev State, now time.Duration) (Result, State) {
+	return compute(in, prev, now, (*weighing).solve)
+}
+
+func compute(in Inputs, prev State, now time.Duration, solve solver) (Result, State) {
 	book := prev.book.of(in.Policies)
 	out := Result{Table: frame(&in, book), Decisions: make(map[federation.ServicePort]Decision, len(in.Egress))}
 	out.Table.Routes = make(map[federation.ServicePort]Route, len(in.Egress))
 	next := State{book: book, far: prev.far.measure(in, now), courses: make(map[federation.ServicePort]course, len(in.Egress))}
 	ground := survey(&in, next.far, book)
 	w := weighing{in: &in, ground: &ground, now: now}
-	for port, egress := range in.Egress {
-		d, c := w.weigh(port, prev.courses[port])
+	for port := range in.Egress {
+		d, r, c := solve(&w, port, prev.courses[port])
 		if len(d.Candidates) == 0 {
 			continue
 		}
-		out.Decisions[port], out.Table.Routes[port], next.courses[port] = d, route(&in, &d, egress), c
+		out.Decisions[port], out.Table.Routes[port], next.courses[port] = d, r, c
 	}
 	return out, next
 }

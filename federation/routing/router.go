@@ -21,6 +21,10 @@ type News struct {
 // changed. Its tables are Compute's. It is not for concurrent use; what it hands out is never
 // changed afterwards.
 type Router struct {
+	// OnPanic, unless nil, makes a panic in one port's decision leave that port with its last route, as far as
+	// today's restrictions allow it. It is called while the panic's stack still stands.
+	OnPanic func(port string, value any)
+
 	in     Inputs
 	at     time.Duration // when they were taken in
 	state  State         // its maps are our own
@@ -81,7 +85,7 @@ func (g *ground) equal(o *ground) bool {
 // all decides everything, as Compute does.
 func (r *Router) all(now time.Duration) {
 	old := r.decisions
-	result, state := Compute(r.in, r.state, now)
+	result, state := compute(r.in, r.state, now, r.solve)
 	r.state, r.routes, r.decisions = state, result.Table.Routes, result.Decisions
 	r.ground = survey(&r.in, state.far, state.book)
 	r.shown, r.told, r.timed, r.done = nil, nil, map[federation.ServicePort]time.Duration{}, map[federation.ServicePort]bool{}
@@ -114,6 +118,7 @@ func (r *Router) decide(port federation.ServicePort) {
 		r.forget(port)
 		return
 	}
+	defer r.contain(port, func() { r.keepFallback(port) })
 	d, c := r.w.weigh(port, r.state.courses[port])
 	if len(d.Candidates) == 0 {
 		r.forget(port)
@@ -200,7 +205,7 @@ func (r *Router) Explain(port federation.ServicePort) (Decision, bool) {
 	if _, ok := r.decisions[port]; !ok {
 		return Decision{}, false
 	}
-	d, _ := r.w.weigh(port, r.state.courses[port])
+	d, _, _ := r.solve(&r.w, port, r.state.courses[port])
 	return d, true
 }
 

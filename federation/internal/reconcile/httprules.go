@@ -15,7 +15,7 @@ import (
 
 // HTTPRules are this cluster's HTTPRoutes and GRPCRoutes in compiled form.
 type HTTPRules struct {
-	// Epoch is the leader term in which they were read. In any other, no table is published.
+	// Epoch is the leader term in which they were read. In any other, the first table waits; see rulesWait.
 	Epoch uint64
 	// ByPort has each parent's rules in the order of precedence.
 	ByPort map[federation.ServicePort][]httprule.Rule

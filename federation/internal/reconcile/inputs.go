@@ -16,6 +16,8 @@ type Config struct {
 	GatewayGrace time.Duration
 	// LoadTimeout bounds how long a new leader waits for the endpoints of its own exports.
 	LoadTimeout time.Duration
+	// OnPanic is that of routing.Router. With nil, as in the simulation, no panic is contained.
+	OnPanic func(subject string, value any)
 }
 
 // Inputs is what a round decides from, beside gossip. Times are on the driver's monotonic clock.

@@ -34,7 +34,7 @@ func (t *routes) reset() { t.router, t.last, t.inputs = routing.Router{}, nil, r
 
 func (t *routes) decide(r *round, in routing.Inputs, news routing.News) map[federation.ServicePort]routing.Decision {
 	news.All = news.All || t.last == nil || t.last.Spec != r.Spec
-	t.last, t.inputs = r, in
+	t.last, t.inputs, t.router.OnPanic = r, in, r.cfg.OnPanic
 	if r.Epoch != 0 && t.table.Version.Epoch != r.Epoch { // none of our decisions is in force yet
 		t.router.Adopt(r.Gateways.unsettled(), r.now)
 	}

@@ -22,6 +22,7 @@ type State struct {
 	policies   policyCache
 	drains     drainClock
 	routes     routes
+	rulesWait  rulesWait
 	degraded   degradations
 	budgets    budgets
 	progress   progress
@@ -97,7 +98,7 @@ func (s *State) Step(in Inputs, now time.Duration, exchange Exchange) Output {
 		s.routes.reset()
 	}
 	decisions = s.degraded.update(r, decisions)
-	if loaded && in.Epoch != 0 && in.Local.Egress != nil && !s.access.access.Pending && !in.Local.HTTPRules.pending(in.Epoch) {
+	if loaded && in.Epoch != 0 && in.Local.Egress != nil && !s.access.access.Pending && s.rulesWait.over(r, &s.fences) {
 		out.Table = s.routes.nextTable(r, s.access.rules, offer, &s.fences, &s.degraded.evidence)
 		out.Confirmed = s.fences.published(r, s.routes.table.Version)
 	} else {
