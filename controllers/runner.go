@@ -9,6 +9,7 @@ import (
 	"time"
 
 	coordinationv1 "k8s.io/api/coordination/v1"
+	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
 	ctrl "sigs.k8s.io/controller-runtime"
@@ -18,6 +19,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/controllers/internal/dnswatch"
 	"github.com/causeway-mesh/causeway/controllers/internal/leadership"
+	"github.com/causeway-mesh/causeway/controllers/internal/lenient"
 	"github.com/causeway-mesh/causeway/controllers/internal/monitor"
 	"github.com/causeway-mesh/causeway/federation/explain"
 )
@@ -108,11 +110,16 @@ func (r *Runner) Run(ctx context.Context) error {
 }
 
 func (r *Runner) runManager(ctx context.Context, client kubernetes.Interface) error {
+	untyped, err := dynamic.NewForConfig(r.cfg.APIServer)
+	if err != nil {
+		return fmt.Errorf("creating the Kubernetes client: %w", err)
+	}
+	informers := lenient.Informers{Client: untyped, Scheme: Scheme(), Log: r.log}
 	restartable := true // each manager registers the same controller names
 	mgr, err := r.elector.NewManager(r.cfg.APIServer, client.CoordinationV1(), ctrl.Options{
-		Scheme:     Scheme(),
-		Metrics:    server.Options{BindAddress: "0"},                                     // served on the admin address
-		Cache:      cache.Options{DefaultTransform: cache.TransformStripManagedFields()}, // half of each object, and never read
+		Scheme:     informers.Scheme,
+		Metrics:    server.Options{BindAddress: "0"},                                                                 // served on the admin address
+		Cache:      cache.Options{NewInformer: informers.New, DefaultTransform: cache.TransformStripManagedFields()}, // half of each object, and never read
 		Controller: config.Controller{SkipNameValidation: &restartable},
 	})
 	if err != nil {

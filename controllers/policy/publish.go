@@ -321,9 +321,12 @@ func Wanted(self federation.ClusterName, policy *api.RoutingPolicy) (federation.
 			p.Scope, p.Labels = federation.ScopeNamespace, nil
 		}
 	}
-	var faults [2]error
+	var faults [3]error
 	p.Rules, faults[0] = rule.Of(policy.Spec.RoutingRules)
 	p.Active = activeOf(policy.Spec.Active)
+	if a := policy.Spec.Active; a != nil && a.Promotion < 0 { // how package lenient reads one that overflows
+		faults[2] = fmt.Errorf("spec.active.promotion must lie between 1 and %d: choose the next number", federation.MaxPromotion)
+	}
 	p.Rollout, faults[1] = plan(policy.Spec.Rollout)
 	p.Hold = policy.Annotations[api.AnnotationRolloutHold] == "true"
 	return p, errors.Join(faults[:]...)

@@ -27,6 +27,9 @@ type compilation struct {
 	directory directory
 	claims    map[federation.ServicePort]claim
 	totalSize int
+	// share bounds the size of each namespace. wanted is what each asks for, and granted what it has got.
+	share           int
+	wanted, granted map[string]int
 }
 
 // claim is what the routes that were accepted so far have of a port.
@@ -57,8 +60,17 @@ type attachment struct {
 
 // compile sorts routes.
 func compile(d directory, routes []*route) *compilation {
-	c := &compilation{directory: d, rules: map[federation.ServicePort][]httprule.Rule{}, claims: map[federation.ServicePort]claim{}}
 	slices.SortFunc(routes, compareRoutes)
+	c := compileWithin(d, routes, maxTotalSize)
+	if share := namespaceShare(c.wanted); share < maxTotalSize {
+		return compileWithin(d, routes, share)
+	}
+	return c
+}
+
+func compileWithin(d directory, routes []*route, share int) *compilation {
+	c := &compilation{directory: d, rules: map[federation.ServicePort][]httprule.Rule{}, claims: map[federation.ServicePort]claim{},
+		share: share, wanted: map[string]int{}, granted: map[string]int{}}
 	for _, r := range routes {
 		c.outcomes = append(c.outcomes, c.add(r))
 	}
@@ -82,7 +94,7 @@ func (c *compilation) add(r *route) outcome {
 		parent := parentOutcome{ref: ref, problem: p}
 		for _, port := range ports {
 			if _, done := attached[port]; !done {
-				t := translate(c.directory, r, port)
+				t := translateOrRefuse(c.directory, r, port)
 				attached[port] = attachment{t, c.attach(r, t)}
 			}
 			parent.attachments = append(parent.attachments, attached[port])
@@ -99,6 +111,8 @@ func (c *compilation) attach(r *route, t *translation) *problem {
 		size += t.rules[i].Size()
 	}
 	switch count := len(c.rules[t.port]) + len(t.rules); {
+	case r.unusable != nil:
+		return r.unusable
 	case len(r.rules) == 0:
 		return problemf(gatewayapi.RouteReasonUnsupportedValue, "the route has no rules: add one")
 	case t.invalid != nil && !slices.ContainsFunc(r.parents, r.inForceFor):
@@ -109,9 +123,13 @@ func (c *compilation) attach(r *route, t *translation) *problem {
 		return problemf(gatewayapi.RouteReasonUnsupportedValue, "with the older routes, %s would have %d matches, and the limit is %d: remove some", t.port, count, httprule.MaxRules)
 	case held.size+size > httprule.MaxSize:
 		return problemf(gatewayapi.RouteReasonUnsupportedValue, "with the older routes, the rules of %s would have %d bytes, and the limit is %d: remove some", t.port, held.size+size, httprule.MaxSize)
-	case c.totalSize+size > maxTotalSize:
-		return problemf(gatewayapi.RouteReasonUnsupportedValue, "with the older routes, the cluster's rules would have %d bytes, and the limit is %d: remove some", c.totalSize+size, maxTotalSize)
 	}
+	namespace := r.GetNamespace()
+	if c.wanted[namespace] += size; c.granted[namespace]+size > c.share || c.totalSize+size > maxTotalSize {
+		return problemf(gatewayapi.RouteReasonUnsupportedValue, "the cluster's rules exceed their limit of %d bytes, and this namespace's would have %d, where its share is %d: remove some",
+			maxTotalSize, c.granted[namespace]+size, c.share)
+	}
+	c.granted[namespace] += size
 	c.rules[t.port] = append(c.rules[t.port], t.rules...)
 	c.claims[t.port], c.totalSize = claim{cmp.Or(held.first, r), held.size + size}, c.totalSize+size
 	return nil
@@ -120,6 +138,9 @@ func (c *compilation) attach(r *route, t *translation) *problem {
 // refused describes the routes that apply to no port of a parent, unless they are left to another, and those with rules that serve no request.
 func (c *compilation) refused() (out []string) {
 	for _, o := range c.outcomes {
+		if r := o.route; r.unusable != nil && len(r.parents) == 0 {
+			out = append(out, fmt.Sprintf("the %s %s has no effect: %s", r.kind, client.ObjectKeyFromObject(r), r.unusable.message))
+		}
 		for _, parent := range o.parents {
 			why := parent.problem
 			if len(parent.attachments) > 0 {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"sync"
 	"time"
 
@@ -16,7 +17,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/log"
-	"sigs.k8s.io/controller-runtime/pkg/manager"
 
 	"github.com/causeway-mesh/causeway/controllers/trigger"
 	"github.com/causeway-mesh/causeway/federation"
@@ -34,6 +34,8 @@ const (
 	refusalTimeout = 20 * time.Second
 	// requestTimeout bounds a list and a write.
 	requestTimeout = 10 * time.Second
+	// pageSize is how many routes one request lists.
+	pageSize = 250
 )
 
 // Engine is what this controller asks of federation/engine.
@@ -42,6 +44,7 @@ type Engine interface {
 	View() *engine.View
 	RequireHTTPRules()
 	SetHTTPRules(engine.HTTPRules)
+	ReportPanic(subject string, value any)
 }
 
 // Controller puts HTTPRoutes and GRPCRoutes in force.
@@ -53,13 +56,15 @@ type Controller struct {
 	services cache.Cache
 	// serviceChanged is signalled by the cache's informer. Its buffer is 1, and it is never closed.
 	serviceChanged chan struct{}
+	// latest has the last listing of each kind, from any leader term or from before the election.
+	latest map[kind]listing
 }
 
 // NewController returns a controller that Register starts.
 func NewController(recorder events.EventRecorder, e Engine) *Controller {
 	return &Controller{
 		engine: e, writer: statusWriter{events: recorder, pending: make(chan []statusChange, 1)},
-		watcher: watcher{absentInterval: absentInterval}, serviceChanged: make(chan struct{}, 1),
+		watcher: watcher{absentInterval: absentInterval}, serviceChanged: make(chan struct{}, 1), latest: map[kind]listing{},
 	}
 }
 
@@ -84,10 +89,12 @@ func (c *Controller) Register(mgr ctrl.Manager) error {
 	if err := c.watchServices(); err != nil {
 		return fmt.Errorf("watching Services: %w", err)
 	}
-	return mgr.Add(manager.RunnableFunc(func(ctx context.Context) error {
-		c.run(log.IntoContext(ctx, mgr.GetLogger().WithValues("controller", c.Name())))
+	return mgr.Add(everyReplica{func(ctx context.Context) error {
+		ctx = log.IntoContext(ctx, mgr.GetLogger().WithValues("controller", c.Name()))
+		c.standBy(ctx, mgr.Elected())
+		c.run(ctx)
 		return nil
-	}))
+	}})
 }
 
 func (c *Controller) watchServices() error {
@@ -126,16 +133,9 @@ func (c *Controller) run(ctx context.Context) {
 
 // lead lists the routes anew, and applies their changes until the leader term or ctx ends.
 func (c *Controller) lead(ctx context.Context, epoch uint64, changed <-chan struct{}) {
-	var watchers sync.WaitGroup
-	defer watchers.Wait()
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	listings := make(chan listing)
-	for _, k := range kinds() {
-		w := c.watcher
-		w.kind, w.out = k, listings
-		watchers.Go(func() { w.run(ctx) })
-	}
+	listings, stop := c.watch(ctx)
+	defer stop()
+	late := time.After(freshTimeout)
 	known := term{epoch: epoch, listings: map[kind]listing{}}
 	var due <-chan time.Time // nil while nothing has changed
 	for c.engine.View().Epoch == epoch {
@@ -150,10 +150,9 @@ func (c *Controller) lead(ctx context.Context, epoch uint64, changed <-chan stru
 			}
 			continue
 		case l := <-listings:
-			if l.refusal != nil {
-				l.objects = known.listings[l.kind].objects // routes outlast a lost permission
-			}
-			known.listings[l.kind] = l
+			known.listings[l.kind] = c.remember(l)
+		case <-late:
+			maps.Copy(known.listings, c.latest)
 		case <-changed:
 		case <-c.serviceChanged:
 		}
@@ -202,7 +201,7 @@ func (c *Controller) apply(ctx context.Context, known *term) error {
 		return nil // there is no table either
 	}
 	var errs []error
-	compiled := compile(directory{self: view.Self, exports: known.exportsOf(view), service: func(key client.ObjectKey) *corev1.Service {
+	compiled := compile(directory{self: view.Self, onPanic: c.engine.ReportPanic, exports: known.exportsOf(view), service: func(key client.ObjectKey) *corev1.Service {
 		service := &corev1.Service{}
 		if err := c.services.Get(ctx, key, service, client.UnsafeDisableDeepCopy); err != nil {
 			errs = append(errs, client.IgnoreNotFound(err))

@@ -37,6 +37,8 @@ type directory struct {
 	exports func(federation.ServiceName) []federation.Export
 	// service returns a read-only Service, or nil if there is none.
 	service func(client.ObjectKey) *corev1.Service
+	// onPanic is told of a panic that costs one route. With nil, panics are not contained.
+	onPanic func(subject string, value any)
 }
 
 // reference names a Service or a ServiceImport.

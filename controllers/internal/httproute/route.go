@@ -11,12 +11,14 @@ import (
 	"github.com/causeway-mesh/causeway/federation/httprule"
 )
 
-// route is an HTTPRoute or a GRPCRoute. It is read only.
+// route is an HTTPRoute or a GRPCRoute. Its object is read only.
 type route struct {
 	client.Object
 	kind    kind
 	parents []gatewayapi.ParentReference
 	rules   []rule
+	// unusable is why the route as a whole is refused; nil for most.
+	unusable *problem
 }
 
 // rule is a rule of either kind. A GRPCRoute's filters and backends are a subset of an HTTPRoute's.
@@ -30,6 +32,8 @@ type rule struct {
 func routeOf(o client.Object) *route {
 	out := &route{Object: o}
 	switch o := o.(type) {
+	case undecodable:
+		return o.route()
 	case *gatewayapi.HTTPRoute:
 		out.kind, out.parents = httpKind, o.Spec.ParentRefs
 		for _, r := range o.Spec.Rules {

@@ -11,7 +11,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/watch"
@@ -34,11 +34,11 @@ func (k kind) gvk() schema.GroupVersionKind {
 	return schema.GroupVersion(gatewayapi.GroupVersion).WithKind(string(k))
 }
 
-func (k kind) newList() client.ObjectList {
-	if k == grpcKind {
-		return &gatewayapi.GRPCRouteList{}
-	}
-	return &gatewayapi.HTTPRouteList{}
+// newList is untyped, so that a route which cannot be decoded does not fail the others.
+func (k kind) newList() *unstructured.UnstructuredList {
+	list := &unstructured.UnstructuredList{}
+	list.SetGroupVersionKind(k.gvk().GroupVersion().WithKind(string(k) + "List"))
+	return list
 }
 
 // listing is all routes of one kind at one moment. The objects are read only.
@@ -113,38 +113,37 @@ func (w *watcher) follow(ctx context.Context) error {
 	}
 	defer events.Stop()
 	for event := range events.ResultChan() {
-		o, ok := event.Object.(client.Object)
+		o, ok := event.Object.(*unstructured.Unstructured)
 		switch {
-		case !ok: // the watch has expired
+		case !ok || event.Type == watch.Error: // the watch has expired
 			return nil
 		case event.Type == watch.Deleted:
 			delete(objects, o.GetUID())
 		default:
-			o.SetManagedFields(nil)
-			objects[o.GetUID()] = o
+			objects[o.GetUID()] = w.kind.decode(o)
 		}
 		send()
 	}
 	return nil
 }
 
-// list reads the routes at the API server's latest revision.
+// list reads the routes at the API server's latest revision. Each page has its own timeout, so their number does not matter.
 func (w *watcher) list(ctx context.Context) (objects map[types.UID]client.Object, revision string, err error) {
-	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
-	defer cancel()
-	list := w.kind.newList()
-	if err := w.client.List(ctx, list); err != nil {
-		return nil, "", err
-	}
 	objects = map[types.UID]client.Object{}
-	err = meta.EachListItem(list, func(item runtime.Object) error {
-		if o, ok := item.(client.Object); ok {
-			o.SetManagedFields(nil)
-			objects[o.GetUID()] = o
+	for next := ""; ; {
+		page := w.kind.newList()
+		limited, cancel := context.WithTimeout(ctx, requestTimeout)
+		err := w.client.List(limited, page, client.Limit(pageSize), client.Continue(next))
+		if cancel(); err != nil {
+			return nil, "", err
 		}
-		return nil
-	})
-	return objects, list.GetResourceVersion(), err
+		for i := range page.Items {
+			objects[page.Items[i].GetUID()] = w.kind.decode(&page.Items[i])
+		}
+		if next = page.GetContinue(); next == "" {
+			return objects, page.GetResourceVersion(), nil
+		}
+	}
 }
 
 func (w *watcher) send(ctx context.Context, l listing) {
