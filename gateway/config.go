@@ -97,6 +97,9 @@ type Config struct {
 	Traces telemetry.TraceConfig
 	// AccessLog says what is written to Deps.AccessLog. Default: nothing.
 	AccessLog telemetry.AccessLogConfig
+
+	// watchdogTick is 0, which is a second, except in tests.
+	watchdogTick time.Duration
 }
 
 // DefaultConfig has every default; the names and addresses are the caller's.

@@ -23,9 +23,11 @@ import (
 	"github.com/causeway-mesh/causeway/gateway/egress"
 	"github.com/causeway-mesh/causeway/gateway/fault"
 	"github.com/causeway-mesh/causeway/gateway/ingress"
+	"github.com/causeway-mesh/causeway/gateway/internal/contain"
 	"github.com/causeway-mesh/causeway/gateway/internal/podwatch"
 	"github.com/causeway-mesh/causeway/gateway/internal/tracing"
 	"github.com/causeway-mesh/causeway/gateway/internal/transit"
+	"github.com/causeway-mesh/causeway/gateway/internal/watchdog"
 	"github.com/causeway-mesh/causeway/gateway/telemetry"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
 )
@@ -33,6 +35,7 @@ import (
 // Gateway is one replica. See the package comment.
 type Gateway struct {
 	rotation rotation
+	watchdog watchdog.Watchdog
 
 	cfg         Config
 	deps        Deps
@@ -82,6 +85,7 @@ func New(cfg Config, deps Deps) (*Gateway, error) {
 	g.callers = callerfeed.NewRegistry(deps.Metrics)
 	registerCertificateMetrics(deps.Metrics, deps.Identity)
 	deps.Metrics.MustRegister(newLeaseMetrics(g))
+	contain.ReportTo(deps.Log, deps.Metrics)
 	g.retabled = make(chan struct{}, 1)
 	g.pods = podwatch.New(deps.Log.With("room", "podwatch"))
 	g.makeBudget()
@@ -216,6 +220,7 @@ func (g *Gateway) Run(ctx context.Context) error {
 		}
 		g.leave(stop)
 	})()
+	rest.Go(func() error { g.watch(frontCtx); return nil })
 	front.Go(func() error { defer close(g.left); return g.egress.Run(frontCtx) })
 	front.Go(func() error {
 		// Without a table every peer would be a stranger: who comes waits in the socket's

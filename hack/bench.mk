@@ -24,6 +24,10 @@ bench-regret: prerequisites ## compare the moves away from degraded clusters wit
 	  cp -r $(REGRET) "$$old/$(REGRET)" && cd "$$old" && cp $(REGRET)/testdata/adapter-$(RELEASE).go $(REGRET)/adapter.go &&) \
 	  go test -tags bench -count=1 -v -timeout 30m ./$(REGRET) -run '^TestBenchRegret$$' -args $(FLAGS)
 
+.PHONY: bench-tenants
+bench-tenants: build ## one namespace's failed calls and p99 while another is at each limit of two real gateways; RUN= selects
+	@go test -tags bench -count=1 -v ./e2e/siege -run '^TestBenchTenants$$/($(RUN))'
+
 .PHONY: bench-staying
 bench-staying: prerequisites ## bad calls on real gateways with and without moves, where the standby is flawed or the illness is mild; RUN= selects
 	@go test -tags bench -count=1 -v -parallel 10 ./gateway -run '^TestBenchStaying$$/($(RUN))' | grep --line-buffered -E ' bad |staying_bench|^ *(--- FAIL|FAIL|ok|panic)'

@@ -13,6 +13,7 @@ import (
 type Room struct {
 	Memory      *Memory
 	Descriptors Descriptors
+	shares      shares
 }
 
 // NewRoom watches this process's memory and descriptors; Memory.Run makes it look.

@@ -70,6 +70,7 @@ type Egress struct {
 	deps    Deps
 	now     func() time.Duration // monotonic
 	sync    chan struct{}        // from Sync to Run; buffer 1, full = already told
+	ping    chan struct{}        // from Ping to Run; no buffer
 	metrics metrics
 	workers worker.Pool // serve clients
 
@@ -126,7 +127,7 @@ func New(cfg Config, deps Deps) (*Egress, error) {
 	if deps.Metrics != nil {
 		deps.Metrics.MustRegister(targets)
 	}
-	e := &Egress{cfg: cfg, deps: deps, sync: make(chan struct{}, 1), targets: targets, now: now,
+	e := &Egress{cfg: cfg, deps: deps, sync: make(chan struct{}, 1), ping: make(chan struct{}), targets: targets, now: now,
 		metrics: newMetrics(deps.Metrics), pipes: make(pipes, maxPipes), clients: map[net.Conn]struct{}{}}
 	e.ports = &ports{e: e, udp: newUDPPorts(e), tcp: map[netip.AddrPort]listener{}}
 	e.placements.Drain = cfg.ConnectionDrain
@@ -193,6 +194,7 @@ func (e *Egress) Run(ctx context.Context) error {
 		case <-e.sync:
 			e.ports.apply(life)
 			retry = e.ports.nextRetry()
+		case <-e.ping:
 		case <-weigh:
 			now := e.now()
 			e.shaper.Pace(e.deps.Table(), now-weighed)
@@ -296,8 +298,7 @@ func (e *Egress) accept(ctx context.Context, l listener) {
 			return
 		}
 		e.accepted.Store(int64(e.now()))
-		if !e.deps.Room.Take() {
-			e.deps.Recorder.Shed(admission.NoMemory)
+		if !e.admit(l.to.Port.Service, conn) {
 			tunnel.Reset(conn)
 			continue
 		}
@@ -311,7 +312,7 @@ func (e *Egress) accept(ctx context.Context, l listener) {
 				e.mu.Lock()
 				delete(e.clients, c)
 				e.mu.Unlock()
-				e.deps.Room.Give()
+				e.deps.Room.GiveFor(l.to.Port.Service)
 				e.work.Done()
 			})
 			if rest != nil {

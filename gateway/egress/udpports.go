@@ -89,19 +89,19 @@ func (u *udpPorts) take(ctx context.Context, key flowKey, datagram []byte) {
 	}
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	room, metrics := u.e.deps.Room, key.port.metrics
+	room, metrics, service := u.e.deps.Room, key.port.metrics, key.port.to.Port.Service
 	if u.leaving.Load() {
 		metrics.Dropped(telemetry.DropFlowEnded, 1)
 		return
 	}
-	if !room.Take() {
+	if room.TakeFor(service) != "" {
 		u.table.Evict() // for the client's next try
 		metrics.Dropped(telemetry.DropMemory, 1)
 		return
 	}
 	f := u.table.Open(ctx, key, metrics)
 	if f == nil {
-		room.Give()
+		room.GiveFor(service)
 		metrics.Dropped(telemetry.DropFlowLimit, 1)
 		return
 	}
@@ -109,7 +109,7 @@ func (u *udpPorts) take(ctx context.Context, key flowKey, datagram []byte) {
 	u.flows.Add(1)
 	u.e.workers.Go(func() {
 		defer u.flows.Done()
-		defer room.Give()
+		defer room.GiveFor(service)
 		u.serve(f, key)
 	})
 }

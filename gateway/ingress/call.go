@@ -49,9 +49,9 @@ func (g *Ingress) begin(c call) (served table.Served, reason tunnel.Reason) {
 
 // end gives back what begin has counted.
 func (g *Ingress) end(port federation.ServicePort, caller federation.ClusterName) {
-	g.deps.Room.Give()
+	g.deps.Room.GiveFor(port.Service)
 	g.services.Give(port)
-	g.streams.Give(caller)
+	g.giveStream(port.Service, caller)
 	g.serving.Done()
 }
 
@@ -83,21 +83,21 @@ func (g *Ingress) allow(c call) (table.Served, tunnel.Reason) {
 		return served, tunnel.Denied
 	case c.expired():
 		return served, tunnel.Expired
-	case !g.streams.Take(c.id.Cluster):
+	case !g.takeStream(c.port.Service, c.id.Cluster):
 		return served, tunnel.Full
 	case !g.services.Take(c.port):
-		g.streams.Give(c.id.Cluster)
+		g.giveStream(c.port.Service, c.id.Cluster)
 		return served, tunnel.Full
 	case !g.reaching.TakeIf(c.port, func(n int) bool {
 		return served.Limit == 0 || n+g.deps.Recorder.Ports().Held(c.port) < int(served.Limit)
 	}):
 		g.services.Give(c.port)
-		g.streams.Give(c.id.Cluster)
+		g.giveStream(c.port.Service, c.id.Cluster)
 		return served, tunnel.Overloaded
-	case !g.deps.Room.Take():
+	case !g.takeMemory(c.port.Service):
 		g.reaching.Give(c.port)
 		g.services.Give(c.port)
-		g.streams.Give(c.id.Cluster)
+		g.giveStream(c.port.Service, c.id.Cluster)
 		return served, tunnel.Full
 	}
 	return served, allowed
@@ -124,6 +124,10 @@ func (g *Ingress) connect(ctx context.Context, c call, served table.Served) (*so
 		if endpoint != nil {
 			tunnel.Reset(endpoint)
 		}
+		return nil, tunnel.Full
+	case err == nil && g.deps.Room.ReservedForOthers(c.port.Service, endpoint):
+		tunnel.Reset(endpoint)
+		g.deps.Recorder.OverShare(c.port.Service)
 		return nil, tunnel.Full
 	case err != nil:
 		return nil, g.noEndpoint(ctx, c, time.Since(began), err)

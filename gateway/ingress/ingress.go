@@ -78,6 +78,7 @@ type Ingress struct {
 	onCaller func(*tunnel.Stream) // reviewCaller, made once
 	tunnels  *admission.Limit[federation.ClusterName]
 	streams  *admission.Limit[federation.ClusterName]
+	shares   streamShares
 	services *admission.Limit[federation.ServicePort]
 	reaching *admission.Limit[federation.ServicePort] // those of them that no endpoint has taken yet
 

@@ -15,6 +15,7 @@ import (
 type Recorder struct {
 	log         *slog.Logger
 	connections *prometheus.CounterVec
+	overShare   *prometheus.CounterVec
 	attempts    *prometheus.CounterVec
 	connect     *prometheus.HistogramVec
 	bytes       *prometheus.CounterVec
@@ -42,7 +43,7 @@ func New(reg prometheus.Registerer, log *slog.Logger) *Recorder {
 	start := time.Now()
 	now := func() time.Duration { return time.Since(start) }
 	r := &Recorder{
-		log: log, ports: NewPorts(now), calls: NewCalls(now),
+		log: log, ports: NewPorts(now), calls: NewCalls(now), overShare: newOverShare(reg),
 		connections: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "causeway_gateway_connections_total", Help: "Ended connections by side, service, the cluster at the other end and outcome.",
 		}, []string{"side", "service", "cluster", "outcome"}),

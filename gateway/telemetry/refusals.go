@@ -69,7 +69,7 @@ func (r *Recorder) Refusals() *Refusals { return r.refusals }
 
 // Admit says whether a new call may reach this cluster's pods.
 func (r *Refusals) Admit(side string, t *table.Table, port federation.ServicePort, cluster federation.ClusterName, caller access.Caller) bool {
-	d := t.Authorize(port.Service, cluster, caller)
+	d := authorize(t, port.Service, cluster, caller)
 	switch d.Verdict {
 	case access.Deny:
 		r.note(side, refusal{actionRefused, port, cluster, caller, d.Reason, d.Policy})
@@ -81,7 +81,7 @@ func (r *Refusals) Admit(side string, t *table.Table, port federation.ServicePor
 
 // Revoked says whether an open call has lost its access. The caller then ends it.
 func (r *Refusals) Revoked(side string, t *table.Table, port federation.ServicePort, cluster federation.ClusterName, caller access.Caller) bool {
-	d := t.Authorize(port.Service, cluster, caller)
+	d := authorize(t, port.Service, cluster, caller)
 	if !d.Allowed() {
 		r.note(side, refusal{actionClosed, port, cluster, caller, d.Reason, d.Policy})
 	}

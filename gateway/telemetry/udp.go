@@ -33,6 +33,8 @@ func newUDPMetrics(reg prometheus.Registerer) udpMetrics {
 
 // UDP holds the series of one service port's flows on one side.
 type UDP struct {
+	// Of is the service that is counted.
+	Of federation.ServiceName
 	// Flows is the number of flows now.
 	Flows prometheus.Gauge
 	// Out counts datagrams from clients, In those towards them.
@@ -46,7 +48,7 @@ type UDP struct {
 func (r *Recorder) UDP(side string, port federation.ServicePort) *UDP {
 	m, service := &r.udp, port.String()
 	return &UDP{
-		Flows: m.flows.WithLabelValues(side, service), side: side, service: service, metrics: m,
+		Flows: m.flows.WithLabelValues(side, service), Of: port.Service, side: side, service: service, metrics: m,
 		Out: m.datagrams.WithLabelValues(side, service, "out"), In: m.datagrams.WithLabelValues(side, service, "in"),
 	}
 }

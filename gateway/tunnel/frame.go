@@ -9,6 +9,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/access"
+	"github.com/causeway-mesh/causeway/gateway/internal/contain"
 )
 
 // Type is a frame's type. Unknown ones are skipped and counted, so that a later
@@ -255,7 +256,8 @@ func (h Hello) Append(b []byte) []byte {
 }
 
 // DecodeHello reads a HELLO payload; bytes behind the known fields are ignored.
-func DecodeHello(p []byte) (Hello, error) {
+func DecodeHello(p []byte) (_ Hello, err error) {
+	defer contain.Recover(contain.Tunnel, &err)
 	d := decoder{rest: p}
 	h := Hello{Version: d.byte(), Purpose: Purpose(d.byte()), Sent: d.clock()}
 	h.Instance, h.Cluster = d.text(), federation.ClusterName(d.text())
@@ -329,7 +331,9 @@ func (o Open) appendFrame(b []byte, stream uint32) []byte {
 }
 
 // DecodeOpen reads an OPEN payload; bytes behind the known fields are ignored.
-func DecodeOpen(p []byte) (Open, error) {
+func DecodeOpen(p []byte) (_ Open, err error) {
+	defer contain.Recover(contain.Tunnel, &err)
+	contain.Failpoint(contain.Tunnel)
 	d := decoder{rest: p}
 	flags := d.byte()
 	o := Open{EarlyData: flags&flagEarlyData != 0}

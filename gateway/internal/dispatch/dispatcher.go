@@ -11,6 +11,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/table"
 	"github.com/causeway-mesh/causeway/gateway/admission"
+	"github.com/causeway-mesh/causeway/gateway/internal/watchdog"
 	"github.com/causeway-mesh/causeway/gateway/telemetry"
 )
 
@@ -106,3 +107,6 @@ func (d *Dispatcher) Remember(c net.Conn) { d.proven.Note(sourceOf(c), d.deps.No
 func (d *Dispatcher) Load() (handshakes, waiting, gossip int) {
 	return d.handshakes.InUse(), d.turns.Waiting() + d.slots.Waiting(), d.gossip.InUse()
 }
+
+// Ping returns unless a lock that all calls pass is stuck.
+func (d *Dispatcher) Ping() { watchdog.Pass(&d.mu) }

@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"golang.org/x/crypto/cryptobyte"
+
+	"github.com/causeway-mesh/causeway/gateway/internal/contain"
 )
 
 // maxHello bounds a ClientHello with its record headers. Go's, with post-quantum
@@ -68,7 +70,9 @@ var (
 // parseHello reads a ClientHello from the start of a connection. errNeedMore asks
 // for more bytes; any other error is final. It refuses what two readers could
 // understand differently, rather than choose.
-func parseHello(b []byte) (Hello, error) {
+func parseHello(b []byte) (_ Hello, err error) {
+	defer contain.Recover(contain.Handshake, &err)
+	contain.Failpoint(contain.Handshake)
 	msg, err := handshake(b)
 	if err != nil {
 		return Hello{}, err

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"syscall"
 
+	"github.com/causeway-mesh/causeway/gateway/internal/contain"
 	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy/http1"
 )
 
@@ -44,6 +45,7 @@ func (in *input) release() {
 
 // fill waits for at least one more byte. What was taken before is invalid afterwards.
 func (in *input) fill() error {
+	defer contain.Never() // the transport may be a stream of a shared tunnel
 	for {
 		in.release()
 		if err := in.from.Await(); err != nil {
@@ -95,7 +97,8 @@ func (in *input) Read(p []byte) (int, error) {
 var errHeadTooLarge = errors.New("the head is too large")
 
 // head takes an HTTP/1 head of at most limit bytes.
-func (in *input) head(limit int) (string, error) {
+func (in *input) head(limit int) (_ string, err error) {
+	defer contain.Recover(contain.HTTP1, &err)
 	for scanned := 0; ; {
 		n := http1.HeadLen(in.unread, scanned)
 		if n > limit || n == 0 && len(in.unread) >= limit {

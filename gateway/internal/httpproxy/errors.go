@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/causeway-mesh/causeway/gateway/internal/contain"
 	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy/h2"
 	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy/http1"
 )
@@ -46,6 +47,11 @@ const requestError = "http_request_error"
 
 // The values of grpc-status that stand for our own 403 and 404.
 const grpcPermissionDenied, grpcUnimplemented = "7", "12"
+
+// Panicked is the response to a request whose matches or filters have panicked.
+func Panicked() *Error {
+	return &Error{Status: http.StatusInternalServerError, Type: "proxy_internal_error", Detail: contain.ErrPanic.Error()}
+}
 
 func badRequest(detail string) *Error {
 	return &Error{Status: http.StatusBadRequest, Type: requestError, Detail: detail}

@@ -11,6 +11,7 @@ import (
 	"golang.org/x/net/http2/hpack"
 
 	"github.com/causeway-mesh/causeway/federation/httprule"
+	"github.com/causeway-mesh/causeway/gateway/internal/contain"
 	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy/h2"
 	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy/http1"
 )
@@ -40,17 +41,27 @@ func (h *Head) Field(at int) (name, value string, next int) {
 func (r *Request) Filter(rule *httprule.Rule, backend *httprule.Backend, port uint16) (answered bool) {
 	filters := filtersOf(rule, backend)
 	r.filters = filters
-	if redirect := cmp.Or(filters[0].Redirect, filters[1].Redirect); redirect != nil {
-		if p, e := r.Head.redirect(&rule.Match, redirect, port); e != nil {
-			r.Fail(e)
+	var (
+		head     *Head
+		response Part
+		e        *Error
+	)
+	redirect := cmp.Or(filters[0].Redirect, filters[1].Redirect)
+	if contain.Do(contain.Route, func() {
+		if redirect != nil {
+			response, e = r.Head.redirect(&rule.Match, redirect, port)
 		} else {
-			r.Respond(p)
+			head, e = r.Head.Filtered(rule, backend)
 		}
-		return true
+	}) != nil {
+		r.filters, e = filterChain{}, Panicked()
 	}
-	head, e := r.Head.Filtered(rule, backend)
 	if e != nil {
 		r.Fail(e)
+		return true
+	}
+	if redirect != nil {
+		r.Respond(response)
 		return true
 	}
 	if head != r.Head {

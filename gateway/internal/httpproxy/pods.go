@@ -14,6 +14,7 @@ import (
 	"github.com/causeway-mesh/causeway/gateway/admission"
 	"github.com/causeway-mesh/causeway/gateway/endpoint"
 	"github.com/causeway-mesh/causeway/gateway/internal/podwatch"
+	"github.com/causeway-mesh/causeway/gateway/internal/watchdog"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
 )
 
@@ -242,3 +243,6 @@ func (p *Pods) Close() {
 	clear(p.conns)
 	clear(p.pools)
 }
+
+// Ping returns unless a lock that all calls pass is stuck.
+func (p *Pods) Ping() { watchdog.Pass(&p.mu) }

@@ -8,6 +8,7 @@ import (
 	"golang.org/x/net/http2"
 	"golang.org/x/net/http2/hpack"
 
+	"github.com/causeway-mesh/causeway/gateway/internal/contain"
 	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy/h2"
 	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy/http1"
 )
@@ -84,7 +85,8 @@ func flag(set bool) byte {
 	return 0
 }
 
-func parseFields(payload []byte) (h2.Fields, error) {
+func parseFields(payload []byte) (_ h2.Fields, err error) {
+	defer contain.Recover(contain.HTTP2, &err)
 	text := string(payload)
 	fields := make(h2.Fields, 0, 8)
 	for at := 0; at < len(payload); {

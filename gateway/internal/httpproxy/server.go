@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy/h2"
+	"github.com/causeway-mesh/causeway/gateway/internal/watchdog"
 )
 
 // Memory counts what all HTTP/2 connections hold. Like the memory limit that bounds it, it is the process's.
@@ -94,3 +95,6 @@ func Refuse(c ClientConn, unread []byte, e *Error) bool {
 	(&http1Client{conn: c, in: input{from: c}}).refuse(nil, e)
 	return true
 }
+
+// Ping returns unless a lock that all calls pass is stuck.
+func (s *Server) Ping() { watchdog.Pass(&s.mu) }

@@ -8,6 +8,7 @@ import (
 
 	"golang.org/x/net/http2"
 
+	"github.com/causeway-mesh/causeway/gateway/internal/contain"
 	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy/h2"
 )
 
@@ -47,6 +48,10 @@ func (s *Server) serveHTTP2(c ClientConn, unread []byte, handle func(*Request)) 
 func (s *Server) serveStream(stream *h2.Stream, handle func(*Request)) {
 	first, _ := stream.Read() // the head is there
 	head, length, err := requestHead(first.Head)
+	if errors.Is(err, contain.ErrPanic) {
+		stream.Close(http2.ErrCodeInternal)
+		return
+	}
 	if stream.Truncated {
 		err = headerTooLarge(s.MaxHeader)
 	}

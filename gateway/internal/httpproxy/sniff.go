@@ -9,6 +9,8 @@ import (
 	"slices"
 	"syscall"
 	"time"
+
+	"github.com/causeway-mesh/causeway/gateway/internal/contain"
 )
 
 // Protocol is what a client speaks, by its first bytes.
@@ -99,6 +101,7 @@ func Sniff(c net.Conn, wait time.Duration) (head []byte, p Protocol, err error) 
 
 // SniffAfter is Sniff for a client of which begun has been read.
 func SniffAfter(c net.Conn, begun []byte, wait time.Duration) (head []byte, p Protocol, err error) {
+	defer contain.Recover(contain.HTTP1, &err)
 	if p = classify(begun); p != undecided {
 		return begun, p, nil
 	}

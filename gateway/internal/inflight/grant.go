@@ -185,3 +185,6 @@ func (gs *Grants) fenced(g *Grant) bool {
 	}
 	return why != nil
 }
+
+// Ping returns unless a lock that calls pass is stuck.
+func (gs *Grants) Ping() { gs.open.Ping() }

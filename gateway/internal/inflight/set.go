@@ -3,6 +3,8 @@ package inflight
 import (
 	"math/rand/v2"
 	"sync"
+
+	"github.com/causeway-mesh/causeway/gateway/internal/watchdog"
 )
 
 // set holds calls in shards, so that the requests of all services do not share one lock.
@@ -45,4 +47,11 @@ func (sh *shard[T]) remove(item *T) {
 	sh.mu.Lock()
 	defer sh.mu.Unlock()
 	delete(sh.items, item)
+}
+
+// Ping returns unless the lock of a shard is stuck.
+func (s *set[T]) Ping() {
+	for i := range s.shards {
+		watchdog.Pass(&s.shards[i].mu)
+	}
 }

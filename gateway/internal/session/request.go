@@ -54,9 +54,14 @@ func (r *request) run() {
 	case upstream.Shed(route):
 		r.refuse(upstream.ErrShed)
 		return
-	case r.b.s.h2 && srv.deps.Room.Full(): // each of its streams may hold as much as a new client
+	case r.b.s.h2 && !srv.deps.Room.TakeStream(r.b.port.Service): // each of its streams may hold as much as a new client
+		if !srv.deps.Room.Full() {
+			srv.deps.Recorder.OverShare(r.b.port.Service)
+		}
 		r.refuse(upstream.ErrNoCapacity)
 		return
+	case r.b.s.h2:
+		defer srv.deps.Room.GiveStream(r.b.port.Service)
 	}
 	r.ctx = r.req.Context()
 	if timeout := r.timeout(); timeout.after > 0 {

@@ -8,6 +8,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/httprule"
 	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/gateway/internal/contain"
 	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy"
 )
 
@@ -22,13 +23,22 @@ type decision struct {
 // apply matches a request, picks its backend and applies the filters. It returns false if it has answered the
 // request instead. No request falls back to another rule or backend, or to the parent's pods.
 func (rules *ruleSet) apply(t *table.Table, req *httpproxy.Request) (d decision, forward bool) {
-	d.rules = rules
-	if d.index, d.rule = rules.matcher().Match(req.Head.Method, req.Head.Target, req.Head); d.rule == nil {
+	d.rules, d.index = rules, -1
+	var why string
+	if contain.Do(contain.Route, func() {
+		if d.index, d.rule = rules.matcher().Match(req.Head.Method, req.Head.Target, req.Head); d.rule != nil {
+			why = d.pick(t)
+		}
+	}) != nil {
+		req.Fail(httpproxy.Panicked())
+		return d, false
+	}
+	if d.rule == nil {
 		req.Fail(&httpproxy.Error{Status: http.StatusNotFound, Type: "destination_not_found",
 			Detail: fmt.Sprintf("no rule of the routes of %s matches the request", rules.parent)})
 		return d, false
 	}
-	if why := d.pick(t); why != "" {
+	if why != "" {
 		req.Fail(&httpproxy.Error{Status: http.StatusInternalServerError, Type: "proxy_configuration_error", Detail: d.rule.Name + ": " + why + "; " + unseen})
 		return d, false
 	}

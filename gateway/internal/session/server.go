@@ -17,6 +17,7 @@ import (
 	"github.com/causeway-mesh/causeway/gateway/internal/inflight"
 	"github.com/causeway-mesh/causeway/gateway/internal/tracing"
 	"github.com/causeway-mesh/causeway/gateway/internal/upstream"
+	"github.com/causeway-mesh/causeway/gateway/internal/watchdog"
 	"github.com/causeway-mesh/causeway/gateway/socket"
 	"github.com/causeway-mesh/causeway/gateway/telemetry"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
@@ -131,4 +132,10 @@ func (c *countedConn) Write(p []byte) (int, error) {
 	n, err := c.Conn.Write(p)
 	c.received.Add(int64(n))
 	return n, err
+}
+
+// Ping returns unless a lock that all calls pass is stuck.
+func (srv *Server) Ping() {
+	watchdog.Pass(&srv.rules.mu)
+	srv.http.Ping()
 }

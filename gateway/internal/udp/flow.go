@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/causeway-mesh/causeway/gateway/internal/share"
 	"github.com/causeway-mesh/causeway/gateway/telemetry"
 )
 
@@ -17,6 +18,7 @@ const lookupDatagrams = 2
 type Flow struct {
 	table   *shared
 	metrics *telemetry.UDP
+	holder  share.Key
 	ctx     context.Context
 	cancel  context.CancelFunc
 	remove  func()        // from the table
@@ -32,7 +34,7 @@ type Flow struct {
 }
 
 func newFlow(ctx context.Context, table *shared, metrics *telemetry.UDP) *Flow {
-	f := &Flow{table: table, metrics: metrics, more: make(chan struct{}, 1), queue: queue{cfg: &table.cfg, total: &table.queued, metrics: metrics}}
+	f := &Flow{table: table, metrics: metrics, holder: share.KeyOf(metrics.Of), more: make(chan struct{}, 1), queue: queue{cfg: &table.cfg, total: &table.queued, metrics: metrics}}
 	f.ctx, f.cancel = context.WithCancel(ctx)
 	f.last.Store(int64(table.now()))
 	return f

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/causeway-mesh/causeway/gateway/internal/share"
 	"github.com/causeway-mesh/causeway/gateway/telemetry"
 )
 
@@ -38,6 +39,7 @@ type Table[K comparable] struct {
 
 	mu       sync.RWMutex
 	flows    map[K]*Flow
+	shares   share.Counts  // of flows
 	sweeper  *time.Timer   // nil without flows
 	deadline time.Duration // of the shutdown; 0 is none
 }
@@ -71,7 +73,7 @@ func (t *Table[K]) Open(ctx context.Context, key K, metrics *telemetry.UDP) *Flo
 	f := newFlow(ctx, &t.shared, metrics)
 	f.remove = func() { t.remove(key, f) }
 	for !t.add(key, f) {
-		if !t.Evict() {
+		if !t.evictFor(f) {
 			f.cancel()
 			return nil
 		}
@@ -82,9 +84,13 @@ func (t *Table[K]) Open(ctx context.Context, key K, metrics *telemetry.UDP) *Flo
 func (t *Table[K]) add(key K, f *Flow) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if len(t.flows) >= t.cfg.MaxFlows {
+	if !t.shares.Held(f.holder).Fits(t.cfg.MaxFlows - len(t.flows)) {
 		return false
 	}
+	if ended := t.flows[key]; ended != nil {
+		t.shares.Add(ended.holder, -1)
+	}
+	t.shares.Add(f.holder, 1)
 	t.flows[key] = f
 	f.metrics.Flows.Inc()
 	if t.sweeper == nil {
@@ -98,6 +104,7 @@ func (t *Table[K]) remove(key K, f *Flow) {
 	defer t.mu.Unlock()
 	if t.flows[key] == f {
 		delete(t.flows, key)
+		t.shares.Add(f.holder, -1)
 	}
 	if len(t.flows) == 0 && t.sweeper != nil {
 		t.sweeper.Stop()
@@ -107,19 +114,25 @@ func (t *Table[K]) remove(key K, f *Flow) {
 
 // Evict ends a flow that is not in use, and says whether it found one. It prefers a finished lookup,
 // so that a busy resolver does not displace long-lived flows; then the least recently used flow.
-func (t *Table[K]) Evict() bool {
-	victim := t.victim()
+func (t *Table[K]) Evict() bool { return t.evictFor(nil) }
+
+// evictFor is Evict for a new flow, or for nil. A flow beyond its service's share displaces only those of its own namespace.
+func (t *Table[K]) evictFor(next *Flow) bool {
+	victim := t.victim(next)
 	if victim != nil {
 		victim.end(endEvicted)
 	}
 	return victim != nil
 }
 
-func (t *Table[K]) victim() (oldest *Flow) {
+func (t *Table[K]) victim(next *Flow) (oldest *Flow) {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
 	longest, seen := evictAfter, 0
 	for _, f := range t.flows { // from a random one on
+		if next != nil && len(t.flows) < t.cfg.MaxFlows && f.metrics.Of.Namespace != next.metrics.Of.Namespace {
+			continue
+		}
 		if f.lookupDone() {
 			return f
 		}

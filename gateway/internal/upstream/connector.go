@@ -113,3 +113,6 @@ func (c *Connector) Path(cand balance.Candidate) *tunnel.Path {
 	}
 	return c.deps.Paths.Path(KeyOf(cand))
 }
+
+// Ping returns unless a lock that all calls pass is stuck.
+func (c *Connector) Ping() { c.httpPods.Ping() }

@@ -7,6 +7,8 @@ import (
 
 	"golang.org/x/net/http2"
 	"golang.org/x/net/http2/hpack"
+
+	"github.com/causeway-mesh/causeway/gateway/internal/contain"
 )
 
 const (
@@ -25,7 +27,9 @@ var (
 	ErrRequestHeaderTooLarge = errors.New("the header section is larger than the pod accepts")
 )
 
-func (c *Conn) read() error {
+func (c *Conn) read() (err error) {
+	defer contain.Recover(contain.HTTP2, &err)
+	contain.Failpoint(contain.HTTP2)
 	framer := http2.NewFramer(nil, c.transport)
 	framer.ReadMetaHeaders = hpack.NewDecoder(headerTableSize, nil)
 	framer.MaxHeaderListSize = c.cfg.MaxHeader

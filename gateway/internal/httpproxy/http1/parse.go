@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"strconv"
 	"strings"
+
+	"github.com/causeway-mesh/causeway/gateway/internal/contain"
 )
 
 // FramingError says why the end of a message cannot be told safely. It never quotes the message.
@@ -29,7 +31,9 @@ const (
 const maxOptions = 32
 
 // ParseRequest reads a whole request head, as delimited by HeadLen.
-func ParseRequest(raw string) (*Head, error) {
+func ParseRequest(raw string) (_ *Head, err error) {
+	defer contain.Recover(contain.HTTP1, &err)
+	contain.Failpoint(contain.HTTP1)
 	h, line, declared, err := parse(raw, false)
 	if err != nil {
 		return nil, err
@@ -51,7 +55,9 @@ func ParseRequest(raw string) (*Head, error) {
 
 // ParseResponse reads the whole head of a response to a request with that method. Unlike a request, it may
 // have bare line feeds and folded lines: small servers send them, and the client is their only other reader.
-func ParseResponse(raw, method string) (*Head, error) {
+func ParseResponse(raw, method string) (_ *Head, err error) {
+	defer contain.Recover(contain.HTTP1, &err)
+	contain.Failpoint(contain.HTTP1)
 	h, line, declared, err := parse(raw, true)
 	if err != nil {
 		return nil, err

@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"slices"
 	"strings"
+
+	"github.com/causeway-mesh/causeway/gateway/internal/contain"
 )
 
 // Without returns a copy of a request's head without the lines for which drop is true. A name that drop
@@ -53,6 +55,7 @@ func (r *Redactor) Done() bool { return r.body.Done() }
 
 // Scan is Body.Scan, and also returns what is to be forwarded in place of p[:n].
 func (r *Redactor) Scan(p []byte) (out []byte, n int, err error) {
+	defer contain.Recover(contain.HTTP1, &err)
 	for n < len(p) && !r.body.Done() && r.body.state < trailerStart {
 		step := 1
 		if r.body.state == counted || r.body.state == data {

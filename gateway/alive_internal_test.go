@@ -1,0 +1,12 @@
+package gateway
+
+import (
+	"sync"
+	"time"
+)
+
+// HurryWatchdog makes a gateway count as stuck after 600 ms.
+func HurryWatchdog(c *Config) { c.watchdogTick = 20 * time.Millisecond }
+
+// TableLock is held while a table is applied.
+func (g *Gateway) TableLock() sync.Locker { return &g.applying }

@@ -1,0 +1,19 @@
+package telemetry
+
+import (
+	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/access"
+	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/gateway/internal/contain"
+)
+
+// reasonPanic refuses a call whose access rules could not be evaluated.
+const reasonPanic access.Reason = "InternalError"
+
+// authorize fails closed.
+func authorize(t *table.Table, service federation.ServiceName, cluster federation.ClusterName, caller access.Caller) (d access.Decision) {
+	if contain.Do(contain.Access, func() { d = t.Authorize(service, cluster, caller) }) != nil {
+		return access.Decision{Verdict: access.Deny, Reason: reasonPanic}
+	}
+	return d
+}
