@@ -347,3 +347,19 @@ tests:
         eval_time: 30s
         exp_samples:
           - {labels: 'ALERTS{alertname="CausewayLeaseLapsed", alertstate="firing", severity="critical", observer="a", service="shop/lost"}', value: 1}
+
+  - name: one contained panic is told, and so is a service that stays at its share
+    interval: 5s
+    input_series:
+      - {series: 'causeway_gateway_panics_total{observer="a", instance="1", site="http1"}', values: "0x5 1x40"}
+      - {series: 'causeway_gateway_panics_total{observer="a", instance="2", site="http1"}', values: "0x45"}
+      - {series: 'causeway_engine_panics_total{observer="a", instance="3"}', values: "0+5x45"}
+      - {series: 'causeway_gateway_over_share_total{observer="a", service="shop/leak"}', values: "1+1x45"}
+      - {series: 'causeway_gateway_over_share_total{observer="a", service="shop/burst"}', values: "1 9x44"}
+    promql_expr_test:
+      - expr: ALERTS{alertname=~"CausewayPanicContained|CausewayServiceOverShare", alertstate="firing"}
+        eval_time: 3m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="CausewayPanicContained", alertstate="firing", severity="warning", observer="a", instance="1"}', value: 1}
+          - {labels: 'ALERTS{alertname="CausewayPanicContained", alertstate="firing", severity="warning", observer="a", instance="3"}', value: 1}
+          - {labels: 'ALERTS{alertname="CausewayServiceOverShare", alertstate="firing", severity="warning", observer="a", service="shop/leak"}', value: 1}

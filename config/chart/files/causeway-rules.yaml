@@ -334,6 +334,25 @@ groups:
             No other cluster takes over by itself. The lease needs the policy store and a leading operator in this cluster, and
             `causewayctl status` there says which is missing. Calls resume when both are back. If the store works for the other
             clusters, you can run `causewayctl promote`. See docs/reference/active.md#the-lease.
+      - alert: CausewayPanicContained
+        expr: |
+          sum by (observer, instance) (increase(causeway_gateway_panics_total[15m])) > 0
+            or sum by (observer, instance) (increase(causeway_engine_panics_total[15m])) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has hit a bug in Causeway, and goes on."
+          description: >-
+            A gateway has ended single calls, or an operator has stopped updating one service or route. Search the pod's log for
+            "contained a panic", undo the last change to what it names, and report the stack. See docs/reference/containment.md#panics.
+      - alert: CausewayServiceOverShare
+        expr: sum by (observer, service) (rate(causeway_gateway_over_share_total[1m])) > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "New calls to {{ $labels.service }} are refused: it holds its whole share of a gateway."
+          description: >-
+            Look for a client that leaks connections or streams. If the load is real, add gateways, or raise their memory limit
+            or --max-peer-streams. See docs/reference/containment.md#shared-limits.
       - alert: CausewayCallersUnknown
         expr: count by (observer) (causeway_gateway_caller_lease_seconds == 0 and causeway_gateway_callers_needed_state == 1)
         for: 30s
