@@ -59,11 +59,9 @@ func (a Admin) Serve(ctx context.Context, l net.Listener) error {
 func (a Admin) Handler() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) {
-		if g := a.Running(); g != nil {
-			if err := g.Alive(); err != nil {
-				http.Error(w, err.Error(), http.StatusServiceUnavailable)
-				return
-			}
+		if err := a.alive(); err != nil {
+			http.Error(w, err.Error(), http.StatusServiceUnavailable)
+			return
 		}
 		_, _ = fmt.Fprintln(w, "ok")
 	})
@@ -93,6 +91,13 @@ func (a Admin) Handler() http.Handler {
 // that a gateway must not import because it brings in the solvers.
 type versionReply struct {
 	Version string `json:"version"`
+}
+
+func (a Admin) alive() error {
+	if a.Running == nil || a.Running() == nil {
+		return nil
+	}
+	return a.Running().Alive()
 }
 
 func (a Admin) ready() (bool, string) {
