@@ -12,7 +12,7 @@ func TestAServiceWithManyFlowsNeitherFillsTheTableNorEvictsOthers(t *testing.T) 
 		leaking := newFixture(t, cfg)
 		other, held := leaking, 0
 		other.metrics = new(*leaking.metrics)
-		other.metrics.Of.Namespace = "other"
+		other.metrics.Of.Name = "other"
 		for leaking.open(held, 1, 0) != nil {
 			held++
 		}

@@ -116,7 +116,7 @@ func (t *Table[K]) remove(key K, f *Flow) {
 // so that a busy resolver does not displace long-lived flows; then the least recently used flow.
 func (t *Table[K]) Evict() bool { return t.evictFor(nil) }
 
-// evictFor is Evict for a new flow, or for nil. A flow beyond its service's share displaces only those of its own namespace.
+// evictFor is Evict for a new flow, or for nil.
 func (t *Table[K]) evictFor(next *Flow) bool {
 	victim := t.victim(next)
 	if victim != nil {
@@ -130,7 +130,7 @@ func (t *Table[K]) victim(next *Flow) (oldest *Flow) {
 	defer t.mu.RUnlock()
 	longest, seen := evictAfter, 0
 	for _, f := range t.flows { // from a random one on
-		if next != nil && len(t.flows) < t.cfg.MaxFlows && f.metrics.Of.Namespace != next.metrics.Of.Namespace {
+		if next != nil && !t.mayDisplace(next, f) {
 			continue
 		}
 		if f.lookupDone() {
@@ -144,6 +144,15 @@ func (t *Table[K]) victim(next *Flow) (oldest *Flow) {
 		}
 	}
 	return oldest
+}
+
+// mayDisplace keeps a flow that exceeds a share from displacing those outside that share. The caller holds the lock.
+func (t *Table[K]) mayDisplace(next, f *Flow) bool {
+	free := t.cfg.MaxFlows - len(t.flows)
+	if free == 0 || f.holder == next.holder {
+		return true
+	}
+	return f.metrics.Of.Namespace == next.metrics.Of.Namespace && share.Held{Service: t.shares.Held(next.holder).Service}.Fits(free)
 }
 
 func (t *Table[K]) sweep() {
