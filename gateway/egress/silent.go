@@ -35,9 +35,9 @@ func (v *visit) serveSilent(ctx context.Context, c *socket.Conn, tbl *table.Tabl
 	up.Attempt.Tell(degraded.Void) // nobody waits for an answer yet
 	v.count(degraded.Served)
 	head, p, err := v.awaitFirstWord(ctx, c, up)
-	if p == httpproxy.Opaque {
+	if p == httpproxy.Opaque || err != nil {
 		first.Data, first.Err = head, err
-		return nil, p, &passage{visit: v, ctx: ctx, client: c, up: up, first: first}
+		return nil, httpproxy.Opaque, &passage{visit: v, ctx: ctx, client: c, up: up, first: first}
 	}
 	if up.Attempt.Ended(resilience.Nobodys); up.Stream != nil {
 		up.Stream.Abort()
