@@ -61,6 +61,11 @@ func TestAnUndecodableRouteAffectsOnlyItself(t *testing.T) {
 	}
 	s.patch(t, bad, `{"spec":{"rules":[{"name":"mended"}]}}`)
 	controllertest.Await(t, "the mended route", func() bool { return strings.Contains(s.rules(80), "bad/mended") })
+	s.patch(t, bad, `{"spec":{"rules":[{"name":"mended"},{"name":"cors","matches":[{"method":"PUT"}],"filters":[{"type":"CORS","cors":{"maxAge":31536000000}}]}]}}`)
+	controllertest.Await(t, "the edited route", func() bool { return strings.HasPrefix(s.rules(80), "bad/cors") })
+	if rule := s.engine.View().HTTPRouting.Rules[portOf("orders", 80)][0]; !strings.Contains(rule.Invalid, "maxAge") || !strings.Contains(s.rules(80), "bad/mended") {
+		t.Errorf("the rules are %q, and the first is %+v", s.rules(80), rule)
+	}
 	t.Run("a new leader whose lists hang", s.leadsWithTheStandbysRoutes)
 }
 

@@ -1,6 +1,8 @@
 package httproute
 
 import (
+	"fmt"
+
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	gatewayapi "sigs.k8s.io/gateway-api/apis/v1"
@@ -10,9 +12,10 @@ import (
 
 // undecodable is a route that the API server has admitted and Gateway API's Go types cannot hold.
 type undecodable struct {
-	// Object has no rules. It has either both its parents and its status or neither, so that writing
-	// the status erases no other controller's entry.
 	client.Object
+	// byRule has, by index, why a rule is cut down to its name and matches.
+	byRule map[int]error
+	// cause is set if that was not enough. Object then has only its name, so no status is written over another controller's.
 	cause error
 }
 
@@ -31,17 +34,39 @@ func (k kind) decode(raw *unstructured.Unstructured) client.Object {
 	if cause == nil {
 		return o
 	}
-	unstructured.RemoveNestedField(raw.Object, "spec", "rules")
-	if o = k.newObject(); lenient.Decode(raw, o) != nil {
-		o = k.newObject()
-		o.SetNamespace(raw.GetNamespace())
-		o.SetName(raw.GetName())
+	byRule := k.cutRules(raw)
+	if o = k.newObject(); lenient.Decode(raw, o) == nil {
+		return undecodable{Object: o, byRule: byRule}
 	}
-	return undecodable{o, cause}
+	o = k.newObject()
+	o.SetNamespace(raw.GetNamespace())
+	o.SetName(raw.GetName())
+	return undecodable{Object: o, cause: cause}
+}
+
+// cutRules leaves only name and matches of each rule that cannot be decoded, which then counts as any invalid rule.
+func (k kind) cutRules(raw *unstructured.Unstructured) map[int]error {
+	field, _, _ := unstructured.NestedFieldNoCopy(raw.Object, "spec", "rules")
+	rules, _ := field.([]any)
+	causes := map[int]error{}
+	for i := range rules {
+		alone := &unstructured.Unstructured{Object: map[string]any{"spec": map[string]any{"rules": rules[i : i+1]}}}
+		if err := lenient.Decode(alone, k.newObject()); err != nil {
+			whole, _ := rules[i].(map[string]any)
+			rules[i], causes[i] = map[string]any{"name": whole["name"], "matches": whole["matches"]}, err
+		}
+	}
+	return causes
 }
 
 func (u undecodable) route() *route {
+	const message = "it cannot be read (%.300s): correct that value"
 	r := routeOf(u.Object)
-	r.unusable = problemf(gatewayapi.RouteReasonUnsupportedValue, "the route cannot be read (%.400s): correct that value", u.cause)
+	for i, cause := range u.byRule {
+		r.rules[i].unreadable = fmt.Errorf(message, cause.Error())
+	}
+	if u.cause != nil {
+		r.unusable = problemf(gatewayapi.RouteReasonUnsupportedValue, message, u.cause)
+	}
 	return r
 }

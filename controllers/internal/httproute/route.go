@@ -27,6 +27,8 @@ type rule struct {
 	gatewayapi.HTTPRouteRule
 	// matches has at least one.
 	matches []httprule.Match
+	// unreadable is why the rule could not be decoded; nil for most.
+	unreadable error
 }
 
 func routeOf(o client.Object) *route {
@@ -37,7 +39,7 @@ func routeOf(o client.Object) *route {
 	case *gatewayapi.HTTPRoute:
 		out.kind, out.parents = httpKind, o.Spec.ParentRefs
 		for _, r := range o.Spec.Rules {
-			out.rules = append(out.rules, rule{r, matchesOf(r.Matches, httpMatch)})
+			out.rules = append(out.rules, rule{HTTPRouteRule: r, matches: matchesOf(r.Matches, httpMatch)})
 		}
 	case *gatewayapi.GRPCRoute:
 		out.kind, out.parents = grpcKind, o.Spec.ParentRefs
@@ -46,7 +48,7 @@ func routeOf(o client.Object) *route {
 			for _, b := range r.BackendRefs {
 				asHTTP.BackendRefs = append(asHTTP.BackendRefs, gatewayapi.HTTPBackendRef{BackendRef: b.BackendRef, Filters: grpcFilters(b.Filters)})
 			}
-			out.rules = append(out.rules, rule{asHTTP, matchesOf(r.Matches, grpcMatch)})
+			out.rules = append(out.rules, rule{HTTPRouteRule: asHTTP, matches: matchesOf(r.Matches, grpcMatch)})
 		}
 	}
 	return out

@@ -89,6 +89,8 @@ var errIncompatible = errors.New("RequestRedirect and URLRewrite exclude each ot
 // action is what a rule does with the requests that it matches.
 func (t *translation) action(declared *rule) (out httprule.Rule, err error) {
 	switch {
+	case declared.unreadable != nil:
+		return out, declared.unreadable
 	case declared.Retry != nil:
 		return out, errors.New("retry is not supported: set spec.http.retries in the backend's RoutingPolicy")
 	case declared.SessionPersistence != nil:
