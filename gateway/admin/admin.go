@@ -58,7 +58,13 @@ func (a Admin) Serve(ctx context.Context, l net.Listener) error {
 // Handler answers every path.
 func (a Admin) Handler() http.Handler {
 	mux := http.NewServeMux()
-	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) { _, _ = fmt.Fprintln(w, "ok") })
+	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) {
+		if err := a.alive(); err != nil {
+			http.Error(w, err.Error(), http.StatusServiceUnavailable)
+			return
+		}
+		_, _ = fmt.Fprintln(w, "ok")
+	})
 	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, _ *http.Request) {
 		ready, why := a.ready()
 		if !ready {
@@ -85,6 +91,13 @@ func (a Admin) Handler() http.Handler {
 // that a gateway must not import because it brings in the solvers.
 type versionReply struct {
 	Version string `json:"version"`
+}
+
+func (a Admin) alive() error {
+	if a.Running == nil || a.Running() == nil {
+		return nil
+	}
+	return a.Running().Alive()
 }
 
 func (a Admin) ready() (bool, string) {

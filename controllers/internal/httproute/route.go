@@ -11,12 +11,14 @@ import (
 	"github.com/causeway-mesh/causeway/federation/httprule"
 )
 
-// route is an HTTPRoute or a GRPCRoute. It is read only.
+// route is an HTTPRoute or a GRPCRoute. Its object is read only.
 type route struct {
 	client.Object
 	kind    kind
 	parents []gatewayapi.ParentReference
 	rules   []rule
+	// unusable is why the route as a whole is refused; nil for most.
+	unusable *problem
 }
 
 // rule is a rule of either kind. A GRPCRoute's filters and backends are a subset of an HTTPRoute's.
@@ -25,15 +27,19 @@ type rule struct {
 	gatewayapi.HTTPRouteRule
 	// matches has at least one.
 	matches []httprule.Match
+	// unreadable is why the rule could not be decoded; nil for most.
+	unreadable error
 }
 
 func routeOf(o client.Object) *route {
 	out := &route{Object: o}
 	switch o := o.(type) {
+	case undecodable:
+		return o.route()
 	case *gatewayapi.HTTPRoute:
 		out.kind, out.parents = httpKind, o.Spec.ParentRefs
 		for _, r := range o.Spec.Rules {
-			out.rules = append(out.rules, rule{r, matchesOf(r.Matches, httpMatch)})
+			out.rules = append(out.rules, rule{HTTPRouteRule: r, matches: matchesOf(r.Matches, httpMatch)})
 		}
 	case *gatewayapi.GRPCRoute:
 		out.kind, out.parents = grpcKind, o.Spec.ParentRefs
@@ -42,7 +48,7 @@ func routeOf(o client.Object) *route {
 			for _, b := range r.BackendRefs {
 				asHTTP.BackendRefs = append(asHTTP.BackendRefs, gatewayapi.HTTPBackendRef{BackendRef: b.BackendRef, Filters: grpcFilters(b.Filters)})
 			}
-			out.rules = append(out.rules, rule{asHTTP, matchesOf(r.Matches, grpcMatch)})
+			out.rules = append(out.rules, rule{HTTPRouteRule: asHTTP, matches: matchesOf(r.Matches, grpcMatch)})
 		}
 	}
 	return out
