@@ -19,4 +19,5 @@
 //  4. The end of a stream changes nothing at the gateway: the last table stays.
 //  5. A reader that does not know access rules sees neither the endpoints of a guarded service nor
 //     its own cluster among that service's targets.
+//  6. OnGone follows a gateway's last report, in whatever order its streams end.
 package routefeed

@@ -36,7 +36,7 @@ type ServerDeps struct {
 	// OnHeartbeat is called four times a second for a gateway that sends heartbeats, and after
 	// each of its reports. May be nil.
 	OnHeartbeat func(instance string)
-	// OnGone is called when a gateway's stream has ended.
+	// OnGone is called when a gateway's stream has ended, after that stream's last report.
 	OnGone func(instance string)
 	// Register adds other services for the same gateways, before serving begins. May be nil.
 	Register func(grpc.ServiceRegistrar)
@@ -151,7 +151,12 @@ func (s *Server) Feed(stream grpc.BidiStreamingServer[pb.GatewayMessage, pb.Oper
 	received := make(chan error, 1)
 	f := &feed{pool: pooledCounts{due: make(chan struct{}, 1)}}
 	ready := make(chan struct{}) // closed after the first report
-	go func() { received <- s.receive(stream, f, ready, resync) }()
+	go func() {
+		received <- s.receive(stream, f, ready, resync)
+		// Reports can still be read after the sender has seen the end, so only this goroutine knows which was the last.
+		<-stream.Context().Done() // no lease is renewed after this
+		s.gone(f)
+	}()
 
 	select {
 	case err := <-received:
@@ -160,7 +165,6 @@ func (s *Server) Feed(stream grpc.BidiStreamingServer[pb.GatewayMessage, pb.Oper
 	}
 	sent := s.send(stream, f, resync, received)
 	s.deps.Log.Info("gateway's feed has ended", "gateway", f.instance, "error", sent)
-	s.gone(f)
 	return sent
 }
 
@@ -169,6 +173,15 @@ func (s *Server) begin(f *feed) {
 	s.feedsMu.Lock()
 	defer s.feedsMu.Unlock()
 	s.feeds[f.instance] = f
+}
+
+// resume makes f its gateway's stream again if it has outlived a newer one, as after a failed handover.
+func (s *Server) resume(f *feed) {
+	s.feedsMu.Lock()
+	defer s.feedsMu.Unlock()
+	if s.feeds[f.instance] == nil {
+		s.feeds[f.instance] = f
+	}
 }
 
 // gone tells that a gateway has, unless it has another stream.
@@ -213,7 +226,9 @@ func (s *Server) receive(stream grpc.BidiStreamingServer[pb.GatewayMessage, pb.O
 			return fmt.Errorf("gateway %q changed its name to %q", f.instance, report.Instance)
 		}
 		s.pool(f, msg.GetCounts())
-		if s.deps.OnReport(report); msg.GetHeartbeat() {
+		s.deps.OnReport(report)
+		s.resume(f) // after the report, or the newer stream could end between the two
+		if msg.GetHeartbeat() {
 			s.heartbeat(f)
 		}
 		if msg.GetResync() {
