@@ -12,8 +12,8 @@ import (
 	"github.com/causeway-mesh/causeway/federation/routing"
 )
 
-// forgetAfter is how long a gateway that went away is remembered.
-const forgetAfter = 10 * time.Minute
+// forgetAfter is how long a gateway that went away is remembered: until the longest lease has ended for certain.
+const forgetAfter = federation.MaxActiveLease + 2*time.Second
 
 // outboundSuffix makes the address of a gateway that only dials out, as the chart writes it.
 const outboundSuffix = ".outbound-only.invalid.:15443"

@@ -97,13 +97,17 @@ func Pending(active federation.ClusterName, exports []federation.Export) string 
 	case !s.exports:
 		return fmt.Sprintf("%s does not export it", active)
 	case len(s.unfenced) > 0:
-		return fmt.Sprintf("waiting for %s to acknowledge the fence; a cluster that is gone never does: see `causewayctl cluster remove`", join(s.unfenced))
+		return fmt.Sprintf("waiting for %s to acknowledge the fence, which `causewayctl status` there explains; a cluster that is gone never does: see `causewayctl cluster remove`", join(s.unfenced))
 	case s.open():
 		return ""
 	case len(s.rivals) > 0:
 		return fmt.Sprintf("waiting for %s to close, or for its lease of %s to run out", s.rivals[0].cluster, s.rivals[0].lease)
+	case !s.own.IsSet():
+		return fmt.Sprintf("waiting for the gateways of %s to apply the fence, which `causewayctl status` there explains", active)
+	case s.own.State == federation.FenceClaimed && s.leads():
+		return fmt.Sprintf("waiting for %s to open, which takes one lease of %s after its operator has connected to the policy store or an exporter has gone", active, s.own.Lease)
 	}
-	return fmt.Sprintf("waiting for %s to take over", active)
+	return fmt.Sprintf("waiting for the operator of %s to read the promotion and write its claim to the policy store", active)
 }
 
 func join(clusters []federation.ClusterName) string {

@@ -8,16 +8,17 @@ package reconcile
 //  2. A lease runs from a moment at which the store still held the content that the table was made from
 //     (published), and content with another cluster's higher claim gives a lease of 0 (fence.Exporter). So when
 //     that cluster reads its claim back, all our leases have begun, and they end within the time that we have stated.
-//  3. We state that we are closed only when no gateway of ours can still have a lease (gatewaysFollow). The new
+//  3. We state that we are closed only when no gateway of ours can still have a lease (awaitedGateway). The new
 //     cluster opens on that statement, or when the time of fact 2 has passed.
 //
 // Until our export has a statement, our gateways may serve without a lease, so nobody waits us out. The first
-// statement therefore needs gatewaysFollow too. Only the first active cluster does not wait for the others.
+// statement therefore needs awaitedGateway too. Only the first active cluster does not wait for the others.
 //
 // Which cluster should serve is not decided here: routing.Binding picks the policy. In package sim,
 // TestPromotions checks the claim, and TestOldManifests that only the last promotion opens a cluster.
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -41,6 +42,8 @@ type fences struct {
 	watchedSince time.Duration
 	// statements are what our exports have to say. The export controller reads them from the View.
 	statements map[federation.ServiceName]federation.Fence
+	// waits say what holds up the statements that others wait for.
+	waits map[federation.ServiceName]string
 }
 
 // fenced is one service of fences.
@@ -61,11 +64,12 @@ func (f *fences) update(r *round, policies []*federation.Policy) {
 		f.watchedSince = r.now
 	}
 	f.find(r, policies)
-	f.statements = nil
+	f.statements, f.waits = nil, nil
 	if len(f.services) == 0 {
 		return
 	}
 	f.statements = make(map[federation.ServiceName]federation.Fence, len(f.services))
+	f.waits = map[federation.ServiceName]string{}
 	in := fence.Inputs{Self: r.self, Synced: !r.stored.Kept, WatchedSince: f.watchedSince, MayLift: true}
 	for _, m := range r.stored.Members {
 		in.MayLift = in.MayLift && m.Fences
@@ -76,7 +80,9 @@ func (f *fences) update(r *round, policies []*federation.Policy) {
 			in.Active = one.policy.Active
 			in.Active.Paused = in.Active.Paused || one.policy.Replaced(r.stored.Members)
 		}
-		one.step(r, in)
+		if wait := one.step(r, in); wait != "" {
+			f.waits[service] = wait
+		}
 		if f.statements[service] = one.out.Statement; one.policy == nil && !one.out.Fenced && fence.Stated(in.Exports) == 0 {
 			delete(f.services, service)
 		}
@@ -93,18 +99,24 @@ func (r *round) lifted(service federation.ServiceName) bool {
 // step asks the exporter twice, at one time and with one store, so the second call changes only the statement.
 // The first answer gives the lease. If that has changed, no gateway follows it yet.
 // Only if all gateways do follow it, the second call says so, and may then state that we are closed.
-func (f *fenced) step(r *round, in fence.Inputs) {
+// It returns what our first statement or our closing waits for, if anything.
+func (f *fenced) step(r *round, in fence.Inputs) (wait string) {
 	out := f.exporter.Step(in, r.now)
 	if out.Fenced != f.out.Fenced || out.Lease != f.out.Lease {
 		f.table = routing.TableVersion{}
 	}
 	own, _ := ownFence(r.self, in.Exports)
-	if in.Applied = r.gatewaysFollow(f.table, max(own.Lease, in.Active.Lease)); in.Applied {
+	wait = r.awaitedGateway(f.table, max(own.Lease, in.Active.Lease))
+	if in.Applied = wait == ""; in.Applied {
 		out = f.exporter.Step(in, r.now)
 	}
 	if f.out = out; out.Statement.IsSet() && in.Synced {
 		f.out.Statement.Lacks = f.lacks(r, own)
 	}
+	if !out.Fenced || own.State == federation.FenceClosed || own.IsSet() && in.Active.Cluster == r.self {
+		return ""
+	}
+	return wait
 }
 
 // lacks is what the author needs to know to refuse a promotion, and to call one open. was is our last statement.
@@ -169,19 +181,30 @@ func (f *fences) find(r *round, policies []*federation.Policy) {
 	f.policies, f.exports = policies, r.stored.Exports
 }
 
-// gatewaysFollow says whether no gateway of ours can have a lease from a table before version (fact 3). A gateway is
+// awaitedGateway says why a gateway of ours may have a lease from a table before version (fact 3); "" if none can. A gateway is
 // safe if it has reported that version, or if it has been without an operator for a whole lease. The second case
 // includes those that only an earlier leader knew, so a new leader first waits for one lease.
-func (r *round) gatewaysFollow(version routing.TableVersion, lease time.Duration) bool {
-	if version.Epoch == 0 || r.now-r.LeaderSince < fence.Expiry(lease) {
-		return false
+func (r *round) awaitedGateway(version routing.TableVersion, lease time.Duration) string {
+	if version.Epoch == 0 {
+		return "the operator has yet to publish the route table"
 	}
-	for _, g := range r.Gateways {
+	if r.now-r.LeaderSince < fence.Expiry(lease) {
+		return fmt.Sprintf("a new leading operator waits for one lease of %s", lease)
+	}
+	var behind []string
+	for instance, g := range r.Gateways {
 		if !g.Report.Applied.Follows(version) && (g.Connected || r.now-g.Gone < fence.Expiry(lease)) {
-			return false
+			behind = append(behind, instance)
 		}
 	}
-	return true
+	if len(behind) == 0 {
+		return ""
+	}
+	first := slices.Min(behind)
+	if r.Gateways[first].Connected {
+		return fmt.Sprintf("gateway %s has not applied the route table (delete its pod if that lasts)", first)
+	}
+	return fmt.Sprintf("gateway %s has disconnected, and may hold a lease for up to %s", first, lease)
 }
 
 // aGatewayFollows says whether a gateway that takes clients has applied version or a later table.

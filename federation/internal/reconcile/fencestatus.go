@@ -38,7 +38,7 @@ func (v *View) describeFence(world *fence.World, service federation.ServiceName,
 	active, exports := binds.Active, v.Exports[service]
 	out := explain.Fence{
 		Service: service.String(), Policy: binds.ID.String(), Active: string(active.Cluster), Promotion: active.Promotion, Paused: active.Paused,
-		Closing: fence.Pending(active.Cluster, exports),
+		Closing: v.FencePending(service, active.Cluster),
 	}
 	_, out.Kept = binds.ID.KeptFence()
 	for _, p := range policies {

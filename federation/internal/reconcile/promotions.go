@@ -41,7 +41,11 @@ func (v *View) FenceNeeded(p *federation.Policy) bool {
 
 // FencePending says what keeps a cluster from being the only one that may serve a service; "" is nothing.
 func (v *View) FencePending(service federation.ServiceName, active federation.ClusterName) string {
-	return fence.Pending(active, v.Exports[service])
+	pending := fence.Pending(active, v.Exports[service])
+	if wait := v.FenceWaits[service]; pending != "" && wait != "" {
+		return pending + "; in " + string(v.Self) + ", " + wait
+	}
+	return pending
 }
 
 // FenceState is how a service fares under the policy that binds it.

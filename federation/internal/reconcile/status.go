@@ -30,7 +30,9 @@ func (v *View) Status() explain.Status {
 		}
 	}
 	for _, g := range v.Gateways {
-		s.Gateways = append(s.Gateways, v.gateway(g))
+		if g.Connected || !g.Draining { // one that has drained and gone is not missing
+			s.Gateways = append(s.Gateways, v.gateway(g))
+		}
 	}
 	return s
 }

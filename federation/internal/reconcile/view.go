@@ -92,6 +92,8 @@ type View struct {
 	HTTPRouting HTTPRouting
 	// Fences are what our exports have to state; none for a service that is missing. Read only.
 	Fences map[federation.ServiceName]federation.Fence
+	// FenceWaits say what keeps this cluster from acknowledging a fence, or from closing. Read only.
+	FenceWaits map[federation.ServiceName]string
 	// ForbiddenPods are, by headless service, the clusters whose pods a residency keeps ours from.
 	ForbiddenPods map[federation.ServiceName][]federation.ClusterName
 }
@@ -137,7 +139,7 @@ func (v *View) material() View {
 	// The revision moves with each write of a member's presence.
 	m.Revision, m.Store.Age, m.Store.Revision, m.Store.Message = 0, 0, 0, ""
 	m.Legs, m.LegsAge, m.RecordAges, m.Own, m.Burns = nil, 0, nil, nil, nil
-	m.Members, m.Failovers, m.Disagreements = nil, nil, nil
+	m.Members, m.Failovers, m.Disagreements, m.FenceWaits = nil, nil, nil, nil
 	for _, one := range v.Members {
 		one.Verdict = federation.Verdict{Kind: one.Verdict.Kind}
 		m.Members = append(m.Members, one)
