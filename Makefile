@@ -231,6 +231,10 @@ e2e-kind-all: ## the kind tests of CI, and then those that it leaves out
 e2e-long: ## the end-to-end tests on local processes that CI leaves out
 	@$(MAKE) --no-print-directory e2e SUITE=e2e-long
 
+.PHONY: e2e-aging
+e2e-aging: preflight assets build ## play ACTS= (100) ordinary acts, drawn from SEED=, on one federation beside BUSY= (1) busy loops; RUN= selects acts; logs of a failure in out/aging
+	@go test -count=1 -v -timeout 24h ./e2e/mesh -run '^TestAging$$' -args -aging-seed $(or $(SEED),$$RANDOM) -aging-acts $(or $(ACTS),100) -aging-busy $(or $(BUSY),1) -aging-only '$(RUN)' -aging-out "$(CURDIR)/out/aging"
+
 .PHONY: e2e-kind-long
 e2e-kind-long: ## the kind tests that CI leaves out, with trust, leave, store grow, a restore, the loss of the founder, ordinary names, the guide in its order, nodes that die, zones, and IPv6
 	@hack/test-all.sh $$(hack/suites.sh rows long 'kind-.*' | cut -d ' ' -f 1)

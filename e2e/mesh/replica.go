@@ -82,6 +82,11 @@ func (m *Mesh) startGateway(ctx, bounded context.Context, c *testbed.Cluster, n 
 	return m.StartGateway(bounded, c, n)
 }
 
+// AddGateway is StartGateway for a gateway beyond those that Install has started. Its identity is mounted until ctx ends.
+func (m *Mesh) AddGateway(ctx context.Context, c *testbed.Cluster, n int) error {
+	return m.startGateway(ctx, ctx, c, n)
+}
+
 // StartGateway starts a cluster's n-th gateway, from 1, whose Pod must not exist; it takes
 // the place of one that has ended, with its identity.
 func (m *Mesh) StartGateway(ctx context.Context, c *testbed.Cluster, n int) error {
