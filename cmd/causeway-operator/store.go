@@ -25,7 +25,9 @@ one, run "causewayctl store add-member" and start the member with the flags that
 prints. docs/reference/policy-store.md covers authentication, backup and restore.
 
 The chart's built-in store sets the variable CAUSEWAY_STORE_FEDERATION to the federation's
-name. The member then reaches the others through their clusters' gateways.`,
+name. The member then reaches the others through their clusters' gateways. The variable
+CAUSEWAY_STORE_PEER_HINTS names a file, in the form of --initial-cluster, with further
+addresses to try for a member that is not reached.`,
 		Example: `  causeway-operator store --data-dir /data --listen 0.0.0.0:2379 --advertise store-1.example.org:2379 \
     --listen-peer 0.0.0.0:2380 --advertise-peer store-1.example.org:2380 --name store-1 \
     --cert-file tls.crt --key-file tls.key --client-ca-file ca.crt`,
@@ -37,6 +39,7 @@ name. The member then reaches the others through their clusters' gateways.`,
 			}
 			if name := os.Getenv("CAUSEWAY_STORE_FEDERATION"); name != "" {
 				cfg = cfg.BuiltIn(name)
+				cfg.PeerHintsFile = os.Getenv("CAUSEWAY_STORE_PEER_HINTS")
 			}
 			return server.RunReloading(cmd.Context(), cfg, server.Deps{Log: log})
 		},

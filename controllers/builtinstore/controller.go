@@ -55,7 +55,9 @@ func (s *Store) Reconcile(ctx context.Context, _ ctrl.Request) (ctrl.Result, err
 	switch {
 	case r.cfg.Role == Founder && !r.administers(): // it was removed
 	case r.cfg.Role == Founder:
+		seeking := r.seek(ctx)
 		pause, err = r.found(ctx)
+		err = errors.Join(seeking, err)
 	case r.builtIn():
 		pause, err = r.follow(ctx)
 	}

@@ -67,7 +67,7 @@ func (r *round) step(ctx context.Context, e *enrolments) error {
 
 // tidy removes learners that are not wanted, and keeps each member's URLs those of its cluster's gateways.
 func (r *round) tidy(ctx context.Context, all admin.Membership) error {
-	for _, p := range all.Peers {
+	for i, p := range all.Peers {
 		cluster := federation.ClusterName(p.Name)
 		if p.Learner && !slices.Contains(r.wanted(), cluster) {
 			if err := r.admin.RemovePeer(ctx, p.ID); err != nil {
@@ -76,7 +76,7 @@ func (r *round) tidy(ctx context.Context, all admin.Membership) error {
 			return fmt.Errorf("the learner at %v is being removed, because store.members does not list it", p.URLs)
 		}
 		if urls := current(p.URLs, r.gateways(cluster)); !slices.Equal(urls, p.URLs) {
-			if err := r.admin.MovePeer(ctx, p.ID, urls); err != nil {
+			if err := r.movePeer(ctx, all.Peers, i, urls); err != nil {
 				return fmt.Errorf("telling the members the new addresses of %s: %w", cluster, err)
 			}
 		}

@@ -14,17 +14,13 @@ import (
 )
 
 // The store has the addresses of the gateways through which it is reached. When all of them change at once,
-// only gossip tells of a new one. That is a hint, and the member's certificate proves it.
+// only gossip or spec.seeds tells of a new one. That is a hint, and the member's certificate proves it.
 
-// advertised returns, for each other cluster that runs a voting member, the URL that it advertises by gossip
-// and has not registered.
+// advertised returns the hints for the other clusters that run a voting member.
 func (r *round) advertised() []string {
 	var urls []string
-	for _, m := range r.engine.View().Members {
-		own, runs := r.status.Member(m.Name)
-		if u := "https://" + m.Advertised; runs && !own.Learner && !m.Self && dialable(m.Advertised) && !slices.Contains(r.gateways(m.Name), u) {
-			urls = append(urls, u)
-		}
+	for _, m := range r.status.Voters() {
+		urls = append(urls, r.hints(m.Cluster)...)
 	}
 	return urls
 }
@@ -47,6 +43,9 @@ func dialable(address string) bool {
 func (r *round) seek(ctx context.Context) error {
 	if r.engine.View().Store.Connected || len(r.status.Members) == 0 {
 		return nil
+	}
+	if err := r.hintPeers(ctx); err != nil {
+		return err
 	}
 	urls := r.advertised()
 	for _, m := range r.status.Voters() {

@@ -170,6 +170,10 @@ func (s Settings) seedPeers() map[federation.ClusterName][]string {
 func (s Settings) seedDomain(c federation.ClusterName) (federation.TrustDomain, bool) {
 	for _, seed := range s.Seeds {
 		if seed.Cluster == c {
+			// The members of a built-in store have joined by token, and another domain would void their admissions.
+			if seed.TrustDomain == "" && s.StoreServerName != "" && s.TrustDomain == federation.ClusterTrustDomain(s.Federation, s.Cluster) {
+				return federation.ClusterTrustDomain(s.Federation, c), true
+			}
 			if seed.TrustDomain == "" {
 				return s.TrustDomain, true
 			}

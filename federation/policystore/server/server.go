@@ -56,6 +56,9 @@ type Config struct {
 	// PeerServerName is the SNI with which the other members are dialled, and the name that their
 	// certificates must have. Default: the host of each address.
 	PeerServerName string
+	// PeerHintsFile has further addresses of the other members, in the form of InitialCluster. They are tried while a
+	// member is not reached. The file may be missing, and may change.
+	PeerHintsFile string
 	// Federation is set in a member of that federation's built-in store, which refuses the certificates of clusters
 	// that have gone.
 	Federation string
@@ -214,6 +217,9 @@ func (s *Server) Run(ctx context.Context) error {
 			return err
 		}
 		defer stop()
+	}
+	if s.cfg.PeerHintsFile != "" {
+		defer s.followHints(ctx, etcd.Server)()
 	}
 	if err := s.awaitReady(ctx, etcd); err != nil || ctx.Err() != nil {
 		return err

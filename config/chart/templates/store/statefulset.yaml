@@ -58,6 +58,8 @@ spec:
             {{- include "causeway.env" $store | nindent 12 }}
             - name: CAUSEWAY_STORE_FEDERATION
               value: {{ .Values.federation.name | quote }}
+            - name: CAUSEWAY_STORE_PEER_HINTS
+              value: /hints/peers
           ports:
             - {name: client, containerPort: 2379}
             - {name: peer, containerPort: 2380}
@@ -71,9 +73,13 @@ spec:
           volumeMounts:
             - {name: data, mountPath: /data}
             - {name: certs, mountPath: /certs, readOnly: true}
+            - {name: hints, mountPath: /hints, readOnly: true}
       volumes:
         - name: certs
           secret: {secretName: causeway-store-server, defaultMode: 0440}
+        # Where else the other members may be. The operator writes it while it has lost the store.
+        - name: hints
+          configMap: {name: causeway-store-peers, optional: true}
   volumeClaimTemplates:
     # A template cannot be changed, so it has no label that changes with the release.
     - metadata:
