@@ -110,6 +110,9 @@ func (c *Controller) writeScaled(ctx context.Context, have *corev1.Service, mode
 		want.Spec.Selector, want.Spec.Ports = map[string]string{appsv1.StatefulSetPodNameLabel: instance}, []corev1.ServicePort{{Name: port.Name, Protocol: port.Protocol}}
 		want.Spec.IPFamilyPolicy, want.Spec.IPFamilies = model.Spec.IPFamilyPolicy, model.Spec.IPFamilies
 	}
+	if err := c.dropAnnotations(ctx, want, models); err != nil {
+		return fmt.Errorf("reading Service %s: %w", want.Name, err)
+	}
 	for key, value := range commonAnnotations(models) {
 		metav1.SetMetaDataAnnotation(&want.ObjectMeta, key, value)
 	}
