@@ -66,6 +66,17 @@ tests:
           - {labels: 'ALERTS{alertname="CausewayCertificateNotRenewed", alertstate="firing", severity="critical", observer="a", process="operator"}', value: 1}
           - {labels: 'ALERTS{alertname="CausewayCertificateNotRenewed", alertstate="firing", severity="critical", observer="a", process="gateway"}', value: 1}
 
+  - name: cert-manager stops in one cluster, and restarts in another
+    interval: 30s
+    input_series:
+      - {series: 'causeway_identity_cert_manager_down_state{observer="a"}', values: "0 1x9"}
+      - {series: 'causeway_identity_cert_manager_down_state{observer="b"}', values: "0 1 1 0x7"}
+    promql_expr_test:
+      - expr: ALERTS{alertname="CausewayCertManagerDown"}
+        eval_time: 4m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="CausewayCertManagerDown", alertstate="firing", severity="warning", observer="a"}', value: 1}
+
   - name: DNS fails for good, for a minute, and only in a standby
     interval: 30s
     input_series:

@@ -238,6 +238,7 @@ func (r *round) statement(ctx context.Context) rotation.Statement {
 
 func (r *round) describe() {
 	s := &r.status.value
+	s.AdmittedRoots = r.admittedRoots()
 	s.Cluster, s.Certificates, s.Members = r.view.Self, rotation.Inventory(r.deps.Engine.Certificates()), []Member{}
 	for _, p := range r.audience.Peers {
 		s.Members = append(s.Members, Member{Name: p.Name, Live: p.Live, Follows: !p.Released, Kind: p.Kind, Phase: p.Phase})

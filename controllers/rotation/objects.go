@@ -35,6 +35,8 @@ type Status struct {
 	Cluster      federation.ClusterName `json:"cluster"`
 	Certificates []rotation.Certificate `json:"certificates"`
 	Members      []Member               `json:"members"`
+	// AdmittedRoots are those that members with admissions hold of this cluster, as PEM. Rotations change them.
+	AdmittedRoots string `json:"admittedRoots,omitempty"`
 	// Rotation is the one under way, or the last one.
 	Rotation Rotation `json:"rotation,omitzero"`
 }

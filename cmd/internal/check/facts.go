@@ -43,6 +43,8 @@ type Facts struct {
 	Kinds       Fact[preflight.Absent]
 	CertManager Fact[bool]
 	Federations Fact[[]api.MeshFederation]
+	// CertManagerStopped is preflight.CertManagerStopped.
+	CertManagerStopped Fact[string]
 	// Issuers has the one that the MeshFederation names, if it exists. With Pre it has all that it could name.
 	Issuers Fact[[]Issuer]
 	// InUse are the leading operator's certificates or, if it cannot say, those in the Secrets.
@@ -60,6 +62,8 @@ type Facts struct {
 	Operators, Gateways Fact[[]Pod]
 	// Certificates are cert-manager's objects for the operators and the gateways, by name.
 	Certificates map[string]Fact[*certmanager.Certificate]
+	// Root is this cluster's own.
+	Root Fact[Root]
 	// Leader is the pod that the Lease names. Status and Skew are its answers.
 	Leader string
 	Status Fact[explain.Status]

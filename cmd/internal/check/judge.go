@@ -29,6 +29,7 @@ const (
 	regionLoss        id = "region-loss"
 	issuer            id = "issuer"
 	identity          id = "identity"
+	ownRoot           id = "root"
 	expiry            id = "expiry"
 	localClock        id = "local-clock"
 	clockSkew         id = "clock-skew"
@@ -81,7 +82,7 @@ func Judge(f *Facts) Report {
 		r.add("Federation", j.membership())
 		return r // all else would only repeat that
 	}
-	r.add("Certificates", slices.Concat([]Result{j.issuer()}, j.identities(), j.expiry()))
+	r.add("Certificates", slices.Concat([]Result{j.issuer()}, j.admittedRoot(), j.identities(), j.expiry()))
 	r.add("Federation", j.membership())
 	r.add("Clocks", append([]Result{j.localClock()}, j.clockSkew()...))
 	r.add("DNS", append(j.dns(), j.dnsShutdown()...))

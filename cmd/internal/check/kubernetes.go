@@ -42,8 +42,13 @@ func (j judge) certManager() Result {
 		return certManager.unread(j.CertManager.Err)
 	case !j.CertManager.Value:
 		return certManager.fail("the API server does not serve cert-manager.io/v1").fix(installCertManager)
+	case j.CertManagerStopped.Err != nil:
+		return certManager.ok("cert-manager's CRDs are served; whether it runs is not known: %v", j.CertManagerStopped.Err)
+	case j.CertManagerStopped.Value != "":
+		return certManager.fail("cert-manager renews no certificate: %s", j.CertManagerStopped.Value).
+			fix("Start it before the certificates of the check `identity` expire. To have more time in future: docs/reference/guards.md#when-cert-manager-stops")
 	}
-	return certManager.ok("cert-manager's CRDs are served")
+	return certManager.ok("cert-manager's CRDs are served, and it runs")
 }
 
 const installCertManager = "Install cert-manager 1.14 or newer: https://cert-manager.io/docs/installation/"

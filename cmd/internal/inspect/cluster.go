@@ -86,6 +86,7 @@ func (c *Cluster) Gather(ctx context.Context, o Options) (*check.Facts, error) {
 	var all sync.WaitGroup
 	all.Go(func() { f.Kinds = check.Read(preflight.AbsentKinds(ctx, c.kube)) })
 	all.Go(func() { f.CertManager = check.Read(c.serves(ctx, certmanager.SchemeGroupVersion)) })
+	all.Go(func() { f.CertManagerStopped = check.Read(preflight.CertManagerStopped(ctx, c.kube, f.Now)) })
 	federations := sync.OnceValue(func() *api.MeshFederation {
 		f.Federations = check.Read(list[api.MeshFederation](ctx, c.objects.Resource(api.GroupVersion.WithResource("meshfederations"))))
 		return f.Federation()
@@ -101,6 +102,7 @@ func (c *Cluster) Gather(ctx context.Context, o Options) (*check.Facts, error) {
 	}
 	all.Go(func() { f.Issuers = check.Read(c.issuer(ctx, federations())) })
 	all.Go(func() { f.Certificates = c.certificates(ctx) })
+	all.Go(func() { f.Root = check.Read(c.root(ctx, federations())) })
 	all.Go(func() { f.Operators = check.Read(c.pods(ctx, operator)) })
 	slices := sync.OnceValues(func() (slicesByService, error) { return c.endpointSlices(ctx) })
 	all.Go(func() { f.Bindings = check.Read(c.bindings(ctx, slices)) })

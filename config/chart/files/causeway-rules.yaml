@@ -169,6 +169,14 @@ groups:
           summary: "The {{ $labels.role }} certificate {{ $labels.name }} has used {{ $value | humanizePercentage }} of its life."
           description: >-
             Connections that depend on it fail when it expires. `causewayctl trust status` says when that is, and how to replace it.
+      - alert: CausewayCertManagerDown
+        expr: max by (observer) (causeway_identity_cert_manager_down_state) == 1
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "cert-manager has stopped, so no certificate of this cluster is renewed."
+          description: >-
+            When they expire, other clusters refuse this one. `causewayctl check` says what has stopped, and how much time is left.
       - alert: CausewayCertificateNotRenewed
         # A quarter of renewBefore is overdue. The share of its life spares a certificate that is shorter than was asked for.
         expr: |

@@ -41,11 +41,28 @@ rules:
   - patch
   - update
 - apiGroups:
+  - apps
+  resourceNames:
+  - cert-manager
+  - cert-manager-webhook
+  resources:
+  - deployments
+  verbs:
+  - list
+- apiGroups:
   - cert-manager.io
   resources:
   - clusterissuers
   verbs:
   - get
+- apiGroups:
+  - coordination.k8s.io
+  resourceNames:
+  - cert-manager-controller
+  resources:
+  - leases
+  verbs:
+  - list
 - apiGroups:
   - discovery.k8s.io
   resources:

@@ -1,5 +1,5 @@
 // Package monitor keeps the metrics that alerts need and that no event updates: whether the voters of the
-// built-in store answer, and when this cluster's certificates are due for renewal.
+// built-in store answer, whether cert-manager runs, and when this cluster's certificates are due for renewal.
 //
 // It owns those metrics and their interval. It leaves the probe to controllers/builtinstore, and the
 // thresholds to config/prometheus.
@@ -15,6 +15,7 @@ import (
 	"context"
 	"time"
 
+	"k8s.io/client-go/kubernetes"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/log"
@@ -32,7 +33,7 @@ type Store interface {
 	ProbeVoters(context.Context) (map[federation.ClusterName]bool, error)
 }
 
-// Monitor updates Metrics. All fields are required.
+// Monitor updates Metrics. All exported fields are required.
 type Monitor struct {
 	// Client is the manager's, which caches.
 	Client  client.Reader
@@ -40,13 +41,20 @@ type Monitor struct {
 	Metrics *Metrics
 	// Elected closes when this replica becomes the leader.
 	Elected <-chan struct{}
+
+	kube kubernetes.Interface // uncached; Register sets it
 }
 
 // Name is the monitor's name in logs.
 func (m *Monitor) Name() string { return "monitor" }
 
 // Register adds the monitor to mgr.
-func (m *Monitor) Register(mgr ctrl.Manager) error { return mgr.Add(m) }
+func (m *Monitor) Register(mgr ctrl.Manager) (err error) {
+	if m.kube, err = kubernetes.NewForConfigAndClient(mgr.GetConfig(), mgr.GetHTTPClient()); err != nil {
+		return err
+	}
+	return mgr.Add(m)
+}
 
 // NeedLeaderElection is false, so that renewals are watched while no operator can lead.
 func (m *Monitor) NeedLeaderElection() bool { return false }
@@ -54,6 +62,7 @@ func (m *Monitor) NeedLeaderElection() bool { return false }
 // Start blocks until ctx ends.
 func (m *Monitor) Start(ctx context.Context) error {
 	defer m.Metrics.setVoters(nil)
+	defer m.Metrics.certManagerDown.Reset()
 	tick := time.NewTicker(interval)
 	defer tick.Stop()
 	for {
@@ -76,6 +85,7 @@ func (m *Monitor) round(ctx context.Context) {
 	if !trigger.Leading(m.Elected) {
 		return
 	}
+	m.lookAtCertManager(ctx)
 	up, err := m.Store.ProbeVoters(ctx)
 	if err != nil {
 		log.FromContext(ctx).Info("the voters of the built-in policy store were not probed", "error", err.Error())
