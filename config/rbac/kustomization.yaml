@@ -5,7 +5,9 @@ kind: Kustomization
 resources:
   - aggregate.yaml
   - binding.yaml
+  - deletions.yaml
   - drains.yaml
+  - exports.yaml
   - role.yaml
   - readonly.yaml
   - uninstall.yaml

@@ -176,7 +176,7 @@ func (c *Controller) members(f *api.MeshFederation, v *engine.View) {
 		one := api.MemberStatus{
 			Name: string(m.Name), Region: string(m.Region), Zone: string(m.Zone), Self: m.Self,
 			Verdict: string(m.Verdict.Kind), Cause: cut(m.Verdict.Cause), Gateways: int32(len(m.Gateways)),
-			RTT: rtt(was.RTT, m.Verdict.RTT),
+			RTT: rtt(was.RTT, m.Verdict.RTT), Jurisdiction: string(v.Locations[m.Name].Jurisdiction),
 		}
 		if !m.Self {
 			one.Since = moment(was.Since, now.Add(-m.Verdict.Age), sinceSlack)

@@ -100,7 +100,8 @@ type MeshFederationSpec struct {
 	Gateway GatewaySpec `json:"gateway,omitempty"`
 
 	// seeds are members that this cluster contacts before it has read the policy store. They
-	// are optional, because the store lists all members.
+	// are optional, because the store lists all members. A cluster that has lost the built-in store
+	// also looks for it at their addresses.
 	// +optional
 	// +listType=map
 	// +listMapKey=cluster
@@ -328,7 +329,8 @@ type Seed struct {
 	// +kubebuilder:validation:MaxItems=16
 	Addresses []Address `json:"addresses"`
 
-	// trustDomain is the member's trust domain. Default: this cluster's.
+	// trustDomain is the member's trust domain. Default: this cluster's. With the built-in store
+	// and a trust domain for each cluster, the default is the one that the member was admitted with.
 	// +optional
 	// +kubebuilder:validation:MaxLength=255
 	// +kubebuilder:validation:XValidation:rule="self.matches('^[a-z0-9._-]*$')",message="a seed's trustDomain must be a SPIFFE trust domain without the scheme"

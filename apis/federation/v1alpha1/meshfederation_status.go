@@ -60,6 +60,10 @@ type MemberStatus struct {
 	// +optional
 	Zone string `json:"zone,omitempty"`
 
+	// jurisdiction is where residency rules place the member.
+	// +optional
+	Jurisdiction string `json:"jurisdiction,omitempty"`
+
 	// self marks this cluster's own entry.
 	// +optional
 	Self bool `json:"self,omitempty"`

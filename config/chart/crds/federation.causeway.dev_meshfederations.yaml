@@ -967,7 +967,8 @@ spec:
               seeds:
                 description: |-
                   seeds are members that this cluster contacts before it has read the policy store. They
-                  are optional, because the store lists all members.
+                  are optional, because the store lists all members. A cluster that has lost the built-in store
+                  also looks for it at their addresses.
                 items:
                   description: Seed is another member known beforehand.
                   properties:
@@ -1008,8 +1009,9 @@ spec:
                           letters, digits and ''-'''
                         rule: self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
                     trustDomain:
-                      description: 'trustDomain is the member''s trust domain. Default:
-                        this cluster''s.'
+                      description: |-
+                        trustDomain is the member's trust domain. Default: this cluster's. With the built-in store
+                        and a trust domain for each cluster, the default is the one that the member was admitted with.
                       maxLength: 255
                       type: string
                       x-kubernetes-validations:
@@ -1230,6 +1232,10 @@ spec:
                       description: gateways is how many gateway addresses it advertises.
                       format: int32
                       type: integer
+                    jurisdiction:
+                      description: jurisdiction is where residency rules place the
+                        member.
+                      type: string
                     lastProof:
                       description: |-
                         lastProof is the time of the latest evidence for the verdict, to within 30 s, on this
