@@ -13,7 +13,7 @@ imagePullSecrets: []
 
 # Log level of all processes: debug, info, warn or error.
 logLevel: info
-# PriorityClass of operators, gateways and DNS servers, for example system-cluster-critical. Empty: the cluster's default.
+# PriorityClass of operators, gateways, DNS servers and the store's member, for example system-cluster-critical. Empty: the chart creates the class `causeway`, which ranks above workloads and preempts none.
 priorityClassName: ""
 # User and groups of all pods. `Fixed`: 65532. `Assigned`: none is set, and the cluster must assign a user and an fsGroup. Empty: Assigned on OpenShift, else Fixed. See docs/reference/gitops.md.
 podUser: ""
@@ -70,7 +70,7 @@ issuerRef:
   kind: ClusterIssuer
   # The issuer's API group.
   group: cert-manager.io
-# Members to contact before the policy store has been read. Each has `cluster` and `addresses`; one in another trust domain also has `trustDomain` and `bundle` (PEM).
+# Members to contact before the policy store has been read, and further addresses of the built-in store while it is lost. Each has `cluster` and `addresses`; one in another trust domain also has `trustDomain` and `bundle` (PEM).
 seeds: []
 # CA certificates of other trust domains, each with `trustDomain` and `pem`. A CA is trusted only for its own domain.
 trustBundles: []
@@ -86,7 +86,7 @@ defaults: {}
 identity:
   # Lifetime of certificates, 1h to 2160h.
   duration: 24h
-  # How long before expiry certificates are renewed. Must be shorter than duration.
+  # How long before expiry certificates are renewed, and so how long cert-manager may be down. Must be shorter than duration. 96h, with a duration of 168h, outlasts a long weekend.
   renewBefore: 8h
   # Common name of the certificates, for issuers that require one, such as Vault. At most 64 characters. Empty: none.
   commonName: ""
@@ -254,6 +254,8 @@ admin:
 networkPolicy:
   # Whether to restrict who may connect to operators, gateways and DNS servers. Needs a network plugin that enforces NetworkPolicy.
   enabled: true
+  # Whether the policies also let Causeway's pods connect to any address, so that they work under a default-deny policy. Set false if you restrict their egress yourself; see docs/reference/networks.md.
+  egress: true
   # NetworkPolicy peers that may use the gateways' egress ports, that is, imported services. Default: every pod of this cluster. An empty list is refused; see docs/reference/gitops.md for how to admit nobody, or any address.
   clientFrom:
     - namespaceSelector: {}

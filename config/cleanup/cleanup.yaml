@@ -26,6 +26,23 @@ subjects:
     name: causeway-cleanup
     namespace: causeway-system
 ---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: causeway-cleanup
+  namespace: causeway-system
+  labels:
+    app.kubernetes.io/part-of: causeway
+    app.kubernetes.io/version: "dev"
+    app.kubernetes.io/managed-by: kustomize
+spec:
+  podSelector:
+    matchLabels:
+      app.kubernetes.io/name: causeway-cleanup
+  policyTypes: [Ingress, Egress]
+  egress:
+    - {}
+---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

@@ -36,6 +36,7 @@ spec:
         fsGroup: 65532
         seccompProfile:
           type: RuntimeDefault
+      priorityClassName: causeway
       affinity:
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:

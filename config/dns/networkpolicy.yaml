@@ -15,7 +15,9 @@ spec:
   podSelector:
     matchLabels:
       app.kubernetes.io/name: causeway-dns
-  policyTypes: [Ingress]
+  policyTypes: [Ingress, Egress]
+  egress:
+    - {}
   ingress:
     - ports:
         - {port: 1053, protocol: UDP}

@@ -16,7 +16,9 @@ spec:
   podSelector:
     matchLabels:
       app.kubernetes.io/name: causeway-gateway
-  policyTypes: [Ingress]
+  policyTypes: [Ingress, Egress]
+  egress:
+    - {}
   ingress:
     - ports:
         - {port: 15443, protocol: TCP}

@@ -42,6 +42,7 @@ spec:
         fsGroup: 65532
         seccompProfile:
           type: RuntimeDefault
+      priorityClassName: causeway
       affinity:
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:

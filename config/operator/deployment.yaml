@@ -38,6 +38,7 @@ spec:
         fsGroup: 65532
         seccompProfile:
           type: RuntimeDefault
+      priorityClassName: causeway
       affinity:
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:

@@ -4,4 +4,5 @@ resources:
   - deployment.yaml
   - networkpolicy.yaml
   - poddisruptionbudget.yaml
+  - priorityclass.yaml
   - service.yaml

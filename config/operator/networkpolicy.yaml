@@ -16,7 +16,9 @@ spec:
   podSelector:
     matchLabels:
       app.kubernetes.io/name: causeway-operator
-  policyTypes: [Ingress]
+  policyTypes: [Ingress, Egress]
+  egress:
+    - {}
   ingress:
     - from:
         - podSelector:

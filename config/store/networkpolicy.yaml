@@ -6,7 +6,9 @@ metadata:
 spec:
   podSelector:
     matchLabels: {app.kubernetes.io/name: causeway-store}
-  policyTypes: [Ingress]
+  policyTypes: [Ingress, Egress]
+  egress:
+    - {} # the other members
   ingress:
     - ports:
         - {port: client, protocol: TCP}

@@ -60,9 +60,7 @@ func TestTheCollectorsCAIsMountedAndReachable(t *testing.T) {
 	if mounted["/var/run/causeway/tracing"] != "ca" {
 		t.Errorf("the mounted Secrets are %v", mounted)
 	}
-	for _, restricted := range find[*networkingv1.NetworkPolicy](t, objects, "causeway-gateway").Spec.PolicyTypes {
-		if restricted == networkingv1.PolicyTypeEgress {
-			t.Error("the NetworkPolicy restricts egress, so it needs a rule for the collector")
-		}
+	if !allowsAllEgress(find[*networkingv1.NetworkPolicy](t, objects, "causeway-gateway")) {
+		t.Error("the NetworkPolicy restricts egress, so it needs a rule for the collector")
 	}
 }

@@ -111,7 +111,7 @@ func TestCleanupWithoutHelmIsAPlainJob(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if strings.Contains(string(data), "helm.sh") || len(parse(t, string(data))) != 8 {
+	if strings.Contains(string(data), "helm.sh") || len(parse(t, string(data))) != 9 {
 		t.Errorf("got:\n%s", data)
 	}
 }

@@ -12,7 +12,7 @@ spec:
   podSelector:
     matchLabels:
       app.kubernetes.io/name: causeway-dns
-  policyTypes: [Ingress]
+  {{- include "causeway.egress" . | nindent 2 }}
   ingress:
     - ports:
         - {port: 1053, protocol: UDP}

@@ -12,7 +12,7 @@ spec:
   podSelector:
     matchLabels:
       app.kubernetes.io/name: causeway-gateway
-  policyTypes: [Ingress]
+  {{- include "causeway.egress" . | nindent 2 }}
   ingress:
     - ports:
         - {port: 15443, protocol: TCP}

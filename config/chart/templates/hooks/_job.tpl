@@ -38,6 +38,23 @@ subjects:
   - kind: ServiceAccount
     name: causeway-{{ .command }}
     namespace: {{ .root.Release.Namespace }}
+{{- if and .root.Values.networkPolicy.enabled .root.Values.networkPolicy.egress }}
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: causeway-{{ .command }}
+  namespace: {{ .root.Release.Namespace }}
+  labels:
+    {{- $labels | nindent 4 }}
+  annotations:
+    {{- $annotations | nindent 4 }}
+spec:
+  podSelector:
+    matchLabels:
+      app.kubernetes.io/name: causeway-{{ .command }}
+  {{- include "causeway.egress" .root | nindent 2 }}
+{{- end }}
 {{- end }}
 
 {{- define "causeway.hookJob" -}}

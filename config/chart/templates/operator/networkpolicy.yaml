@@ -12,7 +12,7 @@ spec:
   podSelector:
     matchLabels:
       app.kubernetes.io/name: causeway-operator
-  policyTypes: [Ingress]
+  {{- include "causeway.egress" . | nindent 2 }}
   ingress:
     - from:
         - podSelector:

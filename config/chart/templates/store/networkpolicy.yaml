@@ -11,7 +11,7 @@ spec:
   podSelector:
     matchLabels:
       app.kubernetes.io/name: causeway-store
-  policyTypes: [Ingress]
+  {{- include "causeway.egress" . | nindent 2 }}
   ingress:
     - from:
         - podSelector:
