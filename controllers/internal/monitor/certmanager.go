@@ -9,18 +9,15 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/preflight"
 )
 
-// lookAtCertManager leaves the metric without a series while cert-manager's state is not known.
+// lookAtCertManager does not take a cert-manager that it cannot find for a stopped one.
 func (m *Monitor) lookAtCertManager(ctx context.Context) {
 	if m.kube == nil {
 		return
 	}
-	switch why, err := preflight.CertManagerStopped(ctx, m.kube, time.Now()); {
-	case err != nil:
-		m.Metrics.certManagerDown.Reset()
-	case why == "":
-		m.Metrics.certManagerDown.WithLabelValues().Set(0)
-	default:
-		m.Metrics.certManagerDown.WithLabelValues().Set(1)
+	down := 0.0
+	if why, _ := preflight.CertManagerStopped(ctx, m.kube, time.Now()); why != "" {
+		down = 1
 		log.FromContext(ctx).Info("cert-manager renews no certificate: start it before this cluster's expire", "cause", why)
 	}
+	m.Metrics.certManagerDown.Set(down)
 }

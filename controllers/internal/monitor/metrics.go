@@ -12,17 +12,16 @@ import (
 
 // Metrics outlive a Monitor, which is made anew with each manager. One Monitor at a time may use them.
 type Metrics struct {
-	voterDown, renewBefore prometheus.Gauge
-	certManagerDown        *prometheus.GaugeVec
+	voterDown, renewBefore, certManagerDown prometheus.Gauge
 }
 
 // NewMetrics registers the metrics with reg, unless that is nil.
 func NewMetrics(reg prometheus.Registerer) *Metrics {
 	return &Metrics{
-		certManagerDown: promauto.With(reg).NewGaugeVec(prometheus.GaugeOpts{
+		certManagerDown: promauto.With(reg).NewGauge(prometheus.GaugeOpts{
 			Name: "causeway_identity_cert_manager_down_state",
-			Help: "1 while cert-manager has no ready pod or no leader. The leading operator looks every 30 s. Absent if it finds neither cert-manager's Deployment nor its Lease.",
-		}, nil),
+			Help: "1 while cert-manager has no ready pod or no leader. The leading operator looks every 30 s. It stays 0 if the operator finds neither cert-manager's Deployment nor its Lease.",
+		}),
 		voterDown: promauto.With(reg).NewGauge(prometheus.GaugeOpts{
 			Name: "causeway_policystore_voter_down_state",
 			Help: "1 while a voting member of the built-in store does not answer. Voters probe every 30 s; other clusters only while the store does not answer them.",

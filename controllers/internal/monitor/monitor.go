@@ -62,7 +62,7 @@ func (m *Monitor) NeedLeaderElection() bool { return false }
 // Start blocks until ctx ends.
 func (m *Monitor) Start(ctx context.Context) error {
 	defer m.Metrics.setVoters(nil)
-	defer m.Metrics.certManagerDown.Reset()
+	defer m.Metrics.certManagerDown.Set(0)
 	tick := time.NewTicker(interval)
 	defer tick.Stop()
 	for {

@@ -46,7 +46,7 @@ func TestOnlyTheLeaderReportsADeadVoterUntilItIsRemoved(t *testing.T) {
 		for _, family := range families {
 			got[family.GetName()] = family.GetMetric()[0].GetGauge().GetValue()
 		}
-		want := map[string]float64{"causeway_identity_renew_before_seconds": 3600, "causeway_policystore_voter_down_state": down}
+		want := map[string]float64{"causeway_identity_renew_before_seconds": 3600, "causeway_policystore_voter_down_state": down, "causeway_identity_cert_manager_down_state": 0}
 		if diff := cmp.Diff(want, got); diff != "" {
 			t.Error(diff)
 		}
