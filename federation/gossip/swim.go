@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"log"
 	"log/slog"
+	"maps"
+	"slices"
 	"sync"
 	"time"
 
@@ -17,6 +19,9 @@ import (
 // packetBytes is the size up to which memberlist fills a packet. Streams carry
 // them, so no MTU limits it.
 const packetBytes = 16 << 10
+
+// rejoinTicks is after how many times RedialMax an outbound-only member joins its next peer again.
+const rejoinTicks = 5
 
 // swim runs memberlist over the links, and keeps every peer joined. Memberlist holds the state.
 type swim struct {
@@ -54,7 +59,8 @@ func (s *swim) create(ctx context.Context) (*memberlist.Memberlist, error) {
 }
 
 // keepJoined joins every peer that memberlist does not count: at once when a link
-// to it comes up, and every few seconds.
+// to it comes up, and every few seconds. An outbound-only member also joins the others, in turn:
+// one that has missed a refutation and given it up cannot dial it to join.
 func (s *swim) keepJoined(ctx context.Context, list *memberlist.Memberlist) {
 	var wg sync.WaitGroup
 	defer wg.Wait()
@@ -75,7 +81,7 @@ func (s *swim) keepJoined(ctx context.Context, list *memberlist.Memberlist) {
 			}
 		})
 	}
-	for {
+	for ticks := 0; ; {
 		select {
 		case <-ctx.Done():
 			return
@@ -85,8 +91,12 @@ func (s *swim) keepJoined(ctx context.Context, list *memberlist.Memberlist) {
 			}
 		case <-tick.C:
 			s.readvertise(list)
-			for c, l := range s.links.all() {
-				if l.up.Load() && !s.members.counts(c) { // without a link a join would fail
+			links, again := s.links.all(), federation.ClusterName("")
+			if ticks++; s.cfg.OutboundOnly && ticks%rejoinTicks == 0 && len(links) > 0 {
+				again = slices.Sorted(maps.Keys(links))[ticks/rejoinTicks%len(links)]
+			}
+			for c, l := range links {
+				if l.up.Load() && (c == again || !s.members.counts(c)) { // without a link a join would fail
 					join(c)
 				}
 			}
