@@ -9,6 +9,7 @@ import (
 	"helm.sh/helm/v3/pkg/storage/driver"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	networkingv1 "k8s.io/api/networking/v1"
 	storagev1 "k8s.io/api/storage/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -191,7 +192,7 @@ func TestUpgradeKeepsTheValuesAndMovesTheImages(t *testing.T) {
 	const level = "pod-security.kubernetes.io/enforce"
 	ns := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: api.SystemNamespace}}
 	c.must(c.kube.Patch(t.Context(), ns, client.RawPatch(types.MergePatchType, []byte(`{"metadata":{"labels":{"`+level+`":"baseline"}}}`))))
-	c.must(upgrade("v1.2.0", install.UpgradeOptions{ChartOptions: set("operator.replicas=3")}))
+	c.must(upgrade("v1.2.0", install.UpgradeOptions{ChartOptions: set("operator.replicas=3", "networkPolicy.egress=false")}))
 	if c.must(c.kube.Get(t.Context(), client.ObjectKeyFromObject(ns), ns)); ns.Labels[level] != "baseline" {
 		t.Errorf("the user's Pod Security level became %q", ns.Labels[level])
 	}
@@ -202,7 +203,12 @@ func TestUpgradeKeepsTheValuesAndMovesTheImages(t *testing.T) {
 	c.wantError(upgrade("v1.3.0", install.UpgradeOptions{ChartOptions: set("trustDomain=other.example.org")}), "would refuse it under other.example.org")
 	c.wantError(upgrade("v1.3.0", install.UpgradeOptions{ChartOptions: set("store.enabled=false")}), "would stop the policy store")
 	want("example.org/mine/causeway-operator:1234", 3)
-	c.must(upgrade("v1.3.0", install.UpgradeOptions{}))
+	own := &networkingv1.NetworkPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: api.SystemNamespace, Name: "only-tcp"}}
+	own.Spec.Egress = []networkingv1.NetworkPolicyEgressRule{{Ports: []networkingv1.NetworkPolicyPort{{}}}}
+	c.create(own)
+	c.must(upgrade("v1.3.0", install.UpgradeOptions{ChartOptions: set("networkPolicy.egress=true")}))
+	c.wantEgressRules(0) // one would void the user's
+	c.must(c.kube.Delete(t.Context(), own))
 	want("example.org/mine/causeway-operator:v1.3.0", 3)
 	c.said = nil
 	c.must(upgrade("v1.2.0", install.UpgradeOptions{Force: true}))
@@ -210,6 +216,15 @@ func TestUpgradeKeepsTheValuesAndMovesTheImages(t *testing.T) {
 		t.Error("the step back replaced the newer CRDs")
 	}
 	want("example.org/mine/causeway-operator:v1.2.0", 3)
+	c.wantEgressRules(1)
+}
+
+func (c *cluster) wantEgressRules(n int) {
+	c.Helper()
+	var policy networkingv1.NetworkPolicy
+	if c.must(c.kube.Get(c.Context(), client.ObjectKey{Namespace: api.SystemNamespace, Name: "causeway-gateway"}, &policy)); len(policy.Spec.Egress) != n {
+		c.Errorf("the gateways have the egress rules %v, want %d", policy.Spec.Egress, n)
+	}
 }
 
 func TestOwnIssuerAndEtcdAreUsedAndOutliveTheInstallation(t *testing.T) {

@@ -38,7 +38,7 @@ subjects:
   - kind: ServiceAccount
     name: causeway-{{ .command }}
     namespace: {{ .root.Release.Namespace }}
-{{- if and .root.Values.networkPolicy.enabled .root.Values.networkPolicy.egress }}
+{{- if and .root.Values.networkPolicy.enabled (include "causeway.opensEgress" .root) }}
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
