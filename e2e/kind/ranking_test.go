@@ -46,8 +46,8 @@ func awaitExplain(t *testing.T, service, words string) {
 	}
 }
 
-// servedBy waits until a pod answers ten of the consumer's calls in a row.
-func servedBy(t *testing.T, host, pod string) {
+// awaitPodBehind waits until a pod answers ten of the consumer's calls in a row.
+func awaitPodBehind(t *testing.T, host, pod string) {
 	t.Helper()
 	err := kind.Await(within(t, 2*time.Minute), pod+" behind "+host, func(ctx context.Context) error {
 		lines, err := lab.Probe(ctx, consumer, "shop", "spare", "get", "-n", "10", "http://"+host)
@@ -70,10 +70,10 @@ func rankingInstall(t *testing.T) {
 		s.start(cluster, kind.Pod{Name: "web", App: "web"})
 		s.exportChecked(cluster, "web", "selector: {app: web}, "+checkedPorts)
 	}
-	servedBy(t, s.imported("web"), consumer+"/web")
+	awaitPodBehind(t, s.imported("web"), consumer+"/web")
 	s.tellPod(consumer, "web", "/hang")
 	awaitExplain(t, "web", "fail the health check here, 0 % in "+backup)
-	servedBy(t, s.imported("web"), backup+"/web")
+	awaitPodBehind(t, s.imported("web"), backup+"/web")
 }
 
 func drainBesideFailing(t *testing.T) {
@@ -81,7 +81,7 @@ func drainBesideFailing(t *testing.T) {
 	ctl(t, lost, "drain cluster --force", backup)
 	awaitExplain(t, "web", "drained by")
 	awaitExplain(t, "web", "fail the health check here, 0 % in "+backup)
-	servedBy(t, shop(t).imported("web"), backup+"/web")
+	awaitPodBehind(t, shop(t).imported("web"), backup+"/web")
 	ctl(t, lost, "undrain cluster", backup)
 }
 
@@ -98,7 +98,7 @@ func drainZoneBesideFailing(t *testing.T) {
 	awaitExplain(t, "zonal", "50 % fail the health check")
 	ctl(t, lost, "drain zone zone-a --force")
 	awaitExplain(t, "zonal", "0 of 2 endpoints ready")
-	servedBy(t, s.imported("zonal"), consumer+"/spare")
+	awaitPodBehind(t, s.imported("zonal"), consumer+"/spare")
 	ctl(t, lost, "undrain zone zone-a")
 }
 
@@ -116,8 +116,8 @@ func relayBesideFailing(t *testing.T) {
 		t.Cleanup(func() { rule("-D") })
 	}
 	awaitExplain(t, "web", "via "+lost)
-	servedBy(t, s.imported("web"), backup+"/web")
-	servedBy(t, "web."+backup+"."+s.imported("pods")+":8080", backup+"/web")
+	awaitPodBehind(t, s.imported("web"), backup+"/web")
+	awaitPodBehind(t, "web."+backup+"."+s.imported("pods")+":8080", backup+"/web")
 	text, _ := lab.Ctl(t.Context(), consumer, "", "simulate", "--lose", "cluster="+lost) // its exit code says the same
 	says(t, text, "no cluster is left to serve "+consumer)
 }
