@@ -13,8 +13,8 @@ fi
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 # The race detector needs cgo. A test that builds programs itself does so without, and finds their dependencies compiled.
 export CGO_ENABLED=0
-# API servers keep the cores busy, and their tests check no times. They give way to the tests that do.
-case ${PWD#"$root"/} in apis/* | controllers* | cmd/internal/* | cmd/causewayctl) set -- nice -n 5 "$@" ;; esac
+# API servers keep the cores busy, and their tests check no times. They give way to the tests that do, except the longest.
+case ${PWD#"$root"/} in cmd/internal/install) ;; apis/* | controllers* | cmd/internal/* | cmd/causewayctl) set -- nice -n 5 "$@" ;; esac
 # In the background, so that signals can be passed on: `go test` asks a binary that hangs outside any test for its stacks.
 (trap - INT QUIT && exec "$@") &
 binary=$!

@@ -90,7 +90,17 @@ func (s Side) NoTarget() bool { return len(s.Tiers) == 0 }
 
 // homeless says whether the cluster's calls would go to a target of a worse rank. One that reaches none has none to lose.
 func (c Consumer) homeless() bool {
-	return c.Before.Rank < routing.RankCutOff && c.After.Rank > c.Before.Rank
+	return c.Before.rank() < routing.RankCutOff && c.After.rank() > c.Before.rank()
+}
+
+// rank is Rank, or what the tiers say of a Side that was made without one.
+func (s Side) rank() routing.Rank {
+	if s.Rank != 0 || slices.ContainsFunc(s.Tiers, func(t routing.Tier) bool {
+		return slices.ContainsFunc(t.Targets, func(t routing.Target) bool { return !t.LastResort })
+	}) {
+		return s.Rank
+	}
+	return routing.RankDrained
 }
 
 // Homeless says whether a cluster that calls the service would be left with last resorts, or with worse ones than before.

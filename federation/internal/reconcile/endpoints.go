@@ -28,8 +28,8 @@ type PortEndpoints struct {
 	// Check is the export's health check, if it goes to this port.
 	Check federation.HealthCheck
 
-	// drained are the ready endpoints that were taken out of Ready for their zones; sorted.
-	drained []string
+	// Drained are the endpoints that a round has taken out of Ready for their zones; sorted. Callers leave it empty.
+	Drained []string
 }
 
 // serving are the endpoints that get connections.
@@ -42,7 +42,7 @@ func (p PortEndpoints) serving() []string {
 
 // served is what each of so many gateways may send to them.
 func (p PortEndpoints) served(port federation.ServicePort, gateways int) routing.Served {
-	out := routing.Served{Port: port, Endpoints: p.serving(), Drained: p.drained, Pods: p.Pods, ProxyProtocol: p.ProxyProtocol, Check: p.Check}
+	out := routing.Served{Port: port, Endpoints: p.serving(), Drained: p.Drained, Pods: p.Pods, ProxyProtocol: p.ProxyProtocol, Check: p.Check}
 	if limit := uint64(len(out.Endpoints)) * uint64(p.Connections); limit > 0 {
 		n := uint64(max(1, gateways))
 		out.Limit = uint32(min((limit+n-1)/n, math.MaxUint32)) //nolint:gosec // bounded

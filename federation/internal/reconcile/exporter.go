@@ -92,8 +92,8 @@ func (e *exporter) health(r *round) (*offer, map[federation.ServicePort]federati
 			endpoints = PortEndpoints{Total: endpoints.Total} // none can be reached, so none is ready
 		}
 		check := e.checks[port.Service]
-		if check.Failing == check.Checked && check.DrainedPassing > 0 && len(endpoints.drained) > 0 { // only those serve
-			endpoints = PortEndpoints{Total: endpoints.Total, Terminating: endpoints.drained, Weight: endpoints.Weight}
+		if check.Failing == check.Checked && check.DrainedPassing > 0 && len(endpoints.Drained) > 0 { // only those serve
+			endpoints = PortEndpoints{Total: endpoints.Total, Terminating: endpoints.Drained, Weight: endpoints.Weight}
 			check.Failing = 0
 		}
 		h := endpoints.health(uses[port], counted)

@@ -133,7 +133,7 @@ func (z *zoning) inUse(p PortEndpoints) PortEndpoints {
 	if len(p.Ready) == 0 {
 		p.Terminating = out
 	} else if !z.drilled {
-		p.drained = out
+		p.Drained = out
 	}
 	p.ByZone, p.Zones = maps.Clone(p.ByZone), slices.Clone(p.Zones)
 	for _, zone := range z.out {

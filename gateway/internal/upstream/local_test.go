@@ -21,6 +21,7 @@ func TestNoLocalEndpointGetsAReservedDescriptor(t *testing.T) {
 	defer func() { _ = l.Close() }()
 	s := &Search{Connector: New(Config{ConnectBudget: time.Minute, EndpointTimeout: time.Minute}, Deps{Room: &admission.Room{}}),
 		Table: &table.Table{Served: map[federation.ServicePort]table.Served{{}: {Endpoints: []string{l.Addr().String()}}}}}
+	s.Connector.deps.Table = func() *table.Table { return s.Table }
 	dial := func() error {
 		c, err := s.dialEndpoint(t.Context())
 		if err == nil {
