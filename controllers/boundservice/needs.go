@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	// AnnotationNeeds, on an import to which a Service is bound, lists its Needs with commas, and is empty if it has none.
+	// AnnotationNeeds is on an import to which a Service is bound. It lists its Needs with commas, and is empty if it has none.
 	// The operator writes it, so that the API server alone can tell which Services may do without the gateways.
 	AnnotationNeeds = api.GroupName + "/needs-gateways"
 	// LabelLocalPods marks a binding's slice that has the local pods, because the cluster has no gateway.

@@ -41,7 +41,7 @@ func TestAnnotationsThatWouldCloseAServiceAreRefused(t *testing.T) {
 
 	for _, c := range []struct{ key, value, says string }{
 		{"allowed-region", "eu-west", "allowed-region is no residency rule"},
-		{"alowed-regions", "eu-west", "no residency rule"},
+		{"alowed-regions", "eu-west", "no residency rule"}, //nolint:misspell // on purpose
 		{"denied-clusters", "b", "no residency rule"},
 		{"allowed-regions", "eu-west us-east", "cannot be read"},
 		{"allowed-regions", "us-east, eu-wset", `"eu-wset", where no member is, and not "eu-west"`},

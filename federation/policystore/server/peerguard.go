@@ -34,7 +34,7 @@ func (s *Server) servePeers(etcd *embed.Etcd, keys *keyGuard) (stop func(), err 
 		Rewrite: func(r *httputil.ProxyRequest) {
 			r.SetURL(&url.URL{Scheme: "http", Host: etcd.Peers[0].Addr().String()})
 		},
-		ModifyResponse: spareMisdirected(etcd.Server),
+		ModifyResponse: spareMisdirected(etcd.Server), //nolint:bodyclose // the proxy closes it
 		// etcd closes an idle connection without notice, and a POST on it could not be repeated.
 		Transport: &http.Transport{DisableKeepAlives: true, DisableCompression: true}, FlushInterval: -1, ErrorLog: quiet,
 	}
