@@ -8,10 +8,12 @@ import (
 )
 
 func newOverShare(reg prometheus.Registerer) *prometheus.CounterVec {
-	return promauto.With(reg).NewCounterVec(prometheus.CounterOpts{
+	counter := promauto.With(reg).NewCounterVec(prometheus.CounterOpts{
 		Name: "causeway_gateway_over_share_total",
 		Help: "Calls that were refused because their service, or its namespace, holds its whole share of streams, memory or file descriptors. The service has no port here.",
 	}, []string{"service"})
+	counter.WithLabelValues("") // so that the metric exists before the first refusal
+	return counter
 }
 
 // OverShare counts a call that is refused so that other services keep a share of a limit.
