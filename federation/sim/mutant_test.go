@@ -121,7 +121,7 @@ var mutants = []mutant{
 		{"../degraded/hold.go", "h.enter(now, OnTrial)", ""},
 	}},
 	{"a table marks no last resort", "drains hold", false, []edit{
-		{"../routing/decision.go", "Share: c.Share, LastResort: c.LastResort}", "Share: c.Share}"},
+		{"../routing/decision.go", "Share: c.Share, LastResort: c.LastResort,", "Share: c.Share,"},
 	}},
 	{"a denied region is a last resort", "residency holds", false, []edit{
 		{"../routing/check.go", "			c.Forbidden, c.ForbiddenBy = rule, r.Policy\n			return finding{Out,", "			_ = rule\n			return finding{LastResort,"},
