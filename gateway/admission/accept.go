@@ -6,6 +6,8 @@ import (
 	"net"
 	"syscall"
 	"time"
+
+	"github.com/causeway-mesh/causeway/federation"
 )
 
 // Room is all that can be short in a process: one for all its listeners. Nil has always
@@ -81,6 +83,8 @@ const (
 // Acceptor takes connections from one listener while there is room. One goroutine uses
 // it.
 type Acceptor struct {
+	// Service is whose clients come to the listener; zero is unknown.
+	Service  federation.ServiceName
 	Listener net.Listener
 	Room     *Room
 	// Refused is told of each connection that was reset for want of room, and of each
@@ -102,7 +106,7 @@ func (a *Acceptor) Next(ctx context.Context) (net.Conn, error) {
 			a.rest(ctx)
 			continue
 		}
-		reason := a.Room.Refuses(c)
+		reason := a.Room.RefusesFor(a.Service, c)
 		if reason == "" {
 			a.pause = 0
 			return c, nil

@@ -20,6 +20,38 @@ const fewCalls = 32
 type shares struct {
 	counts share.Counts
 	all    atomic.Int64
+	// major is the last service that held most calls. ceiling bounds all while memory is short; 0 is not set yet.
+	major   atomic.Pointer[share.Key]
+	ceiling atomic.Int64
+}
+
+// overdraft is how many more calls the other services may open once one has made memory short.
+const overdraft = 64
+
+// spares says whether a service gets in although memory is short, because another holds most calls. A quick leak
+// outruns its share: what a call costs shows only after a collection.
+func (s *shares) spares(key share.Key) bool {
+	major, all := s.major.Load(), s.all.Load()
+	if major == nil || *major == key || 2*int64(s.counts.Held(*major).Service) <= all {
+		return false
+	}
+	s.ceiling.CompareAndSwap(0, all+overdraft)
+	return all < s.ceiling.Load()
+}
+
+// admit counts a call if there is room for it, or if its service is spared.
+func (s *shares) admit(key share.Key, held share.Held, room bool) bool {
+	if !room && !s.spares(key) {
+		return false
+	}
+	if room && s.ceiling.Load() != 0 {
+		s.ceiling.Store(0)
+	}
+	if major := s.major.Load(); held.Service >= overdraft && 2*int64(held.Service) > s.all.Load() && (major == nil || *major != key) {
+		s.major.Store(new(key))
+	}
+	s.add(key, 1)
+	return true
 }
 
 // TakeFor is Take for a service, which gets at most its share of the memory. It returns why not, or "".
@@ -28,14 +60,27 @@ func (r *Room) TakeFor(service federation.ServiceName) (refusal string) {
 		return ""
 	}
 	key := share.KeyOf(service)
-	if held := r.shares.counts.Held(key); held.Service >= fewCalls && !r.Full() && !held.Fits(min(r.freeCalls(), r.Memory.credit.free())) {
+	held := r.shares.counts.Held(key)
+	if held.Service >= fewCalls && !r.Full() && !held.Fits(min(r.freeCalls(), r.Memory.credit.free())) {
 		return NoShare
 	}
-	if !r.Take() {
+	room := r.Take()
+	if !r.shares.admit(key, held, room) {
 		return NoMemory
 	}
-	r.shares.add(key, 1)
+	if !room {
+		r.Memory.credit.held.Add(1) // for Give
+	}
 	return ""
+}
+
+// RefusesFor is Refuses for a connection of a service; the zero name is unknown.
+func (r *Room) RefusesFor(service federation.ServiceName, c net.Conn) string {
+	reason := r.Refuses(c)
+	if reason == NoMemory && service.Name != "" && r.shares.spares(share.KeyOf(service)) {
+		return ""
+	}
+	return reason
 }
 
 // GiveFor takes back one that TakeFor has counted.
@@ -50,11 +95,8 @@ func (r *Room) TakeStream(service federation.ServiceName) bool {
 		return true
 	}
 	key := share.KeyOf(service)
-	if held := r.shares.counts.Held(key); r.Full() || held.Service >= fewCalls && !held.Fits(r.freeCalls()) {
-		return false
-	}
-	r.shares.add(key, 1)
-	return true
+	held := r.shares.counts.Held(key)
+	return r.shares.admit(key, held, !r.Full() && (held.Service < fewCalls || held.Fits(r.freeCalls())))
 }
 
 // GiveStream takes back one that TakeStream has counted.

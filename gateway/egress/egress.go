@@ -285,7 +285,7 @@ func has(r table.Route, c federation.ClusterName) bool {
 }
 
 func (e *Egress) accept(ctx context.Context, l listener) {
-	from := admission.Acceptor{Listener: l, Room: e.deps.Room, Refused: func(reason string, err error) {
+	from := admission.Acceptor{Listener: l, Service: l.to.Port.Service, Room: e.deps.Room, Refused: func(reason string, err error) {
 		e.deps.Recorder.Shed(reason)
 		e.deps.Paths.Shrink()
 		if err != nil {

@@ -120,7 +120,7 @@ func (g *Ingress) connect(ctx context.Context, c call, served table.Served) (*so
 	case err == nil && c.expired():
 		tunnel.Reset(endpoint)
 		return nil, tunnel.Expired
-	case err == nil && g.deps.Room.Refuses(endpoint) != "", err != nil && admission.Scarce(err):
+	case err == nil && g.deps.Room.RefusesFor(c.port.Service, endpoint) != "", err != nil && admission.Scarce(err):
 		if endpoint != nil {
 			tunnel.Reset(endpoint)
 		}
