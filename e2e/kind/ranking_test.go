@@ -105,7 +105,8 @@ func drainZoneBesideFailing(t *testing.T) {
 func relayBesideFailing(t *testing.T) {
 	s := shop(t)
 	for cluster, peer := range map[string]string{backup: consumer, consumer: backup} {
-		s.export(cluster, "pods", "clusterIP: None, selector: {app: web}, ports: [{name: web, port: 8080}]")
+		s.start(cluster, kind.Pod{Name: "db-0", App: "pods"})
+		s.export(cluster, "pods", "clusterIP: None, selector: {app: pods}, ports: [{name: web, port: 8080}]")
 		address := kubectl(t, peer, "get", "nodes", "--output", `jsonpath={.items[0].status.addresses[?(@.type=="InternalIP")].address}`)
 		rule := func(action string) {
 			if _, err := lab.Exec(context.WithoutCancel(t.Context()), cluster, "iptables", "-t", "mangle", action, "PREROUTING", "-s", address, "-j", "DROP"); err != nil {
@@ -117,7 +118,7 @@ func relayBesideFailing(t *testing.T) {
 	}
 	awaitExplain(t, "web", "via "+lost)
 	awaitPodBehind(t, s.imported("web"), backup+"/web")
-	awaitPodBehind(t, "web."+backup+"."+s.imported("pods")+":8080", backup+"/web")
-	text, _ := lab.Ctl(t.Context(), consumer, "", "simulate", "--lose", "cluster="+lost) // its exit code says the same
-	says(t, text, "no cluster is left to serve "+consumer)
+	awaitPodBehind(t, "db-0."+backup+"."+s.imported("pods")+":8080", backup+"/db-0")
+	text, err := lab.Ctl(t.Context(), consumer, "", "simulate", "--lose", "cluster="+lost) // its exit code says the same
+	says(t, fmt.Sprint(text, err), "no cluster is left to serve "+consumer)
 }
