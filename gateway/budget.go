@@ -29,7 +29,7 @@ func (g *Gateway) makeBudget() {
 			Name: "causeway_tunnel_credit_budget_bytes", Help: "Memory from which streams get credit beyond their first 16 KiB.",
 		}, func() float64 { return float64(limit()) }),
 		prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-			Name: "causeway_tunnel_credit_used_bytes", Help: "The part of that budget which streams hold. Near three quarters of it, bulk streams get no faster.",
+			Name: "causeway_tunnel_credit_used_bytes", Help: "The part of that budget which streams hold. From three quarters of it on, bulk streams may get no faster.",
 		}, func() float64 { return float64(g.budget.Lent()) }),
 	)
 }

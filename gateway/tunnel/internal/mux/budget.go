@@ -7,6 +7,7 @@ type Budget struct {
 	limit    func() int64
 	streams  atomic.Int64 // that have a window
 	lent     atomic.Int64 // to windows, beyond BaseWindow each
+	first    atomic.Int64 // the part of lent that streams have got just for being new
 	buffered atomic.Int64 // in Buffers
 }
 
@@ -32,12 +33,30 @@ func (b *Budget) Return(n int64) {
 	}
 }
 
-// lend gives up to want bytes, and at most a quarter of what is left of the first share eighths of
-// the budget: no stream takes all, and those that come later still find some.
+// lend gives up to want bytes of the first share eighths of the budget. First windows do not count against that share:
+// requests that wait for their answers hold them, and would stop all growth.
 func (b *Budget) lend(want, eighths int64) int64 {
+	if want < minLoan {
+		return 0
+	}
+	limit := b.limit()
+	return b.lendBelow(want, min(limit, limit/8*eighths+b.first.Load()))
+}
+
+// lendFirst gives up to want bytes for a first window.
+func (b *Budget) lendFirst(want int64) int64 {
+	limit := b.limit()
+	n := b.lendBelow(min(want, limit/8*firstEighths-b.first.Load()), limit)
+	b.first.Add(n)
+	return n
+}
+
+// lendBelow gives at most a quarter of what is left below a ceiling: no stream takes all, and those that come later
+// still find some.
+func (b *Budget) lendBelow(want, ceiling int64) int64 {
 	for want >= minLoan {
 		lent := b.lent.Load()
-		n := min(want, (b.limit()/8*eighths-lent)/4)
+		n := min(want, (ceiling-lent)/4)
 		if n < minLoan {
 			break
 		}

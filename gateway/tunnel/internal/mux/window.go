@@ -14,8 +14,8 @@ const (
 	steadyWindow = 256 << 10
 	// quickGrowth is the size up to which a window quadruples; beyond it, it doubles.
 	quickGrowth = 4 << 20
-	// Growth may use this many eighths of the budget. The rest is kept for first windows.
-	growthEighths, allEighths = 6, 8
+	// Growth and first windows may each use this many eighths of the budget, which leaves some to the other.
+	growthEighths, firstEighths = 6, 4
 	// Credit for messages that are only expected may use this many.
 	aheadEighths = 3
 )
@@ -31,6 +31,7 @@ type Window struct {
 	budget *Budget
 	// size is credit, held and consumed together.
 	size     int64
+	first    int64 // the part of size that is from Budget.lendFirst
 	credit   int64 // the peer may still send
 	held     int64 // received, and not yet consumed
 	consumed int64 // and not yet granted again
@@ -52,7 +53,7 @@ func (w *Window) Open(b *Budget) {
 func (w *Window) Close() {
 	if w.budget != nil {
 		w.budget.streams.Add(-1)
-		w.budget.lent.Add(BaseWindow - w.size)
+		w.shrink(w.size - BaseWindow)
 		*w = Window{}
 	}
 }
@@ -62,7 +63,8 @@ func (w *Window) First(expected int64) int64 {
 	if w.budget == nil {
 		return 0
 	}
-	n := w.budget.lend(firstWindow-w.size, allEighths)
+	n := w.budget.lendFirst(firstWindow - w.size)
+	w.first += n
 	n += w.budget.lend(BaseWindow+Excess(expected)-w.size-n, aheadEighths)
 	w.size, w.credit = w.size+n, w.credit+n
 	return n
@@ -135,6 +137,10 @@ func (w *Window) Release(n int64) error {
 func (w *Window) shrink(n int64) {
 	w.size -= n
 	w.budget.lent.Add(-n)
+	if returned := w.first - (w.size - BaseWindow); returned > 0 {
+		w.first -= returned
+		w.budget.first.Add(-returned)
+	}
 }
 
 func (w *Window) grant() int64 {

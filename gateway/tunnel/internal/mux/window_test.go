@@ -127,3 +127,29 @@ func TestStalledReadersOfLargeMessagesLeaveRoomForGrowth(t *testing.T) {
 		t.Errorf("a window of %d bytes grows to %d, and %d are lent", first, granted, budget.Lent())
 	}
 }
+
+func TestWaitingRequestsDoNotSlowADownload(t *testing.T) {
+	const limit, link = 128 << 20, 8 << 20 // the chart's budget; 460 Mbit/s at 146 ms
+	for _, n := range []int{100, 2000, 5000, 16000} {
+		for _, expected := range []int64{0, 30 << 10, MaxExpected} {
+			budget := NewBudget(func() int64 { return limit })
+			windows := make([]Window, n)
+			for i := range windows {
+				windows[i].Open(budget)
+				windows[i].First(expected)
+			}
+			if got := transfer(t, &windows[n-1], 12, link, link); got != link || budget.Lent() > limit {
+				t.Errorf("beside %d requests for %d bytes, a round trip carries %d, and %d are lent", n, expected, got, budget.Lent())
+			}
+			for i := range windows {
+				if err := windows[i].Release(Surplus(windows[i].credit, int64(i)<<10)); err != nil {
+					t.Fatal(err)
+				}
+				windows[i].Close()
+			}
+			if budget.Lent() != 0 || budget.first.Load() != 0 {
+				t.Errorf("%d bytes are still lent, %d as first windows", budget.Lent(), budget.first.Load())
+			}
+		}
+	}
+}
