@@ -107,6 +107,12 @@ func (g *Gateway) makeTracer() (err error) {
 func (g *Gateway) makePaths() (err error) {
 	cfg := tunnel.DefaultPathConfig()
 	cfg.Instance, cfg.Cluster, cfg.LossyCongestion = g.cfg.Instance, g.cfg.Cluster, g.cfg.LossyCongestion
+	if name := g.cfg.LossyCongestion; name != "" {
+		if err := tunnel.CheckCongestion(name); err != nil {
+			g.deps.Log.Info("parallel downloads over lossy links may be slow: add this congestion control to the node's net.ipv4.tcp_allowed_congestion_control", "name", name, "error", err)
+			cfg.LossyCongestion = ""
+		}
+	}
 	g.tunnels = tunnel.NewMetrics(g.deps.Metrics)
 	deps := tunnel.PathDeps{
 		Dial: g.dial, Reserved: g.deps.Room.Reserved, OnOpen: g.onOpen, OnChange: g.onPath, OnDegraded: g.onDegraded, Now: g.now, Metrics: g.tunnels,
@@ -178,11 +184,6 @@ func (g *Gateway) Run(ctx context.Context) error {
 	defer g.pods.Close()
 	defer g.endLeases()
 	g.restore()
-	if name := g.cfg.LossyCongestion; name != "" {
-		if err := tunnel.CheckCongestion(name); err != nil {
-			g.deps.Log.Info("parallel downloads over lossy links may be slow: add this congestion control to the node's net.ipv4.tcp_allowed_congestion_control", "name", name, "error", err)
-		}
-	}
 	var rest errgroup.Group
 	rest.Go(func() error { return g.paths.Run(background) })
 	fed, silent := context.WithCancel(background)

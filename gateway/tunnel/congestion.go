@@ -11,6 +11,8 @@ const (
 	lossyAfter, lossyOneIn = 3, 1000
 	// lossCheckEvery is after how many large frames the kernel is asked again.
 	lossCheckEvery = 4
+	// lossyWarm is how many idle tunnels a lossy path keeps if it has no LossyCongestion.
+	lossyWarm = 32
 )
 
 // congestion is how far a tunnel has come towards Config.LossyCongestion.
@@ -32,4 +34,14 @@ func (t *Tunnel) sharesBulk() {
 	if n, _ := tcpinfo.Count(t.conn); n.Resent >= lossyAfter && n.Resent >= n.Sent/lossyOneIn && !c.changed.Swap(true) {
 		tcpinfo.SetCongestion(t.conn, t.cfg.LossyCongestion)
 	}
+}
+
+// warmAt is how many idle tunnels a wanted path keeps at a rate of loss. Streams never move: where a tunnel cannot
+// change its congestion control, those that start together must find one each.
+func (p *Path) warmAt(loss float64) int {
+	needed := loss*lossyOneIn >= 1 && p.cfg.LossyCongestion == "" && p.heat() == Hot && p.active()
+	if !needed || p.usage.crowded.Load() || p.lately(&p.usage.shrunk) || p.key.Via != "" {
+		return p.cfg.Warm
+	}
+	return max(p.cfg.Warm, min(lossyWarm, p.cfg.MaxIdle))
 }

@@ -26,6 +26,7 @@ type usage struct {
 	crowded  atomic.Bool   // its set has more than SparseAbove
 	streams  atomic.Int64  // of ours
 	lastOpen atomic.Int64
+	shrunk   atomic.Int64 // when the process last was short of room
 	wanted   atomic.Int64 // when there last was a reason to be warm
 
 	comparedUntil atomic.Int64 // until when it is probed fast unless it is Cold
@@ -83,7 +84,7 @@ func (p *Path) warm() int {
 		p.usage.wanted.Store(int64(max(p.deps.Now(), 1)))
 	}
 	if p.lately(&p.usage.wanted) || p.lately(&p.usage.lastOpen) {
-		return p.cfg.Warm
+		return p.warmAt(p.prober.Loss(lossyAfter))
 	}
 	return 0
 }
@@ -105,6 +106,7 @@ func (s *Set) Shrink() {
 }
 
 func (p *Path) shrink() {
+	p.usage.shrunk.Store(int64(max(p.deps.Now(), 1)))
 	sole := p.prober.Sole()
 	if !sole { // neither what the table once said, nor that clients have strayed here, is a reason to be warm
 		p.usage.wanted.Store(0)

@@ -173,6 +173,9 @@ func (p *Path) maintain(ctx context.Context) {
 			p.dialled.work.Go(func() { p.sweep(ctx) })
 		case <-shrink:
 			p.pool.Decay()
+			if p.warm() > p.cfg.Warm { // the link has become lossy
+				p.pool.Fill()
+			}
 		case <-p.wake:
 			p.pool.Fill()
 		}

@@ -46,3 +46,13 @@ func (p *Prober) noteSegments(c net.Conn, was tcpinfo.Segments, ago time.Duratio
 	p.grade.loss.add(was, is, ago, recentLossDecay)
 	return is
 }
+
+// Loss is Status.Loss, or 0 while that rests on fewer than least lost segments.
+func (p *Prober) Loss(least float64) float64 {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.loss.resent < least {
+		return 0
+	}
+	return p.loss.ratio()
+}
