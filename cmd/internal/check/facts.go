@@ -132,4 +132,12 @@ type Service struct {
 	Import    Fact[*mcs.ServiceImport]
 	// Slices are the import's: they name the gateways, or the pods of a headless service.
 	Slices Fact[[]discoveryv1.EndpointSlice]
+	// Members are nil unless this cluster exports a headless Service with a selector.
+	Members Fact[*Members]
+}
+
+// Members are a headless Service and some of its pods.
+type Members struct {
+	Service corev1.ServiceSpec
+	Pods    []corev1.Pod
 }

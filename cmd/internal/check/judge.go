@@ -51,6 +51,7 @@ const (
 	serviceImport     id = "service-import"
 	serviceName       id = "service-name"
 	serviceGateways   id = "service-gateways"
+	servicePeers      id = "service-peers"
 	serviceProtocol   id = "service-protocol"
 	serviceRoute      id = "service-route"
 	servicePods       id = "service-pods"

@@ -28,7 +28,7 @@ func (j judge) service() []Result {
 	}
 	out = append(out, j.serviceName(imported), j.serviceEndpoints(imported))
 	if imported.Spec.Type == mcs.Headless { // its pods are called by name, so there is no route to choose
-		return out
+		return append(out, j.replicas()...)
 	}
 	out = append(out, j.protocols(imported)...)
 	if j.Status.Err != nil || j.leaderless {

@@ -10,8 +10,10 @@ import (
 	"time"
 
 	certmanager "github.com/cert-manager/cert-manager/pkg/apis/certmanager/v1"
+	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/version"
@@ -187,7 +189,25 @@ func (c *Cluster) service(ctx context.Context, name federation.ServiceName) *che
 	if s.Slices.Err = err; err == nil {
 		s.Slices.Value = slices.Items
 	}
+	if s.Export.Value != nil {
+		s.Members = check.Read(c.members(ctx, name))
+	}
 	return s
+}
+
+// maxMembers are enough: the pods of a Service come from a few templates.
+const maxMembers = 50
+
+func (c *Cluster) members(ctx context.Context, name federation.ServiceName) (*check.Members, error) {
+	service, err := found(c.kube.CoreV1().Services(name.Namespace).Get(ctx, name.Name, metav1.GetOptions{}))
+	if service == nil || service.Spec.ClusterIP != corev1.ClusterIPNone || len(service.Spec.Selector) == 0 {
+		return nil, err
+	}
+	pods, err := c.kube.CoreV1().Pods(name.Namespace).List(ctx, metav1.ListOptions{LabelSelector: labels.FormatLabels(service.Spec.Selector), Limit: maxMembers})
+	if err != nil {
+		return nil, err
+	}
+	return &check.Members{Service: service.Spec, Pods: pods.Items}, nil
 }
 
 // found returns nil and no error for an object that does not exist.
