@@ -28,7 +28,7 @@ type httpLoad struct {
 // their connections. nginx answers with 1 KiB. Any request that fails, fails the benchmark.
 // The ratio is to the cheaper of two such pairs, with one thread and with two: which that is depends on the workload.
 //
-//   - http1: 32 kept HTTP/1.1 connections.
+//   - http1: 32 kept HTTP/1.1 connections, beside Traefik too.
 //   - newconn: the same, with a connection for each request.
 //   - http2: 4 h2c connections with 16 streams each.
 //   - routes: see routesCost.
@@ -59,6 +59,9 @@ func (l httpLoad) compare(t *testing.T) {
 	if l.name != newHTTP1.name { // it would make a handshake for each request
 		pairs = append(pairs, w.bareRelay())
 	}
+	if l.name == keptHTTP1.name {
+		pairs = append(pairs, w.traefiks()...)
+	}
 	cpu, rate := l.measure(w, pairs...)
 	for _, p := range pairs {
 		if p.egress.admin != "" {
@@ -68,6 +71,7 @@ func (l httpLoad) compare(t *testing.T) {
 	rate.print(l.name+"_rate", "requests/s")
 	cpu.print(l.name+"_cpu", "us")
 	line(l.name+"_cpu_ratio", max(cpu.ratio("haproxy"), cpu.ratio("haproxy_1thread")), "ratio")
+	cpu.compareWithTraefiks(l.name)
 	for _, other := range []string{string(previous), "relay"} {
 		if len(cpu[other]) > 0 {
 			line(l.name+"_vs_"+other+"_cpu_ratio", cpu.ratio(other), "ratio")

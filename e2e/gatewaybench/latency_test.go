@@ -19,31 +19,47 @@ const (
 	// others' turns to get its response, so that a stall does not lower the rate.
 	pacedConnections, pacedGap = 20, time.Millisecond
 	// pacedRequests go through a pair in each round.
-	pacedRequests = 500
+	pacedRequests = 2000
 )
 
 // addedLatency prints how much later than from nginx itself a response comes at a fixed rate: through a pair of
 // proxies to a remote pod, and through one proxy to a local pod. A percentile is over the requests of all rounds.
+// It also prints the pairs' processor time for a request at that rate.
 func addedLatency(t *testing.T) {
 	w := newWorld(t, loopback, loopback)
 	w.endpoint = w.webServer(http1)
 	direct := &pair{name: string(noProxy), address: w.endpoint}
-	remote := []*pair{w.httpGateways(http1), w.poolingHaproxy(http1, "haproxy_1thread", 1)}
+	remote := append([]*pair{w.httpGateways(http1), w.poolingHaproxy(http1, "haproxy_1thread", 1)}, w.traefiks()...)
 	local := []*pair{w.localGateway(), w.localHaproxy()}
 	all := slices.Concat(remote, local, []*pair{direct})
-	took := map[*pair][]float64{}
+	took, cpu := map[*pair][]float64{}, costs{}
 	for _, p := range all {
 		w.paced(p) // fills the pools
 	}
-	turns(t, all, func(p *pair) { took[p] = append(took[p], w.paced(p)...) })
+	turns(t, all, func(p *pair) {
+		before := p.cpu()
+		if took[p] = append(took[p], w.paced(p)...); slices.Contains(remote, p) {
+			cpu.add(p, float64((p.cpu()-before).Microseconds())/(pacedRequests+pacedConnections))
+		}
+	})
 	for _, percent := range []int{50, 99} {
 		of := func(p *pair) float64 { return slices.Sorted(slices.Values(took[p]))[len(took[p])*percent/100] }
+		added := func(p *pair) float64 { return of(p) - of(direct) }
 		line(fmt.Sprintf("http1_direct_p%d", percent), of(direct), "us")
-		for i := range remote {
-			line(fmt.Sprintf("remote_added_p%d_%s", percent, remote[i].name), of(remote[i])-of(direct), "us")
-			line(fmt.Sprintf("local_added_p%d_%s", percent, local[i].name), of(local[i])-of(direct), "us")
+		for _, p := range remote {
+			line(fmt.Sprintf("remote_added_p%d_%s", percent, p.name), added(p), "us")
 		}
+		for _, p := range local {
+			line(fmt.Sprintf("local_added_p%d_%s", percent, p.name), added(p), "us")
+		}
+		line(fmt.Sprintf("remote_added_p%d_ratio", percent), added(remote[0])/added(remote[1]), "ratio")
 	}
+	for _, p := range remote {
+		line("remote_slowest_"+p.name, slices.Max(took[p]), "us")
+	}
+	cpu.print("http1_paced_cpu", "us")
+	line("http1_paced_cpu_ratio", cpu.ratio("haproxy_1thread"), "ratio")
+	cpu.compareWithTraefiks("http1_paced")
 }
 
 // paced returns the microseconds that each of pacedRequests took.

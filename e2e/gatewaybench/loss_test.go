@@ -26,6 +26,7 @@ const (
 var (
 	lossRate     = flag.Int("loss-rate", 2000, "requests a second of TestBenchLoss")
 	lossFor      = flag.Duration("loss-for", 4*time.Second, "how long TestBenchLoss measures each pair")
+	lossBefore   = flag.Duration("loss-before", 0, "how long the link of TestBenchLoss has been lossy, at two requests a second, when the downloads begin")
 	lossFlowMbit = flag.Int("loss-flow-mbit", 4, "what each bulk flow of TestBenchLoss offers, in Mbit/s")
 )
 
@@ -80,7 +81,10 @@ func (f lossFigures) measure(t *testing.T, c contender, cc congestion) {
 	small := exchange{request: 128, answer: 1 << 10}
 	requests, bulk := w.export("small", w.looping(small.serve)), w.export("bulk", w.pacedEndpoint(*lossFlowMbit))
 	p := w.gateways(c, eastOnly, requests, bulk)
-	lose(t, network)
+	if lose(t, network); *lossBefore > 0 {
+		const every = 500 * time.Millisecond
+		w.offer(requests.egress, load{exchange: small, clients: int(*lossBefore / every), every: every, timeout: lossTimeout})
+	}
 	flows := w.newDownloads(bulk.egress, lossFlows)
 
 	every := time.Second / time.Duration(*lossRate)
