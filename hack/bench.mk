@@ -39,7 +39,7 @@ bench-brownout: assets build proxies ## bad calls while a region answers badly, 
 	  grep --line-buffered -vE '^(=== | *--- PASS|PASS$$)'
 
 # Ours, haproxy's and nginx's, each an egress and an ingress, take turns; processor time and memory are compared. ROUNDS= (7), BURST= (1000),
-# RUN= selects (NewConnections, Bulk, Keepalive, Handshakes, Idle, FirstByte, Burst, IdleLink, Flood, Payload, Loss, LongLink, UDP, Message, HTTP;
+# RUN= selects (NewConnections, Bulk, Keepalive, Handshakes, Idle, FirstByte, Burst, IdleLink, Flood, Payload, Loss, LongLink, Waiting, Sizing, UDP, Message, HTTP;
 # HTTP/http1, HTTP/newconn, HTTP/http2, HTTP/routes and HTTP/latency are its parts),
 # PROFILE= is a directory for profiles, FLAGS= goes to the test (-loss-for 20s).
 # Payload and Loss compare with the first release's gateways, which are built unless RUN= names neither. HTTP and Previous compare with
@@ -47,10 +47,11 @@ bench-brownout: assets build proxies ## bad calls while a region answers badly, 
 FIRST_RELEASE = $(firstword $(shell cat hack/releases))
 BESIDE_PREVIOUS = $(findstring Previous,$(RUN))$(findstring HTTP,$(RUN))
 .PHONY: bench-gateway
-bench-gateway: measured-gateway proxies ## gateway CPU, memory and round trips, compared with haproxy and nginx (Debian's haproxy, nginx-light, libnginx-mod-stream, nghttp2-client)
+bench-gateway: measured-gateway proxies ## gateway CPU, memory and round trips, compared with haproxy, nginx (both Debian's) and Traefik (needs micromamba)
+	@hack/traefik.sh || echo "going on without Traefik"
 	@$(if $(or $(if $(RUN),,all),$(findstring Payload,$(RUN)),$(findstring Loss,$(RUN))),hack/compat.sh build $(FIRST_RELEASE))
 	@$(if $(BESIDE_PREVIOUS),hack/previous.sh)
-	@go test -tags bench -count=1 -v -timeout 90m ./e2e/gatewaybench -run '^TestBench$(RUN)' -args -gateway "$(MEASURED)" -out "$(CURDIR)/out/bench" \
+	@go test -tags bench -count=1 -v -timeout 90m ./e2e/gatewaybench -run '^TestBench$(RUN)' -args -gateway "$(MEASURED)" -out "$(CURDIR)/out/bench" -traefik "$(BIN)/traefik/bin/traefik" \
 	  -released "$(CURDIR)/bin/releases/$(FIRST_RELEASE)/bin/causeway-gateway" $(if $(BESIDE_PREVIOUS),-previous "$(CURDIR)/bin/previous/causeway-gateway") $(FLAGS) \
 	  $(if $(ROUNDS),-rounds $(ROUNDS)) $(if $(BURST),-burst $(BURST)) $(if $(PROFILE),-profiles "$(abspath $(PROFILE))") | $(GOSSIP_LINES)
 
@@ -80,6 +81,11 @@ bench-promote: assets build ## time without service in a planned promotion, and 
 .PHONY: bench-transit
 bench-transit: assets build ## recovery and latency through a relay while a link is cut, and failed calls on the way back; RUNS= (5)
 	@go test -tags bench -count=1 -v -timeout 60m ./e2e/mesh -run '^TestBenchTransit$$' -args -cuts $(or $(RUNS),5) | $(GOSSIP_LINES)
+
+.PHONY: bench-stateful
+bench-stateful: assets build ## writes to etcd, Patroni and NATS across three clusters during faults, compared with direct connections; RUN= selects faults
+	@hack/debian.sh stateful
+	@PATH=$$PATH:/usr/sbin go test -tags bench -count=1 -v -timeout 30m ./e2e/mesh -run '^TestBenchStateful$$/($(RUN))' | $(GOSSIP_LINES)
 
 # Three process clusters, new ones for each count. EXPORTS= (1000) is the larger count; the smaller is a tenth of it.
 # PROFILE= is a directory for the operators' profiles.

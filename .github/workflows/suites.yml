@@ -33,9 +33,9 @@ jobs:
         shell: bash
         env:
           TIERS: ${{ inputs.tiers }}
-        # GitHub's runners have no cgroups of version 1, and "tools" only fills one machine's caches.
+        # GitHub's runners have no cgroups of version 1 and no PostgreSQL 15, and "tools" only fills one machine's caches.
         run: |
-          hack/suites.sh rows "$TIERS" | grep -vE 'cgroup1|^tools ' |
+          hack/suites.sh rows "$TIERS" | grep -vE 'cgroup1|patroni|^tools ' |
             jq -Rnr '"suites=\([inputs | [splits(" +")] | {name: .[0], needs: .[3]}])"' >>"$GITHUB_OUTPUT"
 
   suite:

@@ -115,6 +115,7 @@ func TestNodes(t *testing.T)           { nodesStory(t) }
 func TestZones(t *testing.T)           { zonesStory(t) }
 func TestNetworks(t *testing.T)        { networksStory(t) }
 func TestRanking(t *testing.T)         { rankingStory(t) }
+func TestStretched(t *testing.T)       { stretchedStory(t) }
 func TestRestore(t *testing.T)         { new(restoreStory).play(t) }
 func TestFounder(t *testing.T)         { new(founderStory).play(t) }
 func TestTheGuideInOrder(t *testing.T) { guideStory(t) }

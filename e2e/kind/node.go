@@ -58,7 +58,12 @@ func (l *Lab) Reaches(ctx context.Context, from, to string) (bool, error) {
 // SupplyVolume gives a cluster an empty PersistentVolume without a class, in a directory of its node.
 // A cluster with a default StorageClass does not use it.
 func (l *Lab) SupplyVolume(ctx context.Context, cluster string) error {
-	const name, dir = "e2e-store", "/var/e2e-store"
+	return l.SupplyNamedVolume(ctx, cluster, "e2e-store")
+}
+
+// SupplyNamedVolume is SupplyVolume for a further claim.
+func (l *Lab) SupplyNamedVolume(ctx context.Context, cluster, name string) error {
+	dir := "/var/" + name
 	if _, err := l.Kubectl(ctx, cluster, "delete", "persistentvolume", name, "--ignore-not-found"); err != nil {
 		return err
 	}

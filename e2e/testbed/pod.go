@@ -27,6 +27,8 @@ type PodSpec struct {
 	Ports     map[string]uint16 // container ports by name
 	// Site is where the process runs, if not in the cluster's own: a node with links of its own.
 	Site *Site
+	// Subdomain names the headless Service under which the Pod has its name, as a StatefulSet's has.
+	Subdomain string
 	// ServiceAccount is "default" when empty.
 	ServiceAccount string
 	// Ready is the readiness probe: nil error means ready. Called every second from
@@ -111,6 +113,9 @@ func (c *Cluster) createPod(ctx context.Context, s PodSpec) error {
 			NodeName: c.Node(), ServiceAccountName: s.ServiceAccount, TerminationGracePeriodSeconds: &zero,
 			Containers: []corev1.Container{container},
 		},
+	}
+	if s.Subdomain != "" {
+		pod.Spec.Hostname, pod.Spec.Subdomain = s.Name, s.Subdomain
 	}
 	// The namespace's ServiceAccount may be a moment behind the namespace.
 	return await(ctx, "pod "+s.Namespace+"/"+s.Name, []*Process{c.APIServer, c.ControllerManager}, func(ctx context.Context) error {

@@ -36,6 +36,8 @@ type Command struct {
 	// Restricted runs it as the Pod Security level "restricted" does a container: without any
 	// capability, and unable to gain one.
 	Restricted bool
+	// Grace is how long it may take to end after SIGTERM, if that is more than 10 s.
+	Grace time.Duration
 }
 
 // Process is one started process.
@@ -52,6 +54,7 @@ type Process struct {
 	// controlPlane has nothing to say when it ends, and its data is thrown away: an API
 	// server without its etcd would hold up the end for as long as it may.
 	controlPlane bool
+	grace        time.Duration
 }
 
 // StartProcess starts a process inside a site and watches it.
@@ -72,7 +75,7 @@ func (w *World) startProcess(s *Site, c Command, controlPlane bool) (*Process, e
 	cmd := exec.Command(c.Path, c.Args...)
 	cmd.Dir, cmd.Stdout, cmd.Stderr = w.Dir, log, log
 	cmd.Env = append([]string{"PATH=" + os.Getenv("PATH"), "HOME=" + w.Dir, "TMPDIR=" + os.TempDir()}, c.Env...)
-	p := &Process{Name: c.Name, Site: s, Log: logPath, cmd: cmd, done: make(chan struct{}), controlPlane: controlPlane}
+	p := &Process{Name: c.Name, Site: s, Log: logPath, cmd: cmd, done: make(chan struct{}), controlPlane: controlPlane, grace: c.Grace}
 	if c.Restricted {
 		err = s.startRestricted(cmd, p.done)
 	} else {
@@ -167,7 +170,7 @@ func (p *Process) Stop() {
 	p.stopped.Store(true)
 	_ = p.signal(syscall.SIGCONT) // a paused process cannot end
 	_ = p.signal(syscall.SIGTERM)
-	timer := time.NewTimer(stopGrace)
+	timer := time.NewTimer(max(stopGrace, p.grace))
 	defer timer.Stop()
 	select {
 	case <-p.done:

@@ -43,6 +43,7 @@ func Pages() []Page {
 		{File: "brownouts.md"},
 		{File: "moves.md"},
 		{File: "databases.md"},
+		{File: "stretched.md", Aside: true, Kind: []string{"Start the members"}},
 		{File: "requests.md", Aside: true, OwnTest: "TestRoutes"},
 		{File: "residency.md"},
 		{File: "drills.md"},
