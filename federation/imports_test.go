@@ -70,7 +70,7 @@ var rules = []rule{
 	{"federation/rollout imports only federation", under("federation/rollout"), func(p string) bool { return p != "federation" && (ours(p) || strings.Contains(p, ".")) }},
 	{"memberlist only in federation/gossip", not(under("federation/gossip")), under("github.com/hashicorp/memberlist")},
 	{"Helm only in cmd/internal/release", not(under("cmd/internal/release")), under("helm.sh")},
-	{"etcd only in federation/policystore", not(under("federation/policystore")), under("go.etcd.io/etcd")},
+	{"etcd only in federation/policystore", not(under("federation/policystore", "e2e/internal/stateful")), under("go.etcd.io/etcd")}, // the latter is a user's application
 	{"controller-runtime only in controllers and cmd", both(ours, not(under("controllers", "cmd", "apis"))), under("sigs.k8s.io/controller-runtime")},
 }
 
