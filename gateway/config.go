@@ -100,6 +100,8 @@ type Config struct {
 
 	// watchdogTick is 0, which is a second, except in tests.
 	watchdogTick time.Duration
+	// handshakeTimeout is 0, which leaves the ingress its defaults, except in tests.
+	handshakeTimeout time.Duration
 }
 
 // DefaultConfig has every default; the names and addresses are the caller's.

@@ -184,9 +184,11 @@ func TestADrillsDelaySlowsHeartbeatsAndOpenConnections(t *testing.T) {
 	orders[0].Fault.Delay = delay
 	stop := n.renew(t, orders)
 	await(t, "a longer round trip of heartbeats", func() bool { return slow("us-east") })
-	if took := roundTrip(); took < delay || slow("us-west") {
+	if took := roundTrip(); took < delay {
 		t.Errorf("a round trip on the open connection took %s, want at least %s; paths: %+v", took, delay, n.gw.Report().Paths)
 	}
+	// A stall of this process lengthens every path's round trip for a while.
+	await(t, "a longer round trip to us-east alone", func() bool { return slow("us-east") && !slow("us-west") })
 	stop()
 	n.feed.Order(drillOrder(federation.FaultDelay, false))
 	await(t, "the end of the delay", func() bool { return roundTrip() < delay })

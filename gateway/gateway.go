@@ -142,6 +142,7 @@ func (g *Gateway) makeIngress() (err error) {
 	cfg.MaxStreamsPerPeer, cfg.MaxStreamsPerService = g.cfg.MaxPeerStreams, g.cfg.MaxServiceStreams
 	cfg.Store, cfg.LossyCongestion = g.cfg.Store, g.cfg.LossyCongestion
 	cfg.MaxGossipPerSource = cmp.Or(g.cfg.MaxSourceGossip, cfg.MaxGossipPerSource)
+	cfg.HelloTimeout, cfg.HandshakeTimeout = cmp.Or(g.cfg.handshakeTimeout, cfg.HelloTimeout), cmp.Or(g.cfg.handshakeTimeout, cfg.HandshakeTimeout)
 	g.ingress, err = ingress.New(cfg, ingress.Deps{
 		Table: g.Table, Permits: g.permitsCaller, Identity: g.deps.Identity, Paths: g.paths, Recorder: g.recorder, Room: g.deps.Room, Metrics: g.tunnels.UnknownFrame,
 		Log: g.deps.Log.With("room", "ingress"), Now: g.now, Clients: g.left, ProxyProtocolFrom: g.cfg.ProxyProtocolFrom, Budget: g.budget, Tracer: g.tracer,

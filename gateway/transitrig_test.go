@@ -67,7 +67,8 @@ const outboundOnly = "gw-1.outbound-only.invalid.:15443"
 func newTriangle(t *testing.T, outbound bool) *triangle {
 	t.Helper()
 	ca := identitytest.NewCA(t, domain)
-	s := &triangle{ca: ca, eu: start(t, ca, "eu-west"), east: start(t, ca, "us-east")}
+	s := &triangle{ca: ca, eu: start(t, ca, "eu-west")}
+	s.east = startWith(t, ca, "us-east", gateway.AwaitHandshakes) // or a silent relayed stream would give up its place at the relay
 	s.west = startWith(t, ca, "us-west", func(c *gateway.Config) { c.Drain = time.Minute })
 	for _, ends := range [][2]*node{{s.eu, s.east}, {s.east, s.eu}} {
 		n, other := ends[0], ends[1]

@@ -10,3 +10,6 @@ func HurryWatchdog(c *Config) { c.watchdogTick = 20 * time.Millisecond }
 
 // TableLock is held while a table is applied.
 func (g *Gateway) TableLock() sync.Locker { return &g.applying }
+
+// AwaitHandshakes lets connections to the one port stay silent for as long as a test runs.
+func AwaitHandshakes(c *Config) { c.handshakeTimeout = time.Hour }
