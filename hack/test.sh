@@ -10,8 +10,8 @@ hack=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 export TEST_TIMES=${TEST_TIMES:-$hack/../out/test-times}
 mkdir -p "$(dirname "$TEST_TIMES")"
 flags=(-exec "'$hack/timed.sh'")
-# Linking the tests takes a third less CPU time if the linker rarely collects garbage.
-[[ ${GOFLAGS:-} == *-toolexec* ]] || flags+=(-toolexec 'env GOGC=1000 GOMEMLIMIT=2GiB')
+# Linking the tests takes a third less CPU time if the linker rarely collects garbage. It gives way to the tests that run meanwhile.
+[[ ${GOFLAGS:-} == *-toolexec* ]] || flags+=(-toolexec 'nice env GOGC=1000 GOMEMLIMIT=2GiB')
 while [ $# -gt 0 ] && [ "$1" != -args ]; do flags+=("$1"); shift; done
 log=$(mktemp)
 trap 'rm -f "$log"' EXIT
