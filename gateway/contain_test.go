@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/causeway-mesh/causeway/federation/identity/identitytest"
 	"github.com/causeway-mesh/causeway/federation/table"
@@ -30,7 +31,12 @@ func TestAServiceThatLeaksConnectionsLeavesOthersAShare(t *testing.T) {
 	})
 	var leaked []net.Conn
 	for range 110 {
-		c := dialFrom(t, "127.0.0.1", s.address)
+		c, err := net.Dial("tcp", s.address)
+		if err != nil { // the reset may come before Dial has returned
+			break
+		}
+		t.Cleanup(func() { _ = c.Close() })
+		_ = c.SetDeadline(time.Now().Add(time.Minute))
 		if _, err := talk(c); err != nil {
 			break
 		}
