@@ -169,8 +169,17 @@ func TestTraceContextPassesUnchangedUnlessSampled(t *testing.T) {
 			if text := s.consumer.access.String(); text != "" {
 				t.Errorf("%s: the egress has logged %s", name, text)
 			}
-		} else if e := s.consumer.access.entries(t, accesslog.Request, 1)[0]; e.TraceID != clientTrace || e.SpanID != "" {
-			t.Errorf("want the client's trace and no span in %+v", e)
+			continue
+		}
+		// A line is written after its response, so those of different connections are in no order.
+		traces := map[string]int{}
+		for _, e := range s.consumer.access.entries(t, accesslog.Request, 2+2*len(malformed)) {
+			if traces[e.TraceID]++; e.SpanID != "" {
+				t.Errorf("want no span in %+v", e)
+			}
+		}
+		if traces[clientTrace] != 2 || traces[""] != 2*len(malformed) {
+			t.Errorf("want the client's trace in the two lines with a valid context, and none in the others: %v", traces)
 		}
 	}
 }
