@@ -115,6 +115,9 @@ func startStretched(t *testing.T, s *scene) (b statefulBench) {
 			x.start(t, cluster)
 		}
 	}
+	for _, x := range others { // Patroni exits if it cannot reach etcd at its start, and no kubelet starts it again here
+		x.await(t, x.Client.Prepare)
+	}
 	for i, role := range []string{`"leader"`, `"sync_standby"`, `"replica"`} { // the order of their start gives both the same roles
 		for _, x := range databases {
 			x.start(t, stateful.Clusters()[i])

@@ -124,7 +124,12 @@ func (x *stretched) start(t *testing.T, cluster string) {
 	}
 	pod, err := c.StartPodProcess(t.Context(), spec, cmd)
 	noError(t, err)
-	t.Cleanup(pod.Process.Stop)
+	t.Cleanup(func() {
+		if err := pod.Process.Err(); err != nil {
+			t.Errorf("%q", err)
+		}
+		pod.Process.Stop()
+	})
 }
 
 // proxyPods does kube-proxy's work for the members' derived Services in one cluster, with nftables.
