@@ -90,5 +90,7 @@ spec:
           done
           export PATRONI_ETCD3_HOSTS=$hosts
           exec patroni /config/patroni.yaml
+        # Until all its members have met, etcd calls itself 3.0. A Patroni that starts then keeps to that version's API, and hangs.
+        startupProbe: {tcpSocket: {port: api}, periodSeconds: 5, failureThreshold: 12}
         readinessProbe: {httpGet: {path: /readiness, port: api}, periodSeconds: 2}
         volumeMounts: [{name: data, mountPath: /data}, {name: config, mountPath: /config}]
