@@ -27,7 +27,7 @@ var mutants = []mutant{
 	{"an event is applied twice, out of order", "Atomic", false, "mirror.go", "range resp.Events {", "range append(resp.Events[:len(resp.Events):len(resp.Events)], resp.Events[0]) {"},
 	{"a place is taken anew with each write", "Ordered", false, "write.go", "if old > 0 {", "if false {"},
 	{"nobody minds the order's counter", "Unique", false, "write.go", `		conditions = append(conditions, clientv3.Compare(clientv3.ModRevision(w.keys.Order()), "=", b.orderModified))` + "\n", ""},
-	{"a write is acknowledged and not made", "Reliable", false, "write.go", "revision, err := w.write(ctx, c, key, b, value, fresh)", "revision, err := uint64(b.modified), error(nil)\n\t\t_ = fresh"},
+	{"a write is acknowledged and not made", "Reliable", false, "write.go", "revision, err := w.commit(ctx, c, b, max(fresh, kept.LastOrder), kept.conditions, kept.ops)", "revision, err := uint64(b.modified), error(nil)\n\t\t_ = fresh"},
 	{"a delete is acknowledged and not made", "Linearizable", false, "write.go", ").Then(clientv3.OpDelete(key)).Commit()", ").Then(clientv3.OpGet(key)).Commit()"},
 	{"an accepted store is taken over as it is", "Lasting", false, "watch.go", "err = w.refiller.refill(ctx, client, int64(got.accepted.Revision)); err != nil", "false"},
 }
@@ -54,6 +54,13 @@ func TestBrokenStoresAreCaught(t *testing.T) {
 			}
 			t.Logf("%.500s", output)
 		})
+	}
+}
+
+// Most mutants run only in a long suite, so every run checks that the code which they break is still there.
+func TestEveryMutantHasItsPlace(t *testing.T) {
+	for _, m := range mutants {
+		t.Run(m.name, func(t *testing.T) { m.overlay(t, t.TempDir()) })
 	}
 }
 
