@@ -201,5 +201,8 @@ func (p *manifestPlay) promoteAtLast() {
 
 func (p *manifestPlay) fail(invariant, format string, args ...any) {
 	p.t.Helper()
+	if *only != "" && *only != invariant {
+		return
+	}
 	p.t.Fatalf("at %s: %s: %s\n%s", p.clock, invariant, fmt.Sprintf(format, args...), strings.Join(p.notes[max(0, len(p.notes)-80):], "\n"))
 }
