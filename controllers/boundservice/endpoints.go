@@ -36,8 +36,11 @@ func Bypass(list []discoveryv1.EndpointSlice) string {
 
 // FromKubernetes says whether one of Kubernetes' controllers has written a slice, from a selector or as a mirror of Endpoints.
 func FromKubernetes(slice *discoveryv1.EndpointSlice) bool {
-	manager := slice.Labels[discoveryv1.LabelManagedBy]
-	return manager == "endpointslice-controller.k8s.io" || manager == "endpointslicemirroring-controller.k8s.io"
+	return fromSelector(*slice) || slice.Labels[discoveryv1.LabelManagedBy] == "endpointslicemirroring-controller.k8s.io"
+}
+
+func fromSelector(slice discoveryv1.EndpointSlice) bool {
+	return slice.Labels[discoveryv1.LabelManagedBy] == "endpointslice-controller.k8s.io"
 }
 
 // Foreign describes the first of a Service's Endpoints and slices that neither Kubernetes nor Causeway has made;
@@ -45,7 +48,7 @@ func FromKubernetes(slice *discoveryv1.EndpointSlice) bool {
 // configuration in their annotations.
 func Foreign(endpoints *metav1.PartialObjectMetadata, list []discoveryv1.EndpointSlice) string {
 	if endpoints != nil {
-		if why := notKubernetes(&endpoints.ObjectMeta); why != "" {
+		if why := notKubernetes(&endpoints.ObjectMeta, list); why != "" {
 			return fmt.Sprintf("the Endpoints %s %s", endpoints.Name, why)
 		}
 	}
@@ -57,7 +60,7 @@ func Foreign(endpoints *metav1.PartialObjectMetadata, list []discoveryv1.Endpoin
 	return ""
 }
 
-func notKubernetes(endpoints *metav1.ObjectMeta) string {
+func notKubernetes(endpoints *metav1.ObjectMeta, list []discoveryv1.EndpointSlice) string {
 	if endpoints.Annotations["leader"] != "" {
 		return "hold a leader lock, as Patroni writes it"
 	}
@@ -72,6 +75,10 @@ func notKubernetes(endpoints *metav1.ObjectMeta) string {
 	// Kubernetes sets the label from 1.33 on, and the annotation with most changes.
 	if endpoints.Labels[endpointsPrefix+"managed-by"] == "endpoint-controller" || endpoints.Annotations[corev1.EndpointsLastChangeTriggerTime] != "" ||
 		slices.ContainsFunc(endpoints.ManagedFields, func(f metav1.ManagedFieldsEntry) bool { return f.Manager == "kube-controller-manager" }) {
+		return ""
+	}
+	// Before 1.33, Endpoints whose selector matches no pod can be blank, so that no field has a manager.
+	if len(endpoints.ManagedFields) == 0 && slices.ContainsFunc(list, fromSelector) {
 		return ""
 	}
 	return "were not made by Kubernetes"

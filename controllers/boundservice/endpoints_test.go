@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
+	discoveryv1 "k8s.io/api/discovery/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
@@ -24,6 +25,25 @@ func TestEndpointsAreKubernetesOwnOnlyIfTheyShowIt(t *testing.T) {
 	} {
 		if got := Foreign(&metav1.PartialObjectMetadata{ObjectMeta: c.meta}, nil); !strings.Contains(got, c.want) || c.want == "" && got != "" {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+// Before 1.33, Kubernetes leaves no mark on the Endpoints of a Service that has neither labels nor pods.
+func TestBlankEndpointsAreKubernetesOwnBesideASliceFromASelector(t *testing.T) {
+	for name, c := range map[string]struct {
+		managers []metav1.ManagedFieldsEntry
+		slice    string
+		foreign  bool
+	}{
+		"blank, beside a selector's slice":   {slice: "endpointslice-controller.k8s.io"},
+		"blank, beside a mirrored slice":     {slice: "endpointslicemirroring-controller.k8s.io", foreign: true},
+		"written, beside a selector's slice": {[]metav1.ManagedFieldsEntry{{Manager: "kubectl"}}, "endpointslice-controller.k8s.io", true},
+	} {
+		slice := discoveryv1.EndpointSlice{ObjectMeta: metav1.ObjectMeta{Labels: map[string]string{discoveryv1.LabelManagedBy: c.slice}}}
+		got := Foreign(&metav1.PartialObjectMetadata{ObjectMeta: metav1.ObjectMeta{ManagedFields: c.managers}}, []discoveryv1.EndpointSlice{slice})
+		if (got != "") != c.foreign {
+			t.Errorf("%s: got %q, want foreign: %t", name, got, c.foreign)
 		}
 	}
 }
