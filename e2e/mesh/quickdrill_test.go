@@ -10,7 +10,6 @@ import (
 	"time"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
-	"github.com/causeway-mesh/causeway/e2e/mesh"
 	"github.com/causeway-mesh/causeway/e2e/testbed"
 	"github.com/causeway-mesh/causeway/federation"
 )
@@ -165,18 +164,13 @@ func goesRound(_ *scene, _ *testing.T, r api.DrillReading) string {
 	return ""
 }
 
-// takes wants every connection to have taken so long, but for those whose answer arrived after the fault's end.
-// Each gateway begins a probe every 50 ms, so it has at most two under way in a round trip of 64 ms.
+// takes wants every connection to have taken so long.
 func takes(least time.Duration) func(*scene, *testing.T, api.DrillReading) string {
 	return func(_ *scene, _ *testing.T, r api.DrillReading) string {
-		var faster int64
 		for n, count := range r.During {
-			if time.Millisecond<<n <= least {
-				faster += count
+			if bound := time.Millisecond << n; bound <= least && count > 0 {
+				return fmt.Sprintf("%d connections took at most %s", count, bound)
 			}
-		}
-		if faster > 2*mesh.Replicas {
-			return fmt.Sprintf("%d connections took at most %s", faster, least)
 		}
 		return ""
 	}
