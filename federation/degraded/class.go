@@ -28,20 +28,25 @@ type class struct {
 	// own says that the latest call was meant for it, and overrules that it takes calls in spite of its target's refusals.
 	own, overrules bool
 	weighed        time.Duration // when overrules was last looked at
+	meant          time.Duration // when a call was last meant for it; 0 is never
 
 	// onset is when the latest illness began, and limit after how long its calls count as slow.
 	onset, limit time.Duration
 	// strict says that it is an illness only by the objectives, or that it may be older than the baseline.
 	strict bool
-	// noBetter are the others that have turned out not to help, and get none of its calls.
+	// noBetter are the others that have turned out not to help, and get none of its calls. It took a comparison to find
+	// that out of tried of them; the rest are neighbors.
 	noBetter   []*class
+	tried      int
 	comparison comparison
 	move       *move // nil unless it is degraded
 	rest       rest
 }
 
 func (c *class) takes(now time.Duration, turn Turn, k Kind, chance float64) bool {
-	c.own = turn == Own
+	if c.own = turn == Own; c.own {
+		c.meant = now
+	}
 	if turn == Instead && slices.ContainsFunc(c.group.doubted, func(o *class) bool { return slices.Contains(o.noBetter, c) }) {
 		return false
 	}
@@ -86,7 +91,7 @@ func (c *class) doubt(now, onset, limit time.Duration) {
 // trust ends a doubt. The calls of its time are neither learned nor held against the target again.
 func (c *class) trust(now time.Duration) {
 	c.group.doubted = slices.DeleteFunc(c.group.doubted, func(o *class) bool { return o == c })
-	c.noBetter, c.move, c.learned = nil, nil, now
+	c.noBetter, c.tried, c.move, c.learned = nil, 0, nil, now
 	c.enter(now, Trusted)
 }
 

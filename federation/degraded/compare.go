@@ -17,6 +17,8 @@ type comparison struct {
 	picked Kind
 	// diverted counts the calls that this round has sent elsewhere, and spent those that earlier rounds have taken.
 	diverted, spent int
+	// begun says that any call has gone elsewhere.
+	begun bool
 }
 
 // diverts says whether a call goes elsewhere for the comparison. Chance keeps a periodic load from fooling it.
@@ -29,6 +31,7 @@ func (p *comparison) diverts(k Kind, chance float64) bool {
 		p.picked = p.alike
 	}
 	p.diverted++
+	p.begun = true
 	return true
 }
 
@@ -57,6 +60,7 @@ func (c *class) compare(now time.Duration) {
 	case lull >= certain || now-c.since > memory:
 		c.trust(now)
 	case lull >= likely: // a fault that has passed would make any other target look better
+	case c.passOverNeighbors(now, &here, v.illness, vain):
 	// The calls that have raised the suspicion were picked for being bad, so those since must tell the same.
 	case v.proof(&here, &there) >= needed && v.proof(&fresh, &there) >= helpful*needed && c.group.mayDegrade(c.target):
 		c.leave(now, v.cures)
@@ -149,7 +153,7 @@ func (c *class) refuse(now time.Duration, v *verdict, there *tally, other string
 	}
 	p.spent, p.diverted = p.spent+wasted, 0
 	// An illness that two clusters share is worth only a few more calls.
-	worthMore := v.harms || v.flaws != v.illness || len(c.noBetter) < few-1 && (v.here.bad >= nearlyAll || there.all <= suspicious)
+	worthMore := v.harms || v.flaws != v.illness || c.tried < few-1 && (v.here.bad >= nearlyAll || there.all <= suspicious)
 	if !worthMore || !c.passOver(now, other) {
 		c.stay(now, v, other)
 	}
@@ -162,7 +166,7 @@ func (c *class) passOver(now time.Duration, name string) bool {
 	if i < 0 || len(others) == 1 || c.group.Replicas {
 		return false
 	}
-	c.noBetter, c.move = append(c.noBetter, others[i]), nil
+	c.noBetter, c.tried, c.move = append(c.noBetter, others[i]), c.tried+1, nil
 	c.enter(now, Suspected)
 	return true
 }

@@ -5,7 +5,8 @@
 //
 //	Trusted    It takes its calls, and learns its baseline. Calls that are clearly worse make it Suspected (suspect.go).
 //	Suspected  A few of its calls go elsewhere, and both sides are compared (compare.go, verdict.go). If the others
-//	           do not help, it is Trusted again, and further comparisons wait (rest.go).
+//	           do not help, it is Trusted again, and further comparisons wait (rest.go). Clusters whose own calls
+//	           show the same illness are left out (neighbors.go).
 //	Held       All of its calls go elsewhere, and are judged there (move.go).
 //	OnTrial    Single calls test it. A bad one holds it again, and enough good ones start the way back.
 //	Shifting   A part of its calls goes elsewhere: on the way back, or because the others cannot take all (split.go).

@@ -35,6 +35,7 @@ func (c *class) reviewHold(now time.Duration) {
 		m.found = tally{}
 		m.found.add(c.log.calls[c.log.index(c.onset):c.log.index(m.left)], now, c.limit)
 	}
+	c.recallNeighbors(now)
 	var there tally
 	var v verdict
 	for _, n := range [...]int{maxCalls, suspicious, habit} { // the first shows a small flaw, and the others a collapse

@@ -68,11 +68,12 @@ var (
 	hangs = always(never, degraded.Served)
 )
 
-// world is one gateway that calls clusters in a fixed order, in virtual time.
+// world is one gateway that calls clusters tier by tier, in virtual time.
 type world struct {
 	rng     *rand.Rand
 	now     time.Duration
 	rate    int // calls a second
+	perTier int // clusters that share a tier's calls
 	group   *degraded.Group
 	targets []*degraded.Target
 	servers []server
@@ -80,15 +81,37 @@ type world struct {
 	ends    ends
 }
 
-// newWorld has a cluster for each server. Each is 60 ms further away than the one before.
+// newWorld has a cluster for each server. Each tier is 60 ms further away than the one before.
 func newWorld(seed uint64, rate int, policy federation.DegradedPolicy, servers ...server) *world {
-	w := &world{rng: rand.New(rand.NewPCG(seed, 1)), now: time.Hour, rate: rate, group: degraded.NewGroup(degraded.DefaultConfig()), servers: servers}
+	w := &world{rng: rand.New(rand.NewPCG(seed, 1)), now: time.Hour, rate: rate, perTier: 1, group: degraded.NewGroup(degraded.DefaultConfig()), servers: servers}
 	w.client = clients(1, 1, 3*time.Second)
 	w.group.SetPolicy(policy)
 	for i := range servers {
 		w.targets = append(w.targets, w.group.Add("c"+strconv.Itoa(i)))
 	}
 	return w
+}
+
+// newTiers has perTier clusters for each server. Like a gateway, it adds a target when it first asks it.
+func newTiers(seed uint64, rate, perTier int, servers ...server) *world {
+	w := newWorld(seed, rate, noPolicy)
+	w.perTier, w.targets = perTier, make([]*degraded.Target, perTier*len(servers))
+	w.setTiers(servers...)
+	return w
+}
+
+func (w *world) setTiers(servers ...server) {
+	w.servers = nil
+	for _, s := range servers {
+		w.servers = append(w.servers, slices.Repeat([]server{s}, w.perTier)...)
+	}
+}
+
+func (w *world) target(i int) *degraded.Target {
+	if w.targets[i] == nil {
+		w.targets[i] = w.group.Add("c" + strconv.Itoa(i))
+	}
+	return w.targets[i]
 }
 
 // clients draws each request from so many clients and paths, which are numbered from 1.
@@ -101,7 +124,7 @@ func clients(n, paths uint32, timeout time.Duration) func(*world) request {
 // result counts the calls of a period.
 type result struct {
 	calls, bad int
-	at         [4]int
+	at         [4]int // by tier
 }
 
 func (r result) badPercent() float64   { return 100 * float64(r.bad) / float64(r.calls) }
@@ -116,7 +139,7 @@ func (w *world) run(d time.Duration) (r result) {
 		req := w.client(w)
 		i := w.pick(req.kind)
 		took, outcome := w.servers[i](w, req)
-		if took += time.Duration(i+1) * 60 * time.Millisecond; took > req.timeout {
+		if took += time.Duration(i/w.perTier+1) * 60 * time.Millisecond; took > req.timeout {
 			took, outcome = req.timeout, degraded.Abandoned
 		}
 		call := w.targets[i].Begin(w.now, req.kind)
@@ -125,7 +148,7 @@ func (w *world) run(d time.Duration) (r result) {
 		}
 		heap.Push(&w.ends, ending{w.now + took, call, outcome})
 		r.calls++
-		if r.at[i]++; outcome != degraded.Served || took > time.Second {
+		if r.at[i/w.perTier]++; outcome != degraded.Served || took > time.Second {
 			r.bad++
 		}
 	}
@@ -134,14 +157,24 @@ func (w *world) run(d time.Duration) (r result) {
 
 // pick returns the first target that takes the call, or the first that would as a fallback, or the first of all.
 func (w *world) pick(k degraded.Kind) int {
+	order := make([]int, len(w.targets))
+	for i := range order {
+		order[i] = i
+	}
+	for tier := range slices.Chunk(order, w.perTier) {
+		w.rng.Shuffle(len(tier), func(i, j int) { tier[i], tier[j] = tier[j], tier[i] })
+	}
 	turn := degraded.Own
-	for i, t := range w.targets {
-		if t.Takes(w.now, turn, k, w.rng.Float64()) {
+	for _, i := range order {
+		if w.target(i).Takes(w.now, turn, k, w.rng.Float64()) {
 			return i
+		}
+		for _, other := range order {
+			w.target(other)
 		}
 		turn = degraded.Instead
 	}
-	return max(0, slices.IndexFunc(w.targets, func(t *degraded.Target) bool { return t.Takes(w.now, degraded.Fallback, k, 0) }))
+	return order[max(0, slices.IndexFunc(order, func(i int) bool { return w.targets[i].Takes(w.now, degraded.Fallback, k, 0) }))]
 }
 
 // until runs second by second until done, and returns how long that took; never if it is over limit.
