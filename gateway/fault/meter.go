@@ -104,6 +104,8 @@ func (m *meter) reading(r *run) federation.DrillReading {
 			} else if s.began+s.took < began {
 				out.Failed++
 			}
+		case s.began < lifted && s.began+s.took > lifted && r.Fault.Kind == federation.FaultDelay && !r.AtPods && s.escapes(r):
+			// Its answer may have arrived after the delay's end, and would flatter the result.
 		case s.began < lifted:
 			during = append(during, s)
 		case s.Err != nil:

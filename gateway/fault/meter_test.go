@@ -42,6 +42,21 @@ func TestReading(t *testing.T) {
 	}
 }
 
+func TestAnAnswerThatArrivesAfterADelaysEndCountsOnlyIfItIsBad(t *testing.T) {
+	ms := time.Millisecond
+	order := breaking("1")
+	order.Fault, order.Slow = federation.Fault{Kind: federation.FaultDelay, Delay: 100 * ms}, 350*ms
+	m, accepted := &meter{}, Probed{Cluster: "us-east", Attempts: 1}
+	m.add(sample{accepted, 2800 * ms, 180 * ms})
+	m.add(sample{accepted, 2950 * ms, 80 * ms})
+	m.add(sample{Probed{Err: errors.New("nobody"), Attempts: 1}, 2960 * ms, 80 * ms})
+	m.add(sample{accepted, 2900 * ms, 400 * ms})
+	got := m.reading(&run{Order: order, began: 1000 * ms, lifted: 3000 * ms})
+	if d := cmp.Diff([]uint32{8: 1, 9: 1, federation.DrillBuckets - 1: 0}, got.During); d != "" || got.Failed != 1 || got.Slow != 1 {
+		t.Errorf("%+v\n%s", got, d)
+	}
+}
+
 func TestReadingOfWhatNeverRecovers(t *testing.T) {
 	m := &meter{}
 	m.add(sample{Probed{Cluster: "us-east", Attempts: 1}, time.Second, time.Millisecond})
