@@ -92,7 +92,8 @@ func (x *strike) staysHome(cluster string, results []load.Result) {
 	}
 }
 
-// stays is a request that keeps its connection for a second.
+// stays is a request that keeps its connection for a second. It is answered at once: late answers would make the
+// cluster seem ill, and its gateways would compare it with others.
 func (x *strike) stays(cluster string) func(context.Context) (string, error) {
 	return func(ctx context.Context) (string, error) {
 		conn, err := x.clients[cluster].Dial(ctx)
@@ -102,9 +103,16 @@ func (x *strike) stays(cluster string) func(context.Context) (string, error) {
 		defer func() { _ = conn.Close() }()
 		stop := context.AfterFunc(ctx, func() { _ = conn.Close() })
 		defer stop()
-		if _, err := conn.Write([]byte("GET /slow?ms=1000 HTTP/1.1\r\nHost: checkout.shop.svc\r\nConnection: close\r\n\r\n")); err != nil {
+		if _, err := conn.Write([]byte("GET / HTTP/1.1\r\nHost: checkout.shop.svc\r\n\r\n")); err != nil {
 			return "", err
 		}
-		return load.ReadAnswer(bufio.NewReader(conn))
+		served, err := load.ReadAnswer(bufio.NewReader(conn))
+		if err == nil {
+			select {
+			case <-time.After(time.Second):
+			case <-ctx.Done():
+			}
+		}
+		return served, err
 	}
 }
