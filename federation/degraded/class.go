@@ -34,13 +34,12 @@ type class struct {
 	onset, limit time.Duration
 	// strict says that it is an illness only by the objectives, or that it may be older than the baseline.
 	strict bool
-	// noBetter are the others that have turned out not to help, and get none of its calls. It took a comparison to find
-	// that out of tried of them; the rest are neighbors.
-	noBetter   []*class
-	tried      int
-	comparison comparison
-	move       *move // nil unless it is degraded
-	rest       rest
+	// noBetter are the others that have turned out not to help, and get none of its calls. tried are those of them that
+	// have failed with its calls. The rest are neighbors with the same illness.
+	noBetter, tried []*class
+	comparison      comparison
+	move            *move // nil unless it is degraded
+	rest            rest
 }
 
 func (c *class) takes(now time.Duration, turn Turn, k Kind, chance float64) bool {
@@ -91,7 +90,7 @@ func (c *class) doubt(now, onset, limit time.Duration) {
 // trust ends a doubt. The calls of its time are neither learned nor held against the target again.
 func (c *class) trust(now time.Duration) {
 	c.group.doubted = slices.DeleteFunc(c.group.doubted, func(o *class) bool { return o == c })
-	c.noBetter, c.tried, c.move, c.learned = nil, 0, nil, now
+	c.noBetter, c.tried, c.move, c.learned = nil, nil, nil, now
 	c.enter(now, Trusted)
 }
 

@@ -153,7 +153,7 @@ func (c *class) refuse(now time.Duration, v *verdict, there *tally, other string
 	}
 	p.spent, p.diverted = p.spent+wasted, 0
 	// An illness that two clusters share is worth only a few more calls.
-	worthMore := v.harms || v.flaws != v.illness || c.tried < few-1 && (v.here.bad >= nearlyAll || there.all <= suspicious)
+	worthMore := v.harms || v.flaws != v.illness || len(c.tried) < few-1 && (v.here.bad >= nearlyAll || there.all <= suspicious)
 	if !worthMore || !c.passOver(now, other) {
 		c.stay(now, v, other)
 	}
@@ -166,7 +166,7 @@ func (c *class) passOver(now time.Duration, name string) bool {
 	if i < 0 || len(others) == 1 || c.group.Replicas {
 		return false
 	}
-	c.noBetter, c.tried, c.move = append(c.noBetter, others[i]), c.tried+1, nil
+	c.noBetter, c.tried, c.move = append(c.noBetter, others[i]), append(c.tried, others[i]), nil
 	c.enter(now, Suspected)
 	return true
 }

@@ -43,11 +43,12 @@ func (c *class) passOverNeighbors(now time.Duration, here *tally, illness signs,
 	return false
 }
 
-// recallNeighbors lets the neighbors that have turned out to be well take the calls that have moved.
+// recallNeighbors lets the neighbors that have turned out to be well take the calls that have moved. One that
+// has failed with those is not among them: it may be well only without them.
 func (c *class) recallNeighbors(now time.Duration) {
 	found := c.move.found.showing(c.move.illness)
 	c.noBetter = slices.DeleteFunc(c.noBetter, func(o *class) bool {
-		if !o.isNeighbor(now) || o.state != Trusted {
+		if o.state != Trusted || slices.Contains(c.tried, o) {
 			return false
 		}
 		var t tally

@@ -132,7 +132,7 @@ func (c *class) sickened(now, limit time.Duration, among signs) (onset time.Dura
 // otherwise stay for long in a cluster that is down.
 func (c *class) follow(now time.Duration) bool {
 	s := c.sibling()
-	if s.part < 1 || c.rest.veto.Cluster != "" || c.tried > 0 {
+	if s.part < 1 || c.rest.veto.Cluster != "" || len(c.tried) > 0 {
 		return false
 	}
 	var t tally
@@ -149,7 +149,9 @@ func (c *class) follow(now time.Duration) bool {
 	for _, o := range s.noBetter {
 		c.noBetter = append(c.noBetter, o.sibling())
 	}
-	c.tried = s.tried
+	for _, o := range s.tried {
+		c.tried = append(c.tried, o.sibling())
+	}
 	c.leave(now, same)
 	return true
 }

@@ -79,3 +79,18 @@ func TestAnIllTierSendsFewCallsToOneThatAnswersDifferently(t *testing.T) {
 		}
 	})
 }
+
+func TestAnOverloadedTierSendsItsExcessToTheNext(t *testing.T) {
+	for _, size := range []int{2, 3, 5} {
+		for seed := range uint64(3) {
+			w := newTiers(seed, 20*size, size, well, well)
+			w.run(20 * time.Second)
+			for i := range size {
+				w.servers[i] = queue(15)
+			}
+			if r := w.run(2 * time.Minute); r.badPercent() > 5 {
+				t.Errorf("tiers of %d, seed %d: %+v", size, seed, r)
+			}
+		}
+	}
+}
