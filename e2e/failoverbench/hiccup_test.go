@@ -18,6 +18,7 @@ import (
 	"github.com/causeway-mesh/causeway/e2e/testbed"
 	"github.com/causeway-mesh/causeway/e2e/wan"
 	"github.com/causeway-mesh/causeway/e2e/wan/link"
+	"github.com/causeway-mesh/causeway/federation"
 )
 
 var watched = flag.Duration("watched", 30*time.Second, "how long false moves are counted under each condition")
@@ -104,8 +105,9 @@ func (b *bench) awaitSettled(t *testing.T) {
 	t.Fatalf("%s still serves after %s", second, homeWithin)
 }
 
+// Each pause has to meet calls. By default a region that stalls this often is left for minutes.
 func TestHiccupsRepeatNoPOST(t *testing.T) {
-	r := newRig(t, false)
+	r := newRigWith(t, false, federation.DegradedPolicy{Off: true})
 	b := newBench(t, r, r.newSystem(KeptPOST, *every, r.keptClient(http.MethodPost)), r.kept(KeptGET, http.MethodGet))
 	for n := range 24 {
 		cut := [][]wan.Direction{{there, back}, {back}, {there}}[n%3]

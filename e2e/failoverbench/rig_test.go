@@ -67,6 +67,7 @@ type rig struct {
 	gateways map[string][]*testbed.Process
 	proxies  map[string][]*testbed.Process // haproxy in the gateways' seats
 	outbound bool                          // the first region only dials out
+	degraded federation.DegradedPolicy
 	posts    posts
 }
 
@@ -103,9 +104,14 @@ func newSites(t *testing.T, cfg testbed.Config) (*rig, context.Context, *sync.Wa
 
 func newRig(t *testing.T, outbound bool) *rig {
 	t.Helper()
+	return newRigWith(t, outbound, federation.DegradedPolicy{})
+}
+
+func newRigWith(t *testing.T, outbound bool, degraded federation.DegradedPolicy) *rig {
+	t.Helper()
 	cfg := testbed.DefaultConfig().PerRegion(perRegion)
 	r, ctx, wg := newSites(t, cfg)
-	r.outbound, r.ca = outbound, identitytest.NewCA(t, trustDomain)
+	r.outbound, r.degraded, r.ca = outbound, degraded, identitytest.NewCA(t, trustDomain)
 	r.ca.LeafLifetime = 24 * time.Hour
 	for _, c := range cfg.Clusters {
 		if c.Region != consumer {
@@ -235,6 +241,10 @@ func (r *rig) table(self string) routing.Table {
 		}
 	}
 	result, _ := routing.Compute(in, routing.State{}, 0)
+	for port, route := range result.Table.Routes {
+		route.Degraded = r.degraded
+		result.Table.Routes[port] = route
+	}
 	result.Table.Version = routing.TableVersion{Epoch: 1, Feeder: "operator-1", Sequence: 1}
 	return result.Table
 }
