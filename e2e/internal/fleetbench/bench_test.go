@@ -114,6 +114,7 @@ func (f *fleet) replaceOperator(ctx context.Context, epoch uint64) time.Duration
 	must(f.t, f.home.operatorPod().Delete(ctx))
 	began := time.Now()
 	must(f.t, f.mesh.StartOperator(ctx, f.home.cluster, 1))
+	f.lowerPriority(measuredNice, f.home.operatorPod().Process)
 	defer f.profile(ctx, "start", eventSpan)()
 	f.awaitRoutes(ctx, epoch)
 	return time.Since(began)

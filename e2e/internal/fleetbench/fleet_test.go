@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http/httptest"
 	"sync"
+	"syscall"
 	"testing"
 	"time"
 
@@ -20,6 +21,9 @@ import (
 
 // joinsAtOnce is how many peers join at the same time.
 const joinsAtOnce = 8
+
+// The nice values of the measured cluster's processes.
+const measuredNice, controlPlaneNice = 10, 19
 
 // fleet is the measured cluster among its peers.
 type fleet struct {
@@ -55,7 +59,17 @@ func newFleet(ctx context.Context, t *testing.T) *fleet {
 	f.mesh.Amend = func(c *testbed.Command) { c.Args = append(c.Args, "--pprof") }
 	must(t, f.mesh.Install(t.Context(), ctx))
 	f.home = newHome(f.mesh)
+	f.lowerPriority(controlPlaneNice, f.home.cluster.APIServer, f.home.cluster.Etcd)
+	f.lowerPriority(measuredNice, f.home.operatorPod().Process, f.home.gatewayPod().Process)
 	return f
+}
+
+// lowerPriority lets processes give way to this one, which holds the peers and the links. Real peers have cores of their
+// own. Starved ones fall silent, and the work that their failures cause keeps them starved.
+func (f *fleet) lowerPriority(nice int, processes ...*testbed.Process) {
+	for _, p := range processes {
+		must(f.t, syscall.Setpriority(syscall.PRIO_PGRP, p.PID(), nice))
+	}
 }
 
 // run keeps a part running until the test ends.
