@@ -107,25 +107,23 @@ var matrix = []scenario{
 	{row: 16, name: "a cluster removed", alone: removeFirst},
 }
 
-// selected are the scenarios that -rows names.
-func selected(t *testing.T) []scenario {
+func (s scenario) namedBy(word string) bool {
+	return word == "all" || word == "fast" && s.fast || word == strconv.Itoa(s.row)
+}
+
+// selected are the scenarios that a value of -rows names, each once and in the matrix's order: the last
+// ones change the federation for good.
+func selected(t *testing.T, list string) []scenario {
 	t.Helper()
-	var out []scenario
-	for _, word := range strings.Split(*rows, ",") {
-		found := false
-		for _, s := range matrix {
-			if word == "all" || word == "fast" && s.fast || word == strconv.Itoa(s.row) {
-				found = true
-				if !s.neighbours || *perRegion > 1 {
-					out = append(out, s)
-				}
-			}
-		}
-		if !found {
-			t.Fatalf("-rows %q: no scenario of row %q; there are %v", *rows, word, rowNumbers())
+	words := strings.Split(list, ",")
+	for _, word := range words {
+		if !slices.ContainsFunc(matrix, func(s scenario) bool { return s.namedBy(word) }) {
+			t.Fatalf("-rows %q: no scenario of row %q; there are %v", list, word, rowNumbers())
 		}
 	}
-	return out
+	return slices.DeleteFunc(slices.Clone(matrix), func(s scenario) bool {
+		return !slices.ContainsFunc(words, s.namedBy) || s.neighbours && *perRegion == 1
+	})
 }
 
 func rowNumbers() []int {
@@ -142,13 +140,17 @@ func TestFaults(t *testing.T) {
 	if *rows == "" {
 		t.Skip("run `make faults`, which builds what this needs")
 	}
-	chosen, size := selected(t), 1
+	chosen, size := selected(t, *rows), 1
 	if slices.ContainsFunc(chosen, func(s scenario) bool { return s.row == 8 || s.row == 9 }) {
 		size = 3
 	}
 	s := newStage(t, size, *perRegion)
 	for _, sc := range chosen {
-		t.Run(fmt.Sprintf("row %d: %s", sc.row, sc.name), func(t *testing.T) { s.play(t, sc) })
+		t.Run(fmt.Sprintf("row %d: %s", sc.row, sc.name), func(t *testing.T) {
+			before := s.wire.Report().Streams
+			s.play(t, sc)
+			t.Logf("%d TCP streams began between clusters", s.wire.Report().Streams-before)
+		})
 	}
 	report := s.wire.Report()
 	if report.Streams == 0 || len(report.Findings) > 0 {

@@ -164,7 +164,10 @@ const shortLife = 45 * time.Second
 // expire takes the first cluster's issuer away, and gives it an intermediate that ends soon, with its leaves.
 func expire(x *strike) {
 	issuer := x.keyPair(first, "causeway-ca")
-	heal := x.undo(func() { x.setKeyPair("causeway-ca", issuer) })
+	heal := x.undo(func() {
+		x.setKeyPair("causeway-ca", issuer)
+		x.renew(first)
+	})
 	x.setKeyPair("causeway-ca", pki.KeyPair{CertPEM: issuer.CertPEM, KeyPEM: []byte("lost")})
 	x.kubectl(first, "-n", mesh.Namespace, "wait", "issuer/causeway", "--for=condition=Ready=false", "--timeout=60s")
 	root := x.Root()
@@ -202,7 +205,6 @@ func expire(x *strike) {
 		x.t.Errorf("another cluster's certificate: %v", err)
 	}
 	heal()
-	x.renew(first)
 	eventually(x.t, within(wayHome), func() string { return x.finds(consumer, "") })
 }
 
