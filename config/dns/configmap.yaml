@@ -18,7 +18,7 @@ data:
     clusterset.local:1053 {
         errors
         health :8080 {
-            lameduck 15s
+            lameduck 25s
         }
         ready :8181
         prometheus :9153

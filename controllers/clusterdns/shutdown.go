@@ -50,5 +50,5 @@ func shutdownFinding(deployment string, containers []corev1.Container, corefile 
 		return passed(shutdownName, "CoreDNS answers for %s after it is told to stop, and is unready within %s", stays, unready)
 	}
 	return failed(shutdownName, "CoreDNS exits %s after it is told to stop, and may count as ready for %s, so a node drain can lose DNS queries", stays, unready).
-		remedy("set `lameduck 15s` under `health` in the ConfigMap kube-system/coredns, and readinessProbe.periodSeconds: 2 in the Deployment kube-system/%s", deployment)
+		remedy("set `lameduck 25s` under `health` in the ConfigMap kube-system/coredns, and readinessProbe.periodSeconds: 2 in the Deployment kube-system/%s", deployment)
 }

@@ -35,6 +35,7 @@ func nodesStory(t *testing.T) {
 		chapter{"TheLeadersNodeDies", func(t *testing.T) { callersNodeDies(t, "leader", true) }},
 		chapter{"AServingNodeDies", servingNodeDies},
 		chapter{"EveryNodeIsDrained", drainNodes},
+		chapter{"DNSServersStopWhileKubeProxyIsLate", dnsOutlastsKubeProxy},
 	)
 }
 
@@ -55,7 +56,7 @@ func slowDownDNS(t *testing.T) {
 	t.Helper()
 	corefile := kubectl(t, consumer, "--namespace", "kube-system", "get", "configmap", "coredns", "--output", "jsonpath={.data.Corefile}")
 	kubectl(t, consumer, "--namespace", "kube-system", "patch", "configmap", "coredns", "--patch",
-		fmt.Sprintf(`{"data": {"Corefile": %q}}`, strings.Replace(corefile, "lameduck 5s", "lameduck 15s", 1)))
+		fmt.Sprintf(`{"data": {"Corefile": %q}}`, strings.Replace(corefile, "lameduck 5s", "lameduck 25s", 1)))
 	// kube-proxy keeps the UDP flows to a stopping pod until its readiness probe fails, which takes kubeadm's CoreDNS
 	// 30 s. If it exits before that, a query from the source port of such a flow is lost, whatever name it asks for.
 	kubectl(t, consumer, "--namespace", "kube-system", "patch", "deployment", "coredns", "--patch",

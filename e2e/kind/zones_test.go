@@ -59,7 +59,7 @@ func zonesInstall(t *testing.T) {
 	}
 	federate(t, []string{consumer})
 	// Before any load: the CoreDNS pods that this replaces lose queries as they stop.
-	says(t, ctl(t, consumer, "check --wait 90s"), "dns-shutdown", "lameduck 15s")
+	says(t, ctl(t, consumer, "check --wait 90s"), "dns-shutdown", "lameduck 25s")
 	slowDownDNS(t)
 	s := shop(t)
 	s.start(lost, kind.Pod{Name: "far", App: "far"})

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 	appsv1 "k8s.io/api/apps/v1"
@@ -59,6 +60,23 @@ func TestDNSServesPort53AndTakesItsValues(t *testing.T) {
 	}
 	if added := container.SecurityContext.Capabilities.Add; !slices.Equal(added, []corev1.Capability{"NET_BIND_SERVICE"}) {
 		t.Errorf("the official image cannot start with the capabilities %v", added)
+	}
+}
+
+func TestADNSServerOutlastsALateKubeProxy(t *testing.T) {
+	const late = 15 * time.Second // docs/reference/nodes.md
+	objects := rendered(t, ``)
+	pod := find[*appsv1.Deployment](t, objects, "causeway-dns").Spec.Template.Spec
+	_, value, _ := strings.Cut(find[*corev1.ConfigMap](t, objects, "causeway-dns").Data["Corefile"], "lameduck ")
+	value, _, _ = strings.Cut(value, "\n")
+	lameduck, err := time.ParseDuration(value)
+	if err != nil {
+		t.Fatal(err)
+	}
+	probe := pod.Containers[0].ReadinessProbe
+	unready := time.Duration(probe.PeriodSeconds*probe.FailureThreshold) * time.Second
+	if grace := time.Duration(*pod.TerminationGracePeriodSeconds) * time.Second; lameduck < unready+late || lameduck >= grace {
+		t.Errorf("it is unready after %s, exits after %s, and is killed after %s", unready, lameduck, grace)
 	}
 }
 
