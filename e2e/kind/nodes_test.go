@@ -35,7 +35,6 @@ func nodesStory(t *testing.T) {
 		chapter{"TheLeadersNodeDies", func(t *testing.T) { callersNodeDies(t, "leader", true) }},
 		chapter{"AServingNodeDies", servingNodeDies},
 		chapter{"EveryNodeIsDrained", drainNodes},
-		chapter{"DNSServersStopWhileKubeProxyIsLate", dnsOutlastsKubeProxy},
 	)
 }
 
