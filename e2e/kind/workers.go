@@ -73,6 +73,10 @@ func (l *Lab) wire(ctx context.Context, cluster string) error {
 	if l.isDefault(cluster) || len(l.cfg.Wire) == 0 {
 		return nil
 	}
+	// kind may return before the controller manager has given the nodes their ranges.
+	if _, err := run(ctx, nil, "kubectl", "--kubeconfig", l.kubeconfig(cluster), "wait", "nodes", "--all", "--for=jsonpath={.spec.podCIDR}", "--timeout=2m"); err != nil {
+		return err
+	}
 	if _, err := run(ctx, nil, l.cfg.Wire[0], slices.Concat(l.cfg.Wire[1:], []string{Prefix + cluster})...); err != nil {
 		return err
 	}
