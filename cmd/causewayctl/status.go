@@ -192,6 +192,8 @@ func trouble(g explain.Gateway) string {
 	}
 	if g.Isolated {
 		out = append(out, "reaches no other cluster, and gets no new clients")
+	} else if g.Starting {
+		out = append(out, "starting: gets clients once it reaches the same clusters as the other gateways")
 	}
 	for _, p := range g.DegradedPaths {
 		out = append(out, p.String())

@@ -97,7 +97,7 @@ func met(gateways []engine.GatewayView) map[string]bool {
 // candidates splits the local gateways, as far as one import is concerned, into
 // those that take new clients and those that say of themselves that they do not:
 // draining, or without a listener on one of the import's ports. A silent one is among the latter,
-// and so is an isolated or drained one while another is usable.
+// and so is a starting, isolated or drained one while another is usable.
 func candidates(gateways []engine.GatewayView, d derived) (usable, declined []string) {
 	var isolated []string
 	for _, g := range gateways {
@@ -107,7 +107,7 @@ func candidates(gateways []engine.GatewayView, d derived) (usable, declined []st
 		for _, address := range g.Addresses() {
 			if g.Silent || g.Draining || d.owner.isPod() && !g.RoutesPods || d.protocol() == federation.UDP && !g.CarriesUDP || failsAny(g, d.servicePorts()) {
 				declined = append(declined, address.String())
-			} else if g.Isolated || g.Drained {
+			} else if g.Starting || g.Isolated || g.Drained {
 				isolated = append(isolated, address.String())
 			} else {
 				usable = append(usable, address.String())

@@ -87,3 +87,17 @@ func TestAnIsolatedGatewayLeavesAtOnceUnlessNoOtherIsUsable(t *testing.T) {
 		}
 	}
 }
+
+func TestAStartingGatewayStaysOutUnlessNoOtherIsUsable(t *testing.T) {
+	r := newRig(t)
+	r.gateways("10.0.0.1", "10.0.0.2")
+	for _, step := range []struct {
+		starting, otherSilent bool
+		want                  string
+	}{{true, false, "10.0.0.2"}, {true, true, "10.0.0.1"}, {false, false, "10.0.0.1 10.0.0.2"}} {
+		r.fake.view.Gateways[0].Starting, r.fake.view.Gateways[1].Silent = step.starting, step.otherSilent
+		if r.reconcile(); r.addresses() != step.want {
+			t.Errorf("%+v: the slices hold %q", step, r.addresses())
+		}
+	}
+}

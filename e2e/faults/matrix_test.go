@@ -64,6 +64,7 @@ var matrix = []scenario{
 	{row: 1, name: "operators killed", inject: killLeaders, lasts: 2 * time.Second, order: moves, parts: true, struck: true, seen: newLeadersMove, healed: func(x *strike) { x.setReady(true) }},
 	{row: 2, name: "gateway killed", inject: killGateway, lasts: 3 * time.Second, pass: 150 * time.Millisecond, order: stays},
 	{row: 3, name: "gateways restarted politely", inject: restartGateways, lasts: time.Second, order: stays},
+	{row: 3, name: "a new gateway connects late", fast: true, inject: connectLate, order: stays, healed: allStarted},
 	{row: 4, name: "gateways hang", inject: hangGateways, lasts: 4 * time.Second, pass: time.Second, order: moves, struck: true},
 	{row: 5, name: "region cut off", fast: true, inject: isolate, lasts: 5 * time.Second, pass: time.Second, order: moves, healed: reachableAgain},
 	{row: 5, name: "one cluster of a region cut off", neighbours: true, inject: isolateOne, lasts: 5 * time.Second, pass: time.Second, order: stays, healed: reachableAgain},

@@ -48,7 +48,8 @@ func (g *gatewayRegistry) heard(r routing.GatewayReport, now time.Duration) (cha
 	old := g.all[r.Instance]
 	silent := heldOut(old, now) && old.Report.Local == r.Local // a new pod starts anew
 	g.all[r.Instance] = reconcile.Gateway{Report: r, Connected: true, Heard: now, Gone: old.Gone, Silent: silent, SilentSince: old.SilentSince, Flaps: old.Flaps}
-	return !old.Connected || old.Silent != silent || !sameReport(old.Report, r)
+	g.all.FollowStart(r.Instance, old)
+	return !old.Connected || old.Silent != silent || old.Starting != g.all[r.Instance].Starting || !sameReport(old.Report, r)
 }
 
 func (g *gatewayRegistry) gone(instance string, now time.Duration) {

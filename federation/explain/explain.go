@@ -129,6 +129,8 @@ type Gateway struct {
 	Draining    bool              `json:"draining,omitempty"`
 	FailedPorts map[string]string `json:"failedPorts,omitempty"`
 	Untrusted   map[string]string `json:"trustErrors,omitempty"`
+	// Starting says that it is new, and gets no clients until it reaches the peers that the other gateways reach.
+	Starting bool `json:"starting,omitempty"`
 	// Isolated says that it reaches no peer while another gateway does, and gets no new clients.
 	Isolated bool `json:"isolated,omitempty"`
 	// Zone is that of its node. Drained says that the zone is out of use.

@@ -27,7 +27,13 @@ type Gateway struct {
 	// SilentSince is when it last became so, and Flaps says that this was soon after the time before.
 	SilentSince time.Duration
 	Flaps       bool
+	// Starting says that it is new, since Started, and has yet to reach a peer that another gateway reaches.
+	Starting bool
+	Started  time.Duration
 }
+
+// inUse says that it has started, is heard, and is not stopping.
+func (g Gateway) inUse() bool { return g.Connected && !g.Silent && !g.Starting && !g.Report.Draining }
 
 // Gateways are this cluster's, by instance.
 type Gateways map[string]Gateway
@@ -92,7 +98,7 @@ func (all Gateways) views(spec *Spec, now time.Duration) []GatewayView {
 	var out []GatewayView
 	isolated := all.isolated(now)
 	for name, g := range all {
-		v := GatewayView{GatewayReport: g.Report, Connected: g.Connected, Silent: g.Silent, Isolated: isolated[name], Age: now - g.Heard}
+		v := GatewayView{GatewayReport: g.Report, Connected: g.Connected, Silent: g.Silent, Starting: g.Starting && g.Connected, Isolated: isolated[name], Age: now - g.Heard}
 		v.Advertise = spec.GatewayAddress(g.Report)
 		if !g.Connected {
 			v.Gone = max(1, now-g.Gone)

@@ -16,6 +16,8 @@ type GatewayView struct {
 	// Silent says that its heartbeats have stopped while another gateway's go on. The stream of
 	// a gateway whose node has died stays Connected for some seconds more.
 	Silent bool `json:",omitempty"`
+	// Starting says that it is new, and has yet to reach a peer that another gateway of this cluster reaches.
+	Starting bool `json:",omitempty"`
 	// Isolated says that it reaches no peer while another gateway of this cluster does.
 	Isolated bool `json:",omitempty"`
 	// Zone is that of its node. Drained says that the zone is out of use, and that another gateway takes its clients.

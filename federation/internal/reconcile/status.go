@@ -79,7 +79,7 @@ func (v *View) matrix() []explain.Leg {
 
 func (v *View) gateway(g GatewayView) explain.Gateway {
 	out := explain.Gateway{
-		Instance: g.Instance, Connected: g.Connected, Advertise: g.Advertise, Draining: g.Draining, Isolated: g.Isolated,
+		Instance: g.Instance, Connected: g.Connected, Advertise: g.Advertise, Draining: g.Draining, Starting: g.Starting, Isolated: g.Isolated,
 		TableEpoch: g.Applied.Epoch, Table: g.Applied.Sequence, Behind: g.Applied != v.Table,
 	}
 	for port, reason := range g.FailedPorts {

@@ -68,9 +68,8 @@ func (z *zoning) place(r *round) {
 		return
 	}
 	isolated, relieved := r.Gateways.isolated(r.now), false
-	inUse := func(g Gateway) bool { return g.Connected && !g.Silent && !g.Report.Draining }
 	for instance, g := range r.Gateways {
-		relieved = relieved || inUse(g) && !isolated[instance] && !slices.Contains(z.out, r.Spec.Replicas[instance].Zone)
+		relieved = relieved || g.inUse() && !isolated[instance] && !slices.Contains(z.out, r.Spec.Replicas[instance].Zone)
 	}
 	for instance, replica := range r.Spec.Replicas {
 		if replica.Zone == "" {
@@ -82,7 +81,7 @@ func (z *zoning) place(r *round) {
 		z.replicas[instance] = table.Replica{Zone: replica.Zone, Drained: relieved && slices.Contains(z.out, replica.Zone)}
 	}
 	for instance, g := range r.Gateways {
-		if replica := z.replicas[instance]; inUse(g) && !replica.Drained {
+		if replica := z.replicas[instance]; g.inUse() && !replica.Drained {
 			z.gateways[replica.Zone]++
 		}
 	}

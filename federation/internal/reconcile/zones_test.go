@@ -128,6 +128,16 @@ func TestADrainedZoneIsOutOfUseUnlessItIsTheLast(t *testing.T) {
 	}
 }
 
+func TestAStartingGatewayRelievesNoDrainedOne(t *testing.T) {
+	r := zonal(2, 1)
+	b := r.in.Gateways["gw-b"]
+	b.Starting = true
+	r.in.Gateways["gw-b"] = b
+	if g := r.drainZones("a").View.Gateways; g[0].Drained || !g[1].Starting {
+		t.Errorf("gateways: %+v", g)
+	}
+}
+
 func TestADrillTakesAZoneOutOnlyInItsCluster(t *testing.T) {
 	for cluster, want := range map[federation.ClusterName]uint32{"us-east": 1, "us-west": 3} {
 		r := zonal(2, 1)

@@ -1,0 +1,115 @@
+package engine
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/table"
+)
+
+// reportOf has a letter for each peer: U is up, R relayed, c down with a connection from the peer, d down, and ? unknown.
+func reportOf(instance, peers string) table.GatewayReport {
+	r := table.GatewayReport{Instance: instance, Applied: table.Version{Epoch: 1}}
+	for i, letter := range peers {
+		p := table.PathReport{Cluster: federation.ClusterName(fmt.Sprint("peer-", i)), State: table.PathDown}
+		switch letter {
+		case 'U':
+			p.State = table.PathUp
+		case '?':
+			p.State = table.PathUnknown
+		case 'R':
+			r.Relayed = append(r.Relayed, table.RelayedPath{Cluster: p.Cluster})
+		case 'c':
+			r.Callers = append(r.Callers, p.Cluster)
+		}
+		r.Paths = append(r.Paths, p)
+	}
+	return r
+}
+
+func (p *pulses) report(instance, peers string) bool {
+	return p.heard(reportOf(instance, peers), p.now)
+}
+
+// besideOld has the gateway "old" with these peers, and "new", which has no table yet.
+func besideOld(t *testing.T, peers string) *pulses {
+	t.Helper()
+	p := newPulses("old")
+	p.report("old", peers)
+	p.heard(table.GatewayReport{Instance: "new"}, p.now)
+	if !p.all["new"].Starting || p.all["old"].Starting {
+		t.Fatalf("beside %q, not just the gateway without a table is starting: %+v", peers, p.all)
+	}
+	return p
+}
+
+func TestANewGatewayStartsUntilItGetsWhereTheOldOneDoes(t *testing.T) {
+	lacks := map[string]bool{"Uc": true, "Ud": true, "U?": true, "Rc": true, "Rd": true, "R?": true, "cd": true, "c?": true} // old, new
+	var pairs []string
+	for _, a := range "URcd?" {
+		for _, b := range "URcd?" {
+			pairs = append(pairs, string(a)+string(b))
+		}
+	}
+	for _, first := range pairs {
+		for _, second := range pairs {
+			old, own := first[:1]+second[:1], first[1:]+second[1:]
+			p := besideOld(t, old)
+			if p.report("new", own); p.all["new"].Starting != (lacks[first] || lacks[second]) {
+				t.Errorf("%s beside %s: starting is %t", own, old, p.all["new"].Starting)
+			}
+		}
+	}
+}
+
+func TestWhatEndsAStart(t *testing.T) {
+	for name, c := range map[string]struct {
+		happens func(*pulses)
+		ends    bool
+	}{
+		"a minute passes":             {func(p *pulses) { p.now += time.Minute; p.report("old", "UU") }, false},
+		"it reconnects":               {func(p *pulses) { p.gone("new", p.now) }, false},
+		"three minutes pass":          {func(p *pulses) { p.now += 3 * time.Minute; p.report("old", "UU") }, true},
+		"it has once reached all":     {func(p *pulses) { p.report("new", "UU") }, true},
+		"the old one loses that peer": {func(p *pulses) { p.report("old", "Ud") }, true},
+		"the old one goes":            {func(p *pulses) { p.gone("old", p.now) }, true},
+		"the old one falls silent":    {func(p *pulses) { p.run(time.Second, "old", "new"); p.run(time.Second, "new") }, true},
+		"only new ones are left":      {func(p *pulses) { p.report("newer", "??"); p.report("newer", "dU"); p.gone("old", p.now) }, true},
+		"the rollout stops a third one": {func(p *pulses) {
+			r := reportOf("third", "UU")
+			p.heard(r, p.now)
+			r.Draining = true
+			p.heard(r, p.now)
+		}, true},
+	} {
+		p := besideOld(t, "UU")
+		p.report("new", "Ud")
+		c.happens(p)
+		was := p.all["new"].Starting
+		told := p.report("new", "Ud")
+		if is := p.all["new"].Starting; is == c.ends || is != was && !told {
+			t.Errorf("%s: starting is %t, and the engine is told: %t", name, is, told)
+		}
+	}
+}
+
+func TestOnlyANewProcessStarts(t *testing.T) {
+	p := newPulses()
+	p.report("a", "UU")
+	if p.report("b", "Ud"); p.all["b"].Starting {
+		t.Error("a new operator takes an established gateway out")
+	}
+	if p.report("b", "dd"); p.all["b"].Starting {
+		t.Error("a gateway that loses its peers is starting")
+	}
+	p.gone("b", p.now)
+	if p.report("b", "??"); !p.all["b"].Starting {
+		t.Error("a container that restarts with its kept table is not starting")
+	}
+	p.report("b", "UU")
+	if p.heard(table.GatewayReport{Instance: "b", Local: "10.0.0.9"}, p.now); !p.all["b"].Starting {
+		t.Error("a pod whose predecessor's stream still stands is not starting")
+	}
+}
