@@ -18,6 +18,7 @@ func isReady(e discoveryv1.Endpoint) bool { return ptr.Deref(e.Conditions.Ready,
 // endpoints lists the gateways at the ready addresses, and then as terminating those that get no new clients and still serve
 // their old ones: some proxies reset the connections to an endpoint that leaves the slice. UDP has no terminating
 // endpoints, because kube-proxy would keep flows there after the gateway has closed its ports.
+// A starting gateway is listed likewise, so that proxies fall back to it when a standby has removed the others.
 func (d derived) endpoints(ready []string, gateways []engine.GatewayView) (out []discoveryv1.Endpoint) {
 	zones := map[string]federation.Zone{}
 	var leaving []string
@@ -27,7 +28,7 @@ func (d derived) endpoints(ready []string, gateways []engine.GatewayView) (out [
 			if g.Connected || zones[address] == "" { // a new pod may have an old one's address
 				zones[address] = g.Zone
 			}
-			if g.Connected && !g.Silent && (g.Draining || g.Drained || g.Isolated) && d.protocol() == federation.TCP && !slices.Contains(ready, address) {
+			if g.Connected && !g.Silent && (g.Draining || g.Drained || g.Isolated || g.Starting) && d.protocol() == federation.TCP && !slices.Contains(ready, address) {
 				leaving = append(leaving, address)
 			}
 		}

@@ -35,6 +35,7 @@ func TestAGatewayThatStillServesStaysAsTerminating(t *testing.T) {
 	for name, leave := range map[string]func(*engine.GatewayView){
 		"stopping": func(g *engine.GatewayView) { g.Draining = true },
 		"drained":  func(g *engine.GatewayView) { g.Drained = true },
+		"starting": func(g *engine.GatewayView) { g.Starting = true },
 		"isolated": func(g *engine.GatewayView) { g.Isolated = true },
 	} {
 		r.gateways("10.0.0.1", "10.0.0.2")

@@ -123,7 +123,7 @@ func (a *aging) runningGateways(cluster string) []*testbed.Pod {
 func (a *aging) wrongGateways(cluster string, s explain.Status) string {
 	pods := a.runningGateways(cluster)
 	if !slices.EqualFunc(s.Gateways, pods, func(g explain.Gateway, pod *testbed.Pod) bool {
-		return g.Instance == pod.Spec.Name && g.Connected && !g.Draining && !g.Isolated && (!s.Leading || !g.Behind)
+		return g.Instance == pod.Spec.Name && g.Connected && !g.Draining && !g.Starting && !g.Isolated && (!s.Leading || !g.Behind)
 	}) {
 		return fmt.Sprintf("%d gateways run, and %s lists %+v", len(pods), s.Replica, s.Gateways)
 	}

@@ -27,9 +27,10 @@ type Gateway struct {
 	// SilentSince is when it last became so, and Flaps says that this was soon after the time before.
 	SilentSince time.Duration
 	Flaps       bool
-	// Starting says that it is new, since Started, and has yet to reach a peer that another gateway reaches.
+	// Starting says that it is new, and has yet to reach a peer that another gateway reaches.
 	Starting bool
-	Started  time.Duration
+	// Started is when that began, and Lagged when a report last lacked such a peer.
+	Started, Lagged time.Duration
 }
 
 // inUse says that it has started, is heard, and is not stopping.

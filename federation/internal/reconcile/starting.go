@@ -1,42 +1,72 @@
 package reconcile
 
 import (
+	"slices"
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/routing"
 )
 
-// startLimit bounds a start. A peer that only dials out comes once the load balancer forwards to the
-// new pod, for which the chart's gateway.peerWaitSeconds allows as long.
-const startLimit = 3 * time.Minute
+const (
+	// startLimit bounds a start, and uncalledStartLimit one of a gateway that no peer has dialled yet. A peer that only
+	// dials out comes once the load balancer forwards to the new pod, for which config/clouds allows as long.
+	startLimit, uncalledStartLimit = 3 * time.Minute, 10 * time.Minute
+	// lendingDelay covers the second between two reports, and the 3 s after which a peer that a gateway
+	// does not dial opens tunnels for it.
+	lendingDelay = 5 * time.Second
+)
 
 // FollowStart updates Gateway.Starting after a gateway's report has replaced old. A start that has ended does
 // not resume: a peer that fails or joins later takes no gateway out.
 func (all Gateways) FollowStart(instance string, old Gateway) {
 	g := all[instance]
-	g.Starting, g.Started = old.Starting, old.Started
+	g.Starting, g.Started, g.Lagged = old.Starting, old.Started, old.Lagged
 	// An established gateway that only is new to this operator has contacts already.
 	if newStream := !old.Connected || old.Report.Local != g.Report.Local; newStream && len(g.contacts()) == 0 {
 		g.Starting, g.Started = true, g.Heard
 	}
-	g.Starting = g.Starting && g.Heard-g.Started < startLimit && all.aheadOf(g)
+	switch took := g.Heard - g.Started; {
+	case !g.Starting:
+	case took >= uncalledStartLimit, took >= startLimit && len(g.Report.Callers) > 0:
+		g.Starting = false
+	case all.aheadOf(g):
+		g.Lagged = g.Heard
+	default:
+		g.Starting = g.borrows() && g.Heard-g.Lagged < lendingDelay
+	}
 	all[instance] = g
+	if g.Report.Draining && old.inUse() {
+		all.shareLoad()
+	}
+}
 
-	// The rollout goes on. If new gateways stayed out, the last old one would get all clients.
-	if g.Report.Draining && !old.Report.Draining {
-		for name, other := range all {
-			other.Starting = false
-			all[name] = other
+// shareLoad ends all starts unless most gateways are in use. A rollout would otherwise leave all clients to the last old one.
+func (all Gateways) shareLoad() {
+	var starting []string
+	inUse := 0
+	for name, g := range all {
+		if g.inUse() {
+			inUse++
+		} else if g.Starting && g.Connected && g.Report.Applied.Epoch != 0 {
+			starting = append(starting, name)
 		}
+	}
+	if inUse > len(starting) {
+		return
+	}
+	for _, name := range starting {
+		g := all[name]
+		g.Starting = false
+		all[name] = g
 	}
 }
 
 // aheadOf says whether a gateway in use has a route table or a contact that g lacks.
 func (all Gateways) aheadOf(g Gateway) bool {
-	own := g.contacts()
+	own, isolated := g.contacts(), all.isolated(g.Heard)
 	for other := range all.reporting(g.Heard) {
-		if !other.inUse() {
+		if !other.inUse() || isolated[other.Report.Instance] {
 			continue
 		}
 		if g.Report.Applied.Epoch == 0 && other.Report.Applied.Epoch != 0 {
@@ -73,4 +103,12 @@ func (g Gateway) contacts() map[federation.ClusterName]contact {
 		out[p.Cluster] = reached
 	}
 	return out
+}
+
+// borrows says whether the gateway depends on tunnels that a peer dials.
+func (g Gateway) borrows() bool {
+	contacts := g.contacts()
+	return slices.ContainsFunc(g.Report.Paths, func(p routing.PathReport) bool {
+		return contacts[p.Cluster] == called || p.State == routing.PathUp && federation.GatewayAddress{Address: p.Address}.OutboundOnly()
+	})
 }
