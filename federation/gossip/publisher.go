@@ -13,11 +13,10 @@ import (
 // publisher signs this cluster's health records and heartbeats, and sends them to every peer.
 type publisher struct {
 	*env
-	peers       *peerSet
-	store       *store
-	links       *linkSet
-	certificate func() (*tls.Certificate, error)
-	superseded  func(epoch uint64) // may be nil
+	peers      *peerSet
+	store      *store
+	links      *linkSet
+	superseded func(epoch uint64) // may be nil
 
 	// mu is held from signing a batch until it is queued, so batches leave in order.
 	mu sync.Mutex
@@ -30,9 +29,17 @@ type publisher struct {
 }
 
 func newPublisher(e *env, peers *peerSet, s *store, links *linkSet, certificate func() (*tls.Certificate, error), superseded func(uint64)) *publisher {
+	// A key enters the keyring before it signs, so a link that finds a batch finds its key.
+	signingKey := func() (*tls.Certificate, error) {
+		cert, err := certificate()
+		if err == nil {
+			s.keys.AddOwn(e.cfg.Cluster, cert, e.now())
+		}
+		return cert, err
+	}
 	return &publisher{
-		env: e, peers: peers, store: s, links: links, certificate: certificate, superseded: superseded,
-		writer: healthlog.NewWriter(e.cfg.Cluster, e.cfg.Epoch, s.health, certificate),
+		env: e, peers: peers, store: s, links: links, superseded: superseded,
+		writer: healthlog.NewWriter(e.cfg.Cluster, e.cfg.Epoch, s.health, signingKey),
 		tooMany: overflow{
 			reason: refuseServices, limit: e.cfg.MaxServices,
 			message: "too many exported service ports: other clusters get no health records for those beyond the limit; export fewer ports",
@@ -68,19 +75,11 @@ func (p *publisher) setEpoch(epoch uint64) {
 	poke(p.changed)
 }
 
-// sign runs a step of the writer and returns its batch, if it made one. It reports a failure, and
-// adds the key to the keyring so that links can send it. The caller holds p.mu.
+// sign runs a step of the writer and returns its batch, if it made one. It reports a failure.
+// The caller holds p.mu.
 func (p *publisher) sign(step func(now time.Duration) (*healthlog.Entry, error)) (e *healthlog.Entry) {
 	var err error
-	p.store.write(func(now time.Duration) {
-		if e, err = step(now); e == nil {
-			return
-		}
-		// Before the log is unlocked: a link that finds the batch must find its key.
-		if cert, err := p.certificate(); err == nil {
-			p.store.keys.AddOwn(p.cfg.Cluster, cert, now)
-		}
-	})
+	p.store.write(func(now time.Duration) { e, err = step(now) })
 	if err != nil {
 		p.metrics.unsaid.Inc()
 		p.log.Error("cannot sign this cluster's health records, so other clusters get no updates; check the operator's certificate", "error", err)

@@ -141,8 +141,8 @@ func normalize(h federation.Health) federation.Health {
 	return h
 }
 
-// write signs a change and merges it. It writes a snapshot instead if this is the epoch's first
-// batch, or if the change would exceed a reader's limits.
+// write signs a change and merges it. It writes a snapshot instead if the change would exceed a reader's
+// limits, or is the first of an epoch or a key: a later reader may no longer trust the old key.
 func (w *Writer) write(items []Item, now time.Duration) (*Entry, error) {
 	cert, err := w.cert()
 	if err != nil {
@@ -156,7 +156,8 @@ func (w *Writer) write(items []Item, now time.Duration) (*Entry, error) {
 		next[i.Port] = writtenItem{i, now}
 	}
 	w.prune(next, now)
-	snapshot := w.empty() || w.overflows(items)
+	key := KeyOf(cert.Certificate[0])
+	snapshot := w.empty() || key != w.key || w.overflows(items)
 	if snapshot {
 		items = snapshotOf(next)
 	}
@@ -170,7 +171,7 @@ func (w *Writer) write(items []Item, now time.Duration) (*Entry, error) {
 		return nil, err
 	}
 	w.sequence++
-	w.written, w.chain, w.anchored, w.key = next, c, b.Stamp, KeyOf(cert.Certificate[0])
+	w.written, w.chain, w.anchored, w.key = next, c, b.Stamp, key
 	w.count(items, len(signed), snapshot)
 	w.log.Merge(w.owner, signed, b, 0, now)
 	o := w.ownLog()
@@ -262,19 +263,8 @@ func (w *Writer) RefreshDue(now time.Duration) bool {
 	return err == nil && (now-w.anchored > refreshAfter || KeyOf(cert.Certificate[0]) != w.key)
 }
 
-// Refresh signs an empty change. With a new key it also takes a snapshot, since later readers may
-// no longer trust the old key.
-func (w *Writer) Refresh(now time.Duration) (*Entry, error) {
-	old := w.key
-	e, err := w.write(nil, now)
-	if err != nil {
-		return nil, err
-	}
-	if cert, err := w.cert(); err == nil && w.key != old {
-		w.compact(cert, now)
-	}
-	return e, nil
-}
+// Refresh signs an empty change, or a snapshot if the key is new.
+func (w *Writer) Refresh(now time.Duration) (*Entry, error) { return w.write(nil, now) }
 
 // Heartbeat returns the heartbeat for now and applies it to the log. It reports false before the
 // first batch, and if no Tick has passed since the last batch or heartbeat.
