@@ -20,30 +20,10 @@ import (
 func (a *aging) check(t *testing.T) {
 	t.Helper()
 	a.awaitStatus(t)
-	a.awaitPresence(t)
 	a.active["orders"] = agingClustersBut(a.active["orders"])[a.random.IntN(2)]
 	a.run(t, agingAuthor, "promote", "shop/orders", "--to", a.active["orders"], "--timeout", agingLimit.String())
 	a.awaitServed(t)
 	a.traffic.setFaulty(false)
-}
-
-// awaitPresence waits until the author sees each member's lease in the policy store, without which it refuses a
-// promotion. A new leader has one some round trips after it has connected.
-func (a *aging) awaitPresence(t *testing.T) {
-	t.Helper()
-	eventually(t, agingLimit, func() string {
-		leader, _, err := a.statuses(t, agingAuthor)
-		var authority explain.Authority
-		for _, pod := range a.Operators[agingAuthor] {
-			if err == nil && pod.Spec.Name == leader.Replica {
-				err = readAdmin(t, pod, "/v1/authority", &authority)
-			}
-		}
-		if len(authority.Members) != len(agingClusters) || slices.ContainsFunc(authority.Members, func(m explain.AuthorityMember) bool { return m.Away }) {
-			return fmt.Sprintf("%s of %s sees the members as %+v (%v)", leader.Replica, agingAuthor, authority.Members, err)
-		}
-		return ""
-	})
 }
 
 // awaitServed calls every import from every cluster, until only the right clusters answer.

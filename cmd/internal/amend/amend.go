@@ -14,6 +14,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -30,7 +31,8 @@ import (
 
 const (
 	pollEvery = 200 * time.Millisecond
-	// reconnectWait covers an election in the store, and an operator's new connection after its members have changed.
+	// reconnectWait covers an election in the store, an operator's new connection after its members have changed,
+	// and the handover to a standby.
 	reconnectWait = 10 * time.Second
 	// withdrawWithin bounds the clean-up after an interruption.
 	withdrawWithin = 5 * time.Second
@@ -45,11 +47,13 @@ type Author struct {
 	Say func(format string, args ...any)
 }
 
-// Settled returns what the operator knows. One that does not reach the policy store gets reconnectWait to do so.
-func (a Author) Settled(ctx context.Context, policy string) (now explain.Authority, err error) {
+// Settled returns what the operator knows. One that does not reach the policy store gets reconnectWait to do so,
+// and so do the operators of the needed members.
+func (a Author) Settled(ctx context.Context, policy string, needed ...string) (now explain.Authority, err error) {
 	_ = wait.PollUntilContextTimeout(ctx, pollEvery, reconnectWait, true, func(context.Context) (bool, error) { // the last answer stands
 		now, err = a.Ask(ctx, policy)
-		return now.Current, err
+		away := slices.ContainsFunc(now.Members, func(m explain.AuthorityMember) bool { return m.Away && slices.Contains(needed, m.Name) })
+		return now.Current && !away, err
 	})
 	return now, err
 }

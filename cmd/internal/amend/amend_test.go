@@ -35,3 +35,19 @@ func TestAnOperatorGetsTenSecondsToReachTheStore(t *testing.T) {
 		})
 	}
 }
+
+func TestOnlyANeededMemberIsWaitedFor(t *testing.T) {
+	for needed, want := range map[string]time.Duration{"present": 0, "unknown": 0, "late": 3 * time.Second, "lost": 10 * time.Second} {
+		synctest.Test(t, func(t *testing.T) {
+			began := time.Now()
+			author := amend.Author{Ask: func(context.Context, string) (explain.Authority, error) {
+				return explain.Authority{Current: true, Members: []explain.AuthorityMember{
+					{Name: "present"}, {Name: "late", Away: time.Since(began) < 3*time.Second}, {Name: "lost", Away: true},
+				}}, nil
+			}}
+			if now, err := author.Settled(t.Context(), "", needed); err != nil || !now.Current || time.Since(began) != want {
+				t.Errorf("%s: got %+v and %v after %s, want an answer after %s", needed, now, err, time.Since(began), want)
+			}
+		})
+	}
+}

@@ -53,7 +53,7 @@ type promotion struct {
 
 // Run promotes, and returns when the cluster is open or the promotion is paused.
 func Run(ctx context.Context, a amend.Author, r Request) error {
-	now, err := a.Settled(ctx, "")
+	now, err := a.Settled(ctx, "", r.To)
 	if err != nil {
 		return err
 	}
