@@ -25,11 +25,13 @@ type agingAct struct {
 
 // acts never restart the first gateway of a cluster, nor the operators of one cluster: those processes grow old.
 func (a *aging) acts() []agingAct {
+	restarted := agingClustersBut(agingClusters[*agingSeed%3])
 	return []agingAct{
 		{"scale the gateways up and down", agingClusters, a.scale},
 		{"restart a gateway", agingClusters, a.restartGateway},
 		{"kill a gateway", agingClusters, a.killGateway},
-		{"change the leader", agingClustersBut(agingClusters[*agingSeed%3]), a.changeLeader},
+		{"change the leader", restarted, a.changeLeader},
+		{"roll the operators", restarted, a.rollOperators},
 		{"export or unexport", agingClusters, a.toggleExport},
 		{"bind or unbind", a.exporters["checkout"], a.toggleBinding},
 		{"add or delete a route", agingClusters, a.toggleRoute},
@@ -102,8 +104,19 @@ func (a *aging) killGateway(t *testing.T, cluster string) {
 }
 
 func (a *aging) changeLeader(t *testing.T, cluster string) {
+	a.replaceOperator(t, cluster, true)
+}
+
+// rollOperators leaves a leader that has learned everything anew.
+func (a *aging) rollOperators(t *testing.T, cluster string) {
+	a.replaceOperator(t, cluster, false)
+	a.awaitStatus(t)
+	a.replaceOperator(t, cluster, true)
+}
+
+func (a *aging) replaceOperator(t *testing.T, cluster string, leading bool) {
 	leader := a.leader(t, cluster)
-	n := slices.IndexFunc(a.Operators[cluster], func(p *testbed.Pod) bool { return p.Process == leader })
+	n := slices.IndexFunc(a.Operators[cluster], func(p *testbed.Pod) bool { return (p.Process == leader) == leading })
 	a.must(t, a.Operators[cluster][n].Delete(t.Context()))
 	a.must(t, a.StartOperator(t.Context(), a.world.Clusters[cluster], n+1))
 }
