@@ -13,7 +13,7 @@ type baseline struct {
 	by  [outcomes]float32
 	// took is a histogram of durations; see bucketOf.
 	took [buckets]float32
-	// confirmed says that its bad calls have been found at other targets too, and are thus no illness from before its time.
+	// confirmed says that its bad calls have been found at other targets too, and are thus no degradation from before its time.
 	confirmed bool
 }
 
@@ -29,7 +29,7 @@ func bound(bucket int) time.Duration {
 	return time.Duration(float64(minLimit) * math.Exp2(float64(bucket-slowBuckets)/2)).Truncate(time.Millisecond)
 }
 
-func (b *baseline) known() bool { return b.all >= habit }
+func (b *baseline) known() bool { return b.all >= minSample }
 
 func (b *baseline) add(waited time.Duration, o Outcome) {
 	if o == Void || o == Declined {
@@ -50,7 +50,7 @@ func (b *baseline) add(waited time.Duration, o Outcome) {
 
 // limit is after how long a call is slow.
 func (b *baseline) limit() time.Duration {
-	if b.all < habit/2 {
+	if b.all < minSample/2 {
 		return defaultLimit
 	}
 	median := 0
@@ -72,15 +72,15 @@ func (b *baseline) beyond(limit time.Duration) (calls float64) {
 	return calls
 }
 
-// norm is what calls are measured against: the share of each outcome, and at pending that of calls beyond the limit.
-type norm struct {
+// expectation is what calls are measured against: the share of each outcome, and at pending that of calls beyond the limit.
+type expectation struct {
 	limit time.Duration
 	of    [outcomes]ratio
 }
 
-// norm assumes prompt successes for the calls that the baseline lacks to have least.
-func (b *baseline) norm(limit time.Duration, least float32) norm {
-	n, all := norm{limit: limit}, float64(max(b.all, least))
+// expectation assumes prompt successes for the calls that the baseline lacks to have least.
+func (b *baseline) expectation(limit time.Duration, least float32) expectation {
+	n, all := expectation{limit: limit}, float64(max(b.all, least))
 	for o, count := range b.by {
 		n.of[o] = ratio{float64(count), all}
 	}
@@ -88,8 +88,8 @@ func (b *baseline) norm(limit time.Duration, least float32) norm {
 	return n
 }
 
-// within takes from a norm what the objectives do not allow.
-func (n *norm) within(o federation.Objectives) {
+// within takes from an expectation what the objectives do not allow.
+func (n *expectation) within(o federation.Objectives) {
 	if o.Availability > 0 {
 		n.of[Failed] = n.of[Failed].atMost(1 - float64(o.Availability)/1e6)
 	}
@@ -98,8 +98,8 @@ func (n *norm) within(o federation.Objectives) {
 	}
 }
 
-// plausible takes from a norm the bad calls that are too many to believe without a comparison.
-func (n *norm) plausible() {
+// capUnconfirmed takes from an expectation the bad calls that are too many to believe without a comparison.
+func (n *expectation) capUnconfirmed() {
 	for _, o := range [...]Outcome{Failed, Dropped, Abandoned} {
 		n.of[o] = n.of[o].atMost(minSlow / 2)
 	}
@@ -108,22 +108,22 @@ func (n *norm) plausible() {
 	}
 }
 
-// showing is the usual share of the calls with one of the signs.
-func (n *norm) showing(s signs) ratio {
+// showing is the usual share of the calls with one of the signals.
+func (n *expectation) showing(s signals) ratio {
 	var share, all float64
 	for o := range outcomes {
 		if s.has(o) {
 			share, all = share+n.of[o].share(), max(all, n.of[o].all)
 		}
 	}
-	if s&slowness != 0 && s&silence != 0 { // most abandoned calls are slow too
+	if s&slowness != 0 && s&unanswered != 0 { // most abandoned calls are slow too
 		share -= min(n.of[pending].share(), n.of[Abandoned].share())
 	}
 	return ratio{min(share, 1) * all, all}
 }
 
-// unusual is those of some signs that the calls have more often than usual, with a proof.
-func (n *norm) unusual(t *tally, among signs, proof float64) (s signs) {
+// unusual is those of some signals that the calls have more often than usual, with a proof.
+func (n *expectation) unusual(t *tally, among signals, proof float64) (s signals) {
 	for o := range outcomes {
 		if among.has(o) && (o == pending || t.by[o] > 0) && t.showing(1<<o).exceeds(n.of[o]) >= proof {
 			s |= 1 << o
@@ -135,12 +135,12 @@ func (n *norm) unusual(t *tally, among signs, proof float64) (s signs) {
 // cost is the shares of calls that fare worse than usual: wrong ones fail or get another answer, and bad ones are wrong or slow.
 type cost struct {
 	wrong, bad float64
-	// chief is the sign with the largest part in it.
-	chief Outcome
+	// dominant is the signal with the largest part in it.
+	dominant Outcome
 }
 
-func (n *norm) cost(t *tally, s signs) (c cost) {
-	excess := func(s signs) float64 { return max(0, t.showing(s).share()-n.showing(s).share()) }
+func (n *expectation) cost(t *tally, s signals) (c cost) {
+	excess := func(s signals) float64 { return max(0, t.showing(s).share()-n.showing(s).share()) }
 	most := 0.0
 	for o := Served; o < outcomes; o++ {
 		if !s.has(o) {
@@ -148,11 +148,11 @@ func (n *norm) cost(t *tally, s signs) (c cost) {
 		}
 		e := excess(1 << o)
 		if c.wrong += e; e > most {
-			most, c.chief = e, o
+			most, c.dominant = e, o
 		}
 	}
 	if c.bad = max(excess(s), c.wrong*float64(t.ended())/float64(max(t.all, 1))); c.bad > 2*c.wrong {
-		c.chief = pending
+		c.dominant = pending
 	}
 	return c
 }

@@ -15,41 +15,43 @@ type class struct {
 	calls  int // all that have begun, at any gateway of the pool
 	pooling
 
-	usual *baseline
+	baseline *baseline
 	// learned is when the calls begin that are in no baseline yet. Only they can raise a suspicion.
 	learned time.Duration
 
 	hold
-	// judged is when the state was last reviewed. seen is the group's count of outcomes then.
-	judged time.Duration
-	seen   uint64
-	// alarmed says that a call has failed since.
-	alarmed bool
-	// own says that the latest call was meant for it, and overrules that it takes calls in spite of its target's refusals.
-	own, overrules bool
-	weighed        time.Duration // when overrules was last looked at
-	meant          time.Duration // when a call was last meant for it; 0 is never
+	// reviewed is when the state was last reviewed. seen is the group's count of outcomes then.
+	reviewed time.Duration
+	seen     uint64
+	// newFailure says that a call has failed since.
+	newFailure bool
+	// firstChoice is true if routing chose this target first for the latest call.
+	firstChoice     bool
+	lastFirstChoice time.Duration // when routing last did so; 0 is never
+	// ignoresRefusals is true if the class takes calls although its target is held for refusals.
+	ignoresRefusals  bool
+	refusalsReviewed time.Duration // when ignoresRefusals was last computed
 
-	// onset is when the latest illness began, and limit after how long its calls count as slow.
+	// onset is when the latest degradation began, and limit after how long its calls count as slow.
 	onset, limit time.Duration
-	// strict says that it is an illness only by the objectives, or that it may be older than the baseline.
+	// strict is true if the calls are no worse than the baseline, but miss the objectives or are too bad for a baseline.
 	strict bool
-	// noBetter are the others that have turned out not to help, and get none of its calls. tried are those of them that
-	// have failed with its calls. The rest are neighbors with the same illness.
-	noBetter, tried []*class
+	// excluded are the others that have turned out not to help, and get none of its calls. tried are those of them that
+	// have failed with its calls. The rest are neighbors with the same degradation.
+	excluded, tried []*class
 	comparison      comparison
 	move            *move // nil unless it is degraded
-	rest            rest
+	backoff         backoff
 }
 
 func (c *class) takes(now time.Duration, turn Turn, k Kind, chance float64) bool {
-	if c.own = turn == Own; c.own {
-		c.meant = now
+	if c.firstChoice = turn == Own; c.firstChoice {
+		c.lastFirstChoice = now
 	}
-	if turn == Instead && slices.ContainsFunc(c.group.doubted, func(o *class) bool { return slices.Contains(o.noBetter, c) }) {
+	if turn == Instead && slices.ContainsFunc(c.group.untrusted, func(o *class) bool { return slices.Contains(o.excluded, c) }) {
 		return false
 	}
-	if c.alarmed || now-c.judged >= reviewEvery || c.state == Suspected && c.seen != c.group.ended {
+	if c.newFailure || now-c.reviewed >= reviewEvery || c.state == Suspected && c.seen != c.group.ended {
 		c.review(now)
 	}
 	switch c.state {
@@ -63,10 +65,10 @@ func (c *class) takes(now time.Duration, turn Turn, k Kind, chance float64) bool
 }
 
 func (c *class) review(now time.Duration) {
-	c.judged, c.seen, c.alarmed = now, c.group.ended, false
+	c.reviewed, c.seen, c.newFailure = now, c.group.ended, false
 	c.group.expire(now)
 	if c.state == Trusted {
-		c.suspect(now)
+		c.detect(now)
 	}
 	switch c.state {
 	case Suspected:
@@ -80,27 +82,27 @@ func (c *class) review(now time.Duration) {
 	c.log.dropBefore(now - memory)
 }
 
-// doubt makes the class Suspected of an illness.
-func (c *class) doubt(now, onset, limit time.Duration) {
-	c.group.doubted = append(c.group.doubted, c)
+// suspect makes the class Suspected of a degradation.
+func (c *class) suspect(now, onset, limit time.Duration) {
+	c.group.untrusted = append(c.group.untrusted, c)
 	c.onset, c.limit, c.comparison = onset, limit, comparison{floor: limit}
 	c.enter(now, Suspected)
 }
 
-// trust ends a doubt. The calls of its time are neither learned nor held against the target again.
+// trust ends a suspicion. The calls of its time are neither learned nor held against the target again.
 func (c *class) trust(now time.Duration) {
-	c.group.doubted = slices.DeleteFunc(c.group.doubted, func(o *class) bool { return o == c })
-	c.noBetter, c.tried, c.move, c.learned = nil, nil, nil, now
+	c.group.untrusted = slices.DeleteFunc(c.group.untrusted, func(o *class) bool { return o == c })
+	c.excluded, c.tried, c.move, c.learned = nil, nil, nil, now
 	c.enter(now, Trusted)
 }
 
 func (c *class) sibling() *class { return c.target.class(!c.write) }
 
-func (c *class) norm(limit time.Duration) norm {
-	n := c.usual.norm(limit, habit)
+func (c *class) expectation(limit time.Duration) expectation {
+	n := c.baseline.expectation(limit, minSample)
 	n.of[Failed] = n.of[Failed].atMost(0.5) // it is never usual that most calls fail
-	if c.strict && !c.usual.confirmed {
-		n.plausible()
+	if c.strict && !c.baseline.confirmed {
+		n.capUnconfirmed()
 	}
 	if c.strict {
 		n.within(c.group.policy.Objectives)
@@ -112,7 +114,7 @@ func (c *class) norm(limit time.Duration) norm {
 func (c *class) others() iter.Seq[*class] {
 	return func(yield func(*class) bool) {
 		for _, t := range c.group.targets {
-			if o := t.class(c.write); o != c && !o.degraded() && t.refusals.part < 1 && !slices.Contains(c.noBetter, o) && !yield(o) {
+			if o := t.class(c.write); o != c && !o.degraded() && t.refusals.part < 1 && !slices.Contains(c.excluded, o) && !yield(o) {
 				return
 			}
 		}

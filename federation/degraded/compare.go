@@ -48,49 +48,49 @@ func (c *class) compare(now time.Duration) {
 	here, fresh := c.here(c.onset, now), c.here(from, now)
 	there, other := c.there(from, now, maxCalls)
 	v := c.weigh(&here, &there)
-	c.trimOnset(now, v.illness)
-	lull, alike := c.course(now, v.illness)
-	needed, vain, flawed := c.needed(now, &v, &here), c.inVain(&v, &here, &there), there.showing(v.flaws)
+	c.trimOnset(now, v.symptoms)
+	recovery, alike := c.trend(now, v.symptoms)
+	needed, noHelp, anomalous := c.needed(now, &v, &here), c.othersDoNotHelp(&v, &here, &there), there.showing(v.anomalies)
 	p.credit, p.pace, p.alike = 0, 0.5, Kind{}
 	switch {
-	case v.illness == 0 && here.all >= few: // a false alarm
+	case v.symptoms == 0 && here.all >= few: // a false alarm
 		c.trust(now)
 		c.learned = c.onset
 		c.learn(now, now)
-	case lull >= certain || now-c.since > memory:
+	case recovery >= certain || now-c.since > memory:
 		c.trust(now)
-	case lull >= likely: // a fault that has passed would make any other target look better
-	case c.passOverNeighbors(now, &here, v.illness, vain):
+	case recovery >= likely: // a fault that has passed would make any other target look better
+	case c.passOverNeighbors(now, &here, v.symptoms, noHelp):
 	// The calls that have raised the suspicion were picked for being bad, so those since must tell the same.
 	case v.proof(&here, &there) >= needed && v.proof(&fresh, &there) >= helpful*needed && c.group.mayDegrade(c.target):
-		c.leave(now, v.cures)
-	case lull >= nearlyAll && v.here.bad >= helpful && flawed.bad > 0 && (!vain || c.warms(now, &v, &there)): // the next call may have something to lose
-	case vain && p.picked != Kind{} && alike == Kind{}: // the illness has spread beyond the calls that were compared
+		c.leave(now, v.improves)
+	case recovery >= nearlyAll && v.here.bad >= helpful && anomalous.bad > 0 && (!noHelp || c.warms(now, &v, &there)): // the next call may have something to lose
+	case noHelp && p.picked != Kind{} && alike == Kind{}: // the degradation has spread beyond the calls that were compared
 		c.since, p.picked, p.diverted = now, Kind{}, 0
-	case vain && c.warms(now, &v, &there):
-		p.credit = min(habit, 1+fresh.all+fresh.open-there.all) - there.open                   // as many stay, and show whether the illness lasts
-		if p.pace = min(helpful*v.here.bad, habit/c.pooledRate(now)); there.ended() >= habit { // judge it anew
+	case noHelp && c.warms(now, &v, &there):
+		p.credit = min(minSample, 1+fresh.all+fresh.open-there.all) - there.open                       // as many stay, and show whether the degradation lasts
+		if p.pace = min(helpful*v.here.bad, minSample/c.pooledRate(now)); there.ended() >= minSample { // judge it anew
 			p.spent, p.diverted, c.since = p.spent+there.all+there.open, 0, now
 		}
-	case vain && flawed.bad-float64(there.by[pending]) >= 2, there.all >= maxCalls/2, there.all+there.open == 0 && p.diverted >= suspicious:
+	case noHelp && anomalous.bad-float64(there.by[pending]) >= 2, there.all >= maxCalls/2, there.all+there.open == 0 && p.diverted >= minBad:
 		c.refuse(now, &v, &there, other)
-	case v.illness == slowness && here.slow[Served] > 0 && here.showing(slowness).bad < habit: // answers are right: no hurry
-	case !vain && (fresh.all == 0 || fresh.showing(v.illness).bad > 0):
+	case v.symptoms == slowness && here.slow[Served] > 0 && here.showing(slowness).bad < minSample: // answers are right: no hurry
+	case !noHelp && (fresh.all == 0 || fresh.showing(v.symptoms).bad > 0):
 		p.allow(&v, &fresh, &there, alike, c.pooledRate(now))
 	}
 }
 
 // allow lets more calls be under way at the others as they succeed. pooled is the rate of the other gateways, which do the same.
 func (p *comparison) allow(v *verdict, here, there *tally, alike Kind, pooled float64) {
-	good := there.all - int(there.showing(v.flaws&(v.cures|^slowness)).bad) - there.by[pending]
-	flawless := there.showing(v.flaws).bad == 0
+	good := there.all - int(there.showing(v.anomalies&(v.improves|^slowness)).bad) - there.by[pending]
+	clean := there.showing(v.anomalies).bad == 0
 	p.credit = min(1+good-there.open, 2*(here.all+here.open)-there.all-there.open)
 	switch {
 	case good == 0:
 		p.alike = alike
-	case good >= 2 && flawless:
+	case good >= 2 && clean:
 		p.pace = helpful
-	case !flawless && v.here.bad < helpful: // one more bad call may settle it
+	case !clean && v.here.bad < helpful: // one more bad call may settle it
 		good = 0
 	}
 	p.pace = min(p.pace, float64(2+good)/pooled)
@@ -99,28 +99,28 @@ func (p *comparison) allow(v *verdict, here, there *tally, alike Kind, pooled fl
 // needed is the proof that a move takes.
 func (c *class) needed(now time.Duration, v *verdict, here *tally) float64 {
 	switch {
-	case v.cures == slowness && !c.group.Replicas:
-		return beyondDoubt
-	case here.showing(v.illness&^slowness).share() >= nearlyAll && now-c.since >= c.cfg.Proof: // few calls, and little to lose
+	case v.improves == slowness && !c.group.Replicas:
+		return conclusive
+	case here.showing(v.symptoms&^slowness).share() >= nearlyAll && now-c.since >= c.cfg.Proof: // few calls, and little to lose
 		return likely
 	}
 	return certain
 }
 
-// inVain says that the others do not help, and have had too many bad calls for that to be bad luck. One is never
+// othersDoNotHelp says that the others do not help, and have had too many bad calls for that to be bad luck. One is never
 // enough: an idle cluster may fail its first call.
-func (c *class) inVain(v *verdict, here, there *tally) bool {
-	n, flawed := c.norm(c.limit), there.showing(v.flaws)
-	doubtful := v.cures == v.illness && 2*v.there.bad > v.here.bad && v.proof(here, there) < 1
-	switch proof := flawed.exceeds(n.showing(v.flaws)); {
-	case v.cures != 0 && !doubtful, flawed.bad < 2:
+func (c *class) othersDoNotHelp(v *verdict, here, there *tally) bool {
+	n, anomalous := c.expectation(c.limit), there.showing(v.anomalies)
+	doubtful := v.improves == v.symptoms && 2*v.there.bad > v.here.bad && v.proof(here, there) < 1
+	switch proof := anomalous.exceeds(n.showing(v.anomalies)); {
+	case v.improves != 0 && !doubtful, anomalous.bad < 2:
 		return false
-	case v.harms, flawed.bad >= suspicious, proof >= beyondDoubt:
+	case v.harms, anomalous.bad >= minBad, proof >= conclusive:
 		return true
-	case c.strict, c.comparison.picked != Kind{} && flawed.bad == flawed.all:
+	case c.strict, c.comparison.picked != Kind{} && anomalous.bad == anomalous.all:
 		return v.shared
 	default:
-		return v.shared && proof >= likely && n.showing(v.flaws).share() < minSlow
+		return v.shared && proof >= likely && n.showing(v.anomalies).share() < minSlow
 	}
 }
 
@@ -131,19 +131,19 @@ func (c *class) warms(now time.Duration, v *verdict, there *tally) bool {
 		return false
 	}
 	allowed := maxWarming
-	if saved := (c.calls - c.rest.untilCall) / restPerCall; v.shared || v.flaws&^slowness == v.illness&^slowness {
+	if saved := (c.calls - c.backoff.untilCall) / backoffPerCall; v.shared || v.anomalies&^slowness == v.symptoms&^slowness {
 		allowed = min(allowed, saved)
 	}
 	free := v.here.wrong >= nearlyAll || v.there.wrong == 0 && there.slow[Served] > 0
-	return free && v.flaws&(statuses|1<<Declined) == 0 && !c.group.Replicas && c.comparison.spent+there.all+there.open < allowed
+	return free && v.anomalies&(statuses|1<<Declined) == 0 && !c.group.Replicas && c.comparison.spent+there.all+there.open < allowed
 }
 
 // refuse goes on to the others that have not been tried, or else ends the comparison.
 func (c *class) refuse(now time.Duration, v *verdict, there *tally, other string) {
 	p := &c.comparison
 	wasted := max(there.all+there.open, int(few/max(v.here.bad, minWrong))) // or what the next comparison is likely to take
-	if !v.shared {                                                          // their flaw may pass, and their good calls have helped
-		wasted = int(there.showing(v.flaws).bad)
+	if !v.shared {                                                          // their anomaly may pass, and their good calls have helped
+		wasted = int(there.showing(v.anomalies).bad)
 	}
 	if v.failsOnlyHere { // a stall may have spoilt the comparison
 		wasted = min(wasted, 2)
@@ -152,8 +152,8 @@ func (c *class) refuse(now time.Duration, v *verdict, there *tally, other string
 		wasted = 0
 	}
 	p.spent, p.diverted = p.spent+wasted, 0
-	// An illness that two clusters share is worth only a few more calls.
-	worthMore := v.harms || v.flaws != v.illness || len(c.tried) < few-1 && (v.here.bad >= nearlyAll || there.all <= suspicious)
+	// A degradation that two clusters share is worth only a few more calls.
+	worthMore := v.harms || v.anomalies != v.symptoms || len(c.tried) < few-1 && (v.here.bad >= nearlyAll || there.all <= minBad)
 	if !worthMore || !c.passOver(now, other) {
 		c.stay(now, v, other)
 	}
@@ -166,7 +166,7 @@ func (c *class) passOver(now time.Duration, name string) bool {
 	if i < 0 || len(others) == 1 || c.group.Replicas {
 		return false
 	}
-	c.noBetter, c.tried, c.move = append(c.noBetter, others[i]), append(c.tried, others[i]), nil
+	c.excluded, c.tried, c.move = append(c.excluded, others[i]), append(c.tried, others[i]), nil
 	c.enter(now, Suspected)
 	return true
 }

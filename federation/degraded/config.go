@@ -15,7 +15,7 @@ type Config struct {
 	Ramp time.Duration
 }
 
-// DefaultConfig brings a cured target back within 40 s.
+// DefaultConfig brings a recovered target back within 40 s.
 func DefaultConfig() Config {
 	return Config{Streak: 5, MinRefusals: 10, HoldMin: time.Second, HoldMax: 20 * time.Second,
 		TrialEvery: 300 * time.Millisecond, Proof: 5 * time.Second, Ramp: 10 * time.Second}
@@ -30,30 +30,30 @@ const (
 	// reviewEvery is how often a class is reviewed without news. Calls that hang bring none.
 	reviewEvery = 200 * time.Millisecond
 
-	// A baseline counts from habit calls on, and is halved at baselineCalls.
-	habit, baselineCalls = 20, 16384
+	// A baseline counts from minSample calls on, and is halved at baselineCalls.
+	minSample, baselineCalls = 20, 16384
 	// A call is slow slowBuckets above the usual median, which is about three times that, and after minLimit at least. It is
 	// slow after defaultLimit too, unless such calls are usual. After noAnswer it counts as abandoned.
 	slowBuckets                      = 3
 	minLimit, defaultLimit, noAnswer = 300 * time.Millisecond, time.Second, 10 * time.Second
 
-	// Thresholds of the G-test. Chance reaches likely once in 70 tests, certain once in 2,000, and beyondDoubt once in 45,000.
-	likely, certain, beyondDoubt = 6, 12, 18
-	// An illness spoils at least suspicious calls, or few that span stall; slow ones must always span that. It adds at
+	// Thresholds of the G-test. Chance reaches likely once in 70 tests, certain once in 2,000, and conclusive once in 45,000.
+	likely, certain, conclusive = 6, 12, 18
+	// A degradation affects at least minBad calls, or few that last for minSpan; slow ones must always span that. It adds at
 	// least minWrong or minSlow to the usual share.
-	suspicious, few, stall = 5, 3, 1500 * time.Millisecond
-	minWrong, minSlow      = 0.02, 0.1
+	minBad, few, minSpan = 5, 3, 1500 * time.Millisecond
+	minWrong, minSlow    = 0.02, 0.1
 	// A move helps if it leaves at most this part of the bad calls.
 	helpful = 0.7
 	// nearlyAll is the share of failures at which a call has nothing to lose.
 	nearlyAll = 0.9
 
-	// A comparison that moves nothing is paid for with restPerCall calls for each that it has taken, within maxRest.
+	// A comparison that moves nothing is paid for with backoffPerCall calls for each that it has taken, within maxBackoff.
 	// What is saved up, to at most maxWarming, may warm a cold target.
-	restPerCall, maxRest, maxWarming = 200, 5 * time.Minute, 200
+	backoffPerCall, maxBackoff, maxWarming = 200, 5 * time.Minute, 200
 	// trialShare of the calls may be trials, and as much again for each of the first good ones.
 	trialShare = 0.05
-	// An illness that returns needs relapseFactor times the proof of its cure, up to memory.
+	// A degradation that returns needs relapseFactor times the proof of its recovery, up to memory.
 	relapseFactor = 4
 	// A split changes by minStep at least. The calls of the next settle are ignored, and those of another settle decide.
 	minStep, settle = 0.04, 2 * time.Second

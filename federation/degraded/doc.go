@@ -6,7 +6,7 @@
 //	Trusted    It takes its calls, and learns its baseline. Calls that are clearly worse make it Suspected (suspect.go).
 //	Suspected  A few of its calls go elsewhere, and both sides are compared (compare.go, verdict.go). If the others
 //	           do not help, it is Trusted again, and further comparisons wait (rest.go). Clusters whose own calls
-//	           show the same illness are left out (neighbors.go).
+//	           show the same degradation are left out (neighbors.go).
 //	Held       All of its calls go elsewhere, and are judged there (move.go).
 //	OnTrial    Single calls test it. A bad one holds it again, and enough good ones start the way back.
 //	Shifting   A part of its calls goes elsewhere: on the way back, or because the others cannot take all (split.go).
@@ -18,11 +18,11 @@
 // Invariants:
 //  1. A target that does not take a call goes behind the others. It is never removed.
 //  2. Traffic moves only if another target has done clearly better with calls of the same period. The exceptions are a
-//     run of refusals, because a refused call goes on to the next target anyway, and a class that has the illness
+//     run of refusals, because a refused call goes on to the next target anyway, and a class that has the degradation
 //     for which the other class has moved.
 //  3. An answer of another kind than usual is no success, and speed never makes up for it.
 //  4. A move is taken back when its calls fare worse than those that stayed.
 //  5. In the long run, comparisons that find nothing take about one call in 200.
-//  6. A baseline does not learn an illness that began after it.
+//  6. A baseline does not learn a degradation that began after it.
 //  7. A target's memory has a fixed bound.
 package degraded

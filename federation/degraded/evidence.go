@@ -9,7 +9,7 @@ import (
 )
 
 // Evidence says why a target is degraded. For one that has not been left, there is evidence if a move was refused for a
-// flaw of the others, or if most of its calls fail, or get no answer although the service is known to answer.
+// anomaly of the others, or if most of its calls fail, or get no answer although the service is known to answer.
 // Other is empty then.
 func (t *Target) Evidence(now time.Duration) (federation.Degradation, bool) {
 	if t.group.expire(now); t.refusals.degraded() {
@@ -55,7 +55,7 @@ func (c *class) name() federation.CallClass {
 func (t *Target) refusing(now time.Duration) federation.Degradation {
 	d := federation.Degradation{Symptom: federation.SymptomFailed, Here: thousandths(t.refusals.found)}
 	// Without another target it is tried last, and still gets all calls.
-	if there, other := t.class(t.group.writes > 0.5).there(t.refusals.asked-noAnswer, now, habit); other != "" {
+	if there, other := t.class(t.group.writes > 0.5).there(t.refusals.asked-noAnswer, now, minSample); other != "" {
 		d.Other, d.There, d.Moved = federation.ClusterName(other), thousandths(there.showing(1<<Failed).share()), thousandths(t.refusals.part)
 	}
 	return d
@@ -63,28 +63,28 @@ func (t *Target) refusing(now time.Duration) federation.Degradation {
 
 func (c *class) evidence(now time.Duration) (d federation.Degradation) {
 	if c.log.dropBefore(now - memory); c.degraded() {
-		there, other := c.there(c.onset, now, few*habit)
-		if d = c.finding(&c.move.found, c.move.illness); other != "" {
-			d.Other, d.There, d.Moved = federation.ClusterName(other), thousandths(there.showing(c.move.illness).share()), thousandths(c.part)
+		there, other := c.there(c.onset, now, few*minSample)
+		if d = c.finding(&c.move.found, c.move.symptoms); other != "" {
+			d.Other, d.There, d.Moved = federation.ClusterName(other), thousandths(there.showing(c.move.symptoms).share()), thousandths(c.part)
 		}
 		return d
 	}
-	vetoed := c.rest.veto.Cluster != "" && now < c.rest.latest
-	if d = c.outage(now); d.IsZero() && vetoed && c.rest.alone && (!c.rest.harmless || c.group.policy.Objectives != federation.Objectives{}) {
-		n, here := c.norm(c.limit), c.here(now-noAnswer, now)
-		if illness := n.unusual(&here, c.group.ills(), likely); illness != 0 {
-			d = c.finding(&here, illness)
+	vetoed := c.backoff.veto.Cluster != "" && now < c.backoff.latest
+	if d = c.outage(now); d.IsZero() && vetoed && c.backoff.notShared && (!c.backoff.maybeWorkload || c.group.policy.Objectives != federation.Objectives{}) {
+		n, here := c.expectation(c.limit), c.here(now-noAnswer, now)
+		if symptoms := n.unusual(&here, c.group.countedSignals(), likely); symptoms != 0 {
+			d = c.finding(&here, symptoms)
 		}
 	}
 	if !d.IsZero() && vetoed {
-		d.Veto = c.rest.veto
+		d.Veto = c.backoff.veto
 	}
 	return d
 }
 
-func (c *class) finding(t *tally, illness signs) federation.Degradation {
-	n := c.norm(c.limit)
-	d := federation.Degradation{Symptom: n.cost(t, illness).chief.symptom(), Here: thousandths(t.showing(illness).share())}
+func (c *class) finding(t *tally, symptoms signals) federation.Degradation {
+	n := c.expectation(c.limit)
+	d := federation.Degradation{Symptom: n.cost(t, symptoms).dominant.symptom(), Here: thousandths(t.showing(symptoms).share())}
 	if d.Symptom == federation.SymptomSlow || d.Symptom == federation.SymptomAbandoned && 2*t.waiting > t.by[Abandoned] {
 		d.Symptom, d.Limit = federation.SymptomSlow, c.limit
 	}
@@ -97,7 +97,7 @@ func (c *class) outage(now time.Duration) federation.Degradation {
 	const hung = noAnswer / 2
 	var by [outcomes]int
 	all, calls := 0, c.log.since(now-noAnswer-hung)
-	for i := len(calls) - 1; i >= 0 && all < habit; i-- {
+	for i := len(calls) - 1; i >= 0 && all < minSample; i-- {
 		if call := &calls[i]; call.outcome != Void && !call.pooled && (call.outcome != pending || now-call.began > hung && call.began > c.target.served) {
 			by[call.outcome]++
 			all++
@@ -109,7 +109,7 @@ func (c *class) outage(now time.Duration) federation.Degradation {
 	}
 	d := federation.Degradation{Here: thousandths(float64(max(failed, abandoned)) / float64(cmp.Or(all, 1)))}
 	switch {
-	case failed+abandoned < max(suspicious, all/2):
+	case failed+abandoned < max(minBad, all/2):
 		return federation.Degradation{}
 	case failed >= abandoned:
 		d.Symptom = federation.SymptomFailed

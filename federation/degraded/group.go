@@ -18,16 +18,16 @@ type Group struct {
 	cfg     Config
 	policy  federation.DegradedPolicy
 	targets []*Target
-	// doubted are the classes that are not Trusted.
-	doubted []*class
-	// usual are the baselines of Replicas.
-	usual [2]baseline
+	// untrusted are the classes that are not Trusted.
+	untrusted []*class
+	// baseline are the baselines of Replicas.
+	baseline [2]baseline
 	// writes is their share in the latest calls, and sampled how many calls that is a mean of.
 	writes, sampled float64
 	// ended counts the outcomes in all logs, and called is when the latest call began.
 	ended  uint64
 	called time.Duration
-	// active is called, or when the latest counts were pooled. expired is when doubts were last looked over.
+	// active is called, or when the latest counts were pooled. expired is when suspicions were last looked over.
 	active, expired time.Duration
 	// served counts answers in a row. answers says that there were once many, so clients expect one.
 	served  int
@@ -48,8 +48,8 @@ func (g *Group) SetPolicy(p federation.DegradedPolicy) {
 	for _, t := range g.targets {
 		for i := range t.classes {
 			c := &t.classes[i]
-			if c.rest = (rest{}); c.state == Suspected || p.Off && c.degraded() {
-				c.trust(c.judged)
+			if c.backoff = (backoff{}); c.state == Suspected || p.Off && c.degraded() {
+				c.trust(c.reviewed)
 			}
 		}
 	}
@@ -59,9 +59,9 @@ func (g *Group) SetPolicy(p federation.DegradedPolicy) {
 func (g *Group) Add(name string) *Target {
 	t := &Target{group: g, name: name, refusals: refusals{hold: hold{cfg: &g.cfg}}}
 	for i := range t.classes {
-		t.classes[i] = class{group: g, target: t, write: i == 1, usual: &g.usual[i], hold: hold{cfg: &g.cfg}}
+		t.classes[i] = class{group: g, target: t, write: i == 1, baseline: &g.baseline[i], hold: hold{cfg: &g.cfg}}
 		if !g.Replicas {
-			t.classes[i].usual = new(baseline)
+			t.classes[i].baseline = new(baseline)
 		}
 	}
 	g.targets = append(g.targets, t)
@@ -71,12 +71,12 @@ func (g *Group) Add(name string) *Target {
 // Remove takes a target out of all comparisons. Its calls may still be ended.
 func (g *Group) Remove(t *Target) {
 	g.targets = slices.DeleteFunc(g.targets, func(o *Target) bool { return o == t })
-	g.doubted = slices.DeleteFunc(g.doubted, func(c *class) bool { return c.target == t })
+	g.untrusted = slices.DeleteFunc(g.untrusted, func(c *class) bool { return c.target == t })
 }
 
-// ills are the signs that count against a target.
-func (g *Group) ills() signs {
-	const all = slowness | failures | silence | statuses
+// countedSignals are the signals that count against a target.
+func (g *Group) countedSignals() signals {
+	const all = slowness | failures | unanswered | statuses
 	if g.Replicas {
 		return all
 	}
@@ -94,7 +94,7 @@ func (g *Group) mayDegrade(t *Target) bool {
 	return g.MaxDegraded == 0 || n < g.MaxDegraded
 }
 
-// expire ends the doubts of targets that are not offered the group's calls, and of classes that have none. Nothing
+// expire ends the suspicions of targets that are not offered the group's calls, and of classes that have none. Nothing
 // could clear them, and they would keep their targets out of other comparisons.
 func (g *Group) expire(now time.Duration) {
 	if now-g.expired < reviewEvery {
@@ -102,12 +102,12 @@ func (g *Group) expire(now time.Duration) {
 	}
 	g.expired = now
 	for _, t := range g.targets {
-		unasked := now-g.active > memory || g.called-t.refusals.asked > noAnswer
-		if unasked {
+		unused := now-g.active > memory || g.called-t.refusals.asked > noAnswer
+		if unused {
 			t.refusals.enter(now, Trusted)
 		}
 		for i := range t.classes {
-			if c := &t.classes[i]; c.state != Trusted && (unasked || now-c.judged > memory) {
+			if c := &t.classes[i]; c.state != Trusted && (unused || now-c.reviewed > memory) {
 				c.trust(now)
 			}
 		}

@@ -9,10 +9,10 @@ type hold struct {
 	since time.Duration // when the state began
 	// part of the calls goes elsewhere.
 	part float64
-	// lasts is how long it is Held, and proof how long trials must be good.
-	lasts, proof time.Duration
-	trial        time.Duration // when the next one may go
-	returned     time.Duration // when the latest ramp began; 0 is never
+	// duration is how long it is Held, and proof how long trials must be good.
+	duration, proof time.Duration
+	trial           time.Duration // when the next one may go
+	returned        time.Duration // when the latest ramp began; 0 is never
 	// total counts the times that it was held.
 	total int
 }
@@ -25,15 +25,15 @@ func (h *hold) enter(now time.Duration, s State) {
 	}
 }
 
-// begin sends all calls elsewhere. A failed trial doubles the hold, and an illness that returns needs a longer proof.
+// begin sends all calls elsewhere. A failed trial doubles the hold, and a degradation that returns needs a longer proof.
 func (h *hold) begin(now time.Duration) {
 	switch {
 	case h.state == OnTrial:
-		h.lasts = min(2*h.lasts, h.cfg.HoldMax)
+		h.duration = min(2*h.duration, h.cfg.HoldMax)
 	case h.returned != 0 && now-h.returned < memory/2+h.proof:
-		h.lasts, h.proof = h.cfg.HoldMin, max(h.proof, min(relapseFactor*h.proof, memory))
+		h.duration, h.proof = h.cfg.HoldMin, max(h.proof, min(relapseFactor*h.proof, memory))
 	default:
-		h.lasts, h.proof = h.cfg.HoldMin, h.cfg.Proof
+		h.duration, h.proof = h.cfg.HoldMin, h.cfg.Proof
 	}
 	h.total++
 	h.part, h.returned = 1, 0
@@ -42,12 +42,12 @@ func (h *hold) begin(now time.Duration) {
 
 // awaitTrials starts the trials when the hold is over.
 func (h *hold) awaitTrials(now time.Duration) {
-	if h.state == Held && now-h.since >= h.lasts {
+	if h.state == Held && now-h.since >= h.duration {
 		h.enter(now, OnTrial)
 	}
 }
 
-func (h *hold) comeBack(now time.Duration) {
+func (h *hold) startRamp(now time.Duration) {
 	h.part, h.returned = nearlyAll, now
 	h.enter(now, Shifting)
 }

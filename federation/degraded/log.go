@@ -49,7 +49,7 @@ func (l *log) admits(now time.Duration) bool {
 // add returns the call's time, which it may have put off by some nanoseconds.
 func (l *log) add(c call) time.Duration {
 	if len(l.calls) == maxCalls {
-		l.dropBefore(l.calls[habit].began)
+		l.dropBefore(l.calls[minSample].began)
 	}
 	i := l.index(c.began)
 	for ; i < len(l.calls) && l.calls[i].began == c.began; i++ {

@@ -4,10 +4,10 @@ import "time"
 
 // move is the state of a degraded class.
 type move struct {
-	// illness is the signs that it was left for. found is its calls from the onset until it was left, which stand for staying.
-	illness signs
-	found   tally
-	left    time.Duration
+	// symptoms is the signals that it was left for. found is its calls from the onset until it was left, which stand for staying.
+	symptoms signals
+	found    tally
+	left     time.Duration
 	// from is when the others' calls begin that count.
 	from time.Duration
 	// trialShare of the calls may be trials now.
@@ -22,9 +22,9 @@ func (m *move) tried() bool {
 }
 
 // leave sends all calls elsewhere.
-func (c *class) leave(now time.Duration, illness signs) {
-	c.move = &move{illness: illness, found: c.here(c.onset, now), left: now, from: c.since}
-	c.rest = rest{untilCall: c.rest.untilCall, undone: c.rest.undone}
+func (c *class) leave(now time.Duration, symptoms signals) {
+	c.move = &move{symptoms: symptoms, found: c.here(c.onset, now), left: now, from: c.since}
+	c.backoff = backoff{untilCall: c.backoff.untilCall, takenBack: c.backoff.takenBack}
 	c.begin(now)
 }
 
@@ -38,52 +38,52 @@ func (c *class) reviewHold(now time.Duration) {
 	c.recallNeighbors(now)
 	var there tally
 	var v verdict
-	for _, n := range [...]int{maxCalls, suspicious, habit} { // the first shows a small flaw, and the others a collapse
+	for _, n := range [...]int{maxCalls, minBad, minSample} { // the first shows a small anomaly, and the others a collapse
 		var other string
 		there, other = c.there(m.from, now, n)
 		v = c.weigh(&m.found, &there)
-		if m.illness |= v.cures; v.harms || v.there.bad >= nearlyAll*v.here.bad && v.there.wrong >= nearlyAll*v.here.wrong && v.there.bad*float64(there.all) >= habit/2 {
-			c.retreat(now, &v, other)
+		if m.symptoms |= v.improves; v.harms || v.there.bad >= nearlyAll*v.here.bad && v.there.wrong >= nearlyAll*v.here.wrong && v.there.bad*float64(there.all) >= minSample/2 {
+			c.takeBack(now, &v, other)
 			return
 		}
 	}
 	// The worse the others do, the less a trial costs, and the more a late return does.
 	if v.there.bad > minSlow*v.here.bad {
-		c.lasts, c.proof = min(c.lasts, time.Duration(float64(c.cfg.HoldMin)*v.here.bad/v.there.bad)), c.cfg.Proof
+		c.duration, c.proof = min(c.duration, time.Duration(float64(c.cfg.HoldMin)*v.here.bad/v.there.bad)), c.cfg.Proof
 	}
 	if c.awaitTrials(now); c.state == OnTrial {
 		c.judgeTrials(now, v.there.bad)
 	}
 }
 
-// judgeTrials tests whether the trials are as the illness was, or as usual. It assumes a milder illness than was found,
-// which is an estimate, and allows for a rare bad call of a cured target.
+// judgeTrials tests whether the trials are as the degradation was, or as usual. It assumes a milder degradation than was found,
+// which is an estimate, and allows for a rare bad call of a recovered target.
 func (c *class) judgeTrials(now time.Duration, badThere float64) {
-	m, n, trials := c.move, c.norm(c.limit), c.here(c.since, now)
-	usual := c.usual.norm(c.limit, habit)
-	s := m.illness | usual.unusual(&trials, c.group.ills(), certain)
-	ill := max(m.found.showing(s).share(), minWrong)
-	well := min(max(n.showing(s).share(), minWrong*ill), helpful*ill)
-	ill = well + helpful*(ill-well)
+	m, n, trials := c.move, c.expectation(c.limit), c.here(c.since, now)
+	baseline := c.baseline.expectation(c.limit, minSample)
+	s := m.symptoms | baseline.unusual(&trials, c.group.countedSignals(), certain)
+	found := max(m.found.showing(s).share(), minWrong)
+	well := min(max(n.showing(s).share(), minWrong*found), helpful*found)
+	found = well + helpful*(found-well)
 	r := trials.showing(s)
 	var latest tally
-	latest.add(newest(c.log.since(c.since), habit/2), now, c.limit)
+	latest.add(newest(c.log.since(c.since), minSample/2), now, c.limit)
 	switch {
-	case r.favors(ill, well) >= few, latest.showing(s).bad >= few && latest.showing(s).exceeds(ratio{well * maxCalls, maxCalls}) >= certain:
+	case r.favors(found, well) >= few, latest.showing(s).bad >= few && latest.showing(s).exceeds(ratio{well * maxCalls, maxCalls}) >= certain:
 		c.begin(now)
-	case r.favors(well, ill) >= likely && badThere >= ill/2 && m.found.by[Served] == 0: // it was down and not overloaded, so it needs no ramp
+	case r.favors(well, found) >= likely && badThere >= found/2 && m.found.by[Served] == 0: // it was down and not overloaded, so it needs no ramp
 		c.trust(now)
-	case r.favors(well, ill) >= certain && badThere >= ill/2:
-		c.divide(now)
-	case now-c.since >= c.proof && (r.favors(well, ill) >= certain || r.all >= few*habit), c.sibling().returned > m.left && r.bad == 0 && r.all > 0:
+	case r.favors(well, found) >= certain && badThere >= found/2:
+		c.startSplit(now)
+	case now-c.since >= c.proof && (r.favors(well, found) >= certain || r.all >= few*minSample), c.sibling().returned > m.left && r.bad == 0 && r.all > 0:
 		m.from = now
-		c.comeBack(now)
-	case float64(trials.open+trials.by[pending]) <= (r.all-r.bad)/2+habit*n.of[pending].share():
-		m.trialShare = min(1, badThere+trialShare*min(1+r.all-r.bad, suspicious), min(1+r.all-r.bad, few)/c.pooledRate(now))
+		c.startRamp(now)
+	case float64(trials.open+trials.by[pending]) <= (r.all-r.bad)/2+minSample*n.of[pending].share():
+		m.trialShare = min(1, badThere+trialShare*min(1+r.all-r.bad, minBad), min(1+r.all-r.bad, few)/c.pooledRate(now))
 	}
 }
 
-// shift gives calls back by the ramp, unless the illness returns with them.
+// shift gives calls back by the ramp, unless the degradation returns with them.
 func (c *class) shift(now time.Duration) {
 	m := c.move
 	here := c.here(m.from, now)
@@ -94,15 +94,15 @@ func (c *class) shift(now time.Duration) {
 		return
 	}
 	if v.harms && here.all >= few {
-		c.divide(now)
+		c.startSplit(now)
 		return
 	}
 	c.learned = m.from
-	onset, ill := c.sickened(now, c.limit, c.group.ills())
-	if !ill {
+	onset, found := c.findOnset(now, c.limit, c.group.countedSignals())
+	if !found {
 		if c.ramp(now) {
 			c.trust(now)
-			c.learned, c.rest.undone = m.from, 0
+			c.learned, c.backoff.takenBack = m.from, 0
 		}
 		return
 	}
@@ -113,6 +113,6 @@ func (c *class) shift(now time.Duration) {
 		c.trust(now)
 	case v.proof(&here, &there) >= likely:
 		c.onset = onset
-		c.leave(now, v.cures)
+		c.leave(now, v.improves)
 	}
 }

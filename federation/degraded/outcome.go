@@ -37,7 +37,7 @@ const (
 	Unauthorized
 	// NotFound is 404 or 410.
 	NotFound
-	// Throttled is 429. It may be a quota, so it makes no cluster ill.
+	// Throttled is 429. It may be a quota, so it makes no cluster unhealthy.
 	Throttled
 	// Rejected is any other status that blames the request.
 	Rejected
@@ -63,21 +63,21 @@ func OfStatus(status int) Outcome {
 	return Failed
 }
 
-// signs is a set of outcomes. The bit of pending stands for calls that are slow.
-type signs uint16
+// signals is a set of outcomes. The bit of pending stands for calls that are slow.
+type signals uint16
 
 const (
-	slowness signs = 1 << pending
-	failures signs = 1<<Failed | 1<<Dropped
-	silence  signs = 1 << Abandoned
-	statuses signs = 1<<Redirected | 1<<Unauthorized | 1<<NotFound | 1<<Throttled | 1<<Rejected
-	answers  signs = 1<<Served | 1<<Reached | statuses
+	slowness   signals = 1 << pending
+	failures   signals = 1<<Failed | 1<<Dropped
+	unanswered signals = 1 << Abandoned
+	statuses   signals = 1<<Redirected | 1<<Unauthorized | 1<<NotFound | 1<<Throttled | 1<<Rejected
+	answers    signals = 1<<Served | 1<<Reached | statuses
 )
 
-func (s signs) has(o Outcome) bool { return s&(1<<o) != 0 }
+func (s signals) has(o Outcome) bool { return s&(1<<o) != 0 }
 
-// cover says whether a call has one of the signs.
-func (s signs) cover(o Outcome, slow bool) bool {
+// cover says whether a call has one of the signals.
+func (s signals) cover(o Outcome, slow bool) bool {
 	return o != pending && s.has(o) || slow && s&slowness != 0
 }
 

@@ -60,7 +60,7 @@ func (t *Target) Counts(now time.Duration) (all []Count) {
 }
 
 func poolable(o Outcome) bool {
-	return o < outcomes && (answers | failures | silence | 1<<Canceled).has(o)
+	return o < outcomes && (answers | failures | unanswered | 1<<Canceled).has(o)
 }
 
 // Pool takes what the other gateways have counted in the last PoolEvery. Their calls only fill up the sample, so a

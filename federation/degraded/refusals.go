@@ -24,7 +24,7 @@ func (r *refusals) takes(now time.Duration, chance float64) bool {
 	switch r.awaitTrials(now); {
 	case r.state == OnTrial && now-r.since >= r.proof && r.accepted >= r.cfg.Streak:
 		r.latest = 0
-		r.comeBack(now)
+		r.startRamp(now)
 	case r.state == Shifting && r.ramp(now):
 		r.enter(now, Trusted)
 	}
@@ -59,7 +59,7 @@ func (t *Target) refused(began, now time.Duration) {
 		return
 	}
 	if !r.degraded() {
-		t.classes[0].overrules, t.classes[1].overrules = false, false
+		t.classes[0].ignoresRefusals, t.classes[1].ignoresRefusals = false, false
 		r.asked, r.found = now, max(0.5, float64(bits.OnesCount64(r.latest&(1<<r.cfg.Streak-1)))/float64(r.cfg.Streak))
 	}
 	r.begin(now)
@@ -70,24 +70,24 @@ func (t *Target) refused(began, now time.Duration) {
 	}
 }
 
-// overrule says whether the class takes a call although its target is held for refusals. It does while the others serve
+// takesDespiteRefusals says whether the class takes a call although its target is held for refusals. It does while the others serve
 // worse than it usually does: a quick refusal costs less than their answer.
-func (c *class) overrule(now time.Duration) bool {
-	if now-c.weighed >= reviewEvery && !c.degraded() {
-		c.weighed, c.limit = now, c.usual.limit()
+func (c *class) takesDespiteRefusals(now time.Duration) bool {
+	if now-c.refusalsReviewed >= reviewEvery && !c.degraded() {
+		c.refusalsReviewed, c.limit = now, c.baseline.limit()
 		there, _ := c.there(now-memory, now, maxCalls)
-		if n := c.norm(c.limit); n.unusual(&there, c.group.ills()|statuses, certain) != 0 {
-			c.overrules = true
+		if n := c.expectation(c.limit); n.unusual(&there, c.group.countedSignals()|statuses, certain) != 0 {
+			c.ignoresRefusals = true
 		}
 	}
-	if r := &c.target.refusals; c.overrules {
-		r.lasts = r.cfg.HoldMin
+	if r := &c.target.refusals; c.ignoresRefusals {
+		r.duration = r.cfg.HoldMin
 	}
-	return c.overruling()
+	return c.ignoringRefusals()
 }
 
-// overruling is false while the target refuses all calls: the next one is then asked in its own right, and may be left too.
-func (c *class) overruling() bool {
+// ignoringRefusals is false while the target refuses all calls: the next one is then asked in its own right, and may be left too.
+func (c *class) ignoringRefusals() bool {
 	r := &c.target.refusals
-	return c.overrules && !c.degraded() && !r.costly && bits.TrailingZeros64(^r.latest) < habit
+	return c.ignoresRefusals && !c.degraded() && !r.costly && bits.TrailingZeros64(^r.latest) < minSample
 }

@@ -10,8 +10,8 @@ type split struct {
 	step float64
 	// run counts the steps in one direction: away if it is positive.
 	run int
-	// calm is since when no side has been worse.
-	calm time.Duration
+	// stableSince is since when no side has been worse.
+	stableSince time.Duration
 	// offered is the part that has been given back since.
 	offered float64
 }
@@ -28,55 +28,55 @@ func (s *split) next(direction int) float64 {
 	return s.step * float64(direction)
 }
 
-// retreat ends a move that does not help as a whole. A severe illness is worth the search for a split.
-func (c *class) retreat(now time.Duration, v *verdict, other string) {
+// takeBack ends a move that does not help as a whole. A severe degradation is worth the search for a split.
+func (c *class) takeBack(now time.Duration, v *verdict, other string) {
 	switch {
 	case c.passOver(now, other):
-	case v.here.bad < 0.5 || v.spoils:
+	case v.here.bad < 0.5 || v.broken:
 		c.stay(now, v, other)
 	default:
-		c.divide(now)
+		c.startSplit(now)
 	}
 }
 
-// divide starts the search.
-func (c *class) divide(now time.Duration) {
+// startSplit starts the search.
+func (c *class) startSplit(now time.Duration) {
 	c.enter(now, Shifting)
-	c.part, c.move.from, c.move.split = min(c.part, 0.5), now+settle, split{step: 0.125, calm: now}
+	c.part, c.move.from, c.move.split = min(c.part, 0.5), now+settle, split{step: 0.125, stableSince: now}
 }
 
 // balance takes the next step, if it is due.
 func (c *class) balance(now time.Duration, v *verdict, here, there *tally, other string) {
 	m, s := c.move, &c.move.split
-	early := now < m.from+settle+defaultLimit+min(c.limit, noAnswer) || min(here.all, there.all) < habit/2 && now < m.from+c.cfg.HoldMax
+	early := now < m.from+settle+defaultLimit+min(c.limit, noAnswer) || min(here.all, there.all) < minSample/2 && now < m.from+c.cfg.HoldMax
 	overloaded := m.found.slow[Served] > 0 // only then can calls that come back do harm
-	urgent := v.spoils || v.harms && !overloaded
+	urgent := v.broken || v.harms && !overloaded
 	if early && (!urgent || here.all < few) {
 		return
 	}
 	switch m.from = now + settle; {
-	case urgent, !overloaded && v.illness == 0:
-		c.part, s.calm, m.from = c.part/2, now, now
+	case urgent, !overloaded && v.symptoms == 0:
+		c.part, s.stableSince, m.from = c.part/2, now, now
 	case v.harms:
-		c.part, s.calm = max(c.part+s.next(-1), c.part/2), now
-	case v.cures != 0 && s.offered > 0: // the queue has been growing for some offers, and takes a while to drain
-		c.part, s.calm, m.from = c.part+min(s.offered, few*minStep), now+2*c.cfg.HoldMax, m.from+2*settle
-	case v.cures != 0:
-		c.part, s.calm = c.part+s.next(1), now
+		c.part, s.stableSince = max(c.part+s.next(-1), c.part/2), now
+	case v.improves != 0 && s.offered > 0: // the queue has been growing for some offers, and takes a while to drain
+		c.part, s.stableSince, m.from = c.part+min(s.offered, few*minStep), now+2*c.cfg.HoldMax, m.from+2*settle
+	case v.improves != 0:
+		c.part, s.stableSince = c.part+s.next(1), now
 	case v.there.bad > 0: // both are as bad
 		c.part, s.run = c.part-minStep, 0
-	case now-s.calm >= c.cfg.HoldMax: // the illness may be over
-		step := max(minStep, s.offered/suspicious)
+	case now-s.stableSince >= c.cfg.HoldMax: // the degradation may be over
+		step := max(minStep, s.offered/minBad)
 		c.part, s.run, s.step, s.offered = c.part-step, 0, minStep, s.offered+step
 	}
-	if s.calm >= now {
+	if s.stableSince >= now {
 		s.offered = 0
 	}
 	switch {
 	case c.part >= 1:
 		c.onset, c.since = now-2*settle, now
-		c.leave(now, v.cures)
-	case c.part < minStep && v.illness == 0:
+		c.leave(now, v.improves)
+	case c.part < minStep && v.symptoms == 0:
 		c.trust(now)
 	case c.part < minStep:
 		c.stay(now, v, other)

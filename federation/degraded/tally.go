@@ -38,8 +38,8 @@ func (t *tally) add(calls []call, now, limit time.Duration) {
 
 func (t *tally) ended() int { return t.all - t.by[pending] }
 
-// showing is the calls that have one of the signs.
-func (t *tally) showing(s signs) ratio {
+// showing is the calls that have one of the signals.
+func (t *tally) showing(s signals) ratio {
 	bad, all := 0, t.ended()
 	for o := range outcomes {
 		if s.has(o) {

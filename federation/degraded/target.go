@@ -2,7 +2,7 @@ package degraded
 
 import "time"
 
-// State is how far a target is doubted; see the package's comment.
+// State is how far a target is trusted; see the package's comment.
 type State uint8
 
 // The states.
@@ -19,7 +19,7 @@ type Turn uint8
 
 // The turns.
 const (
-	// Own is a call that is meant for the target.
+	// Own is a call for which routing chose the target first.
 	Own Turn = iota
 	// Instead is a call that the targets before this one do not take.
 	Instead
@@ -49,9 +49,9 @@ func (t *Target) Takes(now time.Duration, turn Turn, k Kind, chance float64) boo
 	c, r := t.class(k.Write), &t.refusals
 	switch {
 	case turn == Fallback:
-		return c.part < 0.5 && (r.part < 0.5 || c.overruling())
+		return c.part < 0.5 && (r.part < 0.5 || c.ignoringRefusals())
 	case !r.takes(now, chance):
-		return c.overrule(now)
+		return c.takesDespiteRefusals(now)
 	case r.state == OnTrial:
 		return true
 	}
@@ -116,21 +116,21 @@ func (c Call) End(now time.Duration, o Outcome) {
 	}
 	if entry := c.class.log.find(c.began); c.sampled && entry != nil && entry.outcome != o && (entry.outcome == pending || o != Canceled && o != Declined && o != Void) {
 		c.class.log.end(entry, now, o)
-		c.class.noted(now, o)
+		c.class.countOutcome(now, o)
 	}
 	if o == Refused {
 		c.class.target.refused(c.began, now)
 	}
 }
 
-func (c *class) noted(now time.Duration, o Outcome) {
+func (c *class) countOutcome(now time.Duration, o Outcome) {
 	g := c.group
 	switch g.ended++; {
 	case answers.has(o):
 		c.target.served = now
 		g.served++
-		g.answers = g.answers || g.served >= habit
+		g.answers = g.answers || g.served >= minSample
 	case o != Canceled && o != Declined && o != Void:
-		g.served, c.alarmed = 0, true
+		g.served, c.newFailure = 0, true
 	}
 }

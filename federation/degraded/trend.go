@@ -10,7 +10,7 @@ import (
 func (c *class) limitFor(now time.Duration) time.Duration {
 	var slow []time.Duration
 	floor, limit := c.comparison.floor, defaultLimit
-	if c.strict && !c.usual.confirmed {
+	if c.strict && !c.baseline.confirmed {
 		floor = min(floor, limit)
 	}
 	for _, call := range c.log.since(c.onset) {
@@ -32,14 +32,14 @@ func (c *class) limitFor(now time.Duration) time.Duration {
 
 // trimOnset puts off the onset if most calls since are one run of bad ones. A stray bad call shortly before an outage
 // would make it seem partial.
-func (c *class) trimOnset(now time.Duration, illness signs) {
+func (c *class) trimOnset(now time.Duration, symptoms signals) {
 	calls, run := c.log.since(c.onset), 0
 	for i := len(calls) - 1; i >= 0; i-- {
 		switch waited, o := calls[i].at(now); {
-		case illness.cover(o, waited > c.limit):
+		case symptoms.cover(o, waited > c.limit):
 			run++
 		case o != pending && o != Void:
-			if run >= max(habit/2, i) {
+			if run >= max(minSample/2, i) {
 				c.onset = calls[i+1].began
 			}
 			return
@@ -47,14 +47,14 @@ func (c *class) trimOnset(now time.Duration, illness signs) {
 	}
 }
 
-// course looks at the calls with the illness. lull is the proof that they have stopped, on the scale of the G-test.
+// trend looks at the calls with the degradation. recovery is the proof that they have stopped, on the scale of the G-test.
 // alike is the client and path that they have in common: two such calls tell more than dozens that are picked at random.
-func (c *class) course(now time.Duration, illness signs) (lull float64, alike Kind) {
+func (c *class) trend(now time.Duration, symptoms signals) (recovery float64, alike Kind) {
 	var bad, own, all, run float64
 	for _, call := range c.log.since(c.onset) {
 		waited, o := call.at(now)
 		switch {
-		case illness.cover(o, waited > c.limit):
+		case symptoms.cover(o, waited > c.limit):
 			if bad, all, run = bad+1, all+run+1, 0; call.pooled {
 				continue
 			}
@@ -64,7 +64,7 @@ func (c *class) course(now time.Duration, illness signs) (lull float64, alike Ki
 			alike = alike.shared(call.kind)
 		case o == pending:
 			all, run = all+run, 0
-		case o != Void && (!call.pooled || illness&(slowness|silence) == 0 || now-call.began > noAnswer): // the others' quick calls are known sooner than their slow ones
+		case o != Void && (!call.pooled || symptoms&(slowness|unanswered) == 0 || now-call.began > noAnswer): // the others' quick calls are known sooner than their slow ones
 			run++
 		default:
 			all++
