@@ -44,8 +44,12 @@ func (c *class) stay(now time.Duration, v *verdict, other string) {
 	r.earliest, r.latest, r.tolerated = now+pause, now+maxBackoff, new(baseline)
 	r.veto = federation.Veto{Cluster: federation.ClusterName(other), Symptom: v.there.dominant.symptom(), Share: thousandths(v.dominantThere), TakenBack: c.degraded()}
 	r.notShared = c.degraded() || !v.shared
-	r.maybeWorkload = !c.baseline.known() || c.strict || !r.notShared && v.symptoms&^statuses == 0
-	c.baseline.confirmed = c.baseline.confirmed || r.maybeWorkload && !r.notShared && !v.failsOnlyHere && v.here.wrong < nearlyAll
+	sharedStatuses := !r.notShared && v.symptoms&^statuses == 0
+	r.maybeWorkload = !c.baseline.known() || c.strict || sharedStatuses
+	sameEverywhere, outage := !r.notShared && !v.failsOnlyHere, v.here.wrong >= nearlyAll
+	if r.maybeWorkload && sameEverywhere && !outage {
+		c.baseline.confirmed = true
+	}
 	c.trust(now)
 	c.learned = c.onset
 	c.learn(now, now)

@@ -50,10 +50,27 @@ func (c *class) compare(now time.Duration) {
 	v := c.weigh(&here, &there)
 	c.trimOnset(now, v.symptoms)
 	recovery, alike := c.trend(now, v.symptoms)
-	needed, noHelp, anomalous := c.needed(now, &v, &here), c.othersDoNotHelp(&v, &here, &there), there.showing(v.anomalies)
-	p.credit, p.pace, p.alike = 0, 0.5, Kind{}
+	needed, noHelp := c.needed(now, &v, &here), c.othersDoNotHelp(&v, &here, &there)
+	badThere := there.showing(v.anomalies).bad
+	var (
+		falseAlarm = v.symptoms == 0 && here.all >= few
+		// The calls that have raised the suspicion were picked for being bad, so those since must tell the same.
+		betterThere = v.proof(&here, &there) >= needed && v.proof(&fresh, &there) >= helpful*needed
+		warming     = noHelp && c.warms(now, &v, &there)
+		// The newest call here was good and some there were bad, so the next call may have something to lose.
+		riskyToDivert = recovery >= nearlyAll && v.here.bad >= helpful && badThere > 0 && (!noHelp || warming)
+		// Only one client's or path's calls were compared, and now others have the symptoms too.
+		spread      = p.picked != Kind{} && alike == Kind{}
+		failedThere = noHelp && badThere-float64(there.by[pending]) >= 2
+		exhausted   = there.all >= maxCalls/2
+		unreachable = there.all+there.open == 0 && p.diverted >= minBad
+		// Answers are right, so there is time to wait for more of them.
+		brieflySlow = v.symptoms == slowness && here.slow[Served] > 0 && here.showing(slowness).bad < minSample
+		persists    = fresh.all == 0 || fresh.showing(v.symptoms).bad > 0
+	)
+	p.credit, p.pace, p.alike = 0, 0.5, Kind{} // an empty case diverts nothing until the next review
 	switch {
-	case v.symptoms == 0 && here.all >= few: // a false alarm
+	case falseAlarm:
 		c.trust(now)
 		c.learned = c.onset
 		c.learn(now, now)
@@ -61,22 +78,28 @@ func (c *class) compare(now time.Duration) {
 		c.trust(now)
 	case recovery >= likely: // a fault that has passed would make any other target look better
 	case c.passOverNeighbors(now, &here, v.symptoms, noHelp):
-	// The calls that have raised the suspicion were picked for being bad, so those since must tell the same.
-	case v.proof(&here, &there) >= needed && v.proof(&fresh, &there) >= helpful*needed && c.group.mayDegrade(c.target):
+	case betterThere && c.group.mayDegrade(c.target):
 		c.leave(now, v.improves)
-	case recovery >= nearlyAll && v.here.bad >= helpful && anomalous.bad > 0 && (!noHelp || c.warms(now, &v, &there)): // the next call may have something to lose
-	case noHelp && p.picked != Kind{} && alike == Kind{}: // the degradation has spread beyond the calls that were compared
+	case riskyToDivert:
+	case noHelp && spread:
 		c.since, p.picked, p.diverted = now, Kind{}, 0
-	case noHelp && c.warms(now, &v, &there):
-		p.credit = min(minSample, 1+fresh.all+fresh.open-there.all) - there.open                       // as many stay, and show whether the degradation lasts
-		if p.pace = min(helpful*v.here.bad, minSample/c.pooledRate(now)); there.ended() >= minSample { // judge it anew
-			p.spent, p.diverted, c.since = p.spent+there.all+there.open, 0, now
-		}
-	case noHelp && anomalous.bad-float64(there.by[pending]) >= 2, there.all >= maxCalls/2, there.all+there.open == 0 && p.diverted >= minBad:
+	case warming:
+		c.warm(now, &v, &fresh, &there)
+	case failedThere, exhausted, unreachable:
 		c.refuse(now, &v, &there, other)
-	case v.symptoms == slowness && here.slow[Served] > 0 && here.showing(slowness).bad < minSample: // answers are right: no hurry
-	case !noHelp && (fresh.all == 0 || fresh.showing(v.symptoms).bad > 0):
+	case !noHelp && persists && !brieflySlow:
 		p.allow(&v, &fresh, &there, alike, c.pooledRate(now))
+	}
+}
+
+// warm diverts calls to others that may only be cold. As many calls stay, and show whether the degradation lasts.
+// The others are judged anew after each minSample calls.
+func (c *class) warm(now time.Duration, v *verdict, fresh, there *tally) {
+	p := &c.comparison
+	p.credit = min(minSample, 1+fresh.all+fresh.open-there.all) - there.open
+	p.pace = min(helpful*v.here.bad, minSample/c.pooledRate(now))
+	if there.ended() >= minSample {
+		p.spent, p.diverted, c.since = p.spent+there.all+there.open, 0, now
 	}
 }
 
@@ -111,9 +134,9 @@ func (c *class) needed(now time.Duration, v *verdict, here *tally) float64 {
 // enough: an idle cluster may fail its first call.
 func (c *class) othersDoNotHelp(v *verdict, here, there *tally) bool {
 	n, anomalous := c.expectation(c.limit), there.showing(v.anomalies)
-	doubtful := v.improves == v.symptoms && 2*v.there.bad > v.here.bad && v.proof(here, there) < 1
+	marginal := v.improves == v.symptoms && 2*v.there.bad > v.here.bad && v.proof(here, there) < 1
 	switch proof := anomalous.exceeds(n.showing(v.anomalies)); {
-	case v.improves != 0 && !doubtful, anomalous.bad < 2:
+	case v.improves != 0 && !marginal, anomalous.bad < 2:
 		return false
 	case v.harms, anomalous.bad >= minBad, proof >= conclusive:
 		return true
@@ -134,8 +157,9 @@ func (c *class) warms(now time.Duration, v *verdict, there *tally) bool {
 	if saved := (c.calls - c.backoff.untilCall) / backoffPerCall; v.shared || v.anomalies&^slowness == v.symptoms&^slowness {
 		allowed = min(allowed, saved)
 	}
-	free := v.here.wrong >= nearlyAll || v.there.wrong == 0 && there.slow[Served] > 0
-	return free && v.anomalies&(statuses|1<<Declined) == 0 && !c.group.Replicas && c.comparison.spent+there.all+there.open < allowed
+	nothingToLose := v.here.wrong >= nearlyAll || v.there.wrong == 0 && there.slow[Served] > 0
+	mayBeCold := v.anomalies&(statuses|1<<Declined) == 0
+	return nothingToLose && mayBeCold && !c.group.Replicas && c.comparison.spent+there.all+there.open < allowed
 }
 
 // refuse goes on to the others that have not been tried, or else ends the comparison.
@@ -145,7 +169,7 @@ func (c *class) refuse(now time.Duration, v *verdict, there *tally, other string
 	if !v.shared {                                                          // their anomaly may pass, and their good calls have helped
 		wasted = int(there.showing(v.anomalies).bad)
 	}
-	if v.failsOnlyHere { // a stall may have spoilt the comparison
+	if v.failsOnlyHere { // a stall may have distorted the comparison
 		wasted = min(wasted, 2)
 	}
 	if there.all == there.by[Declined] { // no call has been accepted there, so none has been lost
@@ -153,7 +177,8 @@ func (c *class) refuse(now time.Duration, v *verdict, there *tally, other string
 	}
 	p.spent, p.diverted = p.spent+wasted, 0
 	// A degradation that two clusters share is worth only a few more calls.
-	worthMore := v.harms || v.anomalies != v.symptoms || len(c.tried) < few-1 && (v.here.bad >= nearlyAll || there.all <= minBad)
+	otherCause, cheap := v.harms || v.anomalies != v.symptoms, v.here.bad >= nearlyAll || there.all <= minBad
+	worthMore := otherCause || cheap && len(c.tried) < few-1
 	if !worthMore || !c.passOver(now, other) {
 		c.stay(now, v, other)
 	}

@@ -14,16 +14,7 @@ func (c *class) detect(now time.Duration) {
 	if c.backoff.review(now, c.calls); c.target.refusals.part == 1 || c.follow(now) {
 		return
 	}
-	limit := c.reference().limit()
-	c.strict = c.strict && c.backoff.tolerated != nil
-	onset, found := c.findOnset(now, limit, g.countedSignals())
-	if o := g.policy.Objectives; !found && (o != federation.Objectives{} || !c.baseline.confirmed) && c.backoff.tolerated == nil {
-		c.strict = true
-		onset, found = c.findOnset(now, cmp.Or(o.LatencyP99, defaultLimit), failures|unanswered)
-		c.strict = found
-	} else if found {
-		c.strict = false
-	}
+	onset, found := c.findDegradation(now)
 	if !found {
 		c.learn(max(c.learnUntil(now), now-memory/2), now)
 		return
@@ -34,6 +25,22 @@ func (c *class) detect(now time.Duration) {
 	if !g.policy.Off && !compared && g.mayDegrade(c.target) && (c.hasOthers() || len(g.targets) == 1) {
 		c.suspect(now, onset, c.baseline.limit())
 	}
+}
+
+// findDegradation tests the newest calls against the baseline, and then against what a baseline may have.
+func (c *class) findDegradation(now time.Duration) (onset time.Duration, found bool) {
+	objectives, backingOff := c.group.policy.Objectives, c.backoff.tolerated != nil
+	c.strict = c.strict && backingOff
+	if onset, found = c.findOnset(now, c.reference().limit(), c.group.countedSignals()); found {
+		c.strict = false
+		return onset, true
+	}
+	if backingOff || c.baseline.confirmed && objectives == (federation.Objectives{}) {
+		return 0, false
+	}
+	c.strict = true
+	onset, c.strict = c.findOnset(now, cmp.Or(objectives.LatencyP99, defaultLimit), failures|unanswered)
+	return onset, c.strict
 }
 
 // reference is the baseline that the newest calls are tested against.
@@ -92,7 +99,10 @@ func (c *class) findOnset(now, limit time.Duration, among signals) (onset time.D
 	test := func(o Outcome, began time.Duration, all, margin float64) {
 		bad[o]++
 		r, lasted := ratio{bad[o], all}, now-began >= span
-		if r.bad < few || !lasted && (r.bad < least || o == pending) || helpful*r.share() < n.of[o].share() && r.bad < r.all || r.share() < n.of[o].share()+margin {
+		enough := r.bad >= few && (lasted || r.bad >= least && o != pending)
+		expected := n.of[o].share()
+		risen := r.share() >= expected+margin && (helpful*r.share() >= expected || r.bad >= r.all)
+		if !enough || !risen {
 			return
 		}
 		proof := r.exceeds(n.of[o])
@@ -140,7 +150,9 @@ func (c *class) follow(now time.Duration) bool {
 	t.add(c.log.since(onset), now, s.limit)
 	n, same := c.expectation(s.limit), s.move.symptoms
 	r := t.showing(same)
-	if r.exceeds(n.showing(same)) < likely || r.share() < s.move.found.showing(same).share()/2 || t.showing(same&^slowness).bad == 0 && r.bad < few {
+	asBad := r.exceeds(n.showing(same)) >= likely && r.share() >= s.move.found.showing(same).share()/2
+	brieflySlow := t.showing(same&^slowness).bad == 0 && r.bad < few
+	if !asBad || brieflySlow {
 		return false
 	}
 	if c.state == Trusted {

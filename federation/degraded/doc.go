@@ -1,15 +1,30 @@
 // Package degraded finds the targets that serve worse than they usually do, and moves their calls for as long as that
 // beats staying. A Group holds the targets that can serve the same calls: the clusters of a service port, or its pods.
 //
-// The reads and the writes of a target each go through these states:
+// The reads and the writes of a target are each a class, which goes through these states:
 //
-//	Trusted    It takes its calls, and learns its baseline. Calls that are clearly worse make it Suspected (suspect.go).
-//	Suspected  A few of its calls go elsewhere, and both sides are compared (compare.go, verdict.go). If the others
-//	           do not help, it is Trusted again, and further comparisons wait (rest.go). Clusters whose own calls
-//	           show the same degradation are left out (neighbors.go).
+//	           calls are worse than the baseline
+//	Trusted ------------------------------------> Suspected
+//	 ^   ^                                         |    |
+//	 |   +---- recovered, or no other is better ---+    | another is clearly better
+//	 |                                                  v
+//	 | ramp or    +--------- degraded again ---------> Held <-------+
+//	 | split      |                                     |           | a trial
+//	 | has ended  |                      the hold ends  v           | fails
+//	 +------- Shifting <------ trials succeed ------ OnTrial -------+
+//
+// A move whose calls fare no better elsewhere ends early. From Held or OnTrial the class then becomes Suspected, to
+// compare the next target, or Shifting, to search for a split, or Trusted.
+//
+//	Trusted    It takes its calls, and learns its baseline (detect.go).
+//	Suspected  A few of its calls go elsewhere, and both sides are compared (compare.go, verdict.go). Clusters whose own
+//	           calls show the same symptoms are left out (neighbors.go). A refused move starts a backoff (backoff.go).
 //	Held       All of its calls go elsewhere, and are judged there (move.go).
-//	OnTrial    Single calls test it. A bad one holds it again, and enough good ones start the way back.
+//	OnTrial    Single calls test it (trial.go).
 //	Shifting   A part of its calls goes elsewhere: on the way back, or because the others cannot take all (split.go).
+//
+// "Here" is the class under review, and "there" the others. A signal is an outcome or slowness, and a symptom is a
+// signal that is more frequent here than in the baseline. A proof is the statistic of a G-test.
 //
 // The package owns these decisions. It leaves to its callers what a call's outcome is, which targets are allowed, and
 // the order of the others. It has no clock, lock or randomness: a Group and its Targets belong to one goroutine at a time.

@@ -70,7 +70,8 @@ func (c *class) evidence(now time.Duration) (d federation.Degradation) {
 		return d
 	}
 	vetoed := c.backoff.veto.Cluster != "" && now < c.backoff.latest
-	if d = c.outage(now); d.IsZero() && vetoed && c.backoff.notShared && (!c.backoff.maybeWorkload || c.group.policy.Objectives != federation.Objectives{}) {
+	ownFault := c.backoff.notShared && (!c.backoff.maybeWorkload || c.group.policy.Objectives != federation.Objectives{})
+	if d = c.outage(now); d.IsZero() && vetoed && ownFault {
 		n, here := c.expectation(c.limit), c.here(now-noAnswer, now)
 		if symptoms := n.unusual(&here, c.group.countedSignals(), likely); symptoms != 0 {
 			d = c.finding(&here, symptoms)
@@ -98,7 +99,9 @@ func (c *class) outage(now time.Duration) federation.Degradation {
 	var by [outcomes]int
 	all, calls := 0, c.log.since(now-noAnswer-hung)
 	for i := len(calls) - 1; i >= 0 && all < minSample; i-- {
-		if call := &calls[i]; call.outcome != Void && !call.pooled && (call.outcome != pending || now-call.began > hung && call.began > c.target.served) {
+		call := &calls[i]
+		hangs := now-call.began > hung && call.began > c.target.served
+		if call.outcome != Void && !call.pooled && (call.outcome != pending || hangs) {
 			by[call.outcome]++
 			all++
 		}

@@ -2,7 +2,7 @@ package degraded
 
 import "time"
 
-// hold is the way of a target that is left: Held, OnTrial, and back by a ramp. Its owner judges the trials.
+// hold takes an ejected target through Held and OnTrial, and back by a ramp. Its owner judges the trials.
 type hold struct {
 	cfg   *Config
 	state State

@@ -42,7 +42,9 @@ func (c *class) reviewHold(now time.Duration) {
 		var other string
 		there, other = c.there(m.from, now, n)
 		v = c.weigh(&m.found, &there)
-		if m.symptoms |= v.improves; v.harms || v.there.bad >= nearlyAll*v.here.bad && v.there.wrong >= nearlyAll*v.here.wrong && v.there.bad*float64(there.all) >= minSample/2 {
+		m.symptoms |= v.improves
+		asBad := v.there.bad >= nearlyAll*v.here.bad && v.there.wrong >= nearlyAll*v.here.wrong
+		if v.harms || asBad && v.there.bad*float64(there.all) >= minSample/2 {
 			c.takeBack(now, &v, other)
 			return
 		}
@@ -53,33 +55,6 @@ func (c *class) reviewHold(now time.Duration) {
 	}
 	if c.awaitTrials(now); c.state == OnTrial {
 		c.judgeTrials(now, v.there.bad)
-	}
-}
-
-// judgeTrials tests whether the trials are as the degradation was, or as usual. It assumes a milder degradation than was found,
-// which is an estimate, and allows for a rare bad call of a recovered target.
-func (c *class) judgeTrials(now time.Duration, badThere float64) {
-	m, n, trials := c.move, c.expectation(c.limit), c.here(c.since, now)
-	baseline := c.baseline.expectation(c.limit, minSample)
-	s := m.symptoms | baseline.unusual(&trials, c.group.countedSignals(), certain)
-	found := max(m.found.showing(s).share(), minWrong)
-	well := min(max(n.showing(s).share(), minWrong*found), helpful*found)
-	found = well + helpful*(found-well)
-	r := trials.showing(s)
-	var latest tally
-	latest.add(newest(c.log.since(c.since), minSample/2), now, c.limit)
-	switch {
-	case r.favors(found, well) >= few, latest.showing(s).bad >= few && latest.showing(s).exceeds(ratio{well * maxCalls, maxCalls}) >= certain:
-		c.begin(now)
-	case r.favors(well, found) >= likely && badThere >= found/2 && m.found.by[Served] == 0: // it was down and not overloaded, so it needs no ramp
-		c.trust(now)
-	case r.favors(well, found) >= certain && badThere >= found/2:
-		c.startSplit(now)
-	case now-c.since >= c.proof && (r.favors(well, found) >= certain || r.all >= few*minSample), c.sibling().returned > m.left && r.bad == 0 && r.all > 0:
-		m.from = now
-		c.startRamp(now)
-	case float64(trials.open+trials.by[pending]) <= (r.all-r.bad)/2+minSample*n.of[pending].share():
-		m.trialShare = min(1, badThere+trialShare*min(1+r.all-r.bad, minBad), min(1+r.all-r.bad, few)/c.pooledRate(now))
 	}
 }
 

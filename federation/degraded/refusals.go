@@ -55,7 +55,9 @@ func (r *refusals) refuse() bool {
 // refused takes the refusal of a call that began at a time.
 func (t *Target) refused(began, now time.Duration) {
 	r := &t.refusals
-	if r.costly = now-began > minLimit; r.degraded() && began < r.since || !r.refuse() || !t.group.mayDegrade(t) { // what began before a hold says nothing new
+	r.costly = now-began > minLimit
+	beforeHold := r.degraded() && began < r.since // such a call says nothing new
+	if beforeHold || !r.refuse() || !t.group.mayDegrade(t) {
 		return
 	}
 	if !r.degraded() {

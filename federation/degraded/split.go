@@ -48,10 +48,11 @@ func (c *class) startSplit(now time.Duration) {
 // balance takes the next step, if it is due.
 func (c *class) balance(now time.Duration, v *verdict, here, there *tally, other string) {
 	m, s := c.move, &c.move.split
-	early := now < m.from+settle+defaultLimit+min(c.limit, noAnswer) || min(here.all, there.all) < minSample/2 && now < m.from+c.cfg.HoldMax
+	settling := now < m.from+settle+defaultLimit+min(c.limit, noAnswer)
+	fewCalls := min(here.all, there.all) < minSample/2 && now < m.from+c.cfg.HoldMax
 	overloaded := m.found.slow[Served] > 0 // only then can calls that come back do harm
 	urgent := v.broken || v.harms && !overloaded
-	if early && (!urgent || here.all < few) {
+	if (settling || fewCalls) && (!urgent || here.all < few) {
 		return
 	}
 	switch m.from = now + settle; {

@@ -114,7 +114,8 @@ func (c Call) End(now time.Duration, o Outcome) {
 	if o == Abandoned && now-c.began < Impatient {
 		o = Canceled
 	}
-	if entry := c.class.log.find(c.began); c.sampled && entry != nil && entry.outcome != o && (entry.outcome == pending || o != Canceled && o != Declined && o != Void) {
+	replaces := o != Canceled && o != Declined && o != Void
+	if entry := c.class.log.find(c.began); c.sampled && entry != nil && entry.outcome != o && (entry.outcome == pending || replaces) {
 		c.class.log.end(entry, now, o)
 		c.class.countOutcome(now, o)
 	}

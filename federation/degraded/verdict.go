@@ -10,7 +10,7 @@ type verdict struct {
 	// improves is the signals of the degradation that are clearly rarer there, while nothing is worse. Zero says that a move does not help.
 	improves signals
 	// harms says that there are more wrong calls there, or more bad ones. Speed never makes up for a wrong answer.
-	// broken says that no queue explains that.
+	// broken says that overload does not explain the harm, so a smaller share would not help.
 	harms, broken bool
 	// shared says that the others have the degradation too, or have had no calls.
 	shared bool
@@ -41,12 +41,18 @@ func (c *class) weigh(here, there *tally) (v verdict) {
 		proven.wrong = n.cost(there, n.unusual(there, counted, certain)).wrong
 	}
 	v.hanging = v.symptoms&unanswered != 0 && there.by[pending] > 0 && there.slow[Served] == 0
+	var (
+		worse       = nearlyAll*proven.wrong > v.here.wrong+minWrong/2 || nearlyAll*proven.bad > v.here.bad+minWrong/2
+		queuesThere = v.there.dominant == pending || v.there.dominant == Abandoned && (there.slow[Served] > 0 || v.there.bad >= nearlyAll)
+		fewerBad    = v.there.bad < helpful*v.here.bad && v.there.wrong <= v.here.wrong+minWrong/2
+		fewerWrong  = v.there.wrong < helpful*v.here.wrong && nearlyAll*v.there.bad <= v.here.bad
+	)
 	switch {
-	case nearlyAll*proven.wrong > v.here.wrong+minWrong/2 || nearlyAll*proven.bad > v.here.bad+minWrong/2:
-		v.harms, v.broken = true, v.there.dominant != pending && (v.there.dominant != Abandoned || there.slow[Served] == 0 && v.there.bad < nearlyAll)
-	case v.there.bad < helpful*v.here.bad && v.there.wrong <= v.here.wrong+minWrong/2:
+	case worse:
+		v.harms, v.broken = true, !queuesThere
+	case fewerBad:
 		v.improves = v.symptoms
-	case v.there.wrong < helpful*v.here.wrong && nearlyAll*v.there.bad <= v.here.bad && there.ended() > 0 && !v.hanging:
+	case fewerWrong && there.ended() > 0 && !v.hanging:
 		v.improves = v.symptoms &^ slowness
 	}
 	return v

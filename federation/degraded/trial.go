@@ -1,0 +1,47 @@
+package degraded
+
+import "time"
+
+// judgeTrials tests whether the trials are as the degradation was, or as the baseline. badThere is the share of the moved
+// calls that are bad.
+func (c *class) judgeTrials(now time.Duration, badThere float64) {
+	m, n, trials := c.move, c.expectation(c.limit), c.here(c.since, now)
+	learned := c.baseline.expectation(c.limit, minSample)
+	s := m.symptoms | learned.unusual(&trials, c.group.countedSignals(), certain)
+	healthy, unhealthy := c.hypotheses(&n, s)
+	var latest tally
+	latest.add(newest(c.log.since(c.since), minSample/2), now, c.limit)
+	var (
+		r, recent       = trials.showing(s), latest.showing(s)
+		good            = r.all - r.bad
+		recovery        = r.favors(healthy, unhealthy)
+		stillDegraded   = r.favors(unhealthy, healthy) >= few
+		degradedAgain   = recent.bad >= few && recent.exceeds(ratio{healthy * maxCalls, maxCalls}) >= certain
+		urgent          = badThere >= unhealthy/2
+		wasDown         = m.found.by[Served] == 0 // and not overloaded, so it needs no ramp
+		proven          = now-c.since >= c.proof && (recovery >= certain || r.all >= few*minSample)
+		siblingReturned = c.sibling().returned > m.left && r.bad == 0 && r.all > 0
+		fewWaiting      = float64(trials.open+trials.by[pending]) <= good/2+minSample*n.of[pending].share()
+	)
+	switch {
+	case stillDegraded, degradedAgain:
+		c.begin(now)
+	case urgent && wasDown && recovery >= likely:
+		c.trust(now)
+	case urgent && recovery >= certain:
+		c.startSplit(now)
+	case proven, siblingReturned:
+		m.from = now
+		c.startRamp(now)
+	case fewWaiting:
+		m.trialShare = min(1, badThere+trialShare*min(1+good, minBad), min(1+good, few)/c.pooledRate(now))
+	}
+}
+
+// hypotheses are the shares of bad trials at a target that has recovered, and at one that has not. The first allows for a
+// rare bad call. The second is milder than what was found, which is an estimate.
+func (c *class) hypotheses(n *expectation, s signals) (healthy, unhealthy float64) {
+	found := max(c.move.found.showing(s).share(), minWrong)
+	healthy = min(max(n.showing(s).share(), minWrong*found), helpful*found)
+	return healthy, healthy + helpful*(found-healthy)
+}
