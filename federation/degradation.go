@@ -6,10 +6,12 @@ import (
 )
 
 // DegradedPolicy says when the calls of one service count as bad enough to compare clusters.
-// The zero value compares gross cases.
+// The zero value is DegradedMove without objectives.
 type DegradedPolicy struct {
 	// Off keeps traffic where the route sends it, however it is served there. Calls are still judged and reported.
 	Off bool `json:",omitempty"`
+	// FailuresOnly is DegradedMoveOnFailure: other symptoms are only reported.
+	FailuresOnly bool `json:",omitempty"`
 	// Objectives tighten the thresholds, and never loosen them.
 	Objectives Objectives `json:",omitzero"`
 }
@@ -27,6 +29,8 @@ const (
 	SymptomSlow Symptom = "Slow"
 	// SymptomDifferent is statuses that the service does not usually give, such as 404 in place of 200.
 	SymptomDifferent Symptom = "Different"
+	// SymptomIdle is open TCP connections on which neither side has sent a byte.
+	SymptomIdle Symptom = "Idle"
 	// SymptomLoss is packets that the network path loses.
 	SymptomLoss Symptom = "Loss"
 	// SymptomQueueing is probes that wait on the network path, or data that makes no progress there.
@@ -50,6 +54,24 @@ type Degradation struct {
 	Only CallClass `json:",omitempty"`
 	// Veto says why the calls stay; zero if they move, or if no other cluster has been tried.
 	Veto Veto `json:",omitzero"`
+	// Needs is the setting without which the symptom moves no call; empty if none is missing.
+	Needs MoveSetting `json:",omitempty"`
+}
+
+// MoveSetting is a setting of a policy that lets more symptoms move calls than the default does.
+type MoveSetting string
+
+// The settings, as a policy writes them.
+const (
+	NeedsLatencyP99      MoveSetting = "objectives.latencyP99"
+	NeedsLowerLatencyP99 MoveSetting = "a lower objectives.latencyP99"
+	NeedsFailureCodes    MoveSetting = "failureCodes"
+	NeedsMove            MoveSetting = "degraded: Move"
+)
+
+// Advisory says that the calls have changed, but do not fail. Only the service's owner knows whether that is a fault.
+func (d Degradation) Advisory() bool {
+	return d.Needs != "" && d.Symptom != SymptomFailed && d.Symptom != SymptomAbandoned
 }
 
 // CallClass is a part of a service's calls that is judged and moved by itself.
@@ -91,6 +113,9 @@ func (d Degradation) String() string {
 	if d.Only != "" {
 		here += " (only " + string(d.Only) + ")"
 	}
+	if d.Needs != "" {
+		return here + "; a move needs " + string(d.Needs)
+	}
 	if d.Other == "" && d.Veto.Cluster != "" {
 		return here + ", and no other cluster is known to do better; " + d.Veto.String()
 	}
@@ -116,6 +141,8 @@ func (d Degradation) what() string {
 		return "slower than " + d.Limit.String()
 	case SymptomDifferent:
 		return "got an unusual status"
+	case SymptomIdle:
+		return "of connections carry no byte"
 	case SymptomLoss:
 		return "of packets lost"
 	case SymptomQueueing:

@@ -129,7 +129,7 @@ type Rules struct {
 	HTTP HTTPPolicy
 	// SilenceTimeout is how long open connections outlive a silent path; 0 is DefaultSilenceTimeout.
 	SilenceTimeout time.Duration
-	// Degraded says what becomes of the traffic of a degraded target; empty is DegradedMove.
+	// Degraded says what becomes of the traffic of a degraded target; empty leaves that to a broader policy, or is DegradedMoveOnFailure.
 	Degraded DegradedAction `json:",omitempty"`
 	// FailureCodes are further HTTP statuses that count as failures when clusters are compared.
 	FailureCodes []int `json:",omitempty"`
@@ -140,11 +140,16 @@ type DegradedAction string
 
 // The choices of DegradedAction.
 const (
-	// DegradedMove sends it to the cluster that does better. The default.
+	// DegradedMoveOnFailure sends it to a cluster that does better, once failures have risen. The default.
+	DegradedMoveOnFailure DegradedAction = "MoveOnFailure"
+	// DegradedMove does so for slowness and unusual statuses too.
 	DegradedMove DegradedAction = "Move"
 	// DegradedReport shows the evidence, and leaves the traffic where it is.
 	DegradedReport DegradedAction = "Report"
 )
+
+// Moves says whether the action is written, and is one of the two that move traffic.
+func (a DegradedAction) Moves() bool { return a == DegradedMove || a == DegradedMoveOnFailure }
 
 // DefaultSilenceTimeout outlasts TCP's retransmissions after a pause of 5 s.
 const DefaultSilenceTimeout = 10 * time.Second
@@ -248,8 +253,16 @@ func (p PartitionPolicy) Or() PartitionPolicy {
 }
 
 // SameRules says whether two policies ask the same of a target, so that their authors
-// are co-authors.
+// are co-authors. One that leaves Degraded empty agrees with both ways to move.
 func (r Rules) SameRules(o Rules) bool {
+	if r.Degraded == "" && o.Degraded.Moves() || o.Degraded == "" && r.Degraded.Moves() {
+		r.Degraded = o.Degraded
+	}
+	return r.Identical(o)
+}
+
+// Identical says whether replacing the rules by the others changes nothing.
+func (r Rules) Identical(o Rules) bool {
 	return reflect.DeepEqual(r.canonical(), o.canonical())
 }
 
@@ -259,7 +272,6 @@ func (r Rules) canonical() Rules {
 	r.BeyondLatency = cmp.Or(r.BeyondLatency, BeyondShed)
 	r.Mode, r.Priority = cmp.Or(r.Mode, ModeAutomatic), cmp.Or(r.Priority, PriorityNormal)
 	r.FailureCodes = slices.Compact(slices.Sorted(slices.Values(r.FailureCodes)))
-	r.Degraded = cmp.Or(r.Degraded, DegradedMove)
 	r.Regions, r.Weights = orNil(r.Regions), orNil(r.Weights)
 	r.Clusters, r.ClusterWeights = orNil(r.Clusters), orNil(r.ClusterWeights)
 	r.HTTP = r.HTTP.Canonical()
@@ -277,7 +289,7 @@ func orNil[T any](s []T) []T {
 
 // Same says whether two versions ask the same of the same targets.
 func (v PolicyVersion) Same(o PolicyVersion) bool {
-	return slices.Equal(v.Targets, o.Targets) && v.Scope == o.Scope && maps.Equal(v.Labels, o.Labels) && v.SameRules(o.Rules)
+	return slices.Equal(v.Targets, o.Targets) && v.Scope == o.Scope && maps.Equal(v.Labels, o.Labels) && v.Identical(o.Rules)
 }
 
 // RolloutPlan is how a change of a policy comes into force: in waves, each watched for a

@@ -45,6 +45,8 @@ func (r Rules) Words() []string {
 	say(r.Spill.Dwell > 0, "comes back after %s", r.Spill.Dwell)
 	say(r.Mode != ModeAutomatic, "mode %s", r.Mode)
 	say(r.Degraded == DegradedReport, "degraded clusters keep their traffic")
+	say(r.Degraded == DegradedMove, "slowness and unusual statuses move traffic too")
+	say(r.Degraded == DegradedMoveOnFailure, "only failures move traffic")
 	say(len(r.FailureCodes) > 0, "the statuses %v count as failures", r.FailureCodes)
 	out = append(out, r.Residency.Words()...)
 	say(r.Objectives.Availability > 0, "availability %s", strconv.FormatFloat(float64(r.Objectives.Availability)/1e4, 'f', -1, 64)+"%")

@@ -66,6 +66,7 @@ type httpExport struct {
 	appProtocol   string   // default "http"
 	policy        federation.HTTPPolicy
 	degraded      federation.DegradedPolicy
+	ejection      table.PodPolicy
 	affinity      bool
 	proxyProtocol bool
 	configure     func(*gateway.Config) // of every gateway; may be nil
@@ -95,7 +96,7 @@ func (at placement) imports(t *testing.T, e httpExport) *httpImport {
 	route := table.Route{Port: port, AppProtocol: cmp.Or(e.appProtocol, "http"), Affinity: e.affinity, HTTP: e.policy, Degraded: e.degraded}
 	serve := func(n *node, pods []string, share uint16) {
 		n.publish(t, func(x *table.Table) {
-			x.Served[port] = table.Served{Port: port, Endpoints: slices.Sorted(slices.Values(pods)), HTTP: federation.IsHTTP(route.AppProtocol), Affinity: e.affinity, ProxyProtocol: e.proxyProtocol}
+			x.Served[port] = table.Served{Port: port, Endpoints: slices.Sorted(slices.Values(pods)), HTTP: federation.IsHTTP(route.AppProtocol), Affinity: e.affinity, ProxyProtocol: e.proxyProtocol, Degraded: e.ejection}
 		})
 		route.Tiers = append(route.Tiers, table.Tier{Region: federation.Region(n.cluster), Targets: []table.Target{{Cluster: n.cluster, Weight: 1, Share: share}}})
 	}

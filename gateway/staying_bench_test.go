@@ -37,6 +37,7 @@ type stayingFlaw struct {
 type stayingWorkload struct {
 	preferred, standby stayingFlaw
 	every, deadline    time.Duration
+	p99                time.Duration // the policy's objective
 	posts, searches    float64
 	// The goals, in percent. Without mostBad, the goal is within 3 points of staying.
 	mostBad, mostMoved float64
@@ -46,6 +47,7 @@ type stayingWorkload struct {
 func TestBenchStaying(t *testing.T) {
 	const ok, failed, quick, forever = http.StatusOK, http.StatusInternalServerError, time.Millisecond, time.Hour
 	post := func(c stayingCall) bool { return c.Method == http.MethodPost }
+	t.Run("four-workers", benchFourWorkers)
 	onePod := func(c stayingCall) bool { return c.pod == 0 }
 	for name, w := range map[string]stayingWorkload{
 		"slow-404": {preferred: stayingFlaw{ok, 1500 * time.Millisecond, nil}, standby: stayingFlaw{http.StatusNotFound, quick, nil}},
@@ -55,7 +57,7 @@ func TestBenchStaying(t *testing.T) {
 			standby: stayingFlaw{failed, quick, post}, posts: 0.4, searches: 0.15},
 		"hang-cold": {preferred: stayingFlaw{ok, forever, nil}, standby: stayingFlaw{ok, 2 * time.Second, func(c stayingCall) bool { return c.nth <= 60 }},
 			deadline: time.Second, mostBad: 10},
-		"slow-700ms":   {preferred: stayingFlaw{ok, 700 * time.Millisecond, nil}, deadline: 500 * time.Millisecond, mostBad: 10},
+		"slow-700ms":   {preferred: stayingFlaw{ok, 700 * time.Millisecond, nil}, deadline: 500 * time.Millisecond, p99: 500 * time.Millisecond, mostBad: 10},
 		"writes-fail":  {preferred: stayingFlaw{failed, quick, post}, posts: 0.05, mostBad: 2.5},
 		"hang-quiet":   {preferred: stayingFlaw{ok, forever, nil}, every: time.Second, mostBad: 15},
 		"flaps":        {preferred: stayingFlaw{failed, quick, func(c stayingCall) bool { return c.since%(25*time.Second) < 8*time.Second }}},
@@ -71,6 +73,32 @@ func TestBenchStaying(t *testing.T) {
 				t.Error("a goal is missed")
 			}
 		})
+	}
+}
+
+// benchFourWorkers measures the time that workers lose to a hang if each waits up to 10 s for its answer.
+func benchFourWorkers(t *testing.T) {
+	t.Parallel()
+	const workers, timeout, until = 4, 10 * time.Second, 90 * time.Second
+	b := throughPair.brownout(t, hangsOnRequests, httpExport{degraded: byDefault})
+	onset := time.Now().Add(stayingWell)
+	time.AfterFunc(stayingWell, func() { b.near.ill.Store(true) })
+	var all sync.WaitGroup
+	var lost atomic.Int64
+	for range workers {
+		all.Go(func() {
+			for began := time.Since(onset); began < until; began = time.Since(onset) {
+				if b.post(t.Context(), "/", timeout); time.Since(onset)-began >= timeout {
+					lost.Add(int64(max(0, min(began+timeout, until)-max(began, stayingGrace))))
+				}
+				linger(t.Context(), 20*time.Millisecond)
+			}
+		})
+	}
+	all.Wait()
+	percent := 100 * float64(lost.Load()) / float64(workers*(until-stayingGrace))
+	if fmt.Printf("%-17s bad %5.1f %% of their time by default\n", "four-workers", percent); percent > 25 {
+		t.Error("a goal is missed")
 	}
 }
 
@@ -107,7 +135,7 @@ func (w stayingWorkload) start(t *testing.T, report bool) <-chan stayingResult {
 	b := &brownout{client: &http.Client{Timeout: 3 * time.Second, Transport: &http.Transport{MaxIdleConnsPerHost: 100}}}
 	t.Cleanup(b.client.CloseIdleConnections)
 	b.httpImport = throughPair.imports(t, httpExport{pods: w.preferred.pods(t, &onset, &near), spare: w.standby.pods(t, &onset, &far),
-		degraded: federation.DegradedPolicy{Off: report}})
+		degraded: federation.DegradedPolicy{Off: report, FailuresOnly: true, Objectives: federation.Objectives{LatencyP99: w.p99}}})
 	onset.Store(new(time.Now().Add(stayingWell)))
 	result := make(chan stayingResult, 1)
 	go func() {

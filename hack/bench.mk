@@ -16,13 +16,10 @@ bench-failover: build proxies ## failover time that clients see, compared with h
 	@go test -tags bench -count=1 -v -timeout 60m ./e2e/failoverbench -run '^TestBench($(or $(RUN),Failover|Outbound|Busy|FalseMoves))$$/$(FAULT)' -args -out "$(CURDIR)/out/bench" -runs $(or $(RUNS),30) | $(GOSSIP_LINES)
 	@go test -tags bench -count=1 -v ./e2e/failoverbench -run '^TestFailoverFigures$$' -args -out "$(CURDIR)/out/bench" | $(GOSSIP_LINES)
 
-# Virtual time. FLAGS= goes to the test (-first-seed 0 -worlds 500 -each). RELEASE=0.4.0 judges that release's rule instead.
-REGRET = federation/internal/regret
+# Virtual time. FLAGS= goes to the test (-first-seed 0 -worlds 500 -each).
 .PHONY: bench-regret
 bench-regret: prerequisites ## compare the moves away from degraded clusters with staying, and with the best split, in 2,000 generated worlds
-	@$(if $(RELEASE),old=$$(mktemp -d) && trap 'rm -rf "$$old"' EXIT && git archive "$$(awk '$$2 == "$(RELEASE)" {print $$1}' hack/releases)" go.mod go.sum federation | tar -xC "$$old" && \
-	  cp -r $(REGRET) "$$old/$(REGRET)" && cd "$$old" && cp $(REGRET)/testdata/adapter-$(RELEASE).go $(REGRET)/adapter.go &&) \
-	  go test -tags bench -count=1 -v -timeout 30m ./$(REGRET) -run '^TestBenchRegret$$' -args $(FLAGS)
+	@go test -tags bench -count=1 -v -timeout 30m ./federation/internal/regret -run '^TestBenchRegret$$' -args $(FLAGS)
 
 .PHONY: bench-tenants
 bench-tenants: build ## one namespace's failed calls and p99 while another is at each limit of two real gateways; RUN= selects
@@ -30,7 +27,7 @@ bench-tenants: build ## one namespace's failed calls and p99 while another is at
 
 .PHONY: bench-staying
 bench-staying: prerequisites ## bad calls on real gateways with and without moves, where the standby is flawed or the illness is mild; RUN= selects
-	@go test -tags bench -count=1 -v -parallel 10 ./gateway -run '^TestBenchStaying$$/($(RUN))' | grep --line-buffered -E ' bad |staying_bench|^ *(--- FAIL|FAIL|ok|panic)'
+	@go test -tags bench -count=1 -v -parallel 11 ./gateway -run '^TestBenchStaying$$/($(RUN))' | grep --line-buffered -E ' bad |staying_bench|^ *(--- FAIL|FAIL|ok|panic)'
 
 # Three process clusters. RUN= is a regular expression for the workloads' names; FLAGS= goes to the test (-ill-for 2m, -haproxy=false).
 .PHONY: bench-brownout

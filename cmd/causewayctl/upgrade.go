@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -51,6 +52,9 @@ command changes nothing, and prints what to put into the HelmRelease.`,
 			}
 			for n, name := range contexts {
 				warn("%s: from %s to %s", name, plans[n].From, version.Current())
+				if note := changedDefault(plans[n].From); note != "" {
+					warn("%s", note)
+				}
 				if err := i.carryOut(cmd.Context(), clusters[n], plans[n], fmt.Sprintf("%s is ready, with the images %s.", name, plans[n].Images)); err != nil {
 					return fmt.Errorf("%s: %w", name, err)
 				}
@@ -62,4 +66,13 @@ command changes nothing, and prints what to put into the HelmRelease.`,
 	i.addChart(cmd.Flags(), &o.ChartOptions)
 	cmd.Flags().BoolVar(&o.Force, "force", false, "allow an older version, one that skips a release, another trust domain, or stopping the founder's policy store")
 	return cmd
+}
+
+// changedDefault says which default changes with an upgrade from a version, or returns "".
+func changedDefault(from string) string {
+	if number := releaseOf(from+" ("+from+")", ""); number != "0.5.0" && !strings.HasSuffix(number, "0.4.0") { // an untagged version is its commit
+		return ""
+	}
+	return "note: by default, only failures now move traffic; slowness and unusual statuses are reported. To keep the old behaviour, " +
+		"set `degraded: Move` in a RoutingPolicy, or for all services run `causewayctl upgrade --set defaults.degraded=Move` in the cluster that has the defaults"
 }

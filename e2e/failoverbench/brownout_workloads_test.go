@@ -72,6 +72,7 @@ const (
 
 	inOrder          = "regions: [us-east, us-west, eu-west]"
 	latencyObjective = "objectives: {latencyP99: 800ms}"
+	anySymptom       = "degraded: Move"
 	errorObjective   = "objectives: {availability: 99.9%}"
 )
 
@@ -85,7 +86,8 @@ var (
 		{name: "one-caller", call: always(call{method: http.MethodPost, path: "/graphql"}), illness: fails(1, http.StatusInternalServerError)},
 		{name: "checked-tcp", tcp: true, checked: true, illness: fails(1, http.StatusInternalServerError)},
 
-		{name: "slow-no-policy", verdict: alsoLeaves, illness: takes(2 * time.Second)},
+		{name: "slow-no-policy", verdict: stays, illness: takes(2 * time.Second)},
+		{name: "slow-move", policy: anySymptom, verdict: alsoLeaves, illness: takes(2 * time.Second)},
 		{name: "local-hang", verdict: alsoLeaves, exporters: []string{consumer, first}, illness: hangs},
 		{name: "local-reset-tcp", verdict: alsoLeaves, tcp: true, exporters: []string{consumer, first}, illness: resets},
 
@@ -102,8 +104,8 @@ var (
 		{name: "all-fifth-fails", verdict: stays, policy: errorObjective, everywhere: true, illness: fails(0.2, http.StatusInternalServerError)},
 
 		// Clients make 20 calls a second. A region of two pods then serves 14, or 9.
-		{name: "overload-either", verdict: splits, everywhere: true, illness: servesPerSecond(7)},
-		{name: "overload-both", verdict: splits, everywhere: true, illness: servesPerSecond(4.5)},
+		{name: "overload-either", policy: anySymptom, verdict: splits, everywhere: true, illness: servesPerSecond(7)},
+		{name: "overload-both", policy: anySymptom, verdict: splits, everywhere: true, illness: servesPerSecond(4.5)},
 	}
 	retryWorkloads = []workload{
 		{name: "all-503", verdict: bounded, exporters: []string{first, second, consumer}, policy: inOrder, everywhere: true, illness: fails(1, http.StatusServiceUnavailable)},

@@ -104,7 +104,7 @@ func newSites(t *testing.T, cfg testbed.Config) (*rig, context.Context, *sync.Wa
 
 func newRig(t *testing.T, outbound bool) *rig {
 	t.Helper()
-	return newRigWith(t, outbound, federation.DegradedPolicy{})
+	return newRigWith(t, outbound, federation.DegradedPolicy{FailuresOnly: true})
 }
 
 func newRigWith(t *testing.T, outbound bool, degraded federation.DegradedPolicy) *rig {

@@ -47,7 +47,8 @@ func (c *class) stay(now time.Duration, v *verdict, other string) {
 	sharedStatuses := !r.notShared && v.symptoms&^statuses == 0
 	r.maybeWorkload = !c.baseline.known() || c.strict || sharedStatuses
 	sameEverywhere, outage := !r.notShared && !v.failsOnlyHere, v.here.wrong >= nearlyAll
-	if r.maybeWorkload && sameEverywhere && !outage {
+	oneWay := c.group.cautious() && c.target.served == 0 && other != "" && !v.symptoms.has(Failed)
+	if r.maybeWorkload && sameEverywhere && (!outage || oneWay) {
 		c.baseline.confirmed = true
 	}
 	c.trust(now)

@@ -11,6 +11,8 @@ import (
 type baseline struct {
 	all float32
 	by  [outcomes]float32
+	// idle counts the connections that carried no byte. They are not among all.
+	idle float32
 	// took is a histogram of durations; see bucketOf.
 	took [buckets]float32
 	// confirmed says that its bad calls have been found at other targets too, and are thus no degradation from before its time.
@@ -40,7 +42,7 @@ func (b *baseline) add(waited time.Duration, o Outcome) {
 	if b.all++; b.all < baselineCalls {
 		return
 	}
-	b.all /= 2
+	b.all, b.idle = b.all/2, b.idle/2
 	for _, counts := range [][]float32{b.by[:], b.took[:]} {
 		for i := range counts {
 			counts[i] /= 2

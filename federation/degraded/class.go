@@ -42,6 +42,7 @@ type class struct {
 	comparison      comparison
 	move            *move // nil unless it is degraded
 	backoff         backoff
+	change          change
 }
 
 func (c *class) takes(now time.Duration, turn Turn, k Kind, chance float64) bool {
@@ -58,6 +59,10 @@ func (c *class) takes(now time.Duration, turn Turn, k Kind, chance float64) bool
 	case Suspected:
 		return !c.comparison.diverts(k, chance)
 	case OnTrial:
+		if p := &c.target.probes; p.invited && !c.write {
+			p.invited = false
+			return c.move.tried()
+		}
 		return chance < c.move.trialShare && c.admits(now, chance/c.move.trialShare) && c.move.tried()
 	default:
 		return c.admits(now, chance)
@@ -85,7 +90,7 @@ func (c *class) review(now time.Duration) {
 // suspect makes the class Suspected of a degradation.
 func (c *class) suspect(now, onset, limit time.Duration) {
 	c.group.untrusted = append(c.group.untrusted, c)
-	c.onset, c.limit, c.comparison = onset, limit, comparison{floor: limit}
+	c.onset, c.limit, c.comparison, c.change = onset, limit, comparison{floor: limit}, change{}
 	c.enter(now, Suspected)
 }
 
@@ -93,6 +98,7 @@ func (c *class) suspect(now, onset, limit time.Duration) {
 func (c *class) trust(now time.Duration) {
 	c.group.untrusted = slices.DeleteFunc(c.group.untrusted, func(o *class) bool { return o == c })
 	c.excluded, c.tried, c.move, c.learned = nil, nil, nil, now
+	c.target.probes.invited = false
 	c.enter(now, Trusted)
 }
 

@@ -44,8 +44,12 @@ func (c *class) compare(now time.Duration) {
 	if c.group.Replicas { // the others have had the same calls all along
 		from = c.onset
 	}
-	c.limit = c.limitFor(now)
+	c.limit = c.group.lateAfter(c.limitFor(now))
 	here, fresh := c.here(c.onset, now), c.here(from, now)
+	hangs := c.hangs(now, &here)
+	if hangs {
+		fresh = here
+	}
 	there, other := c.there(from, now, maxCalls)
 	v := c.weigh(&here, &there)
 	c.trimOnset(now, v.symptoms)
@@ -54,6 +58,7 @@ func (c *class) compare(now time.Duration) {
 	badThere := there.showing(v.anomalies).bad
 	var (
 		falseAlarm = v.symptoms == 0 && here.all >= few
+		minority   = c.needsMajority() && c.count(c.log.since(c.onset), now, c.group.triggers()).share() < half
 		// The calls that have raised the suspicion were picked for being bad, so those since must tell the same.
 		betterThere = v.proof(&here, &there) >= needed && v.proof(&fresh, &there) >= helpful*needed
 		warming     = noHelp && c.warms(now, &v, &there)
@@ -76,6 +81,9 @@ func (c *class) compare(now time.Duration) {
 		c.learn(now, now)
 	case recovery >= certain || now-c.since > memory:
 		c.trust(now)
+	case minority:
+		c.trust(now)
+		c.learned = c.onset
 	case recovery >= likely: // a fault that has passed would make any other target look better
 	case c.passOverNeighbors(now, &here, v.symptoms, noHelp):
 	case betterThere && c.group.mayDegrade(c.target):
@@ -87,6 +95,10 @@ func (c *class) compare(now time.Duration) {
 		c.warm(now, &v, &fresh, &there)
 	case failedThere, exhausted, unreachable:
 		c.refuse(now, &v, &there, other)
+	case hangs && badThere == 0 && there.by[pending] == 0:
+		if p.credit, p.pace = minBad+there.all-there.open, 1; there.all == 0 {
+			p.pace = min(1, minBad/c.pooledRate(now))
+		}
 	case !noHelp && persists && !brieflySlow:
 		p.allow(&v, &fresh, &there, alike, c.pooledRate(now))
 	}

@@ -15,7 +15,7 @@ type Config struct {
 	Ramp time.Duration
 }
 
-// DefaultConfig brings a recovered target back within 40 s.
+// DefaultConfig brings a recovered target back within a minute.
 func DefaultConfig() Config {
 	return Config{Streak: 5, MinRefusals: 10, HoldMin: time.Second, HoldMax: 20 * time.Second,
 		TrialEvery: 300 * time.Millisecond, Proof: 5 * time.Second, Ramp: 10 * time.Second}
@@ -45,6 +45,18 @@ const (
 	minWrong, minSlow    = 0.02, 0.1
 	// A move helps if it leaves at most this part of the bad calls.
 	helpful = 0.7
+	// overwhelming is the proof for a rise of failures in a cautious group. Each call is a possible onset, and chance reaches it
+	// for about one in 100 million.
+	overwhelming = 32
+	// A class that needs a majority moves if half of its calls fail, and clearly more than largeMinority. Its trials are good
+	// if they fail about as often as smallMinority.
+	half, largeMinority, smallMinority = 0.5, 0.4, 0.25
+	// maxUsualFailures is the share of failures beyond which even a target's first calls are an outage.
+	maxUsualFailures = 2.0 / 3
+	// longestPoll is how long a target may answer nothing before that is no longer taken for long polls.
+	longestPoll = time.Minute
+	// maxReport is how long a change that moves no calls is reported.
+	maxReport = 30 * time.Minute
 	// nearlyAll is the share of failures at which a call has nothing to lose.
 	nearlyAll = 0.9
 
@@ -53,6 +65,9 @@ const (
 	backoffPerCall, maxBackoff, maxWarming = 200, 5 * time.Minute, 200
 	// trialShare of the calls may be trials, and as much again for each of the first good ones.
 	trialShare = 0.05
+	// Under FailuresOnly a hold lasts at least waitFactor times as long as a failing call has waited, so trials take at most a
+	// quarter of one caller's time.
+	waitFactor = 3
 	// A degradation that returns needs relapseFactor times the proof of its recovery, up to memory.
 	relapseFactor = 4
 	// A split changes by minStep at least. The calls of the next settle are ignored, and those of another settle decide.

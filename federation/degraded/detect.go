@@ -15,6 +15,12 @@ func (c *class) detect(now time.Duration) {
 		return
 	}
 	onset, found := c.findDegradation(now)
+	if !found && c.change.since != 0 {
+		if c.change.since == now {
+			c.learn(onset, now)
+		}
+		return
+	}
 	if !found {
 		c.learn(max(c.learnUntil(now), now-memory/2), now)
 		return
@@ -29,9 +35,13 @@ func (c *class) detect(now time.Duration) {
 
 // findDegradation tests the newest calls against the baseline, and then against what a baseline may have.
 func (c *class) findDegradation(now time.Duration) (onset time.Duration, found bool) {
-	objectives, backingOff := c.group.policy.Objectives, c.backoff.tolerated != nil
+	g := c.group
+	if g.cautious() {
+		return c.findCautiously(now)
+	}
+	objectives, backingOff := g.policy.Objectives, c.backoff.tolerated != nil
 	c.strict = c.strict && backingOff
-	if onset, found = c.findOnset(now, c.reference().limit(), c.group.countedSignals()); found {
+	if onset, found = c.findOnset(now, g.lateAfter(c.reference().limit()), g.triggers()); found {
 		c.strict = false
 		return onset, true
 	}
@@ -39,7 +49,7 @@ func (c *class) findDegradation(now time.Duration) (onset time.Duration, found b
 		return 0, false
 	}
 	c.strict = true
-	onset, c.strict = c.findOnset(now, cmp.Or(objectives.LatencyP99, defaultLimit), failures|unanswered)
+	onset, c.strict = c.findOnset(now, cmp.Or(objectives.LatencyP99, defaultLimit), g.triggers()&^statuses)
 	return onset, c.strict
 }
 
@@ -74,6 +84,9 @@ func (c *class) learn(until, now time.Duration) {
 		}
 		if c.reference().add(waited, o); c.backoff.maybeWorkload {
 			c.baseline.add(waited, o)
+		}
+		if call.idle {
+			c.baseline.idle++
 		}
 		c.learned = call.began + 1
 	}
@@ -129,7 +142,7 @@ func (c *class) findOnset(now, limit time.Duration, among signals) (onset time.D
 		} else if o == pending && waited > min(limit, defaultLimit) {
 			ended--
 		}
-		if now-began > limit { // a quick answer counts no sooner than a slow one could
+		if among&slowness != 0 && now-began > limit { // a quick answer counts no sooner than a slow one could
 			if aged++; waited > limit {
 				test(pending, began, aged, slowMargin)
 			}
@@ -152,11 +165,13 @@ func (c *class) follow(now time.Duration) bool {
 	r := t.showing(same)
 	asBad := r.exceeds(n.showing(same)) >= likely && r.share() >= s.move.found.showing(same).share()/2
 	brieflySlow := t.showing(same&^slowness).bad == 0 && r.bad < few
-	if !asBad || brieflySlow {
+	own := c.count(c.log.since(onset), now, same)
+	down := own.bad >= few && min(own.share(), s.move.found.showing(same).share()) >= nearlyAll
+	if !asBad || brieflySlow || c.group.cautious() && !down {
 		return false
 	}
 	if c.state == Trusted {
-		c.suspect(now, onset, max(s.limit, c.baseline.limit()))
+		c.suspect(now, onset, c.group.lateAfter(max(s.limit, c.baseline.limit())))
 	}
 	for _, o := range s.excluded {
 		c.excluded = append(c.excluded, o.sibling())

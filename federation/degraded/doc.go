@@ -26,6 +26,9 @@
 // "Here" is the class under review, and "there" the others. A signal is an outcome or slowness, and a symptom is a
 // signal that is more frequent here than in the baseline. A proof is the statistic of a G-test.
 //
+// A policy with FailuresOnly narrows what makes a class Suspected (failures.go), and reports the rest (report.go).
+// Probes can stand in for trials while no call comes (recovery.go).
+//
 // The package owns these decisions. It leaves to its callers what a call's outcome is, which targets are allowed, and
 // the order of the others. It has no clock, lock or randomness: a Group and its Targets belong to one goroutine at a time.
 // federation/internal/regret judges it on generated worlds.
@@ -38,6 +41,8 @@
 //  3. An answer of another kind than usual is no success, and speed never makes up for it.
 //  4. A move is taken back when its calls fare worse than those that stayed.
 //  5. In the long run, comparisons that find nothing take about one call in 200.
-//  6. A baseline does not learn a degradation that began after it.
+//  6. A baseline does not learn a degradation that began after it, unless that has only been reported for maxReport.
 //  7. A target's memory has a fixed bound.
+//  8. Under FailuresOnly no call leaves a cluster unless failures have risen above the baseline, exceed two thirds, or
+//     miss an objective. Writes and connections leave only if at least half of them fail.
 package degraded

@@ -10,7 +10,7 @@ import (
 
 // Evidence says why a target is degraded. For one that has not been left, there is evidence if a move was refused for a
 // anomaly of the others, or if most of its calls fail, or get no answer although the service is known to answer.
-// Other is empty then.
+// Under FailuresOnly there is also evidence of the changes that move no calls. Other is empty in all these cases.
 func (t *Target) Evidence(now time.Duration) (federation.Degradation, bool) {
 	if t.group.expire(now); t.refusals.degraded() {
 		return t.refusing(now), true
@@ -18,6 +18,12 @@ func (t *Target) Evidence(now time.Duration) (federation.Degradation, bool) {
 	main := t.class(t.group.writes > 0.5)
 	rare := main.sibling()
 	d, e := main.evidence(now), rare.evidence(now)
+	// Failures come first, and must not be added up with a mere change of the other class.
+	if d.Advisory() && !e.IsZero() && !e.Advisory() {
+		d = federation.Degradation{}
+	} else if e.Advisory() && !d.IsZero() && !d.Advisory() {
+		e = federation.Degradation{}
+	}
 	sum := d
 	if d.IsZero() || e.Moved > d.Moved {
 		sum = e
@@ -62,6 +68,9 @@ func (t *Target) refusing(now time.Duration) federation.Degradation {
 }
 
 func (c *class) evidence(now time.Duration) (d federation.Degradation) {
+	if c.group.cautious() && c.state == Trusted && c.change.since == 0 { // a pool's few calls would be dropped unlearned
+		c.learn(now-memory/2, now)
+	}
 	if c.log.dropBefore(now - memory); c.degraded() {
 		there, other := c.there(c.onset, now, few*minSample)
 		if d = c.finding(&c.move.found, c.move.symptoms); other != "" {
@@ -79,6 +88,9 @@ func (c *class) evidence(now time.Duration) (d federation.Degradation) {
 	}
 	if !d.IsZero() && vetoed {
 		d.Veto = c.backoff.veto
+	}
+	if c.group.cautious() && d.IsZero() {
+		return c.changeEvidence(now)
 	}
 	return d
 }
@@ -100,8 +112,8 @@ func (c *class) outage(now time.Duration) federation.Degradation {
 	all, calls := 0, c.log.since(now-noAnswer-hung)
 	for i := len(calls) - 1; i >= 0 && all < minSample; i-- {
 		call := &calls[i]
-		hangs := now-call.began > hung && call.began > c.target.served
-		if call.outcome != Void && !call.pooled && (call.outcome != pending || hangs) {
+		hangs := now-call.began-call.unused > hung && call.began > c.target.served
+		if call.outcome != Void && !call.idle && !call.pooled && (call.outcome != pending || hangs) {
 			by[call.outcome]++
 			all++
 		}

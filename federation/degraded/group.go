@@ -14,6 +14,8 @@ type Group struct {
 	// Replicas says that the targets are the pods of one cluster. They have one baseline, are left sooner, and Throttled
 	// counts against them. It is set before the first Add.
 	Replicas bool
+	// Connections says that the calls are TCP connections, any of which may write.
+	Connections bool
 
 	cfg     Config
 	policy  federation.DegradedPolicy
@@ -32,6 +34,8 @@ type Group struct {
 	// served counts answers in a row. answers says that there were once many, so clients expect one.
 	served  int
 	answers bool
+	// greets is true if the server speaks first, so a client that has sent nothing is waiting.
+	greets bool
 }
 
 // NewGroup has no target, and the zero policy.
@@ -39,7 +43,7 @@ func NewGroup(cfg Config) *Group {
 	return &Group{cfg: cfg}
 }
 
-// SetPolicy applies to all that follows. Turning it off ends comparisons, and the moves that came of them.
+// SetPolicy applies to all that follows. It ends comparisons, and the moves that the policy does not allow.
 func (g *Group) SetPolicy(p federation.DegradedPolicy) {
 	if p == g.policy {
 		return
@@ -48,7 +52,7 @@ func (g *Group) SetPolicy(p federation.DegradedPolicy) {
 	for _, t := range g.targets {
 		for i := range t.classes {
 			c := &t.classes[i]
-			if c.backoff = (backoff{}); c.state == Suspected || p.Off && c.degraded() {
+			if c.backoff, c.change = (backoff{}), (change{}); c.state == Suspected || c.degraded() && !c.mayStayAway(p) {
 				c.trust(c.reviewed)
 			}
 		}
@@ -87,7 +91,7 @@ func (g *Group) countedSignals() signals {
 func (g *Group) mayDegrade(t *Target) bool {
 	n := 0
 	for _, o := range g.targets {
-		if o != t && (o.refusals.degraded() || o.classes[0].degraded() || o.classes[1].degraded()) {
+		if o != t && o.degraded() {
 			n++
 		}
 	}
@@ -102,6 +106,9 @@ func (g *Group) expire(now time.Duration) {
 	}
 	g.expired = now
 	for _, t := range g.targets {
+		if g.Replicas && t.degraded() && now-g.active <= memory { // one pod of many is rarely drawn, and gets its trial then
+			continue
+		}
 		unused := now-g.active > memory || g.called-t.refusals.asked > noAnswer
 		if unused {
 			t.refusals.enter(now, Trusted)

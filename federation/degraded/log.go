@@ -12,6 +12,9 @@ type call struct {
 	outcome     Outcome
 	// pooled says that another gateway has made it, and reported that the others have been told.
 	pooled, reported bool
+	// idle is true while a connection has carried no byte, and unused is how long it took the client to send one.
+	idle   bool
+	unused time.Duration
 }
 
 // at returns how long the caller has waited so far, and the outcome as the rule counts it.
@@ -19,7 +22,9 @@ func (c *call) at(now time.Duration) (waited time.Duration, o Outcome) {
 	if waited, o = c.took, c.outcome; o == pending {
 		waited = now - c.began
 	}
-	switch {
+	switch waited -= c.unused; {
+	case c.idle:
+		o = Void
 	case o == Refused && waited <= minLimit: // it has gone on to the next target, and lost little
 		o = Declined
 	case o == Refused:

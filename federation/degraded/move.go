@@ -12,7 +12,9 @@ type move struct {
 	from time.Duration
 	// trialShare of the calls may be trials now.
 	trialShare float64
-	split      split
+	// waited is how long the newest failing call took when the latest hold began.
+	waited time.Duration
+	split  split
 }
 
 // tried puts off further trials until the next review.
@@ -25,7 +27,19 @@ func (m *move) tried() bool {
 func (c *class) leave(now time.Duration, symptoms signals) {
 	c.move = &move{symptoms: symptoms, found: c.here(c.onset, now), left: now, from: c.since}
 	c.backoff = backoff{untilCall: c.backoff.untilCall, takenBack: c.backoff.takenBack}
-	c.begin(now)
+	c.eject(now)
+}
+
+// eject begins a hold, which is long enough to bound what the next trial may cost in waiting time.
+func (c *class) eject(now time.Duration) {
+	for _, call := range c.log.since(c.onset) {
+		if waited, o := call.at(now); c.move.symptoms.cover(o, waited > c.limit) {
+			c.move.waited = min(waited, noAnswer)
+		}
+	}
+	if c.begin(now); c.group.policy.FailuresOnly {
+		c.duration = max(c.duration, waitFactor*c.move.waited)
+	}
 }
 
 // reviewHold judges the calls that have moved, and the trials.
@@ -73,7 +87,7 @@ func (c *class) shift(now time.Duration) {
 		return
 	}
 	c.learned = m.from
-	onset, found := c.findOnset(now, c.limit, c.group.countedSignals())
+	onset, found := c.findRelapse(now)
 	if !found {
 		if c.ramp(now) {
 			c.trust(now)
@@ -90,4 +104,12 @@ func (c *class) shift(now time.Duration) {
 		c.onset = onset
 		c.leave(now, v.improves)
 	}
+}
+
+// findRelapse looks for a degradation among the calls that a ramp has given back.
+func (c *class) findRelapse(now time.Duration) (onset time.Duration, found bool) {
+	if onset, found = c.findOnset(now, c.limit, c.group.triggers()); found && c.needsMajority() {
+		return c.mostFail(now, onset, c.group.triggers())
+	}
+	return onset, found
 }

@@ -1,6 +1,7 @@
 package degraded
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -19,7 +20,7 @@ type Key struct {
 // Counts is what gateways exchange.
 type Counts map[Key][]Count
 
-// Count is some calls of one target that have ended alike.
+// Count is some calls of one target that have ended alike, or with the zero Outcome those that are still open.
 type Count struct {
 	Write   bool
 	Outcome Outcome
@@ -46,10 +47,13 @@ func (t *Target) Counts(now time.Duration) (all []Count) {
 		calls := c.log.since(now - noAnswer - 2*PoolEvery)
 		for j := range calls {
 			call := &calls[j]
-			if call.pooled || call.reported {
+			if call.pooled || call.reported || call.idle {
 				continue
 			}
 			waited, o := call.at(now)
+			if o == pending && t.group.policy.FailuresOnly {
+				all = AddCount(all, Count{Write: c.write, Calls: 1})
+			}
 			if call.reported = o != pending; call.reported && poolable(o) && call.outcome != Refused {
 				bucket := bucketOf(waited)
 				all = AddCount(all, Count{Write: c.write, Outcome: o, Took: (bound(bucket-1) + bound(bucket)) / 2, Calls: 1})
@@ -73,10 +77,15 @@ func (t *Target) Pool(now time.Duration, counts []Count) {
 
 func (c *class) pool(now time.Duration, counts []Count) {
 	ours := func(n Count) bool { return n.Write == c.write && poolable(n.Outcome) }
-	all, spare := 0, int(PoolEvery/sampleEvery)
+	all, open, spare := 0, 0, int(PoolEvery/sampleEvery)
 	for _, n := range counts {
+		if ours(n) && answers.has(n.Outcome) && n.Calls > 0 {
+			c.answeredElsewhere = now
+		}
 		if ours(n) {
 			all += int(n.Calls)
+		} else if n.Write == c.write && n.Outcome == pending {
+			open += int(n.Calls)
 		}
 	}
 	for _, o := range c.group.targets {
@@ -86,10 +95,12 @@ func (c *class) pool(now time.Duration, counts []Count) {
 			}
 		}
 	}
+	c.open, c.openAt = float64(open)*min(1, float64(max(spare, 1))/float64(max(all, 1))), now
 	if all == 0 || spare <= 1 {
 		return
 	}
 	c.calls += all
+	c.target.firstCall = cmp.Or(c.target.firstCall, now)
 	c.pooled, c.pooledAt = float64(all), now
 	c.group.ended++
 	for _, n := range counts {
@@ -98,9 +109,7 @@ func (c *class) pool(now time.Duration, counts []Count) {
 		}
 		owed := &c.owed[n.Outcome]
 		for *owed += float32(n.Calls) * min(1, float32(spare)/float32(all)); *owed >= 1; *owed-- {
-			// The order of the calls is lost. Steps of the golden ratio spread them evenly, so that no run appears.
-			c.phase = (c.phase + PoolEvery*618_034/1_000_000) % PoolEvery
-			c.log.add(call{began: now - n.Took - c.phase, took: n.Took, outcome: n.Outcome, pooled: true})
+			c.addPooled(now, n)
 		}
 	}
 	c.group.active = now
@@ -111,14 +120,64 @@ func (c *class) pool(now time.Duration, counts []Count) {
 	}
 }
 
+// addPooled enters one call of another gateway, whose beginning is known only roughly.
+func (c *class) addPooled(now time.Duration, n Count) {
+	// The order of the calls is lost. Steps of the golden ratio spread them evenly, so that no run appears.
+	c.phase = (c.phase + PoolEvery*618_034/1_000_000) % PoolEvery
+	began := now - n.Took - c.phase
+	if c.group.cautious() && n.Outcome == Abandoned && now-c.answeredElsewhere > n.Took/2 { // or a hang would seem partial at first
+		began = max(began, c.answeredElsewhere+1)
+	}
+	c.log.add(call{began: began, took: n.Took, outcome: n.Outcome, pooled: true})
+	if c.group.cautious() && c.state == Trusted && c.since < began && began < c.learned { // or the baseline would lack the long calls
+		c.reference().add(n.Took, n.Outcome)
+	}
+}
+
+// dropUnordered takes the other gateways' last answers out of the sample once all answers have stopped. The log may have put them
+// after own calls that already hung, and the hang would seem partial.
+func (c *class) dropUnordered(now time.Duration) {
+	if c.answeredElsewhere == 0 || now-c.answeredElsewhere < 2*PoolEvery {
+		return
+	}
+	calls, hung := c.log.since(c.answeredElsewhere-PoolEvery), -1
+	for i := range calls {
+		switch _, o := calls[i].at(now); {
+		case calls[i].pooled:
+		case o == Abandoned && hung < 0:
+			hung = i
+		case hung >= 0 && answers.has(o):
+			return
+		}
+	}
+	for i := hung; i >= 0 && i < len(calls); i++ {
+		if calls[i].pooled && answers.has(calls[i].outcome) {
+			calls[i].outcome = Void
+		}
+	}
+}
+
 // pooling is what a class keeps of the other gateways' counts.
 type pooling struct {
 	// pooled is how many calls the latest counts had, which came at pooledAt.
 	pooled   float64
 	pooledAt time.Duration
+	// open is how many of their calls were open at openAt, in proportion to the sample.
+	open   float64
+	openAt time.Duration
+	// answeredElsewhere is when one of them last got an answer.
+	answeredElsewhere time.Duration
 	// owed is the fractions of a call that the sample has yet to get, and phase where in a period the last one was put.
 	owed  [outcomes]float32
 	phase time.Duration
+}
+
+// openElsewhere is how many calls wait at the other gateways.
+func (p *pooling) openElsewhere(now time.Duration) float64 {
+	if now-p.openAt > 2*PoolEvery {
+		return 0
+	}
+	return p.open
 }
 
 // pooledRate is how many calls of a class the other gateways make in a PoolEvery; 0 while this one judges alone.

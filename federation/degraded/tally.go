@@ -75,6 +75,14 @@ func (r ratio) exceeds(o ratio) float64 {
 	return 2 * (r.logLikelihood() + o.logLikelihood() - ratio{r.bad + o.bad, r.all + o.all}.logLikelihood())
 }
 
+// above is exceeds for a share that is no estimate.
+func (r ratio) above(share float64) float64 {
+	if r.share() <= share {
+		return 0
+	}
+	return 2 * (r.logLikelihood() - r.bad*math.Log(share) - (r.all-r.bad)*math.Log(1-share))
+}
+
 func (r ratio) logLikelihood() float64 {
 	if r.bad <= 0 || r.bad >= r.all {
 		return 0

@@ -1,6 +1,9 @@
 package degraded
 
-import "time"
+import (
+	"cmp"
+	"time"
+)
 
 // State is how far a target is trusted; see the package's comment.
 type State uint8
@@ -29,11 +32,13 @@ const (
 
 // Target is one of a Group's. All times are of one monotonic clock.
 type Target struct {
-	group    *Group
-	name     string
-	classes  [2]class // reads and writes
-	refusals refusals
-	served   time.Duration // when the latest answer came
+	group     *Group
+	name      string
+	classes   [2]class // reads and writes
+	refusals  refusals
+	probes    probes
+	served    time.Duration // when the latest answer came
+	firstCall time.Duration // when the first call began
 }
 
 func (t *Target) class(write bool) *class {
@@ -69,6 +74,10 @@ func (t *Target) State() State {
 	return worst.state
 }
 
+func (t *Target) degraded() bool {
+	return t.refusals.degraded() || t.classes[0].degraded() || t.classes[1].degraded()
+}
+
 // Holds counts the times that the target or a class of its calls was left, or held again after a trial.
 func (t *Target) Holds() int { return t.refusals.total + t.classes[0].total + t.classes[1].total }
 
@@ -83,6 +92,7 @@ type Call struct {
 func (t *Target) Begin(now time.Duration, k Kind) Call {
 	g, c := t.group, t.class(k.Write)
 	c.calls++
+	t.firstCall = cmp.Or(t.firstCall, now)
 	g.called, g.active, g.sampled = now, now, min(g.sampled+1, sampleBurst)
 	if g.writes -= g.writes / g.sampled; k.Write {
 		g.writes += 1 / g.sampled
@@ -111,16 +121,32 @@ func (c Call) End(now time.Duration, o Outcome) {
 	if c.class == nil || o >= outcomes {
 		return
 	}
-	if o == Abandoned && now-c.began < Impatient {
-		o = Canceled
-	}
-	replaces := o != Canceled && o != Declined && o != Void
-	if entry := c.class.log.find(c.began); c.sampled && entry != nil && entry.outcome != o && (entry.outcome == pending || replaces) {
-		c.class.log.end(entry, now, o)
-		c.class.countOutcome(now, o)
+	if entry := c.class.log.find(c.began); c.sampled && entry != nil {
+		c.class.end(entry, now, o)
+	} else if c.sampled && answers.has(o) { // a long poll may outlast its entry
+		c.class.target.served = now
 	}
 	if o == Refused {
 		c.class.target.refused(c.began, now)
+	}
+}
+
+// end enters a sampled call's outcome.
+func (c *class) end(entry *call, now time.Duration, o Outcome) {
+	age := now - entry.began - entry.unused
+	if entry.idle {
+		o = c.group.outcomeOfIdle(o, age)
+		entry.idle = o == Void
+	} else if entry.unused > defaultLimit && o == Served { // the server has waited for its client
+		c.group.greets = false
+	}
+	if o == Abandoned && age < Impatient {
+		o = Canceled
+	}
+	replaces := o != Canceled && o != Declined && o != Void
+	if entry.outcome != o && (entry.outcome == pending || replaces) {
+		c.log.end(entry, now, o)
+		c.countOutcome(now, o)
 	}
 }
 

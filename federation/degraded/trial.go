@@ -7,7 +7,7 @@ import "time"
 func (c *class) judgeTrials(now time.Duration, badThere float64) {
 	m, n, trials := c.move, c.expectation(c.limit), c.here(c.since, now)
 	learned := c.baseline.expectation(c.limit, minSample)
-	s := m.symptoms | learned.unusual(&trials, c.group.countedSignals(), certain)
+	s := m.symptoms | learned.unusual(&trials, c.group.triggers(), certain)
 	healthy, unhealthy := c.hypotheses(&n, s)
 	var latest tally
 	latest.add(newest(c.log.since(c.since), minSample/2), now, c.limit)
@@ -15,17 +15,24 @@ func (c *class) judgeTrials(now time.Duration, badThere float64) {
 		r, recent       = trials.showing(s), latest.showing(s)
 		good            = r.all - r.bad
 		recovery        = r.favors(healthy, unhealthy)
-		stillDegraded   = r.favors(unhealthy, healthy) >= few
+		stillDegraded   = r.favors(unhealthy, healthy) >= few || c.needsMajority() && r.bad > 0 && good == 0
 		degradedAgain   = recent.bad >= few && recent.exceeds(ratio{healthy * maxCalls, maxCalls}) >= certain
 		urgent          = badThere >= unhealthy/2
 		wasDown         = m.found.by[Served] == 0 // and not overloaded, so it needs no ramp
 		proven          = now-c.since >= c.proof && (recovery >= certain || r.all >= few*minSample)
 		siblingReturned = c.sibling().returned > m.left && r.bad == 0 && r.all > 0
 		fewWaiting      = float64(trials.open+trials.by[pending]) <= good/2+minSample*n.of[pending].share()
+		// Slowness is no symptom here, so a trial that hangs shows only when it ends.
+		mayHang = s&(unanswered|slowness) == unanswered && c.group.policy.FailuresOnly &&
+			(float64(trials.by[pending]) > minSample*n.of[pending].share() || r.all == 0 && c.openElsewhere(now) > 0)
+		// A target that is rarely asked would wait for hours if only some of its calls could be trials.
+		overdue = (c.group.Replicas || c.group.policy.FailuresOnly) && now-c.since >= max(memory/2, c.proof) && r.bad == 0
 	)
 	switch {
 	case stillDegraded, degradedAgain:
-		c.begin(now)
+		c.eject(now)
+	case mayHang:
+		m.trialShare = 0
 	case urgent && wasDown && recovery >= likely:
 		c.trust(now)
 	case urgent && recovery >= certain:
@@ -33,6 +40,8 @@ func (c *class) judgeTrials(now time.Duration, badThere float64) {
 	case proven, siblingReturned:
 		m.from = now
 		c.startRamp(now)
+	case fewWaiting && overdue:
+		m.trialShare = 1
 	case fewWaiting:
 		m.trialShare = min(1, badThere+trialShare*min(1+good, minBad), min(1+good, few)/c.pooledRate(now))
 	}
@@ -42,6 +51,9 @@ func (c *class) judgeTrials(now time.Duration, badThere float64) {
 // rare bad call. The second is milder than what was found, which is an estimate.
 func (c *class) hypotheses(n *expectation, s signals) (healthy, unhealthy float64) {
 	found := max(c.move.found.showing(s).share(), minWrong)
-	healthy = min(max(n.showing(s).share(), minWrong*found), helpful*found)
+	if healthy = max(n.showing(s).share(), minWrong*found); c.needsMajority() {
+		healthy = max(healthy, smallMinority*found)
+	}
+	healthy = min(healthy, helpful*found)
 	return healthy, healthy + helpful*(found-healthy)
 }

@@ -55,6 +55,9 @@ func (c *class) weigh(here, there *tally) (v verdict) {
 	case fewerWrong && there.ended() > 0 && !v.hanging:
 		v.improves = v.symptoms &^ slowness
 	}
+	if c.group.policy.FailuresOnly {
+		c.narrow(&v, &n, here, there)
+	}
 	return v
 }
 

@@ -78,7 +78,9 @@ type world struct {
 	targets []*degraded.Target
 	servers []server
 	client  func(*world) request
-	ends    ends
+	// idle says whether a call is a connection that its client closes unused; nil is never.
+	idle func(*world) bool
+	ends ends
 }
 
 // newWorld has a cluster for each server. Each tier is 60 ms further away than the one before.
@@ -145,6 +147,10 @@ func (w *world) run(d time.Duration) (r result) {
 		call := w.targets[i].Begin(w.now, req.kind)
 		if outcome != degraded.Refused {
 			call.Accepted()
+		}
+		if w.idle != nil && w.idle(w) {
+			call.Note(w.now, degraded.Idle)
+			took, outcome = time.Duration(w.rng.Int64N(int64(time.Minute))), degraded.Abandoned
 		}
 		heap.Push(&w.ends, ending{w.now + took, call, outcome})
 		r.calls++

@@ -88,6 +88,12 @@ func TestABrownoutIsRefusedWithItsCause(t *testing.T) {
 		"objectives.maxErrorRate is 0%":                {func(r *rig) { r.in.Drills[0].DrillSpec.Objectives.Errors.PerMille = 0 }, ReasonOutOfReach},
 		"degraded: Report":                             {rules(federation.Rules{Degraded: federation.DegradedReport}), ReasonOutOfReach},
 		"mode: Advise":                                 {rules(federation.Rules{Mode: federation.ModeAdvise}), ReasonOutOfReach},
+		"or set degraded: Move":                        {func(r *rig) { r.in.Drills[0].DrillSpec.Fault.Part = 300 }, ReasonOutOfReach},
+		"set objectives.latencyP99 below 2s": {func(r *rig) {
+			s := &r.in.Drills[0].DrillSpec
+			s.Objectives.Recovery = 10 * time.Second
+			s.Target.Service, s.Fault = cart.Service, federation.Fault{Kind: federation.FaultDelay, Delay: 2 * time.Second}
+		}, ReasonOutOfReach},
 		"session affinity": {func(r *rig) {
 			r.in.World.Inputs.Exports[cart.Service][0].Properties = &federation.ServiceProperties{SessionAffinity: true}
 		}, ReasonOutOfReach},

@@ -42,7 +42,7 @@ type Finding struct{ Reason, Message string }
 // capacity that would not do, and a recovery that no failover can reach.
 func Preflight(f routing.Fleet, spec federation.DrillSpec, others ...federation.DrillSpec) Finding {
 	if out := active(f, spec); out.Reason != "" || !takesHomes(spec) {
-		return out
+		return cmp.Or(out, hopeless(f, spec))
 	}
 	before, all := losses(f.Inputs.Members, others), slices.Concat(others, []federation.DrillSpec{spec})
 	if after := losses(f.Inputs.Members, all); len(after) > len(before) {

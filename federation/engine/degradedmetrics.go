@@ -6,8 +6,8 @@ import (
 
 // degradedMetrics show the evidence against degraded targets. Only the leader shows them.
 type degradedMetrics struct {
-	view                     func() *View
-	here, there, moved, kept *prometheus.Desc
+	view                               func() *View
+	here, there, moved, kept, advisory *prometheus.Desc
 }
 
 func newDegradedMetrics(view func() *View) *degradedMetrics {
@@ -15,17 +15,18 @@ func newDegradedMetrics(view func() *View) *degradedMetrics {
 		return prometheus.NewDesc(name, help, append([]string{"service", "peer"}, labels...), nil)
 	}
 	return &degradedMetrics{
-		view:  view,
-		here:  desc("causeway_engine_degraded_ratio", "Share of a degraded cluster's calls, packets, probes or endpoints that have the symptom. Absent while the cluster is not degraded.", "symptom"),
-		there: desc("causeway_engine_degraded_alternative_ratio", "Share that has a degraded cluster's symptom in the cluster that does better. Absent if none is known to.", "symptom", "alternative"),
-		moved: desc("causeway_engine_degraded_moved_ratio", "Share of a degraded cluster's calls that goes elsewhere first."),
-		kept:  desc("causeway_engine_degraded_traffic_ratio", "Share of a service port's new calls that still goes to a degraded cluster first."),
+		view:     view,
+		here:     desc("causeway_engine_degraded_ratio", "Share of a degraded cluster's calls, packets, probes or endpoints that have the symptom. Absent while the cluster is not degraded.", "symptom"),
+		there:    desc("causeway_engine_degraded_alternative_ratio", "Share that has a degraded cluster's symptom in the cluster that does better. Absent if none is known to.", "symptom", "alternative"),
+		moved:    desc("causeway_engine_degraded_moved_ratio", "Share of a degraded cluster's calls that goes elsewhere first."),
+		kept:     desc("causeway_engine_degraded_traffic_ratio", "Share of a service port's new calls that still goes to a degraded cluster first."),
+		advisory: desc("causeway_engine_degraded_advisory", "1 while a degraded cluster's calls have changed but do not fail, with the setting that would move them. Otherwise absent.", "needs"),
 	}
 }
 
 // Describe lists all that Collect may send.
 func (m *degradedMetrics) Describe(ch chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{m.here, m.there, m.moved, m.kept} {
+	for _, d := range []*prometheus.Desc{m.here, m.there, m.moved, m.kept, m.advisory} {
 		ch <- d
 	}
 }
@@ -45,6 +46,9 @@ func (m *degradedMetrics) Collect(ch chan<- prometheus.Metric) {
 		show(m.here, float64(d.Here)/1000, service, peer, string(d.Symptom))
 		if d.Other != "" {
 			show(m.there, float64(d.There)/1000, service, peer, string(d.Symptom), string(d.Other))
+		}
+		if d.Advisory() {
+			show(m.advisory, 1, service, peer, string(d.Needs))
 		}
 		show(m.moved, float64(d.Moved)/1000, service, peer)
 		show(m.kept, float64(c.Share)/1000, service, peer)

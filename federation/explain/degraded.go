@@ -25,6 +25,10 @@ type Degraded struct {
 	Only federation.CallClass `json:"only,omitempty"`
 	// Veto says in words why a move was refused or taken back.
 	Veto string `json:"veto,omitempty"`
+	// Needs is the setting without which the symptom moves no call.
+	Needs federation.MoveSetting `json:"needs,omitempty"`
+	// Advisory says that the calls have changed, but do not fail.
+	Advisory bool `json:"advisory,omitempty"`
 }
 
 // DegradedPath is a gateway's network path to a peer gateway that carries badly.
@@ -55,7 +59,7 @@ func degradedOf(d federation.Degradation) *Degraded {
 		return nil
 	}
 	out := &Degraded{
-		Only:    d.Only,
+		Only: d.Only, Needs: d.Needs, Advisory: d.Advisory(),
 		Symptom: d.Symptom, Evidence: d.String(), LimitMS: Millis(d.Limit),
 		Here: float64(d.Here) / 1000, There: float64(d.There) / 1000, Better: string(d.Other), Moved: float64(d.Moved) / 1000,
 	}

@@ -244,7 +244,7 @@ type account struct {
 
 func (t *account) add(c Consumer) {
 	t.before, t.after = append(t.before, c.Before.Shares), append(t.after, c.After.Shares)
-	if c.homeless() || !c.Before.Rules.SameRules(c.After.Rules) || !reflect.DeepEqual(c.Before.Residencies, c.After.Residencies) || !reflect.DeepEqual(c.Before.Tiers, c.After.Tiers) {
+	if c.homeless() || !c.Before.Rules.Identical(c.After.Rules) || !reflect.DeepEqual(c.Before.Residencies, c.After.Residencies) || !reflect.DeepEqual(c.Before.Tiers, c.After.Tiers) {
 		t.Consumers = append(t.Consumers, c)
 	}
 }
@@ -272,7 +272,7 @@ func (a atlas) ruledAnew(svc federation.ServiceName, d draft) bool {
 		exports := a.Inputs.Exports[svc]
 		had, bound := rulesOf(before, svc, exports)
 		gets, binds := rulesOf(d.over(before), svc, exports)
-		if !had.SameRules(gets) || !reflect.DeepEqual(bound, binds) {
+		if !had.Identical(gets) || !reflect.DeepEqual(bound, binds) {
 			return true
 		}
 	}
@@ -282,9 +282,7 @@ func (a atlas) ruledAnew(svc federation.ServiceName, d draft) bool {
 // rulesOf are the rules of who decides, and all residencies that bind.
 func rulesOf(policies []*federation.Policy, svc federation.ServiceName, exports []federation.Export) (rules federation.Rules, bound []federation.Residency) {
 	ruling := routing.Rule(policies, svc, exports)
-	if ruling.Policy != nil {
-		rules = ruling.Policy.Rules
-	}
+	rules = ruling.Rules()
 	if ruling.Active != nil {
 		rules.Active = ruling.Active.Active
 	}

@@ -119,7 +119,8 @@ func routeFromPB(r *pb.Route) (table.Route, error) {
 
 func servedToPB(s table.Served) *pb.Served {
 	return &pb.Served{Port: portToPB(s.Port), Endpoints: s.Endpoints, Drained: s.Drained, Residencies: servedRulesToPB(s),
-		ProxyProtocol: s.ProxyProtocol, Limit: s.Limit, Pods: s.Pods, Affinity: s.Affinity, Http: s.HTTP, Check: checkToPB(s.Check), Zones: zonesToPB(s.Zones)}
+		ProxyProtocol: s.ProxyProtocol, Limit: s.Limit, Pods: s.Pods, Affinity: s.Affinity, Http: s.HTTP, Check: checkToPB(s.Check), Zones: zonesToPB(s.Zones),
+		Degraded: podPolicyToPB(s.Degraded)}
 }
 
 func servedFromPB(s *pb.Served) (table.Served, error) {
@@ -127,7 +128,7 @@ func servedFromPB(s *pb.Served) (table.Served, error) {
 	residencies, fence := servedRulesFromPB(s.GetResidencies())
 	return table.Served{Port: port, Endpoints: s.GetEndpoints(), Drained: s.GetDrained(), Residencies: residencies, Fence: fence,
 		ProxyProtocol: s.GetProxyProtocol(), Limit: s.GetLimit(), Pods: s.GetPods(), Affinity: s.GetAffinity(), HTTP: s.GetHttp(), Check: checkFromPB(s.GetCheck()),
-		Zones: zonesFromPB(s.GetZones())}, err
+		Zones: zonesFromPB(s.GetZones()), Degraded: podPolicyFromPB(s.GetDegraded())}, err
 }
 
 func operatorsToPB(ops []table.Operator) []*pb.Operator {

@@ -13,14 +13,25 @@ func degradedPolicyToPB(p federation.DegradedPolicy) *pb.DegradedPolicy {
 	if p == (federation.DegradedPolicy{}) {
 		return nil
 	}
-	return &pb.DegradedPolicy{Off: p.Off, AvailabilityPpm: p.Objectives.Availability, LatencyP99Us: micros(p.Objectives.LatencyP99)}
+	return &pb.DegradedPolicy{Off: p.Off, FailuresOnly: p.FailuresOnly, AvailabilityPpm: p.Objectives.Availability, LatencyP99Us: micros(p.Objectives.LatencyP99)}
 }
 
 func degradedPolicyFromPB(p *pb.DegradedPolicy) federation.DegradedPolicy {
 	return federation.DegradedPolicy{
-		Off:        p.GetOff(),
+		Off: p.GetOff(), FailuresOnly: p.GetFailuresOnly(),
 		Objectives: federation.Objectives{Availability: min(p.GetAvailabilityPpm(), million), LatencyP99: latencyFromPB(p.GetLatencyP99Us())},
 	}
+}
+
+func podPolicyToPB(p table.PodPolicy) *pb.PodPolicy {
+	if p.Equal(table.PodPolicy{}) {
+		return nil
+	}
+	return &pb.PodPolicy{Action: string(p.Action), LatencyP99Us: micros(p.LatencyP99), FailureCodes: failureCodesToPB(p.FailureCodes)}
+}
+
+func podPolicyFromPB(p *pb.PodPolicy) table.PodPolicy {
+	return table.PodPolicy{Action: federation.DegradedAction(p.GetAction()), LatencyP99: latencyFromPB(p.GetLatencyP99Us()), FailureCodes: failureCodesFromPB(p.GetFailureCodes())}
 }
 
 func latencyFromPB(microseconds uint64) time.Duration {
@@ -34,7 +45,7 @@ func degradationToPB(d federation.Degradation) *pb.Degradation {
 	return &pb.Degradation{
 		Symptom: string(d.Symptom), LimitUs: micros(d.Limit),
 		Here: uint32(d.Here), There: uint32(d.There), Other: string(d.Other), Moved: uint32(d.Moved),
-		Only: string(d.Only), Veto: vetoToPB(d.Veto),
+		Only: string(d.Only), Veto: vetoToPB(d.Veto), Needs: string(d.Needs),
 	}
 }
 
@@ -43,7 +54,7 @@ func degradationFromPB(d *pb.Degradation) federation.Degradation {
 	return federation.Degradation{
 		Symptom: federation.Symptom(d.GetSymptom()), Limit: latencyFromPB(d.GetLimitUs()),
 		Here: perMille(d.GetHere()), There: perMille(d.GetThere()), Other: federation.ClusterName(d.GetOther()), Moved: perMille(d.GetMoved()),
-		Only: federation.CallClass(d.GetOnly()), Veto: vetoFromPB(d.GetVeto()),
+		Only: federation.CallClass(d.GetOnly()), Veto: vetoFromPB(d.GetVeto()), Needs: federation.MoveSetting(d.GetNeeds()),
 	}
 }
 

@@ -145,10 +145,11 @@ func frame(in *Inputs, book *rulebook) Table {
 	if book.restricts > 0 {
 		t.PolicyAge = (max(0, in.PolicyAge) + ageStep - 1) / ageStep * ageStep
 	}
-	if book.restricts > 0 || restricted(in) {
+	if book.restricts+book.ejects > 0 || restricted(in) {
 		t.Served = make(map[federation.ServicePort]Served, len(in.Served))
 		for port, s := range in.Served {
-			s.Residencies = book.rule(port.Service, in.Exports[port.Service]).Residencies
+			ruling := book.rule(port.Service, in.Exports[port.Service])
+			s.Residencies, s.Degraded = ruling.Residencies, podPolicy(new(ruling.Rules()))
 			t.Served[port] = s
 		}
 	}
@@ -184,7 +185,7 @@ func route(in *Inputs, d *Decision, egress EgressPort) Route {
 		EarlyData: tcp && earlyData(in.Exports[d.Port.Service]), Tiers: d.tiers(), Rule: d.Rule,
 		Fence: d.Fence, Shed: d.Shed, Residencies: d.Residencies, Forbidden: d.forbidden(), NeedsCallers: needsCallers(in.Self, in.Exports[d.Port.Service]...),
 		Unsettled: d.Mode == federation.ModeAutomatic && (d.Moving || d.Waiting),
-		Degraded:  federation.DegradedPolicy{Off: !d.MovesDegraded(), Objectives: d.Objectives}, FailureCodes: d.FailureCodes,
+		Degraded:  federation.DegradedPolicy{Off: !d.MovesDegraded(), FailuresOnly: d.OnDegraded != federation.DegradedMove, Objectives: d.Objectives}, FailureCodes: d.FailureCodes,
 	}
 }
 

@@ -13,8 +13,8 @@ type rulebook struct {
 	policies []*federation.Policy
 	index    *index
 	// restricts counts the policies that ask for a residency, bounds those that bound the
-	// distance.
-	restricts, bounds int
+	// distance, and ejects those that change when pods are ejected.
+	restricts, bounds, ejects int
 }
 
 // index has policies by what they speak of, as places in a rulebook's list: it outlives a
@@ -38,7 +38,7 @@ func (b *rulebook) of(policies []*federation.Policy) *rulebook {
 	}
 	first, last := federation.Common(b.policies, policies)
 	old, fresh := b.policies[first:len(b.policies)-last], policies[first:len(policies)-last]
-	out.index, out.restricts, out.bounds = b.index, b.restricts, b.bounds
+	out.index, out.restricts, out.bounds, out.ejects = b.index, b.restricts, b.bounds, b.ejects
 	out.count(old, -1)
 	out.count(fresh, 1)
 	if !slices.EqualFunc(old, fresh, sameServices) {
@@ -51,6 +51,9 @@ func (b *rulebook) count(policies []*federation.Policy, n int) {
 	for _, p := range policies {
 		if p.Residency.Asks() {
 			b.restricts += n
+		}
+		if !podPolicy(&p.Rules).Equal(table.PodPolicy{}) {
+			b.ejects += n
 		}
 		if p.MaxAddedLatency > 0 {
 			b.bounds += n
@@ -120,7 +123,7 @@ func changes(a, b []*federation.Policy) (out []*federation.Policy) {
 // same says whether a decision on a service comes out the same under both rulings.
 func (r Ruling) same(o Ruling) bool {
 	a, b := r.Policy, o.Policy
-	return table.SameResidencies(r.Residencies, o.Residencies) && r.fence(nil) == o.fence(nil) &&
+	return table.SameResidencies(r.Residencies, o.Residencies) && r.fence(nil) == o.fence(nil) && r.Degraded == o.Degraded &&
 		(r.Active == nil || r.Active.ActiveInstance == o.Active.ActiveInstance) &&
 		(a == b || a != nil && b != nil && a.ID == b.ID && a.Generation == b.Generation && a.SameRules(b.Rules))
 }

@@ -18,6 +18,8 @@ type Ruling struct {
 	Residencies []BoundResidency
 	// Active is the policy whose active cluster binds whoever decides; nil is none. See Binding.
 	Active *federation.Policy
+	// Degraded is the action that holds; empty is the default. It may be of another policy than the one that decides.
+	Degraded federation.DegradedAction
 }
 
 // Rule says which of policies, which are sorted by Order, hold for a service with these
@@ -38,6 +40,7 @@ func Rule(policies []*federation.Policy, svc federation.ServiceName, exports []f
 			out.Residencies = append(out.Residencies, BoundResidency{Policy: p.ID, Residency: p.Residency})
 		}
 	}
+	out.Degraded = degradedAction(out.Policy, policies, svc, exports[:min(1, len(exports))])
 	for i := range exports {
 		if e := &exports[i]; e.Residency.Asks() {
 			out.Residencies = append(out.Residencies, BoundResidency{Policy: federation.ResidencyOf(e.Cluster, svc), Residency: e.Residency})

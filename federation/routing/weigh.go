@@ -47,9 +47,8 @@ func (w *weighing) weigh(port federation.ServicePort, was course) (Decision, cou
 	w.fence = ruling.fence(w.in.Members)
 	d.Fence = w.fence
 	next := course{}
-	w.rules = federation.Rules{}
+	w.rules = ruling.Rules()
 	if ruling.Policy != nil {
-		w.rules = ruling.Policy.Rules
 		d.Policy, d.Rule = ruling.Policy.ID, ruling.Policy.ID.String()
 		next.cause.generation = ruling.Policy.Generation
 	}

@@ -162,7 +162,10 @@ func (c *caller) attempt(w *World, to *callee, now time.Duration) (accepted bool
 	call.Accepted()
 	end := answer{now + roundTrip(c.cluster, to.cluster) + quickAnswer, call, degraded.Served}
 	if ill := w.plan.illness; ill.strikes(to.cluster, now) && c.rng.Float64() < ill.share {
-		switch to.convalescent = returnCalls; ill.symptom {
+		if ill.moves(c.service) {
+			to.convalescent = returnCalls
+		}
+		switch ill.symptom {
 		case failing:
 			end.outcome = degraded.Failed
 		case hanging:

@@ -38,6 +38,9 @@ func (i illness) strikes(cluster int, now time.Duration) bool {
 	return (i.cluster == cluster || i.cluster == everywhere) && i.from <= now && now < i.to
 }
 
+// moves says whether the illness may move a service's calls. Slowness does only where a policy asks for that.
+func (i illness) moves(service int) bool { return i.symptom != lagging || service == steady }
+
 func (i illness) String() string {
 	where := "everywhere"
 	if i.cluster != everywhere {
@@ -79,6 +82,7 @@ func (p *Plan) addSteady(preferred federation.Region) {
 	}
 	policy := &federation.Policy{ID: federation.PolicyID{Origin: "c0", Namespace: name.Namespace, Name: "resident"}, Order: steady}
 	policy.Targets, policy.Regions = []federation.ServiceName{name}, []federation.Region{preferred}
+	policy.Degraded = federation.DegradedMove // the other service has the default
 	policy.Residency.DeniedRegions = []federation.Region{p.denied}
 	p.Policies = append(p.Policies, policy)
 }

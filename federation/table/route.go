@@ -130,11 +130,13 @@ type Served struct {
 	Check federation.HealthCheck `json:",omitzero"`
 	// Zones split Endpoints where the service prefers the caller's zone; see DrawZone.
 	Zones []ServedZone `json:",omitempty"`
+	// Degraded says for which answers an endpoint is ejected.
+	Degraded PodPolicy `json:",omitzero"`
 }
 
 // Equal says whether two served ports differ in nothing.
 func (s Served) Equal(o Served) bool {
 	return s.Port == o.Port && s.Fence == o.Fence && s.Check == o.Check && s.Affinity == o.Affinity && s.HTTP == o.HTTP && s.ProxyProtocol == o.ProxyProtocol && s.Limit == o.Limit &&
 		slices.Equal(s.Endpoints, o.Endpoints) && slices.Equal(s.Drained, o.Drained) && maps.Equal(s.Pods, o.Pods) && SameResidencies(s.Residencies, o.Residencies) &&
-		slices.EqualFunc(s.Zones, o.Zones, ServedZone.equal)
+		slices.EqualFunc(s.Zones, o.Zones, ServedZone.equal) && s.Degraded.Equal(o.Degraded)
 }

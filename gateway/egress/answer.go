@@ -18,7 +18,7 @@ func (p *passage) watchAnswer() {
 		p.answer = answer.AtClient(p.client, func(o degraded.Outcome) {
 			p.up.Attempt.Tell(o)
 			p.count(o)
-		})
+		}, p.up.Attempt.Note)
 	}
 }
 

@@ -82,6 +82,7 @@ type Egress struct {
 	// What is under way.
 	grants     inflight.Grants
 	placements inflight.Placements
+	detours    inflight.Detours
 	shaper     inflight.Shaper
 	// drained says that the gateway's zone is out of use, and accepted when the latest client came.
 	drained  atomic.Bool
@@ -186,6 +187,9 @@ func (e *Egress) Run(ctx context.Context) error {
 	defer cut()
 	defer e.workers.Close()
 	defer e.connector.Close()
+	if e.cfg.ConnectionDrain > 0 {
+		e.work.Go(func() { e.recall(ctx) })
+	}
 	e.Sync()
 	for done := false; !done; {
 		select {

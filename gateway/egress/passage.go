@@ -25,7 +25,8 @@ type passage struct {
 	unshape   func()      // ends the measuring of its bandwidth
 	grant     inflight.Grant
 	placement inflight.Placement
-	answer    *answer.Watch // nil if nobody wants to know
+	detour    *inflight.Detour // nil if it has gone where the route sends it
+	answer    *answer.Watch    // nil if nobody wants to know
 }
 
 // live carries both directions to their end. Thousands of idle clients wait in it: what
@@ -86,6 +87,7 @@ func (p *passage) begin() bool {
 	p.stop = context.AfterFunc(p.ctx, p.cut)
 	p.placement = inflight.Placement{Port: p.port, Cluster: p.rec.Cluster, Conn: p, Pinned: p.pod.Name != "", Dead: p.up.DeadCheck()}
 	p.e.placements.Add(&p.placement)
+	p.noteDetour()
 	p.unshape = p.e.shaper.Add(&inflight.Flow{Client: p.client, Target: p.target})
 	rest, gone := p.first.Data[p.up.EarlySent:], p.first.Err
 	p.first = nil
@@ -145,6 +147,7 @@ func (p *passage) splice(t *table.Table, rest []byte) {
 func (p *passage) end(res tunnel.Result, err error) {
 	p.stop()
 	p.placement.Remove()
+	p.detour.Remove()
 	p.unshape()
 	p.grant.Release()
 	p.rec.Sent, p.rec.Received, p.rec.Err = p.rec.Sent+res.Sent, p.rec.Received+res.Received, err // HTTP may have come before

@@ -84,6 +84,8 @@ type visit struct {
 	// if that is another.
 	upgrade *session.Upgrade
 	parent  federation.ServicePort
+	// displacedFrom is the cluster that would have got it, if that had served well.
+	displacedFrom federation.ClusterName
 	// refusal is the status of the gateway's own response to what was handed over; 0 is none.
 	refusal int
 	// uncounted is the table that it was routed by, while its count waits for the answer. failed says how it was counted.
@@ -186,7 +188,7 @@ func (v *visit) reach(ctx context.Context, c *socket.Conn, tbl *table.Table, rou
 		return upstream.Conn{}, nil
 	}
 	v.rec.Connect = time.Since(v.began)
-	v.rec.Outcome = "ok"
+	v.rec.Outcome, v.displacedFrom = "ok", way.DisplacedFrom
 	v.taken(tbl, up.Attempt.Ill())
 	return up, first
 }

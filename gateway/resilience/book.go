@@ -62,7 +62,7 @@ func (b *Book) newTarget(k Key) *Target {
 	g := b.groups[k.Port]
 	if g == nil {
 		g = &group{Group: degraded.NewGroup(b.cfg.degraded())}
-		g.SetPolicy(policyOf(b.routes[k.Port]))
+		g.follow(b.routes[k.Port])
 		b.groups[k.Port] = g
 	}
 	return b.join(g, string(k.Cluster))

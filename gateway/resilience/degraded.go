@@ -30,6 +30,12 @@ func policyOf(r table.Route) federation.DegradedPolicy {
 	return p
 }
 
+// follow takes the settings of the group's route.
+func (g *group) follow(r table.Route) {
+	g.Connections = r.Port.Protocol == "" && !federation.IsHTTP(r.AppProtocol)
+	g.SetPolicy(policyOf(r))
+}
+
 // SetRoutes gives each port the policy of its route.
 func (b *Book) SetRoutes(routes map[federation.ServicePort]table.Route) {
 	b.mu.Lock()
@@ -37,7 +43,7 @@ func (b *Book) SetRoutes(routes map[federation.ServicePort]table.Route) {
 	b.routes = routes
 	for port, g := range b.groups {
 		g.Lock()
-		g.SetPolicy(policyOf(routes[port]))
+		g.follow(routes[port])
 		g.Unlock()
 	}
 }
@@ -63,11 +69,26 @@ func (b *Book) Degraded() (all []table.DegradedTarget) {
 // illFor is how long evidence is reused. Each abandoned call asks for it, and a drill does every 10 ms for all targets.
 const illFor = 100 * time.Millisecond
 
-// Ill says whether there is evidence against the target. A client that leaves it without an answer has then been failed.
+// Ill says whether there is evidence of a fault at the target. A client that leaves it without an answer has then been failed.
 func (t *Target) Ill() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return !t.illness().IsZero()
+	d := t.illness()
+	return !d.IsZero() && !d.Advisory()
+}
+
+// Diverts says whether some of the target's calls go elsewhere for how it has served.
+func (t *Target) Diverts() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.health.State() != degraded.Trusted
+}
+
+// Probed takes the result of a probe; see degraded.Target.Probed.
+func (t *Target) Probed(reacted bool) degraded.Recall {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.health.Probed(t.now(), reacted)
 }
 
 // Fails says whether at least half of the target's calls fail or get no answer.
@@ -110,6 +131,15 @@ func (o *outcomes) Tell(outcome degraded.Outcome) {
 		o.t.mu.Lock()
 		defer o.t.mu.Unlock()
 		o.call.End(o.t.now(), outcome)
+	}
+}
+
+// Note tells a connection's progress; see degraded.Call.Note.
+func (o *outcomes) Note(p degraded.Progress) {
+	if o.call.Sampled() {
+		o.t.mu.Lock()
+		defer o.t.mu.Unlock()
+		o.call.Note(o.t.now(), p)
 	}
 }
 

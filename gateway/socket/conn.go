@@ -30,8 +30,9 @@ type Conn struct {
 	reads   uint8    // the reader's: those that have brought something, up to talkative
 	file    *os.File // has the descriptor since the reader has moved over; set during a call
 
-	delayed atomic.Pointer[delayLine] // see Delay; nil is none
-	watcher atomic.Pointer[Watcher]
+	delayed       atomic.Pointer[delayLine] // see Delay; nil is none
+	watcher       atomic.Pointer[Watcher]
+	peerSpokeLast atomic.Bool
 }
 
 const closing = 1 << 30

@@ -23,7 +23,13 @@ type Watcher interface {
 // Watch tells w of what happens from now on. A connection has one watcher.
 func (c *Conn) Watch(w Watcher) { c.watcher.Store(&w) }
 
+// PeerSpokeLast says whether bytes have been read since the last write. The kernel's timestamps are too coarse to tell.
+func (c *Conn) PeerSpokeLast() bool { return c.peerSpokeLast.Load() }
+
 func (c *Conn) tell(e Event) {
+	if e == GotData || e == SentData {
+		c.peerSpokeLast.Store(e == GotData)
+	}
 	if w := c.watcher.Load(); w != nil && !(*w).Happened(e) {
 		c.watcher.CompareAndSwap(w, nil)
 	}

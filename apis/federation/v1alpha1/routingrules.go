@@ -99,14 +99,16 @@ type RoutingRules struct {
 	// +optional
 	Spill *Spill `json:"spill,omitempty"`
 
-	// degraded is what happens when a cluster answers, but serves clearly worse than another.
-	// Move, the default, sends traffic to the cluster that does better. Report only shows the
-	// evidence. The modes Advise and Manual imply Report.
+	// degraded is what happens when a cluster or pod answers, but serves clearly worse than another.
+	// MoveOnFailure, the default, moves traffic only if failures rise; writes, gRPC calls and TCP
+	// connections leave a cluster only if half of them fail. Move also acts on fewer failures,
+	// slowness and unusual statuses. Report only shows the evidence. Unset, it takes Move from a
+	// broader policy or the defaults. Between clusters, the modes Advise and Manual imply Report.
 	// +optional
 	Degraded DegradedAction `json:"degraded,omitempty"`
 
-	// failureCodes are further HTTP statuses that count as failures when clusters are compared:
-	// at most 32 different ones, each from 400 to 599. Without it, a 429 moves no traffic between
+	// failureCodes are further HTTP statuses that count as failures, and so move traffic: at most
+	// 32 different ones, each from 400 to 599. Without it, a 429 never moves traffic between
 	// clusters, because it may be a quota.
 	// +optional
 	// +listType=set
@@ -166,7 +168,7 @@ type BeyondLatency string
 
 // DegradedAction is what becomes of the traffic of a degraded cluster.
 //
-// +kubebuilder:validation:Enum=Move;Report
+// +kubebuilder:validation:Enum=MoveOnFailure;Move;Report
 type DegradedAction string
 
 // RoutingMode says who moves traffic.

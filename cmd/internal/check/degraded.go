@@ -28,12 +28,12 @@ func (j judge) degradedTargets() []Result {
 }
 
 // degradedTarget fails while a target keeps all of its traffic. A link that carries badly fails only with
-// the calls that it carries: those may well succeed.
+// the calls that it carries: those may well succeed. A change that fails no call may be intended.
 func degradedTarget(s explain.Service, c explain.Candidate) Result {
 	d := c.Degraded
 	ofLink := slices.Contains([]federation.Symptom{federation.SymptomLoss, federation.SymptomQueueing}, d.Symptom)
 	report := degraded.warn
-	if c.Share > 0 && d.Moved == 0 && !ofLink {
+	if c.Share > 0 && d.Moved == 0 && !ofLink && !d.Advisory {
 		report = degraded.fail
 	}
 	port := federation.ServicePort{Port: s.Port, Protocol: s.Protocol}.PortText()
@@ -45,6 +45,8 @@ func degradedTarget(s explain.Service, c explain.Candidate) Result {
 	switch {
 	case c.Share == 0 || d.Moved > 0:
 		return found.fix("%s Traffic returns by itself.", repair)
+	case d.Needs != "":
+		return found.fix("%s If the other clusters give the same answers, set %s in the service's RoutingPolicy.", repair, d.Needs)
 	case d.Better != "":
 		return found.fix("%s To move the traffic now, run `causewayctl drain service %s --cluster %s`.", repair, s.Service, c.Cluster)
 	}

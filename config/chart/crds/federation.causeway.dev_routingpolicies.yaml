@@ -202,17 +202,20 @@ spec:
                   rule: self.all(a, self.exists_one(b, a == b))
               degraded:
                 description: |-
-                  degraded is what happens when a cluster answers, but serves clearly worse than another.
-                  Move, the default, sends traffic to the cluster that does better. Report only shows the
-                  evidence. The modes Advise and Manual imply Report.
+                  degraded is what happens when a cluster or pod answers, but serves clearly worse than another.
+                  MoveOnFailure, the default, moves traffic only if failures rise; writes, gRPC calls and TCP
+                  connections leave a cluster only if half of them fail. Move also acts on fewer failures,
+                  slowness and unusual statuses. Report only shows the evidence. Unset, it takes Move from a
+                  broader policy or the defaults. Between clusters, the modes Advise and Manual imply Report.
                 enum:
+                - MoveOnFailure
                 - Move
                 - Report
                 type: string
               failureCodes:
                 description: |-
-                  failureCodes are further HTTP statuses that count as failures when clusters are compared:
-                  at most 32 different ones, each from 400 to 599. Without it, a 429 moves no traffic between
+                  failureCodes are further HTTP statuses that count as failures, and so move traffic: at most
+                  32 different ones, each from 400 to 599. Without it, a 429 never moves traffic between
                   clusters, because it may be a quota.
                 items:
                   description: HTTPStatusCode is the status of a failed response,

@@ -308,7 +308,8 @@ groups:
         expr: |
           max by (observer, service, peer) (
             causeway_engine_degraded_traffic_ratio > 0 and causeway_engine_degraded_moved_ratio == 0
-              unless on (observer, service, peer) causeway_engine_degraded_ratio{symptom=~"Loss|Queueing"})
+              unless on (observer, service, peer) causeway_engine_degraded_ratio{symptom=~"Loss|Queueing"}
+              unless on (observer, service, peer) causeway_engine_degraded_advisory)
         for: 2m
         labels: {severity: critical}
         annotations:

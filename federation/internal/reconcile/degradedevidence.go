@@ -108,10 +108,13 @@ func (e *gatewayEvidence) against(d *routing.Decision, cluster federation.Cluste
 	return strongest
 }
 
-// stronger prefers evidence that names a better cluster, then that which says why none is, and then the worse figure.
+// stronger prefers evidence that names a better cluster, then that of failures, then that which says why no cluster is better, and then the worse figure.
 func stronger(a, b federation.Degradation) bool {
 	if (a.Other == "") != (b.Other == "") {
 		return a.Other != ""
+	}
+	if a.Advisory() != b.Advisory() {
+		return b.Advisory()
 	}
 	if (a.Veto.Cluster == "") != (b.Veto.Cluster == "") {
 		return a.Veto.Cluster != ""

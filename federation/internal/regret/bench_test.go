@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"math"
 	"testing"
+
+	"github.com/causeway-mesh/causeway/federation"
 )
 
 var (
@@ -16,31 +18,49 @@ var (
 )
 
 func TestBenchRegret(t *testing.T) {
-	var all, opaque Summary
+	t.Run("default", func(t *testing.T) {
+		all, outages := benchRule("regret", federation.DegradedMoveOnFailure)
+		if all.MovedWithoutFailure > 0 || outages.Captured().Settled < 90 {
+			t.Error("a goal is missed: no call moved without a failure, and at least 90 % of the outages captured")
+		}
+	})
+	t.Run("Move", func(*testing.T) { benchRule("regret_move", federation.DegradedMove) })
+}
+
+// benchRule prints one rule's figures, with a prefix.
+func benchRule(prefix string, action federation.DegradedAction) (all, outages Summary) {
+	var opaque Summary
 	var byRate [4]Summary
 	for i := range *worlds {
 		w := Generate(*firstSeed + i)
-		s := w.Judge()
-		if w.Opaque() {
-			opaque.Add(s)
-			continue
-		}
+		s := w.Judge(action)
 		all.Add(s)
 		byRate[int(math.Log10(w.rate/0.2))].Add(s)
+		if s.Outage {
+			outages.Add(s)
+		}
+		if w.Opaque() {
+			opaque.Add(s)
+		}
 		if *each {
-			fmt.Printf("harm %.1f missed %.1f stay %.0f best %.0f %s\n", s.Harm(), s.Rule.Settled-s.Best.Settled, s.Stay.All, s.Best.All, w)
+			fmt.Printf("harm %.1f missed %.1f stay %.0f best %.0f unasked %d outage %t %s\n",
+				s.Harm(), s.Rule.Settled-s.Best.Settled, s.Stay.All, s.Best.All, s.MovedWithoutFailure, s.Outage, w)
 		}
 	}
-	fmt.Printf("regret_harm_percent %.2f\nregret_worst_harm_points %.1f\nregret_captured_percent %.1f\nregret_captured_from_onset_percent %.1f\n",
-		all.HarmPercent(), all.WorstHarm, all.Captured().Settled, all.Captured().All)
+	fmt.Printf("%s_moved_without_failure %d\n", prefix, all.MovedWithoutFailure)
+	line := func(name string, value float64) { fmt.Printf("%s_%s %.1f\n", prefix, name, value) }
+	line("outage_captured_percent", outages.Captured().Settled)
+	line("harm_percent", all.HarmPercent())
+	line("worst_harm_points", all.WorstHarm)
+	line("captured_percent", all.Captured().Settled)
+	line("captured_from_onset_percent", all.Captured().All)
 	part := func(name string, m Summary) {
 		fmt.Printf("%s: %d worlds, %.1f %% harmed, by %.1f points at worst, %.1f %% captured\n", name, m.Worlds, m.HarmPercent(), m.WorstHarm, m.Captured().Settled)
 	}
 	for i, m := range byRate {
 		part(fmt.Sprintf("%g to %g calls a second", 0.2*math.Pow10(i), 2*math.Pow10(i)), m)
 	}
-	part("opaque, counted apart", opaque)
-	if all.HarmPercent() > 1 || all.WorstHarm > 10 || all.Captured().Settled < 90 {
-		t.Error("a goal is missed: at most 1 % harmed, by at most 10 points, and at least 90 % captured")
-	}
+	part("outages", outages)
+	part("a wrong answer may look right", opaque)
+	return all, outages
 }

@@ -60,6 +60,13 @@ type answer struct {
 	status             int
 	took, breaksAfter  time.Duration
 	refused, wrongBody bool
+	// struck says that the illness has changed it.
+	struck bool
+}
+
+// failed says that the call was refused, reset, given up, answered with a server error, or unanswered for 10 s.
+func (a answer) failed() bool {
+	return a.refused || a.breaksAfter > 0 || a.status == 0 || a.status >= http.StatusInternalServerError || a.took >= 10*time.Second
 }
 
 // cluster is the state of one cluster during one play.
@@ -86,7 +93,9 @@ func (c *cluster) serve(q *request) answer {
 	}
 	switch flawed := q.flaw < c.share; {
 	case c.kind == asIll:
+		before := a
 		c.sicken(q, &a)
+		a.struck = a != before && !before.failed()
 	case c.kind == cold && c.served <= c.coldCalls, c.kind == sluggish && flawed:
 		a.took += c.delay
 	case c.kind == readOnly && w.routes[q.route].write, (c.kind == different || c.kind == flaky) && flawed,
@@ -103,6 +112,18 @@ func (c *cluster) serve(q *request) answer {
 	return a
 }
 
+// serveOn is serve on the request's connection, if it has one. A failure closes that.
+func serveOn(clusters []cluster, i int, q *request) answer {
+	a := clusters[i].serve(q)
+	if q.conn != nil {
+		q.conn.cluster, q.conn.open = i, !a.refused && a.status != 0 && !a.resets()
+	}
+	return a
+}
+
+// resets says that a TCP connection is reset. The service's own errors are bytes like any other answer.
+func (a answer) resets() bool { return a.struck && a.failed() }
+
 // enqueue makes a call wait for those before it. One whose client leaves first costs no work.
 func (c *cluster) enqueue(q *request, a *answer, capacity float64) {
 	wait := max(0, c.free-q.at)
@@ -112,5 +133,12 @@ func (c *cluster) enqueue(q *request, a *answer, capacity float64) {
 }
 
 func (w *World) right(q *request, a answer) bool {
-	return a.status == q.status && a.took <= w.deadline+q.wait && a.breaksAfter == 0 && !a.refused && !a.wrongBody
+	status, deadline := q.status, w.deadline+q.wait
+	switch i := &w.illness; {
+	case i.symptom == changes && w.strikes(q):
+		status = i.status
+	case i.symptom == waits:
+		deadline += i.delay
+	}
+	return a.status == status && a.took <= deadline && a.breaksAfter == 0 && !a.refused && !a.wrongBody
 }

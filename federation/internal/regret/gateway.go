@@ -2,6 +2,7 @@ package regret
 
 import (
 	"container/heap"
+	"slices"
 	"strconv"
 	"time"
 
@@ -22,17 +23,25 @@ type fleet struct {
 	clusters []cluster
 	gateways []gateway
 	operator operator
-	reported time.Duration
+	ticked   time.Duration
 	ends     ends
+	// pool is the connections that the gateways have carried.
+	pool []*connection
+	// failed says that the illness has made a call fail, and movedEarly counts the calls that went elsewhere before.
+	failed     bool
+	movedEarly int
 }
 
-func newFleet(w *World) *fleet {
+func newFleet(w *World, action federation.DegradedAction) *fleet {
 	f := &fleet{world: w, dice: newDice(w.seed, 3), clusters: w.clusters()}
+	policy := federation.DegradedPolicy{FailuresOnly: action != federation.DegradedMove}
+	if w.objective {
+		policy.Objectives.LatencyP99 = w.deadline
+	}
 	for range w.gateways {
 		g := gateway{group: degraded.NewGroup(degraded.DefaultConfig())}
-		if w.objective {
-			g.group.SetPolicy(federation.DegradedPolicy{Objectives: federation.Objectives{LatencyP99: w.deadline}})
-		}
+		g.group.Connections = w.loop.tcp
+		g.group.SetPolicy(policy)
 		for i := range f.clusters {
 			g.targets = append(g.targets, g.group.Add(strconv.Itoa(i)))
 		}
@@ -41,27 +50,79 @@ func newFleet(w *World) *fleet {
 	return f
 }
 
+// advance does what gateways do each second, up to a time.
+func (f *fleet) advance(now time.Duration) {
+	for f.ticked+time.Second <= now {
+		f.ticked += time.Second
+		if f.ends.until(f.ticked); f.world.pooled && len(f.gateways) > 1 {
+			f.operator.relay(f.ticked, f.gateways)
+		}
+		for i := range f.gateways {
+			f.recall(i)
+		}
+	}
+	f.ends.until(now)
+}
+
+// recall is a model of how a gateway brings displaced connections back.
+func (f *fleet) recall(gateway int) {
+	away := slices.DeleteFunc(slices.Clone(f.pool), func(c *connection) bool {
+		return !c.open || c.cluster == 0 || c.gateway != gateway || f.ticked-c.opened < time.Second
+	})
+	if len(away) == 0 {
+		return
+	}
+	w := f.world
+	silent := w.strikes(&request{at: f.ticked, illness: f.dice.Float32()}) && (w.illness.symptom == refuses || w.illness.symptom == hangs && w.loop.frozen)
+	switch f.gateways[gateway].targets[0].Probed(f.ticked, !silent) {
+	case degraded.RecallNone:
+	case degraded.RecallOne:
+		away[0].open = false
+	case degraded.RecallAll:
+		for _, c := range away {
+			c.open = false
+		}
+	}
+}
+
 // serve sends a request where its gateway says, and on to the next cluster if that refuses.
 func (f *fleet) serve(q *request) (a answer) {
-	for f.world.pooled && len(f.gateways) > 1 && f.reported+time.Second <= q.at {
-		f.reported += time.Second
-		f.ends.until(f.reported)
-		f.operator.relay(f.reported, f.gateways)
+	w := f.world
+	if f.advance(q.at); q.conn.isOpen() {
+		return serveOn(f.clusters, q.conn.cluster, q)
 	}
-	f.ends.until(q.at)
-	g, kind := f.gateways[q.gateway], kindOf(q, f.world.routes[q.route].write)
-	first := g.pick(q.at, kind, f.dice)
+	g, kind := f.gateways[q.gateway], degraded.Kind{Client: q.client, Path: q.path, Write: w.routes[q.route].write}
+	if q.conn != nil {
+		if kind, q.conn.gateway = (degraded.Kind{Client: q.client}), q.gateway; !slices.Contains(f.pool, q.conn) {
+			f.pool = append(f.pool, q.conn)
+		}
+	}
+	if w.illness.symptom == idles && w.strikes(q) { // a spare connection, which is closed unused
+		call := g.targets[f.pick(g, q.at, kind)].Begin(q.at, kind)
+		call.Note(q.at, degraded.Idle)
+		heap.Push(&f.ends, &end{q.at + 2*w.timeout, call, degraded.Abandoned})
+	}
+	first := f.pick(g, q.at, kind)
 	for n := range g.targets {
 		i := (first + n) % len(g.targets)
 		call := g.targets[i].Begin(q.at, kind)
-		if a = f.clusters[i].serve(q); !a.refused {
+		a = serveOn(f.clusters, i, q)
+		if f.failed = f.failed || a.resets() || w.objective && a.took > w.deadline; !a.refused {
 			call.Accepted()
-			f.ends.schedule(call, q.at, a)
+			f.ends.schedule(call, q, a)
 			break
 		}
 		call.End(q.at, degraded.Refused)
 	}
 	return a
+}
+
+func (f *fleet) pick(g gateway, now time.Duration, k degraded.Kind) int {
+	first := g.pick(now, k, f.dice)
+	if first != 0 && !f.failed {
+		f.movedEarly++
+	}
+	return first
 }
 
 // pick is a model of gateway/balance.
@@ -90,13 +151,15 @@ type end struct {
 // ends is a heap of the outcomes that gateways have yet to see.
 type ends []*end
 
-func (e *ends) schedule(call degraded.Call, began time.Duration, a answer) {
+func (e *ends) schedule(call degraded.Call, q *request, a answer) {
 	if !call.Sampled() {
 		return
 	}
-	outcome := degraded.Abandoned
-	if a.status != 0 {
-		outcome = outcomeOf(a.status)
+	began, outcome := q.at, degraded.OfStatus(a.status)
+	if a.status == 0 {
+		outcome = degraded.Abandoned
+	} else if q.conn.isOpen() {
+		outcome = degraded.Served
 	}
 	if heap.Push(e, &end{began + a.took, call, outcome}); a.breaksAfter > 0 {
 		heap.Push(e, &end{began + a.took + a.breaksAfter, call, degraded.Failed})

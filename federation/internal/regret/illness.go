@@ -21,6 +21,10 @@ const (
 	overloads     symptom = "is overloaded"
 	corrupts      symptom = "corrupts bodies"
 	stallsStreams symptom = "stalls streams"
+	// These are no faults: the preferred cluster is right, and a standby that answers as before is wrong.
+	changes symptom = "rightly changes its status"
+	waits   symptom = "rightly waits for work"
+	idles   symptom = "gets connections that idle"
 )
 
 // scope is the calls that an illness can strike.
@@ -37,6 +41,7 @@ type illness struct {
 	symptom       symptom
 	scope         scope
 	share         float32
+	status        int // after a change
 	delay         time.Duration
 	capacity      float64 // of an overloaded cluster, as a share of the rate
 	lasts, period time.Duration
@@ -98,6 +103,10 @@ func (c *cluster) sicken(q *request, a *answer) {
 		a.wrongBody = true
 	case stallsStreams:
 		a.wrongBody = w.routes[q.route].stream
-	case none:
+	case changes:
+		a.status = i.status
+	case waits:
+		a.took += i.delay
+	case none, idles:
 	}
 }

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/causeway-mesh/causeway/federation"
 )
 
 // These are the workloads of the brownout benchmark whose results depend most on chance, with its two gateways and its 90 s.
@@ -14,7 +16,7 @@ func TestPoolingGatewaysMoveFewCallsOfASharedIllness(t *testing.T) {
 		for seed := range uint64(100) {
 			w := &World{seed: seed, rate: 20, gateways: 2, pooled: true, routes: []route{{weight: 1}}, latency: 50 * time.Millisecond, objective: true,
 				deadline: 800 * time.Millisecond, timeout: 3 * time.Second, onset: 10 * time.Second, illness: ill, standbys: []standby{{kind: asIll, rtt: 60 * time.Millisecond}}}
-			f, requests := newFleet(w), w.requests()[:90*20]
+			f, requests := newFleet(w, federation.DegradedMove), w.requests()[:90*20]
 			w.play(requests, f.serve)
 			moved = append(moved, 100*float64(f.clusters[1].served)/float64(len(requests)))
 		}

@@ -26,6 +26,7 @@ type World struct {
 	onset             time.Duration
 	illness           illness
 	standbys          []standby
+	loop              loop
 }
 
 // route is one method and path of the service.
@@ -77,6 +78,14 @@ func Generate(seed uint64) *World {
 	for range oneOf(d, 1, 1, 2) {
 		w.standbys = append(w.standbys, drawStandby(d))
 	}
+	switch d.IntN(10) {
+	case 0:
+		w.drawLoop(d)
+	case 1:
+		w.drawPool(d)
+	case 2:
+		w.illness.symptom, w.illness.status = changes, oneOf(d, http.StatusFound, http.StatusBadRequest, http.StatusUnauthorized, http.StatusNotFound)
+	}
 	return w
 }
 
@@ -99,12 +108,12 @@ func (w *World) Opaque() bool {
 			return true
 		}
 	}
-	return w.illness.symptom == corrupts || w.illness.symptom == stallsStreams
+	return w.loop.tcp || w.illness.symptom == changes || w.illness.symptom == corrupts || w.illness.symptom == stallsStreams
 }
 
 func (w *World) String() string {
-	return fmt.Sprintf("seed %d: %.1f/s at %d gateways (pooled: %t), deadline %.1f of %.1f s; %s; standbys %v",
-		w.seed, w.rate, w.gateways, w.pooled, w.deadline.Seconds(), w.timeout.Seconds(), w.illness, w.standbys)
+	return fmt.Sprintf("seed %d: %.1f/s at %d gateways (pooled: %t)%s, deadline %.1f of %.1f s; %s; standbys %v",
+		w.seed, w.rate, w.gateways, w.pooled, w.loop, w.deadline.Seconds(), w.timeout.Seconds(), w.illness, w.standbys)
 }
 
 // request is one call. It carries its own random numbers, so that every way of routing meets the same luck.
@@ -114,6 +123,7 @@ type request struct {
 	client, path   uint32
 	status         int // the right one
 	noisy          bool
+	conn           *connection // nil unless it is of a TCP pool
 	// From [0, 1): whether the illness strikes it, whether a standby's flaw does, and its place in a fixed split.
 	illness, flaw, split float32
 }

@@ -3136,8 +3136,10 @@ type DegradedPolicy struct {
 	// The objectives that tighten the thresholds; 0 is none.
 	AvailabilityPpm uint32 `protobuf:"varint,2,opt,name=availability_ppm,json=availabilityPpm,proto3" json:"availability_ppm,omitempty"`
 	LatencyP99Us    uint64 `protobuf:"varint,3,opt,name=latency_p99_us,json=latencyP99Us,proto3" json:"latency_p99_us,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// Only failures move calls. A gateway that does not know this also moves them for slowness and unusual statuses.
+	FailuresOnly  bool `protobuf:"varint,4,opt,name=failures_only,json=failuresOnly,proto3" json:"failures_only,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *DegradedPolicy) Reset() {
@@ -3191,6 +3193,74 @@ func (x *DegradedPolicy) GetLatencyP99Us() uint64 {
 	return 0
 }
 
+func (x *DegradedPolicy) GetFailuresOnly() bool {
+	if x != nil {
+		return x.FailuresOnly
+	}
+	return false
+}
+
+// PodPolicy says for which answers a pod is ejected; see table.PodPolicy.
+type PodPolicy struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Action        string                 `protobuf:"bytes,1,opt,name=action,proto3" json:"action,omitempty"`
+	LatencyP99Us  uint64                 `protobuf:"varint,2,opt,name=latency_p99_us,json=latencyP99Us,proto3" json:"latency_p99_us,omitempty"`
+	FailureCodes  []uint32               `protobuf:"varint,3,rep,packed,name=failure_codes,json=failureCodes,proto3" json:"failure_codes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PodPolicy) Reset() {
+	*x = PodPolicy{}
+	mi := &file_feedpb_feed_proto_msgTypes[38]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PodPolicy) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PodPolicy) ProtoMessage() {}
+
+func (x *PodPolicy) ProtoReflect() protoreflect.Message {
+	mi := &file_feedpb_feed_proto_msgTypes[38]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PodPolicy.ProtoReflect.Descriptor instead.
+func (*PodPolicy) Descriptor() ([]byte, []int) {
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{38}
+}
+
+func (x *PodPolicy) GetAction() string {
+	if x != nil {
+		return x.Action
+	}
+	return ""
+}
+
+func (x *PodPolicy) GetLatencyP99Us() uint64 {
+	if x != nil {
+		return x.LatencyP99Us
+	}
+	return 0
+}
+
+func (x *PodPolicy) GetFailureCodes() []uint32 {
+	if x != nil {
+		return x.FailureCodes
+	}
+	return nil
+}
+
 // HTTPPolicy holds the timeouts and retries of a route's requests.
 type HTTPPolicy struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -3206,7 +3276,7 @@ type HTTPPolicy struct {
 
 func (x *HTTPPolicy) Reset() {
 	*x = HTTPPolicy{}
-	mi := &file_feedpb_feed_proto_msgTypes[38]
+	mi := &file_feedpb_feed_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3218,7 +3288,7 @@ func (x *HTTPPolicy) String() string {
 func (*HTTPPolicy) ProtoMessage() {}
 
 func (x *HTTPPolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[38]
+	mi := &file_feedpb_feed_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3231,7 +3301,7 @@ func (x *HTTPPolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HTTPPolicy.ProtoReflect.Descriptor instead.
 func (*HTTPPolicy) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{38}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *HTTPPolicy) GetTimeoutUs() uint64 {
@@ -3269,7 +3339,7 @@ type HTTPRetries struct {
 
 func (x *HTTPRetries) Reset() {
 	*x = HTTPRetries{}
-	mi := &file_feedpb_feed_proto_msgTypes[39]
+	mi := &file_feedpb_feed_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3281,7 +3351,7 @@ func (x *HTTPRetries) String() string {
 func (*HTTPRetries) ProtoMessage() {}
 
 func (x *HTTPRetries) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[39]
+	mi := &file_feedpb_feed_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3294,7 +3364,7 @@ func (x *HTTPRetries) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HTTPRetries.ProtoReflect.Descriptor instead.
 func (*HTTPRetries) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{39}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *HTTPRetries) GetAttempts() uint32 {
@@ -3331,7 +3401,7 @@ type PodRoute struct {
 
 func (x *PodRoute) Reset() {
 	*x = PodRoute{}
-	mi := &file_feedpb_feed_proto_msgTypes[40]
+	mi := &file_feedpb_feed_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3343,7 +3413,7 @@ func (x *PodRoute) String() string {
 func (*PodRoute) ProtoMessage() {}
 
 func (x *PodRoute) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[40]
+	mi := &file_feedpb_feed_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3356,7 +3426,7 @@ func (x *PodRoute) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PodRoute.ProtoReflect.Descriptor instead.
 func (*PodRoute) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{40}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *PodRoute) GetPod() *PodID {
@@ -3383,7 +3453,7 @@ type PodID struct {
 
 func (x *PodID) Reset() {
 	*x = PodID{}
-	mi := &file_feedpb_feed_proto_msgTypes[41]
+	mi := &file_feedpb_feed_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3395,7 +3465,7 @@ func (x *PodID) String() string {
 func (*PodID) ProtoMessage() {}
 
 func (x *PodID) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[41]
+	mi := &file_feedpb_feed_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3408,7 +3478,7 @@ func (x *PodID) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PodID.ProtoReflect.Descriptor instead.
 func (*PodID) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{41}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *PodID) GetCluster() string {
@@ -3435,7 +3505,7 @@ type PodPort struct {
 
 func (x *PodPort) Reset() {
 	*x = PodPort{}
-	mi := &file_feedpb_feed_proto_msgTypes[42]
+	mi := &file_feedpb_feed_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3447,7 +3517,7 @@ func (x *PodPort) String() string {
 func (*PodPort) ProtoMessage() {}
 
 func (x *PodPort) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[42]
+	mi := &file_feedpb_feed_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3460,7 +3530,7 @@ func (x *PodPort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PodPort.ProtoReflect.Descriptor instead.
 func (*PodPort) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{42}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *PodPort) GetPort() *ServicePort {
@@ -3487,7 +3557,7 @@ type Tier struct {
 
 func (x *Tier) Reset() {
 	*x = Tier{}
-	mi := &file_feedpb_feed_proto_msgTypes[43]
+	mi := &file_feedpb_feed_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3499,7 +3569,7 @@ func (x *Tier) String() string {
 func (*Tier) ProtoMessage() {}
 
 func (x *Tier) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[43]
+	mi := &file_feedpb_feed_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3512,7 +3582,7 @@ func (x *Tier) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tier.ProtoReflect.Descriptor instead.
 func (*Tier) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{43}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Tier) GetRegion() string {
@@ -3544,7 +3614,7 @@ type Target struct {
 
 func (x *Target) Reset() {
 	*x = Target{}
-	mi := &file_feedpb_feed_proto_msgTypes[44]
+	mi := &file_feedpb_feed_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3556,7 +3626,7 @@ func (x *Target) String() string {
 func (*Target) ProtoMessage() {}
 
 func (x *Target) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[44]
+	mi := &file_feedpb_feed_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3569,7 +3639,7 @@ func (x *Target) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Target.ProtoReflect.Descriptor instead.
 func (*Target) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{44}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *Target) GetCluster() string {
@@ -3625,14 +3695,15 @@ type Served struct {
 	// Set where the service prefers the caller's zone.
 	Zones []*ServedZone `protobuf:"bytes,10,rep,name=zones,proto3" json:"zones,omitempty"`
 	// Further ready endpoints, in drained zones.
-	Drained       []string `protobuf:"bytes,11,rep,name=drained,proto3" json:"drained,omitempty"`
+	Drained       []string   `protobuf:"bytes,11,rep,name=drained,proto3" json:"drained,omitempty"`
+	Degraded      *PodPolicy `protobuf:"bytes,12,opt,name=degraded,proto3" json:"degraded,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Served) Reset() {
 	*x = Served{}
-	mi := &file_feedpb_feed_proto_msgTypes[45]
+	mi := &file_feedpb_feed_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3644,7 +3715,7 @@ func (x *Served) String() string {
 func (*Served) ProtoMessage() {}
 
 func (x *Served) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[45]
+	mi := &file_feedpb_feed_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3657,7 +3728,7 @@ func (x *Served) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Served.ProtoReflect.Descriptor instead.
 func (*Served) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{45}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *Served) GetPort() *ServicePort {
@@ -3737,6 +3808,13 @@ func (x *Served) GetDrained() []string {
 	return nil
 }
 
+func (x *Served) GetDegraded() *PodPolicy {
+	if x != nil {
+		return x.Degraded
+	}
+	return nil
+}
+
 // ServedZone is the endpoints in one zone; see table.ServedZone.
 type ServedZone struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -3750,7 +3828,7 @@ type ServedZone struct {
 
 func (x *ServedZone) Reset() {
 	*x = ServedZone{}
-	mi := &file_feedpb_feed_proto_msgTypes[46]
+	mi := &file_feedpb_feed_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3762,7 +3840,7 @@ func (x *ServedZone) String() string {
 func (*ServedZone) ProtoMessage() {}
 
 func (x *ServedZone) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[46]
+	mi := &file_feedpb_feed_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3775,7 +3853,7 @@ func (x *ServedZone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServedZone.ProtoReflect.Descriptor instead.
 func (*ServedZone) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{46}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *ServedZone) GetZone() string {
@@ -3819,7 +3897,7 @@ type HealthCheck struct {
 
 func (x *HealthCheck) Reset() {
 	*x = HealthCheck{}
-	mi := &file_feedpb_feed_proto_msgTypes[47]
+	mi := &file_feedpb_feed_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3831,7 +3909,7 @@ func (x *HealthCheck) String() string {
 func (*HealthCheck) ProtoMessage() {}
 
 func (x *HealthCheck) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[47]
+	mi := &file_feedpb_feed_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3844,7 +3922,7 @@ func (x *HealthCheck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HealthCheck.ProtoReflect.Descriptor instead.
 func (*HealthCheck) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{47}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *HealthCheck) GetProtocol() string {
@@ -3889,7 +3967,7 @@ type CheckResult struct {
 
 func (x *CheckResult) Reset() {
 	*x = CheckResult{}
-	mi := &file_feedpb_feed_proto_msgTypes[48]
+	mi := &file_feedpb_feed_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3901,7 +3979,7 @@ func (x *CheckResult) String() string {
 func (*CheckResult) ProtoMessage() {}
 
 func (x *CheckResult) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[48]
+	mi := &file_feedpb_feed_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3914,7 +3992,7 @@ func (x *CheckResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckResult.ProtoReflect.Descriptor instead.
 func (*CheckResult) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{48}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *CheckResult) GetService() *ServiceName {
@@ -4005,7 +4083,7 @@ type Report struct {
 
 func (x *Report) Reset() {
 	*x = Report{}
-	mi := &file_feedpb_feed_proto_msgTypes[49]
+	mi := &file_feedpb_feed_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4017,7 +4095,7 @@ func (x *Report) String() string {
 func (*Report) ProtoMessage() {}
 
 func (x *Report) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[49]
+	mi := &file_feedpb_feed_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4030,7 +4108,7 @@ func (x *Report) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Report.ProtoReflect.Descriptor instead.
 func (*Report) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{49}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *Report) GetInstance() string {
@@ -4262,7 +4340,7 @@ type RelayedPath struct {
 
 func (x *RelayedPath) Reset() {
 	*x = RelayedPath{}
-	mi := &file_feedpb_feed_proto_msgTypes[50]
+	mi := &file_feedpb_feed_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4274,7 +4352,7 @@ func (x *RelayedPath) String() string {
 func (*RelayedPath) ProtoMessage() {}
 
 func (x *RelayedPath) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[50]
+	mi := &file_feedpb_feed_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4287,7 +4365,7 @@ func (x *RelayedPath) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RelayedPath.ProtoReflect.Descriptor instead.
 func (*RelayedPath) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{50}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *RelayedPath) GetCluster() string {
@@ -4323,7 +4401,7 @@ type DegradedTarget struct {
 
 func (x *DegradedTarget) Reset() {
 	*x = DegradedTarget{}
-	mi := &file_feedpb_feed_proto_msgTypes[51]
+	mi := &file_feedpb_feed_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4335,7 +4413,7 @@ func (x *DegradedTarget) String() string {
 func (*DegradedTarget) ProtoMessage() {}
 
 func (x *DegradedTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[51]
+	mi := &file_feedpb_feed_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4348,7 +4426,7 @@ func (x *DegradedTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DegradedTarget.ProtoReflect.Descriptor instead.
 func (*DegradedTarget) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{51}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *DegradedTarget) GetPort() *ServicePort {
@@ -4383,15 +4461,17 @@ type Degradation struct {
 	Other string `protobuf:"bytes,5,opt,name=other,proto3" json:"other,omitempty"`
 	Moved uint32 `protobuf:"varint,6,opt,name=moved,proto3" json:"moved,omitempty"`
 	// The class of calls that has the symptom; empty is all.
-	Only          string `protobuf:"bytes,7,opt,name=only,proto3" json:"only,omitempty"`
-	Veto          *Veto  `protobuf:"bytes,8,opt,name=veto,proto3" json:"veto,omitempty"`
+	Only string `protobuf:"bytes,7,opt,name=only,proto3" json:"only,omitempty"`
+	Veto *Veto  `protobuf:"bytes,8,opt,name=veto,proto3" json:"veto,omitempty"`
+	// The setting without which the symptom moves no call.
+	Needs         string `protobuf:"bytes,9,opt,name=needs,proto3" json:"needs,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Degradation) Reset() {
 	*x = Degradation{}
-	mi := &file_feedpb_feed_proto_msgTypes[52]
+	mi := &file_feedpb_feed_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4403,7 +4483,7 @@ func (x *Degradation) String() string {
 func (*Degradation) ProtoMessage() {}
 
 func (x *Degradation) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[52]
+	mi := &file_feedpb_feed_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4416,7 +4496,7 @@ func (x *Degradation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Degradation.ProtoReflect.Descriptor instead.
 func (*Degradation) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{52}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *Degradation) GetSymptom() string {
@@ -4475,6 +4555,13 @@ func (x *Degradation) GetVeto() *Veto {
 	return nil
 }
 
+func (x *Degradation) GetNeeds() string {
+	if x != nil {
+		return x.Needs
+	}
+	return ""
+}
+
 // Veto is why a move was refused or taken back; see federation.Veto.
 type Veto struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -4488,7 +4575,7 @@ type Veto struct {
 
 func (x *Veto) Reset() {
 	*x = Veto{}
-	mi := &file_feedpb_feed_proto_msgTypes[53]
+	mi := &file_feedpb_feed_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4500,7 +4587,7 @@ func (x *Veto) String() string {
 func (*Veto) ProtoMessage() {}
 
 func (x *Veto) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[53]
+	mi := &file_feedpb_feed_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4513,7 +4600,7 @@ func (x *Veto) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Veto.ProtoReflect.Descriptor instead.
 func (*Veto) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{53}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *Veto) GetCluster() string {
@@ -4554,7 +4641,7 @@ type Callers struct {
 
 func (x *Callers) Reset() {
 	*x = Callers{}
-	mi := &file_feedpb_feed_proto_msgTypes[54]
+	mi := &file_feedpb_feed_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4566,7 +4653,7 @@ func (x *Callers) String() string {
 func (*Callers) ProtoMessage() {}
 
 func (x *Callers) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[54]
+	mi := &file_feedpb_feed_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4579,7 +4666,7 @@ func (x *Callers) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Callers.ProtoReflect.Descriptor instead.
 func (*Callers) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{54}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *Callers) GetClusters() []string {
@@ -4600,7 +4687,7 @@ type FaultObstacle struct {
 
 func (x *FaultObstacle) Reset() {
 	*x = FaultObstacle{}
-	mi := &file_feedpb_feed_proto_msgTypes[55]
+	mi := &file_feedpb_feed_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4612,7 +4699,7 @@ func (x *FaultObstacle) String() string {
 func (*FaultObstacle) ProtoMessage() {}
 
 func (x *FaultObstacle) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[55]
+	mi := &file_feedpb_feed_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4625,7 +4712,7 @@ func (x *FaultObstacle) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FaultObstacle.ProtoReflect.Descriptor instead.
 func (*FaultObstacle) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{55}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *FaultObstacle) GetKind() string {
@@ -4655,7 +4742,7 @@ type FaultStatus struct {
 
 func (x *FaultStatus) Reset() {
 	*x = FaultStatus{}
-	mi := &file_feedpb_feed_proto_msgTypes[56]
+	mi := &file_feedpb_feed_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4667,7 +4754,7 @@ func (x *FaultStatus) String() string {
 func (*FaultStatus) ProtoMessage() {}
 
 func (x *FaultStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[56]
+	mi := &file_feedpb_feed_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4680,7 +4767,7 @@ func (x *FaultStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FaultStatus.ProtoReflect.Descriptor instead.
 func (*FaultStatus) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{56}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *FaultStatus) GetDrill() string {
@@ -4722,7 +4809,7 @@ type Shares struct {
 
 func (x *Shares) Reset() {
 	*x = Shares{}
-	mi := &file_feedpb_feed_proto_msgTypes[57]
+	mi := &file_feedpb_feed_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4734,7 +4821,7 @@ func (x *Shares) String() string {
 func (*Shares) ProtoMessage() {}
 
 func (x *Shares) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[57]
+	mi := &file_feedpb_feed_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4747,7 +4834,7 @@ func (x *Shares) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Shares.ProtoReflect.Descriptor instead.
 func (*Shares) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{57}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *Shares) GetPort() *ServicePort {
@@ -4795,7 +4882,7 @@ type DrillReading struct {
 
 func (x *DrillReading) Reset() {
 	*x = DrillReading{}
-	mi := &file_feedpb_feed_proto_msgTypes[58]
+	mi := &file_feedpb_feed_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4807,7 +4894,7 @@ func (x *DrillReading) String() string {
 func (*DrillReading) ProtoMessage() {}
 
 func (x *DrillReading) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[58]
+	mi := &file_feedpb_feed_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4820,7 +4907,7 @@ func (x *DrillReading) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrillReading.ProtoReflect.Descriptor instead.
 func (*DrillReading) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{58}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *DrillReading) GetDrill() string {
@@ -4981,7 +5068,7 @@ type Calls struct {
 
 func (x *Calls) Reset() {
 	*x = Calls{}
-	mi := &file_feedpb_feed_proto_msgTypes[59]
+	mi := &file_feedpb_feed_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4993,7 +5080,7 @@ func (x *Calls) String() string {
 func (*Calls) ProtoMessage() {}
 
 func (x *Calls) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[59]
+	mi := &file_feedpb_feed_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5006,7 +5093,7 @@ func (x *Calls) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Calls.ProtoReflect.Descriptor instead.
 func (*Calls) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{59}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *Calls) GetPorts() []*PortCalls {
@@ -5039,7 +5126,7 @@ type PortCalls struct {
 
 func (x *PortCalls) Reset() {
 	*x = PortCalls{}
-	mi := &file_feedpb_feed_proto_msgTypes[60]
+	mi := &file_feedpb_feed_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5051,7 +5138,7 @@ func (x *PortCalls) String() string {
 func (*PortCalls) ProtoMessage() {}
 
 func (x *PortCalls) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[60]
+	mi := &file_feedpb_feed_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5064,7 +5151,7 @@ func (x *PortCalls) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PortCalls.ProtoReflect.Descriptor instead.
 func (*PortCalls) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{60}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *PortCalls) GetPort() *ServicePort {
@@ -5113,7 +5200,7 @@ type Uses struct {
 
 func (x *Uses) Reset() {
 	*x = Uses{}
-	mi := &file_feedpb_feed_proto_msgTypes[61]
+	mi := &file_feedpb_feed_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5125,7 +5212,7 @@ func (x *Uses) String() string {
 func (*Uses) ProtoMessage() {}
 
 func (x *Uses) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[61]
+	mi := &file_feedpb_feed_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5138,7 +5225,7 @@ func (x *Uses) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Uses.ProtoReflect.Descriptor instead.
 func (*Uses) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{61}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *Uses) GetPorts() []*PortUse {
@@ -5168,7 +5255,7 @@ type PortUse struct {
 
 func (x *PortUse) Reset() {
 	*x = PortUse{}
-	mi := &file_feedpb_feed_proto_msgTypes[62]
+	mi := &file_feedpb_feed_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5180,7 +5267,7 @@ func (x *PortUse) String() string {
 func (*PortUse) ProtoMessage() {}
 
 func (x *PortUse) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[62]
+	mi := &file_feedpb_feed_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5193,7 +5280,7 @@ func (x *PortUse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PortUse.ProtoReflect.Descriptor instead.
 func (*PortUse) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{62}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *PortUse) GetPort() *ServicePort {
@@ -5247,7 +5334,7 @@ type Path struct {
 
 func (x *Path) Reset() {
 	*x = Path{}
-	mi := &file_feedpb_feed_proto_msgTypes[63]
+	mi := &file_feedpb_feed_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5259,7 +5346,7 @@ func (x *Path) String() string {
 func (*Path) ProtoMessage() {}
 
 func (x *Path) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[63]
+	mi := &file_feedpb_feed_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5272,7 +5359,7 @@ func (x *Path) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Path.ProtoReflect.Descriptor instead.
 func (*Path) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{63}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *Path) GetCluster() string {
@@ -5376,7 +5463,7 @@ type FailedPort struct {
 
 func (x *FailedPort) Reset() {
 	*x = FailedPort{}
-	mi := &file_feedpb_feed_proto_msgTypes[64]
+	mi := &file_feedpb_feed_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5388,7 +5475,7 @@ func (x *FailedPort) String() string {
 func (*FailedPort) ProtoMessage() {}
 
 func (x *FailedPort) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[64]
+	mi := &file_feedpb_feed_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5401,7 +5488,7 @@ func (x *FailedPort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FailedPort.ProtoReflect.Descriptor instead.
 func (*FailedPort) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{64}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *FailedPort) GetPort() *ServicePort {
@@ -5428,7 +5515,7 @@ type Requests struct {
 
 func (x *Requests) Reset() {
 	*x = Requests{}
-	mi := &file_feedpb_feed_proto_msgTypes[65]
+	mi := &file_feedpb_feed_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5440,7 +5527,7 @@ func (x *Requests) String() string {
 func (*Requests) ProtoMessage() {}
 
 func (x *Requests) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[65]
+	mi := &file_feedpb_feed_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5453,7 +5540,7 @@ func (x *Requests) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Requests.ProtoReflect.Descriptor instead.
 func (*Requests) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{65}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *Requests) GetPorts() []*PortRequests {
@@ -5473,7 +5560,7 @@ type PortRequests struct {
 
 func (x *PortRequests) Reset() {
 	*x = PortRequests{}
-	mi := &file_feedpb_feed_proto_msgTypes[66]
+	mi := &file_feedpb_feed_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5485,7 +5572,7 @@ func (x *PortRequests) String() string {
 func (*PortRequests) ProtoMessage() {}
 
 func (x *PortRequests) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[66]
+	mi := &file_feedpb_feed_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5498,7 +5585,7 @@ func (x *PortRequests) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PortRequests.ProtoReflect.Descriptor instead.
 func (*PortRequests) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{66}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *PortRequests) GetPort() *ServicePort {
@@ -5533,7 +5620,7 @@ type TargetRequests struct {
 
 func (x *TargetRequests) Reset() {
 	*x = TargetRequests{}
-	mi := &file_feedpb_feed_proto_msgTypes[67]
+	mi := &file_feedpb_feed_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5545,7 +5632,7 @@ func (x *TargetRequests) String() string {
 func (*TargetRequests) ProtoMessage() {}
 
 func (x *TargetRequests) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[67]
+	mi := &file_feedpb_feed_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5558,7 +5645,7 @@ func (x *TargetRequests) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TargetRequests.ProtoReflect.Descriptor instead.
 func (*TargetRequests) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{67}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *TargetRequests) GetCluster() string {
@@ -5886,11 +5973,16 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"HTTPMirror\x126\n" +
 	"\x04port\x18\x01 \x01(\v2\".causeway.routefeed.v1.ServicePortR\x04port\x12\x1c\n" +
 	"\tnumerator\x18\x02 \x01(\rR\tnumerator\x12 \n" +
-	"\vdenominator\x18\x03 \x01(\rR\vdenominator\"s\n" +
+	"\vdenominator\x18\x03 \x01(\rR\vdenominator\"\x98\x01\n" +
 	"\x0eDegradedPolicy\x12\x10\n" +
 	"\x03off\x18\x01 \x01(\bR\x03off\x12)\n" +
 	"\x10availability_ppm\x18\x02 \x01(\rR\x0favailabilityPpm\x12$\n" +
-	"\x0elatency_p99_us\x18\x03 \x01(\x04R\flatencyP99Us\"\x96\x01\n" +
+	"\x0elatency_p99_us\x18\x03 \x01(\x04R\flatencyP99Us\x12#\n" +
+	"\rfailures_only\x18\x04 \x01(\bR\ffailuresOnly\"n\n" +
+	"\tPodPolicy\x12\x16\n" +
+	"\x06action\x18\x01 \x01(\tR\x06action\x12$\n" +
+	"\x0elatency_p99_us\x18\x02 \x01(\x04R\flatencyP99Us\x12#\n" +
+	"\rfailure_codes\x18\x03 \x03(\rR\ffailureCodes\"\x96\x01\n" +
 	"\n" +
 	"HTTPPolicy\x12\x1d\n" +
 	"\n" +
@@ -5920,7 +6012,7 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\vlast_resort\x18\x03 \x01(\bR\n" +
 	"lastResort\x12\x14\n" +
 	"\x05share\x18\x04 \x01(\rR\x05share\x12\x18\n" +
-	"\afailing\x18\x05 \x01(\bR\afailing\"\x92\x04\n" +
+	"\afailing\x18\x05 \x01(\bR\afailing\"\xd0\x04\n" +
 	"\x06Served\x126\n" +
 	"\x04port\x18\x01 \x01(\v2\".causeway.routefeed.v1.ServicePortR\x04port\x12\x1c\n" +
 	"\tendpoints\x18\x02 \x03(\tR\tendpoints\x12B\n" +
@@ -5933,7 +6025,8 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\x05check\x18\t \x01(\v2\".causeway.routefeed.v1.HealthCheckR\x05check\x127\n" +
 	"\x05zones\x18\n" +
 	" \x03(\v2!.causeway.routefeed.v1.ServedZoneR\x05zones\x12\x18\n" +
-	"\adrained\x18\v \x03(\tR\adrained\x1a7\n" +
+	"\adrained\x18\v \x03(\tR\adrained\x12<\n" +
+	"\bdegraded\x18\f \x01(\v2 .causeway.routefeed.v1.PodPolicyR\bdegraded\x1a7\n" +
 	"\tPodsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"h\n" +
@@ -6001,7 +6094,7 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\x0eDegradedTarget\x126\n" +
 	"\x04port\x18\x01 \x01(\v2\".causeway.routefeed.v1.ServicePortR\x04port\x12\x18\n" +
 	"\acluster\x18\x02 \x01(\tR\acluster\x12>\n" +
-	"\bevidence\x18\x03 \x01(\v2\".causeway.routefeed.v1.DegradationR\bevidence\"\xdd\x01\n" +
+	"\bevidence\x18\x03 \x01(\v2\".causeway.routefeed.v1.DegradationR\bevidence\"\xf3\x01\n" +
 	"\vDegradation\x12\x18\n" +
 	"\asymptom\x18\x01 \x01(\tR\asymptom\x12\x19\n" +
 	"\blimit_us\x18\x02 \x01(\x04R\alimitUs\x12\x12\n" +
@@ -6010,7 +6103,8 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\x05other\x18\x05 \x01(\tR\x05other\x12\x14\n" +
 	"\x05moved\x18\x06 \x01(\rR\x05moved\x12\x12\n" +
 	"\x04only\x18\a \x01(\tR\x04only\x12/\n" +
-	"\x04veto\x18\b \x01(\v2\x1b.causeway.routefeed.v1.VetoR\x04veto\"o\n" +
+	"\x04veto\x18\b \x01(\v2\x1b.causeway.routefeed.v1.VetoR\x04veto\x12\x14\n" +
+	"\x05needs\x18\t \x01(\tR\x05needs\"o\n" +
 	"\x04Veto\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12\x18\n" +
 	"\asymptom\x18\x02 \x01(\tR\asymptom\x12\x14\n" +
@@ -6126,7 +6220,7 @@ func file_feedpb_feed_proto_rawDescGZIP() []byte {
 	return file_feedpb_feed_proto_rawDescData
 }
 
-var file_feedpb_feed_proto_msgTypes = make([]protoimpl.MessageInfo, 75)
+var file_feedpb_feed_proto_msgTypes = make([]protoimpl.MessageInfo, 76)
 var file_feedpb_feed_proto_goTypes = []any{
 	(*GatewayMessage)(nil),  // 0: causeway.routefeed.v1.GatewayMessage
 	(*OperatorMessage)(nil), // 1: causeway.routefeed.v1.OperatorMessage
@@ -6166,46 +6260,47 @@ var file_feedpb_feed_proto_goTypes = []any{
 	(*URLChange)(nil),       // 35: causeway.routefeed.v1.URLChange
 	(*HTTPMirror)(nil),      // 36: causeway.routefeed.v1.HTTPMirror
 	(*DegradedPolicy)(nil),  // 37: causeway.routefeed.v1.DegradedPolicy
-	(*HTTPPolicy)(nil),      // 38: causeway.routefeed.v1.HTTPPolicy
-	(*HTTPRetries)(nil),     // 39: causeway.routefeed.v1.HTTPRetries
-	(*PodRoute)(nil),        // 40: causeway.routefeed.v1.PodRoute
-	(*PodID)(nil),           // 41: causeway.routefeed.v1.PodID
-	(*PodPort)(nil),         // 42: causeway.routefeed.v1.PodPort
-	(*Tier)(nil),            // 43: causeway.routefeed.v1.Tier
-	(*Target)(nil),          // 44: causeway.routefeed.v1.Target
-	(*Served)(nil),          // 45: causeway.routefeed.v1.Served
-	(*ServedZone)(nil),      // 46: causeway.routefeed.v1.ServedZone
-	(*HealthCheck)(nil),     // 47: causeway.routefeed.v1.HealthCheck
-	(*CheckResult)(nil),     // 48: causeway.routefeed.v1.CheckResult
-	(*Report)(nil),          // 49: causeway.routefeed.v1.Report
-	(*RelayedPath)(nil),     // 50: causeway.routefeed.v1.RelayedPath
-	(*DegradedTarget)(nil),  // 51: causeway.routefeed.v1.DegradedTarget
-	(*Degradation)(nil),     // 52: causeway.routefeed.v1.Degradation
-	(*Veto)(nil),            // 53: causeway.routefeed.v1.Veto
-	(*Callers)(nil),         // 54: causeway.routefeed.v1.Callers
-	(*FaultObstacle)(nil),   // 55: causeway.routefeed.v1.FaultObstacle
-	(*FaultStatus)(nil),     // 56: causeway.routefeed.v1.FaultStatus
-	(*Shares)(nil),          // 57: causeway.routefeed.v1.Shares
-	(*DrillReading)(nil),    // 58: causeway.routefeed.v1.DrillReading
-	(*Calls)(nil),           // 59: causeway.routefeed.v1.Calls
-	(*PortCalls)(nil),       // 60: causeway.routefeed.v1.PortCalls
-	(*Uses)(nil),            // 61: causeway.routefeed.v1.Uses
-	(*PortUse)(nil),         // 62: causeway.routefeed.v1.PortUse
-	(*Path)(nil),            // 63: causeway.routefeed.v1.Path
-	(*FailedPort)(nil),      // 64: causeway.routefeed.v1.FailedPort
-	(*Requests)(nil),        // 65: causeway.routefeed.v1.Requests
-	(*PortRequests)(nil),    // 66: causeway.routefeed.v1.PortRequests
-	(*TargetRequests)(nil),  // 67: causeway.routefeed.v1.TargetRequests
-	nil,                     // 68: causeway.routefeed.v1.Table.BundlesEntry
-	nil,                     // 69: causeway.routefeed.v1.Table.ReplicasEntry
-	nil,                     // 70: causeway.routefeed.v1.Delta.BundlesEntry
-	nil,                     // 71: causeway.routefeed.v1.Delta.ReplicasEntry
-	nil,                     // 72: causeway.routefeed.v1.Served.PodsEntry
-	nil,                     // 73: causeway.routefeed.v1.Report.TrustErrorsEntry
-	nil,                     // 74: causeway.routefeed.v1.Shares.ClustersEntry
+	(*PodPolicy)(nil),       // 38: causeway.routefeed.v1.PodPolicy
+	(*HTTPPolicy)(nil),      // 39: causeway.routefeed.v1.HTTPPolicy
+	(*HTTPRetries)(nil),     // 40: causeway.routefeed.v1.HTTPRetries
+	(*PodRoute)(nil),        // 41: causeway.routefeed.v1.PodRoute
+	(*PodID)(nil),           // 42: causeway.routefeed.v1.PodID
+	(*PodPort)(nil),         // 43: causeway.routefeed.v1.PodPort
+	(*Tier)(nil),            // 44: causeway.routefeed.v1.Tier
+	(*Target)(nil),          // 45: causeway.routefeed.v1.Target
+	(*Served)(nil),          // 46: causeway.routefeed.v1.Served
+	(*ServedZone)(nil),      // 47: causeway.routefeed.v1.ServedZone
+	(*HealthCheck)(nil),     // 48: causeway.routefeed.v1.HealthCheck
+	(*CheckResult)(nil),     // 49: causeway.routefeed.v1.CheckResult
+	(*Report)(nil),          // 50: causeway.routefeed.v1.Report
+	(*RelayedPath)(nil),     // 51: causeway.routefeed.v1.RelayedPath
+	(*DegradedTarget)(nil),  // 52: causeway.routefeed.v1.DegradedTarget
+	(*Degradation)(nil),     // 53: causeway.routefeed.v1.Degradation
+	(*Veto)(nil),            // 54: causeway.routefeed.v1.Veto
+	(*Callers)(nil),         // 55: causeway.routefeed.v1.Callers
+	(*FaultObstacle)(nil),   // 56: causeway.routefeed.v1.FaultObstacle
+	(*FaultStatus)(nil),     // 57: causeway.routefeed.v1.FaultStatus
+	(*Shares)(nil),          // 58: causeway.routefeed.v1.Shares
+	(*DrillReading)(nil),    // 59: causeway.routefeed.v1.DrillReading
+	(*Calls)(nil),           // 60: causeway.routefeed.v1.Calls
+	(*PortCalls)(nil),       // 61: causeway.routefeed.v1.PortCalls
+	(*Uses)(nil),            // 62: causeway.routefeed.v1.Uses
+	(*PortUse)(nil),         // 63: causeway.routefeed.v1.PortUse
+	(*Path)(nil),            // 64: causeway.routefeed.v1.Path
+	(*FailedPort)(nil),      // 65: causeway.routefeed.v1.FailedPort
+	(*Requests)(nil),        // 66: causeway.routefeed.v1.Requests
+	(*PortRequests)(nil),    // 67: causeway.routefeed.v1.PortRequests
+	(*TargetRequests)(nil),  // 68: causeway.routefeed.v1.TargetRequests
+	nil,                     // 69: causeway.routefeed.v1.Table.BundlesEntry
+	nil,                     // 70: causeway.routefeed.v1.Table.ReplicasEntry
+	nil,                     // 71: causeway.routefeed.v1.Delta.BundlesEntry
+	nil,                     // 72: causeway.routefeed.v1.Delta.ReplicasEntry
+	nil,                     // 73: causeway.routefeed.v1.Served.PodsEntry
+	nil,                     // 74: causeway.routefeed.v1.Report.TrustErrorsEntry
+	nil,                     // 75: causeway.routefeed.v1.Shares.ClustersEntry
 }
 var file_feedpb_feed_proto_depIdxs = []int32{
-	49,  // 0: causeway.routefeed.v1.GatewayMessage.report:type_name -> causeway.routefeed.v1.Report
+	50,  // 0: causeway.routefeed.v1.GatewayMessage.report:type_name -> causeway.routefeed.v1.Report
 	2,   // 1: causeway.routefeed.v1.GatewayMessage.counts:type_name -> causeway.routefeed.v1.Counts
 	11,  // 2: causeway.routefeed.v1.OperatorMessage.full:type_name -> causeway.routefeed.v1.Table
 	14,  // 3: causeway.routefeed.v1.OperatorMessage.delta:type_name -> causeway.routefeed.v1.Delta
@@ -6221,40 +6316,40 @@ var file_feedpb_feed_proto_depIdxs = []int32{
 	10,  // 13: causeway.routefeed.v1.Table.version:type_name -> causeway.routefeed.v1.TableVersion
 	22,  // 14: causeway.routefeed.v1.Table.peers:type_name -> causeway.routefeed.v1.Peer
 	26,  // 15: causeway.routefeed.v1.Table.routes:type_name -> causeway.routefeed.v1.Route
-	45,  // 16: causeway.routefeed.v1.Table.served:type_name -> causeway.routefeed.v1.Served
-	68,  // 17: causeway.routefeed.v1.Table.bundles:type_name -> causeway.routefeed.v1.Table.BundlesEntry
+	46,  // 16: causeway.routefeed.v1.Table.served:type_name -> causeway.routefeed.v1.Served
+	69,  // 17: causeway.routefeed.v1.Table.bundles:type_name -> causeway.routefeed.v1.Table.BundlesEntry
 	25,  // 18: causeway.routefeed.v1.Table.operators:type_name -> causeway.routefeed.v1.Operator
 	23,  // 19: causeway.routefeed.v1.Table.place:type_name -> causeway.routefeed.v1.Place
-	40,  // 20: causeway.routefeed.v1.Table.pod_routes:type_name -> causeway.routefeed.v1.PodRoute
+	41,  // 20: causeway.routefeed.v1.Table.pod_routes:type_name -> causeway.routefeed.v1.PodRoute
 	26,  // 21: causeway.routefeed.v1.Table.udp_routes:type_name -> causeway.routefeed.v1.Route
-	45,  // 22: causeway.routefeed.v1.Table.udp_served:type_name -> causeway.routefeed.v1.Served
+	46,  // 22: causeway.routefeed.v1.Table.udp_served:type_name -> causeway.routefeed.v1.Served
 	16,  // 23: causeway.routefeed.v1.Table.access:type_name -> causeway.routefeed.v1.Access
-	45,  // 24: causeway.routefeed.v1.Table.guarded_served:type_name -> causeway.routefeed.v1.Served
+	46,  // 24: causeway.routefeed.v1.Table.guarded_served:type_name -> causeway.routefeed.v1.Served
 	13,  // 25: causeway.routefeed.v1.Table.service_health:type_name -> causeway.routefeed.v1.ServiceHealth
-	69,  // 26: causeway.routefeed.v1.Table.replicas:type_name -> causeway.routefeed.v1.Table.ReplicasEntry
+	70,  // 26: causeway.routefeed.v1.Table.replicas:type_name -> causeway.routefeed.v1.Table.ReplicasEntry
 	15,  // 27: causeway.routefeed.v1.ServiceHealth.service:type_name -> causeway.routefeed.v1.ServiceName
 	10,  // 28: causeway.routefeed.v1.Delta.base:type_name -> causeway.routefeed.v1.TableVersion
 	10,  // 29: causeway.routefeed.v1.Delta.version:type_name -> causeway.routefeed.v1.TableVersion
 	22,  // 30: causeway.routefeed.v1.Delta.peers:type_name -> causeway.routefeed.v1.Peer
 	26,  // 31: causeway.routefeed.v1.Delta.routes:type_name -> causeway.routefeed.v1.Route
 	20,  // 32: causeway.routefeed.v1.Delta.removed_routes:type_name -> causeway.routefeed.v1.ServicePort
-	45,  // 33: causeway.routefeed.v1.Delta.served:type_name -> causeway.routefeed.v1.Served
+	46,  // 33: causeway.routefeed.v1.Delta.served:type_name -> causeway.routefeed.v1.Served
 	20,  // 34: causeway.routefeed.v1.Delta.removed_served:type_name -> causeway.routefeed.v1.ServicePort
-	70,  // 35: causeway.routefeed.v1.Delta.bundles:type_name -> causeway.routefeed.v1.Delta.BundlesEntry
+	71,  // 35: causeway.routefeed.v1.Delta.bundles:type_name -> causeway.routefeed.v1.Delta.BundlesEntry
 	25,  // 36: causeway.routefeed.v1.Delta.operators:type_name -> causeway.routefeed.v1.Operator
 	23,  // 37: causeway.routefeed.v1.Delta.place:type_name -> causeway.routefeed.v1.Place
-	40,  // 38: causeway.routefeed.v1.Delta.pod_routes:type_name -> causeway.routefeed.v1.PodRoute
-	42,  // 39: causeway.routefeed.v1.Delta.removed_pod_routes:type_name -> causeway.routefeed.v1.PodPort
+	41,  // 38: causeway.routefeed.v1.Delta.pod_routes:type_name -> causeway.routefeed.v1.PodRoute
+	43,  // 39: causeway.routefeed.v1.Delta.removed_pod_routes:type_name -> causeway.routefeed.v1.PodPort
 	26,  // 40: causeway.routefeed.v1.Delta.udp_routes:type_name -> causeway.routefeed.v1.Route
 	20,  // 41: causeway.routefeed.v1.Delta.removed_udp_routes:type_name -> causeway.routefeed.v1.ServicePort
-	45,  // 42: causeway.routefeed.v1.Delta.udp_served:type_name -> causeway.routefeed.v1.Served
+	46,  // 42: causeway.routefeed.v1.Delta.udp_served:type_name -> causeway.routefeed.v1.Served
 	20,  // 43: causeway.routefeed.v1.Delta.removed_udp_served:type_name -> causeway.routefeed.v1.ServicePort
 	16,  // 44: causeway.routefeed.v1.Delta.access:type_name -> causeway.routefeed.v1.Access
 	15,  // 45: causeway.routefeed.v1.Delta.removed_access:type_name -> causeway.routefeed.v1.ServiceName
-	45,  // 46: causeway.routefeed.v1.Delta.guarded_served:type_name -> causeway.routefeed.v1.Served
+	46,  // 46: causeway.routefeed.v1.Delta.guarded_served:type_name -> causeway.routefeed.v1.Served
 	13,  // 47: causeway.routefeed.v1.Delta.service_health:type_name -> causeway.routefeed.v1.ServiceHealth
 	15,  // 48: causeway.routefeed.v1.Delta.removed_service_health:type_name -> causeway.routefeed.v1.ServiceName
-	71,  // 49: causeway.routefeed.v1.Delta.replicas:type_name -> causeway.routefeed.v1.Delta.ReplicasEntry
+	72,  // 49: causeway.routefeed.v1.Delta.replicas:type_name -> causeway.routefeed.v1.Delta.ReplicasEntry
 	15,  // 50: causeway.routefeed.v1.Access.service:type_name -> causeway.routefeed.v1.ServiceName
 	17,  // 51: causeway.routefeed.v1.Access.policies:type_name -> causeway.routefeed.v1.AccessPolicy
 	18,  // 52: causeway.routefeed.v1.AccessPolicy.allow:type_name -> causeway.routefeed.v1.AccessRule
@@ -6263,10 +6358,10 @@ var file_feedpb_feed_proto_depIdxs = []int32{
 	23,  // 55: causeway.routefeed.v1.Peer.place:type_name -> causeway.routefeed.v1.Place
 	6,   // 56: causeway.routefeed.v1.Residency.fence:type_name -> causeway.routefeed.v1.Fence
 	20,  // 57: causeway.routefeed.v1.Route.port:type_name -> causeway.routefeed.v1.ServicePort
-	43,  // 58: causeway.routefeed.v1.Route.tiers:type_name -> causeway.routefeed.v1.Tier
+	44,  // 58: causeway.routefeed.v1.Route.tiers:type_name -> causeway.routefeed.v1.Tier
 	24,  // 59: causeway.routefeed.v1.Route.residencies:type_name -> causeway.routefeed.v1.Residency
-	38,  // 60: causeway.routefeed.v1.Route.http:type_name -> causeway.routefeed.v1.HTTPPolicy
-	43,  // 61: causeway.routefeed.v1.Route.guarded_tiers:type_name -> causeway.routefeed.v1.Tier
+	39,  // 60: causeway.routefeed.v1.Route.http:type_name -> causeway.routefeed.v1.HTTPPolicy
+	44,  // 61: causeway.routefeed.v1.Route.guarded_tiers:type_name -> causeway.routefeed.v1.Tier
 	6,   // 62: causeway.routefeed.v1.Route.fence:type_name -> causeway.routefeed.v1.Fence
 	37,  // 63: causeway.routefeed.v1.Route.degraded:type_name -> causeway.routefeed.v1.DegradedPolicy
 	27,  // 64: causeway.routefeed.v1.Route.http_rules:type_name -> causeway.routefeed.v1.HTTPRule
@@ -6289,61 +6384,62 @@ var file_feedpb_feed_proto_depIdxs = []int32{
 	33,  // 81: causeway.routefeed.v1.HeaderChanges.add:type_name -> causeway.routefeed.v1.HeaderField
 	35,  // 82: causeway.routefeed.v1.HTTPRedirect.url:type_name -> causeway.routefeed.v1.URLChange
 	20,  // 83: causeway.routefeed.v1.HTTPMirror.port:type_name -> causeway.routefeed.v1.ServicePort
-	39,  // 84: causeway.routefeed.v1.HTTPPolicy.retries:type_name -> causeway.routefeed.v1.HTTPRetries
-	41,  // 85: causeway.routefeed.v1.PodRoute.pod:type_name -> causeway.routefeed.v1.PodID
+	40,  // 84: causeway.routefeed.v1.HTTPPolicy.retries:type_name -> causeway.routefeed.v1.HTTPRetries
+	42,  // 85: causeway.routefeed.v1.PodRoute.pod:type_name -> causeway.routefeed.v1.PodID
 	26,  // 86: causeway.routefeed.v1.PodRoute.route:type_name -> causeway.routefeed.v1.Route
 	20,  // 87: causeway.routefeed.v1.PodPort.port:type_name -> causeway.routefeed.v1.ServicePort
-	41,  // 88: causeway.routefeed.v1.PodPort.pod:type_name -> causeway.routefeed.v1.PodID
-	44,  // 89: causeway.routefeed.v1.Tier.targets:type_name -> causeway.routefeed.v1.Target
+	42,  // 88: causeway.routefeed.v1.PodPort.pod:type_name -> causeway.routefeed.v1.PodID
+	45,  // 89: causeway.routefeed.v1.Tier.targets:type_name -> causeway.routefeed.v1.Target
 	20,  // 90: causeway.routefeed.v1.Served.port:type_name -> causeway.routefeed.v1.ServicePort
 	24,  // 91: causeway.routefeed.v1.Served.residencies:type_name -> causeway.routefeed.v1.Residency
-	72,  // 92: causeway.routefeed.v1.Served.pods:type_name -> causeway.routefeed.v1.Served.PodsEntry
-	47,  // 93: causeway.routefeed.v1.Served.check:type_name -> causeway.routefeed.v1.HealthCheck
-	46,  // 94: causeway.routefeed.v1.Served.zones:type_name -> causeway.routefeed.v1.ServedZone
-	15,  // 95: causeway.routefeed.v1.CheckResult.service:type_name -> causeway.routefeed.v1.ServiceName
-	10,  // 96: causeway.routefeed.v1.Report.applied:type_name -> causeway.routefeed.v1.TableVersion
-	63,  // 97: causeway.routefeed.v1.Report.paths:type_name -> causeway.routefeed.v1.Path
-	64,  // 98: causeway.routefeed.v1.Report.failed_ports:type_name -> causeway.routefeed.v1.FailedPort
-	73,  // 99: causeway.routefeed.v1.Report.trust_errors:type_name -> causeway.routefeed.v1.Report.TrustErrorsEntry
-	61,  // 100: causeway.routefeed.v1.Report.uses:type_name -> causeway.routefeed.v1.Uses
-	59,  // 101: causeway.routefeed.v1.Report.calls:type_name -> causeway.routefeed.v1.Calls
-	58,  // 102: causeway.routefeed.v1.Report.drills:type_name -> causeway.routefeed.v1.DrillReading
-	57,  // 103: causeway.routefeed.v1.Report.unsettled:type_name -> causeway.routefeed.v1.Shares
-	54,  // 104: causeway.routefeed.v1.Report.callers:type_name -> causeway.routefeed.v1.Callers
-	55,  // 105: causeway.routefeed.v1.Report.obstacles:type_name -> causeway.routefeed.v1.FaultObstacle
-	56,  // 106: causeway.routefeed.v1.Report.faults:type_name -> causeway.routefeed.v1.FaultStatus
-	64,  // 107: causeway.routefeed.v1.Report.udp_failed_ports:type_name -> causeway.routefeed.v1.FailedPort
-	57,  // 108: causeway.routefeed.v1.Report.udp_unsettled:type_name -> causeway.routefeed.v1.Shares
-	65,  // 109: causeway.routefeed.v1.Report.requests:type_name -> causeway.routefeed.v1.Requests
-	48,  // 110: causeway.routefeed.v1.Report.checks:type_name -> causeway.routefeed.v1.CheckResult
-	51,  // 111: causeway.routefeed.v1.Report.degraded:type_name -> causeway.routefeed.v1.DegradedTarget
-	50,  // 112: causeway.routefeed.v1.Report.relayed:type_name -> causeway.routefeed.v1.RelayedPath
-	20,  // 113: causeway.routefeed.v1.DegradedTarget.port:type_name -> causeway.routefeed.v1.ServicePort
-	52,  // 114: causeway.routefeed.v1.DegradedTarget.evidence:type_name -> causeway.routefeed.v1.Degradation
-	53,  // 115: causeway.routefeed.v1.Degradation.veto:type_name -> causeway.routefeed.v1.Veto
-	20,  // 116: causeway.routefeed.v1.Shares.port:type_name -> causeway.routefeed.v1.ServicePort
-	74,  // 117: causeway.routefeed.v1.Shares.clusters:type_name -> causeway.routefeed.v1.Shares.ClustersEntry
-	20,  // 118: causeway.routefeed.v1.DrillReading.port:type_name -> causeway.routefeed.v1.ServicePort
-	60,  // 119: causeway.routefeed.v1.Calls.ports:type_name -> causeway.routefeed.v1.PortCalls
-	60,  // 120: causeway.routefeed.v1.Calls.udp_ports:type_name -> causeway.routefeed.v1.PortCalls
-	20,  // 121: causeway.routefeed.v1.PortCalls.port:type_name -> causeway.routefeed.v1.ServicePort
-	62,  // 122: causeway.routefeed.v1.Uses.ports:type_name -> causeway.routefeed.v1.PortUse
-	62,  // 123: causeway.routefeed.v1.Uses.udp_ports:type_name -> causeway.routefeed.v1.PortUse
-	20,  // 124: causeway.routefeed.v1.PortUse.port:type_name -> causeway.routefeed.v1.ServicePort
-	52,  // 125: causeway.routefeed.v1.Path.degraded:type_name -> causeway.routefeed.v1.Degradation
-	20,  // 126: causeway.routefeed.v1.FailedPort.port:type_name -> causeway.routefeed.v1.ServicePort
-	66,  // 127: causeway.routefeed.v1.Requests.ports:type_name -> causeway.routefeed.v1.PortRequests
-	20,  // 128: causeway.routefeed.v1.PortRequests.port:type_name -> causeway.routefeed.v1.ServicePort
-	67,  // 129: causeway.routefeed.v1.PortRequests.targets:type_name -> causeway.routefeed.v1.TargetRequests
-	12,  // 130: causeway.routefeed.v1.Table.ReplicasEntry.value:type_name -> causeway.routefeed.v1.Replica
-	12,  // 131: causeway.routefeed.v1.Delta.ReplicasEntry.value:type_name -> causeway.routefeed.v1.Replica
-	0,   // 132: causeway.routefeed.v1.RouteFeed.Feed:input_type -> causeway.routefeed.v1.GatewayMessage
-	1,   // 133: causeway.routefeed.v1.RouteFeed.Feed:output_type -> causeway.routefeed.v1.OperatorMessage
-	133, // [133:134] is the sub-list for method output_type
-	132, // [132:133] is the sub-list for method input_type
-	132, // [132:132] is the sub-list for extension type_name
-	132, // [132:132] is the sub-list for extension extendee
-	0,   // [0:132] is the sub-list for field type_name
+	73,  // 92: causeway.routefeed.v1.Served.pods:type_name -> causeway.routefeed.v1.Served.PodsEntry
+	48,  // 93: causeway.routefeed.v1.Served.check:type_name -> causeway.routefeed.v1.HealthCheck
+	47,  // 94: causeway.routefeed.v1.Served.zones:type_name -> causeway.routefeed.v1.ServedZone
+	38,  // 95: causeway.routefeed.v1.Served.degraded:type_name -> causeway.routefeed.v1.PodPolicy
+	15,  // 96: causeway.routefeed.v1.CheckResult.service:type_name -> causeway.routefeed.v1.ServiceName
+	10,  // 97: causeway.routefeed.v1.Report.applied:type_name -> causeway.routefeed.v1.TableVersion
+	64,  // 98: causeway.routefeed.v1.Report.paths:type_name -> causeway.routefeed.v1.Path
+	65,  // 99: causeway.routefeed.v1.Report.failed_ports:type_name -> causeway.routefeed.v1.FailedPort
+	74,  // 100: causeway.routefeed.v1.Report.trust_errors:type_name -> causeway.routefeed.v1.Report.TrustErrorsEntry
+	62,  // 101: causeway.routefeed.v1.Report.uses:type_name -> causeway.routefeed.v1.Uses
+	60,  // 102: causeway.routefeed.v1.Report.calls:type_name -> causeway.routefeed.v1.Calls
+	59,  // 103: causeway.routefeed.v1.Report.drills:type_name -> causeway.routefeed.v1.DrillReading
+	58,  // 104: causeway.routefeed.v1.Report.unsettled:type_name -> causeway.routefeed.v1.Shares
+	55,  // 105: causeway.routefeed.v1.Report.callers:type_name -> causeway.routefeed.v1.Callers
+	56,  // 106: causeway.routefeed.v1.Report.obstacles:type_name -> causeway.routefeed.v1.FaultObstacle
+	57,  // 107: causeway.routefeed.v1.Report.faults:type_name -> causeway.routefeed.v1.FaultStatus
+	65,  // 108: causeway.routefeed.v1.Report.udp_failed_ports:type_name -> causeway.routefeed.v1.FailedPort
+	58,  // 109: causeway.routefeed.v1.Report.udp_unsettled:type_name -> causeway.routefeed.v1.Shares
+	66,  // 110: causeway.routefeed.v1.Report.requests:type_name -> causeway.routefeed.v1.Requests
+	49,  // 111: causeway.routefeed.v1.Report.checks:type_name -> causeway.routefeed.v1.CheckResult
+	52,  // 112: causeway.routefeed.v1.Report.degraded:type_name -> causeway.routefeed.v1.DegradedTarget
+	51,  // 113: causeway.routefeed.v1.Report.relayed:type_name -> causeway.routefeed.v1.RelayedPath
+	20,  // 114: causeway.routefeed.v1.DegradedTarget.port:type_name -> causeway.routefeed.v1.ServicePort
+	53,  // 115: causeway.routefeed.v1.DegradedTarget.evidence:type_name -> causeway.routefeed.v1.Degradation
+	54,  // 116: causeway.routefeed.v1.Degradation.veto:type_name -> causeway.routefeed.v1.Veto
+	20,  // 117: causeway.routefeed.v1.Shares.port:type_name -> causeway.routefeed.v1.ServicePort
+	75,  // 118: causeway.routefeed.v1.Shares.clusters:type_name -> causeway.routefeed.v1.Shares.ClustersEntry
+	20,  // 119: causeway.routefeed.v1.DrillReading.port:type_name -> causeway.routefeed.v1.ServicePort
+	61,  // 120: causeway.routefeed.v1.Calls.ports:type_name -> causeway.routefeed.v1.PortCalls
+	61,  // 121: causeway.routefeed.v1.Calls.udp_ports:type_name -> causeway.routefeed.v1.PortCalls
+	20,  // 122: causeway.routefeed.v1.PortCalls.port:type_name -> causeway.routefeed.v1.ServicePort
+	63,  // 123: causeway.routefeed.v1.Uses.ports:type_name -> causeway.routefeed.v1.PortUse
+	63,  // 124: causeway.routefeed.v1.Uses.udp_ports:type_name -> causeway.routefeed.v1.PortUse
+	20,  // 125: causeway.routefeed.v1.PortUse.port:type_name -> causeway.routefeed.v1.ServicePort
+	53,  // 126: causeway.routefeed.v1.Path.degraded:type_name -> causeway.routefeed.v1.Degradation
+	20,  // 127: causeway.routefeed.v1.FailedPort.port:type_name -> causeway.routefeed.v1.ServicePort
+	67,  // 128: causeway.routefeed.v1.Requests.ports:type_name -> causeway.routefeed.v1.PortRequests
+	20,  // 129: causeway.routefeed.v1.PortRequests.port:type_name -> causeway.routefeed.v1.ServicePort
+	68,  // 130: causeway.routefeed.v1.PortRequests.targets:type_name -> causeway.routefeed.v1.TargetRequests
+	12,  // 131: causeway.routefeed.v1.Table.ReplicasEntry.value:type_name -> causeway.routefeed.v1.Replica
+	12,  // 132: causeway.routefeed.v1.Delta.ReplicasEntry.value:type_name -> causeway.routefeed.v1.Replica
+	0,   // 133: causeway.routefeed.v1.RouteFeed.Feed:input_type -> causeway.routefeed.v1.GatewayMessage
+	1,   // 134: causeway.routefeed.v1.RouteFeed.Feed:output_type -> causeway.routefeed.v1.OperatorMessage
+	134, // [134:135] is the sub-list for method output_type
+	133, // [133:134] is the sub-list for method input_type
+	133, // [133:133] is the sub-list for extension type_name
+	133, // [133:133] is the sub-list for extension extendee
+	0,   // [0:133] is the sub-list for field type_name
 }
 
 func init() { file_feedpb_feed_proto_init() }
@@ -6364,7 +6460,7 @@ func file_feedpb_feed_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_feedpb_feed_proto_rawDesc), len(file_feedpb_feed_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   75,
+			NumMessages:   76,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -14,38 +14,58 @@ import (
 
 // Watch follows one connection until its answer.
 type Watch struct {
-	atPod bool
-	began time.Time
-	tell  func(degraded.Outcome)
+	atPod    bool
+	began    time.Time
+	tell     func(degraded.Outcome)
+	progress func(degraded.Progress)
 
-	mu          sync.Mutex
-	clientEnded bool
-	told        degraded.Outcome
+	mu sync.Mutex
+	// idle is true until either side has sent a byte. ownHeader is true until the gateway has written a header of its own.
+	idle, ownHeader bool
+	clientEnded     bool
+	told            degraded.Outcome
 }
 
 // AtClient watches a client's connection, which a pod has just accepted. The caller calls End. tell gets each outcome,
 // one at a time; a client that seemed to have left may be served after all.
-func AtClient(c *socket.Conn, tell func(degraded.Outcome)) *Watch {
-	w := &Watch{began: time.Now(), tell: tell}
-	c.Watch(w)
+// progress is told who speaks first, unless the client has done so already.
+func AtClient(c *socket.Conn, tell func(degraded.Outcome), progress func(degraded.Progress)) *Watch {
+	w := &Watch{tell: tell, progress: progress, idle: !c.PeerSpokeLast()}
+	w.start(c)
 	return w
 }
 
-// AtPod is AtClient for a new connection to a pod. The watch ends with the connection.
-func AtPod(c *socket.Conn, tell func(degraded.Outcome)) {
-	c.Watch(&Watch{atPod: true, began: time.Now(), tell: tell})
+// AtPod is AtClient for a new connection to a pod. The watch ends with the connection. header says that the first write
+// is not the client's.
+func AtPod(c *socket.Conn, header bool, tell func(degraded.Outcome), progress func(degraded.Progress)) {
+	(&Watch{atPod: true, tell: tell, progress: progress, idle: true, ownHeader: header}).start(c)
+}
+
+func (w *Watch) start(c *socket.Conn) {
+	if w.began = time.Now(); w.idle {
+		w.progress(degraded.Idle)
+	}
+	c.Watch(w)
 }
 
 // Happened implements socket.Watcher.
 func (w *Watch) Happened(e socket.Event) bool {
-	answer, clientEnd, podEnd := socket.SentData, socket.GotEnd, socket.SentEnd
+	request, answer, clientEnd, podEnd := socket.GotData, socket.SentData, socket.GotEnd, socket.SentEnd
 	if w.atPod {
-		answer, clientEnd, podEnd = socket.GotData, socket.SentEnd, socket.GotEnd
+		request, answer, clientEnd, podEnd = socket.SentData, socket.GotData, socket.SentEnd, socket.GotEnd
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	switch {
+	case e == request && w.ownHeader:
+		w.ownHeader = false
+	case e == request && w.idle:
+		w.idle = false
+		w.progress(degraded.Sent)
 	case e == answer:
+		if w.idle && !w.clientEnded {
+			w.progress(degraded.Greeted)
+		}
 		w.note(degraded.Served)
 	case e == clientEnd: // a client that ends at once has only said all that it had to say
 		if w.clientEnded = true; time.Since(w.began) >= degraded.Impatient {

@@ -42,3 +42,21 @@ func TestWhatTheClientHasGot(t *testing.T) {
 		})
 	}
 }
+
+func TestWhoSpeaksFirst(t *testing.T) {
+	type steps = []degraded.Progress
+	// In a script, h is the PROXY protocol's header, q the client's request, a the pod's answer, and c the client's end.
+	events := map[rune]socket.Event{'h': socket.SentData, 'q': socket.SentData, 'a': socket.GotData, 'c': socket.SentEnd}
+	for script, want := range map[string]steps{
+		"qqa": {degraded.Sent}, "a": {degraded.Greeted}, "ca": nil, "h": nil, "hq": {degraded.Sent}, "ha": {degraded.Greeted},
+	} {
+		var got steps
+		w := &Watch{atPod: true, idle: true, ownHeader: script[0] == 'h', tell: func(degraded.Outcome) {}, progress: func(p degraded.Progress) { got = append(got, p) }}
+		for _, step := range script {
+			w.Happened(events[step])
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("%q: %v, want %v", script, got, want)
+		}
+	}
+}

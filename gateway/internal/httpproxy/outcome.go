@@ -37,7 +37,7 @@ func (t *Try) tell(o Outcome) {
 		}
 	}
 	if t.limits.Pod != nil {
-		t.limits.Pod.Tell(told)
+		t.limits.Pod.tell(told, status)
 	}
 	if slices.Contains(t.limits.Failures, status) {
 		told = degraded.Failed

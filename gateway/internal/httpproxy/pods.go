@@ -78,6 +78,8 @@ type PodExchange struct {
 	pods *Pods
 	pick podwatch.Pick
 	conn *Conn
+	// failures are further statuses that count against the pod.
+	failures []int
 }
 
 // Address is the pod's "ip:port".
@@ -91,7 +93,7 @@ func (p *Pods) Open(ctx context.Context, port federation.ServicePort, want Want)
 	if err != nil {
 		return nil, err
 	}
-	x := &PodExchange{pods: p, pick: pick}
+	x := &PodExchange{pods: p, pick: pick, failures: want.Served.Degraded.FailureCodes}
 	if x.reuse(want) {
 		x.pick.Reused(x.conn.socket)
 	} else if err := x.dial(ctx, want); err != nil {
@@ -103,8 +105,13 @@ func (p *Pods) Open(ctx context.Context, port federation.ServicePort, want Want)
 	return x, nil
 }
 
-// Tell implements Judge.
-func (x *PodExchange) Tell(o degraded.Outcome) { x.pick.Report(o) }
+// tell reports a try's outcome, and the status of its response if it has one.
+func (x *PodExchange) tell(o degraded.Outcome, status int) {
+	if slices.Contains(x.failures, status) {
+		o = degraded.Failed
+	}
+	x.pick.Report(o)
+}
 
 // reuse begins the exchange on a pooled connection, if there is one.
 func (x *PodExchange) reuse(want Want) bool {

@@ -34,7 +34,8 @@ type Limits struct {
 	// Unaccepted says that the request may be refused until Response is called. All of it is kept until then.
 	Unaccepted bool
 	// Cluster and Pod judge the try; either may be nil.
-	Cluster, Pod Judge
+	Cluster Judge
+	Pod     *PodExchange
 	// Failures are further statuses that count as failures of the cluster.
 	Failures []int
 }

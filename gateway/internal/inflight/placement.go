@@ -81,7 +81,7 @@ func (ps *Placements) Displaced(now time.Duration, t *table.Table, drained bool,
 		return nil
 	}
 	for _, p := range ps.open.all() {
-		stays := !drained && (p.Pinned || preferred(t.Routes[p.Port], p.Cluster, func(c federation.ClusterName) bool { return healthy(p.Port, c) }))
+		stays := !drained && (p.Pinned || Preferred(t.Routes[p.Port], p.Cluster, func(c federation.ClusterName) bool { return healthy(p.Port, c) }))
 		if p.due(now, stays) {
 			over = append(over, p)
 		} else if p.CloseIfUnused != nil {
@@ -100,9 +100,9 @@ func (ps *Placements) EvictDead(now time.Duration) {
 	}
 }
 
-// preferred says whether a route would give new connections to a cluster: the cluster has a share or, where no
+// Preferred says whether a route would give new connections to a cluster: the cluster has a share or, where no
 // healthy one has, it is in the first tier that has a good target.
-func preferred(r table.Route, c federation.ClusterName, healthy func(federation.ClusterName) bool) bool {
+func Preferred(r table.Route, c federation.ClusterName, healthy func(federation.ClusterName) bool) bool {
 	shared := false // a healthy cluster has a share
 	for _, tier := range r.Tiers {
 		for _, t := range tier.Targets {

@@ -32,7 +32,7 @@ func TestAPlaceIsLostToABetterTierOnly(t *testing.T) {
 		{"it has gone, and nothing else is there", table.Route{}, true},
 		{"it has gone", table.Route{Tiers: []table.Tier{tier("b", false)}}, false},
 	} {
-		if got := preferred(test.route, "a", func(c federation.ClusterName) bool { return c != "ill" }); got != test.want {
+		if got := Preferred(test.route, "a", func(c federation.ClusterName) bool { return c != "ill" }); got != test.want {
 			t.Errorf("%s: preferred %t, want %t", test.name, got, test.want)
 		}
 	}

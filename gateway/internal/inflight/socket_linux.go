@@ -5,12 +5,15 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/causeway-mesh/causeway/gateway/socket"
 )
 
 // traffic is what the kernel knows of a connection's traffic.
 type traffic struct {
 	received, sent uint64        // bytes since its beginning
 	quiet          time.Duration // since data last came or went
+	undelivered    bool          // the peer has yet to acknowledge some data
 }
 
 // trafficOf asks the kernel.
@@ -20,7 +23,7 @@ func trafficOf(c syscall.Conn) (u traffic, err error) {
 		if err != nil {
 			return err
 		}
-		u = traffic{received: info.Bytes_received, sent: info.Bytes_acked,
+		u = traffic{received: info.Bytes_received, sent: info.Bytes_acked, undelivered: info.Unacked+info.Notsent_bytes > 0,
 			quiet: time.Duration(min(info.Last_data_recv, info.Last_data_sent)) * time.Millisecond}
 		return nil
 	})
@@ -50,4 +53,15 @@ func control(c syscall.Conn, f func(fd int) error) error {
 func Quiet(c syscall.Conn) time.Duration {
 	u, _ := trafficOf(c)
 	return u.quiet
+}
+
+// Pause is Quiet for a client's connection, or 0 while the client waits for an answer or has yet to receive all of it.
+func Pause(client *socket.Conn) time.Duration {
+	if client.PeerSpokeLast() {
+		return 0
+	}
+	if u, _ := trafficOf(client); !u.undelivered {
+		return u.quiet
+	}
+	return 0
 }

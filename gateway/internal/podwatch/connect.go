@@ -30,7 +30,8 @@ func (w *Watch) Connect(ctx context.Context, served table.Served, r endpoint.Req
 	if err != nil {
 		p.Report(degraded.Declined)
 	} else if p.call.Sampled() {
-		answer.AtPod(c, new(p).Report) // a copy, so that only a sampled call allocates
+		sampled := new(p) // a copy, so that only a sampled call allocates
+		answer.AtPod(c, served.ProxyProtocol, sampled.Report, sampled.note)
 	}
 	return c, err
 }

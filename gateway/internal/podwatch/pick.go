@@ -89,6 +89,12 @@ func (p *Pick) Report(o degraded.Outcome) {
 	}
 }
 
+func (p *Pick) note(progress degraded.Progress) {
+	p.service.mu.Lock()
+	defer p.service.mu.Unlock()
+	p.call.Note(time.Since(epoch), progress)
+}
+
 // ReportClosed tells that the pod has refused a datagram.
 func (p *Pick) ReportClosed() {
 	p.service.mu.Lock()

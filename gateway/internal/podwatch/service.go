@@ -87,12 +87,18 @@ func (w *Watch) lock(served *table.Served, now time.Duration) *service {
 	}
 	w.mu.Unlock()
 	s.mu.Lock()
+	s.group.SetPolicy(policyOf(served.Degraded))
 	if s.update(served.Endpoints, served.Drained); m != s.marked || now-s.markedAt > probeEvery { // which keeps the probes going
 		s.marked, s.markedAt = m, now
 		m.result.mark(s, m.checked)
 		w.markSilent(s.pods)
 	}
 	return s
+}
+
+func policyOf(p table.PodPolicy) federation.DegradedPolicy {
+	return federation.DegradedPolicy{Off: p.Action == federation.DegradedReport, FailuresOnly: p.Action != federation.DegradedMove,
+		Objectives: federation.Objectives{LatencyP99: p.LatencyP99}}
 }
 
 func same(a, b []string) bool { return len(a) == len(b) && (len(a) == 0 || &a[0] == &b[0]) }

@@ -98,6 +98,14 @@ func (c *Connector) AnyAvailable(cluster federation.ClusterName) bool {
 	return slices.ContainsFunc(c.deps.Table().Peers[cluster].Gateways, func(g federation.GatewayAddress) bool { return c.Available(cluster, g) })
 }
 
+// Direct says whether a new connection would reach a cluster on a direct path that carries well.
+func (c *Connector) Direct(cluster federation.ClusterName) bool {
+	t := c.deps.Table()
+	return cluster == t.Self || slices.ContainsFunc(t.Peers[cluster].Gateways, func(g federation.GatewayAddress) bool {
+		return c.Available(cluster, g) && !c.directPath(cluster, g).Degraded
+	})
+}
+
 func (c *Connector) directPath(cluster federation.ClusterName, g federation.GatewayAddress) balance.Path {
 	p := c.deps.Paths.Path(tunnel.KeyOf(cluster, g))
 	if p == nil {

@@ -93,6 +93,9 @@ func (s *Search) each(ctx context.Context, yield func(context.Context, balance.C
 func (s *Search) input() balance.Input {
 	in := s.Connector.evidence
 	in.Self, in.Route, in.Peers, in.Client, in.Call = s.Table.Self, s.Route, s.Table.Peers, s.Client.Addr(), s.Kind
+	if s.takes != nil {
+		in.Takes = s.takes
+	}
 	return in
 }
 

@@ -49,8 +49,11 @@ type Search struct {
 	Upload, Download int64
 	// FailedAt is the cluster whose retry budget has yet to pay for the next attempt; empty is none.
 	FailedAt federation.ClusterName
+	// DisplacedFrom is set by Connect to the first cluster that has lost the client for how it serves.
+	DisplacedFrom federation.ClusterName
 
-	link    bool // it is for an HTTP client's own connection to a pod
+	takes   func(federation.ServicePort, federation.ClusterName, degraded.Turn, degraded.Kind) bool // nil is the Connector's
+	link    bool                                                                                    // it is for an HTTP client's own connection to a pod
 	denials denials
 	// reached are the clusters whose service may have seen the client. Another attempt there needs retry budget.
 	reached map[federation.ClusterName]bool
@@ -90,12 +93,22 @@ func (s *Search) Connect(ctx context.Context) (_ Conn, err error) {
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, s.Connector.cfg.ConnectBudget, ErrConnectBudget)
 	defer cancel()
+	s.takes = s.takesConnection
 	for times := time.Duration(1); ; times *= 2 {
 		up, late, err := s.round(ctx, times)
 		if err == nil || !late || ctx.Err() != nil {
 			return up, err
 		}
 	}
+}
+
+// takesConnection asks a target, and notes if it diverts the client.
+func (s *Search) takesConnection(port federation.ServicePort, c federation.ClusterName, turn degraded.Turn, k degraded.Kind) bool {
+	takes := s.Connector.evidence.Takes(port, c, turn, k)
+	if !takes && turn != degraded.Fallback && s.DisplacedFrom == "" && s.target(c).Diverts() {
+		s.DisplacedFrom = c
+	}
+	return takes
 }
 
 // round tries each candidate once, with times the usual timeout. late says that another round may help.
@@ -119,6 +132,9 @@ func (s *Search) round(ctx context.Context, times time.Duration) (up Conn, late 
 		last = fmt.Errorf("%s %s: %w", cand.Cluster, cand.Gateway.Instance, err)
 		if ClientGone(err) {
 			return Conn{}, false, fmt.Errorf("%w: %w", ErrNoTarget, last)
+		}
+		if s.DisplacedFrom == "" && !s.Route.Affinity && blame(ctx, cand, err) == resilience.Services {
+			s.DisplacedFrom = cand.Cluster
 		}
 		late = late || mayAccept
 	}

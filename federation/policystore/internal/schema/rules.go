@@ -132,7 +132,7 @@ func (v *rulesValue) into(r *federation.Rules) error {
 	r.Mode = known(v.Mode, federation.ModeAutomatic, federation.ModeAdvise, federation.ModeManual)
 	r.Priority = known(v.Priority, federation.PriorityHigh, federation.PriorityNormal, federation.PriorityLow)
 	r.FailureCodes = v.FailureCodes
-	r.Degraded = known(v.Degraded, federation.DegradedMove, federation.DegradedReport)
+	r.Degraded = known(v.Degraded, federation.DegradedMoveOnFailure, federation.DegradedMove, federation.DegradedReport)
 	r.Spill.Threshold, r.Spill.Floor, r.Objectives.Availability = v.SpillThreshold, v.SpillFloor, v.Availability
 	r.Residency = readResidency(v.Residency)
 	faults := []error{v.HTTP.into(&r.HTTP)}

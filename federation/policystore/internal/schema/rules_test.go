@@ -36,7 +36,7 @@ func anyVersion(t *rapid.T, label string) federation.PolicyVersion {
 				Ramp: after("ramp"), Dwell: after("dwell"),
 			},
 			Mode:     rapid.SampledFrom([]federation.Mode{"", federation.ModeAdvise, federation.ModeManual}).Draw(t, label+" mode"),
-			Degraded: rapid.SampledFrom([]federation.DegradedAction{"", federation.DegradedMove, federation.DegradedReport}).Draw(t, label+" degraded"),
+			Degraded: rapid.SampledFrom([]federation.DegradedAction{"", federation.DegradedMoveOnFailure, federation.DegradedMove, federation.DegradedReport}).Draw(t, label+" degraded"),
 			Priority: rapid.SampledFrom([]federation.Priority{"", federation.PriorityLow, federation.PriorityHigh}).Draw(t, label+" priority"),
 			Residency: federation.Residency{
 				AllowedRegions: texts[federation.Region](places("allowed")), DeniedRegions: texts[federation.Region](places("denied")),

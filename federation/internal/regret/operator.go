@@ -7,14 +7,6 @@ import (
 	"github.com/causeway-mesh/causeway/federation/degraded"
 )
 
-// This file has all that an earlier release's rule lacks. testdata has its counterpart for that release.
-
-func kindOf(q *request, write bool) degraded.Kind {
-	return degraded.Kind{Client: q.client, Path: q.path, Write: write}
-}
-
-func outcomeOf(status int) degraded.Outcome { return degraded.OfStatus(status) }
-
 // operator is a model of the route feed, without its delay of up to a quarter of a second.
 type operator struct{}
 

@@ -1,0 +1,43 @@
+package degraded
+
+import "time"
+
+// Progress is a step of a TCP connection before its outcome.
+type Progress uint8
+
+// The steps.
+const (
+	// Idle is a connection that was accepted before its client sent a byte.
+	Idle Progress = iota
+	// Sent is the client's first byte on an Idle connection.
+	Sent
+	// Greeted is the server's first byte on an Idle connection.
+	Greeted
+)
+
+// Note tells a connection's progress. Under FailuresOnly an Idle connection is no call until its client has Sent, or until it ends
+// in a way that shows a fault.
+func (c Call) Note(now time.Duration, p Progress) {
+	if !c.sampled {
+		return
+	}
+	g, entry := c.class.group, c.class.log.find(c.began)
+	switch {
+	case p == Greeted && now-c.began < defaultLimit: // later it may be a goodbye
+		g.greets = true
+	case entry == nil || entry.outcome != pending:
+	case p == Idle:
+		entry.idle = g.policy.FailuresOnly
+	case p == Sent && entry.idle:
+		entry.idle, entry.unused = false, now-entry.began
+	}
+}
+
+// outcomeOfIdle is what the end of an idle connection counts as. Pools and servers both close unused connections. It is a fault
+// only if the server does so at once, or if it owed a greeting.
+func (g *Group) outcomeOfIdle(o Outcome, age time.Duration) Outcome {
+	if g.greets || o != Abandoned && age < defaultLimit {
+		return o
+	}
+	return Void
+}

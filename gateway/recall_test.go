@@ -1,0 +1,120 @@
+package gateway_test
+
+import (
+	"net"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/causeway-mesh/causeway/federation/polltest"
+)
+
+// databasePod answers each byte with its name, unless a writer holds stall. It never answers a question mark.
+func databasePod(t *testing.T, name byte, stall *sync.RWMutex) []string {
+	t.Helper()
+	return []string{rawPod(t, func(c net.Conn) {
+		for b := make([]byte, 1); ; {
+			_, err := c.Read(b)
+			stall.RLock()
+			if err == nil && b[0] != '?' {
+				_, err = c.Write([]byte{name})
+			}
+			if stall.RUnlock(); err != nil {
+				return
+			}
+		}
+	})}
+}
+
+// connectionPool has workers that each make a call every 600 ms on a connection, and replace that after a failure.
+type connectionPool [12]atomic.Int32
+
+func startPool(t *testing.T, address string) *connectionPool {
+	t.Helper()
+	var workers sync.WaitGroup
+	t.Cleanup(workers.Wait)
+	p := new(connectionPool)
+	for i := range p {
+		workers.Go(func() {
+			for linger(t.Context(), time.Duration(i)*50*time.Millisecond); t.Context().Err() == nil; {
+				c, err := new(net.Dialer).DialContext(t.Context(), "tcp", address)
+				if err != nil {
+					return
+				}
+				for name := query(c); name != 0 && t.Context().Err() == nil; name = query(c) {
+					p[i].Store(int32(name))
+					linger(t.Context(), 600*time.Millisecond)
+				}
+				p[i].Store(0)
+				_ = c.Close()
+			}
+		})
+	}
+	return p
+}
+
+// query returns the name of the pod that answers within 2 s, or 0.
+func query(c net.Conn) byte {
+	name := make([]byte, 1)
+	_ = c.SetDeadline(time.Now().Add(2 * time.Second))
+	_, _ = c.Write([]byte("x"))
+	_, _ = c.Read(name)
+	return name[0]
+}
+
+func (p *connectionPool) allAt(name byte) func() bool {
+	return func() bool {
+		for i := range p {
+			if p[i].Load() != int32(name) {
+				return false
+			}
+		}
+		return true
+	}
+}
+
+func TestAPoolComesHomeAfterAStall(t *testing.T) {
+	t.Parallel()
+	together(t, map[string]placement{"pair": throughPair, "local": ownCluster}, func(t *testing.T, at placement) {
+		var stall sync.RWMutex
+		s := at.imports(t, httpExport{pods: databasePod(t, 'p', &stall), spare: databasePod(t, 'r', new(sync.RWMutex)), appProtocol: "tcp", degraded: byDefault})
+		pool := startPool(t, s.address)
+		await(t, "the pool at the primary", pool.allAt('p'))
+		stall.Lock()
+		left := polltest.Within(time.Minute, pool.allAt('r'))
+		waiting, err := new(net.Dialer).DialContext(t.Context(), "tcp", s.address)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer waiting.Close()
+		displaced := query(waiting) == 'r'
+		_, _ = waiting.Write([]byte("?"))
+		stall.Unlock()
+		recovered := time.Now()
+		if !left || !polltest.Within(time.Minute, pool.allAt('p')) {
+			t.Fatalf("the pool has left: %t; it is not back", left)
+		}
+		t.Logf("all connections are back after %s", time.Since(recovered))
+		if displaced && query(waiting) != 'r' { // otherwise it was a trial
+			t.Error("a connection has ended while its client waited for an answer")
+		}
+	})
+}
+
+func TestARelayedSessionReturnsToTheDirectLink(t *testing.T) {
+	t.Parallel()
+	s := newTriangle(t, false)
+	s.direct.cut.Store(true)
+	wantAnswer(t, s.egress, "east")
+	s.awaitRelayed(t)
+	wantTalk(t, hold(t, s.egress))
+	s.direct.cut.Store(false)
+	mended := time.Now()
+	if !polltest.Within(time.Minute, func() bool { return s.eu.path("us-east", "us-west").InUse == 0 }) {
+		t.Fatal("the session stays on the relay")
+	}
+	if s.eu.path("us-east", "us-west").State == "" || time.Since(mended) < 15*time.Second {
+		t.Errorf("after %s it has not been ended for a link that has held", time.Since(mended))
+	}
+}
