@@ -29,7 +29,7 @@ addressType: IPv4
 endpoints: [{addresses: [%[2]s], zone: %[3]s, targetRef: {kind: Pod, name: %[1]s}}]
 `
 
-// recordedCatalog is a service of the member that prefers the caller's zone. It takes the addresses of two pods.
+// recordedCatalog is a service of the member that prefers the caller's zone. It takes the addresses of three pods; the last one's zone gets drained.
 const recordedCatalog = `
 apiVersion: v1
 kind: Service
@@ -41,7 +41,7 @@ kind: EndpointSlice
 metadata: {name: catalog, namespace: shop, labels: {kubernetes.io/service-name: catalog}}
 addressType: IPv4
 ports: [{name: http, port: 8080}]
-endpoints: [{addresses: [%s], zone: us-west-1a}, {addresses: [%s], zone: us-west-1c}]
+endpoints: [{addresses: [%s], zone: us-west-1a}, {addresses: [%s], zone: us-west-1c}, {addresses: [%s], zone: us-west-1b}]
 ---
 apiVersion: v1
 kind: Service
@@ -110,7 +110,8 @@ metadata: {name: in-one-cluster}
 spec: {zone: {name: us-west-1b, cluster: us-west}, for: 24h, by: admin, force: true}
 `
 
-// TestRecordRouted is TestRecordJoined for numbered promotions, zones, relays, dual stack, health checks and routes.
+// TestRecordRouted is TestRecordJoined for numbered promotions, zones, relays, dual stack, health checks, routes,
+// failure codes and bypasses.
 func TestRecordRouted(t *testing.T) {
 	to, work := filepath.Join(recordDirectory(t), "routed"), t.TempDir()
 	s := newRecordedScene(t, work)
@@ -118,9 +119,14 @@ func TestRecordRouted(t *testing.T) {
 	s.describeGateways(t, recordedFounder)
 	s.describeGateways(t, recordedMember)
 	s.checkAndRoute(t)
+	s.bindBilling(t)
+	s.bypassBilling(t, work)
+	s.must(t, s.world.Clusters[recordedFounder].Apply(t.Context(),
+		fmt.Sprintf(recordedPolicy, "shop", "stock", "stock", "degraded: Move, failureCodes: [409, 429]")+
+			fmt.Sprintf(recordedPolicy, "billing", "free", "free", "objectives: {latencyP99: 250ms}")))
 	s.numberPromotions(t)
 	s.must(t, s.world.Clusters[recordedFounder].Apply(t.Context(), recordedZoneObjects))
-	for _, text := range []string{`"halted":true`, `"name":"us-east-1b"`, `"name":"us-west-1b"`, `"Error"`} {
+	for _, text := range []string{`"halted":true`, `"name":"us-east-1b"`, `"name":"us-west-1b"`, `"Error"`, `"failureCodes"`, `"250ms"`} {
 		s.awaitSaved(t, recordedMember, text)
 	}
 	awaitKeptTable(t, work)
@@ -129,7 +135,7 @@ func TestRecordRouted(t *testing.T) {
 	s.saveObjects(t, to, work)
 	s.saveRoot(t, to, "eu-west")
 	s.save(t, filepath.Join(to, "resources.json"), s.kubectl(t, recordedFounder, "get", "causeway,serviceexports,serviceimports", "--all-namespaces", "-o", "json"))
-	pack(t, to, "--exclude=*.tmp", "-C", work, "table", "backup.db", "data", recordedMember+".json")
+	pack(t, to, "--exclude=*.tmp", "-C", work, "table", "backup.db", "data", "bypasses.json", recordedMember+".json")
 }
 
 // describeGateways makes a cluster a relay, and gives each gateway a zone of its own and a second address, which has no route.
@@ -148,7 +154,7 @@ func (s *trustScene) checkAndRoute(t *testing.T) {
 	member := s.world.Clusters[recordedMember]
 	s.kubectl(t, recordedMember, "apply", "--server-side", "-f", filepath.Join(s.bin, "crds", "gateway-api.yaml"))
 	s.kubectl(t, recordedMember, "wait", "crd", "--all", "--for=condition=Established")
-	s.must(t, member.Apply(t.Context(), fmt.Sprintf(recordedCatalog, member.Site.PodAddr(1), member.Site.PodAddr(2))))
+	s.must(t, member.Apply(t.Context(), fmt.Sprintf(recordedCatalog, member.Site.PodAddr(1), member.Site.PodAddr(2), member.Site.PodAddr(3))))
 	s.succeeds(t, recordedMember, "export shop/catalog --health-check HTTP --health-check-path /healthz --health-check-interval 2s")
 	s.succeeds(t, recordedMember, "export shop/stock --health-check GRPC --health-check-service shop.Stock")
 	s.succeeds(t, recordedFounder, "export shop/checkout --health-check HTTP --health-check-port http")
@@ -184,7 +190,7 @@ func awaitKeptTable(t *testing.T, dir string) {
 		for _, route := range kept.Routes {
 			routed += min(len(route.HTTPRules), 1)
 		}
-		if err != nil || routed != 2 || len(kept.Peers[recordedFounder].Drained) == 0 || !kept.Replicas["causeway-gateway-2"].Drained {
+		if err != nil || routed != 3 || len(kept.Peers[recordedFounder].Drained) == 0 || !kept.Replicas["causeway-gateway-2"].Drained {
 			return fmt.Sprintf("the kept table has %d ports with routes, the peers %+v and the replicas %+v (error: %v)", routed, kept.Peers, kept.Replicas, err)
 		}
 		return ""
