@@ -29,7 +29,7 @@ const boundNamespace = "shop"
 func openBindings(t *testing.T, dir string) facts {
 	cluster := emptyAPIServer(t)
 	kube, f := cluster.Client, facts{}
-	restoreBindings(t, kube, dir)
+	restoreBindings(t, kube, boundNamespace, append(objects(t, dir, "bindings.json"), objects(t, dir, "slices.json")...))
 	runBindingController(t, cluster)
 
 	var all discoveryv1.EndpointSliceList
@@ -66,11 +66,11 @@ func openBindings(t *testing.T, dir string) facts {
 }
 
 // restoreBindings leaves the slices of bound Services without endpoints: only a controller that knows them as its own fills them.
-func restoreBindings(t *testing.T, kube client.Client, dir string) {
+func restoreBindings(t *testing.T, kube client.Client, namespace string, recorded []unstructured.Unstructured) {
 	t.Helper()
-	ensureNamespace(t, kube, boundNamespace)
+	ensureNamespace(t, kube, namespace)
 	uids := map[string]types.UID{}
-	for _, o := range append(objects(t, dir, "bindings.json"), objects(t, dir, "slices.json")...) {
+	for _, o := range recorded {
 		unstructured.RemoveNestedField(o.Object, "spec", "clusterIP") // they are of another range
 		unstructured.RemoveNestedField(o.Object, "spec", "clusterIPs")
 		if o.GetLabels()["federation.causeway.dev/import"] != "" {
@@ -81,7 +81,11 @@ func restoreBindings(t *testing.T, kube client.Client, dir string) {
 			references[i].UID = uids[r.Kind+"/"+r.Name]
 		}
 		o.SetOwnerReferences(references)
-		controllertest.Create(t, kube, &o)
+		if o.GetKind() == "ServiceImport" { // its status says whether there are gateways
+			controllertest.CreateWithStatus(t, kube, &o)
+		} else {
+			controllertest.Create(t, kube, &o)
+		}
 		uids[o.GetKind()+"/"+o.GetName()] = o.GetUID()
 	}
 }

@@ -44,7 +44,7 @@ func recordings(data string) []recording {
 	all := []recording{
 		{data, storedData()}, {filepath.Join(data, "joined"), joinedData()},
 		{filepath.Join(data, "authors"), authorsData()}, {filepath.Join(data, "founder"), numberedFounderData()},
-		{filepath.Join(data, "routed"), routedData()},
+		{filepath.Join(data, "routed"), bypassedRoutedData()},
 	}
 	switch filepath.Base(data) {
 	case firstRelease[:7]:
@@ -54,6 +54,8 @@ func recordings(data string) []recording {
 	case "77b1f22": // it has no numbered promotion, zone, relay, health check or route
 		all[3].kinds = founderData()
 		return all[:4]
+	case "62d671a": // it has no bypass, record of rules or failure code
+		all[4].kinds = routedData()
 	}
 	return all
 }

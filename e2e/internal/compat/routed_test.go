@@ -2,6 +2,15 @@
 
 package compat_test
 
+import (
+	"slices"
+	"testing"
+
+	"k8s.io/apimachinery/pkg/runtime"
+
+	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
+)
+
 // routedData is what e2e/mesh/record_routed_test.go records.
 func routedData() []stored {
 	state := []string{
@@ -27,6 +36,35 @@ func routedData() []stored {
 			".Routes[shop/stock/80].HTTPRules[0].Match.GRPCMethod.Value=Count",
 		}},
 	}
+}
+
+// bypassedRoutedData is the routedData of a release with bypasses and failure codes.
+func bypassedRoutedData() []stored {
+	data := append(routedData(), stored{"policies", openPolicies, nil})
+	for i, s := range data {
+		more := []string{".Policies[*.FailureCodes[0]=409", ".Policies[*.FailureCodes[1]=429", ".Policies[*.Degraded=Move", ".Policies[*.LatencyP99*=250ms"}
+		if s.name == "table" {
+			more = []string{
+				".Routes[shop/stock/80].FailureCodes[0]=409", ".Routes[shop/stock/80].FailureCodes[1]=429", ".Routes[shop/stock/80].Degraded.Off=false",
+				".Routes[billing/free/80].Degraded.Objectives.LatencyP99=250ms", ".Served[shop/catalog/80].Drained[0]",
+			}
+		}
+		data[i].holds = slices.Concat(s.holds, more)
+	}
+	return append(data, bypassData()...)
+}
+
+// openPolicies decodes the RoutingPolicies among the objects that TestCustomResources checks, so that values can be demanded of them.
+func openPolicies(t *testing.T, dir string) facts {
+	f := facts{}
+	for _, o := range objects(t, dir, "resources.json") {
+		if o.GetKind() == "RoutingPolicy" {
+			var policy api.RoutingPolicy
+			must(t, runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, &policy))
+			include(f, ".Policies["+policy.Namespace+"/"+policy.Name+"]", policy.Spec)
+		}
+	}
+	return f
 }
 
 // numberedFounderData is the founderData of a release that numbers promotions.
