@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// outlastKubeProxy gives a cluster's gateways a longer shutdown delay, which those of the previous release do not extend
+// outlastKubeProxy gives a cluster's gateways a longer shutdown delay, which those of release 0.3.0 and earlier do not extend
 // while clients still come. While pods start in three clusters on two cores, a change of an EndpointSlice
 // takes up to 10 s to reach iptables.
 func outlastKubeProxy(t *testing.T, cluster string) {
