@@ -42,7 +42,7 @@ func (c *class) needsMajority() bool { return c.group.cautious() && (c.write || 
 func (c *class) findFailures(now time.Duration) (onset time.Duration, symptoms signals) {
 	c.dropUnordered(now)
 	calls, limit := c.log.since(c.learned), c.group.lateAfter(noAnswer)
-	n, strongest := c.reference().expectation(limit, 0), 0.0
+	n, strongest := c.failureBaseline().expectation(limit, 0), 0.0
 	for _, s := range [...]signals{failures, unanswered, slowness} {
 		if s&c.group.triggers() == 0 {
 			continue
@@ -61,6 +61,21 @@ func (c *class) findFailures(now time.Duration) (onset time.Duration, symptoms s
 		c.strict = symptoms != 0
 	}
 	return onset, symptoms
+}
+
+// failureBaseline is the class's reference. A cluster that routing has only just begun to choose is measured against the one that
+// has had most of the service's calls, or its first failures would be its baseline.
+func (c *class) failureBaseline() *baseline {
+	b := c.reference()
+	if !c.firstChoice || c.backoff.tolerated != nil || b.all >= maxCalls/2 {
+		return b
+	}
+	for _, t := range c.group.targets {
+		if o := t.class(c.write).baseline; o.all > 2*b.all {
+			b = o
+		}
+	}
+	return b
 }
 
 // count is the calls that have one of the signals. Open calls count as good, or a slow target would seem to give only its

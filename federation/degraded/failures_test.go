@@ -2,6 +2,7 @@ package degraded_test
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -97,6 +98,15 @@ func TestByDefaultFailuresAreLeftAndRejoined(t *testing.T) {
 			if w.servers[0] = well; r.badPercent() > 1.5 || w.until(time.Minute, home) == never {
 				t.Errorf("%s, seed %d: %+v, and state %d a minute after the recovery", name, seed, r, w.targets[0].State())
 			}
+		}
+	}
+}
+
+func TestANewlyPreferredClusterIsMeasuredAgainstTheOldOne(t *testing.T) {
+	for seed := range uint64(seeds) {
+		w := afterOnset(seed, 20, 0, sometimes(0.2, fails), well).under(byDefault)
+		if slices.Reverse(w.targets); w.until(20*time.Second, left) == never {
+			t.Errorf("seed %d: the calls stay", seed)
 		}
 	}
 }

@@ -61,7 +61,9 @@ func (w *World) checkMoved(c *caller, version table.Version, meant, first *calle
 // checkLeft: an ill cluster is left while an allowed one is well.
 func (w *World) checkLeft(c *caller, turns []*callee, first *callee, now time.Duration) {
 	ill := c.targets[w.plan.illness.cluster]
-	if ill == nil || !w.plan.illness.moves(c.service) {
+	// By default, the partial failures that a gateway meets from its start are its baseline.
+	usual := c.service != steady && w.plan.illness.share < 1 && c.seenWell < leaveCalls/2
+	if ill == nil || usual || !w.plan.illness.moves(c.service) {
 		return
 	}
 	well := func(to *callee) bool {

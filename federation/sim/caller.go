@@ -28,6 +28,8 @@ type caller struct {
 	targets          map[int]*callee
 	underWay         []answer // by time
 	equal            moves
+	// seenWell counts the calls that its gateway has had answered before the illness.
+	seenWell int
 }
 
 // callee is a cluster in a caller's route.
@@ -69,7 +71,7 @@ func (c *caller) call(w *World, now time.Duration) {
 		return
 	}
 	if c.group == nil { // a gateway that starts knows nothing
-		c.group, c.targets, c.underWay = degraded.NewGroup(degraded.DefaultConfig()), map[int]*callee{}, nil
+		c.group, c.targets, c.underWay, c.seenWell = degraded.NewGroup(degraded.DefaultConfig()), map[int]*callee{}, nil, 0
 	}
 	for ; len(c.underWay) > 0 && c.underWay[0].at <= now; c.underWay = c.underWay[1:] {
 		c.underWay[0].call.End(c.underWay[0].at, c.underWay[0].outcome)
@@ -159,7 +161,9 @@ func (c *caller) attempt(w *World, to *callee, now time.Duration) (accepted bool
 		to.convalescent = returnCalls
 		return false
 	}
-	call.Accepted()
+	if call.Accepted(); now < w.plan.illness.from {
+		c.seenWell++
+	}
 	end := answer{now + roundTrip(c.cluster, to.cluster) + quickAnswer, call, degraded.Served}
 	if ill := w.plan.illness; ill.strikes(to.cluster, now) && c.rng.Float64() < ill.share {
 		if ill.moves(c.service) {
