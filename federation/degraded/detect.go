@@ -22,7 +22,7 @@ func (c *class) detect(now time.Duration) {
 		return
 	}
 	if !found {
-		c.learn(max(c.learnUntil(now), now-memory/2), now)
+		c.learn(max(min(c.learnUntil(now), c.recentFailure(now)), now-memory/2), now)
 		return
 	}
 	c.learn(onset, now)

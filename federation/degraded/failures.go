@@ -78,6 +78,19 @@ func (c *class) failureBaseline() *baseline {
 	return b
 }
 
+// recentFailure is when the oldest of the newest calls began that has failed, or now. A cautious group's baseline waits there: a
+// young one would otherwise absorb a rise before that is proven.
+func (c *class) recentFailure(now time.Duration) time.Duration {
+	if c.group.cautious() && c.reference().known() {
+		for _, call := range newest(c.log.since(c.learned), maxCalls/2) {
+			if _, o := call.at(now); (failures | unanswered).has(o) {
+				return call.began
+			}
+		}
+	}
+	return now
+}
+
 // count is the calls that have one of the signals. Open calls count as good, or a slow target would seem to give only its
 // quick errors. Those after the newest bad call are left out if they may yet end like it.
 func (c *class) count(calls []call, now time.Duration, s signals) (r ratio) {
