@@ -107,10 +107,6 @@ func (c *class) sibling() *class { return c.target.class(!c.write) }
 func (c *class) expectation(limit time.Duration) expectation {
 	n := c.baseline.expectation(limit, minSample)
 	n.of[Failed] = n.of[Failed].atMost(0.5) // it is never usual that most calls fail
-	if c.group.cautious() && c.backoff.tolerated == nil {
-		borrowed := c.failureBaseline().expectation(limit, minSample)
-		n.of[Failed], n.of[Dropped], n.of[Abandoned] = borrowed.of[Failed].atMost(half), borrowed.of[Dropped], borrowed.of[Abandoned]
-	}
 	if c.strict && !c.baseline.confirmed {
 		n.capUnconfirmed()
 	}

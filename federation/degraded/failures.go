@@ -56,6 +56,9 @@ func (c *class) findFailures(now time.Duration) (onset time.Duration, symptoms s
 	if c.backoff.tolerated != nil {
 		return onset, symptoms
 	}
+	if symptoms != 0 { // the cluster that it is borrowed from may leave the group
+		*c.baseline = *c.failureBaseline()
+	}
 	if c.strict = false; symptoms == 0 && len(calls) > 0 {
 		onset, symptoms = calls[0].began, c.beyondCeiling(calls, now)
 		c.strict = symptoms != 0
