@@ -67,7 +67,7 @@ func TestByDefaultAChangeThatFailsNoCallIsOnlyReported(t *testing.T) {
 		b.load(t, c.call)
 		b.split(t, 150)
 		b.near.ill.Store(true)
-		b.await(t, c.says, func() bool { return strings.HasSuffix(b.evidence().Degradation.String(), c.says) })
+		b.await(t, c.says, func() bool { return strings.HasSuffix(b.evidence().String(), c.says) })
 		b.wantNoMove(t)
 	})
 }
@@ -114,7 +114,7 @@ func TestOneFailingMethodMovesNoGRPCCall(t *testing.T) {
 	b.split(t, 100)
 	b.near.ill.Store(true)
 	b.await(t, "the report", func() bool {
-		return strings.HasSuffix(b.evidence().Degradation.String(), "failed here; a move needs degraded: Move")
+		return strings.HasSuffix(b.evidence().String(), "failed here; a move needs degraded: Move")
 	})
 	b.wantNoMove(t)
 }

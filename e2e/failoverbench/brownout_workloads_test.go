@@ -81,13 +81,13 @@ var (
 	podWorkloads = []workload{
 		{name: "hang-http", illness: hangs},
 		{name: "hang-tcp", tcp: true, illness: hangs},
-		{name: "slow", policy: latencyObjective, illness: takes(2 * time.Second)},
+		{name: "slow", policy: latencyObjective, illness: takesTwoSeconds},
 		{name: "fifth-fails", policy: errorObjective, illness: fails(0.2, http.StatusInternalServerError)},
 		{name: "one-caller", call: always(call{method: http.MethodPost, path: "/graphql"}), illness: fails(1, http.StatusInternalServerError)},
 		{name: "checked-tcp", tcp: true, checked: true, illness: fails(1, http.StatusInternalServerError)},
 
-		{name: "slow-no-policy", verdict: stays, illness: takes(2 * time.Second)},
-		{name: "slow-move", policy: anySymptom, verdict: alsoLeaves, illness: takes(2 * time.Second)},
+		{name: "slow-no-policy", verdict: stays, illness: takesTwoSeconds},
+		{name: "slow-move", policy: anySymptom, verdict: alsoLeaves, illness: takesTwoSeconds},
 		{name: "local-hang", verdict: alsoLeaves, exporters: []string{consumer, first}, illness: hangs},
 		{name: "local-reset-tcp", verdict: alsoLeaves, tcp: true, exporters: []string{consumer, first}, illness: resets},
 
@@ -100,7 +100,7 @@ var (
 		{name: "cancels", verdict: stays, call: oneIn(3, call{path: "/slow?ms=2500", other: true, timeout: 1200 * time.Millisecond})},
 		{name: "bad-requests", verdict: stays, call: oneIn(4, call{other: true, invalid: true})},
 		{name: "all-hang", verdict: stays, everywhere: true, illness: hangs},
-		{name: "all-slow", verdict: stays, policy: latencyObjective, everywhere: true, illness: takes(2 * time.Second)},
+		{name: "all-slow", verdict: stays, policy: latencyObjective, everywhere: true, illness: takesTwoSeconds},
 		{name: "all-fifth-fails", verdict: stays, policy: errorObjective, everywhere: true, illness: fails(0.2, http.StatusInternalServerError)},
 
 		// Clients make 20 calls a second. A region of two pods then serves 14, or 9.
@@ -156,11 +156,9 @@ func hangs(_ *pod, _ http.ResponseWriter, r *http.Request) bool {
 	panic(http.ErrAbortHandler) // a return would answer with 200
 }
 
-func takes(d time.Duration) illness {
-	return func(_ *pod, _ http.ResponseWriter, r *http.Request) bool {
-		work(r.Context(), d)
-		return true
-	}
+func takesTwoSeconds(_ *pod, _ http.ResponseWriter, r *http.Request) bool {
+	work(r.Context(), 2*time.Second)
+	return true
 }
 
 func fails(share float64, status int) illness {

@@ -84,7 +84,7 @@ var bounds = map[string]float64{
 	"vs_haproxy_default_ratio": 0.2, "vs_haproxy_tuned_ratio": 1,
 	"stall_ms": 250, "busy_stall_ms": 300, "stall_vs_haproxy_tuned_ratio": 0.25, "outbound_stall_ms": 400, "failed_new_connections": 0, "false_moves_percent": 0.1,
 
-	"brownout_worst_bad_percent": 2, "brownout_retry_amplification": 1.25, "brownout_leave_s": 5, "brownout_false_moves_percent": 1, "brownout_return_s": 60,
+	"brownout_worst_bad_percent": 2, "brownout_retry_amplification": 1.25, "brownout_leave_s": 5, "brownout_return_s": 60,
 	"brownout_split_swing_percent": 40,
 }
 

@@ -254,3 +254,32 @@ func TestProbesShowARecoveryUnlessTheTrialFails(t *testing.T) {
 		t.Errorf("a server that has recovered: %d trials, all recalled: %t", trials, all)
 	}
 }
+
+// A young baseline may by chance lack a service's usual statuses.
+func TestUsualStatusesAreNotReported(t *testing.T) {
+	reported := 0
+	for seed := range uint64(400) {
+		usual := sometimes(0.1*float64(1+seed%4), always(0, degraded.NotFound))
+		w := newWorld(seed, 10, byDefault, usual, usual)
+		for range 40 {
+			if w.run(2 * time.Second); !w.evidence().IsZero() {
+				reported++
+			}
+		}
+	}
+	if reported > 16 {
+		t.Errorf("%d of 16,000 looks find a change, want at most one in 1,000", reported)
+	}
+}
+
+func TestAChangeIsNoLongerReportedOnceRoutingPrefersAnother(t *testing.T) {
+	w := afterOnset(1, 20, 0, slow, well).under(byDefault)
+	w.run(20 * time.Second)
+	before := w.evidence()
+	slices.Reverse(w.targets)
+	slices.Reverse(w.servers)
+	w.run(15 * time.Second)
+	if after, found := w.targets[1].Evidence(w.now); found || !before.Advisory() {
+		t.Errorf("first %q, and then %q", before, after)
+	}
+}

@@ -55,12 +55,23 @@ func (t *Target) Counts(now time.Duration) (all []Count) {
 				all = AddCount(all, Count{Write: c.write, Calls: 1})
 			}
 			if call.reported = o != pending; call.reported && poolable(o) && call.outcome != Refused {
-				bucket := bucketOf(waited)
-				all = AddCount(all, Count{Write: c.write, Outcome: o, Took: (bound(bucket-1) + bound(bucket)) / 2, Calls: 1})
+				all = AddCount(all, Count{Write: c.write, Outcome: o, Took: t.group.rounded(waited), Calls: 1})
 			}
 		}
 	}
 	return all
+}
+
+// rounded is the middle of a duration's bucket. Under FailuresOnly, rounding never makes a call late that was in time.
+func (g *Group) rounded(waited time.Duration) time.Duration {
+	bucket := bucketOf(waited)
+	middle := (bound(bucket-1) + bound(bucket)) / 2
+	for _, limit := range [...]time.Duration{noAnswer, g.lateAfter(noAnswer)} {
+		if g.policy.FailuresOnly && waited < limit {
+			middle = min(middle, limit-time.Microsecond)
+		}
+	}
+	return middle
 }
 
 func poolable(o Outcome) bool {

@@ -56,6 +56,9 @@ func (c *class) changeEvidence(now time.Duration) federation.Degradation {
 	if c.change.since == 0 {
 		return c.idleEvidence(now)
 	}
+	if len(c.log.since(c.group.active-noAnswer)) == 0 { // the calls go elsewhere now
+		return federation.Degradation{}
+	}
 	among, limit := c.change.triggers, c.group.lateAfter(defaultLimit)
 	if among == 0 {
 		among, limit = c.group.countedSignals()&(statuses|slowness), c.baseline.limit()

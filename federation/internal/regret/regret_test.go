@@ -87,3 +87,15 @@ func TestFourWorkersLoseLittleTimeToAHang(t *testing.T) {
 		}
 	}
 }
+
+// Gateways tell each other rounded durations.
+func TestAnswersJustWithinTheObjectiveMoveNoCall(t *testing.T) {
+	for limit := 300 * time.Millisecond; limit < 9*time.Second; limit += limit / 10 {
+		w := &World{seed: 1, rate: 5, gateways: 8, pooled: true, routes: []route{{weight: 1}}, latency: time.Millisecond, objective: true,
+			deadline: limit, timeout: 10 * time.Second, onset: time.Minute, standbys: []standby{{kind: well}},
+			illness: illness{symptom: slows, scope: allCalls, share: 1, delay: limit - 20*time.Millisecond, lasts: scored, period: scored}}
+		if moved := w.Judge(federation.DegradedMoveOnFailure).MovedWithoutFailure; moved > 0 {
+			t.Errorf("%d calls have moved: %s", moved, w)
+		}
+	}
+}
