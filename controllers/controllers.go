@@ -106,7 +106,7 @@ func All(mgr ctrl.Manager, d Deps) []Controller {
 		drain.NewController(mgr.GetClient(), recorder, d.Engine),
 		effectivepolicy.NewController(mgr.GetClient(), d.Engine, d.Namespace),
 		drill.NewController(mgr.GetClient(), recorder, d.Engine),
-		&monitor.Monitor{Client: mgr.GetClient(), Store: store, Metrics: cmp.Or(d.monitored, monitor.NewMetrics(nil)), Elected: elected},
+		&monitor.Monitor{Client: mgr.GetClient(), Store: store, Fleet: d.Engine.Fleet, Metrics: cmp.Or(d.monitored, monitor.NewMetrics(nil)), Elected: elected},
 		dns,
 	}
 }

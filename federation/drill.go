@@ -34,6 +34,12 @@ type DrillSpec struct {
 	Force bool `json:"force"`
 	// DryRun ends with the pre-flight.
 	DryRun bool `json:"dryRun"`
+	// Checks go to each standby, before the fault and during it.
+	Checks []DrillCheck `json:"checks,omitempty"`
+	// ChecksOnly sends them, and injects no fault. DryRun is set beside it, so that a release without the field injects none either.
+	ChecksOnly bool `json:"checksOnly,omitempty"`
+	// LocalCallers takes Target.Service from the callers inside the target too.
+	LocalCallers bool `json:"localCallers,omitempty"`
 }
 
 // AtPods says whether the fault is one of the target's pods. The target's gateways inject it, and it is
@@ -216,6 +222,8 @@ type DrillRun struct {
 	Loads []DrillLoad `json:"loads"`
 	// History are the ends of earlier runs, the newest first, at most MaxDrillHistory.
 	History []DrillResult `json:"history"`
+	// Proofs are the latest verdicts of this run and earlier ones, at most MaxDrillReadings.
+	Proofs []DrillProof `json:"proofs,omitempty"`
 }
 
 // FaultTTL is how long a fault outlives its coordinator's last word.
@@ -291,6 +299,9 @@ type DrillReading struct {
 	// Injected: the fault was there. Lifted: it is over.
 	Injected bool `json:"injected"`
 	Lifted   bool `json:"lifted"`
+	// Answers is what real callers have got, and Checks what the standbys have made of the checks.
+	Answers []DrillAnswers `json:"answers,omitempty"`
+	Checks  []StandbyCheck `json:"checks,omitempty"`
 }
 
 // Hits says whether a member is, or is part of, what fails.
@@ -304,7 +315,8 @@ func (s DrillSpec) SameAs(o DrillSpec) bool {
 	s.Guards.Quiet, o.Guards.Quiet = nil, nil
 	return quiet && s.Target == o.Target && s.Fault == o.Fault && s.Duration == o.Duration && s.Objectives == o.Objectives &&
 		s.Guards.MaxErrors == o.Guards.MaxErrors && s.Guards.BlastRadius == o.Guards.BlastRadius &&
-		s.Guards.Concurrent == o.Guards.Concurrent && s.Force == o.Force && s.DryRun == o.DryRun
+		s.Guards.Concurrent == o.Guards.Concurrent && s.Force == o.Force && s.DryRun == o.DryRun &&
+		slices.Equal(s.Checks, o.Checks) && s.ChecksOnly == o.ChecksOnly && s.LocalCallers == o.LocalCallers
 }
 
 // Order is what an operator tells its gateways of one run: what to measure and, while
@@ -325,6 +337,9 @@ type Order struct {
 	Cuts         []Cut
 	// Slow is from how long on a new connection counts as slow.
 	Slow time.Duration
+	// CheckStandbys has the measuring gateways send Checks, and to other HTTP ports the request that asks nothing.
+	CheckStandbys bool
+	Checks        []OrderedCheck
 }
 
 // Cut is one way between gateways that a fault is put into.

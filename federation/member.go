@@ -36,6 +36,8 @@ type Member struct {
 	ReadsPromotions bool `json:",omitempty"`
 	// PodFaults is false while the leader or a gateway is of a release that ignores Order.AtPods.
 	PodFaults bool `json:",omitempty"`
+	// DrillChecks is the same for Order.Checks, real callers' answers, and faults for local callers.
+	DrillChecks bool `json:",omitempty"`
 	// Transit says that the cluster relays tunnels between other members.
 	Transit bool `json:",omitempty"`
 	// Trust is a rotation.Statement, as JSON. It is empty for a leader of a release without rotations.

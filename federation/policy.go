@@ -214,6 +214,8 @@ type Objectives struct {
 	Availability uint32
 	// LatencyP99 bounds how long acceptance takes for 99 of 100.
 	LatencyP99 time.Duration
+	// Responses has budgets, gates and drills time an HTTP request until its response begins.
+	Responses bool `json:",omitempty"`
 }
 
 // Priority is a class of services.
@@ -377,6 +379,8 @@ type Presence struct {
 	// Authors and Locations are digests of the authors and of the members' locations that the cluster goes by.
 	// Clusters from before the fields have none.
 	Authors, Locations string
+	// Rates are those of its callers, for predictions.
+	Rates CallRates `json:",omitzero"`
 }
 
 // Refusal is why a cluster does not follow a policy that it has read.

@@ -39,7 +39,14 @@ type ServiceProperties struct {
 	// Labels and Annotations are the ServiceExport's exportedLabels and exportedAnnotations.
 	Labels, Annotations map[string]string
 
-	// The rest describes the exporting cluster alone, and is stated only while the service has an active cluster.
+	// The rest describes the exporting cluster alone.
+
+	// Check is the export's health check, which goes to CheckPort. DrillPaths are the paths that drills may request.
+	Check      HealthCheck `json:",omitzero"`
+	CheckPort  uint16      `json:",omitempty"`
+	DrillPaths []string    `json:",omitempty"`
+
+	// The bypasses are stated only while the service has an active cluster, or a drill of its local callers.
 
 	// BoundBypasses name the cluster's Services that are bound to the import and have endpoints of their own, so
 	// that their callers pass no gateway. They are sorted, and at most MaxBypasses.
@@ -60,7 +67,8 @@ func (p *ServiceProperties) Equal(o *ServiceProperties) bool {
 		p.InternalTrafficPolicy == o.InternalTrafficPolicy && p.TrafficDistribution == o.TrafficDistribution &&
 		p.PublishNotReady == o.PublishNotReady && slices.Equal(p.IPFamilies, o.IPFamilies) &&
 		maps.Equal(p.Labels, o.Labels) && maps.Equal(p.Annotations, o.Annotations) &&
-		slices.Equal(p.BoundBypasses, o.BoundBypasses) && p.UnboundBypass == o.UnboundBypass
+		slices.Equal(p.BoundBypasses, o.BoundBypasses) && p.UnboundBypass == o.UnboundBypass &&
+		p.Check == o.Check && p.CheckPort == o.CheckPort && slices.Equal(p.DrillPaths, o.DrillPaths)
 }
 
 // PropertiesOf are those of the oldest export that states any. exports are sorted by Order.

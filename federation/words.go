@@ -51,6 +51,7 @@ func (r Rules) Words() []string {
 	out = append(out, r.Residency.Words()...)
 	say(r.Objectives.Availability > 0, "availability %s", strconv.FormatFloat(float64(r.Objectives.Availability)/1e4, 'f', -1, 64)+"%")
 	say(r.Objectives.LatencyP99 > 0, "p99 up to %s", r.Objectives.LatencyP99)
+	say(r.Objectives.Responses, "late responses count")
 	say(r.Priority != PriorityNormal, "priority %s", r.Priority)
 	return append(out, r.HTTP.Words()...)
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation/identity"
 	"github.com/causeway-mesh/causeway/federation/table"
 	"github.com/causeway-mesh/causeway/gateway/fault"
+	"github.com/causeway-mesh/causeway/gateway/telemetry"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
 )
 
@@ -26,6 +27,12 @@ func (g *Gateway) makeDrills() {
 		Request: func(ctx context.Context, port federation.ServicePort) fault.Probed {
 			cluster, attempts, err := g.egress.ProbeRequest(ctx, port)
 			return fault.Probed{Cluster: cluster, Attempts: attempts, Err: err}
+		},
+		Check: func(ctx context.Context, c federation.ClusterName, check federation.OrderedCheck) (bool, error) {
+			return g.egress.Check(ctx, c, check)
+		},
+		Answers: func(port federation.ServicePort) (now, earlier map[federation.ClusterName]telemetry.AnswerTotals) {
+			return g.recorder.Requests().Answers(port)
 		},
 		Degraded: func() []table.DegradedTarget { return g.egress.Degraded() },
 		Log:      g.deps.Log.With("room", "fault"),

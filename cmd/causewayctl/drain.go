@@ -53,7 +53,7 @@ It creates a Drain object, which records your user name and the reason.`,
   causewayctl drain cluster us-east-2 --preview
   causewayctl drain zone us-east-1a
   causewayctl drain service shop/checkout --region us-east`,
-		Args: cobra.ExactArgs(2),
+		Args: placeArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := o.read(args); err != nil {
 				return err
@@ -223,4 +223,16 @@ func (f *flags) follow(ctx context.Context, kube client.Client, d *api.Drain) er
 		say(f.out, "\ndrain/%s is active: %s", d.Name, is.Message)
 	}
 	return nil
+}
+
+// placeArgs wants a kind of place and its name.
+func placeArgs(cmd *cobra.Command, args []string) error {
+	if len(args) != 1 {
+		return cobra.ExactArgs(2)(cmd, args)
+	}
+	switch args[0] {
+	case "region", "cluster", "zone", "service":
+		return fmt.Errorf("the name is missing: write `%s %s NAME`", cmd.CommandPath(), args[0])
+	}
+	return fmt.Errorf("say what %[2]s is: write `%[1]s region %[2]s`, or cluster, zone or service in place of region", cmd.CommandPath(), args[0])
 }

@@ -132,6 +132,9 @@ func explainTable(w io.Writer, services []explain.Service) {
 				_, _ = fmt.Fprintf(w, "Callers got from %s in the last 10 s: %s\n", c.Cluster, c.Answers)
 			}
 		}
+		if s.Late != nil {
+			_, _ = fmt.Fprintf(w, "Late: %s\n", s.Late)
+		}
 		_, _ = fmt.Fprintf(w, "Ordered by %s\n", s.Rule)
 		_, _ = fmt.Fprintf(w, "On a partition: %s; health records: %s\n", orNone(s.OnPartition), maxAge(s.MaxRecordAgeMS))
 		if s.Stays != "" {

@@ -24,7 +24,7 @@ var errBroken = errors.New("a loss would break something")
 func simulateCommand(f *flags) *cobra.Command {
 	var lose []string
 	var load string
-	var each bool
+	var each, usersFollow bool
 	cmd := &cobra.Command{
 		Use:   "simulate --lose region=NAME | --each-region",
 		Short: "Predict the effect of losing a region, a cluster or a zone",
@@ -36,7 +36,10 @@ changed. The operator predicts for all clusters, with the code that does the rou
 Exits with 0 if every service keeps eligible endpoints and meets its objectives, with 2
 if one does not, and with 1 on an error. --each-region is meant for CI: it also exits
 with 2 if an availability objective cannot be checked because capacity or load is
-unknown.`,
+unknown. It ends with each service's standbys, their capacity, and its last drill.
+
+Behind a global load balancer, the users of a lost region come to the remaining ones.
+The result shows that load too, and with --users-follow the exit code depends on it.`,
 		Example: `  causewayctl simulate --lose region=us-east
   causewayctl simulate --lose region=us-east --lose cluster=eu-west,service=shop/checkout
   causewayctl simulate --each-region --load calls.json -o json`,
@@ -52,16 +55,17 @@ unknown.`,
 					return fmt.Errorf(`reading %s: %w; want {"shop/checkout": {"eu-west": 12}}: the endpoints that each cluster's calls keep busy`, load, err)
 				}
 			}
-			return f.simulate(cmd.Context(), request)
+			return f.simulate(cmd.Context(), request, usersFollow)
 		},
 	}
 	cmd.Flags().StringArrayVar(&lose, "lose", nil, "what is lost: region=NAME or cluster=NAME; append ,service=NAMESPACE/NAME to lose only that service there; or zone=NAME, with ,cluster=NAME for one member; may be repeated")
 	cmd.Flags().BoolVar(&each, "each-region", false, "simulate the loss of each region in turn, in addition to --lose")
+	cmd.Flags().BoolVar(&usersFollow, "users-follow", false, "also exit with 2 if a cluster would be over capacity once the lost users come to the remaining clusters, or if that is unknown")
 	cmd.Flags().StringVar(&load, "load", "", "JSON file that replaces the measured load with the number of endpoints that each calling cluster keeps busy: {\"shop/checkout\": {\"eu-west\": 12}}")
 	return cmd
 }
 
-func (f *flags) simulate(ctx context.Context, request explain.SimulateRequest) error {
+func (f *flags) simulate(ctx context.Context, request explain.SimulateRequest, usersFollow bool) error {
 	op, err := f.leader(ctx, f.context)
 	if err != nil {
 		return err
@@ -70,10 +74,17 @@ func (f *flags) simulate(ctx context.Context, request explain.SimulateRequest) e
 	if err != nil {
 		return err
 	}
-	if err := f.print(answer, func(w io.Writer) { simulateText(w, answer) }); err != nil {
+	text := func(w io.Writer) {
+		if simulateText(w, answer); request.EachRegion {
+			readinessText(w, answer)
+		}
+	}
+	if err := f.print(answer, text); err != nil {
 		return err
 	}
-	if slices.ContainsFunc(answer, func(s explain.Simulation) bool { return s.Broken || request.EachRegion && s.Unjudged }) {
+	if slices.ContainsFunc(answer, func(s explain.Simulation) bool {
+		return s.Broken || request.EachRegion && s.Unjudged || usersFollow && lacksHeadroom(s)
+	}) {
 		return errBroken
 	}
 	return nil
@@ -91,7 +102,7 @@ func simulateText(w io.Writer, answer []explain.Simulation) {
 		for _, one := range s.Services {
 			impactText(w, one)
 		}
-		say(w, "\n%s", verdictText(s))
+		say(w, "\n%s%s", verdictText(s), headroomText(s.Services))
 	}
 }
 
@@ -112,6 +123,7 @@ func impactText(w io.Writer, i explain.Impact) {
 	for _, t := range i.Targets {
 		say(w, "  %s\t%s\t%s", t.Cluster, usedText(t.Before), usedText(t.After))
 	}
+	surgeText(w, i)
 	rules := map[string]bool{}
 	for _, c := range i.Callers {
 		for _, rule := range c.Forbidden {
@@ -147,6 +159,8 @@ func verdictText(s explain.Simulation) string {
 		return fmt.Sprintf("Service ports that would break: %d of %d.", broken, len(s.Services))
 	case unjudged > 0:
 		return fmt.Sprintf("Service ports that are affected: %d. All keep eligible endpoints; the availability of %d cannot be checked.", len(s.Services), unjudged)
+	case headroomText(s.Services) != "":
+		return fmt.Sprintf("Service ports that are affected: %d. All keep eligible endpoints.", len(s.Services))
 	}
 	return fmt.Sprintf("Service ports that are affected: %d. All keep eligible endpoints and meet their objectives.", len(s.Services))
 }

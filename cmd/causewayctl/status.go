@@ -153,10 +153,14 @@ func answersTable(w io.Writer, services []explain.Service) {
 	}
 }
 
-// degradedTable lists the targets that serve badly, if there are any.
+// degradedTable lists the targets that serve badly and the ports that answer late, if there are any.
 func degradedTable(w io.Writer, services []explain.Service) {
 	header := "\nSERVICE\tPORT\tCLUSTER\tSTATE\tEVIDENCE\n"
 	for _, s := range services {
+		if s.Late != nil {
+			_, _ = fmt.Fprintf(w, "%s%s\t%s\t-\tLate\t%s\n", header, s.Service, portText(s.Port, s.Protocol), s.Late)
+			header = ""
+		}
 		for _, c := range s.Candidates {
 			if c.Degraded != nil {
 				_, _ = fmt.Fprintf(w, "%s%s\t%s\t%s\tDegraded\t%s\n", header, s.Service, portText(s.Port, s.Protocol), c.Cluster, s.DegradedText(c))

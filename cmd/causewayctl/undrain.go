@@ -29,7 +29,7 @@ as you did for "causewayctl drain". --context is any author: the command also en
 drains of other authors, which may be down. "causewayctl policy list" shows them all. The
 command waits until the drain is withdrawn from the federation.`,
 		Example: "  causewayctl undrain region us-east\n  causewayctl undrain service shop/checkout --region us-east",
-		Args:    cobra.ExactArgs(2),
+		Args:    placeArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := p.read(args); err != nil {
 				return err

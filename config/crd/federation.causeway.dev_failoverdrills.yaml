@@ -36,6 +36,9 @@ spec:
     - jsonPath: .status.connections
       name: Connections
       type: integer
+    - jsonPath: .status.nextRun
+      name: Next run
+      type: string
     - jsonPath: .spec.schedule
       name: Schedule
       priority: 1
@@ -79,8 +82,97 @@ spec:
           spec:
             description: spec describes the fault, the objectives and the guards.
             properties:
+              checks:
+                description: |-
+                  checks are requests that go to each standby, before the fault and during it. A service without
+                  any gets its export's health check or, on an HTTP port, an empty request.
+                items:
+                  description: DrillCheck is a request that shows whether a service
+                    works.
+                  properties:
+                    grpc:
+                      description: grpc is a call of grpc.health.v1.Health/Check,
+                        which must answer SERVING.
+                      properties:
+                        service:
+                          description: 'service is the name that the call asks about.
+                            Default: the whole server.'
+                          maxLength: 256
+                          type: string
+                      type: object
+                    http:
+                      description: http is a request without TLS, headers or a body.
+                      properties:
+                        contains:
+                          description: contains is a text that the first 64 KiB of
+                            the body must have.
+                          maxLength: 256
+                          type: string
+                        method:
+                          description: method is GET, the default, or HEAD.
+                          enum:
+                          - GET
+                          - HEAD
+                          type: string
+                        path:
+                          description: |-
+                            path is the path and query. Each standby's ServiceExport must allow it in the annotation
+                            federation.causeway.dev/drill-paths.
+                          maxLength: 256
+                          type: string
+                          x-kubernetes-validations:
+                          - message: path must begin with one slash and have no host,
+                              space or control character, such as /cart
+                            rule: self.matches('^/[!-~]*$') && !self.startsWith('//')
+                        status:
+                          description: status is the expected status. Default 200.
+                            Redirects are not followed.
+                          format: int32
+                          maximum: 499
+                          minimum: 200
+                          type: integer
+                      required:
+                      - path
+                      type: object
+                    port:
+                      description: 'port is the Service''s port. Default: its only
+                        TCP port.'
+                      format: int32
+                      maximum: 65535
+                      minimum: 1
+                      type: integer
+                    service:
+                      description: service is the service whose standbys get the request.
+                      properties:
+                        name:
+                          description: name is the service's name.
+                          maxLength: 63
+                          minLength: 1
+                          type: string
+                        namespace:
+                          description: namespace is the service's namespace.
+                          maxLength: 63
+                          minLength: 1
+                          type: string
+                      required:
+                      - name
+                      - namespace
+                      type: object
+                  required:
+                  - service
+                  type: object
+                  x-kubernetes-validations:
+                  - message: a check must have exactly one of http and grpc
+                    rule: has(self.http) != has(self.grpc)
+                maxItems: 16
+                type: array
+                x-kubernetes-list-type: atomic
+              checksOnly:
+                description: checksOnly sends the checks, and injects no fault.
+                type: boolean
               dryRun:
-                description: dryRun runs only the pre-flight check.
+                description: dryRun runs only the pre-flight's prediction, and sends
+                  nothing.
                 type: boolean
               duration:
                 default: 20s
@@ -154,7 +246,7 @@ spec:
               force:
                 description: |-
                   force runs the drill even if the pre-flight check predicts a service without a healthy
-                  cluster, too little capacity, or a missed objective. Guards still apply.
+                  cluster, too little capacity, or a missed objective, or if a standby fails a check. Guards still apply.
                 type: boolean
               guards:
                 default:
@@ -219,6 +311,11 @@ spec:
                     type: array
                     x-kubernetes-list-type: atomic
                 type: object
+              localCallers:
+                description: |-
+                  localCallers also takes the service from the callers inside the target, and measures them.
+                  It needs target.service, and the fault BlackHole or Refuse.
+                type: boolean
               objectives:
                 default:
                   maxErrorRate: 0%
@@ -259,14 +356,15 @@ spec:
                 type: object
               schedule:
                 description: |-
-                  schedule repeats the drill. It has five cron fields, in UTC, such as "0 10 * * 1". A run
-                  that is more than five minutes late is skipped. Default: no repetition.
+                  schedule repeats the drill. It has five cron fields, in UTC, such as "0 10 * * 1", or is
+                  @hourly, @daily, @weekly or @monthly. A run that is more than five minutes late is skipped. Default: no repetition.
                 maxLength: 100
                 type: string
                 x-kubernetes-validations:
                 - message: 'schedule must have five fields: minute, hour, day of month,
-                    month, day of week'
-                  rule: self == '' || self.matches('^[^ ]+( [^ ]+){4}$')
+                    month, day of week; or be @hourly, @daily, @weekly or @monthly'
+                  rule: self == '' || self.matches('^[^ ]+( [^ ]+){4}$') || self in
+                    ['@hourly', '@daily', '@weekly', '@monthly']
               target:
                 description: target is what fails. An unknown target is refused with
                   reason UnknownTarget.
@@ -579,6 +677,10 @@ spec:
                 description: message explains the reason.
                 maxLength: 1024
                 type: string
+              nextRun:
+                description: nextRun is the next time of the schedule.
+                format: date-time
+                type: string
               observedGeneration:
                 description: observedGeneration is the generation that the conditions
                   describe.
@@ -603,6 +705,42 @@ spec:
                         it down too.
                       format: int64
                       type: integer
+                    answers:
+                      description: answers are what real callers have got before,
+                        during and after the fault.
+                      items:
+                        description: DrillAnswers is what real callers have got from
+                          one cluster in one period.
+                        properties:
+                          calls:
+                            additionalProperties:
+                              format: int64
+                              type: integer
+                            description: |-
+                              calls counts them by result: 2xx, 3xx, 401/403, 404/410, 429, other 4xx, failed, abandoned,
+                              and connected for TCP.
+                            type: object
+                          cluster:
+                            description: cluster is the cluster that answered.
+                            type: string
+                          p50US:
+                            description: p50US is the median time until the response
+                              began, rounded up to 1, 2, 4 … ms.
+                            format: int64
+                            type: integer
+                          p99US:
+                            description: p99US is the p99 of that time.
+                            format: int64
+                            type: integer
+                          period:
+                            description: period is Before, During or After the fault.
+                            type: string
+                        required:
+                        - cluster
+                        - period
+                        type: object
+                      type: array
+                      x-kubernetes-list-type: atomic
                     before:
                       description: |-
                         before is a histogram of connection times before the fault, with buckets up to 1, 2, 4 …
@@ -611,6 +749,44 @@ spec:
                         format: int64
                         type: integer
                       maxItems: 16
+                      type: array
+                      x-kubernetes-list-type: atomic
+                    checks:
+                      description: checks has a result for each standby.
+                      items:
+                        description: DrillCheckResult is what one standby has made
+                          of a port's checks.
+                        properties:
+                          check:
+                            description: check names the request that has fared worst.
+                            type: string
+                          cluster:
+                            description: cluster is the standby.
+                            type: string
+                          failed:
+                            description: failed is the number of those that failed.
+                            format: int64
+                            type: integer
+                          finding:
+                            description: finding is what was wrong, or why the check
+                              was not sent.
+                            type: string
+                          result:
+                            description: result is Passed, Failed, NotChecked, Pending,
+                              or Answered for an empty request, which proves nothing.
+                            type: string
+                          sent:
+                            description: sent is how often one gateway has sent it,
+                              before the fault or during it.
+                            format: int64
+                            type: integer
+                        required:
+                        - check
+                        - cluster
+                        - failed
+                        - result
+                        - sent
+                        type: object
                       type: array
                       x-kubernetes-list-type: atomic
                     client:

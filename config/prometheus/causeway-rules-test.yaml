@@ -374,3 +374,47 @@ tests:
           - {labels: 'ALERTS{alertname="CausewayPanicContained", alertstate="firing", severity="warning", observer="a", instance="1"}', value: 1}
           - {labels: 'ALERTS{alertname="CausewayPanicContained", alertstate="firing", severity="warning", observer="a", instance="3"}', value: 1}
           - {labels: 'ALERTS{alertname="CausewayServiceOverShare", alertstate="firing", severity="warning", observer="a", service="shop/leak"}', value: 1}
+
+  - name: drills that fail, are refused or are overdue, and late responses
+    interval: 5s
+    input_series:
+      - {series: 'causeway_drill_problem_state{observer="a", drill="keyless", outcome="Aborted", reason="StandbyFails"}', values: "1x80"}
+      - {series: 'causeway_drill_problem_state{observer="a", drill="stopped", outcome="Aborted", reason="AbortedByAuthor"}', values: "1x80"}
+      - {series: 'causeway_drill_problem_state{observer="a", drill="typo", outcome="Refused", reason="UnknownTarget"}', values: "1x80"}
+      - {series: 'causeway_drill_overdue_seconds{observer="a", drill="missed"}', values: "900+5x80"}
+      - {series: 'causeway_drill_overdue_seconds{observer="a", drill="waiting"}', values: "0+5x80"}
+      - {series: 'causeway_engine_late_responses_ratio{observer="a", service="slow:80"}', values: "1x80"}
+      - {series: 'causeway_engine_late_responses_ratio{observer="a", service="fast:80"}', values: "0.005x80"}
+    promql_expr_test:
+      - expr: ALERTS{alertname=~"CausewayDrill(Failed|Refused|Overdue)|CausewayResponsesLate", alertstate="firing"}
+        eval_time: 6m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="CausewayDrillFailed", alertstate="firing", severity="warning", observer="a", drill="keyless", reason="StandbyFails"}', value: 1}
+          - {labels: 'ALERTS{alertname="CausewayDrillRefused", alertstate="firing", severity="warning", observer="a", drill="typo", reason="UnknownTarget"}', value: 1}
+          - {labels: 'ALERTS{alertname="CausewayDrillOverdue", alertstate="firing", severity="warning", observer="a", drill="missed"}', value: 1}
+          - {labels: 'ALERTS{alertname="CausewayResponsesLate", alertstate="firing", severity="warning", observer="a", service="slow:80"}', value: 1}
+
+  - name: the autoscaler's query of docs/reference/readiness.md has one value, also between two leaders
+    interval: 1m
+    input_series:
+      - {series: 'causeway_failover_pods_needed{observer="us-west", instance="1", service="shop/checkout"}', values: "6 8 7 stale"}
+      - {series: 'causeway_failover_pods_needed{observer="us-west", instance="2", service="shop/checkout"}', values: "_x5 5x15"}
+      - {series: 'causeway_failover_pods_needed{observer="us-east", instance="3", service="shop/checkout"}', values: "20x20"}
+    promql_expr_test:
+      - expr: &pods max(max_over_time(causeway_failover_pods_needed{observer="us-west", service="shop/checkout"}[10m]))
+        eval_time: 4m
+        exp_samples: [{labels: '{}', value: 8}]
+      - expr: *pods
+        eval_time: 15m
+        exp_samples: [{labels: '{}', value: 5}]
+
+  - name: a change of answers that is only reported pages nobody
+    interval: 5s
+    input_series:
+      - {series: 'causeway_engine_degraded_traffic_ratio{observer="a", service="s:80", peer="b"}', values: "1x60"}
+      - {series: 'causeway_engine_degraded_moved_ratio{observer="a", service="s:80", peer="b"}', values: "0x60"}
+      - {series: 'causeway_engine_degraded_advisory{observer="a", service="s:80", peer="b"}', values: "1x60"}
+    promql_expr_test:
+      - expr: ALERTS{alertname=~"CausewayDegraded.*", severity="critical"}
+        eval_time: 4m
+        exp_samples: []

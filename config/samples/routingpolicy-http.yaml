@@ -16,3 +16,7 @@ spec:
       attempts: 3
       codes: [502, 503]
       backoff: 50ms
+  objectives:
+    availability: 99.9%
+    latencyP99: 500ms # slower answers also move calls to a cluster that is faster
+    latencyOf: Response # and count in the error budget, in rollout gates and in drills

@@ -110,7 +110,7 @@ func (c *Controller) ask(ctx context.Context, view *engine.View, drill *api.Fail
 		recall(view, drill, c.now())
 	}
 	notice(drill, c.now())
-	status.ObservedGeneration = generation
+	status.ObservedGeneration, status.NextRun = generation, nil
 	spec, err := Spec(drill.Spec)
 	next, scheduled := time.Duration(0), error(nil)
 	if err == nil {
@@ -142,7 +142,7 @@ func (c *Controller) ask(ctx context.Context, view *engine.View, drill *api.Fail
 	}
 	if status.Wanted == "" {
 		at := c.now().Add(next).UTC().Format(time.RFC3339)
-		condition.True(&status.Conditions, api.ConditionAccepted, api.ReasonAccepted, "it runs next at "+at, generation)
+		accept(drill, view, spec, "it runs next at "+at)
 		condition.False(&status.Conditions, api.ConditionPublished, api.ReasonPending, "no run is due before "+at, generation)
 		if err := c.withdrawn(ctx, view, drill.Name); err != nil {
 			return ctrl.Result{RequeueAfter: finalizer.Retry}
@@ -170,7 +170,7 @@ func (c *Controller) ask(ctx context.Context, view *engine.View, drill *api.Fail
 			"the cluster "+string(other)+" asks for another drill under this name: give this one another name, or delete one of the two", generation)
 		return again
 	}
-	condition.True(&status.Conditions, api.ConditionAccepted, api.ReasonAccepted, "the run "+status.Wanted+" is requested", generation)
+	accept(drill, view, spec, "the run "+status.Wanted+" is requested")
 	return again
 }
 

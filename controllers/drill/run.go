@@ -162,5 +162,6 @@ func due(d *api.FailoverDrill, now time.Time) (time.Duration, error) {
 	if next.IsZero() {
 		return 0, fmt.Errorf("spec.schedule %q names no day that ever comes", d.Spec.Schedule)
 	}
+	d.Status.NextRun = &metav1.Time{Time: next}
 	return next.Sub(now), nil
 }

@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
+	"github.com/causeway-mesh/causeway/controllers/condition"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/drill"
 	"github.com/causeway-mesh/causeway/federation/engine"
@@ -62,7 +63,8 @@ func Spec(s api.FailoverDrillSpec) (federation.DrillSpec, error) {
 	for _, q := range s.Guards.QuietHours {
 		out.Guards.Quiet = append(out.Guards.Quiet, federation.QuietHours{From: minute(q.From), To: minute(q.To)})
 	}
-	return out, nil
+	err := readChecks(s, &out)
+	return out, err
 }
 
 func value[T ~string](s *T) string {
@@ -99,11 +101,29 @@ func minute(s string) int {
 // tooOld says why the members cannot rehearse a spec. The coordinator checks that too, unless it is of an
 // earlier release itself.
 func tooOld(view *engine.View, spec federation.DrillSpec) string {
+	return drill.Unsupported(spec, membersOf(view))
+}
+
+func membersOf(view *engine.View) map[federation.ClusterName]federation.Member {
 	members := map[federation.ClusterName]federation.Member{}
 	for _, m := range view.Members {
 		members[m.Name] = m.Member
 	}
-	return drill.TooOld(spec.Fault.Kind, members)
+	return members
+}
+
+// accept sets the condition Accepted. It is False for a scheduled drill whose next run could not begin for what it names.
+// Any other drill runs at once, and its run says so.
+func accept(d *api.FailoverDrill, view *engine.View, spec federation.DrillSpec, message string) {
+	f := drill.Unknown(spec, membersOf(view), view.Exports)
+	if why := tooOld(view, spec); why != "" {
+		f = drill.Finding{Reason: api.ReasonMemberTooOld, Message: why}
+	}
+	if d.Spec.Schedule != "" && f.Reason != "" {
+		condition.False(&d.Status.Conditions, api.ConditionAccepted, f.Reason, f.Message, d.Generation)
+		return
+	}
+	condition.True(&d.Status.Conditions, api.ConditionAccepted, api.ReasonAccepted, message, d.Generation)
 }
 
 // rival is the cluster whose drill of the same name rules, if it asks for something else.

@@ -131,8 +131,8 @@ func rehearsed(s federation.DrillSpec) *api.DrillRehearsal {
 			Region: some[api.RegionName](t.Region), Cluster: some[api.ClusterName](t.Cluster),
 			Gateway: some[string](t.Gateway), ControlPlane: some[string](t.ControlPlane),
 		},
-		Fault:      api.DrillFault{Type: string(s.Fault.Kind), Delay: lasting(s.Fault.Delay), Jitter: lasting(s.Fault.Jitter)},
-		Duration:   metav1.Duration{Duration: s.Duration},
+		Fault:    api.DrillFault{Type: string(s.Fault.Kind), Delay: lasting(s.Fault.Delay), Jitter: lasting(s.Fault.Jitter)},
+		Duration: metav1.Duration{Duration: s.Duration}, ChecksOnly: s.ChecksOnly, LocalCallers: s.LocalCallers,
 		Objectives: api.DrillObjectives{RecoveryTime: lasting(s.Objectives.Recovery), Latency: lasting(s.Objectives.Latency)},
 	}
 	if t.Zone != "" {
@@ -177,6 +177,7 @@ func reading(r federation.DrillReading) api.DrillReading {
 		FirstSuccessUS: r.FirstSuccess.Microseconds(), SteadyUS: r.Steady.Microseconds(), StallUS: r.Stall.Microseconds(),
 		Connections: int64(r.Connections), Failed: int64(r.Failed), Slow: int64(r.Slow), LatencyUS: r.Latency.Microseconds(),
 		FailbackUS: r.Failback.Microseconds(), FailbackFailed: int64(r.FailbackFailed), Before: counts(r.Before), During: counts(r.During),
+		Answers: answers(r.Answers), Checks: checkResults(r.Checks),
 	}
 }
 

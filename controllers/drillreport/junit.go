@@ -3,6 +3,7 @@ package drillreport
 import (
 	"encoding/xml"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -10,6 +11,7 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/drill"
 )
 
 type junitSuite struct {
@@ -53,6 +55,12 @@ func JUnit(d *api.FailoverDrill) (string, error) {
 		case whole.Skipped != nil:
 			one.Skipped = message
 			suite.Skipped++
+		case s.Reason == drill.ReasonStandbyFails:
+			failed := slices.ContainsFunc(r.Checks, func(c api.DrillCheckResult) bool { return c.Result == "Failed" })
+			if failed || strings.HasPrefix(s.Message, "clients in "+r.Client+" of "+r.Service+":") {
+				one.Failure = message
+				suite.Failures++
+			}
 		case whole.Failure != nil: // a drill can pass although one reading missed an objective
 			if text := missedObjective(r, rehearsed(d), Unit(d)); text != "" {
 				one.Failure = &junitMessage{text}

@@ -93,10 +93,19 @@ func Markdown(d *api.FailoverDrill, plot string) string {
 	var b strings.Builder
 	line := func(format string, args ...any) { fmt.Fprintf(&b, format+"\n", args...) }
 	line("# Drill %s: %s\n", d.Name, s.Phase)
-	line("%s: %s.\n", s.Reason, s.Message)
+	line("%s: %s.\n", s.Reason, literal(s.Message))
+	if rehearsed(d).ChecksOnly {
+		line("The checks were for the standbys of %s.", Target(rehearsed(d).Target))
+		b.WriteString(evidenceTables(s.Readings))
+		trend(line, s)
+		return b.String()
+	}
 	line("| | |\n|---|---|")
 	line("| what failed | %s |", Target(rehearsed(d).Target))
 	line("| how | %s for %s |", faultText(rehearsed(d).Fault), rehearsed(d).Duration.Duration)
+	if rehearsed(d).LocalCallers {
+		line("| for whom | also the callers inside the target |")
+	}
 	if len(s.Means) > 0 {
 		line("| means | %s |", meansText(s.Means))
 	}
@@ -129,6 +138,7 @@ func Markdown(d *api.FailoverDrill, plot string) string {
 	if plot != "" {
 		line("\n![How long %s took](%s)", unit, plot)
 	}
+	b.WriteString(evidenceTables(s.Readings))
 	trend(line, s)
 	return b.String()
 }

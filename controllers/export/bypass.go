@@ -21,10 +21,12 @@ type bypasses struct {
 	unbound bool
 }
 
-// findBypasses finds none for a service without an active cluster. service may be nil.
+// findBypasses finds none for a service without an active cluster or a drill of its local callers. service may be nil.
 func (c *Controller) findBypasses(ctx context.Context, name federation.ServiceName, service *corev1.Service) (bypasses, error) {
 	var out bypasses
-	if service == nil || headless(service) || !c.engine.View().Fences[name].IsSet() { // a headless Service cannot be bound
+	view := c.engine.View()
+	drilled := slices.ContainsFunc(view.Drills, func(d federation.Drill) bool { return d.DrillSpec.LocalCallers && d.DrillSpec.Target.Service == name })
+	if service == nil || headless(service) || !view.Fences[name].IsSet() && !drilled { // a headless Service cannot be bound
 		return out, nil
 	}
 	var services corev1.ServiceList

@@ -144,6 +144,9 @@ func (c *Controller) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Resu
 	}
 	one, faults := c.stated.read(name, export.Annotations)
 	faults = append(faults, idle(export.Annotations)...)
+	if _, err := federation.ParseDrillPaths(export.Annotations[api.AnnotationDrillPaths]); err != nil {
+		faults = append(faults, fmt.Sprintf("annotation %s allows no path: %v", api.AnnotationDrillPaths, err))
+	}
 	if text, stated := export.Labels[api.LabelHealthPath]; stated && text != "true" && text != "false" {
 		faults = append(faults, fmt.Sprintf("label %s: %q has no effect: write true, or remove it", api.LabelHealthPath, text))
 	} else if _, annotated := export.Annotations[api.LabelHealthPath]; annotated {

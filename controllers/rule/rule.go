@@ -64,6 +64,7 @@ func Of(spec api.RoutingRules) (federation.Rules, error) {
 	}
 	if o := spec.Objectives; o != nil {
 		r.Objectives = federation.Objectives{Availability: uint32(part("objectives.availability", o.Availability, 1e6)), LatencyP99: duration(o.LatencyP99)}
+		r.Objectives.Responses = o.LatencyOf == api.LatencyOfResponse
 	}
 	if s := spec.Residency; s != nil {
 		r.Residency = federation.Residency{

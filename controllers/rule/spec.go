@@ -37,6 +37,9 @@ func Spec(r federation.Rules) api.RoutingRules {
 	}
 	if o := r.Objectives; o != (federation.Objectives{}) {
 		spec.Objectives = &api.Objectives{Availability: percentText(float64(o.Availability), 1e6), LatencyP99: optional(o.LatencyP99)}
+		if o.Responses && o.LatencyP99 > 0 {
+			spec.Objectives.LatencyOf = api.LatencyOfResponse
+		}
 	}
 	if s := r.Residency; s.Asks() {
 		spec.Residency = &api.Residency{

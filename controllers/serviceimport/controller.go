@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -17,6 +18,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/controller"
 	"sigs.k8s.io/controller-runtime/pkg/handler"
 	"sigs.k8s.io/controller-runtime/pkg/log"
+	"sigs.k8s.io/controller-runtime/pkg/manager"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 	mcs "sigs.k8s.io/mcs-api/pkg/apis/v1beta1"
 
@@ -55,6 +57,8 @@ type Controller struct {
 
 	ports *allotment
 	seen  sightings
+	// wrote is when a write of an import's objects last began, in nanoseconds since 1970.
+	wrote atomic.Int64
 
 	mu     sync.Mutex // guards what follows
 	seeded bool       // the annotations of all imports have been read
@@ -82,6 +86,9 @@ func (c *Controller) Name() string { return "serviceimport" }
 // Register adds the controller to mgr.
 func (c *Controller) Register(mgr ctrl.Manager) error {
 	if err := c.indexHeadless(mgr.GetFieldIndexer()); err != nil {
+		return err
+	}
+	if err := mgr.Add(manager.RunnableFunc(c.keepRouted)); err != nil {
 		return err
 	}
 	everywhere := false

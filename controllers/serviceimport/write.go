@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"maps"
 	"strings"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
@@ -111,6 +112,7 @@ func (c *Controller) write(ctx context.Context, found bool, have, want client.Ob
 	if found {
 		return c.patch(ctx, have, want)
 	}
+	c.wrote.Store(time.Now().UnixNano())
 	err := c.client.Create(ctx, want)
 	if apierrors.IsAlreadyExists(err) {
 		return errBehind
@@ -141,5 +143,6 @@ func (c *Controller) patch(ctx context.Context, have, want client.Object) error 
 	if equality.Semantic.DeepEqual(have, want) {
 		return nil
 	}
+	c.wrote.Store(time.Now().UnixNano())
 	return c.client.Patch(ctx, want, client.MergeFrom(have))
 }

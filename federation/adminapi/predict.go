@@ -144,9 +144,14 @@ func (s *Server) simulate(w http.ResponseWriter, r *http.Request) {
 			return // the client has disconnected
 		}
 		simulation := explain.SimulationOf(fleet.Inputs.Self, routing.Simulate(fleet, lost, calls))
+		var proofs map[federation.ServicePort]*explain.Proof
+		if len(lost) == 1 {
+			proofs = explain.Proofs(s.deps.Engine.View().DrillRuns, lost[0].Region)
+		}
 		for i := range simulation.Services {
 			impact := &simulation.Services[i]
-			impact.HTTPRoutes = routes[portOf(impact.Service, impact.Port, impact.Protocol)]
+			port := portOf(impact.Service, impact.Port, impact.Protocol)
+			impact.HTTPRoutes, impact.Proof = routes[port], proofs[port]
 		}
 		response = append(response, simulation)
 	}

@@ -29,18 +29,8 @@ func (h homes) left(d routing.Decision) (home routing.Candidate, away bool) {
 			return c, true
 		}
 		if c.Cluster == h[d.Port] && c.Cluster != winner.Cluster {
-			return c, impaired(c) || (d.Waiting || d.Moving) && c.Want > c.Share
+			return c, c.Impaired() || (d.Waiting || d.Moving) && c.Want > c.Share
 		}
 	}
 	return home, false
-}
-
-// impaired reports whether a candidate is held back by a fault or a drain, and not by a lasting rule.
-func impaired(c routing.Candidate) bool {
-	switch c.Reason {
-	case routing.ReasonPathDead, routing.ReasonRelayed, routing.ReasonPartitioned, routing.ReasonRecordTooOld, routing.ReasonNoReadyEndpoints,
-		routing.ReasonTerminating, routing.ReasonDraining, routing.ReasonDrained, routing.ReasonDegraded:
-		return true
-	}
-	return false
 }

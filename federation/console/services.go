@@ -38,6 +38,7 @@ const (
 	objectiveNone    objectiveState = "None"    // it has no objectives
 	objectiveUnknown objectiveState = "Unknown" // too few calls
 	objectiveMet     objectiveState = "Met"
+	objectiveLate    objectiveState = "Late"    // its responses are, and its budget does not count them
 	objectiveMissed  objectiveState = "Missed"  // in the last 5 minutes
 	objectiveBurning objectiveState = "Burning" // fast enough to stop rollouts and drills
 )
@@ -94,6 +95,8 @@ type objectives struct {
 	LatencyMS    float64 `json:"latencyMs"`
 	Burn5m       float64 `json:"burn5m"`
 	Burn1h       float64 `json:"burn1h"`
+	// Late is the share of the responses that began after LatencyMS, if that is more than a p99 allows.
+	Late float64 `json:"late,omitempty"`
 }
 
 func objectivesOf(o federation.Objectives, b routing.Burn) objectives {
@@ -140,6 +143,11 @@ func (m moment) port(d routing.Decision, traffic engine.PortTraffic) port {
 		Service: d.Port.Service.String(), Port: d.Port.PortText(), State: routeOK, To: place{winner.Cluster, winner.Region},
 		Requests: requestsOf(traffic.Total), Objectives: objectivesOf(d.Objectives, m.Burns[d.Port.Service]),
 	}
+	if got, o := m.Responses[d.Port], &p.Objectives; got.Missed() {
+		if o.Late = got.LateShare(); o.State == objectiveMet || o.State == objectiveUnknown {
+			o.State = objectiveLate
+		}
+	}
 	if traffic.DriftKnown {
 		p.Drift = &traffic.Drift
 	}
@@ -164,7 +172,7 @@ func (m moment) port(d routing.Decision, traffic engine.PortTraffic) port {
 		p.State = routeSpilling
 	case d.Advised:
 		p.State = routeAdvised
-	case slices.ContainsFunc(d.Candidates, impaired):
+	case slices.ContainsFunc(d.Candidates, routing.Candidate.Impaired):
 		p.State = routeReduced
 	}
 	return p
@@ -174,7 +182,7 @@ func (m moment) port(d routing.Decision, traffic engine.PortTraffic) port {
 func (p port) urgency() int {
 	ascending := [...]bool{
 		p.State == routeReduced, p.State == routeAdvised, p.State == routeSpilling, p.State == routeMoved,
-		p.Objectives.State == objectiveMissed, p.State == routeDegraded, p.State == routeShedding, p.Objectives.State == objectiveBurning, p.State == routeUnserved,
+		p.Objectives.State == objectiveLate, p.Objectives.State == objectiveMissed, p.State == routeDegraded, p.State == routeShedding, p.Objectives.State == objectiveBurning, p.State == routeUnserved,
 	}
 	for i, applies := range slices.Backward(ascending[:]) {
 		if applies {

@@ -60,30 +60,40 @@ func (c change) step() (*federation.DrillRun, *watch) {
 	if c.known && c.run.Phase.Active() {
 		r, w := c.advance()
 		if w != nil {
+			r.Proofs = c.proofs(*r, sorted(w.readings))
 			r.Readings = kept(r.DrillSpec, struck(r.DrillSpec, c.in.Members), sorted(w.readings), room(r.Phase))
 		}
 		return r, w
 	}
-	if d, begins := wanted(c.requests, c.run); begins {
+	if d, begins := wanted(c.requests, c.run); begins && !c.waits(d.DrillSpec) {
 		return c.begin(d)
 	}
 	return nil, nil
+}
+
+// waits says whether a run begins only after the others, because it or one of them only sends checks. Those take seconds,
+// and a standby of theirs may be another drill's target.
+func (c change) waits(s federation.DrillSpec) bool {
+	return slices.ContainsFunc(c.others(), func(r federation.DrillRun) bool { return s.ChecksOnly || r.DrillSpec.ChecksOnly })
 }
 
 // begin starts the run that is asked for, or says why not.
 func (c change) begin(d federation.Drill) (*federation.DrillRun, *watch) {
 	r := federation.DrillRun{
 		Run: d.Run, Owner: d.Origin, DrillSpec: d.DrillSpec, Began: c.in.Wall.UTC().Truncate(time.Second), Beat: c.run.Beat + 1,
-		History: c.history(),
+		History: c.history(), Proofs: c.run.Proofs,
 	}
 	f := c.against(d.DrillSpec)
 	switch {
 	case f.Reason != "":
 		r.Phase, r.Reason, r.Message = federation.DrillRefused, f.Reason, f.Message
-	case d.DrillSpec.DryRun:
+	case d.DrillSpec.DryRun && !d.DrillSpec.ChecksOnly:
 		r.Phase, r.Reason, r.Message = federation.DrillSimulated, ReasonWouldPass, "the pre-flight checks have passed"
 	default:
 		r.Phase, r.Reason, r.Message = federation.DrillBaseline, ReasonBeginsAfter, Unit(d.DrillSpec)+" are measured before the fault"
+		if d.DrillSpec.ChecksOnly {
+			r.Message = "the standbys are checked"
+		}
 		return &r, &watch{run: d.Run, since: map[federation.DrillPhase]time.Duration{r.Phase: c.now}, present: presentNow(c.in)}
 	}
 	return &r, nil
@@ -116,8 +126,11 @@ func (c change) history() []federation.DrillResult {
 
 // against is what speaks against a run now.
 func (c change) against(s federation.DrillSpec) Finding {
-	if text := unknown(s.Target, c.in.Members); text != "" {
-		return Finding{ReasonUnknownTarget, text}
+	if text := Unsupported(s, c.in.Members); text != "" { // first, because such a member states no consent either
+		return Finding{ReasonFaultUnavailable, text}
+	}
+	if f := Unknown(s, c.in.Members, c.in.World.Inputs.Exports); f.Reason != "" || s.ChecksOnly {
+		return f
 	}
 	if s.Duration > federation.MaxDrill || s.Duration <= 0 {
 		return Finding{ReasonTooLong, fmt.Sprintf("a fault may last %s at most, not %s", federation.MaxDrill, s.Duration)}
@@ -196,7 +209,7 @@ func (c change) advance() (*federation.DrillRun, *watch) {
 		case away == "" && (lasted >= c.homeward(w) || lasted >= baseline && restored(w.readings)):
 			all := sorted(w.readings)
 			r.Phase, r.Reason, r.Message = Judge(r.DrillSpec, struck(r.DrillSpec, c.in.Members), all)
-			r.Message += c.unmeasured(all)
+			r.Message += c.unmeasured(all) + c.blindSpots()
 			if why := unattested(r); why != "" && r.Phase == federation.DrillPassed {
 				r.Phase, r.Reason, r.Message = federation.DrillFailed, ReasonNotMeasured, why
 			}
@@ -221,8 +234,16 @@ func (c change) ready(r federation.DrillRun, w watch, lasted time.Duration) (*fe
 		w.failed, w.failedAt = failed, c.now
 	}
 	whole := failed == 0 || c.now-w.failedAt >= calm
-	switch {
-	case lasted >= baseline && whole && c.heard(w):
+	s, all, heard := r.DrillSpec, sorted(w.readings), lasted >= baseline && c.heard(w) && !checking(w.readings)
+	switch flaw := standbyFlaw(all, minRise, clearly); {
+	case flaw != "" && (!s.Force || s.ChecksOnly):
+		r.Phase, r.Reason, r.Message = federation.DrillFailed, ReasonStandbyFails, flaw+"; no fault was injected"
+		return &r, &w
+	case s.ChecksOnly && (heard || lasted >= baselineMax):
+		r.Phase, r.Reason, r.Message = judgeChecks(s, all)
+		r.Message += c.unmeasured(all)
+		return &r, &w
+	case whole && heard:
 	case lasted < baselineMax:
 		return &r, &w
 	case !whole:

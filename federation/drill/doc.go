@@ -22,4 +22,5 @@
 //  5. One run answers all requests that ask the same under one name, wherever they stand.
 //  6. A run does not begin if a process with a part in its fault cannot make it, and ends at once
 //     when the fault fails. No time is kept of a fault that was not in force.
+//  7. A pass names its evidence. A standby that fails a check before the fault ends the run without one, unless it is forced.
 package drill

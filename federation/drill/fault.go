@@ -17,7 +17,7 @@ const (
 // unavailable names the gateways and operators that have a part in a fault and cannot make it.
 // Those of versions that report no obstacles are taken to be able.
 func (c change) unavailable(s federation.DrillSpec) string {
-	if text := TooOld(s.Fault.Kind, c.in.Members); text != "" {
+	if text := Unsupported(s, c.in.Members); text != "" || s.ChecksOnly {
 		return text
 	}
 	var who []string

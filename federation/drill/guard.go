@@ -157,11 +157,17 @@ func (c change) guard(r federation.DrillRun) *federation.DrillRun {
 			return c.refuse(r, ReasonFaultUnavailable, text)
 		}
 	}
+	if r.DrillSpec.ChecksOnly { // it risks nothing
+		return nil
+	}
 	if text := c.notInForce(r); text != "" {
 		return c.end(r, ReasonFaultFailed, text)
 	}
 	if text := c.realFault(); text != "" {
 		return c.end(r, ReasonRealFault, text)
+	}
+	if text := c.standbyHarms(r); text != "" {
+		return c.end(r, ReasonStandbyFails, text+"; that is above guards.maxErrorRate")
 	}
 	if text := c.deserted(); text != "" {
 		return c.end(r, ReasonRealFault, text)
@@ -173,9 +179,38 @@ func (c change) guard(r federation.DrillRun) *federation.DrillRun {
 		return c.end(r, ReasonBudget, text)
 	}
 	if text := c.failing(r); text != "" {
-		return c.end(r, ReasonErrorBudget, text)
+		if flaw := standbyFlaw(sorted(c.watch.readings), minRise, clearly); flaw != "" {
+			return c.end(r, ReasonStandbyFails, flaw+"; "+text)
+		}
+		return c.end(r, ReasonErrorBudget, text+c.takers())
 	}
 	return nil
+}
+
+// standbyHarms finds a standby that gives more real callers a bad or unusual answer than the guard allows.
+func (c change) standbyHarms(r federation.DrillRun) string {
+	most, readings := r.DrillSpec.Guards.MaxErrors, sorted(c.watch.readings)
+	if !most.Known || r.Phase != federation.DrillInjected {
+		return ""
+	}
+	for i := range readings {
+		readings[i].Checks = nil // they harm nobody
+	}
+	return standbyFlaw(readings, max(minRise, float64(most.PerMille)/1000), surely)
+}
+
+// takers continues a message with the clusters that traffic has moved to.
+func (c change) takers() string {
+	var names []string
+	for _, one := range c.watch.readings {
+		if one.To != "" && one.To != one.From {
+			names = append(names, string(one.To))
+		}
+	}
+	if slices.Sort(names); len(names) == 0 {
+		return ""
+	}
+	return "; traffic had moved to " + some(slices.Compact(names))
 }
 
 // failing finds callers, or connections of the measurement, of which too many fail: a service may
@@ -206,7 +241,8 @@ func (c change) failing(r federation.DrillRun) string {
 // he cannot serve them. Among thousands of services there is always one that fails by itself.
 func (c change) parts(t federation.DrillTarget, caller federation.ClusterName, svc federation.ServiceName) bool {
 	return covers(t, svc) && slices.ContainsFunc(c.in.World.Inputs.Exports[svc], func(e federation.Export) bool {
-		return between(t, c.in.Members[caller], c.in.Members[e.Cluster]) && slices.ContainsFunc(e.Ports, func(p federation.ExportedPort) bool {
+		local := c.run.DrillSpec.LocalCallers && t.Hits(c.in.Members[e.Cluster])
+		return (local || between(t, c.in.Members[caller], c.in.Members[e.Cluster])) && slices.ContainsFunc(e.Ports, func(p federation.ExportedPort) bool {
 			return c.mayServe(e.Cluster, federation.ServicePort{Service: svc, Port: p.Port})
 		})
 	})

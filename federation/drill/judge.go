@@ -1,6 +1,7 @@
 package drill
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -11,6 +12,8 @@ import (
 // The reasons of a run that has come to its end.
 const (
 	ReasonObjectivesMet = "ObjectivesMet"
+	ReasonChecksPassed  = "ChecksPassed"
+	ReasonStandbyFails  = "StandbyFails"
 	ReasonNotSteady     = "NotSteady"
 	ReasonNotBack       = "NotBack" // traffic, or what has failed itself
 	ReasonRecovery      = "RecoveryTooSlow"
@@ -27,6 +30,9 @@ func Judge(s federation.DrillSpec, dead []federation.ClusterName, readings []fed
 	if len(readings) == 0 {
 		return federation.DrillFailed, ReasonNotMeasured, "no gateway has reported measurements"
 	}
+	if flaw := standbyFlaw(readings, minRise, clearly); flaw != "" {
+		return federation.DrillFailed, ReasonStandbyFails, flaw
+	}
 	for _, r := range readings {
 		if reason, message := miss(s, dead, r); reason != "" {
 			return federation.DrillFailed, reason, fmt.Sprintf("clients in %s of %s: %s", r.Client, r.Service, message)
@@ -37,6 +43,7 @@ func Judge(s federation.DrillSpec, dead []federation.ClusterName, readings []fed
 	if sum.Recovery > 0 { // a soft fault needs none
 		text = fmt.Sprintf("recovered within %s; %s", sum.Recovery.Round(time.Millisecond), text)
 	}
+	text += evidenceText(s, readings)
 	for _, r := range readings {
 		if r.Failback == 0 {
 			return federation.DrillPassed, ReasonObjectivesMet, fmt.Sprintf("%s; traffic from %s to %s had not finished failing back", text, r.Client, r.Service)
@@ -50,7 +57,9 @@ func miss(s federation.DrillSpec, dead []federation.ClusterName, r federation.Dr
 	failed, made := uint64(r.Failed)+uint64(r.FailbackFailed), all+uint64(r.FailbackFailed)
 	// What is slower or smaller is still home: nobody has to leave it for good.
 	steady := r.Steady > 0 || s.Fault.Kind.Soft() && o.Recovery == 0
-	switch {
+	switch flaw := cmp.Or(worseAnswers(r, minRise, clearly), failedCheck(r)); {
+	case flaw != "":
+		return ReasonStandbyFails, flaw
 	case !r.Injected:
 		return ReasonNotMeasured, "the fault was not injected, or the measuring gateway did not report: see the gateways' logs"
 	case !r.Lifted || all == 0:

@@ -51,7 +51,34 @@ func join(a, b federation.DrillReading) federation.DrillReading {
 	a.FailbackFailed += b.FailbackFailed
 	a.Injected, a.Lifted = a.Injected && b.Injected, a.Lifted && b.Lifted
 	a.Before, a.During = add(a.Before, b.Before), add(a.During, b.During)
+	a.Answers, a.Checks = joinAnswers(a.Answers, b.Answers), joinChecks(a.Checks, b.Checks)
 	return a
+}
+
+func joinAnswers(all, more []federation.DrillAnswers) []federation.DrillAnswers {
+	all = slices.Clone(all)
+	for _, b := range more {
+		i := slices.IndexFunc(all, func(a federation.DrillAnswers) bool { return a.Cluster == b.Cluster && a.Phase == b.Phase })
+		if i < 0 {
+			all = append(all, b)
+			continue
+		}
+		a := &all[i]
+		a.Counts, a.Late, a.Hung, a.P50, a.P99 = a.Counts.Plus(b.Counts), a.Late+b.Late, a.Hung || b.Hung, max(a.P50, b.P50), max(a.P99, b.P99)
+	}
+	return all[:min(len(all), federation.MaxDrillAnswers)]
+}
+
+func joinChecks(all, more []federation.StandbyCheck) []federation.StandbyCheck {
+	all = slices.Clone(all)
+	for _, b := range more {
+		if i := slices.IndexFunc(all, func(a federation.StandbyCheck) bool { return a.Cluster == b.Cluster }); i < 0 {
+			all = append(all, b)
+		} else {
+			all[i] = all[i].Worse(b)
+		}
+	}
+	return all[:min(len(all), federation.MaxCheckedStandbys)]
 }
 
 func add(a, b []uint32) []uint32 {

@@ -492,6 +492,7 @@ func TestNoDrillBeginsWhileAnErrorBudgetBurns(t *testing.T) {
 	r.want("at-once", federation.DrillRefused, ReasonBudget)
 	r.ask("of-another-service", "a", func(d *federation.Drill) {
 		d.DrillSpec.Target.Service = federation.ServiceName{Namespace: "shop", Name: "search"}
+		r.in.World.Inputs.Exports[d.DrillSpec.Target.Service] = []federation.Export{{Cluster: "b", Service: d.DrillSpec.Target.Service}}
 		d.DrillSpec.Force = true
 	})
 	r.step()

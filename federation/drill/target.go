@@ -102,19 +102,23 @@ func Severs(self federation.ClusterName, r federation.DrillRun, all members) boo
 
 // Orders are what the gateways of the cluster self have to do for a run that is under
 // way. A cluster that the run does not concern has none, and those that fail measure
-// nothing. Both ends of a direction do: the one is not heard, the other hears no answer.
+// nothing, unless the run is for local callers too. Both ends of a direction do: the one is not heard, the other hears no answer.
 func Orders(self federation.ClusterName, r federation.DrillRun, all members) (federation.Order, bool) {
 	o := federation.Order{
 		Drill: r.Name, Run: r.Run, Inject: r.Phase == federation.DrillInjected, Fault: r.DrillSpec.Fault,
 		TTL: Holds, Longest: r.DrillSpec.Duration + margin,
-		Slow: cmp.Or(r.DrillSpec.Objectives.Latency, slowAfter), AtPods: atPods(r.DrillSpec, all),
+		Slow: cmp.Or(r.DrillSpec.Objectives.Latency, slowAfter), AtPods: atPods(r.DrillSpec, all), CheckStandbys: checksStandbys(r.DrillSpec),
 	}
 	own, member := all[self]
 	if !member || !r.Phase.Active() || o.Fault.Kind.Brownout() && !o.AtPods { // a coordinator of an earlier release refuses none
 		return o, false
 	}
 	t := r.DrillSpec.Target
+	local := r.DrillSpec.LocalCallers && t.Hits(own) && t.Service != (federation.ServiceName{}) && !o.AtPods
 	for name, peer := range all {
+		if local && t.Hits(peer) {
+			o.Cuts = append(o.Cuts, federation.Cut{Cluster: name, Service: t.Service})
+		}
 		if name == self || !between(t, own, peer) || t.Hits(own) && t.Service != (federation.ServiceName{}) && !o.AtPods {
 			continue // a service that fails here is for the others to miss: our clients may call theirs
 		}
@@ -129,7 +133,7 @@ func Orders(self federation.ClusterName, r federation.DrillRun, all members) (fe
 		}
 	}
 	slices.SortStableFunc(o.Cuts, func(a, b federation.Cut) int { return cmp.Compare(a.Cluster, b.Cluster) })
-	o.Measure = !t.Hits(own)
+	o.Measure = !t.Hits(own) || local
 	switch {
 	case t.ControlPlane != "":
 		o.Fault, o.Measure = federation.Fault{}, true // traffic is measured, and left alone

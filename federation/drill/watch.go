@@ -155,7 +155,7 @@ func (c change) homeward(w watch) time.Duration {
 		}
 		longest = max(longest, spill.Dwell+spill.Ramp)
 	}
-	if c.run.DrillSpec.AtPods() {
+	if s := c.run.DrillSpec; s.AtPods() || s.Target.Service != (federation.ServiceName{}) {
 		longest = max(longest, degradedReturn)
 	}
 	return restoring + min(longest, patience)

@@ -81,16 +81,17 @@ func sameReport(a, b routing.GatewayReport) bool {
 }
 
 // abilities says what no connected gateway is too old for.
-func (g *gatewayRegistry) abilities() (fences, podFaults bool) {
+func (g *gatewayRegistry) abilities() (fences, podFaults, drillChecks bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	fences, podFaults = true, true
+	fences, podFaults, drillChecks = true, true, true
 	for _, one := range g.all {
 		if one.Connected {
 			fences, podFaults = fences && one.Report.Fences, podFaults && one.Report.PodFaults
+			drillChecks = drillChecks && one.Report.DrillChecks
 		}
 	}
-	return fences, podFaults
+	return fences, podFaults, drillChecks
 }
 
 // advertised is the list of gateway addresses to register. A replica that is

@@ -35,7 +35,7 @@ func (c *storeClient) registerSoon(ctx context.Context, gateways *gatewayRegistr
 		APIServerLost: r.apiServerLost, Epoch: r.epoch, ReadsAdmissions: true,
 		ReadsExportRules: true, ReadsRemovals: true, ReadsCharter: true, ReadsPromotions: true, Transit: s.Transit,
 	}
-	want.Fences, want.PodFaults = gateways.abilities()
+	want.Fences, want.PodFaults, want.DrillChecks = gateways.abilities()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.session == nil || c.role.Load() != r || !c.synced || c.register.busy || c.register.leaving || now < c.register.retry {

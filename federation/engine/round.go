@@ -62,7 +62,7 @@ func (e *Engine) inputs(r *role, stored storeSnapshot) (reconcile.Inputs, time.D
 // rehearse does this operator's part in the drills under way. The caller holds mu.
 func (e *Engine) rehearse(r *role, stored storeSnapshot, now time.Duration) reconcile.Drills {
 	if r.leads() && stored.synced {
-		e.drills.Update(drillagent.Inputs{Self: r.spec.Cluster, MayAuthor: e.admissions.extend(r.spec).MayAuthor, Members: stored.state.Members, Runs: stored.state.DrillRuns}, now)
+		e.drills.Update(drillagent.Inputs{Self: r.spec.Cluster, MayAuthor: e.admissions.extend(r.spec).MayAuthor, Members: stored.state.Members, Exports: stored.state.Exports, Runs: stored.state.DrillRuns}, now)
 	} else {
 		e.drills.Reset()
 	}

@@ -14,9 +14,9 @@ const maxShareSeries = 8192
 
 // trafficMetrics compare this cluster's traffic with its routes and objectives. Only the leader shows them.
 type trafficMetrics struct {
-	view                           func() *View
-	intended, actual, drift        *prometheus.Desc
-	availability, latency, burning *prometheus.Desc
+	view                                 func() *View
+	intended, actual, drift              *prometheus.Desc
+	availability, latency, burning, late *prometheus.Desc
 }
 
 func newTrafficMetrics(view func() *View) *trafficMetrics {
@@ -30,13 +30,14 @@ func newTrafficMetrics(view func() *View) *trafficMetrics {
 		drift:        desc("causeway_engine_traffic_drift_ratio", "Share of a service port's requests of the last 10 s that went to another cluster than intended. Absent below 20 requests."),
 		availability: desc("causeway_engine_objective_availability_ratio", "Share of the calls to a service port that must succeed, by its policy."),
 		latency:      desc("causeway_engine_objective_latency_seconds", "Objective for the p99 of the time until an endpoint of a service port accepts, by its policy."),
+		late:         desc("causeway_engine_late_responses_ratio", "Share of about the last minute's HTTP and gRPC responses that began after the policy's latencyP99."),
 		burning:      desc("causeway_engine_budget_burning_state", "1 while a service burns its error budget so fast that rollouts and drills wait."),
 	}
 }
 
 // Describe lists all that Collect may send.
 func (m *trafficMetrics) Describe(ch chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{m.intended, m.actual, m.drift, m.availability, m.latency, m.burning} {
+	for _, d := range []*prometheus.Desc{m.intended, m.actual, m.drift, m.availability, m.latency, m.burning, m.late} {
 		ch <- d
 	}
 }
@@ -74,6 +75,9 @@ func (m *trafficMetrics) objectives(show shower, v *View) {
 		if d.Objectives.LatencyP99 > 0 {
 			show(m.latency, d.Objectives.LatencyP99.Seconds(), port.String())
 		}
+	}
+	for port, got := range v.Responses {
+		show(m.late, got.LateShare(), port.String())
 	}
 	for service, b := range v.Burns {
 		if b.Known {

@@ -67,3 +67,19 @@ func AddAnswers(services []Service, requests table.Requests) {
 		}
 	}
 }
+
+// Late is the recent responses that began after the policy's latencyP99.
+type Late struct {
+	Share   float64 `json:"share"`
+	LimitMS float64 `json:"limitMs"`
+	// Counted says that they burn the error budget.
+	Counted bool `json:"counted"`
+}
+
+func (l Late) String() string {
+	text := fmt.Sprintf("%.1f%% of recent responses took longer than latencyP99 (%gms)", 100*l.Share, l.LimitMS)
+	if !l.Counted {
+		text += "; objectives.latencyOf: Response counts them in the error budget"
+	}
+	return text
+}

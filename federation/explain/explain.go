@@ -168,6 +168,8 @@ type Service struct {
 	Stays string `json:"staysBecause,omitempty"`
 	// Answers is absent if nobody here has called the port lately.
 	Answers *Answers `json:"answers,omitempty"`
+	// Late is set while more of their responses are late than latencyP99 allows.
+	Late *Late `json:"late,omitempty"`
 	// Shed is the part of new connections that is refused for want of headroom, 0 to 1.
 	Shed       float64     `json:"shed,omitempty"`
 	Candidates []Candidate `json:"candidates"`

@@ -56,6 +56,11 @@ type Impact struct {
 	Unjudged []string `json:"unjudged,omitempty"`
 	// HTTPRoutes are the answering cluster's routes that send requests from or to the port. The prediction ignores them.
 	HTTPRoutes []string `json:"httpRoutes,omitempty"`
+	// Standbys are the clusters that would serve it; none if some caller would be left unserved.
+	Standbys []string `json:"standbys,omitempty"`
+	Headroom Headroom `json:"headroom,omitempty"`
+	// Proof is what drills have found, if the loss is that of one region.
+	Proof *Proof `json:"proof,omitempty"`
 }
 
 // ImpactCaller is where one cluster's new connections go, in parts of 1 by cluster.
@@ -74,6 +79,11 @@ type ImpactTarget struct {
 	Cluster string   `json:"cluster"`
 	Before  *float64 `json:"before"`
 	After   *float64 `json:"after"`
+	// The rest holds if the lost clusters' users come to the remaining ones; see routing.Surge. WithUsers is its Load.
+	WithUsers  *float64 `json:"withUsers,omitempty"`
+	PerPod     float64  `json:"perPod,omitempty"`
+	Pods       uint32   `json:"pods,omitempty"`
+	PodsNeeded uint32   `json:"podsNeeded,omitempty"`
 }
 
 // Questions are the losses that a request asks about, each one simulation, and the calls. What
@@ -144,6 +154,7 @@ func impact(i routing.Impact) Impact {
 		Service: i.Port.Service.String(), Port: i.Port.Port, Protocol: i.Port.Protocol, Unserved: i.Unserved, Broken: each(i.Broken, func(s string) string { return s }),
 		Callers: each(i.Callers, impactCaller), Targets: each(i.Targets, impactTarget),
 	}
+	out.Standbys, out.Headroom = standbys(i)
 	for _, c := range i.Unjudged {
 		out.Unjudged = append(out.Unjudged, string(c))
 	}
@@ -167,7 +178,10 @@ func impactCaller(r routing.Reroute) ImpactCaller {
 }
 
 func impactTarget(b routing.Burden) ImpactTarget {
-	out := ImpactTarget{Cluster: string(b.Cluster)}
+	out := ImpactTarget{Cluster: string(b.Cluster), PerPod: b.Surge.PerPod, Pods: b.Surge.Pods, PodsNeeded: b.Surge.PodsNeeded}
+	if b.Surge.LoadKnown {
+		out.WithUsers = &b.Surge.Load
+	}
 	if b.Known {
 		out.Before, out.After = &b.Before, &b.After
 	}

@@ -218,7 +218,15 @@ func drillWords(run string, s federation.DrillSpec) string {
 	if s.Force {
 		words += "; forced"
 	}
-	if s.DryRun {
+	if s.LocalCallers {
+		words += "; local callers too"
+	}
+	for _, c := range s.Checks {
+		words += "; check of " + c.Service.String() + ": " + c.String()
+	}
+	if s.ChecksOnly {
+		words += "; checks only"
+	} else if s.DryRun {
 		words += "; dry run"
 	}
 	return words

@@ -146,8 +146,13 @@ func outline(p federation.Presence) federation.Presence {
 	p.Drills, p.Calls = nil, nil
 	some := func(d time.Duration) time.Duration { return min(d, 1) }
 	for _, r := range drills {
+		var checks []federation.StandbyCheck
+		for _, c := range r.Checks {
+			checks = append(checks, federation.StandbyCheck{Pending: c.Pending, Failed: min(c.Failed, 2)})
+		}
 		p.Drills = append(p.Drills, federation.DrillReading{
-			Drill: r.Drill, Run: r.Run, Service: r.Service, From: r.From, To: r.To, Injected: r.Injected, Lifted: r.Lifted,
+			Checks: checks,
+			Drill:  r.Drill, Run: r.Run, Service: r.Service, From: r.From, To: r.To, Injected: r.Injected, Lifted: r.Lifted,
 			Detected: some(r.Detected), Decided: some(r.Decided), Active: some(r.Active), FirstSuccess: some(r.FirstSuccess),
 			Steady: some(r.Steady), Failback: some(r.Failback), Failed: min(r.Failed, 1), FailbackFailed: min(r.FailbackFailed, 1),
 		})

@@ -236,7 +236,7 @@ func reportToPB(r table.GatewayReport) *pb.Report {
 	out := &pb.Report{
 		Instance: r.Instance, Advertise: r.Advertise, Local: r.Local, Applied: versionToPB(r.Applied),
 		Draining: r.Draining, TrustErrors: map[string]string{}, LocalIps: r.LocalIPs, RoutesPods: r.RoutesPods, CarriesUdp: r.CarriesUDP,
-		EnforcesAccess: r.EnforcesAccess, Fences: r.Fences, PodFaults: r.PodFaults, Relayed: relayedToPB(r.Relayed), RoutesRequests: r.RoutesRequests,
+		EnforcesAccess: r.EnforcesAccess, Fences: r.Fences, PodFaults: r.PodFaults, DrillChecks: r.DrillChecks, Relayed: relayedToPB(r.Relayed), RoutesRequests: r.RoutesRequests,
 	}
 	out.Callers, out.Checks = callersToPB(r.Callers), checkResultsToPB(r.Checks)
 	out.Paths = make([]*pb.Path, 0, len(r.Paths))
@@ -271,7 +271,8 @@ func callsToPB(calls map[federation.ServicePort]table.PortCalls) *pb.Calls {
 	out := &pb.Calls{}
 	for _, port := range slices.SortedFunc(maps.Keys(calls), federation.ServicePort.Compare) {
 		c := calls[port]
-		out.Ports = append(out.Ports, &pb.PortCalls{Port: portToPB(port), Outcomes: c.Outcomes, Failed: c.Failed, SlowestUs: micros(c.Slowest), Late: c.Late})
+		out.Ports = append(out.Ports, &pb.PortCalls{Port: portToPB(port), Outcomes: c.Outcomes, Failed: c.Failed, SlowestUs: micros(c.Slowest), Late: c.Late,
+			Responses: c.Responses, LateResponses: c.LateResponses, SlowestResponseUs: micros(c.SlowestResponse)})
 	}
 	out.Ports, out.UdpPorts = splitUDP(out.Ports)
 	return out
@@ -289,8 +290,9 @@ func callsFromPB(in *pb.Calls) (map[federation.ServicePort]table.PortCalls, erro
 		}
 		out[port] = table.PortCalls{
 			Outcomes: c.GetOutcomes(), Failed: min(c.GetFailed(), c.GetOutcomes()),
-			Slowest: time.Duration(min(c.GetSlowestUs(), maxSlowest)) * time.Microsecond, //nolint:gosec // bounded
-			Late:    min(c.GetLate(), c.GetOutcomes()),
+			Slowest:   time.Duration(min(c.GetSlowestUs(), maxSlowest)) * time.Microsecond, //nolint:gosec // bounded
+			Late:      min(c.GetLate(), c.GetOutcomes()),
+			Responses: c.GetResponses(), LateResponses: min(c.GetLateResponses(), c.GetResponses()), SlowestResponse: latencyFromPB(c.GetSlowestResponseUs()),
 		}
 	}
 	return out, nil
@@ -331,7 +333,7 @@ func reportFromPB(r *pb.Report) (table.GatewayReport, error) {
 	out := table.GatewayReport{
 		Instance: r.GetInstance(), Advertise: r.GetAdvertise(), Local: r.GetLocal(),
 		Applied: versionFromPB(r.GetApplied()), Draining: r.GetDraining(), LocalIPs: r.GetLocalIps(), RoutesPods: r.GetRoutesPods(),
-		CarriesUDP: r.GetCarriesUdp(), Callers: callersFromPB(r.GetCallers()), EnforcesAccess: r.GetEnforcesAccess(), Fences: r.GetFences(), PodFaults: r.GetPodFaults(),
+		CarriesUDP: r.GetCarriesUdp(), Callers: callersFromPB(r.GetCallers()), EnforcesAccess: r.GetEnforcesAccess(), Fences: r.GetFences(), PodFaults: r.GetPodFaults(), DrillChecks: r.GetDrillChecks(),
 		RoutesRequests: r.GetRoutesRequests(),
 	}
 	for _, p := range r.GetPaths() {

@@ -13,13 +13,13 @@ func degradedPolicyToPB(p federation.DegradedPolicy) *pb.DegradedPolicy {
 	if p == (federation.DegradedPolicy{}) {
 		return nil
 	}
-	return &pb.DegradedPolicy{Off: p.Off, FailuresOnly: p.FailuresOnly, AvailabilityPpm: p.Objectives.Availability, LatencyP99Us: micros(p.Objectives.LatencyP99)}
+	return &pb.DegradedPolicy{Off: p.Off, FailuresOnly: p.FailuresOnly, AvailabilityPpm: p.Objectives.Availability, LatencyP99Us: micros(p.Objectives.LatencyP99), Responses: p.Objectives.Responses}
 }
 
 func degradedPolicyFromPB(p *pb.DegradedPolicy) federation.DegradedPolicy {
 	return federation.DegradedPolicy{
 		Off: p.GetOff(), FailuresOnly: p.GetFailuresOnly(),
-		Objectives: federation.Objectives{Availability: min(p.GetAvailabilityPpm(), million), LatencyP99: latencyFromPB(p.GetLatencyP99Us())},
+		Objectives: federation.Objectives{Availability: min(p.GetAvailabilityPpm(), million), LatencyP99: latencyFromPB(p.GetLatencyP99Us()), Responses: p.GetResponses()},
 	}
 }
 

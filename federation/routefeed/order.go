@@ -21,7 +21,7 @@ func ordersToPB(orders []federation.Order) *pb.OperatorMessage {
 		one := &pb.Order{
 			Drill: o.Drill, Run: o.Run, Inject: o.Inject, Measure: o.Measure, TtlUs: micros(o.TTL), LongestUs: micros(o.Longest),
 			Fault: string(o.Fault.Kind), Part: uint32(o.Fault.Part), DelayUs: micros(o.Fault.Delay), JitterUs: micros(o.Fault.Jitter),
-			SlowUs: micros(o.Slow), AtPods: o.AtPods,
+			SlowUs: micros(o.Slow), AtPods: o.AtPods, CheckStandbys: o.CheckStandbys, Checks: orderedChecksToPB(o.Checks),
 		}
 		for _, c := range o.Cuts {
 			one.Cuts = append(one.Cuts, &pb.Cut{
@@ -42,6 +42,7 @@ func ordersFromPB(in *pb.Orders) ([]federation.Order, error) {
 	for _, o := range in.GetOrders() {
 		one := federation.Order{
 			Drill: o.GetDrill(), Run: o.GetRun(), Inject: o.GetInject(), Measure: o.GetMeasure(), AtPods: o.GetAtPods(),
+			CheckStandbys: o.GetCheckStandbys(), Checks: orderedChecksFromPB(o.GetChecks()),
 			TTL: span(o.GetTtlUs()), Longest: span(o.GetLongestUs()), Slow: span(o.GetSlowUs()),
 			Fault: federation.Fault{
 				Kind: federation.FaultKind(o.GetFault()), Part: uint16(min(o.GetPart(), 1000)), //nolint:gosec // bounded
@@ -75,7 +76,7 @@ func readingsToPB(in []federation.DrillReading) []*pb.DrillReading {
 			DetectedUs: micros(r.Detected), DecidedUs: micros(r.Decided), ActiveUs: micros(r.Active), FirstSuccessUs: micros(r.FirstSuccess),
 			SteadyUs: micros(r.Steady), Connections: r.Connections, Failed: r.Failed, Slow: r.Slow, LatencyUs: micros(r.Latency),
 			FailbackUs: micros(r.Failback), FailbackFailed: r.FailbackFailed, Before: r.Before, During: r.During, Injected: r.Injected, Lifted: r.Lifted,
-			StallUs: micros(r.Stall),
+			StallUs: micros(r.Stall), Answers: drillAnswersToPB(r.Answers), Checks: standbyChecksToPB(r.Checks),
 		})
 	}
 	return out
@@ -97,6 +98,7 @@ func readingsFromPB(in []*pb.DrillReading) ([]federation.DrillReading, error) {
 			Steady: span(r.GetSteadyUs()), Connections: r.GetConnections(), Failed: r.GetFailed(), Slow: r.GetSlow(), Latency: span(r.GetLatencyUs()),
 			Failback: span(r.GetFailbackUs()), FailbackFailed: r.GetFailbackFailed(), Before: buckets(r.GetBefore()), During: buckets(r.GetDuring()),
 			Injected: r.GetInjected(), Lifted: r.GetLifted(), Stall: span(r.GetStallUs()),
+			Answers: drillAnswersFromPB(r.GetAnswers()), Checks: standbyChecksFromPB(r.GetChecks()),
 		})
 	}
 	return out, nil

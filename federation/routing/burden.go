@@ -43,6 +43,7 @@ func (s *simulation) bear(i *Impact) {
 		}
 		i.Targets = append(i.Targets, b)
 	}
+	s.surge(i, calls)
 	if all > 0 {
 		i.Unserved = max(0, 1-served/all)
 	}
@@ -60,7 +61,7 @@ func zeros(of, in map[federation.ClusterName]float64) map[federation.ClusterName
 }
 
 // demand is how much capacity each caller's calls use: as given, or what the targets' loads
-// say, split between those that call them. Nil is unknown.
+// say, split between those that call them: by their rates, or else evenly among those that are left. Nil is unknown.
 func (s *simulation) demand(i *Impact) map[federation.ClusterName]float64 {
 	if given, ok := s.calls[i.Port.Service]; ok {
 		return given
@@ -71,6 +72,7 @@ func (s *simulation) demand(i *Impact) map[federation.ClusterName]float64 {
 			callers[name] += float64(share)
 		}
 	}
+	made, got := s.rates(i.Port)
 	out := map[federation.ClusterName]float64{}
 	for _, r := range i.Callers {
 		for name, share := range r.Before {
@@ -78,7 +80,12 @@ func (s *simulation) demand(i *Impact) map[federation.ClusterName]float64 {
 			if !h.Load.Known || h.Capacity == 0 {
 				return nil
 			}
-			out[r.Cluster] += float64(h.Capacity) * float64(h.Load.PerMille) / whole * float64(share) / callers[name]
+			part := float64(share) / callers[name]
+			// A TCP port's load is its open connections, of which the rate of new ones says nothing.
+			if got[name] > 0 && federation.IsHTTP(s.atlas.exports[i.Port].AppProtocol) {
+				part = made[r.Cluster] * float64(share) / whole / got[name]
+			}
+			out[r.Cluster] += float64(h.Capacity) * float64(h.Load.PerMille) / whole * part
 		}
 	}
 	return out

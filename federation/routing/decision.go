@@ -193,3 +193,12 @@ func (d Decision) tiers() []Tier {
 	}
 	return out
 }
+
+// Impaired says whether a candidate is held back by a fault or a drain, and not by a lasting rule.
+func (c Candidate) Impaired() bool {
+	switch c.Reason {
+	case ReasonPathDead, ReasonRelayed, ReasonPartitioned, ReasonRecordTooOld, ReasonNoReadyEndpoints, ReasonTerminating, ReasonDraining, ReasonDrained, ReasonDegraded:
+		return true
+	}
+	return false
+}

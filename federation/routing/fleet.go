@@ -19,6 +19,8 @@ type Fleet struct {
 	InForce func(federation.Member) []*federation.Policy
 	// Legs are the ways between the clusters, as far as they are known.
 	Legs []federation.Leg
+	// Rates are what the members have told of their callers.
+	Rates map[federation.ClusterName]federation.CallRates
 }
 
 // Atlas is a Fleet with its ways sorted.

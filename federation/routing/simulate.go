@@ -26,9 +26,11 @@ type Loss struct {
 func ParseLoss(s string) (Loss, error) {
 	var l Loss
 	for field := range strings.SplitSeq(s, ",") {
-		key, value, _ := strings.Cut(field, "=")
+		key, value, paired := strings.Cut(field, "=")
 		var err error
 		switch {
+		case !paired && field != "" && !slices.Contains([]string{"region", "cluster", "zone", "service"}, key):
+			err = fmt.Errorf("say what it is: write region=%[1]s, cluster=%[1]s or zone=%[1]s", field)
 		case value == "":
 			err = fmt.Errorf("%q has no value", key)
 		case key == "region":
@@ -139,6 +141,9 @@ type Burden struct {
 	Cluster       federation.ClusterName
 	Before, After float64
 	Known         bool
+	// Takes says that it gets calls after the loss. Only then it has a Surge.
+	Takes bool
+	Surge Surge
 }
 
 // Simulate says where everything would go if something were lost. calls may be nil: they are
@@ -178,6 +183,8 @@ type simulation struct {
 	// left is the health book without them.
 	left    map[federation.ClusterName]map[federation.ServicePort]federation.HeldRecord
 	impacts map[federation.ServicePort]*Impact
+	// before is where each cluster's calls go now, those of the lost ones too.
+	before map[federation.ServicePort]map[federation.ClusterName]Shares
 }
 
 // caller is a cluster that is left, with where its connections go before.
@@ -239,10 +246,8 @@ func (s *simulation) without() {
 // callers are the clusters that are left, by name, with their imports that lose an exporter.
 func (s *simulation) callers() (out []caller) {
 	members := s.atlas.Fleet.Inputs.Members
+	s.before = map[federation.ServicePort]map[federation.ClusterName]Shares{}
 	for _, name := range slices.Sorted(maps.Keys(members)) {
-		if s.takes(members[name], federation.ServiceName{}) {
-			continue
-		}
 		in := s.atlas.Inputs(name)
 		egress := in.Egress
 		in.Egress = map[federation.ServicePort]EgressPort{}
@@ -251,7 +256,16 @@ func (s *simulation) callers() (out []caller) {
 				in.Egress[port] = e
 			}
 		}
-		out = append(out, caller{in, s.atlas.Settle(in)})
+		before := s.atlas.Settle(in)
+		for port, d := range before.Decisions {
+			if s.before[port] == nil {
+				s.before[port] = map[federation.ClusterName]Shares{}
+			}
+			s.before[port][name] = sharesOf(d)
+		}
+		if !s.takes(members[name], federation.ServiceName{}) {
+			out = append(out, caller{in, before})
+		}
 	}
 	return out
 }

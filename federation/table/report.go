@@ -27,6 +27,8 @@ type GatewayReport struct {
 	Fences bool `json:",omitempty"`
 	// PodFaults says that the gateway obeys federation.Order.AtPods.
 	PodFaults bool `json:",omitempty"`
+	// DrillChecks says that it obeys federation.Order.Checks and cuts of its own cluster, and reports answers.
+	DrillChecks bool `json:",omitempty"`
 	// RoutesRequests says that the gateway applies Route.HTTPRules. One that does not sends every request to the
 	// port that was called.
 	RoutesRequests bool `json:",omitempty"`
@@ -97,6 +99,10 @@ type PortCalls struct {
 	Slowest time.Duration
 	// Late is how many acceptances took longer than the Route's Promise; at most Outcomes.
 	Late uint32
+	// Responses counts the HTTP requests of a route with a Promise. LateResponses of them had no response's head by then, and
+	// SlowestResponse is the p99 of that time.
+	Responses, LateResponses uint32        `json:",omitempty"`
+	SlowestResponse          time.Duration `json:",omitempty"`
 }
 
 // UseWindow is how far back a PortUse or PortCalls counts outcomes.

@@ -13,6 +13,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/sever"
 	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/gateway/telemetry"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
 )
 
@@ -33,9 +34,12 @@ type Deps struct {
 	// Probe connects as a client of a service does.
 	Probe func(context.Context, federation.ServicePort) Probed
 	// Request makes a call as a client of a service does, and gives up when its context ends. Degraded are the
-	// targets that this gateway finds degraded. Only faults at pods need them.
+	// targets that this gateway finds degraded.
 	Request  func(context.Context, federation.ServicePort) Probed
 	Degraded func() []table.DegradedTarget
+	// Check sends a check to one cluster; see egress.Egress.Check. Answers is telemetry.Requests.Answers. Either may be nil.
+	Check   func(context.Context, federation.ClusterName, federation.OrderedCheck) (sent bool, err error)
+	Answers func(federation.ServicePort) (now, earlier map[federation.ClusterName]telemetry.AnswerTotals)
 	// Means are those that may be used to lose traffic; nil is all of federation.DropMeans.
 	Means []federation.FaultMeans
 	// Changed is told when Obstacles or Statuses have news that should not wait; it may be nil.
@@ -166,7 +170,7 @@ func (i *Injector) clear() {
 	i.sockets()
 }
 
-// Opening is asked before each try to reach a service through a peer gateway. It waits,
+// Opening is asked before each try to reach a service through a peer gateway, or in this cluster. It waits,
 // or fails as the peer would, where a drill says so; patience is how long the try would
 // wait for an answer.
 func (i *Injector) Opening(ctx context.Context, c federation.ClusterName, gateway string, service federation.ServiceName, patience time.Duration) error {
@@ -206,6 +210,9 @@ func open(ctx context.Context, f federation.Fault, patience time.Duration) error
 	}
 	if err := pause(ctx, patience); err != nil {
 		return err
+	}
+	if f.Kind == federation.FaultBlackHole { // as a peer whose pods do not answer, so that it counts against the service
+		return &tunnel.NackError{Reason: tunnel.NoEndpoint}
 	}
 	return &tunnel.NackError{Reason: tunnel.Expired}
 }

@@ -37,15 +37,20 @@ func (i *Injector) measure(ctx context.Context, now time.Duration, probes *sync.
 		if meters == nil {
 			meters = map[federation.ServicePort]*meter{}
 			for _, port := range concerned(tbl, r.Order) {
-				meters[port] = &meter{port: port}
+				meters[port] = &meter{port: port, checks: i.planChecks(tbl.Routes[port], r)}
 			}
 			i.meters[r] = meters
 		}
 		for _, m := range meters {
 			if r.broken() {
 				m.look(tbl, states, r.began, now)
+				m.answers.lookHung(m.port, degraded)
+			}
+			if r.broken() && r.AtPods {
 				m.lookDegraded(degraded, now)
 			}
+			i.markAnswers(r, m)
+			i.sendChecks(ctx, r, m, now, probes)
 		}
 		i.probe(ctx, r, meters, now, probes)
 	}
@@ -89,12 +94,12 @@ func requestTimeout(o federation.Order) time.Duration {
 	return 2*max(o.Slow, time.Second) + o.Fault.Delay + o.Fault.Jitter
 }
 
-// degraded asks for the degraded targets while a fault at pods is measured.
+// degraded asks for the degraded targets while a fault is measured.
 func (i *Injector) degraded() []table.DegradedTarget {
 	i.mu.Lock()
-	wanted := slices.ContainsFunc(i.book.runs, func(r *run) bool { return r.AtPods && r.Measure && r.broken() })
+	wanted := slices.ContainsFunc(i.book.runs, func(r *run) bool { return r.Measure && r.broken() })
 	i.mu.Unlock()
-	if !wanted {
+	if !wanted || i.deps.Degraded == nil {
 		return nil
 	}
 	return i.deps.Degraded()
@@ -161,8 +166,8 @@ func leads(r table.Route, home federation.ClusterName) bool {
 	return false
 }
 
-// concerned are the imported ports that an order's target serves: first those that go
-// there now, then by name.
+// concerned are the imported ports that an order's target serves: first those with checks of the drill's own, then
+// those that go there now, then by name.
 func concerned(t *table.Table, o federation.Order) []federation.ServicePort {
 	var first, rest []federation.ServicePort
 	for port, route := range t.Routes {
@@ -189,6 +194,7 @@ func concerned(t *table.Table, o federation.Order) []federation.ServicePort {
 	slices.SortFunc(first, federation.ServicePort.Compare)
 	slices.SortFunc(rest, federation.ServicePort.Compare)
 	all := append(first, rest...)
+	slices.SortStableFunc(all, func(a, b federation.ServicePort) int { return ownChecks(o, b) - ownChecks(o, a) })
 	return all[:min(len(all), federation.MaxDrillPorts)]
 }
 
@@ -196,8 +202,10 @@ func concerned(t *table.Table, o federation.Order) []federation.ServicePort {
 // the lock, which each new client's connection takes.
 func (i *Injector) Readings() []federation.DrillReading {
 	type one struct {
-		run   run
-		meter meter
+		run     run
+		meter   meter
+		answers []federation.DrillAnswers
+		checks  []federation.StandbyCheck
 	}
 	i.mu.Lock()
 	var all []one
@@ -207,13 +215,14 @@ func (i *Injector) Readings() []federation.DrillReading {
 			continue
 		}
 		for _, m := range meters {
-			all = append(all, one{*r, *m}) // samples are only ever appended to
+			all = append(all, one{*r, *m, i.answers(r, m), checkResults(m.checks)}) // samples are only ever appended to
 		}
 	}
 	i.mu.Unlock()
 	var out []federation.DrillReading
 	for _, o := range all {
 		reading := o.meter.reading(&o.run)
+		reading.Answers, reading.Checks = o.answers, o.checks
 		if o.run.failure != "" {
 			reading = reading.WithoutTimes()
 			reading.Injected = false

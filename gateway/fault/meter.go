@@ -32,6 +32,8 @@ type meter struct {
 	was                       federation.ClusterName // its home before the fault
 	samples                   []sample               // by their ends
 	detected, decided, active time.Duration
+	answers                   answerMeter
+	checks                    []*standbyCheck
 }
 
 // maxSamples bounds what one meter keeps: MaxDrill at one probe in 50 ms, and its margins.
@@ -143,11 +145,11 @@ func (s sample) escapes(r *run) bool {
 	return s.Err == nil && s.took <= r.Slow && s.Attempts <= 1 && !spared
 }
 
-// steadyFrom finds the first row in samples that are sorted by their beginnings. After a fault at pods one of
+// steadyFrom finds the first row in samples that are sorted by their beginnings. After a fault of pods or of a service one of
 // its samples may miss: gateways go on testing a degraded cluster with single calls.
 func steadyFrom(all []sample, r *run) (first int, found bool) {
 	trials := 0
-	if r.AtPods {
+	if r.AtPods || len(r.Cuts) > 0 && r.Cuts[0].Service != (federation.ServiceName{}) && !r.Fault.Kind.Soft() {
 		trials = 1
 	}
 	missed := 0 // in all[first:n+1]

@@ -21,6 +21,9 @@ type Calls struct {
 type callCount struct {
 	outcomes window
 	waits    histogram
+	// responses counts the late ones as failed.
+	responses window
+	heads     histogram
 }
 
 // NewCalls counts nothing yet; now is a monotonic clock.
@@ -39,6 +42,15 @@ func (c *Calls) Waited(sp federation.ServicePort, wait time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.of(sp).waits.add(c.now(), wait)
+}
+
+// Responded counts how long a request waited for the head of its response, or in vain, against a promise.
+func (c *Calls) Responded(sp federation.ServicePort, wait, promised time.Duration) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	n, now := c.of(sp), c.now()
+	n.responses.add(now, wait > promised)
+	n.heads.add(now, wait)
 }
 
 // Served counts a connection that was taken, or a request that was answered.
@@ -71,6 +83,9 @@ func (c *Calls) Calls(promised func(federation.ServicePort) time.Duration) map[f
 		calls.Slowest = n.waits.p99(now)
 		if bound := promised(sp); bound > 0 && calls.Slowest > 0 {
 			calls.Late = min(n.waits.above(now, bound), calls.Outcomes)
+		}
+		if calls.Responses, calls.LateResponses = n.responses.sum(now); calls.Responses > 0 {
+			calls.SlowestResponse = n.heads.p99(now)
 		}
 		if calls == (table.PortCalls{}) {
 			delete(c.ports, sp)

@@ -46,6 +46,11 @@ type Request struct {
 	Result Result
 	// Duration lasts until the end of the response or, with TCP and UDP, until an endpoint's acceptance.
 	Duration time.Duration
+	// Waited lasts until the head of the response; 0 is Duration. Late says that this misses an objective that is about responses.
+	Waited time.Duration
+	Late   bool
+	// Left says that Service.Left has counted what its caller got.
+	Left bool
 	// TraceID, if not empty, becomes the exemplar of the duration's bucket.
 	TraceID string
 }

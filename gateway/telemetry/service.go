@@ -34,6 +34,7 @@ type target struct {
 	totals    []outcomeCounter
 	responses [len(statusClasses)]prometheus.Counter // nil until one is counted
 	recent    *ring[table.RequestStats]              // nil while the target is idle
+	answers   answerHistory
 }
 
 type outcomeCounter struct {
@@ -74,6 +75,7 @@ func (s *Service) Observe(t *table.Table, r Request) {
 	recent := to.recent.turn(now)
 	recent.Observe(r.Duration, o.result == Failure)
 	recent.ObserveStatus(r.Status)
+	to.answers.add(now, &r, o.result)
 	to.mu.Unlock()
 
 	total.Inc()

@@ -47,7 +47,7 @@ func TestDrillsThatCannotBeMeantAreRefusedInWords(t *testing.T) {
 		"target must name exactly one of region, cluster and link": func(s *api.FailoverDrillSpec) { s.Target.Cluster = &cluster },
 		"target.gateway needs target.cluster":                      func(s *api.FailoverDrillSpec) { s.Target.Gateway = &gateway },
 		"duration must lie between 5s and 10m":                     func(s *api.FailoverDrillSpec) { s.Duration = span(11 * time.Minute) },
-		"schedule must have five fields":                           func(s *api.FailoverDrillSpec) { s.Schedule = "@daily" },
+		"schedule must have five fields":                           func(s *api.FailoverDrillSpec) { s.Schedule = "@every 1s" },
 		"not allowed for other types":                              func(s *api.FailoverDrillSpec) { s.Fault.Percent = &half },
 		"fault.delay is required for Delay":                        func(s *api.FailoverDrillSpec) { s.Fault.Type = "Delay" },
 		"maxErrorRate must be written in percent":                  func(s *api.FailoverDrillSpec) { s.Guards.MaxErrorRate = "0.01" },

@@ -21,6 +21,7 @@ import (
 // +kubebuilder:printcolumn:name="Recovery",type=string,JSONPath=`.status.recovery`
 // +kubebuilder:printcolumn:name="Failed",type=integer,JSONPath=`.status.failed`
 // +kubebuilder:printcolumn:name="Connections",type=integer,JSONPath=`.status.connections`
+// +kubebuilder:printcolumn:name="Next run",type=string,JSONPath=`.status.nextRun`
 // +kubebuilder:printcolumn:name="Schedule",type=string,JSONPath=`.spec.schedule`,priority=1
 // +kubebuilder:printcolumn:name="Message",type=string,JSONPath=`.status.message`,priority=1
 // +kubebuilder:printcolumn:name="Age",type=date,JSONPath=`.metadata.creationTimestamp`
@@ -70,11 +71,11 @@ type FailoverDrillSpec struct {
 	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('5s') && duration(self) <= duration('10m')",message="duration must lie between 5s and 10m"
 	Duration *metav1.Duration `json:"duration,omitempty"`
 
-	// schedule repeats the drill. It has five cron fields, in UTC, such as "0 10 * * 1". A run
-	// that is more than five minutes late is skipped. Default: no repetition.
+	// schedule repeats the drill. It has five cron fields, in UTC, such as "0 10 * * 1", or is
+	// @hourly, @daily, @weekly or @monthly. A run that is more than five minutes late is skipped. Default: no repetition.
 	// +optional
 	// +kubebuilder:validation:MaxLength=100
-	// +kubebuilder:validation:XValidation:rule="self == '' || self.matches('^[^ ]+( [^ ]+){4}$')",message="schedule must have five fields: minute, hour, day of month, month, day of week"
+	// +kubebuilder:validation:XValidation:rule="self == '' || self.matches('^[^ ]+( [^ ]+){4}$') || self in ['@hourly', '@daily', '@weekly', '@monthly']",message="schedule must have five fields: minute, hour, day of month, month, day of week; or be @hourly, @daily, @weekly or @monthly"
 	Schedule string `json:"schedule,omitempty"`
 
 	// objectives are the results that the drill needs in order to pass.
@@ -88,13 +89,29 @@ type FailoverDrillSpec struct {
 	Guards DrillGuards `json:"guards,omitempty"`
 
 	// force runs the drill even if the pre-flight check predicts a service without a healthy
-	// cluster, too little capacity, or a missed objective. Guards still apply.
+	// cluster, too little capacity, or a missed objective, or if a standby fails a check. Guards still apply.
 	// +optional
 	Force bool `json:"force,omitempty"`
 
-	// dryRun runs only the pre-flight check.
+	// dryRun runs only the pre-flight's prediction, and sends nothing.
 	// +optional
 	DryRun bool `json:"dryRun,omitempty"`
+
+	// checks are requests that go to each standby, before the fault and during it. A service without
+	// any gets its export's health check or, on an HTTP port, an empty request.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=16
+	Checks []DrillCheck `json:"checks,omitempty"`
+
+	// checksOnly sends the checks, and injects no fault.
+	// +optional
+	ChecksOnly bool `json:"checksOnly,omitempty"`
+
+	// localCallers also takes the service from the callers inside the target, and measures them.
+	// It needs target.service, and the fault BlackHole or Refuse.
+	// +optional
+	LocalCallers bool `json:"localCallers,omitempty"`
 }
 
 // DrillTarget is what fails: exactly one of region, cluster, zone and link.
@@ -362,6 +379,10 @@ type FailoverDrillStatus struct {
 	// +optional
 	ScheduledFor *metav1.Time `json:"scheduledFor,omitempty"`
 
+	// nextRun is the next time of the schedule.
+	// +optional
+	NextRun *metav1.Time `json:"nextRun,omitempty"`
+
 	// means are the methods that injected the fault: SocketFilter or MinTTL (the kernel drops
 	// segments), HeldBytes (the process stops reading), or InProcess (the process resets,
 	// refuses, delays or answers calls).
@@ -405,10 +426,12 @@ type FailoverDrillStatus struct {
 
 // DrillRehearsal is what was rehearsed in a run; its fields are as in spec.
 type DrillRehearsal struct {
-	Target     DrillTarget     `json:"target"`
-	Fault      DrillFault      `json:"fault"`
-	Duration   metav1.Duration `json:"duration"`
-	Objectives DrillObjectives `json:"objectives"`
+	Target       DrillTarget     `json:"target"`
+	Fault        DrillFault      `json:"fault"`
+	Duration     metav1.Duration `json:"duration"`
+	Objectives   DrillObjectives `json:"objectives"`
+	ChecksOnly   bool            `json:"checksOnly,omitempty"`
+	LocalCallers bool            `json:"localCallers,omitempty"`
 }
 
 // DrillReading is what one cluster's clients have seen of one service. Times are in
@@ -487,6 +510,16 @@ type DrillReading struct {
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=16
 	During []int64 `json:"during,omitempty"`
+
+	// answers are what real callers have got before, during and after the fault.
+	// +optional
+	// +listType=atomic
+	Answers []DrillAnswers `json:"answers,omitempty"`
+
+	// checks has a result for each standby.
+	// +optional
+	// +listType=atomic
+	Checks []DrillCheckResult `json:"checks,omitempty"`
 }
 
 // DrillLoad is how full a cluster was at one service, at most.

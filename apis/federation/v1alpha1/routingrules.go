@@ -271,6 +271,8 @@ type Residency struct {
 type JurisdictionName string
 
 // Objectives are promises to a service's callers.
+//
+// +kubebuilder:validation:XValidation:rule="!has(self.latencyOf) || has(self.latencyP99)",message="latencyOf needs latencyP99"
 type Objectives struct {
 	// availability is the share of connections that must be served, from 90% to 99.999%.
 	// +optional
@@ -278,10 +280,24 @@ type Objectives struct {
 	// +kubebuilder:validation:XValidation:rule="self.matches('^9[0-9]([.][0-9]{1,3})?%$')",message="availability must be written in percent from 90% to 99.999%, such as 99.9%"
 	Availability string `json:"availability,omitempty"`
 
-	// latencyP99 is the limit on the p99 time until a connection is accepted, 1ms to 1m.
+	// latencyP99 is the limit on the p99 latency, 1ms to 1m. Later answers are reported, and move
+	// calls to a cluster that is faster.
 	// +optional
 	// +kubebuilder:validation:Type=string
 	// +kubebuilder:validation:Pattern=`^([0-9]+(\.[0-9]+)?(ms|s|m))+$`
 	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('1ms') && duration(self) <= duration('1m')",message="latencyP99 must lie between 1ms and 1m"
 	LatencyP99 *metav1.Duration `json:"latencyP99,omitempty"`
+
+	// latencyOf is what error budgets, rollout gates and drills time. Connection, the default, ends
+	// when a pod accepts. Response ends when an HTTP or gRPC response begins.
+	// +optional
+	LatencyOf LatencyKind `json:"latencyOf,omitempty"`
 }
+
+// LatencyKind is what a latency objective times.
+//
+// +kubebuilder:validation:Enum=Connection;Response
+type LatencyKind string
+
+// LatencyOfResponse times a request until its response begins.
+const LatencyOfResponse LatencyKind = "Response"

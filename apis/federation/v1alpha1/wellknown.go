@@ -125,3 +125,18 @@ const (
 	EgressPortMin = 20000
 	EgressPortMax = 29999
 )
+
+// ConditionRouted, of a ServiceImport, says where this cluster's calls go now, and why.
+const ConditionRouted = "Routed"
+
+// The reasons of ConditionRouted. It is False with the last two.
+const (
+	// ReasonAsPlanned says that no exporter has a fault or is drained.
+	ReasonAsPlanned = "AsPlanned"
+	// ReasonClusterImpaired says that one has, and that calls are still served.
+	ReasonClusterImpaired = "ClusterImpaired"
+	// ReasonCallsFail says that calls stay at a cluster that fails them, or are shed.
+	ReasonCallsFail = "CallsFail"
+	// ReasonNoEligibleCluster says that no cluster can take them.
+	ReasonNoEligibleCluster = "NoEligibleCluster"
+)

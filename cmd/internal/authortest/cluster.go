@@ -140,7 +140,7 @@ func (c *Cluster) report() {
 	case c.NoGateway.Load():
 		c.Engine.OnGone(gateway)
 	case t != nil:
-		c.Engine.OnReport(routing.GatewayReport{Instance: gateway, Fences: true, PodFaults: true, Applied: t.Version})
+		c.Engine.OnReport(routing.GatewayReport{Instance: gateway, Fences: true, PodFaults: true, DrillChecks: true, Applied: t.Version})
 	}
 }
 

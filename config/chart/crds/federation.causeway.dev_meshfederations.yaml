@@ -445,9 +445,18 @@ spec:
                         - message: availability must be written in percent from 90%
                             to 99.999%, such as 99.9%
                           rule: self.matches('^9[0-9]([.][0-9]{1,3})?%$')
+                      latencyOf:
+                        description: |-
+                          latencyOf is what error budgets, rollout gates and drills time. Connection, the default, ends
+                          when a pod accepts. Response ends when an HTTP or gRPC response begins.
+                        enum:
+                        - Connection
+                        - Response
+                        type: string
                       latencyP99:
-                        description: latencyP99 is the limit on the p99 time until
-                          a connection is accepted, 1ms to 1m.
+                        description: |-
+                          latencyP99 is the limit on the p99 latency, 1ms to 1m. Later answers are reported, and move
+                          calls to a cluster that is faster.
                         pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m))+$
                         type: string
                         x-kubernetes-validations:
@@ -455,6 +464,9 @@ spec:
                           rule: duration(self) >= duration('1ms') && duration(self)
                             <= duration('1m')
                     type: object
+                    x-kubernetes-validations:
+                    - message: latencyOf needs latencyP99
+                      rule: '!has(self.latencyOf) || has(self.latencyP99)'
                   onPartition:
                     default: Demote
                     description: |-

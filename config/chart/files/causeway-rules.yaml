@@ -383,6 +383,34 @@ groups:
           description: >-
             Rollouts and drills wait until the burn slows. Run `causewayctl explain` for the service: it shows whether a cluster with
             ready endpoints is reachable or degraded, and how far away it is.
+      - alert: CausewayResponsesLate
+        expr: max by (observer, service) (causeway_engine_late_responses_ratio) > 0.01
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value | humanizePercentage }} of the responses of {{ $labels.service }} come later than its latencyP99."
+          description: Run `causewayctl explain` for the service, and look at the pods of the cluster that serves it.
+      - alert: CausewayDrillFailed
+        expr: max by (observer, drill, reason) (causeway_drill_problem_state{outcome=~"Failed|Aborted", reason!~"AbortedByAuthor|SpecChanged"})
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The drill {{ $labels.drill }} has failed: {{ $labels.reason }}."
+          description: A real failover may fail too. Read `causewayctl drill report`, mend the cause, and run the drill again.
+      - alert: CausewayDrillRefused
+        expr: max by (observer, drill, reason) (causeway_drill_problem_state{outcome="Refused"})
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The drill {{ $labels.drill }} cannot run: {{ $labels.reason }}."
+          description: The failover is not being rehearsed. `kubectl describe failoverdrill` has the cause and the remedy.
+      - alert: CausewayDrillOverdue
+        expr: max by (observer, drill) (causeway_drill_overdue_seconds) > 900
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The drill {{ $labels.drill }} has missed its schedule."
+          description: The operator or the policy store may have been away. Start a run with `causewayctl drill run`.
       - alert: CausewayRequestBudgetBurning
         expr: causeway:request_budget_burn:rate5m > 14.4 and causeway:request_budget_burn:rate1h > 14.4
         for: 2m

@@ -13,11 +13,13 @@ import (
 // Metrics outlive a Monitor, which is made anew with each manager. One Monitor at a time may use them.
 type Metrics struct {
 	voterDown, renewBefore, certManagerDown prometheus.Gauge
+	readiness                               *readiness
 }
 
 // NewMetrics registers the metrics with reg, unless that is nil.
 func NewMetrics(reg prometheus.Registerer) *Metrics {
 	return &Metrics{
+		readiness: newReadiness(reg),
 		certManagerDown: promauto.With(reg).NewGauge(prometheus.GaugeOpts{
 			Name: "causeway_identity_cert_manager_down_state",
 			Help: "1 while cert-manager has no ready pod or no leader. The leading operator looks every 30 s. It stays 0 if the operator finds neither cert-manager's Deployment nor its Lease.",

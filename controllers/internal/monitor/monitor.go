@@ -1,5 +1,6 @@
 // Package monitor keeps the metrics that alerts need and that no event updates: whether the voters of the
-// built-in store answer, whether cert-manager runs, and when this cluster's certificates are due for renewal.
+// built-in store answer, whether cert-manager runs, and when this cluster's certificates are due for renewal. It also shows
+// how drills have fared, and how many pods a failover would need.
 //
 // It owns those metrics and their interval. It leaves the probe to controllers/builtinstore, and the
 // thresholds to config/prometheus.
@@ -23,6 +24,7 @@ import (
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/trigger"
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/routing"
 )
 
 // interval is the time between two rounds, and the limit of one.
@@ -39,10 +41,12 @@ type Monitor struct {
 	Client  client.Reader
 	Store   Store
 	Metrics *Metrics
+	Fleet   func() (routing.Fleet, error)
 	// Elected closes when this replica becomes the leader.
 	Elected <-chan struct{}
 
-	kube kubernetes.Interface // uncached; Register sets it
+	kube          kubernetes.Interface // uncached; Register sets it
+	simulateAfter time.Time
 }
 
 // Name is the monitor's name in logs.
@@ -62,11 +66,14 @@ func (m *Monitor) NeedLeaderElection() bool { return false }
 // Start blocks until ctx ends.
 func (m *Monitor) Start(ctx context.Context) error {
 	defer m.Metrics.setVoters(nil)
+	defer m.Metrics.readiness.clear()
 	defer m.Metrics.certManagerDown.Set(0)
 	tick := time.NewTicker(interval)
 	defer tick.Stop()
 	for {
-		m.round(ctx)
+		if m.round(ctx); trigger.Leading(m.Elected) {
+			m.lookAtReadiness(ctx)
+		}
 		select {
 		case <-ctx.Done():
 			return nil

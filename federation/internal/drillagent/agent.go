@@ -30,6 +30,7 @@ type Deps struct {
 type Inputs struct {
 	Self      federation.ClusterName
 	Members   map[federation.ClusterName]federation.Member
+	Exports   map[federation.ServiceName][]federation.Export
 	Runs      map[string]federation.DrillRun
 	MayAuthor func(federation.ClusterName) bool
 }
@@ -90,6 +91,9 @@ func (a *Agent) Update(in Inputs, now time.Duration) {
 	for _, r := range alive {
 		if o, concerned := drill.Orders(in.Self, r, in.Members); concerned {
 			o.Inject = o.Inject && !a.cuts[r.Name].failed
+			if o.Measure {
+				o.Checks = drill.Checks(r.DrillSpec, in.Members, in.Exports)
+			}
 			a.orders[r.Name] = order{o, now + o.TTL}
 			changed = true
 		}

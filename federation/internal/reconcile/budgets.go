@@ -14,7 +14,8 @@ type budgets struct {
 	by      map[federation.ServiceName]*routing.Budget
 	counted time.Duration // when the calls of the last routing.UseWindow were taken
 	// burns are as of then. The map is replaced, never written to.
-	burns map[federation.ServiceName]routing.Burn
+	burns     map[federation.ServiceName]routing.Burn
+	responses map[federation.ServicePort]Responses // likewise
 }
 
 // update takes in what our gateways counted, and works out how fast each service burns its budget.
@@ -25,7 +26,8 @@ func (all *budgets) update(r *round, policies []*federation.Policy, router *rout
 	}
 	objectives := importedObjectives(r, policies, router)
 	calls := outcomes(r, objectives)
-	next := budgets{make(map[federation.ServiceName]*routing.Budget, len(objectives)), now, make(map[federation.ServiceName]routing.Burn, len(objectives))}
+	next := budgets{make(map[federation.ServiceName]*routing.Budget, len(objectives)), now, make(map[federation.ServiceName]routing.Burn, len(objectives)),
+		nextResponses(all.responses, r, objectives)}
 	for svc, o := range objectives {
 		b := all.by[svc]
 		if b == nil {
@@ -73,12 +75,16 @@ func outcomes(r *round, objectives map[federation.ServiceName]federation.Objecti
 			if c.Late == 0 && o.LatencyP99 > 0 && c.Slowest > o.LatencyP99 { // older gateways do not count late calls
 				c.Late = (c.Outcomes + 99) / 100
 			}
+			if o.Responses {
+				c.Outcomes, c.Late = max(c.Outcomes, c.Responses), max(c.Late, c.LateResponses)
+			}
 			sum := out[port.Service]
 			sum.all, sum.failed, sum.late = sum.all+c.Outcomes, sum.failed+c.Failed, sum.late+c.Late
 			out[port.Service] = sum
 		}
 		for _, t := range g.Report.Degraded {
-			if late := answeredLate(&g.Report, t, objectives[t.Port.Service].LatencyP99); late > 0 {
+			counted := objectives[t.Port.Service].Responses && g.Report.Calls[t.Port].Responses > 0
+			if late := answeredLate(&g.Report, t, objectives[t.Port.Service].LatencyP99); late > 0 && !counted {
 				sum := out[t.Port.Service]
 				sum.late += late
 				out[t.Port.Service] = sum

@@ -265,3 +265,17 @@ func TestAnswersThatAreLaterThanElsewhereBurnTheBudget(t *testing.T) {
 		}
 	}
 }
+
+func TestLateResponsesAreShownAndCountOnceThePolicyAsks(t *testing.T) {
+	for _, asks := range []bool{false, true} {
+		r := preferringWest(federation.Rules{Objectives: federation.Objectives{LatencyP99: 500 * time.Millisecond, Responses: asks}}, federation.RolloutProgressing)
+		r.now += routing.UseWindow
+		r.report(routing.GatewayReport{Instance: "gw-1", Calls: map[federation.ServicePort]routing.PortCalls{
+			port: {Outcomes: 1000, Slowest: time.Millisecond, Responses: 1000, LateResponses: 1000, SlowestResponse: 2100 * time.Millisecond},
+		}})
+		out := r.step()
+		if v, gate := out.View, out.Presence.Calls[0]; !v.Responses[port].Missed() || v.Burns[checkout].Fast() != asks || gate.Latency > time.Second != asks {
+			t.Errorf("asked %t: responses %+v, burns %+v, for gates %+v", asks, v.Responses, v.Burns, gate)
+		}
+	}
+}

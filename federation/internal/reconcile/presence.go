@@ -21,6 +21,7 @@ const (
 type progress struct {
 	calls      []federation.ServiceCalls
 	measuredAt time.Duration
+	rates      callRates
 	// applied is the store's revision that all our gateways follow.
 	applied uint64
 	// pending is the next revision, which they follow once they have applied pendingTable.
@@ -35,7 +36,7 @@ func (s *State) presence(r *round) federation.Presence {
 	case len(watched) == 0:
 		p.calls = nil
 	case p.calls == nil || r.now-p.measuredAt >= measureEvery:
-		p.calls, p.measuredAt = measureCalls(r, watched, s.budgets.burns), r.now
+		p.calls, p.measuredAt = measureCalls(r, watched, s.budgets.burns, s.routes.router.Decisions()), r.now
 		countAvoided(p.calls, r, &s.routes.router)
 		countDegraded(p.calls, r, s.degraded.decisions)
 	}
@@ -46,7 +47,7 @@ func (s *State) presence(r *round) federation.Presence {
 	s.agreement.update(r)
 
 	return federation.Presence{
-		Authors: s.agreement.authors, Locations: s.agreement.locations,
+		Authors: s.agreement.authors, Locations: s.agreement.locations, Rates: p.rates.update(r),
 		Applied: p.applied, Calls: p.calls, Drills: readings, Refusals: refusals, Obstacles: faultObstacles(r), Faults: faultStatuses(r),
 	}
 }
@@ -152,7 +153,7 @@ func selected(r *round, p *federation.Policy) []federation.ServiceName {
 
 // measureCalls sums up our gateways' counts for each service. It is never nil. With too few calls the
 // error rate is unknown.
-func measureCalls(r *round, services []federation.ServiceName, burns map[federation.ServiceName]routing.Burn) []federation.ServiceCalls {
+func measureCalls(r *round, services []federation.ServiceName, burns map[federation.ServiceName]routing.Burn, decisions map[federation.ServicePort]routing.Decision) []federation.ServiceCalls {
 	type sum struct {
 		outcomes, failed uint64
 		slowest          time.Duration
@@ -160,6 +161,9 @@ func measureCalls(r *round, services []federation.ServiceName, burns map[federat
 	ports := map[federation.ServicePort]sum{}
 	for g := range r.Gateways.reporting(r.now) {
 		for port, c := range g.Report.Calls {
+			if decisions[port].Objectives.Responses {
+				c.Slowest = max(c.Slowest, c.SlowestResponse)
+			}
 			s := ports[port]
 			ports[port] = sum{s.outcomes + uint64(c.Outcomes), s.failed + uint64(c.Failed), max(s.slowest, c.Slowest)}
 		}

@@ -38,7 +38,17 @@ func (v *View) Status() explain.Status {
 }
 
 // AddAnswers gives services what this cluster's callers have got from them.
-func (v *View) AddAnswers(services []explain.Service) { explain.AddAnswers(services, v.requests()) }
+func (v *View) AddAnswers(services []explain.Service) {
+	explain.AddAnswers(services, v.requests())
+	for i := range services {
+		s := &services[i]
+		name, _ := federation.ParseServiceName(s.Service) // it was written from one
+		port := federation.ServicePort{Service: name, Port: s.Port, Protocol: s.Protocol}
+		if got, o := v.Responses[port], v.Decisions[port].Objectives; got.Missed() {
+			s.Late = &explain.Late{Share: got.LateShare(), LimitMS: explain.Millis(o.LatencyP99), Counted: o.Responses}
+		}
+	}
+}
 
 func member(m MemberView) explain.Member {
 	out := explain.Member{

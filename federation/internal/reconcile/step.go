@@ -143,7 +143,7 @@ func (s *State) view(r *round, links []federation.Leg) *View {
 		StoreSynced: c.StoreSynced, Store: c.Store, Gossip: c.Gossip, NameConflict: c.NameConflict, Registration: c.Registration,
 		Revision: r.stored.ContentRevision, Exports: r.stored.Exports, Drills: r.stored.Drills, DrillRuns: r.stored.DrillRuns,
 		Policies: s.policies.Held, Gateways: r.Gateways.views(r.Spec, r.now), Table: s.routes.table.Version,
-		RecordAges: s.health.ages(), Untold: r.Peers.Untold, Burns: s.budgets.burns, Failovers: s.recoveries.events,
+		RecordAges: s.health.ages(), Untold: r.Peers.Untold, Burns: s.budgets.burns, Responses: s.budgets.responses, Failovers: s.recoveries.events,
 		Access: s.access.access, Fences: s.fences.statements, FenceWaits: s.fences.waits, Checks: s.exporter.checks, HTTPRouting: s.routes.http.current,
 	}
 	if r.Spec == nil {

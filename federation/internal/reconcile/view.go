@@ -80,6 +80,8 @@ type View struct {
 	Untold []federation.ServicePort
 	// Burns are the burn rates of error budgets, from our own clients' calls; see routing.Burn.Fast.
 	Burns map[federation.ServiceName]routing.Burn
+	// Responses are those of our clients' requests to the ports that have a latencyP99. Read only.
+	Responses map[federation.ServicePort]Responses
 	// Failovers are the latest moves that this replica has decided as the leader, the oldest first. Read only.
 	Failovers []FailoverEvent
 	// APIServerLost: our leader's API server does not answer it.
@@ -138,7 +140,7 @@ func (v *View) material() View {
 	m := *v
 	// The revision moves with each write of a member's presence.
 	m.Revision, m.Store.Age, m.Store.Revision, m.Store.Message = 0, 0, 0, ""
-	m.Legs, m.LegsAge, m.RecordAges, m.Own, m.Burns = nil, 0, nil, nil, nil
+	m.Legs, m.LegsAge, m.RecordAges, m.Own, m.Burns, m.Responses = nil, 0, nil, nil, nil, nil
 	m.Members, m.Failovers, m.Disagreements, m.FenceWaits = nil, nil, nil, nil
 	for _, one := range v.Members {
 		one.Verdict = federation.Verdict{Kind: one.Verdict.Kind}

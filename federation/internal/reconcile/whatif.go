@@ -14,7 +14,7 @@ func (s *State) Fleet() (fleet routing.Fleet, ok bool) {
 	if last == nil {
 		return routing.Fleet{}, false
 	}
-	fleet = routing.Fleet{Inputs: s.routes.inputs, State: s.routes.router.State(), Now: last.now, Legs: s.matrix.links}
+	fleet = routing.Fleet{Inputs: s.routes.inputs, State: s.routes.router.State(), Now: last.now, Legs: s.matrix.links, Rates: ratesOf(last.stored.Presence)}
 	fleet.Inputs.Health, fleet.Inputs.Read = s.health.snapshot(), nil
 	published := policystore.State{Policies: last.Spec.admitted(last.stored.Policies), Rollouts: last.stored.Rollouts}
 	fleet.InForce = func(m federation.Member) []*federation.Policy { return Holdings{}.Next(published, m).Followed }

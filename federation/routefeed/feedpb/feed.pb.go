@@ -616,7 +616,9 @@ type Order struct {
 	Cuts     []*Cut `protobuf:"bytes,11,rep,name=cuts,proto3" json:"cuts,omitempty"`
 	SlowUs   uint64 `protobuf:"varint,12,opt,name=slow_us,json=slowUs,proto3" json:"slow_us,omitempty"`
 	// Sent only if every gateway of the federation reports pod_faults.
-	AtPods        bool `protobuf:"varint,13,opt,name=at_pods,json=atPods,proto3" json:"at_pods,omitempty"`
+	AtPods        bool            `protobuf:"varint,13,opt,name=at_pods,json=atPods,proto3" json:"at_pods,omitempty"`
+	CheckStandbys bool            `protobuf:"varint,14,opt,name=check_standbys,json=checkStandbys,proto3" json:"check_standbys,omitempty"`
+	Checks        []*OrderedCheck `protobuf:"bytes,15,rep,name=checks,proto3" json:"checks,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -742,6 +744,122 @@ func (x *Order) GetAtPods() bool {
 	return false
 }
 
+func (x *Order) GetCheckStandbys() bool {
+	if x != nil {
+		return x.CheckStandbys
+	}
+	return false
+}
+
+func (x *Order) GetChecks() []*OrderedCheck {
+	if x != nil {
+		return x.Checks
+	}
+	return nil
+}
+
+// OrderedCheck is a request for a port's standbys; see federation.OrderedCheck.
+type OrderedCheck struct {
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Port     *ServicePort           `protobuf:"bytes,1,opt,name=port,proto3" json:"port,omitempty"`
+	Clusters []string               `protobuf:"bytes,2,rep,name=clusters,proto3" json:"clusters,omitempty"`
+	// Either health is set, or method and what follows it.
+	Health        *HealthCheck `protobuf:"bytes,3,opt,name=health,proto3" json:"health,omitempty"`
+	Method        string       `protobuf:"bytes,4,opt,name=method,proto3" json:"method,omitempty"`
+	Path          string       `protobuf:"bytes,5,opt,name=path,proto3" json:"path,omitempty"`
+	Status        uint32       `protobuf:"varint,6,opt,name=status,proto3" json:"status,omitempty"`
+	Contains      string       `protobuf:"bytes,7,opt,name=contains,proto3" json:"contains,omitempty"`
+	GrpcService   string       `protobuf:"bytes,8,opt,name=grpc_service,json=grpcService,proto3" json:"grpc_service,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *OrderedCheck) Reset() {
+	*x = OrderedCheck{}
+	mi := &file_feedpb_feed_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *OrderedCheck) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*OrderedCheck) ProtoMessage() {}
+
+func (x *OrderedCheck) ProtoReflect() protoreflect.Message {
+	mi := &file_feedpb_feed_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use OrderedCheck.ProtoReflect.Descriptor instead.
+func (*OrderedCheck) Descriptor() ([]byte, []int) {
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *OrderedCheck) GetPort() *ServicePort {
+	if x != nil {
+		return x.Port
+	}
+	return nil
+}
+
+func (x *OrderedCheck) GetClusters() []string {
+	if x != nil {
+		return x.Clusters
+	}
+	return nil
+}
+
+func (x *OrderedCheck) GetHealth() *HealthCheck {
+	if x != nil {
+		return x.Health
+	}
+	return nil
+}
+
+func (x *OrderedCheck) GetMethod() string {
+	if x != nil {
+		return x.Method
+	}
+	return ""
+}
+
+func (x *OrderedCheck) GetPath() string {
+	if x != nil {
+		return x.Path
+	}
+	return ""
+}
+
+func (x *OrderedCheck) GetStatus() uint32 {
+	if x != nil {
+		return x.Status
+	}
+	return 0
+}
+
+func (x *OrderedCheck) GetContains() string {
+	if x != nil {
+		return x.Contains
+	}
+	return ""
+}
+
+func (x *OrderedCheck) GetGrpcService() string {
+	if x != nil {
+		return x.GrpcService
+	}
+	return ""
+}
+
 // Cut is one way between gateways; an empty name is all of them.
 type Cut struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -757,7 +875,7 @@ type Cut struct {
 
 func (x *Cut) Reset() {
 	*x = Cut{}
-	mi := &file_feedpb_feed_proto_msgTypes[9]
+	mi := &file_feedpb_feed_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -769,7 +887,7 @@ func (x *Cut) String() string {
 func (*Cut) ProtoMessage() {}
 
 func (x *Cut) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[9]
+	mi := &file_feedpb_feed_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -782,7 +900,7 @@ func (x *Cut) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Cut.ProtoReflect.Descriptor instead.
 func (*Cut) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{9}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Cut) GetCluster() string {
@@ -838,7 +956,7 @@ type TableVersion struct {
 
 func (x *TableVersion) Reset() {
 	*x = TableVersion{}
-	mi := &file_feedpb_feed_proto_msgTypes[10]
+	mi := &file_feedpb_feed_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -850,7 +968,7 @@ func (x *TableVersion) String() string {
 func (*TableVersion) ProtoMessage() {}
 
 func (x *TableVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[10]
+	mi := &file_feedpb_feed_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -863,7 +981,7 @@ func (x *TableVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableVersion.ProtoReflect.Descriptor instead.
 func (*TableVersion) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{10}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *TableVersion) GetEpoch() uint64 {
@@ -922,7 +1040,7 @@ type Table struct {
 
 func (x *Table) Reset() {
 	*x = Table{}
-	mi := &file_feedpb_feed_proto_msgTypes[11]
+	mi := &file_feedpb_feed_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -934,7 +1052,7 @@ func (x *Table) String() string {
 func (*Table) ProtoMessage() {}
 
 func (x *Table) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[11]
+	mi := &file_feedpb_feed_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -947,7 +1065,7 @@ func (x *Table) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Table.ProtoReflect.Descriptor instead.
 func (*Table) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{11}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Table) GetVersion() *TableVersion {
@@ -1101,7 +1219,7 @@ type Replica struct {
 
 func (x *Replica) Reset() {
 	*x = Replica{}
-	mi := &file_feedpb_feed_proto_msgTypes[12]
+	mi := &file_feedpb_feed_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1113,7 +1231,7 @@ func (x *Replica) String() string {
 func (*Replica) ProtoMessage() {}
 
 func (x *Replica) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[12]
+	mi := &file_feedpb_feed_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1126,7 +1244,7 @@ func (x *Replica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replica.ProtoReflect.Descriptor instead.
 func (*Replica) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{12}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Replica) GetZone() string {
@@ -1155,7 +1273,7 @@ type ServiceHealth struct {
 
 func (x *ServiceHealth) Reset() {
 	*x = ServiceHealth{}
-	mi := &file_feedpb_feed_proto_msgTypes[13]
+	mi := &file_feedpb_feed_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1167,7 +1285,7 @@ func (x *ServiceHealth) String() string {
 func (*ServiceHealth) ProtoMessage() {}
 
 func (x *ServiceHealth) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[13]
+	mi := &file_feedpb_feed_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1180,7 +1298,7 @@ func (x *ServiceHealth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServiceHealth.ProtoReflect.Descriptor instead.
 func (*ServiceHealth) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{13}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ServiceHealth) GetService() *ServiceName {
@@ -1246,7 +1364,7 @@ type Delta struct {
 
 func (x *Delta) Reset() {
 	*x = Delta{}
-	mi := &file_feedpb_feed_proto_msgTypes[14]
+	mi := &file_feedpb_feed_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1258,7 +1376,7 @@ func (x *Delta) String() string {
 func (*Delta) ProtoMessage() {}
 
 func (x *Delta) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[14]
+	mi := &file_feedpb_feed_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1271,7 +1389,7 @@ func (x *Delta) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Delta.ProtoReflect.Descriptor instead.
 func (*Delta) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{14}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Delta) GetBase() *TableVersion {
@@ -1480,7 +1598,7 @@ type ServiceName struct {
 
 func (x *ServiceName) Reset() {
 	*x = ServiceName{}
-	mi := &file_feedpb_feed_proto_msgTypes[15]
+	mi := &file_feedpb_feed_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1492,7 +1610,7 @@ func (x *ServiceName) String() string {
 func (*ServiceName) ProtoMessage() {}
 
 func (x *ServiceName) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[15]
+	mi := &file_feedpb_feed_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1505,7 +1623,7 @@ func (x *ServiceName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServiceName.ProtoReflect.Descriptor instead.
 func (*ServiceName) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{15}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ServiceName) GetNamespace() string {
@@ -1534,7 +1652,7 @@ type Access struct {
 
 func (x *Access) Reset() {
 	*x = Access{}
-	mi := &file_feedpb_feed_proto_msgTypes[16]
+	mi := &file_feedpb_feed_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1546,7 +1664,7 @@ func (x *Access) String() string {
 func (*Access) ProtoMessage() {}
 
 func (x *Access) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[16]
+	mi := &file_feedpb_feed_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1559,7 +1677,7 @@ func (x *Access) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Access.ProtoReflect.Descriptor instead.
 func (*Access) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{16}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Access) GetService() *ServiceName {
@@ -1595,7 +1713,7 @@ type AccessPolicy struct {
 
 func (x *AccessPolicy) Reset() {
 	*x = AccessPolicy{}
-	mi := &file_feedpb_feed_proto_msgTypes[17]
+	mi := &file_feedpb_feed_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1607,7 +1725,7 @@ func (x *AccessPolicy) String() string {
 func (*AccessPolicy) ProtoMessage() {}
 
 func (x *AccessPolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[17]
+	mi := &file_feedpb_feed_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1620,7 +1738,7 @@ func (x *AccessPolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AccessPolicy.ProtoReflect.Descriptor instead.
 func (*AccessPolicy) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{17}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *AccessPolicy) GetName() string {
@@ -1663,7 +1781,7 @@ type AccessRule struct {
 
 func (x *AccessRule) Reset() {
 	*x = AccessRule{}
-	mi := &file_feedpb_feed_proto_msgTypes[18]
+	mi := &file_feedpb_feed_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1675,7 +1793,7 @@ func (x *AccessRule) String() string {
 func (*AccessRule) ProtoMessage() {}
 
 func (x *AccessRule) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[18]
+	mi := &file_feedpb_feed_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1688,7 +1806,7 @@ func (x *AccessRule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AccessRule.ProtoReflect.Descriptor instead.
 func (*AccessRule) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{18}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *AccessRule) GetClusters() []string {
@@ -1723,7 +1841,7 @@ type AccessCaller struct {
 
 func (x *AccessCaller) Reset() {
 	*x = AccessCaller{}
-	mi := &file_feedpb_feed_proto_msgTypes[19]
+	mi := &file_feedpb_feed_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1735,7 +1853,7 @@ func (x *AccessCaller) String() string {
 func (*AccessCaller) ProtoMessage() {}
 
 func (x *AccessCaller) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[19]
+	mi := &file_feedpb_feed_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1748,7 +1866,7 @@ func (x *AccessCaller) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AccessCaller.ProtoReflect.Descriptor instead.
 func (*AccessCaller) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{19}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *AccessCaller) GetNamespace() string {
@@ -1779,7 +1897,7 @@ type ServicePort struct {
 
 func (x *ServicePort) Reset() {
 	*x = ServicePort{}
-	mi := &file_feedpb_feed_proto_msgTypes[20]
+	mi := &file_feedpb_feed_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1791,7 +1909,7 @@ func (x *ServicePort) String() string {
 func (*ServicePort) ProtoMessage() {}
 
 func (x *ServicePort) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[20]
+	mi := &file_feedpb_feed_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1804,7 +1922,7 @@ func (x *ServicePort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServicePort.ProtoReflect.Descriptor instead.
 func (*ServicePort) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{20}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ServicePort) GetNamespace() string {
@@ -1848,7 +1966,7 @@ type GatewayAddress struct {
 
 func (x *GatewayAddress) Reset() {
 	*x = GatewayAddress{}
-	mi := &file_feedpb_feed_proto_msgTypes[21]
+	mi := &file_feedpb_feed_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1860,7 +1978,7 @@ func (x *GatewayAddress) String() string {
 func (*GatewayAddress) ProtoMessage() {}
 
 func (x *GatewayAddress) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[21]
+	mi := &file_feedpb_feed_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1873,7 +1991,7 @@ func (x *GatewayAddress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GatewayAddress.ProtoReflect.Descriptor instead.
 func (*GatewayAddress) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{21}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *GatewayAddress) GetInstance() string {
@@ -1922,7 +2040,7 @@ type Peer struct {
 
 func (x *Peer) Reset() {
 	*x = Peer{}
-	mi := &file_feedpb_feed_proto_msgTypes[22]
+	mi := &file_feedpb_feed_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1934,7 +2052,7 @@ func (x *Peer) String() string {
 func (*Peer) ProtoMessage() {}
 
 func (x *Peer) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[22]
+	mi := &file_feedpb_feed_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1947,7 +2065,7 @@ func (x *Peer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Peer.ProtoReflect.Descriptor instead.
 func (*Peer) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{22}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Peer) GetCluster() string {
@@ -2010,7 +2128,7 @@ type Place struct {
 
 func (x *Place) Reset() {
 	*x = Place{}
-	mi := &file_feedpb_feed_proto_msgTypes[23]
+	mi := &file_feedpb_feed_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2022,7 +2140,7 @@ func (x *Place) String() string {
 func (*Place) ProtoMessage() {}
 
 func (x *Place) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[23]
+	mi := &file_feedpb_feed_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2035,7 +2153,7 @@ func (x *Place) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Place.ProtoReflect.Descriptor instead.
 func (*Place) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{23}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Place) GetRegion() string {
@@ -2071,7 +2189,7 @@ type Residency struct {
 
 func (x *Residency) Reset() {
 	*x = Residency{}
-	mi := &file_feedpb_feed_proto_msgTypes[24]
+	mi := &file_feedpb_feed_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2083,7 +2201,7 @@ func (x *Residency) String() string {
 func (*Residency) ProtoMessage() {}
 
 func (x *Residency) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[24]
+	mi := &file_feedpb_feed_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2096,7 +2214,7 @@ func (x *Residency) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Residency.ProtoReflect.Descriptor instead.
 func (*Residency) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{24}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Residency) GetOrigin() string {
@@ -2173,7 +2291,7 @@ type Operator struct {
 
 func (x *Operator) Reset() {
 	*x = Operator{}
-	mi := &file_feedpb_feed_proto_msgTypes[25]
+	mi := &file_feedpb_feed_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2185,7 +2303,7 @@ func (x *Operator) String() string {
 func (*Operator) ProtoMessage() {}
 
 func (x *Operator) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[25]
+	mi := &file_feedpb_feed_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2198,7 +2316,7 @@ func (x *Operator) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Operator.ProtoReflect.Descriptor instead.
 func (*Operator) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{25}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Operator) GetName() string {
@@ -2264,7 +2382,7 @@ type Route struct {
 
 func (x *Route) Reset() {
 	*x = Route{}
-	mi := &file_feedpb_feed_proto_msgTypes[26]
+	mi := &file_feedpb_feed_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2276,7 +2394,7 @@ func (x *Route) String() string {
 func (*Route) ProtoMessage() {}
 
 func (x *Route) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[26]
+	mi := &file_feedpb_feed_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2289,7 +2407,7 @@ func (x *Route) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Route.ProtoReflect.Descriptor instead.
 func (*Route) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{26}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Route) GetPort() *ServicePort {
@@ -2457,7 +2575,7 @@ type HTTPRule struct {
 
 func (x *HTTPRule) Reset() {
 	*x = HTTPRule{}
-	mi := &file_feedpb_feed_proto_msgTypes[27]
+	mi := &file_feedpb_feed_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2469,7 +2587,7 @@ func (x *HTTPRule) String() string {
 func (*HTTPRule) ProtoMessage() {}
 
 func (x *HTTPRule) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[27]
+	mi := &file_feedpb_feed_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2482,7 +2600,7 @@ func (x *HTTPRule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HTTPRule.ProtoReflect.Descriptor instead.
 func (*HTTPRule) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{27}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *HTTPRule) GetName() string {
@@ -2549,7 +2667,7 @@ type HTTPMatch struct {
 
 func (x *HTTPMatch) Reset() {
 	*x = HTTPMatch{}
-	mi := &file_feedpb_feed_proto_msgTypes[28]
+	mi := &file_feedpb_feed_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2561,7 +2679,7 @@ func (x *HTTPMatch) String() string {
 func (*HTTPMatch) ProtoMessage() {}
 
 func (x *HTTPMatch) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[28]
+	mi := &file_feedpb_feed_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2574,7 +2692,7 @@ func (x *HTTPMatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HTTPMatch.ProtoReflect.Descriptor instead.
 func (*HTTPMatch) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{28}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *HTTPMatch) GetPath() *TextMatch {
@@ -2632,7 +2750,7 @@ type TextMatch struct {
 
 func (x *TextMatch) Reset() {
 	*x = TextMatch{}
-	mi := &file_feedpb_feed_proto_msgTypes[29]
+	mi := &file_feedpb_feed_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2644,7 +2762,7 @@ func (x *TextMatch) String() string {
 func (*TextMatch) ProtoMessage() {}
 
 func (x *TextMatch) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[29]
+	mi := &file_feedpb_feed_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2657,7 +2775,7 @@ func (x *TextMatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TextMatch.ProtoReflect.Descriptor instead.
 func (*TextMatch) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{29}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *TextMatch) GetName() string {
@@ -2694,7 +2812,7 @@ type HTTPBackend struct {
 
 func (x *HTTPBackend) Reset() {
 	*x = HTTPBackend{}
-	mi := &file_feedpb_feed_proto_msgTypes[30]
+	mi := &file_feedpb_feed_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2706,7 +2824,7 @@ func (x *HTTPBackend) String() string {
 func (*HTTPBackend) ProtoMessage() {}
 
 func (x *HTTPBackend) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[30]
+	mi := &file_feedpb_feed_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2719,7 +2837,7 @@ func (x *HTTPBackend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HTTPBackend.ProtoReflect.Descriptor instead.
 func (*HTTPBackend) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{30}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *HTTPBackend) GetPort() *ServicePort {
@@ -2764,7 +2882,7 @@ type HTTPFilters struct {
 
 func (x *HTTPFilters) Reset() {
 	*x = HTTPFilters{}
-	mi := &file_feedpb_feed_proto_msgTypes[31]
+	mi := &file_feedpb_feed_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2776,7 +2894,7 @@ func (x *HTTPFilters) String() string {
 func (*HTTPFilters) ProtoMessage() {}
 
 func (x *HTTPFilters) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[31]
+	mi := &file_feedpb_feed_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2789,7 +2907,7 @@ func (x *HTTPFilters) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HTTPFilters.ProtoReflect.Descriptor instead.
 func (*HTTPFilters) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{31}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *HTTPFilters) GetRequestHeaders() *HeaderChanges {
@@ -2838,7 +2956,7 @@ type HeaderChanges struct {
 
 func (x *HeaderChanges) Reset() {
 	*x = HeaderChanges{}
-	mi := &file_feedpb_feed_proto_msgTypes[32]
+	mi := &file_feedpb_feed_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2850,7 +2968,7 @@ func (x *HeaderChanges) String() string {
 func (*HeaderChanges) ProtoMessage() {}
 
 func (x *HeaderChanges) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[32]
+	mi := &file_feedpb_feed_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2863,7 +2981,7 @@ func (x *HeaderChanges) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeaderChanges.ProtoReflect.Descriptor instead.
 func (*HeaderChanges) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{32}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *HeaderChanges) GetRemove() []string {
@@ -2897,7 +3015,7 @@ type HeaderField struct {
 
 func (x *HeaderField) Reset() {
 	*x = HeaderField{}
-	mi := &file_feedpb_feed_proto_msgTypes[33]
+	mi := &file_feedpb_feed_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2909,7 +3027,7 @@ func (x *HeaderField) String() string {
 func (*HeaderField) ProtoMessage() {}
 
 func (x *HeaderField) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[33]
+	mi := &file_feedpb_feed_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2922,7 +3040,7 @@ func (x *HeaderField) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeaderField.ProtoReflect.Descriptor instead.
 func (*HeaderField) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{33}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *HeaderField) GetName() string {
@@ -2951,7 +3069,7 @@ type HTTPRedirect struct {
 
 func (x *HTTPRedirect) Reset() {
 	*x = HTTPRedirect{}
-	mi := &file_feedpb_feed_proto_msgTypes[34]
+	mi := &file_feedpb_feed_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2963,7 +3081,7 @@ func (x *HTTPRedirect) String() string {
 func (*HTTPRedirect) ProtoMessage() {}
 
 func (x *HTTPRedirect) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[34]
+	mi := &file_feedpb_feed_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2976,7 +3094,7 @@ func (x *HTTPRedirect) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HTTPRedirect.ProtoReflect.Descriptor instead.
 func (*HTTPRedirect) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{34}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *HTTPRedirect) GetStatus() uint32 {
@@ -3019,7 +3137,7 @@ type URLChange struct {
 
 func (x *URLChange) Reset() {
 	*x = URLChange{}
-	mi := &file_feedpb_feed_proto_msgTypes[35]
+	mi := &file_feedpb_feed_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3031,7 +3149,7 @@ func (x *URLChange) String() string {
 func (*URLChange) ProtoMessage() {}
 
 func (x *URLChange) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[35]
+	mi := &file_feedpb_feed_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3044,7 +3162,7 @@ func (x *URLChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use URLChange.ProtoReflect.Descriptor instead.
 func (*URLChange) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{35}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *URLChange) GetHost() string {
@@ -3079,7 +3197,7 @@ type HTTPMirror struct {
 
 func (x *HTTPMirror) Reset() {
 	*x = HTTPMirror{}
-	mi := &file_feedpb_feed_proto_msgTypes[36]
+	mi := &file_feedpb_feed_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3091,7 +3209,7 @@ func (x *HTTPMirror) String() string {
 func (*HTTPMirror) ProtoMessage() {}
 
 func (x *HTTPMirror) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[36]
+	mi := &file_feedpb_feed_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3104,7 +3222,7 @@ func (x *HTTPMirror) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HTTPMirror.ProtoReflect.Descriptor instead.
 func (*HTTPMirror) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{36}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *HTTPMirror) GetPort() *ServicePort {
@@ -3137,14 +3255,16 @@ type DegradedPolicy struct {
 	AvailabilityPpm uint32 `protobuf:"varint,2,opt,name=availability_ppm,json=availabilityPpm,proto3" json:"availability_ppm,omitempty"`
 	LatencyP99Us    uint64 `protobuf:"varint,3,opt,name=latency_p99_us,json=latencyP99Us,proto3" json:"latency_p99_us,omitempty"`
 	// Only failures move calls. A gateway that does not know this also moves them for slowness and unusual statuses.
-	FailuresOnly  bool `protobuf:"varint,4,opt,name=failures_only,json=failuresOnly,proto3" json:"failures_only,omitempty"`
+	FailuresOnly bool `protobuf:"varint,4,opt,name=failures_only,json=failuresOnly,proto3" json:"failures_only,omitempty"`
+	// Drills count late responses.
+	Responses     bool `protobuf:"varint,5,opt,name=responses,proto3" json:"responses,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *DegradedPolicy) Reset() {
 	*x = DegradedPolicy{}
-	mi := &file_feedpb_feed_proto_msgTypes[37]
+	mi := &file_feedpb_feed_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3156,7 +3276,7 @@ func (x *DegradedPolicy) String() string {
 func (*DegradedPolicy) ProtoMessage() {}
 
 func (x *DegradedPolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[37]
+	mi := &file_feedpb_feed_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3169,7 +3289,7 @@ func (x *DegradedPolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DegradedPolicy.ProtoReflect.Descriptor instead.
 func (*DegradedPolicy) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{37}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *DegradedPolicy) GetOff() bool {
@@ -3200,6 +3320,13 @@ func (x *DegradedPolicy) GetFailuresOnly() bool {
 	return false
 }
 
+func (x *DegradedPolicy) GetResponses() bool {
+	if x != nil {
+		return x.Responses
+	}
+	return false
+}
+
 // PodPolicy says for which answers a pod is ejected; see table.PodPolicy.
 type PodPolicy struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -3212,7 +3339,7 @@ type PodPolicy struct {
 
 func (x *PodPolicy) Reset() {
 	*x = PodPolicy{}
-	mi := &file_feedpb_feed_proto_msgTypes[38]
+	mi := &file_feedpb_feed_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3224,7 +3351,7 @@ func (x *PodPolicy) String() string {
 func (*PodPolicy) ProtoMessage() {}
 
 func (x *PodPolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[38]
+	mi := &file_feedpb_feed_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3237,7 +3364,7 @@ func (x *PodPolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PodPolicy.ProtoReflect.Descriptor instead.
 func (*PodPolicy) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{38}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *PodPolicy) GetAction() string {
@@ -3276,7 +3403,7 @@ type HTTPPolicy struct {
 
 func (x *HTTPPolicy) Reset() {
 	*x = HTTPPolicy{}
-	mi := &file_feedpb_feed_proto_msgTypes[39]
+	mi := &file_feedpb_feed_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3288,7 +3415,7 @@ func (x *HTTPPolicy) String() string {
 func (*HTTPPolicy) ProtoMessage() {}
 
 func (x *HTTPPolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[39]
+	mi := &file_feedpb_feed_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3301,7 +3428,7 @@ func (x *HTTPPolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HTTPPolicy.ProtoReflect.Descriptor instead.
 func (*HTTPPolicy) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{39}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *HTTPPolicy) GetTimeoutUs() uint64 {
@@ -3339,7 +3466,7 @@ type HTTPRetries struct {
 
 func (x *HTTPRetries) Reset() {
 	*x = HTTPRetries{}
-	mi := &file_feedpb_feed_proto_msgTypes[40]
+	mi := &file_feedpb_feed_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3351,7 +3478,7 @@ func (x *HTTPRetries) String() string {
 func (*HTTPRetries) ProtoMessage() {}
 
 func (x *HTTPRetries) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[40]
+	mi := &file_feedpb_feed_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3364,7 +3491,7 @@ func (x *HTTPRetries) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HTTPRetries.ProtoReflect.Descriptor instead.
 func (*HTTPRetries) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{40}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *HTTPRetries) GetAttempts() uint32 {
@@ -3401,7 +3528,7 @@ type PodRoute struct {
 
 func (x *PodRoute) Reset() {
 	*x = PodRoute{}
-	mi := &file_feedpb_feed_proto_msgTypes[41]
+	mi := &file_feedpb_feed_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3413,7 +3540,7 @@ func (x *PodRoute) String() string {
 func (*PodRoute) ProtoMessage() {}
 
 func (x *PodRoute) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[41]
+	mi := &file_feedpb_feed_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3426,7 +3553,7 @@ func (x *PodRoute) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PodRoute.ProtoReflect.Descriptor instead.
 func (*PodRoute) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{41}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *PodRoute) GetPod() *PodID {
@@ -3453,7 +3580,7 @@ type PodID struct {
 
 func (x *PodID) Reset() {
 	*x = PodID{}
-	mi := &file_feedpb_feed_proto_msgTypes[42]
+	mi := &file_feedpb_feed_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3465,7 +3592,7 @@ func (x *PodID) String() string {
 func (*PodID) ProtoMessage() {}
 
 func (x *PodID) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[42]
+	mi := &file_feedpb_feed_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3478,7 +3605,7 @@ func (x *PodID) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PodID.ProtoReflect.Descriptor instead.
 func (*PodID) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{42}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *PodID) GetCluster() string {
@@ -3505,7 +3632,7 @@ type PodPort struct {
 
 func (x *PodPort) Reset() {
 	*x = PodPort{}
-	mi := &file_feedpb_feed_proto_msgTypes[43]
+	mi := &file_feedpb_feed_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3517,7 +3644,7 @@ func (x *PodPort) String() string {
 func (*PodPort) ProtoMessage() {}
 
 func (x *PodPort) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[43]
+	mi := &file_feedpb_feed_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3530,7 +3657,7 @@ func (x *PodPort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PodPort.ProtoReflect.Descriptor instead.
 func (*PodPort) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{43}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *PodPort) GetPort() *ServicePort {
@@ -3557,7 +3684,7 @@ type Tier struct {
 
 func (x *Tier) Reset() {
 	*x = Tier{}
-	mi := &file_feedpb_feed_proto_msgTypes[44]
+	mi := &file_feedpb_feed_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3569,7 +3696,7 @@ func (x *Tier) String() string {
 func (*Tier) ProtoMessage() {}
 
 func (x *Tier) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[44]
+	mi := &file_feedpb_feed_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3582,7 +3709,7 @@ func (x *Tier) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tier.ProtoReflect.Descriptor instead.
 func (*Tier) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{44}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *Tier) GetRegion() string {
@@ -3614,7 +3741,7 @@ type Target struct {
 
 func (x *Target) Reset() {
 	*x = Target{}
-	mi := &file_feedpb_feed_proto_msgTypes[45]
+	mi := &file_feedpb_feed_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3626,7 +3753,7 @@ func (x *Target) String() string {
 func (*Target) ProtoMessage() {}
 
 func (x *Target) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[45]
+	mi := &file_feedpb_feed_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3639,7 +3766,7 @@ func (x *Target) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Target.ProtoReflect.Descriptor instead.
 func (*Target) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{45}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *Target) GetCluster() string {
@@ -3703,7 +3830,7 @@ type Served struct {
 
 func (x *Served) Reset() {
 	*x = Served{}
-	mi := &file_feedpb_feed_proto_msgTypes[46]
+	mi := &file_feedpb_feed_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3715,7 +3842,7 @@ func (x *Served) String() string {
 func (*Served) ProtoMessage() {}
 
 func (x *Served) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[46]
+	mi := &file_feedpb_feed_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3728,7 +3855,7 @@ func (x *Served) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Served.ProtoReflect.Descriptor instead.
 func (*Served) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{46}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *Served) GetPort() *ServicePort {
@@ -3828,7 +3955,7 @@ type ServedZone struct {
 
 func (x *ServedZone) Reset() {
 	*x = ServedZone{}
-	mi := &file_feedpb_feed_proto_msgTypes[47]
+	mi := &file_feedpb_feed_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3840,7 +3967,7 @@ func (x *ServedZone) String() string {
 func (*ServedZone) ProtoMessage() {}
 
 func (x *ServedZone) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[47]
+	mi := &file_feedpb_feed_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3853,7 +3980,7 @@ func (x *ServedZone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServedZone.ProtoReflect.Descriptor instead.
 func (*ServedZone) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{47}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *ServedZone) GetZone() string {
@@ -3897,7 +4024,7 @@ type HealthCheck struct {
 
 func (x *HealthCheck) Reset() {
 	*x = HealthCheck{}
-	mi := &file_feedpb_feed_proto_msgTypes[48]
+	mi := &file_feedpb_feed_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3909,7 +4036,7 @@ func (x *HealthCheck) String() string {
 func (*HealthCheck) ProtoMessage() {}
 
 func (x *HealthCheck) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[48]
+	mi := &file_feedpb_feed_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3922,7 +4049,7 @@ func (x *HealthCheck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HealthCheck.ProtoReflect.Descriptor instead.
 func (*HealthCheck) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{48}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *HealthCheck) GetProtocol() string {
@@ -3967,7 +4094,7 @@ type CheckResult struct {
 
 func (x *CheckResult) Reset() {
 	*x = CheckResult{}
-	mi := &file_feedpb_feed_proto_msgTypes[49]
+	mi := &file_feedpb_feed_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3979,7 +4106,7 @@ func (x *CheckResult) String() string {
 func (*CheckResult) ProtoMessage() {}
 
 func (x *CheckResult) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[49]
+	mi := &file_feedpb_feed_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3992,7 +4119,7 @@ func (x *CheckResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckResult.ProtoReflect.Descriptor instead.
 func (*CheckResult) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{49}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *CheckResult) GetService() *ServiceName {
@@ -4077,13 +4204,15 @@ type Report struct {
 	Relayed []*RelayedPath `protobuf:"bytes,25,rep,name=relayed,proto3" json:"relayed,omitempty"`
 	// The gateway applies a route's http_rules.
 	RoutesRequests bool `protobuf:"varint,26,opt,name=routes_requests,json=routesRequests,proto3" json:"routes_requests,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The gateway obeys an order's checks, and reports answers.
+	DrillChecks   bool `protobuf:"varint,41,opt,name=drill_checks,json=drillChecks,proto3" json:"drill_checks,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Report) Reset() {
 	*x = Report{}
-	mi := &file_feedpb_feed_proto_msgTypes[50]
+	mi := &file_feedpb_feed_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4095,7 +4224,7 @@ func (x *Report) String() string {
 func (*Report) ProtoMessage() {}
 
 func (x *Report) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[50]
+	mi := &file_feedpb_feed_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4108,7 +4237,7 @@ func (x *Report) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Report.ProtoReflect.Descriptor instead.
 func (*Report) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{50}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *Report) GetInstance() string {
@@ -4328,6 +4457,13 @@ func (x *Report) GetRoutesRequests() bool {
 	return false
 }
 
+func (x *Report) GetDrillChecks() bool {
+	if x != nil {
+		return x.DrillChecks
+	}
+	return false
+}
+
 // RelayedPath is a path that is up, to a gateway of cluster through one of via.
 type RelayedPath struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -4340,7 +4476,7 @@ type RelayedPath struct {
 
 func (x *RelayedPath) Reset() {
 	*x = RelayedPath{}
-	mi := &file_feedpb_feed_proto_msgTypes[51]
+	mi := &file_feedpb_feed_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4352,7 +4488,7 @@ func (x *RelayedPath) String() string {
 func (*RelayedPath) ProtoMessage() {}
 
 func (x *RelayedPath) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[51]
+	mi := &file_feedpb_feed_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4365,7 +4501,7 @@ func (x *RelayedPath) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RelayedPath.ProtoReflect.Descriptor instead.
 func (*RelayedPath) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{51}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *RelayedPath) GetCluster() string {
@@ -4401,7 +4537,7 @@ type DegradedTarget struct {
 
 func (x *DegradedTarget) Reset() {
 	*x = DegradedTarget{}
-	mi := &file_feedpb_feed_proto_msgTypes[52]
+	mi := &file_feedpb_feed_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4413,7 +4549,7 @@ func (x *DegradedTarget) String() string {
 func (*DegradedTarget) ProtoMessage() {}
 
 func (x *DegradedTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[52]
+	mi := &file_feedpb_feed_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4426,7 +4562,7 @@ func (x *DegradedTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DegradedTarget.ProtoReflect.Descriptor instead.
 func (*DegradedTarget) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{52}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *DegradedTarget) GetPort() *ServicePort {
@@ -4471,7 +4607,7 @@ type Degradation struct {
 
 func (x *Degradation) Reset() {
 	*x = Degradation{}
-	mi := &file_feedpb_feed_proto_msgTypes[53]
+	mi := &file_feedpb_feed_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4483,7 +4619,7 @@ func (x *Degradation) String() string {
 func (*Degradation) ProtoMessage() {}
 
 func (x *Degradation) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[53]
+	mi := &file_feedpb_feed_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4496,7 +4632,7 @@ func (x *Degradation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Degradation.ProtoReflect.Descriptor instead.
 func (*Degradation) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{53}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *Degradation) GetSymptom() string {
@@ -4575,7 +4711,7 @@ type Veto struct {
 
 func (x *Veto) Reset() {
 	*x = Veto{}
-	mi := &file_feedpb_feed_proto_msgTypes[54]
+	mi := &file_feedpb_feed_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4587,7 +4723,7 @@ func (x *Veto) String() string {
 func (*Veto) ProtoMessage() {}
 
 func (x *Veto) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[54]
+	mi := &file_feedpb_feed_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4600,7 +4736,7 @@ func (x *Veto) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Veto.ProtoReflect.Descriptor instead.
 func (*Veto) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{54}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *Veto) GetCluster() string {
@@ -4641,7 +4777,7 @@ type Callers struct {
 
 func (x *Callers) Reset() {
 	*x = Callers{}
-	mi := &file_feedpb_feed_proto_msgTypes[55]
+	mi := &file_feedpb_feed_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4653,7 +4789,7 @@ func (x *Callers) String() string {
 func (*Callers) ProtoMessage() {}
 
 func (x *Callers) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[55]
+	mi := &file_feedpb_feed_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4666,7 +4802,7 @@ func (x *Callers) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Callers.ProtoReflect.Descriptor instead.
 func (*Callers) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{55}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *Callers) GetClusters() []string {
@@ -4687,7 +4823,7 @@ type FaultObstacle struct {
 
 func (x *FaultObstacle) Reset() {
 	*x = FaultObstacle{}
-	mi := &file_feedpb_feed_proto_msgTypes[56]
+	mi := &file_feedpb_feed_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4699,7 +4835,7 @@ func (x *FaultObstacle) String() string {
 func (*FaultObstacle) ProtoMessage() {}
 
 func (x *FaultObstacle) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[56]
+	mi := &file_feedpb_feed_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4712,7 +4848,7 @@ func (x *FaultObstacle) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FaultObstacle.ProtoReflect.Descriptor instead.
 func (*FaultObstacle) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{56}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *FaultObstacle) GetKind() string {
@@ -4742,7 +4878,7 @@ type FaultStatus struct {
 
 func (x *FaultStatus) Reset() {
 	*x = FaultStatus{}
-	mi := &file_feedpb_feed_proto_msgTypes[57]
+	mi := &file_feedpb_feed_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4754,7 +4890,7 @@ func (x *FaultStatus) String() string {
 func (*FaultStatus) ProtoMessage() {}
 
 func (x *FaultStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[57]
+	mi := &file_feedpb_feed_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4767,7 +4903,7 @@ func (x *FaultStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FaultStatus.ProtoReflect.Descriptor instead.
 func (*FaultStatus) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{57}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *FaultStatus) GetDrill() string {
@@ -4809,7 +4945,7 @@ type Shares struct {
 
 func (x *Shares) Reset() {
 	*x = Shares{}
-	mi := &file_feedpb_feed_proto_msgTypes[58]
+	mi := &file_feedpb_feed_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4821,7 +4957,7 @@ func (x *Shares) String() string {
 func (*Shares) ProtoMessage() {}
 
 func (x *Shares) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[58]
+	mi := &file_feedpb_feed_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4834,7 +4970,7 @@ func (x *Shares) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Shares.ProtoReflect.Descriptor instead.
 func (*Shares) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{58}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *Shares) GetPort() *ServicePort {
@@ -4876,13 +5012,15 @@ type DrillReading struct {
 	Injected       bool                   `protobuf:"varint,19,opt,name=injected,proto3" json:"injected,omitempty"`
 	Lifted         bool                   `protobuf:"varint,20,opt,name=lifted,proto3" json:"lifted,omitempty"`
 	StallUs        uint64                 `protobuf:"varint,21,opt,name=stall_us,json=stallUs,proto3" json:"stall_us,omitempty"`
+	Answers        []*DrillAnswers        `protobuf:"bytes,22,rep,name=answers,proto3" json:"answers,omitempty"`
+	Checks         []*StandbyCheck        `protobuf:"bytes,23,rep,name=checks,proto3" json:"checks,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
 
 func (x *DrillReading) Reset() {
 	*x = DrillReading{}
-	mi := &file_feedpb_feed_proto_msgTypes[59]
+	mi := &file_feedpb_feed_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4894,7 +5032,7 @@ func (x *DrillReading) String() string {
 func (*DrillReading) ProtoMessage() {}
 
 func (x *DrillReading) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[59]
+	mi := &file_feedpb_feed_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4907,7 +5045,7 @@ func (x *DrillReading) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrillReading.ProtoReflect.Descriptor instead.
 func (*DrillReading) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{59}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *DrillReading) GetDrill() string {
@@ -5057,6 +5195,215 @@ func (x *DrillReading) GetStallUs() uint64 {
 	return 0
 }
 
+func (x *DrillReading) GetAnswers() []*DrillAnswers {
+	if x != nil {
+		return x.Answers
+	}
+	return nil
+}
+
+func (x *DrillReading) GetChecks() []*StandbyCheck {
+	if x != nil {
+		return x.Checks
+	}
+	return nil
+}
+
+// DrillAnswers is what real callers have got from one cluster in one phase; see federation.DrillAnswers.
+type DrillAnswers struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Cluster string                 `protobuf:"bytes,1,opt,name=cluster,proto3" json:"cluster,omitempty"`
+	Phase   string                 `protobuf:"bytes,2,opt,name=phase,proto3" json:"phase,omitempty"`
+	Standby bool                   `protobuf:"varint,3,opt,name=standby,proto3" json:"standby,omitempty"`
+	// By federation.AnswerClass.
+	Counts        []uint32 `protobuf:"varint,4,rep,packed,name=counts,proto3" json:"counts,omitempty"`
+	Late          uint32   `protobuf:"varint,5,opt,name=late,proto3" json:"late,omitempty"`
+	Hung          bool     `protobuf:"varint,6,opt,name=hung,proto3" json:"hung,omitempty"`
+	P50Us         uint64   `protobuf:"varint,7,opt,name=p50_us,json=p50Us,proto3" json:"p50_us,omitempty"`
+	P99Us         uint64   `protobuf:"varint,8,opt,name=p99_us,json=p99Us,proto3" json:"p99_us,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DrillAnswers) Reset() {
+	*x = DrillAnswers{}
+	mi := &file_feedpb_feed_proto_msgTypes[61]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DrillAnswers) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DrillAnswers) ProtoMessage() {}
+
+func (x *DrillAnswers) ProtoReflect() protoreflect.Message {
+	mi := &file_feedpb_feed_proto_msgTypes[61]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DrillAnswers.ProtoReflect.Descriptor instead.
+func (*DrillAnswers) Descriptor() ([]byte, []int) {
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{61}
+}
+
+func (x *DrillAnswers) GetCluster() string {
+	if x != nil {
+		return x.Cluster
+	}
+	return ""
+}
+
+func (x *DrillAnswers) GetPhase() string {
+	if x != nil {
+		return x.Phase
+	}
+	return ""
+}
+
+func (x *DrillAnswers) GetStandby() bool {
+	if x != nil {
+		return x.Standby
+	}
+	return false
+}
+
+func (x *DrillAnswers) GetCounts() []uint32 {
+	if x != nil {
+		return x.Counts
+	}
+	return nil
+}
+
+func (x *DrillAnswers) GetLate() uint32 {
+	if x != nil {
+		return x.Late
+	}
+	return 0
+}
+
+func (x *DrillAnswers) GetHung() bool {
+	if x != nil {
+		return x.Hung
+	}
+	return false
+}
+
+func (x *DrillAnswers) GetP50Us() uint64 {
+	if x != nil {
+		return x.P50Us
+	}
+	return 0
+}
+
+func (x *DrillAnswers) GetP99Us() uint64 {
+	if x != nil {
+		return x.P99Us
+	}
+	return 0
+}
+
+// StandbyCheck is what one standby has made of a port's checks; see federation.StandbyCheck.
+type StandbyCheck struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Cluster       string                 `protobuf:"bytes,1,opt,name=cluster,proto3" json:"cluster,omitempty"`
+	Check         string                 `protobuf:"bytes,2,opt,name=check,proto3" json:"check,omitempty"`
+	Probe         bool                   `protobuf:"varint,3,opt,name=probe,proto3" json:"probe,omitempty"`
+	Sent          uint32                 `protobuf:"varint,4,opt,name=sent,proto3" json:"sent,omitempty"`
+	Failed        uint32                 `protobuf:"varint,5,opt,name=failed,proto3" json:"failed,omitempty"`
+	Finding       string                 `protobuf:"bytes,6,opt,name=finding,proto3" json:"finding,omitempty"`
+	Pending       bool                   `protobuf:"varint,7,opt,name=pending,proto3" json:"pending,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StandbyCheck) Reset() {
+	*x = StandbyCheck{}
+	mi := &file_feedpb_feed_proto_msgTypes[62]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StandbyCheck) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StandbyCheck) ProtoMessage() {}
+
+func (x *StandbyCheck) ProtoReflect() protoreflect.Message {
+	mi := &file_feedpb_feed_proto_msgTypes[62]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StandbyCheck.ProtoReflect.Descriptor instead.
+func (*StandbyCheck) Descriptor() ([]byte, []int) {
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{62}
+}
+
+func (x *StandbyCheck) GetCluster() string {
+	if x != nil {
+		return x.Cluster
+	}
+	return ""
+}
+
+func (x *StandbyCheck) GetCheck() string {
+	if x != nil {
+		return x.Check
+	}
+	return ""
+}
+
+func (x *StandbyCheck) GetProbe() bool {
+	if x != nil {
+		return x.Probe
+	}
+	return false
+}
+
+func (x *StandbyCheck) GetSent() uint32 {
+	if x != nil {
+		return x.Sent
+	}
+	return 0
+}
+
+func (x *StandbyCheck) GetFailed() uint32 {
+	if x != nil {
+		return x.Failed
+	}
+	return 0
+}
+
+func (x *StandbyCheck) GetFinding() string {
+	if x != nil {
+		return x.Finding
+	}
+	return ""
+}
+
+func (x *StandbyCheck) GetPending() bool {
+	if x != nil {
+		return x.Pending
+	}
+	return false
+}
+
 // Calls leaves out the ports that nobody called.
 type Calls struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -5068,7 +5415,7 @@ type Calls struct {
 
 func (x *Calls) Reset() {
 	*x = Calls{}
-	mi := &file_feedpb_feed_proto_msgTypes[60]
+	mi := &file_feedpb_feed_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5080,7 +5427,7 @@ func (x *Calls) String() string {
 func (*Calls) ProtoMessage() {}
 
 func (x *Calls) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[60]
+	mi := &file_feedpb_feed_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5093,7 +5440,7 @@ func (x *Calls) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Calls.ProtoReflect.Descriptor instead.
 func (*Calls) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{60}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *Calls) GetPorts() []*PortCalls {
@@ -5119,14 +5466,18 @@ type PortCalls struct {
 	// How long acceptance took, p99; 0 while nothing was accepted.
 	SlowestUs uint64 `protobuf:"varint,4,opt,name=slowest_us,json=slowestUs,proto3" json:"slowest_us,omitempty"`
 	// How many acceptances took longer than the route promises.
-	Late          uint32 `protobuf:"varint,5,opt,name=late,proto3" json:"late,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Late uint32 `protobuf:"varint,5,opt,name=late,proto3" json:"late,omitempty"`
+	// The same for the heads of HTTP responses, where the route promises a latency.
+	Responses         uint32 `protobuf:"varint,6,opt,name=responses,proto3" json:"responses,omitempty"`
+	LateResponses     uint32 `protobuf:"varint,7,opt,name=late_responses,json=lateResponses,proto3" json:"late_responses,omitempty"`
+	SlowestResponseUs uint64 `protobuf:"varint,8,opt,name=slowest_response_us,json=slowestResponseUs,proto3" json:"slowest_response_us,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *PortCalls) Reset() {
 	*x = PortCalls{}
-	mi := &file_feedpb_feed_proto_msgTypes[61]
+	mi := &file_feedpb_feed_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5138,7 +5489,7 @@ func (x *PortCalls) String() string {
 func (*PortCalls) ProtoMessage() {}
 
 func (x *PortCalls) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[61]
+	mi := &file_feedpb_feed_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5151,7 +5502,7 @@ func (x *PortCalls) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PortCalls.ProtoReflect.Descriptor instead.
 func (*PortCalls) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{61}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *PortCalls) GetPort() *ServicePort {
@@ -5189,6 +5540,27 @@ func (x *PortCalls) GetLate() uint32 {
 	return 0
 }
 
+func (x *PortCalls) GetResponses() uint32 {
+	if x != nil {
+		return x.Responses
+	}
+	return 0
+}
+
+func (x *PortCalls) GetLateResponses() uint32 {
+	if x != nil {
+		return x.LateResponses
+	}
+	return 0
+}
+
+func (x *PortCalls) GetSlowestResponseUs() uint64 {
+	if x != nil {
+		return x.SlowestResponseUs
+	}
+	return 0
+}
+
 // Uses leaves out the ports at which nothing goes on.
 type Uses struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -5200,7 +5572,7 @@ type Uses struct {
 
 func (x *Uses) Reset() {
 	*x = Uses{}
-	mi := &file_feedpb_feed_proto_msgTypes[62]
+	mi := &file_feedpb_feed_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5212,7 +5584,7 @@ func (x *Uses) String() string {
 func (*Uses) ProtoMessage() {}
 
 func (x *Uses) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[62]
+	mi := &file_feedpb_feed_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5225,7 +5597,7 @@ func (x *Uses) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Uses.ProtoReflect.Descriptor instead.
 func (*Uses) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{62}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *Uses) GetPorts() []*PortUse {
@@ -5255,7 +5627,7 @@ type PortUse struct {
 
 func (x *PortUse) Reset() {
 	*x = PortUse{}
-	mi := &file_feedpb_feed_proto_msgTypes[63]
+	mi := &file_feedpb_feed_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5267,7 +5639,7 @@ func (x *PortUse) String() string {
 func (*PortUse) ProtoMessage() {}
 
 func (x *PortUse) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[63]
+	mi := &file_feedpb_feed_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5280,7 +5652,7 @@ func (x *PortUse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PortUse.ProtoReflect.Descriptor instead.
 func (*PortUse) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{63}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *PortUse) GetPort() *ServicePort {
@@ -5334,7 +5706,7 @@ type Path struct {
 
 func (x *Path) Reset() {
 	*x = Path{}
-	mi := &file_feedpb_feed_proto_msgTypes[64]
+	mi := &file_feedpb_feed_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5346,7 +5718,7 @@ func (x *Path) String() string {
 func (*Path) ProtoMessage() {}
 
 func (x *Path) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[64]
+	mi := &file_feedpb_feed_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5359,7 +5731,7 @@ func (x *Path) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Path.ProtoReflect.Descriptor instead.
 func (*Path) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{64}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *Path) GetCluster() string {
@@ -5463,7 +5835,7 @@ type FailedPort struct {
 
 func (x *FailedPort) Reset() {
 	*x = FailedPort{}
-	mi := &file_feedpb_feed_proto_msgTypes[65]
+	mi := &file_feedpb_feed_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5475,7 +5847,7 @@ func (x *FailedPort) String() string {
 func (*FailedPort) ProtoMessage() {}
 
 func (x *FailedPort) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[65]
+	mi := &file_feedpb_feed_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5488,7 +5860,7 @@ func (x *FailedPort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FailedPort.ProtoReflect.Descriptor instead.
 func (*FailedPort) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{65}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *FailedPort) GetPort() *ServicePort {
@@ -5515,7 +5887,7 @@ type Requests struct {
 
 func (x *Requests) Reset() {
 	*x = Requests{}
-	mi := &file_feedpb_feed_proto_msgTypes[66]
+	mi := &file_feedpb_feed_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5527,7 +5899,7 @@ func (x *Requests) String() string {
 func (*Requests) ProtoMessage() {}
 
 func (x *Requests) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[66]
+	mi := &file_feedpb_feed_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5540,7 +5912,7 @@ func (x *Requests) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Requests.ProtoReflect.Descriptor instead.
 func (*Requests) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{66}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *Requests) GetPorts() []*PortRequests {
@@ -5560,7 +5932,7 @@ type PortRequests struct {
 
 func (x *PortRequests) Reset() {
 	*x = PortRequests{}
-	mi := &file_feedpb_feed_proto_msgTypes[67]
+	mi := &file_feedpb_feed_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5572,7 +5944,7 @@ func (x *PortRequests) String() string {
 func (*PortRequests) ProtoMessage() {}
 
 func (x *PortRequests) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[67]
+	mi := &file_feedpb_feed_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5585,7 +5957,7 @@ func (x *PortRequests) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PortRequests.ProtoReflect.Descriptor instead.
 func (*PortRequests) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{67}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *PortRequests) GetPort() *ServicePort {
@@ -5620,7 +5992,7 @@ type TargetRequests struct {
 
 func (x *TargetRequests) Reset() {
 	*x = TargetRequests{}
-	mi := &file_feedpb_feed_proto_msgTypes[68]
+	mi := &file_feedpb_feed_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5632,7 +6004,7 @@ func (x *TargetRequests) String() string {
 func (*TargetRequests) ProtoMessage() {}
 
 func (x *TargetRequests) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[68]
+	mi := &file_feedpb_feed_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5645,7 +6017,7 @@ func (x *TargetRequests) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TargetRequests.ProtoReflect.Descriptor instead.
 func (*TargetRequests) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{68}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *TargetRequests) GetCluster() string {
@@ -5730,7 +6102,7 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\x06active\x18\x04 \x01(\tR\x06active\x12\x19\n" +
 	"\blease_ms\x18\x05 \x01(\x04R\aleaseMs\">\n" +
 	"\x06Orders\x124\n" +
-	"\x06orders\x18\x01 \x03(\v2\x1c.causeway.routefeed.v1.OrderR\x06orders\"\xdb\x02\n" +
+	"\x06orders\x18\x01 \x03(\v2\x1c.causeway.routefeed.v1.OrderR\x06orders\"\xbf\x03\n" +
 	"\x05Order\x12\x14\n" +
 	"\x05drill\x18\x01 \x01(\tR\x05drill\x12\x10\n" +
 	"\x03run\x18\x02 \x01(\tR\x03run\x12\x16\n" +
@@ -5746,7 +6118,18 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	" \x01(\x04R\bjitterUs\x12.\n" +
 	"\x04cuts\x18\v \x03(\v2\x1a.causeway.routefeed.v1.CutR\x04cuts\x12\x17\n" +
 	"\aslow_us\x18\f \x01(\x04R\x06slowUs\x12\x17\n" +
-	"\aat_pods\x18\r \x01(\bR\x06atPods\"\x97\x01\n" +
+	"\aat_pods\x18\r \x01(\bR\x06atPods\x12%\n" +
+	"\x0echeck_standbys\x18\x0e \x01(\bR\rcheckStandbys\x12;\n" +
+	"\x06checks\x18\x0f \x03(\v2#.causeway.routefeed.v1.OrderedCheckR\x06checks\"\xa1\x02\n" +
+	"\fOrderedCheck\x126\n" +
+	"\x04port\x18\x01 \x01(\v2\".causeway.routefeed.v1.ServicePortR\x04port\x12\x1a\n" +
+	"\bclusters\x18\x02 \x03(\tR\bclusters\x12:\n" +
+	"\x06health\x18\x03 \x01(\v2\".causeway.routefeed.v1.HealthCheckR\x06health\x12\x16\n" +
+	"\x06method\x18\x04 \x01(\tR\x06method\x12\x12\n" +
+	"\x04path\x18\x05 \x01(\tR\x04path\x12\x16\n" +
+	"\x06status\x18\x06 \x01(\rR\x06status\x12\x1a\n" +
+	"\bcontains\x18\a \x01(\tR\bcontains\x12!\n" +
+	"\fgrpc_service\x18\b \x01(\tR\vgrpcService\"\x97\x01\n" +
 	"\x03Cut\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12\x18\n" +
 	"\agateway\x18\x02 \x01(\tR\agateway\x12\x10\n" +
@@ -5973,12 +6356,13 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"HTTPMirror\x126\n" +
 	"\x04port\x18\x01 \x01(\v2\".causeway.routefeed.v1.ServicePortR\x04port\x12\x1c\n" +
 	"\tnumerator\x18\x02 \x01(\rR\tnumerator\x12 \n" +
-	"\vdenominator\x18\x03 \x01(\rR\vdenominator\"\x98\x01\n" +
+	"\vdenominator\x18\x03 \x01(\rR\vdenominator\"\xb6\x01\n" +
 	"\x0eDegradedPolicy\x12\x10\n" +
 	"\x03off\x18\x01 \x01(\bR\x03off\x12)\n" +
 	"\x10availability_ppm\x18\x02 \x01(\rR\x0favailabilityPpm\x12$\n" +
 	"\x0elatency_p99_us\x18\x03 \x01(\x04R\flatencyP99Us\x12#\n" +
-	"\rfailures_only\x18\x04 \x01(\bR\ffailuresOnly\"n\n" +
+	"\rfailures_only\x18\x04 \x01(\bR\ffailuresOnly\x12\x1c\n" +
+	"\tresponses\x18\x05 \x01(\bR\tresponses\"n\n" +
 	"\tPodPolicy\x12\x16\n" +
 	"\x06action\x18\x01 \x01(\tR\x06action\x12$\n" +
 	"\x0elatency_p99_us\x18\x02 \x01(\x04R\flatencyP99Us\x12#\n" +
@@ -6047,7 +6431,7 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\achecked\x18\x02 \x01(\rR\achecked\x12\x18\n" +
 	"\afailing\x18\x03 \x01(\rR\afailing\x12\x14\n" +
 	"\x05cause\x18\x04 \x01(\tR\x05cause\x12'\n" +
-	"\x0fdrained_passing\x18\x05 \x01(\rR\x0edrainedPassing\"\xc0\f\n" +
+	"\x0fdrained_passing\x18\x05 \x01(\rR\x0edrainedPassing\"\xe3\f\n" +
 	"\x06Report\x12\x1a\n" +
 	"\binstance\x18\x01 \x01(\tR\binstance\x12\x1c\n" +
 	"\tadvertise\x18\x02 \x01(\tR\tadvertise\x12\x14\n" +
@@ -6083,7 +6467,8 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"pod_faults\x18( \x01(\bR\tpodFaults\x12A\n" +
 	"\bdegraded\x18\x18 \x03(\v2%.causeway.routefeed.v1.DegradedTargetR\bdegraded\x12<\n" +
 	"\arelayed\x18\x19 \x03(\v2\".causeway.routefeed.v1.RelayedPathR\arelayed\x12'\n" +
-	"\x0froutes_requests\x18\x1a \x01(\bR\x0eroutesRequests\x1a>\n" +
+	"\x0froutes_requests\x18\x1a \x01(\bR\x0eroutesRequests\x12!\n" +
+	"\fdrill_checks\x18) \x01(\bR\vdrillChecks\x1a>\n" +
 	"\x10TrustErrorsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"P\n" +
@@ -6126,7 +6511,7 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\bclusters\x18\x02 \x03(\v2+.causeway.routefeed.v1.Shares.ClustersEntryR\bclusters\x1a;\n" +
 	"\rClustersEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"\xec\x04\n" +
+	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"\xe8\x05\n" +
 	"\fDrillReading\x12\x14\n" +
 	"\x05drill\x18\x01 \x01(\tR\x05drill\x12\x10\n" +
 	"\x03run\x18\x02 \x01(\tR\x03run\x126\n" +
@@ -6153,17 +6538,39 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\x06during\x18\x12 \x03(\rR\x06during\x12\x1a\n" +
 	"\binjected\x18\x13 \x01(\bR\binjected\x12\x16\n" +
 	"\x06lifted\x18\x14 \x01(\bR\x06lifted\x12\x19\n" +
-	"\bstall_us\x18\x15 \x01(\x04R\astallUs\"~\n" +
+	"\bstall_us\x18\x15 \x01(\x04R\astallUs\x12=\n" +
+	"\aanswers\x18\x16 \x03(\v2#.causeway.routefeed.v1.DrillAnswersR\aanswers\x12;\n" +
+	"\x06checks\x18\x17 \x03(\v2#.causeway.routefeed.v1.StandbyCheckR\x06checks\"\xc6\x01\n" +
+	"\fDrillAnswers\x12\x18\n" +
+	"\acluster\x18\x01 \x01(\tR\acluster\x12\x14\n" +
+	"\x05phase\x18\x02 \x01(\tR\x05phase\x12\x18\n" +
+	"\astandby\x18\x03 \x01(\bR\astandby\x12\x16\n" +
+	"\x06counts\x18\x04 \x03(\rR\x06counts\x12\x12\n" +
+	"\x04late\x18\x05 \x01(\rR\x04late\x12\x12\n" +
+	"\x04hung\x18\x06 \x01(\bR\x04hung\x12\x15\n" +
+	"\x06p50_us\x18\a \x01(\x04R\x05p50Us\x12\x15\n" +
+	"\x06p99_us\x18\b \x01(\x04R\x05p99Us\"\xb4\x01\n" +
+	"\fStandbyCheck\x12\x18\n" +
+	"\acluster\x18\x01 \x01(\tR\acluster\x12\x14\n" +
+	"\x05check\x18\x02 \x01(\tR\x05check\x12\x14\n" +
+	"\x05probe\x18\x03 \x01(\bR\x05probe\x12\x12\n" +
+	"\x04sent\x18\x04 \x01(\rR\x04sent\x12\x16\n" +
+	"\x06failed\x18\x05 \x01(\rR\x06failed\x12\x18\n" +
+	"\afinding\x18\x06 \x01(\tR\afinding\x12\x18\n" +
+	"\apending\x18\a \x01(\bR\apending\"~\n" +
 	"\x05Calls\x126\n" +
 	"\x05ports\x18\x01 \x03(\v2 .causeway.routefeed.v1.PortCallsR\x05ports\x12=\n" +
-	"\tudp_ports\x18\x02 \x03(\v2 .causeway.routefeed.v1.PortCallsR\budpPorts\"\xaa\x01\n" +
+	"\tudp_ports\x18\x02 \x03(\v2 .causeway.routefeed.v1.PortCallsR\budpPorts\"\x9f\x02\n" +
 	"\tPortCalls\x126\n" +
 	"\x04port\x18\x01 \x01(\v2\".causeway.routefeed.v1.ServicePortR\x04port\x12\x1a\n" +
 	"\boutcomes\x18\x02 \x01(\rR\boutcomes\x12\x16\n" +
 	"\x06failed\x18\x03 \x01(\rR\x06failed\x12\x1d\n" +
 	"\n" +
 	"slowest_us\x18\x04 \x01(\x04R\tslowestUs\x12\x12\n" +
-	"\x04late\x18\x05 \x01(\rR\x04late\"y\n" +
+	"\x04late\x18\x05 \x01(\rR\x04late\x12\x1c\n" +
+	"\tresponses\x18\x06 \x01(\rR\tresponses\x12%\n" +
+	"\x0elate_responses\x18\a \x01(\rR\rlateResponses\x12.\n" +
+	"\x13slowest_response_us\x18\b \x01(\x04R\x11slowestResponseUs\"y\n" +
 	"\x04Uses\x124\n" +
 	"\x05ports\x18\x01 \x03(\v2\x1e.causeway.routefeed.v1.PortUseR\x05ports\x12;\n" +
 	"\tudp_ports\x18\x02 \x03(\v2\x1e.causeway.routefeed.v1.PortUseR\budpPorts\"\x8c\x01\n" +
@@ -6220,7 +6627,7 @@ func file_feedpb_feed_proto_rawDescGZIP() []byte {
 	return file_feedpb_feed_proto_rawDescData
 }
 
-var file_feedpb_feed_proto_msgTypes = make([]protoimpl.MessageInfo, 76)
+var file_feedpb_feed_proto_msgTypes = make([]protoimpl.MessageInfo, 79)
 var file_feedpb_feed_proto_goTypes = []any{
 	(*GatewayMessage)(nil),  // 0: causeway.routefeed.v1.GatewayMessage
 	(*OperatorMessage)(nil), // 1: causeway.routefeed.v1.OperatorMessage
@@ -6231,215 +6638,223 @@ var file_feedpb_feed_proto_goTypes = []any{
 	(*Fence)(nil),           // 6: causeway.routefeed.v1.Fence
 	(*Orders)(nil),          // 7: causeway.routefeed.v1.Orders
 	(*Order)(nil),           // 8: causeway.routefeed.v1.Order
-	(*Cut)(nil),             // 9: causeway.routefeed.v1.Cut
-	(*TableVersion)(nil),    // 10: causeway.routefeed.v1.TableVersion
-	(*Table)(nil),           // 11: causeway.routefeed.v1.Table
-	(*Replica)(nil),         // 12: causeway.routefeed.v1.Replica
-	(*ServiceHealth)(nil),   // 13: causeway.routefeed.v1.ServiceHealth
-	(*Delta)(nil),           // 14: causeway.routefeed.v1.Delta
-	(*ServiceName)(nil),     // 15: causeway.routefeed.v1.ServiceName
-	(*Access)(nil),          // 16: causeway.routefeed.v1.Access
-	(*AccessPolicy)(nil),    // 17: causeway.routefeed.v1.AccessPolicy
-	(*AccessRule)(nil),      // 18: causeway.routefeed.v1.AccessRule
-	(*AccessCaller)(nil),    // 19: causeway.routefeed.v1.AccessCaller
-	(*ServicePort)(nil),     // 20: causeway.routefeed.v1.ServicePort
-	(*GatewayAddress)(nil),  // 21: causeway.routefeed.v1.GatewayAddress
-	(*Peer)(nil),            // 22: causeway.routefeed.v1.Peer
-	(*Place)(nil),           // 23: causeway.routefeed.v1.Place
-	(*Residency)(nil),       // 24: causeway.routefeed.v1.Residency
-	(*Operator)(nil),        // 25: causeway.routefeed.v1.Operator
-	(*Route)(nil),           // 26: causeway.routefeed.v1.Route
-	(*HTTPRule)(nil),        // 27: causeway.routefeed.v1.HTTPRule
-	(*HTTPMatch)(nil),       // 28: causeway.routefeed.v1.HTTPMatch
-	(*TextMatch)(nil),       // 29: causeway.routefeed.v1.TextMatch
-	(*HTTPBackend)(nil),     // 30: causeway.routefeed.v1.HTTPBackend
-	(*HTTPFilters)(nil),     // 31: causeway.routefeed.v1.HTTPFilters
-	(*HeaderChanges)(nil),   // 32: causeway.routefeed.v1.HeaderChanges
-	(*HeaderField)(nil),     // 33: causeway.routefeed.v1.HeaderField
-	(*HTTPRedirect)(nil),    // 34: causeway.routefeed.v1.HTTPRedirect
-	(*URLChange)(nil),       // 35: causeway.routefeed.v1.URLChange
-	(*HTTPMirror)(nil),      // 36: causeway.routefeed.v1.HTTPMirror
-	(*DegradedPolicy)(nil),  // 37: causeway.routefeed.v1.DegradedPolicy
-	(*PodPolicy)(nil),       // 38: causeway.routefeed.v1.PodPolicy
-	(*HTTPPolicy)(nil),      // 39: causeway.routefeed.v1.HTTPPolicy
-	(*HTTPRetries)(nil),     // 40: causeway.routefeed.v1.HTTPRetries
-	(*PodRoute)(nil),        // 41: causeway.routefeed.v1.PodRoute
-	(*PodID)(nil),           // 42: causeway.routefeed.v1.PodID
-	(*PodPort)(nil),         // 43: causeway.routefeed.v1.PodPort
-	(*Tier)(nil),            // 44: causeway.routefeed.v1.Tier
-	(*Target)(nil),          // 45: causeway.routefeed.v1.Target
-	(*Served)(nil),          // 46: causeway.routefeed.v1.Served
-	(*ServedZone)(nil),      // 47: causeway.routefeed.v1.ServedZone
-	(*HealthCheck)(nil),     // 48: causeway.routefeed.v1.HealthCheck
-	(*CheckResult)(nil),     // 49: causeway.routefeed.v1.CheckResult
-	(*Report)(nil),          // 50: causeway.routefeed.v1.Report
-	(*RelayedPath)(nil),     // 51: causeway.routefeed.v1.RelayedPath
-	(*DegradedTarget)(nil),  // 52: causeway.routefeed.v1.DegradedTarget
-	(*Degradation)(nil),     // 53: causeway.routefeed.v1.Degradation
-	(*Veto)(nil),            // 54: causeway.routefeed.v1.Veto
-	(*Callers)(nil),         // 55: causeway.routefeed.v1.Callers
-	(*FaultObstacle)(nil),   // 56: causeway.routefeed.v1.FaultObstacle
-	(*FaultStatus)(nil),     // 57: causeway.routefeed.v1.FaultStatus
-	(*Shares)(nil),          // 58: causeway.routefeed.v1.Shares
-	(*DrillReading)(nil),    // 59: causeway.routefeed.v1.DrillReading
-	(*Calls)(nil),           // 60: causeway.routefeed.v1.Calls
-	(*PortCalls)(nil),       // 61: causeway.routefeed.v1.PortCalls
-	(*Uses)(nil),            // 62: causeway.routefeed.v1.Uses
-	(*PortUse)(nil),         // 63: causeway.routefeed.v1.PortUse
-	(*Path)(nil),            // 64: causeway.routefeed.v1.Path
-	(*FailedPort)(nil),      // 65: causeway.routefeed.v1.FailedPort
-	(*Requests)(nil),        // 66: causeway.routefeed.v1.Requests
-	(*PortRequests)(nil),    // 67: causeway.routefeed.v1.PortRequests
-	(*TargetRequests)(nil),  // 68: causeway.routefeed.v1.TargetRequests
-	nil,                     // 69: causeway.routefeed.v1.Table.BundlesEntry
-	nil,                     // 70: causeway.routefeed.v1.Table.ReplicasEntry
-	nil,                     // 71: causeway.routefeed.v1.Delta.BundlesEntry
-	nil,                     // 72: causeway.routefeed.v1.Delta.ReplicasEntry
-	nil,                     // 73: causeway.routefeed.v1.Served.PodsEntry
-	nil,                     // 74: causeway.routefeed.v1.Report.TrustErrorsEntry
-	nil,                     // 75: causeway.routefeed.v1.Shares.ClustersEntry
+	(*OrderedCheck)(nil),    // 9: causeway.routefeed.v1.OrderedCheck
+	(*Cut)(nil),             // 10: causeway.routefeed.v1.Cut
+	(*TableVersion)(nil),    // 11: causeway.routefeed.v1.TableVersion
+	(*Table)(nil),           // 12: causeway.routefeed.v1.Table
+	(*Replica)(nil),         // 13: causeway.routefeed.v1.Replica
+	(*ServiceHealth)(nil),   // 14: causeway.routefeed.v1.ServiceHealth
+	(*Delta)(nil),           // 15: causeway.routefeed.v1.Delta
+	(*ServiceName)(nil),     // 16: causeway.routefeed.v1.ServiceName
+	(*Access)(nil),          // 17: causeway.routefeed.v1.Access
+	(*AccessPolicy)(nil),    // 18: causeway.routefeed.v1.AccessPolicy
+	(*AccessRule)(nil),      // 19: causeway.routefeed.v1.AccessRule
+	(*AccessCaller)(nil),    // 20: causeway.routefeed.v1.AccessCaller
+	(*ServicePort)(nil),     // 21: causeway.routefeed.v1.ServicePort
+	(*GatewayAddress)(nil),  // 22: causeway.routefeed.v1.GatewayAddress
+	(*Peer)(nil),            // 23: causeway.routefeed.v1.Peer
+	(*Place)(nil),           // 24: causeway.routefeed.v1.Place
+	(*Residency)(nil),       // 25: causeway.routefeed.v1.Residency
+	(*Operator)(nil),        // 26: causeway.routefeed.v1.Operator
+	(*Route)(nil),           // 27: causeway.routefeed.v1.Route
+	(*HTTPRule)(nil),        // 28: causeway.routefeed.v1.HTTPRule
+	(*HTTPMatch)(nil),       // 29: causeway.routefeed.v1.HTTPMatch
+	(*TextMatch)(nil),       // 30: causeway.routefeed.v1.TextMatch
+	(*HTTPBackend)(nil),     // 31: causeway.routefeed.v1.HTTPBackend
+	(*HTTPFilters)(nil),     // 32: causeway.routefeed.v1.HTTPFilters
+	(*HeaderChanges)(nil),   // 33: causeway.routefeed.v1.HeaderChanges
+	(*HeaderField)(nil),     // 34: causeway.routefeed.v1.HeaderField
+	(*HTTPRedirect)(nil),    // 35: causeway.routefeed.v1.HTTPRedirect
+	(*URLChange)(nil),       // 36: causeway.routefeed.v1.URLChange
+	(*HTTPMirror)(nil),      // 37: causeway.routefeed.v1.HTTPMirror
+	(*DegradedPolicy)(nil),  // 38: causeway.routefeed.v1.DegradedPolicy
+	(*PodPolicy)(nil),       // 39: causeway.routefeed.v1.PodPolicy
+	(*HTTPPolicy)(nil),      // 40: causeway.routefeed.v1.HTTPPolicy
+	(*HTTPRetries)(nil),     // 41: causeway.routefeed.v1.HTTPRetries
+	(*PodRoute)(nil),        // 42: causeway.routefeed.v1.PodRoute
+	(*PodID)(nil),           // 43: causeway.routefeed.v1.PodID
+	(*PodPort)(nil),         // 44: causeway.routefeed.v1.PodPort
+	(*Tier)(nil),            // 45: causeway.routefeed.v1.Tier
+	(*Target)(nil),          // 46: causeway.routefeed.v1.Target
+	(*Served)(nil),          // 47: causeway.routefeed.v1.Served
+	(*ServedZone)(nil),      // 48: causeway.routefeed.v1.ServedZone
+	(*HealthCheck)(nil),     // 49: causeway.routefeed.v1.HealthCheck
+	(*CheckResult)(nil),     // 50: causeway.routefeed.v1.CheckResult
+	(*Report)(nil),          // 51: causeway.routefeed.v1.Report
+	(*RelayedPath)(nil),     // 52: causeway.routefeed.v1.RelayedPath
+	(*DegradedTarget)(nil),  // 53: causeway.routefeed.v1.DegradedTarget
+	(*Degradation)(nil),     // 54: causeway.routefeed.v1.Degradation
+	(*Veto)(nil),            // 55: causeway.routefeed.v1.Veto
+	(*Callers)(nil),         // 56: causeway.routefeed.v1.Callers
+	(*FaultObstacle)(nil),   // 57: causeway.routefeed.v1.FaultObstacle
+	(*FaultStatus)(nil),     // 58: causeway.routefeed.v1.FaultStatus
+	(*Shares)(nil),          // 59: causeway.routefeed.v1.Shares
+	(*DrillReading)(nil),    // 60: causeway.routefeed.v1.DrillReading
+	(*DrillAnswers)(nil),    // 61: causeway.routefeed.v1.DrillAnswers
+	(*StandbyCheck)(nil),    // 62: causeway.routefeed.v1.StandbyCheck
+	(*Calls)(nil),           // 63: causeway.routefeed.v1.Calls
+	(*PortCalls)(nil),       // 64: causeway.routefeed.v1.PortCalls
+	(*Uses)(nil),            // 65: causeway.routefeed.v1.Uses
+	(*PortUse)(nil),         // 66: causeway.routefeed.v1.PortUse
+	(*Path)(nil),            // 67: causeway.routefeed.v1.Path
+	(*FailedPort)(nil),      // 68: causeway.routefeed.v1.FailedPort
+	(*Requests)(nil),        // 69: causeway.routefeed.v1.Requests
+	(*PortRequests)(nil),    // 70: causeway.routefeed.v1.PortRequests
+	(*TargetRequests)(nil),  // 71: causeway.routefeed.v1.TargetRequests
+	nil,                     // 72: causeway.routefeed.v1.Table.BundlesEntry
+	nil,                     // 73: causeway.routefeed.v1.Table.ReplicasEntry
+	nil,                     // 74: causeway.routefeed.v1.Delta.BundlesEntry
+	nil,                     // 75: causeway.routefeed.v1.Delta.ReplicasEntry
+	nil,                     // 76: causeway.routefeed.v1.Served.PodsEntry
+	nil,                     // 77: causeway.routefeed.v1.Report.TrustErrorsEntry
+	nil,                     // 78: causeway.routefeed.v1.Shares.ClustersEntry
 }
 var file_feedpb_feed_proto_depIdxs = []int32{
-	50,  // 0: causeway.routefeed.v1.GatewayMessage.report:type_name -> causeway.routefeed.v1.Report
+	51,  // 0: causeway.routefeed.v1.GatewayMessage.report:type_name -> causeway.routefeed.v1.Report
 	2,   // 1: causeway.routefeed.v1.GatewayMessage.counts:type_name -> causeway.routefeed.v1.Counts
-	11,  // 2: causeway.routefeed.v1.OperatorMessage.full:type_name -> causeway.routefeed.v1.Table
-	14,  // 3: causeway.routefeed.v1.OperatorMessage.delta:type_name -> causeway.routefeed.v1.Delta
+	12,  // 2: causeway.routefeed.v1.OperatorMessage.full:type_name -> causeway.routefeed.v1.Table
+	15,  // 3: causeway.routefeed.v1.OperatorMessage.delta:type_name -> causeway.routefeed.v1.Delta
 	7,   // 4: causeway.routefeed.v1.OperatorMessage.orders:type_name -> causeway.routefeed.v1.Orders
 	5,   // 5: causeway.routefeed.v1.OperatorMessage.confirmation:type_name -> causeway.routefeed.v1.Confirmation
 	2,   // 6: causeway.routefeed.v1.OperatorMessage.counts:type_name -> causeway.routefeed.v1.Counts
 	3,   // 7: causeway.routefeed.v1.Counts.targets:type_name -> causeway.routefeed.v1.TargetCounts
-	20,  // 8: causeway.routefeed.v1.TargetCounts.port:type_name -> causeway.routefeed.v1.ServicePort
+	21,  // 8: causeway.routefeed.v1.TargetCounts.port:type_name -> causeway.routefeed.v1.ServicePort
 	4,   // 9: causeway.routefeed.v1.TargetCounts.counts:type_name -> causeway.routefeed.v1.Count
-	10,  // 10: causeway.routefeed.v1.Confirmation.version:type_name -> causeway.routefeed.v1.TableVersion
+	11,  // 10: causeway.routefeed.v1.Confirmation.version:type_name -> causeway.routefeed.v1.TableVersion
 	8,   // 11: causeway.routefeed.v1.Orders.orders:type_name -> causeway.routefeed.v1.Order
-	9,   // 12: causeway.routefeed.v1.Order.cuts:type_name -> causeway.routefeed.v1.Cut
-	10,  // 13: causeway.routefeed.v1.Table.version:type_name -> causeway.routefeed.v1.TableVersion
-	22,  // 14: causeway.routefeed.v1.Table.peers:type_name -> causeway.routefeed.v1.Peer
-	26,  // 15: causeway.routefeed.v1.Table.routes:type_name -> causeway.routefeed.v1.Route
-	46,  // 16: causeway.routefeed.v1.Table.served:type_name -> causeway.routefeed.v1.Served
-	69,  // 17: causeway.routefeed.v1.Table.bundles:type_name -> causeway.routefeed.v1.Table.BundlesEntry
-	25,  // 18: causeway.routefeed.v1.Table.operators:type_name -> causeway.routefeed.v1.Operator
-	23,  // 19: causeway.routefeed.v1.Table.place:type_name -> causeway.routefeed.v1.Place
-	41,  // 20: causeway.routefeed.v1.Table.pod_routes:type_name -> causeway.routefeed.v1.PodRoute
-	26,  // 21: causeway.routefeed.v1.Table.udp_routes:type_name -> causeway.routefeed.v1.Route
-	46,  // 22: causeway.routefeed.v1.Table.udp_served:type_name -> causeway.routefeed.v1.Served
-	16,  // 23: causeway.routefeed.v1.Table.access:type_name -> causeway.routefeed.v1.Access
-	46,  // 24: causeway.routefeed.v1.Table.guarded_served:type_name -> causeway.routefeed.v1.Served
-	13,  // 25: causeway.routefeed.v1.Table.service_health:type_name -> causeway.routefeed.v1.ServiceHealth
-	70,  // 26: causeway.routefeed.v1.Table.replicas:type_name -> causeway.routefeed.v1.Table.ReplicasEntry
-	15,  // 27: causeway.routefeed.v1.ServiceHealth.service:type_name -> causeway.routefeed.v1.ServiceName
-	10,  // 28: causeway.routefeed.v1.Delta.base:type_name -> causeway.routefeed.v1.TableVersion
-	10,  // 29: causeway.routefeed.v1.Delta.version:type_name -> causeway.routefeed.v1.TableVersion
-	22,  // 30: causeway.routefeed.v1.Delta.peers:type_name -> causeway.routefeed.v1.Peer
-	26,  // 31: causeway.routefeed.v1.Delta.routes:type_name -> causeway.routefeed.v1.Route
-	20,  // 32: causeway.routefeed.v1.Delta.removed_routes:type_name -> causeway.routefeed.v1.ServicePort
-	46,  // 33: causeway.routefeed.v1.Delta.served:type_name -> causeway.routefeed.v1.Served
-	20,  // 34: causeway.routefeed.v1.Delta.removed_served:type_name -> causeway.routefeed.v1.ServicePort
-	71,  // 35: causeway.routefeed.v1.Delta.bundles:type_name -> causeway.routefeed.v1.Delta.BundlesEntry
-	25,  // 36: causeway.routefeed.v1.Delta.operators:type_name -> causeway.routefeed.v1.Operator
-	23,  // 37: causeway.routefeed.v1.Delta.place:type_name -> causeway.routefeed.v1.Place
-	41,  // 38: causeway.routefeed.v1.Delta.pod_routes:type_name -> causeway.routefeed.v1.PodRoute
-	43,  // 39: causeway.routefeed.v1.Delta.removed_pod_routes:type_name -> causeway.routefeed.v1.PodPort
-	26,  // 40: causeway.routefeed.v1.Delta.udp_routes:type_name -> causeway.routefeed.v1.Route
-	20,  // 41: causeway.routefeed.v1.Delta.removed_udp_routes:type_name -> causeway.routefeed.v1.ServicePort
-	46,  // 42: causeway.routefeed.v1.Delta.udp_served:type_name -> causeway.routefeed.v1.Served
-	20,  // 43: causeway.routefeed.v1.Delta.removed_udp_served:type_name -> causeway.routefeed.v1.ServicePort
-	16,  // 44: causeway.routefeed.v1.Delta.access:type_name -> causeway.routefeed.v1.Access
-	15,  // 45: causeway.routefeed.v1.Delta.removed_access:type_name -> causeway.routefeed.v1.ServiceName
-	46,  // 46: causeway.routefeed.v1.Delta.guarded_served:type_name -> causeway.routefeed.v1.Served
-	13,  // 47: causeway.routefeed.v1.Delta.service_health:type_name -> causeway.routefeed.v1.ServiceHealth
-	15,  // 48: causeway.routefeed.v1.Delta.removed_service_health:type_name -> causeway.routefeed.v1.ServiceName
-	72,  // 49: causeway.routefeed.v1.Delta.replicas:type_name -> causeway.routefeed.v1.Delta.ReplicasEntry
-	15,  // 50: causeway.routefeed.v1.Access.service:type_name -> causeway.routefeed.v1.ServiceName
-	17,  // 51: causeway.routefeed.v1.Access.policies:type_name -> causeway.routefeed.v1.AccessPolicy
-	18,  // 52: causeway.routefeed.v1.AccessPolicy.allow:type_name -> causeway.routefeed.v1.AccessRule
-	19,  // 53: causeway.routefeed.v1.AccessRule.callers:type_name -> causeway.routefeed.v1.AccessCaller
-	21,  // 54: causeway.routefeed.v1.Peer.gateways:type_name -> causeway.routefeed.v1.GatewayAddress
-	23,  // 55: causeway.routefeed.v1.Peer.place:type_name -> causeway.routefeed.v1.Place
-	6,   // 56: causeway.routefeed.v1.Residency.fence:type_name -> causeway.routefeed.v1.Fence
-	20,  // 57: causeway.routefeed.v1.Route.port:type_name -> causeway.routefeed.v1.ServicePort
-	44,  // 58: causeway.routefeed.v1.Route.tiers:type_name -> causeway.routefeed.v1.Tier
-	24,  // 59: causeway.routefeed.v1.Route.residencies:type_name -> causeway.routefeed.v1.Residency
-	39,  // 60: causeway.routefeed.v1.Route.http:type_name -> causeway.routefeed.v1.HTTPPolicy
-	44,  // 61: causeway.routefeed.v1.Route.guarded_tiers:type_name -> causeway.routefeed.v1.Tier
-	6,   // 62: causeway.routefeed.v1.Route.fence:type_name -> causeway.routefeed.v1.Fence
-	37,  // 63: causeway.routefeed.v1.Route.degraded:type_name -> causeway.routefeed.v1.DegradedPolicy
-	27,  // 64: causeway.routefeed.v1.Route.http_rules:type_name -> causeway.routefeed.v1.HTTPRule
-	28,  // 65: causeway.routefeed.v1.HTTPRule.match:type_name -> causeway.routefeed.v1.HTTPMatch
-	31,  // 66: causeway.routefeed.v1.HTTPRule.filters:type_name -> causeway.routefeed.v1.HTTPFilters
-	30,  // 67: causeway.routefeed.v1.HTTPRule.backends:type_name -> causeway.routefeed.v1.HTTPBackend
-	29,  // 68: causeway.routefeed.v1.HTTPMatch.path:type_name -> causeway.routefeed.v1.TextMatch
-	29,  // 69: causeway.routefeed.v1.HTTPMatch.headers:type_name -> causeway.routefeed.v1.TextMatch
-	29,  // 70: causeway.routefeed.v1.HTTPMatch.query:type_name -> causeway.routefeed.v1.TextMatch
-	29,  // 71: causeway.routefeed.v1.HTTPMatch.grpc_service:type_name -> causeway.routefeed.v1.TextMatch
-	29,  // 72: causeway.routefeed.v1.HTTPMatch.grpc_method:type_name -> causeway.routefeed.v1.TextMatch
-	20,  // 73: causeway.routefeed.v1.HTTPBackend.port:type_name -> causeway.routefeed.v1.ServicePort
-	31,  // 74: causeway.routefeed.v1.HTTPBackend.filters:type_name -> causeway.routefeed.v1.HTTPFilters
-	32,  // 75: causeway.routefeed.v1.HTTPFilters.request_headers:type_name -> causeway.routefeed.v1.HeaderChanges
-	32,  // 76: causeway.routefeed.v1.HTTPFilters.response_headers:type_name -> causeway.routefeed.v1.HeaderChanges
-	34,  // 77: causeway.routefeed.v1.HTTPFilters.redirect:type_name -> causeway.routefeed.v1.HTTPRedirect
-	35,  // 78: causeway.routefeed.v1.HTTPFilters.rewrite:type_name -> causeway.routefeed.v1.URLChange
-	36,  // 79: causeway.routefeed.v1.HTTPFilters.mirrors:type_name -> causeway.routefeed.v1.HTTPMirror
-	33,  // 80: causeway.routefeed.v1.HeaderChanges.set:type_name -> causeway.routefeed.v1.HeaderField
-	33,  // 81: causeway.routefeed.v1.HeaderChanges.add:type_name -> causeway.routefeed.v1.HeaderField
-	35,  // 82: causeway.routefeed.v1.HTTPRedirect.url:type_name -> causeway.routefeed.v1.URLChange
-	20,  // 83: causeway.routefeed.v1.HTTPMirror.port:type_name -> causeway.routefeed.v1.ServicePort
-	40,  // 84: causeway.routefeed.v1.HTTPPolicy.retries:type_name -> causeway.routefeed.v1.HTTPRetries
-	42,  // 85: causeway.routefeed.v1.PodRoute.pod:type_name -> causeway.routefeed.v1.PodID
-	26,  // 86: causeway.routefeed.v1.PodRoute.route:type_name -> causeway.routefeed.v1.Route
-	20,  // 87: causeway.routefeed.v1.PodPort.port:type_name -> causeway.routefeed.v1.ServicePort
-	42,  // 88: causeway.routefeed.v1.PodPort.pod:type_name -> causeway.routefeed.v1.PodID
-	45,  // 89: causeway.routefeed.v1.Tier.targets:type_name -> causeway.routefeed.v1.Target
-	20,  // 90: causeway.routefeed.v1.Served.port:type_name -> causeway.routefeed.v1.ServicePort
-	24,  // 91: causeway.routefeed.v1.Served.residencies:type_name -> causeway.routefeed.v1.Residency
-	73,  // 92: causeway.routefeed.v1.Served.pods:type_name -> causeway.routefeed.v1.Served.PodsEntry
-	48,  // 93: causeway.routefeed.v1.Served.check:type_name -> causeway.routefeed.v1.HealthCheck
-	47,  // 94: causeway.routefeed.v1.Served.zones:type_name -> causeway.routefeed.v1.ServedZone
-	38,  // 95: causeway.routefeed.v1.Served.degraded:type_name -> causeway.routefeed.v1.PodPolicy
-	15,  // 96: causeway.routefeed.v1.CheckResult.service:type_name -> causeway.routefeed.v1.ServiceName
-	10,  // 97: causeway.routefeed.v1.Report.applied:type_name -> causeway.routefeed.v1.TableVersion
-	64,  // 98: causeway.routefeed.v1.Report.paths:type_name -> causeway.routefeed.v1.Path
-	65,  // 99: causeway.routefeed.v1.Report.failed_ports:type_name -> causeway.routefeed.v1.FailedPort
-	74,  // 100: causeway.routefeed.v1.Report.trust_errors:type_name -> causeway.routefeed.v1.Report.TrustErrorsEntry
-	62,  // 101: causeway.routefeed.v1.Report.uses:type_name -> causeway.routefeed.v1.Uses
-	60,  // 102: causeway.routefeed.v1.Report.calls:type_name -> causeway.routefeed.v1.Calls
-	59,  // 103: causeway.routefeed.v1.Report.drills:type_name -> causeway.routefeed.v1.DrillReading
-	58,  // 104: causeway.routefeed.v1.Report.unsettled:type_name -> causeway.routefeed.v1.Shares
-	55,  // 105: causeway.routefeed.v1.Report.callers:type_name -> causeway.routefeed.v1.Callers
-	56,  // 106: causeway.routefeed.v1.Report.obstacles:type_name -> causeway.routefeed.v1.FaultObstacle
-	57,  // 107: causeway.routefeed.v1.Report.faults:type_name -> causeway.routefeed.v1.FaultStatus
-	65,  // 108: causeway.routefeed.v1.Report.udp_failed_ports:type_name -> causeway.routefeed.v1.FailedPort
-	58,  // 109: causeway.routefeed.v1.Report.udp_unsettled:type_name -> causeway.routefeed.v1.Shares
-	66,  // 110: causeway.routefeed.v1.Report.requests:type_name -> causeway.routefeed.v1.Requests
-	49,  // 111: causeway.routefeed.v1.Report.checks:type_name -> causeway.routefeed.v1.CheckResult
-	52,  // 112: causeway.routefeed.v1.Report.degraded:type_name -> causeway.routefeed.v1.DegradedTarget
-	51,  // 113: causeway.routefeed.v1.Report.relayed:type_name -> causeway.routefeed.v1.RelayedPath
-	20,  // 114: causeway.routefeed.v1.DegradedTarget.port:type_name -> causeway.routefeed.v1.ServicePort
-	53,  // 115: causeway.routefeed.v1.DegradedTarget.evidence:type_name -> causeway.routefeed.v1.Degradation
-	54,  // 116: causeway.routefeed.v1.Degradation.veto:type_name -> causeway.routefeed.v1.Veto
-	20,  // 117: causeway.routefeed.v1.Shares.port:type_name -> causeway.routefeed.v1.ServicePort
-	75,  // 118: causeway.routefeed.v1.Shares.clusters:type_name -> causeway.routefeed.v1.Shares.ClustersEntry
-	20,  // 119: causeway.routefeed.v1.DrillReading.port:type_name -> causeway.routefeed.v1.ServicePort
-	61,  // 120: causeway.routefeed.v1.Calls.ports:type_name -> causeway.routefeed.v1.PortCalls
-	61,  // 121: causeway.routefeed.v1.Calls.udp_ports:type_name -> causeway.routefeed.v1.PortCalls
-	20,  // 122: causeway.routefeed.v1.PortCalls.port:type_name -> causeway.routefeed.v1.ServicePort
-	63,  // 123: causeway.routefeed.v1.Uses.ports:type_name -> causeway.routefeed.v1.PortUse
-	63,  // 124: causeway.routefeed.v1.Uses.udp_ports:type_name -> causeway.routefeed.v1.PortUse
-	20,  // 125: causeway.routefeed.v1.PortUse.port:type_name -> causeway.routefeed.v1.ServicePort
-	53,  // 126: causeway.routefeed.v1.Path.degraded:type_name -> causeway.routefeed.v1.Degradation
-	20,  // 127: causeway.routefeed.v1.FailedPort.port:type_name -> causeway.routefeed.v1.ServicePort
-	67,  // 128: causeway.routefeed.v1.Requests.ports:type_name -> causeway.routefeed.v1.PortRequests
-	20,  // 129: causeway.routefeed.v1.PortRequests.port:type_name -> causeway.routefeed.v1.ServicePort
-	68,  // 130: causeway.routefeed.v1.PortRequests.targets:type_name -> causeway.routefeed.v1.TargetRequests
-	12,  // 131: causeway.routefeed.v1.Table.ReplicasEntry.value:type_name -> causeway.routefeed.v1.Replica
-	12,  // 132: causeway.routefeed.v1.Delta.ReplicasEntry.value:type_name -> causeway.routefeed.v1.Replica
-	0,   // 133: causeway.routefeed.v1.RouteFeed.Feed:input_type -> causeway.routefeed.v1.GatewayMessage
-	1,   // 134: causeway.routefeed.v1.RouteFeed.Feed:output_type -> causeway.routefeed.v1.OperatorMessage
-	134, // [134:135] is the sub-list for method output_type
-	133, // [133:134] is the sub-list for method input_type
-	133, // [133:133] is the sub-list for extension type_name
-	133, // [133:133] is the sub-list for extension extendee
-	0,   // [0:133] is the sub-list for field type_name
+	10,  // 12: causeway.routefeed.v1.Order.cuts:type_name -> causeway.routefeed.v1.Cut
+	9,   // 13: causeway.routefeed.v1.Order.checks:type_name -> causeway.routefeed.v1.OrderedCheck
+	21,  // 14: causeway.routefeed.v1.OrderedCheck.port:type_name -> causeway.routefeed.v1.ServicePort
+	49,  // 15: causeway.routefeed.v1.OrderedCheck.health:type_name -> causeway.routefeed.v1.HealthCheck
+	11,  // 16: causeway.routefeed.v1.Table.version:type_name -> causeway.routefeed.v1.TableVersion
+	23,  // 17: causeway.routefeed.v1.Table.peers:type_name -> causeway.routefeed.v1.Peer
+	27,  // 18: causeway.routefeed.v1.Table.routes:type_name -> causeway.routefeed.v1.Route
+	47,  // 19: causeway.routefeed.v1.Table.served:type_name -> causeway.routefeed.v1.Served
+	72,  // 20: causeway.routefeed.v1.Table.bundles:type_name -> causeway.routefeed.v1.Table.BundlesEntry
+	26,  // 21: causeway.routefeed.v1.Table.operators:type_name -> causeway.routefeed.v1.Operator
+	24,  // 22: causeway.routefeed.v1.Table.place:type_name -> causeway.routefeed.v1.Place
+	42,  // 23: causeway.routefeed.v1.Table.pod_routes:type_name -> causeway.routefeed.v1.PodRoute
+	27,  // 24: causeway.routefeed.v1.Table.udp_routes:type_name -> causeway.routefeed.v1.Route
+	47,  // 25: causeway.routefeed.v1.Table.udp_served:type_name -> causeway.routefeed.v1.Served
+	17,  // 26: causeway.routefeed.v1.Table.access:type_name -> causeway.routefeed.v1.Access
+	47,  // 27: causeway.routefeed.v1.Table.guarded_served:type_name -> causeway.routefeed.v1.Served
+	14,  // 28: causeway.routefeed.v1.Table.service_health:type_name -> causeway.routefeed.v1.ServiceHealth
+	73,  // 29: causeway.routefeed.v1.Table.replicas:type_name -> causeway.routefeed.v1.Table.ReplicasEntry
+	16,  // 30: causeway.routefeed.v1.ServiceHealth.service:type_name -> causeway.routefeed.v1.ServiceName
+	11,  // 31: causeway.routefeed.v1.Delta.base:type_name -> causeway.routefeed.v1.TableVersion
+	11,  // 32: causeway.routefeed.v1.Delta.version:type_name -> causeway.routefeed.v1.TableVersion
+	23,  // 33: causeway.routefeed.v1.Delta.peers:type_name -> causeway.routefeed.v1.Peer
+	27,  // 34: causeway.routefeed.v1.Delta.routes:type_name -> causeway.routefeed.v1.Route
+	21,  // 35: causeway.routefeed.v1.Delta.removed_routes:type_name -> causeway.routefeed.v1.ServicePort
+	47,  // 36: causeway.routefeed.v1.Delta.served:type_name -> causeway.routefeed.v1.Served
+	21,  // 37: causeway.routefeed.v1.Delta.removed_served:type_name -> causeway.routefeed.v1.ServicePort
+	74,  // 38: causeway.routefeed.v1.Delta.bundles:type_name -> causeway.routefeed.v1.Delta.BundlesEntry
+	26,  // 39: causeway.routefeed.v1.Delta.operators:type_name -> causeway.routefeed.v1.Operator
+	24,  // 40: causeway.routefeed.v1.Delta.place:type_name -> causeway.routefeed.v1.Place
+	42,  // 41: causeway.routefeed.v1.Delta.pod_routes:type_name -> causeway.routefeed.v1.PodRoute
+	44,  // 42: causeway.routefeed.v1.Delta.removed_pod_routes:type_name -> causeway.routefeed.v1.PodPort
+	27,  // 43: causeway.routefeed.v1.Delta.udp_routes:type_name -> causeway.routefeed.v1.Route
+	21,  // 44: causeway.routefeed.v1.Delta.removed_udp_routes:type_name -> causeway.routefeed.v1.ServicePort
+	47,  // 45: causeway.routefeed.v1.Delta.udp_served:type_name -> causeway.routefeed.v1.Served
+	21,  // 46: causeway.routefeed.v1.Delta.removed_udp_served:type_name -> causeway.routefeed.v1.ServicePort
+	17,  // 47: causeway.routefeed.v1.Delta.access:type_name -> causeway.routefeed.v1.Access
+	16,  // 48: causeway.routefeed.v1.Delta.removed_access:type_name -> causeway.routefeed.v1.ServiceName
+	47,  // 49: causeway.routefeed.v1.Delta.guarded_served:type_name -> causeway.routefeed.v1.Served
+	14,  // 50: causeway.routefeed.v1.Delta.service_health:type_name -> causeway.routefeed.v1.ServiceHealth
+	16,  // 51: causeway.routefeed.v1.Delta.removed_service_health:type_name -> causeway.routefeed.v1.ServiceName
+	75,  // 52: causeway.routefeed.v1.Delta.replicas:type_name -> causeway.routefeed.v1.Delta.ReplicasEntry
+	16,  // 53: causeway.routefeed.v1.Access.service:type_name -> causeway.routefeed.v1.ServiceName
+	18,  // 54: causeway.routefeed.v1.Access.policies:type_name -> causeway.routefeed.v1.AccessPolicy
+	19,  // 55: causeway.routefeed.v1.AccessPolicy.allow:type_name -> causeway.routefeed.v1.AccessRule
+	20,  // 56: causeway.routefeed.v1.AccessRule.callers:type_name -> causeway.routefeed.v1.AccessCaller
+	22,  // 57: causeway.routefeed.v1.Peer.gateways:type_name -> causeway.routefeed.v1.GatewayAddress
+	24,  // 58: causeway.routefeed.v1.Peer.place:type_name -> causeway.routefeed.v1.Place
+	6,   // 59: causeway.routefeed.v1.Residency.fence:type_name -> causeway.routefeed.v1.Fence
+	21,  // 60: causeway.routefeed.v1.Route.port:type_name -> causeway.routefeed.v1.ServicePort
+	45,  // 61: causeway.routefeed.v1.Route.tiers:type_name -> causeway.routefeed.v1.Tier
+	25,  // 62: causeway.routefeed.v1.Route.residencies:type_name -> causeway.routefeed.v1.Residency
+	40,  // 63: causeway.routefeed.v1.Route.http:type_name -> causeway.routefeed.v1.HTTPPolicy
+	45,  // 64: causeway.routefeed.v1.Route.guarded_tiers:type_name -> causeway.routefeed.v1.Tier
+	6,   // 65: causeway.routefeed.v1.Route.fence:type_name -> causeway.routefeed.v1.Fence
+	38,  // 66: causeway.routefeed.v1.Route.degraded:type_name -> causeway.routefeed.v1.DegradedPolicy
+	28,  // 67: causeway.routefeed.v1.Route.http_rules:type_name -> causeway.routefeed.v1.HTTPRule
+	29,  // 68: causeway.routefeed.v1.HTTPRule.match:type_name -> causeway.routefeed.v1.HTTPMatch
+	32,  // 69: causeway.routefeed.v1.HTTPRule.filters:type_name -> causeway.routefeed.v1.HTTPFilters
+	31,  // 70: causeway.routefeed.v1.HTTPRule.backends:type_name -> causeway.routefeed.v1.HTTPBackend
+	30,  // 71: causeway.routefeed.v1.HTTPMatch.path:type_name -> causeway.routefeed.v1.TextMatch
+	30,  // 72: causeway.routefeed.v1.HTTPMatch.headers:type_name -> causeway.routefeed.v1.TextMatch
+	30,  // 73: causeway.routefeed.v1.HTTPMatch.query:type_name -> causeway.routefeed.v1.TextMatch
+	30,  // 74: causeway.routefeed.v1.HTTPMatch.grpc_service:type_name -> causeway.routefeed.v1.TextMatch
+	30,  // 75: causeway.routefeed.v1.HTTPMatch.grpc_method:type_name -> causeway.routefeed.v1.TextMatch
+	21,  // 76: causeway.routefeed.v1.HTTPBackend.port:type_name -> causeway.routefeed.v1.ServicePort
+	32,  // 77: causeway.routefeed.v1.HTTPBackend.filters:type_name -> causeway.routefeed.v1.HTTPFilters
+	33,  // 78: causeway.routefeed.v1.HTTPFilters.request_headers:type_name -> causeway.routefeed.v1.HeaderChanges
+	33,  // 79: causeway.routefeed.v1.HTTPFilters.response_headers:type_name -> causeway.routefeed.v1.HeaderChanges
+	35,  // 80: causeway.routefeed.v1.HTTPFilters.redirect:type_name -> causeway.routefeed.v1.HTTPRedirect
+	36,  // 81: causeway.routefeed.v1.HTTPFilters.rewrite:type_name -> causeway.routefeed.v1.URLChange
+	37,  // 82: causeway.routefeed.v1.HTTPFilters.mirrors:type_name -> causeway.routefeed.v1.HTTPMirror
+	34,  // 83: causeway.routefeed.v1.HeaderChanges.set:type_name -> causeway.routefeed.v1.HeaderField
+	34,  // 84: causeway.routefeed.v1.HeaderChanges.add:type_name -> causeway.routefeed.v1.HeaderField
+	36,  // 85: causeway.routefeed.v1.HTTPRedirect.url:type_name -> causeway.routefeed.v1.URLChange
+	21,  // 86: causeway.routefeed.v1.HTTPMirror.port:type_name -> causeway.routefeed.v1.ServicePort
+	41,  // 87: causeway.routefeed.v1.HTTPPolicy.retries:type_name -> causeway.routefeed.v1.HTTPRetries
+	43,  // 88: causeway.routefeed.v1.PodRoute.pod:type_name -> causeway.routefeed.v1.PodID
+	27,  // 89: causeway.routefeed.v1.PodRoute.route:type_name -> causeway.routefeed.v1.Route
+	21,  // 90: causeway.routefeed.v1.PodPort.port:type_name -> causeway.routefeed.v1.ServicePort
+	43,  // 91: causeway.routefeed.v1.PodPort.pod:type_name -> causeway.routefeed.v1.PodID
+	46,  // 92: causeway.routefeed.v1.Tier.targets:type_name -> causeway.routefeed.v1.Target
+	21,  // 93: causeway.routefeed.v1.Served.port:type_name -> causeway.routefeed.v1.ServicePort
+	25,  // 94: causeway.routefeed.v1.Served.residencies:type_name -> causeway.routefeed.v1.Residency
+	76,  // 95: causeway.routefeed.v1.Served.pods:type_name -> causeway.routefeed.v1.Served.PodsEntry
+	49,  // 96: causeway.routefeed.v1.Served.check:type_name -> causeway.routefeed.v1.HealthCheck
+	48,  // 97: causeway.routefeed.v1.Served.zones:type_name -> causeway.routefeed.v1.ServedZone
+	39,  // 98: causeway.routefeed.v1.Served.degraded:type_name -> causeway.routefeed.v1.PodPolicy
+	16,  // 99: causeway.routefeed.v1.CheckResult.service:type_name -> causeway.routefeed.v1.ServiceName
+	11,  // 100: causeway.routefeed.v1.Report.applied:type_name -> causeway.routefeed.v1.TableVersion
+	67,  // 101: causeway.routefeed.v1.Report.paths:type_name -> causeway.routefeed.v1.Path
+	68,  // 102: causeway.routefeed.v1.Report.failed_ports:type_name -> causeway.routefeed.v1.FailedPort
+	77,  // 103: causeway.routefeed.v1.Report.trust_errors:type_name -> causeway.routefeed.v1.Report.TrustErrorsEntry
+	65,  // 104: causeway.routefeed.v1.Report.uses:type_name -> causeway.routefeed.v1.Uses
+	63,  // 105: causeway.routefeed.v1.Report.calls:type_name -> causeway.routefeed.v1.Calls
+	60,  // 106: causeway.routefeed.v1.Report.drills:type_name -> causeway.routefeed.v1.DrillReading
+	59,  // 107: causeway.routefeed.v1.Report.unsettled:type_name -> causeway.routefeed.v1.Shares
+	56,  // 108: causeway.routefeed.v1.Report.callers:type_name -> causeway.routefeed.v1.Callers
+	57,  // 109: causeway.routefeed.v1.Report.obstacles:type_name -> causeway.routefeed.v1.FaultObstacle
+	58,  // 110: causeway.routefeed.v1.Report.faults:type_name -> causeway.routefeed.v1.FaultStatus
+	68,  // 111: causeway.routefeed.v1.Report.udp_failed_ports:type_name -> causeway.routefeed.v1.FailedPort
+	59,  // 112: causeway.routefeed.v1.Report.udp_unsettled:type_name -> causeway.routefeed.v1.Shares
+	69,  // 113: causeway.routefeed.v1.Report.requests:type_name -> causeway.routefeed.v1.Requests
+	50,  // 114: causeway.routefeed.v1.Report.checks:type_name -> causeway.routefeed.v1.CheckResult
+	53,  // 115: causeway.routefeed.v1.Report.degraded:type_name -> causeway.routefeed.v1.DegradedTarget
+	52,  // 116: causeway.routefeed.v1.Report.relayed:type_name -> causeway.routefeed.v1.RelayedPath
+	21,  // 117: causeway.routefeed.v1.DegradedTarget.port:type_name -> causeway.routefeed.v1.ServicePort
+	54,  // 118: causeway.routefeed.v1.DegradedTarget.evidence:type_name -> causeway.routefeed.v1.Degradation
+	55,  // 119: causeway.routefeed.v1.Degradation.veto:type_name -> causeway.routefeed.v1.Veto
+	21,  // 120: causeway.routefeed.v1.Shares.port:type_name -> causeway.routefeed.v1.ServicePort
+	78,  // 121: causeway.routefeed.v1.Shares.clusters:type_name -> causeway.routefeed.v1.Shares.ClustersEntry
+	21,  // 122: causeway.routefeed.v1.DrillReading.port:type_name -> causeway.routefeed.v1.ServicePort
+	61,  // 123: causeway.routefeed.v1.DrillReading.answers:type_name -> causeway.routefeed.v1.DrillAnswers
+	62,  // 124: causeway.routefeed.v1.DrillReading.checks:type_name -> causeway.routefeed.v1.StandbyCheck
+	64,  // 125: causeway.routefeed.v1.Calls.ports:type_name -> causeway.routefeed.v1.PortCalls
+	64,  // 126: causeway.routefeed.v1.Calls.udp_ports:type_name -> causeway.routefeed.v1.PortCalls
+	21,  // 127: causeway.routefeed.v1.PortCalls.port:type_name -> causeway.routefeed.v1.ServicePort
+	66,  // 128: causeway.routefeed.v1.Uses.ports:type_name -> causeway.routefeed.v1.PortUse
+	66,  // 129: causeway.routefeed.v1.Uses.udp_ports:type_name -> causeway.routefeed.v1.PortUse
+	21,  // 130: causeway.routefeed.v1.PortUse.port:type_name -> causeway.routefeed.v1.ServicePort
+	54,  // 131: causeway.routefeed.v1.Path.degraded:type_name -> causeway.routefeed.v1.Degradation
+	21,  // 132: causeway.routefeed.v1.FailedPort.port:type_name -> causeway.routefeed.v1.ServicePort
+	70,  // 133: causeway.routefeed.v1.Requests.ports:type_name -> causeway.routefeed.v1.PortRequests
+	21,  // 134: causeway.routefeed.v1.PortRequests.port:type_name -> causeway.routefeed.v1.ServicePort
+	71,  // 135: causeway.routefeed.v1.PortRequests.targets:type_name -> causeway.routefeed.v1.TargetRequests
+	13,  // 136: causeway.routefeed.v1.Table.ReplicasEntry.value:type_name -> causeway.routefeed.v1.Replica
+	13,  // 137: causeway.routefeed.v1.Delta.ReplicasEntry.value:type_name -> causeway.routefeed.v1.Replica
+	0,   // 138: causeway.routefeed.v1.RouteFeed.Feed:input_type -> causeway.routefeed.v1.GatewayMessage
+	1,   // 139: causeway.routefeed.v1.RouteFeed.Feed:output_type -> causeway.routefeed.v1.OperatorMessage
+	139, // [139:140] is the sub-list for method output_type
+	138, // [138:139] is the sub-list for method input_type
+	138, // [138:138] is the sub-list for extension type_name
+	138, // [138:138] is the sub-list for extension extendee
+	0,   // [0:138] is the sub-list for field type_name
 }
 
 func init() { file_feedpb_feed_proto_init() }
@@ -6460,7 +6875,7 @@ func file_feedpb_feed_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_feedpb_feed_proto_rawDesc), len(file_feedpb_feed_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   76,
+			NumMessages:   79,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

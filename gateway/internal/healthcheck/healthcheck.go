@@ -1,6 +1,6 @@
 // Package healthcheck asks one endpoint whether it is healthy, over HTTP, HTTPS or gRPC.
 //
-// It owns the request and what counts as a pass. It leaves to podwatch when to ask, and what follows.
+// It owns the request and what counts as a pass. It leaves to podwatch and to drills when to ask, and what follows.
 // Any goroutine may call it.
 //
 // Invariants:
@@ -42,7 +42,10 @@ const (
 	maxRedirects       = 10
 )
 
-var errRedirects = errors.New("too many redirects")
+var (
+	errRedirects       = errors.New("too many redirects")
+	errNoHealthService = errors.New("the server lacks the service grpc.health.v1.Health")
+)
 
 // Run checks the endpoint at "ip:port" as served.Check asks. It returns nil for a pass. An error of the system
 // is a syscall.Errno.
@@ -74,16 +77,23 @@ func run(ctx context.Context, served table.Served, address string) error {
 		}
 		return conn, err
 	}
-	// The name that callers use, for servers that have several.
-	host := fmt.Sprintf("%s.%s.svc.clusterset.local", served.Port.Service.Name, served.Port.Service.Namespace)
-	if served.Check.Protocol != federation.CheckGRPC {
-		return askHTTP(ctx, connect, host, served.Check)
+	return ask(ctx, connect, hostOf(served.Port.Service), served.Check)
+}
+
+// hostOf is the name that callers use, for servers that have several.
+func hostOf(s federation.ServiceName) string {
+	return fmt.Sprintf("%s.%s.svc.clusterset.local", s.Name, s.Namespace)
+}
+
+func ask(ctx context.Context, connect dialer, host string, check federation.HealthCheck) error {
+	if check.Protocol != federation.CheckGRPC {
+		return askHTTP(ctx, connect, host, check)
 	}
 	conn, err := connect()
 	if err != nil {
 		return plain(err, "no connection")
 	}
-	return askGRPC(ctx, once(conn), host, served.Check)
+	return askGRPC(ctx, once(conn), host, check)
 }
 
 // dialer gives a client its connection.
@@ -150,7 +160,7 @@ func askGRPC(ctx context.Context, dial dialer, host string, check federation.Hea
 	answer, err := grpc_health_v1.NewHealthClient(client).Check(ctx, &grpc_health_v1.HealthCheckRequest{Service: check.Service})
 	switch code := status.Code(err); {
 	case code == codes.Unimplemented:
-		return errors.New("the server lacks the service grpc.health.v1.Health")
+		return errNoHealthService
 	case code == codes.NotFound:
 		return errors.New("the server does not know the name in health-check-service")
 	case err != nil:

@@ -23,8 +23,11 @@ func (r *request) protocol() telemetry.Protocol {
 
 // responded counts the head of a cluster's response; status 0 is that none has come.
 func (r *request) responded(c federation.ClusterName, status int) {
-	r.target = c
-	r.b.requests.Responded(r.search.Table, c, r.protocol(), status)
+	r.target, r.waited = c, time.Since(r.began)
+	if promised := r.search.Route.Promise; promised > 0 {
+		r.b.s.recorder.Calls().Responded(r.b.port, r.waited, promised)
+	}
+	r.b.requests.Responded(r.search.Table, c, r.spoken, status)
 }
 
 // count enters the request among the port's calls, once.
@@ -41,7 +44,14 @@ func (r *request) count(failed bool) {
 // abandon notes that the client has given up on a cluster. That is a failure only if the cluster is degraded:
 // some clients always leave early. Any goroutine may call it.
 func (r *request) abandon(c federation.ClusterName) {
-	if time.Since(r.began) >= degraded.Impatient && r.search.Connector.Target(r.b.port, c).Ill() {
+	waited := time.Since(r.began)
+	if waited < degraded.Impatient {
+		return
+	}
+	if !r.left.Swap(true) {
+		r.b.requests.Left(r.b.s.srv.deps.Table(), c, r.spoken, waited)
+	}
+	if r.search.Connector.Target(r.b.port, c).Ill() {
 		r.abandoned.Store(true)
 		r.count(true)
 	}
@@ -52,6 +62,8 @@ func (r *request) observe() {
 	sent := r.req.Summary()
 	ended := telemetry.Request{Cluster: r.target, Protocol: r.protocol(), Status: sent.Status, GRPCStatus: sent.GRPCStatus,
 		Result: telemetry.Failure, Duration: time.Since(r.began), TraceID: r.search.Trace.TraceID()}
+	objectives := r.search.Route.Degraded.Objectives
+	ended.Waited, ended.Late, ended.Left = r.waited, objectives.Responses && r.waited > objectives.LatencyP99, r.left.Load()
 	switch {
 	case r.abandoned.Load():
 	case sent.Complete:

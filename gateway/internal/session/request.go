@@ -26,6 +26,7 @@ type request struct {
 	search upstream.Search
 	rec    telemetry.Access
 	call   forward.Call
+	spoken telemetry.Protocol // kept, because other goroutines must not read the head
 
 	rule     *httprule.Rule // nil on a port without rules
 	mirrors  *mirrors       // that have yet to be sent; nil is none
@@ -36,8 +37,11 @@ type request struct {
 	open    *try                   // the latest that was accepted
 	retried *try                   // the latest whose retry has begun
 	target  federation.ClusterName // has answered, or was tried last
+	waited  time.Duration          // until then
 	// counted says that it is among the port's calls, and abandoned that a degraded target has left it without an answer.
 	counted, abandoned atomic.Bool
+	// left says that its client has given up, whatever the target's state.
+	left atomic.Bool
 }
 
 // serve is run, with a trace and with metrics.
@@ -63,7 +67,7 @@ func (r *request) run() {
 	case r.b.s.h2:
 		defer srv.deps.Room.GiveStream(r.b.port.Service)
 	}
-	r.ctx = r.req.Context()
+	r.ctx, r.spoken = r.req.Context(), r.protocol()
 	if timeout := r.timeout(); timeout.after > 0 {
 		var cancel context.CancelFunc
 		r.ctx, cancel = context.WithTimeoutCause(r.ctx, timeout.after, timeout)

@@ -18,6 +18,11 @@ import (
 // openLocal connects to a pod of this cluster.
 func (s *Search) openLocal(ctx context.Context) (up Conn, err error) {
 	c := s.Connector
+	if c.deps.Opening != nil {
+		if err := c.deps.Opening(ctx, s.Table.Self, "", s.Route.Port.Service, c.cfg.EndpointTimeout); err != nil {
+			return Conn{}, err
+		}
+	}
 	switch {
 	case s.Route.Port.Protocol == federation.UDP:
 		up.UDP, err = udp.Dial(c.deps.Pods, c.deps.Table().Served[s.Route.Port], s.endpointRequest(), c.deps.Room, c.deps.Recorder.UDP(telemetry.Egress, s.Route.Port))

@@ -12,6 +12,7 @@ import (
 func (s *Search) Dial(ctx context.Context, cluster federation.ClusterName) (Conn, error) {
 	in := s.input()
 	in.Takes, in.Fails = nil, nil // asking would use up a trial
+	err := ErrEmptyRoute
 	for _, cand := range balance.Order(in) {
 		if cand.Cluster != cluster {
 			continue
@@ -25,7 +26,13 @@ func (s *Search) Dial(ctx context.Context, cluster federation.ClusterName) (Conn
 		if cand.Local {
 			return s.openLocal(ctx)
 		}
-		return s.openPeer(ctx, cand, 1)
+		var up Conn
+		if up, err = s.openPeer(ctx, cand, dialTimeouts); err == nil || Denied(err) || ctx.Err() != nil {
+			return up, err
+		}
 	}
-	return Conn{}, ErrEmptyRoute
+	return Conn{}, err
 }
+
+// dialTimeouts multiplies the usual timeout of an attempt. A client would go on to another cluster, and Dial has none.
+const dialTimeouts = 8

@@ -45,6 +45,7 @@ export const objectiveStates = {
   None: ['none', 'None set'],
   Unknown: ['none', 'Too few calls'],
   Met: ['good', 'Met'],
+  Late: ['warn', 'Late responses'],
   Missed: ['warn', 'Missed'],
   Burning: ['bad', 'Burning fast'],
 };

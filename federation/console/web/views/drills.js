@@ -34,9 +34,9 @@ function reportOf(name, report, now) {
   return [
     heading({
       tone, title: `Drill ${name}: ${word.toLowerCase()}`, detail: `${sentence(message)}.`,
-      above: `${words(spec.fault.kind)} for ${age(spec.duration / 1e6)} in ${target(spec.target)} · ${ago(began, now)} · coordinated by ${coordinator}`,
+      above: `${spec.checksOnly ? 'Checks of the standbys for' : `${words(spec.fault.kind)} for ${age(spec.duration / 1e6)} in`} ${target(spec.target)} · ${ago(began, now)} · coordinated by ${coordinator}`,
     }),
-    readings.length > 0 && [
+    readings.length > 0 && !spec.checksOnly && [
       el('section.panel', results(report, readings)),
       el('div.halves',
         panel({ title: `How long ${report.unit} took`, note: 'Share of them, by the upper end of each bucket' }, histogram(readings)),

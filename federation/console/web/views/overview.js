@@ -88,12 +88,13 @@ function traffic({ services: { total, states, movedFrom, movedTo, urgent } }) {
   return answer('good', '', 'Nothing has moved', 'Every service goes to its usual cluster');
 }
 
-function objectives({ services: { objectives: { Burning = 0, Missed = 0, Met = 0, Unknown = 0 } } }) {
+function objectives({ services: { objectives: { Burning = 0, Missed = 0, Late = 0, Met = 0, Unknown = 0 } } }) {
   const topic = 'Objectives';
   const answer = (tone, state, title, detail) => ({ topic, tone, title, headline: `${title}.`, detail, href: link(['services'], { filter: state }) });
-  const tally = [[Burning && Missed, 'missed'], [Met, 'met'], [Unknown, 'with too few calls to tell']].filter(([n]) => n).map(([n, word]) => `${count(n)} ${word}`).join(', ');
+  const tally = [[Burning && Missed, 'missed'], [(Burning || Missed) && Late, 'late'], [Met, 'met'], [Unknown, 'with too few calls to tell']].filter(([n]) => n).map(([n, word]) => `${count(n)} ${word}`).join(', ');
   if (Burning) return answer('bad', 'Burning', `${plural(Burning, 'error budget is', 'error budgets are')} burning fast`, tally || 'Rollouts and drills are held');
   if (Missed) return answer('warn', 'Missed', `${plural(Missed, 'service misses its', 'services miss their')} objectives`, tally || 'In the last 5 minutes');
+  if (Late) return answer('warn', 'Late', `${plural(Late, 'service answers', 'services answer')} later than promised`, tally || 'In the last minute');
   if (Met) return answer('good', '', 'Objectives hold', `Met by ${plural(Met, 'service')} in the last 5 min${Unknown ? `; ${count(Unknown)} had too few calls to tell` : ''}`);
   if (Unknown) return answer('none', 'Unknown', 'Not known yet', tally);
   return answer('none', '', 'No objectives set', 'Set spec.objectives in a RoutingPolicy');

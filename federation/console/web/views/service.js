@@ -44,6 +44,7 @@ function summary(port, decision) {
   const [tone, word] = objectiveStates[objectives.state];
   const promised = [objectives.availability && `${exactPercent(objectives.availability)} served`, objectives.latencyMs && `p99 ≤ ${ms(objectives.latencyMs)}`].filter(Boolean).join(', ');
   const notes = [
+    objectives.late && `${exactPercent(Math.round(1000 * objectives.late) / 1000)} of recent responses took longer than ${ms(objectives.latencyMs)}.`,
     from && `It has left ${from.cluster}: ${why}.`,
     ...decision.candidates.filter(({ degraded }) => degraded).slice(0, maxDegraded).map((candidate) => degradedNote(candidate, decision)),
     state === 'Spilling' && `Too few endpoints are ready in ${to.cluster}, so a part goes elsewhere.`,

@@ -1,7 +1,7 @@
 // What the loss of a region would do, as `causewayctl simulate` predicts it.
 import { post } from '../api.js';
 import { el } from '../dom.js';
-import { age, count, names, percent, plural, sentence, unknown } from '../format.js';
+import { age, ago, count, names, percent, plural, sentence, unknown } from '../format.js';
 import { bar, choices, empty, heading, muted, panel, table } from '../parts/layout.js';
 import { badge, icon } from '../parts/status.js';
 import { link, serviceLink } from '../route.js';
@@ -24,7 +24,7 @@ export async function load({ args: [region] }, { regions }) {
 }
 
 /** Sums up one port's impact over its callers, each of which is taken to send the same amount. */
-function digest({ service, port, protocol, callers, targets, broken, unjudged, httpRoutes }, regionOf) {
+function digest({ service, port, protocol, callers, targets, broken, unjudged, headroom, standbys, proof, httpRoutes }, regionOf) {
   const gains = new Map();
   for (const { before, after } of callers) {
     for (const [cluster, share] of Object.entries(after)) {
@@ -34,15 +34,18 @@ function digest({ service, port, protocol, callers, targets, broken, unjudged, h
   }
   const dark = callers.filter((caller) => caller.dark).map(({ cluster }) => cluster);
   const [rank, state, note] = [
-    dark.length && [5, ['bad', 'Unserved'], `no cluster is left to serve ${names(dark)}${callers.some(({ forbidden }) => forbidden) ? '; a residency rule forbids the others' : ''}`],
-    broken.length && [4, ['bad', 'Misses objectives'], broken[0]],
-    callers.some(({ shed }) => shed) && [3, ['warn', 'Sheds load'], 'the remaining clusters lack capacity'],
+    dark.length && [7, ['bad', 'Unserved'], `no cluster is left to serve ${names(dark)}${callers.some(({ forbidden }) => forbidden) ? '; a residency rule forbids the others' : ''}`],
+    broken.length && [6, ['bad', 'Misses objectives'], broken[0]],
+    proof && !proof.passed && [5, ['bad', 'Drill failed'], `see the drill ${proof.drill}`],
+    callers.some(({ shed }) => shed) && [4, ['warn', 'Sheds load'], 'the remaining clusters lack capacity'],
+    headroom?.startsWith('Over') && [3, ['warn', 'Over capacity'], targets.filter(({ pods, podsNeeded }) => podsNeeded > pods).map(({ cluster, pods, podsNeeded }) => `${cluster} needs ${podsNeeded} pods and has ${pods}`).join(', ')],
     unjudged && [2, ['warn', 'Capacity unknown'], `no load is known of ${names(unjudged)}: annotate the export with endpoint-connections`],
     gains.size && [1, ['good', 'Fails over']],
     [0, ['none', 'Unaffected']],
   ].find(Boolean);
-  const loads = targets.map(({ after }) => after).filter((load) => load !== null);
-  return { service, port: protocol ? `${port}/${protocol}` : port, rank, state, note, httpRoutes, gains, peak: loads.length ? Math.max(...loads) : null };
+  const loads = targets.map(({ withUsers }) => withUsers).filter((load) => load !== undefined);
+  const perPod = Math.max(0, ...targets.map((target) => target.perPod ?? 0));
+  return { service, port: protocol ? `${port}/${protocol}` : port, rank, state, note, httpRoutes, gains, headroom, standbys, proof, perPod, peak: loads.length ? Math.max(...loads) : null };
 }
 
 export function render({ overview, route: { args: [region] }, data, loading, reload }) {
@@ -58,11 +61,11 @@ export function render({ overview, route: { args: [region] }, data, loading, rel
   const { impacts, computedAt } = data;
   return [
     heading({
-      above: 'What if', ...verdict(region, impacts), detail: `Predicted ${age(performance.now() - computedAt)} ago by the code that routes, from what ${overview.cluster} knew then. Nothing is changed.`,
+      above: 'What if', ...verdict(region, impacts), detail: `${unknowns(impacts)}Predicted ${age(performance.now() - computedAt)} ago by the code that routes, from what ${overview.cluster} knew then. Nothing is changed.`,
       aside: el('button.button', { onClick: reload, 'aria-busy': loading }, loading ? 'Simulating…' : 'Simulate again'),
     }),
     picker,
-    impacts.length ? [el('div.halves', outcomes(impacts), takers(impacts)), services(impacts)] : el('section.panel', empty(`${region} exports no service`, 'Only its own clients would be affected.')),
+    impacts.length ? [el('div.halves', outcomes(impacts), takers(impacts)), services(impacts, overview.now)] : el('section.panel', empty(`${region} exports no service`, 'Only its own clients would be affected.')),
   ];
 }
 
@@ -72,11 +75,14 @@ function verdict(region, impacts) {
   const outcome = {
     Unserved: plural(n, 'service is unserved', 'services are unserved'),
     'Misses objectives': plural(n, 'service misses its objectives', 'services miss their objectives'),
+    'Drill failed': plural(n, 'service relies on a failover that failed its last drill', 'services rely on failovers that failed their last drills'),
+    'Over capacity': plural(n, 'service is over capacity', 'services are over capacity'),
     'Sheds load': plural(n, 'service sheds load', 'services shed load'),
     'Capacity unknown': `${plural(n, 'service fails', 'services fail')} over to clusters of unknown capacity`,
     'Fails over': `${plural(n, 'service fails', 'services fail')} over and none is left unserved`,
   }[word] ?? 'no traffic moves';
-  return { tone: tone === 'none' ? 'good' : tone, title: `If ${region} is lost, ${outcome}.` };
+  const unsure = impacts.some(({ headroom, proof }) => headroom === 'Unknown' || !proves(proof));
+  return { tone: { good: unsure ? 'info' : 'good', none: unsure ? 'info' : 'good' }[tone] ?? tone, title: `If ${region} is lost, ${outcome}.` };
 }
 
 function outcomes(impacts) {
@@ -95,13 +101,33 @@ function takers(impacts) {
 
 const largestFirst = (shares) => [...shares].sort((a, b) => b[1] - a[1]);
 
-const services = (impacts) =>
-  panel({ title: 'Services', note: 'The worst first' },
+const proves = (proof) => proof?.passed && proof.evidence !== 'only connections';
+
+function unknowns(impacts) {
+  const [capacity, unproven] = [impacts.filter(({ headroom }) => headroom === 'Unknown').length, impacts.filter(({ proof }) => !proves(proof)).length];
+  return (capacity ? `The capacity of ${plural(capacity, 'port')} is unknown. ` : '') + (unproven ? `No drill has proved ${plural(unproven, 'port')}. ` : '');
+}
+
+function room({ headroom, peak, perPod }) {
+  if (!headroom) return unknown;
+  if (headroom === 'Unknown') return [badge(['none', 'Unknown']), perPod > 0 && el('span.instead', `${perPod.toFixed(1)}× today’s busiest pod`)];
+  return [badge(headroom === 'Enough' ? ['good', 'Yes'] : ['warn', 'No']), peak !== null && el('span.instead', `${percent(peak)} full`)];
+}
+
+function lastDrill(proof, now) {
+  if (!proof) return muted('Never');
+  const state = proof.passed ? [proves(proof) ? 'good' : 'none', sentence(proof.evidence)] : ['bad', 'Failed'];
+  return [el('a', { href: link(['drills', proof.drill]) }, badge(state)), el('span.instead', ago(proof.at, now), proof.checksOnly && ', without a fault')];
+}
+
+const services = (impacts, now) =>
+  panel({ title: 'Services', name: 'readiness', note: 'The worst first. Room includes the lost region’s users' },
     table([
       { label: 'Service', cell: ({ service, port }) => el('a.name', { href: serviceLink(service) }, service, muted(`:${port}`)) },
       { label: 'Outcome', cell: ({ state }) => badge(state) },
-      { label: 'Moves to', cell: ({ gains }) => names(largestFirst(gains).map(([region]) => region)) || unknown },
-      { label: 'Peak load', numeric: true, cell: ({ peak }) => (peak === null ? unknown : percent(peak)) },
+      { label: 'Standby', cell: ({ standbys }) => names(standbys ?? []) || 'None' },
+      { label: 'Has room', cell: room },
+      { label: 'Last drill', cell: ({ proof }) => lastDrill(proof, now) },
       { label: 'Why', cell: ({ note, httpRoutes }) => el('span.wrap', muted(sentence(note)), httpRoutes && el('span.instead', `For this import alone, without ${names(httpRoutes)}`)) },
     ], impacts.slice(0, maxRows)),
     impacts.length > maxRows && el('p.more', `The first ${maxRows} of ${count(impacts.length)}. All are in `, el('code', 'causewayctl simulate'), '.'));

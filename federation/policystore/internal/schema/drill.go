@@ -39,7 +39,18 @@ func DecodeDrill(at Ref, data []byte, revision uint64) (federation.Drill, error)
 
 // EncodeDrillRun encodes a drill's run over old, the value that its key holds.
 func EncodeDrillRun(r federation.DrillRun, old []byte) ([]byte, error) {
-	return encodeValue(drillRunValue{header{schemaVersion}, r}, old)
+	return withFewerReadings(&r.Readings, func() ([]byte, error) { return encodeValue(drillRunValue{header{schemaVersion}, r}, old) })
+}
+
+// withFewerReadings drops the last readings until their value fits into the store.
+func withFewerReadings(readings *[]federation.DrillReading, encode func() ([]byte, error)) ([]byte, error) {
+	for {
+		value, err := encode()
+		if !errors.Is(err, ErrTooLarge) || len(*readings) == 0 {
+			return value, err
+		}
+		*readings = (*readings)[:len(*readings)*9/10]
+	}
 }
 
 // DecodeDrillRun decodes a drill's run that was written at a revision.

@@ -35,6 +35,8 @@ type memberValue struct {
 	FencesEpoch *uint64 `json:"fencesEpoch,omitempty"`
 	// PodFaultsEpoch is the same for drills' faults at pods.
 	PodFaultsEpoch *uint64 `json:"podFaultsEpoch,omitempty"`
+	// DrillChecksEpoch is the same for drills' checks.
+	DrillChecksEpoch *uint64 `json:"drillChecksEpoch,omitempty"`
 	// TransitEpoch is the same for a cluster that relays tunnels.
 	TransitEpoch *uint64 `json:"transitEpoch,omitempty"`
 	// Trust is a rotation.Statement, and TrustEpoch the Epoch of the leader that has written it.
@@ -91,6 +93,7 @@ func EncodeMember(m federation.Member, old []byte) ([]byte, error) {
 		return nil
 	}
 	v.FencesEpoch, v.PodFaultsEpoch, v.TransitEpoch = epochIf(m.Fences, "fencesEpoch"), epochIf(m.PodFaults, "podFaultsEpoch"), epochIf(m.Transit, "transitEpoch")
+	v.DrillChecksEpoch = epochIf(m.DrillChecks, "drillChecksEpoch")
 	return encodeValue(v, old)
 }
 
@@ -123,6 +126,7 @@ func DecodeMember(r Ref, data []byte) (federation.Member, error) {
 		ReadsCharter:     v.Epoch != 0 && v.CharterEpoch == v.Epoch,
 		ReadsPromotions:  v.Epoch != 0 && v.PromotionsEpoch == v.Epoch,
 		Fences:           v.Epoch != 0 && v.FencesEpoch != nil && *v.FencesEpoch == v.Epoch,
+		DrillChecks:      v.Epoch != 0 && v.DrillChecksEpoch != nil && *v.DrillChecksEpoch == v.Epoch,
 		PodFaults:        v.Epoch != 0 && v.PodFaultsEpoch != nil && *v.PodFaultsEpoch == v.Epoch,
 		Transit:          v.Epoch != 0 && v.TransitEpoch != nil && *v.TransitEpoch == v.Epoch,
 		ReadsRemovals:    v.Epoch != 0 && v.RemovalsEpoch == v.Epoch,

@@ -28,6 +28,7 @@ type presenceValue struct {
 	IgnoredRemovals []federation.ClusterName `json:"ignoredRemovals,omitzero"`
 	Authors         string                   `json:"authors,omitempty"`
 	Locations       string                   `json:"locations,omitempty"`
+	Rates           *ratesValue              `json:"rates,omitempty"`
 }
 
 type refusalValue struct {
@@ -72,7 +73,10 @@ func EncodePresence(p federation.Presence, old []byte) ([]byte, error) {
 	if len(p.IgnoredRemovals) > 0 || bytes.Contains(old, []byte(`"ignoredRemovals"`)) { // a field that is left out keeps its old value
 		v.IgnoredRemovals = append([]federation.ClusterName{}, p.IgnoredRemovals[:min(len(p.IgnoredRemovals), federation.MaxRefusals)]...)
 	}
-	return encodeValue(v, old)
+	if p.Rates.Complete || len(p.Rates.Ports) > 0 || bytes.Contains(old, []byte(`"rates"`)) {
+		v.Rates = ratesToValue(p.Rates)
+	}
+	return withFewerReadings(&v.Drills, func() ([]byte, error) { return encodeValue(v, old) })
 }
 
 // DecodePresence decodes a presence. It is not signed, so every figure and text is bounded.
@@ -91,7 +95,7 @@ func DecodePresence(at Ref, value []byte) (federation.Presence, error) {
 		return federation.Presence{}, fmt.Errorf("presence with %d refusals, at most %d are allowed", len(v.Refusals), federation.MaxRefusals)
 	}
 	p := federation.Presence{Cluster: at.Cluster, Applied: v.Applied, Obstacles: boundedObstacles(v.Obstacles), Faults: boundedFaults(v.Faults)}
-	p.Authors, p.Locations = short(v.Authors), short(v.Locations)
+	p.Authors, p.Locations, p.Rates = short(v.Authors), short(v.Locations), v.Rates.read()
 	p.IgnoredRemovals = append(p.IgnoredRemovals, v.IgnoredRemovals[:min(len(v.IgnoredRemovals), federation.MaxRefusals)]...)
 	for _, r := range v.Drills {
 		p.Drills = append(p.Drills, sane(r))
@@ -137,6 +141,10 @@ func sane(r federation.DrillReading) federation.DrillReading {
 		r.Failed, r.Slow = min(r.Failed, r.Connections), min(r.Slow, r.Connections)
 	}
 	r.Before, r.During = r.Before[:min(len(r.Before), federation.DrillBuckets)], r.During[:min(len(r.During), federation.DrillBuckets)]
+	r.Answers, r.Checks = r.Answers[:min(len(r.Answers), federation.MaxDrillAnswers)], r.Checks[:min(len(r.Checks), federation.MaxCheckedStandbys)]
+	for i := range r.Checks {
+		r.Checks[i].Check, r.Checks[i].Finding = short(r.Checks[i].Check), short(r.Checks[i].Finding)
+	}
 	return r
 }
 

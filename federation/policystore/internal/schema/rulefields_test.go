@@ -75,6 +75,7 @@ func ruleFields() map[string]ruleField {
 		"Residency.DeniedJurisdictions":  {none, []federation.Jurisdiction{"US"}, everywhere},
 		"Residency.MaxPolicyAge":         {none, time.Hour, everywhere},
 		"Objectives.Availability":        {none, uint32(999_000), inWords | inTable},
+		"Objectives.Responses":           {none, true, inWords | inTable},
 		"Objectives.LatencyP99":          {none, time.Second, inWords | inTable},
 		"Priority":                       {none, federation.PriorityLow, inWords | inTable},
 		"HTTP.Timeout":                   {none, time.Minute, everywhere},

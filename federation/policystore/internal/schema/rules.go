@@ -33,6 +33,7 @@ type rulesValue struct {
 	// Availability is in millionths.
 	Availability uint32 `json:"availability,omitempty"`
 	LatencyP99   string `json:"latencyP99,omitempty"`
+	Responses    bool   `json:"responses,omitempty"`
 	// Residency is a residencyValue. It is read apart, and strictly: whatever of it is not
 	// understood closes it.
 	Residency json.RawMessage `json:"residency,omitempty"`
@@ -94,7 +95,7 @@ func rulesToValue(r federation.Rules) *rulesValue {
 		SpillThreshold: r.Spill.Threshold, SpillFloor: r.Spill.Floor, SpillRamp: durationText(r.Spill.Ramp), SpillDwell: durationText(r.Spill.Dwell),
 		Mode: r.Mode, Priority: r.Priority, Availability: r.Objectives.Availability, LatencyP99: durationText(r.Objectives.LatencyP99),
 		Residency: residencyToValue(r.Residency, r.Active.IsSet()), HTTP: httpToValue(r.HTTP), SilenceTimeout: durationText(r.SilenceTimeout),
-		Degraded: r.Degraded, FailureCodes: r.FailureCodes,
+		Degraded: r.Degraded, FailureCodes: r.FailureCodes, Responses: r.Objectives.Responses,
 	}
 	for _, w := range r.Weights {
 		v.Weights = append(v.Weights, weightValue(w))
@@ -131,7 +132,7 @@ func (v *rulesValue) into(r *federation.Rules) error {
 	r.BeyondLatency = known(v.BeyondLatency, federation.BeyondShed, federation.BeyondServe)
 	r.Mode = known(v.Mode, federation.ModeAutomatic, federation.ModeAdvise, federation.ModeManual)
 	r.Priority = known(v.Priority, federation.PriorityHigh, federation.PriorityNormal, federation.PriorityLow)
-	r.FailureCodes = v.FailureCodes
+	r.FailureCodes, r.Objectives.Responses = v.FailureCodes, v.Responses
 	r.Degraded = known(v.Degraded, federation.DegradedMoveOnFailure, federation.DegradedMove, federation.DegradedReport)
 	r.Spill.Threshold, r.Spill.Floor, r.Objectives.Availability = v.SpillThreshold, v.SpillFloor, v.Availability
 	r.Residency = readResidency(v.Residency)

@@ -18,16 +18,19 @@ type serviceValue struct {
 }
 
 type propertiesValue struct {
-	SessionAffinity       bool                  `json:"sessionAffinity,omitempty"`
-	AffinitySeconds       int32                 `json:"affinitySeconds,omitempty"`
-	InternalTrafficPolicy string                `json:"internalTrafficPolicy,omitempty"`
-	TrafficDistribution   string                `json:"trafficDistribution,omitempty"`
-	IPFamilies            []federation.IPFamily `json:"ipFamilies,omitempty"`
-	PublishNotReady       bool                  `json:"publishNotReady,omitempty"`
-	Labels                map[string]string     `json:"labels,omitempty"`
-	Annotations           map[string]string     `json:"annotations,omitempty"`
-	BoundBypasses         []string              `json:"boundBypasses,omitempty"`
-	UnboundBypass         bool                  `json:"unboundBypass,omitempty"`
+	SessionAffinity       bool                   `json:"sessionAffinity,omitempty"`
+	AffinitySeconds       int32                  `json:"affinitySeconds,omitempty"`
+	InternalTrafficPolicy string                 `json:"internalTrafficPolicy,omitempty"`
+	TrafficDistribution   string                 `json:"trafficDistribution,omitempty"`
+	IPFamilies            []federation.IPFamily  `json:"ipFamilies,omitempty"`
+	PublishNotReady       bool                   `json:"publishNotReady,omitempty"`
+	Labels                map[string]string      `json:"labels,omitempty"`
+	Annotations           map[string]string      `json:"annotations,omitempty"`
+	Check                 federation.HealthCheck `json:"check,omitzero"`
+	CheckPort             uint16                 `json:"checkPort,omitempty"`
+	DrillPaths            []string               `json:"drillPaths,omitempty"`
+	BoundBypasses         []string               `json:"boundBypasses,omitempty"`
+	UnboundBypass         bool                   `json:"unboundBypass,omitempty"`
 }
 
 type podSetValue struct {

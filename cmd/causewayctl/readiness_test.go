@@ -1,0 +1,25 @@
+package main
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/causeway-mesh/causeway/federation/explain"
+	"github.com/causeway-mesh/causeway/federation/routing"
+)
+
+func TestTheLastLineCountsWhatIsOverCapacityOrUnknown(t *testing.T) {
+	for want, b := range map[string]routing.Burden{
+		"and meet their objectives.": {Known: true, After: 0.4, Surge: routing.Surge{LoadKnown: true, Load: 0.8}},
+		"endpoints. Over capacity: 0, or 1 if the lost users come along. Capacity unknown: 0.": {Known: true, After: 0.8, Surge: routing.Surge{LoadKnown: true, Load: 1.6}},
+		"endpoints. Over capacity: 1, or 1 if the lost users come along. Capacity unknown: 0.": {Known: true, After: 1.5, Surge: routing.Surge{LoadKnown: true, Load: 1.5}},
+		"endpoints. Over capacity: 0, or 0 if the lost users come along. Capacity unknown: 1.": {},
+	} {
+		b.Cluster, b.Takes = "us-west", true
+		s := explain.SimulationOf("eu-west", routing.Simulation{Services: []routing.Impact{{Callers: []routing.Reroute{{Cluster: "eu-west"}}, Targets: []routing.Burden{b}}}})
+		var text strings.Builder
+		if simulateText(&text, []explain.Simulation{s}); !strings.HasSuffix(text.String(), want+"\n") || s.Broken || lacksHeadroom(s) != strings.Contains(want, "Over") {
+			t.Errorf("want %q:\n%s", want, &text)
+		}
+	}
+}

@@ -1,0 +1,132 @@
+package serviceimport
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	mcs "sigs.k8s.io/mcs-api/pkg/apis/v1beta1"
+
+	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
+	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/routing"
+)
+
+const (
+	// routedEvery is the pause between two looks at all imports. One writes at most routedWrites conditions.
+	routedEvery, routedWrites = 2 * time.Second, 20
+	// routedYield is how long no condition is written after another object of an import was.
+	routedYield = time.Second
+)
+
+// keepRouted keeps the condition Routed of all imports up to date, on the leader. It is apart from Reconcile, so that no
+// EndpointSlice ever waits behind it.
+func (c *Controller) keepRouted(ctx context.Context) error {
+	for tick := time.Tick(routedEvery); ; {
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-tick:
+			c.writeRouted(ctx)
+		}
+	}
+}
+
+// writeRouted writes some of the conditions that are out of date. What is left or fails is tried again with the next look.
+func (c *Controller) writeRouted(ctx context.Context) {
+	view := c.engine.View()
+	var list mcs.ServiceImportList
+	if !view.Leading || c.client.List(ctx, &list, client.MatchingLabels{api.LabelManagedBy: api.ManagedBy}, client.UnsafeDisableDeepCopy) != nil {
+		return
+	}
+	written := 0
+	for n := range list.Items {
+		if written == routedWrites || time.Since(time.Unix(0, c.wrote.Load())) < routedYield {
+			return
+		}
+		have := &list.Items[n]
+		was := meta.FindStatusCondition(have.Status.Conditions, api.ConditionRouted)
+		now, known := routed(view, have)
+		if !known || was != nil && was.Reason == now.Reason && was.Message == now.Message && was.ObservedGeneration == now.ObservedGeneration {
+			continue
+		}
+		want := have.DeepCopy()
+		meta.SetStatusCondition(&want.Status.Conditions, now)
+		if written++; c.client.Status().Patch(ctx, want, client.MergeFromWithOptions(have, client.MergeFromWithOptimisticLock{})) != nil {
+			continue
+		}
+		switch {
+		case was != nil && was.Message == now.Message:
+		case now.Reason != api.ReasonAsPlanned:
+			c.events.Eventf(want, nil, corev1.EventTypeWarning, now.Reason, "Route", "%.1000s", now.Message)
+		case was != nil:
+			c.events.Eventf(want, nil, corev1.EventTypeNormal, now.Reason, "Route", "%.1000s", now.Message)
+		}
+	}
+}
+
+// routed says where an import's calls go and why. It has no figures, which would change all the time.
+func routed(view *engine.View, i *mcs.ServiceImport) (_ metav1.Condition, known bool) {
+	ascending, worst := []string{api.ReasonAsPlanned, api.ReasonClusterImpaired, api.ReasonCallsFail, api.ReasonNoEligibleCluster}, 0
+	var texts []string
+	for _, p := range i.Spec.Ports {
+		port := federation.ExportedPort{Port: uint16(p.Port), Protocol: federation.Protocol(p.Protocol)}.Of(nameOf(i)) //nolint:gosec // the schema bounds it
+		if d, decided := view.Decisions[port]; decided {
+			reason, text := destination(&d)
+			worst, texts = max(worst, slices.Index(ascending, reason)), append(texts, "port "+port.PortText()+": "+text)
+		}
+	}
+	out := metav1.Condition{Type: api.ConditionRouted, Status: metav1.ConditionTrue, Reason: ascending[worst], Message: firstOf(texts, ". "), ObservedGeneration: i.Generation}
+	if out.Reason == api.ReasonCallsFail || out.Reason == api.ReasonNoEligibleCluster {
+		out.Status = metav1.ConditionFalse
+	}
+	return out, len(texts) > 0
+}
+
+func destination(d *routing.Decision) (reason, text string) {
+	var to, notes []string
+	impaired, failing := false, false
+	for i := range d.Candidates {
+		c := &d.Candidates[i]
+		if c.Share > 0 && !c.Left {
+			to = append(to, string(c.Cluster))
+			link := c.Degraded.Symptom == federation.SymptomLoss || c.Degraded.Symptom == federation.SymptomQueueing
+			failing = failing || !c.Degraded.IsZero() && c.Degraded.Moved == 0 && !c.Degraded.Advisory() && !link
+		}
+		if reported := c.Reason == routing.ReasonDegraded && c.Degraded.Advisory(); c.Impaired() && !reported || !c.In {
+			impaired, notes = impaired || c.Impaired(), append(notes, fmt.Sprintf("%s: %s", c.Cluster, c.Reason))
+		}
+	}
+	slices.Sort(to)
+	slices.Sort(notes)
+	reason, text = api.ReasonAsPlanned, "calls go to "+firstOf(to, ", ")+", ordered by "+d.Rule
+	switch winner, served := d.Winner(); {
+	case !served || winner.Verdict.Kind.Dead() && winner.Via == "":
+		reason, text = api.ReasonNoEligibleCluster, "no cluster can take calls"
+	case failing:
+		reason = api.ReasonCallsFail
+	case d.Shed > 0:
+		reason, text = api.ReasonCallsFail, text+", and some are refused for lack of capacity"
+	case impaired:
+		reason = api.ReasonClusterImpaired
+	}
+	if len(notes) > 0 {
+		text += " (" + firstOf(notes, ", ") + ")"
+	}
+	return reason, text
+}
+
+func firstOf(all []string, separator string) string {
+	const most = 8
+	if len(all) > most {
+		return strings.Join(all[:most], separator) + " …"
+	}
+	return strings.Join(all, separator)
+}

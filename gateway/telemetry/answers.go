@@ -1,0 +1,132 @@
+package telemetry
+
+import (
+	"math/bits"
+	"time"
+
+	"google.golang.org/grpc/codes"
+
+	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/degraded"
+	"github.com/causeway-mesh/causeway/federation/table"
+)
+
+// AnswerTotals counts what callers have got from one cluster. The counts only grow, and may wrap around.
+type AnswerTotals struct {
+	Counts federation.AnswerCounts
+	Late   uint32
+	// Waited counts the calls by the time until their response began. The first bucket ends at 1 ms, and each is twice as long as the one before.
+	Waited [federation.DrillBuckets]uint32
+}
+
+// Since is what has been counted after an earlier reading.
+func (a AnswerTotals) Since(earlier AnswerTotals) AnswerTotals {
+	a.Late -= earlier.Late
+	for i := range a.Counts {
+		a.Counts[i] -= earlier.Counts[i]
+	}
+	for i := range a.Waited {
+		a.Waited[i] -= earlier.Waited[i]
+	}
+	return a
+}
+
+func (a AnswerTotals) plus(o AnswerTotals) AnswerTotals {
+	a.Counts, a.Late = a.Counts.Plus(o.Counts), a.Late+o.Late
+	for i := range a.Waited {
+		a.Waited[i] += o.Waited[i]
+	}
+	return a
+}
+
+// Quantile is the end of the bucket that has a quantile of Waited; 0 without calls.
+func (a AnswerTotals) Quantile(q float64) time.Duration {
+	left := q * float64(a.Counts.Total())
+	for i, n := range a.Waited {
+		if left -= float64(n); n > 0 && left <= 0 {
+			return time.Millisecond << i
+		}
+	}
+	return 0
+}
+
+// answerPeriod is how often an answerHistory keeps its totals.
+const answerPeriod = 15 * time.Second
+
+// answerHistory is a target's totals now, and at the start of this period and of the one before.
+type answerHistory struct {
+	now, thisPeriod, lastPeriod AnswerTotals
+	period                      time.Duration
+}
+
+func (h *answerHistory) turn(now time.Duration) {
+	switch period := now.Truncate(answerPeriod); period - h.period {
+	case 0:
+	case answerPeriod:
+		h.lastPeriod, h.thisPeriod, h.period = h.thisPeriod, h.now, period
+	default:
+		h.lastPeriod, h.thisPeriod, h.period = h.now, h.now, period
+	}
+}
+
+func (h *answerHistory) add(now time.Duration, r *Request, result Result) {
+	waited := r.Waited
+	if waited == 0 {
+		waited = r.Duration
+	}
+	if r.Left || result == Canceled && r.Status == 0 && waited < degraded.Impatient {
+		return
+	}
+	h.turn(now)
+	h.now.Counts[r.class(result)]++
+	h.now.Waited[min(bits.Len64(uint64(max(waited-1, 0)/time.Millisecond)), len(h.now.Waited)-1)]++ //nolint:gosec // not negative
+	if r.Late {
+		h.now.Late++
+	}
+}
+
+func (r *Request) class(result Result) federation.AnswerClass {
+	code := codes.OK
+	if r.GRPCStatus != "" {
+		code = grpcCode(r.GRPCStatus)
+	}
+	switch outcome := degraded.OfStatus(r.Status); {
+	case result == Failure:
+		return federation.AnswerFailed
+	case result == Denied, outcome == degraded.Unauthorized, code == codes.Unauthenticated, code == codes.PermissionDenied:
+		return federation.AnswerUnauthorized
+	case r.Status == 0 && result == Canceled:
+		return federation.AnswerAbandoned
+	case r.Status == 0:
+		return federation.AnswerConnected
+	case outcome == degraded.NotFound, code == codes.NotFound:
+		return federation.AnswerNotFound
+	case outcome == degraded.Throttled, code == codes.ResourceExhausted:
+		return federation.AnswerThrottled
+	case outcome == degraded.Redirected:
+		return federation.AnswerRedirected
+	case outcome == degraded.Rejected, code != codes.OK:
+		return federation.AnswerRejected
+	}
+	return federation.AnswerOK
+}
+
+// Left counts a client that has given up. In HTTP/1 its request goes on, and may end much later, or with a response that nobody reads.
+func (s *Service) Left(t *table.Table, c federation.ClusterName, p Protocol, waited time.Duration) {
+	to := s.target(t, c, p)
+	to.mu.Lock()
+	defer to.mu.Unlock()
+	to.answers.add(s.requests.now(), &Request{Waited: waited}, Canceled)
+}
+
+// Answers returns a port's totals by cluster: now, and as they were 15 to 30 s ago.
+func (r *Requests) Answers(port federation.ServicePort) (now, earlier map[federation.ClusterName]AnswerTotals) {
+	now, earlier = map[federation.ClusterName]AnswerTotals{}, map[federation.ClusterName]AnswerTotals{}
+	for _, to := range r.Service(port).all() {
+		to.mu.Lock()
+		to.answers.turn(r.now())
+		now[to.cluster], earlier[to.cluster] = now[to.cluster].plus(to.answers.now), earlier[to.cluster].plus(to.answers.lastPeriod)
+		to.mu.Unlock()
+	}
+	return now, earlier
+}
