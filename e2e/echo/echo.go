@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 )
 
@@ -17,12 +18,24 @@ const streamBound = 100_000
 
 // Handler answers with identity, "<cluster>/<pod>"; /slow?ms=500 answers late,
 // /stream?count=10&ms=100 line by line, and /busy?at=us-east with 503 in that cluster.
+// After /break?status=401 the path /order answers with that status, until /break?status=200.
 // A request's traceparent comes back in the header Received-Traceparent, and each of its
 // Causeway-Caller headers in Received-Caller.
 func Handler(identity string) http.Handler {
 	mux := http.NewServeMux()
 	answer := func(w http.ResponseWriter) { _, _ = fmt.Fprintln(w, identity) }
+	var broken atomic.Int64
 	mux.HandleFunc("/", func(w http.ResponseWriter, _ *http.Request) { answer(w) })
+	mux.HandleFunc("/order", func(w http.ResponseWriter, _ *http.Request) {
+		if status := int(broken.Load()); status != 0 {
+			w.WriteHeader(status)
+		}
+		answer(w)
+	})
+	mux.HandleFunc("/break", func(w http.ResponseWriter, r *http.Request) {
+		broken.Store(int64(min(max(number(r, "status", http.StatusInternalServerError), http.StatusOK), 599)))
+		_, _ = fmt.Fprintln(w, "done")
+	})
 	mux.HandleFunc("/slow", func(w http.ResponseWriter, r *http.Request) {
 		if wait(r.Context(), number(r, "ms", 500)) {
 			answer(w)

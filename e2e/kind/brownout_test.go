@@ -40,14 +40,14 @@ func hungRegion(t *testing.T) {
 	awaitAnswers(consumer, time.Minute)
 	c.awaitExplained("web", false)
 
-	hung := c.tellPod(consumer, "web", "/hang")
+	hung := c.tellPod(consumer, "/hang")
 	awaitAnswers(backup, time.Minute)
 	c.awaitExplained("web", true)
 	if ready := c.kubectl(consumer, "get", "pod", "web", "-o", `jsonpath={.status.conditions[?(@.type=="Ready")].status}`); ready != "True" {
 		t.Errorf("the hung pod has Ready=%s, so its readiness may have moved the traffic", ready)
 	}
 
-	cured := c.tellPod(consumer, "web", "/cure")
+	cured := c.tellPod(consumer, "/cure")
 	awaitAnswers(consumer, 90*time.Second)
 	c.awaitExplained("web", false)
 
@@ -76,8 +76,9 @@ func servedAfter(t *testing.T, results []load.Result, event time.Time, cluster s
 	return took
 }
 
-// tellPod requests a path from inside a pod, and returns when it had the answer.
-func (c testCase) tellPod(cluster, pod, path string) time.Time {
+// tellPod requests a path from inside the pod "web", and returns when it had the answer.
+func (c testCase) tellPod(cluster, path string) time.Time {
+	const pod = "web"
 	c.t.Helper()
 	lines, err := lab.Probe(c.t.Context(), cluster, c.namespace, pod, "get", "http://127.0.0.1:8080"+path)
 	if err != nil || !only(lines, "done") {

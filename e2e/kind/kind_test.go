@@ -62,6 +62,7 @@ func TestCauseway(t *testing.T) {
 		{"AnAccessPolicyTellsNamespacesApart", accessPolicy},
 		{"TheSampleDrillPassesAndAPodSeesTheSame", sampleDrill},
 		{"DrillsOfEveryFaultPass", everyFault},
+		{"ADrillIsJudgedByAnswers", judgedByAnswers},
 		{"PlanSimulateAndExplainAnswer", predictions},
 		{"ADrainMovesTrafficAndAnUndrainBringsItBack", drainRegion},
 		{"APolicyRollsOutInWavesAndIsUndone", policyRollout},

@@ -71,7 +71,7 @@ func rankingInstall(t *testing.T) {
 		s.exportChecked(cluster, "web", "selector: {app: web}, "+checkedPorts)
 	}
 	awaitPodBehind(t, s.imported("web"), consumer+"/web")
-	s.tellPod(consumer, "web", "/hang")
+	s.tellPod(consumer, "/hang")
 	awaitExplain(t, "web", "fail the health check here, 0 % in "+backup)
 	awaitPodBehind(t, s.imported("web"), backup+"/web")
 }

@@ -188,13 +188,14 @@ func (s *scene) benchEvents(t *testing.T) (n int) {
 }
 
 // flipWrites counts the objects of Causeway's that change while the pod behind all Services stops
-// being ready and becomes ready again.
+// being ready and becomes ready again. The status of imports is left out, because Routed tells of it.
 func (s *scene) flipWrites(t *testing.T, pod *testbed.Pod) (n int) {
 	versions := func() map[string]bool {
 		const format = `jsonpath={range .items[*]}{.metadata.uid}@{.metadata.resourceVersion} {end}`
 		out := map[string]bool{}
 		for name := range s.world.Clusters {
-			all := s.kubectl(t, name, "-n", benchNamespace, "get", "serviceexports,serviceimports", "-o", format) +
+			all := s.kubectl(t, name, "-n", benchNamespace, "get", "serviceexports", "-o", format) +
+				s.kubectl(t, name, "-n", benchNamespace, "get", "serviceimports", "-o", strings.Replace(format, "resourceVersion", "generation", 1)) +
 				s.kubectl(t, name, "-n", benchNamespace, "get", "services,endpointslices", "-l", "app.kubernetes.io/managed-by=causeway.dev", "-o", format)
 			for version := range strings.FieldsSeq(all) {
 				out[version] = true

@@ -1,0 +1,194 @@
+package mesh_test
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"net"
+	"net/http"
+	"net/netip"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
+	"github.com/causeway-mesh/causeway/e2e/mesh"
+	"github.com/causeway-mesh/causeway/federation"
+)
+
+// webPod is an HTTP server whose behaviour can be changed.
+type webPod struct {
+	handler atomic.Pointer[http.HandlerFunc]
+	// calls counts its requests, and busy adds up their nanoseconds.
+	calls, busy atomic.Int64
+}
+
+func (p *webPod) set(h http.HandlerFunc) { p.handler.Store(&h) }
+
+func (p *webPod) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	began := time.Now()
+	p.calls.Add(1)
+	(*p.handler.Load())(w, r)
+	p.busy.Add(int64(time.Since(began)))
+}
+
+// inStock is a service that works.
+func inStock(w http.ResponseWriter, r *http.Request) {
+	if r.URL.Path == "/missing" {
+		w.WriteHeader(http.StatusNotFound)
+	}
+	_, _ = io.WriteString(w, "in stock")
+}
+
+// secretBody must appear in no report.
+const secretBody = "the password is swordfish"
+
+func answering(status int) http.HandlerFunc {
+	return func(w http.ResponseWriter, _ *http.Request) { http.Error(w, secretBody, status) }
+}
+
+func taking(d time.Duration) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		select {
+		case <-time.After(d):
+			inStock(w, r)
+		case <-r.Context().Done():
+		}
+	}
+}
+
+// webService has one pod in us-east and one in us-west.
+type webService struct {
+	*scene
+	name       string
+	east, west webPod
+}
+
+// eastFirst is the rules of a policy with us-west as the standby.
+const eastFirst = "regions: [us-east, us-west], "
+
+// exportWeb exports a service of the namespace shop until the test ends. Each needs its own number, below 160.
+func (s *scene) exportWeb(t *testing.T, number int, rules string, annotations ...string) *webService {
+	t.Helper()
+	w := &webService{scene: s, name: fmt.Sprint("web-", number)}
+	for cluster, pod := range map[string]*webPod{"us-east": &w.east, "us-west": &w.west} {
+		pod.set(inStock)
+		c := s.world.Clusters[cluster]
+		address := c.Site.PodAddr(60 + number)
+		l, err := c.Site.Listen("tcp", netip.AddrPortFrom(address, 8080).String())
+		mustDo(t, err)
+		server := &http.Server{ReadHeaderTimeout: time.Minute, Handler: pod}
+		var serving sync.WaitGroup
+		serving.Go(func() { _ = server.Serve(l) })
+		t.Cleanup(func() {
+			_, _ = c.Kubectl(context.WithoutCancel(t.Context()), nil, "-n", "shop", "delete", "serviceexport", w.name, "--timeout=10s")
+			_ = server.Close()
+			serving.Wait()
+		})
+		manifest := strings.TrimSuffix(strings.ReplaceAll(fmt.Sprintf(catalogService, address), "catalog", w.name), "}\n")
+		mustDo(t, c.Apply(t.Context(), fmt.Sprintf("%s, annotations: {%s: /ready, %s}}\n", manifest, api.AnnotationDrillPaths, strings.Join(annotations, ", "))))
+	}
+	w.setPolicy(t, rules)
+	for cluster := range s.world.Clusters {
+		w.awaitRouted(t, cluster, "AsPlanned", "eu-west:shop/"+w.name)
+	}
+	return w
+}
+
+func (w *webService) setPolicy(t *testing.T, rules string) {
+	t.Helper()
+	const policy = "{apiVersion: %s, kind: RoutingPolicy, metadata: {name: %s, namespace: shop}, spec: {%stargetRefs: [{name: %[2]s}], spill: {ramp: 1s, dwell: 1s}}}"
+	mustDo(t, w.world.Clusters["eu-west"].Apply(t.Context(), "---\n"+fmt.Sprintf(policy, api.GroupVersion, w.name, rules)))
+}
+
+// awaitRouted waits until the import's condition Routed has a reason, and a text in its message.
+func (w *webService) awaitRouted(t *testing.T, cluster, reason, text string) {
+	t.Helper()
+	eventually(t, time.Minute, func() string {
+		got := w.kubectl(t, cluster, "-n", "shop", "get", "serviceimport", w.name, "--ignore-not-found", "-o", `jsonpath={.status.conditions[?(@.type=="Routed")]['reason','message']}`)
+		if !strings.HasPrefix(got, reason) || !strings.Contains(got, text) {
+			<-time.After(time.Second) // each look starts a process
+			explained, _ := w.ctl(t, cluster, "explain", "shop/"+w.name)
+			return fmt.Sprintf("Routed of %s in %s is %q\n%s", w.name, cluster, got, explained)
+		}
+		return ""
+	})
+}
+
+// call sends requests from a cluster until stop is called or the test ends, and returns once 20 have been answered. A share of
+// them rightly gets 404.
+func (w *webService) call(t *testing.T, cluster string, perSecond, missing float64) (stop func()) {
+	t.Helper()
+	ctx, cancel := context.WithCancel(t.Context())
+	dialer := mesh.NewClient(w.world.Clusters[cluster], "shop", w.name)
+	client := &http.Client{Timeout: 3 * time.Second, Transport: &http.Transport{DisableKeepAlives: true,
+		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) { return dialer.Dial(ctx) }}}
+	var calling sync.WaitGroup
+	var answered atomic.Int64
+	get := func(path string) {
+		request, _ := http.NewRequestWithContext(ctx, http.MethodGet, "http://web"+path, nil)
+		if response, err := client.Do(request); err == nil {
+			_, _ = io.Copy(io.Discard, response.Body)
+			_ = response.Body.Close()
+			answered.Add(1)
+		}
+	}
+	calling.Go(func() { dialer.Run(ctx) })
+	calling.Go(func() {
+		random := rand.New(rand.NewPCG(uint64(1000*perSecond), 0)) //nolint:gosec // seeded
+		for next := time.Now(); ctx.Err() == nil; next = next.Add(time.Duration(float64(time.Second) / perSecond)) {
+			path := "/item"
+			if <-time.After(time.Until(next)); random.Float64() < missing {
+				path = "/missing"
+			}
+			calling.Go(func() { get(path) })
+		}
+	})
+	stop = func() { cancel(); calling.Wait() }
+	t.Cleanup(stop)
+	eventually(t, time.Minute, func() string {
+		if n := answered.Load(); n < 20 {
+			return fmt.Sprintf("%d calls of %s were answered", n, w.name)
+		}
+		return ""
+	})
+	return stop
+}
+
+// target and check are parts of a drill's spec.
+func (w *webService) target() string {
+	return "target: {region: us-east, service: {namespace: shop, name: " + w.name + "}}, "
+}
+
+func (w *webService) check() string {
+	return "checks: [{service: {namespace: shop, name: " + w.name + "}, http: {path: /ready, contains: in stock}}], "
+}
+
+func (s *scene) applyDrill(t *testing.T, name, spec string) {
+	t.Helper()
+	const drill = "---\n{apiVersion: %s, kind: FailoverDrill, metadata: {name: %s}, spec: {%sduration: 8s, guards: {maxConcurrent: 4}}}"
+	mustDo(t, s.world.Clusters["eu-west"].Apply(t.Context(), fmt.Sprintf(drill, api.GroupVersion, name, spec)))
+}
+
+// runDrill applies a drill, and waits for its end.
+func (s *scene) runDrill(t *testing.T, name, spec string) (d api.FailoverDrillStatus) {
+	t.Helper()
+	began := time.Now()
+	s.applyDrill(t, name, spec)
+	eventually(t, 3*time.Minute, func() string {
+		<-time.After(time.Second) // each look starts a process
+		switch d = s.drills(t, "eu-west")[name]; {
+		case d.Phase == "" || d.Run != d.Wanted || federation.DrillPhase(d.Phase).Active():
+		case d.Reason == "Overlaps": // the target of an aborted drill is still on its way back
+			s.kubectl(t, "eu-west", "annotate", "--overwrite", "failoverdrill", name, fmt.Sprint(api.AnnotationDrillRun, "=", time.Now().UnixNano()))
+		default:
+			return ""
+		}
+		return fmt.Sprintf("%s is not over: %+v", name, d)
+	})
+	t.Logf("%s after %.0f s: %s, %s: %s", name, time.Since(began).Seconds(), d.Phase, d.Reason, d.Message)
+	return d
+}
