@@ -112,10 +112,10 @@ var mutants = []mutant{
 		{"../internal/reconcile/routes.go", " && next.Same(&t.table)", ""},
 	}},
 	{"no cluster is suspected", "ill is left", false, []edit{
-		{"../degraded/suspect.go", "func (c *class) suspect(now time.Duration) {", "func (c *class) suspect(now time.Duration) {\nreturn"},
+		{"../degraded/detect.go", "func (c *class) detect(now time.Duration) {", "func (c *class) detect(now time.Duration) {\nreturn"},
 	}},
 	{"a suspect is left without a comparison", "equally ill", false, []edit{
-		{"../degraded/suspect.go", "c.doubt(now, onset, c.usual.limit())", "c.doubt(now, onset, c.usual.limit())\nc.leave(now, g.ills())"},
+		{"../degraded/detect.go", "c.suspect(now, onset, c.baseline.limit())", "c.suspect(now, onset, c.baseline.limit())\nc.leave(now, g.triggers())"},
 	}},
 	{"a held cluster gets no trials", "traffic returns", false, []edit{
 		{"../degraded/hold.go", "h.enter(now, OnTrial)", ""},
