@@ -198,7 +198,7 @@ func (w *watch) watched(t *testing.T) {
 			fired[s["alertname"]] = true
 		}
 	}
-	for _, name := range []string{"CausewayPeerDead", "CausewayPeerControlPlaneDown", "CausewayFailover"} {
+	for _, name := range []string{"CausewayPeerDead", "CausewayPeerControlPlaneDown", "CausewayFailover", "CausewayDrillRefused"} {
 		if !fired[name] {
 			t.Errorf("%s was never true", name)
 		}

@@ -123,6 +123,7 @@ func (s *scene) isRefused(t *testing.T) {
 // timesDrill compares the histogram of recovery times with a drill's own report.
 func (s *scene) timesDrill(t *testing.T, w *watch) {
 	const name = "watched"
+	s.applyDrill(t, "misspelt", `schedule: "@monthly", target: {region: us-esat}, `) // watched wants its alert
 	s.rehearse(t, []quick{{name, "{cluster: us-west, gateway: causeway-gateway-1}", "{type: BlackHole}", nil}})
 	count, total := 0.0, 0.0
 	for _, r := range s.drills(t, "eu-west")[name].Readings {
