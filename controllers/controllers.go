@@ -88,12 +88,13 @@ func All(mgr ctrl.Manager, d Deps) []Controller {
 	recorder, elected := mgr.GetEventRecorder("causeway-operator"), mgr.Elected()
 	store := builtinstore.New(mgr.GetClient(), mgr.GetAPIReader(), d.Engine, d.Namespace).WithDialer(d.DialStore)
 	dns := cmp.Or(d.dns, dnswatch.New(nil, d.Namespace, nil))
+	charters := charter.NewController(mgr.GetClient(), d.Engine, store)
 	return []Controller{
 		store,
 		admission.NewController(admission.Deps{Client: mgr.GetClient(), Reader: mgr.GetAPIReader(), Engine: d.Engine, Store: store, Namespace: d.Namespace, Elected: elected}),
 		removal.NewController(removal.Deps{Client: mgr.GetClient(), Events: recorder, Engine: d.Engine, Store: store}),
-		charter.NewController(mgr.GetClient(), d.Engine),
-		federation.NewController(mgr.GetClient(), mgr.GetAPIReader(), recorder, d.Engine, d.Namespace, elected).WithDNS(dns.Condition).WithDialer(d.DialPeer),
+		charters,
+		federation.NewController(mgr.GetClient(), mgr.GetAPIReader(), recorder, d.Engine, d.Namespace, elected).WithDNS(dns.Condition).WithMembers(charters.Members).WithDialer(d.DialPeer),
 		rotation.NewController(rotation.Deps{Client: mgr.GetClient(), Reader: mgr.GetAPIReader(), Events: recorder, Engine: d.Engine, Store: store, Namespace: d.Namespace, Elected: elected}),
 		export.NewController(mgr.GetClient(), recorder, d.Engine, elected),
 		serviceimport.NewController(mgr.GetClient(), recorder, d.Engine, elected),

@@ -35,6 +35,8 @@ type Charter struct {
 	Revoked []Revocation `json:"revoked"`
 	// Retired are the clusters that have left or were replaced. Their names are free.
 	Retired []Incarnation `json:"retired"`
+	// Roster records the members that manifests have declared.
+	Roster Roster `json:"roster,omitzero"`
 }
 
 // Incarnation is one of the clusters that have had a name.
@@ -110,13 +112,14 @@ func (c Charter) Next(by ClusterName) Charter {
 	return Charter{
 		Sequence: c.Sequence + 1, By: by, Founder: c.Founder, Authors: slices.Clone(c.Authors), Anchors: slices.Clone(c.Anchors),
 		Placements: slices.Clone(c.Placements), Voters: slices.Clone(c.Voters), Revoked: slices.Clone(c.Revoked), Retired: slices.Clone(c.Retired),
+		Roster: c.Roster,
 	}
 }
 
 // SameContent reports whether two charters differ in Sequence and By at most.
 func (c Charter) SameContent(o Charter) bool {
 	return c.Founder == o.Founder && slices.Equal(c.Authors, o.Authors) && slices.Equal(c.Anchors, o.Anchors) && slices.Equal(c.Placements, o.Placements) &&
-		slices.Equal(c.Voters, o.Voters) && slices.Equal(c.Revoked, o.Revoked) && slices.Equal(c.Retired, o.Retired)
+		slices.Equal(c.Voters, o.Voters) && slices.Equal(c.Revoked, o.Revoked) && slices.Equal(c.Retired, o.Retired) && c.Roster.Equal(o.Roster)
 }
 
 // Follows reports whether c is newer than old. Two versions have one number only if a store has lost the first.
@@ -144,6 +147,9 @@ func (c Charter) Validate() error {
 	var errs []error
 	if n := max(len(c.Authors), len(c.Anchors), len(c.Voters)); n > MaxAuthors {
 		errs = append(errs, fmt.Errorf("%d authors, and at most %d are allowed: dismiss one with `causewayctl authors remove`", n, MaxAuthors))
+	}
+	if len(c.Roster.Entries) > MaxAdmissions {
+		errs = append(errs, fmt.Errorf("%d names are declared, which is the limit: set `removed: true` for clusters that are gone", MaxAdmissions))
 	}
 	if len(c.Revoked) > MaxRevocations {
 		errs = append(errs, fmt.Errorf("%d policies and drains are deleted while their author is away, which is the limit: bring it back, or remove it", MaxRevocations))

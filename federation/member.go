@@ -1,6 +1,9 @@
 package federation
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // Member is one cluster's registration in the federation: durable, in the
 // policy store, written by the cluster itself.
@@ -114,3 +117,15 @@ const (
 	UDP  Protocol = "UDP"
 	SCTP Protocol = "SCTP"
 )
+
+// JoinAddresses are the addresses of the member's gateways that a newcomer can dial.
+func (m Member) JoinAddresses() (out []string) {
+	for _, g := range m.Gateways {
+		for _, address := range g.Addresses() {
+			if !g.OutboundOnly() && !slices.Contains(out, address) && len(out) < MaxGatewaysPerCluster {
+				out = append(out, address)
+			}
+		}
+	}
+	return out
+}

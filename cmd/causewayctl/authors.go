@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/cmd/internal/amend"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/explain"
@@ -76,6 +77,7 @@ func authorsChangeCommand(f *flags, verb, short, long string) *cobra.Command {
 					return err
 				}
 				a.Say("the authors are %s", strings.Join(now.Charter.Authors, ", "))
+				f.sayWhatToCommit(ctx, func(m *api.DeclaredMember) { m.Author = verb == "add" }, names...)
 				return overridden(now)
 			})
 		},

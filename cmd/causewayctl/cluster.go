@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/cmd/internal/clusterremove"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/explain"
@@ -63,10 +64,14 @@ docs/reference/trust.md.`,
 			}
 			ctx, cancel := context.WithTimeout(cmd.Context(), timeout)
 			defer cancel()
-			return clusterremove.Run(ctx, clusterremove.Author{
+			err = clusterremove.Run(ctx, clusterremove.Author{
 				Kube: kube, Namespace: f.namespace, Ask: f.removal,
 				Say: func(format string, args ...any) { _, _ = fmt.Fprintf(f.out, format+"\n", args...) },
 			}, o)
+			if err == nil {
+				f.sayWhatToCommit(ctx, func(m *api.DeclaredMember) { m.Removed = true }, o.Cluster)
+			}
+			return err
 		},
 	}
 	p := cmd.Flags()

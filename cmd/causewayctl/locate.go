@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/cmd/internal/amend"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/explain"
@@ -55,6 +56,7 @@ residency rule. After changing the region, run "causewayctl upgrade" in that clu
 				if string(to.Region) != old.RegisteredRegion {
 					a.Say("it still registers the region %s, and fails every residency rule until you run `causewayctl upgrade --set cluster.region=%s` in it", old.RegisteredRegion, to.Region)
 				}
+				f.sayWhatToCommit(ctx, func(m *api.DeclaredMember) { m.Region, m.Jurisdiction = api.RegionName(to.Region), jurisdiction }, to.Cluster)
 				return overridden(now)
 			})
 		},

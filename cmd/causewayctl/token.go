@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 	"k8s.io/apimachinery/pkg/util/wait"
 
+	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/tokenstore"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/jointoken"
@@ -88,6 +89,9 @@ new one. If it was an author, so is the new one, and its policies stay in force.
 			if token.ExternalStore {
 				warn("this federation has an etcd of its own: give the cluster access with `causewayctl store add-cluster %s`", token.Cluster)
 			}
+			f.sayWhatToCommit(cmd.Context(), func(m *api.DeclaredMember) {
+				m.Region, m.Jurisdiction = api.RegionName(token.Region), string(token.Jurisdiction)
+			}, token.Cluster)
 			_, err = fmt.Fprintln(f.out, text)
 			return err
 		},

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -59,6 +60,9 @@ func (f *flags) undrain(ctx context.Context, p place) error {
 		}
 		if err := client.IgnoreNotFound(kube.Delete(ctx, d)); err != nil {
 			return fmt.Errorf("ending drain %s: %w", d.Name, err)
+		}
+		if d.Spec.By == "manifest" || strings.HasPrefix(d.Spec.By, "manifest:") {
+			warn("the next sync of its manifest starts the Drain %s again: delete it from Git too", d.Name)
 		}
 		deleted = append(deleted, d)
 		if refusedFor(d) == "" {

@@ -1,11 +1,19 @@
 # Every key with its default. docs/reference/chart-values.md is written from the comments
 # here by `make generate`; values.schema.json refuses a key that is not here.
 
+# For an umbrella chart's `condition: causeway.enabled`.
+enabled: true
+
 image:
   # Prefix of the images <repository>/causeway-operator and <repository>/causeway-gateway.
   repository: causeway
   # Tag of both images. Empty: the chart's appVersion.
   tag: ""
+  digests:
+    # Digest of the operator's image, as `sha256:…`. Empty: the tag decides.
+    operator: ""
+    # Digest of the gateway's image. Empty: the tag decides.
+    gateway: ""
   # Image pull policy: IfNotPresent, Always or Never.
   pullPolicy: IfNotPresent
 # Secrets for pulling the images, as `- name: my-secret`.
@@ -32,6 +40,10 @@ meshFederation:
 federation:
   # Name that all members share, a DNS label. Required.
   name: ""
+  # status.reference of a member's MeshFederation. A cluster that has it never founds a federation. Empty: the one that causewayctl has recorded under global.causewayReference, if any.
+  reference: {}
+  # The federation's clusters, each with `name` and `region`, and optionally `jurisdiction`, `author`, `voter`, `secretHash`, `revision`, `replace` and `removed`; see docs/reference/members.md. Empty: causewayctl manages them.
+  members: []
 cluster:
   # This cluster's name, unique in the federation, a DNS label. Required, and cannot be changed later.
   name: ""
@@ -58,7 +70,7 @@ policyStore:
   # `Refuse` ignores unsigned values in the policy store. Use `Accept` only while upgrading members that do not sign yet.
   unsignedValues: Refuse
 join:
-  # Secret in causeway-system whose key `token` holds the output of `causewayctl token create`. With the built-in store, policyStore.endpoints then stays empty. Empty: this cluster does not join by a token.
+  # Secret in causeway-system whose key `token` holds the output of `causewayctl token create`, or whose key `secret` holds a declared secret. With the built-in store, policyStore.endpoints then stays empty. Empty: causeway-join with federation.members, and else none.
   tokenSecretName: ""
 issuer:
   # Whether cert-manager creates a root CA for this cluster alone, in the Secret causeway-root, and an Issuer with it. Leave issuerRef.name empty then.
@@ -100,6 +112,8 @@ operator:
   resources:
     requests: {cpu: 50m, memory: 64Mi}
     limits: {memory: 256Mi}
+  # Further labels of the pods.
+  podLabels: {}
   # Annotations of the pods.
   podAnnotations: {}
   # Node selector of the pods.
@@ -172,6 +186,8 @@ gateway:
   resources:
     requests: {cpu: 100m, memory: 64Mi}
     limits: {memory: 512Mi}
+  # Further labels of the pods.
+  podLabels: {}
   # Annotations of the pods.
   podAnnotations: {}
   # Node selector of the pods.
@@ -181,8 +197,10 @@ gateway:
   # Affinity of the pods. The chart also spreads them over nodes and zones.
   affinity: {}
   podDisruptionBudget:
-    # Replicas that must stay available during a voluntary disruption. With one replica, set 0, or node drains block.
+    # Replicas that must stay available during a voluntary disruption. With one replica, set 0, or node drains block. With several, 1 leaves it to maxUnavailable.
     minAvailable: 1
+    # Replicas that may be evicted at once, as a number or a percentage. It counts only while minAvailable is 1.
+    maxUnavailable: 1
 
 proxy:
   # HTTP proxy through which operators and gateways connect to other clusters and the policy store, as `http://host:port`. It must allow CONNECT to their ports. See docs/reference/networks.md. Empty: none.
@@ -207,6 +225,8 @@ store:
   resources:
     requests: {cpu: 100m, memory: 256Mi}
     limits: {memory: 1Gi}
+  # Further labels of the pod.
+  podLabels: {}
   # Annotations of the pod.
   podAnnotations: {}
   # Node selector of the pod.
@@ -231,6 +251,8 @@ dns:
   resources:
     requests: {cpu: 50m, memory: 64Mi}
     limits: {memory: 170Mi}
+  # Further labels of the pods.
+  podLabels: {}
   # Annotations of the pods.
   podAnnotations: {}
   # Node selector of the pods.
@@ -319,3 +341,9 @@ hooks:
   upgradeMCS: false
   # Whether an uninstall first leaves the federation and removes derived objects, finalizers and the forwarding of clusterset.local.
   cleanup: true
+  # Further annotations of the hooks' objects. Those of helm.sh are refused.
+  annotations: {}
+  # Further labels of the hooks' pods.
+  podLabels: {}
+  # Annotations of the hooks' pods.
+  podAnnotations: {}

@@ -177,6 +177,8 @@ spec:
             - allow
             type: object
           status:
+            default:
+              observedGeneration: -1
             description: status reports which version of the policy is in force.
             properties:
               accepted:
@@ -362,9 +364,15 @@ spec:
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
+              observedGeneration:
+                description: observedGeneration is the generation that the conditions
+                  describe.
+                format: int64
+                type: integer
             type: object
         required:
         - spec
+        title: schema 6
         type: object
     served: true
     storage: true

@@ -275,6 +275,7 @@ spec:
             type: object
         required:
         - spec
+        title: schema 6
         type: object
     served: true
     storage: true

@@ -905,7 +905,8 @@ spec:
                 properties:
                   tokenSecretRef:
                     description: |-
-                      tokenSecretRef names the Secret in causeway-system whose key "token" holds the token. The
+                      tokenSecretRef names the Secret in causeway-system whose key "token" holds the token, or
+                      whose key "secret" holds a secret that an author declares in spec.members. A
                       token must be for this federation, cluster name and region, and trustDomain must be
                       <cluster>.<federation>.causeway.internal. The Secret may be deleted once Joined is True.
                     properties:
@@ -920,6 +921,96 @@ spec:
                 required:
                 - tokenSecretRef
                 type: object
+              members:
+                description: |-
+                  members declares the federation's clusters. It takes effect in authors; give every cluster
+                  the same list. An absent entry changes nothing. A cluster that has this list joins with the
+                  key "secret" of the Secret causeway-join, and founds a federation only when a person
+                  annotates it. The condition MembersAccepted tells the outcome.
+                items:
+                  description: DeclaredMember declares one cluster of the federation.
+                  properties:
+                    author:
+                      description: author lets the cluster publish policies, and admit
+                        and remove others.
+                      type: boolean
+                    jurisdiction:
+                      description: |-
+                        jurisdiction is the cluster's legal area, for example "EU". If it is empty, the cluster
+                        fails every rule on jurisdictions.
+                      maxLength: 63
+                      type: string
+                    name:
+                      description: name is the cluster's name.
+                      maxLength: 63
+                      minLength: 1
+                      type: string
+                      x-kubernetes-validations:
+                      - message: 'a cluster name must be a DNS label: lower-case letters,
+                          digits and ''-'', beginning and ending with a letter or
+                          digit'
+                        rule: self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                    region:
+                      description: region is where residency rules place the cluster.
+                        It must be its spec.cluster.region.
+                      maxLength: 63
+                      minLength: 1
+                      type: string
+                      x-kubernetes-validations:
+                      - message: 'a region must look like a label value: letters,
+                          digits, ''-'', ''_'' and ''.'', beginning and ending with
+                          a letter or digit'
+                        rule: self.matches('^[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$')
+                    removed:
+                      description: removed takes the cluster out of the federation,
+                        and bars its name for good.
+                      type: boolean
+                    replace:
+                      description: |-
+                        replace lets an unspent secret take the name from a cluster that no longer reaches the
+                        policy store.
+                      type: boolean
+                    revision:
+                      description: |-
+                        revision orders the versions of this entry: raise it with every change. An entry with
+                        a lower revision than the one in force does nothing. Revision 1, the default, never
+                        dismisses or moves a cluster.
+                      format: int64
+                      maximum: 999999999999999
+                      minimum: 1
+                      type: integer
+                    secretHash:
+                      description: |-
+                        secretHash is the SHA-256 of the secret with which the cluster joins, without a line end,
+                        in hexadecimal. A secret admits one root, as often as that asks. Removing or changing
+                        the hash revokes the secret for good, and removes no cluster.
+                      pattern: ^[0-9a-f]{64}$
+                      type: string
+                    voter:
+                      description: voter gives the cluster a voting member of the
+                        built-in store.
+                      type: boolean
+                  required:
+                  - name
+                  - region
+                  type: object
+                  x-kubernetes-validations:
+                  - message: replace needs the secretHash of the new cluster
+                    rule: '!has(self.replace) || !self.replace || has(self.secretHash)'
+                maxItems: 256
+                minItems: 1
+                type: array
+                x-kubernetes-list-map-keys:
+                - name
+                x-kubernetes-list-type: map
+                x-kubernetes-validations:
+                - message: at most 5 members can be voters; 3 survive the loss of
+                    a region
+                  rule: self.filter(m, has(m.voter) && m.voter && !(has(m.removed)
+                    && m.removed)).size() <= 5
+                - message: 'the names root and policy-store belong to the policy store:
+                    choose another'
+                  rule: self.all(m, m.name != 'root' && m.name != 'policy-store')
               podNetwork:
                 description: |-
                   podNetwork says which addresses DNS gives this cluster's clients for the pods of
@@ -934,7 +1025,7 @@ spec:
               policyStore:
                 description: |-
                   policyStore is the etcd that holds the federation's members, exports and policies.
-                  It is required, unless join is set and the federation has the built-in store.
+                  It is required, unless join or members is set and the federation has the built-in store.
                 properties:
                   endpoints:
                     description: |-
@@ -979,6 +1070,52 @@ spec:
                 required:
                 - endpoints
                 - tlsSecretRef
+                type: object
+              reference:
+                description: |-
+                  reference is status.reference of a member. A cluster that has it never founds a federation:
+                  it joins that one, or the condition Joined says what it waits for.
+                properties:
+                  authors:
+                    description: authors are the clusters that can admit others.
+                    items:
+                      description: ReferencedAuthor is one author of a federation.
+                      properties:
+                        addresses:
+                          description: addresses are its gateways.
+                          items:
+                            maxLength: 300
+                            type: string
+                          maxItems: 16
+                          minItems: 1
+                          type: array
+                          x-kubernetes-list-type: atomic
+                        cluster:
+                          description: cluster is the author's name.
+                          maxLength: 63
+                          minLength: 1
+                          type: string
+                          x-kubernetes-validations:
+                          - message: 'a cluster name must be a DNS label: lower-case
+                              letters, digits and ''-'', beginning and ending with
+                              a letter or digit'
+                            rule: self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                        roots:
+                          description: roots are its root certificates, as PEM. They
+                            stay of use after a rotation.
+                          maxLength: 8192
+                          type: string
+                      required:
+                      - addresses
+                      - cluster
+                      - roots
+                      type: object
+                    maxItems: 16
+                    minItems: 1
+                    type: array
+                    x-kubernetes-list-type: atomic
+                required:
+                - authors
                 type: object
               seeds:
                 description: |-
@@ -1122,14 +1259,24 @@ spec:
                 + ''.causeway.internal'''
             - message: 'spec.policyStore: Required value, unless spec.join names a
                 token'
-              rule: has(self.policyStore) || has(self.join)
+              rule: has(self.policyStore) || has(self.join) || has(self.members)
             - message: 'spec.join cannot be added to a member: delete this MeshFederation
                 and create one with spec.join'
-              rule: '!has(self.join) || has(oldSelf.join)'
+              rule: '!has(self.join) || has(oldSelf.join) || has(self.members) ||
+                has(oldSelf.members)'
+            - message: members and reference need the trustDomain <cluster>.<federation>.causeway.internal
+              rule: '!has(self.members) && !has(self.reference) || self.trustDomain
+                == self.cluster.name + ''.'' + self.federation + ''.causeway.internal'''
           status:
+            default:
+              observedGeneration: -1
             description: status is the federation as this cluster's operator observes
               it.
             properties:
+              admitted:
+                description: admitted says that this cluster has joined by a token
+                  or a declared secret.
+                type: boolean
               conditions:
                 description: |-
                   conditions are Ready, IdentityReady, PolicyStoreReady, GossipReady, GatewaysReady,
@@ -1299,6 +1446,51 @@ spec:
                   describe.
                 format: int64
                 type: integer
+              reference:
+                description: reference is what spec.reference needs in every cluster
+                  of this federation. It is public.
+                properties:
+                  authors:
+                    description: authors are the clusters that can admit others.
+                    items:
+                      description: ReferencedAuthor is one author of a federation.
+                      properties:
+                        addresses:
+                          description: addresses are its gateways.
+                          items:
+                            maxLength: 300
+                            type: string
+                          maxItems: 16
+                          minItems: 1
+                          type: array
+                          x-kubernetes-list-type: atomic
+                        cluster:
+                          description: cluster is the author's name.
+                          maxLength: 63
+                          minLength: 1
+                          type: string
+                          x-kubernetes-validations:
+                          - message: 'a cluster name must be a DNS label: lower-case
+                              letters, digits and ''-'', beginning and ending with
+                              a letter or digit'
+                            rule: self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                        roots:
+                          description: roots are its root certificates, as PEM. They
+                            stay of use after a rotation.
+                          maxLength: 8192
+                          type: string
+                      required:
+                      - addresses
+                      - cluster
+                      - roots
+                      type: object
+                    maxItems: 16
+                    minItems: 1
+                    type: array
+                    x-kubernetes-list-type: atomic
+                required:
+                - authors
+                type: object
               storeProven:
                 description: |-
                   storeProven is when the policy store last confirmed that this cluster's copy is current.
@@ -1314,7 +1506,19 @@ spec:
             type: object
         required:
         - spec
+        title: schema 6
         type: object
+        x-kubernetes-validations:
+        - message: 'spec.members needs status.reference, which this cluster does not
+            show: first upgrade Causeway here with the values that it has, and name
+            the authors'
+          rule: '!has(self.spec.members) || has(oldSelf.spec.members) || !has(oldSelf.status)
+            || !has(oldSelf.status.memberCount) || oldSelf.status.memberCount == 0
+            || has(oldSelf.status.reference)'
+        - message: 'this cluster has joined its federation, and this manifest would
+            make it found another: keep spec.members'
+          rule: '!has(oldSelf.spec.members) || has(self.spec.members) || has(self.spec.join)
+            || !has(oldSelf.status) || !has(oldSelf.status.admitted) || !oldSelf.status.admitted'
     served: true
     storage: true
     subresources:

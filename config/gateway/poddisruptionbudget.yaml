@@ -11,7 +11,9 @@ metadata:
     app.kubernetes.io/version: "dev"
     app.kubernetes.io/managed-by: kustomize
 spec:
-  minAvailable: 1
+  maxUnavailable: 1
+  # The two exclude each other, and a tool that takes the object over would leave the earlier one's field.
+  minAvailable: null
   # A pod that is not ready serves nobody, and must not block a node drain.
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:

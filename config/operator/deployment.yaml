@@ -27,6 +27,9 @@ spec:
         app.kubernetes.io/part-of: causeway
         app.kubernetes.io/version: "dev"
         app.kubernetes.io/managed-by: kustomize
+      annotations:
+        # By its absence, rbac/downgrade.yaml recognizes the manifest of 0.5.0.
+        federation.causeway.dev/schema: "6"
     spec:
       serviceAccountName: causeway-operator
       terminationGracePeriodSeconds: 30

@@ -6,6 +6,7 @@ resources:
   - aggregate.yaml
   - binding.yaml
   - deletions.yaml
+  - downgrade.yaml
   - drains.yaml
   - exports.yaml
   - role.yaml

@@ -263,6 +263,7 @@ rules:
   resources:
   - issuers
   verbs:
+  - create
   - get
 - apiGroups:
   - coordination.k8s.io
@@ -273,3 +274,11 @@ rules:
   - get
   - patch
   - update
+- apiGroups:
+  - policy
+  resources:
+  - poddisruptionbudgets
+  verbs:
+  - create
+  - delete
+  - get

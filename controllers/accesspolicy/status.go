@@ -30,7 +30,7 @@ type statusChange struct {
 // statusChange returns false if the policy's status is up to date.
 func (j *judgement) statusChange(view *engine.View) (statusChange, bool) {
 	p := j.policy
-	status := api.AccessPolicyStatus{Accepted: j.accepted.spec, AcceptedGeneration: j.accepted.generation, Conditions: slices.Clone(p.Status.Conditions)}
+	status := api.AccessPolicyStatus{ObservedGeneration: p.Generation, Accepted: j.accepted.spec, AcceptedGeneration: j.accepted.generation, Conditions: slices.Clone(p.Status.Conditions)}
 	list := &status.Conditions
 	switch was := meta.FindStatusCondition(p.Status.Conditions, api.ConditionAccepted); {
 	case j.reason == "" && p.Spec.Mode == api.AccessAudit:
@@ -45,6 +45,7 @@ func (j *judgement) statusChange(view *engine.View) (statusChange, bool) {
 	if j.directory.complete {
 		j.tellReferences(list, view)
 	}
+	condition.Summarize(list, p.Generation, api.ConditionAccepted)
 	return statusChange{p, status}, !equality.Semantic.DeepEqual(status, p.Status)
 }
 
@@ -143,6 +144,6 @@ func (c *Controller) writeStatus(ctx context.Context, change statusChange) error
 	before := slices.DeleteFunc(slices.Clone(change.policy.Status.Conditions), func(c metav1.Condition) bool {
 		return c.Type == api.ConditionAccepted && c.ObservedGeneration != p.Generation
 	})
-	condition.Events(c.events, p, before, p.Status.Conditions)
+	condition.Events(c.events, p, before, condition.WithoutReady(p.Status.Conditions))
 	return nil
 }

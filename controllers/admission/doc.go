@@ -15,4 +15,5 @@
 //  4. An admission is never withdrawn, and a store user never removed, for a name that the store
 //     shows as registered, unless a token replaces that cluster and it does not reach the store.
 //  5. What a cluster has signed is inherited before the trust in it ends.
+//  6. A declared secret admits one root. The charter names that root before an admission is written.
 package admission

@@ -28,6 +28,9 @@ const anotherToken = "run `causewayctl token create` for a new one" //nolint:gos
 
 // Redeem admits the cluster that a token is for. Every step can be repeated.
 func (c *Controller) Redeem(ctx context.Context, id string, newcomer identity.ID, r join.Request) (join.Welcome, error) {
+	if federation.ShortHash(string(r.Secret)) == id { // a token's ID is random
+		return c.redeemDeclared(ctx, id, newcomer, r)
+	}
 	if _, err := c.authenticate(ctx, id, r.Secret); err != nil { // before the turn, which others wait for
 		return join.Welcome{}, err
 	}
@@ -43,12 +46,26 @@ func (c *Controller) Redeem(ctx context.Context, id string, newcomer identity.ID
 	if err := checkRecord(record, newcomer, root[:], c.now()); err != nil {
 		return join.Welcome{}, err
 	}
+	s, err := c.lookNow(ctx)
+	if err != nil {
+		return join.Welcome{}, err
+	}
+	return c.redeem(ctx, s, record, newcomer, r, func() error { return nil })
+}
+
+// lookNow is look, and refuses unless the view is current.
+func (c *Controller) lookNow(ctx context.Context) (snapshot, error) {
 	s, ready, err := c.look(ctx)
 	if !ready || !s.current() {
-		return join.Welcome{}, cmp.Or(err, join.Refuse(join.Unavailable, "it is not connected to the policy store: see `causewayctl status` there"))
+		return s, cmp.Or(err, join.Refuse(join.Unavailable, "it is not connected to the policy store: see `causewayctl status` there"))
 	}
+	return s, nil
+}
+
+// redeem admits the cluster of a record that has been checked. spend is called once nothing else stands against that.
+func (c *Controller) redeem(ctx context.Context, s snapshot, record tokenstore.Record, newcomer identity.ID, r join.Request, spend func() error) (w join.Welcome, err error) {
 	a := federation.Admission{
-		Author: s.view.Self, Token: id, Cluster: record.Cluster, TrustDomain: newcomer.TrustDomain, Bundle: r.Bundle, InstanceID: r.InstanceID,
+		Author: s.view.Self, Token: record.ID, Cluster: record.Cluster, TrustDomain: newcomer.TrustDomain, Bundle: r.Bundle, InstanceID: r.InstanceID,
 		Location: federation.Location{Region: record.Region, Jurisdiction: record.Jurisdiction},
 	}
 	if record.Replaces != nil && record.Root == nil && s.obstacle() == "" && s.builtIn == (r.StoreRequest != "") { // else checkName refuses
@@ -59,7 +76,11 @@ func (c *Controller) Redeem(ctx context.Context, id string, newcomer identity.ID
 	if err := c.checkName(ctx, s, a, r); err != nil {
 		return join.Welcome{}, err
 	}
+	if err := spend(); err != nil {
+		return join.Welcome{}, err
+	}
 	if record.Root == nil {
+		root := sha256.Sum256([]byte(r.Bundle))
 		record.Root, record.Redeemed = root[:], c.now().UTC()
 		if err := c.tokens.Update(ctx, record); err != nil {
 			return join.Welcome{}, err // after a conflict, the next attempt sees who has won
@@ -68,7 +89,7 @@ func (c *Controller) Redeem(ctx context.Context, id string, newcomer identity.ID
 	if err := c.admit(ctx, s, a, record.Replaces != nil); err != nil {
 		return join.Welcome{}, err
 	}
-	w := s.welcome()
+	w = s.welcome()
 	if s.builtIn {
 		w.Store, err = c.enrol(ctx, a.Cluster, r.StoreRequest)
 	}

@@ -92,13 +92,7 @@ func (s snapshot) status(awaited []federation.ClusterName) tokenstore.Status {
 			return cmp.Or(cmp.Compare(a.Revision, b.Revision), cmp.Compare(a.Cluster, b.Cluster))
 		}),
 	}
-	for _, g := range self.Gateways {
-		for _, address := range g.Addresses() {
-			if !g.OutboundOnly() && !slices.Contains(out.Inviter.Addresses, address) && len(out.Inviter.Addresses) < federation.MaxGatewaysPerCluster {
-				out.Inviter.Addresses = append(out.Inviter.Addresses, address)
-			}
-		}
-	}
+	out.Inviter.Addresses = self.JoinAddresses()
 	return out
 }
 

@@ -8,6 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/causeway-mesh/causeway/controllers/internal/founding"
 	"github.com/causeway-mesh/causeway/federation"
 )
 
@@ -29,6 +30,8 @@ type Config struct {
 	Endpoint string
 	// Members are the other clusters in which the founder wants members.
 	Members []federation.ClusterName
+	// Declared says that the values declare the members. They then say neither who the founder is, nor where members run.
+	Declared bool
 }
 
 // ReadConfig returns the zero Config in a cluster that runs no member.
@@ -41,5 +44,12 @@ func ReadConfig(ctx context.Context, reader client.Reader, namespace string) (Co
 	for name := range strings.FieldsSeq(m.Data["MEMBERS"]) {
 		c.Members = append(c.Members, federation.ClusterName(name))
 	}
-	return c, nil
+	if c.Role != roleDeclared {
+		return c, nil
+	}
+	record, err := founding.Read(ctx, reader, namespace)
+	if c.Role, c.Declared = Joiner, true; record != nil {
+		c.Role = Founder
+	}
+	return c, err
 }

@@ -55,13 +55,13 @@ func (s *Store) Reconcile(ctx context.Context, _ ctrl.Request) (ctrl.Result, err
 	switch {
 	case r.cfg.Role == Founder && !r.administers(): // it was removed
 	case r.cfg.Role == Founder:
-		seeking := r.seek(ctx)
+		seeking := errors.Join(r.provision(ctx), r.seek(ctx))
 		pause, err = r.found(ctx)
 		err = errors.Join(seeking, err)
 	case r.builtIn():
 		pause, err = r.follow(ctx)
 	}
-	if err != nil {
+	if err = errors.Join(err, r.guardEviction(ctx)); err != nil {
 		log.FromContext(ctx).Info("the built-in policy store is not as it should be yet", "error", err.Error())
 	}
 	return ctrl.Result{RequeueAfter: pause}, nil

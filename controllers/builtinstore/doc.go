@@ -4,7 +4,8 @@
 // follows the store's members, and fetches what the authors have issued.
 //
 // It owns the users, the membership and the objects named in names.go. It leaves the pod, the CA and the
-// founder's certificates to the chart and cert-manager, the relay to gateway/ingress, and the decision
+// founder's certificates to the chart and cert-manager (where members are declared, it asks for those itself),
+// the relay to gateway/ingress, and the decision
 // whom to enrol to its caller.
 //
 // Any goroutine may call a Store. Only the leading operator does.
@@ -15,6 +16,6 @@
 //  3. The store has the enrolments, and the founder a copy: an empty store gets its users from that. A revoked
 //     key is never enrolled again.
 //  4. New members are learners until all of them run and are reached through their gateways.
-//  5. A voting member is removed only by Remove, never because a list has changed.
+//  5. A voting member is removed only by Remove and RemoveVoter, never because a list has changed.
 //  6. Every step can be repeated, and each is decided from what the store and the objects say now.
 package builtinstore

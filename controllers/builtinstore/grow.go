@@ -13,11 +13,11 @@ import (
 const maxLearners = 2
 
 // wanted are the clusters that should run members. The founder's values say which, for as long as the charter
-// leaves it one. A removed cluster is not wanted, whatever they say.
+// leaves it one and no member is declared. A removed cluster is not wanted, whatever they say.
 func (r *round) wanted() []federation.ClusterName {
 	want := slices.Clone(r.view.Charter.Voters)
 	switch {
-	case r.cfg.Role == Founder && (len(want) == 0 || slices.Contains(want, r.self)):
+	case r.cfg.Role == Founder && (len(want) == 0 || slices.Contains(want, r.self) && len(r.view.Charter.Roster.Entries) == 0):
 		want = append([]federation.ClusterName{r.self}, r.cfg.Members...)
 	case len(want) == 0: // the founder is away with its values, so everything stays as it is
 		for _, p := range r.members.Peers {
@@ -87,7 +87,7 @@ func (r *round) tidy(ctx context.Context, all admin.Membership) error {
 func (r *round) announce(ctx context.Context, e *enrolments, cluster federation.ClusterName) error {
 	for _, c := range r.wanted() {
 		if c != r.self && !slices.Contains(e.clusters(), c) && e.published.Credentials[c].Authority == "" {
-			return fmt.Errorf("store.members names %s, which has not joined the federation with a token: join it, or name another cluster", c)
+			return fmt.Errorf("%s is to vote, but has not joined the federation with a token: join it, or name another cluster", c)
 		}
 		if len(r.gateways(c)) == 0 {
 			return fmt.Errorf("cluster %s has no gateway address, and the other members must reach it: expose its gateways", c)

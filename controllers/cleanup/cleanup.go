@@ -28,7 +28,6 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 	mcs "sigs.k8s.io/mcs-api/pkg/apis/v1beta1"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
@@ -110,32 +109,8 @@ func (r run) leave(ctx context.Context) error {
 	})
 }
 
-// release takes our finalizer off what users wrote, until a look finds none: an
-// operator that has not yet seen that its MeshFederation is gone puts it on again.
 func (r run) release(ctx context.Context) error {
-	tick := time.NewTicker(pollEvery)
-	defer tick.Stop()
-	for {
-		held := 0
-		for _, list := range []client.ObjectList{&api.RoutingPolicyList{}, &api.DrainList{}, &api.FailoverDrillList{}, &mcs.ServiceExportList{}} {
-			if err := r.each(ctx, list, func(o client.Object) error {
-				if controllerutil.ContainsFinalizer(o, api.Finalizer) {
-					held++
-				}
-				return finalizer.Remove(ctx, r.client, o)
-			}); err != nil {
-				return fmt.Errorf("removing the finalizer: %w", err)
-			}
-		}
-		if held == 0 {
-			return nil
-		}
-		select {
-		case <-ctx.Done():
-			return fmt.Errorf("removing the finalizer: a running operator keeps adding it again: %w", ctx.Err())
-		case <-tick.C:
-		}
-	}
+	return finalizer.RemoveFromAll(ctx, r.client, r.client)
 }
 
 // derived are the kinds of what Causeway made, owners first.

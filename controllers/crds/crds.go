@@ -106,11 +106,30 @@ func apply(ctx context.Context, c client.Client, d definition, say func(string, 
 		}
 		return err
 	}
+	have := d.object.DeepCopy()
+	if err := c.Get(ctx, client.ObjectKeyFromObject(have), have); client.IgnoreNotFound(err) != nil {
+		return err
+	}
+	if schemaOf(have) > schemaOf(d.object) {
+		say("%s is of a newer release, and is left as it is", d.object.GetName())
+		return nil
+	}
 	err := c.Apply(ctx, client.ApplyConfigurationFromUnstructured(d.object.DeepCopy()), owner, client.ForceOwnership)
 	if err == nil {
 		say("%s applied", d.object.GetName())
 	}
 	return err
+}
+
+// schemaOf returns the number in the title of a CRD's schema, which each release raises; 0 if it has none.
+func schemaOf(crd *unstructured.Unstructured) (n int) {
+	versions, _, _ := unstructured.NestedSlice(crd.Object, "spec", "versions")
+	if len(versions) > 0 {
+		first, _ := versions[0].(map[string]any)
+		title, _, _ := unstructured.NestedString(first, "schema", "openAPIV3Schema", "title")
+		_, _ = fmt.Sscanf(title, "schema %d", &n)
+	}
+	return n
 }
 
 func served(ctx context.Context, c client.Client, want *unstructured.Unstructured) error {

@@ -7,7 +7,7 @@
 //
 // Invariants:
 //  1. A drain that would leave a service without a home is not published, unless it says
-//     force. That is decided once, when it is first looked at, with all drains in the store:
+//     force. That is decided once, when it begins, with all drains in the store:
 //     who asks at the same time in another cluster is seen by the transaction that writes it.
 //  2. A drain's end is told by this cluster's clock alone: creation and now are its own.
 //  3. A drain is taken back before its object goes, unless the store does not answer for
@@ -16,6 +16,7 @@ package drain
 
 import (
 	"context"
+	"sync"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -51,11 +52,15 @@ type Controller struct {
 	engine Engine
 	now    func() time.Time
 	flow   *publish.Flow[*api.Drain]
+	// reader does not cache, once the controller is registered.
+	reader client.Reader
+	// applied has the UIDs of ended drains that manifests keep, by name.
+	applied sync.Map
 }
 
 // NewController returns a controller that Register starts.
 func NewController(c client.Client, recorder events.EventRecorder, e Engine) *Controller {
-	out := &Controller{events: recorder, engine: e, now: time.Now}
+	out := &Controller{events: recorder, engine: e, now: time.Now, reader: c}
 	out.flow = publish.New(out.kind(), publish.Deps{Client: c, Events: recorder, View: e.View, Now: func() time.Time { return out.now() }})
 	return out
 }
@@ -65,6 +70,7 @@ func (c *Controller) Name() string { return "drain" }
 
 // Register adds the controller to mgr.
 func (c *Controller) Register(mgr ctrl.Manager) error {
+	c.reader = mgr.GetAPIReader()
 	return ctrl.NewControllerManagedBy(mgr).Named(c.Name()).
 		For(&api.Drain{}).
 		WatchesRawSource(trigger.Source(trigger.Config{Signal: c.engine, Requests: c.flow.Requests})).
@@ -89,8 +95,9 @@ func (c *Controller) kind() publish.Kind[*api.Drain] {
 		Publish: func(ctx context.Context, view *engine.View, drain *api.Drain) (ctrl.Result, error) {
 			return c.hold(ctx, view, drain), nil
 		},
-		Expires:  expires,
-		Withdraw: c.withdraw,
+		Expires:   c.expires,
+		Summarize: summarize,
+		Withdraw:  c.withdraw,
 		NotWithdrawn: func(drain *api.Drain, message string) {
 			condition.True(&drain.Status.Conditions, api.ConditionActive, api.ReasonNotWithdrawn, message, drain.Generation)
 		},
@@ -101,16 +108,9 @@ func (c *Controller) kind() publish.Kind[*api.Drain] {
 	}
 }
 
-// expires says whether a drain has ended, and when it is deleted.
-func expires(drain *api.Drain) (time.Time, bool) {
-	if drain.Status.EndedAt == nil {
-		return time.Time{}, false
-	}
-	return drain.Status.EndedAt.Add(KeptFor), true
-}
-
 // withdraw takes a deleted drain back, unless it has ended.
 func (c *Controller) withdraw(ctx context.Context, view *engine.View, drain *api.Drain) error {
+	c.applied.Delete(drain.Name)
 	if drain.Status.EndedAt != nil {
 		return nil
 	}

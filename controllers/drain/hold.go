@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -33,8 +32,8 @@ func valueOf(self federation.ClusterName, drain *api.Drain) federation.Drain {
 	if s := drain.Spec.Service; s != nil {
 		d.Service = federation.ServiceName{Namespace: s.Namespace, Name: s.Name}
 	}
-	if drain.Spec.For != nil {
-		d.For = drain.Spec.For.Duration
+	if begins, ends := window(drain); !ends.IsZero() {
+		d.For = max(ends.Sub(begins), 0)
 	}
 	return d
 }
@@ -49,12 +48,14 @@ func (c *Controller) hold(ctx context.Context, view *engine.View, drain *api.Dra
 	d := valueOf(view.Self, drain)
 	held := stored(view, d.ID)
 	left := time.Duration(0)
-	if d.For > 0 {
-		ends := drain.CreationTimestamp.Add(d.For)
+	begins, ends := window(drain)
+	if !ends.IsZero() {
 		drain.Status.EndsAt = &metav1.Time{Time: ends}
 		left = ends.Sub(c.now())
 	}
 	switch {
+	case drain.Status.EndedAt != nil:
+		return ctrl.Result{}
 	case !view.Configured || view.Self == "" || !view.StoreSynced:
 		condition.Unknown(&drain.Status.Conditions, api.ConditionActive, api.ReasonPending, "waits until this cluster has read the policy store: "+view.Store.Message, drain.Generation)
 		return ctrl.Result{RequeueAfter: finalizer.Retry}
@@ -66,14 +67,19 @@ func (c *Controller) hold(ctx context.Context, view *engine.View, drain *api.Dra
 		return ctrl.Result{RequeueAfter: KeptFor}
 	case view.Revoked[d.ID] != "":
 		return no(api.ReasonSuperseded, fmt.Sprintf("cluster %s has ended the drain: traffic comes back to %s", view.Revoked[d.ID], d.Place()), finalizer.Retry)
-	case d.For > 0 && left <= 0:
-		if err := c.engine.RemoveDrain(ctx, d.ID); err != nil {
+	case !ends.IsZero() && left <= 0:
+		if err := c.engine.RemoveDrain(ctx, d.ID); err != nil && !view.NoAuthor {
 			return no(api.ReasonStoreUnreachable, "the drain has expired, and every member ends it by itself; retrying its removal from the policy store: "+err.Error(), finalizer.Retry)
 		}
 		drain.Status.EndedAt = &metav1.Time{Time: c.now()}
 		return no(api.ReasonEnded, fmt.Sprintf("the drain has expired after %s: traffic comes back to %s", d.For, d.Place()), KeptFor)
+	case d.For > maxLength:
+		return no(api.ReasonInvalid, "the drain would last longer than 720h, so nothing is drained: create it again with an earlier spec.until, or without an end", 0)
+	case drain.Spec.From != nil && c.now().Before(begins):
+		return c.await(ctx, view, drain, d)
 	case view.NoAuthor:
-		return no(api.ReasonForbidden, "spec.authority.authors of this cluster's MeshFederation does not name this cluster, so nothing is drained: create the Drain in a cluster that it names", 0)
+		judgeCopy(view, drain, d)
+		return ctrl.Result{RequeueAfter: left}
 	case held != nil && same(held.Drain, d) && !held.Holds:
 		return no(api.ReasonPending, "the drain is published but not in force: "+held.Why, finalizer.Retry)
 	case held != nil && same(held.Drain, d):
@@ -140,9 +146,8 @@ func refused(drain *api.Drain) bool {
 
 // refusal says what stands against a new drain; "" is nothing.
 func (c *Controller) refusal(view *engine.View, d federation.Drain, force bool) (reason, message string) {
-	everywhere := federation.Drain{Region: d.Region, Cluster: d.Cluster}
-	if d.Zone == "" && !slices.ContainsFunc(view.Members, func(m engine.MemberView) bool { return everywhere.Covers(m.Member, d.Service) }) {
-		return api.ReasonUnknownPlace, "no member matches " + everywhere.Place() + ": look up the name with `causewayctl status`, and create the Drain again"
+	if why := unknownPlace(view, d); why != "" {
+		return api.ReasonUnknownPlace, why
 	}
 	if force && d.Zone == "" {
 		return "", ""

@@ -92,7 +92,10 @@ func (c *Controller) kind() publish.Kind[*api.FailoverDrill] {
 			return result, nil
 		},
 		StatusWritten: func(before, after *api.FailoverDrill) { c.tell(after, before.Status) },
-		Withdraw:      c.withdraw,
+		Summarize: func(drill *api.FailoverDrill) {
+			condition.Summarize(&drill.Status.Conditions, drill.Generation, api.ConditionAccepted)
+		},
+		Withdraw: c.withdraw,
 		NotWithdrawn: func(drill *api.FailoverDrill, message string) {
 			condition.False(&drill.Status.Conditions, api.ConditionAccepted, api.ReasonNotWithdrawn, message, drill.Generation)
 		},
@@ -134,7 +137,7 @@ func (c *Controller) ask(ctx context.Context, view *engine.View, drill *api.Fail
 	case was != "" && was == status.Wanted && refused(drill) && !published(view, want):
 		return again // once and for all: nothing fails later by itself, when nobody looks; a schedule's next time is another run
 	case view.NoAuthor:
-		return c.forbidden(drill, "spec.authority.authors of this cluster's MeshFederation does not name this cluster")
+		return c.forbidden(drill, view.NotAnAuthor())
 	case late(view, want, drill, c.now()):
 		condition.False(&status.Conditions, api.ConditionAccepted, api.ReasonTooLate, "the policy store was unreachable when this run was due, and a missed run never starts later: start one with `causewayctl drill run "+drill.Name+"`", generation)
 		condition.False(&status.Conditions, api.ConditionPublished, api.ReasonNotAccepted, "not published: see the condition Accepted", generation)

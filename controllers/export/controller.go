@@ -108,6 +108,7 @@ func (c *Controller) Register(mgr ctrl.Manager) error {
 		For(&mcs.ServiceExport{}).
 		Watches(&corev1.Service{}, handler.EnqueueRequestsFromMapFunc(c.exportsOf)).
 		Watches(&discoveryv1.EndpointSlice{}, handler.EnqueueRequestsFromMapFunc(c.serviceOf)).
+		Watches(&api.RoutingPolicy{}, handler.EnqueueRequestsFromMapFunc(fencedBy)).
 		WatchesRawSource(pending).
 		WatchesRawSource(trigger.Source(trigger.Config{Signal: c.engine, Elected: c.elected, Requests: c.all, View: c.engine.View})).
 		WithOptions(options()).

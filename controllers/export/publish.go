@@ -37,7 +37,7 @@ func (c *Controller) publish(ctx context.Context, name federation.ServiceName, e
 	list, generation := &export.Status.Conditions, export.Generation
 	if reason, message := invalid(name, service); reason != "" {
 		condition.False(list, valid, reason, message, generation)
-		return c.retract(ctx, name, export)
+		return c.retract(ctx, name, export, failed, "see the condition Valid")
 	}
 	ports, others := splitPorts(service)
 	if export.Annotations[api.AnnotationHTTP] == api.HTTPPassthrough {
@@ -55,6 +55,9 @@ func (c *Controller) publish(ctx context.Context, name federation.ServiceName, e
 	if !view.Configured || view.Self == "" {
 		condition.False(list, ready, pending, "waits for a MeshFederation of this cluster to be in force", generation)
 		return ctrl.Result{}
+	}
+	if c.withheld(ctx, view, name) {
+		return c.retract(ctx, name, export, api.ReasonVotersUnknown, view.NoNewFence)
 	}
 	want := federation.Export{
 		Cluster: view.Self, Service: name, Ports: ports, OtherPorts: others, Properties: stated, Pods: behind.pods,
@@ -123,10 +126,10 @@ func untold(view *engine.View, name federation.ServiceName) (ports []string) {
 	return ports
 }
 
-// retract withdraws an export that has become invalid.
-func (c *Controller) retract(ctx context.Context, name federation.ServiceName, export *mcs.ServiceExport) ctrl.Result {
+// retract withdraws an export that has become invalid, or is withheld.
+func (c *Controller) retract(ctx context.Context, name federation.ServiceName, export *mcs.ServiceExport, reason, why string) ctrl.Result {
 	list, generation := &export.Status.Conditions, export.Generation
-	condition.False(list, ready, failed, "not exported: see the condition Valid", generation)
+	condition.False(list, ready, reason, "not exported: "+why, generation)
 	meta.RemoveStatusCondition(list, conflict) // what is not exported conflicts with nothing
 	meta.RemoveStatusCondition(list, api.ConditionServiceSupported)
 	meta.RemoveStatusCondition(list, api.ConditionAccessEnforced)

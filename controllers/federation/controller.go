@@ -1,6 +1,7 @@
 package federation
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -60,6 +61,8 @@ type Controller struct {
 	now       func() time.Time
 	dnsResult func() *metav1.Condition // see WithDNS
 	dialer    hostdial.Connector       // see WithDialer
+
+	membersResult func() *metav1.Condition // see WithMembers
 
 	kept  kept  // Reconcile only
 	leave leave // Reconcile only
@@ -169,7 +172,11 @@ func (c *Controller) join(ctx context.Context, f *api.MeshFederation) (time.Dura
 	c.storeProven(f, view.Store)
 	c.defaults(ctx, f, view)
 	c.exporters(ctx, f, view)
+	c.reference(f, view, found.settings)
 	ready := summary(f)
+	if unready := c.declared(f, view); ready.ok {
+		ready = cmp.Or(unready, ready)
+	}
 	if found.refused != nil {
 		ready = finding{reason: api.ReasonInvalidSpec, message: found.refused.Error() + "; the previous settings stay in force"}
 	}
@@ -200,7 +207,14 @@ func (c *Controller) configure(ctx context.Context, f *api.MeshFederation) (out 
 	if out.identity, err = c.identity(ctx, f, &settings); err != nil {
 		return out, err
 	}
-	if out.token, err = c.joinByToken(ctx, f, &settings); err != nil {
+	origin, err := c.assume(ctx, f, &settings)
+	if err != nil {
+		return out, err
+	}
+	if err := c.recordFounding(ctx, f, &settings, origin.record); err != nil {
+		return out, err
+	}
+	if out.token, err = c.joinByToken(ctx, f, &settings, origin); err != nil {
 		return out, err
 	}
 	if out.store, err = c.store(ctx, f, &settings); err != nil {
@@ -242,6 +256,10 @@ func (c *Controller) withdraw(ctx context.Context, f, inForce *api.MeshFederatio
 			log.FromContext(ctx).Error(err, "this cluster left without deregistering from the policy store: run causewayctl store remove-cluster", "cluster", f.Spec.Cluster.Name)
 		}
 		c.engine.Unconfigure()
+		// A prune deletes the operators next, and nobody would be left to do this.
+		if err := finalizer.RemoveFromAll(ctx, c.client, c.reader); err != nil {
+			return ctrl.Result{}, err
+		}
 	}
 	return ctrl.Result{}, finalizer.Remove(ctx, c.client, f)
 }
@@ -258,7 +276,7 @@ func (c *Controller) unregister(ctx context.Context, f *api.MeshFederation) erro
 			return err
 		}
 	}
-	if c.awaitsAdmission(f) {
+	if c.awaitsAdmission() {
 		return nil // it has never registered
 	}
 	return c.engine.Unregister(ctx)

@@ -39,8 +39,10 @@ func (c *Controller) publishDefaults(ctx context.Context, f *api.MeshFederation,
 	switch {
 	case view.Self == "" || !view.StoreSynced || view.NameConflict != "":
 		return finding{pending: true, reason: api.ReasonPending, message: "waits for the policy store"}
+	case view.NoAuthor && err == nil && len(stated(view)) > 0 && stated(view)[0].Same(want.PolicyVersion):
+		return finding{ok: true, reason: api.ReasonCopy, message: fmt.Sprintf("they equal those of cluster %s, which are in force", stated(view)[0].ID.Origin)}
 	case view.NoAuthor:
-		return finding{reason: api.ReasonForbidden, message: "spec.authority.authors does not name this cluster: state the defaults in one that it names"}
+		return finding{reason: api.ReasonForbidden, message: view.NotAnAuthor() + ", and these defaults are not those in force: state them in an author"}
 	case view.Revoked[want.ID] != "":
 		return supersededFinding(view.Revoked[want.ID], "spec.defaults")
 	case err != nil:

@@ -24,8 +24,6 @@ func (c *Controller) dns(f *api.MeshFederation) {
 	case result.Status == "":
 		meta.RemoveStatusCondition(&f.Status.Conditions, api.ConditionDNSReady)
 	default:
-		finding{
-			ok: result.Status == metav1.ConditionTrue, pending: result.Status == metav1.ConditionUnknown, reason: result.Reason, message: result.Message,
-		}.write(f, api.ConditionDNSReady)
+		findingOf(result).write(f, api.ConditionDNSReady)
 	}
 }

@@ -66,6 +66,10 @@ func publishExporters(ctx context.Context, e exportRulesEngine, view *engine.Vie
 	switch unknown := unknownExporter(view, want); {
 	case view.Self == "" || !view.StoreSynced || view.NameConflict != "":
 		return finding{pending: true, reason: api.ReasonPending, message: "waits for the policy store"}
+	case view.NoAuthor && len(want) > 0 && slices.ContainsFunc(view.ExportRules, func(r federation.ExportRules) bool {
+		return slices.EqualFunc(r.Rules, want, federation.ExportRule.Equal)
+	}):
+		return finding{ok: true, reason: api.ReasonCopy, message: "they equal an author's, which are in force"}
 	case view.NoAuthor && len(want) > 0:
 		return finding{reason: api.ReasonForbidden, message: "this cluster is not an author of the federation: set spec.exporters in a cluster that is"}
 	case unknown != "":

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -41,49 +40,89 @@ type redemption struct {
 
 // awaitsAdmission reports whether the cluster must stay out of the policy store: it would register
 // under a name that nobody has given it.
-func (c *Controller) awaitsAdmission(f *api.MeshFederation) bool {
-	return f.Spec.Join != nil && c.kept.membership == nil
+func (c *Controller) awaitsAdmission() bool {
+	return c.kept.role == secondFounder || c.kept.role == newcomer && c.kept.membership == nil
 }
 
-// joinByToken redeems the token that the spec names, unless that is done, and adds the membership to
+// joinByToken redeems the cluster's token or declared secret, unless that is done, and adds the membership to
 // s. The finding is of the token; it is empty if there was nothing to do.
-func (c *Controller) joinByToken(ctx context.Context, f *api.MeshFederation, s *engine.Settings) (finding, error) {
-	if f.Spec.Join == nil {
+func (c *Controller) joinByToken(ctx context.Context, f *api.MeshFederation, s *engine.Settings, o origin) (outcome finding, err error) {
+	if c.kept.role == secondFounder {
+		return alreadyFounded(f), nil
+	}
+	if c.kept.role != newcomer {
 		return finding{}, nil
 	}
-	secret, err := c.membershipSecret(ctx, f)
-	if err != nil {
-		return finding{}, err
-	}
-	token, outcome, err := c.token(ctx, f)
-	switch m := c.kept.membership; {
-	case err != nil || !f.DeletionTimestamp.IsZero() || outcome.reason != "" || m != nil && m.Token == token.ID:
-	case s.CertPEM == nil:
-		outcome = finding{pending: true, reason: api.ReasonPending, message: "waits for the operator's certificate: see the condition IdentityReady"}
-	default:
-		outcome, err = c.redeem(ctx, f, s, token, secret)
+	if f.DeletionTimestamp.IsZero() {
+		outcome, err = c.present(ctx, f, s, o)
+		err = errors.Join(err, c.locateInviter(ctx, f))
 	}
 	c.kept.membership.use(s)
 	return outcome, err
 }
 
-// token reads the token; fault says why it cannot be used.
-func (c *Controller) token(ctx context.Context, f *api.MeshFederation) (t jointoken.Token, fault finding, err error) {
-	key := client.ObjectKey{Namespace: c.namespace, Name: f.Spec.Join.TokenSecretRef.Name}
-	var secret corev1.Secret
-	if err = c.reader.Get(ctx, key, &secret); apierrors.IsNotFound(err) {
-		return t, finding{reason: api.ReasonSecretNotFound, message: fmt.Sprintf(
-			"Secret %s does not exist: create it with the output of `causewayctl token create` under the key %s", key, api.JoinTokenKey)}, nil
-	} else if err != nil {
-		return t, finding{}, err
+func (c *Controller) joinSecret(f *api.MeshFederation) client.ObjectKey {
+	if f.Spec.Join == nil {
+		return client.ObjectKey{Namespace: c.namespace, Name: api.JoinSecretName}
 	}
-	if t, err = jointoken.Parse(string(secret.Data[api.JoinTokenKey])); err == nil {
+	return client.ObjectKey{Namespace: c.namespace, Name: f.Spec.Join.TokenSecretRef.Name}
+}
+
+// present redeems what the cluster's Secret holds. A token comes first, because a person has just made it.
+func (c *Controller) present(ctx context.Context, f *api.MeshFederation, s *engine.Settings, o origin) (finding, error) {
+	key := c.joinSecret(f)
+	var secret corev1.Secret
+	err := c.reader.Get(ctx, key, &secret)
+	byToken := secret.Data[api.JoinTokenKey] != nil || secret.Data[api.JoinSecretKey] == nil && f.Spec.Reference == nil && !declares(f)
+	switch {
+	case client.IgnoreNotFound(err) != nil:
+		return finding{}, err
+	case byToken && err != nil:
+		return finding{reason: api.ReasonSecretNotFound, message: fmt.Sprintf(
+			"Secret %s does not exist: create it with the output of `causewayctl token create` under the key %s", key, api.JoinTokenKey)}, nil
+	case byToken:
+	case f.Spec.Reference == nil:
+		return noReference(f, o.store), nil
+	case err != nil:
+		return finding{reason: api.ReasonSecretNotFound, message: fmt.Sprintf("Secret %s does not exist: create it with this cluster's secret under the key %s. "+
+			"A rebuilt cluster needs a new secret, and `replace: true` in its entry of spec.members", key, api.JoinSecretKey)}, nil
+	default:
+		return c.joinBySecret(ctx, f, s, secret.Data[api.JoinSecretKey])
+	}
+	t, err := jointoken.Parse(string(secret.Data[api.JoinTokenKey]))
+	if err == nil {
 		err = fits(t, f.Spec)
 	}
-	if err != nil {
-		return t, finding{reason: api.ReasonTokenInvalid, message: fmt.Sprintf("key %s of Secret %s: %v", api.JoinTokenKey, key, err)}, nil
+	switch m := c.kept.membership; {
+	case err != nil:
+		return finding{reason: api.ReasonTokenInvalid, message: fmt.Sprintf("key %s of Secret %s: %v", api.JoinTokenKey, key, err)}, nil
+	case m != nil && m.Token == t.ID:
+		return finding{}, nil
+	case s.CertPEM == nil:
+		return awaitsIdentity(), nil
 	}
-	return t, finding{}, nil
+	return c.redeem(ctx, f, s, t)
+}
+
+func awaitsIdentity() finding {
+	return finding{pending: true, reason: api.ReasonPending, message: "waits for the operator's certificate: see the condition IdentityReady"}
+}
+
+// newcomer returns what the cluster presents beside a token, and the Secret that is to keep the answer.
+func (c *Controller) newcomer(ctx context.Context, f *api.MeshFederation, s *engine.Settings, t jointoken.Token) (join.Newcomer, *corev1.Secret, error) {
+	n := join.Newcomer{CertPEM: s.CertPEM, KeyPEM: s.KeyPEM, Bundle: s.Bundles[s.TrustDomain], InstanceID: s.InstanceID, Region: s.Region}
+	secret, err := c.membershipSecret(ctx, f)
+	if err != nil {
+		return n, nil, err
+	}
+	if !t.ExternalStore {
+		n.StoreRequest, err = c.storeRequest(ctx, f, secret, t.ID)
+	}
+	if c.dialer != nil {
+		n.Dial = c.dialer.Dial
+	}
+	n.Installation = string(f.UID + secret.UID)
+	return n, secret, err
 }
 
 // fits says what in the spec contradicts a token.
@@ -112,7 +151,7 @@ func fits(t jointoken.Token, spec api.MeshFederationSpec) error {
 }
 
 // redeem makes one attempt, if one is due, at the next of the inviter's addresses.
-func (c *Controller) redeem(ctx context.Context, f *api.MeshFederation, s *engine.Settings, t jointoken.Token, secret *corev1.Secret) (finding, error) {
+func (c *Controller) redeem(ctx context.Context, f *api.MeshFederation, s *engine.Settings, t jointoken.Token) (finding, error) {
 	r := &c.kept.redemption
 	if r.token != t.ID || r.generation != f.Generation {
 		*r = redemption{token: t.ID, generation: f.Generation}
@@ -120,15 +159,9 @@ func (c *Controller) redeem(ctx context.Context, f *api.MeshFederation, s *engin
 	if c.now().Before(r.next) || r.outcome.reason == api.ReasonTokenExpired {
 		return r.outcome, nil
 	}
-	n := join.Newcomer{CertPEM: s.CertPEM, KeyPEM: s.KeyPEM, Bundle: s.Bundles[s.TrustDomain], InstanceID: s.InstanceID}
-	var err error
-	if !t.ExternalStore {
-		if n.StoreRequest, err = c.storeRequest(ctx, f, secret, t.ID); err != nil {
-			return finding{}, err
-		}
-	}
-	if c.dialer != nil {
-		n.Dial = c.dialer.Dial
+	n, secret, err := c.newcomer(ctx, f, s, t)
+	if err != nil {
+		return finding{}, err
 	}
 	welcome, err := join.Redeem(ctx, t, t.Inviter.Addresses[r.attempts%len(t.Inviter.Addresses)], n)
 	r.attempts++
@@ -174,8 +207,9 @@ func (r *redemption) failed(t jointoken.Token, err error, now time.Time) {
 
 // joined writes the condition Joined. token is what joinByToken has found.
 func (c *Controller) joined(f *api.MeshFederation, v *engine.View, token finding) {
+	f.Status.Admitted = c.kept.role == newcomer && c.kept.membership != nil
 	switch m := c.kept.membership; {
-	case f.Spec.Join == nil:
+	case c.kept.role == founder || c.kept.role == byTrust:
 		meta.RemoveStatusCondition(&f.Status.Conditions, api.ConditionJoined)
 	case m == nil:
 		token.write(f, api.ConditionJoined)
@@ -190,7 +224,7 @@ func admissionFinding(m *membership, v *engine.View, token finding) finding {
 	a, admitted := v.Admissions[v.Self]
 	if !admitted {
 		switch {
-		case token.reason == api.ReasonInviterUnreachable || api.JoinRefused(token.reason): // of a new token
+		case token.reason == api.ReasonInviterUnreachable || token.reason == api.ReasonNotDeclared || api.JoinRefused(token.reason): // of a new token
 			return token
 		case v.SelfRemoved():
 			return removedFinding(v)

@@ -15,8 +15,12 @@ type kept struct {
 	identity *credentials
 	store    *access
 	// membership is nil until a token has been redeemed.
-	membership *membership
-	redemption redemption
+	membership  *membership
+	redemption  redemption
+	application application
+	role        role
+	// roots are those in a founder's record.
+	roots []identity.KeyID
 }
 
 // credentials are a key pair and the authority that goes with it, PEM.

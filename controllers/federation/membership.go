@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -123,14 +122,26 @@ func (m *membership) use(s *engine.Settings) {
 	}
 }
 
-// attestFounder gives a founder, which nobody has admitted, the location that its spec states. A founder
-// is a named author with a trust domain of its own. If it names only itself, as `init` does, that is where the
-// charter starts from, and no setting.
-func attestFounder(f *api.MeshFederation, s *engine.Settings) {
-	if f.Spec.Join == nil && slices.Contains(s.Authors, s.Cluster) && s.TrustDomain == federation.ClusterTrustDomain(s.Federation, s.Cluster) {
-		s.Initial.Founder, s.Initial.Authors = true, len(s.Authors) == 1
-		locate(s, s.Cluster, federation.Location{Region: s.Region, Jurisdiction: s.Jurisdiction})
+// locateInviter takes a founder's location from its registration, once, if its answer had none. A founder of 0.5.0 or earlier
+// states none without authority.authors.
+func (c *Controller) locateInviter(ctx context.Context, f *api.MeshFederation) error {
+	m := c.kept.membership
+	if m == nil || len(m.Welcome.Authors)+len(m.Welcome.Locations) > 0 || len(m.Welcome.Bundles) != 1 || m.Welcome.Bundles[federation.ClusterTrustDomain(f.Spec.Federation, m.Inviter)] == "" {
+		return nil
 	}
+	for inviter := range c.engine.View().Registered() {
+		if inviter.Name != m.Inviter {
+			continue
+		}
+		secret, err := c.membershipSecret(ctx, f)
+		if err != nil {
+			return err
+		}
+		located := *m
+		located.Welcome.Locations = []join.Location{{Cluster: inviter.Name, Region: inviter.Region, Jurisdiction: inviter.Jurisdiction}}
+		return c.keepMembership(ctx, f, secret, located)
+	}
+	return nil
 }
 
 // locate gives a cluster a location that the charter can change, unless it has one.

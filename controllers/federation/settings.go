@@ -35,7 +35,6 @@ func (c *Controller) settings(ctx context.Context, f *api.MeshFederation) (engin
 		DenyByDefault: f.Spec.Access != nil && f.Spec.Access.Default == api.AccessDeny, Transit: f.Spec.Gateway.Transit,
 	}
 	authority(&s, f.Spec.Authority)
-	attestFounder(f, &s)
 	for _, e := range f.Spec.PolicyStore.Endpoints {
 		s.StoreEndpoints = append(s.StoreEndpoints, string(e))
 	}
@@ -100,7 +99,7 @@ func withPort(address string, port int32) string {
 // last one that could be used. An empty finding means that the engine's own word
 // counts.
 func (c *Controller) store(ctx context.Context, f *api.MeshFederation, s *engine.Settings) (finding, error) {
-	if c.awaitsAdmission(f) {
+	if c.awaitsAdmission() {
 		return finding{pending: true, reason: api.ReasonPending, message: "waits for the admission: see the condition Joined"}, nil
 	}
 	secret, fault, err := c.storeSecret(ctx, f)
@@ -117,6 +116,9 @@ func (c *Controller) store(ctx context.Context, f *api.MeshFederation, s *engine
 			c.kept.store.endpoints, c.kept.store.warning = builtIn.With(s.StoreEndpoints...), builtIn.Warning()
 			c.kept.store.builtIn, c.kept.store.voters = true, builtIn.VoterNames()
 		}
+	}
+	if c.kept.store != nil && len(c.kept.store.endpoints) == 0 && declares(f) {
+		return finding{pending: true, reason: api.ReasonPending, message: "waits for the built-in store to start: see the pod " + builtinstore.Pod}, nil
 	}
 	if c.kept.store != nil {
 		c.kept.store.use(s)

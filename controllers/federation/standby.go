@@ -39,10 +39,10 @@ func (c *Controller) stand(ctx context.Context, inForce *api.MeshFederation) err
 		trust(&settings, settings.TrustDomain, k.ca)
 		settings.CertPEM, settings.KeyPEM = k.cert, k.key
 	}
-	if inForce.Spec.Join != nil {
-		if _, err := c.membershipSecret(ctx, inForce); err != nil {
-			return err
-		}
+	if _, err := c.assume(ctx, inForce, &settings); err != nil {
+		return err
+	}
+	if c.kept.role == newcomer {
 		c.kept.membership.use(&settings)
 	}
 	if _, err := c.store(ctx, inForce, &settings); err != nil {

@@ -88,6 +88,7 @@ func (c *Controller) kind() publish.Kind[*api.RoutingPolicy] {
 		NewList:    func() client.ObjectList { return &api.RoutingPolicyList{} },
 		Conditions: func(policy *api.RoutingPolicy) []metav1.Condition { return policy.Status.Conditions },
 		Publish:    c.publish,
+		Summarize:  summarize,
 		Withdraw:   c.withdraw,
 		NotWithdrawn: func(policy *api.RoutingPolicy, message string) {
 			condition.False(&policy.Status.Conditions, api.ConditionAccepted, api.ReasonNotWithdrawn, message, policy.Generation)

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"slices"
 	"strings"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -77,7 +78,7 @@ func (c *Controller) publish(ctx context.Context, view *engine.View, policy *api
 		return ctrl.Result{}, nil
 	}
 	if view.NoAuthor {
-		forbidden(status, generation, "spec.authority.authors of this cluster's MeshFederation does not name cluster "+string(view.Self))
+		c.judgeCopy(view, policy, want, invalid)
 		return ctrl.Result{}, nil
 	}
 	if !view.StoreSynced && inStore { // as it was kept; the store will tell whether that is so still
@@ -97,6 +98,8 @@ func (c *Controller) publish(ctx context.Context, view *engine.View, policy *api
 		reason, fault = api.ReasonUnknownRegion, cmp.Or(rule.UnknownRegions(view, rule.Places(want.Rules)), unknownWaves(view, want.Rollout))
 	}
 	switch {
+	case want.Active.IsSet() && slices.ContainsFunc(want.Targets, view.Withholds):
+		reason, fault = api.ReasonVotersUnknown, view.NoNewFence
 	case stale != "":
 		reason, fault = api.ReasonStalePromotion, stale
 	case refusal != nil:

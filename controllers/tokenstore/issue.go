@@ -77,7 +77,7 @@ func (s Store) Create(ctx context.Context, i Invitation, now time.Time) (jointok
 	}
 	r := Record{
 		ID: t.ID, Hash: jointoken.Hash(t.Secret), Federation: t.Federation, Cluster: t.Cluster, Region: t.Region, Jurisdiction: t.Jurisdiction, Expires: t.Expires, Replaces: replaces,
-		meta: metav1.ObjectMeta{Namespace: s.namespace, Name: namePrefix + t.ID, Labels: map[string]string{Label: "true", api.LabelManagedBy: api.ManagedBy}},
+		meta: s.metaOf(t.ID),
 	}
 	for _, owner := range status.meta.OwnerReferences {
 		owner.BlockOwnerDeletion = nil // it would need a right to the MeshFederation's finalizers
@@ -87,6 +87,24 @@ func (s Store) Create(ctx context.Context, i Invitation, now time.Time) (jointok
 		return jointoken.Token{}, fmt.Errorf("storing the token's hash: %w", err)
 	}
 	return t, nil
+}
+
+func (s Store) metaOf(id string) metav1.ObjectMeta {
+	return metav1.ObjectMeta{Namespace: s.namespace, Name: namePrefix + id, Labels: map[string]string{Label: "true", api.LabelManagedBy: api.ManagedBy}}
+}
+
+// Add stores the record of a token that the operator issues for a declared secret. Without a hash, no client can present it.
+func (s Store) Add(ctx context.Context, owner *api.MeshFederation, r Record, now time.Time) (Record, error) {
+	if err := s.checkCapacity(ctx, now); err != nil {
+		return r, err
+	}
+	r.meta = s.metaOf(r.ID)
+	r.meta.OwnerReferences = []metav1.OwnerReference{*metav1.NewControllerRef(owner, api.GroupVersion.WithKind("MeshFederation"))}
+	secret := r.secret()
+	if err := s.writer.Create(ctx, secret); err != nil {
+		return r, fmt.Errorf("storing token %s: %w", r.ID, err)
+	}
+	return recordOf(secret)
 }
 
 func (s Status) check(i Invitation) error {

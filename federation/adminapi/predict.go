@@ -57,7 +57,7 @@ func (s *Server) plan(w http.ResponseWriter, r *http.Request) {
 	}
 	view := s.deps.Engine.View()
 	if view.NoAuthor {
-		http.Error(w, fmt.Sprintf("cluster %s may not publish policies and drains: use a cluster that is listed in spec.authority.authors of its MeshFederation", view.Self), http.StatusBadRequest)
+		http.Error(w, view.NotAnAuthor()+", and may not publish policies and drains: give the --context of an author", http.StatusBadRequest)
 		return
 	}
 	change, err := s.parseChange(view.Self, request)

@@ -73,16 +73,21 @@ func (e *Engine) Amend(ctx context.Context, a federation.Amendment) error {
 		if err != nil {
 			return fmt.Errorf("%w: %w", ErrMayNotAmend, err)
 		}
-		for _, c := range a.RemoveAuthors {
-			if err := v.store.Inherit(ctx, v.spec.Dismissal(v.state, v.admissions, c)); err != nil {
-				return err
-			}
-		}
-		if err := v.publish(ctx, next); err != nil || next.SameContent(v.state.Charter) {
+		return v.amend(ctx, next, a.RemoveAuthors)
+	})
+}
+
+// amend inherits from the dismissed authors, and publishes next. It returns nil only if the charter in force says the same.
+func (v authorView) amend(ctx context.Context, next federation.Charter, dismissed []federation.ClusterName) error {
+	for _, c := range dismissed {
+		if err := v.store.Inherit(ctx, v.spec.Dismissal(v.state, v.admissions, c)); err != nil {
 			return err
 		}
-		return policystore.ErrStale
-	})
+	}
+	if err := v.publish(ctx, next); err != nil || next.SameContent(v.state.Charter) {
+		return err
+	}
+	return policystore.ErrStale
 }
 
 // Inherit signs copies of what counts by the signature of a cluster that has left.

@@ -63,6 +63,8 @@ type Settings struct {
 	Locations map[federation.ClusterName]federation.Location
 	// Initial says which of Authors, Bundles and Locations give way to the charter. The others win.
 	Initial Initial
+	// UnknownVoters are the clusters that a founder's values name as voters, and that it has not enrolled.
+	UnknownVoters []federation.ClusterName
 	// FlatPodNetwork says that this cluster's pods reach those of other members at their own addresses.
 	FlatPodNetwork bool
 	// DenyByDefault closes the exports that no enforced AccessPolicy selects.
@@ -152,7 +154,7 @@ func (s Settings) spec() *reconcile.Spec {
 	return &reconcile.Spec{
 		Federation: s.Federation, Cluster: s.Cluster, Region: s.Region, Seeds: s.seedPeers(), Exposed: s.Exposed, Replicas: s.Replicas,
 		Bundles: s.Bundles, Authors: s.Authors, Locations: s.Locations, FlatPodNetwork: s.FlatPodNetwork, Domains: s.domains(),
-		DenyByDefault: s.DenyByDefault, Initial: s.Initial,
+		DenyByDefault: s.DenyByDefault, Initial: s.Initial, UnknownVoters: s.UnknownVoters,
 	}
 }
 

@@ -30,8 +30,10 @@ type Newcomer struct {
 	// CertPEM and KeyPEM are its operator's identity, and Bundle the roots above it.
 	CertPEM, KeyPEM, Bundle []byte
 	InstanceID              string
-	// StoreRequest is as in Request.
+	// StoreRequest, Region and Installation are as in Request.
 	StoreRequest []byte
+	Region       federation.Region
+	Installation string
 	// Dial connects to the inviter; nil dials it directly.
 	Dial hostdial.Connect
 }
@@ -46,30 +48,10 @@ func Redeem(ctx context.Context, token jointoken.Token, address string, n Newcom
 	if err != nil {
 		return Welcome{}, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, Timeout)
-	defer cancel()
-	dialling, stop := context.WithTimeout(ctx, dialTimeout)
-	defer stop()
-	if n.Dial == nil {
-		n.Dial = new(hostdial.Dialer).Dial
-	}
-	raw, err := n.Dial(dialling, address)
-	if err != nil {
-		return Welcome{}, err
-	}
-	defer func() { _ = raw.Close() }()
-	defer context.AfterFunc(ctx, func() { _ = raw.SetDeadline(time.Now()) })()
-	conn := tls.Client(raw, config)
-	if err := conn.HandshakeContext(ctx); err != nil {
-		return Welcome{}, fmt.Errorf("handshake with %s: %w", address, classify(err))
-	}
-	request := Request{Secret: token.Secret, Bundle: string(n.Bundle), InstanceID: n.InstanceID, StoreRequest: string(n.StoreRequest)}
-	if err := json.NewEncoder(conn).Encode(request); err != nil { //nolint:gosec // the inviter is meant to get the secret
-		return Welcome{}, fmt.Errorf("sending the token to %s: %w", address, err)
-	}
-	switch a, err := receive[answer](conn, maxAnswerBytes); {
+	request := Request{Secret: token.Secret, Bundle: string(n.Bundle), InstanceID: n.InstanceID, StoreRequest: string(n.StoreRequest), Region: n.Region, Installation: n.Installation}
+	switch a, err := exchange(ctx, config, address, n.Dial, request); {
 	case err != nil:
-		return Welcome{}, fmt.Errorf("reading the answer of %s: %w", address, err)
+		return Welcome{}, err
 	case a.Refusal != nil:
 		return Welcome{}, a.Refusal
 	case a.Welcome == nil:
@@ -77,6 +59,35 @@ func Redeem(ctx context.Context, token jointoken.Token, address string, n Newcom
 	default:
 		return *a.Welcome, nil
 	}
+}
+
+// exchange sends one request on a new connection, and reads the answer.
+func exchange(ctx context.Context, config *tls.Config, address string, dial hostdial.Connect, request Request) (answer, error) {
+	ctx, cancel := context.WithTimeout(ctx, Timeout)
+	defer cancel()
+	dialling, stop := context.WithTimeout(ctx, dialTimeout)
+	defer stop()
+	if dial == nil {
+		dial = new(hostdial.Dialer).Dial
+	}
+	raw, err := dial(dialling, address)
+	if err != nil {
+		return answer{}, err
+	}
+	defer func() { _ = raw.Close() }()
+	defer context.AfterFunc(ctx, func() { _ = raw.SetDeadline(time.Now()) })()
+	conn := tls.Client(raw, config)
+	if err := conn.HandshakeContext(ctx); err != nil {
+		return answer{}, fmt.Errorf("handshake with %s: %w", address, classify(err))
+	}
+	if err := json.NewEncoder(conn).Encode(request); err != nil { //nolint:gosec // the inviter is meant to get the secret
+		return answer{}, fmt.Errorf("sending the token to %s: %w", address, err)
+	}
+	a, err := receive[answer](conn, maxAnswerBytes)
+	if err != nil {
+		return a, fmt.Errorf("reading the answer of %s: %w", address, err)
+	}
+	return a, nil
 }
 
 func clientConfig(token jointoken.Token, n Newcomer) (*tls.Config, error) {

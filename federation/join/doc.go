@@ -7,7 +7,8 @@
 // A Server may be used from any goroutine.
 //
 // Invariants:
-//  1. The newcomer sends the secret only to the inviter's operator, under the roots in the token.
+//  1. The newcomer sends the secret only to the inviter's operator, under the roots in the token, or under those
+//     to which that operator's signed updates lead from them.
 //  2. A client that does not name a live token gets no certificate and costs no public-key work.
 //  3. An Inviter sees only requests whose sender has an operator's key under the bundle that it offers.
 //  4. Every message is bounded in size, and every connection in time.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/rotation"
 )
 
 const (
@@ -27,6 +28,11 @@ type Request struct {
 	// StoreRequest is a PEM certificate request for the built-in store. It is empty if the
 	// newcomer has its own access to the store.
 	StoreRequest string `json:"storeRequest,omitempty"`
+	// Region and Installation count with a declared secret. Installation differs each time that the cluster is installed.
+	Region       federation.Region `json:"region,omitempty"`
+	Installation string            `json:"installation,omitempty"`
+	// KeyUpdates asks for the inviter's signed updates, and for nothing else.
+	KeyUpdates bool `json:"keyUpdates,omitempty"`
 }
 
 // Welcome is what an admitted cluster needs before it can read the policy store: the inviter's own
@@ -61,7 +67,7 @@ type StoreAccess struct {
 // Reason says why a token was not redeemed.
 type Reason string
 
-// The reasons. All but Unavailable are final.
+// The reasons. All but Unavailable and NotDeclared are final.
 const (
 	TokenUsed    Reason = "TokenUsed"
 	TokenExpired Reason = "TokenExpired"
@@ -70,6 +76,7 @@ const (
 	NameTaken    Reason = "NameTaken"
 	NotAnAuthor  Reason = "NotAnAuthor"
 	Unavailable  Reason = "Unavailable"
+	NotDeclared  Reason = "NotDeclared"
 )
 
 // RefusalError is an inviter's refusal.
@@ -86,10 +93,11 @@ func Refuse(reason Reason, format string, args ...any) error {
 	return &RefusalError{Reason: reason, Message: fmt.Sprintf(format, args...)}
 }
 
-// answer has exactly one of its fields.
+// answer has at most one of its fields.
 type answer struct {
-	Welcome *Welcome      `json:"welcome,omitempty"`
-	Refusal *RefusalError `json:"refusal,omitempty"`
+	Welcome    *Welcome         `json:"welcome,omitempty"`
+	Refusal    *RefusalError    `json:"refusal,omitempty"`
+	KeyUpdates rotation.History `json:"keyUpdates,omitempty"`
 }
 
 // receive reads one message of at most limit bytes. Unknown fields are a later version's.

@@ -89,6 +89,10 @@ func (s *Server) Serve(ctx context.Context, conn *tls.Conn) {
 		return
 	}
 	var a answer
+	if historian, ok := s.inviter.(keyHistorian); ok && request.KeyUpdates {
+		_ = json.NewEncoder(conn).Encode(answer{KeyUpdates: historian.KeyUpdates()})
+		return
+	}
 	switch welcome, err := s.redeem(ctx, id, conn.ConnectionState(), request); {
 	case err == nil:
 		a.Welcome = &welcome

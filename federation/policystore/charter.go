@@ -85,7 +85,7 @@ func (m *mirror) settle() (accepted bool) {
 		case removed && (!amended || removal.revision < charter.revision):
 			m.accept(removal.Removal)
 		case !amended:
-			return accepted
+			return m.recallRoster() || accepted
 		case m.acceptCharter(charter.Charter):
 			m.replica.distrust()
 			return true
@@ -94,9 +94,30 @@ func (m *mirror) settle() (accepted bool) {
 	}
 }
 
+// recallRoster takes the roster from the authors' records if the charter in force has none, and reports whether there was
+// one. A release without rosters keeps the field in the store, but not in its saved copy.
+func (m *mirror) recallRoster() bool {
+	if len(m.charter.Roster.Entries) > 0 || m.mayAmend == nil {
+		return false
+	}
+	for _, r := range m.replica.charters {
+		if len(r.Roster.Entries) > 0 && m.mayAmend(r.signer) {
+			m.charter.Roster = m.charter.Roster.Merge(r.Roster, m.replica.removed.has)
+		}
+	}
+	if len(m.charter.Roster.Entries) == 0 {
+		return false
+	}
+	if m.admit() {
+		m.replica.distrust()
+	}
+	return true
+}
+
 // acceptCharter puts a charter in force, and reports whether that has changed who is trusted.
 func (m *mirror) acceptCharter(c federation.Charter) (changed bool) {
 	was := m.charter
+	c.Roster = c.Roster.Merge(was.Roster, m.replica.removed.has)
 	m.charter = c
 	audit.Write(m.log, audit.Record{
 		Kind: audit.KindCharter, Action: audit.Applied, Cluster: string(m.cluster), Actor: string(c.By),
@@ -116,6 +137,9 @@ func charterChanges(was, now federation.Charter) string {
 	}
 	for _, p := range added(was.Placements, now.Placements) {
 		words = append(words, fmt.Sprintf("%s is in region %s, jurisdiction %q", p.Cluster, p.Region, p.Jurisdiction))
+	}
+	for _, e := range added(was.Roster.Entries, now.Roster.Entries) {
+		words = append(words, fmt.Sprintf("%s is declared with revision %d (secret spent: %t, disputed: %t)", e.Cluster, e.Revision, e.SpentBy != "", e.DisputedBy != ""))
 	}
 	for _, r := range added(was.Retired, now.Retired) {
 		words = append(words, fmt.Sprintf("%s has left or is replaced", r.Cluster))

@@ -14,6 +14,7 @@ import (
 // +kubebuilder:object:root=true
 // +kubebuilder:metadata:labels="app.kubernetes.io/part-of=causeway"
 // +kubebuilder:subresource:status
+// +kubebuilder:title="schema 6"
 // +kubebuilder:resource:categories=causeway
 // +kubebuilder:printcolumn:name="Accepted",type=string,JSONPath=`.status.conditions[?(@.type=="Accepted")].status`
 // +kubebuilder:printcolumn:name="Mode",type=string,JSONPath=`.status.accepted.mode`
@@ -31,6 +32,7 @@ type AccessPolicy struct {
 
 	// status reports which version of the policy is in force.
 	// +optional
+	// +kubebuilder:default={"observedGeneration":-1}
 	Status AccessPolicyStatus `json:"status,omitempty"`
 }
 
@@ -134,6 +136,10 @@ type AccessCaller struct {
 
 // AccessPolicyStatus reports which version of a policy is in force.
 type AccessPolicyStatus struct {
+	// observedGeneration is the generation that the conditions describe.
+	// +optional
+	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
+
 	// accepted is the last spec that the operator accepted. It stays in force while a later one
 	// is refused.
 	// +optional

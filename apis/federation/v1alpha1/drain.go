@@ -13,11 +13,12 @@ import (
 // set.
 //
 // A Drain is immutable, so that it records who requested it and why. It is kept for a week
-// after it expires.
+// after it expires, or for as long as a manifest has it.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:metadata:labels="app.kubernetes.io/part-of=causeway"
 // +kubebuilder:subresource:status
+// +kubebuilder:title="schema 6"
 // +kubebuilder:resource:scope=Cluster,categories=causeway
 // +kubebuilder:printcolumn:name="Active",type=string,JSONPath=`.status.conditions[?(@.type=="Active")].status`
 // +kubebuilder:printcolumn:name="Region",type=string,JSONPath=`.spec.region`
@@ -40,6 +41,7 @@ type Drain struct {
 
 	// status reports whether the drain is in effect.
 	// +optional
+	// +kubebuilder:default={"observedGeneration":-1}
 	Status DrainStatus `json:"status,omitempty"`
 }
 
@@ -58,6 +60,8 @@ type DrainList struct {
 // +kubebuilder:validation:XValidation:rule="has(self.zone) || has(self.region) != has(self.cluster)",message="a drain needs a region or a cluster, and not both"
 // +kubebuilder:validation:XValidation:rule="!has(self.zone) || !has(self.region) && !has(self.cluster) && !has(self.service)",message="zone cannot be combined with region, cluster or service: zone.cluster restricts it to one member"
 // +kubebuilder:validation:XValidation:rule="self == oldSelf",message="a drain cannot be changed: delete it (causewayctl undrain) and ask for another one"
+// +kubebuilder:validation:XValidation:rule="!has(self.until) || !has(self.__for__)",message="a drain ends by for or by until, not both"
+// +kubebuilder:validation:XValidation:rule="!has(self.from) || !has(self.until) || self.from < self.until && self.until - self.from <= duration('720h')",message="until must lie after from, by at most 720h"
 type DrainSpec struct {
 	// region is the region whose clusters are drained.
 	// +optional
@@ -75,7 +79,17 @@ type DrainSpec struct {
 	// +optional
 	Service *DrainedService `json:"service,omitempty"`
 
-	// for is how long the drain lasts from its creation, 1m to 720h. Default: until it is
+	// from is when the drain begins, on this cluster's clock. Whether it leaves every service
+	// a cluster is decided then. Default: at its creation.
+	// +optional
+	From *metav1.Time `json:"from,omitempty"`
+
+	// until is when the drain ends, at most 720h after it begins. Use it in Git: a Drain
+	// that is applied after that time does nothing.
+	// +optional
+	Until *metav1.Time `json:"until,omitempty"`
+
+	// for is how long the drain lasts from its beginning, 1m to 720h. Default: until it is
 	// deleted. If the cluster that created it is down, each other member ends it this long
 	// after first seeing it.
 	// +optional
@@ -84,9 +98,11 @@ type DrainSpec struct {
 	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('1m') && duration(self) <= duration('720h')",message="for must lie between 1m and 720h"
 	For *metav1.Duration `json:"for,omitempty"`
 
-	// by is the Kubernetes user name of the creator. Any other name is refused. `causewayctl
-	// drain` fills it in.
-	// +required
+	// by is the Kubernetes user name of the creator. `causewayctl drain` fills it in. A manifest
+	// says "manifest", the default, or "manifest:" and any text, which nobody verifies. Any other
+	// name is refused.
+	// +optional
+	// +kubebuilder:default=manifest
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=253
 	By string `json:"by"`
@@ -132,7 +148,11 @@ type DrainedService struct {
 
 // DrainStatus is what became of a drain.
 type DrainStatus struct {
-	// endsAt is when the drain expires, on this cluster's clock. It is unset without spec.for.
+	// observedGeneration is the generation that the conditions describe.
+	// +optional
+	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
+
+	// endsAt is when the drain expires, on this cluster's clock. It is unset without spec.for and spec.until.
 	// +optional
 	EndsAt *metav1.Time `json:"endsAt,omitempty"`
 
@@ -140,7 +160,7 @@ type DrainStatus struct {
 	// +optional
 	EndedAt *metav1.Time `json:"endedAt,omitempty"`
 
-	// conditions holds the condition Active.
+	// conditions holds the conditions Active and Ready.
 	// +optional
 	// +listType=map
 	// +listMapKey=type
@@ -148,7 +168,7 @@ type DrainStatus struct {
 }
 
 // ConditionActive, of a Drain: it holds in the federation.
-// True: Draining, NotWithdrawn. False: Ended, Homeless, UnknownPlace, Forbidden, StoreUnreachable, Invalid, Pending.
+// True: Draining, NotWithdrawn, Copy. False: Scheduled, Ended, Homeless, UnknownPlace, Forbidden, StoreUnreachable, Invalid, Pending.
 // Unknown: Pending.
 const ConditionActive = "Active"
 
@@ -156,6 +176,10 @@ const ConditionActive = "Active"
 const (
 	// ReasonDraining: every member that hears of it sends its new connections elsewhere.
 	ReasonDraining = "Draining"
+	// ReasonScheduled means that spec.from has not come yet.
+	ReasonScheduled = "Scheduled"
+	// ReasonCopy means that this cluster is no author, and that an author has published an equal policy or drain.
+	ReasonCopy = "Copy"
 	// ReasonEnded: its time is over.
 	ReasonEnded = "Ended"
 	// ReasonHomeless: it would leave the services that the message names without a home, and

@@ -15,6 +15,7 @@ import (
 // +kubebuilder:object:root=true
 // +kubebuilder:metadata:labels="app.kubernetes.io/part-of=causeway"
 // +kubebuilder:subresource:status
+// +kubebuilder:title="schema 6"
 // +kubebuilder:resource:scope=Cluster,shortName=drill,categories=causeway
 // +kubebuilder:printcolumn:name="Phase",type=string,JSONPath=`.status.phase`
 // +kubebuilder:printcolumn:name="Reason",type=string,JSONPath=`.status.reason`
@@ -36,6 +37,7 @@ type FailoverDrill struct {
 
 	// status is the result of the last run.
 	// +optional
+	// +kubebuilder:default={"observedGeneration":-1}
 	Status FailoverDrillStatus `json:"status,omitempty"`
 }
 

@@ -2,7 +2,8 @@ package v1alpha1
 
 // Join says how this cluster is admitted to its federation.
 type Join struct {
-	// tokenSecretRef names the Secret in causeway-system whose key "token" holds the token. The
+	// tokenSecretRef names the Secret in causeway-system whose key "token" holds the token, or
+	// whose key "secret" holds a secret that an author declares in spec.members. A
 	// token must be for this federation, cluster name and region, and trustDomain must be
 	// <cluster>.<federation>.causeway.internal. The Secret may be deleted once Joined is True.
 	// +required

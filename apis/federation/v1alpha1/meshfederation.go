@@ -19,6 +19,7 @@ import (
 // +kubebuilder:object:root=true
 // +kubebuilder:metadata:labels="app.kubernetes.io/part-of=causeway"
 // +kubebuilder:subresource:status
+// +kubebuilder:title="schema 6"
 // +kubebuilder:resource:scope=Cluster,shortName=meshfed,categories=causeway
 // +kubebuilder:printcolumn:name="Ready",type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].status`
 // +kubebuilder:printcolumn:name="Cluster",type=string,JSONPath=`.spec.cluster.name`
@@ -28,6 +29,8 @@ import (
 // +kubebuilder:printcolumn:name="Federation",type=string,JSONPath=`.spec.federation`,priority=1
 // +kubebuilder:printcolumn:name="Reason",type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].reason`,priority=1
 // +kubebuilder:printcolumn:name="Message",type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].message`,priority=1
+// +kubebuilder:validation:XValidation:rule="!has(self.spec.members) || has(oldSelf.spec.members) || !has(oldSelf.status) || !has(oldSelf.status.memberCount) || oldSelf.status.memberCount == 0 || has(oldSelf.status.reference)",message="spec.members needs status.reference, which this cluster does not show: first upgrade Causeway here with the values that it has, and name the authors"
+// +kubebuilder:validation:XValidation:rule="!has(oldSelf.spec.members) || has(self.spec.members) || has(self.spec.join) || !has(oldSelf.status) || !has(oldSelf.status.admitted) || !oldSelf.status.admitted",message="this cluster has joined its federation, and this manifest would make it found another: keep spec.members"
 type MeshFederation struct {
 	metav1.TypeMeta `json:",inline"`
 	// +optional
@@ -39,6 +42,7 @@ type MeshFederation struct {
 
 	// status is the federation as this cluster's operator observes it.
 	// +optional
+	// +kubebuilder:default={"observedGeneration":-1}
 	Status MeshFederationStatus `json:"status,omitempty"`
 }
 
@@ -58,8 +62,9 @@ type MeshFederationList struct {
 // +kubebuilder:validation:XValidation:rule="!has(self.seeds) || self.seeds.all(s, s.cluster != self.cluster.name)",message="seeds must name other clusters: remove this cluster's own entry"
 // +kubebuilder:validation:XValidation:rule="!has(self.seeds) || self.seeds.all(s, !has(s.trustDomain) || size(s.trustDomain) == 0 || (has(s.bundle) && size(s.bundle) > 0) || s.trustDomain == self.trustDomain || (has(self.trustBundles) && self.trustBundles.exists(b, b.trustDomain == s.trustDomain)))",message="a seed of another trust domain needs that domain's certificates: set its bundle, or add the domain to trustBundles"
 // +kubebuilder:validation:XValidation:rule="!has(self.defaults) || !has(self.defaults.residency) || !(has(self.defaults.residency.allowedRegions) || has(self.defaults.residency.deniedRegions) || has(self.defaults.residency.allowedJurisdictions) || has(self.defaults.residency.deniedJurisdictions)) || (has(self.authority) && has(self.authority.locations) && size(self.authority.locations) > 0) || self.trustDomain == self.cluster.name + '.' + self.federation + '.causeway.internal'",message="defaults.residency needs authority.locations: without them no cluster may call any service"
-// +kubebuilder:validation:XValidation:rule="has(self.policyStore) || has(self.join)",message="spec.policyStore: Required value, unless spec.join names a token"
-// +kubebuilder:validation:XValidation:rule="!has(self.join) || has(oldSelf.join)",message="spec.join cannot be added to a member: delete this MeshFederation and create one with spec.join"
+// +kubebuilder:validation:XValidation:rule="has(self.policyStore) || has(self.join) || has(self.members)",message="spec.policyStore: Required value, unless spec.join names a token"
+// +kubebuilder:validation:XValidation:rule="!has(self.join) || has(oldSelf.join) || has(self.members) || has(oldSelf.members)",message="spec.join cannot be added to a member: delete this MeshFederation and create one with spec.join"
+// +kubebuilder:validation:XValidation:rule="!has(self.members) && !has(self.reference) || self.trustDomain == self.cluster.name + '.' + self.federation + '.causeway.internal'",message="members and reference need the trustDomain <cluster>.<federation>.causeway.internal"
 type MeshFederationSpec struct {
 	// federation is the name that all members share, a DNS label. It is immutable: delete the
 	// object to join another federation.
@@ -83,7 +88,7 @@ type MeshFederationSpec struct {
 	TrustDomain string `json:"trustDomain"`
 
 	// policyStore is the etcd that holds the federation's members, exports and policies.
-	// It is required, unless join is set and the federation has the built-in store.
+	// It is required, unless join or members is set and the federation has the built-in store.
 	// +optional
 	PolicyStore PolicyStore `json:"policyStore,omitzero"`
 
@@ -92,6 +97,24 @@ type MeshFederationSpec struct {
 	// Keep it set after the cluster has joined.
 	// +optional
 	Join *Join `json:"join,omitempty"`
+
+	// reference is status.reference of a member. A cluster that has it never founds a federation:
+	// it joins that one, or the condition Joined says what it waits for.
+	// +optional
+	Reference *FederationReference `json:"reference,omitempty"`
+
+	// members declares the federation's clusters. It takes effect in authors; give every cluster
+	// the same list. An absent entry changes nothing. A cluster that has this list joins with the
+	// key "secret" of the Secret causeway-join, and founds a federation only when a person
+	// annotates it. The condition MembersAccepted tells the outcome.
+	// +optional
+	// +listType=map
+	// +listMapKey=name
+	// +kubebuilder:validation:MinItems=1
+	// +kubebuilder:validation:MaxItems=256
+	// +kubebuilder:validation:XValidation:rule="self.filter(m, has(m.voter) && m.voter && !(has(m.removed) && m.removed)).size() <= 5",message="at most 5 members can be voters; 3 survive the loss of a region"
+	// +kubebuilder:validation:XValidation:rule="self.all(m, m.name != 'root' && m.name != 'policy-store')",message="the names root and policy-store belong to the policy store: choose another"
+	Members []DeclaredMember `json:"members,omitempty"`
 
 	// gateway sets where other clusters reach this cluster's gateways. Default: each gateway
 	// advertises its own address, with port 15443.

@@ -17,6 +17,14 @@ type MeshFederationStatus struct {
 	// +listMapKey=type
 	Conditions []metav1.Condition `json:"conditions,omitempty"`
 
+	// reference is what spec.reference needs in every cluster of this federation. It is public.
+	// +optional
+	Reference *FederationReference `json:"reference,omitempty"`
+
+	// admitted says that this cluster has joined by a token or a declared secret.
+	// +optional
+	Admitted bool `json:"admitted,omitempty"`
+
 	// memberCount is how many clusters are registered, this one included.
 	// +optional
 	MemberCount int32 `json:"memberCount"`

@@ -19,6 +19,7 @@ import (
 // +kubebuilder:object:root=true
 // +kubebuilder:metadata:labels="app.kubernetes.io/part-of=causeway"
 // +kubebuilder:subresource:status
+// +kubebuilder:title="schema 6"
 // +kubebuilder:resource:shortName=rpol,categories=causeway
 // +kubebuilder:printcolumn:name="Accepted",type=string,JSONPath=`.status.conditions[?(@.type=="Accepted")].status`
 // +kubebuilder:printcolumn:name="Published",type=string,JSONPath=`.status.conditions[?(@.type=="Published")].status`
@@ -41,6 +42,7 @@ type RoutingPolicy struct {
 
 	// status reports whether the policy is in effect.
 	// +optional
+	// +kubebuilder:default={"observedGeneration":-1}
 	Status RoutingPolicyStatus `json:"status,omitempty"`
 }
 

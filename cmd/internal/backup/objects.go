@@ -32,6 +32,7 @@ func stateObjects(ownRoot bool) []stateObject {
 	all := []stateObject{
 		{kindSecret, builtinstore.SecretCA, true},
 		{kindConfigMap, builtinstore.ConfigMapEnrolments, false},
+		{kindConfigMap, builtinstore.ConfigMapFounding, false},
 		{kindConfigMap, rotation.ConfigMapUpdates, false},
 		{kindConfigMap, tokenstore.StatusName, false},
 	}

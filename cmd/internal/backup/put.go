@@ -60,8 +60,8 @@ func shorten(drain *unstructured.Unstructured, now time.Time) bool {
 	drain.SetCreationTimestamp(metav1.Time{})
 	text, _, _ := unstructured.NestedString(drain.Object, "spec", "for")
 	length, _ := time.ParseDuration(text)
-	if length == 0 {
-		return true // until it is deleted
+	if _, fixed, _ := unstructured.NestedString(drain.Object, "spec", "from"); fixed || length == 0 {
+		return true // its end, if it has one, does not depend on its creation
 	}
 	left := min(began.Add(length).Sub(now), length)
 	return left > 0 && unstructured.SetNestedField(drain.Object, max(left, minDrain).Round(time.Second).String(), "spec", "for") == nil

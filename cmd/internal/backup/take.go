@@ -34,7 +34,11 @@ var ErrBehind = errors.New("the operator has not saved its latest state yet")
 
 // Take reads a backup from the founder of a built-in store, with its release and its MeshFederation.
 func Take(ctx context.Context, kube client.Client, installed release.Release, f *api.MeshFederation) (*Backup, error) {
-	if !installed.Values.Bool("store.enabled") || installed.Values.Bool("store.join") {
+	store, err := builtinstore.ReadConfig(ctx, kube, namespace)
+	if err != nil {
+		return nil, err
+	}
+	if store.Role != builtinstore.Founder {
 		return nil, errors.New("only the founder of a built-in policy store is backed up: give the --context of the cluster in which `causewayctl init` ran; " +
 			"for an etcd of your own, run `causewayctl store backup`")
 	}
@@ -73,8 +77,18 @@ func (b *Backup) takeSpec(ctx context.Context, kube client.Reader, f *api.MeshFe
 	if err != nil {
 		return fmt.Errorf("reading the MeshFederation: %w", err)
 	}
+	original, err := builtinstore.FounderInstanceID(ctx, kube, namespace)
+	if err != nil {
+		return err
+	}
 	b.Values = release.Values{}.With(b.Values)
-	b.Values.Set("cluster.instanceID", cmp.Or(f.Spec.Cluster.InstanceID, string(system.UID)))
+	b.Values.Set("cluster.instanceID", cmp.Or(f.Spec.Cluster.InstanceID, original, string(system.UID)))
+	b.Values.Set("store.enabled", true) // declared members imply it
+	for _, field := range []string{"members", "reference"} {
+		if value, set := spec[field]; set && (field == "members" || b.Values.Get(release.RecordedReference) == nil) {
+			b.Values.Set("federation."+field, value)
+		}
+	}
 	for _, field := range []string{"authority", "defaults", "exporters", "access", "seeds", "trustBundles"} {
 		delete(b.Values, field)
 		if value, set := spec[field]; set {
@@ -168,12 +182,12 @@ func keepPolicy(o *unstructured.Unstructured) (bool, error) {
 	return accepted.Reason != api.ReasonSuperseded, nil
 }
 
-// keepDrain reports whether a Drain is in force. saved gets its creation time, from which spec.for counts.
+// keepDrain reports whether a Drain is in force or scheduled. saved gets its creation time, from which spec.for counts.
 func keepDrain(o, saved *unstructured.Unstructured) bool {
 	var drain api.Drain
 	saved.SetCreationTimestamp(o.GetCreationTimestamp())
 	return runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, &drain) == nil && drain.Status.EndedAt == nil &&
-		!meta.IsStatusConditionFalse(drain.Status.Conditions, api.ConditionActive)
+		(!meta.IsStatusConditionFalse(drain.Status.Conditions, api.ConditionActive) || meta.IsStatusConditionTrue(drain.Status.Conditions, api.ConditionReady))
 }
 
 func (b *Backup) takeSavedCopy(ctx context.Context, kube client.Client, published int64) (err error) {

@@ -27,6 +27,8 @@ const (
 	agreement         id = "agreement"
 	locations         id = "locations"
 	regionLoss        id = "region-loss"
+	reference         id = "reference"
+	declaredMembers   id = "declared-members"
 	issuer            id = "issuer"
 	identity          id = "identity"
 	ownRoot           id = "root"

@@ -26,7 +26,7 @@ func (j judge) membership() []Result {
 		return []Result{meshFederation.fail("this cluster has no MeshFederation").fix("Create one: docs/guide/install.md. Before an installation, use --pre.")}
 	}
 	first := []Result{j.spec()}
-	if j.federation.Spec.Join != nil {
+	if j.federation.Spec.Join != nil || conditionOf(j.federation, api.ConditionJoined) != nil {
 		first = append(first, j.condition(admission, api.ConditionJoined))
 	}
 	return slices.Concat(first, []Result{
@@ -34,7 +34,7 @@ func (j judge) membership() []Result {
 		j.condition(clusterName, api.ConditionRegistered),
 		j.condition(gatewayFeed, api.ConditionGatewaysReady),
 		j.condition(gossip, api.ConditionGossipReady),
-	}, j.locations(), j.agreement(), j.regionLoss())
+	}, j.locations(), j.agreement(), j.regionLoss(), j.manifests())
 }
 
 func (j judge) spec() Result {
@@ -132,7 +132,7 @@ func (j judge) builtInStore() bool {
 			return true
 		}
 	}
-	return spec.Join != nil && spec.PolicyStore.TLSSecretRef.Name == ""
+	return (spec.Join != nil || len(spec.Members) > 0) && spec.PolicyStore.TLSSecretRef.Name == ""
 }
 
 // nameTaken says whether another cluster has this one's name. Peers then refuse it, which is no fault of its links.
@@ -150,7 +150,7 @@ func (j judge) usesAdmissions() bool {
 		return false
 	}
 	spec := j.federation.Spec
-	return spec.Join != nil || spec.Authority != nil && slices.Contains(spec.Authority.Authors, api.ClusterName(spec.Cluster.Name)) &&
+	return spec.Join != nil || len(spec.Members) > 0 || spec.Authority != nil && slices.Contains(spec.Authority.Authors, api.ClusterName(spec.Cluster.Name)) &&
 		spec.TrustDomain == string(federation.ClusterTrustDomain(spec.Federation, federation.ClusterName(spec.Cluster.Name)))
 }
 

@@ -47,7 +47,7 @@ func (c *Cluster) Apply(ctx context.Context, p *Plan) error {
 	if err != nil {
 		return err
 	}
-	return c.await(ctx, func(ctx context.Context) ([]part, error) {
+	ready := func(ctx context.Context) ([]part, error) {
 		c.remount(ctx)
 		parts, f, err := c.look(ctx)
 		dns, dnsErr := c.lookAtDNS(ctx, restarted)
@@ -55,5 +55,18 @@ func (c *Cluster) Apply(ctx context.Context, p *Plan) error {
 			parts = append(parts, c.withRestore(ctx, p, federationPart(f)))
 		}
 		return append(parts, dns...), errors.Join(err, dnsErr)
-	})
+	}
+	if err := c.await(ctx, ready); err != nil {
+		return err
+	}
+	f, err := c.federation(ctx)
+	if err != nil {
+		return err
+	}
+	note, err := c.release.RecordReference(ctx, f)
+	if note == "" {
+		return err
+	}
+	c.say("%s", note)
+	return c.await(ctx, ready)
 }

@@ -5,12 +5,14 @@ import (
 	"errors"
 
 	"github.com/causeway-mesh/causeway/cmd/internal/backup"
+	"github.com/causeway-mesh/causeway/cmd/internal/release"
 )
 
 // Backup reads what PlanRestore needs. It waits until the operator has saved its latest state.
 func (c *Cluster) Backup(ctx context.Context) (b *backup.Backup, err error) {
 	installed, err := c.installed(ctx)
-	if err != nil {
+	rendered := errors.Is(err, errUnmanaged)
+	if err != nil && !rendered {
 		return nil, err
 	}
 	stuck := c.await(ctx, func(ctx context.Context) ([]part, error) {
@@ -18,6 +20,11 @@ func (c *Cluster) Backup(ctx context.Context) (b *backup.Backup, err error) {
 		switch {
 		case failed != nil:
 			err = failed
+		case rendered && f != nil:
+			var values release.Release
+			if values, err = backup.Rendered(ctx, c.kube, f); err == nil {
+				b, err = backup.Take(ctx, c.kube, values, f)
+			}
 		case installed == nil || installed.Removing || f == nil:
 			err = errors.New("this cluster has no installation of Causeway: check --context")
 		default:

@@ -105,7 +105,7 @@ func (c *Cluster) restoredValues(ctx context.Context, b *backup.Backup, given re
 	values.Set("cluster.zone", nodes.zone())
 	values.Set("store.members", list()) // learners of the lost store
 	if b.Version != c.version {
-		values.Set("image.tag", "")
+		values.UnpinImages()
 	}
 	if addresses, _ := values.Get("gateway.expose.addresses").([]any); len(addresses) > 0 && given.Get("gateway.expose.addresses") == nil {
 		c.say("warning: the gateways keep the addresses %v of the backup; if those do not lead here, set gateway.expose.addresses", addresses)

@@ -19,7 +19,7 @@ type UpgradeOptions struct {
 }
 
 // PlanUpgrade plans an upgrade to the embedded chart. It keeps the values that were set, except
-// the image.tag of another version, which would keep the old images running.
+// the image.tag and image.digests of another version, which would keep the old images running.
 func (c *Cluster) PlanUpgrade(ctx context.Context, o UpgradeOptions) (*Plan, error) {
 	given, err := o.values()
 	if err != nil {
@@ -41,7 +41,7 @@ func (c *Cluster) PlanUpgrade(ctx context.Context, o UpgradeOptions) (*Plan, err
 		}
 	}
 	if previous.Version != c.version {
-		previous.Values.Set("image.tag", "")
+		previous.Values.UnpinImages()
 	}
 	values := previous.Values.With(given)
 	if err := refusal(sameMember(previous.Values, values), c.checkPermissions(ctx)); err != nil {

@@ -62,6 +62,12 @@ func (v Values) Set(path string, value any) {
 	v[key] = map[string]any(below)
 }
 
+// UnpinImages drops the tag and the digests, which would keep the images of another version running.
+func (v Values) UnpinImages() {
+	v.Set("image.tag", "")
+	delete(table(v["image"]), "digests")
+}
+
 // With returns v overlaid with over. Tables are merged, and everything else is replaced.
 func (v Values) With(over Values) Values {
 	out := Values{}

@@ -102,6 +102,9 @@ func Bind(ctx context.Context, kube client.Client, key client.ObjectKey, o Optio
 		return fmt.Sprintf("%s is bound to the import %s: calls go there while none of its own pods is ready", key, name), nil
 	}
 	text := fmt.Sprintf("%s is bound to the import %s: all calls go there, and follow its policies", key, name)
+	if move && len(b.service.Labels) > 0 {
+		text += fmt.Sprintf(". Monitors find its pods under %s, which has its labels: see docs/reference/names.md#monitors-and-load-balancers", b.podsKey().Name)
+	}
 	if boundservice.Fenced(imported) && !create {
 		text += ". Connections from before the binding are not fenced: restart callers that keep a pool"
 	}

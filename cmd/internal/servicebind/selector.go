@@ -42,6 +42,9 @@ func (b binder) mayMove(ctx context.Context, imported string) error {
 		return fmt.Errorf("clients of a %s Service come from a node's address, which the gateways' NetworkPolicy does not admit by default: "+
 			"give them a Service of their own, or see docs/reference/names.md#in-manifests", b.service.Spec.Type)
 	}
+	if err := b.refuseBalancer(ctx); err != nil {
+		return err
+	}
 	export, err := b.export(ctx)
 	if err != nil {
 		return err
@@ -71,6 +74,7 @@ func (b binder) moveSelector(ctx context.Context, fenced bool) error {
 	_, err := controllerutil.CreateOrPatch(ctx, b.kube, pods, func() error {
 		metav1.SetMetaDataAnnotation(&pods.ObjectMeta, boundservice.AnnotationPodsOf, b.key.Name)
 		boundservice.CopySelector(pods, b.service)
+		boundservice.CopyDiscovery(pods, b.service)
 		pods.Spec.IPFamilyPolicy, pods.Spec.IPFamilies = spec.IPFamilyPolicy, spec.IPFamilies
 		return nil
 	})

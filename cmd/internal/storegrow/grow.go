@@ -46,6 +46,9 @@ type Options struct {
 // Run gives the store a member in each of three clusters, of which the first is an author. It waits until all
 // vote and administer the store, and their operators know it. ctx bounds the wait.
 func Run(ctx context.Context, author Cluster, others [2]Cluster, o Options) error {
+	if advice := toCommit(ctx, author, others); advice != "" {
+		return errors.New("nothing has been changed. " + advice)
+	}
 	var sites []*site
 	var faults []error
 	for _, c := range []Cluster{author, others[0], others[1]} {
@@ -73,7 +76,10 @@ func Run(ctx context.Context, author Cluster, others [2]Cluster, o Options) erro
 	if err := configure(ctx, sites, now, o); err != nil {
 		return fmt.Errorf("%w; run the same command again to continue", err)
 	}
-	return await(ctx, sites, len(now.Authors) > 0, o)
+	if err := await(ctx, sites, len(now.Authors) > 0, o); err != nil {
+		return err
+	}
+	return recordReference(ctx, sites, o)
 }
 
 // configure names the members last, so that no learner is announced that could not start.
@@ -85,7 +91,7 @@ func configure(ctx context.Context, sites []*site, now explain.Authority, o Opti
 		if len(v) == 0 {
 			continue
 		}
-		o.Say("%s: installing a member of the store; its gateways restart one at a time", s.name)
+		o.Say("%s: installing a member of the store", s.name)
 		if err := s.Release.Change(ctx, v); err != nil {
 			return fmt.Errorf("context %s: %w", s.Context, err)
 		}
@@ -108,7 +114,7 @@ func configure(ctx context.Context, sites []*site, now explain.Authority, o Opti
 // memberValues install a member; they are empty if the site has one.
 func (s *site) memberValues(o Options) release.Values {
 	v := release.Values{}
-	if s.config.Role == builtinstore.Founder || s.config.Role == builtinstore.Joiner && s.values.Bool("store.join") {
+	if s.config.Declared || s.config.Role == builtinstore.Founder || s.config.Role == builtinstore.Joiner && s.values.Bool("store.join") {
 		return v
 	}
 	v.Set("store.enabled", true)
@@ -120,6 +126,9 @@ func (s *site) memberValues(o Options) release.Values {
 // founderValues make the founder's values, which win over the charter, say the same.
 func (s *site) founderValues(sites []*site) release.Values {
 	v := release.Values{}
+	if s.config.Declared {
+		return v
+	}
 	others := s.others(sites)
 	if !slices.Equal(slices.Sorted(slices.Values(s.config.Members)), slices.Sorted(slices.Values(others))) || s.values.Get("store.members") == nil {
 		v.Set("store.members", []any{string(others[0]), string(others[1])})

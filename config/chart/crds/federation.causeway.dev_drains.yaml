@@ -63,7 +63,7 @@ spec:
           set.
 
           A Drain is immutable, so that it records who requested it and why. It is kept for a week
-          after it expires.
+          after it expires, or for as long as a manifest has it.
         properties:
           apiVersion:
             description: |-
@@ -86,9 +86,11 @@ spec:
             description: spec is what is drained, for how long, by whom and why.
             properties:
               by:
+                default: manifest
                 description: |-
-                  by is the Kubernetes user name of the creator. Any other name is refused. `causewayctl
-                  drain` fills it in.
+                  by is the Kubernetes user name of the creator. `causewayctl drain` fills it in. A manifest
+                  says "manifest", the default, or "manifest:" and any text, which nobody verifies. Any other
+                  name is refused.
                 maxLength: 253
                 minLength: 1
                 type: string
@@ -103,7 +105,7 @@ spec:
                   rule: self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
               for:
                 description: |-
-                  for is how long the drain lasts from its creation, 1m to 720h. Default: until it is
+                  for is how long the drain lasts from its beginning, 1m to 720h. Default: until it is
                   deleted. If the cluster that created it is down, each other member ends it this long
                   after first seeing it.
                 pattern: ^([0-9]+(\.[0-9]+)?(s|m|h))+$
@@ -116,6 +118,12 @@ spec:
                   force allows draining a service's last cluster. Its clients are then served by the
                   drained cluster as a last resort, or refused.
                 type: boolean
+              from:
+                description: |-
+                  from is when the drain begins, on this cluster's clock. Whether it leaves every service
+                  a cluster is decided then. Default: at its creation.
+                format: date-time
+                type: string
               region:
                 description: region is the region whose clusters are drained.
                 maxLength: 63
@@ -144,6 +152,12 @@ spec:
                 - name
                 - namespace
                 type: object
+              until:
+                description: |-
+                  until is when the drain ends, at most 720h after it begins. Use it in Git: a Drain
+                  that is applied after that time does nothing.
+                format: date-time
+                type: string
               why:
                 description: why is the reason for the drain, as free text.
                 maxLength: 512
@@ -169,8 +183,6 @@ spec:
                 required:
                 - name
                 type: object
-            required:
-            - by
             type: object
             x-kubernetes-validations:
             - message: a drain needs a region or a cluster, and not both
@@ -182,11 +194,18 @@ spec:
             - message: 'a drain cannot be changed: delete it (causewayctl undrain)
                 and ask for another one'
               rule: self == oldSelf
+            - message: a drain ends by for or by until, not both
+              rule: '!has(self.until) || !has(self.__for__)'
+            - message: until must lie after from, by at most 720h
+              rule: '!has(self.from) || !has(self.until) || self.from < self.until
+                && self.until - self.from <= duration(''720h'')'
           status:
+            default:
+              observedGeneration: -1
             description: status reports whether the drain is in effect.
             properties:
               conditions:
-                description: conditions holds the condition Active.
+                description: conditions holds the conditions Active and Ready.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
@@ -251,12 +270,18 @@ spec:
                 type: string
               endsAt:
                 description: endsAt is when the drain expires, on this cluster's clock.
-                  It is unset without spec.for.
+                  It is unset without spec.for and spec.until.
                 format: date-time
                 type: string
+              observedGeneration:
+                description: observedGeneration is the generation that the conditions
+                  describe.
+                format: int64
+                type: integer
             type: object
         required:
         - spec
+        title: schema 6
         type: object
     served: true
     storage: true

@@ -274,6 +274,7 @@ spec:
             type: object
         required:
         - spec
+        title: schema 6
         type: object
     served: true
     storage: true

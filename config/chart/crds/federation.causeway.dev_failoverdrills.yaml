@@ -503,6 +503,8 @@ spec:
               rule: self.fault.type != 'ExpiredCertificate' || !has(self.target.gateway)
                 && !has(self.target.link) && !has(self.target.service)
           status:
+            default:
+              observedGeneration: -1
             description: status is the result of the last run.
             properties:
               askedRun:
@@ -912,6 +914,7 @@ spec:
             type: object
         required:
         - spec
+        title: schema 6
         type: object
     served: true
     storage: true

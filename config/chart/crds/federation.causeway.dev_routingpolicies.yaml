@@ -786,6 +786,8 @@ spec:
                 beyond which it applies'
               rule: '!has(self.beyondLatency) || has(self.maxAddedLatency)'
           status:
+            default:
+              observedGeneration: -1
             description: status reports whether the policy is in effect.
             properties:
               active:
@@ -999,6 +1001,7 @@ spec:
             type: object
         required:
         - spec
+        title: schema 6
         type: object
     served: true
     storage: true

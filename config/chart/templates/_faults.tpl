@@ -18,6 +18,9 @@ and what to do. templates/faults.yaml fails with all of them at once.
 {{- end }}
 
 {{- define "causeway.faults.cluster" -}}
+{{- if eq (toString .Values.enabled) "false" }}
+enabled is false, and the chart is installed all the same: give the umbrella chart's dependency `condition: causeway.enabled`, or remove the value
+{{- end }}
 {{- if ne .Release.Namespace "causeway-system" }}
 the namespace is {{ .Release.Namespace }}: Causeway runs in causeway-system only; run helm with --namespace causeway-system --create-namespace
 {{- end }}
@@ -27,6 +30,13 @@ cert-manager is missing (the API server does not know cert-manager.io/v1): insta
 {{- end }}
 
 {{- define "causeway.faults.labels" -}}
+{{- range $part := list "operator" "gateway" "store" "dns" "hooks" }}
+{{- range $key, $_ := (get $.Values $part | default dict).podLabels }}
+{{- if or (regexMatch "^app.kubernetes.io/(name|component|part-of|version|managed-by)$" $key) (hasKey ($.Values.commonLabels | default dict) $key) }}
+{{ $part }}.podLabels names {{ $key }}, which the chart or commonLabels sets: remove it
+{{- end }}
+{{- end }}
+{{- end }}
 {{- range $key, $_ := .Values.commonLabels }}
 {{- if hasPrefix "app.kubernetes.io/" $key }}
 commonLabels names {{ $key }}: the chart and its selectors set the labels of app.kubernetes.io; remove it
@@ -132,7 +142,7 @@ issuerRef.kind is {{ .kind }}: cert-manager.io has Issuer and ClusterIssuer; for
 {{- if not .Values.policyStore.secretName }}
 policyStore.secretName is missing: name the Secret in causeway-system that holds ca.crt, tls.crt and tls.key for the store
 {{- end }}
-{{- if not (or .Values.policyStore.endpoints (.Values.store).enabled (.Values.join | default dict).tokenSecretName) }}
+{{- if not (or .Values.policyStore.endpoints (.Values.store).enabled .Values.federation.members (.Values.join | default dict).tokenSecretName) }}
 policyStore.endpoints is empty: give the etcd members' URLs, for example --set 'policyStore.endpoints={https://10.40.0.1:2379}', or set store.enabled=true for the built-in store
 {{- end }}
 {{- range .Values.policyStore.endpoints }}
@@ -150,6 +160,11 @@ defaults.residency is set and authority.locations is empty: say there where clus
 {{- range $authority.locations }}
 {{- if and (eq .cluster $.Values.cluster.name) (ne (toString .region) $.Values.cluster.region) }}
 authority.locations has this cluster ({{ .cluster }}) in region {{ .region }} and cluster.region is {{ $.Values.cluster.region }}: make them the same, or every residency takes its services away
+{{- end }}
+{{- end }}
+{{- range .Values.federation.members }}
+{{- if and (eq .name $.Values.cluster.name) (ne (toString .region) $.Values.cluster.region) }}
+federation.members has this cluster ({{ .name }}) in region {{ .region }} and cluster.region is {{ $.Values.cluster.region }}: make them the same
 {{- end }}
 {{- end }}
 {{- range .Values.seeds }}

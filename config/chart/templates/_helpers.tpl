@@ -17,6 +17,7 @@ app.kubernetes.io/component: {{ .name }}
 
 {{- define "causeway.image" -}}
 {{ .root.Values.image.repository }}/causeway-{{ .name }}:{{ .root.Values.image.tag | default .root.Chart.AppVersion }}
+{{- with get (.root.Values.image.digests | default dict) .name }}@{{ . }}{{ end }}
 {{- end }}
 
 {{/* Nine tenths of a memory limit in bytes, or nothing where it is no whole number of Ki, Mi or Gi. */}}

@@ -3,20 +3,19 @@ package binding
 import (
 	"context"
 	"fmt"
-	"slices"
 	"time"
 
 	"golang.org/x/time/rate"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	mcs "sigs.k8s.io/mcs-api/pkg/apis/v1beta1"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/boundservice"
+	"github.com/causeway-mesh/causeway/controllers/internal/applied"
 )
 
 // A forced server-side apply takes the guard away, and a tool that repairs drift does so again at once. So a
@@ -39,7 +38,10 @@ func (c *Controller) followSelector(ctx context.Context, service *corev1.Service
 	}
 	_, moving := service.Annotations[boundservice.AnnotationMoving]
 	next := pods.DeepCopy()
-	if boundservice.CopySelector(next, service); next.Spec.Selector == nil || equality.Semantic.DeepEqual(next, &pods) {
+	if boundservice.CopyDiscovery(next, service); boundservice.Selector(service) != nil {
+		boundservice.CopySelector(next, service)
+	}
+	if equality.Semantic.DeepEqual(next, &pods) {
 		return !moving, nil
 	}
 	if adopted, err := c.inManifests(ctx, client.ObjectKeyFromObject(&pods)); adopted || err != nil {
@@ -47,6 +49,9 @@ func (c *Controller) followSelector(ctx context.Context, service *corev1.Service
 	}
 	if err := c.client.Patch(ctx, next, client.MergeFrom(&pods)); err != nil {
 		return !moving, client.IgnoreNotFound(fmt.Errorf("copying the selector to Service %s: %w", pods.Name, err))
+	}
+	if equality.Semantic.DeepEqual(next.Spec, pods.Spec) {
+		return !moving, nil
 	}
 	c.events.Eventf(service, nil, corev1.EventTypeNormal, "SelectorCopied", "Bind",
 		"the Service's selector or ports have changed: %s, from which the export takes its pods, now selects %.700s", pods.Name, labels.Set(next.Spec.Selector).String())
@@ -60,8 +65,7 @@ func (c *Controller) inManifests(ctx context.Context, key client.ObjectKey) (boo
 	if err := c.reader.Get(ctx, key, &s); err != nil {
 		return false, err
 	}
-	return metav1.HasAnnotation(s.ObjectMeta, corev1.LastAppliedConfigAnnotation) || metav1.HasAnnotation(s.ObjectMeta, "meta.helm.sh/release-name") ||
-		slices.ContainsFunc(s.ManagedFields, func(f metav1.ManagedFieldsEntry) bool { return f.Operation == metav1.ManagedFieldsOperationApply }), nil
+	return applied.FromManifest(s.ObjectMeta), nil
 }
 
 // guardSelector keeps a Service whose selector was moved from selecting pods past a fence, and takes the guard from one

@@ -1,12 +1,13 @@
 // Package charter carries an administrator's changes of the federation's charter to the policy store, and has
 // an author keep the charter and what it has inherited.
 //
-// It owns the requests, which are annotations of the MeshFederation. It leaves every decision to the engine.
+// It owns the requests, which are annotations of the MeshFederation, and its spec.members.
+// It leaves every decision to the engine.
 // Reconcile runs on the leader.
 //
 // Invariants:
 //  1. A request is carried out once: it is deleted when it is published, and never tried after a refusal.
-//  2. A round without a request makes no call to the API server.
+//  2. A round without a request or declared members makes no call to the API server.
 package charter
 
 import (
@@ -17,9 +18,11 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -30,6 +33,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
+	"github.com/causeway-mesh/causeway/controllers/builtinstore"
 	"github.com/causeway-mesh/causeway/controllers/internal/inforce"
 	"github.com/causeway-mesh/causeway/controllers/trigger"
 	"github.com/causeway-mesh/causeway/federation"
@@ -48,15 +52,17 @@ const (
 
 // Controller is the charter's.
 type Controller struct {
-	client client.Client
-	engine *engine.Engine
+	client  client.Client
+	engine  *engine.Engine
+	store   *builtinstore.Store
+	members atomic.Pointer[metav1.Condition]
 	// failure is the last one that was logged. Only Reconcile uses it.
 	failure string
 }
 
 // NewController returns a controller that Register starts. c should cache.
-func NewController(c client.Client, e *engine.Engine) *Controller {
-	return &Controller{client: c, engine: e}
+func NewController(c client.Client, e *engine.Engine, store *builtinstore.Store) *Controller {
+	return &Controller{client: c, engine: e, store: store}
 }
 
 // Name is the controller's name in logs and metrics.
@@ -67,7 +73,7 @@ func (c *Controller) Register(mgr ctrl.Manager) error {
 	one := func(context.Context) []reconcile.Request { return []reconcile.Request{{}} }
 	each := handler.EnqueueRequestsFromMapFunc(func(ctx context.Context, _ client.Object) []reconcile.Request { return one(ctx) })
 	return ctrl.NewControllerManagedBy(mgr).Named(c.Name()).
-		Watches(&api.MeshFederation{}, each, builder.WithPredicates(predicate.AnnotationChangedPredicate{})).
+		Watches(&api.MeshFederation{}, each, builder.WithPredicates(predicate.Or(predicate.AnnotationChangedPredicate{}, predicate.GenerationChangedPredicate{}))).
 		WatchesRawSource(trigger.Source(trigger.Config{Signal: trigger.OfMembership(c.engine), Requests: one})).
 		WithOptions(controller.Options{NewQueue: trigger.Queue}).
 		Complete(c)
@@ -77,6 +83,7 @@ func (c *Controller) Register(mgr ctrl.Manager) error {
 func (c *Controller) Reconcile(ctx context.Context, _ ctrl.Request) (ctrl.Result, error) {
 	f, err := inforce.Find(ctx, c.client)
 	if errors.Is(err, inforce.ErrNone) {
+		c.members.Store(nil)
 		return ctrl.Result{}, nil
 	}
 	if err != nil {
@@ -105,7 +112,7 @@ func (c *Controller) Reconcile(ctx context.Context, _ ctrl.Request) (ctrl.Result
 		}
 		return ctrl.Result{}, err
 	}
-	if err := c.engine.KeepCharter(ctx); err != nil {
+	if err := errors.Join(c.engine.KeepCharter(ctx), c.declare(ctx, f)); err != nil {
 		return c.failed(ctx, err, retryLater), nil
 	}
 	c.failure = ""

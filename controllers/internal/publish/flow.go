@@ -56,7 +56,7 @@ func (f *Flow[O]) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Result,
 		return f.withdraw(ctx, view, o)
 	}
 	if f.kind.Expires != nil {
-		if at, over := f.kind.Expires(o); over {
+		if at, over := f.kind.Expires(ctx, o); over {
 			return f.expire(ctx, o, at)
 		}
 	}
@@ -150,7 +150,10 @@ func (f *Flow[O]) sweep(ctx context.Context, view *engine.View, key types.Namesp
 }
 
 func (f *Flow[O]) writeStatus(ctx context.Context, before, after O) (written bool, err error) {
-	return condition.Write(ctx, f.deps.Client, f.deps.Events, before, after, f.kind.Conditions(before), f.kind.Conditions(after))
+	if f.kind.Summarize != nil {
+		f.kind.Summarize(after)
+	}
+	return condition.Write(ctx, f.deps.Client, f.deps.Events, before, after, f.kind.Conditions(before), condition.WithoutReady(f.kind.Conditions(after)))
 }
 
 func deepCopy[O client.Object](o O) O {

@@ -13,7 +13,7 @@ import (
 )
 
 // Kind is what differs between the published kinds. O is a pointer to the API type. All functions
-// of one reconcile get the same view. Only Expires and StatusWritten may be nil.
+// of one reconcile get the same view. Only Expires, Summarize and StatusWritten may be nil.
 type Kind[O client.Object] struct {
 	// New and NewList return an empty object and an empty list.
 	New     func() O
@@ -24,11 +24,13 @@ type Kind[O client.Object] struct {
 	// Publish brings the store up to date with an object and records the outcome in its status,
 	// in memory. After an error the status is not written.
 	Publish func(context.Context, *engine.View, O) (ctrl.Result, error)
+	// Summarize sets the condition Ready from the rest of the status, in memory.
+	Summarize func(O)
 	// StatusWritten is called after the status that Publish has set was patched.
 	StatusWritten func(before, after O)
 	// Expires says whether an object's work is over, and when the object is then to be deleted.
 	// Such an object is not published any more.
-	Expires func(O) (at time.Time, over bool)
+	Expires func(context.Context, O) (at time.Time, over bool)
 
 	// Withdraw removes the value of a deleted object from the store, if it may have one there.
 	Withdraw func(context.Context, *engine.View, O) error

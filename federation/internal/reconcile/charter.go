@@ -220,7 +220,7 @@ func (s *Spec) Upkeep(st *policystore.State, stored []federation.Admission) fede
 	s.anchor(&next)
 	removed := func(c federation.ClusterName) bool { _, is := st.Removed[c]; return is }
 	forget(&next, removed)
-	next.Voters = slices.DeleteFunc(next.Voters, removed)
+	next.Voters, next.Roster = slices.DeleteFunc(next.Voters, removed), next.Roster.Without(removed)
 	if left := slices.DeleteFunc(slices.Clone(next.Authors), removed); len(left) > 0 {
 		next.Authors = left
 	}

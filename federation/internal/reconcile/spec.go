@@ -32,6 +32,8 @@ type Spec struct {
 	// Domains are the trust domains that the settings give to clusters.
 	Domains map[federation.ClusterName]federation.TrustDomain
 	Initial Initial
+	// UnknownVoters are the clusters that a founder's values name as voters, and that it has not enrolled.
+	UnknownVoters []federation.ClusterName
 	// Charter is the one that Under has applied.
 	Charter federation.Charter
 	// Admissions are those whose bundles and locations With has added.

@@ -152,6 +152,7 @@ func (s *State) view(r *round, links []federation.Leg) *View {
 	s.exporter.zones.current.show(v.Gateways)
 	v.Self, v.NoAuthor, v.Locations = r.self, !r.Spec.MayAuthor(r.self), r.Spec.Locations
 	v.Authors, v.Charter, v.Steward = r.Spec.Authors, r.Spec.Charter, r.Spec.Steward(r.stored)
+	v.NoNewFence = r.Spec.noNewFence(r.stored)
 	v.Revoked, v.Disagreements = s.succession.revoked, s.agreement.disagreements(r)
 	s.exportFilter.show(v, r)
 	v.Admissions, v.Removed = r.Spec.Admissions, r.stored.Removed

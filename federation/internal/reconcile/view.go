@@ -32,6 +32,8 @@ type View struct {
 	// NoAuthor: by our MeshFederation's spec.authority our own policies and drains do not
 	// count.
 	NoAuthor bool
+	// NoNewFence says why this cluster opens no fence for the first time; "" if it does.
+	NoNewFence string
 	// Authors are the federation's authors as this cluster sees them; empty is every member. Read only.
 	Authors []federation.ClusterName
 	// Charter is the one in force, and Steward the author that does what any author could. Read only.

@@ -19,6 +19,9 @@ spec:
     metadata:
       labels:
         {{- include "causeway.componentLabels" $name | nindent 8 }}
+        {{- with $dns.podLabels }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
       {{- with $dns.podAnnotations }}
       annotations:
         {{- toYaml . | nindent 8 }}

@@ -33,7 +33,15 @@ spec:
     tokenSecretRef:
       name: {{ . | quote }}
   {{- end }}
-  {{- if or .Values.policyStore.endpoints (not $token) }}
+  {{- with .Values.federation.reference | default (.Values.global).causewayReference }}
+  reference:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+  {{- with .Values.federation.members }}
+  members:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+  {{- if or .Values.policyStore.endpoints (not (or $token .Values.federation.members)) }}
   policyStore:
     endpoints:
       {{- $store := include "causeway.store" . | fromYaml }}

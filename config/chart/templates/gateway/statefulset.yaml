@@ -15,14 +15,20 @@ metadata:
   namespace: {{ .Release.Namespace }}
   labels:
     {{- include "causeway.componentLabels" $name | nindent 4 }}
+  {{- $pinned := include "causeway.pinnedGateways" . }}
+  {{- if $pinned }}
+  annotations:
+    # Flux would set the number back to the manifest's.
+    helm.toolkit.fluxcd.io/driftDetection: disabled
+  {{- else if (.Values.gateway.autoscaling).enabled }}
+  annotations:
+    federation.causeway.dev/autoscaled: "true"
+  {{- end }}
 spec:
   {{- if not (.Values.gateway.autoscaling).enabled }}
   replicas: {{ .Values.gateway.replicas }}
-  {{- else }}
-  {{- /* Kubernetes would set a number that the manifest drops back to 1. */}}
-  {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace "causeway-gateway" }}
-  replicas: {{ .spec.replicas }}
-  {{- end }}
+  {{- else if $pinned }}
+  replicas: {{ $pinned }}
   {{- end }}
   serviceName: causeway-gateway
   podManagementPolicy: Parallel
@@ -36,6 +42,9 @@ spec:
     metadata:
       labels:
         {{- include "causeway.componentLabels" $name | nindent 8 }}
+        {{- with .Values.gateway.podLabels }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
       {{- with .Values.gateway.podAnnotations }}
       annotations:
         {{- toYaml . | nindent 8 }}

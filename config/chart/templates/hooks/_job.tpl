@@ -1,17 +1,20 @@
 {{/*
-Annotations of a hook's objects: dict "hook" "pre-delete" "weight" -10. They go
+Annotations of a hook's objects: dict "root" . "hook" "pre-delete" "weight" -10. They go
 when the hook has succeeded; after a failure they stay for a look, until the next try.
 */}}
 {{- define "causeway.hookAnnotations" -}}
 helm.sh/hook: {{ .hook }}
 helm.sh/hook-weight: {{ .weight | quote }}
 helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+{{- with .root.Values.hooks.annotations }}
+{{ toYaml . }}
+{{- end }}
 {{- end }}
 
 {{/* Who a hook runs as, and its Job: dict "root" . "hook" "pre-delete" "command" "cleanup" "seconds" 60, and "flags" (a list) if it has any */}}
 {{- define "causeway.hookAccount" -}}
 {{- $labels := include "causeway.labels" .root -}}
-{{- $annotations := include "causeway.hookAnnotations" (dict "hook" .hook "weight" -10) -}}
+{{- $annotations := include "causeway.hookAnnotations" (dict "root" .root "hook" .hook "weight" -10) -}}
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -67,7 +70,7 @@ metadata:
   labels:
     {{- include "causeway.labels" .root | nindent 4 }}
   annotations:
-    {{- include "causeway.hookAnnotations" (dict "hook" .hook "weight" 0) | nindent 4 }}
+    {{- include "causeway.hookAnnotations" (dict "root" .root "hook" .hook "weight" 0) | nindent 4 }}
     helm.sh/hook-output-log-policy: hook-failed
 spec:
   backoffLimit: 2
@@ -78,6 +81,13 @@ spec:
         app.kubernetes.io/name: causeway-{{ .command }}
         app.kubernetes.io/component: hook
         {{- include "causeway.labels" .root | nindent 8 }}
+        {{- with .root.Values.hooks.podLabels }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+      {{- with .root.Values.hooks.podAnnotations }}
+      annotations:
+        {{- toYaml . | nindent 8 }}
+      {{- end }}
     spec:
       serviceAccountName: causeway-{{ .command }}
       restartPolicy: Never

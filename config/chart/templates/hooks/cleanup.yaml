@@ -1,6 +1,6 @@
 {{- if .Values.hooks.cleanup }}
 {{- $hook := dict "root" . "hook" "pre-delete" "command" "cleanup" "seconds" 90 }}
-{{- $annotations := include "causeway.hookAnnotations" (dict "hook" "pre-delete" "weight" -10) }}
+{{- $annotations := include "causeway.hookAnnotations" (dict "root" . "hook" "pre-delete" "weight" -10) }}
 {{- include "causeway.hookAccount" $hook }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -53,7 +53,7 @@ rules:
   # Whether this cluster runs a voting member of the built-in store.
   - apiGroups: [""]
     resources: [configmaps]
-    resourceNames: [causeway-store, causeway-store-status]
+    resourceNames: [causeway-store, causeway-store-status, causeway-founding]
     verbs: [get]
   # causeway-known and its pieces, which are as many as it takes.
   - apiGroups: [""]

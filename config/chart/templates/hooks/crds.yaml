@@ -14,7 +14,7 @@ metadata:
   labels:
     {{- include "causeway.labels" . | nindent 4 }}
   annotations:
-    {{- include "causeway.hookAnnotations" (dict "hook" $hook.hook "weight" -10) | nindent 4 }}
+    {{- include "causeway.hookAnnotations" (dict "root" . "hook" $hook.hook "weight" -10) | nindent 4 }}
 rules:
   - apiGroups: [apiextensions.k8s.io]
     resources: [customresourcedefinitions]

@@ -1,5 +1,5 @@
-{{- /* Helm looks the number of gateways up. Argo CD cannot, and runs this hook before each sync. */}}
-{{- if and (.Values.gateway.autoscaling).enabled (not (lookup "apps/v1" "StatefulSet" .Release.Namespace "causeway-gateway")) }}
+{{- /* A manifest without the number of gateways needs this hook. Argo CD runs it before each sync. */}}
+{{- if and (.Values.gateway.autoscaling).enabled (not (include "causeway.pinnedGateways" .)) }}
 {{- $hook := dict "root" . "hook" "pre-upgrade" "command" "keep-replicas" "seconds" 120 }}
 {{- include "causeway.hookAccount" $hook }}
 ---
@@ -10,7 +10,7 @@ metadata:
   labels:
     {{- include "causeway.labels" . | nindent 4 }}
   annotations:
-    {{- include "causeway.hookAnnotations" (dict "hook" $hook.hook "weight" -10) | nindent 4 }}
+    {{- include "causeway.hookAnnotations" (dict "root" . "hook" $hook.hook "weight" -10) | nindent 4 }}
 rules:
   - apiGroups: [apps]
     resources: [statefulsets]

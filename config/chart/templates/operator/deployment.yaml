@@ -19,10 +19,15 @@ spec:
     metadata:
       labels:
         {{- include "causeway.componentLabels" $name | nindent 8 }}
-      {{- with .Values.operator.podAnnotations }}
-      annotations:
+        {{- with .Values.operator.podLabels }}
         {{- toYaml . | nindent 8 }}
-      {{- end }}
+        {{- end }}
+      annotations:
+        # By its absence, rbac/downgrade.yaml recognizes the manifest of 0.5.0.
+        federation.causeway.dev/schema: "6"
+        {{- with .Values.operator.podAnnotations }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
     spec:
       serviceAccountName: causeway-operator
       terminationGracePeriodSeconds: 30

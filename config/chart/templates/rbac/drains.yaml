@@ -14,10 +14,10 @@ spec:
         operations: ["CREATE"]
         resources: ["drains"]
   validations:
-    - expression: "object.spec.by == request.userInfo.username"
+    - expression: "object.spec.by == request.userInfo.username || object.spec.by == 'manifest' || object.spec.by.startsWith('manifest:')"
       reason: Forbidden
       messageExpression: >-
-        'spec.by must be who asks for the drain, "' + request.userInfo.username + '": causewayctl drain fills it in'
+        'spec.by must be who asks for the drain, "' + request.userInfo.username + '": causewayctl drain fills it in. In a manifest, leave it out, or begin it with "manifest:"'
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

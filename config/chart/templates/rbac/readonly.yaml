@@ -19,6 +19,11 @@ spec:
       expression: "request.userInfo.username != 'system:serviceaccount:{{ .Release.Namespace }}:causeway-operator'"
     - name: not-metadata-of-a-deletion
       expression: "!(request.operation == 'UPDATE' && has(oldObject.metadata.deletionTimestamp))"
+    # A restore of the namespace brings the operator's own objects back, and the operator corrects or deletes them.
+    - name: not-a-restore
+      expression: >-
+        object.metadata.?labels[?'app.kubernetes.io/managed-by'].orValue('') != 'causeway.dev' ||
+        request.operation == 'UPDATE' && (object.spec != oldObject.spec || object.?status != oldObject.?status)
   variables:
     - name: shown
       expression: "request.operation == 'CREATE' ? object.spec : oldObject.spec"

@@ -68,7 +68,7 @@ spec:
       matchLabels:
         kubernetes.io/metadata.name: {{ .Release.Namespace }}
     resourceRules:
-      - {apiGroups: [""], apiVersions: ["*"], operations: [DELETE], resources: [namespaces, services, serviceaccounts]}
+      - {apiGroups: [""], apiVersions: ["*"], operations: [DELETE], resources: [namespaces, services, serviceaccounts, configmaps]}
       - {apiGroups: [apps], apiVersions: ["*"], operations: [DELETE], resources: [deployments, statefulsets]}
       - {apiGroups: [rbac.authorization.k8s.io], apiVersions: ["*"], operations: [DELETE], resources: [roles, rolebindings, clusterroles, clusterrolebindings]}
       - {apiGroups: [apiextensions.k8s.io], apiVersions: ["*"], operations: [DELETE], resources: [customresourcedefinitions]}
@@ -86,6 +86,15 @@ spec:
     - expression: "!variables.protected || oldObject.metadata.name == 'causeway-store' && variables.refusals[0].reason != 'StoreVoter'"
       reason: Forbidden
       messageExpression: "'' + variables.message"
+    # A prune deletes everything at once. Only a running operator can withdraw the cluster, and take the finalizers off.
+    - expression: >-
+        request.resource.resource != 'namespaces' && (oldObject.metadata.name != 'causeway-operator' || request.resource.resource == 'services') ||
+        !params.metadata.?finalizers.orValue([]).exists(f, f.startsWith('federation.causeway.dev/')) ||
+        params.metadata.?annotations[?'federation.causeway.dev/allow-uninstall'].orValue('') == 'true' && !has(params.metadata.deletionTimestamp)
+      reason: Forbidden
+      messageExpression: >-
+        'the operators have yet to withdraw this cluster: delete the MeshFederation ' + params.metadata.name +
+        ', and delete this again when that is gone. If no operator runs, run `causewayctl uninstall` first'
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

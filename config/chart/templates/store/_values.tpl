@@ -1,5 +1,6 @@
 {{/*
 .Values.store with its defaults, as YAML, and founder: whether this cluster has the first member.
+Where members are declared, no values say that, and a voter has a member.
 `helm upgrade --reuse-values` from a chart without these keys does not read the new values.yaml.
 */}}
 {{- define "causeway.store" -}}
@@ -7,7 +8,12 @@
 {{- range $key, $default := include "causeway.storeDefaults" . | fromYaml -}}
 {{- if not (hasKey $store $key) }}{{ $_ := set $store $key $default }}{{ end -}}
 {{- end -}}
-{{- $_ := set $store "founder" (and $store.enabled (not $store.join)) -}}
+{{- $_ := set $store "declared" (not (empty .Values.federation.members)) -}}
+{{- range .Values.federation.members -}}
+{{- if and .voter (not .removed) (eq .name $.Values.cluster.name) }}{{ $_ = set $store "enabled" true }}{{ end -}}
+{{- $_ = set $store "members" list -}}
+{{- end -}}
+{{- $_ = set $store "founder" (and $store.enabled (not $store.join) (not $store.declared)) -}}
 {{- $_ = set $store "host" (printf "causeway-store.%s.svc" .Release.Namespace) -}}
 {{- toYaml $store -}}
 {{- end }}
@@ -22,10 +28,10 @@ resources:
   limits: {memory: 1Gi}
 {{- end }}
 
-{{/* Where the gateways relay connections for the store to. */}}
+{{/* Where the gateways relay connections for the store to. Old values without the member must not cut off one that votes. */}}
 {{- define "causeway.storeEnv" -}}
 {{- $store := include "causeway.store" . | fromYaml -}}
-{{- if $store.enabled -}}
+{{- if or $store.enabled (and (or $store.declared (.Values.join).tokenSecretName) (not .Values.policyStore.endpoints)) -}}
 - name: CAUSEWAY_STORE_ADDRESS
   value: {{ $store.host }}:2379
 - name: CAUSEWAY_STORE_PEER_ADDRESS
@@ -39,11 +45,11 @@ resources:
 {{- if and (not $store.enabled) (or $store.join $store.members) }}
 store.join or store.members is set and store.enabled is false: set store.enabled=true, or remove them
 {{- end }}
-{{- if and .Release.IsUpgrade $token (not $store.enabled) (.Capabilities.APIVersions.Has "federation.causeway.dev/v1alpha1/MeshFederation") }}
+{{- if and .Release.IsUpgrade (or $token $store.declared) (not $store.enabled) (.Capabilities.APIVersions.Has "federation.causeway.dev/v1alpha1/MeshFederation") }}
 {{- $installed := lookup "federation.causeway.dev/v1alpha1" "MeshFederation" "" (.Values.meshFederation.name | default .Values.federation.name) }}
 {{- range dig "status" "conditions" list $installed }}
 {{- if eq .reason "StoreVoter" }}
-store.enabled is false, but this cluster runs a voting member of the policy store: add store.enabled=true and store.join=true, which `causewayctl store grow` had set, to your values; or run `causewayctl store remove-member` first
+store.enabled is false, but this cluster runs a voting member of the policy store: add store.enabled=true and store.join=true, which `causewayctl store grow` had set, or its entry in federation.members with voter, to your values; or run `causewayctl store remove-member` first
 {{- end }}
 {{- end }}
 {{- end }}
@@ -69,6 +75,10 @@ store.enabled is true and policyStore.endpoints is set: remove the endpoints to 
 {{- end }}
 {{- if has .Values.cluster.name $store.members }}
 store.members names this cluster itself ({{ .Values.cluster.name }}): list only the other clusters
+{{- end }}
+{{- else if $store.declared }}
+{{- if and $store.enabled .Values.policyStore.endpoints }}
+this cluster is a voter and policyStore.endpoints is set: remove the endpoints to use the built-in store, or remove voter to use your own
 {{- end }}
 {{- else if $store.enabled }}
 {{- if not $token }}

@@ -9,7 +9,7 @@ metadata:
   labels:
     {{- include "causeway.componentLabels" (dict "root" . "name" "store") | nindent 4 }}
 data:
-  ROLE: {{ ternary "Founder" "Joiner" $store.founder }}
+  ROLE: {{ ternary "Declared" (ternary "Founder" "Joiner" $store.founder) $store.declared }}
   ENDPOINT: https://{{ $store.host }}:2379
   MEMBERS: {{ join " " $store.members | quote }}
   # How the first member starts. The operator's ConfigMap causeway-store-member overrides these.

@@ -23,6 +23,9 @@ spec:
     metadata:
       labels:
         {{- include "causeway.componentLabels" $name | nindent 8 }}
+        {{- with $store.podLabels }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
       {{- with $store.podAnnotations }}
       annotations:
         {{- toYaml . | nindent 8 }}

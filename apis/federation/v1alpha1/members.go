@@ -1,0 +1,119 @@
+package v1alpha1
+
+// FederationReference says where an existing federation is, and how to recognize it. It holds no secret.
+type FederationReference struct {
+	// authors are the clusters that can admit others.
+	// +required
+	// +listType=atomic
+	// +kubebuilder:validation:MinItems=1
+	// +kubebuilder:validation:MaxItems=16
+	Authors []ReferencedAuthor `json:"authors"`
+}
+
+// ReferencedAuthor is one author of a federation.
+type ReferencedAuthor struct {
+	// cluster is the author's name.
+	// +required
+	Cluster ClusterName `json:"cluster"`
+
+	// addresses are its gateways.
+	// +required
+	// +listType=atomic
+	// +kubebuilder:validation:MinItems=1
+	// +kubebuilder:validation:MaxItems=16
+	// +kubebuilder:validation:items:MaxLength=300
+	Addresses []string `json:"addresses"`
+
+	// roots are its root certificates, as PEM. They stay of use after a rotation.
+	// +required
+	// +kubebuilder:validation:MaxLength=8192
+	Roots string `json:"roots"`
+}
+
+// DeclaredMember declares one cluster of the federation.
+//
+// +kubebuilder:validation:XValidation:rule="!has(self.replace) || !self.replace || has(self.secretHash)",message="replace needs the secretHash of the new cluster"
+type DeclaredMember struct {
+	// name is the cluster's name.
+	// +required
+	Name ClusterName `json:"name"`
+
+	// revision orders the versions of this entry: raise it with every change. An entry with
+	// a lower revision than the one in force does nothing. Revision 1, the default, never
+	// dismisses or moves a cluster.
+	// +optional
+	// +kubebuilder:validation:Minimum=1
+	// +kubebuilder:validation:Maximum=999999999999999
+	Revision int64 `json:"revision,omitempty"`
+
+	// region is where residency rules place the cluster. It must be its spec.cluster.region.
+	// +required
+	Region RegionName `json:"region"`
+
+	// jurisdiction is the cluster's legal area, for example "EU". If it is empty, the cluster
+	// fails every rule on jurisdictions.
+	// +optional
+	// +kubebuilder:validation:MaxLength=63
+	Jurisdiction string `json:"jurisdiction,omitempty"`
+
+	// author lets the cluster publish policies, and admit and remove others.
+	// +optional
+	Author bool `json:"author,omitempty"`
+
+	// voter gives the cluster a voting member of the built-in store.
+	// +optional
+	Voter bool `json:"voter,omitempty"`
+
+	// secretHash is the SHA-256 of the secret with which the cluster joins, without a line end,
+	// in hexadecimal. A secret admits one root, as often as that asks. Removing or changing
+	// the hash revokes the secret for good, and removes no cluster.
+	// +optional
+	// +kubebuilder:validation:Pattern=`^[0-9a-f]{64}$`
+	SecretHash string `json:"secretHash,omitempty"`
+
+	// replace lets an unspent secret take the name from a cluster that no longer reaches the
+	// policy store.
+	// +optional
+	Replace bool `json:"replace,omitempty"`
+
+	// removed takes the cluster out of the federation, and bars its name for good.
+	// +optional
+	Removed bool `json:"removed,omitempty"`
+}
+
+const (
+	// AnnotationFound on a MeshFederation with spec.members and no spec.reference founds the federation. Its value must
+	// be the object's UID, so that it has no effect in a manifest.
+	AnnotationFound = GroupName + "/found"
+	// JoinSecretName is the Secret of a cluster with spec.members, unless spec.join names another.
+	JoinSecretName = "causeway-join"
+	// JoinSecretKey is the key of a declared secret in it.
+	JoinSecretKey = "secret"
+)
+
+// ConditionMembersAccepted says whether spec.members is in force. In an author, Ready depends on it unless it is Outdated.
+// True: Accepted. False: Outdated, Conflict, Invalid. Unknown: Pending.
+const ConditionMembersAccepted = "MembersAccepted"
+
+// ConditionSafeToRebuild says whether this manifest would lead an empty cluster back to its federation. A founder has it, and
+// so has a cluster with spec.members. Ready does not depend on it.
+// True: Referenced. False: NoReference, WrongReference, Outdated, VotersUnknown.
+const ConditionSafeToRebuild = "SafeToRebuild"
+
+// The reasons of those two conditions, and further ones of ConditionJoined.
+const (
+	// ReasonOutdated means that the federation has changed since the manifest was written.
+	ReasonOutdated = "Outdated"
+	// ReasonReferenced means that spec.reference is that of this federation.
+	ReasonReferenced = "Referenced"
+	// ReasonNoReference means that spec.reference is missing.
+	ReasonNoReference = "NoReference"
+	// ReasonWrongReference means that spec.reference does not lead to the federation.
+	ReasonWrongReference = "WrongReference"
+	// ReasonAlreadyFounded means that the cluster is set up as a founder, and spec.reference shows that another has been it.
+	ReasonAlreadyFounded = "AlreadyFounded"
+	// ReasonNotDeclared means that no author has a declaration in force for this cluster's secret.
+	ReasonNotDeclared = "NotDeclared"
+	// ReasonVotersUnknown means that a founder's values name voters which it has never admitted. It may be a rebuilt one, so it opens no new fence.
+	ReasonVotersUnknown = "VotersUnknown"
+)

@@ -1,0 +1,23 @@
+package check
+
+import (
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
+)
+
+// manifests says whether the cluster's manifest is safe to apply again, and still describes the federation.
+func (j judge) manifests() (out []Result) {
+	add := func(check id, kind string) {
+		switch c := conditionOf(j.federation, kind); {
+		case c == nil:
+		case c.Status == metav1.ConditionFalse:
+			out = append(out, check.warn("%s", c.Message).fix("Change the values as the message says: docs/reference/members.md"))
+		default:
+			out = append(out, j.condition(check, kind))
+		}
+	}
+	add(reference, api.ConditionSafeToRebuild)
+	add(declaredMembers, api.ConditionMembersAccepted)
+	return out
+}

@@ -1,0 +1,1 @@
+cluster: {name: eu-west, region: eu-west, jurisdiction: EU}

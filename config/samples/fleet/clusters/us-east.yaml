@@ -1,0 +1,1 @@
+cluster: {name: us-east, region: us-east, jurisdiction: US}

@@ -1,0 +1,1 @@
+cluster: {name: us-west, region: us-west, jurisdiction: US}

@@ -1,0 +1,2 @@
+# The second commit puts the founder's status.reference here.
+federation: {reference: {}}

@@ -1,0 +1,38 @@
+package builtinstore
+
+import (
+	"context"
+	"slices"
+
+	policyv1 "k8s.io/api/policy/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/intstr"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/causeway-mesh/causeway/federation/engine"
+)
+
+// +kubebuilder:rbac:groups=policy,namespace=causeway-system,resources=poddisruptionbudgets,verbs=get;create;delete
+
+// guardEviction keeps a PodDisruptionBudget on this cluster's member while its eviction would close a fenced service. At
+// other times an eviction only delays changes, and must not hold up the upgrade of a node.
+func (r *round) guardEviction(ctx context.Context) error {
+	if r.cfg.Role == "" || !r.view.StoreSynced {
+		return nil
+	}
+	voters := r.status.VoterNames()
+	needed := len(voters) < 3 && slices.Contains(voters, r.self) && slices.ContainsFunc(r.view.Policies, func(p *engine.HeldPolicy) bool { return p.Active.IsSet() })
+	budget := &policyv1.PodDisruptionBudget{ObjectMeta: r.meta(Name+"-quorum", r.owner), Spec: policyv1.PodDisruptionBudgetSpec{
+		MinAvailable: new(intstr.FromInt32(1)), UnhealthyPodEvictionPolicy: new(policyv1.AlwaysAllow),
+		Selector: &metav1.LabelSelector{MatchLabels: map[string]string{"app.kubernetes.io/name": Name}},
+	}}
+	switch err := r.get(ctx, budget.Name, budget); {
+	case needed && apierrors.IsNotFound(err):
+		return r.client.Create(ctx, budget)
+	case !needed && err == nil:
+		return r.client.Delete(ctx, budget)
+	default:
+		return client.IgnoreNotFound(err)
+	}
+}
