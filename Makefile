@@ -192,7 +192,7 @@ KIND_SUITE = PATH="$(if $(KINDLAB),$(KINDLAB)/bin:)$(BIN):$$PATH" E2E_BIN="$(BIN
   E2E_LAYOUT=$(LAYOUT) E2E_PREVIOUS=$(WITH_PREVIOUS) E2E_WIRE="$(or $(E2E_WIRE),$(if $(KINDLAB),bash $(abspath $(KINDLAB_SH)) wire))" $(if $(findstring Names,$(RUN)),$(NAMES_TOOLS)) \
   "$(CURDIR)/hack/timed.sh" $(E2E_EXEC) "$(BIN)/e2e-kind.test" -test.v -test.timeout $(if $(SHORT),50m,2h) $(if $(RUN),-test.run '$(RUN)') $(if $(SKIP),-test.skip '$(SKIP)')
 # Whether a selected test may run the previous release.
-WITH_PREVIOUS = $(if $(SHORT)$(LAYOUT)$(filter Join Names InOrder Ranking Stretched,$(RUN)),,1)
+WITH_PREVIOUS = $(if $(SHORT)$(LAYOUT)$(filter GitOps Join Names InOrder Ranking Stretched,$(RUN)),,1)
 # These tests need clusters of their own.
 LAYOUT = $(firstword $(foreach name,Nodes Zones Networks,$(findstring $(name),$(RUN))))
 NAMES_TOOLS = E2E_TRAEFIK="$(BIN)/traefik/bin/traefik" E2E_HAPROXY="$$(PATH=$$PATH:/usr/sbin command -v haproxy)" \
@@ -275,6 +275,12 @@ conformance-routes: kind-prerequisites build routes-suite ## Gateway API's mesh 
 	@cd e2e/kind/internal/routes && PATH="$(if $(KINDLAB),$(KINDLAB)/bin:)$(BIN):$$PATH" E2E_BIN="$(BIN)" E2E_OUT="$(CURDIR)/out/conformance-routes" IMAGE_TAG="$(VERSION)" E2E_RUN='$(RUN)' \
 	  E2E_GATEWAY_API="$$(go -C "$(CURDIR)/hack/routeconformance" list -m -f '{{.Dir}}' sigs.k8s.io/gateway-api)/config/crd/standard" \
 	  $(E2E_EXEC) "$(BIN)/routeconformance/clusters.test" -test.v -test.timeout 1h
+
+# Each story needs empty clusters.
+.PHONY: e2e-gitops
+e2e-gitops: kind-prerequisites prometheus ## play config/samples/fleet on kind with Flux's applier and Helm 4; needs Docker and micromamba; RUN= selects GitOps or Takeover
+	@hack/build.sh --gitops && hack/helm4.sh && hack/previous-installer.sh
+	@for story in $(or $(RUN),GitOps Takeover); do E2E_GITOPS=1 $(MAKE) --no-print-directory e2e-kind RUN=$$story; done
 
 .PHONY: e2e-balancer
 e2e-balancer: kind-prerequisites packaging-tools build ## upgrade and evict gateways behind slow load balancers, on two kind clusters; needs Docker

@@ -10,6 +10,7 @@
 #   --packaging   helm as well, for tests that install the chart
 #   --lint, --apidiff, --vulncheck, --h2spec   golangci-lint, apidiff, govulncheck or h2spec, and nothing else
 #   --otlp   the OpenTelemetry Collector's OTLP receiver, and nothing else; conda-forge has no server that speaks OTLP
+#   --gitops   Flux's applier and cert-manager's webhook, and nothing else
 #   FROM_SOURCE=1   takes nothing prebuilt, and replaces what was
 #   BIN=<dir>   where to put it all (default: bin/ beside hack/)
 set -euo pipefail
@@ -18,9 +19,9 @@ ROOT=$(dirname "$HACK")
 BIN=${BIN:-$ROOT/bin}
 ASSETS=${KUBEBUILDER_ASSETS:-}
 case ${1:-} in
-  '' | --lint | --apidiff | --vulncheck | --otlp | --h2spec) PACKAGING= ;;
+  '' | --lint | --apidiff | --vulncheck | --otlp | --h2spec | --gitops) PACKAGING= ;;
   --packaging) PACKAGING=1 ;;
-  *) echo "hack/build.sh: unknown argument $1; give --packaging, --lint, --apidiff, --vulncheck, --otlp, --h2spec or none" >&2; exit 2 ;;
+  *) echo "hack/build.sh: unknown argument $1; give --packaging, --lint, --apidiff, --vulncheck, --otlp, --h2spec, --gitops or none" >&2; exit 2 ;;
 esac
 # shellcheck source=hack/versions.env
 . "$HACK/versions.env"
@@ -134,6 +135,11 @@ case ${1:-} in
     exit ;;
   --otlp)
     want otlp-receiver "$OTEL_COLLECTOR_VERSION" otlp . "-s -w" 1
+    build_queue
+    exit ;;
+  --gitops)
+    want fluxsync "$FLUX_SSA_VERSION" fluxsync . "-s -w" 2
+    want cert-manager-webhook "$CERT_MANAGER_VERSION" webhook . "-s -w" 2
     build_queue
     exit ;;
   --vulncheck)

@@ -16,6 +16,8 @@ check() { # MODULE_DIR MODULE WANTED
 check kube k8s.io/kubernetes "$KUBERNETES_VERSION"
 check etcd go.etcd.io/etcd/server/v3 "$ETCD_VERSION"
 check certmanager github.com/cert-manager/cert-manager "$CERT_MANAGER_VERSION"
+check webhook github.com/cert-manager/cert-manager "$CERT_MANAGER_VERSION"
+check fluxsync github.com/fluxcd/pkg/ssa "$FLUX_SSA_VERSION"
 check otlp go.opentelemetry.io/collector/receiver/otlpreceiver "$OTEL_COLLECTOR_VERSION"
 check packaging helm.sh/helm/v3 "$HELM_VERSION"
 check lint github.com/golangci/golangci-lint/v2 "$GOLANGCI_LINT_VERSION"

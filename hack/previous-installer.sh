@@ -1,0 +1,15 @@
+#!/usr/bin/env bash
+# Puts causewayctl and the chart of the previous version into bin/previous-installer. A second run builds nothing.
+set -euo pipefail
+cd "$(dirname "${BASH_SOURCE[0]}")/.."
+hack=$PWD/hack out=$PWD/bin/previous-installer commit=$(tr -d '[:space:]' <hack/previous-version)
+[ "$(cat "$out/.commit" 2>/dev/null)" != "$commit" ] || exit 0
+src=$(mktemp -d)
+trap 'rm -rf "$src"' EXIT
+git archive "$commit" | tar -x -C "$src"
+rm -rf "$out"
+mkdir -p "$out"
+(cd "$src" && "$hack/go-build.sh" 'previous causewayctl' "$out/" '-s -w -X github.com/causeway-mesh/causeway/federation/version.Version=previous' ./cmd/causewayctl)
+cp -r "$src/config/chart" "$out/chart"
+sed -i 's/^appVersion: .*/appVersion: previous/' "$out/chart/Chart.yaml"
+printf '%s' "$commit" >"$out/.commit"
