@@ -278,8 +278,8 @@ conformance-routes: kind-prerequisites build routes-suite ## Gateway API's mesh 
 
 # Each story needs empty clusters.
 .PHONY: e2e-gitops
-e2e-gitops: kind-prerequisites prometheus ## play config/samples/fleet on kind with Flux's applier and Helm 4; needs Docker and micromamba; RUN= selects GitOps or Takeover
-	@hack/build.sh --gitops && hack/helm4.sh && hack/previous-installer.sh
+e2e-gitops: kind-prerequisites ## play config/samples/fleet on kind with Flux's applier and Helm 4; needs Docker and micromamba; RUN= selects GitOps or Takeover
+	@hack/build.sh --gitops && hack/gitops-tools.sh && hack/previous-installer.sh
 	@for story in $(or $(RUN),GitOps Takeover); do E2E_GITOPS=1 $(MAKE) --no-print-directory e2e-kind RUN=$$story; done
 
 .PHONY: e2e-balancer

@@ -78,7 +78,7 @@ const (
 	DeclarationOutdated
 	// DeclarationDiffers has the revision in force, and another content.
 	DeclarationDiffers
-	// DeclarationReused would be new, but has the secret of another name or of an earlier declaration.
+	// DeclarationReused would be new, but has the secret of another name or of an earlier declaration, or one that a restore has closed.
 	DeclarationReused
 )
 
@@ -108,7 +108,8 @@ func (r Roster) State(d Declaration) DeclarationState {
 		return DeclarationInForce
 	case d.Revision == e.Revision:
 		return DeclarationDiffers
-	case d.SecretID() != e.SecretID && r.Knows(d.SecretID()):
+	case d.SecretID() != e.SecretID && r.Knows(d.SecretID()),
+		d.SecretID() == e.SecretID && e.SecretID != "" && e.SpentBy == "" && e.Revision < r.MinRevision && d.Revision >= r.MinRevision:
 		return DeclarationReused
 	}
 	return DeclarationNew
@@ -125,8 +126,8 @@ func (r Roster) With(d Declaration) Roster {
 	return r.put(next)
 }
 
-// Disputing marks the names that an author's manifest declares differently, and clears its other marks.
-func (r Roster) Disputing(author ClusterName, manifest []Declaration) Roster {
+// Disputing marks the names that an author's manifest declares differently, and clears its other marks and those of former authors.
+func (r Roster) Disputing(author ClusterName, manifest []Declaration, isAuthor func(ClusterName) bool) Roster {
 	differs := map[ClusterName]bool{}
 	for _, d := range manifest {
 		differs[d.Cluster] = r.State(d) == DeclarationDiffers
@@ -135,7 +136,7 @@ func (r Roster) Disputing(author ClusterName, manifest []Declaration) Roster {
 	for i, e := range r.Entries {
 		if differs[e.Cluster] && e.DisputedBy == "" {
 			r.Entries[i].DisputedBy = author
-		} else if !differs[e.Cluster] && e.DisputedBy == author {
+		} else if !differs[e.Cluster] && (e.DisputedBy == author || !isAuthor(e.DisputedBy)) {
 			r.Entries[i].DisputedBy = ""
 		}
 	}

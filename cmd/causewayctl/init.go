@@ -31,7 +31,7 @@ by themselves. What the founder has changed or admitted since the backup is lost
   # Without load balancers, and with nodes that have no region label:
   causewayctl init --context us-east --federation prod --expose NodePort --region us-east \
     --image-repository registry.example.org/causeway
-  # For GitOps:
+  # Only print the objects; for GitOps, see docs/guide/gitops.md:
   causewayctl init --context us-east --federation prod --dry-run -o yaml \
     --image-repository registry.example.org/causeway >causeway.yaml
   # After the founder was lost:

@@ -110,6 +110,9 @@ func (i *installFlags) printPlan(plan *install.Plan) error {
 	if plan.HasToken() {
 		warn("the output has the token in a Secret: keep it private until it is used")
 	}
+	if plan.Founds() {
+		warn("these objects found a new federation in any empty cluster: before you keep them in Git, see docs/guide/gitops.md")
+	}
 	if plan.From == "" {
 		warn("%s", asInvoked("the output has no DNS rule, which needs a Service's address: run `causewayctl dns install` after applying it"))
 	}

@@ -9,6 +9,7 @@ resources:
   - downgrade.yaml
   - drains.yaml
   - exports.yaml
+  - founding.yaml
   - role.yaml
   - readonly.yaml
   - uninstall.yaml

@@ -102,7 +102,8 @@ func rootID(bundle string) string {
 
 // issue returns the token of the newcomer's installation, unless the roster or the name's holder stands against it.
 func (c *Controller) issue(ctx context.Context, s snapshot, d federation.Declaration, r join.Request) (tokenstore.Record, error) {
-	id := federation.ShortHash(d.SecretHash + rootID(r.Bundle) + r.Installation)
+	// Each author has its own ID, so it can replace an admission that another has left half done.
+	id := federation.ShortHash(d.SecretHash + rootID(r.Bundle) + r.Installation + string(s.view.Self))
 	if err := c.checkRoster(ctx, s, d, r); err != nil {
 		return tokenstore.Record{}, err
 	}

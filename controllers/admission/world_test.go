@@ -210,7 +210,7 @@ func (w *world) newcomer(name federation.ClusterName) *cluster {
 
 func (w *world) redeem(token jointoken.Token, c *cluster) (join.Welcome, error) {
 	return join.Redeem(w.t.Context(), token, token.Inviter.Addresses[0], join.Newcomer{
-		CertPEM: c.settings.CertPEM, KeyPEM: c.settings.KeyPEM, Bundle: c.ca.Bundle(), InstanceID: c.settings.InstanceID,
+		CertPEM: c.settings.CertPEM, KeyPEM: c.settings.KeyPEM, Bundle: c.ca.Bundle(), InstanceID: c.settings.InstanceID, Region: c.settings.Region, Installation: c.namespace,
 	})
 }
 

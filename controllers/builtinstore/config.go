@@ -32,6 +32,8 @@ type Config struct {
 	Members []federation.ClusterName
 	// Declared says that the values declare the members. They then say neither who the founder is, nor where members run.
 	Declared bool
+	// memberless says that the cluster is declared as no voter. A founder keeps its role, because it keeps the CA.
+	memberless bool
 }
 
 // ReadConfig returns the zero Config in a cluster that runs no member.
@@ -48,8 +50,13 @@ func ReadConfig(ctx context.Context, reader client.Reader, namespace string) (Co
 		return c, nil
 	}
 	record, err := founding.Read(ctx, reader, namespace)
-	if c.Role, c.Declared = Joiner, true; record != nil {
+	switch c.Declared, c.memberless = true, m.Data["HOSTS"] == "false"; {
+	case record != nil:
 		c.Role = Founder
+	case c.memberless:
+		c.Role = ""
+	default:
+		c.Role = Joiner
 	}
 	return c, err
 }

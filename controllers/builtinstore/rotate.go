@@ -118,7 +118,7 @@ type MemberTLS struct {
 // member's Secret does not say what the process has loaded.
 func (s *Store) ProbeMember(ctx context.Context, federationName string) (m MemberTLS, hosts bool, err error) {
 	cfg, err := ReadConfig(ctx, s.reader, s.namespace)
-	if err != nil || cfg.Role == "" {
+	if err != nil || cfg.Role == "" || cfg.memberless {
 		return m, false, err
 	}
 	pair, err := s.keyPair(ctx, SecretClient)

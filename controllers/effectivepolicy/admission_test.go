@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
@@ -28,6 +29,17 @@ func TestEditOfAProjectionIsRefusedWithAWordOnWhereToGo(t *testing.T) {
 	controllertest.Await(t, "the API server to know the policy", func() bool { err = edit("Name", "order"); return err != nil })
 	if want := `the RoutingPolicy "order" in the cluster "us-east"`; !strings.Contains(err.Error(), want) {
 		t.Errorf("%v, want %s", err, want)
+	}
+	restored := &api.EffectivePolicy{
+		ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "restored", Labels: map[string]string{api.LabelManagedBy: api.ManagedBy}},
+		Spec:       api.EffectivePolicySpec{Origin: "us-east", PolicyName: "order", Scope: "Name", Targets: []string{}, Regions: []string{}},
+	}
+	controllertest.Create(t, server.Client, restored) // as a restore of the namespace does
+	if restored.Labels["restore"] = "one"; server.Client.Update(t.Context(), restored) != nil {
+		t.Error("a restored object cannot be labelled")
+	}
+	if restored.Spec.Regions = []string{"eu-west"}; !apierrors.IsForbidden(server.Client.Update(t.Context(), restored)) {
+		t.Error("a restored object can be edited")
 	}
 	if err, want := edit("Federation", "MeshFederation"), `spec.defaults of the MeshFederation in the cluster "us-east"`; err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("%v, want %s", err, want)

@@ -39,27 +39,32 @@ type origin struct {
 	store  builtinstore.Config
 	// admitted says that it has redeemed a token, and restored that it was made from a founder's backup.
 	admitted, restored bool
+	// returns says that the cluster has the root in its reference, and an etcd of the user's, which has outlived it.
+	returns bool
 }
 
 func declares(f *api.MeshFederation) bool { return len(f.Spec.Members) > 0 }
 
 // roleOf decides. A manifest with members or a reference never makes a founder by itself.
 func roleOf(f *api.MeshFederation, o origin) role {
-	running := f.Status.MemberCount > 0 && meta.FindStatusCondition(f.Status.Conditions, api.ConditionJoined) == nil
+	waited := meta.FindStatusCondition(f.Status.Conditions, api.ConditionJoined) != nil
+	running, told := f.Status.MemberCount > 0 && !waited, f.Annotations[api.AnnotationFound] == string(f.UID)
 	switch reference := f.Spec.Reference; {
 	case o.admitted || f.Spec.Join != nil && !declares(f):
 		return newcomer
 	case !declares(f) && !foundingSpec(f):
 		return byTrust
+	case reference == nil && waited && !told && (o.record != nil || !declares(f)):
+		return secondFounder // an older manifest has come back
 	case o.record != nil && reference != nil && !o.record.Joined && !references(reference, o.record.Cluster, o.record.Roots):
 		return secondFounder // a wrong reference stops no founder on which others depend
-	case o.record != nil || o.restored || running && foundingSpec(f):
+	case o.record != nil || o.restored || o.returns || running && foundingSpec(f):
 		return founder
 	case running:
 		return byTrust
 	case !declares(f) && reference != nil:
 		return secondFounder
-	case !declares(f) || reference == nil && mayFound(f, o.store) && f.Annotations[api.AnnotationFound] == string(f.UID):
+	case !declares(f) || reference == nil && told && mayFound(f, o.store):
 		return founder
 	}
 	return newcomer
@@ -75,6 +80,11 @@ func foundingSpec(f *api.MeshFederation) bool {
 	if spec.Authority != nil && len(spec.Authority.Authors) > 0 {
 		return slices.Contains(spec.Authority.Authors, api.ClusterName(spec.Cluster.Name))
 	}
+	return trustsNoOther(spec)
+}
+
+// trustsNoOther reports whether a spec gives no other trust domain its roots.
+func trustsNoOther(spec *api.MeshFederationSpec) bool {
 	return !slices.ContainsFunc(spec.TrustBundles, func(b api.TrustBundle) bool { return b.TrustDomain != spec.TrustDomain }) &&
 		!slices.ContainsFunc(spec.Seeds, func(s api.Seed) bool { return s.Bundle != "" })
 }
@@ -91,6 +101,7 @@ func (c *Controller) assume(ctx context.Context, f *api.MeshFederation, s *engin
 	if o, err = c.origin(ctx, f); err != nil {
 		return o, err
 	}
+	o.returns = !declares(f) && o.store.Role == "" && f.Spec.Reference != nil && references(f.Spec.Reference, s.Cluster, rootKeys(string(s.Bundles[s.TrustDomain])))
 	if c.kept.role = roleOf(f, o); c.kept.role != founder {
 		return o, nil
 	}
@@ -165,17 +176,21 @@ func rootKeys(pem string) []identity.KeyID {
 	return rotation.KeysOf(rotation.Certificates([]byte(pem)))
 }
 
+func foundCommand(f *api.MeshFederation) string {
+	return fmt.Sprintf("kubectl annotate meshfederation %s --overwrite %s=%s", f.Name, api.AnnotationFound, f.UID)
+}
+
 func alreadyFounded(f *api.MeshFederation) finding {
-	return finding{reason: api.ReasonAlreadyFounded, message: fmt.Sprintf("spec.reference shows that federation %s exists, and this cluster has not founded it, so it founds no second one. "+
+	return finding{reason: api.ReasonAlreadyFounded, message: fmt.Sprintf("a manifest has shown that federation %s exists, and this cluster has not founded it, so it founds no second one. "+
 		"Uninstall Causeway here, and delete its namespace with the store's volume. Then join in place of the old %s, with `replace: true` in spec.members or with `causewayctl token create --replace`. "+
-		"If no other author is left, run `causewayctl init --restore`. If the reference is another federation's, remove it", f.Spec.Federation, f.Spec.Cluster.Name)}
+		"If no other author is left, run `causewayctl init --restore`. Only if that federation is gone for good, remove spec.reference, and run: %s", f.Spec.Federation, f.Spec.Cluster.Name, foundCommand(f))}
 }
 
 // noReference is what a newcomer without a reference waits for.
 func noReference(f *api.MeshFederation, store builtinstore.Config) finding {
 	message := "this cluster does not know where its federation is: put status.reference of a member into spec.reference (the chart's federation.reference)"
 	if mayFound(f, store) {
-		message += fmt.Sprintf(". Only if federation %s does not exist yet, found it, in one cluster: kubectl annotate meshfederation %s --overwrite %s=%s", f.Spec.Federation, f.Name, api.AnnotationFound, f.UID)
+		message += fmt.Sprintf(". Only if federation %s does not exist yet, found it, in one cluster: %s", f.Spec.Federation, foundCommand(f))
 	} else if f.Annotations[api.AnnotationFound] != "" {
 		message += ". It cannot found one: that needs an entry in spec.members with author and voter, and without replace"
 	}

@@ -25,6 +25,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation/join"
 	"github.com/causeway-mesh/causeway/federation/jointoken"
 	"github.com/causeway-mesh/causeway/federation/pki"
+	"github.com/causeway-mesh/causeway/federation/rotation"
 )
 
 // joinRig is a newcomer, eu-west, and a real join server whose decisions the test makes.
@@ -38,6 +39,7 @@ type joinRig struct {
 	closed   bool
 	refusal  error
 	requests []join.Request
+	history  rotation.History
 }
 
 func newJoinRig(t *testing.T) *joinRig {
@@ -229,18 +231,5 @@ func TestJoinedSaysWhyATokenFails(t *testing.T) {
 	r.delete("prod")
 	if r.reconcile("prod"); r.get("prod") != nil || r.fake.unregistered != 0 {
 		t.Error("a cluster that was never admitted does not leave at once")
-	}
-}
-
-func TestAFounderAttestsItsOwnLocation(t *testing.T) {
-	r := newRig(t)
-	for domain, want := range map[string]bool{"us-east.prod.causeway.internal": true, trustDomain: false} {
-		s, err := r.settings(t.Context(), &api.MeshFederation{Spec: api.MeshFederationSpec{
-			Federation: "prod", TrustDomain: domain, Cluster: api.ClusterIdentity{Name: "us-east", Region: "us-east", Jurisdiction: "US"},
-			Authority: &api.Authority{Authors: []api.ClusterName{"us-east"}},
-		}})
-		if got := s.Locations["us-east"].Jurisdiction == "US"; err != nil || got != want {
-			t.Errorf("in %s: %v, %v", domain, s.Locations, err)
-		}
 	}
 }

@@ -42,7 +42,8 @@ func (c *Controller) joinBySecret(ctx context.Context, f *api.MeshFederation, s 
 		return finding{reason: api.ReasonSecretInvalid, message: fmt.Sprintf("key %s of Secret %s: %v", api.JoinSecretKey, c.joinSecret(f), err)}, nil
 	}
 	id := federation.ShortHash(string(secret))
-	if m := c.kept.membership; m != nil && (m.Token == id || !expelled(c.engine.View())) {
+	// An admission lapses if its cluster does not register. Only then is the same secret presented again.
+	if m := c.kept.membership; m != nil && (m.Token == id && f.Status.MemberCount > 0 || !expelled(c.engine.View())) {
 		return finding{}, nil
 	}
 	inviters, fault := invitersOf(f)
@@ -74,6 +75,7 @@ func (c *Controller) joinBySecret(ctx context.Context, f *api.MeshFederation, s 
 		a.failed(t, err, c.now())
 		return a.outcome(), nil
 	}
+	a.next, a.outcomes = c.now().Add(retryRefused), slices.Repeat([]finding{{pending: true, reason: api.ReasonPending, message: "an author has accepted the secret"}}, len(inviters))
 	return finding{}, c.keepMembership(ctx, f, kept, membership{Token: id, Inviter: t.Inviter.Cluster, Welcome: welcome})
 }
 
@@ -134,7 +136,7 @@ func (a *application) failed(t jointoken.Token, err error, now time.Time) {
 // outcome is the one that says most: a lost author's silence must not hide another's refusal.
 func (a *application) outcome() finding {
 	rank := func(f finding) int {
-		return slices.Index([]string{api.ReasonNotDeclared, api.ReasonWrongReference, api.ReasonNotAnAuthor, api.ReasonInviterUnreachable, ""}, f.reason)
+		return slices.Index([]string{api.ReasonNotDeclared, api.ReasonWrongReference, api.ReasonNotAnAuthor, api.ReasonInviterUnreachable, api.ReasonPending, ""}, f.reason)
 	}
 	return slices.MinFunc(a.outcomes, func(x, y finding) int { return cmp.Compare(rank(x), rank(y)) })
 }

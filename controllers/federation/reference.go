@@ -55,7 +55,9 @@ func (c *Controller) reference(f *api.MeshFederation, v *engine.View, s engine.S
 	} else {
 		f.Status.Reference = cmp.Or(c.referenceOf(v, s), f.Status.Reference)
 	}
-	if f.Status.Reference == nil || c.kept.role != founder && !declares(f) {
+	// An author that trusts the others by its settings finds them in the user's etcd again.
+	mayRefound := c.kept.role == founder && (s.StoreServerName != "" || trustsNoOther(&f.Spec))
+	if f.Status.Reference == nil || !mayRefound && !declares(f) {
 		meta.RemoveStatusCondition(&f.Status.Conditions, api.ConditionSafeToRebuild)
 		return
 	}

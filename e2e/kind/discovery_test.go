@@ -6,7 +6,7 @@ import (
 	"context"
 	"errors"
 	"net/url"
-	"os/exec"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -52,8 +52,7 @@ data:
 func discovery(t *testing.T, cluster string) {
 	ctx := within(t, 4*time.Minute)
 	shop(t).apply(cluster, monitored)
-	program, err := exec.LookPath("prometheus")
-	noError(t, lab.StartProgram(ctx, cluster, "prometheus", must(t, program, err), 9090, "--config.file=/config/prometheus.yaml", "--storage.tsdb.path=/dev/shm"))
+	noError(t, lab.StartProgram(ctx, cluster, "prometheus", filepath.Join(bin, "gitops", "bin", "prometheus"), 9090, "--config.file=/config/prometheus.yaml", "--storage.tsdb.path=/dev/shm"))
 	pod := kubectl(t, cluster, "--namespace=shop", "get", "pods", "--selector=app=prometheus", "--output=jsonpath={.items[0].metadata.name}")
 	await := func(query string) {
 		noError(t, kind.Await(ctx, query, func(ctx context.Context) error {

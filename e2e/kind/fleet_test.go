@@ -114,7 +114,7 @@ func tool(ctx context.Context, in, program string, args ...string) (string, erro
 }
 
 func helm4(ctx context.Context, cluster string, args ...string) (string, error) {
-	return tool(ctx, "", "helm4/bin/helm", append(args, system, "--kube-context", cluster)...)
+	return tool(ctx, "", "gitops/bin/helm", append(args, system, "--kube-context", cluster)...)
 }
 
 // flux syncs one Kustomization, and returns what that has changed.

@@ -3,10 +3,10 @@
 package kind_test
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -43,24 +43,30 @@ func TestGitOps(t *testing.T) {
 	)
 }
 
+// follow runs a section of the guide on a file of the work tree.
+func (s *gitOpsStory) follow(t *testing.T, section, file string) {
+	page, err := openGuide("gitops.md", "gitops.log")
+	noError(t, err)
+	page.Root = t.TempDir()
+	path := filepath.Join(page.Root, file)
+	noError(t, errors.Join(os.WriteFile(path, []byte(s.next.files[file]), 0o600), page.Run(t.Context(), section)))
+	text, err := os.ReadFile(path)
+	s.next.files[file] = must(t, string(text), err)
+}
+
 func (s *gitOpsStory) found(t *testing.T) {
 	s.take(t, "federation.yaml", "reference.yaml")
 	for _, cluster := range clusters() {
 		furnish(t, cluster)
-		if s.take(t, "clusters/"+cluster+".yaml"); cluster == lost {
-			continue
-		}
-		secret, hash := newSecret()
-		giveSecret(t, cluster, secret)
-		s.edit(t, "federation.yaml", "HASH_OF_"+cluster, hash)
-		s.spent = cmp.Or(s.spent, secret)
+		s.take(t, "clusters/"+cluster+".yaml")
 	}
+	s.follow(t, "Make a secret for each cluster", "federation.yaml")
+	s.spent = kubectl(t, backup, system, "get", "secret/causeway-join", "--output=go-template={{.data.secret | base64decode}}")
 	s.sync(t, s.commit(), 0)
 	s.startCalls(t)
 	awaitReason(t, backup, prod, "Ready", "NoReference")
-	_, command, _ := strings.Cut(awaitReason(t, lost, prod, "Ready", "NoReference"), "kubectl ")
-	kubectl(t, lost, strings.Fields(command)...)
-	awaitReason(t, lost, prod, "Ready", "Ready")
+	says(t, awaitReason(t, lost, prod, "Ready", "NoReference"), "kubectl annotate")
+	s.follow(t, "Found the federation", "federation.yaml")
 	noError(t, s.database[lost].AwaitServedBy(within(t, time.Minute), lost, 5))
 }
 
@@ -85,7 +91,7 @@ func awaitThreeVoters(t *testing.T) {
 }
 
 func (s *gitOpsStory) join(t *testing.T) {
-	s.recordReference(t, lost, 1)
+	s.follow(t, "Commit the reference", "reference.yaml")
 	s.sync(t, s.commit(), healthy)
 	awaitThreeVoters(t)
 	figure(t, "gitops_commits_to_three_voters", float64(len(s.history)), "count")
@@ -180,6 +186,7 @@ func (s *gitOpsStory) rebuildFounder(t *testing.T) {
 
 func (s *gitOpsStory) remove(t *testing.T) {
 	s.edit(t, "federation.yaml", `name: us-west, revision: 2.*`, "name: us-west, revision: 3, region: us-west, removed: true}")
+	s.edit(t, "apps/checkout.yaml", `us-west, `, "")
 	s.sync(t, s.commit(), healthy, lost, consumer)
 	kubectl(t, consumer, "wait", prod, "--for=jsonpath={.status.memberCount}=2")
 	s.replay(t, lost, consumer)

@@ -25,6 +25,15 @@ func (e *Engine) Declare(ctx context.Context, m Manifest) (refused map[federatio
 	return refused, err
 }
 
+// CheckManifest returns what Declare would refuse, and changes nothing.
+func (e *Engine) CheckManifest(m Manifest) (refused map[federation.ClusterName]error, err error) {
+	err = e.asAuthor(func(v authorView) error {
+		_, refused = v.spec.Declare(v.state, m)
+		return nil
+	})
+	return refused, err
+}
+
 // SpendSecret binds a declaration's secret to a root, for all authors. It returns nil once the charter in force says so;
 // after policystore.ErrStale, call it again.
 func (e *Engine) SpendSecret(ctx context.Context, d federation.Declaration, root string) error {

@@ -69,6 +69,12 @@ func (p *Plan) Repository() string { return p.all.Text("image.repository") }
 // HasDefaultRepository reports whether the user has never chosen where the images come from.
 func (p *Plan) HasDefaultRepository() bool { return p.values.Text("image.repository") == "" }
 
+// Founds reports whether the plan's objects would found a federation in any empty cluster.
+func (p *Plan) Founds() bool {
+	return p.all.Bool("store.enabled") && !p.all.Bool("store.join") &&
+		p.values.Get("federation.members") == nil && p.values.Get("federation.reference") == nil && p.values.Get(release.RecordedReference) == nil
+}
+
 // HasToken reports whether YAML includes a token.
 func (p *Plan) HasToken() bool { return p.token != nil }
 

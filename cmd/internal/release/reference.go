@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"reflect"
 
+	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/runtime"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
@@ -17,7 +18,8 @@ const RecordedReference = "global.causewayReference"
 // RecordReference puts a founder's status.reference into its release, so that its values found no second federation.
 // It returns what to tell the user; "" is nothing.
 func (c *Client) RecordReference(ctx context.Context, f *api.MeshFederation) (string, error) {
-	if f == nil || f.Status.Reference == nil || f.Spec.Join != nil || len(f.Spec.Members) > 0 || reflect.DeepEqual(f.Spec.Reference, f.Status.Reference) {
+	if f == nil || f.Status.Reference == nil || meta.FindStatusCondition(f.Status.Conditions, api.ConditionSafeToRebuild) == nil ||
+		len(f.Spec.Members) > 0 || reflect.DeepEqual(f.Spec.Reference, f.Status.Reference) {
 		return "", nil
 	}
 	current, err := c.Current(ctx)

@@ -51,15 +51,17 @@ func (c *Controller) publish(ctx context.Context, view *engine.View, all []feder
 	if err != nil {
 		return nil, err
 	}
-	refused := map[federation.ClusterName]error{}
+	manifest.Members = all
+	refused, err := c.engine.CheckManifest(manifest)
+	if err != nil {
+		return nil, err
+	}
 	for _, d := range all {
-		if _, removed := view.Removed[d.Cluster]; !removed && view.Charter.Roster.State(d) == federation.DeclarationNew {
+		if _, removed := view.Removed[d.Cluster]; !removed && refused[d.Cluster] == nil && view.Charter.Roster.State(d) == federation.DeclarationNew {
 			refused[d.Cluster] = c.takeAway(ctx, view, d, manifest.Voters)
 		}
-		if refused[d.Cluster] == nil {
-			manifest.Members = append(manifest.Members, d)
-		}
 	}
+	manifest.Members = slices.DeleteFunc(slices.Clone(all), func(d federation.Declaration) bool { return refused[d.Cluster] != nil })
 	more, err := c.engine.Declare(ctx, manifest)
 	maps.Copy(refused, more)
 	return refused, err

@@ -63,7 +63,7 @@ func judgeOne(view *engine.View, d federation.Declaration, refusal error) (reaso
 	case state == federation.DeclarationDiffers:
 		return api.ReasonConflict, fmt.Sprintf("revision %d is in force with another content, and admits nobody while an author differs: undo the edit, or give it %s", entry.Revision, next)
 	case state == federation.DeclarationReused:
-		return api.ReasonInvalid, "its secretHash is another cluster's, or was revoked: make a new secret"
+		return api.ReasonInvalid, "its secretHash is another cluster's, was revoked, or is from before a restore: make a new secret"
 	case refusal != nil && !errors.Is(refusal, policystore.ErrStale):
 		return api.ReasonInvalid, refusal.Error()
 	case state == federation.DeclarationNew:

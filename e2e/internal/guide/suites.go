@@ -37,6 +37,7 @@ func Pages() []Page {
 			"Names", "Certificates", "The policy store", "Install with Helm", "Install with kustomize", "Forward the DNS zone",
 			"Upgrade with Helm", "Upgrade with kustomize", "Uninstall",
 		}},
+		{File: "gitops.md", Aside: true, Kind: []string{"Make a secret for each cluster", "Found the federation", "Commit the reference"}},
 		{File: "clouds.md"},
 		{File: "services.md", Kind: []string{"Export a service", "Call it", "Freeze a region"}},
 		{File: "routing.md"},

@@ -12,8 +12,9 @@ import (
 )
 
 const (
-	root     = "../../.."
-	maxWords = 12_000
+	root = "../../.."
+	// maxWords bounds one page, with its commands. The aim is 1,200.
+	maxWords = 1350
 )
 
 // contents joins the files that match a pattern below the repository's root, and returns their names.
@@ -34,9 +35,11 @@ func contents(t *testing.T, pattern string) (text string, names []string) {
 }
 
 func TestTheGuideIsShort(t *testing.T) {
-	text, _ := contents(t, Dir+"/*.md")
-	if words := len(strings.Fields(text)); words > maxWords {
-		t.Errorf("%s has %d words, want at most %d: move details to docs/reference", Dir, words, maxWords)
+	for _, page := range Pages() {
+		text, _ := contents(t, Dir+"/"+page.File)
+		if words := len(strings.Fields(text)); words > maxWords {
+			t.Errorf("%s has %d words, want at most %d: split it", page.File, words, maxWords)
+		}
 	}
 }
 

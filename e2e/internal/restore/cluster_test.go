@@ -153,6 +153,8 @@ func (c *cluster) install(args ...string) string {
 	out, err := c.try(func(line string) {
 		if strings.Contains(line, "applied the chart") {
 			c.startPods()
+		} else if strings.Contains(line, "recorded the federation's reference") {
+			c.localizeStore()
 		}
 	}, append(args, "--expose=None", "--set=dns.enabled=false", "--set=gateway.replicas=1")...)
 	c.must(err)

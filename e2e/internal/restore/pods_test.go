@@ -12,7 +12,6 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/builtinstore"
@@ -54,9 +53,12 @@ func (c *cluster) startPods() {
 	var member appsv1.StatefulSet
 	hosts := c.has(namespace, builtinstore.Name, &member)
 	if hosts {
-		c.startMember(member.Spec.Template.Spec.Containers[0])
+		c.localizeStore()
 	}
 	c.startOperator()
+	if hosts {
+		c.startMember(member.Spec.Template.Spec.Containers[0])
+	}
 	c.startGateway()
 	var deployments appsv1.DeploymentList
 	var sets appsv1.StatefulSetList
@@ -86,29 +88,36 @@ func (c *cluster) mount(name string) string {
 	return c.path(name)
 }
 
-// startMember runs the founder's member with the pod's arguments. Loopback takes the place of its Service,
-// also in the objects that name it.
-func (c *cluster) startMember(pod corev1.Container) {
-	c.Helper()
+// localizeStore puts loopback in the place of the store's Service, in the objects that name it. It returns the member's variables.
+func (c *cluster) localizeStore() map[string]string {
 	const service = builtinstore.Name + "." + namespace + ".svc"
 	local := strings.NewReplacer(service+":2379", c.store, service+":2380", c.storePeers)
 	var config corev1.ConfigMap
 	c.has(namespace, builtinstore.Name, &config)
-	replacements := []string{"0.0.0.0:2379", c.store, "0.0.0.0:2380", c.storePeers, "=/data", "=" + c.dir, "=/certs", "=" + c.mount(builtinstore.SecretServer)}
 	for key, value := range config.Data {
 		config.Data[key] = local.Replace(value)
-		replacements = append(replacements, "$("+key+")", config.Data[key])
 	}
 	c.must(c.kube.Update(c.Context(), &config))
-	f := c.federation()
-	before := f.DeepCopy()
-	f.Spec.PolicyStore.Endpoints = []api.StoreEndpoint{api.StoreEndpoint(config.Data["ENDPOINT"])}
-	c.must(c.kube.Patch(c.Context(), f, client.MergeFrom(before)))
+	c.edit(func(f *api.MeshFederation) {
+		for i, e := range f.Spec.PolicyStore.Endpoints {
+			f.Spec.PolicyStore.Endpoints[i] = api.StoreEndpoint(local.Replace(string(e)))
+		}
+	})
+	return config.Data
+}
+
+// startMember runs the founder's member with the pod's arguments.
+func (c *cluster) startMember(pod corev1.Container) {
+	c.Helper()
+	replacements := []string{"0.0.0.0:2379", c.store, "0.0.0.0:2380", c.storePeers, "=/data", "=" + c.dir, "=/certs", "=" + c.mount(builtinstore.SecretServer)}
+	for key, value := range c.localizeStore() {
+		replacements = append(replacements, "$("+key+")", value)
+	}
 	args := slices.Clone(pod.Args)
 	for i := range args {
 		args[i] = strings.NewReplacer(replacements...).Replace(args[i])
 	}
-	c.start("store", "causeway-operator", []string{"CAUSEWAY_STORE_FEDERATION=" + f.Spec.Federation}, args...)
+	c.start("store", "causeway-operator", []string{"CAUSEWAY_STORE_FEDERATION=" + c.federation().Spec.Federation}, args...)
 }
 
 func (c *cluster) startOperator() {

@@ -41,7 +41,7 @@ func (s *Spec) Declare(st *policystore.State, m Manifest) (federation.Charter, m
 		trial.Sequence = next.Sequence
 		next = trial
 	}
-	next.Roster = next.Roster.Disputing(s.Cluster, m.Members)
+	next.Roster = next.Roster.Disputing(s.Cluster, m.Members, s.MayAuthor)
 	return next, refused
 }
 

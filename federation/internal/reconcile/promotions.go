@@ -103,7 +103,7 @@ func (v *View) noReadyPod(cluster federation.ClusterName, service federation.Ser
 func (s *Spec) noNewFence(st *policystore.State) string {
 	unknown := slices.DeleteFunc(slices.Clone(s.UnknownVoters), func(c federation.ClusterName) bool {
 		_, removed := st.Removed[c]
-		return removed || slices.Contains(s.Charter.Voters, c)
+		return removed || slices.Contains(s.Charter.Voters, c) && len(s.Charter.Roster.Entries) == 0 // only a member gets there undeclared
 	})
 	if len(unknown) == 0 {
 		return ""

@@ -10,8 +10,7 @@ Where members are declared, no values say that, and a voter has a member.
 {{- end -}}
 {{- $_ := set $store "declared" (not (empty .Values.federation.members)) -}}
 {{- range .Values.federation.members -}}
-{{- if and .voter (not .removed) (eq .name $.Values.cluster.name) }}{{ $_ = set $store "enabled" true }}{{ end -}}
-{{- $_ = set $store "members" list -}}
+{{- if and (eq .name $.Values.cluster.name) (or .voter (gt (int64 .revision) 1)) }}{{ $_ = set $store "enabled" (not (empty .voter)) }}{{ end -}}
 {{- end -}}
 {{- $_ = set $store "founder" (and $store.enabled (not $store.join) (not $store.declared)) -}}
 {{- $_ = set $store "host" (printf "causeway-store.%s.svc" .Release.Namespace) -}}
@@ -42,7 +41,7 @@ resources:
 {{- define "causeway.faults.store" -}}
 {{- $store := include "causeway.store" . | fromYaml }}
 {{- $token := (.Values.join | default dict).tokenSecretName }}
-{{- if and (not $store.enabled) (or $store.join $store.members) }}
+{{- if and (not $store.enabled) (not $store.declared) (or $store.join $store.members) }}
 store.join or store.members is set and store.enabled is false: set store.enabled=true, or remove them
 {{- end }}
 {{- if and .Release.IsUpgrade (or $token $store.declared) (not $store.enabled) (.Capabilities.APIVersions.Has "federation.causeway.dev/v1alpha1/MeshFederation") }}
@@ -68,6 +67,11 @@ store.enabled is true and gateway.expose.type is Outbound: other clusters reach 
 {{- end }}
 {{- end }}
 {{- if $store.founder }}
+{{- if and .Release.IsUpgrade (.Capabilities.APIVersions.Has "federation.causeway.dev/v1alpha1/MeshFederation") (not $token) }}
+{{- if dig "status" "admitted" false (lookup "federation.causeway.dev/v1alpha1" "MeshFederation" "" (.Values.meshFederation.name | default .Values.federation.name)) }}
+this cluster has joined its federation, and these values would found another store: keep federation.members or join.tokenSecretName
+{{- end }}
+{{- end }}
 {{- if $token }}
 store.enabled is true in a cluster that joins by a token, and would found a second store: set store.join=true to add a member to the federation's store, or use `causewayctl store grow`
 {{- else if .Values.policyStore.endpoints }}

@@ -1,5 +1,5 @@
 {{- $store := include "causeway.store" . | fromYaml }}
-{{- if $store.enabled }}
+{{- if or $store.enabled (and $store.declared (not .Values.policyStore.endpoints)) }}
 # The operator reads this cluster's part in the store here.
 apiVersion: v1
 kind: ConfigMap
@@ -10,6 +10,9 @@ metadata:
     {{- include "causeway.componentLabels" (dict "root" . "name" "store") | nindent 4 }}
 data:
   ROLE: {{ ternary "Declared" (ternary "Founder" "Joiner" $store.founder) $store.declared }}
+  {{- if not $store.enabled }}
+  HOSTS: "false"
+  {{- end }}
   ENDPOINT: https://{{ $store.host }}:2379
   MEMBERS: {{ join " " $store.members | quote }}
   # How the first member starts. The operator's ConfigMap causeway-store-member overrides these.

@@ -1,4 +1,11 @@
 # A database with one writer. To promote a standby, commit its cluster with the next promotion.
+apiVersion: federation.causeway.dev/v1alpha1
+kind: RoutingPolicy
+metadata: {name: db, namespace: shop}
+spec:
+  targetRefs: [{name: db}]
+  active: {cluster: us-east, promotion: 1}
+---
 apiVersion: v1
 kind: Service
 metadata:
@@ -21,10 +28,3 @@ metadata:
   name: db
   namespace: shop
   annotations: {federation.causeway.dev/endpoints-from: db-pods}
----
-apiVersion: federation.causeway.dev/v1alpha1
-kind: RoutingPolicy
-metadata: {name: db, namespace: shop}
-spec:
-  targetRefs: [{name: db}]
-  active: {cluster: us-east, promotion: 1}
