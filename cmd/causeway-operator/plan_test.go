@@ -163,7 +163,7 @@ func TestClusterThatMayNotAuthorGetsNoPlan(t *testing.T) {
 	p.op.engine = e
 	p.op.api = p.op.newAPI()
 	controllertest.Await(t, "the settings", func() bool { return e.View().NoAuthor })
-	if code, text := p.post([]byte(`{}`)); code != http.StatusBadRequest || !strings.Contains(text, "spec.authority.authors") {
+	if code, text := p.post([]byte(`{}`)); code != http.StatusBadRequest || !strings.Contains(text, "no author") {
 		t.Errorf("%d %s", code, text)
 	}
 }

@@ -217,7 +217,7 @@ func TestADrainOfNowhereOrWithoutAuthorityIsRefused(t *testing.T) {
 	r.want(r.ask(api.DrainSpec{Region: "eu-west"}), metav1.ConditionFalse, api.ReasonForbidden, "policy store")
 	r.fake.err, r.fake.view.NoAuthor = nil, true
 	d := r.ask(api.DrainSpec{Region: "eu-west"})
-	if r.want(d, metav1.ConditionFalse, api.ReasonForbidden, "spec.authority"); len(r.fake.view.Drains) != 0 {
+	if r.want(d, metav1.ConditionFalse, api.ReasonForbidden, "no author"); len(r.fake.view.Drains) != 0 {
 		t.Error("it drains all the same")
 	}
 }

@@ -75,7 +75,7 @@ func judgeCopy(view *engine.View, drain *api.Drain, d federation.Drain) {
 			return
 		}
 	}
-	condition.False(&drain.Status.Conditions, api.ConditionActive, api.ReasonForbidden, view.NotAnAuthor()+", so nothing is drained: create the Drain in an author", drain.Generation)
+	condition.False(&drain.Status.Conditions, api.ConditionActive, api.ReasonForbidden, view.NotAnAuthor()+", so nothing is drained: create the Drain in a cluster that is", drain.Generation)
 }
 
 // await writes the status of a drain that has not begun. A misspelled place is told now, and not when the work begins.

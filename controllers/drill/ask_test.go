@@ -40,8 +40,8 @@ func TestWhoMayNotAuthorIsToldSo(t *testing.T) {
 		view   engine.View
 		answer error
 	}{
-		"spec.authority.authors": {view: engine.View{NoAuthor: true}},
-		"store add-cluster":      {answer: fmt.Errorf("writing: %w", policystore.ErrForbidden)},
+		"no author":         {view: engine.View{NoAuthor: true}},
+		"store add-cluster": {answer: fmt.Errorf("writing: %w", policystore.ErrForbidden)},
 	} {
 		c.view.Configured, c.view.StoreSynced = true, true
 		d := &api.FailoverDrill{}

@@ -555,7 +555,7 @@ func TestPolicyOfAnAuthorWithoutAuthorityIsForbidden(t *testing.T) {
 	r := newRig(t, f)
 	f.view.NoAuthor = true // our own belief
 	r.create("own", "us-east")
-	r.want("own", api.ConditionAccepted, metav1.ConditionFalse, api.ReasonForbidden, "spec.authority.authors", "eu-west")
+	r.want("own", api.ConditionAccepted, metav1.ConditionFalse, api.ReasonForbidden, "no author", "eu-west")
 	if r.inStore("own") != "" {
 		t.Error("it is published all the same")
 	}

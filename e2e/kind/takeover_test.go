@@ -40,7 +40,7 @@ func (s *takeoverStory) adopt(t *testing.T) {
 		if furnish(t, cluster); cluster == lost {
 			released(lost, "", "init --federation prod --region us-east --jurisdiction US"+options)
 		} else {
-			released(cluster, released(lost, "", "token create --cluster "+cluster+" --jurisdiction "+strings.ToUpper(cluster[:2])), "join -"+options)
+			released(cluster, released(lost, "", "token create --cluster "+cluster+" --jurisdiction "+strings.ToUpper(cluster[:2])), "join - --region "+cluster+options)
 		}
 		values, err := helm4(t.Context(), cluster, "get", "values", "causeway", "--output=yaml")
 		s.next.files["clusters/"+cluster+".yaml"] = must(t, values, err)

@@ -13,7 +13,7 @@ import (
 func TestTheUsualValuesOfAGitOpsRepository(t *testing.T) {
 	digest := "sha256:" + strings.Repeat("a", 64)
 	const labelled = "{podLabels: {team: mesh}}"
-	objects, _ := withStore(t, fmt.Sprintf(`{enabled: true, image: {digests: {operator: %[1]q, gateway: %[1]q}}, operator: %[2]s, gateway: %[2]s, dns: %[2]s, store: %[2]s,
+	objects, _ := withStore(t, "{store: {enabled: true}, policyStore: {endpoints: []}}", fmt.Sprintf(`{enabled: true, image: {digests: {operator: %[1]q, gateway: %[1]q}}, operator: %[2]s, gateway: %[2]s, dns: %[2]s, store: %[2]s,
 		hooks: {podLabels: {team: mesh}, podAnnotations: {inject: "no"}, annotations: {wave: "1"}}}`, digest, labelled))
 	pods := templates(objects)
 	for name, pod := range pods {
