@@ -12,7 +12,10 @@ func (j judge) manifests() (out []Result) {
 		switch c := conditionOf(j.federation, kind); {
 		case c == nil:
 		case c.Status == metav1.ConditionFalse:
-			out = append(out, check.warn("%s", c.Message).fix("Change the values as the message says: docs/reference/members.md"))
+			r := check.warn("%s", c.Message).fix("Change the values as the message says: docs/reference/members.md")
+			// An upgrade alone must not fail the --strict of an installation that declares nothing.
+			r.Advisory = len(j.federation.Spec.Members) == 0
+			out = append(out, r)
 		default:
 			out = append(out, j.condition(check, kind))
 		}
