@@ -45,7 +45,8 @@ func TestTheUsualValuesOfAGitOpsRepository(t *testing.T) {
 
 func TestGatewaysAreEvictedOneAtATime(t *testing.T) {
 	for text, want := range map[string]string{
-		"{replicas: 8}": "<nil> 1", "{replicas: 1, autoscaling: {enabled: true}}": "<nil> 1", "{replicas: 8, podDisruptionBudget: {maxUnavailable: 25%}}": "<nil> 25%",
+		"{replicas: 2}": "1 <nil>", "{replicas: 8}": "7 <nil>", "{replicas: 8, podDisruptionBudget: {maxUnavailable: 3}}": "5 <nil>",
+		"{replicas: 1, autoscaling: {enabled: true}}": "<nil> 1", "{replicas: 8, podDisruptionBudget: {maxUnavailable: 25%}}": "<nil> 25%",
 		"{replicas: 1}": "1 <nil>", "{replicas: 8, podDisruptionBudget: {minAvailable: 6}}": "6 <nil>",
 	} {
 		spec := find[*policyv1.PodDisruptionBudget](t, rendered(t, "gateway: "+text), "causeway-gateway").Spec

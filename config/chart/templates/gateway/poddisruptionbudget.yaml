@@ -7,12 +7,16 @@ metadata:
     {{- include "causeway.componentLabels" (dict "root" . "name" "gateway") | nindent 4 }}
 spec:
   {{- $budget := .Values.gateway.podDisruptionBudget }}
-  {{- if and (eq (toString $budget.minAvailable) "1") (or (gt (int .Values.gateway.replicas) 1) (.Values.gateway.autoscaling).enabled) }}
-  maxUnavailable: {{ dig "maxUnavailable" 1 $budget }}
-  # The two exclude each other, and a tool that takes the object over would leave the earlier one's field.
-  minAvailable: null
-  {{- else }}
+  {{- $replicas := int .Values.gateway.replicas }}
+  {{- $scaled := (.Values.gateway.autoscaling).enabled }}
+  {{- $most := dig "maxUnavailable" 1 $budget }}
+  {{- if or (ne (toString $budget.minAvailable) "1") (and (le $replicas 1) (not $scaled)) }}
   minAvailable: {{ $budget.minAvailable }}
+  {{- else if or $scaled (hasSuffix "%" (toString $most)) }}
+  maxUnavailable: {{ $most }}
+  {{- else }}
+  {{- /* The two fields exclude each other, and server-side apply cannot remove a minAvailable that another tool has set. */}}
+  minAvailable: {{ max 0 (sub $replicas (int $most)) }}
   {{- end }}
   # A pod that is not ready serves nobody, and must not block a node drain.
   unhealthyPodEvictionPolicy: AlwaysAllow
