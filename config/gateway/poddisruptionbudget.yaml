@@ -11,9 +11,7 @@ metadata:
     app.kubernetes.io/version: "dev"
     app.kubernetes.io/managed-by: kustomize
 spec:
-  maxUnavailable: 1
-  # The two exclude each other, and a tool that takes the object over would leave the earlier one's field.
-  minAvailable: null
+  minAvailable: 1
   # A pod that is not ready serves nobody, and must not block a node drain.
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
