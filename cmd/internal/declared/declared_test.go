@@ -30,7 +30,7 @@ func TestAdviceHasTheChangedEntriesWithTheirNextRevision(t *testing.T) {
 		"no entry":            {members{{Name: "a", Region: "us"}}, members{{Name: "b", Region: "b", Revision: 1, Author: true}}},
 	} {
 		f := &api.MeshFederation{}
-		f.Name, f.Spec.Members = "prod", c.have
+		f.Name, f.Finalizers, f.Spec.Members = "prod", []string{api.Finalizer}, c.have
 		kube := fake.NewClientBuilder().WithScheme(scheme).WithObjects(f).Build()
 		advice := declared.Advice(t.Context(), kube, []federation.ClusterName{"b"}, func(m *api.DeclaredMember) { m.Author = true })
 		_, entries, _ := strings.Cut(advice, "\n")

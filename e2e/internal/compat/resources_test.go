@@ -110,6 +110,6 @@ func TestResourceBreaksAreCaught(t *testing.T) {
 		return &unstructured.Unstructured{Object: parse(t, []byte("{apiVersion: federation.causeway.dev/v1alpha1, kind: Drain, metadata: {name: "+name+"}, "+rest+"}"))}
 	}
 	wantBreaks(t, resourceBreaks(t, kube, drain("whole", "spec: {cluster: a, by: test, for: 2h}")))
-	wantBreaks(t, resourceBreaks(t, kube, drain("refused", "spec: {cluster: a}")), "Drain refused is refused")
+	wantBreaks(t, resourceBreaks(t, kube, drain("refused", "spec: {by: test}")), "Drain refused is refused")
 	wantBreaks(t, resourceBreaks(t, kube, drain("pruned", "spec: {cluster: a, by: test}, status: {dropped: a}")), "[status][dropped] is gone")
 }

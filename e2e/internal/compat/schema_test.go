@@ -40,7 +40,7 @@ func narrowed(path string, was, now schema) []string {
 		before, after := was[keyword], now[keyword]
 		switch {
 		case keyword == "properties" && before != nil:
-			breaks = append(breaks, narrowedProperties(path, as[schema](before), as[schema](after))...)
+			breaks = append(breaks, narrowedProperties(path, as[schema](before), as[schema](after), as[[]any](was["required"]))...)
 		case as[schema](before) != nil && as[schema](after) != nil && (keyword == "items" || keyword == "additionalProperties"):
 			breaks = append(breaks, narrowed(path+"[]", as[schema](before), as[schema](after))...)
 		case keyword == "required":
@@ -58,14 +58,20 @@ func narrowed(path string, was, now schema) []string {
 	return breaks
 }
 
-func narrowedProperties(path string, was, now schema) []string {
+func narrowedProperties(path string, was, now schema, required []any) []string {
 	var breaks []string
 	for _, name := range slices.Sorted(maps.Keys(was)) {
 		if now[name] == nil {
 			breaks = append(breaks, path+"."+name+" is gone")
 			continue
 		}
-		breaks = append(breaks, narrowed(path+"."+name, as[schema](was[name]), as[schema](now[name]))...)
+		before, after := as[schema](was[name]), maps.Clone(as[schema](now[name]))
+		// A first default changes no accepted value if the field was required, or if it only marks a status as not yet written.
+		unwritten := name == "status" && reflect.DeepEqual(after["default"], map[string]any{"observedGeneration": -1.0})
+		if before["default"] == nil && (unwritten || slices.Contains(required, any(name))) {
+			delete(after, "default")
+		}
+		breaks = append(breaks, narrowed(path+"."+name, before, after)...)
 	}
 	return breaks
 }
@@ -153,4 +159,16 @@ func TestSchemaBreaksAreCaught(t *testing.T) {
 			wantBreaks(t, narrowed("spec", parse(t, []byte(was)), parse(t, []byte(now))), c.want...)
 		})
 	}
+}
+
+func TestAFirstDefaultBreaksUnlessItChangesNoAcceptedValue(t *testing.T) {
+	const was = `{required: [by], properties: {by: {}, why: {}, status: {}}}`
+	with := func(field, value string) []string {
+		now := strings.Replace(was, field+": {}", field+": {default: "+value+"}", 1)
+		return narrowed("", parse(t, []byte(was)), parse(t, []byte(now)))
+	}
+	wantBreaks(t, with("by", "a"))
+	wantBreaks(t, with("why", "a"), ".why: default")
+	wantBreaks(t, with("status", "{observedGeneration: -1}"))
+	wantBreaks(t, with("status", "{observedGeneration: -1, phase: Open}"), ".status: default")
 }
