@@ -104,11 +104,10 @@ func (c *Controller) Register(mgr ctrl.Manager) error {
 	if err != nil {
 		return err
 	}
-	return ctrl.NewControllerManagedBy(mgr).Named(c.Name()).
+	return watchingFences(mgr).Named(c.Name()).
 		For(&mcs.ServiceExport{}).
 		Watches(&corev1.Service{}, handler.EnqueueRequestsFromMapFunc(c.exportsOf)).
 		Watches(&discoveryv1.EndpointSlice{}, handler.EnqueueRequestsFromMapFunc(c.serviceOf)).
-		Watches(&api.RoutingPolicy{}, handler.EnqueueRequestsFromMapFunc(fencedBy)).
 		WatchesRawSource(pending).
 		WatchesRawSource(trigger.Source(trigger.Config{Signal: c.engine, Elected: c.elected, Requests: c.all, View: c.engine.View})).
 		WithOptions(options()).

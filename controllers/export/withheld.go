@@ -4,7 +4,10 @@ import (
 	"context"
 	"slices"
 
+	"k8s.io/apimachinery/pkg/api/meta"
+	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/handler"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
@@ -33,4 +36,14 @@ func fencedBy(_ context.Context, o client.Object) (out []reconcile.Request) {
 		}
 	}
 	return out
+}
+
+// watchingFences begins a controller that follows RoutingPolicies. A program may run it with the MCS CRDs alone.
+func watchingFences(mgr ctrl.Manager) *ctrl.Builder {
+	builder := ctrl.NewControllerManagedBy(mgr)
+	kind := api.GroupVersion.WithKind("RoutingPolicy")
+	if _, err := mgr.GetRESTMapper().RESTMapping(kind.GroupKind(), kind.Version); meta.IsNoMatchError(err) {
+		return builder
+	}
+	return builder.Watches(&api.RoutingPolicy{}, handler.EnqueueRequestsFromMapFunc(fencedBy))
 }

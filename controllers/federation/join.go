@@ -8,6 +8,7 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -73,17 +74,18 @@ func (c *Controller) present(ctx context.Context, f *api.MeshFederation, s *engi
 	key := c.joinSecret(f)
 	var secret corev1.Secret
 	err := c.reader.Get(ctx, key, &secret)
+	missing := apierrors.IsNotFound(err)
 	byToken := secret.Data[api.JoinTokenKey] != nil || secret.Data[api.JoinSecretKey] == nil && f.Spec.Reference == nil && !declares(f)
 	switch {
 	case client.IgnoreNotFound(err) != nil:
 		return finding{}, err
-	case byToken && err != nil:
+	case byToken && missing:
 		return finding{reason: api.ReasonSecretNotFound, message: fmt.Sprintf(
 			"Secret %s does not exist: create it with the output of `causewayctl token create` under the key %s", key, api.JoinTokenKey)}, nil
 	case byToken:
 	case f.Spec.Reference == nil:
 		return noReference(f, o.store), nil
-	case err != nil:
+	case missing:
 		return finding{reason: api.ReasonSecretNotFound, message: fmt.Sprintf("Secret %s does not exist: create it with this cluster's secret under the key %s. "+
 			"A rebuilt cluster needs a new secret, and `replace: true` in its entry of spec.members", key, api.JoinSecretKey)}, nil
 	default:
