@@ -170,7 +170,7 @@ func TestEndpointsFollowTheGateways(t *testing.T) {
 func TestNoMemberIsAddedForAListThatCannotWork(t *testing.T) {
 	r := newRig(t)
 	r.join("eu-west")
-	for members, want := range map[string]string{"typo eu-west": "typo, which has not joined", "eu-west": "eu-west has no gateway address"} {
+	for members, want := range map[string]string{"typo eu-west": "typo is to vote, but has not joined", "eu-west": "eu-west has no gateway address"} {
 		if err := r.founder.ensureConfigMap(t.Context(), Name, nil, map[string]string{"MEMBERS": members}); err != nil {
 			t.Fatal(err)
 		}
