@@ -35,7 +35,10 @@ func TestEditOfAProjectionIsRefusedWithAWordOnWhereToGo(t *testing.T) {
 		Spec:       api.EffectivePolicySpec{Origin: "us-east", PolicyName: "order", Scope: "Name", Targets: []string{}, Regions: []string{}},
 	}
 	controllertest.Create(t, server.Client, restored) // as a restore of the namespace does
-	if restored.Labels["restore"] = "one"; server.Client.Update(t.Context(), restored) != nil {
+	if restored.Labels["tried"] = "yes"; !apierrors.IsForbidden(server.Client.Update(t.Context(), restored)) {
+		t.Error("any label can be added")
+	}
+	if restored.Labels["velero.io/restore-name"] = "one"; server.Client.Update(t.Context(), restored) != nil {
 		t.Error("a restored object cannot be labelled")
 	}
 	if restored.Spec.Regions = []string{"eu-west"}; !apierrors.IsForbidden(server.Client.Update(t.Context(), restored)) {

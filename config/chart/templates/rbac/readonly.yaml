@@ -23,7 +23,7 @@ spec:
     - name: not-a-restore
       expression: >-
         object.metadata.?labels[?'app.kubernetes.io/managed-by'].orValue('') != 'causeway.dev' ||
-        request.operation == 'UPDATE' && (object.spec != oldObject.spec || object.?status != oldObject.?status)
+        request.operation == 'UPDATE' && (object.spec != oldObject.spec || object.?status != oldObject.?status || !('velero.io/restore-name' in object.metadata.labels))
   variables:
     - name: shown
       expression: "request.operation == 'CREATE' ? object.spec : oldObject.spec"
