@@ -16,7 +16,7 @@ func (g *Gateway) Alive() error { return g.watchdog.Err() }
 // watch runs the checks behind Alive.
 func (g *Gateway) watch(ctx context.Context) {
 	g.watchdog.Run(ctx, cmp.Or(g.cfg.watchdogTick, time.Second), g.deps.Log,
-		watchdog.Check{Part: "the route table", Pass: func() { watchdog.Pass(&g.applying, &g.heating, &g.leases.mu, &g.withdrawals.mu) }},
+		watchdog.Check{Part: "the route table", Pass: func() { watchdog.Pass(g.rules.Locks()...); g.planner.Ping() }},
 		watchdog.Check{Part: "the socket poller", Pass: socket.Ping},
 		watchdog.Check{Part: "the egress", Pass: func() { g.egress.Ping(ctx) }},
 		watchdog.Check{Part: "the ingress", Pass: g.ingress.Ping},

@@ -2,7 +2,8 @@
 // ingress, the paths to peer gateways and the route feed into one process that
 // goes on forwarding, probing and failing over with nobody to ask.
 //
-// It owns the table in force and the rule which feeder is obeyed. It leaves the
+// It owns their wiring, and the order in which they start and stop. It leaves the table in force to
+// internal/rules, the end of what that forbids to internal/sweep, the planning of paths to internal/peers, the
 // frames and probes to gateway/tunnel, the order of tries to gateway/balance,
 // admission to gateway/ingress, and where tables come from to
 // federation/routefeed.
@@ -16,7 +17,7 @@
 //  2. Losing every operator changes nothing.
 //  3. A path that goes down takes its tunnels with it at once, whatever the table says.
 //  4. A tunnel lives no longer than its peer may connect: a bundle or a member that
-//     goes ends it at once, a certificate's end within reviewEvery.
+//     goes ends it at once, a certificate's end within 5 s.
 //  5. Between the wish to end and the end of ShutdownDelay no new connection fails
 //     for it: everybody is told first, and turned away only then.
 package gateway

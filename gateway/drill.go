@@ -2,7 +2,6 @@ package gateway
 
 import (
 	"context"
-	"crypto/tls"
 	"net"
 
 	"github.com/causeway-mesh/causeway/federation"
@@ -10,16 +9,16 @@ import (
 	"github.com/causeway-mesh/causeway/federation/table"
 	"github.com/causeway-mesh/causeway/gateway/fault"
 	"github.com/causeway-mesh/causeway/gateway/telemetry"
-	"github.com/causeway-mesh/causeway/gateway/tunnel"
 )
 
 // makeDrills gives drills what they break and measure.
 func (g *Gateway) makeDrills() {
 	g.drills = fault.New(fault.Deps{
-		Instance: g.cfg.Instance, Now: g.now, Connections: g.connections, Table: g.Table,
-		States: func() map[federation.ClusterName]table.PathState { return g.paths.States() }, // made later
-		Mended: func() { g.paths.Retry() },
-		Means:  g.cfg.FaultMeans, Changed: func() { g.feed.Poke() },
+		Instance: g.cfg.Instance, Now: g.now, Table: g.Table,
+		Connections: func(visit func(federation.ClusterName, string, net.Conn) error) { g.sweeper.Connections(visit) },
+		States:      func() map[federation.ClusterName]table.PathState { return g.paths.States() }, // made later
+		Mended:      func() { g.paths.Retry() },
+		Means:       g.cfg.FaultMeans, Changed: func() { g.feed.Poke() },
 		Probe: func(ctx context.Context, port federation.ServicePort) fault.Probed {
 			cluster, attempts, end, err := g.egress.Probe(ctx, port)
 			return fault.Probed{Cluster: cluster, Attempts: attempts, End: end, Err: err}
@@ -40,23 +39,4 @@ func (g *Gateway) makeDrills() {
 	g.deps.Identity.Lapse(func(peer identity.ID) bool {
 		return peer.Role == identity.RoleGateway && g.drills.Expired(peer.Cluster)
 	})
-}
-
-// connections visits what lies under the tunnels of either direction, with the peer that
-// its certificate and its HELLO name.
-func (g *Gateway) connections(visit func(federation.ClusterName, string, net.Conn) error) {
-	judge := func(t *tunnel.Tunnel) error {
-		conn, ok := t.Conn().(*tls.Conn)
-		if !ok || t.Via() != "" { // a relayed one meets the faults of the two links that it takes
-			return nil
-		}
-		id, err := identity.PeerID(conn.ConnectionState())
-		if err != nil {
-			return nil //nolint:nilerr // not ours to judge
-		}
-		hello, _ := t.Peer()
-		return visit(id.Cluster, hello.Instance, conn.NetConn())
-	}
-	g.paths.Review(judge)
-	g.ingress.Review(judge)
 }

@@ -5,9 +5,6 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
-	"log/slog"
-	"net"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -24,9 +21,12 @@ import (
 	"github.com/causeway-mesh/causeway/gateway/fault"
 	"github.com/causeway-mesh/causeway/gateway/ingress"
 	"github.com/causeway-mesh/causeway/gateway/internal/contain"
+	"github.com/causeway-mesh/causeway/gateway/internal/inflight"
+	"github.com/causeway-mesh/causeway/gateway/internal/peers"
 	"github.com/causeway-mesh/causeway/gateway/internal/podwatch"
+	"github.com/causeway-mesh/causeway/gateway/internal/rules"
+	"github.com/causeway-mesh/causeway/gateway/internal/sweep"
 	"github.com/causeway-mesh/causeway/gateway/internal/tracing"
-	"github.com/causeway-mesh/causeway/gateway/internal/transit"
 	"github.com/causeway-mesh/causeway/gateway/internal/watchdog"
 	"github.com/causeway-mesh/causeway/gateway/telemetry"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
@@ -34,40 +34,31 @@ import (
 
 // Gateway is one replica. See the package comment.
 type Gateway struct {
-	rotation rotation
+	cfg   Config
+	deps  Deps
+	start time.Time
+
+	rules    *rules.Rules
+	calls    *inflight.Registry
+	sweeper  *sweep.Sweeper
+	planner  *peers.Planner
+	dialer   *peers.Dialer
+	tunnels  *tunnel.Metrics
+	budget   *tunnel.Budget
+	paths    *tunnel.Set
+	egress   *egress.Egress
+	ingress  *ingress.Ingress
+	feed     *routefeed.Client
+	callers  *callerfeed.Registry
+	drills   *fault.Injector
+	recorder *telemetry.Recorder
+	pods     *podwatch.Watch
+	tracer   *tracing.Tracer // nil without traces and access log
 	watchdog watchdog.Watchdog
 
-	cfg         Config
-	deps        Deps
-	start       time.Time
-	table       atomic.Pointer[table.Table]            // never nil
-	applying    sync.Mutex                             // feeds of several operators take turns
-	heating     sync.Mutex                             // held by heat
-	heated      map[federation.ClusterName]tunnel.Heat // by heat, which replaces it
-	transit     transit.Planner                        // guarded by applying
-	moved       chan struct{}                          // from onPath and enforce to follow; buffer 1, full = already told
-	retabled    chan struct{}                          // from revoke to reviewCallers; buffer 1, full = already told
-	obeyed      feeder
-	withdrawals withdrawals
-	leases      leases
-	tunnels     *tunnel.Metrics
-	budget      *tunnel.Budget
-	paths       *tunnel.Set
-	egress      *egress.Egress
-	ingress     *ingress.Ingress
-	feed        *routefeed.Client
-	callers     *callerfeed.Registry
-	drills      *fault.Injector
-	recorder    *telemetry.Recorder
-	pods        *podwatch.Watch
-	hosts       hostdial.Dialer
-	tracer      *tracing.Tracer // nil without traces and access log
-	draining    atomic.Bool
-	waited      atomic.Bool   // the wait for peers has ended
-	left        chan struct{} // closed when our own clients have gone, by Run
-	tabled      chan struct{} // closed with the first table, by first
-	first       sync.Once
-	kept        atomic.Pointer[time.Time] // when the table in force was kept; nil once an operator has spoken
+	draining atomic.Bool
+	waited   atomic.Bool   // the wait for peers has ended
+	left     chan struct{} // closed when our own clients have gone, by Run
 }
 
 // ErrSucceeded is the cause with which Run's context ends when another process on this
@@ -79,20 +70,22 @@ func New(cfg Config, deps Deps) (*Gateway, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
 	}
-	g := &Gateway{cfg: cfg, deps: deps, start: time.Now(), moved: make(chan struct{}, 1), left: make(chan struct{}), tabled: make(chan struct{}), recorder: telemetry.New(deps.Metrics, deps.Log)}
-	g.table.Store(&table.Table{Self: cfg.Cluster, Federation: cfg.Federation})
-	g.obeyed.silence, g.hosts.Lookup = cfg.FeederSilence, deps.Lookup
+	g := &Gateway{cfg: cfg, deps: deps, start: time.Now(), left: make(chan struct{}), recorder: telemetry.New(deps.Metrics, deps.Log)}
 	g.callers = callerfeed.NewRegistry(deps.Metrics)
+	g.rules = rules.New(rules.Config{Cluster: cfg.Cluster, Federation: cfg.Federation, FeederSilence: cfg.FeederSilence, ConnectionDrain: cfg.ConnectionDrain},
+		rules.Deps{Start: g.start, Last: deps.Last, Recorder: g.recorder, Log: deps.Log, Before: g.beforeTable, After: g.afterTable, Sweep: func() { g.sweeper.Calls() }})
+	g.calls = &inflight.Registry{Rules: g.rules, Caller: g.callers.Lookup, Recorder: g.recorder}
 	registerCertificateMetrics(deps.Metrics, deps.Identity)
-	deps.Metrics.MustRegister(newLeaseMetrics(g))
+	deps.Metrics.MustRegister(g.rules.LeaseMetrics())
 	contain.ReportTo(deps.Log, deps.Metrics)
-	g.retabled = make(chan struct{}, 1)
 	g.pods = podwatch.New(deps.Log.With("room", "podwatch"))
 	g.makeBudget()
 	g.makeDrills()
 	if err := errors.Join(g.makeTracer(), g.makePaths(), g.makeEgress(), g.makeIngress(), g.makeFeed()); err != nil {
 		return nil, err
 	}
+	g.sweeper = sweep.New(sweep.Deps{Federation: cfg.Federation, Identity: deps.Identity, Calls: g.calls, Paths: g.paths, Ingress: g.ingress, Recorder: g.recorder, Log: deps.Log})
+	g.planner = peers.NewPlanner(peers.Deps{Table: g.Table, Paths: g.paths, Ingress: g.ingress, Recorder: g.recorder, Log: deps.Log, Now: g.now, Changed: g.feed.Poke})
 	return g, nil
 }
 
@@ -114,11 +107,15 @@ func (g *Gateway) makePaths() (err error) {
 		}
 	}
 	g.tunnels = tunnel.NewMetrics(g.deps.Metrics)
+	g.dialer = &peers.Dialer{Identity: g.deps.Identity, Rules: g.rules, Drills: g.drills, Proxy: g.deps.Proxy, Hosts: hostdial.Dialer{Lookup: g.deps.Lookup}}
 	deps := tunnel.PathDeps{
-		Dial: g.dial, Reserved: g.deps.Room.Reserved, OnOpen: g.onOpen, OnChange: g.onPath, OnDegraded: g.onDegraded, Now: g.now, Metrics: g.tunnels,
-		Untrusted: untrusted, Pods: true, UDP: true, HTTP: true, Budget: g.budget,
+		Dial: g.dialer.Dial, Reserved: g.deps.Room.Reserved, OnOpen: g.onOpen, Now: g.now, Metrics: g.tunnels,
+		OnChange:   func(k tunnel.Key, state table.PathState, cause string) { g.planner.OnPath(k, state, cause) },
+		OnDegraded: func(k tunnel.Key, evidence federation.Degradation) { g.planner.OnDegraded(k, evidence) },
+		Untrusted:  peers.Untrusted, Pods: true, UDP: true, HTTP: true, Budget: g.budget,
 	}
 	g.paths, err = tunnel.NewSet(cfg, deps)
+	g.dialer.Paths = g.paths
 	return err
 }
 
@@ -130,8 +127,8 @@ func (g *Gateway) makeEgress() (err error) {
 	cfg.Resilience, cfg.ResponseTimeout, cfg.SilenceTimeout = g.cfg.Resilience, g.cfg.ResponseTimeout, g.cfg.SilenceTimeout
 	cfg.ConnectBudget = max(cfg.ConnectBudget, cfg.AttemptMin)
 	g.egress, err = egress.New(cfg, egress.Deps{
-		Table: g.Table, Permits: g.permitsTarget, PermitsRelay: g.permitsRelay, PermitsParent: g.permitsParent, Serves: g.serves, Paths: g.paths, Recorder: g.recorder, Room: g.deps.Room, Listen: g.deps.Listen, Log: g.deps.Log.With("room", "egress"),
-		OnPorts: func() { g.feed.Poke() }, Metrics: g.deps.Metrics, Opening: g.drills.Opening, Tracer: g.tracer, Callers: g.callers, Pods: g.pods, PlanRelays: g.planTransit,
+		Table: g.Table, Calls: g.calls, Paths: g.paths, Recorder: g.recorder, Room: g.deps.Room, Listen: g.deps.Listen, Log: g.deps.Log.With("room", "egress"),
+		OnPorts: func() { g.feed.Poke() }, Metrics: g.deps.Metrics, Opening: g.drills.Opening, Tracer: g.tracer, Callers: g.callers, Pods: g.pods, PlanRelays: func() { g.planner.PlanRelays() },
 	})
 	return err
 }
@@ -144,7 +141,7 @@ func (g *Gateway) makeIngress() (err error) {
 	cfg.MaxGossipPerSource = cmp.Or(g.cfg.MaxSourceGossip, cfg.MaxGossipPerSource)
 	cfg.HelloTimeout, cfg.HandshakeTimeout = cmp.Or(g.cfg.handshakeTimeout, cfg.HelloTimeout), cmp.Or(g.cfg.handshakeTimeout, cfg.HandshakeTimeout)
 	g.ingress, err = ingress.New(cfg, ingress.Deps{
-		Table: g.Table, Permits: g.permitsCaller, Identity: g.deps.Identity, Paths: g.paths, Recorder: g.recorder, Room: g.deps.Room, Metrics: g.tunnels.UnknownFrame,
+		Table: g.Table, Calls: g.calls, Identity: g.deps.Identity, Paths: g.paths, Recorder: g.recorder, Room: g.deps.Room, Metrics: g.tunnels.UnknownFrame,
 		Log: g.deps.Log.With("room", "ingress"), Now: g.now, Clients: g.left, ProxyProtocolFrom: g.cfg.ProxyProtocolFrom, Budget: g.budget, Tracer: g.tracer,
 		Pods: g.pods, PodFault: g.drills.PodFault, Registry: g.deps.Metrics,
 	})
@@ -154,7 +151,7 @@ func (g *Gateway) makeIngress() (err error) {
 func (g *Gateway) makeFeed() (err error) {
 	g.feed, err = routefeed.NewClient(routefeed.ClientConfig{Operators: g.cfg.Operators}, routefeed.ClientDeps{
 		TLS:    g.deps.Identity.ClientConfig(g.ownOperator, ""),
-		Report: g.Report, Apply: g.apply, Confirm: g.confirm, Order: g.drills.Order, OnUnknown: func() { g.recorder.Table("unknown") }, Log: g.deps.Log.With("room", "routefeed"),
+		Report: g.Report, Apply: g.rules.Apply, Confirm: g.rules.Confirm, Order: g.drills.Order, OnUnknown: func() { g.recorder.Table("unknown") }, Log: g.deps.Log.With("room", "routefeed"),
 		Counts: g.egress.Counts, Pool: g.egress.Pool,
 		Connected: func(ctx context.Context, conn grpc.ClientConnInterface) {
 			g.callers.Follow(ctx, conn, g.deps.Log.With("room", "callerfeed"))
@@ -183,17 +180,16 @@ func (g *Gateway) Run(ctx context.Context) error {
 	background, end := context.WithCancel(context.WithoutCancel(ctx))
 	defer end()
 	defer g.pods.Close()
-	defer g.endLeases()
-	g.restore()
+	defer g.rules.EndLeases()
+	g.rules.Restore()
 	var rest errgroup.Group
 	rest.Go(func() error { return g.paths.Run(background) })
 	fed, silent := context.WithCancel(background)
 	defer silent()
 	rest.Go(func() error { return g.feed.Run(fed) })
-	rest.Go(func() error { g.reviews(background); return nil })
-	rest.Go(func() error { g.reviewCallers(background); return nil })
+	rest.Go(func() error { g.sweeper.Run(background); return nil })
 	rest.Go(func() error { g.recorder.Refusals().Run(background, g.cfg.Cluster); return nil })
-	rest.Go(func() error { g.follow(background); return nil })
+	rest.Go(func() error { g.planner.Run(background); return nil })
 	if g.deps.Room != nil {
 		rest.Go(func() error { g.deps.Room.Memory.Run(background); return nil })
 	}
@@ -203,7 +199,7 @@ func (g *Gateway) Run(ctx context.Context) error {
 	rest.Go(func() error { return g.drills.Run(background) })
 	rest.Go(func() error { g.tracer.Run(background); return nil })
 	rest.Go(func() error { settle(background); return nil })
-	rest.Go(func() error { g.hosts.Keep(background, g.peerAddresses); return nil })
+	rest.Go(func() error { g.dialer.Run(background); return nil })
 	if g.cfg.PeerWait > 0 {
 		rest.Go(func() error { g.awaitPeers(background); return nil })
 	}
@@ -214,7 +210,7 @@ func (g *Gateway) Run(ctx context.Context) error {
 	defer context.AfterFunc(ctx, func() {
 		if errors.Is(context.Cause(ctx), ErrSucceeded) {
 			silent() // the successor has our name, and speaks for it
-			g.endLeases()
+			g.rules.EndLeases()
 			g.draining.Store(true)
 			g.ingress.Succeeded()
 			stop()
@@ -228,7 +224,7 @@ func (g *Gateway) Run(ctx context.Context) error {
 		// Without a table every peer would be a stranger: who comes waits in the socket's
 		// queue, from which a predecessor on this host still takes it.
 		select {
-		case <-g.tabled:
+		case <-g.rules.Loaded():
 		case <-frontCtx.Done():
 		}
 		return g.ingress.Run(frontCtx, g.deps.Listener)
@@ -239,34 +235,6 @@ func (g *Gateway) Run(ctx context.Context) error {
 	cancel()
 	end()
 	return errors.Join(err, rest.Wait())
-}
-
-func (g *Gateway) peerAddresses() (out []string) {
-	for _, k := range keys(*g.Table()) {
-		if !g.deps.Proxy.Takes(k.Address) { // else the proxy resolves it
-			out = append(out, k.Address)
-		}
-	}
-	return out
-}
-
-// clientConfig admits the gateways of k's cluster, while that is a member.
-func (g *Gateway) clientConfig(k tunnel.Key) *tls.Config {
-	only := func(c federation.ClusterName, td federation.TrustDomain) bool {
-		return c == k.Cluster && g.peer(c, td)
-	}
-	return g.deps.Identity.ClientConfig(
-		identity.Members(g.cfg.Federation, identity.RoleGateway, only),
-		federation.GatewayServerName(g.cfg.Federation, k.Cluster), federation.ALPNTunnel)
-}
-
-// untrusted tells identity errors, ours and the peer's alert, from network errors.
-func untrusted(err error) bool {
-	if errors.Is(err, identity.ErrUntrusted) || errors.Is(err, identity.ErrForbidden) {
-		return true
-	}
-	var op *net.OpError // crypto/tls wraps a received alert so
-	return errors.As(err, &op) && op.Op == "remote error"
 }
 
 // onOpen serves a stream that a peer opens on a tunnel that we dialled.
@@ -282,54 +250,4 @@ func (g *Gateway) onOpen(in *tunnel.Incoming) {
 		return
 	}
 	g.ingress.Serve(context.Background(), in, id)
-}
-
-func (g *Gateway) pathLog(k tunnel.Key) *slog.Logger {
-	log := g.deps.Log.With("cluster", string(k.Cluster), "gateway", k.Instance, "address", k.Address)
-	if k.Via != "" {
-		return log.With("via", string(k.Via))
-	}
-	return log
-}
-
-func (g *Gateway) onPath(k tunnel.Key, state table.PathState, cause string) {
-	g.pathLog(k).Info("path to peer gateway", "state", string(state), "cause", cause)
-	if state == table.PathDown && k.Via == "" {
-		g.ingress.Doubt(k.Cluster, k.Instance)
-	}
-	g.pathsChanged()
-}
-
-func (g *Gateway) onDegraded(k tunnel.Key, evidence federation.Degradation) {
-	log := g.pathLog(k)
-	if evidence.Symptom == "" {
-		log.Info("path to peer gateway is no longer degraded")
-	} else {
-		log.Warn("path to peer gateway is degraded", "symptom", string(evidence.Symptom), "percent", evidence.Here/10)
-	}
-	g.pathsChanged()
-}
-
-func (g *Gateway) pathsChanged() {
-	select {
-	case g.moved <- struct{}{}:
-	default:
-	}
-	g.feed.Poke()
-}
-
-// follow draws the conclusions from paths that have changed: once for all that change at
-// the same moment, of which there are hundreds at the start.
-func (g *Gateway) follow(ctx context.Context) {
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-g.moved:
-			g.heat()
-			g.recorder.Suspect(g.alone())
-		case <-g.nextTransit():
-		}
-		g.planTransit()
-	}
 }

@@ -2,10 +2,13 @@ package gateway
 
 import (
 	"net"
+	"time"
 
+	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/table"
 	"github.com/causeway-mesh/causeway/gateway/egress"
 	"github.com/causeway-mesh/causeway/gateway/ingress"
+	"github.com/causeway-mesh/causeway/gateway/tunnel"
 )
 
 // Settings are the limits and times in force.
@@ -54,4 +57,22 @@ func (g *Gateway) Settled() bool {
 		}
 	}
 	return true
+}
+
+// Paths shows every path to a peer gateway.
+func (g *Gateway) Paths() []tunnel.View { return g.paths.Views() }
+
+// Report is this gateway's evidence of the moment.
+func (g *Gateway) Report() table.GatewayReport {
+	tbl := g.Table()
+	promised := func(p federation.ServicePort) time.Duration { return tbl.PortRoute(p).Promise }
+	r := table.GatewayReport{
+		Instance: g.cfg.Instance, Advertise: g.cfg.Advertise, Local: g.cfg.Local.String(), LocalIPs: g.cfg.localIPs(), RoutesPods: true, CarriesUDP: true, EnforcesAccess: true, Fences: true, PodFaults: true, DrillChecks: true, RoutesRequests: true,
+		Applied: tbl.Version, FailedPorts: g.egress.FailedPorts(), Draining: g.draining.Load(),
+		Uses: g.recorder.Ports().Uses(), Calls: g.recorder.Calls().Calls(promised), Drills: g.drills.Readings(),
+		Obstacles: g.drills.Obstacles(), Faults: g.drills.Statuses(), Requests: g.recorder.Requests().Recent(), Degraded: g.egress.Degraded(),
+	}
+	r.Trust, r.Checks, r.Unsettled = g.sweeper.TrustReport(tbl), g.pods.Checks(), tbl.Unsettled()
+	g.planner.Report(&r)
+	return r
 }

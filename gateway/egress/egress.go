@@ -19,6 +19,7 @@ import (
 	"github.com/causeway-mesh/causeway/gateway/admission"
 	"github.com/causeway-mesh/causeway/gateway/internal/inflight"
 	"github.com/causeway-mesh/causeway/gateway/internal/podwatch"
+	"github.com/causeway-mesh/causeway/gateway/internal/rules"
 	"github.com/causeway-mesh/causeway/gateway/internal/session"
 	"github.com/causeway-mesh/causeway/gateway/internal/tracing"
 	"github.com/causeway-mesh/causeway/gateway/internal/upstream"
@@ -33,6 +34,8 @@ import (
 type Deps struct {
 	// Table is the table in force; never nil.
 	Table func() *table.Table
+	// Calls are the gateway's rules and open calls. Without them, the three Permits and Serves stand for residencies and fences.
+	Calls *inflight.Registry
 	// Permits says whether a residency keeps a service port's bytes from a cluster.
 	Permits func(federation.ServicePort, federation.ClusterName) *table.Forbidden
 	// PermitsRelay is the same for a cluster that would relay them. Nil allows no relay.
@@ -80,7 +83,6 @@ type Egress struct {
 	sessions  *session.Server
 	pipes     pipes
 	// What is under way.
-	grants     inflight.Grants
 	placements inflight.Placements
 	detours    inflight.Detours
 	shaper     inflight.Shaper
@@ -113,11 +115,12 @@ func New(cfg Config, deps Deps) (*Egress, error) {
 			return net.ListenTCP("tcp", net.TCPAddrFromAddrPort(at))
 		}
 	}
-	if deps.PermitsParent == nil {
-		deps.PermitsParent = deps.Permits
-	}
 	if deps.Callers == nil {
 		deps.Callers = noCallers{}
+	}
+	if deps.Calls == nil {
+		hooks := rules.Hooks{Table: deps.Table, Permits: deps.Permits, PermitsRelay: deps.PermitsRelay, PermitsParent: deps.PermitsParent, Serves: deps.Serves}
+		deps.Calls = &inflight.Registry{Rules: rules.FromHooks(hooks, deps.Recorder), Caller: deps.Callers.Lookup, Recorder: deps.Recorder}
 	}
 	start := time.Now()
 	now := func() time.Duration { return time.Since(start) + 1 }
@@ -136,13 +139,12 @@ func New(cfg Config, deps Deps) (*Egress, error) {
 	e.connector = upstream.New(
 		upstream.Config{ConnectBudget: cfg.ConnectBudget, AttemptMin: cfg.AttemptMin, AttemptSlack: cfg.AttemptSlack, AttemptMax: cfg.AttemptMax,
 			FirstContact: cfg.FirstContact, EndpointTimeout: cfg.EndpointTimeout, SilenceTimeout: cfg.SilenceTimeout},
-		upstream.Deps{Table: deps.Table, Permits: deps.Permits, PermitsRelay: deps.PermitsRelay, PermitsParent: deps.PermitsParent, Paths: deps.Paths, Opening: deps.Opening,
+		upstream.Deps{Table: deps.Table, Rules: deps.Calls.Rules, Paths: deps.Paths, Opening: deps.Opening,
 			Recorder: deps.Recorder, Room: deps.Room, Pods: deps.Pods, Caller: deps.Callers.Lookup, Targets: targets, PlanRelays: deps.PlanRelays})
-	e.grants = inflight.Grants{Table: deps.Table, Serves: deps.Serves, Caller: deps.Callers.Lookup, Recorder: deps.Recorder, Connector: e.connector}
 	e.sessions = session.New(
 		session.Config{ConnectBudget: cfg.ConnectBudget, AttemptSlack: cfg.AttemptSlack, ResponseTimeout: cfg.ResponseTimeout, HeaderTimeout: cfg.HeaderTimeout,
 			LinkAge: cfg.LinkAge, LinkRest: cfg.LinkRest, MaxHeader: cfg.MaxHeader, MaxEarly: cfg.MaxEarly},
-		session.Deps{Table: deps.Table, Connector: e.connector, Grants: &e.grants, Placements: &e.placements, Shaper: &e.shaper, Paths: deps.Paths,
+		session.Deps{Table: deps.Table, Connector: e.connector, Calls: deps.Calls, Placements: &e.placements, Shaper: &e.shaper, Paths: deps.Paths,
 			Recorder: deps.Recorder, Room: deps.Room, Tracer: deps.Tracer, Log: deps.Log, Drained: &e.drained, Go: e.workers.Go, Work: &e.work})
 	return e, nil
 }

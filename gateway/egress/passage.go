@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/table"
 	"github.com/causeway-mesh/causeway/gateway/internal/answer"
 	"github.com/causeway-mesh/causeway/gateway/internal/inflight"
 	"github.com/causeway-mesh/causeway/gateway/internal/upstream"
@@ -98,10 +97,8 @@ func (p *passage) begin() bool {
 		p.end(tunnel.Result{LocalFailed: true}, &upstream.ClientGoneError{Cause: gone})
 		return false
 	}
-	p.grant = inflight.Grant{To: destination{Port: p.port, Pod: p.pod}, Client: p.rec.Client.Addr(), Stream: p.up.Stream, Call: p, Caller: p.caller, Verbatim: p.up.Stream == nil,
-		Parent: p.parent, Cluster: p.rec.Cluster, Via: p.up.Via}
-	t, err := p.e.grants.Hold(&p.grant)
-	if err != nil {
+	p.grant = p.grantFor(&p.up, p)
+	if err := p.e.deps.Calls.Hold(&p.grant); err != nil {
 		p.Evict()
 		p.end(tunnel.Result{}, err)
 		return false
@@ -110,7 +107,7 @@ func (p *passage) begin() bool {
 		p.upgrade.OnTimeout(p.cut)
 	}
 	if p.up.Endpoint != nil {
-		p.splice(t, rest)
+		p.splice(rest)
 		return false
 	}
 	if len(rest) == 0 {
@@ -127,13 +124,13 @@ func (p *passage) begin() bool {
 
 // splice carries a client to an endpoint of our own cluster. It uses our own capacity; a
 // stream uses its ingress's.
-func (p *passage) splice(t *table.Table, rest []byte) {
+func (p *passage) splice(rest []byte) {
 	ports := p.e.deps.Recorder.Ports()
 	ports.Take(p.port)
 	var res tunnel.Result
 	var err error
 	switch {
-	case t.StampsBytes(p.port):
+	case p.e.deps.Calls.Stamps(&p.grant):
 		res, err = p.copyBoth(p.stamped(), rest)
 	case p.upgrade != nil:
 		res, err = p.copyBoth(p.up.Endpoint, rest)

@@ -16,5 +16,5 @@ func (e *Egress) Ping(ctx context.Context) {
 	e.ports.udp.table.Get(flowKey{})
 	e.sessions.Ping()
 	e.connector.Ping()
-	e.grants.Ping()
+	e.deps.Calls.Ping()
 }

@@ -30,16 +30,20 @@ func (e *Egress) retire() {
 	}
 }
 
-// ReviewAccess ends the calls to our own cluster's pods that the table in force no longer allows, and the
-// connections that would have to carry the caller header and do not.
-func (e *Egress) ReviewAccess() { e.grants.ReviewAccess() }
+// ReviewAccess ends the open calls that the rules no longer allow, and those whose address has passed to another caller.
+func (e *Egress) ReviewAccess() { e.deps.Calls.Sweep() }
 
-// ReviewFences ends the calls to our own cluster's pods that a fence no longer allows.
-func (e *Egress) ReviewFences() { e.grants.ReviewFences() }
+// ReviewFences is ReviewAccess.
+//
+// Deprecated: use ReviewAccess.
+func (e *Egress) ReviewFences() { e.ReviewAccess() }
 
-// ReviewParents ends the routed requests that the residency of the port that they have called no longer allows.
-func (e *Egress) ReviewParents() { e.grants.ReviewParents() }
+// ReviewParents is ReviewAccess.
+//
+// Deprecated: use ReviewAccess.
+func (e *Egress) ReviewParents() { e.ReviewAccess() }
 
-// ReviewCallers identifies the clients of open calls again. A call ends if its address has passed to another
-// caller. If its caller has become known or unknown, the cluster that serves it judges it again.
-func (e *Egress) ReviewCallers() { e.grants.ReviewCallers() }
+// ReviewCallers is ReviewAccess.
+//
+// Deprecated: use ReviewAccess.
+func (e *Egress) ReviewCallers() { e.ReviewAccess() }

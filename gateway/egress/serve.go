@@ -9,6 +9,8 @@ import (
 	"github.com/causeway-mesh/causeway/federation/access"
 	"github.com/causeway-mesh/causeway/federation/table"
 	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy"
+	"github.com/causeway-mesh/causeway/gateway/internal/inflight"
+	"github.com/causeway-mesh/causeway/gateway/internal/rules"
 	"github.com/causeway-mesh/causeway/gateway/internal/session"
 	"github.com/causeway-mesh/causeway/gateway/internal/tracing"
 	"github.com/causeway-mesh/causeway/gateway/internal/upstream"
@@ -101,6 +103,15 @@ func (v *visit) end() {
 	v.e.deps.Recorder.Ended(v.rec)
 	v.e.deps.Tracer.Connection(&v.rec, v.call)
 	v.gone()
+}
+
+// grantFor describes the client's call to what has accepted it.
+func (v *visit) grantFor(up *upstream.Conn, holder inflight.Revocable) inflight.Grant {
+	c := rules.Call{Port: v.port, Parent: v.parent, Cluster: v.rec.Cluster, Via: up.Via, Caller: v.caller}
+	if up.Stream == nil {
+		c.Way = rules.Local
+	}
+	return inflight.Grant{Call: c, Pod: v.pod, Client: v.rec.Client.Addr(), Stream: up.Stream, Holder: holder}
 }
 
 // serveHTTP takes a client of a port that promises HTTP. If the client needs a connection of its own, it returns

@@ -118,21 +118,17 @@ func (u *udpPorts) carry(f *udp.Flow, up upstream.Conn, v *visit, relay udp.Rela
 		}
 		relay.Link = stream
 	}
-	relay.Check = func() error {
-		if why := e.deps.Permits(v.port, cluster); why != nil {
-			e.deps.Recorder.Forbidden(telemetry.Egress, why)
-			return why
-		}
-		if up.UDP != nil {
-			return up.UDP.Check(e.deps.Table().Served[v.port])
-		}
-		return nil
-	}
 	ctx, stop := context.WithCancelCause(f.Context())
 	move := func() { stop(nil) }
 	defer move()
-	held := &inflight.Grant{To: destination{Port: v.port, Pod: v.pod}, Client: v.rec.Client.Addr(), Stream: up.Stream, Caller: v.caller, Call: inflight.RevokeFunc(stop)}
-	if _, err := e.grants.Hold(held); err != nil {
+	held := new(v.grantFor(&up, inflight.RevokeFunc(stop)))
+	relay.Check = func() error {
+		if err := e.deps.Calls.Check(held); err != nil || up.UDP == nil {
+			return err
+		}
+		return up.UDP.Check(e.deps.Table().Served[v.port])
+	}
+	if err := e.deps.Calls.Hold(held); err != nil {
 		relay.Link.Close()
 		return udp.Result{}, err
 	}

@@ -2,33 +2,46 @@ package ingress
 
 import (
 	"context"
+	"errors"
+	"net"
 	"net/netip"
 	"time"
 
-	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/access"
 	"github.com/causeway-mesh/causeway/federation/identity"
 	"github.com/causeway-mesh/causeway/federation/table"
 	"github.com/causeway-mesh/causeway/gateway/admission"
+	"github.com/causeway-mesh/causeway/gateway/internal/inflight"
+	"github.com/causeway-mesh/causeway/gateway/internal/limits"
+	"github.com/causeway-mesh/causeway/gateway/internal/rules"
 	"github.com/causeway-mesh/causeway/gateway/proxyproto"
 	"github.com/causeway-mesh/causeway/gateway/socket"
-	"github.com/causeway-mesh/causeway/gateway/telemetry"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
 )
 
 // call is what a peer asks of an endpoint of ours, whatever way it came.
 type call struct {
-	id     identity.ID
-	via    federation.ClusterName // relays its tunnel; empty is none
-	port   federation.ServicePort
-	pod    string         // the only one that may take it; empty is any endpoint
-	client netip.AddrPort // whom an endpoint is told of; invalid is unknown
-	caller access.Caller  // as the cluster of id says; zero is unknown
-	// gone is closed when the caller is; expired says whether it has given up.
-	gone    <-chan struct{}
-	expired func() bool
-	budget  time.Duration // the caller's patience
+	inflight.Grant
+	ticket limits.Ticket
+	// in is nil for a call without a tunnel, and plain is its connection.
+	in     *tunnel.Incoming
+	plain  net.Conn
+	pod    string          // the only one that may take it; empty is any endpoint
+	client netip.AddrPort  // whom an endpoint is told of; invalid is unknown
+	gone   <-chan struct{} // closed when the caller is
+	budget time.Duration   // the caller's patience
 }
+
+// Revoke implements inflight.Revocable.
+func (c *call) Revoke(cause error) {
+	if c.in == nil {
+		tunnel.Reset(c.plain)
+		return
+	}
+	c.in.Reset(cause)
+}
+
+// expired says whether the caller has given up.
+func (c *call) expired() bool { return c.in != nil && c.in.Expired() }
 
 // allowed is the reason that refuses nothing.
 const allowed tunnel.Reason = 0
@@ -36,22 +49,22 @@ const allowed tunnel.Reason = 0
 // begin authorizes a call and counts it; the caller calls g.end when it is over, unless
 // there is a reason to refuse it. A service that does not exist and one that the caller
 // may not reach have one reason, except that a member is told of access rules.
-func (g *Ingress) begin(c call) (served table.Served, reason tunnel.Reason) {
+func (g *Ingress) begin(c *call, id identity.ID) (served table.Served, reason tunnel.Reason) {
 	if !g.enter() {
 		return served, tunnel.Draining
 	}
-	served, reason = g.allow(c)
-	if reason != allowed {
-		g.serving.Done()
+	t := g.deps.Table() // endpoints and access rules must be of one table
+	served = t.Served[c.Port]
+	if reason = g.admit(t, c, id, served.Limit); reason != allowed {
+		g.end(c)
 	}
 	return served, reason
 }
 
 // end gives back what begin has counted.
-func (g *Ingress) end(port federation.ServicePort, caller federation.ClusterName) {
-	g.deps.Room.GiveFor(port.Service)
-	g.services.Give(port)
-	g.giveStream(port.Service, caller)
+func (g *Ingress) end(c *call) {
+	c.Release()
+	c.ticket.Release()
 	g.serving.Done()
 }
 
@@ -65,69 +78,51 @@ func (g *Ingress) enter() bool {
 	return !g.draining
 }
 
-func (g *Ingress) allow(c call) (table.Served, tunnel.Reason) {
-	tbl := g.deps.Table() // endpoints and access rules must be of one table
-	served, ok := tbl.Served[c.port]
-	why := g.deps.Permits(c.port, c.id.Cluster)
-	if why == nil && c.via != "" {
-		why = g.deps.Permits(c.port, c.via)
+func (g *Ingress) admit(t *table.Table, c *call, id identity.ID, most uint32) (reason tunnel.Reason) {
+	c.Way, c.Cluster, c.Holder = rules.Inbound, id.Cluster, c
+	if !g.member(id.Cluster, id.TrustDomain) {
+		return tunnel.Refused
 	}
-	if why != nil {
-		g.deps.Recorder.Forbidden(telemetry.Ingress, why)
-		return served, tunnel.Refused
+	if err := g.deps.Calls.Rules.Authorize(t, &c.Call); err != nil {
+		return reasonFor(err)
 	}
+	if c.expired() {
+		return tunnel.Expired
+	}
+	if c.ticket, reason = g.limits.Take(c.Port, c.Cluster, most); reason != allowed {
+		return reason
+	}
+	return reasonFor(g.deps.Calls.Hold(&c.Grant))
+}
+
+// reasonFor is what a peer is told of the rules' verdict.
+func reasonFor(err error) tunnel.Reason {
 	switch {
-	case !g.member(c.id.Cluster, c.id.TrustDomain), !ok:
-		return served, tunnel.Refused
-	case !g.deps.Recorder.Refusals().Admit(telemetry.Ingress, tbl, c.port, c.id.Cluster, c.caller):
-		return served, tunnel.Denied
-	case c.expired():
-		return served, tunnel.Expired
-	case !g.takeStream(c.port.Service, c.id.Cluster):
-		return served, tunnel.Full
-	case !g.services.Take(c.port):
-		g.giveStream(c.port.Service, c.id.Cluster)
-		return served, tunnel.Full
-	case !g.reaching.TakeIf(c.port, func(n int) bool {
-		return served.Limit == 0 || n+g.deps.Recorder.Ports().Held(c.port) < int(served.Limit)
-	}):
-		g.services.Give(c.port)
-		g.giveStream(c.port.Service, c.id.Cluster)
-		return served, tunnel.Overloaded
-	case !g.takeMemory(c.port.Service):
-		g.reaching.Give(c.port)
-		g.services.Give(c.port)
-		g.giveStream(c.port.Service, c.id.Cluster)
-		return served, tunnel.Full
+	case err == nil:
+		return allowed
+	case errors.Is(err, tunnel.ErrDenied):
+		return tunnel.Denied
 	}
-	return served, allowed
+	return tunnel.Refused
 }
 
 // reach connects to an endpoint, and counts it as the endpoints' failure if that is what
 // it is. A reason says why there is no connection.
-func (g *Ingress) reach(ctx context.Context, c call, served table.Served) (*socket.Conn, tunnel.Reason) {
-	endpoint, reason := g.connect(ctx, c, served)
-	if reason != allowed {
-		g.reaching.Give(c.port)
-	}
-	return endpoint, reason
-}
-
-func (g *Ingress) connect(ctx context.Context, c call, served table.Served) (*socket.Conn, tunnel.Reason) {
+func (g *Ingress) reach(ctx context.Context, c *call, served table.Served) (*socket.Conn, tunnel.Reason) {
 	began := time.Now()
 	endpoint, err := g.deps.Pods.Connect(ctx, served, c.request(), g.wait(ctx, c))
 	switch {
 	case err == nil && c.expired():
 		tunnel.Reset(endpoint)
 		return nil, tunnel.Expired
-	case err == nil && g.deps.Room.RefusesFor(c.port.Service, endpoint) != "", err != nil && admission.Scarce(err):
+	case err == nil && g.deps.Room.RefusesFor(c.Port.Service, endpoint) != "", err != nil && admission.Scarce(err):
 		if endpoint != nil {
 			tunnel.Reset(endpoint)
 		}
 		return nil, tunnel.Full
-	case err == nil && g.deps.Room.ReservedForOthers(c.port.Service, endpoint):
+	case err == nil && g.deps.Room.ReservedForOthers(c.Port.Service, endpoint):
 		tunnel.Reset(endpoint)
-		g.deps.Recorder.OverShare(c.port.Service)
+		g.deps.Recorder.OverShare(c.Port.Service)
 		return nil, tunnel.Full
 	case err != nil:
 		return nil, g.noEndpoint(ctx, c, time.Since(began), err)
@@ -142,20 +137,20 @@ func (g *Ingress) connect(ctx context.Context, c call, served table.Served) (*so
 }
 
 // noEndpoint accounts for a dial without success, and returns the reason to refuse its call.
-func (g *Ingress) noEndpoint(ctx context.Context, c call, waited time.Duration, err error) tunnel.Reason {
+func (g *Ingress) noEndpoint(ctx context.Context, c *call, waited time.Duration, err error) tunnel.Reason {
 	if c.pod == "" && blames(ctx, c, waited) { // a named pod need not be ready, and says nothing of the others
-		g.deps.Recorder.Ports().Outcome(c.port, true)
+		g.deps.Recorder.Ports().Outcome(c.Port, true)
 	}
-	g.deps.Log.Debug("no endpoint", "service", c.port.String(), "error", err)
+	g.deps.Log.Debug("no endpoint", "service", c.Port.String(), "error", err)
 	return tunnel.NoEndpoint
 }
 
 // blames says whether a dial without success is the endpoints' fault. An opener that
 // gave up in the middle of it is not served; that is theirs only if they have used up
 // half of its patience, which in one cluster a healthy endpoint never does.
-func blames(ctx context.Context, c call, waited time.Duration) bool {
+func blames(ctx context.Context, c *call, waited time.Duration) bool {
 	if ctx.Err() != nil {
 		return false // we are going
 	}
-	return !over(c.gone, c.expired) || waited >= c.budget/2
+	return !c.over() || waited >= c.budget/2
 }

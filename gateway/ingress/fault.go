@@ -25,7 +25,7 @@ func (g *Ingress) podFault(c *call) *fault.AtPod {
 	if g.deps.PodFault == nil {
 		return nil
 	}
-	return g.deps.PodFault(c.id.Cluster, c.port.Service)
+	return g.deps.PodFault(c.Cluster, c.Port.Service)
 }
 
 // drilledExchange returns x with the fault that a drill has for the request, if any.

@@ -21,7 +21,10 @@ import (
 	"github.com/causeway-mesh/causeway/gateway/fault"
 	"github.com/causeway-mesh/causeway/gateway/internal/dispatch"
 	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy"
+	"github.com/causeway-mesh/causeway/gateway/internal/inflight"
+	"github.com/causeway-mesh/causeway/gateway/internal/limits"
 	"github.com/causeway-mesh/causeway/gateway/internal/podwatch"
+	"github.com/causeway-mesh/causeway/gateway/internal/rules"
 	"github.com/causeway-mesh/causeway/gateway/internal/tracing"
 	"github.com/causeway-mesh/causeway/gateway/internal/transit"
 	"github.com/causeway-mesh/causeway/gateway/internal/udp"
@@ -35,6 +38,8 @@ import (
 type Deps struct {
 	// Table is the table in force; never nil.
 	Table func() *table.Table
+	// Calls are the gateway's rules and open calls. Without them, Permits stands for residencies and fences.
+	Calls *inflight.Registry
 	// Permits says whether a residency keeps a service port from a calling cluster.
 	Permits  func(federation.ServicePort, federation.ClusterName) *table.Forbidden
 	Identity *identity.Source
@@ -77,10 +82,7 @@ type Ingress struct {
 	pods     httpproxy.Pods
 	onCaller func(*tunnel.Stream) // reviewCaller, made once
 	tunnels  *admission.Limit[federation.ClusterName]
-	streams  *admission.Limit[federation.ClusterName]
-	shares   streamShares
-	services *admission.Limit[federation.ServicePort]
-	reaching *admission.Limit[federation.ServicePort] // those of them that no endpoint has taken yet
+	limits   *limits.Limits
 
 	mu        sync.Mutex
 	leaving   bool // new beats are told that we are going
@@ -97,14 +99,16 @@ func New(cfg Config, deps Deps) (*Ingress, error) {
 		return nil, err
 	}
 	deps.Pods = cmp.Or(deps.Pods, new(podwatch.Watch))
+	if deps.Calls == nil {
+		hooks := rules.Hooks{Table: deps.Table, Permits: deps.Permits, PermitsRelay: deps.Permits}
+		deps.Calls = &inflight.Registry{Rules: rules.FromHooks(hooks, deps.Recorder), Recorder: deps.Recorder}
+	}
 	g := &Ingress{
 		cfg: cfg, deps: deps,
-		tunnels:  admission.NewLimit[federation.ClusterName](1<<30, cfg.MaxTunnels),
-		streams:  admission.NewLimit[federation.ClusterName](cfg.MaxStreams, cfg.MaxStreamsPerPeer),
-		services: admission.NewLimit[federation.ServicePort](cfg.MaxStreams, cfg.MaxStreamsPerService),
-		reaching: admission.NewLimit[federation.ServicePort](cfg.MaxStreams, cfg.MaxStreams),
-		live:     map[*tunnel.Tunnel]identity.ID{},
-		plains:   map[*tls.Conn]*plainCall{},
+		tunnels: admission.NewLimit[federation.ClusterName](1<<30, cfg.MaxTunnels),
+		limits:  limits.New(limits.Config{All: cfg.MaxStreams, PerPeer: cfg.MaxStreamsPerPeer, PerService: cfg.MaxStreamsPerService}, deps.Room, deps.Recorder),
+		live:    map[*tunnel.Tunnel]identity.ID{},
+		plains:  map[*tls.Conn]*plainCall{},
 	}
 	g.port = dispatch.New(dispatch.Config{
 		Federation: cfg.Federation, Cluster: cfg.Cluster, HelloTimeout: cfg.HelloTimeout, HandshakeTimeout: cfg.HandshakeTimeout,
@@ -122,8 +126,7 @@ func New(cfg Config, deps Deps) (*Ingress, error) {
 
 // member says whether a cluster is in the table in force.
 func (g *Ingress) member(c federation.ClusterName, td federation.TrustDomain) bool {
-	p, ok := g.deps.Table().Peers[c]
-	return ok && p.TrustDomain == td && c != g.cfg.Cluster
+	return g.deps.Calls.Rules.Member(c, td)
 }
 
 // Run serves l until ctx ends, then says DRAIN to the peers and waits for the
@@ -270,7 +273,7 @@ func (g *Ingress) Review(judge func(*tunnel.Tunnel) error) int {
 func (g *Ingress) ReviewPlain(judge func(*tls.Conn, federation.ServicePort, federation.ClusterName) error) int {
 	closed := 0
 	for conn, c := range g.plainsNow() {
-		if judge(conn, c.port, c.id.Cluster) != nil {
+		if judge(conn, c.Port, c.Cluster) != nil {
 			tunnel.Reset(conn.NetConn().(*dispatch.Conn).Conn)
 			closed++
 		}

@@ -105,17 +105,18 @@ func (g *Ingress) call(ctx context.Context, a *dispatch.Conn, h dispatch.Hello, 
 	}
 	ctx, cut := context.WithCancel(ctx)
 	defer cut()
-	c := call{id: id, port: port, gone: ctx.Done(), expired: func() bool { return false }, budget: g.cfg.EndpointTimeout}
+	c := &call{plain: a.Conn, gone: ctx.Done(), budget: g.cfg.EndpointTimeout}
+	c.Port = port
 	if from, ok := a.RemoteAddr().(*net.TCPAddr); ok {
 		at := from.AddrPort()
 		c.client = netip.AddrPortFrom(at.Addr().Unmap(), at.Port())
 	}
-	served, reason := g.begin(c)
+	served, reason := g.begin(c, id)
 	if reason != allowed {
 		g.turnAway(a, reason)
 		return
 	}
-	defer g.end(port, id.Cluster)
+	defer g.end(c)
 	began := time.Now()
 	endpoint, reason := g.reach(ctx, c, served)
 	if reason != allowed {
@@ -126,11 +127,8 @@ func (g *Ingress) call(ctx context.Context, a *dispatch.Conn, h dispatch.Hello, 
 	defer stop()
 	held := &plainCall{call: c, ends: [2]net.Conn{a.Conn, endpoint}}
 	defer g.hold(conn, held)()
-	if g.revoked(g.deps.Table(), port, id.Cluster, c.caller) || g.deps.Permits(port, id.Cluster) != nil { // by a table that came before a review could find it
-		tunnel.Reset(a.Conn)
-	}
 	done := g.account(new(g.record(c, time.Since(began))))
-	done(splice(conn, a.Conn, g.drilledConn(g.stamped(endpoint, &c, nil, &held.verbatim), endpoint, &c)))
+	done(splice(conn, a.Conn, g.drilledConn(g.stamped(endpoint, c), endpoint, c)))
 }
 
 // turnAway resets a client that would take an end for an answer.
@@ -141,11 +139,9 @@ func (g *Ingress) turnAway(a *dispatch.Conn, reason tunnel.Reason) {
 
 // plainCall is one that is served without a tunnel.
 type plainCall struct {
-	call
+	*call
 	ends [2]net.Conn    // the TCP connections of client and endpoint
 	acks [2]tunnel.Acks // buryPlain's
-	// verbatim is set when the client's bytes reach the pod unread.
-	verbatim atomic.Bool
 }
 
 func (g *Ingress) plainsNow() map[*tls.Conn]*plainCall {

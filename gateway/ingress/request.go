@@ -13,35 +13,29 @@ import (
 )
 
 // serveRequest is the rest of admitStream for a stream that carries one HTTP request. It returns when the
-// stream has ended.
-func (g *Ingress) serveRequest(ctx context.Context, in *tunnel.Incoming, c call, served table.Served) {
+// stream has ended, or the reason to refuse it.
+func (g *Ingress) serveRequest(ctx context.Context, in *tunnel.Incoming, c *call, served table.Served) tunnel.Reason {
 	began := time.Now()
-	stamp := g.deps.Table().Access[c.port.Service].CallerHeader() // the rules go with their export, before its streams do
+	stamp := g.deps.Table().Access[c.Port.Service].CallerHeader() // the rules go with their export, before its streams do
 	x, reason := g.pickPod(ctx, &in.Request.HTTP, c, served)
 	if reason != allowed {
-		g.reaching.Give(c.port)
-		if reason != tunnel.Dedicated { // the peer comes again at once
-			g.deps.Recorder.Refused(reason.String())
-		}
-		_ = in.Nack(reason)
-		return
+		return reason
 	}
 	conn, err := in.Conn()
 	if err == nil {
 		err = in.Accept()
 	}
 	if err != nil {
-		g.reaching.Give(c.port)
 		x.Close(httpproxy.Result{})
-		return
+		return allowed
 	}
 	rec := g.recordStream(in, c, time.Since(began))
 	var traced *tracing.Call
 	err = httpproxy.ServeStream(conn, in.Request.HTTP, x, func(r *httpproxy.Request) {
-		if stamp || g.deps.Table().Access[c.port.Service].CallerHeader() { // asked again: a peer can hold its request back
-			x.Exchange = httpproxy.Stamp(x.Exchange, c.id.Cluster, in.Caller())
+		if stamp || g.deps.Table().Access[c.Port.Service].CallerHeader() { // asked again: a peer can hold its request back
+			x.Exchange = httpproxy.Stamp(x.Exchange, c.Cluster, in.Caller())
 		}
-		x.Exchange = g.drilledExchange(x.Exchange, &c, r.Head)
+		x.Exchange = g.drilledExchange(x.Exchange, c, r.Head)
 		traced = g.traceRequest(&rec, began, r)
 	})
 	traced.Served(x.Address(), err)
@@ -49,15 +43,16 @@ func (g *Ingress) serveRequest(ctx context.Context, in *tunnel.Incoming, c call,
 	// client's bad path. The peers judge that.
 	g.ended(&rec, time.Since(began)-rec.Connect, tunnel.Result{Sent: in.Sent(), Received: in.Received()}, err)
 	<-in.Done()
+	return allowed
 }
 
 // pickPod is connect for a request.
-func (g *Ingress) pickPod(ctx context.Context, request *tunnel.HTTPRequest, c call, served table.Served) (*httpproxy.PodExchange, tunnel.Reason) {
+func (g *Ingress) pickPod(ctx context.Context, request *tunnel.HTTPRequest, c *call, served table.Served) (*httpproxy.PodExchange, tunnel.Reason) {
 	if served.ProxyProtocol {
 		return nil, tunnel.Dedicated
 	}
 	began := time.Now()
-	x, err := g.pods.Open(ctx, c.port, httpproxy.Want{Served: served, From: c.request(), Wait: g.wait(ctx, c),
+	x, err := g.pods.Open(ctx, c.Port, httpproxy.Want{Served: served, From: c.request(), Wait: g.wait(ctx, c),
 		HTTP2: request.Version == 2, Repeatable: request.Repeatable, Avoid: request.Avoid[:]})
 	switch {
 	case err == nil && c.expired():

@@ -6,6 +6,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/identity"
+	"github.com/causeway-mesh/causeway/federation/table"
 	"github.com/causeway-mesh/causeway/gateway/internal/transit"
 	"github.com/causeway-mesh/causeway/gateway/telemetry"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
@@ -14,70 +15,72 @@ import (
 // Serve answers a stream that a peer opens on a tunnel of either direction; id is
 // whom the tunnel's certificate names.
 func (g *Ingress) Serve(ctx context.Context, in *tunnel.Incoming, id identity.ID) {
-	if rest := g.admitStream(ctx, in, id); rest != nil {
+	c, rest, reason := g.admitStream(ctx, in, id)
+	if rest != nil {
 		rest()
 	}
+	if c != nil {
+		g.end(c)
+	}
+	if reason == allowed {
+		return
+	}
+	if reason != tunnel.Dedicated { // the peer comes again at once
+		g.deps.Recorder.Refused(reason.String())
+	}
+	_ = in.Nack(reason)
 }
 
-// admitStream answers OPEN, and returns what is left to do for a stream that is taken. It
+// admitStream returns the call if that has begun, and either what is left to do for it or the reason to refuse it. It
 // has returned before the long life of the stream begins, whose stack stays small so.
-func (g *Ingress) admitStream(ctx context.Context, in *tunnel.Incoming, id identity.ID) (rest func()) {
-	nack := func(r tunnel.Reason) {
-		g.deps.Recorder.Refused(r.String())
-		_ = in.Nack(r)
-	}
+func (g *Ingress) admitStream(ctx context.Context, in *tunnel.Incoming, id identity.ID) (c *call, rest func(), reason tunnel.Reason) {
 	if target, ok := transit.Target(in.Request.Port); ok {
-		if reason := g.serveTransit(ctx, in, id, target); reason != allowed {
-			nack(reason)
-		}
-		return nil
+		return nil, nil, g.serveTransit(ctx, in, id, target)
 	}
-	c := call{id: id, via: in.Tunnel().Via(), port: in.Request.Port, pod: in.Request.Pod, client: in.Request.Client, gone: in.Done(), expired: in.Expired, budget: in.Request.Budget}
-	c.caller = in.WatchCaller(g.onCaller)
-	served, reason := g.begin(c)
-	if reason != allowed {
-		nack(reason)
-		return nil
+	c = &call{in: in, pod: in.Request.Pod, client: in.Request.Client, gone: in.Done(), budget: in.Request.Budget}
+	c.Port, c.Via, c.Stream, c.Caller = in.Request.Port, in.Tunnel().Via(), in.Stream, in.WatchCaller(g.onCaller)
+	served, reason := g.begin(c, id)
+	switch {
+	case reason != allowed:
+		return nil, nil, reason
+	case c.Port.Protocol == federation.UDP:
+		rest, reason = g.admitFlow(ctx, in, c, served)
+	case in.Request.HTTP.Version != 0:
+		reason = g.serveRequest(ctx, in, c, served)
+	default:
+		rest, reason = g.admitConnection(ctx, in, c, served)
 	}
-	if c.port.Protocol == federation.UDP {
-		return g.admitFlow(ctx, in, c, served)
-	}
-	if in.Request.HTTP.Version != 0 {
-		g.serveRequest(ctx, in, c, served)
-		g.end(c.port, c.id.Cluster)
-		return nil
-	}
+	return c, rest, reason
+}
+
+// admitConnection is the rest of admitStream for a TCP connection.
+func (g *Ingress) admitConnection(ctx context.Context, in *tunnel.Incoming, c *call, served table.Served) (rest func(), reason tunnel.Reason) {
 	began := time.Now()
 	endpoint, reason := g.reach(ctx, c, served)
 	if reason != allowed {
-		g.end(c.port, c.id.Cluster)
-		nack(reason)
-		return nil
+		return nil, reason
 	}
 	if err := in.Accept(); err != nil {
-		g.reaching.Give(c.port)
 		tunnel.Reset(endpoint)
-		g.end(c.port, c.id.Cluster)
-		return nil
+		return nil, allowed
 	}
-	rec := new(g.recordStream(in, c, time.Since(began)))
-	done := g.account(rec)
-	local := g.drilledConn(g.stamped(endpoint, &c, in.Stream, in.Verbatim()), endpoint, &c)
+	done := g.account(new(g.recordStream(in, c, time.Since(began))))
+	local := g.drilledConn(g.stamped(endpoint, c), endpoint, c)
 	// Thousands of idle calls wait here: what is on the stack meanwhile decides whether that can
 	// shrink to 4 KiB.
-	return func() { done(in.Relay(local)); g.end(rec.Service, rec.Cluster) }
+	return func() { done(in.Relay(local)) }, allowed
 }
 
 // record begins the account of a call that an endpoint has taken after connect.
-func (g *Ingress) record(c call, connect time.Duration) telemetry.Access {
+func (g *Ingress) record(c *call, connect time.Duration) telemetry.Access {
 	g.deps.Recorder.Began(telemetry.Ingress)
-	g.deps.Recorder.Ports().Take(c.port)
-	g.reaching.Give(c.port) // only now: it is never counted less than once
-	return telemetry.Access{Side: telemetry.Ingress, Service: c.port, Pod: c.pod, Cluster: c.id.Cluster, Client: c.client, Attempts: 1, Connect: connect, Outcome: "ok"}
+	g.deps.Recorder.Ports().Take(c.Port)
+	c.ticket.Reached() // only now: it is never counted less than once
+	return telemetry.Access{Side: telemetry.Ingress, Service: c.Port, Pod: c.pod, Cluster: c.Cluster, Client: c.client, Attempts: 1, Connect: connect, Outcome: "ok"}
 }
 
 // recordStream is record for a call that has come on a tunnel, whose gateway it names.
-func (g *Ingress) recordStream(in *tunnel.Incoming, c call, connect time.Duration) telemetry.Access {
+func (g *Ingress) recordStream(in *tunnel.Incoming, c *call, connect time.Duration) telemetry.Access {
 	rec := g.record(c, connect)
 	if h, ok := in.Tunnel().Peer(); ok {
 		rec.Gateway = h.Instance

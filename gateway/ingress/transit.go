@@ -5,6 +5,8 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/identity"
+	"github.com/causeway-mesh/causeway/gateway/internal/inflight"
+	"github.com/causeway-mesh/causeway/gateway/internal/rules"
 	"github.com/causeway-mesh/causeway/gateway/internal/tlsconn"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
 )
@@ -28,7 +30,12 @@ func (g *Ingress) serveTransit(ctx context.Context, in *tunnel.Incoming, id iden
 		return g.serveRelayed(ctx, in, id.Cluster)
 	}
 	defer g.serving.Done()
-	return g.relay.Serve(ctx, g.deps.Table(), in, id.Cluster)
+	grant := &inflight.Grant{Call: rules.Call{Way: rules.Transit, Cluster: id.Cluster}, Holder: inflight.RevokeFunc(in.Reset)}
+	if g.deps.Calls.Rules.Authorize(g.deps.Table(), &grant.Call) != nil || g.deps.Calls.Hold(grant) != nil {
+		return tunnel.NoTransit
+	}
+	defer grant.Release()
+	return g.relay.Serve(ctx, in, id.Cluster)
 }
 
 // serveRelayed authenticates the gateway at the far end of a stream from a relay, and serves its tunnel.

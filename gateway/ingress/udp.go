@@ -24,15 +24,11 @@ func newUDPFlows(g *Ingress) *udp.Table[*tunnel.Incoming] {
 	})
 }
 
-// admitFlow is the rest of admitStream for a UDP port; it calls g.end.
-func (g *Ingress) admitFlow(ctx context.Context, in *tunnel.Incoming, c call, served table.Served) (rest func()) {
+// admitFlow is the rest of admitStream for a UDP port.
+func (g *Ingress) admitFlow(ctx context.Context, in *tunnel.Incoming, c *call, served table.Served) (rest func(), reason tunnel.Reason) {
 	flow, pod, reason := g.openFlow(ctx, in, c, served)
 	if reason != allowed {
-		g.reaching.Give(c.port)
-		g.end(c.port, c.id.Cluster)
-		g.deps.Recorder.Refused(reason.String())
-		_ = in.Nack(reason)
-		return nil
+		return nil, reason
 	}
 	rec := g.recordStream(in, c, 0)
 	done := g.account(&rec)
@@ -41,12 +37,11 @@ func (g *Ingress) admitFlow(ctx context.Context, in *tunnel.Incoming, c call, se
 		pod.Close()
 		flow.End()
 		done(tunnel.Result{Sent: res.Sent, Received: res.Received, LocalFailed: errors.Is(err, udp.ErrRefused)}, err)
-		g.end(c.port, c.id.Cluster)
-	}
+	}, allowed
 }
 
-func (g *Ingress) openFlow(ctx context.Context, in *tunnel.Incoming, c call, served table.Served) (*udp.Flow, *udp.Pod, tunnel.Reason) {
-	metrics := g.deps.Recorder.UDP(telemetry.Ingress, c.port)
+func (g *Ingress) openFlow(ctx context.Context, in *tunnel.Incoming, c *call, served table.Served) (*udp.Flow, *udp.Pod, tunnel.Reason) {
+	metrics := g.deps.Recorder.UDP(telemetry.Ingress, c.Port)
 	pod, err := udp.Dial(g.deps.Pods, served, c.request(), g.deps.Room, metrics)
 	if admission.Scarce(err) {
 		g.udp.Evict()
@@ -54,9 +49,9 @@ func (g *Ingress) openFlow(ctx context.Context, in *tunnel.Incoming, c call, ser
 	}
 	if err != nil {
 		if c.pod == "" {
-			g.deps.Recorder.Ports().Outcome(c.port, true)
+			g.deps.Recorder.Ports().Outcome(c.Port, true)
 		}
-		g.deps.Log.Debug("no endpoint", "service", c.port.String(), "error", err)
+		g.deps.Log.Debug("no endpoint", "service", c.Port.String(), "error", err)
 		return nil, nil, tunnel.NoEndpoint
 	}
 	flow := g.udp.Open(ctx, in, metrics)
@@ -68,7 +63,7 @@ func (g *Ingress) openFlow(ctx context.Context, in *tunnel.Incoming, c call, ser
 }
 
 // carryFlow accepts a stream, and exchanges datagrams between it and a pod until either ends.
-func (g *Ingress) carryFlow(in *tunnel.Incoming, c call, flow *udp.Flow, pod *udp.Pod) (udp.Result, error) {
+func (g *Ingress) carryFlow(in *tunnel.Incoming, c *call, flow *udp.Flow, pod *udp.Pod) (udp.Result, error) {
 	if err := in.Accept(); err != nil {
 		return udp.Result{}, err
 	}
@@ -92,11 +87,10 @@ func (g *Ingress) carryFlow(in *tunnel.Incoming, c call, flow *udp.Flow, pod *ud
 			return err
 		},
 		Check: func() error {
-			if why := g.deps.Permits(c.port, c.id.Cluster); why != nil {
-				g.deps.Recorder.Forbidden(telemetry.Ingress, why)
-				return why
+			if err := g.deps.Calls.Check(&c.Grant); err != nil {
+				return err
 			}
-			return pod.Check(g.deps.Table().Served[c.port])
+			return pod.Check(g.deps.Table().Served[c.Port])
 		},
 	})
 }

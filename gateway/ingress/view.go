@@ -48,7 +48,7 @@ func (g *Ingress) Views() []View {
 
 // Load is what is in hand now.
 func (g *Ingress) Load() Load {
-	load := Load{Tunnels: g.tunnels.InUse(), Streams: g.streams.InUse()}
+	load := Load{Tunnels: g.tunnels.InUse(), Streams: g.limits.InUse()}
 	load.Handshakes, load.Waiting, load.Gossip = g.port.Load()
 	return load
 }

@@ -28,7 +28,9 @@ func decodeCaller(d *decoder) access.Caller {
 // PeerCluster is the cluster that the certificate at the other end names.
 func (s *Stream) PeerCluster() federation.ClusterName { return s.t.cfg.Peer }
 
-// Verbatim is a mark for the stream's acceptor, which sets it when the bytes reach a pod unread.
+// Verbatim is a mark for the stream's acceptor.
+//
+// Deprecated: the gateway no longer sets it.
 func (s *Stream) Verbatim() *atomic.Bool { return &s.verbatim }
 
 // Caller is the client's identity, as the stream's opener has last stated it.

@@ -1,13 +1,13 @@
-// Package inflight keeps the connections, UDP flows and HTTP requests of local clients under review while they last.
+// Package inflight keeps connections, UDP flows and HTTP requests under review while they last.
 //
-//   - Grants ends a call that has lost its access.
+//   - Registry has every open call, and ends those that the rules no longer allow.
 //   - Placements ends a connection whose cluster new ones have long been avoiding, or whose pod has died.
 //   - Detours ends a displaced or relayed connection once it could go the direct way again.
 //   - Shaper shares the bandwidth to each cluster.
 //
-// It leaves the times of the other reviews to gateway/egress. Calls are added and removed from any goroutine.
+// It leaves the times of the reviews to gateway/egress and gateway/internal/sweep. Calls are added and removed from any goroutine.
 //
 // Invariants:
-//  1. A table either refuses a call in Grants.Hold, or finds it in its review.
+//  1. A change of the rules either refuses a call in Registry.Hold, or finds it in its Sweep.
 //  2. A call may be told to end after it has been removed.
 package inflight

@@ -39,14 +39,16 @@ func (sh *shard[T]) add(item *T) {
 	sh.items[item] = struct{}{}
 }
 
-// remove takes the lock. sh is nil for an item that was never added.
-func (sh *shard[T]) remove(item *T) {
+// remove takes the lock, and says whether the item was there. sh is nil for an item that was never added.
+func (sh *shard[T]) remove(item *T) bool {
 	if sh == nil {
-		return
+		return false
 	}
 	sh.mu.Lock()
 	defer sh.mu.Unlock()
+	before := len(sh.items)
 	delete(sh.items, item)
+	return len(sh.items) < before
 }
 
 // Ping returns unless the lock of a shard is stuck.

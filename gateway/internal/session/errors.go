@@ -92,20 +92,31 @@ func revokedError(cause error) *httpproxy.Error {
 	if upstream.Denied(cause) {
 		return deniedError(maybeSeen)
 	}
+	if fenced(cause) {
+		return &httpproxy.Error{Status: http.StatusServiceUnavailable, Type: "destination_unavailable", Detail: byFence + "; " + maybeSeen}
+	}
 	return &httpproxy.Error{Status: http.StatusServiceUnavailable, Type: "http_request_denied", Detail: byResidency + "; " + maybeSeen}
 }
 
-const byResidency = "a residency rule forbids the clusters that export the service"
+const (
+	byResidency = "a residency rule forbids the clusters that export the service"
+	byFence     = "the service's active cluster is closed: a promotion is under way, or it has no lease"
+)
+
+func fenced(err error) bool {
+	why, forbidden := errors.AsType[*table.Forbidden](err)
+	return forbidden && (why.Rule == table.RuleActive || why.Rule == table.RuleLease)
+}
 
 // unavailable says why no pod has taken a request: as a proxy error type, and in words.
 func unavailable(route *table.Route, err error) (kind, why string) {
 	reason := upstream.NackReason(err)
-	rule, forbidden := errors.AsType[*table.Forbidden](err)
+	_, forbidden := errors.AsType[*table.Forbidden](err)
 	switch {
 	case errors.Is(err, upstream.ErrNoRoute):
 		return "destination_not_found", "the service is no longer imported"
-	case route.Fence.On && (route.Fence.Active == "" || reason == tunnel.Refused || forbidden && (rule.Rule == table.RuleActive || rule.Rule == table.RuleLease)):
-		return "destination_unavailable", "the service's active cluster is closed: a promotion is under way, or it has no lease"
+	case route.Fence.On && (route.Fence.Active == "" || reason == tunnel.Refused || fenced(err)):
+		return "destination_unavailable", byFence
 	case forbidden, errors.Is(err, upstream.ErrEmptyRoute) && len(route.Forbidden) > 0:
 		return "http_request_denied", byResidency
 	case reason == tunnel.Refused:

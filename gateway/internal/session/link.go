@@ -11,6 +11,7 @@ import (
 	"github.com/causeway-mesh/causeway/gateway/balance"
 	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy"
 	"github.com/causeway-mesh/causeway/gateway/internal/inflight"
+	"github.com/causeway-mesh/causeway/gateway/internal/rules"
 	"github.com/causeway-mesh/causeway/gateway/internal/upstream"
 	"github.com/causeway-mesh/causeway/gateway/resilience"
 )
@@ -64,6 +65,13 @@ func (b *backend) connect(search *upstream.Search, cand balance.Candidate, times
 	placement := &inflight.Placement{Port: b.port, Cluster: cand.Cluster, Conn: l, CloseIfUnused: l.closeIfUnused, Dead: up.DeadCheck()}
 	srv.deps.Placements.Add(placement)
 	context.AfterFunc(life, placement.Remove) // the link may have ended already
+	if up.Stream != nil {                     // its requests have their own grants; this one ends it when it is idle
+		grant := &inflight.Grant{Call: rules.Call{Port: b.port, Cluster: cand.Cluster, Via: cand.Via}, Holder: inflight.RevokeFunc(up.Stream.Reset)}
+		if err := srv.deps.Calls.Hold(grant); err != nil {
+			up.Stream.Reset(err)
+		}
+		context.AfterFunc(life, grant.Release)
+	}
 	return l, nil
 }
 

@@ -116,8 +116,9 @@ func (r *request) Offer(ctx context.Context, round *forward.Round) {
 
 // Send implements forward.Targets.
 func (r *request) Send(ctx context.Context, cand balance.Candidate, a forward.Attempt) (*forward.Try, error) {
-	if err := r.search.Permitted(cand); err != nil { // a link may be older than the rule
-		return nil, err
+	refusal := r.search.Authorize(cand)
+	if refusal != nil && !upstream.Denied(refusal) { // a forbidden cluster uses up no retry
+		return nil, refusal
 	}
 	if r.open != r.retried {
 		r.retried, r.search.FailedAt = r.open, a.FailedAt
@@ -126,9 +127,9 @@ func (r *request) Send(ctx context.Context, cand balance.Candidate, a forward.At
 		r.search.Reached(cand.Cluster)
 	}
 	r.search.TraceAttempt(cand)
-	if err := r.search.Authorize(cand); err != nil {
-		r.traceRefusal(err)
-		return nil, err
+	if refusal != nil {
+		r.traceRefusal(refusal)
+		return nil, refusal
 	}
 	t, err := r.send(ctx, cand)
 	if err != nil {

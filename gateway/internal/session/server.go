@@ -35,7 +35,7 @@ type Config struct {
 type Deps struct {
 	Table      func() *table.Table
 	Connector  *upstream.Connector
-	Grants     *inflight.Grants
+	Calls      *inflight.Registry
 	Placements *inflight.Placements
 	Shaper     *inflight.Shaper
 	Paths      *tunnel.Set

@@ -3,9 +3,11 @@ package session
 import (
 	"cmp"
 	"context"
+	"errors"
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation/degraded"
+	"github.com/causeway-mesh/causeway/federation/table"
 	"github.com/causeway-mesh/causeway/gateway/balance"
 	"github.com/causeway-mesh/causeway/gateway/internal/forward"
 	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy"
@@ -37,6 +39,7 @@ func (r *request) newTry(cand balance.Candidate, up upstream.Conn) *try {
 		t = new(try)
 	}
 	t.r, t.up, t.Cluster, t.Stream = r, up, cand.Cluster, up.Stream
+	t.grant = inflight.Grant{Call: r.search.Call(cand), Client: r.b.s.client.Addr(), Stream: t.Stream, Holder: t}
 	return t
 }
 
@@ -70,9 +73,10 @@ func (r *request) backendTimeout() time.Duration {
 // caller header if the service asks for it.
 func (t *try) hold() error {
 	b, caller := t.r.b, t.r.search.Caller
-	t.grant = inflight.Grant{To: upstream.Destination{Port: b.port}, Client: b.s.client.Addr(), Stream: t.Stream, Call: t, Caller: caller,
-		Parent: t.r.search.Parent, Cluster: t.Cluster, Via: t.up.Via}
-	switch tbl, err := b.s.srv.deps.Grants.Hold(&t.grant); {
+	err := b.s.srv.deps.Calls.Hold(&t.grant)
+	switch tbl := b.s.srv.deps.Table(); {
+	case t.clusterForbidden(err):
+		t.Stream.Reset(err) // the request may have gone with OPEN, so it fails as one that was sent
 	case err != nil:
 		return err
 	case t.Stream == nil && tbl.Access[b.port.Service].CallerHeader():
@@ -152,7 +156,19 @@ func (t *try) Tell(o degraded.Outcome) {
 }
 
 // Revoke implements inflight.Revocable.
-func (t *try) Revoke(cause error) { t.r.req.Cancel(revokedError(cause)) }
+func (t *try) Revoke(cause error) {
+	if t.clusterForbidden(cause) {
+		t.Stream.Reset(cause) // a request that may be repeated goes on to another cluster
+		return
+	}
+	t.r.req.Cancel(revokedError(cause))
+}
+
+// clusterForbidden says whether err keeps the try's own port from another cluster.
+func (t *try) clusterForbidden(err error) bool {
+	why, forbidden := errors.AsType[*table.Forbidden](err)
+	return forbidden && t.Stream != nil && why.Port == t.grant.Port
+}
 
 // Quiet implements inflight.Evictable.
 func (t *try) Quiet() time.Duration { return t.r.b.s.quiet() }

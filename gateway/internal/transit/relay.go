@@ -7,7 +7,6 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/table"
 	"github.com/causeway-mesh/causeway/gateway/admission"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
 )
@@ -42,12 +41,10 @@ func NewRelay(paths *tunnel.Set, metrics prometheus.Registerer) *Relay {
 
 // Serve relays a stream that a gateway of the member from has opened, until it ends. It returns 0 then, or else
 // the reason with which the caller is to refuse the stream.
-func (r *Relay) Serve(ctx context.Context, t *table.Table, in *tunnel.Incoming, from federation.ClusterName) tunnel.Reason {
+func (r *Relay) Serve(ctx context.Context, in *tunnel.Incoming, from federation.ClusterName) tunnel.Reason {
 	to, _ := Target(in.Request.Port)
 	path := r.paths.Find(to, in.Request.Pod)
 	switch {
-	case !t.Transit:
-		return tunnel.NoTransit
 	case path == nil || to == from:
 		return tunnel.NotAMember
 	case !path.Works():

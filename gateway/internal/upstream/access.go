@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/table"
 	"github.com/causeway-mesh/causeway/gateway/balance"
+	"github.com/causeway-mesh/causeway/gateway/internal/rules"
 	"github.com/causeway-mesh/causeway/gateway/telemetry"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
 )
@@ -18,32 +18,29 @@ func (s *Search) Identify() {
 	}
 }
 
-// Permitted returns the *table.Forbidden that keeps the client from a candidate, and counts it; nil if there is none.
-func (s *Search) Permitted(cand balance.Candidate) error {
-	if why := s.forbidden(cand); why != nil {
-		s.Connector.deps.Recorder.Forbidden(telemetry.Egress, why)
-		return why
+// Call is the client's call to a candidate, as the rules see it.
+func (s *Search) Call(cand balance.Candidate) rules.Call {
+	c := rules.Call{Port: s.Route.Port, Parent: s.Parent, Cluster: cand.Cluster, Via: cand.Via, Caller: s.Caller}
+	if cand.Local {
+		c.Way = rules.Local
 	}
-	return nil
+	return c
 }
 
-func (s *Search) forbidden(cand balance.Candidate) *table.Forbidden {
-	if why := s.Connector.permits(s.Route.Port, cand); why != nil {
-		return why
+// Authorize returns why the rules keep the client from a candidate, and records that.
+func (s *Search) Authorize(cand balance.Candidate) error {
+	deps := &s.Connector.deps
+	t := deps.Table()
+	if t != s.Table {
+		if _, served := t.Served[s.Route.Port]; !served {
+			t = s.Table // the search may still use its endpoints
+		}
 	}
-	return s.Connector.ParentForbids(s.Parent, cand.Cluster, cand.Via)
-}
-
-// ParentForbids returns the residency of a route's parent that keeps its bytes from a cluster, or from the relay via.
-// parent and via may be zero.
-func (c *Connector) ParentForbids(parent federation.ServicePort, cluster, via federation.ClusterName) *table.Forbidden {
-	if parent.Port == 0 {
-		return nil
+	err := deps.Rules.Authorize(t, new(s.Call(cand)))
+	if Denied(err) {
+		s.Record.Cluster, s.Record.Gateway = cand.Cluster, ""
 	}
-	if why := c.deps.PermitsParent(parent, cluster); why != nil || via == "" {
-		return why
-	}
-	return c.deps.PermitsParent(parent, via)
+	return err
 }
 
 // CountForbidden counts and logs the clusters that a residency has kept from a search that has ended with err.
@@ -54,7 +51,7 @@ func (s *Search) CountForbidden(err error) {
 	}
 	deps := &s.Connector.deps
 	for _, c := range s.Route.Forbidden {
-		why := deps.Permits(s.Route.Port, c)
+		why := deps.Rules.Forbids(&rules.Call{Port: s.Route.Port, Cluster: c})
 		if why == nil {
 			continue // the rules have just changed
 		}
@@ -63,25 +60,6 @@ func (s *Search) CountForbidden(err error) {
 			return // this cluster may not call any
 		}
 	}
-}
-
-// Authorize applies this cluster's access rules to a candidate in this cluster. A peer applies its own.
-func (s *Search) Authorize(cand balance.Candidate) error {
-	if !cand.Local {
-		return nil
-	}
-	deps := &s.Connector.deps
-	t := deps.Table()
-	if t != s.Table {
-		if _, served := t.Served[s.Route.Port]; !served {
-			t = s.Table // the search may still use its endpoints
-		}
-	}
-	if deps.Recorder.Refusals().Admit(telemetry.Egress, t, s.Route.Port, t.Self, s.Caller) {
-		return nil
-	}
-	s.Record.Cluster, s.Record.Gateway = cand.Cluster, ""
-	return tunnel.ErrDenied
 }
 
 // denials tells a client that no cluster allows from one that an allowing cluster has failed.

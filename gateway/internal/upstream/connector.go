@@ -17,6 +17,7 @@ import (
 	"github.com/causeway-mesh/causeway/gateway/balance"
 	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy"
 	"github.com/causeway-mesh/causeway/gateway/internal/podwatch"
+	"github.com/causeway-mesh/causeway/gateway/internal/rules"
 	"github.com/causeway-mesh/causeway/gateway/resilience"
 	"github.com/causeway-mesh/causeway/gateway/telemetry"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
@@ -33,14 +34,14 @@ type Config struct {
 
 // Deps are what a Connector works with. egress.Deps describes those that it has too.
 type Deps struct {
-	Table                                func() *table.Table
-	Permits, PermitsRelay, PermitsParent func(federation.ServicePort, federation.ClusterName) *table.Forbidden
-	Paths                                *tunnel.Set
-	Opening                              func(ctx context.Context, c federation.ClusterName, gateway string, service federation.ServiceName, timeout time.Duration) error
-	Recorder                             *telemetry.Recorder
-	Room                                 *admission.Room
-	Pods                                 *podwatch.Watch
-	PlanRelays                           func()
+	Table      func() *table.Table
+	Rules      *rules.Rules
+	Paths      *tunnel.Set
+	Opening    func(ctx context.Context, c federation.ClusterName, gateway string, service federation.ServiceName, timeout time.Duration) error
+	Recorder   *telemetry.Recorder
+	Room       *admission.Room
+	Pods       *podwatch.Watch
+	PlanRelays func()
 	// Caller identifies the pod that has an address. It does not wait.
 	Caller func(netip.Addr) (access.Caller, bool)
 	// Targets holds the circuit breakers and retry budgets.

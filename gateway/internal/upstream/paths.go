@@ -4,6 +4,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/table"
 	"github.com/causeway-mesh/causeway/gateway/balance"
+	"github.com/causeway-mesh/causeway/gateway/internal/rules"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
 )
 
@@ -25,19 +26,11 @@ func pathState(v tunnel.View) balance.Path {
 // relayed are the paths to a cluster through the relays that a port's residencies allow.
 func (c *Connector) relayed(port federation.ServicePort, cluster federation.ClusterName) (out []balance.RelayedPath) {
 	for _, v := range c.deps.Paths.Relayed(cluster) {
-		if c.deps.PermitsRelay != nil && c.deps.PermitsRelay(port, v.Via) == nil {
+		if c.deps.Rules.Forbids(&rules.Call{Port: port, Cluster: cluster, Via: v.Via}) == nil {
 			p := balance.RelayedPath{Gateway: federation.GatewayAddress{Instance: v.Instance, Address: v.Address}, Via: v.Via, Path: pathState(v)}
 			p.Quality.RTT = v.RTT
 			out = append(out, p)
 		}
 	}
 	return out
-}
-
-// permits says whether a residency or a fence keeps a port's bytes from a candidate, or from its relay.
-func (c *Connector) permits(port federation.ServicePort, cand balance.Candidate) *table.Forbidden {
-	if why := c.deps.Permits(port, cand.Cluster); why != nil || cand.Via == "" {
-		return why
-	}
-	return c.deps.PermitsRelay(port, cand.Via)
 }

@@ -17,9 +17,7 @@ func (s *Search) Dial(ctx context.Context, cluster federation.ClusterName) (Conn
 		if cand.Cluster != cluster {
 			continue
 		}
-		if err := s.Permitted(cand); err != nil {
-			return Conn{}, err
-		}
+
 		if err := s.Authorize(cand); err != nil {
 			return Conn{}, err
 		}

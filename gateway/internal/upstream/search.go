@@ -141,13 +141,10 @@ func (s *Search) round(ctx context.Context, times time.Duration) (up Conn, late 
 	return Conn{}, late, s.Exhausted(last)
 }
 
-// Attempt tries one candidate, if residency, fence, circuit breaker and retry budget allow that.
+// Attempt tries a candidate that has passed Authorize, if circuit breaker and retry budget allow that.
 // times multiplies the timeout for its answer.
 func (s *Search) Attempt(ctx context.Context, cand balance.Candidate, times time.Duration) (Conn, error) {
 	c := s.Connector
-	if err := s.Permitted(cand); err != nil {
-		return Conn{}, err
-	}
 	a, err := s.target(cand.Cluster).BeginCall(s.CallAt(cand.Cluster))
 	if err != nil {
 		c.CountAttempt(cand, err)

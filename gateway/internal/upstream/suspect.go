@@ -42,7 +42,7 @@ func (m *movableSearch) Elsewhere() bool {
 	in := s.input()
 	in.Takes = nil // asking would use up a held target's trial
 	for cand := range balance.Candidates(in) {
-		if s.forbidden(cand) == nil {
+		if s.Connector.deps.Rules.Forbids(new(s.Call(cand))) == nil {
 			return !cand.LastResort && !s.Connector.suspect(cand)
 		}
 	}

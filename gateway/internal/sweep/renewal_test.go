@@ -1,4 +1,4 @@
-package gateway
+package sweep
 
 import (
 	"crypto/tls"

@@ -1,8 +1,9 @@
-package gateway
+package sweep
 
 import (
 	"crypto/tls"
 	"crypto/x509"
+	"time"
 
 	"github.com/causeway-mesh/causeway/federation/identity"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
@@ -25,7 +26,7 @@ func (r *reviewer) renewed(chain []*x509.Certificate) bool {
 }
 
 // proven are those whom any tunnel proves as of now.
-func (g *Gateway) proven(identify func(tls.ConnectionState) (identity.ID, error)) map[identity.ID]bool {
+func (s *Sweeper) proven(identify func(tls.ConnectionState) (identity.ID, error)) map[identity.ID]bool {
 	ids, seen := map[identity.ID]bool{}, map[string]bool{}
 	look := func(t *tunnel.Tunnel) error {
 		conn, ok := t.Conn().(*tls.Conn)
@@ -42,8 +43,7 @@ func (g *Gateway) proven(identify func(tls.ConnectionState) (identity.ID, error)
 		}
 		return nil
 	}
-	g.paths.Review(look)
-	g.ingress.Review(look)
+	s.each(look)
 	return ids
 }
 
@@ -53,15 +53,25 @@ func (g *Gateway) proven(identify func(tls.ConnectionState) (identity.ID, error)
 const wornAfter = 6
 
 // worn says whether a tunnel that we have dialled is old for either end's certificate.
-func (g *Gateway) worn(t *tunnel.Tunnel) bool {
+func (s *Sweeper) worn(t *tunnel.Tunnel) bool {
 	conn, ok := t.Conn().(*tls.Conn)
 	if !ok {
 		return false
 	}
 	leaf := conn.ConnectionState().PeerCertificates[0]
 	life := leaf.NotAfter.Sub(leaf.NotBefore)
-	if own, err := g.deps.Identity.Certificate(); err == nil {
+	if own, err := s.deps.Identity.Certificate(); err == nil {
 		life = min(life, own.Leaf.NotAfter.Sub(own.Leaf.NotBefore))
 	}
 	return t.Age() > life/wornAfter
+}
+
+// releaseCarriers has peers replace the relayed tunnels that keep a worn tunnel from the relay open: the peers cannot see that one.
+func (s *Sweeper) releaseCarriers() {
+	s.deps.Ingress.Review(func(t *tunnel.Tunnel) error {
+		if t.CarrierEnds() && (!t.ForHeartbeats() || s.rotation.mayMove(time.Now())) {
+			return tunnel.ErrOld
+		}
+		return nil
+	})
 }

@@ -1,7 +1,6 @@
-package gateway
+package sweep
 
 import (
-	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
@@ -14,55 +13,24 @@ import (
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
 )
 
-// reviewEvery bounds how long a tunnel outlives its peer's trust.
-const reviewEvery = 5 * time.Second
-
-// reviews looks at every tunnel again when trust changes, and at an interval for what
-// only time changes. A new table calls review by itself.
-func (g *Gateway) reviews(ctx context.Context) {
-	ticker := time.NewTicker(reviewEvery)
-	defer ticker.Stop()
-	for {
-		changed := g.deps.Identity.Changed()
-		ticker.Reset(g.review())
-		g.paths.Renew(g.worn)
-		g.recorder.Requests().Prune(g.Table())
-		g.moveOffRetiringKeys()
-		g.releaseCarriers()
-		var soon <-chan time.Time
-		if g.deps.Identity.AnyRetiring() {
-			soon = time.After(moveEvery)
-		}
-		select {
-		case <-ctx.Done():
-			return
-		case <-changed:
-		case <-soon:
-		case <-ticker.C:
-		}
-	}
-}
-
-// review ends the tunnels, of either direction, whose peer would be refused if it came
+// Tunnels ends the tunnels, of either direction, whose peer would be refused if it came
 // now: its certificate has expired or is no longer trusted, or its cluster is no member. It returns
 // when the next review is due: at the latest when the first of their certificates expires.
-func (g *Gateway) review() time.Duration {
+func (s *Sweeper) Tunnels() time.Duration {
 	now := time.Now()
 	r := reviewer{
-		identify: g.deps.Identity.Verify,
-		allowed:  identity.Members(g.cfg.Federation, identity.RoleGateway, g.peer),
+		identify: s.deps.Identity.Verify,
+		allowed:  identity.Members(s.deps.Federation, identity.RoleGateway, s.deps.Calls.Rules.Member),
 		verdicts: map[string]error{},
 		now:      now,
 		next:     now.Add(reviewEvery),
-		rested:   g.deps.Identity.VerifyRested,
+		rested:   s.deps.Identity.VerifyRested,
 	}
-	r.proven = sync.OnceValue(func() map[identity.ID]bool { return g.proven(r.identify) })
-	g.forbid()
-	g.withdraw()
-	closed := g.paths.Review(r.judge) + g.ingress.Review(r.judge) + g.ingress.ReviewPlain(r.judgePlain)
+	r.proven = sync.OnceValue(func() map[identity.ID]bool { return s.proven(r.identify) })
+	closed := s.each(r.judge) + s.deps.Ingress.ReviewPlain(r.judgePlain)
 	if closed > 0 {
-		g.deps.Log.Warn("tunnels of peers that are no longer trusted are closed", "tunnels", closed)
-		g.recorder.Revoked(closed)
+		s.deps.Log.Warn("tunnels of peers that are no longer trusted are closed", "tunnels", closed)
+		s.deps.Recorder.Revoked(closed)
 	}
 	return max(time.Until(r.next), 0) + time.Millisecond // a certificate is still valid at its NotAfter
 }
@@ -123,10 +91,4 @@ func (r *reviewer) verify(state tls.ConnectionState) error {
 		return err
 	}
 	return r.allowed(id)
-}
-
-// peer says whether the table in force has a cluster, of that trust domain.
-func (g *Gateway) peer(c federation.ClusterName, td federation.TrustDomain) bool {
-	p, ok := g.Table().Peers[c]
-	return ok && p.TrustDomain == td && c != g.cfg.Cluster
 }

@@ -1,4 +1,4 @@
-package gateway
+package peers
 
 import (
 	"github.com/causeway-mesh/causeway/federation"
@@ -6,23 +6,20 @@ import (
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
 )
 
-// heat tells the paths what traffic wants them for. A table and paths that change at the
-// same moment take turns, so that the last word is said with the last state in view.
-func (g *Gateway) heat() {
-	g.heating.Lock()
-	defer g.heating.Unlock()
-	states := g.paths.States()
-	for _, c := range g.paths.Degraded() {
+// heat tells the paths what traffic wants them for. The caller holds mu.
+func (p *Planner) heat() {
+	states := p.deps.Paths.States()
+	for _, c := range p.deps.Paths.Degraded() {
 		states[c] = table.PathDown // its traffic may go to the next tier, so the one behind that is spare
 	}
-	t := g.Table()
-	g.heated = heatOf(t, states)
+	t := p.deps.Table()
+	p.heated = heatOf(t, states)
 	for name, peer := range t.Peers {
 		if peer.Transit && len(t.Routes)+len(t.PodRoutes) > 0 { // traffic may have to pass there next
-			g.heated[name] = max(g.heated[name], tunnel.Spare)
+			p.heated[name] = max(p.heated[name], tunnel.Spare)
 		}
 	}
-	g.paths.Heat(g.heated)
+	p.deps.Paths.Heat(p.heated)
 }
 
 // heatOf finds each route's clusters hot up to the first tier that can be reached: where

@@ -1,4 +1,4 @@
-package gateway
+package peers
 
 import (
 	"context"
@@ -71,37 +71,21 @@ func callingClusters(callers []ingress.Caller) []federation.ClusterName {
 	return slices.Compact(out)
 }
 
-// awaitPeers ends the wait of Available. It is never taken up again: peers that fail later make no pod unready.
-func (g *Gateway) awaitPeers(ctx context.Context) {
-	select {
-	case <-ctx.Done():
-		return
-	case <-g.tabled:
-	}
-	began := g.now()
-	wait := peerWait{deadline: began + g.cfg.PeerWait, quiet: began}
+// AwaitCallers waits, for limit at most, until peers reach this gateway. It returns false if ctx ends first.
+func (p *Planner) AwaitCallers(ctx context.Context, limit time.Duration) bool {
+	began := p.deps.Now()
+	wait := peerWait{deadline: began + limit, quiet: began}
 	ticker := time.NewTicker(peersPoll)
 	defer ticker.Stop()
 	for {
-		if why := wait.over(g.Table(), g.ingress.Callers(), g.now()); why != "" {
-			g.deps.Log.Info("the wait for peers has ended", "cause", why, "after", (g.now() - began).Round(time.Millisecond).String())
-			g.waited.Store(true)
-			return
+		if why := wait.over(p.deps.Table(), p.deps.Ingress.Callers(), p.deps.Now()); why != "" {
+			p.deps.Log.Info("the wait for peers has ended", "cause", why, "after", (p.deps.Now() - began).Round(time.Millisecond).String())
+			return true
 		}
 		select {
 		case <-ctx.Done():
-			return
+			return false
 		case <-ticker.C:
 		}
 	}
-}
-
-// Available is Ready, and that another replica may be stopped because peers reach this one; see
-// Config.PeerWait. It is the pod's readiness.
-func (g *Gateway) Available() (bool, string) {
-	ready, why := g.Ready()
-	if ready && g.cfg.PeerWait > 0 && !g.waited.Load() {
-		return false, "waiting up to " + g.cfg.PeerWait.String() + " for other clusters to connect to this gateway: does its load balancer forward to it yet?"
-	}
-	return ready, why
 }

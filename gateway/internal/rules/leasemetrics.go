@@ -1,4 +1,4 @@
-package gateway
+package rules
 
 import (
 	"github.com/prometheus/client_golang/prometheus"
@@ -8,12 +8,13 @@ import (
 
 // leaseMetrics has a series for each service whose active cluster this is, whether or not anybody calls it.
 type leaseMetrics struct {
-	gateway *Gateway
-	lapsed  *prometheus.Desc
+	rules  *Rules
+	lapsed *prometheus.Desc
 }
 
-func newLeaseMetrics(g *Gateway) leaseMetrics {
-	return leaseMetrics{g, prometheus.NewDesc("causeway_gateway_lease_lapsed_state",
+// LeaseMetrics shows the leases that have lapsed.
+func (r *Rules) LeaseMetrics() prometheus.Collector {
+	return leaseMetrics{r, prometheus.NewDesc("causeway_gateway_lease_lapsed_state",
 		"1 while this gateway refuses a service for lack of a lease, although its cluster is the active one.", []string{"service"}, nil)}
 }
 
@@ -23,12 +24,12 @@ func (m leaseMetrics) Describe(ch chan<- *prometheus.Desc) { ch <- m.lapsed }
 // Collect implements prometheus.Collector.
 func (m leaseMetrics) Collect(ch chan<- prometheus.Metric) {
 	lapsed := map[federation.ServiceName]float64{}
-	for port, served := range m.gateway.Table().Served {
+	for port, served := range m.rules.Table().Served {
 		if !served.Fence.On || served.Fence.Lease == 0 {
 			continue
 		}
 		value := lapsed[port.Service]
-		if m.gateway.serves(port) != nil {
+		if m.rules.serves(port) != nil {
 			value = 1
 		}
 		lapsed[port.Service] = value

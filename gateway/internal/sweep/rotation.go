@@ -1,4 +1,4 @@
-package gateway
+package sweep
 
 import (
 	"crypto/tls"
@@ -37,8 +37,8 @@ func (r *rotation) mayMove(now time.Time) bool {
 }
 
 // eachRetiring calls judge for the tunnels, of either direction, whose peer has shown a retiring key.
-func (g *Gateway) eachRetiring(judge func(*tunnel.Tunnel) error) {
-	if !g.deps.Identity.AnyRetiring() {
+func (s *Sweeper) eachRetiring(judge func(*tunnel.Tunnel) error) {
+	if !s.deps.Identity.AnyRetiring() {
 		return
 	}
 	retiring := map[string]bool{} // by leaf
@@ -49,7 +49,7 @@ func (g *Gateway) eachRetiring(judge func(*tunnel.Tunnel) error) {
 		}
 		is, known := retiring[string(chain[0].Raw)]
 		if !known {
-			is = g.deps.Identity.Retiring(chain)
+			is = s.deps.Identity.Retiring(chain)
 			retiring[string(chain[0].Raw)] = is
 		}
 		if !is {
@@ -57,8 +57,7 @@ func (g *Gateway) eachRetiring(judge func(*tunnel.Tunnel) error) {
 		}
 		return judge(t)
 	}
-	g.paths.Review(look)
-	g.ingress.Review(look)
+	s.each(look)
 }
 
 func peerChain(t *tunnel.Tunnel) []*x509.Certificate {
@@ -69,22 +68,22 @@ func peerChain(t *tunnel.Tunnel) []*x509.Certificate {
 }
 
 // moveOffRetiringKeys replaces those tunnels without harm to a stream.
-func (g *Gateway) moveOffRetiringKeys() {
-	g.eachRetiring(func(t *tunnel.Tunnel) error {
-		if t.ForHeartbeats() && !g.rotation.mayMove(time.Now()) {
+func (s *Sweeper) moveOffRetiringKeys() {
+	s.eachRetiring(func(t *tunnel.Tunnel) error {
+		if t.ForHeartbeats() && !s.rotation.mayMove(time.Now()) {
 			return nil
 		}
 		return errRetiring
 	})
 }
 
-// trustReport tells the operator what a rotation waits for.
-func (g *Gateway) trustReport(t *table.Table) table.TrustReport {
+// TrustReport tells the operator what a rotation waits for.
+func (s *Sweeper) TrustReport(t *table.Table) table.TrustReport {
 	r := table.TrustReport{Bundles: identity.Digest(t.Bundles)}
-	if own, err := g.deps.Identity.Certificate(); err == nil {
+	if own, err := s.deps.Identity.Certificate(); err == nil {
 		r.Key = string(identity.KeyOf(own.Leaf))
 	}
-	g.eachRetiring(func(*tunnel.Tunnel) error {
+	s.eachRetiring(func(*tunnel.Tunnel) error {
 		r.RetiringTunnels++
 		return nil
 	})
