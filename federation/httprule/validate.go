@@ -201,7 +201,7 @@ func validateChangeable(name string, request bool) error {
 		return fmt.Errorf("%s cannot be changed: it belongs to one connection, not to the message", name)
 	case "host":
 		if request {
-			return fmt.Errorf("%s cannot be changed as a header: use the hostname of URLRewrite", name)
+			return fmt.Errorf("%s can only be replaced: use set, or the hostname of URLRewrite", name)
 		}
 	}
 	return nil
@@ -229,12 +229,18 @@ func (r *Redirect) validate(m *Match) error {
 	if r.Scheme != "" && r.Scheme != "http" && r.Scheme != "https" {
 		return fmt.Errorf("the scheme %q is not supported: use http or https", r.Scheme)
 	}
-	return Rewrite{r.Host, r.Path}.validate(m)
-}
-
-func (r Rewrite) validate(m *Match) error {
 	if !consistsOf(r.Host, "-.") {
 		return fmt.Errorf("%q is not a host name: use letters, digits, hyphens and dots", r.Host)
+	}
+	return Rewrite{Path: r.Path}.validate(m)
+}
+
+// authority is the value of a Host header, or empty.
+var authority = regexp.MustCompile(`^(([\w.-]+|\[[0-9A-Fa-f:.]+\])(:\d{1,5})?)?$`)
+
+func (r Rewrite) validate(m *Match) error {
+	if !authority.MatchString(r.Host) {
+		return fmt.Errorf("%q is not a host name: use letters, digits, hyphens and dots, and at most a port after a colon", r.Host)
 	}
 	switch p := r.Path; {
 	case p == PathChange{}:

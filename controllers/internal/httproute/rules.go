@@ -153,14 +153,17 @@ func (t *translation) resolve(ref gatewayapi.BackendObjectReference, mirror bool
 // filters converts a list. invalid is set for an ExtensionRef, which Gateway API counts as an unresolved reference
 // and not as an invalid rule.
 func (t *translation) filters(declared []gatewayapi.HTTPRouteFilter) (out httprule.Filters, invalid string, err error) {
+	var host string // of the last filter that sets one
 	for i := range declared {
 		switch f := &declared[i]; {
 		case f.RequestHeaderModifier != nil:
 			out.RequestHeaders = headerChanges(f.RequestHeaderModifier)
+			host = cmp.Or(takeHost(&out.RequestHeaders), host)
 		case f.ResponseHeaderModifier != nil:
 			out.ResponseHeaders = headerChanges(f.ResponseHeaderModifier)
 		case f.URLRewrite != nil:
 			out.Rewrite = httprule.Rewrite{Host: string(ptr.Deref(f.URLRewrite.Hostname, "")), Path: pathChange(f.URLRewrite.Path)}
+			host = cmp.Or(out.Rewrite.Host, host)
 		case f.RequestRedirect != nil:
 			out.Redirect = redirect(f.RequestRedirect)
 		case f.RequestMirror != nil:
@@ -177,7 +180,19 @@ func (t *translation) filters(declared []gatewayapi.HTTPRouteFilter) (out httpru
 	if out.Redirect != nil && out.Rewrite != (httprule.Rewrite{}) {
 		return out, "", errIncompatible
 	}
+	if out.Redirect == nil { // else no request is sent on
+		out.Rewrite.Host = host
+	}
 	return out, invalid, nil
+}
+
+// takeHost removes the setting of Host from changes, and returns its value. As a rewrite it also sets HTTP/2's :authority.
+func takeHost(changes *httprule.HeaderChanges) (host string) {
+	if i := slices.IndexFunc(changes.Set, func(f httprule.Field) bool { return strings.EqualFold(f.Name, "Host") && f.Value != "" }); i >= 0 {
+		host = changes.Set[i].Value
+		changes.Set = slices.Concat(changes.Set[:i], changes.Set[i+1:])
+	}
+	return host
 }
 
 func headerChanges(f *gatewayapi.HTTPHeaderFilter) httprule.HeaderChanges {
