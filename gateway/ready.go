@@ -6,8 +6,11 @@ import (
 )
 
 // Ready says whether the gateway can carry traffic: it has a valid identity and a
-// table, and is not on its way out; and if not, in words, why.
+// table, and is neither stuck nor on its way out; and if not, in words, why.
 func (g *Gateway) Ready() (bool, string) {
+	if err := g.Alive(); err != nil {
+		return false, err.Error()
+	}
 	_, expires, _ := g.deps.Identity.Own()
 	switch {
 	case g.draining.Load():

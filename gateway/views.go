@@ -68,8 +68,9 @@ func (g *Gateway) Report() table.GatewayReport {
 	promised := func(p federation.ServicePort) time.Duration { return tbl.PortRoute(p).Promise }
 	r := table.GatewayReport{
 		Instance: g.cfg.Instance, Advertise: g.cfg.Advertise, Local: g.cfg.Local.String(), LocalIPs: g.cfg.localIPs(), RoutesPods: true, CarriesUDP: true, EnforcesAccess: true, Fences: true, PodFaults: true, DrillChecks: true, RoutesRequests: true,
-		Applied: tbl.Version, FailedPorts: g.egress.FailedPorts(), Draining: g.draining.Load(),
-		Uses: g.recorder.Ports().Uses(), Calls: g.recorder.Calls().Calls(promised), Drills: g.drills.Readings(),
+		Applied: tbl.Version, FailedPorts: g.egress.FailedPorts(),
+		Draining: g.draining.Load() || g.Alive() != nil, // the operator sends neither clients nor peers to one that is about to be restarted
+		Uses:     g.recorder.Ports().Uses(), Calls: g.recorder.Calls().Calls(promised), Drills: g.drills.Readings(),
 		Obstacles: g.drills.Obstacles(), Faults: g.drills.Statuses(), Requests: g.recorder.Requests().Recent(), Degraded: g.egress.Degraded(),
 	}
 	r.Trust, r.Checks, r.Unsettled = g.sweeper.TrustReport(tbl), g.pods.Checks(), tbl.Unsettled()

@@ -86,6 +86,7 @@ type Egress struct {
 	placements inflight.Placements
 	detours    inflight.Detours
 	shaper     inflight.Shaper
+	closer     inflight.Closer
 	// drained says that the gateway's zone is out of use, and accepted when the latest client came.
 	drained  atomic.Bool
 	accepted atomic.Int64
@@ -135,6 +136,7 @@ func New(cfg Config, deps Deps) (*Egress, error) {
 		metrics: newMetrics(deps.Metrics), pipes: make(pipes, maxPipes), clients: map[net.Conn]struct{}{}}
 	e.ports = &ports{e: e, udp: newUDPPorts(e), tcp: map[netip.AddrPort]listener{}}
 	e.placements.Drain = cfg.ConnectionDrain
+	e.closer = inflight.Closer{Drain: cfg.Drain, First: cfg.Drain / 3, Last: cfg.Drain * 2 / 3} // short connections end by themselves first
 	e.shaper.Limit, e.shaper.Paced = cfg.Bandwidth, e.metrics.paced
 	e.connector = upstream.New(
 		upstream.Config{ConnectBudget: cfg.ConnectBudget, AttemptMin: cfg.AttemptMin, AttemptSlack: cfg.AttemptSlack, AttemptMax: cfg.AttemptMax,
@@ -186,6 +188,9 @@ func (e *Egress) Run(ctx context.Context) error {
 	}
 	weighed := e.now()
 	life, cut := context.WithCancel(context.WithoutCancel(ctx))
+	var closing sync.WaitGroup
+	defer closing.Wait()
+	closing.Go(func() { e.closer.Run(life, func() bool { return ctx.Err() != nil }) })
 	defer cut()
 	defer e.workers.Close()
 	defer e.connector.Close()

@@ -2,6 +2,7 @@ package egress
 
 import (
 	"context"
+	"sync/atomic"
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
@@ -24,6 +25,8 @@ type passage struct {
 	unshape   func()      // ends the measuring of its bandwidth
 	grant     inflight.Grant
 	placement inflight.Placement
+	session   inflight.Session
+	spared    atomic.Bool      // it was closed at a quiet moment, which is no failure
 	detour    *inflight.Detour // nil if it has gone where the route sends it
 	answer    *answer.Watch    // nil if nobody wants to know
 }
@@ -71,6 +74,12 @@ func (p *passage) Evict() {
 	tunnel.Reset(p.client)
 }
 
+// peerStops says whether the peer's gateway or the relay's is stopping. A cluster that has no other one keeps its
+// clients for as long as it can.
+func (p *passage) peerStops() bool {
+	return p.up.Stream != nil && p.up.Stream.Leaving() && len(p.e.deps.Table().Peers[p.placement.Cluster].Gateways) > 0
+}
+
 // Revoke implements inflight.Revocable.
 func (p *passage) Revoke(cause error) {
 	if p.up.Stream != nil {
@@ -87,6 +96,8 @@ func (p *passage) begin() bool {
 	p.placement = inflight.Placement{Port: p.port, Cluster: p.rec.Cluster, Conn: p, Pinned: p.pod.Name != "", Dead: p.up.DeadCheck()}
 	p.e.placements.Add(&p.placement)
 	p.noteDetour()
+	p.session = inflight.Session{Conn: p.client, Doomed: p.peerStops, Close: func() { p.spared.Store(true); p.Evict() }}
+	p.e.closer.Add(&p.session)
 	p.unshape = p.e.shaper.Add(&inflight.Flow{Client: p.client, Target: p.target})
 	rest, gone := p.first.Data[p.up.EarlySent:], p.first.Err
 	p.first = nil
@@ -145,6 +156,7 @@ func (p *passage) end(res tunnel.Result, err error) {
 	p.stop()
 	p.placement.Remove()
 	p.detour.Remove()
+	p.session.Remove()
 	p.unshape()
 	p.grant.Release()
 	p.rec.Sent, p.rec.Received, p.rec.Err = p.rec.Sent+res.Sent, p.rec.Received+res.Received, err // HTTP may have come before
@@ -153,7 +165,7 @@ func (p *passage) end(res tunnel.Result, err error) {
 	if err != nil {
 		p.rec.Outcome = "reset"
 	}
-	if err != nil && !res.LocalFailed && !p.failed && p.ctx.Err() == nil && !upstream.Denied(err) {
+	if err != nil && !res.LocalFailed && !p.failed && !p.spared.Load() && p.ctx.Err() == nil && !upstream.Denied(err) {
 		p.e.deps.Recorder.Calls().Failed(p.port)
 	}
 	p.visit.end()

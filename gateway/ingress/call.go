@@ -21,7 +21,8 @@ import (
 // call is what a peer asks of an endpoint of ours, whatever way it came.
 type call struct {
 	inflight.Grant
-	ticket limits.Ticket
+	ticket  limits.Ticket
+	session *inflight.Session // nil unless it is a TCP connection that a pod has taken
 	// in is nil for a call without a tunnel, and plain is its connection.
 	in     *tunnel.Incoming
 	plain  net.Conn
@@ -63,6 +64,9 @@ func (g *Ingress) begin(c *call, id identity.ID) (served table.Served, reason tu
 
 // end gives back what begin has counted.
 func (g *Ingress) end(c *call) {
+	if c.session != nil {
+		c.session.Remove()
+	}
 	c.Release()
 	c.ticket.Release()
 	g.serving.Done()
@@ -133,6 +137,8 @@ func (g *Ingress) reach(ctx context.Context, c *call, served table.Served) (*soc
 			return nil, tunnel.NoEndpoint
 		}
 	}
+	c.session = &inflight.Session{Conn: endpoint, ToPod: true, Close: func() { c.Revoke(tunnel.ErrAborted) }}
+	g.closer.Add(c.session)
 	return endpoint, allowed
 }
 

@@ -83,6 +83,7 @@ type Ingress struct {
 	onCaller func(*tunnel.Stream) // reviewCaller, made once
 	tunnels  *admission.Limit[federation.ClusterName]
 	limits   *limits.Limits
+	closer   inflight.Closer
 
 	mu        sync.Mutex
 	leaving   bool // new beats are told that we are going
@@ -110,6 +111,8 @@ func New(cfg Config, deps Deps) (*Ingress, error) {
 		live:    map[*tunnel.Tunnel]identity.ID{},
 		plains:  map[*tls.Conn]*plainCall{},
 	}
+	// The caller's gateway comes first, because it sees a request before that has crossed the network.
+	g.closer = inflight.Closer{Drain: cfg.Drain, First: cfg.Drain * 2 / 3, Last: cfg.Drain * 5 / 6}
 	g.port = dispatch.New(dispatch.Config{
 		Federation: cfg.Federation, Cluster: cfg.Cluster, HelloTimeout: cfg.HelloTimeout, HandshakeTimeout: cfg.HandshakeTimeout,
 		MaxHandshakes: cfg.MaxHandshakes, MaxHandshakesPerSource: cfg.MaxHandshakesPerSource, HandshakeWork: cfg.HandshakeWork,
@@ -158,6 +161,7 @@ func (g *Ingress) Run(ctx context.Context, l net.Listener) error {
 		g.port.Admit(life, c)
 	}
 	late := time.After(g.cfg.Drain)
+	probes.Go(func() { g.closer.Run(life, func() bool { return true }) })
 	g.handOver()
 	g.drain(late, cut)
 	return nil

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/causeway-mesh/causeway/gateway/tunnel/internal/tcpinfo"
 	"github.com/causeway-mesh/causeway/gateway/tunnel/record" //nolint:staticcheck // for a deprecated method
 )
 
@@ -65,11 +66,14 @@ func Leaving(err error) bool {
 	return errors.Is(err, errDraining) || errors.As(err, &nack) && nack.Reason == Draining
 }
 
-// Leaving says whether the peer gateway is going: the stream's tunnel takes no other one, and this
+// Leaving says whether the peer gateway or its relay is going: the stream's tunnel takes no other one, and this
 // one lasts until the end of its drain at most. One that has lent the tunnel says no DRAIN on it: it
 // leaves the table.
 func (s *Stream) Leaving() bool {
 	if !s.t.cfg.Dialer && s.path != nil && s.path.isRetired() {
+		return true
+	}
+	if below, relayed := tcpinfo.Below(s.t.conn).(*Conn); relayed && below.s.Leaving() {
 		return true
 	}
 	s.t.mu.Lock()

@@ -13,6 +13,7 @@ import (
 type traffic struct {
 	received, sent uint64        // bytes since its beginning
 	quiet          time.Duration // since data last came or went
+	lastTurn       time.Duration // from one side's last data to the other's
 	undelivered    bool          // the peer has yet to acknowledge some data
 }
 
@@ -24,10 +25,21 @@ func trafficOf(c syscall.Conn) (u traffic, err error) {
 			return err
 		}
 		u = traffic{received: info.Bytes_received, sent: info.Bytes_acked, undelivered: info.Unacked+info.Notsent_bytes > 0,
-			quiet: time.Duration(min(info.Last_data_recv, info.Last_data_sent)) * time.Millisecond}
+			lastTurn: (time.Duration(info.Last_data_recv) - time.Duration(info.Last_data_sent)).Abs() * time.Millisecond,
+			quiet:    time.Duration(min(info.Last_data_recv, info.Last_data_sent)) * time.Millisecond}
 		return nil
 	})
 	return u, err
+}
+
+// hasUnread says whether received data waits in the kernel, as it does while the other end reads slowly.
+func hasUnread(c syscall.Conn) bool {
+	var n int
+	err := control(c, func(fd int) (err error) {
+		n, err = unix.IoctlGetInt(fd, unix.SIOCINQ)
+		return err
+	})
+	return err != nil || n > 0
 }
 
 // setPace bounds what a connection sends, in bytes per second; the kernel paces it by itself.

@@ -1,0 +1,144 @@
+package gateway_test
+
+import (
+	"bufio"
+	"errors"
+	"io"
+	rand "math/rand/v2"
+	"net"
+	"os"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/identity/identitytest"
+	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/gateway"
+)
+
+// statements counts those that a pod has got, and whose answer no client has.
+type statements struct{ unanswered atomic.Int32 }
+
+// serve answers each line after a time, "stream" again and again, and "never" not at all.
+func (s *statements) serve(c net.Conn) {
+	for in := bufio.NewScanner(c); in.Scan(); {
+		if in.Text() == "work" {
+			s.unanswered.Add(1)
+		}
+		for more := in.Text() != "never"; more; more = in.Text() == "stream" {
+			<-time.After(100 * time.Millisecond)
+			if _, err := io.WriteString(c, "done\n"); err != nil {
+				return
+			}
+		}
+	}
+}
+
+// work keeps a session busy for half of the time, and returns what has ended it.
+func (s *statements) work(c net.Conn) error {
+	for in := bufio.NewReader(c); ; <-time.After(rand.N(200 * time.Millisecond)) {
+		_, _ = io.WriteString(c, "work\n")
+		if _, err := in.ReadString('\n'); err != nil {
+			return err
+		}
+		s.unanswered.Add(-1)
+	}
+}
+
+// addRelayReplica starts a second gateway of the relay, to which the relayed path's heartbeats can move.
+func (w *ruledWorld) addRelayReplica(t *testing.T) {
+	t.Helper()
+	second := startWith(t, w.ca, "us-west", func(c *gateway.Config) { c.Instance = "gw-2" })
+	second.publish(t, func(x *table.Table) { *x = w.nodes["us-west"].table })
+	second.up(t, 2)
+	w.caller.publish(t, func(x *table.Table) {
+		p := x.Peers["us-west"]
+		p.Gateways = slices.Concat(p.Gateways, []federation.GatewayAddress{{Instance: "gw-2", Address: second.address}})
+		x.Peers["us-west"] = p
+	})
+	w.caller.up(t, 3)
+}
+
+func TestAStoppingGatewayClosesSessionsAtQuietMoments(t *testing.T) {
+	t.Parallel()
+	const drain, sessions = 9 * time.Second, 40
+	// Each case gives the drain of the caller's gateway, and of the one that stops. Only one of the two comes in time.
+	for name, c := range map[string]struct {
+		path            callPath
+		stops           federation.ClusterName
+		callers, others time.Duration
+	}{
+		"a local pod's":                 {local, "eu-west", drain, 0},
+		"the caller's":                  {dialled, "eu-west", drain, time.Hour},
+		"the exporter's, by the caller": {dialled, "us-east", drain, time.Hour},
+		"the exporter's, by itself":     {lent, "us-east", 0, 2 * drain},
+		"the relay's":                   {relayed, "us-west", drain, time.Hour},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			w := newRuledWorld(t, c.path, func(cfg *gateway.Config) {
+				if cfg.Drain = c.others; cfg.Cluster == "eu-west" {
+					cfg.Drain = c.callers
+				}
+			})
+			var load statements
+			w.exporter.serve(t, rawPod(t, load.serve))
+			var busy, pool sync.WaitGroup
+			var busyEnded atomic.Int32
+			t.Cleanup(busy.Wait)
+			for _, line := range []string{"never\n", "stream\n"} {
+				conn := holdFrom(t, "127.0.0.1", w.egress)
+				_, _ = io.WriteString(conn, line)
+				busy.Go(func() { _, _ = io.Copy(io.Discard, conn); busyEnded.Add(1) })
+			}
+			ends := make([]time.Time, sessions)
+			var outlived atomic.Int32 // sessions that the busy ones have outlived
+			for i := range ends {
+				conn := holdFrom(t, "127.0.0.1", w.egress)
+				pool.Go(func() {
+					if err := load.work(conn); errors.Is(err, os.ErrDeadlineExceeded) {
+						t.Error("a session has stayed open")
+					}
+					if ends[i] = time.Now(); busyEnded.Load() == 0 {
+						outlived.Add(1)
+					}
+				})
+			}
+			if c.path == relayed {
+				w.addRelayReplica(t)
+			}
+			w.nodes[c.stops].stop()
+			pool.Wait()
+			if n := load.unanswered.Load(); n > sessions/10 { // a statement can always begin at the very moment
+				t.Errorf("%d of %d sessions were cut in a statement; at a random moment half are", n, sessions)
+			}
+			if n := outlived.Load(); n < sessions*4/5 {
+				t.Errorf("a statement or a stream under way has outlived only %d of %d sessions", n, sessions)
+			}
+			if spread := slices.MaxFunc(ends, time.Time.Compare).Sub(slices.MinFunc(ends, time.Time.Compare)); spread < drain/20 {
+				t.Errorf("all sessions have ended within %s", spread)
+			}
+		})
+	}
+}
+
+func TestAStuckGatewayIsUnreadyAtOnce(t *testing.T) {
+	t.Parallel()
+	n := startWith(t, identitytest.NewCA(t, domain), "eu-west", gateway.HurryWatchdog)
+	n.publish(t, func(*table.Table) {})
+	want := func(stuck bool) {
+		await(t, "the watchdog's verdict", func() bool { return n.gw.Alive() != nil == stuck })
+		if ready, why := n.gw.Available(); ready == stuck || n.gw.Report().Draining != stuck {
+			t.Errorf("stuck is %t, but the gateway says %q, and reports Draining as %t", stuck, why, n.gw.Report().Draining)
+		}
+	}
+	func() {
+		n.gw.TableLock().Lock()
+		defer n.gw.TableLock().Unlock()
+		want(true)
+	}()
+	want(false)
+}
