@@ -19,6 +19,8 @@ func (g *Gateway) LeaseLapsed(service federation.ServiceName) bool {
 // beforeTable gives the parts what the first call under a new table needs.
 func (g *Gateway) beforeTable(was, t *table.Table) {
 	g.callers.Want(t.NeedsCallers())
+	g.pods.SetZone(t.Replicas[g.cfg.Instance].Zone)
+	g.egress.SetDrained(t.Replicas[g.cfg.Instance].Drained)
 	if was.Version.Epoch == 0 || !sameBundles(was, t) {
 		if err := g.deps.Identity.SetBundles(t.Bundles); err != nil {
 			g.deps.Log.Warn("the route table's trust bundles cannot be applied, keeping the previous ones", "error", err)
@@ -29,8 +31,6 @@ func (g *Gateway) beforeTable(was, t *table.Table) {
 // afterTable makes the parts follow a table that has come into force.
 func (g *Gateway) afterTable(was, t *table.Table) {
 	g.planner.Sync(was)
-	g.pods.SetZone(t.Replicas[g.cfg.Instance].Zone)
-	g.egress.SetDrained(t.Replicas[g.cfg.Instance].Drained)
 	g.egress.Sync()
 	g.pods.Check(t.Served, g.feed.Poke)
 	if !federation.SameMap(was.Peers, t.Peers) || !sameBundles(was, t) { // else no certificate needs verifying again

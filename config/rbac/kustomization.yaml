@@ -12,6 +12,7 @@ resources:
   - founding.yaml
   - role.yaml
   - readonly.yaml
+  - routes.yaml
   - uninstall.yaml
 labels:
   - pairs: {app.kubernetes.io/part-of: causeway}

@@ -33,7 +33,7 @@ func TestAHeaderFilterSetsTheHost(t *testing.T) {
 		}
 	}
 	for _, value := range []string{"a b", "a/b", "a@b", "a\r\nb: c", "a\n"} {
-		if rules, _ := compiled(parse(t, httpKind, "r", onOrders+"rules: [{filters: ["+set("Host", value)+"]}]")); !strings.Contains(rules[portOf("orders", 80)][0].Invalid, "not a host name") {
+		if rules, _ := compiled(parse(t, httpKind, "r", onOrders+"rules: [{filters: ["+set("Host", value)+"]}, {}]")); !strings.Contains(rules[portOf("orders", 80)][0].Invalid, "not a host name") {
 			t.Errorf("%q is taken for a host", value)
 		}
 	}
