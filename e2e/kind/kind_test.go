@@ -71,6 +71,8 @@ func TestCauseway(t *testing.T) {
 		{"AKilledGatewayCostsWhatWasOnIt", killGateways},
 		{"TheStoreIsSecuredBackedUpAndRestored", storeAdministration},
 		{"ABypassServesWhileCausewayIsStopped", bypass},
+		{"AReplacedServiceKeepsItsAddress", replacedService},
+		{"ARetiredExportIsNoFallback", retiredExport},
 		{"RequestsSurviveOperatorRollouts", rolloutOperators},
 		{"RequestsSurviveGatewayRollouts", rolloutGateways},
 		{"RequestsSurviveAnAPIServerRestart", restartAPIServer},
