@@ -17,6 +17,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation/identity/identitytest"
 	"github.com/causeway-mesh/causeway/federation/table"
 	"github.com/causeway-mesh/causeway/gateway"
+	"github.com/causeway-mesh/causeway/gateway/tunnel"
 )
 
 // statements counts those that a pod has got, and whose answer no client has.
@@ -48,18 +49,20 @@ func (s *statements) work(c net.Conn) error {
 	}
 }
 
-// addRelayReplica starts a second gateway of the relay, to which the relayed path's heartbeats can move.
-func (w *ruledWorld) addRelayReplica(t *testing.T) {
+// addReplica starts a second gateway of a cluster, to which the caller can move.
+func (w *ruledWorld) addReplica(t *testing.T, cluster federation.ClusterName) {
 	t.Helper()
-	second := startWith(t, w.ca, "us-west", func(c *gateway.Config) { c.Instance = "gw-2" })
-	second.publish(t, func(x *table.Table) { *x = w.nodes["us-west"].table })
-	second.up(t, 2)
+	second := startWith(t, w.ca, cluster, func(c *gateway.Config) { c.Instance = "gw-2" })
+	second.publish(t, func(x *table.Table) { *x = w.nodes[cluster].table })
+	await(t, "the replica's paths", second.gw.Settled)
 	w.caller.publish(t, func(x *table.Table) {
-		p := x.Peers["us-west"]
+		p := x.Peers[cluster]
 		p.Gateways = slices.Concat(p.Gateways, []federation.GatewayAddress{{Instance: "gw-2", Address: second.address}})
-		x.Peers["us-west"] = p
+		x.Peers[cluster] = p
 	})
-	w.caller.up(t, 3)
+	await(t, "the path to the replica", func() bool {
+		return slices.ContainsFunc(w.caller.gw.Paths(), func(v tunnel.View) bool { return v.Instance == "gw-2" && v.State == table.PathUp })
+	})
 }
 
 func TestAStoppingGatewayClosesSessionsAtQuietMoments(t *testing.T) {
@@ -107,8 +110,8 @@ func TestAStoppingGatewayClosesSessionsAtQuietMoments(t *testing.T) {
 					}
 				})
 			}
-			if c.path == relayed {
-				w.addRelayReplica(t)
+			if c.stops != w.caller.cluster && c.callers > 0 {
+				w.addReplica(t, c.stops)
 			}
 			w.nodes[c.stops].stop()
 			pool.Wait()

@@ -80,6 +80,11 @@ bench-policy: assets ## time until a policy is in force in 50 and 250 clusters
 bench-promote: assets build ## time without service in a planned promotion, and in one after the active cluster's loss; RUNS= (5)
 	@go test -tags bench -count=1 -v -timeout 30m ./e2e/mesh -run '^TestBenchPromote$$' -args -promotions $(or $(RUNS),5) | $(GOSSIP_LINES)
 
+.PHONY: bench-rollout
+bench-rollout: assets build ## a PostgreSQL pool's cut statements and aborted transactions while its gateways are replaced, compared with the previous release
+	@hack/debian.sh postgresql && hack/previous.sh --binaries
+	@go test -tags bench -count=1 -v -timeout 30m ./e2e/mesh -run '^TestBenchRollout$$' -args -previous-gateway "$(BIN)/previous/causeway-gateway" | $(GOSSIP_LINES)
+
 .PHONY: bench-transit
 bench-transit: assets build ## recovery and latency through a relay while a link is cut, and failed calls on the way back; RUNS= (5)
 	@go test -tags bench -count=1 -v -timeout 60m ./e2e/mesh -run '^TestBenchTransit$$' -args -cuts $(or $(RUNS),5) | $(GOSSIP_LINES)

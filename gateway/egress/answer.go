@@ -26,6 +26,8 @@ func (p *passage) watchAnswer() {
 func (p *passage) endAnswer(res tunnel.Result, err error) {
 	switch {
 	case p.answer == nil:
+	case p.spared.Load():
+		p.answer.End(degraded.Declined)
 	case err == nil || res.LocalFailed && p.ctx.Err() == nil:
 		p.answer.End(degraded.Abandoned)
 	case !res.LocalFailed && (p.up.Stream == nil || errors.Is(err, tunnel.ErrReset)):

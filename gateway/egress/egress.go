@@ -141,7 +141,7 @@ func New(cfg Config, deps Deps) (*Egress, error) {
 	e.connector = upstream.New(
 		upstream.Config{ConnectBudget: cfg.ConnectBudget, AttemptMin: cfg.AttemptMin, AttemptSlack: cfg.AttemptSlack, AttemptMax: cfg.AttemptMax,
 			FirstContact: cfg.FirstContact, EndpointTimeout: cfg.EndpointTimeout, SilenceTimeout: cfg.SilenceTimeout},
-		upstream.Deps{Table: deps.Table, Rules: deps.Calls.Rules, Paths: deps.Paths, Opening: deps.Opening,
+		upstream.Deps{Table: deps.Table, Rules: deps.Calls.Rules, HoldStream: deps.Calls.HoldStream, Paths: deps.Paths, Opening: deps.Opening,
 			Recorder: deps.Recorder, Room: deps.Room, Pods: deps.Pods, Caller: deps.Callers.Lookup, Targets: targets, PlanRelays: deps.PlanRelays})
 	e.sessions = session.New(
 		session.Config{ConnectBudget: cfg.ConnectBudget, AttemptSlack: cfg.AttemptSlack, ResponseTimeout: cfg.ResponseTimeout, HeaderTimeout: cfg.HeaderTimeout,

@@ -1,6 +1,7 @@
 package egress
 
 import (
+	"cmp"
 	"context"
 	"sync/atomic"
 	"time"
@@ -77,7 +78,7 @@ func (p *passage) Evict() {
 // peerStops says whether the peer's gateway or the relay's is stopping. A cluster that has no other one keeps its
 // clients for as long as it can.
 func (p *passage) peerStops() bool {
-	return p.up.Stream != nil && p.up.Stream.Leaving() && len(p.e.deps.Table().Peers[p.placement.Cluster].Gateways) > 0
+	return p.up.Stream != nil && p.up.Stream.Leaving() && p.e.connector.AnyAvailable(cmp.Or(p.up.Via, p.placement.Cluster))
 }
 
 // Revoke implements inflight.Revocable.

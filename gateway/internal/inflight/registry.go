@@ -85,6 +85,15 @@ func (r *Registry) Hold(g *Grant) error {
 	return r.Check(g)
 }
 
+// HoldStream is Hold for a stream of ours that no client's grant covers. The stream is reset when the rules refuse it.
+func (r *Registry) HoldStream(c rules.Call, s *tunnel.Stream) (release func()) {
+	g := &Grant{Call: c, Holder: RevokeFunc(s.Reset)}
+	if err := r.Hold(g); err != nil {
+		s.Reset(err)
+	}
+	return g.Release
+}
+
 // Check judges one call that has been held. After an error it is released, and the caller ends it.
 func (r *Registry) Check(g *Grant) error {
 	c, _ := g.current()

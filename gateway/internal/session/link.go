@@ -66,11 +66,7 @@ func (b *backend) connect(search *upstream.Search, cand balance.Candidate, times
 	srv.deps.Placements.Add(placement)
 	context.AfterFunc(life, placement.Remove) // the link may have ended already
 	if up.Stream != nil {                     // its requests have their own grants; this one ends it when it is idle
-		grant := &inflight.Grant{Call: rules.Call{Port: b.port, Cluster: cand.Cluster, Via: cand.Via}, Holder: inflight.RevokeFunc(up.Stream.Reset)}
-		if err := srv.deps.Calls.Hold(grant); err != nil {
-			up.Stream.Reset(err)
-		}
-		context.AfterFunc(life, grant.Release)
+		context.AfterFunc(life, srv.deps.Calls.HoldStream(rules.Call{Port: b.port, Cluster: cand.Cluster, Via: cand.Via}, up.Stream))
 	}
 	return l, nil
 }

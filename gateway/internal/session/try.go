@@ -75,8 +75,6 @@ func (t *try) hold() error {
 	b, caller := t.r.b, t.r.search.Caller
 	err := b.s.srv.deps.Calls.Hold(&t.grant)
 	switch tbl := b.s.srv.deps.Table(); {
-	case t.clusterForbidden(err):
-		t.Stream.Reset(err) // the request may have gone with OPEN, so it fails as one that was sent
 	case err != nil:
 		return err
 	case t.Stream == nil && tbl.Access[b.port.Service].CallerHeader():
@@ -157,17 +155,11 @@ func (t *try) Tell(o degraded.Outcome) {
 
 // Revoke implements inflight.Revocable.
 func (t *try) Revoke(cause error) {
-	if t.clusterForbidden(cause) {
+	if why, forbidden := errors.AsType[*table.Forbidden](cause); forbidden && t.Stream != nil && why.Port == t.grant.Port {
 		t.Stream.Reset(cause) // a request that may be repeated goes on to another cluster
 		return
 	}
 	t.r.req.Cancel(revokedError(cause))
-}
-
-// clusterForbidden says whether err keeps the try's own port from another cluster.
-func (t *try) clusterForbidden(err error) bool {
-	why, forbidden := errors.AsType[*table.Forbidden](err)
-	return forbidden && t.Stream != nil && why.Port == t.grant.Port
 }
 
 // Quiet implements inflight.Evictable.

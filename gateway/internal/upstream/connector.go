@@ -42,6 +42,8 @@ type Deps struct {
 	Room       *admission.Room
 	Pods       *podwatch.Watch
 	PlanRelays func()
+	// HoldStream keeps a stream under the rules until its release.
+	HoldStream func(rules.Call, *tunnel.Stream) (release func())
 	// Caller identifies the pod that has an address. It does not wait.
 	Caller func(netip.Addr) (access.Caller, bool)
 	// Targets holds the circuit breakers and retry budgets.

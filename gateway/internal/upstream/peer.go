@@ -29,9 +29,15 @@ func (s *Search) openPeer(ctx context.Context, cand balance.Candidate, times tim
 	if s.Route.Affinity && s.Route.Port.Protocol != federation.UDP { // the peer waits that long for the client's own pod
 		timeout += endpoint.AffinityTimeout
 	}
+	early := func() []byte {
+		if s.Early == nil || c.deps.Rules.Forbids(new(s.Call(cand))) != nil { // a rule may have come during the dial
+			return nil
+		}
+		return s.Early.sofar()
+	}
 	for {
 		stream, _, err := path.OpenEarly(ctx, tunnel.Open{Port: s.Route.Port, Budget: timeout, EarlyData: s.Early != nil || s.Ahead, Client: s.Client, Pod: s.Route.Pod,
-			HTTP: s.Request, Caller: s.Caller, SilenceTimeout: s.silenceTimeout(), Movable: s.movable(), Upload: s.Upload, Download: s.Download}, s.Early.sofar)
+			HTTP: s.Request, Caller: s.Caller, SilenceTimeout: s.silenceTimeout(), Movable: s.movable(), Upload: s.Upload, Download: s.Download}, early)
 		if err != nil {
 			return Conn{}, err
 		}
@@ -39,7 +45,9 @@ func (s *Search) openPeer(ctx context.Context, cand balance.Candidate, times tim
 		if s.Ahead {
 			return up, nil
 		}
+		release := c.deps.HoldStream(s.Call(cand), stream)
 		sent, err := up.answer(ctx, s.Early)
+		release()
 		if err == nil && !stream.Stay() {
 			err = tunnel.ErrSuspect
 		}
