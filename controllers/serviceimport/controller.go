@@ -88,7 +88,7 @@ func (c *Controller) Register(mgr ctrl.Manager) error {
 	if err := c.indexHeadless(mgr.GetFieldIndexer()); err != nil {
 		return err
 	}
-	if err := mgr.Add(manager.RunnableFunc(c.keepRouted)); err != nil {
+	if err := errors.Join(mgr.Add(manager.RunnableFunc(c.keepRouted)), mgr.Add(manager.RunnableFunc(c.keepReleasing))); err != nil {
 		return err
 	}
 	everywhere := false
@@ -204,9 +204,12 @@ func (c *Controller) ensure(ctx context.Context, view *engine.View, name federat
 // retryUnready is when an import that is not ready is looked at again: no watch tells of a raised quota or a freed port.
 const retryUnready = 10 * time.Second
 
-// remove deletes an import whose last export is gone; what it owns goes with it.
+// remove deletes an import whose last export is gone; what it owns goes with it, but for its addresses.
 func (c *Controller) remove(ctx context.Context, name federation.ServiceName, have *mcs.ServiceImport) error {
 	if have != nil && managed(have) && have.DeletionTimestamp.IsZero() {
+		if err := c.keepAddresses(ctx, name); err != nil { // the import has to go all the same
+			log.FromContext(ctx).Error(err, "keeping the address of a deleted import")
+		}
 		if err := c.client.Delete(ctx, have); client.IgnoreNotFound(err) != nil {
 			return err
 		}

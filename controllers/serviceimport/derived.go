@@ -104,6 +104,7 @@ func (c *Controller) writeService(ctx context.Context, i *mcs.ServiceImport, d d
 		metav1.SetMetaDataAnnotation(&want.ObjectMeta, key, value)
 	}
 	delete(want.Annotations, api.AnnotationPodAbsentSince)
+	delete(want.Labels, labelKeptSince)
 	want.Spec.Type, want.Spec.Selector, want.Spec.Ports = corev1.ServiceTypeClusterIP, nil, nil
 	for _, p := range d.ports {
 		want.Spec.Ports = append(want.Spec.Ports, corev1.ServicePort{

@@ -24,4 +24,6 @@
 //     for DNS have the MCS labels.
 //  6. UDP ports have slices of their own. These never name a connected gateway that does not
 //     carry UDP, even if that empties them, and nothing about UDP changes the slices for TCP.
+//  7. A deleted import's cluster IPs lead nowhere, and are its own again if it returns within
+//     addressRetention. No finalizer holds them.
 package serviceimport
