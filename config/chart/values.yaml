@@ -21,7 +21,7 @@ imagePullSecrets: []
 
 # Log level of all processes: debug, info, warn or error.
 logLevel: info
-# PriorityClass of operators, gateways, DNS servers and the store's member, for example system-cluster-critical. Empty: the chart creates the class `causeway`, which ranks above workloads and preempts none.
+# PriorityClass of operators, gateways, DNS servers and the store's member, for example system-cluster-critical. Empty: the chart creates the class `causeway-critical`, which ranks above workloads and preempts them if no node has capacity.
 priorityClassName: ""
 # User and groups of all pods. `Fixed`: 65532. `Assigned`: none is set, and the cluster must assign a user and an fsGroup. Empty: Assigned on OpenShift, else Fixed. See docs/reference/gitops.md.
 podUser: ""

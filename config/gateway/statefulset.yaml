@@ -42,7 +42,7 @@ spec:
         fsGroup: 65532
         seccompProfile:
           type: RuntimeDefault
-      priorityClassName: causeway
+      priorityClassName: causeway-critical
       affinity:
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:

@@ -269,7 +269,7 @@ func (c *cluster) corefile() string {
 func (c *cluster) left() (names []string) {
 	c.Helper()
 	for kind, version := range map[string]string{
-		"Namespace": "v1", "CustomResourceDefinition": "apiextensions.k8s.io/v1",
+		"Namespace": "v1", "PriorityClass": "scheduling.k8s.io/v1", "CustomResourceDefinition": "apiextensions.k8s.io/v1",
 		"ClusterRole": "rbac.authorization.k8s.io/v1", "ClusterRoleBinding": "rbac.authorization.k8s.io/v1",
 	} {
 		list := metav1.PartialObjectMetadataList{TypeMeta: metav1.TypeMeta{APIVersion: version, Kind: kind + "List"}}

@@ -9,6 +9,8 @@ import (
 	certmanager "github.com/cert-manager/cert-manager/pkg/apis/certmanager/v1"
 	coordinationv1 "k8s.io/api/coordination/v1"
 	corev1 "k8s.io/api/core/v1"
+	schedulingv1 "k8s.io/api/scheduling/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -73,6 +75,12 @@ func (c *Cluster) remove(ctx context.Context, o LeaveOptions, registered bool) e
 	}
 	if err := c.release.Uninstall(ctx); err != nil {
 		return err
+	}
+	// The release keeps this class for rollbacks. An account that may not delete it has installed with a class of its own.
+	err := c.kube.DeleteAllOf(ctx, &schedulingv1.PriorityClass{},
+		client.MatchingFields{"metadata.name": "causeway-critical"}, client.MatchingLabels{"app.kubernetes.io/part-of": "causeway"})
+	if err != nil && !apierrors.IsForbidden(err) {
+		return fmt.Errorf("deleting the PriorityClass: %w", err)
 	}
 	deleted, err := c.removeCRDs(ctx, o.Purge)
 	if err != nil {

@@ -56,7 +56,7 @@ securityContext:
 imagePullSecrets:
   {{- toYaml . | nindent 2 }}
 {{- end }}
-priorityClassName: {{ .root.Values.priorityClassName | default "causeway" }}
+priorityClassName: {{ .root.Values.priorityClassName | default "causeway-critical" }}
 {{- with $own.nodeSelector }}
 nodeSelector:
   {{- toYaml . | nindent 2 }}

@@ -5,7 +5,7 @@ kustomize.toolkit.fluxcd.io/prune: disabled
 {{- end }}
 
 {{/*
-Annotations of a CA's Certificate. With enableCertificateOwnerRef, cert-manager makes it the owner of the
+Annotations of an object that outlasts the release, such as a CA's Certificate. With enableCertificateOwnerRef, cert-manager makes that the owner of the
 Secret, so the key would be deleted with it. `causewayctl leave` deletes both.
 */}}
 {{- define "causeway.keep" -}}

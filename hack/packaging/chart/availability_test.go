@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
 	networkingv1 "k8s.io/api/networking/v1"
 	schedulingv1 "k8s.io/api/scheduling/v1"
 )
@@ -39,10 +40,16 @@ func TestEveryPodMayConnectUnderDefaultDeny(t *testing.T) {
 }
 
 func TestPodsRankAboveWorkloads(t *testing.T) {
-	if class := find[*schedulingv1.PriorityClass](t, rendered(t), "causeway"); class.Value != 1e9 || class.GlobalDefault {
-		t.Errorf("%+v", class)
+	// The API server refuses an upgrade that changes a class's value or policy.
+	for name, policy := range map[string]corev1.PreemptionPolicy{"causeway": corev1.PreemptNever, "causeway-critical": corev1.PreemptLowerPriority} {
+		if class := find[*schedulingv1.PriorityClass](t, rendered(t), name); class.Value != 1e9 || class.GlobalDefault || *class.PreemptionPolicy != policy {
+			t.Errorf("%+v", class)
+		}
 	}
-	for text, class := range map[string]string{``: "causeway", `priorityClassName: mine`: "mine"} {
+	if find[*schedulingv1.PriorityClass](t, rendered(t), "causeway-critical").Annotations["helm.sh/resource-policy"] != "keep" {
+		t.Error("a rollback would delete the class while pods have it")
+	}
+	for text, class := range map[string]string{``: "causeway-critical", `priorityClassName: mine`: "mine"} {
 		for name, pod := range templates(rendered(t, everyWorkload, text)) {
 			want := class
 			if pod.Labels["app.kubernetes.io/component"] == "hook" {

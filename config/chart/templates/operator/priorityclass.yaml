@@ -4,6 +4,20 @@
 apiVersion: scheduling.k8s.io/v1
 kind: PriorityClass
 metadata:
+  name: causeway-critical
+  labels:
+    {{- include "causeway.labels" . | nindent 4 }}
+  annotations:
+    # During a rollback, a StatefulSet replaces a lost pod from the revision that it leaves, and would stall without its class.
+    {{- include "causeway.keep" . | nindent 4 }}
+value: 1000000000
+preemptionPolicy: PreemptLowerPriority
+description: Causeway's pods are scheduled before workloads, and preempt those of the lowest priority if no node has capacity.
+---
+# The class of release 0.5.0, whose pods may have to be replaced during an upgrade.
+apiVersion: scheduling.k8s.io/v1
+kind: PriorityClass
+metadata:
   name: causeway
   labels:
     {{- include "causeway.labels" . | nindent 4 }}
