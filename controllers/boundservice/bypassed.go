@@ -12,7 +12,7 @@ const (
 	AnnotationBypass = api.GroupName + "/bypass"
 	// BypassEnding is the value of AnnotationBypass while `bypass --undo` waits for the gateways.
 	BypassEnding = "ending"
-	// AnnotationBorrowed is on a Service to which `bypass` has given a selector. Only that command reads its value.
+	// AnnotationBorrowed is on a Service to which `bypass` has given a selector. Borrow writes its value.
 	AnnotationBorrowed = api.GroupName + "/borrowed-selector"
 )
 

@@ -6,6 +6,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	mcs "sigs.k8s.io/mcs-api/pkg/apis/v1beta1"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
@@ -50,6 +51,14 @@ func Needs(i *mcs.ServiceImport, export *mcs.ServiceExport) (out []Need) {
 	if export != nil && export.Annotations[api.AnnotationProxyProtocol] == api.ProxyProtocolV2 {
 		out = append(out, NeedProxyProtocol)
 	}
+	for _, rule := range []string{api.AnnotationAllowedRegions, api.AnnotationDeniedRegions, api.AnnotationAllowedJurisdictions, api.AnnotationDeniedJurisdictions} {
+		if export != nil && metav1.HasAnnotation(export.ObjectMeta, rule) { // the record lacks it until the policy store has it
+			out = append(out, NeedResidency)
+		}
+	}
+	if notReadyBecause(export, api.ReasonVotersUnknown) { // a policy asks for a fence that is not in force yet
+		out = append(out, NeedFence)
+	}
 	slices.Sort(out)
 	return slices.Compact(out)
 }
@@ -61,6 +70,21 @@ func NoGateway(i *mcs.ServiceImport) bool {
 	}
 	ready := meta.FindStatusCondition(i.Status.Conditions, string(mcs.ServiceImportConditionReady))
 	return ready != nil && ready.Reason == string(mcs.ServiceImportReasonPending)
+}
+
+// ExportCounts says whether this cluster's export, which may be nil, offers its pods to callers. One that merely waits
+// for the operator or the policy store counts: either may be part of the outage.
+func ExportCounts(export *mcs.ServiceExport) bool {
+	return export != nil && export.DeletionTimestamp.IsZero() && !notReadyBecause(export, api.ReasonExporterNotAllowed) &&
+		!meta.IsStatusConditionFalse(export.Status.Conditions, string(mcs.ServiceExportConditionValid))
+}
+
+func notReadyBecause(export *mcs.ServiceExport, reason string) bool {
+	if export == nil {
+		return false
+	}
+	ready := meta.FindStatusCondition(export.Status.Conditions, string(mcs.ServiceExportConditionReady))
+	return ready != nil && ready.Reason == reason
 }
 
 // LocalSource names the Service that has this cluster's pods of an import; "" is none. export is this cluster's, and

@@ -11,10 +11,14 @@
 package boundservice
 
 import (
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
 	"maps"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	mcs "sigs.k8s.io/mcs-api/pkg/apis/v1beta1"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
@@ -26,6 +30,8 @@ const (
 	// AnnotationMoving is on a Service while `bind --always` or `unbind` moves its selector. The operator would
 	// otherwise take that selector for one that a sync has put back.
 	AnnotationMoving = api.GroupName + "/moving-selector"
+	// annotationCopied is on the Service with AnnotationPodsOf. It has the selectionDigest of the other Service at the last copy.
+	annotationCopied = api.GroupName + "/copied-selector"
 	// PodsSuffix ends the name of the Service with AnnotationPodsOf.
 	PodsSuffix = "-pods"
 )
@@ -69,9 +75,23 @@ func SelectsPods(service *corev1.Service) bool {
 
 // CopySelector makes pods select what service would without its guard, at the same ports.
 func CopySelector(pods, service *corev1.Service) {
+	metav1.SetMetaDataAnnotation(&pods.ObjectMeta, annotationCopied, selectionDigest(service))
 	pods.Spec.Selector, pods.Spec.Ports = Selector(service), slices.Clone(service.Spec.Ports)
 	pods.Spec.PublishNotReadyAddresses = service.Spec.PublishNotReadyAddresses
 	for i := range pods.Spec.Ports {
 		pods.Spec.Ports[i].NodePort = 0
 	}
+}
+
+// HasNewerSelector says whether a sync has given service a selector that pods is to follow. One that is borrowed, or
+// was copied before and is only left beside the guard, must not undo an edit of pods.
+func HasNewerSelector(service, pods *corev1.Service) bool {
+	leftOver := Guarded(service) && pods.Annotations[annotationCopied] == selectionDigest(service)
+	return Selector(service) != nil && !FollowsSource(service) && !leftOver
+}
+
+// selectionDigest changes with all that CopySelector copies.
+func selectionDigest(service *corev1.Service) string {
+	text, _ := json.Marshal([]any{Selector(service), service.Spec.Ports, service.Spec.PublishNotReadyAddresses}) // it cannot fail for these types
+	return fmt.Sprintf("%.8x", sha256.Sum256(text))
 }

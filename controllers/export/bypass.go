@@ -7,6 +7,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	mcs "sigs.k8s.io/mcs-api/pkg/apis/v1beta1"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/boundservice"
@@ -15,7 +16,7 @@ import (
 
 // bypasses are the Services that stand for an export and lead callers past the gateways, and so past its fence.
 type bypasses struct {
-	// bound are bound to its import, and sorted.
+	// bound are bound to its import, and sorted. The derived Service is among them while it has boundservice.AnnotationDirect.
 	bound []string
 	// unbound is the exported Service itself.
 	unbound bool
@@ -35,6 +36,9 @@ func (c *Controller) findBypasses(ctx context.Context, name federation.ServiceNa
 	}
 	for i := range services.Items {
 		s := &services.Items[i]
+		if view.Fences[name].IsSet() && connectedDirectly(s) == name.Name {
+			out.bound = append(out.bound, s.Name)
+		}
 		bound := s.Annotations[api.AnnotationImport] == name.Name
 		if !bound && s.Name != name.Name {
 			continue
@@ -53,4 +57,12 @@ func (c *Controller) findBypasses(ctx context.Context, name federation.ServiceNa
 	slices.Sort(out.bound)
 	out.bound = out.bound[:min(len(out.bound), federation.MaxBypasses)]
 	return out, nil
+}
+
+// connectedDirectly names the import of a derived Service that has boundservice.AnnotationDirect; "" for any other Service.
+func connectedDirectly(service client.Object) string {
+	if service.GetAnnotations()[boundservice.AnnotationDirect] == "" {
+		return ""
+	}
+	return service.GetLabels()[mcs.LabelServiceName]
 }

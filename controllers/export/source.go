@@ -1,6 +1,7 @@
 package export
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -31,7 +32,7 @@ func sourceOf(export client.Object) []string {
 // include that of the import to which it is bound, whose fence it may bypass.
 func (c *Controller) exportsOf(ctx context.Context, service client.Object) []reconcile.Request {
 	out := c.servedBy(ctx, client.ObjectKeyFromObject(service))
-	if name := service.GetAnnotations()[api.AnnotationImport]; name != "" {
+	if name := cmp.Or(service.GetAnnotations()[api.AnnotationImport], connectedDirectly(service)); name != "" {
 		out = append(out, reconcile.Request{NamespacedName: client.ObjectKey{Namespace: service.GetNamespace(), Name: name}})
 	}
 	return out

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/causeway-mesh/causeway/controllers/serviceimport"
+
 	"k8s.io/apimachinery/pkg/api/meta"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
@@ -18,7 +20,7 @@ func tellBypasses(view *engine.View, policy *api.RoutingPolicy) {
 	if !view.StoreSynced {
 		return
 	}
-	var bound, unbound []string
+	var bound, unbound, direct []string
 	for i := 0; policy.Spec.Active != nil && i < len(policy.Spec.TargetRefs); i++ {
 		target := federation.ServiceName{Namespace: policy.Namespace, Name: policy.Spec.TargetRefs[i].Name}
 		for _, x := range view.Exports[target] {
@@ -26,7 +28,11 @@ func tellBypasses(view *engine.View, policy *api.RoutingPolicy) {
 				continue
 			}
 			for _, name := range x.Properties.BoundBypasses {
-				bound = append(bound, fmt.Sprintf("%s in %s", name, x.Cluster))
+				if name == serviceimport.DerivedName(target) {
+					direct = append(direct, fmt.Sprintf("%s in %s", target.Name, x.Cluster))
+				} else {
+					bound = append(bound, fmt.Sprintf("%s in %s", name, x.Cluster))
+				}
 			}
 			if x.Properties.UnboundBypass {
 				unbound = append(unbound, fmt.Sprintf("%s in %s", target.Name, x.Cluster))
@@ -39,6 +45,12 @@ func tellBypasses(view *engine.View, policy *api.RoutingPolicy) {
 	}
 	if len(unbound) > 0 {
 		causes = append(causes, "not bound: "+firstFew(unbound))
+	}
+	if len(direct) > 0 {
+		if len(causes) == 0 {
+			reason = api.ReasonDirectConnections
+		}
+		causes = append(causes, "over connections that they may have kept from a fallback or a bypass: "+firstFew(direct))
 	}
 	if len(causes) == 0 {
 		meta.RemoveStatusCondition(&policy.Status.Conditions, api.ConditionCallersFenced)

@@ -3,6 +3,8 @@ package policy
 import (
 	"testing"
 
+	"github.com/causeway-mesh/causeway/controllers/serviceimport"
+
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -27,6 +29,9 @@ func TestAPolicyReportsTheServicesThatBypassItsFence(t *testing.T) {
 	east.BoundBypasses = nil
 	r.want("db", api.ConditionCallersFenced, metav1.ConditionFalse, api.ReasonUnboundService, "db in us-west")
 	west.UnboundBypass = false
+	east.BoundBypasses = []string{serviceimport.DerivedName(federation.ServiceName{Namespace: r.namespace, Name: "db"})}
+	r.want("db", api.ConditionCallersFenced, metav1.ConditionFalse, api.ReasonDirectConnections, "a fallback or a bypass: db in us-east")
+	east.BoundBypasses = nil
 	r.reconcile("db")
 	if controllertest.Exists(t, kube, policy); meta.FindStatusCondition(policy.Status.Conditions, api.ConditionCallersFenced) != nil {
 		t.Errorf("the condition is left: %+v", policy.Status.Conditions)

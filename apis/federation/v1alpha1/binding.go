@@ -33,4 +33,6 @@ const (
 	ReasonBoundSelector = "BoundSelector"
 	// ReasonUnboundService: an exported Service has endpoints of its own, and is not bound to its import.
 	ReasonUnboundService = "UnboundService"
+	// ReasonDirectConnections: callers may still hold connections to pods that they made during a fallback or a bypass.
+	ReasonDirectConnections = "DirectConnections"
 )

@@ -53,6 +53,12 @@ func Bypass(ctx context.Context, kube client.Client, o BypassOptions) ([]Outcome
 		tasks = append(tasks, &task{Outcome: s.plan(key, rules.needs(s, s.services[key]), o.Ignore), waits: "Kubernetes has not listed a ready pod for it yet, so it keeps the gateways"})
 	}
 	if o.Preview {
+		tasks.each(func(t *task) error {
+			if apierrors.IsForbidden(dropOurs(ctx, client.NewDryRunClient(kube), summarize(s.slices[t.Service]))) {
+				t.Detail += "; only a running operator can take the gateways out, since you may not delete endpointslices"
+			}
+			return nil
+		})
 		return tasks.outcomes(), nil
 	}
 	tasks.each(func(t *task) error { return s.markBypassed(ctx, kube, t.Service) })
@@ -69,7 +75,8 @@ func Bypass(ctx context.Context, kube client.Client, o BypassOptions) ([]Outcome
 func (s *survey) selecting(service *corev1.Service) *corev1.Service {
 	source := s.source(service)
 	// The Service that `bind --always` has created follows a bypassed one's ports, and is behind while no operator runs.
-	follows := source != nil && boundservice.HoldsSelector(source, service.Name) && equality.Semantic.DeepEqual(source.Spec.Selector, service.Spec.Selector)
+	follows := source != nil && boundservice.HoldsSelector(source, service.Name) && !boundservice.FollowsSource(service) &&
+		equality.Semantic.DeepEqual(source.Spec.Selector, service.Spec.Selector)
 	if ownsSelector(service) || boundservice.SelectsPods(service) && (source == nil || follows) {
 		return service
 	}
@@ -113,6 +120,8 @@ func (s *survey) obstacle(service, source *corev1.Service) string {
 		return "it has no ready pod in this cluster"
 	case source == service:
 		return ""
+	case s.retired(importKey(service)):
+		return fmt.Sprintf("the pods of %s are not exported, or their export is ignored or invalid (`causewayctl unbind` overrides)", source.Name)
 	}
 	for _, p := range service.Spec.Ports {
 		if !slices.ContainsFunc(source.Spec.Ports, func(q corev1.ServicePort) bool { return portKey(p) == portKey(q) }) {
@@ -129,9 +138,10 @@ func (s *survey) obstacle(service, source *corev1.Service) string {
 // markBypassed writes the mark and the selector at once, so that no interruption leaves a selector that nothing would take back.
 func (s *survey) markBypassed(ctx context.Context, kube client.Client, key client.ObjectKey) error {
 	b := binder{kube: kube, key: key, service: s.services[key].DeepCopy()}
-	return b.patch(ctx, func() {
+	return b.patchBypassed(ctx, func() {
+		stopEmptying(b.service)
 		if source := s.selecting(b.service); source != b.service {
-			borrow(b.service, source.DeepCopy())
+			boundservice.Borrow(b.service, source)
 		}
 		metav1.SetMetaDataAnnotation(&b.service.ObjectMeta, boundservice.AnnotationBypass, "true")
 	})

@@ -7,7 +7,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -55,13 +54,6 @@ func readApplied(ctx context.Context, kube client.Client, namespace string, s *s
 	}
 	for _, route := range grpc {
 		a.addRoute(route, s)
-	}
-	for _, export := range s.exports {
-		for _, rule := range []string{api.AnnotationAllowedRegions, api.AnnotationDeniedRegions, api.AnnotationAllowedJurisdictions, api.AnnotationDeniedJurisdictions} {
-			if metav1.HasAnnotation(export.ObjectMeta, rule) {
-				a.add(boundservice.NeedResidency, export.Namespace, export.Name)
-			}
-		}
 	}
 	return a, nil
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
@@ -71,7 +72,7 @@ func (b binder) settle(ctx context.Context) error {
 		if err := b.setSource(ctx, pods.Name); err != nil { // the export may have been made anew since
 			return err
 		}
-	} else if e, err := b.endpoints(ctx, b.key); err != nil || boundservice.Bypass(e.all) == "" {
+	} else if e, err := b.endpoints(ctx, b.key); err != nil || boundservice.Bypass(e.all) == "" && !isEmptying(b.service) {
 		return err
 	}
 	if err := b.await(ctx, "the gateways have not taken over; see `causewayctl check`", b.key, func(e endpoints) bool { return e.gatewaysReady }); err != nil {
@@ -92,6 +93,8 @@ func (b binder) dropStale(ctx context.Context) (done bool, err error) {
 		return false, err
 	case boundservice.SelectsPods(b.service):
 		return false, errors.New("a sync has put its selector back: see docs/reference/names.md#in-manifests")
+	case isEmptying(b.service):
+		return b.emptyStale(ctx, e)
 	case boundservice.Guarded(b.service): // Kubernetes empties them itself
 		return boundservice.Bypass(e.kubernetes) == "", nil
 	}
@@ -102,10 +105,47 @@ func (b binder) dropStale(ctx context.Context) (done bool, err error) {
 	for i := 0; err == nil && i < len(e.kubernetes); i++ {
 		err = b.deleteUnchanged(ctx, &e.kubernetes[i])
 	}
+	if apierrors.IsForbidden(err) {
+		return b.emptyStale(ctx, e)
+	}
 	if apierrors.IsConflict(err) {
 		return false, nil
 	}
 	return legacy == nil && len(e.kubernetes) == 0, err
+}
+
+// emptying is the value of a guard that emptyStale has set, and that any later run may remove.
+const emptying = "emptying"
+
+func isEmptying(service *corev1.Service) bool {
+	return service.Spec.Selector[api.LabelFenced] == emptying
+}
+
+func stopEmptying(service *corev1.Service) {
+	if isEmptying(service) {
+		service.Spec.Selector = boundservice.Selector(service)
+	}
+}
+
+// emptyStale is dropStale for a user who may not delete endpoints, as with Kubernetes' roles edit and admin.
+// The Service gets a selector that matches no pod until Kubernetes has emptied them.
+func (b binder) emptyStale(ctx context.Context, e endpoints) (done bool, err error) {
+	var legacy corev1.Endpoints //nolint:staticcheck // Kubernetes still mirrors them into slices
+	if err := b.kube.Get(ctx, b.key, &legacy); client.IgnoreNotFound(err) != nil {
+		return false, err
+	}
+	switch empty := len(legacy.Subsets) == 0 && boundservice.Bypass(e.kubernetes) == ""; {
+	case empty && isEmptying(b.service):
+		err = b.patch(ctx, func() { stopEmptying(b.service) })
+	case empty:
+		return true, nil
+	case !isEmptying(b.service):
+		err = b.patch(ctx, func() { b.service.Spec.Selector = map[string]string{api.LabelFenced: emptying} })
+	}
+	if apierrors.IsConflict(err) {
+		return false, nil
+	}
+	return false, err
 }
 
 // deleteUnchanged fails with a conflict if somebody has written the object since it was judged.

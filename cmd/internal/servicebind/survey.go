@@ -96,3 +96,11 @@ func (s *survey) source(service *corev1.Service) *corev1.Service {
 	}
 	return s.services[key]
 }
+
+// retired says whether this cluster's pods are no longer meant to serve an import. If both the export and the import
+// are gone, as after a prune of Causeway, the pods are all that is left.
+func (s *survey) retired(imported client.ObjectKey) bool {
+	export := s.exports[imported]
+	pruned := s.imports[imported] == nil && (export == nil || !export.DeletionTimestamp.IsZero())
+	return !pruned && !boundservice.ExportCounts(export)
+}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -98,8 +97,10 @@ func (b binder) maySelect(ctx context.Context, force bool) error {
 func (b binder) restoreSelector(ctx context.Context, pods *corev1.Service) error {
 	ours := boundservice.HoldsSelector(pods, b.key.Name)
 	err := b.patch(ctx, func() {
-		if !boundservice.SelectsPods(b.service) {
-			takeSelector(b.service, pods)
+		if boundservice.FollowsSource(b.service) {
+			boundservice.Borrow(b.service, pods)
+		} else if !boundservice.SelectsPods(b.service) {
+			boundservice.TakeSelector(b.service, pods)
 		}
 		if ours {
 			metav1.SetMetaDataAnnotation(&b.service.ObjectMeta, boundservice.AnnotationMoving, "true")
@@ -127,14 +128,4 @@ func (b binder) forgetDeletedSource(ctx context.Context) error {
 		return err
 	}
 	return b.setSource(ctx, "")
-}
-
-// takeSelector also takes the target ports, which a Service without a selector need not have.
-func takeSelector(service, pods *corev1.Service) {
-	service.Spec.Selector = pods.Spec.Selector
-	for i, p := range service.Spec.Ports {
-		if n := slices.IndexFunc(pods.Spec.Ports, func(q corev1.ServicePort) bool { return q.Port == p.Port && q.Protocol == p.Protocol }); n >= 0 {
-			service.Spec.Ports[i].TargetPort = pods.Spec.Ports[n].TargetPort
-		}
-	}
 }

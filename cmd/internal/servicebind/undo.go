@@ -81,12 +81,11 @@ func UndoBypass(ctx context.Context, kube client.Client, o UndoOptions) ([]Outco
 // givesBack says whether the end of its bypass takes a Service's selector away, and what its calls do then.
 func (s *survey) givesBack(service *corev1.Service) (yes bool, detail string) {
 	const fallsBack = "calls go to the import while none of its own pods is ready"
-	_, borrows := borrowedBy(service)
 	switch source := s.source(service); {
 	case importKey(service).Name == "":
 		return false, "it is no longer bound"
 	case !boundservice.SelectsPods(service):
-	case !borrows:
+	case boundservice.BorrowedSelector(service) == nil:
 		return false, fallsBack
 	case source == nil || s.exports[importKey(service)] == nil:
 		return false, "it keeps the selector, because no export has its pods any more: " + fallsBack
@@ -99,15 +98,34 @@ func (s *survey) givesBack(service *corev1.Service) (yes bool, detail string) {
 // beginUndo asks the operator for slices. It deletes those on standby, since only new ones prove that an operator runs.
 func (s *survey) beginUndo(ctx context.Context, kube client.Client, t *task) error {
 	b := binder{kube: kube, key: t.Service, service: s.services[t.Service].DeepCopy()}
-	if _, borrows := borrowedBy(b.service); !borrows || importKey(b.service).Name == "" {
+	if boundservice.BorrowedSelector(b.service) == nil || importKey(b.service).Name == "" {
 		return s.endUndo(ctx, kube, t)
 	}
 	if e := summarize(s.slices[t.Service]); boundservice.SelectsPods(b.service) && len(e.pods) > 0 {
-		if err := dropOurs(ctx, kube, e); err != nil && !apierrors.IsForbidden(err) {
+		err := dropOurs(ctx, kube, e)
+		if apierrors.IsForbidden(err) {
+			err = b.letOperatorDrop(ctx)
+		}
+		if err != nil {
 			return err
 		}
 	}
-	return b.patch(ctx, func() { b.service.Annotations[boundservice.AnnotationBypass] = boundservice.BypassEnding })
+	return b.markBypass(ctx, boundservice.BypassEnding)
+}
+
+// letOperatorDrop is dropOurs for a user who may not delete slices.
+func (b binder) letOperatorDrop(ctx context.Context) error {
+	if err := b.markBypass(ctx, "true"); err != nil { // an earlier run may have left BypassEnding
+		return err
+	}
+	return poll(ctx, "it keeps its own pods until an operator runs: see `causewayctl check`", func(ctx context.Context) (bool, error) {
+		e, err := b.endpoints(ctx, b.key)
+		return e.imported == "", err
+	})
+}
+
+func (b binder) markBypass(ctx context.Context, state string) error {
+	return b.patchBypassed(ctx, func() { b.service.Annotations[boundservice.AnnotationBypass] = state })
 }
 
 func (s *survey) offersGateways(key client.ObjectKey) bool {
@@ -122,8 +140,8 @@ func (s *survey) offersGateways(key client.ObjectKey) bool {
 func (s *survey) endUndo(ctx context.Context, kube client.Client, t *task) error {
 	b := binder{kube: kube, key: t.Service, service: s.services[t.Service].DeepCopy()}
 	yes, detail := s.givesBack(b.service)
-	if was, borrows := borrowedBy(b.service); yes && borrows {
-		if err := b.patch(ctx, func() { was.giveBack(b.service) }); err != nil {
+	if yes && boundservice.BorrowedSelector(b.service) != nil {
+		if err := b.patch(ctx, func() { stopEmptying(b.service); boundservice.GiveBack(b.service) }); err != nil {
 			return err
 		}
 		if err := b.settle(ctx); err != nil {

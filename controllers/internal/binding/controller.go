@@ -9,14 +9,17 @@
 // Invariants:
 //  1. It never writes a slice that is not ours. Of a user's Service it writes only the guard in the
 //     selector, and adds that only after `bind --always` or `bypass`, while the service has an active cluster.
+//     The exception is a selector that `bypass` has borrowed, which follows its source.
 //  2. A binding that cannot work adds no slice. One that is in force when a port ceases to match
 //     keeps its other ports.
 //  3. While a Service with a selector has a ready pod, the gateways are not ready in its slices.
-//  4. Its slices have pods only while no gateway takes clients, and the import is known to need none.
+//  4. Its slices have pods only while no gateway takes clients, the import is known to need none, and this cluster's export counts.
 //  5. A bypassed Service gets no slice, and loses those that it has once it has a ready pod.
+//  6. A pod to which a fallback or a bypass has led callers is on record until it ends, or a user removes the record.
 package binding
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -112,15 +115,18 @@ func (c *Controller) concerned(ctx context.Context, service client.ObjectKey) []
 		return nil // a slice of no Service
 	}
 	out := []reconcile.Request{{NamespacedName: service}}
-	for _, derived := range append(c.withoutGateways(ctx, service), service.Name) {
-		var bound corev1.ServiceList
-		// It fails only when the cache is closed.
-		_ = c.client.List(ctx, &bound, client.InNamespace(service.Namespace), client.MatchingFields{byDerived: derived}, client.UnsafeDisableDeepCopy)
-		for i := range bound.Items {
-			out = append(out, reconcile.Request{NamespacedName: client.ObjectKeyFromObject(&bound.Items[i])})
-		}
+	for _, bound := range append(c.pastGateways(ctx, service), c.boundTo(ctx, service.Namespace, service.Name)...) {
+		out = append(out, reconcile.Request{NamespacedName: client.ObjectKeyFromObject(&bound)})
 	}
 	return out
+}
+
+// boundTo returns the Services that are bound to a derived Service's import. They are the cache's, and must not be changed.
+func (c *Controller) boundTo(ctx context.Context, namespace, derived string) []corev1.Service {
+	var bound corev1.ServiceList
+	// It fails only when the cache is closed.
+	_ = c.client.List(ctx, &bound, client.InNamespace(namespace), client.MatchingFields{byDerived: derived}, client.UnsafeDisableDeepCopy)
+	return bound.Items
 }
 
 // Reconcile gives one Service the slices that its annotation asks for, and takes all others of a binding away.
@@ -133,12 +139,17 @@ func (c *Controller) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Resu
 	if err != nil {
 		return ctrl.Result{}, err
 	}
+	recheck, pruneErr := c.pruneDirect(ctx, &service)
+	recordErr := c.recordDirect(ctx, &service) // first: what follows may take the pods out of the slices
 	moved, followErr := c.followSelector(ctx, &service)
+	if followErr == nil {
+		followErr = c.followSource(ctx, &service)
+	}
 	wait, guardErr := c.guardSelector(ctx, &service, imported, moved)
-	if err := errors.Join(followErr, guardErr, c.bind(ctx, req.NamespacedName, &service, imported, moved)); err != nil {
+	if err := errors.Join(pruneErr, recordErr, followErr, guardErr, c.bind(ctx, req.NamespacedName, &service, imported, moved)); err != nil {
 		return ctrl.Result{}, err
 	}
-	return ctrl.Result{RequeueAfter: wait}, nil
+	return ctrl.Result{RequeueAfter: cmp.Or(wait, recheck)}, nil
 }
 
 // importOf returns nil for a Service that is not bound, and for an import that does not exist.

@@ -10,6 +10,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	mcs "sigs.k8s.io/mcs-api/pkg/apis/v1beta1"
 
@@ -18,26 +19,35 @@ import (
 )
 
 // localPods returns slices with this cluster's pods for a Service that would otherwise lead only to gateways that are
-// gone. It returns none if a rule needs the gateways, or no pod is ready.
+// gone. It returns none if a rule needs the gateways, no export counts, or no pod is ready.
 func (c *Controller) localPods(ctx context.Context, service *corev1.Service, imported *mcs.ServiceImport) ([]discoveryv1.EndpointSlice, error) {
 	if !boundservice.NoGateway(imported) || boundservice.SelectsPods(service) {
 		return nil, nil
 	}
-	export, exportErr := find[mcs.ServiceExport](ctx, c.client, service.Namespace, imported.Name)
-	holder, holderErr := find[corev1.Service](ctx, c.client, service.Namespace, imported.Name+boundservice.PodsSuffix)
-	name := boundservice.LocalSource(imported.Name, export, holder)
-	if err := errors.Join(exportErr, holderErr); err != nil || name == "" || name == service.Name || len(boundservice.Needs(imported, export)) > 0 {
+	source, export, err := c.localSource(ctx, service.Namespace, imported.Name)
+	if source == nil || source.Name == service.Name || !boundservice.ExportCounts(export) || len(boundservice.Needs(imported, export)) > 0 {
 		return nil, err
 	}
-	source, err := find[corev1.Service](ctx, c.client, service.Namespace, name)
-	if source == nil {
-		return nil, err
+	if len(export.Status.Conditions) == 0 { // controllers/export is about to judge it
+		return nil, nil
 	}
 	list, err := c.slicesOf(ctx, client.ObjectKeyFromObject(source))
 	if pods := podCopies(service, source, list); anyReady(pods) {
 		return pods, err
 	}
 	return nil, err
+}
+
+// localSource returns the Service that has this cluster's pods of an import, and this cluster's export. Either may be nil.
+func (c *Controller) localSource(ctx context.Context, namespace, imported string) (*corev1.Service, *mcs.ServiceExport, error) {
+	export, exportErr := find[mcs.ServiceExport](ctx, c.client, namespace, imported)
+	holder, holderErr := find[corev1.Service](ctx, c.client, namespace, imported+boundservice.PodsSuffix)
+	name := boundservice.LocalSource(imported, export, holder)
+	if err := errors.Join(exportErr, holderErr); err != nil || name == "" {
+		return nil, nil, err
+	}
+	source, err := find[corev1.Service](ctx, c.client, namespace, name)
+	return source, export, err
 }
 
 // podCopies are the slices of source, rewritten for a bound Service.
@@ -55,8 +65,8 @@ func podCopies(service, source *corev1.Service, list []discoveryv1.EndpointSlice
 	return out
 }
 
-// withoutGateways names the derived Services of the imports that have no gateway, and whose local pods may be those of source.
-func (c *Controller) withoutGateways(ctx context.Context, source client.ObjectKey) (derived []string) {
+// pastGateways are the bound Services that may lead straight to the pods of source, in a fallback or a bypass.
+func (c *Controller) pastGateways(ctx context.Context, source client.ObjectKey) (out []corev1.Service) {
 	var exports mcs.ServiceExportList
 	// Reads fail only when the cache is closed.
 	_ = c.client.List(ctx, &exports, client.InNamespace(source.Namespace), client.MatchingFields{bySource: source.Name}, client.UnsafeDisableDeepCopy)
@@ -65,11 +75,14 @@ func (c *Controller) withoutGateways(ctx context.Context, source client.ObjectKe
 		names = append(names, exports.Items[i].Name)
 	}
 	for _, name := range names {
-		if imported, _ := find[mcs.ServiceImport](ctx, c.client, source.Namespace, name); boundservice.NoGateway(imported) {
-			derived = append(derived, derivedName(source.Namespace, name))
+		imported, _ := find[mcs.ServiceImport](ctx, c.client, source.Namespace, name)
+		for _, bound := range c.boundTo(ctx, source.Namespace, derivedName(source.Namespace, name)) {
+			if boundservice.NoGateway(imported) || metav1.HasAnnotation(bound.ObjectMeta, boundservice.AnnotationBorrowed) {
+				out = append(out, bound)
+			}
 		}
 	}
-	return derived
+	return out
 }
 
 func sourceOf(export client.Object) []string {

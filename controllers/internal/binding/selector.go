@@ -38,7 +38,7 @@ func (c *Controller) followSelector(ctx context.Context, service *corev1.Service
 	}
 	_, moving := service.Annotations[boundservice.AnnotationMoving]
 	next := pods.DeepCopy()
-	if boundservice.CopyDiscovery(next, service); boundservice.Selector(service) != nil {
+	if boundservice.CopyDiscovery(next, service); boundservice.HasNewerSelector(service, &pods) {
 		boundservice.CopySelector(next, service)
 	}
 	if equality.Semantic.DeepEqual(next, &pods) {
@@ -56,6 +56,28 @@ func (c *Controller) followSelector(ctx context.Context, service *corev1.Service
 	c.events.Eventf(service, nil, corev1.EventTypeNormal, "SelectorCopied", "Bind",
 		"the Service's selector or ports have changed: %s, from which the export takes its pods, now selects %.700s", pods.Name, labels.Set(next.Spec.Selector).String())
 	return !moving, nil
+}
+
+// followSource keeps the selector that a bypassed Service has borrowed equal to that of its source. It updates service.
+func (c *Controller) followSource(ctx context.Context, service *corev1.Service) error {
+	imported := service.Annotations[api.AnnotationImport]
+	if imported == "" || boundservice.BorrowedSelector(service) == nil {
+		return nil
+	}
+	source, _, err := c.localSource(ctx, service.Namespace, imported)
+	if source == nil || source.Name == service.Name || !boundservice.SelectsPods(source) {
+		return err
+	}
+	next := service.DeepCopy()
+	if boundservice.Borrow(next, source); boundservice.Guarded(service) {
+		boundservice.Guard(next)
+	}
+	// What a sync has written stays. It counts as borrowed again once the source agrees with it.
+	follows, agrees := boundservice.FollowsSource(service), equality.Semantic.DeepEqual(next.Spec, service.Spec)
+	if follows && !agrees || agrees && !follows {
+		_, err = c.replace(ctx, service, next)
+	}
+	return err
 }
 
 // inManifests says whether Git or Helm has taken a Service over. Its manifest then says which pods serve, and what is left in
