@@ -76,6 +76,10 @@ type Facts struct {
 	RefusedUntrusted bool
 	// Bindings are the Services that are bound to imports.
 	Bindings Fact[[]Binding]
+	// Direct are the derived Services of fenced imports that have boundservice.AnnotationDirect. They are read with Bindings.
+	Direct []*corev1.Service
+	// NearMisses are the annotations and labels that look like Causeway's, and have no effect.
+	NearMisses Fact[[]NearMiss]
 	// SharedPods are the exports that have a pod in common.
 	SharedPods Fact[SharedPods]
 	// Policies are this cluster's RoutingPolicies.

@@ -46,6 +46,8 @@ const (
 	httpRule          id = "http-rule"
 	peerOperator      id = "peer-operator"
 	binding           id = "binding"
+	directConnections id = "direct-connections"
+	annotations       id = "annotations"
 	secondExport      id = "second-export"
 	activeCluster     id = "active-cluster"
 	fenceSafe         id = "fence-safe"
@@ -92,8 +94,9 @@ func Judge(f *Facts) Report {
 	r.add("Links", j.links())
 	r.add("Bound Services", j.bindings())
 	r.add("Exports", j.sharedPods())
+	r.add("Annotations", j.nearMisses())
 	r.add("Traffic", append(j.degradedTargets(), j.httpRules()...))
-	r.add("Active clusters", j.fences())
+	r.add("Active clusters", append(j.fences(), j.directConnections()...))
 	r.Notes = []string{
 		"Links from other clusters are as those clusters report them. Their versions, certificates and DNS are not visible here: run the check in each.",
 	}

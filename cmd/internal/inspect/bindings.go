@@ -31,15 +31,15 @@ func (c *Cluster) endpointSlices(ctx context.Context) (slicesByService, error) {
 }
 
 // bindings reads the bound Services of all namespaces, and those that may need a binding, with one list of each
-// kind however many there are.
-func (c *Cluster) bindings(ctx context.Context, readSlices func() (slicesByService, error)) ([]check.Binding, error) {
+// kind however many there are. direct is check.Facts.Direct.
+func (c *Cluster) bindings(ctx context.Context, readSlices func() (slicesByService, error)) (out []check.Binding, direct []*corev1.Service, err error) {
 	services, err := c.kube.CoreV1().Services(corev1.NamespaceAll).List(ctx, metav1.ListOptions{})
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	imports, err := list[mcs.ServiceImport](ctx, c.objects.Resource(mcs.SchemeGroupVersion.WithResource("serviceimports")))
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	importOf, serviceOf := map[types.NamespacedName]*mcs.ServiceImport{}, map[types.NamespacedName]*corev1.Service{}
 	for i := range imports {
@@ -48,11 +48,13 @@ func (c *Cluster) bindings(ctx context.Context, readSlices func() (slicesByServi
 	for i := range services.Items {
 		serviceOf[types.NamespacedName{Namespace: services.Items[i].Namespace, Name: services.Items[i].Name}] = &services.Items[i]
 	}
-	var out []check.Binding
 	for i := range services.Items {
 		s := &services.Items[i]
 		named := func(name string) types.NamespacedName {
 			return types.NamespacedName{Namespace: s.Namespace, Name: name}
+		}
+		if s.Annotations[boundservice.AnnotationDirect] != "" && boundservice.Fenced(importOf[named(s.Labels[mcs.LabelServiceName])]) {
+			direct = append(direct, s)
 		}
 		name, bound := s.Annotations[api.AnnotationImport]
 		if !bound {
@@ -64,7 +66,7 @@ func (c *Cluster) bindings(ctx context.Context, readSlices func() (slicesByServi
 		}
 		all, err := readSlices()
 		if err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 		b.Slices = all[named(s.Name)]
 		// A Service that merely falls back needs no remedy, and there may be thousands.
@@ -74,5 +76,5 @@ func (c *Cluster) bindings(ctx context.Context, readSlices func() (slicesByServi
 		}
 		out = append(out, b)
 	}
-	return out, nil
+	return out, direct, nil
 }

@@ -20,6 +20,7 @@ import (
 	"k8s.io/client-go/discovery"
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/kubernetes"
+	"k8s.io/client-go/metadata"
 	"k8s.io/client-go/rest"
 	mcs "sigs.k8s.io/mcs-api/pkg/apis/v1beta1"
 
@@ -48,10 +49,11 @@ type Deps struct {
 
 // Cluster reads one cluster.
 type Cluster struct {
-	deps    Deps
-	http    *http.Client
-	kube    kubernetes.Interface
-	objects dynamic.Interface
+	deps     Deps
+	http     *http.Client
+	kube     kubernetes.Interface
+	objects  dynamic.Interface
+	metadata metadata.Interface
 }
 
 // New returns a Cluster. It sends no request.
@@ -63,6 +65,9 @@ func New(deps Deps) (*Cluster, error) {
 	}
 	if err == nil {
 		c.objects, err = dynamic.NewForConfigAndClient(deps.APIServer, c.http)
+	}
+	if err == nil {
+		c.metadata, err = metadata.NewForConfigAndClient(deps.APIServer, c.http)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("creating the Kubernetes client: %w", err)
@@ -107,7 +112,8 @@ func (c *Cluster) Gather(ctx context.Context, o Options) (*check.Facts, error) {
 	all.Go(func() { f.Root = check.Read(c.root(ctx, federations())) })
 	all.Go(func() { f.Operators = check.Read(c.pods(ctx, operator)) })
 	slices := sync.OnceValues(func() (slicesByService, error) { return c.endpointSlices(ctx) })
-	all.Go(func() { f.Bindings = check.Read(c.bindings(ctx, slices)) })
+	all.Go(func() { f.Bindings.Value, f.Direct, f.Bindings.Err = c.bindings(ctx, slices) })
+	all.Go(func() { f.NearMisses = check.Read(c.nearMisses(ctx)) })
 	all.Go(func() { f.SharedPods = check.Read(c.sharedPods(ctx, slices)) })
 	all.Go(func() { f.Gateways = check.Read(c.pods(ctx, gateway)) })
 	all.Go(func() { f.DNS = check.Read(c.dns(ctx)) })

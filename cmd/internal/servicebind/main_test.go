@@ -102,6 +102,7 @@ type exports struct {
 	endpoints map[federation.ServiceName][]string
 	published map[federation.ServiceName]federation.Export
 	fenced    []federation.ServiceName
+	rules     []federation.ExportRules
 	changed   chan struct{}
 }
 
@@ -116,7 +117,7 @@ func (e *exports) View() *engine.View {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	v := &engine.View{
-		Configured: true, StoreSynced: true, Self: "us-east",
+		Configured: true, StoreSynced: true, Self: "us-east", ExportRules: e.rules,
 		Exports: map[federation.ServiceName][]federation.Export{}, Fences: map[federation.ServiceName]federation.Fence{},
 	}
 	for name, x := range e.published {
@@ -151,9 +152,13 @@ func (e *exports) SetEndpoints(name federation.ServiceName, ports map[uint16]eng
 func (e *exports) RemoveEndpoints(name federation.ServiceName) { e.SetEndpoints(name, nil) }
 
 func (e *exports) fence(name federation.ServiceName) {
+	e.change(func() { e.fenced = append(e.fenced, name) })
+}
+
+func (e *exports) change(view func()) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	e.fenced = append(e.fenced, name)
+	view()
 	select {
 	case e.changed <- struct{}{}:
 	default:

@@ -79,7 +79,7 @@ func newSerialRig(t *testing.T) *rig {
 			Ports: []discoveryv1.EndpointPort{{Port: ptr.To[int32](20001)}}, Endpoints: []discoveryv1.Endpoint{{Addresses: []string{gateway}}},
 		},
 	} {
-		o.SetLabels(map[string]string{api.LabelManagedBy: api.ManagedBy, discoveryv1.LabelServiceName: derived, discoveryv1.LabelManagedBy: api.ManagedBy})
+		o.SetLabels(map[string]string{mcs.LabelServiceName: "db", api.LabelManagedBy: api.ManagedBy, discoveryv1.LabelServiceName: derived, discoveryv1.LabelManagedBy: api.ManagedBy})
 		controllertest.Create(t, kube, o)
 	}
 	return r
@@ -234,6 +234,16 @@ func (r *rig) awaitEvent(reason, says string) {
 // checks wants `causewayctl check` to have one result on the binding of db, with that status and all the texts.
 func (r *rig) checks(status check.Status, says ...string) check.Result {
 	r.Helper()
+	got := r.results("binding")
+	if len(got) != 1 || got[0].Status != status || !hasAll(got[0].Message+" "+got[0].Fix, says) {
+		r.Fatalf("check says %+v, want %s with %q", got, status, says)
+	}
+	return got[0]
+}
+
+// results are those of one check of `causewayctl check` on db.
+func (r *rig) results(name string) []check.Result {
+	r.Helper()
 	cluster, err := inspect.New(inspect.Deps{
 		APIServer: server.Config, Namespace: "default", Admin: func(string, string) *adminapi.Client { return adminapi.NewClient("none", url.URL{}, nil) },
 		DNS: func(context.Context) ([]clusterdns.Finding, error) { return nil, nil },
@@ -243,14 +253,12 @@ func (r *rig) checks(status check.Status, says ...string) check.Result {
 	r.must(errors.Join(err, facts.Bindings.Err))
 	facts.Federations.Value = make([]api.MeshFederation, 1)
 	facts.Bindings.Value = slices.DeleteFunc(facts.Bindings.Value, func(b check.Binding) bool { return client.ObjectKeyFromObject(b.Service) != r.key })
+	facts.Direct = slices.DeleteFunc(facts.Direct, func(s *corev1.Service) bool { return s.Namespace != r.key.Namespace })
 	var got []check.Result
 	for _, group := range check.Judge(facts).Groups {
-		got = append(got, slices.DeleteFunc(group.Results, func(one check.Result) bool { return one.Check != "binding" })...)
+		got = append(got, slices.DeleteFunc(group.Results, func(one check.Result) bool { return one.Check != name })...)
 	}
-	if len(got) != 1 || got[0].Status != status || !hasAll(got[0].Message+" "+got[0].Fix, says) {
-		r.Fatalf("check says %+v, want %s with %q", got, status, says)
-	}
-	return got[0]
+	return got
 }
 
 // manifest is the Service db of a release, as Git has it.
