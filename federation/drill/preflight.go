@@ -173,7 +173,7 @@ func unserved(atlas *routing.Atlas, self federation.ClusterName, specs []federat
 	after := atlas.Then(before, in).Decisions
 	var out []string
 	for port, d := range before.Decisions {
-		if d.Rank() < routing.RankCutOff && after[port].Rank() > d.Rank() {
+		if d.Rank() < routing.RankCutOff && after[port].Rank()&^routing.RankRelayed > d.Rank() { // a relayed cluster serves
 			out = append(out, port.String())
 		}
 	}

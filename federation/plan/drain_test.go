@@ -38,3 +38,28 @@ func TestADrainThatLeavesOnlyFailingClustersNamesThem(t *testing.T) {
 		}
 	}
 }
+
+func TestADrainMayLeaveOnlyARelayedCluster(t *testing.T) {
+	for name, c := range map[string]struct {
+		relays   []federation.ClusterName
+		failing  uint16
+		homeless bool
+	}{
+		"healthy":  {relays: []federation.ClusterName{"us-west"}},
+		"failing":  {relays: []federation.ClusterName{"us-west"}, failing: 1000, homeless: true},
+		"no relay": {homeless: true},
+	} {
+		w := world()
+		w.Inputs.Exports[checkout] = w.Inputs.Exports[checkout][:2] // us-west only relays
+		w.Inputs.Verdicts["eu-west"] = federation.Verdict{Kind: federation.LinkDown}
+		w.Inputs.Relays = map[federation.ClusterName][]federation.ClusterName{"eu-west": c.relays}
+		w.Legs = []federation.Leg{{From: "us-west", To: "eu-west", Up: true}}
+		r := w.Inputs.Health["eu-west"][port]
+		r.Failing = federation.Measure{Known: true, PerMille: c.failing}
+		w.Inputs.Health["eu-west"][port] = r
+		p := mustMake(t, w, plan.Change{Drain: []federation.Drain{{ID: federation.PolicyID{Origin: "us-east", Name: "night"}, Cluster: "us-east"}}})
+		if (len(p.Homeless()) > 0) != c.homeless || !c.homeless && !slices.Equal(p.Services[0].Evacuated(), []federation.Region{"us-east"}) {
+			t.Errorf("%s: %v have no eligible endpoints, and the shares are %v", name, p.Homeless(), p.Services[0].After)
+		}
+	}
+}

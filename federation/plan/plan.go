@@ -89,8 +89,9 @@ type Side struct {
 func (s Side) NoTarget() bool { return len(s.Tiers) == 0 }
 
 // homeless says whether the cluster's calls would go to a target of a worse rank. One that reaches none has none to lose.
+// A relay only makes the path longer.
 func (c Consumer) homeless() bool {
-	return c.Before.rank() < routing.RankCutOff && c.After.rank() > c.Before.rank()
+	return c.Before.rank() < routing.RankCutOff && c.After.rank()&^routing.RankRelayed > c.Before.rank()
 }
 
 // rank is Rank, or what the tiers say of a Side that was made without one.
