@@ -201,7 +201,14 @@ func (m *mirror) admitAll(items []item) {
 	if len(admissions) == 0 {
 		members = nil // they matter only against an admission of the same name
 	}
+	endorsements := slices.DeleteFunc(m.ofKind(items, schema.Exports), func(i item) bool {
+		at, _ := m.keys.Parse(i.key)
+		return at.Kind != schema.Endorsements
+	})
 	for range maxAdmitPasses {
+		for _, o := range m.replica.openAll(endorsements) { // before the charters that they name are opened
+			_ = m.replica.put(o)
+		}
 		for _, o := range m.replica.openAll(slices.Concat(members, admissions)) {
 			_ = m.replica.put(o)
 		}

@@ -80,6 +80,7 @@ func (m *mirror) nextCharter() (next charterRecord, found bool) {
 // stops when a charter changes who is trusted: records that were refused must be read again first.
 func (m *mirror) settle() (accepted bool) {
 	for {
+		m.takeEndorsedRecords()
 		charter, amended := m.nextCharter()
 		switch removal, removed := m.nextRemoval(); {
 		case removed && (!amended || removal.revision < charter.revision):

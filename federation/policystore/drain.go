@@ -60,7 +60,7 @@ func (w *writer) noneSince(ctx context.Context, c *clientv3.Client, kind schema.
 	if err == nil && len(newer.Kvs) > 0 {
 		err = fmt.Errorf("%w: %s %s was requested in the meantime", ErrStale, noun, newer.Kvs[0].Key)
 	}
-	return []clientv3.Cmp{clientv3.Compare(clientv3.ModRevision(all), "<", next).WithPrefix()}, err
+	return []clientv3.Cmp{w.unchangedSince(kind, revision)}, err
 }
 
 func (w *writer) deleteDrain(ctx context.Context, id federation.PolicyID) error {

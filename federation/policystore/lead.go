@@ -145,6 +145,7 @@ func (l Leadership) write(ctx context.Context, operation string, id federation.P
 // since it was decided; that may be the same key.
 func (l Leadership) writeKeys(ctx context.Context, operation, key, policy string, decide func(fenced) (*clientv3.Op, error), done func(revision uint64)) error {
 	err := l.writer.request(ctx, operation, func(ctx context.Context, c *clientv3.Client) error {
+		known := l.writer.view.state().Revision
 		old, err := l.read(ctx, c, key, policy)
 		if err != nil {
 			return err
@@ -157,6 +158,7 @@ func (l Leadership) writeKeys(ctx context.Context, operation, key, policy string
 			clientv3.Compare(clientv3.CreateRevision(l.key), "=", l.revision),
 			clientv3.Compare(clientv3.ModRevision(key), "=", old.modified),
 			clientv3.Compare(clientv3.ModRevision(policy), "=", old.policy),
+			l.writer.unchangedSince(schema.Admissions, known), // a removed coordinator must not replace an endorsed record
 		).Then(*op).Commit()
 		if err != nil {
 			return err

@@ -163,6 +163,7 @@ func (m *mirror) restore(v schema.Snapshot) State {
 		}
 	}
 	m.replica.removed.restore(v.Removals)
+	m.replica.endorseSaved(items)
 	if v.Charter.Follows(m.charter) {
 		m.charter = v.Charter
 	}

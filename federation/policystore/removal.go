@@ -70,6 +70,7 @@ func (s *removedSet) countBy(author federation.ClusterName) (n int) {
 type removalRecord struct {
 	federation.Removal
 	revision uint64
+	records  []schema.Digest // that it endorses; nil once they are taken
 }
 
 // putRemoval takes in a record. It must be signed even where other values need not be.
@@ -79,7 +80,7 @@ func (r *replica) putRemoval(o opened) error {
 	}
 	removal, err := schema.DecodeRemoval(o.at, o.content)
 	if err == nil {
-		r.removals[o.key] = removalRecord{removal, o.revision}
+		r.removals[o.key] = removalRecord{removal, o.revision, schema.EndorsedRecords(o.content)}
 	}
 	return err
 }

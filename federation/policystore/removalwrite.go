@@ -25,6 +25,10 @@ func (s *Store) PutRemovalAt(ctx context.Context, r federation.Removal, known ui
 	return s.writer.putRemoval(ctx, r, known)
 }
 
+// currentRecordsTries is how often a removal insists on endorsing the newest records. A coordinator that keeps writing
+// must not put off its own removal.
+const currentRecordsTries = 3
+
 // putRemoval fails with ErrStale if an admission or a removal was written after known, unless that is 0.
 func (w *writer) putRemoval(ctx context.Context, r federation.Removal, known uint64) error {
 	key := w.keys.Removal(w.cluster, r.Cluster)
@@ -39,6 +43,7 @@ func (w *writer) putRemoval(ctx context.Context, r federation.Removal, known uin
 	if err != nil {
 		return fmt.Errorf("removing %s: %w: %w", r.Cluster, ErrInvalid, err)
 	}
+	tries := 0
 	return w.request(ctx, "put_removal", func(ctx context.Context, c *clientv3.Client) error {
 		b, err := w.read(ctx, c, key)
 		if err != nil {
@@ -48,7 +53,19 @@ func (w *writer) putRemoval(ctx context.Context, r federation.Removal, known uin
 		if err != nil {
 			return err
 		}
+		unchanged := []clientv3.Cmp{clientv3.Compare(clientv3.ModRevision(key), "=", b.modified)}
 		if _, unreadable := schema.DecodeRemoval(at, b.value); unreadable != nil {
+			records, current, err := w.recordsOf(ctx, r.Cluster)
+			if err != nil {
+				return err
+			}
+			if tries++; tries <= currentRecordsTries {
+				unchanged = append(unchanged, current...)
+			}
+			value, err := schema.EncodeRemoval(r, records...)
+			if err != nil {
+				return err
+			}
 			signed, err := w.signer.Sign(key, value)
 			if err != nil {
 				return err
@@ -60,7 +77,7 @@ func (w *writer) putRemoval(ctx context.Context, r federation.Removal, known uin
 		if err != nil || len(ops) == 0 {
 			return err
 		}
-		_, err = w.commit(ctx, c, b, 0, append(conditions, clientv3.Compare(clientv3.ModRevision(key), "=", b.modified)), ops)
+		_, err = w.commit(ctx, c, b, 0, append(conditions, unchanged...), ops)
 		return err
 	})
 }

@@ -1,6 +1,7 @@
 package policystore
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -87,6 +88,7 @@ func (r *renewer) renew(ctx context.Context, from, end string, again func(contex
 		switch err := again(ctx, key); {
 		case err == nil:
 			r.log.Info("signed a value again under this cluster's current CA", "key", key)
+		case errors.Is(err, errEndorsed):
 		case errors.Is(err, ErrForbidden) || errors.Is(err, ErrTooLarge):
 			r.log.Warn("a value can't be signed again, and will be refused once its old CA leaves the trust bundles", "key", key, "error", err)
 		default:
@@ -118,7 +120,7 @@ func (r *renewer) each(ctx context.Context, from, end string, visit func(key str
 }
 
 func (w *writer) signAgain(ctx context.Context, key string) error {
-	return w.request(ctx, "renew", func(ctx context.Context, c *clientv3.Client) error {
+	err := w.request(ctx, "renew", func(ctx context.Context, c *clientv3.Client) error {
 		b, err := w.read(ctx, c, key)
 		if err != nil || b.value == nil || b.current {
 			return err
@@ -126,4 +128,8 @@ func (w *writer) signAgain(ctx context.Context, key string) error {
 		_, err = w.write(ctx, c, key, b, b.value, 0)
 		return err
 	})
+	if errors.Is(err, ErrForbidden) && key == w.keys.Charter(w.cluster) {
+		return cmp.Or(w.endorseCharter(ctx), errEndorsed)
+	}
+	return err
 }

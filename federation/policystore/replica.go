@@ -48,6 +48,9 @@ type replica struct {
 	removals map[string]removalRecord        // by key
 	removed  *removedSet                     // those that were accepted
 	enrolled map[federation.ClusterName]bool // by noteCredentials
+
+	endorsedCharters map[string]schema.Digest // by the endorsement's key
+	endorsedRecords  map[schema.Digest]bool   // it only grows, as removed does
 }
 
 // held is what we know of a value beside its content.
@@ -60,6 +63,7 @@ func newReplica(k schema.Keys, v *signature.Verifier) *replica {
 	return &replica{
 		keys: k, verifier: v, held: map[string]held{}, admissions: map[string]federation.Admission{},
 		removals: map[string]removalRecord{}, removed: &removedSet{}, enrolled: map[federation.ClusterName]bool{},
+		endorsedCharters: map[string]schema.Digest{}, endorsedRecords: map[schema.Digest]bool{},
 		charters: map[string]charterRecord{}, inherited: newShelf[*federation.Policy](), inheritedRules: newShelf[federation.ExportRules](),
 		members: newShelf[federation.Member](), exports: newShelf[federation.Export](),
 		policies: newShelf[*federation.Policy](), rollouts: newShelf[federation.Rollout](),
@@ -86,7 +90,9 @@ func (r *replica) open(i item) opened {
 	if h, ok := r.held[i.key]; ok && h.sum == o.sum {
 		o.held = h
 	}
-	o.content, o.err = r.verifier.Verify(i.key, o.at, i.value, &o.Origin)
+	if o.content, o.err = r.verifier.Verify(i.key, o.at, i.value, &o.Origin); o.err != nil {
+		return r.openEndorsed(o)
+	}
 	return o
 }
 
@@ -170,6 +176,12 @@ func (r *replica) put(o opened) error {
 		if err := r.putCharter(o); err != nil {
 			return err
 		}
+	case schema.Endorsements:
+		d, err := schema.DecodeEndorsement(o.content)
+		if err != nil {
+			return err
+		}
+		r.endorsedCharters[o.key] = d
 	case schema.Inherited:
 		if err := r.putInherited(o); err != nil {
 			return err
@@ -203,6 +215,7 @@ func (r *replica) remove(key string) {
 	delete(r.admissions, key)
 	delete(r.removals, key)
 	delete(r.charters, key)
+	delete(r.endorsedCharters, key)
 	r.inherited.drop(key)
 	r.inheritedRules.drop(key)
 }
@@ -226,6 +239,7 @@ func (r *replica) retain(listed map[string]bool) {
 	r.runs.retain(listed)
 	r.inherited.retain(listed)
 	r.inheritedRules.retain(listed)
+	maps.DeleteFunc(r.endorsedCharters, func(key string, _ schema.Digest) bool { return !listed[key] })
 	maps.DeleteFunc(r.charters, func(key string, _ charterRecord) bool { return !listed[key] })
 	maps.DeleteFunc(r.admissions, func(key string, _ federation.Admission) bool { return !listed[key] })
 	maps.DeleteFunc(r.removals, func(key string, _ removalRecord) bool { return !listed[key] })

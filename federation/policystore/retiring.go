@@ -39,5 +39,5 @@ func (r *renewer) cannotSignAgain(ctx context.Context, key string) bool {
 		return false
 	}
 	err := r.writer.signAgain(ctx, key)
-	return errors.Is(err, ErrForbidden) || errors.Is(err, ErrTooLarge)
+	return errors.Is(err, errEndorsed) || errors.Is(err, ErrForbidden) || errors.Is(err, ErrTooLarge)
 }

@@ -97,6 +97,7 @@ func assemble(cfg Config, deps Deps, known knownStore) *Store {
 	s.writer = &writer{
 		keys: keys, cluster: cluster, log: log, metrics: s.metrics,
 		conn: s.conn, health: s.health, view: s.view, history: s.history, registration: name, signer: signer,
+		snapshots:    snapshots,
 		audit:        auditor{log: log, keys: keys, cluster: cluster},
 		wakePresence: wakePresence, exportPuts: exportQueue{turn: make(chan struct{}, 1)},
 	}

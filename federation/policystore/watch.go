@@ -34,7 +34,7 @@ type watcher struct {
 	refiller *refiller
 
 	wakePresence signal
-	// snapshots are the persister's requests; each is answered on the channel that it brings,
+	// snapshots are the persister's and the writer's requests; each is answered on the channel that it brings,
 	// which has a buffer. Nobody closes it.
 	snapshots <-chan chan schema.Snapshot
 }

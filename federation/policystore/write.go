@@ -36,6 +36,7 @@ type writer struct {
 
 	wakePresence signal
 	exportPuts   exportQueue
+	snapshots    chan<- chan schema.Snapshot // see watcher.snapshots
 }
 
 // errContended: somebody else changed what we had read; read again.
@@ -202,7 +203,10 @@ func (w *writer) unregister(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		ops := []clientv3.Op{clientv3.OpDelete(own), clientv3.OpDelete(w.keys.Of(schema.Exports, w.cluster), clientv3.WithPrefix())}
+		ops := []clientv3.Op{clientv3.OpDelete(own)}
+		for _, span := range w.keys.ExportRanges(w.cluster) {
+			ops = append(ops, clientv3.OpDelete(span[0], clientv3.WithRange(span[1])))
+		}
 		var authored []clientv3.Op
 		prefixes := []string{w.keys.Of(schema.Drains, w.cluster), w.keys.Of(schema.Drills, w.cluster)}
 		if len(w.view.state().Members) <= 1 { // else its policies outlive it

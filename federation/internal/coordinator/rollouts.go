@@ -45,8 +45,8 @@ func coordinateRollouts(ctx context.Context, l policystore.Leadership, store *po
 	}
 }
 
-// inherited are the records that a removed cluster has signed, and that d leaves as they are. Members hold
-// them only until they restart, so they are written again.
+// inherited are the records that a removed cluster has signed, and that d leaves as they are. Members of release
+// 0.5.0 hold them only until they restart, so they are written again.
 func inherited(in rollout.Inputs, d rollout.Decision, state policystore.State) (out []federation.Rollout) {
 	for id, r := range in.Rollouts {
 		_, removed := state.Removed[r.Coordinator]

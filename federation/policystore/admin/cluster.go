@@ -135,12 +135,17 @@ func (a *Admin) roleExists(ctx context.Context, role string) (bool, error) {
 }
 
 // leaves are the ranges that a cluster's removal empties: its own, its credentials, and the rollouts of
-// its policies. The counter of the order stays, and so do the admissions that it has signed: other members
-// depend on them.
+// its policies. The counter of the order stays, and so do the admissions and the endorsement that it has signed:
+// other members depend on them.
 func (c Cluster) leaves() []Grant {
-	p := prefixOf(c.Federation)
+	p, keys := prefixOf(c.Federation), schema.NewKeys(c.Federation)
 	c.Author = true
-	out := slices.DeleteFunc(c.own(), func(g Grant) bool { return g.From == p+"order" || g.From == p+"admissions/"+string(c.Name)+"/" })
+	out := slices.DeleteFunc(c.own(), func(g Grant) bool {
+		return g.From == keys.Order() || g.From == keys.Of(schema.Admissions, c.Name) || g.From == keys.Of(schema.Exports, c.Name)
+	})
+	for _, span := range keys.ExportRanges(c.Name) {
+		out = append(out, Grant{From: span[0], To: span[1], Write: true})
+	}
 	return append(out, writeBelow(p+"rollouts/"+string(c.Name)+"/"), Grant{From: p + "credentials/" + string(c.Name), Write: true})
 }
 

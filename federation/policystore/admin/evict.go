@@ -26,7 +26,7 @@ func (a *Admin) Evict(ctx context.Context, federationName string, plan explain.R
 		return a.told(err)
 	}
 	keys := schema.NewKeys(federationName)
-	kept := map[string]bool{keys.Member(c.Name): true, keys.Order(): true, keys.Charter(c.Name): true}
+	kept := map[string]bool{keys.Member(c.Name): true, keys.Order(): true, keys.Charter(c.Name): true, keys.Endorsement(c.Name): true}
 	for _, v := range plan.Values {
 		id := v.Revocation().ID()
 		kept[keys.Policy(id)], kept[keys.Inherited(c.Name, id)] = true, true

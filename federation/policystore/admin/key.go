@@ -31,7 +31,7 @@ func ownerOf(key string) KeyCount {
 		c.Kind = p[1]
 	case len(p) == 6 && p[1] == "admissions" && p[4] == "removed":
 		c.Kind, c.Cluster = "removals", p[2]
-	case len(p) == 4 && p[1] == "admissions" && p[3] == "charter":
+	case len(p) == 4 && p[1] == "admissions" && p[3] == "charter", len(p) == 4 && p[1] == "exports" && p[3] == "endorsement":
 		c.Kind, c.Cluster = p[3], p[2]
 	case len(p) == 6 && p[1] == "policies":
 		c.Kind, c.Cluster = "inherited", p[2]

@@ -148,6 +148,8 @@ func (k Keys) Parse(key string) (Ref, error) {
 		return Ref{Kind: Removals, Cluster: federation.ClusterName(p[1]), Name: p[2]}, nil
 	case kind == Admissions && len(p) == 3 && Kind(p[2]) == Charters:
 		return Ref{Kind: Charters, Cluster: federation.ClusterName(p[1])}, nil
+	case kind == Exports && len(p) == 3 && Kind(p[2]) == Endorsements:
+		return Ref{Kind: Endorsements, Cluster: federation.ClusterName(p[1])}, nil
 	case kind == Policies && len(p) == 5:
 		return Ref{Kind: Inherited, Cluster: federation.ClusterName(p[1]), Origin: federation.ClusterName(p[2]), Namespace: p[3], Name: p[4]}, nil
 	case kind == DrillRuns && len(p) == 2:

@@ -19,6 +19,8 @@ type removalValue struct {
 	TrustDomain federation.TrustDomain `json:"trustDomain"`
 	Reason      string                 `json:"reason"`
 	Time        time.Time              `json:"time"`
+	// Records are those of rollouts and drills that stay in force under the removed cluster's signature.
+	Records []Digest `json:"records,omitempty"`
 }
 
 // SnapshotRemoval is a removal that a client has accepted. It has no signature, because it must outlive
@@ -36,9 +38,16 @@ func (k Keys) Removal(author, cluster federation.ClusterName) string {
 	return k.Of(Admissions, author) + string(cluster) + removalSuffix
 }
 
-// EncodeRemoval encodes a removal.
-func EncodeRemoval(r federation.Removal) ([]byte, error) {
-	return encodeValue(removalValue{header{schemaVersion}, r.TrustDomain, r.Reason, r.Time.UTC().Truncate(time.Second)}, nil)
+// EncodeRemoval encodes a removal that endorses records.
+func EncodeRemoval(r federation.Removal, records ...Digest) ([]byte, error) {
+	return encodeValue(removalValue{header{schemaVersion}, r.TrustDomain, r.Reason, r.Time.UTC().Truncate(time.Second), records}, nil)
+}
+
+// EndorsedRecords returns those of a removal that DecodeRemoval has accepted.
+func EndorsedRecords(data []byte) []Digest {
+	var v removalValue
+	_ = decodeValue(data, &v)
+	return v.Records[:min(len(v.Records), MaxEndorsedRecords)]
 }
 
 // DecodeRemoval decodes and validates a removal.

@@ -74,6 +74,12 @@ func split(value []byte) (content []byte, env *envelope, err error) {
 	return content, env, nil
 }
 
+// Content returns a value without its signature, and verifies nothing.
+func Content(value []byte) ([]byte, error) {
+	content, _, err := split(value)
+	return content, err
+}
+
 // The text of the signature field as Sign writes it. Fields are sorted, and in every value at
 // least one comes before it.
 const (
