@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -99,7 +100,7 @@ func gatherOnce(gatherers prometheus.Gatherers) prometheus.Gatherer {
 // ready: a standby is, it can take over; one that cannot work here is not, and says
 // why.
 func (op *operator) ready(w http.ResponseWriter, _ *http.Request) {
-	if err := op.runner.Ready(); err != nil {
+	if err := cmp.Or(op.runner.Ready(), op.warmUp.ready()); err != nil {
 		w.WriteHeader(http.StatusServiceUnavailable)
 		_, _ = fmt.Fprintln(w, err)
 		return

@@ -15,6 +15,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
 	"golang.org/x/sync/errgroup"
+	core "k8s.io/client-go/kubernetes/typed/core/v1"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
 	ctrl "sigs.k8s.io/controller-runtime"
@@ -45,6 +46,7 @@ type operator struct {
 	hosts    hostdial.Dialer
 	feed     *routefeed.Server
 	callers  *callerfeed.Publisher
+	warmUp   warmUp
 	metrics  *prometheus.Registry
 	runner   *controllers.Runner
 }
@@ -86,6 +88,10 @@ func run(ctx context.Context, o *options) error {
 	}
 
 	op := newOperator(o, log, config)
+	kube, err := core.NewForConfig(config)
+	if err != nil {
+		return fmt.Errorf("creating the client for pods: %w", err)
+	}
 	group, ctx := errgroup.WithContext(ctx)
 	group.Go(func() error { return op.engine.Run(ctx) })
 	group.Go(func() error { return op.api.Run(ctx) })
@@ -96,6 +102,10 @@ func run(ctx context.Context, o *options) error {
 	group.Go(func() error { return op.feed.Serve(ctx, feedListener) })
 	group.Go(func() error {
 		return callers.Feed(ctx, config, o.namespace, op.callers, log.With("room", "callers"))
+	})
+	group.Go(func() error {
+		op.warmUp.run(ctx, kube.Pods(o.namespace), log.With("room", "callers"))
+		return nil
 	})
 	group.Go(func() error { return op.serveAdmin(ctx, adminListener) })
 	group.Go(func() error { return op.runner.Run(ctx) })
@@ -149,11 +159,16 @@ func newOperator(o *options, log *slog.Logger, config *rest.Config) *operator {
 	})
 	op.metrics.MustRegister(unknown)
 	op.callers = callerfeed.NewPublisher(op.metrics)
+	op.warmUp.callers = op.callers
 	op.feed = routefeed.NewServer(routefeed.ServerDeps{
 		Register:  op.callers.Register,
 		OnUnknown: unknown.Inc,
 		TLS:       op.identity.ServerConfig(op.ownGateway),
-		OnReport:  op.engine.OnReport, OnHeartbeat: op.engine.OnHeartbeat, OnGone: op.engine.OnGone, Log: log.With("room", "routefeed"),
+		OnReport: func(r routing.GatewayReport) {
+			op.warmUp.onReport(r)
+			op.engine.OnReport(r)
+		},
+		OnHeartbeat: op.engine.OnHeartbeat, OnGone: op.engine.OnGone, Log: log.With("room", "routefeed"),
 	})
 	return op
 }

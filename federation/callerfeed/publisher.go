@@ -79,6 +79,13 @@ func (p *Publisher) subscribed() bool {
 	return len(p.subscribers) > 0
 }
 
+// Serving reports whether a gateway subscribes, and whether the state is fresh enough for a lease that lasts until the next one.
+func (p *Publisher) Serving() (wanted, current bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return len(p.subscribers) > 0, p.leaseLeft() > Lease/2
+}
+
 // forget frees the state of a watch that has stopped.
 func (p *Publisher) forget() {
 	p.mu.Lock()
