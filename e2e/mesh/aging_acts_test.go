@@ -23,7 +23,7 @@ type agingAct struct {
 	play     func(t *testing.T, cluster string)
 }
 
-// acts never restart the first gateway of a cluster, nor the operators of one cluster: those processes grow old.
+// acts never restart the operators and the first gateway of one cluster: those processes grow old.
 func (a *aging) acts() []agingAct {
 	restarted := agingClustersBut(agingClusters[*agingSeed%3])
 	return []agingAct{
@@ -40,6 +40,9 @@ func (a *aging) acts() []agingAct {
 		{"rotate the leaves", agingClusters, func(t *testing.T, cluster string) { a.run(t, cluster, "trust", "rotate", "leaf", "--timeout=3m") }},
 		{"cut a link", agingClusters, a.cutLink},
 		{"cut one gateway's way out", []string{"us-west"}, a.cutGateway},
+		{"bypass and undo", a.exporters["checkout"], a.bypass},
+		{"stop all gateways", restarted, a.stopGateways},
+		{"admit and remove a cluster", []string{agingAuthor}, a.removeGuest},
 	}
 }
 
@@ -101,6 +104,50 @@ func (a *aging) killGateway(t *testing.T, cluster string) {
 	a.traffic.setFaulty(true)
 	a.Gateways[cluster][1].Process.Kill()
 	a.restartGateway(t, cluster)
+}
+
+// stopGateways leaves a cluster without gateways. Its own Service goes on answering, bound or not.
+func (a *aging) stopGateways(t *testing.T, cluster string) {
+	a.traffic.setFaulty(true)
+	var deleting errgroup.Group
+	for _, pod := range a.runningGateways(cluster) {
+		deleting.Go(func() error { return pod.Delete(t.Context()) })
+	}
+	a.must(t, deleting.Wait())
+	a.awaitOwnPods(t, cluster)
+	others := agingClustersBut(cluster)
+	eventually(t, agingLimit, func() string {
+		return firstTrouble(others, func(from string) string { return a.misrouted(t, from, "checkout", others) })
+	})
+	for n := range mesh.Replicas {
+		a.must(t, a.StartGateway(t.Context(), a.world.Clusters[cluster], n+1))
+	}
+}
+
+// bypass leaves the Service bound. No call may fail.
+func (a *aging) bypass(t *testing.T, cluster string) {
+	if !a.bound[cluster] {
+		a.toggleBinding(t, cluster)
+		a.awaitStatus(t)
+	}
+	a.run(t, cluster, "bypass", "shop/checkout", "--yes")
+	a.awaitOwnPods(t, cluster)
+	a.run(t, cluster, "bypass", "shop/checkout", "--undo", "--yes")
+}
+
+// awaitOwnPods waits until a cluster's Service checkout is answered there, without a gateway.
+func (a *aging) awaitOwnPods(t *testing.T, cluster string) {
+	t.Helper()
+	proxy := a.proxies[cluster]
+	eventually(t, agingLimit, func() string {
+		if slices.ContainsFunc(a.Gateways[cluster], func(p *testbed.Pod) bool { return proxy.leadsTo("checkout", p) }) {
+			return "the Service checkout still leads to a gateway of " + cluster
+		}
+		if got, err := proxy.call(t.Context(), "checkout"); got != cluster {
+			return fmt.Sprintf("a call to the Service checkout in %s got %q (%v)", cluster, got, err)
+		}
+		return ""
+	})
 }
 
 func (a *aging) changeLeader(t *testing.T, cluster string) {

@@ -22,7 +22,7 @@ var (
 	agingSeed = flag.Uint64("aging-seed", 1, "seed of the acts of TestAging")
 	agingActs = flag.Int("aging-acts", 6, "number of acts in TestAging")
 	agingBusy = flag.Int("aging-busy", 0, "number of busy loops beside TestAging")
-	agingOnly = flag.String("aging-only", "", "play only the acts of TestAging whose names contain this")
+	agingOnly = flag.String("aging-only", "", "play only the acts of TestAging whose names contain one of these words, which commas separate")
 	agingOut  = flag.String("aging-out", "", "directory for the logs of a TestAging that fails")
 )
 
@@ -46,7 +46,9 @@ func TestAging(t *testing.T) {
 	watchdog.Start(t, hangAfter+time.Duration(*agingActs)*time.Minute)
 	t.Logf("make e2e-aging SEED=%d ACTS=%d BUSY=%d RUN=%q", *agingSeed, *agingActs, *agingBusy, *agingOnly)
 	a := newAging(t)
-	acts := slices.DeleteFunc(a.acts(), func(act agingAct) bool { return !strings.Contains(act.name, *agingOnly) })
+	acts := slices.DeleteFunc(a.acts(), func(act agingAct) bool {
+		return !slices.ContainsFunc(strings.Split(*agingOnly, ","), func(word string) bool { return strings.Contains(act.name, word) })
+	})
 	if len(acts) == 0 {
 		t.Fatalf("RUN=%s is in no act's name: give a word such as scale, leader or cut", *agingOnly)
 	}
@@ -86,6 +88,8 @@ type aging struct {
 	active map[string]string
 	// bound and routed are the clusters that have bound checkout, and that have an HTTPRoute for catalog.
 	bound, routed map[string]bool
+	// guests counts the clusters that have joined to be removed.
+	guests int
 }
 
 func newAging(t *testing.T) *aging {
