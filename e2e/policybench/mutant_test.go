@@ -30,14 +30,20 @@ var mutants = []mutant{
 	{"a write is acknowledged and not made", "Reliable", false, "write.go", "revision, err := w.commit(ctx, c, b, max(fresh, kept.LastOrder), kept.conditions, kept.ops)", "revision, err := uint64(b.modified), error(nil)\n\t\t_ = fresh"},
 	{"a delete is acknowledged and not made", "Linearizable", false, "write.go", ").Then(clientv3.OpDelete(key)).Commit()", ").Then(clientv3.OpGet(key)).Commit()"},
 	{"an accepted store is taken over as it is", "Lasting", false, "watch.go", "err = w.refiller.refill(ctx, client, int64(got.accepted.Revision)); err != nil", "false"},
+	{"a removal endorses no records", "InForce", false, "removalwrite.go", "EncodeRemoval(r, records...)", "EncodeRemoval(r, records[:0]...)"},
+	{"a dismissed author does not endorse its charter", "InForce", false, "renew.go", "w.endorseCharter(ctx), ", ""},
+	{"every record of a removed cluster counts", "InForce", false, "endorse.go", " && r.endorsedRecords[recordDigest(o.item)]", ""},
 }
 
-// test is the one that shows it.
-func (m mutant) test() string {
-	if m.guarantee == "Lasting" {
-		return "^TestARestoreThatIsAcceptedTakesNothingBack$"
+// test is the package and the arguments of the test that shows it.
+func (m mutant) test() (pkg string, args []string) {
+	switch m.guarantee {
+	case "InForce":
+		return "../../federation/engine", []string{"-test.run", "^TestSignedValuesStayInForce$", "-signer-cases", "8"}
+	case "Lasting":
+		return ".", []string{"-test.run", "^TestARestoreThatIsAcceptedTakesNothingBack$", "-rounds", "4"}
 	}
-	return "^TestHistoriesKeepTheGuarantees$"
+	return ".", []string{"-test.run", "^TestHistoriesKeepTheGuarantees$", "-rounds", "4"}
 }
 
 // The test of the test. A mutant is built with `go test -overlay`: nothing in production
@@ -69,11 +75,12 @@ func (m mutant) live(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
 	binary := filepath.Join(dir, "mutant.test")
-	build := exec.Command("go", "test", "-c", "-overlay", m.overlay(t, dir), "-o", binary, ".")
+	pkg, args := m.test()
+	build := exec.Command("go", "test", "-c", "-overlay", m.overlay(t, dir), "-o", binary, pkg)
 	if text, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("building the mutant: %v\n%s", err, text)
 	}
-	text, err := exec.Command(binary, "-test.run", m.test(), "-rounds", "4").CombinedOutput()
+	text, err := exec.Command(binary, args...).CombinedOutput()
 	if err == nil {
 		t.Error("the mutant's histories have shown nothing")
 	}

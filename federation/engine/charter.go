@@ -62,6 +62,7 @@ func (v authorView) publish(ctx context.Context, next federation.Charter) error 
 }
 
 func (v authorView) inherit(ctx context.Context, from federation.ClusterName) error {
+	v.store.InheritRemovals(ctx, from)
 	return v.store.Inherit(ctx, v.spec.Estate(v.state, v.admissions, from))
 }
 
@@ -80,6 +81,7 @@ func (e *Engine) Amend(ctx context.Context, a federation.Amendment) error {
 // amend inherits from the dismissed authors, and publishes next. It returns nil only if the charter in force says the same.
 func (v authorView) amend(ctx context.Context, next federation.Charter, dismissed []federation.ClusterName) error {
 	for _, c := range dismissed {
+		v.store.InheritRemovals(ctx, c)
 		if err := v.store.Inherit(ctx, v.spec.Dismissal(v.state, v.admissions, c)); err != nil {
 			return err
 		}

@@ -38,6 +38,9 @@ func (e *Engine) RemoveAndDrop(ctx context.Context, cluster federation.ClusterNa
 	// What is inherited must be read from a current state. But an author that keeps writing must not put
 	// off its own removal, so the last attempt does not insist on one.
 	const attempts, pause = 30, 100 * time.Millisecond
+	if store, err := e.store.writer(); err == nil && e.Removal(cluster).Obstacle == "" {
+		store.InheritRemovals(ctx, cluster)
+	}
 	err := e.removeCluster(ctx, cluster, reason, drop, true)
 	for left := attempts; left > 0 && errors.Is(err, policystore.ErrStale); left-- {
 		select {

@@ -183,10 +183,10 @@ func (f *fleet) configure(c *fleetCluster) {
 }
 
 // unrestricted is a client that signs as a cluster, may write every key, and ignores charters and removals.
-func (f *fleet) unrestricted(c *fleetCluster) (s *policystore.Store, stop func()) {
+func (f *fleet) unrestricted(c *fleetCluster, onChange func(policystore.State)) (s *policystore.Store, stop func()) {
 	id := c.ca.Source(c.id())
 	s, err := policystore.New(policystore.Config{Federation: fleetName, Cluster: c.role.Name, Endpoints: []string{f.endpoint}, TLS: f.rootTLS()},
-		policystore.Deps{Certificate: id.Certificate, VerifyChain: id.VerifyRested})
+		policystore.Deps{Certificate: id.Certificate, VerifyChain: id.VerifyRested, OnChange: onChange})
 	f.must(err)
 	running := start(f.t.Context(), func(ctx context.Context) { _ = s.Run(ctx) })
 	polltest.Await(f.t, "the first read", func() bool { return s.Status().Connected })

@@ -6,6 +6,7 @@ import (
 	goflag "flag"
 	"fmt"
 	"slices"
+	"sync"
 	"testing"
 	"time"
 
@@ -16,6 +17,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation/identity"
 	"github.com/causeway-mesh/causeway/federation/identity/identitytest"
 	"github.com/causeway-mesh/causeway/federation/policystore"
+	"github.com/causeway-mesh/causeway/federation/polltest"
 	"github.com/causeway-mesh/causeway/federation/rotation"
 )
 
@@ -36,6 +38,40 @@ func TestRecordsOutliveARemovedCoordinator(t *testing.T) {
 
 func TestAnEmptyMemberFollowsTheSuccessorsOfADismissedAuthorThatRotates(t *testing.T) {
 	signerCase{"c", []signerAct{{dismissal, "a", "b"}, {newRoot, "a", ""}, {newLeaf, "a", ""}, {removal, "a", "c"}}}.play(t)
+}
+
+func TestARemovalOutlivesItsAuthor(t *testing.T) {
+	signerCase{"a", []signerAct{{removal, "a", "c"}, {removal, "c", "b"}}}.play(t)
+}
+
+func TestASavedCopyKeepsRecordsThatARemovalDoesNotList(t *testing.T) {
+	f := newSignedFleet(t, "b")
+	author, stop := f.unrestricted(f.clusters[founder], nil) // it trusts no record, so it lists none, like release 0.5.0
+	defer stop()
+	f.retry("inheriting", func(ctx context.Context) error { return f.clusters[founder].Inherit(ctx, "b") })
+	f.must(author.PutRemoval(t.Context(), federation.Removal{Cluster: "b"}))
+	f.clusters["b"].removed = true
+	f.check()
+	f.play(signerAct{kind: warmRestart, of: reader})
+}
+
+func TestACoordinatorThatHasNotReadItsRemovalReplacesNoRecord(t *testing.T) {
+	f := newSignedFleet(t, "b")
+	var reading sync.Mutex
+	lagging, stop := f.unrestricted(f.clusters["b"], func(policystore.State) { reading.Lock(); defer reading.Unlock() })
+	defer stop()
+	reading.Lock()
+	defer reading.Unlock()
+	f.play(signerAct{removal, "b", founder})
+	f.coordinate(lagging, func(ctx context.Context, l policystore.Leadership) error {
+		ctx, cancel := context.WithTimeout(ctx, time.Second)
+		defer cancel()
+		if run := lagging.State().DrillRuns[string(founder)]; l.PutDrillRun(ctx, run, run.Revision) == nil {
+			t.Error("the record was replaced")
+		}
+		return nil
+	})
+	f.restart(f.clusters[reader], &savedCopy{})
 }
 
 // signers begin as authors.
@@ -86,10 +122,11 @@ func drawSignerCase(t *rapid.T) signerCase {
 	return out
 }
 
-func (s signerCase) play(t *testing.T) {
+// newSignedFleet has three authors, each with a value of every kind.
+func newSignedFleet(t *testing.T, coordinator federation.ClusterName) *fleet {
 	t.Parallel()
-	t.Logf("%s coordinates", s.coordinator)
-	f := newFleet(t, s.coordinator, append(slices.Clone(signers), reader)...)
+	t.Logf("%s coordinates", coordinator)
+	f := newFleet(t, coordinator, append(slices.Clone(signers), reader)...)
 	f.retry("adding authors", func(ctx context.Context) error {
 		return f.clusters[founder].Amend(ctx, federation.Amendment{AddAuthors: signers})
 	})
@@ -99,15 +136,19 @@ func (s signerCase) play(t *testing.T) {
 		f.publish(f.clusters[name])
 	}
 	for _, name := range signers {
-		f.record(f.clusters[s.coordinator].store.snapshot().client, name)
+		f.record(f.clusters[coordinator].store.snapshot().client, name)
 	}
 	f.check()
+	return f
+}
+
+func (s signerCase) play(t *testing.T) {
+	f := newSignedFleet(t, s.coordinator)
 	for _, act := range s.acts {
 		t.Logf("%+v", act)
 		f.play(act)
 		f.check()
 		f.restart(f.clusters[reader], &savedCopy{})
-		f.check()
 	}
 }
 
@@ -201,10 +242,15 @@ func (f *fleet) play(act signerAct) {
 	}
 }
 
+// restart checks the first read of the new leader: nothing may lapse even for a moment.
 func (f *fleet) restart(c *fleetCluster, saved *savedCopy) {
 	c.stop()
 	c.saved = saved
 	f.start(c)
+	polltest.Await(f.t, "the first read", func() bool { return c.View().StoreSynced })
+	if diff := cmp.Diff(f.wanted(), f.inForce(c.View())); diff != "" {
+		f.t.Fatalf("after a restart: InForce: in %s (-want +got):\n%s", c.role.Name, diff)
+	}
 }
 
 // rotate gives a cluster a new key under ca, in the steps of `causewayctl trust rotate`.
@@ -232,7 +278,7 @@ func (f *fleet) rotate(c *fleetCluster, ca *identitytest.CA) {
 
 // writeLate has a former author write as if the store still let it.
 func (f *fleet) writeLate(c *fleetCluster) {
-	late, stop := f.unrestricted(c)
+	late, stop := f.unrestricted(c, nil)
 	defer stop()
 	self := c.role.Name
 	if c.removed {

@@ -25,6 +25,8 @@ type Removed struct {
 	// due says that this cluster has to write the removal: the store has lost it, or still holds this
 	// cluster's admission of the removed one.
 	due bool
+	// onlySigner is the author of the one record that counts, if there is no other and this cluster may write more.
+	onlySigner federation.ClusterName
 }
 
 // RemoveFunc says whether an author's removal of a cluster counts.
@@ -150,11 +152,16 @@ func (m *mirror) removedNow() map[federation.ClusterName]Removed {
 		return nil
 	}
 	oldest, own := map[federation.ClusterName]uint64{}, 0
+	signers := map[federation.ClusterName][]federation.ClusterName{}
 	for _, record := range m.replica.removals {
 		if record.Author == m.cluster {
 			own++
 		}
-		if was := oldest[record.Cluster]; (was == 0 || record.revision < was) && m.counts(record.Author, record.Cluster) {
+		if !m.counts(record.Author, record.Cluster) {
+			continue
+		}
+		signers[record.Cluster] = append(signers[record.Cluster], record.Author)
+		if was := oldest[record.Cluster]; was == 0 || record.revision < was {
 			oldest[record.Cluster] = record.revision
 		}
 	}
@@ -165,8 +172,13 @@ func (m *mirror) removedNow() map[federation.ClusterName]Removed {
 	out := map[federation.ClusterName]Removed{}
 	for c, r := range m.replica.removed.all() {
 		// Half of this cluster's limit stays free, or a rogue author could use it up for good.
-		lost := oldest[c] == 0 && own < federation.MaxRemovals/2
-		out[c] = Removed{Removal: r, Revision: oldest[c], Enrolled: m.replica.enrolled[c], due: (lost || admitted[c]) && m.counts(m.cluster, c)}
+		spare := own < federation.MaxRemovals/2
+		lost := oldest[c] == 0 && spare
+		one := Removed{Removal: r, Revision: oldest[c], Enrolled: m.replica.enrolled[c], due: (lost || admitted[c]) && m.counts(m.cluster, c)}
+		if spare && len(signers[c]) == 1 {
+			one.onlySigner = signers[c][0]
+		}
+		out[c] = one
 	}
 	return out
 }

@@ -25,6 +25,20 @@ func (s *Store) PutRemovalAt(ctx context.Context, r federation.Removal, known ui
 	return s.writer.putRemoval(ctx, r, known)
 }
 
+// InheritRemovals signs the removals that count only by an author that is about to go, so that a member that starts
+// empty never finds the store without them. It gives up after one RequestTimeout, because that author must not put off
+// its own end. Those that are left are written once it has gone.
+func (s *Store) InheritRemovals(ctx context.Context, from federation.ClusterName) {
+	ctx, cancel := s.conn.etcd.WithTimeout(ctx)
+	defer cancel()
+	for c, r := range s.State().Removed {
+		current := s.State().Removed[c] // the copies so far may have reached the limit
+		if from != "" && current.onlySigner == from && s.writer.putRemoval(ctx, r.Removal, 0) != nil {
+			return
+		}
+	}
+}
+
 // currentRecordsTries is how often a removal insists on endorsing the newest records. A coordinator that keeps writing
 // must not put off its own removal.
 const currentRecordsTries = 3
