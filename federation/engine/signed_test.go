@@ -50,7 +50,7 @@ func TestASavedCopyKeepsRecordsThatARemovalDoesNotList(t *testing.T) {
 	defer stop()
 	f.retry("inheriting", func(ctx context.Context) error { return f.clusters[founder].Inherit(ctx, "b") })
 	f.must(author.PutRemoval(t.Context(), federation.Removal{Cluster: "b"}))
-	f.clusters["b"].removed = true
+	f.clusters["b"].role.Author, f.clusters["b"].removed = false, true
 	f.check()
 	f.play(signerAct{kind: warmRestart, of: reader})
 }
