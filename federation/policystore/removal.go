@@ -25,6 +25,8 @@ type Removed struct {
 	// due says that this cluster has to write the removal: the store has lost it, or still holds this
 	// cluster's admission of the removed one.
 	due bool
+	// onlySigner is the author of the one record that counts, if there is no other and this cluster may write more.
+	onlySigner federation.ClusterName
 }
 
 // RemoveFunc says whether an author's removal of a cluster counts.
@@ -70,6 +72,7 @@ func (s *removedSet) countBy(author federation.ClusterName) (n int) {
 type removalRecord struct {
 	federation.Removal
 	revision uint64
+	records  []schema.Digest // that it endorses; nil once they are taken
 }
 
 // putRemoval takes in a record. It must be signed even where other values need not be.
@@ -79,7 +82,7 @@ func (r *replica) putRemoval(o opened) error {
 	}
 	removal, err := schema.DecodeRemoval(o.at, o.content)
 	if err == nil {
-		r.removals[o.key] = removalRecord{removal, o.revision}
+		r.removals[o.key] = removalRecord{removal, o.revision, schema.EndorsedRecords(o.content)}
 	}
 	return err
 }
@@ -149,11 +152,16 @@ func (m *mirror) removedNow() map[federation.ClusterName]Removed {
 		return nil
 	}
 	oldest, own := map[federation.ClusterName]uint64{}, 0
+	signers := map[federation.ClusterName][]federation.ClusterName{}
 	for _, record := range m.replica.removals {
 		if record.Author == m.cluster {
 			own++
 		}
-		if was := oldest[record.Cluster]; (was == 0 || record.revision < was) && m.counts(record.Author, record.Cluster) {
+		if !m.counts(record.Author, record.Cluster) {
+			continue
+		}
+		signers[record.Cluster] = append(signers[record.Cluster], record.Author)
+		if was := oldest[record.Cluster]; was == 0 || record.revision < was {
 			oldest[record.Cluster] = record.revision
 		}
 	}
@@ -164,8 +172,13 @@ func (m *mirror) removedNow() map[federation.ClusterName]Removed {
 	out := map[federation.ClusterName]Removed{}
 	for c, r := range m.replica.removed.all() {
 		// Half of this cluster's limit stays free, or a rogue author could use it up for good.
-		lost := oldest[c] == 0 && own < federation.MaxRemovals/2
-		out[c] = Removed{Removal: r, Revision: oldest[c], Enrolled: m.replica.enrolled[c], due: (lost || admitted[c]) && m.counts(m.cluster, c)}
+		spare := own < federation.MaxRemovals/2
+		lost := oldest[c] == 0 && spare
+		one := Removed{Removal: r, Revision: oldest[c], Enrolled: m.replica.enrolled[c], due: (lost || admitted[c]) && m.counts(m.cluster, c)}
+		if spare && len(signers[c]) == 1 {
+			one.onlySigner = signers[c][0]
+		}
+		out[c] = one
 	}
 	return out
 }
