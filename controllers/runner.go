@@ -17,6 +17,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/config"
 	"sigs.k8s.io/controller-runtime/pkg/metrics/server"
 
+	"github.com/causeway-mesh/causeway/controllers/internal/compact"
 	"github.com/causeway-mesh/causeway/controllers/internal/dnswatch"
 	"github.com/causeway-mesh/causeway/controllers/internal/leadership"
 	"github.com/causeway-mesh/causeway/controllers/internal/lenient"
@@ -118,8 +119,9 @@ func (r *Runner) runManager(ctx context.Context, client kubernetes.Interface) er
 	restartable := true // each manager registers the same controller names
 	mgr, err := r.elector.NewManager(r.cfg.APIServer, client.CoordinationV1(), ctrl.Options{
 		Scheme:     informers.Scheme,
-		Metrics:    server.Options{BindAddress: "0"},                                                                 // served on the admin address
-		Cache:      cache.Options{NewInformer: informers.New, DefaultTransform: cache.TransformStripManagedFields()}, // half of each object, and never read
+		Metrics:    server.Options{BindAddress: "0"}, // served on the admin address
+		Cache:      cache.Options{NewInformer: informers.New},
+		NewCache:   compact.NewCache,
 		Controller: config.Controller{SkipNameValidation: &restartable},
 	})
 	if err != nil {

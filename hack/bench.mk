@@ -96,11 +96,16 @@ bench-imports: assets build ## time and memory until 100 and 1,000 exports are R
 	@go test -tags bench -count=1 -v -timeout 30m ./e2e/mesh -run '^TestBenchImports$$' -args -exports $(or $(EXPORTS),1000) \
 	  $(if $(PROFILE),-profiles "$(abspath $(PROFILE))") | $(GOSSIP_LINES)
 
-# One process cluster among peers that speak the real protocols. FOR= is the idle time, PROFILE= a directory for the operator's profiles.
+# One process cluster among peers that speak the real protocols. FOR= is the idle time, PROFILE= a directory for profiles.
 .PHONY: bench-fleet
 bench-fleet: assets build ## an operator's memory, CPU, start and failover among 10, 100 and 250 clusters with 1,000 services; PEERS=, SERVICES=
 	@go test -tags bench -count=1 -v -timeout 60m ./e2e/internal/fleetbench -run '^TestBenchFleet$$' -args $(if $(PEERS),-peers $(subst $() ,$(comma),$(strip $(PEERS)))) \
 	  $(if $(SERVICES),-services $(SERVICES)) $(if $(FOR),-idle-for $(FOR)) $(if $(PROFILE),-profiles "$(abspath $(PROFILE))") | $(GOSSIP_LINES)
+
+.PHONY: bench-large-cluster
+bench-large-cluster: assets build ## an operator's memory beside 5,000 Services with 150,000 endpoints that are not federated; SERVICES=, PROFILE=
+	@go test -tags bench -count=1 -v -timeout 20m ./e2e/internal/fleetbench -run '^TestBenchLargeCluster$$' -args $(if $(SERVICES),-unrelated $(SERVICES)) \
+	  $(if $(PROFILE),-profiles "$(abspath $(PROFILE))") | $(GOSSIP_LINES)
 
 # The large federation is made up; the failover is one of three process clusters. FLAGS= sets the size (-clusters 50 -services 100).
 .PHONY: bench-console

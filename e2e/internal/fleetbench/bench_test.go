@@ -21,7 +21,7 @@ var (
 	services    = flag.Int("services", 1000, "services that the measured cluster imports")
 	idleFor     = flag.Duration("idle-for", 30*time.Second, "how long the idle processes are watched")
 	sizeTimeout = flag.Duration("size-timeout", 15*time.Minute, "bounds the run at one size")
-	profiles    = flag.String("profiles", "", "directory for profiles of the operator; empty takes none")
+	profiles    = flag.String("profiles", "", "directory for profiles of the operator and the gateway; empty takes none")
 )
 
 // TestBenchFleet prints each size's figures with the size as a suffix, then those of the largest without one.

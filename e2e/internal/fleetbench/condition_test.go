@@ -113,3 +113,19 @@ func (h *home) awaitControllers(ctx context.Context) error {
 		return nil
 	})
 }
+
+// awaitReconciles waits until a controller of the operator has succeeded so many times.
+func (h *home) awaitReconciles(ctx context.Context, controller string, want int) error {
+	return until(ctx, func() error {
+		page, err := adminpage.Get(ctx, h.cluster.Site, h.operatorPod(), "/metrics")
+		if err != nil {
+			return err
+		}
+		_, value, _ := bytes.Cut(page, fmt.Appendf(nil, `controller_runtime_reconcile_total{controller=%q,result="success"}`, controller))
+		var got int
+		if _, err := fmt.Sscan(string(value), &got); err != nil || got < want {
+			return fmt.Errorf("the controller %s has reconciled %d of %d times", controller, got, want)
+		}
+		return nil
+	})
+}

@@ -40,18 +40,17 @@ func corePercent(span time.Duration, processes ...*testbed.Process) []float64 {
 // eventSpan is the length of the CPU profile of a start or a failover.
 const eventSpan = 10 * time.Second
 
-// profile begins to profile the operator, if -profiles is set: its CPU during the next span, then its heap.
-// The returned function waits until both are saved.
+// profile begins to profile the operator and the gateway, if -profiles is set: their CPU during the next span, then their heaps.
+// The returned function waits until all are saved.
 func (f *fleet) profile(ctx context.Context, phase string, span time.Duration) (wait func()) {
 	if *profiles == "" {
 		return func() {}
 	}
 	must(f.t, os.MkdirAll(*profiles, 0o755))
-	operator := f.home.operatorPod()
-	save := func(kind, page string) error {
+	save := func(pod *testbed.Pod, kind, page string) error {
 		var data []byte
 		err := until(ctx, func() (err error) {
-			data, err = adminpage.Get(ctx, f.home.cluster.Site, operator, "/debug/pprof/"+page)
+			data, err = adminpage.Get(ctx, f.home.cluster.Site, pod, "/debug/pprof/"+page)
 			return err
 		})
 		if err != nil {
@@ -60,8 +59,10 @@ func (f *fleet) profile(ctx context.Context, phase string, span time.Duration) (
 		return os.WriteFile(filepath.Join(*profiles, fmt.Sprintf("%s-%d.%s", phase, len(f.peers), kind)), data, 0o644)
 	}
 	var group errgroup.Group
-	group.Go(func() error {
-		return errors.Join(save("cpu", fmt.Sprintf("profile?seconds=%.0f", span.Seconds())), save("heap", "heap"))
-	})
+	for prefix, pod := range map[string]*testbed.Pod{"": f.home.operatorPod(), "gateway.": f.home.gatewayPod()} {
+		group.Go(func() error {
+			return errors.Join(save(pod, prefix+"cpu", fmt.Sprintf("profile?seconds=%.0f", span.Seconds())), save(pod, prefix+"heap", "heap"))
+		})
+	}
 	return func() { must(f.t, group.Wait()) }
 }
