@@ -8,11 +8,10 @@ import (
 
 // class is the reads or the writes of one target. Each is judged and moved by itself.
 type class struct {
-	group  *Group
-	target *Target
-	write  bool
-	log    log
-	calls  int // all that have begun, at any gateway of the pool
+	group *Group
+	write bool
+	log   log
+	calls int // all that have begun, at any gateway of the pool
 	pooling
 
 	baseline *baseline
@@ -52,7 +51,7 @@ func (c *class) takes(now time.Duration, turn Turn, k Kind, chance float64) bool
 	if turn == Instead && slices.ContainsFunc(c.group.untrusted, func(o *class) bool { return slices.Contains(o.excluded, c) }) {
 		return false
 	}
-	if c.newFailure || now-c.reviewed >= reviewEvery || c.state == Suspected && c.seen != c.group.ended {
+	if c.newFailure || now-c.reviewed >= reviewEvery && !c.reviewCanWait(now) || c.state == Suspected && c.seen != c.group.ended {
 		c.review(now)
 	}
 	switch c.state {
@@ -116,15 +115,30 @@ func (c *class) expectation(limit time.Duration) expectation {
 	return n
 }
 
-// others are those that the class is compared with.
+// others are those that the class is compared with. In a large group they are of the panel, if that has any.
 func (c *class) others() iter.Seq[*class] {
 	return func(yield func(*class) bool) {
-		for _, t := range c.group.targets {
-			if o := t.class(c.write); o != c && !o.degraded() && t.refusals.part < 1 && !slices.Contains(c.excluded, o) && !yield(o) {
+		g := c.group
+		targets, left := g.targets, len(g.targets)
+		if g.large() {
+			if left = panelSize; slices.ContainsFunc(g.panel, c.comparesWith) {
+				targets = g.panel
+			}
+		}
+		for _, t := range targets {
+			if !c.comparesWith(t) {
+				continue
+			}
+			if left--; !yield(t.class(c.write)) || left == 0 {
 				return
 			}
 		}
 	}
+}
+
+func (c *class) comparesWith(t *Target) bool {
+	o := t.class(c.write)
+	return o != c && !o.degraded() && t.refusals.part < 1 && !slices.Contains(c.excluded, o)
 }
 
 func (c *class) hasOthers() bool {

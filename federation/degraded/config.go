@@ -29,6 +29,8 @@ const (
 	sampleEvery, sampleBurst = 40 * time.Millisecond, 128
 	// reviewEvery is how often a class is reviewed without news. Calls that hang bring none.
 	reviewEvery = 200 * time.Millisecond
+	// Among more than panelSize pods, each is compared with that many, and routine reviews are up to maxRoutineEvery apart.
+	panelSize, maxRoutineEvery = 32, 10 * time.Second
 
 	// A baseline counts from minSample calls on, and is halved at baselineCalls.
 	minSample, baselineCalls = 20, 16384

@@ -20,6 +20,11 @@ type Group struct {
 	cfg     Config
 	policy  federation.DegradedPolicy
 	targets []*Target
+	// degraded counts the targets that are.
+	degraded int
+	// panel are the targets of a large group that were called last. The one at oldest is replaced next.
+	panel  []*Target
+	oldest int
 	// untrusted are the classes that are not Trusted.
 	untrusted []*class
 	// baseline are the baselines of Replicas.
@@ -34,6 +39,8 @@ type Group struct {
 	// served counts answers in a row. answers says that there were once many, so clients expect one.
 	served  int
 	answers bool
+	// pooled is true once the counts of another gateway have been entered.
+	pooled bool
 	// greets is true if the server speaks first, so a client that has sent nothing is waiting.
 	greets bool
 }
@@ -61,9 +68,10 @@ func (g *Group) SetPolicy(p federation.DegradedPolicy) {
 
 // Add makes a target, which may be as late as its first call. Its name appears in the evidence against others.
 func (g *Group) Add(name string) *Target {
-	t := &Target{group: g, name: name, refusals: refusals{hold: hold{cfg: &g.cfg}}}
+	t := &Target{group: g, name: name}
+	t.refusals.hold = hold{cfg: &g.cfg, target: t}
 	for i := range t.classes {
-		t.classes[i] = class{group: g, target: t, write: i == 1, baseline: &g.baseline[i], hold: hold{cfg: &g.cfg}}
+		t.classes[i] = class{group: g, write: i == 1, baseline: &g.baseline[i], hold: hold{cfg: &g.cfg, target: t}}
 		if !g.Replicas {
 			t.classes[i].baseline = new(baseline)
 		}
@@ -74,6 +82,11 @@ func (g *Group) Add(name string) *Target {
 
 // Remove takes a target out of all comparisons. Its calls may still be ended.
 func (g *Group) Remove(t *Target) {
+	if !t.removed && t.degraded() {
+		g.degraded--
+	}
+	t.removed = true
+	g.panel = slices.DeleteFunc(g.panel, func(o *Target) bool { return o == t })
 	g.targets = slices.DeleteFunc(g.targets, func(o *Target) bool { return o == t })
 	g.untrusted = slices.DeleteFunc(g.untrusted, func(c *class) bool { return c.target == t })
 }
@@ -89,11 +102,9 @@ func (g *Group) countedSignals() signals {
 
 // mayDegrade says whether MaxDegraded allows a target to be left.
 func (g *Group) mayDegrade(t *Target) bool {
-	n := 0
-	for _, o := range g.targets {
-		if o != t && o.degraded() {
-			n++
-		}
+	n := g.degraded
+	if !t.removed && t.degraded() {
+		n--
 	}
 	return g.MaxDegraded == 0 || n < g.MaxDegraded
 }
@@ -101,7 +112,7 @@ func (g *Group) mayDegrade(t *Target) bool {
 // expire ends the suspicions of targets that are not offered the group's calls, and of classes that have none. Nothing
 // could clear them, and they would keep their targets out of other comparisons.
 func (g *Group) expire(now time.Duration) {
-	if now-g.expired < reviewEvery {
+	if now-g.expired < g.routineEvery() {
 		return
 	}
 	g.expired = now

@@ -4,9 +4,10 @@ import "time"
 
 // hold takes an ejected target through Held and OnTrial, and back by a ramp. Its owner judges the trials.
 type hold struct {
-	cfg   *Config
-	state State
-	since time.Duration // when the state began
+	cfg    *Config
+	target *Target
+	state  State
+	since  time.Duration // when the state began
 	// part of the calls goes elsewhere.
 	part float64
 	// duration is how long it is Held, and proof how long trials must be good.
@@ -20,8 +21,16 @@ type hold struct {
 func (h *hold) degraded() bool { return h.state != Trusted && h.state != Suspected }
 
 func (h *hold) enter(now time.Duration, s State) {
+	was := h.target.degraded()
 	if h.state, h.since = s, now; !h.degraded() {
 		h.part = 0
+	}
+	switch t := h.target; {
+	case t.removed || t.degraded() == was:
+	case was:
+		t.group.degraded--
+	default:
+		t.group.degraded++
 	}
 }
 

@@ -98,6 +98,12 @@ func (l *log) dropBefore(at time.Duration) {
 func (l *log) since(at time.Duration) []call { return l.calls[l.index(at):] }
 
 func (l *log) index(at time.Duration) int {
+	switch n := len(l.calls); { // most searches are for the newest call, and its memory is at hand
+	case n == 0 || l.calls[n-1].began < at:
+		return n
+	case l.calls[n-1].began == at:
+		return n - 1
+	}
 	return sort.Search(len(l.calls), func(i int) bool { return l.calls[i].began >= at })
 }
 

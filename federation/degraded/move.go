@@ -15,6 +15,9 @@ type move struct {
 	// waited is how long the newest failing call took when the latest hold began.
 	waited time.Duration
 	split  split
+	// badThere is the share of the moved calls that were bad when they were last judged.
+	badThere float64
+	judged   time.Duration
 }
 
 // tried puts off further trials until the next review.
@@ -25,7 +28,7 @@ func (m *move) tried() bool {
 
 // leave sends all calls elsewhere.
 func (c *class) leave(now time.Duration, symptoms signals) {
-	c.move = &move{symptoms: symptoms, found: c.here(c.onset, now), left: now, from: c.since}
+	c.move = &move{symptoms: symptoms, found: c.here(c.onset, now), left: now, judged: now, from: c.since}
 	c.backoff = backoff{untilCall: c.backoff.untilCall, takenBack: c.backoff.takenBack}
 	c.eject(now)
 }
@@ -49,6 +52,17 @@ func (c *class) reviewHold(now time.Duration) {
 		m.found = tally{}
 		m.found.add(c.log.calls[c.log.index(c.onset):c.log.index(m.left)], now, c.limit)
 	}
+	if g := c.group; (!g.large() || now-m.judged >= g.routineEvery()) && !c.judgeMoved(now) {
+		return
+	}
+	if c.awaitTrials(now); c.state == OnTrial {
+		c.judgeTrials(now, m.badThere)
+	}
+}
+
+// judgeMoved says whether the calls that have moved stay away, and takes them back if not.
+func (c *class) judgeMoved(now time.Duration) bool {
+	m := c.move
 	c.recallNeighbors(now)
 	var there tally
 	var v verdict
@@ -60,16 +74,15 @@ func (c *class) reviewHold(now time.Duration) {
 		asBad := v.there.bad >= nearlyAll*v.here.bad && v.there.wrong >= nearlyAll*v.here.wrong
 		if v.harms || asBad && v.there.bad*float64(there.all) >= minSample/2 {
 			c.takeBack(now, &v, other)
-			return
+			return false
 		}
 	}
 	// The worse the others do, the less a trial costs, and the more a late return does.
 	if v.there.bad > minSlow*v.here.bad {
 		c.duration, c.proof = min(c.duration, time.Duration(float64(c.cfg.HoldMin)*v.here.bad/v.there.bad)), c.cfg.Proof
 	}
-	if c.awaitTrials(now); c.state == OnTrial {
-		c.judgeTrials(now, v.there.bad)
-	}
+	m.badThere, m.judged = v.there.bad, now
+	return true
 }
 
 // shift gives calls back by the ramp, unless the degradation returns with them.

@@ -114,6 +114,7 @@ func (c *class) pool(now time.Duration, counts []Count) {
 	c.target.firstCall = cmp.Or(c.target.firstCall, now)
 	c.pooled, c.pooledAt = float64(all), now
 	c.group.ended++
+	c.group.pooled = true
 	for _, n := range counts {
 		if !ours(n) {
 			continue
@@ -193,6 +194,9 @@ func (p *pooling) openElsewhere(now time.Duration) float64 {
 
 // pooledRate is how many calls of a class the other gateways make in a PoolEvery; 0 while this one judges alone.
 func (c *class) pooledRate(now time.Duration) (rate float64) {
+	if !c.group.pooled {
+		return 0
+	}
 	for _, t := range c.group.targets {
 		if o := t.class(c.write); now-o.pooledAt < noAnswer {
 			rate = max(rate, o.pooled)

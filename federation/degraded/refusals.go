@@ -75,7 +75,7 @@ func (t *Target) refused(began, now time.Duration) {
 // takesDespiteRefusals says whether the class takes a call although its target is held for refusals. It does while the others serve
 // worse than it usually does: a quick refusal costs less than their answer.
 func (c *class) takesDespiteRefusals(now time.Duration) bool {
-	if now-c.refusalsReviewed >= reviewEvery && !c.degraded() {
+	if now-c.refusalsReviewed >= c.group.routineEvery() && !c.degraded() {
 		c.refusalsReviewed, c.limit = now, c.baseline.limit()
 		there, _ := c.there(now-memory, now, maxCalls)
 		if n := c.expectation(c.limit); n.unusual(&there, c.group.countedSignals()|statuses, certain) != 0 {

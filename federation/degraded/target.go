@@ -32,13 +32,14 @@ const (
 
 // Target is one of a Group's. All times are of one monotonic clock.
 type Target struct {
-	group     *Group
-	name      string
-	classes   [2]class // reads and writes
-	refusals  refusals
-	probes    probes
-	served    time.Duration // when the latest answer came
-	firstCall time.Duration // when the first call began
+	group            *Group
+	name             string
+	classes          [2]class // reads and writes
+	refusals         refusals
+	probes           probes
+	served           time.Duration // when the latest answer came
+	firstCall        time.Duration // when the first call began
+	onPanel, removed bool
 }
 
 func (t *Target) class(write bool) *class {
@@ -92,6 +93,9 @@ type Call struct {
 func (t *Target) Begin(now time.Duration, k Kind) Call {
 	g, c := t.group, t.class(k.Write)
 	c.calls++
+	if g.large() {
+		g.enrol(t)
+	}
 	t.firstCall = cmp.Or(t.firstCall, now)
 	g.called, g.active, g.sampled = now, now, min(g.sampled+1, sampleBurst)
 	if g.writes -= g.writes / g.sampled; k.Write {
