@@ -47,11 +47,23 @@ func (p *Pick) Dial(ctx context.Context, r endpoint.Request, avoid []uint32, wai
 		ended = over(err)
 		return ended
 	}
+	quick := endpoint.Wait{Patience: min(wait.Patience, endpoint.Quick), Gone: wait.Gone, Over: wait.Over}
 	if err = endpoint.ErrNone; !sticky {
-		c, err = endpoint.DialInOrder(ctx, []string{p.Pod.Address}, endpoint.Wait{Patience: min(wait.Patience, endpoint.Quick), Over: wait.Over})
+		c, err = endpoint.DialInOrder(ctx, []string{p.Pod.Address}, quick)
+	}
+	if err != nil && !ended {
+		s.mu.Lock()
+		few := s.shortlist(p.Pod, r, sticky, avoid, time.Since(epoch))
+		s.mu.Unlock()
+		if sticky && len(few) > 1 {
+			c, err = endpoint.Connect(ctx, table.Served{Endpoints: few, Affinity: true}, r, quick)
+			r.Budget = 0 // the client has waited for its own pod
+		} else if len(few) > 0 {
+			c, err = endpoint.DialInOrder(ctx, few, quick)
+		}
 	}
 	var groups [][]string
-	if err != nil {
+	if err != nil && !ended {
 		s.mu.Lock()
 		groups = s.dialOrder(p.Pod, avoid, time.Since(epoch), !p.plain)
 		s.mu.Unlock()

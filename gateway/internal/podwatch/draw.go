@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation/degraded"
+	"github.com/causeway-mesh/causeway/gateway/endpoint"
+	"github.com/causeway-mesh/causeway/gateway/internal/rendezvous"
 )
 
 // rank is the set of a pod's drawbacks, each of which outweighs all before it, as in routing.Rank.
@@ -41,21 +43,21 @@ func (p *Pod) rank(avoid []uint32, now time.Duration, turn degraded.Turn) rank {
 	return r
 }
 
-// pickNear is pick among the preferred pods, which are sorted, if nothing speaks against one of them.
+// pickNear is pick among the preferred pods, if nothing speaks against one of them.
 func (s *service) pickNear(preferred []string, avoid []uint32, now time.Duration) (chosen *Pod, another bool) {
 	if len(preferred) == 0 {
 		return s.pick(avoid, now)
 	}
-	elsewhere := func(p *Pod) bool { _, near := slices.BinarySearch(preferred, p.Address); return !near }
-	first, rank := s.draw(elsewhere, avoid, now, degraded.Own)
+	near := s.zone(preferred)
+	first, rank := draw(near, (*Pod)(nil).is, avoid, now, degraded.Own)
 	if first == nil || rank > 0 {
 		return s.pick(avoid, now)
 	}
-	second, rank := s.draw(func(p *Pod) bool { return p == first || elsewhere(p) }, avoid, now, degraded.Fallback)
+	second, rank := draw(near, first.is, avoid, now, degraded.Fallback)
 	if second != nil && rank == 0 {
 		return lessLoaded(first, second), true
 	}
-	second, rank = s.draw(first.is, avoid, now, degraded.Fallback)
+	second, rank = draw(s.tiers, first.is, avoid, now, degraded.Fallback)
 	return first, second != nil && rank == 0
 }
 
@@ -64,8 +66,8 @@ func (p *Pod) is(o *Pod) bool { return p == o }
 // pick returns the less loaded of two random pods of the best rank, and whether both have rank 0. Load does not count for
 // a doubted pod: a pod that fails has little of it, and a pod that hangs needs requests to show its cure. There must be a pod.
 func (s *service) pick(avoid []uint32, now time.Duration) (chosen *Pod, another bool) {
-	first, firstRank := s.draw((*Pod)(nil).is, avoid, now, degraded.Own)
-	second, secondRank := s.draw(first.is, avoid, now, degraded.Fallback)
+	first, firstRank := draw(s.tiers, (*Pod)(nil).is, avoid, now, degraded.Own)
+	second, secondRank := draw(s.tiers, first.is, avoid, now, degraded.Fallback)
 	if second == nil || secondRank > firstRank {
 		return first, false
 	}
@@ -82,25 +84,40 @@ func lessLoaded(first, second *Pod) *Pod {
 func doubted(p *Pod) bool { return p.health.State() != degraded.Trusted }
 
 // draw returns any pod of the best rank with equal chance, leaving some out. It shuffles only as far as it has to look.
-func (s *service) draw(except func(*Pod) bool, avoid []uint32, now time.Duration, turn degraded.Turn) (best *Pod, bestRank rank) {
-	pods := s.pods
-	if len(s.order) != len(pods) {
-		s.order = rand.Perm(len(pods))
-	}
-	for i := range pods {
-		j := i + rand.IntN(len(pods)-i)
-		s.order[i], s.order[j] = s.order[j], s.order[i]
-		p := pods[s.order[i]]
-		if except(p) {
-			continue
-		}
-		if rank := p.rank(avoid, now, turn); best == nil || rank < bestRank {
-			if best, bestRank = p, rank; rank == 0 {
-				break
+func draw(tiers []tier, except func(*Pod) bool, avoid []uint32, now time.Duration, turn degraded.Turn) (best *Pod, bestRank rank) {
+	for _, t := range tiers {
+		for i := 0; i < len(t.pods) && (best == nil || bestRank > t.marks); i++ { // no rank is less than its marks
+			j := i + rand.IntN(len(t.pods)-i)
+			t.pods[i], t.pods[j] = t.pods[j], t.pods[i]
+			p := t.pods[i]
+			if except(p) {
+				continue
+			}
+			if rank := p.rank(avoid, now, turn); best == nil || rank < bestRank {
+				best, bestRank = p, rank
 			}
 		}
 	}
 	return best, bestRank
+}
+
+// shortlist is the first few pods to dial, found without looking at the others. It is empty for a small service, whose
+// dialOrder costs little. Without affinity it leaves out tried.
+func (s *service) shortlist(tried *Pod, r endpoint.Request, sticky bool, avoid []uint32, now time.Duration) []string {
+	if len(s.pods) <= 2*rendezvous.Depth {
+		return nil
+	}
+	addresses := make([]string, 0, rendezvous.Depth)
+	if sticky {
+		return s.top(addresses, r)
+	}
+	listed := func(p *Pod) bool { return p == tried || slices.Contains(addresses, p.Address) }
+	for range rendezvous.Depth {
+		if p, _ := draw(s.tiers[:1], listed, avoid, now, degraded.Fallback); p != nil {
+			addresses = append(addresses, p.Address)
+		}
+	}
+	return addresses
 }
 
 // dialOrder lists the addresses by rank, in groups of the same marks, with or without silent pods.

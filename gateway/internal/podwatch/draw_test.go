@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation/degraded"
+	"github.com/causeway-mesh/causeway/gateway/endpoint"
 )
 
 func serviceOf(pods int) *service {
@@ -15,6 +16,7 @@ func serviceOf(pods int) *service {
 		endpoints[i] = fmt.Sprintf("10.0.0.%d:80", i)
 	}
 	s.update(endpoints, nil)
+	s.regroup()
 	return s
 }
 
@@ -102,14 +104,16 @@ func TestTheNeighbourOfPodsThatAreSetAsideGetsOnlyItsShare(t *testing.T) {
 	for _, p := range s.pods[:aside] {
 		p.marks = rankFailing
 	}
-	picked, triedNext := map[string]int{}, map[string]int{}
+	s.regroup()
+	picked, triedNext, listedFirst := map[string]int{}, map[string]int{}, map[string]int{}
 	for range serving * each {
 		p, _ := s.pick(nil, 0)
 		picked[p.Address]++
+		listedFirst[s.shortlist(p, endpoint.Request{}, false, nil, 0)[0]]++
 		triedNext[s.dialOrder(p, nil, 0, true)[0][0]]++
 	}
 	for _, p := range s.pods {
-		for _, got := range []int{picked[p.Address], triedNext[p.Address]} {
+		for _, got := range []int{picked[p.Address], triedNext[p.Address], listedFirst[p.Address]} {
 			if p.marks != 0 && got > 0 || p.marks == 0 && (got < each*3/4 || got > each*5/4) {
 				t.Errorf("%s (set aside: %t) got %d, and an even share is %d", p.Address, p.marks != 0, got, each)
 			}

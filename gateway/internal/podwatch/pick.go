@@ -2,7 +2,6 @@ package podwatch
 
 import (
 	"math/rand/v2"
-	"net/netip"
 	"slices"
 	"time"
 
@@ -35,21 +34,25 @@ func (w *Watch) SetZone(zone federation.Zone) { w.zone.Store(&zone) }
 // Pick chooses the pod that r names, or else one of the best rank: the client's own with affinity, and otherwise one
 // with little load, of the preferred zone if that has any. avoid are the IDs of pods that have failed the call.
 func (w *Watch) Pick(served *table.Served, r endpoint.Request, avoid []uint32) (Pick, error) {
-	now := time.Since(epoch)
+	return w.pickAt(time.Since(epoch), served, r, avoid)
+}
+
+func (w *Watch) pickAt(now time.Duration, served *table.Served, r endpoint.Request, avoid []uint32) (Pick, error) {
 	s := w.lock(served, now)
 	defer s.mu.Unlock()
 	p := Pick{watch: w, service: s, affinity: served.Affinity, alone: len(s.pods) < 2}
-	if r.Pod != "" || len(s.pods) == 0 || served.Affinity && r.Client.IsValid() {
-		best := s.best(now)
-		s.mu.Unlock() // hashing many pods takes long
-		order, err := endpoint.Order(table.Served{Pods: served.Pods, Affinity: true, Endpoints: best}, r)
-		s.mu.Lock()
+	switch {
+	case r.Pod != "":
+		order, err := endpoint.Order(*served, r)
 		if err != nil {
 			return Pick{}, err
 		}
-		at, _ := netip.ParseAddrPort(order[0])
-		p.Pod = s.find(at)
-	} else {
+		p.Pod = s.findAddress(order[0])
+	case len(s.pods) == 0:
+		return Pick{}, endpoint.ErrNone
+	case served.Affinity && r.Client.IsValid():
+		p.Pod = s.pickSticky(r, now)
+	default:
 		var preferred []string
 		if zone := w.zone.Load(); zone != nil && len(served.Zones) > 0 {
 			preferred = served.DrawZone(*zone, rand.IntN)
@@ -123,7 +126,7 @@ func (w *Watch) Keeps(served *table.Served, pod *Pod) bool {
 	s := w.lock(served, now)
 	defer s.mu.Unlock()
 	pod = s.byAddress[pod.at]
-	return pod != nil && (pod.marks&(rankDrained|rankFailing) == 0 || !slices.ContainsFunc(s.pods, func(o *Pod) bool {
-		return o.marks < pod.marks && (o.closedUntil == 0 || now-o.closedUntil > forgetAfter)
+	return pod != nil && (pod.marks&(rankDrained|rankFailing) == 0 || !slices.ContainsFunc(s.tiers, func(t tier) bool {
+		return t.marks < pod.marks && slices.ContainsFunc(t.pods, func(o *Pod) bool { return o.closedUntil == 0 || now-o.closedUntil > forgetAfter })
 	}))
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/degraded"
 	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/gateway/internal/rendezvous"
 )
 
 // Pod is one endpoint of a service port. It stays the same for as long as the table has its address.
@@ -39,6 +40,9 @@ func newPod(address string, group *degraded.Group) *Pod {
 	return &Pod{Address: address, at: at, health: group.Add(address), ID: uint32(maphash.String(podSeed, address)) | 1} //nolint:gosec // a hash
 }
 
+// refreshEvery is how often a service's pods are gone through while nothing changes.
+const refreshEvery = forgetAfter / 10
+
 // service is the pods of one service port.
 type service struct {
 	port   federation.ServicePort
@@ -49,9 +53,14 @@ type service struct {
 	endpoints, drained []string // as the table has them
 	pods               []*Pod   // in the same order
 	byAddress          map[netip.AddrPort]*Pod
-	order              []int   // the pods' indexes, as the last draw has left them
-	marked             markers // what the pods' marks are of
-	markedAt           time.Duration
+
+	marked   markers // what the pods' marks are of
+	markedAt time.Duration
+
+	tiers   []tier            // the best first; none is empty
+	zones   map[listID][]tier // filled on demand
+	ranking rendezvous.Ranking
+	ranked  bool // ranking has the pods of the best tier
 }
 
 // markers are what marks depend on, beside the table.
@@ -88,10 +97,15 @@ func (w *Watch) lock(served *table.Served, now time.Duration) *service {
 	w.mu.Unlock()
 	s.mu.Lock()
 	s.group.SetPolicy(policyOf(served.Degraded))
-	if s.update(served.Endpoints, served.Drained); m != s.marked || now-s.markedAt > probeEvery { // which keeps the probes going
+	if s.update(served.Endpoints, served.Drained); m != s.marked {
 		s.marked, s.markedAt = m, now
 		m.result.mark(s, m.checked)
 		w.markSilent(s.pods)
+		s.regroup()
+	} else if now-s.markedAt > refreshEvery {
+		s.markedAt = now
+		w.markSilent(s.pods) // which keeps the probes going
+		clear(s.zones)       // some may be of older tables
 	}
 	return s
 }
@@ -123,6 +137,11 @@ func (s *service) update(endpoints, drained []string) {
 		s.group.Remove(gone.health)
 	}
 	s.group.MaxDegraded = max(1, 2*len(s.byAddress)/3)
+}
+
+func (s *service) findAddress(address string) *Pod {
+	at, _ := netip.ParseAddrPort(address)
+	return s.find(at)
 }
 
 // find returns the pod at an address. If the table has just dropped it, that is a new one which is compared with no other.

@@ -20,6 +20,7 @@ func TestRequestsTakeThePreferredPodsUnlessSomethingSpeaksAgainstThem(t *testing
 		t.Errorf("%d pods were picked", len(seen))
 	}
 	pods[2].marks = rankSilent
+	s.regroup()
 	for range 200 {
 		if p, _ := s.pickNear(preferred, []uint32{pods[3].ID}, now); p == pods[2] || p == pods[3] {
 			t.Fatalf("%s is picked though it is set aside, or has failed the request", p.Address)

@@ -2,7 +2,7 @@
 // weight) hashing: the client goes to the place with the highest score. When a place comes or
 // goes, only the clients for which it scores highest move.
 //
-// Its functions are pure and unseeded. Gateways of all clusters and versions must agree on
+// Scores are pure and unseeded. Gateways of all clusters and versions must agree on
 // them: a change here moves clients back and forth during an upgrade.
 package rendezvous
 
