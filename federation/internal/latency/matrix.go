@@ -27,6 +27,7 @@ const (
 // Matrix is the past of all pairs of regions. The zero value has seen nothing.
 type Matrix struct {
 	series      map[pair]*series
+	sampler     sampler
 	regions     []string
 	omitted     int
 	first, last time.Duration // when Observe was called
@@ -48,7 +49,7 @@ func (m *Matrix) Observe(v *reconcile.View, now time.Duration) {
 	}
 	m.regions = slices.Sorted(maps.Keys(regions))
 
-	current := samples(v)
+	current := m.sampler.samples(v)
 	for p, s := range m.series {
 		// A region that has fallen silent keeps its past for as long as it is a member.
 		if current[p] == nil && regions[string(p.from)] && regions[string(p.to)] {

@@ -1,6 +1,7 @@
 package latency
 
 import (
+	"maps"
 	"math"
 	"slices"
 	"time"
@@ -26,28 +27,60 @@ type sample struct {
 	age          time.Duration
 }
 
+// cluster is what a sample depends on of a member.
+type cluster struct {
+	region federation.Region
+	dead   bool
+}
+
+// sampler keeps the samples of a View's links, which the Views of several seconds share. Grouping and sorting
+// the 62,000 links of a large federation is most of an observation's work.
+type sampler struct {
+	links    []federation.Leg
+	clusters map[federation.ClusterName]cluster
+	// byPair is right for a LegsAge between from and until, after which a link turns stale. Its ages lack LegsAge.
+	byPair      map[pair]*sample
+	from, until time.Duration
+}
+
 // samples groups a View's links by pair of regions.
-func samples(v *reconcile.View) map[pair]*sample {
-	members := make(map[federation.ClusterName]*reconcile.MemberView, len(v.Members))
-	for i := range v.Members {
-		members[v.Members[i].Name] = &v.Members[i]
+func (s *sampler) samples(v *reconcile.View) map[pair]*sample {
+	clusters := make(map[federation.ClusterName]cluster, len(v.Members))
+	for _, m := range v.Members {
+		clusters[m.Name] = cluster{m.Region, m.Verdict.Kind.Dead()}
 	}
-	out := map[pair]*sample{}
-	for _, l := range v.Legs {
-		from, to := members[l.From], members[l.To]
-		if from == nil || to == nil {
-			continue
-		}
-		p := pair{from.Region, to.Region}
-		s := out[p]
-		if s == nil {
-			s = &sample{age: math.MaxInt64}
-			out[p] = s
-		}
-		l.Age += v.LegsAge
-		s.add(l, l.Age > staleAfter || from.Verdict.Kind.Dead())
+	sameLinks := len(v.Legs) > 0 && len(v.Legs) == len(s.links) && &v.Legs[0] == &s.links[0]
+	if !sameLinks || v.LegsAge < s.from || v.LegsAge > s.until || !maps.Equal(clusters, s.clusters) {
+		s.links, s.clusters = v.Legs, clusters
+		s.group(v.LegsAge)
+	}
+	out := make(map[pair]*sample, len(s.byPair))
+	for p, kept := range s.byPair {
+		out[p] = new(*kept)
+		out[p].age += v.LegsAge
 	}
 	return out
+}
+
+func (s *sampler) group(age time.Duration) {
+	s.byPair, s.from, s.until = map[pair]*sample{}, age, math.MaxInt64
+	for _, l := range s.links {
+		from, fromMember := s.clusters[l.From]
+		to, toMember := s.clusters[l.To]
+		if !fromMember || !toMember {
+			continue
+		}
+		p := pair{from.region, to.region}
+		into := s.byPair[p]
+		if into == nil {
+			into = &sample{age: math.MaxInt64}
+			s.byPair[p] = into
+		}
+		stale := l.Age+age > staleAfter || from.dead
+		if into.add(l, stale); !stale {
+			s.until = min(s.until, staleAfter-l.Age)
+		}
+	}
 }
 
 func (s *sample) add(l federation.Leg, stale bool) {
