@@ -72,7 +72,7 @@ func (p *Path) pace() prober.Pace {
 	switch heat := p.heat(); {
 	case heat == Hot && p.active(), heat != Cold && p.compared():
 		return prober.Fast
-	case heat == Cold && p.usage.crowded.Load() && !p.active():
+	case p.usage.crowded.Load() && !p.active():
 		return prober.Sparse
 	}
 	return prober.Idle

@@ -149,7 +149,8 @@ func (p *Path) start(ctx context.Context) (run func()) {
 // goes on until its data tunnels have ended, each after its streams; so do its beats, so that a peer that
 // dies meanwhile costs its clients no more than it would have before.
 func (p *Path) maintain(ctx context.Context) {
-	keepalive, decay := time.NewTicker(p.cfg.Keepalive), time.NewTicker(p.cfg.IdleDecay)
+	keepalive := time.NewTimer(p.prober.UntilSlot(p.cfg.Keepalive))
+	decay := time.NewTimer(p.cfg.IdleDecay + p.prober.UntilSlot(p.cfg.IdleDecay)) // the first demand lasts a whole interval
 	defer keepalive.Stop()
 	defer decay.Stop()
 	p.ask()
@@ -170,8 +171,10 @@ func (p *Path) maintain(ctx context.Context) {
 			retired = nil
 			p.pool.Retire()
 		case <-probe:
+			keepalive.Reset(p.prober.UntilSlot(p.cfg.Keepalive))
 			p.dialled.work.Go(func() { p.sweep(ctx) })
 		case <-shrink:
+			decay.Reset(p.prober.UntilSlot(p.cfg.IdleDecay))
 			p.pool.Decay()
 			if p.warm() > p.cfg.Warm { // the link has become lossy
 				p.pool.Fill()

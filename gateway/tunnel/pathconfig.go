@@ -23,7 +23,7 @@ type PathConfig struct {
 	// IdleBeat is that interval on paths that no traffic takes or would take next, or
 	// has taken for ActiveFor. The two beats of such a path take turns.
 	IdleBeat, ActiveFor time.Duration
-	// SparseAbove is the number of paths beyond which those that are Cold and unused leave every other
+	// SparseAbove is the number of paths beyond which those that are unused leave every other
 	// idle beat out. They are given up after the same silence.
 	SparseAbove int
 	// Silence is how long a connection may say nothing, beyond the round-trip time,

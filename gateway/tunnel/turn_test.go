@@ -37,8 +37,8 @@ func TestBeatsOfAnUnusedPathTakeTurnsAndItIsHeardInEveryInterval(t *testing.T) {
 	})
 }
 
-func TestAmongManyPathsOnlyColdOnesLeaveBeatsOut(t *testing.T) {
-	for heat, want := range map[Heat]int64{Cold: 30, Spare: 60} {
+func TestAmongManyPathsUnusedOnesLeaveBeatsOutAndStayWarm(t *testing.T) {
+	for heat, want := range map[Heat]int64{Cold: 30, Spare: 30, Hot: 30} {
 		inBubble(t, func(x *fabric) {
 			x.path.usage.crowded.Store(true)
 			x.path.Heat(heat)
@@ -48,6 +48,9 @@ func TestAmongManyPathsOnlyColdOnesLeaveBeatsOut(t *testing.T) {
 			after := x.pongs()
 			if got := after[0] + after[1] - before[0] - before[1]; got != want {
 				t.Errorf("heat %d: answered %d times in a minute, want %d", heat, got, want)
+			}
+			if n := x.path.View().Idle; heat != Cold && n != DefaultPathConfig().Warm {
+				t.Errorf("heat %d: %d warm tunnels", heat, n)
 			}
 			x.live(ForBeats)[0].stall()
 			time.Sleep(10 * time.Second)
@@ -62,10 +65,10 @@ func TestAmongManyPathsOnlyColdOnesLeaveBeatsOut(t *testing.T) {
 // Whenever it dies, a path whose beats take turns is down once nothing has been heard for as
 // long as one on which both beat all the time.
 func TestPathWhoseBeatsTakeTurnsIsFoundDeadNoLater(t *testing.T) {
-	for moment := range 32 {
+	for moment := range 64 {
 		inBubble(t, func(x *fabric) {
 			x.path.usage.crowded.Store(moment >= 16)
-			x.path.Heat(Cold)
+			x.path.Heat([]Heat{Cold, Cold, Spare, Hot}[moment/16])
 			time.Sleep(time.Minute + time.Duration(moment)*DefaultPathConfig().IdleBeat/4)
 			x.stallAll()
 			silence, patience := x.path.View().Silence, x.path.prober.Timeout()
@@ -78,6 +81,22 @@ func TestPathWhoseBeatsTakeTurnsIsFoundDeadNoLater(t *testing.T) {
 			synctest.Wait()
 			if v := x.path.View(); v.State != table.PathDown {
 				t.Errorf("moment %d: it is still %s after %s, want %s", moment, v.State, v.Silence, patience)
+			}
+		})
+	}
+}
+
+func TestAmongManyPathsAFirstStreamIsWatchedCloselyAtOnce(t *testing.T) {
+	for moment := range 16 {
+		inBubble(t, func(x *fabric) {
+			x.path.usage.crowded.Store(true)
+			time.Sleep(time.Minute + time.Duration(moment)*DefaultPathConfig().IdleBeat/4)
+			x.open(newSink())
+			x.stallAll()
+			time.Sleep(800 * time.Millisecond)
+			synctest.Wait()
+			if state := x.path.State(); state != table.PathDown {
+				t.Errorf("moment %d: 0.8 s after the peer fell silent its path is %s", moment, state)
 			}
 		})
 	}

@@ -88,6 +88,13 @@ func (p *Prober) NextPing(now time.Duration) time.Duration {
 	return (now - phase).Truncate(every) + every + phase
 }
 
+// UntilSlot is the time until other work of the path is due, which recurs at an interval. If that is a multiple of
+// IdleInterval, the gateway wakes up for heartbeats at that moment anyway.
+func (p *Prober) UntilSlot(every time.Duration) time.Duration {
+	phase := time.Duration(p.timing.slot) * every / slots
+	return every - (p.deps.Now()+every-phase)%every
+}
+
 // takesTurns says whether the two connections ping in turn.
 func (p *Prober) takesTurns() bool { return p.interval() > p.cfg.Interval }
 

@@ -76,6 +76,18 @@ func TestHeartbeatsToOneClusterShareAMomentAndClustersAreSpread(t *testing.T) {
 	}
 }
 
+func TestOtherWorkIsDueWhenHeartbeatsWakeTheGateway(t *testing.T) {
+	for _, every := range []time.Duration{3 * time.Second, 5 * time.Second} {
+		for now := time.Duration(0); now < 2*every; now += 137 * time.Millisecond {
+			group := now.String()
+			wait := newProber(group, now).UntilSlot(every)
+			if due := now + wait; wait <= 0 || wait > every || due%(time.Second/slots) > time.Microsecond || newProber(group, due).UntilSlot(every) != every {
+				t.Fatalf("at %s, work of every %s is due at %s", now, every, due)
+			}
+		}
+	}
+}
+
 func TestJitterLengthensTheTimeoutWithinABound(t *testing.T) {
 	p := newProber("a", time.Second)
 	for range 20 {
