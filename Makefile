@@ -74,6 +74,11 @@ test: preflight prometheus assets build ## vet, unit and API server tests, the c
 	@$(MAKE) --no-print-directory chart-test
 	@hack/test.sh ./e2e/mesh -count=1 -timeout 10m -run '^TestFailover$$'
 
+.PHONY: docs
+docs: ## build the manual as a site with search, in out/site; a broken link or a page outside the navigation fails it; needs micromamba
+	@hack/docs/mkdocs.sh build --config-file hack/docs/mkdocs.yml
+	@echo "open out/site/index.html"
+
 .PHONY: help
 help: ## show this list
 	@awk -F':.*## ' '/^##@ /{printf "\n%s\n", substr($$0, 5)} /^[a-z][a-z0-9-]*:.*## /{printf "  make %-21s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -218,6 +223,10 @@ test-all: ## every suite of hack/suites, which says what each needs and costs; t
 .PHONY: scripts-test
 scripts-test: preflight prerequisites ## the build scripts and .ci/run against denied namespaces, broken downloads, a full disk and Ctrl-C; needs apt
 	cd hack/scripttest && go test -count=1 -timeout 5m .
+
+.PHONY: docs-test
+docs-test: docs chromium ## the manual's site in a browser, and its build against broken links; screenshots in out/site-screenshots
+	@go test -tags bench -count=1 $(VERBOSITY) -timeout 20m ./e2e/internal/docsite
 
 .PHONY: dashboards-test
 dashboards-test: prometheus ## the dashboards' tables through Grafana's own library, on the results of a real Prometheus; needs Node.js

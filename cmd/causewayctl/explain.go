@@ -25,7 +25,12 @@ func explainCommand(f *flags) *cobra.Command {
 		Short: "Show where a service's traffic goes, and why",
 		Long: `Show where a cluster sends new connections to a service, and why. For each cluster that
 exports the service it prints the share of traffic, the result of every routing rule,
-and the age of the data that the rule used. Tier 0 is tried first.
+and the age of the data that the rule used.
+
+  IN       whether the cluster may get calls; WHY gives the reason
+  TIER     order of attempts: tier 0 is tried first
+  SHARE    share of new connections now; WANTED is the share that the policy asks for
+` + targetLegend + `
 
 SERVICE is name, namespace/name or namespace/name:port. Add /UDP after a UDP port.
 

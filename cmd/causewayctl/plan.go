@@ -36,6 +36,9 @@ cluster that calls it, the plan shows where new connections go now and where the
 go. Nothing is changed. The API server validates the objects in a dry run, and the
 cluster's operator then predicts the result for all clusters.
 
+A policy's order, as in "order 4194305", is a serial number from its first publication.
+Of two equally specific policies for a service, the one with the lower order wins.
+
 Exits with 0 if nothing would change, and with 2 if something would. Exits with 1 on an
 error, if a policy would be refused, or if the policy store is unreachable and the plan
 may be out of date.`,

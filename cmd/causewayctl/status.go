@@ -15,18 +15,25 @@ import (
 	"github.com/causeway-mesh/causeway/federation/explain"
 )
 
+// targetLegend explains the columns in which status and explain describe a serving cluster.
+const targetLegend = `  READY    ready endpoints / all endpoints in the serving cluster
+  CAP      relative capacity: ready endpoints times the export's endpoint-weight
+  LOAD     share in use of the connections that the export's endpoint-connections allows
+  ERRORS   share of recent calls that failed
+  -        unknown, or not applicable`
+
 func statusCommand(f *flags) *cobra.Command {
 	return &cobra.Command{
 		Use:   "status",
 		Short: "Show the federation's clusters, links, gateways and services",
 		Long: `Show the federation as one cluster sees it: its connection to the policy store, the
 other clusters, the links between regions, its own gateways, and where each imported
-service is routed.
+service is routed. During a network fault the views differ, so query more than one cluster.
 
-VERDICT is this cluster's conclusion about another one, FOR how long that has held, and
-PROOF the age of the latest evidence. TABLE is the epoch and number of the route table
-that a gateway uses. During a network fault the views differ, so query more than one
-cluster.`,
+  VERDICT  this cluster's conclusion about another one; FOR is how long it has held
+  PROOF    age of the latest evidence for the verdict
+  TABLE    version of a gateway's route table: 1/11 is table 11 of leader term 1
+` + targetLegend,
 		Example: `  causewayctl status --context eu-west
   causewayctl status -o json`,
 		Args: cobra.NoArgs,

@@ -68,7 +68,7 @@ func TestBenchBrownout(t *testing.T) {
 		phases[i].workloads = slices.DeleteFunc(slices.Clone(phases[i].workloads), func(w workload) bool { return !pattern.MatchString(w.name) })
 	}
 	if phases = slices.DeleteFunc(phases, func(p phase) bool { return len(p.workloads) == 0 }); len(phases) == 0 {
-		t.Fatalf("no workload's name matches %q: docs/benchmarks.md lists them", *chosen)
+		t.Fatalf("no workload's name matches %q: brownout_workloads_test.go lists them", *chosen)
 	}
 	phases = inBatches(phases)
 	r, scores, port := newBrownoutRig(t), scores{}, firstPodPort

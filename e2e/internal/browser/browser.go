@@ -1,4 +1,4 @@
-// Package browser drives one page of a headless Chromium for the console's tests.
+// Package browser drives one page of a headless Chromium for the tests of the console and the manual.
 //
 // It owns starting the browser, waiting for what a page shows, and collecting what the page logs.
 // Chromium resolves no names, so a page reaches only the addresses that a test gives it.

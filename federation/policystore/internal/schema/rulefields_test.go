@@ -24,11 +24,12 @@ const (
 	inWords effect = 1 << iota // Rules.Words, which status, plans and audit records show
 	inTable
 	inExplain
-	everywhere = inWords | inTable | inExplain
+	inPodRoute // the route to one pod of a headless service, which routing builds separately
+	inRouting  = inWords | inTable | inExplain
 )
 
 func (e effect) String() string {
-	return fmt.Sprintf("{inWords: %t, inTable: %t, inExplain: %t}", e&inWords != 0, e&inTable != 0, e&inExplain != 0)
+	return fmt.Sprintf("{inWords: %t, inTable: %t, inExplain: %t, inPodRoute: %t}", e&inWords != 0, e&inTable != 0, e&inExplain != 0, e&inPodRoute != 0)
 }
 
 // ruleField is a change of one leaf of federation.Rules, from rules in which that leaf has a meaning.
@@ -49,43 +50,43 @@ func ruleFields() map[string]ruleField {
 		retries  = rules{HTTP: federation.HTTPPolicy{Retries: &federation.HTTPRetries{Attempts: 1, Codes: []int{503}}}}
 	)
 	return map[string]ruleField{
-		"Regions":                        {none, []federation.Region{"us-west"}, everywhere},
-		"Weights.Region":                 {weights, federation.Region("ap-south"), everywhere},
-		"Weights.Weight":                 {weights, uint32(9), everywhere},
-		"Clusters":                       {none, []federation.ClusterName{"us-west"}, everywhere},
-		"ClusterWeights.Cluster":         {clusters, federation.ClusterName("ap-south"), everywhere},
-		"ClusterWeights.Weight":          {clusters, uint32(9), everywhere},
-		"Active.Cluster":                 {active, federation.ClusterName("us-west"), everywhere},
+		"Regions":                        {none, []federation.Region{"us-west"}, inRouting},
+		"Weights.Region":                 {weights, federation.Region("ap-south"), inRouting},
+		"Weights.Weight":                 {weights, uint32(9), inRouting},
+		"Clusters":                       {none, []federation.ClusterName{"us-west"}, inRouting},
+		"ClusterWeights.Cluster":         {clusters, federation.ClusterName("ap-south"), inRouting},
+		"ClusterWeights.Weight":          {clusters, uint32(9), inRouting},
+		"Active.Cluster":                 {active, federation.ClusterName("us-west"), inRouting | inPodRoute},
 		"Active.Lease":                   {active, 10 * time.Second, inWords}, // the exporter's fence reads it
-		"Active.Paused":                  {active, true, everywhere},
+		"Active.Paused":                  {active, true, inRouting | inPodRoute},
 		"Active.Promotion":               {active, uint32(2), inWords}, // likewise
 		"Active.Halted":                  {paused, true, 0},            // likewise; to users it is Paused
-		"OnPartition":                    {none, federation.PartitionWithdraw, everywhere},
-		"MaxRecordAge":                   {none, time.Second, everywhere},
-		"MaxAddedLatency":                {none, 100 * time.Millisecond, everywhere},
-		"BeyondLatency":                  {rules{MaxAddedLatency: 100 * time.Millisecond}, federation.BeyondServe, everywhere},
-		"Spill.Threshold":                {none, uint16(900), everywhere},
-		"Spill.Floor":                    {none, uint16(600), everywhere},
+		"OnPartition":                    {none, federation.PartitionWithdraw, inRouting},
+		"MaxRecordAge":                   {none, time.Second, inRouting},
+		"MaxAddedLatency":                {none, 100 * time.Millisecond, inRouting},
+		"BeyondLatency":                  {rules{MaxAddedLatency: 100 * time.Millisecond}, federation.BeyondServe, inRouting},
+		"Spill.Threshold":                {none, uint16(900), inRouting},
+		"Spill.Floor":                    {none, uint16(600), inRouting},
 		"Spill.Ramp":                     {none, time.Minute, inWords}, // it only times a move
 		"Spill.Dwell":                    {none, time.Hour, inWords},   // likewise
-		"Mode":                           {none, federation.ModeManual, everywhere},
-		"Residency.AllowedRegions":       {none, []federation.Region{"eu-west", "us-west"}, everywhere},
-		"Residency.DeniedRegions":        {none, []federation.Region{"us-east"}, everywhere},
-		"Residency.AllowedJurisdictions": {none, []federation.Jurisdiction{"EU"}, everywhere},
-		"Residency.DeniedJurisdictions":  {none, []federation.Jurisdiction{"US"}, everywhere},
-		"Residency.MaxPolicyAge":         {none, time.Hour, everywhere},
+		"Mode":                           {none, federation.ModeManual, inRouting},
+		"Residency.AllowedRegions":       {none, []federation.Region{"eu-west", "us-west"}, inRouting | inPodRoute},
+		"Residency.DeniedRegions":        {none, []federation.Region{"us-east"}, inRouting | inPodRoute},
+		"Residency.AllowedJurisdictions": {none, []federation.Jurisdiction{"EU"}, inRouting | inPodRoute},
+		"Residency.DeniedJurisdictions":  {none, []federation.Jurisdiction{"US"}, inRouting | inPodRoute},
+		"Residency.MaxPolicyAge":         {none, time.Hour, inRouting | inPodRoute},
 		"Objectives.Availability":        {none, uint32(999_000), inWords | inTable},
 		"Objectives.Responses":           {none, true, inWords | inTable},
 		"Objectives.LatencyP99":          {none, time.Second, inWords | inTable},
 		"Priority":                       {none, federation.PriorityLow, inWords | inTable},
-		"HTTP.Timeout":                   {none, time.Minute, everywhere},
-		"HTTP.PerTryTimeout":             {none, time.Second, everywhere},
-		"HTTP.Retries.Attempts":          {retries, 5, everywhere},
-		"HTTP.Retries.Codes":             {retries, []int{429}, everywhere},
-		"HTTP.Retries.Backoff":           {retries, time.Second, everywhere},
-		"SilenceTimeout":                 {none, time.Minute, inWords | inTable},
+		"HTTP.Timeout":                   {none, time.Minute, inRouting},
+		"HTTP.PerTryTimeout":             {none, time.Second, inRouting},
+		"HTTP.Retries.Attempts":          {retries, 5, inRouting},
+		"HTTP.Retries.Codes":             {retries, []int{429}, inRouting},
+		"HTTP.Retries.Backoff":           {retries, time.Second, inRouting},
+		"SilenceTimeout":                 {none, time.Minute, inWords | inTable | inPodRoute},
 		"FailureCodes":                   {none, []int{429}, inWords | inTable},
-		"Degraded":                       {none, federation.DegradedReport, everywhere},
+		"Degraded":                       {none, federation.DegradedReport, inRouting},
 	}
 }
 
@@ -133,7 +134,7 @@ func TestEveryRuleFieldTakesEffect(t *testing.T) {
 				checkIncrementalUpdate(t, change[0], change[1])
 			}
 			checkOnlyResidency(t, after)
-			if got := effects(t, before, after); got != field.shows {
+			if got := effects(t, before, after) | podEffect(t, before, after); got != field.shows {
 				t.Errorf("the change shows %v, want %v", got, field.shows)
 			}
 		})
@@ -261,4 +262,31 @@ func effects(t *testing.T, before, after federation.Rules) (shows effect) {
 		shows |= inExplain
 	}
 	return shows
+}
+
+// podEffect also sends each route to the pod through the feed's encoding.
+func podEffect(t *testing.T, before, after federation.Rules) effect {
+	t.Helper()
+	pod := routing.PodPort{Port: checkoutPort(), Pod: federation.PodID{Cluster: "us-east", Name: "checkout-0"}}
+	var routes [2]plainRoute
+	for i, rules := range []federation.Rules{before, after} {
+		in := routerInputs(rules, 1)
+		in.PodEgress = map[routing.PodPort]uint16{pod: 20001}
+		export := &in.Exports[pod.Port.Service][0]
+		export.Pods = []federation.PodSet{{Ports: export.Ports, Pods: []federation.Pod{{Hostname: pod.Pod.Name, Ready: true}}}}
+		result, _ := routing.Compute(in, routing.State{}, time.Hour)
+		routes[i] = plainRoute(result.Table.PodRoutes[pod])
+		wire, err := routefeed.Encode(result.Table)
+		if err != nil {
+			t.Fatal(err)
+		}
+		received, err := routefeed.Decode(wire)
+		if diff := cmp.Diff(routes[i], plainRoute(received.PodRoutes[pod]), cmpopts.EquateEmpty()); err != nil || diff != "" {
+			t.Errorf("the feed loses the field of a pod's route: %v (-sent +received):\n%s", err, diff)
+		}
+	}
+	if cmp.Equal(routes[0], routes[1]) {
+		return 0
+	}
+	return inPodRoute
 }
