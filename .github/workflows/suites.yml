@@ -55,7 +55,7 @@ jobs:
       - uses: ./.github/actions/setup
       - if: contains(matrix.suite.needs, 'docker')
         run: go install "sigs.k8s.io/kind@$(sed -n 's/^KIND_VERSION=//p' hack/versions.env)"
-      - if: contains(matrix.suite.needs, 'micromamba')
+      - if: contains(matrix.suite.needs, 'micromamba') || contains(matrix.suite.needs, 'mkdocs')
         uses: mamba-org/setup-micromamba@v2
       - if: contains(matrix.suite.needs, 'postgresql')
         run: sudo hack/debian.sh postgresql

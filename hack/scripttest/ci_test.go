@@ -22,7 +22,7 @@ func TestCIChoosesAnEngineAndListsWhatItSkips(t *testing.T) {
 		"the lab's engine, running": {root + "export KINDLAB=/lab; ", "lab", ""},
 		"the lab's socket":          {root + "export DOCKER_HOST=unix://$PWD/kindlab/docker.sock; ", "lab", ""},
 		"the lab without root":      {user + noEngine, "", "debian_packages," + kindStages},
-		"no micromamba":             {root + "echo 'exit 127' >>stubs/micromamba; ", "stock", "await docs"},
+		"no MkDocs":                 {root + "echo 'exit 1' >>hack/docs/mkdocs.sh; ", "stock", "await docs"},
 		"a shallow clone":           {root + noLab + "echo 0123456789012345678901234567890123456789 0.1.0 >hack/releases; ", "", "make compat SHORT=1,await lint,await tools,make faults-mixed,make e2e-kind SHORT=1"},
 		"a tarball":                 {root + noLab + "rm -rf .git; ", "", "make compat SHORT=1,await lint,await lint-workflows,await tools,make faults-mixed,make verify,make e2e-kind SHORT=1"},
 	} {
@@ -56,7 +56,7 @@ func withStubbedCI(t *testing.T) *shell {
 	t.Helper()
 	s := newShell(t)
 	s.env = append(s.env, "KINDLAB_SH=lab.sh", "KINDLAB=", "DOCKER_HOST=", "E2E_EXEC=")
-	for _, program := range []string{"id", "docker", "kind", "go", "apt-get", "chromium", "micromamba"} {
+	for _, program := range []string{"id", "docker", "kind", "go", "apt-get", "chromium"} {
 		s.stub(program, "")
 	}
 	s.stub("make", `[ "$1" != e2e-kind ] || echo "kind runs on ${E2E_EXEC:-stock}"`)
@@ -64,6 +64,7 @@ func withStubbedCI(t *testing.T) *shell {
 	s.write("hack/previous.sh", "")
 	s.write("hack/preflight.sh", "")
 	s.write("hack/debian.sh", "")
+	s.write("hack/docs/mkdocs.sh", "")
 	s.succeeds("cp -r $REPO/.ci . && cp $REPO/hack/{suites,suites.sh,timed.sh} hack && git init --quiet && " + commitAll + " && echo $(git rev-parse HEAD) 0.1.0 >hack/releases")
 	return s
 }

@@ -123,6 +123,7 @@ func TestInABrowser(t *testing.T) {
 			p.Resize(t, c.width, browser.Height)
 			p.Prefer(t, "light")
 			for path, source := range pages(t) {
+				// The pages with images, and those at the top.
 				if !bytes.Contains(source, []byte("![")) && strings.Contains(path, "/") {
 					continue
 				}
