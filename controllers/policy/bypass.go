@@ -4,12 +4,11 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/causeway-mesh/causeway/controllers/serviceimport"
-
 	"k8s.io/apimachinery/pkg/api/meta"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/condition"
+	"github.com/causeway-mesh/causeway/controllers/serviceimport"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/engine"
 )
