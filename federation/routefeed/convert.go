@@ -336,6 +336,7 @@ func reportFromPB(r *pb.Report) (table.GatewayReport, error) {
 		CarriesUDP: r.GetCarriesUdp(), Callers: callersFromPB(r.GetCallers()), EnforcesAccess: r.GetEnforcesAccess(), Fences: r.GetFences(), PodFaults: r.GetPodFaults(), DrillChecks: r.GetDrillChecks(),
 		RoutesRequests: r.GetRoutesRequests(),
 	}
+	out.Paths = slices.Grow(out.Paths, len(r.GetPaths()))
 	for _, p := range r.GetPaths() {
 		out.Paths = append(out.Paths, table.PathReport{
 			Cluster: federation.ClusterName(p.GetCluster()), Address: p.GetAddress(), State: table.PathState(p.GetState()),

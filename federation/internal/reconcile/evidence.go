@@ -11,7 +11,7 @@ import (
 
 // evidence gathers what our gateways, gossip and the store say of each other member.
 func evidence(r *round, paths map[federation.ClusterName][]routing.PathReport) map[federation.ClusterName]liveness.Evidence {
-	out := map[federation.ClusterName]liveness.Evidence{}
+	out := make(map[federation.ClusterName]liveness.Evidence, len(paths))
 	if r.Spec == nil {
 		return out
 	}

@@ -158,6 +158,7 @@ func (s *State) view(r *round, links []federation.Leg) *View {
 	v.Admissions, v.Removed = r.Spec.Admissions, r.stored.Removed
 	v.RefusedBy, v.Gossip.Alive = refusedBy(r), alivePeers(r)
 	v.FlatPodNetwork, v.ForbiddenPods = r.Spec.FlatPodNetwork, s.routes.router.ForbiddenPods()
+	v.Members = slices.Grow(v.Members, len(r.stored.Members))
 	for _, m := range r.stored.Members {
 		mv := MemberView{Member: m, Self: m.Name == r.self, Verdict: s.verdicts[m.Name].Verdict(r.now)}
 		_, mv.Present = r.stored.Presence[m.Name]

@@ -143,7 +143,7 @@ func (v *View) material() View {
 	// The revision moves with each write of a member's presence.
 	m.Revision, m.Store.Age, m.Store.Revision, m.Store.Message = 0, 0, 0, ""
 	m.Legs, m.LegsAge, m.RecordAges, m.Own, m.Burns, m.Responses = nil, 0, nil, nil, nil, nil
-	m.Members, m.Failovers, m.Disagreements, m.FenceWaits = nil, nil, nil, nil
+	m.Members, m.Failovers, m.Disagreements, m.FenceWaits = make([]MemberView, 0, len(v.Members)), nil, nil, nil
 	for _, one := range v.Members {
 		one.Verdict = federation.Verdict{Kind: one.Verdict.Kind}
 		m.Members = append(m.Members, one)
