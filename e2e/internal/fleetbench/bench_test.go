@@ -74,6 +74,7 @@ func measure(t *testing.T, peers int) (figures []figure) {
 	must(t, f.home.awaitControllers(ctx))
 	note("import_cpu_s", (first.CPU() - joined).Seconds(), "s")
 
+	must(t, f.home.awaitRouted(ctx))
 	saved := f.profile(ctx, "idle", *idleFor)
 	idle := corePercent(*idleFor, first, gateway)
 	saved()

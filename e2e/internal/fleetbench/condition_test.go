@@ -11,6 +11,9 @@ import (
 	"slices"
 	"time"
 
+	mcs "sigs.k8s.io/mcs-api/pkg/apis/v1beta1"
+
+	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/e2e/internal/adminpage"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/table"
@@ -111,6 +114,19 @@ func (h *home) awaitControllers(ctx context.Context) error {
 			return errors.New("controllers have worked since the last check")
 		}
 		return nil
+	})
+}
+
+// awaitRouted waits until all imports say that they are routed as planned. The operator writes that a few at a time, long
+// after its controllers have finished, and is not idle until then.
+func (h *home) awaitRouted(ctx context.Context) error {
+	return until(ctx, func() error {
+		time.Sleep(5 * time.Second) // the list is large
+		list, err := h.cluster.Client().Discovery().RESTClient().Get().AbsPath("apis", mcs.GroupVersion.String(), "serviceimports").DoRaw(ctx)
+		if n := bytes.Count(list, []byte(api.ReasonAsPlanned)); err == nil && n < *services {
+			return fmt.Errorf("%d of %d imports are routed as planned", n, *services)
+		}
+		return err
 	})
 }
 
