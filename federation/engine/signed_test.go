@@ -48,8 +48,11 @@ func TestASavedCopyKeepsRecordsThatARemovalDoesNotList(t *testing.T) {
 	f := newSignedFleet(t, "b")
 	author, stop := f.unrestricted(f.clusters[founder], nil) // it trusts no record, so it lists none, like release 0.5.0
 	defer stop()
-	f.retry("inheriting", func(ctx context.Context) error { return f.clusters[founder].Inherit(ctx, "b") })
-	f.must(author.PutRemoval(t.Context(), federation.Removal{Cluster: "b"}))
+	f.retry("removing", func(ctx context.Context) error {
+		return f.clusters[founder].asAuthor(func(v authorView) error {
+			return errors.Join(v.inherit(ctx, "b"), author.PutRemoval(ctx, federation.Removal{Cluster: "b"}))
+		})
+	})
 	f.clusters["b"].role.Author, f.clusters["b"].removed = false, true
 	f.check()
 	f.play(signerAct{kind: warmRestart, of: reader})
