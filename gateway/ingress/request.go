@@ -46,7 +46,7 @@ func (g *Ingress) serveRequest(ctx context.Context, in *tunnel.Incoming, c *call
 	return allowed
 }
 
-// pickPod is connect for a request.
+// pickPod is reach for a request.
 func (g *Ingress) pickPod(ctx context.Context, request *tunnel.HTTPRequest, c *call, served table.Served) (*httpproxy.PodExchange, tunnel.Reason) {
 	if served.ProxyProtocol {
 		return nil, tunnel.Dedicated

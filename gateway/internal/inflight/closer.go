@@ -48,8 +48,6 @@ type Closer struct {
 // Add keeps a session until its Remove.
 func (c *Closer) Add(s *Session) {
 	s.shard = c.open.pick()
-	s.shard.mu.Lock()
-	defer s.shard.mu.Unlock()
 	s.shard.add(s)
 }
 

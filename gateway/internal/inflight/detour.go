@@ -69,8 +69,6 @@ type Detours struct{ open set[Detour] }
 // Add keeps a detour under review until its Remove.
 func (ds *Detours) Add(d *Detour) {
 	d.shard, d.began, d.delay = ds.open.pick(), time.Now(), rand.N(spread)
-	d.shard.mu.Lock()
-	defer d.shard.mu.Unlock()
 	d.shard.add(d)
 }
 

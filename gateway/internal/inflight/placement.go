@@ -66,8 +66,6 @@ func (ps *Placements) Add(p *Placement) {
 	}
 	p.grace = ps.Drain + rand.N(ps.Drain/4+1) // the clients do not all come back at once
 	p.shard = ps.open.pick()
-	p.shard.mu.Lock()
-	defer p.shard.mu.Unlock()
 	p.shard.add(p)
 }
 

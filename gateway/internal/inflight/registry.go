@@ -79,9 +79,7 @@ type Registry struct {
 // Hold registers an admitted call until its Release, unless the rules have changed since and refuse it.
 func (r *Registry) Hold(g *Grant) error {
 	g.shard, g.Open, g.known = r.open.pick(), true, g.Caller
-	g.shard.mu.Lock()
 	g.shard.add(g) // first, so that the sweep after any later change finds it
-	g.shard.mu.Unlock()
 	return r.Check(g)
 }
 

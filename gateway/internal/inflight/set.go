@@ -31,8 +31,10 @@ func (s *set[T]) all() (items []*T) {
 	return items
 }
 
-// add is called with the lock held.
+// add takes the lock.
 func (sh *shard[T]) add(item *T) {
+	sh.mu.Lock()
+	defer sh.mu.Unlock()
 	if sh.items == nil {
 		sh.items = map[*T]struct{}{}
 	}
