@@ -37,6 +37,7 @@ func TestOnlyNamedCallersConnectAndRefusalsBlameNobody(t *testing.T) {
 		wantDenied(t, nodeIP, s.address)
 		holdFrom(t, webIP, s.address)
 		s.wantNoBlame(t)
+		s.awaitReportedDenials(t, 31)
 		for reason, want := range map[access.Reason]float64{access.CallerNotAllowed: 30, access.CallerUnknown: 1} {
 			if got := s.exporter.count(t, refusalsTotal, string(reason)); got != want {
 				t.Errorf("%v refusals for %s, want %v", got, reason, want)
@@ -72,6 +73,7 @@ func TestEachRequestIsJudgedAndARefusedOneGets403(t *testing.T) {
 		batch.get(t, "/").wantStatus(t, http.StatusOK)
 		web.get(t, "/").wantStatus(t, http.StatusForbidden)
 		s.wantNoBlame(t)
+		s.awaitReportedDenials(t, 21)
 	}
 	eachPlacementAndVersion(t, func(t *testing.T, at placement, v httpVersion) {
 		t.Run("pooled", func(t *testing.T) { test(t, at, v, false) })
@@ -85,6 +87,18 @@ func TestARefusedUpgradeGets403AndARefusedCallPermissionDenied(t *testing.T) {
 	_, err := grpc_testing.NewTestServiceClient(s.grpcClient(t)).EmptyCall(t.Context(), &grpc_testing.Empty{})
 	if status.Code(err) != codes.PermissionDenied {
 		t.Errorf("the call has ended with %v", err)
+	}
+	s.awaitReportedDenials(t, 2)
+}
+
+func TestAPodsOwn403IsNotReportedAsDenied(t *testing.T) {
+	pod := answersWith(http.StatusForbidden).start(t)
+	pod.ill.Store(true)
+	s := throughPair.guarded(t, httpExport{pods: []string{pod.address}}, allowing(webCaller))
+	s.clientFrom(t, http1, webIP).get(t, "/").wantStatus(t, http.StatusForbidden)
+	await(t, "the request in the report", func() bool { return s.reported(port).Count > 0 })
+	if n := s.reported(port).Denied; n != 0 {
+		t.Errorf("%d requests are reported as denied", n)
 	}
 }
 
@@ -102,6 +116,9 @@ func TestARefusedCallerGoesOnToAClusterThatAllowsItAndMovesNobodyElse(t *testing
 			if r := web.get(t, "/"); r.pod() != "first-0" {
 				t.Fatalf("the allowed caller got %d from %q", r.status, r.pod())
 			}
+		}
+		if n := s.reported(port).Denied; n != 0 {
+			t.Errorf("%d requests that the spare has served are reported as denied", n)
 		}
 		s.wantNoBlame(t)
 		s.exporter.guard(t, allowing(batchCaller))
@@ -215,7 +232,7 @@ func TestUDPFlowsAreJudgedAndEndWithTheirAccess(t *testing.T) {
 		}
 		await(t, "a datagram of the allowed caller", func() bool { return arrives(web, "allowed") })
 		await(t, "a refusal", func() bool {
-			return !arrives(batch, "refused") && s.exporter.count(t, refusalsTotal, "refused") > 0
+			return !arrives(batch, "refused") && s.exporter.count(t, refusalsTotal, "refused") > 0 && s.reported(dns).Denied > 0
 		})
 		s.exporter.guard(t, allowing(access.Caller{Namespace: "nobody"}))
 		await(t, "the end of the flow", func() bool { return s.consumer.count(t, "causeway_gateway_connections_total", "reset") > 0 })

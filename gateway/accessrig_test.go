@@ -2,6 +2,7 @@ package gateway_test
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"maps"
 	"net"
@@ -132,4 +133,18 @@ func (s *httpImport) wantNoBlame(t *testing.T) {
 	if held := s.consumer.count(t, "causeway_gateway_target_held_total", string(s.exporter.cluster)); failed != 0 || held != 0 {
 		t.Errorf("%d failures are reported, and the target was ejected %v times", failed, held)
 	}
+}
+
+// reported is what the caller's gateway reports of a port's recent requests, to all clusters.
+func (s *httpImport) reported(port federation.ServicePort) (all table.RequestStats) {
+	targets := s.consumer.gw.Report().Requests[port]
+	for cluster := range targets {
+		all = all.Plus(targets[cluster])
+	}
+	return all
+}
+
+func (s *httpImport) awaitReportedDenials(t *testing.T, want uint32) {
+	t.Helper()
+	await(t, fmt.Sprintf("%d denied requests in the report", want), func() bool { return s.reported(port).Denied == want })
 }

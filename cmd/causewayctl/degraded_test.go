@@ -41,3 +41,13 @@ func TestExplainAndStatusShowWhatCallersGet(t *testing.T) {
 	wantLine(t, lines, "shop/checkout 80 2xx 30.0%, 4xx 50.0%, 5xx 20.0%; 20.0% of 200 failed")
 	wantLine(t, lines, "shop/checkout 80 us-east unknown - - 40.0%")
 }
+
+func TestExplainAndStatusShowDeniedCalls(t *testing.T) {
+	for _, triedLast := range []federation.ClusterName{"us-east", ""} {
+		services := []explain.Service{{Service: "shop/db", Port: 5432, Goes: "us-east", Candidates: []explain.Candidate{{Cluster: "us-east", In: true}}}}
+		explain.AddAnswers(services, routetable.Requests{{Service: federation.ServiceName{Namespace: "shop", Name: "db"}, Port: 5432}: {triedLast: {Count: 40, Denied: 30}}})
+		const got = "0.0% of 40 failed; 75.0% denied by an AccessPolicy"
+		wantLine(t, table(t, func(w io.Writer) { explainTable(w, services) }), "in the last 10 s: "+got)
+		wantLine(t, table(t, func(w io.Writer) { statusTable(w, explain.Status{Services: services}) }), "shop/db 5432 "+got)
+	}
+}

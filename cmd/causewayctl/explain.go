@@ -132,11 +132,7 @@ func explainTable(w io.Writer, services []explain.Service) {
 				_, _ = fmt.Fprintf(w, "Degraded in %s: %s\n", c.Cluster, s.DegradedText(c))
 			}
 		}
-		for _, c := range s.Candidates {
-			if c.Answers != nil {
-				_, _ = fmt.Fprintf(w, "Callers got from %s in the last 10 s: %s\n", c.Cluster, c.Answers)
-			}
-		}
+		answersText(w, s)
 		if s.Late != nil {
 			_, _ = fmt.Fprintf(w, "Late: %s\n", s.Late)
 		}
@@ -157,6 +153,20 @@ func explainTable(w io.Writer, services []explain.Service) {
 		for _, c := range s.Candidates {
 			stepsText(w, c)
 		}
+	}
+}
+
+// answersText shows what callers have got from each cluster. It adds their total if some calls have reached no candidate.
+func answersText(w io.Writer, s explain.Service) {
+	var shown uint32
+	for _, c := range s.Candidates {
+		if c.Answers != nil {
+			say(w, "Callers got from %s in the last 10 s: %s", c.Cluster, c.Answers)
+			shown += c.Answers.Calls
+		}
+	}
+	if s.Answers != nil && s.Answers.Calls > shown {
+		say(w, "Callers got overall in the last 10 s: %s", s.Answers)
 	}
 }
 

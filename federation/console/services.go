@@ -82,10 +82,13 @@ type requests struct {
 	P99MS     float64 `json:"p99Ms"`
 	// Statuses counts the HTTP responses of the classes 2xx to 5xx.
 	Statuses [4]uint32 `json:"statuses,omitzero"`
+	// Denied is the share that access rules have refused, 0 to 1.
+	Denied float64 `json:"denied,omitempty"`
 }
 
 func requestsOf(s table.RequestStats) requests {
-	return requests{PerSecond: s.Rate(), Errors: s.ErrorRatio(), P50MS: explain.Millis(s.Quantile(0.5)), P99MS: explain.Millis(s.Quantile(0.99)), Statuses: s.Statuses}
+	return requests{PerSecond: s.Rate(), Errors: s.ErrorRatio(), P50MS: explain.Millis(s.Quantile(0.5)), P99MS: explain.Millis(s.Quantile(0.99)), Statuses: s.Statuses,
+		Denied: float64(s.Denied) / float64(max(s.Count, 1))}
 }
 
 type objectives struct {

@@ -15,6 +15,8 @@ type Answers struct {
 	Calls uint32 `json:"calls"`
 	// Failed includes those without a status, and failures that gRPC reports under status 200.
 	Failed uint32 `json:"failed"`
+	// Denied were refused by access rules. They are not among Failed.
+	Denied uint32 `json:"denied,omitempty"`
 	// Statuses counts the HTTP responses by their class, such as "2xx".
 	Statuses map[string]uint32 `json:"statuses,omitempty"`
 }
@@ -24,7 +26,7 @@ func AnswersOf(s table.RequestStats) *Answers {
 	if s.Count == 0 {
 		return nil
 	}
-	a := &Answers{Calls: s.Count, Failed: s.Failed, Statuses: map[string]uint32{}}
+	a := &Answers{Calls: s.Count, Failed: s.Failed, Denied: s.Denied, Statuses: map[string]uint32{}}
 	for i, n := range s.Statuses {
 		if n > 0 {
 			a.Statuses[fmt.Sprintf("%dxx", i+2)] = n
@@ -40,7 +42,11 @@ func (a Answers) String() string {
 	for _, class := range slices.Sorted(maps.Keys(a.Statuses)) {
 		classes = append(classes, fmt.Sprintf("%s %.1f%%", class, percent(a.Statuses[class])))
 	}
-	return strings.TrimPrefix(fmt.Sprintf("%s; %.1f%% of %d failed", strings.Join(classes, ", "), percent(a.Failed), a.Calls), "; ")
+	text := strings.TrimPrefix(fmt.Sprintf("%s; %.1f%% of %d failed", strings.Join(classes, ", "), percent(a.Failed), a.Calls), "; ")
+	if a.Denied > 0 {
+		text += fmt.Sprintf("; %.1f%% denied by an AccessPolicy", percent(a.Denied))
+	}
+	return text
 }
 
 // AddAnswers gives services and their candidates what callers have got from them.

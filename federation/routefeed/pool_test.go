@@ -88,6 +88,14 @@ func TestWireCountsVetoesAndStatusesKeepTheirMeaning(t *testing.T) {
 	}
 }
 
+func TestDeniedRequestsCrossTheWire(t *testing.T) {
+	want := table.RequestStats{Denied: 1}
+	want.Observe(time.Millisecond, false)
+	if d := cmp.Diff(want, statsFromPB(statsToPB("us-west", want))); d != "" {
+		t.Error(d)
+	}
+}
+
 func FuzzCounts(f *testing.F) {
 	wild := countsToPB(someCounts(math.MaxUint32))
 	wild.Targets[0].Counts[0].TookUs = math.MaxUint64

@@ -47,7 +47,7 @@ func requestsFromPB(in *pb.Requests) (table.Requests, error) {
 }
 
 func statsToPB(cluster federation.ClusterName, s table.RequestStats) *pb.TargetRequests {
-	out := &pb.TargetRequests{Cluster: string(cluster), Failed: s.Failed, Durations: s.Durations[:], Fine: s.Fine[:]}
+	out := &pb.TargetRequests{Cluster: string(cluster), Failed: s.Failed, Denied: s.Denied, Durations: s.Durations[:], Fine: s.Fine[:]}
 	if s.Statuses != [len(s.Statuses)]uint32{} {
 		out.Statuses = s.Statuses[:]
 	}
@@ -67,6 +67,6 @@ func statsFromPB(t *pb.TargetRequests) (s table.RequestStats) {
 	for _, n := range s.Durations {
 		s.Count += n
 	}
-	s.Failed = min(t.GetFailed(), s.Count)
+	s.Failed, s.Denied = min(t.GetFailed(), s.Count), min(t.GetDenied(), s.Count)
 	return s
 }

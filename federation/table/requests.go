@@ -38,6 +38,8 @@ type RequestStats struct {
 	Fine [80]uint32 `json:",omitzero"`
 	// Statuses counts the HTTP responses of the classes 2xx to 5xx. It too lacks the requests of gateways that do not report it.
 	Statuses [4]uint32 `json:",omitzero"`
+	// Denied counts those that access rules have refused. They are not among Failed, because they say nothing of the service.
+	Denied uint32 `json:",omitzero"`
 }
 
 // The middle of a fine bucket is within 9.1 % of its edges.
@@ -66,7 +68,7 @@ func (s *RequestStats) ObserveStatus(status int) {
 
 // Plus returns the sum of two counts.
 func (s RequestStats) Plus(o RequestStats) RequestStats {
-	s.Count, s.Failed = s.Count+o.Count, s.Failed+o.Failed
+	s.Count, s.Failed, s.Denied = s.Count+o.Count, s.Failed+o.Failed, s.Denied+o.Denied
 	for i, n := range o.Durations {
 		s.Durations[i] += n
 	}

@@ -44,6 +44,8 @@ type Request struct {
 	// Result says whether the exchange was completed. A Success whose status reports a fault of the
 	// server is counted as a Failure.
 	Result Result
+	// AccessDenied says that the response is the gateway's own, to a caller that access rules refuse.
+	AccessDenied bool
 	// Duration lasts until the end of the response or, with TCP and UDP, until an endpoint's acceptance.
 	Duration time.Duration
 	// Waited lasts until the head of the response; 0 is Duration. Late says that this misses an objective that is about responses.

@@ -75,6 +75,9 @@ func (s *Service) Observe(t *table.Table, r Request) {
 	recent := to.recent.turn(now)
 	recent.Observe(r.Duration, o.result == Failure)
 	recent.ObserveStatus(r.Status)
+	if r.AccessDenied || o.result == Denied {
+		recent.Denied++
+	}
 	to.answers.add(now, &r, o.result)
 	to.mu.Unlock()
 

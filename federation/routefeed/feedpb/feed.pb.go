@@ -9,11 +9,12 @@
 package feedpb
 
 import (
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
+
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 )
 
 const (
@@ -5985,7 +5986,9 @@ type TargetRequests struct {
 	Fine       []uint32 `protobuf:"varint,4,rep,packed,name=fine,proto3" json:"fine,omitempty"`
 	FineOffset uint32   `protobuf:"varint,5,opt,name=fine_offset,json=fineOffset,proto3" json:"fine_offset,omitempty"`
 	// The responses of the classes 2xx to 5xx; empty without any.
-	Statuses      []uint32 `protobuf:"varint,6,rep,packed,name=statuses,proto3" json:"statuses,omitempty"`
+	Statuses []uint32 `protobuf:"varint,6,rep,packed,name=statuses,proto3" json:"statuses,omitempty"`
+	// The requests that access rules have refused.
+	Denied        uint32 `protobuf:"varint,7,opt,name=denied,proto3" json:"denied,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6060,6 +6063,13 @@ func (x *TargetRequests) GetStatuses() []uint32 {
 		return x.Statuses
 	}
 	return nil
+}
+
+func (x *TargetRequests) GetDenied() uint32 {
+	if x != nil {
+		return x.Denied
+	}
+	return 0
 }
 
 var File_feedpb_feed_proto protoreflect.FileDescriptor
@@ -6603,7 +6613,7 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\x05ports\x18\x01 \x03(\v2#.causeway.routefeed.v1.PortRequestsR\x05ports\"\x87\x01\n" +
 	"\fPortRequests\x126\n" +
 	"\x04port\x18\x01 \x01(\v2\".causeway.routefeed.v1.ServicePortR\x04port\x12?\n" +
-	"\atargets\x18\x02 \x03(\v2%.causeway.routefeed.v1.TargetRequestsR\atargets\"\xb1\x01\n" +
+	"\atargets\x18\x02 \x03(\v2%.causeway.routefeed.v1.TargetRequestsR\atargets\"\xc9\x01\n" +
 	"\x0eTargetRequests\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12\x16\n" +
 	"\x06failed\x18\x02 \x01(\rR\x06failed\x12\x1c\n" +
@@ -6611,7 +6621,8 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\x04fine\x18\x04 \x03(\rR\x04fine\x12\x1f\n" +
 	"\vfine_offset\x18\x05 \x01(\rR\n" +
 	"fineOffset\x12\x1a\n" +
-	"\bstatuses\x18\x06 \x03(\rR\bstatuses2f\n" +
+	"\bstatuses\x18\x06 \x03(\rR\bstatuses\x12\x16\n" +
+	"\x06denied\x18\a \x01(\rR\x06denied2f\n" +
 	"\tRouteFeed\x12Y\n" +
 	"\x04Feed\x12%.causeway.routefeed.v1.GatewayMessage\x1a&.causeway.routefeed.v1.OperatorMessage(\x010\x01B?Z=github.com/causeway-mesh/causeway/federation/routefeed/feedpbb\x06proto3"
 

@@ -87,6 +87,9 @@ func deniedError(fate string) *httpproxy.Error {
 	return &httpproxy.Error{Status: http.StatusForbidden, Type: "http_request_denied", Detail: tunnel.ErrDenied.Error() + "; " + fate}
 }
 
+// isDeniedError says whether a response of the gateway's own is a deniedError. No other has its status.
+func isDeniedError(e *httpproxy.Error) bool { return e != nil && e.Status == http.StatusForbidden }
+
 // revokedError is the response to a request that a review has ended with cause.
 func revokedError(cause error) *httpproxy.Error {
 	if upstream.Denied(cause) {

@@ -5,9 +5,14 @@ import { serviceLink } from '../route.js';
 import { command, empty, muted, table } from './layout.js';
 import { badge, objectiveStates, routeStates } from './status.js';
 
+/** The share of failed requests and, if there are any, of those that access rules have refused. */
+function errorShare({ perSecond, errors, denied }) {
+  return perSecond ? percent(errors) + (denied ? `, ${percent(denied)} denied` : '') : unknown;
+}
+
 export const requestColumns = [
   { label: 'Requests', numeric: true, cell: ({ requests }) => rate(requests.perSecond) },
-  { label: 'Errors', numeric: true, cell: ({ requests }) => (requests.perSecond ? percent(requests.errors) : unknown) },
+  { label: 'Errors', numeric: true, cell: ({ requests }) => errorShare(requests) },
   { label: 'p50', numeric: true, cell: ({ requests }) => ms(requests.p50Ms) },
   { label: 'p99', numeric: true, cell: ({ requests }) => ms(requests.p99Ms) },
 ];

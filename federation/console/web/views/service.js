@@ -61,6 +61,7 @@ function summary(port, decision) {
     el('section.panel', figures([
       { label: 'Requests', value: rate(requests.perSecond), note: `from ${decision.from}, last 10 s` },
       { label: 'Errors', value: requests.perSecond ? percent(requests.errors) : unknown, note: statusClasses(requests) },
+      requests.denied > 0 && { label: 'Denied', value: percent(requests.denied), note: 'by an AccessPolicy' },
       { label: 'p99', value: ms(requests.p99Ms), note: `p50 ${ms(requests.p50Ms)}` },
       { label: 'Drift', value: drift === null ? unknown : percent(drift), note: 'goes elsewhere than intended' },
       { label: 'Objectives', value: word, tone, note: promised },
