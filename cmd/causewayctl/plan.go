@@ -36,6 +36,8 @@ cluster that calls it, the plan shows where new connections go now and where the
 go. Nothing is changed. The API server validates the objects in a dry run, and the
 cluster's operator then predicts the result for all clusters.
 
+Under a route, "tries" lists its clusters now, and "then" after the change.
+
 A policy's order, as in "order 4194305", is a serial number from its first publication.
 Of two equally specific policies for a service, the one with the lower order wins.
 
