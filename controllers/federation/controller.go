@@ -234,6 +234,7 @@ func (c *Controller) configure(ctx context.Context, f *api.MeshFederation) (out 
 type leave struct {
 	who   types.UID
 	since time.Time
+	done  bool // the engine has left; a lagging cache may still show the object
 }
 
 // withdraw takes back what was published, bounded, then lets the object go.
@@ -243,7 +244,7 @@ func (c *Controller) withdraw(ctx context.Context, f, inForce *api.MeshFederatio
 	}
 	if inForce != nil && inForce.Name == f.Name {
 		if c.leave.who != f.UID {
-			c.leave = leave{f.UID, c.now()}
+			c.leave = leave{who: f.UID, since: c.now()}
 		}
 		err := c.unregister(ctx, f)
 		if err != nil && c.now().Sub(c.leave.since) < WithdrawWithin {
@@ -256,6 +257,7 @@ func (c *Controller) withdraw(ctx context.Context, f, inForce *api.MeshFederatio
 			log.FromContext(ctx).Error(err, "this cluster left without deregistering from the policy store: run causewayctl store remove-cluster", "cluster", f.Spec.Cluster.Name)
 		}
 		c.engine.Unconfigure()
+		c.leave.done = true
 		// A prune deletes the operators next, and nobody would be left to do this.
 		if err := finalizer.RemoveFromAll(ctx, c.client, c.reader); err != nil {
 			return ctrl.Result{}, err
@@ -267,6 +269,9 @@ func (c *Controller) withdraw(ctx context.Context, f, inForce *api.MeshFederatio
 // unregister withdraws, and joins first if this process has not: the object was
 // deleted while no operator ran.
 func (c *Controller) unregister(ctx context.Context, f *api.MeshFederation) error {
+	if c.leave.done {
+		return nil // to join again would bring the registration and the exports back
+	}
 	view := c.engine.View()
 	if view.NameConflict != "" {
 		return nil // nothing was ever published under this name by us
