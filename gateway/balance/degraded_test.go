@@ -19,6 +19,11 @@ func TestADegradedPathIsLeftOnlyForAClearlyBetterOne(t *testing.T) {
 		p.Degraded, p.Better = true, Quality{Late: late / 3, RTT: 400 * time.Millisecond}
 		return p
 	}
+	faded := func(p Path, weight float64) Path {
+		p.LastLate = LastLate{Share: 400, Weight: weight}
+		return p
+	}
+	cured, ill, recovered := faded(lossy(400), 0.2), faded(lossy(400), 1), faded(up(100, 100), 0.2)
 	sound, draining := up(20, 100), up(20, 100)
 	draining.Draining = true
 	for name, c := range map[string]struct {
@@ -30,6 +35,8 @@ func TestADegradedPathIsLeftOnlyForAClearlyBetterOne(t *testing.T) {
 		"the next cluster is sound":            {paths: [4]Path{lossy(400), lossy(400), sound, sound}, want: "b1 c1 a1 a2"},
 		"all are equally bad":                  {paths: [4]Path{lossy(400), lossy(400), lossy(350), lossy(300)}, want: "a1 a2 b1 c1"},
 		"the next is nearly as bad":            {paths: [4]Path{lossy(400), lossy(400), up(200, 100), sound}, want: "c1 a1 a2 b1"},
+		"the next has recovered a bit sooner":  {paths: [4]Path{cured, cured, recovered, cured}, want: "a1 a2 b1 c1"},
+		"only the next has recovered":          {paths: [4]Path{ill, ill, recovered, ill}, want: "b1 c1 a1 a2"},
 		"the next is much less bad":            {paths: [4]Path{lossy(600), lossy(600), lossy(150), lossy(600)}, want: "b1 c1 a1 a2"},
 		"the others are unmeasured or far":     {paths: [4]Path{lossy(400), lossy(400), up(1000, 100), up(20, 900)}, want: "a1 a2 b1 c1"},
 		"the others are going or down":         {paths: [4]Path{lossy(400), lossy(400), draining, {State: table.PathDown}}, want: "a1 a2 b1 c1"},

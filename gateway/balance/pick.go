@@ -33,6 +33,7 @@ type Path struct {
 	// Degraded says that it is up and carries badly. A path within Better is clearly better then.
 	Degraded        bool
 	Quality, Better Quality
+	LastLate        LastLate
 }
 
 // Input is what a pick depends on.

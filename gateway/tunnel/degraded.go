@@ -13,6 +13,9 @@ import (
 // Quality is how a path carries.
 type Quality = prober.Quality
 
+// LastLate is a path's latest late probe.
+type LastLate = prober.LastLate
+
 const (
 	// Large frames are a bulk transfer if bulkBytes of them pass within a second. Its queue is gone after bulkLasts.
 	bulkBytes, bulkLasts = 256 << 10, 2 * time.Second

@@ -15,6 +15,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/gateway/balance"
 )
 
 // wideLink is a link whose loss and delay change under its connections.
@@ -93,10 +94,27 @@ func withTwoRegions(t *testing.T, seed uint64, f func(*twoRegions)) {
 	})
 }
 
-// leaves says whether east is degraded and west clearly better.
+// leaves says whether east is degraded, and a new client goes to west.
 func (r *twoRegions) leaves() bool {
-	east, west := r.east.View(), r.west.View()
-	return east.Degraded.Symptom != "" && west.Quality.Late <= east.Better.Late && west.Quality.RTT <= east.Better.RTT
+	views := map[federation.ClusterName]View{"east": r.east.View(), "west": r.west.View()}
+	peer := table.Peer{Gateways: []federation.GatewayAddress{{Instance: "gw"}}}
+	in := balance.Input{
+		Route: table.Route{Tiers: []table.Tier{
+			{Targets: []table.Target{{Cluster: "east", Weight: 1, Share: 1000}}}, {Targets: []table.Target{{Cluster: "west", Weight: 1}}},
+		}},
+		Peers: map[federation.ClusterName]table.Peer{"east": peer, "west": peer}, Random: func(uint64) uint64 { return 0 },
+		Path: func(cluster federation.ClusterName, _ federation.GatewayAddress) balance.Path {
+			v := views[cluster]
+			return balance.Path{
+				State: v.State, Degraded: v.Degraded.Symptom != "",
+				Quality: balance.Quality(v.Quality), Better: balance.Quality(v.Better), LastLate: balance.LastLate(v.LastLate),
+			}
+		},
+	}
+	for first := range balance.Candidates(in) {
+		return first.Cluster == "west" && views["east"].Degraded.Symptom != ""
+	}
+	return false
 }
 
 func (r *twoRegions) degraded() bool { return r.east.View().Degraded.Symptom != "" }
@@ -153,6 +171,47 @@ func TestEquallyLossyPathsAreNotLeft(t *testing.T) {
 	}
 	if left > 0.01 {
 		t.Errorf("the path was left for %.1f %% of the time", 100*left)
+	}
+}
+
+func TestTheEndOfALossOnAllLinksMovesNobody(t *testing.T) {
+	for seed := range uint64(20) {
+		withTwoRegions(t, seed, func(r *twoRegions) {
+			random := rand.New(rand.NewPCG(seed, 3)) //nolint:gosec // a simulation
+			for range 2 {                            // the second time is a relapse
+				loss, lasts := 0.15+0.15*random.Float64(), time.Duration(5+random.IntN(30))*time.Second
+				r.toEast.set(loss, eastRTT)
+				r.toWest.set(loss, westRTT)
+				time.Sleep(lasts)
+				r.toEast.set(0, eastRTT)
+				r.toWest.set(0, westRTT)
+				if shareOf(2*time.Second, r.leaves) > 0 { // the loss itself has moved them
+					time.Sleep(40 * time.Second)
+				} else if left := shareOf(40*time.Second, r.leaves); left > 0 {
+					t.Errorf("seed %d: after a loss of %.0f %% for %s, the path was left for %.1f s", seed, 100*loss, lasts, 40*left)
+				}
+			}
+		})
+	}
+}
+
+func TestALossyPathIsLeftForOneThatHasRecovered(t *testing.T) {
+	for seed := range uint64(10) {
+		withTwoRegions(t, seed, func(r *twoRegions) {
+			r.toEast.set(0.2, eastRTT)
+			r.toWest.set(0.2, westRTT)
+			time.Sleep(20 * time.Second)
+			r.toWest.set(0, westRTT)
+			time.Sleep(25 * time.Second)
+			if left := shareOf(20*time.Second, func() bool { return r.leaves() || r.east.State() == table.PathDown }); left < 0.95 {
+				t.Errorf("seed %d: the path was left for %.0f %% of the time", seed, 100*left)
+			}
+			r.toEast.set(0, eastRTT)
+			time.Sleep(2 * time.Second)
+			if left := shareOf(5*time.Second, r.leaves); left < 1 {
+				t.Errorf("seed %d: before its recovery, the cured path was left for only %.0f %% of the time", seed, 100*left)
+			}
+		})
 	}
 }
 

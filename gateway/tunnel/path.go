@@ -311,6 +311,7 @@ type View struct {
 	Degraded federation.Degradation `json:",omitzero"`
 	Better   Quality                `json:",omitzero"`
 	Quality  Quality
+	LastLate LastLate `json:",omitzero"`
 }
 
 // Load is how many clients the path has in hand.
@@ -327,7 +328,7 @@ func (p *Path) View() View {
 		Key: p.key, State: s.State, Cause: s.Cause, Trust: s.Trust, Refused: s.Refused, Hung: s.Hung, Unheard: s.Unheard, Draining: s.Draining,
 		RTT: s.RTT, Jitter: s.Jitter, Loss: s.Loss, Silence: s.Silence, Full: p.answers.full(p.deps.Now()), NoDial: noDial, Suspect: p.Suspect(),
 		InUse: int(p.usage.streams.Load()), Waiting: n.Waiting, Idle: n.Idle, Shared: n.Shared, Tunnels: p.dialled.len(),
-		Degraded: s.Degraded, Better: s.Better, Quality: s.Quality,
+		Degraded: s.Degraded, Better: s.Better, Quality: s.Quality, LastLate: s.LastLate,
 	}
 }
 

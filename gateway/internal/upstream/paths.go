@@ -20,7 +20,7 @@ func pathState(v tunnel.View) balance.Path {
 		v.State = table.PathDown // it lives, but has nothing for a new client
 	}
 	return balance.Path{State: v.State, Draining: v.Draining, Suspect: v.Suspect, Full: v.Full, InFlight: v.Load(),
-		Degraded: v.Degraded.Symptom != "", Quality: balance.Quality(v.Quality), Better: balance.Quality(v.Better)}
+		Degraded: v.Degraded.Symptom != "", Quality: balance.Quality(v.Quality), Better: balance.Quality(v.Better), LastLate: balance.LastLate(v.LastLate)}
 }
 
 // relayed are the paths to a cluster through the relays that a port's residencies allow.

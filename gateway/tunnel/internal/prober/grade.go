@@ -57,6 +57,14 @@ type Quality struct {
 // Unmeasured is the quality of a path with too few recent probes.
 var Unmeasured = Quality{Late: 1000}
 
+// LastLate is a path's latest late probe. The zero value is none.
+type LastLate struct {
+	// Share is the part of the path's probes that were late at that time, in thousandths.
+	Share uint16
+	// Weight is how much that probe still counts. It starts at 1, and fades.
+	Weight float64
+}
+
 // grade turns probes into the verdict whether a path is degraded. It has no clock and no lock.
 type grade struct {
 	base, formerBase time.Duration // the shortest round trips of this window and the one before; 0 is none
@@ -66,6 +74,7 @@ type grade struct {
 	probes, late float64       // weights
 	rtt, lateRTT time.Duration // smoothed, of the punctual probes and of the late ones
 	loss         lossMeter
+	last         LastLate
 
 	score, hold float64       // hold is the score's bound while the path is degraded, and else 0
 	recovered   time.Duration // when it last did; 0 is never
@@ -110,7 +119,7 @@ func (g *grade) bulkExplains(rtt time.Duration) bool {
 // probe takes one that is independent of the one before.
 func (g *grade) probe(now, rtt time.Duration, late bool) {
 	left := math.Exp2(-float64(now-g.at) / float64(halfLife))
-	g.at, g.probes, g.late = now, g.probes*left+1, g.late*left
+	g.at, g.probes, g.late, g.last.Weight = now, g.probes*left+1, g.late*left, g.last.Weight*left
 	if now >= g.stallUntil {
 		g.stall = finding{}
 	}
@@ -131,6 +140,7 @@ func (g *grade) probe(now, rtt time.Duration, late bool) {
 	if g.hold > 0 {
 		g.score, g.slow = min(g.score, g.hold), g.describe()
 	}
+	g.last = LastLate{Share: max(thousandths(g.late/max(g.probes, minProbes)), g.floor()), Weight: 1}
 }
 
 func (g *grade) describe() finding {
@@ -168,8 +178,19 @@ func (g *grade) result() (evidence federation.Degradation, is, better Quality) {
 	case g.probes < minProbes:
 		return g.slow.evidence, Unmeasured, g.slow.better
 	}
-	is = Quality{Late: max(thousandths((g.late+1)/g.probes), uint16(clearly*float64(g.slow.better.Late))), RTT: g.rtt}
+	is = Quality{Late: max(thousandths((g.late+1)/g.probes), g.floor()), RTT: g.rtt}
 	return g.slow.evidence, is, g.slow.better
+}
+
+// floor is the least share of late probes that a degraded path counts with, and 0 for another.
+func (g *grade) floor() uint16 { return uint16(clearly * float64(g.slow.better.Late)) }
+
+// lastLate counts tunnels that have stalled as a probe that is late now: punctual heartbeats do not show their cure.
+func (g *grade) lastLate() LastLate {
+	if g.stall != (finding{}) {
+		return LastLate{Share: Unmeasured.Late, Weight: 1}
+	}
+	return g.last
 }
 
 func smooth(old, sample time.Duration) time.Duration {

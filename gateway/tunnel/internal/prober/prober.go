@@ -123,6 +123,7 @@ type Status struct {
 	Loss                             float64
 	Degraded                         federation.Degradation
 	Quality, Better                  Quality
+	LastLate                         LastLate
 }
 
 // New returns a prober; Run makes it dial.
@@ -158,6 +159,7 @@ func (p *Prober) Status() Status {
 	s.RTT, s.Jitter, s.Silence, s.Loss = p.RTT(), time.Duration(p.timing.jitter.Load()), p.silence(), p.loss.ratio()
 	if s.Quality = Unmeasured; s.State == table.PathUp {
 		s.Degraded, s.Quality, s.Better = p.grade.result()
+		s.LastLate = p.grade.lastLate()
 	}
 	return s
 }
