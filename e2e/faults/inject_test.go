@@ -76,6 +76,7 @@ func losePods(x *strike) func() {
 
 // homeAgain waits until the first cluster's own clients are served by it.
 func homeAgain(x *strike) {
+	eventually(x.t, within(time.Minute), func() string { return x.elsewhere(first, first) })
 	if err := x.clients[first].AwaitServedBy(x.ctx, first, within(time.Minute)); err != nil {
 		x.t.Error(err)
 	}

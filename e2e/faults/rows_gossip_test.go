@@ -15,6 +15,7 @@ import (
 	"github.com/causeway-mesh/causeway/e2e/internal/resident"
 	"github.com/causeway-mesh/causeway/e2e/mesh"
 	"github.com/causeway-mesh/causeway/e2e/testbed"
+	"github.com/causeway-mesh/causeway/federation/liveness"
 )
 
 // Rows 19, 20 and 22: the second region's key has fallen into wrong hands, and is used from there,
@@ -191,8 +192,8 @@ func replayGossip(x *strike) func() {
 		do   func()
 	}{
 		{"a second later", func() { <-time.After(time.Second) }},
-		{"after its owner's restart", func() { x.replaceLeader(victim) }},
-		{"after its reader's restart", func() { x.replaceLeader(reader) }},
+		{"after its owner's restart", func() { x.replaceLeader(victim, reader) }},
+		{"after its reader's restart", func() { x.replaceLeader(reader, victim) }},
 	} {
 		before.do()
 		stop := x.unmoved()
@@ -208,10 +209,13 @@ func replayGossip(x *strike) func() {
 	return func() {}
 }
 
-// replaceLeader is kill -9 of a cluster's leading operator, and another one in its place.
-func (x *strike) replaceLeader(cluster string) {
+// replaceLeader is kill -9 of a cluster's leading operator, and another one in its place. It returns
+// when the peer has heard the new leader: until then, the peer may rightly find the control plane down.
+func (x *strike) replaceLeader(cluster, peer string) {
 	leader, n := x.leader(cluster)
 	leader.Process.Kill()
 	x.must(leader.Delete(x.ctx))
 	x.must(x.StartOperator(x.ctx, x.cluster(cluster), n))
+	x.leader(cluster) // a takeover lasts longer than the old leader's last word counts
+	x.seesVerdict(peer, cluster, "Reachable "+liveness.ReasonAnswers, 30*time.Second)
 }

@@ -163,18 +163,18 @@ func (s *stage) clusters(regions ...string) (out []string) {
 
 func (s *stage) exporters() []string { return s.clusters(first, second) }
 
-// elsewhere says where the consumer's gateways still send a part of new connections, if it is
-// not the first region: single clients do not show the last steps of a ramp.
-func (s *stage) elsewhere() string {
-	for _, g := range s.replicas(s.Gateways, consumer) {
+// elsewhere says where a cluster's gateways still send a part of new connections, if it is
+// none of the wanted clusters: single clients do not show the last steps of a ramp.
+func (s *stage) elsewhere(from string, wanted ...string) string {
+	for _, g := range s.replicas(s.Gateways, from) {
 		var table struct{ Routes []routing.Route }
-		if err := get(s.ctx, g, s.world.Clusters[consumer].Site, "/config", &table); err != nil {
+		if err := get(s.ctx, g, s.world.Clusters[from].Site, "/config", &table); err != nil {
 			return err.Error()
 		}
 		for _, r := range table.Routes {
 			for _, tier := range r.Tiers {
 				for _, t := range tier.Targets {
-					if t.Share > 0 && s.regions[string(t.Cluster)] != first {
+					if t.Share > 0 && !slices.Contains(wanted, string(t.Cluster)) {
 						return fmt.Sprintf("%s sends %d of 1000 clients to %s", g.Process.Name, t.Share, t.Cluster)
 					}
 				}

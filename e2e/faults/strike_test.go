@@ -126,7 +126,7 @@ func (s *stage) play(t *testing.T, sc scenario) {
 	if err := s.awaitFirst(within(wayHome)); err != nil {
 		t.Errorf("after the fault: %v", err)
 	}
-	eventually(t, within(wayHome), x.elsewhere)
+	eventually(t, within(wayHome), func() string { return x.elsewhere(consumer, x.clusters(first)...) })
 	back := time.Since(healed)
 	x.figure("back_after", back.Seconds(), "s")
 	<-time.After(steady)
