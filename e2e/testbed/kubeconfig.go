@@ -1,6 +1,7 @@
 package testbed
 
 import (
+	"crypto/rand"
 	"fmt"
 	"net"
 	"os"
@@ -56,7 +57,7 @@ func writeKubeconfig(cfg *clientcmdapi.Config, path string) error {
 	if err != nil {
 		return fmt.Errorf("encoding %s: %w", path, err)
 	}
-	fresh := path + ".new" // whoever reads path meanwhile must not find half of it
+	fresh := path + "." + rand.Text() // whoever reads or writes path meanwhile must not find half of it
 	if err := writePrivate(fresh, b); err != nil {
 		return err
 	}
