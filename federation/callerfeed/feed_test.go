@@ -250,6 +250,20 @@ func TestPodsAreWatchedOnlyWhileAGatewayWantsCallers(t *testing.T) {
 	})
 }
 
+func TestAnOperatorThatStopsTakesNoCallerBack(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		stopping, r := operator(), wanting()
+		ctx, cancel := context.WithCancel(t.Context())
+		go stopping.Run(ctx, func(ctx context.Context) { <-ctx.Done() })
+		disconnect := connect(t, r, stopping.Register)
+		connect(t, r, operator().Register)
+		cancel()
+		expect(t, r, first, web)
+		disconnect()
+		expect(t, r, first, web)
+	})
+}
+
 func TestANewPodsFirstConnectionWaitsForItsAddress(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p, r := operator(), wanting()

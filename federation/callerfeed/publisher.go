@@ -86,12 +86,14 @@ func (p *Publisher) Serving() (wanted, current bool) {
 	return len(p.subscribers) > 0, p.leaseLeft() > Lease/2
 }
 
-// forget frees the state of a watch that has stopped.
+// forget frees the state of a watch that has stopped, unless a gateway subscribes. That one would be told that all pods
+// are gone, and believe it until its lease ends.
 func (p *Publisher) forget() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.replace(map[netip.Addr]access.Caller{})
-	p.revision, p.confirmed = 0, time.Time{}
+	if len(p.subscribers) == 0 {
+		p.callers, p.revision, p.confirmed = map[netip.Addr]access.Caller{}, 0, time.Time{}
+	}
 }
 
 // Replace sets all addresses, as of a revision of the API server's pods. It keeps the map, whose
@@ -99,11 +101,6 @@ func (p *Publisher) forget() {
 func (p *Publisher) Replace(callers map[netip.Addr]access.Caller, revision uint64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.replace(callers)
-	p.revision = revision
-}
-
-func (p *Publisher) replace(callers map[netip.Addr]access.Caller) {
 	for address := range p.callers {
 		if _, stays := callers[address]; !stays {
 			p.changed(address)
@@ -114,7 +111,7 @@ func (p *Publisher) replace(callers map[netip.Addr]access.Caller) {
 			p.changed(address)
 		}
 	}
-	p.callers = callers
+	p.callers, p.revision = callers, revision
 }
 
 // Update applies the changes that lead to a revision.
