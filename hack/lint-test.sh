@@ -6,9 +6,10 @@ hack/build.sh --lint
 export BIN=${BIN:-$PWD/bin}
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
-cp --parents .golangci.yml hack/{lint.sh,build.sh,go-build.sh,versions.env} "$scratch"
-cd "$scratch"
-export GOLANGCI_LINT_CACHE=$scratch/.git/lint
+mkdir "$scratch/first"
+cp --parents .golangci.yml hack/{lint.sh,build.sh,cache.sh,go-build.sh,versions.env} "$scratch/first"
+cd "$scratch/first"
+export GOLANGCI_LINT_CACHE=$scratch/lint CAUSEWAY_CACHE=$scratch/kept
 
 unused() { # FILE [FIRST_LINE]: a Go file with a function that nothing calls
   mkdir -p "$(dirname "$1")"
@@ -36,3 +37,10 @@ expect() { # FILES [DIR…]: hack/lint.sh fails, and names exactly these files
 }
 expect "hack/nested/nested.go p/committed.go p/untracked_test.go q/tagged.go"
 expect "q/tagged.go" q
+
+# Another checkout starts with what the first has kept, and has the same findings.
+ls "$CAUSEWAY_CACHE"/lint-facts-*.cached >/dev/null
+rm -r "$GOLANGCI_LINT_CACHE"
+mv "$scratch/first" "$scratch/second"
+cd "$scratch/second"
+expect "hack/nested/nested.go p/committed.go p/untracked_test.go q/tagged.go"

@@ -12,8 +12,25 @@ for dir in "${dirs[@]}"; do
   [ -d "$dir" ] || { echo "hack/lint.sh: $dir is no directory: name one from the repository's root, such as gateway/egress" >&2; exit 2; }
 done
 hack/build.sh --lint
-# Cached findings hold absolute paths. With those of a checkout that is gone, generated files are no longer recognised.
 export GOLANGCI_LINT_CACHE=${GOLANGCI_LINT_CACHE:-${BIN:-$root/bin}/lint-cache}
+tmp=$(mktemp -d)
+trap 'rm -rf "$tmp"' EXIT
+patch=$tmp/patch
+
+# Analysing the dependencies takes most of the time, so a new checkout starts with the results of the last one.
+# Findings are not passed on: they hold absolute paths, which would match no file of another checkout.
+# shellcheck source=hack/versions.env
+version=$(. hack/versions.env && echo "$GOLANGCI_LINT_VERSION")
+if [ ! -d "$GOLANGCI_LINT_CACHE" ] && hack/cache.sh get lint-facts "$version" "$tmp"; then
+  mkdir -p "$GOLANGCI_LINT_CACHE"
+  tar -x --no-same-owner -f "$tmp/facts.tar" -C "$GOLANGCI_LINT_CACHE"
+fi
+keep_facts() {
+  local physical
+  physical=$(cd "$root" && pwd -P)
+  (cd "$GOLANGCI_LINT_CACHE" && { grep -rLF -e "$root/" -e "$physical/" . || true; } | tar -c -f "$tmp/facts.tar" -T -)
+  "$root/hack/cache.sh" put lint-facts "$version" "$tmp" facts.tar
+}
 
 added=$(git diff --name-only --find-renames --diff-filter=A "$base" -- "${dirs[@]}" && git ls-files --others --exclude-standard -- "${dirs[@]}")
 declare -A files=() # by module, relative to it
@@ -25,8 +42,6 @@ while read -r file; do
   files[$module]+=" ${file#"$module"/}"
 done <<<"$added"
 
-patch=$(mktemp)
-trap 'rm -f "$patch"' EXIT
 status=0
 for module in "${!files[@]}"; do
   cd "$root/$module"
@@ -39,4 +54,5 @@ for module in "${!files[@]}"; do
   "${BIN:-$root/bin}/golangci-lint" run --config "$root/.golangci.yml" --allow-serial-runners --build-tags "$tags" \
     --new-from-patch "$patch" --whole-files "${packages[@]}" || status=1
 done
+if [ $# = 0 ] && [ -d "$GOLANGCI_LINT_CACHE" ]; then keep_facts; fi
 exit $status
