@@ -43,8 +43,10 @@ INSTALLER := $(PKG)/cmd/internal/install $(PKG)/cmd/internal/storegrow
 # The race detector has nothing of theirs to find in these tests, and needs minutes for their operators, key derivation and worlds.
 SEQUENTIAL := $(addprefix $(PKG)/cmd/internal/,backup policyadopt promote servicebind) $(PKG)/federation/internal/regret
 SIM_TARGETS := ^Test(Worlds|BrokenMergesAreCaught)$$
-# Those of UNIT that can have a data race: they or their tests import a package that goroutines are used with.
-CONCURRENT = $(filter-out $(INSTALLER) $(SEQUENTIAL),$(shell go list -f '{{.ImportPath}} {{.Imports}} {{.TestImports}} {{.XTestImports}}' ./... 2>/dev/null | \
+# SHORT=1 keeps the race detector to the data plane, the control plane, and the tests of all controllers together.
+RACE_PATTERNS = $(if $(SHORT),./gateway/... ./federation/... ./controllers ./cmd/causeway-...,./...)
+# Those that can have a data race: they or their tests import a package that goroutines are used with.
+CONCURRENT = $(filter-out $(INSTALLER) $(SEQUENTIAL),$(shell go list -f '{{.ImportPath}} {{.Imports}} {{.TestImports}} {{.XTestImports}}' $(RACE_PATTERNS) 2>/dev/null | \
   grep -E '[[ ](context|net|net/http|sync|sync/atomic|testing/synctest)[] ]' | cut -d ' ' -f 1 | grep -vE '$(E2E_ONLY)$$'))
 
 ##@ Start here
@@ -68,7 +70,7 @@ else
 endif
 
 .PHONY: test
-test: preflight prometheus assets build ## vet, unit and API server tests, the chart, and one failover end to end; RACE=1 adds the race detector and the installer's tests
+test: preflight prometheus assets build ## vet, unit and API server tests, the chart, and one failover end to end; RACE=1 adds the race detector and the installer's tests, and SHORT=1 limits those as CI does
 	@$(MAKE) --no-print-directory vet
 	@$(MAKE) --no-print-directory unit
 	@$(MAKE) --no-print-directory chart-test
@@ -93,9 +95,17 @@ clean: ## remove bin/ and out/
 # Gossip, tunnels and the simulation have tests that the detector cannot run, and it adds to the memory that Slowloris weighs.
 .PHONY: unit
 unit: assets prometheus ## only the unit and API server tests of `make test`
-	@$(if $(RACE),$(MAKE) --no-print-directory --jobs 2 --keep-going race installer-test)
-	@hack/test.sh "$(if $(RACE),$(filter-out $(CONCURRENT) $(INSTALLER),$(UNIT)) ./federation/gossip ./federation/sim,$(call waiting_first,$(filter-out $(INSTALLER),$(UNIT))))" $(call PACKAGES_AT_ONCE,6) -timeout 15m -skip '$(SIM_TARGETS)'
-	@$(if $(RACE),hack/test.sh './gateway ./gateway/tunnel' -timeout 20m -run 'Slowloris|LossIsNotDeath|KeepsToItsAllocations')
+ifdef RACE
+	@$(MAKE) --no-print-directory --jobs 2 --keep-going race beside-race
+	@hack/test.sh './gateway ./gateway/tunnel' -timeout 20m -run 'Slowloris|LossIsNotDeath|KeepsToItsAllocations'
+else
+	@hack/test.sh "$(call waiting_first,$(filter-out $(INSTALLER),$(UNIT)))" $(call PACKAGES_AT_ONCE,6) -timeout 15m -skip '$(SIM_TARGETS)'
+endif
+
+.PHONY: beside-race
+beside-race: assets prometheus
+	@hack/test.sh "$(INSTALLER) $(filter-out $(CONCURRENT) $(INSTALLER),$(UNIT)) ./federation/gossip ./federation/sim" $(call PACKAGES_AT_ONCE,4) -timeout 20m \
+	  -skip '$(SIM_TARGETS)$(if $(SHORT),|$(shell hack/suites.sh skip test-race))'
 
 .PHONY: installer-test
 installer-test: assets ## the tests of init, join, leave, upgrade and store grow against API servers
@@ -149,7 +159,7 @@ e2e e2e-kind: RUN ?= $(if $(SUITE),$(or $(shell hack/suites.sh run '$(SUITE)'),$
 
 .PHONY: race
 race: race-prerequisites assets prometheus ## the unit and API server tests of concurrent packages, with the race detector; needs a C compiler
-	@CGO_ENABLED=1 hack/test.sh "$(call waiting_first,$(CONCURRENT))" -race $(call PACKAGES_AT_ONCE,5) -timeout 20m
+	@CGO_ENABLED=1 hack/test.sh "$(call waiting_first,$(CONCURRENT))" -race $(call PACKAGES_AT_ONCE,3) -timeout 20m
 
 # Without the race detector, which crashes in bubbles this large. A seed that fails is kept in out/sim.
 SEEDS ?= 20
@@ -164,9 +174,9 @@ selected = $(if $(findstring $1,$(SKIP)),,$(findstring $2,$(or $(RUN),$2)))
 
 .PHONY: e2e
 e2e: preflight assets build prometheus chromium otlp-receiver ## all end-to-end tests on clusters of local processes; RUN= selects, such as RUN=links, and SKIP= leaves out; PARALLEL= says how many run at once
-	@$(if $(SHORT)$(call selected,Postgres,ostgres)$(call selected,Transit,ransit),hack/debian.sh postgresql)
+	@$(if $(call selected,Postgres,ostgres)$(call selected,Transit,ransit),hack/debian.sh postgresql)
 	@$(if $(call selected,Proxy,roxy),hack/debian.sh tinyproxy)
-	@hack/test.sh "./e2e/testbed ./e2e/mesh ./e2e/internal/restore" -count=1 -p 1 -parallel $(or $(PARALLEL),$(FEDERATIONS_AT_ONCE)) $(VERBOSITY) -timeout 1h $(if $(RUN),-run '(?i)$(RUN)') $(if $(SKIP),-skip '$(SKIP)')
+	@hack/test.sh "./e2e/testbed ./e2e/mesh ./e2e/internal/restore" -count=1 -p 1 -parallel $(or $(PARALLEL),$(FEDERATIONS_AT_ONCE)) $(VERBOSITY) -timeout 2h $(if $(RUN),-run '(?i)$(RUN)') $(if $(SKIP),-skip '$(SKIP)')
 
 .PHONY: faults-fast
 faults-fast: assets build ## the fast rows of the fault matrix, with one cluster in each region

@@ -63,7 +63,6 @@ func withStubbedCI(t *testing.T) *shell {
 	s.write("lab.sh", `[ "$1" != env ] || echo KINDLAB_EXEC=lab`)
 	s.write("hack/previous.sh", "")
 	s.write("hack/preflight.sh", "")
-	s.write("hack/debian.sh", "")
 	s.write("hack/docs/mkdocs.sh", "")
 	s.succeeds("cp -r $REPO/.ci . && cp $REPO/hack/{suites,suites.sh,timed.sh} hack && git init --quiet && " + commitAll + " && echo $(git rev-parse HEAD) 0.1.0 >hack/releases")
 	return s
