@@ -9,8 +9,9 @@ import (
 // history tracks what this client has seen of the store, so that a restore or a replacement can
 // be detected. Any goroutine may use it.
 type history struct {
-	mu    sync.Mutex
-	store knownStore // its Accepted is replaced, never changed in place
+	mu      sync.Mutex
+	store   knownStore // its Accepted is replaced, never changed in place
+	adopted int        // how many accepted stores this process has switched to
 }
 
 func (h *history) known() knownStore {
@@ -77,4 +78,12 @@ func (h *history) adopt(got observation, revision uint64) {
 	defer h.mu.Unlock()
 	h.store.id, h.store.revision = got.id, revision
 	h.store.Accepted = got.accepted.History(h.store.Accepted)
+	h.adopted++
+}
+
+// adoptions counts the calls of adopt. What was written before the last one may be missing from the store.
+func (h *history) adoptions() int {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.adopted
 }

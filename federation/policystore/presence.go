@@ -27,6 +27,7 @@ type presenceKeeper struct {
 	ttl          time.Duration
 	conn         *connection
 	view         *view
+	history      *history
 	registration *registration
 	writer       *writer
 	wake         signal // the presence, the registration or the State has changed
@@ -90,6 +91,7 @@ func (k *presenceKeeper) present(ctx context.Context, client *clientv3.Client, l
 		written  federation.Presence
 		isThere  uint64           // the revision of written; 0 while it has to be written
 		since    time.Time        // when that was
+		adopted  int              // the history's count when last looked at
 		writable <-chan time.Time // runs while the next write has to wait
 	)
 	for {
@@ -100,6 +102,9 @@ func (k *presenceKeeper) present(ctx context.Context, client *clientv3.Client, l
 		}
 		if isThere > 0 && k.gone(isThere) {
 			isThere = 0 // an old leader of ours took it along with its lease
+		}
+		if now := k.history.adoptions(); now != adopted {
+			isThere, adopted = 0, now // a backup has our lease, with an older presence
 		}
 		if writable == nil && (isThere == 0 || news(written, said, time.Since(since))) {
 			wait := presencePause

@@ -140,3 +140,30 @@ func TestPresenceThatAnOldLeaderTakesAlongIsWrittenAgain(t *testing.T) {
 	old.stop()
 	await(t, "the new leader's", func() bool { p, there := other.State().Presence["a"]; return there && p.Applied == 0 })
 }
+
+// The backup has the lease too, so the client goes on renewing it.
+func TestPresenceThatABackupTakesBackIsWrittenAgain(t *testing.T) {
+	t.Parallel()
+	s := startStore(t)
+	c := s.open(t, "a", func(c *policystore.Config) {
+		eager(c)
+		c.PresenceTTL = 5 * time.Minute
+	})
+	await(t, "the first read", func() bool { return c.Status().Synced })
+	c.register(t, "a")
+	say := func(applied uint64) {
+		c.SetPresence(federation.Presence{Applied: applied})
+		await(t, "the presence", func() bool { return c.State().Presence["a"].Applied == applied })
+	}
+	say(1)
+	backup := s.snapshot(t)
+	c.publish(t, "a", "x")
+	say(2)
+	s.stop()
+	s.restore(t, backup)
+	c.awaitReason(t, policystore.Rewound)
+	s.accept(t)
+	c.awaitReason(t, policystore.Connected)
+	other := s.brief(t, "b")
+	await(t, "the last presence", func() bool { return other.State().Presence["a"].Applied == 2 })
+}

@@ -102,7 +102,7 @@ func assemble(cfg Config, deps Deps, known knownStore) *Store {
 		wakePresence: wakePresence, exportPuts: exportQueue{turn: make(chan struct{}, 1)},
 	}
 	s.presence = &presenceKeeper{
-		cluster: cluster, ttl: cfg.PresenceTTL, conn: s.conn, view: s.view, registration: name, writer: s.writer, wake: wakePresence,
+		cluster: cluster, ttl: cfg.PresenceTTL, conn: s.conn, view: s.view, history: s.history, registration: name, writer: s.writer, wake: wakePresence,
 	}
 	s.repairer = &repairer{log: log, conn: s.conn, registration: name, writer: s.writer, damage: damage}
 	s.removals = &removalKeeper{log: log, conn: s.conn, view: s.view, registration: name, writer: s.writer}
