@@ -43,10 +43,11 @@ INSTALLER := $(PKG)/cmd/internal/install $(PKG)/cmd/internal/storegrow
 # The race detector has nothing of theirs to find in these tests, and needs minutes for their operators, key derivation and worlds.
 SEQUENTIAL := $(addprefix $(PKG)/cmd/internal/,backup policyadopt promote servicebind) $(PKG)/federation/internal/regret
 SIM_TARGETS := ^Test(Worlds|BrokenMergesAreCaught)$$
-# SHORT=1 keeps the race detector to the data plane, the control plane, and the tests of all controllers together.
-RACE_PATTERNS = $(if $(SHORT),./gateway/... ./federation/... ./controllers ./cmd/causeway-...,./...)
-# Those that can have a data race: they or their tests import a package that goroutines are used with.
-CONCURRENT = $(filter-out $(INSTALLER) $(SEQUENTIAL),$(shell go list -f '{{.ImportPath}} {{.Imports}} {{.TestImports}} {{.XTestImports}}' $(RACE_PATTERNS) 2>/dev/null | \
+# SHORT=1 runs these without the race detector. Most of them start whole gateways, engines or servers, which it starves on slow cores.
+UNRACED_IF_SHORT := $(addprefix $(PKG)/,apis/% cmd/internal/% cmd/causewayctl controllers/% e2e/% gateway) \
+  $(addprefix $(PKG)/federation/,engine policystore policystore/admin sim)
+# Those of UNIT that can have a data race: they or their tests import a package that goroutines are used with.
+CONCURRENT = $(filter-out $(INSTALLER) $(SEQUENTIAL) $(if $(SHORT),$(UNRACED_IF_SHORT)),$(shell go list -f '{{.ImportPath}} {{.Imports}} {{.TestImports}} {{.XTestImports}}' ./... 2>/dev/null | \
   grep -E '[[ ](context|net|net/http|sync|sync/atomic|testing/synctest)[] ]' | cut -d ' ' -f 1 | grep -vE '$(E2E_ONLY)$$'))
 
 ##@ Start here
@@ -93,23 +94,16 @@ clean: ## remove bin/ and out/
 
 # With RACE=1 the concurrent packages run under the race detector instead, so that no test runs twice without a reason.
 # Gossip, tunnels and the simulation have tests that the detector cannot run, and it adds to the memory that Slowloris weighs.
+RUN_TWICE := $(PKG)/federation/gossip $(PKG)/federation/sim
 .PHONY: unit
 unit: assets prometheus ## only the unit and API server tests of `make test`
-ifdef RACE
-	@$(MAKE) --no-print-directory --jobs 2 --keep-going race beside-race
-	@hack/test.sh './gateway ./gateway/tunnel' -timeout 20m -run 'Slowloris|LossIsNotDeath|KeepsToItsAllocations'
-else
-	@hack/test.sh "$(call waiting_first,$(filter-out $(INSTALLER),$(UNIT)))" $(call PACKAGES_AT_ONCE,6) -timeout 15m -skip '$(SIM_TARGETS)'
-endif
-
-.PHONY: beside-race
-beside-race: assets prometheus
-	@hack/test.sh "$(INSTALLER) $(filter-out $(CONCURRENT) $(INSTALLER),$(UNIT)) ./federation/gossip ./federation/sim" $(call PACKAGES_AT_ONCE,4) -timeout 20m \
-	  -skip '$(SIM_TARGETS)$(if $(SHORT),|$(shell hack/suites.sh skip test-race))'
+	@$(if $(RACE),$(MAKE) --no-print-directory --jobs 2 --keep-going race installer-test)
+	@hack/test.sh "$(call waiting_first,$(filter-out $(INSTALLER) $(if $(RACE),$(filter-out $(RUN_TWICE),$(CONCURRENT))),$(UNIT)))" $(call PACKAGES_AT_ONCE,6) -timeout 15m -skip '$(SIM_TARGETS)'
+	@$(if $(RACE),hack/test.sh '$(filter $(CONCURRENT),$(PKG)/gateway $(PKG)/gateway/tunnel)' -timeout 20m -run 'Slowloris|LossIsNotDeath|KeepsToItsAllocations')
 
 .PHONY: installer-test
 installer-test: assets ## the tests of init, join, leave, upgrade and store grow against API servers
-	@hack/test.sh "$(INSTALLER)" -p 1 -timeout 20m
+	@hack/test.sh "$(INSTALLER)" -p 1 -timeout 20m $(if $(SHORT),-skip '$(shell hack/suites.sh skip test-race)')
 
 .PHONY: chart-test
 chart-test: prerequisites ## only the tests of the Helm chart, the kustomize bases, the images and the release files
@@ -159,7 +153,7 @@ e2e e2e-kind: RUN ?= $(if $(SUITE),$(or $(shell hack/suites.sh run '$(SUITE)'),$
 
 .PHONY: race
 race: race-prerequisites assets prometheus ## the unit and API server tests of concurrent packages, with the race detector; needs a C compiler
-	@CGO_ENABLED=1 hack/test.sh "$(call waiting_first,$(CONCURRENT))" -race $(call PACKAGES_AT_ONCE,3) -timeout 20m
+	@CGO_ENABLED=1 hack/test.sh "$(call waiting_first,$(CONCURRENT))" -race $(call PACKAGES_AT_ONCE,5) -timeout 20m
 
 # Without the race detector, which crashes in bubbles this large. A seed that fails is kept in out/sim.
 SEEDS ?= 20
