@@ -6,10 +6,10 @@ import (
 	"testing"
 )
 
-// The race detector shuffles the scheduler's queues, so this asks only for most rounds.
+// The race detector shuffles the scheduler's queues, so this asks only for most rounds, and plays enough to rule out chance.
 func TestGoLastRunsAfterWhatIsReady(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
-	const rounds = 1000
+	const rounds = 20000
 	last := 0
 	for range rounds {
 		var ran atomic.Bool
