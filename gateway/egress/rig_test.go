@@ -133,7 +133,7 @@ func (f *far) serveRequest(in *tunnel.Incoming, address string) {
 	request := in.Request.HTTP
 	f.watched.Do(func() { f.pods.Watch = new(podwatch.Watch) })
 	x, err := f.pods.Open(context.Background(), checkout, httpproxy.Want{Served: table.Served{Endpoints: []string{address}}, HTTP2: request.Version == 2,
-		Repeatable: request.Repeatable, Wait: endpoint.Wait{Patience: time.Minute, Over: func(error) bool { return false }}})
+		Repeatable: request.Repeatable, Fresh: request.Fresh, Wait: endpoint.Wait{Patience: time.Minute, Over: func(error) bool { return false }}})
 	if err != nil {
 		_ = in.Nack(tunnel.NoEndpoint)
 		return

@@ -15,6 +15,8 @@ type HTTPRequest struct {
 	Version uint8
 	// Repeatable says that the opener can send the request again.
 	Repeatable bool
+	// Fresh asks for a new connection to the pod: the request has met a pooled one that was closing.
+	Fresh bool
 	// Complete says that the request fits into the first window and is sent in one piece. The acceptor's FIN
 	// then ends both directions. It is sent only to a peer whose HELLO has Sizes.
 	Complete bool
@@ -29,6 +31,7 @@ const (
 	flagRepeatable = 1
 	flagComplete   = 2
 	flagUpload     = 4 // the expected upload and the claim follow the pods to avoid
+	flagFresh      = 8
 )
 
 func (o Open) appendRequest(b []byte) []byte {
@@ -36,6 +39,9 @@ func (o Open) appendRequest(b []byte) []byte {
 	var flags byte
 	if r.Repeatable {
 		flags |= flagRepeatable
+	}
+	if r.Fresh {
+		flags |= flagFresh
 	}
 	if r.Complete {
 		flags |= flagComplete
@@ -57,7 +63,8 @@ func (o Open) appendRequest(b []byte) []byte {
 
 func (o *Open) decodeRequest(d *decoder) {
 	version, flags := d.byte(), d.byte()
-	o.HTTP = HTTPRequest{Version: version, Repeatable: flags&flagRepeatable != 0, Complete: flags&flagComplete != 0, Timeout: time.Duration(d.uint32()) * time.Millisecond}
+	o.HTTP = HTTPRequest{Version: version, Repeatable: flags&flagRepeatable != 0, Fresh: flags&flagFresh != 0,
+		Complete: flags&flagComplete != 0, Timeout: time.Duration(d.uint32()) * time.Millisecond}
 	for i := range o.HTTP.Avoid {
 		o.HTTP.Avoid[i] = d.uint32()
 	}

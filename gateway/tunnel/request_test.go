@@ -38,6 +38,19 @@ func TestSizesInOpenAreAsDocumented(t *testing.T) {
 	}
 }
 
+func TestFreshInOpenIsAsDocumented(t *testing.T) {
+	const want = "\x10" + "\x00\x00\x00\x00" + "\x00\x00\x00\x00\x00\x00\x00\x00" + "\x00\x50\x01n\x01s" +
+		"\x02\x09\x00\x00\x01\x02" + "\x00\x00\x00\x07\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00"
+	o := requestOpen
+	o.HTTP.Fresh = true
+	if got := string(o.Append(nil)); got != want {
+		t.Errorf("%q, want %q", got, want)
+	}
+	if got, err := DecodeOpen([]byte(want)); err != nil || got != o {
+		t.Errorf("%+v, %v", got, err)
+	}
+}
+
 func TestOnlyAPeerThatAnnouncesItIsSentARequest(t *testing.T) {
 	for h, want := range map[Hello]error{{HTTP: true, Shares: true}: nil, {HTTP: true}: ErrHTTPUnsupported, {Shares: true}: ErrHTTPUnsupported} {
 		if err := h.supports(requestOpen); !errors.Is(err, want) {

@@ -66,6 +66,8 @@ type Want struct {
 	HTTP2 bool
 	// Repeatable says that the request can be sent again, if its connection turns out to be closing.
 	Repeatable bool
+	// Fresh asks for a new HTTP/1 connection. A pod that has closed one under the request may be closing all.
+	Fresh bool
 	// Avoid are pods that have failed the request, by Choice.Pod.
 	Avoid []uint32
 }
@@ -116,8 +118,11 @@ func (x *PodExchange) tell(o degraded.Outcome, status int) {
 // reuse begins the exchange on a pooled connection, if there is one.
 func (x *PodExchange) reuse(want Want) bool {
 	for x.conn = x.pooled(want.HTTP2); x.conn != nil; x.conn = x.pooled(want.HTTP2) {
-		if !want.HTTP2 && !want.Repeatable && x.conn.Idle() > lately {
+		if !want.HTTP2 && (want.Fresh || !want.Repeatable && x.conn.Idle() > lately) {
 			x.conn.Close() // a server that serves one connection at a time would not take a new one beside it
+			if want.Fresh {
+				return false // one makes room; the others may still serve
+			}
 			continue
 		}
 		if x.Exchange = x.conn.Open(); x.Exchange != nil {

@@ -51,7 +51,8 @@ func (r *request) send(ctx context.Context, cand balance.Candidate) (*try, error
 func (r *request) sendAlone(ctx context.Context, cand balance.Candidate) (*try, error) {
 	s, search, limits, began := r.b.s, &r.search, r.limits(cand), time.Now()
 	search.Ahead = r.attempt.Repeatable || s.kept.Load()
-	search.Request = tunnel.HTTPRequest{Version: 1, Repeatable: r.attempt.Repeatable && !r.attempt.Stale, Timeout: limits.Timeout(), Avoid: r.attempt.Avoid}
+	search.Request = tunnel.HTTPRequest{Version: 1, Repeatable: r.attempt.Repeatable && !r.attempt.Stale, Fresh: r.attempt.Stale,
+		Timeout: limits.Timeout(), Avoid: r.attempt.Avoid}
 	if s.h2 {
 		search.Request.Version = 2
 	}
