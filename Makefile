@@ -167,7 +167,7 @@ sim: prerequisites ## simulate SEEDS= (20) federations with random faults; SEED=
 selected = $(if $(findstring $1,$(SKIP)),,$(findstring $2,$(or $(RUN),$2)))
 
 .PHONY: e2e
-e2e: preflight assets build prometheus chromium otlp-receiver ## all end-to-end tests on clusters of local processes; RUN= selects, such as RUN=links, and SKIP= leaves out; PARALLEL= says how many run at once
+e2e: preflight assets build prometheus chromium $(if $(SHORT),,otlp-receiver) ## all end-to-end tests on clusters of local processes; RUN= selects, such as RUN=links, and SKIP= leaves out; PARALLEL= says how many run at once
 	@$(if $(call selected,Postgres,ostgres)$(call selected,Transit,ransit),hack/debian.sh postgresql)
 	@$(if $(call selected,Proxy,roxy),hack/debian.sh tinyproxy)
 	@hack/test.sh "./e2e/testbed ./e2e/mesh ./e2e/internal/restore" -count=1 -p 1 -parallel $(or $(PARALLEL),$(FEDERATIONS_AT_ONCE)) $(VERBOSITY) -timeout 2h $(if $(RUN),-run '(?i)$(RUN)') $(if $(SKIP),-skip '$(SKIP)')
