@@ -16,6 +16,7 @@ func (s *Store) Register(ctx context.Context, m federation.Member) error {
 // Unregister removes our registration, exports, drains and drills, all at once. Our policies stay in
 // force for another author to inherit, unless no other member is left. It touches nothing if another
 // cluster holds the name. A cluster that may not author any more leaves without what it has authored.
+// Afterwards nothing is published until Register is called, not even by a call that was under way.
 func (s *Store) Unregister(ctx context.Context) error {
 	return s.writer.unregister(ctx)
 }

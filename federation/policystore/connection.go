@@ -47,7 +47,7 @@ func (c *connection) forWrites() (*clientv3.Client, error) {
 
 // explain turns an error of the etcd client into one of this package's errors.
 func (c *connection) explain(err error) error {
-	for _, own := range []error{ErrNameTaken, ErrTooLarge, ErrNoSigner, ErrRewound, ErrDeposed} {
+	for _, own := range []error{ErrNameTaken, ErrTooLarge, ErrNoSigner, ErrRewound, ErrDeposed, errLeft} {
 		if errors.Is(err, own) {
 			return err
 		}

@@ -15,6 +15,7 @@ type registration struct {
 	view       *view
 
 	instance atomic.Pointer[string] // the InstanceID that Register was called with
+	left     atomic.Bool            // Unregister was called after the last Register
 }
 
 func (r *registration) setInstanceID(id string) { r.instance.Store(&id) }

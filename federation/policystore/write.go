@@ -42,6 +42,9 @@ type writer struct {
 // errContended: somebody else changed what we had read; read again.
 var errContended = errors.New("concurrent change")
 
+// errLeft refuses a write that would stay in the store with nobody to withdraw it.
+var errLeft = errors.New("this cluster has left the federation")
+
 // request runs a read-then-write until no one else gets between, within the deadline.
 func (w *writer) request(ctx context.Context, operation string, do func(context.Context, *clientv3.Client) error) error {
 	client, err := w.conn.forWrites()
@@ -67,7 +70,7 @@ func (w *writer) request(ctx context.Context, operation string, do func(context.
 	result := string(Connected)
 	if err != nil {
 		result = string(reasonOf(err))
-		if errors.Is(err, ErrNameTaken) || errors.Is(err, ErrTooLarge) || errors.Is(err, ErrNoSigner) || errors.Is(err, ErrDeposed) || errors.Is(err, ErrStale) || errors.Is(err, errContended) {
+		if errors.Is(err, ErrNameTaken) || errors.Is(err, ErrTooLarge) || errors.Is(err, ErrNoSigner) || errors.Is(err, ErrDeposed) || errors.Is(err, ErrStale) || errors.Is(err, errContended) || errors.Is(err, errLeft) {
 			result = "Refused"
 		}
 	}
@@ -155,6 +158,9 @@ func (w *writer) write(ctx context.Context, client *clientv3.Client, key string,
 // commit does ops if the conditions hold, and neither our registration has changed since b was read
 // nor, where a place in the order is taken, the counter.
 func (w *writer) commit(ctx context.Context, client *clientv3.Client, b before, newOrder uint64, conditions []clientv3.Cmp, ops []clientv3.Op) (revision uint64, err error) {
+	if b.memberModified == 0 && w.registration.left.Load() {
+		return 0, errLeft
+	}
 	conditions = append(conditions, clientv3.Compare(clientv3.ModRevision(w.keys.Member(w.cluster)), "=", b.memberModified))
 	if newOrder > 0 {
 		conditions = append(conditions, clientv3.Compare(clientv3.ModRevision(w.keys.Order()), "=", b.orderModified))
@@ -175,6 +181,7 @@ func (w *writer) register(ctx context.Context, m federation.Member) error {
 		return fmt.Errorf("registering %q: want our own name %q and an instance ID", m.Name, w.cluster)
 	}
 	w.registration.setInstanceID(m.InstanceID)
+	w.registration.left.Store(false)
 	defer w.wakePresence.notify() // presence may begin
 	key := w.keys.Member(m.Name)
 	return w.request(ctx, "register", func(ctx context.Context, c *clientv3.Client) error {
@@ -197,6 +204,7 @@ func (w *writer) unregister(ctx context.Context) error {
 	if w.registration.instanceID() == "" {
 		return errors.New("unregistering: Register has not been called, so this cluster's instance ID is not known")
 	}
+	w.registration.left.Store(true)
 	return w.request(ctx, "unregister", func(ctx context.Context, c *clientv3.Client) error {
 		own := w.keys.Member(w.cluster)
 		b, err := w.read(ctx, c, own)
