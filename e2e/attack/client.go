@@ -41,14 +41,17 @@ func Lingerers(ctx context.Context, clients int, span time.Duration, dial func(n
 	var all sync.WaitGroup
 	var mu sync.Mutex                // guards longest
 	dials := make(chan struct{}, 32) // a token for each under way, which may hold a thread
-	for n := range clients {
+	waited := func(d time.Duration) bool {
+		select {
+		case <-ctx.Done():
+		case <-time.After(d):
+		}
+		return ctx.Err() == nil
+	}
+	// Each goroutine starts when its client comes: thousands at once would stall the emulated links of this process.
+	for n, began := 0, time.Now(); n < clients && waited(span*time.Duration(n)/time.Duration(clients)-time.Since(began)); n++ {
 		all.Go(func() {
-			for pause := span * time.Duration(n) / time.Duration(clients); ; pause = span {
-				select {
-				case <-ctx.Done():
-					return
-				case <-time.After(pause):
-				}
+			for comes := true; comes; comes = waited(span) {
 				dials <- struct{}{}
 				conn, err := dial(n)
 				<-dials

@@ -91,6 +91,7 @@ func (s *stage) play(t *testing.T, sc scenario) {
 	if err := s.awaitFirst(within(wayHome)); err != nil {
 		t.Fatalf("before the fault: %v", err)
 	}
+	eventually(t, within(wayHome), func() string { return s.elsewhere(consumer, s.clusters(first)...) }) // the last row's ramp
 	s.offences()
 	x := &strike{stage: s, t: t, scenario: sc, unready: map[string][]Span{}, fails: map[string][]Span{}}
 	if sc.alone != nil {
