@@ -16,6 +16,7 @@ func releases() []numberedCommit {
 		{"77b1f223f520c6a9868ce03aeae5c07b4c61a16e", "0.3.0"},
 		{"62d671a6be9839a7d1e70939bbda644403d63d79", "0.4.0"},
 		{"efd46d6492ca73d2e01a6e96f91ce5eb4fa31ed0", "0.5.0"},
+		{"8ee7b853211e7399deaf150ed5bae98b495ba565", "0.6.0"},
 	}
 }
 
