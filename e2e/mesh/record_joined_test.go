@@ -166,7 +166,7 @@ func (s *trustScene) beginToGrow(t *testing.T) {
 	s.awaitOutput(t, recordedMember, "configmap/causeway-store-member", "get", "configmaps", "-n", mesh.Namespace, "-o", "name")
 }
 
-func (s *trustScene) awaitOutput(t *testing.T, cluster, want string, kubectl ...string) {
+func (s *scene) awaitOutput(t *testing.T, cluster, want string, kubectl ...string) {
 	t.Helper()
 	eventually(t, 2*time.Minute, func() string {
 		if got := s.kubectl(t, cluster, kubectl...); !strings.Contains(got, want) {

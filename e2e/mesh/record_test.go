@@ -78,6 +78,7 @@ func TestRecord(t *testing.T) {
 	cluster, work := s.world.Clusters[recorded], t.TempDir()
 	s.Amend = func(c *testbed.Command) { c.Args = append(c.Args, "--state-dir", work) }
 	recordStep(t, s.ReplaceGateway(t.Context(), cluster, 1))
+	s.keepAddresses(t, work)
 	s.useEverything(t)
 
 	recordStep(t, os.MkdirAll(to, 0o750))
@@ -90,7 +91,7 @@ func TestRecord(t *testing.T) {
 	}
 	s.store(t, "sha256", "backup", filepath.Join(work, "backup.db"))
 	s.Store.Stop()
-	pack(t, to, "-C", work, "table", "backup.db", "-C", filepath.Join(s.world.Dir, "store", "1"), "data")
+	pack(t, to, "-C", work, "table", "backup.db", "kept.json", "-C", filepath.Join(s.world.Dir, "store", "1"), "data")
 }
 
 func recordDirectory(t *testing.T) string {
@@ -110,7 +111,7 @@ func pack(t *testing.T, dir string, files ...string) {
 	}
 }
 
-// useEverything leaves exports, policies, a finished drill, a rollout under way and a drain.
+// useEverything leaves exports, policies, finished drills, a rollout under way and drains.
 func (s *scene) useEverything(t *testing.T) {
 	cluster := s.world.Clusters[recorded]
 	recordStep(t, s.StartShop(t.Context(), recorded))
@@ -124,6 +125,9 @@ func (s *scene) useEverything(t *testing.T) {
 		}
 		return ""
 	})
+
+	s.checkStandbys(t)
+	s.scheduleDrains(t)
 
 	s.patch(t, recordedRollout)
 	s.kubectl(t, recorded, "wait", "routingpolicy/checkout", "-n", "shop", "--for=jsonpath={.status.rollout.wave}=1")

@@ -30,7 +30,7 @@ func openBindings(t *testing.T, dir string) facts {
 	cluster := emptyAPIServer(t)
 	kube, f := cluster.Client, facts{}
 	restoreBindings(t, kube, boundNamespace, append(objects(t, dir, "bindings.json"), objects(t, dir, "slices.json")...))
-	runBindingController(t, cluster)
+	runController(t, cluster, "binding")
 
 	var all discoveryv1.EndpointSliceList
 	controllertest.Await(t, "the controller to fill the release's slices", func() bool {
@@ -90,7 +90,7 @@ func restoreBindings(t *testing.T, kube client.Client, namespace string, recorde
 	}
 }
 
-func runBindingController(t *testing.T, cluster *controllertest.APIServer) {
+func runController(t *testing.T, cluster *controllertest.APIServer, name string) {
 	t.Helper()
 	mgr, err := ctrl.NewManager(cluster.Config, ctrl.Options{
 		Scheme: controllers.Scheme(), Metrics: server.Options{BindAddress: "0"}, Controller: config.Controller{SkipNameValidation: ptr.To(true)},
@@ -98,7 +98,7 @@ func runBindingController(t *testing.T, cluster *controllertest.APIServer) {
 	must(t, err)
 	idle, _ := controllertest.NewEngine(t, 1)
 	for _, c := range controllers.All(mgr, controllers.Deps{Engine: idle, Namespace: recordedNamespace}) {
-		if c.Name() == "binding" {
+		if c.Name() == name {
 			must(t, c.Register(mgr))
 		}
 	}

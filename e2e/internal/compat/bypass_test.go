@@ -60,7 +60,7 @@ func openBypasses(t *testing.T, dir string) facts {
 	cluster, f := emptyAPIServer(t), facts{}
 	kube := cluster.Client
 	restoreBindings(t, kube, bypassedNamespace, objects(t, dir, "bypasses.json"))
-	runBindingController(t, cluster)
+	runController(t, cluster, "binding")
 	controllertest.Await(t, "the controller to report on each bound Service", func() bool {
 		var events corev1.EventList
 		must(t, kube.List(t.Context(), &events, client.InNamespace(bypassedNamespace)))

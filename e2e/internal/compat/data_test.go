@@ -29,7 +29,7 @@ type stored struct {
 	name string
 	// open reads the data in a directory with the code of this tree.
 	open func(t *testing.T, dir string) facts
-	// holds are prefixes of facts, written as name=value, that a recording must have. * is any text.
+	// holds are prefixes of facts, written as name=value, that a recording must have. * is any text, and ? any character.
 	holds []string
 }
 
@@ -56,6 +56,10 @@ func recordings(data string) []recording {
 		return all[:4]
 	case "62d671a": // it has no bypass, record of rules or failure code
 		all[4].kinds = routedData()
+	case "efd46d6": // it has no declared member, drain window, drill check or kept address
+	default:
+		all[0].kinds = checkedData()
+		all = append(all, recording{filepath.Join(data, "declared"), declaredData()})
 	}
 	return all
 }
@@ -89,7 +93,7 @@ func (s stored) expected(t *testing.T, dir string) facts {
 	must(t, json.Unmarshal(read(t, dir, s.name+".facts.json"), &f))
 	names := slices.Collect(maps.Keys(f))
 	for _, prefix := range s.holds {
-		pattern := regexp.MustCompile("^" + strings.ReplaceAll(regexp.QuoteMeta(prefix), `\*`, ".*"))
+		pattern := regexp.MustCompile("^" + strings.NewReplacer(`\*`, ".*", `\?`, ".").Replace(regexp.QuoteMeta(prefix)))
 		if !slices.ContainsFunc(names, func(name string) bool { return pattern.MatchString(name + "=" + f[name]) }) {
 			t.Errorf("the recorded %s has no %s…: record it again", s.name, prefix)
 		}

@@ -60,19 +60,26 @@ func openMember(t *testing.T, dir string) facts {
 		include(f, ".Root.Chain", root.TLS.Certificates[0].Certificate)
 	}
 
-	// Only the controller reads what the inviter has answered. As a standby it writes nothing and asks nobody.
+	// Only the controller reads what the inviter has answered.
+	settings := settingsOf(t, kube, owner)
+	include(f, ".Settings.Authors", settings.Authors)
+	include(f, ".Settings.Locations", settings.Locations)
+	include(f, ".Settings.Bundles", settings.Bundles)
+	include(f, ".Settings.StoreEndpoints", settings.StoreEndpoints)
+	include(f, ".Settings.StoreCA", settings.StoreCA)
+	include(f, ".Settings.StoreCert", settings.StoreCert)
+	return f
+}
+
+// settingsOf returns what the controller makes of a cluster's objects. As a standby it writes nothing and asks nobody.
+func settingsOf(t *testing.T, kube client.Client, owner *api.MeshFederation) engine.Settings {
+	t.Helper()
 	idle, _ := controllertest.NewEngine(t, 1)
 	e := &unconfigured{Engine: idle}
 	_, err := meshfederation.NewController(kube, kube, &events.FakeRecorder{}, e, recordedNamespace, make(chan struct{})).
 		Reconcile(t.Context(), ctrl.Request{NamespacedName: client.ObjectKeyFromObject(owner)})
 	must(t, err)
-	include(f, ".Settings.Authors", e.settings.Authors)
-	include(f, ".Settings.Locations", e.settings.Locations)
-	include(f, ".Settings.Bundles", e.settings.Bundles)
-	include(f, ".Settings.StoreEndpoints", e.settings.StoreEndpoints)
-	include(f, ".Settings.StoreCA", e.settings.StoreCA)
-	include(f, ".Settings.StoreCert", e.settings.StoreCert)
-	return f
+	return e.settings
 }
 
 // unconfigured keeps the settings from an engine, which would dial the recorded addresses.

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
@@ -40,7 +41,7 @@ func routedData() []stored {
 
 // bypassedRoutedData is the routedData of a release with bypasses and failure codes.
 func bypassedRoutedData() []stored {
-	data := append(routedData(), stored{"policies", openPolicies, nil})
+	data := append(routedData(), stored{"policies", openSpecs, nil})
 	for i, s := range data {
 		more := []string{".Policies[*.FailureCodes[0]=409", ".Policies[*.FailureCodes[1]=429", ".Policies[*.Degraded=Move", ".Policies[*.LatencyP99*=250ms"}
 		if s.name == "table" {
@@ -54,17 +55,28 @@ func bypassedRoutedData() []stored {
 	return append(data, bypassData()...)
 }
 
-// openPolicies decodes the RoutingPolicies among the objects that TestCustomResources checks, so that values can be demanded of them.
-func openPolicies(t *testing.T, dir string) facts {
+// openSpecs decodes the specs of the objects that TestCustomResources checks, so that values can be demanded of them.
+func openSpecs(t *testing.T, dir string) facts {
 	f := facts{}
 	for _, o := range objects(t, dir, "resources.json") {
-		if o.GetKind() == "RoutingPolicy" {
-			var policy api.RoutingPolicy
-			must(t, runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, &policy))
-			include(f, ".Policies["+policy.Namespace+"/"+policy.Name+"]", policy.Spec)
+		switch o.GetKind() {
+		case "RoutingPolicy":
+			include(f, ".Policies["+o.GetNamespace()+"/"+o.GetName()+"]", typed[api.RoutingPolicy](t, o).Spec)
+		case "Drain":
+			include(f, ".Drains["+o.GetName()+"]", typed[api.Drain](t, o).Spec)
+		case "FailoverDrill":
+			include(f, ".Drills["+o.GetName()+"]", typed[api.FailoverDrill](t, o).Spec)
+		case "MeshFederation":
+			include(f, ".Federation", typed[api.MeshFederation](t, o).Spec)
 		}
 	}
 	return f
+}
+
+func typed[T any](t *testing.T, o unstructured.Unstructured) (out T) {
+	t.Helper()
+	must(t, runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, &out))
+	return out
 }
 
 // numberedFounderData is the founderData of a release that numbers promotions.
