@@ -8,6 +8,11 @@ export GOTOOLCHAIN ?= local
 export CGO_ENABLED := 0
 SHARED_FLAGS := -trimpath -buildvcs=false -vet=off
 export GOFLAGS := $(strip $(filter-out $(SHARED_FLAGS),$(GOFLAGS)) $(SHARED_FLAGS))
+# See internal/testneed. Only the three targets that list what they have left out may skip a test for want of something.
+export E2E_STORIES := 1
+ifeq ($(filter test unit race,$(MAKECMDGOALS)),)
+export NO_SKIPS ?= 1
+endif
 
 BIN     := $(CURDIR)/bin
 PKG     := github.com/causeway-mesh/causeway
@@ -71,10 +76,11 @@ else
 endif
 
 .PHONY: test
-test: preflight prometheus assets build ## vet, unit and API server tests, the chart, and one failover end to end; RACE=1 adds the race detector and the installer's tests, and SHORT=1 limits those as CI does
-	@$(MAKE) --no-print-directory vet
-	@$(MAKE) --no-print-directory unit
-	@$(MAKE) --no-print-directory chart-test
+test: linux assets build ## vet, unit and API server tests, the chart, and one failover end to end; RACE=1 adds the race detector and the installer's tests, and SHORT=1 limits those as CI does
+	@hack/skips.sh $(MAKE) --no-print-directory --jobs 1 vet unit chart-test one-failover
+
+.PHONY: one-failover
+one-failover:
 	@hack/test.sh ./e2e/mesh -count=1 -timeout 10m -run '^TestFailover$$'
 
 .PHONY: docs
@@ -96,9 +102,9 @@ clean: ## remove bin/ and out/
 # Gossip, tunnels and the simulation have tests that the detector cannot run, and it adds to the memory that Slowloris weighs.
 RUN_TWICE := $(PKG)/federation/gossip $(PKG)/federation/sim
 .PHONY: unit
-unit: assets prometheus ## only the unit and API server tests of `make test`
+unit: assets optional-prometheus ## only the unit and API server tests of `make test`
 	@$(if $(RACE),$(MAKE) --no-print-directory --jobs 2 --keep-going race installer-test)
-	@hack/test.sh "$(call waiting_first,$(filter-out $(INSTALLER) $(if $(RACE),$(filter-out $(RUN_TWICE),$(CONCURRENT))),$(UNIT)))" $(call PACKAGES_AT_ONCE,6) -timeout 15m -skip '$(SIM_TARGETS)'
+	@hack/skips.sh hack/test.sh "$(call waiting_first,$(filter-out $(INSTALLER) $(if $(RACE),$(filter-out $(RUN_TWICE),$(CONCURRENT))),$(UNIT)))" $(call PACKAGES_AT_ONCE,6) -timeout 15m -skip '$(SIM_TARGETS)'
 	@$(if $(RACE),hack/test.sh '$(filter $(CONCURRENT),$(PKG)/gateway $(PKG)/gateway/tunnel)' -timeout 20m -run 'Slowloris|LossIsNotDeath|KeepsToItsAllocations')
 
 .PHONY: installer-test
@@ -152,8 +158,8 @@ endif
 e2e e2e-kind: RUN ?= $(if $(SUITE),$(or $(shell hack/suites.sh run '$(SUITE)'),$(error hack/suites lists no tests under $(SUITE))))
 
 .PHONY: race
-race: race-prerequisites assets prometheus ## the unit and API server tests of concurrent packages, with the race detector; needs a C compiler
-	@CGO_ENABLED=1 hack/test.sh "$(call waiting_first,$(CONCURRENT))" -race $(call PACKAGES_AT_ONCE,5) -timeout 20m
+race: race-prerequisites assets optional-prometheus ## the unit and API server tests of concurrent packages, with the race detector; needs a C compiler
+	@CGO_ENABLED=1 hack/skips.sh hack/test.sh "$(call waiting_first,$(CONCURRENT))" -race $(call PACKAGES_AT_ONCE,5) -timeout 20m
 
 # Without the race detector, which crashes in bubbles this large. A seed that fails is kept in out/sim.
 SEEDS ?= 20
@@ -385,6 +391,10 @@ packaging-tools: prerequisites ## build helm into bin/
 prometheus: ## put prometheus and promtool into bin/, unless they are on PATH; needs apt, but no root
 	@hack/prometheus.sh
 
+.PHONY: optional-prometheus
+optional-prometheus:
+	@hack/prometheus.sh || [ "$${NO_SKIPS:-}" != 1 ]
+
 .PHONY: chromium proxies
 chromium: ## check for chromium; as root, install Debian's
 chromium proxies:
@@ -423,6 +433,10 @@ precompile-tools: packaging-tools
 .PHONY: preflight
 preflight:
 	@hack/preflight.sh
+
+.PHONY: linux
+linux:
+	@hack/preflight.sh --os
 
 .PHONY: prerequisites
 prerequisites:

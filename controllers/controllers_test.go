@@ -22,6 +22,7 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
 	mesh "github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/internal/testneed"
 )
 
 // scene is one cluster with all controllers at work, as cmd/causeway-operator runs
@@ -36,6 +37,7 @@ type scene struct {
 
 func newScene(t *testing.T) *scene {
 	t.Helper()
+	testneed.Require(t, testneed.Assets())
 	ctrl.SetLogger(logr.Discard()) // what matters shows in the objects
 	apiserver, err := controllertest.Start()
 	if err != nil {

@@ -17,9 +17,11 @@ import (
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
 	"github.com/causeway-mesh/causeway/controllers/crds"
+	"github.com/causeway-mesh/causeway/internal/testneed"
 )
 
 func TestRunnerWaitsForItsCRDsThenLeadsAndHandsOver(t *testing.T) {
+	testneed.Require(t, testneed.Assets())
 	ctrl.SetLogger(logr.Discard())
 	apiserver, err := controllertest.Start(controllertest.Causeway)
 	if err != nil {

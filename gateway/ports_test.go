@@ -13,6 +13,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation/identity/identitytest"
 	"github.com/causeway-mesh/causeway/federation/table"
 	"github.com/causeway-mesh/causeway/gateway"
+	"github.com/causeway-mesh/causeway/internal/testneed"
 )
 
 func (n *node) setTiers(t *testing.T, tiers []table.Tier) {
@@ -79,7 +80,8 @@ func TestPodsTakenPortIsReportedByNameAndOpenedOnceFree(t *testing.T) {
 func TestDualStackGatewayListensOnBothAddresses(t *testing.T) {
 	probe, err := net.Listen("tcp", "[::1]:0")
 	if err != nil {
-		t.Skipf("this machine has no IPv6 loopback: %v", err)
+		testneed.Require(t, testneed.IPv6())
+		t.Fatal(err)
 	}
 	_ = probe.Close()
 	n := startWith(t, identitytest.NewCA(t, domain), "eu-west", func(c *gateway.Config) {

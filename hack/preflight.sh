@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Checks, before anything is built, that this machine can run clusters of local processes, and names the remedy if not.
 # They need Linux and network namespaces, which an ordinary user gets inside a user namespace (e2e/testbed).
+#   hack/preflight.sh --os   checks only the operating system
 # Must run in the bash 3.2 of macOS.
 set -euo pipefail
 die() { printf '%s\n' "$@" >&2; exit 1; }
@@ -12,13 +13,18 @@ if [ "$(uname -s)" != Linux ]; then
     "On Windows, use WSL 2. Copy the source to the VM's own disk, and install Go, git and make there." \
     "For clusters that you already have, \`make build\` gives causewayctl on this machine."
 fi
+[ "${1:-}" != --os ] || exit 0
 
 command -v unshare >/dev/null || exit 0 # without it nothing can be probed, and the demo reports a refusal itself
 # The second unshare needs a capability inside the user namespace: AppArmor may grant the namespace and withhold those.
 if [ "$(id -u)" = 0 ]; then probe=(unshare -n true); else probe=(unshare -U -r unshare -n true); fi
-refusal=$("${probe[@]}" 2>&1) && exit 0
+if refusal=$("${probe[@]}" 2>&1); then
+  # Root may be able to create a namespace, and not to configure it. Bit 12 is CAP_NET_ADMIN.
+  if [ "$(id -u)" != 0 ] || ((0x$(awk '/^CapEff:/ { print $2 }' /proc/self/status) >> 12 & 1)); then exit 0; fi
+  refusal="CAP_NET_ADMIN is missing"
+fi
 
-denied="The demo and the tests run each cluster in a network namespace, and this machine refuses one ($refusal)."
+denied="The demo and some tests run each cluster in a network namespace, and this machine refuses one ($refusal)."
 if [ "$(id -u)" = 0 ]; then
   die "$denied" "Root needs CAP_SYS_ADMIN and CAP_NET_ADMIN for that. In a container, start it with --privileged, or use a VM."
 fi

@@ -13,7 +13,7 @@ done
 [ ${#missing[@]} -gt 0 ] || exit 0
 
 die() {
-  printf '%s\n' "The tests need ${missing[*]}, and $1." \
+  printf '%s\n' "Some tests need ${missing[*]}, and $1." \
     "You can also install your distribution's Prometheus, 2.40 or newer, or copy both programs from https://prometheus.io/download into $BIN." >&2
   exit 1
 }

@@ -22,6 +22,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/explain"
+	"github.com/causeway-mesh/causeway/internal/testneed"
 )
 
 // planner is the admin endpoint of an operator that leads in us-east; us-west exports too.
@@ -35,6 +36,7 @@ type planner struct {
 
 func newPlanner(t *testing.T) *planner {
 	t.Helper()
+	testneed.Require(t, testneed.Assets())
 	server, err := controllertest.Start(controllertest.Causeway, controllertest.MCS)
 	if err != nil {
 		t.Fatal(err)

@@ -15,6 +15,7 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
+	"github.com/causeway-mesh/causeway/internal/testneed"
 )
 
 // apiServer is started by the first test that needs it, so that `go test -run Page` needs no `make assets`.
@@ -32,6 +33,7 @@ func TestMain(m *testing.M) {
 // must not be parallel.
 func sharedServer(t *testing.T) *controllertest.APIServer {
 	t.Helper()
+	testneed.Require(t, testneed.Assets())
 	if apiServer == nil {
 		var err error
 		if apiServer, err = controllertest.Start(controllertest.Causeway); err != nil {

@@ -31,6 +31,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/policystore"
+	"github.com/causeway-mesh/causeway/internal/testneed"
 )
 
 const (
@@ -52,6 +53,7 @@ type scene struct {
 }
 
 func newScene(t *testing.T) *scene {
+	testneed.Require(t, testneed.Assets())
 	ctrl.SetLogger(logr.Discard())
 	apiserver, err := controllertest.Start(controllertest.Causeway, controllertest.MCS)
 	if err != nil {

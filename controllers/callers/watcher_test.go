@@ -22,6 +22,7 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
 	"github.com/causeway-mesh/causeway/federation/access"
 	"github.com/causeway-mesh/causeway/federation/callerfeed"
+	"github.com/causeway-mesh/causeway/internal/testneed"
 )
 
 // recorder is a Sink that keeps what it is told.
@@ -72,6 +73,7 @@ func run(t *testing.T, pods, own Pods) *recorder {
 }
 
 func TestTheWatcherFollowsARealAPIServer(t *testing.T) {
+	testneed.Require(t, testneed.Assets())
 	const address = "10.0.0.1"
 	server, err := controllertest.Start(controllertest.MCS)
 	if err != nil {

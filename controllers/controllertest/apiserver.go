@@ -21,6 +21,7 @@ import (
 	mcs "sigs.k8s.io/mcs-api/pkg/apis/v1beta1"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
+	"github.com/causeway-mesh/causeway/internal/testneed"
 )
 
 // CRDs that an API server may be started with, by file or folder.
@@ -126,11 +127,12 @@ func (s *APIServer) Stop() error {
 }
 
 // Run is a TestMain's: it starts an API server with every CRD, sets kube to its
-// client, runs the tests, and returns the exit code.
+// client, runs the tests, and returns the exit code. Before `make assets`, it skips them all.
 func Run(m *testing.M, kube *client.Client) int { return RunWith(m, kube) }
 
 // RunWith is Run with the given CRDs. Those of cert-manager take a third of the time to start.
 func RunWith(m *testing.M, kube *client.Client, crds ...string) int {
+	testneed.RequireForPackage(testneed.Assets())
 	s, err := Start(crds...)
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)

@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
+	"github.com/causeway-mesh/causeway/internal/testneed"
 )
 
 func definitionOf(t *testing.T, c client.Client, name string) *unstructured.Unstructured {
@@ -25,6 +26,7 @@ func definitionOf(t *testing.T, c client.Client, name string) *unstructured.Unst
 }
 
 func TestApplyInstallsUpgradesOursAndLeavesTheSharedOnesAlone(t *testing.T) {
+	testneed.Require(t, testneed.Assets())
 	server, err := controllertest.Start(controllertest.CertManager)
 	if err != nil {
 		t.Fatal(err)

@@ -13,9 +13,11 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
+	"github.com/causeway-mesh/causeway/internal/testneed"
 )
 
 func TestNoRevertTakesFieldsAway(t *testing.T) {
+	testneed.Require(t, testneed.Assets())
 	server, err := controllertest.Start(controllertest.Causeway, controllertest.MCS)
 	if err != nil {
 		t.Fatal(err)

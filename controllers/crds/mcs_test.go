@@ -17,6 +17,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
 	"github.com/causeway-mesh/causeway/controllers/preflight"
+	"github.com/causeway-mesh/causeway/internal/testneed"
 )
 
 const imports = "serviceimports.multicluster.x-k8s.io"
@@ -24,6 +25,7 @@ const imports = "serviceimports.multicluster.x-k8s.io"
 // oldCluster has MCS CRDs from before v1beta1, installed by somebody else.
 func oldCluster(t *testing.T) *controllertest.APIServer {
 	t.Helper()
+	testneed.Require(t, testneed.Assets())
 	server, err := controllertest.Start(controllertest.CertManager)
 	if err != nil {
 		t.Fatal(err)

@@ -15,6 +15,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
+	"github.com/causeway-mesh/causeway/internal/testneed"
 )
 
 const namespace = "causeway-system"
@@ -22,6 +23,7 @@ const namespace = "causeway-system"
 var server *controllertest.APIServer
 
 func TestMain(m *testing.M) {
+	testneed.RequireForPackage(testneed.Assets())
 	var err error
 	if server, err = controllertest.Start(controllertest.CertManager); err != nil {
 		fmt.Fprintln(os.Stderr, err)

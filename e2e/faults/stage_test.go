@@ -23,6 +23,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation/explain"
 	"github.com/causeway-mesh/causeway/federation/polltest"
 	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/internal/testneed"
 )
 
 var (
@@ -41,6 +42,9 @@ func TestMain(m *testing.M) {
 	if os.Getenv(memberName) != "" {
 		fmt.Fprintln(os.Stderr, beMember())
 		os.Exit(1)
+	}
+	if !testbed.Reexecuted() && testneed.Namespaces() != nil {
+		os.Exit(m.Run()) // the tests that need a namespace skip themselves
 	}
 	var err error
 	if host, err = testbed.Enter(testbed.Outside{}); err != nil {
@@ -86,6 +90,7 @@ const setUpLimit = 8 * time.Minute
 
 func newStage(t *testing.T, storeSize, inRegion int) *stage {
 	t.Helper()
+	testneed.Require(t, testneed.Namespaces(), testneed.Assets())
 	bin, err := testbed.FindBin()
 	must(t, err)
 	cfg := testbed.DefaultConfig().PerRegion(inRegion)

@@ -12,12 +12,16 @@ import (
 	"github.com/causeway-mesh/causeway/e2e/mesh"
 	"github.com/causeway-mesh/causeway/e2e/testbed"
 	"github.com/causeway-mesh/causeway/e2e/wan"
+	"github.com/causeway-mesh/causeway/internal/testneed"
 )
 
 // host is what TestMain got from Enter; tests only read it.
 var host *testbed.Host
 
 func TestMain(m *testing.M) {
+	if !testbed.Reexecuted() {
+		testneed.RequireForPackage(testneed.Stories(), testneed.Namespaces(), testneed.Assets())
+	}
 	var err error
 	listen := map[string]string{"us-east": "127.0.0.1:0", "us-west": "127.0.0.1:0", "eu-west": "127.0.0.1:0"}
 	if host, err = testbed.Enter(testbed.Outside{Listen: listen}); err != nil {

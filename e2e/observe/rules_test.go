@@ -1,6 +1,7 @@
 package observe
 
 import (
+	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -10,6 +11,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/causeway-mesh/causeway/config"
+	"github.com/causeway-mesh/causeway/internal/testneed"
 )
 
 type rule struct {
@@ -41,7 +43,7 @@ func promtool(t *testing.T, args ...string) {
 		path, err = exec.LookPath(fetched)
 	}
 	if err != nil {
-		t.Fatal("promtool is neither on PATH nor in bin/: run `make prometheus`")
+		testneed.Require(t, errors.New("promtool is neither on PATH nor in bin/: run `make prometheus`, or install Prometheus 2.40 or newer"))
 	}
 	dir := t.TempDir()
 	entries, err := config.Observability.ReadDir("prometheus")

@@ -21,6 +21,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation/identity/identitytest"
 	"github.com/causeway-mesh/causeway/federation/policystore"
 	"github.com/causeway-mesh/causeway/federation/polltest"
+	"github.com/causeway-mesh/causeway/internal/testneed"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -31,6 +32,7 @@ const patience = 2 * time.Minute
 // etcdPath is the etcd that `make assets` builds.
 func etcdPath(t testing.TB) string {
 	t.Helper()
+	testneed.Require(t, testneed.Stories(), testneed.Assets())
 	bin, err := testbed.FindBin()
 	if err != nil {
 		t.Fatal(err)

@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/causeway-mesh/causeway/internal/testneed"
 )
 
 var allMutants = flag.Bool("mutants", false, "try every mutant, not only those of the watch")
@@ -49,6 +51,7 @@ func (m mutant) test() (pkg string, args []string) {
 // The test of the test. A mutant is built with `go test -overlay`: nothing in production
 // code knows of it.
 func TestBrokenStoresAreCaught(t *testing.T) {
+	testneed.Require(t, testneed.Stories(), testneed.Assets())
 	for _, m := range mutants {
 		if !m.always && !*allMutants {
 			continue

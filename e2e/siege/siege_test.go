@@ -30,6 +30,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation/routefeed"
 	"github.com/causeway-mesh/causeway/federation/routing"
 	"github.com/causeway-mesh/causeway/federation/testport"
+	"github.com/causeway-mesh/causeway/internal/testneed"
 )
 
 var level = flag.String("level", "info", "log level of the gateways; the end of each log is shown after a failure")
@@ -77,6 +78,7 @@ type replica struct {
 
 func newSiege(t *testing.T) *siege {
 	t.Helper()
+	testneed.Require(t, testneed.Stories())
 	dir, err := testbed.FindBin()
 	if err != nil {
 		t.Fatal(err)

@@ -75,6 +75,9 @@ func Enter(o Outside) (*Host, error) {
 	return nil, nil // not reached
 }
 
+// Reexecuted reports, before Enter, whether this package has started the program: as the inner process, or as a pod.
+func Reexecuted() bool { return os.Getenv(roleVariable) != "" }
+
 func outer(o Outside) (code int, err error) {
 	names, files, err := listeners(o.Listen)
 	if err != nil {

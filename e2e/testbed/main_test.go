@@ -6,6 +6,8 @@ import (
 	"os"
 	"testing"
 	"time"
+
+	"github.com/causeway-mesh/causeway/internal/testneed"
 )
 
 // host is what TestMain got from Enter; tests only read it.
@@ -14,6 +16,9 @@ var host *Host
 func TestMain(m *testing.M) {
 	if os.Getenv(clockRole) != "" {
 		tellClocks()
+	}
+	if !Reexecuted() {
+		testneed.RequireForPackage(testneed.Stories(), testneed.Namespaces(), testneed.Assets())
 	}
 	var err error
 	if host, err = Enter(Outside{

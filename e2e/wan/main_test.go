@@ -9,6 +9,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/causeway-mesh/causeway/e2e/testbed"
+	"github.com/causeway-mesh/causeway/internal/testneed"
 )
 
 func TestMain(m *testing.M) {
@@ -16,6 +17,9 @@ func TestMain(m *testing.M) {
 	// another execution of the program would lose; fuzzing needs no namespace.
 	if slices.Contains(os.Args, "-test.fuzzworker") {
 		os.Exit(m.Run())
+	}
+	if !testbed.Reexecuted() && testneed.Namespaces() != nil {
+		os.Exit(m.Run()) // the tests that need a namespace skip themselves
 	}
 	if _, err := testbed.Enter(testbed.Outside{}); err != nil {
 		fmt.Fprintln(os.Stderr, err)

@@ -16,10 +16,12 @@ import (
 
 	"github.com/causeway-mesh/causeway/e2e/wan"
 	"github.com/causeway-mesh/causeway/e2e/wan/netns"
+	"github.com/causeway-mesh/causeway/internal/testneed"
 )
 
 func space(t *testing.T) *netns.NS {
 	t.Helper()
+	testneed.Require(t, testneed.Namespaces())
 	ns, err := netns.New()
 	if err != nil {
 		t.Fatal(err)
@@ -73,28 +75,27 @@ func kernel(t *testing.T, host *netns.NS, name, set string) (got string) {
 	return got
 }
 
-// likeDocker gives the host the iptables rules that Docker has; false where there is no
-// iptables.
+// likeDocker gives the host the iptables rules that Docker has; false where iptables is missing or unusable.
 func likeDocker(t *testing.T, host *netns.NS) bool {
 	t.Helper()
-	if _, err := exec.LookPath("iptables"); err != nil {
-		t.Log("without Docker's rules: ", err)
-		return false
-	}
 	for _, rule := range []string{
-		"-N DOCKER-USER", "-P FORWARD DROP", "-A FORWARD -j DOCKER-USER",
+		"-N DOCKER-USER", "-A FORWARD -j DOCKER-USER",
 		"-A FORWARD -i bre ! -o bre -j ACCEPT", "-A FORWARD -i brw ! -o brw -j ACCEPT",
 		"-t nat -A POSTROUTING -s 10.1.0.0/16 ! -o bre -j MASQUERADE", "-t nat -A POSTROUTING -s 10.2.0.0/16 ! -o brw -j MASQUERADE",
+		"-P FORWARD DROP", // last, so that packets still pass where the kernel lacks NAT
 	} {
 		err := host.Do(func() error {
 			out, err := exec.Command("iptables", strings.Fields(rule)...).CombinedOutput()
 			if err != nil {
-				return fmt.Errorf("iptables %s: %w: %s", rule, err, out)
+				return fmt.Errorf("iptables %s: %w: %s", rule, err, strings.TrimSpace(string(out)))
 			}
 			return nil
 		})
 		if err != nil {
-			t.Fatal(err)
+			t.Run("behind a firewall", func(t *testing.T) {
+				testneed.Require(t, fmt.Errorf("%w\nInstall iptables, and run as a user who may use it", err))
+			})
+			return false
 		}
 	}
 	return true
@@ -140,13 +141,13 @@ func rules(t *testing.T, host *netns.NS) (out []string) {
 // TestNetworksOfOneNamespaceAreJoined is what kind clusters are given: two networks of
 // one host, a node on each.
 func TestNetworksOfOneNamespaceAreJoined(t *testing.T) {
+	testneed.Require(t, testneed.Namespaces())
 	if !wan.Supported() {
-		t.Log("TUN is closed to this user: there is nothing to join")
 		_, err := wan.NewRouted(routedConfig(), wan.DefaultRouted())
 		if err == nil {
 			t.Error("no error")
 		}
-		return
+		testneed.Require(t, errors.New("/dev/net/tun cannot be opened: give this user, or the container, access to it"))
 	}
 	host := space(t)
 	n := &network{spaces: map[wan.Site]*netns.NS{"east": space(t), "west": space(t)}}

@@ -16,6 +16,7 @@ import (
 	"github.com/causeway-mesh/causeway/e2e/wan"
 	"github.com/causeway-mesh/causeway/e2e/wan/netns"
 	"github.com/causeway-mesh/causeway/federation/polltest"
+	"github.com/causeway-mesh/causeway/internal/testneed"
 )
 
 const oneWay = 20 * time.Millisecond
@@ -65,6 +66,7 @@ func each(t *testing.T, test func(*testing.T, *network)) {
 
 func newNetwork(t *testing.T, onlyPackets bool) *network {
 	t.Helper()
+	testneed.Require(t, testneed.Namespaces())
 	n := &network{spaces: map[wan.Site]*netns.NS{}}
 	space := func() *netns.NS {
 		ns, err := netns.New()

@@ -11,11 +11,13 @@ import (
 
 	"github.com/causeway-mesh/causeway/e2e/wan"
 	"github.com/causeway-mesh/causeway/e2e/wan/netns"
+	"github.com/causeway-mesh/causeway/internal/testneed"
 )
 
 // running is a network of two sites that answers on a socket.
 func running(t *testing.T) (w *wan.WAN, socket string) {
 	t.Helper()
+	testneed.Require(t, testneed.Namespaces())
 	space := func() *netns.NS {
 		ns, err := netns.New()
 		if err != nil {

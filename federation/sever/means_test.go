@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/internal/testneed"
 )
 
 // working are the means that this process may use. Which of the kernel's are among them depends on
@@ -31,7 +32,8 @@ func connect(t *testing.T, address, host string) (sender net.Conn, receiver *hel
 	t.Helper()
 	listener, err := net.Listen("tcp", address)
 	if err != nil {
-		t.Skipf("this machine cannot listen at %s: %v", address, err)
+		testneed.Require(t, testneed.IPv6())
+		t.Fatal(err)
 	}
 	defer func() { _ = listener.Close() }()
 	_, port, _ := net.SplitHostPort(listener.Addr().String())

@@ -11,6 +11,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/causeway-mesh/causeway/internal/testneed"
 )
 
 var allMutants = flag.Bool("mutants", false, "try every mutant, not only the broken merges")
@@ -152,6 +154,7 @@ var mutants = []mutant{
 // The test of the test: the worlds see what is broken in production code. A mutant is
 // built with `go test -overlay`, so nothing in the production code knows of it.
 func TestBrokenMergesAreCaught(t *testing.T) {
+	testneed.Require(t, testneed.Stories())
 	for _, m := range mutants {
 		if !m.merge && !*allMutants {
 			continue

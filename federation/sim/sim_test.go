@@ -18,6 +18,8 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/causeway-mesh/causeway/internal/testneed"
 )
 
 var (
@@ -31,6 +33,7 @@ var (
 
 // The invariants hold after every step of every world.
 func TestWorlds(t *testing.T) {
+	testneed.Require(t, testneed.Stories())
 	from, to := uint64(1), *seeds
 	if *seed > 0 {
 		from, to = *seed, *seed

@@ -16,6 +16,8 @@ import (
 
 	"go.uber.org/goleak"
 	"golang.org/x/sys/unix"
+
+	"github.com/causeway-mesh/causeway/internal/testneed"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -351,7 +353,8 @@ func TestAConnKnowsItsEnds(t *testing.T) {
 	for _, on := range []string{"127.0.0.1:0", "[::1]:0"} {
 		l, err := net.Listen("tcp", on)
 		if err != nil {
-			t.Skipf("%s: %v", on, err)
+			testneed.Require(t, testneed.IPv6())
+			t.Fatal(err)
 		}
 		ours, err := Listen(l.(*net.TCPListener))
 		if err != nil {

@@ -36,16 +36,43 @@ func TestThePreflightNamesTheRemedy(t *testing.T) {
 }
 
 func TestNothingIsBuiltWhereItCannotRun(t *testing.T) {
+	s := newShell(t)
+	s.stub("go", `[ "$1" = env ] || echo "go $1 has run" >&2`)
+	out := s.fails(asUser(denyUserNamespaces, "make -C $REPO BIN=$PWD/bin demo"), "sudo sysctl -w")
+	s.stub("uname", "echo Darwin")
 	for _, target := range []string{"demo", "test"} {
-		s := newShell(t)
-		s.stub("go", `[ "$1" = env ] || echo "go $1 has run" >&2`)
-		out := s.fails(asUser(denyUserNamespaces, "make -C $REPO BIN=$PWD/bin "+target), "sudo sysctl -w")
-		s.stub("uname", "echo Darwin")
 		out += s.fails("make -C $REPO BIN=$PWD/bin "+target, "need Linux, and this is Darwin", "limactl start")
 		if strings.Contains(out, "has run") || strings.Contains(out, "is required") {
 			t.Errorf("make %s went on before the preflight", target)
 		}
 	}
+}
+
+func TestRootMustBeAbleToConfigureANamespace(t *testing.T) {
+	s := newShell(t)
+	s.succeeds("unshare -U -r $REPO/hack/preflight.sh")
+	s.fails("unshare -U -r setpriv --bounding-set=-net_admin --inh-caps=-all $REPO/hack/preflight.sh", "CAP_NET_ADMIN is missing")
+}
+
+// The Makefile runs in a small module, on a machine without namespaces whose download of Prometheus fails.
+func TestMakeTestRunsWhatItCanAndEndsWithWhatItLeftOut(t *testing.T) {
+	s := newShell(t)
+	s.succeeds("mkdir -p hack internal/testneed && cp $REPO/Makefile . && cp $REPO/hack/{*.sh,bench.mk,suites} hack && cp $REPO/internal/testneed/testneed.go internal/testneed")
+	s.write("go.mod", "module example\ngo 1.26\n")
+	s.write("hack/build.sh", "#!/bin/sh\n")
+	s.write("hack/prometheus.sh", "#!/bin/sh\nexit 1\n")
+	for dir, need := range map[string]string{"plain": "Stories", "e2e/wan": "Namespaces", "e2e/mesh": "Namespaces"} {
+		s.write(dir+"/x_test.go", `package x; import ("testing"; "example/internal/testneed"); func TestFailover(t *testing.T) { testneed.Require(t, testneed.`+need+`()) }`)
+	}
+	run := func(args string) string {
+		return asUser(denyUserNamespaces, `env -u NO_SKIPS -u E2E_STORIES -u RACE make -o build MAKE="make -o vet -o chart-test" `+args)
+	}
+	out := s.succeeds(run("test"), "ok  \texample/plain", "left out:\n\n  e2e/mesh: TestFailover\n  e2e/wan: TestFailover\n    The demo", "sudo sysctl -w")
+	if !strings.Contains(out[strings.LastIndex(out, "\nok")+1:], "left out") {
+		t.Error("the list is not at the end")
+	}
+	s.fails(run("test NO_SKIPS=1"), "optional-prometheus")
+	s.fails(run("one-failover"), "forbids skipping", "sudo sysctl -w")
 }
 
 func TestOnMacOSOnlyTheCLIIsBuilt(t *testing.T) {

@@ -27,7 +27,7 @@ func newShell(t *testing.T) *shell {
 		t.Fatal(err)
 	}
 	dir := t.TempDir()
-	return &shell{t, dir, append(os.Environ(), "REPO="+repo, "PATH="+dir+"/stubs:"+os.Getenv("PATH"), "MAKEFLAGS=", "LC_ALL=C", "CAUSEWAY_CACHE="+dir+"/kept")}
+	return &shell{t, dir, append(os.Environ(), "REPO="+repo, "PATH="+dir+"/stubs:"+os.Getenv("PATH"), "MAKEFLAGS=", "TEST_SKIPS=", "LC_ALL=C", "CAUSEWAY_CACHE="+dir+"/kept")}
 }
 
 func (s *shell) write(name, content string) {

@@ -18,6 +18,7 @@ import (
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/cmd/internal/check"
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
+	"github.com/causeway-mesh/causeway/internal/testneed"
 )
 
 // warnings are what kubectl would print.
@@ -26,6 +27,7 @@ type warnings struct{ text string }
 func (w *warnings) HandleWarningHeader(_ int, _, text string) { w.text += text }
 
 func TestNearMissesAreWarnedOfWhenAppliedAndInCheck(t *testing.T) {
+	testneed.Require(t, testneed.Assets())
 	server := must(controllertest.Start(controllertest.Causeway, controllertest.MCS))
 	t.Cleanup(func() { _ = server.Stop() })
 	said, config, keys := &warnings{}, rest.CopyConfig(server.Config), must(readKnownKeys())

@@ -15,9 +15,11 @@ import (
 	"github.com/causeway-mesh/causeway/cmd/internal/check"
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
 	"github.com/causeway-mesh/causeway/controllers/preflight"
+	"github.com/causeway-mesh/causeway/internal/testneed"
 )
 
 func TestAStoppedCertManagerIsReported(t *testing.T) {
+	testneed.Require(t, testneed.Assets())
 	server := must(controllertest.Start(controllertest.CertManager))
 	t.Cleanup(func() { _ = server.Stop() })
 	kube, config := server.Client, rest.CopyConfig(server.Config)

@@ -14,6 +14,7 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
 	"github.com/causeway-mesh/causeway/controllers/rotation"
 	"github.com/causeway-mesh/causeway/federation/pki"
+	"github.com/causeway-mesh/causeway/internal/testneed"
 )
 
 func must[T any](v T, err error) T {
@@ -35,6 +36,7 @@ func wantResult(t *testing.T, server *controllertest.APIServer, name string, sta
 }
 
 func TestCheckFindsAReplacedRootBeforeTheRenewal(t *testing.T) {
+	testneed.Require(t, testneed.Assets())
 	server := must(controllertest.Start())
 	t.Cleanup(func() { _ = server.Stop() })
 	kube, admitted, other := server.Client, must(pki.NewAuthority("root")), must(pki.NewAuthority("root"))

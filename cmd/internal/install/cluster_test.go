@@ -28,6 +28,7 @@ import (
 	"github.com/causeway-mesh/causeway/cmd/internal/release"
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
 	"github.com/causeway-mesh/causeway/federation/polltest"
+	"github.com/causeway-mesh/causeway/internal/testneed"
 )
 
 // The tests share one API server with a real namespace controller, and run one after another. No
@@ -37,6 +38,7 @@ var server *controllertest.APIServer
 const corefile = ".:53 {\n    kubernetes cluster.local\n    reload\n}\n"
 
 func TestMain(m *testing.M) {
+	testneed.RequireForPackage(testneed.Assets())
 	log.SetLogger(logr.Discard())
 	if err := withServer(m); err != nil {
 		fmt.Fprintln(os.Stderr, err)

@@ -26,6 +26,7 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/export"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/internal/testneed"
 )
 
 // All tests share one API server, with Kubernetes' controllers of endpoints and the operator's of bindings and exports.
@@ -37,6 +38,7 @@ var (
 )
 
 func TestMain(m *testing.M) {
+	testneed.RequireForPackage(testneed.Assets())
 	ctrl.SetLogger(logr.Discard())
 	if err := withCluster(m); err != nil {
 		fmt.Fprintln(os.Stderr, err)

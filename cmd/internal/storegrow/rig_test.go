@@ -46,6 +46,7 @@ import (
 	"github.com/causeway-mesh/causeway/gateway"
 	"github.com/causeway-mesh/causeway/gateway/ingress"
 	"github.com/causeway-mesh/causeway/gateway/lasttable"
+	"github.com/causeway-mesh/causeway/internal/testneed"
 )
 
 const (
@@ -106,6 +107,7 @@ func repeat(ctx context.Context, f func()) {
 // install starts a cluster for each name, which is also its region. The first is the founder.
 func install(t *testing.T, names ...string) []*cluster {
 	t.Helper()
+	testneed.Require(t, testneed.Assets())
 	all, errs := make([]*cluster, len(names)), make([]error, len(names))
 	var wg sync.WaitGroup
 	for i, name := range names {

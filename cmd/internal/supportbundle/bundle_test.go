@@ -24,6 +24,7 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
 	"github.com/causeway-mesh/causeway/federation/adminapi"
 	"github.com/causeway-mesh/causeway/federation/pki"
+	"github.com/causeway-mesh/causeway/internal/testneed"
 )
 
 // Every planted credential has this in it, so that one search finds them all.
@@ -99,6 +100,7 @@ func plant(t *testing.T, server *controllertest.APIServer, key string) string {
 }
 
 func TestBundle(t *testing.T) {
+	testneed.Require(t, testneed.Assets())
 	server, err := controllertest.Start(controllertest.MCS) // the other kinds cannot be listed
 	if err != nil {
 		t.Fatal(err)

@@ -21,6 +21,7 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
+	"github.com/causeway-mesh/causeway/internal/testneed"
 )
 
 // rig is the controller on a real API server, with the import checkout as controllers/serviceimport writes it.
@@ -50,6 +51,7 @@ func slice(name, service, manager, port string, number int32, addresses ...strin
 }
 
 func newRig(t *testing.T) *rig {
+	testneed.Require(t, testneed.Assets())
 	apiServer, err := controllertest.Start(controllertest.MCS)
 	if err != nil {
 		t.Fatal(err)

@@ -24,6 +24,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
+	"github.com/causeway-mesh/causeway/internal/testneed"
 )
 
 func sliceOf(endpoints int) *discoveryv1.EndpointSlice {
@@ -52,6 +53,7 @@ func must(t *testing.T, err error) {
 }
 
 func TestReadersGetWhatTheAPIServerHas(t *testing.T) {
+	testneed.Require(t, testneed.Assets())
 	server, err := controllertest.Start()
 	must(t, err)
 	defer server.Stop()

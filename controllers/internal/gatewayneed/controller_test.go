@@ -23,11 +23,13 @@ import (
 	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/httprule"
 	"github.com/causeway-mesh/causeway/federation/polltest"
+	"github.com/causeway-mesh/causeway/internal/testneed"
 )
 
 var orders = federation.ServiceName{Namespace: "default", Name: "orders"}
 
 func TestTheRecordFollowsEveryKindOfRule(t *testing.T) {
+	testneed.Require(t, testneed.Assets())
 	must := func(err error) {
 		t.Helper()
 		if err != nil {

@@ -28,6 +28,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/policystore"
 	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/internal/testneed"
 )
 
 // scene is the cluster us-east with a real API server, engine and policy store. Its operator has the rights of the
@@ -44,6 +45,7 @@ type scene struct {
 
 func newScene(t *testing.T) *scene {
 	t.Helper()
+	testneed.Require(t, testneed.Assets())
 	ctrl.SetLogger(logr.Discard())
 	apiserver, err := controllertest.Start(controllertest.MCS)
 	if err != nil {

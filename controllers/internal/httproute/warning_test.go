@@ -10,6 +10,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
+	"github.com/causeway-mesh/causeway/internal/testneed"
 )
 
 // warnings are what kubectl would print.
@@ -18,6 +19,7 @@ type warnings struct{ text string }
 func (w *warnings) HandleWarningHeader(_ int, _, text string) { w.text += text }
 
 func TestAFilterIsWarnedOfExactlyIfItFailsItsRequests(t *testing.T) {
+	testneed.Require(t, testneed.Assets())
 	apiserver, err := controllertest.Start(controllertest.GatewayAPI)
 	if err != nil {
 		t.Fatal(err)

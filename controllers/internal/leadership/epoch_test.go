@@ -12,9 +12,11 @@ import (
 
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/internal/testneed"
 )
 
 func TestOnlyTheHolderRaisesTheEpochAndAboveAllItHasSeen(t *testing.T) {
+	testneed.Require(t, testneed.Assets())
 	server, err := controllertest.Start(controllertest.Causeway)
 	if err != nil {
 		t.Fatal(err)

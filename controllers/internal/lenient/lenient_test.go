@@ -17,9 +17,11 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
+	"github.com/causeway-mesh/causeway/internal/testneed"
 )
 
 func TestAnUndecodableObjectDoesNotStopTheCache(t *testing.T) {
+	testneed.Require(t, testneed.Assets())
 	server, err := controllertest.Start(controllertest.Causeway)
 	if err != nil {
 		t.Fatal(err)

@@ -27,6 +27,7 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
 	"github.com/causeway-mesh/causeway/e2e/internal/watchdog"
 	"github.com/causeway-mesh/causeway/federation/testport"
+	"github.com/causeway-mesh/causeway/internal/testneed"
 )
 
 const (
@@ -52,6 +53,7 @@ type cluster struct {
 // newClusters starts a cluster for each pair of a context and a region.
 func newClusters(t *testing.T, contextsAndRegions ...string) []*cluster {
 	t.Helper()
+	testneed.Require(t, testneed.Stories(), testneed.Assets())
 	watchdog.Start(t, 12*time.Minute)
 	log.SetLogger(logr.Discard())
 	all := make([]*cluster, len(contextsAndRegions)/2)
