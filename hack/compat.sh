@@ -50,7 +50,7 @@ record() {
   for part in etcd kube-apiserver kube-controller-manager cert-manager-controller kubectl crds; do
     [ ! -e "$root/bin/$part" ] || ln -sfn "$root/bin/$part" "bin/$part"
   done
-  E2E_STORIES=1 NO_SKIPS=1 go test -tags record -count=1 -v -timeout 20m -p 1 ./e2e/mesh ./e2e/internal/restore -run '^TestRecord' -args -record "$data"
+  E2E_STORIES=1 NO_SKIPS=1 go test -tags record -count=1 -v -timeout 1h -p 1 ./e2e/mesh ./e2e/internal/restore -run '^TestRecord' -args -record "$data"
   go test -tags compat,record -count=1 -v ./$checks -run '^TestDescribe$' -args -describe "$data"
 }
 

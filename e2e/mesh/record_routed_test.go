@@ -153,7 +153,7 @@ func (s *trustScene) describeGateways(t *testing.T, cluster string) {
 func (s *trustScene) checkAndRoute(t *testing.T) {
 	member := s.world.Clusters[recordedMember]
 	s.kubectl(t, recordedMember, "apply", "--server-side", "-f", filepath.Join(s.bin, "crds", "gateway-api.yaml"))
-	s.kubectl(t, recordedMember, "wait", "crd", "--all", "--for=condition=Established")
+	s.kubectl(t, recordedMember, "wait", "-f", filepath.Join(s.bin, "crds", "gateway-api.yaml"), "--for=condition=Established", "--timeout=2m")
 	s.must(t, member.Apply(t.Context(), fmt.Sprintf(recordedCatalog, member.Site.PodAddr(1), member.Site.PodAddr(2), member.Site.PodAddr(3))))
 	s.succeeds(t, recordedMember, "export shop/catalog --health-check HTTP --health-check-path /healthz --health-check-interval 2s")
 	s.succeeds(t, recordedMember, "export shop/stock --health-check GRPC --health-check-service shop.Stock")

@@ -22,7 +22,7 @@ import (
 func declaredData() []stored {
 	roster := []string{".Charter.Roster.Entries[0].Revision=2", ".Charter.Roster.Entries[2].SpentBy=?", ".Charter.Roster.Entries[2].SecretID=?", ".Charter.Roster.Closed[0]=?"}
 	return []stored{
-		{"backup", openFounderBackup, append([]string{".File[objects][*=causeway-founding"}, roster...)},
+		{"backup", openFounderBackup, append([]string{".File[state][*=causeway-founding"}, roster...)},
 		{"member", openDeclaredMember, append([]string{
 			".Charter.Roster.MinRevision=2", ".Settings.Authors[0]=us-east", ".InForce[eu-west]=true", ".InForce[us-east]=true", ".InForce[us-west]=true",
 		}, roster...)},
