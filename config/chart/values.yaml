@@ -235,6 +235,9 @@ store:
   tolerations: []
   # Affinity of the pod.
   affinity: {}
+  podDisruptionBudget:
+    # Whether to refuse the eviction of a voter while the store has fewer than three and a service has an active cluster. With false its node drains, and such services may stop until the voter is back.
+    enabled: true
 
 dns:
   # Whether to run CoreDNS for the zone clusterset.local; see docs/reference/dns.md. Run `causewayctl dns remove` before you turn it off.

@@ -16,13 +16,14 @@ import (
 // +kubebuilder:rbac:groups=policy,namespace=causeway-system,resources=poddisruptionbudgets,verbs=get;create;delete
 
 // guardEviction keeps a PodDisruptionBudget on this cluster's member while its eviction would close a fenced service. At
-// other times an eviction only delays changes, and must not hold up the upgrade of a node.
+// other times an eviction only delays changes, and must not hold up the upgrade of a node. A budget that the values
+// turn off goes even while the store does not answer.
 func (r *round) guardEviction(ctx context.Context) error {
-	if r.cfg.Role == "" || !r.view.StoreSynced {
+	if r.cfg.Role == "" || !r.view.StoreSynced && !r.cfg.evictable {
 		return nil
 	}
 	voters := r.status.VoterNames()
-	needed := len(voters) < 3 && slices.Contains(voters, r.self) && slices.ContainsFunc(r.view.Policies, func(p *engine.HeldPolicy) bool { return p.Active.IsSet() })
+	needed := !r.cfg.evictable && len(voters) < 3 && slices.Contains(voters, r.self) && slices.ContainsFunc(r.view.Policies, func(p *engine.HeldPolicy) bool { return p.Active.IsSet() })
 	budget := &policyv1.PodDisruptionBudget{ObjectMeta: r.meta(Name+"-quorum", r.owner), Spec: policyv1.PodDisruptionBudgetSpec{
 		MinAvailable: new(intstr.FromInt32(1)), UnhealthyPodEvictionPolicy: new(policyv1.AlwaysAllow),
 		Selector: &metav1.LabelSelector{MatchLabels: map[string]string{"app.kubernetes.io/name": Name}},

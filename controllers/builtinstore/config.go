@@ -34,6 +34,8 @@ type Config struct {
 	Declared bool
 	// memberless says that the cluster is declared as no voter. A founder keeps its role, because it keeps the CA.
 	memberless bool
+	// evictable says that the values turn the member's disruption budget off.
+	evictable bool
 }
 
 // ReadConfig returns the zero Config in a cluster that runs no member.
@@ -42,7 +44,7 @@ func ReadConfig(ctx context.Context, reader client.Reader, namespace string) (Co
 	if err := reader.Get(ctx, client.ObjectKey{Namespace: namespace, Name: Name}, &m); client.IgnoreNotFound(err) != nil {
 		return Config{}, fmt.Errorf("reading ConfigMap %s/%s: %w", namespace, Name, err)
 	}
-	c := Config{Role: Role(m.Data["ROLE"]), Endpoint: m.Data["ENDPOINT"]}
+	c := Config{Role: Role(m.Data["ROLE"]), Endpoint: m.Data["ENDPOINT"], evictable: m.Data["DISRUPTION_BUDGET"] == "false"}
 	for name := range strings.FieldsSeq(m.Data["MEMBERS"]) {
 		c.Members = append(c.Members, federation.ClusterName(name))
 	}

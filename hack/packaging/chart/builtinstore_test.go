@@ -3,6 +3,7 @@ package chart_test
 import (
 	"maps"
 	"path"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -133,6 +134,21 @@ func TestStoreValuesThatCannotWorkAreRefusedInWords(t *testing.T) {
 	} {
 		if _, err := chart.Render(load(t), values(t, required, c.base, c.more), cluster); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: got %v, want %q", c.more, err, c.want)
+		}
+	}
+}
+
+// The value must restart no pod: that of a sole voter would cause the outage that the user is planning.
+func TestTheVotersBudgetIsTurnedOffInTheConfigMapAlone(t *testing.T) {
+	before, _ := withStore(t, storeFounder)
+	// null stands for the values of an older release, which --reuse-values keeps.
+	for value, want := range map[string]string{"null": "", "{enabled: null}": "", "{enabled: true}": "", "{enabled: false}": "false"} {
+		objects, _ := withStore(t, storeFounder, "store: {podDisruptionBudget: "+value+"}")
+		if got := find[*corev1.ConfigMap](t, objects, "causeway-store").Data["DISRUPTION_BUDGET"]; got != want {
+			t.Errorf("%s gives %q, want %q", value, got, want)
+		}
+		if !reflect.DeepEqual(templates(before), templates(objects)) {
+			t.Errorf("%s changes pods", value)
 		}
 	}
 }

@@ -13,6 +13,9 @@ data:
   {{- if not $store.enabled }}
   HOSTS: "false"
   {{- end }}
+  {{- if not (dig "enabled" true ($store.podDisruptionBudget | default dict)) }}
+  DISRUPTION_BUDGET: "false"
+  {{- end }}
   ENDPOINT: https://{{ $store.host }}:2379
   MEMBERS: {{ join " " $store.members | quote }}
   # How the first member starts. The operator's ConfigMap causeway-store-member overrides these.
