@@ -92,6 +92,8 @@ type report struct {
 	ready   bool
 	joined  string // the reason of the condition Joined; none if empty
 	members []api.MemberStatus
+	// reference makes the cluster a founder that wants it recorded.
+	reference *api.FederationReference
 }
 
 // bare has no node, no storage and no DNS.
@@ -207,6 +209,9 @@ func (c *cluster) writeStatus(ctx context.Context) {
 			meta.SetStatusCondition(&f.Status.Conditions, metav1.Condition{
 				Type: api.ConditionJoined, Status: status[reason == api.ReasonAdmitted], Reason: reason, Message: "the inviter's words", ObservedGeneration: f.Generation,
 			})
+		}
+		if f.Status.Reference = c.report.reference; f.Status.Reference != nil {
+			meta.SetStatusCondition(&f.Status.Conditions, metav1.Condition{Type: api.ConditionSafeToRebuild, Status: status[f.Spec.Reference != nil], Reason: "Tested"})
 		}
 		f.Status.Members, f.Status.MemberCount = c.report.members, int32(len(c.report.members)) //nolint:gosec // a few
 		_ = c.kube.Status().Update(ctx, &f)

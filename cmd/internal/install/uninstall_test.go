@@ -20,15 +20,21 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
 )
 
-// helmUninstall is `helm uninstall`. Its hook fails, because no Job runs here.
-func (c *cluster) helmUninstall(hooks bool) error {
+// helm is the configuration with which the helm command would run.
+func (c *cluster) helm() *action.Configuration {
 	c.Helper()
 	flags := kube.GetConfig("", "", api.SystemNamespace)
 	flags.APIServer, flags.CacheDir = &server.Config.Host, new(c.TempDir())
 	flags.WrapConfigFn = func(*rest.Config) *rest.Config { return rest.CopyConfig(server.Config) }
 	cfg := &action.Configuration{}
 	c.must(cfg.Init(flags, api.SystemNamespace, "secret", func(string, ...any) {}))
-	uninstall := action.NewUninstall(cfg)
+	return cfg
+}
+
+// helmUninstall is `helm uninstall`. Its hook fails, because no Job runs here.
+func (c *cluster) helmUninstall(hooks bool) error {
+	c.Helper()
+	uninstall := action.NewUninstall(c.helm())
 	uninstall.DisableHooks, uninstall.Timeout, uninstall.DeletionPropagation = !hooks, time.Second, "background"
 	_, err := uninstall.Run(release.Name)
 	return err

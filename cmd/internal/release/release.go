@@ -231,8 +231,10 @@ func upgrade(ctx context.Context, cfg *action.Configuration, last *helm.Release,
 	up := action.NewUpgrade(cfg)
 	up.Namespace, up.MaxHistory = Namespace, maxHistory
 	up.ResetValues, up.DisableHooks = true, true
-	_, err := up.RunWithContext(ctx, Name, ch, values)
-	return err
+	if _, err := up.RunWithContext(ctx, Name, ch, values); err != nil {
+		return err
+	}
+	return squash(cfg)
 }
 
 // Uninstall deletes the release with its objects, if there is one. It does not wait until they are gone.
