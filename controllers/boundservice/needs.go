@@ -56,7 +56,8 @@ func Needs(i *mcs.ServiceImport, export *mcs.ServiceExport) (out []Need) {
 			out = append(out, NeedResidency)
 		}
 	}
-	if notReadyBecause(export, api.ReasonVotersUnknown) { // a policy asks for a fence that is not in force yet
+	awaitsFence := export != nil && meta.IsStatusConditionFalse(export.Status.Conditions, api.ConditionFenceInForce)
+	if awaitsFence || notReadyBecause(export, api.ReasonVotersUnknown) { // a policy asks for a fence that is not in force yet
 		out = append(out, NeedFence)
 	}
 	slices.Sort(out)

@@ -16,6 +16,7 @@
 //  4. An annotation that cannot be read changes nothing but the status; one on residency
 //     closes the service.
 //  5. EndpointSlices that Causeway has written are never exported.
+//  6. A new export waits for the fence that a policy in its cluster asks for, unless that names this cluster.
 package export
 
 import (
@@ -65,6 +66,8 @@ type Controller struct {
 	stated  statements
 	// slicesOf selects the EndpointSlices of a Service.
 	slicesOf func(service string) client.ListOption
+	// uncached reads from the API server itself.
+	uncached client.Reader
 	// pods has the pending ones; Register makes it.
 	pods client.Reader
 	// refused has the UID of each forbidden export, by service; see auditForbidden.
@@ -76,7 +79,7 @@ type Controller struct {
 // NewController returns a controller that Register starts; elected closes when
 // this replica becomes the leader.
 func NewController(c client.Client, recorder events.EventRecorder, e Engine, elected <-chan struct{}) *Controller {
-	return &Controller{client: c, events: recorder, engine: e, elected: elected, now: time.Now, slicesOf: func(service string) client.ListOption {
+	return &Controller{client: c, uncached: c, events: recorder, engine: e, elected: elected, now: time.Now, slicesOf: func(service string) client.ListOption {
 		return client.MatchingLabels{discoveryv1.LabelServiceName: service}
 	}}
 }
@@ -100,6 +103,7 @@ func (c *Controller) Register(mgr ctrl.Manager) error {
 		return err
 	}
 	c.slicesOf = func(service string) client.ListOption { return client.MatchingFields{byService: service} }
+	c.uncached = mgr.GetAPIReader()
 	pending, err := c.watchPending(mgr)
 	if err != nil {
 		return err

@@ -59,6 +59,17 @@ func (c *Controller) publish(ctx context.Context, name federation.ServiceName, e
 	if c.withheld(ctx, view, name) {
 		return c.retract(ctx, name, export, api.ReasonVotersUnknown, view.NoNewFence)
 	}
+	switch policy, err := c.awaitedFence(ctx, view, name, export); {
+	case err != nil:
+		condition.False(list, ready, pending, "waits until the operator has read the RoutingPolicies, which may ask for a fence: "+err.Error(), generation)
+		return ctrl.Result{RequeueAfter: finalizer.Retry}
+	case policy != nil:
+		why := fmt.Sprintf("the RoutingPolicy %s names %s as the active cluster, and this cluster would serve too until that fence is in force: "+
+			"export the service in %[2]s and apply the policy in an author, where its condition Accepted says what is missing; or remove spec.active", policy.Name, policy.Spec.Active.Cluster)
+		condition.False(list, api.ConditionFenceInForce, api.ReasonAwaitingFence, why, generation)
+		return c.retract(ctx, name, export, pending, why) // health checks and `causewayctl export` wait on this reason
+	}
+	meta.RemoveStatusCondition(list, api.ConditionFenceInForce)
 	want := federation.Export{
 		Cluster: view.Self, Service: name, Ports: ports, OtherPorts: others, Properties: stated, Pods: behind.pods,
 		EarlyData: export.Annotations[api.AnnotationEarlyData] == api.EarlyDataAllow,

@@ -107,3 +107,10 @@ const (
 
 // NotPromotedRemedy ends the message of a condition with ReasonNotPromoted.
 const NotPromotedRemedy = "; to try again, run `causewayctl promote`, or change the spec again"
+
+// ConditionFenceInForce is on a ServiceExport only while it is False, with ReasonAwaitingFence.
+const ConditionFenceInForce = "FenceInForce"
+
+// ReasonAwaitingFence means that a new export is not published, because a RoutingPolicy in its cluster names another
+// cluster as active, and no fence is in force yet.
+const ReasonAwaitingFence = "AwaitingFence"

@@ -114,5 +114,11 @@ func (s *Spec) noNewFence(st *policystore.State) string {
 
 // Withholds reports whether NoNewFence applies to a service, because no policy in force names an active cluster for it.
 func (v *View) Withholds(service federation.ServiceName) bool {
-	return v.NoNewFence != "" && !slices.ContainsFunc(v.Policies, func(p *HeldPolicy) bool { return p.Active.IsSet() && slices.Contains(p.Targets, service) })
+	return v.NoNewFence != "" && !v.HasFence(service)
+}
+
+// HasFence reports whether a policy names an active cluster for a service. Its newest version counts, because
+// a change of the active cluster skips rollouts.
+func (v *View) HasFence(service federation.ServiceName) bool {
+	return slices.ContainsFunc(v.Policies, func(p *HeldPolicy) bool { return p.Active.IsSet() && slices.Contains(p.Targets, service) })
 }
