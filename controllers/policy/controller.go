@@ -87,11 +87,11 @@ func (c *Controller) kind() publish.Kind[*api.RoutingPolicy] {
 		New:        func() *api.RoutingPolicy { return &api.RoutingPolicy{} },
 		NewList:    func() client.ObjectList { return &api.RoutingPolicyList{} },
 		Conditions: func(policy *api.RoutingPolicy) []metav1.Condition { return policy.Status.Conditions },
-		Publish:    c.publish,
-		Summarize:  summarize,
+		Publish:    c.publishAndSummarize,
 		Withdraw:   c.withdraw,
 		NotWithdrawn: func(policy *api.RoutingPolicy, message string) {
 			condition.False(&policy.Status.Conditions, api.ConditionAccepted, api.ReasonNotWithdrawn, message, policy.Generation)
+			summarize(policy)
 		},
 		Stored: storedKeys,
 		Remove: func(ctx context.Context, view *engine.View, key types.NamespacedName) error {

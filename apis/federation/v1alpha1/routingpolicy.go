@@ -358,3 +358,7 @@ const (
 	// ReasonTargetNotFound: a ServiceImport named in the message does not exist here.
 	ReasonTargetNotFound = "TargetNotFound"
 )
+
+// ReasonNotInForce is that of a RoutingPolicy that is Ready although it is not accepted: it waits for the same change
+// in an author, or more specific policies decide all its targets. Its residency rule and its fence, if any, are in force.
+const ReasonNotInForce = "NotInForce"

@@ -71,6 +71,8 @@ var samples = map[string]map[string]health{
 		"Accepted=Unknown/Pending Published=False/NotConfigured|StoreUnreachable":               progressing,
 		"Accepted=True/Accepted Published=False/StoreUnreachable":                               progressing,
 		"Accepted=True/Accepted~ Published=True/Published":                                      progressing,
+		"Accepted=False/Conflict Published=True/Published Ready=True/NotInForce":                healthy,
+		"Accepted=False/Forbidden Published=False/NotAccepted Ready=True/NotInForce":            healthy,
 		"Accepted=False/Conflict Published=True/Published":                                      degraded,
 		"Accepted=False/UnknownRegion|Forbidden|Invalid|Superseded Published=False/NotAccepted": degraded,
 	},
