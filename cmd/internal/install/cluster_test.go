@@ -112,7 +112,7 @@ func bare(t *testing.T) *cluster {
 	})
 	t.Cleanup(func() {
 		reporter.Wait()
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(t.Context()), time.Minute)
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(t.Context()), hangAfter)
 		defer cancel()
 		c.must(c.as("dev").Leave(ctx, install.LeaveOptions{Force: true, Purge: true}))
 	})

@@ -18,7 +18,7 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/crds"
 )
 
-// markTimeout bounds the marking of new CRDs, which goes on after an interruption.
+// markTimeout is how long the marking of new CRDs goes on after an interruption.
 const markTimeout = 10 * time.Second
 
 // definitions returns the cluster's CRDs of Causeway and of the MCS API.
@@ -56,9 +56,11 @@ func (c *Cluster) applyCRDs(ctx context.Context, upgradeMCS bool) error {
 		}
 	}
 	err = crds.Apply(ctx, c.kube, warn)
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), markTimeout)
+	marking, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
-	return errors.Join(err, c.markNew(ctx, before))
+	stop := context.AfterFunc(ctx, func() { time.AfterFunc(markTimeout, cancel) })
+	defer stop()
+	return errors.Join(err, c.markNew(marking, before))
 }
 
 func (c *Cluster) markNew(ctx context.Context, before []*metav1.PartialObjectMetadata) error {

@@ -1,12 +1,15 @@
 package install_test
 
 import (
+	"net/http"
 	"strings"
 	"testing"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
@@ -120,4 +123,26 @@ func TestARefusedTokenDoesNotRemoveAFormerMember(t *testing.T) {
 	c.wantError(c.apply("dev", c.joinWith(invitation(t), nil)), "TokenUsed", "is kept, because this cluster has been a member")
 	c.federation()
 	c.deployment(api.SystemNamespace, "causeway-operator")
+}
+
+// slowMarking delays the request that marks one CRD for longer than an interrupted run would wait.
+type slowMarking struct{ http.RoundTripper }
+
+func (s slowMarking) RoundTrip(r *http.Request) (*http.Response, error) {
+	if r.Header.Get("Content-Type") == string(types.MergePatchType) && strings.HasSuffix(r.URL.Path, "/drains."+api.GroupName) {
+		time.Sleep(11 * time.Second)
+	}
+	return s.RoundTripper.RoundTrip(r)
+}
+
+func TestAJoinWaitsForASlowAPIServer(t *testing.T) {
+	c := usable(t)
+	c.reports(report{ready: true, joined: api.ReasonAdmitted})
+	config := rest.CopyConfig(server.Config)
+	config.Wrap(func(next http.RoundTripper) http.RoundTripper { return slowMarking{next} })
+	run, err := install.New(config, "dev", func(string, ...any) {})
+	c.must(err)
+	plan, err := c.joinWith(invitation(t), nil)(run)
+	c.must(err)
+	c.must(run.Apply(t.Context(), plan))
 }
