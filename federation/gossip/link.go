@@ -39,8 +39,9 @@ type link struct {
 	// speaks: the peer on this connection has answered our hello, and takes signed frames.
 	speaks atomic.Bool
 	// compact: its answer has said readsCompact. Set before speaks is.
-	compact atomic.Bool
-	turn    int // in which it gets its beats while it is paced
+	compact  atomic.Bool
+	turn     atomic.Int64 // in which it gets its beats while it is paced; see assignTurns
+	lastTurn int          // in which it last got one; guarded by the publisher's lock
 	// heard is the own monotonic time of the peer's last answer, in nanoseconds; 0 is never.
 	heard atomic.Int64
 	// written counts the frames that go out: looking the counter up costs as much as a small one.

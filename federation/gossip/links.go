@@ -71,7 +71,6 @@ func (s *linkSet) reconcile(ctx context.Context, wg *sync.WaitGroup) {
 		}
 		ctx, cancel := context.WithCancel(ctx) //nolint:gosec // called when the peer leaves, or ends with Run's
 		l := newLink(s.deps, c)
-		l.turn = len(s.byPeer) % turns
 		s.cancels[c], s.byPeer[c] = cancel, l
 		if s.deps.dialer.carry != nil {
 			l.connectCarried()
@@ -85,6 +84,7 @@ func (s *linkSet) reconcile(ctx context.Context, wg *sync.WaitGroup) {
 			s.dropMetric(c)
 		})
 	}
+	assignTurns(s.deps.cfg.Cluster, s.byPeer)
 }
 
 // dropMetric deletes the series of a link that has stopped, unless the cluster has a link again.

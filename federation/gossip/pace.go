@@ -1,6 +1,12 @@
 package gossip
 
-import "time"
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/causeway-mesh/causeway/federation"
+)
 
 // What is said while nothing happens grows with the number of members, and legs with its square.
 // Beyond Config.LargeAbove peers a seat says less: each gets a beat in two intervals, of its
@@ -17,6 +23,25 @@ func (l *link) paced() bool { return l.peers.large.Load() && l.compact.Load() }
 // turns is in how many moments of two intervals those that are paced get theirs: a member's silence is
 // met soon, even if all have started at the same moment.
 const turns = 8
+
+// assignTurns gives each link the turn of its peer's distance from self, on the ring of all members' names. Every member
+// then sends and receives heartbeats in every turn. Turns that each sender drew by itself would leave some member
+// unprobed for several turns in a row, and its death would be noticed that much later.
+func assignTurns(self federation.ClusterName, links map[federation.ClusterName]*link) {
+	names := slices.Sorted(maps.Keys(links))
+	next, _ := slices.BinarySearch(names, self)
+	for distance := range names {
+		links[names[(next+distance)%len(names)]].turn.Store(int64(distance % turns))
+	}
+}
+
+// currentTurn returns the number of the turn, and the time until the next one. Turns begin by the wall clock as it was
+// at the start, so that members agree on them whenever they have started. A wrong clock only spreads heartbeats less evenly.
+func (g *Gossip) currentTurn() (turn int, left time.Duration) {
+	round := 2 * g.cfg.HeartbeatInterval
+	length, elapsed := round/turns, g.start.Sub(g.start.Truncate(round))+g.now()
+	return int(elapsed / length), length - elapsed%length
+}
 
 // stalled says whether a paced connection has owed an answer for as long as ends one that beats in
 // every interval.

@@ -2,8 +2,10 @@ package gossip
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
@@ -49,6 +51,53 @@ func TestPeerOfTheVersionBeforeIsToldEveryBeatInFull(t *testing.T) {
 		if got := [2]int{len(told(peer, frameBeat)), len(told(peer, frameCompact))}; got != want {
 			t.Errorf("%s: beats and switches to compact frames are %v, want %v", peer, got, want)
 		}
+	}
+}
+
+func TestEveryMemberGetsAHeartbeatInEveryTurn(t *testing.T) {
+	for _, n := range []int{DefaultConfig().LargeAbove + 2, 50} {
+		name := func(i int) federation.ClusterName { return federation.ClusterName(fmt.Sprint("c", i%n)) }
+		senders := map[federation.ClusterName][turns]int{}
+		for self := range n {
+			links := map[federation.ClusterName]*link{}
+			for i := 1; i < n; i++ {
+				links[name(self+i)] = new(link)
+			}
+			assignTurns(name(self), links)
+			for peer, l := range links {
+				counts := senders[peer]
+				counts[l.turn.Load()]++
+				senders[peer] = counts
+			}
+		}
+		for member, counts := range senders {
+			if slices.Min(counts[:]) < (n-1)/turns {
+				t.Errorf("among %d, %s gets %v heartbeats", n, member, counts)
+			}
+		}
+	}
+}
+
+func TestMembersAgreeOnTheTurnWheneverTheyStarted(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		first, _ := alone(t)
+		time.Sleep(3333 * time.Millisecond)
+		second, _ := alone(t)
+		a, leftOfA := first.currentTurn()
+		if b, leftOfB := second.currentTurn(); a%turns != b%turns || leftOfA != leftOfB {
+			t.Errorf("turn %d for %s, and turn %d for %s", a%turns, leftOfA, b%turns, leftOfB)
+		}
+	})
+}
+
+func TestAChangedTurnDelaysNoHeartbeat(t *testing.T) {
+	g, told := inLarge(t)
+	for turn := 1; turn <= 3*turns; turn++ {
+		g.links.to("b").turn.Store(int64(turn-1) % turns) // always the one that has just passed
+		g.publisher.takeTurn(turn)
+	}
+	if got := len(told("b", framePing)) + len(told("b", frameBeat)); got != 3 {
+		t.Errorf("%d heartbeats in three rounds", got)
 	}
 }
 

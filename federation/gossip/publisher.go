@@ -135,7 +135,9 @@ func (p *publisher) takeTurn(turn int) {
 		kind, body = frameBeat, healthlog.EncodeHeartbeat(h)
 	}
 	for _, l := range p.links.all() {
-		if l.turn == turn%turns && l.speaks.Load() && l.paced() {
+		due := int(l.turn.Load()) == turn%turns || turn-l.lastTurn >= turns // its turn may have changed, or been missed
+		if due && l.speaks.Load() && l.paced() {
+			l.lastTurn = turn
 			l.send(kind, body)
 		}
 	}

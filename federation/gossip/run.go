@@ -49,7 +49,7 @@ func (g *Gossip) loop(ctx, inner context.Context, wg *sync.WaitGroup, broken <-c
 	var looked time.Duration // our clock
 	exchange := time.NewTicker(g.cfg.ExchangeInterval)
 	defer exchange.Stop()
-	turn, taken := time.NewTicker(2*g.cfg.HeartbeatInterval/turns), 0
+	turn := time.NewTimer(0)
 	defer turn.Stop()
 	g.links.reconcile(inner, wg)
 	for {
@@ -59,8 +59,9 @@ func (g *Gossip) loop(ctx, inner context.Context, wg *sync.WaitGroup, broken <-c
 		}
 		select {
 		case <-next:
-			taken++
-			g.publisher.takeTurn(taken)
+			current, left := g.currentTurn()
+			turn.Reset(left)
+			g.publisher.takeTurn(current)
 		case <-ctx.Done():
 			return nil
 		case err := <-broken:
