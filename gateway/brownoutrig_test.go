@@ -42,6 +42,12 @@ func (i illness) start(t *testing.T) *ailingPod {
 		})
 		return p
 	}
+	p.address = i.serveHTTP(t, p)
+	return p
+}
+
+// serveHTTP starts a server with the health and the counter of p, and returns its address.
+func (i illness) serveHTTP(t *testing.T, p *ailingPod) string {
 	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		_, _ = io.Copy(io.Discard, r.Body)
 		if n := p.calls.Add(1); p.ill.Load() {
@@ -51,8 +57,7 @@ func (i illness) start(t *testing.T) *ailingPod {
 	server.Config.BaseContext = func(net.Listener) context.Context { return t.Context() }
 	server.Start()
 	t.Cleanup(func() { _ = server.Config.Close() }) // which does not wait for handlers that hang
-	p.address = server.Listener.Addr().String()
-	return p
+	return server.Listener.Addr().String()
 }
 
 func linger(ctx context.Context, d time.Duration) {

@@ -204,6 +204,20 @@ func TestAClientThatLeavesWithoutAByteHasFailedOnlyIfItsServerGreets(t *testing.
 	}
 }
 
+func TestAnUndeliveredGoodbyeOnAnUnusedConnectionIsNoFailure(t *testing.T) {
+	g := degraded.NewGroup(degraded.DefaultConfig())
+	g.SetPolicy(byDefault)
+	target := g.Add("pod")
+	call := target.Begin(time.Second, degraded.Kind{})
+	call.Note(time.Second, degraded.Idle)
+	for _, o := range []degraded.Outcome{degraded.Abandoned, degraded.Served, degraded.Abandoned} {
+		call.End(1500*time.Millisecond, o)
+	}
+	if got := target.Counts(2 * time.Second); len(got) > 0 {
+		t.Errorf("it counts as %+v", got)
+	}
+}
+
 func TestAnEjectedPodStaysEjectedWhileItIsNotDrawn(t *testing.T) {
 	w := newWorld(1, 20, byDefault)
 	w.group.Replicas, w.perTier, w.targets, w.servers = true, 2, make([]*degraded.Target, 2), []server{fails, well}

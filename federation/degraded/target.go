@@ -137,6 +137,9 @@ func (c Call) End(now time.Duration, o Outcome) {
 
 // end enters a sampled call's outcome.
 func (c *class) end(entry *call, now time.Duration, o Outcome) {
+	if entry.idle && entry.outcome == Void { // a goodbye does not make a call of a connection that was closed unused
+		return
+	}
 	age := now - entry.began - entry.unused
 	if entry.idle {
 		o = c.group.outcomeOfIdle(o, age)

@@ -12,20 +12,17 @@ import (
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
 )
 
-// watchAnswer watches the client's connection, if anybody wants to know what it gets.
+// watchAnswer watches the client's connection. A call that is not in its cluster's sample may still be in its pod's.
 func (p *passage) watchAnswer() {
-	if p.up.Attempt.Sampled() || p.uncounted != nil {
-		p.answer = answer.AtClient(p.client, func(o degraded.Outcome) {
-			p.up.Attempt.Tell(o)
-			p.count(o)
-		}, p.up.Attempt.Note)
-	}
+	p.answer = answer.AtClient(p.client, func(o degraded.Outcome) {
+		p.up.Attempt.Tell(o)
+		p.count(o)
+	}, p.up.Attempt.Note, p.up.ReportUndelivered)
 }
 
 // endAnswer tells the watch who has ended the connection.
 func (p *passage) endAnswer(res tunnel.Result, err error) {
 	switch {
-	case p.answer == nil:
 	case p.spared.Load():
 		p.answer.End(degraded.Declined)
 	case err == nil || res.LocalFailed && p.ctx.Err() == nil:

@@ -29,7 +29,7 @@ type passage struct {
 	session   inflight.Session
 	spared    atomic.Bool      // it was closed at a quiet moment, which is no failure
 	detour    *inflight.Detour // nil if it has gone where the route sends it
-	answer    *answer.Watch    // nil if nobody wants to know
+	answer    *answer.Watch
 }
 
 // live carries both directions to their end. Thousands of idle clients wait in it: what

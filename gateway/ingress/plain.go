@@ -20,6 +20,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation/table"
 	"github.com/causeway-mesh/causeway/gateway/internal/dispatch"
 	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy"
+	"github.com/causeway-mesh/causeway/gateway/socket"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
 )
 
@@ -128,7 +129,18 @@ func (g *Ingress) call(ctx context.Context, a *dispatch.Conn, h dispatch.Hello, 
 	held := &plainCall{call: c, ends: [2]net.Conn{a.Conn, endpoint}}
 	defer g.hold(conn, held)()
 	done := g.account(new(g.record(c, time.Since(began))))
-	done(splice(conn, a.Conn, g.drilledConn(g.stamped(endpoint, c), endpoint, c)))
+	done(splice(conn, a.Conn, g.drilledConn(g.stamped(endpoint, c), endpoint, c), func() { checkDelivery(a.Conn, endpoint) }))
+}
+
+// checkDelivery tells the pod's watcher if the client resets the answer that is about to be written.
+func checkDelivery(client net.Conn, pod *socket.Conn) {
+	if c, ok := client.(*socket.Conn); ok && pod.Watched() { // only a late answer is still watched
+		c.CheckDelivery(func(reset bool) {
+			if reset {
+				pod.ReportUndelivered()
+			}
+		})
+	}
 }
 
 // turnAway resets a client that would take an end for an answer.
@@ -178,8 +190,8 @@ func (g *Ingress) hold(conn *tls.Conn, c *plainCall) (release func()) {
 const spliceBuffer = 16 << 10
 
 // splice carries both directions until both have ended or one has failed; then both
-// connections are reset. raw is the TCP connection below client.
-func splice(client *tls.Conn, raw net.Conn, endpoint tunnel.Local) (tunnel.Result, error) {
+// connections are reset. raw is the TCP connection below client. answering is called before the first write to it.
+func splice(client *tls.Conn, raw net.Conn, endpoint tunnel.Local, answering func()) (tunnel.Result, error) {
 	var res tunnel.Result
 	var failed atomic.Bool
 	var wg sync.WaitGroup
@@ -194,7 +206,7 @@ func splice(client *tls.Conn, raw net.Conn, endpoint tunnel.Local) (tunnel.Resul
 		return nil // the other direction has said why
 	}
 	wg.Go(func() {
-		n, from, err := carry(endpoint, client)
+		n, from, err := carry(endpoint, client, func() {})
 		res.Received = n
 		if err != nil {
 			outErr = fail(err, !from && !errors.Is(err, httpproxy.ErrUnstampable))
@@ -202,7 +214,7 @@ func splice(client *tls.Conn, raw net.Conn, endpoint tunnel.Local) (tunnel.Resul
 		}
 		_ = endpoint.CloseWrite() // fails only when it is gone, which the other direction sees
 	})
-	n, from, err := carry(client, endpoint)
+	n, from, err := carry(client, endpoint, answering)
 	res.Sent = n
 	if err != nil {
 		inErr = fail(err, from)
@@ -214,12 +226,15 @@ func splice(client *tls.Conn, raw net.Conn, endpoint tunnel.Local) (tunnel.Resul
 	return res, errors.Join(outErr, inErr)
 }
 
-// carry copies until src ends; reading says that a failure was src's.
-func carry(dst io.Writer, src io.Reader) (n int64, reading bool, err error) {
+// carry copies until src ends, and calls first before its first write; reading says that a failure was src's.
+func carry(dst io.Writer, src io.Reader, first func()) (n int64, reading bool, err error) {
 	buf := make([]byte, spliceBuffer)
 	for {
 		k, rerr := src.Read(buf)
 		if k > 0 {
+			if n == 0 {
+				first()
+			}
 			if _, err := dst.Write(buf[:k]); err != nil {
 				return n, false, err
 			}

@@ -64,6 +64,9 @@ func (g *Ingress) admitConnection(ctx context.Context, in *tunnel.Incoming, c *c
 		tunnel.Reset(endpoint)
 		return nil, allowed
 	}
+	if endpoint.Watched() {
+		in.OnUndelivered(endpoint.ReportUndelivered)
+	}
 	done := g.account(new(g.recordStream(in, c, time.Since(began))))
 	local := g.drilledConn(g.stamped(endpoint, c), endpoint, c)
 	// Thousands of idle calls wait here: what is on the stack meanwhile decides whether that can

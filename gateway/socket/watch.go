@@ -5,12 +5,13 @@ type Event uint8
 
 // The events. Move tells of none.
 const (
-	GotData  Event = iota // a read has brought bytes
-	GotEnd                // a read has found the peer's end
-	GotError              // a read has failed, as after a reset
-	SentData              // a write begins
-	SentEnd               // CloseWrite is called
-	Closed                // Close is called
+	GotData     Event = iota // a read has brought bytes
+	GotEnd                   // a read has found the peer's end
+	GotError                 // a read has failed, as after a reset
+	SentData                 // a write begins
+	SentEnd                  // CloseWrite is called
+	Closed                   // Close is called
+	Undelivered              // ReportUndelivered is called
 )
 
 // Watcher learns how a connection begins, such as who answers and who ends it first.
@@ -22,6 +23,9 @@ type Watcher interface {
 
 // Watch tells w of what happens from now on. A connection has one watcher.
 func (c *Conn) Watch(w Watcher) { c.watcher.Store(&w) }
+
+// Watched says whether the connection has a watcher that wants further events.
+func (c *Conn) Watched() bool { return c.watcher.Load() != nil }
 
 // PeerSpokeLast says whether bytes have been read since the last write. The kernel's timestamps are too coarse to tell.
 func (c *Conn) PeerSpokeLast() bool { return c.peerSpokeLast.Load() }

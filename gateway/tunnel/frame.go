@@ -42,6 +42,8 @@ const (
 	TypeGoAway Type = 14
 	// TypeCaller replaces the caller of a stream that the sender has opened.
 	TypeCaller Type = 15
+	// TypeUndelivered says that the client of a stream that the sender has opened had gone when its answer began.
+	TypeUndelivered Type = 16
 )
 
 const (

@@ -103,7 +103,7 @@ func (s *Stream) deliver() {
 		s.delivering = true
 		go s.drain()
 	case s.socket != nil && pending:
-		if s.finPassed = true; !s.finSent { // else Relay closes it next, which says the same
+		if s.finPassed = true; !s.finSent || s.socket.Watched() { // else Relay closes it next, which says the same unless a watcher delays it
 			_ = s.socket.CloseWrite() // a client that is gone is noticed when we read it
 		}
 	case s.read:

@@ -84,6 +84,8 @@ func (t *Tunnel) onOther(h Header, payload []byte) error {
 		return t.onCredit(h, payload)
 	case shared && h.Type == TypeCaller:
 		return t.onCaller(h, payload)
+	case shared && h.Type == TypeUndelivered:
+		t.onUndelivered(h)
 	case t.hooks.OnUnknown != nil:
 		t.hooks.OnUnknown(h.Type)
 	}

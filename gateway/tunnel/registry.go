@@ -28,6 +28,8 @@ type registry struct {
 	// finishing are the peer's streams that have left byID, and whose OnOpen has not returned: their last
 	// bytes may still be on the way to a slow local end.
 	finishing map[*Stream]struct{}
+	// lateAnswers has the callbacks of the peer's streams for which UNDELIVERED may still come.
+	lateAnswers map[uint32]func()
 }
 
 func (r *registry) add(s *Stream) {

@@ -78,6 +78,9 @@ func (s *Stream) placeFrame(frame []byte) (carried bool, err error) {
 	t.mu.Lock()
 	state, holds, alone, others := s.state, t.streams.holds(s), s.alone(), len(t.streams.byID) > 1
 	t.probe.data = true
+	if s.undelivered != nil {
+		t.answerBegins(s)
+	}
 	t.mu.Unlock()
 	if !state.MaySend() {
 		return false, ErrClosed

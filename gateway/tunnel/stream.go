@@ -56,6 +56,8 @@ type Stream struct {
 	caller   access.Caller
 	onCaller func(*Stream)
 
+	undelivered func() // see OnUndelivered; guarded by the tunnel's lock, and nil from the first DATA on
+
 	conn Conn // see Stream.Conn
 
 	state  mux.State     // guarded by the tunnel's lock

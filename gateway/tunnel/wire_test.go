@@ -49,6 +49,7 @@ var wireFrames = map[string]struct {
 	"caller":       {Header{Type: TypeCaller, Stream: 1}, appendCaller(nil, callerOpen.Caller)},
 	"nack-denied":  {Header{Type: TypeNack, Stream: 1}, []byte{byte(Denied)}},
 	"reset-denied": {Header{Type: TypeReset, Stream: 1}, []byte{byte(Denied)}},
+	"undelivered":  {Header{Type: TypeUndelivered, Stream: 1}, nil},
 	"goaway":       {Header{Type: TypeGoAway}, nil},
 }
 

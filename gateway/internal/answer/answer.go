@@ -1,6 +1,10 @@
 // Package answer finds out what the client of a plain TCP connection gets. The gateway cannot read the protocol, so
 // the pod's first byte counts as the answer, and before it only who ends the connection tells anything.
 //
+// An answer is late if the client has waited and ended its output before it. That client has either given up, or has
+// half-closed and reads on. Only the first resets the connection when the answer arrives, which only the watch at the client
+// can see. The watch at the pod counts a late answer as served until it gets socket.Undelivered.
+//
 // It leaves to its callers what an outcome counts for. Any goroutine may use a Watch.
 package answer
 
@@ -18,24 +22,29 @@ type Watch struct {
 	began    time.Time
 	tell     func(degraded.Outcome)
 	progress func(degraded.Progress)
+	// client and undelivered are nil at the pod.
+	client      *socket.Conn
+	undelivered func()
 
 	mu sync.Mutex
 	// idle is true until either side has sent a byte. ownHeader is true until the gateway has written a header of its own.
 	idle, ownHeader bool
 	clientEnded     bool
+	late            bool // a late answer has begun
 	told            degraded.Outcome
 }
 
 // AtClient watches a client's connection, which a pod has just accepted. The caller calls End. tell gets each outcome,
 // one at a time; a client that seemed to have left may be served after all.
-// progress is told who speaks first, unless the client has done so already.
-func AtClient(c *socket.Conn, tell func(degraded.Outcome), progress func(degraded.Progress)) *Watch {
-	w := &Watch{tell: tell, progress: progress, idle: !c.PeerSpokeLast()}
+// progress is told who speaks first, unless the client has done so already. undelivered is called if the client has
+// reset a late answer. Both that and the outcome of a late answer may come after End.
+func AtClient(c *socket.Conn, tell func(degraded.Outcome), progress func(degraded.Progress), undelivered func()) *Watch {
+	w := &Watch{tell: tell, progress: progress, client: c, undelivered: undelivered, idle: !c.PeerSpokeLast()}
 	w.start(c)
 	return w
 }
 
-// AtPod is AtClient for a new connection to a pod. The watch ends with the connection. header says that the first write
+// AtPod is AtClient for a new connection to a pod. It needs no End. header says that the first write
 // is not the client's.
 func AtPod(c *socket.Conn, header bool, tell func(degraded.Outcome), progress func(degraded.Progress)) {
 	(&Watch{atPod: true, tell: tell, progress: progress, idle: true, ownHeader: header}).start(c)
@@ -57,6 +66,16 @@ func (w *Watch) Happened(e socket.Event) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	switch {
+	case w.late && e == socket.Undelivered:
+		w.tell(degraded.Abandoned)
+		return false
+	case w.late: // only the answer's delivery still matters
+	case e == answer && w.clientEnded && w.told == degraded.Abandoned:
+		if w.late = true; w.atPod {
+			w.note(degraded.Served)
+		} else {
+			w.client.CheckDelivery(w.checked)
+		}
 	case e == request && w.ownHeader:
 		w.ownHeader = false
 	case e == request && w.idle:
@@ -78,7 +97,18 @@ func (w *Watch) Happened(e socket.Event) bool {
 	case w.atPod && e == socket.Closed:
 		w.end(degraded.Abandoned)
 	}
-	return w.told != degraded.Served
+	return w.told != degraded.Served || w.late && w.atPod
+}
+
+// checked takes the client's reaction to a late answer.
+func (w *Watch) checked(reset bool) {
+	if reset {
+		w.undelivered()
+		return
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.note(degraded.Served)
 }
 
 // End takes the end of the connection. how is Failed if the pod has reset it, Declined if the network or a gateway has, and

@@ -12,19 +12,22 @@ import (
 
 func TestWhatTheClientHasGot(t *testing.T) {
 	type outcomes = []degraded.Outcome
-	// In a script, a is the pod's answer, c the client's end, p the pod's end, r its reset, and a dot a second.
-	events := map[rune]socket.Event{'a': socket.GotData, 'c': socket.SentEnd, 'p': socket.GotEnd, 'r': socket.GotError}
+	// In a script, a is the pod's answer, c the client's end, p the pod's end, r its reset, u the report of an undelivered answer, and a dot a second.
+	events := map[rune]socket.Event{'a': socket.GotData, 'c': socket.SentEnd, 'p': socket.GotEnd, 'r': socket.GotError, 'u': socket.Undelivered}
 	for script, want := range map[string]outcomes{
-		"a.r":  {degraded.Served},
-		"c.ap": {degraded.Served},
-		".ca":  {degraded.Abandoned, degraded.Served},
-		".c.p": {degraded.Abandoned},
-		".":    {degraded.Abandoned},
-		"":     {degraded.Canceled},
-		"c.p":  {degraded.Canceled},
-		"c.r":  {degraded.Canceled},
-		"p.c":  {degraded.Dropped},
-		"r":    {degraded.Failed},
+		"a.r":    {degraded.Served},
+		"c.ap":   {degraded.Served},
+		".ca":    {degraded.Abandoned, degraded.Served},
+		".caapu": {degraded.Abandoned, degraded.Served, degraded.Abandoned},
+		".acu":   {degraded.Served},
+		"c.au":   {degraded.Served},
+		".c.p":   {degraded.Abandoned},
+		".":      {degraded.Abandoned},
+		"":       {degraded.Canceled},
+		"c.p":    {degraded.Canceled},
+		"c.r":    {degraded.Canceled},
+		"p.c":    {degraded.Dropped},
+		"r":      {degraded.Failed},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			var got outcomes

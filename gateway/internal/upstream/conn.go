@@ -53,3 +53,12 @@ func (up *Conn) DeadCheck() func(now time.Duration) bool {
 	var acks tunnel.Acks
 	return func(now time.Duration) bool { return acks.Dead(endpoint, now) }
 }
+
+// ReportUndelivered tells the gateway that has picked a TCP connection's pod that the client had gone when the answer began.
+func (up *Conn) ReportUndelivered() {
+	if up.Stream != nil {
+		up.Stream.ReportUndelivered()
+		return
+	}
+	up.Endpoint.ReportUndelivered()
+}
