@@ -198,7 +198,7 @@ func TestRetriesInOtherClustersStayWithinTheBudget(t *testing.T) {
 	near, far := startWebPods(t, "near", 1), startWebPods(t, "far", 2)
 	near.answerAll(http.StatusServiceUnavailable)
 	far.answerAll(http.StatusServiceUnavailable)
-	c := throughPair.imports(t, httpExport{pods: near.addresses, spare: far.addresses, configure: func(c *gateway.Config) { c.Resilience.RetryMin = 0 }}).client(t, http1)
+	c := throughPair.importsWithoutStalls(t, httpExport{pods: near.addresses, spare: far.addresses, configure: func(c *gateway.Config) { c.Resilience.RetryMin = 0 }}).client(t, http1)
 	const requests = 300
 	for range requests {
 		c.get(t, "/").wantStatus(t, http.StatusServiceUnavailable)

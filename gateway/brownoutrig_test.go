@@ -60,13 +60,6 @@ func (i illness) serveHTTP(t *testing.T, p *ailingPod) string {
 	return server.Listener.Addr().String()
 }
 
-func linger(ctx context.Context, d time.Duration) {
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
-	}
-}
-
 // brownout is a service with a pod in the preferred cluster, and one in a spare cluster.
 type brownout struct {
 	*httpImport
@@ -81,7 +74,7 @@ func (at placement) brownout(t *testing.T, i illness, e httpExport) *brownout {
 	if e.pods, e.spare = []string{b.near.address}, []string{b.far.address}; i.tcp != nil {
 		e.appProtocol = "tcp"
 	}
-	b.httpImport = at.imports(t, e)
+	b.httpImport = at.importsWithoutStalls(t, e)
 	t.Cleanup(b.client.CloseIdleConnections)
 	return b
 }
@@ -95,7 +88,7 @@ func posts(timeout time.Duration) caller {
 }
 
 func (b *brownout) post(ctx context.Context, path string, timeout time.Duration) {
-	ctx, cancel := context.WithTimeout(ctx, timeout)
+	ctx, cancel := withTimeout(ctx, timeout)
 	defer cancel()
 	req, _ := http.NewRequestWithContext(ctx, http.MethodPost, "http://"+b.address+path, strings.NewReader("x"))
 	if res, err := b.client.Do(req); err == nil {
@@ -112,8 +105,9 @@ func connects(timeout time.Duration) caller {
 			return
 		}
 		defer c.Close()
+		ctx, cancel := withTimeout(ctx, timeout)
+		defer cancel()
 		defer context.AfterFunc(ctx, func() { _ = c.Close() })()
-		_ = c.SetDeadline(time.Now().Add(timeout))
 		_, _ = c.Write([]byte("x"))
 		_, _ = c.Read(make([]byte, 1))
 	}

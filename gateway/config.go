@@ -102,6 +102,11 @@ type Config struct {
 	watchdogTick time.Duration
 	// handshakeTimeout is 0, which leaves the ingress its defaults, except in tests.
 	handshakeTimeout time.Duration
+	// networkTimeout is 0, except in tests. It replaces the timeouts of about a second for dials and for silence.
+	// Those of single tunnels grow with it, so that a silent path is still found before its tunnels are.
+	networkTimeout time.Duration
+	// egressClock is nil, which is real time, except in tests.
+	egressClock func() time.Duration
 }
 
 // DefaultConfig has every default; the names and addresses are the caller's.

@@ -17,7 +17,7 @@ func TestABrownoutDrillMovesTrafficAndMeasuresItOnRequests(t *testing.T) {
 			}
 			return startWebPods(t, region, 2).addresses
 		}
-		s := throughPair.imports(t, httpExport{pods: pods("east"), spare: pods("west"), appProtocol: appProtocol})
+		s := throughPair.importsWithoutStalls(t, httpExport{pods: pods("east"), spare: pods("west"), appProtocol: appProtocol})
 		fault := federation.Fault{Kind: federation.FaultKind(kind)}
 		s.consumer.reading(t, "a baseline", podOrders("eu-west", fault, false), func(r federation.DrillReading) bool { return r.From == "us-east" })
 		s.sicken(t, fault)

@@ -13,3 +13,9 @@ func (g *Gateway) TableLock() sync.Locker { return g.rules.Locks()[0] }
 
 // AwaitHandshakes lets connections to the one port stay silent for as long as a test runs.
 func AwaitHandshakes(c *Config) { c.handshakeTimeout = time.Hour }
+
+// SetEgressClock replaces the clock by which a gateway judges clusters.
+func SetEgressClock(c *Config, now func() time.Duration) { c.egressClock = now }
+
+// SetNetworkTimeout sets how long a dial may take, and how long a path or a new HTTP client may be silent.
+func SetNetworkTimeout(c *Config, d time.Duration) { c.networkTimeout = d }

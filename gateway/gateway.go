@@ -100,6 +100,9 @@ func (g *Gateway) makeTracer() (err error) {
 func (g *Gateway) makePaths() (err error) {
 	cfg := tunnel.DefaultPathConfig()
 	cfg.Instance, cfg.Cluster, cfg.LossyCongestion = g.cfg.Instance, g.cfg.Cluster, g.cfg.LossyCongestion
+	if d := g.cfg.networkTimeout; d > 0 {
+		cfg.DialTimeout, cfg.Silence, cfg.Keepalive = d, d, 5*d
+	}
 	if name := g.cfg.LossyCongestion; name != "" {
 		if err := tunnel.CheckCongestion(name); err != nil {
 			g.deps.Log.Info("parallel downloads over lossy links may be slow: add this congestion control to the node's net.ipv4.tcp_allowed_congestion_control", "name", name, "error", err)
@@ -126,9 +129,13 @@ func (g *Gateway) makeEgress() (err error) {
 	cfg.ConnectionDrain, cfg.Bandwidth = g.cfg.ConnectionDrain, g.cfg.Bandwidth
 	cfg.Resilience, cfg.ResponseTimeout, cfg.SilenceTimeout = g.cfg.Resilience, g.cfg.ResponseTimeout, g.cfg.SilenceTimeout
 	cfg.ConnectBudget = max(cfg.ConnectBudget, cfg.AttemptMin)
+	if d := g.cfg.networkTimeout; d > 0 {
+		cfg.EndpointTimeout, cfg.Sniff = d, d
+	}
 	g.egress, err = egress.New(cfg, egress.Deps{
 		Table: g.Table, Calls: g.calls, Paths: g.paths, Recorder: g.recorder, Room: g.deps.Room, Listen: g.deps.Listen, Log: g.deps.Log.With("room", "egress"),
 		OnPorts: func() { g.feed.Poke() }, Metrics: g.deps.Metrics, Opening: g.drills.Opening, Tracer: g.tracer, Callers: g.callers, Pods: g.pods, PlanRelays: func() { g.planner.PlanRelays() },
+		Now: g.cfg.egressClock,
 	})
 	return err
 }
@@ -140,6 +147,9 @@ func (g *Gateway) makeIngress() (err error) {
 	cfg.Store, cfg.LossyCongestion = g.cfg.Store, g.cfg.LossyCongestion
 	cfg.MaxGossipPerSource = cmp.Or(g.cfg.MaxSourceGossip, cfg.MaxGossipPerSource)
 	cfg.HelloTimeout, cfg.HandshakeTimeout = cmp.Or(g.cfg.handshakeTimeout, cfg.HelloTimeout), cmp.Or(g.cfg.handshakeTimeout, cfg.HandshakeTimeout)
+	if d := g.cfg.networkTimeout; d > 0 {
+		cfg.EndpointTimeout, cfg.Silence, cfg.Keepalive = d, 3*d, 5*d
+	}
 	g.ingress, err = ingress.New(cfg, ingress.Deps{
 		Table: g.Table, Calls: g.calls, Identity: g.deps.Identity, Paths: g.paths, Recorder: g.recorder, Room: g.deps.Room, Metrics: g.tunnels.UnknownFrame,
 		Log: g.deps.Log.With("room", "ingress"), Now: g.now, Clients: g.left, ProxyProtocolFrom: g.cfg.ProxyProtocolFrom, Budget: g.budget, Tracer: g.tracer,

@@ -16,7 +16,7 @@ import (
 )
 
 // slowAnswer is how long a pod takes for a slow path. It is far above the timeouts that tests set.
-const slowAnswer = 3 * time.Second
+const slowAnswer = 8 * time.Second
 
 // webPods are the pods of a service in one region. They speak HTTP/1.1 and h2c, and name themselves in the header Pod.
 //

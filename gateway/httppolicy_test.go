@@ -12,8 +12,11 @@ import (
 	"github.com/causeway-mesh/causeway/federation/table"
 )
 
-// shortTimeout is what policies set: enough for a prompt pod on a busy machine, and far below slowAnswer.
+// shortTimeout is for a request that only has to time out.
 const shortTimeout = 300 * time.Millisecond
+
+// ampleTimeout is for a request that must first reach a pod, or get a prompt answer, on a busy machine.
+const ampleTimeout = 2 * time.Second
 
 func TestHTTPRetryAfterIsNotRetried(t *testing.T) {
 	t.Parallel()
@@ -68,7 +71,8 @@ func TestHTTPPolicyRetries(t *testing.T) {
 
 func TestHTTPPolicyTimeouts(t *testing.T) {
 	t.Parallel()
-	whole, perTry := federation.HTTPPolicy{Timeout: shortTimeout}, federation.HTTPPolicy{PerTryTimeout: shortTimeout}
+	const limit = ampleTimeout + 2700*time.Millisecond
+	whole, perTry := federation.HTTPPolicy{Timeout: ampleTimeout}, federation.HTTPPolicy{PerTryTimeout: ampleTimeout}
 	for name, c := range map[string]struct {
 		policy        federation.HTTPPolicy
 		method, path  string
@@ -76,19 +80,19 @@ func TestHTTPPolicyTimeouts(t *testing.T) {
 		cut           bool
 	}{
 		"timeout before the head":       {whole, http.MethodGet, "/slow", http.StatusGatewayTimeout, 1, false},
-		"timeout within the body":       {whole, http.MethodGet, "/pause/3s", http.StatusOK, 1, true},
+		"timeout within the body":       {whole, http.MethodGet, "/pause/8s", http.StatusOK, 1, true},
 		"per-try timeout retries a GET": {perTry, http.MethodGet, "/slow-once", http.StatusOK, 2, false},
 		"per-try timeout ends a POST":   {perTry, http.MethodPost, "/slow-once", http.StatusGatewayTimeout, 1, false},
-		"per-try timeout spares a body": {perTry, http.MethodGet, "/pause/400ms", http.StatusOK, 1, false},
+		"per-try timeout spares a body": {perTry, http.MethodGet, "/pause/2100ms", http.StatusOK, 1, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			eachPlacementAndVersion(t, func(t *testing.T, at placement, v httpVersion) {
 				pods := startWebPods(t, "near", 2)
-				s := at.imports(t, httpExport{pods: pods.addresses, policy: c.policy})
+				s := at.importsWithoutStalls(t, httpExport{pods: pods.addresses, policy: c.policy})
 				began := time.Now()
 				r := s.once(t, v, c.method, c.path)
-				if took := time.Since(began); took < shortTimeout || took >= slowAnswer {
-					t.Errorf("the request took %v, want from %v to under %v", took, shortTimeout, slowAnswer)
+				if took := time.Since(began); took < ampleTimeout || took >= limit {
+					t.Errorf("the request took %v, want from %v to under %v", took, ampleTimeout, limit)
 				}
 				r.wantStatus(t, c.status)
 				if c.status == http.StatusGatewayTimeout {

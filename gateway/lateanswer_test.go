@@ -44,7 +44,7 @@ func (c lateCase) start(t *testing.T) (*brownout, *http.Transport) {
 	if c.replicas {
 		e.pods, e.spare = append(e.pods, b.far.address, late.serveHTTP(t, b.far)), nil
 	}
-	b.httpImport = c.at.imports(t, e)
+	b.httpImport = c.at.importsWithoutStalls(t, e)
 	if c.rtt > 0 {
 		var slow slowLink
 		slow.rtt.Store(int64(c.rtt))

@@ -105,7 +105,7 @@ func TestOneFailingMethodMovesNoGRPCCall(t *testing.T) {
 	t.Parallel()
 	b := &brownout{near: grpcPodFailing(t, "/shop/Search", codes.Internal), far: grpcPodFailing(t, "/shop/Order", codes.FailedPrecondition)}
 	b.far.ill.Store(true)
-	b.httpImport = throughPair.imports(t, httpExport{pods: []string{b.near.address}, spare: []string{b.far.address}, appProtocol: "grpc", degraded: byDefault})
+	b.httpImport = throughPair.importsWithoutStalls(t, httpExport{pods: []string{b.near.address}, spare: []string{b.far.address}, appProtocol: "grpc", degraded: byDefault})
 	conn := b.grpcClient(t)
 	b.load(t, func(ctx context.Context, _ *brownout, n int64) {
 		method := []string{"Search", "List", "List", "Search", "List", "Order", "Search", "List", "List", "List"}[n%10]
@@ -135,7 +135,7 @@ func TestThePolicySaysWhatEjectsAPod(t *testing.T) {
 	}, func(t *testing.T, c row) {
 		b := &brownout{near: c.illness.start(t), far: c.illness.start(t), client: &http.Client{Transport: new(http.Transport)}}
 		t.Cleanup(b.client.CloseIdleConnections)
-		b.httpImport = throughPair.imports(t, httpExport{pods: []string{b.near.address, b.far.address}, ejection: c.policy})
+		b.httpImport = throughPair.importsWithoutStalls(t, httpExport{pods: []string{b.near.address, b.far.address}, ejection: c.policy})
 		b.load(t, posts(time.Minute))
 		b.split(t, 90)
 		b.near.ill.Store(true)

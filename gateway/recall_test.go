@@ -1,6 +1,7 @@
 package gateway_test
 
 import (
+	"context"
 	"net"
 	"sync"
 	"sync/atomic"
@@ -57,7 +58,9 @@ func startPool(t *testing.T, address string) *connectionPool {
 // query returns the name of the pod that answers within 2 s, or 0.
 func query(c net.Conn) byte {
 	name := make([]byte, 1)
-	_ = c.SetDeadline(time.Now().Add(2 * time.Second))
+	ctx, cancel := withTimeout(context.Background(), 2*time.Second)
+	defer cancel()
+	defer context.AfterFunc(ctx, func() { _ = c.SetDeadline(time.Now()) })()
 	_, _ = c.Write([]byte("x"))
 	_, _ = c.Read(name)
 	return name[0]
@@ -78,7 +81,7 @@ func TestAPoolComesHomeAfterAStall(t *testing.T) {
 	t.Parallel()
 	together(t, map[string]placement{"pair": throughPair, "local": ownCluster}, func(t *testing.T, at placement) {
 		var stall sync.RWMutex
-		s := at.imports(t, httpExport{pods: databasePod(t, 'p', &stall), spare: databasePod(t, 'r', new(sync.RWMutex)), appProtocol: "tcp", degraded: byDefault})
+		s := at.importsWithoutStalls(t, httpExport{pods: databasePod(t, 'p', &stall), spare: databasePod(t, 'r', new(sync.RWMutex)), appProtocol: "tcp", degraded: byDefault})
 		pool := startPool(t, s.address)
 		await(t, "the pool at the primary", pool.allAt('p'))
 		stall.Lock()

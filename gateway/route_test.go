@@ -178,9 +178,9 @@ func TestRuleTimeoutsLastToTheEndOfTheResponse(t *testing.T) {
 		s := at.routed(t)
 		a := s.backend(t, "a")
 		whole, each := prefixRule("request", a.only()), prefixRule("backendRequest", a.only())
-		whole.Timeout, each.BackendTimeout = 500*time.Millisecond, 500*time.Millisecond
+		whole.Timeout, each.BackendTimeout = ampleTimeout, ampleTimeout
 		s.setRules(t, whole, each)
-		inParallel(t, []string{"request", "backendRequest"}, func(t *testing.T, name string) {
+		together(t, map[string]string{"request": "request", "backendRequest": "backendRequest"}, func(t *testing.T, name string) {
 			reply := s.once(t, v, http.MethodPost, "/"+name+"/mute")
 			if reply.wantStatus(t, http.StatusGatewayTimeout); !strings.Contains(reply.body, "timeouts."+name) {
 				t.Errorf("the body %q does not name the timeout", reply.body)

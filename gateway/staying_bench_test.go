@@ -80,7 +80,9 @@ func TestBenchStaying(t *testing.T) {
 func benchFourWorkers(t *testing.T) {
 	t.Parallel()
 	const workers, timeout, until = 4, 10 * time.Second, 90 * time.Second
-	b := throughPair.brownout(t, hangsOnRequests, httpExport{degraded: byDefault})
+	b := &brownout{near: hangsOnRequests.start(t), far: hangsOnRequests.start(t), client: &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 100}}}
+	b.httpImport = throughPair.imports(t, httpExport{pods: []string{b.near.address}, spare: []string{b.far.address}, degraded: byDefault})
+	t.Cleanup(b.client.CloseIdleConnections)
 	onset := time.Now().Add(stayingWell)
 	time.AfterFunc(stayingWell, func() { b.near.ill.Store(true) })
 	var all sync.WaitGroup

@@ -18,7 +18,7 @@ func TestAMoveToAStandbyWithOtherAnswersIsRefused(t *testing.T) {
 	t.Parallel()
 	b := &brownout{near: failsRequests.start(t), far: answersWith(http.StatusNotFound).start(t), client: &http.Client{Transport: new(http.Transport)}}
 	t.Cleanup(b.client.CloseIdleConnections)
-	b.httpImport = throughPair.imports(t, httpExport{pods: []string{b.near.address}, spare: []string{b.far.address}})
+	b.httpImport = throughPair.importsWithoutStalls(t, httpExport{pods: []string{b.near.address}, spare: []string{b.far.address}})
 	b.near.ill.Store(true)
 	b.far.ill.Store(true)
 	b.load(t, posts(time.Minute))

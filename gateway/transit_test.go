@@ -161,6 +161,7 @@ func TestARelaysRefusalNamesItsCause(t *testing.T) {
 		if _, err := paths.onward(t.Context(), to, instance); err == nil || !strings.Contains(err.Error(), cause) {
 			t.Errorf("%s of %s: %v, want %q", instance, to, err, cause)
 		}
+		_ = established.SetDeadline(time.Now().Add(time.Minute)) // filling the relay may have used up the last one
 		wantTalk(t, established)
 		wantAnswer(t, s.egress, "east")
 	}

@@ -63,13 +63,24 @@ type triangle struct {
 
 const outboundOnly = "gw-1.outbound-only.invalid.:15443"
 
-// newTriangle returns once the client's gateway has a verdict on both its paths. With outbound, only us-west can be dialled.
+// newTriangle returns once the service is imported, and a direct path has its warm tunnels.
 func newTriangle(t *testing.T, outbound bool) *triangle {
 	t.Helper()
+	s := newIdleTriangle(t, outbound)
+	s.egress = s.imports(t, port, "")
+	await(t, "warm tunnels", func() bool { return outbound || s.eu.path("us-east", "").Shared >= 2 })
+	return s
+}
+
+// newIdleTriangle has no route yet. It returns once each gateway has a verdict on its paths. With outbound, only us-west can be dialled.
+func newIdleTriangle(t *testing.T, outbound bool) *triangle {
+	t.Helper()
 	ca := identitytest.NewCA(t, domain)
-	s := &triangle{ca: ca, eu: start(t, ca, "eu-west")}
-	s.east = startWith(t, ca, "us-east", gateway.AwaitHandshakes) // or a silent relayed stream would give up its place at the relay
-	s.west = startWith(t, ca, "us-west", func(c *gateway.Config) { c.Drain = time.Minute })
+	// A busy machine may take over a second for a handshake or a heartbeat, and only the cable may take a path down.
+	slow := func(c *gateway.Config) { gateway.SetNetworkTimeout(c, 3*time.Second) }
+	s := &triangle{ca: ca, eu: startWith(t, ca, "eu-west", slow)}
+	s.east = startWith(t, ca, "us-east", func(c *gateway.Config) { slow(c); gateway.AwaitHandshakes(c) }) // or a silent relayed stream would give up its place at the relay
+	s.west = startWith(t, ca, "us-west", func(c *gateway.Config) { slow(c); c.Drain = time.Minute })
 	for _, ends := range [][2]*node{{s.eu, s.east}, {s.east, s.eu}} {
 		n, other := ends[0], ends[1]
 		across, fromRelay := outboundOnly, outboundOnly
@@ -84,12 +95,15 @@ func newTriangle(t *testing.T, outbound bool) *triangle {
 		})
 	}
 	s.east.serve(t, rawPod(t, named("east")))
-	s.egress = s.imports(t, port, "")
+	// A first dial fails if it comes before the peer's table. A route would make the gateway plan a relay for that.
+	s.east.awaitPath(t, "us-west", "", table.PathUp)
 	s.eu.awaitPath(t, "us-west", "", table.PathUp)
 	if outbound {
 		s.eu.awaitPath(t, "us-east", "", table.PathDown)
 	} else {
-		s.eu.awaitPath(t, "us-east", "", table.PathUp)
+		for _, n := range []*node{s.eu, s.east, s.west} {
+			n.up(t, 2)
+		}
 	}
 	return s
 }

@@ -65,6 +65,8 @@ type Deps struct {
 	Tracer *tracing.Tracer
 	// Pods finds this cluster's pods that do not answer; nil finds none.
 	Pods *podwatch.Watch
+	// Now is a monotonic clock whose readings are positive; nil is the time since New.
+	Now func() time.Duration
 }
 
 // Egress is the listeners and their clients.
@@ -123,8 +125,11 @@ func New(cfg Config, deps Deps) (*Egress, error) {
 		hooks := rules.Hooks{Table: deps.Table, Permits: deps.Permits, PermitsRelay: deps.PermitsRelay, PermitsParent: deps.PermitsParent, Serves: deps.Serves}
 		deps.Calls = &inflight.Registry{Rules: rules.FromHooks(hooks, deps.Recorder), Caller: deps.Callers.Lookup, Recorder: deps.Recorder}
 	}
-	start := time.Now()
-	now := func() time.Duration { return time.Since(start) + 1 }
+	now := deps.Now
+	if now == nil {
+		start := time.Now()
+		now = func() time.Duration { return time.Since(start) + 1 }
+	}
 	targets, err := resilience.NewBook(cfg.Resilience, now)
 	if err != nil {
 		return nil, err
