@@ -17,5 +17,6 @@ func AwaitHandshakes(c *Config) { c.handshakeTimeout = time.Hour }
 // SetEgressClock replaces the clock by which a gateway judges clusters.
 func SetEgressClock(c *Config, now func() time.Duration) { c.egressClock = now }
 
-// SetNetworkTimeout sets how long a dial may take, and how long a path or a new HTTP client may be silent.
+// SetNetworkTimeout sets how long a dial may take, and a new HTTP client may be silent. A path may be silent for
+// half as long again.
 func SetNetworkTimeout(c *Config, d time.Duration) { c.networkTimeout = d }

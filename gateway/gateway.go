@@ -101,7 +101,7 @@ func (g *Gateway) makePaths() (err error) {
 	cfg := tunnel.DefaultPathConfig()
 	cfg.Instance, cfg.Cluster, cfg.LossyCongestion = g.cfg.Instance, g.cfg.Cluster, g.cfg.LossyCongestion
 	if d := g.cfg.networkTimeout; d > 0 {
-		cfg.DialTimeout, cfg.Silence, cfg.Keepalive = d, d, 5*d
+		cfg.DialTimeout, cfg.Silence, cfg.Keepalive = d, 3*d/2, 5*d
 	}
 	if name := g.cfg.LossyCongestion; name != "" {
 		if err := tunnel.CheckCongestion(name); err != nil {

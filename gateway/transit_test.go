@@ -47,6 +47,16 @@ func TestCallsGoOnThroughACutLinkAndReturnWithoutAFailure(t *testing.T) {
 	})
 }
 
+// Without a warm tunnel the client waits for a dial, which may time out before the path is found down. A stall of the
+// gateway delays that verdict, and so does the change to fast heartbeats that a new route causes here.
+func TestACallWhoseDialMeetsACutLinkIsRelayed(t *testing.T) {
+	t.Parallel()
+	s := newIdleTriangle(t, false)
+	s.direct.cut.Store(true)
+	await(t, "half of the path's timeout", func() bool { return s.eu.path("us-east", "").Silence > 1500*time.Millisecond })
+	wantAnswer(t, s.imports(t, port, ""), "east")
+}
+
 func (s *triangle) carriesHTTP(t *testing.T) {
 	web := federation.ServicePort{Service: port.Service, Port: 8080}
 	s.east.publish(t, func(x *table.Table) {

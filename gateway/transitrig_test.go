@@ -77,7 +77,7 @@ func newIdleTriangle(t *testing.T, outbound bool) *triangle {
 	t.Helper()
 	ca := identitytest.NewCA(t, domain)
 	// A busy machine may take over a second for a handshake or a heartbeat, and only the cable may take a path down.
-	slow := func(c *gateway.Config) { gateway.SetNetworkTimeout(c, 3*time.Second) }
+	slow := func(c *gateway.Config) { gateway.SetNetworkTimeout(c, 2*time.Second) }
 	s := &triangle{ca: ca, eu: startWith(t, ca, "eu-west", slow)}
 	s.east = startWith(t, ca, "us-east", func(c *gateway.Config) { slow(c); gateway.AwaitHandshakes(c) }) // or a silent relayed stream would give up its place at the relay
 	s.west = startWith(t, ca, "us-west", func(c *gateway.Config) { slow(c); c.Drain = time.Minute })

@@ -1,9 +1,12 @@
 package tunnel
 
 import (
+	"errors"
 	"fmt"
 	"sync/atomic"
 	"time"
+
+	"github.com/causeway-mesh/causeway/gateway/tunnel/internal/dialer"
 )
 
 // A path is suspect long before it is down. That only sends clients elsewhere which can go there without
@@ -162,4 +165,11 @@ func (p *Path) moveStreams(pause time.Duration) {
 	if pause <= lastMovePause {
 		time.AfterFunc(pause, func() { p.moveStreams(2 * pause) })
 	}
+}
+
+// SilentDial says whether an error is the timeout of a dial on a path whose heartbeats are unanswered too. If that path
+// is still up, it will soon either answer or be down.
+func SilentDial(err error) bool {
+	timeout, ok := errors.AsType[*dialer.TimeoutError](err)
+	return ok && timeout.Silent
 }

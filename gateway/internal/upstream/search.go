@@ -185,9 +185,9 @@ func (s *Search) Reached(c federation.ClusterName) {
 }
 
 // Failed notes why a candidate has not taken the client. denied says that access rules refuse the client there.
-// late says that the candidate, or its successor at the same address, may accept in another round.
+// late says that the candidate, its successor at the same address, or a relay to it may accept in another round.
 func (s *Search) Failed(cand balance.Candidate, err error) (denied, late bool) {
-	if errors.Is(err, ErrNoAnswer) || errors.Is(err, tunnel.ErrSuspect) || tunnel.Leaving(err) {
+	if errors.Is(err, ErrNoAnswer) || errors.Is(err, tunnel.ErrSuspect) || tunnel.Leaving(err) || tunnel.SilentDial(err) {
 		p := s.Connector.Path(cand)
 		late = p != nil && p.View().State == table.PathUp
 	}

@@ -23,7 +23,11 @@ import (
 var ErrHung = errors.New("the host accepts the connection, but the gateway does not answer the handshake")
 
 // TimeoutError is a dial that has taken too long.
-type TimeoutError struct{ After time.Duration }
+type TimeoutError struct {
+	After time.Duration
+	// Silent says that a patient dial has ended because heartbeats no longer prove that the peer lives.
+	Silent bool
+}
 
 func (e *TimeoutError) Error() string {
 	return "no answer within " + e.After.Round(time.Millisecond).String()
@@ -125,8 +129,9 @@ func (d *Dialer) withTimeout(ctx context.Context, patient bool) (context.Context
 	timer = time.AfterFunc(d.timeout(), func() {
 		mu.Lock()
 		defer mu.Unlock()
-		if took := d.deps.Now() - began; !patient || took >= MaxStretch*d.cfg.Timeout || !d.deps.Alive() {
-			cancel(&TimeoutError{took})
+		took, silent := d.deps.Now()-began, patient && !d.deps.Alive()
+		if !patient || took >= MaxStretch*d.cfg.Timeout || silent {
+			cancel(&TimeoutError{After: took, Silent: silent})
 		} else if ctx.Err() == nil {
 			timer.Reset(d.cfg.Timeout / 2)
 		}
