@@ -12,7 +12,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/causeway-mesh/causeway/federation/polltest"
 	"github.com/causeway-mesh/causeway/federation/table"
 )
 
@@ -113,15 +112,14 @@ func connects(timeout time.Duration) caller {
 	}
 }
 
-// load begins a call every 40 ms until the test ends, whether the earlier ones are answered or not.
+// load begins a call every 40 ms of runTime until the test ends, whether the earlier ones are answered or not.
 func (b *brownout) load(t *testing.T, call caller) {
 	var all sync.WaitGroup
 	t.Cleanup(all.Wait)
 	all.Go(func() {
-		tick := time.NewTicker(40 * time.Millisecond)
-		defer tick.Stop()
+		const every = 40 * time.Millisecond
 		for t.Context().Err() == nil {
-			<-tick.C
+			linger(t.Context(), every-runTime.now()%every)
 			n := b.sent.Add(1)
 			all.Go(func() { call(t.Context(), b, n) })
 		}
@@ -141,7 +139,7 @@ func (b *brownout) split(t *testing.T, n int64) (far int64) {
 
 func (b *brownout) await(t *testing.T, what string, done func() bool) {
 	t.Helper()
-	if !polltest.Within(time.Minute, done) {
+	if !withinRunTime(time.Minute, done) {
 		t.Fatalf("waited in vain for %s: of %d calls the pods have got %d and %d, and the evidence is %#v", what, b.sent.Load(), b.near.calls.Load(), b.far.calls.Load(), b.evidence().Degradation)
 	}
 }

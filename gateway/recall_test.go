@@ -85,7 +85,7 @@ func TestAPoolComesHomeAfterAStall(t *testing.T) {
 		pool := startPool(t, s.address)
 		await(t, "the pool at the primary", pool.allAt('p'))
 		stall.Lock()
-		left := polltest.Within(time.Minute, pool.allAt('r'))
+		left := withinRunTime(time.Minute, pool.allAt('r'))
 		waiting, err := new(net.Dialer).DialContext(t.Context(), "tcp", s.address)
 		if err != nil {
 			t.Fatal(err)
@@ -95,7 +95,7 @@ func TestAPoolComesHomeAfterAStall(t *testing.T) {
 		_, _ = waiting.Write([]byte("?"))
 		stall.Unlock()
 		recovered := time.Now()
-		if !left || !polltest.Within(time.Minute, pool.allAt('p')) {
+		if !left || !withinRunTime(time.Minute, pool.allAt('p')) {
 			t.Fatalf("the pool has left: %t; it is not back", left)
 		}
 		t.Logf("all connections are back after %s", time.Since(recovered))

@@ -2,10 +2,13 @@ package gateway_test
 
 import (
 	"context"
+	"io"
+	"net"
 	"sync"
 	"testing"
 	"time"
 
+	"github.com/causeway-mesh/causeway/federation/polltest"
 	"github.com/causeway-mesh/causeway/gateway"
 )
 
@@ -13,47 +16,66 @@ import (
 // their clients give up. A gateway rightly acts on that, and may then back off for minutes. Tests of outlier detection
 // therefore time all three by a clock that stands still during a stall.
 
-// While a test watches for stalls, the clock is read every stallTick. A gap counts for maxGap at most.
-const stallTick, maxGap = 20 * time.Millisecond, 60 * time.Millisecond
+// A starved process may still fire its timers on time, while each wait for a socket takes long. So a tick of the clock
+// is a pause and then tickTrips round trips on loopback, about as many waits as a call has. It counts for maxTick at most.
+const tickPause, tickTrips, maxTick = 20 * time.Millisecond, 8, 60 * time.Millisecond
 
-// stallClock is real time without the stalls of this process.
+// stallClock is real time, without the stalls of this process while any test watches for them.
 type stallClock struct {
+	ticker sync.Mutex // held by the watcher that makes the next tick
+
 	mu       sync.Mutex
 	watchers int
-	read     time.Time
-	elapsed  time.Duration
+	ticked   time.Time
+	elapsed  time.Duration // until ticked
 }
 
-var runTime = stallClock{read: time.Now()}
+var runTime = stallClock{ticked: time.Now()}
 
 func (c *stallClock) now() time.Duration {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	gap := time.Since(c.read)
-	if c.read = c.read.Add(gap); c.watchers > 0 {
-		gap = min(gap, maxGap)
-	}
-	c.elapsed += gap
-	return c.elapsed
+	return c.at(time.Now())
 }
 
-func (c *stallClock) addWatchers(n int) {
-	c.now()
+func (c *stallClock) at(now time.Time) time.Duration {
+	if c.watchers == 0 {
+		return c.elapsed + now.Sub(c.ticked)
+	}
+	return c.elapsed + min(now.Sub(c.ticked), maxTick)
+}
+
+func (c *stallClock) tick(newWatchers int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.watchers += n
+	now := time.Now()
+	c.elapsed, c.ticked = c.at(now), now
+	c.watchers += newWatchers
 }
 
 // watch leaves out stalls until the test ends.
 func (c *stallClock) watch(t *testing.T) {
-	c.addWatchers(1)
+	t.Helper()
+	echo, err := new(net.Dialer).DialContext(t.Context(), "tcp", rawPod(t, func(c net.Conn) { _, _ = io.Copy(c, c) }))
+	if err != nil {
+		t.Fatal(err)
+	}
+	c.tick(1)
 	began, reading := time.Now(), c.now()
 	var ticking sync.WaitGroup
 	ticking.Go(func() {
-		for tick := time.Tick(stallTick); t.Context().Err() == nil; <-tick {
-			c.now()
+		defer echo.Close()
+		for b := make([]byte, 1); t.Context().Err() == nil; {
+			c.ticker.Lock()
+			<-time.After(tickPause)
+			for range tickTrips {
+				_, _ = echo.Write(b)
+				_, _ = echo.Read(b)
+			}
+			c.tick(0)
+			c.ticker.Unlock()
 		}
-		c.addWatchers(-1)
+		c.tick(-1)
 	})
 	t.Cleanup(func() {
 		if ticking.Wait(); t.Failed() {
@@ -63,12 +85,19 @@ func (c *stallClock) watch(t *testing.T) {
 	})
 }
 
+// withinRunTime is polltest.Within for a limit in runTime.
+func withinRunTime(limit time.Duration, ok func() bool) (met bool) {
+	end := runTime.now() + limit
+	polltest.Within(5*limit, func() bool { met = ok(); return met || runTime.now() > end })
+	return met
+}
+
 // linger waits for d of runTime, or until ctx ends.
 func linger(ctx context.Context, d time.Duration) {
 	for end := runTime.now() + d; d > 0 && ctx.Err() == nil; d = end - runTime.now() {
 		select {
 		case <-ctx.Done():
-		case <-time.After(d):
+		case <-time.After(max(d, 2*time.Millisecond)): // the clock may stand still just before the end
 		}
 	}
 }
@@ -88,6 +117,7 @@ func (at placement) importsWithoutStalls(t *testing.T, e httpExport) *httpImport
 	e.configure = func(c *gateway.Config) {
 		gateway.SetEgressClock(c, runTime.now)
 		gateway.SetNetworkTimeout(c, 30*time.Second)
+		gateway.AwaitHandshakes(c)
 		if configure != nil {
 			configure(c)
 		}
