@@ -26,6 +26,8 @@ type scenario struct {
 	// pass bounds the time from the fault until clients are well; 0 is that nothing may fail
 	// or move, so that there is nothing to bound.
 	pass time.Duration
+	// promised: the README states that bound, so no slack stretches it.
+	promised bool
 	// order are the regions that serve the consumer's clients, in turn, until the fault ends.
 	order []string
 	// beside are the clusters that serve the first cluster's own clients after that.
@@ -66,7 +68,7 @@ var matrix = []scenario{
 	{row: 3, name: "gateways restarted politely", inject: restartGateways, lasts: time.Second, order: stays},
 	{row: 3, name: "a new gateway connects late", fast: true, inject: connectLate, order: stays, healed: allStarted},
 	{row: 4, name: "gateways hang", inject: hangGateways, lasts: 4 * time.Second, pass: time.Second, order: moves, struck: true},
-	{row: 5, name: "region cut off", fast: true, inject: isolate, lasts: 5 * time.Second, pass: time.Second, order: moves, healed: reachableAgain},
+	{row: 5, name: "region cut off", fast: true, inject: isolate, lasts: 5 * time.Second, pass: time.Second, promised: true, order: moves, healed: reachableAgain},
 	{row: 5, name: "one cluster of a region cut off", neighbours: true, inject: isolateOne, lasts: 5 * time.Second, pass: time.Second, order: stays, healed: reachableAgain},
 	{row: 5, name: "one cluster of a region without pods", neighbours: true, inject: losePods, lasts: 5 * time.Second, order: stays, beside: []string{next}, healed: homeAgain},
 	{row: 6, name: "requests vanish", fast: true, inject: oneWay(there), lasts: 5 * time.Second, pass: 1500 * time.Millisecond, order: moves, seen: linkDown},

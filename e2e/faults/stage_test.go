@@ -17,6 +17,7 @@ import (
 	"time"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
+	"github.com/causeway-mesh/causeway/e2e/internal/timing"
 	"github.com/causeway-mesh/causeway/e2e/mesh"
 	"github.com/causeway-mesh/causeway/e2e/testbed"
 	"github.com/causeway-mesh/causeway/e2e/wan"
@@ -66,6 +67,7 @@ type stage struct {
 	clients map[string]*mesh.Client
 	wire    *wan.TLSCheck
 	sorter  *Sorter
+	meter   *timing.Meter
 	pods    map[string][]*testbed.Pod // the shop's
 	ctx     context.Context           // the world's
 
@@ -97,7 +99,7 @@ func newStage(t *testing.T, storeSize, inRegion int) *stage {
 	cfg.Bin, cfg.Dir, cfg.LargeHeaps = bin, t.TempDir(), true
 	world, err := testbed.New(cfg, testbed.Deps{Host: host})
 	must(t, err)
-	s := &stage{world: world, regions: map[string]string{}, wire: &wan.TLSCheck{}, sorter: NewSorter(), clients: map[string]*mesh.Client{}, ledger: Ledger{}, revisions: Revisions{}}
+	s := &stage{world: world, meter: timing.Start(t), regions: map[string]string{}, wire: &wan.TLSCheck{}, sorter: NewSorter(), clients: map[string]*mesh.Client{}, ledger: Ledger{}, revisions: Revisions{}}
 	for _, c := range cfg.Clusters {
 		s.regions[c.Name] = c.Region
 	}
@@ -187,6 +189,22 @@ func (s *stage) elsewhere(from string, wanted ...string) string {
 		}
 	}
 	return ""
+}
+
+// notHome says which of the consumer's calls still avoid the first region, by the table or by a gateway's own move.
+func (s *stage) notHome() string {
+	_, status, err := s.status(s.ctx, consumer)
+	if err != nil {
+		return err.Error()
+	}
+	for _, service := range status.Services {
+		for _, c := range service.Candidates {
+			if c.Region == first && c.Degraded != nil && c.Degraded.Moved > 0 {
+				return c.Cluster + ": " + service.DegradedText(c)
+			}
+		}
+	}
+	return s.elsewhere(consumer, s.clusters(first)...)
 }
 
 // awaitFirst waits until the consumer's clients are served by the first region.

@@ -33,6 +33,8 @@ const (
 	// lateBy is what a good request may take: two round trips of the longest way, and as much
 	// again for the machine.
 	lateBy = 600 * time.Millisecond
+	// detourStall is a stall of the machine that can make a first choice late.
+	detourStall = 100 * time.Millisecond
 )
 
 // replicas are a cluster's operators or gateways as of now.
@@ -91,7 +93,7 @@ func (s *stage) play(t *testing.T, sc scenario) {
 	if err := s.awaitFirst(within(wayHome)); err != nil {
 		t.Fatalf("before the fault: %v", err)
 	}
-	eventually(t, within(wayHome), func() string { return s.elsewhere(consumer, s.clusters(first)...) }) // the last row's ramp
+	eventually(t, within(wayHome), s.notHome) // the last row's ramp
 	s.offences()
 	x := &strike{stage: s, t: t, scenario: sc, unready: map[string][]Span{}, fails: map[string][]Span{}}
 	if sc.alone != nil {
@@ -127,7 +129,7 @@ func (s *stage) play(t *testing.T, sc scenario) {
 	if err := s.awaitFirst(within(wayHome)); err != nil {
 		t.Errorf("after the fault: %v", err)
 	}
-	eventually(t, within(wayHome), func() string { return x.elsewhere(consumer, x.clusters(first)...) })
+	eventually(t, within(wayHome), s.notHome)
 	back := time.Since(healed)
 	x.figure("back_after", back.Seconds(), "s")
 	<-time.After(steady)
@@ -165,17 +167,27 @@ func (x *strike) judge(cluster string, results []load.Result, healed time.Time) 
 	}
 	keep(x.t, fmt.Sprintf("row-%d-%s-%s.csv", x.row, x.name, cluster), func(f *os.File) error { return load.WriteCSV(f, x.fault, results) })
 	for _, v := range h.Check() {
-		x.t.Error(v)
+		// A gateway whose first choice answers late takes the next one, so a stall sends calls to other allowed places.
+		detour := strings.HasPrefix(v, "I2:") || strings.HasPrefix(v, "I6:")
+		if began := results[0].Scheduled; detour && x.meter.Stall(began) >= detourStall {
+			x.meter.Missed(x.t, began, v)
+		} else {
+			x.t.Error(v)
+		}
 	}
 	if cluster != consumer {
 		return
 	}
 	x.figure("failed_new_connections", float64(len(h.Broken())), "connections")
 	x.figure("open_connections_lost", float64(load.Failed(results)-len(h.Broken())), "connections")
-	recovery, ok := load.Recovery(load.Between(results, x.fault, healed), x.fault, inARow, within(lateBy))
+	limit, late := within(x.pass), within(lateBy)
+	if x.promised {
+		limit, late = x.pass, lateBy
+	}
+	recovery, ok := load.Recovery(load.Between(results, x.fault, healed), x.fault, inARow, late)
 	x.figure("recovery_ms", float64(recovery.Milliseconds()), "ms")
-	if limit := within(x.pass); !ok || x.pass > 0 && recovery > limit {
-		x.t.Errorf("clients were well again after %s (%t), want at most %s", recovery, ok, limit)
+	if !ok || x.pass > 0 && recovery > limit {
+		x.meter.Missed(x.t, x.fault, fmt.Sprintf("clients were well again after %s (%t), want at most %s", recovery, ok, limit))
 	}
 }
 

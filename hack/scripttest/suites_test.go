@@ -44,7 +44,7 @@ func withTests(t *testing.T, sources map[string]string) *shell {
 	for name, source := range sources {
 		s.write(name+"/x_test.go", "package x\nimport (\"testing\"; \"time\")\nvar _ time.Time\n"+source+"\n")
 	}
-	s.succeeds("mkdir hack; cp $REPO/hack/{suites,test,timed,retried}.sh hack")
+	s.succeeds("mkdir hack; cp $REPO/hack/{suites,test,timed}.sh hack")
 	return s
 }
 
@@ -62,6 +62,42 @@ func TestShortRunsLeaveOutExactlyTheListedTests(t *testing.T) {
 		}
 	}
 	s.fails("hack/suites.sh run misspelt")
+}
+
+func TestOnlyAMissedTimeIsRepeated(t *testing.T) {
+	const miss = `timing.Start(t).Missed(t, time.Now(), "it took 2 s")`
+	for name, c := range map[string]struct {
+		body, rerun string
+		passes      bool
+		attempts    int
+	}{
+		"a time that is missed once":     {`if first { t.Run("part", func(t *testing.T) { ` + miss + ` }) }`, "1", true, 2},
+		"a time that is missed twice":    {miss, "1", false, 2},
+		"a missed time without RERUN":    {`if first { ` + miss + ` }`, "", false, 1},
+		"a rule that is broken once":     {`if first { t.Error("two writers") }`, "1", false, 1},
+		"a broken rule beside a time":    {`if first { ` + miss + `; t.Cleanup(func() { t.Error("two writers") }) }`, "1", false, 1},
+		"a broken rule in the second go": {`if first { ` + miss + ` } else { t.Error("two writers") }`, "1", false, 2},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := withTests(t, nil)
+			s.write("x/x_test.go", `package x
+				import ("os"; "testing"; "time"; "example/timing")
+				var _, _ = time.Now, timing.Start
+				var first = os.Mkdir("ran", 0o700) == nil
+				func TestOther(*testing.T) {}
+				func TestStory(t *testing.T) { `+c.body+` }`)
+			script := "cp -r $REPO/e2e/internal/timing .; RETRIED=retried RERUN=" + c.rerun + " hack/test.sh ./x -v"
+			var out string
+			if c.passes {
+				out = s.succeeds(script + " && grep 'TestStory/part.it took 2 s; the longest stall was' retried")
+			} else {
+				out = s.fails(script)
+			}
+			if strings.Count(out, "RUN   TestStory\n") != c.attempts || strings.Count(out, "RUN   TestOther\n") != 1 {
+				t.Errorf("want %d attempts of TestStory, and one of TestOther:\n%s", c.attempts, out)
+			}
+		})
+	}
 }
 
 func TestAHungPackageEndsWithItsStacksAndEveryPackageIsTimed(t *testing.T) {
