@@ -2,6 +2,7 @@ package mesh_test
 
 import (
 	"context"
+	"fmt"
 	"net"
 	"path/filepath"
 	"regexp"
@@ -171,11 +172,12 @@ func (c *onCall) cut(t *testing.T) time.Duration {
 
 func (c *onCall) regionDies(t *testing.T) {
 	c.open(t, "")
+	began := time.Now()
 	t.Logf("the failover showed %s after the cut", c.cut(t))
 	// From the operator's decision on; how long detection takes has its own tests.
 	lag := browser.Eval[float64](t, c.Page, `Date.now() - Date.parse([...document.querySelectorAll('.events li')].find((li) => li.innerText.includes('moved from us-east')).querySelector('time').dateTime)`)
 	if lag > 2000 {
-		t.Errorf("the failover showed %.0f ms after it was decided, want at most 2 s", lag)
+		c.s.meter.Missed(t, began, fmt.Sprintf("the failover showed %.0f ms after it was decided, want at most 2 s", lag))
 	}
 	c.Shows(t, "h1", "us-east is unreachable")
 	c.Shows(t, "[data-region=us-east]", "(?i)down no traffic from here")

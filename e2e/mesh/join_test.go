@@ -11,9 +11,9 @@ import (
 	"github.com/causeway-mesh/causeway/federation/jointoken"
 )
 
-// TestJoin grows a federation by tokens alone: us-east founds it and runs the store, us-west joins,
+// TestTokens grows a federation by tokens alone: us-east founds it and runs the store, us-west joins,
 // and then eu-west, which can only dial out. The parts run in order.
-func TestJoin(t *testing.T) {
+func TestTokens(t *testing.T) {
 	besideOthers(t)
 	s := &joinScene{scene: newSceneWith(t, func(m *mesh.Mesh) { m.Founder = "us-east" })}
 	if !t.Run("a second cluster joins", s.secondJoins) {

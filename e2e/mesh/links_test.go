@@ -141,7 +141,7 @@ func (s *scene) losesOneWay(t *testing.T, direction string) {
 	s.toldOneWay(t, unheard)
 	recovery, ok := load.Recovery(results, fault, 50, time.Second)
 	if limit := within(oneWayLimit); !ok || recovery > limit {
-		t.Errorf("%s down: routed around after %s (%t), want at most %s", direction, recovery, ok, limit)
+		s.meter.Missed(t, fault, fmt.Sprintf("%s down: routed around after %s (%t), want at most %s", direction, recovery, ok, limit))
 	}
 	if fresh, _ := newFailures(results, fault); len(fresh) > 0 {
 		t.Errorf("%d requests on new connections failed, first: %v", len(fresh), fresh[0].Err)

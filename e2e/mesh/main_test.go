@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/causeway-mesh/causeway/e2e/internal/timing"
 	"github.com/causeway-mesh/causeway/e2e/internal/watchdog"
 	"github.com/causeway-mesh/causeway/e2e/mesh"
 	"github.com/causeway-mesh/causeway/e2e/testbed"
@@ -47,6 +48,7 @@ type scene struct {
 	bin    string
 	client *mesh.Client
 	wire   *wan.TLSCheck
+	meter  *timing.Meter
 }
 
 // findBin finds the directory of what `make build` makes.
@@ -85,7 +87,7 @@ func newSceneIn(t *testing.T, cfg testbed.Config, prepare func(*mesh.Mesh)) *sce
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := &scene{world: world, bin: bin, wire: &wan.TLSCheck{}}
+	s := &scene{world: world, bin: bin, wire: &wan.TLSCheck{}, meter: timing.Start(t)}
 	world.WAN.Capture(s.wire.Packet)
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error, 1)

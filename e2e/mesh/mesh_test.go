@@ -33,6 +33,7 @@ func TestThreeRegions(t *testing.T) {
 	t.Run("a standby says that it stands by", s.standsBy)
 	t.Run("causewayctl tells what the operator decided", s.tells)
 	t.Run("an edit of an EffectivePolicy is refused with a word on where to go", s.readOnly)
+	s.returnsQuickly(t)
 	w := s.newWatch(t)
 	t.Run("Prometheus has a client's requests by region pair and status", func(t *testing.T) { s.countsRequests(t, w) })
 	t.Run("Prometheus answers every query of a healthy federation's dashboards", w.watches)
@@ -43,6 +44,7 @@ func TestThreeRegions(t *testing.T) {
 	t.Run("gateways that hang are left, and told as hanging", s.hangs)
 	t.Run("a lost API server is told and nothing moves", s.losesAPIServer)
 	t.Run("Prometheus answers the queries that faults are for, and rules have seen them", w.watched)
+	r := s.callRuledInEurope(t) // their refusals would have raised alerts
 	t.Run("an unknown region in an order changes nothing in force", s.unknownRegion)
 	t.Run("a missing issuer is told and the identity stays", s.missingIssuer)
 	t.Run("an unreachable policy store is told and nothing stops", s.unreachableStore)
@@ -55,6 +57,7 @@ func TestThreeRegions(t *testing.T) {
 	t.Run("kill -9 of each gateway of a region costs what was in flight on it", s.killsEach)
 	t.Run("kill -9 of a client's gateway costs what was in flight on it", func(t *testing.T) { s.kills(t, s.Gateways["eu-west"][0].Process) })
 	t.Run("kill -9 of the leading operator costs nothing", func(t *testing.T) { s.kills(t, s.leader(t, "eu-west")) })
+	r.served(t)
 	t.Run("no operator was refused anything by its API server", s.neverForbidden)
 	t.Run("between clusters only TLS was seen", s.onlyTLS)
 }
@@ -212,12 +215,10 @@ func (s *scene) losesRegion(t *testing.T) {
 	}
 	recovery, ok := load.Recovery(results, fault, 50, time.Second)
 	if !ok {
-		t.Error("traffic did not recover within 5 s")
+		s.meter.Missed(t, fault, "traffic did not recover within 5 s")
 	}
 	t.Logf("recovered after %s", recovery)
-	if out, err := s.ctl(t, "eu-west", "status"); err != nil || !strings.Contains(out, "Down") {
-		t.Errorf("status does not name the lost region: %v\n%s", err, out)
-	}
+	s.says(t, "status", false, "Down")
 	if err := east.Isolate(false); err != nil {
 		t.Fatal(err)
 	}

@@ -20,12 +20,14 @@ import (
 func TestPolicy(t *testing.T) {
 	besideOthers(t)
 	s := newScene(t)
+	r := s.callRuledInEurope(t)
 	t.Run("a plan lists each shift and writes nothing", s.plans)
 	t.Run("a change comes in waves and holds everywhere at the end", s.waves)
 	t.Run("a wave that a gate stops is taken back everywhere", s.gateFails)
 	t.Run("undo brings back an earlier version at once", s.undoes)
 	t.Run("operators that restart while the store is away route and fail over", s.losesStore)
 	t.Run("a store restored from an old backup is refused until a person accepts it", s.restoresStore)
+	r.served(t)
 }
 
 // policy is checkout's in its own cluster.

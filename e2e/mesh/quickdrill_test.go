@@ -26,7 +26,7 @@ type quick struct {
 // one row are under way at the same time, so they must leave each other something to measure:
 // who has lost the policy store hears of no other drill, and is the target of all beside it.
 func (s *scene) others(t *testing.T) {
-	s.kubectl(t, "eu-west", "-n", "shop", "patch", "routingpolicy", "checkout", "--type=merge", "-p", `{"spec":{"spill":{"ramp":"1s","dwell":"1s"}}}`)
+	s.returnsQuickly(t)
 	lost := "us-west"
 	if s.drill(t, "eu-west").Coordinator == lost { // it would have to give its office up first
 		lost = "us-east"

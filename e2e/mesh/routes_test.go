@@ -19,10 +19,9 @@ import (
 	"github.com/causeway-mesh/causeway/e2e/mesh"
 )
 
-// TestRoutes follows the guide's page on routes, and sends requests from us-west after each section.
-func TestRoutes(t *testing.T) {
-	besideOthers(t)
-	r := newReader(t, newScene(t))
+// followsRoutes follows the guide's page on routes, and sends requests from us-west after each section.
+func (s *scene) followsRoutes(t *testing.T) {
+	r := newReader(t, s)
 	follow := func(page, section string) {
 		t.Helper()
 		blocks := slices.DeleteFunc(r.blocks(t, filepath.Join(guide.Dir, page)), func(b guide.Block) bool { return b.Section != section || b.Language != guide.Shell })
@@ -70,7 +69,6 @@ func TestRoutes(t *testing.T) {
 		t.Errorf("simulate does not name the route: %v\n%s", err, out)
 	}
 	t.Run("the console", r.showsRoutes)
-	r.neverForbidden(t)
 }
 
 func (s *scene) showsRoutes(t *testing.T) {

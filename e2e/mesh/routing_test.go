@@ -15,6 +15,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/causeway-mesh/causeway/e2e/load"
 	"github.com/causeway-mesh/causeway/e2e/testbed"
 	"github.com/causeway-mesh/causeway/federation/explain"
 )
@@ -32,7 +33,6 @@ func TestRouting(t *testing.T) {
 	t.Run("a cluster whose pods fail the health check is left and rejoined", s.leavesByHealthCheck)
 	t.Run("each HTTP request of one connection goes where it should", s.routesRequests)
 	t.Run("simulate says what the loss of a region would do", s.simulates)
-	t.Run("a drain takes a region off and gives it back", s.drains)
 	t.Run("a drain that leaves a service without a home is refused", s.refusesDrain)
 	t.Run("in mode Advise nothing moves and the advice is told", func(t *testing.T) { s.advises(t, pods) })
 	t.Run("pods that no node has room for count as missing", func(t *testing.T) { s.evicts(t, pods) })
@@ -218,14 +218,19 @@ func (s *scene) simulates(t *testing.T) {
 }
 
 func (s *scene) drains(t *testing.T) {
-	if out, err := s.ctl(t, "eu-west", "drain", "region", "us-east", "--for", "10m", "--reason", "maintenance"); err != nil {
-		t.Fatal(err, out)
+	results, _ := s.under(t, 0, func() {
+		if out, err := s.ctl(t, "eu-west", "drain", "region", "us-east", "--for", "10m", "--reason", "maintenance"); err != nil || !strings.Contains(out, "shop/checkout:80") {
+			t.Fatal(err, out)
+		}
+		s.awaitShare(t, "us-east", 0)
+		if out, err := s.ctl(t, "eu-west", "undrain", "region", "us-east"); err != nil {
+			t.Fatal(err, out)
+		}
+		s.awaitShare(t, "us-east", 1)
+	})
+	if failed := load.Failed(results); failed > 0 {
+		t.Errorf("%d of %d requests failed", failed, len(results))
 	}
-	s.awaitShare(t, "us-east", 0)
-	if out, err := s.ctl(t, "eu-west", "undrain", "region", "us-east"); err != nil {
-		t.Fatal(err, out)
-	}
-	s.awaitShare(t, "us-east", 1)
 }
 
 func (s *scene) refusesDrain(t *testing.T) {

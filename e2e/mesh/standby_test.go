@@ -14,11 +14,8 @@ import (
 	"github.com/causeway-mesh/causeway/e2e/internal/browser"
 )
 
-// TestStandbys has drills and views say whether a failover would work.
-func TestStandbys(t *testing.T) {
-	besideOthers(t)
-	s := newScene(t)
-	s.patch(t, `{"spill":{"ramp":"1s","dwell":"1s"}}`)
+// judgesStandbys has drills and views say whether a failover would work.
+func (s *scene) judgesStandbys(t *testing.T) {
 	l := listenForBrowser(t)
 	go s.ForwardConsole(l, s.world.Clusters["eu-west"])
 	console := &onCall{Page: browser.New(t), s: s, url: "http://" + l.Addr().String() + "/"}
@@ -96,6 +93,9 @@ func (w *webService) failsByAnswers(t *testing.T) {
 	wantEnd(t, w.runDrill(t, "keyless", "target: {region: us-east}, "), `^Aborted StandbyFails: .*standby us-west, \d+ of \d+ real calls got 401/403`)
 	w.says(t, "drill report keyless", false, "| us-east | before | 2xx: ", "| us-west | during | 401/403: ")
 	w.awaitRouted(t, "eu-west", "AsPlanned", "calls go to us-east,")
+	awaitText(t, "calls go to us-west", func() string {
+		return w.kubectl(t, "eu-west", "-n", "shop", "get", "events", "--field-selector", "reason="+api.ReasonClusterImpaired)
+	})
 }
 
 func (w *webService) failsByHanging(t *testing.T) {
@@ -112,6 +112,8 @@ func (w *webService) rehearsesLocalCallers(t *testing.T) {
 		t.Errorf("the standby has got %d calls", w.west.calls.Load())
 	}
 	w.says(t, "simulate --lose region=us-east", false, "each pod in us-west would get 1.0 times today's busiest pod's calls")
+	w.call(t, "eu-west", 10, 0.2)
+	wantEnd(t, w.runDrill(t, "remote", w.target()), "^Passed .*evidence: real calls")
 }
 
 func (w *webService) answersLate(t *testing.T, console *onCall) {

@@ -20,16 +20,8 @@ import (
 	"github.com/causeway-mesh/causeway/e2e/testbed"
 )
 
-// TestTracing follows requests of a client in eu-west, which uses the OpenTelemetry SDK, to pods in other
-// regions. The spans are read back from the OpenTelemetry Collector's OTLP receiver.
-func TestTracing(t *testing.T) {
-	besideOthers(t)
-	s := newTracedScene(t)
-	t.Run("a request that us-east answers with 503 fails over, in one trace", s.tracesRetries)
-	t.Run("a request into a dead region fails over, in one trace", s.tracesLostRegion)
-}
-
-// tracedScene is a scene whose gateways continue their clients' traces, and start none.
+// tracedScene is a scene whose gateways continue their clients' traces, and start none. Its client in eu-west uses
+// the OpenTelemetry SDK, and the spans are read back from the OpenTelemetry Collector's OTLP receiver.
 type tracedScene struct {
 	*scene
 	receivers receivers
@@ -62,7 +54,6 @@ func newTracedScene(t *testing.T) *tracedScene {
 		t.Fatal(err)
 	}
 	s.tracer = sdktrace.NewTracerProvider(sdktrace.WithSyncer(exporter), sdktrace.WithSampler(sdktrace.AlwaysSample())).Tracer("client")
-	s.visitor = s.speaksHTTP(t)
 	return s
 }
 

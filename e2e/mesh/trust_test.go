@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/causeway-mesh/causeway/e2e/internal/rules"
 	"github.com/causeway-mesh/causeway/e2e/internal/watchdog"
 	"github.com/causeway-mesh/causeway/e2e/load"
 	"github.com/causeway-mesh/causeway/e2e/mesh"
@@ -23,6 +24,9 @@ func TestTrust(t *testing.T) {
 	// Who may call.
 	t.Run("access", s.whoMayCall)
 
+	// That part needs a federation without access rules.
+	r := s.callRuled(t, "us-east", rules.Setting{Fence: rules.Fence{Active: "us-west"}, Home: "us-west", Abroad: "us-east", Jurisdiction: "US"})
+
 	// Who may export.
 	t.Run("exporters", s.exporters)
 
@@ -31,6 +35,7 @@ func TestTrust(t *testing.T) {
 
 	// The removal comes last: the federation has two clusters afterwards.
 	t.Run("removal", s.removal)
+	r.served(t)
 
 	t.Run("no operator was refused anything by its API server", s.neverForbidden)
 	t.Run("between clusters only TLS was seen", s.onlyTLS)

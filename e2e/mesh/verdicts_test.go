@@ -62,7 +62,7 @@ func (s *scene) hangs(t *testing.T) {
 	})
 	recovery, ok := load.Recovery(results, fault, 50, time.Second)
 	if limit := within(hangLimit); !ok || recovery > limit {
-		t.Errorf("traffic moved after %s (%t), want at most %s", recovery, ok, limit)
+		s.meter.Missed(t, fault, fmt.Sprintf("traffic moved after %s (%t), want at most %s", recovery, ok, limit))
 	}
 	if fresh, _ := newFailures(results, fault); len(fresh) > 0 {
 		t.Errorf("%d requests on new connections failed, first: %v", len(fresh), fresh[0].Err)

@@ -71,6 +71,15 @@ func (s *Site) Listen(network, addr string) (net.Listener, error) {
 	return l, err
 }
 
+// ListenPacket is Listen for datagrams.
+func (s *Site) ListenPacket(network, addr string) (conn net.PacketConn, err error) {
+	err = s.ns.Do(func() (err error) {
+		conn, err = net.ListenPacket(network, addr)
+		return err
+	})
+	return conn, err
+}
+
 // Start starts a command inside the site. It dies with this process and is out of
 // reach of the terminal's Ctrl-C, which is this process's to handle.
 func (s *Site) Start(cmd *exec.Cmd) error {

@@ -46,7 +46,7 @@ func Pages() []Page {
 		{File: "moves.md"},
 		{File: "databases.md"},
 		{File: "stretched.md", Aside: true, Kind: []string{"Start the members"}},
-		{File: "requests.md", Aside: true, OwnTest: "TestRoutes"},
+		{File: "requests.md", Aside: true, OwnTest: "TestTraffic"},
 		{File: "residency.md"},
 		{File: "drills.md"},
 		{File: "console.md", NotRun: map[string]string{
@@ -54,7 +54,7 @@ func Pages() []Page {
 		}},
 		{File: "observe.md"},
 		{File: "traces.md", NotRun: map[string]string{
-			"Turn them on": "it needs the reader's collector; the chart's tests render these values, and TestTracing runs gateways with their variables",
+			"Turn them on": "it needs the reader's collector; the chart's tests render these values, and TestTraffic runs gateways with their variables",
 		}},
 		{File: "troubleshoot.md", DemoOutput: []string{""}},
 		{File: "bypass.md"},

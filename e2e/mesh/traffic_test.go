@@ -1,0 +1,180 @@
+package mesh_test
+
+import (
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/netip"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/causeway-mesh/causeway/e2e/mesh"
+	"github.com/causeway-mesh/causeway/e2e/testbed"
+)
+
+// TestTraffic plays what decides the path of a call, and what tells of it, on one federation. Each part can run alone.
+func TestTraffic(t *testing.T) {
+	besideOthers(t)
+	s := newTracedScene(t)
+	s.returnsQuickly(t)
+	// This part comes before the rules: it simulates the loss of each region, which a fenced service does not survive.
+	t.Run("drills", s.judgesStandbys)
+	r := s.callRuledInEurope(t)
+	t.Run("a fenced and a resident service fail rather than move", r.loseHome)
+	t.Run("a drain takes a region off and gives it back", s.drains)
+	t.Run("a region that hangs is left and rejoined", s.leavesHungRegion)
+	t.Run("datagrams go to the preferred region, and then to the next", s.carriesDatagrams)
+	t.Run("calls stay in their zone", s.keepsZone)
+	t.Run("routes", s.followsRoutes)
+	t.Run("traces", func(t *testing.T) {
+		s.visitor = s.speaksHTTP(t)
+		t.Run("a request that us-east answers with 503 fails over, in one trace", s.tracesRetries)
+		t.Run("a request into a dead region fails over, in one trace", s.tracesLostRegion)
+	})
+	r.served(t)
+	s.neverForbidden(t)
+	s.onlyTLS(t)
+}
+
+// returnsQuickly shortens the dwell and the ramp of shop/checkout to a second each.
+func (s *scene) returnsQuickly(t *testing.T) {
+	t.Helper()
+	s.patch(t, `{"spill":{"ramp":"1s","dwell":"1s"}}`)
+}
+
+// dialer returns a client of an import in the namespace shop, which lasts as long as t.
+func (s *scene) dialer(t *testing.T, cluster, service string) *mesh.Client {
+	client := mesh.NewClient(s.world.Clusters[cluster], "shop", service)
+	go client.Run(t.Context())
+	return client
+}
+
+// leavesHungRegion lets the nearest pod hang, though it is ready.
+func (s *scene) leavesHungRegion(t *testing.T) {
+	named := func(cluster string) http.HandlerFunc {
+		return func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, cluster+"/web") }
+	}
+	w := s.exportWeb(t, 2, "")
+	w.east.set(named("us-east"))
+	w.west.set(named("us-west"))
+	w.call(t, "eu-west", 20, 0)
+	client := s.dialer(t, "eu-west", w.name)
+	noError(t, client.AwaitServedBy(t.Context(), "us-east", time.Minute))
+
+	w.east.set(taking(time.Hour))
+	noError(t, client.AwaitServedBy(t.Context(), "us-west", time.Minute))
+	w.says(t, "explain shop/"+w.name, false, "Degraded in us-east")
+
+	w.east.set(named("us-east"))
+	noError(t, client.AwaitServedBy(t.Context(), "us-east", 2*time.Minute))
+	eventually(t, time.Minute, func() string {
+		if out, err := s.ctl(t, "eu-west", "explain", "shop/"+w.name); err != nil || strings.Contains(out, "Degraded in") {
+			return fmt.Sprint(out, err)
+		}
+		return ""
+	})
+}
+
+// exportEndpoints exports a Service without a selector from the namespace shop. endpoints are those of its EndpointSlice.
+func exportEndpoints(t *testing.T, c *testbed.Cluster, name, protocol, endpoints string) {
+	t.Helper()
+	noError(t, c.Apply(t.Context(), fmt.Sprintf(`apiVersion: v1
+kind: Service
+metadata: {name: %[1]s, namespace: shop}
+spec: {ports: [{name: main, port: 80, protocol: %[2]s}]}
+---
+apiVersion: discovery.k8s.io/v1
+kind: EndpointSlice
+metadata: {name: %[1]s, namespace: shop, labels: {kubernetes.io/service-name: %[1]s}}
+addressType: IPv4
+ports: [{name: main, port: 8080, protocol: %[2]s}]
+endpoints: [%[3]s]
+---
+apiVersion: multicluster.x-k8s.io/v1beta1
+kind: ServiceExport
+metadata: {name: %[1]s, namespace: shop}
+`, name, protocol, endpoints)))
+}
+
+func (s *scene) carriesDatagrams(t *testing.T) {
+	for _, name := range []string{"us-east", "us-west"} {
+		c := s.world.Clusters[name]
+		pod, err := c.Site.ListenPacket("udp", netip.AddrPortFrom(c.Site.PodAddr(230), 8080).String())
+		noError(t, err)
+		t.Cleanup(func() { _ = pod.Close() })
+		go answerDatagrams(pod, name)
+		exportEndpoints(t, c, "datagrams", "UDP", fmt.Sprintf("{addresses: [%s]}", c.Site.PodAddr(230)))
+	}
+	var flow net.Conn
+	eventually(t, time.Minute, func() string {
+		gateway := s.kubectl(t, "eu-west", "-n", "shop", "get", "endpointslices", "-l", "multicluster.kubernetes.io/service-name=datagrams",
+			"-o", "jsonpath={.items[*].endpoints[0].addresses[0]}:{.items[*].ports[0].port}")
+		var err error
+		flow, err = s.world.Clusters["eu-west"].Site.Dial(t.Context(), "udp", gateway)
+		return trouble(err)
+	})
+	defer flow.Close()
+	ask := func() string {
+		answer := make([]byte, 64)
+		_, _ = io.WriteString(flow, "ping") // the read reports what went wrong
+		noError(t, flow.SetReadDeadline(time.Now().Add(time.Second)))
+		n, err := flow.Read(answer)
+		return string(answer[:n]) + trouble(err)
+	}
+	s.says(t, "explain shop/datagrams", false, "goes to us-east", "us-west")
+	awaitText(t, "us-east got ping", ask)
+	exportEndpoints(t, s.world.Clusters["us-east"], "datagrams", "UDP", "")
+	awaitText(t, "us-west got ping", ask)
+}
+
+func answerDatagrams(pod net.PacketConn, cluster string) {
+	for datagram := make([]byte, 64); ; {
+		n, from, err := pod.ReadFrom(datagram)
+		if err != nil {
+			return
+		}
+		_, _ = pod.WriteTo(fmt.Appendf(nil, "%s got %s", cluster, datagram[:n]), from)
+	}
+}
+
+// gatewayService is the chart's, from whose slices the operator reads the gateways' zones.
+const gatewayService = `apiVersion: v1
+kind: Service
+metadata: {name: causeway-gateway, namespace: causeway-system}
+spec: {clusterIP: None, publishNotReadyAddresses: true, selector: {app.kubernetes.io/name: causeway-gateway}, ports: [{name: gateway, port: 15443}]}
+`
+
+// keepsZone has three pods in the gateways' zone, which can take all calls, and one in another. The hop from a client
+// to a gateway is kube-proxy's, and TestZones of e2e/kind tries it.
+func (s *scene) keepsZone(t *testing.T) {
+	c := s.world.Clusters["eu-west"]
+	noError(t, c.Apply(t.Context(), gatewayService))
+	var endpoints []string
+	for n, zone := range []string{"eu-west-1a", "eu-west-1a", "eu-west-1a", "eu-west-1b"} {
+		address := c.Site.PodAddr(231 + n)
+		l, err := c.Site.Listen("tcp", netip.AddrPortFrom(address, 8080).String())
+		noError(t, err)
+		t.Cleanup(func() { _ = l.Close() })
+		go http.Serve(l, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, zone) }))
+		endpoints = append(endpoints, fmt.Sprintf("{addresses: [%s], zone: %s}", address, zone))
+	}
+	exportEndpoints(t, c, "zonal", "TCP", strings.Join(endpoints, ", "))
+	client := s.dialer(t, "eu-west", "zonal")
+	call := func() string {
+		zone, err := client.Request(t.Context())
+		return zone + trouble(err)
+	}
+	awaitText(t, "eu-west-1b", call)
+
+	s.kubectl(t, "eu-west", "-n", "shop", "patch", "service", "zonal", "-p", `{"spec":{"trafficDistribution":"PreferSameZone"}}`)
+	eventually(t, time.Minute, func() string {
+		for range 100 {
+			if zone := call(); zone != "eu-west-1a" {
+				return "a call got " + zone
+			}
+		}
+		return ""
+	})
+}
