@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
 # Puts causewayctl and the chart of the previous version into bin/previous-installer. A second run builds nothing.
+# PREVIOUS=<commit> takes another one.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
-hack=$PWD/hack out=$PWD/bin/previous-installer commit=$(tr -d '[:space:]' <hack/previous-version)
+hack=$PWD/hack out=$PWD/bin/previous-installer commit=${PREVIOUS:-$(tr -d '[:space:]' <hack/previous-version)}
 [ "$(cat "$out/.commit" 2>/dev/null)" != "$commit" ] || exit 0
 src=$(mktemp -d)
 trap 'rm -rf "$src"' EXIT

@@ -6,10 +6,10 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
+	"github.com/causeway-mesh/causeway/e2e/internal/rules"
 	"github.com/causeway-mesh/causeway/e2e/kind"
 	"github.com/causeway-mesh/causeway/e2e/load"
 )
@@ -86,16 +86,7 @@ func (c *traffic) judge(t *testing.T, name string) {
 	}
 	load.Sort(all)
 	keep(t, name+"-db", all)
-	promoted := time.Now()
-	for _, r := range all {
-		switch server, _, _ := strings.Cut(r.Served, "/"); {
-		case r.Err != nil:
-		case server == consumer:
-			promoted = slices.MinFunc([]time.Time{promoted, r.Scheduled.Add(r.Latency)}, time.Time.Compare)
-		case server != lost || r.Scheduled.After(promoted):
-			t.Fatalf("two writers: %s answered at %s, and %s first at %s", server, r.Scheduled, consumer, promoted)
-		}
-	}
+	noError(t, rules.Fence{Active: lost, Successor: consumer}.OneWriter(all))
 	fenced := load.Between(resultsOf(t, c.database[consumer]), c.began, time.Now())
 	load.Sort(fenced)
 	var gap, longest time.Duration

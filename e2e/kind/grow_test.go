@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -14,14 +13,13 @@ import (
 	"github.com/causeway-mesh/causeway/e2e/kind"
 )
 
-// growStory takes the built-in store from one member to three, freezes its founder, and takes it apart.
+// growStory takes the built-in store to three members beside the shipped sizes, and back to one.
 func growStory(t *testing.T) {
 	playStory(t,
 		chapter{"ThreeClustersShareOneMember", oneMember},
 		chapter{"EachClusterGetsAnotherSize", applySizes},
 		chapter{"TheStoreGrowsToThree", growStore},
 		chapter{"ThePodsKeepTheirSizes", podsHaveSizes},
-		chapter{"AnExportSpreadsWhileTheFounderIsFrozen", exportWithoutFounder},
 		chapter{"AClusterLeavesOnceItsMemberIsRemoved", shrinkStore},
 	)
 }
@@ -38,8 +36,6 @@ func oneMember(t *testing.T) {
 	for _, cluster := range []string{backup, consumer} {
 		ctlExits(t, 0, cluster, ctl(t, lost, "token create --cluster "+cluster), "join -", options...)
 	}
-	says(t, ctl(t, lost, "store status"), "authentication on", "store grow")
-	says(t, ctl(t, lost, "store backup", filepath.Join(t.TempDir(), "store.db")), "wrote and read back")
 }
 
 func growStore(t *testing.T) {
@@ -48,7 +44,6 @@ func growStore(t *testing.T) {
 		t.Fatal(err)
 	}
 	figure(t, "store_grow_s", time.Since(began).Seconds(), "s")
-	says(t, ctl(t, lost, "store grow", backup, consumer), "has voting members in")
 	inEveryCluster(t, func(cluster string) error {
 		ctx := within(t, 3*time.Minute)
 		if _, err := lab.Kubectl(ctx, cluster, "--namespace", "causeway-system", "rollout", "status", "statefulset/causeway-gateway"); err != nil {
@@ -64,30 +59,12 @@ func growStore(t *testing.T) {
 	})
 }
 
-func exportWithoutFounder(t *testing.T) {
-	ctx, namespace := within(t, 3*time.Minute), unique("grown")
-	for _, cluster := range []string{backup, consumer} {
-		kubectl(t, cluster, "create", "namespace", namespace)
-		defer kubectl(t, cluster, "delete", "namespace", namespace, "--wait=false")
-	}
-	if err := kind.Pause(ctx, lost); err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = kind.Unpause(context.WithoutCancel(ctx), lost) }()
-	began := time.Now()
-	if _, err := lab.Apply(ctx, backup, service("web", webSpec)+serviceExport("web"), "--namespace", namespace, "apply", "-f", "-"); err != nil {
-		t.Fatal(err)
-	}
-	awaitOutput(t, consumer, "serviceimport.multicluster.x-k8s.io/web", "--namespace", namespace, "get", "serviceimports", "-o", "name")
-	figure(t, "store_export_without_founder_s", time.Since(began).Seconds(), "s")
-}
-
 func shrinkStore(t *testing.T) {
 	refused(t, consumer, "leave", "store remove-member "+consumer)
 	for _, cluster := range []string{consumer, backup} {
 		ctx := within(t, 5*time.Minute)
 		for _, step := range []struct{ in, command string }{{lost, "store remove-member " + cluster}, {cluster, "leave"}} {
-			// The founder may still be returning, and a cluster takes a moment to learn that its member is gone.
+			// A cluster takes a moment to learn that its member is gone.
 			if err := kind.Await(ctx, fmt.Sprintf("%s in %s", step.command, step.in), func(ctx context.Context) error {
 				_, err := lab.Ctl(ctx, step.in, "", strings.Fields(step.command)...)
 				return err

@@ -46,8 +46,6 @@ func TestCauseway(t *testing.T) {
 		{"IdleFootprint", footprint},
 		{"OtherPodsReadOnlyHealthAndMetrics", adminPorts},
 		{"TheConsoleOpensAndFollowsTheLeader", consoleFollowsTheLeader},
-		{"TheNextRegionAnswersAsTheGuideSays", freezeRegion},
-		{"RequestsSurviveThePauseOfARegion", loseRegion},
 		{"TheClustersetNameHasAddressAndSRVRecords", clustersetName},
 		{"ANewExportResolvesEverywhereWithinThreeSeconds", newName},
 		{"ClusterLocalResolvesWithoutOurDNS", withoutOurDNS},
@@ -58,23 +56,15 @@ func TestCauseway(t *testing.T) {
 		{"TheLastPodServesWhileItTerminates", lastPodTerminating},
 		{"AnImportWithoutPodsRefusesConnections", withoutPods},
 		{"HTTPRequestsAreBalancedUnchangedAndBounded", httpRequests},
-		{"AHungRegionIsLeftAndRejoined", hungRegion},
 		{"AnAccessPolicyTellsNamespacesApart", accessPolicy},
 		{"TheSampleDrillPassesAndAPodSeesTheSame", sampleDrill},
 		{"DrillsOfEveryFaultPass", everyFault},
-		{"ADrillIsJudgedByAnswers", judgedByAnswers},
 		{"PlanSimulateAndExplainAnswer", predictions},
-		{"ADrainMovesTrafficAndAnUndrainBringsItBack", drainRegion},
 		{"APolicyRollsOutInWavesAndIsUndone", policyRollout},
-		{"ResidencyKeepsCallsInTheEU", residency},
-		{"APromotionMovesTheActiveCluster", promotion},
 		{"AKilledGatewayCostsWhatWasOnIt", killGateways},
 		{"TheStoreIsSecuredBackedUpAndRestored", storeAdministration},
-		{"ABypassServesWhileCausewayIsStopped", bypass},
 		{"AReplacedServiceKeepsItsAddress", replacedService},
 		{"ARetiredExportIsNoFallback", retiredExport},
-		{"RequestsSurviveOperatorRollouts", rolloutOperators},
-		{"RequestsSurviveGatewayRollouts", rolloutGateways},
 		{"RequestsSurviveAnAPIServerRestart", restartAPIServer},
 		{"DNSIsWatched", dnsIsWatched},
 		{"RequestsSurviveADowngradeAndAnUpgrade", skew},
@@ -120,7 +110,7 @@ func TestNetworks(t *testing.T)        { networksStory(t) }
 func TestRanking(t *testing.T)         { rankingStory(t) }
 func TestStretched(t *testing.T)       { stretchedStory(t) }
 func TestRestore(t *testing.T)         { new(restoreStory).play(t) }
-func TestFounder(t *testing.T)         { new(founderStory).play(t) }
+func TestLife(t *testing.T)            { new(lifeStory).play(t) }
 func TestTheGuideInOrder(t *testing.T) { guideStory(t) }
 
 // dockerBuild holds the two ways to an image against each other: `docker build`, and
@@ -206,15 +196,6 @@ func firstRequest(t *testing.T) {
 	diagnoseHealthy(t)
 }
 
-func freezeRegion(t *testing.T) {
-	kubectl(t, consumer, "--namespace", "shop", "delete", "pod", "client", "--now", "--ignore-not-found") // a failed attempt's
-	sectionIsAnsweredBy(t, "Call it", lost)
-	// The section stops at a failure, with the node still paused.
-	defer func() { _ = kind.Unpause(context.WithoutCancel(t.Context()), lost) }()
-	sectionIsAnsweredBy(t, "Freeze a region", backup)
-	curl(t, checkoutURL)
-}
-
 // curl waits until an unmodified curl in the consumer's cluster is answered by the first region.
 func curl(t *testing.T, url string) {
 	t.Helper()
@@ -246,8 +227,6 @@ func footprint(t *testing.T) {
 		figure(t, "idle_core_percent_"+cluster, f.CorePercent, "%")
 	}
 }
-
-func loseRegion(t *testing.T) { regionLoss(t, "region-loss", "kind_failover_ms") }
 
 // regionLoss freezes the first region under load. name is that of the samples, and begins the other figures' names.
 func regionLoss(t *testing.T, name, recoveryFigure string) {
@@ -291,22 +270,6 @@ func regionLoss(t *testing.T, name, recoveryFigure string) {
 func whilePodsStart(t *testing.T, name string, f func(*kind.Load)) {
 	t.Helper()
 	noneFailed(t, name, disturbedAt(t, name, checkoutURL, 50*time.Millisecond, f))
-}
-
-func rolloutOperators(t *testing.T) {
-	whilePodsStart(t, "operator-rollout", func(*kind.Load) {
-		for _, cluster := range clusters() {
-			rollout(t, cluster, "deployment/causeway-operator")
-		}
-	})
-}
-
-func rolloutGateways(t *testing.T) {
-	whilePodsStart(t, "gateway-rollout", func(*kind.Load) {
-		for _, cluster := range clusters() {
-			rollout(t, cluster, "statefulset/causeway-gateway")
-		}
-	})
 }
 
 func rollout(t *testing.T, cluster, what string) {

@@ -24,7 +24,6 @@ func namesStory(t *testing.T) {
 	}
 	playStory(t,
 		chapter{"ThreeRegionsRunTheService", namesInstall},
-		chapter{"TheOldNameFallsBackAndComesHome", fallBack},
 		chapter{"ClustersThatFallBackOnEachOtherDoNotLoop", noLoop},
 		chapter{"TheOldNameGetsFullPolicy", fullPolicy},
 		chapter{"UnbindUndoesTheSameByManifests", unbindManifests},
@@ -83,11 +82,12 @@ func fallBack(t *testing.T) {
 	scale(t, consumer, 2)
 	servedBy(t, l, consumer)
 	noneFailed(t, "old-name", since(t, l, "old-name", begin))
+	says(t, ctl(t, consumer, "unbind shop/checkout"), "no longer bound")
 }
 
 func noLoop(t *testing.T) {
-	ctl(t, lost, "bind shop/checkout")
 	for _, cluster := range []string{lost, consumer} {
+		ctl(t, cluster, "bind shop/checkout")
 		scale(t, cluster, 0)
 		defer scale(t, cluster, 2)
 	}

@@ -42,19 +42,6 @@ func sample(t *testing.T, name string) string {
 	return string(text)
 }
 
-func drainRegion(t *testing.T) {
-	quickReturn(t)
-	kubectl(t, backup, "delete", "drains", "--all") // a failed attempt's
-	underLoad(t, "drain", func(l *kind.Load) {
-		says(t, ctl(t, backup, "drain region us-east --for 10m --reason", "a test"), "shop/checkout:80")
-		servedBy(t, l, backup)
-		says(t, kubectl(t, backup, "get", "drains", "--output", "wide"), "us-east", "a test")
-		ctlExits(t, 1, backup, "", "drain region us-west") // the last one that serves
-		ctl(t, backup, "undrain region us-east")
-		servedBy(t, l, lost)
-	})
-}
-
 // policyRollout prefers the second region, first in the consumer's cluster alone.
 func policyRollout(t *testing.T) {
 	const policy, before, after = " checkout --namespace shop", `["us-east","us-west","eu-west"]`, `["us-west","us-east","eu-west"]`
@@ -77,25 +64,4 @@ func policyRollout(t *testing.T) {
 		servedBy(t, l, lost)
 		says(t, ctl(t, consumer, "rollout history"+policy), "GENERATION")
 	})
-}
-
-// residency applies the sample rule to a service whose only pod is in the US.
-func residency(t *testing.T) {
-	c := newCase(t, "residency")
-	url := "http://" + c.imported("web")
-	c.start(lost, kind.Pod{Name: "web", App: "web"})
-	for _, cluster := range []string{lost, consumer} {
-		c.export(cluster, "web", webSpec)
-		c.kubectl(cluster, "label", "serviceexport", "web", "data=personal")
-	}
-	c.eventually(consumer, lost+"/web", "get", url)
-
-	c.apply(backup, strings.Replace(sample(t, "routingpolicy-residency.yaml"), "namespace: shop", "namespace: "+c.namespace, 1))
-	c.await(consumer, "nothing but refusals", func(lines []string) bool {
-		return len(lines) == 5 && strings.Count(strings.Join(lines, "\n"), "error: ") == len(lines)
-	}, "get", "-n", "5", url)
-	says(t, ctl(t, consumer, "explain", c.namespace+"/web"), "personal-data")
-
-	c.start(consumer, kind.Pod{Name: "web", App: "web"})
-	c.eventually(consumer, consumer+"/web", "get", "-n", "5", url)
 }

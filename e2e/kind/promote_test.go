@@ -3,40 +3,37 @@
 package kind_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
+	"time"
 
-	"github.com/causeway-mesh/causeway/e2e/kind"
+	"github.com/causeway-mesh/causeway/e2e/internal/rules"
 )
 
-// promotion fences a service that has a pod in two clusters, and moves it. Neither the old manifest nor a prune moves it back.
-func promotion(t *testing.T) {
-	c := newCase(t, "promotion")
-	url, service := "http://"+c.imported("web"), c.namespace+"/web"
-	for _, cluster := range []string{lost, backup} {
-		c.start(cluster, kind.Pod{Name: "web", App: "web"})
-		c.export(cluster, "web", webSpec)
+const fencedService = rules.Namespace + "/" + string(rules.Fenced)
+
+// promote moves the fence away from the lost founder. Neither the old manifest nor a prune moves it back.
+func (s *lifeStory) promote(t *testing.T) {
+	says(t, ctl(t, backup, "promote "+fencedService+" --pause --to", backup), "no cluster serves")
+	c := ruled(t)
+	c.awaitFrom(backup, rules.Namespace, rules.App, "a refusal", func(line string) bool { return strings.HasPrefix(line, "error: ") }, ruledURL(rules.Fenced))
+	s.ruled.Successor, s.ruled.Asked = backup, time.Now()
+	says(t, ctl(t, backup, "promote "+fencedService+" --to", backup), "is open in "+backup)
+
+	c.apply(backup, s.ruled.FencePolicy())
+	c.kubectl(backup, "wait", "routingpolicy", string(rules.Fenced), `--for=jsonpath={.status.conditions[?(@.type=="Accepted")].reason}=StalePromotion`, "--timeout=1m")
+	c.kubectl(backup, "delete", "routingpolicy", string(rules.Fenced))
+	says(t, ctl(t, backup, "policy list"), rules.Namespace+"/Fence."+string(rules.Fenced))
+}
+
+// unfence also shows that the story's callers would have seen a second writer. It ends all calls.
+func (s *lifeStory) unfence(t *testing.T) {
+	says(t, ctl(t, backup, "unfence", fencedService), "is lifted")
+	noError(t, s.ruled.callers[rules.Caller{Cluster: consumer, Service: rules.Fenced}].AwaitServedBy(within(t, time.Minute), consumer, 3))
+	for cluster, l := range s.calls {
+		noError(t, l.Stop(t.Context()))
+		s.ruled.stopIn(t, cluster)
 	}
-	c.eventually(backup, backup+"/web", "get", url)
-	manifest := "apiVersion: federation.causeway.dev/v1alpha1\nkind: RoutingPolicy\nmetadata: {name: web, namespace: " + c.namespace + "}\n" +
-		"spec: {targetRefs: [{name: web}], active: {cluster: " + lost + ", promotion: 1, lease: 20s}}"
-	c.apply(backup, manifest)
-	c.kubectl(backup, "wait", "routingpolicy/web", "--for=jsonpath={.status.active.phase}=Open", "--timeout=1m")
-	c.eventually(backup, lost+"/web", "get", "-n", "5", url)
-	refused(t, backup, "drain cluster "+lost, "causewayctl promote "+service)
-
-	says(t, ctl(t, backup, "promote "+service+" --pause --to", backup), "no cluster serves")
-	c.await(lost, "nothing but refusals", func(lines []string) bool {
-		return len(lines) == 5 && strings.Count(strings.Join(lines, "\n"), "error: ") == len(lines)
-	}, "get", "-n", "5", url)
-	says(t, ctl(t, backup, "promote "+service+" --to", backup), "is open in "+backup)
-	c.eventually(lost, backup+"/web", "get", "-n", "5", url)
-
-	c.apply(backup, manifest)
-	c.kubectl(backup, "wait", "routingpolicy/web", `--for=jsonpath={.status.conditions[?(@.type=="Accepted")].reason}=StalePromotion`, "--timeout=1m")
-	c.kubectl(backup, "delete", "routingpolicy", "web")
-	says(t, ctl(t, backup, "policy list"), c.namespace+"/Fence.web")
-	c.eventually(lost, backup+"/web", "get", "-n", "5", url)
-	says(t, ctl(t, backup, "unfence", service), "is lifted")
-	c.eventually(lost, lost+"/web", "get", "-n", "5", url)
+	says(t, fmt.Sprint(s.ruled.Judge(s.ruled.history, s.ruled.began)), "two writers")
 }

@@ -71,7 +71,8 @@ func rankingInstall(t *testing.T) {
 		s.exportChecked(cluster, "web", "selector: {app: web}, "+checkedPorts)
 	}
 	awaitPodBehind(t, s.imported("web"), consumer+"/web")
-	s.tellPod(consumer, "/hang")
+	lines, err := lab.Probe(t.Context(), consumer, "shop", "web", "get", "http://127.0.0.1:8080/hang")
+	says(t, must(t, lines, err)[0], "done")
 	awaitExplain(t, "web", "fail the health check here, 0 % in "+backup)
 	awaitPodBehind(t, s.imported("web"), backup+"/web")
 }

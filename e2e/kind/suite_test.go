@@ -88,7 +88,7 @@ func suite(m *testing.M) int {
 		lab.Collect(after, filepath.Join(out, "artifacts"))
 		fmt.Fprintln(os.Stderr, "e2e-kind: logs, objects, events and tables of the failed run are in", filepath.Join(out, "artifacts"))
 	}
-	if retry := code != 0 && env("E2E_KEEP_FAILED") != ""; !retry && env("E2E_KEEP") == "" {
+	if env("E2E_KEEP") == "" {
 		tearDown(after)
 	}
 	return code

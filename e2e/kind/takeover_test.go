@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// takeoverStory brings a federation that the previous release's commands have made under Git.
+// takeoverStory brings a federation that the commands of 0.5.0 have made under Git.
 type takeoverStory struct {
 	*fleet
 	// released is the commit with that release's chart and values, and upgraded the one with this chart.
@@ -32,7 +32,7 @@ func TestTakeover(t *testing.T) {
 
 func (s *takeoverStory) adopt(t *testing.T) {
 	released := func(cluster, in, command string) string {
-		text, err := tool(within(t, healthy), in, "previous-installer/causewayctl", append(strings.Fields(command), "--context", cluster)...)
+		text, err := releasedCtl(within(t, healthy), cluster, in, command)
 		return must(t, text, err)
 	}
 	const options = " --expose NodePort --dns skip --set dns.replicas=1"
@@ -104,7 +104,7 @@ func (s *takeoverStory) declare(t *testing.T) {
 	awaitThreeVoters(t)
 }
 
-// refound installs a wiped founder with the values that `store grow` of the previous release leaves, and the old policy.
+// refound installs a wiped founder with the values that `store grow` of 0.5.0 leaves, and the old policy.
 func (s *takeoverStory) refound(t *testing.T) {
 	s.wipe(t, lost)
 	old := s.upgraded

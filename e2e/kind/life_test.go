@@ -1,0 +1,182 @@
+//go:build e2ekind
+
+package kind_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/causeway-mesh/causeway/e2e/kind"
+	"github.com/causeway-mesh/causeway/e2e/load"
+)
+
+const checkoutPolicy = `apiVersion: federation.causeway.dev/v1alpha1
+kind: RoutingPolicy
+metadata: {name: checkout}
+spec: {targetRefs: [{name: checkout}], regions: [us-east, us-west, eu-west], spill: {dwell: 1s, ramp: 1s}}
+`
+
+// lifeStory is the life of a federation, from the last release's `init` to the time after its founder.
+type lifeStory struct {
+	ruled *ruledCalls
+	// calls go to checkout from each of the two other clusters. None after began may fail, except while the consumer has no gateways.
+	calls              map[string]*kind.Load
+	began              time.Time
+	stopped, restarted time.Time
+}
+
+// play begins by removing whatever the other stories have left.
+func (s *lifeStory) play(t *testing.T) {
+	var err error
+	guide, err = openGuide("install.md", "life.log")
+	noError(t, err)
+	noError(t, guide.Add("docs/guide/production.md"))
+	guide.Root = t.TempDir()
+	s.calls = map[string]*kind.Load{}
+	playStory(t,
+		chapter{"TheLastReleaseFoundsAFederation", s.found},
+		chapter{"ItUpgradesInPlace", s.judged(s.upgrade)},
+		chapter{"TheFounderRollsBack", s.judged(s.rollBack)},
+		chapter{"OneCommandSpreadsStoreAndAuthors", s.judged(s.spread)},
+		chapter{"TheOldNameFallsBackAndComesHome", fallBack},
+		chapter{"ABypassServesWhileCausewayIsStopped", s.judged(s.bypass)},
+		chapter{"TheFoundersClusterIsDeleted", s.lose},
+		chapter{"ASurvivorPromotesTheStandby", s.judged(s.promote)},
+		chapter{"ASurvivorChangesItsPolicyAndEndsItsDrain", s.takeOver},
+		chapter{"ASurvivorRemovesIt", s.judged(s.remove)},
+		chapter{"ANewClusterJoinsAndVotes", s.judged(s.regrow)},
+		chapter{"OnlyUnfenceOpensASecondWriter", s.unfence},
+		chapter{"AnAuthorLeavesAndItsPolicyStays", s.retire},
+		chapter{"TheNewestAuthorAmendsAlone", s.amend},
+	)
+}
+
+// judged plays an act, and then judges all calls since the story began.
+func (s *lifeStory) judged(act func(*testing.T)) func(*testing.T) {
+	return func(t *testing.T) {
+		act(t)
+		s.ruled.hold(t)
+		for cluster, l := range s.calls {
+			excused := func(r load.Result) bool {
+				return cluster == consumer && r.Scheduled.After(s.stopped) && r.Scheduled.Before(s.restarted)
+			}
+			noneFailed(t, "life-"+cluster, slices.DeleteFunc(since(t, l, "life-"+cluster, s.began), excused))
+		}
+	}
+}
+
+func (s *lifeStory) answeredBy(t *testing.T, cluster string) {
+	t.Helper()
+	for _, l := range s.calls {
+		noError(t, l.AwaitServedBy(within(t, 2*time.Minute), cluster, 10))
+	}
+}
+
+// emptied leaves a cluster with cert-manager, a volume and the shop's Service.
+func emptied(ctx context.Context, cluster string) error {
+	_, left := lab.Ctl(ctx, cluster, "", "leave", "--force", "--purge") // a kept cluster has an earlier run's installation
+	_, labelled := lab.Kubectl(ctx, cluster, "label", "nodes", "--all", "--overwrite", "topology.kubernetes.io/region="+cluster)
+	_, applied := lab.Kubectl(ctx, cluster, "apply", "-f", filepath.Join(root, "config", "samples", "shop.yaml"))
+	return errors.Join(left, labelled, applied, lab.SupplyVolume(ctx, cluster), lab.SetFirewall(ctx, cluster, false))
+}
+
+// releasedCtl runs the causewayctl of the last release, which has that release's chart.
+func releasedCtl(ctx context.Context, cluster, in, command string) (string, error) {
+	return tool(ctx, in, "previous-installer/causewayctl", append(strings.Fields(command), "--context", cluster)...)
+}
+
+func (s *lifeStory) found(t *testing.T) {
+	ctx := within(t, 10*time.Minute)
+	inEveryCluster(t, func(cluster string) error { return errors.Join(emptied(ctx, cluster), startLingering(t, cluster)) })
+	_, err := releasedCtl(ctx, lost, "", "init --federation demo --jurisdiction US --expose NodePort")
+	noError(t, err)
+	inEveryCluster(t, func(cluster string) error {
+		if cluster == lost {
+			return nil
+		}
+		token, err := releasedCtl(ctx, lost, "", "token create --cluster "+cluster+" --jurisdiction "+strings.ToUpper(cluster[:2]))
+		if err == nil {
+			_, err = releasedCtl(ctx, cluster, token, "join - --expose NodePort")
+		}
+		return err
+	})
+	shop(t).apply(lost, checkoutPolicy)
+	inEveryCluster(t, func(cluster string) error {
+		_, err := releasedCtl(ctx, cluster, "", "export shop/checkout")
+		return err
+	})
+	s.ruled = callRuled(t)
+	for _, cluster := range []string{backup, consumer} {
+		s.calls[cluster], err = lab.StartLoad(ctx, cluster, "checkout-calls", checkoutURL, fleetInterval)
+		noError(t, err)
+	}
+	s.answeredBy(t, lost)
+	s.began = time.Now()
+}
+
+func upgradeClusters(t *testing.T, names ...string) {
+	t.Helper()
+	_, err := tool(within(t, 10*time.Minute), "", "causewayctl", append([]string{"upgrade"}, names...)...)
+	noError(t, err)
+	for _, cluster := range names {
+		runsVersion(t, cluster, env("IMAGE_TAG"))
+	}
+}
+
+// runsVersion waits until both operators and both gateways of a cluster have an image tag.
+func runsVersion(t *testing.T, cluster, tag string) {
+	t.Helper()
+	for _, name := range []string{"causeway-operator", "causeway-gateway"} {
+		awaitOutput(t, cluster, fmt.Sprintf("causeway/%s:%s causeway/%[1]s:%[2]s", name, tag),
+			system, "get", "pods", "--selector", "app.kubernetes.io/name="+name, "--output", "jsonpath={.items[*].spec.containers[0].image}")
+	}
+}
+
+func (s *lifeStory) upgrade(t *testing.T) {
+	runsVersion(t, lost, previous)
+	upgradeClusters(t, lost)
+	// The members of the previous release still follow the new founder's charter.
+	if text := ctl(t, lost, "authors"); strings.Contains(text, "too old") || strings.Contains(text, "Warning") {
+		t.Errorf("beside the previous release, the founder says:\n%s", text)
+	}
+	upgradeClusters(t, backup, consumer)
+
+	says(t, ctl(t, consumer, "status"), "Authors: "+lost, "store grow")
+	refused(t, backup, "token create --cluster spare", "not an author")
+	refused(t, lost, "uninstall", "store grow")
+	refused(t, lost, "upgrade --set cluster.jurisdiction=EU", "cluster locate")
+}
+
+// rollBack takes the step of docs/guide/upgrade.md, and upgrades again.
+func (s *lifeStory) rollBack(t *testing.T) {
+	noError(t, lab.Helm(t.Context(), lost, "rollback", "causeway", system, "--wait"))
+	runsVersion(t, lost, previous)
+	awaitReady(t, lost)
+	upgradeClusters(t, lost)
+}
+
+func (s *lifeStory) spread(t *testing.T) {
+	says(t, ctl(t, lost, "store status"), "authentication on", "store grow")
+	says(t, ctl(t, lost, "store backup", filepath.Join(t.TempDir(), "store.db")), "wrote and read back")
+	section(t, "Spread the store and the authors")
+	says(t, ctl(t, lost, "store grow", backup, consumer), "has voting members in")
+	ctx := within(t, 5*time.Minute)
+	inEveryCluster(t, func(cluster string) error {
+		_, err := lab.Rollout(ctx, cluster, gatewaySet)
+		return errors.Join(err, awaitNoWarning(ctx, cluster))
+	})
+}
+
+// bypass stops the consumer's gateways, without which its calls to checkout fail.
+func (s *lifeStory) bypass(t *testing.T) {
+	s.stopped = time.Now()
+	bypass(t)
+	s.answeredBy(t, lost)
+	s.restarted = time.Now()
+}
