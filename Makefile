@@ -31,7 +31,7 @@ GOBUILD := go build -ldflags "$(LDFLAGS)"
 # compile the gateway's dependencies twice.
 PROFILED := -pgo cmd/causeway-gateway/release.pgo
 MEASURED := $(BIN)/bench/causeway-gateway
-# RERUN=1 gives a test that failed a second attempt (hack/test.sh). QUIET=1 prints nothing of the tests that pass.
+# RERUN=1 gives a test that has only missed a time a second attempt (hack/test.sh). QUIET=1 prints nothing of the tests that pass.
 VERBOSITY = $(if $(QUIET),,-v)
 # One for each core, but at least $1: most tests spend their time waiting for timers and servers.
 PACKAGES_AT_ONCE = -p $(lastword $(shell printf '%s\n' $1 $$(getconf _NPROCESSORS_ONLN) | sort -n))
@@ -173,8 +173,8 @@ sim: prerequisites ## simulate SEEDS= (20) federations with random faults; SEED=
 selected = $(if $(findstring $1,$(SKIP)),,$(findstring $2,$(or $(RUN),$2)))
 
 .PHONY: e2e
-e2e: preflight assets build prometheus chromium $(if $(SHORT),,otlp-receiver) ## all end-to-end tests on clusters of local processes; RUN= selects, such as RUN=links, and SKIP= leaves out; PARALLEL= says how many run at once
-	@$(if $(call selected,Postgres,ostgres)$(call selected,Transit,ransit),hack/debian.sh postgresql)
+e2e: preflight assets build prometheus chromium otlp-receiver ## all end-to-end tests on clusters of local processes; RUN= selects, such as RUN=links, and SKIP= leaves out; PARALLEL= says how many run at once
+	@$(if $(SHORT)$(call selected,Postgres,ostgres)$(call selected,Transit,ransit),hack/debian.sh postgresql)
 	@$(if $(call selected,Proxy,roxy),hack/debian.sh tinyproxy)
 	@hack/test.sh "./e2e/testbed ./e2e/mesh ./e2e/internal/restore" -count=1 -p 1 -parallel $(or $(PARALLEL),$(FEDERATIONS_AT_ONCE)) $(VERBOSITY) -timeout 2h $(if $(RUN),-run '(?i)$(RUN)') $(if $(SKIP),-skip '$(SKIP)')
 
@@ -207,7 +207,7 @@ KIND_SUITE = PATH="$(if $(KINDLAB),$(KINDLAB)/bin:)$(BIN):$$PATH" E2E_BIN="$(BIN
   E2E_LAYOUT=$(LAYOUT) E2E_PREVIOUS=$(WITH_PREVIOUS) E2E_WIRE="$(or $(E2E_WIRE),$(if $(KINDLAB),bash $(abspath $(KINDLAB_SH)) wire))" $(if $(findstring Names,$(RUN)),$(NAMES_TOOLS)) \
   "$(CURDIR)/hack/timed.sh" $(E2E_EXEC) "$(BIN)/e2e-kind.test" -test.v -test.timeout $(if $(SHORT),50m,2h) $(if $(RUN),-test.run '$(RUN)') $(if $(SKIP),-test.skip '$(SKIP)')
 # Whether a selected test may run the previous release.
-WITH_PREVIOUS = $(if $(SHORT)$(LAYOUT)$(filter GitOps Join Names InOrder Ranking Stretched,$(RUN)),,1)
+WITH_PREVIOUS = $(if $(LAYOUT)$(filter GitOps Join Names InOrder Ranking Stretched,$(RUN)),,1)
 # These tests need clusters of their own.
 LAYOUT = $(firstword $(foreach name,Nodes Zones Networks,$(findstring $(name),$(RUN))))
 NAMES_TOOLS = E2E_TRAEFIK="$(BIN)/traefik/bin/traefik" E2E_HAPROXY="$$(PATH=$$PATH:/usr/sbin command -v haproxy)" \
@@ -217,12 +217,12 @@ KINDLAB_SH ?= ../shared/kindlab/kindlab.sh
 .PHONY: e2e-kind
 e2e-kind: kind-prerequisites packaging-tools build $(if $(CONFORMANCE),conformance-suite) ## install, use, disturb, upgrade and uninstall on three kind clusters; needs Docker; RUN= selects, and SKIP= leaves out
 	@$(MAKE) --no-print-directory images ARCHS=amd64
-	@$(if $(WITH_PREVIOUS),hack/previous.sh)
+	@$(if $(WITH_PREVIOUS),hack/previous.sh && hack/previous-installer.sh)
 	@$(if $(findstring Names,$(RUN)),hack/traefik.sh && hack/debian.sh proxies)
 	@$(if $(call selected,Stretched,tretched),hack/debian.sh stateful && $(GOBUILD) -o "$(BIN)/e2e-writer" ./e2e/internal/stateful/writer)
 	@$(GOBUILD) -o "$(BIN)/e2e-app" ./e2e/app
 	@go test -c -tags e2ekind -o "$(BIN)/e2e-kind.test" ./e2e/kind
-	@cd e2e/kind && "$(CURDIR)/hack/kind-attempts.sh" "$(BIN)/e2e-kind.log" env $(KIND_SUITE)
+	@cd e2e/kind && $(KIND_SUITE)
 
 ##@ Longer suites
 
@@ -286,6 +286,7 @@ siege-memory: build ## overload a gateway in a memory cgroup (version 1, as root
 
 .PHONY: conformance
 conformance: ## the Multi-Cluster Services conformance suite on kind; CONFORMANCE=required leaves out its optional specs
+	@[ -z "$${KINDLAB_PREBUILT:-}" ] || { echo "this suite is the one that runs on the newest Kubernetes: stop the lab, and start it without KINDLAB_PREBUILT" >&2; exit 1; }
 	@$(MAKE) --no-print-directory e2e-kind CONFORMANCE=$(or $(CONFORMANCE),all) RUN='TestCauseway/(Install|MCSConformance)'
 
 .PHONY: conformance-routes
@@ -296,10 +297,11 @@ conformance-routes: kind-prerequisites build routes-suite ## Gateway API's mesh 
 	  $(E2E_EXEC) "$(BIN)/routeconformance/clusters.test" -test.v -test.timeout 1h
 
 # Each story needs empty clusters.
+# Takeover begins with 0.5.0, the last release whose founders have no reference.
 .PHONY: e2e-gitops
 e2e-gitops: kind-prerequisites ## play config/samples/fleet on kind with Flux's applier and Helm 4; needs Docker and micromamba; RUN= selects GitOps or Takeover
-	@hack/build.sh --gitops && hack/gitops-tools.sh && hack/previous-installer.sh
-	@for story in $(or $(RUN),GitOps Takeover); do E2E_GITOPS=1 $(MAKE) --no-print-directory e2e-kind RUN=$$story; done
+	@hack/build.sh --gitops && hack/gitops-tools.sh
+	@for story in $(or $(RUN),GitOps Takeover); do E2E_GITOPS=1 PREVIOUS=efd46d64 $(MAKE) --no-print-directory e2e-kind RUN=$$story; done
 
 .PHONY: e2e-balancer
 e2e-balancer: kind-prerequisites packaging-tools build ## upgrade and evict gateways behind slow load balancers, on two kind clusters; needs Docker
@@ -424,8 +426,8 @@ precompile-race: race-prerequisites
 	@CGO_ENABLED=1 go list -race -export -deps -test $(CONCURRENT) >/dev/null
 
 .PHONY: precompile-tools
-precompile-tools: packaging-tools
-	@hack/previous.sh --binaries
+precompile-tools: packaging-tools otlp-receiver
+	@hack/previous.sh && hack/previous-installer.sh
 	@hack/build.sh --apidiff
 	@GOARCH=amd64 go build $(PROFILED) -o /dev/null ./cmd/causeway-gateway
 	@cd hack/tools && go build -o /dev/null sigs.k8s.io/controller-tools/cmd/controller-gen

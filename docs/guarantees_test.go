@@ -98,11 +98,11 @@ func TestEveryGuaranteeNamesATestThatCIRuns(t *testing.T) {
 	})
 	t.Run("each way of not running is recognized", func(t *testing.T) {
 		for name, why := range map[string]string{
-			"TestNowhere":                                   "it does not exist",
-			"TestTrust/nowhere":                             "its subtest does not exist",
-			"TestFounder":                                   "a long suite lists it",
-			"TestCauseway/IdleFootprint":                    "a long suite lists its subtest",
-			"TestBenchPromote":                              "it has a build tag",
+			"TestNowhere":                "it does not exist",
+			"TestTrust/nowhere":          "its subtest does not exist",
+			"TestGrow":                   "a long suite lists it",
+			"TestCauseway/IdleFootprint": "a long suite lists its subtest",
+			"TestBenchPromote":           "it has a build tag",
 			"TestAGatewayInACgroupShedsAndIsNotKilled":      "it needs a flag",
 			"TestFaults/row_28:_failover_target_overloaded": "it is no fast row",
 		} {
