@@ -63,14 +63,15 @@ func federate(t *testing.T, members []string, options ...string) {
 func shop(t *testing.T) testCase { return testCase{t: t, namespace: "shop"} }
 
 // startLingering runs shop/checkout with pods that serve until Kubernetes has stopped sending to them.
+// On saturated cores kube-proxy takes 10 s to follow.
 func startLingering(t *testing.T, cluster string) error {
 	ctx := within(t, 3*time.Minute)
 	if err := lab.StartCheckout(ctx, cluster); err != nil {
 		return err
 	}
 	_, patched := lab.Kubectl(ctx, cluster, "--namespace", "shop", "patch", "deployment", "checkout", "--patch",
-		`{"spec":{"template":{"spec":{"terminationGracePeriodSeconds":10,
-			"containers":[{"name":"main","args":["serve","-linger","4s"],"resources":{"requests":{"cpu":"25m"}}}]}}}}`)
+		`{"spec":{"template":{"spec":{"terminationGracePeriodSeconds":30,
+			"containers":[{"name":"main","args":["serve","-linger","20s"],"resources":{"requests":{"cpu":"25m"}}}]}}}}`)
 	_, rolled := lab.Kubectl(ctx, cluster, "--namespace", "shop", "rollout", "status", "deployment/checkout", "--timeout=120s", "--request-timeout=0")
 	return errors.Join(patched, rolled)
 }

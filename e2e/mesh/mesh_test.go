@@ -52,12 +52,12 @@ func TestThreeRegions(t *testing.T) {
 	t.Run("a second MeshFederation changes nothing", s.secondFederation)
 	t.Run("a name that is taken is told and its owner is not disturbed", s.nameTaken)
 	t.Run("a leader whose predecessors are forgotten leads above what peers know of them", s.losesLease)
+	r.served(t) // without the store the fence closes
 	t.Run("kill -9 of the policy store costs nothing", func(t *testing.T) { s.kills(t, s.Store) })
 	t.Run("an upgrade of every gateway under 200 requests/s fails none", s.upgrades)
 	t.Run("kill -9 of each gateway of a region costs what was in flight on it", s.killsEach)
 	t.Run("kill -9 of a client's gateway costs what was in flight on it", func(t *testing.T) { s.kills(t, s.Gateways["eu-west"][0].Process) })
 	t.Run("kill -9 of the leading operator costs nothing", func(t *testing.T) { s.kills(t, s.leader(t, "eu-west")) })
-	r.served(t)
 	t.Run("no operator was refused anything by its API server", s.neverForbidden)
 	t.Run("between clusters only TLS was seen", s.onlyTLS)
 }

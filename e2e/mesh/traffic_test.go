@@ -109,8 +109,9 @@ func (s *scene) carriesDatagrams(t *testing.T) {
 	}
 	var flow net.Conn
 	eventually(t, time.Minute, func() string {
-		gateway := s.kubectl(t, "eu-west", "-n", "shop", "get", "endpointslices", "-l", "multicluster.kubernetes.io/service-name=datagrams",
-			"-o", "jsonpath={.items[*].endpoints[0].addresses[0]}:{.items[*].ports[0].port}")
+		gateways := s.kubectl(t, "eu-west", "-n", "shop", "get", "endpointslices", "-l", "multicluster.kubernetes.io/service-name=datagrams",
+			"-o", "jsonpath={range .items[*]}{.endpoints[0].addresses[0]}:{.ports[0].port},{end}")
+		gateway, _, _ := strings.Cut(gateways, ",")
 		var err error
 		flow, err = s.world.Clusters["eu-west"].Site.Dial(t.Context(), "udp", gateway)
 		return trouble(err)

@@ -12,8 +12,12 @@ import (
 	"time"
 )
 
-// Namespace holds the services. Their pods have the label app=App, and a port named http.
-const Namespace, App = "rules", "ruled"
+const (
+	// Namespace holds the services.
+	Namespace = "rules"
+	// App is the label app of their pods, which have a port named http.
+	App = "ruled"
+)
 
 // Service is the name of an export.
 type Service string
