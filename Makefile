@@ -77,7 +77,7 @@ endif
 
 .PHONY: test
 test: linux assets build ## vet, unit and API server tests, the chart, and one failover end to end; RACE=1 adds the race detector and the installer's tests, and SHORT=1 limits those as CI does
-	@hack/skips.sh $(MAKE) --no-print-directory --jobs 1 vet unit chart-test one-failover
+	@hack/skips.sh $(MAKE) --no-print-directory --jobs 1 vet unit chart-test $(if $(SHORT),,one-failover)
 
 .PHONY: one-failover
 one-failover:
@@ -152,7 +152,7 @@ verify: ## check that generated files, go.mod and pinned versions are up to date
 
 # hack/suites lists the tests that CI has no time for. SHORT=1 leaves them out, and SUITE= runs those of one suite.
 ifdef SHORT
-e2e: SKIP = ^TestFailover$$|$(shell hack/suites.sh skip e2e-long)
+e2e: SKIP = $(shell hack/suites.sh skip e2e-long)
 e2e-kind: SKIP = $(shell hack/suites.sh skip 'kind-.*')
 endif
 e2e e2e-kind: RUN ?= $(if $(SUITE),$(or $(shell hack/suites.sh run '$(SUITE)'),$(error hack/suites lists no tests under $(SUITE))))

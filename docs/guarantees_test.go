@@ -18,8 +18,8 @@ var (
 	unbuilt = regexp.MustCompile(`(?m)^//go:build .*\b(bench|record|ignore)\b`)
 	// A test that skips itself unless it is given a flag or a variable.
 	optIn = regexp.MustCompile(`if [^\n]*(?:\*\w+ ==|!\*\w|[eE]nv\()[^\n]*\{\s*t\.Skip`)
-	// The scenarios of `make faults-fast` and `make faults-mixed`.
-	faultInCI = regexp.MustCompile(`\{row: (\d+), name: "([^"]+)", fast: true|\{row: (26), name: "([^"]+)", inject: previousBeside`)
+	// The scenarios of `make faults-fast`.
+	faultInCI = regexp.MustCompile(`\{row: (\d+), name: "([^"]+)", fast: true`)
 )
 
 // ciTests knows which tests .ci/run runs.
@@ -56,7 +56,7 @@ func readCITests(t *testing.T) (*repository, ciTests) {
 		ci.long = append(ci.long, listed[1])
 	}
 	for _, s := range faultInCI.FindAllStringSubmatch(packages["e2e/faults"], -1) {
-		ci.faults = append(ci.faults, "TestFaults/row_"+s[1]+s[3]+":_"+strings.ReplaceAll(s[2]+s[4], " ", "_"))
+		ci.faults = append(ci.faults, "TestFaults/row_"+s[1]+":_"+strings.ReplaceAll(s[2], " ", "_"))
 	}
 	return r, ci
 }
@@ -98,11 +98,11 @@ func TestEveryGuaranteeNamesATestThatCIRuns(t *testing.T) {
 	})
 	t.Run("each way of not running is recognized", func(t *testing.T) {
 		for name, why := range map[string]string{
-			"TestNowhere":                "it does not exist",
-			"TestTrust/nowhere":          "its subtest does not exist",
-			"TestGrow":                   "a long suite lists it",
-			"TestCauseway/IdleFootprint": "a long suite lists its subtest",
-			"TestBenchPromote":           "it has a build tag",
+			"TestNowhere":       "it does not exist",
+			"TestTrust/nowhere": "its subtest does not exist",
+			"TestGrow":          "a long suite lists it",
+			"TestTrust/access":  "a long suite lists its subtest",
+			"TestBenchPromote":  "it has a build tag",
 			"TestAGatewayInACgroupShedsAndIsNotKilled":      "it needs a flag",
 			"TestFaults/row_28:_failover_target_overloaded": "it is no fast row",
 		} {
