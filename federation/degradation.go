@@ -14,6 +14,8 @@ type DegradedPolicy struct {
 	FailuresOnly bool `json:",omitempty"`
 	// Objectives tighten the thresholds, and never loosen them.
 	Objectives Objectives `json:",omitzero"`
+	// Dwell and Ramp time a return, as those of Spill do; 0 is the gateway's default.
+	Dwell, Ramp time.Duration `json:",omitempty"`
 }
 
 // Symptom is what callers get from a degraded target.

@@ -42,6 +42,8 @@ type class struct {
 	move            *move // nil unless it is degraded
 	backoff         backoff
 	change          change
+	// probationEnds is until when a Trusted class is still tested as the last step of a return.
+	probationEnds time.Duration
 }
 
 func (c *class) takes(now time.Duration, turn Turn, k Kind, chance float64) bool {
@@ -58,10 +60,6 @@ func (c *class) takes(now time.Duration, turn Turn, k Kind, chance float64) bool
 	case Suspected:
 		return !c.comparison.diverts(k, chance)
 	case OnTrial:
-		if p := &c.target.probes; p.invited && !c.write {
-			p.invited = false
-			return c.move.tried()
-		}
 		return chance < c.move.trialShare && c.admits(now, chance/c.move.trialShare) && c.move.tried()
 	default:
 		return c.admits(now, chance)
@@ -97,7 +95,6 @@ func (c *class) suspect(now, onset, limit time.Duration) {
 func (c *class) trust(now time.Duration) {
 	c.group.untrusted = slices.DeleteFunc(c.group.untrusted, func(o *class) bool { return o == c })
 	c.excluded, c.tried, c.move, c.learned = nil, nil, nil, now
-	c.target.probes.invited = false
 	c.enter(now, Trusted)
 }
 

@@ -60,10 +60,10 @@ func (c *class) compare(now time.Duration) {
 		falseAlarm = v.symptoms == 0 && here.all >= few
 		minority   = c.needsMajority() && c.count(c.log.since(c.onset), now, c.group.triggers()).share() < half
 		// The calls that have raised the suspicion were picked for being bad, so those since must tell the same.
-		betterThere = v.proof(&here, &there) >= needed && v.proof(&fresh, &there) >= helpful*needed
+		betterThere = v.proof(&here, &there) >= needed && v.proof(&fresh, &there) >= freshProof*needed
 		warming     = noHelp && c.warms(now, &v, &there)
 		// The newest call here was good and some there were bad, so the next call may have something to lose.
-		riskyToDivert = recovery >= nearlyAll && v.here.bad >= helpful && badThere > 0 && (!noHelp || warming)
+		riskyToDivert = recovery >= oneGoodCall && v.here.bad >= mostCalls && badThere > 0 && (!noHelp || warming)
 		// Only one client's or path's calls were compared, and now others have the symptoms too.
 		spread      = p.picked != Kind{} && alike == Kind{}
 		failedThere = noHelp && badThere-float64(there.by[pending]) >= 2
@@ -109,7 +109,7 @@ func (c *class) compare(now time.Duration) {
 func (c *class) warm(now time.Duration, v *verdict, fresh, there *tally) {
 	p := &c.comparison
 	p.credit = min(minSample, 1+fresh.all+fresh.open-there.all) - there.open
-	p.pace = min(helpful*v.here.bad, minSample/c.pooledRate(now))
+	p.pace = min(maxPace*v.here.bad, minSample/c.pooledRate(now))
 	if there.ended() >= minSample {
 		p.spent, p.diverted, c.since = p.spent+there.all+there.open, 0, now
 	}
@@ -124,8 +124,8 @@ func (p *comparison) allow(v *verdict, here, there *tally, alike Kind, pooled fl
 	case good == 0:
 		p.alike = alike
 	case good >= 2 && clean:
-		p.pace = helpful
-	case !clean && v.here.bad < helpful: // one more bad call may settle it
+		p.pace = maxPace
+	case !clean && v.here.bad < mostCalls: // one more bad call may settle it
 		good = 0
 	}
 	p.pace = min(p.pace, float64(2+good)/pooled)

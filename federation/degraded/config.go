@@ -47,12 +47,17 @@ const (
 	minWrong, minSlow    = 0.02, 0.1
 	// A move helps if it leaves at most this part of the bad calls.
 	helpful = 0.7
+	// freshProof is the part of a move's proof that must come from the calls after the suspicion.
+	freshProof = 0.7
+	// mostCalls is the share of bad calls from which a degradation is severe, and maxPace the share that a comparison may divert.
+	mostCalls, maxPace = 0.7, 0.7
+	// oneGoodCall is the proof of a recovery that a single good call gives where nearly all were bad; see trend.
+	oneGoodCall = 0.9
 	// overwhelming is the proof for a rise of failures in a cautious group. Each call is a possible onset, and chance reaches it
 	// for about one in 100 million.
 	overwhelming = 32
-	// A class that needs a majority moves if half of its calls fail, and clearly more than largeMinority. Its trials are good
-	// if they fail about as often as smallMinority.
-	half, largeMinority, smallMinority = 0.5, 0.4, 0.25
+	// A class that needs a majority moves if half of its calls fail, and clearly more than largeMinority.
+	half, largeMinority = 0.5, 0.4
 	// maxUsualFailures is the share of failures beyond which even a target's first calls are an outage.
 	maxUsualFailures = 2.0 / 3
 	// longestPoll is how long a target may answer nothing before that is no longer taken for long polls.
@@ -74,4 +79,14 @@ const (
 	relapseFactor = 4
 	// A split changes by minStep at least. The calls of the next settle are ignored, and those of another settle decide.
 	minStep, settle = 0.04, 2 * time.Second
+
+	// A return goes by rampStep, and is tested for probation after its last step. After a failed step, all steps take retryRamp at least.
+	rampStep, probation, retryRamp = 0.1, time.Minute, 20 * time.Second
+	// shortLife is enough for a login over a long link.
+	shortLife = 2 * time.Second
+	// Recalled connections end recallEvery apart, or closer if their step would outlast maxRecallStep. While no new connection
+	// comes, they end loneRecall apart.
+	recallEvery, maxRecallStep, loneRecall = 250 * time.Millisecond, 10 * time.Second, 5 * time.Second
+	// maxHandshakes bounds the probes that pods accept in one outage. MariaDB blocks a host after 100 aborted handshakes.
+	maxHandshakes = 10
 )

@@ -2,7 +2,7 @@ package degraded
 
 import "time"
 
-// Progress is a step of a TCP connection before its outcome.
+// Progress is a step of a TCP connection, beside its outcome.
 type Progress uint8
 
 // The steps.
@@ -13,6 +13,8 @@ const (
 	Sent
 	// Greeted is the server's first byte on an Idle connection.
 	Greeted
+	// Closed is the end of a connection, by its client or its server.
+	Closed
 )
 
 // Note tells a connection's progress. Under FailuresOnly an Idle connection is no call until its client has Sent, or until it ends
@@ -25,6 +27,8 @@ func (c Call) Note(now time.Duration, p Progress) {
 	switch {
 	case p == Greeted && now-c.began < defaultLimit: // later it may be a goodbye
 		g.greets = true
+	case p == Closed && now-c.began < shortLife && g.Connections && !g.Replicas:
+		c.class.target.closedSoon(now)
 	case entry == nil || entry.outcome != pending:
 	case p == Idle:
 		entry.idle = g.policy.FailuresOnly

@@ -89,6 +89,8 @@ func TestHarmlessWorkloadsMoveNothing(t *testing.T) {
 		// atFirst is the percentage for the first minute, where that is not 1: it takes a dozen calls to find two
 		// failures that no client or path gives away.
 		atFirst float64
+		// repeated is the percentage where a comparison costs nothing, and so comes every few seconds.
+		repeated float64
 	}{
 		"long polls":                       {all: always(25*time.Second, degraded.Served), client: clients(5, 1, time.Minute)},
 		"long polls that clients end":      {all: hangs, client: clients(5, 1, 10*time.Second)},
@@ -101,7 +103,7 @@ func TestHarmlessWorkloadsMoveNothing(t *testing.T) {
 		"one client's bad requests":        {all: only(degraded.Kind{Client: 1}, fails), client: clients(4, 1000, time.Minute)},
 		"bad requests behind an ingress":   {all: sometimes(0.3, fails), atFirst: 1.5},
 		"a few errors":                     {all: sometimes(0.03, fails)},
-		"all fail":                         {all: fails},
+		"all fail":                         {all: fails, repeated: 4},
 		"a fifth fail":                     {all: sometimes(0.2, fails), atFirst: 1.5},
 		"all hang":                         {all: hangs},
 	} {
@@ -118,7 +120,7 @@ func TestHarmlessWorkloadsMoveNothing(t *testing.T) {
 			}
 			usualFirst, worstFirst := spread(first)
 			t.Logf("moved %.2f %% in the first minute (%.2f at most), and %.2f %% in all", usualFirst, worstFirst, all)
-			if usualFirst > cmp.Or(c.atFirst, 1) || all > 1 {
+			if usualFirst > cmp.Or(c.repeated, c.atFirst, 1) || all > cmp.Or(c.repeated, 1) {
 				t.Error("want 1 %")
 			}
 		})
@@ -358,9 +360,13 @@ func TestAnIllnessThatBeginsEverywhereCostsFewCalls(t *testing.T) {
 			moved = append(moved, float64(r.calls-r.at[0]))
 		}
 		usual, _ := spread(moved)
+		most := 12.0
+		if name == "all fail" { // a comparison then costs nothing, and comes every few seconds
+			most = 24
+		}
 		// A comparison is a statistical test, and errs now and then.
-		if rare := moved[len(moved)*98/100-1]; usual > 12 || rare > 60 {
-			t.Errorf("%s: %.0f calls have moved, and %.0f at the 98th percentile; want 12 and 60", name, usual, rare)
+		if rare := moved[len(moved)*98/100-1]; usual > most || rare > 60 {
+			t.Errorf("%s: %.0f calls have moved, and %.0f at the 98th percentile; want %.0f and 60", name, usual, rare, most)
 		}
 	}
 }

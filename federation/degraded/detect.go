@@ -11,7 +11,7 @@ import (
 // detect starts a comparison if the newest calls are worse than usual, and else learns from the older ones.
 func (c *class) detect(now time.Duration) {
 	g := c.group
-	if c.backoff.review(now, c.calls); c.target.refusals.part == 1 || c.follow(now) {
+	if c.backoff.review(now, c.calls); c.target.refusals.part == 1 || c.follow(now) || c.failsProbation(now) {
 		return
 	}
 	onset, found := c.findDegradation(now)

@@ -21,13 +21,13 @@
 //	           calls show the same symptoms are left out (neighbors.go). A refused move starts a backoff (backoff.go).
 //	Held       All of its calls go elsewhere, and are judged there (move.go).
 //	OnTrial    Single calls test it (trial.go).
-//	Shifting   A part of its calls goes elsewhere: on the way back, or because the others cannot take all (split.go).
+//	Shifting   A part of its calls goes elsewhere: on the way back (steps.go), or because the others cannot take all (split.go).
 //
 // "Here" is the class under review, and "there" the others. A signal is an outcome or slowness, and a symptom is a
 // signal that is more frequent here than in the baseline. A proof is the statistic of a G-test.
 //
 // A policy with FailuresOnly narrows what makes a class Suspected (failures.go), and reports the rest (report.go).
-// Probes can stand in for trials while no call comes (recovery.go). Among many pods, "there" is a sample (large.go).
+// Displaced connections return in steps of their own (recovery.go, lives.go). Among many pods, "there" is a sample (large.go).
 //
 // The package owns these decisions. It leaves to its callers what a call's outcome is, which targets are allowed, and
 // the order of the others. It has no clock, lock or randomness: a Group and its Targets belong to one goroutine at a time.
@@ -40,9 +40,10 @@
 //     for which the other class has moved.
 //  3. An answer of another kind than usual is no success, and speed never makes up for it.
 //  4. A move is taken back when its calls fare worse than those that stayed.
-//  5. In the long run, comparisons that find nothing take about one call in 200.
-//  6. A baseline does not learn a degradation that began after it, unless that has only been reported for maxReport.
+//  5. In the long run, comparisons that find nothing take about one call in 200, unless nearly all calls fail anyway.
+//  6. A baseline does not learn a degradation that began after it, unless that is no failure, and has been reported for maxReport.
 //  7. A target's memory has a fixed bound.
 //  8. Under FailuresOnly no call leaves a cluster unless failures have risen above the baseline, exceed two thirds, or
 //     miss an objective. Writes and connections leave only if at least half of them fail.
+//  9. A step of a return is taken back when it fails clearly more calls than the others, however few those are.
 package degraded

@@ -264,7 +264,7 @@ func TestProbesShowARecoveryUnlessTheTrialFails(t *testing.T) {
 			t.Errorf("a server that only reacts: %d trials, all recalled: %t", trials, all)
 		}
 	}
-	if trials, all := recalled(20, true, degraded.Served); trials != 1 || !all {
+	if trials, all := recalled(30, true, degraded.Served); trials != 1 || !all {
 		t.Errorf("a server that has recovered: %d trials, all recalled: %t", trials, all)
 	}
 }

@@ -14,8 +14,15 @@ type hold struct {
 	duration, proof time.Duration
 	trial           time.Duration // when the next one may go
 	returned        time.Duration // when the latest ramp began; 0 is never
+	descent         descent
 	// total counts the times that it was held.
 	total int
+}
+
+// descent is the course of a ramp: from a moment on a part falls, at the speed at which all calls would take a time.
+type descent struct {
+	part       float64
+	from, time time.Duration
 }
 
 func (h *hold) degraded() bool { return h.state != Trusted && h.state != Suspected }
@@ -42,9 +49,10 @@ func (h *hold) begin(now time.Duration) {
 	case h.returned != 0 && now-h.returned < memory/2+h.proof:
 		h.duration, h.proof = h.cfg.HoldMin, max(h.proof, min(relapseFactor*h.proof, memory))
 	default:
-		h.duration, h.proof = h.cfg.HoldMin, h.cfg.Proof
+		h.duration, h.proof = h.cfg.HoldMin, h.target.group.dwell()
 	}
 	h.total++
+	h.target.lives.returned = ratio{}
 	h.part, h.returned = 1, 0
 	h.enter(now, Held)
 }
@@ -57,13 +65,14 @@ func (h *hold) awaitTrials(now time.Duration) {
 }
 
 func (h *hold) startRamp(now time.Duration) {
-	h.part, h.returned = nearlyAll, now
+	h.part, h.returned = 1-rampStep, now
+	h.descent = descent{h.part, now, h.target.group.rampTime()}
 	h.enter(now, Shifting)
 }
 
 // ramp gives calls back, and says whether it has given all.
 func (h *hold) ramp(now time.Duration) bool {
-	h.part = nearlyAll - float64(now-h.since)/float64(h.cfg.Ramp)
+	h.part = h.descent.part - float64(max(now-h.descent.from, 0))/float64(h.descent.time)
 	return h.part <= 0
 }
 

@@ -15,6 +15,8 @@ type move struct {
 	// waited is how long the newest failing call took when the latest hold began.
 	waited time.Duration
 	split  split
+	// pause is how long the return has waited after its latest failed step.
+	pause time.Duration
 	// badThere is the share of the moved calls that were bad when they were last judged.
 	badThere float64
 	judged   time.Duration
@@ -79,7 +81,7 @@ func (c *class) judgeMoved(now time.Duration) bool {
 	}
 	// The worse the others do, the less a trial costs, and the more a late return does.
 	if v.there.bad > minSlow*v.here.bad {
-		c.duration, c.proof = min(c.duration, time.Duration(float64(c.cfg.HoldMin)*v.here.bad/v.there.bad)), c.cfg.Proof
+		c.duration, c.proof = min(c.duration, time.Duration(float64(c.cfg.HoldMin)*v.here.bad/v.there.bad)), min(c.cfg.Proof, c.group.dwell())
 	}
 	m.badThere, m.judged = v.there.bad, now
 	return true
@@ -99,12 +101,16 @@ func (c *class) shift(now time.Duration) {
 		c.startSplit(now)
 		return
 	}
+	if step, failed := c.findFailedStep(now, m.from, conclusive); failed && there.all > 0 {
+		c.stepBack(now, step)
+		return
+	}
 	c.learned = m.from
-	onset, found := c.findRelapse(now)
+	onset, found := c.findOnset(now, c.limit, c.group.triggers())
 	if !found {
 		if c.ramp(now) {
 			c.trust(now)
-			c.learned, c.backoff.takenBack = m.from, 0
+			c.learned, c.backoff.takenBack, c.probationEnds = m.from, 0, now+probation
 		}
 		return
 	}
@@ -113,16 +119,9 @@ func (c *class) shift(now time.Duration) {
 	switch v = c.weigh(&here, &there); {
 	case v.proof(&here, &there) < likely && c.ramp(now):
 		c.trust(now)
+		c.probationEnds = now + probation
 	case v.proof(&here, &there) >= likely:
 		c.onset = onset
 		c.leave(now, v.improves)
 	}
-}
-
-// findRelapse looks for a degradation among the calls that a ramp has given back.
-func (c *class) findRelapse(now time.Duration) (onset time.Duration, found bool) {
-	if onset, found = c.findOnset(now, c.limit, c.group.triggers()); found && c.needsMajority() {
-		return c.mostFail(now, onset, c.group.triggers())
-	}
-	return onset, found
 }

@@ -70,6 +70,7 @@ const (
 	slowness   signals = 1 << pending
 	failures   signals = 1<<Failed | 1<<Dropped
 	unanswered signals = 1 << Abandoned
+	unserved   signals = failures | unanswered
 	statuses   signals = 1<<Redirected | 1<<Unauthorized | 1<<NotFound | 1<<Throttled | 1<<Rejected
 	answers    signals = 1<<Served | 1<<Reached | statuses
 )

@@ -20,15 +20,21 @@ type refusals struct {
 }
 
 func (r *refusals) takes(now time.Duration, chance float64) bool {
+	r.review(now)
+	return r.admits(now, chance)
+}
+
+func (r *refusals) review(now time.Duration) {
 	r.asked = now
 	switch r.awaitTrials(now); {
 	case r.state == OnTrial && now-r.since >= r.proof && r.accepted >= r.cfg.Streak:
 		r.latest = 0
 		r.startRamp(now)
-	case r.state == Shifting && r.ramp(now):
-		r.enter(now, Trusted)
+	case r.state == Shifting:
+		if r.target.Returning(now); r.ramp(now) {
+			r.enter(now, Trusted)
+		}
 	}
-	return r.admits(now, chance)
 }
 
 func (r *refusals) accept() {

@@ -7,7 +7,7 @@ import (
 )
 
 // A cautious group reports the changes for which it may not move calls. The baseline does not learn one until it has lasted for
-// maxReport, and is then taken for the service's new behaviour.
+// maxReport, and is then taken for the service's new behaviour. Failures never are.
 
 // change is such a difference from the baseline. The zero value is none.
 type change struct {
@@ -37,7 +37,7 @@ func (c *class) findCautiously(now time.Duration) (onset time.Duration, found bo
 	case !changed:
 	case was.since == 0:
 		c.change = change{now, symptoms}
-	case now-was.since < maxReport:
+	case now-was.since < maxReport, symptoms != 0:
 		c.change = change{was.since, symptoms}
 	default:
 		*c.baseline, c.learned = baseline{confirmed: c.baseline.confirmed}, onset

@@ -32,7 +32,7 @@ func (s *split) next(direction int) float64 {
 func (c *class) takeBack(now time.Duration, v *verdict, other string) {
 	switch {
 	case c.passOver(now, other):
-	case v.here.bad < 0.5 || v.broken:
+	case v.here.bad < 0.5 || v.broken, v.there.dominant == Failed && v.dominantThere >= nearlyAll: // a small standby would serve some
 		c.stay(now, v, other)
 	default:
 		c.startSplit(now)

@@ -36,7 +36,8 @@ type Target struct {
 	name             string
 	classes          [2]class // reads and writes
 	refusals         refusals
-	probes           probes
+	recall           recall
+	lives            lives
 	served           time.Duration // when the latest answer came
 	firstCall        time.Duration // when the first call began
 	onPanel, removed bool
@@ -56,6 +57,8 @@ func (t *Target) Takes(now time.Duration, turn Turn, k Kind, chance float64) boo
 	switch {
 	case turn == Fallback:
 		return c.part < 0.5 && (r.part < 0.5 || c.ignoringRefusals())
+	case !k.Write && t.takesRecalled(now):
+		return true
 	case !r.takes(now, chance):
 		return c.takesDespiteRefusals(now)
 	case r.state == OnTrial:
@@ -116,6 +119,9 @@ func (c Call) Sampled() bool { return c.sampled }
 func (c Call) Accepted() {
 	if c.class != nil {
 		c.class.target.refusals.accept()
+	}
+	if c.sampled && c.class.group.Connections {
+		c.class.target.connected(c.began)
 	}
 }
 

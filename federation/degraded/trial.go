@@ -15,7 +15,7 @@ func (c *class) judgeTrials(now time.Duration, badThere float64) {
 		r, recent       = trials.showing(s), latest.showing(s)
 		good            = r.all - r.bad
 		recovery        = r.favors(healthy, unhealthy)
-		stillDegraded   = r.favors(unhealthy, healthy) >= few || c.needsMajority() && r.bad > 0 && good == 0
+		stillDegraded   = r.favors(unhealthy, healthy) >= few
 		degradedAgain   = recent.bad >= few && recent.exceeds(ratio{healthy * maxCalls, maxCalls}) >= certain
 		urgent          = badThere >= unhealthy/2
 		wasDown         = m.found.by[Served] == 0 // and not overloaded, so it needs no ramp
@@ -51,9 +51,6 @@ func (c *class) judgeTrials(now time.Duration, badThere float64) {
 // rare bad call. The second is milder than what was found, which is an estimate.
 func (c *class) hypotheses(n *expectation, s signals) (healthy, unhealthy float64) {
 	found := max(c.move.found.showing(s).share(), minWrong)
-	if healthy = max(n.showing(s).share(), minWrong*found); c.needsMajority() {
-		healthy = max(healthy, smallMinority*found)
-	}
-	healthy = min(healthy, helpful*found)
+	healthy = min(max(n.showing(s).share(), minWrong*found), helpful*found)
 	return healthy, healthy + helpful*(found-healthy)
 }

@@ -24,6 +24,16 @@ func TestBenchRegret(t *testing.T) {
 			t.Error("a goal is missed: no call moved without a failure, and at least 90 % of the outages captured")
 		}
 	})
+	t.Run("returns", func(t *testing.T) {
+		var all Summary
+		for i := range *worlds / 4 {
+			all.Add(GenerateReturn(*firstSeed + i).Judge(federation.DegradedMoveOnFailure))
+		}
+		fmt.Printf("regret_return_captured_percent %.1f\nregret_return_harm_percent %.1f\n", all.Captured().Settled, all.HarmPercent())
+		if all.MovedWithoutFailure > 0 {
+			t.Errorf("%d calls have moved without a failure", all.MovedWithoutFailure)
+		}
+	})
 	t.Run("Move", func(*testing.T) { benchRule("regret_move", federation.DegradedMove) })
 }
 

@@ -60,6 +60,8 @@ type answer struct {
 	status             int
 	took, breaksAfter  time.Duration
 	refused, wrongBody bool
+	// turnedAway is an error that a proxy of TCP takes for an answer. The server then closes the connection.
+	turnedAway bool
 	// struck says that the illness has changed it.
 	struck bool
 }

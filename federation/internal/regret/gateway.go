@@ -64,31 +64,26 @@ func (f *fleet) advance(now time.Duration) {
 	f.ends.until(now)
 }
 
-// recall is a model of how a gateway brings displaced connections back.
+// recall is a model of how a gateway reviews the home of displaced connections.
 func (f *fleet) recall(gateway int) {
-	away := slices.DeleteFunc(slices.Clone(f.pool), func(c *connection) bool {
-		return !c.open || c.cluster == 0 || c.gateway != gateway || f.ticked-c.opened < time.Second
-	})
-	if len(away) == 0 {
+	if !slices.ContainsFunc(f.pool, func(c *connection) bool { return c.gateway == gateway && c.displaced(f.ticked) }) {
 		return
 	}
 	w := f.world
 	silent := w.strikes(&request{at: f.ticked, illness: f.dice.Float32()}) && (w.illness.symptom == refuses || w.illness.symptom == hangs && w.loop.frozen)
-	switch f.gateways[gateway].targets[0].Probed(f.ticked, !silent) {
-	case degraded.RecallNone:
-	case degraded.RecallOne:
-		away[0].open = false
-	case degraded.RecallAll:
-		for _, c := range away {
-			c.open = false
-		}
+	home := f.gateways[gateway].targets[0]
+	if _, probe := home.ReviewRecall(f.ticked); probe {
+		home.NoteProbe(f.ticked, !silent || w.illness.symptom != refuses, !silent)
 	}
 }
 
 // serve sends a request where its gateway says, and on to the next cluster if that refuses.
 func (f *fleet) serve(q *request) (a answer) {
 	w := f.world
-	if f.advance(q.at); q.conn.isOpen() {
+	if f.advance(q.at); q.conn.displaced(q.at) && f.gateways[q.conn.gateway].targets[0].TakeRecall(q.at) {
+		*q.conn = connection{opened: q.at}
+	}
+	if q.conn.isOpen() {
 		return serveOn(f.clusters, q.conn.cluster, q)
 	}
 	g, kind := f.gateways[q.gateway], degraded.Kind{Client: q.client, Path: q.path, Write: w.routes[q.route].write}
@@ -109,7 +104,9 @@ func (f *fleet) serve(q *request) (a answer) {
 		a = serveOn(f.clusters, i, q)
 		if f.failed = f.failed || a.resets() || w.objective && a.took > w.deadline; !a.refused {
 			call.Accepted()
-			f.ends.schedule(call, q, a)
+			if f.ends.schedule(call, q, a); q.conn != nil && !q.conn.open && a.took < time.Second {
+				call.Note(q.at, degraded.Closed)
+			}
 			break
 		}
 		call.End(q.at, degraded.Refused)
@@ -158,7 +155,7 @@ func (e *ends) schedule(call degraded.Call, q *request, a answer) {
 	began, outcome := q.at, degraded.OfStatus(a.status)
 	if a.status == 0 {
 		outcome = degraded.Abandoned
-	} else if q.conn.isOpen() {
+	} else if q.conn.isOpen() || q.conn != nil && a.turnedAway {
 		outcome = degraded.Served
 	}
 	if heap.Push(e, &end{began + a.took, call, outcome}); a.breaksAfter > 0 {

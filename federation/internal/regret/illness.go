@@ -45,6 +45,30 @@ type illness struct {
 	delay         time.Duration
 	capacity      float64 // of an overloaded cluster, as a share of the rate
 	lasts, period time.Duration
+	// Afterwards the cluster is smaller, and fails the calls beyond its capacity, or it turns all away for the time of its start.
+	smaller  bool
+	starting time.Duration
+}
+
+// drawReturn makes the illness an outage that ends, with a cluster that returns smaller or late.
+func (w *World) drawReturn(d dice) {
+	i := &w.illness
+	i.symptom, i.scope, i.share, i.lasts, i.period = oneOf(d, refuses, hangs, fails), allCalls, 1, d.seconds(5, 30), scored
+	if i.smaller = !w.loop.tcp && d.chance(0.7); !i.smaller {
+		i.starting = d.seconds(10, 60)
+	}
+}
+
+// convalesce applies what follows the illness.
+func (c *cluster) convalesce(q *request, a *answer) {
+	i := &c.world.illness
+	switch cured := c.world.onset + i.lasts; {
+	case q.at < cured:
+	case q.at < cured+i.starting, i.smaller && c.free-q.at > time.Second/2:
+		a.status, a.took, a.turnedAway = http.StatusServiceUnavailable, 0, true
+	case i.smaller:
+		c.free = max(c.free, q.at) + scale(time.Second, 1/(i.capacity*c.world.rate))
+	}
 }
 
 func drawIllness(d dice, w *World) illness {
@@ -80,6 +104,7 @@ func (w *World) strikes(q *request) bool {
 func (c *cluster) sicken(q *request, a *answer) {
 	w := c.world
 	if !w.strikes(q) {
+		c.convalesce(q, a)
 		return
 	}
 	switch i := &w.illness; i.symptom {

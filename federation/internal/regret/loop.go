@@ -28,6 +28,10 @@ type connection struct {
 
 func (c *connection) isOpen() bool { return c != nil && c.open }
 
+func (c *connection) displaced(now time.Duration) bool {
+	return c.isOpen() && c.cluster != 0 && now-c.opened >= time.Second
+}
+
 func (w *World) drawLoop(d dice) {
 	w.loop = loop{workers: int(d.between(2, 64)), think: d.seconds(0.05, 1)}
 	w.gateways = min(w.gateways, 1+d.IntN(4))

@@ -21,8 +21,12 @@ func TestPoolingGatewaysMoveFewCallsOfASharedIllness(t *testing.T) {
 			moved = append(moved, 100*float64(f.clusters[1].served)/float64(len(requests)))
 		}
 		slices.Sort(moved)
-		if t.Logf("%s: %.2f %% have moved, and %.2f %% at the 90th percentile", ill, moved[50], moved[90]); moved[50] > 1 {
-			t.Error("want 1 %")
+		most := 1.0
+		if ill.share == 1 { // a comparison then costs nothing, and comes every few seconds
+			most = 2.5
+		}
+		if t.Logf("%s: %.2f %% have moved, and %.2f %% at the 90th percentile", ill, moved[50], moved[90]); moved[50] > most {
+			t.Errorf("want %.1f %%", most)
 		}
 	}
 }

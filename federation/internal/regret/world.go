@@ -89,6 +89,14 @@ func Generate(seed uint64) *World {
 	return w
 }
 
+// GenerateReturn draws a world whose outage ends, and whose standby is well.
+func GenerateReturn(seed uint64) *World {
+	w := Generate(seed)
+	w.drawReturn(newDice(seed, 4))
+	w.standbys[0].kind = well
+	return w
+}
+
 func drawRoute(d dice, ordinary bool) route {
 	r := route{weight: d.between(1, 20), write: d.chance(0.35), unique: d.chance(0.3), stream: d.chance(0.1)}
 	if d.chance(0.3) {
