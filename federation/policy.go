@@ -133,6 +133,8 @@ type Rules struct {
 	Degraded DegradedAction `json:",omitempty"`
 	// FailureCodes are further HTTP statuses that count as failures when clusters are compared.
 	FailureCodes []int `json:",omitempty"`
+	// ConnectionDrain is how long connections stay at a cluster that new ones no longer go to.
+	ConnectionDrain ConnectionDrain `json:",omitempty"`
 }
 
 // DegradedAction is what becomes of the traffic of a cluster that serves worse than another.

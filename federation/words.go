@@ -48,6 +48,8 @@ func (r Rules) Words() []string {
 	say(r.Degraded == DegradedMove, "slowness and unusual statuses move traffic too")
 	say(r.Degraded == DegradedMoveOnFailure, "only failures move traffic")
 	say(len(r.FailureCodes) > 0, "the statuses %v count as failures", r.FailureCodes)
+	say(r.ConnectionDrain > 0, "open connections follow after %s", r.ConnectionDrain)
+	say(r.ConnectionDrain == NeverDrain, "open connections stay where they are")
 	out = append(out, r.Residency.Words()...)
 	say(r.Objectives.Availability > 0, "availability %s", strconv.FormatFloat(float64(r.Objectives.Availability)/1e4, 'f', -1, 64)+"%")
 	say(r.Objectives.LatencyP99 > 0, "p99 up to %s", r.Objectives.LatencyP99)

@@ -37,6 +37,7 @@ func Of(spec api.RoutingRules) (federation.Rules, error) {
 		HTTP:            httpPolicy(spec.HTTP),
 		SilenceTimeout:  duration(spec.SilenceTimeout),
 		Degraded:        federation.DegradedAction(spec.Degraded),
+		ConnectionDrain: federation.ReadConnectionDrain(spec.ConnectionDrain),
 	}
 	for _, code := range spec.FailureCodes {
 		r.FailureCodes = append(r.FailureCodes, int(code))

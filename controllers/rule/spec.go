@@ -17,7 +17,7 @@ func Spec(r federation.Rules) api.RoutingRules {
 		Regions: texts[api.RegionName](r.Regions), OnPartition: api.PartitionPolicy(r.OnPartition),
 		MaxRecordAge: optional(r.MaxRecordAge), MaxAddedLatency: optional(r.MaxAddedLatency), SilenceTimeout: optional(r.SilenceTimeout),
 		BeyondLatency: api.BeyondLatency(r.BeyondLatency), Mode: api.RoutingMode(r.Mode), Priority: api.PriorityClass(r.Priority),
-		Degraded: api.DegradedAction(r.Degraded),
+		Degraded: api.DegradedAction(r.Degraded), ConnectionDrain: r.ConnectionDrain.String(),
 	}
 	for _, code := range r.FailureCodes {
 		spec.FailureCodes = append(spec.FailureCodes, api.HTTPStatusCode(code)) //nolint:gosec // at most MaxRetryCode

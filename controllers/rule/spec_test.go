@@ -19,6 +19,7 @@ regionWeights: [{region: a, weight: 9}]
 clusters: [a1, a2]
 clusterWeights: [{cluster: a1, weight: 95}]
 silenceTimeout: 3s
+connectionDrain: Never
 onPartition: Withdraw
 maxRecordAge: 1h
 maxAddedLatency: 80ms

@@ -66,8 +66,8 @@ func peerFromPB(p *pb.Peer) table.Peer {
 func routeToPB(r table.Route) *pb.Route {
 	out := &pb.Route{
 		PromiseUs: micros(r.Promise), SilenceTimeoutMs: ageToPB(r.SilenceTimeout), Fence: fenceToPB(r.Fence), Degraded: degradedPolicyToPB(r.Degraded),
-		FailureCodes: failureCodesToPB(r.FailureCodes),
-		Port:         portToPB(r.Port), EgressPort: uint32(r.EgressPort), AppProtocol: r.AppProtocol,
+		FailureCodes: failureCodesToPB(r.FailureCodes), ConnectionDrain: r.ConnectionDrain.String(),
+		Port: portToPB(r.Port), EgressPort: uint32(r.EgressPort), AppProtocol: r.AppProtocol,
 		EarlyData: r.EarlyData, Rule: r.Rule, Shed: uint32(r.Shed), Residencies: residenciesToPB(r.Residencies),
 		Unsettled: r.Unsettled, Priority: string(r.Priority), Affinity: r.Affinity, Http: httpToPB(r.HTTP), NeedsCallers: r.NeedsCallers,
 		HttpRules: convertAll(r.HTTPRules, httpRuleToPB),
@@ -100,7 +100,7 @@ func routeFromPB(r *pb.Route) (table.Route, error) {
 		EarlyData: r.GetEarlyData(), Rule: r.GetRule(), Shed: perMille(r.GetShed()), Residencies: residenciesFromPB(r.GetResidencies()),
 		Unsettled: r.GetUnsettled(), Priority: federation.Priority(r.GetPriority()), Affinity: r.GetAffinity(), HTTP: httpFromPB(r.GetHttp()),
 		NeedsCallers: r.GetNeedsCallers(), Fence: fenceFromPB(r.GetFence()), Degraded: degradedPolicyFromPB(r.GetDegraded()), FailureCodes: failureCodesFromPB(r.GetFailureCodes()),
-		HTTPRules: convertAll(r.GetHttpRules(), httpRuleFromPB),
+		HTTPRules: convertAll(r.GetHttpRules(), httpRuleFromPB), ConnectionDrain: federation.ReadConnectionDrain(r.GetConnectionDrain()),
 	}
 	for _, c := range r.GetForbidden() {
 		out.Forbidden = append(out.Forbidden, federation.ClusterName(c))

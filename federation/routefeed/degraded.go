@@ -13,12 +13,13 @@ func degradedPolicyToPB(p federation.DegradedPolicy) *pb.DegradedPolicy {
 	if p == (federation.DegradedPolicy{}) {
 		return nil
 	}
-	return &pb.DegradedPolicy{Off: p.Off, FailuresOnly: p.FailuresOnly, AvailabilityPpm: p.Objectives.Availability, LatencyP99Us: micros(p.Objectives.LatencyP99), Responses: p.Objectives.Responses}
+	return &pb.DegradedPolicy{Off: p.Off, FailuresOnly: p.FailuresOnly, AvailabilityPpm: p.Objectives.Availability, LatencyP99Us: micros(p.Objectives.LatencyP99), Responses: p.Objectives.Responses,
+		DwellMs: ageToPB(p.Dwell), RampMs: ageToPB(p.Ramp)}
 }
 
 func degradedPolicyFromPB(p *pb.DegradedPolicy) federation.DegradedPolicy {
 	return federation.DegradedPolicy{
-		Off: p.GetOff(), FailuresOnly: p.GetFailuresOnly(),
+		Off: p.GetOff(), FailuresOnly: p.GetFailuresOnly(), Dwell: ageFromPB(p.GetDwellMs()), Ramp: ageFromPB(p.GetRampMs()),
 		Objectives: federation.Objectives{Availability: min(p.GetAvailabilityPpm(), million), LatencyP99: latencyFromPB(p.GetLatencyP99Us()), Responses: p.GetResponses()},
 	}
 }

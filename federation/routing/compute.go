@@ -185,7 +185,7 @@ func route(in *Inputs, d *Decision, egress EgressPort) Route {
 		EarlyData: tcp && earlyData(in.Exports[d.Port.Service]), Tiers: d.tiers(), Rule: d.Rule,
 		Fence: d.Fence, Shed: d.Shed, Residencies: d.Residencies, Forbidden: d.forbidden(), NeedsCallers: needsCallers(in.Self, in.Exports[d.Port.Service]...),
 		Unsettled: d.Mode == federation.ModeAutomatic && (d.Moving || d.Waiting),
-		Degraded:  federation.DegradedPolicy{Off: !d.MovesDegraded(), FailuresOnly: d.OnDegraded != federation.DegradedMove, Objectives: d.Objectives}, FailureCodes: d.FailureCodes,
+		Degraded:  d.degradedPolicy(), FailureCodes: d.FailureCodes, ConnectionDrain: d.ConnectionDrain,
 	}
 }
 

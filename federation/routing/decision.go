@@ -63,6 +63,8 @@ type Decision struct {
 	OnDegraded federation.DegradedAction
 	// FailureCodes are the policy's.
 	FailureCodes []int `json:",omitempty"`
+	// ConnectionDrain is the policy's.
+	ConnectionDrain federation.ConnectionDrain `json:",omitempty"`
 	// Residencies bind whoever decides; PolicyAge is how old the policy store's last proof of all
 	// policies is.
 	Residencies []BoundResidency

@@ -33,7 +33,7 @@ func addPodRoutes(routes map[PodPort]Route, in *Inputs, export *federation.Expor
 	}
 	route := Route{Rule: RulePod, Fence: ruling.fence(in.Members), Residencies: residencies, NeedsCallers: needsCallers(in.Self, *export)}
 	if ruling.Policy != nil {
-		route.SilenceTimeout = ruling.Policy.SilenceTimeout
+		route.SilenceTimeout, route.ConnectionDrain = ruling.Policy.SilenceTimeout, ruling.Policy.ConnectionDrain
 	}
 	if !permitted(in, residencies, export.Cluster) {
 		route.Forbidden = []federation.ClusterName{export.Cluster}

@@ -166,6 +166,7 @@ func (r *Router) forget(port federation.ServicePort) {
 func (d *Decision) alike(o *Decision) bool {
 	if len(d.Candidates) != len(o.Candidates) || d.Rule != o.Rule || d.Fence != o.Fence || d.Shed != o.Shed || d.Mode != o.Mode || d.Objectives != o.Objectives ||
 		d.AppProtocol != o.AppProtocol || !d.HTTP.Equal(o.HTTP) || d.OnDegraded != o.OnDegraded || !slices.Equal(d.FailureCodes, o.FailureCodes) ||
+		d.Spill != o.Spill || d.ConnectionDrain != o.ConnectionDrain ||
 		d.Moving != o.Moving || d.Waiting != o.Waiting || d.Priority != o.Priority || d.SilenceTimeout != o.SilenceTimeout || d.Advised != o.Advised || !table.SameResidencies(d.Residencies, o.Residencies) {
 		return false
 	}

@@ -56,7 +56,7 @@ func (w *weighing) weigh(port federation.ServicePort, was course) (Decision, cou
 	d.OnPartition, d.MaxRecordAge, d.MaxAddedLatency = w.rules.OnPartition, w.rules.MaxRecordAge, w.rules.MaxAddedLatency
 	d.Mode, d.Priority, d.Spill = w.rules.Mode, w.rules.Priority, w.rules.Spill
 	d.Objectives, d.SilenceTimeout, d.OnDegraded = w.rules.Objectives, w.rules.SilenceTimeout, w.rules.Degraded
-	d.FailureCodes = w.rules.FailureCodes
+	d.FailureCodes, d.ConnectionDrain = w.rules.FailureCodes, w.rules.ConnectionDrain
 	d.HTTP, d.AppProtocol = w.rules.HTTP.Canonical(), w.in.Egress[port].AppProtocol
 
 	w.gather(exports, &was, &next)

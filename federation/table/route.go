@@ -64,6 +64,8 @@ type Route struct {
 	Degraded federation.DegradedPolicy `json:",omitzero"`
 	// FailureCodes are further HTTP statuses that count as failures in that comparison.
 	FailureCodes []int `json:",omitempty"`
+	// ConnectionDrain is the policy's.
+	ConnectionDrain federation.ConnectionDrain `json:",omitempty"`
 }
 
 // Equal says whether two routes differ in nothing.
@@ -73,7 +75,7 @@ func (r *Route) equal(o *Route) bool {
 	return r.Port == o.Port && r.EgressPort == o.EgressPort && r.AppProtocol == o.AppProtocol && r.EarlyData == o.EarlyData &&
 		r.Pod == o.Pod && r.Fence == o.Fence && r.NeedsCallers == o.NeedsCallers && r.Affinity == o.Affinity && r.Rule == o.Rule && r.Shed == o.Shed && r.Priority == o.Priority && r.Promise == o.Promise && r.Unsettled == o.Unsettled &&
 		slices.Equal(r.Forbidden, o.Forbidden) && SameResidencies(r.Residencies, o.Residencies) && r.HTTP.Equal(o.HTTP) && r.SilenceTimeout == o.SilenceTimeout && r.Degraded == o.Degraded &&
-		httprule.Equal(r.HTTPRules, o.HTTPRules) && slices.Equal(r.FailureCodes, o.FailureCodes) &&
+		httprule.Equal(r.HTTPRules, o.HTTPRules) && slices.Equal(r.FailureCodes, o.FailureCodes) && r.ConnectionDrain == o.ConnectionDrain &&
 		slices.EqualFunc(r.Tiers, o.Tiers, func(a, b Tier) bool { return a.Region == b.Region && slices.Equal(a.Targets, b.Targets) })
 }
 

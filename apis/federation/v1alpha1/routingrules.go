@@ -115,6 +115,14 @@ type RoutingRules struct {
 	// +kubebuilder:validation:MaxItems=32
 	FailureCodes []HTTPStatusCode `json:"failureCodes,omitempty"`
 
+	// connectionDrain is how long open connections stay with a cluster that no longer gets new
+	// ones, 1s to 24h. With Never, gateways close none to move it, even after a recovery. Default:
+	// the gateways' --connection-drain.
+	// +optional
+	// +kubebuilder:validation:MaxLength=32
+	// +kubebuilder:validation:XValidation:rule="self == 'Never' || self.matches('^([0-9]+([.][0-9]+)?(s|m|h))+$') && duration(self) >= duration('1s') && duration(self) <= duration('24h')",message="connectionDrain must be Never, or lie between 1s and 24h"
+	ConnectionDrain string `json:"connectionDrain,omitempty"`
+
 	// mode selects what moves traffic. Automatic, the default, follows the rules. Advise only
 	// reports what Automatic would do. Manual moves traffic only through drains and policy
 	// changes. In every mode, residency and deleted exports apply, and gateways avoid dead

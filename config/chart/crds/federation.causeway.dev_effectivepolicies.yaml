@@ -274,7 +274,7 @@ spec:
             type: object
         required:
         - spec
-        title: schema 6
+        title: schema 7
         type: object
     served: true
     storage: true

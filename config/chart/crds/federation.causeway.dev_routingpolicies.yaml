@@ -200,6 +200,17 @@ spec:
                 x-kubernetes-validations:
                 - message: each cluster may stand only once in clusters
                   rule: self.all(a, self.exists_one(b, a == b))
+              connectionDrain:
+                description: |-
+                  connectionDrain is how long open connections stay with a cluster that no longer gets new
+                  ones, 1s to 24h. With Never, gateways close none to move it, even after a recovery. Default:
+                  the gateways' --connection-drain.
+                maxLength: 32
+                type: string
+                x-kubernetes-validations:
+                - message: connectionDrain must be Never, or lie between 1s and 24h
+                  rule: self == 'Never' || self.matches('^([0-9]+([.][0-9]+)?(s|m|h))+$')
+                    && duration(self) >= duration('1s') && duration(self) <= duration('24h')
               degraded:
                 description: |-
                   degraded is what happens when a cluster or pod answers, but serves clearly worse than another.
@@ -1001,7 +1012,7 @@ spec:
             type: object
         required:
         - spec
-        title: schema 6
+        title: schema 7
         type: object
     served: true
     storage: true

@@ -2375,9 +2375,11 @@ type Route struct {
 	// In the order of precedence. A gateway that does not report routes_requests ignores them.
 	HttpRules []*HTTPRule `protobuf:"bytes,20,rep,name=http_rules,json=httpRules,proto3" json:"http_rules,omitempty"`
 	// Further statuses that count as failures when targets are compared.
-	FailureCodes  []uint32 `protobuf:"varint,21,rep,packed,name=failure_codes,json=failureCodes,proto3" json:"failure_codes,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	FailureCodes []uint32 `protobuf:"varint,21,rep,packed,name=failure_codes,json=failureCodes,proto3" json:"failure_codes,omitempty"`
+	// The policy's connectionDrain: a duration, or "Never". Empty leaves it to the gateway.
+	ConnectionDrain string `protobuf:"bytes,22,opt,name=connection_drain,json=connectionDrain,proto3" json:"connection_drain,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Route) Reset() {
@@ -2555,6 +2557,13 @@ func (x *Route) GetFailureCodes() []uint32 {
 		return x.FailureCodes
 	}
 	return nil
+}
+
+func (x *Route) GetConnectionDrain() string {
+	if x != nil {
+		return x.ConnectionDrain
+	}
+	return ""
 }
 
 // HTTPRule is one match of an HTTPRoute's or GRPCRoute's rule; see package httprule.
@@ -3257,7 +3266,10 @@ type DegradedPolicy struct {
 	// Only failures move calls. A gateway that does not know this also moves them for slowness and unusual statuses.
 	FailuresOnly bool `protobuf:"varint,4,opt,name=failures_only,json=failuresOnly,proto3" json:"failures_only,omitempty"`
 	// Drills count late responses.
-	Responses     bool `protobuf:"varint,5,opt,name=responses,proto3" json:"responses,omitempty"`
+	Responses bool `protobuf:"varint,5,opt,name=responses,proto3" json:"responses,omitempty"`
+	// The times of a return; 0 is the gateway's default.
+	DwellMs       uint64 `protobuf:"varint,6,opt,name=dwell_ms,json=dwellMs,proto3" json:"dwell_ms,omitempty"`
+	RampMs        uint64 `protobuf:"varint,7,opt,name=ramp_ms,json=rampMs,proto3" json:"ramp_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3325,6 +3337,20 @@ func (x *DegradedPolicy) GetResponses() bool {
 		return x.Responses
 	}
 	return false
+}
+
+func (x *DegradedPolicy) GetDwellMs() uint64 {
+	if x != nil {
+		return x.DwellMs
+	}
+	return 0
+}
+
+func (x *DegradedPolicy) GetRampMs() uint64 {
+	if x != nil {
+		return x.RampMs
+	}
+	return 0
 }
 
 // PodPolicy says for which answers a pod is ejected; see table.PodPolicy.
@@ -6285,7 +6311,7 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\bOperator\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12%\n" +
 	"\x0egossip_address\x18\x02 \x01(\tR\rgossipAddress\x12\x16\n" +
-	"\x06leader\x18\x03 \x01(\bR\x06leader\"\xfc\x06\n" +
+	"\x06leader\x18\x03 \x01(\bR\x06leader\"\xa7\a\n" +
 	"\x05Route\x126\n" +
 	"\x04port\x18\x01 \x01(\v2\".causeway.routefeed.v1.ServicePortR\x04port\x12\x1f\n" +
 	"\vegress_port\x18\x02 \x01(\rR\n" +
@@ -6312,7 +6338,8 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\bdegraded\x18\x13 \x01(\v2%.causeway.routefeed.v1.DegradedPolicyR\bdegraded\x12>\n" +
 	"\n" +
 	"http_rules\x18\x14 \x03(\v2\x1f.causeway.routefeed.v1.HTTPRuleR\thttpRules\x12#\n" +
-	"\rfailure_codes\x18\x15 \x03(\rR\ffailureCodes\"\xbb\x02\n" +
+	"\rfailure_codes\x18\x15 \x03(\rR\ffailureCodes\x12)\n" +
+	"\x10connection_drain\x18\x16 \x01(\tR\x0fconnectionDrain\"\xbb\x02\n" +
 	"\bHTTPRule\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x126\n" +
 	"\x05match\x18\x02 \x01(\v2 .causeway.routefeed.v1.HTTPMatchR\x05match\x12\x18\n" +
@@ -6365,13 +6392,15 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"HTTPMirror\x126\n" +
 	"\x04port\x18\x01 \x01(\v2\".causeway.routefeed.v1.ServicePortR\x04port\x12\x1c\n" +
 	"\tnumerator\x18\x02 \x01(\rR\tnumerator\x12 \n" +
-	"\vdenominator\x18\x03 \x01(\rR\vdenominator\"\xb6\x01\n" +
+	"\vdenominator\x18\x03 \x01(\rR\vdenominator\"\xea\x01\n" +
 	"\x0eDegradedPolicy\x12\x10\n" +
 	"\x03off\x18\x01 \x01(\bR\x03off\x12)\n" +
 	"\x10availability_ppm\x18\x02 \x01(\rR\x0favailabilityPpm\x12$\n" +
 	"\x0elatency_p99_us\x18\x03 \x01(\x04R\flatencyP99Us\x12#\n" +
 	"\rfailures_only\x18\x04 \x01(\bR\ffailuresOnly\x12\x1c\n" +
-	"\tresponses\x18\x05 \x01(\bR\tresponses\"n\n" +
+	"\tresponses\x18\x05 \x01(\bR\tresponses\x12\x19\n" +
+	"\bdwell_ms\x18\x06 \x01(\x04R\adwellMs\x12\x17\n" +
+	"\aramp_ms\x18\a \x01(\x04R\x06rampMs\"n\n" +
 	"\tPodPolicy\x12\x16\n" +
 	"\x06action\x18\x01 \x01(\tR\x06action\x12$\n" +
 	"\x0elatency_p99_us\x18\x02 \x01(\x04R\flatencyP99Us\x12#\n" +

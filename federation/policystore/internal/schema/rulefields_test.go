@@ -67,8 +67,8 @@ func ruleFields() map[string]ruleField {
 		"BeyondLatency":                  {rules{MaxAddedLatency: 100 * time.Millisecond}, federation.BeyondServe, inRouting},
 		"Spill.Threshold":                {none, uint16(900), inRouting},
 		"Spill.Floor":                    {none, uint16(600), inRouting},
-		"Spill.Ramp":                     {none, time.Minute, inWords}, // it only times a move
-		"Spill.Dwell":                    {none, time.Hour, inWords},   // likewise
+		"Spill.Ramp":                     {none, time.Minute, inWords | inTable},
+		"Spill.Dwell":                    {none, time.Hour, inWords | inTable},
 		"Mode":                           {none, federation.ModeManual, inRouting},
 		"Residency.AllowedRegions":       {none, []federation.Region{"eu-west", "us-west"}, inRouting | inPodRoute},
 		"Residency.DeniedRegions":        {none, []federation.Region{"us-east"}, inRouting | inPodRoute},
@@ -85,6 +85,7 @@ func ruleFields() map[string]ruleField {
 		"HTTP.Retries.Codes":             {retries, []int{429}, inRouting},
 		"HTTP.Retries.Backoff":           {retries, time.Second, inRouting},
 		"SilenceTimeout":                 {none, time.Minute, inWords | inTable | inPodRoute},
+		"ConnectionDrain":                {none, federation.NeverDrain, inWords | inTable | inPodRoute},
 		"FailureCodes":                   {none, []int{429}, inWords | inTable},
 		"Degraded":                       {none, federation.DegradedReport, inRouting},
 	}

@@ -43,6 +43,8 @@ type rulesValue struct {
 	Degraded       federation.DegradedAction `json:"degraded,omitempty"`
 	FailureCodes   []int                     `json:"failureCodes,omitempty"`
 
+	ConnectionDrain string `json:"connectionDrain,omitempty"`
+
 	Clusters       []federation.ClusterName `json:"clusters,omitempty"`
 	ClusterWeights []clusterWeightValue     `json:"clusterWeights,omitempty"`
 }
@@ -95,7 +97,7 @@ func rulesToValue(r federation.Rules) *rulesValue {
 		SpillThreshold: r.Spill.Threshold, SpillFloor: r.Spill.Floor, SpillRamp: durationText(r.Spill.Ramp), SpillDwell: durationText(r.Spill.Dwell),
 		Mode: r.Mode, Priority: r.Priority, Availability: r.Objectives.Availability, LatencyP99: durationText(r.Objectives.LatencyP99),
 		Residency: residencyToValue(r.Residency, r.Active.IsSet()), HTTP: httpToValue(r.HTTP), SilenceTimeout: durationText(r.SilenceTimeout),
-		Degraded: r.Degraded, FailureCodes: r.FailureCodes, Responses: r.Objectives.Responses,
+		Degraded: r.Degraded, FailureCodes: r.FailureCodes, Responses: r.Objectives.Responses, ConnectionDrain: r.ConnectionDrain.String(),
 	}
 	for _, w := range r.Weights {
 		v.Weights = append(v.Weights, weightValue(w))
@@ -133,6 +135,7 @@ func (v *rulesValue) into(r *federation.Rules) error {
 	r.Mode = known(v.Mode, federation.ModeAutomatic, federation.ModeAdvise, federation.ModeManual)
 	r.Priority = known(v.Priority, federation.PriorityHigh, federation.PriorityNormal, federation.PriorityLow)
 	r.FailureCodes, r.Objectives.Responses = v.FailureCodes, v.Responses
+	r.ConnectionDrain = federation.ReadConnectionDrain(v.ConnectionDrain)
 	r.Degraded = known(v.Degraded, federation.DegradedMoveOnFailure, federation.DegradedMove, federation.DegradedReport)
 	r.Spill.Threshold, r.Spill.Floor, r.Objectives.Availability = v.SpillThreshold, v.SpillFloor, v.Availability
 	r.Residency = readResidency(v.Residency)
