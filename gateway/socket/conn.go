@@ -32,7 +32,9 @@ type Conn struct {
 
 	delayed       atomic.Pointer[delayLine] // see Delay; nil is none
 	watcher       atomic.Pointer[Watcher]
+	pauses        atomic.Pointer[pauseLog]
 	peerSpokeLast atomic.Bool
+	resetsOnExit  atomic.Bool
 }
 
 const closing = 1 << 30
@@ -268,11 +270,12 @@ func (c *Conn) do(f func(fd int) error) error {
 // CloseWrite ends our output.
 func (c *Conn) CloseWrite() error {
 	c.tell(SentEnd)
-	return c.do(func(fd int) error { return shutdown(fd, unix.SHUT_WR) })
+	return c.do(func(fd int) error { c.endInOrder(); return shutdown(fd, unix.SHUT_WR) })
 }
 
 // SetLinger is net.TCPConn's.
 func (c *Conn) SetLinger(sec int) error {
+	c.resetsOnExit.Store(false)
 	l := unix.Linger{Linger: int32(max(sec, 0))} //nolint:gosec // seconds
 	if sec >= 0 {
 		l.Onoff = 1

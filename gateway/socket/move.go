@@ -23,7 +23,7 @@ func Move(dst, src *Conn, n int64) (moved int64, err error) {
 		if err != nil {
 			return moved, err
 		}
-		src.peerSpokeLast.Store(true)
+		src.spoke(true)
 		err = dst.write(func() (bool, error) {
 			k, err := splice(pipe[0], dst.fd, got)
 			got, moved = got-k, moved+k

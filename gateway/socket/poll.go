@@ -92,6 +92,7 @@ func (p *poll) drop(c *Conn) {
 		_ = p.file.SetReadDeadline(time.Unix(1, 0))
 	}
 	p.mu.Unlock()
+	c.endInOrder()
 	if c.lasts {
 		unwatch(p.epoll, c.fd) // else the kernel does, with the last descriptor
 	}

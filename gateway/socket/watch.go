@@ -32,7 +32,7 @@ func (c *Conn) PeerSpokeLast() bool { return c.peerSpokeLast.Load() }
 
 func (c *Conn) tell(e Event) {
 	if e == GotData || e == SentData {
-		c.peerSpokeLast.Store(e == GotData)
+		c.spoke(e == GotData)
 	}
 	if w := c.watcher.Load(); w != nil && !(*w).Happened(e) {
 		c.watcher.CompareAndSwap(w, nil)
