@@ -3,6 +3,7 @@ package tunnel
 import (
 	"context"
 	"errors"
+	"time"
 
 	"github.com/causeway-mesh/causeway/gateway/tunnel/internal/tcpinfo"
 )
@@ -21,12 +22,13 @@ const maxRecords = 1 << 22
 // still in a kernel's buffer: one end sends GOAWAY, and opens nothing more. The other end opens nothing
 // more either, and closes its sending side once the tunnel is empty. Each closes when it reads the end.
 type leave struct {
-	draining    bool  // the peer has sent DRAIN
-	retired     bool  // we want the tunnel to end
-	announced   bool  // we have sent GOAWAY
-	peerRetired bool  // the peer has
-	closing     bool  // our sending side is being closed
-	fate        error // why it is about to be closed; whoever is first to close it says that
+	draining    bool      // the peer has sent DRAIN
+	deadline    time.Time // what it has told with that; zero is nothing
+	retired     bool      // we want the tunnel to end
+	announced   bool      // we have sent GOAWAY
+	peerRetired bool      // the peer has
+	closing     bool      // our sending side is being closed
+	fate        error     // why it is about to be closed; whoever is first to close it says that
 }
 
 // retire ends the tunnel without harm to any stream. If it is not shared and carries one, the caller

@@ -61,7 +61,7 @@ func (t *Tunnel) readFrame() error {
 	case TypePong:
 		return t.onPong(t.now(), payload)
 	case TypeDrain:
-		t.onDrain()
+		t.onDrain(payload)
 		return nil
 	case TypeOpen:
 		return t.onOpen(t.now(), h, payload)
@@ -161,9 +161,9 @@ func (t *Tunnel) onPong(now time.Duration, payload []byte) error {
 	return nil
 }
 
-func (t *Tunnel) onDrain() {
+func (t *Tunnel) onDrain(payload []byte) {
 	t.mu.Lock()
-	t.leave.draining = true
+	t.leave.draining, t.leave.deadline = true, decodeDeadline(payload)
 	t.mu.Unlock()
 	if t.hooks.OnDrain != nil {
 		t.hooks.OnDrain(t)

@@ -22,15 +22,19 @@ type Tunnel interface {
 // Full is the load of a shared tunnel that has as many streams as it may.
 const Full = math.MaxInt64
 
+// sampled is how many shared tunnels are compared for one stream.
+const sampled = 8
+
 // stock is the tunnels that a stream may take. A tunnel may have ended, or have got a stream, since
 // it was added; opening on it tells.
 type stock[T Tunnel] struct {
 	empty  []T // the one that was used last is last
 	shared []T // empty or not
+	next   int // in shared, where the next look begins
 }
 
 // take returns the empty tunnel that was used last, so that the others can age out, or else the
-// quietest shared one.
+// quietest of a few shared ones: each look takes a tunnel's lock. It looks further only while those are full.
 func (s *stock[T]) take() (t T, found bool) {
 	if n := len(s.empty); n > 0 {
 		t = s.empty[n-1]
@@ -38,13 +42,18 @@ func (s *stock[T]) take() (t T, found bool) {
 		return t, true
 	}
 	least := int64(Full)
-	s.shared = slices.DeleteFunc(s.shared, func(one T) bool {
-		load, shared := one.Load()
-		if shared && load < least {
-			t, least, found = one, load, true
+	for looked := 0; looked < len(s.shared) && (looked < sampled || !found); {
+		i := s.next % len(s.shared)
+		load, shared := s.shared[i].Load()
+		if !shared {
+			s.shared, s.next = slices.Delete(s.shared, i, i+1), i
+			continue
 		}
-		return !shared
-	})
+		if load < least {
+			t, least, found = s.shared[i], load, true
+		}
+		looked, s.next = looked+1, i+1
+	}
 	return t, found
 }
 
