@@ -8,6 +8,7 @@ import (
 	"net"
 	"os"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -67,8 +68,8 @@ func (w *ruledWorld) addReplica(t *testing.T, cluster federation.ClusterName) {
 
 func TestAStoppingGatewayClosesSessionsAtQuietMoments(t *testing.T) {
 	t.Parallel()
-	const drain, sessions = 9 * time.Second, 40
-	// Each case gives the drain of the caller's gateway, and of the one that stops. Only one of the two comes in time.
+	const drain, sessions = 15 * time.Second, 40
+	// Each case gives the drain of the caller's gateway, and of the others. That of the one that stops counts.
 	for name, c := range map[string]struct {
 		path            callPath
 		stops           federation.ClusterName
@@ -76,9 +77,9 @@ func TestAStoppingGatewayClosesSessionsAtQuietMoments(t *testing.T) {
 	}{
 		"a local pod's":                 {local, "eu-west", drain, 0},
 		"the caller's":                  {dialled, "eu-west", drain, time.Hour},
-		"the exporter's, by the caller": {dialled, "us-east", drain, time.Hour},
+		"the exporter's, by the caller": {dialled, "us-east", time.Hour, drain},
 		"the exporter's, by itself":     {lent, "us-east", 0, 2 * drain},
-		"the relay's":                   {relayed, "us-west", drain, time.Hour},
+		"the relay's":                   {relayed, "us-west", time.Hour, drain},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -126,6 +127,51 @@ func TestAStoppingGatewayClosesSessionsAtQuietMoments(t *testing.T) {
 			}
 		})
 	}
+}
+
+// The caller's own drain is short, so only the exporter's deadline can spare them.
+func TestAStoppingGatewaySparesTransactionsAndPipelines(t *testing.T) {
+	t.Parallel()
+	const drain, transaction = 24 * time.Second, 12 * time.Second
+	w := newRuledWorld(t, dialled, func(cfg *gateway.Config) {
+		if cfg.Cluster == "us-east" {
+			cfg.Drain = drain
+		}
+	})
+	w.exporter.serve(t, rawPod(t, new(statements).serve))
+	var clients sync.WaitGroup
+	stopped := make(chan struct{})
+	for range 10 {
+		open, piped := holdFrom(t, "127.0.0.1", w.egress), holdFrom(t, "127.0.0.1", w.egress)
+		_, _ = open.SetDeadline(time.Now().Add(2*time.Minute)), piped.SetDeadline(time.Now().Add(2*time.Minute))
+		clients.Go(func() {
+			defer open.Close()
+			begun := answersTo(open, "begin\n")
+			<-stopped
+			<-time.After(transaction)
+			if begun+answersTo(open, "commit\n") != 2 {
+				t.Error("a transaction was cut")
+			}
+		})
+		clients.Go(func() {
+			for n := 2; n == 2; <-time.After(900 * time.Millisecond) {
+				if n = answersTo(piped, "incr\nwait\n"); n == 1 {
+					t.Error("a pipeline was cut between its answers")
+				}
+			}
+		})
+	}
+	w.addReplica(t, "us-east")
+	close(stopped)
+	w.exporter.stop()
+	clients.Wait()
+}
+
+// answersTo sends lines at once, and counts their answers.
+func answersTo(c net.Conn, lines string) int {
+	_, _ = io.WriteString(c, lines)
+	n, _ := io.ReadFull(c, make([]byte, strings.Count(lines, "\n")*len("done\n")))
+	return n / len("done\n")
 }
 
 func TestAStuckGatewayIsUnreadyAtOnce(t *testing.T) {

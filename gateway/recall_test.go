@@ -43,16 +43,27 @@ func startPool(t *testing.T, address string) *connectionPool {
 				if err != nil {
 					return
 				}
-				for name := query(c); name != 0 && t.Context().Err() == nil; name = query(c) {
-					p[i].Store(int32(name))
-					linger(t.Context(), 600*time.Millisecond)
-				}
+				keepQuerying(t.Context(), c, &p[i])
 				p[i].Store(0)
 				_ = c.Close()
 			}
 		})
 	}
 	return p
+}
+
+// keepQuerying notes who answers, until a query fails. A recall waits for nearly the longest pause, so one that a
+// stall has lengthened becomes the usual one.
+func keepQuerying(ctx context.Context, c net.Conn, answerer *atomic.Int32) {
+	rest := 600 * time.Millisecond
+	for before := time.Now(); ctx.Err() == nil; <-time.After(rest) {
+		asked, name := time.Now(), query(c)
+		if name == 0 {
+			return
+		}
+		answerer.Store(int32(name))
+		rest, before = min(max(rest, time.Since(before)*9/10), 5*time.Second), asked
+	}
 }
 
 // query returns the name of the pod that answers within 2 s, or 0.
@@ -95,7 +106,7 @@ func TestAPoolComesHomeAfterAStall(t *testing.T) {
 		_, _ = waiting.Write([]byte("?"))
 		stall.Unlock()
 		recovered := time.Now()
-		if !left || !withinRunTime(time.Minute, pool.allAt('p')) {
+		if !left || !withinRunTime(90*time.Second, pool.allAt('p')) {
 			t.Fatalf("the pool has left: %t; it is not back", left)
 		}
 		t.Logf("all connections are back after %s", time.Since(recovered))

@@ -188,3 +188,7 @@ bench-bypass: assets ## time to bypass 200 Services, compared with the API serve
 bench-wan: prerequisites ## throughput of the link emulator; also builds bin/causeway-wan
 	@mkdir -p $(BIN) && $(GOBUILD) -o $(BIN)/causeway-wan ./e2e/wanctl
 	@$(BIN)/causeway-wan bench
+
+.PHONY: bench-returns
+bench-returns: prerequisites ## bad calls while traffic returns to a home that is smaller, late or cold; needs PostgreSQL
+	@go test -tags bench -count=1 -v -timeout 15m ./gateway -run '^TestBenchReturns$$'

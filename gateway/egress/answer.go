@@ -23,12 +23,14 @@ func (p *passage) watchAnswer() {
 // endAnswer tells the watch who has ended the connection.
 func (p *passage) endAnswer(res tunnel.Result, err error) {
 	switch {
-	case p.spared.Load():
+	case p.session.Spared():
 		p.answer.End(degraded.Declined)
 	case err == nil || res.LocalFailed && p.ctx.Err() == nil:
 		p.answer.End(degraded.Abandoned)
+		p.up.Attempt.Note(degraded.Closed)
 	case !res.LocalFailed && (p.up.Stream == nil || errors.Is(err, tunnel.ErrReset)):
 		p.answer.End(degraded.Failed)
+		p.up.Attempt.Note(degraded.Closed)
 	default:
 		p.answer.End(degraded.Declined)
 	}

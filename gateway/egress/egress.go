@@ -85,13 +85,13 @@ type Egress struct {
 	sessions  *session.Server
 	pipes     pipes
 	// What is under way.
-	placements inflight.Placements
-	detours    inflight.Detours
-	shaper     inflight.Shaper
-	closer     inflight.Closer
+	shaper inflight.Shaper
+	closer inflight.Closer
 	// drained says that the gateway's zone is out of use, and accepted when the latest client came.
 	drained  atomic.Bool
 	accepted atomic.Int64
+	// deadline is when the clients are cut; nil until the gateway stops.
+	deadline atomic.Pointer[time.Time]
 
 	mu      sync.Mutex
 	clients map[net.Conn]struct{}
@@ -140,8 +140,7 @@ func New(cfg Config, deps Deps) (*Egress, error) {
 	e := &Egress{cfg: cfg, deps: deps, sync: make(chan struct{}, 1), ping: make(chan struct{}), targets: targets, now: now,
 		metrics: newMetrics(deps.Metrics), pipes: make(pipes, maxPipes), clients: map[net.Conn]struct{}{}}
 	e.ports = &ports{e: e, udp: newUDPPorts(e), tcp: map[netip.AddrPort]listener{}}
-	e.placements.Drain = cfg.ConnectionDrain
-	e.closer = inflight.Closer{Drain: cfg.Drain, First: cfg.Drain / 3, Last: cfg.Drain * 2 / 3} // short connections end by themselves first
+	e.configureCloser()
 	e.shaper.Limit, e.shaper.Paced = cfg.Bandwidth, e.metrics.paced
 	e.connector = upstream.New(
 		upstream.Config{ConnectBudget: cfg.ConnectBudget, AttemptMin: cfg.AttemptMin, AttemptSlack: cfg.AttemptSlack, AttemptMax: cfg.AttemptMax,
@@ -151,7 +150,7 @@ func New(cfg Config, deps Deps) (*Egress, error) {
 	e.sessions = session.New(
 		session.Config{ConnectBudget: cfg.ConnectBudget, AttemptSlack: cfg.AttemptSlack, ResponseTimeout: cfg.ResponseTimeout, HeaderTimeout: cfg.HeaderTimeout,
 			LinkAge: cfg.LinkAge, LinkRest: cfg.LinkRest, MaxHeader: cfg.MaxHeader, MaxEarly: cfg.MaxEarly},
-		session.Deps{Table: deps.Table, Connector: e.connector, Calls: deps.Calls, Placements: &e.placements, Shaper: &e.shaper, Paths: deps.Paths,
+		session.Deps{Table: deps.Table, Connector: e.connector, Calls: deps.Calls, Closer: &e.closer, Shaper: &e.shaper, Paths: deps.Paths,
 			Recorder: deps.Recorder, Room: deps.Room, Tracer: deps.Tracer, Log: deps.Log, Drained: &e.drained, Go: e.workers.Go, Work: &e.work})
 	return e, nil
 }
@@ -181,8 +180,6 @@ type listener struct {
 // most Drain.
 func (e *Egress) Run(ctx context.Context) error {
 	var retry <-chan time.Time // never, while all ports are open
-	retire := time.NewTicker(retireEvery(e.cfg.ConnectionDrain))
-	defer retire.Stop()
 	bury := time.NewTicker(buryEvery)
 	defer bury.Stop()
 	var weigh <-chan time.Time // never, where bandwidth has no bound
@@ -195,13 +192,10 @@ func (e *Egress) Run(ctx context.Context) error {
 	life, cut := context.WithCancel(context.WithoutCancel(ctx))
 	var closing sync.WaitGroup
 	defer closing.Wait()
-	closing.Go(func() { e.closer.Run(life, func() bool { return ctx.Err() != nil }) })
+	closing.Go(func() { e.closer.Run(life) })
 	defer cut()
 	defer e.workers.Close()
 	defer e.connector.Close()
-	if e.cfg.ConnectionDrain > 0 {
-		e.work.Go(func() { e.recall(ctx) })
-	}
 	e.Sync()
 	for done := false; !done; {
 		select {
@@ -215,10 +209,8 @@ func (e *Egress) Run(ctx context.Context) error {
 			now := e.now()
 			e.shaper.Pace(e.deps.Table(), now-weighed)
 			weighed = now
-		case <-retire.C:
-			e.retire()
 		case <-bury.C:
-			e.placements.EvictDead(e.now())
+			e.closer.EvictDead(e.now())
 		case <-retry:
 			e.ports.apply(life)
 			retry = e.ports.nextRetry()
@@ -255,6 +247,7 @@ func (e *Egress) stopHTTP(ctx context.Context) {
 
 // drain waits for the clients, and resets those that stay too long.
 func (e *Egress) drain(cut context.CancelFunc) {
+	e.deadline.Store(new(time.Now().Add(e.cfg.Drain)))
 	late := time.AfterFunc(e.cfg.Drain, func() {
 		cut()
 		e.mu.Lock()
@@ -319,6 +312,7 @@ func (e *Egress) accept(ctx context.Context, l listener) {
 			continue
 		}
 		c := conn.(*socket.Conn)
+		c.ResetOnExit()
 		e.mu.Lock()
 		e.clients[c] = struct{}{}
 		e.mu.Unlock()

@@ -3,7 +3,6 @@ package egress
 import (
 	"cmp"
 	"context"
-	"sync/atomic"
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
@@ -27,8 +26,6 @@ type passage struct {
 	grant     inflight.Grant
 	placement inflight.Placement
 	session   inflight.Session
-	spared    atomic.Bool      // it was closed at a quiet moment, which is no failure
-	detour    *inflight.Detour // nil if it has gone where the route sends it
 	answer    *answer.Watch
 }
 
@@ -77,8 +74,11 @@ func (p *passage) Evict() {
 
 // peerStops says whether the peer's gateway or the relay's is stopping. A cluster that has no other one keeps its
 // clients for as long as it can.
-func (p *passage) peerStops() bool {
-	return p.up.Stream != nil && p.up.Stream.Leaving() && p.e.connector.AnyAvailable(cmp.Or(p.up.Via, p.placement.Cluster))
+func (p *passage) peerStops() (deadline time.Time, stopping bool) {
+	if p.up.Stream == nil || !p.up.Stream.Leaving() || !p.e.connector.AnyAvailable(cmp.Or(p.up.Via, p.placement.Cluster)) {
+		return time.Time{}, false
+	}
+	return p.up.Stream.PeerDeadline(), true
 }
 
 // Revoke implements inflight.Revocable.
@@ -94,11 +94,9 @@ func (p *passage) Revoke(cause error) {
 // not read any more, so that its reset alone would leave an upstream that never ends.
 func (p *passage) begin() bool {
 	p.stop = context.AfterFunc(p.ctx, p.cut)
-	p.placement = inflight.Placement{Port: p.port, Cluster: p.rec.Cluster, Conn: p, Pinned: p.pod.Name != "", Dead: p.up.DeadCheck()}
-	p.e.placements.Add(&p.placement)
-	p.noteDetour()
-	p.session = inflight.Session{Conn: p.client, Doomed: p.peerStops, Close: func() { p.spared.Store(true); p.Evict() }}
-	p.e.closer.Add(&p.session)
+	p.session = inflight.Session{Conn: p.client, PeerStops: p.peerStops, Detour: p.detour()}
+	p.placement = inflight.Placement{Place: inflight.Place{Port: p.port, Cluster: p.rec.Cluster, Pod: p.pod}, Conn: p, Session: &p.session, Dead: p.up.DeadCheck()}
+	p.e.closer.Add(&p.placement)
 	p.unshape = p.e.shaper.Add(&inflight.Flow{Client: p.client, Target: p.target})
 	rest, gone := p.first.Data[p.up.EarlySent:], p.first.Err
 	p.first = nil
@@ -119,6 +117,7 @@ func (p *passage) begin() bool {
 		p.upgrade.OnTimeout(p.cut)
 	}
 	if p.up.Endpoint != nil {
+		p.up.Endpoint.ResetOnExit()
 		p.splice(rest)
 		return false
 	}
@@ -156,8 +155,6 @@ func (p *passage) splice(rest []byte) {
 func (p *passage) end(res tunnel.Result, err error) {
 	p.stop()
 	p.placement.Remove()
-	p.detour.Remove()
-	p.session.Remove()
 	p.unshape()
 	p.grant.Release()
 	p.rec.Sent, p.rec.Received, p.rec.Err = p.rec.Sent+res.Sent, p.rec.Received+res.Received, err // HTTP may have come before
@@ -166,7 +163,7 @@ func (p *passage) end(res tunnel.Result, err error) {
 	if err != nil {
 		p.rec.Outcome = "reset"
 	}
-	if err != nil && !res.LocalFailed && !p.failed && !p.spared.Load() && p.ctx.Err() == nil && !upstream.Denied(err) {
+	if err != nil && !res.LocalFailed && !p.failed && !p.session.Spared() && p.ctx.Err() == nil && !upstream.Denied(err) {
 		p.e.deps.Recorder.Calls().Failed(p.port)
 	}
 	p.visit.end()

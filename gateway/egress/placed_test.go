@@ -1,14 +1,18 @@
 package egress
 
 import (
+	"errors"
 	"io"
+	"syscall"
 	"testing"
 	"time"
 
 	"google.golang.org/grpc"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
+	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/gateway/internal/inflight"
 )
 
 // After a failback long-lived connections follow, in their own time.
@@ -51,5 +55,33 @@ func TestEstablishedStreamsFollowTheRoute(t *testing.T) {
 	}
 	if err := c.Invoke(t.Context(), "/t/Talk", wrapperspb.String("x"), got); err != nil || got.Value != "b got x" {
 		t.Errorf("the next call: %q, %v", got.Value, err)
+	}
+}
+
+func TestAPolicySetsTheConnectionDrain(t *testing.T) {
+	const soon = 50 * time.Millisecond
+	for want, route := range map[time.Duration]table.Route{
+		soon: {ConnectionDrain: federation.ConnectionDrain(soon)},
+		0:    {ConnectionDrain: federation.NeverDrain, Rule: soonRetired},
+	} {
+		r := newRig(t, route, nil, &far{name: "a", endpoint: mirror(t, "a")}, &far{name: "b", endpoint: mirror(t, "b")})
+		c := dial(t, r.address)
+		if _, err := io.ReadFull(c, make([]byte, 1)); err != nil {
+			t.Fatal(err)
+		}
+		r.swap()
+		for port := range r.table.Load().Routes {
+			if got := r.egress.drains()(inflight.Place{Port: port, Cluster: "a"}); got != want {
+				t.Errorf("under %s, connections stay for %s", route.ConnectionDrain, got)
+			}
+			if want == 0 && (homes{r.egress}).Reachable(inflight.Home{Place: inflight.Place{Port: port, Cluster: "b"}}) {
+				t.Error("connections are recalled")
+			}
+		}
+		if want > 0 {
+			if _, err := c.Read(make([]byte, 1)); !errors.Is(err, syscall.ECONNRESET) {
+				t.Errorf("the connection's end: %v", err)
+			}
+		}
 	}
 }

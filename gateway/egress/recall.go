@@ -5,41 +5,42 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/degraded"
 	"github.com/causeway-mesh/causeway/gateway/internal/inflight"
 	"github.com/causeway-mesh/causeway/gateway/internal/upstream"
 	"github.com/causeway-mesh/causeway/gateway/telemetry"
 )
 
-// noteDetour keeps a connection under review if a degraded cluster has lost it, or if it is relayed.
-func (p *passage) noteDetour() {
-	home := inflight.Home{Port: p.port, Cluster: p.displacedFrom}
+// detour is nil unless a degraded cluster has lost the connection, or it is relayed.
+func (p *passage) detour() *inflight.Detour {
+	home := inflight.Home{Place: inflight.Place{Port: p.port, Cluster: p.displacedFrom}}
 	if home.Cluster == "" || home.Cluster == p.rec.Cluster {
 		if p.up.Via == "" {
-			return
+			return nil
 		}
-		home.Cluster, home.Relayed, home.Pinned = p.rec.Cluster, true, p.pod.Name != ""
+		home.Cluster, home.Relayed, home.Pod = p.rec.Cluster, true, p.pod
 	}
-	p.detour = &inflight.Detour{Home: home, Client: p.rec.Client, Pause: func() time.Duration { return inflight.Pause(p.client) }, End: func() {
-		p.e.metrics.retired.WithLabelValues(p.placement.Port.String(), string(p.placement.Cluster)).Inc()
-		p.Evict()
-	}}
-	p.e.detours.Add(p.detour)
+	return &inflight.Detour{Home: home, Client: p.rec.Client, Began: time.Now()}
 }
 
-// recall brings displaced and relayed connections back, until ctx ends.
-func (e *Egress) recall(ctx context.Context) {
-	trusted := func(h inflight.Home) bool { return !e.connector.Target(h.Port, h.Cluster).Diverts() }
-	e.detours.Run(ctx, inflight.Homes{Reachable: e.reachable, Trusted: trusted, Probe: e.probeHome})
+// homes implements inflight.Homes.
+type homes struct{ *Egress }
+
+func (e homes) Review(h inflight.Home) (due, probe bool) {
+	return e.connector.Target(h.Port, h.Cluster).ReviewRecall()
 }
 
-// reachable says whether the route would send a new connection to a home, on a direct path.
-func (e *Egress) reachable(h inflight.Home) bool {
+func (e homes) Take(h inflight.Home) bool { return e.connector.Target(h.Port, h.Cluster).TakeRecall() }
+
+// Reachable says whether the route would send a new connection to a home, on a direct path.
+func (e homes) Reachable(h inflight.Home) bool {
 	takes := func(c federation.ClusterName) bool {
 		return e.connector.Direct(c) && e.connector.Target(h.Port, c).Trusted()
 	}
-	switch route := e.deps.Table().Routes[h.Port]; {
-	case h.Pinned:
+	t := e.deps.Table()
+	switch route := t.Routes[h.Port]; {
+	case e.connectionDrain(t, h.Port, h.Pod) == 0 || e.deadline.Load() != nil:
+		return false
+	case h.Pinned():
 		return e.connector.Direct(h.Cluster)
 	case !has(route, h.Cluster) || !inflight.Preferred(route, h.Cluster, takes):
 		return false
@@ -49,9 +50,9 @@ func (e *Egress) reachable(h inflight.Home) bool {
 	return e.connector.Direct(h.Cluster)
 }
 
-// probeHome asks whether a pod reacts to a connection that ends without a byte. It connects for a displaced client, because
+// Probe asks whether a pod reacts to a connection that ends without a byte. It connects for a displaced client, because
 // access rules may admit nobody else.
-func (e *Egress) probeHome(ctx context.Context, d *inflight.Detour) degraded.Recall {
+func (e homes) Probe(ctx context.Context, d *inflight.Detour) {
 	ctx, cancel := context.WithTimeout(ctx, probeEnd)
 	defer cancel()
 	t := e.deps.Table()
@@ -61,5 +62,5 @@ func (e *Egress) probeHome(ctx context.Context, d *inflight.Detour) degraded.Rec
 	if err == nil {
 		_ = awaitReaction(ctx, up) // some servers reset such a connection
 	}
-	return e.connector.Target(d.Home.Port, d.Home.Cluster).Probed(err == nil && ctx.Err() == nil)
+	e.connector.Target(d.Home.Port, d.Home.Cluster).NoteProbe(err == nil, err == nil && ctx.Err() == nil)
 }

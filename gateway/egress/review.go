@@ -1,32 +1,49 @@
 package egress
 
 import (
+	"cmp"
+	"sync"
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/gateway/internal/inflight"
 )
 
 // How often bandwidth is shared out, and how often this cluster's pods are checked for dead connections.
 const paceEvery, buryEvery = time.Second, 3 * time.Second
 
-// retireEvery is how often connections are checked against a drain of that length.
-func retireEvery(drain time.Duration) time.Duration {
-	if drain == 0 {
-		return time.Hour // no connection is ever ended
+// configureCloser gives the closer its causes.
+func (e *Egress) configureCloser() {
+	c := &e.closer
+	c.Every = min(cmp.Or(e.cfg.Drain/30, time.Second), cmp.Or(e.cfg.ConnectionDrain/20, time.Second))
+	c.PeerDrain = e.cfg.Drain + e.cfg.Drain/6 // the usual delay comes before the drain
+	c.Deadline = func() time.Time { return *cmp.Or(e.deadline.Load(), new(time.Time)) }
+	c.Drains, c.Homes = e.drains, homes{e}
+	c.Closing = func(p *inflight.Placement, cause inflight.Cause) {
+		if cause != inflight.Stopping {
+			e.metrics.retired.WithLabelValues(p.Port.String(), string(p.Cluster)).Inc()
+		}
 	}
-	return min(max(drain/20, 10*time.Millisecond), 15*time.Second)
 }
 
-// retire ends the connections that have stayed too long at a cluster that new ones no longer go to.
-func (e *Egress) retire() {
-	t, paths := e.deps.Table(), e.deps.Paths.States()
-	healthy := func(port federation.ServicePort, c federation.ClusterName) bool {
-		return (c == t.Self || paths[c] == table.PathUp) && e.connector.Target(port, c).Trusted()
-	}
-	for _, p := range e.placements.Displaced(e.now(), t, e.drained.Load(), healthy) {
-		e.metrics.retired.WithLabelValues(p.Port.String(), string(p.Cluster)).Inc()
-		p.Conn.Evict()
+// connectionDrain is the policy's, or else the gateway's; 0 is for ever. pod is zero unless the connection is to a named one.
+func (e *Egress) connectionDrain(t *table.Table, port federation.ServicePort, pod federation.PodID) time.Duration {
+	route, _ := destination{Port: port, Pod: pod}.Route(t)
+	return route.ConnectionDrain.Or(e.cfg.ConnectionDrain)
+}
+
+// drains says how long connections may stay at a place, by the routes and paths of the moment.
+func (e *Egress) drains() func(inflight.Place) time.Duration {
+	t, paths := e.deps.Table(), sync.OnceValue(e.deps.Paths.States)
+	return func(p inflight.Place) time.Duration {
+		healthy := func(c federation.ClusterName) bool {
+			return (c == t.Self || paths()[c] == table.PathUp) && e.connector.Target(p.Port, c).Trusted()
+		}
+		if !e.drained.Load() && (p.Pinned() || inflight.Preferred(t.Routes[p.Port], p.Cluster, healthy)) {
+			return 0
+		}
+		return e.connectionDrain(t, p.Port, p.Pod)
 	}
 }
 

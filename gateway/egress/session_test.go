@@ -123,7 +123,7 @@ func TestConnectionsThatHaveEndedAreForgottenAtOnce(t *testing.T) {
 		ask(t, c, http.MethodGet, "http://"+r.address, "")
 	}
 	eventually(t, "end", func() bool {
-		return r.egress.placements.Len() == 0
+		return r.egress.closer.Len() == 0
 	})
 }
 

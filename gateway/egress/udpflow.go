@@ -133,8 +133,8 @@ func (u *udpPorts) carry(f *udp.Flow, up upstream.Conn, v *visit, relay udp.Rela
 		return udp.Result{}, err
 	}
 	defer held.Release()
-	placement := &inflight.Placement{Port: v.port, Cluster: cluster, Pinned: v.pod.Name != "", Conn: movableFlow{f, move}}
-	e.placements.Add(placement)
+	placement := &inflight.Placement{Place: inflight.Place{Port: v.port, Cluster: cluster, Pod: v.pod}, Conn: movableFlow{f, move}}
+	e.closer.Add(placement)
 	defer placement.Remove()
 	return f.Carry(ctx, relay)
 }

@@ -22,7 +22,7 @@ import (
 type call struct {
 	inflight.Grant
 	ticket  limits.Ticket
-	session *inflight.Session // nil unless it is a TCP connection that a pod has taken
+	session *inflight.Placement // nil unless it is a TCP connection that a pod has taken
 	// in is nil for a call without a tunnel, and plain is its connection.
 	in     *tunnel.Incoming
 	plain  net.Conn
@@ -40,6 +40,12 @@ func (c *call) Revoke(cause error) {
 	}
 	c.in.Reset(cause)
 }
+
+// Quiet implements inflight.Evictable.
+func (c *call) Quiet() time.Duration { return inflight.Quiet(c.session.Session.Conn) }
+
+// Evict implements inflight.Evictable.
+func (c *call) Evict() { c.Revoke(tunnel.ErrAborted) }
 
 // expired says whether the caller has given up.
 func (c *call) expired() bool { return c.in != nil && c.in.Expired() }
@@ -137,7 +143,8 @@ func (g *Ingress) reach(ctx context.Context, c *call, served table.Served) (*soc
 			return nil, tunnel.NoEndpoint
 		}
 	}
-	c.session = &inflight.Session{Conn: endpoint, ToPod: true, Close: func() { c.Revoke(tunnel.ErrAborted) }}
+	endpoint.ResetOnExit()
+	c.session = &inflight.Placement{Conn: c, Session: &inflight.Session{Conn: endpoint, ToPod: true}}
 	g.closer.Add(c.session)
 	return endpoint, allowed
 }

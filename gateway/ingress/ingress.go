@@ -10,6 +10,7 @@ import (
 	"net/netip"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -84,6 +85,7 @@ type Ingress struct {
 	tunnels  *admission.Limit[federation.ClusterName]
 	limits   *limits.Limits
 	closer   inflight.Closer
+	deadline atomic.Pointer[time.Time] // of the drain; nil before it
 
 	mu        sync.Mutex
 	leaving   bool // new beats are told that we are going
@@ -112,7 +114,7 @@ func New(cfg Config, deps Deps) (*Ingress, error) {
 		plains:  map[*tls.Conn]*plainCall{},
 	}
 	// The caller's gateway comes first, because it sees a request before that has crossed the network.
-	g.closer = inflight.Closer{Drain: cfg.Drain, First: cfg.Drain * 2 / 3, Last: cfg.Drain * 5 / 6}
+	g.closer = inflight.Closer{Every: cfg.Drain / 30, Last: true, Deadline: func() time.Time { return *g.deadline.Load() }}
 	g.port = dispatch.New(dispatch.Config{
 		Federation: cfg.Federation, Cluster: cfg.Cluster, HelloTimeout: cfg.HelloTimeout, HandshakeTimeout: cfg.HandshakeTimeout,
 		MaxHandshakes: cfg.MaxHandshakes, MaxHandshakesPerSource: cfg.MaxHandshakesPerSource, HandshakeWork: cfg.HandshakeWork,
@@ -161,7 +163,8 @@ func (g *Ingress) Run(ctx context.Context, l net.Listener) error {
 		g.port.Admit(life, c)
 	}
 	late := time.After(g.cfg.Drain)
-	probes.Go(func() { g.closer.Run(life, func() bool { return true }) })
+	g.deadline.Store(new(time.Now().Add(g.cfg.Drain)))
+	probes.Go(func() { g.closer.Run(life) })
 	g.handOver()
 	g.drain(late, cut)
 	return nil
@@ -181,8 +184,18 @@ func (g *Ingress) Announce() {
 	defer g.mu.Unlock()
 	g.leaving = true
 	for t := range g.live {
-		t.Drain()
+		g.sayDrain(t)
 	}
+}
+
+// sayDrain tells a peer how long its streams have. Until the port has closed that is open, and a later DRAIN corrects it.
+// The peer gets a little less, so that it has done before our own closer hurries.
+func (g *Ingress) sayDrain(t *tunnel.Tunnel) {
+	left := tunnel.MaxDrain
+	if deadline := g.deadline.Load(); deadline != nil {
+		left = time.Until(*deadline) - min(g.cfg.Drain/30, time.Second)
+	}
+	t.DrainWithin(left)
 }
 
 // greet tells a peer what to expect on a tunnel that it has just dialled.
@@ -190,7 +203,7 @@ func (g *Ingress) greet(t *tunnel.Tunnel, h tunnel.Hello) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if h.Purpose == tunnel.ForBeats && (g.leaving || g.draining) {
-		t.Drain()
+		g.sayDrain(t)
 	}
 }
 
@@ -207,7 +220,7 @@ func (g *Ingress) drain(late <-chan time.Time, cut context.CancelFunc) {
 	g.mu.Lock()
 	g.draining = true
 	for t := range g.live {
-		t.Drain()
+		g.sayDrain(t)
 	}
 	g.mu.Unlock()
 	idle := make(chan struct{})

@@ -49,7 +49,7 @@ func (g *Ingress) handOver() {
 	time.Sleep(beatsReturn)
 	each := min(dismissEach, dismissal/time.Duration(len(data)))
 	for _, t := range data {
-		t.Drain()
+		g.sayDrain(t)
 		time.Sleep(each)
 	}
 	time.Sleep(lastOpens)

@@ -43,7 +43,7 @@ func (g *Ingress) newTunnel(ctx context.Context, conn *tls.Conn, id identity.ID,
 	g.mu.Lock()
 	g.live[t] = id
 	if g.draining {
-		t.Drain()
+		g.sayDrain(t)
 	}
 	g.mu.Unlock()
 	return t, func(cause error) {

@@ -36,16 +36,63 @@ func (g *group) follow(r table.Route) {
 	g.SetPolicy(policyOf(r))
 }
 
-// SetRoutes gives each port the policy of its route.
+// SetRoutes gives each port the policy of its route, and has the targets tested to which calls return.
 func (b *Book) SetRoutes(routes map[federation.ServicePort]table.Route) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+	was := b.routes
 	b.routes = routes
 	for port, g := range b.groups {
 		g.Lock()
 		g.follow(routes[port])
 		g.Unlock()
+		for _, c := range gainers(was[port], routes[port]) {
+			k := Key{Port: port, Cluster: c}
+			if b.targets[k] == nil {
+				b.targets[k] = b.newTarget(k)
+			}
+			g.Lock()
+			b.targets[k].health.Returning(b.now())
+			g.Unlock()
+		}
 	}
+}
+
+// gainers are the clusters that take calls from a less preferred one which could keep them. That is so in a return, and
+// not in a failover, a spill or a drain.
+func gainers(was, is table.Route) (clusters []federation.ClusterName) {
+	if slices.EqualFunc(was.Tiers, is.Tiers, func(a, b table.Tier) bool { return slices.Equal(a.Targets, b.Targets) }) {
+		return nil
+	}
+	before, after := shares(was), shares(is)
+	gives := false
+	for _, tier := range slices.Backward(is.Tiers) {
+		gives = gives || slices.ContainsFunc(tier.Targets, func(t table.Target) bool { return !t.LastResort && after[t.Cluster] < before[t.Cluster] })
+		for _, t := range tier.Targets {
+			if gives && after[t.Cluster] > before[t.Cluster] {
+				clusters = append(clusters, t.Cluster)
+			}
+		}
+	}
+	return clusters
+}
+
+// shares are in thousandths. A route that gives none sends all calls to its first tier.
+func shares(r table.Route) map[federation.ClusterName]int {
+	out := map[federation.ClusterName]int{}
+	for _, tier := range r.Tiers {
+		for _, t := range tier.Targets {
+			if t.Share > 0 {
+				out[t.Cluster] = int(t.Share)
+			}
+		}
+	}
+	if len(out) == 0 && len(r.Tiers) > 0 {
+		for _, t := range r.Tiers[0].Targets {
+			out[t.Cluster] = 1000 / len(r.Tiers[0].Targets)
+		}
+	}
+	return out
 }
 
 // Degraded lists the evidence against the targets that serve badly, by name, up to table.MaxReportedDegraded.
@@ -84,11 +131,34 @@ func (t *Target) Diverts() bool {
 	return t.health.State() != degraded.Trusted
 }
 
-// Probed takes the result of a probe; see degraded.Target.Probed.
+// ReviewRecall is degraded.Target.ReviewRecall.
+func (t *Target) ReviewRecall() (due, probe bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.health.ReviewRecall(t.now())
+}
+
+// NoteProbe is degraded.Target.NoteProbe.
+func (t *Target) NoteProbe(accepted, reacted bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.health.NoteProbe(t.now(), accepted, reacted)
+}
+
+// TakeRecall is degraded.Target.TakeRecall.
+func (t *Target) TakeRecall() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.health.TakeRecall(t.now())
+}
+
+// Probed takes the result of a probe.
+//
+// Deprecated: use ReviewRecall, NoteProbe and TakeRecall.
 func (t *Target) Probed(reacted bool) degraded.Recall {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return t.health.Probed(t.now(), reacted)
+	return t.health.Probed(t.now(), reacted) //nolint:staticcheck // forwards a deprecated name
 }
 
 // Fails says whether at least half of the target's calls fail or get no answer.

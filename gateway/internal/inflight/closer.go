@@ -1,63 +1,75 @@
 package inflight
 
 import (
+	"cmp"
 	"context"
-	rand "math/rand/v2"
+	"math/rand/v2"
 	"slices"
 	"time"
-
-	"github.com/causeway-mesh/causeway/gateway/socket"
 )
 
 const (
-	// halvings is how often the pause that a session must have is halved between its turn and the drain's end. It begins at
-	// QuietEnough: a long pause is more likely one between transactions.
-	halvings = 10
-	// A server that has been sending for long may be streaming. Its pause counts only from one part in streamShare of that
-	// time, or from streamPause.
-	streamShare, streamPause = 4, 5 * time.Second
+	// Causes are reviewed every reviewEvery. Connections whose turn has come are looked at every pollEvery.
+	reviewEvery, pollEvery = time.Second, 25 * time.Millisecond
+	// turnWindow is how long before a gateway's deadline the turns begin.
+	turnWindow = 10 * time.Second
 )
 
-// Session is a TCP connection that is carried unread.
-type Session struct {
-	// Conn is this gateway's connection to the client or, with ToPod, to the pod.
-	Conn  *socket.Conn
-	ToPod bool
-	// Doomed says whether another gateway on its way is stopping; may be nil.
-	Doomed func() bool
-	// Close ends it at both ends.
-	Close func()
+// Cause is why a connection should end.
+type Cause uint8
 
-	shard *shard[Session]
-	// Only Run uses these. turn is zero until a gateway stops.
-	turn, deadline, nextLook time.Time
-}
+// The causes.
+const (
+	Stopping Cause = iota // a gateway on its way stops
+	Drained               // new connections have long been going elsewhere
+	Recalled              // it can go the direct way again
+	causes
+)
 
-// Remove forgets a session, if it has been added.
-func (s *Session) Remove() { s.shard.remove(s) }
+// term is what a cause gives a connection. From turn on it ends in a pause; a zero turn is never. Without a deadline,
+// it never takes a shorter pause than usual.
+type term struct{ turn, deadline time.Time }
 
-// Closer closes the sessions of a stopping gateway one by one, each at a quiet moment. One that never has such a
-// moment is left to the drain's end.
+func (t term) begun(now time.Time) bool { return !t.turn.IsZero() && !now.Before(t.turn) }
+
+// Closer ends connections in their pauses, so that their clients make new ones.
 type Closer struct {
-	// Drain is how long sessions may go on. Each gets its turn at a random time between First and Last.
-	Drain, First, Last time.Duration
+	// Every shortens the time between reviews; 0 does not.
+	Every time.Duration
+	// Deadline is when this gateway cuts its connections; zero while it is not stopping.
+	Deadline func() time.Time
+	// Last makes the turns later, so that the callers' gateways come first.
+	Last bool
+	// PeerDrain is how long a stopping peer is taken to serve if it does not tell; 0 leaves its connections alone.
+	PeerDrain time.Duration
+	// Drains is called for each review; may be nil. Its result says how long connections may stay at a place, or 0 for ever.
+	Drains func() func(Place) time.Duration
+	// Homes may be nil if no session has a home.
+	Homes Homes
+	// Closing is told of each connection that is about to be closed; may be nil.
+	Closing func(*Placement, Cause)
 
-	open set[Session]
+	open    set[Placement]
+	recalls recalls
 }
 
-// Add keeps a session until its Remove.
-func (c *Closer) Add(s *Session) {
-	s.shard = c.open.pick()
-	s.shard.add(s)
-}
-
-// Run works until ctx ends. stopping says whether this gateway's own drain has begun.
-func (c *Closer) Run(ctx context.Context, stopping func() bool) {
-	if c.Drain == 0 {
-		return
+// Add keeps a placement under review until its Remove.
+func (c *Closer) Add(p *Placement) {
+	if s := p.Session; s != nil {
+		s.Conn.MeasurePauses(s.ToPod)
 	}
-	var waiting []*Session
-	for review := time.Tick(min(max(c.Drain/30, pollEvery), reviewEvery)); ; {
+	p.shard = c.open.pick()
+	p.shard.add(p)
+}
+
+// Len is the number of placements under review.
+func (c *Closer) Len() int { return len(c.open.all()) }
+
+// Run works until ctx ends.
+func (c *Closer) Run(ctx context.Context) {
+	defer c.recalls.probes.Wait()
+	var waiting []*Placement
+	for review := time.Tick(min(max(cmp.Or(c.Every, reviewEvery), pollEvery), reviewEvery)); ; {
 		var poll <-chan time.Time
 		if len(waiting) > 0 {
 			poll = time.After(pollEvery)
@@ -66,48 +78,145 @@ func (c *Closer) Run(ctx context.Context, stopping func() bool) {
 		case <-ctx.Done():
 			return
 		case <-review:
-			waiting = c.schedule(stopping())
+			waiting = c.review(ctx)
 		case <-poll:
 		}
 		now := time.Now()
-		waiting = slices.DeleteFunc(waiting, func(s *Session) bool { return s.closeIfQuiet(now) })
+		waiting = slices.DeleteFunc(waiting, func(p *Placement) bool { return c.closeIfDue(p, now) })
 	}
 }
 
-// schedule returns the sessions that have to end, and gives a turn to those without one.
-func (c *Closer) schedule(all bool) (waiting []*Session) {
-	now := time.Now()
-	for _, s := range c.open.all() {
-		if !all && (s.Doomed == nil || !s.Doomed()) {
-			s.turn = time.Time{}
+// review has each cause give its terms, and returns the connections whose turn comes before the next review.
+func (c *Closer) review(ctx context.Context) (waiting []*Placement) {
+	now, all, deadline := time.Now(), c.open.all(), c.Deadline()
+	c.recalls.review(ctx, c.Homes, all, now)
+	drains := c.drains(all)
+	for _, p := range all {
+		if p.CloseIfUnused != nil {
+			p.CloseIfUnused()
+		}
+		stops, peerStops, recalled := deadline, false, time.Time{}
+		if s := p.Session; s != nil {
+			if recalled = c.recalls.turn(s); s.PeerStops != nil {
+				stops, peerStops = s.PeerStops()
+			}
+		}
+		stopping := p.Session != nil && (peerStops || !deadline.IsZero())
+		if !stopping && drains[p.Place] == 0 && recalled.IsZero() {
+			p.ending = nil
 			continue
 		}
-		if s.turn.IsZero() {
-			s.turn, s.deadline = now.Add(c.First+rand.N(c.Last-c.First+1)), now.Add(c.Drain)
+		if p.ending == nil {
+			p.ending = &ending{chance: rand.Float64()}
 		}
-		waiting = append(waiting, s)
+		e := p.ending
+		e.drain(now, drains[p.Place])
+		e.terms[Recalled].turn = recalled
+		switch {
+		case !stopping:
+			e.stop(now, time.Time{}, c.Last)
+		case !peerStops:
+			e.stop(now, deadline, c.Last)
+		default:
+			if e.guess.IsZero() && c.PeerDrain > 0 {
+				e.guess = now.Add(c.PeerDrain)
+			}
+			e.stop(now, earlier(deadline, cmp.Or(stops, e.guess)), c.Last)
+		}
+		if slices.ContainsFunc(e.terms[:], func(t term) bool { return t.begun(now.Add(reviewEvery)) }) {
+			waiting = append(waiting, p)
+		}
 	}
 	return waiting
 }
 
-func (s *Session) closeIfQuiet(now time.Time) bool {
-	if now.Before(s.turn) || now.Before(s.nextLook) || s.Conn.PeerSpokeLast() != s.ToPod { // the client awaits an answer
-		return false
+// drains asks once for each place.
+func (c *Closer) drains(all []*Placement) map[Place]time.Duration {
+	if c.Drains == nil || len(all) == 0 {
+		return nil
 	}
-	u, err := trafficOf(s.Conn)
-	if err != nil || u.undelivered {
-		return false
+	drains, drainAt := map[Place]time.Duration{}, c.Drains()
+	for _, p := range all {
+		if _, asked := drains[p.Place]; !asked {
+			drains[p.Place] = drainAt(p.Place)
+		}
 	}
-	passed := min(halvings*now.Sub(s.turn)/max(s.deadline.Sub(s.turn), 1), halvings)
-	if needed := max(QuietEnough>>passed, min(u.lastTurn/streamShare, streamPause)); u.quiet < needed {
-		s.nextLook = now.Add((needed - u.quiet) / 2)
-		return false
+	return drains
+}
+
+// closeIfDue says whether the connection has ended. At a gateway's deadline it is left to that gateway.
+func (c *Closer) closeIfDue(p *Placement, now time.Time) bool {
+	for cause := range causes {
+		t := p.ending.terms[cause]
+		if !t.begun(now) || cause == Recalled && c.recalls.refused(p.Session, now) {
+			continue
+		}
+		quiet, overdue := p.pauses(t, now), cause == Drained && !now.Before(t.deadline)
+		if !quiet && !overdue || cause == Recalled && !c.recalls.take(c.Homes, p.Session, now) {
+			continue
+		}
+		if p.shard.remove(p) {
+			if c.Closing != nil {
+				c.Closing(p, cause)
+			}
+			if p.Session != nil {
+				p.Session.spared.Store(quiet)
+			}
+			p.Conn.Evict()
+		}
+		return true
 	}
-	if hasUnread(s.Conn) {
-		return false
+	return false
+}
+
+// EvictDead ends the connections whose pod has died without closing them. One goroutine calls it.
+func (c *Closer) EvictDead(now time.Duration) {
+	for _, p := range c.open.all() {
+		if p.Dead != nil && p.Dead(now) {
+			p.Conn.Evict()
+		}
 	}
-	if s.shard.remove(s) {
-		s.Close()
+}
+
+// ending is the terms of a connection that has a cause to end.
+type ending struct {
+	terms [causes]term
+	// chance spreads the turns, so that the clients do not all connect at once.
+	chance float64
+	// displaced is since when new connections go elsewhere. guess stands for the deadline of a peer that tells none.
+	displaced, guess time.Time
+}
+
+// drain gives a turn once the connection has stayed for a time, and as long again to find a pause.
+func (e *ending) drain(now time.Time, stay time.Duration) {
+	if stay == 0 {
+		e.displaced, e.terms[Drained] = time.Time{}, term{}
+		return
 	}
-	return true
+	e.displaced, stay = cmp.Or(e.displaced, now), stay+e.part(stay/4)
+	e.terms[Drained] = term{e.displaced.Add(stay), e.displaced.Add(2 * stay)}
+}
+
+// stop gives a turn shortly before a gateway's deadline: until then, work may end by itself.
+func (e *ending) stop(now, deadline time.Time, last bool) {
+	switch t := &e.terms[Stopping]; {
+	case deadline.IsZero():
+		*t = term{}
+	case !deadline.Equal(t.deadline):
+		window := min(turnWindow, deadline.Sub(now)/3)
+		if last {
+			window /= 2
+		}
+		*t = term{deadline.Add(e.part(window/3) - window), deadline}
+	}
+}
+
+func (e *ending) part(d time.Duration) time.Duration { return time.Duration(e.chance * float64(d)) }
+
+// earlier takes a zero time for never.
+func earlier(a, b time.Time) time.Time {
+	if a.IsZero() || !b.IsZero() && b.Before(a) {
+		return b
+	}
+	return a
 }

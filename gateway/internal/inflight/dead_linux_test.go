@@ -14,7 +14,7 @@ import (
 
 // Its machine has lost its power. Whoever keeps the connection would wait for a quarter of an hour.
 func TestAConnectionToADeadEndpointOfOursIsEnded(t *testing.T) {
-	var placements Placements
+	var placements Closer
 	endpoint, machine := pair(t)
 	conn, up := &fakeConn{}, upstream.Conn{Endpoint: endpoint}
 	placements.Add(&Placement{Conn: conn, Dead: up.DeadCheck()})

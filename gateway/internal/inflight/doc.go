@@ -1,9 +1,7 @@
 // Package inflight keeps connections, UDP flows and HTTP requests under review while they last.
 //
 //   - Registry has every open call, and ends those that the rules no longer allow.
-//   - Placements ends a connection whose cluster new ones have long been avoiding, or whose pod has died.
-//   - Detours ends a displaced or relayed connection once it could go the direct way again.
-//   - Closer ends the TCP sessions of a stopping gateway at quiet moments.
+//   - Closer ends connections in their pauses: for a stopping gateway, a connection drain or a recall. It also ends those to dead pods.
 //   - Shaper shares the bandwidth to each cluster.
 //
 // It leaves the times of the reviews to gateway/egress and gateway/internal/sweep. Calls are added and removed from any goroutine.

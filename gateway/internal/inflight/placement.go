@@ -1,15 +1,13 @@
 package inflight
 
 import (
-	"math/rand/v2"
+	"sync/atomic"
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/gateway/socket"
 )
-
-// QuietEnough is how long a connection must have been quiet to be ended without cutting into an answer.
-const QuietEnough = time.Second
 
 // Evictable is a connection that can be ended, so that its client makes a new one.
 type Evictable interface {
@@ -18,85 +16,50 @@ type Evictable interface {
 	Evict()
 }
 
-// Placement is a connection that lasts for as long as its ends want, unless new ones have long been going elsewhere.
-type Placement struct {
+// Place is where a connection has gone.
+type Place struct {
 	Port    federation.ServicePort
 	Cluster federation.ClusterName
-	Conn    Evictable
-	// Pinned is a connection to a named pod: a new one could go nowhere else.
-	Pinned bool
-	// CloseIfUnused is called at each review that keeps the connection; may be nil.
+	// Pod is zero unless the client has named one.
+	Pod federation.PodID
+}
+
+// Pinned says that a new connection could go nowhere else.
+func (p Place) Pinned() bool { return p.Pod.Name != "" }
+
+// Placement is a connection, flow or stream that lasts for as long as its ends want, unless a Closer has a cause to end it.
+type Placement struct {
+	Place
+	Conn Evictable
+	// Session is nil unless it is a TCP connection that is carried unread.
+	Session *Session
+	// CloseIfUnused is called at each review; may be nil.
 	CloseIfUnused func()
 	// Dead says whether its pod has stopped acknowledging data; may be nil.
 	Dead func(now time.Duration) bool
 
-	shard     *shard[Placement]
-	grace     time.Duration // how long it may stay once it is displaced
-	displaced time.Duration // since when it has been; 0 is not
+	shard  *shard[Placement]
+	ending *ending // nil without a cause; only Closer.Run uses it
 }
 
 // Remove ends the review of a placement, if that has begun.
 func (p *Placement) Remove() { p.shard.remove(p) }
 
-// due says whether a connection's time is over. One that is in use gets twice as long.
-func (p *Placement) due(now time.Duration, preferred bool) bool {
-	if preferred {
-		p.displaced = 0
-		return false
-	}
-	if p.displaced == 0 {
-		p.displaced = now
-	}
-	stayed := now - p.displaced
-	return stayed >= 2*p.grace || stayed >= p.grace && p.Conn.Quiet() >= QuietEnough
+// Session is a TCP connection that is carried unread.
+type Session struct {
+	// Conn is this gateway's connection to the client or, with ToPod, to the pod.
+	Conn  *socket.Conn
+	ToPod bool
+	// PeerStops says whether another gateway on its way is stopping, and its deadline if it has told one; may be nil.
+	PeerStops func() (deadline time.Time, stopping bool)
+	// Detour is nil if it has gone where the route sends it.
+	Detour *Detour
+
+	spared atomic.Bool
 }
 
-// Placements are the connections that last. One goroutine calls Displaced and EvictDead.
-type Placements struct {
-	// Drain is how long a connection may stay at a cluster that new ones no longer go to; 0 is for ever.
-	Drain time.Duration
-
-	open set[Placement]
-}
-
-// Add keeps a placement under review until its Remove.
-func (ps *Placements) Add(p *Placement) {
-	if ps.Drain == 0 && p.Dead == nil {
-		return
-	}
-	p.grace = ps.Drain + rand.N(ps.Drain/4+1) // the clients do not all come back at once
-	p.shard = ps.open.pick()
-	p.shard.add(p)
-}
-
-// Len is the number of placements under review.
-func (ps *Placements) Len() int { return len(ps.open.all()) }
-
-// Displaced returns the connections whose time is over, for the caller to evict. healthy is this gateway's own
-// opinion of a target. With drained set, no connection may stay.
-func (ps *Placements) Displaced(now time.Duration, t *table.Table, drained bool, healthy func(federation.ServicePort, federation.ClusterName) bool) (over []*Placement) {
-	if ps.Drain == 0 {
-		return nil
-	}
-	for _, p := range ps.open.all() {
-		stays := !drained && (p.Pinned || Preferred(t.Routes[p.Port], p.Cluster, func(c federation.ClusterName) bool { return healthy(p.Port, c) }))
-		if p.due(now, stays) {
-			over = append(over, p)
-		} else if p.CloseIfUnused != nil {
-			p.CloseIfUnused()
-		}
-	}
-	return over
-}
-
-// EvictDead ends the connections whose pod has died without closing them.
-func (ps *Placements) EvictDead(now time.Duration) {
-	for _, p := range ps.open.all() {
-		if p.Dead != nil && p.Dead(now) {
-			p.Conn.Evict()
-		}
-	}
-}
+// Spared says whether it was closed in a pause, which is no failure.
+func (s *Session) Spared() bool { return s.spared.Load() }
 
 // Preferred says whether a route would give new connections to a cluster: the cluster has a share or, where no
 // healthy one has, it is in the first tier that has a good target.

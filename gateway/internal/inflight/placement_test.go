@@ -38,26 +38,6 @@ func TestAPlaceIsLostToABetterTierOnly(t *testing.T) {
 	}
 }
 
-func TestAConnectionInUseStaysTwiceAsLong(t *testing.T) {
-	conn := &fakeConn{}
-	c := &Placement{grace: time.Minute, Conn: conn}
-	due := func(at time.Duration, preferred, want bool) {
-		t.Helper()
-		if got := c.due(at, preferred); got != want {
-			t.Errorf("at %s: due %t, want %t", at, got, want)
-		}
-	}
-	due(time.Second, true, false)
-	due(2*time.Second, false, false)
-	due(time.Minute, true, false) // the place is back
-	due(2*time.Minute, false, false)
-	due(3*time.Minute, false, false) // in use
-	conn.quiet = time.Second
-	due(3*time.Minute, false, true)
-	conn.quiet = 0
-	due(4*time.Minute, false, true)
-}
-
 type fakeConn struct {
 	quiet   time.Duration
 	evicted bool

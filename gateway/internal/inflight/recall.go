@@ -1,94 +1,103 @@
 package inflight
 
 import (
+	"cmp"
 	"context"
-	"slices"
+	"net/netip"
+	"sync"
+	"sync/atomic"
 	"time"
-
-	"github.com/causeway-mesh/causeway/federation/degraded"
 )
 
-// recall brings back the detours of one home.
+// linkHold is how long a direct path must have been up before relayed connections return to it, one with each poll.
+const linkHold = 15 * time.Second
+
+// Home is where a connection would have gone without a fault.
+type Home struct {
+	Place
+	// Relayed says that it has gone there, but through a relay.
+	Relayed bool
+}
+
+// Detour describes a connection that is not at its home.
+type Detour struct {
+	Home   Home
+	Client netip.AddrPort
+	Began  time.Time
+}
+
+// Homes tells whether connections may return. Only Reachable is asked about a relayed one.
+type Homes interface {
+	// Reachable says whether policy, routes and paths would let a connection return.
+	Reachable(home Home) bool
+	// Review says whether connections are due, and whether the home should be probed.
+	Review(home Home) (due, probe bool)
+	// Probe tests the home of a connection, and may wait for that.
+	Probe(ctx context.Context, d *Detour)
+	// Take says whether one more connection returns now.
+	Take(home Home) bool
+}
+
+// recalls has the homes of the latest review that connections can reach.
+type recalls struct {
+	byHome map[Home]*recall
+	probes sync.WaitGroup
+}
+
 type recall struct {
-	home    Home
-	homes   Homes
-	detours []*Detour
-	// from is when all connections may begin to return; zero while they may not.
-	from time.Time
-	// trialUntil is until when one connection should return as a trial.
-	trialUntil time.Time
+	// turn is zero while no connection may return. refused is the latest poll at which no further one might.
+	turn, refused time.Time
+	probing       atomic.Bool
 }
 
-func (r *recall) run(ctx context.Context, reviews <-chan []*Detour) {
-	for {
-		var poll <-chan time.Time
-		if r.urgent() {
-			poll = time.After(pollEvery)
+// review asks once for each home. A connection that ends within reviewEvery causes no probe.
+func (rs *recalls) review(ctx context.Context, homes Homes, all []*Placement, now time.Time) {
+	was := rs.byHome
+	rs.byHome = map[Home]*recall{}
+	for _, p := range all {
+		if p.Session == nil || p.Session.Detour == nil {
+			continue
 		}
-		select {
-		case <-ctx.Done():
-			return
-		case r.detours = <-reviews:
-			if r.detours == nil {
-				return
-			}
-			r.review(ctx)
-		case <-poll:
+		d := p.Session.Detour
+		if _, asked := rs.byHome[d.Home]; asked || now.Sub(d.Began) < reviewEvery {
+			continue
 		}
-		r.detours = slices.DeleteFunc(r.detours, r.end)
+		if rs.byHome[d.Home] = nil; !homes.Reachable(d.Home) {
+			continue
+		}
+		r := cmp.Or(was[d.Home], &recall{turn: now.Add(linkHold)})
+		if rs.byHome[d.Home] = r; d.Home.Relayed {
+			continue
+		}
+		due, probe := homes.Review(d.Home)
+		if r.turn = now; !due {
+			r.turn = time.Time{}
+		}
+		if probe && !r.probing.Swap(true) {
+			rs.probes.Go(func() { homes.Probe(ctx, d); r.probing.Store(false) })
+		}
 	}
 }
 
-// urgent says whether some connection is waiting for a short pause.
-func (r *recall) urgent() bool {
-	return time.Now().Before(r.trialUntil) || slices.ContainsFunc(r.detours, func(d *Detour) bool {
-		due := r.dueFor(d)
-		return due >= 0 && due < pollFor
-	})
+// turn is from when a session may return; zero is not yet. A young one has not shown its pauses.
+func (rs *recalls) turn(s *Session) time.Time {
+	if s.Detour == nil || rs.byHome[s.Detour.Home] == nil || time.Since(s.Detour.Began) < reviewEvery {
+		return time.Time{}
+	}
+	return rs.byHome[s.Detour.Home].turn
 }
 
-// dueFor is how long a connection has been allowed to return; negative if it is not.
-func (r *recall) dueFor(d *Detour) time.Duration {
-	if r.from.IsZero() {
-		return -1
-	}
-	return min(time.Since(r.from), time.Since(d.began)) - d.delay
+// refused spares the look at a session whose home has had its share of this poll.
+func (rs *recalls) refused(s *Session, poll time.Time) bool {
+	return rs.byHome[s.Detour.Home].refused.Equal(poll)
 }
 
-// review finds out whether connections may return.
-func (r *recall) review(ctx context.Context) {
-	var hold time.Duration
-	verdict := degraded.RecallAll
-	switch {
-	case !r.homes.Reachable(r.home):
-		verdict = degraded.RecallNone
-	case r.home.Relayed:
-		hold = linkHold
-	case r.from.IsZero() || !r.homes.Trusted(r.home): // a server may count probes as failed handshakes, so they stop early
-		verdict = r.homes.Probe(ctx, r.detours[0])
+// take says whether a session that is in a pause returns now.
+func (rs *recalls) take(homes Homes, s *Session, poll time.Time) bool {
+	home := s.Detour.Home
+	taken := home.Relayed || homes.Take(home)
+	if home.Relayed || !taken {
+		rs.byHome[home].refused = poll
 	}
-	switch {
-	case verdict == degraded.RecallOne:
-		r.from, r.trialUntil = time.Time{}, time.Now().Add(longPauseFor)
-	case verdict == degraded.RecallNone:
-		r.from = time.Time{}
-	case r.from.IsZero():
-		r.from = time.Now().Add(hold)
-	}
-}
-
-// end closes a connection if it is due and quiet, and says whether it has.
-func (r *recall) end(d *Detour) bool {
-	due, untilTrial := r.dueFor(d), time.Until(r.trialUntil)
-	needed := QuietEnough
-	if due >= longPauseFor || untilTrial > 0 && untilTrial < longPauseFor-QuietEnough {
-		needed = shortPause
-	}
-	if due < 0 && untilTrial <= 0 || d.Pause() < needed {
-		return false
-	}
-	r.trialUntil = time.Time{}
-	d.Remove()
-	d.End()
-	return true
+	return taken
 }

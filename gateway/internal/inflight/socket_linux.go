@@ -5,8 +5,6 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
-
-	"github.com/causeway-mesh/causeway/gateway/socket"
 )
 
 // traffic is what the kernel knows of a connection's traffic.
@@ -65,15 +63,4 @@ func control(c syscall.Conn, f func(fd int) error) error {
 func Quiet(c syscall.Conn) time.Duration {
 	u, _ := trafficOf(c)
 	return u.quiet
-}
-
-// Pause is Quiet for a client's connection, or 0 while the client waits for an answer or has yet to receive all of it.
-func Pause(client *socket.Conn) time.Duration {
-	if client.PeerSpokeLast() {
-		return 0
-	}
-	if u, _ := trafficOf(client); !u.undelivered {
-		return u.quiet
-	}
-	return 0
 }

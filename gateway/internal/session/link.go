@@ -62,8 +62,8 @@ func (b *backend) connect(search *upstream.Search, cand balance.Candidate, times
 	if err := l.speak(func() { l.end(); ended() }); err != nil {
 		return nil, err
 	}
-	placement := &inflight.Placement{Port: b.port, Cluster: cand.Cluster, Conn: l, CloseIfUnused: l.closeIfUnused, Dead: up.DeadCheck()}
-	srv.deps.Placements.Add(placement)
+	placement := &inflight.Placement{Place: inflight.Place{Port: b.port, Cluster: cand.Cluster}, Conn: l, CloseIfUnused: l.closeIfUnused, Dead: up.DeadCheck()}
+	srv.deps.Closer.Add(placement)
 	context.AfterFunc(life, placement.Remove) // the link may have ended already
 	if up.Stream != nil {                     // its requests have their own grants; this one ends it when it is idle
 		context.AfterFunc(life, srv.deps.Calls.HoldStream(rules.Call{Port: b.port, Cluster: cand.Cluster, Via: cand.Via}, up.Stream))

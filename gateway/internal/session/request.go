@@ -162,8 +162,8 @@ func (r *request) relay(t *try) {
 		r.count(outcome == httpproxy.Failed)
 	}
 	if !t.First.End && t.link == nil {
-		t.placement = inflight.Placement{Port: r.b.port, Cluster: t.Cluster, Conn: t}
-		deps.Placements.Add(&t.placement)
+		t.placement = inflight.Placement{Place: inflight.Place{Port: r.b.port, Cluster: t.Cluster}, Conn: t}
+		deps.Closer.Add(&t.placement)
 		defer t.placement.Remove()
 	}
 	if err := t.Relay(t.First); err != nil {

@@ -33,16 +33,16 @@ type Config struct {
 
 // Deps are what a Server works with. egress.Deps describes those that it has too.
 type Deps struct {
-	Table      func() *table.Table
-	Connector  *upstream.Connector
-	Calls      *inflight.Registry
-	Placements *inflight.Placements
-	Shaper     *inflight.Shaper
-	Paths      *tunnel.Set
-	Recorder   *telemetry.Recorder
-	Room       *admission.Room
-	Tracer     *tracing.Tracer
-	Log        *slog.Logger
+	Table     func() *table.Table
+	Connector *upstream.Connector
+	Calls     *inflight.Registry
+	Closer    *inflight.Closer
+	Shaper    *inflight.Shaper
+	Paths     *tunnel.Set
+	Recorder  *telemetry.Recorder
+	Room      *admission.Room
+	Tracer    *tracing.Tracer
+	Log       *slog.Logger
 	// Drained says that the gateway's zone is out of use. Clients are then asked to connect again.
 	Drained *atomic.Bool
 	// Go runs a handler in another goroutine.
