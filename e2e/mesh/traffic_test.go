@@ -10,6 +10,8 @@ import (
 	"testing"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"github.com/causeway-mesh/causeway/e2e/mesh"
 	"github.com/causeway-mesh/causeway/e2e/testbed"
 )
@@ -109,10 +111,10 @@ func (s *scene) carriesDatagrams(t *testing.T) {
 	}
 	var flow net.Conn
 	eventually(t, time.Minute, func() string {
-		gateways := s.kubectl(t, "eu-west", "-n", "shop", "get", "endpointslices", "-l", "multicluster.kubernetes.io/service-name=datagrams",
-			"-o", "jsonpath={range .items[*]}{.endpoints[0].addresses[0]}:{.ports[0].port},{end}")
-		gateway, _, _ := strings.Cut(gateways, ",")
-		var err error
+		gateway, err := udpGateway(t, s.world.Clusters["eu-west"])
+		if err != nil {
+			return err.Error()
+		}
 		flow, err = s.world.Clusters["eu-west"].Site.Dial(t.Context(), "udp", gateway)
 		return trouble(err)
 	})
@@ -128,6 +130,20 @@ func (s *scene) carriesDatagrams(t *testing.T) {
 	awaitText(t, "us-east got ping", ask)
 	exportEndpoints(t, s.world.Clusters["us-east"], "datagrams", "UDP", "")
 	awaitText(t, "us-west got ping", ask)
+}
+
+// udpGateway is where kube-proxy would send the datagrams of the only UDP import.
+func udpGateway(t *testing.T, c *testbed.Cluster) (string, error) {
+	list, err := c.Client().DiscoveryV1().EndpointSlices("shop").List(t.Context(), metav1.ListOptions{})
+	if err != nil {
+		return "", err
+	}
+	for _, slice := range list.Items {
+		if len(slice.Ports) > 0 && *slice.Ports[0].Protocol == "UDP" && len(slice.Endpoints) > 0 {
+			return net.JoinHostPort(slice.Endpoints[0].Addresses[0], fmt.Sprint(*slice.Ports[0].Port)), nil
+		}
+	}
+	return "", fmt.Errorf("none of %d EndpointSlices has a UDP port and a gateway", len(list.Items))
 }
 
 func answerDatagrams(pod net.PacketConn, cluster string) {
