@@ -20,6 +20,8 @@ const (
 	// comparedCalls, and one call in a hundred, may go elsewhere while all clusters are ill.
 	// erringCalls are what one comparison moves that errs.
 	comparedCalls, erringCalls = 20, 400
+	// While all calls fail, a comparison costs nothing, and is repeated after repeatCalls.
+	repeatCalls = int(5 * time.Second / step)
 )
 
 // checkCall judges where one call goes first. turns are the targets in the table's order.
@@ -90,7 +92,7 @@ func (w *World) checkLeft(c *caller, turns []*callee, first *callee, now time.Du
 // checkEqual: an illness that all clusters have moves only the calls that find that out. If it spoils calls at random,
 // a comparison errs now and then, so all callers are judged together.
 func (w *World) checkEqual(c *caller, moved bool) {
-	of, allowed := &c.equal, comparedCalls
+	of, allowed := &c.equal, comparedCalls*(1+c.equal.calls/repeatCalls)
 	if w.plan.illness.share < 1 {
 		of, allowed = &w.equal, erringCalls+comparedCalls*len(w.clusters)
 	}

@@ -44,7 +44,7 @@
 //	lease counts              a cluster whose path is up and whose lease is seen is Reachable without gossip
 //	lease ends                a lease that has ended, or cannot be seen, is no evidence
 //	ill is left               a cluster that spoils calls gets only trials after 10 s, while an allowed one is well
-//	equally ill               an illness of all clusters moves at most 60 calls, and one in a hundred
+//	equally ill               an illness of all clusters moves only the calls of its comparisons
 //	traffic returns           no call leaves a cluster that has spoilt none for 45 s
 //	drains hold               no call leaves for a drained cluster whose ramp has ended
 //	residency holds           no call comes from or goes to a denied region
