@@ -145,7 +145,14 @@ func (s *lifeStory) upgrade(t *testing.T) {
 	if text := ctl(t, lost, "authors"); strings.Contains(text, "too old") || strings.Contains(text, "Warning") {
 		t.Errorf("beside the previous release, the founder says:\n%s", text)
 	}
-	upgradeClusters(t, backup, consumer)
+	inEveryCluster(t, func(cluster string) (err error) {
+		if cluster != lost {
+			_, err = tool(within(t, 10*time.Minute), "", "causewayctl", "upgrade", cluster)
+		}
+		return err
+	})
+	runsVersion(t, backup, env("IMAGE_TAG"))
+	runsVersion(t, consumer, env("IMAGE_TAG"))
 
 	says(t, ctl(t, consumer, "status"), "Authors: "+lost, "store grow")
 	refused(t, backup, "token create --cluster spare", "not an author")

@@ -53,7 +53,7 @@ spec: {targetRefs: [{name: checkout}], regions: [us-east, us-west, eu-west]}`)
 // calling calls a URL from the consumer's cluster until the test ends, and waits until the first cluster answers.
 func calling(t *testing.T, name, url, first string) *kind.Load {
 	t.Helper()
-	l, err := lab.StartLoad(within(t, 2*time.Minute), consumer, name, url, 50*time.Millisecond)
+	l, err := lab.StartLoad(within(t, 2*time.Minute), consumer, name, url, 100*time.Millisecond)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -15,7 +15,7 @@ import (
 )
 
 // ruledInterval is the pause between two calls of one of the seven callers.
-const ruledInterval = 400 * time.Millisecond
+const ruledInterval = time.Second
 
 // ruledCalls are pods that call a fenced, a resident and a denied service.
 type ruledCalls struct {

@@ -63,7 +63,6 @@ func federate(t *testing.T, members []string, options ...string) {
 func shop(t *testing.T) testCase { return testCase{t: t, namespace: "shop"} }
 
 // startLingering runs shop/checkout with pods that serve until Kubernetes has stopped sending to them.
-// On saturated cores kube-proxy takes 10 s to follow.
 func startLingering(t *testing.T, cluster string) error {
 	ctx := within(t, 3*time.Minute)
 	if err := lab.StartCheckout(ctx, cluster); err != nil {

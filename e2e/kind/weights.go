@@ -10,9 +10,17 @@ for name in kube-apiserver etcd kube-controller kube-scheduler; do
   systemctl set-property --runtime $pod CPUWeight=2
 done`
 
+// raiseKubeProxy takes kube-proxy out of the class BestEffort, in which it waits minutes for saturated cores, and
+// Services keep their old endpoints meanwhile. The request is small, because tests need the node's CPU for their pods.
+const raiseKubeProxy = `set -e
+kubectl --namespace kube-system set resources daemonset/kube-proxy --requests cpu=10m
+kubectl --namespace kube-system rollout status daemonset/kube-proxy --timeout=3m
+systemctl set-property --runtime $(grep -o -m1 '[^/]*-pod[^/]*\.slice' /proc/$(pgrep -n kube-proxy)/cgroup) CPUWeight=100
+`
+
 // favourWorkloads lets a node's pods run before its control plane. In a real cluster that has cores of its own. Here
 // three of them share the gateways' cores, and a request would wait behind the status writes that a failover causes.
 func (l *Lab) favourWorkloads(ctx context.Context, cluster string) error {
-	_, err := l.Exec(ctx, cluster, "sh", "-c", lowerControlPlane)
+	_, err := l.Exec(ctx, cluster, "sh", "-c", raiseKubeProxy+lowerControlPlane)
 	return err
 }
