@@ -167,7 +167,7 @@ SIM   = go test -count=1 -timeout 24h ./federation/sim
 
 .PHONY: sim
 sim: prerequisites ## simulate SEEDS= (20) federations with random faults; SEED= runs one of them, REPEAT= times
-	$(SIM) -run '^Test(Worlds|Promotions|OldManifests)$$' $(if $(SEED),-v) -args -out "$(CURDIR)/out/sim" -seeds $(SEEDS) $(if $(SEED),-seed $(SEED)) $(if $(REPEAT),-repeat $(REPEAT))
+	$(SIM) -run '^Test(Worlds|Promotions|OldManifests|Holds)$$' $(if $(SEED),-v) -args -out "$(CURDIR)/out/sim" -seeds $(SEEDS) $(if $(SEED),-seed $(SEED)) $(if $(REPEAT),-repeat $(REPEAT))
 
 # Whether RUN and SKIP leave a test in: $1 is its name, and $2 the same without the initial, whose case RUN ignores.
 selected = $(if $(findstring $1,$(SKIP)),,$(findstring $2,$(or $(RUN),$2)))

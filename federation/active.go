@@ -147,6 +147,9 @@ func (r *Rules) NamedClusters() []ClusterName {
 	if r.Active.IsSet() {
 		out = append(out, r.Active.Cluster)
 	}
+	for i := range r.Callers {
+		out = appendNew(out, new(r.Callers[i].Rules()).NamedClusters())
+	}
 	return out
 }
 

@@ -91,6 +91,8 @@ type Revocation struct {
 	// Order is the policy's, so that one that is published anew counts. It is 0 for other values.
 	Order uint64      `json:"order"`
 	By    ClusterName `json:"by"`
+	// Account is the Kubernetes user who has asked for it, by the word of By; empty is unknown.
+	Account string `json:"account,omitempty"`
 }
 
 // ID names the revoked value.

@@ -27,6 +27,10 @@ type Drain struct {
 	// By and Why are for the audit: who asked, and the reason that was given, each at most
 	// MaxDrainText bytes.
 	By, Why string
+	// Except are the services that stay.
+	Except ServiceSet `json:",omitempty"`
+	// Ramp and ReturnRamp replace the policies' Spill.Ramp on the way out and back, and CloseAfter their ConnectionDrain. 0 replaces nothing.
+	Ramp, ReturnRamp, CloseAfter time.Duration `json:",omitempty"`
 	// Revision is the store's revision of the last change.
 	Revision uint64
 }
@@ -49,12 +53,17 @@ func (d Drain) Validate() error {
 		return fmt.Errorf("the name of a zone may have %d bytes", maxZoneName)
 	case d.Zone == "" && (d.Region == "") == (d.Cluster == ""):
 		return errors.New("a drain must name a region or a cluster, one of the two")
+	case d.Except != "" && (d.Zone != "" || d.Service != ServiceName{}):
+		return errors.New("only a drain of a whole region or cluster can except services")
+	case min(d.Ramp, d.ReturnRamp, d.CloseAfter) < 0 || max(d.Ramp, d.ReturnRamp, d.CloseAfter) > maxConnectionDrain:
+		return fmt.Errorf("a drain's ramps, and the time after which it closes connections, may be %s at most", maxConnectionDrain)
 	case d.For < 0:
 		return fmt.Errorf("a drain cannot hold for %s", d.For)
 	case len(d.By) > MaxDrainText || len(d.Why) > MaxDrainText:
 		return fmt.Errorf("a drain's author and reason may have %d bytes each", MaxDrainText)
 	}
-	return nil
+	_, err := ParseServiceSet(d.Except.Names())
+	return err
 }
 
 // Covers says whether all of a member's endpoints of a service are drained. A zone covers the members that
@@ -64,7 +73,7 @@ func (d Drain) Covers(m Member, svc ServiceName) bool {
 		elsewhere := func(g GatewayAddress) bool { return g.Zone != "" && g.Zone != m.Zone } // the cluster has outgrown its zone
 		return d.Zone == m.Zone && (d.Cluster == "" || d.Cluster == m.Name) && !slices.ContainsFunc(m.Gateways, elsewhere)
 	}
-	if d.Service != (ServiceName{}) && d.Service != svc {
+	if d.Service != (ServiceName{}) && d.Service != svc || d.Except.Has(svc) {
 		return false
 	}
 	return d.Cluster != "" && d.Cluster == m.Name || d.Region != "" && d.Region == m.Region
@@ -83,6 +92,9 @@ func (d Drain) Place() string {
 	}
 	if d.Service != (ServiceName{}) {
 		return d.Service.String() + " in " + place
+	}
+	if d.Except != "" {
+		return place + " except " + list(d.Except.Names())
 	}
 	return place
 }

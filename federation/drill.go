@@ -45,7 +45,7 @@ type DrillSpec struct {
 // AtPods says whether the fault is one of the target's pods. The target's gateways inject it, and it is
 // measured on requests.
 func (s DrillSpec) AtPods() bool {
-	return s.Fault.Kind.Brownout() || s.Fault.Kind == FaultDelay && s.Target.Service != ServiceName{}
+	return s.Fault.Kind.Brownout() || s.Fault.Kind == FaultDelay && s.Target.ByService()
 }
 
 // DrillTarget is what fails. Of Region, Cluster and From one is set.
@@ -65,6 +65,16 @@ type DrillTarget struct {
 	// Service restricts a region's or cluster's failure to one service; the zero value
 	// is none.
 	Service ServiceName `json:"service"`
+	// Except are the services that stay. The fault is then made for each of the others, as it is for Service.
+	Except ServiceSet `json:"except,omitempty"`
+}
+
+// ByService says whether single services fail, and the links to the target do not.
+func (t DrillTarget) ByService() bool { return t.Service != ServiceName{} || t.Except != "" }
+
+// Covers says whether a service is among those that fail.
+func (t DrillTarget) Covers(service ServiceName) bool {
+	return t.Service == service || t.Service == ServiceName{} && !t.Except.Has(service)
 }
 
 // ZoneGateways is the Gateway of a target with a Zone. No replica has this name, so releases that do not
@@ -224,6 +234,8 @@ type DrillRun struct {
 	History []DrillResult `json:"history"`
 	// Proofs are the latest verdicts of this run and earlier ones, at most MaxDrillReadings.
 	Proofs []DrillProof `json:"proofs,omitempty"`
+	// Findings are the latest on each standby, of this run and earlier ones, at most MaxDrillReadings.
+	Findings []Finding `json:"findings,omitempty"`
 }
 
 // FaultTTL is how long a fault outlives its coordinator's last word.
@@ -340,6 +352,8 @@ type Order struct {
 	// CheckStandbys has the measuring gateways send Checks, and to other HTTP ports the request that asks nothing.
 	CheckStandbys bool
 	Checks        []OrderedCheck
+	// Look says that this is no drill: each gateway sends Checks once to its own cluster's pods. Run is the ID of the Look.
+	Look bool
 }
 
 // Cut is one way between gateways that a fault is put into.

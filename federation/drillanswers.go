@@ -54,6 +54,8 @@ type DrillAnswers struct {
 	// Standby says that the cluster is to serve during the fault.
 	Standby bool         `json:"standby,omitempty"`
 	Counts  AnswerCounts `json:"counts"`
+	// Writes is the part of Counts whose method is not safe.
+	Writes AnswerCounts `json:"writes,omitzero"`
 	// Late counts the responses that began after latencyP99, if the policy's objective is about responses.
 	Late uint32 `json:"late,omitempty"`
 	// Hung says that most calls were waiting for an answer, and none came.

@@ -119,6 +119,8 @@ type OrderedCheck struct {
 	Health  HealthCheck
 	// Clusters are those whose exports allow it.
 	Clusters []ClusterName
+	// AppProtocol is the port's, in a look. Unless it promises HTTP, a connection takes the place of the empty request.
+	AppProtocol string
 }
 
 // IsProbe says that it is neither, but the request that asks nothing. That can show a flaw, and proves nothing.
@@ -164,4 +166,16 @@ func (c StandbyCheck) Worse(o StandbyCheck) StandbyCheck {
 		return o
 	}
 	return c
+}
+
+// AsFinding is the result of checks that have ended, without its port and time.
+func (c StandbyCheck) AsFinding() Finding {
+	f := Finding{Cluster: c.Cluster, Evidence: EvidenceChecks}
+	if c.Probe {
+		f.Evidence = EvidenceConnections
+	}
+	if c.Fails() {
+		f.Failure = fmt.Sprintf("%.100s has failed: %s", c.Check, c.Finding)
+	}
+	return f
 }

@@ -41,6 +41,8 @@ type Member struct {
 	PodFaults bool `json:",omitempty"`
 	// DrillChecks is the same for Order.Checks, real callers' answers, and faults for local callers.
 	DrillChecks bool `json:",omitempty"`
+	// ReadsMoves is false for a leader of a release that ignores MoveReports, exceptions, orders by caller and manual failback.
+	ReadsMoves bool `json:",omitempty"`
 	// Transit says that the cluster relays tunnels between other members.
 	Transit bool `json:",omitempty"`
 	// Trust is a rotation.Statement, as JSON. It is empty for a leader of a release without rotations.

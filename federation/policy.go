@@ -46,6 +46,8 @@ type Policy struct {
 	Heir ClusterName `json:",omitempty"`
 	// ActiveInstance is the InstanceID that the active cluster had when it was promoted; empty is unknown.
 	ActiveInstance string `json:",omitempty"`
+	// Release ends the holds that began under a lower number. It never falls, and is part of no version, so no rollout delays or undoes it.
+	Release uint32 `json:",omitempty"`
 }
 
 // MaxPolicyHistory bounds the earlier versions that are kept of a policy.
@@ -135,6 +137,11 @@ type Rules struct {
 	FailureCodes []int `json:",omitempty"`
 	// ConnectionDrain is how long connections stay at a cluster that new ones no longer go to.
 	ConnectionDrain ConnectionDrain `json:",omitempty"`
+	// Callers have other orders for some clusters; see Resolve. Unlisted is about what an order leaves out.
+	Callers  []CallerOrder `json:",omitempty"`
+	Unlisted Unlisted      `json:",omitempty"`
+	// HoldAfter is how long a failure lasts before its cluster gets a Hold; 0 is automatic failback.
+	HoldAfter time.Duration `json:",omitempty"`
 }
 
 // DegradedAction is what becomes of the traffic of a cluster that serves worse than another.
@@ -196,7 +203,7 @@ const (
 	ModeAutomatic Mode = "Automatic"
 	// ModeAdvise says what Automatic would do, and leaves traffic where it is.
 	ModeAdvise Mode = "Advise"
-	// ModeManual moves it only by drains and changed policies.
+	// ModeManual does not spill it, and keeps it at a degraded cluster. It still leaves a lost cluster, and returns.
 	ModeManual Mode = "Manual"
 )
 
@@ -278,6 +285,7 @@ func (r Rules) canonical() Rules {
 	r.FailureCodes = slices.Compact(slices.Sorted(slices.Values(r.FailureCodes)))
 	r.Regions, r.Weights = orNil(r.Regions), orNil(r.Weights)
 	r.Clusters, r.ClusterWeights = orNil(r.Clusters), orNil(r.ClusterWeights)
+	r.Callers, r.Unlisted = orNil(r.Callers), cmp.Or(r.Unlisted, UnlistedLast)
 	r.HTTP = r.HTTP.Canonical()
 	r.Residency.AllowedRegions, r.Residency.DeniedRegions = orNil(r.Residency.AllowedRegions), orNil(r.Residency.DeniedRegions)
 	r.Residency.AllowedJurisdictions, r.Residency.DeniedJurisdictions = orNil(r.Residency.AllowedJurisdictions), orNil(r.Residency.DeniedJurisdictions)
@@ -383,6 +391,8 @@ type Presence struct {
 	Authors, Locations string
 	// Rates are those of its callers, for predictions.
 	Rates CallRates `json:",omitzero"`
+	// Moves counts only while the member ReadsMoves: an earlier release keeps the field without knowing it.
+	Moves MoveReport `json:",omitzero"`
 }
 
 // Refusal is why a cluster does not follow a policy that it has read.
@@ -426,4 +436,6 @@ type ServiceCalls struct {
 	// Burning says that the errors that the service's objectives allow are used up so fast that
 	// no rollout should add a risk.
 	Burning bool
+	// LoneFailure says that the error rate comes from a single failed call.
+	LoneFailure bool `json:",omitempty"`
 }

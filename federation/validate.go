@@ -63,5 +63,5 @@ func (v PolicyVersion) Validate(id PolicyID) error {
 		}
 		seen[r] = true
 	}
-	return v.validateClusters()
+	return errors.Join(v.validateClusters(), v.validateCallers(id))
 }

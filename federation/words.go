@@ -32,6 +32,11 @@ func (r Rules) Words() []string {
 		weights = append(weights, fmt.Sprintf("%s %d", w.Cluster, w.Weight))
 	}
 	say(len(weights) > 0, "cluster weights %s", list(weights))
+	say(r.Unlisted == UnlistedNever, "never elsewhere")
+	for i := range r.Callers {
+		out = append(out, r.Callers[i].words())
+	}
+	say(r.HoldAfter > 0, "manual failback after a failure of %s", r.HoldAfter)
 	say(r.Active.IsSet(), "active cluster %s with a lease of %s", r.Active.Cluster, r.Active.Lease)
 	say(r.Active.Promotion > 0, "promotion %d", r.Active.Promotion)
 	say(r.Active.Paused, "paused")

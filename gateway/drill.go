@@ -8,11 +8,13 @@ import (
 	"github.com/causeway-mesh/causeway/federation/identity"
 	"github.com/causeway-mesh/causeway/federation/table"
 	"github.com/causeway-mesh/causeway/gateway/fault"
+	"github.com/causeway-mesh/causeway/gateway/internal/look"
 	"github.com/causeway-mesh/causeway/gateway/telemetry"
 )
 
 // makeDrills gives drills what they break and measure.
 func (g *Gateway) makeDrills() {
+	g.looks = look.New(g.Table, func() { g.feed.Poke() })
 	g.drills = fault.New(fault.Deps{
 		Instance: g.cfg.Instance, Now: g.now, Table: g.Table,
 		Connections: func(visit func(federation.ClusterName, string, net.Conn) error) { g.sweeper.Connections(visit) },
@@ -40,3 +42,5 @@ func (g *Gateway) makeDrills() {
 		return peer.Role == identity.RoleGateway && g.drills.Expired(peer.Cluster)
 	})
 }
+
+func (g *Gateway) order(all []federation.Order) { g.drills.Order(g.looks.Order(all)) }

@@ -22,6 +22,7 @@ import (
 	"github.com/causeway-mesh/causeway/gateway/ingress"
 	"github.com/causeway-mesh/causeway/gateway/internal/contain"
 	"github.com/causeway-mesh/causeway/gateway/internal/inflight"
+	"github.com/causeway-mesh/causeway/gateway/internal/look"
 	"github.com/causeway-mesh/causeway/gateway/internal/peers"
 	"github.com/causeway-mesh/causeway/gateway/internal/podwatch"
 	"github.com/causeway-mesh/causeway/gateway/internal/rules"
@@ -51,6 +52,7 @@ type Gateway struct {
 	feed     *routefeed.Client
 	callers  *callerfeed.Registry
 	drills   *fault.Injector
+	looks    *look.Looker
 	recorder *telemetry.Recorder
 	pods     *podwatch.Watch
 	tracer   *tracing.Tracer // nil without traces and access log
@@ -161,7 +163,7 @@ func (g *Gateway) makeIngress() (err error) {
 func (g *Gateway) makeFeed() (err error) {
 	g.feed, err = routefeed.NewClient(routefeed.ClientConfig{Operators: g.cfg.Operators}, routefeed.ClientDeps{
 		TLS:    g.deps.Identity.ClientConfig(g.ownOperator, ""),
-		Report: g.Report, Apply: g.rules.Apply, Confirm: g.rules.Confirm, Order: g.drills.Order, OnUnknown: func() { g.recorder.Table("unknown") }, Log: g.deps.Log.With("room", "routefeed"),
+		Report: g.Report, Apply: g.rules.Apply, Confirm: g.rules.Confirm, Order: g.order, OnUnknown: func() { g.recorder.Table("unknown") }, Log: g.deps.Log.With("room", "routefeed"),
 		Counts: g.egress.Counts, Pool: g.egress.Pool,
 		Connected: func(ctx context.Context, conn grpc.ClientConnInterface) {
 			g.callers.Follow(ctx, conn, g.deps.Log.With("room", "callerfeed"))
@@ -207,6 +209,7 @@ func (g *Gateway) Run(ctx context.Context) error {
 		rest.Go(func() error { g.deps.Last.Run(fed); return nil })
 	}
 	rest.Go(func() error { return g.drills.Run(background) })
+	rest.Go(func() error { g.looks.Run(background); return nil })
 	rest.Go(func() error { g.tracer.Run(background); return nil })
 	rest.Go(func() error { settle(background); return nil })
 	rest.Go(func() error { g.dialer.Run(background); return nil })

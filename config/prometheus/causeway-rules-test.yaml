@@ -418,3 +418,17 @@ tests:
       - expr: ALERTS{alertname=~"CausewayDegraded.*", severity="critical"}
         eval_time: 4m
         exp_samples: []
+
+  - name: a failed destination and a forgotten hold each raise one alert for all observers
+    interval: 1m
+    input_series:
+      - {series: 'causeway_engine_destination_failed_state{observer="a", service="s:80", peer="b", evidence="checks"}', values: "1x20"}
+      - {series: 'causeway_engine_destination_failed_state{observer="b", service="s:80", peer="b", evidence="checks"}', values: "1x20"}
+      - {series: 'causeway_engine_failback_held_seconds{observer="a", service="old", peer="b"}', values: "14400+60x20"}
+      - {series: 'causeway_engine_failback_held_seconds{observer="a", service="new", peer="b"}', values: "0+60x20"}
+    promql_expr_test:
+      - expr: count by (alertname, service) (ALERTS{alertname=~"CausewayDestinationFails|CausewayHoldForgotten", alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="CausewayDestinationFails", service="s:80"}', value: 1}
+          - {labels: '{alertname="CausewayHoldForgotten", service="old"}', value: 1}

@@ -66,6 +66,11 @@ func (s *Server) plan(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	p, err := s.deps.Engine.Plan(change)
+	for _, d := range change.Drain {
+		if why := view.UnknownPlace(d); err == nil && why != "" {
+			err = errors.New(why)
+		}
+	}
 	switch {
 	case errors.Is(err, engine.ErrNotLeading), errors.Is(err, engine.ErrNotDecided):
 		http.Error(w, err.Error(), http.StatusServiceUnavailable)
@@ -139,11 +144,14 @@ func (s *Server) simulate(w http.ResponseWriter, r *http.Request) {
 		}
 	}
 	response, routes := []explain.Simulation{}, s.deps.Engine.View().HTTPRouting.Routes()
+	failed := s.deps.Engine.View().FailedDestinations()
 	for _, lost := range scenarios {
 		if r.Context().Err() != nil {
 			return // the client has disconnected
 		}
-		simulation := explain.SimulationOf(fleet.Inputs.Self, routing.Simulate(fleet, lost, calls))
+		predicted := routing.Simulate(fleet, lost, calls)
+		predicted.Services = slices.DeleteFunc(predicted.Services, func(i routing.Impact) bool { return request.Except.Has(i.Port.Service) })
+		simulation := explain.SimulationOf(fleet.Inputs.Self, predicted)
 		var proofs map[federation.ServicePort]*explain.Proof
 		if len(lost) == 1 {
 			proofs = explain.Proofs(s.deps.Engine.View().DrillRuns, lost[0].Region)
@@ -152,8 +160,20 @@ func (s *Server) simulate(w http.ResponseWriter, r *http.Request) {
 			impact := &simulation.Services[i]
 			port := portOf(impact.Service, impact.Port, impact.Protocol)
 			impact.HTTPRoutes, impact.Proof = routes[port], proofs[port]
+			addFailed(impact, port, failed)
+			simulation.Broken = simulation.Broken || len(impact.Broken) > 0
 		}
 		response = append(response, simulation)
 	}
 	writeJSON(w, response)
+}
+
+// addFailed breaks an impact whose calls would move to a cluster that is known to fail.
+func addFailed(impact *explain.Impact, port federation.ServicePort, failed []federation.Judgement) {
+	for _, j := range failed {
+		gains := func(c explain.ImpactCaller) bool { return c.After[string(j.Cluster)] > c.Before[string(j.Cluster)] }
+		if j.Service == port && slices.ContainsFunc(impact.Callers, gains) {
+			impact.FailedDestinations, impact.Broken = append(impact.FailedDestinations, explain.DestinationOf(j)), append(impact.Broken, j.String())
+		}
+	}
 }

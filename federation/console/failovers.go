@@ -29,6 +29,8 @@ var causeTexts = map[string]string{
 	string(routing.ReasonRelayed):          "reached only through a relay",
 	string(routing.ReasonPathDead):         "unreachable",
 	string(routing.ReasonPartitioned):      "unreachable",
+	string(routing.ReasonHeld):             "held for a manual failback",
+	string(routing.ReasonUnlisted):         "not listed by the policy",
 	string(routing.ReasonDrained):          "drained",
 	string(routing.ReasonTerminating):      "endpoints terminating",
 	string(routing.ReasonTooFar):           "beyond maxAddedLatency",

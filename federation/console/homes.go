@@ -25,7 +25,7 @@ func (h homes) next(decisions map[federation.ServicePort]routing.Decision) homes
 func (h homes) left(d routing.Decision) (home routing.Candidate, away bool) {
 	winner, _ := d.Winner()
 	for _, c := range d.Candidates {
-		if c.Left && c.Tier < winner.Tier {
+		if (c.Left || c.Held) && c.Tier < winner.Tier {
 			return c, true
 		}
 		if c.Cluster == h[d.Port] && c.Cluster != winner.Cluster {

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
@@ -158,5 +159,14 @@ func warnings(v *engine.View) []string {
 	note(!v.Gossip.Running, "Gossip is not running ("+v.Gossip.Reason+"). Other clusters' health and latency are not updated.")
 	note(!slices.ContainsFunc(v.Gateways, func(g engine.GatewayView) bool { return g.Connected }), "No gateway reports to this operator. This cluster's traffic and latency are unknown.")
 	note(v.APIServerLost, "This cluster's API server does not answer. Local endpoints are as last seen.")
+	const shown = 3
+	holds, failed := v.HoldStatus(), slices.DeleteFunc(v.FailedDestinations(), func(j federation.Judgement) bool { return j.Live })
+	for _, h := range holds[:min(len(holds), shown)] {
+		out = append(out, strings.ReplaceAll(h.String(), "`", `"`)+".")
+	}
+	for _, j := range failed[:min(len(failed), shown)] {
+		out = append(out, j.String()+".")
+	}
+	note(max(len(holds), len(failed)) > shown, `There are more: "causewayctl status" lists them.`)
 	return out
 }

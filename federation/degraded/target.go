@@ -39,6 +39,7 @@ type Target struct {
 	recall           recall
 	lives            lives
 	served           time.Duration // when the latest answer came
+	failed           time.Duration // when the latest call failed
 	firstCall        time.Duration // when the first call began
 	onPanel, removed bool
 }
@@ -84,6 +85,14 @@ func (t *Target) degraded() bool {
 
 // Holds counts the times that the target or a class of its calls was left, or held again after a trial.
 func (t *Target) Holds() int { return t.refusals.total + t.classes[0].total + t.classes[1].total }
+
+// FailedAgo is the time since the latest failed call; 0 if none has failed.
+func (t *Target) FailedAgo(now time.Duration) time.Duration {
+	if t.failed == 0 {
+		return 0
+	}
+	return max(now-t.failed, time.Millisecond)
+}
 
 // Call is one call at one target. Its zero value is none.
 type Call struct {
@@ -137,6 +146,7 @@ func (c Call) End(now time.Duration, o Outcome) {
 		c.class.target.served = now
 	}
 	if o == Refused {
+		c.class.target.failed = now
 		c.class.target.refused(c.began, now)
 	}
 }
@@ -171,6 +181,6 @@ func (c *class) countOutcome(now time.Duration, o Outcome) {
 		g.served++
 		g.answers = g.answers || g.served >= minSample
 	case o != Canceled && o != Declined && o != Void:
-		g.served, c.newFailure = 0, true
+		g.served, c.newFailure, c.target.failed = 0, true, now
 	}
 }

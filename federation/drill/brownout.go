@@ -68,7 +68,7 @@ func hopeless(f routing.Fleet, s federation.DrillSpec) Finding {
 	for _, service := range slices.SortedFunc(maps.Keys(in.Exports), federation.ServiceName.Compare) {
 		exports := in.Exports[service]
 		hit := slices.ContainsFunc(exports, func(e federation.Export) bool { return s.Target.Hits(in.Members[e.Cluster]) })
-		if !hit || !covers(s.Target, service) {
+		if !hit || !s.Target.Covers(service) {
 			continue
 		}
 		ruling := routing.Rule(in.Policies, service, exports)

@@ -60,7 +60,7 @@ func (c change) step() (*federation.DrillRun, *watch) {
 	if c.known && c.run.Phase.Active() {
 		r, w := c.advance()
 		if w != nil {
-			r.Proofs = c.proofs(*r, sorted(w.readings))
+			r.Proofs, r.Findings = c.proofs(*r, sorted(w.readings)), c.findings(*r, sorted(w.readings))
 			r.Readings = kept(r.DrillSpec, struck(r.DrillSpec, c.in.Members), sorted(w.readings), room(r.Phase))
 		}
 		return r, w
@@ -81,7 +81,7 @@ func (c change) waits(s federation.DrillSpec) bool {
 func (c change) begin(d federation.Drill) (*federation.DrillRun, *watch) {
 	r := federation.DrillRun{
 		Run: d.Run, Owner: d.Origin, DrillSpec: d.DrillSpec, Began: c.in.Wall.UTC().Truncate(time.Second), Beat: c.run.Beat + 1,
-		History: c.history(), Proofs: c.run.Proofs,
+		History: c.history(), Proofs: c.run.Proofs, Findings: c.run.Findings,
 	}
 	f := c.against(d.DrillSpec)
 	switch {

@@ -19,6 +19,9 @@ func Unknown(s federation.DrillSpec, all map[federation.ClusterName]federation.M
 	if service := s.Target.Service; service != (federation.ServiceName{}) && !serves(s.Target, all, exports[service]) {
 		return Finding{ReasonUnknownTarget, fmt.Sprintf("the target does not export %s: `causewayctl status` lists the services", service)}
 	}
+	if why := badExceptions(s.Target, all, exports); why != "" {
+		return Finding{ReasonUnknownTarget, why}
+	}
 	for i, check := range s.Checks {
 		if why := unsendable(check, s.Target, all, exports[check.Service]); why != "" {
 			return Finding{ReasonInvalidCheck, fmt.Sprintf("spec.checks[%d]: %s", i, why)}
@@ -39,7 +42,7 @@ func unsendable(check federation.DrillCheck, t federation.DrillTarget, all membe
 	switch check.Port = checkedPort(check, exports); {
 	case err != nil:
 		return err.Error()
-	case !covers(t, check.Service) || !serves(t, all, exports):
+	case !t.Covers(check.Service) || !serves(t, all, exports):
 		return fmt.Sprintf("%s is no service of the drill's target: correct the name, or remove the check", check.Service)
 	case exports[0].Headless:
 		return fmt.Sprintf("%s is headless, so it has no standby: remove the check", check.Service)
@@ -104,7 +107,7 @@ func Checks(s federation.DrillSpec, all map[federation.ClusterName]federation.Me
 		}
 	}
 	for _, service := range slices.SortedFunc(maps.Keys(exports), federation.ServiceName.Compare) {
-		if !own[service] && covers(s.Target, service) && serves(s.Target, all, exports[service]) {
+		if !own[service] && s.Target.Covers(service) && serves(s.Target, all, exports[service]) {
 			out = append(out, healthChecks(exports[service])...)
 		}
 	}
@@ -131,6 +134,11 @@ func healthChecks(exports []federation.Export) (out []federation.OrderedCheck) {
 func Unsupported(s federation.DrillSpec, all map[federation.ClusterName]federation.Member) string {
 	if old := withoutChecks(all); len(old) > 0 && (len(s.Checks) > 0 || s.ChecksOnly || s.LocalCallers) {
 		return fmt.Sprintf("the leading operator or a gateway of %s is too old for checks, checksOnly and localCallers: upgrade Causeway there, and run the drill again", some(old))
+	}
+	for _, name := range slices.Sorted(maps.Keys(all)) {
+		if s.Target.Except != "" && !all[name].ReadsMoves {
+			return fmt.Sprintf("the leading operator of %s would ignore target.except: upgrade Causeway there, and run the drill again", name)
+		}
 	}
 	return TooOld(s.Fault.Kind, all)
 }

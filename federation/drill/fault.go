@@ -52,7 +52,7 @@ func (c change) hinders(cluster federation.ClusterName, o federation.FaultObstac
 		return o.Part == s.Target.ControlPlane && Severs(cluster, run, c.in.Members)
 	}
 	order, _ := Orders(cluster, run, c.in.Members)
-	return order.Drops(o.Gateway)
+	return s.Target.Except == "" && order.Drops(o.Gateway)
 }
 
 func process(cluster federation.ClusterName, gateway string) string {

@@ -127,7 +127,7 @@ func (c change) served(port federation.ServicePort) bool {
 	broken := func(m federation.Member) bool {
 		for _, r := range c.in.Runs {
 			t := r.DrillSpec.Target
-			if r.Phase.Active() && takesHomes(r.DrillSpec) && t.Gateway == "" && t.Hits(m) && covers(t, port.Service) {
+			if r.Phase.Active() && takesHomes(r.DrillSpec) && t.Gateway == "" && t.Hits(m) && t.Covers(port.Service) {
 				return true
 			}
 		}
@@ -240,7 +240,7 @@ func (c change) failing(r federation.DrillRun) string {
 // parts says whether a drill stands between a service's callers and somebody who has not said that
 // he cannot serve them. Among thousands of services there is always one that fails by itself.
 func (c change) parts(t federation.DrillTarget, caller federation.ClusterName, svc federation.ServiceName) bool {
-	return covers(t, svc) && slices.ContainsFunc(c.in.World.Inputs.Exports[svc], func(e federation.Export) bool {
+	return t.Covers(svc) && slices.ContainsFunc(c.in.World.Inputs.Exports[svc], func(e federation.Export) bool {
 		local := c.run.DrillSpec.LocalCallers && t.Hits(c.in.Members[e.Cluster])
 		return (local || between(t, c.in.Members[caller], c.in.Members[e.Cluster])) && slices.ContainsFunc(e.Ports, func(p federation.ExportedPort) bool {
 			return c.mayServe(e.Cluster, federation.ServicePort{Service: svc, Port: p.Port})
@@ -254,7 +254,7 @@ func (c change) burning(t federation.DrillTarget) string {
 	var where []string
 	for name, p := range c.in.Presence {
 		for _, calls := range p.Calls {
-			if calls.Burning && covers(t, calls.Service) {
+			if calls.Burning && t.Covers(calls.Service) {
 				where = append(where, fmt.Sprintf("%s in %s", calls.Service, name))
 			}
 		}

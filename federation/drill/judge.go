@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/internal/destination"
 )
 
 // The reasons of a run that has come to its end.
@@ -30,7 +31,7 @@ func Judge(s federation.DrillSpec, dead []federation.ClusterName, readings []fed
 	if len(readings) == 0 {
 		return federation.DrillFailed, ReasonNotMeasured, "no gateway has reported measurements"
 	}
-	if flaw := standbyFlaw(readings, minRise, clearly); flaw != "" {
+	if flaw := standbyFlaw(readings, destination.Allowed(s.Objectives.Errors), clearly); flaw != "" {
 		return federation.DrillFailed, ReasonStandbyFails, flaw
 	}
 	for _, r := range readings {
@@ -57,7 +58,7 @@ func miss(s federation.DrillSpec, dead []federation.ClusterName, r federation.Dr
 	failed, made := uint64(r.Failed)+uint64(r.FailbackFailed), all+uint64(r.FailbackFailed)
 	// What is slower or smaller is still home: nobody has to leave it for good.
 	steady := r.Steady > 0 || s.Fault.Kind.Soft() && o.Recovery == 0
-	switch flaw := cmp.Or(worseAnswers(r, minRise, clearly), failedCheck(r)); {
+	switch flaw := cmp.Or(worseAnswers(r, destination.Allowed(s.Objectives.Errors), clearly), failedCheck(r)); {
 	case flaw != "":
 		return ReasonStandbyFails, flaw
 	case !r.Injected:

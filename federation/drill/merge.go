@@ -64,6 +64,7 @@ func joinAnswers(all, more []federation.DrillAnswers) []federation.DrillAnswers 
 			continue
 		}
 		a := &all[i]
+		a.Writes = a.Writes.Plus(b.Writes)
 		a.Counts, a.Late, a.Hung, a.P50, a.P99 = a.Counts.Plus(b.Counts), a.Late+b.Late, a.Hung || b.Hung, max(a.P50, b.P50), max(a.P99, b.P99)
 	}
 	return all[:min(len(all), federation.MaxDrillAnswers)]

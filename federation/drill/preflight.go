@@ -26,6 +26,7 @@ const (
 	ReasonNoHome      = "NoHomeLeft"      // forced
 	ReasonCapacity    = "OverCapacity"    // forced
 	ReasonOutOfReach  = "ObjectiveMissed" // forced
+	ReasonHeld        = "ClusterHeld"     // forced
 	ReasonWouldPass   = "WouldBegin"
 	ReasonBeginsAfter = "MeasuringBaseline"
 )
@@ -41,7 +42,7 @@ type Finding struct{ Reason, Message string }
 // way. It finds services that would be left without a home, objectives that would be broken,
 // capacity that would not do, and a recovery that no failover can reach.
 func Preflight(f routing.Fleet, spec federation.DrillSpec, others ...federation.DrillSpec) Finding {
-	if out := active(f, spec); out.Reason != "" || !takesHomes(spec) {
+	if out := cmp.Or(active(f, spec), held(f, spec)); out.Reason != "" || !takesHomes(spec) {
 		return cmp.Or(out, hopeless(f, spec))
 	}
 	before, all := losses(f.Inputs.Members, others), slices.Concat(others, []federation.DrillSpec{spec})
@@ -65,9 +66,19 @@ func active(f routing.Fleet, s federation.DrillSpec) Finding {
 		down := takesHomes(s) && s.Target.Gateway == ""
 		leaseEnds := s.Target.ControlPlane == federation.PartPolicyStore && !s.Fault.Kind.Soft() && 2*s.Duration > p.Active.Lease
 		for _, service := range p.Targets {
-			if leaseEnds || down && covers(s.Target, service) {
+			if leaseEnds || down && s.Target.Covers(service) {
 				return Finding{ReasonNoHome, fmt.Sprintf("%s is the active cluster of %s, which would stop: nothing fails over until `causewayctl promote`", p.Active.Cluster, service)}
 			}
+		}
+	}
+	return Finding{}
+}
+
+// held finds a service of the target that waits for a manual failback. The drill would rehearse nothing, or send its callers to the held cluster.
+func held(f routing.Fleet, s federation.DrillSpec) Finding {
+	for _, service := range slices.SortedFunc(maps.Keys(f.Inputs.Holds), federation.ServiceName.Compare) {
+		if checksStandbys(s) && s.Target.Covers(service) && serves(s.Target, f.Inputs.Members, f.Inputs.Exports[service]) {
+			return Finding{ReasonHeld, fmt.Sprintf("%s is held away from %s: run `causewayctl failback %[1]s`, or add the service to target.except", service, f.Inputs.Holds[service][0].Cluster)}
 		}
 	}
 	return Finding{}
@@ -102,7 +113,7 @@ func losses(all members, specs []federation.DrillSpec) []routing.Loss {
 				continue
 			}
 		}
-		lost[routing.Loss{Region: t.Region, Cluster: t.Cluster, Service: t.Service}] = true
+		lost[routing.Loss{Region: t.Region, Cluster: t.Cluster, Service: t.Service, Except: t.Except}] = true
 	}
 	return slices.SortedFunc(maps.Keys(lost), func(a, b routing.Loss) int { return strings.Compare(a.String(), b.String()) })
 }
@@ -138,7 +149,7 @@ func lost(f routing.Fleet, gone []routing.Loss) Finding {
 // from the other. They may have lost more by the other drills.
 func deaf(f routing.Fleet, specs []federation.DrillSpec) Finding {
 	specs = slices.DeleteFunc(slices.Clone(specs), func(s federation.DrillSpec) bool {
-		return !takesHomes(s) || s.Target.Gateway != "" || s.Target.Service != federation.ServiceName{}
+		return !takesHomes(s) || s.Target.Gateway != "" || s.Target.ByService()
 	})
 	atlas := routing.NewAtlas(f)
 	for _, s := range specs {

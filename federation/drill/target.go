@@ -22,11 +22,6 @@ const slowAfter = time.Second
 
 type members = map[federation.ClusterName]federation.Member
 
-// covers says whether a target is of a service, or of all.
-func covers(t federation.DrillTarget, svc federation.ServiceName) bool {
-	return t.Service == federation.ServiceName{} || t.Service == svc
-}
-
 // hit are the clusters that a target takes out, by name; of a direction none is.
 func hit(t federation.DrillTarget, all members) []federation.ClusterName {
 	var out []federation.ClusterName
@@ -119,7 +114,7 @@ func Orders(self federation.ClusterName, r federation.DrillRun, all members) (fe
 		if local && t.Hits(peer) {
 			o.Cuts = append(o.Cuts, federation.Cut{Cluster: name, Service: t.Service})
 		}
-		if name == self || !between(t, own, peer) || t.Hits(own) && t.Service != (federation.ServiceName{}) && !o.AtPods {
+		if name == self || !between(t, own, peer) || t.Hits(own) && t.ByService() && !o.AtPods {
 			continue // a service that fails here is for the others to miss: our clients may call theirs
 		}
 		for _, replica := range t.Gateways(all[t.Cluster]) {

@@ -155,7 +155,7 @@ func (c change) homeward(w watch) time.Duration {
 		}
 		longest = max(longest, spill.Dwell+spill.Ramp)
 	}
-	if s := c.run.DrillSpec; s.AtPods() || s.Target.Service != (federation.ServiceName{}) {
+	if s := c.run.DrillSpec; s.AtPods() || s.Target.ByService() {
 		longest = max(longest, degradedReturn)
 	}
 	return restoring + min(longest, patience)

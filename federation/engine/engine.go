@@ -90,6 +90,7 @@ type Engine struct {
 	local      *localCache
 	gateways   *gatewayRegistry
 	store      *storeClient
+	looks      lookRegistry
 	subs       subscribers
 	memberSubs subscribers
 	removal    atomic.Pointer[failedRemoval] // nil after a success
@@ -118,7 +119,7 @@ func New(cfg Config, deps Deps) *Engine {
 	e.store = &storeClient{shared: s, source: coordinatorSource{e}}
 	e.member = &gossipMember{shared: s, store: e.store, gateways: e.gateways}
 	if deps.Metrics != nil {
-		deps.Metrics.MustRegister(newHealthMetrics(e.View), newDrillMetrics(e.View), newTrafficMetrics(e.View), newDegradedMetrics(e.View))
+		deps.Metrics.MustRegister(newHealthMetrics(e.View), newDrillMetrics(e.View), newTrafficMetrics(e.View), newDegradedMetrics(e.View), newMoveMetrics(e.View))
 		deps.Metrics.MustRegister(newCertificateMetrics(e.Certificates))
 	}
 	e.view.Store(&View{Store: StoreStatus{Reason: "NotConfigured"}, Gossip: GossipStatus{Reason: "NotConfigured"}})

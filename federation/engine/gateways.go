@@ -77,7 +77,8 @@ func sameReport(a, b routing.GatewayReport) bool {
 	}
 	return a.Advertise == b.Advertise && a.Local == b.Local && a.Draining == b.Draining && a.CarriesUDP == b.CarriesUDP &&
 		slices.EqualFunc(a.Paths, b.Paths, state) && maps.Equal(a.FailedPorts, b.FailedPorts) &&
-		maps.Equal(a.TrustErrors, b.TrustErrors) && maps.Equal(a.Checks, b.Checks) && len(a.Degraded) == len(b.Degraded) && len(a.Relayed) == len(b.Relayed)
+		maps.Equal(a.TrustErrors, b.TrustErrors) && maps.Equal(a.Checks, b.Checks) && len(a.Degraded) == len(b.Degraded) && len(a.Relayed) == len(b.Relayed) &&
+		slices.Equal(a.Looks, b.Looks)
 }
 
 // abilities says what no connected gateway is too old for.

@@ -47,6 +47,15 @@ func (e *Engine) SetPodEgressPorts(ports map[routing.PodPort]uint16) {
 	e.touch()
 }
 
+// RecallHolds gives the leader of a term what its predecessor has kept of View.HoldRecord. After a call with the epoch 0,
+// a leader with a manual failback waits for that before its first table.
+func (e *Engine) RecallHolds(epoch uint64, record federation.HoldRecord) {
+	e.local.mu.Lock()
+	e.local.last.Holds = &reconcile.KeptHolds{Epoch: epoch, Record: record}
+	e.local.mu.Unlock()
+	e.touch()
+}
+
 // localCache holds what the controllers have found in this cluster. Standbys keep it too.
 type localCache struct {
 	mu       sync.Mutex

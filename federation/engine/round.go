@@ -15,7 +15,7 @@ func (e *Engine) round() {
 	defer e.mu.Unlock()
 	r, stored := e.role.Load(), e.store.snapshot()
 	in, now := e.inputs(r, stored)
-	in.Drills = e.rehearse(r, stored, now)
+	in.Drills, in.Looks = e.rehearse(r, stored, now), e.looks.underWay(e.View(), now)
 	in.Connections = reconcile.Connections{
 		StoreSynced: stored.synced || r.left, Store: stored.status(r, in.Store.Client), Gossip: e.member.status(r, stored),
 		NameConflict: stored.nameConflict(r), Registration: stored.register.failure,
@@ -27,6 +27,7 @@ func (e *Engine) round() {
 	if out.Table != nil {
 		e.deps.Publish(*out.Table)
 	}
+	e.drills.Look(out.Looks, now)
 	if out.Confirmed > 0 && e.deps.Confirm != nil {
 		e.deps.Confirm(out.View.Table, e.start.Add(out.Confirmed))
 	}
@@ -79,7 +80,9 @@ func (s coordinatorSource) RolloutInputs() (rollout.Inputs, time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	in, now := s.inputs(s.role.Load(), s.store.snapshot())
-	return s.state.RolloutInputs(in, now), now
+	out := s.state.RolloutInputs(in, now)
+	out.Look = s.lookAtWave
+	return out, now
 }
 
 func (s coordinatorSource) DrillInputs() (drill.Inputs, time.Duration) {

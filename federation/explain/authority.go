@@ -110,6 +110,8 @@ type AuthoredValue struct {
 	KeptFence bool `json:"keptFence,omitempty"`
 	// Spec is that of an equal RoutingPolicy. Only the policies that the request names have one.
 	Spec json.RawMessage `json:"spec,omitempty"`
+	// LosesTo is an older policy with other rules that decides one of its services.
+	LosesTo string `json:"losesTo,omitempty"`
 }
 
 // DrainTarget is what a drain takes traffic from.

@@ -56,6 +56,10 @@ type Status struct {
 	FailingHTTPRules []FailingHTTPRule `json:"failingHttpRules,omitempty"`
 	// HTTPRouteWarnings describe the HTTPRoutes and GRPCRoutes that are not accepted, or cannot be read.
 	HTTPRouteWarnings []string `json:"httpRouteWarnings,omitempty"`
+	Drains            []Drain  `json:"drains,omitempty"`
+	// FailedDestinations are the exporters that drills, checks or callers have found to fail.
+	FailedDestinations []Destination `json:"failedDestinations,omitempty"`
+	Holds              []Hold        `json:"holds,omitempty"`
 }
 
 // Leg is one directed pair of clusters.
@@ -184,6 +188,10 @@ type Service struct {
 	HTTPRules       []HTTPRule     `json:"httpRules,omitempty"`
 	IgnoreHTTPRules []string       `json:"ignoreHttpRules,omitempty"`
 	Request         *RequestResult `json:"request,omitempty"`
+	// Entry is that of the policy which orders this caller's clusters, such as "callers[0]"; absent for the top level.
+	Entry string `json:"entry,omitempty"`
+	// DwellLeftMS is how much longer it is Waiting.
+	DwellLeftMS int64 `json:"dwellLeftMs,omitempty"`
 }
 
 // Candidate is one exporter as the operator weighed it.
@@ -218,6 +226,8 @@ type Candidate struct {
 	Answers *Answers `json:"answers,omitempty"`
 	// Steps are the rules that it went through; only explain tells them.
 	Steps []Step `json:"steps,omitempty"`
+	// Held says that it waits for a manual failback.
+	Held bool `json:"held,omitempty"`
 }
 
 // Zone is the part of a candidate's endpoints that stands in one zone.
@@ -248,6 +258,7 @@ func service(d routing.Decision) Service {
 		Mode: string(d.Mode), Moving: d.Moving, Waiting: d.Waiting, Advised: d.Advised, Shed: float64(d.Shed) / 1000,
 		Candidates: make([]Candidate, 0, len(d.Candidates)), HTTP: httpOf(d.HTTP, whyNotHTTP(d.Port, d.AppProtocol, false)),
 		AccessDenied: d.Denied(), Active: string(d.Fence.Active), Paused: d.Fence.On && d.Fence.Active == "", Stays: stays(&d),
+		Entry: d.Entry.String(), DwellLeftMS: d.DwellLeft.Milliseconds(),
 	}
 	if w, ok := d.Winner(); ok {
 		s.Goes = string(w.Cluster)
@@ -259,7 +270,7 @@ func service(d routing.Decision) Service {
 			Verdict: string(c.Verdict.Kind), VerdictCause: c.Verdict.Cause, VerdictAgeMS: c.Verdict.Age.Milliseconds(),
 			RTTMS: Millis(c.Verdict.RTT), Order: c.Order,
 			Capacity: c.Capacity, LoadPerMille: perMille(c.Load), ErrorsPerMille: perMille(c.Errors), Zones: zones(c.Zones),
-			Share: float64(c.Share) / 1000, Want: float64(c.Want) / 1000, Degraded: degradedOf(c.Degraded),
+			Share: float64(c.Share) / 1000, Want: float64(c.Want) / 1000, Degraded: degradedOf(c.Degraded), Held: c.Held,
 		})
 	}
 	return s

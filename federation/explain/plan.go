@@ -61,11 +61,13 @@ type PlanDrain struct {
 	Service string `json:"service,omitempty"` // namespace/name
 	// Zone makes the place that zone, of Cluster or else of every member.
 	Zone string `json:"zone,omitempty"`
+	// Except are the services that stay.
+	Except federation.ServiceSet `json:"except,omitempty"`
 }
 
 // Drain reads it; its ID is the caller's to give.
 func (d PlanDrain) Drain() (federation.Drain, error) {
-	out := federation.Drain{Region: federation.Region(d.Region), Cluster: federation.ClusterName(d.Cluster), Zone: federation.Zone(d.Zone)}
+	out := federation.Drain{Region: federation.Region(d.Region), Cluster: federation.ClusterName(d.Cluster), Zone: federation.Zone(d.Zone), Except: d.Except}
 	if d.Service != "" {
 		var err error
 		if out.Service, err = federation.ParseServiceName(d.Service); err != nil {
@@ -101,6 +103,12 @@ type Plan struct {
 	// Changes: something would be other than it is; Refused: a policy would not be accepted.
 	Changes bool `json:"changes"`
 	Refused bool `json:"refused"`
+	// FailedDestinations names those for which a drain or a gated wave is refused, unless its checks clear them.
+	FailedDestinations string `json:"failedDestinations,omitempty"`
+	// HeldHomes names a held cluster that a service would be left with, and the remedy.
+	HeldHomes string `json:"heldHomes,omitempty"`
+	// Misspelled tell of the services that a drain names and nobody exports.
+	Misspelled []string `json:"misspelled,omitempty"`
 }
 
 // PlanPolicy is what becomes of one policy.
@@ -113,6 +121,9 @@ type PlanPolicy struct {
 	Unexported []string      `json:"unexported,omitempty"`
 	Unplaced   string        `json:"unplaced,omitempty"` // what its residency speaks of and nobody stands in
 	Waves      []PlanWave    `json:"waves,omitempty"`
+	// Ineffective says where its rules would do nothing, and Releases which holds it would end.
+	Ineffective []string `json:"ineffective,omitempty"`
+	Releases    []string `json:"releases,omitempty"`
 }
 
 // PlanContest is one target that another policy speaks of as well.
@@ -145,6 +156,8 @@ type PlanService struct {
 	Evacuates []string `json:"evacuates"`
 	// Denials are the clusters that access rules keep from an exporter.
 	Denials []PlanDenial `json:"denials,omitempty"`
+	// Destinations are the clusters that would gain calls.
+	Destinations []Destination `json:"destinations,omitempty"`
 }
 
 // PlanConsumer is one cluster in which a service's route or rules change.
@@ -171,6 +184,9 @@ type PlanSide struct {
 	ClusterShare map[string]float64 `json:"clusterShare,omitempty"`
 	// HTTP is as in Service. What a policy sets of it is among Rules too.
 	HTTP *HTTP `json:"http,omitempty"`
+	// Entry is as in Service. Held are the clusters that wait for a manual failback.
+	Entry string   `json:"entry,omitempty"`
+	Held  []string `json:"held,omitempty"`
 }
 
 // PlanTarget is a cluster that serves.
@@ -193,14 +209,14 @@ func PlanOf(p plan.Plan) Plan {
 		Cluster: string(p.Self), Assumes: planAssumes, Changes: p.Changes(), Refused: p.Refused(),
 		Policies: each(p.Policies, planPolicy), Services: each(p.Services, planService), Dormant: each(p.Dormant, federation.ServiceName.String),
 		Drains: each(p.Drains, federation.Drain.Place), Homeless: each(p.Homeless(), federation.ServiceName.String), DrainsActive: p.DrainsActive(), FailingHomes: p.FailingHomes(),
-		Zones: planZones(p.Zones),
+		Zones: planZones(p.Zones), FailedDestinations: p.FailedDestinations(), HeldHomes: p.HeldHomes(), Misspelled: p.Misspelled,
 	}
 }
 
 func planPolicy(o plan.Outcome) PlanPolicy {
 	return PlanPolicy{
 		Policy: o.Policy.String(), Action: string(o.Action), Why: o.Why, Loses: each(o.Loses, planContest), Overrides: each(o.Overrides, planContest),
-		Unexported: each(o.Unexported, federation.ServiceName.String), Unplaced: o.Unplaced, Waves: each(o.Waves, planWave),
+		Unexported: each(o.Unexported, federation.ServiceName.String), Unplaced: o.Unplaced, Waves: each(o.Waves, planWave), Ineffective: o.Ineffective, Releases: o.Releases,
 	}
 }
 
@@ -215,7 +231,7 @@ func planService(s plan.Service) PlanService {
 	return PlanService{
 		Service: s.Port.Service.String(), Port: s.Port.Port, Protocol: s.Port.Protocol, Consumers: consumers, Importers: s.Importers,
 		Before: byRegion(s.Before), After: byRegion(s.After), Moved: plan.Moved(s.Before, s.After), Evacuates: texts(s.Evacuated()),
-		Denials: planDenials(s.Denials),
+		Denials: planDenials(s.Denials), Destinations: each(s.Destinations, planDestination),
 	}
 }
 
@@ -228,7 +244,7 @@ func planConsumer(c plan.Consumer, port federation.ServicePort) PlanConsumer {
 
 func planSide(s plan.Side, port federation.ServicePort) PlanSide {
 	return PlanSide{
-		Rule: s.Rule, OnPartition: string(s.Rules.OnPartition.Or()), MaxRecordAgeMS: s.Rules.MaxRecordAge.Milliseconds(),
+		Rule: s.Rule, Entry: s.Entry.String(), Held: s.Held, OnPartition: string(s.Rules.OnPartition.Or()), MaxRecordAgeMS: s.Rules.MaxRecordAge.Milliseconds(),
 		Rules: otherRules(s), Share: byRegion(s.Shares), ClusterShare: byCluster(s), Tiers: each(s.Tiers, planTier), HTTP: httpOf(s.Rules.HTTP, whyNotHTTP(port, s.AppProtocol, s.Headless)),
 	}
 }

@@ -26,6 +26,8 @@ type SimulateRequest struct {
 	// Calls is how much capacity each cluster's calls to a service ("namespace/name") use, in
 	// endpoints or their weights. Services that are not in it are as measured.
 	Calls map[string]map[string]float64 `json:"calls,omitempty"`
+	// Except are the services that stay, and are left out of the result.
+	Except federation.ServiceSet `json:"except,omitempty"`
 }
 
 // Simulation is what a loss would do, once everything has moved that will. The answer is a
@@ -61,6 +63,10 @@ type Impact struct {
 	Headroom Headroom `json:"headroom,omitempty"`
 	// Proof is what drills have found, if the loss is that of one region.
 	Proof *Proof `json:"proof,omitempty"`
+	// FailedDestinations are the clusters that would gain calls, and are known to fail. Each is among Broken too.
+	FailedDestinations []Destination `json:"failedDestinations,omitempty"`
+	// Held are the clusters that wait for a manual failback, and serve as a last resort.
+	Held []federation.ClusterName `json:"held,omitempty"`
 }
 
 // ImpactCaller is where one cluster's new connections go, in parts of 1 by cluster.
@@ -72,6 +78,8 @@ type ImpactCaller struct {
 	Shed    float64            `json:"shed,omitempty"`
 	// Forbidden are residencies that keep the service from clusters that would be left.
 	Forbidden []string `json:"forbidden,omitempty"`
+	// Entry is as in Service.
+	Entry string `json:"entry,omitempty"`
 }
 
 // ImpactTarget is how much of its capacity one cluster needs; null is unknown.
@@ -92,6 +100,11 @@ type ImpactTarget struct {
 func (r SimulateRequest) Questions(members map[federation.ClusterName]federation.Member, exports map[federation.ServiceName][]federation.Export) ([][]routing.Loss, routing.Calls, error) {
 	if len(r.Lose) > MaxLosses {
 		return nil, nil, fmt.Errorf("%d losses: at most %d", len(r.Lose), MaxLosses)
+	}
+	for _, name := range r.Except.Names() {
+		if service, err := federation.ParseServiceName(name); err != nil || len(exports[service]) == 0 {
+			return nil, nil, fmt.Errorf("exception %.130q: no cluster exports it", name)
+		}
 	}
 	var lost []routing.Loss
 	for _, text := range r.Lose {
@@ -152,7 +165,7 @@ func SimulationOf(self federation.ClusterName, s routing.Simulation) Simulation 
 func impact(i routing.Impact) Impact {
 	out := Impact{
 		Service: i.Port.Service.String(), Port: i.Port.Port, Protocol: i.Port.Protocol, Unserved: i.Unserved, Broken: each(i.Broken, func(s string) string { return s }),
-		Callers: each(i.Callers, impactCaller), Targets: each(i.Targets, impactTarget),
+		Callers: each(i.Callers, impactCaller), Targets: each(i.Targets, impactTarget), Held: i.Held,
 	}
 	out.Standbys, out.Headroom = standbys(i)
 	for _, c := range i.Unjudged {
@@ -170,7 +183,7 @@ func impactCaller(r routing.Reroute) ImpactCaller {
 		}
 		return out
 	}
-	out := ImpactCaller{Cluster: string(r.Cluster), Before: parts(r.Before), After: parts(r.After), Dark: r.Dark, Shed: float64(r.Shed) / 1000}
+	out := ImpactCaller{Cluster: string(r.Cluster), Before: parts(r.Before), After: parts(r.After), Entry: r.Entry.String(), Dark: r.Dark, Shed: float64(r.Shed) / 1000}
 	for _, f := range r.Forbidden {
 		out.Forbidden = append(out.Forbidden, fmt.Sprintf("%s: %s of %s", f.Cluster, f.Rule, f.Policy))
 	}

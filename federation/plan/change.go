@@ -25,6 +25,8 @@ type Change struct {
 	Delete []federation.PolicyID
 	// Drain are drains that would be asked for.
 	Drain []federation.Drain
+	// Undrain are drains in force that will have ended by then.
+	Undrain []federation.PolicyID
 }
 
 // validate says what makes a change meaningless as a whole.
@@ -86,6 +88,10 @@ type Outcome struct {
 	Unplaced string
 	// Waves is how it would be rolled out; nil is everywhere at once.
 	Waves []Wave
+	// Ineffective says where its rules would do nothing.
+	Ineffective []string
+	// Releases are the holds that it would end, such as "shop/cart in us-east".
+	Releases []string
 }
 
 // Contest is one target that two policies speak of.
@@ -105,11 +111,17 @@ type draft struct {
 	drains []federation.Drain
 	// services are those whose rules may differ, or that are drained.
 	services map[federation.ServiceName]bool
+	// callers are the only clusters that get the policies; nil is all.
+	callers []federation.ClusterName
+	// holds are those that the change does not release.
+	holds federation.Holds
 }
 
 // settle decides what becomes of each policy of a change.
 func (a atlas) settle(c Change) draft {
 	d := draft{gone: map[federation.PolicyID]bool{}, services: map[federation.ServiceName]bool{}, drains: slices.Concat(a.Inputs.Drains, c.Drain)}
+	d.drains = slices.DeleteFunc(d.drains, func(one federation.Drain) bool { return slices.Contains(c.Undrain, one.ID) })
+	d.holds = a.Inputs.Holds
 	d.touch(a.drained(c.Drain))
 	var last uint64
 	for _, p := range a.Published {
@@ -139,6 +151,10 @@ func (a atlas) settle(c Change) draft {
 		if old == nil && p.Active.IsSet() || old != nil && old.Active != p.Active {
 			o.Waves = nil
 		}
+		if o.Action != Refused {
+			o.Ineffective = routing.Ineffective(&p, maps.Values(a.Inputs.Members), a.Inputs.Exports)
+			d.release(a, &p, &o)
+		}
 		d.outcomes = append(d.outcomes, o)
 	}
 	for _, id := range c.Delete {
@@ -147,6 +163,7 @@ func (a atlas) settle(c Change) draft {
 			o.Action = Delete
 			d.remove(old)
 			d.keepFences(a, old, nil)
+			d.release(a, old, &o)
 			d.touch(a.reached(id, append(old.History, old.PolicyVersion)...))
 		}
 		d.outcomes = append(d.outcomes, o)
@@ -233,11 +250,7 @@ func (a atlas) fault(p federation.Policy) string {
 	}
 	known := a.regions()
 	var faults []string
-	named := slices.Clone(p.Regions)
-	for _, w := range p.Weights {
-		named = append(named, w.Region)
-	}
-	for _, r := range named {
+	for _, r := range p.NamedRegions() {
 		if !slices.Contains(known, r) {
 			faults = append(faults, fmt.Sprintf("region %q belongs to no member", r))
 		}

@@ -33,6 +33,8 @@ type Plan struct {
 	Services []Service
 	// Dormant are services whose rules change and that no cluster exports.
 	Dormant []federation.ServiceName
+	// Misspelled say of each service that a drain names, and that nobody exports, which one may be meant.
+	Misspelled []string
 }
 
 // Changes says whether anything would be other than it is: a table, or the rules that
@@ -55,6 +57,13 @@ type Service struct {
 	Before, After Shares
 	// Denials are the clusters that access rules keep from an exporter, by name.
 	Denials []Denial
+	// Destinations are the clusters that would gain calls, and Sources those that would lose some, by name.
+	Destinations []Destination
+	Sources      []federation.ClusterName
+	// Escape says that the calls leave a cluster that fails them.
+	Escape bool
+	// Rate is the calls a second that the members have told.
+	Rate float64
 }
 
 // Consumer is one cluster's route before and after.
@@ -69,6 +78,8 @@ type Side struct {
 	// Rule is as in routing.Decision; Rules are what it asks, zero without a policy.
 	Rule  string
 	Rules federation.Rules
+	// Entry is that of the policy's callers whose order Rules has.
+	Entry federation.Entry
 	// Residencies bind whoever decides, each once.
 	Residencies []federation.Residency
 	// Active is the cluster that alone may serve; empty is none.
@@ -81,8 +92,10 @@ type Side struct {
 	AppProtocol string
 	Headless    bool
 
-	Rank    routing.Rank // of the best target
-	Failing []string     // the targets that fail their health check
+	Rank routing.Rank // of the best target
+	// Held are the targets that wait for a manual failback.
+	Held    []string
+	Failing []string // the targets that fail their health check
 }
 
 // NoTarget says whether calls have nowhere to go.
@@ -167,15 +180,28 @@ func Make(w World, c Change) (Plan, error) {
 		return Plan{}, err
 	}
 	d := a.settle(c)
-	out := Plan{Self: w.Inputs.Self, Policies: d.outcomes, Drains: c.Drain, Zones: zones}
+	return a.predict(d, Plan{Self: w.Inputs.Self, Policies: d.outcomes, Drains: c.Drain, Zones: zones, Misspelled: a.misspelled(c.Drain)})
+}
+
+// OfWave predicts what a published policy's newest version would do once some callers have it.
+func OfWave(w World, p federation.Policy, callers []federation.ClusterName) (Plan, error) {
+	a := survey(w)
+	d := a.settle(Change{})
+	d.callers = append([]federation.ClusterName{}, callers...)
+	d.lay(&p, &p)
+	d.touch(a.reached(p.ID, append(slices.Clip(p.History), p.PolicyVersion)...))
+	return a.predict(d, Plan{Self: w.Inputs.Self})
+}
+
+func (a atlas) predict(d draft, out Plan) (Plan, error) {
 	ports := 0
 	for port := range a.exported {
 		if d.services[port.Service] {
 			ports++
 		}
 	}
-	if n := ports * len(w.Inputs.Members); n > MaxDecisions {
-		return Plan{}, fmt.Errorf("%w: %d service ports in %d clusters", ErrTooLarge, ports, len(w.Inputs.Members))
+	if n := ports * len(a.Inputs.Members); n > MaxDecisions {
+		return Plan{}, fmt.Errorf("%w: %d service ports in %d clusters", ErrTooLarge, ports, len(a.Inputs.Members))
 	}
 	out.Services = a.compare(d)
 	out.Dormant = a.dormant(d)
@@ -192,21 +218,27 @@ func (a atlas) compare(d draft) []Service {
 	for _, name := range members {
 		before := a.InForce(a.Inputs.Members[name])
 		now, after := a.others.Settle(a.inputs(name, before, d.services)), d.over(before)
-		had := a.sides(now, before)
+		if d.callers != nil && !slices.Contains(d.callers, name) {
+			after = before
+		}
+		had := a.sides(now, a.others.AsReadBy(name, before))
 		in := then.inputs(name, after, d.services)
-		in.Health = health
-		gets := a.sides(a.others.Then(now, in), after)
+		in.Health, in.Holds = health, d.holds
+		later := a.others.Then(now, in)
+		gets := a.sides(later, in.Policies)
 		for port, side := range had {
 			if found[port] == nil {
 				found[port] = &account{Service: Service{Port: port}}
 			}
 			found[port].add(Consumer{Cluster: name, Region: a.Inputs.Members[name].Region, Before: side, After: gets[port]})
+			found[port].moves.add(name, now.Decisions[port], later.Decisions[port])
 		}
 	}
 	var out []Service
 	for _, t := range found {
 		if len(t.Consumers) > 0 {
 			t.Denials = a.denials(t.Port, members)
+			a.judge(&t.Service, &t.moves)
 			out = append(out, t.close())
 		}
 	}
@@ -223,10 +255,15 @@ func (a atlas) sides(result routing.Outlook, policies []*federation.Policy) map[
 		}
 		s := Side{Rule: decision.Rule, Active: decision.Fence.Active, Tiers: result.Table.Routes[port].Tiers, AppProtocol: decision.AppProtocol}
 		s.Rules, s.Residencies = rulesOf(policies, port.Service, a.Inputs.Exports[port.Service])
+		s.Entry = decision.Entry
+		s.Rules.Resolve(s.Entry)
 		s.Headless = federation.HeadlessService(a.Inputs.Exports[port.Service])
 		s.Shares = shares(a.Inputs.Members, s.Tiers)
 		s.Rank = routing.RankOut
 		for _, c := range decision.Candidates {
+			if c.Held {
+				s.Held = append(s.Held, string(c.Cluster))
+			}
 			if s.Rank = min(s.Rank, c.Rank()); c.Rank()&routing.RankFailing != 0 {
 				s.Failing = append(s.Failing, string(c.Cluster))
 			}
@@ -241,11 +278,12 @@ func (a atlas) sides(result routing.Outlook, policies []*federation.Policy) map[
 type account struct {
 	Service
 	before, after []Shares
+	moves         moves
 }
 
 func (t *account) add(c Consumer) {
 	t.before, t.after = append(t.before, c.Before.Shares), append(t.after, c.After.Shares)
-	if c.homeless() || !c.Before.Rules.Identical(c.After.Rules) || !reflect.DeepEqual(c.Before.Residencies, c.After.Residencies) || !reflect.DeepEqual(c.Before.Tiers, c.After.Tiers) {
+	if c.homeless() || !slices.Equal(c.Before.Held, c.After.Held) || !c.Before.Rules.Identical(c.After.Rules) || !reflect.DeepEqual(c.Before.Residencies, c.After.Residencies) || !reflect.DeepEqual(c.Before.Tiers, c.After.Tiers) {
 		t.Consumers = append(t.Consumers, c)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/internal/destination"
 	"github.com/causeway-mesh/causeway/federation/routing"
 )
 
@@ -23,6 +24,10 @@ type World struct {
 	Legs []federation.Leg
 	// Locations are where clusters stand by the MeshFederation's spec.authority, members or not.
 	Locations map[federation.ClusterName]federation.Location
+	// Rates, Presence and Runs tell of the destinations' load and findings; each may be nil.
+	Rates    map[federation.ClusterName]federation.CallRates
+	Presence map[federation.ClusterName]federation.Presence
+	Runs     map[string]federation.DrillRun
 }
 
 // atlas is a World, and what it lets us know of other clusters.
@@ -32,12 +37,14 @@ type atlas struct {
 	// exported are all ports that gateways could carry.
 	exported map[federation.ServicePort]routing.EgressPort
 	// carried are the services with such a port.
-	carried map[federation.ServiceName]bool
+	carried  map[federation.ServiceName]bool
+	evidence destination.Evidence
 }
 
 func survey(w World) atlas {
 	a := atlas{World: w, carried: map[federation.ServiceName]bool{}}
-	a.others = routing.NewAtlas(routing.Fleet{Inputs: w.Inputs, State: w.State, Now: w.Now, Legs: w.Legs})
+	a.others = routing.NewAtlas(routing.Fleet{Inputs: w.Inputs, State: w.State, Now: w.Now, Legs: w.Legs, Rates: w.Rates})
+	a.evidence = destination.Gather(w.Inputs.Members, w.Presence, w.Runs)
 	a.exported = a.others.Exported()
 	for port := range a.exported {
 		a.carried[port.Service] = true
@@ -49,7 +56,7 @@ func survey(w World) atlas {
 // services: our own inputs for ourselves.
 func (a atlas) inputs(consumer federation.ClusterName, policies []*federation.Policy, services map[federation.ServiceName]bool) routing.Inputs {
 	in := a.others.Inputs(consumer)
-	in.Policies, in.Drains = policies, a.Inputs.Drains
+	in.Policies, in.Drains = a.others.AsReadBy(consumer, policies), a.Inputs.Drains
 	imported := in.Egress
 	in.Egress = map[federation.ServicePort]routing.EgressPort{}
 	for port, egress := range imported {

@@ -37,9 +37,14 @@ func (a auditor) applied(key string, old []byte, detail string) {
 }
 
 // withdrawn records that a key was deleted.
-func (a auditor) withdrawn(key string) {
+func (a auditor) withdrawn(key string) { a.withdrawnFor(key, audit.Requester{}) }
+
+func (a auditor) withdrawnFor(key string, by audit.Requester) {
 	r := a.about(key)
-	r.Action, r.Reason = audit.Withdrawn, "Deleted"
+	r.Action, r.Reason, r.Actor = audit.Withdrawn, "Deleted", by.Cluster
+	if by.Account != "" {
+		r.Detail = fmt.Sprintf("by %.256q", by.Account)
+	}
 	a.write(r)
 }
 
@@ -133,12 +138,15 @@ func (a auditor) exportRules(r federation.ExportRules, old []byte) {
 
 // policy gets was, the decoded old value, too.
 func (a auditor) policy(p, was federation.Policy, old []byte) {
-	if old != nil && p.Same(was.PolicyVersion) && p.Generation == was.Generation && p.Undo == was.Undo && p.Hold == was.Hold && reflect.DeepEqual(p.Rollout, was.Rollout) {
+	if old != nil && p.Same(was.PolicyVersion) && p.Generation == was.Generation && p.Undo == was.Undo && p.Hold == was.Hold && p.Release == was.Release && reflect.DeepEqual(p.Rollout, was.Rollout) {
 		return
 	}
 	words := []string{fmt.Sprintf("generation %d", p.Generation)}
 	if p.Undo != 0 {
 		words = append(words, fmt.Sprintf("undone to generation %d", p.Undo))
+	}
+	if p.Release > was.Release {
+		words = append(words, fmt.Sprintf("failback release %d", p.Release))
 	}
 	if p.Hold {
 		words = append(words, "rollout paused")
@@ -206,7 +214,7 @@ func drillWords(run string, s federation.DrillSpec) string {
 	t := s.Target
 	for _, part := range [][2]string{
 		{"region", string(t.Region)}, {"cluster", string(t.Cluster)}, {"gateway", t.Gateway},
-		{"from", string(t.From)}, {"to", string(t.To)}, {"control plane", string(t.ControlPlane)},
+		{"from", string(t.From)}, {"to", string(t.To)}, {"control plane", string(t.ControlPlane)}, {"except", string(t.Except)},
 	} {
 		if part[1] != "" {
 			words += "; " + part[0] + " " + part[1]

@@ -147,6 +147,9 @@ func charterChanges(was, now federation.Charter) string {
 	}
 	for _, r := range added(was.Revoked, now.Revoked) {
 		words = append(words, fmt.Sprintf("%s is deleted", r.ID()))
+		if r.Account != "" {
+			words = append(words, fmt.Sprintf("by %.256q", r.Account))
+		}
 	}
 	return strings.Join(words, "; ")
 }

@@ -283,6 +283,7 @@ func (w *writer) putPolicy(ctx context.Context, p federation.Policy) (federation
 		p.Order, p.Revision = order, uint64(b.modified) //nolint:gosec // never negative
 		record := w.record(p.ID)
 		p = succeed(p, old, record)
+		p.Release = max(p.Release, old.Release)
 		value, err := schema.EncodePolicy(&p, b.value, record)
 		if err != nil || b.holds(value) {
 			return err
@@ -352,7 +353,7 @@ func (w *writer) remove(ctx context.Context, operation, key string) error {
 			return errContended
 		}
 		if err == nil {
-			w.audit.withdrawn(key)
+			w.audit.withdrawnFor(key, audit.RequesterOf(ctx))
 		}
 		return err
 	})

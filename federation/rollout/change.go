@@ -28,7 +28,8 @@ func (c change) step(prev watch) (*federation.Rollout, *watch, time.Duration) {
 	case !current && c.p.Hold:
 		return nil, nil, 0 // no wave begins, not even the first
 	case !current:
-		return c.begin(), nil, 0
+		put, again := c.lookFirst(*c.begin())
+		return put, nil, again
 	case r.Phase == federation.RolloutCompleted || r.Phase == federation.RolloutRolledBack:
 		return nil, nil, 0
 	}
@@ -103,12 +104,12 @@ func (c change) advance(r federation.Rollout, w *watch) (*federation.Rollout, ti
 	if put, waits := c.spare(r); waits {
 		return put, 0
 	}
-	return c.turn(r, *w), 0
+	return c.lookFirst(*c.turn(r, *w))
 }
 
 // turn ends a wave. The message keeps what was not waited for and not known.
 func (c change) turn(r federation.Rollout, w watch) *federation.Rollout {
-	ended := r.Wave + 1
+	ended, warning := r.Wave+1, warningIn(r.Message)
 	if r.Wave >= c.last() {
 		r.Phase, r.Reason = federation.RolloutCompleted, ReasonCompleted
 		r.Message = fmt.Sprintf("generation %d is in force everywhere", r.To)
@@ -116,6 +117,6 @@ func (c change) turn(r federation.Rollout, w watch) *federation.Rollout {
 		r.Wave++
 		r.Reason, r.Message = ReasonWaveReached, fmt.Sprintf("wave %d of %d has begun", r.Wave+1, c.last()+1)
 	}
-	r.Message += w.unproved(c, ended)
+	r.Message += w.unproved(c, ended) + warning
 	return &r
 }

@@ -25,6 +25,10 @@ type Reading struct {
 	// Version tells a new measurement from one that was counted; as in the record that
 	// it comes from, its Sequence begins with 1.
 	Version federation.Version
+	// LoneFailure says that Errors comes from a single call, which fails only a gate of 0%.
+	LoneFailure bool
+	// Cause says what callers get, if that is known.
+	Cause string
 }
 
 // What a gate takes to fail. A rollout is taken back by measurements in a row that are
@@ -69,17 +73,23 @@ type streak struct {
 // failure is a gate that did not let a rollout pass.
 type failure struct {
 	measured
-	value, bound string
-	readings     int
+	value, bound, cause string
+	readings            int
 }
 
 func (f failure) sentence(r federation.Rollout) string {
-	back := "no version is in force now"
-	if r.From != 0 {
-		back = fmt.Sprintf("generation %d is in force everywhere", r.From)
+	text := fmt.Sprintf("the %s is %s, above %s, in %d measurements in a row: %s", f.measured, f.value, f.bound, f.readings, rolledBack(r))
+	if f.cause != "" {
+		text += "; " + f.cause
 	}
-	return fmt.Sprintf("the %s is %s, above %s, in %d measurements in a row: generation %d is rolled back, %s",
-		f.measured, f.value, f.bound, f.readings, r.To, back)
+	return text
+}
+
+func rolledBack(r federation.Rollout) string {
+	if r.From == 0 {
+		return fmt.Sprintf("generation %d is rolled back, no version is in force now", r.To)
+	}
+	return fmt.Sprintf("generation %d is rolled back, generation %d is in force everywhere", r.To, r.From)
 }
 
 // judge counts new measurements and gives the first gate that fails.
@@ -152,8 +162,9 @@ func (c change) count(w *watch, m measured) (failure, bool) {
 func (c change) compare(m measured, reading Reading) failure {
 	plan := *c.p.Rollout
 	switch {
+	case m.quantity == errorRate && reading.LoneFailure && plan.MaxErrors.PerMille > 0:
 	case m.quantity == errorRate && reading.Errors.Known && reading.Errors.PerMille > plan.MaxErrors.PerMille:
-		return failure{measured: m, value: percent(reading.Errors.PerMille), bound: percent(plan.MaxErrors.PerMille)}
+		return failure{measured: m, value: percent(reading.Errors.PerMille), bound: percent(plan.MaxErrors.PerMille), cause: reading.Cause}
 	case m.quantity == latency && reading.Latency > plan.MaxLatency:
 		return failure{measured: m, value: reading.Latency.String(), bound: plan.MaxLatency.String()}
 	}

@@ -28,6 +28,9 @@ type Inputs struct {
 	// Burning are services whose error budget burns too fast, by whose callers say so: no
 	// further wave begins meanwhile.
 	Burning map[Spot]bool
+	// Look says what is known of the clusters to which a policy's newest version would move some callers. It must not
+	// block, and is asked again while its answer is pending. With nil, no wave looks first.
+	Look func(p federation.Policy, callers []federation.ClusterName) Outlook
 }
 
 // Decision is what the coordinator has to write. What it wrote must come back in the next

@@ -236,7 +236,8 @@ func reportToPB(r table.GatewayReport) *pb.Report {
 	out := &pb.Report{
 		Instance: r.Instance, Advertise: r.Advertise, Local: r.Local, Applied: versionToPB(r.Applied),
 		Draining: r.Draining, TrustErrors: map[string]string{}, LocalIps: r.LocalIPs, RoutesPods: r.RoutesPods, CarriesUdp: r.CarriesUDP,
-		EnforcesAccess: r.EnforcesAccess, Fences: r.Fences, PodFaults: r.PodFaults, DrillChecks: r.DrillChecks, Relayed: relayedToPB(r.Relayed), RoutesRequests: r.RoutesRequests,
+		EnforcesAccess: r.EnforcesAccess, Fences: r.Fences, PodFaults: r.PodFaults, DrillChecks: r.DrillChecks,
+		AnswersLooks: r.AnswersLooks, Looks: looksToPB(r.Looks), Relayed: relayedToPB(r.Relayed), RoutesRequests: r.RoutesRequests,
 	}
 	out.Callers, out.Checks = callersToPB(r.Callers), checkResultsToPB(r.Checks)
 	out.Paths = make([]*pb.Path, 0, len(r.Paths))
@@ -334,6 +335,7 @@ func reportFromPB(r *pb.Report) (table.GatewayReport, error) {
 		Instance: r.GetInstance(), Advertise: r.GetAdvertise(), Local: r.GetLocal(),
 		Applied: versionFromPB(r.GetApplied()), Draining: r.GetDraining(), LocalIPs: r.GetLocalIps(), RoutesPods: r.GetRoutesPods(),
 		CarriesUDP: r.GetCarriesUdp(), Callers: callersFromPB(r.GetCallers()), EnforcesAccess: r.GetEnforcesAccess(), Fences: r.GetFences(), PodFaults: r.GetPodFaults(), DrillChecks: r.GetDrillChecks(),
+		AnswersLooks: r.GetAnswersLooks(), Looks: looksFromPB(r.GetLooks()),
 		RoutesRequests: r.GetRoutesRequests(),
 	}
 	out.Paths = slices.Grow(out.Paths, len(r.GetPaths()))

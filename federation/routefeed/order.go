@@ -18,6 +18,10 @@ const (
 func ordersToPB(orders []federation.Order) *pb.OperatorMessage {
 	out := &pb.Orders{}
 	for _, o := range orders {
+		if o.Look {
+			out.Looks = append(out.Looks, &pb.Order{Run: o.Run, Checks: orderedChecksToPB(o.Checks)})
+			continue
+		}
 		one := &pb.Order{
 			Drill: o.Drill, Run: o.Run, Inject: o.Inject, Measure: o.Measure, TtlUs: micros(o.TTL), LongestUs: micros(o.Longest),
 			Fault: string(o.Fault.Kind), Part: uint32(o.Fault.Part), DelayUs: micros(o.Fault.Delay), JitterUs: micros(o.Fault.Jitter),
@@ -39,6 +43,9 @@ func ordersFromPB(in *pb.Orders) ([]federation.Order, error) {
 		return nil, fmt.Errorf("%d drills at once, at most %d are allowed", len(in.GetOrders()), maxOrders)
 	}
 	var out []federation.Order
+	for _, o := range in.GetLooks()[:min(len(in.GetLooks()), federation.MaxLooks)] {
+		out = append(out, federation.Order{Look: true, Run: o.GetRun(), Checks: orderedChecksFromPB(o.GetChecks())})
+	}
 	for _, o := range in.GetOrders() {
 		one := federation.Order{
 			Drill: o.GetDrill(), Run: o.GetRun(), Inject: o.GetInject(), Measure: o.GetMeasure(), AtPods: o.GetAtPods(),

@@ -48,6 +48,7 @@ func requestsFromPB(in *pb.Requests) (table.Requests, error) {
 
 func statsToPB(cluster federation.ClusterName, s table.RequestStats) *pb.TargetRequests {
 	out := &pb.TargetRequests{Cluster: string(cluster), Failed: s.Failed, Denied: s.Denied, Durations: s.Durations[:], Fine: s.Fine[:]}
+	out.Answers, out.Writes = answersToPB(s.Answers), answersToPB(s.Writes)
 	if s.Statuses != [len(s.Statuses)]uint32{} {
 		out.Statuses = s.Statuses[:]
 	}
@@ -61,6 +62,8 @@ func statsToPB(cluster federation.ClusterName, s table.RequestStats) *pb.TargetR
 }
 
 func statsFromPB(t *pb.TargetRequests) (s table.RequestStats) {
+	copy(s.Answers[:], t.GetAnswers())
+	copy(s.Writes[:], t.GetWrites())
 	copy(s.Statuses[:], t.GetStatuses())
 	copy(s.Durations[:], t.GetDurations())
 	copy(s.Fine[min(int(t.GetFineOffset()), len(s.Fine)):], t.GetFine())

@@ -9,6 +9,18 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 )
 
+// Burdens is what each target of a port has to take once all its callers have moved as given.
+func (a *Atlas) Burdens(port federation.ServicePort, callers []Reroute) []Burden {
+	before := map[federation.ClusterName]Shares{}
+	for _, r := range callers {
+		before[r.Cluster] = r.Before
+	}
+	s := simulation{atlas: a, left: a.Fleet.Inputs.Health, before: map[federation.ServicePort]map[federation.ClusterName]Shares{port: before}}
+	i := Impact{Port: port, Callers: callers}
+	s.bear(&i)
+	return i.Targets
+}
+
 // bear works out what each target has to take, and what part of the calls nobody does.
 func (s *simulation) bear(i *Impact) {
 	calls := s.demand(i)

@@ -1,6 +1,7 @@
 package routing
 
 import (
+	"slices"
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
@@ -88,6 +89,8 @@ func (w *weighing) member(_ *Candidate, x *exporter) finding {
 		return finding{Out, ReasonAccessDenied}
 	case x.export.Headless:
 		return finding{Out, ReasonHeadless}
+	case w.rules.Excludes(x.export.Cluster, x.site.region):
+		return finding{Out, ReasonUnlisted}
 	}
 	return finding{}
 }
@@ -182,11 +185,15 @@ func (c *Candidate) demote(drawback Rank, why Reason) finding {
 }
 
 func (w *weighing) drain(c *Candidate, x *exporter) finding {
+	c.Held = slices.ContainsFunc(w.holds, func(h federation.Hold) bool { return h.Cluster == c.Cluster })
 	for _, d := range w.in.Drains {
 		if x.member && d.Covers(w.in.Members[c.Cluster], w.port.Service) {
 			c.Drain = d.ID
 			return c.demote(RankDrained, ReasonDrained)
 		}
+	}
+	if c.Held {
+		return c.demote(RankDrained, ReasonHeld)
 	}
 	return finding{}
 }

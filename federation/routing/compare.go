@@ -25,6 +25,13 @@ func (r *Router) compare(was *Inputs, book *rulebook) {
 			}
 		}
 	}
+	if !federation.SameMap(was.Holds, r.in.Holds) {
+		for svc, ports := range r.imports {
+			if !sameList(was.Holds[svc], r.in.Holds[svc]) {
+				r.decideAll(ports)
+			}
+		}
+	}
 	if book != r.state.book {
 		r.compareRulings(book)
 	}

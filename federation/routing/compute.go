@@ -29,6 +29,8 @@ type Inputs struct {
 	Relays map[federation.ClusterName][]federation.ClusterName
 	// Drains are those in force now; what is over is not in it.
 	Drains []federation.Drain
+	// Holds count for the services whose policy has manual failback. A map that has changed is another one.
+	Holds federation.Holds
 	// Locations are the places that the federation's authority attests. A cluster that is
 	// missing stands nowhere, and serves and calls nothing that has a residency.
 	Locations map[federation.ClusterName]federation.Location

@@ -2,6 +2,7 @@ package routing
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
@@ -15,7 +16,7 @@ const RuleDefault = "default: own cluster, own zone, own region, then by round t
 // Reason says why a candidate is in or out.
 type Reason string
 
-// The reasons. The first nine may keep a candidate in.
+// The reasons. The first ten may keep a candidate in.
 const (
 	ReasonHealthy          Reason = "Healthy"
 	ReasonHealthUnknown    Reason = "HealthUnknown"    // exported, but its owner has not been heard yet
@@ -24,6 +25,7 @@ const (
 	ReasonRelayed          Reason = "Relayed"          // as PathDead, but a relay leads there: see Candidate.Via
 	ReasonDraining         Reason = "Draining"         // its gateways are going: kept as a last resort
 	ReasonDrained          Reason = "Drained"          // a drain covers it: kept as a last resort
+	ReasonHeld             Reason = "Held"             // it waits for a manual failback: kept as a last resort
 	ReasonTerminating      Reason = "Terminating"      // its endpoints are in drained zones, or terminate while no cluster that works has a ready one
 	ReasonTooFar           Reason = "TooFar"           // beyond the policy's maxAddedLatency
 	ReasonPartitioned      Reason = "Partitioned"      // its path is dead, and the policy withdraws it then
@@ -32,6 +34,7 @@ const (
 	ReasonWithdrawn        Reason = "Withdrawn"        // the owner has ended the export
 	ReasonForbidden        Reason = "Forbidden"        // a residency forbids it
 	ReasonNotActive        Reason = "NotActive"        // another cluster is the active one, or a promotion is paused
+	ReasonUnlisted         Reason = "Unlisted"         // the policy never uses what its order leaves out
 	ReasonNotMember        Reason = "NotMember"
 	ReasonHeadless         Reason = "Headless" // a headless export of a service that has a ClusterSet IP
 )
@@ -82,6 +85,12 @@ type Decision struct {
 	// Moving: the shares are on their way to what the rules want. Waiting: they will be, once
 	// the reason has stood for the dwell time. Advised: they would be, but for the mode.
 	Moving, Waiting, Advised bool
+	// Entry is that of the policy's callers which has ordered the candidates.
+	Entry federation.Entry `json:",omitempty"`
+	// DwellLeft is how much longer it was Waiting when it was made.
+	DwellLeft time.Duration `json:",omitempty"`
+	// HoldAfter is the policy's.
+	HoldAfter time.Duration `json:",omitempty"`
 }
 
 // Candidate is one exporter with every input that was weighed.
@@ -116,6 +125,8 @@ type Candidate struct {
 	Degraded federation.Degradation
 	// Left says that the gateways send most of its calls elsewhere because of that. The solver never sets it.
 	Left bool
+	// Held says that it waits for a manual failback.
+	Held bool `json:",omitempty"`
 
 	HealthKnown  bool
 	Ready, Total uint32
@@ -145,6 +156,9 @@ func (d Decision) Winner() (Candidate, bool) {
 	}
 	return Candidate{}, false
 }
+
+// OrderedBy is Rule, with the entry that has matched.
+func (d *Decision) OrderedBy() string { return strings.TrimSpace(d.Rule + " " + d.Entry.String()) }
 
 // MovesDegraded says whether traffic leaves a degraded target by itself.
 func (d Decision) MovesDegraded() bool {
@@ -199,7 +213,7 @@ func (d Decision) tiers() []Tier {
 // Impaired says whether a candidate is held back by a fault or a drain, and not by a lasting rule.
 func (c Candidate) Impaired() bool {
 	switch c.Reason {
-	case ReasonPathDead, ReasonRelayed, ReasonPartitioned, ReasonRecordTooOld, ReasonNoReadyEndpoints, ReasonTerminating, ReasonDraining, ReasonDrained, ReasonDegraded:
+	case ReasonPathDead, ReasonRelayed, ReasonPartitioned, ReasonRecordTooOld, ReasonNoReadyEndpoints, ReasonTerminating, ReasonDraining, ReasonDrained, ReasonHeld, ReasonDegraded:
 		return true
 	}
 	return false

@@ -12,6 +12,8 @@ type ground struct {
 	book  *rulebook
 	sites map[federation.ClusterName]site
 	far   distances
+	// region is our own cluster's.
+	region federation.Region
 	// caller is where our own cluster stands by attestation.
 	caller   federation.Location
 	attested bool
@@ -46,6 +48,7 @@ func survey(in *Inputs, far distances, book *rulebook) ground {
 	g := ground{book: book.of(in.Policies), sites: make(map[federation.ClusterName]site, len(in.Members)), far: far}
 	g.caller, g.attested = in.Locations[in.Self]
 	ranks, home := far.ranks(in.Members), in.Members[in.Self]
+	g.region = home.Region
 	for name, m := range in.Members {
 		s := site{region: m.Region, near: nearness(name == in.Self, home, m), rank: ranks[m.Region], kind: federation.Reachable}
 		if name != in.Self {

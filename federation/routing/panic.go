@@ -63,7 +63,9 @@ func (r *Router) fallback(w *weighing, port federation.ServicePort, was course) 
 	ruling := w.ground.book.rule(port.Service, exports)
 	d, out := r.decisions[port], r.routes[port]
 	d.Port, d.Consumer, d.Rule, d.Residencies, d.Fence = port, w.in.Self, rulePanicked, ruling.Residencies, ruling.fence(w.in.Members)
-	allowed := r.exporters(w.in, &d)
+	rules := ruling.Rules()
+	rules.Resolve(rules.EntryOf(w.in.Self, w.ground.region))
+	allowed := r.exporters(w.in, &d, &rules)
 	lost := func(last Target) bool {
 		return !slices.ContainsFunc(allowed, func(c Candidate) bool { return c.In && c.Cluster == last.Cluster })
 	}
@@ -81,10 +83,13 @@ func (r *Router) fallback(w *weighing, port federation.ServicePort, was course) 
 }
 
 // exporters judges by restrictions alone. Each allowed cluster is a tier: our own first, then the oldest export.
-func (r *Router) exporters(in *Inputs, d *Decision) []Candidate {
+func (r *Router) exporters(in *Inputs, d *Decision, rules *federation.Rules) []Candidate {
 	var ins, outs []Candidate
 	for _, e := range in.Exports[d.Port.Service] {
 		c := Candidate{Cluster: e.Cluster, Region: in.Members[e.Cluster].Region, Order: e.Order, Weight: 1, Reason: r.restriction(in, d, &e)}
+		if c.Reason == "" && !d.Fence.On && rules.Excludes(c.Cluster, c.Region) {
+			c.Reason = ReasonUnlisted
+		}
 		switch {
 		case !exportsPort(&e, d.Port):
 		case c.Reason != "":

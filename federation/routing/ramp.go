@@ -46,10 +46,11 @@ type cause struct {
 	policy     federation.PolicyID
 	generation int64
 	drained    []federation.ClusterName
+	holds      []federation.Hold
 }
 
 func (c cause) equal(o cause) bool {
-	return c.policy == o.policy && c.generation == o.generation && slices.Equal(c.drained, o.drained)
+	return c.policy == o.policy && c.generation == o.generation && slices.Equal(c.drained, o.drained) && slices.Equal(c.holds, o.holds)
 }
 
 // course is where one port's connections go, and for how long they have been wanted
@@ -64,7 +65,8 @@ type course struct {
 	// worse are the clusters whose health check does clearly worse than another's.
 	worse []wait
 	// drains are the drained clusters.
-	drains []wait
+	drains     []wait
+	homecoming homecoming
 	// stepped is when the last step of a ramp was made; 0 is at rest.
 	stepped time.Duration
 	// born is when the port was first decided.
@@ -176,14 +178,14 @@ func (w *weighing) aim(cs []Candidate, was, next *course) *motion {
 	default:
 		next.goal = was.goal
 	}
-	left := 0
+	left, usable := 0, func(c *Candidate) bool { return c.In && (!c.Held || c.Want > 0) }
 	for i := range cs {
-		if cs[i].In {
+		if usable(&cs[i]) {
 			left += int(shareOf(next.goal, cs[i].Cluster))
 		}
 	}
 	for i, passed, told := 0, 0, 0; i < len(cs) && left > 0; i++ {
-		if cs[i].In {
+		if usable(&cs[i]) {
 			passed += int(shareOf(next.goal, cs[i].Cluster))
 		}
 		m.goal[i] = passed*whole/left - told
@@ -208,7 +210,7 @@ func (m *motion) lose(was *course) {
 func (m *motion) bears(i int) int {
 	c := &m.cs[i]
 	switch {
-	case !c.In:
+	case !c.In, c.Held && c.Demotion > m.rung:
 		return 0
 	case m.rules.Mode != federation.ModeAutomatic:
 		return whole
@@ -304,7 +306,7 @@ func (m *motion) step(d *Decision, was, next *course) {
 		}
 		draining := was.stepped > 0 && m.firstToGive() != undrained // it does not pause because another cluster flaps
 		if ready := next.back + m.rules.Spill.Dwell<<next.doubled; m.now < ready && !draining {
-			d.Waiting = true
+			d.Waiting, d.DwellLeft = true, ready-m.now
 			m.wake(ready)
 			return
 		}

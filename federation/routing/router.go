@@ -166,7 +166,7 @@ func (r *Router) forget(port federation.ServicePort) {
 func (d *Decision) alike(o *Decision) bool {
 	if len(d.Candidates) != len(o.Candidates) || d.Rule != o.Rule || d.Fence != o.Fence || d.Shed != o.Shed || d.Mode != o.Mode || d.Objectives != o.Objectives ||
 		d.AppProtocol != o.AppProtocol || !d.HTTP.Equal(o.HTTP) || d.OnDegraded != o.OnDegraded || !slices.Equal(d.FailureCodes, o.FailureCodes) ||
-		d.Spill != o.Spill || d.ConnectionDrain != o.ConnectionDrain ||
+		d.Spill != o.Spill || d.Entry != o.Entry || d.ConnectionDrain != o.ConnectionDrain ||
 		d.Moving != o.Moving || d.Waiting != o.Waiting || d.Priority != o.Priority || d.SilenceTimeout != o.SilenceTimeout || d.Advised != o.Advised || !table.SameResidencies(d.Residencies, o.Residencies) {
 		return false
 	}
@@ -174,7 +174,7 @@ func (d *Decision) alike(o *Decision) bool {
 		a, b := &d.Candidates[i], &o.Candidates[i]
 		if a.Cluster != b.Cluster || a.In != b.In || a.Tier != b.Tier || a.LastResort != b.LastResort || a.Reason != b.Reason ||
 			a.Share != b.Share || a.Want != b.Want || a.Weight != b.Weight || a.Ready != b.Ready || a.Total != b.Total ||
-			a.Capacity != b.Capacity || a.Failing != b.Failing || a.Degraded != b.Degraded || a.Trace != b.Trace || a.Verdict.Kind != b.Verdict.Kind || a.Region != b.Region || a.Via != b.Via {
+			a.Capacity != b.Capacity || a.Failing != b.Failing || a.Degraded != b.Degraded || a.Trace != b.Trace || a.Verdict.Kind != b.Verdict.Kind || a.Region != b.Region || a.Via != b.Via || a.Held != b.Held {
 			return false
 		}
 	}

@@ -19,6 +19,8 @@ type Loss struct {
 	Service federation.ServiceName
 	// Zone makes it the gateways and pods of that zone, in Cluster or else in every member.
 	Zone federation.Zone `json:",omitempty"`
+	// Except are the services that stay.
+	Except federation.ServiceSet `json:",omitempty"`
 }
 
 // ParseLoss reads "region=NAME" or "cluster=NAME", each with ",service=NAMESPACE/NAME" if
@@ -76,7 +78,7 @@ func (l Loss) String() string {
 
 // place is the loss as a drain, which names places in the same way.
 func (l Loss) place() federation.Drain {
-	return federation.Drain{Region: l.Region, Cluster: l.Cluster, Zone: l.Zone, Service: l.Service}
+	return federation.Drain{Region: l.Region, Cluster: l.Cluster, Zone: l.Zone, Service: l.Service, Except: l.Except}
 }
 
 // Calls is how much capacity each cluster's calls to a service use, in the unit of
@@ -118,6 +120,8 @@ type Impact struct {
 	// Unjudged are the clusters that would take calls and do not tell whether they can, where
 	// an availability is promised: it may be kept or not.
 	Unjudged []federation.ClusterName
+	// Held are the clusters that wait for a manual failback.
+	Held []federation.ClusterName `json:",omitempty"`
 }
 
 // Reroute is where one cluster's new connections go.
@@ -130,6 +134,8 @@ type Reroute struct {
 	Forbidden []Forbidden
 	// Shed is the part that is refused for want of headroom, in thousandths.
 	Shed uint16
+	// Entry is as in Decision.
+	Entry federation.Entry `json:",omitempty"`
 }
 
 // Shares are parts of new connections by cluster, in thousandths.
@@ -339,7 +345,7 @@ func (s *simulation) reroute(c caller) {
 			s.impacts[port] = &Impact{Port: port, Active: d.Fence.Active, Objectives: Rule(in.Policies, port.Service, in.Exports[port.Service]).Objectives()}
 		}
 		then := after.Decisions[port]
-		r := Reroute{Cluster: in.Self, Before: sharesOf(d), After: sharesOf(then), Shed: then.Shed, Dark: !then.Rank().Works()}
+		r := Reroute{Cluster: in.Self, Entry: then.Entry, Before: sharesOf(d), After: sharesOf(then), Shed: then.Shed, Dark: !then.Rank().Works()}
 		if !d.Rank().Works() { // pods serve on if all fail their check
 			r.Dark = then.Rank() >= RankCutOff
 		}
@@ -347,6 +353,9 @@ func (s *simulation) reroute(c caller) {
 			continue // it has none now
 		}
 		for _, c := range then.Candidates {
+			if i := s.impacts[port]; c.Held && !slices.Contains(i.Held, c.Cluster) {
+				i.Held = append(i.Held, c.Cluster)
+			}
 			if c.Reason == ReasonForbidden && !s.gone[port.Service][c.Cluster] {
 				r.Forbidden = append(r.Forbidden, Forbidden{Port: port, Cluster: c.Cluster, Policy: c.ForbiddenBy, Rule: c.Forbidden})
 			}

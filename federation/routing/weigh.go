@@ -20,6 +20,7 @@ type weighing struct {
 	rules       federation.Rules // the deciding policy's, defaults filled in
 	residencies []BoundResidency
 	fence       table.Fence
+	holds       []federation.Hold
 	exporters   []exporter
 	outs        []Candidate
 	loads       []load
@@ -52,6 +53,13 @@ func (w *weighing) weigh(port federation.ServicePort, was course) (Decision, cou
 		d.Policy, d.Rule = ruling.Policy.ID, ruling.Policy.ID.String()
 		next.cause.generation = ruling.Policy.Generation
 	}
+	if w.fence.On { // it binds whichever policy decides, and leaves one cluster
+		w.rules.Callers, w.rules.Unlisted, w.rules.HoldAfter = nil, "", 0
+	}
+	d.Entry, d.HoldAfter, w.holds = w.rules.EntryOf(w.in.Self, w.ground.region), w.rules.HoldAfter, nil
+	if w.rules.Resolve(d.Entry); d.HoldAfter > 0 {
+		w.holds = w.in.Holds[port.Service]
+	}
 	fill(&w.rules)
 	d.OnPartition, d.MaxRecordAge, d.MaxAddedLatency = w.rules.OnPartition, w.rules.MaxRecordAge, w.rules.MaxAddedLatency
 	d.Mode, d.Priority, d.Spill = w.rules.Mode, w.rules.Priority, w.rules.Spill
@@ -69,12 +77,13 @@ func (w *weighing) weigh(port federation.ServicePort, was course) (Decision, cou
 		d.Candidates = w.candidates()
 	}
 	w.degrade(d.Candidates, &was, &next)
-	next.cause.policy = d.Policy
+	next.cause.policy, next.cause.holds = d.Policy, w.holds
 	for _, c := range d.Candidates {
 		if c.Drain != (federation.PolicyID{}) {
 			next.cause.drained = append(next.cause.drained, c.Cluster)
 		}
 	}
+	w.followDrains(&d, &was, &next)
 	d.Shed = w.spread(d.Candidates, &was, &next)
 	if r := next.reckoned; r != nil {
 		d.Demand = r.demand

@@ -66,6 +66,8 @@ var explain = [Checks]func(*Decision, *Candidate) Step{
 			s.Value, s.Instead = "exports the port but is not a member", c.name()+" registers in the federation"
 		case ReasonAccessDenied:
 			return d.sayAccessDenied(c)
+		case ReasonUnlisted:
+			s.Value, s.Origin, s.Instead = "not listed, and unlisted is Never", d.OrderedBy(), "the policy lists "+c.name()
 		case ReasonHeadless:
 			s.Value, s.Instead = "headless there, while the oldest export has a cluster IP", "the service gets a cluster IP in "+c.name()
 		}
@@ -111,10 +113,12 @@ var explain = [Checks]func(*Decision, *Candidate) Step{
 		}
 		return s
 	},
-	CheckDrain: func(_ *Decision, c *Candidate) Step {
+	CheckDrain: func(d *Decision, c *Candidate) Step {
 		s := Step{Rule: "drain", Value: "none", Origin: "policy store", Age: ageless}
 		if c.Drain != (federation.PolicyID{}) {
 			s.Value, s.Instead = "drained by "+c.Drain.String(), "the drain ends"
+		} else if c.Held {
+			s.Value, s.Origin, s.Instead = "held after a failure", d.Rule, fmt.Sprintf("`causewayctl failback %s`", d.Port.Service)
 		}
 		return s
 	},

@@ -128,6 +128,15 @@ var mutants = []mutant{
 	{"a denied region is a last resort", "residency holds", false, []edit{
 		{"../routing/check.go", "			c.Forbidden, c.ForbiddenBy = rule, r.Policy\n			return finding{Out,", "			_ = rule\n			return finding{LastResort,"},
 	}},
+	{"a held cluster is left by the ramp", heldGetsNothing, false, []edit{
+		{"../routing/ramp.go", "case !c.In, c.Held && c.Demotion > m.rung:", "case !c.In:"},
+	}},
+	{"a new leader does not wait for the holds", heldGetsNothing, false, []edit{
+		{"../internal/reconcile/step.go", " && !s.holds.awaited", ""},
+	}},
+	{"a hold outlives one release", releaseEnds, false, []edit{
+		{"../internal/reconcile/holds.go", "h.Release < release", "h.Release+1 < release"},
+	}},
 	{"a promotion opens early", neverTwoOpen, false, []edit{
 		{"../internal/fence/exporter.go", "if now-e.claimed < Expiry(r.lease) {", "if now-e.claimed < r.lease/2 {"},
 	}},
@@ -187,6 +196,8 @@ func (m mutant) live(t *testing.T) string {
 	}
 	args := []string{"-test.run", "^TestWorlds$", "-out", dir, "-only", m.invariant}
 	switch m.invariant {
+	case heldGetsNothing, releaseEnds:
+		args[1] = "^TestHolds$"
 	case neverTwoOpen:
 		args[1] = "^TestPromotions$"
 	case onlyTheLastOpens, theLastStaysOpen:

@@ -70,6 +70,16 @@ type GatewayReport struct {
 	Unsettled Unsettled
 	// Trust is how far it has followed rotations.
 	Trust TrustReport
+	// AnswersLooks says that it obeys federation.Order.Look. Looks are the results of the recent ones that have ended.
+	AnswersLooks bool         `json:",omitempty"`
+	Looks        []LookResult `json:",omitempty"`
+}
+
+// LookResult is what a look has found at one port.
+type LookResult struct {
+	Look  string
+	Port  federation.ServicePort
+	Check federation.StandbyCheck
 }
 
 // RelayedPath is a path that is up, to a gateway of Cluster through one of Via.
@@ -86,6 +96,8 @@ type DegradedTarget struct {
 	Port    federation.ServicePort
 	Cluster federation.ClusterName
 	federation.Degradation
+	// FailedAgo is how long ago the latest call failed; 0 is unknown. A target stays degraded after its fault has ended.
+	FailedAgo time.Duration `json:",omitempty"`
 }
 
 // PortCalls is one gateway's count of local clients' connections to one imported port,

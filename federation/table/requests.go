@@ -40,6 +40,8 @@ type RequestStats struct {
 	Statuses [4]uint32 `json:",omitzero"`
 	// Denied counts those that access rules have refused. They are not among Failed, because they say nothing of the service.
 	Denied uint32 `json:",omitzero"`
+	// Answers counts them by what the callers got, and Writes those whose method is not safe. Not all gateways report these.
+	Answers, Writes federation.AnswerCounts `json:",omitzero"`
 }
 
 // The middle of a fine bucket is within 9.1 % of its edges.
@@ -69,6 +71,7 @@ func (s *RequestStats) ObserveStatus(status int) {
 // Plus returns the sum of two counts.
 func (s RequestStats) Plus(o RequestStats) RequestStats {
 	s.Count, s.Failed, s.Denied = s.Count+o.Count, s.Failed+o.Failed, s.Denied+o.Denied
+	s.Answers, s.Writes = s.Answers.Plus(o.Answers), s.Writes.Plus(o.Writes)
 	for i, n := range o.Durations {
 		s.Durations[i] += n
 	}

@@ -77,7 +77,7 @@ func (i *Injector) answers(r *run, m *meter) (out []federation.DrillAnswers) {
 			got, hung := marks[n+1][c].Since(marks[n][c]), n == 1 && slices.Contains(a.hung, c)
 			restarted := slices.Max(got.Counts[:]) > math.MaxInt32 // the import was made anew, and so were its totals
 			if c != "" && !restarted && (got.Counts.Total() > 0 || hung) {
-				out = append(out, federation.DrillAnswers{Cluster: c, Phase: phases()[n], Standby: r.standsBy(c), Counts: got.Counts,
+				out = append(out, federation.DrillAnswers{Cluster: c, Phase: phases()[n], Standby: r.standsBy(c), Counts: got.Counts, Writes: got.Writes,
 					Late: got.Late, Hung: hung, P50: got.Quantile(0.5), P99: got.Quantile(0.99)})
 			}
 		}

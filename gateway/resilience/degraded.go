@@ -100,10 +100,10 @@ func (b *Book) Degraded() (all []table.DegradedTarget) {
 	b.mu.RLock()
 	for k, t := range b.targets {
 		t.mu.Lock()
-		evidence := t.illness()
+		evidence, failedAgo := t.illness(), t.health.FailedAgo(t.now())
 		t.mu.Unlock()
 		if !evidence.IsZero() {
-			all = append(all, table.DegradedTarget{Port: k.Port, Cluster: k.Cluster, Degradation: evidence})
+			all = append(all, table.DegradedTarget{Port: k.Port, Cluster: k.Cluster, Degradation: evidence, FailedAgo: failedAgo})
 		}
 	}
 	b.mu.RUnlock()

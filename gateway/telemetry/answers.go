@@ -14,6 +14,8 @@ import (
 // AnswerTotals counts what callers have got from one cluster. The counts only grow, and may wrap around.
 type AnswerTotals struct {
 	Counts federation.AnswerCounts
+	// Writes is the part of Counts whose method is not safe.
+	Writes federation.AnswerCounts
 	Late   uint32
 	// Waited counts the calls by the time until their response began. The first bucket ends at 1 ms, and each is twice as long as the one before.
 	Waited [federation.DrillBuckets]uint32
@@ -24,6 +26,7 @@ func (a AnswerTotals) Since(earlier AnswerTotals) AnswerTotals {
 	a.Late -= earlier.Late
 	for i := range a.Counts {
 		a.Counts[i] -= earlier.Counts[i]
+		a.Writes[i] -= earlier.Writes[i]
 	}
 	for i := range a.Waited {
 		a.Waited[i] -= earlier.Waited[i]
@@ -32,7 +35,7 @@ func (a AnswerTotals) Since(earlier AnswerTotals) AnswerTotals {
 }
 
 func (a AnswerTotals) plus(o AnswerTotals) AnswerTotals {
-	a.Counts, a.Late = a.Counts.Plus(o.Counts), a.Late+o.Late
+	a.Counts, a.Writes, a.Late = a.Counts.Plus(o.Counts), a.Writes.Plus(o.Writes), a.Late+o.Late
 	for i := range a.Waited {
 		a.Waited[i] += o.Waited[i]
 	}
@@ -78,10 +81,17 @@ func (h *answerHistory) add(now time.Duration, r *Request, result Result) {
 		return
 	}
 	h.turn(now)
-	h.now.Counts[r.class(result)]++
+	r.count(result, &h.now.Counts, &h.now.Writes)
 	h.now.Waited[min(bits.Len64(uint64(max(waited-1, 0)/time.Millisecond)), len(h.now.Waited)-1)]++ //nolint:gosec // not negative
 	if r.Late {
 		h.now.Late++
+	}
+}
+
+func (r *Request) count(result Result, all, writes *federation.AnswerCounts) {
+	class := r.class(result)
+	if all[class]++; r.Write {
+		writes[class]++
 	}
 }
 

@@ -55,6 +55,8 @@ type Request struct {
 	Left bool
 	// TraceID, if not empty, becomes the exemplar of the duration's bucket.
 	TraceID string
+	// Write says that its method is not safe.
+	Write bool
 }
 
 // outcome holds the label values that tell the requests of one target apart.

@@ -75,6 +75,7 @@ func (s *Service) Observe(t *table.Table, r Request) {
 	recent := to.recent.turn(now)
 	recent.Observe(r.Duration, o.result == Failure)
 	recent.ObserveStatus(r.Status)
+	r.count(o.result, &recent.Answers, &recent.Writes)
 	if r.AccessDenied || o.result == Denied {
 		recent.Denied++
 	}

@@ -390,6 +390,20 @@ groups:
         annotations:
           summary: "{{ $value | humanizePercentage }} of the responses of {{ $labels.service }} come later than its latencyP99."
           description: Run `causewayctl explain` for the service, and look at the pods of the cluster that serves it.
+      - alert: CausewayDestinationFails
+        expr: max by (service, peer) (causeway_engine_destination_failed_state)
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.service }} fails checks or real calls in {{ $labels.peer }}."
+          description: A failover would send callers there, and a drain is refused. `causewayctl status` has the evidence.
+      - alert: CausewayHoldForgotten
+        expr: max by (service, peer) (causeway_engine_failback_held_seconds) > 14400
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.service }} has been held away from {{ $labels.peer }} for over four hours."
+          description: Once its data has caught up, run `causewayctl failback` for the service.
       - alert: CausewayDrillFailed
         expr: max by (observer, drill, reason) (causeway_drill_problem_state{outcome=~"Failed|Aborted", reason!~"AbortedByAuthor|SpecChanged"})
         for: 1m

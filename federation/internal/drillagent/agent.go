@@ -46,6 +46,8 @@ type Agent struct {
 	// faults are the outcomes of the cuts, kept until their runs end: an operator that is cut off from the
 	// policy store can report only afterwards.
 	faults map[string]federation.FaultStatus
+	// looks share the way to the gateways with the orders.
+	looks []federation.Order
 }
 
 // order is one that the gateways hold, and when it expires.
@@ -91,6 +93,7 @@ func (a *Agent) Update(in Inputs, now time.Duration) {
 	for _, r := range alive {
 		if o, concerned := drill.Orders(in.Self, r, in.Members); concerned {
 			o.Inject = o.Inject && !a.cuts[r.Name].failed
+			o.Cuts = drill.Spare(o.Cuts, r.DrillSpec.Target, in.Members, in.Exports)
 			if o.Measure {
 				o.Checks = drill.Checks(r.DrillSpec, in.Members, in.Exports)
 			}
@@ -98,10 +101,24 @@ func (a *Agent) Update(in Inputs, now time.Duration) {
 			changed = true
 		}
 	}
-	if !changed || a.deps.Order == nil {
+	if changed {
+		a.send(now)
+	}
+}
+
+// Look passes the looks under way on to the gateways. Call it after Update, with the same time.
+func (a *Agent) Look(looks []federation.Order, now time.Duration) {
+	if !slices.EqualFunc(a.looks, looks, func(a, b federation.Order) bool { return a.Run == b.Run }) {
+		a.looks = looks
+		a.send(now)
+	}
+}
+
+func (a *Agent) send(now time.Duration) {
+	if a.deps.Order == nil {
 		return
 	}
-	var out []federation.Order
+	out := slices.Clone(a.looks)
 	for _, name := range slices.Sorted(maps.Keys(a.orders)) {
 		o := a.orders[name]
 		o.TTL = o.until - now

@@ -37,6 +37,7 @@ func (s *Spec) Authority(st *policystore.State) (explain.Authority, []federation
 		policies, out.Values = append(policies, *p), append(out.Values, policyValue(p))
 	}
 	notePromotions(out.Values, policies, st)
+	noteConflicts(out.Values, policies, st)
 	for _, r := range s.exportRulesOf(st) {
 		if s.MayAuthor(r.Signer()) {
 			out.Values = append(out.Values, rulesValue(r))

@@ -18,7 +18,7 @@ func countAvoided(calls []federation.ServiceCalls, r *round, router *routing.Rou
 			continue
 		}
 		i := slices.IndexFunc(calls, func(c federation.ServiceCalls) bool { return c.Service == port.Service })
-		if p := router.Ruling(port.Service).Policy; i < 0 || p == nil || len(p.Clusters)+len(p.ClusterWeights) == 0 {
+		if p := router.Ruling(port.Service).Policy; i < 0 || p == nil || !byCluster(p.Rules, d.Entry) {
 			continue
 		}
 		if requests == nil {
@@ -70,4 +70,32 @@ func avoided(d *routing.Decision, requests map[federation.ClusterName]table.Requ
 		}
 	}
 	return part
+}
+
+// markLoneFailures marks the services whose error rate is still the measured one, and comes from one call. Where callers
+// have no rate, the gate reads that of the endpoints.
+func markLoneFailures(calls, measured []federation.ServiceCalls, r *round) {
+	atCallers, atEndpoints := map[federation.ServiceName]uint32{}, map[federation.ServiceName]uint32{}
+	for g := range r.Gateways.reporting(r.now) {
+		for port, c := range g.Report.Calls {
+			atCallers[port.Service] += c.Failed
+		}
+		for port, use := range g.Report.Uses {
+			atEndpoints[port.Service] += use.Failed
+		}
+	}
+	for i, c := range calls {
+		failed := atEndpoints[c.Service]
+		if c.Errors.Known {
+			failed = atCallers[c.Service]
+		}
+		calls[i].LoneFailure = failed == 1 && c.Errors == measured[i].Errors
+	}
+}
+
+func byCluster(rules federation.Rules, entry federation.Entry) bool {
+	if int(entry) <= len(rules.Callers) { // a decision that has panicked keeps its last entry
+		rules.Resolve(entry)
+	}
+	return len(rules.Clusters)+len(rules.ClusterWeights) > 0
 }

@@ -2,6 +2,7 @@ package reconcile
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
@@ -13,6 +14,8 @@ type HeldDrain struct {
 	Holds bool
 	// Why says why it does not hold; empty if it does.
 	Why string
+	// Ends is when this cluster stops following it; zero is never.
+	Ends time.Time
 }
 
 // drainClock records when this cluster first saw each drain. A timed drain ends that long after, even
@@ -74,4 +77,13 @@ func inForceDrains(held []HeldDrain) []federation.Drain {
 		}
 	}
 	return out
+}
+
+// UnknownPlace says that no member is in a drain's region or cluster; "" if one is.
+func (v *View) UnknownPlace(d federation.Drain) string {
+	everywhere := federation.Drain{Region: d.Region, Cluster: d.Cluster}
+	if d.Zone != "" || slices.ContainsFunc(v.Members, func(m MemberView) bool { return everywhere.Covers(m.Member, d.Service) }) {
+		return ""
+	}
+	return "no member matches " + everywhere.Place() + ": look up the name with `causewayctl status`"
 }

@@ -69,11 +69,11 @@ func standingOf(x *federation.Export, in *routing.Inputs, struck []federation.Dr
 	if s.ill = moves && routing.FailsCheck(s.failing); !moves {
 		s.rank &^= routing.RankFailing
 	}
-	if slices.ContainsFunc(in.Drains, func(d federation.Drain) bool { return d.Covers(member, x.Service) }) {
+	if in.Holds.Has(x.Service, x.Cluster) || slices.ContainsFunc(in.Drains, func(d federation.Drain) bool { return d.Covers(member, x.Service) }) {
 		s.rank |= routing.RankDrained
 	}
 	s.struck = slices.ContainsFunc(struck, func(t federation.DrillTarget) bool {
-		return t.Hits(member) && t.Zone == "" && (t.Service == federation.ServiceName{} || t.Service == x.Service)
+		return t.Hits(member) && t.Zone == "" && t.Covers(x.Service)
 	})
 	return s
 }

@@ -41,6 +41,8 @@ type Inputs struct {
 	Connections Connections
 	// Wall is the wall clock, for times that an earlier process has recorded.
 	Wall time.Time
+	// Looks are those that this cluster asks for.
+	Looks []federation.Look
 }
 
 // Store is what is known of the policy store.
@@ -65,6 +67,8 @@ type Local struct {
 	Access *AccessPolicies
 	// HTTPRules is nil where no controller provides routes.
 	HTTPRules *HTTPRules
+	// Holds is nil where no controller keeps them.
+	Holds *KeptHolds
 }
 
 // Drills is this operator's own part in the drills under way.

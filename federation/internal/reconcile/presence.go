@@ -37,8 +37,11 @@ func (s *State) presence(r *round) federation.Presence {
 		p.calls = nil
 	case p.calls == nil || r.now-p.measuredAt >= measureEvery:
 		p.calls, p.measuredAt = measureCalls(r, watched, s.budgets.burns, s.routes.router.Decisions()), r.now
+		measured := slices.Clone(p.calls)
 		countAvoided(p.calls, r, &s.routes.router)
 		countDegraded(p.calls, r, s.degraded.decisions)
+		s.moves.calls.countWorse(p.calls, r, s.degraded.decisions)
+		markLoneFailures(p.calls, measured, r)
 	}
 	refusals, complete := s.refusals(r)
 	if complete { // else we would seem to follow a policy that we refuse

@@ -2,6 +2,7 @@ package reconcile
 
 import (
 	"fmt"
+	"iter"
 	"slices"
 
 	"github.com/causeway-mesh/causeway/federation"
@@ -121,4 +122,55 @@ func (v *View) Withholds(service federation.ServiceName) bool {
 // a change of the active cluster skips rollouts.
 func (v *View) HasFence(service federation.ServiceName) bool {
 	return slices.ContainsFunc(v.Policies, func(p *HeldPolicy) bool { return p.Active.IsSet() && slices.Contains(p.Targets, service) })
+}
+
+// PromotionLook asks the standby and the active cluster to dial their pods, if a policy's new version would close a
+// cluster that may be serving. Otherwise it has no ports.
+func (v *View) PromotionLook(p *federation.Policy) (look federation.Look) {
+	for port, from := range v.closedBy(p) {
+		look.Ports = append(look.Ports, port)
+		look.Clusters = append(look.Clusters, from, p.Active.Cluster)
+	}
+	look.Clusters = slices.Compact(slices.Sorted(slices.Values(look.Clusters)))
+	return look
+}
+
+// DeafStandby names a port at which that look has reached the pods of the active cluster, and none of the standby; "" is none.
+func (v *View) DeafStandby(p *federation.Policy) string {
+	evidence := v.evidence()
+	for port, from := range v.closedBy(p) {
+		primary, answered := evidence.Checked(port, from)
+		if standby, _ := evidence.Checked(port, p.Active.Cluster); answered && primary.Failure == "" && standby.Failure != "" {
+			return fmt.Sprintf("no pod of %s accepts a connection in %s, and %s still serves", port, p.Active.Cluster, from)
+		}
+	}
+	return ""
+}
+
+// closedBy yields the ports whose open and reachable active cluster a policy would replace, with that cluster.
+func (v *View) closedBy(p *federation.Policy) iter.Seq2[federation.ServicePort, federation.ClusterName] {
+	return func(yield func(federation.ServicePort, federation.ClusterName) bool) {
+		for _, service := range p.Targets {
+			was := routing.Rule(v.InForce(), service, nil).Active
+			if was == nil || was.Active.Cluster == p.Active.Cluster || p.Residency.Tighter(was.Residency) {
+				continue
+			}
+			for _, port := range v.openPorts(service, was) {
+				if !yield(port.Of(service), was.Active.Cluster) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// openPorts are the TCP ports of a service in a policy's active cluster; none if that is not known to serve.
+func (v *View) openPorts(service federation.ServiceName, p *federation.Policy) []federation.ExportedPort {
+	active, exports := p.Active.Serving(), v.Exports[service]
+	reachable := slices.ContainsFunc(v.Members, func(m MemberView) bool { return m.Name == active && m.Present && !m.Verdict.Kind.Dead() })
+	i := slices.IndexFunc(exports, func(e federation.Export) bool { return e.Cluster == active && e.Fence.State == federation.FenceHeld })
+	if !reachable || i < 0 || v.FenceState(service, p) != (FenceState{}) {
+		return nil
+	}
+	return exports[i].Ports
 }

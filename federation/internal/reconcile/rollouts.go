@@ -1,6 +1,7 @@
 package reconcile
 
 import (
+	"fmt"
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
@@ -70,8 +71,13 @@ func (s *State) readings(r *round) map[rollout.Spot]rollout.Reading {
 	}
 	for cluster, p := range r.stored.Presence {
 		for _, c := range p.Calls {
+			spot := rollout.Spot{Cluster: cluster, Service: c.Service}
+			reading, known := out[spot]
 			if c.Errors.Known {
-				out[rollout.Spot{Cluster: cluster, Service: c.Service}] = rollout.Reading{Errors: c.Errors, Latency: c.Latency, Version: version}
+				reading, known = rollout.Reading{Errors: c.Errors, Latency: c.Latency, Version: version, Cause: failureOf(p.Moves.Calls, c.Service)}, true
+			}
+			if reading.LoneFailure = c.LoneFailure; known {
+				out[spot] = reading
 			}
 		}
 	}
@@ -87,4 +93,13 @@ func endpointErrors(records map[federation.ServicePort]federation.HeldRecord, re
 		}
 	}
 	return out
+}
+
+func failureOf(found []federation.Finding, service federation.ServiceName) string {
+	for _, f := range found {
+		if f.Service.Service == service && f.Failure != "" {
+			return fmt.Sprintf("in %s, %s", f.Cluster, f.Failure)
+		}
+	}
+	return ""
 }

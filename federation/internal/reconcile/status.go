@@ -23,6 +23,15 @@ func (v *View) Status() explain.Status {
 		Fences: v.fenceStatus(),
 	}
 	v.AddAnswers(s.Services)
+	for _, d := range v.Drains {
+		if d.Holds {
+			s.Drains = append(s.Drains, v.DrainProgress(d))
+		}
+	}
+	for _, j := range v.FailedDestinations() {
+		s.FailedDestinations = append(s.FailedDestinations, explain.DestinationOf(j))
+	}
+	s.Holds = v.HoldStatus()
 	for _, m := range v.Members {
 		s.Members = append(s.Members, member(m))
 		if len(s.Fences) > 0 && !m.ReadsPromotions {

@@ -32,6 +32,8 @@ type State struct {
 	advised    advised
 	matrix     matrix
 	fences     fences
+	moves      moves
+	holds      holds
 
 	exportFilter exportFilter
 	succession   succession
@@ -56,6 +58,8 @@ type Output struct {
 	Recovered []FailoverEvent
 	// AdviceChanged says that the mode Advise holds back the moves of other ports than before.
 	AdviceChanged bool
+	// Looks are for the gateways: all that they have yet to answer.
+	Looks []federation.Order
 }
 
 // Step does one round, and updates s in place: with 10,000 services only what has changed is decided
@@ -69,6 +73,11 @@ func (s *State) Step(in Inputs, now time.Duration, exchange Exchange) Output {
 	paths := in.Gateways.paths(now)
 	s.drains.recall(r.stored.Drains, r.stored.DrainsSeen, in.Wall, now)
 	drains := s.drains.hold(r.stored.Drains, in.Spec, now)
+	for i, d := range drains {
+		if seen, known := r.stored.DrainsSeen[d.ID]; known && d.For > 0 {
+			drains[i].Ends = seen.Add(d.For)
+		}
+	}
 	s.exporter.zones.update(r, inForceDrains(drains), s.exporter.last)
 	offer, own := s.exporter.health(r)
 	s.access.update(r, offer)
@@ -98,7 +107,10 @@ func (s *State) Step(in Inputs, now time.Duration, exchange Exchange) Output {
 		s.routes.reset()
 	}
 	decisions = s.degraded.update(r, decisions)
-	if loaded && in.Epoch != 0 && in.Local.Egress != nil && !s.access.access.Pending && s.rulesWait.over(r, &s.fences) {
+	if s.updateHolds(r, paths) { // they need the decisions, and no table may go out without them
+		decisions = s.degraded.update(r, s.routes.decide(r, s.routingInputs(r, offer, drains), routing.News{}))
+	}
+	if loaded && in.Epoch != 0 && in.Local.Egress != nil && !s.access.access.Pending && !s.holds.awaited && s.rulesWait.over(r, &s.fences) {
 		out.Table = s.routes.nextTable(r, s.access.rules, offer, &s.fences, &s.degraded.evidence)
 		out.Confirmed = s.fences.published(r, s.routes.table.Version)
 	} else {
@@ -107,6 +119,9 @@ func (s *State) Step(in Inputs, now time.Duration, exchange Exchange) Output {
 	s.budgets.update(r, s.policies.Followed, &s.routes.router)
 	if in.Spec != nil {
 		out.Presence = s.presence(r)
+	}
+	if loaded && in.Epoch != 0 {
+		out.Presence.Moves, out.Looks = s.moveReport(r, offer)
 	}
 	changes := s.routes.router.Changes() + s.degraded.changes
 	out.Failovers = s.failovers.look(decisions, changes)
@@ -123,7 +138,7 @@ func (s *State) routingInputs(r *round, offer *offer, drains []HeldDrain) routin
 		Members: r.stored.Members, Exports: r.stored.Exports, Policies: s.policies.Followed, PolicyAge: s.policies.age(r.now),
 		Health: s.health.records, Read: s.health.read, Verdicts: s.verdictsAt(r.now), Relays: s.relays,
 		Egress: r.Local.Egress, PodEgress: r.Local.PodEgress, Served: offer.ports,
-		Drains: inForceDrains(drains), Locations: r.Spec.attested(r.stored.Members), Bundles: r.Spec.Bundles,
+		Drains: inForceDrains(drains), Holds: s.holds.current, Locations: r.Spec.attested(r.stored.Members), Bundles: r.Spec.Bundles,
 		Operators: []routing.Operator{{Name: s.cfg.Replica, GossipAddress: s.cfg.GossipAddress, Leader: true}},
 	}
 }
@@ -141,7 +156,7 @@ func (s *State) view(r *round, links []federation.Leg) *View {
 	v := &View{
 		Configured: r.Spec != nil, Leading: r.Epoch != 0, Epoch: r.Epoch, APIServerLost: r.APIServerLost,
 		StoreSynced: c.StoreSynced, Store: c.Store, Gossip: c.Gossip, NameConflict: c.NameConflict, Registration: c.Registration,
-		Revision: r.stored.ContentRevision, Exports: r.stored.Exports, Drills: r.stored.Drills, DrillRuns: r.stored.DrillRuns,
+		Revision: r.stored.ContentRevision, Exports: r.stored.Exports, Drills: r.stored.Drills, DrillRuns: r.stored.DrillRuns, Presence: r.stored.Presence, Holds: s.holds.current, HoldRecord: s.holds.record,
 		Policies: s.policies.Held, Gateways: r.Gateways.views(r.Spec, r.now), Table: s.routes.table.Version,
 		RecordAges: s.health.ages(), Untold: r.Peers.Untold, Burns: s.budgets.burns, Responses: s.budgets.responses, Failovers: s.recoveries.events,
 		Access: s.access.access, Fences: s.fences.statements, FenceWaits: s.fences.waits, Checks: s.exporter.checks, HTTPRouting: s.routes.http.current,

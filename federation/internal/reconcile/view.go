@@ -100,6 +100,12 @@ type View struct {
 	FenceWaits map[federation.ServiceName]string
 	// ForbiddenPods are, by headless service, the clusters whose pods a residency keeps ours from.
 	ForbiddenPods map[federation.ServiceName][]federation.ClusterName
+	// Presence is what the members tell in the policy store. Read only.
+	Presence map[federation.ClusterName]federation.Presence
+	// Holds are those of manual failback. HoldRecord is what the next leader must know of them; it is nil until this one
+	// has read its predecessor's, and another one after each change. Read only.
+	Holds      federation.Holds
+	HoldRecord *federation.HoldRecord
 }
 
 // StoreStatus is the state of the connection to the policy store.
@@ -152,14 +158,14 @@ func (v *View) material() View {
 	for service, result := range v.Checks {
 		m.Checks[service] = checkState(result)
 	}
-	m.Gateways = nil
+	m.Gateways, m.Presence, m.Holds, m.HoldRecord = nil, nil, nil, nil
 	for _, g := range v.Gateways {
 		g.Age, g.Applied = 0, routing.TableVersion{}
 		if g.Gone > 0 {
 			g.Gone = 1
 		}
 		g.Paths, g.Uses, g.Calls, g.Drills, g.Faults, g.Unsettled = nil, nil, nil, nil, nil, nil
-		g.Requests, g.Checks, g.Degraded, g.Relayed = nil, nil, nil, nil
+		g.Requests, g.Checks, g.Degraded, g.Relayed, g.Looks = nil, nil, nil, nil, nil
 		m.Gateways = append(m.Gateways, g)
 	}
 	// With many services decisions change all the time, and no controller acts on them; but see advised.

@@ -31,6 +31,7 @@ func (s *State) World() (world plan.World, ok bool) {
 	return plan.World{
 		Inputs: fleet.Inputs, State: fleet.State, Now: fleet.Now, InForce: fleet.InForce, Legs: fleet.Legs,
 		Published: last.Spec.admitted(last.stored.Policies), Locations: last.Spec.Locations,
+		Rates: fleet.Rates, Presence: last.stored.Presence, Runs: last.stored.DrillRuns,
 	}, true
 }
 

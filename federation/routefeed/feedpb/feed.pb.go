@@ -554,8 +554,10 @@ func (x *Fence) GetLeaseMs() uint64 {
 
 // Orders are all drills that concern the gateway; what it lacks is over.
 type Orders struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Orders        []*Order               `protobuf:"bytes,1,rep,name=orders,proto3" json:"orders,omitempty"`
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Orders []*Order               `protobuf:"bytes,1,rep,name=orders,proto3" json:"orders,omitempty"`
+	// Checks for the gateway's own cluster's pods. Only run and checks are set.
+	Looks         []*Order `protobuf:"bytes,2,rep,name=looks,proto3" json:"looks,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -593,6 +595,13 @@ func (*Orders) Descriptor() ([]byte, []int) {
 func (x *Orders) GetOrders() []*Order {
 	if x != nil {
 		return x.Orders
+	}
+	return nil
+}
+
+func (x *Orders) GetLooks() []*Order {
+	if x != nil {
+		return x.Looks
 	}
 	return nil
 }
@@ -764,12 +773,14 @@ type OrderedCheck struct {
 	Port     *ServicePort           `protobuf:"bytes,1,opt,name=port,proto3" json:"port,omitempty"`
 	Clusters []string               `protobuf:"bytes,2,rep,name=clusters,proto3" json:"clusters,omitempty"`
 	// Either health is set, or method and what follows it.
-	Health        *HealthCheck `protobuf:"bytes,3,opt,name=health,proto3" json:"health,omitempty"`
-	Method        string       `protobuf:"bytes,4,opt,name=method,proto3" json:"method,omitempty"`
-	Path          string       `protobuf:"bytes,5,opt,name=path,proto3" json:"path,omitempty"`
-	Status        uint32       `protobuf:"varint,6,opt,name=status,proto3" json:"status,omitempty"`
-	Contains      string       `protobuf:"bytes,7,opt,name=contains,proto3" json:"contains,omitempty"`
-	GrpcService   string       `protobuf:"bytes,8,opt,name=grpc_service,json=grpcService,proto3" json:"grpc_service,omitempty"`
+	Health      *HealthCheck `protobuf:"bytes,3,opt,name=health,proto3" json:"health,omitempty"`
+	Method      string       `protobuf:"bytes,4,opt,name=method,proto3" json:"method,omitempty"`
+	Path        string       `protobuf:"bytes,5,opt,name=path,proto3" json:"path,omitempty"`
+	Status      uint32       `protobuf:"varint,6,opt,name=status,proto3" json:"status,omitempty"`
+	Contains    string       `protobuf:"bytes,7,opt,name=contains,proto3" json:"contains,omitempty"`
+	GrpcService string       `protobuf:"bytes,8,opt,name=grpc_service,json=grpcService,proto3" json:"grpc_service,omitempty"`
+	// Set in a look.
+	AppProtocol   string `protobuf:"bytes,20,opt,name=app_protocol,json=appProtocol,proto3" json:"app_protocol,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -856,6 +867,13 @@ func (x *OrderedCheck) GetContains() string {
 func (x *OrderedCheck) GetGrpcService() string {
 	if x != nil {
 		return x.GrpcService
+	}
+	return ""
+}
+
+func (x *OrderedCheck) GetAppProtocol() string {
+	if x != nil {
+		return x.AppProtocol
 	}
 	return ""
 }
@@ -4231,7 +4249,10 @@ type Report struct {
 	// The gateway applies a route's http_rules.
 	RoutesRequests bool `protobuf:"varint,26,opt,name=routes_requests,json=routesRequests,proto3" json:"routes_requests,omitempty"`
 	// The gateway obeys an order's checks, and reports answers.
-	DrillChecks   bool `protobuf:"varint,41,opt,name=drill_checks,json=drillChecks,proto3" json:"drill_checks,omitempty"`
+	DrillChecks bool `protobuf:"varint,41,opt,name=drill_checks,json=drillChecks,proto3" json:"drill_checks,omitempty"`
+	// The gateway answers looks.
+	AnswersLooks  bool          `protobuf:"varint,42,opt,name=answers_looks,json=answersLooks,proto3" json:"answers_looks,omitempty"`
+	Looks         []*LookResult `protobuf:"bytes,43,rep,name=looks,proto3" json:"looks,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4490,6 +4511,81 @@ func (x *Report) GetDrillChecks() bool {
 	return false
 }
 
+func (x *Report) GetAnswersLooks() bool {
+	if x != nil {
+		return x.AnswersLooks
+	}
+	return false
+}
+
+func (x *Report) GetLooks() []*LookResult {
+	if x != nil {
+		return x.Looks
+	}
+	return nil
+}
+
+// LookResult is what a look has found at one port of the gateway's own cluster.
+type LookResult struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Look          string                 `protobuf:"bytes,1,opt,name=look,proto3" json:"look,omitempty"`
+	Port          *ServicePort           `protobuf:"bytes,2,opt,name=port,proto3" json:"port,omitempty"`
+	Check         *StandbyCheck          `protobuf:"bytes,3,opt,name=check,proto3" json:"check,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LookResult) Reset() {
+	*x = LookResult{}
+	mi := &file_feedpb_feed_proto_msgTypes[52]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LookResult) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LookResult) ProtoMessage() {}
+
+func (x *LookResult) ProtoReflect() protoreflect.Message {
+	mi := &file_feedpb_feed_proto_msgTypes[52]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LookResult.ProtoReflect.Descriptor instead.
+func (*LookResult) Descriptor() ([]byte, []int) {
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{52}
+}
+
+func (x *LookResult) GetLook() string {
+	if x != nil {
+		return x.Look
+	}
+	return ""
+}
+
+func (x *LookResult) GetPort() *ServicePort {
+	if x != nil {
+		return x.Port
+	}
+	return nil
+}
+
+func (x *LookResult) GetCheck() *StandbyCheck {
+	if x != nil {
+		return x.Check
+	}
+	return nil
+}
+
 // RelayedPath is a path that is up, to a gateway of cluster through one of via.
 type RelayedPath struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -4502,7 +4598,7 @@ type RelayedPath struct {
 
 func (x *RelayedPath) Reset() {
 	*x = RelayedPath{}
-	mi := &file_feedpb_feed_proto_msgTypes[52]
+	mi := &file_feedpb_feed_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4514,7 +4610,7 @@ func (x *RelayedPath) String() string {
 func (*RelayedPath) ProtoMessage() {}
 
 func (x *RelayedPath) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[52]
+	mi := &file_feedpb_feed_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4527,7 +4623,7 @@ func (x *RelayedPath) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RelayedPath.ProtoReflect.Descriptor instead.
 func (*RelayedPath) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{52}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *RelayedPath) GetCluster() string {
@@ -4553,17 +4649,19 @@ func (x *RelayedPath) GetRttUs() uint64 {
 
 // DegradedTarget is the gateway's evidence against one cluster's share in an imported port.
 type DegradedTarget struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Port          *ServicePort           `protobuf:"bytes,1,opt,name=port,proto3" json:"port,omitempty"`
-	Cluster       string                 `protobuf:"bytes,2,opt,name=cluster,proto3" json:"cluster,omitempty"`
-	Evidence      *Degradation           `protobuf:"bytes,3,opt,name=evidence,proto3" json:"evidence,omitempty"`
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Port     *ServicePort           `protobuf:"bytes,1,opt,name=port,proto3" json:"port,omitempty"`
+	Cluster  string                 `protobuf:"bytes,2,opt,name=cluster,proto3" json:"cluster,omitempty"`
+	Evidence *Degradation           `protobuf:"bytes,3,opt,name=evidence,proto3" json:"evidence,omitempty"`
+	// How long ago the latest call failed; 0 is unknown.
+	FailedAgoUs   uint64 `protobuf:"varint,4,opt,name=failed_ago_us,json=failedAgoUs,proto3" json:"failed_ago_us,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *DegradedTarget) Reset() {
 	*x = DegradedTarget{}
-	mi := &file_feedpb_feed_proto_msgTypes[53]
+	mi := &file_feedpb_feed_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4575,7 +4673,7 @@ func (x *DegradedTarget) String() string {
 func (*DegradedTarget) ProtoMessage() {}
 
 func (x *DegradedTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[53]
+	mi := &file_feedpb_feed_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4588,7 +4686,7 @@ func (x *DegradedTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DegradedTarget.ProtoReflect.Descriptor instead.
 func (*DegradedTarget) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{53}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *DegradedTarget) GetPort() *ServicePort {
@@ -4612,6 +4710,13 @@ func (x *DegradedTarget) GetEvidence() *Degradation {
 	return nil
 }
 
+func (x *DegradedTarget) GetFailedAgoUs() uint64 {
+	if x != nil {
+		return x.FailedAgoUs
+	}
+	return 0
+}
+
 // Degradation is the evidence that a cluster or a path serves badly; see federation.Degradation.
 type Degradation struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
@@ -4633,7 +4738,7 @@ type Degradation struct {
 
 func (x *Degradation) Reset() {
 	*x = Degradation{}
-	mi := &file_feedpb_feed_proto_msgTypes[54]
+	mi := &file_feedpb_feed_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4645,7 +4750,7 @@ func (x *Degradation) String() string {
 func (*Degradation) ProtoMessage() {}
 
 func (x *Degradation) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[54]
+	mi := &file_feedpb_feed_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4658,7 +4763,7 @@ func (x *Degradation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Degradation.ProtoReflect.Descriptor instead.
 func (*Degradation) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{54}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *Degradation) GetSymptom() string {
@@ -4737,7 +4842,7 @@ type Veto struct {
 
 func (x *Veto) Reset() {
 	*x = Veto{}
-	mi := &file_feedpb_feed_proto_msgTypes[55]
+	mi := &file_feedpb_feed_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4749,7 +4854,7 @@ func (x *Veto) String() string {
 func (*Veto) ProtoMessage() {}
 
 func (x *Veto) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[55]
+	mi := &file_feedpb_feed_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4762,7 +4867,7 @@ func (x *Veto) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Veto.ProtoReflect.Descriptor instead.
 func (*Veto) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{55}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *Veto) GetCluster() string {
@@ -4803,7 +4908,7 @@ type Callers struct {
 
 func (x *Callers) Reset() {
 	*x = Callers{}
-	mi := &file_feedpb_feed_proto_msgTypes[56]
+	mi := &file_feedpb_feed_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4815,7 +4920,7 @@ func (x *Callers) String() string {
 func (*Callers) ProtoMessage() {}
 
 func (x *Callers) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[56]
+	mi := &file_feedpb_feed_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4828,7 +4933,7 @@ func (x *Callers) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Callers.ProtoReflect.Descriptor instead.
 func (*Callers) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{56}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *Callers) GetClusters() []string {
@@ -4849,7 +4954,7 @@ type FaultObstacle struct {
 
 func (x *FaultObstacle) Reset() {
 	*x = FaultObstacle{}
-	mi := &file_feedpb_feed_proto_msgTypes[57]
+	mi := &file_feedpb_feed_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4861,7 +4966,7 @@ func (x *FaultObstacle) String() string {
 func (*FaultObstacle) ProtoMessage() {}
 
 func (x *FaultObstacle) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[57]
+	mi := &file_feedpb_feed_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4874,7 +4979,7 @@ func (x *FaultObstacle) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FaultObstacle.ProtoReflect.Descriptor instead.
 func (*FaultObstacle) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{57}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *FaultObstacle) GetKind() string {
@@ -4904,7 +5009,7 @@ type FaultStatus struct {
 
 func (x *FaultStatus) Reset() {
 	*x = FaultStatus{}
-	mi := &file_feedpb_feed_proto_msgTypes[58]
+	mi := &file_feedpb_feed_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4916,7 +5021,7 @@ func (x *FaultStatus) String() string {
 func (*FaultStatus) ProtoMessage() {}
 
 func (x *FaultStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[58]
+	mi := &file_feedpb_feed_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4929,7 +5034,7 @@ func (x *FaultStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FaultStatus.ProtoReflect.Descriptor instead.
 func (*FaultStatus) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{58}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *FaultStatus) GetDrill() string {
@@ -4971,7 +5076,7 @@ type Shares struct {
 
 func (x *Shares) Reset() {
 	*x = Shares{}
-	mi := &file_feedpb_feed_proto_msgTypes[59]
+	mi := &file_feedpb_feed_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4983,7 +5088,7 @@ func (x *Shares) String() string {
 func (*Shares) ProtoMessage() {}
 
 func (x *Shares) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[59]
+	mi := &file_feedpb_feed_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4996,7 +5101,7 @@ func (x *Shares) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Shares.ProtoReflect.Descriptor instead.
 func (*Shares) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{59}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *Shares) GetPort() *ServicePort {
@@ -5046,7 +5151,7 @@ type DrillReading struct {
 
 func (x *DrillReading) Reset() {
 	*x = DrillReading{}
-	mi := &file_feedpb_feed_proto_msgTypes[60]
+	mi := &file_feedpb_feed_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5058,7 +5163,7 @@ func (x *DrillReading) String() string {
 func (*DrillReading) ProtoMessage() {}
 
 func (x *DrillReading) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[60]
+	mi := &file_feedpb_feed_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5071,7 +5176,7 @@ func (x *DrillReading) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrillReading.ProtoReflect.Descriptor instead.
 func (*DrillReading) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{60}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *DrillReading) GetDrill() string {
@@ -5242,18 +5347,20 @@ type DrillAnswers struct {
 	Phase   string                 `protobuf:"bytes,2,opt,name=phase,proto3" json:"phase,omitempty"`
 	Standby bool                   `protobuf:"varint,3,opt,name=standby,proto3" json:"standby,omitempty"`
 	// By federation.AnswerClass.
-	Counts        []uint32 `protobuf:"varint,4,rep,packed,name=counts,proto3" json:"counts,omitempty"`
-	Late          uint32   `protobuf:"varint,5,opt,name=late,proto3" json:"late,omitempty"`
-	Hung          bool     `protobuf:"varint,6,opt,name=hung,proto3" json:"hung,omitempty"`
-	P50Us         uint64   `protobuf:"varint,7,opt,name=p50_us,json=p50Us,proto3" json:"p50_us,omitempty"`
-	P99Us         uint64   `protobuf:"varint,8,opt,name=p99_us,json=p99Us,proto3" json:"p99_us,omitempty"`
+	Counts []uint32 `protobuf:"varint,4,rep,packed,name=counts,proto3" json:"counts,omitempty"`
+	Late   uint32   `protobuf:"varint,5,opt,name=late,proto3" json:"late,omitempty"`
+	Hung   bool     `protobuf:"varint,6,opt,name=hung,proto3" json:"hung,omitempty"`
+	P50Us  uint64   `protobuf:"varint,7,opt,name=p50_us,json=p50Us,proto3" json:"p50_us,omitempty"`
+	P99Us  uint64   `protobuf:"varint,8,opt,name=p99_us,json=p99Us,proto3" json:"p99_us,omitempty"`
+	// The part of counts whose method is not safe.
+	Writes        []uint32 `protobuf:"varint,9,rep,packed,name=writes,proto3" json:"writes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *DrillAnswers) Reset() {
 	*x = DrillAnswers{}
-	mi := &file_feedpb_feed_proto_msgTypes[61]
+	mi := &file_feedpb_feed_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5265,7 +5372,7 @@ func (x *DrillAnswers) String() string {
 func (*DrillAnswers) ProtoMessage() {}
 
 func (x *DrillAnswers) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[61]
+	mi := &file_feedpb_feed_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5278,7 +5385,7 @@ func (x *DrillAnswers) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrillAnswers.ProtoReflect.Descriptor instead.
 func (*DrillAnswers) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{61}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *DrillAnswers) GetCluster() string {
@@ -5337,6 +5444,13 @@ func (x *DrillAnswers) GetP99Us() uint64 {
 	return 0
 }
 
+func (x *DrillAnswers) GetWrites() []uint32 {
+	if x != nil {
+		return x.Writes
+	}
+	return nil
+}
+
 // StandbyCheck is what one standby has made of a port's checks; see federation.StandbyCheck.
 type StandbyCheck struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -5353,7 +5467,7 @@ type StandbyCheck struct {
 
 func (x *StandbyCheck) Reset() {
 	*x = StandbyCheck{}
-	mi := &file_feedpb_feed_proto_msgTypes[62]
+	mi := &file_feedpb_feed_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5365,7 +5479,7 @@ func (x *StandbyCheck) String() string {
 func (*StandbyCheck) ProtoMessage() {}
 
 func (x *StandbyCheck) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[62]
+	mi := &file_feedpb_feed_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5378,7 +5492,7 @@ func (x *StandbyCheck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StandbyCheck.ProtoReflect.Descriptor instead.
 func (*StandbyCheck) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{62}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *StandbyCheck) GetCluster() string {
@@ -5441,7 +5555,7 @@ type Calls struct {
 
 func (x *Calls) Reset() {
 	*x = Calls{}
-	mi := &file_feedpb_feed_proto_msgTypes[63]
+	mi := &file_feedpb_feed_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5453,7 +5567,7 @@ func (x *Calls) String() string {
 func (*Calls) ProtoMessage() {}
 
 func (x *Calls) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[63]
+	mi := &file_feedpb_feed_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5466,7 +5580,7 @@ func (x *Calls) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Calls.ProtoReflect.Descriptor instead.
 func (*Calls) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{63}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *Calls) GetPorts() []*PortCalls {
@@ -5503,7 +5617,7 @@ type PortCalls struct {
 
 func (x *PortCalls) Reset() {
 	*x = PortCalls{}
-	mi := &file_feedpb_feed_proto_msgTypes[64]
+	mi := &file_feedpb_feed_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5515,7 +5629,7 @@ func (x *PortCalls) String() string {
 func (*PortCalls) ProtoMessage() {}
 
 func (x *PortCalls) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[64]
+	mi := &file_feedpb_feed_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5528,7 +5642,7 @@ func (x *PortCalls) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PortCalls.ProtoReflect.Descriptor instead.
 func (*PortCalls) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{64}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *PortCalls) GetPort() *ServicePort {
@@ -5598,7 +5712,7 @@ type Uses struct {
 
 func (x *Uses) Reset() {
 	*x = Uses{}
-	mi := &file_feedpb_feed_proto_msgTypes[65]
+	mi := &file_feedpb_feed_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5610,7 +5724,7 @@ func (x *Uses) String() string {
 func (*Uses) ProtoMessage() {}
 
 func (x *Uses) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[65]
+	mi := &file_feedpb_feed_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5623,7 +5737,7 @@ func (x *Uses) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Uses.ProtoReflect.Descriptor instead.
 func (*Uses) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{65}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *Uses) GetPorts() []*PortUse {
@@ -5653,7 +5767,7 @@ type PortUse struct {
 
 func (x *PortUse) Reset() {
 	*x = PortUse{}
-	mi := &file_feedpb_feed_proto_msgTypes[66]
+	mi := &file_feedpb_feed_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5665,7 +5779,7 @@ func (x *PortUse) String() string {
 func (*PortUse) ProtoMessage() {}
 
 func (x *PortUse) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[66]
+	mi := &file_feedpb_feed_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5678,7 +5792,7 @@ func (x *PortUse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PortUse.ProtoReflect.Descriptor instead.
 func (*PortUse) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{66}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *PortUse) GetPort() *ServicePort {
@@ -5732,7 +5846,7 @@ type Path struct {
 
 func (x *Path) Reset() {
 	*x = Path{}
-	mi := &file_feedpb_feed_proto_msgTypes[67]
+	mi := &file_feedpb_feed_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5744,7 +5858,7 @@ func (x *Path) String() string {
 func (*Path) ProtoMessage() {}
 
 func (x *Path) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[67]
+	mi := &file_feedpb_feed_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5757,7 +5871,7 @@ func (x *Path) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Path.ProtoReflect.Descriptor instead.
 func (*Path) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{67}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *Path) GetCluster() string {
@@ -5861,7 +5975,7 @@ type FailedPort struct {
 
 func (x *FailedPort) Reset() {
 	*x = FailedPort{}
-	mi := &file_feedpb_feed_proto_msgTypes[68]
+	mi := &file_feedpb_feed_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5873,7 +5987,7 @@ func (x *FailedPort) String() string {
 func (*FailedPort) ProtoMessage() {}
 
 func (x *FailedPort) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[68]
+	mi := &file_feedpb_feed_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5886,7 +6000,7 @@ func (x *FailedPort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FailedPort.ProtoReflect.Descriptor instead.
 func (*FailedPort) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{68}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *FailedPort) GetPort() *ServicePort {
@@ -5913,7 +6027,7 @@ type Requests struct {
 
 func (x *Requests) Reset() {
 	*x = Requests{}
-	mi := &file_feedpb_feed_proto_msgTypes[69]
+	mi := &file_feedpb_feed_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5925,7 +6039,7 @@ func (x *Requests) String() string {
 func (*Requests) ProtoMessage() {}
 
 func (x *Requests) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[69]
+	mi := &file_feedpb_feed_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5938,7 +6052,7 @@ func (x *Requests) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Requests.ProtoReflect.Descriptor instead.
 func (*Requests) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{69}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *Requests) GetPorts() []*PortRequests {
@@ -5958,7 +6072,7 @@ type PortRequests struct {
 
 func (x *PortRequests) Reset() {
 	*x = PortRequests{}
-	mi := &file_feedpb_feed_proto_msgTypes[70]
+	mi := &file_feedpb_feed_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5970,7 +6084,7 @@ func (x *PortRequests) String() string {
 func (*PortRequests) ProtoMessage() {}
 
 func (x *PortRequests) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[70]
+	mi := &file_feedpb_feed_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5983,7 +6097,7 @@ func (x *PortRequests) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PortRequests.ProtoReflect.Descriptor instead.
 func (*PortRequests) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{70}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *PortRequests) GetPort() *ServicePort {
@@ -6013,14 +6127,17 @@ type TargetRequests struct {
 	// The responses of the classes 2xx to 5xx; empty without any.
 	Statuses []uint32 `protobuf:"varint,6,rep,packed,name=statuses,proto3" json:"statuses,omitempty"`
 	// The requests that access rules have refused.
-	Denied        uint32 `protobuf:"varint,7,opt,name=denied,proto3" json:"denied,omitempty"`
+	Denied uint32 `protobuf:"varint,7,opt,name=denied,proto3" json:"denied,omitempty"`
+	// All requests, and those whose method is not safe, by federation.AnswerClass.
+	Answers       []uint32 `protobuf:"varint,8,rep,packed,name=answers,proto3" json:"answers,omitempty"`
+	Writes        []uint32 `protobuf:"varint,9,rep,packed,name=writes,proto3" json:"writes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *TargetRequests) Reset() {
 	*x = TargetRequests{}
-	mi := &file_feedpb_feed_proto_msgTypes[71]
+	mi := &file_feedpb_feed_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6032,7 +6149,7 @@ func (x *TargetRequests) String() string {
 func (*TargetRequests) ProtoMessage() {}
 
 func (x *TargetRequests) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[71]
+	mi := &file_feedpb_feed_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6045,7 +6162,7 @@ func (x *TargetRequests) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TargetRequests.ProtoReflect.Descriptor instead.
 func (*TargetRequests) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{71}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *TargetRequests) GetCluster() string {
@@ -6097,6 +6214,20 @@ func (x *TargetRequests) GetDenied() uint32 {
 	return 0
 }
 
+func (x *TargetRequests) GetAnswers() []uint32 {
+	if x != nil {
+		return x.Answers
+	}
+	return nil
+}
+
+func (x *TargetRequests) GetWrites() []uint32 {
+	if x != nil {
+		return x.Writes
+	}
+	return nil
+}
+
 var File_feedpb_feed_proto protoreflect.FileDescriptor
 
 const file_feedpb_feed_proto_rawDesc = "" +
@@ -6135,9 +6266,10 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\tnamespace\x18\x02 \x01(\tR\tnamespace\x12\x12\n" +
 	"\x04name\x18\x03 \x01(\tR\x04name\x12\x16\n" +
 	"\x06active\x18\x04 \x01(\tR\x06active\x12\x19\n" +
-	"\blease_ms\x18\x05 \x01(\x04R\aleaseMs\">\n" +
+	"\blease_ms\x18\x05 \x01(\x04R\aleaseMs\"r\n" +
 	"\x06Orders\x124\n" +
-	"\x06orders\x18\x01 \x03(\v2\x1c.causeway.routefeed.v1.OrderR\x06orders\"\xbf\x03\n" +
+	"\x06orders\x18\x01 \x03(\v2\x1c.causeway.routefeed.v1.OrderR\x06orders\x122\n" +
+	"\x05looks\x18\x02 \x03(\v2\x1c.causeway.routefeed.v1.OrderR\x05looks\"\xbf\x03\n" +
 	"\x05Order\x12\x14\n" +
 	"\x05drill\x18\x01 \x01(\tR\x05drill\x12\x10\n" +
 	"\x03run\x18\x02 \x01(\tR\x03run\x12\x16\n" +
@@ -6155,7 +6287,7 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\aslow_us\x18\f \x01(\x04R\x06slowUs\x12\x17\n" +
 	"\aat_pods\x18\r \x01(\bR\x06atPods\x12%\n" +
 	"\x0echeck_standbys\x18\x0e \x01(\bR\rcheckStandbys\x12;\n" +
-	"\x06checks\x18\x0f \x03(\v2#.causeway.routefeed.v1.OrderedCheckR\x06checks\"\xa1\x02\n" +
+	"\x06checks\x18\x0f \x03(\v2#.causeway.routefeed.v1.OrderedCheckR\x06checks\"\xc4\x02\n" +
 	"\fOrderedCheck\x126\n" +
 	"\x04port\x18\x01 \x01(\v2\".causeway.routefeed.v1.ServicePortR\x04port\x12\x1a\n" +
 	"\bclusters\x18\x02 \x03(\tR\bclusters\x12:\n" +
@@ -6164,7 +6296,8 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\x04path\x18\x05 \x01(\tR\x04path\x12\x16\n" +
 	"\x06status\x18\x06 \x01(\rR\x06status\x12\x1a\n" +
 	"\bcontains\x18\a \x01(\tR\bcontains\x12!\n" +
-	"\fgrpc_service\x18\b \x01(\tR\vgrpcService\"\x97\x01\n" +
+	"\fgrpc_service\x18\b \x01(\tR\vgrpcService\x12!\n" +
+	"\fapp_protocol\x18\x14 \x01(\tR\vappProtocol\"\x97\x01\n" +
 	"\x03Cut\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12\x18\n" +
 	"\agateway\x18\x02 \x01(\tR\agateway\x12\x10\n" +
@@ -6469,7 +6602,7 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\achecked\x18\x02 \x01(\rR\achecked\x12\x18\n" +
 	"\afailing\x18\x03 \x01(\rR\afailing\x12\x14\n" +
 	"\x05cause\x18\x04 \x01(\tR\x05cause\x12'\n" +
-	"\x0fdrained_passing\x18\x05 \x01(\rR\x0edrainedPassing\"\xe3\f\n" +
+	"\x0fdrained_passing\x18\x05 \x01(\rR\x0edrainedPassing\"\xc1\r\n" +
 	"\x06Report\x12\x1a\n" +
 	"\binstance\x18\x01 \x01(\tR\binstance\x12\x1c\n" +
 	"\tadvertise\x18\x02 \x01(\tR\tadvertise\x12\x14\n" +
@@ -6506,18 +6639,26 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\bdegraded\x18\x18 \x03(\v2%.causeway.routefeed.v1.DegradedTargetR\bdegraded\x12<\n" +
 	"\arelayed\x18\x19 \x03(\v2\".causeway.routefeed.v1.RelayedPathR\arelayed\x12'\n" +
 	"\x0froutes_requests\x18\x1a \x01(\bR\x0eroutesRequests\x12!\n" +
-	"\fdrill_checks\x18) \x01(\bR\vdrillChecks\x1a>\n" +
+	"\fdrill_checks\x18) \x01(\bR\vdrillChecks\x12#\n" +
+	"\ranswers_looks\x18* \x01(\bR\fanswersLooks\x127\n" +
+	"\x05looks\x18+ \x03(\v2!.causeway.routefeed.v1.LookResultR\x05looks\x1a>\n" +
 	"\x10TrustErrorsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"P\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x93\x01\n" +
+	"\n" +
+	"LookResult\x12\x12\n" +
+	"\x04look\x18\x01 \x01(\tR\x04look\x126\n" +
+	"\x04port\x18\x02 \x01(\v2\".causeway.routefeed.v1.ServicePortR\x04port\x129\n" +
+	"\x05check\x18\x03 \x01(\v2#.causeway.routefeed.v1.StandbyCheckR\x05check\"P\n" +
 	"\vRelayedPath\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12\x10\n" +
 	"\x03via\x18\x02 \x01(\tR\x03via\x12\x15\n" +
-	"\x06rtt_us\x18\x03 \x01(\x04R\x05rttUs\"\xa2\x01\n" +
+	"\x06rtt_us\x18\x03 \x01(\x04R\x05rttUs\"\xc6\x01\n" +
 	"\x0eDegradedTarget\x126\n" +
 	"\x04port\x18\x01 \x01(\v2\".causeway.routefeed.v1.ServicePortR\x04port\x12\x18\n" +
 	"\acluster\x18\x02 \x01(\tR\acluster\x12>\n" +
-	"\bevidence\x18\x03 \x01(\v2\".causeway.routefeed.v1.DegradationR\bevidence\"\xf3\x01\n" +
+	"\bevidence\x18\x03 \x01(\v2\".causeway.routefeed.v1.DegradationR\bevidence\x12\"\n" +
+	"\rfailed_ago_us\x18\x04 \x01(\x04R\vfailedAgoUs\"\xf3\x01\n" +
 	"\vDegradation\x12\x18\n" +
 	"\asymptom\x18\x01 \x01(\tR\asymptom\x12\x19\n" +
 	"\blimit_us\x18\x02 \x01(\x04R\alimitUs\x12\x12\n" +
@@ -6578,7 +6719,7 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\x06lifted\x18\x14 \x01(\bR\x06lifted\x12\x19\n" +
 	"\bstall_us\x18\x15 \x01(\x04R\astallUs\x12=\n" +
 	"\aanswers\x18\x16 \x03(\v2#.causeway.routefeed.v1.DrillAnswersR\aanswers\x12;\n" +
-	"\x06checks\x18\x17 \x03(\v2#.causeway.routefeed.v1.StandbyCheckR\x06checks\"\xc6\x01\n" +
+	"\x06checks\x18\x17 \x03(\v2#.causeway.routefeed.v1.StandbyCheckR\x06checks\"\xde\x01\n" +
 	"\fDrillAnswers\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12\x14\n" +
 	"\x05phase\x18\x02 \x01(\tR\x05phase\x12\x18\n" +
@@ -6587,7 +6728,8 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\x04late\x18\x05 \x01(\rR\x04late\x12\x12\n" +
 	"\x04hung\x18\x06 \x01(\bR\x04hung\x12\x15\n" +
 	"\x06p50_us\x18\a \x01(\x04R\x05p50Us\x12\x15\n" +
-	"\x06p99_us\x18\b \x01(\x04R\x05p99Us\"\xb4\x01\n" +
+	"\x06p99_us\x18\b \x01(\x04R\x05p99Us\x12\x16\n" +
+	"\x06writes\x18\t \x03(\rR\x06writes\"\xb4\x01\n" +
 	"\fStandbyCheck\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12\x14\n" +
 	"\x05check\x18\x02 \x01(\tR\x05check\x12\x14\n" +
@@ -6641,7 +6783,7 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\x05ports\x18\x01 \x03(\v2#.causeway.routefeed.v1.PortRequestsR\x05ports\"\x87\x01\n" +
 	"\fPortRequests\x126\n" +
 	"\x04port\x18\x01 \x01(\v2\".causeway.routefeed.v1.ServicePortR\x04port\x12?\n" +
-	"\atargets\x18\x02 \x03(\v2%.causeway.routefeed.v1.TargetRequestsR\atargets\"\xc9\x01\n" +
+	"\atargets\x18\x02 \x03(\v2%.causeway.routefeed.v1.TargetRequestsR\atargets\"\xfb\x01\n" +
 	"\x0eTargetRequests\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12\x16\n" +
 	"\x06failed\x18\x02 \x01(\rR\x06failed\x12\x1c\n" +
@@ -6650,7 +6792,9 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\vfine_offset\x18\x05 \x01(\rR\n" +
 	"fineOffset\x12\x1a\n" +
 	"\bstatuses\x18\x06 \x03(\rR\bstatuses\x12\x16\n" +
-	"\x06denied\x18\a \x01(\rR\x06denied2f\n" +
+	"\x06denied\x18\a \x01(\rR\x06denied\x12\x18\n" +
+	"\aanswers\x18\b \x03(\rR\aanswers\x12\x16\n" +
+	"\x06writes\x18\t \x03(\rR\x06writes2f\n" +
 	"\tRouteFeed\x12Y\n" +
 	"\x04Feed\x12%.causeway.routefeed.v1.GatewayMessage\x1a&.causeway.routefeed.v1.OperatorMessage(\x010\x01B?Z=github.com/causeway-mesh/causeway/federation/routefeed/feedpbb\x06proto3"
 
@@ -6666,7 +6810,7 @@ func file_feedpb_feed_proto_rawDescGZIP() []byte {
 	return file_feedpb_feed_proto_rawDescData
 }
 
-var file_feedpb_feed_proto_msgTypes = make([]protoimpl.MessageInfo, 79)
+var file_feedpb_feed_proto_msgTypes = make([]protoimpl.MessageInfo, 80)
 var file_feedpb_feed_proto_goTypes = []any{
 	(*GatewayMessage)(nil),  // 0: causeway.routefeed.v1.GatewayMessage
 	(*OperatorMessage)(nil), // 1: causeway.routefeed.v1.OperatorMessage
@@ -6720,33 +6864,34 @@ var file_feedpb_feed_proto_goTypes = []any{
 	(*HealthCheck)(nil),     // 49: causeway.routefeed.v1.HealthCheck
 	(*CheckResult)(nil),     // 50: causeway.routefeed.v1.CheckResult
 	(*Report)(nil),          // 51: causeway.routefeed.v1.Report
-	(*RelayedPath)(nil),     // 52: causeway.routefeed.v1.RelayedPath
-	(*DegradedTarget)(nil),  // 53: causeway.routefeed.v1.DegradedTarget
-	(*Degradation)(nil),     // 54: causeway.routefeed.v1.Degradation
-	(*Veto)(nil),            // 55: causeway.routefeed.v1.Veto
-	(*Callers)(nil),         // 56: causeway.routefeed.v1.Callers
-	(*FaultObstacle)(nil),   // 57: causeway.routefeed.v1.FaultObstacle
-	(*FaultStatus)(nil),     // 58: causeway.routefeed.v1.FaultStatus
-	(*Shares)(nil),          // 59: causeway.routefeed.v1.Shares
-	(*DrillReading)(nil),    // 60: causeway.routefeed.v1.DrillReading
-	(*DrillAnswers)(nil),    // 61: causeway.routefeed.v1.DrillAnswers
-	(*StandbyCheck)(nil),    // 62: causeway.routefeed.v1.StandbyCheck
-	(*Calls)(nil),           // 63: causeway.routefeed.v1.Calls
-	(*PortCalls)(nil),       // 64: causeway.routefeed.v1.PortCalls
-	(*Uses)(nil),            // 65: causeway.routefeed.v1.Uses
-	(*PortUse)(nil),         // 66: causeway.routefeed.v1.PortUse
-	(*Path)(nil),            // 67: causeway.routefeed.v1.Path
-	(*FailedPort)(nil),      // 68: causeway.routefeed.v1.FailedPort
-	(*Requests)(nil),        // 69: causeway.routefeed.v1.Requests
-	(*PortRequests)(nil),    // 70: causeway.routefeed.v1.PortRequests
-	(*TargetRequests)(nil),  // 71: causeway.routefeed.v1.TargetRequests
-	nil,                     // 72: causeway.routefeed.v1.Table.BundlesEntry
-	nil,                     // 73: causeway.routefeed.v1.Table.ReplicasEntry
-	nil,                     // 74: causeway.routefeed.v1.Delta.BundlesEntry
-	nil,                     // 75: causeway.routefeed.v1.Delta.ReplicasEntry
-	nil,                     // 76: causeway.routefeed.v1.Served.PodsEntry
-	nil,                     // 77: causeway.routefeed.v1.Report.TrustErrorsEntry
-	nil,                     // 78: causeway.routefeed.v1.Shares.ClustersEntry
+	(*LookResult)(nil),      // 52: causeway.routefeed.v1.LookResult
+	(*RelayedPath)(nil),     // 53: causeway.routefeed.v1.RelayedPath
+	(*DegradedTarget)(nil),  // 54: causeway.routefeed.v1.DegradedTarget
+	(*Degradation)(nil),     // 55: causeway.routefeed.v1.Degradation
+	(*Veto)(nil),            // 56: causeway.routefeed.v1.Veto
+	(*Callers)(nil),         // 57: causeway.routefeed.v1.Callers
+	(*FaultObstacle)(nil),   // 58: causeway.routefeed.v1.FaultObstacle
+	(*FaultStatus)(nil),     // 59: causeway.routefeed.v1.FaultStatus
+	(*Shares)(nil),          // 60: causeway.routefeed.v1.Shares
+	(*DrillReading)(nil),    // 61: causeway.routefeed.v1.DrillReading
+	(*DrillAnswers)(nil),    // 62: causeway.routefeed.v1.DrillAnswers
+	(*StandbyCheck)(nil),    // 63: causeway.routefeed.v1.StandbyCheck
+	(*Calls)(nil),           // 64: causeway.routefeed.v1.Calls
+	(*PortCalls)(nil),       // 65: causeway.routefeed.v1.PortCalls
+	(*Uses)(nil),            // 66: causeway.routefeed.v1.Uses
+	(*PortUse)(nil),         // 67: causeway.routefeed.v1.PortUse
+	(*Path)(nil),            // 68: causeway.routefeed.v1.Path
+	(*FailedPort)(nil),      // 69: causeway.routefeed.v1.FailedPort
+	(*Requests)(nil),        // 70: causeway.routefeed.v1.Requests
+	(*PortRequests)(nil),    // 71: causeway.routefeed.v1.PortRequests
+	(*TargetRequests)(nil),  // 72: causeway.routefeed.v1.TargetRequests
+	nil,                     // 73: causeway.routefeed.v1.Table.BundlesEntry
+	nil,                     // 74: causeway.routefeed.v1.Table.ReplicasEntry
+	nil,                     // 75: causeway.routefeed.v1.Delta.BundlesEntry
+	nil,                     // 76: causeway.routefeed.v1.Delta.ReplicasEntry
+	nil,                     // 77: causeway.routefeed.v1.Served.PodsEntry
+	nil,                     // 78: causeway.routefeed.v1.Report.TrustErrorsEntry
+	nil,                     // 79: causeway.routefeed.v1.Shares.ClustersEntry
 }
 var file_feedpb_feed_proto_depIdxs = []int32{
 	51,  // 0: causeway.routefeed.v1.GatewayMessage.report:type_name -> causeway.routefeed.v1.Report
@@ -6761,139 +6906,143 @@ var file_feedpb_feed_proto_depIdxs = []int32{
 	4,   // 9: causeway.routefeed.v1.TargetCounts.counts:type_name -> causeway.routefeed.v1.Count
 	11,  // 10: causeway.routefeed.v1.Confirmation.version:type_name -> causeway.routefeed.v1.TableVersion
 	8,   // 11: causeway.routefeed.v1.Orders.orders:type_name -> causeway.routefeed.v1.Order
-	10,  // 12: causeway.routefeed.v1.Order.cuts:type_name -> causeway.routefeed.v1.Cut
-	9,   // 13: causeway.routefeed.v1.Order.checks:type_name -> causeway.routefeed.v1.OrderedCheck
-	21,  // 14: causeway.routefeed.v1.OrderedCheck.port:type_name -> causeway.routefeed.v1.ServicePort
-	49,  // 15: causeway.routefeed.v1.OrderedCheck.health:type_name -> causeway.routefeed.v1.HealthCheck
-	11,  // 16: causeway.routefeed.v1.Table.version:type_name -> causeway.routefeed.v1.TableVersion
-	23,  // 17: causeway.routefeed.v1.Table.peers:type_name -> causeway.routefeed.v1.Peer
-	27,  // 18: causeway.routefeed.v1.Table.routes:type_name -> causeway.routefeed.v1.Route
-	47,  // 19: causeway.routefeed.v1.Table.served:type_name -> causeway.routefeed.v1.Served
-	72,  // 20: causeway.routefeed.v1.Table.bundles:type_name -> causeway.routefeed.v1.Table.BundlesEntry
-	26,  // 21: causeway.routefeed.v1.Table.operators:type_name -> causeway.routefeed.v1.Operator
-	24,  // 22: causeway.routefeed.v1.Table.place:type_name -> causeway.routefeed.v1.Place
-	42,  // 23: causeway.routefeed.v1.Table.pod_routes:type_name -> causeway.routefeed.v1.PodRoute
-	27,  // 24: causeway.routefeed.v1.Table.udp_routes:type_name -> causeway.routefeed.v1.Route
-	47,  // 25: causeway.routefeed.v1.Table.udp_served:type_name -> causeway.routefeed.v1.Served
-	17,  // 26: causeway.routefeed.v1.Table.access:type_name -> causeway.routefeed.v1.Access
-	47,  // 27: causeway.routefeed.v1.Table.guarded_served:type_name -> causeway.routefeed.v1.Served
-	14,  // 28: causeway.routefeed.v1.Table.service_health:type_name -> causeway.routefeed.v1.ServiceHealth
-	73,  // 29: causeway.routefeed.v1.Table.replicas:type_name -> causeway.routefeed.v1.Table.ReplicasEntry
-	16,  // 30: causeway.routefeed.v1.ServiceHealth.service:type_name -> causeway.routefeed.v1.ServiceName
-	11,  // 31: causeway.routefeed.v1.Delta.base:type_name -> causeway.routefeed.v1.TableVersion
-	11,  // 32: causeway.routefeed.v1.Delta.version:type_name -> causeway.routefeed.v1.TableVersion
-	23,  // 33: causeway.routefeed.v1.Delta.peers:type_name -> causeway.routefeed.v1.Peer
-	27,  // 34: causeway.routefeed.v1.Delta.routes:type_name -> causeway.routefeed.v1.Route
-	21,  // 35: causeway.routefeed.v1.Delta.removed_routes:type_name -> causeway.routefeed.v1.ServicePort
-	47,  // 36: causeway.routefeed.v1.Delta.served:type_name -> causeway.routefeed.v1.Served
-	21,  // 37: causeway.routefeed.v1.Delta.removed_served:type_name -> causeway.routefeed.v1.ServicePort
-	74,  // 38: causeway.routefeed.v1.Delta.bundles:type_name -> causeway.routefeed.v1.Delta.BundlesEntry
-	26,  // 39: causeway.routefeed.v1.Delta.operators:type_name -> causeway.routefeed.v1.Operator
-	24,  // 40: causeway.routefeed.v1.Delta.place:type_name -> causeway.routefeed.v1.Place
-	42,  // 41: causeway.routefeed.v1.Delta.pod_routes:type_name -> causeway.routefeed.v1.PodRoute
-	44,  // 42: causeway.routefeed.v1.Delta.removed_pod_routes:type_name -> causeway.routefeed.v1.PodPort
-	27,  // 43: causeway.routefeed.v1.Delta.udp_routes:type_name -> causeway.routefeed.v1.Route
-	21,  // 44: causeway.routefeed.v1.Delta.removed_udp_routes:type_name -> causeway.routefeed.v1.ServicePort
-	47,  // 45: causeway.routefeed.v1.Delta.udp_served:type_name -> causeway.routefeed.v1.Served
-	21,  // 46: causeway.routefeed.v1.Delta.removed_udp_served:type_name -> causeway.routefeed.v1.ServicePort
-	17,  // 47: causeway.routefeed.v1.Delta.access:type_name -> causeway.routefeed.v1.Access
-	16,  // 48: causeway.routefeed.v1.Delta.removed_access:type_name -> causeway.routefeed.v1.ServiceName
-	47,  // 49: causeway.routefeed.v1.Delta.guarded_served:type_name -> causeway.routefeed.v1.Served
-	14,  // 50: causeway.routefeed.v1.Delta.service_health:type_name -> causeway.routefeed.v1.ServiceHealth
-	16,  // 51: causeway.routefeed.v1.Delta.removed_service_health:type_name -> causeway.routefeed.v1.ServiceName
-	75,  // 52: causeway.routefeed.v1.Delta.replicas:type_name -> causeway.routefeed.v1.Delta.ReplicasEntry
-	16,  // 53: causeway.routefeed.v1.Access.service:type_name -> causeway.routefeed.v1.ServiceName
-	18,  // 54: causeway.routefeed.v1.Access.policies:type_name -> causeway.routefeed.v1.AccessPolicy
-	19,  // 55: causeway.routefeed.v1.AccessPolicy.allow:type_name -> causeway.routefeed.v1.AccessRule
-	20,  // 56: causeway.routefeed.v1.AccessRule.callers:type_name -> causeway.routefeed.v1.AccessCaller
-	22,  // 57: causeway.routefeed.v1.Peer.gateways:type_name -> causeway.routefeed.v1.GatewayAddress
-	24,  // 58: causeway.routefeed.v1.Peer.place:type_name -> causeway.routefeed.v1.Place
-	6,   // 59: causeway.routefeed.v1.Residency.fence:type_name -> causeway.routefeed.v1.Fence
-	21,  // 60: causeway.routefeed.v1.Route.port:type_name -> causeway.routefeed.v1.ServicePort
-	45,  // 61: causeway.routefeed.v1.Route.tiers:type_name -> causeway.routefeed.v1.Tier
-	25,  // 62: causeway.routefeed.v1.Route.residencies:type_name -> causeway.routefeed.v1.Residency
-	40,  // 63: causeway.routefeed.v1.Route.http:type_name -> causeway.routefeed.v1.HTTPPolicy
-	45,  // 64: causeway.routefeed.v1.Route.guarded_tiers:type_name -> causeway.routefeed.v1.Tier
-	6,   // 65: causeway.routefeed.v1.Route.fence:type_name -> causeway.routefeed.v1.Fence
-	38,  // 66: causeway.routefeed.v1.Route.degraded:type_name -> causeway.routefeed.v1.DegradedPolicy
-	28,  // 67: causeway.routefeed.v1.Route.http_rules:type_name -> causeway.routefeed.v1.HTTPRule
-	29,  // 68: causeway.routefeed.v1.HTTPRule.match:type_name -> causeway.routefeed.v1.HTTPMatch
-	32,  // 69: causeway.routefeed.v1.HTTPRule.filters:type_name -> causeway.routefeed.v1.HTTPFilters
-	31,  // 70: causeway.routefeed.v1.HTTPRule.backends:type_name -> causeway.routefeed.v1.HTTPBackend
-	30,  // 71: causeway.routefeed.v1.HTTPMatch.path:type_name -> causeway.routefeed.v1.TextMatch
-	30,  // 72: causeway.routefeed.v1.HTTPMatch.headers:type_name -> causeway.routefeed.v1.TextMatch
-	30,  // 73: causeway.routefeed.v1.HTTPMatch.query:type_name -> causeway.routefeed.v1.TextMatch
-	30,  // 74: causeway.routefeed.v1.HTTPMatch.grpc_service:type_name -> causeway.routefeed.v1.TextMatch
-	30,  // 75: causeway.routefeed.v1.HTTPMatch.grpc_method:type_name -> causeway.routefeed.v1.TextMatch
-	21,  // 76: causeway.routefeed.v1.HTTPBackend.port:type_name -> causeway.routefeed.v1.ServicePort
-	32,  // 77: causeway.routefeed.v1.HTTPBackend.filters:type_name -> causeway.routefeed.v1.HTTPFilters
-	33,  // 78: causeway.routefeed.v1.HTTPFilters.request_headers:type_name -> causeway.routefeed.v1.HeaderChanges
-	33,  // 79: causeway.routefeed.v1.HTTPFilters.response_headers:type_name -> causeway.routefeed.v1.HeaderChanges
-	35,  // 80: causeway.routefeed.v1.HTTPFilters.redirect:type_name -> causeway.routefeed.v1.HTTPRedirect
-	36,  // 81: causeway.routefeed.v1.HTTPFilters.rewrite:type_name -> causeway.routefeed.v1.URLChange
-	37,  // 82: causeway.routefeed.v1.HTTPFilters.mirrors:type_name -> causeway.routefeed.v1.HTTPMirror
-	34,  // 83: causeway.routefeed.v1.HeaderChanges.set:type_name -> causeway.routefeed.v1.HeaderField
-	34,  // 84: causeway.routefeed.v1.HeaderChanges.add:type_name -> causeway.routefeed.v1.HeaderField
-	36,  // 85: causeway.routefeed.v1.HTTPRedirect.url:type_name -> causeway.routefeed.v1.URLChange
-	21,  // 86: causeway.routefeed.v1.HTTPMirror.port:type_name -> causeway.routefeed.v1.ServicePort
-	41,  // 87: causeway.routefeed.v1.HTTPPolicy.retries:type_name -> causeway.routefeed.v1.HTTPRetries
-	43,  // 88: causeway.routefeed.v1.PodRoute.pod:type_name -> causeway.routefeed.v1.PodID
-	27,  // 89: causeway.routefeed.v1.PodRoute.route:type_name -> causeway.routefeed.v1.Route
-	21,  // 90: causeway.routefeed.v1.PodPort.port:type_name -> causeway.routefeed.v1.ServicePort
-	43,  // 91: causeway.routefeed.v1.PodPort.pod:type_name -> causeway.routefeed.v1.PodID
-	46,  // 92: causeway.routefeed.v1.Tier.targets:type_name -> causeway.routefeed.v1.Target
-	21,  // 93: causeway.routefeed.v1.Served.port:type_name -> causeway.routefeed.v1.ServicePort
-	25,  // 94: causeway.routefeed.v1.Served.residencies:type_name -> causeway.routefeed.v1.Residency
-	76,  // 95: causeway.routefeed.v1.Served.pods:type_name -> causeway.routefeed.v1.Served.PodsEntry
-	49,  // 96: causeway.routefeed.v1.Served.check:type_name -> causeway.routefeed.v1.HealthCheck
-	48,  // 97: causeway.routefeed.v1.Served.zones:type_name -> causeway.routefeed.v1.ServedZone
-	39,  // 98: causeway.routefeed.v1.Served.degraded:type_name -> causeway.routefeed.v1.PodPolicy
-	16,  // 99: causeway.routefeed.v1.CheckResult.service:type_name -> causeway.routefeed.v1.ServiceName
-	11,  // 100: causeway.routefeed.v1.Report.applied:type_name -> causeway.routefeed.v1.TableVersion
-	67,  // 101: causeway.routefeed.v1.Report.paths:type_name -> causeway.routefeed.v1.Path
-	68,  // 102: causeway.routefeed.v1.Report.failed_ports:type_name -> causeway.routefeed.v1.FailedPort
-	77,  // 103: causeway.routefeed.v1.Report.trust_errors:type_name -> causeway.routefeed.v1.Report.TrustErrorsEntry
-	65,  // 104: causeway.routefeed.v1.Report.uses:type_name -> causeway.routefeed.v1.Uses
-	63,  // 105: causeway.routefeed.v1.Report.calls:type_name -> causeway.routefeed.v1.Calls
-	60,  // 106: causeway.routefeed.v1.Report.drills:type_name -> causeway.routefeed.v1.DrillReading
-	59,  // 107: causeway.routefeed.v1.Report.unsettled:type_name -> causeway.routefeed.v1.Shares
-	56,  // 108: causeway.routefeed.v1.Report.callers:type_name -> causeway.routefeed.v1.Callers
-	57,  // 109: causeway.routefeed.v1.Report.obstacles:type_name -> causeway.routefeed.v1.FaultObstacle
-	58,  // 110: causeway.routefeed.v1.Report.faults:type_name -> causeway.routefeed.v1.FaultStatus
-	68,  // 111: causeway.routefeed.v1.Report.udp_failed_ports:type_name -> causeway.routefeed.v1.FailedPort
-	59,  // 112: causeway.routefeed.v1.Report.udp_unsettled:type_name -> causeway.routefeed.v1.Shares
-	69,  // 113: causeway.routefeed.v1.Report.requests:type_name -> causeway.routefeed.v1.Requests
-	50,  // 114: causeway.routefeed.v1.Report.checks:type_name -> causeway.routefeed.v1.CheckResult
-	53,  // 115: causeway.routefeed.v1.Report.degraded:type_name -> causeway.routefeed.v1.DegradedTarget
-	52,  // 116: causeway.routefeed.v1.Report.relayed:type_name -> causeway.routefeed.v1.RelayedPath
-	21,  // 117: causeway.routefeed.v1.DegradedTarget.port:type_name -> causeway.routefeed.v1.ServicePort
-	54,  // 118: causeway.routefeed.v1.DegradedTarget.evidence:type_name -> causeway.routefeed.v1.Degradation
-	55,  // 119: causeway.routefeed.v1.Degradation.veto:type_name -> causeway.routefeed.v1.Veto
-	21,  // 120: causeway.routefeed.v1.Shares.port:type_name -> causeway.routefeed.v1.ServicePort
-	78,  // 121: causeway.routefeed.v1.Shares.clusters:type_name -> causeway.routefeed.v1.Shares.ClustersEntry
-	21,  // 122: causeway.routefeed.v1.DrillReading.port:type_name -> causeway.routefeed.v1.ServicePort
-	61,  // 123: causeway.routefeed.v1.DrillReading.answers:type_name -> causeway.routefeed.v1.DrillAnswers
-	62,  // 124: causeway.routefeed.v1.DrillReading.checks:type_name -> causeway.routefeed.v1.StandbyCheck
-	64,  // 125: causeway.routefeed.v1.Calls.ports:type_name -> causeway.routefeed.v1.PortCalls
-	64,  // 126: causeway.routefeed.v1.Calls.udp_ports:type_name -> causeway.routefeed.v1.PortCalls
-	21,  // 127: causeway.routefeed.v1.PortCalls.port:type_name -> causeway.routefeed.v1.ServicePort
-	66,  // 128: causeway.routefeed.v1.Uses.ports:type_name -> causeway.routefeed.v1.PortUse
-	66,  // 129: causeway.routefeed.v1.Uses.udp_ports:type_name -> causeway.routefeed.v1.PortUse
-	21,  // 130: causeway.routefeed.v1.PortUse.port:type_name -> causeway.routefeed.v1.ServicePort
-	54,  // 131: causeway.routefeed.v1.Path.degraded:type_name -> causeway.routefeed.v1.Degradation
-	21,  // 132: causeway.routefeed.v1.FailedPort.port:type_name -> causeway.routefeed.v1.ServicePort
-	70,  // 133: causeway.routefeed.v1.Requests.ports:type_name -> causeway.routefeed.v1.PortRequests
-	21,  // 134: causeway.routefeed.v1.PortRequests.port:type_name -> causeway.routefeed.v1.ServicePort
-	71,  // 135: causeway.routefeed.v1.PortRequests.targets:type_name -> causeway.routefeed.v1.TargetRequests
-	13,  // 136: causeway.routefeed.v1.Table.ReplicasEntry.value:type_name -> causeway.routefeed.v1.Replica
-	13,  // 137: causeway.routefeed.v1.Delta.ReplicasEntry.value:type_name -> causeway.routefeed.v1.Replica
-	0,   // 138: causeway.routefeed.v1.RouteFeed.Feed:input_type -> causeway.routefeed.v1.GatewayMessage
-	1,   // 139: causeway.routefeed.v1.RouteFeed.Feed:output_type -> causeway.routefeed.v1.OperatorMessage
-	139, // [139:140] is the sub-list for method output_type
-	138, // [138:139] is the sub-list for method input_type
-	138, // [138:138] is the sub-list for extension type_name
-	138, // [138:138] is the sub-list for extension extendee
-	0,   // [0:138] is the sub-list for field type_name
+	8,   // 12: causeway.routefeed.v1.Orders.looks:type_name -> causeway.routefeed.v1.Order
+	10,  // 13: causeway.routefeed.v1.Order.cuts:type_name -> causeway.routefeed.v1.Cut
+	9,   // 14: causeway.routefeed.v1.Order.checks:type_name -> causeway.routefeed.v1.OrderedCheck
+	21,  // 15: causeway.routefeed.v1.OrderedCheck.port:type_name -> causeway.routefeed.v1.ServicePort
+	49,  // 16: causeway.routefeed.v1.OrderedCheck.health:type_name -> causeway.routefeed.v1.HealthCheck
+	11,  // 17: causeway.routefeed.v1.Table.version:type_name -> causeway.routefeed.v1.TableVersion
+	23,  // 18: causeway.routefeed.v1.Table.peers:type_name -> causeway.routefeed.v1.Peer
+	27,  // 19: causeway.routefeed.v1.Table.routes:type_name -> causeway.routefeed.v1.Route
+	47,  // 20: causeway.routefeed.v1.Table.served:type_name -> causeway.routefeed.v1.Served
+	73,  // 21: causeway.routefeed.v1.Table.bundles:type_name -> causeway.routefeed.v1.Table.BundlesEntry
+	26,  // 22: causeway.routefeed.v1.Table.operators:type_name -> causeway.routefeed.v1.Operator
+	24,  // 23: causeway.routefeed.v1.Table.place:type_name -> causeway.routefeed.v1.Place
+	42,  // 24: causeway.routefeed.v1.Table.pod_routes:type_name -> causeway.routefeed.v1.PodRoute
+	27,  // 25: causeway.routefeed.v1.Table.udp_routes:type_name -> causeway.routefeed.v1.Route
+	47,  // 26: causeway.routefeed.v1.Table.udp_served:type_name -> causeway.routefeed.v1.Served
+	17,  // 27: causeway.routefeed.v1.Table.access:type_name -> causeway.routefeed.v1.Access
+	47,  // 28: causeway.routefeed.v1.Table.guarded_served:type_name -> causeway.routefeed.v1.Served
+	14,  // 29: causeway.routefeed.v1.Table.service_health:type_name -> causeway.routefeed.v1.ServiceHealth
+	74,  // 30: causeway.routefeed.v1.Table.replicas:type_name -> causeway.routefeed.v1.Table.ReplicasEntry
+	16,  // 31: causeway.routefeed.v1.ServiceHealth.service:type_name -> causeway.routefeed.v1.ServiceName
+	11,  // 32: causeway.routefeed.v1.Delta.base:type_name -> causeway.routefeed.v1.TableVersion
+	11,  // 33: causeway.routefeed.v1.Delta.version:type_name -> causeway.routefeed.v1.TableVersion
+	23,  // 34: causeway.routefeed.v1.Delta.peers:type_name -> causeway.routefeed.v1.Peer
+	27,  // 35: causeway.routefeed.v1.Delta.routes:type_name -> causeway.routefeed.v1.Route
+	21,  // 36: causeway.routefeed.v1.Delta.removed_routes:type_name -> causeway.routefeed.v1.ServicePort
+	47,  // 37: causeway.routefeed.v1.Delta.served:type_name -> causeway.routefeed.v1.Served
+	21,  // 38: causeway.routefeed.v1.Delta.removed_served:type_name -> causeway.routefeed.v1.ServicePort
+	75,  // 39: causeway.routefeed.v1.Delta.bundles:type_name -> causeway.routefeed.v1.Delta.BundlesEntry
+	26,  // 40: causeway.routefeed.v1.Delta.operators:type_name -> causeway.routefeed.v1.Operator
+	24,  // 41: causeway.routefeed.v1.Delta.place:type_name -> causeway.routefeed.v1.Place
+	42,  // 42: causeway.routefeed.v1.Delta.pod_routes:type_name -> causeway.routefeed.v1.PodRoute
+	44,  // 43: causeway.routefeed.v1.Delta.removed_pod_routes:type_name -> causeway.routefeed.v1.PodPort
+	27,  // 44: causeway.routefeed.v1.Delta.udp_routes:type_name -> causeway.routefeed.v1.Route
+	21,  // 45: causeway.routefeed.v1.Delta.removed_udp_routes:type_name -> causeway.routefeed.v1.ServicePort
+	47,  // 46: causeway.routefeed.v1.Delta.udp_served:type_name -> causeway.routefeed.v1.Served
+	21,  // 47: causeway.routefeed.v1.Delta.removed_udp_served:type_name -> causeway.routefeed.v1.ServicePort
+	17,  // 48: causeway.routefeed.v1.Delta.access:type_name -> causeway.routefeed.v1.Access
+	16,  // 49: causeway.routefeed.v1.Delta.removed_access:type_name -> causeway.routefeed.v1.ServiceName
+	47,  // 50: causeway.routefeed.v1.Delta.guarded_served:type_name -> causeway.routefeed.v1.Served
+	14,  // 51: causeway.routefeed.v1.Delta.service_health:type_name -> causeway.routefeed.v1.ServiceHealth
+	16,  // 52: causeway.routefeed.v1.Delta.removed_service_health:type_name -> causeway.routefeed.v1.ServiceName
+	76,  // 53: causeway.routefeed.v1.Delta.replicas:type_name -> causeway.routefeed.v1.Delta.ReplicasEntry
+	16,  // 54: causeway.routefeed.v1.Access.service:type_name -> causeway.routefeed.v1.ServiceName
+	18,  // 55: causeway.routefeed.v1.Access.policies:type_name -> causeway.routefeed.v1.AccessPolicy
+	19,  // 56: causeway.routefeed.v1.AccessPolicy.allow:type_name -> causeway.routefeed.v1.AccessRule
+	20,  // 57: causeway.routefeed.v1.AccessRule.callers:type_name -> causeway.routefeed.v1.AccessCaller
+	22,  // 58: causeway.routefeed.v1.Peer.gateways:type_name -> causeway.routefeed.v1.GatewayAddress
+	24,  // 59: causeway.routefeed.v1.Peer.place:type_name -> causeway.routefeed.v1.Place
+	6,   // 60: causeway.routefeed.v1.Residency.fence:type_name -> causeway.routefeed.v1.Fence
+	21,  // 61: causeway.routefeed.v1.Route.port:type_name -> causeway.routefeed.v1.ServicePort
+	45,  // 62: causeway.routefeed.v1.Route.tiers:type_name -> causeway.routefeed.v1.Tier
+	25,  // 63: causeway.routefeed.v1.Route.residencies:type_name -> causeway.routefeed.v1.Residency
+	40,  // 64: causeway.routefeed.v1.Route.http:type_name -> causeway.routefeed.v1.HTTPPolicy
+	45,  // 65: causeway.routefeed.v1.Route.guarded_tiers:type_name -> causeway.routefeed.v1.Tier
+	6,   // 66: causeway.routefeed.v1.Route.fence:type_name -> causeway.routefeed.v1.Fence
+	38,  // 67: causeway.routefeed.v1.Route.degraded:type_name -> causeway.routefeed.v1.DegradedPolicy
+	28,  // 68: causeway.routefeed.v1.Route.http_rules:type_name -> causeway.routefeed.v1.HTTPRule
+	29,  // 69: causeway.routefeed.v1.HTTPRule.match:type_name -> causeway.routefeed.v1.HTTPMatch
+	32,  // 70: causeway.routefeed.v1.HTTPRule.filters:type_name -> causeway.routefeed.v1.HTTPFilters
+	31,  // 71: causeway.routefeed.v1.HTTPRule.backends:type_name -> causeway.routefeed.v1.HTTPBackend
+	30,  // 72: causeway.routefeed.v1.HTTPMatch.path:type_name -> causeway.routefeed.v1.TextMatch
+	30,  // 73: causeway.routefeed.v1.HTTPMatch.headers:type_name -> causeway.routefeed.v1.TextMatch
+	30,  // 74: causeway.routefeed.v1.HTTPMatch.query:type_name -> causeway.routefeed.v1.TextMatch
+	30,  // 75: causeway.routefeed.v1.HTTPMatch.grpc_service:type_name -> causeway.routefeed.v1.TextMatch
+	30,  // 76: causeway.routefeed.v1.HTTPMatch.grpc_method:type_name -> causeway.routefeed.v1.TextMatch
+	21,  // 77: causeway.routefeed.v1.HTTPBackend.port:type_name -> causeway.routefeed.v1.ServicePort
+	32,  // 78: causeway.routefeed.v1.HTTPBackend.filters:type_name -> causeway.routefeed.v1.HTTPFilters
+	33,  // 79: causeway.routefeed.v1.HTTPFilters.request_headers:type_name -> causeway.routefeed.v1.HeaderChanges
+	33,  // 80: causeway.routefeed.v1.HTTPFilters.response_headers:type_name -> causeway.routefeed.v1.HeaderChanges
+	35,  // 81: causeway.routefeed.v1.HTTPFilters.redirect:type_name -> causeway.routefeed.v1.HTTPRedirect
+	36,  // 82: causeway.routefeed.v1.HTTPFilters.rewrite:type_name -> causeway.routefeed.v1.URLChange
+	37,  // 83: causeway.routefeed.v1.HTTPFilters.mirrors:type_name -> causeway.routefeed.v1.HTTPMirror
+	34,  // 84: causeway.routefeed.v1.HeaderChanges.set:type_name -> causeway.routefeed.v1.HeaderField
+	34,  // 85: causeway.routefeed.v1.HeaderChanges.add:type_name -> causeway.routefeed.v1.HeaderField
+	36,  // 86: causeway.routefeed.v1.HTTPRedirect.url:type_name -> causeway.routefeed.v1.URLChange
+	21,  // 87: causeway.routefeed.v1.HTTPMirror.port:type_name -> causeway.routefeed.v1.ServicePort
+	41,  // 88: causeway.routefeed.v1.HTTPPolicy.retries:type_name -> causeway.routefeed.v1.HTTPRetries
+	43,  // 89: causeway.routefeed.v1.PodRoute.pod:type_name -> causeway.routefeed.v1.PodID
+	27,  // 90: causeway.routefeed.v1.PodRoute.route:type_name -> causeway.routefeed.v1.Route
+	21,  // 91: causeway.routefeed.v1.PodPort.port:type_name -> causeway.routefeed.v1.ServicePort
+	43,  // 92: causeway.routefeed.v1.PodPort.pod:type_name -> causeway.routefeed.v1.PodID
+	46,  // 93: causeway.routefeed.v1.Tier.targets:type_name -> causeway.routefeed.v1.Target
+	21,  // 94: causeway.routefeed.v1.Served.port:type_name -> causeway.routefeed.v1.ServicePort
+	25,  // 95: causeway.routefeed.v1.Served.residencies:type_name -> causeway.routefeed.v1.Residency
+	77,  // 96: causeway.routefeed.v1.Served.pods:type_name -> causeway.routefeed.v1.Served.PodsEntry
+	49,  // 97: causeway.routefeed.v1.Served.check:type_name -> causeway.routefeed.v1.HealthCheck
+	48,  // 98: causeway.routefeed.v1.Served.zones:type_name -> causeway.routefeed.v1.ServedZone
+	39,  // 99: causeway.routefeed.v1.Served.degraded:type_name -> causeway.routefeed.v1.PodPolicy
+	16,  // 100: causeway.routefeed.v1.CheckResult.service:type_name -> causeway.routefeed.v1.ServiceName
+	11,  // 101: causeway.routefeed.v1.Report.applied:type_name -> causeway.routefeed.v1.TableVersion
+	68,  // 102: causeway.routefeed.v1.Report.paths:type_name -> causeway.routefeed.v1.Path
+	69,  // 103: causeway.routefeed.v1.Report.failed_ports:type_name -> causeway.routefeed.v1.FailedPort
+	78,  // 104: causeway.routefeed.v1.Report.trust_errors:type_name -> causeway.routefeed.v1.Report.TrustErrorsEntry
+	66,  // 105: causeway.routefeed.v1.Report.uses:type_name -> causeway.routefeed.v1.Uses
+	64,  // 106: causeway.routefeed.v1.Report.calls:type_name -> causeway.routefeed.v1.Calls
+	61,  // 107: causeway.routefeed.v1.Report.drills:type_name -> causeway.routefeed.v1.DrillReading
+	60,  // 108: causeway.routefeed.v1.Report.unsettled:type_name -> causeway.routefeed.v1.Shares
+	57,  // 109: causeway.routefeed.v1.Report.callers:type_name -> causeway.routefeed.v1.Callers
+	58,  // 110: causeway.routefeed.v1.Report.obstacles:type_name -> causeway.routefeed.v1.FaultObstacle
+	59,  // 111: causeway.routefeed.v1.Report.faults:type_name -> causeway.routefeed.v1.FaultStatus
+	69,  // 112: causeway.routefeed.v1.Report.udp_failed_ports:type_name -> causeway.routefeed.v1.FailedPort
+	60,  // 113: causeway.routefeed.v1.Report.udp_unsettled:type_name -> causeway.routefeed.v1.Shares
+	70,  // 114: causeway.routefeed.v1.Report.requests:type_name -> causeway.routefeed.v1.Requests
+	50,  // 115: causeway.routefeed.v1.Report.checks:type_name -> causeway.routefeed.v1.CheckResult
+	54,  // 116: causeway.routefeed.v1.Report.degraded:type_name -> causeway.routefeed.v1.DegradedTarget
+	53,  // 117: causeway.routefeed.v1.Report.relayed:type_name -> causeway.routefeed.v1.RelayedPath
+	52,  // 118: causeway.routefeed.v1.Report.looks:type_name -> causeway.routefeed.v1.LookResult
+	21,  // 119: causeway.routefeed.v1.LookResult.port:type_name -> causeway.routefeed.v1.ServicePort
+	63,  // 120: causeway.routefeed.v1.LookResult.check:type_name -> causeway.routefeed.v1.StandbyCheck
+	21,  // 121: causeway.routefeed.v1.DegradedTarget.port:type_name -> causeway.routefeed.v1.ServicePort
+	55,  // 122: causeway.routefeed.v1.DegradedTarget.evidence:type_name -> causeway.routefeed.v1.Degradation
+	56,  // 123: causeway.routefeed.v1.Degradation.veto:type_name -> causeway.routefeed.v1.Veto
+	21,  // 124: causeway.routefeed.v1.Shares.port:type_name -> causeway.routefeed.v1.ServicePort
+	79,  // 125: causeway.routefeed.v1.Shares.clusters:type_name -> causeway.routefeed.v1.Shares.ClustersEntry
+	21,  // 126: causeway.routefeed.v1.DrillReading.port:type_name -> causeway.routefeed.v1.ServicePort
+	62,  // 127: causeway.routefeed.v1.DrillReading.answers:type_name -> causeway.routefeed.v1.DrillAnswers
+	63,  // 128: causeway.routefeed.v1.DrillReading.checks:type_name -> causeway.routefeed.v1.StandbyCheck
+	65,  // 129: causeway.routefeed.v1.Calls.ports:type_name -> causeway.routefeed.v1.PortCalls
+	65,  // 130: causeway.routefeed.v1.Calls.udp_ports:type_name -> causeway.routefeed.v1.PortCalls
+	21,  // 131: causeway.routefeed.v1.PortCalls.port:type_name -> causeway.routefeed.v1.ServicePort
+	67,  // 132: causeway.routefeed.v1.Uses.ports:type_name -> causeway.routefeed.v1.PortUse
+	67,  // 133: causeway.routefeed.v1.Uses.udp_ports:type_name -> causeway.routefeed.v1.PortUse
+	21,  // 134: causeway.routefeed.v1.PortUse.port:type_name -> causeway.routefeed.v1.ServicePort
+	55,  // 135: causeway.routefeed.v1.Path.degraded:type_name -> causeway.routefeed.v1.Degradation
+	21,  // 136: causeway.routefeed.v1.FailedPort.port:type_name -> causeway.routefeed.v1.ServicePort
+	71,  // 137: causeway.routefeed.v1.Requests.ports:type_name -> causeway.routefeed.v1.PortRequests
+	21,  // 138: causeway.routefeed.v1.PortRequests.port:type_name -> causeway.routefeed.v1.ServicePort
+	72,  // 139: causeway.routefeed.v1.PortRequests.targets:type_name -> causeway.routefeed.v1.TargetRequests
+	13,  // 140: causeway.routefeed.v1.Table.ReplicasEntry.value:type_name -> causeway.routefeed.v1.Replica
+	13,  // 141: causeway.routefeed.v1.Delta.ReplicasEntry.value:type_name -> causeway.routefeed.v1.Replica
+	0,   // 142: causeway.routefeed.v1.RouteFeed.Feed:input_type -> causeway.routefeed.v1.GatewayMessage
+	1,   // 143: causeway.routefeed.v1.RouteFeed.Feed:output_type -> causeway.routefeed.v1.OperatorMessage
+	143, // [143:144] is the sub-list for method output_type
+	142, // [142:143] is the sub-list for method input_type
+	142, // [142:142] is the sub-list for extension type_name
+	142, // [142:142] is the sub-list for extension extendee
+	0,   // [0:142] is the sub-list for field type_name
 }
 
 func init() { file_feedpb_feed_proto_init() }
@@ -6914,7 +7063,7 @@ func file_feedpb_feed_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_feedpb_feed_proto_rawDesc), len(file_feedpb_feed_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   79,
+			NumMessages:   80,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -62,22 +62,27 @@ func Run(ctx context.Context, served table.Served, address string) error {
 }
 
 func run(ctx context.Context, served table.Served, address string) error {
-	to, err := netip.ParseAddrPort(address)
-	if err != nil {
+	if _, err := netip.ParseAddrPort(address); err != nil {
 		return err
 	}
-	connect := func() (net.Conn, error) {
-		conn, err := new(net.Dialer).DialTCP(ctx, "tcp", netip.AddrPort{}, to)
-		if err != nil {
-			return nil, err
-		}
-		context.AfterFunc(ctx, func() { _ = conn.Close() })
-		if served.ProxyProtocol {
-			_, err = conn.Write(proxyproto.Header(netip.AddrPort{}, conn.RemoteAddr()))
-		}
-		return conn, err
+	return ask(ctx, func() (net.Conn, error) { return Dial(ctx, served, address, 0) }, hostOf(served.Port.Service), served.Check)
+}
+
+// Dial connects to the endpoint at "ip:port", within timeout unless that is 0. The connection ends with ctx.
+func Dial(ctx context.Context, served table.Served, address string, timeout time.Duration) (net.Conn, error) {
+	to, err := netip.ParseAddrPort(address)
+	if err != nil {
+		return nil, err
 	}
-	return ask(ctx, connect, hostOf(served.Port.Service), served.Check)
+	conn, err := (&net.Dialer{Timeout: timeout}).DialTCP(ctx, "tcp", netip.AddrPort{}, to)
+	if err != nil {
+		return nil, err
+	}
+	context.AfterFunc(ctx, func() { _ = conn.Close() })
+	if served.ProxyProtocol {
+		_, err = conn.Write(proxyproto.Header(netip.AddrPort{}, conn.RemoteAddr()))
+	}
+	return conn, err
 }
 
 // hostOf is the name that callers use, for servers that have several.

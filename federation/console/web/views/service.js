@@ -51,7 +51,9 @@ function summary(port, decision) {
     decision.shed && `${percent(decision.shed)} of new connections are refused for want of capacity.`,
     decision.moving && 'Shares are on their way to what the rules want.',
     decision.advised && 'Traffic would move, but the policy’s mode is Advise.',
-    `Rule: ${decision.rule}.`,
+    decision.dwellLeftMs && `Traffic begins to return in ${Math.ceil(decision.dwellLeftMs / 1000)} s.`,
+    ...decision.candidates.filter(({ held }) => held).map(({ cluster }) => `${cluster} is held until “causewayctl failback ${service}”.`),
+    `Rule: ${[decision.rule, decision.entry].filter(Boolean).join(' ')}.`,
   ];
   return [
     heading({

@@ -24,7 +24,7 @@ export async function load({ args: [region] }, { regions }) {
 }
 
 /** Sums up one port's impact over its callers, each of which is taken to send the same amount. */
-function digest({ service, port, protocol, callers, targets, broken, unjudged, headroom, standbys, proof, httpRoutes }, regionOf) {
+function digest({ service, port, protocol, callers, targets, broken, unjudged, headroom, standbys, proof, httpRoutes, failedDestinations }, regionOf) {
   const gains = new Map();
   for (const { before, after } of callers) {
     for (const [cluster, share] of Object.entries(after)) {
@@ -35,8 +35,9 @@ function digest({ service, port, protocol, callers, targets, broken, unjudged, h
   const dark = callers.filter((caller) => caller.dark).map(({ cluster }) => cluster);
   const [rank, state, note] = [
     dark.length && [7, ['bad', 'Unserved'], `no cluster is left to serve ${names(dark)}${callers.some(({ forbidden }) => forbidden) ? '; a residency rule forbids the others' : ''}`],
-    broken.length && [6, ['bad', 'Misses objectives'], broken[0]],
+    broken.length > (failedDestinations?.length ?? 0) && [6, ['bad', 'Misses objectives'], broken[0]],
     proof && !proof.passed && [5, ['bad', 'Drill failed'], `see the drill ${proof.drill}`],
+    failedDestinations && [6, ['bad', 'Standby fails'], failedDestinations[0].text],
     callers.some(({ shed }) => shed) && [4, ['warn', 'Sheds load'], 'the remaining clusters lack capacity'],
     headroom?.startsWith('Over') && [3, ['warn', 'Over capacity'], targets.filter(({ pods, podsNeeded }) => podsNeeded > pods).map(({ cluster, pods, podsNeeded }) => `${cluster} needs ${podsNeeded} pods and has ${pods}`).join(', ')],
     unjudged && [2, ['warn', 'Capacity unknown'], `no load is known of ${names(unjudged)}: annotate the export with endpoint-connections`],

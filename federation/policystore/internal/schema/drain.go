@@ -1,6 +1,7 @@
 package schema
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 
@@ -21,6 +22,16 @@ type drainValue struct {
 	// Zone leaves Region and Cluster empty, so that a release without zones refuses the value instead of
 	// draining a whole cluster. It counts only then: such a release keeps the field when it writes the key.
 	Zone *zoneValue `json:"zone,omitempty"`
+	// Options is left out until one is set.
+	Options *drainOptions `json:"options,omitempty"`
+}
+
+// drainOptions has Go durations.
+type drainOptions struct {
+	Except     federation.ServiceSet `json:"except,omitempty"`
+	Ramp       string                `json:"ramp,omitempty"`
+	ReturnRamp string                `json:"returnRamp,omitempty"`
+	CloseAfter string                `json:"closeAfter,omitempty"`
 }
 
 type zoneValue struct {
@@ -41,7 +52,11 @@ func drainToValue(d federation.Drain) drainValue {
 
 // EncodeDrain encodes a drain over old, the value that its key holds.
 func EncodeDrain(d federation.Drain, old []byte) ([]byte, error) {
-	return encodeValue(drainToValue(d), old)
+	v, options := drainToValue(d), drainOptions{d.Except, durationText(d.Ramp), durationText(d.ReturnRamp), durationText(d.CloseAfter)}
+	if options != (drainOptions{}) || bytes.Contains(old, []byte(`"options"`)) { // a field that is left out keeps its old value
+		v.Options = &options
+	}
+	return encodeValue(v, old)
 }
 
 // DecodeDrain decodes and validates a drain that was written at a revision.
@@ -56,7 +71,13 @@ func DecodeDrain(at Ref, data []byte, revision uint64) (federation.Drain, error)
 	if v.Zone != nil && v.Region == "" && v.Cluster == "" {
 		d.Zone, d.Cluster = v.Zone.Name, v.Zone.Cluster
 	}
-	var faults [2]error
+	var faults [5]error
+	if o := v.Options; o != nil {
+		d.Except = o.Except
+		d.Ramp, faults[2] = positive(o.Ramp)
+		d.ReturnRamp, faults[3] = positive(o.ReturnRamp)
+		d.CloseAfter, faults[4] = positive(o.CloseAfter)
+	}
 	if v.Service != "" {
 		d.Service, faults[0] = federation.ParseServiceName(v.Service)
 	}

@@ -31,6 +31,8 @@ type memberValue struct {
 	CharterEpoch uint64 `json:"charterEpoch,omitempty"`
 	// PromotionsEpoch is the same for the counter of promotions.
 	PromotionsEpoch uint64 `json:"promotionsEpoch,omitempty"`
+	// MovesEpoch is the same for planned moves and holds.
+	MovesEpoch uint64 `json:"movesEpoch,omitempty"`
 	// FencesEpoch is the same for fences.
 	FencesEpoch *uint64 `json:"fencesEpoch,omitempty"`
 	// PodFaultsEpoch is the same for drills' faults at pods.
@@ -70,6 +72,9 @@ func memberToValue(m federation.Member) memberValue {
 	}
 	if m.ReadsPromotions {
 		v.PromotionsEpoch = m.Epoch
+	}
+	if m.ReadsMoves {
+		v.MovesEpoch = m.Epoch
 	}
 	if m.ReadsRemovals {
 		v.RemovalsEpoch = m.Epoch
@@ -123,6 +128,7 @@ func DecodeMember(r Ref, data []byte) (federation.Member, error) {
 		TrustDomain: v.TrustDomain, InstanceID: v.InstanceID, APIServerLost: v.APIServerLost, Epoch: v.Epoch,
 		ReadsAdmissions:  v.Epoch != 0 && v.AdmissionsEpoch == v.Epoch,
 		ReadsExportRules: v.Epoch != 0 && v.ExportRulesEpoch == v.Epoch,
+		ReadsMoves:       v.Epoch != 0 && v.MovesEpoch == v.Epoch,
 		ReadsCharter:     v.Epoch != 0 && v.CharterEpoch == v.Epoch,
 		ReadsPromotions:  v.Epoch != 0 && v.PromotionsEpoch == v.Epoch,
 		Fences:           v.Epoch != 0 && v.FencesEpoch != nil && *v.FencesEpoch == v.Epoch,

@@ -27,6 +27,8 @@ type policyValue struct {
 	History  []versionValue `json:"history"`
 
 	ActiveInstance *instanceValue `json:"activeInstance,omitempty"`
+	// Release never falls, so it is left out while it is 0.
+	Release uint32 `json:"release,omitempty"`
 }
 
 type versionValue struct {
@@ -66,7 +68,7 @@ func policyToValue(p federation.Policy) policyValue {
 	v := policyValue{
 		header: header{schemaVersion}, Order: p.Order, versionValue: versionToValue(p.PolicyVersion),
 		Observed: p.Observed,
-		Rollout:  planToValue(p.Rollout), Undo: p.Undo, Hold: p.Hold, History: []versionValue{},
+		Rollout:  planToValue(p.Rollout), Undo: p.Undo, Hold: p.Hold, Release: p.Release, History: []versionValue{},
 	}
 	for _, h := range p.History {
 		v.History = append(v.History, versionToValue(h))
@@ -133,7 +135,7 @@ func DecodePolicy(r Ref, data []byte, revision uint64) (federation.Policy, error
 	}
 	p := federation.Policy{
 		ID:    federation.PolicyID{Origin: r.Cluster, Namespace: r.Namespace, Name: r.Name},
-		Order: v.Order, Revision: revision, Observed: cmp.Or(v.Observed, v.Generation), Undo: v.Undo, Hold: v.Hold,
+		Order: v.Order, Revision: revision, Observed: cmp.Or(v.Observed, v.Generation), Undo: v.Undo, Hold: v.Hold, Release: min(v.Release, federation.MaxRelease),
 	}
 	var faults []error
 	if v.Order == 0 || v.Order > MaxOrder {

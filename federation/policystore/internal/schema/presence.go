@@ -3,7 +3,9 @@ package schema
 import (
 	"bytes"
 	"cmp"
+	"errors"
 	"fmt"
+	"reflect"
 	"strings"
 	"time"
 
@@ -29,6 +31,7 @@ type presenceValue struct {
 	Authors         string                   `json:"authors,omitempty"`
 	Locations       string                   `json:"locations,omitempty"`
 	Rates           *ratesValue              `json:"rates,omitempty"`
+	Moves           *federation.MoveReport   `json:"moves,omitempty"`
 }
 
 type refusalValue struct {
@@ -43,9 +46,10 @@ type callsValue struct {
 	Namespace string `json:"namespace"`
 	Name      string `json:"name"`
 	// Errors is in thousandths; nil is unknown.
-	Errors    *uint16 `json:"errorsPerMille,omitempty"`
-	LatencyUS int64   `json:"latencyUS,omitempty"`
-	Burning   bool    `json:"burning,omitempty"`
+	Errors      *uint16 `json:"errorsPerMille,omitempty"`
+	LatencyUS   int64   `json:"latencyUS,omitempty"`
+	Burning     bool    `json:"burning,omitempty"`
+	LoneFailure bool    `json:"loneFailure,omitempty"`
 }
 
 func presenceToValue(p federation.Presence) presenceValue {
@@ -53,7 +57,7 @@ func presenceToValue(p federation.Presence) presenceValue {
 		Drills:    append([]federation.DrillReading{}, p.Drills[:min(len(p.Drills), federation.MaxDrillReadings)]...),
 		Obstacles: append([]federation.FaultObstacle{}, boundedObstacles(p.Obstacles)...), Faults: append([]federation.FaultStatus{}, boundedFaults(p.Faults)...)}
 	for _, c := range p.Calls[:min(len(p.Calls), federation.MaxPresenceCalls)] {
-		one := callsValue{Namespace: c.Service.Namespace, Name: c.Service.Name, LatencyUS: c.Latency.Microseconds(), Burning: c.Burning}
+		one := callsValue{Namespace: c.Service.Namespace, Name: c.Service.Name, LatencyUS: c.Latency.Microseconds(), Burning: c.Burning, LoneFailure: c.LoneFailure}
 		if c.Errors.Known {
 			one.Errors = &c.Errors.PerMille
 		}
@@ -76,7 +80,15 @@ func EncodePresence(p federation.Presence, old []byte) ([]byte, error) {
 	if p.Rates.Complete || len(p.Rates.Ports) > 0 || bytes.Contains(old, []byte(`"rates"`)) {
 		v.Rates = ratesToValue(p.Rates)
 	}
-	return withFewerReadings(&v.Drills, func() ([]byte, error) { return encodeValue(v, old) })
+	if !reflect.ValueOf(p.Moves).IsZero() || bytes.Contains(old, []byte(`"moves"`)) {
+		v.Moves = new(boundedMoves(p.Moves))
+	}
+	for readings := v.Drills; ; v.Drills = readings {
+		value, err := withFewerReadings(&v.Drills, func() ([]byte, error) { return encodeValue(v, old) })
+		if !errors.Is(err, ErrTooLarge) || v.Moves == nil || !shorten(v.Moves) {
+			return value, err
+		}
+	}
 }
 
 // DecodePresence decodes a presence. It is not signed, so every figure and text is bounded.
@@ -97,6 +109,9 @@ func DecodePresence(at Ref, value []byte) (federation.Presence, error) {
 	p := federation.Presence{Cluster: at.Cluster, Applied: v.Applied, Obstacles: boundedObstacles(v.Obstacles), Faults: boundedFaults(v.Faults)}
 	p.Authors, p.Locations, p.Rates = short(v.Authors), short(v.Locations), v.Rates.read()
 	p.IgnoredRemovals = append(p.IgnoredRemovals, v.IgnoredRemovals[:min(len(v.IgnoredRemovals), federation.MaxRefusals)]...)
+	if v.Moves != nil {
+		p.Moves = boundedMoves(*v.Moves)
+	}
 	for _, r := range v.Drills {
 		p.Drills = append(p.Drills, sane(r))
 	}
@@ -104,7 +119,7 @@ func DecodePresence(at Ref, value []byte) (federation.Presence, error) {
 		one := federation.ServiceCalls{
 			Service: federation.ServiceName{Namespace: c.Namespace, Name: c.Name},
 			Latency: time.Duration(min(max(0, c.LatencyUS), maxLatencyUS)) * time.Microsecond,
-			Burning: c.Burning,
+			Burning: c.Burning, LoneFailure: c.LoneFailure,
 		}
 		if c.Errors != nil {
 			one.Errors = federation.Measure{Known: true, PerMille: min(*c.Errors, 1000)}

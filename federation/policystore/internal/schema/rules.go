@@ -47,6 +47,10 @@ type rulesValue struct {
 
 	Clusters       []federation.ClusterName `json:"clusters,omitempty"`
 	ClusterWeights []clusterWeightValue     `json:"clusterWeights,omitempty"`
+
+	Callers   []callerValue       `json:"callers,omitempty"`
+	Unlisted  federation.Unlisted `json:"unlisted,omitempty"`
+	HoldAfter string              `json:"holdAfter,omitempty"`
 }
 
 type clusterWeightValue struct {
@@ -102,7 +106,7 @@ func rulesToValue(r federation.Rules) *rulesValue {
 	for _, w := range r.Weights {
 		v.Weights = append(v.Weights, weightValue(w))
 	}
-	v.Clusters = r.Clusters
+	v.Clusters, v.Callers, v.Unlisted, v.HoldAfter = r.Clusters, callersToValue(r.Callers), r.Unlisted, durationText(r.HoldAfter)
 	for _, w := range r.ClusterWeights {
 		v.ClusterWeights = append(v.ClusterWeights, clusterWeightValue(w))
 	}
@@ -127,7 +131,7 @@ func (v *rulesValue) into(r *federation.Rules) error {
 	for _, w := range v.Weights {
 		r.Weights = append(r.Weights, federation.RegionWeight(w))
 	}
-	r.Clusters = v.Clusters
+	r.Clusters, r.Callers, r.Unlisted = v.Clusters, readCallers(v.Callers), readUnlisted(v.Unlisted)
 	for _, w := range v.ClusterWeights {
 		r.ClusterWeights = append(r.ClusterWeights, federation.ClusterWeight(w))
 	}
@@ -146,7 +150,7 @@ func (v *rulesValue) into(r *federation.Rules) error {
 	}{
 		{"maxAddedLatency", v.MaxAddedLatency, &r.MaxAddedLatency}, {"spillRamp", v.SpillRamp, &r.Spill.Ramp},
 		{"spillDwell", v.SpillDwell, &r.Spill.Dwell}, {"latencyP99", v.LatencyP99, &r.Objectives.LatencyP99},
-		{"silenceTimeout", v.SilenceTimeout, &r.SilenceTimeout},
+		{"silenceTimeout", v.SilenceTimeout, &r.SilenceTimeout}, {"holdAfter", v.HoldAfter, &r.HoldAfter},
 	} {
 		var err error
 		if *d.into, err = positive(d.text); err != nil {

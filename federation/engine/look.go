@@ -1,0 +1,92 @@
+package engine
+
+import (
+	"crypto/rand"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/internal/reconcile"
+	"github.com/causeway-mesh/causeway/federation/plan"
+	"github.com/causeway-mesh/causeway/federation/rollout"
+)
+
+// lookKept is how long a look counts as made. A move that is tried again looks again after that.
+const lookKept = 3 * federation.LookTimeout
+
+// lookRegistry has the looks that this cluster has asked for, by their keys.
+type lookRegistry struct {
+	mu  sync.Mutex
+	all map[string]*ownLook
+}
+
+type ownLook struct {
+	federation.Look
+	began time.Duration
+	done  bool
+}
+
+// underWay ends the looks that are answered or overdue, and lists the others.
+func (l *lookRegistry) underWay(v *View, now time.Duration) (out []federation.Look) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, key := range slices.Sorted(maps.Keys(l.all)) {
+		look := l.all[key]
+		look.done = look.done || now-look.began >= federation.LookTimeout || v.Answered(look.Look)
+		if now-look.began >= lookKept {
+			delete(l.all, key)
+		} else if !look.done {
+			out = append(out, look.Look)
+		}
+	}
+	return out
+}
+
+// Look has clusters check their pods, and says whether they have, or federation.LookTimeout has passed. The results are
+// then in View and Plan. It does not block: call it again with the same key. Only the first call asks what, whose ID is ignored.
+func (e *Engine) Look(key string, what func() federation.Look) (done bool) {
+	l := &e.looks
+	l.underWay(e.View(), e.now())
+	l.mu.Lock()
+	look := l.all[key]
+	done = look != nil && look.done
+	l.mu.Unlock()
+	if look != nil {
+		return done
+	}
+	look = &ownLook{Look: what()}
+	look.ID, look.began = rand.Text(), e.now()
+	if len(look.Ports) == 0 || e.View().Answered(look.Look) {
+		return true
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.all == nil {
+		l.all = map[string]*ownLook{}
+	}
+	l.all[key] = look
+	e.touch()
+	return false
+}
+
+// lookAtWave is rollout.Inputs.Look.
+func (e *Engine) lookAtWave(p federation.Policy, callers []federation.ClusterName) rollout.Outlook {
+	predict := func() (plan.Plan, error) {
+		world, err := lastDecided(e, (*reconcile.State).World)
+		if err != nil {
+			return plan.Plan{}, err
+		}
+		return plan.OfWave(world, p, callers)
+	}
+	if !e.Look(fmt.Sprint("wave ", p.ID, p.Revision, len(callers)), func() federation.Look { before, _ := predict(); return before.Look() }) {
+		return rollout.Outlook{Pending: true}
+	}
+	after, err := predict()
+	if err != nil {
+		return rollout.Outlook{Warning: "its destinations are unknown: " + err.Error()}
+	}
+	return rollout.Outlook{Failure: after.FailedDestinations(), Warning: after.Warning()}
+}

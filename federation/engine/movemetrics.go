@@ -1,0 +1,42 @@
+package engine
+
+import (
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+)
+
+// moveMetrics show failed destinations and holds. Only the leader shows them.
+type moveMetrics struct {
+	view         func() *View
+	failed, held *prometheus.Desc
+}
+
+func newMoveMetrics(view func() *View) *moveMetrics {
+	return &moveMetrics{
+		view:   view,
+		failed: prometheus.NewDesc("causeway_engine_destination_failed_state", "1 while a drill, a check or real calls say that a cluster fails a service port. Otherwise absent.", []string{"service", "peer", "evidence"}, nil),
+		held:   prometheus.NewDesc("causeway_engine_failback_held_seconds", "Time for which manual failback has held a service's traffic away from a cluster. Absent without a hold.", []string{"service", "peer"}, nil),
+	}
+}
+
+// Describe lists all that Collect may send.
+func (m *moveMetrics) Describe(ch chan<- *prometheus.Desc) {
+	ch <- m.failed
+	ch <- m.held
+}
+
+// Collect shows the last round.
+func (m *moveMetrics) Collect(ch chan<- prometheus.Metric) {
+	v, show := m.view(), gauge(ch)
+	if !v.Leading {
+		return
+	}
+	failed, holds := v.FailedDestinations(), v.HoldStatus()
+	for _, j := range failed[:min(len(failed), maxShareSeries)] {
+		show(m.failed, 1, j.Service.String(), string(j.Cluster), string(j.Evidence))
+	}
+	for _, h := range holds[:min(len(holds), maxShareSeries)] {
+		show(m.held, max(0, time.Since(h.Since).Seconds()), h.Service, h.Cluster)
+	}
+}

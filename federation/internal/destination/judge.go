@@ -1,0 +1,143 @@
+package destination
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/causeway-mesh/causeway/federation"
+)
+
+// origin is how a finding was made.
+type origin uint8
+
+const (
+	byDrill origin = iota
+	byLook
+	byCallers
+)
+
+type finding struct {
+	federation.Finding
+	origin origin
+	source string
+	// old says that all its pods have been replaced.
+	old bool
+}
+
+// Evidence is all findings of a federation.
+type Evidence struct {
+	members map[federation.ClusterName]federation.Member
+	// byPort has the newest first.
+	byPort map[federation.ServicePort][]finding
+}
+
+// Gather collects the findings of drills and members.
+func Gather(members map[federation.ClusterName]federation.Member, presence map[federation.ClusterName]federation.Presence, runs map[string]federation.DrillRun) Evidence {
+	e := Evidence{members: members, byPort: map[federation.ServicePort][]finding{}}
+	add := func(f finding) { e.byPort[f.Service] = append(e.byPort[f.Service], f) }
+	for name := range runs {
+		for _, f := range runs[name].Findings {
+			add(finding{f, byDrill, "the drill " + name, Replaced(f.Pods, PodsOf(presence[f.Cluster].Moves, f.Service))})
+		}
+	}
+	for name := range presence {
+		if !members[name].ReadsMoves {
+			continue
+		}
+		for _, f := range presence[name].Moves.Checks {
+			f.Cluster = name
+			add(finding{Finding: f, origin: byLook, source: "its own gateways"})
+		}
+		for _, f := range presence[name].Moves.Calls {
+			add(finding{Finding: f, origin: byCallers, source: "callers in " + string(name)})
+		}
+	}
+	for _, all := range e.byPort {
+		slices.SortFunc(all, func(a, b finding) int {
+			return cmp.Or(b.At.Compare(a.At), cmp.Compare(b.origin, a.origin), cmp.Compare(a.source, b.source), cmp.Compare(b.Evidence, a.Evidence))
+		})
+	}
+	return e
+}
+
+// Supersedes says whether a newer finding has tried what an older one has.
+func Supersedes(newer, older federation.Finding) bool {
+	sameKind := newer.Evidence == older.Evidence || older.Evidence == federation.EvidenceConnections
+	if older.Failure == "" {
+		return sameKind
+	}
+	missesWrites, missesFault := older.Writes && !newer.Writes, older.UnderFault && !newer.UnderFault
+	return sameKind && !missesWrites && !missesFault
+}
+
+// clearedBy is Supersedes between sources. A look sends every drill's checks, and a drill only its own.
+func (f finding) clearedBy(newer finding) bool {
+	if f.origin == byCallers || newer.origin == byCallers {
+		return false
+	}
+	otherChecks := f.origin == byDrill && newer.origin == byDrill && f.Evidence == federation.EvidenceChecks
+	return !otherChecks && Supersedes(newer.Finding, f.Finding)
+}
+
+// Judge weighs the findings on one cluster.
+func (e Evidence) Judge(port federation.ServicePort, cluster federation.ClusterName) federation.Judgement {
+	out := federation.Judgement{Service: port, Cluster: cluster, State: federation.DestinationUnknown, Cause: "no check or drill has a result for it"}
+	if !e.members[cluster].ReadsMoves {
+		out.Cause = "its release is too old to check its pods"
+	}
+	own := slices.DeleteFunc(slices.Clone(e.byPort[port]), func(f finding) bool { return f.Cluster != cluster })
+	heaviest := 0
+	for i, f := range own {
+		if weight, state, cause := e.weigh(f); weight > heaviest && !slices.ContainsFunc(own[:i], f.clearedBy) {
+			heaviest, out.State, out.Cause = weight, state, cause
+			out.Evidence, out.Source, out.At, out.Live = f.Evidence, f.source, f.At, f.origin == byCallers
+		}
+	}
+	return out
+}
+
+// weigh says what one finding alone would mean. Of several, the one with the highest weight decides.
+func (e Evidence) weigh(f finding) (weight int, state federation.DestinationState, cause string) {
+	switch {
+	case f.old:
+		return 2, federation.DestinationUnknown, strings.TrimSuffix("the evidence is old, because all its pods have been replaced: "+f.Failure, ": ")
+	case f.Failure == "" && f.Evidence == federation.EvidenceConnections:
+		return 1, federation.DestinationUnknown, "its pods accept connections, and no check tells whether they answer well"
+	case f.Failure == "":
+		return 3, federation.DestinationProved, ""
+	case f.origin == byLook && !slices.ContainsFunc(e.byPort[f.Service], func(o finding) bool { return o.origin == byLook && o.Failure == "" }):
+		return 4, federation.DestinationUnknown, f.Failure + ", but the present cluster has not passed either"
+	case f.origin != byCallers:
+		return 5, federation.DestinationFailed, f.Failure
+	}
+	return 6, federation.DestinationFailed, f.Failure
+}
+
+// Checked is what the latest look has found at a cluster.
+func (e Evidence) Checked(port federation.ServicePort, cluster federation.ClusterName) (federation.Finding, bool) {
+	for _, f := range e.byPort[port] {
+		if f.origin == byLook && f.Cluster == cluster {
+			return f.Finding, true
+		}
+	}
+	return federation.Finding{}, false
+}
+
+// Disputed says whether any finding on a port is a failure, cleared or not.
+func (e Evidence) Disputed(port federation.ServicePort) bool {
+	return slices.ContainsFunc(e.byPort[port], func(f finding) bool { return f.Failure != "" && !f.old })
+}
+
+// Failed lists the exporters that are judged to fail, by port.
+func (e Evidence) Failed(exports map[federation.ServiceName][]federation.Export) (out []federation.Judgement) {
+	for _, port := range slices.SortedFunc(maps.Keys(e.byPort), federation.ServicePort.Compare) {
+		for i := 0; e.Disputed(port) && i < len(exports[port.Service]); i++ {
+			if j := e.Judge(port, exports[port.Service][i].Cluster); j.State == federation.DestinationFailed {
+				out = append(out, j)
+			}
+		}
+	}
+	return out
+}

@@ -1,0 +1,35 @@
+package reconcile
+
+import (
+	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/explain"
+	"github.com/causeway-mesh/causeway/federation/policystore"
+	"github.com/causeway-mesh/causeway/federation/routing"
+)
+
+// noteConflicts marks the values of the policies that lose a service to an older one of the same scope.
+func noteConflicts(values []explain.AuthoredValue, policies []federation.Policy, st *policystore.State) {
+	older := map[string][]*federation.Policy{} // by namespace
+	for i := range policies {
+		p := &policies[i]
+		if _, kept := p.ID.KeptFence(); kept || p.OnlyResidency() {
+			continue
+		}
+		for _, service := range selected(&round{stored: st}, p) {
+			if winner := routing.Rule(older[p.ID.Namespace], service, st.Exports[service]).Policy; winner != nil && conflicts(winner, p) {
+				values[i].LosesTo = winner.ID.String()
+				break
+			}
+		}
+		older[p.ID.Namespace] = append(older[p.ID.Namespace], p)
+	}
+}
+
+// conflicts takes a later promotion in one of two copies for no conflict.
+func conflicts(older, p *federation.Policy) bool {
+	rules := older.Rules
+	if rules.Active.IsSet() && p.Active.Supersedes(rules.Active) {
+		rules.Active = p.Active
+	}
+	return older.Scope == p.Scope && !rules.SameRules(p.Rules)
+}

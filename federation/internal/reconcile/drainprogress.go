@@ -1,0 +1,112 @@
+package reconcile
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/explain"
+	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/table"
+)
+
+// remainders says what this cluster sees left of the stored drains, and up to which revision. That is 0 while a gateway does not count.
+func remainders(r *round, decisions map[federation.ServicePort]routing.Decision, requests table.Requests) (revision uint64, out []federation.DrainRemainder) {
+	if len(r.stored.Drains) == 0 {
+		return 0, nil
+	}
+	uses, counted := portUses(r)
+	for _, d := range r.stored.Drains {
+		covers := func(c federation.ClusterName, port federation.ServicePort) bool {
+			return d.Covers(r.stored.Members[c], port.Service)
+		}
+		shares, calls, open := leftover{}, leftover{}, leftover{}
+		for port := range decisions {
+			for i, all := 0, decisions[port].Candidates; i < len(all); i++ {
+				shares.add(port, uint32(all[i].Share), all[i].Share > 0 && covers(all[i].Cluster, port))
+			}
+		}
+		for port := range requests {
+			for cluster := range requests[port] {
+				calls.add(port, 1, covers(cluster, port))
+			}
+		}
+		for port, use := range uses {
+			open.add(port, use.InFlight, covers(r.self, port))
+		}
+		left := cmp.Or(
+			shares.text(func(n uint32) string { return fmt.Sprintf("sends %d%% of its new calls there", (n+9)/10) }),
+			open.text(func(n uint32) string { return fmt.Sprintf("has %d open connections", n) }),
+			calls.text(func(uint32) string { return "was called there in the last " + table.UseWindow.String() }))
+		if left != "" {
+			out = append(out, federation.DrainRemainder{Drain: d.ID, Left: left})
+		}
+		if counted {
+			revision = max(revision, d.Revision)
+		}
+	}
+	return revision, out
+}
+
+// leftover is an amount of traffic for each port that has some.
+type leftover map[federation.ServicePort]uint32
+
+func (l leftover) add(port federation.ServicePort, n uint32, drained bool) {
+	if drained && n > 0 {
+		l[port] += n
+	}
+}
+
+// text describes the port with the largest amount, and counts the others.
+func (l leftover) text(describe func(uint32) string) string {
+	if len(l) == 0 {
+		return ""
+	}
+	most := slices.MinFunc(slices.Collect(maps.Keys(l)), func(a, b federation.ServicePort) int { return cmp.Or(cmp.Compare(l[b], l[a]), a.Compare(b)) })
+	if len(l) == 1 {
+		return fmt.Sprintf("%s %s", most, describe(l[most]))
+	}
+	return fmt.Sprintf("%s %s (one of %d ports)", most, describe(l[most]), len(l))
+}
+
+// DrainProgress says how far a drain has come in all members.
+func (v *View) DrainProgress(d HeldDrain) explain.Drain {
+	out := explain.Drain{Name: d.ID.Name, Origin: string(d.ID.Origin), Place: d.Place(), By: d.By, Why: d.Drain.Why, EndsAt: d.Ends}
+	if d.Zone != "" {
+		out.Unknown = []string{"the traffic of a zone is not counted"}
+		return out
+	}
+	for m := range v.Registered() {
+		p, present := v.Presence[m.Name]
+		switch i := slices.IndexFunc(p.Moves.Remainders, func(r federation.DrainRemainder) bool { return r.Drain == d.ID }); {
+		case !present:
+			out.Unknown = append(out.Unknown, fmt.Sprintf("%s has not answered: its operator does not reach the policy store", m.Name))
+		case !m.ReadsMoves:
+			out.Unknown = append(out.Unknown, fmt.Sprintf("%s is too old to count", m.Name))
+		case i >= 0:
+			out.Left = append(out.Left, fmt.Sprintf("in %s, %s", m.Name, p.Moves.Remainders[i].Left))
+		case min(p.Applied, p.Moves.DrainsAt) < d.Revision:
+			out.Unknown = append(out.Unknown, fmt.Sprintf("not all gateways of %s have answered", m.Name))
+		}
+	}
+	if !v.Store.Connected {
+		out.Unknown = append(out.Unknown, "this cluster does not reach the policy store")
+	}
+	out.Empty, out.Worse = len(out.Left)+len(out.Unknown) == 0, v.fareWorse(d.Drain)
+	return out
+}
+
+// fareWorse lists the failures that callers get now from the clusters to which a drain has sent them.
+func (v *View) fareWorse(d federation.Drain) (out []string) {
+	members := v.members()
+	for _, j := range v.FailedDestinations() {
+		service := j.Service.Service
+		drained := slices.ContainsFunc(v.Exports[service], func(e federation.Export) bool { return d.Covers(members[e.Cluster], service) })
+		if j.Live && drained && !d.Covers(members[j.Cluster], service) {
+			out = append(out, j.String())
+		}
+	}
+	return out
+}

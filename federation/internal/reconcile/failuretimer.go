@@ -1,0 +1,171 @@
+package reconcile
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/drill"
+	"github.com/causeway-mesh/causeway/federation/routing"
+)
+
+// trialPause is the longest time for which a gateway sends no call to a cluster that it has left.
+const trialPause = 20 * time.Second
+
+// failureTimer finds the clusters that have served a service with manual failback, and have then failed for its HoldAfter.
+type failureTimer struct {
+	// serving are those whose failure would move calls.
+	serving map[exporterOf]bool
+	// since is when the failures of some of them were first seen.
+	since map[exporterOf]time.Duration
+}
+
+func (t *failureTimer) recall(serving map[federation.ClusterName][]string) {
+	if t.serving == nil {
+		t.serving = map[exporterOf]bool{}
+	}
+	for cluster, names := range serving {
+		for _, name := range names {
+			if service, err := federation.ParseServiceName(name); err == nil {
+				t.serving[exporterOf{service, cluster}] = true
+			}
+		}
+	}
+}
+
+func (t *failureTimer) record() map[federation.ClusterName][]string {
+	if len(t.serving) == 0 {
+		return nil
+	}
+	out := map[federation.ClusterName][]string{}
+	for _, at := range slices.SortedFunc(maps.Keys(t.serving), compareExporters) {
+		out[at.cluster] = append(out[at.cluster], at.service.String())
+	}
+	return out
+}
+
+// update returns the clusters that are to be held, with the causes.
+func (t *failureTimer) update(r *round, g *degradations, paths map[federation.ClusterName][]routing.PathReport) map[exporterOf]string {
+	if r.Local.Egress == nil { // no import is decided yet
+		return nil
+	}
+	was, due, faults := *t, map[exporterOf]string{}, faultFinder{r, &g.evidence, paths}
+	t.serving, t.since = map[exporterOf]bool{}, map[exporterOf]time.Duration{}
+	for port, d := range g.decisions {
+		for i := 0; d.HoldAfter > 0 && i < len(d.Candidates); i++ {
+			c := &d.Candidates[i]
+			at := exporterOf{port.Service, c.Cluster}
+			since, failing := was.since[at]
+			if !failing && !inService(c, was.serving[at], r.stored.Exports[port.Service]) {
+				continue
+			}
+			t.serving[at] = true
+			if cause, seen := faults.of(&d, c); cause != "" {
+				t.since[at] = cmp.Or(since, r.now)
+				if seen-t.since[at] >= d.HoldAfter && takenOver(&d, c.Cluster) {
+					due[at] = cause
+				}
+			}
+		}
+	}
+	return due
+}
+
+// inService says whether a cluster counts as serving: from when it has a share and is known to work, until it is left without a failure.
+func inService(c *routing.Candidate, was bool, exports []federation.Export) bool {
+	healthy := c.Reason == routing.ReasonHealthy
+	switch {
+	case c.Held:
+		return true
+	case c.Drain != federation.PolicyID{}, !c.In && !c.Impaired():
+		return false
+	case healthy && c.Share > 0:
+		checked := slices.ContainsFunc(exports, func(e federation.Export) bool {
+			return e.Cluster == c.Cluster && e.Properties != nil && e.Properties.CheckPort != 0
+		})
+		return was || !checked || c.Failing.Known && !routing.FailsCheck(c.Failing)
+	case healthy && c.Want == 0 && c.Ready == c.Total:
+		return false
+	}
+	return was
+}
+
+func takenOver(d *routing.Decision, from federation.ClusterName) bool {
+	return slices.ContainsFunc(d.Candidates, func(c routing.Candidate) bool { return c.Cluster != from && c.Rank().Works() && !c.Left })
+}
+
+// faultFinder tells a fault from what follows it: verdicts and gateways avoid a cluster for a while after a blip.
+type faultFinder struct {
+	*round
+	evidence *gatewayEvidence
+	paths    map[federation.ClusterName][]routing.PathReport
+}
+
+// of names a fault that moves a cluster's calls, and when it was last seen; "" is none.
+func (f faultFinder) of(d *routing.Decision, c *routing.Candidate) (cause string, seen time.Duration) {
+	switch {
+	case c.Held || f.drilled(d.Port.Service, c.Cluster):
+		return "", 0
+	case f.lost(c):
+		return "it could not be reached", f.now
+	case podFault(c) != "":
+		return podFault(c), f.now
+	case c.Left && failsCalls(c.Degraded) && !f.evidence.degraded[target{cluster: c.Cluster}]:
+		return "its calls failed", f.lastFailedCall(d, c.Cluster)
+	}
+	return "", 0
+}
+
+func podFault(c *routing.Candidate) string {
+	switch {
+	case c.Reason == routing.ReasonNoReadyEndpoints:
+		return "no pod is ready"
+	case c.Demotion&routing.RankFailing != 0:
+		return "its pods fail the health check"
+	}
+	return ""
+}
+
+// lost says that a cluster is cut off from the federation, and not only from us. Where most members are lost
+// together, the policy store stands in for the quorum.
+func (f faultFinder) lost(c *routing.Candidate) bool {
+	answers := slices.ContainsFunc(f.paths[c.Cluster], func(p routing.PathReport) bool { return p.State == routing.PathUp })
+	if !c.Verdict.Kind.Dead() || c.Via != "" || answers {
+		return false
+	}
+	_, present := f.stored.Presence[c.Cluster]
+	absent := f.Connections.Store.Connected && !present
+	return c.Verdict.Quorum() || absent && c.Verdict.Kind == federation.ClusterDown
+}
+
+func (f faultFinder) drilled(service federation.ServiceName, cluster federation.ClusterName) bool {
+	for name := range f.stored.DrillRuns {
+		phase, t := f.stored.DrillRuns[name].Phase, f.stored.DrillRuns[name].DrillSpec.Target
+		hits := t.Hits(f.stored.Members[cluster]) || drill.Broken(t, f.stored.Members[f.self], f.stored.Members[cluster])
+		if underWay := phase.Active() && f.Drills.Involved; underWay && hits && t.Covers(service) {
+			return true
+		}
+	}
+	return false
+}
+
+// lastFailedCall assumes the longest return for calls that hang, and for a gateway that does not tell.
+func (f faultFinder) lastFailedCall(d *routing.Decision, cluster federation.ClusterName) (at time.Duration) {
+	for g := range f.Gateways.reporting(f.now) {
+		for i := range g.Report.Degraded {
+			t := &g.Report.Degraded[i]
+			if t.Port != d.Port || t.Cluster != cluster {
+				continue
+			}
+			if t.FailedAgo == 0 || t.Symptom == federation.SymptomSlow {
+				at = max(at, f.now-trialPause-d.Spill.Dwell-d.Spill.Ramp)
+			}
+			if t.FailedAgo > 0 {
+				at = max(at, g.Heard-t.FailedAgo)
+			}
+		}
+	}
+	return at
+}

@@ -1,0 +1,223 @@
+package reconcile
+
+import (
+	"cmp"
+	"maps"
+	"reflect"
+	"slices"
+	"time"
+
+	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/explain"
+	"github.com/causeway-mesh/causeway/federation/policystore"
+	"github.com/causeway-mesh/causeway/federation/routing"
+)
+
+// holdsEvery is how often failures are timed. News from the policy store is read at once.
+const holdsEvery = 250 * time.Millisecond
+
+// KeptHolds is the record that a controller has read for the leader term Epoch.
+type KeptHolds struct {
+	Epoch  uint64
+	Record federation.HoldRecord
+}
+
+// holds are the clusters that wait for a manual failback. Each leader begins holds by itself, so that it needs neither the
+// policy store nor an author, and copies those that others tell.
+type holds struct {
+	epoch uint64
+	// current, its lists, told and record are replaced, never changed.
+	current federation.Holds
+	told    []federation.HoldGroup
+	record  *federation.HoldRecord
+	// awaited says that tables wait for the last leader's record.
+	awaited  bool
+	failures failureTimer
+	// read and next are the store's state at the last update, and when the next is due without another one.
+	read *policystore.State
+	next time.Duration
+}
+
+// exporterOf is one cluster as an exporter of one service.
+type exporterOf struct {
+	service federation.ServiceName
+	cluster federation.ClusterName
+}
+
+// updateHolds says whether the holds have changed.
+func (s *State) updateHolds(r *round, paths map[federation.ClusterName][]routing.PathReport) (changed bool) {
+	h, kept := &s.holds, r.Local.Holds
+	if h.epoch != r.Epoch {
+		*h = holds{epoch: r.Epoch, current: h.current}
+	}
+	recalls := h.record == nil && kept != nil && kept.Epoch == r.Epoch
+	if due := recalls || h.read != r.stored || r.now >= h.next; !due || r.Epoch == 0 || !r.informed() {
+		return false
+	}
+	h.read, h.next = r.stored, r.now+holdsEvery
+	next := s.newHoldSet(r)
+	if recalls {
+		h.record = &kept.Record
+		h.failures.recall(kept.Record.Serving)
+		next.addGroups(kept.Record.Holds)
+	}
+	toldBefore := next.copyFromMembers()
+	if len(next.releases) == 0 {
+		h.failures = failureTimer{}
+	} else {
+		for at, cause := range h.failures.update(r, &s.degraded, paths) {
+			next.begin(at, cause)
+		}
+	}
+	h.awaited = len(next.releases) > 0 && h.unread(r)
+	h.told = next.groups(toldBefore)
+	if record := (federation.HoldRecord{Holds: next.groups(nil), Serving: h.failures.record()}); h.record != nil && !reflect.DeepEqual(*h.record, record) {
+		h.record = &record
+	}
+	current := next.byService()
+	if changed = !maps.EqualFunc(h.current, current, slices.Equal); changed {
+		h.current = current
+	}
+	return changed
+}
+
+func (h *holds) unread(r *round) bool {
+	return h.record == nil && r.Local.Holds != nil && r.now-r.LeaderSince < r.cfg.LoadTimeout
+}
+
+// holdSet is the holds of one round in the making. It takes only those that count.
+type holdSet struct {
+	r      *round
+	ruling func(federation.ServiceName) routing.Ruling
+	// releases has the policies with manual failback, without their origins: the highest number of all copies counts.
+	releases map[federation.PolicyID]uint32
+	all      map[exporterOf]federation.Hold
+}
+
+func anyOrigin(id federation.PolicyID) federation.PolicyID {
+	return federation.PolicyID{Namespace: id.Namespace, Name: id.Name}
+}
+
+// newHoldSet begins with the holds that still count.
+func (s *State) newHoldSet(r *round) *holdSet {
+	set := &holdSet{r: r, ruling: s.routes.router.Ruling, releases: map[federation.PolicyID]uint32{}, all: map[exporterOf]federation.Hold{}}
+	for _, p := range s.policies.Held {
+		if id := anyOrigin(p.ID); p.Version.HoldAfter > 0 {
+			set.releases[id] = max(set.releases[id], p.Release)
+		}
+	}
+	for service, all := range s.holds.current {
+		for _, h := range all {
+			set.add(service, h)
+		}
+	}
+	return set
+}
+
+func (s *holdSet) release(service federation.ServiceName) (number uint32, manual bool) {
+	ruling := s.ruling(service)
+	if ruling.Policy == nil || ruling.Policy.HoldAfter == 0 || ruling.Active != nil {
+		return 0, false
+	}
+	return s.releases[anyOrigin(ruling.Policy.ID)], true
+}
+
+// add says whether a hold counts. Of two for one cluster, the first stays unless the second outlives it.
+func (s *holdSet) add(service federation.ServiceName, h federation.Hold) bool {
+	at := exporterOf{service, h.Cluster}
+	if have, known := s.all[at]; known && have.Release >= h.Release {
+		return have.Release == h.Release
+	}
+	release, manual := s.release(service)
+	_, member := s.r.stored.Members[h.Cluster]
+	if !manual || !member || h.Release < release {
+		return false
+	}
+	if len(s.all) < federation.MaxHolds {
+		s.all[at] = h
+	}
+	return true
+}
+
+func (s *holdSet) begin(at exporterOf, cause string) {
+	release, _ := s.release(at.service)
+	s.add(at.service, federation.Hold{Cluster: at.cluster, Release: release, Since: s.r.Wall.UTC().Truncate(time.Second), Cause: cause})
+}
+
+func (s *holdSet) addGroups(groups []federation.HoldGroup) (counted []exporterOf) {
+	for _, g := range groups {
+		g.Since, g.Release = g.Since.UTC(), min(g.Release, federation.MaxRelease-1)
+		for _, name := range g.Services {
+			if service, err := federation.ParseServiceName(name); err == nil && s.add(service, g.Hold) {
+				counted = append(counted, exporterOf{service, g.Cluster})
+			}
+		}
+	}
+	return counted
+}
+
+// copyFromMembers returns the holds that a member before this one by name tells. One is enough to tell each.
+func (s *holdSet) copyFromMembers() map[exporterOf]bool {
+	toldBefore := map[exporterOf]bool{}
+	for _, name := range slices.Sorted(maps.Keys(s.r.stored.Presence)) {
+		if !s.r.stored.Members[name].ReadsMoves {
+			continue
+		}
+		for _, at := range s.addGroups(s.r.stored.Presence[name].Moves.Holds) {
+			toldBefore[at] = toldBefore[at] || name < s.r.self
+		}
+	}
+	return toldBefore
+}
+
+func compareExporters(a, b exporterOf) int {
+	return cmp.Or(a.service.Compare(b.service), cmp.Compare(a.cluster, b.cluster))
+}
+
+func (s *holdSet) byService() federation.Holds {
+	out := federation.Holds{}
+	for _, at := range slices.SortedFunc(maps.Keys(s.all), compareExporters) {
+		out[at.service] = append(out[at.service], s.all[at])
+	}
+	return out
+}
+
+func (s *holdSet) groups(except map[exporterOf]bool) (out []federation.HoldGroup) {
+	index := map[federation.Hold]int{}
+	for _, at := range slices.SortedFunc(maps.Keys(s.all), compareExporters) {
+		if except[at] {
+			continue
+		}
+		h := s.all[at]
+		if _, known := index[h]; !known {
+			index[h], out = len(out), append(out, federation.HoldGroup{Hold: h})
+		}
+		out[index[h]].Services = append(out[index[h]].Services, at.service.String())
+	}
+	return out
+}
+
+// HoldStatus lists the holds, by service.
+func (v *View) HoldStatus() (out []explain.Hold) {
+	if len(v.Holds) == 0 {
+		return nil
+	}
+	faults, policies := map[exporterOf]string{}, v.InForce()
+	for port := range v.Decisions {
+		for _, c := range v.Decisions[port].Candidates {
+			if c.Held && c.Impaired() && !c.Rank().Works() {
+				faults[exporterOf{port.Service, c.Cluster}] = cmp.Or(podFault(&c), "it cannot be reached")
+			}
+		}
+	}
+	for _, service := range slices.SortedFunc(maps.Keys(v.Holds), federation.ServiceName.Compare) {
+		policy := cmp.Or(routing.Rule(policies, service, v.Exports[service]).Policy, &federation.Policy{}).ID
+		for _, h := range v.Holds[service] {
+			out = append(out, explain.Hold{
+				Service: service.String(), Cluster: string(h.Cluster), Since: h.Since, Cause: h.Cause, Release: h.Release,
+				Policy: policy.String(), Fault: faults[exporterOf{service, h.Cluster}],
+			})
+		}
+	}
+	return out
+}

@@ -1,0 +1,177 @@
+package reconcile
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/internal/destination"
+	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/table"
+)
+
+const (
+	// rememberedCalls reads and as many writes are kept beyond the gateways' window, for callers that seldom call.
+	rememberedCalls = 100
+	// compareFor is how long after a move its answers become the baseline, unless they are worse.
+	compareFor = 30 * time.Minute
+)
+
+// movedCalls compares what this cluster's callers get during a drain or a rollout with what they got before it.
+type movedCalls struct {
+	ports map[federation.ServicePort]*portCalls
+	// folded is when the gateways' window was last added to the tallies.
+	folded time.Duration
+}
+
+// tally is the answers of the gateways' window, and the sum of earlier windows.
+type tally struct{ window, earlier destination.Answers }
+
+func (t *tally) note(window destination.Answers, fold bool) {
+	if t.window = window; fold {
+		t.earlier = t.earlier.AtMost(rememberedCalls).Plus(window)
+	}
+}
+
+func (t *tally) larger() destination.Answers {
+	if t.window.All.Total() > t.earlier.All.Total() {
+		return t.window
+	}
+	return t.earlier
+}
+
+type portCalls struct {
+	// baseline and candidates are those of the time settled, the last at which no move was under way.
+	baseline   tally
+	candidates []routing.Candidate
+	settled    time.Duration
+	// gained has the clusters whose share has grown since.
+	gained map[federation.ClusterName]*tally
+	// worse has those of them that serve worse than the baseline.
+	worse map[federation.ClusterName]destination.Rise
+}
+
+func answersOf(s table.RequestStats) destination.Answers {
+	return destination.Answers{All: s.Answers, Writes: s.Writes}
+}
+
+func (m *movedCalls) update(r *round, router *routing.Router, requests table.Requests) {
+	fold, decisions := r.now-m.folded >= table.UseWindow, router.Decisions()
+	if fold {
+		m.folded = r.now
+	}
+	if m.ports == nil {
+		m.ports = map[federation.ServicePort]*portCalls{}
+	}
+	for port := range requests {
+		if m.ports[port] == nil {
+			m.ports[port] = &portCalls{candidates: decisions[port].Candidates}
+		}
+	}
+	for port, p := range m.ports {
+		d, imported := decisions[port]
+		rolling := underWay(r.stored.Rollouts[d.Policy])
+		switch {
+		case !imported:
+			delete(m.ports, port)
+		case !p.moving(&d, rolling, r.now):
+			p.settle(&d, requests[port], fold, r.now)
+		case rolling:
+			p.compare(&d, requests[port], fold, destination.Allowed(cmp.Or(router.Ruling(port.Service).Policy.Rollout, &federation.RolloutPlan{}).MaxErrors))
+		default:
+			p.compare(&d, requests[port], fold, destination.MinRise)
+		}
+	}
+}
+
+func (p *portCalls) moving(d *routing.Decision, rolling bool, now time.Duration) bool {
+	planned := rolling || slices.ContainsFunc(d.Candidates, func(c routing.Candidate) bool { return c.Drain != federation.PolicyID{} })
+	recent := now-p.settled < compareFor || len(p.worse) > 0
+	return planned && recent && slices.ContainsFunc(d.Candidates, p.gains)
+}
+
+func (p *portCalls) gains(c routing.Candidate) bool {
+	return c.Share > 0 && !slices.ContainsFunc(p.candidates, func(was routing.Candidate) bool { return was.Cluster == c.Cluster && was.Share >= c.Share })
+}
+
+// settle leaves out the clusters that calls are leaving, so that a move that was undone does not spoil the baseline.
+func (p *portCalls) settle(d *routing.Decision, requests map[federation.ClusterName]table.RequestStats, fold bool, now time.Duration) {
+	var window destination.Answers
+	for i := range d.Candidates {
+		if c := &d.Candidates[i]; c.Want > 0 {
+			window = window.Plus(answersOf(requests[c.Cluster]))
+		}
+	}
+	p.baseline.note(window, fold)
+	p.candidates, p.settled, p.gained, p.worse = d.Candidates, now, nil, nil
+}
+
+func (p *portCalls) compare(d *routing.Decision, requests map[federation.ClusterName]table.RequestStats, fold bool, allowed float64) {
+	was, usual := p.gained, p.baseline.larger()
+	p.gained, p.worse = map[federation.ClusterName]*tally{}, map[federation.ClusterName]destination.Rise{}
+	for _, c := range d.Candidates {
+		if !p.gains(c) {
+			continue
+		}
+		got := cmp.Or(was[c.Cluster], &tally{})
+		got.note(answersOf(requests[c.Cluster]), fold)
+		p.gained[c.Cluster] = got
+		if rise := cmp.Or(got.window.Above(usual, allowed, destination.Surely), got.earlier.Above(usual, allowed, destination.Surely)); rise.Text != "" {
+			p.worse[c.Cluster] = rise
+		}
+	}
+}
+
+// countWorse gives the gates of a rollout the share of the answers that have become worse at a cluster that has gained calls.
+func (m *movedCalls) countWorse(calls []federation.ServiceCalls, r *round, decisions map[federation.ServicePort]routing.Decision) {
+	for port, p := range m.ports {
+		for _, rise := range p.worse {
+			i := slices.IndexFunc(calls, func(c federation.ServiceCalls) bool { return c.Service == port.Service })
+			if i >= 0 && underWay(r.stored.Rollouts[decisions[port].Policy]) {
+				calls[i].Errors = calls[i].Errors.Worse(federation.Measure{Known: true, PerMille: uint16(1000 * rise.Share)})
+			}
+		}
+	}
+}
+
+// findings are the results of the comparisons, and the failures that gateways report of a cluster that has a share.
+func (m *movedCalls) findings(decisions map[federation.ServicePort]routing.Decision) (out []federation.Finding) {
+	for port, p := range m.ports {
+		for _, c := range decisions[port].Candidates {
+			f := federation.Finding{Service: port, Cluster: c.Cluster, Evidence: federation.EvidenceCalls}
+			switch got, rise := p.gained[c.Cluster], p.worse[c.Cluster]; {
+			case rise.Text != "":
+				f.Failure, f.Writes = rise.Text+" before the move", rise.Writes
+			case c.Want > 0 && failsCalls(c.Degraded):
+				f.Failure = c.Degraded.Finding()
+			case got == nil || min(got.larger().Read(), p.baseline.larger().Read()) < enoughCalls:
+				continue
+			}
+			out = append(out, f)
+		}
+	}
+	return out
+}
+
+// failsCalls says whether evidence is of the service's calls, and not of a link, a health check or a mere change.
+func failsCalls(d federation.Degradation) bool {
+	return !d.Advisory() && !slices.Contains([]federation.Symptom{"", federation.SymptomLoss, federation.SymptomQueueing, federation.SymptomCheck}, d.Symptom)
+}
+
+// asFirstTold bounds findings, failures first. Each keeps the figures and the time with which it was first told: a
+// presence that differs is written again.
+func asFirstTold(found, told []federation.Finding, wall time.Time) []federation.Finding {
+	order := func(a, b federation.Finding) int {
+		return cmp.Or(min(len(b.Failure), 1)-min(len(a.Failure), 1), a.Service.Compare(b.Service), cmp.Compare(a.Cluster, b.Cluster))
+	}
+	slices.SortFunc(found, order)
+	found = found[:min(len(found), federation.MaxMoveNotes)]
+	for i := range found {
+		found[i].At = wall.UTC()
+		if at, known := slices.BinarySearchFunc(told, found[i], order); known {
+			found[i] = told[at]
+		}
+	}
+	return found
+}

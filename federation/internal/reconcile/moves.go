@@ -1,0 +1,70 @@
+package reconcile
+
+import (
+	"slices"
+	"time"
+
+	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/internal/destination"
+)
+
+// movesEvery is how often the MoveReport is made, unless a look is answered sooner.
+const movesEvery = time.Second
+
+// moves is this cluster's part in planned moves.
+type moves struct {
+	looks  looks
+	calls  movedCalls
+	report federation.MoveReport
+	next   time.Duration
+}
+
+// moveReport returns the report for the presence, and the looks for the gateways.
+func (s *State) moveReport(r *round, offer *offer) (federation.MoveReport, []federation.Order) {
+	m := &s.moves
+	orders, answered := m.looks.update(r, offer.ports)
+	if r.now >= m.next || !slices.Equal(answered, m.report.Looked) {
+		requests := (&View{Gateways: r.Gateways.views(r.Spec, r.now)}).requests()
+		m.calls.update(r, &s.routes.router, requests)
+		m.next, m.report = r.now+movesEvery, federation.MoveReport{
+			Looked: answered, Checks: m.looks.findings(r, offer.ports), Pods: drilledPods(r, offer.ports),
+			Calls: asFirstTold(m.calls.findings(s.degraded.decisions), m.report.Calls, r.Wall),
+		}
+		m.report.DrainsAt, m.report.Remainders = remainders(r, s.degraded.decisions, requests)
+	}
+	m.report.Looks, m.report.Holds = r.Looks, s.holds.told
+	return m.report, orders
+}
+
+func (v *View) members() map[federation.ClusterName]federation.Member {
+	out := make(map[federation.ClusterName]federation.Member, len(v.Members))
+	for m := range v.Registered() {
+		out[m.Name] = m
+	}
+	return out
+}
+
+func (v *View) evidence() destination.Evidence {
+	return destination.Gather(v.members(), v.Presence, v.DrillRuns)
+}
+
+// FailedDestinations lists the exporters that drills, looks or callers have found to fail, by port.
+func (v *View) FailedDestinations() []federation.Judgement { return v.evidence().Failed(v.Exports) }
+
+// TooOldForMoves names the members that lack federation.Member.ReadsMoves.
+func (v *View) TooOldForMoves() (out []string) {
+	for m := range v.Registered() {
+		if !m.ReadsMoves {
+			out = append(out, string(m.Name))
+		}
+	}
+	return out
+}
+
+// Answered says whether a look has the answers of all clusters that can give one.
+func (v *View) Answered(look federation.Look) bool {
+	return !slices.ContainsFunc(v.Members, func(m MemberView) bool {
+		able := m.ReadsMoves && m.Present && m.Verdict.Kind != federation.ClusterDown
+		return able && slices.Contains(look.Clusters, m.Name) && !slices.Contains(v.Presence[m.Name].Moves.Looked, look.ID)
+	})
+}

@@ -1,0 +1,68 @@
+package federation
+
+import (
+	"fmt"
+	"strings"
+	"time"
+)
+
+// Finding is one piece of evidence on whether a cluster serves a port.
+type Finding struct {
+	Service  ServicePort   `json:"service"`
+	Cluster  ClusterName   `json:"cluster,omitempty"`
+	At       time.Time     `json:"at"`
+	Evidence DrillEvidence `json:"evidence"`
+	// Failure says what went wrong. It is empty for a pass.
+	Failure string `json:"failure,omitempty"`
+	// Writes says that only writes have failed, or that a pass includes writes.
+	Writes bool `json:"writes,omitempty"`
+	// UnderFault says that a drill's fault was in force. A standby that depends on the lost cluster fails only then.
+	UnderFault bool `json:"underFault,omitempty"`
+	// Pods were the cluster's at that time; empty is unknown.
+	Pods PodSample `json:"pods,omitempty"`
+}
+
+// PodSample stands for a port's endpoints: the lowest hashes of their addresses, separated by spaces.
+type PodSample string
+
+// DestinationState is what the findings on a cluster add up to.
+type DestinationState string
+
+// The states.
+const (
+	DestinationProved  DestinationState = "Proved"
+	DestinationFailed  DestinationState = "Failed"
+	DestinationUnknown DestinationState = "Unknown"
+)
+
+// Judgement says whether a cluster would serve a port's callers.
+type Judgement struct {
+	Service ServicePort
+	Cluster ClusterName
+	State   DestinationState
+	// Cause says why it is not proved.
+	Cause string
+	// Evidence, Source and At describe the finding that decides, if there is one. Source is such as "the drill lose-east".
+	Evidence DrillEvidence
+	Source   string
+	At       time.Time
+	// Live says that callers get this now.
+	Live bool
+}
+
+// String is such as "shop/cart:80 fails in us-west: status 500 (checks, by the drill lose-east at 2027-01-02 14:05 UTC)".
+func (j Judgement) String() string {
+	verb := "is unproved"
+	switch j.State {
+	case DestinationProved:
+		verb = "is proved"
+	case DestinationFailed:
+		verb = "fails"
+	case DestinationUnknown:
+	}
+	text := strings.TrimSuffix(fmt.Sprintf("%s %s in %s: %s", j.Service, verb, j.Cluster, j.Cause), ": ")
+	if j.Source == "" {
+		return text
+	}
+	return fmt.Sprintf("%s (%s, by %s at %s)", text, j.Evidence, j.Source, j.At.UTC().Format("2006-01-02 15:04 MST"))
+}

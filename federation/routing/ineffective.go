@@ -1,0 +1,74 @@
+package routing
+
+import (
+	"fmt"
+	"iter"
+	"slices"
+	"strings"
+
+	"github.com/causeway-mesh/causeway/federation"
+)
+
+// AsReadBy returns policies without the rules that a member's release ignores.
+func (a *Atlas) AsReadBy(member federation.ClusterName, policies []*federation.Policy) []*federation.Policy {
+	needsMoves := func(p *federation.Policy) bool { return p.NeedsMoves() }
+	if in := &a.Fleet.Inputs; member == in.Self || in.Members[member].ReadsMoves || !slices.ContainsFunc(policies, needsMoves) {
+		return policies
+	}
+	out := slices.Clone(policies)
+	for i, p := range out {
+		if needsMoves(p) {
+			out[i] = new(*p)
+			out[i].Callers, out[i].Unlisted, out[i].HoldAfter = nil, "", 0
+		}
+	}
+	return out
+}
+
+// Ineffective says in sentences where a policy's callers, unlisted and manual failback do nothing.
+func Ineffective(p *federation.Policy, members iter.Seq[federation.Member], exports map[federation.ServiceName][]federation.Export) (out []string) {
+	if !p.NeedsMoves() {
+		return nil
+	}
+	var old, headless []string
+	all := slices.Collect(members)
+	for _, m := range all {
+		if !m.ReadsMoves {
+			old = append(old, string(m.Name))
+		}
+	}
+	for service := range exports {
+		if federation.HeadlessService(exports[service]) && Speaks(p, service, exports[service]) {
+			headless = append(headless, service.String())
+		}
+	}
+	if len(old) > 0 {
+		out = append(out, "the release in "+firstNames(old)+" ignores callers, unlisted and failback, so its callers follow the top level and return by themselves: run `causewayctl upgrade` there")
+	}
+	if len(headless) > 0 {
+		out = append(out, "callers, unlisted and failback do nothing for the headless "+firstNames(headless)+", whose clients choose the pod")
+	}
+	return append(out, unusedEntries(&p.Rules, all)...)
+}
+
+func unusedEntries(r *federation.Rules, members []federation.Member) (out []string) {
+	var entry federation.Entry
+	for i := range r.Callers {
+		entry++
+		switch {
+		case !slices.ContainsFunc(members, r.Callers[i].From.Has):
+			out = append(out, entry.String()+" matches no member: compare its from with `causewayctl status`")
+		case !slices.ContainsFunc(members, func(m federation.Member) bool { return r.EntryOf(m.Name, m.Region) == entry }):
+			out = append(out, entry.String()+" is hidden, because earlier entries match all its callers: move it up, or remove it")
+		}
+	}
+	return out
+}
+
+func firstNames(names []string) string {
+	const shown = 8
+	if slices.Sort(names); len(names) > shown {
+		return fmt.Sprintf("%s and %d more", strings.Join(names[:shown], ", "), len(names)-shown)
+	}
+	return strings.Join(names, ", ")
+}
