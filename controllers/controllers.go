@@ -37,6 +37,7 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/internal/deadgateway"
 	"github.com/causeway-mesh/causeway/controllers/internal/dnswatch"
 	"github.com/causeway-mesh/causeway/controllers/internal/gatewayneed"
+	"github.com/causeway-mesh/causeway/controllers/internal/holds"
 	"github.com/causeway-mesh/causeway/controllers/internal/httproute"
 	"github.com/causeway-mesh/causeway/controllers/internal/monitor"
 	"github.com/causeway-mesh/causeway/controllers/policy"
@@ -105,6 +106,7 @@ func All(mgr ctrl.Manager, d Deps) []Controller {
 		httproute.NewController(recorder, d.Engine),
 		policy.NewController(mgr.GetClient(), recorder, d.Engine),
 		drain.NewController(mgr.GetClient(), recorder, d.Engine),
+		&holds.Keeper{Client: mgr.GetClient(), Reader: mgr.GetAPIReader(), Engine: d.Engine, Namespace: d.Namespace},
 		effectivepolicy.NewController(mgr.GetClient(), d.Engine, d.Namespace),
 		drill.NewController(mgr.GetClient(), recorder, d.Engine),
 		&monitor.Monitor{Client: mgr.GetClient(), Store: store, Fleet: d.Engine.Fleet, Metrics: cmp.Or(d.monitored, monitor.NewMetrics(nil)), Elected: elected},

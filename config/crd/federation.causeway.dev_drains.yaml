@@ -43,6 +43,9 @@ spec:
     - jsonPath: .spec.zone.name
       name: Zone
       type: string
+    - jsonPath: .status.conditions[?(@.type=="Empty")].status
+      name: Empty
+      type: string
     - jsonPath: .spec.why
       name: Why
       priority: 1
@@ -60,8 +63,8 @@ spec:
           expires. Established connections are closed gracefully.
 
           `causewayctl drain` previews and creates it, and `causewayctl undrain` deletes it. A
-          Drain that would leave a service with no other cluster is refused unless spec.force is
-          set.
+          Drain that would leave a service with no other cluster, or with one that fails, is refused
+          unless spec.force is set.
 
           A Drain is immutable, so that it records who requested it and why. It is kept for a week
           after it expires, or for as long as a manifest has it.
@@ -95,6 +98,16 @@ spec:
                 maxLength: 253
                 minLength: 1
                 type: string
+              closeAfter:
+                description: |-
+                  closeAfter is how long connections stay once new ones go elsewhere, 1s to 24h. Each is
+                  then closed in a pause, and at the latest after 2.5 times as long. A policy's
+                  connectionDrain counts if it is shorter, or Never. Default: the connection drain.
+                pattern: ^([0-9]+(\.[0-9]+)?(s|m|h))+$
+                type: string
+                x-kubernetes-validations:
+                - message: closeAfter must lie between 1s and 24h
+                  rule: duration(self) >= duration('1s') && duration(self) <= duration('24h')
               cluster:
                 description: cluster is the member that is drained.
                 maxLength: 63
@@ -104,6 +117,29 @@ spec:
                 - message: 'a cluster name must be a DNS label: lower-case letters,
                     digits and ''-'', beginning and ending with a letter or digit'
                   rule: self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+              except:
+                description: except are the services that stay, at most 64.
+                items:
+                  description: DrainedService names a service.
+                  properties:
+                    name:
+                      description: name is the service's name.
+                      maxLength: 63
+                      minLength: 1
+                      type: string
+                    namespace:
+                      description: namespace is the service's namespace.
+                      maxLength: 63
+                      minLength: 1
+                      type: string
+                  required:
+                  - name
+                  - namespace
+                  type: object
+                maxItems: 64
+                minItems: 1
+                type: array
+                x-kubernetes-list-type: atomic
               for:
                 description: |-
                   for is how long the drain lasts from its beginning, 1m to 720h. Default: until it is
@@ -116,15 +152,23 @@ spec:
                   rule: duration(self) >= duration('1m') && duration(self) <= duration('720h')
               force:
                 description: |-
-                  force allows draining a service's last cluster. Its clients are then served by the
-                  drained cluster as a last resort, or refused.
+                  force sends no checks, and allows a destination that fails. It also allows draining a
+                  service's last cluster, whose clients are then served there as a last resort, or refused.
                 type: boolean
               from:
                 description: |-
-                  from is when the drain begins, on this cluster's clock. Whether it leaves every service
-                  a cluster is decided then. Default: at its creation.
+                  from is when the drain begins, on this cluster's clock. Until then, the condition Safe
+                  warns of what would refuse it. Default: at its creation.
                 format: date-time
                 type: string
+              ramp:
+                description: 'ramp is how long all traffic takes to leave, 1s to 1h.
+                  Default: each policy''s spill.ramp.'
+                pattern: ^([0-9]+(\.[0-9]+)?(s|m|h))+$
+                type: string
+                x-kubernetes-validations:
+                - message: ramp must lie between 1s and 1h
+                  rule: duration(self) >= duration('1s') && duration(self) <= duration('1h')
               region:
                 description: region is the region whose clusters are drained.
                 maxLength: 63
@@ -135,6 +179,15 @@ spec:
                     ''-'', ''_'' and ''.'', beginning and ending with a letter or
                     digit'
                   rule: self.matches('^[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$')
+              returnRamp:
+                description: |-
+                  returnRamp is how long it takes to return after the drain, 1s to 1h. Default: each
+                  policy's spill.ramp.
+                pattern: ^([0-9]+(\.[0-9]+)?(s|m|h))+$
+                type: string
+                x-kubernetes-validations:
+                - message: returnRamp must lie between 1s and 1h
+                  rule: duration(self) >= duration('1s') && duration(self) <= duration('1h')
               service:
                 description: 'service restricts the drain to one service. Default:
                   all services.'
@@ -200,13 +253,20 @@ spec:
             - message: until must lie after from, by at most 720h
               rule: '!has(self.from) || !has(self.until) || self.from < self.until
                 && self.until - self.from <= duration(''720h'')'
+            - message: 'except is for a drain of all services: leave out service'
+              rule: '!has(self.except) || !has(self.service)'
+            - message: 'a zone is taken out of use as a whole: leave out except, ramp,
+                returnRamp and closeAfter'
+              rule: '!has(self.zone) || !(has(self.except) || has(self.ramp) || has(self.returnRamp)
+                || has(self.closeAfter))'
           status:
             default:
               observedGeneration: -1
             description: status reports whether the drain is in effect.
             properties:
               conditions:
-                description: conditions holds the conditions Active and Ready.
+                description: conditions holds the conditions Active, Ready, Safe and
+                  Empty.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.

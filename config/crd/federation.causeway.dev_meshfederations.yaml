@@ -233,6 +233,181 @@ spec:
                     - Shed
                     - Serve
                     type: string
+                  callers:
+                    description: |-
+                      callers give some calling clusters their own order or weights, in at most 8 entries. The
+                      first entry that matches counts. Other callers follow the top level.
+                    items:
+                      description: CallerOrder is the order or the weights for some
+                        calling clusters.
+                      properties:
+                        clusterWeights:
+                          description: clusterWeights is as at the policy's top level.
+                          items:
+                            description: ClusterWeight is a cluster's share of new
+                              connections, beside the others' weights.
+                            properties:
+                              cluster:
+                                description: cluster is the member's name.
+                                maxLength: 63
+                                minLength: 1
+                                type: string
+                                x-kubernetes-validations:
+                                - message: 'a cluster name must be a DNS label: lower-case
+                                    letters, digits and ''-'', beginning and ending
+                                    with a letter or digit'
+                                  rule: self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                              weight:
+                                description: |-
+                                  weight is the cluster's relative share. With 0, the cluster gets new connections only if
+                                  no other is available.
+                                format: int32
+                                maximum: 1000
+                                minimum: 0
+                                type: integer
+                            required:
+                            - cluster
+                            - weight
+                            type: object
+                          maxItems: 16
+                          minItems: 1
+                          type: array
+                          x-kubernetes-list-map-keys:
+                          - cluster
+                          x-kubernetes-list-type: map
+                        clusters:
+                          description: clusters is as at the policy's top level.
+                          items:
+                            description: ClusterName is a member's name.
+                            maxLength: 63
+                            minLength: 1
+                            type: string
+                            x-kubernetes-validations:
+                            - message: 'a cluster name must be a DNS label: lower-case
+                                letters, digits and ''-'', beginning and ending with
+                                a letter or digit'
+                              rule: self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                          maxItems: 16
+                          minItems: 1
+                          type: array
+                          x-kubernetes-list-type: atomic
+                          x-kubernetes-validations:
+                          - message: each cluster may stand only once in clusters
+                            rule: self.all(a, self.exists_one(b, a == b))
+                        from:
+                          description: from selects the calling clusters.
+                          properties:
+                            clusters:
+                              description: clusters selects clusters by name.
+                              items:
+                                description: ClusterName is a member's name.
+                                maxLength: 63
+                                minLength: 1
+                                type: string
+                                x-kubernetes-validations:
+                                - message: 'a cluster name must be a DNS label: lower-case
+                                    letters, digits and ''-'', beginning and ending
+                                    with a letter or digit'
+                                  rule: self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                              maxItems: 16
+                              type: array
+                              x-kubernetes-list-type: set
+                            regions:
+                              description: regions selects all clusters in these regions.
+                              items:
+                                description: |-
+                                  RegionName is a region's name, 1 to 63 characters: letters, digits, '-', '_'
+                                  and '.', beginning and ending with a letter or digit (a label value).
+                                maxLength: 63
+                                minLength: 1
+                                type: string
+                                x-kubernetes-validations:
+                                - message: 'a region must look like a label value:
+                                    letters, digits, ''-'', ''_'' and ''.'', beginning
+                                    and ending with a letter or digit'
+                                  rule: self.matches('^[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$')
+                              maxItems: 16
+                              type: array
+                              x-kubernetes-list-type: set
+                          type: object
+                          x-kubernetes-validations:
+                          - message: from must name a region or a cluster
+                            rule: (has(self.regions) && size(self.regions) > 0) ||
+                              (has(self.clusters) && size(self.clusters) > 0)
+                        regionWeights:
+                          description: regionWeights is as at the policy's top level.
+                          items:
+                            description: RegionWeight is a region's share of new connections,
+                              beside the others' weights.
+                            properties:
+                              region:
+                                description: region is the region's name.
+                                maxLength: 63
+                                minLength: 1
+                                type: string
+                                x-kubernetes-validations:
+                                - message: 'a region must look like a label value:
+                                    letters, digits, ''-'', ''_'' and ''.'', beginning
+                                    and ending with a letter or digit'
+                                  rule: self.matches('^[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$')
+                              weight:
+                                description: |-
+                                  weight is the region's relative share. With 0, the region gets new connections only if
+                                  no other is available.
+                                format: int32
+                                maximum: 1000
+                                minimum: 0
+                                type: integer
+                            required:
+                            - region
+                            - weight
+                            type: object
+                          maxItems: 16
+                          minItems: 1
+                          type: array
+                          x-kubernetes-list-map-keys:
+                          - region
+                          x-kubernetes-list-type: map
+                        regions:
+                          description: regions is as at the policy's top level.
+                          items:
+                            description: |-
+                              RegionName is a region's name, 1 to 63 characters: letters, digits, '-', '_'
+                              and '.', beginning and ending with a letter or digit (a label value).
+                            maxLength: 63
+                            minLength: 1
+                            type: string
+                            x-kubernetes-validations:
+                            - message: 'a region must look like a label value: letters,
+                                digits, ''-'', ''_'' and ''.'', beginning and ending
+                                with a letter or digit'
+                              rule: self.matches('^[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$')
+                          maxItems: 16
+                          minItems: 1
+                          type: array
+                          x-kubernetes-list-type: atomic
+                          x-kubernetes-validations:
+                          - message: each region may stand only once in regions
+                            rule: self.all(a, self.exists_one(b, a == b))
+                        unlisted:
+                          description: unlisted is as at the policy's top level, whose
+                            value is the default.
+                          enum:
+                          - Last
+                          - Never
+                          type: string
+                      required:
+                      - from
+                      type: object
+                      x-kubernetes-validations:
+                      - message: an entry of callers needs exactly one of regions,
+                          regionWeights, clusters and clusterWeights
+                        rule: '[has(self.regions), has(self.regionWeights), has(self.clusters),
+                          has(self.clusterWeights)].exists_one(set, set)'
+                    maxItems: 8
+                    minItems: 1
+                    type: array
+                    x-kubernetes-list-type: atomic
                   clusterWeights:
                     description: |-
                       clusterWeights splits new connections between clusters by weight, instead of an order.
@@ -435,10 +610,10 @@ spec:
                         duration('168h')
                   mode:
                     description: |-
-                      mode selects what moves traffic. Automatic, the default, follows the rules. Advise only
-                      reports what Automatic would do. Manual moves traffic only through drains and policy
-                      changes. In every mode, residency and deleted exports apply, and gateways avoid dead
-                      tunnels.
+                      mode selects whether partial failures move traffic. Automatic, the default, spills and
+                      leaves degraded clusters. Manual does neither, and Advise reports what Automatic would do.
+                      In every mode, calls leave a cluster that has no ready pod or cannot be reached, and
+                      return by themselves. To prevent the return, set failback.
                     enum:
                     - Automatic
                     - Advise
@@ -719,6 +894,14 @@ spec:
                     - message: floor must not lie above threshold (50% by default)
                       rule: '!has(self.floor) || double(self.floor.split(''%'')[0])
                         <= double((has(self.threshold) ? self.threshold : ''50%'').split(''%'')[0])'
+                  unlisted:
+                    description: |-
+                      unlisted is what becomes of the clusters that the order or the weights do not name. Last,
+                      the default, tries them last. Never sends them no call, even if all listed ones are lost.
+                    enum:
+                    - Last
+                    - Never
+                    type: string
                 type: object
                 x-kubernetes-validations:
                 - message: set either regions, an order, or regionWeights, a split,
@@ -731,6 +914,10 @@ spec:
                 - message: 'beyondLatency needs maxAddedLatency: set the round-trip
                     time beyond which it applies'
                   rule: '!has(self.beyondLatency) || has(self.maxAddedLatency)'
+                - message: 'unlisted needs a list: set regions, regionWeights, clusters,
+                    clusterWeights or callers'
+                  rule: '!has(self.unlisted) || has(self.regions) || has(self.regionWeights)
+                    || has(self.clusters) || has(self.clusterWeights) || has(self.callers)'
               exporters:
                 description: |-
                   exporters bind namespaces to the clusters that may export from them. Every member ignores

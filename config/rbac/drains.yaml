@@ -14,10 +14,15 @@ spec:
     resourceRules:
       - apiGroups: ["federation.causeway.dev"]
         apiVersions: ["*"]
-        operations: ["CREATE"]
+        operations: ["CREATE", "UPDATE"]
         resources: ["drains"]
   validations:
-    - expression: "object.spec.by == request.userInfo.username || object.spec.by == 'manifest' || object.spec.by.startsWith('manifest:')"
+    - expression: >-
+        object.metadata.?annotations[?'federation.causeway.dev/ended-by'].orValue(request.userInfo.username) == request.userInfo.username ||
+        oldObject != null && oldObject.metadata.?annotations[?'federation.causeway.dev/ended-by'].orValue('') == object.metadata.annotations['federation.causeway.dev/ended-by']
+      reason: Forbidden
+      message: "the annotation federation.causeway.dev/ended-by must be who sets it: causewayctl undrain fills it in"
+    - expression: "request.operation == 'UPDATE' || object.spec.by == request.userInfo.username || object.spec.by == 'manifest' || object.spec.by.startsWith('manifest:')"
       reason: Forbidden
       messageExpression: >-
         'spec.by must be who asks for the drain, "' + request.userInfo.username + '": causewayctl drain fills it in. In a manifest, leave it out, or begin it with "manifest:"'

@@ -6,8 +6,8 @@
 // Reconcile is called by controller-runtime's workers, on the leader only.
 //
 // Invariants:
-//  1. A drain that would leave a service without a home is not published, unless it says
-//     force. That is decided once, when it begins, with all drains in the store:
+//  1. A drain that would leave a service without a home, or move it to one that fails, is not published,
+//     unless it says force. That is decided when it begins, with all drains in the store:
 //     who asks at the same time in another cluster is seen by the transaction that writes it.
 //  2. A drain's end is told by this cluster's clock alone: creation and now are its own.
 //  3. A drain is taken back before its object goes, unless the store does not answer for
@@ -15,11 +15,11 @@
 package drain
 
 import (
+	"cmp"
 	"context"
 	"sync"
 	"time"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/tools/events"
 	ctrl "sigs.k8s.io/controller-runtime"
@@ -30,6 +30,7 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/internal/publish"
 	"github.com/causeway-mesh/causeway/controllers/trigger"
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/audit"
 	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/plan"
 )
@@ -56,11 +57,14 @@ type Controller struct {
 	reader client.Reader
 	// applied has the UIDs of ended drains that manifests keep, by name.
 	applied sync.Map
+	// planned has the times at which windows were last planned, by UID.
+	planned sync.Map
+	cache   client.Reader
 }
 
 // NewController returns a controller that Register starts.
 func NewController(c client.Client, recorder events.EventRecorder, e Engine) *Controller {
-	out := &Controller{events: recorder, engine: e, now: time.Now, reader: c}
+	out := &Controller{events: recorder, engine: e, now: time.Now, reader: c, cache: c}
 	out.flow = publish.New(out.kind(), publish.Deps{Client: c, Events: recorder, View: e.View, Now: func() time.Time { return out.now() }})
 	return out
 }
@@ -91,9 +95,13 @@ func (c *Controller) kind() publish.Kind[*api.Drain] {
 	return publish.Kind[*api.Drain]{
 		New:        func() *api.Drain { return &api.Drain{} },
 		NewList:    func() client.ObjectList { return &api.DrainList{} },
-		Conditions: func(drain *api.Drain) []metav1.Condition { return drain.Status.Conditions },
+		Conditions: notable,
 		Publish: func(ctx context.Context, view *engine.View, drain *api.Drain) (ctrl.Result, error) {
-			return c.hold(ctx, view, drain), nil
+			result := c.hold(ctx, view, drain)
+			if showProgress(view, drain) {
+				result.RequeueAfter = min(cmp.Or(result.RequeueAfter, progressEvery), progressEvery)
+			}
+			return result, nil
 		},
 		Expires:   c.expires,
 		Summarize: summarize,
@@ -111,9 +119,11 @@ func (c *Controller) kind() publish.Kind[*api.Drain] {
 // withdraw takes a deleted drain back, unless it has ended.
 func (c *Controller) withdraw(ctx context.Context, view *engine.View, drain *api.Drain) error {
 	c.applied.Delete(drain.Name)
+	c.planned.Delete(drain.UID)
 	if drain.Status.EndedAt != nil {
 		return nil
 	}
+	ctx = audit.WithRequester(ctx, audit.Requester{Account: drain.Annotations[api.AnnotationEndedBy]})
 	if err := c.engine.RemoveDrain(ctx, idOf(view, drain.Name)); err != nil {
 		return err
 	}

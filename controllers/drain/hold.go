@@ -1,21 +1,23 @@
 package drain
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	ctrl "sigs.k8s.io/controller-runtime"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/condition"
 	"github.com/causeway-mesh/causeway/controllers/finalizer"
+	"github.com/causeway-mesh/causeway/controllers/internal/publish"
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/audit"
 	"github.com/causeway-mesh/causeway/federation/engine"
-	"github.com/causeway-mesh/causeway/federation/plan"
 	"github.com/causeway-mesh/causeway/federation/policystore"
 )
 
@@ -32,10 +34,22 @@ func valueOf(self federation.ClusterName, drain *api.Drain) federation.Drain {
 	if s := drain.Spec.Service; s != nil {
 		d.Service = federation.ServiceName{Namespace: s.Namespace, Name: s.Name}
 	}
+	d.Except, _ = exceptions(drain) // hold refuses a drain whose exceptions cannot be read
+	d.Ramp, d.ReturnRamp, d.CloseAfter = length(drain.Spec.Ramp), length(drain.Spec.ReturnRamp), length(drain.Spec.CloseAfter)
 	if begins, ends := window(drain); !ends.IsZero() {
 		d.For = max(ends.Sub(begins), 0)
 	}
 	return d
+}
+
+func length(d *metav1.Duration) time.Duration { return cmp.Or(d, &metav1.Duration{}).Duration }
+
+func exceptions(drain *api.Drain) (federation.ServiceSet, error) {
+	var names []string
+	for _, service := range *cmp.Or(drain.Spec.Except, &[]api.DrainedService{}) {
+		names = append(names, federation.ServiceName(service).String())
+	}
+	return federation.ParseServiceSet(names)
 }
 
 // hold publishes a drain if it is new, ends it if its time is over, and writes the outcome
@@ -53,14 +67,15 @@ func (c *Controller) hold(ctx context.Context, view *engine.View, drain *api.Dra
 		drain.Status.EndsAt = &metav1.Time{Time: ends}
 		left = ends.Sub(c.now())
 	}
-	switch {
+	switch _, unreadable := exceptions(drain); {
 	case drain.Status.EndedAt != nil:
 		return ctrl.Result{}
 	case !view.Configured || view.Self == "" || !view.StoreSynced:
 		condition.Unknown(&drain.Status.Conditions, api.ConditionActive, api.ReasonPending, "waits until this cluster has read the policy store: "+view.Store.Message, drain.Generation)
 		return ctrl.Result{RequeueAfter: finalizer.Retry}
 	case condition.Because(drain.Status.Conditions, api.ConditionActive, api.ReasonSuperseded): // noted first: the revocation goes with the value
-		if c.engine.RemoveDrain(ctx, d.ID) != nil {
+		revocation, _ := view.Charter.Revokes(d.ID, 0)
+		if c.engine.RemoveDrain(audit.WithRequester(ctx, audit.Requester{Cluster: string(revocation.By), Account: revocation.Account}), d.ID) != nil {
 			return ctrl.Result{RequeueAfter: finalizer.Retry}
 		}
 		drain.Status.EndedAt = &metav1.Time{Time: c.now()}
@@ -72,9 +87,14 @@ func (c *Controller) hold(ctx context.Context, view *engine.View, drain *api.Dra
 			return no(api.ReasonStoreUnreachable, "the drain has expired, and every member ends it by itself; retrying its removal from the policy store: "+err.Error(), finalizer.Retry)
 		}
 		drain.Status.EndedAt = &metav1.Time{Time: c.now()}
+		if refused(drain) {
+			return no(api.ReasonEnded, "its time is over, and it was refused throughout: nothing was drained", KeptFor)
+		}
 		return no(api.ReasonEnded, fmt.Sprintf("the drain has expired after %s: traffic comes back to %s", d.For, d.Place()), KeptFor)
 	case d.For > maxLength:
 		return no(api.ReasonInvalid, "the drain would last longer than 720h, so nothing is drained: create it again with an earlier spec.until, or without an end", 0)
+	case unreadable != nil:
+		return no(api.ReasonInvalid, "spec.except: "+unreadable.Error()+"; nothing is drained", 0)
 	case drain.Spec.From != nil && c.now().Before(begins):
 		return c.await(ctx, view, drain, d)
 	case view.NoAuthor:
@@ -85,20 +105,30 @@ func (c *Controller) hold(ctx context.Context, view *engine.View, drain *api.Dra
 	case held != nil && same(held.Drain, d):
 		c.draining(drain, d)
 		return ctrl.Result{RequeueAfter: left}
-	case refused(drain):
+	case refused(drain) && !retried(drain):
 		return ctrl.Result{} // once and for all
+	case refused(drain) && !c.planDue(drain):
+		return ctrl.Result{RequeueAfter: min(planEvery, left)}
 	}
-	switch reason, message := c.refusal(view, d, drain.Spec.Force); {
-	case reason == api.ReasonPending:
-		condition.Unknown(&drain.Status.Conditions, api.ConditionActive, reason, message, drain.Generation)
-		return ctrl.Result{RequeueAfter: finalizer.Retry}
-	case reason != "" && held != nil: // of an earlier object of this name, which the sweep does not see
-		if err := c.engine.RemoveDrain(ctx, d.ID); err != nil {
-			return no(api.ReasonStoreUnreachable, "an earlier drain of this name must be removed from the policy store first: "+err.Error(), finalizer.Retry)
+	switch o := c.lookFirst(view, drain, d); {
+	case o.reason == api.ReasonPending:
+		if !refused(drain) {
+			condition.Unknown(&drain.Status.Conditions, api.ConditionActive, o.reason, o.message, drain.Generation)
 		}
-		return no(reason, message, 0)
-	case reason != "":
-		return no(reason, message, 0)
+		return ctrl.Result{RequeueAfter: publish.LookAgain}
+	case o.reason == "":
+		o.show(drain)
+	default:
+		if held != nil { // of an earlier object of this name, which the sweep does not see
+			if err := c.engine.RemoveDrain(ctx, d.ID); err != nil {
+				return no(api.ReasonStoreUnreachable, "an earlier drain of this name must be removed from the policy store first: "+err.Error(), finalizer.Retry)
+			}
+		}
+		if o.show(drain); !retried(drain) {
+			return no(o.reason, o.message, 0)
+		}
+		c.planned.Store(drain.UID, c.now())
+		return no(o.reason, o.message+"; it is tried again until its end", min(planEvery, left))
 	}
 	d.For = left
 	known := view.Revision
@@ -110,6 +140,7 @@ func (c *Controller) hold(ctx context.Context, view *engine.View, drain *api.Dra
 		condition.Unknown(&drain.Status.Conditions, api.ConditionActive, api.ReasonPending, "another drain was created at the same time: checking this one's effect again", drain.Generation)
 		return ctrl.Result{RequeueAfter: finalizer.Retry}
 	case errors.Is(err, policystore.ErrForbidden):
+		meta.RemoveStatusCondition(&drain.Status.Conditions, api.ConditionSafe) // so that it is not retried
 		return no(api.ReasonForbidden, "the policy store does not let this cluster write drains, so nothing is drained: create the Drain in a cluster that may write policies: "+err.Error(), 0)
 	case err != nil:
 		return no(api.ReasonStoreUnreachable, "writing to the policy store failed and is retried: "+err.Error(), finalizer.Retry)
@@ -138,50 +169,9 @@ func (c *Controller) draining(drain *api.Drain, d federation.Drain) {
 	condition.True(&drain.Status.Conditions, api.ConditionActive, api.ReasonDraining, message, drain.Generation)
 }
 
-// refused says whether a drain was not let through. It does not begin later by itself, when
+// refused says whether a drain was not let through. Unless it is a window, it does not begin later by itself, when
 // nobody looks.
 func refused(drain *api.Drain) bool {
-	return condition.Because(drain.Status.Conditions, api.ConditionActive, api.ReasonHomeless, api.ReasonUnknownPlace, api.ReasonInvalid, api.ReasonForbidden)
-}
-
-// refusal says what stands against a new drain; "" is nothing.
-func (c *Controller) refusal(view *engine.View, d federation.Drain, force bool) (reason, message string) {
-	if why := unknownPlace(view, d); why != "" {
-		return api.ReasonUnknownPlace, why
-	}
-	if force && d.Zone == "" {
-		return "", ""
-	}
-	p, err := c.engine.Plan(plan.Change{Drain: []federation.Drain{d}})
-	if errors.Is(err, plan.ErrUnknownZone) {
-		return api.ReasonUnknownPlace, err.Error()
-	}
-	if force {
-		return "", ""
-	}
-	if errors.Is(err, engine.ErrNotLeading) || errors.Is(err, engine.ErrNotDecided) {
-		return api.ReasonPending, "waits until the drain's effect can be computed: " + err.Error() // the leader has just changed
-	}
-	if err != nil {
-		return api.ReasonInvalid, "the drain's effect cannot be computed, so nothing is drained; create it again with spec.force to drain anyway: " + err.Error()
-	}
-	if why := p.ZoneObstacle(); why != "" {
-		return api.ReasonHomeless, why + "; nothing is drained; create it again with spec.force to drain anyway"
-	}
-	if why := p.DrainsActive(); why != "" {
-		return api.ReasonHomeless, why + "; nothing is drained; create it again with spec.force to drain the other services"
-	}
-	if why := p.FailingHomes(); why != "" {
-		return api.ReasonHomeless, why + ", and would have no eligible endpoints: nothing is drained; repair those pods, or create it again with spec.force to drain anyway"
-	}
-	homeless := p.Homeless()
-	if len(homeless) == 0 {
-		return "", ""
-	}
-	var names []string
-	for _, svc := range homeless[:min(len(homeless), 10)] {
-		names = append(names, svc.String())
-	}
-	return api.ReasonHomeless, fmt.Sprintf("it would leave %d services with no eligible endpoints, such as %s: nothing is drained; create it again with spec.force to drain anyway",
-		len(homeless), strings.Join(names, ", "))
+	return condition.Because(drain.Status.Conditions, api.ConditionActive,
+		api.ReasonHomeless, api.ReasonDestinationFails, api.ReasonMemberTooOld, api.ReasonUnknownPlace, api.ReasonInvalid, api.ReasonForbidden)
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"slices"
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -17,10 +16,14 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/internal/applied"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/plan"
 )
 
 // maxLength bounds a drain that has an end.
 const maxLength = 720 * time.Hour
+
+// planEvery is how often a window is planned while it waits, or is tried after a refusal.
+const planEvery = 10 * time.Second
 
 // window returns when a drain begins and ends; a zero end is none.
 func window(drain *api.Drain) (begins, ends time.Time) {
@@ -69,11 +72,9 @@ func summarize(drain *api.Drain) {
 
 // judgeCopy writes the status of a drain in a cluster that is no author.
 func judgeCopy(view *engine.View, drain *api.Drain, d federation.Drain) {
-	for _, held := range view.Drains {
-		if d.ID.Origin = held.ID.Origin; held.Holds && same(held.Drain, d) {
-			condition.True(&drain.Status.Conditions, api.ConditionActive, api.ReasonCopy, fmt.Sprintf("equals the drain of cluster %s, which is in force", held.ID.Origin), drain.Generation)
-			return
-		}
+	if held := inForce(view, d); held != nil {
+		condition.True(&drain.Status.Conditions, api.ConditionActive, api.ReasonCopy, fmt.Sprintf("equals the drain of cluster %s, which is in force", held.ID.Origin), drain.Generation)
+		return
 	}
 	condition.False(&drain.Status.Conditions, api.ConditionActive, api.ReasonForbidden, view.NotAnAuthor()+", so nothing is drained: create the Drain in a cluster that is", drain.Generation)
 }
@@ -90,14 +91,48 @@ func (c *Controller) await(ctx context.Context, view *engine.View, drain *api.Dr
 	if stored(view, d.ID) != nil && c.engine.RemoveDrain(ctx, d.ID) != nil { // it is of an earlier object of this name
 		return ctrl.Result{RequeueAfter: finalizer.Retry}
 	}
-	return ctrl.Result{RequeueAfter: max(drain.Spec.From.Sub(c.now()), time.Millisecond)}
+	if !view.NoAuthor && c.planDue(drain) {
+		if _, o := c.foresee(view, drain, d, c.earlierWindows(ctx, view, drain)...); o.reason != api.ReasonPending {
+			o.show(drain)
+			c.planned.Store(drain.UID, c.now())
+		}
+	}
+	return ctrl.Result{RequeueAfter: min(max(drain.Spec.From.Sub(c.now()), time.Millisecond), planEvery)}
+}
+
+// earlierWindows are this cluster's other waiting drains that will be in force when one begins.
+func (c *Controller) earlierWindows(ctx context.Context, view *engine.View, drain *api.Drain) (out []federation.Drain) {
+	var list api.DrainList
+	_ = c.cache.List(ctx, &list) // without them the warning is only less complete
+	for i := range list.Items {
+		other := &list.Items[i]
+		begins, ends := window(other)
+		overlaps := !begins.After(drain.Spec.From.Time) && (ends.IsZero() || ends.After(drain.Spec.From.Add(handover)))
+		if overlaps && other.Name != drain.Name && condition.Because(other.Status.Conditions, api.ConditionActive, api.ReasonScheduled) {
+			out = append(out, valueOf(view.Self, other))
+		}
+	}
+	return out[:min(len(out), plan.MaxPolicies-1)]
+}
+
+// planDue says whether a window that waits or was refused is to be planned again.
+func (c *Controller) planDue(drain *api.Drain) bool {
+	last, _ := c.planned.Load(drain.UID)
+	at, known := last.(time.Time)
+	return !known || c.now().Sub(at) >= planEvery || meta.FindStatusCondition(drain.Status.Conditions, api.ConditionSafe) == nil
+}
+
+// retried says whether a refused drain is a window with an end. One that an earlier release has refused lacks the
+// condition Safe, and must not begin with an upgrade.
+func retried(drain *api.Drain) bool {
+	isWindow := drain.Spec.Until != nil || drain.Spec.From != nil && drain.Spec.For != nil
+	return isWindow && meta.FindStatusCondition(drain.Status.Conditions, api.ConditionSafe) != nil
 }
 
 // unknownPlace says that no member is in a drain's region or cluster; "" if one is.
 func unknownPlace(view *engine.View, d federation.Drain) string {
-	everywhere := federation.Drain{Region: d.Region, Cluster: d.Cluster}
-	if d.Zone != "" || slices.ContainsFunc(view.Members, func(m engine.MemberView) bool { return everywhere.Covers(m.Member, d.Service) }) {
-		return ""
+	if why := view.UnknownPlace(d); why != "" {
+		return why + ", and create the Drain again"
 	}
-	return "no member matches " + everywhere.Place() + ": look up the name with `causewayctl status`, and create the Drain again"
+	return ""
 }

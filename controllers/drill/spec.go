@@ -37,6 +37,16 @@ func Spec(s api.FailoverDrillSpec) (federation.DrillSpec, error) {
 	if n := s.Target.Service; n != nil {
 		t.Service = federation.ServiceName{Namespace: n.Namespace, Name: n.Name}
 	}
+	if except := s.Target.Except; except != nil {
+		var names []string
+		for _, service := range *except {
+			names = append(names, federation.ServiceName(service).String())
+		}
+		var err error
+		if t.Except, err = federation.ParseServiceSet(names); err != nil {
+			return out, fmt.Errorf("spec.target.except: %w", err)
+		}
+	}
 	out.Fault = federation.Fault{Kind: federation.FaultKind(s.Fault.Type), Delay: duration(s.Fault.Delay), Jitter: duration(s.Fault.Jitter)}
 	if out.Fault.Kind == "" {
 		out.Fault.Kind = federation.FaultBlackHole

@@ -144,6 +144,11 @@ func rehearsed(s federation.DrillSpec) *api.DrillRehearsal {
 	if t.Service != (federation.ServiceName{}) {
 		out.Target.Service = &api.DrillService{Namespace: t.Service.Namespace, Name: t.Service.Name}
 	}
+	var except []api.DrillService
+	for _, name := range t.Except.Names() {
+		service, _ := federation.ParseServiceName(name) // Spec has read it
+		except, out.Target.Except = append(except, api.DrillService(service)), &except
+	}
 	if k := s.Fault.Kind; k == federation.FaultLoss || k == federation.FaultCapacity || k.Brownout() {
 		percent := int32(s.Fault.Part) / 10
 		out.Fault.Percent = &percent

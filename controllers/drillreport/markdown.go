@@ -29,6 +29,9 @@ func Target(t api.DrillTarget) string {
 	if t.ControlPlane != nil {
 		text = *t.ControlPlane + " of the operators in " + text
 	}
+	for i := 0; t.Except != nil && i < len(*t.Except); i++ {
+		text += ", without " + federation.ServiceName((*t.Except)[i]).String()
+	}
 	if t.Service != nil {
 		text = "service " + t.Service.Namespace + "/" + t.Service.Name + " in " + text
 	}

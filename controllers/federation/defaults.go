@@ -13,6 +13,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/policystore"
+	"github.com/causeway-mesh/causeway/federation/routing"
 )
 
 // defaults brings spec.defaults and the policy store together, and says in DefaultsAccepted
@@ -72,6 +73,9 @@ func (c *Controller) publishDefaults(ctx context.Context, f *api.MeshFederation,
 	message := "in force in every member, for services that no RoutingPolicy selects"
 	if unplaced := want.Residency.UnknownPlaces(view.Locations, view.Registered()); unplaced != "" {
 		message += "; WARNING: " + unplaced
+	}
+	for _, text := range routing.Ineffective(&want, view.Registered(), nil) {
+		message += "; WARNING: " + text
 	}
 	return finding{ok: true, reason: api.ReasonAccepted, message: message}
 }

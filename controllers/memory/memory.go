@@ -38,6 +38,8 @@ import (
 const (
 	// name is the head's.
 	name = "causeway-known"
+	// HoldsName is that of the ConfigMap with the holds of manual failback, which Forget removes too.
+	HoldsName = "causeway-holds"
 	// pieceBytes is what one ConfigMap holds; the API takes 1 MiB.
 	pieceBytes = 700 << 10
 	// maxPieces bounds a slot: some 100,000 exports.
@@ -177,8 +179,10 @@ func sum(data []byte) string {
 // Forget removes all that was kept, the head first: nothing is read without it. What is not
 // there is no error. It needs no right but to delete.
 func (m *Memory) Forget(ctx context.Context) error {
-	if _, err := m.drop(ctx, name); err != nil {
-		return err
+	for _, head := range []string{name, HoldsName} {
+		if _, err := m.drop(ctx, head); err != nil {
+			return err
+		}
 	}
 	for _, slot := range []string{"a", "b"} {
 		for n := range maxPieces { // a slot's pieces have no gaps

@@ -9,6 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
+	"github.com/causeway-mesh/causeway/controllers/internal/publish"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/routing"
@@ -84,4 +85,20 @@ func rivals(view *engine.View, p *federation.Policy) []*federation.Policy {
 		}
 	}
 	return out
+}
+
+// dialStandby refuses a promotion that would close a cluster that serves for one at which nothing listens.
+func (c *Controller) dialStandby(view *engine.View, policy *api.RoutingPolicy, want *federation.Policy) (reason, fault string) {
+	looker, looks := c.engine.(publish.Looker)
+	if !looks || !want.Active.IsSet() || policy.Spec.Active.SkipDial {
+		return "", ""
+	}
+	look := view.PromotionLook(want)
+	if len(look.Ports) > 0 && !looker.Look(fmt.Sprint("promotion ", policy.UID, policy.Generation), func() federation.Look { return look }) {
+		return api.ReasonPending, fmt.Sprintf("the gateways of %s dial its pods", want.Active.Cluster)
+	}
+	if why := c.engine.View().DeafStandby(want); why != "" {
+		return api.ReasonNotPromoted, why + ": check the standby's targetPort; if it listens only once it is promoted, use --skip-dial or spec.active.skipDial" + api.NotPromotedRemedy
+	}
+	return "", ""
 }

@@ -18,6 +18,7 @@ import (
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/condition"
 	"github.com/causeway-mesh/causeway/controllers/finalizer"
+	"github.com/causeway-mesh/causeway/controllers/internal/publish"
 	"github.com/causeway-mesh/causeway/controllers/rule"
 	"github.com/causeway-mesh/causeway/controllers/standing"
 	"github.com/causeway-mesh/causeway/federation"
@@ -56,6 +57,9 @@ func (c *Controller) publish(ctx context.Context, view *engine.View, policy *api
 		stored = &have.Policy
 		note(status, have.Policy)
 	}
+	if view.StoreSynced {
+		warnIneffective(view, policy, &want)
+	}
 	if have != nil || view.StoreSynced {
 		show(status, have)
 		status.Active = c.activeStatus(view, have)
@@ -70,7 +74,7 @@ func (c *Controller) publish(ctx context.Context, view *engine.View, policy *api
 	if have == nil && view.StoreSynced { // withdrawn meanwhile: nothing of it is in force
 		note(status, federation.Policy{})
 	}
-	fault := steer(&want, policy, stored, invalid)
+	fault, result := steer(&want, policy, stored, invalid), c.release(view, policy, &want, stored)
 	inStore := have != nil && same(have.Policy, want)
 	if !view.Configured || view.Self == "" {
 		condition.Unknown(&status.Conditions, api.ConditionAccepted, api.ReasonPending, "waits for a MeshFederation of this cluster to be in force", generation)
@@ -105,7 +109,13 @@ func (c *Controller) publish(ctx context.Context, view *engine.View, policy *api
 	case refusal != nil:
 		reason, fault = refusal.Reason, refusal.Message
 	case fault == "" && (have == nil || !have.Same(want.PolicyVersion)):
-		reason, fault = refuseClusters(view, &want)
+		if reason, fault = refuseClusters(view, &want); fault == "" {
+			reason, fault = c.dialStandby(view, policy, &want)
+		}
+	}
+	if reason == api.ReasonPending {
+		condition.Unknown(&status.Conditions, api.ConditionAccepted, reason, fault, generation)
+		return ctrl.Result{RequeueAfter: publish.LookAgain}, nil
 	}
 	if fault != "" {
 		return c.notAccepted(ctx, view, policy, have, reason, fault), nil
@@ -129,10 +139,10 @@ func (c *Controller) publish(ctx context.Context, view *engine.View, policy *api
 			loss += "; its active cluster applies all the same"
 		}
 		condition.False(&status.Conditions, api.ConditionAccepted, api.ReasonConflict, loss, generation)
-		return ctrl.Result{}, nil
+		return result, nil
 	}
 	condition.True(&status.Conditions, api.ConditionAccepted, api.ReasonAccepted, whereItHolds(published(view, want.ID), view.RefusedBy[want.ID])+among.Exceptions(), generation)
-	return ctrl.Result{}, nil
+	return result, nil
 }
 
 // whereItHolds says in whom an accepted policy is in force. have is nil if the store has not told
@@ -327,6 +337,7 @@ func Wanted(self federation.ClusterName, policy *api.RoutingPolicy) (federation.
 	var faults [3]error
 	p.Rules, faults[0] = rule.Of(policy.Spec.RoutingRules)
 	p.Active = activeOf(policy.Spec.Active)
+	p.HoldAfter, p.Release = failbackOf(policy.Spec.Failback)
 	if a := policy.Spec.Active; a != nil && a.Promotion < 0 { // how package lenient reads one that overflows
 		faults[2] = fmt.Errorf("spec.active.promotion must lie between 1 and %d: choose the next number", federation.MaxPromotion)
 	}
@@ -351,7 +362,7 @@ func published(view *engine.View, id federation.PolicyID) *engine.HeldPolicy {
 
 func same(have, want federation.Policy) bool {
 	return have.Observed == want.Observed && have.Same(want.PolicyVersion) && have.Undo == want.Undo &&
-		have.Hold == want.Hold && have.ActiveInstance == want.ActiveInstance && reflect.DeepEqual(have.Rollout, want.Rollout)
+		have.Hold == want.Hold && have.Release == want.Release && have.ActiveInstance == want.ActiveInstance && reflect.DeepEqual(have.Rollout, want.Rollout)
 }
 
 // newest are the newest versions of a namespace's policies that count.

@@ -166,6 +166,7 @@ func unknownWaves(view *engine.View, p *federation.RolloutPlan) string {
 // show tells of a published policy which versions there are and how far the newest has
 // come. have is nil before that.
 func show(status *api.RoutingPolicyStatus, have *engine.HeldPolicy) {
+	shown := status.History
 	status.Rollout, status.History = nil, nil
 	if have == nil {
 		return
@@ -175,6 +176,14 @@ func show(status *api.RoutingPolicyStatus, have *engine.HeldPolicy) {
 		held = have.Version.Generation
 	}
 	status.Rollout, status.History = standing.Status(have.Standing), history(have.Policy, held)
+	for i := range status.History {
+		v := &status.History[i]
+		if at := slices.IndexFunc(shown, func(o api.PolicyVersion) bool { return o.Generation == v.Generation }); at >= 0 {
+			v.PublishedAt = shown[at].PublishedAt
+		} else if i == 0 {
+			v.PublishedAt = new(metav1.Now().Rfc3339Copy())
+		}
+	}
 }
 
 // history shows the versions that the federation keeps, the newest first.

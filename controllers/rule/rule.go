@@ -38,6 +38,11 @@ func Of(spec api.RoutingRules) (federation.Rules, error) {
 		SilenceTimeout:  duration(spec.SilenceTimeout),
 		Degraded:        federation.DegradedAction(spec.Degraded),
 		ConnectionDrain: federation.ReadConnectionDrain(spec.ConnectionDrain),
+		Unlisted:        federation.Unlisted(spec.Unlisted),
+	}
+	for _, o := range spec.Callers {
+		order, _ := Of(api.RoutingRules{Regions: o.Regions, RegionWeights: o.RegionWeights, Clusters: o.Clusters, ClusterWeights: o.ClusterWeights, Unlisted: o.Unlisted}) // these fields cannot fail
+		r.Callers = append(r.Callers, order.OrderFor(federation.Wave{Regions: texts[federation.Region](o.From.Regions), Clusters: texts[federation.ClusterName](o.From.Clusters)}))
 	}
 	for _, code := range spec.FailureCodes {
 		r.FailureCodes = append(r.FailureCodes, int(code))
@@ -106,13 +111,7 @@ func texts[T, S ~string](in []S) []T {
 }
 
 // Places are all regions that rules name, to be compared with those that members have.
-func Places(r federation.Rules) []federation.Region {
-	out := append([]federation.Region{}, r.Regions...)
-	for _, w := range r.Weights {
-		out = append(out, w.Region)
-	}
-	return out
-}
+func Places(r federation.Rules) []federation.Region { return r.NamedRegions() }
 
 // UnknownRegions names the regions that no member has, and those that there are.
 func UnknownRegions(view *engine.View, regions []federation.Region) string {

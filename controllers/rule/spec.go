@@ -17,7 +17,14 @@ func Spec(r federation.Rules) api.RoutingRules {
 		Regions: texts[api.RegionName](r.Regions), OnPartition: api.PartitionPolicy(r.OnPartition),
 		MaxRecordAge: optional(r.MaxRecordAge), MaxAddedLatency: optional(r.MaxAddedLatency), SilenceTimeout: optional(r.SilenceTimeout),
 		BeyondLatency: api.BeyondLatency(r.BeyondLatency), Mode: api.RoutingMode(r.Mode), Priority: api.PriorityClass(r.Priority),
-		Degraded: api.DegradedAction(r.Degraded), ConnectionDrain: r.ConnectionDrain.String(),
+		Degraded: api.DegradedAction(r.Degraded), ConnectionDrain: r.ConnectionDrain.String(), Unlisted: api.UnlistedPlaces(r.Unlisted),
+	}
+	for _, o := range r.Callers {
+		order := Spec(o.Rules())
+		spec.Callers = append(spec.Callers, api.CallerOrder{
+			From:    api.CallingClusters{Regions: texts[api.RegionName](o.From.Regions), Clusters: texts[api.ClusterName](o.From.Clusters)},
+			Regions: order.Regions, RegionWeights: order.RegionWeights, Clusters: order.Clusters, ClusterWeights: order.ClusterWeights, Unlisted: order.Unlisted,
+		})
 	}
 	for _, code := range r.FailureCodes {
 		spec.FailureCodes = append(spec.FailureCodes, api.HTTPStatusCode(code)) //nolint:gosec // at most MaxRetryCode

@@ -24,6 +24,8 @@ const (
 	routedEvery, routedWrites = 2 * time.Second, 20
 	// routedYield is how long no condition is written after another object of an import was.
 	routedYield = time.Second
+	// routedDwell is the time left of a dwell that is not worth a write.
+	routedDwell = 10 * time.Second
 )
 
 // keepRouted keeps the condition Routed of all imports up to date, on the leader. It is apart from Reconcile, so that no
@@ -100,13 +102,19 @@ func destination(d *routing.Decision) (reason, text string) {
 			link := c.Degraded.Symptom == federation.SymptomLoss || c.Degraded.Symptom == federation.SymptomQueueing
 			failing = failing || !c.Degraded.IsZero() && c.Degraded.Moved == 0 && !c.Degraded.Advisory() && !link
 		}
+		if c.Held {
+			notes = append(notes, fmt.Sprintf("%s waits for `causewayctl failback %s`", c.Cluster, d.Port.Service))
+		}
 		if reported := c.Reason == routing.ReasonDegraded && c.Degraded.Advisory(); c.Impaired() && !reported || !c.In {
 			impaired, notes = impaired || c.Impaired(), append(notes, fmt.Sprintf("%s: %s", c.Cluster, c.Reason))
 		}
 	}
 	slices.Sort(to)
 	slices.Sort(notes)
-	reason, text = api.ReasonAsPlanned, "calls go to "+firstOf(to, ", ")+", ordered by "+d.Rule
+	if d.Waiting && d.DwellLeft > routedDwell {
+		notes = append(notes, fmt.Sprintf("the dwell ends within %d min", d.DwellLeft/time.Minute+1))
+	}
+	reason, text = api.ReasonAsPlanned, "calls go to "+firstOf(to, ", ")+", ordered by "+d.OrderedBy()
 	switch winner, served := d.Winner(); {
 	case !served || winner.Verdict.Kind.Dead() && winner.Via == "":
 		reason, text = api.ReasonNoEligibleCluster, "no cluster can take calls"

@@ -30,6 +30,11 @@ type ActiveCluster struct {
 	// paused keeps this cluster closed too, so that its database can be promoted first.
 	// +optional
 	Paused bool `json:"paused,omitempty"`
+
+	// skipDial closes a cluster that serves although no pod of this one accepts a connection.
+	// It is for a standby that listens only once it is promoted, and waives no other guard.
+	// +optional
+	SkipDial bool `json:"skipDial,omitempty"`
 }
 
 // ActiveStatus is how far the last promotion has come.

@@ -9,8 +9,8 @@ import (
 // expires. Established connections are closed gracefully.
 //
 // `causewayctl drain` previews and creates it, and `causewayctl undrain` deletes it. A
-// Drain that would leave a service with no other cluster is refused unless spec.force is
-// set.
+// Drain that would leave a service with no other cluster, or with one that fails, is refused
+// unless spec.force is set.
 //
 // A Drain is immutable, so that it records who requested it and why. It is kept for a week
 // after it expires, or for as long as a manifest has it.
@@ -28,6 +28,7 @@ import (
 // +kubebuilder:printcolumn:name="By",type=string,JSONPath=`.spec.by`
 // +kubebuilder:printcolumn:name="Age",type=date,JSONPath=`.metadata.creationTimestamp`
 // +kubebuilder:printcolumn:name="Zone",type=string,JSONPath=`.spec.zone.name`
+// +kubebuilder:printcolumn:name="Empty",type=string,JSONPath=`.status.conditions[?(@.type=="Empty")].status`
 // +kubebuilder:printcolumn:name="Why",type=string,JSONPath=`.spec.why`,priority=1
 // +kubebuilder:printcolumn:name="Message",type=string,JSONPath=`.status.conditions[?(@.type=="Active")].message`,priority=1
 type Drain struct {
@@ -62,6 +63,8 @@ type DrainList struct {
 // +kubebuilder:validation:XValidation:rule="self == oldSelf",message="a drain cannot be changed: delete it (causewayctl undrain) and ask for another one"
 // +kubebuilder:validation:XValidation:rule="!has(self.until) || !has(self.__for__)",message="a drain ends by for or by until, not both"
 // +kubebuilder:validation:XValidation:rule="!has(self.from) || !has(self.until) || self.from < self.until && self.until - self.from <= duration('720h')",message="until must lie after from, by at most 720h"
+// +kubebuilder:validation:XValidation:rule="!has(self.except) || !has(self.service)",message="except is for a drain of all services: leave out service"
+// +kubebuilder:validation:XValidation:rule="!has(self.zone) || !(has(self.except) || has(self.ramp) || has(self.returnRamp) || has(self.closeAfter))",message="a zone is taken out of use as a whole: leave out except, ramp, returnRamp and closeAfter"
 type DrainSpec struct {
 	// region is the region whose clusters are drained.
 	// +optional
@@ -79,8 +82,39 @@ type DrainSpec struct {
 	// +optional
 	Service *DrainedService `json:"service,omitempty"`
 
-	// from is when the drain begins, on this cluster's clock. Whether it leaves every service
-	// a cluster is decided then. Default: at its creation.
+	// except are the services that stay, at most 64.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MinItems=1
+	// +kubebuilder:validation:MaxItems=64
+	Except *[]DrainedService `json:"except,omitempty"`
+
+	// ramp is how long all traffic takes to leave, 1s to 1h. Default: each policy's spill.ramp.
+	// +optional
+	// +kubebuilder:validation:Type=string
+	// +kubebuilder:validation:Pattern=`^([0-9]+(\.[0-9]+)?(s|m|h))+$`
+	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('1s') && duration(self) <= duration('1h')",message="ramp must lie between 1s and 1h"
+	Ramp *metav1.Duration `json:"ramp,omitempty"`
+
+	// returnRamp is how long it takes to return after the drain, 1s to 1h. Default: each
+	// policy's spill.ramp.
+	// +optional
+	// +kubebuilder:validation:Type=string
+	// +kubebuilder:validation:Pattern=`^([0-9]+(\.[0-9]+)?(s|m|h))+$`
+	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('1s') && duration(self) <= duration('1h')",message="returnRamp must lie between 1s and 1h"
+	ReturnRamp *metav1.Duration `json:"returnRamp,omitempty"`
+
+	// closeAfter is how long connections stay once new ones go elsewhere, 1s to 24h. Each is
+	// then closed in a pause, and at the latest after 2.5 times as long. A policy's
+	// connectionDrain counts if it is shorter, or Never. Default: the connection drain.
+	// +optional
+	// +kubebuilder:validation:Type=string
+	// +kubebuilder:validation:Pattern=`^([0-9]+(\.[0-9]+)?(s|m|h))+$`
+	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('1s') && duration(self) <= duration('24h')",message="closeAfter must lie between 1s and 24h"
+	CloseAfter *metav1.Duration `json:"closeAfter,omitempty"`
+
+	// from is when the drain begins, on this cluster's clock. Until then, the condition Safe
+	// warns of what would refuse it. Default: at its creation.
 	// +optional
 	From *metav1.Time `json:"from,omitempty"`
 
@@ -112,8 +146,8 @@ type DrainSpec struct {
 	// +kubebuilder:validation:MaxLength=512
 	Why string `json:"why,omitempty"`
 
-	// force allows draining a service's last cluster. Its clients are then served by the
-	// drained cluster as a last resort, or refused.
+	// force sends no checks, and allows a destination that fails. It also allows draining a
+	// service's last cluster, whose clients are then served there as a last resort, or refused.
 	// +optional
 	Force bool `json:"force,omitempty"`
 }
@@ -160,7 +194,7 @@ type DrainStatus struct {
 	// +optional
 	EndedAt *metav1.Time `json:"endedAt,omitempty"`
 
-	// conditions holds the conditions Active and Ready.
+	// conditions holds the conditions Active, Ready, Safe and Empty.
 	// +optional
 	// +listType=map
 	// +listMapKey=type
@@ -168,7 +202,7 @@ type DrainStatus struct {
 }
 
 // ConditionActive, of a Drain: it holds in the federation.
-// True: Draining, NotWithdrawn, Copy. False: Scheduled, Ended, Homeless, UnknownPlace, Forbidden, StoreUnreachable, Invalid, Pending.
+// True: Draining, NotWithdrawn, Copy. False: Scheduled, Ended, Homeless, DestinationFails, MemberTooOld, UnknownPlace, Forbidden, StoreUnreachable, Invalid, Pending.
 // Unknown: Pending.
 const ConditionActive = "Active"
 
@@ -189,3 +223,26 @@ const (
 	// of spec.authority.locations stands where its residency says.
 	ReasonUnknownPlace = "UnknownPlace"
 )
+
+// ConditionSafe, of a Drain: the clusters that get its calls serve them. It does not count for Ready.
+// True: Proved. False: CallersFareWorse, or the reason for which the drain is or would be refused. Unknown: Unproved.
+const ConditionSafe = "Safe"
+
+// ConditionEmpty, of an active Drain: no share, recent call or connection is left at its place. It does not count for Ready.
+// True: NothingLeft. False: TrafficLeft. Unknown: Unanswered.
+const ConditionEmpty = "Empty"
+
+// Reasons of the conditions Safe and Empty.
+const (
+	// ReasonDestinationFails means that a check or real calls have failed in a cluster that would gain calls.
+	ReasonDestinationFails = "DestinationFails"
+	ReasonProved           = "Proved"
+	ReasonUnproved         = "Unproved"
+	ReasonCallersFareWorse = "CallersFareWorse"
+	ReasonNothingLeft      = "NothingLeft"
+	ReasonTrafficLeft      = "TrafficLeft"
+	ReasonUnanswered       = "Unanswered"
+)
+
+// AnnotationEndedBy on a Drain is the user who deletes it, for the audit record. `causewayctl undrain` sets it.
+const AnnotationEndedBy = "federation.causeway.dev/ended-by"

@@ -55,6 +55,7 @@ type FailoverDrillList struct {
 //
 // +kubebuilder:validation:XValidation:rule="!has(self.target.controlPlane) || self.fault.type in ['BlackHole', 'Refuse']",message="target.controlPlane needs the fault type BlackHole or Refuse"
 // +kubebuilder:validation:XValidation:rule="self.fault.type != 'ExpiredCertificate' || !has(self.target.gateway) && !has(self.target.link) && !has(self.target.service)",message="ExpiredCertificate applies only to a whole region or cluster"
+// +kubebuilder:validation:XValidation:rule="!has(self.target.except) || self.fault.type != 'ExpiredCertificate'",message="ExpiredCertificate spares no service: leave out target.except"
 type FailoverDrillSpec struct {
 	// target is what fails. An unknown target is refused with reason UnknownTarget.
 	// +required
@@ -123,6 +124,7 @@ type FailoverDrillSpec struct {
 // +kubebuilder:validation:XValidation:rule="!has(self.gateway) || has(self.cluster)",message="target.gateway needs target.cluster"
 // +kubebuilder:validation:XValidation:rule="!has(self.controlPlane) || !has(self.gateway) && !has(self.link) && !has(self.service)",message="target.controlPlane cannot be combined with gateway, link or service"
 // +kubebuilder:validation:XValidation:rule="!has(self.service) || !has(self.gateway) && !has(self.link)",message="target.service cannot be combined with gateway or link"
+// +kubebuilder:validation:XValidation:rule="!has(self.except) || !(has(self.gateway) || has(self.link) || has(self.zone) || has(self.controlPlane) || has(self.service))",message="target.except needs a whole region or cluster"
 type DrillTarget struct {
 	// region is the region whose clusters fail, as seen from all others.
 	// +optional
@@ -156,6 +158,14 @@ type DrillTarget struct {
 	// service restricts the failure of a region or cluster to one service.
 	// +optional
 	Service *DrillService `json:"service,omitempty"`
+
+	// except are the services of a region or cluster that stay, at most 64. Each of the others
+	// then fails as it does with service, and the links stay up.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MinItems=1
+	// +kubebuilder:validation:MaxItems=64
+	Except *[]DrillService `json:"except,omitempty"`
 }
 
 // DrillZone names a zone of a cluster.

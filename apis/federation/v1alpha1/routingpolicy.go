@@ -61,6 +61,7 @@ type RoutingPolicyList struct {
 // +kubebuilder:validation:XValidation:rule="has(self.targetRefs) != has(self.targetSelector)",message="a RoutingPolicy needs either targetRefs, which name ServiceImports, or a targetSelector ({} is the whole namespace), and not both"
 // +kubebuilder:validation:XValidation:rule="!has(self.active) || !(has(self.regions) || has(self.regionWeights) || has(self.clusters) || has(self.clusterWeights))",message="active lets one cluster serve, so it excludes regions, regionWeights, clusters and clusterWeights"
 // +kubebuilder:validation:XValidation:rule="!has(self.active) || has(self.targetRefs)",message="active needs targetRefs: a change of labels must not lift a fence"
+// +kubebuilder:validation:XValidation:rule="!has(self.active) || !(has(self.callers) || has(self.failback))",message="active lets one cluster serve and never fails over, so it excludes callers and failback"
 type RoutingPolicySpec struct {
 	// targetRefs are the ServiceImports, in the policy's namespace, that the policy applies
 	// to. Each may appear once. A missing one gives ResolvedRefs=False, reason TargetNotFound;
@@ -85,6 +86,10 @@ type RoutingPolicySpec struct {
 	// of this field skips rollout waves and is never rolled back.
 	// +optional
 	Active *ActiveCluster `json:"active,omitempty"`
+
+	// failback says whether traffic returns by itself to a cluster that has failed. Default: it does.
+	// +optional
+	Failback *Failback `json:"failback,omitempty"`
 
 	// rollout applies a change of this policy in waves of clusters, and rolls it back
 	// everywhere if a gate fails. Default: a change applies in all clusters at once.
@@ -232,6 +237,10 @@ type RoutingPolicyStatus struct {
 	// +optional
 	Active *ActiveStatus `json:"active,omitempty"`
 
+	// failback has the release numbers, if spec.failback is set.
+	// +optional
+	Failback *FailbackStatus `json:"failback,omitempty"`
+
 	// history lists the stored versions, newest first.
 	// +optional
 	// +listType=atomic
@@ -280,6 +289,10 @@ type RolloutStatus struct {
 type PolicyVersion struct {
 	// generation is the first generation of the object that had these rules.
 	Generation int64 `json:"generation"`
+
+	// publishedAt is when this cluster first showed the version as the newest.
+	// +optional
+	PublishedAt *metav1.Time `json:"publishedAt,omitempty"`
 
 	// inForce marks the version in effect in this cluster.
 	// +optional

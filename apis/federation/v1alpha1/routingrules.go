@@ -10,6 +10,7 @@ import (
 // +kubebuilder:validation:XValidation:rule="!(has(self.regions) && has(self.regionWeights))",message="set either regions, an order, or regionWeights, a split, and not both"
 // +kubebuilder:validation:XValidation:rule="!(has(self.clusters) || has(self.clusterWeights)) || [has(self.regions), has(self.regionWeights), has(self.clusters), has(self.clusterWeights)].exists_one(set, set)",message="set only one of regions, regionWeights, clusters and clusterWeights"
 // +kubebuilder:validation:XValidation:rule="!has(self.beyondLatency) || has(self.maxAddedLatency)",message="beyondLatency needs maxAddedLatency: set the round-trip time beyond which it applies"
+// +kubebuilder:validation:XValidation:rule="!has(self.unlisted) || has(self.regions) || has(self.regionWeights) || has(self.clusters) || has(self.clusterWeights) || has(self.callers)",message="unlisted needs a list: set regions, regionWeights, clusters, clusterWeights or callers"
 type RoutingRules struct {
 	// regions is the order of preference, best first, without repeats. The client's own region
 	// gets no special treatment, and unlisted regions are tried last. A region without a
@@ -48,6 +49,19 @@ type RoutingRules struct {
 	// +kubebuilder:validation:MinItems=1
 	// +kubebuilder:validation:MaxItems=16
 	ClusterWeights []ClusterWeight `json:"clusterWeights,omitempty"`
+
+	// unlisted is what becomes of the clusters that the order or the weights do not name. Last,
+	// the default, tries them last. Never sends them no call, even if all listed ones are lost.
+	// +optional
+	Unlisted UnlistedPlaces `json:"unlisted,omitempty"`
+
+	// callers give some calling clusters their own order or weights, in at most 8 entries. The
+	// first entry that matches counts. Other callers follow the top level.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MinItems=1
+	// +kubebuilder:validation:MaxItems=8
+	Callers []CallerOrder `json:"callers,omitempty"`
 
 	// onPartition is how a calling cluster treats a cluster that it cannot reach, because the
 	// link, the gateways or the whole cluster are down. A failed control plane alone does not
@@ -123,10 +137,10 @@ type RoutingRules struct {
 	// +kubebuilder:validation:XValidation:rule="self == 'Never' || self.matches('^([0-9]+([.][0-9]+)?(s|m|h))+$') && duration(self) >= duration('1s') && duration(self) <= duration('24h')",message="connectionDrain must be Never, or lie between 1s and 24h"
 	ConnectionDrain string `json:"connectionDrain,omitempty"`
 
-	// mode selects what moves traffic. Automatic, the default, follows the rules. Advise only
-	// reports what Automatic would do. Manual moves traffic only through drains and policy
-	// changes. In every mode, residency and deleted exports apply, and gateways avoid dead
-	// tunnels.
+	// mode selects whether partial failures move traffic. Automatic, the default, spills and
+	// leaves degraded clusters. Manual does neither, and Advise reports what Automatic would do.
+	// In every mode, calls leave a cluster that has no ready pod or cannot be reached, and
+	// return by themselves. To prevent the return, set failback.
 	// +optional
 	Mode RoutingMode `json:"mode,omitempty"`
 

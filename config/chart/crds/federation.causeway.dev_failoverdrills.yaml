@@ -386,6 +386,31 @@ spec:
                     - APIServer
                     - Gossip
                     type: string
+                  except:
+                    description: |-
+                      except are the services of a region or cluster that stay, at most 64. Each of the others
+                      then fails as it does with service, and the links stay up.
+                    items:
+                      description: DrillService names a service.
+                      properties:
+                        name:
+                          description: name is the service's name.
+                          maxLength: 63
+                          minLength: 1
+                          type: string
+                        namespace:
+                          description: namespace is the service's namespace.
+                          maxLength: 63
+                          minLength: 1
+                          type: string
+                      required:
+                      - name
+                      - namespace
+                      type: object
+                    maxItems: 64
+                    minItems: 1
+                    type: array
+                    x-kubernetes-list-type: atomic
                   gateway:
                     description: gateway restricts the fault to one gateway replica
                       of the cluster.
@@ -492,6 +517,9 @@ spec:
                     && !has(self.service)'
                 - message: target.service cannot be combined with gateway or link
                   rule: '!has(self.service) || !has(self.gateway) && !has(self.link)'
+                - message: target.except needs a whole region or cluster
+                  rule: '!has(self.except) || !(has(self.gateway) || has(self.link)
+                    || has(self.zone) || has(self.controlPlane) || has(self.service))'
             required:
             - target
             type: object
@@ -502,6 +530,8 @@ spec:
             - message: ExpiredCertificate applies only to a whole region or cluster
               rule: self.fault.type != 'ExpiredCertificate' || !has(self.target.gateway)
                 && !has(self.target.link) && !has(self.target.service)
+            - message: 'ExpiredCertificate spares no service: leave out target.except'
+              rule: '!has(self.target.except) || self.fault.type != ''ExpiredCertificate'''
           status:
             default:
               observedGeneration: -1

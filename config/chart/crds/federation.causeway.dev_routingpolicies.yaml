@@ -132,6 +132,11 @@ spec:
                     format: int32
                     minimum: 1
                     type: integer
+                  skipDial:
+                    description: |-
+                      skipDial closes a cluster that serves although no pod of this one accepts a connection.
+                      It is for a standby that listens only once it is promoted, and waives no other guard.
+                    type: boolean
                 required:
                 - cluster
                 type: object
@@ -144,6 +149,181 @@ spec:
                 - Shed
                 - Serve
                 type: string
+              callers:
+                description: |-
+                  callers give some calling clusters their own order or weights, in at most 8 entries. The
+                  first entry that matches counts. Other callers follow the top level.
+                items:
+                  description: CallerOrder is the order or the weights for some calling
+                    clusters.
+                  properties:
+                    clusterWeights:
+                      description: clusterWeights is as at the policy's top level.
+                      items:
+                        description: ClusterWeight is a cluster's share of new connections,
+                          beside the others' weights.
+                        properties:
+                          cluster:
+                            description: cluster is the member's name.
+                            maxLength: 63
+                            minLength: 1
+                            type: string
+                            x-kubernetes-validations:
+                            - message: 'a cluster name must be a DNS label: lower-case
+                                letters, digits and ''-'', beginning and ending with
+                                a letter or digit'
+                              rule: self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                          weight:
+                            description: |-
+                              weight is the cluster's relative share. With 0, the cluster gets new connections only if
+                              no other is available.
+                            format: int32
+                            maximum: 1000
+                            minimum: 0
+                            type: integer
+                        required:
+                        - cluster
+                        - weight
+                        type: object
+                      maxItems: 16
+                      minItems: 1
+                      type: array
+                      x-kubernetes-list-map-keys:
+                      - cluster
+                      x-kubernetes-list-type: map
+                    clusters:
+                      description: clusters is as at the policy's top level.
+                      items:
+                        description: ClusterName is a member's name.
+                        maxLength: 63
+                        minLength: 1
+                        type: string
+                        x-kubernetes-validations:
+                        - message: 'a cluster name must be a DNS label: lower-case
+                            letters, digits and ''-'', beginning and ending with a
+                            letter or digit'
+                          rule: self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                      maxItems: 16
+                      minItems: 1
+                      type: array
+                      x-kubernetes-list-type: atomic
+                      x-kubernetes-validations:
+                      - message: each cluster may stand only once in clusters
+                        rule: self.all(a, self.exists_one(b, a == b))
+                    from:
+                      description: from selects the calling clusters.
+                      properties:
+                        clusters:
+                          description: clusters selects clusters by name.
+                          items:
+                            description: ClusterName is a member's name.
+                            maxLength: 63
+                            minLength: 1
+                            type: string
+                            x-kubernetes-validations:
+                            - message: 'a cluster name must be a DNS label: lower-case
+                                letters, digits and ''-'', beginning and ending with
+                                a letter or digit'
+                              rule: self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                          maxItems: 16
+                          type: array
+                          x-kubernetes-list-type: set
+                        regions:
+                          description: regions selects all clusters in these regions.
+                          items:
+                            description: |-
+                              RegionName is a region's name, 1 to 63 characters: letters, digits, '-', '_'
+                              and '.', beginning and ending with a letter or digit (a label value).
+                            maxLength: 63
+                            minLength: 1
+                            type: string
+                            x-kubernetes-validations:
+                            - message: 'a region must look like a label value: letters,
+                                digits, ''-'', ''_'' and ''.'', beginning and ending
+                                with a letter or digit'
+                              rule: self.matches('^[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$')
+                          maxItems: 16
+                          type: array
+                          x-kubernetes-list-type: set
+                      type: object
+                      x-kubernetes-validations:
+                      - message: from must name a region or a cluster
+                        rule: (has(self.regions) && size(self.regions) > 0) || (has(self.clusters)
+                          && size(self.clusters) > 0)
+                    regionWeights:
+                      description: regionWeights is as at the policy's top level.
+                      items:
+                        description: RegionWeight is a region's share of new connections,
+                          beside the others' weights.
+                        properties:
+                          region:
+                            description: region is the region's name.
+                            maxLength: 63
+                            minLength: 1
+                            type: string
+                            x-kubernetes-validations:
+                            - message: 'a region must look like a label value: letters,
+                                digits, ''-'', ''_'' and ''.'', beginning and ending
+                                with a letter or digit'
+                              rule: self.matches('^[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$')
+                          weight:
+                            description: |-
+                              weight is the region's relative share. With 0, the region gets new connections only if
+                              no other is available.
+                            format: int32
+                            maximum: 1000
+                            minimum: 0
+                            type: integer
+                        required:
+                        - region
+                        - weight
+                        type: object
+                      maxItems: 16
+                      minItems: 1
+                      type: array
+                      x-kubernetes-list-map-keys:
+                      - region
+                      x-kubernetes-list-type: map
+                    regions:
+                      description: regions is as at the policy's top level.
+                      items:
+                        description: |-
+                          RegionName is a region's name, 1 to 63 characters: letters, digits, '-', '_'
+                          and '.', beginning and ending with a letter or digit (a label value).
+                        maxLength: 63
+                        minLength: 1
+                        type: string
+                        x-kubernetes-validations:
+                        - message: 'a region must look like a label value: letters,
+                            digits, ''-'', ''_'' and ''.'', beginning and ending with
+                            a letter or digit'
+                          rule: self.matches('^[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$')
+                      maxItems: 16
+                      minItems: 1
+                      type: array
+                      x-kubernetes-list-type: atomic
+                      x-kubernetes-validations:
+                      - message: each region may stand only once in regions
+                        rule: self.all(a, self.exists_one(b, a == b))
+                    unlisted:
+                      description: unlisted is as at the policy's top level, whose
+                        value is the default.
+                      enum:
+                      - Last
+                      - Never
+                      type: string
+                  required:
+                  - from
+                  type: object
+                  x-kubernetes-validations:
+                  - message: an entry of callers needs exactly one of regions, regionWeights,
+                      clusters and clusterWeights
+                    rule: '[has(self.regions), has(self.regionWeights), has(self.clusters),
+                      has(self.clusterWeights)].exists_one(set, set)'
+                maxItems: 8
+                minItems: 1
+                type: array
+                x-kubernetes-list-type: atomic
               clusterWeights:
                 description: |-
                   clusterWeights splits new connections between clusters by weight, instead of an order.
@@ -223,6 +403,42 @@ spec:
                 - Move
                 - Report
                 type: string
+              failback:
+                description: 'failback says whether traffic returns by itself to a
+                  cluster that has failed. Default: it does.'
+                properties:
+                  after:
+                    description: 'after is how long a failure must last for the cluster
+                      to be held, 5s to 1h. Default: 10s.'
+                    pattern: ^([0-9]+(\.[0-9]+)?(s|m|h))+$
+                    type: string
+                    x-kubernetes-validations:
+                    - message: after must lie between 5s and 1h
+                      rule: duration(self) >= duration('5s') && duration(self) <=
+                        duration('1h')
+                  mode:
+                    description: |-
+                      mode Manual holds a cluster that has failed, as if it were drained, until it is released.
+                      A held cluster remains the last resort. Automatic returns after spill.dwell.
+                    enum:
+                    - Automatic
+                    - Manual
+                    type: string
+                  release:
+                    description: |-
+                      release ends all holds of the policy's services when it is raised. `causewayctl failback`
+                      raises it. A lower number does nothing.
+                    format: int32
+                    maximum: 2147483647
+                    minimum: 0
+                    type: integer
+                  skipChecks:
+                    description: skipChecks releases without checking the held clusters
+                      first.
+                    type: boolean
+                required:
+                - mode
+                type: object
               failureCodes:
                 description: |-
                   failureCodes are further HTTP statuses that count as failures, and so move traffic: at most
@@ -342,10 +558,10 @@ spec:
                   rule: duration(self) >= duration('10s') && duration(self) <= duration('168h')
               mode:
                 description: |-
-                  mode selects what moves traffic. Automatic, the default, follows the rules. Advise only
-                  reports what Automatic would do. Manual moves traffic only through drains and policy
-                  changes. In every mode, residency and deleted exports apply, and gateways avoid dead
-                  tunnels.
+                  mode selects whether partial failures move traffic. Automatic, the default, spills and
+                  leaves degraded clusters. Manual does neither, and Advise reports what Automatic would do.
+                  In every mode, calls leave a cluster that has no ready pod or cannot be reached, and
+                  return by themselves. To prevent the return, set failback.
                 enum:
                 - Automatic
                 - Advise
@@ -774,6 +990,14 @@ spec:
                       rule: self.all(k, size(k) > 0 && size(k) <= 317 && size(self[k])
                         <= 63)
                 type: object
+              unlisted:
+                description: |-
+                  unlisted is what becomes of the clusters that the order or the weights do not name. Last,
+                  the default, tries them last. Never sends them no call, even if all listed ones are lost.
+                enum:
+                - Last
+                - Never
+                type: string
             type: object
             x-kubernetes-validations:
             - message: a RoutingPolicy needs either targetRefs, which name ServiceImports,
@@ -786,6 +1010,9 @@ spec:
             - message: 'active needs targetRefs: a change of labels must not lift
                 a fence'
               rule: '!has(self.active) || has(self.targetRefs)'
+            - message: active lets one cluster serve and never fails over, so it excludes
+                callers and failback
+              rule: '!has(self.active) || !(has(self.callers) || has(self.failback))'
             - message: set either regions, an order, or regionWeights, a split, and
                 not both
               rule: '!(has(self.regions) && has(self.regionWeights))'
@@ -796,6 +1023,10 @@ spec:
             - message: 'beyondLatency needs maxAddedLatency: set the round-trip time
                 beyond which it applies'
               rule: '!has(self.beyondLatency) || has(self.maxAddedLatency)'
+            - message: 'unlisted needs a list: set regions, regionWeights, clusters,
+                clusterWeights or callers'
+              rule: '!has(self.unlisted) || has(self.regions) || has(self.regionWeights)
+                || has(self.clusters) || has(self.clusterWeights) || has(self.callers)'
           status:
             default:
               observedGeneration: -1
@@ -891,6 +1122,20 @@ spec:
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
+              failback:
+                description: failback has the release numbers, if spec.failback is
+                  set.
+                properties:
+                  refused:
+                    description: refused is the highest number that was refused. Only
+                      a higher one is tried.
+                    format: int32
+                    type: integer
+                  release:
+                    description: release is the highest number that was published.
+                    format: int32
+                    type: integer
+                type: object
               history:
                 description: history lists the stored versions, newest first.
                 items:
@@ -909,6 +1154,11 @@ spec:
                       type: string
                     onPartition:
                       description: onPartition is the version's onPartition.
+                      type: string
+                    publishedAt:
+                      description: publishedAt is when this cluster first showed the
+                        version as the newest.
+                      format: date-time
                       type: string
                     regions:
                       description: regions is the version's order of regions.

@@ -22,7 +22,7 @@ resources:
   - {group: federation.causeway.dev, version: v1alpha1, resource: routingpolicies, annotations: [rollout-hold, rollout-undo], labels: []}
   - {group: federation.causeway.dev, version: v1alpha1, resource: failoverdrills, annotations: [drill-run, drill-abort], labels: []}
   - {group: federation.causeway.dev, version: v1alpha1, resource: accesspolicies, annotations: [], labels: []}
-  - {group: federation.causeway.dev, version: v1alpha1, resource: drains, annotations: [], labels: []}
+  - {group: federation.causeway.dev, version: v1alpha1, resource: drains, annotations: [ended-by], labels: []}
 
 # What Causeway writes itself, and the overrides of its guards. They pass on every resource.
 anywhere: [allow-delete, allow-downgrade, borrowed-selector, built-in-store, bypass, copied-selector, created-by, direct-connections,

@@ -1,0 +1,79 @@
+package v1alpha1
+
+// UnlistedPlaces is what becomes of the clusters that an order does not name.
+//
+// +kubebuilder:validation:Enum=Last;Never
+type UnlistedPlaces string
+
+// CallerOrder is the order or the weights for some calling clusters.
+//
+// +kubebuilder:validation:XValidation:rule="[has(self.regions), has(self.regionWeights), has(self.clusters), has(self.clusterWeights)].exists_one(set, set)",message="an entry of callers needs exactly one of regions, regionWeights, clusters and clusterWeights"
+type CallerOrder struct {
+	// from selects the calling clusters.
+	// +required
+	From CallingClusters `json:"from"`
+
+	// regions is as at the policy's top level.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MinItems=1
+	// +kubebuilder:validation:MaxItems=16
+	// +kubebuilder:validation:XValidation:rule="self.all(a, self.exists_one(b, a == b))",message="each region may stand only once in regions"
+	Regions []RegionName `json:"regions,omitempty"`
+
+	// regionWeights is as at the policy's top level.
+	// +optional
+	// +listType=map
+	// +listMapKey=region
+	// +kubebuilder:validation:MinItems=1
+	// +kubebuilder:validation:MaxItems=16
+	RegionWeights []RegionWeight `json:"regionWeights,omitempty"`
+
+	// clusters is as at the policy's top level.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MinItems=1
+	// +kubebuilder:validation:MaxItems=16
+	// +kubebuilder:validation:XValidation:rule="self.all(a, self.exists_one(b, a == b))",message="each cluster may stand only once in clusters"
+	Clusters []ClusterName `json:"clusters,omitempty"`
+
+	// clusterWeights is as at the policy's top level.
+	// +optional
+	// +listType=map
+	// +listMapKey=cluster
+	// +kubebuilder:validation:MinItems=1
+	// +kubebuilder:validation:MaxItems=16
+	ClusterWeights []ClusterWeight `json:"clusterWeights,omitempty"`
+
+	// unlisted is as at the policy's top level, whose value is the default.
+	// +optional
+	Unlisted UnlistedPlaces `json:"unlisted,omitempty"`
+}
+
+// CallingClusters selects clusters as a rollout's wave does.
+//
+// +kubebuilder:validation:XValidation:rule="(has(self.regions) && size(self.regions) > 0) || (has(self.clusters) && size(self.clusters) > 0)",message="from must name a region or a cluster"
+type CallingClusters struct {
+	// regions selects all clusters in these regions.
+	// +optional
+	// +listType=set
+	// +kubebuilder:validation:MaxItems=16
+	Regions []RegionName `json:"regions,omitempty"`
+
+	// clusters selects clusters by name.
+	// +optional
+	// +listType=set
+	// +kubebuilder:validation:MaxItems=16
+	Clusters []ClusterName `json:"clusters,omitempty"`
+}
+
+// ConditionRulesApply, of a RoutingPolicy with callers, unlisted or manual failback: each of these has its effect.
+// It does not count for Ready. True: RulesApply. False: MemberTooOld, NoEffect.
+const ConditionRulesApply = "RulesApply"
+
+// Reasons of the condition RulesApply.
+const (
+	ReasonRulesApply = "RulesApply"
+	// ReasonNoEffect means that an entry matches no caller, or that a target is headless.
+	ReasonNoEffect = "NoEffect"
+)

@@ -1,0 +1,115 @@
+package drain
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
+	"github.com/causeway-mesh/causeway/controllers/condition"
+	"github.com/causeway-mesh/causeway/controllers/internal/publish"
+	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/plan"
+)
+
+const (
+	// handover is how much later than a window's beginning another drain may end, and count as over.
+	handover = 5 * time.Second
+	remedy   = "create it again with spec.except to leave those services where they are, or with spec.force to drain anyway"
+)
+
+// obstacle is what stands against a drain. Without a reason nothing does, and the message is a warning or empty.
+type obstacle struct{ reason, message string }
+
+// show sets the condition Safe.
+func (o obstacle) show(drain *api.Drain) {
+	switch list := &drain.Status.Conditions; {
+	case o.reason != "":
+		condition.False(list, api.ConditionSafe, o.reason, o.message, drain.Generation)
+	case o.message != "":
+		condition.Unknown(list, api.ConditionSafe, api.ReasonUnproved, o.message, drain.Generation)
+	default:
+		condition.True(list, api.ConditionSafe, api.ReasonProved, "checks or real calls have passed in every cluster that gains calls", drain.Generation)
+	}
+}
+
+// lookFirst is foresee for a drain that is about to begin. It has the destinations checked, unless something else refuses it.
+func (c *Controller) lookFirst(view *engine.View, drain *api.Drain, d federation.Drain) obstacle {
+	looker, looks := c.engine.(publish.Looker)
+	what := func() federation.Look {
+		switch p, o := c.foresee(view, drain, d); {
+		case o.reason != "" && o.reason != api.ReasonDestinationFails:
+			return federation.Look{}
+		case o.reason != "" && condition.Because(drain.Status.Conditions, api.ConditionActive, o.reason):
+			return p.LookAgain()
+		default:
+			return p.Look()
+		}
+	}
+	if looks && !drain.Spec.Force && !looker.Look("drain "+string(drain.UID), what) {
+		return obstacle{api.ReasonPending, "the clusters that would gain calls are being checked"}
+	}
+	_, o := c.foresee(view, drain, d)
+	return o
+}
+
+// foresee judges a drain by what is known now. Others are the drains that will have begun before it.
+func (c *Controller) foresee(view *engine.View, drain *api.Drain, d federation.Drain, others ...federation.Drain) (plan.Plan, obstacle) {
+	forced := obstacle{message: "nothing was checked, because of spec.force"}
+	switch old := view.TooOldForMoves(); {
+	case view.UnknownPlace(d) != "":
+		return plan.Plan{}, obstacle{api.ReasonUnknownPlace, unknownPlace(view, d)}
+	case d.Except != "" && len(old) > 0:
+		return plan.Plan{}, obstacle{api.ReasonMemberTooOld, fmt.Sprintf("the release in %.500s would ignore spec.except, so nothing is drained: upgrade there, or drain the other services one by one", strings.Join(old, ", "))}
+	case drain.Spec.Force && d.Zone == "":
+		return plan.Plan{}, forced
+	}
+	p, err := c.engine.Plan(plan.Change{Drain: append(others, d), Undrain: overBy(view, drain)})
+	switch {
+	case errors.Is(err, plan.ErrUnknownZone):
+		return p, obstacle{api.ReasonUnknownPlace, err.Error()}
+	case drain.Spec.Force:
+		return p, forced
+	case errors.Is(err, engine.ErrNotLeading), errors.Is(err, engine.ErrNotDecided): // the leader has just changed
+		return p, obstacle{api.ReasonPending, "waits until the drain's effect can be computed: " + err.Error()}
+	case err != nil:
+		return p, obstacle{api.ReasonInvalid, "the drain's effect cannot be computed, so nothing is drained; create it again with spec.force to drain anyway: " + err.Error()}
+	}
+	return p, obstacleIn(p)
+}
+
+// overBy lists the drains in force that end by the time at which a window begins.
+func overBy(view *engine.View, drain *api.Drain) (out []federation.PolicyID) {
+	for _, held := range view.Drains {
+		if drain.Spec.From != nil && !held.Ends.IsZero() && held.Ends.Before(drain.Spec.From.Add(handover)) {
+			out = append(out, held.ID)
+		}
+	}
+	return out
+}
+
+func obstacleIn(p plan.Plan) obstacle {
+	if why := p.ZoneObstacle(); why != "" {
+		return obstacle{api.ReasonHomeless, why + "; nothing is drained; create it again with spec.force to drain anyway"}
+	}
+	if why := cmp.Or(p.DrainsActive(), p.HeldHomes()); why != "" {
+		return obstacle{api.ReasonHomeless, why + "; nothing is drained; " + remedy}
+	}
+	if why := p.FailingHomes(); why != "" {
+		return obstacle{api.ReasonHomeless, why + ", and would have no eligible endpoints: nothing is drained; repair those pods, or " + remedy}
+	}
+	if homeless := p.Homeless(); len(homeless) > 0 {
+		var names []string
+		for _, svc := range homeless[:min(len(homeless), 10)] {
+			names = append(names, svc.String())
+		}
+		return obstacle{api.ReasonHomeless, fmt.Sprintf("it would leave %d services with no eligible endpoints, such as %s: nothing is drained; %s", len(homeless), strings.Join(names, ", "), remedy)}
+	}
+	if why := p.FailedDestinations(); why != "" {
+		return obstacle{api.ReasonDestinationFails, why + ": nothing is drained; repair that, and repeat a drill that found it with real calls, or " + remedy}
+	}
+	return obstacle{message: p.Warning()}
+}

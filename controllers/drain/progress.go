@@ -1,0 +1,66 @@
+package drain
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
+	"github.com/causeway-mesh/causeway/controllers/condition"
+	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/explain"
+)
+
+// progressEvery is how often an active drain's conditions Empty and Safe are brought up to date.
+const progressEvery = time.Second
+
+const unseen = "calls that pass no gateway are not seen: those to a plain or bypassed Service, and to pods over a flat network"
+
+// showProgress sets the conditions Empty and Safe of a drain that is active, and says whether it is.
+func showProgress(view *engine.View, drain *api.Drain) bool {
+	list := &drain.Status.Conditions
+	if !meta.IsStatusConditionTrue(*list, api.ConditionActive) {
+		meta.RemoveStatusCondition(list, api.ConditionEmpty)
+		return false
+	}
+	progress := explain.Drain{Unknown: []string{"no member has answered yet"}}
+	if held := inForce(view, valueOf(view.Self, drain)); held != nil {
+		progress = view.DrainProgress(*held)
+	}
+	switch {
+	case progress.Empty:
+		condition.True(list, api.ConditionEmpty, api.ReasonNothingLeft, "no share, call or connection is left; "+unseen, drain.Generation)
+	case len(progress.Left) > 0:
+		condition.False(list, api.ConditionEmpty, api.ReasonTrafficLeft, progress.Progress(), drain.Generation)
+	default:
+		condition.Unknown(list, api.ConditionEmpty, api.ReasonUnanswered, progress.Progress(), drain.Generation)
+	}
+	if worse := progress.Worse; len(worse) > 0 {
+		obstacle{api.ReasonCallersFareWorse, strings.Join(worse[:min(len(worse), 3)], "; ") + ": `causewayctl undrain` brings them back"}.show(drain)
+	} else if condition.Because(*list, api.ConditionSafe, api.ReasonCallersFareWorse) {
+		obstacle{message: "callers fared worse for a time, and no longer report that"}.show(drain)
+	}
+	return true
+}
+
+// inForce finds an author's drain that equals d.
+func inForce(view *engine.View, d federation.Drain) *engine.HeldDrain {
+	for i, held := range view.Drains {
+		if d.ID.Origin = held.ID.Origin; held.Holds && same(held.Drain, d) {
+			return &view.Drains[i]
+		}
+	}
+	return nil
+}
+
+// notable are the conditions whose changes become events. Traffic that is still leaving is no cause for a warning,
+// and a refusal has the event of Active.
+func notable(drain *api.Drain) []metav1.Condition {
+	return slices.DeleteFunc(slices.Clone(drain.Status.Conditions), func(c metav1.Condition) bool {
+		return c.Reason == api.ReasonTrafficLeft || c.Reason == api.ReasonProved || c.Type == api.ConditionSafe && refused(drain)
+	})
+}

@@ -1,0 +1,102 @@
+package policy
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"time"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	ctrl "sigs.k8s.io/controller-runtime"
+
+	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
+	"github.com/causeway-mesh/causeway/controllers/condition"
+	"github.com/causeway-mesh/causeway/controllers/internal/publish"
+	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/engine"
+	prediction "github.com/causeway-mesh/causeway/federation/plan"
+	"github.com/causeway-mesh/causeway/federation/routing"
+)
+
+func failbackOf(spec *api.Failback) (holdAfter time.Duration, release uint32) {
+	if spec == nil {
+		return 0, 0
+	}
+	if spec.Mode == api.FailbackManual {
+		holdAfter = cmp.Or(spec.After, &metav1.Duration{Duration: federation.DefaultHoldAfter}).Duration
+	}
+	return holdAfter, uint32(max(spec.Release, 0))
+}
+
+func failbackSpec(p *federation.Policy) *api.Failback {
+	if p.HoldAfter == 0 {
+		return nil
+	}
+	return &api.Failback{Mode: api.FailbackManual, After: &metav1.Duration{Duration: p.HoldAfter}, Release: releaseOf(p)}
+}
+
+func releaseOf(p *federation.Policy) int32 { return int32(p.Release) } //nolint:gosec // at most federation.MaxRelease
+
+// release keeps want at the stored number until the held clusters have been checked. The rest of the spec does not wait for that.
+// A refused number stays refused: the data may have fallen behind again by the time that the checks pass.
+func (c *Controller) release(view *engine.View, policy *api.RoutingPolicy, want, stored *federation.Policy) (again ctrl.Result) {
+	spec, status := policy.Spec.Failback, &policy.Status
+	if stored == nil {
+		return again
+	}
+	raised := *stored
+	raised.Release, want.Release = want.Release, stored.Release
+	if spec == nil {
+		status.Failback = nil
+		meta.RemoveStatusCondition(&status.Conditions, api.ConditionReleased)
+		return again
+	}
+	status.Failback = cmp.Or(status.Failback, &api.FailbackStatus{})
+	status.Failback.Release = releaseOf(stored)
+	if spec.Release <= max(status.Failback.Release, status.Failback.Refused) || !view.StoreSynced {
+		return again
+	}
+	switch failure, done := c.checkHeld(policy, raised); {
+	case !done:
+		again.RequeueAfter = publish.LookAgain
+	case failure != "":
+		status.Failback.Refused = spec.Release
+		message := fmt.Sprintf("release %d is refused, because %s: repair that, and release again with a higher number, or with skipChecks", spec.Release, failure)
+		condition.False(&status.Conditions, api.ConditionReleased, api.ReasonDestinationFails, message, policy.Generation)
+	default:
+		want.Release = raised.Release
+		meta.RemoveStatusCondition(&status.Conditions, api.ConditionReleased)
+	}
+	return again
+}
+
+func (c *Controller) checkHeld(policy *api.RoutingPolicy, raised federation.Policy) (failure string, done bool) {
+	looker, looks := c.engine.(publish.Looker)
+	if !looks || policy.Spec.Failback.SkipChecks {
+		return "", true
+	}
+	predict := func() prediction.Plan {
+		p, _ := looker.Plan(prediction.Change{Apply: []federation.Policy{raised}}) // without a plan the destinations are unknown, which refuses nothing
+		return p
+	}
+	if !looker.Look(fmt.Sprint("release ", policy.UID, raised.Release), func() federation.Look { return predict().Look() }) {
+		return "", false
+	}
+	return predict().FailedDestinations(), true
+}
+
+// warnIneffective sets the condition RulesApply.
+func warnIneffective(view *engine.View, policy *api.RoutingPolicy, want *federation.Policy) {
+	list := &policy.Status.Conditions
+	switch warning := strings.Join(routing.Ineffective(want, view.Registered(), view.Exports), "; "); {
+	case !want.NeedsMoves():
+		meta.RemoveStatusCondition(list, api.ConditionRulesApply)
+	case warning == "":
+		condition.True(list, api.ConditionRulesApply, api.ReasonRulesApply, "every member knows these rules, and every entry has a caller", policy.Generation)
+	case len(view.TooOldForMoves()) > 0:
+		condition.False(list, api.ConditionRulesApply, api.ReasonMemberTooOld, warning, policy.Generation)
+	default:
+		condition.False(list, api.ConditionRulesApply, api.ReasonNoEffect, warning, policy.Generation)
+	}
+}
