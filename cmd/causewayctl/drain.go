@@ -19,6 +19,7 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers"
+	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/explain"
 )
 
@@ -35,10 +36,17 @@ type drainOptions struct {
 	reason  string
 	force   bool
 	preview bool
+	except  federation.ServiceSet
+	// ramp, returnRamp and closeAfter are 0 if they are not given.
+	ramp, returnRamp, closeAfter time.Duration
+	wait                         bool
+	timeout                      time.Duration
 }
 
 func drainCommand(f *flags) *cobra.Command {
 	var o drainOptions
+	var namespace string
+	var except []string
 	cmd := &cobra.Command{
 		Use:   "drain region|cluster|zone|service NAME",
 		Short: "Move traffic away from a region, a cluster or a zone",
@@ -46,16 +54,25 @@ func drainCommand(f *flags) *cobra.Command {
 of the federation follow the drain until you run "causewayctl undrain", or until the
 time given with --for has passed. A drain of a zone takes its gateways and pods out of use.
 
-The command first prints what will move. It refuses a drain that would leave a service
-without eligible endpoints, or a cluster without gateways, unless you give --force.
-It creates a Drain object, which records your user name and the reason.`,
+The command first prints what will move, and has the clusters that would gain calls checked
+for up to 5 s. It refuses a drain that would leave a service without eligible endpoints,
+send it to a cluster that fails, or leave a cluster without gateways. --except leaves such
+a service where it is, and --force drops all these guards.
+
+It creates a Drain object, which records your user name and the reason, or reuses an equal
+one that lasts as long. With --wait it returns when no share, call or connection is left,
+and exits with 1 if the moved callers fare worse.`,
 		Example: `  causewayctl drain region us-east --for 2h --reason "network maintenance"
+  causewayctl drain region us-east --except shop/orders-db --close-after 30s --wait
   causewayctl drain cluster us-east-2 --preview
   causewayctl drain zone us-east-1a
   causewayctl drain service shop/checkout --region us-east`,
 		Args: placeArgs,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := o.read(args); err != nil {
+		RunE: func(cmd *cobra.Command, args []string) (err error) {
+			if o.except, err = f.serviceSet(except, namespace); err != nil {
+				return err
+			}
+			if err := cmp.Or(f.readPlace(&o.place, args, namespace), o.validate()); err != nil {
 				return err
 			}
 			if o.hold != 0 && (o.hold < time.Minute || o.hold > 720*time.Hour) {
@@ -65,11 +82,35 @@ It creates a Drain object, which records your user name and the reason.`,
 		},
 	}
 	o.flags(cmd)
+	namespaceFlag(cmd, &namespace)
+	cmd.Flags().StringSliceVar(&except, "except", nil, "services that stay, at most 64; may be repeated")
+	cmd.Flags().DurationVar(&o.ramp, "ramp", 0, "how long traffic takes to leave, 1s to 1h (default: each policy's spill.ramp)")
+	cmd.Flags().DurationVar(&o.returnRamp, "return-ramp", 0, "how long traffic takes to return, 1s to 1h (default: each policy's spill.ramp)")
+	cmd.Flags().DurationVar(&o.closeAfter, "close-after", 0, "how long connections stay before they are closed in a pause, 1s to 24h (default: the connection drain)")
+	cmd.Flags().BoolVar(&o.wait, "wait", false, "show the progress, and return when no traffic is left")
+	cmd.Flags().DurationVar(&o.timeout, "timeout", 30*time.Minute, "time limit for --wait; the drain stays in force after it")
 	cmd.Flags().DurationVar(&o.hold, "for", 0, "how long the drain lasts, 1m to 720h (default: until undrain)")
 	cmd.Flags().StringVar(&o.reason, "reason", "", "reason to record in the Drain object")
-	cmd.Flags().BoolVar(&o.force, "force", false, "drain even if a service is left without eligible endpoints, or the preview fails")
+	cmd.Flags().BoolVar(&o.force, "force", false, "send no checks, and drain even if a service is left without a cluster that works, or the preview fails")
 	cmd.Flags().BoolVar(&o.preview, "preview", false, "only show what would move; exits with 2 if anything would")
 	return cmd
+}
+
+func (o *drainOptions) validate() error {
+	outside := func(d, most time.Duration) bool { return d != 0 && (d < time.Second || d > most) }
+	switch {
+	case outside(o.ramp, time.Hour) || outside(o.returnRamp, time.Hour):
+		return errors.New("--ramp and --return-ramp want 1s to 1h")
+	case outside(o.closeAfter, 24*time.Hour):
+		return errors.New("--close-after wants 1s to 24h")
+	case o.timeout <= 0:
+		return fmt.Errorf("--timeout %s: want more than 0", o.timeout)
+	case o.zone != "" && (o.wait || o.ramp+o.returnRamp+o.closeAfter > 0):
+		return errors.New("a zone is taken out of use at once, and its traffic is not counted: leave out --wait, --ramp, --return-ramp and --close-after")
+	case o.except != "" && o.zone+o.service != "":
+		return errors.New("--except applies only to a region or a cluster")
+	}
+	return nil
 }
 
 func (p *place) flags(cmd *cobra.Command) {
@@ -116,6 +157,9 @@ func (f *flags) drain(ctx context.Context, o drainOptions) error {
 		}
 		err = f.print(answer, func(w io.Writer) { text(w, answer) })
 	}
+	if err == nil && o.except != "" && !strings.Contains(strings.Join(answer.Drains, ""), " except ") {
+		return errors.New("nothing was drained: this cluster's operator would ignore --except: run `causewayctl upgrade` first")
+	}
 	if err != nil && (o.preview || !o.force) {
 		return err
 	}
@@ -128,12 +172,12 @@ func (f *flags) drain(ctx context.Context, o drainOptions) error {
 		return verdict(answer)
 	case obstacle >= 0 && !o.force:
 		return fmt.Errorf("nothing was drained: %s; use --force to drain anyway", answer.Zones[obstacle].Obstacle)
-	case answer.DrainsActive != "" && !o.force:
-		return fmt.Errorf("nothing was drained: %s, or use --force to drain the other services", answer.DrainsActive)
+	case answer.DrainsActive+answer.HeldHomes != "" && !o.force:
+		return fmt.Errorf("nothing was drained: %s, or use --except or --force to drain the other services", cmp.Or(answer.DrainsActive, answer.HeldHomes))
 	case answer.FailingHomes != "" && !o.force:
 		return fmt.Errorf("nothing was drained: %s, and would have no eligible endpoints; repair those pods, or use --force to drain anyway", answer.FailingHomes)
 	case len(answer.Homeless) > 0 && !o.force:
-		return fmt.Errorf("nothing was drained: it would leave %s without eligible endpoints; use --force to drain anyway", strings.Join(answer.Homeless, ", "))
+		return fmt.Errorf("nothing was drained: it would leave %s without eligible endpoints; name them in --except, or use --force to drain anyway", strings.Join(answer.Homeless, ", "))
 	}
 	kube, err := f.kube()
 	if err != nil {
@@ -143,7 +187,10 @@ func (f *flags) drain(ctx context.Context, o drainOptions) error {
 	if err != nil {
 		return err
 	}
-	return f.follow(ctx, kube, d)
+	if err := f.follow(ctx, kube, d); err != nil || !o.wait {
+		return err
+	}
+	return f.awaitEmpty(ctx, kube, d, o.timeout)
 }
 
 // foresee asks what a drain would move.
@@ -152,7 +199,7 @@ func (f *flags) foresee(ctx context.Context, o drainOptions) (explain.Plan, erro
 	if err != nil {
 		return explain.Plan{}, err
 	}
-	request := explain.PlanRequest{Delete: []string{}, Drain: []explain.PlanDrain{{Region: o.region, Cluster: o.cluster, Zone: o.zone, Service: o.service}}}
+	request := explain.PlanRequest{Delete: []string{}, Drain: []explain.PlanDrain{{Region: o.region, Cluster: o.cluster, Zone: o.zone, Service: o.service, Except: o.except}}}
 	return op.Plan(ctx, request)
 }
 
@@ -171,12 +218,13 @@ func (f *flags) kube() (client.Client, error) {
 
 // create asks for the drain in the name that the API server knows the caller by.
 func (o drainOptions) create(ctx context.Context, kube client.Client) (*api.Drain, error) {
-	var self authenticationv1.SelfSubjectReview
-	if err := kube.Create(ctx, &self); err != nil {
-		return nil, fmt.Errorf("looking up your user name: %w", err)
+	user, err := userName(ctx, kube)
+	if err != nil {
+		return nil, err
 	}
 	d := &api.Drain{ObjectMeta: metav1.ObjectMeta{GenerateName: o.prefix()}, Spec: api.DrainSpec{
-		Region: api.RegionName(o.region), Cluster: api.ClusterName(o.cluster), By: self.Status.UserInfo.Username, Why: o.reason, Force: o.force,
+		Region: api.RegionName(o.region), Cluster: api.ClusterName(o.cluster), By: user, Why: o.reason, Force: o.force,
+		For: given(o.hold), Ramp: given(o.ramp), ReturnRamp: given(o.returnRamp), CloseAfter: given(o.closeAfter),
 	}}
 	if o.zone != "" {
 		d.Spec.Cluster, d.Spec.Zone = "", &api.DrainedZone{Name: o.zone, Cluster: api.ClusterName(o.cluster)}
@@ -184,13 +232,34 @@ func (o drainOptions) create(ctx context.Context, kube client.Client) (*api.Drai
 	if namespace, name, ok := strings.Cut(o.service, "/"); ok {
 		d.Spec.Service = &api.DrainedService{Namespace: namespace, Name: name}
 	}
-	if o.hold != 0 {
-		d.Spec.For = &metav1.Duration{Duration: o.hold}
+	var except []api.DrainedService
+	for _, service := range o.except.Names() {
+		namespace, name, _ := strings.Cut(service, "/")
+		except, d.Spec.Except = append(except, api.DrainedService{Namespace: namespace, Name: name}), &except
 	}
-	if err := kube.Create(ctx, d); err != nil {
+	if active := equalDrain(ctx, kube, d.Spec); active != nil {
+		return active, nil
+	}
+	// An older CRD would drop the exceptions, and drain those services too.
+	if err := kube.Create(ctx, d, client.FieldValidation(metav1.FieldValidationStrict)); err != nil {
 		return nil, fmt.Errorf("creating the Drain: %w", err)
 	}
 	return d, nil
+}
+
+func given(d time.Duration) *metav1.Duration {
+	if d == 0 {
+		return nil
+	}
+	return &metav1.Duration{Duration: d}
+}
+
+func userName(ctx context.Context, kube client.Client) (string, error) {
+	var self authenticationv1.SelfSubjectReview
+	if err := kube.Create(ctx, &self); err != nil {
+		return "", fmt.Errorf("looking up your user name: %w", err)
+	}
+	return self.Status.UserInfo.Username, nil
 }
 
 // prefix begins the object's name, for people; the rest is the API server's.
@@ -217,10 +286,16 @@ func (f *flags) follow(ctx context.Context, kube client.Client, d *api.Drain) er
 	switch {
 	case err != nil:
 		return fmt.Errorf("drain %s was created, but no operator has processed it yet (watch it with kubectl get drain %s): %w", d.Name, d.Name, err)
+	case is.Reason == api.ReasonDestinationFails || is.Reason == api.ReasonMemberTooOld: // the preview cannot tell these, and leaves no object for the others
+		asFlags := strings.NewReplacer("create it again", "drain again", "spec.except", "--except", "spec.force", "--force")
+		return errors.Join(errors.New(asFlags.Replace(is.Message)), kube.Delete(ctx, d))
 	case is.Status != metav1.ConditionTrue:
 		return fmt.Errorf("drain %s: %s: %s", d.Name, is.Reason, is.Message)
 	case f.output == "table":
 		say(f.out, "\ndrain/%s is active: %s", d.Name, is.Message)
+	}
+	if safe := meta.FindStatusCondition(d.Status.Conditions, api.ConditionSafe); safe != nil && safe.Status != metav1.ConditionTrue && !d.Spec.Force {
+		warn("%s", safe.Message)
 	}
 	return nil
 }

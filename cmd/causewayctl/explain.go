@@ -128,6 +128,9 @@ func explainTable(w io.Writer, services []explain.Service) {
 		}
 		_, _ = fmt.Fprintf(w, "%s:%s from %s goes to %s%s\n", s.Service, portText(s.Port, s.Protocol), s.From, goesText(s), movesText(s))
 		for _, c := range s.Candidates {
+			if c.Held {
+				say(w, "%s", heldText(s.Service, c.Cluster))
+			}
 			if c.Degraded != nil {
 				_, _ = fmt.Fprintf(w, "Degraded in %s: %s\n", c.Cluster, s.DegradedText(c))
 			}
@@ -136,7 +139,7 @@ func explainTable(w io.Writer, services []explain.Service) {
 		if s.Late != nil {
 			_, _ = fmt.Fprintf(w, "Late: %s\n", s.Late)
 		}
-		_, _ = fmt.Fprintf(w, "Ordered by %s\n", s.Rule)
+		_, _ = fmt.Fprintf(w, "Ordered by %s\n", withEntry(s.Rule, s.Entry))
 		_, _ = fmt.Fprintf(w, "On a partition: %s; health records: %s\n", orNone(s.OnPartition), maxAge(s.MaxRecordAgeMS))
 		if s.Stays != "" {
 			_, _ = fmt.Fprintf(w, "A degraded cluster keeps its traffic, because of %s\n", s.Stays)
@@ -211,6 +214,7 @@ func movesText(s explain.Service) string {
 	}{
 		{s.Moving, "shifting towards the wanted shares"},
 		{s.Waiting, "waiting for a recovered cluster to stay healthy"},
+		{s.DwellLeftMS > 0, age(s.DwellLeftMS) + " of the dwell left"},
 		{s.Advised, "mode Advise: traffic would move in mode Automatic"},
 		{s.Shed > 0, fmt.Sprintf("%.1f%% is refused for lack of capacity", 100*s.Shed)},
 	} {

@@ -50,8 +50,10 @@ func planDetailsText(w io.Writer, p explain.Plan) {
 	for _, s := range p.Homeless {
 		say(w, "\n! %s  would have no eligible endpoints, except as a last resort", s)
 	}
-	if p.DrainsActive != "" {
-		say(w, "! %s", p.DrainsActive)
+	for _, text := range append([]string{p.DrainsActive, p.HeldHomes}, p.Misspelled...) {
+		if text != "" {
+			say(w, "! %s", text)
+		}
 	}
 	say(w, "\nPredicted from what cluster %s knows:", p.Cluster)
 	for _, a := range p.Assumes {
@@ -82,6 +84,12 @@ func planPolicyText(w io.Writer, o explain.PlanPolicy) {
 	if o.Unplaced != "" {
 		say(w, "    WARNING: %s", o.Unplaced)
 	}
+	for _, text := range o.Ineffective {
+		say(w, "    WARNING: %s", text)
+	}
+	for _, hold := range o.Releases {
+		say(w, "    releases the hold of %s", hold)
+	}
 	for i, wave := range o.Waves {
 		planWaveText(w, i+1, wave)
 	}
@@ -104,18 +112,19 @@ func planServiceText(w io.Writer, s explain.PlanService) {
 	for _, c := range s.Consumers {
 		say(w, "%s", shift(name, c))
 		if before, after := tries(c.Before), tries(c.After); before != after {
-			say(w, "      tries %s", before)
-			say(w, "      then  %s", after)
+			say(w, "      order before: %s", before)
+			say(w, "      order after:  %s", after)
 		}
-		if c.Before.Rule != c.After.Rule || c.Before.OnPartition != c.After.OnPartition ||
+		if c.Before.Rule != c.After.Rule || c.Before.Entry != c.After.Entry || c.Before.OnPartition != c.After.OnPartition ||
 			c.Before.MaxRecordAgeMS != c.After.MaxRecordAgeMS || !slices.Equal(c.Before.Rules, c.After.Rules) {
-			say(w, "      rules %s", rules(c.Before))
-			say(w, "      then  %s", rules(c.After))
+			say(w, "      rules before: %s", rules(c.Before))
+			say(w, "      rules after:  %s", rules(c.After))
 		}
 	}
 	if s.Moved > 0 || !slices.ContainsFunc(s.Consumers, func(c explain.PlanConsumer) bool { return len(c.After.ClusterShare) > 0 }) { // it counts regions
 		say(w, "  %s  from all %d clusters: %s -> %s (%s of new connections move)", name, s.Importers, shares(s.Before), shares(s.After), part(s.Moved))
 	}
+	destinationsText(w, s.Destinations)
 	planHTTPText(w, name, s.Consumers)
 	planDenialsText(w, name, s.Denials)
 	for _, region := range s.Evacuates {
@@ -178,6 +187,9 @@ func tries(s explain.PlanSide) string {
 			if t.LastResort {
 				name += " as a last resort"
 			}
+			if slices.Contains(s.Held, t.Cluster) {
+				name += " (held)"
+			}
 			names = append(names, name)
 		}
 		out = append(out, strings.Join(names, " + "))
@@ -189,6 +201,6 @@ func tries(s explain.PlanSide) string {
 }
 
 func rules(s explain.PlanSide) string {
-	first := fmt.Sprintf("%s; on a partition %s; records %s", s.Rule, s.OnPartition, maxAge(s.MaxRecordAgeMS))
+	first := fmt.Sprintf("%s; on a partition %s; records %s", withEntry(s.Rule, s.Entry), s.OnPartition, maxAge(s.MaxRecordAgeMS))
 	return strings.Join(append([]string{first}, s.Rules...), "; ")
 }

@@ -43,6 +43,9 @@ them. KEPT BY names the author that has inherited a value from an origin that ha
 			return f.print(now.Values, func(w io.Writer) {
 				_, _ = fmt.Fprintln(w, "NAME\tORIGIN\tKEPT BY\tSAYS")
 				for _, v := range now.Values {
+					if v.LosesTo != "" {
+						v.Says = "CONFLICT, loses to " + v.LosesTo + ": " + v.Says
+					}
 					_, _ = fmt.Fprintf(w, "%s\t%s\t%s\t%s\n", v.Title(), v.Origin, cmp.Or(v.Heir, "-"), v.Says)
 				}
 			})

@@ -22,6 +22,9 @@ cluster closes and ends its connections. The new one opens when the old one has
 acknowledged that, or when its lease has run out. The command prints each step. If it is
 interrupted, the promotion goes on, and the same command follows it again.
 
+While the old cluster serves, the new one's gateways first dial its pods. If none accepts a
+connection, nothing is closed.
+
 With --pause it stops when no cluster serves. Promote the database then, and run the
 command again without --pause. See docs/guide/databases.md.
 
@@ -46,6 +49,7 @@ will do, and adopts the policy.`,
 	p.StringVar(&r.To, "to", "", "the cluster that is to serve")
 	p.BoolVar(&r.Pause, "pause", false, "stop after the old cluster has closed, before the new one opens")
 	p.BoolVar(&r.Adopt, "adopt", false, "adopt another author's policy, although that author is not known to be down")
+	p.BoolVar(&r.SkipDial, "skip-dial", false, "close a cluster that serves although no pod of the new one accepts a connection")
 	p.DurationVar(&timeout, "timeout", timeout, "time limit for the whole command")
 	return cmd
 }

@@ -29,7 +29,8 @@ func rolloutCommand(f *flags) *cobra.Command {
 		Use:   "rollout",
 		Short: "Watch, pause, resume or undo the rollout of a RoutingPolicy",
 		Long: `Watch, pause, resume or undo the rollout of a RoutingPolicy, as "kubectl rollout" does
-for a Deployment. Set --context to the cluster where the policy was applied.`,
+for a Deployment. Set --context to the cluster where the policy was applied. POLICY is
+name or namespace/name.`,
 	}
 	cmd.PersistentFlags().StringVarP(&r.namespace, "namespace", "n", "", "namespace of the policy (default: the context's namespace)")
 	cmd.AddCommand(rolloutStatusCommand(r), rolloutHistoryCommand(r), rolloutPauseCommand(r), rolloutResumeCommand(r), rolloutUndoCommand(r))
@@ -39,7 +40,7 @@ for a Deployment. Set --context to the cluster where the policy was applied.`,
 // run is a command on one policy.
 func (r *rolloutFlags) run(do func(ctx context.Context, c rolloutclient.Client) error) func(*cobra.Command, []string) error {
 	return func(cmd *cobra.Command, args []string) error {
-		namespace, err := r.ofContext(r.namespace, r.context)
+		policy, err := r.qualified(strings.TrimPrefix(args[0], "routingpolicy/"), r.namespace)
 		if err != nil {
 			return err
 		}
@@ -47,7 +48,7 @@ func (r *rolloutFlags) run(do func(ctx context.Context, c rolloutclient.Client) 
 		if err != nil {
 			return err
 		}
-		r.policy = client.ObjectKey{Namespace: namespace, Name: strings.TrimPrefix(args[0], "routingpolicy/")}
+		r.policy.Namespace, r.policy.Name, _ = strings.Cut(policy, "/")
 		err = do(cmd.Context(), rolloutclient.New(kube, r.policy))
 		if errors.Is(err, rolloutclient.ErrNotFound) {
 			return fmt.Errorf("%w: set --context and --namespace to where it was applied", err)
@@ -179,10 +180,14 @@ func rolloutTable(w io.Writer, p *rolloutclient.Policy) {
 }
 
 func historyTable(w io.Writer, p *rolloutclient.Policy) {
-	_, _ = fmt.Fprintln(w, "GENERATION\tIN FORCE\tREGIONS\tTARGETS\tRULES\tNOTE")
+	_, _ = fmt.Fprintln(w, "GENERATION\tIN FORCE\tREGIONS\tTARGETS\tRULES\tNOTE\tPUBLISHED")
 	for _, v := range p.Status.History {
-		_, _ = fmt.Fprintf(w, "%d\t%s\t%s\t%s\t%s\t%s\n", v.Generation, unless(!v.InForce, "yes"),
-			orNone(strings.Join(v.Regions, ",")), strings.Join(v.Targets, ","), orNone(rolloutclient.OtherRules(v)), orNone(p.Note(v.Generation)))
+		published := "-"
+		if v.PublishedAt != nil {
+			published = v.PublishedAt.UTC().Format(time.RFC3339)
+		}
+		_, _ = fmt.Fprintf(w, "%d\t%s\t%s\t%s\t%s\t%s\t%s\n", v.Generation, unless(!v.InForce, "yes"),
+			orNone(strings.Join(v.Regions, ",")), strings.Join(v.Targets, ","), orNone(rolloutclient.OtherRules(v)), orNone(p.Note(v.Generation)), published)
 	}
 }
 

@@ -14,6 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/explain"
 )
 
@@ -22,7 +23,7 @@ import (
 var errBroken = errors.New("a loss would break something")
 
 func simulateCommand(f *flags) *cobra.Command {
-	var lose []string
+	var lose, except []string
 	var load string
 	var each, usersFollow bool
 	cmd := &cobra.Command{
@@ -34,7 +35,8 @@ eligible endpoints, and which residency rules exclude a remaining cluster. Nothi
 changed. The operator predicts for all clusters, with the code that does the routing.
 
 Exits with 0 if every service keeps eligible endpoints and meets its objectives, with 2
-if one does not, and with 1 on an error. --each-region is meant for CI: it also exits
+if one does not or would move to a cluster that is known to fail, and with 1 on an error.
+--each-region is meant for CI: it also exits
 with 2 if an availability objective cannot be checked because capacity or load is
 unknown. It ends with each service's standbys, their capacity, and its last drill.
 
@@ -45,7 +47,11 @@ The result shows that load too, and with --users-follow the exit code depends on
   causewayctl simulate --each-region --load calls.json -o json`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			request := explain.SimulateRequest{Lose: lose, EachRegion: each}
+			stay, err := federation.ParseServiceSet(except)
+			if err != nil {
+				return err
+			}
+			request := explain.SimulateRequest{Lose: lose, EachRegion: each, Except: stay}
 			if load != "" {
 				text, err := os.ReadFile(load)
 				if err != nil {
@@ -59,6 +65,7 @@ The result shows that load too, and with --users-follow the exit code depends on
 		},
 	}
 	cmd.Flags().StringArrayVar(&lose, "lose", nil, "what is lost: region=NAME or cluster=NAME; append ,service=NAMESPACE/NAME to lose only that service there; or zone=NAME, with ,cluster=NAME for one member; may be repeated")
+	cmd.Flags().StringSliceVar(&except, "except", nil, "services that stay and are not judged, as NAMESPACE/NAME; may be repeated")
 	cmd.Flags().BoolVar(&each, "each-region", false, "simulate the loss of each region in turn, in addition to --lose")
 	cmd.Flags().BoolVar(&usersFollow, "users-follow", false, "also exit with 2 if a cluster would be over capacity once the lost users come to the remaining clusters, or if that is unknown")
 	cmd.Flags().StringVar(&load, "load", "", "JSON file that replaces the measured load with the number of endpoints that each calling cluster keeps busy: {\"shop/checkout\": {\"eu-west\": 12}}")
@@ -117,13 +124,16 @@ func impactText(w io.Writer, i explain.Impact) {
 		if c.Shed > 0 {
 			after += fmt.Sprintf(", %.1f%% refused", 100*c.Shed)
 		}
-		say(w, "  %s\t%s\t%s", c.Cluster, partsText(c.Before), after)
+		say(w, "  %s\t%s\t%s", withEntry(c.Cluster, c.Entry), partsText(c.Before), after)
 	}
 	say(w, "  TARGET\tCAPACITY USED\tWOULD BE")
 	for _, t := range i.Targets {
 		say(w, "  %s\t%s\t%s", t.Cluster, usedText(t.Before), usedText(t.After))
 	}
 	surgeText(w, i)
+	for _, cluster := range i.Held {
+		say(w, "  %s", heldText(i.Service, string(cluster)))
+	}
 	rules := map[string]bool{}
 	for _, c := range i.Callers {
 		for _, rule := range c.Forbidden {

@@ -121,11 +121,12 @@ func statusTable(w io.Writer, s explain.Status) {
 	_, _ = fmt.Fprintln(w, "\nSERVICE\tPORT\tGOES TO\tREADY\tCAP\tLOAD\tERRORS\tRULE")
 	for _, svc := range s.Services {
 		c := goesTo(svc)
-		_, _ = fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n", svc.Service, portText(svc.Port, svc.Protocol), orNone(svc.Goes),
-			unless(svc.Goes == "", ready(c)), capacity(c), percent(c.LoadPerMille), errorsText(c), svc.Rule)
+		_, _ = fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n", svc.Service, portText(svc.Port, svc.Protocol), goesText(svc),
+			unless(svc.Goes == "", ready(c)), capacity(c), percent(c.LoadPerMille), errorsText(c), withEntry(svc.Rule, svc.Entry))
 	}
 	answersTable(w, s.Services)
 	degradedTable(w, s.Services)
+	movesTables(w, s)
 	fenceTable(w, s.Fences)
 }
 

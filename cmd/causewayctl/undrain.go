@@ -22,27 +22,32 @@ import (
 
 func undrainCommand(f *flags) *cobra.Command {
 	var p place
+	var namespace string
+	var ignoreNotFound bool
 	cmd := &cobra.Command{
 		Use:   "undrain region|cluster|zone|service NAME",
 		Short: "End a drain, so that traffic returns",
 		Long: `End a drain. Traffic returns gradually. Name the region, cluster, zone or service exactly
 as you did for "causewayctl drain". --context is any author: the command also ends the
 drains of other authors, which may be down. "causewayctl policy list" shows them all. The
-command waits until the drain is withdrawn from the federation.`,
+command waits until the drain is withdrawn from the federation. A window that has not begun
+stays: delete it with kubectl.`,
 		Example: "  causewayctl undrain region us-east\n  causewayctl undrain service shop/checkout --region us-east",
 		Args:    placeArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := p.read(args); err != nil {
+			if err := f.readPlace(&p, args, namespace); err != nil {
 				return err
 			}
-			return f.undrain(cmd.Context(), p)
+			return f.undrain(cmd.Context(), p, ignoreNotFound)
 		},
 	}
 	p.flags(cmd)
+	namespaceFlag(cmd, &namespace)
+	cmd.Flags().BoolVar(&ignoreNotFound, "ignore-not-found", false, "exit with 0 if there is no such drain")
 	return cmd
 }
 
-func (f *flags) undrain(ctx context.Context, p place) error {
+func (f *flags) undrain(ctx context.Context, p place, ignoreNotFound bool) error {
 	kube, err := f.kube()
 	if err != nil {
 		return err
@@ -53,10 +58,20 @@ func (f *flags) undrain(ctx context.Context, p place) error {
 	}
 	var deleted []*api.Drain
 	held := 0
+	user, _ := userName(ctx, kube) // the audit record may lack it, but the drain must end
 	for i := range list.Items {
 		d := &list.Items[i]
 		if d.Status.EndedAt != nil || p.of(d) != p {
 			continue
+		}
+		if from := d.Spec.From; from != nil && time.Now().Before(from.Time) && !meta.IsStatusConditionTrue(d.Status.Conditions, api.ConditionActive) {
+			warn("the window %s begins at %s, and stays: `kubectl delete drain %[1]s` cancels it", d.Name, from.UTC().Format(time.RFC3339))
+			continue
+		}
+		unsigned := d.DeepCopy()
+		metav1.SetMetaDataAnnotation(&d.ObjectMeta, api.AnnotationEndedBy, user)
+		if err := kube.Patch(ctx, d, client.MergeFrom(unsigned)); client.IgnoreNotFound(err) != nil {
+			warn("the audit record of %s will not name you: %v", d.Name, err)
 		}
 		if err := client.IgnoreNotFound(kube.Delete(ctx, d)); err != nil {
 			return fmt.Errorf("ending drain %s: %w", d.Name, err)
@@ -70,8 +85,8 @@ func (f *flags) undrain(ctx context.Context, p place) error {
 		}
 	}
 	ended, err := f.takenBack(ctx, kube, deleted)
-	foreign, failure := f.undrainOthers(ctx, p, held == 0)
-	if ended, err = append(ended, foreign...), errors.Join(err, failure); err == nil && held+len(foreign) == 0 {
+	foreign, failure := f.undrainOthers(ctx, p, user, held == 0)
+	if ended, err = append(ended, foreign...), errors.Join(err, failure); err == nil && held+len(foreign) == 0 && !ignoreNotFound {
 		err = errors.New("the federation has no active drain of exactly this target: list the drains with `causewayctl policy list`")
 	}
 	if err != nil && len(ended) == 0 {
@@ -82,7 +97,7 @@ func (f *flags) undrain(ctx context.Context, p place) error {
 
 // undrainOthers ends other authors' drains of a place, and returns their names. Unless needed is set, an operator
 // that cannot be asked is no error: the cluster's own drains need only its API server.
-func (f *flags) undrainOthers(ctx context.Context, p place, needed bool) (ended []string, err error) {
+func (f *flags) undrainOthers(ctx context.Context, p place, user string, needed bool) (ended []string, err error) {
 	err = f.asAuthor(ctx, amendTimeout, func(ctx context.Context, a amend.Author) error {
 		now, err := a.Ask(ctx, "")
 		if err != nil && needed {
@@ -93,7 +108,9 @@ func (f *flags) undrainOthers(ctx context.Context, p place, needed bool) (ended 
 		var names []string
 		for _, v := range now.Values {
 			if v.Drain != nil && !now.Owns(v) && (place{region: v.Drain.Region, cluster: v.Drain.Cluster, zone: v.Drain.Zone, service: v.Drain.Service}) == p {
-				change.Revoke, names = append(change.Revoke, v.Revocation()), append(names, v.Name)
+				revocation := v.Revocation()
+				revocation.Account = user
+				change.Revoke, names = append(change.Revoke, revocation), append(names, v.Name)
 			}
 		}
 		if len(names) == 0 {

@@ -43,6 +43,8 @@ const (
 	gatewayIsolated   id = "gateway-isolated"
 	linkDegraded      id = "link-degraded"
 	degraded          id = "degraded"
+	destination       id = "destination"
+	failbackHold      id = "failback-hold"
 	httpRule          id = "http-rule"
 	peerOperator      id = "peer-operator"
 	binding           id = "binding"
@@ -95,7 +97,7 @@ func Judge(f *Facts) Report {
 	r.add("Bound Services", j.bindings())
 	r.add("Exports", j.sharedPods())
 	r.add("Annotations", j.nearMisses())
-	r.add("Traffic", append(j.degradedTargets(), j.httpRules()...))
+	r.add("Traffic", slices.Concat(j.degradedTargets(), j.failedDestinations(), j.holds(), j.httpRules()))
 	r.add("Active clusters", append(j.fences(), j.directConnections()...))
 	r.Notes = []string{
 		"Links from other clusters are as those clusters report them. Their versions, certificates and DNS are not visible here: run the check in each.",

@@ -174,7 +174,15 @@ func ensure(ctx context.Context, a amend.Author, now explain.Authority, v explai
 	}
 	want.Spec.Clusters = slices.DeleteFunc(want.Spec.Clusters, left)
 	want.Spec.ClusterWeights = slices.DeleteFunc(want.Spec.ClusterWeights, func(w api.ClusterWeight) bool { return left(w.Cluster) })
+	for i := range want.Spec.Callers { // the API server refuses an entry that is left without a place
+		o := &want.Spec.Callers[i]
+		o.Regions, o.Clusters = slices.DeleteFunc(o.Regions, gone), slices.DeleteFunc(o.Clusters, left)
+		o.RegionWeights = slices.DeleteFunc(o.RegionWeights, func(w api.RegionWeight) bool { return gone(w.Region) })
+		o.ClusterWeights = slices.DeleteFunc(o.ClusterWeights, func(w api.ClusterWeight) bool { return left(w.Cluster) })
+	}
 	switch err := a.Kube.Create(ctx, want); {
+	case apierrors.IsInvalid(err):
+		return nil, fmt.Errorf("%w: apply a RoutingPolicy %s with the rules that you want now, and run the command again", err, v.Title())
 	case apierrors.IsNotFound(err):
 		return nil, fmt.Errorf("this cluster has no namespace %s: create it, and run the command again", v.Namespace)
 	case err != nil:

@@ -41,6 +41,8 @@ type Request struct {
 	Pause bool
 	// Adopt takes the policy over from another author, although that one reaches the policy store.
 	Adopt bool
+	// SkipDial promotes although no pod of To accepts a connection.
+	SkipDial bool
 }
 
 type promotion struct {
@@ -134,7 +136,7 @@ func (p *promotion) edit(ctx context.Context, now explain.AuthoredValue) error {
 			if before = *policy.Spec.Active; string(before.Cluster) != now.Active && string(before.Cluster) != p.To {
 				return errJustAsked(before.Cluster, p.key)
 			}
-			policy.Spec.Active.Cluster, policy.Spec.Active.Paused = api.ClusterName(p.To), p.Pause
+			policy.Spec.Active.Cluster, policy.Spec.Active.Paused, policy.Spec.Active.SkipDial = api.ClusterName(p.To), p.Pause, p.SkipDial
 			return nil
 		})
 	}
@@ -204,7 +206,7 @@ func (p *promotion) takeOver(ctx context.Context, now explain.Authority, v expla
 
 // ask writes the promotion into a spec.
 func (p *promotion) ask(a *api.ActiveCluster) {
-	a.Cluster, a.Paused, a.Promotion = api.ClusterName(p.To), p.Pause, p.number
+	a.Cluster, a.Paused, a.Promotion, a.SkipDial = api.ClusterName(p.To), p.Pause, p.number, p.SkipDial
 }
 
 // editCopy is edit for a policy that does not bind yet.

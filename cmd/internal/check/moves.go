@@ -1,0 +1,43 @@
+package check
+
+import (
+	"slices"
+	"time"
+
+	"github.com/causeway-mesh/causeway/federation/explain"
+)
+
+func (j judge) concerns(service string) bool {
+	return j.Service == nil || j.Service.Name.String() == service
+}
+
+// failedDestinations has a result for each cluster that would fail a service's callers. Those that this cluster's own
+// gateways find degraded have a check of their own.
+func (j judge) failedDestinations() (out []Result) {
+	for _, d := range j.Status.Value.FailedDestinations {
+		if j.concerns(d.Service) && !j.findsDegraded(d) {
+			out = append(out, destination.warn("%s", d.Text).
+				fix("A failover would send callers there. Repair the service in %s, and prove it with a drill.", d.Cluster))
+		}
+	}
+	return bounded(destination, out)
+}
+
+func (j judge) findsDegraded(d explain.Destination) bool {
+	there := func(c explain.Candidate) bool {
+		return c.Cluster == d.Cluster && c.Degraded != nil && !c.Degraded.Advisory
+	}
+	return slices.ContainsFunc(j.Status.Value.Services, func(s explain.Service) bool {
+		return s.Service == d.Service && s.Port == d.Port && slices.ContainsFunc(s.Candidates, there)
+	})
+}
+
+func (j judge) holds() (out []Result) {
+	for _, h := range j.Status.Value.Holds {
+		if j.concerns(h.Service) {
+			out = append(out, failbackHold.warn("%s has been held away from %s since %s (%s)", h.Service, h.Cluster, h.Since.Format(time.RFC3339), h.Cause).
+				fix("Once its data has caught up, run `causewayctl failback %s`.", h.Service))
+		}
+	}
+	return bounded(failbackHold, out)
+}

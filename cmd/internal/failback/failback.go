@@ -1,0 +1,147 @@
+// Package failback is `causewayctl failback`: it raises a RoutingPolicy's release number, and waits until the holds have ended.
+//
+// It owns the edit of the policy, and leaves the checks to the operator. One goroutine calls it.
+//
+// Invariants:
+//  1. It releases no other service than the named one, unless it is told to.
+//  2. It ends no rollback of the policy.
+package failback
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/apimachinery/pkg/util/wait"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
+	"github.com/causeway-mesh/causeway/cmd/internal/amend"
+	"github.com/causeway-mesh/causeway/federation/explain"
+)
+
+const pollEvery = 300 * time.Millisecond
+
+// Request is one release.
+type Request struct {
+	// Service is "namespace/name".
+	Service         string
+	All, SkipChecks bool
+	// Status asks the cluster's leading operator.
+	Status func(context.Context) (explain.Status, error)
+}
+
+// Run returns the holds that it has ended.
+func Run(ctx context.Context, a amend.Author, r Request) ([]explain.Hold, error) {
+	status, err := r.Status(ctx)
+	if err != nil {
+		return nil, err
+	}
+	holds, err := r.holds(status)
+	if err != nil {
+		return nil, fmt.Errorf("nothing was released: %w", err)
+	}
+	if len(holds) == 0 {
+		a.Say("no cluster is held for %s", r.Service)
+		return []explain.Hold{}, nil
+	}
+	policy, err := editable(ctx, a.Kube, holds[0].Policy)
+	if err != nil {
+		return nil, fmt.Errorf("nothing was released: %w", err)
+	}
+	number := max(policy.Spec.Failback.Release, policy.Status.Failback.Release, policy.Status.Failback.Refused)
+	for _, h := range holds {
+		number = max(number, int32(h.Release)) //nolint:gosec // at most federation.MaxRelease
+	}
+	if number++; number < 0 {
+		return nil, errors.New("spec.failback.release has reached its limit: delete the policy, which releases too, and apply it again with 0")
+	}
+	if err := r.raise(ctx, a.Kube, policy, number); err != nil {
+		return nil, err
+	}
+	for _, h := range holds {
+		a.Say("%s returns to %s in steps", h.Service, h.Cluster)
+	}
+	a.Say("release %d is published; a commit needs a higher number to release the next hold", number)
+	return holds, nil
+}
+
+// holds are those that a release of the service's policy would end.
+func (r Request) holds(status explain.Status) ([]explain.Hold, error) {
+	i := slices.IndexFunc(status.Holds, func(h explain.Hold) bool { return h.Service == r.Service })
+	switch {
+	case !status.Store.Connected:
+		return nil, errors.New("this cluster does not reach the policy store: run the command again once `causewayctl status` shows it connected")
+	case i < 0 && !slices.ContainsFunc(status.Services, func(s explain.Service) bool { return s.Service == r.Service }):
+		return nil, fmt.Errorf("this cluster imports no service %.130q: `causewayctl status` lists the services and their holds", r.Service)
+	case i < 0:
+		return nil, nil
+	}
+	holds := slices.DeleteFunc(slices.Clone(status.Holds), func(h explain.Hold) bool { return h.Policy != status.Holds[i].Policy })
+	for _, h := range holds {
+		if h.Service != r.Service && !r.All {
+			return nil, fmt.Errorf("the policy %s holds other services too, such as %s, and releases them together: add --all, or give %s a policy of its own", h.Policy, h.Service, r.Service)
+		}
+		if h.Fault != "" && !r.SkipChecks {
+			return nil, fmt.Errorf("%s still fails in %s (%s): repair that, or add --skip-checks", h.Service, h.Cluster, h.Fault)
+		}
+	}
+	return holds, nil
+}
+
+// editable reads this cluster's copy of the policy "origin:namespace/name".
+func editable(ctx context.Context, kube client.Client, id string) (*api.RoutingPolicy, error) {
+	origin, title, _ := strings.Cut(id, ":")
+	namespace, name, _ := strings.Cut(title, "/")
+	var policy api.RoutingPolicy
+	switch err := kube.Get(ctx, client.ObjectKey{Namespace: namespace, Name: name}, &policy); {
+	case client.IgnoreNotFound(err) != nil:
+		return nil, fmt.Errorf("reading RoutingPolicy %s: %w", title, err)
+	case policy.Spec.Failback == nil || policy.Status.Failback == nil:
+		return nil, fmt.Errorf("RoutingPolicy %s is published by %s: set --context to that cluster, or first run `causewayctl policy adopt %[1]s` in an author", title, origin)
+	case strings.HasPrefix(policy.Annotations[api.AnnotationRolloutUndo], fmt.Sprintf("%d/", policy.Generation)):
+		return nil, fmt.Errorf("RoutingPolicy %s was rolled back by hand, and any edit would bring the undone version back: first correct its spec", title)
+	case policy.Status.PublishedGeneration != policy.Generation:
+		return nil, fmt.Errorf("the newest spec of RoutingPolicy %s is not published: see its condition Accepted", title)
+	}
+	return &policy, nil
+}
+
+// raise writes the number until the operator has published or refused it. A sync may put the old one back before that.
+func (r Request) raise(ctx context.Context, kube client.Client, policy *api.RoutingPolicy, number int32) error {
+	key := client.ObjectKeyFromObject(policy)
+	err := wait.PollUntilContextCancel(ctx, pollEvery, true, func(ctx context.Context) (bool, error) {
+		var now api.RoutingPolicy
+		if err := kube.Get(ctx, key, &now); err != nil {
+			return false, err
+		}
+		status, refusal := cmp.Or(now.Status.Failback, &api.FailbackStatus{}), meta.FindStatusCondition(now.Status.Conditions, api.ConditionReleased)
+		switch {
+		case now.Spec.Failback == nil:
+			return true, nil
+		case status.Release >= number: // the waiver must not outlast this release
+			return true, edit(ctx, kube, &now, now.Spec.Failback.Release, policy.Spec.Failback.SkipChecks)
+		case status.Refused >= number && refusal != nil:
+			return false, errors.New(strings.Replace(refusal.Message, " with a higher number, or with skipChecks", ", or add --skip-checks", 1))
+		}
+		return false, edit(ctx, kube, &now, max(number, now.Spec.Failback.Release), r.SkipChecks)
+	})
+	if wait.Interrupted(err) {
+		return fmt.Errorf("RoutingPolicy %s asks for release %d, which takes effect as soon as the operator can publish it: see its conditions", key, number)
+	}
+	return err
+}
+
+func edit(ctx context.Context, kube client.Client, policy *api.RoutingPolicy, number int32, skipChecks bool) error {
+	before, spec := policy.DeepCopy(), policy.Spec.Failback
+	if spec.Release == number && spec.SkipChecks == skipChecks {
+		return nil
+	}
+	spec.Release, spec.SkipChecks = number, skipChecks
+	return kube.Patch(ctx, policy, client.MergeFrom(before))
+}
