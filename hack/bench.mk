@@ -21,9 +21,9 @@ bench-failover: build proxies ## failover time that clients see, compared with h
 bench-regret: prerequisites ## compare the moves away from degraded clusters with staying, and with the best split, in 2,000 generated worlds
 	@go test -tags bench -count=1 -v -timeout 30m ./federation/internal/regret -run '^TestBenchRegret$$' -args $(FLAGS)
 
-# Three process clusters. FLAGS= goes to the test (-drill-seed 2 -drill-cases 96); RUN= is verdicts or load.
+# Three process clusters. FLAGS= goes to the test (-drill-seed 2 -drill-cases 96); RUN= is verdicts, moves or load.
 .PHONY: bench-drills
-bench-drills: assets build ## wrong verdicts of drills against sound and flawed standbys, and the error of the load that simulate predicts
+bench-drills: assets build ## wrong verdicts of drills and planned moves against sound and flawed standbys, and the error of the load that simulate predicts
 	@go test -tags bench -count=1 -v -timeout 40m ./e2e/mesh -run '^TestBenchDrills$$/($(RUN))' -args $(FLAGS) | $(GOSSIP_LINES)
 
 .PHONY: bench-tenants

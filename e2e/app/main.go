@@ -91,12 +91,13 @@ func drive(ctx context.Context, args []string) error {
 	url := flags.String("url", "", "what to get")
 	every := flags.Duration("every", 20*time.Millisecond, "pause between scheduled moments")
 	limit := flags.Duration("timeout", 5*time.Second, "bound of one request")
+	pool := flags.Bool("pool", false, "keep the connections, as a database's pool does")
 	method := flags.String("method", http.MethodGet, "of the requests, which have no body")
 	if err := flags.Parse(args); err != nil {
 		return err
 	}
 	client := &http.Client{Transport: &http.Transport{
-		DisableKeepAlives: true, DialContext: (&net.Dialer{}).DialContext,
+		DisableKeepAlives: !*pool, DialContext: (&net.Dialer{}).DialContext,
 	}}
 	var mu sync.Mutex
 	recorder := &load.Recorder{

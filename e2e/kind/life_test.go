@@ -37,12 +37,14 @@ func (s *lifeStory) play(t *testing.T) {
 	guide, err = openGuide("install.md", "life.log")
 	noError(t, err)
 	noError(t, guide.Add("docs/guide/production.md"))
+	noError(t, guide.Add("docs/guide/maintenance.md"))
 	guide.Root = t.TempDir()
 	s.calls = map[string]*kind.Load{}
 	playStory(t,
 		chapter{"TheLastReleaseFoundsAFederation", s.found},
 		chapter{"ItUpgradesInPlace", s.judged(s.upgrade)},
 		chapter{"TheFounderRollsBack", s.judged(s.rollBack)},
+		chapter{"ARegionIsTakenOutForMaintenance", s.judged(s.maintain)},
 		chapter{"OneCommandSpreadsStoreAndAuthors", s.judged(s.spread)},
 		chapter{"TheOldNameFallsBackAndComesHome", fallBack},
 		chapter{"ABypassServesWhileCausewayIsStopped", s.judged(s.bypass)},

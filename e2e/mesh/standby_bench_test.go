@@ -21,12 +21,13 @@ import (
 
 var (
 	drillSeed  = flag.Uint64("drill-seed", 1, "the seed of the cases of TestBenchDrills")
-	drillCases = flag.Int("drill-cases", 44, "how many drills TestBenchDrills runs, at most 150")
+	drillCases = flag.Int("drill-cases", 44, "how many drills TestBenchDrills runs, at most 100")
 )
 
 func TestBenchDrills(t *testing.T) {
 	s := newScene(t)
 	t.Run("verdicts", s.benchVerdicts)
+	t.Run("moves", s.benchMoves)
 	t.Run("load", s.benchLoad)
 }
 

@@ -24,6 +24,7 @@ type webPod struct {
 	handler atomic.Pointer[http.HandlerFunc]
 	// calls counts its requests, and busy adds up their nanoseconds.
 	calls, busy atomic.Int64
+	server      *http.Server
 }
 
 func (p *webPod) set(h http.HandlerFunc) { p.handler.Store(&h) }
@@ -65,6 +66,10 @@ type webService struct {
 	*scene
 	name       string
 	east, west webPod
+	// writeEvery makes each so many-th call a POST; 0 is none.
+	writeEvery int64
+	// failed counts the calls that got no answer, or a status of 500 or more.
+	failed atomic.Int64
 }
 
 // eastFirst is the rules of a policy with us-west as the standby.
@@ -81,6 +86,7 @@ func (s *scene) exportWeb(t *testing.T, number int, rules string, annotations ..
 		l, err := c.Site.Listen("tcp", netip.AddrPortFrom(address, 8080).String())
 		mustDo(t, err)
 		server := &http.Server{ReadHeaderTimeout: time.Minute, Handler: pod}
+		pod.server = server
 		var serving sync.WaitGroup
 		serving.Go(func() { _ = server.Serve(l) })
 		t.Cleanup(func() {
@@ -127,10 +133,17 @@ func (w *webService) call(t *testing.T, cluster string, perSecond, missing float
 	client := &http.Client{Timeout: 3 * time.Second, Transport: &http.Transport{DisableKeepAlives: true,
 		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) { return dialer.Dial(ctx) }}}
 	var calling sync.WaitGroup
-	var answered atomic.Int64
+	var sent, answered atomic.Int64
 	get := func(path string) {
 		request, _ := http.NewRequestWithContext(ctx, http.MethodGet, "http://web"+path, nil)
-		if response, err := client.Do(request); err == nil {
+		if w.writeEvery > 0 && sent.Add(1)%w.writeEvery == 0 {
+			request.Method = http.MethodPost
+		}
+		response, err := client.Do(request)
+		if ctx.Err() == nil && answered.Load() > 0 && (err != nil || response.StatusCode >= http.StatusInternalServerError) {
+			w.failed.Add(1)
+		}
+		if err == nil {
 			_, _ = io.Copy(io.Discard, response.Body)
 			_ = response.Body.Close()
 			answered.Add(1)

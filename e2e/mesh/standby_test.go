@@ -77,7 +77,7 @@ func (w *webService) checksStandby(t *testing.T, console *onCall) {
 	console.Shows(t, "h1", "1 service relies on a failover that failed its last drill")
 	console.Shows(t, "main", "shop/web-0:80 Drill failed us-west Unknown .*Failed")
 	console.keep(t, "whatif-failed-drill")
-	w.says(t, "simulate --each-region", false, "FAILED")
+	w.says(t, "simulate --each-region", true, "FAILED")
 
 	w.kubectl(t, "eu-west", "delete", "failoverdrill", "checked")
 	w.west.set(inStock)
@@ -96,6 +96,7 @@ func (w *webService) failsByAnswers(t *testing.T) {
 	awaitText(t, "calls go to us-west", func() string {
 		return w.kubectl(t, "eu-west", "-n", "shop", "get", "events", "--field-selector", "reason="+api.ReasonClusterImpaired)
 	})
+	w.refusesMovesAfterTheDrill(t)
 }
 
 func (w *webService) failsByHanging(t *testing.T) {

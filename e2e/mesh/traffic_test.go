@@ -23,9 +23,11 @@ func TestTraffic(t *testing.T) {
 	s.returnsQuickly(t)
 	// This part comes before the rules: it simulates the loss of each region, which a fenced service does not survive.
 	t.Run("drills", s.judgesStandbys)
+	t.Run("a drill spares an excepted service", s.sparesExcepted)
 	r := s.callRuledInEurope(t)
 	t.Run("a fenced and a resident service fail rather than move", r.loseHome)
 	t.Run("a drain takes a region off and gives it back", s.drains)
+	t.Run("moves", s.movesSafely)
 	t.Run("a region that hangs is left and rejoined", s.leavesHungRegion)
 	t.Run("datagrams go to the preferred region, and then to the next", s.carriesDatagrams)
 	t.Run("calls stay in their zone", s.keepsZone)

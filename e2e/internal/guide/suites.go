@@ -41,6 +41,7 @@ func Pages() []Page {
 		{File: "clouds.md"},
 		{File: "services.md", Kind: []string{"Export a service", "Call it", "Freeze a region"}},
 		{File: "routing.md"},
+		{File: "maintenance.md", Aside: true},
 		{File: "recipes.md", Aside: true},
 		{File: "brownouts.md"},
 		{File: "moves.md"},

@@ -1,0 +1,119 @@
+package mesh_test
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
+	"github.com/causeway-mesh/causeway/e2e/internal/browser"
+	"github.com/causeway-mesh/causeway/e2e/mesh"
+	"github.com/causeway-mesh/causeway/e2e/testbed"
+)
+
+// tellClusters has the pods answer with the names of their clusters.
+func (w *webService) tellClusters() {
+	w.east.set(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "us-east/ in stock") })
+	w.west.set(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "us-west/ in stock") })
+}
+
+func (w *webService) awaitServed(t *testing.T, caller, by string) {
+	t.Helper()
+	noError(t, w.dialer(t, caller, w.name).AwaitServedBy(t.Context(), by, time.Minute))
+}
+
+func (s *scene) ordersByCaller(t *testing.T) {
+	w := s.exportWeb(t, 17, eastFirst+`callers: [{from: {regions: [eu-west]}, regions: [us-west], unlisted: Never}, {from: {clusters: [eu-west]}, clusters: [us-east]}], `)
+	w.tellClusters()
+	w.awaitServed(t, "eu-west", "us-west")
+	w.awaitServed(t, "us-west", "us-east")
+	w.awaitRouted(t, "eu-west", "AsPlanned", "callers[0] (us-east: Unlisted)")
+	w.once(t, "explain shop/"+w.name, 0, "Ordered by eu-west:shop/"+w.name+" callers[0]")
+	w.once(t, "simulate --lose region=us-west,service=shop/"+w.name, 2, "eu-west callers[0]", "no cluster is left to serve eu-west")
+	awaitText(t, "callers[1] is hidden", func() string { return w.kubectl(t, "eu-west", "-n", "shop", "describe", "routingpolicy", w.name) })
+
+	const second = "---\n{apiVersion: %s, kind: RoutingPolicy, metadata: {name: second, namespace: shop}, spec: {targetRefs: [{name: %s}], regions: [us-west]}}"
+	mustDo(t, w.world.Clusters["eu-west"].Apply(t.Context(), fmt.Sprintf(second, api.GroupVersion, w.name)))
+	w.says(t, "policy list", false, "CONFLICT, loses to eu-west:shop/"+w.name)
+}
+
+// holdsUntilFailback lets the home fail the calls of one cluster, whose gateways leave it by themselves.
+func (s *scene) holdsUntilFailback(t *testing.T) {
+	const manual = eastFirst + "failback: {mode: Manual, after: 5s, release: 0}, "
+	w := s.exportWeb(t, 18, manual)
+	failback := "failback shop/" + w.name
+	w.tellClusters()
+	w.writeCheck(t)
+	stop := w.call(t, "eu-west", 10, 0)
+	w.once(t, failback, 0, "no cluster is held")
+
+	w.east.set(answering(http.StatusInternalServerError))
+	w.awaitRouted(t, "us-east", "ClusterImpaired", "us-east waits for `causewayctl "+failback)
+	stop()
+	w.once(t, failback, 1, "release 1 is refused", "status 500")
+	w.tellClusters()
+	w.setPolicy(t, manual+"priority: High, ")
+	w.once(t, "status", 0, "HELD: shop/"+w.name, "its calls failed")
+	w.once(t, "drain service shop/"+w.name+" --region us-west", 1, "is held away from us-east")
+	w.awaitServed(t, "us-east", "us-west")
+
+	l := listenForBrowser(t)
+	go s.ForwardConsole(l, s.world.Clusters["eu-west"])
+	console := &onCall{Page: browser.New(t), s: s, url: "http://" + l.Addr().String() + "/"}
+	console.open(t, "services/shop/"+w.name)
+	console.Shows(t, "main", "us-east is held until “causewayctl "+failback)
+	console.keep(t, "service-held")
+
+	w.once(t, failback, 0, "release 2 is published")
+	w.setPolicy(t, manual) // an old manifest
+	w.awaitServed(t, "us-east", "us-east")
+	w.awaitServed(t, "eu-west", "us-east")
+}
+
+// TestAHoldNeedsNoStore loses the one of two clusters that has the store and the only author.
+func TestAHoldNeedsNoStore(t *testing.T) {
+	besideOthers(t)
+	cfg := testbed.DefaultConfig()
+	cfg.Clusters = cfg.Clusters[:2]
+	s := &joinScene{scene: newSceneIn(t, cfg, func(m *mesh.Mesh) { m.Founder = "us-east" })}
+	s.secondJoins(t)
+	east := s.world.Clusters["us-east"]
+	for _, c := range s.world.Clusters {
+		noError(t, s.ApplyShop(t.Context(), c))
+		noError(t, s.ApplySample(t.Context(), c, "serviceexport.yaml"))
+	}
+	noError(t, s.StartShop(t.Context(), "us-east", "us-west"))
+	const policy = "---\n{apiVersion: %s, kind: RoutingPolicy, metadata: {name: checkout, namespace: shop}, spec: {targetRefs: [{name: checkout}], regions: [us-east, us-west], failback: {mode: Manual}}}"
+	noError(t, east.Apply(t.Context(), fmt.Sprintf(policy, api.GroupVersion)))
+	w := &webService{scene: s.scene, name: "checkout"}
+	w.awaitServed(t, "us-west", "us-east")
+	status := func(cluster string) func() string {
+		return func() string { out, _ := s.ctl(t, cluster, "status"); return out }
+	}
+
+	noError(t, east.Isolate(true))
+	awaitText(t, "it could not be reached", func() string {
+		return s.kubectl(t, "us-west", "-n", mesh.Namespace, "get", "configmap", "causeway-holds", "--ignore-not-found", "-o", "yaml")
+	})
+	s.leader(t, "us-west").Stop()
+	awaitText(t, "HELD: shop/checkout", status("us-west"))
+
+	noError(t, east.Isolate(false))
+	healed := time.Now()
+	awaitText(t, "HELD: shop/checkout has been held away from us-east", status("us-east"))
+	w.awaitServed(t, "us-east", "us-west")
+	t.Logf("the returning cluster's own callers have left it after %s", time.Since(healed))
+	w.awaitRouted(t, "us-west", "ClusterImpaired", "us-east: Held")
+
+	if out, err := s.ctl(t, "us-west", "failback", "shop/checkout"); err == nil || !strings.Contains(out, "is published by us-east") {
+		t.Errorf("in a cluster that is no author: %v\n%s", err, out)
+	}
+	if out, err := s.ctl(t, "us-east", "failback", "shop/checkout"); err != nil {
+		t.Fatal(err, out)
+	}
+	w.awaitServed(t, "us-west", "us-east")
+	w.awaitServed(t, "us-east", "us-east")
+}
