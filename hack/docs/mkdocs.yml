@@ -60,6 +60,7 @@ nav:
       - reference/glossary.md
   - Tasks:
       - guide/routing.md
+      - guide/maintenance.md
       - guide/recipes.md
       - guide/brownouts.md
       - guide/moves.md
@@ -103,6 +104,7 @@ nav:
           - reference/transit.md
           - reference/drills.md
           - reference/readiness.md
+          - reference/moves.md
       - Diagnosis:
           - reference/symptoms.md
           - reference/check.md
@@ -173,3 +175,4 @@ nav:
           - design/adr/0037-a-route-picks-an-import.md
           - design/adr/0038-a-verdict-names-its-evidence.md
           - design/adr/0039-a-federation-is-founded-once.md
+          - design/adr/0040-moves-and-holds-travel-in-the-presence.md
