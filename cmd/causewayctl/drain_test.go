@@ -144,7 +144,10 @@ func TestDrainOfNoPlaceSaysWhatIsWanted(t *testing.T) {
 		"want region, cluster, zone or":  {"node", "a"},
 		"needs exactly one of":           {"service", "shop/checkout"},
 		"apply only to a service":        {"region", "a", "--cluster", "b"},
-		"want namespace/name":            {"service", "checkout", "--region", "a"},
+		"want namespace/name":            {"service", "shop/", "--region", "a"},
+		"want 1s to 1h":                  {"region", "a", "--ramp", "2h"},
+		"leave out --wait":               {"zone", "a", "--wait"},
+		"only to a region or a cluster":  {"zone", "a", "--except", "shop/db"},
 		"--for -2h0m0s: want 1m to 720h": {"region", "a", "--for=-2h"},
 		"--for 2s: want 1m to 720h":      {"region", "a", "--for", "2s"},
 	} {

@@ -93,11 +93,13 @@ func (c *Controller) dialStandby(view *engine.View, policy *api.RoutingPolicy, w
 	if !looks || !want.Active.IsSet() || policy.Spec.Active.SkipDial {
 		return "", ""
 	}
-	look := view.PromotionLook(want)
-	if len(look.Ports) > 0 && !looker.Look(fmt.Sprint("promotion ", policy.UID, policy.Generation), func() federation.Look { return look }) {
+	// A sync may put the old spec back during the look, so its key has no generation.
+	look, key := view.PromotionLook(want), fmt.Sprintln("promotion", policy.UID, want.Active.Cluster, want.Active.Promotion, c.deafStandbys.Load())
+	if len(look.Ports) > 0 && !looker.Look(key, func() federation.Look { return look }) {
 		return api.ReasonPending, fmt.Sprintf("the gateways of %s dial its pods", want.Active.Cluster)
 	}
 	if why := c.engine.View().DeafStandby(want); why != "" {
+		c.deafStandbys.Add(1)
 		return api.ReasonNotPromoted, why + ": check the standby's targetPort; if it listens only once it is promoted, use --skip-dial or spec.active.skipDial" + api.NotPromotedRemedy
 	}
 	return "", ""

@@ -17,6 +17,7 @@ package policy
 
 import (
 	"context"
+	"sync/atomic"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -51,6 +52,8 @@ type Controller struct {
 	now    func() time.Time
 	flow   *publish.Flow[*api.RoutingPolicy]
 	away   absences
+	// deafStandbys counts the promotions that a dial has refused, so that the next attempt dials again.
+	deafStandbys atomic.Uint64
 }
 
 // NewController returns a controller that Register starts.

@@ -18,6 +18,8 @@ regions: [a, b]
 regionWeights: [{region: a, weight: 9}]
 clusters: [a1, a2]
 clusterWeights: [{cluster: a1, weight: 95}]
+unlisted: Never
+callers: [{from: {regions: [a], clusters: [b1]}, regions: [b], regionWeights: [{region: a, weight: 1}], clusters: [a1], clusterWeights: [{cluster: a1, weight: 2}], unlisted: Last}]
 silenceTimeout: 3s
 connectionDrain: Never
 onPartition: Withdraw

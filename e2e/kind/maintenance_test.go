@@ -3,9 +3,13 @@
 package kind_test
 
 import (
+	"context"
+	"errors"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/causeway-mesh/causeway/e2e/kind"
 )
 
 // maintain follows docs/guide/maintenance.md beside the story's HTTP calls, and a pool of connections that gateways carry unread.
@@ -13,7 +17,7 @@ func (s *lifeStory) maintain(t *testing.T) {
 	for _, cluster := range []string{lost, backup} {
 		shop(t).export(cluster, "pooled", "selector: {app: checkout}, ports: [{name: db, port: 5432, targetPort: 8080}]")
 	}
-	shop(t).apply(lost, strings.ReplaceAll(checkoutPolicy, "checkout", "pooled"))
+	shop(t).apply(lost, strings.NewReplacer("checkout", "pooled", "spill:", "failback: {mode: Manual, after: 5s}, connectionDrain: 10s, spill:").Replace(checkoutPolicy))
 	shop(t).awaitImport(consumer, "pooled")
 	pool, err := lab.StartPool(within(t, 2*time.Minute), consumer, "pool", "http://pooled.shop.svc.clusterset.local:5432", time.Second)
 	noError(t, err)
@@ -28,8 +32,30 @@ func (s *lifeStory) maintain(t *testing.T) {
 	section(t, "Bring it back")
 	s.answeredBy(t, lost)
 
+	noError(t, pool.AwaitServedBy(within(t, time.Minute), lost, 1)) // pods that go during a drain cause no hold
 	noneFailed(t, "pool", since(t, pool, "pool", begin))
+	failsBackByHand(t)
 	noError(t, pool.Stop(t.Context()))
 	shop(t).kubectl(lost, "delete", "routingpolicy/pooled", "serviceexport/pooled")
 	shop(t).kubectl(backup, "delete", "serviceexport/pooled")
+}
+
+func failsBackByHand(t *testing.T) {
+	explained := func(text string) {
+		noError(t, kind.Await(within(t, time.Minute), text, func(ctx context.Context) error {
+			out, err := lab.Ctl(ctx, lost, "", "explain", "shop/pooled")
+			if !strings.Contains(out, text) {
+				return errors.Join(err, errors.New(out))
+			}
+			return nil
+		}))
+	}
+	shop(t).kubectl(lost, "set", "selector", "service", "pooled", "app=none")
+	explained("us-east is held")
+	refused(t, lost, "failback shop/pooled", "no pod is ready")
+	shop(t).kubectl(lost, "set", "selector", "service", "pooled", "app=checkout")
+	explained(" Held ")
+	says(t, kubectl(t, lost, system, "get", "configmap", "causeway-holds", "--output", "yaml"), "no pod is ready")
+	ctl(t, lost, "failback shop/pooled")
+	explained("goes to us-east\n")
 }

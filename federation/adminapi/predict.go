@@ -67,7 +67,7 @@ func (s *Server) plan(w http.ResponseWriter, r *http.Request) {
 	}
 	p, err := s.deps.Engine.Plan(change)
 	for _, d := range change.Drain {
-		if why := view.UnknownPlace(d); err == nil && why != "" {
+		if why := view.UnknownPlace(d); err == nil && len(view.Members) > 0 && why != "" {
 			err = errors.New(why)
 		}
 	}

@@ -49,7 +49,22 @@ func ruleFields() map[string]ruleField {
 		paused   = rules{Active: federation.Active{Cluster: "us-east", Lease: time.Minute, Promotion: 1, Paused: true}}
 		retries  = rules{HTTP: federation.HTTPPolicy{Retries: &federation.HTTPRetries{Attempts: 1, Codes: []int{503}}}}
 	)
+	west := rules{Regions: []federation.Region{"us-west"}}
+	entry := func(from federation.Region, order rules) rules {
+		return rules{Callers: []federation.CallerOrder{order.OrderFor(federation.Wave{Regions: []federation.Region{from}})}}
+	}
 	return map[string]ruleField{
+		"Callers.From.Regions":           {entry("us-east", west), []federation.Region{"eu-west"}, inRouting},
+		"Callers.From.Clusters":          {entry("us-east", west), []federation.ClusterName{"eu-west"}, inRouting},
+		"Callers.Regions":                {entry("eu-west", none), []federation.Region{"us-west"}, inRouting},
+		"Callers.Weights.Region":         {entry("eu-west", weights), federation.Region("ap-south"), inRouting},
+		"Callers.Weights.Weight":         {entry("eu-west", weights), uint32(9), inRouting},
+		"Callers.Clusters":               {entry("eu-west", none), []federation.ClusterName{"us-west"}, inRouting},
+		"Callers.ClusterWeights.Cluster": {entry("eu-west", clusters), federation.ClusterName("ap-south"), inRouting},
+		"Callers.ClusterWeights.Weight":  {entry("eu-west", clusters), uint32(9), inRouting},
+		"Callers.Unlisted":               {entry("eu-west", west), federation.UnlistedNever, inRouting},
+		"Unlisted":                       {west, federation.UnlistedNever, inRouting},
+		"HoldAfter":                      {none, time.Minute, inWords}, // it acts after a failure
 		"Regions":                        {none, []federation.Region{"us-west"}, inRouting},
 		"Weights.Region":                 {weights, federation.Region("ap-south"), inRouting},
 		"Weights.Weight":                 {weights, uint32(9), inRouting},
