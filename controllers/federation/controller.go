@@ -1,7 +1,6 @@
 package federation
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -22,9 +21,9 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/condition"
+	"github.com/causeway-mesh/causeway/controllers/federation/internal/exposure"
 	"github.com/causeway-mesh/causeway/controllers/finalizer"
 	"github.com/causeway-mesh/causeway/controllers/internal/inforce"
-	"github.com/causeway-mesh/causeway/controllers/rotation"
 	"github.com/causeway-mesh/causeway/controllers/trigger"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/engine"
@@ -59,25 +58,41 @@ type Controller struct {
 	namespace string
 	elected   <-chan struct{}
 	now       func() time.Time
-	dnsResult func() *metav1.Condition // see WithDNS
-	dialer    hostdial.Connector       // see WithDialer
+	dialer    hostdial.Connector // see WithDialer
 
-	membersResult func() *metav1.Condition // see WithMembers
-
-	kept  kept  // Reconcile only
-	leave leave // Reconcile only
-	// absent is since when the pods have been missing for which scaling has added a Service. Reconcile only.
-	absent map[string]time.Time
-	// reasons are those of the verdicts in status.members; Reconcile only.
-	reasons map[federation.ClusterName]string
-	// revised is when status.storeRevision was last set; Reconcile only.
-	revised time.Time
+	// Only Reconcile uses these.
+	gateways *exposure.Gateways
+	sources  *sources // nil until the first MeshFederation is configured
+	status   statusWriter
+	leave    leave
 }
 
 // NewController returns a controller that Register starts. reader must not cache; elected
 // closes when this replica becomes the leader.
 func NewController(c client.Client, reader client.Reader, recorder events.EventRecorder, e Engine, namespace string, elected <-chan struct{}) *Controller {
-	return &Controller{client: c, reader: reader, events: recorder, engine: e, namespace: namespace, elected: elected, now: time.Now}
+	out := &Controller{client: c, reader: reader, events: recorder, engine: e, namespace: namespace, elected: elected, now: time.Now}
+	now := func() time.Time { return out.now() } // tests replace out.now
+	out.gateways, out.status = exposure.New(c, reader, recorder, namespace, now), statusWriter{engine: e, now: now}
+	return out
+}
+
+// WithDNS has c write the condition DNSReady, and returns c. result returns nil while there is none, and
+// a condition without a status where DNS is not watched.
+func (c *Controller) WithDNS(result func() *metav1.Condition) *Controller {
+	c.status.dnsResult = result
+	return c
+}
+
+// WithMembers has c write the condition MembersAccepted, and returns c. result returns nil while there is none.
+func (c *Controller) WithMembers(result func() *metav1.Condition) *Controller {
+	c.status.membersResult = result
+	return c
+}
+
+// WithDialer has join tokens redeemed through d; nil dials the inviter directly.
+func (c *Controller) WithDialer(d hostdial.Connector) *Controller {
+	c.dialer = d
+	return c
 }
 
 // Name is the controller's name in logs and metrics.
@@ -88,8 +103,8 @@ func (c *Controller) Register(mgr ctrl.Manager) error {
 	everywhere := false // standbys configure their engines too
 	return ctrl.NewControllerManagedBy(mgr).Named(c.Name()).
 		For(&api.MeshFederation{}).
-		Watches(&corev1.Service{}, handler.EnqueueRequestsFromMapFunc(c.ofGateway)).
-		Watches(&discoveryv1.EndpointSlice{}, handler.EnqueueRequestsFromMapFunc(c.ofGatewayPod)).
+		Watches(&corev1.Service{}, c.enqueueIf(exposure.IsGatewayService)).
+		Watches(&discoveryv1.EndpointSlice{}, c.enqueueIf(exposure.IsGatewaySlice)).
 		WatchesRawSource(trigger.Source(trigger.Config{Signal: trigger.OfMembership(c.engine), Elected: c.elected, Requests: c.all})).
 		WithOptions(controller.Options{NeedLeaderElection: &everywhere, NewQueue: trigger.Queue}).
 		Complete(c)
@@ -114,7 +129,7 @@ func (c *Controller) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Resu
 	}
 	inForce := inforce.Among(list.Items)
 	if !trigger.Leading(c.elected) {
-		return ctrl.Result{}, c.stand(ctx, inForce)
+		return ctrl.Result{}, c.standBy(ctx, inForce)
 	}
 	i := slices.IndexFunc(list.Items, func(f api.MeshFederation) bool { return f.Name == req.Name })
 	if i < 0 {
@@ -138,96 +153,62 @@ func (c *Controller) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Resu
 		return ctrl.Result{}, client.IgnoreNotFound(err)
 	}
 	before = f.DeepCopy()
-	wait, err := c.join(ctx, f)
+	config, err := c.configure(ctx, f, asLeader)
 	if err != nil {
 		return ctrl.Result{}, err
 	}
-	return ctrl.Result{RequeueAfter: wait}, errors.Join(c.scale(ctx, f), c.backShared(ctx), c.patch(ctx, before, f))
+	var result ctrl.Result
+	if ready := c.status.update(ctx, f, config); !ready {
+		result.RequeueAfter = retry
+	}
+	return result, errors.Join(c.gateways.Reconcile(ctx, f), c.patch(ctx, before, f))
 }
 
-// join runs the steps in order; each writes its condition into f's status.
-func (c *Controller) join(ctx context.Context, f *api.MeshFederation) (time.Duration, error) {
-	f.Status.ObservedGeneration = f.Generation
-	found, err := c.configure(ctx, f)
-	if err != nil {
-		return 0, err
+// standBy configures a standby's engine from the objects that the leader has written. The standby then has
+// an identity, so it can follow the leader, and gateways can connect to its route feed.
+func (c *Controller) standBy(ctx context.Context, inForce *api.MeshFederation) error {
+	if inForce == nil {
+		if !c.engine.View().Leading { // a leader that has just lost its Lease must not leave the federation
+			c.engine.Unconfigure()
+		}
+		return nil
 	}
-	view := c.engine.View()
-	found.identity.write(f, api.ConditionIdentityReady)
-	if found.store.reason == "" {
-		found.store = storeFinding(view)
+	if !inForce.DeletionTimestamp.IsZero() {
+		return nil
 	}
-	found.store.write(f, api.ConditionPolicyStoreReady)
-	c.joined(f, view, found.token)
-	registeredFinding(view).write(f, api.ConditionRegistered)
-	gossipFinding(view).write(f, api.ConditionGossipReady)
-	f.Status.Gateways = gatewayStatuses(view, found.settings)
-	reachable := reachableFinding(f.Status.Gateways, found.settings)
-	withReach(addressed(gatewaysFinding(view), view, found.settings), reachable).write(f, api.ConditionGatewaysReady)
-	reachable.write(f, api.ConditionGatewaysReachable)
-	c.expiry(f)
-	c.dns(f)
-	c.members(f, view)
-	c.safeToUninstall(f, view)
-	c.storeProven(f, view.Store)
-	c.defaults(ctx, f, view)
-	c.exporters(ctx, f, view)
-	c.reference(f, view, found.settings)
-	ready := summary(f)
-	if unready := c.declared(f, view); ready.ok {
-		ready = cmp.Or(unready, ready)
-	}
-	if found.refused != nil {
-		ready = finding{reason: api.ReasonInvalidSpec, message: found.refused.Error() + "; the previous settings stay in force"}
-	}
-	ready.write(f, api.ConditionReady)
-	if !ready.ok {
-		return retry, nil
-	}
-	return 0, nil
+	_, err := c.configure(ctx, inForce, asStandby) // the leader reports settings that the engine refuses
+	return err
 }
 
-// findings are what the steps towards the engine's settings have to say.
-type findings struct {
-	identity, store finding
-	token           finding // see joinByToken
-	settings        engine.Settings
-	refused         error // the engine's word on the settings
+func (c *Controller) patch(ctx context.Context, before, f *api.MeshFederation) error {
+	_, err := condition.Write(ctx, c.client, c.events, before, f, before.Status.Conditions, f.Status.Conditions)
+	return err
 }
 
-// configure makes the engine's settings of the spec and the Secrets that it names.
-func (c *Controller) configure(ctx context.Context, f *api.MeshFederation) (out findings, err error) {
-	settings, err := c.settings(ctx, f)
-	if err != nil {
-		return out, err
+func (c *Controller) all(ctx context.Context) []reconcile.Request {
+	var list api.MeshFederationList
+	if err := c.client.List(ctx, &list); err != nil {
+		return nil // the next look lists again
 	}
-	if c.kept.of != f.UID {
-		c.kept = kept{of: f.UID}
+	if len(list.Items) == 0 {
+		// Also after a restart: what an earlier membership derived has to go.
+		c.engine.Unconfigure()
 	}
-	if out.identity, err = c.identity(ctx, f, &settings); err != nil {
-		return out, err
+	var out []reconcile.Request
+	for _, f := range list.Items {
+		out = append(out, reconcile.Request{NamespacedName: types.NamespacedName{Name: f.Name}})
 	}
-	origin, err := c.assume(ctx, f, &settings)
-	if err != nil {
-		return out, err
-	}
-	if err := c.recordFounding(ctx, f, &settings, origin.record); err != nil {
-		return out, err
-	}
-	if out.token, err = c.joinByToken(ctx, f, &settings, origin); err != nil {
-		return out, err
-	}
-	if out.store, err = c.store(ctx, f, &settings); err != nil {
-		return out, err
-	}
-	if err := c.exposed(ctx, &settings); err != nil {
-		return out, err
-	}
-	if err := errors.Join(c.storeMember(ctx, &settings), rotation.Apply(ctx, c.reader, c.namespace, f, &settings)); err != nil {
-		return out, err
-	}
-	out.settings, out.refused = settings, c.engine.Configure(settings)
-	return out, nil
+	return out
+}
+
+// enqueueIf reconciles every MeshFederation when a matching object in the operator's namespace changes.
+func (c *Controller) enqueueIf(matches func(client.Object) bool) handler.EventHandler {
+	return handler.EnqueueRequestsFromMapFunc(func(ctx context.Context, o client.Object) []reconcile.Request {
+		if o.GetNamespace() != c.namespace || !matches(o) {
+			return nil
+		}
+		return c.all(ctx)
+	})
 }
 
 // leave remembers since when this process sees a MeshFederation leaving.
@@ -277,42 +258,12 @@ func (c *Controller) unregister(ctx context.Context, f *api.MeshFederation) erro
 		return nil // nothing was ever published under this name by us
 	}
 	if !view.Configured {
-		if _, err := c.configure(ctx, f); err != nil {
+		if _, err := c.configure(ctx, f, asLeader); err != nil {
 			return err
 		}
 	}
-	if c.awaitsAdmission() {
+	if c.sources != nil && c.sources.membership.AwaitsAdmission() {
 		return nil // it has never registered
 	}
 	return c.engine.Unregister(ctx)
-}
-
-func (c *Controller) patch(ctx context.Context, before, f *api.MeshFederation) error {
-	_, err := condition.Write(ctx, c.client, c.events, before, f, before.Status.Conditions, f.Status.Conditions)
-	return err
-}
-
-func (c *Controller) all(ctx context.Context) []reconcile.Request {
-	var list api.MeshFederationList
-	if err := c.client.List(ctx, &list); err != nil {
-		return nil // the next look lists again
-	}
-	if len(list.Items) == 0 {
-		// Also after a restart: what an earlier membership derived has to go.
-		c.engine.Unconfigure()
-	}
-	var out []reconcile.Request
-	for _, f := range list.Items {
-		out = append(out, reconcile.Request{NamespacedName: types.NamespacedName{Name: f.Name}})
-	}
-	return out
-}
-
-// instance is the UID of kube-system: it tells clusters apart that share a name.
-func (c *Controller) instance(ctx context.Context) (string, error) {
-	var ns corev1.Namespace
-	if err := c.client.Get(ctx, types.NamespacedName{Name: "kube-system"}, &ns); err != nil {
-		return "", err
-	}
-	return string(ns.UID), nil
 }

@@ -8,6 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
+	"github.com/causeway-mesh/causeway/controllers/federation/internal/finding"
 	"github.com/causeway-mesh/causeway/controllers/rule"
 	"github.com/causeway-mesh/causeway/controllers/standing"
 	"github.com/causeway-mesh/causeway/federation"
@@ -16,22 +17,23 @@ import (
 	"github.com/causeway-mesh/causeway/federation/routing"
 )
 
-// defaults brings spec.defaults and the policy store together, and says in DefaultsAccepted
+// syncDefaults brings spec.defaults and the policy store together, and says in DefaultsAccepted
 // what became of them. They move no traffic away from this cluster's membership: Ready does
 // not depend on them.
-func (c *Controller) defaults(ctx context.Context, f *api.MeshFederation, view *engine.View) {
-	have := published(view)
+func syncDefaults(ctx context.Context, e Engine, f *api.MeshFederation, view *engine.View) {
+	all := stated(view)
+	have := published(view, all)
 	if f.Spec.Defaults == nil {
 		meta.RemoveStatusCondition(&f.Status.Conditions, api.ConditionDefaultsAccepted)
 		if id := federation.DefaultsOf(view.Self); (have != nil || view.Revoked[id] != "") && view.StoreSynced {
-			_ = c.engine.RemovePolicy(ctx, id) // the next look tries again
+			_ = e.RemovePolicy(ctx, id) // the next look tries again
 		}
 		return
 	}
-	c.publishDefaults(ctx, f, view, have).write(f, api.ConditionDefaultsAccepted)
+	publishDefaults(ctx, e, f, view, all, have).Write(f, api.ConditionDefaultsAccepted)
 }
 
-func (c *Controller) publishDefaults(ctx context.Context, f *api.MeshFederation, view *engine.View, have *federation.Policy) finding {
+func publishDefaults(ctx context.Context, e Engine, f *api.MeshFederation, view *engine.View, all []*federation.Policy, have *federation.Policy) finding.Finding {
 	want := federation.Policy{ID: federation.DefaultsOf(view.Self), Observed: f.Generation}
 	want.Generation, want.Scope = f.Generation, federation.ScopeFederation
 	var err error
@@ -39,36 +41,36 @@ func (c *Controller) publishDefaults(ctx context.Context, f *api.MeshFederation,
 	unknown := rule.UnknownRegions(view, rule.Places(want.Rules))
 	switch {
 	case view.Self == "" || !view.StoreSynced || view.NameConflict != "":
-		return finding{pending: true, reason: api.ReasonPending, message: "waits for the policy store"}
-	case view.NoAuthor && err == nil && len(stated(view)) > 0 && stated(view)[0].Same(want.PolicyVersion):
-		return finding{ok: true, reason: api.ReasonCopy, message: fmt.Sprintf("they equal those of cluster %s, which are in force", stated(view)[0].ID.Origin)}
+		return finding.Pending("waits for the policy store")
+	case view.NoAuthor && err == nil && len(all) > 0 && all[0].Same(want.PolicyVersion):
+		return finding.True(api.ReasonCopy, fmt.Sprintf("they equal those of cluster %s, which are in force", all[0].ID.Origin))
 	case view.NoAuthor:
-		return finding{reason: api.ReasonForbidden, message: view.NotAnAuthor() + ", and these defaults are not those in force: state them in an author"}
+		return finding.False(api.ReasonForbidden, view.NotAnAuthor()+", and these defaults are not those in force: state them in an author")
 	case view.Revoked[want.ID] != "":
 		return supersededFinding(view.Revoked[want.ID], "spec.defaults")
 	case err != nil:
-		return finding{reason: api.ReasonInvalidSpec, message: "spec.defaults: " + err.Error()}
+		return finding.False(api.ReasonInvalidSpec, "spec.defaults: "+err.Error())
 	case unknown != "":
-		return finding{reason: api.ReasonUnknownRegion, message: "spec.defaults: " + unknown}
+		return finding.False(api.ReasonUnknownRegion, "spec.defaults: "+unknown)
 	}
 	if have == nil || !have.Same(want.PolicyVersion) {
 		if refusal := view.RefuseClusters(&want.PolicyVersion); refusal.Unknown {
-			return finding{reason: api.ReasonUnknownCluster, message: "spec.defaults: " + refusal.Message}
+			return finding.False(api.ReasonUnknownCluster, "spec.defaults: "+refusal.Message)
 		} else if refusal.Message != "" {
-			return finding{reason: api.ReasonClusterNotReady, message: "spec.defaults: " + refusal.Message}
+			return finding.False(api.ReasonClusterNotReady, "spec.defaults: "+refusal.Message)
 		}
-		got, err := c.engine.SetPolicy(ctx, want)
+		got, err := e.SetPolicy(ctx, want)
 		if errors.Is(err, policystore.ErrForbidden) {
-			return finding{reason: api.ReasonForbidden, message: "the policy store does not let this cluster write policies: " + err.Error()}
+			return finding.False(api.ReasonForbidden, "the policy store does not let this cluster write policies: "+err.Error())
 		}
 		if err != nil {
-			return finding{reason: api.ReasonStoreUnreachable, message: "writing to the policy store failed and is retried: " + err.Error()}
+			return finding.False(api.ReasonStoreUnreachable, "writing to the policy store failed and is retried: "+err.Error())
 		}
 		have = &got
 	}
-	if winner := standing.Among(stated(view), nil, have).Winner; winner != nil {
-		return finding{reason: api.ReasonConflict, message: fmt.Sprintf(
-			"cluster %s stated other defaults first, and those apply: state the same, or remove one of the two; residency rules apply from both", winner.ID.Origin)}
+	if winner := standing.Among(all, nil, have).Winner; winner != nil {
+		return finding.False(api.ReasonConflict, fmt.Sprintf(
+			"cluster %s stated other defaults first, and those apply: state the same, or remove one of the two; residency rules apply from both", winner.ID.Origin))
 	}
 	message := "in force in every member, for services that no RoutingPolicy selects"
 	if unplaced := want.Residency.UnknownPlaces(view.Locations, view.Registered()); unplaced != "" {
@@ -77,12 +79,12 @@ func (c *Controller) publishDefaults(ctx context.Context, f *api.MeshFederation,
 	for _, text := range routing.Ineffective(&want, view.Registered(), nil) {
 		message += "; WARNING: " + text
 	}
-	return finding{ok: true, reason: api.ReasonAccepted, message: message}
+	return finding.True(api.ReasonAccepted, message)
 }
 
 // published are this cluster's defaults as the store has them; nil is none.
-func published(view *engine.View) *federation.Policy {
-	for _, p := range stated(view) {
+func published(view *engine.View, all []*federation.Policy) *federation.Policy {
+	for _, p := range all {
 		if p.ID.Origin == view.Self && p.Heir == "" && view.NameConflict == "" {
 			return p
 		}
@@ -101,6 +103,6 @@ func stated(view *engine.View) []*federation.Policy {
 	return out
 }
 
-func supersededFinding(by federation.ClusterName, field string) finding {
-	return finding{reason: api.ReasonSuperseded, message: fmt.Sprintf("cluster %s has deleted %s of this cluster from the federation: remove the field, and set it again to publish it anew", by, field)}
+func supersededFinding(by federation.ClusterName, field string) finding.Finding {
+	return finding.False(api.ReasonSuperseded, fmt.Sprintf("cluster %s has deleted %s of this cluster from the federation: remove the field, and set it again to publish it anew", by, field))
 }

@@ -14,9 +14,9 @@ func TestDefaultsArePublishedAndTakenBack(t *testing.T) {
 	fake := newFake()
 	fake.view.Self, fake.view.StoreSynced = "us-east", true
 	fake.view.Members = []engine.MemberView{{Member: mesh.Member{Name: "us-east", Region: "us-east"}}}
-	c, f := &Controller{engine: fake}, &api.MeshFederation{}
+	f := &api.MeshFederation{}
 	reason := func() string {
-		c.defaults(t.Context(), f, fake.View())
+		syncDefaults(t.Context(), fake, f, fake.View())
 		if is := meta.FindStatusCondition(f.Status.Conditions, api.ConditionDefaultsAccepted); is != nil {
 			return is.Reason
 		}

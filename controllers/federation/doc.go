@@ -1,10 +1,16 @@
 // Package federation makes this cluster a member: it turns the MeshFederation into
 // certificates, settings of the engine and a truthful status.
 //
-// It owns MeshFederation's status and finalizer and the two cert-manager
-// Certificates. It leaves to the engine everything that the settings set in motion.
+// It owns MeshFederation's status and finalizer, and publishes spec.defaults and spec.exporters. It leaves to
+// the engine everything that the settings set in motion, and each other job to an internal package:
+//   - credentials: the certificates, and access to the policy store;
+//   - membership: founding or joining the federation;
+//   - exposure: the gateways' Services, addresses and scaling.
 //
-// Reconcile is called by controller-runtime's worker, on the leader only.
+// Each returns a value and its condition. configure.go builds the engine's settings from the values, and
+// status.go writes the conditions.
+//
+// Reconcile is called by one worker of controller-runtime in every replica. Only the leader writes.
 //
 // Invariants:
 //  1. One MeshFederation is in force: the oldest. Others change nothing.

@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
+	"github.com/causeway-mesh/causeway/controllers/federation/internal/finding"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/policystore"
@@ -23,17 +24,13 @@ type exportRulesEngine interface {
 
 var _ exportRulesEngine = (*engine.Engine)(nil)
 
-// exporters brings spec.exporters and the policy store together, and writes ExportersAccepted. The list is
+// syncExporters brings spec.exporters and the policy store together, and writes ExportersAccepted. The list is
 // published as a whole or not at all, so a refused one leaves the last good one in force.
-func (c *Controller) exporters(ctx context.Context, f *api.MeshFederation, view *engine.View) {
-	e, ok := c.engine.(exportRulesEngine)
-	if !ok {
-		return
-	}
+func syncExporters(ctx context.Context, e exportRulesEngine, f *api.MeshFederation, view *engine.View) {
 	want := exportRules(f.Spec.Exporters)
 	if by := view.Revoked[federation.ExportRulesOf(view.Self)]; by != "" {
 		if len(want) > 0 || e.SetExportRules(ctx, nil) != nil {
-			supersededFinding(by, "spec.exporters").write(f, api.ConditionExportersAccepted)
+			supersededFinding(by, "spec.exporters").Write(f, api.ConditionExportersAccepted)
 		}
 		return
 	}
@@ -42,10 +39,10 @@ func (c *Controller) exporters(ctx context.Context, f *api.MeshFederation, view 
 		return
 	}
 	found := publishExporters(ctx, e, view, want)
-	if !found.ok && !view.NoAuthor && len(view.OwnExportRules) > 0 {
-		found.message += "; the list that was published last stays in force"
+	if !found.OK && !view.NoAuthor && len(view.OwnExportRules) > 0 {
+		found.Message += "; the list that was published last stays in force"
 	}
-	found.write(f, api.ConditionExportersAccepted)
+	found.Write(f, api.ConditionExportersAccepted)
 }
 
 // exportRules converts spec.exporters. It sorts, so that another order is no change.
@@ -62,32 +59,32 @@ func exportRules(spec []api.NamespaceExporters) (rules []federation.ExportRule) 
 	return rules
 }
 
-func publishExporters(ctx context.Context, e exportRulesEngine, view *engine.View, want []federation.ExportRule) finding {
+func publishExporters(ctx context.Context, e exportRulesEngine, view *engine.View, want []federation.ExportRule) finding.Finding {
 	switch unknown := unknownExporter(view, want); {
 	case view.Self == "" || !view.StoreSynced || view.NameConflict != "":
-		return finding{pending: true, reason: api.ReasonPending, message: "waits for the policy store"}
+		return finding.Pending("waits for the policy store")
 	case view.NoAuthor && len(want) > 0 && slices.ContainsFunc(view.ExportRules, func(r federation.ExportRules) bool {
 		return slices.EqualFunc(r.Rules, want, federation.ExportRule.Equal)
 	}):
-		return finding{ok: true, reason: api.ReasonCopy, message: "they equal an author's, which are in force"}
+		return finding.True(api.ReasonCopy, "they equal an author's, which are in force")
 	case view.NoAuthor && len(want) > 0:
-		return finding{reason: api.ReasonForbidden, message: "this cluster is not an author of the federation: set spec.exporters in a cluster that is"}
+		return finding.False(api.ReasonForbidden, "this cluster is not an author of the federation: set spec.exporters in a cluster that is")
 	case unknown != "":
-		return finding{reason: api.ReasonUnknownCluster, message: unknown}
+		return finding.False(api.ReasonUnknownCluster, unknown)
 	case slices.EqualFunc(view.OwnExportRules, want, federation.ExportRule.Equal):
 		return exportersInForce(view, want)
 	}
 	switch err := e.SetExportRules(ctx, want); {
 	case err == nil:
-		return finding{pending: true, reason: api.ReasonPending, message: "published; waits for the policy store to show it"}
+		return finding.Pending("published; waits for the policy store to show it")
 	case len(want) == 0:
-		return finding{reason: api.ReasonNotWithdrawn, message: "withdrawing spec.exporters failed and is retried: " + err.Error()}
+		return finding.False(api.ReasonNotWithdrawn, "withdrawing spec.exporters failed and is retried: "+err.Error())
 	case errors.Is(err, policystore.ErrForbidden):
-		return finding{reason: api.ReasonForbidden, message: "the policy store does not let this cluster write policies: " + err.Error()}
+		return finding.False(api.ReasonForbidden, "the policy store does not let this cluster write policies: "+err.Error())
 	case errors.Is(err, policystore.ErrInvalid), errors.Is(err, policystore.ErrTooLarge):
-		return finding{reason: api.ReasonInvalidSpec, message: "spec.exporters: " + err.Error()}
+		return finding.False(api.ReasonInvalidSpec, "spec.exporters: "+err.Error())
 	default:
-		return finding{reason: api.ReasonStoreUnreachable, message: "writing to the policy store failed and is retried: " + err.Error()}
+		return finding.False(api.ReasonStoreUnreachable, "writing to the policy store failed and is retried: "+err.Error())
 	}
 }
 
@@ -119,16 +116,16 @@ func unknownExporter(view *engine.View, want []federation.ExportRule) string {
 }
 
 // exportersInForce says where the rules hold, and whether another author narrows them.
-func exportersInForce(view *engine.View, rules []federation.ExportRule) finding {
-	found := finding{ok: true, reason: api.ReasonAccepted, message: "published for every member that has this cluster as an author"}
+func exportersInForce(view *engine.View, rules []federation.ExportRule) finding.Finding {
+	found := finding.True(api.ReasonAccepted, "published for every member that has this cluster as an author")
 	if old := view.WithoutExportRules(); len(old) > 0 {
-		found.reason = api.ReasonNotFollowedByAll
-		found.message = fmt.Sprintf("published, but the operators of %s are too old to follow it, and use every cluster's exports: upgrade them", strings.Join(old, ", "))
+		found.Reason = api.ReasonNotFollowedByAll
+		found.Message = fmt.Sprintf("published, but the operators of %s are too old to follow it, and use every cluster's exports: upgrade them", strings.Join(old, ", "))
 	}
 	for _, rule := range rules {
 		for _, name := range rule.Clusters {
 			if refusal, refused := federation.RefuseExport(view.ExportRules, name, rule.Namespace); refused {
-				found.message += "; the lists of all authors apply, so " + refusal.String()
+				found.Message += "; the lists of all authors apply, so " + refusal.String()
 				return found
 			}
 		}

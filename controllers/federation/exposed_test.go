@@ -1,8 +1,11 @@
 package federation
 
 import (
+	"net"
+	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 	corev1 "k8s.io/api/core/v1"
@@ -11,9 +14,12 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
+	"github.com/causeway-mesh/causeway/controllers/federation/internal/exposure"
 	mesh "github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/engine"
 )
+
+func hostPort(host string, port int32) string { return net.JoinHostPort(host, strconv.Itoa(int(port))) }
 
 // exposing is a Service in front of a gateway, with a status as a cloud or kubelet writes it.
 func exposing(namespace, instance string, kind corev1.ServiceType, ingress ...corev1.LoadBalancerIngress) *corev1.Service {
@@ -26,7 +32,7 @@ func exposing(namespace, instance string, kind corev1.ServiceType, ingress ...co
 
 func TestGatewayAddressIsFoundInItsService(t *testing.T) {
 	ns := controllertest.Namespace(t, kube, "exposed")
-	c := &Controller{client: kube, reader: kube, namespace: ns}
+	gateways := exposure.New(kube, kube, nil, ns, time.Now)
 	for _, s := range []*corev1.Service{
 		exposing(ns, "gw-ip", corev1.ServiceTypeLoadBalancer, corev1.LoadBalancerIngress{Hostname: "lb.example.org"}, corev1.LoadBalancerIngress{IP: "192.0.2.1"}),
 		exposing(ns, "gw-name", corev1.ServiceTypeLoadBalancer, corev1.LoadBalancerIngress{Hostname: "lb.example.org"}),
@@ -46,8 +52,8 @@ func TestGatewayAddressIsFoundInItsService(t *testing.T) {
 	if err := kube.Get(t.Context(), client.ObjectKey{Namespace: ns, Name: "gw-node"}, &node); err != nil {
 		t.Fatal(err)
 	}
-	var s engine.Settings
-	if err := c.exposed(t.Context(), &s); err != nil {
+	s, err := gateways.Observe(t.Context(), nil)
+	if err != nil {
 		t.Fatal(err)
 	}
 	want := map[string]string{
@@ -62,17 +68,17 @@ func TestGatewayAddressIsFoundInItsService(t *testing.T) {
 func TestGatewayWithoutAnExternalAddressIsNamed(t *testing.T) {
 	view := &engine.View{Gateways: []engine.GatewayView{gateway(true, nil)}}
 	for name, c := range map[string]struct {
-		settings engine.Settings
-		reason   string
+		addresses exposure.Addresses
+		reason    string
 	}{
-		"waits":       {engine.Settings{Exposed: map[string]string{"gw-1": ""}}, api.ReasonAddressPending},
-		"has one":     {engine.Settings{Exposed: map[string]string{"gw-1": "a:1"}}, api.ReasonConnected},
-		"no Service":  {engine.Settings{}, api.ReasonConnected},
-		"given by us": {engine.Settings{Exposed: map[string]string{"gw-1": ""}, GatewayAddresses: []mesh.GatewayAddress{{Instance: "gw-1", Address: "b:1"}}}, api.ReasonConnected},
-		"another's":   {engine.Settings{Exposed: map[string]string{"gw-2": ""}}, api.ReasonConnected},
+		"waits":       {exposure.Addresses{Exposed: map[string]string{"gw-1": ""}}, api.ReasonAddressPending},
+		"has one":     {exposure.Addresses{Exposed: map[string]string{"gw-1": "a:1"}}, api.ReasonConnected},
+		"no Service":  {exposure.Addresses{}, api.ReasonConnected},
+		"given by us": {exposure.Addresses{Exposed: map[string]string{"gw-1": ""}, Static: []mesh.GatewayAddress{{Instance: "gw-1", Address: "b:1"}}}, api.ReasonConnected},
+		"another's":   {exposure.Addresses{Exposed: map[string]string{"gw-2": ""}}, api.ReasonConnected},
 	} {
-		if got := addressed(gatewaysFinding(view), view, c.settings); got.reason != c.reason {
-			t.Errorf("%s: %s (%s), want %s", name, got.reason, got.message, c.reason)
+		if got := c.addresses.Status(view).Ready; got.Reason != c.reason {
+			t.Errorf("%s: %s (%s), want %s", name, got.Reason, got.Message, c.reason)
 		}
 	}
 }
@@ -82,10 +88,10 @@ func TestAddressesThatNobodyReachesAreTold(t *testing.T) {
 	for addresses, says := range map[[2]string]string{
 		{"a:1", "b:1"}: "", {"a:1", "a:2"}: "", {"a:99999", "b:1"}: "a:99999", {"a:1", "b:0"}: "b:0", {"a:1", "a:1"}: "gw-1 and for gw-2",
 	} {
-		got := addressed(gatewaysFinding(view), view, engine.Settings{GatewayAddresses: []mesh.GatewayAddress{
+		got := exposure.Addresses{Static: []mesh.GatewayAddress{
 			{Instance: "gw-1", Address: addresses[0]}, {Instance: "gw-2", Address: addresses[1]},
-		}})
-		if got.ok != (says == "") || !strings.Contains(got.message, says) {
+		}}.Status(view).Ready
+		if got.OK != (says == "") || !strings.Contains(got.Message, says) {
 			t.Errorf("%v: %+v, want %q", addresses, got, says)
 		}
 	}

@@ -18,6 +18,7 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
+	"github.com/causeway-mesh/causeway/controllers/federation/internal/settings"
 	mesh "github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/identity"
@@ -221,12 +222,11 @@ func (r *rig) want(name, kind string, status metav1.ConditionStatus, reason stri
 }
 
 func TestUnsignedValuesAreTakenOnlyWhereTheSpecSaysSo(t *testing.T) {
-	r := newRig(t)
 	for choice, want := range map[api.UnsignedValues]bool{"": false, api.UnsignedRefuse: false, api.UnsignedAccept: true} {
 		f := &api.MeshFederation{}
 		f.Spec.PolicyStore.UnsignedValues = choice
-		if s, err := r.settings(t.Context(), f); err != nil || s.AcceptUnsigned != want {
-			t.Errorf("%q: %t, %v", choice, s.AcceptUnsigned, err)
+		if s := settings.FromSpec(f, ""); s.AcceptUnsigned != want {
+			t.Errorf("%q: %t", choice, s.AcceptUnsigned)
 		}
 	}
 }

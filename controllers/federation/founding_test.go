@@ -13,6 +13,7 @@ import (
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/builtinstore"
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
+	"github.com/causeway-mesh/causeway/controllers/federation/internal/membership"
 	mesh "github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/identity"
@@ -128,8 +129,9 @@ func TestAFounderAttestsItsOwnLocation(t *testing.T) {
 
 func TestAMemberLocatesAFounderThatHasStatedNoLocation(t *testing.T) {
 	r := newJoinRig(t)
-	text, _ := json.Marshal(membership{Token: r.token.ID, Inviter: "us-east", Welcome: join.Welcome{Bundles: map[mesh.TrustDomain]string{r.founder.Domain(): string(r.founder.Bundle())}}})
-	controllertest.Create(t, kube, &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: r.namespace, Name: api.SecretMembership}, Data: map[string][]byte{keyMembership: text}})
+	welcome, _ := json.Marshal(join.Welcome{Bundles: map[mesh.TrustDomain]string{r.founder.Domain(): string(r.founder.Bundle())}})
+	text := fmt.Appendf(nil, `{"token": %q, "inviter": "us-east", "welcome": %s}`, r.token.ID, welcome)
+	controllertest.Create(t, kube, &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: r.namespace, Name: api.SecretMembership}, Data: map[string][]byte{"membership.json": text}})
 	for _, claimed := range []mesh.Jurisdiction{"US", "EU"} {
 		r.fake.view.Members = []engine.MemberView{{Member: mesh.Member{Name: "us-east", Region: "us-east", Jurisdiction: claimed}}}
 		r.on(kube, r.fake, r.namespace)
@@ -172,7 +174,7 @@ func TestASecretGoesOnlyWhereTheReferenceLeads(t *testing.T) {
 		}
 		r.mu.Lock()
 		defer r.mu.Unlock()
-		r.history, r.at = rotation.History{update}, r.at.Add(retryDeclared)
+		r.history, r.at = rotation.History{update}, r.at.Add(membership.RetryDeclared)
 	}
 	offer(r.founder) // the server vouches for itself
 	r.refused(api.ReasonWrongReference, "the secret was not sent")

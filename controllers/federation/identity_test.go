@@ -12,6 +12,7 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
+	"github.com/causeway-mesh/causeway/controllers/federation/internal/credentials"
 	"github.com/causeway-mesh/causeway/federation/identity/identitytest"
 )
 
@@ -158,7 +159,7 @@ func TestClusterWithoutCertManagerSaysSo(t *testing.T) {
 		t.Fatal(err)
 	}
 	controllertest.Await(t, "the kinds to go", func() bool {
-		return unknownKind(r.reader.Get(t.Context(), types.NamespacedName{Namespace: "default", Name: "causeway"}, &certmanager.Issuer{}))
+		return credentials.UnknownKind(r.reader.Get(t.Context(), types.NamespacedName{Namespace: "default", Name: "causeway"}, &certmanager.Issuer{}))
 	})
 	says(api.ReasonCertManagerMissing)
 }

@@ -18,6 +18,7 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
+	"github.com/causeway-mesh/causeway/controllers/federation/internal/membership"
 	mesh "github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/identity"
@@ -223,7 +224,7 @@ func TestJoinedSaysWhyATokenFails(t *testing.T) {
 	r.inviter(true, nil)
 	r.give()
 	r.refused(api.ReasonInviterUnreachable, r.token.Inviter.Addresses[0])
-	r.at = r.at.Add(unauthenticatedFor)
+	r.at = r.at.Add(membership.UnauthenticatedFor)
 	r.refused(api.ReasonTokenUnknown, "do not know token")
 	r.at = r.at.Add(time.Hour)
 	r.refused(api.ReasonTokenExpired, "token create")

@@ -13,21 +13,25 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
+	"github.com/causeway-mesh/causeway/controllers/federation/internal/exposure"
 	"github.com/causeway-mesh/causeway/federation/engine"
 )
 
+const gatewaySet = exposure.GatewaySet
+
 // scaling is a namespace with gateways' pods, as their headless Service's slice shows them.
 type scaling struct {
-	t   *testing.T
-	c   *Controller
-	now time.Time
+	t         *testing.T
+	gateways  *exposure.Gateways
+	namespace string
+	now       time.Time
 	// stopping says that the last pod is terminating.
 	stopping bool
 }
 
 func newScaling(t *testing.T) *scaling {
-	s := &scaling{t: t, now: time.Now()}
-	s.c = &Controller{client: kube, reader: kube, namespace: controllertest.Namespace(t, kube, "scaling"), now: func() time.Time { return s.now }}
+	s := &scaling{t: t, now: time.Now(), namespace: controllertest.Namespace(t, kube, "scaling")}
+	s.gateways = exposure.New(kube, kube, nil, s.namespace, func() time.Time { return s.now })
 	return s
 }
 
@@ -35,7 +39,7 @@ func newScaling(t *testing.T) *scaling {
 func (s *scaling) run(pods int) (out engine.Settings) {
 	s.t.Helper()
 	slice := &discoveryv1.EndpointSlice{AddressType: discoveryv1.AddressTypeIPv4,
-		ObjectMeta: metav1.ObjectMeta{Namespace: s.c.namespace, Name: "pods", Labels: map[string]string{discoveryv1.LabelServiceName: gatewaySet}}}
+		ObjectMeta: metav1.ObjectMeta{Namespace: s.namespace, Name: "pods", Labels: map[string]string{discoveryv1.LabelServiceName: gatewaySet}}}
 	for i := range pods {
 		digit := "0123"[i : i+1]
 		slice.Endpoints = append(slice.Endpoints, discoveryv1.Endpoint{Addresses: []string{"10.0.0.1" + digit}, Zone: new("abab"[i : i+1]), TargetRef: &corev1.ObjectReference{Name: gatewaySet + "-" + digit}})
@@ -45,17 +49,19 @@ func (s *scaling) run(pods int) (out engine.Settings) {
 		s.t.Fatal(err)
 	}
 	controllertest.Create(s.t, kube, slice)
-	if err := s.c.scale(s.t.Context(), &api.MeshFederation{}); err != nil {
+	if err := s.gateways.Reconcile(s.t.Context(), &api.MeshFederation{}); err != nil {
 		s.t.Fatal(err)
 	}
-	if err := s.c.exposed(s.t.Context(), &out); err != nil {
+	addresses, err := s.gateways.Observe(s.t.Context(), nil)
+	if err != nil {
 		s.t.Fatal(err)
 	}
+	addresses.Apply(&out)
 	return out
 }
 
 func (s *scaling) service(name string) *corev1.Service {
-	service := &corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: s.c.namespace, Name: name}}
+	service := &corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: s.namespace, Name: name}}
 	if !controllertest.Exists(s.t, kube, service) {
 		return nil
 	}
@@ -64,7 +70,7 @@ func (s *scaling) service(name string) *corev1.Service {
 
 // chart creates a replica's Service as the chart does.
 func (s *scaling) chart(instance string, ips ...string) {
-	service := exposing(s.c.namespace, instance, corev1.ServiceTypeLoadBalancer)
+	service := exposing(s.namespace, instance, corev1.ServiceTypeLoadBalancer)
 	for _, ip := range ips {
 		service.Status.LoadBalancer.Ingress = append(service.Status.LoadBalancer.Ingress, corev1.LoadBalancerIngress{IP: ip})
 	}
@@ -101,7 +107,7 @@ func TestAReplicaThatScalingAddsIsExposedLikeTheOthers(t *testing.T) {
 	if s.service(fourth+"-scaled") == nil {
 		t.Error("a pod that may be restarting has lost its Service")
 	}
-	s.now = s.now.Add(scaledRetention)
+	s.now = s.now.Add(exposure.ScaledRetention)
 	if s.run(3); s.service(fourth+"-scaled") != nil {
 		t.Error("the Service of a pod that has gone stays")
 	}
@@ -113,7 +119,7 @@ func TestAReplicaThatScalingAddsIsExposedLikeTheOthers(t *testing.T) {
 
 func TestAReplicaThatScalingAddsGetsAPortOfTheSharedBalancer(t *testing.T) {
 	s := newScaling(t)
-	shared := exposing(s.c.namespace, "causeway-gateways", corev1.ServiceTypeLoadBalancer, corev1.LoadBalancerIngress{IP: "192.0.2.1"})
+	shared := exposing(s.namespace, "causeway-gateways", corev1.ServiceTypeLoadBalancer, corev1.LoadBalancerIngress{IP: "192.0.2.1"})
 	shared.Labels = map[string]string{api.LabelGatewayPorts: "true"}
 	shared.Spec.Ports = []corev1.ServicePort{{Name: gatewaySet + "-0", Port: 443, TargetPort: intstr.FromInt32(15443)}}
 	controllertest.CreateWithStatus(t, kube, shared)

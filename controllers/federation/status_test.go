@@ -10,6 +10,9 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
+	"github.com/causeway-mesh/causeway/controllers/federation/internal/credentials"
+	"github.com/causeway-mesh/causeway/controllers/federation/internal/exposure"
+	"github.com/causeway-mesh/causeway/controllers/federation/internal/finding"
 	mesh "github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/routing"
@@ -23,6 +26,8 @@ func gateway(connected bool, trust map[mesh.ClusterName]string) engine.GatewayVi
 	return engine.GatewayView{GatewayReport: routing.GatewayReport{Instance: "gw-1", TrustErrors: trust}, Connected: connected}
 }
 
+func gatewaysFinding(v *engine.View) finding.Finding { return exposure.Addresses{}.Status(v).Ready }
+
 func TestWhatTheEngineSeesIsToldByItsDocumentedReason(t *testing.T) {
 	type say struct {
 		OK, Pending bool
@@ -30,18 +35,18 @@ func TestWhatTheEngineSeesIsToldByItsDocumentedReason(t *testing.T) {
 	}
 	two := []engine.MemberView{member("us-east", true), member("us-west", false)}
 	for name, c := range map[string]struct {
-		find func(*engine.View) finding
+		find func(*engine.View) finding.Finding
 		view engine.View
 		want say
 	}{
-		"store: no settings yet":   {storeFinding, engine.View{}, say{Reason: api.ReasonNotConfigured}},
-		"store: away":              {storeFinding, engine.View{Configured: true, Store: engine.StoreStatus{Reason: "Unreachable"}}, say{Reason: api.ReasonUnreachable}},
-		"store: went back":         {storeFinding, engine.View{Configured: true, Store: engine.StoreStatus{Reason: "Rewound"}}, say{Reason: api.ReasonRewound}},
-		"store: full":              {storeFinding, engine.View{Configured: true, StoreSynced: true, Store: engine.StoreStatus{Connected: true, Reason: "NoSpace"}}, say{Reason: api.ReasonNoSpace}},
-		"store: distrusted":        {storeFinding, engine.View{Configured: true, Store: engine.StoreStatus{Reason: "Untrusted"}}, say{Reason: api.ReasonUntrusted}},
-		"store: lets us not in":    {storeFinding, engine.View{Configured: true, Store: engine.StoreStatus{Reason: "Forbidden"}}, say{Reason: api.ReasonUntrusted}},
-		"store: being read":        {storeFinding, engine.View{Configured: true, Store: engine.StoreStatus{Reason: "NotSynced"}}, say{Pending: true, Reason: api.ReasonPending}},
-		"store: read":              {storeFinding, engine.View{Configured: true, StoreSynced: true, Store: engine.StoreStatus{Connected: true, Reason: "Connected"}}, say{OK: true, Reason: api.ReasonConnected}},
+		"store: no settings yet":   {credentials.StoreReady, engine.View{}, say{Reason: api.ReasonNotConfigured}},
+		"store: away":              {credentials.StoreReady, engine.View{Configured: true, Store: engine.StoreStatus{Reason: "Unreachable"}}, say{Reason: api.ReasonUnreachable}},
+		"store: went back":         {credentials.StoreReady, engine.View{Configured: true, Store: engine.StoreStatus{Reason: "Rewound"}}, say{Reason: api.ReasonRewound}},
+		"store: full":              {credentials.StoreReady, engine.View{Configured: true, StoreSynced: true, Store: engine.StoreStatus{Connected: true, Reason: "NoSpace"}}, say{Reason: api.ReasonNoSpace}},
+		"store: distrusted":        {credentials.StoreReady, engine.View{Configured: true, Store: engine.StoreStatus{Reason: "Untrusted"}}, say{Reason: api.ReasonUntrusted}},
+		"store: lets us not in":    {credentials.StoreReady, engine.View{Configured: true, Store: engine.StoreStatus{Reason: "Forbidden"}}, say{Reason: api.ReasonUntrusted}},
+		"store: being read":        {credentials.StoreReady, engine.View{Configured: true, Store: engine.StoreStatus{Reason: "NotSynced"}}, say{Pending: true, Reason: api.ReasonPending}},
+		"store: read":              {credentials.StoreReady, engine.View{Configured: true, StoreSynced: true, Store: engine.StoreStatus{Connected: true, Reason: "Connected"}}, say{OK: true, Reason: api.ReasonConnected}},
 		"gossip: no seat":          {gossipFinding, engine.View{}, say{Reason: api.ReasonNotRunning}},
 		"gossip: no certificate":   {gossipFinding, engine.View{Gossip: engine.GossipStatus{Reason: "NoIdentity"}}, say{Reason: api.ReasonNoIdentity}},
 		"gossip: only member":      {gossipFinding, engine.View{Gossip: engine.GossipStatus{Running: true}, Members: two[:1]}, say{OK: true, Reason: api.ReasonAlone}},
@@ -57,7 +62,7 @@ func TestWhatTheEngineSeesIsToldByItsDocumentedReason(t *testing.T) {
 		"registration: name taken": {registeredFinding, engine.View{NameConflict: "taken", Members: two}, say{Reason: api.ReasonNameConflict}},
 	} {
 		got := c.find(&c.view)
-		if diff := cmp.Diff(c.want, say{got.ok, got.pending, got.reason}); diff != "" {
+		if diff := cmp.Diff(c.want, say{got.OK, got.Pending, got.Reason}); diff != "" {
 			t.Errorf("%s: %s", name, diff)
 		}
 	}
@@ -66,8 +71,8 @@ func TestWhatTheEngineSeesIsToldByItsDocumentedReason(t *testing.T) {
 func TestDistrustedPeerIsNamedWithTheGateway(t *testing.T) {
 	got := gatewaysFinding(&engine.View{Gateways: []engine.GatewayView{gateway(true, map[mesh.ClusterName]string{"us-west": "unknown authority"})}})
 	for _, word := range []string{"gw-1", "us-west", "unknown authority"} {
-		if !strings.Contains(got.message, word) {
-			t.Errorf("%q does not name %s", got.message, word)
+		if !strings.Contains(got.Message, word) {
+			t.Errorf("%q does not name %s", got.Message, word)
 		}
 	}
 }
@@ -76,14 +81,14 @@ func TestFirstConditionThatIsNotTrueSpeaksForAll(t *testing.T) {
 	f := &api.MeshFederation{}
 	all := []string{api.ConditionIdentityReady, api.ConditionPolicyStoreReady, api.ConditionRegistered, api.ConditionGatewaysReady, api.ConditionGossipReady}
 	for _, kind := range all {
-		finding{ok: true, reason: "Fine"}.write(f, kind)
+		finding.Finding{OK: true, Reason: "Fine"}.Write(f, kind)
 	}
-	if got := summary(f); !got.ok || got.reason != api.ReasonReady {
+	if got := summary(f); !got.OK || got.Reason != api.ReasonReady {
 		t.Errorf("all is well, and it says %+v", got)
 	}
 	for i := len(all) - 1; i >= 0; i-- {
-		finding{reason: "Broken", message: "look at " + all[i]}.write(f, all[i])
-		summary(f).write(f, api.ConditionReady)
+		finding.Finding{Reason: "Broken", Message: "look at " + all[i]}.Write(f, all[i])
+		summary(f).Write(f, api.ConditionReady)
 		controllertest.Want(t, f.Status.Conditions, api.ConditionReady, metav1.ConditionFalse, "Broken", "look at "+all[i])
 	}
 }
@@ -91,7 +96,7 @@ func TestFirstConditionThatIsNotTrueSpeaksForAll(t *testing.T) {
 // shown is what status.members says of one peer after each verdict, a minute apart.
 func shown(verdicts ...mesh.Verdict) []api.MemberStatus {
 	now := time.Now()
-	c := &Controller{now: func() time.Time { return now }}
+	c := &statusWriter{now: func() time.Time { return now }}
 	f := &api.MeshFederation{}
 	var out []api.MemberStatus
 	for _, v := range verdicts {
@@ -104,7 +109,7 @@ func shown(verdicts ...mesh.Verdict) []api.MemberStatus {
 
 func TestStalenessOfTheStoreIsExactWhileItIsAway(t *testing.T) {
 	now := time.Now()
-	c, f := &Controller{now: func() time.Time { return now }}, &api.MeshFederation{}
+	c, f := &statusWriter{now: func() time.Time { return now }}, &api.MeshFederation{}
 	if c.storeProven(f, engine.StoreStatus{}); f.Status.StoreProven != nil {
 		t.Errorf("before it was ever read: %s", f.Status.StoreProven)
 	}
@@ -151,7 +156,7 @@ func TestTheCauseFollowsTheReasonAndNotTheAgesInItsWords(t *testing.T) {
 
 func TestStatusDoesNotFollowEveryRevisionOfTheStore(t *testing.T) {
 	now := time.Now()
-	c, f := &Controller{now: func() time.Time { return now }}, &api.MeshFederation{}
+	c, f := &statusWriter{now: func() time.Time { return now }}, &api.MeshFederation{}
 	var shown []int64
 	for revision := range uint64(7) {
 		c.members(f, &engine.View{StoreSynced: true, Store: engine.StoreStatus{Revision: revision + 1}})
@@ -167,7 +172,7 @@ func TestDistrustedPeersAreAlwaysListedInOneOrder(t *testing.T) {
 	first := gatewaysFinding(view)
 	for range 50 {
 		if again := gatewaysFinding(view); again != first {
-			t.Fatalf("the same view gives %q and %q", first.message, again.message)
+			t.Fatalf("the same view gives %q and %q", first.Message, again.Message)
 		}
 	}
 }

@@ -7,15 +7,17 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
+	"github.com/causeway-mesh/causeway/controllers/federation/internal/credentials"
 	mesh "github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/engine"
 )
 
 func TestSafetyIsClaimedOnlyFromCurrentKnowledge(t *testing.T) {
-	c, f := &Controller{}, &api.MeshFederation{}
+	var store *credentials.Access
+	f := &api.MeshFederation{}
 	want := func(v engine.View, status metav1.ConditionStatus, reason string, says ...string) {
 		t.Helper()
-		c.safeToUninstall(f, &v)
+		safeToUninstall(f, &v, store)
 		controllertest.Want(t, f.Status.Conditions, api.ConditionSafeToUninstall, status, reason, says...)
 	}
 	starting := engine.View{Self: "a"}
@@ -26,13 +28,13 @@ func TestSafetyIsClaimedOnlyFromCurrentKnowledge(t *testing.T) {
 	cutOff.Store.Connected, removed.NameConflict = false, "an author has removed this cluster"
 
 	want(starting, metav1.ConditionUnknown, api.ReasonPending, "members are not known")
-	c.kept.store = &access{credentials: credentials{builtIn: true}}
+	store = &credentials.Access{BuiltIn: true}
 	want(synced, metav1.ConditionUnknown, api.ReasonPending, "built-in policy store")
-	c.kept.store.voters = []mesh.ClusterName{"a", "b"}
+	store.Voters = []mesh.ClusterName{"a", "b"}
 	want(cutOff, metav1.ConditionFalse, api.ReasonStoreVoter, "on which b depend")
 	want(starting, metav1.ConditionFalse, api.ReasonStoreVoter, "on which b depend")
 	want(removed, metav1.ConditionTrue, api.ReasonNoDependents)
-	c.kept.store.voters = []mesh.ClusterName{"b"}
+	store.Voters = []mesh.ClusterName{"b"}
 	want(synced, metav1.ConditionTrue, api.ReasonNoDependents)
 	want(cutOff, metav1.ConditionUnknown, api.ReasonPending)
 	synced.Authors = []mesh.ClusterName{"a"}

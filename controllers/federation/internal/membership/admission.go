@@ -1,4 +1,4 @@
-package federation
+package membership
 
 import (
 	"context"
@@ -11,6 +11,7 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/builtinstore"
+	"github.com/causeway-mesh/causeway/controllers/federation/internal/settings"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/join"
@@ -20,8 +21,8 @@ import (
 // The keys of api.SecretMembership.
 const keyStoreKey, keyStoreKeyToken, keyMembership = "store.key", "store.key.token", "membership.json"
 
-// membership is what a cluster keeps of a redeemed token.
-type membership struct {
+// admission is the inviter's answer to a redeemed token or declared secret, as api.SecretMembership stores it.
+type admission struct {
 	Token   string                 `json:"token"`
 	Inviter federation.ClusterName `json:"inviter"`
 	// Welcome is without its Store, which controllers/builtinstore keeps.
@@ -30,34 +31,34 @@ type membership struct {
 
 // +kubebuilder:rbac:groups="",namespace=causeway-system,resources=secrets,verbs=get;create;update
 
-// membershipSecret reads the Secret, and takes the membership in it. One that is missing, or is left
+// loadAdmission returns api.SecretMembership, and remembers the admission in it. A Secret that is missing, or is left
 // over from an earlier MeshFederation, comes back without data.
-func (c *Controller) membershipSecret(ctx context.Context, f *api.MeshFederation) (*corev1.Secret, error) {
-	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: c.namespace, Name: api.SecretMembership}}
-	if err := c.reader.Get(ctx, client.ObjectKeyFromObject(secret), secret); client.IgnoreNotFound(err) != nil {
+func (d *Driver) loadAdmission(ctx context.Context, f *api.MeshFederation) (*corev1.Secret, error) {
+	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: d.Namespace, Name: api.SecretMembership}}
+	if err := d.Reader.Get(ctx, client.ObjectKeyFromObject(secret), secret); client.IgnoreNotFound(err) != nil {
 		return nil, err
 	}
 	// One without an owner is from a backup of this cluster.
 	if owner := metav1.GetControllerOf(secret); secret.Data == nil || owner != nil && owner.UID != f.UID {
 		secret.Data = map[string][]byte{}
 	}
-	var m membership
+	var m admission
 	if json.Unmarshal(secret.Data[keyMembership], &m) == nil {
-		c.kept.membership = &m
+		d.admission = &m
 	}
 	return secret, nil
 }
 
-func (c *Controller) saveMembership(ctx context.Context, f *api.MeshFederation, secret *corev1.Secret) (err error) {
+func (d *Driver) writeSecret(ctx context.Context, f *api.MeshFederation, secret *corev1.Secret) (err error) {
 	secret.Labels = map[string]string{api.LabelManagedBy: api.ManagedBy}
 	secret.OwnerReferences = []metav1.OwnerReference{*metav1.NewControllerRef(f, api.GroupVersion.WithKind("MeshFederation"))}
 	if secret.ResourceVersion == "" {
-		err = c.client.Create(ctx, secret)
+		err = d.Client.Create(ctx, secret)
 	} else {
-		err = c.client.Update(ctx, secret)
+		err = d.Client.Update(ctx, secret)
 	}
 	if err != nil {
-		return fmt.Errorf("writing Secret %s/%s: %w", c.namespace, secret.Name, err)
+		return fmt.Errorf("writing Secret %s/%s: %w", d.Namespace, secret.Name, err)
 	}
 	return nil
 }
@@ -65,26 +66,26 @@ func (c *Controller) saveMembership(ctx context.Context, f *api.MeshFederation, 
 // storeRequest returns the certificate request for the built-in store. The key is saved before it is
 // used, so that an interrupted join asks for the same one. Another token gets another key: the store revokes
 // that of a withdrawn admission.
-func (c *Controller) storeRequest(ctx context.Context, f *api.MeshFederation, secret *corev1.Secret, token string) ([]byte, error) {
+func (d *Driver) storeRequest(ctx context.Context, f *api.MeshFederation, secret *corev1.Secret, token string) ([]byte, error) {
 	if secret.Data[keyStoreKey] == nil || string(secret.Data[keyStoreKeyToken]) != token {
 		key, err := pki.NewKey()
 		if err != nil {
 			return nil, err
 		}
 		secret.Data[keyStoreKey], secret.Data[keyStoreKeyToken] = key, []byte(token)
-		if err := c.saveMembership(ctx, f, secret); err != nil {
+		if err := d.writeSecret(ctx, f, secret); err != nil {
 			return nil, err
 		}
 	}
 	return pki.NewRequest(secret.Data[keyStoreKey], f.Spec.Cluster.Name)
 }
 
-// keepMembership saves the inviter's answer. The membership comes last: until it is there, the token
+// saveAdmission saves the inviter's answer. The admission is written last: until it is there, the token
 // is redeemed again.
-func (c *Controller) keepMembership(ctx context.Context, f *api.MeshFederation, secret *corev1.Secret, m membership) (err error) {
+func (d *Driver) saveAdmission(ctx context.Context, f *api.MeshFederation, secret *corev1.Secret, m admission) (err error) {
 	if store := m.Welcome.Store; store != nil {
 		e := builtinstore.Enrolment{Certificate: []byte(store.Certificate), CA: []byte(store.CA), Endpoints: store.Endpoints, ServerName: store.ServerName}
-		if err := builtinstore.Keep(ctx, c.client, c.namespace, f, secret.Data[keyStoreKey], e); err != nil {
+		if err := builtinstore.Keep(ctx, d.Client, d.Namespace, f, secret.Data[keyStoreKey], e); err != nil {
 			return err
 		}
 	}
@@ -94,26 +95,23 @@ func (c *Controller) keepMembership(ctx context.Context, f *api.MeshFederation, 
 	if secret.Data[keyMembership], err = json.Marshal(m); err != nil {
 		return err
 	}
-	if err := c.saveMembership(ctx, f, secret); err != nil {
+	if err := d.writeSecret(ctx, f, secret); err != nil {
 		return err
 	}
-	c.kept.membership = &m
+	d.admission = &m
 	return nil
 }
 
-// use adds what the inviter has said to the settings. The spec wins: its authors as a whole, its
-// bundles by trust domain, and its locations by cluster. Nil adds nothing.
-func (m *membership) use(s *engine.Settings) {
-	if m == nil {
-		return
-	}
+// apply adds the inviter's answer to the settings. The spec wins: its authors as a whole, its
+// bundles by trust domain, and its locations by cluster.
+func (m *admission) apply(s *engine.Settings) {
 	if len(s.Authors) == 0 {
 		s.Authors, s.Initial.Authors = m.Welcome.Authors, true
 	}
 	s.Initial.Charter, s.Initial.Domains = m.Welcome.Charter, map[federation.TrustDomain]bool{}
 	for td, pem := range m.Welcome.Bundles {
 		if s.Bundles[td] == nil && td != s.TrustDomain {
-			trust(s, td, []byte(pem))
+			settings.Trust(s, td, []byte(pem))
 			s.Initial.Domains[td] = true
 		}
 	}
@@ -124,22 +122,26 @@ func (m *membership) use(s *engine.Settings) {
 
 // locateInviter takes a founder's location from its registration, once, if its answer had none. A founder of 0.5.0 or earlier
 // states none without authority.authors.
-func (c *Controller) locateInviter(ctx context.Context, f *api.MeshFederation) error {
-	m := c.kept.membership
-	if m == nil || len(m.Welcome.Authors)+len(m.Welcome.Locations) > 0 || len(m.Welcome.Bundles) != 1 || m.Welcome.Bundles[federation.ClusterTrustDomain(f.Spec.Federation, m.Inviter)] == "" {
+func (d *Driver) locateInviter(ctx context.Context, f *api.MeshFederation) error {
+	m := d.admission
+	if m == nil || len(m.Welcome.Authors)+len(m.Welcome.Locations) > 0 {
 		return nil
 	}
-	for inviter := range c.engine.View().Registered() {
+	byFounder := len(m.Welcome.Bundles) == 1 && m.Welcome.Bundles[federation.ClusterTrustDomain(f.Spec.Federation, m.Inviter)] != ""
+	if !byFounder {
+		return nil
+	}
+	for inviter := range d.View().Registered() {
 		if inviter.Name != m.Inviter {
 			continue
 		}
-		secret, err := c.membershipSecret(ctx, f)
+		secret, err := d.loadAdmission(ctx, f)
 		if err != nil {
 			return err
 		}
 		located := *m
 		located.Welcome.Locations = []join.Location{{Cluster: inviter.Name, Region: inviter.Region, Jurisdiction: inviter.Jurisdiction}}
-		return c.keepMembership(ctx, f, secret, located)
+		return d.saveAdmission(ctx, f, secret, located)
 	}
 	return nil
 }

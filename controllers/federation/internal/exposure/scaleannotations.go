@@ -1,4 +1,4 @@
-package federation
+package exposure
 
 import (
 	"context"
@@ -13,7 +13,7 @@ import (
 
 // dropAnnotations deletes from scaled the annotations that the operator has copied, and that no model has any more.
 // One on which the models only disagree stays, because an upgrade changes them one by one.
-func (c *Controller) dropAnnotations(ctx context.Context, scaled *corev1.Service, models []corev1.Service) error {
+func (g *Gateways) dropAnnotations(ctx context.Context, scaled *corev1.Service, models []corev1.Service) error {
 	extra := slices.DeleteFunc(slices.Collect(maps.Keys(scaled.Annotations)), func(key string) bool {
 		return slices.ContainsFunc(models, func(s corev1.Service) bool { return metav1.HasAnnotation(s.ObjectMeta, key) })
 	})
@@ -21,7 +21,7 @@ func (c *Controller) dropAnnotations(ctx context.Context, scaled *corev1.Service
 		return nil
 	}
 	var live corev1.Service // the cache has no managed fields
-	if err := c.reader.Get(ctx, client.ObjectKeyFromObject(scaled), &live); err != nil {
+	if err := g.reader.Get(ctx, client.ObjectKeyFromObject(scaled), &live); err != nil {
 		return client.IgnoreNotFound(err)
 	}
 	for _, manager := range live.ManagedFields {

@@ -1,4 +1,4 @@
-package federation
+package exposure
 
 import (
 	"context"
@@ -14,7 +14,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
-	"github.com/causeway-mesh/causeway/federation/engine"
 )
 
 // One load balancer serves all replicas, each on a port of its own. A selector cannot say that, so the Service has
@@ -23,18 +22,18 @@ import (
 // sharedSliceManager differs from api.ManagedBy, whose slices belong to imports.
 const sharedSliceManager = "gateway." + api.ManagedBy
 
-func (c *Controller) sharedBalancers(ctx context.Context) ([]corev1.Service, error) {
+func (g *Gateways) sharedBalancers(ctx context.Context) ([]corev1.Service, error) {
 	var list corev1.ServiceList
-	err := c.client.List(ctx, &list, client.InNamespace(c.namespace), client.HasLabels{api.LabelGatewayPorts})
+	err := g.client.List(ctx, &list, client.InNamespace(g.namespace), client.HasLabels{api.LabelGatewayPorts})
 	return list.Items, err
 }
 
 // exposedShared adds the addresses at which a shared load balancer exposes the replicas.
-func (c *Controller) exposedShared(ctx context.Context, s *engine.Settings) error {
-	services, err := c.sharedBalancers(ctx)
+func (g *Gateways) exposedShared(ctx context.Context, at *Addresses) error {
+	services, err := g.sharedBalancers(ctx)
 	for i := range services {
 		for _, port := range services[i].Spec.Ports {
-			expose(s, port.Name, ingressHosts(&services[i]), port.Port)
+			expose(at, port.Name, ingressHosts(&services[i]), port.Port)
 		}
 	}
 	return err
@@ -42,27 +41,27 @@ func (c *Controller) exposedShared(ctx context.Context, s *engine.Settings) erro
 
 // backShared writes the EndpointSlices of a shared load balancer. Those of a port that was removed select
 // nothing, and go with the Service.
-func (c *Controller) backShared(ctx context.Context) error {
-	services, err := c.sharedBalancers(ctx)
+func (g *Gateways) backShared(ctx context.Context) error {
+	services, err := g.sharedBalancers(ctx)
 	errs := []error{err}
 	for i := range services {
 		for _, port := range services[i].Spec.Ports {
-			errs = append(errs, c.backPort(ctx, &services[i], port))
+			errs = append(errs, g.backPort(ctx, &services[i], port))
 		}
 	}
 	return errors.Join(errs...)
 }
 
-func (c *Controller) backPort(ctx context.Context, service *corev1.Service, port corev1.ServicePort) error {
+func (g *Gateways) backPort(ctx context.Context, service *corev1.Service, port corev1.ServicePort) error {
 	var pod corev1.Pod
-	if err := c.reader.Get(ctx, types.NamespacedName{Namespace: c.namespace, Name: port.Name}, &pod); client.IgnoreNotFound(err) != nil {
+	if err := g.reader.Get(ctx, types.NamespacedName{Namespace: g.namespace, Name: port.Name}, &pod); client.IgnoreNotFound(err) != nil {
 		return err
 	}
 	for _, family := range service.Spec.IPFamilies {
 		slice := &discoveryv1.EndpointSlice{ObjectMeta: metav1.ObjectMeta{
-			Namespace: c.namespace, Name: service.Name + "-" + port.Name + "-" + strings.ToLower(string(family)),
+			Namespace: g.namespace, Name: service.Name + "-" + port.Name + "-" + strings.ToLower(string(family)),
 		}}
-		_, err := controllerutil.CreateOrUpdate(ctx, c.client, slice, func() error {
+		_, err := controllerutil.CreateOrUpdate(ctx, g.client, slice, func() error {
 			slice.Labels = map[string]string{discoveryv1.LabelServiceName: service.Name, discoveryv1.LabelManagedBy: sharedSliceManager}
 			slice.OwnerReferences = []metav1.OwnerReference{{APIVersion: "v1", Kind: "Service", Name: service.Name, UID: service.UID}}
 			slice.AddressType, slice.Endpoints = discoveryv1.AddressType(family), podEndpoints(&pod, family)

@@ -1,4 +1,4 @@
-package federation
+package membership
 
 import (
 	"fmt"
@@ -23,7 +23,7 @@ type input struct {
 }
 
 func (in *input) letter() string {
-	return map[role]string{byTrust: "t", founder: "F", newcomer: "n", secondFounder: "2"}[roleOf(&in.MeshFederation, in.origin)]
+	return map[State]string{MemberByTrust: "t", Founder: "F", Newcomer: "n", SecondFounder: "2"}[decide(factsOf(&in.MeshFederation, in.origin))]
 }
 
 // class is a set of values of one input that must all lead to the same decision.

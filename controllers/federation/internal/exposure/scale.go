@@ -1,4 +1,4 @@
-package federation
+package exposure
 
 import (
 	"cmp"
@@ -26,14 +26,14 @@ import (
 const (
 	// labelScaled marks a Service that the operator has made for a gateway beyond the chart's replicas.
 	labelScaled = "federation.causeway.dev/scaled"
-	// scaledRetention is how long such a Service outlives its pod, which may be restarting or be wanted again soon.
+	// ScaledRetention is how long such a Service outlives its pod, which may be restarting or be wanted again soon.
 	// A new load balancer takes minutes.
-	scaledRetention = 10 * time.Minute
+	ScaledRetention = 10 * time.Minute
 )
 
 // scale exposes the gateways that `kubectl scale` or an autoscaler has added, as the chart exposes the others.
-func (c *Controller) scale(ctx context.Context, f *api.MeshFederation) error {
-	pods, err := c.gatewayPods(ctx)
+func (g *Gateways) scale(ctx context.Context, f *api.MeshFederation) error {
+	pods, err := g.gatewayPods(ctx)
 	if err != nil {
 		return err
 	}
@@ -44,8 +44,8 @@ func (c *Controller) scale(ctx context.Context, f *api.MeshFederation) error {
 	if len(f.Spec.Gateway.Addresses) > 0 {
 		instances = nil // no other address would be advertised
 	}
-	if err := errors.Join(c.scaleServices(ctx, instances), c.scaleShared(ctx, instances)); err != nil {
-		c.events.Eventf(f, nil, corev1.EventTypeWarning, api.ReasonWriteRefused, "Scale", "other clusters cannot reach a gateway: %.800v", err)
+	if err := errors.Join(g.scaleServices(ctx, instances), g.scaleShared(ctx, instances)); err != nil {
+		g.events.Eventf(f, nil, corev1.EventTypeWarning, api.ReasonWriteRefused, "Scale", "other clusters cannot reach a gateway: %.800v", err)
 		return err
 	}
 	return nil
@@ -53,13 +53,13 @@ func (c *Controller) scale(ctx context.Context, f *api.MeshFederation) error {
 
 // ordinal is a gateway's number in its StatefulSet. ok is false beyond the gateways that a cluster may advertise.
 func ordinal(instance string) (n int32, ok bool) {
-	number, err := strconv.ParseUint(strings.TrimPrefix(instance, gatewaySet+"-"), 10, 8)
+	number, err := strconv.ParseUint(strings.TrimPrefix(instance, GatewaySet+"-"), 10, 8)
 	return int32(number), err == nil && number < federation.MaxGatewaysPerCluster //nolint:gosec // 8 bits
 }
 
-func (c *Controller) scaleServices(ctx context.Context, instances []string) error {
+func (g *Gateways) scaleServices(ctx context.Context, instances []string) error {
 	var list corev1.ServiceList
-	if err := c.client.List(ctx, &list, client.InNamespace(c.namespace), client.HasLabels{api.LabelGatewayInstance}); err != nil {
+	if err := g.client.List(ctx, &list, client.InNamespace(g.namespace), client.HasLabels{api.LabelGatewayInstance}); err != nil {
 		return err
 	}
 	slices.SortFunc(list.Items, func(a, b corev1.Service) int { return cmp.Compare(a.Name, b.Name) })
@@ -75,20 +75,20 @@ func (c *Controller) scaleServices(ctx context.Context, instances []string) erro
 		}
 		instance := scaled.Labels[api.LabelGatewayInstance]
 		if !slices.Contains(instances, instance) {
-			absent[instance] = cmp.Or(c.absent[instance], c.now())
+			absent[instance] = cmp.Or(g.absent[instance], g.now())
 		}
 		successor := slices.IndexFunc(own, of(instance))
 		replaced := successor >= 0 && (own[successor].Spec.Type != corev1.ServiceTypeLoadBalancer || len(ingressHosts(&own[successor])) > 0)
-		if since, gone := absent[instance]; replaced || len(own) == 0 || gone && c.now().Sub(since) >= scaledRetention {
-			errs = append(errs, client.IgnoreNotFound(c.client.Delete(ctx, scaled)))
+		if since, gone := absent[instance]; replaced || len(own) == 0 || gone && g.now().Sub(since) >= ScaledRetention {
+			errs = append(errs, client.IgnoreNotFound(g.client.Delete(ctx, scaled)))
 		} else {
-			errs = append(errs, c.writeScaled(ctx, scaled, own, instance))
+			errs = append(errs, g.writeScaled(ctx, scaled, own, instance))
 		}
 	}
-	c.absent = absent
+	g.absent = absent
 	for _, instance := range instances {
 		if len(own) > 0 && !slices.ContainsFunc(list.Items, of(instance)) {
-			errs = append(errs, c.writeScaled(ctx, nil, own, instance))
+			errs = append(errs, g.writeScaled(ctx, nil, own, instance))
 		}
 	}
 	return errors.Join(errs...)
@@ -96,12 +96,12 @@ func (c *Controller) scaleServices(ctx context.Context, instances []string) erro
 
 // writeScaled makes a gateway's Service like the models, which are not empty. have is the one that exists, if any. Its name
 // is none that the chart would use, so that a later release with more replicas finds nothing in its way.
-func (c *Controller) writeScaled(ctx context.Context, have *corev1.Service, models []corev1.Service, instance string) error {
+func (g *Gateways) writeScaled(ctx context.Context, have *corev1.Service, models []corev1.Service, instance string) error {
 	model, port := &models[0], gatewayPort(&models[0])
 	if port == nil {
 		return nil
 	}
-	want := &corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: c.namespace, Name: instance + "-scaled"}}
+	want := &corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: g.namespace, Name: instance + "-scaled"}}
 	if have != nil {
 		want = have.DeepCopy()
 	} else {
@@ -110,7 +110,7 @@ func (c *Controller) writeScaled(ctx context.Context, have *corev1.Service, mode
 		want.Spec.Selector, want.Spec.Ports = map[string]string{appsv1.StatefulSetPodNameLabel: instance}, []corev1.ServicePort{{Name: port.Name, Protocol: port.Protocol}}
 		want.Spec.IPFamilyPolicy, want.Spec.IPFamilies = model.Spec.IPFamilyPolicy, model.Spec.IPFamilies
 	}
-	if err := c.dropAnnotations(ctx, want, models); err != nil {
+	if err := g.dropAnnotations(ctx, want, models); err != nil {
 		return fmt.Errorf("reading Service %s: %w", want.Name, err)
 	}
 	for key, value := range commonAnnotations(models) {
@@ -122,9 +122,9 @@ func (c *Controller) writeScaled(ctx context.Context, have *corev1.Service, mode
 	spec.Ports[0].Port, spec.Ports[0].TargetPort = port.Port, port.TargetPort
 	var err error
 	if have == nil {
-		err = client.IgnoreAlreadyExists(c.client.Create(ctx, want))
+		err = client.IgnoreAlreadyExists(g.client.Create(ctx, want))
 	} else if !equality.Semantic.DeepEqual(have, want) {
-		err = c.client.Patch(ctx, want, client.MergeFrom(have))
+		err = g.client.Patch(ctx, want, client.MergeFrom(have))
 	}
 	if err != nil {
 		return fmt.Errorf("writing Service %s: %w", want.Name, err)
@@ -145,8 +145,8 @@ func commonAnnotations(services []corev1.Service) map[string]string {
 }
 
 // scaleShared gives each gateway a port at a shared load balancer. Ports stay: one without a pod costs nothing.
-func (c *Controller) scaleShared(ctx context.Context, instances []string) error {
-	services, err := c.sharedBalancers(ctx)
+func (g *Gateways) scaleShared(ctx context.Context, instances []string) error {
+	services, err := g.sharedBalancers(ctx)
 	if err != nil || len(services) != 1 || len(services[0].Spec.Ports) == 0 {
 		return err
 	}
@@ -161,7 +161,7 @@ func (c *Controller) scaleShared(ctx context.Context, instances []string) error 
 	if len(want.Spec.Ports) == len(have.Spec.Ports) {
 		return nil
 	}
-	if err := c.client.Patch(ctx, want, client.MergeFromWithOptions(have, client.MergeFromWithOptimisticLock{})); err != nil && !apierrors.IsConflict(err) {
+	if err := g.client.Patch(ctx, want, client.MergeFromWithOptions(have, client.MergeFromWithOptimisticLock{})); err != nil && !apierrors.IsConflict(err) {
 		return fmt.Errorf("adding a port to Service %s: %w", have.Name, err)
 	}
 	return nil

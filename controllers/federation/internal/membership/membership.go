@@ -1,0 +1,86 @@
+package membership
+
+import (
+	"fmt"
+	"strings"
+
+	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
+	"github.com/causeway-mesh/causeway/controllers/federation/internal/finding"
+	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/identity"
+)
+
+// Membership is the cluster's State in one reconcile, with the settings and conditions that follow from it.
+type Membership struct {
+	state     State
+	origin    origin
+	founder   founder          // set only for a Founder
+	roots     []identity.KeyID // those in the founder's record
+	admission *admission       // nil until the cluster is admitted
+	// attempt says why the cluster could not join. It is empty after a success, or if there was nothing to do.
+	attempt finding.Finding
+}
+
+// Admitted reports whether the cluster has joined with a token or a declared secret.
+func (m Membership) Admitted() bool { return m.state == Newcomer && m.admission != nil }
+
+// AwaitsAdmission reports whether the cluster must stay out of the policy store: it would register
+// under a name that nobody has given it.
+func (m Membership) AwaitsAdmission() bool {
+	return m.state == SecondFounder || m.state == Newcomer && m.admission == nil
+}
+
+// Apply adds to s what a founder states itself, or what a newcomer has received from its inviter.
+func (m Membership) Apply(s *engine.Settings) {
+	switch {
+	case m.state == Founder:
+		m.founder.apply(s)
+	case m.Admitted():
+		m.admission.apply(s)
+	}
+}
+
+// Joined returns the condition Joined. applies is false for a cluster that needs no admission.
+func (m Membership) Joined(v *engine.View) (joined finding.Finding, applies bool) {
+	switch {
+	case m.state == Founder || m.state == MemberByTrust:
+		return finding.Finding{}, false
+	case m.admission == nil:
+		return m.attempt, true
+	}
+	return admissionFinding(m.admission, v, m.attempt), true
+}
+
+// admissionFinding is Joined of a cluster that has redeemed a token. It is True only once the policy store
+// has been read, so that its message can name the members that ignore the admission.
+func admissionFinding(m *admission, v *engine.View, token finding.Finding) finding.Finding {
+	a, admitted := v.Admissions[v.Self]
+	if !admitted {
+		switch {
+		case token.Reason == api.ReasonInviterUnreachable || token.Reason == api.ReasonNotDeclared || api.JoinRefused(token.Reason): // of a new token
+			return token
+		case v.SelfRemoved():
+			return finding.Removed(v)
+		case v.StoreSynced && len(v.Members) > 0:
+			return finding.False(api.ReasonNotAdmitted, fmt.Sprintf(
+				"the policy store holds no admission of this cluster by an author: check spec.authority.authors; if %s has withdrawn it, put a new token into the Secret", m.Inviter))
+		}
+		return finding.Pending(fmt.Sprintf("cluster %s has accepted the token; waits for the policy store: see the condition PolicyStoreReady", m.Inviter))
+	}
+	message := fmt.Sprintf("cluster %s has admitted this cluster in region %s", a.Author, a.Location.Region)
+	if names := outdated(v); len(names) > 0 {
+		message += fmt.Sprintf("; WARNING: %s ignore admissions and do not trust this cluster yet: upgrade them, or add to their MeshFederations "+
+			"this cluster's ca.crt under spec.trustBundles for %s, and its location under spec.authority.locations", strings.Join(names, ", "), a.TrustDomain)
+	}
+	return finding.True(api.ReasonAdmitted, message)
+}
+
+// outdated are the members whose operators are of a release without admissions.
+func outdated(v *engine.View) (names []string) {
+	for _, m := range v.Members {
+		if !m.Self && !m.ReadsAdmissions {
+			names = append(names, string(m.Name))
+		}
+	}
+	return names
+}

@@ -1,0 +1,92 @@
+package membership
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
+	"github.com/causeway-mesh/causeway/controllers/federation/internal/finding"
+	"github.com/causeway-mesh/causeway/controllers/federation/internal/settings"
+	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/identity"
+	"github.com/causeway-mesh/causeway/federation/rotation"
+)
+
+// Reference returns status.reference. The previous one stays while no author's address is known.
+func (m Membership) Reference(previous *api.FederationReference, v *engine.View, s engine.Settings) *api.FederationReference {
+	if m.AwaitsAdmission() {
+		return nil
+	}
+	return cmp.Or(m.referenceOf(v, s), previous)
+}
+
+// referenceOf returns the authors that a newcomer can dial; nil if there is none, or if members are not admitted.
+func (m Membership) referenceOf(v *engine.View, s engine.Settings) *api.FederationReference {
+	var authors []api.ReferencedAuthor
+	for _, member := range v.Members {
+		founderAdmits := len(v.Authors) == 0 && member.Self && m.state == Founder
+		admits := founderAdmits || slices.Contains(v.Authors, member.Name)
+		if !admits || member.TrustDomain != federation.ClusterTrustDomain(s.Federation, member.Name) || len(authors) == federation.MaxAuthors {
+			continue
+		}
+		bundle := s.Bundles[member.TrustDomain]
+		if a, admitted := v.Admissions[member.Name]; admitted && !member.Self {
+			bundle = []byte(a.Bundle)
+		}
+		author := api.ReferencedAuthor{Cluster: api.ClusterName(member.Name), Addresses: member.JoinAddresses(), Roots: string(rotation.Encode(rotation.Certificates(bundle)...))}
+		if len(author.Addresses) > 0 && author.Roots != "" && len(author.Roots) <= rotation.MaxRootsBytes {
+			authors = append(authors, author)
+		}
+	}
+	if len(authors) == 0 {
+		return nil
+	}
+	return &api.FederationReference{Authors: authors}
+}
+
+// references reports whether a reference gives a cluster one of these roots.
+func references(r *api.FederationReference, cluster federation.ClusterName, roots []identity.KeyID) bool {
+	return slices.ContainsFunc(r.Authors, func(a api.ReferencedAuthor) bool {
+		return string(a.Cluster) == string(cluster) && overlap(rootKeys(a.Roots), roots)
+	})
+}
+
+func overlap[T comparable](a, b []T) bool {
+	return slices.ContainsFunc(a, func(v T) bool { return slices.Contains(b, v) })
+}
+
+// SafeToRebuild returns that condition, and whether it applies to this cluster. f's status.reference must be current.
+func (m Membership) SafeToRebuild(f *api.MeshFederation, v *engine.View, s engine.Settings) (safe finding.Finding, applies bool) {
+	// A rebuilt founder with an external etcd, whose spec trusts the other members, finds them there again.
+	mayRefound := m.state == Founder && (s.StoreServerName != "" || trustsNoOther(&f.Spec))
+	if f.Status.Reference == nil || !mayRefound && !settings.DeclaresMembers(f) {
+		return finding.Finding{}, false
+	}
+	return m.rebuildFinding(f, v), true
+}
+
+func (m Membership) rebuildFinding(f *api.MeshFederation, v *engine.View) finding.Finding {
+	const remedy = ": put status.reference into spec.reference (the chart's federation.reference)"
+	given := f.Spec.Reference
+	switch {
+	case v.NoNewFence != "":
+		return finding.False(api.ReasonVotersUnknown, v.NoNewFence)
+	case given == nil && settings.DeclaresMembers(f):
+		return finding.False(api.ReasonNoReference, "with this manifest, a new or rebuilt cluster cannot find the federation"+remedy)
+	case given == nil:
+		return finding.False(api.ReasonNoReference, "with this manifest, a rebuilt cluster would found a second federation"+remedy+", or run `causewayctl upgrade`")
+	case m.state == Founder && slices.Contains(v.Authors, v.Self) && !references(given, v.Self, m.roots):
+		return finding.False(api.ReasonWrongReference, "spec.reference has no root that this cluster has ever had"+remedy)
+	}
+	for _, now := range f.Status.Reference.Authors {
+		dialable := slices.ContainsFunc(given.Authors, func(a api.ReferencedAuthor) bool {
+			return a.Cluster == now.Cluster && overlap(a.Addresses, now.Addresses)
+		})
+		if settings.DeclaresMembers(f) && (!dialable || !references(given, federation.ClusterName(now.Cluster), rootKeys(now.Roots))) {
+			return finding.False(api.ReasonOutdated, fmt.Sprintf("spec.reference lacks the present addresses or root of the author %s%s", now.Cluster, remedy))
+		}
+	}
+	return finding.True(api.ReasonReferenced, "with this manifest, a rebuilt cluster founds no second federation")
+}
