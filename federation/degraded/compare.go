@@ -35,72 +35,60 @@ func (p *comparison) diverts(k Kind, chance float64) bool {
 	return true
 }
 
-// compare weighs the class's calls against those that the others have got meanwhile.
+// compare reviews a Suspected class against the calls that other targets have served in the same period.
+// The class is trusted again, or its calls move, or the comparison goes on.
 func (c *class) compare(now time.Duration) {
 	if c.follow(now) {
 		return
 	}
-	p, from := &c.comparison, c.since
-	if c.group.Replicas { // the others have had the same calls all along
-		from = c.onset
-	}
-	c.limit = c.group.lateAfter(c.limitFor(now))
-	here, fresh := c.here(c.onset, now), c.here(from, now)
-	hangs := c.hangs(now, &here)
-	if hangs {
-		fresh = here
-	}
-	there, other := c.there(from, now, maxCalls)
-	v := c.weigh(&here, &there)
-	c.trimOnset(now, v.symptoms)
-	recovery, alike := c.trend(now, v.symptoms)
-	needed, noHelp := c.needed(now, &v, &here), c.othersDoNotHelp(&v, &here, &there)
-	badThere := there.showing(v.anomalies).bad
-	var (
-		falseAlarm = v.symptoms == 0 && here.all >= few
-		minority   = c.needsMajority() && c.count(c.log.since(c.onset), now, c.group.triggers()).share() < half
-		// The calls that have raised the suspicion were picked for being bad, so those since must tell the same.
-		betterThere = v.proof(&here, &there) >= needed && v.proof(&fresh, &there) >= freshProof*needed
-		warming     = noHelp && c.warms(now, &v, &there)
-		// The newest call here was good and some there were bad, so the next call may have something to lose.
-		riskyToDivert = recovery >= oneGoodCall && v.here.bad >= mostCalls && badThere > 0 && (!noHelp || warming)
-		// Only one client's or path's calls were compared, and now others have the symptoms too.
-		spread      = p.picked != Kind{} && alike == Kind{}
-		failedThere = noHelp && badThere-float64(there.by[pending]) >= 2
-		exhausted   = there.all >= maxCalls/2
-		unreachable = there.all+there.open == 0 && p.diverted >= minBad
-		// Answers are right, so there is time to wait for more of them.
-		brieflySlow = v.symptoms == slowness && here.slow[Served] > 0 && here.showing(slowness).bad < minSample
-		persists    = fresh.all == 0 || fresh.showing(v.symptoms).bad > 0
-	)
-	p.credit, p.pace, p.alike = 0, 0.5, Kind{} // an empty case diverts nothing until the next review
+	r, p := c.readComparison(now), &c.comparison
+	p.credit, p.pace, p.alike = 0, 0.5, Kind{} // unless a case grants credit, no call is diverted until the next review
 	switch {
-	case falseAlarm:
+	case r.falseAlarm():
 		c.trust(now)
 		c.learned = c.onset
 		c.learn(now, now)
-	case recovery >= certain || now-c.since > memory:
+	case r.recovery >= certain, now-c.since > memory:
 		c.trust(now)
-	case minority:
+	case c.tooFewFail(now):
 		c.trust(now)
 		c.learned = c.onset
-	case recovery >= likely: // a fault that has passed would make any other target look better
-	case c.passOverNeighbors(now, &here, v.symptoms, noHelp):
-	case betterThere && c.group.mayDegrade(c.target):
-		c.leave(now, v.improves)
-	case riskyToDivert:
-	case noHelp && spread:
+	case r.recovery >= likely: // wait: a fault that has passed would make any other target look better
+	case c.passOverNeighbors(now, &r.here, r.verdict.symptoms, r.noHelp):
+	case r.betterThere() && c.group.mayDegrade(c.target):
+		c.leave(now, r.verdict.improves)
+	default:
+		c.continueComparison(now, &r)
+	}
+}
+
+// tooFewFail is true if the class moves only when half of its calls fail, and fewer do.
+func (c *class) tooFewFail(now time.Duration) bool {
+	return c.needsMajority() && c.count(c.log.since(c.onset), now, c.group.triggers()).share() < half
+}
+
+// continueComparison decides how many more calls an undecided comparison diverts, or gives up on the other target.
+func (c *class) continueComparison(now time.Duration, r *reading) {
+	p := &c.comparison
+	// Only the calls of one client or path were compared, and now other calls have the symptoms too.
+	spread := p.picked != Kind{} && r.alike == Kind{}
+	exhausted := r.there.all >= maxCalls/2
+	unreachable := r.there.all+r.there.open == 0 && p.diverted >= minBad
+	switch {
+	case r.riskyToDivert():
+	case r.noHelp && spread:
 		c.since, p.picked, p.diverted = now, Kind{}, 0
-	case warming:
-		c.warm(now, &v, &fresh, &there)
-	case failedThere, exhausted, unreachable:
-		c.refuse(now, &v, &there, other)
-	case hangs && badThere == 0 && there.by[pending] == 0:
-		if p.credit, p.pace = minBad+there.all-there.open, 1; there.all == 0 {
+	case r.warming:
+		c.warm(now, &r.verdict, &r.fresh, &r.there)
+	case r.failedThere(), exhausted, unreachable:
+		c.refuse(now, &r.verdict, &r.there, r.other)
+	case r.hangsOnlyHere():
+		p.credit, p.pace = minBad+r.there.all-r.there.open, 1
+		if r.there.all == 0 {
 			p.pace = min(1, minBad/c.pooledRate(now))
 		}
-	case !noHelp && persists && !brieflySlow:
-		p.allow(&v, &fresh, &there, alike, c.pooledRate(now))
+	case r.worthDiverting():
+		p.allow(&r.verdict, &r.fresh, &r.there, r.alike, c.pooledRate(now))
 	}
 }
 
@@ -131,7 +119,7 @@ func (p *comparison) allow(v *verdict, here, there *tally, alike Kind, pooled fl
 	p.pace = min(p.pace, float64(2+good)/pooled)
 }
 
-// needed is the proof that a move takes.
+// needed returns the G statistic from which calls move.
 func (c *class) needed(now time.Duration, v *verdict, here *tally) float64 {
 	switch {
 	case v.improves == slowness && !c.group.Replicas:

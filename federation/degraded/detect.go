@@ -92,65 +92,6 @@ func (c *class) learn(until, now time.Duration) {
 	}
 }
 
-// findOnset looks for the moment from which on the calls have one of some signals clearly more often than before.
-func (c *class) findOnset(now, limit time.Duration, among signals) (onset time.Duration, found bool) {
-	n, least, span := c.expectation(limit), float64(minBad), minSpan
-	if c.backoff.tolerated != nil {
-		n = c.backoff.tolerated.expectation(limit, minBad)
-	} else if !c.baseline.known() {
-		among &^= statuses
-	}
-	if c.group.Replicas { // a pod must be left before its cluster is
-		least, span = few, minSpan/2
-	}
-	var bad [outcomes]float64
-	var ended, aged float64
-	strongest := float64(conclusive)
-	if !c.baseline.known() && c.backoff.tolerated == nil || c.group.Replicas {
-		strongest = certain
-	}
-	test := func(o Outcome, began time.Duration, all, margin float64) {
-		bad[o]++
-		r, lasted := ratio{bad[o], all}, now-began >= span
-		enough := r.bad >= few && (lasted || r.bad >= least && o != pending)
-		expected := n.of[o].share()
-		risen := r.share() >= expected+margin && (helpful*r.share() >= expected || r.bad >= r.all)
-		if !enough || !risen {
-			return
-		}
-		proof := r.exceeds(n.of[o])
-		if r.bad >= minSample/2 && r.share() >= nearlyAll { // a young baseline must not absorb an outage
-			proof *= 2
-		}
-		if proof >= strongest {
-			strongest, onset, found = proof, began, true
-		}
-	}
-	slowMargin := minSlow
-	if limit == c.group.policy.Objectives.LatencyP99 {
-		slowMargin = minWrong
-	}
-	calls := c.log.since(c.learned)
-	for i := len(calls) - 1; i >= 0; i-- {
-		began := calls[i].began
-		waited, o := calls[i].at(now)
-		if o == Void {
-			continue
-		}
-		if ended++; o != pending && among.has(o) {
-			test(o, began, ended, minWrong)
-		} else if o == pending && waited > min(limit, defaultLimit) {
-			ended--
-		}
-		if among&slowness != 0 && now-began > limit { // a quick answer counts no sooner than a slow one could
-			if aged++; waited > limit {
-				test(pending, began, aged, slowMargin)
-			}
-		}
-	}
-	return onset, found
-}
-
 // follow moves a class without a comparison if the other has moved, and its own calls are wrong too. A rare class would
 // otherwise stay for long in a cluster that is down.
 func (c *class) follow(now time.Duration) bool {

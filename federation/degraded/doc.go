@@ -16,7 +16,7 @@
 // A move whose calls fare no better elsewhere ends early. From Held or OnTrial the class then becomes Suspected, to
 // compare the next target, or Shifting, to search for a split, or Trusted.
 //
-//	Trusted    It takes its calls, and learns its baseline (detect.go).
+//	Trusted    It takes its calls, and learns its baseline (detect.go, onset.go).
 //	Suspected  A few of its calls go elsewhere, and both sides are compared (compare.go, verdict.go). Clusters whose own
 //	           calls show the same symptoms are left out (neighbors.go). A refused move starts a backoff (backoff.go).
 //	Held       All of its calls go elsewhere, and are judged there (move.go).

@@ -86,48 +86,70 @@ func (t *Target) Pool(now time.Duration, counts []Count) {
 	}
 }
 
+// pool fills up the class's sample with the other gateways' calls, and reviews the classes that this may affect.
 func (c *class) pool(now time.Duration, counts []Count) {
-	ours := func(n Count) bool { return n.Write == c.write && poolable(n.Outcome) }
-	all, open, spare := 0, 0, int(PoolEvery/sampleEvery)
-	for _, n := range counts {
-		if ours(n) && answers.has(n.Outcome) && n.Calls > 0 {
-			c.answeredElsewhere = now
+	ended, open, answered := c.sumCounts(counts)
+	if answered {
+		c.answeredElsewhere = now
+	}
+	spare := c.spareSamples(now)
+	c.open, c.openAt = float64(open)*min(1, float64(max(spare, 1))/float64(max(ended, 1))), now
+	if ended == 0 || spare <= 1 {
+		return
+	}
+	c.calls += ended
+	c.target.firstCall = cmp.Or(c.target.firstCall, now)
+	c.pooled, c.pooledAt = float64(ended), now
+	c.group.ended++
+	c.group.pooled = true
+	c.sampleCounts(now, counts, min(1, float32(spare)/float32(ended)))
+	c.group.active = now
+	for _, t := range c.group.targets {
+		if o := t.class(c.write); o == c || o.state != Trusted {
+			o.review(now)
 		}
-		if ours(n) {
-			all += int(n.Calls)
-		} else if n.Write == c.write && n.Outcome == pending {
+	}
+}
+
+// pools is true if the calls of n belong in this class's sample.
+func (c *class) pools(n Count) bool { return n.Write == c.write && poolable(n.Outcome) }
+
+// sumCounts adds up the other gateways' calls of this class. answered is true if any of them got an answer.
+func (c *class) sumCounts(counts []Count) (ended, open int, answered bool) {
+	for _, n := range counts {
+		switch {
+		case c.pools(n):
+			ended += int(n.Calls)
+			answered = answered || answers.has(n.Outcome) && n.Calls > 0
+		case n.Write == c.write && n.Outcome == pending:
 			open += int(n.Calls)
 		}
 	}
-	for _, o := range c.group.targets {
-		for _, call := range o.class(c.write).log.since(now - PoolEvery) {
+	return ended, open, answered
+}
+
+// spareSamples is the sample's capacity for the last PoolEvery, less this gateway's own calls. It can be negative.
+func (c *class) spareSamples(now time.Duration) int {
+	spare := int(PoolEvery / sampleEvery)
+	for _, t := range c.group.targets {
+		for _, call := range t.class(c.write).log.since(now - PoolEvery) {
 			if !call.pooled {
 				spare--
 			}
 		}
 	}
-	c.open, c.openAt = float64(open)*min(1, float64(max(spare, 1))/float64(max(all, 1))), now
-	if all == 0 || spare <= 1 {
-		return
-	}
-	c.calls += all
-	c.target.firstCall = cmp.Or(c.target.firstCall, now)
-	c.pooled, c.pooledAt = float64(all), now
-	c.group.ended++
-	c.group.pooled = true
+	return spare
+}
+
+// sampleCounts adds a share of the counted calls to the log. Fractions of a call carry over to the next counts.
+func (c *class) sampleCounts(now time.Duration, counts []Count, share float32) {
 	for _, n := range counts {
-		if !ours(n) {
+		if !c.pools(n) {
 			continue
 		}
 		owed := &c.owed[n.Outcome]
-		for *owed += float32(n.Calls) * min(1, float32(spare)/float32(all)); *owed >= 1; *owed-- {
+		for *owed += float32(n.Calls) * share; *owed >= 1; *owed-- {
 			c.addPooled(now, n)
-		}
-	}
-	c.group.active = now
-	for _, o := range c.group.targets {
-		if o := o.class(c.write); o == c || o.state != Trusted {
-			o.review(now)
 		}
 	}
 }

@@ -71,11 +71,49 @@ type Route struct {
 // Equal says whether two routes differ in nothing.
 func (r Route) Equal(o Route) bool { return r.equal(&o) }
 
+// equal must cover every field of Route, or a change of that field goes unnoticed.
 func (r *Route) equal(o *Route) bool {
-	return r.Port == o.Port && r.EgressPort == o.EgressPort && r.AppProtocol == o.AppProtocol && r.EarlyData == o.EarlyData &&
-		r.Pod == o.Pod && r.Fence == o.Fence && r.NeedsCallers == o.NeedsCallers && r.Affinity == o.Affinity && r.Rule == o.Rule && r.Shed == o.Shed && r.Priority == o.Priority && r.Promise == o.Promise && r.Unsettled == o.Unsettled &&
-		slices.Equal(r.Forbidden, o.Forbidden) && SameResidencies(r.Residencies, o.Residencies) && r.HTTP.Equal(o.HTTP) && r.SilenceTimeout == o.SilenceTimeout && r.Degraded == o.Degraded &&
-		httprule.Equal(r.HTTPRules, o.HTTPRules) && slices.Equal(r.FailureCodes, o.FailureCodes) && r.ConnectionDrain == o.ConnectionDrain &&
+	return r.sameListener(o) &&
+		r.sameRestrictions(o) &&
+		r.sameCallHandling(o) &&
+		r.sameBalancing(o)
+}
+
+// sameListener compares where and how clients connect.
+func (r *Route) sameListener(o *Route) bool {
+	return r.Port == o.Port &&
+		r.Pod == o.Pod &&
+		r.EgressPort == o.EgressPort &&
+		r.AppProtocol == o.AppProtocol &&
+		r.EarlyData == o.EarlyData
+}
+
+// sameRestrictions compares the fields for fences, access rules and residency.
+func (r *Route) sameRestrictions(o *Route) bool {
+	return r.Fence == o.Fence &&
+		r.NeedsCallers == o.NeedsCallers &&
+		slices.Equal(r.Forbidden, o.Forbidden) &&
+		SameResidencies(r.Residencies, o.Residencies)
+}
+
+// sameCallHandling compares the settings that apply to a call whatever its target is.
+func (r *Route) sameCallHandling(o *Route) bool {
+	return r.Priority == o.Priority &&
+		r.Promise == o.Promise &&
+		r.SilenceTimeout == o.SilenceTimeout &&
+		r.ConnectionDrain == o.ConnectionDrain &&
+		r.HTTP.Equal(o.HTTP) &&
+		httprule.Equal(r.HTTPRules, o.HTTPRules)
+}
+
+// sameBalancing compares the targets, and how calls are divided among them.
+func (r *Route) sameBalancing(o *Route) bool {
+	return r.Affinity == o.Affinity &&
+		r.Rule == o.Rule &&
+		r.Shed == o.Shed &&
+		r.Unsettled == o.Unsettled &&
+		r.Degraded == o.Degraded &&
+		slices.Equal(r.FailureCodes, o.FailureCodes) &&
 		slices.EqualFunc(r.Tiers, o.Tiers, func(a, b Tier) bool { return a.Region == b.Region && slices.Equal(a.Targets, b.Targets) })
 }
 

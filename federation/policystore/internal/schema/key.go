@@ -137,27 +137,52 @@ func (k Keys) Parse(key string) (Ref, error) {
 			return Ref{}, fmt.Errorf("key %q: part %q is not a name", key, s)
 		}
 	}
-	switch kind := Kind(p[0]); {
-	case (kind == Members || kind == Presence) && len(p) == 2:
-		return Ref{Kind: kind, Cluster: federation.ClusterName(p[1])}, nil
-	case (kind == Drains || kind == Drills) && len(p) == 3:
-		return Ref{Kind: kind, Cluster: federation.ClusterName(p[1]), Name: p[2]}, nil
-	case kind == Policies && len(p) == 3 && Kind(p[2]) == ExportRules:
-		return Ref{Kind: ExportRules, Cluster: federation.ClusterName(p[1])}, nil
-	case kind == Admissions && len(p) == 5 && strings.HasSuffix(rest, removalSuffix):
-		return Ref{Kind: Removals, Cluster: federation.ClusterName(p[1]), Name: p[2]}, nil
-	case kind == Admissions && len(p) == 3 && Kind(p[2]) == Charters:
-		return Ref{Kind: Charters, Cluster: federation.ClusterName(p[1])}, nil
-	case kind == Exports && len(p) == 3 && Kind(p[2]) == Endorsements:
-		return Ref{Kind: Endorsements, Cluster: federation.ClusterName(p[1])}, nil
-	case kind == Policies && len(p) == 5:
-		return Ref{Kind: Inherited, Cluster: federation.ClusterName(p[1]), Origin: federation.ClusterName(p[2]), Namespace: p[3], Name: p[4]}, nil
-	case kind == DrillRuns && len(p) == 2:
-		return Ref{Kind: kind, Name: p[1]}, nil
-	case (kind == Exports || kind == Policies || kind == Rollouts || kind == Admissions) && len(p) == 4:
-		return Ref{Kind: kind, Cluster: federation.ClusterName(p[1]), Namespace: p[2], Name: p[3]}, nil
+	if ref, ok := parsePlain(p); ok {
+		return ref, nil
+	}
+	if ref, ok := parseNested(rest, p); ok {
+		return ref, nil
 	}
 	return Ref{}, ErrUnknownKey
+}
+
+// keyShape is the first part of a key below the federation's prefix, and the number of its parts.
+type keyShape struct {
+	first Kind
+	parts int
+}
+
+// parsePlain parses the parts of a key that begins with its own kind.
+func parsePlain(p []string) (Ref, bool) {
+	kind := Kind(p[0])
+	switch (keyShape{kind, len(p)}) {
+	case keyShape{DrillRuns, 2}:
+		return Ref{Kind: kind, Name: p[1]}, true
+	case keyShape{Members, 2}, keyShape{Presence, 2}:
+		return Ref{Kind: kind, Cluster: federation.ClusterName(p[1])}, true
+	case keyShape{Drains, 3}, keyShape{Drills, 3}:
+		return Ref{Kind: kind, Cluster: federation.ClusterName(p[1]), Name: p[2]}, true
+	case keyShape{Exports, 4}, keyShape{Policies, 4}, keyShape{Rollouts, 4}, keyShape{Admissions, 4}:
+		return Ref{Kind: kind, Cluster: federation.ClusterName(p[1]), Namespace: p[2], Name: p[3]}, true
+	}
+	return Ref{}, false
+}
+
+// parseNested parses a key, with the parts p, that is stored below the prefix of another kind.
+func parseNested(key string, p []string) (Ref, bool) {
+	switch (keyShape{Kind(p[0]), len(p)}) {
+	case keyShape{Policies, 3}:
+		return Ref{Kind: ExportRules, Cluster: federation.ClusterName(p[1])}, Kind(p[2]) == ExportRules
+	case keyShape{Admissions, 3}:
+		return Ref{Kind: Charters, Cluster: federation.ClusterName(p[1])}, Kind(p[2]) == Charters
+	case keyShape{Exports, 3}:
+		return Ref{Kind: Endorsements, Cluster: federation.ClusterName(p[1])}, Kind(p[2]) == Endorsements
+	case keyShape{Admissions, 5}:
+		return Ref{Kind: Removals, Cluster: federation.ClusterName(p[1]), Name: p[2]}, strings.HasSuffix(key, removalSuffix)
+	case keyShape{Policies, 5}:
+		return Ref{Kind: Inherited, Cluster: federation.ClusterName(p[1]), Origin: federation.ClusterName(p[2]), Namespace: p[3], Name: p[4]}, true
+	}
+	return Ref{}, false
 }
 
 // maxKeyPart is the maximum number of bytes between two slashes of a key.
