@@ -52,8 +52,7 @@ func (g *Ingress) pickPod(ctx context.Context, request *tunnel.HTTPRequest, c *c
 		return nil, tunnel.Dedicated
 	}
 	began := time.Now()
-	x, err := g.pods.Open(ctx, c.Port, httpproxy.Want{Served: served, From: c.request(), Wait: g.wait(ctx, c),
-		HTTP2: request.Version == 2, Repeatable: request.Repeatable, Fresh: request.Fresh, Avoid: request.Avoid[:]})
+	x, err := g.pods.Open(ctx, c.Port, httpproxy.NewWant(request, served, c.request(), g.wait(ctx, c)))
 	switch {
 	case err == nil && c.expired():
 		x.Close(httpproxy.Result{})

@@ -57,47 +57,72 @@ func (w *Watch) start(c *socket.Conn) {
 	c.Watch(w)
 }
 
-// Happened implements socket.Watcher.
+// Happened implements socket.Watcher. It returns true while a later event can still change the outcome.
 func (w *Watch) Happened(e socket.Event) bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	switch {
+	case !w.late:
+		w.handle(e)
+	case e == socket.Undelivered: // after a late answer, no other event matters
+		w.tell(degraded.Abandoned)
+		return false
+	}
+	awaitsDelivery := w.late && w.atPod
+	return w.told != degraded.Served || awaitsDelivery
+}
+
+// handle interprets an event, whose meaning depends on whether the socket leads to the client or to the pod.
+func (w *Watch) handle(e socket.Event) {
 	request, answer, clientEnd, podEnd := socket.GotData, socket.SentData, socket.GotEnd, socket.SentEnd
 	if w.atPod {
 		request, answer, clientEnd, podEnd = socket.SentData, socket.GotData, socket.SentEnd, socket.GotEnd
 	}
-	w.mu.Lock()
-	defer w.mu.Unlock()
 	switch {
-	case w.late && e == socket.Undelivered:
-		w.tell(degraded.Abandoned)
-		return false
-	case w.late: // only the answer's delivery still matters
-	case e == answer && w.clientEnded && w.told == degraded.Abandoned:
-		if w.late = true; w.atPod {
-			w.note(degraded.Served)
-		} else {
-			w.client.CheckDelivery(w.checked)
-		}
-	case e == request && w.ownHeader:
-		w.ownHeader = false
-	case e == request && w.idle:
-		w.idle = false
-		w.progress(degraded.Sent)
+	case e == request:
+		w.onRequest()
 	case e == answer:
-		if w.idle && !w.clientEnded {
-			w.progress(degraded.Greeted)
-		}
-		w.note(degraded.Served)
-	case e == clientEnd: // a client that ends at once has only said all that it had to say
-		if w.clientEnded = true; time.Since(w.began) >= degraded.Impatient {
-			w.note(degraded.Abandoned)
-		}
+		w.onAnswer()
+	case e == clientEnd:
+		w.onClientEnd()
 	case e == podEnd && !w.clientEnded:
 		w.note(degraded.Dropped)
-	case w.atPod && e == socket.GotError:
+	case e == socket.GotError && w.atPod:
 		w.end(degraded.Failed)
-	case w.atPod && e == socket.Closed:
+	case e == socket.Closed && w.atPod:
 		w.end(degraded.Abandoned)
 	}
-	return w.told != degraded.Served || w.late && w.atPod
+}
+
+func (w *Watch) onRequest() {
+	switch {
+	case w.ownHeader:
+		w.ownHeader = false
+	case w.idle:
+		w.idle = false
+		w.progress(degraded.Sent)
+	}
+}
+
+func (w *Watch) onAnswer() {
+	w.late = w.clientEnded && w.told == degraded.Abandoned
+	if w.late && !w.atPod {
+		w.client.CheckDelivery(w.checked)
+		return
+	}
+	podSpokeFirst := w.idle && !w.clientEnded
+	if podSpokeFirst {
+		w.progress(degraded.Greeted)
+	}
+	w.note(degraded.Served)
+}
+
+// onClientEnd counts the call as abandoned only after a wait. A client that half-closes at once has merely finished its request.
+func (w *Watch) onClientEnd() {
+	w.clientEnded = true
+	if time.Since(w.began) >= degraded.Impatient {
+		w.note(degraded.Abandoned)
+	}
 }
 
 // checked takes the client's reaction to a late answer.

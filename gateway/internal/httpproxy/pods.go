@@ -72,6 +72,11 @@ type Want struct {
 	Avoid []uint32
 }
 
+// NewWant describes the request r to a served port. The result's Avoid shares memory with r.
+func NewWant(r *tunnel.HTTPRequest, served table.Served, from endpoint.Request, wait endpoint.Wait) Want {
+	return Want{Served: served, From: from, Wait: wait, HTTP2: r.Version == 2, Repeatable: r.Repeatable, Fresh: r.Fresh, Avoid: r.Avoid[:]}
+}
+
 // PodExchange is an exchange with a pod that Pods has picked.
 type PodExchange struct {
 	Exchange

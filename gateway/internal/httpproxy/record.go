@@ -20,6 +20,8 @@ const (
 	endFlag      = 0x80
 	// maxRecord bounds what is not data. A header list's lengths take less than HPACK counts for them.
 	maxRecord = maxResponseHead
+	// podRecordSize is the least payload of a recordPod: four bytes for Choice.Pod, and one for Choice.Another.
+	podRecordSize = 5
 )
 
 type recordKind uint8
@@ -233,7 +235,8 @@ func (r *recordReader) takeData(p *Part) error {
 	return nil
 }
 
-func (r *recordReader) takeRecord(p *Part) (err error) {
+// takeRecord reads the next record into p. It leaves the payload of a data record to takeData.
+func (r *recordReader) takeRecord(p *Part) error {
 	if err := r.await(recordHeader); err != nil {
 		return err
 	}
@@ -248,21 +251,48 @@ func (r *recordReader) takeRecord(p *Part) (err error) {
 	if err := r.await(size); err != nil {
 		return err
 	}
-	switch payload, response := r.in.take(size), r.method != ""; {
-	case kind == recordTrailer && r.final && r.http2 && end:
-		p.Trailer, err = parseFields(payload)
-	case kind == recordFields && !r.final && r.http2, kind == recordHTTP1 && !r.final && !r.http2:
+	payload := r.in.take(size)
+	if !r.allows(kind, size, end) {
+		return errRecord
+	}
+	return r.decode(p, kind, payload, end)
+}
+
+// allows is true if a record other than data is valid at this point of the message.
+func (r *recordReader) allows(kind recordKind, size int, end bool) bool {
+	response := r.method != ""
+	switch kind {
+	case recordHTTP1:
+		return !r.final && !r.http2
+	case recordFields:
+		return !r.final && r.http2
+	case recordTrailer:
+		return r.final && r.http2 && end
+	case recordPod:
+		return response && size >= podRecordSize
+	case recordFailure:
+		return response
+	}
+	return false
+}
+
+// decode parses the payload of an allowed record. For a failure record it returns the peer's error.
+func (r *recordReader) decode(p *Part, kind recordKind, payload []byte, end bool) (err error) {
+	switch kind {
+	case recordHTTP1, recordFields:
 		if p.Head, err = r.parseHead(payload); err == nil {
 			r.final = !p.Head.informational()
 		}
-	case kind == recordPod && response && size >= 5:
+	case recordTrailer:
+		p.Trailer, err = parseFields(payload)
+	case recordPod:
 		r.pod = Choice{Pod: binary.BigEndian.Uint32(payload), Another: payload[4] != 0}
-	case kind == recordFailure && response:
+	case recordFailure:
 		return parseFailure(payload)
-	default:
-		return errRecord
 	}
-	if p.End = end; err != nil || end && !r.final {
+	p.End = end
+	endsWithoutHead := end && !r.final
+	if err != nil || endsWithoutHead {
 		return errRecord
 	}
 	return nil

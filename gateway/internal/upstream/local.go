@@ -60,8 +60,7 @@ func (s *Search) dialEndpoint(ctx context.Context) (*socket.Conn, error) {
 // pickPod takes a connection for one request from the pool.
 func (s *Search) pickPod(ctx context.Context) (*httpproxy.PodExchange, error) {
 	c := s.Connector
-	x, err := c.httpPods.Open(ctx, s.Route.Port, httpproxy.Want{Served: c.deps.Table().Served[s.Route.Port], From: s.endpointRequest(),
-		Wait: s.endpointWait(ctx), HTTP2: s.Request.Version == 2, Repeatable: s.Request.Repeatable, Fresh: s.Request.Fresh, Avoid: s.Request.Avoid[:]})
+	x, err := c.httpPods.Open(ctx, s.Route.Port, httpproxy.NewWant(&s.Request, c.deps.Table().Served[s.Route.Port], s.endpointRequest(), s.endpointWait(ctx)))
 	if errors.Is(err, httpproxy.ErrNoCapacity) {
 		err = ErrNoCapacity
 	}

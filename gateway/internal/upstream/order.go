@@ -15,76 +15,115 @@ func (s *Search) Candidates(ctx context.Context) iter.Seq2[context.Context, bala
 	return func(yield func(context.Context, balance.Candidate) bool) { s.each(ctx, yield) } // inlined, it allocates nothing
 }
 
-func (s *Search) each(ctx context.Context, yield func(context.Context, balance.Candidate) bool) {
-	c := s.Connector
-	var suspect, down []balance.Candidate
-	var anyUp, relayed, cut bool // one whose path is up has been offered; one through a relay; one's path went down meanwhile
-	offer := func(cand balance.Candidate) bool {
-		anyUp, relayed = true, relayed || cand.Via != ""
-		goOn := s.denials.has(cand.Cluster) || yield(ctx, cand)
-		cut = cut || goOn && c.down(cand)
-		return goOn
+// yieldFunc tries a candidate. It returns false to end the round, and so do the offer methods that call it.
+type yieldFunc = func(context.Context, balance.Candidate) bool
+
+// roundState is the progress of one pass over the candidates. The Search and the yieldFunc are passed beside it,
+// because as fields they would escape to the heap.
+type roundState struct {
+	// suspect and down are the candidates that were postponed for the state of their path.
+	suspect, down []balance.Candidate
+	// offeredUp is true once a candidate whose path is up has been offered, and offeredRelay once one of those used a relay.
+	offeredUp, offeredRelay bool
+	// pathLost is true if a path went down during an attempt, and relays have not been planned since.
+	pathLost bool
+}
+
+func (s *Search) each(ctx context.Context, yield yieldFunc) {
+	var r roundState
+	if s.offerInOrder(ctx, &r, yield) && s.offerNewRelays(ctx, &r, yield) {
+		s.offerDown(ctx, &r, yield)
 	}
-	offerNewRelays := func() bool {
-		if relayed || c.deps.PlanRelays == nil {
-			return true
-		}
-		if cut { // the client may have heard of it before the planner
-			cut = false
-			c.deps.PlanRelays()
-		}
-		in := s.input()
-		in.Takes = nil // asking would use up a held target's trial
-		for _, cand := range balance.Order(in) {
-			if cand.Via != "" && !offer(cand) {
-				return false
-			}
-		}
-		return true
-	}
-	offerSuspects := func() bool {
-		for ; len(suspect) > 0; suspect = suspect[1:] {
-			if c.down(suspect[0]) {
-				down = append(down, suspect[0])
-			} else if !offer(suspect[0]) {
-				return false
-			}
-		}
-		return true
-	}
+}
+
+// offerInOrder offers the balancer's candidates, except those whose path is down. Candidates with a suspect path come
+// after the healthy ones, and before the last resorts.
+func (s *Search) offerInOrder(ctx context.Context, r *roundState, yield yieldFunc) bool {
 	for cand := range balance.Candidates(s.input()) {
+		keepsItsPlace := cand.LastResort || s.Route.Affinity
 		switch {
-		case c.down(cand):
-			down = append(down, cand)
-		case !cand.LastResort && !s.Route.Affinity && c.suspect(cand):
-			suspect = append(suspect, cand)
-		case cand.LastResort && !offerSuspects():
-			return
+		case s.Connector.down(cand):
+			r.down = append(r.down, cand)
+		case !keepsItsPlace && s.Connector.suspect(cand):
+			r.suspect = append(r.suspect, cand)
 		default:
-			if !offer(cand) {
-				return
+			if cand.LastResort && !s.offerSuspects(ctx, r, yield) {
+				return false
+			}
+			if !s.offer(ctx, r, cand, yield) {
+				return false
 			}
 		}
 	}
-	if !offerSuspects() || !offerNewRelays() || len(down) == 0 {
+	return s.offerSuspects(ctx, r, yield)
+}
+
+// offer yields a candidate unless its cluster has denied the client, and notes if its path is down afterwards.
+func (s *Search) offer(ctx context.Context, r *roundState, cand balance.Candidate, yield yieldFunc) bool {
+	r.offeredUp = true
+	r.offeredRelay = r.offeredRelay || cand.Via != ""
+	if !s.denials.has(cand.Cluster) && !yield(ctx, cand) {
+		return false
+	}
+	r.pathLost = r.pathLost || s.Connector.down(cand)
+	return true
+}
+
+// offerSuspects offers the candidates with a suspect path, and postpones again those whose path has gone down.
+func (s *Search) offerSuspects(ctx context.Context, r *roundState, yield yieldFunc) bool {
+	for _, cand := range r.suspect {
+		if s.Connector.down(cand) {
+			r.down = append(r.down, cand)
+		} else if !s.offer(ctx, r, cand, yield) {
+			return false
+		}
+	}
+	r.suspect = r.suspect[:0]
+	return true
+}
+
+// offerNewRelays offers the relays that were planned during the round, unless a relay has been offered already.
+func (s *Search) offerNewRelays(ctx context.Context, r *roundState, yield yieldFunc) bool {
+	planRelays := s.Connector.deps.PlanRelays
+	if r.offeredRelay || planRelays == nil {
+		return true
+	}
+	if r.pathLost { // this search may have noticed the loss before the planner
+		r.pathLost = false
+		planRelays()
+	}
+	in := s.input()
+	in.Takes = nil // calling Takes would use up a held target's trial call
+	for _, cand := range balance.Order(in) {
+		if cand.Via != "" && !s.offer(ctx, r, cand, yield) {
+			return false
+		}
+	}
+	return true
+}
+
+// offerDown offers the candidates whose path is down, and looks for new relays after each.
+//
+// A lost region has many gateways. So once a candidate whose path is up has failed, the rest share one timeout, which
+// is long enough for one dial that loses its first segment.
+func (s *Search) offerDown(ctx context.Context, r *roundState, yield yieldFunc) {
+	down := r.down
+	if len(down) == 0 {
 		return
 	}
-	// A lost region has many gateways. Once any other has refused, they get together as long as one dial
-	// that loses its first segment.
-	offerDown := func(ctx context.Context) bool {
-		cand := down[0]
-		down = down[1:]
-		return (s.denials.has(cand.Cluster) || yield(ctx, cand)) && offerNewRelays()
+	try := func(attempt context.Context, cand balance.Candidate) bool {
+		goOn := s.denials.has(cand.Cluster) || yield(attempt, cand)
+		return goOn && s.offerNewRelays(ctx, r, yield) // the shared timeout does not apply to relays
 	}
-	for len(down) > 0 && !anyUp {
-		if !offerDown(ctx) {
+	for ; len(down) > 0 && !r.offeredUp; down = down[1:] {
+		if !try(ctx, down[0]) {
 			return
 		}
 	}
-	bounded, cancel := context.WithTimeoutCause(ctx, 2*c.cfg.FirstContact, errOnlyDownLeft)
+	bounded, cancel := context.WithTimeoutCause(ctx, 2*s.Connector.cfg.FirstContact, errOnlyDownLeft)
 	defer cancel()
-	for len(down) > 0 {
-		if !offerDown(bounded) {
+	for _, cand := range down {
+		if !try(bounded, cand) {
 			return
 		}
 	}

@@ -121,19 +121,38 @@ func (c *Conn) find(id uint32) (*Stream, error) {
 }
 
 func (c *Conn) onHeaders(f *http2.MetaHeadersFrame) error {
-	if f.HasPriority() && f.Priority.StreamDep == f.StreamID {
+	dependsOnItself := f.HasPriority() && f.Priority.StreamDep == f.StreamID
+	if dependsOnItself {
 		return errProtocol
 	}
-	if c.isServer() && f.StreamID%2 == 1 && f.StreamID > c.lastID && c.shutdown != draining {
+	if c.opensStream(f.StreamID) {
 		return c.onRequest(f)
 	}
 	s, err := c.find(f.StreamID)
-	if c.isServer() && f.StreamID <= c.lastID && len(f.PseudoFields()) > 0 && (s == nil || s.sentEnd && s.in.ended) {
-		return errProtocol // a request with a used stream ID
+	if c.reusesStreamID(f, s) {
+		return errProtocol
 	}
 	if s == nil {
 		return err
 	}
+	return s.onHeaders(f)
+}
+
+// opensStream is true if a HEADERS frame with this stream ID starts a new request.
+func (c *Conn) opensStream(id uint32) bool {
+	newClientStream := id%2 == 1 && id > c.lastID
+	return c.isServer() && newClientStream && c.shutdown != draining
+}
+
+// reusesStreamID is true if f is a request with the ID of a closed stream. s is the stream with that ID, or nil.
+func (c *Conn) reusesStreamID(f *http2.MetaHeadersFrame, s *Stream) bool {
+	request := c.isServer() && len(f.PseudoFields()) > 0
+	closed := s == nil || s.sentEnd && s.in.ended
+	return request && f.StreamID <= c.lastID && closed
+}
+
+// onHeaders takes a response head or, after the final head, the trailers.
+func (s *Stream) onHeaders(f *http2.MetaHeadersFrame) error {
 	informational := strings.HasPrefix(f.PseudoValue("status"), "1")
 	switch {
 	case s.in.ended:
@@ -141,8 +160,7 @@ func (c *Conn) onHeaders(f *http2.MetaHeadersFrame) error {
 	case f.Truncated:
 		s.reset(http2.ErrCodeCancel, ErrHeaderTooLarge)
 		return nil
-	case s.in.begun && (!f.StreamEnded() || len(f.PseudoFields()) > 0),
-		!s.in.begun && (len(f.Fields) == 0 || informational && (f.StreamEnded() || len(s.in.heads) >= maxInformational)):
+	case !s.allowsHeaders(f, informational):
 		return s.streamError(http2.ErrCodeProtocol)
 	case s.in.begun:
 		s.in.trailer = f.Fields
@@ -151,6 +169,17 @@ func (c *Conn) onHeaders(f *http2.MetaHeadersFrame) error {
 	}
 	s.received(f.StreamEnded())
 	return nil
+}
+
+// allowsHeaders is true if f is valid at this point of the stream.
+func (s *Stream) allowsHeaders(f *http2.MetaHeadersFrame, informational bool) bool {
+	switch {
+	case s.in.begun: // trailers
+		return f.StreamEnded() && len(f.PseudoFields()) == 0
+	case informational:
+		return !f.StreamEnded() && len(s.in.heads) < maxInformational
+	}
+	return len(f.Fields) > 0
 }
 
 func (c *Conn) onRequest(f *http2.MetaHeadersFrame) error {
