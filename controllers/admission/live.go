@@ -23,8 +23,11 @@ type liveTokens struct {
 
 // Live reports whether a token was issued here and has not expired, or is a secret that was ever declared.
 func (c *Controller) Live(ctx context.Context, id string) bool {
+	if c.deps.Engine.View().Charter.Roster.Knows(id) {
+		return true
+	}
 	_, declared := c.declaration(ctx, id, "")
-	return declared || c.deps.Engine.View().Charter.Roster.Knows(id) || c.live.has(ctx, id, c.now)
+	return declared || c.live.has(ctx, id, c.now)
 }
 
 func (l *liveTokens) has(ctx context.Context, id string, now func() time.Time) bool {

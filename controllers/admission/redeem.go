@@ -123,9 +123,29 @@ func checkRecord(r tokenstore.Record, newcomer identity.ID, root []byte, now tim
 	return nil
 }
 
-// checkName refuses what the federation cannot take, before the token is spent.
+// checkName refuses a cluster that the federation cannot admit under its name. It runs before the token is spent, so a
+// refused cluster can try again.
 func (c *Controller) checkName(ctx context.Context, s snapshot, a federation.Admission, r join.Request) error {
+	if err := s.checkRequest(a, r); err != nil {
+		return err
+	}
 	earlier, admitted := s.view.Admissions[a.Cluster]
+	full := len(s.view.Admissions) >= federation.MaxAdmissions
+	switch {
+	case !admitted && full:
+		return join.Refuse(join.Unavailable, "the federation has %d admitted clusters, which is the limit: remove one first", len(s.view.Admissions))
+	case !admitted, earlier.InstanceID == a.InstanceID:
+		return nil
+	case earlier.Token == a.Token: // checkRecord misses this if the two clusters share a root certificate
+		return join.Refuse(join.TokenUsed, "token %s was used by another cluster, and works only once: %s", a.Token, anotherToken)
+	}
+	return c.checkReservation(ctx, a.Cluster, earlier.Token)
+}
+
+// checkRequest refuses a request if this cluster may not admit others, the name is taken, or the request does not fit
+// the federation or its policy store.
+func (s snapshot) checkRequest(a federation.Admission, r join.Request) error {
+	wantsBuiltIn := r.StoreRequest != ""
 	switch why, taken := s.taken()[a.Cluster]; {
 	case s.obstacle() != "":
 		return join.Refuse(join.NotAnAuthor, "%s", s.obstacle())
@@ -133,25 +153,28 @@ func (c *Controller) checkName(ctx context.Context, s snapshot, a federation.Adm
 		return join.Refuse(join.TokenInvalid, "the token is of a federation that the inviter has left: %s", anotherToken)
 	case taken:
 		return join.Refuse(join.NameTaken, "%s", why)
-	case s.builtIn && r.StoreRequest == "":
+	case s.builtIn && !wantsBuiltIn:
 		return join.Refuse(join.TokenInvalid, "the federation has the built-in policy store: remove spec.policyStore")
-	case !s.builtIn && r.StoreRequest != "":
+	case !s.builtIn && wantsBuiltIn:
 		return join.Refuse(join.TokenInvalid, "the federation has an etcd of its own: set spec.policyStore")
-	case !admitted && len(s.view.Admissions) >= federation.MaxAdmissions:
-		return join.Refuse(join.Unavailable, "the federation has %d admitted clusters, which is the limit: remove one first", len(s.view.Admissions))
-	case admitted && earlier.Token == a.Token && earlier.InstanceID != a.InstanceID: // two clusters may share a root
-		return join.Refuse(join.TokenUsed, "token %s was used by another cluster, and works only once: %s", a.Token, anotherToken)
-	case !admitted || earlier.InstanceID == a.InstanceID:
+	}
+	return nil
+}
+
+// checkReservation refuses a name while another cluster, which has just redeemed the given token, is joining under it.
+func (c *Controller) checkReservation(ctx context.Context, name federation.ClusterName, token string) error {
+	other, err := c.tokens.Get(ctx, token)
+	if apierrors.IsNotFound(err) {
 		return nil
 	}
-	other, err := c.tokens.Get(ctx, earlier.Token)
-	switch {
-	case apierrors.IsNotFound(err):
-		return nil
-	case err == nil && !other.Joined && !other.Revoked && c.now().Sub(other.Redeemed) < reservation:
-		return join.Refuse(join.NameTaken, "another cluster is joining as %s with token %s: choose another name, or revoke that token", a.Cluster, other.ID)
+	if err != nil {
+		return err
 	}
-	return err
+	joining := !other.Joined && !other.Revoked
+	if joining && c.now().Sub(other.Redeemed) < reservation {
+		return join.Refuse(join.NameTaken, "another cluster is joining as %s with token %s: choose another name, or revoke that token", name, other.ID)
+	}
+	return nil
 }
 
 // admit writes the admission, in place of an earlier one whose cluster has left or never came.
