@@ -97,7 +97,7 @@ func podCause(pod *corev1.Pod) string {
 		switch waiting := s.State.Waiting; {
 		case waiting == nil:
 		case strings.Contains(waiting.Reason, "Image"):
-			return fmt.Sprintf("%s: the node cannot get %s: push the images to a registry, and give --image-repository and --image-tag", waiting.Reason, s.Image)
+			return fmt.Sprintf("%s: the node cannot get %s: %s", waiting.Reason, s.Image, imageRemedy(s.Name))
 		case waiting.Reason == "CrashLoopBackOff":
 			return fmt.Sprintf("it keeps exiting: see `kubectl --namespace %s logs --previous %s`", namespace, pod.Name)
 		default:
@@ -105,4 +105,15 @@ func podCause(pod *corev1.Pod) string {
 		}
 	}
 	return "it is not ready"
+}
+
+// dnsContainer is the chart's name for the container that runs CoreDNS.
+const dnsContainer = "dns"
+
+// imageRemedy names the setting that chooses a container's image.
+func imageRemedy(container string) string {
+	if container == dnsContainer {
+		return "copy CoreDNS's image to a registry that the node can reach, and give --set dns.image=REPOSITORY:TAG"
+	}
+	return "push the images to a registry, and give --image-repository and --image-tag"
 }
