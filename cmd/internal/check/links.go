@@ -150,7 +150,6 @@ func openPort(p pair, addresses []string) string {
 // outbound judges the connections that this cluster makes to a peer. back is the peer's report of the other direction.
 func outbound(self string, peer explain.Member, back explain.Leg, paths []Path, untrusted, dialsOut bool) Result {
 	p := pair{self, peer.Name}
-	failed := link.fail("%s: %s: %s", p, peer.Verdict, peer.Cause)
 	switch kind := federation.VerdictKind(peer.Verdict); {
 	case relayedByDesign(peer, dialsOut):
 		return link.ok("%s: both only dial out; reached via %s", p, list(peer.Via))
@@ -165,13 +164,22 @@ func outbound(self string, peer explain.Member, back explain.Leg, paths []Path, 
 			return link.warn("%s: some tunnels are down: %s", p, list(some)).fix("Run the check in %s. If all its gateways are ready, open the port of each to all nodes of %s.", p.to, p.from)
 		}
 		return link.ok("%s: up%s", p, roundTrip(peer.RTTMS))
+	}
+	return unreachedPeer(p, peer, back, untrusted)
+}
+
+// unreachedPeer reports a peer that this cluster does not reach. It rules out other causes before it blames the network path.
+func unreachedPeer(p pair, peer explain.Member, back explain.Leg, untrusted bool) Result {
+	failed := link.fail("%s: %s: %s", p, peer.Verdict, peer.Cause)
+	mayBeOurUplink := peer.Reason == liveness.ReasonSelfSuspected || peer.Reason == liveness.ReasonWeMayBeCutOff
+	switch {
 	case untrusted:
 		return failed.fix("See the check `trust` above.")
-	case peer.Reason == liveness.ReasonSelfSuspected || peer.Reason == liveness.ReasonWeMayBeCutOff:
+	case mayBeOurUplink:
 		return failed.fix("Several peers fell silent at once: check the uplink and the egress rules of %s first.", p.from)
 	case peer.Reason == liveness.ReasonNoGateways:
 		return failed.fix("Run the check in %s: its gateways are not ready, or have no external address.", p.to)
-	case kind == federation.Unknown:
+	case federation.VerdictKind(peer.Verdict) == federation.Unknown:
 		return link.skip("%s: %s", p, peer.Cause).fix("Check again in a few seconds. If this stays, see this cluster's gateways above.")
 	case dialsOutOnly(peer.Gateways):
 		return failed.fix("%s Run the check there.", openPort(p, peer.Gateways))
@@ -179,7 +187,15 @@ func outbound(self string, peer explain.Member, back explain.Leg, paths []Path, 
 		return failed.fix("Run the check in %s. If its gateways are ready, a firewall rejects %s, or its Services do not lead there.", p.to, list(peer.Gateways))
 	case peer.Reason == liveness.ReasonHung:
 		return failed.fix("Check the CPU and memory of the gateways of %s, and that its load balancers pass TCP through unchanged.", p.to)
-	case current(back, peer) && back.State == string(table.PathUp): // so packets travel both ways
+	}
+	return silentPath(p, peer, back, failed)
+}
+
+// silentPath reports a network path on which nothing answers, with the direction that loses packets if that is known.
+func silentPath(p pair, peer explain.Member, back explain.Leg, failed problem) Result {
+	peerReachesUs := current(back, peer) && back.State == string(table.PathUp)
+	switch {
+	case peerReachesUs: // its connections prove that packets travel both ways
 		return link.fail("%s: the gateway port is blocked: connections from %s work, but none to it: %s", p, p.to, peer.Cause).fix("%s", openPort(p, peer.Gateways))
 	case peer.Reason == liveness.ReasonTheyDoNotHearUs:
 		return failed.fix("Packets from %s to %s are lost: check routes, firewalls and congestion in that direction, towards %s.", p.from, p.to, list(peer.Gateways))

@@ -44,8 +44,8 @@ func (j judge) replicas() (out []Result) {
 			}
 			settings.Insert(localAdvertisements(c, j.flat())...)
 		}
-		ready := slices.ContainsFunc(pod.Status.Conditions, func(c corev1.PodCondition) bool { return c.Type == corev1.PodReady && c.Status == corev1.ConditionTrue })
-		if !ready && pod.Status.Phase == corev1.PodRunning && pod.DeletionTimestamp == nil && !members.Value.Service.PublishNotReadyAddresses {
+		running := pod.Status.Phase == corev1.PodRunning && pod.DeletionTimestamp == nil
+		if running && !PodReady(&pod.Status) && !members.Value.Service.PublishNotReadyAddresses {
 			nameless.Insert(pod.Name)
 		}
 	}
@@ -102,4 +102,9 @@ func localAdvertisements(c corev1.Container, flat bool) (settings []string) {
 		}
 	}
 	return settings
+}
+
+// PodReady is true if a pod has the condition Ready.
+func PodReady(status *corev1.PodStatus) bool {
+	return slices.ContainsFunc(status.Conditions, func(c corev1.PodCondition) bool { return c.Type == corev1.PodReady && c.Status == corev1.ConditionTrue })
 }

@@ -74,9 +74,7 @@ func (c *Cluster) pods(ctx context.Context, app string) ([]check.Pod, error) {
 
 func (c *Cluster) pod(ctx context.Context, p *corev1.Pod, app string) check.Pod {
 	admin := c.deps.Admin(p.Name, AdminPort(p))
-	out := check.Pod{Name: p.Name, Node: p.Spec.NodeName, Ready: slices.ContainsFunc(p.Status.Conditions, func(c corev1.PodCondition) bool {
-		return c.Type == corev1.PodReady && c.Status == corev1.ConditionTrue
-	})}
+	out := check.Pod{Name: p.Name, Node: p.Spec.NodeName, Ready: check.PodReady(&p.Status)}
 	if !out.Ready {
 		out.Problem = whyUnready(ctx, p, admin)
 		return out

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"slices"
 
-	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/ptr"
@@ -103,7 +102,7 @@ func (c *Cluster) served(ctx context.Context) (map[federation.ServiceName]table.
 	err = errors.New("no gateway is ready")
 	for i := range pods.Items {
 		p := &pods.Items[i]
-		if !slices.ContainsFunc(p.Status.Conditions, func(c corev1.PodCondition) bool { return c.Type == corev1.PodReady && c.Status == corev1.ConditionTrue }) {
+		if !check.PodReady(&p.Status) {
 			continue
 		}
 		var body []byte

@@ -46,7 +46,8 @@ type binder struct {
 	service *corev1.Service
 }
 
-// Bind binds a Service, which it creates if there is none, and says what its calls do now.
+// Bind binds a Service to an import, and creates the Service if it is missing. It returns a message that tells the user
+// where calls go now.
 func Bind(ctx context.Context, kube client.Client, key client.ObjectKey, o Options) (string, error) {
 	b, name := binder{kube: kube, key: key, service: &corev1.Service{}}, cmp.Or(o.Import, key.Name)
 	imported, err := b.imported(ctx, name)
@@ -60,27 +61,10 @@ func Bind(ctx context.Context, kube client.Client, key client.ObjectKey, o Optio
 	} else if err != nil {
 		return "", fmt.Errorf("reading Service %s: %w", key, err)
 	}
-	if metav1.HasAnnotation(b.service.ObjectMeta, boundservice.AnnotationBypass) {
-		return "", fmt.Errorf("%s is not changed, because it is bypassed: run `causewayctl bypass %[1]s --undo --yes` first", key)
-	}
 	before := b.service.DeepCopy()
-	metav1.SetMetaDataAnnotation(&b.service.ObjectMeta, api.AnnotationImport, name)
-	if reason, cause, remedy := serviceimport.BindingFault(b.service, imported); reason != "" {
-		return "", fmt.Errorf("%s is not bound, because %s: %s", key, cause, remedy)
-	}
-	move := o.Always && boundservice.Selector(b.service) != nil
-	if move && boundservice.Guarded(b.service) { // it was moved before, and the Service that holds it now may have a newer one
-		pods, err := b.source(ctx)
-		if err != nil {
-			return "", err
-		}
-		move = pods == nil
-	}
-	if err := b.mayBind(ctx, imported, move); err != nil {
-		return "", fmt.Errorf("%s is not changed, because %w", key, err)
-	}
-	if delete(b.service.Annotations, boundservice.AnnotationMoving); move && boundservice.SelectsPods(b.service) {
-		b.service.Annotations[boundservice.AnnotationMoving] = "true"
+	move, err := b.prepareBinding(ctx, name, imported, o.Always)
+	if err != nil {
+		return "", err
 	}
 	if create {
 		err = kube.Create(ctx, b.service)
@@ -101,14 +85,56 @@ func Bind(ctx context.Context, kube client.Client, key client.ObjectKey, o Optio
 	if boundservice.SelectsPods(b.service) {
 		return fmt.Sprintf("%s is bound to the import %s: calls go there while none of its own pods is ready", key, name), nil
 	}
-	text := fmt.Sprintf("%s is bound to the import %s: all calls go there, and follow its policies", key, name)
-	if move && len(b.service.Labels) > 0 {
+	return b.describeFullBinding(name, imported, move, create), b.settle(ctx)
+}
+
+// prepareBinding annotates the Service in memory, or refuses the binding. It writes nothing (invariant 1).
+// move is true if the selector must then move to another Service.
+func (b binder) prepareBinding(ctx context.Context, name string, imported *mcs.ServiceImport, always bool) (move bool, err error) {
+	if metav1.HasAnnotation(b.service.ObjectMeta, boundservice.AnnotationBypass) {
+		return false, fmt.Errorf("%s is not changed, because it is bypassed: run `causewayctl bypass %[1]s --undo --yes` first", b.key)
+	}
+	metav1.SetMetaDataAnnotation(&b.service.ObjectMeta, api.AnnotationImport, name)
+	if reason, cause, remedy := serviceimport.BindingFault(b.service, imported); reason != "" {
+		return false, fmt.Errorf("%s is not bound, because %s: %s", b.key, cause, remedy)
+	}
+	if always {
+		if move, err = b.hasSelectorToMove(ctx); err != nil {
+			return false, err
+		}
+	}
+	if err := b.mayBind(ctx, imported, move); err != nil {
+		return false, fmt.Errorf("%s is not changed, because %w", b.key, err)
+	}
+	delete(b.service.Annotations, boundservice.AnnotationMoving)
+	if move && boundservice.SelectsPods(b.service) {
+		b.service.Annotations[boundservice.AnnotationMoving] = "true"
+	}
+	return move, nil
+}
+
+func (b binder) hasSelectorToMove(ctx context.Context) (bool, error) {
+	if boundservice.Selector(b.service) == nil {
+		return false, nil
+	}
+	if !boundservice.Guarded(b.service) {
+		return true, nil
+	}
+	// A guarded selector was moved before. If the Service that received it still exists, it may have a newer one.
+	pods, err := b.source(ctx)
+	return pods == nil, err
+}
+
+// describeFullBinding is the message for a Service whose calls now all go through the gateways.
+func (b binder) describeFullBinding(name string, imported *mcs.ServiceImport, moved, created bool) string {
+	text := fmt.Sprintf("%s is bound to the import %s: all calls go there, and follow its policies", b.key, name)
+	if moved && len(b.service.Labels) > 0 {
 		text += fmt.Sprintf(". Monitors find its pods under %s, which has its labels: see docs/reference/names.md#monitors-and-load-balancers", b.podsKey().Name)
 	}
-	if boundservice.Fenced(imported) && !create {
+	if boundservice.Fenced(imported) && !created {
 		text += ". Connections from before the binding are not fenced: restart callers that keep a pool"
 	}
-	return text, b.settle(ctx)
+	return text
 }
 
 // mayBind refuses a binding that would lead callers past a fence, or interfere with another controller.

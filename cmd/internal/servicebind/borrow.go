@@ -2,7 +2,6 @@ package servicebind
 
 import (
 	"context"
-	"fmt"
 	"maps"
 
 	corev1 "k8s.io/api/core/v1"
@@ -27,8 +26,6 @@ func (b binder) patchBypassed(ctx context.Context, change func()) error {
 	}
 	return b.patch(ctx, change)
 }
-
-func portKey(p corev1.ServicePort) string { return fmt.Sprintf("%d/%s", p.Port, p.Protocol) }
 
 func forgetBypass(service *corev1.Service) {
 	delete(service.Annotations, boundservice.AnnotationBypass)

@@ -124,8 +124,8 @@ func (s *survey) obstacle(service, source *corev1.Service) string {
 		return fmt.Sprintf("the pods of %s are not exported, or their export is ignored or invalid (`causewayctl unbind` overrides)", source.Name)
 	}
 	for _, p := range service.Spec.Ports {
-		if !slices.ContainsFunc(source.Spec.Ports, func(q corev1.ServicePort) bool { return portKey(p) == portKey(q) }) {
-			return fmt.Sprintf("the Service %s, which has its pods, lacks the port %s: add it there", source.Name, portKey(p))
+		if !slices.ContainsFunc(source.Spec.Ports, func(q corev1.ServicePort) bool { return p.Port == q.Port && p.Protocol == q.Protocol }) {
+			return fmt.Sprintf("the Service %s, which has its pods, lacks the port %d/%s: add it there", source.Name, p.Port, p.Protocol)
 		}
 	}
 	key := client.ObjectKeyFromObject(service)

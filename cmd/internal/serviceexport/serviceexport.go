@@ -35,19 +35,11 @@ func object(service client.ObjectKey) *mcs.ServiceExport {
 // Export exports a Service and waits until the export is published or ctx ends. It returns the
 // export's warnings, such as a conflict with another cluster's. Settings other than the zero value replace its health check.
 func Export(ctx context.Context, kube client.Client, service client.ObjectKey, settings federation.HealthCheckSettings) (warnings []string, err error) {
-	var s corev1.Service
-	switch err := kube.Get(ctx, service, &s); {
-	case apierrors.IsNotFound(err):
-		return nil, fmt.Errorf("there is no Service %s: check the name, the namespace and --context", service)
-	case err != nil:
-		return nil, fmt.Errorf("reading Service %s: %w", service, err)
-	case s.Spec.Type == corev1.ServiceTypeExternalName:
-		return nil, fmt.Errorf("the Service %s is of type ExternalName, which has no endpoints to export", service)
-	case boundservice.HoldsSelector(&s, s.Annotations[boundservice.AnnotationPodsOf]):
-		return nil, fmt.Errorf("the Service %s only holds the pods of %[2]s, whose fence, residency and access rules an export under this name would not have: export %[2]s",
-			service, s.Annotations[boundservice.AnnotationPodsOf])
+	s, err := exportableService(ctx, kube, service)
+	if err != nil {
+		return nil, err
 	}
-	check, err := parseCheck(settings, &s)
+	check, err := parseCheck(settings, s)
 	if err != nil {
 		return nil, err
 	}
@@ -61,9 +53,35 @@ func Export(ctx context.Context, kube client.Client, service client.ObjectKey, s
 	if err := check.set(ctx, kube, export); err != nil {
 		return nil, err
 	}
+	if err := awaitPublished(ctx, kube, export, check); err != nil {
+		return nil, err
+	}
+	return append(warningsOf(export), hints(s, export)...), nil
+}
+
+// exportableService reads a Service, and returns an error if it cannot be exported.
+func exportableService(ctx context.Context, kube client.Client, service client.ObjectKey) (*corev1.Service, error) {
+	var s corev1.Service
+	switch err := kube.Get(ctx, service, &s); {
+	case apierrors.IsNotFound(err):
+		return nil, fmt.Errorf("there is no Service %s: check the name, the namespace and --context", service)
+	case err != nil:
+		return nil, fmt.Errorf("reading Service %s: %w", service, err)
+	case s.Spec.Type == corev1.ServiceTypeExternalName:
+		return nil, fmt.Errorf("the Service %s is of type ExternalName, which has no endpoints to export", service)
+	case boundservice.HoldsSelector(&s, s.Annotations[boundservice.AnnotationPodsOf]):
+		return nil, fmt.Errorf("the Service %s only holds the pods of %[2]s, whose fence, residency and access rules an export under this name would not have: export %[2]s",
+			service, s.Annotations[boundservice.AnnotationPodsOf])
+	}
+	return &s, nil
+}
+
+// awaitPublished rereads export until the operator has published it and accepted its health check.
+func awaitPublished(ctx context.Context, kube client.Client, export *mcs.ServiceExport, check healthCheck) error {
+	service := client.ObjectKeyFromObject(export)
 	state := "no operator has looked at it; see `causewayctl status`"
 	published := false
-	err = wait.PollUntilContextCancel(ctx, pollEvery, true, func(ctx context.Context) (bool, error) {
+	err := wait.PollUntilContextCancel(ctx, pollEvery, true, func(ctx context.Context) (bool, error) {
 		if err := kube.Get(ctx, service, export); err != nil {
 			return false, err
 		}
@@ -75,21 +93,22 @@ func Export(ctx context.Context, kube client.Client, service client.ObjectKey, s
 			return false, nil
 		}
 		state = ready.Reason + ": " + ready.Message
-		if ready.Status == metav1.ConditionFalse && !temporary(ready.Reason) {
+		refused := ready.Status == metav1.ConditionFalse && !temporary(ready.Reason)
+		if refused {
 			return false, errors.New(state)
 		}
 		published = ready.Status == metav1.ConditionTrue
 		return published && check.accepted(export), nil
 	})
-	switch {
-	case err != nil && ctx.Err() != nil && published:
-		return nil, fmt.Errorf("the ServiceExport %s is published, but no operator has accepted its health check: an older one needs `causewayctl upgrade`", service)
-	case err != nil && ctx.Err() != nil:
-		return nil, fmt.Errorf("the ServiceExport %s exists, and is not published yet: %s", service, state)
-	case err != nil:
-		return nil, fmt.Errorf("the ServiceExport %s is not published: %w", service, err)
+	switch timedOut := ctx.Err() != nil; {
+	case err == nil:
+		return nil
+	case timedOut && published:
+		return fmt.Errorf("the ServiceExport %s is published, but no operator has accepted its health check: an older one needs `causewayctl upgrade`", service)
+	case timedOut:
+		return fmt.Errorf("the ServiceExport %s exists, and is not published yet: %s", service, state)
 	}
-	return append(warningsOf(export), hints(&s, export)...), nil
+	return fmt.Errorf("the ServiceExport %s is not published: %w", service, err)
 }
 
 // hints point out the ports that look like HTTP and are carried as TCP, unless that is by choice or cannot be changed.
