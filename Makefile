@@ -88,15 +88,28 @@ docs: ## build the manual as a site with search, in out/site; a broken link or a
 	@hack/docs/mkdocs.sh build --config-file hack/docs/mkdocs.yml
 	@echo "open out/site/index.html"
 
+# `make help` lists these first, in this order, and all other targets under their ##@ headings.
+EVERYDAY := demo build test unit lint generate verify compat e2e docs clean help
 .PHONY: help
 help: ## show this list
-	@awk -F':.*## ' '/^##@ /{printf "\n%s\n", substr($$0, 5)} /^[a-z][a-z0-9-]*:.*## /{printf "  make %-21s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
+	@awk -F':.*## ' -v everyday='$(EVERYDAY)' ' \
+	  /^##@ / { heading = "\n" substr($$0, 5) "\n" } \
+	  /^[a-z][a-z0-9-]*:.*## / { \
+	    line[$$1] = sprintf("  make %-21s %s\n", $$1, $$2); \
+	    if (!index(" " everyday " ", " " $$1 " ")) { rest = rest heading line[$$1]; heading = "" } \
+	  } \
+	  END { \
+	    print "Everyday targets"; \
+	    n = split(everyday, names, " "); \
+	    for (i = 1; i <= n; i++) printf "%s", line[names[i]]; \
+	    printf "%s", rest \
+	  }' $(MAKEFILE_LIST)
 
 .PHONY: clean
 clean: ## remove bin/ and out/
 	rm -rf bin out
 
-##@ Before you commit
+##@ Other checks before a commit
 
 # With RACE=1 the concurrent packages run under the race detector instead, so that no test runs twice without a reason.
 # Gossip, tunnels and the simulation have tests that the detector cannot run, and it adds to the memory that Slowloris weighs.
@@ -148,7 +161,7 @@ verify: ## check that generated files, go.mod and pinned versions are up to date
 	hack/generate.sh
 	@git diff --exit-code -- apis config docs/reference federation/routefeed federation/callerfeed || { echo "generated files are out of date: run make generate and commit" >&2; exit 1; }
 
-##@ Long suites that CI runs (.ci/run)
+##@ Other long suites that CI runs (.ci/run)
 
 # hack/suites lists the tests that CI has no time for. SHORT=1 leaves them out, and SUITE= runs those of one suite.
 ifdef SHORT
