@@ -46,8 +46,8 @@ func TestReleasesHaveOneNumberAndNoOtherUserPageNamesACommit(t *testing.T) {
 	var lines strings.Builder
 	for _, r := range releases() {
 		fmt.Fprintln(&lines, r.commit, r.number)
-		if row := fmt.Sprintf("| %s | `%s` |", r.number, r.commit[:8]); !strings.Contains(read(table), row) {
-			t.Errorf("%s has no row %s", table, row)
+		if head := fmt.Sprintf("## %s\n\nCommit `%s`.", r.number, r.commit[:8]); !strings.Contains(read(table), head) {
+			t.Errorf("%s has no section %q", table, head)
 		}
 		for _, page := range pages {
 			if page != table && strings.Contains(read(page), r.commit[:7]) {
