@@ -16,7 +16,8 @@ const (
 // Hold keeps a service's calls away from a cluster that has failed, as a drain would, until its owner releases it.
 type Hold struct {
 	Cluster ClusterName `json:"cluster"`
-	// Release was the policy's when the hold began. A higher one ends it.
+	// Policy decides the service, as "namespace/name". Release was its number when the hold came under it, and a higher one ends the hold.
+	Policy  string    `json:"policy"`
 	Release uint32    `json:"release"`
 	Since   time.Time `json:"since"`
 	Cause   string    `json:"cause"`

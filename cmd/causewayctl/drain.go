@@ -160,7 +160,7 @@ func (f *flags) drain(ctx context.Context, o drainOptions) error {
 	if err == nil && o.except != "" && !strings.Contains(strings.Join(answer.Drains, ""), " except ") {
 		return errors.New("nothing was drained: this cluster's operator would ignore --except: run `causewayctl upgrade` first")
 	}
-	if err != nil && (o.preview || !o.force) {
+	if err != nil && (o.preview || !o.force || o.except != "") { // only the preview shows that the operator knows exceptions
 		return err
 	}
 	if err != nil { // in the middle of an incident, say

@@ -119,7 +119,9 @@ func (c *Controller) earlierWindows(ctx context.Context, view *engine.View, drai
 func (c *Controller) planDue(drain *api.Drain) bool {
 	last, _ := c.planned.Load(drain.UID)
 	at, known := last.(time.Time)
-	return !known || c.now().Sub(at) >= planEvery || meta.FindStatusCondition(drain.Status.Conditions, api.ConditionSafe) == nil
+	begins, _ := window(drain)
+	every := max(planEvery, begins.Sub(c.now())/1000) // ten minutes for a window that is a week ahead
+	return !known || c.now().Sub(at) >= every || meta.FindStatusCondition(drain.Status.Conditions, api.ConditionSafe) == nil
 }
 
 // retried says whether a refused drain is a window with an end. One that an earlier release has refused lacks the

@@ -2,6 +2,7 @@ package policy
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -43,6 +44,9 @@ func releaseOf(p *federation.Policy) int32 { return int32(p.Release) } //nolint:
 func (c *Controller) release(view *engine.View, policy *api.RoutingPolicy, want, stored *federation.Policy) (again ctrl.Result) {
 	spec, status := policy.Spec.Failback, &policy.Status
 	if stored == nil {
+		if status.Failback != nil { // the store has lost the policy, which is no reason to skip the checks
+			want.Release = uint32(max(status.Failback.Release, 0))
+		}
 		return again
 	}
 	raised := *stored
@@ -76,14 +80,14 @@ func (c *Controller) checkHeld(policy *api.RoutingPolicy, raised federation.Poli
 	if !looks || policy.Spec.Failback.SkipChecks {
 		return "", true
 	}
-	predict := func() prediction.Plan {
-		p, _ := looker.Plan(prediction.Change{Apply: []federation.Policy{raised}}) // without a plan the destinations are unknown, which refuses nothing
-		return p
-	}
-	if !looker.Look(fmt.Sprint("release ", policy.UID, raised.Release), func() federation.Look { return predict().Look() }) {
+	change := prediction.Change{Apply: []federation.Policy{raised}}
+	p, err := looker.Plan(change)
+	newLeader := errors.Is(err, engine.ErrNotLeading) || errors.Is(err, engine.ErrNotDecided)
+	if newLeader || !looker.Look(fmt.Sprint("release ", policy.UID, raised.Release), p.Look) {
 		return "", false
 	}
-	return predict().FailedDestinations(), true
+	p, _ = looker.Plan(change) // without a plan the destinations are unknown, which refuses nothing
+	return p.FailedDestinations(), true
 }
 
 // warnIneffective sets the condition RulesApply.

@@ -20,7 +20,7 @@ func (w *weighing) followDrains(d *Decision, was, next *course) {
 	if len(next.cause.drained) < len(was.cause.drained) && was.homecoming.promised > 0 {
 		// The gateways' steps trail those of routing.
 		next.homecoming = homecoming{ramp: was.homecoming.promised, until: w.now + 2*was.homecoming.promised + w.rules.Spill.Dwell}
-	} else if w.now < was.homecoming.until {
+	} else if w.now < was.homecoming.until && next.cause.equal(was.cause) { // a new rule, such as an undo, has its own ramp
 		next.homecoming = homecoming{ramp: was.homecoming.ramp, until: was.homecoming.until}
 	}
 	var out time.Duration

@@ -92,8 +92,12 @@ func inService(c *routing.Candidate, was bool, exports []federation.Export) bool
 	return was
 }
 
+// takenOver says whether there is a cluster to stay at. A held or drained one is none: a second hold would make it an equal again.
 func takenOver(d *routing.Decision, from federation.ClusterName) bool {
-	return slices.ContainsFunc(d.Candidates, func(c routing.Candidate) bool { return c.Cluster != from && c.Rank().Works() && !c.Left })
+	return slices.ContainsFunc(d.Candidates, func(c routing.Candidate) bool {
+		lastResort := c.Held || c.Left || c.Drain != federation.PolicyID{}
+		return c.Cluster != from && c.Rank().Works() && !lastResort
+	})
 }
 
 // faultFinder tells a fault from what follows it: verdicts and gateways avoid a cluster for a while after a blip.
@@ -110,12 +114,23 @@ func (f faultFinder) of(d *routing.Decision, c *routing.Candidate) (cause string
 		return "", 0
 	case f.lost(c):
 		return "it could not be reached", f.now
-	case podFault(c) != "":
+	case podFault(c) != "" && !f.inDrainedZone(c):
 		return podFault(c), f.now
-	case c.Left && failsCalls(c.Degraded) && !f.evidence.degraded[target{cluster: c.Cluster}]:
+	case c.Left && f.failsOwnCalls(d.Port.Service, c):
 		return "its calls failed", f.lastFailedCall(d, c.Cluster)
 	}
 	return "", 0
+}
+
+// failsOwnCalls says whether gateways report bad calls of a cluster that neither its link nor a drill explains.
+func (f faultFinder) failsOwnCalls(service federation.ServiceName, c *routing.Candidate) bool {
+	return failsCalls(c.Degraded) && !f.evidence.degraded[target{cluster: c.Cluster}] && !f.drilled(service, c.Cluster)
+}
+
+// inDrainedZone says whether a cluster has pods that only the drain of a zone keeps from being ready.
+func (f faultFinder) inDrainedZone(c *routing.Candidate) bool {
+	pods := federation.HealthRecord{Total: c.Total, Capacity: c.Capacity, Zones: c.Zones}
+	return c.Ready == 0 && c.Capacity > 0 && routing.RankPods(c.Cluster, pods, f.stored.Drains) < routing.RankOut
 }
 
 func podFault(c *routing.Candidate) string {
@@ -151,7 +166,8 @@ func (f faultFinder) drilled(service federation.ServiceName, cluster federation.
 	return false
 }
 
-// lastFailedCall assumes the longest return for calls that hang, and for a gateway that does not tell.
+// lastFailedCall is estimated for calls that hang, and for a gateway that does not tell: a cluster that had recovered would be back by now.
+// A slow ramp does not count, because a needless hold does less harm than a return to stale data.
 func (f faultFinder) lastFailedCall(d *routing.Decision, cluster federation.ClusterName) (at time.Duration) {
 	for g := range f.Gateways.reporting(f.now) {
 		for i := range g.Report.Degraded {
@@ -160,7 +176,7 @@ func (f faultFinder) lastFailedCall(d *routing.Decision, cluster federation.Clus
 				continue
 			}
 			if t.FailedAgo == 0 || t.Symptom == federation.SymptomSlow {
-				at = max(at, f.now-trialPause-d.Spill.Dwell-d.Spill.Ramp)
+				at = max(at, f.now-trialPause-d.Spill.Dwell-min(d.Spill.Ramp, routing.DefaultSpill.Ramp))
 			}
 			if t.FailedAgo > 0 {
 				at = max(at, g.Heard-t.FailedAgo)

@@ -90,17 +90,15 @@ type holdSet struct {
 	r      *round
 	ruling func(federation.ServiceName) routing.Ruling
 	// releases has the policies with manual failback, without their origins: the highest number of all copies counts.
-	releases map[federation.PolicyID]uint32
+	releases map[string]uint32
 	all      map[exporterOf]federation.Hold
 }
 
-func anyOrigin(id federation.PolicyID) federation.PolicyID {
-	return federation.PolicyID{Namespace: id.Namespace, Name: id.Name}
-}
+func anyOrigin(id federation.PolicyID) string { return id.Namespace + "/" + id.Name }
 
 // newHoldSet begins with the holds that still count.
 func (s *State) newHoldSet(r *round) *holdSet {
-	set := &holdSet{r: r, ruling: s.routes.router.Ruling, releases: map[federation.PolicyID]uint32{}, all: map[exporterOf]federation.Hold{}}
+	set := &holdSet{r: r, ruling: s.routes.router.Ruling, releases: map[string]uint32{}, all: map[exporterOf]federation.Hold{}}
 	for _, p := range s.policies.Held {
 		if id := anyOrigin(p.ID); p.Version.HoldAfter > 0 {
 			set.releases[id] = max(set.releases[id], p.Release)
@@ -114,24 +112,29 @@ func (s *State) newHoldSet(r *round) *holdSet {
 	return set
 }
 
-func (s *holdSet) release(service federation.ServiceName) (number uint32, manual bool) {
+// manualPolicy names the policy that gives a service manual failback; "" is none.
+func (s *holdSet) manualPolicy(service federation.ServiceName) string {
 	ruling := s.ruling(service)
 	if ruling.Policy == nil || ruling.Policy.HoldAfter == 0 || ruling.Active != nil {
-		return 0, false
+		return ""
 	}
-	return s.releases[anyOrigin(ruling.Policy.ID)], true
+	return anyOrigin(ruling.Policy.ID)
 }
 
 // add says whether a hold counts. Of two for one cluster, the first stays unless the second outlives it.
 func (s *holdSet) add(service federation.ServiceName, h federation.Hold) bool {
 	at := exporterOf{service, h.Cluster}
-	if have, known := s.all[at]; known && have.Release >= h.Release {
-		return have.Release == h.Release
-	}
-	release, manual := s.release(service)
+	policy := s.manualPolicy(service)
+	release, manual := s.releases[h.Policy], policy != ""
 	_, member := s.r.stored.Members[h.Cluster]
 	if !manual || !member || h.Release < release {
 		return false
+	}
+	if h.Policy != policy { // each policy counts its own releases
+		h.Policy, h.Release = policy, s.releases[policy]
+	}
+	if have, known := s.all[at]; known && have.Release >= h.Release {
+		return have.Release == h.Release
 	}
 	if len(s.all) < federation.MaxHolds {
 		s.all[at] = h
@@ -140,8 +143,8 @@ func (s *holdSet) add(service federation.ServiceName, h federation.Hold) bool {
 }
 
 func (s *holdSet) begin(at exporterOf, cause string) {
-	release, _ := s.release(at.service)
-	s.add(at.service, federation.Hold{Cluster: at.cluster, Release: release, Since: s.r.Wall.UTC().Truncate(time.Second), Cause: cause})
+	policy := s.manualPolicy(at.service)
+	s.add(at.service, federation.Hold{Cluster: at.cluster, Policy: policy, Release: s.releases[policy], Since: s.r.Wall.UTC().Truncate(time.Second), Cause: cause})
 }
 
 func (s *holdSet) addGroups(groups []federation.HoldGroup) (counted []exporterOf) {

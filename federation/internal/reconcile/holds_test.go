@@ -64,12 +64,37 @@ func TestAMembersHoldCountsOnlyUnderManualFailback(t *testing.T) {
 		st.Policies, st.Members["us-west"] = []*federation.Policy{p}, federation.Member{Name: "us-west", ReadsMoves: true}
 		var told federation.Presence
 		for _, h := range []federation.Hold{{Cluster: "us-east", Release: 2}, {Cluster: "us-west", Release: 1}, {Cluster: "nobody", Release: 2}} {
+			h.Policy = "shop/p"
 			told.Moves.Holds = append(told.Moves.Holds, federation.HoldGroup{Hold: h, Services: []string{"shop/checkout", "shop/other", "?"}})
 		}
 		st.Presence = map[federation.ClusterName]federation.Presence{"us-west": told}
 		r.store(st)
 		if v := r.step().View; len(v.HoldStatus()) != int(min(after, 1)) || v.Holds.Has(checkout, "us-east") != (after > 0) {
 			t.Errorf("with holdAfter %s: %v", after, v.Holds)
+		}
+	}
+}
+
+func TestAHoldTakesTheNumberOfTheServicesNewPolicy(t *testing.T) {
+	for _, old := range []uint32{0, 2, 7} {
+		r, st := ready(), stored()
+		p := &federation.Policy{ID: federation.PolicyID{Origin: "us-east", Namespace: "shop", Name: "p"}, Order: 1, Release: 2}
+		p.Generation, p.Targets, p.HoldAfter = 1, []federation.ServiceName{checkout}, time.Minute
+		st.Policies, st.Members["us-west"] = []*federation.Policy{p}, federation.Member{Name: "us-west", ReadsMoves: true}
+		told := []federation.HoldGroup{{Hold: federation.Hold{Cluster: "us-east", Policy: "shop/former", Release: old}, Services: []string{"shop/checkout"}}}
+		st.Presence = map[federation.ClusterName]federation.Presence{"us-west": {Moves: federation.MoveReport{Holds: told}}}
+		r.store(st)
+		if got := r.step().View.HoldStatus(); len(got) != 1 || got[0].Release != p.Release {
+			t.Errorf("held at %d: %+v", old, got)
+		}
+	}
+}
+
+func TestALastResortTakesNothingOver(t *testing.T) {
+	for _, other := range []routing.Candidate{{Held: true}, {Left: true}, {Drain: federation.PolicyID{Name: "maintenance"}}} {
+		other.Cluster, other.In = "us-east", true
+		if takenOver(&routing.Decision{Candidates: []routing.Candidate{other}}, "us-west") {
+			t.Errorf("us-west would be held in favour of %+v", other)
 		}
 	}
 }

@@ -136,14 +136,14 @@ func (m *movedCalls) countWorse(calls []federation.ServiceCalls, r *round, decis
 }
 
 // findings are the results of the comparisons, and the failures that gateways report of a cluster that has a share.
-func (m *movedCalls) findings(decisions map[federation.ServicePort]routing.Decision) (out []federation.Finding) {
+func (m *movedCalls) findings(decisions map[federation.ServicePort]routing.Decision, faults faultFinder) (out []federation.Finding) {
 	for port, p := range m.ports {
 		for _, c := range decisions[port].Candidates {
 			f := federation.Finding{Service: port, Cluster: c.Cluster, Evidence: federation.EvidenceCalls}
 			switch got, rise := p.gained[c.Cluster], p.worse[c.Cluster]; {
 			case rise.Text != "":
 				f.Failure, f.Writes = rise.Text+" before the move", rise.Writes
-			case c.Want > 0 && failsCalls(c.Degraded):
+			case c.Want > 0 && faults.failsOwnCalls(port.Service, &c):
 				f.Failure = c.Degraded.Finding()
 			case got == nil || min(got.larger().Read(), p.baseline.larger().Read()) < enoughCalls:
 				continue
