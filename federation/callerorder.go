@@ -32,12 +32,12 @@ type CallerOrder struct {
 	Unlisted       Unlisted
 }
 
-// Rules has the entry's order, and no other rule.
+// Rules returns Rules with only the destination order, the weights and Unlisted set, copied from o.
 func (o *CallerOrder) Rules() Rules {
 	return Rules{Regions: o.Regions, Weights: o.Weights, Clusters: o.Clusters, ClusterWeights: o.ClusterWeights, Unlisted: o.Unlisted}
 }
 
-// OrderFor is the inverse of CallerOrder.Rules.
+// OrderFor returns a CallerOrder that applies r's destination order, weights and Unlisted to the callers in from.
 func (r *Rules) OrderFor(from Wave) CallerOrder {
 	return CallerOrder{Wave{orNil(from.Regions), orNil(from.Clusters)}, orNil(r.Regions), orNil(r.Weights), orNil(r.Clusters), orNil(r.ClusterWeights), r.Unlisted}
 }
@@ -63,7 +63,8 @@ func (r *Rules) EntryOf(caller ClusterName, region Region) (entry Entry) {
 	return 0
 }
 
-// Resolve puts an entry's order in the place of the top level's, and drops all entries.
+// Resolve replaces r's destination order and weights with those of the given entry of r.Callers, and clears r.Callers. Entry 0 keeps r's
+// own order and weights.
 func (r *Rules) Resolve(entry Entry) {
 	if entry > 0 {
 		o := &r.Callers[entry-1]
@@ -72,7 +73,7 @@ func (r *Rules) Resolve(entry Entry) {
 	r.Callers = nil
 }
 
-// Excludes says whether resolved rules never use a cluster. A weight of 0 lists it.
+// Excludes reports whether UnlistedNever forbids calls to a cluster. A cluster with weight 0 counts as listed. Call Resolve first.
 func (r *Rules) Excludes(cluster ClusterName, region Region) bool {
 	if r.Unlisted != UnlistedNever || r.preferences() == 0 {
 		return false
@@ -98,7 +99,8 @@ func appendNew[T ~string](all, more []T) []T {
 	return append(all, slices.DeleteFunc(more, func(one T) bool { return slices.Contains(all, one) })...)
 }
 
-// NeedsMoves says whether the rules have one that a member without Member.ReadsMoves ignores.
+// NeedsMoves reports whether r uses per-caller orders, UnlistedNever or manual failback. Older members, which lack Member.ReadsMoves,
+// ignore these rules.
 func (r *Rules) NeedsMoves() bool {
 	return len(r.Callers) > 0 || r.Unlisted == UnlistedNever || r.HoldAfter > 0
 }

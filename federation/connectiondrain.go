@@ -39,7 +39,7 @@ func (d ConnectionDrain) String() string {
 	return time.Duration(d).String()
 }
 
-// Or is the time that holds beside a gateway's own. Both use 0 for no limit.
+// Or returns d, or the gateway's own drain time if d is unset. In the argument and the result, 0 means no limit.
 func (d ConnectionDrain) Or(gateways time.Duration) time.Duration {
 	return max(cmp.Or(time.Duration(d), gateways), 0)
 }

@@ -16,14 +16,15 @@ const (
 // Hold keeps a service's calls away from a cluster that has failed, as a drain would, until its owner releases it.
 type Hold struct {
 	Cluster ClusterName `json:"cluster"`
-	// Policy decides the service, as "namespace/name". Release was its number when the hold came under it, and a higher one ends the hold.
+	// Policy is the "namespace/name" of the policy that governs the service. Release is that policy's
+	// spec.failback.release from when it began to govern this hold. A higher number in the policy ends the hold.
 	Policy  string    `json:"policy"`
 	Release uint32    `json:"release"`
 	Since   time.Time `json:"since"`
 	Cause   string    `json:"cause"`
 }
 
-// Holds has each service's, sorted by cluster.
+// Holds maps each service to its holds, sorted by cluster.
 type Holds map[ServiceName][]Hold
 
 // Has says whether a cluster is held.
@@ -42,9 +43,9 @@ type HoldGroup struct {
 	Services []string `json:"services"`
 }
 
-// HoldRecord is what a cluster's leader keeps for the next one.
+// HoldRecord is the manual failback state that a cluster's leading operator saves for the next leader.
 type HoldRecord struct {
 	Holds []HoldGroup `json:"holds,omitempty"`
-	// Serving has the services that each cluster was seen to serve. Only for those it can be held.
+	// Serving lists the services that each cluster was seen to serve. A cluster can be held only for those services.
 	Serving map[ClusterName][]string `json:"serving,omitempty"`
 }

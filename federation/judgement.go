@@ -18,7 +18,7 @@ type Finding struct {
 	Writes bool `json:"writes,omitempty"`
 	// UnderFault says that a drill's fault was in force. A standby that depends on the lost cluster fails only then.
 	UnderFault bool `json:"underFault,omitempty"`
-	// Pods were the cluster's at that time; empty is unknown.
+	// Pods identifies the cluster's pods at the time of the finding. It is empty if they are unknown.
 	Pods PodSample `json:"pods,omitempty"`
 }
 
@@ -46,7 +46,7 @@ type Judgement struct {
 	Evidence DrillEvidence
 	Source   string
 	At       time.Time
-	// Live says that callers get this now.
+	// Live is true if the judgement is based on the current results of real calls.
 	Live bool
 }
 

@@ -4,11 +4,11 @@ import (
 	"time"
 )
 
-// The limits of looks, and of the lists of a MoveReport.
+// Limits on destination checks (see Look) and on the lists in a MoveReport.
 const (
 	// LookTimeout is how long a planned move waits for the results of its checks.
 	LookTimeout = 5 * time.Second
-	// MaxLooks bounds the looks that a member asks for or answers at a time, and MaxLookPorts the ports of one.
+	// MaxLooks limits the destination checks that a member requests or runs at a time. MaxLookPorts limits the ports in one check.
 	MaxLooks, MaxLookPorts = 16, 128
 	// MaxMoveNotes bounds Calls and Remainders.
 	MaxMoveNotes = 32
@@ -23,18 +23,18 @@ type Look struct {
 
 // MoveReport is the part of a member's Presence that planned moves and returns need.
 type MoveReport struct {
-	// Looks are those that the member asks for, and Looked the IDs of those that it has answered.
+	// Looks are the destination checks that the member requests. Looked has the IDs of the checks that it has run.
 	Looks  []Look   `json:"looks,omitempty"`
 	Looked []string `json:"looked,omitempty"`
-	// Checks are what recent looks have found at its own pods, and Calls what its callers get now.
+	// Checks are the results of recent checks of the member's own pods. Calls are findings from its callers' current traffic.
 	Checks []Finding `json:"checks,omitempty"`
 	Calls  []Finding `json:"calls,omitempty"`
-	// Pods are its own, of the ports that drills measure or have a finding on.
+	// Pods identifies the member's pods behind each port that a drill measures or has a finding on.
 	Pods []PortPods `json:"pods,omitempty"`
-	// Remainders has an entry for each drain up to the revision DrainsAt of which the member sees something left.
+	// DrainsAt is the highest drain revision that the report covers. Remainders lists the drains for which the member still sees traffic.
 	DrainsAt   uint64           `json:"drainsAt,omitempty"`
 	Remainders []DrainRemainder `json:"remainders,omitempty"`
-	// Holds are those that it knows, unless a member that comes before it by name tells them.
+	// Holds lists the holds that the member knows, except those already published by a member whose name sorts earlier.
 	Holds []HoldGroup `json:"holds,omitempty"`
 }
 

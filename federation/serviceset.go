@@ -25,7 +25,7 @@ func ParseServiceSet(names []string) (ServiceSet, error) {
 	return ServiceSet(strings.Join(slices.Compact(slices.Sorted(slices.Values(names))), ",")), nil
 }
 
-// Names is the inverse of ParseServiceSet.
+// Names returns the services in the set, each as "namespace/name".
 func (s ServiceSet) Names() []string {
 	if s == "" {
 		return nil

@@ -16,8 +16,8 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/condition"
 )
 
-// equalDrain finds an active drain that does the same as a new one would, for as long. It may end sooner by a tenth, and
-// by a minute at most, so that a repeated command finds its own.
+// equalDrain returns an active drain that is equivalent to want and lasts at least as long, or nil. The drain may end
+// earlier by 10% of want.For, up to a minute, so that a repeated command finds the drain that it created.
 func equalDrain(ctx context.Context, kube client.Client, want api.DrainSpec) *api.Drain {
 	var list api.DrainList
 	_ = kube.List(ctx, &list) // a second drain does no harm
@@ -63,7 +63,8 @@ func (f *flags) awaitEmpty(ctx context.Context, kube client.Client, d *api.Drain
 	return err
 }
 
-// setback says why the work that waits for a drain must not begin.
+// setback returns an error if the drain is no longer active, or if the moved callers fare worse than before it. Maintenance
+// that waits for the drain must not start then.
 func setback(d *api.Drain) error {
 	for _, c := range d.Status.Conditions {
 		switch {

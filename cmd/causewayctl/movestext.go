@@ -11,7 +11,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation/explain"
 )
 
-// withEntry adds the entry of a policy's callers to a text, if one has matched.
+// withEntry appends entry to text. entry names the item of a policy's spec.callers that matched, and is empty if none did.
 func withEntry(text, entry string) string { return strings.TrimSpace(text + " " + entry) }
 
 func destinationsText(w io.Writer, all []explain.Destination) {
@@ -26,7 +26,8 @@ func destinationsText(w io.Writer, all []explain.Destination) {
 	}
 }
 
-// movesTables lists the drains, holds, dwells and failed destinations, if there are any.
+// movesTables prints the drains, the clusters held for manual failback, the remaining delays before traffic returns
+// (dwells), and the failed destinations. It omits empty sections.
 func movesTables(w io.Writer, s explain.Status) {
 	if len(s.Drains) > 0 {
 		say(w, "\nDRAIN\tORIGIN\tPLACE\tBY\tENDS\tLEFT")

@@ -12,7 +12,7 @@ func namespaceFlag(cmd *cobra.Command, namespace *string) {
 	cmd.Flags().StringVarP(namespace, "namespace", "n", "", "namespace of a service that is named without one (default: the context's namespace)")
 }
 
-// qualified returns "namespace/name". A name without a namespace gets that of the flag, or else the context's.
+// qualified returns a service name as "namespace/name". The namespace defaults to --namespace, then to that of the kubeconfig context.
 func (f *flags) qualified(name, namespace string) (string, error) {
 	if strings.Contains(name, "/") {
 		return name, nil
@@ -30,7 +30,7 @@ func (f *flags) serviceSet(names []string, namespace string) (_ federation.Servi
 	return federation.ParseServiceSet(names)
 }
 
-// readPlace is place.read for a service that may lack its namespace.
+// readPlace parses the command's target from args into p. It first adds the default namespace to a service name that has none.
 func (f *flags) readPlace(p *place, args []string, namespace string) (err error) {
 	if args[0] == "service" {
 		if args[1], err = f.qualified(args[1], namespace); err != nil {

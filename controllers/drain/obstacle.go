@@ -16,12 +16,13 @@ import (
 )
 
 const (
-	// handover is how much later than a window's beginning another drain may end, and count as over.
+	// handover is the overlap allowed between consecutive drains. A drain that ends within this time after a scheduled drain
+	// starts is treated as over when the scheduled one is evaluated.
 	handover = 5 * time.Second
 	remedy   = "create it again with spec.except to leave those services where they are, or with spec.force to drain anyway"
 )
 
-// obstacle is what stands against a drain. Without a reason nothing does, and the message is a warning or empty.
+// obstacle explains why a drain cannot start or is unsafe. If reason is empty, the drain may proceed, and message is an optional warning.
 type obstacle struct{ reason, message string }
 
 // show sets the condition Safe.
@@ -36,7 +37,8 @@ func (o obstacle) show(drain *api.Drain) {
 	}
 }
 
-// lookFirst is foresee for a drain that is about to begin. It has the destinations checked, unless something else refuses it.
+// lookFirst returns what prevents a drain from starting, if anything. It requests checks of the destination clusters
+// and returns ReasonPending until they finish. It skips them if the drain is forced, or refused for another reason.
 func (c *Controller) lookFirst(view *engine.View, drain *api.Drain, d federation.Drain) obstacle {
 	looker, looks := c.engine.(publish.Looker)
 	what := func() federation.Look {
@@ -56,7 +58,8 @@ func (c *Controller) lookFirst(view *engine.View, drain *api.Drain, d federation
 	return o
 }
 
-// foresee judges a drain by what is known now. Others are the drains that will have begun before it.
+// foresee predicts the effect of a drain from current data, without sending checks, and returns what prevents it, if
+// anything. others are the drains that will have started before it.
 func (c *Controller) foresee(view *engine.View, drain *api.Drain, d federation.Drain, others ...federation.Drain) (plan.Plan, obstacle) {
 	forced := obstacle{message: "nothing was checked, because of spec.force"}
 	switch old := view.TooOldForMoves(); {
@@ -81,7 +84,7 @@ func (c *Controller) foresee(view *engine.View, drain *api.Drain, d federation.D
 	return p, obstacleIn(p)
 }
 
-// overBy lists the drains in force that end by the time at which a window begins.
+// overBy returns the active drains that will have ended when drain starts at spec.from, or within handover after that.
 func overBy(view *engine.View, drain *api.Drain) (out []federation.PolicyID) {
 	for _, held := range view.Drains {
 		if drain.Spec.From != nil && !held.Ends.IsZero() && held.Ends.Before(drain.Spec.From.Add(handover)) {

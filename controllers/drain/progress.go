@@ -20,7 +20,7 @@ const progressEvery = time.Second
 
 const unseen = "calls that pass no gateway are not seen: those to a plain or bypassed Service, and to pods over a flat network"
 
-// showProgress sets the conditions Empty and Safe of a drain that is active, and says whether it is.
+// showProgress reports whether the drain is active. If so, it updates the conditions Empty and Safe. Otherwise it removes Empty.
 func showProgress(view *engine.View, drain *api.Drain) bool {
 	list := &drain.Status.Conditions
 	if !meta.IsStatusConditionTrue(*list, api.ConditionActive) {
@@ -47,7 +47,7 @@ func showProgress(view *engine.View, drain *api.Drain) bool {
 	return true
 }
 
-// inForce finds an author's drain that equals d.
+// inForce returns the drain in effect that equals d, whichever cluster published it, or nil.
 func inForce(view *engine.View, d federation.Drain) *engine.HeldDrain {
 	for i, held := range view.Drains {
 		if d.ID.Origin = held.ID.Origin; held.Holds && same(held.Drain, d) {
@@ -57,8 +57,9 @@ func inForce(view *engine.View, d federation.Drain) *engine.HeldDrain {
 	return nil
 }
 
-// notable are the conditions whose changes become events. Traffic that is still leaving is no cause for a warning,
-// and a refusal has the event of Active.
+// notable returns the conditions whose changes are emitted as events. It omits traffic that is still leaving and passed
+// checks, which need no warning. It also omits Safe for a refused drain, because the event for Active already reports the
+// refusal.
 func notable(drain *api.Drain) []metav1.Condition {
 	return slices.DeleteFunc(slices.Clone(drain.Status.Conditions), func(c metav1.Condition) bool {
 		return c.Reason == api.ReasonTrafficLeft || c.Reason == api.ReasonProved || c.Type == api.ConditionSafe && refused(drain)

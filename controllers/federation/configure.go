@@ -25,7 +25,7 @@ const (
 	asLeader
 )
 
-// sources remember the last valid Secrets of one MeshFederation. A new object gets new sources, and inherits nothing.
+// sources caches the last valid Secrets of one MeshFederation. A recreated MeshFederation starts with an empty cache.
 type sources struct {
 	of         types.UID
 	identity   *credentials.Issuance

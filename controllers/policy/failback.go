@@ -39,8 +39,9 @@ func failbackSpec(p *federation.Policy) *api.Failback {
 
 func releaseOf(p *federation.Policy) int32 { return int32(p.Release) } //nolint:gosec // at most federation.MaxRelease
 
-// release keeps want at the stored number until the held clusters have been checked. The rest of the spec does not wait for that.
-// A refused number stays refused: the data may have fallen behind again by the time that the checks pass.
+// release handles a raised spec.failback.release. It keeps want.Release at the stored number until the held clusters have
+// been checked, without delaying the rest of the spec. A refused number is never retried, because the clusters' data may be
+// stale again by the time the checks pass.
 func (c *Controller) release(view *engine.View, policy *api.RoutingPolicy, want, stored *federation.Policy) (again ctrl.Result) {
 	spec, status := policy.Spec.Failback, &policy.Status
 	if stored == nil {
@@ -90,7 +91,7 @@ func (c *Controller) checkHeld(policy *api.RoutingPolicy, raised federation.Poli
 	return p.FailedDestinations(), true
 }
 
-// warnIneffective sets the condition RulesApply.
+// warnIneffective sets the condition RulesApply, which warns about rules that have no effect or that a member is too old to apply.
 func warnIneffective(view *engine.View, policy *api.RoutingPolicy, want *federation.Policy) {
 	list := &policy.Status.Conditions
 	switch warning := strings.Join(routing.Ineffective(want, view.Registered(), view.Exports), "; "); {

@@ -13,7 +13,7 @@ type Requester struct {
 
 type requesterKey struct{}
 
-// WithRequester has the records of the deletions that are made with the returned context name r.
+// WithRequester returns a context that carries r. Audit records of deletions made with it name r as the requester.
 func WithRequester(ctx context.Context, r Requester) context.Context {
 	return context.WithValue(ctx, requesterKey{}, r)
 }

@@ -2,16 +2,16 @@ package degraded
 
 import "time"
 
-// A server that turns a login away answers it, so the call looks served. Only the connection's short life tells. Many
-// services have nothing but short connections, so this stops a return, and never starts a move.
+// A server that rejects a login still answers, so the only sign of failure is that the connection closes quickly. Many healthy services
+// have only short connections, so this signal can stop traffic from returning, but never starts a failover.
 
 // lives counts a target's sampled connections, of which the bad ones have ended within shortLife.
 type lives struct {
-	// returned has those of the latest step of a return, and usual those of other times.
+	// returned counts connections during the latest step of shifting traffic back to the target. usual counts those at other times.
 	usual, returned ratio
 }
 
-// livesAt is where a connection counts that begins or ends at a time.
+// livesAt returns the counter for a connection that opens or closes at now.
 func (t *Target) livesAt(now time.Duration) *ratio {
 	if t.degraded() || t.recalls(now) {
 		return &t.lives.returned
@@ -29,7 +29,8 @@ func (t *Target) connected(now time.Duration) {
 	}
 }
 
-// closedSoon stops the return to a target at which clearly fewer connections last than at the others.
+// closedSoon counts a short-lived connection. It stops shifting traffic back to t if such connections are significantly more common at t
+// than at the other targets.
 func (t *Target) closedSoon(now time.Duration) {
 	r := t.livesAt(now)
 	if r.bad = min(r.bad+1, r.all); r != &t.lives.returned || t.refusals.state == Held {

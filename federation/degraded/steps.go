@@ -5,30 +5,33 @@ import (
 	"time"
 )
 
-// A return goes in steps, and each must serve as well as the others, from which its calls come. The last steps have few
-// calls to show for themselves, so the test goes on for a while after them. It is the same whoever has moved the calls.
+// Traffic returns to a recovered target in steps. At each step, the target must serve as well as the targets that it takes calls from. The
+// last steps yield few samples, so testing continues for a probation period. This applies whether routing or the gateway moved the calls.
 
-// Returning says that routing is giving the target calls back, after it had lost them.
+// Returning starts t's probation period. Call it when routing shifts traffic back to t.
 func (t *Target) Returning(now time.Duration) {
 	for i := range t.classes {
 		t.classes[i].probationEnds = now + probation
 	}
 }
 
-// dwell is how long trials must be good at first.
+// dwell is the initial time for which trial calls must succeed before traffic returns to a target.
 func (g *Group) dwell() time.Duration { return cmp.Or(g.policy.Dwell, g.cfg.Proof) }
 
-// rampTime is how long a return takes if no step fails.
+// rampTime is how long it takes to shift all traffic back to a recovered destination, if no step fails.
 func (g *Group) rampTime() time.Duration { return cmp.Or(g.policy.Ramp, g.cfg.Ramp) }
 
-// failedStep is a step of a return that fails clearly more calls than the others do, and than is usual here.
+// failedStep describes a step of returning traffic whose failure rate is significantly above both the target's baseline and the other
+// targets' rate.
 type failedStep struct {
 	onset time.Duration
 	// excess is the share of its calls that would not have failed elsewhere.
 	excess float64
 }
 
-// findFailedStep tests the calls from a time on. It leaves an outage to the rule for leaving, which compares calls of one period.
+// findFailedStep reports whether the calls since from fail significantly more often than both the baseline and calls
+// to other destinations. It ignores faults that those destinations share. It also ignores a near-total outage, which
+// the failover rule detects by comparing calls from the same period.
 func (c *class) findFailedStep(now, from time.Duration, needed float64) (step failedStep, found bool) {
 	if c.group.Replicas || c.group.policy.Off {
 		return step, false
@@ -55,7 +58,8 @@ func (c *class) findFailedStep(now, from time.Duration, needed float64) (step fa
 	return failedStep{onset, here.share() - expected.share()}, here.share() < nearlyAll && !sharedFault
 }
 
-// failsProbation takes a Trusted class a step back if it has just got its calls again, and fails more of them than the others did.
+// failsProbation reports whether a Trusted class whose traffic has just returned fails more calls than the other targets did. If so, it
+// moves traffic away again.
 func (c *class) failsProbation(now time.Duration) bool {
 	if now >= c.probationEnds || c.backoff.tolerated != nil {
 		return false
@@ -69,7 +73,8 @@ func (c *class) failsProbation(now time.Duration) bool {
 	return found
 }
 
-// stepBack keeps the calls that a step has served, less one step. The next attempt comes later each time, and goes slowly.
+// stepBack reduces the target's share after a failed step, to one rampStep below the share that it served successfully. Each retry waits
+// longer, and ramps up slowly.
 func (c *class) stepBack(now time.Duration, step failedStep) {
 	m, kept := c.move, (1-c.part)*(1-min(step.excess, half))-rampStep
 	if c.onset = step.onset; kept < rampStep {

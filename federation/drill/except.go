@@ -8,17 +8,18 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 )
 
-// maxCuts is how many cuts a gateway takes in one order.
+// maxCuts is the most injected faults (cuts) that a gateway accepts in one drill order.
 const maxCuts = 4096
 
-// failingServices are those that a target exports and does not except, by name.
+// failingServices returns the sorted services that a drill makes fail: those that its target exports, minus t.Except.
 func failingServices(t federation.DrillTarget, all members, exports map[federation.ServiceName][]federation.Export) []federation.ServiceName {
 	return slices.DeleteFunc(slices.SortedFunc(maps.Keys(exports), federation.ServiceName.Compare), func(service federation.ServiceName) bool {
 		return !t.Covers(service) || !serves(t, all, exports[service])
 	})
 }
 
-// badExceptions refuses a misspelled exception, which would let the service fail that it is meant to spare.
+// badExceptions returns why t.Except is invalid, or "". It rejects unknown names, because a typo would make the drill disrupt the service
+// that it should spare. It also rejects a drill that needs more than maxCuts faults.
 func badExceptions(t federation.DrillTarget, all members, exports map[federation.ServiceName][]federation.Export) string {
 	if t.Except == "" {
 		return ""
@@ -34,7 +35,7 @@ func badExceptions(t federation.DrillTarget, all members, exports map[federation
 	return ""
 }
 
-// Spare narrows the cuts of an order to the services that its target does not except.
+// Spare limits a drill's injected faults (cuts) to the services that are not listed in t.Except.
 func Spare(cuts []federation.Cut, t federation.DrillTarget, all map[federation.ClusterName]federation.Member, exports map[federation.ServiceName][]federation.Export) (out []federation.Cut) {
 	if t.Except == "" {
 		return cuts

@@ -7,7 +7,8 @@ import (
 	"github.com/causeway-mesh/causeway/federation/internal/destination"
 )
 
-// findings are those that a run's end adds, and the earlier ones that they do not supersede. Failures come first.
+// findings merges the findings of a finished run with the earlier ones, and drops those that are superseded. Failures
+// are sorted first.
 func (c change) findings(r federation.DrillRun, readings []federation.DrillReading) []federation.Finding {
 	if r.Phase != federation.DrillPassed && r.Phase != federation.DrillFailed && r.Reason != ReasonStandbyFails {
 		return r.Findings

@@ -14,10 +14,11 @@ import (
 	"github.com/causeway-mesh/causeway/federation/rollout"
 )
 
-// lookKept is how long a look counts as made. A move that is tried again looks again after that.
+// lookKept is how long a destination check is cached, from its start. A move that is retried later starts a new
+// check.
 const lookKept = 3 * federation.LookTimeout
 
-// lookRegistry has the looks that this cluster has asked for, by their keys.
+// lookRegistry holds the destination checks that this cluster has requested, by the key passed to Engine.Look.
 type lookRegistry struct {
 	mu  sync.Mutex
 	all map[string]*ownLook
@@ -29,7 +30,8 @@ type ownLook struct {
 	done  bool
 }
 
-// underWay ends the looks that are answered or overdue, and lists the others.
+// underWay returns the destination checks that are still running. It marks answered or timed-out checks as done, and
+// deletes those older than lookKept.
 func (l *lookRegistry) underWay(v *View, now time.Duration) (out []federation.Look) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -45,8 +47,9 @@ func (l *lookRegistry) underWay(v *View, now time.Duration) (out []federation.Lo
 	return out
 }
 
-// Look has clusters check their pods, and says whether they have, or federation.LookTimeout has passed. The results are
-// then in View and Plan. It does not block: call it again with the same key. Only the first call asks what, whose ID is ignored.
+// Look asks clusters to check their pods before a move, and reports whether they have finished or federation.LookTimeout has passed. The
+// results are then in View and Plan. It does not block: poll it with the same key. It calls what() only to build a new request, and assigns
+// the ID itself.
 func (e *Engine) Look(key string, what func() federation.Look) (done bool) {
 	l := &e.looks
 	l.underWay(e.View(), e.now())
@@ -72,7 +75,7 @@ func (e *Engine) Look(key string, what func() federation.Look) (done bool) {
 	return false
 }
 
-// lookAtWave is rollout.Inputs.Look.
+// lookAtWave checks the clusters to which a rollout wave would move traffic, without blocking. It implements rollout.Inputs.Look.
 func (e *Engine) lookAtWave(p federation.Policy, callers []federation.ClusterName) rollout.Outlook {
 	predict := func() (plan.Plan, error) {
 		world, err := lastDecided(e, (*reconcile.State).World)

@@ -26,7 +26,7 @@ func (m *moveMetrics) Describe(ch chan<- *prometheus.Desc) {
 	ch <- m.held
 }
 
-// Collect shows the last round.
+// Collect sends metrics from the latest reconcile round, if this operator is the leader.
 func (m *moveMetrics) Collect(ch chan<- prometheus.Metric) {
 	v, show := m.view(), gauge(ch)
 	if !v.Leading {

@@ -21,7 +21,7 @@ type Destination struct {
 	Source   string                      `json:"source,omitempty"`
 	At       time.Time                   `json:"at,omitzero"`
 	Live     bool                        `json:"live,omitempty"`
-	// Load is the part of its capacity that a plan would use; absent is unknown.
+	// Load is the fraction of the cluster's capacity that the plan would use. It is omitted if unknown.
 	Load float64 `json:"load,omitempty"`
 	// Text is the judgement as a sentence.
 	Text string `json:"text"`
@@ -41,7 +41,7 @@ func planDestination(d plan.Destination) Destination {
 	return out
 }
 
-// Drain is one in force, and how far it has come.
+// Drain describes an active drain and its progress.
 type Drain struct {
 	Name   string    `json:"name"`
 	Origin string    `json:"origin"`
@@ -51,7 +51,8 @@ type Drain struct {
 	EndsAt time.Time `json:"endsAt,omitzero"`
 	// Empty says that every member has answered, and that none has a share, a recent call or a connection left there.
 	Empty bool `json:"empty"`
-	// Left names what members still see there, Unknown who has not answered, and Worse where its callers fail now.
+	// Left describes the traffic that remains at the drained place. Unknown explains missing counts, such as a member that has not
+	// answered. Worse lists the destinations at which the moved calls now fail.
 	Left    []string `json:"left,omitempty"`
 	Unknown []string `json:"unknown,omitempty"`
 	Worse   []string `json:"worse,omitempty"`
@@ -73,7 +74,7 @@ type Hold struct {
 	Cluster string    `json:"cluster"`
 	Since   time.Time `json:"since"`
 	Cause   string    `json:"cause"`
-	// Release is the number above which the policy's failback.release ends it.
+	// Release is the number that the policy's failback.release must exceed to end the hold.
 	Release uint32 `json:"release"`
 	// Policy is "origin:namespace/name".
 	Policy string `json:"policy"`

@@ -34,12 +34,13 @@ func (d Destination) Warning() string {
 type moves struct {
 	callers  []routing.Reroute
 	to, from []federation.ClusterName
-	// unhealthy are those of to that fail their health check. fromFails says that routing knows one of from to fail.
+	// unhealthy lists the destinations that fail their health check. fromFails is true if routing knows that a source cluster is failing.
 	unhealthy []federation.ClusterName
 	fromFails bool
 }
 
-// failingPart of a cluster's streams or checked pods, in thousandths, make a move away from it an escape.
+// failingPart is the share of failing streams or checked pods, in thousandths, at which a move away from a cluster is an escape: a move
+// that destination checks never delay or refuse.
 const failingPart = 500
 
 func (m *moves) add(caller federation.ClusterName, before, after routing.Decision) {
@@ -96,8 +97,8 @@ func (a atlas) judge(s *Service, m *moves) {
 	}
 }
 
-// guarded are the ports whose move may wait or be refused: those that are no escape. Where at least half of the ports
-// that move are escapes, the place itself is failing, and there are none.
+// guarded returns the ports whose move may be delayed or refused: those that are not escaping a failing cluster. It returns nil if at least
+// half of the moving ports are escaping, because the whole source is then failing.
 func (p Plan) guarded() []Service {
 	moving := slices.DeleteFunc(slices.Clone(p.Services), func(s Service) bool { return len(s.Destinations) == 0 })
 	all := len(moving)
@@ -120,7 +121,7 @@ func (p Plan) Look() federation.Look {
 	return lookAt(slices.SortedStableFunc(slices.Values(p.guarded()), func(a, b Service) int { return cmp.Compare(urgency(b), urgency(a)) }))
 }
 
-// LookAgain is Look for a change that was refused. It spares the ports that did not fail.
+// LookAgain returns what to check before a refused change is retried: only the ports with a failed destination.
 func (p Plan) LookAgain() federation.Look {
 	return lookAt(slices.DeleteFunc(p.guarded(), func(s Service) bool { return !slices.ContainsFunc(s.Destinations, Destination.fails) }))
 }
@@ -139,7 +140,7 @@ func lookAt(services []Service) (look federation.Look) {
 	return look
 }
 
-// FailedDestinations names those for which the change should be refused; "" is none.
+// FailedDestinations describes the failing destinations that should block the change, or returns "" if there are none.
 func (p Plan) FailedDestinations() string {
 	var failed []string
 	for _, s := range p.guarded() {

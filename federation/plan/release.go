@@ -10,7 +10,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation/routing"
 )
 
-// release ends the holds of a policy's services that its number releases, or that are left without manual failback.
+// release removes holds on p's services from the draft if p has a higher release number, or the service no longer has manual failback.
 func (d *draft) release(a atlas, p *federation.Policy, o *Outcome) {
 	if len(d.holds) == 0 {
 		return
@@ -33,7 +33,7 @@ func (d *draft) release(a atlas, p *federation.Policy, o *Outcome) {
 	}
 }
 
-// HeldHomes names a service that would be left with held clusters, and the remedy; "" is none.
+// HeldHomes returns a message, with the remedy, about a service whose callers would have only held clusters left, or "" if there is none.
 func (p Plan) HeldHomes() string {
 	for _, s := range p.Services {
 		for _, c := range s.Consumers {

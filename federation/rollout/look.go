@@ -12,18 +12,19 @@ import (
 type Outlook struct {
 	// Pending says that their checks are under way.
 	Pending bool
-	// Failure names one that fails, and Warning those that are unproved or too small.
+	// Failure describes the destinations that fail. Warning describes those that are unproved or lack capacity.
 	Failure, Warning string
 }
 
 const (
 	// lookAgain is how often a pending Outlook is asked for.
 	lookAgain = 200 * time.Millisecond
-	// warningMark begins the last part of a rollout's message. It is kept until a later wave has its own.
+	// warningMark precedes the warning at the end of a rollout's message. The warning stays until a later wave replaces it.
 	warningMark = "; warning before the move: "
 )
 
-// lookFirst holds the record of a gated wave back until its destinations are checked, and undoes the rollout if one fails.
+// lookFirst delays a gated wave until its destination clusters are checked, returning nil and a retry delay meanwhile. If a destination
+// fails, it marks the rollout as rolled back.
 func (c change) lookFirst(r federation.Rollout) (*federation.Rollout, time.Duration) {
 	if c.in.Look == nil || !gated(*c.p.Rollout) || r.Phase != federation.RolloutProgressing {
 		return &r, 0

@@ -7,18 +7,18 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 )
 
-// homecoming is the ramp on which a port's traffic returns after a drain, which is gone by then.
+// homecoming remembers a drain's ReturnRamp for one port, because the drain no longer exists when the traffic returns.
 type homecoming struct {
-	// promised is the ramp of the drains in force; 0 is none.
+	// promised is the shortest ReturnRamp of the active drains, or 0 if none sets one.
 	promised time.Duration
-	// ramp is that of a drain that has ended, and holds until a time.
+	// ramp is the ReturnRamp of a drain that has ended, and until is when it stops applying.
 	ramp, until time.Duration
 }
 
 // followDrains replaces the policy's ramp and connection drain by those of the drains. A port has one ramp, so the fastest counts.
 func (w *weighing) followDrains(d *Decision, was, next *course) {
 	if len(next.cause.drained) < len(was.cause.drained) && was.homecoming.promised > 0 {
-		// The gateways' steps trail those of routing.
+		// Keep the ramp in effect for longer than its duration, because gateways shift traffic later than routing does.
 		next.homecoming = homecoming{ramp: was.homecoming.promised, until: w.now + 2*was.homecoming.promised + w.rules.Spill.Dwell}
 	} else if w.now < was.homecoming.until && next.cause.equal(was.cause) { // a new rule, such as an undo, has its own ramp
 		next.homecoming = homecoming{ramp: was.homecoming.ramp, until: was.homecoming.until}
@@ -44,5 +44,5 @@ func (w *weighing) followDrains(d *Decision, was, next *course) {
 	d.Spill = w.rules.Spill
 }
 
-// shortest takes 0 for unset.
+// shortest returns the smaller of a and b, ignoring a value of 0, which means unset.
 func shortest[D ~int64](a, b D) D { return min(cmp.Or(a, b), cmp.Or(b, a)) }

@@ -25,7 +25,7 @@ func (a *Atlas) AsReadBy(member federation.ClusterName, policies []*federation.P
 	return out
 }
 
-// Ineffective says in sentences where a policy's callers, unlisted and manual failback do nothing.
+// Ineffective returns a warning for each case in which a policy's callers, unlisted or failback field has no effect.
 func Ineffective(p *federation.Policy, members iter.Seq[federation.Member], exports map[federation.ServiceName][]federation.Export) (out []string) {
 	if !p.NeedsMoves() {
 		return nil

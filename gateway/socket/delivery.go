@@ -6,7 +6,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// The kernel signals no acknowledgement, so CheckDelivery polls. Its pauses double, and add up to about a second.
+// CheckDelivery polls, because the kernel does not signal TCP ACKs. The polling intervals double, and add up to about a second.
 const firstDeliveryPause, lastDeliveryPause = 250 * time.Microsecond, 512 * time.Millisecond
 
 // CheckDelivery finds out whether a peer that has ended its output still reads. Call it just before a write: a peer that
@@ -42,6 +42,6 @@ func (c *Conn) pollDelivery(acked uint64, pause time.Duration, done func(reset b
 	})
 }
 
-// ReportUndelivered tells the watcher that the first bytes read from c were passed on to a client that had gone.
-// It may be called after Close.
+// ReportUndelivered tells c's watcher that the client had already disconnected when the first bytes read from c were
+// forwarded to it. It may be called after Close.
 func (c *Conn) ReportUndelivered() { c.tell(Undelivered) }

@@ -5,18 +5,19 @@ import (
 	"time"
 )
 
-// The longest pauses are kept for each of periods, which add up to a minute.
+// The longest pauses are tracked over a sliding minute. period is the length of one bucket, and periods is the number of buckets.
 const period, periods = 15 * time.Second, 4
 
-// Pauses are the silences that have followed a server's bytes.
+// Pauses describes how long a connection stays idle after the server has sent data.
 type Pauses struct {
-	// Current is the one that lasts now. It is zero while the client waits for an answer.
+	// Current is the time since the server last sent data. It is zero while the client waits for a response.
 	Current time.Duration
-	// Rest is the longest of the last minute that the client has ended, and Gap the longest that the server has.
+	// Rest is the longest pause between server data and the client's next request. Gap is the longest pause between two
+	// parts of the server's data. Both cover the last minute.
 	Rest, Gap time.Duration
 }
 
-// pauseLog measures Pauses. Its times count from began.
+// pauseLog records a connection's idle periods. Its timestamps are offsets from began.
 type pauseLog struct {
 	began        time.Time
 	peerIsServer bool
@@ -27,12 +28,12 @@ type pauseLog struct {
 	longest  [periods]struct{ rest, gap time.Duration }
 }
 
-// MeasurePauses begins what Pauses returns.
+// MeasurePauses starts recording the connection's idle periods. peerIsServer says whether the remote end is the server.
 func (c *Conn) MeasurePauses(peerIsServer bool) {
 	c.pauses.Store(&pauseLog{began: time.Now(), peerIsServer: peerIsServer, answered: c.PeerSpokeLast() == peerIsServer})
 }
 
-// Pauses are zero before MeasurePauses.
+// Pauses returns the connection's current and longest recent idle periods. All are zero until MeasurePauses is called.
 func (c *Conn) Pauses() (p Pauses) {
 	l := c.pauses.Load()
 	if l == nil {
@@ -50,7 +51,7 @@ func (c *Conn) Pauses() (p Pauses) {
 	return p
 }
 
-// spoke notes bytes from the peer, or to it.
+// spoke records that data was received (peer is true) or sent (peer is false).
 func (c *Conn) spoke(peer bool) {
 	c.peerSpokeLast.Store(peer)
 	if l := c.pauses.Load(); l != nil {

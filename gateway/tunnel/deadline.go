@@ -7,13 +7,15 @@ import (
 	"github.com/causeway-mesh/causeway/gateway/tunnel/internal/tcpinfo"
 )
 
-// MaxDrain is the longest time that a DRAIN tells.
+// MaxDrain is the longest grace period that a DRAIN frame announces.
 const MaxDrain = 24 * time.Hour
 
-// deadlineLen is the length of a DRAIN's payload: the milliseconds that are left. Release 0.6.0 sends none, and ignores it.
+// deadlineLen is the size of a DRAIN frame's payload, which holds the milliseconds until the deadline. Release 0.6.0 neither
+// sends nor reads the payload.
 const deadlineLen = 4
 
-// DrainWithin is Drain, and tells how long the open streams may go on. A later call corrects that.
+// DrainWithin asks the peer to open no more streams, and announces how long the open ones may continue. A later call
+// replaces that deadline.
 func (t *Tunnel) DrainWithin(left time.Duration) {
 	ms := uint32(min(max(left, 0), MaxDrain).Milliseconds()) //nolint:gosec // bounded
 	t.queue(AppendFrame(nil, TypeDrain, 0, binary.BigEndian.AppendUint32(nil, ms)))
@@ -26,7 +28,7 @@ func decodeDeadline(payload []byte) time.Time {
 	return time.Now().Add(time.Duration(binary.BigEndian.Uint32(payload)) * time.Millisecond)
 }
 
-// PeerDeadline is when the peer gateway or its relay cuts the stream; zero if neither has told.
+// PeerDeadline returns the earliest time at which the peer gateway or a relay will cut the stream, or zero if neither has announced one.
 func (s *Stream) PeerDeadline() time.Time {
 	s.t.mu.Lock()
 	deadline := s.t.leave.deadline

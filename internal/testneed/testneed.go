@@ -43,7 +43,7 @@ func RequireForPackage(missing ...error) {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}
-	// By the second line, `go test` marks the package even without -v.
+	// The warning makes `go test` print "[no tests to run]" for the package, so the skip is visible without -v.
 	fmt.Printf("SKIP: %v\ntesting: warning: no tests to run\n", reason)
 	os.Exit(0)
 }

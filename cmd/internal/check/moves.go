@@ -11,8 +11,8 @@ func (j judge) concerns(service string) bool {
 	return j.Service == nil || j.Service.Name.String() == service
 }
 
-// failedDestinations has a result for each cluster that would fail a service's callers. Those that this cluster's own
-// gateways find degraded have a check of their own.
+// failedDestinations warns about each cluster where a service's calls would fail after a failover. It skips clusters that
+// the local gateways find degraded, because another check reports those.
 func (j judge) failedDestinations() (out []Result) {
 	for _, d := range j.Status.Value.FailedDestinations {
 		if j.concerns(d.Service) && !j.findsDegraded(d) {

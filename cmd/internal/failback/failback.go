@@ -1,10 +1,12 @@
-// Package failback is `causewayctl failback`: it raises a RoutingPolicy's release number, and waits until the holds have ended.
+// Package failback implements `causewayctl failback`, which lets traffic return to clusters that are held as a last resort
+// after a failure. It raises a RoutingPolicy's release number, and waits until the operator has published or refused that
+// number.
 //
 // It owns the edit of the policy, and leaves the checks to the operator. One goroutine calls it.
 //
 // Invariants:
-//  1. It releases no other service than the named one, unless it is told to.
-//  2. It ends no rollback of the policy.
+//  1. It releases only the named service, unless Request.All is set.
+//  2. It never edits a policy that was rolled back by hand, because an edit would cancel the rollback.
 package failback
 
 import (
@@ -27,16 +29,16 @@ import (
 
 const pollEvery = 300 * time.Millisecond
 
-// Request is one release.
+// Request asks to release a service's holds, so that its traffic can return to clusters that had failed.
 type Request struct {
 	// Service is "namespace/name".
 	Service         string
 	All, SkipChecks bool
-	// Status asks the cluster's leading operator.
+	// Status fetches the status from the cluster's leading operator.
 	Status func(context.Context) (explain.Status, error)
 }
 
-// Run returns the holds that it has ended.
+// Run lets the traffic of r.Service return to its held clusters, and returns the holds that it released.
 func Run(ctx context.Context, a amend.Author, r Request) ([]explain.Hold, error) {
 	status, err := r.Status(ctx)
 	if err != nil {
@@ -71,7 +73,8 @@ func Run(ctx context.Context, a amend.Author, r Request) ([]explain.Hold, error)
 	return holds, nil
 }
 
-// holds are those that a release of the service's policy would end.
+// holds returns all holds under the service's policy, because they are released together, or nil if the service has none. It
+// returns an error if the release must not proceed.
 func (r Request) holds(status explain.Status) ([]explain.Hold, error) {
 	i := slices.IndexFunc(status.Holds, func(h explain.Hold) bool { return h.Service == r.Service })
 	switch {
@@ -94,7 +97,8 @@ func (r Request) holds(status explain.Status) ([]explain.Hold, error) {
 	return holds, nil
 }
 
-// editable reads this cluster's copy of the policy "origin:namespace/name".
+// editable returns this cluster's copy of a policy, or an error if its release number cannot be raised here. id is
+// "origin:namespace/name", where origin is the cluster that publishes the policy.
 func editable(ctx context.Context, kube client.Client, id string) (*api.RoutingPolicy, error) {
 	origin, title, _ := strings.Cut(id, ":")
 	namespace, name, _ := strings.Cut(title, "/")
@@ -112,7 +116,8 @@ func editable(ctx context.Context, kube client.Client, id string) (*api.RoutingP
 	return &policy, nil
 }
 
-// raise writes the number until the operator has published or refused it. A sync may put the old one back before that.
+// raise sets spec.failback.release to number, and waits until the operator publishes or refuses it. It writes the number
+// again if needed, because a GitOps sync may revert it in the meantime.
 func (r Request) raise(ctx context.Context, kube client.Client, policy *api.RoutingPolicy, number int32) error {
 	key := client.ObjectKeyFromObject(policy)
 	err := wait.PollUntilContextCancel(ctx, pollEvery, true, func(ctx context.Context) (bool, error) {

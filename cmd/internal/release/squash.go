@@ -8,9 +8,9 @@ import (
 	helm "helm.sh/helm/v3/pkg/release"
 )
 
-// squash replaces the newest revisions by one while they are of the same change. `helm rollback` goes back by one
-// revision, which would otherwise have the new images too. The last revision is complete and deployed after each step,
-// and the next call finishes an interrupted one.
+// squash merges the newest Helm revisions into one if they belong to the same change. Otherwise `helm rollback`, which goes
+// back one revision, would keep the new images. An interruption is safe: the newest revision is complete and deployed after
+// each step, and the next call finishes the merge.
 func squash(cfg *action.Configuration) error {
 	all, err := history(cfg, Name)
 	if err != nil {
@@ -29,7 +29,7 @@ func squash(cfg *action.Configuration) error {
 	return nil
 }
 
-// sameChange reports whether two revisions have the same chart and, but for the recorded reference, the same values.
+// sameChange reports whether two Helm revisions have the same chart and values, ignoring the value at the key RecordedReference.
 func sameChange(a, b *helm.Release) bool {
 	masked := Values{}
 	masked.Set(RecordedReference, nil)

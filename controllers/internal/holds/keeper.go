@@ -1,9 +1,10 @@
-// Package holds keeps the holds of manual failback in a ConfigMap, so that they outlive a leader that cannot reach the policy store.
+// Package holds saves in a ConfigMap which failed clusters are held as a last resort until a manual failback. These holds
+// then survive a change of leader, even if the policy store is unreachable.
 //
-// It owns that ConfigMap, and leaves to the engine what is held. It runs on the leader only.
+// It owns that ConfigMap. The engine decides which clusters are held. The package runs only in the leading operator.
 //
 // Invariants:
-//  1. A leader writes only after it has read, and never over a later leader's record.
+//  1. A leader reads the ConfigMap before writing it, and never overwrites a later leader's record.
 //  2. A federation without manual failback gets no ConfigMap.
 package holds
 
@@ -28,7 +29,7 @@ import (
 )
 
 const (
-	// The engine's record is looked at every pollEvery. A request that fails is repeated after retryAfter.
+	// pollEvery is the interval between checks for changes in the engine's holds. retryAfter is the delay after a failed API request.
 	pollEvery, retryAfter = 200 * time.Millisecond, 2 * time.Second
 	requestTimeout        = 5 * time.Second
 	recordKey, epochKey   = "record", "epoch"
@@ -48,7 +49,8 @@ type Keeper struct {
 	Engine    Engine
 	Namespace string
 
-	// epoch is the term for which stored was read, and found the term that had written it.
+	// epoch is the leader term in which the ConfigMap was loaded, and found is the writer's term that it contained then.
+	// stored is the record last read or written.
 	epoch  uint64
 	found  string
 	stored *federation.HoldRecord
@@ -63,7 +65,7 @@ func (k *Keeper) Register(mgr ctrl.Manager) error {
 	return mgr.Add(k)
 }
 
-// Start works until ctx ends.
+// Start keeps the ConfigMap in sync with the engine's holds until ctx ends.
 func (k *Keeper) Start(ctx context.Context) error {
 	for {
 		pause := pollEvery
@@ -101,7 +103,7 @@ func (k *Keeper) sync(ctx context.Context) error {
 }
 
 func (k *Keeper) write(ctx context.Context, object *corev1.ConfigMap, record *federation.HoldRecord) error {
-	// The number that was found at the start may be higher than ours after a restore.
+	// A higher term means a later leader, unless it was already there when this term began. That can happen after a restore.
 	if writer, _ := strconv.ParseUint(object.Data[epochKey], 10, 64); writer > k.epoch && object.Data[epochKey] != k.found {
 		return errors.New("a later leader has written it")
 	}

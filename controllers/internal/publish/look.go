@@ -8,10 +8,11 @@ import (
 	"github.com/causeway-mesh/causeway/federation/plan"
 )
 
-// LookAgain is the pause between two questions about a look that is under way.
+// LookAgain is the requeue interval while a destination check is running.
 const LookAgain = 200 * time.Millisecond
 
-// Looker is the part of *engine.Engine that checks destinations before a move. A controller whose engine lacks it sends no checks.
+// Looker is the part of *engine.Engine that checks destination clusters before traffic moves to them. A controller skips
+// those checks if its engine does not implement Looker.
 type Looker interface {
 	Look(key string, what func() federation.Look) (done bool)
 	Plan(plan.Change) (plan.Plan, error)

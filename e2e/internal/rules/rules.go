@@ -32,7 +32,7 @@ const (
 // Setting places the services in clusters, each of which is named after its region.
 type Setting struct {
 	Fence
-	// Home alone may call and serve Resident, and call Denied. Abroad may do none of that.
+	// Home and Abroad are cluster names. Only Home may call or serve the service Resident, or call the service Denied.
 	Home, Abroad string
 	// Jurisdiction is that of Home.
 	Jurisdiction string

@@ -9,17 +9,18 @@ import (
 )
 
 const (
-	// FewAnswers calls are the least that a comparison needs on each side.
+	// FewAnswers is the minimum number of calls on each side of a comparison.
 	FewAnswers = 5
 	// MinRise is by how much the share of a class of answers must grow, unless the owner allows fewer errors.
 	MinRise = 0.05
-	// Clearly is a G-test's statistic that chance reaches once in 4,000 tests. A test that is repeated every second needs Surely.
+	// Clearly and Surely are G-test thresholds. Chance reaches Clearly once in 4,000 tests, so a test that repeats every second needs the
+	// stricter Surely.
 	Clearly, Surely = 12, 18
 	// minBad answers are the least that count as a rise.
 	minBad = 3
 )
 
-// Answers is what callers have got. Writes is a part of All.
+// Answers counts the responses that callers received, by class. Writes is a subset of All.
 type Answers struct {
 	All, Writes federation.AnswerCounts
 	Late        uint32
@@ -52,7 +53,7 @@ func (a Answers) AtMost(n uint32) Answers {
 	return Answers{All: scaled(a.reads()).Plus(scaled(a.Writes)), Writes: scaled(a.Writes)}
 }
 
-// Allowed is the rise that passes under a bound on errors.
+// Allowed returns the tolerated increase in the share of bad responses: MinRise, or maxErrors if that is set and lower.
 func Allowed(maxErrors federation.Measure) float64 {
 	if !maxErrors.Known {
 		return MinRise
@@ -64,7 +65,8 @@ func Allowed(maxErrors federation.Measure) float64 {
 type Rise struct {
 	// Text is such as "9 of 9 real writes failed, against 0 of 12".
 	Text string
-	// Share is by how much, 0 to 1. Writes says that it is a share of the writes, and that the reads are as before.
+	// Share is the increase in the class's share of calls, from 0 to 1. If Writes is true, it is a share of writes only, and reads are no
+	// worse.
 	Share  float64
 	Writes bool
 }
@@ -75,14 +77,14 @@ func (a Answers) Above(usual Answers, rise, proof float64) Rise {
 	if a.Writes.Total() == 0 || a.Writes == a.All {
 		return cmp.Or(all.find(), all.test("were answered after latencyP99", a.Late, usual.Late))
 	}
-	// A bound below MinRise is about all calls, and not about each kind.
+	// A limit below MinRise applies to all calls together, not to reads and writes separately.
 	reads, writes := comparison{"reads", a.reads(), usual.reads(), max(rise, MinRise), proof}, comparison{"writes", a.Writes, usual.Writes, max(rise, MinRise), proof}
 	ofWrites := cmp.Or(writes.find(), writes.allFail())
 	ofWrites.Writes = ofWrites.Text != ""
 	return cmp.Or(reads.find(), ofWrites, all.find(), all.test("were answered after latencyP99", a.Late, usual.Late))
 }
 
-// comparison is that of one kind of calls.
+// comparison compares the responses to reads, writes or all calls with their baseline.
 type comparison struct {
 	kind        string
 	got, usual  federation.AnswerCounts
@@ -102,7 +104,7 @@ func (c comparison) find() Rise {
 	return Rise{}
 }
 
-// allFail is for calls that are too rare for the G-test.
+// allFail returns a Rise if every call failed and none did in the baseline. It covers calls that are too rare for the G-test.
 func (c comparison) allFail() Rise {
 	failed := c.got[federation.AnswerFailed]
 	if isNew := c.usual[federation.AnswerFailed] == 0; isNew && failed >= max(minBad, c.got.Total()) && c.rise < 1 {

@@ -22,14 +22,14 @@ type finding struct {
 	federation.Finding
 	origin origin
 	source string
-	// old says that all its pods have been replaced.
+	// old is true if all the pods sampled for the finding have since been replaced.
 	old bool
 }
 
 // Evidence is all findings of a federation.
 type Evidence struct {
 	members map[federation.ClusterName]federation.Member
-	// byPort has the newest first.
+	// byPort holds each port's findings, newest first.
 	byPort map[federation.ServicePort][]finding
 }
 
@@ -62,7 +62,7 @@ func Gather(members map[federation.ClusterName]federation.Member, presence map[f
 	return e
 }
 
-// Supersedes says whether a newer finding has tried what an older one has.
+// Supersedes reports whether newer tested at least what older did, and so can replace it.
 func Supersedes(newer, older federation.Finding) bool {
 	sameKind := newer.Evidence == older.Evidence || older.Evidence == federation.EvidenceConnections
 	if older.Failure == "" {
@@ -72,7 +72,9 @@ func Supersedes(newer, older federation.Finding) bool {
 	return sameKind && !missesWrites && !missesFault
 }
 
-// clearedBy is Supersedes between sources. A look sends every drill's checks, and a drill only its own.
+// clearedBy reports whether newer, from another source, replaces f. Findings from real calls neither replace others
+// nor are replaced. One drill cannot clear another's check results, because it runs only its own checks. A check
+// before a move (byLook) can, because it runs those of every drill.
 func (f finding) clearedBy(newer finding) bool {
 	if f.origin == byCallers || newer.origin == byCallers {
 		return false
@@ -115,7 +117,7 @@ func (e Evidence) weigh(f finding) (weight int, state federation.DestinationStat
 	return 6, federation.DestinationFailed, f.Failure
 }
 
-// Checked is what the latest look has found at a cluster.
+// Checked returns the result of the latest pre-move check of a port in a cluster, if there is one.
 func (e Evidence) Checked(port federation.ServicePort, cluster federation.ClusterName) (federation.Finding, bool) {
 	for _, f := range e.byPort[port] {
 		if f.origin == byLook && f.Cluster == cluster {

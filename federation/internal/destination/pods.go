@@ -12,7 +12,7 @@ import (
 // sampledPods is how many endpoints a sample has at most.
 const sampledPods = 8
 
-// Sample stands for the endpoints at some addresses.
+// Sample returns a fingerprint of a set of pods: the lowest hashes of their addresses, at most sampledPods of them.
 func Sample(addresses []string) federation.PodSample {
 	hashes := make([]string, len(addresses))
 	for i, address := range addresses {
@@ -28,7 +28,7 @@ func Replaced(then, now federation.PodSample) bool {
 	return then != "" && now != "" && !slices.ContainsFunc(strings.Fields(string(then)), stays)
 }
 
-// PodsOf is the sample that a member has told of a port.
+// PodsOf returns the pod sample for port in a member's report, or "" if there is none.
 func PodsOf(report federation.MoveReport, port federation.ServicePort) federation.PodSample {
 	for _, p := range report.Pods {
 		if p.Service == port {

@@ -7,7 +7,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation/routing"
 )
 
-// noteConflicts marks the values of the policies that lose a service to an older one of the same scope.
+// noteConflicts sets values[i].LosesTo if an older, conflicting policy of the same scope overrides policies[i] for some service.
 func noteConflicts(values []explain.AuthoredValue, policies []federation.Policy, st *policystore.State) {
 	older := map[string][]*federation.Policy{} // by namespace
 	for i := range policies {
@@ -25,7 +25,8 @@ func noteConflicts(values []explain.AuthoredValue, policies []federation.Policy,
 	}
 }
 
-// conflicts takes a later promotion in one of two copies for no conflict.
+// conflicts reports whether two policies have the same scope but different rules. A later promotion of an active cluster in p does not
+// count as a difference.
 func conflicts(older, p *federation.Policy) bool {
 	rules := older.Rules
 	if rules.Active.IsSet() && p.Active.Supersedes(rules.Active) {

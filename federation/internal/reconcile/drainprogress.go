@@ -12,7 +12,8 @@ import (
 	"github.com/causeway-mesh/causeway/federation/table"
 )
 
-// remainders says what this cluster sees left of the stored drains, and up to which revision. That is 0 while a gateway does not count.
+// remainders returns the traffic that this cluster still sees at each drained place, and the highest drain revision covered. The revision
+// is 0 while any gateway's counts are missing.
 func remainders(r *round, decisions map[federation.ServicePort]routing.Decision, requests table.Requests) (revision uint64, out []federation.DrainRemainder) {
 	if len(r.stored.Drains) == 0 {
 		return 0, nil

@@ -16,9 +16,9 @@ const trialPause = 20 * time.Second
 
 // failureTimer finds the clusters that have served a service with manual failback, and have then failed for its HoldAfter.
 type failureTimer struct {
-	// serving are those whose failure would move calls.
+	// serving is the set of exporters whose failure would cause a failover.
 	serving map[exporterOf]bool
-	// since is when the failures of some of them were first seen.
+	// since records when each failing exporter was first seen to fail.
 	since map[exporterOf]time.Duration
 }
 
@@ -73,7 +73,8 @@ func (t *failureTimer) update(r *round, g *degradations, paths map[federation.Cl
 	return due
 }
 
-// inService says whether a cluster counts as serving: from when it has a share and is known to work, until it is left without a failure.
+// inService reports whether a cluster counts as serving, and so can be held if it fails. That starts when it has a traffic share and is
+// known to work, and ends when traffic leaves it for a reason other than failure.
 func inService(c *routing.Candidate, was bool, exports []federation.Export) bool {
 	healthy := c.Reason == routing.ReasonHealthy
 	switch {
@@ -92,7 +93,8 @@ func inService(c *routing.Candidate, was bool, exports []federation.Export) bool
 	return was
 }
 
-// takenOver says whether there is a cluster to stay at. A held or drained one is none: a second hold would make it an equal again.
+// takenOver reports whether a working cluster other than from can keep the traffic. Held and drained clusters do not count, because holding
+// from as well would make them all equal last resorts.
 func takenOver(d *routing.Decision, from federation.ClusterName) bool {
 	return slices.ContainsFunc(d.Candidates, func(c routing.Candidate) bool {
 		lastResort := c.Held || c.Left || c.Drain != federation.PolicyID{}
@@ -100,14 +102,15 @@ func takenOver(d *routing.Decision, from federation.ClusterName) bool {
 	})
 }
 
-// faultFinder tells a fault from what follows it: verdicts and gateways avoid a cluster for a while after a blip.
+// faultFinder distinguishes an ongoing fault from its aftermath: routing and gateways keep avoiding a cluster for a while after a brief
+// failure.
 type faultFinder struct {
 	*round
 	evidence *gatewayEvidence
 	paths    map[federation.ClusterName][]routing.PathReport
 }
 
-// of names a fault that moves a cluster's calls, and when it was last seen; "" is none.
+// of returns the fault that moves calls away from c, and when it was last seen. The cause is "" if there is none.
 func (f faultFinder) of(d *routing.Decision, c *routing.Candidate) (cause string, seen time.Duration) {
 	switch {
 	case c.Held || f.drilled(d.Port.Service, c.Cluster):
@@ -166,8 +169,9 @@ func (f faultFinder) drilled(service federation.ServiceName, cluster federation.
 	return false
 }
 
-// lastFailedCall is estimated for calls that hang, and for a gateway that does not tell: a cluster that had recovered would be back by now.
-// A slow ramp does not count, because a needless hold does less harm than a return to stale data.
+// lastFailedCall returns when a call to cluster last failed. If calls hang or a gateway reports no time, it estimates now minus the time
+// that a recovered cluster needs to regain its traffic. The estimate caps the ramp at the default, because a needless hold does less harm
+// than a return to stale data.
 func (f faultFinder) lastFailedCall(d *routing.Decision, cluster federation.ClusterName) (at time.Duration) {
 	for g := range f.Gateways.reporting(f.now) {
 		for i := range g.Report.Degraded {

@@ -13,7 +13,8 @@ import (
 	"github.com/causeway-mesh/causeway/federation/routing"
 )
 
-// holdsEvery is how often failures are timed. News from the policy store is read at once.
+// holdsEvery is the interval between checks for clusters that have failed long enough to be held. A change in the
+// policy store triggers a check immediately.
 const holdsEvery = 250 * time.Millisecond
 
 // KeptHolds is the record that a controller has read for the leader term Epoch.
@@ -22,18 +23,18 @@ type KeptHolds struct {
 	Record federation.HoldRecord
 }
 
-// holds are the clusters that wait for a manual failback. Each leader begins holds by itself, so that it needs neither the
-// policy store nor an author, and copies those that others tell.
+// holds tracks the clusters that wait for a manual failback. Each leading operator starts holds itself, so that it needs neither the policy
+// store nor a policy author. It also copies the holds that other members publish.
 type holds struct {
 	epoch uint64
 	// current, its lists, told and record are replaced, never changed.
 	current federation.Holds
 	told    []federation.HoldGroup
 	record  *federation.HoldRecord
-	// awaited says that tables wait for the last leader's record.
+	// awaited is true while routing tables must wait for the previous leader's HoldRecord to load.
 	awaited  bool
 	failures failureTimer
-	// read and next are the store's state at the last update, and when the next is due without another one.
+	// read is the policy store's state at the last update. next is when to update again if that state does not change.
 	read *policystore.State
 	next time.Duration
 }
@@ -85,18 +86,19 @@ func (h *holds) unread(r *round) bool {
 	return h.record == nil && r.Local.Holds != nil && r.now-r.LeaderSince < r.cfg.LoadTimeout
 }
 
-// holdSet is the holds of one round in the making. It takes only those that count.
+// holdSet collects the holds during one reconcile round. It accepts only holds that still apply.
 type holdSet struct {
 	r      *round
 	ruling func(federation.ServiceName) routing.Ruling
-	// releases has the policies with manual failback, without their origins: the highest number of all copies counts.
+	// releases maps the "namespace/name" of each policy with manual failback to its release number. If several clusters
+	// publish the policy, the highest number is used.
 	releases map[string]uint32
 	all      map[exporterOf]federation.Hold
 }
 
 func anyOrigin(id federation.PolicyID) string { return id.Namespace + "/" + id.Name }
 
-// newHoldSet begins with the holds that still count.
+// newHoldSet returns a set of the current holds that still apply.
 func (s *State) newHoldSet(r *round) *holdSet {
 	set := &holdSet{r: r, ruling: s.routes.router.Ruling, releases: map[string]uint32{}, all: map[exporterOf]federation.Hold{}}
 	for _, p := range s.policies.Held {
@@ -121,7 +123,8 @@ func (s *holdSet) manualPolicy(service federation.ServiceName) string {
 	return anyOrigin(ruling.Policy.ID)
 }
 
-// add says whether a hold counts. Of two for one cluster, the first stays unless the second outlives it.
+// add inserts h if it still applies, and reports whether it applies. An existing hold for the same service and cluster is replaced only by
+// one with a higher Release.
 func (s *holdSet) add(service federation.ServiceName, h federation.Hold) bool {
 	at := exporterOf{service, h.Cluster}
 	policy := s.manualPolicy(service)
@@ -159,7 +162,8 @@ func (s *holdSet) addGroups(groups []federation.HoldGroup) (counted []exporterOf
 	return counted
 }
 
-// copyFromMembers returns the holds that a member before this one by name tells. One is enough to tell each.
+// copyFromMembers adds the holds that members publish. It returns those published by a member whose name sorts before this one's. This
+// member need not publish them again.
 func (s *holdSet) copyFromMembers() map[exporterOf]bool {
 	toldBefore := map[exporterOf]bool{}
 	for _, name := range slices.Sorted(maps.Keys(s.r.stored.Presence)) {

@@ -12,13 +12,14 @@ import (
 )
 
 const (
-	// gatewaysTimeout is how long a look waits for a gateway that has not answered.
+	// gatewaysTimeout is how long a destination check waits for the gateways' results.
 	gatewaysTimeout = 3 * time.Second
-	// A failed check is told for failureKept. A pass is told for passKept, and for as long as some failure is weighed against it.
+	// failureKept and passKept are how long failed and passed checks stay in this member's report. A pass stays longer while the port has a
+	// failed finding, because judging that failure depends on the pass.
 	failureKept, passKept = 15 * time.Minute, time.Minute
 )
 
-// looks answers the looks that members ask of this cluster.
+// looks runs the checks of this cluster's pods that members request before they move traffic.
 type looks struct {
 	asked map[string]*askedLook
 	found map[federation.ServicePort]ownFinding
@@ -36,7 +37,7 @@ type ownFinding struct {
 	since time.Duration
 }
 
-// update returns the orders for the gateways, and the IDs of the looks that are answered.
+// update returns gateway orders for the unfinished destination checks, and the IDs of the finished ones.
 func (l *looks) update(r *round, served map[federation.ServicePort]routing.Served) (orders []federation.Order, answered []string) {
 	was := l.asked
 	l.asked = map[string]*askedLook{}
@@ -55,7 +56,8 @@ func (l *looks) update(r *round, served map[federation.ServicePort]routing.Serve
 	return orders, answered
 }
 
-// looksAt lists the looks that name this cluster, by ID. Any member may ask, because any may coordinate a rollout.
+// looksAt returns the destination checks requested of this cluster, sorted by ID. Any member may request one, because any member may
+// coordinate a rollout.
 func looksAt(r *round) (out []federation.Look) {
 	out = slices.Clone(r.Looks)
 	for name := range r.stored.Presence {
@@ -68,8 +70,9 @@ func looksAt(r *round) (out []federation.Look) {
 	return out[:min(len(out), federation.MaxLooks)]
 }
 
-// collect takes the gateways' results once all have one, and says whether it has. Of a gateway's checks the worst counts,
-// and of the gateways the best: one that cannot reach the pods is passed over by calls too.
+// collect records the results of a check once all gateways have reported or gatewaysTimeout has passed, and reports
+// whether it did. For each port it takes each gateway's worst result, then the best of those, because real calls also
+// avoid a gateway that cannot reach the pods.
 func (l *looks) collect(r *round, id string, look *askedLook, served map[federation.ServicePort]routing.Served) bool {
 	best := map[federation.ServicePort]federation.StandbyCheck{}
 	for g := range r.Gateways.reporting(r.now) {
@@ -106,7 +109,7 @@ func worstResults(all []table.LookResult, id string) map[federation.ServicePort]
 	return out
 }
 
-// findings forgets those that have expired or whose pods are gone, and lists the others, the newest first.
+// findings deletes check results that have expired or whose pods were replaced, and returns the rest, newest first.
 func (l *looks) findings(r *round, served map[federation.ServicePort]routing.Served) (out []federation.Finding) {
 	if len(l.found) == 0 {
 		return nil
@@ -129,7 +132,8 @@ func (l *looks) findings(r *round, served map[federation.ServicePort]routing.Ser
 	return out
 }
 
-// ownChecks are those for this cluster's exports of some ports. A port that no longer fits gets none.
+// ownChecks returns the checks to run on those of ports that this cluster exports. It skips a port whose checks would take the total above
+// MaxOrderedChecks.
 func ownChecks(r *round, ports []federation.ServicePort) (out []federation.OrderedCheck) {
 	var written []federation.DrillCheck
 	for _, d := range r.stored.Drills {
@@ -148,8 +152,9 @@ func ownChecks(r *round, ports []federation.ServicePort) (out []federation.Order
 	return out
 }
 
-// checksOf are the drills' checks that an export allows and its health check, or else the empty request. A fenced service
-// is only dialled, because its standby may rightly fail a check. Access rules let no request without a caller pass but the health check.
+// checksOf returns a port's health check and the drill checks that its export allows, or else a default probe (an empty request or a dial).
+// A service with an active cluster is only dialled, because its standby may rightly fail a check. A service with access rules gets only its
+// health check or a dial, because the rules reject other requests that have no caller identity.
 func checksOf(e *federation.Export, port federation.ServicePort, written []federation.DrillCheck) (out []federation.OrderedCheck) {
 	i := slices.IndexFunc(e.Ports, func(p federation.ExportedPort) bool { return p.Of(e.Service) == port })
 	if i < 0 {

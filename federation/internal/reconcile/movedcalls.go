@@ -12,9 +12,10 @@ import (
 )
 
 const (
-	// rememberedCalls reads and as many writes are kept beyond the gateways' window, for callers that seldom call.
+	// rememberedCalls is how many reads, and how many writes, are kept from earlier reporting windows, so that services with little traffic
+	// can be compared too.
 	rememberedCalls = 100
-	// compareFor is how long after a move its answers become the baseline, unless they are worse.
+	// compareFor is how long responses after a move are compared with the baseline. They then become the baseline, unless they are worse.
 	compareFor = 30 * time.Minute
 )
 
@@ -25,7 +26,7 @@ type movedCalls struct {
 	folded time.Duration
 }
 
-// tally is the answers of the gateways' window, and the sum of earlier windows.
+// tally counts the responses in the gateways' current reporting window and in earlier windows.
 type tally struct{ window, earlier destination.Answers }
 
 func (t *tally) note(window destination.Answers, fold bool) {
@@ -42,13 +43,14 @@ func (t *tally) larger() destination.Answers {
 }
 
 type portCalls struct {
-	// baseline and candidates are those of the time settled, the last at which no move was under way.
+	// settled is the last time at which no traffic was moving between clusters. baseline and candidates were recorded
+	// then.
 	baseline   tally
 	candidates []routing.Candidate
 	settled    time.Duration
-	// gained has the clusters whose share has grown since.
+	// gained counts the responses of each cluster whose traffic share has grown since the baseline was recorded.
 	gained map[federation.ClusterName]*tally
-	// worse has those of them that serve worse than the baseline.
+	// worse holds the clusters in gained whose responses are worse than the baseline.
 	worse map[federation.ClusterName]destination.Rise
 }
 
@@ -95,7 +97,8 @@ func (p *portCalls) gains(c routing.Candidate) bool {
 	return c.Share > 0 && !slices.ContainsFunc(p.candidates, func(was routing.Candidate) bool { return was.Cluster == c.Cluster && was.Share >= c.Share })
 }
 
-// settle leaves out the clusters that calls are leaving, so that a move that was undone does not spoil the baseline.
+// settle updates the baseline and resets the comparison with it. It skips clusters whose target share is zero, so
+// that calls from a reverted move do not distort the baseline.
 func (p *portCalls) settle(d *routing.Decision, requests map[federation.ClusterName]table.RequestStats, fold bool, now time.Duration) {
 	var window destination.Answers
 	for i := range d.Candidates {
@@ -123,7 +126,8 @@ func (p *portCalls) compare(d *routing.Decision, requests map[federation.Cluster
 	}
 }
 
-// countWorse gives the gates of a rollout the share of the answers that have become worse at a cluster that has gained calls.
+// countWorse lets rollout gates see regressions. It raises a service's error rate in calls to at least the increase in bad responses at any
+// cluster that gained traffic.
 func (m *movedCalls) countWorse(calls []federation.ServiceCalls, r *round, decisions map[federation.ServicePort]routing.Decision) {
 	for port, p := range m.ports {
 		for _, rise := range p.worse {
@@ -159,8 +163,8 @@ func failsCalls(d federation.Degradation) bool {
 	return !d.Advisory() && !slices.Contains([]federation.Symptom{"", federation.SymptomLoss, federation.SymptomQueueing, federation.SymptomCheck}, d.Symptom)
 }
 
-// asFirstTold bounds findings, failures first. Each keeps the figures and the time with which it was first told: a
-// presence that differs is written again.
+// asFirstTold sorts found, failures first, and truncates it to MaxMoveNotes. A finding that was already published (told) keeps its original
+// figures and time, because every change to the Presence causes a write to the policy store.
 func asFirstTold(found, told []federation.Finding, wall time.Time) []federation.Finding {
 	order := func(a, b federation.Finding) int {
 		return cmp.Or(min(len(b.Failure), 1)-min(len(a.Failure), 1), a.Service.Compare(b.Service), cmp.Compare(a.Cluster, b.Cluster))

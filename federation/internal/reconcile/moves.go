@@ -8,7 +8,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation/internal/destination"
 )
 
-// movesEvery is how often the MoveReport is made, unless a look is answered sooner.
+// movesEvery is the interval between rebuilds of the MoveReport. A finished destination check triggers one immediately.
 const movesEvery = time.Second
 
 // moves is this cluster's part in planned moves.
@@ -19,7 +19,7 @@ type moves struct {
 	next   time.Duration
 }
 
-// moveReport returns the report for the presence, and the looks for the gateways.
+// moveReport returns the report to publish in this member's Presence, and the destination checks that its gateways must run.
 func (s *State) moveReport(r *round, offer *offer) (federation.MoveReport, []federation.Order) {
 	m := &s.moves
 	orders, answered := m.looks.update(r, offer.ports)
@@ -61,7 +61,7 @@ func (v *View) TooOldForMoves() (out []string) {
 	return out
 }
 
-// Answered says whether a look has the answers of all clusters that can give one.
+// Answered reports whether all clusters named in a destination check have replied, except those that are down, absent or too old.
 func (v *View) Answered(look federation.Look) bool {
 	return !slices.ContainsFunc(v.Members, func(m MemberView) bool {
 		able := m.ReadsMoves && m.Present && m.Verdict.Kind != federation.ClusterDown

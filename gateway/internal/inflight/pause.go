@@ -6,22 +6,23 @@ import (
 	"github.com/causeway-mesh/causeway/gateway/socket"
 )
 
-// QuietEnough is how long a pause must be on a connection whose usual pauses are unknown.
+// QuietEnough is how long a connection must be idle before a drain closes it, if its usual pauses are unknown.
 const QuietEnough = time.Second
 
 const (
-	// A connection's longest pauses are most likely those between transactions, so it waits for restPercent of the longest.
+	// restPercent is the percentage of a connection's longest recent pause that a drain waits before closing it. The longest
+	// pauses are most likely those between transactions.
 	restPercent = 85
-	// shortestPause holds without a deadline. In a shorter one, the end would too often meet the next request.
+	// shortestPause is the minimum idle time for a drain without a deadline. Closing sooner would too often race with the next request.
 	shortestPause = 100 * time.Millisecond
-	// Within hurry of a deadline, the pause is halved that many times.
+	// hurry is the final period before a drain's deadline. halvings is how many times the required idle time is halved during it.
 	hurry, halvings = 3 * time.Second, 10
-	// A server that has been sending for long may be streaming. Its pause counts only from one part in streamShare of that
-	// time, or from streamPause.
+	// A server that has been sending for a long time may be streaming. Its connection counts as idle only after a pause of
+	// 1/streamShare of the sending time, or of streamPause if that is shorter.
 	streamShare, streamPause = 4, 5 * time.Second
 )
 
-// pauses says whether the connection is in a pause that is long enough for a term.
+// pauses reports whether the connection has been idle long enough to be closed under the drain schedule t.
 func (p *Placement) pauses(t term, now time.Time) bool {
 	if p.Session == nil {
 		return p.Conn.Quiet() >= QuietEnough
@@ -35,7 +36,8 @@ func (p *Placement) pauses(t term, now time.Time) bool {
 	return err == nil && !u.undelivered && pauses.Current >= min(u.lastTurn/streamShare, streamPause) && !hasUnread(conn)
 }
 
-// needed is how long a pause must be. It always exceeds the gaps between the parts of an answer.
+// needed returns how long a connection must be idle before it is closed. To avoid cutting a response, the result covers the
+// recent gaps within responses, up to streamPause, even near the deadline.
 func (t term) needed(p socket.Pauses, now time.Time) time.Duration {
 	rest, gap := QuietEnough, min(p.Gap+p.Gap/4, streamPause)
 	if p.Rest > 0 {

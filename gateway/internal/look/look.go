@@ -1,11 +1,12 @@
-// Package look checks this cluster's own pods before callers are moved to them or away from them.
+// Package look checks this cluster's own pods before traffic is moved to or from them. A "look" is one such destination
+// check: a batch of requests or dials that the operator asks for.
 //
-// It owns how often a check is sent, and to which pods. It leaves the request to package healthcheck, and the choice of
-// checks and the judgement to the operator. Any goroutine may call a Looker.
+// It decides how often a check is sent, and to which pods. Package healthcheck sends the requests. The operator chooses the
+// checks and evaluates the results. Any goroutine may call a Looker.
 //
 // Invariants:
-//  1. It connects only to endpoints that the table serves.
-//  2. A look is made once, however often its order comes, and ends within 2.5 s.
+//  1. It connects only to endpoints that the route table lists as served by this cluster.
+//  2. A destination check runs once, even if the operator repeats its request, and ends within 2.5 s.
 package look
 
 import (
@@ -25,24 +26,25 @@ import (
 )
 
 const (
-	// A check is sent requests times, pause apart. A bare connection is made only dials times, because a database
-	// counts it as an aborted handshake.
+	// requests is how many times a check is sent, and pause is the interval. dials is the lower count for checks that only
+	// connect, because a database counts each such connection as an aborted handshake.
 	requests, dials, pause = 8, 2, 50 * time.Millisecond
-	// timeout bounds one check, and dialTimeout its attempt at one pod.
+	// timeout limits one request, including its dials. dialTimeout limits the dial to one pod.
 	timeout, dialTimeout = 2 * time.Second, 700 * time.Millisecond
 )
 
 var errNoPod = errors.New("no pod accepts a connection")
 
-// Looker makes the looks that the operator orders.
+// Looker runs the destination checks that the operator requests.
 type Looker struct {
 	table func() *table.Table
 	ended func()
-	// queue leads from Order to Run. A look that finds it full gets no answer.
+	// queue carries new destination checks from Order to Run. If it is full, the check is dropped and never reports a result.
 	queue chan federation.Order
 
 	mu sync.Mutex
-	// results has each look that is still ordered; nil while it is under way.
+	// results maps the ID of each destination check that the operator still requests to its results. The value is nil
+	// until the check finishes.
 	results map[string][]table.LookResult
 }
 
@@ -51,7 +53,7 @@ func New(inForce func() *table.Table, ended func()) *Looker {
 	return &Looker{table: inForce, ended: ended, queue: make(chan federation.Order, federation.MaxLooks)}
 }
 
-// Order takes the looks among an operator's orders, and returns the others.
+// Order queues the new destination checks in orders, and forgets those no longer listed. It returns the orders of other kinds.
 func (l *Looker) Order(orders []federation.Order) (others []federation.Order) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -70,7 +72,7 @@ func (l *Looker) Order(orders []federation.Order) (others []federation.Order) {
 	return others
 }
 
-// Results are those of the looks that have ended and are still ordered.
+// Results returns the results of the finished destination checks that the operator still requests.
 func (l *Looker) Results() (out []table.LookResult) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -80,7 +82,7 @@ func (l *Looker) Results() (out []table.LookResult) {
 	return out
 }
 
-// Run works until ctx ends.
+// Run executes the queued destination checks until ctx ends.
 func (l *Looker) Run(ctx context.Context) {
 	var looks sync.WaitGroup
 	defer looks.Wait()
@@ -115,7 +117,7 @@ func onlyDials(c federation.OrderedCheck) bool {
 	return c.IsProbe() && !federation.IsHTTP(c.AppProtocol)
 }
 
-// repeat sends a check to the pods in turn.
+// repeat sends a check several times, spread over the pods, and counts the failures.
 func repeat(ctx context.Context, served table.Served, c federation.OrderedCheck) federation.StandbyCheck {
 	out, errs := federation.StandbyCheck{Check: c.String(), Probe: c.IsProbe()}, make([]error, requests)
 	if onlyDials(c) {
@@ -138,7 +140,7 @@ func repeat(ctx context.Context, served table.Served, c federation.OrderedCheck)
 	return out
 }
 
-// send begins at the endpoint first. Like a call, it goes on to the next if that accepts no connection.
+// send sends one check to the endpoint at index first. Like a real call, it tries the next endpoint if the dial fails.
 func send(ctx context.Context, served table.Served, c federation.OrderedCheck, first int) error {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()

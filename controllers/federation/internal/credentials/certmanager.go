@@ -144,8 +144,8 @@ func UnknownKind(err error) bool {
 	return apierrors.IsNotFound(err) && apierrors.HasStatusCause(err, metav1.CauseTypeUnexpectedServerResponse)
 }
 
-// refusal is why the issuer has refused a certificate, with the remedy where we know one; "" if it has not.
-// cert-manager says that in the condition Issuing, while Ready only says that there is no certificate.
+// refusal returns why the issuer refused a certificate, with a remedy if one is known, or "" if it did not refuse. It reads
+// the condition Issuing, because Ready only says that there is no certificate.
 func refusal(cert *certmanager.Certificate) string {
 	for _, one := range cert.Status.Conditions {
 		if one.Type != certmanager.CertificateConditionIssuing || one.Status != cmmeta.ConditionFalse {

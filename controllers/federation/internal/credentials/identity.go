@@ -29,7 +29,7 @@ type Identity struct {
 	keyPair
 }
 
-// Apply adds the certificate and its roots to s, unless it was issued for other names than those in s.
+// Apply adds the certificate, its key and its root CAs to s, if it was issued for the trust domain, federation and cluster in s.
 func (i Identity) Apply(s *engine.Settings) {
 	if i.id == idOf(s, identity.RoleOperator) {
 		settings.Trust(s, s.TrustDomain, i.ca)
@@ -119,8 +119,7 @@ func idOf(s *engine.Settings, role identity.Role) identity.ID {
 	return identity.ID{TrustDomain: s.TrustDomain, Federation: s.Federation, Cluster: s.Cluster, Role: role}
 }
 
-// ownBundle is the spec's bundle for this cluster's own trust domain. It stands in for the ca.crt that some
-// issuers do not give.
+// ownBundle returns the root CAs in spec.trustBundles for this cluster's trust domain. They are used if the issuer provides no ca.crt.
 func ownBundle(f *api.MeshFederation) (pem []byte) {
 	for _, b := range f.Spec.TrustBundles {
 		if b.TrustDomain == f.Spec.TrustDomain {
@@ -130,8 +129,8 @@ func ownBundle(f *api.MeshFederation) (pem []byte) {
 	return pem
 }
 
-// shareOwnBundle writes ownBundle where gateways mount it. The route feed cannot bring it: a gateway needs it to
-// authenticate the operator.
+// shareOwnBundle writes this cluster's root CAs from the spec to a ConfigMap that the gateways mount. The operator cannot
+// send them with the routes, because a gateway needs them to authenticate the operator.
 func (is *Issuance) shareOwnBundle(ctx context.Context, f *api.MeshFederation) error {
 	pem := string(ownBundle(f))
 	if pem == "" {

@@ -24,7 +24,7 @@ import (
 type Access struct {
 	// BuiltIn is false for an external etcd.
 	BuiltIn bool
-	// Voters are those of the built-in store; empty until they are known.
+	// Voters lists the clusters that run a voting member of the built-in store. It is empty until they are known.
 	Voters []federation.ClusterName
 
 	keyPair
@@ -34,7 +34,7 @@ type Access struct {
 	withheld bool
 }
 
-// Apply lets the engine connect to the store, unless a is nil or withheld.
+// Apply adds the store's endpoints and credentials to s, so that the engine connects. It does nothing if a is nil or a.withheld is set.
 func (a *Access) Apply(s *engine.Settings) {
 	if a == nil || a.withheld {
 		return
@@ -54,7 +54,7 @@ func (a *Access) withhold() *Access {
 	return &out
 }
 
-// Store reads the cluster's access to the policy store.
+// Store reads the endpoints and credentials with which this cluster connects to the policy store.
 type Store struct {
 	reader    client.Reader
 	namespace string
@@ -66,8 +66,8 @@ func NewStore(reader client.Reader, namespace string) *Store {
 	return &Store{reader: reader, namespace: namespace}
 }
 
-// Observe returns the last valid access, or nil if there has been none. endpoints are those of the spec.
-// The finding is the condition PolicyStoreReady; if it is empty, StoreReady decides.
+// Observe returns the store's last valid endpoints and credentials, or nil if there have been none. endpoints comes from the
+// spec. The Finding is the condition PolicyStoreReady. If it is empty, the caller gets that condition from StoreReady.
 func (st *Store) Observe(ctx context.Context, f *api.MeshFederation, endpoints []string, awaitsAdmission bool) (*Access, finding.Finding, error) {
 	if awaitsAdmission {
 		return st.lastValid.withhold(), finding.Pending("waits for the admission: see the condition Joined"), nil

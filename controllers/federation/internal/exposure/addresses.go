@@ -35,8 +35,7 @@ const gatewayPortName = "tunnel"
 
 // +kubebuilder:rbac:groups="",namespace=causeway-system,resources=pods,verbs=get
 
-// exposed finds where the Services in front of the gateways expose them, one
-// Service for each replica. An instance whose Service has no address yet maps to "".
+// exposed fills at.Exposed with the external address of each gateway replica's own Service, or "" if that Service has none yet.
 func (g *Gateways) exposed(ctx context.Context, at *Addresses) error {
 	var list corev1.ServiceList
 	if err := g.client.List(ctx, &list, client.InNamespace(g.namespace), client.HasLabels{api.LabelGatewayInstance}); err != nil {
@@ -97,7 +96,7 @@ func gatewayPort(service *corev1.Service) *corev1.ServicePort {
 	return nil
 }
 
-// ingressHosts returns a load balancer's IPs, then its host names: a name depends on every peer's DNS.
+// ingressHosts returns a load balancer's IPs, then its host names. IPs are preferred, because a name must resolve in every peer cluster.
 func ingressHosts(service *corev1.Service) (hosts []string) {
 	ingress := slices.Clone(service.Status.LoadBalancer.Ingress)
 	slices.SortStableFunc(ingress, func(a, b corev1.LoadBalancerIngress) int {
@@ -111,7 +110,8 @@ func ingressHosts(service *corev1.Service) (hosts []string) {
 	return hosts
 }
 
-// nodeOf are the addresses of the node that runs a gateway, of its Service's IP families; none while it has no node.
+// nodeOf returns the IPs of the node that runs a gateway pod, in the given IP families, or its primary IP if none matches.
+// It returns nil while the pod has no node.
 func (g *Gateways) nodeOf(ctx context.Context, pod string, families []corev1.IPFamily) ([]string, error) {
 	var p corev1.Pod
 	if err := g.reader.Get(ctx, types.NamespacedName{Namespace: g.namespace, Name: pod}, &p); err != nil || p.Status.HostIP == "" {

@@ -8,5 +8,5 @@
 //
 // Invariants:
 //  1. Only Gateways.Reconcile writes to the API server.
-//  2. Where Services expose the gateways, a pod without one is not advertised at its own IP.
+//  2. If Services expose the gateways, a gateway without a Service is not advertised at its pod IP.
 package exposure

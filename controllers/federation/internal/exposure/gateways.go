@@ -20,7 +20,7 @@ type Gateways struct {
 	events    events.EventRecorder
 	namespace string
 	now       func() time.Time
-	// absent holds, for each Service that scaling has added, since when its pod has been missing.
+	// absent maps each Service that was created for a scaled-up replica to the time when its pod was first found missing.
 	absent map[string]time.Time
 }
 

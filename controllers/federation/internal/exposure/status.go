@@ -14,7 +14,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation/engine"
 )
 
-// maxNamed bounds the clusters that the status names for one gateway.
+// maxNamed limits the clusters listed in one gateway's NotReachedBy.
 const maxNamed = 16
 
 // Status is the gateways' part of a MeshFederation's status.
@@ -53,7 +53,8 @@ func gatewaysFinding(v *engine.View) finding.Finding {
 	return finding.True(api.ReasonConnected, fmt.Sprintf("%d gateways are connected", connected))
 }
 
-// addressed amends a true GatewaysReady if a connected gateway has no address, or an invalid one.
+// addressed turns the condition GatewaysReady from True to False if a static address is invalid, or a connected gateway's
+// Service has no address yet. A gateway that is missing from the static addresses is only noted in the message.
 func addressed(gateways finding.Finding, v *engine.View, at Addresses) finding.Finding {
 	if !gateways.OK {
 		return gateways
@@ -156,7 +157,7 @@ func outboundOnly(addresses []federation.GatewayAddress) bool {
 	return len(addresses) > 0 && !slices.ContainsFunc(addresses, func(a federation.GatewayAddress) bool { return !a.OutboundOnly() })
 }
 
-// withReach keeps a true GatewaysReady from suggesting that peers get in when none does.
+// withReach adds a warning to a True GatewaysReady condition if no other cluster can connect, so that ready is not mistaken for reachable.
 func withReach(ready, reachable finding.Finding) finding.Finding {
 	if ready.OK && reachable.Reason == api.ReasonNotReached {
 		ready.Reason = api.ReasonNotReached

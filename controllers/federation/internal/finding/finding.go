@@ -31,13 +31,13 @@ func Unknown(reason, message string) Finding {
 	return Finding{Pending: true, Reason: reason, Message: message}
 }
 
-// Pending is Unknown with the reason Pending.
+// Pending returns a Finding with the status Unknown and the reason Pending.
 func Pending(message string) Finding { return Unknown(api.ReasonPending, message) }
 
-// Removed is what the conditions about the federation report in a cluster that an author has removed.
+// Removed returns a False Finding which says that this cluster was removed from the federation.
 func Removed(v *engine.View) Finding { return False(api.ReasonRemoved, v.NameConflict) }
 
-// Of converts a condition.
+// Of converts a Kubernetes condition to a Finding.
 func Of(c *metav1.Condition) Finding {
 	return Finding{OK: c.Status == metav1.ConditionTrue, Pending: c.Status == metav1.ConditionUnknown, Reason: c.Reason, Message: c.Message}
 }

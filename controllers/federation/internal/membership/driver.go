@@ -31,9 +31,9 @@ type Driver struct {
 	Deps
 
 	state State // the latest decision
-	// admission is nil until the cluster is admitted. It stays if its Secret is deleted.
+	// admission is nil until the cluster is admitted to the federation. It stays cached if the Secret that stores it is deleted.
 	admission *admission
-	// roots are those in the founder's record.
+	// roots identifies every root CA that this cluster has had as the founder, as saved in its founding.Record.
 	roots       []identity.KeyID
 	redemption  redemption
 	application application
@@ -42,12 +42,13 @@ type Driver struct {
 // New returns a Driver that has read nothing yet.
 func New(deps Deps) *Driver { return &Driver{Deps: deps} }
 
-// AwaitsAdmission is Membership.AwaitsAdmission for the latest decision. It is false before the first.
+// AwaitsAdmission reports whether the cluster must stay out of the policy store because it has not been admitted. It uses
+// the state from the latest Observe or Reconcile, and is false before the first.
 func (d *Driver) AwaitsAdmission() bool {
 	return Membership{state: d.state, admission: d.admission}.AwaitsAdmission()
 }
 
-// Observe decides the cluster's state. It only reads s, which must hold the operator's identity if there is one.
+// Observe determines the cluster's State. It does not modify s, which must already hold the operator's certificate if there is one.
 func (d *Driver) Observe(ctx context.Context, f *api.MeshFederation, s *engine.Settings) (Membership, error) {
 	o, err := d.readOrigin(ctx, f)
 	if err != nil {
@@ -65,7 +66,8 @@ func (d *Driver) Observe(ctx context.Context, f *api.MeshFederation, s *engine.S
 	return m, err
 }
 
-// Reconcile is Observe for the leader: a founder also writes its record, and a newcomer asks for its admission.
+// Reconcile determines the cluster's State and acts on it: a founder writes its founding.Record, and a newcomer asks to be
+// admitted. Only the leading operator calls it.
 func (d *Driver) Reconcile(ctx context.Context, f *api.MeshFederation, s *engine.Settings) (Membership, error) {
 	m, err := d.Observe(ctx, f, s)
 	if err != nil {
@@ -84,7 +86,7 @@ func (d *Driver) Reconcile(ctx context.Context, f *api.MeshFederation, s *engine
 	return m, err
 }
 
-// readOrigin reads only the objects that can change the decision for this spec.
+// readOrigin reads whether the cluster has joined, founded or been restored. It skips objects that cannot affect the State for this spec.
 func (d *Driver) readOrigin(ctx context.Context, f *api.MeshFederation) (o origin, err error) {
 	if f.Spec.Join != nil || settings.DeclaresMembers(f) {
 		if _, err := d.loadAdmission(ctx, f); err != nil {

@@ -22,7 +22,8 @@ import (
 type founder struct {
 	instanceID string
 	authors    []federation.ClusterName
-	// pinnedAuthors is true if the spec names several authors. Otherwise authors only seeds the charter, which may change it.
+	// pinnedAuthors is true if the spec names several clusters as policy authors. Otherwise authors is only the initial
+	// list, which the federation's charter may change later.
 	pinnedAuthors bool
 	unknownVoters []federation.ClusterName
 }
@@ -45,11 +46,11 @@ func (f founder) apply(s *engine.Settings) {
 	s.InstanceID, s.Authors, s.UnknownVoters = f.instanceID, f.authors, f.unknownVoters
 	s.Initial.Founder = slices.Contains(f.authors, s.Cluster)
 	s.Initial.Authors = s.Initial.Founder && !f.pinnedAuthors
-	// Nobody has admitted a founder, so it states its own location.
+	// A cluster's location normally comes from its admission. The founder has no admission, so it sets its own location.
 	locate(s, s.Cluster, federation.Location{Region: s.Region, Jurisdiction: s.Jurisdiction})
 }
 
-// unknownVoters are the clusters that a founder's values name as voters, and that it has not enrolled.
+// unknownVoters returns the clusters that the founder's Helm values list as voters of the built-in store, but that are not enrolled in it.
 func (d *Driver) unknownVoters(ctx context.Context, store builtinstore.Config) ([]federation.ClusterName, error) {
 	if len(store.Members) == 0 {
 		return nil, nil

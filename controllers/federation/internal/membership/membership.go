@@ -21,7 +21,7 @@ type Membership struct {
 	attempt finding.Finding
 }
 
-// Admitted reports whether the cluster has joined with a token or a declared secret.
+// Admitted reports whether the cluster has joined, with a token or with the secret for its entry in spec.members.
 func (m Membership) Admitted() bool { return m.state == Newcomer && m.admission != nil }
 
 // AwaitsAdmission reports whether the cluster must stay out of the policy store: it would register
@@ -30,7 +30,7 @@ func (m Membership) AwaitsAdmission() bool {
 	return m.state == SecondFounder || m.state == Newcomer && m.admission == nil
 }
 
-// Apply adds to s what a founder states itself, or what a newcomer has received from its inviter.
+// Apply adds the membership settings to s. A founder supplies its own, and a newcomer uses those from the cluster that admitted it.
 func (m Membership) Apply(s *engine.Settings) {
 	switch {
 	case m.state == Founder:
@@ -51,8 +51,8 @@ func (m Membership) Joined(v *engine.View) (joined finding.Finding, applies bool
 	return admissionFinding(m.admission, v, m.attempt), true
 }
 
-// admissionFinding is Joined of a cluster that has redeemed a token. It is True only once the policy store
-// has been read, so that its message can name the members that ignore the admission.
+// admissionFinding returns the condition Joined for a cluster whose join token was accepted. It is True only once the policy
+// store has been read, so that its message can name the members that are too old to honor the admission.
 func admissionFinding(m *admission, v *engine.View, token finding.Finding) finding.Finding {
 	a, admitted := v.Admissions[v.Self]
 	if !admitted {
@@ -75,7 +75,7 @@ func admissionFinding(m *admission, v *engine.View, token finding.Finding) findi
 	return finding.True(api.ReasonAdmitted, message)
 }
 
-// outdated are the members whose operators are of a release without admissions.
+// outdated returns the other members whose operators are too old to read admissions.
 func outdated(v *engine.View) (names []string) {
 	for _, m := range v.Members {
 		if !m.Self && !m.ReadsAdmissions {

@@ -14,7 +14,8 @@ import (
 	"github.com/causeway-mesh/causeway/federation/rotation"
 )
 
-// Reference returns status.reference. The previous one stays while no author's address is known.
+// Reference returns status.reference, which tells new clusters where to join. It returns previous while no author cluster's
+// address is known, and nil while this cluster waits to be admitted.
 func (m Membership) Reference(previous *api.FederationReference, v *engine.View, s engine.Settings) *api.FederationReference {
 	if m.AwaitsAdmission() {
 		return nil
@@ -22,7 +23,8 @@ func (m Membership) Reference(previous *api.FederationReference, v *engine.View,
 	return cmp.Or(m.referenceOf(v, s), previous)
 }
 
-// referenceOf returns the authors that a newcomer can dial; nil if there is none, or if members are not admitted.
+// referenceOf returns the addresses and root CAs of the author clusters that a new cluster can dial to join. It returns nil
+// if there are none, or if the federation does not use admissions.
 func (m Membership) referenceOf(v *engine.View, s engine.Settings) *api.FederationReference {
 	var authors []api.ReferencedAuthor
 	for _, member := range v.Members {
@@ -46,7 +48,7 @@ func (m Membership) referenceOf(v *engine.View, s engine.Settings) *api.Federati
 	return &api.FederationReference{Authors: authors}
 }
 
-// references reports whether a reference gives a cluster one of these roots.
+// references reports whether r lists cluster as an author with at least one of the given root CAs.
 func references(r *api.FederationReference, cluster federation.ClusterName, roots []identity.KeyID) bool {
 	return slices.ContainsFunc(r.Authors, func(a api.ReferencedAuthor) bool {
 		return string(a.Cluster) == string(cluster) && overlap(rootKeys(a.Roots), roots)
@@ -57,9 +59,11 @@ func overlap[T comparable](a, b []T) bool {
 	return slices.ContainsFunc(a, func(v T) bool { return slices.Contains(b, v) })
 }
 
-// SafeToRebuild returns that condition, and whether it applies to this cluster. f's status.reference must be current.
+// SafeToRebuild returns the condition SafeToRebuild, and whether it applies to this cluster. The condition is True if a
+// cluster rebuilt from this manifest would not found a second federation. f's status.reference must be current.
 func (m Membership) SafeToRebuild(f *api.MeshFederation, v *engine.View, s engine.Settings) (safe finding.Finding, applies bool) {
-	// A rebuilt founder with an external etcd, whose spec trusts the other members, finds them there again.
+	// A rebuilt founder could start a second federation, unless it uses an external etcd and its spec trusts the other
+	// members. In that case it finds them in etcd again.
 	mayRefound := m.state == Founder && (s.StoreServerName != "" || trustsNoOther(&f.Spec))
 	if f.Status.Reference == nil || !mayRefound && !settings.DeclaresMembers(f) {
 		return finding.Finding{}, false

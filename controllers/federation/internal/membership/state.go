@@ -20,7 +20,7 @@ const (
 	MemberByTrust State = iota
 	// Founder has started the federation. The clusters that it admits trust it.
 	Founder
-	// Newcomer needs an admission, or has one.
+	// Newcomer joins by being admitted by an existing member. It keeps this state after the admission.
 	Newcomer
 	// SecondFounder is set up to found a federation that exists already. It stays out of every policy store.
 	SecondFounder
@@ -31,11 +31,12 @@ type origin struct {
 	// record is nil unless the cluster has founded this federation.
 	record *founding.Record
 	store  builtinstore.Config
-	// admitted is true if the cluster has redeemed a token or a declared secret.
+	// admitted is true if the cluster has joined, with a token or with the secret for its entry in spec.members.
 	admitted bool
 	// restored is true if the cluster was made from a founder's backup.
 	restored bool
-	// returns is true for a reinstalled founder whose external etcd has survived: spec.reference has its current root.
+	// returns is true for a reinstalled founder whose external etcd has survived. It is recognized by spec.reference listing
+	// the cluster's current root CA.
 	returns bool
 }
 
@@ -78,7 +79,7 @@ func factsOf(f *api.MeshFederation, o origin) facts {
 	return is
 }
 
-// decide follows the diagram in the package comment.
+// decide returns the cluster's State, following the diagram in the package comment.
 func decide(f facts) State {
 	switch {
 	case f.admitted, f.hasJoin && !f.hasMembers:
@@ -111,7 +112,8 @@ func (f facts) foundedElsewhere() bool {
 	return wouldFound && f.waited && !f.toldToFound
 }
 
-// foundedHere also recognizes a founder that was installed by a release that wrote no record.
+// foundedHere reports whether this cluster founded the federation. Older releases wrote no founding.Record, so a running
+// member with a founder's spec counts too.
 func (f facts) foundedHere() bool {
 	unrecorded := f.running() && f.founderSpec
 	return f.recorded || f.recovered || unrecorded
@@ -133,7 +135,7 @@ func foundingSpec(f *api.MeshFederation) bool {
 	return trustsNoOther(spec)
 }
 
-// trustsNoOther reports whether a spec gives no other trust domain its roots.
+// trustsNoOther reports whether spec has no root CAs for another trust domain, and none in its seeds.
 func trustsNoOther(spec *api.MeshFederationSpec) bool {
 	return !slices.ContainsFunc(spec.TrustBundles, func(b api.TrustBundle) bool { return b.TrustDomain != spec.TrustDomain }) &&
 		!slices.ContainsFunc(spec.Seeds, func(s api.Seed) bool { return s.Bundle != "" })

@@ -20,10 +20,11 @@ import (
 )
 
 const (
-	// UnauthenticatedFor is how long the inviter's addresses must refuse a token's handshake before that
-	// is reported as final. A gateway refuses in the same way while its operators elect a leader.
+	// UnauthenticatedFor is how long the inviting cluster must keep refusing the join handshake before the refusal is
+	// reported as final. A brief refusal proves nothing, because a gateway also refuses while its operators elect a leader.
 	UnauthenticatedFor = 30 * time.Second
-	// retryRefused is the pause after a final refusal: the inviter's administrator may remove the cause.
+	// retryRefused is the retry delay after a final refusal. Retries continue because the inviting cluster's administrator
+	// may fix the cause.
 	retryRefused = 30 * time.Second
 	// retrySoon is shorter than the controller's requeue delay of 1 s, so that the next reconcile makes an attempt.
 	retrySoon = 500 * time.Millisecond
@@ -36,7 +37,8 @@ type redemption struct {
 	attempts   int
 	next       time.Time
 	outcome    finding.Finding
-	// refused is the last unauthenticated refusal, and refusedSince the first since the inviter last answered.
+	// refused is the latest refusal that did not come from an authenticated inviter. refusedSince is when such refusals
+	// began. An answer from the inviter starts the count again.
 	refused      error
 	refusedSince time.Time
 }
@@ -48,7 +50,8 @@ func (d *Driver) joinSecret(f *api.MeshFederation) client.ObjectKey {
 	return client.ObjectKey{Namespace: d.Namespace, Name: f.Spec.Join.TokenSecretRef.Name}
 }
 
-// present redeems what the cluster's Secret holds. A token comes first, because a person has just made it.
+// present tries to join the federation with the token or member secret in the join Secret. If it has both, the token is
+// used, because a person has just created it.
 func (d *Driver) present(ctx context.Context, f *api.MeshFederation, s *engine.Settings, o origin) (finding.Finding, error) {
 	key := d.joinSecret(f)
 	var secret corev1.Secret
@@ -90,7 +93,7 @@ func awaitsIdentity() finding.Finding {
 	return finding.Pending("waits for the operator's certificate: see the condition IdentityReady")
 }
 
-// newcomer returns what the cluster presents beside a token, and the Secret that is to keep the answer.
+// newcomer returns the credentials and cluster details to send with a join token, and the Secret that will store the admission.
 func (d *Driver) newcomer(ctx context.Context, f *api.MeshFederation, s *engine.Settings, t jointoken.Token) (join.Newcomer, *corev1.Secret, error) {
 	n := join.Newcomer{CertPEM: s.CertPEM, KeyPEM: s.KeyPEM, Bundle: s.Bundles[s.TrustDomain], InstanceID: s.InstanceID, Region: s.Region}
 	secret, err := d.loadAdmission(ctx, f)
@@ -132,7 +135,7 @@ func fits(t jointoken.Token, spec api.MeshFederationSpec) error {
 	return fmt.Errorf("%s: correct the MeshFederation, or use a token for it", strings.Join(faults, "; "))
 }
 
-// redeem makes one attempt, if one is due, at the next of the inviter's addresses.
+// redeem tries once to join with the token, unless the retry delay is still running. Attempts rotate through the inviter's addresses.
 func (d *Driver) redeem(ctx context.Context, f *api.MeshFederation, s *engine.Settings, t jointoken.Token) (finding.Finding, error) {
 	r := &d.redemption
 	if r.token != t.ID || r.generation != f.Generation {

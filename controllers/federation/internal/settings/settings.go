@@ -50,7 +50,7 @@ func FromSpec(f *api.MeshFederation, instance string) engine.Settings {
 	return s
 }
 
-// authority copies spec.authority. Without it, every member may write policies, and no location is attested.
+// authority copies spec.authority into s. If it is unset, every member may write policies, and the spec vouches for no cluster's location.
 func authority(s *engine.Settings, a *api.Authority) {
 	if a == nil {
 		return

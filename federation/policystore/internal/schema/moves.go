@@ -38,12 +38,13 @@ func first[T federation.Look | federation.Finding | federation.PortPods | federa
 	return out
 }
 
-// printable is a short text without control characters: terminals show it.
+// printable truncates text and replaces control characters with spaces, because the text is shown in terminals.
 func printable(text string) string {
 	return strings.Join(strings.FieldsFunc(short(text), unicode.IsControl), " ")
 }
 
-// shorten leaves out a part of a bounded report, holds last, and says whether there was one. Readers take what is missing as unknown.
+// shorten drops some entries from a report that is still too large after boundedMoves, holds last. It returns false if it can drop nothing
+// more. Readers treat missing entries as unknown.
 func shorten(m *federation.MoveReport) bool {
 	switch {
 	case len(m.Pods)+len(m.Checks)+len(m.Calls)+len(m.Looks) > 0:
