@@ -9,7 +9,8 @@ const (
 	// LookTimeout is how long a planned move waits for the results of its checks.
 	LookTimeout = 5 * time.Second
 	// MaxLooks limits the destination checks that a member requests or runs at a time. MaxLookPorts limits the ports in one check.
-	MaxLooks, MaxLookPorts = 16, 128
+	MaxLooks     = 16
+	MaxLookPorts = 128
 	// MaxMoveNotes bounds Calls and Remainders.
 	MaxMoveNotes = 32
 )

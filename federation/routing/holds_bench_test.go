@@ -14,7 +14,7 @@ import (
 )
 
 // TestBenchComputeHeld compares 1,000 services that are held, and whose last of eight entries matches, with plain orders.
-func TestBenchComputeHeld(t *testing.T) {
+func TestBenchComputeHeld(*testing.T) {
 	plain := large()
 	maps.DeleteFunc(plain.Egress, func(_ federation.ServicePort, e routing.EgressPort) bool { return e.Port >= 21000 })
 	ruled, order := plain, []federation.Region{"r1", "r2", "r3"}

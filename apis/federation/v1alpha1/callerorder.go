@@ -67,7 +67,7 @@ type CallingClusters struct {
 	Clusters []ClusterName `json:"clusters,omitempty"`
 }
 
-// ConditionRulesApply, of a RoutingPolicy with callers, unlisted or manual failback: each of these has its effect.
+// ConditionRulesApply says that a RoutingPolicy's callers, unlisted and manual failback each have their effect.
 // It does not count for Ready. True: RulesApply. False: MemberTooOld, NoEffect.
 const ConditionRulesApply = "RulesApply"
 

@@ -52,6 +52,6 @@ type FailbackStatus struct {
 	Refused int32 `json:"refused,omitempty"`
 }
 
-// ConditionReleased, of a RoutingPolicy, is False with the reason DestinationFails after a refused release, until one
+// ConditionReleased of a RoutingPolicy is False with the reason DestinationFails after a refused release, until one
 // is published. Otherwise it is absent.
 const ConditionReleased = "Released"

@@ -136,8 +136,15 @@ func (r Request) raise(ctx context.Context, kube client.Client, policy *api.Rout
 		}
 		return false, edit(ctx, kube, &now, max(number, now.Spec.Failback.Release), r.SkipChecks)
 	})
+	if err != nil && r.SkipChecks { // a waiver that stayed would apply to later releases too
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
+		defer cancel()
+		if failed := kube.Patch(ctx, policy, client.RawPatch(client.Merge.Type(), []byte(`{"spec":{"failback":{"skipChecks":null}}}`))); failed != nil {
+			return fmt.Errorf("release %d is not published yet: remove spec.failback.skipChecks from RoutingPolicy %s when it is: %w", number, key, failed)
+		}
+	}
 	if wait.Interrupted(err) {
-		return fmt.Errorf("RoutingPolicy %s asks for release %d, which takes effect as soon as the operator can publish it: see its conditions", key, number)
+		return fmt.Errorf("RoutingPolicy %s asks for release %d, which takes effect as soon as the operator can check and publish it: see its conditions", key, number)
 	}
 	return err
 }

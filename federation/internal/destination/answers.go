@@ -15,7 +15,8 @@ const (
 	MinRise = 0.05
 	// Clearly and Surely are G-test thresholds. Chance reaches Clearly once in 4,000 tests, so a test that repeats every second needs the
 	// stricter Surely.
-	Clearly, Surely = 12, 18
+	Clearly = 12
+	Surely  = 18
 	// minBad answers are the least that count as a rise.
 	minBad = 3
 )

@@ -139,7 +139,7 @@ func (s *holdSet) add(service federation.ServiceName, h federation.Hold) bool {
 	if have, known := s.all[at]; known && have.Release >= h.Release {
 		return have.Release == h.Release
 	}
-	if len(s.all) < federation.MaxHolds {
+	if _, known := s.all[at]; known || len(s.all) < federation.MaxHolds {
 		s.all[at] = h
 	}
 	return true
