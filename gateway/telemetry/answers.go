@@ -72,7 +72,8 @@ func (h *answerHistory) turn(now time.Duration) {
 	}
 }
 
-func (h *answerHistory) add(now time.Duration, r *Request, result Result) {
+// countAnswer counts what a caller has got, in the totals and in the window. The caller holds the target's lock.
+func (to *target) countAnswer(now time.Duration, r *Request, result Result) {
 	waited := r.Waited
 	if waited == 0 {
 		waited = r.Duration
@@ -80,7 +81,9 @@ func (h *answerHistory) add(now time.Duration, r *Request, result Result) {
 	if r.Left || result == Canceled && r.Status == 0 && waited < degraded.Impatient {
 		return
 	}
+	h, recent := &to.answers, to.slot(now)
 	h.turn(now)
+	r.count(result, &recent.Answers, &recent.Writes)
 	r.count(result, &h.now.Counts, &h.now.Writes)
 	h.now.Waited[min(bits.Len64(uint64(max(waited-1, 0)/time.Millisecond)), len(h.now.Waited)-1)]++ //nolint:gosec // not negative
 	if r.Late {
@@ -126,7 +129,7 @@ func (s *Service) Left(t *table.Table, c federation.ClusterName, p Protocol, wai
 	to := s.target(t, c, p)
 	to.mu.Lock()
 	defer to.mu.Unlock()
-	to.answers.add(s.requests.now(), &Request{Waited: waited}, Canceled)
+	to.countAnswer(s.requests.now(), &Request{Waited: waited}, Canceled)
 }
 
 // Answers returns a port's totals by cluster: now, and as they were 15 to 30 s ago.

@@ -69,17 +69,13 @@ func (s *Service) Observe(t *table.Table, r Request) {
 	to, o, now := s.target(t, r.Cluster, r.Protocol), r.outcome(), s.requests.now()
 	to.mu.Lock()
 	total := s.total(to, o)
-	if to.recent == nil {
-		to.recent = new(ring[table.RequestStats])
-	}
-	recent := to.recent.turn(now)
+	recent := to.slot(now)
 	recent.Observe(r.Duration, o.result == Failure)
 	recent.ObserveStatus(r.Status)
-	r.count(o.result, &recent.Answers, &recent.Writes)
 	if r.AccessDenied || o.result == Denied {
 		recent.Denied++
 	}
-	to.answers.add(now, &r, o.result)
+	to.countAnswer(now, &r, o.result)
 	to.mu.Unlock()
 
 	total.Inc()
@@ -161,7 +157,7 @@ func (s *Service) forgetMoved(t *table.Table) {
 func (s *Service) recent(now time.Duration) (out map[federation.ClusterName]table.RequestStats) {
 	for _, to := range s.all() {
 		stats := to.sum(now)
-		if stats.Count == 0 {
+		if stats.Count+stats.Answers.Total() == 0 {
 			continue
 		}
 		if out == nil {
@@ -170,6 +166,14 @@ func (s *Service) recent(now time.Duration) (out map[federation.ClusterName]tabl
 		out[to.cluster] = out[to.cluster].Plus(stats)
 	}
 	return out
+}
+
+// slot returns the window's present counts. The caller holds the target's lock.
+func (to *target) slot(now time.Duration) *table.RequestStats {
+	if to.recent == nil {
+		to.recent = new(ring[table.RequestStats])
+	}
+	return to.recent.turn(now)
 }
 
 // sum adds up the window, and frees it if it is empty.
@@ -183,7 +187,7 @@ func (to *target) sum(now time.Duration) (stats table.RequestStats) {
 	for _, one := range to.recent.slots {
 		stats = stats.Plus(one)
 	}
-	if stats.Count == 0 {
+	if stats.Count+stats.Answers.Total() == 0 {
 		to.recent = nil
 	}
 	return stats

@@ -54,6 +54,16 @@ type portCalls struct {
 	worse map[federation.ClusterName]destination.Rise
 }
 
+// firstCalled starts a port's record. If a drain is already in force, every cluster with a share counts as having gained it.
+func firstCalled(candidates []routing.Candidate, now time.Duration) *portCalls {
+	if slices.ContainsFunc(candidates, isDrained) {
+		return &portCalls{settled: now}
+	}
+	return &portCalls{candidates: candidates, settled: now}
+}
+
+func isDrained(c routing.Candidate) bool { return c.Drain != federation.PolicyID{} }
+
 func answersOf(s table.RequestStats) destination.Answers {
 	return destination.Answers{All: s.Answers, Writes: s.Writes}
 }
@@ -68,7 +78,7 @@ func (m *movedCalls) update(r *round, router *routing.Router, requests table.Req
 	}
 	for port := range requests {
 		if m.ports[port] == nil {
-			m.ports[port] = &portCalls{candidates: decisions[port].Candidates}
+			m.ports[port] = firstCalled(decisions[port].Candidates, r.now)
 		}
 	}
 	for port, p := range m.ports {
@@ -88,7 +98,7 @@ func (m *movedCalls) update(r *round, router *routing.Router, requests table.Req
 }
 
 func (p *portCalls) moving(d *routing.Decision, rolling bool, now time.Duration) bool {
-	planned := rolling || slices.ContainsFunc(d.Candidates, func(c routing.Candidate) bool { return c.Drain != federation.PolicyID{} })
+	planned := rolling || slices.ContainsFunc(d.Candidates, isDrained)
 	recent := now-p.settled < compareFor || len(p.worse) > 0
 	return planned && recent && slices.ContainsFunc(d.Candidates, p.gains)
 }
