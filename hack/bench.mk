@@ -26,6 +26,10 @@ bench-regret: prerequisites ## compare the moves away from degraded clusters wit
 bench-drills: assets build ## wrong verdicts of drills and planned moves against sound and flawed standbys, and the error of the load that simulate predicts
 	@go test -tags bench -count=1 -v -timeout 40m ./e2e/mesh -run '^TestBenchDrills$$/($(RUN))' -args $(FLAGS) | $(GOSSIP_LINES)
 
+.PHONY: bench-drain
+bench-drain: assets build ## time until a region's drain of 1,000 services begins, and until their routes have moved
+	@go test -tags bench -count=1 -v -timeout 30m ./e2e/mesh -run '^TestBenchDrain$$' -args -exports $(or $(EXPORTS),1000) | $(GOSSIP_LINES)
+
 .PHONY: bench-tenants
 bench-tenants: build ## one namespace's failed calls and p99 while another is at each limit of two real gateways; RUN= selects
 	@go test -tags bench -count=1 -v ./e2e/siege -run '^TestBenchTenants$$/($(RUN))'
@@ -41,7 +45,7 @@ bench-brownout: assets build proxies ## bad calls while a region answers badly, 
 	  grep --line-buffered -vE '^(=== | *--- PASS|PASS$$)'
 
 # Ours, haproxy's and nginx's, each an egress and an ingress, take turns; processor time and memory are compared. ROUNDS= (7), BURST= (1000),
-# RUN= selects (NewConnections, Bulk, Keepalive, Handshakes, Idle, FirstByte, Burst, IdleLink, Flood, Payload, Loss, LongLink, Waiting, Sizing, UDP, Message, HTTP;
+# RUN= selects (NewConnections, Bulk, Keepalive, Handshakes, Idle, FirstByte, Burst, IdleLink, Flood, Payload, Loss, LongLink, Waiting, Sizing, UDP, Message, InFlight, HTTP;
 # HTTP/http1, HTTP/newconn, HTTP/http2, HTTP/routes and HTTP/latency are its parts),
 # PROFILE= is a directory for profiles, FLAGS= goes to the test (-loss-for 20s).
 # Payload and Loss compare with the first release's gateways, which are built unless RUN= names neither. HTTP and Previous compare with

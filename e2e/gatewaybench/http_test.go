@@ -126,7 +126,9 @@ func (w *world) h2load(p *pair, l httpLoad, n int) {
 	ctx, cancel := context.WithTimeout(w.t.Context(), 5*time.Minute)
 	defer cancel()
 	args := slices.Concat(l.args, []string{"-n", strconv.Itoa(n), "http://" + p.address + "/"})
-	said, err := exec.CommandContext(ctx, w.find("h2load"), args...).CombinedOutput()
+	var said []byte
+	cmd := exec.CommandContext(ctx, w.find("h2load"), args...)
+	err := w.west.do(func() (err error) { said, err = cmd.CombinedOutput(); return err })
 	clean := fmt.Sprintf(" %d succeeded, 0 failed, 0 errored, 0 timeout\nstatus codes: %[1]d 2xx,", n)
 	if err != nil || !strings.Contains(string(said), clean) {
 		w.explain(p)

@@ -55,7 +55,7 @@ func failsBackByHand(t *testing.T) {
 	refused(t, lost, "failback shop/pooled", "no pod is ready")
 	shop(t).kubectl(lost, "set", "selector", "service", "pooled", "app=checkout")
 	explained(" Held ")
-	says(t, kubectl(t, lost, system, "get", "configmap", "causeway-holds", "--output", "yaml"), "no pod is ready")
+	says(t, kubectl(t, lost, system, "get", "configmap", "causeway-holds", "--output", "json"), "no pod is ready")
 	ctl(t, lost, "failback shop/pooled")
 	explained("goes to us-east\n")
 }

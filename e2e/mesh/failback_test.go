@@ -96,7 +96,7 @@ func TestAHoldNeedsNoStore(t *testing.T) {
 
 	noError(t, east.Isolate(true))
 	awaitText(t, "it could not be reached", func() string {
-		return s.kubectl(t, "us-west", "-n", mesh.Namespace, "get", "configmap", "causeway-holds", "--ignore-not-found", "-o", "yaml")
+		return s.kubectl(t, "us-west", "-n", mesh.Namespace, "get", "configmap", "causeway-holds", "--ignore-not-found", "-o", "json")
 	})
 	s.leader(t, "us-west").Stop()
 	awaitText(t, "HELD: shop/checkout", status("us-west"))

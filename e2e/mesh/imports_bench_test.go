@@ -40,9 +40,9 @@ func TestBenchImports(t *testing.T) {
 	for _, n := range []int{*exportCount / 10, *exportCount} {
 		t.Run(strconv.Itoa(n), func(t *testing.T) {
 			s := newSceneWith(t, func(m *mesh.Mesh) { m.Amend = withProfiles })
-			pod := s.prepareServices(t, n)
+			pod := s.prepareServices(t, exporter, n)
 			before := s.importCost(t)
-			seconds[n] = s.exportAll(t, n).Seconds()
+			seconds[n] = s.exportAll(t, exporter, n).Seconds()
 			fmt.Printf("imports_%d_s %.1f s\n", n, seconds[n])
 			s.importCost(t).printSince(before, n)
 			if n == *exportCount {
@@ -60,7 +60,7 @@ func TestBenchImports(t *testing.T) {
 	for _, n := range []int{*exportCount / 10, *exportCount} {
 		t.Run("floor-"+strconv.Itoa(n), func(t *testing.T) {
 			s := newScene(t)
-			s.prepareServices(t, n)
+			s.prepareServices(t, exporter, n)
 			floor[n] = s.writeWithoutOperators(t, n).Seconds()
 			fmt.Printf("imports_%d_floor_s %.1f s\n", n, floor[n])
 			if n == *exportCount {
@@ -71,11 +71,11 @@ func TestBenchImports(t *testing.T) {
 }
 
 // prepareServices starts one pod, and creates n Services that select it.
-func (s *scene) prepareServices(t *testing.T, n int) *testbed.Pod {
+func (s *scene) prepareServices(t *testing.T, exporter string, n int) *testbed.Pod {
 	// A cluster tells the health of 1,000 service ports, and all of them are for the bench.
 	s.kubectl(t, exporter, "-n", "shop", "delete", "serviceexport", "checkout")
 	for name := range s.world.Clusters {
-		s.kubectl(t, name, "create", "namespace", benchNamespace)
+		mustDo(t, s.world.Clusters[name].Apply(t.Context(), "---\n{apiVersion: v1, kind: Namespace, metadata: {name: "+benchNamespace+"}}"))
 	}
 	c, labels := s.world.Clusters[exporter], map[string]string{"app": "bench"}
 	pod, err := c.StartPod(t.Context(), testbed.PodSpec{Namespace: benchNamespace, Name: "bench", Labels: labels, Addr: c.Site.PodAddr(3), Ports: map[string]uint16{"http": 8080}})
@@ -95,7 +95,7 @@ func (s *scene) prepareServices(t *testing.T, n int) *testbed.Pod {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.awaitEndpoints(t, n, true)
+	s.awaitEndpoints(t, exporter, n, true)
 	return pod
 }
 
@@ -109,7 +109,7 @@ func inParallel(ctx context.Context, n int, create func(ctx context.Context, nam
 }
 
 // awaitEndpoints waits until the slices of all n Services show the pod as ready, or as not ready.
-func (s *scene) awaitEndpoints(t *testing.T, n int, ready bool) {
+func (s *scene) awaitEndpoints(t *testing.T, exporter string, n int, ready bool) {
 	eventually(t, 5*time.Minute, func() string {
 		list, err := s.world.Clusters[exporter].Client().DiscoveryV1().EndpointSlices(benchNamespace).List(t.Context(),
 			metav1.ListOptions{LabelSelector: "endpointslice.kubernetes.io/managed-by=endpointslice-controller.k8s.io"})
@@ -130,7 +130,7 @@ func (s *scene) awaitEndpoints(t *testing.T, n int, ready bool) {
 }
 
 // exportAll returns how long it took until every cluster had n Ready imports.
-func (s *scene) exportAll(t *testing.T, n int) time.Duration {
+func (s *scene) exportAll(t *testing.T, exporter string, n int) time.Duration {
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute)
 	defer cancel()
 	began := time.Now()
@@ -208,7 +208,7 @@ func (s *scene) flipWrites(t *testing.T, pod *testbed.Pod) (n int) {
 	before := versions()
 	for _, ready := range []bool{false, true} {
 		pod.SetReady(ready)
-		s.awaitEndpoints(t, *exportCount, ready)
+		s.awaitEndpoints(t, exporter, *exportCount, ready)
 		eventually(t, time.Minute, func() string {
 			if _, err := client.Request(t.Context()); (err == nil) != ready {
 				return fmt.Sprintf("with ready: %t a request ends in %v", ready, err)
