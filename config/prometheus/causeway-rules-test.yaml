@@ -427,8 +427,8 @@ tests:
       - {series: 'causeway_engine_failback_held_seconds{observer="a", service="old", peer="b"}', values: "14400+60x20"}
       - {series: 'causeway_engine_failback_held_seconds{observer="a", service="new", peer="b"}', values: "0+60x20"}
     promql_expr_test:
-      - expr: count by (alertname, service) (ALERTS{alertname=~"CausewayDestinationFails|CausewayHoldForgotten", alertstate="firing"})
+      - expr: ALERTS{alertname=~"CausewayDestinationFails|CausewayHoldForgotten"}
         eval_time: 10m
         exp_samples:
-          - {labels: '{alertname="CausewayDestinationFails", service="s:80"}', value: 1}
-          - {labels: '{alertname="CausewayHoldForgotten", service="old"}', value: 1}
+          - {labels: 'ALERTS{alertname="CausewayDestinationFails", alertstate="firing", severity="warning", peer="b", service="s:80"}', value: 1}
+          - {labels: 'ALERTS{alertname="CausewayHoldForgotten", alertstate="firing", severity="warning", peer="b", service="old"}', value: 1}

@@ -403,7 +403,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.service }} has been held away from {{ $labels.peer }} for over four hours."
-          description: Once its data has caught up, run `causewayctl failback` for the service.
+          description: That cluster gets calls only if the others fail. Once its data has caught up, run `causewayctl failback` for the service.
       - alert: CausewayDrillFailed
         expr: max by (observer, drill, reason) (causeway_drill_problem_state{outcome=~"Failed|Aborted", reason!~"AbortedByAuthor|SpecChanged"})
         for: 1m
