@@ -13,10 +13,10 @@ const (
 	FewAnswers = 5
 	// MinRise is by how much the share of a class of answers must grow, unless the owner allows fewer errors.
 	MinRise = 0.05
-	// Clearly and Surely are G-test thresholds. Chance reaches Clearly once in 4,000 tests, so a test that repeats every second needs the
-	// stricter Surely.
+	// Clearly is a G-test threshold that chance reaches once in 4,000 tests.
 	Clearly = 12
-	Surely  = 18
+	// Surely is the stricter threshold for a test that repeats every second.
+	Surely = 18
 	// minBad answers are the least that count as a rise.
 	minBad = 3
 )
