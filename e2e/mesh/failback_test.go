@@ -52,6 +52,9 @@ func (s *scene) holdsUntilFailback(t *testing.T) {
 
 	w.east.set(answering(http.StatusInternalServerError))
 	w.awaitRouted(t, "us-east", "ClusterImpaired", "us-east waits for `causewayctl "+failback)
+	awaitText(t, "calls go to us-west", func() string {
+		return w.kubectl(t, "us-east", "-n", "shop", "get", "events", "--field-selector", "involvedObject.name="+w.name+",reason="+api.ReasonClusterImpaired)
+	})
 	stop()
 	w.once(t, failback, 1, "release 1 is refused", "status 500")
 	w.tellClusters()
@@ -71,6 +74,17 @@ func (s *scene) holdsUntilFailback(t *testing.T) {
 	w.setPolicy(t, manual) // an old manifest
 	w.awaitServed(t, "us-east", "us-east")
 	w.awaitServed(t, "eu-west", "us-east")
+}
+
+// exposesHold lets a home fail until Prometheus has the metrics that exist only then.
+func (s *scene) exposesHold(t *testing.T, prometheus *watch) {
+	w := s.exportWeb(t, 19, eastFirst+"failback: {mode: Manual, after: 5s}, ")
+	defer w.kubectl(t, "eu-west", "-n", "shop", "delete", "routingpolicy", w.name)
+	defer w.call(t, "eu-west", 10, 0)()
+	w.east.set(answering(http.StatusInternalServerError))
+	for _, metric := range []string{"causeway_engine_destination_failed_state", "causeway_engine_failback_held_seconds"} {
+		awaitText(t, "shop/"+w.name, func() string { return fmt.Sprint(prometheus.over(t, metric+`{peer="us-east"}`)) })
+	}
 }
 
 // TestAHoldNeedsNoStore loses the one of two clusters that has the store and the only author.

@@ -40,6 +40,7 @@ func TestThreeRegions(t *testing.T) {
 	t.Run("Prometheus has the lease of an active cluster", func(t *testing.T) { s.showsLease(t, w) })
 	t.Run("a region that answers 500 is told as degraded in every view", func(t *testing.T) { s.tellsDegraded(t, w) })
 	t.Run("Prometheus has the recovery times of a drill", func(t *testing.T) { s.timesDrill(t, w) })
+	t.Run("Prometheus has a failed destination and a hold", func(t *testing.T) { s.exposesHold(t, w) })
 	t.Run("a lost region costs no request on a new connection", s.losesRegion)
 	t.Run("gateways that hang are left, and told as hanging", s.hangs)
 	t.Run("a lost API server is told and nothing moves", s.losesAPIServer)
