@@ -50,7 +50,7 @@ func (g *Ingress) serveRelayed(ctx context.Context, in *tunnel.Incoming, via fed
 	}
 	handshake, cancel := context.WithTimeout(ctx, g.cfg.HandshakeTimeout)
 	defer cancel()
-	conn := tlsconn.Server(stream, g.tls)
+	conn, began := tlsconn.Server(stream, g.tls), g.deps.Now()
 	var id identity.ID
 	if err = conn.HandshakeContext(handshake); err == nil {
 		id, err = identity.PeerID(conn.ConnectionState())
@@ -60,7 +60,7 @@ func (g *Ingress) serveRelayed(ctx context.Context, in *tunnel.Incoming, via fed
 		g.deps.Log.Debug("peer refused", "via", string(via), "error", err)
 		return allowed
 	}
-	t, ended := g.newTunnel(ctx, conn, id, via)
+	t, ended := g.newTunnel(ctx, conn, id, via, began)
 	ended(t.Run(ctx))
 	return allowed
 }

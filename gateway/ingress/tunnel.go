@@ -3,6 +3,7 @@ package ingress
 import (
 	"context"
 	"crypto/tls"
+	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/identity"
@@ -13,27 +14,27 @@ import (
 
 // tunnel authenticates a peer gateway, and leaves its tunnel to be served.
 func (g *Ingress) tunnel(ctx context.Context, a *dispatch.Conn) dispatch.Stage {
-	conn := tlsconn.Server(a, g.tls)
-	return a.Authenticate(conn, func(id identity.ID) { g.keep(ctx, a, conn, id) })
+	conn, began := tlsconn.Server(a, g.tls), g.deps.Now()
+	return a.Authenticate(conn, func(id identity.ID) { g.keep(ctx, a, conn, id, began) })
 }
 
 // keep leaves an authenticated tunnel to be served, if its peer may have one more.
-func (g *Ingress) keep(ctx context.Context, a *dispatch.Conn, conn *tls.Conn, id identity.ID) {
+func (g *Ingress) keep(ctx context.Context, a *dispatch.Conn, conn *tls.Conn, id identity.ID, began time.Duration) {
 	if !g.tunnels.Take(id.Cluster) {
 		g.deps.Recorder.Refused("tunnel_limit")
 		return
 	}
-	t, ended := g.newTunnel(ctx, conn, id, "")
+	t, ended := g.newTunnel(ctx, conn, id, "", began)
 	a.Then(func() {
 		ended(t.Run(ctx))
 		g.tunnels.Give(id.Cluster)
 	})
 }
 
-// newTunnel makes a peer's tunnel known; ended is told the cause of its end.
-func (g *Ingress) newTunnel(ctx context.Context, conn *tls.Conn, id identity.ID, via federation.ClusterName) (t *tunnel.Tunnel, ended func(error)) {
+// newTunnel makes a peer's tunnel known, whose handshake began at that time; ended is told the cause of its end.
+func (g *Ingress) newTunnel(ctx context.Context, conn *tls.Conn, id identity.ID, via federation.ClusterName, began time.Duration) (t *tunnel.Tunnel, ended func(error)) {
 	cfg := tunnel.Config{Instance: g.cfg.Instance, Cluster: g.cfg.Cluster, Peer: id.Cluster, Via: via, Pods: true, UDP: true, HTTP: true, Budget: g.deps.Budget, Workers: &g.workers,
-		LossyCongestion: g.cfg.LossyCongestion}
+		LossyCongestion: g.cfg.LossyCongestion, Handshake: g.deps.Now() - began}
 	t = tunnel.New(conn, cfg, tunnel.Hooks{
 		OnHello:   func(t *tunnel.Tunnel, h tunnel.Hello) { g.callers.add(t, h); g.greet(t, h); g.vouch(t); g.offer(t) },
 		OnOpen:    func(in *tunnel.Incoming) { g.Serve(ctx, in, id) },

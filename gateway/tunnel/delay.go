@@ -14,6 +14,27 @@ type delayFloor struct {
 	start     time.Duration // of the current window, on the receiver's clock
 	cur, prev time.Duration
 	have      uint8 // bit 0: cur is set, bit 1: prev is set
+	// doubt is how long the first sample, HELLO, may have lain unread. It is written before any OPEN is read.
+	doubt time.Duration
+}
+
+// confirmLateness corrects the lateness of an OPEN on a tunnel that was slow to start. If this process hung then, HELLO
+// has waited as long as OPEN, which therefore looks punctual. A PONG gives a fresh sample. Without one the stream expires.
+func (t *Tunnel) confirmLateness(in *Incoming) {
+	if t.floor.doubt <= in.Request.Budget || t.lastPong.Load() != 0 && t.LastPong() < in.received {
+		return
+	}
+	t.Ping()
+	select {
+	case <-t.ponged:
+		t.mu.Lock()
+		defer t.mu.Unlock()
+		in.Lateness = t.floor.late(in.received, in.Request.Sent)
+		return
+	case <-in.done:
+	case <-time.After(in.Request.Budget):
+	}
+	in.Lateness = t.floor.doubt
 }
 
 // sample takes a frame that was sent at sent (their clock) and received at now (ours).

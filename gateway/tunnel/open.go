@@ -117,6 +117,7 @@ func (t *Tunnel) rival(id uint32) (*Stream, error) {
 // serve runs the owner's hook and makes sure that the stream does not outlive it.
 func (t *Tunnel) serve(in *Incoming) {
 	if t.hooks.OnOpen != nil {
+		t.confirmLateness(in)
 		t.hooks.OnOpen(in)
 	}
 	select {

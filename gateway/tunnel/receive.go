@@ -108,6 +108,7 @@ func (t *Tunnel) onHello(now time.Duration, payload []byte) error {
 	shared := hello.Shares && t.cfg.Budget != nil
 	t.mu.Lock()
 	t.floor.sample(now, hello.Sent)
+	t.floor.doubt = t.cfg.Handshake + now - t.born
 	t.shared.Store(shared)
 	t.peer.Store(&hello)
 	early := slices.Collect(maps.Values(t.streams.byID))
@@ -152,7 +153,9 @@ func (t *Tunnel) onPong(now time.Duration, payload []byte) error {
 		return err
 	}
 	t.sample(now, p.sent)
-	t.lastPong.Store(int64(max(now, 1)))
+	if t.lastPong.Swap(int64(max(now, 1))) == 0 {
+		close(t.ponged)
+	}
 	t.echoed.Store(max(t.echoed.Load(), int64(p.echo))) // PINGs of several streams may overtake each other
 	t.answered(p.echo)
 	if t.hooks.OnPong != nil {

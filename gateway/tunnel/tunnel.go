@@ -58,6 +58,8 @@ type Config struct {
 	// LossyCongestion is the TCP congestion control for a lossy tunnel on which several streams send bulk, if
 	// the kernel allows it. Empty keeps the node's.
 	LossyCongestion string
+	// Handshake is how long the connection's handshake took. The peer's HELLO may have lain unread for that long.
+	Handshake time.Duration
 	// Workers call OnOpen; nil is a new goroutine each time.
 	Workers *worker.Pool
 	// Deprecated: no session is resumed. Resumes has no effect.
@@ -93,6 +95,7 @@ type Tunnel struct {
 
 	done     chan struct{} // closed when the tunnel has ended; err says why
 	hello    chan struct{} // closed by the reader when peer is set
+	ponged   chan struct{} // closed by the reader at the first PONG
 	work     sync.WaitGroup
 	peer     atomic.Pointer[Hello]
 	shared   atomic.Bool  // both HELLOs have said so; set under mu
@@ -130,7 +133,7 @@ type Tunnel struct {
 // New returns a tunnel over an authenticated connection; it sends HELLO with its
 // first write. now is a monotonic clock that never runs backwards.
 func New(conn net.Conn, cfg Config, hooks Hooks, now func() time.Duration) *Tunnel {
-	t := &Tunnel{cfg: cfg, hooks: hooks, conn: conn, now: now, born: now(), done: make(chan struct{}), hello: make(chan struct{})}
+	t := &Tunnel{cfg: cfg, hooks: hooks, conn: conn, now: now, born: now(), done: make(chan struct{}), hello: make(chan struct{}), ponged: make(chan struct{})}
 	t.streams.ids.Dialer = cfg.Dialer
 	t.out = mux.NewWriter(conn, func(err error) { t.Close(fmt.Errorf("writing to the tunnel: %w", err)) })
 	hello := Hello{Version: Version, Purpose: cfg.Purpose, Sent: now(), Instance: cfg.Instance, Cluster: cfg.Cluster, Pods: cfg.Pods, UDP: cfg.UDP, HTTP: cfg.HTTP, Shares: cfg.Budget != nil}
