@@ -57,6 +57,7 @@ func TestBenchBrownout(t *testing.T) {
 	pattern, err := regexp.Compile(*chosen)
 	must(t, err)
 	phases := []phase{
+		{"incidents", incidents(), usual, wellFor, incidentLasts, nil},
 		{"pods", podWorkloads, usual, wellFor, *illFor, nil},
 		// Calls that succeeded before would leave a retry budget that is not the failing calls' own.
 		{"retries", retryWorkloads, flood, 0, 15 * time.Second, nil},
@@ -103,7 +104,7 @@ func TestBenchBrownout(t *testing.T) {
 
 // inBatches splits phases so that two cores carry each one's calls, through the link emulator, without delaying them.
 func inBatches(phases []phase) (batches []phase) {
-	const most = 6
+	const most = 7
 	for _, p := range phases {
 		for some := range slices.Chunk(p.workloads, most) {
 			batch := p
@@ -133,6 +134,7 @@ func (p phase) play(t *testing.T, r *brownoutRig, all []*deployment) (times time
 	<-time.After(p.well) // the load is the measurement, here and below
 	times.onset = time.Now()
 	for _, d := range all {
+		d.onset = times.onset
 		d.ill.Store(true)
 	}
 	cure := func() {}
@@ -143,13 +145,15 @@ func (p phase) play(t *testing.T, r *brownoutRig, all []*deployment) (times time
 	times.cure = time.Now()
 	cure()
 	for _, d := range all {
-		d.ill.Store(d.everywhere)
+		d.ill.Store(d.everywhere && d.verdict != failsFew)
 	}
 	if slices.ContainsFunc(all, func(d *deployment) bool { return d.verdict == stays || d.verdict == splits }) {
 		<-time.After(p.ill)
 	}
 	for _, d := range all {
-		for (d.verdict == leaves || d.verdict == alsoLeaves) && time.Since(times.cure) < returnLimit {
+		// haproxy never brings a pool back.
+		returns := d.verdict == leaves || d.verdict == alsoLeaves || d.verdict == failsFew && (d.pool == 0 || d.system == Ours)
+		for returns && time.Since(times.cure) < returnLimit {
 			if _, back := d.returnedAfter(times.cure, time.Now().Add(-clientTimeout)); back {
 				break
 			}

@@ -135,7 +135,6 @@ metadata: {name: %[1]s, namespace: shop, annotations: {%[4]s}}
 // a short "timeout server", which would end long polls. It repeats no POST that a pod may have seen.
 const checkingDefaults = haproxyHead + `  timeout connect 1s
   timeout check 800ms
-  option httpchk GET ` + healthPath + `
   option allbackups
   default-server check inter 1s fall 2 rise 10 error-limit 3 on-error mark-down
 `
@@ -156,6 +155,9 @@ func (r *brownoutRig) startCheckingProxies(t *testing.T, deployments []*deployme
 			fmt.Fprintf(&b, "frontend %[1]s\n  mode %[2]s\n  bind %[3]s\n  use_backend %[1]s-sibling if { nbsrv(%[1]s-pods) eq 0 }\n  default_backend %[1]s-pods\n", d.name, mode, address(n, d.port))
 			fmt.Fprintf(&b, "backend %s-sibling\n  mode %s\n  server sibling %s no-check\n", d.name, mode, address(n+1, d.port+siblingOffset))
 			fmt.Fprintf(&b, "listen %s-pods\n  mode %s\n  bind %s\n%s", d.name, mode, address(n, d.port+siblingOffset), retries)
+			if d.checked || d.verdict != failsFew { // otherwise it only connects, without which it would observe nothing
+				fmt.Fprintf(&b, "  option httpchk GET %s\n", healthPath)
+			}
 			for _, cluster := range d.clusters() {
 				backup := " backup"
 				if cluster == d.preferred() {

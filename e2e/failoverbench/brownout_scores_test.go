@@ -28,8 +28,11 @@ var (
 	returnTime    = measure{label: "back after", figure: "brownout_return_s", unit: "s"}
 	swing         = measure{label: "swing", figure: "brownout_split_swing_percent", unit: "percent"}
 	// These are only shown.
-	firstShare = measure{label: "share of " + first, unit: "percent"}
-	shownBad   = measure{label: "bad", unit: "percent"}
+	firstShare   = measure{label: "share of " + first, unit: "percent"}
+	failedReads  = measure{label: "failed", unit: "reads"}
+	failedWrites = measure{label: "failed", unit: "writes"}
+	shownReturn  = measure{label: "back after", unit: "s"}
+	shownBad     = measure{label: "bad", unit: "percent"}
 )
 
 // minSplitShare is the least share, in percent, that each of two overloaded regions keeps.
@@ -62,6 +65,9 @@ func (d *deployment) readings(times timeline) []reading {
 		left, _ := settledAfter(calls, times.onset, times.cure, 2*time.Second, 90, d.elsewhere)
 		back, _ := d.returnedAfter(times.cure, times.end)
 		return []reading{{badCalls, percentOf(counted, isBad)}, {leaveTime, left.Seconds()}, {returnTime, back.Seconds()}}
+	case failsFew:
+		back, _ := d.returnedAfter(times.cure, times.end)
+		return []reading{{failedReads, float64(d.failedReads.Load())}, {failedWrites, float64(d.failedWrites.Load())}, {shownReturn, back.Seconds()}}
 	case staysGood:
 		return []reading{{badCalls, percentOf(counted, isBad)}}
 	case succeeds:

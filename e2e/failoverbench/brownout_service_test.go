@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"golang.org/x/sync/semaphore"
+	"golang.org/x/time/rate"
 
 	"github.com/causeway-mesh/causeway/e2e/echo"
 	"github.com/causeway-mesh/causeway/e2e/load"
@@ -49,6 +50,10 @@ type deployment struct {
 	dial   dialFunc
 	dials  *semaphore.Weighted
 	ill    atomic.Bool
+	onset  time.Time // written before ill
+	limit  atomic.Pointer[rate.Limiter]
+	// failedReads and failedWrites count the calls that have ended badly.
+	failedReads, failedWrites atomic.Int64
 
 	load     *load.Recorder
 	sent     atomic.Int64
@@ -72,9 +77,10 @@ func (d *deployment) connect(ctx context.Context, other bool) (net.Conn, error) 
 
 type pod struct {
 	*deployment
-	cluster string
-	answer  http.Handler
-	worker  chan struct{} // holds a value while an overloaded pod serves a request
+	cluster  string
+	answer   http.Handler
+	worker   chan struct{} // holds a value while an overloaded pod serves a request
+	loggedIn sync.Map      // the addresses of the connections that it has taken since a restart
 }
 
 // startPods serves in this process, from two addresses of each exporter.
@@ -88,13 +94,14 @@ func (d *deployment) startPods(t *testing.T, r *rig) {
 	}
 }
 
-// ServeHTTP gives health checks the illness too, which is the best that a checker can hope for.
+// ServeHTTP gives health checks the illness too, which is the best that a checker can hope for, unless they are blind.
 func (p *pod) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if number := r.Header.Get(callHeader); number != "" {
 		p.requests.Add(1)
 		p.reached.LoadOrStore(number, p.cluster)
 	}
-	if p.illness != nil && p.ill.Load() && (p.everywhere || p.cluster == p.preferred()) && !p.illness(p, w, r) {
+	spared := p.blind && r.URL.Path == healthPath
+	if p.illness != nil && !spared && p.ill.Load() && (p.everywhere || p.cluster == p.preferred()) && !p.illness(p, w, r) {
 		return
 	}
 	switch {
@@ -114,8 +121,9 @@ func (p *pod) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // run makes calls until ctx ends. A result's Served is the cluster that has answered or, without an answer, the one
 // that the call reached first. It is empty if no pod saw the call.
 func (d *deployment) run(ctx context.Context) {
-	var kept [2][pools]http.Transport // by client address
+	var kept [2][]http.Transport // by client address
 	for address := range kept {
+		kept[address] = make([]http.Transport, cmp.Or(d.pool, pools))
 		for i := range kept[address] {
 			pool := &kept[address][i]
 			pool.MaxIdleConnsPerHost = 100
@@ -137,6 +145,8 @@ func (d *deployment) run(ctx context.Context) {
 		}
 		var answer string
 		switch {
+		case d.pool > 0:
+			answer, err = onKeptConnection(&kept[0][int(n)%d.pool], request)
 		case d.tcp:
 			answer, err = d.onNewConnection(request, c)
 		case c.other:
@@ -145,8 +155,13 @@ func (d *deployment) run(ctx context.Context) {
 			answer, err = onKeptConnection(&kept[0][n%pools], request)
 		}
 		var cluster string
-		if err == nil {
+		switch {
+		case err == nil:
 			cluster, _, _ = strings.Cut(answer, "/")
+		case c.method == http.MethodPost:
+			d.failedWrites.Add(1)
+		default:
+			d.failedReads.Add(1)
 		}
 		if reached, ok := d.reached.LoadAndDelete(request.Header.Get(callHeader)); ok && cluster == "" {
 			cluster = reached.(string)

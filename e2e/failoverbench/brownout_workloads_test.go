@@ -29,6 +29,8 @@ const (
 	splits
 	// bounded: pods get few more requests than clients have sent.
 	bounded
+	// failsFew: few calls fail from the onset to the full return. Both systems have the same checks and retries.
+	failsFew
 )
 
 // workload is a service, its clients, and what becomes of its pods at the onset.
@@ -37,12 +39,14 @@ type workload struct {
 	verdict verdict
 	// tcp leaves the port's appProtocol out. Its clients open a connection for each call.
 	tcp bool
+	// pool makes them keep that many connections instead.
+	pool int
 	// exporters are the clusters with pods, the preferred one first. The default is the first and the second region.
 	exporters []string
 	// policy has the fields of a RoutingPolicy, if there is one.
 	policy string
-	// checked gives the exports a health check.
-	checked bool
+	// checked gives the exports a health check, which with blind always passes.
+	checked, blind bool
 	// call makes up the next call of the clients. The default is a GET of /.
 	call func() call
 	// illness befalls the preferred cluster's pods or, with everywhere, all.
