@@ -81,6 +81,7 @@ func (s *scene) exposesHold(t *testing.T, prometheus *watch) {
 	w := s.exportWeb(t, 19, eastFirst+"failback: {mode: Manual, after: 5s}, ")
 	defer w.kubectl(t, "eu-west", "-n", "shop", "delete", "routingpolicy", w.name)
 	defer w.call(t, "eu-west", 10, 0)()
+	prometheus.called = append(prometheus.called, "shop/"+w.name+":80")
 	w.east.set(answering(http.StatusInternalServerError))
 	for _, metric := range []string{"causeway_engine_destination_failed_state", "causeway_engine_failback_held_seconds"} {
 		awaitText(t, "shop/"+w.name, func() string { return fmt.Sprint(prometheus.over(t, metric+`{peer="us-east"}`)) })

@@ -41,9 +41,9 @@ func dashboards(t *testing.T) (all []observe.Query) {
 var needsFault = regexp.MustCompile(`^failovers: panel|annotation|panel "(Failover|Degraded|Failed attempts|Failed dials)`)
 
 // offered is what each variable of the dashboards must offer.
-func offered() map[string][]string {
+func (w *watch) offered() map[string][]string {
 	return map[string][]string{
-		"observer": {"eu-west", "us-east", "us-west"}, "service": {"shop/catalog:80", "shop/checkout:80"}, "protocol": {"grpc", "http", "tcp"},
+		"observer": {"eu-west", "us-east", "us-west"}, "service": w.called, "protocol": {"grpc", "http", "tcp"},
 	}
 }
 
@@ -68,7 +68,7 @@ func (w *watch) ask(t *testing.T, q observe.Query) (trouble string) {
 		if err != nil {
 			t.Fatalf("%s: %v", q.Where, err)
 		}
-		if slices.Sort(values); !slices.Equal(values, offered()[label]) {
+		if slices.Sort(values); !slices.Equal(values, w.offered()[label]) {
 			return fmt.Sprintf("%s offers %v", q.Where, values)
 		}
 		return ""

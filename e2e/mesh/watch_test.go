@@ -38,6 +38,8 @@ type watch struct {
 	began time.Time
 	// stop ends Prometheus; a second call does nothing.
 	stop func()
+	// called are the service ports that have had calls, in order.
+	called []string
 }
 
 // newWatch starts Prometheus in eu-west's site. It scrapes all three clusters there, through
@@ -67,7 +69,7 @@ func (s *scene) newWatch(t *testing.T) *watch {
 	t.Cleanup(process.Stop) // it holds files below dir
 	client := &http.Client{Timeout: 10 * time.Second, Transport: &http.Transport{DialContext: site.Dial}}
 	t.Cleanup(client.CloseIdleConnections)
-	w := &watch{&observe.API{Base: "http://" + prometheusAddr, HTTP: client}, time.Now(), process.Stop}
+	w := &watch{&observe.API{Base: "http://" + prometheusAddr, HTTP: client}, time.Now(), process.Stop, []string{"shop/catalog:80", "shop/checkout:80"}}
 	eventually(t, dataLimit, func() string {
 		if !process.Running() {
 			t.Fatal(process.Err())
