@@ -3,6 +3,7 @@ package mesh_test
 import (
 	"fmt"
 	"net/http"
+	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -11,6 +12,9 @@ import (
 	"time"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
+
+	"github.com/causeway-mesh/causeway/e2e/testbed"
+	"github.com/causeway-mesh/causeway/federation/audit"
 )
 
 // movesSafely plays planned moves and returns in three lanes, each act with a service of its own.
@@ -118,6 +122,12 @@ func (s *scene) drainsUrgently(t *testing.T) {
 	}
 
 	w.once(t, "undrain service "+w.name+" -n shop --region us-east", 0, name, "the window tomorrow")
+	log, err := os.ReadFile(s.leader(t, "eu-west").Log)
+	noError(t, err)
+	ends := slices.DeleteFunc(audit.Parse(log), func(r audit.Record) bool { return r.Object != "Drain/"+name || r.Action != audit.Withdrawn })
+	if len(ends) != 1 || ends[0].Actor != "eu-west" || ends[0].Detail != fmt.Sprintf("by %q", testbed.Admin().User) {
+		t.Errorf("the audit records of the undrain: %+v", ends)
+	}
 	w.once(t, "undrain"+w.inEast()+"--ignore-not-found", 0)
 	w.kubectl(t, "eu-west", "delete", "drain", "tomorrow")
 	if w.says(t, "explain shop/"+w.name, false, "goes to us-east\n"); w.failed.Load() > 0 {
