@@ -13,7 +13,7 @@ bench: build assets ## the demo's figures
 # FAULT= is one of crash, blackhole, region_loss, oneway, and RUN= one of Failover, Outbound, Busy, FalseMoves; the figures are of all that out/bench has.
 .PHONY: bench-failover
 bench-failover: build proxies ## failover time that clients see, compared with haproxy; RUNS= (30), FAULT= and RUN= select
-	@go test -tags bench -count=1 -v -timeout 60m ./e2e/failoverbench -run '^TestBench($(or $(RUN),Failover|Outbound|Busy|FalseMoves))$$/$(FAULT)' -args -out "$(CURDIR)/out/bench" -runs $(or $(RUNS),30) | $(GOSSIP_LINES)
+	@go test -tags bench -count=1 -v -timeout 60m ./e2e/failoverbench -run '^TestBench($(or $(RUN),Failover|Outbound|Busy|FalseMoves|LastingLoss))$$/$(FAULT)' -args -out "$(CURDIR)/out/bench" -runs $(or $(RUNS),30) | $(GOSSIP_LINES)
 	@go test -tags bench -count=1 -v ./e2e/failoverbench -run '^TestFailoverFigures$$' -args -out "$(CURDIR)/out/bench" | $(GOSSIP_LINES)
 
 # Virtual time. FLAGS= goes to the test (-first-seed 0 -worlds 500 -each).
@@ -89,9 +89,9 @@ bench-promote: assets build ## time without service in a planned promotion, and 
 	@go test -tags bench -count=1 -v -timeout 30m ./e2e/mesh -run '^TestBenchPromote$$' -args -promotions $(or $(RUNS),5) | $(GOSSIP_LINES)
 
 .PHONY: bench-rollout
-bench-rollout: assets build ## a PostgreSQL pool's cut statements and aborted transactions while its gateways are replaced, compared with the previous release
+bench-rollout: assets build ## a PostgreSQL pool's cut statements and aborted transactions while its gateways are replaced, compared with the previous release, and while its region is drained
 	@hack/debian.sh postgresql && hack/previous.sh --binaries
-	@go test -tags bench -count=1 -v -timeout 30m ./e2e/mesh -run '^TestBenchRollout$$' -args -previous-gateway "$(BIN)/previous/causeway-gateway" | $(GOSSIP_LINES)
+	@go test -tags bench -count=1 -v -timeout 30m ./e2e/mesh -run '^TestBenchRollout$$' -args -previous "$(BIN)/previous" | $(GOSSIP_LINES)
 
 .PHONY: bench-transit
 bench-transit: assets build ## recovery and latency through a relay while a link is cut, and failed calls on the way back; RUNS= (5)
@@ -173,6 +173,15 @@ bench-false-verdicts: prerequisites ## wrong health verdicts at 5 % loss: HOURS=
 .PHONY: bench-starved
 bench-starved: assets build ## wrong health verdicts of real clusters on an overloaded core; FOR= (10m)
 	@go test -count=1 -v -timeout 24h ./e2e/faults -run '^TestBenchStarved$$' -args -starved-for $(or $(FOR),10m) $(if $(BY),-starved-by '$(BY)') -slack 5 -out "$(CURDIR)/out/bench" | $(GOSSIP_LINES)
+
+.PHONY: bench-faults
+bench-faults: assets build ## how much slowloris slows other clients, and packet loss the news of a pod's readiness
+	@go test -count=1 -v -timeout 20m ./e2e/faults -run '^TestFaults$$' -args -rows 17,21 -ratios -out "$(CURDIR)/out/bench" | $(GOSSIP_LINES)
+
+.PHONY: bench-repoint
+bench-repoint: assets build ## time to point 1,000 imports at other gateways, compared with the previous release or PREVIOUS=
+	@hack/previous.sh --binaries
+	@go test -tags bench -count=1 -v -timeout 30m ./e2e/mesh -run '^TestBenchRepoint$$' -args -previous "$(BIN)/previous" | $(GOSSIP_LINES)
 
 .PHONY: bench-access
 bench-access: measured-gateway proxies ## gateway CPU per HTTP request without access rules, with 1,000, and with the caller header too; ROUNDS=, FLAGS="-http-requests N"

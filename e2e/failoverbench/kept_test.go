@@ -3,15 +3,19 @@
 package failoverbench
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
 	"net"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
+	"testing"
+	"time"
 
 	"github.com/causeway-mesh/causeway/e2e/load"
 )
@@ -63,4 +67,20 @@ func onKeptConnection(pool *http.Transport, req *http.Request) (string, error) {
 		err = fmt.Errorf("answer %s", resp.Status)
 	}
 	return strings.TrimSpace(string(served)), err
+}
+
+// TestBenchLastingLoss times the POSTs that are under way when a link is cut for good.
+func TestBenchLastingLoss(t *testing.T) {
+	r := newRig(t, false)
+	s := r.newSystem(KeptPOST, *every, r.keptClient(http.MethodPost))
+	s.load.Timeout = 20 * time.Second
+	newBench(t, r, s).cut(t, true, there, back)
+	cut := time.Now()
+	<-time.After(s.load.Timeout + time.Second) // each of them has ended by then
+	all := load.Between(s.load.Results(), cut.Add(-200*time.Millisecond), time.Now())
+	if load.Failed(all) == 0 || r.posts.repeated.Load() > 0 {
+		t.Errorf("%d POSTs have failed, and %d were seen twice", load.Failed(all), r.posts.repeated.Load())
+	}
+	slowest := slices.MaxFunc(all, func(a, b load.Result) int { return cmp.Compare(a.Latency, b.Latency) })
+	fmt.Printf("lasting_loss_failed %d requests\nlasting_loss_wait_s %.1f s\n", load.Failed(all), slowest.Latency.Seconds())
 }

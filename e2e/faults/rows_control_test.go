@@ -370,7 +370,7 @@ func roughLinks(x *strike) {
 	heal()
 	x.figure("told_slowest_before", before.Seconds(), "s")
 	x.figure("told_slowest", after.Seconds(), "s")
-	if after > 2*max(before, time.Second) {
+	if *ratios && after > 2*max(before, time.Second) {
 		x.t.Errorf("the word on pods took up to %s, and %s on links that lose nothing: at most twice as long, or 2 s, is allowed", after, before)
 	}
 	for name, r := range loads {

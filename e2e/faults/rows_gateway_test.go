@@ -125,7 +125,7 @@ func (x *strike) slower(from, fault, to time.Time, most float64) {
 	was, is := load.Quantile(load.Between(results, from, fault), 0.99), load.Quantile(load.Between(results, fault, to), 0.99)
 	x.figure("good_p99_before_ms", float64(was.Milliseconds()), "ms")
 	x.figure("good_p99_ms", float64(is.Milliseconds()), "ms")
-	if limit := within(time.Duration(most * float64(was))); is > limit {
+	if limit := within(time.Duration(most * float64(was))); *ratios && is > limit {
 		x.t.Errorf("good clients are answered within %s (p99), and were within %s: want at most %s", is, was, limit)
 	}
 }

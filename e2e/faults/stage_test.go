@@ -33,6 +33,7 @@ var (
 	// A machine that does other things too is given more time before a figure is missed; the
 	// figure itself is printed as it was.
 	slack     = flag.Float64("slack", 1, "factor on every bound of time")
+	ratios    = flag.Bool("ratios", false, "also judge how much slower rows 17 and 21 make things, which needs spare cores")
 	perRegion = flag.Int("per-region", 2, "clusters in each region")
 )
 

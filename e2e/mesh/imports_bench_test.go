@@ -73,7 +73,7 @@ func TestBenchImports(t *testing.T) {
 // prepareServices starts one pod, and creates n Services that select it.
 func (s *scene) prepareServices(t *testing.T, exporter string, n int) *testbed.Pod {
 	// A cluster tells the health of 1,000 service ports, and all of them are for the bench.
-	s.kubectl(t, exporter, "-n", "shop", "delete", "serviceexport", "checkout")
+	s.kubectl(t, exporter, "-n", "shop", "delete", "serviceexport", "checkout", "--ignore-not-found")
 	for name := range s.world.Clusters {
 		mustDo(t, s.world.Clusters[name].Apply(t.Context(), "---\n{apiVersion: v1, kind: Namespace, metadata: {name: "+benchNamespace+"}}"))
 	}

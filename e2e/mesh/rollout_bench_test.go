@@ -10,6 +10,8 @@ import (
 	rand "math/rand/v2"
 	"net"
 	"os"
+	"path/filepath"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -20,49 +22,70 @@ import (
 	"github.com/causeway-mesh/causeway/federation/polltest"
 )
 
-var previousGateway = flag.String("previous-gateway", "", "the causeway-gateway that TestBenchRollout compares with")
+var previousBin = flag.String("previous", "", "the directory with the programs of the release that benchmarks compare with")
+
+// runPrevious makes a command that of the previous release.
+func runPrevious(c *testbed.Command) { c.Path = filepath.Join(*previousBin, filepath.Base(c.Path)) }
 
 // poolCounts are what a pool's connections have met.
 type poolCounts struct {
 	statements, cut, aborted, idleClosed atomic.Int64
 }
 
-// TestBenchRollout replaces the four gateways between a pool in eu-west and PostgreSQL in us-east.
+// TestBenchRollout replaces the four gateways between a pool in eu-west and PostgreSQL in us-east. Then it drains that region.
 func TestBenchRollout(t *testing.T) {
 	s := newScene(t)
-	_, err := s.startPostgres(t, "us-east", nil).db.ExecContext(t.Context(), "CREATE TABLE orders (id serial)")
-	noError(t, err)
+	start := func(cluster string) *postgres {
+		p := s.startPostgres(t, cluster, nil)
+		_, err := p.db.ExecContext(t.Context(), "CREATE TABLE orders (id serial)")
+		noError(t, err)
+		return p
+	}
+	east := start("us-east")
 	// The exporter goes first, so that each connection ends between two gateways of the version that is replaced.
 	rollOut := func() { s.replaceAll(t, "us-east"); s.replaceAll(t, "eu-west") }
-	s.Amend = func(c *testbed.Command) { c.Path, c.Grace = *previousGateway, time.Minute }
+	s.Amend = func(c *testbed.Command) { runPrevious(c); c.Grace = time.Minute }
 	rollOut()
 	s.Amend = func(c *testbed.Command) { c.Grace = time.Minute }
-	cut := map[string]int64{}
-	for _, version := range []string{"previous", "current"} {
-		var counts poolCounts
-		ctx, stop := context.WithCancel(t.Context())
-		client := mesh.NewClient(s.world.Clusters["eu-west"], "shop", "orders-db")
-		var pool sync.WaitGroup
-		t.Cleanup(pool.Wait)
-		pool.Go(func() { client.Run(ctx) })
-		for range 20 {
-			pool.Go(func() {
-				for ; ctx.Err() == nil; <-time.After(100 * time.Millisecond) {
-					counts.useConnection(ctx, t, client)
-				}
-			})
+	if previous, current := s.underPool(t, "rollout_previous", rollOut), s.underPool(t, "rollout_current", rollOut); current > previous {
+		t.Errorf("missed: %d transactions are aborted, and %d by the previous release", current, previous)
+	}
+
+	west := start("us-west")
+	aborted := s.underPool(t, "drain", func() {
+		if out, err := s.ctl(t, "eu-west", strings.Fields("drain region us-east --ramp 5s --close-after 5s --wait --timeout 2m")...); err != nil {
+			t.Fatal(err, out)
 		}
-		polltest.Await(t, "a working pool", func() bool { return counts.statements.Load() > 200 })
-		rollOut()
-		stop()
-		pool.Wait()
-		cut[version] = counts.cut.Load()
-		fmt.Printf("rollout_%[1]s_statements %[2]d statements\nrollout_%[1]s_cut %[3]d statements\nrollout_%[1]s_aborted %[4]d transactions\nrollout_%[1]s_closed_idle %[5]d connections\n",
-			version, counts.statements.Load(), cut[version], counts.aborted.Load(), counts.idleClosed.Load())
+		east.pod.Process.Kill()
+		polltest.Await(t, "rows in us-west", func() bool { return west.text(t, "SELECT count(*) > 200 FROM orders") == "true" })
+	})
+	if aborted > 0 {
+		t.Errorf("missed: the drain has aborted %d transactions", aborted)
 	}
-	if cut["previous"] == 0 || cut["current"]*10 > cut["previous"] {
-		t.Errorf("missed: at most a tenth of the previous version's statements may be cut: %v", cut)
+}
+
+// underPool keeps 20 connections busy during an act, prints what they met, and returns the number of aborted transactions.
+func (s *scene) underPool(t *testing.T, name string, act func()) int64 {
+	var counts poolCounts
+	ctx, stop := context.WithCancel(t.Context())
+	client := mesh.NewClient(s.world.Clusters["eu-west"], "shop", "orders-db")
+	var pool sync.WaitGroup
+	t.Cleanup(pool.Wait)
+	pool.Go(func() { client.Run(ctx) })
+	for range 20 {
+		pool.Go(func() {
+			for ; ctx.Err() == nil; <-time.After(100 * time.Millisecond) {
+				counts.useConnection(ctx, t, client)
+			}
+		})
 	}
+	polltest.Await(t, "a working pool", func() bool { return counts.statements.Load() > 200 })
+	act()
+	stop()
+	pool.Wait()
+	fmt.Printf("%[1]s_statements %[2]d statements\n%[1]s_cut %[3]d statements\n%[1]s_aborted %[4]d transactions\n%[1]s_closed_idle %[5]d connections\n",
+		name, counts.statements.Load(), counts.cut.Load(), counts.aborted.Load(), counts.idleClosed.Load())
+	return counts.aborted.Load()
 }
 
 // useConnection runs transactions on one connection until that ends. It rests four times as long as it works, on average.
