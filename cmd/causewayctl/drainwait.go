@@ -55,7 +55,7 @@ func (f *flags) awaitEmpty(ctx context.Context, kube client.Client, d *api.Drain
 		return meta.IsStatusConditionTrue(d.Status.Conditions, api.ConditionEmpty), nil
 	})
 	if wait.Interrupted(err) {
-		return fmt.Errorf("drain %[1]s stays in force, and is not known to be empty (%[2]s): wait longer with `kubectl wait drain/%[1]s --for=condition=Empty --timeout=30m`", d.Name, said)
+		return fmt.Errorf("drain %s stays in force, and is not known to be empty (%s): run the command again to wait longer", d.Name, said)
 	}
 	if err == nil && f.output == "table" {
 		say(f.out, "drain/%s is empty", d.Name)
