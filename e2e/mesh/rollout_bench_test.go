@@ -47,25 +47,26 @@ func TestBenchRollout(t *testing.T) {
 	s.Amend = func(c *testbed.Command) { runPrevious(c); c.Grace = time.Minute }
 	rollOut()
 	s.Amend = func(c *testbed.Command) { c.Grace = time.Minute }
-	if previous, current := s.underPool(t, "rollout_previous", rollOut), s.underPool(t, "rollout_current", rollOut); current > previous {
-		t.Errorf("missed: %d transactions are aborted, and %d by the previous release", current, previous)
+	previous, current := s.underPool(t, "rollout_previous", rollOut).cut.Load(), s.underPool(t, "rollout_current", rollOut).cut.Load()
+	if current*10 > previous {
+		t.Errorf("missed: %d statements are cut, want at most a tenth of the previous release's %d", current, previous)
 	}
 
 	west := start("us-west")
-	aborted := s.underPool(t, "drain", func() {
+	drained := s.underPool(t, "drain", func() {
 		if out, err := s.ctl(t, "eu-west", strings.Fields("drain region us-east --ramp 5s --close-after 5s --wait --timeout 2m")...); err != nil {
 			t.Fatal(err, out)
 		}
 		east.pod.Process.Kill()
 		polltest.Await(t, "rows in us-west", func() bool { return west.text(t, "SELECT count(*) > 200 FROM orders") == "true" })
 	})
-	if aborted > 0 {
+	if aborted := drained.aborted.Load(); aborted > 0 {
 		t.Errorf("missed: the drain has aborted %d transactions", aborted)
 	}
 }
 
-// underPool keeps 20 connections busy during an act, prints what they met, and returns the number of aborted transactions.
-func (s *scene) underPool(t *testing.T, name string, act func()) int64 {
+// underPool keeps 20 connections busy during an act, and prints and returns what they met.
+func (s *scene) underPool(t *testing.T, name string, act func()) *poolCounts {
 	var counts poolCounts
 	ctx, stop := context.WithCancel(t.Context())
 	client := mesh.NewClient(s.world.Clusters["eu-west"], "shop", "orders-db")
@@ -85,7 +86,7 @@ func (s *scene) underPool(t *testing.T, name string, act func()) int64 {
 	pool.Wait()
 	fmt.Printf("%[1]s_statements %[2]d statements\n%[1]s_cut %[3]d statements\n%[1]s_aborted %[4]d transactions\n%[1]s_closed_idle %[5]d connections\n",
 		name, counts.statements.Load(), counts.cut.Load(), counts.aborted.Load(), counts.idleClosed.Load())
-	return counts.aborted.Load()
+	return &counts
 }
 
 // useConnection runs transactions on one connection until that ends. It rests four times as long as it works, on average.
