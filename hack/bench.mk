@@ -176,7 +176,7 @@ bench-starved: assets build ## wrong health verdicts of real clusters on an over
 
 .PHONY: bench-faults
 bench-faults: assets build ## how much slowloris slows other clients, and packet loss the news of a pod's readiness
-	@go test -count=1 -v -timeout 20m ./e2e/faults -run '^TestFaults$$' -args -rows 17,21 -ratios -out "$(CURDIR)/out/bench" | $(GOSSIP_LINES)
+	@go test -count=1 -v -timeout 20m ./e2e/faults -run '^TestFaults$$' -args -rows 17,21 -per-region $(or $(CLUSTERS),1) -ratios -out "$(CURDIR)/out/bench" | $(GOSSIP_LINES)
 
 .PHONY: bench-repoint
 bench-repoint: assets build ## time to point 1,000 imports at other gateways, compared with the previous release or PREVIOUS=

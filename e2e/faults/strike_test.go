@@ -159,7 +159,7 @@ func (x *strike) judge(cluster string, results []load.Result, healed time.Time) 
 		Consumer: cluster, Results: results, Fault: x.fault, Struck: x.struckBy, Healed: healed, Exporters: x.exporters(), Regions: x.regions,
 		Unready: x.unready, Fails: x.fails, Slack: within(FreshWithin) - FreshWithin, Strays: int(strays * (*slack - 1)),
 	}
-	if x.parts && *perRegion > 1 {
+	if x.parts && len(x.clusters(first)) > 1 {
 		h.Passage = within(passage)
 	}
 	if h.Order = x.order; cluster != consumer {
