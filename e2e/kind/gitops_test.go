@@ -199,7 +199,7 @@ func (s *gitOpsStory) remove(t *testing.T) {
 		return err
 	}))
 	kubectl(t, backup, "delete", "serviceexports,routingpolicies,drains", "--all", "--all-namespaces", "--timeout=20s")
-	kubectl(t, backup, "delete", "validatingadmissionpolicies,validatingadmissionpolicybindings", "--selector=app.kubernetes.io/part-of=causeway")
+	ctl(t, backup, "leave")
 	kubectl(t, backup, "delete", "namespace", "causeway-system", "--request-timeout=0", "--timeout=3m")
 }
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	certmanager "github.com/cert-manager/cert-manager/pkg/apis/certmanager/v1"
+	admissionv1 "k8s.io/api/admissionregistration/v1"
 	coordinationv1 "k8s.io/api/coordination/v1"
 	corev1 "k8s.io/api/core/v1"
 	schedulingv1 "k8s.io/api/scheduling/v1"
@@ -76,11 +77,8 @@ func (c *Cluster) remove(ctx context.Context, o LeaveOptions, registered bool) e
 	if err := c.release.Uninstall(ctx); err != nil {
 		return err
 	}
-	// The release keeps this class for rollbacks. An account that may not delete it has installed with a class of its own.
-	err := c.kube.DeleteAllOf(ctx, &schedulingv1.PriorityClass{},
-		client.MatchingFields{"metadata.name": "causeway-critical"}, client.MatchingLabels{"app.kubernetes.io/part-of": "causeway"})
-	if err != nil && !apierrors.IsForbidden(err) {
-		return fmt.Errorf("deleting the PriorityClass: %w", err)
+	if err := c.removeKept(ctx); err != nil {
+		return err
 	}
 	deleted, err := c.removeCRDs(ctx, o.Purge)
 	if err != nil {
@@ -99,6 +97,28 @@ func (c *Cluster) remove(ctx context.Context, o LeaveOptions, registered bool) e
 		return fmt.Errorf("cleaning up the namespace %s: %w", namespace, err)
 	}
 	return c.awaitGone(ctx, deleted)
+}
+
+// removeKept deletes the cluster-wide objects that outlast a prune or an uninstall. Helm refuses to install over those
+// that another tool has applied. An account that may not delete them has not installed them.
+func (c *Cluster) removeKept(ctx context.Context) error {
+	guards := []string{"causeway-uninstall", "causeway-uninstall-workloads", "causeway-deletions"}
+	for _, kept := range []struct {
+		kind  client.Object
+		names []string
+	}{
+		{&schedulingv1.PriorityClass{}, []string{"causeway-critical"}},
+		{&admissionv1.ValidatingAdmissionPolicyBinding{}, guards},
+		{&admissionv1.ValidatingAdmissionPolicy{}, guards},
+	} {
+		for _, name := range kept.names {
+			err := c.kube.DeleteAllOf(ctx, kept.kind, client.MatchingFields{"metadata.name": name}, client.MatchingLabels{"app.kubernetes.io/part-of": "causeway"})
+			if ignoreAbsent(err) != nil && !apierrors.IsForbidden(err) {
+				return fmt.Errorf("deleting %s: %w", name, err)
+			}
+		}
+	}
+	return nil
 }
 
 // emptyNamespace deletes what the release's processes have stored in a namespace of the user's.

@@ -1,6 +1,7 @@
 package install_test
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -10,9 +11,11 @@ import (
 	"helm.sh/helm/v3/pkg/kube"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/yaml"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/cmd/internal/install"
@@ -84,4 +87,26 @@ func TestTheCAsOutliveHelmUninstallAndGoWithLeave(t *testing.T) {
 	if left := c.authorities(); len(left) > 0 {
 		t.Errorf("these are left in the user's namespace: %v", left)
 	}
+}
+
+func TestLeaveDeletesWhatAPruneHasKept(t *testing.T) {
+	c := usable(t)
+	initialize := c.initWith(func(o *install.InitOptions) { o.DNS = install.DNSSkip })
+	plan, err := initialize(c.as("dev"))
+	c.must(err)
+	manifests, err := plan.YAML()
+	c.must(err)
+	for manifest := range strings.SplitSeq(manifests, "\n---\n") {
+		var o unstructured.Unstructured
+		c.must(yaml.Unmarshal([]byte(manifest), &o.Object))
+		if o.GetNamespace() == "" && o.GetAnnotations()["kustomize.toolkit.fluxcd.io/prune"] == "disabled" {
+			c.create(&o)
+		}
+	}
+	if len(c.left()) == 0 {
+		t.Fatal("the chart keeps nothing from a prune")
+	}
+	c.must(c.as("dev").Leave(t.Context(), install.LeaveOptions{}))
+	c.wantNothingLeft()
+	c.must(c.apply("dev", initialize))
 }
