@@ -38,7 +38,7 @@ type scenario struct {
 	parts bool
 	// neighbours: it takes two clusters in each region.
 	neighbours bool
-	// heavy rows need a free core to produce their fault.
+	// heavy rows need a free core to produce their fault or load.
 	heavy bool
 	// struck: the first region's own clients are hit as well, and not watched.
 	struck bool
@@ -110,7 +110,7 @@ var matrix = []scenario{
 	{row: 32, name: "gateways starved", inject: starveGateways, lasts: 10 * time.Second, struck: true},
 	// These come last: the second leaves other issuers behind, and the third one cluster fewer.
 	{row: 15, name: "certificates of one cluster expire", alone: expire},
-	{row: 14, name: "leaves, intermediates and the root replaced", alone: rotateAll},
+	{row: 14, name: "leaves, intermediates and the root replaced", heavy: true, alone: rotateAll},
 	{row: 16, name: "a cluster removed", alone: removeFirst},
 }
 
