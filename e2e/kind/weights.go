@@ -12,10 +12,15 @@ done`
 
 // raiseKubeProxy takes kube-proxy out of the class BestEffort, in which it waits minutes for saturated cores, and
 // Services keep their old endpoints meanwhile. The request is small, because tests need the node's CPU for their pods.
+// Since Kubernetes 1.36 the kubelet reports a pod's real weight in status.resources, and the scheduler counts that as
+// its request. There the weight is not raised further, which would take a whole core from the node.
 const raiseKubeProxy = `set -e
 kubectl --namespace kube-system set resources daemonset/kube-proxy --requests cpu=10m
 kubectl --namespace kube-system rollout status daemonset/kube-proxy --timeout=3m
-systemctl set-property --runtime $(grep -o -m1 '[^/]*-pod[^/]*\.slice' /proc/$(pgrep -n kube-proxy)/cgroup) CPUWeight=100
+reported=$(kubectl --namespace kube-system get pods --selector k8s-app=kube-proxy --output 'jsonpath={.items[*].status.resources}')
+if [ -z "$reported" ]; then
+  systemctl set-property --runtime $(grep -o -m1 '[^/]*-pod[^/]*\.slice' /proc/$(pgrep -n kube-proxy)/cgroup) CPUWeight=100
+fi
 `
 
 // favourWorkloads lets a node's pods run before its control plane. In a real cluster that has cores of its own. Here
