@@ -34,7 +34,7 @@ func CertManagerStopped(ctx context.Context, kube kubernetes.Interface, now time
 			continue // the Lease may still tell
 		}
 		if !slices.ContainsFunc(list.Items, func(d appsv1.Deployment) bool { return d.Status.ReadyReplicas > 0 }) {
-			return fmt.Sprintf("Deployment %s/%s has no ready pod", list.Items[0].Namespace, name), nil
+			return notReady(&list.Items[0]), nil
 		}
 		runs = runs || name == "cert-manager"
 	}
@@ -51,4 +51,13 @@ func CertManagerStopped(ctx context.Context, kube kubernetes.Interface, now time
 		return fmt.Sprintf("no controller holds Lease %s/%s", leases.Items[0].Namespace, leases.Items[0].Name), nil
 	}
 	return "", nil
+}
+
+// notReady describes a Deployment without a ready pod. If it has pods and no PriorityClass, Causeway may be the cause.
+func notReady(d *appsv1.Deployment) string {
+	why := fmt.Sprintf("Deployment %s/%s has no ready pod", d.Namespace, d.Name)
+	if d.Status.Replicas > 0 && d.Spec.Template.Spec.PriorityClassName == "" {
+		why += "; if its pods are Pending, Causeway's may have preempted them: add capacity, or give cert-manager a PriorityClass of the value 1000000000"
+	}
+	return why
 }

@@ -53,8 +53,19 @@ func TestAStoppedCertManagerIsReported(t *testing.T) {
 		d.Spec.Selector = &metav1.LabelSelector{MatchLabels: d.Spec.Template.Labels}
 		d.Spec.Template.Spec.Containers = []corev1.Container{{Name: "main", Image: "image"}}
 		controllertest.Create(t, kube, d)
-		want(check.Failed, "Deployment default/"+name+" has no ready pod")
-		d.Status.Replicas, d.Status.ReadyReplicas = 1, 1
+		stopped := "Deployment default/" + name + " has no ready pod"
+		want(check.Failed, stopped)
+		d.Status.Replicas = 1
+		if err := kube.Status().Update(t.Context(), d); err != nil {
+			t.Fatal(err)
+		}
+		want(check.Failed, stopped+"; if its pods are Pending, Causeway's may have preempted them: add capacity, or give cert-manager a PriorityClass of the value 1000000000")
+		d.Spec.Template.Spec.PriorityClassName = "high"
+		if err := kube.Update(t.Context(), d); err != nil {
+			t.Fatal(err)
+		}
+		want(check.Failed, stopped)
+		d.Status.ReadyReplicas = 1
 		if err := kube.Status().Update(t.Context(), d); err != nil {
 			t.Fatal(err)
 		}
