@@ -28,8 +28,8 @@ spec:
         app.kubernetes.io/version: "dev"
         app.kubernetes.io/managed-by: kustomize
       annotations:
-        # By its absence, rbac/downgrade.yaml recognizes the manifest of 0.5.0.
-        federation.causeway.dev/schema: "6"
+        # The number in the CRDs' titles. By it, rbac/downgrade.yaml recognizes an older manifest.
+        federation.causeway.dev/schema: "7"
     spec:
       serviceAccountName: causeway-operator
       terminationGracePeriodSeconds: 30

@@ -42,7 +42,7 @@ spec:
   policyName: causeway-downgrade
   validationActions: [Deny]
 ---
-# The operators do not go back to 0.5.0 while it would misread a Drain.
+# The operators do not go back to a release that would misread a Drain.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -62,7 +62,7 @@ spec:
       - {apiGroups: [apps], apiVersions: [v1], operations: [UPDATE], resources: [deployments], resourceNames: [causeway-operator]}
   matchConditions:
     - name: goes-back
-      expression: "[oldObject, object].map(d, d.spec.template.metadata.?annotations[?'federation.causeway.dev/schema'].hasValue()) == [true, false]"
+      expression: "[oldObject, object].map(d, int(d.spec.template.metadata.?annotations[?'federation.causeway.dev/schema'].orValue('0')) >= 6) == [true, false]"
   validations:
     - expression: "!((has(params.spec.from) || has(params.spec.until)) && !params.?status.?endedAt.hasValue())"
       reason: Forbidden
@@ -81,7 +81,46 @@ spec:
   paramRef: {selector: {}, parameterNotFoundAction: Allow}
   validationActions: [Deny]
 ---
-# The operators do not go back to 0.5.0 while it would misread a FailoverDrill.
+# The operators do not go back to a release that would misread a Drain.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: causeway-downgrade-drains-except
+  labels:
+    app.kubernetes.io/part-of: causeway
+    app.kubernetes.io/version: "dev"
+    app.kubernetes.io/managed-by: kustomize
+spec:
+  failurePolicy: Ignore
+  paramKind: {apiVersion: federation.causeway.dev/v1alpha1, kind: Drain}
+  matchConstraints:
+    namespaceSelector:
+      matchLabels:
+        kubernetes.io/metadata.name: causeway-system
+    resourceRules:
+      - {apiGroups: [apps], apiVersions: [v1], operations: [UPDATE], resources: [deployments], resourceNames: [causeway-operator]}
+  matchConditions:
+    - name: goes-back
+      expression: "[oldObject, object].map(d, int(d.spec.template.metadata.?annotations[?'federation.causeway.dev/schema'].orValue('0')) >= 7) == [true, false]"
+  validations:
+    - expression: "!(has(params.spec.except))"
+      reason: Forbidden
+      messageExpression: "'the older operator ignores except, and would drain those services too: first delete the Drain ' + params.metadata.name"
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: causeway-downgrade-drains-except
+  labels:
+    app.kubernetes.io/part-of: causeway
+    app.kubernetes.io/version: "dev"
+    app.kubernetes.io/managed-by: kustomize
+spec:
+  policyName: causeway-downgrade-drains-except
+  paramRef: {selector: {}, parameterNotFoundAction: Allow}
+  validationActions: [Deny]
+---
+# The operators do not go back to a release that would misread a FailoverDrill.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -101,7 +140,7 @@ spec:
       - {apiGroups: [apps], apiVersions: [v1], operations: [UPDATE], resources: [deployments], resourceNames: [causeway-operator]}
   matchConditions:
     - name: goes-back
-      expression: "[oldObject, object].map(d, d.spec.template.metadata.?annotations[?'federation.causeway.dev/schema'].hasValue()) == [true, false]"
+      expression: "[oldObject, object].map(d, int(d.spec.template.metadata.?annotations[?'federation.causeway.dev/schema'].orValue('0')) >= 6) == [true, false]"
   validations:
     - expression: "!(params.spec.?checksOnly.orValue(false))"
       reason: Forbidden
@@ -117,5 +156,44 @@ metadata:
     app.kubernetes.io/managed-by: kustomize
 spec:
   policyName: causeway-downgrade-failoverdrills
+  paramRef: {selector: {}, parameterNotFoundAction: Allow}
+  validationActions: [Deny]
+---
+# The operators do not go back to a release that would misread a FailoverDrill.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: causeway-downgrade-failoverdrills-except
+  labels:
+    app.kubernetes.io/part-of: causeway
+    app.kubernetes.io/version: "dev"
+    app.kubernetes.io/managed-by: kustomize
+spec:
+  failurePolicy: Ignore
+  paramKind: {apiVersion: federation.causeway.dev/v1alpha1, kind: FailoverDrill}
+  matchConstraints:
+    namespaceSelector:
+      matchLabels:
+        kubernetes.io/metadata.name: causeway-system
+    resourceRules:
+      - {apiGroups: [apps], apiVersions: [v1], operations: [UPDATE], resources: [deployments], resourceNames: [causeway-operator]}
+  matchConditions:
+    - name: goes-back
+      expression: "[oldObject, object].map(d, int(d.spec.template.metadata.?annotations[?'federation.causeway.dev/schema'].orValue('0')) >= 7) == [true, false]"
+  validations:
+    - expression: "!(params.spec.?target.?except.hasValue())"
+      reason: Forbidden
+      messageExpression: "'the older operator ignores target.except, and would make those services fail too: first delete the FailoverDrill ' + params.metadata.name"
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: causeway-downgrade-failoverdrills-except
+  labels:
+    app.kubernetes.io/part-of: causeway
+    app.kubernetes.io/version: "dev"
+    app.kubernetes.io/managed-by: kustomize
+spec:
+  policyName: causeway-downgrade-failoverdrills-except
   paramRef: {selector: {}, parameterNotFoundAction: Allow}
   validationActions: [Deny]

@@ -50,14 +50,29 @@ func TestNoRevertTakesFieldsAway(t *testing.T) {
 	}
 
 	t.Log("The operators stay while an older one would misread an object.")
-	const back = `{"op": "remove", "path": "/spec/template/metadata/annotations"}`
+	const (
+		to5     = `{"op": "remove", "path": "/spec/template/metadata/annotations"}`
+		schema  = `"path": "/spec/template/metadata/annotations/federation.causeway.dev~1schema"`
+		to6     = `{"op": "replace", "value": "6", ` + schema + `}`
+		upgrade = `{"op": "replace", "value": "100", ` + schema + `}`
+	)
 	operators := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: api.SystemNamespace, Name: "causeway-operator"}}
-	for path, kind := range map[string]client.Object{"fleet/operations/drain.yaml": &api.Drain{}, "failoverdrill-checks.yaml": &api.FailoverDrill{}} {
-		controllertest.Apply(t, c, "../../config/samples/"+path)
-		answers(operators, back, "first delete the ")
-		if err := c.DeleteAllOf(ctx, kind); err != nil {
+	answers(operators, fmt.Sprintf(`{"op": "test", "value": "%d", %s}`, schemaOf(definitionOf(t, c, "failoverdrills."+api.GroupName)), schema), "<nil>")
+	for _, misread := range []struct {
+		path, refused, allowed string
+		kind                   client.Object
+	}{
+		{"../../config/samples/fleet/operations/drain.yaml", to5, to6, &api.Drain{}},
+		{"../../config/samples/failoverdrill-checks.yaml", to5, to6, &api.FailoverDrill{}},
+		{"testdata/drain-except.yaml", to6, upgrade, &api.Drain{}},
+		{"testdata/drill-except.yaml", to6, upgrade, &api.FailoverDrill{}},
+	} {
+		controllertest.Apply(t, c, misread.path)
+		answers(operators, misread.refused, "first delete the ")
+		answers(operators, misread.allowed, "<nil>")
+		if err := c.DeleteAllOf(ctx, misread.kind); err != nil {
 			t.Fatal(err)
 		}
-		answers(operators, back, "<nil>")
+		answers(operators, misread.refused, "<nil>")
 	}
 }

@@ -23,8 +23,8 @@ spec:
         {{- toYaml . | nindent 8 }}
         {{- end }}
       annotations:
-        # By its absence, rbac/downgrade.yaml recognizes the manifest of 0.5.0.
-        federation.causeway.dev/schema: "6"
+        # The number in the CRDs' titles. By it, rbac/downgrade.yaml recognizes an older manifest.
+        federation.causeway.dev/schema: "7"
         {{- with .Values.operator.podAnnotations }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
