@@ -59,6 +59,10 @@ func (c *Cluster) Apply(ctx context.Context, p *Plan) error {
 	if err := c.await(ctx, ready); err != nil {
 		return err
 	}
+	// The new pods may have preempted cert-manager after it has issued their certificates.
+	if why := c.certManagerStopped(ctx); why != "" {
+		c.say("warning: calls will fail when this cluster's certificates expire, because cert-manager does not run: %s", why)
+	}
 	f, err := c.federation(ctx)
 	if err != nil {
 		return err

@@ -9,6 +9,7 @@ import (
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -31,10 +32,11 @@ const (
 
 // Cluster is one Kubernetes cluster.
 type Cluster struct {
-	kube    client.Client
-	release *release.Client
-	version string
-	say     func(format string, args ...any)
+	kube      client.Client
+	clientset kubernetes.Interface
+	release   *release.Client
+	version   string
+	say       func(format string, args ...any)
 	// announced are the parts that were said to be ready, by name.
 	announced map[string]bool
 }
@@ -52,7 +54,11 @@ func New(config *rest.Config, version string, say func(format string, args ...an
 	if err != nil {
 		return nil, fmt.Errorf("creating the Kubernetes client: %w", err)
 	}
-	return &Cluster{kube: kube, release: release.New(config, version), version: version, say: say, announced: map[string]bool{}}, nil
+	clientset, err := kubernetes.NewForConfig(config)
+	if err != nil {
+		return nil, fmt.Errorf("creating the Kubernetes client: %w", err)
+	}
+	return &Cluster{kube: kube, clientset: clientset, release: release.New(config, version), version: version, say: say, announced: map[string]bool{}}, nil
 }
 
 // errUnmanaged is returned for an installation that is no Helm release.

@@ -11,6 +11,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/causeway-mesh/causeway/controllers/preflight"
 )
 
 // explain looks for the causes of a wait among the pods, claims, Services and Certificates of
@@ -41,6 +43,11 @@ func (c *Cluster) explain(ctx context.Context) (lines []string) {
 	for i := range certificates.Items {
 		add("certificate", &certificates.Items[i], certificateCause(&certificates.Items[i]))
 	}
+	if len(lines) > 0 {
+		if why := c.certManagerStopped(ctx); why != "" {
+			lines = append(lines, "cert-manager: "+why)
+		}
+	}
 	for i := range claims.Items {
 		if claim := &claims.Items[i]; claim.Status.Phase != corev1.ClaimBound {
 			add("persistentvolumeclaim", claim, "it has no volume: does the provisioner of its StorageClass run?")
@@ -55,6 +62,12 @@ func (c *Cluster) explain(ctx context.Context) (lines []string) {
 		add("pod", &pods.Items[i], podCause(&pods.Items[i]))
 	}
 	return lines
+}
+
+// certManagerStopped says why cert-manager does not run; "" if it does, or if that cannot be read.
+func (c *Cluster) certManagerStopped(ctx context.Context) string {
+	why, _ := preflight.CertManagerStopped(ctx, c.clientset, time.Now())
+	return why
 }
 
 func latestWarnings(events []corev1.Event) map[types.UID]string {
