@@ -1,6 +1,7 @@
 package install
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -165,9 +166,18 @@ func (c *Cluster) awaitGone(ctx context.Context, objects []client.Object) error 
 			if err != nil {
 				return nil, err
 			}
-			if found {
-				parts = append(parts, part{name: o.GetName(), waiting: "it is being deleted"})
+			if !found {
+				continue
 			}
+			waiting := "it is being deleted"
+			if o.GetObjectKind().GroupVersionKind().Kind == "CustomResourceDefinition" {
+				failure, err := c.retryDeletion(ctx, o.GetName())
+				if err != nil {
+					return nil, err
+				}
+				waiting = cmp.Or(failure, waiting)
+			}
+			parts = append(parts, part{name: o.GetName(), waiting: waiting})
 		}
 		return parts, nil
 	})
