@@ -2,6 +2,7 @@ package controllertest
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -11,8 +12,11 @@ import (
 
 	certmanager "github.com/cert-manager/cert-manager/pkg/apis/certmanager/v1"
 	corev1 "k8s.io/api/core/v1"
+	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	kuberuntime "k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/util/wait"
 	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -21,6 +25,7 @@ import (
 	mcs "sigs.k8s.io/mcs-api/pkg/apis/v1beta1"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
+	"github.com/causeway-mesh/causeway/internal/crddeletion"
 	"github.com/causeway-mesh/causeway/internal/testneed"
 )
 
@@ -107,7 +112,7 @@ func (s *APIServer) Install(crds ...string) error {
 	return err
 }
 
-// Uninstall takes CRDs away, with every object of their kinds.
+// Uninstall takes CRDs away, with every object of their kinds, and waits until they are gone.
 func (s *APIServer) Uninstall(crds ...string) error {
 	paths, err := find(crds)
 	if err != nil {
@@ -117,7 +122,27 @@ func (s *APIServer) Uninstall(crds ...string) error {
 	if err := envtest.ReadCRDFiles(&options); err != nil {
 		return err
 	}
-	return envtest.UninstallCRDs(s.Config, options)
+	if err := envtest.UninstallCRDs(s.Config, options); err != nil {
+		return err
+	}
+	scheme := kuberuntime.NewScheme()
+	if err := apiextensionsv1.AddToScheme(scheme); err != nil {
+		return err
+	}
+	kube, err := client.New(s.Config, client.Options{Scheme: scheme})
+	if err != nil {
+		return err
+	}
+	for _, crd := range options.CRDs {
+		err := wait.PollUntilContextTimeout(context.Background(), 100*time.Millisecond, patience, true, func(ctx context.Context) (bool, error) {
+			_, err := crddeletion.Resume(ctx, kube, crd.Name)
+			return apierrors.IsNotFound(err), client.IgnoreNotFound(err)
+		})
+		if err != nil {
+			return fmt.Errorf("waiting for CRD %s to go: %w", crd.Name, err)
+		}
+	}
+	return nil
 }
 
 // Stop ends API server and etcd.

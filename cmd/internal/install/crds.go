@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"k8s.io/apiextensions-apiserver/pkg/apihelpers"
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -21,9 +20,6 @@ import (
 
 // markTimeout is how long the marking of new CRDs goes on after an interruption.
 const markTimeout = 10 * time.Second
-
-// annotationRetried is written only to change a CRD whose deletion has failed.
-const annotationRetried = api.GroupName + "/deletion-retried"
 
 // definitions returns the cluster's CRDs of Causeway and of the MCS API.
 func (c *Cluster) definitions(ctx context.Context) ([]*metav1.PartialObjectMetadata, error) {
@@ -76,11 +72,12 @@ func (c *Cluster) markNew(ctx context.Context, before []*metav1.PartialObjectMet
 	if err != nil {
 		return err
 	}
+	mark := client.RawPatch(types.MergePatchType, fmt.Appendf(nil, `{"metadata":{"annotations":{%q:%q}}}`, annotationCreated, creator))
 	for _, crd := range after {
 		if existed[crd.Name] {
 			continue
 		}
-		if err := c.kube.Patch(ctx, crd, annotation(annotationCreated, creator)); err != nil {
+		if err := c.kube.Patch(ctx, crd, mark); err != nil {
 			return fmt.Errorf("marking CRD %s: %w", crd.Name, err)
 		}
 	}
@@ -121,29 +118,6 @@ func (c *Cluster) removeCRDs(ctx context.Context, purge bool) (deleted []client.
 		c.say("kept CRDs that causewayctl has not created, and that another controller may use: %s", strings.Join(shared, ", "))
 	}
 	return deleted, nil
-}
-
-// retryDeletion returns why the API server has failed to delete a CRD's objects, if it has, and makes it try again.
-// The server can lose its own retry to a stale cache, and then waits five minutes or until the CRD changes.
-func (c *Cluster) retryDeletion(ctx context.Context, name string) (failure string, err error) {
-	var crd apiextensionsv1.CustomResourceDefinition
-	if found, err := c.exists(ctx, client.ObjectKey{Name: name}, &crd); !found {
-		return "", err
-	}
-	terminating := apihelpers.FindCRDCondition(&crd, apiextensionsv1.Terminating)
-	if terminating == nil || terminating.Reason != "InstanceDeletionFailed" && terminating.Reason != "InstanceDeletionCheck" {
-		return "", nil
-	}
-	failure = terminating.Message
-	if err := c.kube.Patch(ctx, &crd, annotation(annotationRetried, crd.ResourceVersion)); client.IgnoreNotFound(err) != nil {
-		return "", fmt.Errorf("retrying the deletion of CRD %s: %w", name, err)
-	}
-	return failure, nil
-}
-
-// annotation is a patch that sets one.
-func annotation(key, value string) client.Patch {
-	return client.RawPatch(types.MergePatchType, fmt.Appendf(nil, `{"metadata":{"annotations":{%q:%q}}}`, key, value))
 }
 
 // unused reports whether there is no object of a CRD's kind.

@@ -20,6 +20,7 @@ import (
 	"github.com/causeway-mesh/causeway/controllers"
 	"github.com/causeway-mesh/causeway/controllers/builtinstore"
 	"github.com/causeway-mesh/causeway/controllers/cleanup"
+	"github.com/causeway-mesh/causeway/internal/crddeletion"
 )
 
 // LeaveOptions say how far a removal goes.
@@ -171,8 +172,8 @@ func (c *Cluster) awaitGone(ctx context.Context, objects []client.Object) error 
 			}
 			waiting := "it is being deleted"
 			if o.GetObjectKind().GroupVersionKind().Kind == "CustomResourceDefinition" {
-				failure, err := c.retryDeletion(ctx, o.GetName())
-				if err != nil {
+				failure, err := crddeletion.Resume(ctx, c.kube, o.GetName())
+				if client.IgnoreNotFound(err) != nil {
 					return nil, err
 				}
 				waiting = cmp.Or(failure, waiting)
