@@ -101,10 +101,7 @@ func (l *Lab) cluster(ctx context.Context, name string, there bool) error {
 	if err != nil {
 		return err
 	}
-	if config != "" {
-		args = append(args, "--config", config)
-	}
-	if _, err := run(ctx, nil, "kind", args...); err != nil {
+	if _, err := run(ctx, nil, "kind", append(args, "--config", config)...); err != nil {
 		return err
 	}
 	if err := errors.Join(l.nameContext(ctx, name), l.favourWorkloads(ctx, name), l.wire(ctx, name)); err != nil {
@@ -180,11 +177,9 @@ func (l *Lab) Exec(ctx context.Context, cluster string, args ...string) (string,
 	return run(ctx, nil, "docker", append([]string{"exec", Node(cluster)}, args...)...)
 }
 
-// Await looks twice a second until cond holds or ctx ends; the error says what was
-// waited for and what was seen last.
+// Await looks until cond holds or ctx ends; the error says what was waited for and what was seen last.
+// It pauses for half a second after each look, so that slow looks do not keep a busy machine busy.
 func Await(ctx context.Context, what string, cond func(context.Context) error) error {
-	tick := time.NewTicker(500 * time.Millisecond)
-	defer tick.Stop()
 	var last error
 	for {
 		err := cond(ctx)
@@ -197,7 +192,7 @@ func Await(ctx context.Context, what string, cond func(context.Context) error) e
 		select {
 		case <-ctx.Done():
 			return fmt.Errorf("waiting for %s: %w (last: %w)", what, ctx.Err(), last)
-		case <-tick.C:
+		case <-time.After(500 * time.Millisecond):
 		}
 	}
 }

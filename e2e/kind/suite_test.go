@@ -82,14 +82,16 @@ func suite(m *testing.M) int {
 	if lab == nil {
 		return code // nothing was begun
 	}
-	after, cancel := context.WithTimeout(context.WithoutCancel(ctx), 3*time.Minute)
-	defer cancel()
 	if code != 0 {
-		lab.Collect(after, filepath.Join(out, "artifacts"))
+		collecting, cancel := context.WithTimeout(context.WithoutCancel(ctx), 3*time.Minute)
+		defer cancel()
+		lab.Collect(collecting, filepath.Join(out, "artifacts"))
 		fmt.Fprintln(os.Stderr, "e2e-kind: logs, objects, events and tables of the failed run are in", filepath.Join(out, "artifacts"))
 	}
 	if env("E2E_KEEP") == "" {
-		tearDown(after)
+		deleting, cancel := context.WithTimeout(context.WithoutCancel(ctx), 3*time.Minute)
+		defer cancel()
+		tearDown(deleting)
 	}
 	return code
 }

@@ -1,6 +1,25 @@
 package kind
 
-import "context"
+import (
+	"context"
+	"encoding/json"
+)
+
+// rareStats stops containerd from asking every container for its statistics once a second, which no test reads. On three
+// clusters that takes a third of a core. A containerd without this setting ignores it.
+const rareStats = `[plugins."io.containerd.cri.v1.runtime"]
+stats_collect_period = "1m"`
+
+// withRareStats returns kind's section "containerdConfigPatches", which may be empty, with rareStats before the others.
+func withRareStats(section json.RawMessage) (json.RawMessage, error) {
+	var patches []string
+	if len(section) > 0 {
+		if err := json.Unmarshal(section, &patches); err != nil {
+			return nil, err
+		}
+	}
+	return json.Marshal(append([]string{rareStats}, patches...))
+}
 
 // lowerControlPlane gives Kubernetes' own processes a small CPU weight. systemd converts it for cgroup v1.
 const lowerControlPlane = `set -e

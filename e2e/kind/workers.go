@@ -22,19 +22,15 @@ type Network struct {
 	KubeProxyMode string `json:"kubeProxyMode,omitempty"`
 }
 
-// isDefault says whether a cluster is made from Config.KindConfig as it is.
+// isDefault says whether a cluster has the nodes and the network of Config.KindConfig.
 func (l *Lab) isDefault(cluster string) bool {
 	return l.cfg.Workers[cluster] == 0 && l.cfg.Networks[cluster] == Network{}
 }
 
-// kindConfig returns the file that kind makes a cluster from; "" is kind's default.
-func (l *Lab) kindConfig(cluster string) (string, error) {
-	if l.isDefault(cluster) {
-		return l.cfg.KindConfig, nil
-	}
+// kindConfig writes the file that kind makes a cluster from, and returns its name.
+func (l *Lab) kindConfig(cluster string) (_ string, err error) {
 	text := []byte("{kind: Cluster, apiVersion: kind.x-k8s.io/v1alpha4}")
 	if l.cfg.KindConfig != "" {
-		var err error
 		if text, err = os.ReadFile(l.cfg.KindConfig); err != nil {
 			return "", err
 		}
@@ -43,10 +39,14 @@ func (l *Lab) kindConfig(cluster string) (string, error) {
 	if err := yaml.Unmarshal(text, &config); err != nil {
 		return "", fmt.Errorf("reading %s: %w", l.cfg.KindConfig, err)
 	}
-	config["nodes"] = []byte(`[{"role": "control-plane"}` + strings.Repeat(`, {"role": "worker"}`, l.cfg.Workers[cluster]) + `]`)
-	var err error
-	if config["networking"], err = l.cfg.Networks[cluster].over(config["networking"]); err != nil {
+	if config["containerdConfigPatches"], err = withRareStats(config["containerdConfigPatches"]); err != nil {
 		return "", fmt.Errorf("reading %s: %w", l.cfg.KindConfig, err)
+	}
+	if !l.isDefault(cluster) {
+		config["nodes"] = []byte(`[{"role": "control-plane"}` + strings.Repeat(`, {"role": "worker"}`, l.cfg.Workers[cluster]) + `]`)
+		if config["networking"], err = l.cfg.Networks[cluster].over(config["networking"]); err != nil {
+			return "", fmt.Errorf("reading %s: %w", l.cfg.KindConfig, err)
+		}
 	}
 	if text, err = yaml.Marshal(config); err != nil {
 		return "", err
