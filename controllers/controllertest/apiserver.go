@@ -12,7 +12,7 @@ import (
 
 	certmanager "github.com/cert-manager/cert-manager/pkg/apis/certmanager/v1"
 	corev1 "k8s.io/api/core/v1"
-	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
+	apiextensionsclient "k8s.io/apiextensions-apiserver/pkg/client/clientset/clientset/typed/apiextensions/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	kuberuntime "k8s.io/apimachinery/pkg/runtime"
@@ -125,17 +125,13 @@ func (s *APIServer) Uninstall(crds ...string) error {
 	if err := envtest.UninstallCRDs(s.Config, options); err != nil {
 		return err
 	}
-	scheme := kuberuntime.NewScheme()
-	if err := apiextensionsv1.AddToScheme(scheme); err != nil {
-		return err
-	}
-	kube, err := client.New(s.Config, client.Options{Scheme: scheme})
+	extensions, err := apiextensionsclient.NewForConfig(s.Config)
 	if err != nil {
 		return err
 	}
 	for _, crd := range options.CRDs {
 		err := wait.PollUntilContextTimeout(context.Background(), 100*time.Millisecond, patience, true, func(ctx context.Context) (bool, error) {
-			_, err := crddeletion.Resume(ctx, kube, crd.Name)
+			_, err := crddeletion.Resume(ctx, extensions.CustomResourceDefinitions(), crd.Name)
 			return apierrors.IsNotFound(err), client.IgnoreNotFound(err)
 		})
 		if err != nil {

@@ -7,6 +7,7 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
+	apiextensionsclient "k8s.io/apiextensions-apiserver/pkg/client/clientset/clientset/typed/apiextensions/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/client-go/kubernetes"
@@ -34,6 +35,7 @@ const (
 type Cluster struct {
 	kube      client.Client
 	clientset kubernetes.Interface
+	crds      apiextensionsclient.CustomResourceDefinitionInterface
 	release   *release.Client
 	version   string
 	say       func(format string, args ...any)
@@ -58,7 +60,14 @@ func New(config *rest.Config, version string, say func(format string, args ...an
 	if err != nil {
 		return nil, fmt.Errorf("creating the Kubernetes client: %w", err)
 	}
-	return &Cluster{kube: kube, clientset: clientset, release: release.New(config, version), version: version, say: say, announced: map[string]bool{}}, nil
+	extensions, err := apiextensionsclient.NewForConfig(config)
+	if err != nil {
+		return nil, fmt.Errorf("creating the Kubernetes client: %w", err)
+	}
+	return &Cluster{
+		kube: kube, clientset: clientset, crds: extensions.CustomResourceDefinitions(), release: release.New(config, version),
+		version: version, say: say, announced: map[string]bool{},
+	}, nil
 }
 
 // errUnmanaged is returned for an installation that is no Helm release.

@@ -172,7 +172,7 @@ func (c *Cluster) awaitGone(ctx context.Context, objects []client.Object) error 
 			}
 			waiting := "it is being deleted"
 			if o.GetObjectKind().GroupVersionKind().Kind == "CustomResourceDefinition" {
-				failure, err := crddeletion.Resume(ctx, c.kube, o.GetName())
+				failure, err := crddeletion.Resume(ctx, c.crds, o.GetName())
 				if client.IgnoreNotFound(err) != nil {
 					return nil, err
 				}
