@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"os"
 	"os/exec"
@@ -17,12 +16,15 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/e2e/internal/resident"
+	"github.com/causeway-mesh/causeway/federation/testport"
 )
 
 // Etcd is a store of one or more members, each a process.
 type Etcd struct {
 	// Members are in a fixed order, whoever leads.
 	Members []*Member
+	// reservations hold the ports' sockets until the Etcd is garbage: members may be started again after Close.
+	reservations []func()
 }
 
 // Member is one etcd process, which can be killed and started again with its data.
@@ -42,7 +44,8 @@ type Member struct {
 // ends. Nothing is synced to the disk: a killed process loses nothing by that, and a
 // put is as fast as it can be.
 func Start(ctx context.Context, path, dir string, n int) (*Etcd, error) {
-	ports, err := freePorts(2 * n)
+	e := &Etcd{}
+	ports, err := e.reservePorts(2 * n)
 	if err != nil {
 		return nil, err
 	}
@@ -50,7 +53,6 @@ func Start(ctx context.Context, path, dir string, n int) (*Etcd, error) {
 	for i := range n {
 		peers = append(peers, fmt.Sprintf("m%d=http://%s", i, ports[n+i]))
 	}
-	e := &Etcd{}
 	for i := range n {
 		name := fmt.Sprintf("m%d", i)
 		client, peer := "http://"+ports[i], "http://"+ports[n+i]
@@ -99,15 +101,14 @@ func (e *Etcd) Load(from string) error {
 	return nil
 }
 
-// freePorts finds addresses on loopback that nobody listens on.
-func freePorts(n int) (addresses []string, err error) {
+// reservePorts returns addresses on loopback that nobody else is given, not even while a member is stopped.
+func (e *Etcd) reservePorts(n int) (addresses []string, err error) {
 	for range n {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
+		address, release, err := testport.Hold()
 		if err != nil {
 			return nil, err
 		}
-		defer func() { _ = l.Close() }() // all at once: no port twice
-		addresses = append(addresses, l.Addr().String())
+		addresses, e.reservations = append(addresses, address), append(e.reservations, release)
 	}
 	return addresses, nil
 }
