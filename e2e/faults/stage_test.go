@@ -12,11 +12,11 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"syscall"
 	"testing"
 	"time"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
+	"github.com/causeway-mesh/causeway/e2e/internal/priority"
 	"github.com/causeway-mesh/causeway/e2e/internal/timing"
 	"github.com/causeway-mesh/causeway/e2e/mesh"
 	"github.com/causeway-mesh/causeway/e2e/testbed"
@@ -139,23 +139,12 @@ func newStage(t *testing.T, storeSize, inRegion int) *stage {
 		go s.clients[name].Run(ctx)
 	}
 	must(t, s.awaitFirst(2*time.Minute))
-	s.backstage(t)
+	// Having started together, six API servers collect their garbage together, for seconds.
+	if err := priority.LowerControlPlanes(s.world); err != nil {
+		t.Log(err)
+	}
 	go s.watch(ctx)
 	return s
-}
-
-// backstage has the control planes give way to what is measured, whose processors they would not share in
-// the world. Having started together, six API servers collect their garbage together, for seconds.
-func (s *stage) backstage(t *testing.T) {
-	t.Helper()
-	const nice = 10
-	for _, c := range s.world.Clusters {
-		for _, p := range []*testbed.Process{c.Etcd, c.APIServer, c.ControllerManager, c.CertManager} {
-			if err := syscall.Setpriority(syscall.PRIO_PGRP, p.PID(), nice); err != nil { // its group is its threads
-				t.Logf("%s keeps its priority: %v", p.Name, err)
-			}
-		}
-	}
 }
 
 // clusters are those of regions, sorted.

@@ -4,10 +4,10 @@ import (
 	"context"
 	"fmt"
 	"sync"
-	"syscall"
 	"testing"
 	"time"
 
+	"github.com/causeway-mesh/causeway/e2e/internal/priority"
 	"github.com/causeway-mesh/causeway/e2e/internal/rules"
 	"github.com/causeway-mesh/causeway/e2e/internal/watchdog"
 	"github.com/causeway-mesh/causeway/e2e/load"
@@ -70,7 +70,8 @@ func newTrustScene(t *testing.T) *trustScene {
 		joinScene: &joinScene{scene: newSceneWith(t, func(m *mesh.Mesh) { m.Founder = "us-east" })},
 		ring:      map[trustRoute]*mesh.Client{},
 	}
-	s.favourDataPlane(t)
+	// A rotation keeps the control planes busy for seconds. On two cores they would starve the emulated network.
+	s.must(t, priority.LowerControlPlanes(s.world))
 	s.joins(t, "us-west", s.invite(t, "us-west", "--jurisdiction", "US"))
 	s.joins(t, "eu-west", s.invite(t, "eu-west", "--jurisdiction", "EU"))
 	for name, c := range s.world.Clusters {
@@ -88,17 +89,6 @@ func newTrustScene(t *testing.T) *trustScene {
 		s.must(t, client.AwaitServedBy(t.Context(), r.to, time.Minute))
 	}
 	return s
-}
-
-// favourDataPlane lowers the priority of Kubernetes' own processes, which in a real cluster have cores of their own.
-// A rotation keeps them busy for seconds. On two cores they would starve the emulated network, and all paths would go down.
-func (s *trustScene) favourDataPlane(t *testing.T) {
-	const niceness = 10
-	for _, c := range s.world.Clusters {
-		for _, p := range []*testbed.Process{c.Etcd, c.APIServer, c.ControllerManager, c.CertManager} {
-			s.must(t, syscall.Setpriority(syscall.PRIO_PGRP, p.PID(), niceness)) // its group stands for all of its threads
-		}
-	}
 }
 
 // exportEcho exports a Service on port 80 with one pod, at the cluster's PodAddr(n). It creates the namespace
