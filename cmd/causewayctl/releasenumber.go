@@ -17,6 +17,7 @@ func releases() []numberedCommit {
 		{"62d671a6be9839a7d1e70939bbda644403d63d79", "0.4.0"},
 		{"efd46d6492ca73d2e01a6e96f91ce5eb4fa31ed0", "0.5.0"},
 		{"8ee7b853211e7399deaf150ed5bae98b495ba565", "0.6.0"},
+		{"e072c7da33c6e2db4770f8a6098201cc1f4bd038", "0.7.0"},
 	}
 }
 

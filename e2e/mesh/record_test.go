@@ -127,6 +127,7 @@ func (s *scene) useEverything(t *testing.T) {
 	})
 
 	s.checkStandbys(t)
+	s.orderAndHold(t)
 	s.scheduleDrains(t)
 
 	s.patch(t, recordedRollout)

@@ -90,7 +90,7 @@ func restoreBindings(t *testing.T, kube client.Client, namespace string, recorde
 	}
 }
 
-func runController(t *testing.T, cluster *controllertest.APIServer, name string) {
+func runController(t *testing.T, cluster *controllertest.APIServer, name string, changes ...func(controllers.Controller)) {
 	t.Helper()
 	mgr, err := ctrl.NewManager(cluster.Config, ctrl.Options{
 		Scheme: controllers.Scheme(), Metrics: server.Options{BindAddress: "0"}, Controller: config.Controller{SkipNameValidation: ptr.To(true)},
@@ -99,6 +99,9 @@ func runController(t *testing.T, cluster *controllertest.APIServer, name string)
 	idle, _ := controllertest.NewEngine(t, 1)
 	for _, c := range controllers.All(mgr, controllers.Deps{Engine: idle, Namespace: recordedNamespace}) {
 		if c.Name() == name {
+			for _, change := range changes {
+				change(c)
+			}
 			must(t, c.Register(mgr))
 		}
 	}

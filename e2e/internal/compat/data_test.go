@@ -46,6 +46,7 @@ func recordings(data string) []recording {
 		{filepath.Join(data, "authors"), authorsData()}, {filepath.Join(data, "founder"), numberedFounderData()},
 		{filepath.Join(data, "routed"), bypassedRoutedData()},
 	}
+	declared := recording{filepath.Join(data, "declared"), declaredData()}
 	switch filepath.Base(data) {
 	case firstRelease[:7]:
 		return all[:1]
@@ -57,9 +58,12 @@ func recordings(data string) []recording {
 	case "62d671a": // it has no bypass, record of rules or failure code
 		all[4].kinds = routedData()
 	case "efd46d6": // it has no declared member, drain window, drill check or kept address
-	default:
+	case "8ee7b85": // it has no order by caller, hold, exception or finding
 		all[0].kinds = checkedData()
-		all = append(all, recording{filepath.Join(data, "declared"), declaredData()})
+		all = append(all, declared)
+	default:
+		all[0].kinds = heldData()
+		all = append(all, declared)
 	}
 	return all
 }
