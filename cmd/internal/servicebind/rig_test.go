@@ -181,10 +181,12 @@ func hasAll(text string, parts []string) bool {
 }
 
 // local is where kube-proxy sends the callers of db.
-func (r *rig) local() string {
+func (r *rig) local() string { return r.readyBehind("db") }
+
+func (r *rig) readyBehind(service string) string {
 	r.Helper()
 	var list discoveryv1.EndpointSliceList
-	r.must(kube.List(r.Context(), &list, client.InNamespace(r.key.Namespace), client.MatchingLabels{discoveryv1.LabelServiceName: "db"}))
+	r.must(kube.List(r.Context(), &list, client.InNamespace(r.key.Namespace), client.MatchingLabels{discoveryv1.LabelServiceName: service}))
 	var ready []string
 	for _, slice := range list.Items {
 		for _, e := range slice.Endpoints {

@@ -102,5 +102,10 @@ func (s *survey) source(service *corev1.Service) *corev1.Service {
 func (s *survey) retired(imported client.ObjectKey) bool {
 	export := s.exports[imported]
 	pruned := s.imports[imported] == nil && (export == nil || !export.DeletionTimestamp.IsZero())
+	// Valid is about the Service. It is out of date if that has come later, until an operator has seen it.
+	if service := s.services[imported]; export != nil && service != nil && service.DeletionTimestamp.IsZero() && service.Spec.Type != corev1.ServiceTypeExternalName {
+		export = export.DeepCopy()
+		meta.RemoveStatusCondition(&export.Status.Conditions, string(mcs.ServiceExportConditionValid))
+	}
 	return !pruned && !boundservice.ExportCounts(export)
 }
