@@ -62,7 +62,7 @@ type Config struct {
 	// its answer. Default 0: for ever.
 	ResponseTimeout time.Duration
 	// SilenceTimeout is how long open connections and requests outlive a path that is down, where the
-	// policy does not say. Default federation.DefaultSilenceTimeout; 0 resets them at once.
+	// policy does not say. Silent tunnels are kept for as long. Default federation.DefaultSilenceTimeout; 0 resets them at once.
 	SilenceTimeout time.Duration
 	// LossyCongestion is the TCP congestion control for a lossy tunnel on which several streams send bulk, if
 	// the kernel allows it. Empty keeps the node's. Default "bbr".

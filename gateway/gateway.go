@@ -22,6 +22,7 @@ import (
 	"github.com/causeway-mesh/causeway/gateway/ingress"
 	"github.com/causeway-mesh/causeway/gateway/internal/contain"
 	"github.com/causeway-mesh/causeway/gateway/internal/inflight"
+	"github.com/causeway-mesh/causeway/gateway/internal/limits"
 	"github.com/causeway-mesh/causeway/gateway/internal/look"
 	"github.com/causeway-mesh/causeway/gateway/internal/peers"
 	"github.com/causeway-mesh/causeway/gateway/internal/podwatch"
@@ -57,6 +58,7 @@ type Gateway struct {
 	pods     *podwatch.Watch
 	tracer   *tracing.Tracer // nil without traces and access log
 	watchdog watchdog.Watchdog
+	cpu      cpuMeter
 
 	draining atomic.Bool
 	waited   atomic.Bool   // the wait for peers has ended
@@ -78,9 +80,10 @@ func New(cfg Config, deps Deps) (*Gateway, error) {
 		rules.Deps{Start: g.start, Last: deps.Last, Recorder: g.recorder, Log: deps.Log, Before: g.beforeTable, After: g.afterTable, Sweep: func() { g.sweeper.Calls() }})
 	g.calls = &inflight.Registry{Rules: g.rules, Caller: g.callers.Lookup, Recorder: g.recorder}
 	registerCertificateMetrics(deps.Metrics, deps.Identity)
-	deps.Metrics.MustRegister(g.rules.LeaseMetrics())
+	deps.Metrics.MustRegister(g.rules.LeaseMetrics(), g.cpuMetric())
 	contain.ReportTo(deps.Log, deps.Metrics)
 	g.pods = podwatch.New(deps.Log.With("room", "podwatch"))
+	g.pods.Room = deps.Room
 	g.makeBudget()
 	g.makeDrills()
 	if err := errors.Join(g.makeTracer(), g.makePaths(), g.makeEgress(), g.makeIngress(), g.makeFeed()); err != nil {
@@ -102,6 +105,7 @@ func (g *Gateway) makeTracer() (err error) {
 func (g *Gateway) makePaths() (err error) {
 	cfg := tunnel.DefaultPathConfig()
 	cfg.Instance, cfg.Cluster, cfg.LossyCongestion = g.cfg.Instance, g.cfg.Cluster, g.cfg.LossyCongestion
+	cfg.KeepSilent = g.cfg.SilenceTimeout
 	if d := g.cfg.networkTimeout; d > 0 {
 		cfg.DialTimeout, cfg.Silence, cfg.Keepalive = d, 3*d/2, 5*d
 	}
@@ -118,6 +122,7 @@ func (g *Gateway) makePaths() (err error) {
 		OnChange:   func(k tunnel.Key, state table.PathState, cause string) { g.planner.OnPath(k, state, cause) },
 		OnDegraded: func(k tunnel.Key, evidence federation.Degradation) { g.planner.OnDegraded(k, evidence) },
 		Untrusted:  peers.Untrusted, Pods: true, UDP: true, HTTP: true, Budget: g.budget,
+		CPU: limits.CPU{Room: g.deps.Room, Table: g.Table, Recorder: g.recorder},
 	}
 	g.paths, err = tunnel.NewSet(cfg, deps)
 	g.dialer.Paths = g.paths
@@ -204,6 +209,9 @@ func (g *Gateway) Run(ctx context.Context) error {
 	rest.Go(func() error { g.planner.Run(background); return nil })
 	if g.deps.Room != nil {
 		rest.Go(func() error { g.deps.Room.Memory.Run(background); return nil })
+	}
+	if g.deps.Room != nil && g.deps.Room.CPU != nil {
+		rest.Go(func() error { return g.deps.Room.CPU.Run(background) })
 	}
 	if g.deps.Last != nil {
 		rest.Go(func() error { g.deps.Last.Run(fed); return nil })

@@ -18,6 +18,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation/identity/identitytest"
 	"github.com/causeway-mesh/causeway/federation/table"
 	"github.com/causeway-mesh/causeway/gateway"
+	"github.com/causeway-mesh/causeway/gateway/admission"
 )
 
 // httpTimeout bounds the wait for anything that must come.
@@ -70,6 +71,8 @@ type httpExport struct {
 	affinity      bool
 	proxyProtocol bool
 	configure     func(*gateway.Config) // of every gateway; may be nil
+	// rooms are those of the gateways that lack something, by cluster.
+	rooms map[federation.ClusterName]*admission.Room
 }
 
 // httpImport is a service port with gateways of its own.
@@ -86,9 +89,12 @@ func (at placement) imports(t *testing.T, e httpExport) *httpImport {
 	if e.configure == nil {
 		e.configure = func(*gateway.Config) {}
 	}
-	s, peers := &httpImport{consumer: startWith(t, ca, "eu-west", e.configure)}, 0
+	start := func(cluster federation.ClusterName) *node {
+		return startNodeWith(t, ca, cluster, e.configure, gateway.Deps{Room: e.rooms[cluster]})
+	}
+	s, peers := &httpImport{consumer: start("eu-west")}, 0
 	join := func(cluster federation.ClusterName) *node {
-		n := startWith(t, ca, cluster, e.configure)
+		n := start(cluster)
 		link(t, s.consumer, n, n.address)
 		peers++
 		return n
@@ -119,12 +125,12 @@ func (s *httpImport) open(t *testing.T, route table.Route) {
 	for s.address == "" {
 		at := unusedAddress(t)
 		route.EgressPort = at.Port()
-		s.consumer.publish(t, func(x *table.Table) { x.Routes[port] = route })
+		s.consumer.publish(t, func(x *table.Table) { x.Routes[route.Port] = route })
 		await(t, "the egress port", func() bool {
 			if slices.ContainsFunc(s.consumer.gw.Sockets(), func(l *net.TCPListener) bool { return l.Addr().String() == at.String() }) {
 				s.address = at.String()
 			}
-			return s.address != "" || strings.Contains(s.consumer.gw.Report().FailedPorts[port], at.String())
+			return s.address != "" || strings.Contains(s.consumer.gw.Report().FailedPorts[route.Port], at.String())
 		})
 	}
 }

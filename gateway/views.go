@@ -74,7 +74,7 @@ func (g *Gateway) Report() table.GatewayReport {
 		Obstacles: g.drills.Obstacles(), Faults: g.drills.Statuses(), Requests: g.recorder.Requests().Recent(), Degraded: g.egress.Degraded(),
 	}
 	r.Trust, r.Checks, r.Unsettled = g.sweeper.TrustReport(tbl), g.pods.Checks(), tbl.Unsettled()
-	r.AnswersLooks, r.Looks = true, g.looks.Results()
+	r.AnswersLooks, r.Looks, r.CPU = true, g.looks.Results(), g.cpuReport()
 	g.planner.Report(&r)
 	return r
 }

@@ -82,6 +82,9 @@ func (c *class) learn(until, now time.Duration) {
 		if call.began >= until || o == pending {
 			return
 		}
+		if call.excused > 0 { // a baseline that is too fast would make the target seem slow afterwards
+			waited = max(waited, call.took-call.unused)
+		}
 		if c.reference().add(waited, o); c.backoff.maybeWorkload {
 			c.baseline.add(waited, o)
 		}

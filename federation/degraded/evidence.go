@@ -112,7 +112,7 @@ func (c *class) outage(now time.Duration) federation.Degradation {
 	all, calls := 0, c.log.since(now-noAnswer-hung)
 	for i := len(calls) - 1; i >= 0 && all < minSample; i-- {
 		call := &calls[i]
-		hangs := now-call.began-call.unused > hung && call.began > c.target.served
+		hangs := now-call.began-call.unused-call.excused > hung && call.began > c.target.served
 		if call.outcome != Void && !call.idle && !call.pooled && (call.outcome != pending || hangs) {
 			by[call.outcome]++
 			all++

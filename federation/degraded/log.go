@@ -15,14 +15,17 @@ type call struct {
 	// idle is true while a connection has carried no byte, and unused is how long it took the client to send one.
 	idle   bool
 	unused time.Duration
+	// excused is how much of its time may have been lost in the gateways.
+	excused time.Duration
 }
 
-// at returns how long the caller has waited so far, and the outcome as the rule counts it.
+// at returns how long the caller has waited for the target so far, and the outcome as the rule counts it.
 func (c *call) at(now time.Duration) (waited time.Duration, o Outcome) {
 	if waited, o = c.took, c.outcome; o == pending {
 		waited = now - c.began
 	}
-	switch waited -= c.unused; {
+	waited -= c.unused
+	switch waited -= min(c.excused, max(waited, 0)); {
 	case c.idle:
 		o = Void
 	case o == Refused && waited <= minLimit: // it has gone on to the next target, and lost little

@@ -134,6 +134,17 @@ func (c Call) Accepted() {
 	}
 }
 
+// Excuse says that the gateways may have taken so much of the client's time, for want of CPU. That much is not held
+// against the target, whether the answer is late or the client leaves. The largest value before the outcome counts.
+func (c Call) Excuse(d time.Duration) {
+	if !c.sampled {
+		return
+	}
+	if entry := c.class.log.find(c.began); entry != nil && entry.outcome == pending {
+		entry.excused = max(entry.excused, d)
+	}
+}
+
 // End tells the outcome. It may be told again, as when an answer breaks off or comes after all; but Canceled, Declined
 // and Void replace no other outcome, and an answer's time stays.
 func (c Call) End(now time.Duration, o Outcome) {
@@ -163,7 +174,7 @@ func (c *class) end(entry *call, now time.Duration, o Outcome) {
 	} else if entry.unused > defaultLimit && o == Served { // the server has waited for its client
 		c.group.greets = false
 	}
-	if o == Abandoned && age < Impatient {
+	if o == Abandoned && age-entry.excused < Impatient {
 		o = Canceled
 	}
 	replaces := o != Canceled && o != Declined && o != Void

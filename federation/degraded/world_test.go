@@ -80,6 +80,8 @@ type world struct {
 	client  func(*world) request
 	// idle says whether a call is a connection that its client closes unused; nil is never.
 	idle func(*world) bool
+	// lag is what the gateway adds to each call, and excuses.
+	lag  time.Duration
 	ends ends
 }
 
@@ -141,11 +143,11 @@ func (w *world) run(d time.Duration) (r result) {
 		req := w.client(w)
 		i := w.pick(req.kind)
 		took, outcome := w.servers[i](w, req)
-		if took += time.Duration(i/w.perTier+1) * 60 * time.Millisecond; took > req.timeout {
+		if took += w.lag + time.Duration(i/w.perTier+1)*60*time.Millisecond; took > req.timeout {
 			took, outcome = req.timeout, degraded.Abandoned
 		}
 		call := w.targets[i].Begin(w.now, req.kind)
-		if outcome != degraded.Refused {
+		if call.Excuse(w.lag); outcome != degraded.Refused {
 			call.Accepted()
 		}
 		if w.idle != nil && w.idle(w) {

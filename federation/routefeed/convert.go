@@ -237,7 +237,7 @@ func reportToPB(r table.GatewayReport) *pb.Report {
 		Instance: r.Instance, Advertise: r.Advertise, Local: r.Local, Applied: versionToPB(r.Applied),
 		Draining: r.Draining, TrustErrors: map[string]string{}, LocalIps: r.LocalIPs, RoutesPods: r.RoutesPods, CarriesUdp: r.CarriesUDP,
 		EnforcesAccess: r.EnforcesAccess, Fences: r.Fences, PodFaults: r.PodFaults, DrillChecks: r.DrillChecks,
-		AnswersLooks: r.AnswersLooks, Looks: looksToPB(r.Looks), Relayed: relayedToPB(r.Relayed), RoutesRequests: r.RoutesRequests,
+		AnswersLooks: r.AnswersLooks, Looks: looksToPB(r.Looks), Relayed: relayedToPB(r.Relayed), RoutesRequests: r.RoutesRequests, Cpu: cpuToPB(r.CPU),
 	}
 	out.Callers, out.Checks = callersToPB(r.Callers), checkResultsToPB(r.Checks)
 	out.Paths = make([]*pb.Path, 0, len(r.Paths))
@@ -336,7 +336,7 @@ func reportFromPB(r *pb.Report) (table.GatewayReport, error) {
 		Applied: versionFromPB(r.GetApplied()), Draining: r.GetDraining(), LocalIPs: r.GetLocalIps(), RoutesPods: r.GetRoutesPods(),
 		CarriesUDP: r.GetCarriesUdp(), Callers: callersFromPB(r.GetCallers()), EnforcesAccess: r.GetEnforcesAccess(), Fences: r.GetFences(), PodFaults: r.GetPodFaults(), DrillChecks: r.GetDrillChecks(),
 		AnswersLooks: r.GetAnswersLooks(), Looks: looksFromPB(r.GetLooks()),
-		RoutesRequests: r.GetRoutesRequests(),
+		RoutesRequests: r.GetRoutesRequests(), CPU: cpuFromPB(r.GetCpu()),
 	}
 	out.Paths = slices.Grow(out.Paths, len(r.GetPaths()))
 	for _, p := range r.GetPaths() {

@@ -73,6 +73,8 @@ type GatewayReport struct {
 	// AnswersLooks says that it obeys federation.Order.Look. Looks are the results of the recent ones that have ended.
 	AnswersLooks bool         `json:",omitempty"`
 	Looks        []LookResult `json:",omitempty"`
+	// CPU says whether it keeps up with its calls.
+	CPU CPUReport `json:",omitzero"`
 }
 
 // LookResult is what a look has found at one port.

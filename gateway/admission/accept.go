@@ -14,12 +14,13 @@ import (
 // room.
 type Room struct {
 	Memory      *Memory
+	CPU         *CPU
 	Descriptors Descriptors
 	shares      shares
 }
 
-// NewRoom watches this process's memory and descriptors; Memory.Run makes it look.
-func NewRoom() *Room { return &Room{Memory: NewMemory()} }
+// NewRoom watches this process's memory, CPU time and descriptors; Memory.Run and CPU.Run make it look.
+func NewRoom() *Room { return &Room{Memory: NewMemory(), CPU: NewCPU()} }
 
 // The reasons why there is no room for something new.
 const (

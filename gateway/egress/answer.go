@@ -15,6 +15,7 @@ import (
 // watchAnswer watches the client's connection. A call that is not in its cluster's sample may still be in its pod's.
 func (p *passage) watchAnswer() {
 	p.answer = answer.AtClient(p.client, func(o degraded.Outcome) {
+		p.up.Attempt.Excuse(p.queued + p.up.Lag(p.e.connector))
 		p.up.Attempt.Tell(o)
 		p.count(o)
 	}, p.up.Attempt.Note, p.up.ReportUndelivered)

@@ -54,7 +54,7 @@ type Deps struct {
 	// Opening is asked before each try, for drills; nil is nobody.
 	Opening  func(ctx context.Context, c federation.ClusterName, gateway string, service federation.ServiceName, patience time.Duration) error
 	Recorder *telemetry.Recorder
-	// Room says whether the process has memory and descriptors for more; nil always has.
+	// Room says whether the process has memory, CPU time and descriptors for more; nil always has.
 	Room *admission.Room
 	// Listen opens an egress port; nil is net.ListenTCP.
 	Listen func(netip.AddrPort) (*net.TCPListener, error)
@@ -307,11 +307,11 @@ func (e *Egress) accept(ctx context.Context, l listener) {
 			return
 		}
 		e.accepted.Store(int64(e.now()))
-		if !e.admit(l.to.Port.Service, conn) {
-			tunnel.Reset(conn)
+		c := conn.(*socket.Conn)
+		if !e.awaitCPU(l.to, c) || !e.admit(l.to.Port.Service, c) {
+			tunnel.Reset(c)
 			continue
 		}
-		c := conn.(*socket.Conn)
 		c.ResetOnExit()
 		e.mu.Lock()
 		e.clients[c] = struct{}{}

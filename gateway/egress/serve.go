@@ -23,7 +23,7 @@ import (
 // to do: the long life of a connection, for which the stack of what came before is not kept.
 func (e *Egress) serve(ctx context.Context, c *socket.Conn, to destination, gone func()) (rest func()) {
 	sp := to.Port
-	v := &visit{e: e, port: sp, pod: to.Pod, began: time.Now(), gone: gone}
+	v := &visit{e: e, port: sp, pod: to.Pod, began: time.Now(), queued: c.Unanswered(), gone: gone}
 	v.rec = telemetry.Access{Side: telemetry.Egress, Service: sp, Pod: to.Pod.Name, Client: c.Remote()}
 	e.deps.Recorder.Began(telemetry.Egress)
 	tbl := e.deps.Table()
@@ -75,8 +75,10 @@ type visit struct {
 	port  federation.ServicePort
 	pod   federation.PodID // zero unless the client has come for one pod
 	began time.Time
-	rec   telemetry.Access
-	gone  func()
+	// queued is how long it had waited for the gateway's CPU by then.
+	queued time.Duration
+	rec    telemetry.Access
+	gone   func()
 	// caller is the identity with which it has been accepted.
 	caller access.Caller
 	call   *tracing.Call // of the search for its endpoint; nil unless that is traced
@@ -149,7 +151,7 @@ func (v *visit) serveHTTP(ctx context.Context, c *socket.Conn) (head []byte, car
 // search begins the search for the client's endpoint: it identifies the client, and samples a trace.
 func (v *visit) search(t *table.Table, route table.Route) *upstream.Search {
 	v.call = v.e.deps.Tracer.Connect(tracing.Origin{Side: telemetry.Egress, Service: v.port, Client: v.rec.Client, Began: v.began})
-	s := &upstream.Search{Connector: v.e.connector, Table: t, Route: route, Parent: v.parent, Record: &v.rec, Client: v.rec.Client, Trace: v.call}
+	s := &upstream.Search{Connector: v.e.connector, Table: t, Route: route, Parent: v.parent, Record: &v.rec, Client: v.rec.Client, Trace: v.call, Queued: v.queued}
 	s.Identify()
 	v.caller, v.rec.TraceID = s.Caller, v.call.TraceID()
 	return s
@@ -159,7 +161,7 @@ func (v *visit) search(t *table.Table, route table.Route) *upstream.Search {
 // Without success it returns nil, and has reset the client or, if that speaks HTTP, answered it.
 func (v *visit) reach(ctx context.Context, c *socket.Conn, tbl *table.Table, route table.Route, head []byte) (upstream.Conn, *upstream.Early) {
 	e, way, first := v.e, v.search(tbl, route), &upstream.Early{Data: head}
-	way.Kind = upstream.KindOf(v.rec.Client.Addr())
+	way.Kind, way.Sender = upstream.KindOf(v.rec.Client.Addr()), c
 	switch {
 	case route.EarlyData && len(head) > 0 && len(head) <= e.cfg.MaxEarly:
 		way.Early = first
@@ -194,6 +196,7 @@ func (v *visit) reach(ctx context.Context, c *socket.Conn, tbl *table.Table, rou
 		}
 		if result == telemetry.Failure { // these may wait for the log
 			way.CountForbidden(err)
+			way.CountShed()
 			v.podsUnsupported(err)
 		}
 		return upstream.Conn{}, nil

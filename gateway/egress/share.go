@@ -5,6 +5,8 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/gateway/admission"
+	"github.com/causeway-mesh/causeway/gateway/socket"
+	"github.com/causeway-mesh/causeway/gateway/telemetry"
 )
 
 // admit counts a new client against its service's share of descriptors and memory, or counts its refusal.
@@ -20,4 +22,17 @@ func (e *Egress) admit(service federation.ServiceName, c net.Conn) bool {
 		e.deps.Recorder.Shed(refusal)
 	}
 	return refusal == ""
+}
+
+// awaitCPU waits until a new client may start, or counts its refusal.
+func (e *Egress) awaitCPU(to destination, c *socket.Conn) bool {
+	t, age := e.deps.Table(), c.Unanswered()
+	route, _ := to.Route(t)
+	ok := e.deps.Room.StartConnection(admission.Call{Port: to.Port, Priority: route.Priority}, age)
+	if !ok {
+		e.deps.Recorder.Shed(admission.NoCPU)
+		e.deps.Recorder.ShedForCPU(to.Port, "")
+		e.deps.Recorder.Requests().Service(to.Port).Observe(t, telemetry.Request{Protocol: telemetry.ProtocolTCP, Result: telemetry.Failure, Duration: age})
+	}
+	return ok
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation/degraded"
+	"github.com/causeway-mesh/causeway/gateway/admission"
 	"github.com/causeway-mesh/causeway/gateway/internal/inflight"
 	"github.com/causeway-mesh/causeway/gateway/internal/udp"
 	"github.com/causeway-mesh/causeway/gateway/internal/upstream"
@@ -75,6 +76,10 @@ func (u *udpPorts) search(flow context.Context, to destination, first *upstream.
 	if !ok {
 		return upstream.Conn{}, upstream.ErrNoRoute
 	}
+	if !e.deps.Room.Start(admission.Call{Port: to.Port, Priority: route.Priority, Timeout: u.cfg.MaxDelay}) {
+		e.deps.Recorder.ShedForCPU(to.Port, "")
+		return upstream.Conn{}, upstream.ErrNoCPU
+	}
 	ctx, cancel := context.WithTimeoutCause(flow, max(u.cfg.MaxDelay, e.cfg.AttemptMin), upstream.ErrConnectBudget)
 	defer cancel()
 	search := v.search(table, route)
@@ -88,6 +93,7 @@ func (u *udpPorts) search(flow context.Context, to destination, first *upstream.
 		v.observe(table, telemetry.Failure)
 		e.deps.Recorder.Calls().Failed(v.port)
 		search.CountForbidden(err)
+		search.CountShed()
 		if errors.Is(err, tunnel.ErrUDPUnsupported) || errors.Is(err, tunnel.ErrPodsUnsupported) {
 			u.warnUnsupported(to, err)
 		}

@@ -8,6 +8,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/identity"
 	"github.com/causeway-mesh/causeway/gateway/internal/dispatch"
+	"github.com/causeway-mesh/causeway/gateway/internal/limits"
 	"github.com/causeway-mesh/causeway/gateway/internal/tlsconn"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
 )
@@ -34,7 +35,7 @@ func (g *Ingress) keep(ctx context.Context, a *dispatch.Conn, conn *tls.Conn, id
 // newTunnel makes a peer's tunnel known, whose handshake began at that time; ended is told the cause of its end.
 func (g *Ingress) newTunnel(ctx context.Context, conn *tls.Conn, id identity.ID, via federation.ClusterName, began time.Duration) (t *tunnel.Tunnel, ended func(error)) {
 	cfg := tunnel.Config{Instance: g.cfg.Instance, Cluster: g.cfg.Cluster, Peer: id.Cluster, Via: via, Pods: true, UDP: true, HTTP: true, Budget: g.deps.Budget, Workers: &g.workers,
-		LossyCongestion: g.cfg.LossyCongestion, Handshake: g.deps.Now() - began}
+		LossyCongestion: g.cfg.LossyCongestion, Handshake: g.deps.Now() - began, CPU: limits.CPU{Room: g.deps.Room, Table: g.deps.Table, Recorder: g.deps.Recorder}}
 	t = tunnel.New(conn, cfg, tunnel.Hooks{
 		OnHello:   func(t *tunnel.Tunnel, h tunnel.Hello) { g.callers.add(t, h); g.greet(t, h); g.vouch(t); g.offer(t) },
 		OnOpen:    func(in *tunnel.Incoming) { g.Serve(ctx, in, id) },

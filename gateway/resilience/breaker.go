@@ -12,7 +12,14 @@ type breaker struct {
 	// learnedAt; 0 is never, or long ago.
 	learned   int
 	learnedAt time.Duration
+	// window bounds the pending attempts until windowEnds, because the target's gateways are short of CPU.
+	window     float64
+	windowEnds time.Duration
+	// acceptances counts the accepted attempts.
+	acceptances uint64
 }
+
+const limitPending = "pending"
 
 // full names the limit that leaves no room for another connection; "" is none.
 func (b *breaker) full(c Config) string {
@@ -20,7 +27,7 @@ func (b *breaker) full(c Config) string {
 	case b.use.Connections+b.use.Pending >= c.MaxConnections:
 		return "connections"
 	case b.use.Pending >= c.MaxPending:
-		return "pending"
+		return limitPending
 	}
 	return ""
 }
@@ -47,4 +54,27 @@ func (b *breaker) limit(now time.Duration, c Config) int {
 // saturated says whether another connection would most likely be refused.
 func (b *breaker) saturated(now time.Duration, c Config) bool {
 	return b.learned != 0 && b.use.Connections+b.use.Pending >= b.limit(now, c)
+}
+
+// A refusal costs a gateway a good part of a call, so one that is short of CPU is sent little more than it accepts. After a
+// refusal the window is windowPart of what it has accepted while that attempt waited. Each acceptance adds windowGrowth.
+const minWindow, windowPart, windowGrowth = 32, 0.6, 0.1
+
+// backlogged notes that the target's gateways have refused or delayed an attempt for want of CPU, which began after so many acceptances.
+func (b *breaker) backlogged(now time.Duration, began uint64, c Config) {
+	b.window, b.windowEnds = max(minWindow, windowPart*float64(b.acceptances-began)), now+3*c.LearnDouble
+}
+
+// beyondWindow says whether another attempt would only lengthen the queue at the target's gateways.
+func (b *breaker) beyondWindow(now func() time.Duration) bool {
+	return b.window > 0 && float64(b.use.Pending) >= b.window && now() < b.windowEnds
+}
+
+// accepted counts a pending attempt as a connection.
+func (b *breaker) accepted() {
+	b.use.Pending--
+	b.use.Connections++
+	if b.acceptances++; b.window > 0 {
+		b.window += windowGrowth
+	}
 }

@@ -125,3 +125,38 @@ func TestOverloadedTeachesALimitThatIsForgotten(t *testing.T) {
 		t.Errorf("the limit is %d long after", n)
 	}
 }
+
+func TestGatewaysThatAreShortOfCPUGetLittleMoreThanTheyAccept(t *testing.T) {
+	b, now := bookOf(t, nil)
+	target := b.Target(Key{checkout, "a"})
+	pending := func() (n int) {
+		var attempts []*Attempt
+		for range 1000 {
+			if a, err := target.Begin(false); err == nil {
+				attempts = append(attempts, a)
+			} else if !errors.Is(err, ErrBacklog) {
+				t.Fatal(err)
+			}
+		}
+		for _, a := range attempts {
+			a.Refused(Nobodys)
+		}
+		return len(attempts)
+	}
+	refused, _ := target.Begin(false)
+	for range 500 {
+		connect(t, target, NoFailure)
+	}
+	if refused.Refused(Backlogged); pending() != 300 || target.Fails() {
+		t.Errorf("after a refusal, %d attempts may wait; the target fails: %t", pending(), target.Fails())
+	}
+	for range 505 {
+		connect(t, target, NoFailure)
+	}
+	if got := pending(); got != 351 {
+		t.Errorf("after further acceptances, %d attempts may wait", got)
+	}
+	if now.now += 6 * time.Second; pending() != 1000 {
+		t.Errorf("6 s after the refusal, %d attempts may wait", pending())
+	}
+}

@@ -204,6 +204,15 @@ func (o *outcomes) Tell(outcome degraded.Outcome) {
 	}
 }
 
+// Excuse says how much of the call's time may be the gateways' own; see degraded.Call.Excuse.
+func (o *outcomes) Excuse(d time.Duration) {
+	if d > 0 && o.call.Sampled() {
+		o.t.mu.Lock()
+		defer o.t.mu.Unlock()
+		o.call.Excuse(d)
+	}
+}
+
 // Note tells a connection's progress; see degraded.Call.Note.
 func (o *outcomes) Note(p degraded.Progress) {
 	if o.call.Sampled() {

@@ -14,6 +14,10 @@ import (
 var (
 	ErrFull   = errors.New("circuit breaker: the target is at its limit of connections, pending attempts or requests")
 	ErrBudget = errors.New("retry budget is used up")
+	// ErrPending is the ErrFull of too many attempts without an answer.
+	ErrPending = fmt.Errorf("%w (%s)", ErrFull, limitPending)
+	// ErrBacklog is a call that the target's gateways have refused for want of CPU, or would.
+	ErrBacklog = errors.New("the cluster's gateways are short of CPU")
 )
 
 // Target is what this gateway makes of one cluster's share in one service port.
@@ -83,8 +87,12 @@ func (t *Target) BeginCall(c Call) (*Attempt, error) {
 	if limit := t.breaker.full(t.cfg); limit != "" {
 		return nil, t.shed(limit)
 	}
+	if t.breaker.beyondWindow(t.now) {
+		t.countShed("gateway_cpu")
+		return nil, ErrBacklog
+	}
 	t.breaker.use.Pending++
-	return &Attempt{outcomes: t.begin(c, true), pending: true}, nil
+	return &Attempt{outcomes: t.begin(c, true), pending: true, acceptances: t.breaker.acceptances}, nil
 }
 
 // BeginRequest is BeginRequestCall for a call of no known kind; again as in Begin.
@@ -126,11 +134,17 @@ func (t *Target) begin(c Call, counts bool) outcomes {
 }
 
 func (t *Target) shed(limit string) error {
+	if t.countShed(limit); limit == limitPending {
+		return ErrPending
+	}
+	return fmt.Errorf("%w (%s)", ErrFull, limit)
+}
+
+func (t *Target) countShed(limit string) {
 	if t.counters.shed == nil {
 		t.counters.shed = map[string]int{}
 	}
 	t.counters.shed[limit]++
-	return fmt.Errorf("%w (%s)", ErrFull, limit)
 }
 
 // pay takes a retry from its budget. One at a target that fails nearly all calls gets nothing of the budget's minimum,
@@ -158,8 +172,17 @@ func (c Call) pay(at *Target) error {
 // goroutine.
 type Attempt struct {
 	outcomes
-	pending bool
-	done    bool
+	acceptances uint64 // the breaker's count when it began
+	pending     bool
+	done        bool
+}
+
+// Delayed says that the target's gateways have kept the attempt waiting, for want of CPU. It has the effect of Backlogged
+// on further attempts.
+func (a *Attempt) Delayed() {
+	a.t.mu.Lock()
+	defer a.t.mu.Unlock()
+	a.t.breaker.backlogged(a.t.now(), a.acceptances, a.t.cfg)
 }
 
 // Accepted says that an endpoint has taken the connection. Ended has to follow.
@@ -167,8 +190,7 @@ func (a *Attempt) Accepted() {
 	a.t.mu.Lock()
 	defer a.t.mu.Unlock()
 	a.pending = false
-	a.t.breaker.use.Pending--
-	a.t.breaker.use.Connections++
+	a.t.breaker.accepted()
 	a.call.Accepted()
 }
 
@@ -195,10 +217,11 @@ type Verdict uint8
 
 // The verdicts.
 const (
-	Nobodys   Verdict = iota // the client's, the way's, a gateway's: not the service's
-	Services                 // no endpoint took it, or what took it broke
-	TooMuch                  // the target has no room
-	NoFailure                // it was served
+	Nobodys    Verdict = iota // the client's, the way's, a gateway's: not the service's
+	Services                  // no endpoint took it, or what took it broke
+	TooMuch                   // the target has no room
+	NoFailure                 // it was served
+	Backlogged                // the target's gateways are short of CPU
 )
 
 // Refused ends an attempt that nobody has accepted.
@@ -216,6 +239,8 @@ func (a *Attempt) Refused(v Verdict) {
 		outcome = degraded.Refused
 	case TooMuch:
 		a.t.breaker.overloaded(a.t.now())
+	case Backlogged:
+		a.t.breaker.backlogged(a.t.now(), a.acceptances, a.t.cfg)
 	}
 	a.call.End(a.t.now(), outcome)
 }

@@ -54,7 +54,7 @@ func (c *Conn) arrive(ctx context.Context, patience time.Duration) error {
 	defer c.out.until(time.Time{})
 	defer context.AfterFunc(ctx, func() { c.out.until(time.Unix(1, 0)) })()
 	for {
-		if _, err := c.out.wait(false); err != nil {
+		if _, err := c.out.wait(false); err != nil && !connected(c.fd) { // it may be this process that is late
 			return cmp.Or(context.Cause(ctx), err)
 		}
 		if n, err := unix.GetsockoptInt(c.fd, unix.SOL_SOCKET, unix.SO_ERROR); err != nil || n != 0 {

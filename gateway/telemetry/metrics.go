@@ -29,6 +29,7 @@ type Recorder struct {
 	began       book[string, prometheus.Gauge]
 	ended       book[kind, *series]
 	attempted   book[attemptKind, prometheus.Counter]
+	cpuShed     *cpuShed
 	ports       *Ports
 	calls       *Calls
 	udp         udpMetrics
@@ -43,7 +44,7 @@ func New(reg prometheus.Registerer, log *slog.Logger) *Recorder {
 	start := time.Now()
 	now := func() time.Duration { return time.Since(start) }
 	r := &Recorder{
-		log: log, ports: NewPorts(now), calls: NewCalls(now), overShare: newOverShare(reg),
+		log: log, ports: NewPorts(now), calls: NewCalls(now), overShare: newOverShare(reg), cpuShed: newCPUShed(reg, now),
 		connections: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "causeway_gateway_connections_total", Help: "Ended connections by side, service, the cluster at the other end and outcome.",
 		}, []string{"side", "service", "cluster", "outcome"}),
@@ -64,7 +65,7 @@ func New(reg prometheus.Registerer, log *slog.Logger) *Recorder {
 			Name: "causeway_ingress_refused_total", Help: "Connections and streams that the ingress has refused, by reason.",
 		}, []string{"reason"}),
 		shed: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "causeway_egress_shed_total", Help: "Local connections reset at once because the gateway is at capacity, by the resource that ran out.",
+			Name: "causeway_egress_shed_total", Help: "Local connections reset unread because the gateway is at capacity, by the resource that ran out.",
 		}, []string{"reason"}),
 		tables: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "causeway_gateway_tables_total", Help: "Route tables received, by outcome.",

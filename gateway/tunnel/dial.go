@@ -69,9 +69,9 @@ func (p *Path) dial(ctx context.Context, purpose Purpose, hooks Hooks) (*Tunnel,
 		return nil, err
 	}
 	p.prober.Heard(p.deps.Now()) // the handshake is the gateway's own, not its host's
-	cfg := Config{Dialer: true, Instance: p.cfg.Instance, Cluster: p.cfg.Cluster, Purpose: purpose, Peer: p.key.Cluster, Via: p.key.Via, Pods: p.deps.Pods, UDP: p.deps.UDP, HTTP: p.deps.HTTP}
+	cfg := Config{Dialer: true, Instance: p.cfg.Instance, Cluster: p.cfg.Cluster, Purpose: purpose, Peer: p.key.Cluster, Via: p.key.Via, Pods: p.deps.Pods, UDP: p.deps.UDP, HTTP: p.deps.HTTP, CPU: p.deps.CPU}
 	if purpose == ForData {
-		cfg.Budget, cfg.LossyCongestion = p.deps.Budget, p.cfg.LossyCongestion
+		cfg.Budget, cfg.LossyCongestion, cfg.KeepSilent = p.deps.Budget, p.cfg.LossyCongestion, p.cfg.KeepSilent
 	}
 	hooks.OnUnknown = p.deps.Metrics.UnknownFrame
 	t := New(conn, cfg, hooks, p.deps.Now)
@@ -93,7 +93,11 @@ func (p *Path) dialData(ctx context.Context) (*pooled, error) {
 		OnOpen:  func(in *Incoming) { p.pool.Lent((*pooled)(in.t)); p.deps.OnOpen(in) },
 		OnIdle:  func(t *Tunnel) { p.pool.Release((*pooled)(t)) },
 		OnDrain: func(t *Tunnel) { p.prober.Drained(t.born); p.pool.Withdraw((*pooled)(t)) },
-		OnPong:  func(t *Tunnel, _ time.Duration) { p.prober.Heard(t.LastPong()) },
+		OnPong: func(t *Tunnel, rtt time.Duration) {
+			p.prober.Heard(t.LastPong())
+			p.prober.Measured(rtt)
+			p.unpark(t)
+		},
 	})
 	if err != nil {
 		return nil, err
@@ -131,7 +135,12 @@ func (p *Path) dialBeats(ctx context.Context, tell prober.Events) (prober.Conn, 
 type pooled Tunnel
 
 func (p *pooled) Idle() bool { return (*Tunnel)(p).Idle() }
-func (p *pooled) Retire()    { (*Tunnel)(p).retire(ErrClosed) }
+
+func (p *pooled) Retire() {
+	if t := (*Tunnel)(p); !t.parked() {
+		t.retire(ErrClosed)
+	}
+}
 
 // streamLoad is what a stream counts for beside the bytes of the last few seconds.
 const streamLoad = 16 << 10

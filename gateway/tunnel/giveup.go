@@ -19,7 +19,7 @@ func (t *Tunnel) giveUp(cause error) {
 // givenUp says whether the tunnel has been found silent, and nothing has come since.
 func (t *Tunnel) givenUp() bool { return t.silentSince.Load() > t.heard.Load() }
 
-// endOverdue ends the streams whose time is over, and the tunnel with the last one.
+// endOverdue ends the streams whose time is over, and the tunnel with the last one unless it is parked.
 func (t *Tunnel) endOverdue(since time.Duration, cause error) {
 	silence, streams := t.now()-since, t.Streams()
 	var overdue []*Stream
@@ -31,11 +31,15 @@ func (t *Tunnel) endOverdue(since time.Duration, cause error) {
 			next = min(next, left)
 		}
 	}
-	if len(overdue) == len(streams) {
+	switch parked := time.Duration(t.parkedUntil.Load()) - t.now(); {
+	case parked > 0:
+		next = min(next, parked)
+	case len(overdue) == len(streams):
 		t.Close(cause)
 		return
+	default:
+		t.retire(cause)
 	}
-	t.retire(cause)
 	for _, s := range overdue {
 		s.Reset(cause)
 	}

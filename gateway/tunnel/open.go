@@ -95,8 +95,17 @@ func (t *Tunnel) onOpen(now time.Duration, h Header, payload []byte) error {
 		rival.end(&NackError{Reason: Busy})
 	}
 	t.work.Add(1)
-	t.cfg.Workers.Go(func() { t.serve(in); t.work.Done() })
+	if cpu := t.cfg.CPU; cpu != nil && !cpu.TryStart(in) {
+		cpu.Enqueue(in, func(start bool) { t.dispatch(in, start) })
+	} else {
+		t.dispatch(in, true)
+	}
 	return nil
+}
+
+// dispatch has a worker serve a stream, or refuse one that there is no CPU time for.
+func (t *Tunnel) dispatch(in *Incoming, start bool) {
+	t.cfg.Workers.Go(func() { t.serve(in, start); t.work.Done() })
 }
 
 // rival is the stream of ours that the peer's OPEN has crossed on a tunnel that is not shared. The
@@ -115,8 +124,10 @@ func (t *Tunnel) rival(id uint32) (*Stream, error) {
 }
 
 // serve runs the owner's hook and makes sure that the stream does not outlive it.
-func (t *Tunnel) serve(in *Incoming) {
-	if t.hooks.OnOpen != nil {
+func (t *Tunnel) serve(in *Incoming, start bool) {
+	if !start {
+		_ = in.Nack(Full) // fails if the opener has given up
+	} else if t.hooks.OnOpen != nil {
 		t.confirmLateness(in)
 		t.hooks.OnOpen(in)
 	}

@@ -61,7 +61,9 @@ type PathDeps struct {
 	OnDegraded func(Key, federation.Degradation)
 	// Untrusted says whether a dial's error is about identity.
 	Untrusted func(error) bool
-	Metrics   *Metrics
+	// CPU is that of each tunnel's Config.
+	CPU     CPU
+	Metrics *Metrics
 	// Now is a monotonic clock.
 	Now func() time.Duration
 }
@@ -84,6 +86,7 @@ type Path struct {
 	batch   batch
 
 	suspicion suspicion
+	peerLag   peerLag
 	bulk      *bulkMeter // shared by a set's paths to one cluster
 	set       *Set       // nil for a path by itself
 
@@ -109,12 +112,13 @@ func NewPath(key Key, cfg PathConfig, deps PathDeps) *Path {
 	p.prober = prober.New(prober.Config{Interval: cfg.Beat, IdleInterval: cfg.IdleBeat, Silence: cfg.Silence, JitterMax: cfg.JitterMax, Group: string(key.Cluster)}, prober.Deps{
 		Connect: p.dialBeats, Measure: p.dialer.Measure, Backoff: p.dialer.Backoff, Untrusted: deps.Untrusted,
 		Pace: p.pace, AskOthers: func() { p.ping(ForData) }, Changed: p.changed, Wake: p.ask, Now: deps.Now,
-		Bulk: p.carriesBulk, Compare: p.inDoubt, Degraded: p.degraded,
+		Bulk: p.carriesBulk, Compare: p.inDoubt, Degraded: p.degraded, Lag: p.probeLag,
 	})
 	p.pool = pool.New(pool.Config{MaxIdle: cfg.MaxIdle, MaxTunnels: cfg.MaxTunnels, MaxShared: shared, BorrowTimeout: cfg.DialTimeout}, pool.Deps[*pooled]{
 		Dial: p.dialData, Parallel: p.dialer.Parallel, Backoff: func() time.Duration { return p.dialer.Backoff(1) },
 		Streams: func() int { return int(max(p.usage.streams.Load()+1, p.answers.opening.Load())) },
 		Warm:    p.warm, Draining: p.prober.Draining, Reaches: p.prober.PeerConnected, Now: deps.Now,
+		Lagging: func() bool { return p.probeLag() > 0 },
 	})
 	return p
 }
@@ -208,13 +212,14 @@ func (p *Path) changed(was, is table.PathState, cause string) {
 	}
 }
 
-// down ends our tunnels: at once if the peer's host says that the gateway is gone, else when their streams
+// down ends our tunnels: at once if the peer's host says that the gateway is gone, else when they and their streams
 // have waited for it.
 func (p *Path) down() {
 	if p.prober.Status().Refused {
 		p.dialled.closeAll(ErrPathDown)
 	}
 	for _, t := range p.dialled.appendTo(nil) {
+		t.park()
 		t.giveUp(ErrPathDown)
 	}
 }
@@ -239,8 +244,12 @@ func (p *Path) OpenEarly(ctx context.Context, o Open, early func() []byte) (s *S
 	}
 	for again := true; again; {
 		var from *pooled
+		rtt := p.RTT()
 		if from, warm, err = p.pool.Acquire(ctx); err != nil {
 			break
+		}
+		if rtt > 0 {
+			o.Budget += 2 * max(0, p.RTT()-rtt) // the link may have proved slow during the wait
 		}
 		t := (*Tunnel)(from)
 		if o.needsHello() {

@@ -43,6 +43,8 @@ type PathConfig struct {
 	// IdleDecay is the interval at which a number of warm tunnels that is no longer wanted
 	// sinks by one.
 	IdleDecay time.Duration
+	// KeepSilent is how long a shared tunnel that has fallen silent is kept, in case the link is only slow.
+	KeepSilent time.Duration
 	// LossyCongestion is that of each tunnel's Config.
 	LossyCongestion string
 }

@@ -141,9 +141,10 @@ func (t *Tunnel) onPing(now time.Duration, payload []byte) error {
 		return err
 	}
 	t.sample(now, sent)
-	var room [HeaderLen + pongLen]byte
-	putHeader(room[:], TypePong, 0, pongLen)
-	t.queue(pong{echo: sent, sent: now}.append(room[:HeaderLen]))
+	var room [HeaderLen + pongLen + lagLen]byte
+	frame := appendLag(pong{echo: sent, sent: now}.append(room[:HeaderLen]), t.cfg.CPU)
+	putHeader(frame, TypePong, 0, len(frame)-HeaderLen)
+	t.queue(frame)
 	return nil
 }
 
@@ -153,6 +154,9 @@ func (t *Tunnel) onPong(now time.Duration, payload []byte) error {
 		return err
 	}
 	t.sample(now, p.sent)
+	if path := t.witness.Load(); path != nil {
+		path.peerLag.note(now, decodeLag(payload))
+	}
 	if t.lastPong.Swap(int64(max(now, 1))) == 0 {
 		close(t.ponged)
 	}

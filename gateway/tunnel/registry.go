@@ -92,7 +92,7 @@ func (t *Tunnel) refusal() error {
 		return t.err
 	case t.leave.draining:
 		return errDraining
-	case t.leave.retired, t.leave.peerRetired, t.leave.fate != nil, r.ids.Exhausted():
+	case t.leave.retired, t.leave.peerRetired, t.leave.fate != nil, r.ids.Exhausted(), t.parked():
 		return errBusy
 	case r.own >= MaxStreams, len(r.byID) > 0 && !t.shared.Load():
 		return errBusy

@@ -180,7 +180,7 @@ func (s *Stream) Reset(cause error) {
 		t.flushSoon(backlog)
 		// Nothing at all has come since its PING. If this one connection is dead, it would look the
 		// quietest, and fail every stream until a probe finds it.
-		if asked := s.asked.Load(); asked != 0 && t.heard.Load() < asked {
+		if asked := s.asked.Load(); asked != 0 && t.heard.Load() < asked && !t.park() {
 			t.retire(ErrSilent)
 		}
 		s.end(cause)

@@ -132,7 +132,7 @@ func (t *Tunnel) readFull(p []byte) error {
 			now := int64(t.now())
 			t.heard.Store(now)
 			if path := t.witness.Load(); path != nil {
-				path.Store(now)
+				path.suspicion.heard.Store(now)
 			}
 		}
 		if err != nil && got < len(p) {

@@ -37,21 +37,22 @@ type suspicion struct {
 // Suspect says whether the peer has sent nothing since it was probed, and a round trip has passed.
 func (p *Path) Suspect() bool { return p.suspicion.since.Load() > p.suspicion.heard.Load() }
 
-// Overdue is how long an answer may take before Question is due: the path's round trip, but at least floor.
+// Overdue is how long an answer may take before Question is due: the path's round trip, but at least floor, and
+// the lag of both gateways.
 // It does not allow for jitter, because asking is harmless, and the question's timeout does.
 func (p *Path) Overdue(floor time.Duration) time.Duration {
 	rtt := p.RTT()
 	if p.outboundOnly {
 		rtt = p.prober.PeerAnswer()
 	}
-	return max(floor, rtt+answerMargin)
+	return max(floor, rtt+answerMargin) + p.probeLag()
 }
 
 // questionTimeout is how long the answer to a question may take. Jitter and slow answers double Overdue at
 // most: a few outliers inflate both, and a busy machine has outliers all the time.
 func (p *Path) questionTimeout(floor time.Duration) time.Duration {
 	least := p.Overdue(floor)
-	return min(max(least, p.usualAnswer()+answerMargin, p.AnswerTime()), 2*least)
+	return min(max(least, p.usualAnswer()+answerMargin, p.AnswerTime()), 2*least-min(least, p.probeLag()))
 }
 
 // usualAnswer is how long a PING takes at most on a sound path; 0 is unmeasured.
@@ -99,7 +100,7 @@ func (p *Path) awaitAnswer(asked, wait, tolerance time.Duration) {
 // witnessedBy makes a tunnel's bytes count as the path's. Those that the peer has dialled count only while
 // we depend on them: its heartbeats on the others also come when it does not hear us.
 func (p *Path) witnessedBy(t *Tunnel) {
-	if t.witness.Swap(&p.suspicion.heard) != &p.suspicion.heard && !t.cfg.Dialer {
+	if t.witness.Swap(p) != p && !t.cfg.Dialer {
 		if p.suspicion.borrowed.add(t); t.Err() != nil { // its end may have been told already
 			p.suspicion.borrowed.remove(t)
 		}

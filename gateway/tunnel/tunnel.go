@@ -60,6 +60,10 @@ type Config struct {
 	LossyCongestion string
 	// Handshake is how long the connection's handshake took. The peer's HELLO may have lain unread for that long.
 	Handshake time.Duration
+	// KeepSilent is that of its path's configuration.
+	KeepSilent time.Duration
+	// CPU starts the peer's streams, and has the lag for each PONG; nil is always in time.
+	CPU CPU
 	// Workers call OnOpen; nil is a new goroutine each time.
 	Workers *worker.Pool
 	// Deprecated: no session is resumed. Resumes has no effect.
@@ -104,9 +108,10 @@ type Tunnel struct {
 	heard    atomic.Int64 // our clock, when the last byte came
 	traffic  atomic.Int64 // payload bytes of both directions, halved by each Probe
 
-	// witness is where its path notes the last byte too; nil is none. silentSince is when it was last found silent.
-	witness     atomic.Pointer[atomic.Int64]
+	// witness is the path that notes its last byte too; nil is none. silentSince is when it was last found silent.
+	witness     atomic.Pointer[Path]
 	silentSince atomic.Int64
+	parkedUntil atomic.Int64 // see park; 0 is not parked
 
 	congestion congestion
 	bulk       atomic.Pointer[bulkMeter] // its path's; nil is none
@@ -117,7 +122,7 @@ type Tunnel struct {
 	// The reader's: whether HELLO has come, the header in work, and payloads that are short.
 	greeted bool
 	head    [HeaderLen]byte
-	brief   [pongLen]byte
+	brief   [pongLen + lagLen]byte
 
 	// mu is taken before the writer's lock, so that a change of state and its frame keep one order.
 	// It is never held together with a stream's.

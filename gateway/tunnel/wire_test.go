@@ -50,8 +50,17 @@ var wireFrames = map[string]struct {
 	"nack-denied":  {Header{Type: TypeNack, Stream: 1}, []byte{byte(Denied)}},
 	"reset-denied": {Header{Type: TypeReset, Stream: 1}, []byte{byte(Denied)}},
 	"undelivered":  {Header{Type: TypeUndelivered, Stream: 1}, nil},
+	"pong-lag":     {Header{Type: TypePong}, appendLag(pong{echo: 1500 * time.Millisecond, sent: time.Second}.append(nil), lateCPU{lag: 300 * time.Millisecond})},
 	"goaway":       {Header{Type: TypeGoAway}, nil},
 }
+
+// lateCPU is that of a gateway which is behind.
+type lateCPU struct {
+	CPU
+	lag time.Duration
+}
+
+func (c lateCPU) InboundLag() time.Duration { return c.lag }
 
 var plainOpen = Open{Port: sampleOpen.Port, Budget: 150 * time.Millisecond, Sent: time.Second}
 
@@ -89,6 +98,11 @@ func TestWirePayloadsMeanTheSame(t *testing.T) {
 	}
 	if p, err := decodePong(payload("pong")); err != nil || p != (pong{1500 * time.Millisecond, time.Second}) {
 		t.Errorf("pong: %+v, %v", p, err)
+	}
+	for name, want := range map[string]time.Duration{"pong": 0, "pong-lag": 300 * time.Millisecond} {
+		if p, err := decodePong(payload(name)); err != nil || p.sent != time.Second || decodeLag(payload(name)) != want {
+			t.Errorf("%s: %+v with a lag of %s, %v", name, p, decodeLag(payload(name)), err)
+		}
 	}
 	for _, r := range []Reason{Refused, NoEndpoint, Overloaded, Draining, Busy, Expired, Full} {
 		if got := Reason(payload("nack-" + strings.ToLower(r.String()))[0]); got != r {

@@ -4253,6 +4253,7 @@ type Report struct {
 	// The gateway answers looks.
 	AnswersLooks  bool          `protobuf:"varint,42,opt,name=answers_looks,json=answersLooks,proto3" json:"answers_looks,omitempty"`
 	Looks         []*LookResult `protobuf:"bytes,43,rep,name=looks,proto3" json:"looks,omitempty"`
+	Cpu           *CPUReport    `protobuf:"bytes,44,opt,name=cpu,proto3" json:"cpu,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4525,6 +4526,137 @@ func (x *Report) GetLooks() []*LookResult {
 	return nil
 }
 
+func (x *Report) GetCpu() *CPUReport {
+	if x != nil {
+		return x.Cpu
+	}
+	return nil
+}
+
+// CPUReport is how the gateway has lately fared for CPU time; see table.CPUReport.
+type CPUReport struct {
+	state      protoimpl.MessageState `protogen:"open.v1"`
+	Millicores uint32                 `protobuf:"varint,1,opt,name=millicores,proto3" json:"millicores,omitempty"`
+	// In thousandths of the time.
+	Waiting       uint32       `protobuf:"varint,2,opt,name=waiting,proto3" json:"waiting,omitempty"`
+	Shed          []*ShedCalls `protobuf:"bytes,3,rep,name=shed,proto3" json:"shed,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CPUReport) Reset() {
+	*x = CPUReport{}
+	mi := &file_feedpb_feed_proto_msgTypes[52]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CPUReport) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CPUReport) ProtoMessage() {}
+
+func (x *CPUReport) ProtoReflect() protoreflect.Message {
+	mi := &file_feedpb_feed_proto_msgTypes[52]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CPUReport.ProtoReflect.Descriptor instead.
+func (*CPUReport) Descriptor() ([]byte, []int) {
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{52}
+}
+
+func (x *CPUReport) GetMillicores() uint32 {
+	if x != nil {
+		return x.Millicores
+	}
+	return 0
+}
+
+func (x *CPUReport) GetWaiting() uint32 {
+	if x != nil {
+		return x.Waiting
+	}
+	return 0
+}
+
+func (x *CPUReport) GetShed() []*ShedCalls {
+	if x != nil {
+		return x.Shed
+	}
+	return nil
+}
+
+// ShedCalls are a port's calls that were refused because a gateway is short of CPU.
+type ShedCalls struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Port  *ServicePort           `protobuf:"bytes,1,opt,name=port,proto3" json:"port,omitempty"`
+	// The cluster whose gateways are short; empty is the gateway that reports.
+	Peer          string `protobuf:"bytes,2,opt,name=peer,proto3" json:"peer,omitempty"`
+	Calls         uint32 `protobuf:"varint,3,opt,name=calls,proto3" json:"calls,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ShedCalls) Reset() {
+	*x = ShedCalls{}
+	mi := &file_feedpb_feed_proto_msgTypes[53]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ShedCalls) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ShedCalls) ProtoMessage() {}
+
+func (x *ShedCalls) ProtoReflect() protoreflect.Message {
+	mi := &file_feedpb_feed_proto_msgTypes[53]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ShedCalls.ProtoReflect.Descriptor instead.
+func (*ShedCalls) Descriptor() ([]byte, []int) {
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{53}
+}
+
+func (x *ShedCalls) GetPort() *ServicePort {
+	if x != nil {
+		return x.Port
+	}
+	return nil
+}
+
+func (x *ShedCalls) GetPeer() string {
+	if x != nil {
+		return x.Peer
+	}
+	return ""
+}
+
+func (x *ShedCalls) GetCalls() uint32 {
+	if x != nil {
+		return x.Calls
+	}
+	return 0
+}
+
 // LookResult is what a look has found at one port of the gateway's own cluster.
 type LookResult struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -4537,7 +4669,7 @@ type LookResult struct {
 
 func (x *LookResult) Reset() {
 	*x = LookResult{}
-	mi := &file_feedpb_feed_proto_msgTypes[52]
+	mi := &file_feedpb_feed_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4549,7 +4681,7 @@ func (x *LookResult) String() string {
 func (*LookResult) ProtoMessage() {}
 
 func (x *LookResult) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[52]
+	mi := &file_feedpb_feed_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4562,7 +4694,7 @@ func (x *LookResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LookResult.ProtoReflect.Descriptor instead.
 func (*LookResult) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{52}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *LookResult) GetLook() string {
@@ -4598,7 +4730,7 @@ type RelayedPath struct {
 
 func (x *RelayedPath) Reset() {
 	*x = RelayedPath{}
-	mi := &file_feedpb_feed_proto_msgTypes[53]
+	mi := &file_feedpb_feed_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4610,7 +4742,7 @@ func (x *RelayedPath) String() string {
 func (*RelayedPath) ProtoMessage() {}
 
 func (x *RelayedPath) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[53]
+	mi := &file_feedpb_feed_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4623,7 +4755,7 @@ func (x *RelayedPath) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RelayedPath.ProtoReflect.Descriptor instead.
 func (*RelayedPath) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{53}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *RelayedPath) GetCluster() string {
@@ -4661,7 +4793,7 @@ type DegradedTarget struct {
 
 func (x *DegradedTarget) Reset() {
 	*x = DegradedTarget{}
-	mi := &file_feedpb_feed_proto_msgTypes[54]
+	mi := &file_feedpb_feed_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4673,7 +4805,7 @@ func (x *DegradedTarget) String() string {
 func (*DegradedTarget) ProtoMessage() {}
 
 func (x *DegradedTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[54]
+	mi := &file_feedpb_feed_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4686,7 +4818,7 @@ func (x *DegradedTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DegradedTarget.ProtoReflect.Descriptor instead.
 func (*DegradedTarget) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{54}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *DegradedTarget) GetPort() *ServicePort {
@@ -4738,7 +4870,7 @@ type Degradation struct {
 
 func (x *Degradation) Reset() {
 	*x = Degradation{}
-	mi := &file_feedpb_feed_proto_msgTypes[55]
+	mi := &file_feedpb_feed_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4750,7 +4882,7 @@ func (x *Degradation) String() string {
 func (*Degradation) ProtoMessage() {}
 
 func (x *Degradation) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[55]
+	mi := &file_feedpb_feed_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4763,7 +4895,7 @@ func (x *Degradation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Degradation.ProtoReflect.Descriptor instead.
 func (*Degradation) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{55}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *Degradation) GetSymptom() string {
@@ -4842,7 +4974,7 @@ type Veto struct {
 
 func (x *Veto) Reset() {
 	*x = Veto{}
-	mi := &file_feedpb_feed_proto_msgTypes[56]
+	mi := &file_feedpb_feed_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4854,7 +4986,7 @@ func (x *Veto) String() string {
 func (*Veto) ProtoMessage() {}
 
 func (x *Veto) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[56]
+	mi := &file_feedpb_feed_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4867,7 +4999,7 @@ func (x *Veto) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Veto.ProtoReflect.Descriptor instead.
 func (*Veto) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{56}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *Veto) GetCluster() string {
@@ -4908,7 +5040,7 @@ type Callers struct {
 
 func (x *Callers) Reset() {
 	*x = Callers{}
-	mi := &file_feedpb_feed_proto_msgTypes[57]
+	mi := &file_feedpb_feed_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4920,7 +5052,7 @@ func (x *Callers) String() string {
 func (*Callers) ProtoMessage() {}
 
 func (x *Callers) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[57]
+	mi := &file_feedpb_feed_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4933,7 +5065,7 @@ func (x *Callers) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Callers.ProtoReflect.Descriptor instead.
 func (*Callers) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{57}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *Callers) GetClusters() []string {
@@ -4954,7 +5086,7 @@ type FaultObstacle struct {
 
 func (x *FaultObstacle) Reset() {
 	*x = FaultObstacle{}
-	mi := &file_feedpb_feed_proto_msgTypes[58]
+	mi := &file_feedpb_feed_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4966,7 +5098,7 @@ func (x *FaultObstacle) String() string {
 func (*FaultObstacle) ProtoMessage() {}
 
 func (x *FaultObstacle) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[58]
+	mi := &file_feedpb_feed_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4979,7 +5111,7 @@ func (x *FaultObstacle) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FaultObstacle.ProtoReflect.Descriptor instead.
 func (*FaultObstacle) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{58}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *FaultObstacle) GetKind() string {
@@ -5009,7 +5141,7 @@ type FaultStatus struct {
 
 func (x *FaultStatus) Reset() {
 	*x = FaultStatus{}
-	mi := &file_feedpb_feed_proto_msgTypes[59]
+	mi := &file_feedpb_feed_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5021,7 +5153,7 @@ func (x *FaultStatus) String() string {
 func (*FaultStatus) ProtoMessage() {}
 
 func (x *FaultStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[59]
+	mi := &file_feedpb_feed_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5034,7 +5166,7 @@ func (x *FaultStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FaultStatus.ProtoReflect.Descriptor instead.
 func (*FaultStatus) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{59}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *FaultStatus) GetDrill() string {
@@ -5076,7 +5208,7 @@ type Shares struct {
 
 func (x *Shares) Reset() {
 	*x = Shares{}
-	mi := &file_feedpb_feed_proto_msgTypes[60]
+	mi := &file_feedpb_feed_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5088,7 +5220,7 @@ func (x *Shares) String() string {
 func (*Shares) ProtoMessage() {}
 
 func (x *Shares) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[60]
+	mi := &file_feedpb_feed_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5101,7 +5233,7 @@ func (x *Shares) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Shares.ProtoReflect.Descriptor instead.
 func (*Shares) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{60}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *Shares) GetPort() *ServicePort {
@@ -5151,7 +5283,7 @@ type DrillReading struct {
 
 func (x *DrillReading) Reset() {
 	*x = DrillReading{}
-	mi := &file_feedpb_feed_proto_msgTypes[61]
+	mi := &file_feedpb_feed_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5163,7 +5295,7 @@ func (x *DrillReading) String() string {
 func (*DrillReading) ProtoMessage() {}
 
 func (x *DrillReading) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[61]
+	mi := &file_feedpb_feed_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5176,7 +5308,7 @@ func (x *DrillReading) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrillReading.ProtoReflect.Descriptor instead.
 func (*DrillReading) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{61}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *DrillReading) GetDrill() string {
@@ -5360,7 +5492,7 @@ type DrillAnswers struct {
 
 func (x *DrillAnswers) Reset() {
 	*x = DrillAnswers{}
-	mi := &file_feedpb_feed_proto_msgTypes[62]
+	mi := &file_feedpb_feed_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5372,7 +5504,7 @@ func (x *DrillAnswers) String() string {
 func (*DrillAnswers) ProtoMessage() {}
 
 func (x *DrillAnswers) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[62]
+	mi := &file_feedpb_feed_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5385,7 +5517,7 @@ func (x *DrillAnswers) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrillAnswers.ProtoReflect.Descriptor instead.
 func (*DrillAnswers) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{62}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *DrillAnswers) GetCluster() string {
@@ -5467,7 +5599,7 @@ type StandbyCheck struct {
 
 func (x *StandbyCheck) Reset() {
 	*x = StandbyCheck{}
-	mi := &file_feedpb_feed_proto_msgTypes[63]
+	mi := &file_feedpb_feed_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5479,7 +5611,7 @@ func (x *StandbyCheck) String() string {
 func (*StandbyCheck) ProtoMessage() {}
 
 func (x *StandbyCheck) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[63]
+	mi := &file_feedpb_feed_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5492,7 +5624,7 @@ func (x *StandbyCheck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StandbyCheck.ProtoReflect.Descriptor instead.
 func (*StandbyCheck) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{63}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *StandbyCheck) GetCluster() string {
@@ -5555,7 +5687,7 @@ type Calls struct {
 
 func (x *Calls) Reset() {
 	*x = Calls{}
-	mi := &file_feedpb_feed_proto_msgTypes[64]
+	mi := &file_feedpb_feed_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5567,7 +5699,7 @@ func (x *Calls) String() string {
 func (*Calls) ProtoMessage() {}
 
 func (x *Calls) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[64]
+	mi := &file_feedpb_feed_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5580,7 +5712,7 @@ func (x *Calls) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Calls.ProtoReflect.Descriptor instead.
 func (*Calls) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{64}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *Calls) GetPorts() []*PortCalls {
@@ -5617,7 +5749,7 @@ type PortCalls struct {
 
 func (x *PortCalls) Reset() {
 	*x = PortCalls{}
-	mi := &file_feedpb_feed_proto_msgTypes[65]
+	mi := &file_feedpb_feed_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5629,7 +5761,7 @@ func (x *PortCalls) String() string {
 func (*PortCalls) ProtoMessage() {}
 
 func (x *PortCalls) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[65]
+	mi := &file_feedpb_feed_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5642,7 +5774,7 @@ func (x *PortCalls) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PortCalls.ProtoReflect.Descriptor instead.
 func (*PortCalls) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{65}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *PortCalls) GetPort() *ServicePort {
@@ -5712,7 +5844,7 @@ type Uses struct {
 
 func (x *Uses) Reset() {
 	*x = Uses{}
-	mi := &file_feedpb_feed_proto_msgTypes[66]
+	mi := &file_feedpb_feed_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5724,7 +5856,7 @@ func (x *Uses) String() string {
 func (*Uses) ProtoMessage() {}
 
 func (x *Uses) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[66]
+	mi := &file_feedpb_feed_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5737,7 +5869,7 @@ func (x *Uses) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Uses.ProtoReflect.Descriptor instead.
 func (*Uses) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{66}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *Uses) GetPorts() []*PortUse {
@@ -5767,7 +5899,7 @@ type PortUse struct {
 
 func (x *PortUse) Reset() {
 	*x = PortUse{}
-	mi := &file_feedpb_feed_proto_msgTypes[67]
+	mi := &file_feedpb_feed_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5779,7 +5911,7 @@ func (x *PortUse) String() string {
 func (*PortUse) ProtoMessage() {}
 
 func (x *PortUse) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[67]
+	mi := &file_feedpb_feed_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5792,7 +5924,7 @@ func (x *PortUse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PortUse.ProtoReflect.Descriptor instead.
 func (*PortUse) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{67}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *PortUse) GetPort() *ServicePort {
@@ -5846,7 +5978,7 @@ type Path struct {
 
 func (x *Path) Reset() {
 	*x = Path{}
-	mi := &file_feedpb_feed_proto_msgTypes[68]
+	mi := &file_feedpb_feed_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5858,7 +5990,7 @@ func (x *Path) String() string {
 func (*Path) ProtoMessage() {}
 
 func (x *Path) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[68]
+	mi := &file_feedpb_feed_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5871,7 +6003,7 @@ func (x *Path) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Path.ProtoReflect.Descriptor instead.
 func (*Path) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{68}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *Path) GetCluster() string {
@@ -5975,7 +6107,7 @@ type FailedPort struct {
 
 func (x *FailedPort) Reset() {
 	*x = FailedPort{}
-	mi := &file_feedpb_feed_proto_msgTypes[69]
+	mi := &file_feedpb_feed_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5987,7 +6119,7 @@ func (x *FailedPort) String() string {
 func (*FailedPort) ProtoMessage() {}
 
 func (x *FailedPort) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[69]
+	mi := &file_feedpb_feed_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6000,7 +6132,7 @@ func (x *FailedPort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FailedPort.ProtoReflect.Descriptor instead.
 func (*FailedPort) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{69}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *FailedPort) GetPort() *ServicePort {
@@ -6027,7 +6159,7 @@ type Requests struct {
 
 func (x *Requests) Reset() {
 	*x = Requests{}
-	mi := &file_feedpb_feed_proto_msgTypes[70]
+	mi := &file_feedpb_feed_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6039,7 +6171,7 @@ func (x *Requests) String() string {
 func (*Requests) ProtoMessage() {}
 
 func (x *Requests) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[70]
+	mi := &file_feedpb_feed_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6052,7 +6184,7 @@ func (x *Requests) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Requests.ProtoReflect.Descriptor instead.
 func (*Requests) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{70}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *Requests) GetPorts() []*PortRequests {
@@ -6072,7 +6204,7 @@ type PortRequests struct {
 
 func (x *PortRequests) Reset() {
 	*x = PortRequests{}
-	mi := &file_feedpb_feed_proto_msgTypes[71]
+	mi := &file_feedpb_feed_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6084,7 +6216,7 @@ func (x *PortRequests) String() string {
 func (*PortRequests) ProtoMessage() {}
 
 func (x *PortRequests) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[71]
+	mi := &file_feedpb_feed_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6097,7 +6229,7 @@ func (x *PortRequests) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PortRequests.ProtoReflect.Descriptor instead.
 func (*PortRequests) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{71}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *PortRequests) GetPort() *ServicePort {
@@ -6137,7 +6269,7 @@ type TargetRequests struct {
 
 func (x *TargetRequests) Reset() {
 	*x = TargetRequests{}
-	mi := &file_feedpb_feed_proto_msgTypes[72]
+	mi := &file_feedpb_feed_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6149,7 +6281,7 @@ func (x *TargetRequests) String() string {
 func (*TargetRequests) ProtoMessage() {}
 
 func (x *TargetRequests) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[72]
+	mi := &file_feedpb_feed_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6162,7 +6294,7 @@ func (x *TargetRequests) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TargetRequests.ProtoReflect.Descriptor instead.
 func (*TargetRequests) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{72}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *TargetRequests) GetCluster() string {
@@ -6602,7 +6734,7 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\achecked\x18\x02 \x01(\rR\achecked\x12\x18\n" +
 	"\afailing\x18\x03 \x01(\rR\afailing\x12\x14\n" +
 	"\x05cause\x18\x04 \x01(\tR\x05cause\x12'\n" +
-	"\x0fdrained_passing\x18\x05 \x01(\rR\x0edrainedPassing\"\xc1\r\n" +
+	"\x0fdrained_passing\x18\x05 \x01(\rR\x0edrainedPassing\"\xf5\r\n" +
 	"\x06Report\x12\x1a\n" +
 	"\binstance\x18\x01 \x01(\tR\binstance\x12\x1c\n" +
 	"\tadvertise\x18\x02 \x01(\tR\tadvertise\x12\x14\n" +
@@ -6641,10 +6773,21 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\x0froutes_requests\x18\x1a \x01(\bR\x0eroutesRequests\x12!\n" +
 	"\fdrill_checks\x18) \x01(\bR\vdrillChecks\x12#\n" +
 	"\ranswers_looks\x18* \x01(\bR\fanswersLooks\x127\n" +
-	"\x05looks\x18+ \x03(\v2!.causeway.routefeed.v1.LookResultR\x05looks\x1a>\n" +
+	"\x05looks\x18+ \x03(\v2!.causeway.routefeed.v1.LookResultR\x05looks\x122\n" +
+	"\x03cpu\x18, \x01(\v2 .causeway.routefeed.v1.CPUReportR\x03cpu\x1a>\n" +
 	"\x10TrustErrorsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x93\x01\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"{\n" +
+	"\tCPUReport\x12\x1e\n" +
+	"\n" +
+	"millicores\x18\x01 \x01(\rR\n" +
+	"millicores\x12\x18\n" +
+	"\awaiting\x18\x02 \x01(\rR\awaiting\x124\n" +
+	"\x04shed\x18\x03 \x03(\v2 .causeway.routefeed.v1.ShedCallsR\x04shed\"m\n" +
+	"\tShedCalls\x126\n" +
+	"\x04port\x18\x01 \x01(\v2\".causeway.routefeed.v1.ServicePortR\x04port\x12\x12\n" +
+	"\x04peer\x18\x02 \x01(\tR\x04peer\x12\x14\n" +
+	"\x05calls\x18\x03 \x01(\rR\x05calls\"\x93\x01\n" +
 	"\n" +
 	"LookResult\x12\x12\n" +
 	"\x04look\x18\x01 \x01(\tR\x04look\x126\n" +
@@ -6810,7 +6953,7 @@ func file_feedpb_feed_proto_rawDescGZIP() []byte {
 	return file_feedpb_feed_proto_rawDescData
 }
 
-var file_feedpb_feed_proto_msgTypes = make([]protoimpl.MessageInfo, 80)
+var file_feedpb_feed_proto_msgTypes = make([]protoimpl.MessageInfo, 82)
 var file_feedpb_feed_proto_goTypes = []any{
 	(*GatewayMessage)(nil),  // 0: causeway.routefeed.v1.GatewayMessage
 	(*OperatorMessage)(nil), // 1: causeway.routefeed.v1.OperatorMessage
@@ -6864,34 +7007,36 @@ var file_feedpb_feed_proto_goTypes = []any{
 	(*HealthCheck)(nil),     // 49: causeway.routefeed.v1.HealthCheck
 	(*CheckResult)(nil),     // 50: causeway.routefeed.v1.CheckResult
 	(*Report)(nil),          // 51: causeway.routefeed.v1.Report
-	(*LookResult)(nil),      // 52: causeway.routefeed.v1.LookResult
-	(*RelayedPath)(nil),     // 53: causeway.routefeed.v1.RelayedPath
-	(*DegradedTarget)(nil),  // 54: causeway.routefeed.v1.DegradedTarget
-	(*Degradation)(nil),     // 55: causeway.routefeed.v1.Degradation
-	(*Veto)(nil),            // 56: causeway.routefeed.v1.Veto
-	(*Callers)(nil),         // 57: causeway.routefeed.v1.Callers
-	(*FaultObstacle)(nil),   // 58: causeway.routefeed.v1.FaultObstacle
-	(*FaultStatus)(nil),     // 59: causeway.routefeed.v1.FaultStatus
-	(*Shares)(nil),          // 60: causeway.routefeed.v1.Shares
-	(*DrillReading)(nil),    // 61: causeway.routefeed.v1.DrillReading
-	(*DrillAnswers)(nil),    // 62: causeway.routefeed.v1.DrillAnswers
-	(*StandbyCheck)(nil),    // 63: causeway.routefeed.v1.StandbyCheck
-	(*Calls)(nil),           // 64: causeway.routefeed.v1.Calls
-	(*PortCalls)(nil),       // 65: causeway.routefeed.v1.PortCalls
-	(*Uses)(nil),            // 66: causeway.routefeed.v1.Uses
-	(*PortUse)(nil),         // 67: causeway.routefeed.v1.PortUse
-	(*Path)(nil),            // 68: causeway.routefeed.v1.Path
-	(*FailedPort)(nil),      // 69: causeway.routefeed.v1.FailedPort
-	(*Requests)(nil),        // 70: causeway.routefeed.v1.Requests
-	(*PortRequests)(nil),    // 71: causeway.routefeed.v1.PortRequests
-	(*TargetRequests)(nil),  // 72: causeway.routefeed.v1.TargetRequests
-	nil,                     // 73: causeway.routefeed.v1.Table.BundlesEntry
-	nil,                     // 74: causeway.routefeed.v1.Table.ReplicasEntry
-	nil,                     // 75: causeway.routefeed.v1.Delta.BundlesEntry
-	nil,                     // 76: causeway.routefeed.v1.Delta.ReplicasEntry
-	nil,                     // 77: causeway.routefeed.v1.Served.PodsEntry
-	nil,                     // 78: causeway.routefeed.v1.Report.TrustErrorsEntry
-	nil,                     // 79: causeway.routefeed.v1.Shares.ClustersEntry
+	(*CPUReport)(nil),       // 52: causeway.routefeed.v1.CPUReport
+	(*ShedCalls)(nil),       // 53: causeway.routefeed.v1.ShedCalls
+	(*LookResult)(nil),      // 54: causeway.routefeed.v1.LookResult
+	(*RelayedPath)(nil),     // 55: causeway.routefeed.v1.RelayedPath
+	(*DegradedTarget)(nil),  // 56: causeway.routefeed.v1.DegradedTarget
+	(*Degradation)(nil),     // 57: causeway.routefeed.v1.Degradation
+	(*Veto)(nil),            // 58: causeway.routefeed.v1.Veto
+	(*Callers)(nil),         // 59: causeway.routefeed.v1.Callers
+	(*FaultObstacle)(nil),   // 60: causeway.routefeed.v1.FaultObstacle
+	(*FaultStatus)(nil),     // 61: causeway.routefeed.v1.FaultStatus
+	(*Shares)(nil),          // 62: causeway.routefeed.v1.Shares
+	(*DrillReading)(nil),    // 63: causeway.routefeed.v1.DrillReading
+	(*DrillAnswers)(nil),    // 64: causeway.routefeed.v1.DrillAnswers
+	(*StandbyCheck)(nil),    // 65: causeway.routefeed.v1.StandbyCheck
+	(*Calls)(nil),           // 66: causeway.routefeed.v1.Calls
+	(*PortCalls)(nil),       // 67: causeway.routefeed.v1.PortCalls
+	(*Uses)(nil),            // 68: causeway.routefeed.v1.Uses
+	(*PortUse)(nil),         // 69: causeway.routefeed.v1.PortUse
+	(*Path)(nil),            // 70: causeway.routefeed.v1.Path
+	(*FailedPort)(nil),      // 71: causeway.routefeed.v1.FailedPort
+	(*Requests)(nil),        // 72: causeway.routefeed.v1.Requests
+	(*PortRequests)(nil),    // 73: causeway.routefeed.v1.PortRequests
+	(*TargetRequests)(nil),  // 74: causeway.routefeed.v1.TargetRequests
+	nil,                     // 75: causeway.routefeed.v1.Table.BundlesEntry
+	nil,                     // 76: causeway.routefeed.v1.Table.ReplicasEntry
+	nil,                     // 77: causeway.routefeed.v1.Delta.BundlesEntry
+	nil,                     // 78: causeway.routefeed.v1.Delta.ReplicasEntry
+	nil,                     // 79: causeway.routefeed.v1.Served.PodsEntry
+	nil,                     // 80: causeway.routefeed.v1.Report.TrustErrorsEntry
+	nil,                     // 81: causeway.routefeed.v1.Shares.ClustersEntry
 }
 var file_feedpb_feed_proto_depIdxs = []int32{
 	51,  // 0: causeway.routefeed.v1.GatewayMessage.report:type_name -> causeway.routefeed.v1.Report
@@ -6915,7 +7060,7 @@ var file_feedpb_feed_proto_depIdxs = []int32{
 	23,  // 18: causeway.routefeed.v1.Table.peers:type_name -> causeway.routefeed.v1.Peer
 	27,  // 19: causeway.routefeed.v1.Table.routes:type_name -> causeway.routefeed.v1.Route
 	47,  // 20: causeway.routefeed.v1.Table.served:type_name -> causeway.routefeed.v1.Served
-	73,  // 21: causeway.routefeed.v1.Table.bundles:type_name -> causeway.routefeed.v1.Table.BundlesEntry
+	75,  // 21: causeway.routefeed.v1.Table.bundles:type_name -> causeway.routefeed.v1.Table.BundlesEntry
 	26,  // 22: causeway.routefeed.v1.Table.operators:type_name -> causeway.routefeed.v1.Operator
 	24,  // 23: causeway.routefeed.v1.Table.place:type_name -> causeway.routefeed.v1.Place
 	42,  // 24: causeway.routefeed.v1.Table.pod_routes:type_name -> causeway.routefeed.v1.PodRoute
@@ -6924,7 +7069,7 @@ var file_feedpb_feed_proto_depIdxs = []int32{
 	17,  // 27: causeway.routefeed.v1.Table.access:type_name -> causeway.routefeed.v1.Access
 	47,  // 28: causeway.routefeed.v1.Table.guarded_served:type_name -> causeway.routefeed.v1.Served
 	14,  // 29: causeway.routefeed.v1.Table.service_health:type_name -> causeway.routefeed.v1.ServiceHealth
-	74,  // 30: causeway.routefeed.v1.Table.replicas:type_name -> causeway.routefeed.v1.Table.ReplicasEntry
+	76,  // 30: causeway.routefeed.v1.Table.replicas:type_name -> causeway.routefeed.v1.Table.ReplicasEntry
 	16,  // 31: causeway.routefeed.v1.ServiceHealth.service:type_name -> causeway.routefeed.v1.ServiceName
 	11,  // 32: causeway.routefeed.v1.Delta.base:type_name -> causeway.routefeed.v1.TableVersion
 	11,  // 33: causeway.routefeed.v1.Delta.version:type_name -> causeway.routefeed.v1.TableVersion
@@ -6933,7 +7078,7 @@ var file_feedpb_feed_proto_depIdxs = []int32{
 	21,  // 36: causeway.routefeed.v1.Delta.removed_routes:type_name -> causeway.routefeed.v1.ServicePort
 	47,  // 37: causeway.routefeed.v1.Delta.served:type_name -> causeway.routefeed.v1.Served
 	21,  // 38: causeway.routefeed.v1.Delta.removed_served:type_name -> causeway.routefeed.v1.ServicePort
-	75,  // 39: causeway.routefeed.v1.Delta.bundles:type_name -> causeway.routefeed.v1.Delta.BundlesEntry
+	77,  // 39: causeway.routefeed.v1.Delta.bundles:type_name -> causeway.routefeed.v1.Delta.BundlesEntry
 	26,  // 40: causeway.routefeed.v1.Delta.operators:type_name -> causeway.routefeed.v1.Operator
 	24,  // 41: causeway.routefeed.v1.Delta.place:type_name -> causeway.routefeed.v1.Place
 	42,  // 42: causeway.routefeed.v1.Delta.pod_routes:type_name -> causeway.routefeed.v1.PodRoute
@@ -6947,7 +7092,7 @@ var file_feedpb_feed_proto_depIdxs = []int32{
 	47,  // 50: causeway.routefeed.v1.Delta.guarded_served:type_name -> causeway.routefeed.v1.Served
 	14,  // 51: causeway.routefeed.v1.Delta.service_health:type_name -> causeway.routefeed.v1.ServiceHealth
 	16,  // 52: causeway.routefeed.v1.Delta.removed_service_health:type_name -> causeway.routefeed.v1.ServiceName
-	76,  // 53: causeway.routefeed.v1.Delta.replicas:type_name -> causeway.routefeed.v1.Delta.ReplicasEntry
+	78,  // 53: causeway.routefeed.v1.Delta.replicas:type_name -> causeway.routefeed.v1.Delta.ReplicasEntry
 	16,  // 54: causeway.routefeed.v1.Access.service:type_name -> causeway.routefeed.v1.ServiceName
 	18,  // 55: causeway.routefeed.v1.Access.policies:type_name -> causeway.routefeed.v1.AccessPolicy
 	19,  // 56: causeway.routefeed.v1.AccessPolicy.allow:type_name -> causeway.routefeed.v1.AccessRule
@@ -6990,59 +7135,62 @@ var file_feedpb_feed_proto_depIdxs = []int32{
 	46,  // 93: causeway.routefeed.v1.Tier.targets:type_name -> causeway.routefeed.v1.Target
 	21,  // 94: causeway.routefeed.v1.Served.port:type_name -> causeway.routefeed.v1.ServicePort
 	25,  // 95: causeway.routefeed.v1.Served.residencies:type_name -> causeway.routefeed.v1.Residency
-	77,  // 96: causeway.routefeed.v1.Served.pods:type_name -> causeway.routefeed.v1.Served.PodsEntry
+	79,  // 96: causeway.routefeed.v1.Served.pods:type_name -> causeway.routefeed.v1.Served.PodsEntry
 	49,  // 97: causeway.routefeed.v1.Served.check:type_name -> causeway.routefeed.v1.HealthCheck
 	48,  // 98: causeway.routefeed.v1.Served.zones:type_name -> causeway.routefeed.v1.ServedZone
 	39,  // 99: causeway.routefeed.v1.Served.degraded:type_name -> causeway.routefeed.v1.PodPolicy
 	16,  // 100: causeway.routefeed.v1.CheckResult.service:type_name -> causeway.routefeed.v1.ServiceName
 	11,  // 101: causeway.routefeed.v1.Report.applied:type_name -> causeway.routefeed.v1.TableVersion
-	68,  // 102: causeway.routefeed.v1.Report.paths:type_name -> causeway.routefeed.v1.Path
-	69,  // 103: causeway.routefeed.v1.Report.failed_ports:type_name -> causeway.routefeed.v1.FailedPort
-	78,  // 104: causeway.routefeed.v1.Report.trust_errors:type_name -> causeway.routefeed.v1.Report.TrustErrorsEntry
-	66,  // 105: causeway.routefeed.v1.Report.uses:type_name -> causeway.routefeed.v1.Uses
-	64,  // 106: causeway.routefeed.v1.Report.calls:type_name -> causeway.routefeed.v1.Calls
-	61,  // 107: causeway.routefeed.v1.Report.drills:type_name -> causeway.routefeed.v1.DrillReading
-	60,  // 108: causeway.routefeed.v1.Report.unsettled:type_name -> causeway.routefeed.v1.Shares
-	57,  // 109: causeway.routefeed.v1.Report.callers:type_name -> causeway.routefeed.v1.Callers
-	58,  // 110: causeway.routefeed.v1.Report.obstacles:type_name -> causeway.routefeed.v1.FaultObstacle
-	59,  // 111: causeway.routefeed.v1.Report.faults:type_name -> causeway.routefeed.v1.FaultStatus
-	69,  // 112: causeway.routefeed.v1.Report.udp_failed_ports:type_name -> causeway.routefeed.v1.FailedPort
-	60,  // 113: causeway.routefeed.v1.Report.udp_unsettled:type_name -> causeway.routefeed.v1.Shares
-	70,  // 114: causeway.routefeed.v1.Report.requests:type_name -> causeway.routefeed.v1.Requests
+	70,  // 102: causeway.routefeed.v1.Report.paths:type_name -> causeway.routefeed.v1.Path
+	71,  // 103: causeway.routefeed.v1.Report.failed_ports:type_name -> causeway.routefeed.v1.FailedPort
+	80,  // 104: causeway.routefeed.v1.Report.trust_errors:type_name -> causeway.routefeed.v1.Report.TrustErrorsEntry
+	68,  // 105: causeway.routefeed.v1.Report.uses:type_name -> causeway.routefeed.v1.Uses
+	66,  // 106: causeway.routefeed.v1.Report.calls:type_name -> causeway.routefeed.v1.Calls
+	63,  // 107: causeway.routefeed.v1.Report.drills:type_name -> causeway.routefeed.v1.DrillReading
+	62,  // 108: causeway.routefeed.v1.Report.unsettled:type_name -> causeway.routefeed.v1.Shares
+	59,  // 109: causeway.routefeed.v1.Report.callers:type_name -> causeway.routefeed.v1.Callers
+	60,  // 110: causeway.routefeed.v1.Report.obstacles:type_name -> causeway.routefeed.v1.FaultObstacle
+	61,  // 111: causeway.routefeed.v1.Report.faults:type_name -> causeway.routefeed.v1.FaultStatus
+	71,  // 112: causeway.routefeed.v1.Report.udp_failed_ports:type_name -> causeway.routefeed.v1.FailedPort
+	62,  // 113: causeway.routefeed.v1.Report.udp_unsettled:type_name -> causeway.routefeed.v1.Shares
+	72,  // 114: causeway.routefeed.v1.Report.requests:type_name -> causeway.routefeed.v1.Requests
 	50,  // 115: causeway.routefeed.v1.Report.checks:type_name -> causeway.routefeed.v1.CheckResult
-	54,  // 116: causeway.routefeed.v1.Report.degraded:type_name -> causeway.routefeed.v1.DegradedTarget
-	53,  // 117: causeway.routefeed.v1.Report.relayed:type_name -> causeway.routefeed.v1.RelayedPath
-	52,  // 118: causeway.routefeed.v1.Report.looks:type_name -> causeway.routefeed.v1.LookResult
-	21,  // 119: causeway.routefeed.v1.LookResult.port:type_name -> causeway.routefeed.v1.ServicePort
-	63,  // 120: causeway.routefeed.v1.LookResult.check:type_name -> causeway.routefeed.v1.StandbyCheck
-	21,  // 121: causeway.routefeed.v1.DegradedTarget.port:type_name -> causeway.routefeed.v1.ServicePort
-	55,  // 122: causeway.routefeed.v1.DegradedTarget.evidence:type_name -> causeway.routefeed.v1.Degradation
-	56,  // 123: causeway.routefeed.v1.Degradation.veto:type_name -> causeway.routefeed.v1.Veto
-	21,  // 124: causeway.routefeed.v1.Shares.port:type_name -> causeway.routefeed.v1.ServicePort
-	79,  // 125: causeway.routefeed.v1.Shares.clusters:type_name -> causeway.routefeed.v1.Shares.ClustersEntry
-	21,  // 126: causeway.routefeed.v1.DrillReading.port:type_name -> causeway.routefeed.v1.ServicePort
-	62,  // 127: causeway.routefeed.v1.DrillReading.answers:type_name -> causeway.routefeed.v1.DrillAnswers
-	63,  // 128: causeway.routefeed.v1.DrillReading.checks:type_name -> causeway.routefeed.v1.StandbyCheck
-	65,  // 129: causeway.routefeed.v1.Calls.ports:type_name -> causeway.routefeed.v1.PortCalls
-	65,  // 130: causeway.routefeed.v1.Calls.udp_ports:type_name -> causeway.routefeed.v1.PortCalls
-	21,  // 131: causeway.routefeed.v1.PortCalls.port:type_name -> causeway.routefeed.v1.ServicePort
-	67,  // 132: causeway.routefeed.v1.Uses.ports:type_name -> causeway.routefeed.v1.PortUse
-	67,  // 133: causeway.routefeed.v1.Uses.udp_ports:type_name -> causeway.routefeed.v1.PortUse
-	21,  // 134: causeway.routefeed.v1.PortUse.port:type_name -> causeway.routefeed.v1.ServicePort
-	55,  // 135: causeway.routefeed.v1.Path.degraded:type_name -> causeway.routefeed.v1.Degradation
-	21,  // 136: causeway.routefeed.v1.FailedPort.port:type_name -> causeway.routefeed.v1.ServicePort
-	71,  // 137: causeway.routefeed.v1.Requests.ports:type_name -> causeway.routefeed.v1.PortRequests
-	21,  // 138: causeway.routefeed.v1.PortRequests.port:type_name -> causeway.routefeed.v1.ServicePort
-	72,  // 139: causeway.routefeed.v1.PortRequests.targets:type_name -> causeway.routefeed.v1.TargetRequests
-	13,  // 140: causeway.routefeed.v1.Table.ReplicasEntry.value:type_name -> causeway.routefeed.v1.Replica
-	13,  // 141: causeway.routefeed.v1.Delta.ReplicasEntry.value:type_name -> causeway.routefeed.v1.Replica
-	0,   // 142: causeway.routefeed.v1.RouteFeed.Feed:input_type -> causeway.routefeed.v1.GatewayMessage
-	1,   // 143: causeway.routefeed.v1.RouteFeed.Feed:output_type -> causeway.routefeed.v1.OperatorMessage
-	143, // [143:144] is the sub-list for method output_type
-	142, // [142:143] is the sub-list for method input_type
-	142, // [142:142] is the sub-list for extension type_name
-	142, // [142:142] is the sub-list for extension extendee
-	0,   // [0:142] is the sub-list for field type_name
+	56,  // 116: causeway.routefeed.v1.Report.degraded:type_name -> causeway.routefeed.v1.DegradedTarget
+	55,  // 117: causeway.routefeed.v1.Report.relayed:type_name -> causeway.routefeed.v1.RelayedPath
+	54,  // 118: causeway.routefeed.v1.Report.looks:type_name -> causeway.routefeed.v1.LookResult
+	52,  // 119: causeway.routefeed.v1.Report.cpu:type_name -> causeway.routefeed.v1.CPUReport
+	53,  // 120: causeway.routefeed.v1.CPUReport.shed:type_name -> causeway.routefeed.v1.ShedCalls
+	21,  // 121: causeway.routefeed.v1.ShedCalls.port:type_name -> causeway.routefeed.v1.ServicePort
+	21,  // 122: causeway.routefeed.v1.LookResult.port:type_name -> causeway.routefeed.v1.ServicePort
+	65,  // 123: causeway.routefeed.v1.LookResult.check:type_name -> causeway.routefeed.v1.StandbyCheck
+	21,  // 124: causeway.routefeed.v1.DegradedTarget.port:type_name -> causeway.routefeed.v1.ServicePort
+	57,  // 125: causeway.routefeed.v1.DegradedTarget.evidence:type_name -> causeway.routefeed.v1.Degradation
+	58,  // 126: causeway.routefeed.v1.Degradation.veto:type_name -> causeway.routefeed.v1.Veto
+	21,  // 127: causeway.routefeed.v1.Shares.port:type_name -> causeway.routefeed.v1.ServicePort
+	81,  // 128: causeway.routefeed.v1.Shares.clusters:type_name -> causeway.routefeed.v1.Shares.ClustersEntry
+	21,  // 129: causeway.routefeed.v1.DrillReading.port:type_name -> causeway.routefeed.v1.ServicePort
+	64,  // 130: causeway.routefeed.v1.DrillReading.answers:type_name -> causeway.routefeed.v1.DrillAnswers
+	65,  // 131: causeway.routefeed.v1.DrillReading.checks:type_name -> causeway.routefeed.v1.StandbyCheck
+	67,  // 132: causeway.routefeed.v1.Calls.ports:type_name -> causeway.routefeed.v1.PortCalls
+	67,  // 133: causeway.routefeed.v1.Calls.udp_ports:type_name -> causeway.routefeed.v1.PortCalls
+	21,  // 134: causeway.routefeed.v1.PortCalls.port:type_name -> causeway.routefeed.v1.ServicePort
+	69,  // 135: causeway.routefeed.v1.Uses.ports:type_name -> causeway.routefeed.v1.PortUse
+	69,  // 136: causeway.routefeed.v1.Uses.udp_ports:type_name -> causeway.routefeed.v1.PortUse
+	21,  // 137: causeway.routefeed.v1.PortUse.port:type_name -> causeway.routefeed.v1.ServicePort
+	57,  // 138: causeway.routefeed.v1.Path.degraded:type_name -> causeway.routefeed.v1.Degradation
+	21,  // 139: causeway.routefeed.v1.FailedPort.port:type_name -> causeway.routefeed.v1.ServicePort
+	73,  // 140: causeway.routefeed.v1.Requests.ports:type_name -> causeway.routefeed.v1.PortRequests
+	21,  // 141: causeway.routefeed.v1.PortRequests.port:type_name -> causeway.routefeed.v1.ServicePort
+	74,  // 142: causeway.routefeed.v1.PortRequests.targets:type_name -> causeway.routefeed.v1.TargetRequests
+	13,  // 143: causeway.routefeed.v1.Table.ReplicasEntry.value:type_name -> causeway.routefeed.v1.Replica
+	13,  // 144: causeway.routefeed.v1.Delta.ReplicasEntry.value:type_name -> causeway.routefeed.v1.Replica
+	0,   // 145: causeway.routefeed.v1.RouteFeed.Feed:input_type -> causeway.routefeed.v1.GatewayMessage
+	1,   // 146: causeway.routefeed.v1.RouteFeed.Feed:output_type -> causeway.routefeed.v1.OperatorMessage
+	146, // [146:147] is the sub-list for method output_type
+	145, // [145:146] is the sub-list for method input_type
+	145, // [145:145] is the sub-list for extension type_name
+	145, // [145:145] is the sub-list for extension extendee
+	0,   // [0:145] is the sub-list for field type_name
 }
 
 func init() { file_feedpb_feed_proto_init() }
@@ -7063,7 +7211,7 @@ func file_feedpb_feed_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_feedpb_feed_proto_rawDesc), len(file_feedpb_feed_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   80,
+			NumMessages:   82,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -151,7 +151,7 @@ func (c *Call) try(ctx context.Context, cand balance.Candidate, times time.Durat
 		t, err := c.Targets.Send(ctx, cand, Attempt{Times: times, Until: c.giveUp, Repeatable: c.repeatable, Stale: c.stale,
 			Retry: slices.Contains(c.sent, cand.Cluster), FailedAt: c.failedAt, Avoid: c.avoid(cand.Cluster)})
 		switch {
-		case t == nil && tunnel.WrongTunnel(err) && !c.over(ctx):
+		case t == nil && tunnel.AskAgain(err) && !c.over(ctx):
 			continue
 		case t == nil:
 			return nil, c.mayGoOn(err), err

@@ -43,5 +43,5 @@ func (e *ClusterError) Unwrap() error { return e.Cause }
 
 // Spent says that a target's retry budget or circuit breaker is exhausted, which lasts for seconds.
 func Spent(err error) bool {
-	return errors.Is(err, resilience.ErrBudget) || errors.Is(err, resilience.ErrFull)
+	return errors.Is(err, resilience.ErrBudget) || errors.Is(err, resilience.ErrFull) || errors.Is(err, resilience.ErrBacklog)
 }

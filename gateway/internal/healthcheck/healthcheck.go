@@ -56,10 +56,15 @@ func Run(ctx context.Context, served table.Served, address string) error {
 	defer cancel()
 	err := run(ctx, served, address)
 	if err != nil && !time.Now().Before(deadline) {
-		return fmt.Errorf("no answer within %s", timeout)
+		return TimeoutError(timeout)
 	}
 	return err
 }
+
+// TimeoutError is a check that has got no answer within that time.
+type TimeoutError time.Duration
+
+func (e TimeoutError) Error() string { return "no answer within " + time.Duration(e).String() }
 
 func run(ctx context.Context, served table.Served, address string) error {
 	if _, err := netip.ParseAddrPort(address); err != nil {

@@ -25,6 +25,8 @@ type client interface {
 // Request is one request, from its head to the end of its response.
 type Request struct {
 	Head *Head
+	// Admission is zero unless the request has had to wait at a Gate.
+	Admission Admission
 
 	client   client
 	ctx      context.Context

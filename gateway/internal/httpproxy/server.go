@@ -76,12 +76,17 @@ func (s *Server) track(c stopper) (untrack func()) {
 // Where an HTTP/1 client goes on with something that needs a connection of its own, Serve returns what it
 // has read of that instead, and leaves the connection open.
 func (s *Server) Serve(ctx context.Context, c ClientConn, head []byte, p Protocol, handle func(*Request)) (unread []byte) {
+	return s.ServeGated(ctx, c, head, p, nil, handle)
+}
+
+// ServeGated is Serve for requests that pass a gate before their handler runs; nil is none.
+func (s *Server) ServeGated(ctx context.Context, c ClientConn, head []byte, p Protocol, gate Gate, handle func(*Request)) (unread []byte) {
 	if p == HTTP2 {
 		defer context.AfterFunc(ctx, func() { _ = c.Close() })()
-		s.serveHTTP2(c, head[len(preface):], handle)
+		s.serveHTTP2(c, head[len(preface):], gate, handle)
 		return nil
 	}
-	conn := &http1Client{server: s, conn: c, in: input{from: c, unread: head}}
+	conn := &http1Client{server: s, gate: gate, conn: c, in: input{from: c, unread: head}}
 	defer s.track(conn)()
 	return conn.serve(ctx, handle)
 }

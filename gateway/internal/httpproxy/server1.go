@@ -33,6 +33,7 @@ var longAgo = time.Unix(1, 0)
 // http1Client is the connection of an HTTP/1 client.
 type http1Client struct {
 	server *Server
+	gate   Gate
 	conn   ClientConn
 	in     input
 	idle   atomic.Bool // it waits for the first byte of a request
@@ -78,6 +79,7 @@ func (c *http1Client) serve(ctx context.Context, handle func(*Request)) (unread 
 		}
 		first.Head = head
 		r := newRequest(c, first, -1)
+		r.Admission = pass(c.gate)
 		if c.current.Store(r); ctx.Err() != nil {
 			r.cancel(errClientGone)
 		}

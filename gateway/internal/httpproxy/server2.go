@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net/http"
 	"sync"
+	"time"
 
 	"golang.org/x/net/http2"
 
@@ -20,25 +21,33 @@ const (
 	requestWindow, clientWindow = 256 << 10, 16 << 20
 )
 
-func (s *Server) serveHTTP2(c ClientConn, unread []byte, handle func(*Request)) {
+func (s *Server) serveHTTP2(c ClientConn, unread []byte, gate Gate, handle func(*Request)) {
 	var handlers sync.WaitGroup
 	defer handlers.Wait()
 	var conn *h2.Conn
+	start := func(stream *h2.Stream, a Admission) {
+		s.Go(func() {
+			defer handlers.Done()
+			if s.Leaving() {
+				conn.Shutdown()
+			}
+			s.serveStream(stream, func(r *Request) {
+				r.Admission = a
+				if handle(r); r.last {
+					conn.Shutdown()
+				}
+			})
+		})
+	}
 	conn = h2.New(&buffered{c, input{from: c, unread: unread}}, h2.Config{
 		MaxStreams: maxStreams, HeaderTimeout: s.HeaderTimeout, MaxHeader: uint32(s.MaxHeader), StreamWindow: requestWindow, ConnWindow: clientWindow, Memory: &Memory, //nolint:gosec // small
 		OnStream: func(stream *h2.Stream) {
-			handlers.Add(1)
-			s.Go(func() {
-				defer handlers.Done()
-				if s.Leaving() {
-					conn.Shutdown()
-				}
-				s.serveStream(stream, func(r *Request) {
-					if handle(r); r.last {
-						conn.Shutdown()
-					}
-				})
-			})
+			if handlers.Add(1); gate == nil || gate.TryStart() {
+				start(stream, Admission{})
+				return
+			}
+			head := Head{fields: stream.RequestHead()}
+			gate.Enqueue(head.GRPCTimeout(), func(waited time.Duration, ok bool) { start(stream, Admission{waited, !ok}) })
 		},
 	})
 	defer s.track(conn)()

@@ -148,7 +148,7 @@ func ServeStream(conn *tunnel.Conn, request tunnel.HTTPRequest, x *PodExchange, 
 		x.Close(Result{})
 		err = ErrUnprocessed
 	} else {
-		err = forward(r, x, Limits{Deadline: request.Timeout, Fair: fairAtPod, Pod: x})
+		err = forward(r, x, Limits{Deadline: request.Timeout, Fair: fairAtPod + x.pods.Room.InboundLag(), Pod: x})
 	}
 	conn.Notify(nil)
 	if err != nil && !r.responded {

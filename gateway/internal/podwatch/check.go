@@ -2,6 +2,7 @@ package podwatch
 
 import (
 	"context"
+	"errors"
 	"hash/fnv"
 	"slices"
 	"strings"
@@ -183,7 +184,7 @@ func (w *Watch) round(ctx context.Context, served table.Served, addresses []stri
 		group.Go(func() error {
 			if errs[i] = w.checking.Acquire(ctx, 1); errs[i] == nil {
 				defer w.checking.Release(1)
-				errs[i] = healthcheck.Run(ctx, served, address)
+				errs[i] = w.check(ctx, served, address)
 			}
 			return nil
 		})
@@ -195,6 +196,17 @@ func (w *Watch) round(ctx context.Context, served table.Served, addresses []stri
 	return out
 }
 
+// errOwnLag is a check whose time this gateway may have used up itself.
+var errOwnLag = errors.New("the gateway is short of CPU")
+
+func (w *Watch) check(ctx context.Context, served table.Served, address string) error {
+	err := healthcheck.Run(ctx, served, address)
+	if timeout, late := errors.AsType[healthcheck.TimeoutError](err); late && 2*w.Room.Lag() >= time.Duration(timeout) {
+		return errOwnLag
+	}
+	return err
+}
+
 // next is the result after a round with these errors.
 func (r *checkResult) next(served table.Served, errs map[string]error) *checkResult {
 	out := &checkResult{port: served.Port, endpoints: make(map[string]verdict, len(errs)), pods: make(map[string]bool, len(errs))}
@@ -202,7 +214,7 @@ func (r *checkResult) next(served table.Served, errs map[string]error) *checkRes
 		err, asked := errs[address]
 		v, known := r.endpoints[address]
 		switch {
-		case asked && !admission.Scarce(err): // this gateway's lack of descriptors says nothing about the pod
+		case asked && !admission.Scarce(err) && !errors.Is(err, errOwnLag): // this gateway's lack of descriptors or CPU says nothing about the pod
 			v = v.after(err, !known)
 		case !known:
 			continue

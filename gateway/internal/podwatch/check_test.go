@@ -20,8 +20,8 @@ var checkedPort = federation.ServicePort{Service: federation.ServiceName{Namespa
 
 func TestAVerdictChangesAfterTwoFailuresOrThreePasses(t *testing.T) {
 	served := table.Served{Port: checkedPort, Endpoints: []string{"10.0.0.1:80"}}
-	outcomes := map[rune]error{'+': nil, '-': errors.New("status 500"), '?': syscall.EMFILE}
-	for checks, want := range map[string]string{"+-+--++-+++": "++++------+", "-+++": "---+", "+???": "++++"} {
+	outcomes := map[rune]error{'+': nil, '-': errors.New("status 500"), '?': syscall.EMFILE, '~': errOwnLag}
+	for checks, want := range map[string]string{"+-+--++-+++": "++++------+", "-+++": "---+", "+???": "++++", "+~~~": "++++"} {
 		got, result := "", new(checkResult)
 		for _, c := range checks {
 			result = result.next(served, map[string]error{served.Endpoints[0]: outcomes[c]})

@@ -80,7 +80,15 @@ func (s *service) best(now time.Duration) []string {
 // begin gives the call to p.Pod. The caller holds the lock.
 func (p *Pick) begin(now time.Duration) {
 	p.call = p.Pod.health.Begin(now, degraded.Kind{})
+	p.excuseLag()
 	p.Pod.load++
+}
+
+// excuseLag keeps this gateway's own lateness from counting against the pod. The caller holds the lock.
+func (p *Pick) excuseLag() {
+	if p.call.Sampled() {
+		p.call.Excuse(p.watch.Room.Lag())
+	}
 }
 
 // Report tells what the caller has got. Any goroutine may call it, also after Done.
@@ -88,6 +96,7 @@ func (p *Pick) Report(o degraded.Outcome) {
 	if p.call.Sampled() {
 		p.service.mu.Lock()
 		defer p.service.mu.Unlock()
+		p.excuseLag()
 		p.call.End(time.Since(epoch), o)
 	}
 }

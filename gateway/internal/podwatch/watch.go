@@ -31,6 +31,7 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/gateway/admission"
 	"github.com/causeway-mesh/causeway/gateway/socket"
 )
 
@@ -50,6 +51,9 @@ const (
 
 // Watch has the verdicts on the pods of this cluster. The zero value picks pods, but neither probes nor checks them.
 type Watch struct {
+	// Room tells how late this process is, which no pod is blamed for. It may be nil, and is set before the first use.
+	Room *admission.Room
+
 	log *slog.Logger
 	// ctx ends the probes, which outlive the calls that cause them.
 	ctx    context.Context
@@ -182,7 +186,7 @@ func (w *Watch) judge(port federation.ServicePort, affinity bool, at netip.AddrP
 	if affinity {
 		timeout = affinityProbeTimeout
 	}
-	if !reacts(w.ctx, at, timeout) && w.ctx.Err() == nil {
+	if timeout += w.Room.Lag(); !reacts(w.ctx, at, timeout) && w.ctx.Err() == nil && w.Room.Lag() < timeout {
 		w.setAside(p, true)
 		w.log.Warn("a ready pod does not answer: it gets no new clients until it does", "service", port.String(), "pod", at.String())
 		for w.ctx.Err() == nil && w.wanted(p) {

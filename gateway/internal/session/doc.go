@@ -4,6 +4,7 @@
 // A request passes through these files, in this order:
 //
 //	server.go   a client's connection becomes a session
+//	gate.go     the request waits until there is CPU time for it
 //	session.go  the request gets a backend: an import's port, with its own connections (backend.go)
 //	route.go    if the port has rules, they pick that backend or answer; mirror.go sends copies, upgrade.go routes WebSockets
 //	request.go  gateway/internal/forward takes the request through its tries, and the answer is relayed

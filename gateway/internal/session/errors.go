@@ -128,6 +128,8 @@ func unavailable(route *table.Route, err error) (kind, why string) {
 		return "connection_limit_reached", "no cluster has headroom for the service's priority class"
 	case errors.Is(err, upstream.ErrNoCapacity):
 		return "connection_limit_reached", "this gateway is short of memory or file descriptors"
+	case errors.Is(err, resilience.ErrBacklog):
+		return "connection_limit_reached", resilience.ErrBacklog.Error()
 	case reason == tunnel.Overloaded, reason == tunnel.Full, errors.Is(err, resilience.ErrFull), errors.Is(err, resilience.ErrBudget):
 		return "connection_limit_reached", "the service is at a limit of its connections, requests or retries"
 	case reason == tunnel.NoEndpoint, errors.Is(err, endpoint.ErrNone), errors.Is(err, upstream.ErrEmptyRoute):

@@ -70,7 +70,7 @@ func (r *request) run() {
 	r.ctx, r.spoken = r.req.Context(), r.protocol()
 	if timeout := r.timeout(); timeout.after > 0 {
 		var cancel context.CancelFunc
-		r.ctx, cancel = context.WithTimeoutCause(r.ctx, timeout.after, timeout)
+		r.ctx, cancel = context.WithTimeoutCause(r.ctx, timeout.after-r.search.Queued, timeout)
 		defer cancel()
 	}
 	r.search.Identify()
@@ -133,7 +133,7 @@ func (r *request) Send(ctx context.Context, cand balance.Candidate, a forward.At
 	}
 	t, err := r.send(ctx, cand)
 	if err != nil {
-		if r.traceRefusal(err); upstream.MayHaveReached(err) && !tunnel.WrongTunnel(err) {
+		if r.traceRefusal(err); upstream.MayHaveReached(err) && !tunnel.AskAgain(err) {
 			r.search.Reached(cand.Cluster)
 		}
 		return nil, err
@@ -194,6 +194,7 @@ func (r *request) fail(err error) {
 	if timeout.by != byClient && !r.req.HalfClosed() && !upstream.Denied(err) {
 		r.count(true)
 		r.search.CountForbidden(err)
+		r.search.CountShed()
 	}
 	r.refuse(err)
 }

@@ -47,10 +47,10 @@ func (r *request) send(ctx context.Context, cand balance.Candidate) (*try, error
 //
 // The request follows OPEN at once if it can be sent twice, or if its client has kept the connection and would not wait
 // at a plain Service either. A connection's first POST waits for the acceptance, and so survives the loss of
-// a region that has not been noticed yet.
+// a region that has not been noticed yet. Without another target, that is not worth a slow link's round trip.
 func (r *request) sendAlone(ctx context.Context, cand balance.Candidate) (*try, error) {
 	s, search, limits, began := r.b.s, &r.search, r.limits(cand), time.Now()
-	search.Ahead = r.attempt.Repeatable || s.kept.Load()
+	search.Ahead = r.attempt.Repeatable || s.kept.Load() || search.SoleAndSlow(cand)
 	search.Request = tunnel.HTTPRequest{Version: 1, Repeatable: r.attempt.Repeatable && !r.attempt.Stale, Fresh: r.attempt.Stale,
 		Timeout: limits.Timeout(), Avoid: r.attempt.Avoid}
 	if s.h2 {
@@ -117,16 +117,13 @@ func (t *try) awaitAcceptance(ctx context.Context, cand balance.Candidate, faile
 	if errors.Is(err, upstream.ErrNoAnswer) && !r.attempt.Repeatable {
 		budget, cancel := context.WithDeadlineCause(ctx, r.attempt.Until, upstream.ErrConnectBudget)
 		defer cancel()
-		err = t.Stream.Await(budget)
+		err = t.up.Explain(t.Stream.Await(budget))
 	}
 	if connector.CountAttempt(cand, err); err == nil {
 		t.up.Attempt.Accepted()
 		return failed
 	}
-	nack, refused := errors.AsType[*tunnel.NackError](err)
-	if refused && nack.Reason == tunnel.Expired { // it came too late, which another round can mend
-		err = fmt.Errorf("%w: %w", upstream.ErrNoAnswer, err)
-	}
+	_, refused := errors.AsType[*tunnel.NackError](err)
 	connector.Refused(ctx, t.up.Attempt, cand, err)
 	switch {
 	case refused || !t.started():

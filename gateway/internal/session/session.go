@@ -77,6 +77,8 @@ func (s *session) handle(req *httpproxy.Request) {
 	r := s.newRequest(req)
 	route, imported := r.search.Table.Routes[s.home.port]
 	switch r.search.Route = route; {
+	case s.sheds(req.Admission):
+		r.shed()
 	case !imported:
 		r.refuse(upstream.ErrNoRoute)
 		r.answered()
@@ -92,7 +94,10 @@ func (s *session) newRequest(req *httpproxy.Request) *request {
 	r := &request{b: &s.home, req: req, began: time.Now()}
 	r.search.Connector, r.search.Table, r.search.Record = s.srv.deps.Connector, s.srv.deps.Table(), &r.rec
 	r.search.Client, r.search.Kind = s.client, upstream.WithPath(s.kind, req.Head.Path())
-	r.search.Kind.Write = !req.Head.Safe()
+	r.search.Kind.Write, r.search.Queued = !req.Head.Safe(), req.Admission.Waited
+	if s.conn != nil {
+		r.search.Sender = s.conn
+	}
 	return r
 }
 

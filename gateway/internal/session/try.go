@@ -54,6 +54,7 @@ func (r *request) limits(cand balance.Candidate) httpproxy.Limits {
 		limits.Deadline = d
 	}
 	if limits.Timeout() > 0 {
+		limits.Fair += r.search.Queued + r.search.Connector.Lag(cand)
 		if p := r.search.Connector.Path(cand); p != nil {
 			limits.Fair += 2 * p.RTT()
 		}
@@ -147,6 +148,9 @@ func (t *try) close() {
 func (t *try) Tell(o degraded.Outcome) {
 	if o == degraded.Failed && forward.CutOff(t.Stream) {
 		o = degraded.Declined
+	}
+	if t.account.Sampled() {
+		t.account.Excuse(t.r.search.Queued + t.up.Lag(t.r.search.Connector))
 	}
 	if t.account.Tell(o); o == degraded.Abandoned {
 		t.r.abandon(t.Cluster)

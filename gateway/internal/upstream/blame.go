@@ -39,7 +39,7 @@ func outcome(err error) string {
 		return "pods_unsupported"
 	case errors.Is(err, tunnel.ErrUDPUnsupported):
 		return "udp_unsupported"
-	case errors.Is(err, resilience.ErrFull):
+	case errors.Is(err, resilience.ErrFull), errors.Is(err, resilience.ErrBacklog):
 		return "breaker"
 	case errors.Is(err, resilience.ErrBudget):
 		return "retry_budget"
@@ -59,7 +59,7 @@ func MayHaveReached(err error) bool {
 // Refused ends an attempt that a candidate did not accept. One that only has to be made in another form was no call.
 // A gateway without capacity is remembered; its cluster is blamed only if it has no other.
 func (c *Connector) Refused(ctx context.Context, a *resilience.Attempt, cand balance.Candidate, err error) {
-	if NeedsDedicated(err) || tunnel.WrongTunnel(err) {
+	if NeedsDedicated(err) || tunnel.AskAgain(err) {
 		a.Tell(degraded.Void)
 	}
 	if NackReason(err) != tunnel.Full {
@@ -69,9 +69,12 @@ func (c *Connector) Refused(ctx context.Context, a *resilience.Attempt, cand bal
 	if p := c.Path(cand); p != nil {
 		p.Full()
 	}
-	if c.AnyAvailable(cand.Cluster) {
+	switch {
+	case c.AnyAvailable(cand.Cluster):
 		a.Refused(resilience.Nobodys)
-	} else {
+	case errors.Is(err, resilience.ErrBacklog):
+		a.Refused(resilience.Backlogged)
+	default:
 		a.Refused(resilience.TooMuch)
 	}
 }

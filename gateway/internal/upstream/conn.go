@@ -27,10 +27,10 @@ type Conn struct {
 	// Attempt has been accepted, unless the Conn is pending. The caller ends it.
 	Attempt *resilience.Attempt
 
-	// Of a stream whose OPEN has no answer yet.
-	timeout time.Duration
-	path    *tunnel.Path
-	search  *Search
+	path *tunnel.Path // of Stream
+	// Of a stream whose OPEN has no answer yet. lag is the part of timeout that allows for busy gateways.
+	timeout, lag time.Duration
+	search       *Search
 }
 
 // Pending says that the Conn was returned before the answer to its OPEN. The caller calls Await, and

@@ -17,6 +17,7 @@ var (
 	ErrConnectBudget = errors.New("connect budget is used up")
 	ErrShed          = errors.New("no target has headroom: the service's priority class is shed")
 	ErrNoCapacity    = errors.New("this gateway is at capacity")
+	ErrNoCPU         = errors.New("this gateway is short of CPU")
 
 	// errServiceSilent is an ErrNoAnswer for which the peer gateway is not to blame.
 	errServiceSilent = fmt.Errorf("%w, though the gateway has read it", ErrNoAnswer)

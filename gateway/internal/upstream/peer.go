@@ -10,11 +10,12 @@ import (
 	"github.com/causeway-mesh/causeway/federation/table"
 	"github.com/causeway-mesh/causeway/gateway/balance"
 	"github.com/causeway-mesh/causeway/gateway/endpoint"
+	"github.com/causeway-mesh/causeway/gateway/resilience"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
 )
 
-// openPeer opens a stream to another cluster's gateway.
-func (s *Search) openPeer(ctx context.Context, cand balance.Candidate, times time.Duration) (Conn, error) {
+// openPeer opens a stream to another cluster's gateway. a is nil for a probe.
+func (s *Search) openPeer(ctx context.Context, a *resilience.Attempt, cand balance.Candidate, times time.Duration) (Conn, error) {
 	c := s.Connector
 	path := c.Path(cand)
 	if path == nil {
@@ -36,12 +37,13 @@ func (s *Search) openPeer(ctx context.Context, cand balance.Candidate, times tim
 		return s.Early.sofar()
 	}
 	for {
-		stream, _, err := path.OpenEarly(ctx, tunnel.Open{Port: s.Route.Port, Budget: timeout, EarlyData: s.Early != nil || s.Ahead, Client: s.Client, Pod: s.Route.Pod,
+		lag := c.lag(path)
+		stream, err := s.open(ctx, path, tunnel.Open{Port: s.Route.Port, Budget: timeout + lag, EarlyData: s.Early != nil || s.Ahead, Client: s.Client, Pod: s.Route.Pod,
 			HTTP: s.Request, Caller: s.Caller, SilenceTimeout: s.silenceTimeout(), Movable: s.movable(), Upload: s.Upload, Download: s.Download}, early)
 		if err != nil {
 			return Conn{}, err
 		}
-		up := Conn{Stream: stream, path: path, timeout: timeout, search: s}
+		up := Conn{Stream: stream, Attempt: a, path: path, timeout: timeout + lag, lag: lag, search: s}
 		if s.Ahead {
 			return up, nil
 		}
@@ -52,10 +54,10 @@ func (s *Search) openPeer(ctx context.Context, cand balance.Candidate, times tim
 			err = tunnel.ErrSuspect
 		}
 		if err == nil {
-			return Conn{Stream: stream, EarlySent: sent}, nil
+			return Conn{Stream: stream, EarlySent: sent, path: path}, nil
 		}
 		stream.Abort() // no effect after a NACK
-		if !tunnel.WrongTunnel(err) || ctx.Err() != nil {
+		if !tunnel.AskAgain(err) || ctx.Err() != nil {
 			return Conn{}, err
 		}
 	}
@@ -78,7 +80,10 @@ func (up *Conn) answer(ctx context.Context, first *Early) (int, error) {
 	if late := gatewayLate(err); !up.search.Route.Affinity && (err == nil || late && up.path.State() == table.PathUp && !up.path.Suspect()) {
 		up.path.Answered(time.Since(began), late)
 	}
-	return sent, err
+	if err == nil {
+		up.noteBacklog(time.Since(began))
+	}
+	return sent, up.Explain(err)
 }
 
 // gatewayLate says whether an attempt ended because the peer gateway was too slow, and not its service.
@@ -106,7 +111,7 @@ func (up *Conn) await(ctx context.Context, first *Early) (int, error) {
 	}
 	timer := c.startTimer(overdue)
 	defer c.stopTimer(timer)
-	asked, extra := false, s.Budget()-up.timeout
+	asked, extra, allowed := false, s.Budget()-up.timeout, up.lag
 	for {
 		select {
 		case <-s.Opened():
@@ -121,12 +126,15 @@ func (up *Conn) await(ctx context.Context, first *Early) (int, error) {
 			}
 			sent = n
 		case <-timer.C:
-			switch {
+			switch lag := up.Lag(c); {
 			case !asked:
 				asked = true
 				s.Ask()
 				up.search.probeRegion(up.path)
 				timer.Reset(up.timeout - overdue)
+			case lag > allowed: // the answer may lie unread, or wait at the peer
+				timer.Reset(lag - allowed)
+				allowed = lag
 			case extra > 0:
 				step := min(extra, up.timeout)
 				if extra -= step; s.Arrived() {

@@ -25,7 +25,7 @@ func (s *Search) Dial(ctx context.Context, cluster federation.ClusterName) (Conn
 			return s.openLocal(ctx)
 		}
 		var up Conn
-		if up, err = s.openPeer(ctx, cand, dialTimeouts); err == nil || Denied(err) || ctx.Err() != nil {
+		if up, err = s.openPeer(ctx, nil, cand, dialTimeouts); err == nil || Denied(err) || ctx.Err() != nil {
 			return up, err
 		}
 	}

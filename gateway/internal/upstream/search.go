@@ -47,6 +47,10 @@ type Search struct {
 	Request tunnel.HTTPRequest
 	// Upload and Download are the expected sizes of that request and its response, in bytes.
 	Upload, Download int64
+	// Sender is nil for a client that does not wait for a silent link.
+	Sender Sender
+	// Queued is how long the client has waited for this gateway's CPU before the search.
+	Queued time.Duration
 	// FailedAt is the cluster whose retry budget has yet to pay for the next attempt; empty is none.
 	FailedAt federation.ClusterName
 	// DisplacedFrom is set by Connect to the first cluster that has lost the client for how it serves.
@@ -55,6 +59,10 @@ type Search struct {
 	takes   func(federation.ServicePort, federation.ClusterName, degraded.Turn, degraded.Kind) bool // nil is the Connector's
 	link    bool                                                                                    // it is for an HTTP client's own connection to a pod
 	denials denials
+	// linkAwaited is until when the client waits for a silent link; zero is that it has not had to.
+	linkAwaited time.Time
+	// backlogged is the latest cluster whose gateways were short of CPU.
+	backlogged federation.ClusterName
 	// reached are the clusters whose service may have seen the client. Another attempt there needs retry budget.
 	reached map[federation.ClusterName]bool
 }
@@ -84,6 +92,9 @@ func (s *Search) ForLink() *Search {
 		Ahead: s.Ahead, FailedAt: s.FailedAt, link: true, reached: maps.Clone(s.reached)}
 }
 
+// maxTimes bounds the factor of an attempt's timeout, which at that size is beyond the budget of a search.
+const maxTimes = 256
+
 // Connect tries the candidates in order until one accepts. If one with a live path was merely late, all are
 // tried again with twice the timeout: a reset would be the worse answer to a client that can still wait.
 func (s *Search) Connect(ctx context.Context) (_ Conn, err error) {
@@ -94,7 +105,7 @@ func (s *Search) Connect(ctx context.Context) (_ Conn, err error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, s.Connector.cfg.ConnectBudget, ErrConnectBudget)
 	defer cancel()
 	s.takes = s.takesConnection
-	for times := time.Duration(1); ; times *= 2 {
+	for times := time.Duration(1); ; times = min(2*times, maxTimes) {
 		up, late, err := s.round(ctx, times)
 		if err == nil || !late || ctx.Err() != nil {
 			return up, err
@@ -147,8 +158,14 @@ func (s *Search) Attempt(ctx context.Context, cand balance.Candidate, times time
 	c := s.Connector
 	a, err := s.target(cand.Cluster).BeginCall(s.CallAt(cand.Cluster))
 	if err != nil {
+		if path := c.Path(cand); path != nil && path.PeerLag() > 0 && errors.Is(err, resilience.ErrPending) {
+			err = resilience.ErrBacklog // a fast gateway's queue reaches this limit before it refuses anything
+		}
 		c.CountAttempt(cand, err)
 		return Conn{}, err
+	}
+	if a.Sampled() {
+		a.Excuse(s.Queued + c.Lag(cand))
 	}
 	s.FailedAt = "" // if this candidate does not accept, the next one is still the same try
 	s.Record.Attempts++
@@ -157,7 +174,7 @@ func (s *Search) Attempt(ctx context.Context, cand balance.Candidate, times time
 	if cand.Local {
 		up, err = s.openLocal(ctx)
 	} else {
-		up, err = s.openPeer(ctx, cand, times)
+		up, err = s.openPeer(ctx, a, cand, times)
 	}
 	if up.Attempt, up.Via = a, cand.Via; s.link { // its requests are judged, each by itself
 		a.Tell(degraded.Void)
@@ -191,7 +208,10 @@ func (s *Search) Failed(cand balance.Candidate, err error) (denied, late bool) {
 		p := s.Connector.Path(cand)
 		late = p != nil && p.View().State == table.PathUp
 	}
-	return s.denials.note(cand.Cluster, err), late
+	if errors.Is(err, resilience.ErrBacklog) {
+		s.backlogged = cand.Cluster
+	}
+	return s.denials.note(cand.Cluster, err), s.awaitsLink(cand, err) || late
 }
 
 // Exhausted is the error of a round without success. last is its last failure that was no denial, or nil.

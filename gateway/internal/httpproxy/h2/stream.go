@@ -259,3 +259,6 @@ func (s *Stream) Close(code http2.ErrCode) {
 	c.open--
 	c.endIfDrained()
 }
+
+// RequestHead is the head that Read will return. Only OnStream may call it.
+func (s *Stream) RequestHead() Fields { return s.in.heads[0] }

@@ -52,7 +52,7 @@ func (p *Pool[T]) Acquire(ctx context.Context) (t T, warm bool, err error) {
 
 // take picks a tunnel, and has the pool grow behind it. The caller holds the lock.
 func (p *Pool[T]) take() (T, bool) {
-	if len(p.own.empty) == 0 && p.size.peerShares && p.deps.Now() >= p.size.noGrowth {
+	if len(p.own.empty) == 0 && p.size.peerShares && p.deps.Now() >= p.size.noGrowth && !p.sparesCPU() {
 		p.size.peak = max(p.size.peak, min(p.deps.Streams(), p.cfg.MaxShared))
 	}
 	t, found := p.own.take()

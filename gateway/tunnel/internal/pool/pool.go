@@ -50,6 +50,8 @@ type Deps[T Tunnel] struct {
 	Streams func() int
 	// Draining says that the peer is going, Reaches that it has connections to us.
 	Draining, Reaches func() bool
+	// Lagging says that either gateway is short of CPU; nil is never.
+	Lagging func() bool
 	// Now is a monotonic clock.
 	Now func() time.Duration
 }

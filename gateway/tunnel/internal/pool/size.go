@@ -17,6 +17,8 @@ const (
 	// maxWarm bounds how many empty tunnels are dialled ahead of demand. Those that demand has left
 	// behind may be more.
 	maxWarm = 64
+	// minShared is up to how many shared tunnels are dialled ahead even while CPU is short.
+	minShared = 2
 	// shrinkPause is how long nothing is dialled ahead after Shrink, only to be closed again.
 	shrinkPause = time.Second
 	// growthPause is how long after Shrink the pool does not grow to its peak of streams.
@@ -68,7 +70,7 @@ func (p *Pool[T]) dialMore() {
 		return
 	}
 	want, growth := len(p.waiting), 0
-	if p.state != table.PathDown && !p.retired && p.deps.Now() >= p.size.notAhead && !p.deps.Draining() {
+	if p.state != table.PathDown && !p.retired && p.deps.Now() >= p.size.notAhead && !p.deps.Draining() && !p.sparesCPU() {
 		p.size.target = max(p.size.target, p.deps.Warm())
 		want += max(0, min(maxAhead, p.size.target-len(p.own.empty), p.cfg.MaxShared-len(p.own.shared)))
 		growth = min(maxGrowth, p.size.peak-p.size.dialled+p.size.dialing)
@@ -81,6 +83,12 @@ func (p *Pool[T]) dialMore() {
 		p.size.dialled++
 		p.work.Go(func() { worker.Deepen(); p.dialOne(ctx) })
 	}
+}
+
+// sparesCPU says whether streams share the tunnels that there are, because a handshake costs as much as dozens of calls.
+// The caller holds the lock.
+func (p *Pool[T]) sparesCPU() bool {
+	return len(p.own.shared) >= minShared && p.deps.Lagging != nil && p.deps.Lagging()
 }
 
 // dialOne dials a tunnel for whoever needs it next. A dial that fails speaks for all who have waited

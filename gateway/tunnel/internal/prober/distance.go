@@ -3,6 +3,8 @@ package prober
 import (
 	"context"
 	"time"
+
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 // Timeouts follow the round trip, and only a connection can measure it. So a path that has become much longer
@@ -15,6 +17,8 @@ const (
 	measureEvery = 4 * time.Second
 	// slowDial is how much longer than two round trips a dial must take to cast doubt on them.
 	slowDial = 500 * time.Millisecond
+	// maxRoundTrip is the longest that a path supports. A PING that has taken longer has waited for the end of an outage.
+	maxRoundTrip = 3 * time.Second
 )
 
 // ExpectedRTT is the round trip that timeouts allow for; 0 is unknown.
@@ -40,5 +44,14 @@ func (p *Prober) measure(ctx context.Context) {
 func (p *Prober) dialled(took time.Duration) {
 	if !p.up() && took > 2*p.RTT()+slowDial {
 		p.timing.dialTook.Store(int64(took))
+	}
+}
+
+// Measured takes the round trip of a PING on a data tunnel. It stands in too, while no heartbeat connection answers.
+func (p *Prober) Measured(rtt time.Duration) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if (p.status.State == table.PathDown || p.unproven()) && (rtt > p.RTT()+slowDial || p.timing.dialTook.Load() != 0) {
+		p.timing.dialTook.Store(int64(min(rtt, maxRoundTrip)))
 	}
 }

@@ -85,6 +85,8 @@ type Deps struct {
 	Compare func()
 	// Degraded is told when the path has become degraded, or has recovered: the evidence is zero then.
 	Degraded func(federation.Degradation)
+	// Lag is how much of a round trip may be due to gateways that are short of CPU; nil is nothing.
+	Lag func() time.Duration
 	// Wake is told when Sole may have become true.
 	Wake func()
 	// Now is a monotonic clock.
@@ -128,6 +130,9 @@ type Status struct {
 
 // New returns a prober; Run makes it dial.
 func New(cfg Config, deps Deps) *Prober {
+	if deps.Lag == nil {
+		deps.Lag = func() time.Duration { return 0 }
+	}
 	p := &Prober{cfg: cfg, deps: deps, status: Status{State: table.PathUnknown}}
 	p.timing.init(cfg.Group, deps.Now())
 	for i := range p.again {

@@ -46,7 +46,7 @@ func (w *watch) sample(rtt time.Duration) {
 		if late {
 			w.sampler.from.Store(int64(now))
 			own := max(w.sampler.ownDelay(now-rtt, now), tcpinfo.SinceData(w.conn.Socket()))
-			if own >= ownStall || rtt-own <= g.limit() || g.bulkExplains(rtt) && p.deps.Bulk() {
+			if own >= ownStall || rtt-max(own, p.deps.Lag()) <= g.limit() || g.bulkExplains(rtt) && p.deps.Bulk() {
 				return
 			}
 		}

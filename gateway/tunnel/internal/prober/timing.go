@@ -60,6 +60,7 @@ func (p *Prober) noteRTT(rtt time.Duration) {
 		t.dialTook.Store(0)
 		return
 	}
+	rtt = min(rtt, max(time.Duration(old), rtt-p.deps.Lag())) // routes follow this figure, and a busy gateway is no farther away
 	deviation := int64((rtt - time.Duration(old)).Abs())
 	t.jitter.Store(t.jitter.Load() + (deviation-t.jitter.Load())/4)
 	t.rtt.Store(old + (int64(rtt)-old)/8)
@@ -71,7 +72,9 @@ func (p *Prober) UsualAnswer() time.Duration {
 }
 
 // Timeout is how long a connection may be silent.
-func (p *Prober) Timeout() time.Duration { return max(3*p.interval(), p.cfg.Silence) + p.UsualAnswer() }
+func (p *Prober) Timeout() time.Duration {
+	return max(3*p.interval(), p.cfg.Silence) + p.UsualAnswer() + min(p.deps.Lag(), p.cfg.Silence)
+}
 
 func (p *Prober) interval() time.Duration {
 	if p.deps.Pace() == Fast {

@@ -1,0 +1,21 @@
+package routefeed
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/causeway-mesh/causeway/federation/table"
+)
+
+func TestAShortageOfCPUIsReportedWithinItsLimit(t *testing.T) {
+	want := wireReport()
+	shed := []table.ShedCalls{{Port: checkout, Calls: 9}, {Port: cart, Peer: "us-east", Calls: 1}}
+	want.CPU = table.CPUReport{Millicores: 100, Waiting: 950, Shed: slices.Repeat(shed, table.MaxReportedShed)}
+	got, err := reportFromPB(reportToPB(want))
+	want.CPU.Shed = want.CPU.Shed[:table.MaxReportedShed]
+	if d := cmp.Diff(want, got); err != nil || d != "" {
+		t.Errorf("%v\n%s", err, d)
+	}
+}

@@ -1,0 +1,44 @@
+package session
+
+import (
+	"net/http"
+	"time"
+
+	"github.com/causeway-mesh/causeway/gateway/admission"
+	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy"
+	"github.com/causeway-mesh/causeway/gateway/internal/upstream"
+)
+
+// noCPU is the response to a request that has waited too long for its start.
+var noCPU = &httpproxy.Error{Status: http.StatusServiceUnavailable, Type: "connection_limit_reached", Detail: upstream.ErrNoCPU.Error() + "; " + unseen}
+
+// TryStart implements httpproxy.Gate. While memory is short, an HTTP/2 request goes on to be refused for that.
+func (s *session) TryStart() bool {
+	room := s.srv.deps.Room
+	return s.h2 && room.Full() || room.TryStart(s.call(0))
+}
+
+// Enqueue implements httpproxy.Gate.
+func (s *session) Enqueue(timeout time.Duration, decide func(waited time.Duration, start bool)) {
+	policy := timeoutError{after: s.srv.deps.Table().Routes[s.home.port].HTTP.Timeout}
+	s.srv.deps.Room.Enqueue(s.call(policy.orSooner(timeout, byClient).after), decide)
+}
+
+// call counts a request for the port that its client has connected to, whichever backend a rule picks later.
+func (s *session) call(timeout time.Duration) admission.Call {
+	return admission.Call{Port: s.home.port, Priority: s.srv.deps.Table().Routes[s.home.port].Priority, Timeout: timeout}
+}
+
+// departedAfter is the wait after which a client that has closed its sending side has most likely given up.
+const departedAfter = time.Second
+
+func (s *session) sheds(a httpproxy.Admission) bool {
+	return a.Refused || a.Waited >= departedAfter && s.conn.HalfClosed()
+}
+
+// shed answers a request that there is no CPU time for. It is not among the port's calls, by which rollouts judge a cluster.
+func (r *request) shed() {
+	r.b.s.recorder.ShedForCPU(r.b.port, "")
+	r.req.Fail(noCPU)
+	r.answered()
+}

@@ -1,0 +1,59 @@
+package upstream
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/causeway-mesh/causeway/gateway/balance"
+	"github.com/causeway-mesh/causeway/gateway/resilience"
+	"github.com/causeway-mesh/causeway/gateway/tunnel"
+)
+
+// Lag is how much the gateways on the way to a candidate may add to a call for want of CPU.
+func (c *Connector) Lag(cand balance.Candidate) time.Duration { return c.lag(c.Path(cand)) }
+
+// lag is Lag for a path; nil leads to this cluster.
+func (c *Connector) lag(path *tunnel.Path) time.Duration {
+	if path == nil {
+		return c.deps.Room.Lag()
+	}
+	return c.deps.Room.Lag() + path.PeerLag()
+}
+
+// Lag is how much the gateways on the Conn's way may add to a call for want of CPU.
+func (up *Conn) Lag(c *Connector) time.Duration { return c.lag(up.path) }
+
+// Explain adds the cause to the peer's refusal of a pending Conn, if that is a gateway's lack of CPU.
+func (up *Conn) Explain(err error) error {
+	switch reason := NackReason(err); {
+	case reason == tunnel.Full && up.path.PeerLag() > 0:
+		return fmt.Errorf("%w: %w", resilience.ErrBacklog, err)
+	case reason == tunnel.Expired && up.Lag(up.search.Connector) > up.lag:
+		return fmt.Errorf("%w: %w", tunnel.ErrLagged, err)
+	case reason == tunnel.Expired: // it came too late, which another round can mend
+		return fmt.Errorf("%w: %w", ErrNoAnswer, err)
+	}
+	return err
+}
+
+// longQueue is the wait at a busy peer from which another cluster serves a call better.
+const longQueue = 400 * time.Millisecond
+
+// noteBacklog takes the time that an acceptance has needed. A peer lets a burst wait for seconds before it refuses
+// anything, so the excess must spill without a refusal if it can.
+func (up *Conn) noteBacklog(took time.Duration) {
+	if took < longQueue+up.path.RTT() || up.path.PeerLag() == 0 || up.Attempt == nil || up.search.Route.Affinity {
+		return
+	}
+	busy := up.path.View().Cluster
+	if up.search.anySound(func(cand balance.Candidate) bool { return cand.Cluster != busy && !cand.LastResort }) {
+		up.Attempt.Delayed()
+	}
+}
+
+// CountShed counts a client that has found no target, if the gateways of one were short of CPU.
+func (s *Search) CountShed() {
+	if s.backlogged != "" {
+		s.Connector.deps.Recorder.ShedForCPU(s.Route.Port, s.backlogged)
+	}
+}

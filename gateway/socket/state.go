@@ -1,0 +1,28 @@
+package socket
+
+import (
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+// Unanswered is for how long nothing has been sent on the connection. For one that has just been accepted, that is its
+// time in the listener's queue.
+func (c *Conn) Unanswered() time.Duration {
+	return time.Duration(c.info().Last_data_sent) * time.Millisecond
+}
+
+// HalfClosed says whether the peer has closed its sending side or reset the connection, even if unread bytes come before that.
+func (c *Conn) HalfClosed() bool { return c.info().State != unix.BPF_TCP_ESTABLISHED }
+
+// info is zero for a connection that has been closed.
+func (c *Conn) info() (info unix.TCPInfo) {
+	_ = c.do(func(fd int) error {
+		got, err := unix.GetsockoptTCPInfo(fd, unix.IPPROTO_TCP, unix.TCP_INFO)
+		if err == nil {
+			info = *got
+		}
+		return err
+	})
+	return info
+}
