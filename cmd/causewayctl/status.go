@@ -207,6 +207,12 @@ func trouble(g explain.Gateway) string {
 	} else if g.Starting {
 		out = append(out, "starting: gets clients once it reaches the same clusters as the other gateways")
 	}
+	if g.ShortOfCPU != nil {
+		out = append(out, g.ShortOfCPU.String()+"; "+explain.CPURemedy)
+	}
+	for _, s := range g.ShedByPeers {
+		out = append(out, s.String()+"; there, "+explain.CPURemedy)
+	}
 	for _, p := range g.DegradedPaths {
 		out = append(out, p.String())
 	}

@@ -134,7 +134,7 @@ gateway:
     enabled: false
     # The greatest number of replicas, up to 16.
     maxReplicas: 8
-    # The average CPU use of a replica that the autoscaler aims at.
+    # The average CPU use of a replica that the autoscaler aims at. On a busy node a gateway gets no more than its CPU request, so raise that above this value.
     targetCPU: 700m
   # Whether the gateways relay tunnels between other members that cannot reach each other. See docs/reference/transit.md.
   transit: false

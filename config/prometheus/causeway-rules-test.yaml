@@ -375,6 +375,19 @@ tests:
           - {labels: 'ALERTS{alertname="CausewayPanicContained", alertstate="firing", severity="warning", observer="a", instance="3"}', value: 1}
           - {labels: 'ALERTS{alertname="CausewayServiceOverShare", alertstate="firing", severity="warning", observer="a", service="shop/leak"}', value: 1}
 
+  - name: a lasting shortage of CPU names its gateway or cluster, and the service
+    interval: 5s
+    input_series:
+      - {series: 'causeway_gateway_cpu_shed_total{observer="a", instance="1", pod="gw-0", service="shop/flood:80"}', values: "1+9x45"}
+      - {series: 'causeway_gateway_cpu_shed_total{observer="a", instance="2", pod="gw-1", service="shop/burst:80"}', values: "1 9x44"}
+      - {series: 'causeway_gateway_cpu_shed_total{observer="b", instance="3", pod="gw-0", service="shop/flood:80", peer="a"}', values: "1+9x45"}
+    promql_expr_test:
+      - expr: ALERTS{alertname=~"Causeway.*ShortOfCPU", alertstate="firing"}
+        eval_time: 2m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="CausewayGatewayShortOfCPU", alertstate="firing", severity="critical", observer="a", instance="1", pod="gw-0", service="shop/flood:80"}', value: 1}
+          - {labels: 'ALERTS{alertname="CausewayPeerShortOfCPU", alertstate="firing", severity="critical", observer="b", peer="a", service="shop/flood:80"}', value: 1}
+
   - name: drills that fail, are refused or are overdue, and late responses
     interval: 5s
     input_series:

@@ -362,6 +362,24 @@ groups:
           description: >-
             Look for a client that leaks connections or streams. If the load is real, add gateways, or raise their memory limit
             or --max-peer-streams. See docs/reference/containment.md#shared-limits.
+      - alert: CausewayGatewayShortOfCPU
+        expr: sum by (observer, instance, pod, service) (rate(causeway_gateway_cpu_shed_total{peer=""}[1m])) > 0
+        for: 90s
+        labels: {severity: critical}
+        annotations:
+          summary: "The gateway {{ or $labels.pod $labels.instance }} is short of CPU, and refuses calls to {{ $labels.service }}."
+          description: >-
+            Add gateways, or raise their CPU request and any limit. The autoscaler adds none while they get less CPU than its target:
+            causewayctl check says whether that is so. See docs/reference/overload.md.
+      - alert: CausewayPeerShortOfCPU
+        expr: sum by (observer, peer, service) (rate(causeway_gateway_cpu_shed_total{peer!=""}[1m])) > 0
+        for: 90s
+        labels: {severity: critical}
+        annotations:
+          summary: "Calls to {{ $labels.service }} fail because the gateways of {{ $labels.peer }} are short of CPU."
+          description: >-
+            Add gateways there, or raise their CPU request and any limit. Another cluster that exports the service would take the excess.
+            See docs/reference/overload.md.
       - alert: CausewayCallersUnknown
         expr: count by (observer) (causeway_gateway_caller_lease_seconds == 0 and causeway_gateway_callers_needed_state == 1)
         for: 30s

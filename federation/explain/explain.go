@@ -144,6 +144,10 @@ type Gateway struct {
 	NotReachedBy []string `json:"notReachedBy,omitempty"`
 	// DegradedPaths are its paths that are up and carry badly.
 	DegradedPaths []DegradedPath `json:"degradedPaths,omitempty"`
+	// ShortOfCPU is nil for a gateway that keeps up with its calls.
+	ShortOfCPU *CPUShortage `json:"shortOfCPU,omitempty"`
+	// ShedByPeers are the calls of its clients that have failed because the gateways of other clusters are short of CPU.
+	ShedByPeers []ShedCalls `json:"shedByPeers,omitempty"`
 }
 
 // Service is one imported port with the decision on it: the answer to

@@ -27,9 +27,13 @@ func gateway() *builder {
 				lines(series(rate("outcome", "causeway_gateway_retries_total", observed), "{{outcome}}")),
 			panel{title: "Targets by outlier state", about: "Pairs of service port and cluster, summed over the gateways."}.
 				stacked(series(sum("standing", "causeway_gateway_target_standing_state"), "{{standing}}")),
-			panel{title: "Refused and shed", about: "What the ingress refused, and local clients that were reset for lack of memory or descriptors.", unit: perSecond}.
+			panel{title: "Refused and shed", about: "What the ingress refused, and local clients that were reset for lack of memory, CPU or descriptors.", unit: perSecond}.
 				lines(series(aggregate("sum", "observer, reason", perSec("causeway_ingress_refused_total"))+"\nor "+
 					aggregate("sum", "observer, reason", perSec("causeway_egress_shed_total")), "{{observer}}: {{reason}}")),
+			panel{title: "Waiting for CPU", about: "The share of the time in which a gateway had work that waited. It nears 100 % at the gateway's capacity.", unit: ratio, width: 12}.
+				lines(ofGateways(perSec("causeway_gateway_cpu_wait_seconds_total"))),
+			panel{title: "Shed for lack of CPU", about: "Refused calls. A cluster behind the service is the one whose gateways are short.", unit: perSecond, width: 12}.
+				lines(series(aggregate("sum", "observer, service, peer", perSec("causeway_gateway_cpu_shed_total")), "{{observer}}: {{service}} {{peer}}")),
 		),
 		open("Resources",
 			panel{title: "CPU", about: "In cores.", width: 6}.lines(ofGateways(perSec("process_cpu_seconds_total"))),

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	certmanager "github.com/cert-manager/cert-manager/pkg/apis/certmanager/v1"
+	autoscalingv2 "k8s.io/api/autoscaling/v2"
 	coordinationv1 "k8s.io/api/coordination/v1"
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
@@ -84,6 +85,8 @@ type Facts struct {
 	SharedPods Fact[SharedPods]
 	// Policies are this cluster's RoutingPolicies.
 	Policies Fact[[]api.RoutingPolicy]
+	// Autoscalers are those in Causeway's namespace. They are read only while a gateway is short of CPU.
+	Autoscalers Fact[[]autoscalingv2.HorizontalPodAutoscaler]
 	// Service is nil unless one is to be checked.
 	Service *Service
 }

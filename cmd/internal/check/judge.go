@@ -41,6 +41,7 @@ const (
 	link              id = "link"
 	linkLoss          id = "link-loss"
 	gatewayIsolated   id = "gateway-isolated"
+	gatewayCPU        id = "gateway-cpu"
 	linkDegraded      id = "link-degraded"
 	degraded          id = "degraded"
 	destination       id = "destination"
@@ -84,7 +85,7 @@ func Judge(f *Facts) Report {
 		return r
 	}
 	r.add("Kubernetes", []Result{j.kubernetesVersion(), j.crds(), j.certManager()})
-	r.add("Processes", []Result{j.pods(operators, "operator", f.Operators), j.leader(), j.pods(gateways, "gateway", f.Gateways), j.versions()})
+	r.add("Processes", append([]Result{j.pods(operators, "operator", f.Operators), j.leader(), j.pods(gateways, "gateway", f.Gateways), j.versions()}, j.gatewayCPU()...))
 	if j.federation == nil && f.Federations.Err == nil {
 		r.add("Federation", j.membership())
 		return r // all else would only repeat that

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	certmanager "github.com/cert-manager/cert-manager/pkg/apis/certmanager/v1"
+	autoscalingv2 "k8s.io/api/autoscaling/v2"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -125,6 +126,10 @@ func (c *Cluster) Gather(ctx context.Context, o Options) (*check.Facts, error) {
 	})
 	all.Go(func() {
 		c.leader(ctx, f)
+		if f.ShortOfCPU() {
+			autoscalers := c.objects.Resource(autoscalingv2.SchemeGroupVersion.WithResource("horizontalpodautoscalers")).Namespace(f.Namespace)
+			f.Autoscalers = check.Read(list[autoscalingv2.HorizontalPodAutoscaler](ctx, autoscalers))
+		}
 		if f.InUse.Err != nil && federations() != nil {
 			f.InUse = check.Read(c.secretCertificates(ctx, federations()))
 		}

@@ -108,6 +108,9 @@ func (v *View) gateway(g GatewayView) explain.Gateway {
 		out.FailedPorts[port.String()] = reason
 	}
 	out.Zone, out.Drained = string(g.Zone), g.Drained
+	if g.Connected {
+		out.SetCPU(g.CPU)
+	}
 	for cluster, reason := range g.TrustErrors {
 		if out.Untrusted == nil {
 			out.Untrusted = map[string]string{}
