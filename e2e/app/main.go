@@ -9,6 +9,7 @@ import (
 	"flag"
 	"fmt"
 	"io"
+	"math"
 	"net"
 	"net/http"
 	"os"
@@ -92,13 +93,13 @@ func drive(ctx context.Context, args []string) error {
 	every := flags.Duration("every", 20*time.Millisecond, "pause between scheduled moments")
 	limit := flags.Duration("timeout", 5*time.Second, "bound of one request")
 	pool := flags.Bool("pool", false, "keep the connections, as a database's pool does")
+	flood := flags.Bool("flood", false, "keep any number of connections, and print nothing")
 	method := flags.String("method", http.MethodGet, "of the requests, which have no body")
 	if err := flags.Parse(args); err != nil {
 		return err
 	}
-	client := &http.Client{Transport: &http.Transport{
-		DisableKeepAlives: !*pool, DialContext: (&net.Dialer{}).DialContext,
-	}}
+	transport := &http.Transport{DisableKeepAlives: !*pool && !*flood, DialContext: (&net.Dialer{}).DialContext}
+	client := &http.Client{Transport: transport}
 	var mu sync.Mutex
 	recorder := &load.Recorder{
 		Every: *every, Timeout: *limit,
@@ -114,6 +115,9 @@ func drive(ctx context.Context, args []string) error {
 			defer mu.Unlock()
 			fmt.Println(load.Line(r))
 		},
+	}
+	if *flood {
+		transport.MaxIdleConnsPerHost, recorder.OnResult = math.MaxInt, nil
 	}
 	recorder.Run(ctx)
 	return nil

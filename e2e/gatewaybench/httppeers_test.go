@@ -63,14 +63,20 @@ func (w *world) httpGatewaysOf(c contender, v httpVersion) *pair {
 // localGateway is one gateway whose own cluster has the endpoint.
 func (w *world) localGateway() *pair {
 	w.t.Helper()
-	e := w.export("web", w.endpoint)
+	return w.localGatewayOf(current, w.export("web", w.endpoint))
+}
+
+func (w *world) localGatewayOf(c contender, exports ...export) *pair {
+	w.t.Helper()
+	table := routing.Table{Routes: map[federation.ServicePort]routing.Route{}, Served: map[federation.ServicePort]routing.Served{}}
+	for _, e := range exports {
+		table.Routes[e.port] = routing.Route{Port: e.port, EgressPort: number(e.egress), Tiers: eastSpare[:1], AppProtocol: "http"}
+		table.Served[e.port] = routing.Served{Port: e.port, Endpoints: []string{e.endpoint}, HTTP: true}
+	}
 	listen, _ := w.addresses()
-	egress, _ := w.fedGateway(*program, w.west, west, listen, routing.Table{
-		Routes: map[federation.ServicePort]routing.Route{e.port: {Port: e.port, EgressPort: number(e.egress), Tiers: eastSpare[:1], AppProtocol: "http"}},
-		Served: map[federation.ServicePort]routing.Served{e.port: {Port: e.port, Endpoints: []string{e.endpoint}, HTTP: true}},
-	})
-	w.awaitListening(w.west, e.egress)
-	return &pair{name: string(current), address: e.egress, egress: egress}
+	egress, _ := w.fedGateway(c.binary(w.t), w.west, west, listen, table)
+	w.awaitListening(w.west, exports[0].egress)
+	return &pair{name: string(c), address: exports[0].egress, egress: egress}
 }
 
 // localHaproxy is one haproxy with one thread, which pools its connections to the endpoint.

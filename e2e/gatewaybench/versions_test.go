@@ -6,6 +6,7 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"slices"
 	"testing"
 
 	"github.com/causeway-mesh/causeway/federation"
@@ -72,6 +73,9 @@ type export struct {
 	rules *access.Rules
 	// httpRules route the requests at the west; nil is none.
 	httpRules []httprule.Rule
+	priority  federation.Priority
+	// standby has the west serve it too, as the last choice.
+	standby bool
 }
 
 // export gives a TCP service an egress port.
@@ -99,12 +103,17 @@ func (w *world) gateways(c contender, tiers []routing.Tier, exports ...export) *
 			Gateways: []federation.GatewayAddress{{Instance: "gw-" + string(cluster), Address: address}}}}
 	}
 	imports := func(tiers []routing.Tier) routing.Table {
-		routes := map[federation.ServicePort]routing.Route{}
+		routes, standbys := map[federation.ServicePort]routing.Route{}, map[federation.ServicePort]routing.Served{}
 		for _, e := range exports {
+			tiers := tiers
+			if e.standby {
+				tiers = slices.Concat(tiers, []routing.Tier{{Region: "west", Targets: []routing.Target{{Cluster: west, Weight: 1}}}})
+				standbys[e.port] = routing.Served{Port: e.port, Endpoints: []string{e.endpoint}, HTTP: federation.IsHTTP(e.appProtocol)}
+			}
 			routes[e.port] = routing.Route{Port: e.port, EgressPort: number(e.egress), Tiers: tiers, EarlyData: e.early, AppProtocol: e.appProtocol,
-				NeedsCallers: e.rules.NeedsCallers(), HTTPRules: e.httpRules}
+				NeedsCallers: e.rules.NeedsCallers(), HTTPRules: e.httpRules, Priority: e.priority}
 		}
-		return routing.Table{Peers: peer(east, ingress), Routes: routes}
+		return routing.Table{Peers: peer(east, ingress), Routes: routes, Served: standbys}
 	}
 	served := map[federation.ServicePort]routing.Served{}
 	rules := map[federation.ServiceName]*access.Rules{}

@@ -109,6 +109,7 @@ func TestZones(t *testing.T)           { zonesStory(t) }
 func TestNetworks(t *testing.T)        { networksStory(t) }
 func TestRanking(t *testing.T)         { rankingStory(t) }
 func TestStretched(t *testing.T)       { stretchedStory(t) }
+func TestOverload(t *testing.T)        { new(overloadStory).play(t) }
 func TestRestore(t *testing.T)         { new(restoreStory).play(t) }
 func TestLife(t *testing.T)            { new(lifeStory).play(t) }
 func TestTheGuideInOrder(t *testing.T) { guideStory(t) }

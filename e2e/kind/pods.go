@@ -94,6 +94,13 @@ func (l *Lab) StartPool(ctx context.Context, cluster, name, url string, every ti
         args: [load, -url, %q, -every, %s, -method, POST, -pool]`, small(), tag("app"), url, every))
 }
 
+// StartFlood is StartPool for clients that keep thousands of connections, give up after 2 s, and have no Results.
+func (l *Lab) StartFlood(ctx context.Context, cluster, name, url string, every time.Duration) (*Load, error) {
+	return l.startClient(ctx, cluster, name, fmt.Sprintf(`%s
+        image: %s
+        args: [load, -url, %q, -every, %s, -timeout, 2s, -flood]`, small(), tag("app"), url, every))
+}
+
 // startClient runs a Deployment of one pod in the namespace shop, and waits until that is ready. podSpec
 // begins with a line break and is indented like restricted.
 func (l *Lab) startClient(ctx context.Context, cluster, name, podSpec string) (*Load, error) {
