@@ -126,6 +126,7 @@ nav:
           - reference/networks.md
           - reference/nodes.md
           - reference/containment.md
+          - reference/overload.md
           - reference/guards.md
           - reference/uninstall.md
   - Internals:
@@ -176,3 +177,4 @@ nav:
           - design/adr/0038-a-verdict-names-its-evidence.md
           - design/adr/0039-a-federation-is-founded-once.md
           - design/adr/0040-moves-and-holds-travel-in-the-presence.md
+          - design/adr/0041-calls-start-in-rounds.md
