@@ -36,17 +36,18 @@ func (up *Conn) Explain(err error) error {
 	return err
 }
 
-// longQueue is the wait at a busy peer from which another cluster serves a call better.
-const longQueue = 400 * time.Millisecond
+// After a wait of spillAfter at a busy peer, another cluster serves a call better. After one of burstEnds, the peer
+// would refuse further calls, but only when it has spent most of its CPU time on reading them.
+const spillAfter, burstEnds = 400 * time.Millisecond, time.Second
 
-// noteBacklog takes the time that an acceptance has needed. A peer lets a burst wait for seconds before it refuses
-// anything, so the excess must spill without a refusal if it can.
+// noteBacklog takes the time that an acceptance has needed, and limits further attempts if the peer's queue is too long.
 func (up *Conn) noteBacklog(took time.Duration) {
-	if took < longQueue+up.path.RTT() || up.path.PeerLag() == 0 || up.Attempt == nil || up.search.Route.Affinity {
+	if took < spillAfter || up.Attempt == nil || up.path.PeerLag() == 0 {
 		return
 	}
-	busy := up.path.View().Cluster
-	if up.search.anySound(func(cand balance.Candidate) bool { return cand.Cluster != busy && !cand.LastResort }) {
+	s, busy, waited := up.search, up.path.View().Cluster, took-up.path.RTT()
+	another := func(cand balance.Candidate) bool { return cand.Cluster != busy && !cand.LastResort }
+	if waited >= burstEnds || waited >= spillAfter && !s.Route.Affinity && s.anySound(another) {
 		up.Attempt.Delayed()
 	}
 }
