@@ -175,6 +175,9 @@ func TestALateGatewayBlamesNobodyAndStillLeavesAFailingCluster(t *testing.T) {
 		if far := b.split(t, 150); far > 0 || b.evidence().Cluster != "" {
 			t.Fatalf("%d calls have moved, and the evidence is %+v", far, b.evidence())
 		}
+		if answers := b.consumer.gw.Report().Requests[port]["us-east"].Answers; short == b.consumer.cluster && answers[federation.AnswerAbandoned] > 0 {
+			t.Errorf("drains and rollouts would see the answers %v", answers)
+		}
 		fails.Store(true)
 		b.await(t, "move", func() bool { return b.evidence().Moved == 1000 })
 		if room.Lag() == 0 {

@@ -48,8 +48,11 @@ func (r *request) abandon(c federation.ClusterName) {
 	if waited < degraded.Impatient {
 		return
 	}
-	if !r.left.Swap(true) {
-		r.b.requests.Left(r.b.s.srv.deps.Table(), c, r.spoken, waited)
+	if deps, at := &r.b.s.srv.deps, c; !r.left.Swap(true) {
+		if waited-deps.Room.Lag() < degraded.Impatient { // drains and rollouts must not hold our own lateness against the cluster
+			at = ""
+		}
+		r.b.requests.Left(deps.Table(), at, r.spoken, waited)
 	}
 	if r.search.Connector.Target(r.b.port, c).Ill() {
 		r.abandoned.Store(true)
