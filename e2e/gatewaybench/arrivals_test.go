@@ -78,7 +78,7 @@ func (c *http1Clients) call() callResult {
 		conn, broken = dialed, refused
 	}
 	_ = conn.SetDeadline(deadline)
-	response, err := exchangeOn(conn, c.request)
+	response, err := exchangeOn(conn, c.request) //nolint:bodyclose // drained does
 	if err != nil || !c.keepAlive || response.Close {
 		_ = conn.Close()
 	} else {
@@ -144,7 +144,7 @@ func (w *world) http2Caller(address string, grpc bool) caller {
 			request.Header = http.Header{"Content-Type": {"application/grpc"}, "Grpc-Timeout": {"2S"}}
 		}
 		conn := conns[turn.Add(1)%int64(len(conns))]
-		response, err := drained(conn.RoundTrip(request))
+		response, err := drained(conn.RoundTrip(request)) //nolint:bodyclose // drained does
 		if conn.Err() != nil {
 			return cut
 		}

@@ -5,8 +5,10 @@ import "time"
 const (
 	// MaxWait is how long a call may wait in a backlog that lasts.
 	MaxWait = 500 * time.Millisecond
-	// The calls of a backlog's first BurstSpan may be a burst that ends by itself. They may wait for BurstWait.
-	BurstSpan, BurstWait = time.Second, 10 * time.Second
+	// BurstSpan is the first part of a backlog, whose calls may be a burst that ends by itself.
+	BurstSpan = time.Second
+	// BurstWait is how long those may wait.
+	BurstWait = 10 * time.Second
 	// MaxWaiting bounds the calls in one queue.
 	MaxWaiting = 16384
 	// punctualPart of its allowed wait is what a call may have waited without being part of a backlog.
