@@ -32,8 +32,9 @@ func gateway() *builder {
 					aggregate("sum", "observer, reason", perSec("causeway_egress_shed_total")), "{{observer}}: {{reason}}")),
 			panel{title: "Waiting for CPU", about: "The share of the time in which a gateway had work that waited. It nears 100 % at the gateway's capacity.", unit: ratio, width: 12}.
 				lines(ofGateways(perSec("causeway_gateway_cpu_wait_seconds_total"))),
-			panel{title: "Shed for lack of CPU", about: "Refused calls. A cluster behind the service is the one whose gateways are short.", unit: perSecond, width: 12}.
-				lines(series(aggregate("sum", "observer, service, peer", perSec("causeway_gateway_cpu_shed_total")), "{{observer}}: {{service}} {{peer}}")),
+			panel{title: "Shed for lack of CPU", about: "Refused calls by service, and whose gateways are short.", unit: perSecond, width: 12}.
+				lines(series(`label_replace(label_replace(`+aggregate("sum", "observer, service, peer", perSec("causeway_gateway_cpu_shed_total"))+
+					`, "service", "none", "service", ""), "peer", "own", "peer", "")`, "{{observer}}: {{service}} ({{peer}} gateways)")),
 		),
 		open("Resources",
 			panel{title: "CPU", about: "In cores.", width: 6}.lines(ofGateways(perSec("process_cpu_seconds_total"))),
