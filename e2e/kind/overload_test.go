@@ -4,6 +4,7 @@ package kind_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -29,6 +30,11 @@ type overloadStory struct {
 }
 
 func (s *overloadStory) play(t *testing.T) {
+	t.Cleanup(func() { // the next story has no use for a flood
+		if s.flood != nil {
+			noError(t, errors.Join(s.flood.Stop(context.WithoutCancel(t.Context())), s.quiet.Stop(context.WithoutCancel(t.Context()))))
+		}
+	})
 	playStory(t,
 		chapter{"GatewaysHaveACPULimit", s.install},
 		chapter{"AFloodIsShedAndNamed", s.shed},
@@ -135,6 +141,4 @@ func (s *overloadStory) hang(t *testing.T) {
 	noError(t, s.quiet.AwaitServedBy(within(t, 2*time.Minute), backup, 10))
 	figure(t, "overload_hang_left_s", time.Since(hung).Seconds(), "s")
 	awaitShedding(t, true)
-	noError(t, s.flood.Stop(t.Context()))
-	noError(t, s.quiet.Stop(t.Context()))
 }

@@ -75,12 +75,9 @@ func (s *Server) track(c stopper) (untrack func()) {
 //
 // Where an HTTP/1 client goes on with something that needs a connection of its own, Serve returns what it
 // has read of that instead, and leaves the connection open.
-func (s *Server) Serve(ctx context.Context, c ClientConn, head []byte, p Protocol, handle func(*Request)) (unread []byte) {
-	return s.ServeGated(ctx, c, head, p, nil, handle)
-}
-
-// ServeGated is Serve for requests that pass a gate before their handler runs; nil is none.
-func (s *Server) ServeGated(ctx context.Context, c ClientConn, head []byte, p Protocol, gate Gate, handle func(*Request)) (unread []byte) {
+//
+// Requests pass the gate, which may be nil, before their handler runs.
+func (s *Server) Serve(ctx context.Context, c ClientConn, head []byte, p Protocol, gate Gate, handle func(*Request)) (unread []byte) {
 	if p == HTTP2 {
 		defer context.AfterFunc(ctx, func() { _ = c.Close() })()
 		s.serveHTTP2(c, head[len(preface):], gate, handle)

@@ -38,7 +38,7 @@ func withRequest(t *testing.T, head string, handle func(*httpproxy.Request)) {
 		t.Fatal(err)
 	}
 	handled := false
-	(&httpproxy.Server{MaxHeader: 4096}).Serve(t.Context(), c.(*socket.Conn), []byte(head), httpproxy.HTTP1, func(r *httpproxy.Request) { handled = true; handle(r) })
+	(&httpproxy.Server{MaxHeader: 4096}).Serve(t.Context(), c.(*socket.Conn), []byte(head), httpproxy.HTTP1, nil, func(r *httpproxy.Request) { handled = true; handle(r) })
 	if !handled {
 		t.Fatal("the server has not taken the request")
 	}

@@ -83,7 +83,7 @@ func (srv *Server) Serve(ctx context.Context, c *socket.Conn, head []byte, p htt
 		defer srv.deps.Shaper.Add(&inflight.Flow{Client: c, Target: s.target})()
 	}
 	counted := &countedConn{Conn: c}
-	unread = srv.http.ServeGated(s.life, counted, head, p, s, s.handle)
+	unread = srv.http.Serve(s.life, counted, head, p, s, s.handle)
 	rec.Outcome, rec.Sent, rec.Received = "ok", int64(len(head)-len(unread))+counted.sent.Load(), counted.received.Load()
 	if unread == nil {
 		s.describe(rec)
