@@ -17,7 +17,7 @@ import (
 
 const (
 	// floodInterval gives about twice the calls that two gateways with floodedCPU can carry.
-	floodInterval, floodedCPU = 700 * time.Microsecond, "40m"
+	floodInterval, floodedCPU = 700 * time.Microsecond, "100m"
 	quietInterval             = 100 * time.Millisecond
 )
 
