@@ -1,6 +1,6 @@
 // Command app is what runs in the pods of the kind tests: a service that says who
 // answers (`app serve`, `app nameserver`), an open-loop client that prints a line for each
-// request (`app load`) or each run of a program (`app repeat`), a load balancer (`app balance`), and the small clients of probe.go.
+// request (`app load`) or each run of a program (`app repeat`), a flood (`app flood`), a load balancer (`app balance`), and the small clients of probe.go.
 package main
 
 import (
@@ -9,7 +9,6 @@ import (
 	"flag"
 	"fmt"
 	"io"
-	"math"
 	"net"
 	"net/http"
 	"os"
@@ -34,7 +33,7 @@ func main() {
 
 func run(ctx context.Context, args []string) error {
 	if len(args) == 0 {
-		return errors.New("want serve, nameserver, load, repeat, balance, get, dial, lookup or srv")
+		return errors.New("want serve, nameserver, load, flood, repeat, balance, get, dial, lookup or srv")
 	}
 	switch args[0] {
 	case "serve":
@@ -43,6 +42,8 @@ func run(ctx context.Context, args []string) error {
 		return nameServer(ctx)
 	case "load":
 		return drive(ctx, args[1:])
+	case "flood":
+		return flood(ctx, args[1:])
 	case "balance":
 		return balance(ctx, args[1:])
 	case "repeat":
@@ -50,7 +51,7 @@ func run(ctx context.Context, args []string) error {
 	case "get", "dial", "lookup", "srv":
 		return probe(ctx, args[0], args[1:])
 	}
-	return fmt.Errorf("%q: want serve, nameserver, load, repeat, balance, get, dial, lookup or srv", args[0])
+	return fmt.Errorf("%q: want serve, nameserver, load, flood, repeat, balance, get, dial, lookup or srv", args[0])
 }
 
 // serve answers as CLUSTER/POD_NAME until ctx ends, then lets requests finish.
@@ -93,13 +94,13 @@ func drive(ctx context.Context, args []string) error {
 	every := flags.Duration("every", 20*time.Millisecond, "pause between scheduled moments")
 	limit := flags.Duration("timeout", 5*time.Second, "bound of one request")
 	pool := flags.Bool("pool", false, "keep the connections, as a database's pool does")
-	flood := flags.Bool("flood", false, "keep any number of connections, and print nothing")
 	method := flags.String("method", http.MethodGet, "of the requests, which have no body")
 	if err := flags.Parse(args); err != nil {
 		return err
 	}
-	transport := &http.Transport{DisableKeepAlives: !*pool && !*flood, DialContext: (&net.Dialer{}).DialContext}
-	client := &http.Client{Transport: transport}
+	client := &http.Client{Transport: &http.Transport{
+		DisableKeepAlives: !*pool, DialContext: (&net.Dialer{}).DialContext,
+	}}
 	var mu sync.Mutex
 	recorder := &load.Recorder{
 		Every: *every, Timeout: *limit,
@@ -115,9 +116,6 @@ func drive(ctx context.Context, args []string) error {
 			defer mu.Unlock()
 			fmt.Println(load.Line(r))
 		},
-	}
-	if *flood {
-		transport.MaxIdleConnsPerHost, recorder.OnResult = math.MaxInt, nil
 	}
 	recorder.Run(ctx)
 	return nil

@@ -16,9 +16,9 @@ import (
 )
 
 const (
-	// floodInterval gives about twice the calls that two gateways with floodedCPU can carry.
-	floodInterval, floodedCPU = 700 * time.Microsecond, "100m"
-	quietInterval             = 100 * time.Millisecond
+	// floodClients keep two gateways with floodedCPU busy for about two seconds.
+	floodClients, floodedCPU = 1000, "60m"
+	quietInterval            = 100 * time.Millisecond
 )
 
 // overloadStory floods the consumer's gateways, which have a CPU limit, with the calls of one service.
@@ -73,7 +73,7 @@ func processes(t *testing.T) string {
 }
 
 func (s *overloadStory) startFlood(t *testing.T, name string) {
-	flood, err := lab.StartFlood(within(t, 2*time.Minute), consumer, name, importAddress(t, "flood"), floodInterval)
+	flood, err := lab.StartFlood(within(t, 2*time.Minute), consumer, name, importAddress(t, "flood"), floodClients)
 	s.flood = must(t, flood, err)
 	awaitShedding(t, true)
 }

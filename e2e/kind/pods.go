@@ -94,11 +94,11 @@ func (l *Lab) StartPool(ctx context.Context, cluster, name, url string, every ti
         args: [load, -url, %q, -every, %s, -method, POST, -pool]`, small(), tag("app"), url, every))
 }
 
-// StartFlood is StartPool for clients that keep thousands of connections, give up after 2 s, and have no Results.
-func (l *Lab) StartFlood(ctx context.Context, cluster, name, url string, every time.Duration) (*Load, error) {
+// StartFlood runs so many clients that call again at once. It has no Results.
+func (l *Lab) StartFlood(ctx context.Context, cluster, name, url string, clients int) (*Load, error) {
 	return l.startClient(ctx, cluster, name, fmt.Sprintf(`%s
         image: %s
-        args: [load, -url, %q, -every, %s, -timeout, 2s, -flood]`, small(), tag("app"), url, every))
+        args: [flood, -url, %q, -clients, "%d"]`, restricted, tag("app"), url, clients))
 }
 
 // startClient runs a Deployment of one pod in the namespace shop, and waits until that is ready. podSpec
