@@ -8,9 +8,9 @@ export GOTOOLCHAIN ?= local
 export CGO_ENABLED := 0
 SHARED_FLAGS := -trimpath -buildvcs=false -vet=off
 export GOFLAGS := $(strip $(filter-out $(SHARED_FLAGS),$(GOFLAGS)) $(SHARED_FLAGS))
-# See internal/testneed. Only the three targets that list what they have left out may skip a test for want of something.
+# See internal/testneed. Only the targets that list what they have left out may skip a test for want of something.
 export E2E_STORIES := 1
-ifeq ($(filter test unit race,$(MAKECMDGOALS)),)
+ifeq ($(filter test unit race stress,$(MAKECMDGOALS)),)
 export NO_SKIPS ?= 1
 endif
 
@@ -89,7 +89,7 @@ docs: ## build the manual as a site with search, in out/site; a broken link or a
 	@echo "open out/site/index.html"
 
 # `make help` lists these first, in this order, and all other targets under their ##@ headings.
-EVERYDAY := demo build test unit lint generate verify compat e2e docs clean help
+EVERYDAY := demo build test unit stress lint generate verify compat e2e docs clean help
 .PHONY: help
 help: ## show this list
 	@awk -F':.*## ' -v everyday='$(EVERYDAY)' ' \
@@ -119,6 +119,16 @@ unit: assets optional-prometheus ## only the unit and API server tests of `make 
 	@$(if $(RACE),$(MAKE) --no-print-directory --jobs 2 --keep-going race installer-test)
 	@hack/skips.sh hack/test.sh "$(call waiting_first,$(filter-out $(INSTALLER) $(if $(RACE),$(filter-out $(RUN_TWICE),$(CONCURRENT))),$(UNIT)))" $(call PACKAGES_AT_ONCE,6) -timeout 15m -skip '$(SIM_TARGETS)'
 	@$(if $(RACE),hack/test.sh '$(filter $(CONCURRENT),$(PKG)/gateway $(PKG)/gateway/tunnel)' -timeout 20m -run 'Slowloris|LossIsNotDeath|KeepsToItsAllocations')
+
+# The change begins where the branch has left its upstream, or else at the last release.
+BASE ?= $(shell git merge-base HEAD '@{upstream}' 2>/dev/null || cat hack/previous-version)
+STRESSED = $(filter-out $(INSTALLER),$(UNIT))
+.PHONY: stress
+stress: export STRESS_RUN := $(value RUN)
+stress: linux assets build optional-prometheus ## repeat the tests that the change since BASE= touches for MINUTES= (5), shuffled, idle and beside busy loops; PACKAGES= names packages instead, or is all
+	@go build -C hack/stress -o "$(BIN)/tools/stress" .
+	@hack/skips.sh "$(BIN)/tools/stress" -among '$(STRESSED)' -base '$(BASE)' -packages '$(patsubst all,$(STRESSED),$(PACKAGES))' -run "$$STRESS_RUN" -skip '$(SIM_TARGETS)' \
+	  $(if $(MINUTES),-minutes '$(MINUTES)') $(if $(LOAD),-load '$(LOAD)') $(if $(SEED),-seed '$(SEED)') $(if $(JOBS),-jobs '$(JOBS)')
 
 .PHONY: installer-test
 installer-test: assets ## the tests of init, join, leave, upgrade and store grow against API servers
@@ -220,9 +230,9 @@ KIND_SUITE = PATH="$(if $(KINDLAB),$(KINDLAB)/bin:)$(BIN):$$PATH" E2E_BIN="$(BIN
   E2E_LAYOUT=$(LAYOUT) E2E_PREVIOUS=$(WITH_PREVIOUS) E2E_WIRE="$(or $(E2E_WIRE),$(if $(KINDLAB),bash $(abspath $(KINDLAB_SH)) wire))" $(if $(findstring Names,$(RUN)),$(NAMES_TOOLS)) \
   "$(CURDIR)/hack/timed.sh" $(E2E_EXEC) "$(BIN)/e2e-kind.test" $(if $(QUIET),,-test.v) -test.timeout $(if $(SHORT),50m,2h) $(if $(RUN),-test.run '$(RUN)') $(if $(SKIP),-test.skip '$(SKIP)')
 # Whether a selected test may run the previous release.
-WITH_PREVIOUS = $(if $(LAYOUT)$(filter GitOps Join Names InOrder Overload Ranking Stretched,$(RUN)),,1)
+WITH_PREVIOUS = $(if $(LAYOUT)$(filter GitOps HotROD Join Names InOrder Overload Ranking Stretched,$(RUN)),,1)
 # These tests need clusters of their own.
-LAYOUT = $(firstword $(foreach name,Nodes Zones Networks,$(findstring $(name),$(RUN))))
+LAYOUT = $(firstword $(foreach name,Nodes Zones Networks,$(findstring $(name),$(RUN))) $(if $(filter Firewall% TestFirewall%,$(RUN)),Zones))
 NAMES_TOOLS = E2E_TRAEFIK="$(BIN)/traefik/bin/traefik" E2E_HAPROXY="$$(PATH=$$PATH:/usr/sbin command -v haproxy)" \
   E2E_GATEWAY_API="$(shell go mod download sigs.k8s.io/gateway-api && go list -m -f '{{.Dir}}' sigs.k8s.io/gateway-api)/config/crd/standard"
 KINDLAB_SH ?= ../shared/kindlab/kindlab.sh
@@ -232,6 +242,7 @@ e2e-kind: kind-prerequisites packaging-tools build $(if $(CONFORMANCE),conforman
 	@$(MAKE) --no-print-directory images ARCHS=amd64
 	@$(if $(WITH_PREVIOUS),hack/previous.sh && hack/previous-installer.sh)
 	@$(if $(findstring Names,$(RUN)),hack/traefik.sh && hack/debian.sh proxies)
+	@$(if $(call selected,HotROD,otrod),hack/hotrod.sh)
 	@$(if $(call selected,Stretched,tretched),hack/debian.sh stateful && $(GOBUILD) -o "$(BIN)/e2e-writer" ./e2e/internal/stateful/writer)
 	@$(GOBUILD) -o "$(BIN)/e2e-app" ./e2e/app
 	@go test -c -tags e2ekind -o "$(BIN)/e2e-kind.test" ./e2e/kind
@@ -246,10 +257,15 @@ test-all: ## every suite of hack/suites, which says what each needs and costs; t
 .PHONY: scripts-test
 scripts-test: preflight prerequisites ## the build scripts and .ci/run against denied namespaces, broken downloads, a full disk and Ctrl-C; needs apt
 	cd hack/scripttest && go test -count=1 -timeout 5m .
+	cd hack/stress && go test -count=1 -timeout 5m .
 
 .PHONY: docs-test
 docs-test: docs chromium ## the manual's site in a browser, and its build against broken links; screenshots in out/site-screenshots
 	@go test -tags bench -count=1 $(VERBOSITY) -timeout 20m ./e2e/internal/docsite
+
+.PHONY: browser-test
+browser-test: chromium proxies ## logins with a session cookie, in a browser behind nginx with a cache
+	@PATH=$$PATH:/usr/sbin go test -count=1 $(VERBOSITY) ./gateway -run '^TestALoginSurvivesInABrowserBehindACache$$' -args -browser
 
 .PHONY: dashboards-test
 dashboards-test: prometheus ## the dashboards' tables through Grafana's own library, on the results of a real Prometheus; needs Node.js
@@ -339,6 +355,11 @@ fuzz: ## run each fuzz target for FUZZTIME= (20s, or a count such as 10000000x);
 h2spec: build ## check a pair of gateways with h2spec, the conformance suite of HTTP/2
 	@hack/build.sh --h2spec
 	@go test -tags bench -count=1 -v ./e2e/gatewaybench -run '^TestH2Spec$$' -args -gateway "$(BIN)/causeway-gateway" -h2spec "$(BIN)/h2spec"
+
+.PHONY: e2e-arm64
+e2e-arm64: preflight assets ## one failover with the arm64 programs, under qemu-user-static
+	@$(MAKE) --no-print-directory dist ARCHS=arm64
+	@hack/emulated.sh arm64
 
 .PHONY: hiccups
 hiccups: build ## pause, flap, lengthen and impair a link under open sessions and POSTs

@@ -1,0 +1,3 @@
+module github.com/causeway-mesh/causeway/hack/stress
+
+go 1.26.0
