@@ -342,7 +342,7 @@ spec:
             type: object
         required:
         - spec
-        title: schema 8
+        title: schema 9
         type: object
     served: true
     storage: true

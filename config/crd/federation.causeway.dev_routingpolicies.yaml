@@ -565,8 +565,8 @@ spec:
                     properties:
                       cookie:
                         description: |-
-                          cookie is the name of a cookie that the gateway sets. It must not be one of the
-                          application's own. Unlike a header, it keeps its pod when pods are added.
+                          cookie is the name of a cookie that the gateway sets. A cookie of that name that the
+                          application sets is left alone. Unlike a header, it keeps its pod when pods are added.
                         maxLength: 64
                         pattern: ^[A-Za-z0-9][-A-Za-z0-9_.]*$
                         type: string
@@ -576,11 +576,38 @@ spec:
                         maxLength: 64
                         pattern: ^[A-Za-z0-9][-A-Za-z0-9_.]*$
                         type: string
+                      partitioned:
+                        description: |-
+                          partitioned keeps the cookie working in a frame where browsers block third-party cookies.
+                          Set it if the application's own cookie has that attribute. It needs secure. Default false.
+                        type: boolean
+                      sameSite:
+                        description: |-
+                          sameSite is the cookie's SameSite attribute. A site that runs in a frame of another, or
+                          logs in by a cross-site POST, needs None, which needs secure. Default: no attribute.
+                        enum:
+                        - Strict
+                        - Lax
+                        - None
+                        maxLength: 6
+                        type: string
+                      secure:
+                        description: secure has browsers send the cookie over HTTPS
+                          only. Default false.
+                        type: boolean
                     type: object
                     x-kubernetes-validations:
                     - message: set either header, which callers send, or cookie, which
                         the gateway sets
                       rule: has(self.header) != has(self.cookie)
+                    - message: 'secure, sameSite and partitioned are attributes of
+                        a cookie: remove them from a session by header'
+                      rule: has(self.cookie) || !(has(self.secure) && self.secure
+                        || has(self.sameSite) || has(self.partitioned) && self.partitioned)
+                    - message: 'browsers drop a cookie with sameSite None or partitioned
+                        unless it is secure: set secure to true'
+                      rule: has(self.secure) && self.secure || !(has(self.sameSite)
+                        && self.sameSite == 'None' || has(self.partitioned) && self.partitioned)
                   timeout:
                     description: |-
                       timeout limits a request from its headers to the end of its response, over all tries,
@@ -635,6 +662,25 @@ spec:
                 - Advise
                 - Manual
                 type: string
+              near:
+                description: |-
+                  near names up to 16 services that the targets must stay near, each as "name" or
+                  "namespace/name". Among the healthy clusters, those that call all of them in their own
+                  region come first, so the targets follow when one of them fails over, is drained or is
+                  promoted. If no healthy cluster is near, the order stays.
+                items:
+                  description: NearService is a service of the policy's namespace
+                    by its name, or any as "namespace/name".
+                  maxLength: 127
+                  type: string
+                  x-kubernetes-validations:
+                  - message: an entry of near must be a service's name or namespace/name,
+                      such as postgres or data/postgres, without a port or a domain
+                    rule: self.matches('^([a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?/)?[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$')
+                maxItems: 16
+                minItems: 1
+                type: array
+                x-kubernetes-list-type: set
               objectives:
                 description: |-
                   objectives are the services' availability and latency objectives. They gate rollouts and
@@ -1081,6 +1127,9 @@ spec:
             - message: active lets one cluster serve and never fails over, so it excludes
                 callers and failback
               rule: '!has(self.active) || !(has(self.callers) || has(self.failback))'
+            - message: 'active lets one cluster serve, so it excludes near: put near
+                in the policy of the services that call this one'
+              rule: '!has(self.active) || !has(self.near)'
             - message: set either regions, an order, or regionWeights, a split, and
                 not both
               rule: '!(has(self.regions) && has(self.regionWeights))'
@@ -1417,7 +1466,7 @@ spec:
             type: object
         required:
         - spec
-        title: schema 8
+        title: schema 9
         type: object
     served: true
     storage: true

@@ -67,7 +67,7 @@ type CallingClusters struct {
 	Clusters []ClusterName `json:"clusters,omitempty"`
 }
 
-// ConditionRulesApply says that a RoutingPolicy's callers, unlisted, manual failback, reads and session each have their effect.
+// ConditionRulesApply says that a RoutingPolicy's callers, unlisted, manual failback, near, reads and session each have their effect.
 // It does not count for Ready. True: RulesApply. False: MemberTooOld, NoEffect.
 const ConditionRulesApply = "RulesApply"
 
@@ -81,6 +81,6 @@ const ReasonRulesDropped = "RulesDropped"
 // Reasons of the condition RulesApply.
 const (
 	ReasonRulesApply = "RulesApply"
-	// ReasonNoEffect means that an entry matches no caller, that a target is headless, or that a Service's selector leads past holds.
+	// ReasonNoEffect means that an entry matches no caller, that a target is headless, that nobody exports a service of near, or that a Service's selector leads past holds or near.
 	ReasonNoEffect = "NoEffect"
 )

@@ -39,7 +39,8 @@ func TestHTTPRulesSurviveAnUpdateByATypedClient(t *testing.T) {
 		`{timeout: 24h, perTryTimeout: 24h}`:     `{"timeout":"24h0m0s","perTryTimeout":"24h0m0s"}`,
 		`{timeout: 1ms, retries: {backoff: 0s}}`: `{"timeout":"1ms","retries":{"backoff":"0s"}}`,
 		`{retries: {attempts: 0, codes: []}}`:    `{"retries":{"attempts":0,"codes":[]}}`,
-		`{retries: {attempts: 10, codes: [400, 599], backoff: 1m}}`: `{"retries":{"attempts":10,"codes":[400,599],"backoff":"1m0s"}}`,
+		`{retries: {attempts: 10, codes: [400, 599], backoff: 1m}}`:               `{"retries":{"attempts":10,"codes":[400,599],"backoff":"1m0s"}}`,
+		`{session: {cookie: a, secure: true, sameSite: None, partitioned: true}}`: `{"session":{"cookie":"a","secure":true,"sameSite":"None","partitioned":true}}`,
 	} {
 		t.Run(http, func(t *testing.T) {
 			created := httpPolicy(t, http)
@@ -79,6 +80,10 @@ func TestHTTPRulesBeyondTheirLimitsAreRefused(t *testing.T) {
 		`{retries: {backoff: 61s}}`:                 "backoff must be 0s or lie between 1ms and 1m",
 		`{retries: {attempts: 11}}`:                 "less than or equal to 10",
 		`{retries: {attempts: -1}}`:                 "greater than or equal to 0",
+		`{session: {cookie: a, sameSite: None}}`:    "set secure to true",
+		`{session: {cookie: a, partitioned: true}}`: "set secure to true",
+		`{session: {cookie: a, sameSite: lax}}`:     "Unsupported value",
+		`{session: {header: a, secure: true}}`:      "attributes of a cookie",
 		`{retries: {codes: [399]}}`:                 "greater than or equal to 400",
 		`{retries: {codes: [600]}}`:                 "less than or equal to 599",
 		`{retries: {codes: [503, 503]}}`:            "Duplicate value",

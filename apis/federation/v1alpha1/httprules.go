@@ -81,6 +81,8 @@ type HTTPRead struct {
 // HTTPSession says what tells the requests of one user.
 //
 // +kubebuilder:validation:XValidation:rule="has(self.header) != has(self.cookie)",message="set either header, which callers send, or cookie, which the gateway sets"
+// +kubebuilder:validation:XValidation:rule="has(self.cookie) || !(has(self.secure) && self.secure || has(self.sameSite) || has(self.partitioned) && self.partitioned)",message="secure, sameSite and partitioned are attributes of a cookie: remove them from a session by header"
+// +kubebuilder:validation:XValidation:rule="has(self.secure) && self.secure || !(has(self.sameSite) && self.sameSite == 'None' || has(self.partitioned) && self.partitioned)",message="browsers drop a cookie with sameSite None or partitioned unless it is secure: set secure to true"
 type HTTPSession struct {
 	// header is a request header whose value, of up to 1 KiB, is hashed to a cluster and a pod.
 	// +optional
@@ -88,12 +90,28 @@ type HTTPSession struct {
 	// +kubebuilder:validation:Pattern=`^[A-Za-z0-9][-A-Za-z0-9_.]*$`
 	Header string `json:"header,omitempty"`
 
-	// cookie is the name of a cookie that the gateway sets. It must not be one of the
-	// application's own. Unlike a header, it keeps its pod when pods are added.
+	// cookie is the name of a cookie that the gateway sets. A cookie of that name that the
+	// application sets is left alone. Unlike a header, it keeps its pod when pods are added.
 	// +optional
 	// +kubebuilder:validation:MaxLength=64
 	// +kubebuilder:validation:Pattern=`^[A-Za-z0-9][-A-Za-z0-9_.]*$`
 	Cookie string `json:"cookie,omitempty"`
+
+	// secure has browsers send the cookie over HTTPS only. Default false.
+	// +optional
+	Secure bool `json:"secure,omitempty"`
+
+	// sameSite is the cookie's SameSite attribute. A site that runs in a frame of another, or
+	// logs in by a cross-site POST, needs None, which needs secure. Default: no attribute.
+	// +optional
+	// +kubebuilder:validation:Enum=Strict;Lax;None
+	// +kubebuilder:validation:MaxLength=6
+	SameSite string `json:"sameSite,omitempty"`
+
+	// partitioned keeps the cookie working in a frame where browsers block third-party cookies.
+	// Set it if the application's own cookie has that attribute. It needs secure. Default false.
+	// +optional
+	Partitioned bool `json:"partitioned,omitempty"`
 }
 
 // HTTPRetries says when a request is sent again. Its fields are named as in Gateway API's

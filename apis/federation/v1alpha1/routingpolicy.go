@@ -19,7 +19,7 @@ import (
 // +kubebuilder:object:root=true
 // +kubebuilder:metadata:labels="app.kubernetes.io/part-of=causeway"
 // +kubebuilder:subresource:status
-// +kubebuilder:title="schema 8"
+// +kubebuilder:title="schema 9"
 // +kubebuilder:resource:shortName=rpol,categories=causeway
 // +kubebuilder:printcolumn:name="Accepted",type=string,JSONPath=`.status.conditions[?(@.type=="Accepted")].status`
 // +kubebuilder:printcolumn:name="Published",type=string,JSONPath=`.status.conditions[?(@.type=="Published")].status`
@@ -62,6 +62,7 @@ type RoutingPolicyList struct {
 // +kubebuilder:validation:XValidation:rule="!has(self.active) || !(has(self.regions) || has(self.regionWeights) || has(self.clusters) || has(self.clusterWeights))",message="active lets one cluster serve, so it excludes regions, regionWeights, clusters and clusterWeights"
 // +kubebuilder:validation:XValidation:rule="!has(self.active) || has(self.targetRefs)",message="active needs targetRefs: a change of labels must not lift a fence"
 // +kubebuilder:validation:XValidation:rule="!has(self.active) || !(has(self.callers) || has(self.failback))",message="active lets one cluster serve and never fails over, so it excludes callers and failback"
+// +kubebuilder:validation:XValidation:rule="!has(self.active) || !has(self.near)",message="active lets one cluster serve, so it excludes near: put near in the policy of the services that call this one"
 type RoutingPolicySpec struct {
 	// targetRefs are the ServiceImports, in the policy's namespace, that the policy applies
 	// to. Each may appear once. A missing one gives ResolvedRefs=False, reason TargetNotFound;
@@ -91,11 +92,27 @@ type RoutingPolicySpec struct {
 	// +optional
 	Failback *Failback `json:"failback,omitempty"`
 
+	// near names up to 16 services that the targets must stay near, each as "name" or
+	// "namespace/name". Among the healthy clusters, those that call all of them in their own
+	// region come first, so the targets follow when one of them fails over, is drained or is
+	// promoted. If no healthy cluster is near, the order stays.
+	// +optional
+	// +listType=set
+	// +kubebuilder:validation:MinItems=1
+	// +kubebuilder:validation:MaxItems=16
+	Near []NearService `json:"near,omitempty"`
+
 	// rollout applies a change of this policy in waves of clusters, and rolls it back
 	// everywhere if a gate fails. Default: a change applies in all clusters at once.
 	// +optional
 	Rollout *Rollout `json:"rollout,omitempty"`
 }
+
+// NearService is a service of the policy's namespace by its name, or any as "namespace/name".
+//
+// +kubebuilder:validation:MaxLength=127
+// +kubebuilder:validation:XValidation:rule="self.matches('^([a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?/)?[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$')",message="an entry of near must be a service's name or namespace/name, such as postgres or data/postgres, without a port or a domain"
+type NearService string
 
 // Rollout is how a change comes into force. status.rollout tells how far it has come;
 // `causewayctl rollout` shows, pauses, resumes and undoes it.

@@ -124,6 +124,12 @@ func TestRoutingPolicyRefusals(t *testing.T) {
 		"targetRefs must have the kind":   func(s *api.RoutingPolicySpec) { s.TargetRefs[0].Kind = "Service" },
 		"targetRefs must have the group":  func(s *api.RoutingPolicySpec) { s.TargetRefs[0].Group = "apps" },
 		"spec.onPartition":                func(s *api.RoutingPolicySpec) { s.OnPartition = "Ignore" },
+		"an entry of near must be a service's name or namespace/name": func(s *api.RoutingPolicySpec) {
+			s.Near = []api.NearService{"db", "data/db", "db.data.svc.clusterset.local"}
+		},
+		"so it excludes near": func(s *api.RoutingPolicySpec) {
+			s.Near, s.Active = []api.NearService{"db"}, &api.ActiveCluster{Cluster: "us-east"}
+		},
 		"maxRecordAge must lie between 10s and 168h": func(s *api.RoutingPolicySpec) {
 			s.MaxRecordAge = &metav1.Duration{Duration: 9 * time.Second}
 		},

@@ -2043,6 +2043,11 @@ func (in *RoutingPolicySpec) DeepCopyInto(out *RoutingPolicySpec) {
 		*out = new(Failback)
 		(*in).DeepCopyInto(*out)
 	}
+	if in.Near != nil {
+		in, out := &in.Near, &out.Near
+		*out = make([]NearService, len(*in))
+		copy(*out, *in)
+	}
 	if in.Rollout != nil {
 		in, out := &in.Rollout, &out.Rollout
 		*out = new(Rollout)

@@ -613,8 +613,8 @@ spec:
                         properties:
                           cookie:
                             description: |-
-                              cookie is the name of a cookie that the gateway sets. It must not be one of the
-                              application's own. Unlike a header, it keeps its pod when pods are added.
+                              cookie is the name of a cookie that the gateway sets. A cookie of that name that the
+                              application sets is left alone. Unlike a header, it keeps its pod when pods are added.
                             maxLength: 64
                             pattern: ^[A-Za-z0-9][-A-Za-z0-9_.]*$
                             type: string
@@ -624,11 +624,39 @@ spec:
                             maxLength: 64
                             pattern: ^[A-Za-z0-9][-A-Za-z0-9_.]*$
                             type: string
+                          partitioned:
+                            description: |-
+                              partitioned keeps the cookie working in a frame where browsers block third-party cookies.
+                              Set it if the application's own cookie has that attribute. It needs secure. Default false.
+                            type: boolean
+                          sameSite:
+                            description: |-
+                              sameSite is the cookie's SameSite attribute. A site that runs in a frame of another, or
+                              logs in by a cross-site POST, needs None, which needs secure. Default: no attribute.
+                            enum:
+                            - Strict
+                            - Lax
+                            - None
+                            maxLength: 6
+                            type: string
+                          secure:
+                            description: secure has browsers send the cookie over
+                              HTTPS only. Default false.
+                            type: boolean
                         type: object
                         x-kubernetes-validations:
                         - message: set either header, which callers send, or cookie,
                             which the gateway sets
                           rule: has(self.header) != has(self.cookie)
+                        - message: 'secure, sameSite and partitioned are attributes
+                            of a cookie: remove them from a session by header'
+                          rule: has(self.cookie) || !(has(self.secure) && self.secure
+                            || has(self.sameSite) || has(self.partitioned) && self.partitioned)
+                        - message: 'browsers drop a cookie with sameSite None or partitioned
+                            unless it is secure: set secure to true'
+                          rule: has(self.secure) && self.secure || !(has(self.sameSite)
+                            && self.sameSite == 'None' || has(self.partitioned) &&
+                            self.partitioned)
                       timeout:
                         description: |-
                           timeout limits a request from its headers to the end of its response, over all tries,
@@ -1771,7 +1799,7 @@ spec:
             type: object
         required:
         - spec
-        title: schema 8
+        title: schema 9
         type: object
         x-kubernetes-validations:
         - message: 'spec.members needs status.reference, which this cluster does not
