@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 )
 
@@ -72,12 +73,38 @@ func (r HTTPRead) String() string {
 type HTTPSession struct {
 	Header string `json:",omitempty"`
 	Cookie string `json:",omitempty"`
+	// Secure, SameSite and Partitioned are attributes of the cookie. SameSite is Strict, Lax, None, or empty for no attribute.
+	Secure      bool   `json:",omitempty"`
+	SameSite    string `json:",omitempty"`
+	Partitioned bool   `json:",omitempty"`
 }
 
-// Validate checks that there is at most one name, and that it can stand in a message.
+// CookieAttributes lists the attributes that the policy adds to the cookie, as Set-Cookie has them.
+func (s HTTPSession) CookieAttributes() (attributes []string) {
+	if s.Secure {
+		attributes = append(attributes, "Secure")
+	}
+	if s.SameSite != "" {
+		attributes = append(attributes, "SameSite="+s.SameSite)
+	}
+	if s.Partitioned {
+		attributes = append(attributes, "Partitioned")
+	}
+	return attributes
+}
+
+// Validate checks that there is at most one name, that it can stand in a message, and that browsers accept the cookie.
 func (s HTTPSession) Validate() error {
-	if s != (HTTPSession{}) && (s.Header != "" && s.Cookie != "" || !sessionName.MatchString(s.Header+s.Cookie)) {
+	switch {
+	case s == HTTPSession{}:
+	case s.Header != "" && s.Cookie != "", !sessionName.MatchString(s.Header + s.Cookie):
 		return errors.New("a session needs either a header or a cookie, with a name of up to 64 letters, digits, dashes, dots and underscores")
+	case s.Cookie == "" && len(s.CookieAttributes()) > 0:
+		return errors.New("secure, sameSite and partitioned are attributes of a cookie: remove them from a session by header")
+	case !slices.Contains([]string{"", "Strict", "Lax", "None"}, s.SameSite):
+		return fmt.Errorf("the session's sameSite %.20q: write Strict, Lax or None", s.SameSite)
+	case !s.Secure && (s.SameSite == "None" || s.Partitioned):
+		return errors.New("browsers drop a cookie with sameSite None or partitioned unless it is secure: set secure to true")
 	}
 	return nil
 }
@@ -87,6 +114,8 @@ func (s HTTPSession) String() string {
 	switch {
 	case s.Header != "":
 		return "the header " + s.Header
+	case len(s.CookieAttributes()) > 0:
+		return "the cookie " + s.Cookie + " (" + strings.Join(s.CookieAttributes(), ", ") + ")"
 	case s.Cookie != "":
 		return "the cookie " + s.Cookie
 	}

@@ -47,10 +47,13 @@ const (
 // EffectiveRetries returns Retries, or the defaults. The caller must not change its Codes.
 func (p HTTPPolicy) EffectiveRetries() HTTPRetries {
 	if p.Retries == nil {
-		return DefaultHTTPRetries()
+		return sharedDefaultRetries
 	}
 	return *p.Retries
 }
+
+// sharedDefaultRetries saves each request an allocation.
+var sharedDefaultRetries = DefaultHTTPRetries()
 
 // Equal compares field by field, where == would compare the addresses of Retries.
 func (p HTTPPolicy) Equal(o HTTPPolicy) bool {

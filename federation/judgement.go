@@ -22,7 +22,13 @@ type Finding struct {
 	UnderFault bool `json:"underFault,omitempty"`
 	// Pods identifies the cluster's pods at the time of the finding. It is empty if they are unknown.
 	Pods PodSample `json:"pods,omitempty"`
+	// After names the failures of this port and cluster that were known when the test behind this finding began. Only those
+	// are known to be older: At is by its maker's clock. Findings of release 0.8.0 and earlier name none.
+	After FindingIDs `json:"after,omitempty"`
 }
+
+// FindingIDs stands for some findings: a hash of each one's source and time, separated by spaces.
+type FindingIDs string
 
 // PodSample stands for a port's endpoints: the lowest hashes of their addresses, separated by spaces.
 type PodSample string

@@ -22,6 +22,8 @@ type Member struct {
 	// APIServerLost: the cluster's leader says that its API server does not answer. It
 	// goes on carrying, speaking and feeding on what it last knew.
 	APIServerLost bool
+	// LeaseLost narrows APIServerLost to writes: the leader cannot renew its Lease, and still follows its endpoints.
+	LeaseLost bool `json:",omitempty"`
 	// Epoch is that of the leader that has written this; 0 is one that did not tell. A leader
 	// that finds a newer one's is not the last, and writes no more.
 	Epoch uint64
@@ -45,11 +47,18 @@ type Member struct {
 	ReadsMoves bool `json:",omitempty"`
 	// ReadsSessions is false for a leader of a release that ignores a policy's declared reads and sessions.
 	ReadsSessions bool `json:",omitempty"`
+	// ReadsCookieAttributes is false for a leader of a release that ignores the attributes of a session's cookie.
+	ReadsCookieAttributes bool `json:",omitempty"`
+	// ReadsNear is false for a leader of a release that ignores Rules.Near.
+	ReadsNear bool `json:",omitempty"`
 	// Transit says that the cluster relays tunnels between other members.
 	Transit bool `json:",omitempty"`
 	// Trust is a rotation.Statement, as JSON. It is empty for a leader of a release without rotations.
 	Trust string
 }
+
+// Blind reports whether the cluster's leader cannot read its API server, so that it may list pods that have gone.
+func (m Member) Blind() bool { return m.APIServerLost && !m.LeaseLost }
 
 // GatewayAddress is where one gateway replica takes connections from peers.
 type GatewayAddress struct {

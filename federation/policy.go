@@ -142,6 +142,8 @@ type Rules struct {
 	Unlisted Unlisted      `json:",omitempty"`
 	// HoldAfter is how long a failure lasts before its cluster gets a Hold; 0 is automatic failback.
 	HoldAfter time.Duration `json:",omitempty"`
+	// Near are the services that the targets stay near: clusters that call all of them in their own region come first. It is sorted.
+	Near []ServiceName `json:",omitempty"`
 }
 
 // DegradedAction is what becomes of the traffic of a cluster that serves worse than another.
@@ -286,7 +288,7 @@ func (r Rules) canonical() Rules {
 	r.Regions, r.Weights = orNil(r.Regions), orNil(r.Weights)
 	r.Clusters, r.ClusterWeights = orNil(r.Clusters), orNil(r.ClusterWeights)
 	r.Callers, r.Unlisted = orNil(r.Callers), cmp.Or(r.Unlisted, UnlistedLast)
-	r.HTTP = r.HTTP.Canonical()
+	r.HTTP, r.Near = r.HTTP.Canonical(), orNil(r.Near)
 	r.Residency.AllowedRegions, r.Residency.DeniedRegions = orNil(r.Residency.AllowedRegions), orNil(r.Residency.DeniedRegions)
 	r.Residency.AllowedJurisdictions, r.Residency.DeniedJurisdictions = orNil(r.Residency.AllowedJurisdictions), orNil(r.Residency.DeniedJurisdictions)
 	return r
@@ -391,6 +393,9 @@ type Presence struct {
 	// Authors and Locations are digests of the authors and of the members' locations that the cluster goes by.
 	// Clusters from before the fields have none.
 	Authors, Locations string
+	// Unaccepted are its RoutingPolicies that have a mistake, at most MaxUnaccepted. Members of 0.8.0 tell none,
+	// but may keep those of a later release, so they count only while the member ReadsNear.
+	Unaccepted []UnacceptedPolicy `json:",omitempty"`
 	// Rates are those of its callers, for predictions.
 	Rates CallRates `json:",omitzero"`
 	// Moves counts only while the member ReadsMoves: an earlier release keeps the field without knowing it.

@@ -52,7 +52,7 @@ func (r *Rules) OnlyResidency() bool {
 	return r.Residency.Asks() && r.preferences() == 0 && r.OnPartition.Or() == PartitionDemote &&
 		r.MaxRecordAge == 0 && r.MaxAddedLatency == 0 && r.Spill == Spill{} && (r.Mode == "" || r.Mode == ModeAutomatic) &&
 		r.Objectives == Objectives{} && (r.Priority == "" || r.Priority == PriorityNormal) && r.HTTP.IsDefault() && r.SilenceTimeout == 0 &&
-		r.Degraded != DegradedReport && len(r.FailureCodes) == 0 && r.ConnectionDrain == 0 && !r.NeedsMoves()
+		r.Degraded != DegradedReport && len(r.FailureCodes) == 0 && r.ConnectionDrain == 0 && !r.NeedsMoves() && len(r.Near) == 0
 }
 
 // forbids: an unknown place (empty) is neither allowed nor safe from being denied.

@@ -36,6 +36,11 @@ func (r Rules) Words() []string {
 	for i := range r.Callers {
 		out = append(out, r.Callers[i].words())
 	}
+	var near []string
+	for _, service := range r.Near {
+		near = append(near, service.String())
+	}
+	say(len(near) > 0, "near %s", list(near))
 	say(r.HoldAfter > 0, "manual failback after a failure of %s", r.HoldAfter)
 	say(r.Active.IsSet(), "active cluster %s with a lease of %s", r.Active.Cluster, r.Active.Lease)
 	say(r.Active.Promotion > 0, "promotion %d", r.Active.Promotion)

@@ -28,6 +28,7 @@ func (s *Server) explain(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, err.Error(), http.StatusServiceUnavailable)
 		return
 	}
+	s.addImport(r.Context(), services)
 	writeJSON(w, services)
 }
 
@@ -40,6 +41,7 @@ func (s *Server) decisions(only func(federation.ServicePort) bool) ([]explain.Se
 	}
 	services, view := explain.Explained(decisions), s.deps.Engine.View()
 	view.AddAnswers(services)
+	view.AddCalls(services)
 	for i := range services {
 		services[i].IgnoredExports = view.Ignored(portOf(services[i].Service, services[i].Port, services[i].Protocol).Service)
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/explain"
+	"github.com/causeway-mesh/causeway/federation/internal/callgraph"
 	"github.com/causeway-mesh/causeway/federation/plan"
 	"github.com/causeway-mesh/causeway/federation/routing"
 )
@@ -79,6 +80,9 @@ func (s *Server) plan(w http.ResponseWriter, r *http.Request) {
 	default:
 		response := explain.PlanOf(p)
 		response.Stale = staleWarning(view.Store)
+		if fleet, err := s.deps.Engine.Fleet(); err == nil {
+			response.Calls = callgraph.NewPredictor(view.CallGraph(), fleet).OfPlan(p)
+		}
 		writeJSON(w, response)
 	}
 }
@@ -145,6 +149,7 @@ func (s *Server) simulate(w http.ResponseWriter, r *http.Request) {
 	}
 	response, routes := []explain.Simulation{}, s.deps.Engine.View().HTTPRouting.Routes()
 	failed := s.deps.Engine.View().FailedDestinations()
+	pairs := callgraph.NewPredictor(s.deps.Engine.View().CallGraph(), fleet)
 	for _, lost := range scenarios {
 		if r.Context().Err() != nil {
 			return // the client has disconnected
@@ -152,6 +157,7 @@ func (s *Server) simulate(w http.ResponseWriter, r *http.Request) {
 		predicted := routing.Simulate(fleet, lost, calls)
 		predicted.Services = slices.DeleteFunc(predicted.Services, func(i routing.Impact) bool { return request.Except.Has(i.Port.Service) })
 		simulation := explain.SimulationOf(fleet.Inputs.Self, predicted)
+		simulation.Calls = pairs.OfLoss(predicted)
 		var proofs map[federation.ServicePort]*explain.Proof
 		if len(lost) == 1 {
 			proofs = s.deps.Engine.View().Proofs(lost[0].Region)

@@ -42,6 +42,8 @@ type Deps struct {
 	FormatPolicy func(federation.Policy) json.RawMessage
 	// DNS sends a query to the cluster's DNS. It is optional.
 	DNS func(context.Context) (explain.DNS, error)
+	// Import says why a service has no ServiceImport that leads to the gateways. It is optional.
+	Import func(context.Context, federation.ServiceName) (explain.Import, error)
 }
 
 // Server answers the API's routes.
@@ -75,6 +77,9 @@ func (s *Server) Register(mux *http.ServeMux) {
 	}
 	if s.deps.Authority != nil {
 		mux.HandleFunc(authorityRoute.pattern(), s.leading(s.authority))
+	}
+	if s.deps.Import != nil {
+		mux.HandleFunc(importRoute.pattern(), s.leading(s.serveImport))
 	}
 	if s.deps.DNS != nil {
 		mux.HandleFunc(dnsRoute.pattern(), s.dns)

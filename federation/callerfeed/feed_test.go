@@ -2,6 +2,7 @@ package callerfeed
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"net"
 	"net/netip"
@@ -116,6 +117,25 @@ func TestCallersExpireWhenTheOperatorsWatchIsStale(t *testing.T) {
 		expect(t, r, first, nobody)
 		confirmFor(2*renewEvery, p)
 		expect(t, r, first, web)
+	})
+}
+
+func TestALapsedLeaseHasTheWatchesErrorForItsCause(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := operator()
+		connect(t, wanting(), p.Register)
+		confirmFor(time.Second, p)
+		p.Fail(errors.New("too many requests"))
+		if why := p.Lapse(); why != "" {
+			t.Errorf("while the lease runs: %s", why)
+		}
+		time.Sleep(Lease)
+		if why := p.Lapse(); why != "too many requests" {
+			t.Errorf("after it: %q", why)
+		}
+		if confirmFor(time.Second, p); p.Lapse() != "" {
+			t.Error("it stays")
+		}
 	})
 }
 

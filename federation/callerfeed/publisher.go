@@ -25,6 +25,7 @@ type Publisher struct {
 	callers     map[netip.Addr]access.Caller
 	revision    uint64
 	confirmed   time.Time // zero while there is no complete state
+	failure     string    // the watch's last error since then
 	subscribers map[*subscription]struct{}
 }
 
@@ -86,6 +87,23 @@ func (p *Publisher) Serving() (wanted, current bool) {
 	return len(p.subscribers) > 0, p.leaseLeft() > Lease/2
 }
 
+// Fail records why the watch cannot confirm the state.
+func (p *Publisher) Fail(err error) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.failure = err.Error()
+}
+
+// Lapse is the watch's error while a gateway subscribes and gets no lease; otherwise it is "".
+func (p *Publisher) Lapse() string {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if len(p.subscribers) == 0 || p.leaseLeft() > 0 {
+		return ""
+	}
+	return p.failure
+}
+
 // forget frees the state of a watch that has stopped, unless a gateway subscribes. That one would be told that all pods
 // are gone, and believe it until its lease ends.
 func (p *Publisher) forget() {
@@ -134,7 +152,7 @@ func (p *Publisher) Update(changes []Change, revision uint64) {
 func (p *Publisher) Confirm(at time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.confirmed = at
+	p.confirmed, p.failure = at, ""
 	for s := range p.subscribers {
 		signal(s.wake)
 	}

@@ -71,6 +71,7 @@ func (c *Console) Handler() http.Handler {
 	mux.HandleFunc("GET /api/overview", c.serveOverview)
 	mux.HandleFunc("GET /api/services", c.serveServices)
 	mux.HandleFunc("GET /api/services/{namespace}/{name}", c.serveService)
+	mux.HandleFunc("GET /api/map", c.serveMap)
 	mux.HandleFunc("GET /api/timeline", c.serveTimeline)
 	mux.HandleFunc("GET /api/drills", c.serveDrills)
 	mux.HandleFunc("GET /api/drills/{name}", c.serveDrill)

@@ -30,6 +30,7 @@ var causeTexts = map[string]string{
 	string(routing.ReasonPathDead):         "unreachable",
 	string(routing.ReasonPartitioned):      "unreachable",
 	string(routing.ReasonHeld):             "held for a manual failback",
+	string(routing.ReasonFollowing):        "following a service that it must be near",
 	string(routing.ReasonUnlisted):         "not listed by the policy",
 	string(routing.ReasonDrained):          "drained",
 	string(routing.ReasonTerminating):      "endpoints terminating",

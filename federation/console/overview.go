@@ -70,17 +70,19 @@ type cluster struct {
 	Via []federation.ClusterName `json:"via,omitempty"`
 	// Degraded is the evidence that it serves some imported port badly.
 	Degraded string `json:"degraded,omitempty"`
+	// Failing says that the calls to such a port fail.
+	Failing bool `json:"failing,omitempty"`
 }
 
 func (c *Console) serveOverview(w http.ResponseWriter, r *http.Request) {
 	m := c.awaitNews(r.Context(), r.URL.Query().Get("after"))
 	pairs := c.deps.API.Latency().Pairs
-	troubled := sortPairs(m.View, pairs)
+	troubled, ports := sortPairs(m.View, pairs), m.ports(nil)
 	writeJSON(w, overview{
 		Now: time.Now(), Revision: m.revision, AgeMS: m.age.Milliseconds(), Version: version.String(), Replica: c.deps.Replica,
 		Federation: c.deps.Federation(), Cluster: string(m.Self), Configured: m.Configured, Leading: m.Leading,
-		Warnings: warnings(m.View), Regions: regions(m.View, pairs), Pairs: first(pairs, overviewPairs), TroubledPairs: troubled,
-		Services: summarize(m.ports(nil)), Events: first(m.allEvents(), overviewEvents),
+		Warnings: warnings(m.View), Regions: regions(m.View, pairs, failingClusters(ports)), Pairs: first(pairs, overviewPairs), TroubledPairs: troubled,
+		Services: summarize(ports), Events: first(m.allEvents(), overviewEvents),
 	})
 }
 
@@ -108,7 +110,7 @@ func sortPairs(v *engine.View, pairs []explain.RegionPair) (troubled int) {
 	return troubled
 }
 
-func regions(v *engine.View, pairs []explain.RegionPair) []region {
+func regions(v *engine.View, pairs []explain.RegionPair, failing map[federation.ClusterName]bool) []region {
 	byName, traffic := map[federation.Region]*region{}, v.RegionTraffic()
 	var own federation.Region
 	degraded := map[federation.ClusterName]string{}
@@ -125,7 +127,7 @@ func regions(v *engine.View, pairs []explain.RegionPair) []region {
 			r.Own, own = true, m.Region
 		}
 		r.Clusters = append(r.Clusters, cluster{
-			Name: m.Name, Verdict: m.Verdict.Kind, Down: m.Verdict.Kind.Dead(), Cause: m.Verdict.Cause, AgeMS: m.Verdict.Age.Milliseconds(), Degraded: degraded[m.Name], Via: m.Via,
+			Name: m.Name, Verdict: m.Verdict.Kind, Down: m.Verdict.Kind.Dead(), Cause: m.Verdict.Cause, AgeMS: m.Verdict.Age.Milliseconds(), Degraded: degraded[m.Name], Failing: failing[m.Name], Via: m.Via,
 			Drained: slices.ContainsFunc(v.Drains, func(d engine.HeldDrain) bool { return d.Holds && d.Covers(m.Member, federation.ServiceName{}) }),
 		})
 	}
@@ -159,6 +161,7 @@ func warnings(v *engine.View) []string {
 	note(!v.Gossip.Running, "Gossip is not running ("+v.Gossip.Reason+"). Other clusters' health and latency are not updated.")
 	note(!slices.ContainsFunc(v.Gateways, func(g engine.GatewayView) bool { return g.Connected }), "No gateway reports to this operator. This cluster's traffic and latency are unknown.")
 	note(v.APIServerLost, "This cluster's API server does not answer. Local endpoints are as last seen.")
+	note(v.LeaseLost && !v.APIServerLost, "This cluster's API server delays or refuses writes. Endpoints are current; imports, policies and promotions wait.")
 	const shown = 3
 	holds, failed := v.HoldStatus(), slices.DeleteFunc(v.FailedDestinations(), func(j federation.Judgement) bool { return j.Live })
 	for _, h := range holds[:min(len(holds), shown)] {

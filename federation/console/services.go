@@ -48,6 +48,10 @@ type port struct {
 	Service string     `json:"service"`
 	Port    string     `json:"port"`
 	State   routeState `json:"state"`
+	// Tone is the severity of all that is wrong with it, wherever a page shows that. Cause and Finding are those of its diagnosis, if that names anything.
+	Tone    tone          `json:"tone"`
+	Cause   explain.Cause `json:"cause,omitempty"`
+	Finding string        `json:"finding,omitempty"`
 	// To is the best cluster that takes traffic. From is the home that it has left, for the reason Why.
 	To         place      `json:"to"`
 	From       *place     `json:"from"`
@@ -61,6 +65,8 @@ type port struct {
 	// Targets and History are only in the answer for one service.
 	Targets []target             `json:"targets,omitempty"`
 	History []explain.SplitPoint `json:"history,omitempty"`
+
+	degradedIn []federation.ClusterName
 }
 
 type place struct {
@@ -164,6 +170,7 @@ func (m moment) port(d routing.Decision, traffic engine.PortTraffic) port {
 	for i := range d.Candidates {
 		if c := &d.Candidates[i]; !c.Degraded.IsZero() {
 			p.Degraded = append(p.Degraded, fmt.Sprintf("%s: %s", c.Cluster, c.Degraded))
+			p.degradedIn = append(p.degradedIn, c.Cluster)
 		}
 	}
 	switch {
@@ -182,14 +189,22 @@ func (m moment) port(d routing.Decision, traffic engine.PortTraffic) port {
 	case slices.ContainsFunc(d.Candidates, routing.Candidate.Impaired):
 		p.State = routeReduced
 	}
+	why, _ := m.Diagnosis(d.Port)
+	if p.Tone = severity(p.State, &why); why.Cause != explain.CauseNone && why.Cause != explain.CauseUndecided {
+		p.Cause = why.Cause
+	}
+	if p.Tone != toneGood {
+		p.Finding = why.Finding
+	}
 	return p
 }
 
 // urgency is 0 for a port that needs no look.
 func (p port) urgency() int {
 	ascending := [...]bool{
-		p.State == routeReduced, p.State == routeAdvised, p.State == routeSpilling, p.State == routeMoved,
-		p.Objectives.State == objectiveLate, p.Objectives.State == objectiveMissed, p.State == routeDegraded, p.State == routeShedding, p.Objectives.State == objectiveBurning, p.State == routeUnserved,
+		p.State == routeReduced, p.Cause != "", p.State == routeAdvised, p.State == routeSpilling, p.State == routeMoved,
+		p.Objectives.State == objectiveLate, p.Objectives.State == objectiveMissed, p.State == routeDegraded,
+		p.Tone == toneBad, p.State == routeShedding, p.Objectives.State == objectiveBurning, p.State == routeUnserved,
 	}
 	for i, applies := range slices.Backward(ascending[:]) {
 		if applies {
@@ -209,7 +224,7 @@ func (c *Console) serveServices(w http.ResponseWriter, r *http.Request) {
 	filter := strings.ToLower(r.URL.Query().Get("filter"))
 	now := c.observe()
 	matches := slices.DeleteFunc(now.ports(nil), func(p port) bool {
-		text := p.Service + ":" + p.Port + " " + string(p.To.Cluster) + " " + string(p.To.Region) + " " + string(p.State) + " " + string(p.Objectives.State)
+		text := p.Service + ":" + p.Port + " " + string(p.To.Cluster) + " " + string(p.To.Region) + " " + string(p.State) + " " + string(p.Objectives.State) + " " + string(p.Cause)
 		return !strings.Contains(strings.ToLower(text), filter)
 	})
 	writeJSON(w, struct {

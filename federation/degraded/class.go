@@ -20,12 +20,12 @@ type class struct {
 	seen     uint64
 }
 
-func (c *class) takes(now time.Duration, turn Turn, k Kind, chance float64) bool {
+func (c *class) takes(now time.Duration, turn Turn, k Kind, chance float64, session bool) bool {
 	q := &c.inquiry
 	if c.firstChoice = turn == Own; c.firstChoice {
 		c.lastFirstChoice = now
 	}
-	if takes, decided := c.group.outage(c.write).steers(q, now, turn); decided {
+	if takes, decided := c.group.outage(c.write).steers(q, now, turn, session && q.down && q.isBystanderOfOutage(k, now)); decided {
 		return takes
 	}
 	if turn == Instead && slices.ContainsFunc(c.group.untrusted, func(o *class) bool { return slices.Contains(o.excluded, q) }) {
@@ -36,7 +36,7 @@ func (c *class) takes(now time.Duration, turn Turn, k Kind, chance float64) bool
 	}
 	switch c.state {
 	case Suspected:
-		return !c.comparison.diverts(k, chance)
+		return session && c.comparison.credit > 0 && q.isBystander(k, c.comparison.symptoms, q.onset, q.limit, now) || !c.comparison.diverts(k, chance)
 	case OnTrial:
 		return chance < c.move.trialShare && c.admits(now, chance/c.move.trialShare) && c.move.tried()
 	default:

@@ -11,6 +11,8 @@ import (
 type comparison struct {
 	// floor is the least limit.
 	floor time.Duration
+	// symptoms are those of the latest review.
+	symptoms signals
 	// credit more calls may go elsewhere now, each with the probability pace, if they are alike.
 	credit int
 	pace   float64
@@ -41,6 +43,7 @@ func (p *comparison) diverts(k Kind, chance float64) bool {
 // again, or its calls move, or the comparison goes on. saved calls may be spent on warming.
 func (p *comparison) review(q *inquiry, now time.Duration, saved int) decision {
 	r := p.read(q, now, saved)
+	p.symptoms = r.verdict.symptoms
 	p.credit, p.pace, p.alike = 0, 0.5, Kind{} // unless a case grants credit, no call is diverted until the next review
 	switch {
 	case r.falseAlarm():

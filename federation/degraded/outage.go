@@ -134,8 +134,8 @@ func (s *series) dueForProbe(now time.Duration) bool {
 	return now-latest.Began >= wait || latest.Outcome == Served && now-s.probed >= reviewEvery
 }
 
-// steers sends single calls from a class that is down to the others. decided is false for all other calls.
-func (o *outage) steers(q *inquiry, now time.Duration, turn Turn) (takes, decided bool) {
+// steers sends single calls from a class that is down to the others. decided is false for all other calls, such as a bystander's.
+func (o *outage) steers(q *inquiry, now time.Duration, turn Turn, bystander bool) (takes, decided bool) {
 	if turn == Own {
 		o.next = nil
 	}
@@ -150,7 +150,7 @@ func (o *outage) steers(q *inquiry, now time.Duration, turn Turn) (takes, decide
 	case !q.down && q.dueForProbe(now):
 		q.probed = now
 		return true, true
-	case !q.down:
+	case !q.down, bystander:
 		return false, false
 	}
 	for _, t := range q.group.targets {

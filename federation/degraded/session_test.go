@@ -42,3 +42,60 @@ func TestSessionsLeaveABrownoutWholeAndReturnOnce(t *testing.T) {
 		}
 	}
 }
+
+// The others call only now and then, so that at times all calls fail.
+func TestAUserWhomEveryClusterFailsSendsNoOtherSessionElsewhere(t *testing.T) {
+	for seed := range uint64(60) {
+		dice, g := rand.New(rand.NewPCG(seed, 2)), degraded.NewGroup(degraded.DefaultConfig())
+		g.SetPolicy(byDefault)
+		targets, away := []*degraded.Target{g.Add("home"), g.Add("standby")}, 0
+		call := func(now time.Duration, user uint32, outcome degraded.Outcome) (at int) {
+			kind := degraded.Kind{Client: user, Path: 1}
+			if !targets[0].TakesSession(now, degraded.Own, kind, dice.Float64(), float64(user)/40) {
+				at = 1
+			}
+			targets[at].Begin(now, kind).End(now+time.Millisecond, outcome)
+			return at
+		}
+		for now := time.Second; now < 2*time.Minute; now += 100 * time.Millisecond {
+			if now > 20*time.Second && dice.IntN(4) == 0 {
+				call(now, 1, degraded.Failed)
+			} else if now < 20*time.Second || dice.Uint64N(1+seed) == 0 {
+				away += call(now, 2+dice.Uint32N(36), degraded.Served)
+			}
+		}
+		if away > 0 {
+			t.Errorf("seed %d: %d calls of the other users have gone to the standby", seed, away)
+		}
+	}
+}
+
+func TestSessionsLeaveAClusterThatFailsThemAllAsSoonAsOtherCalls(t *testing.T) {
+	failed := func(seed uint64, users uint32, sessions bool) (n int) {
+		dice, g := rand.New(rand.NewPCG(seed, 3)), degraded.NewGroup(degraded.DefaultConfig())
+		g.SetPolicy(byDefault)
+		home, standby := g.Add("home"), g.Add("standby")
+		for now := time.Second; now < 40*time.Second; now += 50 * time.Millisecond {
+			kind, chance := degraded.Kind{Client: 1 + dice.Uint32N(users)}, dice.Float64()
+			switch {
+			case sessions && !home.TakesSession(now, degraded.Own, kind, chance, 0.5), !sessions && !home.Takes(now, degraded.Own, kind, chance):
+				standby.Begin(now, kind).End(now+time.Millisecond, degraded.Served)
+			case now > 30*time.Second:
+				home.Begin(now, kind).End(now+time.Millisecond, degraded.Failed)
+				n++
+			default:
+				home.Begin(now, kind).End(now+time.Millisecond, degraded.Served)
+			}
+		}
+		return n
+	}
+	for _, users := range []uint32{1, 2, 3, 1000} {
+		with, without := 0, 0
+		for seed := range uint64(20) {
+			with, without = with+failed(seed, users, true), without+failed(seed, users, false)
+		}
+		if t.Logf("%d users: %d calls fail with sessions, and %d without", users, with, without); with > without+without/10 {
+			t.Error("want at most a tenth more")
+		}
+	}
+}

@@ -57,6 +57,10 @@ func (t *Target) class(write bool) *class {
 // Takes says whether the target takes a call. If not, it goes behind the targets that do. chance is a random
 // number from [0, 1).
 func (t *Target) Takes(now time.Duration, turn Turn, k Kind, chance float64) bool {
+	return t.takes(now, turn, k, chance, false)
+}
+
+func (t *Target) takes(now time.Duration, turn Turn, k Kind, chance float64, session bool) bool {
 	c, r := t.class(k.Write), &t.refusals
 	switch {
 	case turn == Fallback:
@@ -68,19 +72,20 @@ func (t *Target) Takes(now time.Duration, turn Turn, k Kind, chance float64) boo
 	case r.state == OnTrial:
 		return true
 	}
-	return c.takes(now, turn, k, (chance-r.part)/(1-r.part))
+	return c.takes(now, turn, k, (chance-r.part)/(1-r.part), session)
 }
 
 // TakesSession is Takes for a call of a user's session, whose place is a number from [0, 1) that never changes. A return reaches
 // the sessions in the order of their places, so each moves once. Its reads and writes stay away together. Only trials and
-// comparisons are left to chance: they would otherwise depend on a few users.
+// comparisons are left to chance: they would otherwise depend on a few users. The failures of one or two clients, as k tells
+// them apart, send no other session elsewhere.
 func (t *Target) TakesSession(now time.Duration, turn Turn, k Kind, chance, place float64) bool {
 	c := t.class(k.Write)
 	trial := c.state == OnTrial || t.refusals.state == OnTrial
 	if !trial && c.state != Suspected {
 		chance = place
 	}
-	return t.Takes(now, turn, k, chance) && (trial || place >= t.class(!k.Write).part)
+	return t.takes(now, turn, k, chance, true) && (trial || place >= t.class(!k.Write).part)
 }
 
 // State is the target's state at the latest call: that of the class of which more has moved.

@@ -100,10 +100,16 @@ func missingSetting(rules federation.Rules, f federation.Fault, ports []federati
 	return ""
 }
 
+// leavesWithCookie says whether a session cookie takes the place of ClientIP affinity on all ports of a service. p may be nil.
+func leavesWithCookie(p *federation.Policy, exports []federation.Export) bool {
+	return p != nil && p.HTTP.Session.Cookie != "" &&
+		!slices.ContainsFunc(exports[0].Ports, func(port federation.ExportedPort) bool { return !federation.IsHTTP(port.AppProtocol) })
+}
+
 // pinned says why gateways do not leave a degraded cluster of a service, or returns "". p may be nil.
 func pinned(p *federation.Policy, exports []federation.Export) string {
 	switch {
-	case federation.HasAffinity(exports):
+	case federation.HasAffinity(exports) && !leavesWithCookie(p, exports):
 		return "it has session affinity"
 	case p == nil:
 		return ""

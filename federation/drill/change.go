@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/internal/destination"
 )
 
 // The reasons for which a run is ended early, and those of its phases.
@@ -94,7 +95,8 @@ func (c change) begin(d federation.Drill) (*federation.DrillRun, *watch) {
 		if d.DrillSpec.ChecksOnly {
 			r.Message = "the standbys are checked"
 		}
-		return &r, &watch{run: d.Run, since: map[federation.DrillPhase]time.Duration{r.Phase: c.now}, present: presentNow(c.in)}
+		known := destination.Gather(c.in.Members, c.in.Presence, c.in.Runs)
+		return &r, &watch{run: d.Run, since: map[federation.DrillPhase]time.Duration{r.Phase: c.now}, present: presentNow(c.in), known: known}
 	}
 	return &r, nil
 }

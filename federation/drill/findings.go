@@ -18,6 +18,7 @@ func (c change) findings(r federation.DrillRun, readings []federation.DrillReadi
 		for _, f := range append(ofCalls(r, one), ofChecks(one)...) {
 			f.Service, f.At, f.UnderFault = one.Service, c.in.Wall.UTC(), one.Injected
 			f.Pods = destination.PodsOf(c.in.Presence[f.Cluster].Moves, one.Service)
+			f.After = c.watch.known.Failures(f.Service, f.Cluster)
 			found = append(found, f)
 		}
 	}

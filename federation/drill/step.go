@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/internal/destination"
 	"github.com/causeway-mesh/causeway/federation/routing"
 )
 
@@ -78,6 +79,7 @@ type watch struct {
 	since    map[federation.DrillPhase]time.Duration
 	readings map[reader]federation.DrillReading
 	present  map[federation.ClusterName]bool // when it began
+	known    destination.Evidence            // when it began
 	served   map[federation.ServicePort]bool // had a home beside what drills break
 	// mark are the readings of a window ago at least, when it was marked.
 	mark   map[reader]federation.DrillReading

@@ -13,6 +13,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/identity"
 	"github.com/causeway-mesh/causeway/federation/internal/drillagent"
+	"github.com/causeway-mesh/causeway/federation/internal/pace"
 	"github.com/causeway-mesh/causeway/federation/internal/reconcile"
 	"github.com/causeway-mesh/causeway/federation/policystore"
 	"github.com/causeway-mesh/causeway/federation/routing"
@@ -36,6 +37,9 @@ type Config struct {
 	// LoadTimeout bounds how long a new leader waits for the endpoints of its own
 	// exports before it speaks. Default 10 s.
 	LoadTimeout time.Duration
+	// WriteInterval is the least time between two writes of one export, policy or drain to the policy store, after 60 in
+	// quick succession. A tighter residency rule or a change of a fence never waits. 0 is no limit.
+	WriteInterval time.Duration
 	// UnsealedStore neither signs nor verifies the policy store's values: for tests that
 	// have no identities.
 	UnsealedStore bool
@@ -76,6 +80,9 @@ type Deps struct {
 	// Superseded is called when a newer epoch of our cluster shows itself: a peer proves it, one
 	// of our gateways has its table, or our registration is by it. It steps the engine down.
 	Superseded func(epoch uint64)
+	// CallersUnknown says why this operator cannot tell its gateways which pod has which address; "" if it can, or need not.
+	// It must not block, and may be nil.
+	CallersUnknown func() string
 	// Memory keeps what the store said beyond the process; nil is none.
 	Memory  policystore.Memory
 	Log     *slog.Logger
@@ -91,6 +98,7 @@ type Engine struct {
 	gateways   *gatewayRegistry
 	store      *storeClient
 	looks      lookRegistry
+	writes     *pace.Limiter
 	subs       subscribers
 	memberSubs subscribers
 	removal    atomic.Pointer[failedRemoval] // nil after a success
@@ -116,7 +124,8 @@ func New(cfg Config, deps Deps) *Engine {
 		}),
 		drills: drillagent.New(drillagent.Deps{Order: deps.Order, Sever: deps.Sever, SeverMeans: deps.SeverMeans}),
 	}
-	e.store = &storeClient{shared: s, source: coordinatorSource{e}}
+	e.writes = &pace.Limiter{Interval: cfg.WriteInterval, Burst: writeBurst}
+	e.store = &storeClient{shared: s, local: e.local, source: coordinatorSource{e}}
 	e.member = &gossipMember{shared: s, store: e.store, gateways: e.gateways}
 	if deps.Metrics != nil {
 		deps.Metrics.MustRegister(newHealthMetrics(e.View), newDrillMetrics(e.View), newTrafficMetrics(e.View), newDegradedMetrics(e.View), newMoveMetrics(e.View))

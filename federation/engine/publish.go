@@ -3,22 +3,52 @@ package engine
 import (
 	"context"
 	"errors"
+	"slices"
+	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/internal/pace"
+	"github.com/causeway-mesh/causeway/federation/policystore"
 )
 
 // ErrNoStore is returned while there is no policy store to publish to: none is
 // configured, or this replica does not lead.
 var ErrNoStore = errors.New("the policy store is not connected yet")
 
+// ErrPaced is returned for an object that changes more often than Config.WriteInterval allows. Try again with its newest version.
+var ErrPaced = errors.New("it changes too often, so its newest version is published within a few seconds")
+
+// writeBurst is how many writes of one object go out at once before Config.WriteInterval applies.
+const writeBurst = 60
+
+// paced calls write, unless the object has had its share of writes and the stored state does not make the change urgent.
+func paced[V any](e *Engine, key string, value V, urgent func(*policystore.State) bool, write func(*policystore.Store) (V, error)) (V, error) {
+	store, err := e.store.writer()
+	if err != nil {
+		return value, err
+	}
+	if !e.writes.Allows(key, time.Now()) {
+		if state := e.store.snapshot().state; state != nil && !urgent(state) {
+			return value, ErrPaced
+		}
+	}
+	if value, err = write(store); err == nil {
+		e.writes.Count(key, time.Now())
+	}
+	return value, err
+}
+
 // SetExport publishes one of our exports and returns it with its place in the
 // global order. It is idempotent, and bounded by the store's request timeout.
 func (e *Engine) SetExport(ctx context.Context, x federation.Export) (federation.Export, error) {
-	store, err := e.store.writer()
-	if err != nil {
-		return x, err
+	urgent := func(state *policystore.State) bool {
+		stored, policies := state.Exports[x.Service], slices.Concat(state.Policies, state.Inherited)
+		if i := slices.IndexFunc(stored, func(o federation.Export) bool { return o.Cluster == x.Cluster }); i >= 0 {
+			return pace.UrgentExport(&stored[i], &x, policies)
+		}
+		return pace.UrgentExport(&federation.Export{}, &x, policies)
 	}
-	return store.PutExport(ctx, x)
+	return paced(e, "export "+x.Service.String(), x, urgent, func(s *policystore.Store) (federation.Export, error) { return s.PutExport(ctx, x) })
 }
 
 // RemoveExport withdraws one of our exports.
@@ -32,11 +62,13 @@ func (e *Engine) RemoveExport(ctx context.Context, svc federation.ServiceName) e
 
 // SetPolicy publishes one of our policies; see SetExport.
 func (e *Engine) SetPolicy(ctx context.Context, p federation.Policy) (federation.Policy, error) {
-	store, err := e.store.writer()
-	if err != nil {
-		return p, err
+	urgent := func(state *policystore.State) bool {
+		if i := slices.IndexFunc(state.Policies, func(o *federation.Policy) bool { return o.ID == p.ID }); i >= 0 {
+			return pace.UrgentPolicy(state.Policies[i], &p)
+		}
+		return pace.UrgentPolicy(&federation.Policy{}, &p)
 	}
-	return store.PutPolicy(ctx, p)
+	return paced(e, "policy "+p.ID.String(), p, urgent, func(s *policystore.Store) (federation.Policy, error) { return s.PutPolicy(ctx, p) })
 }
 
 // RemovePolicy takes one of our policies out of force.
@@ -51,11 +83,8 @@ func (e *Engine) RemovePolicy(ctx context.Context, id federation.PolicyID) error
 // SetDrain publishes one of our drains; see SetExport. known is the Revision of the View that it
 // was decided from, 0 of none; see policystore.Store.PutDrain.
 func (e *Engine) SetDrain(ctx context.Context, d federation.Drain, known uint64) (federation.Drain, error) {
-	store, err := e.store.writer()
-	if err != nil {
-		return d, err
-	}
-	return store.PutDrain(ctx, d, known)
+	never := func(*policystore.State) bool { return false }
+	return paced(e, "drain "+d.ID.String(), d, never, func(s *policystore.Store) (federation.Drain, error) { return s.PutDrain(ctx, d, known) })
 }
 
 // RemoveDrain ends one of our drains.

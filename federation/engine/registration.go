@@ -30,11 +30,12 @@ func (c *storeClient) registerSoon(ctx context.Context, gateways *gatewayRegistr
 	}
 	s := r.settings
 	want := federation.Member{
-		Name: s.Cluster, Region: s.Region, Zone: s.Zone, Jurisdiction: s.Jurisdiction, TrustDomain: s.TrustDomain, InstanceID: s.InstanceID,
+		Name: s.Cluster, Region: s.Region, Jurisdiction: s.Jurisdiction, TrustDomain: s.TrustDomain, InstanceID: s.InstanceID,
 		Gateways:      gateways.advertised(r, c.snapshot().members()[s.Cluster].Gateways, c.cfg.GatewayGrace, now),
-		APIServerLost: r.apiServerLost, Epoch: r.epoch, ReadsAdmissions: true,
-		ReadsExportRules: true, ReadsRemovals: true, ReadsCharter: true, ReadsPromotions: true, ReadsMoves: true, ReadsSessions: true, Transit: s.Transit,
+		APIServerLost: r.apiServerLost || r.leaseLost, LeaseLost: r.leaseLost && !r.apiServerLost, Epoch: r.epoch, ReadsAdmissions: true,
+		ReadsExportRules: true, ReadsRemovals: true, ReadsCharter: true, ReadsPromotions: true, ReadsMoves: true, ReadsSessions: true, ReadsCookieAttributes: true, ReadsNear: true, Transit: s.Transit,
 	}
+	want.Zone = c.local.registeredZone(s.Zone, want.Gateways)
 	want.Fences, want.PodFaults, want.DrillChecks = gateways.abilities()
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -47,6 +48,9 @@ func (c *storeClient) registerSoon(ctx context.Context, gateways *gatewayRegistr
 	have, ok := c.state.Members[s.Cluster]
 	if have.InstanceID == s.InstanceID && have.Epoch > r.epoch {
 		return // a newer leader's: Superseded was called
+	}
+	if ok && have.Zone == "" && want.Zone != "" && !c.local.hasAll(s.Cluster, c.state.Exports) {
+		want.Zone = "" // pods in other zones may be yet to be found, as after a restart
 	}
 	want.Trust = c.statementOr(have.Trust, r)
 	if ok && reflect.DeepEqual(have, want) && c.session.registered {

@@ -20,6 +20,8 @@ type role struct {
 	epoch         uint64
 	leaderSince   time.Duration
 	apiServerLost bool
+	// leaseOverdue: a renewal of the Lease is late or has failed. leaseLost: the controllers have stopped for it.
+	leaseOverdue, leaseLost bool
 }
 
 // leads says whether this replica leads a cluster that is in a federation.
@@ -50,7 +52,7 @@ func (e *Engine) changeRole(change func(*role)) {
 func (e *Engine) Lead(epoch uint64) {
 	e.changeRole(func(r *role) {
 		r.epoch, r.leaderSince = epoch, e.now()
-		r.apiServerLost = false // it has just taken the epoch
+		r.apiServerLost, r.leaseLost = false, false // it has just taken the epoch
 		if joined := e.member.joined; joined != nil {
 			joined.gossip.SetEpoch(epoch)
 		}
@@ -108,6 +110,18 @@ func (e *Engine) Unconfigure() {
 // gossip, and through the registration as long as the policy store can be written to.
 func (e *Engine) SetAPIServer(answers bool) {
 	e.changeRole(func(r *role) { r.apiServerLost = !answers })
+}
+
+// SetLeaseOverdue says whether a renewal of the operators' Lease is late or has failed. Meanwhile this cluster answers no
+// destination check, so that no promotion closes another cluster for one that is about to lose its controllers.
+func (e *Engine) SetLeaseOverdue(overdue bool) {
+	e.changeRole(func(r *role) { r.leaseOverdue = overdue })
+}
+
+// LoseLease says that no controller of this replica writes until the next Lead. A leader goes on feeding and gossiping,
+// and tells other clusters as for SetAPIServer.
+func (e *Engine) LoseLease() {
+	e.changeRole(func(r *role) { r.leaseLost = true })
 }
 
 // checkEpoch reports an epoch of our cluster that is newer than the one with which this replica leads.

@@ -21,6 +21,10 @@ func (e *Engine) round() {
 		NameConflict: stored.nameConflict(r), Registration: stored.register.failure,
 	}
 
+	if e.deps.CallersUnknown != nil {
+		in.Connections.CallersUnknown = e.deps.CallersUnknown()
+	}
+
 	e.member.advertise(r, in.Gateways, now)
 	out := e.state.Step(in, now, reconcile.With(e.member.gossip(r)))
 
@@ -50,6 +54,7 @@ func (e *Engine) round() {
 func (e *Engine) inputs(r *role, stored storeSnapshot) (reconcile.Inputs, time.Duration) {
 	in := reconcile.Inputs{
 		Spec: e.admissions.extend(r.spec), Epoch: r.epoch, LeaderSince: r.leaderSince, APIServerLost: r.apiServerLost,
+		LeaseOverdue: r.leaseOverdue, LeaseLost: r.leaseLost && r.epoch != 0,
 		Store: reconcile.Store{State: stored.state}, Local: e.local.snapshot(), Gateways: e.gateways.snapshot(e.now()),
 		Drills: reconcile.Drills{Involved: e.drills.Involved()}, Wall: time.Now(),
 	}

@@ -15,6 +15,7 @@ import (
 type storeClient struct {
 	*shared
 	source coordinator.Source
+	local  *localCache
 
 	mu      sync.Mutex
 	session *storeSession // nil without a client

@@ -19,6 +19,8 @@ type Answers struct {
 	Denied uint32 `json:"denied,omitempty"`
 	// Statuses counts the HTTP responses by their class, such as "2xx".
 	Statuses map[string]uint32 `json:"statuses,omitempty"`
+	// Own5xx is the part of the 5xx that no pod has sent: the gateway has, in the place of an answer.
+	Own5xx uint32 `json:"own5xx,omitempty"`
 	// FailedBy counts Failed by who has made them: "pod", "link", "rule", "gateway", "caller" or "unknown". Those of
 	// the caller are among Left too.
 	FailedBy map[string]uint32 `json:"failedBy,omitempty"`
@@ -34,7 +36,7 @@ func AnswersOf(s table.RequestStats) *Answers {
 	if s.Count+left+tries == 0 {
 		return nil
 	}
-	a := &Answers{Calls: s.Count, Failed: s.Failed, Denied: s.Denied, Statuses: map[string]uint32{}, FailedBy: failedBy(&s), Left: left, FailedTries: tries}
+	a := &Answers{Calls: s.Count, Failed: s.Failed, Denied: s.Denied, Own5xx: s.Outcomes.Own5xx, Statuses: map[string]uint32{}, FailedBy: failedBy(&s), Left: left, FailedTries: tries}
 	for i, n := range s.Statuses {
 		if n > 0 {
 			a.Statuses[fmt.Sprintf("%dxx", i+2)] = n
@@ -80,7 +82,16 @@ func (a Answers) ended() string {
 	percent := func(n uint32) float64 { return 100 * float64(n) / float64(max(a.Calls, 1)) }
 	var classes []string
 	for _, class := range slices.Sorted(maps.Keys(a.Statuses)) {
-		classes = append(classes, fmt.Sprintf("%s %.1f%%", class, percent(a.Statuses[class])))
+		n := a.Statuses[class]
+		if class == "5xx" {
+			n -= min(a.Own5xx, n)
+		}
+		if n > 0 {
+			classes = append(classes, fmt.Sprintf("%s %.1f%%", class, percent(n)))
+		}
+	}
+	if a.Own5xx > 0 {
+		classes = append(classes, fmt.Sprintf("the gateway's own 5xx %.1f%%", percent(a.Own5xx)))
 	}
 	text := strings.TrimPrefix(fmt.Sprintf("%s; %.1f%% of %d failed", strings.Join(classes, ", "), percent(a.Failed-min(a.FailedBy["caller"], a.Failed)), a.Calls), "; ")
 	var by []string

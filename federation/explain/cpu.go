@@ -22,6 +22,16 @@ type CPUShortage struct {
 	Waiting float64 `json:"waiting"`
 	// Shed are the calls that it has refused, the port with the most first.
 	Shed []ShedCalls `json:"shed,omitempty"`
+	// Paced are the ports whose transfers it has slowed down, the one that has moved most first.
+	Paced []PacedPort `json:"paced,omitempty"`
+}
+
+// PacedPort is a port whose transfers take more CPU time than the gateway has left for them.
+type PacedPort struct {
+	// Port is "namespace/name:port".
+	Port string `json:"port"`
+	// Share is its part of what all large transfers have moved, from 0 to 1.
+	Share float64 `json:"share"`
 }
 
 // ShedCalls are the calls to one port that were refused in the last 10 s. Connections that the kernel has kept waiting are not among them.
@@ -43,6 +53,9 @@ func (g *Gateway) SetCPU(r table.CPUReport) {
 			g.ShedByPeers = append(g.ShedByPeers, shed)
 		}
 	}
+	for _, p := range r.Paced {
+		own.Paced = append(own.Paced, PacedPort{Port: p.Port.String(), Share: float64(p.Share) / 1000})
+	}
 	if len(own.Shed) > 0 || r.Waiting >= shortFrom {
 		g.ShortOfCPU = &own
 	}
@@ -51,6 +64,13 @@ func (g *Gateway) SetCPU(r table.CPUReport) {
 func (s CPUShortage) String() string {
 	const named = 3
 	text := fmt.Sprintf("short of CPU: it gets %dm, and waits for more %.0f %% of the time", s.Millicores, 100*s.Waiting)
+	if len(s.Paced) > 0 {
+		var ports []string
+		for _, p := range s.Paced {
+			ports = append(ports, fmt.Sprintf("%s (%.0f %%)", p.Port, 100*p.Share))
+		}
+		text += "; it slows down the large transfers that take its CPU: " + strings.Join(ports, ", ")
+	}
 	if len(s.Shed) == 0 {
 		return text
 	}

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"github.com/causeway-mesh/causeway/federation"
 )
 
 // Cause is why a port's calls are slow or fail. It is also the reason of a ServiceImport's condition CallsHealthy.
@@ -26,7 +28,17 @@ const (
 	CauseDenied   Cause = "AccessDenied"
 	// CauseRule is any other rule: a residency, a fence, a drain, a hold, a route or a limit.
 	CauseRule Cause = "Rule"
+	// CauseAPIServer means that the operator of the Diagnosis' Cluster cannot read which pods there are.
+	CauseAPIServer Cause = "APIServerLost"
+	// CauseDependency means that the pods fail, hang or are slow because of a service that they call; see Diagnosis.Root.
+	CauseDependency Cause = "Dependency"
+	// CausePodsReject means that the pods answer far more calls than usual with a status that blames the caller, such as 401 or 429.
+	// It is always an advisory.
+	CausePodsReject Cause = "PodsReject"
 )
+
+// Detail narrows a Cause down to one fact, such as "ConnectionRefused". Later releases may add values.
+type Detail string
 
 // OfPods says whether the pods are at fault.
 func (c Cause) OfPods() bool { return c == CausePodsFail || c == CausePodsHang || c == CausePodsSlow }
@@ -34,9 +46,13 @@ func (c Cause) OfPods() bool { return c == CausePodsFail || c == CausePodsHang |
 // OfLink says whether the network between two clusters is at fault.
 func (c Cause) OfLink() bool { return c == CauseLinkFails || c == CauseLinkLossy || c == CauseLinkSlow }
 
-// Diagnosis says why one cluster's calls to a port are slow or fail. Its text names nothing of another namespace.
+// Diagnosis says why one cluster's calls to a port are slow or fail.
 type Diagnosis struct {
 	Cause Cause `json:"cause"`
+	// Detail is absent where no more is known than Cause says.
+	Detail Detail `json:"detail,omitempty"`
+	// Advisory marks a cause that is worth knowing and is no failure. Failing is 0 then, and `check --strict` passes.
+	Advisory bool `json:"advisory,omitempty"`
 	// Cluster is where the cause lies, if it lies in one. Drill is the one that injects it, if any does.
 	Cluster string `json:"cluster,omitempty"`
 	Drill   string `json:"drill,omitempty"`
@@ -45,22 +61,43 @@ type Diagnosis struct {
 	Next    string `json:"next,omitempty"`
 	// Failing is the part of the calls that have failed or got no answer for this cause, 0 to 1.
 	Failing float64 `json:"failing,omitempty"`
+	// Share is the part of the tries at Cluster that have failed, got no answer or were rejected, 0 to 1, whether their calls did or not.
+	Share float64 `json:"share,omitempty"`
 	// At is when the evidence was read.
 	At time.Time `json:"at,omitzero"`
 	// Splits are those of the clusters that have had tries in the last 10 s, by name.
 	Splits []Split `json:"splits,omitempty"`
+	// Root is set with CauseDependency.
+	Root *Root `json:"root,omitempty"`
+}
+
+// MaxThrough bounds the services between a port and its root that are listed.
+const MaxThrough = 8
+
+// Root is the port at the end of the calls that account for another's trouble.
+type Root struct {
+	Service  string              `json:"service"`
+	Port     uint16              `json:"port"`
+	Protocol federation.Protocol `json:"protocol,omitempty"`
+	// Through are the services between the two, in the order of the calls.
+	Through []string `json:"through,omitempty"`
+	// Cause and Drill are those of its own diagnosis. Cause is Undecided if only its caller's calls show the trouble.
+	Cause Cause  `json:"cause"`
+	Drill string `json:"drill,omitempty"`
 }
 
 // String is the sentence with which explain, check and the console begin.
 func (d Diagnosis) String() string { return strings.TrimSpace(d.Finding + " " + d.Next) }
 
-// Graver says whether d has a cause, and one that matters more than o's: only d fails calls, or only d is decided.
+// Graver says whether d has a cause, and one that matters more than o's: only d fails calls, only o is an advisory, or only d is decided.
 func (d Diagnosis) Graver(o *Diagnosis) bool {
 	switch {
 	case d.Cause == CauseNone || o.Cause == CauseNone || o.Cause == "":
 		return d.Cause != CauseNone
 	case (d.Failing > 0) != (o.Failing > 0):
 		return d.Failing > 0
+	case d.Advisory != o.Advisory:
+		return o.Advisory
 	}
 	return o.Cause == CauseUndecided && d.Cause != CauseUndecided
 }
@@ -68,7 +105,7 @@ func (d Diagnosis) Graver(o *Diagnosis) bool {
 // Troubled says whether the port has been called, and has a cause. An undecided one counts only if some call was seen.
 func (s *Service) Troubled() bool {
 	d := s.Diagnosis
-	return d != nil && d.Cause != CauseNone && !s.AccessDenied && (d.Cause != CauseUndecided || s.Answers != nil)
+	return d != nil && d.Cause != CauseNone && !s.AccessDenied && (d.Cause != CauseUndecided || s.Answers != nil) && !d.shownElsewhere(s.Answers != nil)
 }
 
 // Split is where the tries at one cluster spend their time until the answer begins. A part that is absent is unknown.

@@ -41,6 +41,10 @@ type Status struct {
 	Matrix []Leg `json:"matrix"`
 	// APIServerLost: the answering operator's own API server does not answer it.
 	APIServerLost bool `json:"apiServerLost,omitempty"`
+	// LeaseLost: it could not renew its Lease. It follows endpoints as long as it can read, and changes no object.
+	LeaseLost bool `json:"leaseLost,omitempty"`
+	// CallersUnknown is the error that has kept it from identifying this cluster's pods for longer than the gateways' lease.
+	CallersUnknown string `json:"callersUnknown,omitempty"`
 	// Removed are the clusters that are out of the federation, by name.
 	Removed []RemovedCluster `json:"removed,omitempty"`
 	// Authors is empty where every member is one. Disagreements are the members that go by other authors or locations.
@@ -62,6 +66,7 @@ type Status struct {
 	Holds              []Hold         `json:"holds,omitempty"`
 	Unheld             []Unheld       `json:"unheld,omitempty"`
 	Drills             []RunningDrill `json:"drills,omitempty"`
+	ResidencyGaps      []ResidencyGap `json:"residencyGaps,omitempty"`
 }
 
 // Leg is one directed pair of clusters.
@@ -198,6 +203,8 @@ type Service struct {
 	Request         *RequestResult `json:"request,omitempty"`
 	// Entry is that of the policy which orders this caller's clusters, such as "callers[0]"; absent for the top level.
 	Entry string `json:"entry,omitempty"`
+	// Follows says in a sentence what the policy's list near does to the order; absent without that list.
+	Follows string `json:"follows,omitempty"`
 	// DwellLeftMS is how much longer it is Waiting.
 	DwellLeftMS int64 `json:"dwellLeftMs,omitempty"`
 	// Diagnosis is absent from an operator of release 0.7.0 or earlier, and from a replica that does not lead.
@@ -205,6 +212,9 @@ type Service struct {
 	// Recorded is set where the answer was read from the ServiceImport, for want of the right to ask the operator.
 	// Only Service, Port, Protocol and Diagnosis are known then.
 	Recorded *RecordedRoute `json:"recorded,omitempty"`
+	// Calls are those that the service's pods make, and ResidencyGaps those that may leave its places. Only explain tells these two.
+	Calls         []Pair         `json:"calls,omitempty"`
+	ResidencyGaps []ResidencyGap `json:"residencyGaps,omitempty"`
 }
 
 // RecordedRoute is the message of a ServiceImport's condition Routed, and the time of its last transition.
@@ -247,6 +257,8 @@ type Candidate struct {
 	Steps []Step `json:"steps,omitempty"`
 	// Held says that it waits for a manual failback.
 	Held bool `json:"held,omitempty"`
+	// Behind says that it comes after clusters that are nearer to the services of the policy's list near.
+	Behind bool `json:"behind,omitempty"`
 }
 
 // Zone is the part of a candidate's endpoints that stands in one zone.
@@ -277,7 +289,7 @@ func service(d routing.Decision) Service {
 		Mode: string(d.Mode), Moving: d.Moving, Waiting: d.Waiting, Advised: d.Advised, Shed: float64(d.Shed) / 1000,
 		Candidates: make([]Candidate, 0, len(d.Candidates)), HTTP: httpOf(d.HTTP, whyNotHTTP(d.Port, d.AppProtocol, false)),
 		AccessDenied: d.Denied(), Active: string(d.Fence.Active), Paused: d.Fence.On && d.Fence.Active == "", Stays: stays(&d),
-		Entry: d.Entry.String(), DwellLeftMS: d.DwellLeft.Milliseconds(),
+		Entry: d.Entry.String(), Follows: d.Follows(), DwellLeftMS: d.DwellLeft.Milliseconds(),
 	}
 	if w, ok := d.Winner(); ok {
 		s.Goes = string(w.Cluster)
@@ -289,7 +301,7 @@ func service(d routing.Decision) Service {
 			Verdict: string(c.Verdict.Kind), VerdictCause: c.Verdict.Cause, VerdictAgeMS: c.Verdict.Age.Milliseconds(),
 			RTTMS: Millis(c.Verdict.RTT), Order: c.Order,
 			Capacity: c.Capacity, LoadPerMille: perMille(c.Load), ErrorsPerMille: perMille(c.Errors), Zones: zones(c.Zones),
-			Share: float64(c.Share) / 1000, Want: float64(c.Want) / 1000, Degraded: degradedOf(c.Degraded), Held: c.Held,
+			Share: float64(c.Share) / 1000, Want: float64(c.Want) / 1000, Degraded: degradedOf(c.Degraded), Held: c.Held, Behind: c.Behind,
 		})
 	}
 	return s

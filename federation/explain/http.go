@@ -15,6 +15,8 @@ type HTTP struct {
 	// Reads are the calls that are declared to change nothing. Session is the header or cookie that tells a user, in words.
 	Reads   []string `json:"reads,omitempty"`
 	Session string   `json:"session,omitempty"`
+	// NotRetried names a failure of the declared reads that gateways do not retry.
+	NotRetried string `json:"notRetried,omitempty"`
 	// NoEffect says why gateways do not apply them to this port; it is empty where they do.
 	NoEffect string `json:"noEffect,omitempty"`
 }
@@ -26,6 +28,10 @@ type HTTPRetries struct {
 	BackoffMS float64 `json:"backoffMs,omitempty"`
 }
 
+// A gateway cannot tell a unary call from a stream, whose client may be waiting for the headers. So it never holds them back.
+const unavailableAfterHeaders = "a gRPC call whose server sends its headers first and Unavailable in a trailer, because the caller already has the headers; " +
+	"have the server fail before it sends them"
+
 // httpOf is nil for a port that carries no HTTP and whose policy sets nothing for HTTP.
 func httpOf(policy federation.HTTPPolicy, noEffect string) *HTTP {
 	if noEffect != "" && policy.IsDefault() {
@@ -33,12 +39,15 @@ func httpOf(policy federation.HTTPPolicy, noEffect string) *HTTP {
 	}
 	retries := policy.EffectiveRetries()
 	var reads []string
+	notRetried := ""
 	for _, read := range policy.Reads.All() {
-		reads = append(reads, read.String())
+		if reads = append(reads, read.String()); read.Service != "" {
+			notRetried = unavailableAfterHeaders
+		}
 	}
 	return &HTTP{
 		TimeoutMS: Millis(policy.Timeout), PerTryTimeoutMS: Millis(policy.PerTryTimeout), NoEffect: noEffect,
-		Reads: reads, Session: policy.Session.String(),
+		Reads: reads, NotRetried: notRetried, Session: policy.Session.String(),
 		Retries: HTTPRetries{Attempts: retries.Attempts, Codes: append([]int{}, retries.Codes...), BackoffMS: Millis(retries.Backoff)},
 	}
 }

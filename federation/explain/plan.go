@@ -113,6 +113,8 @@ type Plan struct {
 	Misspelled []string `json:"misspelled,omitempty"`
 	// Stays tells of the headless services that a drain cannot move.
 	Stays []string `json:"stays,omitempty"`
+	// Calls has no part in Changes or Refused.
+	Calls *CallEffects `json:"calls,omitempty"`
 }
 
 // PlanPolicy is what becomes of one policy.

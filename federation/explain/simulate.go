@@ -41,6 +41,8 @@ type Simulation struct {
 	// Unjudged: a service promises an availability, and nobody can tell whether it is kept.
 	Unjudged bool     `json:"unjudged,omitempty"`
 	Services []Impact `json:"services"`
+	// Calls has no part in Broken.
+	Calls *CallEffects `json:"calls,omitempty"`
 }
 
 // Impact is what it does to one service port.

@@ -109,6 +109,8 @@ type Owner struct {
 	// APIServerLost: its leader says that its API server does not answer. The leader
 	// lives, and keeps seat and feed.
 	APIServerLost bool
+	// LeaseLost narrows APIServerLost to writes.
+	LeaseLost bool
 	// Leased: its lease in the policy store stands, and we are connected to the store. A leader
 	// that dies takes it along within 10 s.
 	Leased bool

@@ -86,6 +86,8 @@ func answering(e Evidence, paths summary, deaf bool) (federation.VerdictKind, st
 	switch {
 	case paths.draining == paths.up:
 		return federation.Draining, ReasonDraining, fmt.Sprintf("every gateway that answers is shutting down (%d of %d)", paths.up, paths.total)
+	case e.Owner.APIServerLost && e.Owner.LeaseLost && !e.Owner.fellSilent():
+		return federation.ControlPlaneDown, ReasonAPIServerLost, tunnels + ", but its operator says that its API server delays or refuses writes"
 	case e.Owner.APIServerLost && !e.Owner.fellSilent():
 		return federation.ControlPlaneDown, ReasonAPIServerLost, tunnels + ", but its operator says that its API server does not answer"
 	case deaf && !e.Owner.speaks():

@@ -1,11 +1,13 @@
 package plan_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/internal/destination"
 	"github.com/causeway-mesh/causeway/federation/plan"
 )
 
@@ -47,8 +49,12 @@ func TestTheOutcomeOfAMoveForEachEvidence(t *testing.T) {
 		for _, home := range looks {
 			word := ""
 			for _, standby := range looks {
+				runs, standby := map[string]federation.DrillRun{"drill": {Findings: c.drill}}, slices.Clone(standby)
+				for i := range standby { // the look follows the drill
+					standby[i].After = destination.Gather(nil, nil, runs).Failures(port, "us-west")
+				}
 				w, drain := towardsWest(home, standby, c.callers)
-				w.Runs = map[string]federation.DrillRun{"drill": {Findings: c.drill}}
+				w.Runs = runs
 				switch p := mustMake(t, w, drain); {
 				case p.FailedDestinations() != "":
 					word += "r"

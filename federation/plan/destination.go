@@ -18,9 +18,11 @@ type Destination struct {
 	federation.Judgement
 	// Load is the part of its capacity that would be in use; 0 is unknown.
 	Load float64
+	// Blind says that its operator cannot read its API server.
+	Blind bool `json:",omitempty"`
 }
 
-// Warning says why the destination may not do; "" if it is proved and large enough.
+// Warning says why the destination may not do; "" if it is proved, large enough and not blind.
 func (d Destination) Warning() string { return destination.Destination(d).Warning() }
 
 // moves gathers where one port's callers would go.

@@ -217,6 +217,7 @@ func OfWave(w World, p federation.Policy, callers []federation.ClusterName) (Pla
 }
 
 func (a atlas) predict(d draft, out Plan) (Plan, error) {
+	d.touch(routing.Followers(maps.Keys(d.services), slices.Concat(a.Published, d.put), a.Inputs.Exports))
 	ports := 0
 	for port := range a.exported {
 		if d.services[port.Service] {

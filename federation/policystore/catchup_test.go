@@ -39,7 +39,10 @@ func TestAfterACompactionOnlyWhatHasChangedIsRead(t *testing.T) {
 				t.Fatal(err)
 			}
 		},
-		"nothing but presence": func() { author.SetPresence(federation.Presence{Applied: 1}) },
+		"nothing but presence": func() {
+			author.SetPresence(federation.Presence{Applied: 1})
+			await(t, "the presence", func() bool { return author.State().Presence["a"].Applied == 1 })
+		},
 	} {
 		p.setCut(true)
 		await(t, "the reader to be lost", func() bool { return !reader.Status().Connected })

@@ -171,6 +171,41 @@ func TestWhatRulesRoutesIsKeptAtOnce(t *testing.T) {
 	}
 }
 
+func TestRestlessEditsAreKeptSeldomAndARestrictionAtOnce(t *testing.T) {
+	t.Parallel()
+	s, m := startStore(t), &shelf{}
+	a := m.client(t, s, s.ca.Source(operator("a")))
+	await(t, "the first read", func() bool { return a.Status().Synced })
+	a.register(t, "a")
+	p := federation.Policy{ID: federation.PolicyID{Origin: "a", Namespace: "shop", Name: "busy"}}
+	p.Scope = federation.ScopeNamespace
+	// edit writes the next version, and returns the newest revision of the store and of the copy.
+	edit := func() (stored, saved uint64) {
+		p.Generation, p.MaxRecordAge = p.Generation+1, p.MaxRecordAge+time.Minute
+		got, err := a.PutPolicy(t.Context(), p)
+		if err != nil {
+			t.Fatal(err)
+		}
+		<-time.After(100 * time.Millisecond) // the pace of the edits
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		return got.Revision, kept(m)
+	}
+	await(t, "the copy to fall behind by 3 s of edits", func() bool {
+		stored, saved := edit()
+		return saved > 0 && stored > saved+30
+	})
+	p.Residency.AllowedRegions = []federation.Region{"r"}
+	tightened, _ := edit()
+	await(t, "the restriction to be kept, while the edits go on", func() bool {
+		stored, saved := edit()
+		if stored > tightened+100 {
+			t.Fatal("it waits like any other edit")
+		}
+		return saved >= tightened
+	})
+}
+
 func TestWhatWasNewWhenTheStoreWasLostIsKeptWithoutIt(t *testing.T) {
 	s, m := startStore(t), &shelf{}
 	a := m.client(t, s, s.ca.Source(operator("a")))
@@ -259,17 +294,21 @@ func TestAStoreThatWentBackWhileNobodyRanIsRefused(t *testing.T) {
 
 func TestAMemoryThatCouldNotBeReadIsNotWrittenOver(t *testing.T) {
 	t.Parallel()
-	for silent, want := range map[error]bool{errors.New("no answer"): false, policystore.ErrMemoryBroken: true} {
-		s, m := startStore(t), &shelf{silent: silent}
-		a := m.client(t, s, s.ca.Source(operator("a")))
-		await(t, "the first read", func() bool { return a.Status().Synced })
-		a.register(t, "a")
-		<-time.After(7 * time.Second) // longer than the pause between two looks: there is no condition for what must not come
-		m.mu.Lock()
-		if (m.kept > 0) != want {
-			t.Errorf("%v: written %d times", silent, m.kept)
-		}
-		m.mu.Unlock()
-		a.stop()
+	s, silent, broken := startStore(t), &shelf{silent: errors.New("no answer")}, &shelf{silent: policystore.ErrMemoryBroken}
+	a := silent.client(t, s, s.ca.Source(operator("a")))
+	await(t, "the first read", func() bool { return a.Status().Synced })
+	a.register(t, "a")
+	// The later process would look later too. The second export waits for one of its regular looks.
+	broken.client(t, s, s.ca.Source(operator("a")))
+	for _, name := range []string{"x", "y"} {
+		a.publish(t, "a", name)
+		await(t, "the broken memory to be written over", func() bool {
+			broken.mu.Lock()
+			defer broken.mu.Unlock()
+			return kept(broken) == a.State().ContentRevision
+		})
+	}
+	if a.stop(); silent.kept > 0 {
+		t.Errorf("the memory that gave no answer was written %d times", silent.kept)
 	}
 }

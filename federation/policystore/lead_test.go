@@ -69,6 +69,8 @@ func TestOneLeadsAndTheOtherAfterItsDeathAndTheDeposedCannotWrite(t *testing.T) 
 		t.Errorf("an equal one was written again: %+v, %v", again, err)
 	}
 	await(t, "the rollout", func() bool { return b.State().Rollouts[put.Policy].Revision == put.Revision })
+	raw := s.raw(t)
+	await(t, "both candidates", func() bool { return len(keysUnder(t, raw, place+"elections/")) == 2 })
 	if len(ofB) > 0 {
 		t.Fatal("two lead")
 	}
@@ -91,7 +93,6 @@ func TestOneLeadsAndTheOtherAfterItsDeathAndTheDeposedCannotWrite(t *testing.T) 
 		t.Errorf("a deposed leader removed: %v", err)
 	}
 	await(t, "the second's word", func() bool { return a.State().Rollouts[put.Policy].Wave == 1 })
-	raw := s.raw(t)
 	policy := "/causeway/v1/prod/policies/" + string(put.Policy.Origin) + "/" + put.Policy.Namespace + "/" + put.Policy.Name
 	if _, err := raw.Put(t.Context(), policy, "what only others can verify"); err != nil {
 		t.Fatal(err)

@@ -29,6 +29,10 @@ const (
 	// bring back what a gate has taken back.
 	keepEvery = 5 * time.Second
 	keepPause = time.Second
+	// Edits of policies that restrict nothing are kept at once only plainBurst times in a row. After that they wait
+	// until they have paused for keepEvery, but for plainEvery at most. Each save rewrites the whole copy.
+	plainBurst = 5
+	plainEvery = time.Minute
 	// proofEvery is how exact the age of what was kept is; it never looks younger.
 	proofEvery = 30 * time.Second
 )
@@ -113,13 +117,16 @@ func (p *persister) run(ctx context.Context) {
 		proven time.Time
 		paused <-chan time.Time // runs after policies were kept
 	)
-	changed := p.rulesChanged
+	changed, edits := p.rulesChanged, newPlainEdits()
 	for {
-		synced := p.view.load().synced
+		current := p.view.load()
+		synced, due := current.synced, p.edition()
 		switch _, proof := p.health.status(); {
-		case synced && p.edition() != kept:
+		case synced && due != kept && due.sameButContent(kept) && edits.wait(&current.state, time.Now()):
+		case synced && due != kept:
 			if edition, err := p.keepNow(ctx, proof); err == nil {
 				kept, proven = edition, proof
+				edits.saved(&current.state, kept.content)
 			} else if ctx.Err() == nil {
 				p.log.Warn("saving a copy of the policy store failed, retrying", "error", err)
 			}
@@ -145,17 +152,24 @@ type edition struct {
 	store, content uint64
 	lineage        string
 	removals       int
+	adoptions      int
 	charter        uint64
+}
+
+// sameButContent ignores the lineage too, whose witness moves with each change.
+func (e edition) sameButContent(o edition) bool {
+	e.content, e.lineage = o.content, o.lineage
+	return e == o
 }
 
 func (p *persister) edition() edition {
 	k := p.history.known().export()
-	return edition{k.StoreID, p.view.state().ContentRevision, k.Lineage, len(p.view.state().Removed), p.view.state().Charter.Sequence}
+	return edition{k.StoreID, p.view.state().ContentRevision, k.Lineage, len(p.view.state().Removed), p.history.adoptions(), p.view.state().Charter.Sequence}
 }
 
 // keepNow asks the watcher for a snapshot, and saves it.
 func (p *persister) keepNow(ctx context.Context, proof time.Time) (edition, error) {
-	answer := make(chan schema.Snapshot, 1)
+	answer, adoptions := make(chan schema.Snapshot, 1), p.history.adoptions()
 	select {
 	case p.snapshots <- answer:
 	case <-ctx.Done():
@@ -171,5 +185,5 @@ func (p *persister) keepNow(ctx context.Context, proof time.Time) (edition, erro
 	}
 	ctx, cancel := p.conn.etcd.WithTimeout(ctx)
 	defer cancel()
-	return edition{v.Known.StoreID, v.Content, v.Known.Lineage, len(v.Removals), v.Charter.Sequence}, p.memory.Keep(ctx, data, proof)
+	return edition{v.Known.StoreID, v.Content, v.Known.Lineage, len(v.Removals), adoptions, v.Charter.Sequence}, p.memory.Keep(ctx, data, proof)
 }

@@ -48,8 +48,8 @@ func TestPresenceLastsWhileTheClientRunsAndTellsWhatIsApplied(t *testing.T) {
 	if got := s.head(t) - int64(state.Revision); got > 4 { //nolint:gosec // small
 		t.Errorf("200 calls made %d writes", got)
 	}
-	a.SetPresence(federation.Presence{Applied: state.ContentRevision + 1000})
-	<-time.After(2 * time.Second) // some chances to write it
+	a.SetPresence(federation.Presence{Applied: state.ContentRevision + 1000, Authors: "later"})
+	await(t, "the presence that claims too much", func() bool { return b.State().Presence["a"].Authors == "later" })
 	if !b.sees("a") || b.State().Presence["a"].Applied != state.ContentRevision {
 		t.Errorf("after a while there is %+v", b.State().Presence)
 	}
@@ -103,7 +103,12 @@ func TestPresenceOfANameThatIsAnothersIsNotWritten(t *testing.T) {
 	}
 	first.stop()
 	await(t, "the presence to go with its owner", func() bool { return !second.sees("a") })
-	<-time.After(time.Second) // two chances to write it
+	witness := s.brief(t, "b")
+	witness.register(t, "b")
+	for _, chance := range []string{"first", "second"} { // each write waits for the pause after the last one
+		witness.SetPresence(federation.Presence{Authors: chance})
+		await(t, "the "+chance+" chance to write", func() bool { return second.State().Presence["b"].Authors == chance })
+	}
 	if second.sees("a") {
 		t.Error("present by a name that is another's")
 	}

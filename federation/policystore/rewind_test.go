@@ -164,9 +164,10 @@ func TestStoreRestoredFromASnapshotIsRefusedUntilAPersonAccepts(t *testing.T) {
 	s.restore(t, backup)
 	head := s.head(t)
 	st := c.awaitReason(t, policystore.Rewound)
-	if st.Connected || !strings.Contains(st.Message, "causewayctl store accept") || c.gauge(t, "causeway_policystore_rewound_ratio") != 1 {
-		t.Errorf("connected %t, rewound %v: %s", st.Connected, c.gauge(t, "causeway_policystore_rewound_ratio"), st.Message)
+	if st.Connected || !strings.Contains(st.Message, "causewayctl store accept") {
+		t.Errorf("connected %t: %s", st.Connected, st.Message)
 	}
+	await(t, "the metric, which follows the status", func() bool { return c.gauge(t, "causeway_policystore_rewound_ratio") == 1 })
 	c.SetPresence(federation.Presence{Applied: c.State().Revision})
 	if _, err := c.PutExport(t.Context(), export("a", "kept")); !errors.Is(err, policystore.ErrRewound) {
 		t.Errorf("publishing to a store that went back: %v", err)

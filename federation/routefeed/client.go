@@ -262,6 +262,7 @@ func (c *Client) report(ctx context.Context, feed pb.RouteFeed_FeedClient, resyn
 		if c.deps.Confirm != nil {
 			msg.ClockUs = max(1, time.Since(c.zero).Microseconds())
 		}
+		fitPairs(msg)
 		if err := feed.Send(msg); err != nil {
 			return errors.Join(err, <-received)
 		}

@@ -258,7 +258,8 @@ func reportToPB(r table.GatewayReport) *pb.Report {
 	}
 	out.Uses, out.Calls, out.Drills = usesToPB(r.Uses), callsToPB(r.Calls), readingsToPB(r.Drills)
 	out.Drills, _ = splitUDP(out.Drills) // drills measure TCP ports only
-	out.Requests, out.Degraded = requestsToPB(r.Requests), degradedToPB(r.Degraded)
+	out.Requests, out.Degraded, out.Pairs = requestsToPB(r.Requests), degradedToPB(r.Degraded), pairsToPB(r.Pairs)
+	out.Outliers, out.Pools = outliersToPB(r.Outliers), poolsToPB(r.Pools)
 	out.Obstacles, out.Faults = obstaclesToPB(r.Obstacles), faultsToPB(r.Faults)
 	out.Unsettled, out.UdpUnsettled = splitUDP(sharesToPB(r.Unsettled, r.Ramps))
 	out.FailedPorts, out.UdpFailedPorts = splitUDP(out.FailedPorts)
@@ -336,7 +337,8 @@ func reportFromPB(r *pb.Report) (table.GatewayReport, error) {
 		Applied: versionFromPB(r.GetApplied()), Draining: r.GetDraining(), LocalIPs: r.GetLocalIps(), RoutesPods: r.GetRoutesPods(),
 		CarriesUDP: r.GetCarriesUdp(), Callers: callersFromPB(r.GetCallers()), EnforcesAccess: r.GetEnforcesAccess(), Fences: r.GetFences(), PodFaults: r.GetPodFaults(), DrillChecks: r.GetDrillChecks(),
 		AnswersLooks: r.GetAnswersLooks(), Looks: looksFromPB(r.GetLooks()),
-		RoutesRequests: r.GetRoutesRequests(), CPU: cpuFromPB(r.GetCpu()),
+		RoutesRequests: r.GetRoutesRequests(), CPU: cpuFromPB(r.GetCpu()), Pairs: pairsFromPB(r.GetPairs()),
+		Outliers: outliersFromPB(r.GetOutliers()), Pools: poolsFromPB(r.GetPools()),
 	}
 	out.Paths = slices.Grow(out.Paths, len(r.GetPaths()))
 	for _, p := range r.GetPaths() {

@@ -266,12 +266,17 @@ func TestStandbyFeedsNothingAndSilenceKeepsTheTable(t *testing.T) {
 func TestOperatorIsNotFedAsAGateway(t *testing.T) {
 	r := newRig(t, identity.RoleOperator)
 	r.server.Publish(table.Table{Version: table.Version{Epoch: 1}})
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	if err := r.client.stream(ctx, r.client.cfg.Operators[0]); err == nil || ctx.Err() != nil {
+		t.Errorf("the feed was not refused: %v", err)
+	}
 	select {
 	case <-r.tables:
 		t.Fatal("a peer with the wrong role was fed")
 	case <-r.reports:
 		t.Fatal("a peer with the wrong role was heard")
-	case <-time.After(300 * time.Millisecond): // a refusal has no event to wait for; both channels would have fired within a few ms
+	default:
 	}
 }
 

@@ -12,7 +12,8 @@ func httpToPB(p federation.HTTPPolicy) *pb.HTTPPolicy {
 	if p == (federation.HTTPPolicy{}) {
 		return nil
 	}
-	out := &pb.HTTPPolicy{TimeoutUs: micros(p.Timeout), PerTryTimeoutUs: micros(p.PerTryTimeout), SessionHeader: p.Session.Header, SessionCookie: p.Session.Cookie}
+	out := &pb.HTTPPolicy{TimeoutUs: micros(p.Timeout), PerTryTimeoutUs: micros(p.PerTryTimeout), SessionHeader: p.Session.Header, SessionCookie: p.Session.Cookie,
+		SessionSecure: p.Session.Secure, SessionSameSite: p.Session.SameSite, SessionPartitioned: p.Session.Partitioned}
 	for _, r := range p.Reads.All() {
 		out.Reads = append(out.Reads, &pb.HTTPRead{Service: r.Service, Method: r.Method, Path: r.Path, Prefix: r.Prefix})
 	}
@@ -36,7 +37,9 @@ func httpFromPB(in *pb.HTTPPolicy) federation.HTTPPolicy {
 		}
 	}
 	out.Reads = federation.ReadsOf(reads)
-	if session := (federation.HTTPSession{Header: in.GetSessionHeader(), Cookie: in.GetSessionCookie()}); session.Validate() == nil {
+	session := federation.HTTPSession{Header: in.GetSessionHeader(), Cookie: in.GetSessionCookie(),
+		Secure: in.GetSessionSecure(), SameSite: in.GetSessionSameSite(), Partitioned: in.GetSessionPartitioned()}
+	if session.Validate() == nil {
 		out.Session = session
 	}
 	r := in.GetRetries()

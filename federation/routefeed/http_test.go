@@ -38,7 +38,8 @@ func TestWireHTTPPolicyKeepsItsMeaning(t *testing.T) {
 
 func TestAChangeOfOnlyHTTPTravelsInADeltaAndIsKept(t *testing.T) {
 	held := wireTable()
-	for _, http := range []federation.HTTPPolicy{tunedHTTP, {Retries: &federation.HTTPRetries{}}, {Timeout: time.Second}, {}} {
+	for _, http := range []federation.HTTPPolicy{tunedHTTP, {Retries: &federation.HTTPRetries{}}, {Timeout: time.Second}, {},
+		{Session: federation.HTTPSession{Cookie: "route", Secure: true, SameSite: "None", Partitioned: true}}} {
 		want := withHTTP(held.Version.Sequence+1, http)
 		got, err := apply(held, diff(held, want))
 		if d := cmp.Diff(want, got); err != nil || d != "" {

@@ -48,7 +48,7 @@ func requestsFromPB(in *pb.Requests) (table.Requests, error) {
 
 func statsToPB(cluster federation.ClusterName, s table.RequestStats) *pb.TargetRequests {
 	out := &pb.TargetRequests{Cluster: string(cluster), Failed: s.Failed, Denied: s.Denied, Durations: s.Durations[:], Split: splitToPB(&s.Split)}
-	out.Answers, out.Writes = answersToPB(s.Answers), answersToPB(s.Writes)
+	out.Answers, out.Writes, out.Outcomes = answersToPB(s.Answers), answersToPB(s.Writes), outcomesToPB(&s.Outcomes)
 	if s.Statuses != [len(s.Statuses)]uint32{} {
 		out.Statuses = s.Statuses[:]
 	}
@@ -77,5 +77,7 @@ func statsFromPB(t *pb.TargetRequests) (s table.RequestStats) {
 		s.Count += n
 	}
 	s.Failed, s.Denied, s.Split = min(t.GetFailed(), s.Count), min(t.GetDenied(), s.Count), splitFromPB(t.GetSplit())
+	s.Outcomes = outcomesFromPB(t.GetOutcomes())
+	s.Outcomes.Own5xx = min(s.Outcomes.Own5xx, s.Statuses[len(s.Statuses)-1])
 	return s
 }

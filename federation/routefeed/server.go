@@ -21,6 +21,7 @@ import (
 
 // maxReport bounds one report: 250 peers with two gateways each take 60 KiB, 10,000 busy service
 // ports and what Table.Unsettled tells up to 2 MiB, and the counts of requests up to 1.2 MiB. Pooled counts add 0.2 MiB.
+// Pairs get what is left, because operators of 0.8.0 take no more.
 const maxReport = 4 << 20
 
 // aliveEvery is how often a feeder with nothing new to say shows that it lives. A

@@ -233,6 +233,8 @@ func TestUnknownFieldsArePreserved(t *testing.T) {
 
 func TestNoFixtureIsForgotten(t *testing.T) {
 	wiretest.Complete(t, map[string]bool{
+		"gateway-report-with-pairs": true, "gateway-report-with-outcomes": true,
+
 		"operator-full": true, "operator-delta": true, "operator-alive": true, "operator-full-from-a-later-version": true,
 		"operator-full-with-pods": true, "operator-delta-first-pod": true, "operator-delta-replacing-pod": true,
 		"operator-full-with-http": true, "operator-full-with-http-rules": true, "operator-full-with-access": true,

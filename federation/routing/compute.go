@@ -65,6 +65,7 @@ type Reading struct {
 type State struct {
 	book    *rulebook
 	far     distances
+	near    nearMap
 	courses map[federation.ServicePort]course
 }
 
@@ -89,7 +90,7 @@ func (s State) Settled() State {
 func (s State) standing(now time.Duration) State {
 	out := State{book: s.book, far: s.far, courses: make(map[federation.ServicePort]course, len(s.courses))}
 	for port, c := range s.courses {
-		out.courses[port] = course{parts: c.parts, goal: c.goal, cause: c.cause, waits: c.waits, shed: c.shed, reckoned: c.reckoned, born: max(now, 1)}
+		out.courses[port] = course{parts: c.parts, goal: c.goal, cause: c.cause, following: c.following, waits: c.waits, shed: c.shed, reckoned: c.reckoned, born: max(now, 1)}
 	}
 	return out
 }
@@ -103,15 +104,16 @@ type Result struct {
 // Compute decides every imported port. now is the caller's monotonic clock, read
 // by rules that need time to pass. Router does the same for less where little has changed.
 func Compute(in Inputs, prev State, now time.Duration) (Result, State) {
-	return compute(in, prev, now, (*weighing).solve)
+	ground := survey(&in, prev.far.measure(in, now), prev.book)
+	ground.near, _ = prev.near.update(&in, &ground, News{All: true}, now)
+	return compute(in, ground, prev, now, (*weighing).solve)
 }
 
-func compute(in Inputs, prev State, now time.Duration, solve solver) (Result, State) {
-	book := prev.book.of(in.Policies)
+func compute(in Inputs, ground ground, prev State, now time.Duration, solve solver) (Result, State) {
+	book := ground.book
 	out := Result{Table: frame(&in, book), Decisions: make(map[federation.ServicePort]Decision, len(in.Egress))}
 	out.Table.Routes = make(map[federation.ServicePort]Route, len(in.Egress))
-	next := State{book: book, far: prev.far.measure(in, now), courses: make(map[federation.ServicePort]course, len(in.Egress))}
-	ground := survey(&in, next.far, book)
+	next := State{book: book, far: ground.far, near: ground.near, courses: make(map[federation.ServicePort]course, len(in.Egress))}
 	w := weighing{in: &in, ground: &ground, now: now}
 	for port := range in.Egress {
 		d, r, c := solve(&w, port, prev.courses[port])
@@ -129,6 +131,9 @@ func Decide(in Inputs, port federation.ServicePort) Decision { return DecideFrom
 // DecideFrom decides one port as Compute does.
 func DecideFrom(in Inputs, prev State, now time.Duration, port federation.ServicePort) Decision {
 	ground := survey(&in, prev.far.measure(in, now), prev.book)
+	only := in
+	only.Egress = map[federation.ServicePort]EgressPort{port: {}}
+	ground.near, _ = prev.near.update(&only, &ground, News{All: true}, now)
 	w := weighing{in: &in, ground: &ground, now: now}
 	d, _ := w.weigh(port, prev.courses[port])
 	return d

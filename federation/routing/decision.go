@@ -91,6 +91,8 @@ type Decision struct {
 	DwellLeft time.Duration `json:",omitempty"`
 	// HoldAfter is the policy's.
 	HoldAfter time.Duration `json:",omitempty"`
+	// Near are the services that the policy keeps this one near.
+	Near []federation.ServiceName `json:",omitempty"`
 }
 
 // Candidate is one exporter with every input that was weighed.
@@ -127,6 +129,10 @@ type Candidate struct {
 	Left bool
 	// Held says that it waits for a manual failback.
 	Held bool `json:",omitempty"`
+	// Behind says that it comes after clusters that are nearer to the Decision's Near. Apart says why it is not near,
+	// and is nil if it is.
+	Behind bool   `json:",omitempty"`
+	Apart  *Apart `json:",omitempty"`
 
 	HealthKnown  bool
 	Ready, Total uint32

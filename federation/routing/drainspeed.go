@@ -46,7 +46,7 @@ func (w *weighing) followDrains(d *Decision, was, next *course) {
 	if next.homecoming.until > 0 {
 		w.wake(next.homecoming.until)
 	}
-	w.rules.Spill.Ramp = cmp.Or(out, next.homecoming.ramp, w.rules.Spill.Ramp)
+	w.rules.Spill.Ramp = cmp.Or(shortest(out, w.followRamp), next.homecoming.ramp, w.rules.Spill.Ramp)
 	d.Spill = w.rules.Spill
 }
 

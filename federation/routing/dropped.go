@@ -32,7 +32,11 @@ func Dropped(p *federation.Policy, policies []*federation.Policy, exports map[fe
 		}
 	}
 	for _, from := range broader {
-		if lost := unsaid(&from.Rules, &p.Rules).Words(); len(taken[from]) > 0 && len(lost) > 0 {
+		rules := unsaid(&from.Rules, &p.Rules)
+		if len(taken[from]) == 1 { // a service is not kept near itself
+			rules.Near = slices.DeleteFunc(slices.Clone(rules.Near), func(s federation.ServiceName) bool { return s.String() == taken[from][0] })
+		}
+		if lost := rules.Words(); len(taken[from]) > 0 && len(lost) > 0 {
 			out = append(out, fmt.Sprintf("policies do not merge, so %s no longer gets from %s: %s. Repeat here what should still hold",
 				firstNames(taken[from]), from.ID, strings.Join(lost, "; ")))
 		}
@@ -47,6 +51,9 @@ func unsaid(broad, narrow *federation.Rules) (lost federation.Rules) {
 		if len(narrow.Regions)+len(narrow.Weights)+len(narrow.Clusters)+len(narrow.ClusterWeights)+len(narrow.Callers) == 0 {
 			lost.Regions, lost.Weights, lost.Clusters, lost.ClusterWeights = broad.Regions, broad.Weights, broad.Clusters, broad.ClusterWeights
 			lost.Callers = broad.Callers
+		}
+		if len(narrow.Near) == 0 {
+			lost.Near = broad.Near
 		}
 		lost.Unlisted, lost.HoldAfter = unless(narrow.Unlisted, broad.Unlisted, federation.UnlistedLast), unless(narrow.HoldAfter, broad.HoldAfter, 0)
 	}

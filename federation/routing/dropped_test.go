@@ -30,6 +30,16 @@ func TestANarrowerPolicyNamesWhatItDrops(t *testing.T) {
 	}
 }
 
+func TestAMemberThatIgnoresACookiesAttributesIsNamed(t *testing.T) {
+	members := slices.Values([]federation.Member{{Name: "new", ReadsSessions: true, ReadsCookieAttributes: true}, {Name: "old", ReadsSessions: true}})
+	for secure, want := range map[bool]int{false: 0, true: 1} {
+		p := ruledBy(federation.Rules{HTTP: federation.HTTPPolicy{Session: federation.HTTPSession{Cookie: "route", Secure: secure}}})[0]
+		if got := routing.Ineffective(p, members, nil); len(got) != want || secure && !strings.HasPrefix(got[0], "the release in old ignores secure") {
+			t.Errorf("secure %t: %q", secure, got)
+		}
+	}
+}
+
 func TestAMemberThatIgnoresSessionsIsNamed(t *testing.T) {
 	p := ruledBy(federation.Rules{HTTP: federation.HTTPPolicy{Session: federation.HTTPSession{Header: "x-user"}}})[0]
 	got := routing.Ineffective(p, slices.Values([]federation.Member{{Name: "new", ReadsSessions: true}, {Name: "old", ReadsMoves: true}}), nil)

@@ -12,6 +12,7 @@ type ground struct {
 	book  *rulebook
 	sites map[federation.ClusterName]site
 	far   distances
+	near  nearMap
 	// region is our own cluster's.
 	region federation.Region
 	// caller is where our own cluster stands by attestation.
@@ -78,6 +79,8 @@ func nearness(self bool, home, m federation.Member) near {
 
 // place is where a cluster stands among the targets: smaller is better, equal is one tier.
 type place struct {
+	// apart is by how much it is less close to the service's dependencies than the best cluster that may take connections.
+	apart  closeness
 	listed uint32 // position in the policy's order; regions that it does not list come last
 	near   near
 	rank   uint32
@@ -87,6 +90,8 @@ type place struct {
 
 func (p place) before(o place) bool {
 	switch {
+	case p.apart != o.apart:
+		return p.apart < o.apart
 	case p.listed != o.listed:
 		return p.listed < o.listed
 	case p.near != o.near:

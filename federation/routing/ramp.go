@@ -59,9 +59,10 @@ type course struct {
 	parts []part // empty before the first decision
 	// goal is what the rules wanted when cause was last new, or would want if all were well
 	// where nothing is known of that; modes that do not follow health go there and no further.
-	goal  []part
-	cause cause
-	waits []wait
+	goal      []part
+	cause     cause
+	waits     []wait
+	following following
 	// worse are the clusters whose health check does clearly worse than another's.
 	worse []wait
 	// drains are the drained clusters.
@@ -168,7 +169,8 @@ func (w *weighing) aim(cs []Candidate, was, next *course) *motion {
 		return m
 	}
 	switch {
-	case len(was.parts) == 0 || was.adopted: // this operator has just begun, and its predecessor has followed no health
+	case len(was.parts) == 0 || was.adopted, // this operator has just begun, and its predecessor has followed no health
+		!slices.Equal(was.following.behind, next.following.behind):
 		next.goal = w.resting(cs)
 	case len(was.goal) == 0 || !was.cause.equal(next.cause):
 		for i := range cs {
@@ -212,6 +214,8 @@ func (m *motion) bears(i int) int {
 	switch {
 	case !c.In, c.Held && c.Demotion > m.rung:
 		return 0
+	case c.Behind && slices.Contains(m.torn, c.Cluster):
+		return m.goal[i]
 	case m.rules.Mode != federation.ModeAutomatic:
 		return whole
 	case c.Demotion > m.rung && (c.Reason == ReasonPathDead || c.Reason == ReasonRelayed || c.Reason == ReasonDraining):
@@ -303,6 +307,8 @@ func (m *motion) step(d *Decision, was, next *course) {
 		}
 		if !was.adopted && !was.cause.equal(next.cause) { // a person's word has nothing to prove
 			next.back, next.doubled = max(1, m.now-m.rules.Spill.Dwell), 0
+		} else if ready, pulled := m.pulledAt(was, next); pulled {
+			next.back, next.doubled = max(1, ready-m.rules.Spill.Dwell), 0
 		}
 		draining := was.stepped > 0 && m.firstToGive() != undrained // it does not pause because another cluster flaps
 		if ready := next.back + m.rules.Spill.Dwell<<next.doubled; m.now < ready && !draining {
@@ -315,6 +321,9 @@ func (m *motion) step(d *Decision, was, next *course) {
 		}
 	}
 	m.ramp(d, moves, was, next)
+	if len(d.Near) > 0 && !d.Moving { // a follower's next move may be to a better target again, and has its own dwell time
+		next.back = 0
+	}
 }
 
 // trust doubles the dwell time where traffic leaves soon after it had come back, and

@@ -62,6 +62,8 @@ func (r *Router) Update(in Inputs, news News, now time.Duration) {
 	if r.imports == nil || !federation.SameMap(was.Egress, in.Egress) {
 		r.imports = byService(in.Egress)
 	}
+	news.All = all
+	followers := r.updateNear(news, now)
 	if all {
 		r.all(now)
 		return
@@ -71,11 +73,23 @@ func (r *Router) Update(in Inputs, news News, now time.Duration) {
 	for _, port := range news.Ports {
 		r.decide(port)
 	}
+	for _, service := range followers {
+		r.decideAll(r.imports[service])
+	}
 	for port, due := range r.timed {
 		if due <= now {
 			r.decide(port)
 		}
 	}
+}
+
+// updateNear returns the services to decide again. After a panic no service follows another until the next Update.
+func (r *Router) updateNear(news News, now time.Duration) (changed []federation.ServiceName) {
+	was := r.state.near
+	defer r.contain(federation.ServicePort{}, func() { r.state.near, changed = nearMap{}, slices.Collect(maps.Keys(was.services)) })
+	r.state.near, changed = was.update(&r.in, &r.ground, news, now)
+	r.ground.near = r.state.near
+	return changed
 }
 
 func (g *ground) equal(o *ground) bool {
@@ -85,9 +99,8 @@ func (g *ground) equal(o *ground) bool {
 // all decides everything, as Compute does.
 func (r *Router) all(now time.Duration) {
 	old := r.decisions
-	result, state := compute(r.in, r.state, now, r.solve)
+	result, state := compute(r.in, r.ground, r.state, now, r.solve)
 	r.state, r.routes, r.decisions = state, result.Table.Routes, result.Decisions
-	r.ground = survey(&r.in, state.far, state.book)
 	r.shown, r.told, r.timed, r.done = nil, nil, map[federation.ServicePort]time.Duration{}, map[federation.ServicePort]bool{}
 	for port, c := range state.courses {
 		if c.due > 0 {
@@ -166,7 +179,7 @@ func (r *Router) forget(port federation.ServicePort) {
 func (d *Decision) alike(o *Decision) bool {
 	if len(d.Candidates) != len(o.Candidates) || d.Rule != o.Rule || d.Fence != o.Fence || d.Shed != o.Shed || d.Mode != o.Mode || d.Objectives != o.Objectives ||
 		d.AppProtocol != o.AppProtocol || !d.HTTP.Equal(o.HTTP) || d.OnDegraded != o.OnDegraded || !slices.Equal(d.FailureCodes, o.FailureCodes) ||
-		d.Spill != o.Spill || d.Entry != o.Entry || d.ConnectionDrain != o.ConnectionDrain ||
+		d.Spill != o.Spill || d.Entry != o.Entry || !slices.Equal(d.Near, o.Near) || d.ConnectionDrain != o.ConnectionDrain ||
 		d.Moving != o.Moving || d.Waiting != o.Waiting || d.Priority != o.Priority || d.SilenceTimeout != o.SilenceTimeout || d.Advised != o.Advised || !table.SameResidencies(d.Residencies, o.Residencies) {
 		return false
 	}
@@ -174,7 +187,8 @@ func (d *Decision) alike(o *Decision) bool {
 		a, b := &d.Candidates[i], &o.Candidates[i]
 		if a.Cluster != b.Cluster || a.In != b.In || a.Tier != b.Tier || a.LastResort != b.LastResort || a.Reason != b.Reason ||
 			a.Share != b.Share || a.Want != b.Want || a.Weight != b.Weight || a.Ready != b.Ready || a.Total != b.Total ||
-			a.Capacity != b.Capacity || a.Failing != b.Failing || a.Degraded != b.Degraded || a.Trace != b.Trace || a.Verdict.Kind != b.Verdict.Kind || a.Region != b.Region || a.Via != b.Via || a.Held != b.Held {
+			a.Capacity != b.Capacity || a.Failing != b.Failing || a.Degraded != b.Degraded || a.Trace != b.Trace || a.Verdict.Kind != b.Verdict.Kind || a.Region != b.Region || a.Via != b.Via || a.Held != b.Held ||
+			!a.Apart.equal(b.Apart) || a.Behind != b.Behind {
 			return false
 		}
 	}
@@ -233,5 +247,5 @@ func (r *Router) Changes() uint64 { return r.changes }
 
 // State is what Compute would go on from.
 func (r *Router) State() State {
-	return State{book: r.state.book, far: r.state.far, courses: maps.Clone(r.state.courses)}
+	return State{book: r.state.book, far: r.state.far, near: r.state.near, courses: maps.Clone(r.state.courses)}
 }

@@ -13,8 +13,8 @@ type rulebook struct {
 	policies []*federation.Policy
 	index    *index
 	// restricts counts the policies that ask for a residency, bounds those that bound the
-	// distance, and ejects those that change when pods are ejected.
-	restricts, bounds, ejects int
+	// distance, ejects those that change when pods are ejected, and follows those with a list near.
+	restricts, bounds, ejects, follows int
 }
 
 // index has policies by what they speak of, as places in a rulebook's list: it outlives a
@@ -38,7 +38,7 @@ func (b *rulebook) of(policies []*federation.Policy) *rulebook {
 	}
 	first, last := federation.Common(b.policies, policies)
 	old, fresh := b.policies[first:len(b.policies)-last], policies[first:len(policies)-last]
-	out.index, out.restricts, out.bounds, out.ejects = b.index, b.restricts, b.bounds, b.ejects
+	out.index, out.restricts, out.bounds, out.ejects, out.follows = b.index, b.restricts, b.bounds, b.ejects, b.follows
 	out.count(old, -1)
 	out.count(fresh, 1)
 	if !slices.EqualFunc(old, fresh, sameServices) {
@@ -54,6 +54,9 @@ func (b *rulebook) count(policies []*federation.Policy, n int) {
 		}
 		if !podPolicy(&p.Rules).Equal(table.PodPolicy{}) {
 			b.ejects += n
+		}
+		if len(p.Near) > 0 {
+			b.follows += n
 		}
 		if p.MaxAddedLatency > 0 {
 			b.bounds += n

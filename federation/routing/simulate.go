@@ -88,7 +88,7 @@ type Calls map[federation.ServiceName]map[federation.ClusterName]float64
 // Simulation is what a loss would do, once everything has moved that will.
 type Simulation struct {
 	Lost []Loss
-	// Services are the ports that a lost cluster exports or relays, sorted.
+	// Services are the ports that a lost cluster exports or relays, and those that follow them, sorted.
 	Services []Impact
 }
 
@@ -174,6 +174,9 @@ func Simulate(f Fleet, lost []Loss, calls Calls) Simulation {
 	out := Simulation{Lost: lost}
 	for _, port := range slices.SortedFunc(maps.Keys(s.impacts), federation.ServicePort.Compare) {
 		i := s.impacts[port]
+		if len(s.gone[port.Service]) == 0 && !slices.ContainsFunc(i.Callers, func(r Reroute) bool { return !maps.Equal(r.Before, r.After) }) {
+			continue // a follower that stays
+		}
 		s.bear(i)
 		s.judge(i)
 		out.Services = append(out.Services, *i)
@@ -186,7 +189,7 @@ type simulation struct {
 	atlas  *Atlas
 	places []federation.Drain // that are lost
 	calls  Calls
-	// gone are the exporters of each service that loses one. Those that lose only a zone or a relay are false.
+	// gone are the exporters of each service that loses one. Those that lose only a zone or a relay are false. A follower may have none.
 	gone map[federation.ServiceName]map[federation.ClusterName]bool
 	// left is the health book without them.
 	left    map[federation.ClusterName]map[federation.ServicePort]federation.HeldRecord
@@ -248,6 +251,9 @@ func (s *simulation) without() {
 			}
 			s.gone[svc][e.Cluster] = wholly
 		}
+	}
+	for _, follower := range Followers(maps.Keys(s.gone), in.Policies, in.Exports) {
+		s.gone[follower] = map[federation.ClusterName]bool{}
 	}
 }
 

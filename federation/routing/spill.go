@@ -16,8 +16,9 @@ var DefaultSpill = federation.Spill{Threshold: 500, Ramp: 10 * time.Second, Dwel
 // that are lost, of which the tier is short.
 type load struct {
 	region      federation.Region
-	weighted    int // as in place
-	first, last int // its candidates that are in, last excluded
+	weighted    int  // as in place
+	apart       bool // nearer tiers take all that they can
+	first, last int  // its candidates that are in, last excluded
 	// ready and total count endpoints, the lost ones' among the total; unknown: somebody who
 	// takes connections has not told them.
 	ready, total float64
@@ -81,7 +82,7 @@ func (w *weighing) group(cs []Candidate, was *course) {
 			continue
 		}
 		if n := len(w.loads); n == 0 || x.place != at {
-			w.loads, at = append(w.loads, load{region: c.Region, weighted: x.place.weighted, first: first, headroom: headroom{known: true}}), x.place
+			w.loads, at = append(w.loads, load{region: c.Region, weighted: x.place.weighted, apart: x.place.apart > 0, first: first, headroom: headroom{known: true}}), x.place
 		}
 		l := &w.loads[len(w.loads)-1]
 		l.last, l.total = in, l.total+float64(c.Total)
@@ -143,6 +144,9 @@ func below(c *Candidate, floor uint16) bool {
 func (w *weighing) bases() {
 	var sum float64
 	for i := range w.loads {
+		if w.loads[i].apart {
+			break
+		}
 		region := w.loads[i].region
 		weight := weightOf(w.rules.Weights, region)
 		if n := w.loads[i].weighted; n > 0 {

@@ -121,13 +121,14 @@ func (s *simulation) surge(i *Impact, demand amounts) {
 func PodsNeeded(f Fleet) map[federation.ServiceName]uint32 {
 	in, out := f.Inputs, map[federation.ServiceName]uint32{}
 	f.Inputs.Exports = map[federation.ServiceName][]federation.Export{} // only these are simulated
-	regions := map[federation.Region]bool{}
+	regions, book := map[federation.Region]bool{}, f.State.book.of(in.Policies)
 	for port, h := range in.Health[in.Self] {
 		if !h.Load.Known {
 			continue
 		}
 		out[port.Service] = max(out[port.Service], uint32((uint64(h.Ready)*uint64(h.Load.PerMille)+whole-1)/whole)) //nolint:gosec // a count of pods
 		f.Inputs.Exports[port.Service] = in.Exports[port.Service]
+		addDependencies(f.Inputs.Exports, port.Service, &in, book)
 		for _, e := range in.Exports[port.Service] {
 			regions[in.Members[e.Cluster].Region] = true
 		}

@@ -34,6 +34,11 @@ type weighing struct {
 	floor uint16
 	// terminating: no endpoint is ready anywhere, so that those count that terminate but serve.
 	terminating bool
+	// pulled says that a dependency has moved since the last decision. torn are the clusters that it has left at once, and
+	// followRamp is how long it takes to leave the others; 0 is none.
+	pulled     bool
+	torn       []federation.ClusterName
+	followRamp time.Duration
 	// due is when time alone may change the decision; 0 is never.
 	due time.Duration
 }
@@ -77,6 +82,8 @@ func (w *weighing) weigh(port federation.ServicePort, was course) (Decision, cou
 		d.Candidates = w.candidates()
 	}
 	w.degrade(d.Candidates, &was, &next)
+	d.Near = ruling.near(port.Service)
+	returns := w.follow(&d, &was, &next)
 	if len(w.holds) > 0 {
 		preferFar(d.Candidates)
 	}
@@ -94,6 +101,9 @@ func (w *weighing) weigh(port federation.ServicePort, was course) (Decision, cou
 	}
 	next.shed = d.Shed
 	w.move(&d, &was, &next)
+	if returns > w.now && !d.Moving { // it waits for a dependency, so a new leader must not move it at once
+		d.Waiting, d.DwellLeft = true, max(d.DwellLeft, returns-w.now)
+	}
 	w.noteMoved(d.Candidates)
 	next.due = w.due
 	return d, next
@@ -129,6 +139,10 @@ func (w *weighing) gather(exports []federation.Export, was, next *course) {
 		}
 		w.exporters = append(w.exporters, x)
 	}
+	w.sortExporters()
+}
+
+func (w *weighing) sortExporters() {
 	slices.SortFunc(w.exporters, func(a, b exporter) int {
 		switch {
 		case a.place.before(b.place):

@@ -48,6 +48,9 @@ func (d *Decision) Steps(c Candidate) []Step {
 	if !c.In {
 		return out
 	}
+	if len(d.Near) > 0 {
+		out = append(out, d.sayNear(&c))
+	}
 	if !c.Degraded.IsZero() && c.Degraded.Symptom != federation.SymptomCheck {
 		out = append(out, Step{
 			Rule: "calls", Outcome: Degraded, Value: c.Degraded.String(), Origin: "our gateways", Age: ageless,

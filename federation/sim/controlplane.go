@@ -23,6 +23,17 @@ func (w *World) loseAPIServer(cluster int) (undo func()) {
 	return func() { o.setAPIServerLost(false) }
 }
 
+// loseWrites takes the Lease from a cluster's leader. Its endpoints go on changing.
+func (w *World) loseWrites(cluster int) (undo func()) {
+	if !w.lives(cluster) || w.withoutAPIServer(cluster) {
+		return func() {}
+	}
+	o := w.clusters[cluster].seat.operator
+	o.setLeaseLost(true)
+	return func() { o.setLeaseLost(false) }
+}
+
+// withoutAPIServer is true for a leader that has lost its API server, or only its writes.
 func (w *World) withoutAPIServer(cluster int) bool {
 	return w.lives(cluster) && w.clusters[cluster].seat.operator.apiServerLost()
 }

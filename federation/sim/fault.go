@@ -27,6 +27,7 @@ const (
 	Slow        Kind = "Slow"        // all that A's operator sends and hears is late
 	Lossy       Kind = "Lossy"       // segments are lost everywhere
 	NoAPIServer Kind = "NoAPIServer" // A's leader loses its API server
+	NoWrites    Kind = "NoWrites"    // A's API server delays or refuses writes, so its leader loses the Lease
 	NoStore     Kind = "NoStore"     // A loses the policy store, and with it its lease
 	StoreDown   Kind = "StoreDown"   // everybody loses the policy store
 	Drained     Kind = "Drained"     // A is drained until the drain is deleted

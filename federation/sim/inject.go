@@ -48,6 +48,8 @@ func (w *World) inject(f Fault) (undo func()) {
 		return func() { network(); store() }
 	case NoAPIServer:
 		return w.loseAPIServer(f.A)
+	case NoWrites:
+		return w.loseWrites(f.A)
 	case NoStore:
 		return w.store.cut(f.A)
 	case StoreDown:

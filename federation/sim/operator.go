@@ -119,7 +119,17 @@ func (o *operator) setAPIServerLost(lost bool) {
 func (o *operator) apiServerLost() bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	return o.in.APIServerLost
+	return o.in.APIServerLost || o.in.LeaseLost
+}
+
+func (o *operator) setLeaseLost(lost bool) {
+	o.change(func() bool { o.in.LeaseLost, o.in.LeaseOverdue = lost, lost; return true })
+}
+
+func (o *operator) leaseLost() bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.in.LeaseLost
 }
 
 // step takes one round. report is the gateway's, nil while it is not connected.

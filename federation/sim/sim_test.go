@@ -72,6 +72,26 @@ func TestARegionFallsAtOnce(t *testing.T) {
 	}
 }
 
+// A plain Service follows its pods while writes are slow, and so must an import: "told in time" and "home first" hold
+// throughout. A loss of writes replaces every fault of one drawn world, and every second fault of another.
+func TestEndpointsAreFollowedWhileWritesAreLost(t *testing.T) {
+	for seed, every := range map[uint64]int{2: 1, 3: 2} {
+		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
+			t.Parallel()
+			cfg := DefaultConfig(seed)
+			cfg.Most, cfg.Faults, cfg.FaultsFor = 4, 4*every, 15*time.Second
+			p := Draw(cfg)
+			for i, f := range p.Faults {
+				if i%every == 0 {
+					p.Faults[i] = Fault{At: f.At, For: f.For, Kind: NoWrites, A: max(f.A, 0), B: -1}
+				}
+			}
+			p.Gone = -1
+			live(t, p)
+		})
+	}
+}
+
 func live(t *testing.T, p Plan) {
 	t.Helper()
 	began := time.Now()

@@ -187,7 +187,7 @@ func (w *World) write(s *seat) {
 // change lets one cluster's endpoints change.
 func (w *World) change(ch change) {
 	c, port := w.clusters[ch.cluster], servicePort(ch.service)
-	if w.withoutAPIServer(ch.cluster) {
+	if w.withoutAPIServer(ch.cluster) && !c.seat.operator.leaseLost() {
 		return // EndpointSlices change only through it
 	}
 	w.health.Lock()

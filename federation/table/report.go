@@ -57,6 +57,12 @@ type GatewayReport struct {
 	Calls map[federation.ServicePort]PortCalls
 	// Requests is where local clients' requests went. Nil is unknown: a gateway that does not count.
 	Requests Requests
+	// Pairs is who has made those requests. A gateway of release 0.8.0 or earlier does not tell.
+	Pairs Pairs `json:"-"`
+	// Outliers are the pods of its cluster that serve worse than their siblings, and Pools its clients' open TCP connections.
+	// A gateway of release 0.8.0 or earlier tells neither.
+	Outliers []Outlier                       `json:"-"`
+	Pools    map[federation.ServicePort]Pool `json:"-"`
 	// Degraded are the targets that serve local clients badly, at most MaxReportedDegraded.
 	Degraded []DegradedTarget `json:",omitempty"`
 	// Checks are the results of the exports' health checks; a service without one has no result yet.

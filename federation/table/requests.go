@@ -44,6 +44,8 @@ type RequestStats struct {
 	Answers, Writes federation.AnswerCounts `json:",omitzero"`
 	// Split lacks the requests of gateways of release 0.7.0 and earlier.
 	Split Split `json:",omitzero"`
+	// Outcomes lacks those of release 0.8.0 and earlier.
+	Outcomes Outcomes `json:",omitzero"`
 }
 
 // The middle of a fine bucket is within 9.1 % of its edges.
@@ -78,6 +80,7 @@ func (s RequestStats) Plus(o RequestStats) RequestStats {
 	add(s.Statuses[:], o.Statuses[:])
 	add(s.Fine[:], o.Fine[:])
 	s.Split.Add(&o.Split)
+	s.Outcomes.Add(&o.Outcomes)
 	return s
 }
 

@@ -58,6 +58,25 @@ func (t *Table) PermitsTarget(port federation.ServicePort, target federation.Clu
 	return t.permits(port, route.Residencies, target, silence)
 }
 
+// Restricts is false if Permits and PermitsTarget allow everything. It looks at each port.
+func (t *Table) Restricts() bool {
+	for _, served := range t.Served {
+		if len(served.Residencies) > 0 {
+			return true
+		}
+	}
+	return anyRestricts(t.Routes) || anyRestricts(t.PodRoutes)
+}
+
+func anyRestricts[K comparable](routes map[K]Route) bool {
+	for _, route := range routes {
+		if route.Fence.On || len(route.Residencies) > 0 {
+			return true
+		}
+	}
+	return false
+}
+
 func (t *Table) permits(port federation.ServicePort, ofRoute []BoundResidency, peer federation.ClusterName, silence time.Duration) *Forbidden {
 	for _, bound := range [...][]BoundResidency{ofRoute, t.Served[port].Residencies} {
 		for i := range bound {

@@ -117,6 +117,11 @@ func (r *Route) sameBalancing(o *Route) bool {
 		slices.EqualFunc(r.Tiers, o.Tiers, func(a, b Tier) bool { return a.Region == b.Region && slices.Equal(a.Targets, b.Targets) })
 }
 
+// HasSessions says whether gateways read the route's requests, and keep each user at one pod.
+func (r *Route) HasSessions() bool {
+	return r.HTTP.Session != federation.HTTPSession{} && r.Port.Protocol == "" && federation.IsHTTP(r.AppProtocol)
+}
+
 // Tier is a set of targets that are equally good.
 type Tier struct {
 	Region  federation.Region

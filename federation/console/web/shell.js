@@ -16,6 +16,7 @@ export const tabs = [
   { name: 'Timeline', href: '#/timeline', views: ['timeline'] },
   { name: 'Drills', href: '#/drills', views: ['drills'] },
   { name: 'What if', href: '#/whatif', views: ['whatif'] },
+  { name: 'Map', href: '#/map', views: ['map'] },
 ];
 
 export function shell(state) {
@@ -47,7 +48,7 @@ function staleness({ overview, silentMs }) {
 const notice = (tone, text) => el('p.notice', { class: tone }, icon(tone), text);
 
 function header({ overview, toggleTheme }, current, stale) {
-  const [tone, word] = stale ? ['bad', 'Stale'] : !overview ? ['none', 'Connecting'] : overview.leading ? ['good', 'Live'] : ['none', 'Standby'];
+  const [tone, word] = stale ? ['bad', 'Stale'] : !overview ? ['none', 'Connecting'] : overview.leading ? ['good', 'Live'] : ['none', 'Not leading'];
   const other = currentTheme() === 'dark' ? 'light' : 'dark';
   return el('header.top',
     el('a.brand', { href: '#/' }, el('img', { src: 'icon.svg', alt: '', width: 24, height: 24 }), 'Causeway'),
@@ -64,7 +65,7 @@ function header({ overview, toggleTheme }, current, stale) {
 function content({ overview, route, page, reload }) {
   if (!overview) return empty('Connecting to the operator…');
   if (!overview.leading) {
-    return empty(`${overview.replica} is a standby`,
+    return empty(`${overview.replica} is not the leader`,
       'Only the leading operator hears from the gateways. This page fills if the replica takes over. To open the leader’s console, run:',
       command('causewayctl console'));
   }

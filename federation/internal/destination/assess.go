@@ -39,7 +39,7 @@ func (e Evidence) Assess(kind federation.MoveKind, s Shift) Assessment {
 				j = federation.Judgement{Service: s.Port, Cluster: to, State: state, Cause: cause, Evidence: f.Evidence}
 			}
 		}
-		out.Destinations = append(out.Destinations, Destination{j, s.Loads[to]})
+		out.Destinations = append(out.Destinations, Destination{Judgement: j, Load: s.Loads[to], Blind: e.members[to].Blind()})
 	}
 	return out
 }

@@ -31,13 +31,17 @@ type Destination struct {
 	federation.Judgement
 	// Load is the part of its capacity that would be in use; 0 is unknown.
 	Load float64
+	// Blind says that its operator cannot read its API server.
+	Blind bool
 }
 
-// Warning says why the destination may not do; "" if it is proved and large enough.
+// Warning says why the destination may not do; "" if it is proved, large enough and not blind.
 func (d Destination) Warning() string {
 	switch {
 	case d.Load > 1 && d.State != federation.DestinationFailed:
 		return fmt.Sprintf("%s would need %.0f%% of the capacity of %s", d.Service, 100*d.Load, d.Cluster)
+	case d.Blind && d.State != federation.DestinationFailed:
+		return fmt.Sprintf("the operator of %s cannot read its API server, so the pods of %s that it lists may have gone", d.Cluster, d.Service)
 	case d.State == federation.DestinationProved:
 		return ""
 	}

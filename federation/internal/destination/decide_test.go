@@ -2,6 +2,7 @@ package destination_test
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -56,13 +57,26 @@ func TestAFailureAtHomeExcusesOnlyTheSameCheck(t *testing.T) {
 	})
 }
 
+func TestAMoveToAClusterThatCannotSeeWarns(t *testing.T) {
+	for _, blind := range []bool{false, true} {
+		members := map[federation.ClusterName]federation.Member{"standby": {APIServerLost: true, LeaseLost: !blind}}
+		port := destination.Gather(members, nil, nil).Assess(federation.MoveDrain, destination.Shift{To: []federation.ClusterName{"standby"}})
+		d := destination.Decide(destination.Move{Kind: federation.MoveDrain, Ports: []destination.Assessment{port}})
+		if d.Action != federation.MoveWarn || strings.Contains(d.Why, "cannot read its API server") != blind {
+			t.Errorf("blind %t: %+v", blind, d)
+		}
+	}
+}
+
 func TestEachKindOfMoveWeighsItsOwnEvidence(t *testing.T) {
 	dial := func(failure string) federation.MoveReport {
 		return federation.MoveReport{Checks: []federation.Finding{{Service: web, At: time.Unix(60, 0), Evidence: federation.EvidenceConnections, Failure: failure}}}
 	}
 	readOnly := federation.Finding{Service: web, Cluster: "standby", Evidence: federation.EvidenceCalls, Failure: "500"}
 	calls := func(r federation.MoveReport) federation.MoveReport {
-		r.Calls = []federation.Finding{{Service: web, Cluster: "standby", At: time.Unix(120, 0), Evidence: federation.EvidenceCalls}}
+		known := destination.Gather(map[federation.ClusterName]federation.Member{"standby": {ReadsMoves: true}},
+			map[federation.ClusterName]federation.Presence{"standby": {Moves: dial("refused")}}, map[string]federation.DrillRun{"d": {Findings: []federation.Finding{readOnly}}}).Failures(web, "standby")
+		r.Calls = []federation.Finding{{Service: web, Cluster: "standby", At: time.Unix(120, 0), Evidence: federation.EvidenceCalls, After: known}}
 		return r
 	}
 	for name, c := range map[string]struct {

@@ -29,7 +29,7 @@ type finding struct {
 // Evidence is all findings of a federation.
 type Evidence struct {
 	members map[federation.ClusterName]federation.Member
-	// byPort holds each port's findings, newest first.
+	// byPort holds each port's findings by their makers' clocks, newest first. That only picks which of equal ones is quoted.
 	byPort map[federation.ServicePort][]finding
 }
 
@@ -72,14 +72,14 @@ func Supersedes(newer, older federation.Finding) bool {
 	return sameKind && !missesWrites && !missesFault
 }
 
-// clearedBy reports whether newer, from another source, replaces f. Findings from callers' present calls are never replaced, and
-// replace only failures, by passing. One drill cannot clear another's check results, because it runs only its own checks. A
-// check before a move (byLook) can, because it runs those of every drill.
+// clearedBy reports whether newer began after the failure f, and replaces it. Callers' present calls replace a failure only by
+// passing. One drill cannot clear another's check results, because it runs only its own checks. A check before a move (byLook)
+// can, because it runs those of every drill.
 func (f finding) clearedBy(newer finding) bool {
 	switch {
-	case f.origin == byCallers, f.origin == byLook && newer.origin == byLook: // one look has a finding for each failed check
+	case !newer.follows(f), f.origin == byLook && newer.origin == byLook: // one look has a finding for each failed check
 		return false
-	case newer.origin == byCallers && (newer.Failure != "" || f.Failure == ""):
+	case newer.origin == byCallers && newer.Failure != "":
 		return false
 	}
 	otherChecks := f.origin == byDrill && newer.origin == byDrill && f.Evidence == federation.EvidenceChecks
@@ -94,8 +94,8 @@ func (e Evidence) Judge(port federation.ServicePort, cluster federation.ClusterN
 	}
 	own := slices.DeleteFunc(slices.Clone(e.byPort[port]), func(f finding) bool { return f.Cluster != cluster })
 	heaviest := 0
-	for i, f := range own {
-		if weight, state, cause := e.weigh(f, present); weight > heaviest && !slices.ContainsFunc(own[:i], f.clearedBy) {
+	for _, f := range own {
+		if weight, state, cause := e.weigh(f, present); weight > heaviest && !slices.ContainsFunc(own, f.clearedBy) {
 			heaviest, out.State, out.Cause = weight, state, cause
 			out.Evidence, out.Source, out.At, out.Live = f.Evidence, f.source, f.At, f.origin == byCallers
 		}

@@ -38,6 +38,12 @@ func TestAFailureStandsUntilItsKindPassesOrItsPodsAreGone(t *testing.T) {
 		"all pods are new":              {drill: at(1, calls, "401"), pods: []string{"10.0.0.3:80"}, want: unknown},
 		"an old proof":                  {drill: at(1, calls, ""), pods: []string{"10.0.0.3:80"}, want: unknown},
 	} {
+		first := destination.Gather(nil, nil, map[string]federation.DrillRun{"a": {Findings: c.drill}}).Failures(port, "standby")
+		for _, later := range [][]federation.Finding{c.laterDrill, c.look} {
+			for i := range later {
+				later[i].After = first
+			}
+		}
 		got := destination.Gather(map[federation.ClusterName]federation.Member{"standby": {ReadsMoves: true}, "home": {ReadsMoves: true}},
 			map[federation.ClusterName]federation.Presence{
 				"standby": {Moves: federation.MoveReport{Checks: c.look, Pods: []federation.PortPods{{Service: port, Pods: destination.Sample(c.pods)}}}},

@@ -24,6 +24,8 @@ type baseline struct {
 	unanswered, windows float32
 	// first and last are when the target had tries. learned is when the baseline last took them in.
 	first, last, learned time.Duration
+	minute               minute
+	failure              lastFailure
 }
 
 // learn takes in a window. A young baseline is replaced by it: a service's first long polls end long after its first
@@ -31,7 +33,7 @@ type baseline struct {
 func (b *baseline) learn(s *table.Split, now time.Duration) {
 	keep, weight := keepWeight, windowWeight
 	if pod := timesOf(&s.Pod); now-b.first < table.UseWindow+longestOf(&pod) || !b.mature(&pod, now) {
-		keep, weight = 0, 1
+		keep, weight, b.minute = 0, 1, minute{}
 	}
 	b.gateways.learn(&s.Gateways, keep, weight)
 	b.link.learn(&s.Link, keep, weight)

@@ -73,9 +73,12 @@ func TestHealthyServicesGetNoCause(t *testing.T) {
 		if rapid.Bool().Draw(t, "long polls") {
 			w.polls, w.pollTime, w.pollsAnswered = rapid.Float64Range(0.01, 1).Draw(t, "polls"), millis(t, "poll", 1000, 90_000), rapid.Bool().Draw(t, "answered")
 		}
-		neverAnswered := w.polls > 0.5 && !w.pollsAnswered
-		for i, d := range w.play(6 * time.Minute) {
-			if d.Cause != explain.CauseNone && (d.Cause != explain.CauseUndecided || !neverAnswered) {
+		mostlyUnanswered, answered := w.polls > 0.5 && !w.pollsAnswered, false
+		for i := range 6 * time.Minute / diagnosis.Interval {
+			d := w.step()
+			seen := w.input.Requests[checkout][home] // by chance, the first calls may all be polls
+			answered = answered || uint64(seen.Count) > uint64(seen.Split.Unanswered)
+			if d.Cause != explain.CauseNone && (d.Cause != explain.CauseUndecided || answered && !mostlyUnanswered) {
 				t.Fatalf("in step %d: %s", i, d)
 			}
 		}
@@ -210,5 +213,35 @@ func BenchmarkObserveAThousandPorts(b *testing.B) {
 	for b.Loop() {
 		w.now += diagnosis.Interval
 		w.observe()
+	}
+}
+
+func TestAnOperatorThatCannotSeeIsNamedFirst(t *testing.T) {
+	w := newWorld(1)
+	w.faults.fail = 1
+	w.input.Members[home] = federation.Member{Name: home, APIServerLost: true, LeaseLost: true}
+	wantSentence(t, w.last(20*time.Second), explain.CausePodsFail, "Pods in us-east fail")
+	w.input.Members[home] = federation.Member{Name: home, APIServerLost: true}
+	wantSentence(t, w.step(), explain.CauseAPIServer, "The operator of us-east cannot read its API server, so calls may go to pods that have gone. Pods in us-east fail")
+
+	w.faults, w.input.CallersUnknown = faults{deny: 1}, true
+	wantSentence(t, w.last(20*time.Second), explain.CauseAPIServer, "The operator of eu-west cannot watch its pods", "An AccessPolicy denies", "`causewayctl check` in eu-west")
+}
+
+func TestAServiceWithoutAnyReadyPodHasACauseWithoutCallers(t *testing.T) {
+	empty := routing.Candidate{Cluster: home, HealthKnown: true, Reason: routing.ReasonNoReadyEndpoints}
+	for name, c := range map[string]struct {
+		other routing.Candidate
+		want  explain.Cause
+	}{
+		"none anywhere":    {empty, explain.CausePodsFail},
+		"one elsewhere":    {routing.Candidate{HealthKnown: true, Ready: 1, In: true}, explain.CauseNone},
+		"one that is held": {routing.Candidate{HealthKnown: true, Ready: 1}, explain.CauseNone},
+		"nothing is known": {routing.Candidate{}, explain.CauseNone},
+	} {
+		got := diagnosis.OrNoReadyPod(explain.Diagnosis{Cause: explain.CauseNone}, &routing.Decision{Port: checkout, Candidates: []routing.Candidate{empty, c.other}})
+		if got.Cause != c.want || got.Failing != 0 {
+			t.Errorf("%s: %+v", name, got)
+		}
 	}
 }

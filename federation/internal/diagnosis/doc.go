@@ -1,16 +1,21 @@
 // Package diagnosis says why a cluster's calls to a service port are slow or fail.
 //
-// It owns the baselines of where tries spend their time (baseline.go, link.go), the choice of a cause (findings.go, moved.go),
-// and its words (sentence.go). It leaves measuring to the gateways, and moving traffic to routing and package degraded:
+// It owns the baselines of where tries spend their time (baseline.go, minute.go, link.go), the choice of a cause (findings.go, moved.go,
+// statuses.go), what narrows it down (errorkinds.go, lastfailure.go, outliers.go, pools.go),
+// its words (sentence.go, unjudged.go), and the way from a caller to the dependency that accounts for its trouble (pairs.go, chain.go).
+// A State adds what the control plane knows without calls (state.go, exporters.go, policies.go, removed.go).
+// It leaves measuring to the gateways, and moving traffic to routing and package degraded:
 // nothing acts on a diagnosis.
 //
 // It has no clock or lock: a Tracker belongs to one goroutine at a time. What it returns is never changed afterwards.
 //
 // Invariants:
-//  1. A cause rests on the last table.UseWindow. The exception is a degraded cluster that has not answered since, and
-//     the sentence then gives the age of the evidence.
+//  1. A cause rests on the last table.UseWindow. The exceptions are a degraded cluster that has not answered since and
+//     a few slow tries, for which the sentence gives the age of the evidence, and outliers among pods.
 //  2. A time that no gateway has measured never names a cause.
 //  3. A baseline does not learn while its target has a finding, unless that has lasted for newUsual.
-//  4. Memory is bounded by maxTargets baselines, and historyPoints for each of their ports.
-//  5. A sentence names no other service, and no pod of Causeway's.
+//  4. Memory is bounded by maxTargets baselines and removed ports, historyPoints for each of their ports, and maxPairs.
+//  5. A sentence names no pod of Causeway's or of another cluster. One for a namespace's owner tells of another namespace only what the calls
+//     of the owner's pods have got.
+//  6. Following calls never changes whether a port has a cause, how many of its calls fail, or its own drill.
 package diagnosis

@@ -63,16 +63,19 @@ func (t *Tracker) observeDrill(name string, run *federation.DrillRun, in *Input)
 
 // drillBehind returns the drill that injects a finding's kind of fault at its cluster, if there is one.
 func (e *examination) drillBehind(f *finding) *drillState {
-	self, there := e.in.Members[e.in.Self], e.in.Members[f.cluster]
 	for _, name := range slices.Sorted(maps.Keys(e.tracker.drills)) {
-		d := e.tracker.drills[name]
-		target := d.spec.Target
-		hits := drill.Broken(target, self, there) || d.spec.LocalCallers && target.Hits(there)
-		if f.cluster != "" && d.injected > 0 && e.in.Now-d.injected <= trialsWithin && hits && target.Covers(e.decision.Port.Service) && d.mayCause(f.cause) {
+		if d := e.tracker.drills[name]; f.cluster != "" && d.hits(e.in, e.decision.Port.Service, f.cluster) && d.mayCause(f.cause) {
 			return d
 		}
 	}
 	return nil
+}
+
+// hits says whether the drill's fault has lately struck this cluster's calls to a service in a cluster.
+func (d *drillState) hits(in *Input, service federation.ServiceName, cluster federation.ClusterName) bool {
+	target, there := d.spec.Target, in.Members[cluster]
+	struck := drill.Broken(target, in.Members[in.Self], there) || d.spec.LocalCallers && target.Hits(there)
+	return d.injected > 0 && in.Now-d.injected <= trialsWithin && struck && target.Covers(service)
 }
 
 // mayCause says whether the drill's fault looks like a cause to the gateways.

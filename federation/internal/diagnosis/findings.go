@@ -2,6 +2,7 @@ package diagnosis
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -37,7 +38,22 @@ type finding struct {
 	text string
 	// usual says that it may be what the service always does, so that the baseline learns it.
 	usual bool
+	// moved says that the text tells only why calls have left the cluster, and what they take now.
+	moved bool
+	// advisory says that it is no failure, and may be harmless.
+	advisory bool
+	// kind is that of its failures, and outliers are the pods that account for it. Both may be zero.
+	kind     table.ErrorKind
+	outliers outliers
+	// detail and next are set where neither the kind nor the outliers tell them.
+	detail explain.Detail
+	next   string
+	// recalled is its subject, where an earlier window has shown the kind.
+	recalled string
 }
+
+// direct says that no service which the pods call can be behind it.
+func (f *finding) direct() bool { return wordings[f.kind].direct || f.outliers.Count > 0 }
 
 func heavier(a, b finding) int {
 	decided := func(f finding) int {
@@ -75,6 +91,10 @@ func (e *examination) examine() {
 		}
 	}
 	e.findMove()
+	e.findRejections()
+	for i := range e.decision.Candidates {
+		e.findOutliers(e.decision.Candidates[i].Cluster)
+	}
 	if left := e.all.Answers[federation.AnswerAbandoned]; e.short != nil && notable(left-min(left, e.all.Split.Unanswered), e.calls) {
 		e.add(finding{cause: explain.CauseGateways, cluster: e.in.Self, impact: failing, calls: left, text: e.leftAtGatewaysText(left)})
 	}
@@ -97,8 +117,16 @@ func (e *examination) lagging(cluster federation.ClusterName) bool {
 func (e *examination) disturbed(cluster federation.ClusterName) bool {
 	s := e.requests[cluster].Split
 	return e.lagging(cluster) || slices.ContainsFunc(e.findings, func(f finding) bool {
-		few := f.cause == explain.CausePodsFail && 4*s.Tries.Total() < s.Gateways.Total() || f.cause == explain.CauseDenied || f.cause == explain.CauseRule
+		few := f.cause == explain.CausePodsFail && 4*s.Tries.Total() < s.Gateways.Total() || f.cause == explain.CauseDenied || f.cause == explain.CauseRule && !f.kind.IsTimeout()
 		return f.cluster == cluster && !f.usual && !few
+	})
+}
+
+// interrupts says whether the tries at a cluster are unfit for its minute, which is there to find a few slow ones.
+// Late gateways do not interrupt it: they take their lateness out of the pods' times.
+func (e *examination) interrupts(cluster federation.ClusterName) bool {
+	return e.disturbed(cluster) && slices.ContainsFunc(e.findings, func(f finding) bool {
+		return f.cluster == cluster && !f.usual && f.cause != explain.CauseGateways && (f.cause != explain.CausePodsSlow || !f.advisory)
 	})
 }
 
@@ -126,6 +154,8 @@ func (e *examination) findFailures(cluster federation.ClusterName, s *table.Requ
 		switch l := e.link(cluster); {
 		case source == table.SourceGateway, source == table.SourceLink && e.short != nil:
 			f.cause, f.cluster = explain.CauseGateways, e.in.Self
+		case source == table.SourcePeer && 2*s.Outcomes.Tries[table.ErrorOldPeer] >= failed:
+			f.cause = explain.CauseRule
 		case source == table.SourceUnknown && cluster == "":
 			f.cause, f.cluster = e.whyNoTarget()
 		case source == table.SourcePod && 2*s.Split.Unanswered >= failed:
@@ -134,6 +164,11 @@ func (e *examination) findFailures(cluster federation.ClusterName, s *table.Requ
 			f.cause = explain.CauseLinkLossy
 		case source == table.SourceLink && l.slow():
 			f.cause = explain.CauseLinkSlow
+		}
+		if f.cluster == cluster {
+			e.narrow(&f, failed)
+			e.keepFailure(&f)
+			e.attribute(&f, float64(failed)/float64(max(tries, 1)))
 		}
 		f.text = e.failureText(&f, failed, tries)
 		e.add(f)
@@ -162,6 +197,10 @@ func (e *examination) findSlowness(cluster federation.ClusterName, stats *table.
 	whole := gateways.mean() + link.mean() + pod.mean() - b.gateways.mean() - b.link.mean() - b.pod.mean()
 	slow := func(cause explain.Cause, at federation.ClusterName, r rise, part *explain.Part) {
 		f := finding{cause: cause, cluster: at, impact: slower, added: time.Duration(float64(r.added) * gateways.total() / float64(e.calls))}
+		if cause == explain.CausePodsSlow {
+			f.advisory = r.share < fewSlow || r.over > 0
+			e.attribute(&f, r.share)
+		}
 		f.text = e.slownessText(&f, cluster, r, part)
 		e.add(f)
 	}
@@ -184,6 +223,9 @@ func (e *examination) findSlowness(cluster federation.ClusterName, stats *table.
 	}
 	switch r := pod.over(&b.pod, float64(b.windows)); {
 	case r.added == 0 || 2*whole < r.added:
+		if r = b.minute.current(&pod); r.added > 0 && podKnown(s) && !e.lagging(cluster) {
+			slow(explain.CausePodsSlow, cluster, r, partOf(&s.Pod, &b.pod))
+		}
 	case podKnown(s):
 		slow(explain.CausePodsSlow, cluster, r, partOf(&s.Pod, &b.pod))
 	case e.lagging(cluster):
@@ -223,6 +265,8 @@ func (e *examination) findSilence(cluster federation.ClusterName, s *table.Split
 		if !notable(f.calls, e.calls) {
 			f.impact = absorbed
 		}
+		e.narrow(&f, s.Unanswered)
+		e.attribute(&f, now.Share())
 	}
 	f.text = e.silenceText(&f, now, b.silence())
 	e.add(f)
@@ -251,15 +295,21 @@ func (e *examination) findSlowLink(cluster federation.ClusterName) {
 // diagnosis is that of the heaviest finding.
 func (e *examination) diagnosis() explain.Diagnosis {
 	if len(e.findings) == 0 {
-		return explain.Diagnosis{Cause: explain.CauseNone, Finding: e.wellText(), At: e.in.Wall}
+		return e.withPool(explain.Diagnosis{Cause: explain.CauseNone, Finding: e.wellText(), At: e.in.Wall})
 	}
 	f := slices.MaxFunc(e.findings, heavier)
 	d := explain.Diagnosis{Cause: f.cause, Cluster: string(f.cluster), Finding: f.text, Next: e.nextStep(&f), At: e.in.Wall}
+	if d.Detail, d.Advisory = cmp.Or(f.detail, wordings[f.kind].detail), f.advisory; f.outliers.Count > 0 {
+		d.Detail = explain.DetailSomePods
+	}
 	if f.impact == failing {
 		d.Failing = min(1, float64(f.calls)/float64(e.calls))
 	}
+	if cluster, text := e.blindness(&f); text != "" {
+		d.Cause, d.Cluster, d.Finding, d.Next = explain.CauseAPIServer, string(cluster), text+" "+f.text, fmt.Sprintf("Run `causewayctl check` in %s.", cluster)
+	}
 	if drill := e.drillBehind(&f); drill != nil {
-		d.Drill, d.Finding, d.Next = drill.Name, f.text+" "+drill.blame(), drill.nextStep()
+		d.Drill, d.Finding, d.Next = drill.Name, d.Finding+" "+drill.blame(), drill.nextStep()
 	}
 	return d
 }

@@ -29,6 +29,7 @@ func (e *examination) findDegraded(c *routing.Candidate) {
 		f.cause, f.impact = explain.CauseUndecided, unsure
 	case symptom == federation.SymptomCheck:
 	case symptom == federation.SymptomFailed && current:
+		e.recallFailure(&f, latest.ago)
 	case symptom != federation.SymptomAbandoned || !current && latest.open == 0:
 		return
 	case !connections && (b.answered() < 1 || float64(s.Pod.Total()-s.Unanswered) > b.answered()/2):
@@ -78,7 +79,7 @@ func (e *examination) findMove() {
 	if !served || there.Gateways.Total() == 0 {
 		return
 	}
-	now := new(timesOf(&there.Gateways)).median(0) + new(timesOf(&there.Link)).median(0) + new(timesOf(&there.Pod)).median(0)
+	now := medianTime(&there)
 	for i := range e.decision.Candidates {
 		c := &e.decision.Candidates[i]
 		b, cause := e.port.targets[c.Cluster], whyAway(c)
@@ -86,7 +87,7 @@ func (e *examination) findMove() {
 			continue
 		}
 		if usual := b.total(); now >= usual+max(usual/4, slowMargin) {
-			e.add(finding{cause: cause, cluster: c.Cluster, impact: slower, added: now - usual, text: movedText(c, winner.Cluster, now, usual)})
+			e.add(finding{cause: cause, cluster: c.Cluster, impact: slower, added: now - usual, moved: true, text: movedText(c, winner.Cluster, now, usual)})
 		}
 	}
 }

@@ -3,6 +3,7 @@ package diagnosis
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -17,12 +18,26 @@ func duration(d time.Duration) string { return explain.MillisText(explain.Millis
 
 func percent(share float64) string { return fmt.Sprintf("%.0f %%", 100*share) }
 
+// maxNamed is how many names a sentence lists.
+const maxNamed = 3
+
+// someOf lists the first names, and counts the others. It overwrites names.
+func someOf(names []string) string {
+	if names = slices.Compact(names); len(names) > maxNamed {
+		names = append(names[:maxNamed], fmt.Sprintf("%d more", len(names)-maxNamed))
+	}
+	return strings.Join(names, ", ")
+}
+
+// noReports begins the sentence of a cluster whose calls are unknown.
+const noReports = "Cause unknown: no gateway"
+
 // uncalled is the diagnosis of a port whose last call was so long ago; 0 is that none is known.
 func (s *survey) uncalled(ago time.Duration) explain.Diagnosis {
 	d := explain.Diagnosis{Cause: explain.CauseNone, At: s.in.Wall, Finding: fmt.Sprintf("Nothing to judge: no call from %s has ended in the last 10 s.", s.in.Self)}
 	switch {
 	case len(s.in.Gateways) == 0:
-		d.Cause, d.Finding = explain.CauseUndecided, fmt.Sprintf("Cause unknown: no gateway of %s reports to its operator.", s.in.Self)
+		d.Cause, d.Finding = explain.CauseUndecided, fmt.Sprintf("%s of %s reports to its operator.", noReports, s.in.Self)
 		d.Next = "Run `causewayctl check` there."
 	case ago > 0:
 		d.Finding = fmt.Sprintf("Nothing to judge: the last call from %s ended about %s ago.", s.in.Self, ago.Round(time.Second))
@@ -42,6 +57,12 @@ func (e *examination) subject(f *finding) string {
 	switch c := e.candidate(f.cluster); {
 	case f.cause == explain.CausePodsFail && c.HealthKnown && c.Ready == 0:
 		return fmt.Sprintf("No pod in %s is ready", f.cluster)
+	case f.recalled != "":
+		return f.recalled
+	case f.outliers.Count > 0:
+		return e.outlierSubject(f)
+	case f.kind != table.ErrorUnknown:
+		return e.kindSubject(f)
 	case f.cause == explain.CausePodsFail:
 		return fmt.Sprintf("Pods in %s fail", f.cluster)
 	case f.cause == explain.CausePodsHang:
@@ -66,6 +87,18 @@ func (e *examination) subject(f *finding) string {
 	return "Cause unknown"
 }
 
+// blindness is the sentence that comes before a finding for which an operator's old view of its pods may be the cause; "" if none is.
+func (e *examination) blindness(f *finding) (at federation.ClusterName, text string) {
+	blind := e.in.Members[f.cluster].Blind() || f.cluster == e.in.Self && e.in.APIServerLost
+	switch {
+	case f.cause == explain.CauseDenied && e.in.CallersUnknown:
+		return e.in.Self, fmt.Sprintf("The operator of %s cannot watch its pods, so rules that name callers match none of them.", e.in.Self)
+	case blind && (f.cause == explain.CausePodsFail || f.cause == explain.CausePodsHang):
+		return f.cluster, fmt.Sprintf("The operator of %s cannot read its API server, so calls may go to pods that have gone.", f.cluster)
+	}
+	return "", ""
+}
+
 // rule names the kind of rule that may refuse the port's calls.
 func (e *examination) rule() string {
 	forbidden := false
@@ -81,8 +114,10 @@ func (e *examination) rule() string {
 	case forbidden && !served:
 		return "A residency rule"
 	}
-	return "A route, a timeout or a limit"
+	return anyRule
 }
+
+const anyRule = "A route, a timeout or a limit"
 
 func (e *examination) deniedText(denied uint32) string {
 	return fmt.Sprintf("An AccessPolicy denies %d of %d calls from %s.", denied, e.calls, e.in.Self)
@@ -117,7 +152,11 @@ func (e *examination) leftAtGatewaysText(left uint32) string {
 func (e *examination) slownessText(f *finding, cluster federation.ClusterName, r rise, part *explain.Part) string {
 	evidence := part.String()
 	if part.AsUsual() || r.share < 0.5 {
-		evidence = fmt.Sprintf("%s of the tries take about %s, where the median is usually %s", percent(r.share), duration(r.typical), explain.MillisText(part.UsualMS))
+		tries := "tries"
+		if r.over > 0 {
+			tries = fmt.Sprintf("tries of the last %.0f s", r.over.Seconds())
+		}
+		evidence = fmt.Sprintf("%s of the %s take about %s, where the median is usually %s", percent(r.share), tries, duration(r.typical), explain.MillisText(part.UsualMS))
 	} else if f.cause == explain.CauseGateways {
 		evidence = "calls wait there for " + evidence
 	}
@@ -184,6 +223,11 @@ func movedText(from *routing.Candidate, to federation.ClusterName, now, usual ti
 	return fmt.Sprintf("Calls go to %s, because %s %s: they take %s, usually %s.", to, from.Cluster, cmp.Or(why, "cannot be reached directly"), duration(now), duration(usual))
 }
 
+func (e *examination) failedText() string {
+	return fmt.Sprintf("%d of %d calls from %s failed in the last 10 s.%s",
+		e.all.Failed-min(e.all.Split.Calls[table.SourceCaller], e.all.Failed), e.all.Count, e.in.Self, e.leftText())
+}
+
 // wellText says what has been looked at, where nothing was found.
 func (e *examination) wellText() string {
 	var busiest federation.ClusterName
@@ -194,8 +238,13 @@ func (e *examination) wellText() string {
 			busiest, most = name, s.Gateways.Total()
 		}
 	}
-	sentences := []string{fmt.Sprintf("No cause found: %d of %d calls from %s failed in the last 10 s.%s",
-		e.all.Failed-min(e.all.Split.Calls[table.SourceCaller], e.all.Failed), e.all.Count, e.in.Self, e.leftText())}
+	sentences := []string{"No cause found: " + e.failedText()}
+	if text := e.unjudgedText(busiest); text != "" {
+		sentences = []string{"No cause found, but " + text, e.failedText()}
+	}
+	if i := e.commonestRejection(func(int) bool { return true }); i >= 0 {
+		sentences = append(sentences, e.rejectionText(i, ""))
+	}
 	switch s := e.split(busiest); {
 	case busiest == "":
 		sentences = append(sentences, "Where their time goes is unknown.")
@@ -219,6 +268,12 @@ func (e *examination) wellText() string {
 func (e *examination) nextStep(f *finding) string {
 	service := e.decision.Port.Service
 	switch reason := e.candidate(f.cluster).Reason; {
+	case f.next != "":
+		return f.next
+	case f.outliers.Count > 0:
+		return e.outlierStep(f)
+	case f.kind != table.ErrorUnknown && e.kindStep(f) != "":
+		return e.kindStep(f)
 	case f.cause.OfPods():
 		return fmt.Sprintf("Check the pods of %s in %s, and what they depend on.", service, f.cluster)
 	case f.cause == explain.CauseLinkFails:
@@ -240,8 +295,28 @@ func (e *examination) nextStep(f *finding) string {
 }
 
 // NotImported is the diagnosis of a service of which a cluster may call no exporter.
-func NotImported(self federation.ClusterName, service federation.ServiceName) explain.Diagnosis {
-	return explain.Diagnosis{Cause: explain.CauseDenied, Finding: fmt.Sprintf("An AccessPolicy denies all calls from %s.", self), Next: allowText(service)}
+func NotImported(self federation.ClusterName, service federation.ServiceName, exporters []federation.ClusterName) explain.Diagnosis {
+	var names []string
+	for _, name := range slices.Sorted(slices.Values(exporters)) {
+		names = append(names, string(name))
+	}
+	finding := fmt.Sprintf("No exporter of %s admits %s: the AccessPolicies of %s allow none of its callers.", service, self, someOf(names))
+	return explain.Diagnosis{Cause: explain.CauseDenied, Finding: finding, Next: allowText(service)}
+}
+
+// OrNoReadyPod replaces a diagnosis without a cause if no exporter has a ready pod: the next call would fail.
+func OrNoReadyPod(d explain.Diagnosis, decision *routing.Decision) explain.Diagnosis {
+	if d.Cause != explain.CauseNone || len(decision.Candidates) == 0 {
+		return d
+	}
+	for i := range decision.Candidates {
+		if c := &decision.Candidates[i]; !c.HealthKnown || c.Ready > 0 || c.In {
+			return d
+		}
+	}
+	d.Cause, d.Detail, d.Finding = explain.CausePodsFail, "", "No pod is ready in any cluster, so a call would fail."
+	d.Next = fmt.Sprintf("Check the pods of %s, unless it is meant to have none.", decision.Port.Service)
+	return d
 }
 
 func allowText(service federation.ServiceName) string {

@@ -17,6 +17,9 @@ type survey struct {
 	// short is the gateway of this cluster that lacks CPU most; nil if all keep up.
 	short    *explain.CPUShortage
 	degraded map[target]latestFailure
+	// ownOutliers are those of this cluster, by address.
+	ownOutliers map[federation.ServicePort]map[string]table.Outlier
+	pools       map[federation.ServicePort]table.Pool
 }
 
 type target struct {
@@ -32,7 +35,7 @@ type latestFailure struct {
 }
 
 func newSurvey(t *Tracker, in *Input) *survey {
-	s := &survey{tracker: t, in: in, degraded: map[target]latestFailure{}}
+	s := &survey{tracker: t, in: in, degraded: map[target]latestFailure{}, ownOutliers: mergeOutliers(in.Gateways), pools: mergePools(in.Gateways)}
 	for _, g := range in.Gateways {
 		var one explain.Gateway
 		if one.SetCPU(g.CPU); one.ShortOfCPU != nil && (s.short == nil || one.ShortOfCPU.Waiting > s.short.Waiting) {

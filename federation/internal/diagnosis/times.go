@@ -37,6 +37,15 @@ func (h *times) learn(t *table.Times, keep, weight float32) {
 	}
 }
 
+// add is learn for other weights.
+func (h *times) add(o *times, keep float32) {
+	for i, w := range o {
+		if h[i] = h[i]*keep + w; h[i] < 1e-6 {
+			h[i] = 0
+		}
+	}
+}
+
 // from is the weight of a bucket and of all longer ones.
 func (h *times) from(bucket int) (weight float64) {
 	for _, w := range h[min(bucket, len(h)):] {
@@ -55,8 +64,10 @@ var bucketTimes = func() (all [len(times{})]time.Duration) {
 }()
 
 // median is that of a bucket and all longer ones; 0 if they are empty.
-func (h *times) median(from int) time.Duration {
-	left := h.from(from) / 2
+func (h *times) median(from int) time.Duration { return h.quantile(from, 0.5) }
+
+func (h *times) quantile(from int, q float64) time.Duration {
+	left := h.from(from) * q
 	for i := from; i < len(h); i++ {
 		if left -= float64(h[i]); h[i] > 0 && left <= 0 {
 			return bucketTimes[i]
@@ -73,6 +84,13 @@ func (h *times) mean() time.Duration {
 	return time.Duration(sum / max(h.total(), 1))
 }
 
+// medianTime is about that of a window's tries, until their answers begin.
+func medianTime(s *table.Split) time.Duration { return quantileTime(s, 0.5) }
+
+func quantileTime(s *table.Split, q float64) time.Duration {
+	return new(timesOf(&s.Gateways)).quantile(0, q) + new(timesOf(&s.Link)).quantile(0, q) + new(timesOf(&s.Pod)).quantile(0, q)
+}
+
 // rise is by how much tries have become slower. Its zero value is none.
 type rise struct {
 	// share is the part of the tries that is slow, and typical their median.
@@ -80,12 +98,19 @@ type rise struct {
 	typical time.Duration
 	// added is how much longer they make the average try, at least.
 	added time.Duration
+	// bucket is the first of the slow tries.
+	bucket int
+	// over is the time that it is of; 0 is one window.
+	over time.Duration
 }
 
 // over compares a window with a baseline of so many windows. For each time it tests whether more tries take clearly
 // longer than that now than have taken that long before. Their number must have grown too, or a service's long polls
 // would look slow whenever its other calls pause.
-func (h *times) over(usual *times, windows float64) (best rise) {
+func (h *times) over(usual *times, windows float64) rise { return h.overBy(usual, windows, proof) }
+
+// overBy is over with another least G statistic.
+func (h *times) overBy(usual *times, windows, least float64) (best rise) {
 	now, before := stat.Ratio{All: h.total()}, stat.Ratio{All: usual.total()}
 	if now.All == 0 || before.All < minBaseline {
 		return best
@@ -103,8 +128,8 @@ func (h *times) over(usual *times, windows float64) (best rise) {
 		}
 		typical := h.median(slow)
 		added := time.Duration(more * float64(typical-bucketTimes[bucket]))
-		if added >= slowMargin && added > best.added && now.Exceeds(before) >= proof {
-			best = rise{share: now.Share(), typical: typical, added: added}
+		if added >= slowMargin && added > best.added && now.Exceeds(before) >= least {
+			best = rise{share: now.Share(), typical: typical, added: added, bucket: slow}
 		}
 	}
 	return best

@@ -1,6 +1,7 @@
 package diagnosis
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"time"
@@ -14,7 +15,7 @@ import (
 const (
 	// Interval is how often Observe is to be called.
 	Interval = 2 * time.Second
-	// maxTargets bounds the baselines, each of which takes under 1 KiB.
+	// maxTargets bounds the baselines, each of which takes about 3 KiB.
 	maxTargets = 2 * table.MaxReportedTargets
 	// forgetAfter is how long a port or a target is remembered without a try.
 	forgetAfter = 24 * time.Hour
@@ -34,17 +35,40 @@ type Input struct {
 	Decisions map[federation.ServicePort]routing.Decision
 	Members   map[federation.ClusterName]federation.Member
 	DrillRuns map[string]federation.DrillRun
+	// APIServerLost says that this operator cannot read its API server, and CallersUnknown that it identifies no caller.
+	APIServerLost, CallersUnknown bool
+	// OnHostNetwork are the services with a pod whose address is its node's, and so does not tell who calls.
+	OnHostNetwork []federation.ServiceName
+	// Pods returns those of a port in this cluster; it may be nil.
+	Pods func(federation.ServicePort) Pods
 }
 
 // Report is the result of one Observe.
 type Report struct {
-	// Ports has those that have been called. Of reads it.
+	// Ports has those that have been called, or have open connections or outliers. Of reads it.
 	Ports map[federation.ServicePort]explain.Diagnosis
 	// History has the last half hour of those ports, the oldest point first. Windows without a try have no point.
 	History map[federation.ServicePort][]explain.SplitPoint
 	Drills  []explain.RunningDrill
 	// Uncalled is the diagnosis of the other ports.
 	Uncalled explain.Diagnosis
+	// ForOwners replaces entries of Ports for the owners of their namespaces. ForOwner reads it.
+	ForOwners map[federation.ServicePort]explain.Diagnosis
+	// Pairs are those that have had a call in the last half hour.
+	Pairs map[federation.CallPair]table.PairCalls `json:"-"`
+	// Removed is for the State of each port of a service.
+	Removed map[federation.ServiceName]RemovedPort `json:"-"`
+	// Policies and Unexported are for the State of each port. The caller of Observe sets them.
+	Policies   Policies                                          `json:"-"`
+	Unexported map[federation.ServicePort]federation.ClusterName `json:"-"`
+}
+
+// ForOwner is Of without what the owner of the port's namespace may not learn.
+func (r *Report) ForOwner(port federation.ServicePort) explain.Diagnosis {
+	if d, differs := r.ForOwners[port]; differs {
+		return d
+	}
+	return r.Of(port)
 }
 
 // Of returns the diagnosis of an imported port.
@@ -61,23 +85,32 @@ type Tracker struct {
 	targets int
 	links   map[federation.ClusterName]*link
 	drills  map[string]*drillState
+	pairs   map[federation.CallPair]*pair
+	removed map[federation.ServicePort]removal
+	// onHost is when each service was last in Input.OnHostNetwork.
+	onHost map[federation.ServiceName]time.Duration
 }
 
 // port is the past of one imported port.
 type port struct {
-	targets map[federation.ClusterName]*baseline
+	targets  map[federation.ClusterName]*baseline
+	statuses statusBaseline
 	// called is when it last had a call.
 	called  time.Duration
 	history []explain.SplitPoint
+	// verdict is the latest one that has blamed a dependency.
+	verdict *verdict
 }
 
 // Observe judges the present window, and then learns from it.
 func (t *Tracker) Observe(in *Input) *Report {
 	if t.ports == nil {
 		t.ports, t.links, t.drills = map[federation.ServicePort]*port{}, map[federation.ClusterName]*link{}, map[string]*drillState{}
+		t.pairs, t.onHost = map[federation.CallPair]*pair{}, map[federation.ServiceName]time.Duration{}
+		t.removed = map[federation.ServicePort]removal{}
 	}
 	t.observeLinks(in)
-	shared := newSurvey(t, in)
+	shared, calls := newSurvey(t, in), newChains(t, in)
 	out := &Report{Drills: t.observeDrills(in), Uncalled: shared.uncalled(0)}
 	for name := range in.Requests {
 		t.remember(name, in)
@@ -90,6 +123,9 @@ func (t *Tracker) Observe(in *Input) *Report {
 	out.Ports, out.History = make(map[federation.ServicePort]explain.Diagnosis, len(t.ports)), make(map[federation.ServicePort][]explain.SplitPoint, len(t.ports))
 	for name, p := range t.ports {
 		d, imported := in.Decisions[name]
+		if !imported {
+			t.noteRemoved(name, p.called, in)
+		}
 		if !imported || in.Now-p.called > forgetAfter {
 			t.targets -= len(p.targets)
 			delete(t.ports, name)
@@ -98,10 +134,26 @@ func (t *Tracker) Observe(in *Input) *Report {
 		if p.called < in.Now {
 			out.Ports[name] = shared.uncalled(in.Now - p.called + table.UseWindow)
 		} else {
-			out.Ports[name] = t.diagnose(&examination{survey: shared, port: p, decision: &d, requests: in.Requests[name]})
+			out.Ports[name] = t.diagnose(&examination{survey: shared, port: p, decision: &d, requests: in.Requests[name]}, calls)
 		}
 		out.History[name] = p.history
 	}
+	out.Removed = t.removedPorts(in)
+	for name := range shared.pools {
+		t.diagnoseUncalled(shared, name, out)
+	}
+	for name := range shared.ownOutliers {
+		if _, done := shared.pools[name]; !done {
+			t.diagnoseUncalled(shared, name, out)
+		}
+	}
+	out.ForOwners, out.Pairs = map[federation.ServicePort]explain.Diagnosis{}, make(map[federation.CallPair]table.PairCalls, len(t.pairs))
+	for name, p := range t.pairs {
+		if _, imported := in.Decisions[name.Port]; imported || p.seen == in.Now {
+			out.Pairs[name] = p.PairCalls
+		}
+	}
+	calls.follow(out)
 	return out
 }
 
@@ -113,9 +165,10 @@ func (t *Tracker) remember(name federation.ServicePort, in *Input) {
 }
 
 // diagnose judges a port that has had calls.
-func (t *Tracker) diagnose(e *examination) explain.Diagnosis {
+func (t *Tracker) diagnose(e *examination, calls *chains) explain.Diagnosis {
 	e.examine()
-	d := e.diagnosis()
+	d, felt := e.diagnosis(), e.symptoms()
+	d.Share = e.share(&d)
 	var all table.Split
 	for _, cluster := range slices.Sorted(maps.Keys(e.requests)) {
 		s := e.requests[cluster].Split
@@ -132,7 +185,29 @@ func (t *Tracker) diagnose(e *examination) explain.Diagnosis {
 		}
 		return idle
 	})
+	calls.add(e, d, felt)
 	return d
+}
+
+// diagnoseUncalled is for a port that has open connections or outliers. They are evidence even if no call has ended.
+func (t *Tracker) diagnoseUncalled(s *survey, name federation.ServicePort, out *Report) {
+	decision, imported := s.in.Decisions[name]
+	e := &examination{survey: s, port: cmp.Or(t.ports[name], &port{}), decision: &decision}
+	if !imported || e.port.called == s.in.Now {
+		return
+	}
+	if s.pools[name].Busy > 0 {
+		for i := range decision.Candidates {
+			if c := &decision.Candidates[i]; c.Share > 0 {
+				e.findSlowLink(c.Cluster)
+			}
+		}
+	}
+	if e.findOutliers(s.in.Self); len(e.findings) > 0 {
+		out.Ports[name] = e.diagnosis()
+	} else {
+		out.Ports[name] = e.withPool(out.Of(name))
+	}
 }
 
 func (t *Tracker) learn(e *examination, cluster federation.ClusterName, s *table.Split) {
@@ -146,6 +221,11 @@ func (t *Tracker) learn(e *examination, cluster federation.ClusterName, s *table
 	}
 	b.learned += max(0, now-max(b.last, b.first)-Interval) // a change does not age while nobody calls
 	b.last = now
+	if pod := timesOf(&s.Pod); e.interrupts(cluster) {
+		b.minute.interrupt(now)
+	} else if podKnown(s) {
+		defer b.minute.turn(&pod, now) // after a young baseline has started it anew
+	}
 	switch {
 	case !e.disturbed(cluster):
 		b.learn(s, now)

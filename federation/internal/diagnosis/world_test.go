@@ -3,6 +3,7 @@ package diagnosis_test
 import (
 	"math"
 	"math/rand/v2"
+	"net/http"
 	"time"
 
 	"pgregory.net/rapid"
@@ -27,7 +28,12 @@ type faults struct {
 	loss                  float64
 	// own and peer are how late the gateways are.
 	own, peer time.Duration
-	deny      float64
+	// body is how long a response lasts after it has begun.
+	body time.Duration
+	deny float64
+	// reject is the share of the answers with status.
+	reject float64
+	status table.Status
 }
 
 // world is one port's callers and what their gateway would report, second by second.
@@ -42,6 +48,9 @@ type world struct {
 	// untold: the exporter's gateways are of release 0.7.0.
 	untold bool
 	faults faults
+	// outliers and pool are reported as they are.
+	outliers table.Outliers
+	pool     table.Pool
 
 	now      time.Duration
 	seconds  map[time.Duration]*table.RequestStats // by the second in which their calls end
@@ -95,7 +104,7 @@ func (w *world) call() {
 		w.seconds[end] = &table.RequestStats{}
 	}
 	s, failed := w.seconds[end], answered && w.chance(f.fail)
-	if s.Observe(took, failed); w.chance(f.deny) {
+	if s.Observe(took+f.body, failed); w.chance(f.deny) {
 		s.Denied++
 		return
 	}
@@ -103,6 +112,9 @@ func (w *world) call() {
 	s.Split.Link.Observe(link)
 	s.Split.Pod.Observe(pod)
 	s.Split.OwnTime, s.Split.PeerTime = s.Split.OwnTime+f.own, s.Split.PeerTime+f.peer
+	if answered && !failed {
+		w.answer(s)
+	}
 	switch {
 	case !answered:
 		s.Split.Unanswered++
@@ -113,6 +125,16 @@ func (w *world) call() {
 	case w.untold:
 		s.Split.Untold++
 	}
+}
+
+// answer counts the status of a call that has not failed.
+func (w *world) answer(s *table.RequestStats) {
+	if s.ObserveStatus(http.StatusOK); w.faults.reject > 0 && w.chance(w.faults.reject) {
+		s.Answers[federation.AnswerRejected]++
+		s.Outcomes.Statuses.Add(w.faults.status, 1)
+		return
+	}
+	s.Answers[federation.AnswerOK]++
 }
 
 // step plays one interval, and returns the port's diagnosis.
@@ -130,7 +152,7 @@ func (w *world) step() explain.Diagnosis {
 			window = window.Plus(*s)
 		}
 	}
-	w.input.Requests = table.Requests{}
+	w.input.Requests, window.Outcomes.Outliers = table.Requests{}, w.outliers
 	if window.Count > 0 {
 		w.input.Requests[checkout] = map[federation.ClusterName]table.RequestStats{home: window}
 	}
@@ -143,6 +165,9 @@ func (w *world) observe(degraded ...table.DegradedTarget) *diagnosis.Report {
 	w.input.Gateways = []*table.GatewayReport{{Degraded: degraded, Paths: []table.PathReport{
 		{Cluster: home, State: table.PathUp, RTT: w.rtt + w.faults.delay + lag/2, Lag: lag, RecentLoss: w.lossSeen},
 	}}}
+	if w.pool.Open > 0 {
+		w.input.Gateways[0].Pools = map[federation.ServicePort]table.Pool{checkout: w.pool}
+	}
 	return w.tracker.Observe(&w.input)
 }
 

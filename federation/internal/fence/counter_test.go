@@ -140,6 +140,13 @@ func TestAPromotionThatCouldNotServeIsRefused(t *testing.T) {
 		"no API server": {open("c", 3), func(w *fence.World, _ *federation.Policy) {
 			w.Members["c"] = federation.Member{Name: "c", Fences: true, APIServerLost: true}
 		}, "does not reach its API server"},
+		"no writes": {open("c", 3), func(w *fence.World, _ *federation.Policy) {
+			w.Members["c"] = federation.Member{Name: "c", Fences: true, APIServerLost: true, LeaseLost: true}
+		}, "delays or refuses writes"},
+		"no writes, after a loss": {open("c", 3), func(w *fence.World, _ *federation.Policy) {
+			w.Members["c"] = federation.Member{Name: "c", Fences: true, APIServerLost: true, LeaseLost: true}
+			w.Away = func(c federation.ClusterName) bool { return c == "a" }
+		}, ""},
 		"past a paused promotion":       {open("c", 3), pausedInB, "to change its target, promote c with --pause"},
 		"a paused promotion's new goal": {paused("c", 3), pausedInB, ""},
 	} {

@@ -90,14 +90,14 @@ func (w *World) refuseActive(service federation.ServiceName, was, p *federation.
 			return tooOld(m.Name)
 		}
 	}
-	if why := cmp.Or(w.unfit(service, to), w.forbids(service, p)); why != "" || was == nil {
+	if why := cmp.Or(w.unfit(service, to, was != nil && w.lost(service, was)), w.forbids(service, p)); why != "" || was == nil {
 		return why
 	}
 	// Somebody may be promoting the database in from. Only a step that opens nothing, a step back, or a loss overrides that.
 	from := was.Active.Cluster
 	underWay := was.Active.Paused || Pending(from, exports) != ""
 	previous := survey(from, exports).previous
-	if !underWay || previous == "" || previous == to || was.Active.Paused && p.Active.Paused || was.Replaced(w.Members) || w.unfit(service, from) != "" {
+	if !underWay || previous == "" || previous == to || was.Active.Paused && p.Active.Paused || was.Replaced(w.Members) || w.unfit(service, from, false) != "" {
 		return ""
 	}
 	why := fmt.Sprintf("the promotion of %s to %s has not finished: finish it, or promote %s again", service, from, previous)
@@ -107,13 +107,22 @@ func (w *World) refuseActive(service federation.ServiceName, was, p *federation.
 	return why
 }
 
-// unfit says why a cluster should not be promoted.
-func (w *World) unfit(service federation.ServiceName, c federation.ClusterName) string {
+// lost reports whether a policy's active cluster cannot serve, so that no promotion can make matters worse.
+func (w *World) lost(service federation.ServiceName, p *federation.Policy) bool {
+	_, exports := statementOf(p.Active.Cluster, w.Exports[service])
+	return !exports || w.Away(p.Active.Cluster) || p.Replaced(w.Members) || w.lacks(service, p.Active.Cluster) != ""
+}
+
+// unfit says why a cluster should not be promoted. After a loss, one that has to wait for its API server is better than none.
+func (w *World) unfit(service federation.ServiceName, c federation.ClusterName, afterLoss bool) string {
 	switch _, exports := statementOf(c, w.Exports[service]); {
 	case !exports:
 		return fmt.Sprintf("%s does not export %s: create a ServiceExport there", c, service)
 	case w.Away(c):
 		return fmt.Sprintf("the operator of %s does not reach the policy store, so it can get no lease: see `causewayctl status` there", c)
+	case afterLoss:
+	case w.Members[c].LeaseLost:
+		return fmt.Sprintf("the API server of %s delays or refuses writes, so its operator cannot take over: see `causewayctl check` there", c)
 	case w.Members[c].APIServerLost:
 		return fmt.Sprintf("the operator of %s does not reach its API server, so it cannot take over: see `causewayctl status`", c)
 	}

@@ -138,7 +138,8 @@ func (e *gatewayEvidence) ofLink(g *gatewayFindings, d *routing.Decision, cluste
 		if evidence.Other = c.Cluster; evidence.Symptom == federation.SymptomLoss {
 			evidence.There = uint16(link.Loss * 1000)
 		}
-		if d.MovesDegraded() && !federation.HasAffinity(e.exports[d.Port.Service]) {
+		sessions := d.HTTP.Session != federation.HTTPSession{} && federation.IsHTTP(d.AppProtocol) // they take the place of affinity
+		if d.MovesDegraded() && (sessions || !federation.HasAffinity(e.exports[d.Port.Service])) {
 			evidence.Moved = g.moved(d, cluster)
 		}
 		break

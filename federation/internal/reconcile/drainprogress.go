@@ -120,9 +120,29 @@ func (v *View) fareWorse(d federation.Drain) (out []string) {
 	for _, j := range v.FailedDestinations() {
 		service := j.Service.Service
 		drained := slices.ContainsFunc(v.Exports[service], func(e federation.Export) bool { return d.Covers(members[e.Cluster], service) })
-		if j.Live && drained && !d.Covers(members[j.Cluster], service) {
+		if j.Live && (drained && !d.Covers(members[j.Cluster], service) || v.hasFollowed(d, j.Service, j.Cluster)) {
 			out = append(out, j.String())
 		}
 	}
 	return out
+}
+
+// hasFollowed says whether a port's calls go to a cluster because the drain has moved a service that the port is kept near.
+func (v *View) hasFollowed(d federation.Drain, port federation.ServicePort, to federation.ClusterName) bool {
+	candidates := v.Decisions[port].Candidates
+	if !slices.ContainsFunc(candidates, func(c routing.Candidate) bool { return c.Behind }) ||
+		slices.ContainsFunc(candidates, func(c routing.Candidate) bool { return c.Cluster == to && c.Apart != nil }) {
+		return false
+	}
+	members, drained := v.members(), map[federation.ServiceName]bool{}
+	for service, exports := range v.Exports {
+		if service != port.Service && slices.ContainsFunc(exports, func(e federation.Export) bool { return d.Covers(members[e.Cluster], service) }) {
+			drained[service] = true
+		}
+	}
+	policies := make([]*federation.Policy, len(v.Policies))
+	for i, p := range v.Policies {
+		policies[i] = &p.Policy
+	}
+	return slices.Contains(routing.Followers(maps.Keys(drained), policies, v.Exports), port.Service)
 }

@@ -15,6 +15,8 @@ type PortEndpoints struct {
 	Terminating []string
 	// Pods are a headless service's endpoints, ready or not, by the pod's name.
 	Pods map[string]string
+	// Names are those of the pods behind Ready, by "ip:port", where the slices tell them. They never leave the cluster.
+	Names map[string]string `json:"-"`
 	// Zones splits the counts by zone, by name; endpoints without a zone are in none.
 	Zones []federation.ZoneCount
 	// ByZone splits Ready by zone; endpoints without a zone are in none.
@@ -27,6 +29,8 @@ type PortEndpoints struct {
 	ProxyProtocol bool
 	// Check is the export's health check, if it goes to this port.
 	Check federation.HealthCheck
+	// HostNetwork is set when some endpoint shares its address with all else on its node.
+	HostNetwork bool `json:",omitempty"`
 
 	// Drained are the endpoints that a round has taken out of Ready for their zones; sorted. Callers leave it empty.
 	Drained []string

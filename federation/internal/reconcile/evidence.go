@@ -24,7 +24,7 @@ func evidence(r *round, paths map[federation.ClusterName][]routing.PathReport) m
 		leased = leased && r.Store.Client.Connected // else we would not hear that the lease has ended
 		out[name] = liveness.Evidence{
 			Self: r.self, Others: len(r.stored.Members) - 1, Paths: paths[name], Member: r.Peers.membership(name),
-			Owner:        liveness.Owner{Age: r.Peers.silence(name), Slack: r.Peers.Members[name].Slack, APIServerLost: r.Peers.apiServerLost(m), Leased: leased},
+			Owner:        liveness.Owner{Age: r.Peers.silence(name), Slack: r.Peers.Members[name].Slack, APIServerLost: r.Peers.apiServerLost(m), LeaseLost: m.LeaseLost, Leased: leased},
 			Unregistered: len(m.Gateways) == 0, Legs: hints[name],
 		}
 	}

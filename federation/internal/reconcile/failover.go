@@ -67,6 +67,8 @@ func whyLeft(d routing.Decision, from federation.ClusterName) string {
 			return string(c.Verdict.Kind)
 		case !c.In || c.LastResort && c.Reason != "" || c.Reason == routing.ReasonDegraded:
 			return string(c.Reason)
+		case c.Behind:
+			return string(routing.ReasonFollowing)
 		default:
 			return causePreferred
 		}

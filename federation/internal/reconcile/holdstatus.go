@@ -42,3 +42,9 @@ func (v *View) HasManualFailback(service federation.ServiceName) bool {
 	ruling := routing.Rule(v.InForce(), service, v.Exports[service])
 	return ruling.Policy != nil && ruling.Policy.HoldAfter > 0 && ruling.Active == nil
 }
+
+// Follows says whether the policy that decides for a service keeps it near another.
+func (v *View) Follows(service federation.ServiceName) bool {
+	ruling := routing.Rule(v.InForce(), service, v.Exports[service])
+	return ruling.Policy != nil && ruling.Active == nil && slices.ContainsFunc(ruling.Policy.Near, func(s federation.ServiceName) bool { return s != service })
+}

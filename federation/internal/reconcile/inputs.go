@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/internal/destination"
 	"github.com/causeway-mesh/causeway/federation/policystore"
 	"github.com/causeway-mesh/causeway/federation/routing"
 )
@@ -32,6 +33,8 @@ type Inputs struct {
 	LeaderSince time.Duration
 	// APIServerLost says that the leader's API server does not answer.
 	APIServerLost bool
+	// LeaseOverdue says that a renewal of its Lease is late, and LeaseLost that its controllers have stopped writing.
+	LeaseOverdue, LeaseLost bool
 
 	Store    Store
 	Local    Local
@@ -69,6 +72,8 @@ type Local struct {
 	HTTPRules *HTTPRules
 	// Holds is nil where no controller keeps them.
 	Holds *KeptHolds
+	// Unaccepted are the RoutingPolicies that have a mistake, by namespace and name.
+	Unaccepted []federation.UnacceptedPolicy
 }
 
 // Drills is this operator's own part in the drills under way.
@@ -88,6 +93,7 @@ type Connections struct {
 	Store                      StoreStatus
 	Gossip                     GossipStatus
 	NameConflict, Registration string
+	CallersUnknown             string
 }
 
 // round is the Inputs at one moment.
@@ -100,6 +106,8 @@ type round struct {
 	stored *policystore.State
 	// Peers are zero until gossip has answered.
 	Peers Peers
+	// gathered is nil until evidence has been called.
+	gathered *destination.Evidence
 }
 
 // begin returns a round whose store state has only the exports that count, nothing that is revoked, and what is inherited.

@@ -33,6 +33,8 @@ type askedLook struct {
 	checks   []federation.OrderedCheck
 	began    time.Duration
 	answered bool
+	// known is the evidence from when the look began.
+	known destination.Evidence
 }
 
 // ownFindings are the results of the latest look at a port: one for each failed check, or else one pass.
@@ -46,14 +48,16 @@ func (f ownFindings) failed() bool { return len(f.all) > 0 && f.all[0].Failure !
 
 // update returns gateway orders for the unfinished destination checks, and the IDs of the finished ones.
 func (l *looks) update(r *round, served map[federation.ServicePort]routing.Served) (orders []federation.Order, answered []string) {
+	// While the Lease is in doubt, an answer waits for a renewal, or until the store tells the asker of the loss.
+	inDoubt := r.LeaseOverdue && !r.stored.Members[r.self].APIServerLost
 	was := l.asked
 	l.asked = map[string]*askedLook{}
 	for _, look := range looksAt(r, l.requested(r)) {
 		one := was[look.ID]
 		if one == nil {
-			one = &askedLook{checks: ownChecks(r, look.Ports), began: r.now}
+			one = &askedLook{checks: ownChecks(r, look.Ports), began: r.now, known: r.evidence()}
 		}
-		l.asked[look.ID], one.answered = one, one.answered || l.collect(r, look.ID, one, served)
+		l.asked[look.ID], one.answered = one, one.answered || !inDoubt && l.collect(r, look.ID, one, served)
 		if one.answered {
 			answered = append(answered, look.ID)
 		} else {
@@ -100,7 +104,7 @@ func (l *looks) collect(r *round, id string, look *askedLook, served map[federat
 		found := ownFindings{pods: destination.Sample(served[c.Port].Endpoints), since: r.now}
 		for _, result := range best[c.Port] {
 			f := result.AsFinding()
-			f.Service, f.At = c.Port, r.Wall.UTC()
+			f.Service, f.At, f.After = c.Port, r.Wall.UTC(), look.known.Failures(c.Port, r.self)
 			found.all = append(found.all, f)
 		}
 		if len(found.all) > 0 {
@@ -134,10 +138,9 @@ func (l *looks) findings(r *round, served map[federation.ServicePort]routing.Ser
 		return nil
 	}
 	var first, further []federation.Finding
-	evidence := destination.Gather(r.stored.Members, r.stored.Presence, r.stored.DrillRuns)
 	for port, f := range l.found {
 		_, exported := served[port]
-		expired := !f.failed() && r.now-f.since > lookKept && !evidence.Disputed(port)
+		expired := !f.failed() && r.now-f.since > lookKept && !r.evidence().Disputed(port)
 		if expired || !exported || destination.Replaced(f.pods, destination.Sample(served[port].Endpoints)) {
 			delete(l.found, port)
 		} else {

@@ -2,6 +2,7 @@ package reconcile
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -48,5 +49,37 @@ func TestOneFailedCallUndoesOnlyARolloutThatAllowsNone(t *testing.T) {
 		if undone != c.undone {
 			t.Errorf("%+v: undone is %t", c, undone)
 		}
+	}
+}
+
+func TestALookIsNotAnsweredWhileTheLeaseIsInDoubt(t *testing.T) {
+	r := ready()
+	r.in.Looks, r.in.LeaseOverdue = []federation.Look{{ID: "promotion", Clusters: []federation.ClusterName{"us-east"}, Ports: []federation.ServicePort{port}}}, true
+	for ; r.now < 2*federation.LookTimeout; r.now += time.Second {
+		if out := r.step(); len(out.Presence.Moves.Looked) > 0 || len(out.Looks) == 0 {
+			t.Fatalf("at %s: answered %v, orders %v", r.now, out.Presence.Moves.Looked, out.Looks)
+		}
+	}
+	st := stored()
+	own := st.Members["us-east"]
+	own.APIServerLost, own.LeaseLost = true, true
+	st.Members["us-east"] = own
+	r.store(st)
+	if looked := r.step().Presence.Moves.Looked; len(looked) != 1 {
+		t.Errorf("the store tells of the loss, and the answers are %v", looked)
+	}
+}
+
+func TestAPromotionIntoAClusterWithoutWritesSaysWhatItWaitsFor(t *testing.T) {
+	v := View{Members: []MemberView{{Member: federation.Member{Name: "us-west", APIServerLost: true, LeaseLost: true}}}, Exports: stored().Exports}
+	if got := v.FencePending(checkout, "us-west"); !strings.Contains(got, "the operator of us-west cannot write to its API server") {
+		t.Error(got)
+	}
+	v.Exports = map[federation.ServiceName][]federation.Export{checkout: {
+		{Cluster: "us-east", Fence: federation.Fence{State: federation.FenceClaimed, Term: 2, Lease: time.Minute}},
+		{Cluster: "us-west", Fence: federation.Fence{State: federation.FenceHeld, Term: 1, LastHeld: 1, Lease: time.Minute}},
+	}}
+	if got := v.FencePending(checkout, "us-east"); !strings.Contains(got, "us-west cannot write to its API server, and so cannot state that it has closed") {
+		t.Errorf("out of it: %s", got)
 	}
 }

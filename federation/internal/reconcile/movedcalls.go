@@ -51,6 +51,8 @@ type gainer struct {
 	good tally
 	// pods are the ones that have answered, once the cluster has published them.
 	pods federation.PodSample
+	// after are the failures that were known before the first call was counted.
+	after federation.FindingIDs
 }
 
 // judge takes in a window of answers, and returns how the cluster does worse than usual. Earlier failures stop counting when good
@@ -182,7 +184,9 @@ func (p *portCalls) compare(r *round, d *routing.Decision, requests map[federati
 			continue
 		}
 		got := cmp.Or(was[c.Cluster], &gainer{})
-		p.gained[c.Cluster] = got
+		if p.gained[c.Cluster] = got; got.larger().All.Total() == 0 {
+			got.after = r.evidence().Failures(d.Port, c.Cluster)
+		}
 		if rise := got.judge(answersOf(requests[c.Cluster]), destination.PodsOf(r.stored.Presence[c.Cluster].Moves, d.Port), with); rise.Text != "" {
 			p.worse[c.Cluster] = rise
 		}
@@ -215,10 +219,12 @@ func (m *movedCalls) findings(decisions map[federation.ServicePort]routing.Decis
 			switch got, rise := p.gained[c.Cluster], p.worse[c.Cluster]; {
 			case rise.Text != "":
 				f.Failure, f.Writes = rise.Text+" before the move", rise.Writes
-			case c.Want > 0 && faults.failsOwnCalls(port.Service, &c) && failedAgo(gateways, port, c.Cluster) <= oldEvidence:
+			case c.Want > 0 && faults.failsOwnCalls(port.Service, &c) && failedAgo(gateways, port, c.Cluster, nil) <= oldEvidence:
 				f.Failure = "of the gateways' tries, " + c.Degraded.Finding()
 			case got == nil || min(got.larger().Read(), p.baseline.larger().Read()) < enoughCalls:
 				continue
+			default:
+				f.After = got.after
 			}
 			out = append(out, f)
 		}

@@ -39,6 +39,14 @@ func (s *State) moveReport(r *round, offer *offer) (federation.MoveReport, []fed
 	return m.report, orders
 }
 
+// evidence returns the findings in the store, which it gathers once in a round.
+func (r *round) evidence() destination.Evidence {
+	if r.gathered == nil {
+		r.gathered = new(destination.Gather(r.stored.Members, r.stored.Presence, r.stored.DrillRuns))
+	}
+	return *r.gathered
+}
+
 func (v *View) members() map[federation.ClusterName]federation.Member {
 	out := make(map[federation.ClusterName]federation.Member, len(v.Members))
 	for m := range v.Registered() {

@@ -50,8 +50,9 @@ func (s *State) presence(r *round) federation.Presence {
 	s.agreement.update(r)
 
 	return federation.Presence{
-		Authors: s.agreement.authors, Locations: s.agreement.locations, Rates: p.rates.update(r),
+		Authors: s.agreement.authors, Locations: s.agreement.locations, Rates: p.rates.update(r, s.diagnoses.report),
 		Applied: p.applied, Calls: p.calls, Drills: readings, Refusals: refusals, Obstacles: faultObstacles(r), Faults: faultStatuses(r),
+		Unaccepted: r.Local.Unaccepted[:min(len(r.Local.Unaccepted), federation.MaxUnaccepted)],
 	}
 }
 

@@ -48,6 +48,14 @@ func (v *View) FenceNeeded(p *federation.Policy) bool {
 // FencePending says what keeps a cluster from being the only one that may serve a service; "" is nothing.
 func (v *View) FencePending(service federation.ServiceName, active federation.ClusterName) string {
 	pending := fence.Pending(active, v.Exports[service])
+	if pending != "" && v.members()[active].APIServerLost {
+		return fmt.Sprintf("%s; the operator of %s cannot write to its API server, and opens the service only when it can: see `causewayctl check` there", pending, active)
+	}
+	for i := 0; pending != "" && i < len(v.Exports[service]); i++ {
+		if e := &v.Exports[service][i]; e.Fence.State == federation.FenceHeld && v.members()[e.Cluster].APIServerLost {
+			return fmt.Sprintf("%s; the operator of %s cannot write to its API server, and so cannot state that it has closed", pending, e.Cluster)
+		}
+	}
 	if wait := v.FenceWaits[service]; pending != "" && wait != "" {
 		return pending + "; in " + string(v.Self) + ", " + wait
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/internal/diagnosis"
 	"github.com/causeway-mesh/causeway/federation/routing"
 )
 
@@ -15,7 +16,7 @@ import (
 const (
 	// ratesEvery is the pause between two measurements, for each member. It is at least routing.UseWindow.
 	ratesEvery = 2 * time.Second
-	// ratesInAll bounds the ports that all members tell of together.
+	// ratesInAll bounds the ports and pairs that all members tell of together.
 	ratesInAll = 4096
 	// rateTolerance is by how much a rate may change before it is told again.
 	rateTolerance = 0.04
@@ -27,7 +28,7 @@ type callRates struct {
 	next time.Duration
 }
 
-func (c *callRates) update(r *round) federation.CallRates {
+func (c *callRates) update(r *round, seen *diagnosis.Report) federation.CallRates {
 	if r.now < c.next {
 		return c.told
 	}
@@ -49,10 +50,31 @@ func (c *callRates) update(r *round) federation.CallRates {
 		delete(now.Ports, port)
 		now.Complete = false
 	}
-	if now.Complete != c.told.Complete || !maps.EqualFunc(now.Ports, c.told.Ports, func(a, b float64) bool { return math.Abs(a-b) <= rateTolerance*b }) {
+	now.Pairs, now.MorePairs = busiestPairs(seen, min(federation.MaxCallRates, ratesInAll/members-len(now.Ports)))
+	near := func(a, b float64) bool { return math.Abs(a-b) <= rateTolerance*b }
+	if now.Complete != c.told.Complete || now.MorePairs != c.told.MorePairs || !maps.EqualFunc(now.Ports, c.told.Ports, near) || !maps.EqualFunc(now.Pairs, c.told.Pairs, near) {
 		c.told = now
 	}
 	return c.told
+}
+
+// busiestPairs returns the rates of at most limit pairs, and whether there are more. Pairs get only the entries that
+// ports have left: those decide verdicts, and pairs only explain.
+func busiestPairs(seen *diagnosis.Report, limit int) (rates map[federation.CallPair]float64, more bool) {
+	if seen == nil {
+		return nil, false
+	}
+	pairs := slices.DeleteFunc(slices.Collect(maps.Keys(seen.Pairs)), func(p federation.CallPair) bool { return !p.Known() })
+	slices.SortFunc(pairs, func(a, b federation.CallPair) int {
+		return cmp.Or(cmp.Compare(seen.Pairs[b].Count, seen.Pairs[a].Count), a.Compare(b))
+	})
+	for _, p := range pairs[:min(len(pairs), limit)] {
+		if rates == nil {
+			rates = map[federation.CallPair]float64{}
+		}
+		rates[p] = seen.Pairs[p].Rate()
+	}
+	return rates, len(pairs) > limit
 }
 
 // ratesOf are those that the present members have told.

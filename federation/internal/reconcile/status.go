@@ -3,6 +3,7 @@ package reconcile
 import (
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/explain"
+	"github.com/causeway-mesh/causeway/federation/internal/diagnosis"
 	"github.com/causeway-mesh/causeway/federation/routing"
 )
 
@@ -18,11 +19,12 @@ func (v *View) Status() explain.Status {
 		Members:  []explain.Member{},
 		Gateways: []explain.Gateway{},
 		Services: explain.Services(v.Decisions, nil),
-		Matrix:   v.matrix(), APIServerLost: v.APIServerLost, Removed: v.removedClusters(),
+		Matrix:   v.matrix(), APIServerLost: v.APIServerLost, LeaseLost: v.LeaseLost, Removed: v.removedClusters(),
 		IgnoredExports: v.allIgnored(), Authors: names(v.Authors), Disagreements: v.Disagreements, AuthorsWarning: v.authorsWarning(),
-		Fences: v.fenceStatus(),
+		Fences: v.fenceStatus(), CallersUnknown: v.CallersUnknown,
 	}
 	v.AddAnswers(s.Services)
+	s.ResidencyGaps = v.ResidencyGaps(v.CallGraph())
 	for _, d := range v.Drains {
 		if d.Holds {
 			s.Drains = append(s.Drains, v.DrainProgress(d))
@@ -53,15 +55,19 @@ func (v *View) AddAnswers(services []explain.Service) {
 		s := &services[i]
 		name, _ := federation.ParseServiceName(s.Service) // it was written from one
 		port := federation.ServicePort{Service: name, Port: s.Port, Protocol: s.Protocol}
-		if got, o := v.Responses[port], v.Decisions[port].Objectives; got.Missed() {
-			s.Late = &explain.Late{Share: got.LateShare(), LimitMS: explain.Millis(o.LatencyP99), Counted: o.Responses}
-		}
+		s.Late = v.late(port)
 		if d, known := v.Diagnosis(port); known {
 			s.Diagnosis = &d
+		} else if s.AccessDenied { // it is not imported, so the view has no decision for it
+			var exporters []federation.ClusterName
+			for j := range s.Candidates {
+				exporters = append(exporters, federation.ClusterName(s.Candidates[j].Cluster))
+			}
+			s.Diagnosis = new(diagnosis.NotImported(federation.ClusterName(s.From), name, exporters))
 		}
 		for _, c := range s.Candidates {
 			if c.Degraded != nil {
-				c.Degraded.AgeMS = failedAgo(v.Gateways, port, federation.ClusterName(c.Cluster)).Milliseconds()
+				c.Degraded.AgeMS = failedAgo(v.Gateways, port, federation.ClusterName(c.Cluster), s.Diagnosis).Milliseconds()
 			}
 		}
 	}

@@ -87,7 +87,7 @@ func (s *State) Step(in Inputs, now time.Duration, exchange Exchange) Output {
 	loaded := r.informed() && (offer.complete || now-in.LeaderSince > s.cfg.LoadTimeout)
 	links := ownLinks(r, paths)
 	if exchange != nil && in.Spec != nil {
-		a := Announcement{Peers: in.Spec.GossipPeers(r.stored), Links: links, APIServerLost: in.APIServerLost, Silent: silentPeers(paths)}
+		a := Announcement{Peers: in.Spec.GossipPeers(r.stored), Links: links, APIServerLost: in.APIServerLost || in.LeaseLost, Silent: silentPeers(paths)}
 		if loaded {
 			a.Health = s.exporter.damped(r, own)
 		}
@@ -156,8 +156,8 @@ func (s *State) verdictsAt(now time.Duration) map[federation.ClusterName]federat
 func (s *State) view(r *round, links []federation.Leg) *View {
 	c := r.Connections
 	v := &View{
-		Configured: r.Spec != nil, Leading: r.Epoch != 0, Epoch: r.Epoch, APIServerLost: r.APIServerLost,
-		StoreSynced: c.StoreSynced, Store: c.Store, Gossip: c.Gossip, NameConflict: c.NameConflict, Registration: c.Registration,
+		Configured: r.Spec != nil, Leading: r.Epoch != 0, Epoch: r.Epoch, APIServerLost: r.APIServerLost, LeaseLost: r.LeaseLost,
+		StoreSynced: c.StoreSynced, Store: c.Store, Gossip: c.Gossip, NameConflict: c.NameConflict, Registration: c.Registration, CallersUnknown: c.CallersUnknown,
 		Revision: r.stored.ContentRevision, Exports: r.stored.Exports, Drills: r.stored.Drills, DrillRuns: r.stored.DrillRuns, Presence: r.stored.Presence, Holds: s.holds.current, HoldRecord: s.holds.record, Unheld: s.holds.unheld,
 		Policies: s.policies.Held, Gateways: r.Gateways.views(r.Spec, r.now), Table: s.routes.table.Version,
 		RecordAges: s.health.ages(), Untold: r.Peers.Untold, Burns: s.budgets.burns, Responses: s.budgets.responses, Failovers: s.recoveries.events,

@@ -89,6 +89,10 @@ type View struct {
 	Failovers []FailoverEvent
 	// APIServerLost: our leader's API server does not answer it.
 	APIServerLost bool
+	// LeaseLost: our leader could not renew its Lease, so no controller writes.
+	LeaseLost bool
+	// CallersUnknown says why this operator cannot tell its gateways who their callers are; "" if it can, or need not.
+	CallersUnknown string
 	// FlatPodNetwork: our pods reach those of other members at their own addresses.
 	FlatPodNetwork bool
 	// Access gives the access rules and the audience of our exports.
@@ -171,11 +175,11 @@ func (v *View) material() View {
 		}
 		g.Paths, g.Uses, g.Calls, g.Drills, g.Faults, g.Unsettled = nil, nil, nil, nil, nil, nil
 		g.Requests, g.Checks, g.Degraded, g.Relayed, g.Looks, g.Ramps = nil, nil, nil, nil, nil, nil
-		g.CPU = table.CPUReport{}
+		g.CPU, g.Pairs, g.Outliers, g.Pools = table.CPUReport{}, nil, nil, nil
 		m.Gateways = append(m.Gateways, g)
 	}
 	// With many services decisions change all the time, and no controller acts on them; but see advised.
-	m.Decisions, m.Table = nil, routing.TableVersion{}
+	m.Decisions, m.Table, m.CallersUnknown = nil, routing.TableVersion{}, ""
 	return m
 }
 

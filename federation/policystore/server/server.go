@@ -60,7 +60,7 @@ type Config struct {
 	// member is not reached. The file may be missing, and may change.
 	PeerHintsFile string
 	// Federation is set in a member of that federation's built-in store, which refuses the certificates of clusters
-	// that have gone.
+	// that have gone, and reclaims its space by itself.
 	Federation string
 	// ElectionTimeout is how long a member waits for a silent leader, which sends ten heartbeats in
 	// that time. It must be the same in all members. Default 1 s.
@@ -223,6 +223,9 @@ func (s *Server) Run(ctx context.Context) error {
 	}
 	if err := s.awaitReady(ctx, etcd); err != nil || ctx.Err() != nil {
 		return err
+	}
+	if s.cfg.Federation != "" {
+		defer s.keepReclaiming(ctx, etcd.Server)()
 	}
 	select {
 	case <-ctx.Done():

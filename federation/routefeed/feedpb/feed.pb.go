@@ -3461,8 +3461,12 @@ type HTTPPolicy struct {
 	// At most one of them is set.
 	SessionHeader string `protobuf:"bytes,5,opt,name=session_header,json=sessionHeader,proto3" json:"session_header,omitempty"`
 	SessionCookie string `protobuf:"bytes,6,opt,name=session_cookie,json=sessionCookie,proto3" json:"session_cookie,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	// The cookie's attributes. session_same_site is Strict, Lax, None or empty.
+	SessionSecure      bool   `protobuf:"varint,7,opt,name=session_secure,json=sessionSecure,proto3" json:"session_secure,omitempty"`
+	SessionSameSite    string `protobuf:"bytes,8,opt,name=session_same_site,json=sessionSameSite,proto3" json:"session_same_site,omitempty"`
+	SessionPartitioned bool   `protobuf:"varint,9,opt,name=session_partitioned,json=sessionPartitioned,proto3" json:"session_partitioned,omitempty"`
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *HTTPPolicy) Reset() {
@@ -3535,6 +3539,27 @@ func (x *HTTPPolicy) GetSessionCookie() string {
 		return x.SessionCookie
 	}
 	return ""
+}
+
+func (x *HTTPPolicy) GetSessionSecure() bool {
+	if x != nil {
+		return x.SessionSecure
+	}
+	return false
+}
+
+func (x *HTTPPolicy) GetSessionSameSite() string {
+	if x != nil {
+		return x.SessionSameSite
+	}
+	return ""
+}
+
+func (x *HTTPPolicy) GetSessionPartitioned() bool {
+	if x != nil {
+		return x.SessionPartitioned
+	}
+	return false
 }
 
 // HTTPRead has either a gRPC service or a path.
@@ -4361,9 +4386,12 @@ type Report struct {
 	// The gateway obeys an order's checks, and reports answers.
 	DrillChecks bool `protobuf:"varint,41,opt,name=drill_checks,json=drillChecks,proto3" json:"drill_checks,omitempty"`
 	// The gateway answers looks.
-	AnswersLooks  bool          `protobuf:"varint,42,opt,name=answers_looks,json=answersLooks,proto3" json:"answers_looks,omitempty"`
-	Looks         []*LookResult `protobuf:"bytes,43,rep,name=looks,proto3" json:"looks,omitempty"`
-	Cpu           *CPUReport    `protobuf:"bytes,44,opt,name=cpu,proto3" json:"cpu,omitempty"`
+	AnswersLooks  bool               `protobuf:"varint,42,opt,name=answers_looks,json=answersLooks,proto3" json:"answers_looks,omitempty"`
+	Looks         []*LookResult      `protobuf:"bytes,43,rep,name=looks,proto3" json:"looks,omitempty"`
+	Cpu           *CPUReport         `protobuf:"bytes,44,opt,name=cpu,proto3" json:"cpu,omitempty"`
+	Pairs         []*PairCalls       `protobuf:"bytes,50,rep,name=pairs,proto3" json:"pairs,omitempty"`
+	Outliers      []*Outlier         `protobuf:"bytes,60,rep,name=outliers,proto3" json:"outliers,omitempty"`
+	Pools         []*OpenConnections `protobuf:"bytes,61,rep,name=pools,proto3" json:"pools,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4643,6 +4671,129 @@ func (x *Report) GetCpu() *CPUReport {
 	return nil
 }
 
+func (x *Report) GetPairs() []*PairCalls {
+	if x != nil {
+		return x.Pairs
+	}
+	return nil
+}
+
+func (x *Report) GetOutliers() []*Outlier {
+	if x != nil {
+		return x.Outliers
+	}
+	return nil
+}
+
+func (x *Report) GetPools() []*OpenConnections {
+	if x != nil {
+		return x.Pools
+	}
+	return nil
+}
+
+// One caller's part of the requests; see table.PairStats.
+type PairCalls struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The exported service that calls, as namespace/name; empty for all other clients.
+	Caller        string       `protobuf:"bytes,1,opt,name=caller,proto3" json:"caller,omitempty"`
+	Port          *ServicePort `protobuf:"bytes,2,opt,name=port,proto3" json:"port,omitempty"`
+	Cluster       string       `protobuf:"bytes,3,opt,name=cluster,proto3" json:"cluster,omitempty"`
+	Count         uint32       `protobuf:"varint,4,opt,name=count,proto3" json:"count,omitempty"`
+	Failed        uint32       `protobuf:"varint,5,opt,name=failed,proto3" json:"failed,omitempty"`
+	Left          uint32       `protobuf:"varint,6,opt,name=left,proto3" json:"left,omitempty"`
+	TimeUs        uint64       `protobuf:"varint,7,opt,name=time_us,json=timeUs,proto3" json:"time_us,omitempty"`
+	Open          uint32       `protobuf:"varint,8,opt,name=open,proto3" json:"open,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PairCalls) Reset() {
+	*x = PairCalls{}
+	mi := &file_feedpb_feed_proto_msgTypes[53]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PairCalls) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PairCalls) ProtoMessage() {}
+
+func (x *PairCalls) ProtoReflect() protoreflect.Message {
+	mi := &file_feedpb_feed_proto_msgTypes[53]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PairCalls.ProtoReflect.Descriptor instead.
+func (*PairCalls) Descriptor() ([]byte, []int) {
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{53}
+}
+
+func (x *PairCalls) GetCaller() string {
+	if x != nil {
+		return x.Caller
+	}
+	return ""
+}
+
+func (x *PairCalls) GetPort() *ServicePort {
+	if x != nil {
+		return x.Port
+	}
+	return nil
+}
+
+func (x *PairCalls) GetCluster() string {
+	if x != nil {
+		return x.Cluster
+	}
+	return ""
+}
+
+func (x *PairCalls) GetCount() uint32 {
+	if x != nil {
+		return x.Count
+	}
+	return 0
+}
+
+func (x *PairCalls) GetFailed() uint32 {
+	if x != nil {
+		return x.Failed
+	}
+	return 0
+}
+
+func (x *PairCalls) GetLeft() uint32 {
+	if x != nil {
+		return x.Left
+	}
+	return 0
+}
+
+func (x *PairCalls) GetTimeUs() uint64 {
+	if x != nil {
+		return x.TimeUs
+	}
+	return 0
+}
+
+func (x *PairCalls) GetOpen() uint32 {
+	if x != nil {
+		return x.Open
+	}
+	return 0
+}
+
 // CPUReport is how the gateway has lately fared for CPU time; see table.CPUReport.
 type CPUReport struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
@@ -4650,13 +4801,14 @@ type CPUReport struct {
 	// In thousandths of the time.
 	Waiting       uint32       `protobuf:"varint,2,opt,name=waiting,proto3" json:"waiting,omitempty"`
 	Shed          []*ShedCalls `protobuf:"bytes,3,rep,name=shed,proto3" json:"shed,omitempty"`
+	Paced         []*PacedPort `protobuf:"bytes,4,rep,name=paced,proto3" json:"paced,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *CPUReport) Reset() {
 	*x = CPUReport{}
-	mi := &file_feedpb_feed_proto_msgTypes[53]
+	mi := &file_feedpb_feed_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4668,7 +4820,7 @@ func (x *CPUReport) String() string {
 func (*CPUReport) ProtoMessage() {}
 
 func (x *CPUReport) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[53]
+	mi := &file_feedpb_feed_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4681,7 +4833,7 @@ func (x *CPUReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CPUReport.ProtoReflect.Descriptor instead.
 func (*CPUReport) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{53}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *CPUReport) GetMillicores() uint32 {
@@ -4705,6 +4857,67 @@ func (x *CPUReport) GetShed() []*ShedCalls {
 	return nil
 }
 
+func (x *CPUReport) GetPaced() []*PacedPort {
+	if x != nil {
+		return x.Paced
+	}
+	return nil
+}
+
+// PacedPort is a port whose transfers the gateway slows down for want of CPU.
+type PacedPort struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Port  *ServicePort           `protobuf:"bytes,1,opt,name=port,proto3" json:"port,omitempty"`
+	// Of what all large transfers have moved, in thousandths.
+	Share         uint32 `protobuf:"varint,2,opt,name=share,proto3" json:"share,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PacedPort) Reset() {
+	*x = PacedPort{}
+	mi := &file_feedpb_feed_proto_msgTypes[55]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PacedPort) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PacedPort) ProtoMessage() {}
+
+func (x *PacedPort) ProtoReflect() protoreflect.Message {
+	mi := &file_feedpb_feed_proto_msgTypes[55]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PacedPort.ProtoReflect.Descriptor instead.
+func (*PacedPort) Descriptor() ([]byte, []int) {
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{55}
+}
+
+func (x *PacedPort) GetPort() *ServicePort {
+	if x != nil {
+		return x.Port
+	}
+	return nil
+}
+
+func (x *PacedPort) GetShare() uint32 {
+	if x != nil {
+		return x.Share
+	}
+	return 0
+}
+
 // ShedCalls are a port's calls that were refused because a gateway is short of CPU.
 type ShedCalls struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -4718,7 +4931,7 @@ type ShedCalls struct {
 
 func (x *ShedCalls) Reset() {
 	*x = ShedCalls{}
-	mi := &file_feedpb_feed_proto_msgTypes[54]
+	mi := &file_feedpb_feed_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4730,7 +4943,7 @@ func (x *ShedCalls) String() string {
 func (*ShedCalls) ProtoMessage() {}
 
 func (x *ShedCalls) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[54]
+	mi := &file_feedpb_feed_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4743,7 +4956,7 @@ func (x *ShedCalls) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShedCalls.ProtoReflect.Descriptor instead.
 func (*ShedCalls) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{54}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *ShedCalls) GetPort() *ServicePort {
@@ -4779,7 +4992,7 @@ type LookResult struct {
 
 func (x *LookResult) Reset() {
 	*x = LookResult{}
-	mi := &file_feedpb_feed_proto_msgTypes[55]
+	mi := &file_feedpb_feed_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4791,7 +5004,7 @@ func (x *LookResult) String() string {
 func (*LookResult) ProtoMessage() {}
 
 func (x *LookResult) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[55]
+	mi := &file_feedpb_feed_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4804,7 +5017,7 @@ func (x *LookResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LookResult.ProtoReflect.Descriptor instead.
 func (*LookResult) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{55}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *LookResult) GetLook() string {
@@ -4840,7 +5053,7 @@ type RelayedPath struct {
 
 func (x *RelayedPath) Reset() {
 	*x = RelayedPath{}
-	mi := &file_feedpb_feed_proto_msgTypes[56]
+	mi := &file_feedpb_feed_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4852,7 +5065,7 @@ func (x *RelayedPath) String() string {
 func (*RelayedPath) ProtoMessage() {}
 
 func (x *RelayedPath) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[56]
+	mi := &file_feedpb_feed_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4865,7 +5078,7 @@ func (x *RelayedPath) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RelayedPath.ProtoReflect.Descriptor instead.
 func (*RelayedPath) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{56}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *RelayedPath) GetCluster() string {
@@ -4905,7 +5118,7 @@ type DegradedTarget struct {
 
 func (x *DegradedTarget) Reset() {
 	*x = DegradedTarget{}
-	mi := &file_feedpb_feed_proto_msgTypes[57]
+	mi := &file_feedpb_feed_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4917,7 +5130,7 @@ func (x *DegradedTarget) String() string {
 func (*DegradedTarget) ProtoMessage() {}
 
 func (x *DegradedTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[57]
+	mi := &file_feedpb_feed_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4930,7 +5143,7 @@ func (x *DegradedTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DegradedTarget.ProtoReflect.Descriptor instead.
 func (*DegradedTarget) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{57}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *DegradedTarget) GetPort() *ServicePort {
@@ -4989,7 +5202,7 @@ type Degradation struct {
 
 func (x *Degradation) Reset() {
 	*x = Degradation{}
-	mi := &file_feedpb_feed_proto_msgTypes[58]
+	mi := &file_feedpb_feed_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5001,7 +5214,7 @@ func (x *Degradation) String() string {
 func (*Degradation) ProtoMessage() {}
 
 func (x *Degradation) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[58]
+	mi := &file_feedpb_feed_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5014,7 +5227,7 @@ func (x *Degradation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Degradation.ProtoReflect.Descriptor instead.
 func (*Degradation) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{58}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *Degradation) GetSymptom() string {
@@ -5093,7 +5306,7 @@ type Veto struct {
 
 func (x *Veto) Reset() {
 	*x = Veto{}
-	mi := &file_feedpb_feed_proto_msgTypes[59]
+	mi := &file_feedpb_feed_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5105,7 +5318,7 @@ func (x *Veto) String() string {
 func (*Veto) ProtoMessage() {}
 
 func (x *Veto) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[59]
+	mi := &file_feedpb_feed_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5118,7 +5331,7 @@ func (x *Veto) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Veto.ProtoReflect.Descriptor instead.
 func (*Veto) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{59}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *Veto) GetCluster() string {
@@ -5159,7 +5372,7 @@ type Callers struct {
 
 func (x *Callers) Reset() {
 	*x = Callers{}
-	mi := &file_feedpb_feed_proto_msgTypes[60]
+	mi := &file_feedpb_feed_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5171,7 +5384,7 @@ func (x *Callers) String() string {
 func (*Callers) ProtoMessage() {}
 
 func (x *Callers) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[60]
+	mi := &file_feedpb_feed_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5184,7 +5397,7 @@ func (x *Callers) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Callers.ProtoReflect.Descriptor instead.
 func (*Callers) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{60}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *Callers) GetClusters() []string {
@@ -5205,7 +5418,7 @@ type FaultObstacle struct {
 
 func (x *FaultObstacle) Reset() {
 	*x = FaultObstacle{}
-	mi := &file_feedpb_feed_proto_msgTypes[61]
+	mi := &file_feedpb_feed_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5217,7 +5430,7 @@ func (x *FaultObstacle) String() string {
 func (*FaultObstacle) ProtoMessage() {}
 
 func (x *FaultObstacle) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[61]
+	mi := &file_feedpb_feed_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5230,7 +5443,7 @@ func (x *FaultObstacle) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FaultObstacle.ProtoReflect.Descriptor instead.
 func (*FaultObstacle) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{61}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *FaultObstacle) GetKind() string {
@@ -5260,7 +5473,7 @@ type FaultStatus struct {
 
 func (x *FaultStatus) Reset() {
 	*x = FaultStatus{}
-	mi := &file_feedpb_feed_proto_msgTypes[62]
+	mi := &file_feedpb_feed_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5272,7 +5485,7 @@ func (x *FaultStatus) String() string {
 func (*FaultStatus) ProtoMessage() {}
 
 func (x *FaultStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[62]
+	mi := &file_feedpb_feed_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5285,7 +5498,7 @@ func (x *FaultStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FaultStatus.ProtoReflect.Descriptor instead.
 func (*FaultStatus) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{62}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *FaultStatus) GetDrill() string {
@@ -5329,7 +5542,7 @@ type Shares struct {
 
 func (x *Shares) Reset() {
 	*x = Shares{}
-	mi := &file_feedpb_feed_proto_msgTypes[63]
+	mi := &file_feedpb_feed_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5341,7 +5554,7 @@ func (x *Shares) String() string {
 func (*Shares) ProtoMessage() {}
 
 func (x *Shares) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[63]
+	mi := &file_feedpb_feed_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5354,7 +5567,7 @@ func (x *Shares) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Shares.ProtoReflect.Descriptor instead.
 func (*Shares) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{63}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *Shares) GetPort() *ServicePort {
@@ -5411,7 +5624,7 @@ type DrillReading struct {
 
 func (x *DrillReading) Reset() {
 	*x = DrillReading{}
-	mi := &file_feedpb_feed_proto_msgTypes[64]
+	mi := &file_feedpb_feed_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5423,7 +5636,7 @@ func (x *DrillReading) String() string {
 func (*DrillReading) ProtoMessage() {}
 
 func (x *DrillReading) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[64]
+	mi := &file_feedpb_feed_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5436,7 +5649,7 @@ func (x *DrillReading) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrillReading.ProtoReflect.Descriptor instead.
 func (*DrillReading) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{64}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *DrillReading) GetDrill() string {
@@ -5620,7 +5833,7 @@ type DrillAnswers struct {
 
 func (x *DrillAnswers) Reset() {
 	*x = DrillAnswers{}
-	mi := &file_feedpb_feed_proto_msgTypes[65]
+	mi := &file_feedpb_feed_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5632,7 +5845,7 @@ func (x *DrillAnswers) String() string {
 func (*DrillAnswers) ProtoMessage() {}
 
 func (x *DrillAnswers) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[65]
+	mi := &file_feedpb_feed_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5645,7 +5858,7 @@ func (x *DrillAnswers) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrillAnswers.ProtoReflect.Descriptor instead.
 func (*DrillAnswers) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{65}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *DrillAnswers) GetCluster() string {
@@ -5727,7 +5940,7 @@ type StandbyCheck struct {
 
 func (x *StandbyCheck) Reset() {
 	*x = StandbyCheck{}
-	mi := &file_feedpb_feed_proto_msgTypes[66]
+	mi := &file_feedpb_feed_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5739,7 +5952,7 @@ func (x *StandbyCheck) String() string {
 func (*StandbyCheck) ProtoMessage() {}
 
 func (x *StandbyCheck) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[66]
+	mi := &file_feedpb_feed_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5752,7 +5965,7 @@ func (x *StandbyCheck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StandbyCheck.ProtoReflect.Descriptor instead.
 func (*StandbyCheck) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{66}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *StandbyCheck) GetCluster() string {
@@ -5815,7 +6028,7 @@ type Calls struct {
 
 func (x *Calls) Reset() {
 	*x = Calls{}
-	mi := &file_feedpb_feed_proto_msgTypes[67]
+	mi := &file_feedpb_feed_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5827,7 +6040,7 @@ func (x *Calls) String() string {
 func (*Calls) ProtoMessage() {}
 
 func (x *Calls) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[67]
+	mi := &file_feedpb_feed_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5840,7 +6053,7 @@ func (x *Calls) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Calls.ProtoReflect.Descriptor instead.
 func (*Calls) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{67}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *Calls) GetPorts() []*PortCalls {
@@ -5877,7 +6090,7 @@ type PortCalls struct {
 
 func (x *PortCalls) Reset() {
 	*x = PortCalls{}
-	mi := &file_feedpb_feed_proto_msgTypes[68]
+	mi := &file_feedpb_feed_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5889,7 +6102,7 @@ func (x *PortCalls) String() string {
 func (*PortCalls) ProtoMessage() {}
 
 func (x *PortCalls) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[68]
+	mi := &file_feedpb_feed_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5902,7 +6115,7 @@ func (x *PortCalls) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PortCalls.ProtoReflect.Descriptor instead.
 func (*PortCalls) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{68}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *PortCalls) GetPort() *ServicePort {
@@ -5972,7 +6185,7 @@ type Uses struct {
 
 func (x *Uses) Reset() {
 	*x = Uses{}
-	mi := &file_feedpb_feed_proto_msgTypes[69]
+	mi := &file_feedpb_feed_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5984,7 +6197,7 @@ func (x *Uses) String() string {
 func (*Uses) ProtoMessage() {}
 
 func (x *Uses) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[69]
+	mi := &file_feedpb_feed_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5997,7 +6210,7 @@ func (x *Uses) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Uses.ProtoReflect.Descriptor instead.
 func (*Uses) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{69}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *Uses) GetPorts() []*PortUse {
@@ -6027,7 +6240,7 @@ type PortUse struct {
 
 func (x *PortUse) Reset() {
 	*x = PortUse{}
-	mi := &file_feedpb_feed_proto_msgTypes[70]
+	mi := &file_feedpb_feed_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6039,7 +6252,7 @@ func (x *PortUse) String() string {
 func (*PortUse) ProtoMessage() {}
 
 func (x *PortUse) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[70]
+	mi := &file_feedpb_feed_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6052,7 +6265,7 @@ func (x *PortUse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PortUse.ProtoReflect.Descriptor instead.
 func (*PortUse) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{70}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *PortUse) GetPort() *ServicePort {
@@ -6108,7 +6321,7 @@ type Path struct {
 
 func (x *Path) Reset() {
 	*x = Path{}
-	mi := &file_feedpb_feed_proto_msgTypes[71]
+	mi := &file_feedpb_feed_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6120,7 +6333,7 @@ func (x *Path) String() string {
 func (*Path) ProtoMessage() {}
 
 func (x *Path) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[71]
+	mi := &file_feedpb_feed_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6133,7 +6346,7 @@ func (x *Path) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Path.ProtoReflect.Descriptor instead.
 func (*Path) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{71}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *Path) GetCluster() string {
@@ -6251,7 +6464,7 @@ type FailedPort struct {
 
 func (x *FailedPort) Reset() {
 	*x = FailedPort{}
-	mi := &file_feedpb_feed_proto_msgTypes[72]
+	mi := &file_feedpb_feed_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6263,7 +6476,7 @@ func (x *FailedPort) String() string {
 func (*FailedPort) ProtoMessage() {}
 
 func (x *FailedPort) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[72]
+	mi := &file_feedpb_feed_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6276,7 +6489,7 @@ func (x *FailedPort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FailedPort.ProtoReflect.Descriptor instead.
 func (*FailedPort) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{72}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *FailedPort) GetPort() *ServicePort {
@@ -6303,7 +6516,7 @@ type Requests struct {
 
 func (x *Requests) Reset() {
 	*x = Requests{}
-	mi := &file_feedpb_feed_proto_msgTypes[73]
+	mi := &file_feedpb_feed_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6315,7 +6528,7 @@ func (x *Requests) String() string {
 func (*Requests) ProtoMessage() {}
 
 func (x *Requests) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[73]
+	mi := &file_feedpb_feed_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6328,7 +6541,7 @@ func (x *Requests) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Requests.ProtoReflect.Descriptor instead.
 func (*Requests) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{73}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *Requests) GetPorts() []*PortRequests {
@@ -6348,7 +6561,7 @@ type PortRequests struct {
 
 func (x *PortRequests) Reset() {
 	*x = PortRequests{}
-	mi := &file_feedpb_feed_proto_msgTypes[74]
+	mi := &file_feedpb_feed_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6360,7 +6573,7 @@ func (x *PortRequests) String() string {
 func (*PortRequests) ProtoMessage() {}
 
 func (x *PortRequests) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[74]
+	mi := &file_feedpb_feed_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6373,7 +6586,7 @@ func (x *PortRequests) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PortRequests.ProtoReflect.Descriptor instead.
 func (*PortRequests) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{74}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *PortRequests) GetPort() *ServicePort {
@@ -6405,16 +6618,17 @@ type TargetRequests struct {
 	// The requests that access rules have refused.
 	Denied uint32 `protobuf:"varint,7,opt,name=denied,proto3" json:"denied,omitempty"`
 	// All requests, and those whose method is not safe, by federation.AnswerClass.
-	Answers       []uint32 `protobuf:"varint,8,rep,packed,name=answers,proto3" json:"answers,omitempty"`
-	Writes        []uint32 `protobuf:"varint,9,rep,packed,name=writes,proto3" json:"writes,omitempty"`
-	Split         *Split   `protobuf:"bytes,10,opt,name=split,proto3" json:"split,omitempty"`
+	Answers       []uint32  `protobuf:"varint,8,rep,packed,name=answers,proto3" json:"answers,omitempty"`
+	Writes        []uint32  `protobuf:"varint,9,rep,packed,name=writes,proto3" json:"writes,omitempty"`
+	Split         *Split    `protobuf:"bytes,10,opt,name=split,proto3" json:"split,omitempty"`
+	Outcomes      *Outcomes `protobuf:"bytes,20,opt,name=outcomes,proto3" json:"outcomes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *TargetRequests) Reset() {
 	*x = TargetRequests{}
-	mi := &file_feedpb_feed_proto_msgTypes[75]
+	mi := &file_feedpb_feed_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6426,7 +6640,7 @@ func (x *TargetRequests) String() string {
 func (*TargetRequests) ProtoMessage() {}
 
 func (x *TargetRequests) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[75]
+	mi := &file_feedpb_feed_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6439,7 +6653,7 @@ func (x *TargetRequests) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TargetRequests.ProtoReflect.Descriptor instead.
 func (*TargetRequests) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{75}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *TargetRequests) GetCluster() string {
@@ -6512,6 +6726,272 @@ func (x *TargetRequests) GetSplit() *Split {
 	return nil
 }
 
+func (x *TargetRequests) GetOutcomes() *Outcomes {
+	if x != nil {
+		return x.Outcomes
+	}
+	return nil
+}
+
+// Outcomes tells in which ways calls have ended other than well; see table.Outcomes.
+type Outcomes struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Both are pairs of a table.ErrorKind and its count.
+	Calls []uint32 `protobuf:"varint,1,rep,packed,name=calls,proto3" json:"calls,omitempty"`
+	Tries []uint32 `protobuf:"varint,2,rep,packed,name=tries,proto3" json:"tries,omitempty"`
+	// Pairs of a table.Status and its count.
+	Statuses  []uint32 `protobuf:"varint,3,rep,packed,name=statuses,proto3" json:"statuses,omitempty"`
+	Own_5Xx   uint32   `protobuf:"varint,4,opt,name=own_5xx,json=own5xx,proto3" json:"own_5xx,omitempty"`
+	PodPort   uint32   `protobuf:"varint,5,opt,name=pod_port,json=podPort,proto3" json:"pod_port,omitempty"`
+	TimeoutUs uint64   `protobuf:"varint,6,opt,name=timeout_us,json=timeoutUs,proto3" json:"timeout_us,omitempty"`
+	// See table.Outliers.
+	OutlierSymptom  uint32 `protobuf:"varint,7,opt,name=outlier_symptom,json=outlierSymptom,proto3" json:"outlier_symptom,omitempty"`
+	Outliers        uint32 `protobuf:"varint,8,opt,name=outliers,proto3" json:"outliers,omitempty"`
+	AvoidedOutliers uint32 `protobuf:"varint,9,opt,name=avoided_outliers,json=avoidedOutliers,proto3" json:"avoided_outliers,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
+}
+
+func (x *Outcomes) Reset() {
+	*x = Outcomes{}
+	mi := &file_feedpb_feed_proto_msgTypes[78]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Outcomes) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Outcomes) ProtoMessage() {}
+
+func (x *Outcomes) ProtoReflect() protoreflect.Message {
+	mi := &file_feedpb_feed_proto_msgTypes[78]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Outcomes.ProtoReflect.Descriptor instead.
+func (*Outcomes) Descriptor() ([]byte, []int) {
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{78}
+}
+
+func (x *Outcomes) GetCalls() []uint32 {
+	if x != nil {
+		return x.Calls
+	}
+	return nil
+}
+
+func (x *Outcomes) GetTries() []uint32 {
+	if x != nil {
+		return x.Tries
+	}
+	return nil
+}
+
+func (x *Outcomes) GetStatuses() []uint32 {
+	if x != nil {
+		return x.Statuses
+	}
+	return nil
+}
+
+func (x *Outcomes) GetOwn_5Xx() uint32 {
+	if x != nil {
+		return x.Own_5Xx
+	}
+	return 0
+}
+
+func (x *Outcomes) GetPodPort() uint32 {
+	if x != nil {
+		return x.PodPort
+	}
+	return 0
+}
+
+func (x *Outcomes) GetTimeoutUs() uint64 {
+	if x != nil {
+		return x.TimeoutUs
+	}
+	return 0
+}
+
+func (x *Outcomes) GetOutlierSymptom() uint32 {
+	if x != nil {
+		return x.OutlierSymptom
+	}
+	return 0
+}
+
+func (x *Outcomes) GetOutliers() uint32 {
+	if x != nil {
+		return x.Outliers
+	}
+	return 0
+}
+
+func (x *Outcomes) GetAvoidedOutliers() uint32 {
+	if x != nil {
+		return x.AvoidedOutliers
+	}
+	return 0
+}
+
+// Outlier is a pod that serves worse than the others of its port; see table.Outlier.
+type Outlier struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Port    *ServicePort           `protobuf:"bytes,1,opt,name=port,proto3" json:"port,omitempty"`
+	Address string                 `protobuf:"bytes,2,opt,name=address,proto3" json:"address,omitempty"`
+	// A table.PodSymptom.
+	Symptom       uint32 `protobuf:"varint,3,opt,name=symptom,proto3" json:"symptom,omitempty"`
+	Avoided       bool   `protobuf:"varint,4,opt,name=avoided,proto3" json:"avoided,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Outlier) Reset() {
+	*x = Outlier{}
+	mi := &file_feedpb_feed_proto_msgTypes[79]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Outlier) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Outlier) ProtoMessage() {}
+
+func (x *Outlier) ProtoReflect() protoreflect.Message {
+	mi := &file_feedpb_feed_proto_msgTypes[79]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Outlier.ProtoReflect.Descriptor instead.
+func (*Outlier) Descriptor() ([]byte, []int) {
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{79}
+}
+
+func (x *Outlier) GetPort() *ServicePort {
+	if x != nil {
+		return x.Port
+	}
+	return nil
+}
+
+func (x *Outlier) GetAddress() string {
+	if x != nil {
+		return x.Address
+	}
+	return ""
+}
+
+func (x *Outlier) GetSymptom() uint32 {
+	if x != nil {
+		return x.Symptom
+	}
+	return 0
+}
+
+func (x *Outlier) GetAvoided() bool {
+	if x != nil {
+		return x.Avoided
+	}
+	return false
+}
+
+// OpenConnections are those of local clients to one port that are carried unread; see table.Pool.
+type OpenConnections struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Port          *ServicePort           `protobuf:"bytes,1,opt,name=port,proto3" json:"port,omitempty"`
+	Open          uint32                 `protobuf:"varint,2,opt,name=open,proto3" json:"open,omitempty"`
+	Busy          uint32                 `protobuf:"varint,3,opt,name=busy,proto3" json:"busy,omitempty"`
+	Waiting       uint32                 `protobuf:"varint,4,opt,name=waiting,proto3" json:"waiting,omitempty"`
+	LongestWaitUs uint64                 `protobuf:"varint,5,opt,name=longest_wait_us,json=longestWaitUs,proto3" json:"longest_wait_us,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *OpenConnections) Reset() {
+	*x = OpenConnections{}
+	mi := &file_feedpb_feed_proto_msgTypes[80]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *OpenConnections) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*OpenConnections) ProtoMessage() {}
+
+func (x *OpenConnections) ProtoReflect() protoreflect.Message {
+	mi := &file_feedpb_feed_proto_msgTypes[80]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use OpenConnections.ProtoReflect.Descriptor instead.
+func (*OpenConnections) Descriptor() ([]byte, []int) {
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{80}
+}
+
+func (x *OpenConnections) GetPort() *ServicePort {
+	if x != nil {
+		return x.Port
+	}
+	return nil
+}
+
+func (x *OpenConnections) GetOpen() uint32 {
+	if x != nil {
+		return x.Open
+	}
+	return 0
+}
+
+func (x *OpenConnections) GetBusy() uint32 {
+	if x != nil {
+		return x.Busy
+	}
+	return 0
+}
+
+func (x *OpenConnections) GetWaiting() uint32 {
+	if x != nil {
+		return x.Waiting
+	}
+	return 0
+}
+
+func (x *OpenConnections) GetLongestWaitUs() uint64 {
+	if x != nil {
+		return x.LongestWaitUs
+	}
+	return 0
+}
+
 // Split is where tries have spent their time, and who has made them fail; see table.Split.
 type Split struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
@@ -6531,7 +7011,7 @@ type Split struct {
 
 func (x *Split) Reset() {
 	*x = Split{}
-	mi := &file_feedpb_feed_proto_msgTypes[76]
+	mi := &file_feedpb_feed_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6543,7 +7023,7 @@ func (x *Split) String() string {
 func (*Split) ProtoMessage() {}
 
 func (x *Split) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[76]
+	mi := &file_feedpb_feed_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6556,7 +7036,7 @@ func (x *Split) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Split.ProtoReflect.Descriptor instead.
 func (*Split) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{76}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *Split) GetGateways() *Times {
@@ -6633,7 +7113,7 @@ type Times struct {
 
 func (x *Times) Reset() {
 	*x = Times{}
-	mi := &file_feedpb_feed_proto_msgTypes[77]
+	mi := &file_feedpb_feed_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6645,7 +7125,7 @@ func (x *Times) String() string {
 func (*Times) ProtoMessage() {}
 
 func (x *Times) ProtoReflect() protoreflect.Message {
-	mi := &file_feedpb_feed_proto_msgTypes[77]
+	mi := &file_feedpb_feed_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6658,7 +7138,7 @@ func (x *Times) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Times.ProtoReflect.Descriptor instead.
 func (*Times) Descriptor() ([]byte, []int) {
-	return file_feedpb_feed_proto_rawDescGZIP(), []int{77}
+	return file_feedpb_feed_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *Times) GetOffset() uint32 {
@@ -6988,7 +7468,7 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\tPodPolicy\x12\x16\n" +
 	"\x06action\x18\x01 \x01(\tR\x06action\x12$\n" +
 	"\x0elatency_p99_us\x18\x02 \x01(\x04R\flatencyP99Us\x12#\n" +
-	"\rfailure_codes\x18\x03 \x03(\rR\ffailureCodes\"\x9b\x02\n" +
+	"\rfailure_codes\x18\x03 \x03(\rR\ffailureCodes\"\x9f\x03\n" +
 	"\n" +
 	"HTTPPolicy\x12\x1d\n" +
 	"\n" +
@@ -6997,7 +7477,10 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\aretries\x18\x03 \x01(\v2\".causeway.routefeed.v1.HTTPRetriesR\aretries\x125\n" +
 	"\x05reads\x18\x04 \x03(\v2\x1f.causeway.routefeed.v1.HTTPReadR\x05reads\x12%\n" +
 	"\x0esession_header\x18\x05 \x01(\tR\rsessionHeader\x12%\n" +
-	"\x0esession_cookie\x18\x06 \x01(\tR\rsessionCookie\"h\n" +
+	"\x0esession_cookie\x18\x06 \x01(\tR\rsessionCookie\x12%\n" +
+	"\x0esession_secure\x18\a \x01(\bR\rsessionSecure\x12*\n" +
+	"\x11session_same_site\x18\b \x01(\tR\x0fsessionSameSite\x12/\n" +
+	"\x13session_partitioned\x18\t \x01(\bR\x12sessionPartitioned\"h\n" +
 	"\bHTTPRead\x12\x18\n" +
 	"\aservice\x18\x01 \x01(\tR\aservice\x12\x16\n" +
 	"\x06method\x18\x02 \x01(\tR\x06method\x12\x12\n" +
@@ -7061,7 +7544,7 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\achecked\x18\x02 \x01(\rR\achecked\x12\x18\n" +
 	"\afailing\x18\x03 \x01(\rR\afailing\x12\x14\n" +
 	"\x05cause\x18\x04 \x01(\tR\x05cause\x12'\n" +
-	"\x0fdrained_passing\x18\x05 \x01(\rR\x0edrainedPassing\"\xf5\r\n" +
+	"\x0fdrained_passing\x18\x05 \x01(\rR\x0edrainedPassing\"\xa7\x0f\n" +
 	"\x06Report\x12\x1a\n" +
 	"\binstance\x18\x01 \x01(\tR\binstance\x12\x1c\n" +
 	"\tadvertise\x18\x02 \x01(\tR\tadvertise\x12\x14\n" +
@@ -7101,16 +7584,32 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\fdrill_checks\x18) \x01(\bR\vdrillChecks\x12#\n" +
 	"\ranswers_looks\x18* \x01(\bR\fanswersLooks\x127\n" +
 	"\x05looks\x18+ \x03(\v2!.causeway.routefeed.v1.LookResultR\x05looks\x122\n" +
-	"\x03cpu\x18, \x01(\v2 .causeway.routefeed.v1.CPUReportR\x03cpu\x1a>\n" +
+	"\x03cpu\x18, \x01(\v2 .causeway.routefeed.v1.CPUReportR\x03cpu\x126\n" +
+	"\x05pairs\x182 \x03(\v2 .causeway.routefeed.v1.PairCallsR\x05pairs\x12:\n" +
+	"\boutliers\x18< \x03(\v2\x1e.causeway.routefeed.v1.OutlierR\boutliers\x12<\n" +
+	"\x05pools\x18= \x03(\v2&.causeway.routefeed.v1.OpenConnectionsR\x05pools\x1a>\n" +
 	"\x10TrustErrorsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"{\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xe4\x01\n" +
+	"\tPairCalls\x12\x16\n" +
+	"\x06caller\x18\x01 \x01(\tR\x06caller\x126\n" +
+	"\x04port\x18\x02 \x01(\v2\".causeway.routefeed.v1.ServicePortR\x04port\x12\x18\n" +
+	"\acluster\x18\x03 \x01(\tR\acluster\x12\x14\n" +
+	"\x05count\x18\x04 \x01(\rR\x05count\x12\x16\n" +
+	"\x06failed\x18\x05 \x01(\rR\x06failed\x12\x12\n" +
+	"\x04left\x18\x06 \x01(\rR\x04left\x12\x17\n" +
+	"\atime_us\x18\a \x01(\x04R\x06timeUs\x12\x12\n" +
+	"\x04open\x18\b \x01(\rR\x04open\"\xb3\x01\n" +
 	"\tCPUReport\x12\x1e\n" +
 	"\n" +
 	"millicores\x18\x01 \x01(\rR\n" +
 	"millicores\x12\x18\n" +
 	"\awaiting\x18\x02 \x01(\rR\awaiting\x124\n" +
-	"\x04shed\x18\x03 \x03(\v2 .causeway.routefeed.v1.ShedCallsR\x04shed\"m\n" +
+	"\x04shed\x18\x03 \x03(\v2 .causeway.routefeed.v1.ShedCallsR\x04shed\x126\n" +
+	"\x05paced\x18\x04 \x03(\v2 .causeway.routefeed.v1.PacedPortR\x05paced\"Y\n" +
+	"\tPacedPort\x126\n" +
+	"\x04port\x18\x01 \x01(\v2\".causeway.routefeed.v1.ServicePortR\x04port\x12\x14\n" +
+	"\x05share\x18\x02 \x01(\rR\x05share\"m\n" +
 	"\tShedCalls\x126\n" +
 	"\x04port\x18\x01 \x01(\v2\".causeway.routefeed.v1.ServicePortR\x04port\x12\x12\n" +
 	"\x04peer\x18\x02 \x01(\tR\x04peer\x12\x14\n" +
@@ -7257,7 +7756,7 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\x05ports\x18\x01 \x03(\v2#.causeway.routefeed.v1.PortRequestsR\x05ports\"\x87\x01\n" +
 	"\fPortRequests\x126\n" +
 	"\x04port\x18\x01 \x01(\v2\".causeway.routefeed.v1.ServicePortR\x04port\x12?\n" +
-	"\atargets\x18\x02 \x03(\v2%.causeway.routefeed.v1.TargetRequestsR\atargets\"\xaf\x02\n" +
+	"\atargets\x18\x02 \x03(\v2%.causeway.routefeed.v1.TargetRequestsR\atargets\"\xec\x02\n" +
 	"\x0eTargetRequests\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12\x16\n" +
 	"\x06failed\x18\x02 \x01(\rR\x06failed\x12\x1c\n" +
@@ -7270,7 +7769,30 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\aanswers\x18\b \x03(\rR\aanswers\x12\x16\n" +
 	"\x06writes\x18\t \x03(\rR\x06writes\x122\n" +
 	"\x05split\x18\n" +
-	" \x01(\v2\x1c.causeway.routefeed.v1.SplitR\x05split\"\xb7\x02\n" +
+	" \x01(\v2\x1c.causeway.routefeed.v1.SplitR\x05split\x12;\n" +
+	"\boutcomes\x18\x14 \x01(\v2\x1f.causeway.routefeed.v1.OutcomesR\boutcomes\"\x95\x02\n" +
+	"\bOutcomes\x12\x14\n" +
+	"\x05calls\x18\x01 \x03(\rR\x05calls\x12\x14\n" +
+	"\x05tries\x18\x02 \x03(\rR\x05tries\x12\x1a\n" +
+	"\bstatuses\x18\x03 \x03(\rR\bstatuses\x12\x17\n" +
+	"\aown_5xx\x18\x04 \x01(\rR\x06own5xx\x12\x19\n" +
+	"\bpod_port\x18\x05 \x01(\rR\apodPort\x12\x1d\n" +
+	"\n" +
+	"timeout_us\x18\x06 \x01(\x04R\ttimeoutUs\x12'\n" +
+	"\x0foutlier_symptom\x18\a \x01(\rR\x0eoutlierSymptom\x12\x1a\n" +
+	"\boutliers\x18\b \x01(\rR\boutliers\x12)\n" +
+	"\x10avoided_outliers\x18\t \x01(\rR\x0favoidedOutliers\"\x8f\x01\n" +
+	"\aOutlier\x126\n" +
+	"\x04port\x18\x01 \x01(\v2\".causeway.routefeed.v1.ServicePortR\x04port\x12\x18\n" +
+	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x18\n" +
+	"\asymptom\x18\x03 \x01(\rR\asymptom\x12\x18\n" +
+	"\aavoided\x18\x04 \x01(\bR\aavoided\"\xb3\x01\n" +
+	"\x0fOpenConnections\x126\n" +
+	"\x04port\x18\x01 \x01(\v2\".causeway.routefeed.v1.ServicePortR\x04port\x12\x12\n" +
+	"\x04open\x18\x02 \x01(\rR\x04open\x12\x12\n" +
+	"\x04busy\x18\x03 \x01(\rR\x04busy\x12\x18\n" +
+	"\awaiting\x18\x04 \x01(\rR\awaiting\x12&\n" +
+	"\x0flongest_wait_us\x18\x05 \x01(\x04R\rlongestWaitUs\"\xb7\x02\n" +
 	"\x05Split\x128\n" +
 	"\bgateways\x18\x01 \x01(\v2\x1c.causeway.routefeed.v1.TimesR\bgateways\x120\n" +
 	"\x04link\x18\x02 \x01(\v2\x1c.causeway.routefeed.v1.TimesR\x04link\x12.\n" +
@@ -7301,7 +7823,7 @@ func file_feedpb_feed_proto_rawDescGZIP() []byte {
 	return file_feedpb_feed_proto_rawDescData
 }
 
-var file_feedpb_feed_proto_msgTypes = make([]protoimpl.MessageInfo, 85)
+var file_feedpb_feed_proto_msgTypes = make([]protoimpl.MessageInfo, 90)
 var file_feedpb_feed_proto_goTypes = []any{
 	(*GatewayMessage)(nil),  // 0: causeway.routefeed.v1.GatewayMessage
 	(*OperatorMessage)(nil), // 1: causeway.routefeed.v1.OperatorMessage
@@ -7356,38 +7878,43 @@ var file_feedpb_feed_proto_goTypes = []any{
 	(*HealthCheck)(nil),     // 50: causeway.routefeed.v1.HealthCheck
 	(*CheckResult)(nil),     // 51: causeway.routefeed.v1.CheckResult
 	(*Report)(nil),          // 52: causeway.routefeed.v1.Report
-	(*CPUReport)(nil),       // 53: causeway.routefeed.v1.CPUReport
-	(*ShedCalls)(nil),       // 54: causeway.routefeed.v1.ShedCalls
-	(*LookResult)(nil),      // 55: causeway.routefeed.v1.LookResult
-	(*RelayedPath)(nil),     // 56: causeway.routefeed.v1.RelayedPath
-	(*DegradedTarget)(nil),  // 57: causeway.routefeed.v1.DegradedTarget
-	(*Degradation)(nil),     // 58: causeway.routefeed.v1.Degradation
-	(*Veto)(nil),            // 59: causeway.routefeed.v1.Veto
-	(*Callers)(nil),         // 60: causeway.routefeed.v1.Callers
-	(*FaultObstacle)(nil),   // 61: causeway.routefeed.v1.FaultObstacle
-	(*FaultStatus)(nil),     // 62: causeway.routefeed.v1.FaultStatus
-	(*Shares)(nil),          // 63: causeway.routefeed.v1.Shares
-	(*DrillReading)(nil),    // 64: causeway.routefeed.v1.DrillReading
-	(*DrillAnswers)(nil),    // 65: causeway.routefeed.v1.DrillAnswers
-	(*StandbyCheck)(nil),    // 66: causeway.routefeed.v1.StandbyCheck
-	(*Calls)(nil),           // 67: causeway.routefeed.v1.Calls
-	(*PortCalls)(nil),       // 68: causeway.routefeed.v1.PortCalls
-	(*Uses)(nil),            // 69: causeway.routefeed.v1.Uses
-	(*PortUse)(nil),         // 70: causeway.routefeed.v1.PortUse
-	(*Path)(nil),            // 71: causeway.routefeed.v1.Path
-	(*FailedPort)(nil),      // 72: causeway.routefeed.v1.FailedPort
-	(*Requests)(nil),        // 73: causeway.routefeed.v1.Requests
-	(*PortRequests)(nil),    // 74: causeway.routefeed.v1.PortRequests
-	(*TargetRequests)(nil),  // 75: causeway.routefeed.v1.TargetRequests
-	(*Split)(nil),           // 76: causeway.routefeed.v1.Split
-	(*Times)(nil),           // 77: causeway.routefeed.v1.Times
-	nil,                     // 78: causeway.routefeed.v1.Table.BundlesEntry
-	nil,                     // 79: causeway.routefeed.v1.Table.ReplicasEntry
-	nil,                     // 80: causeway.routefeed.v1.Delta.BundlesEntry
-	nil,                     // 81: causeway.routefeed.v1.Delta.ReplicasEntry
-	nil,                     // 82: causeway.routefeed.v1.Served.PodsEntry
-	nil,                     // 83: causeway.routefeed.v1.Report.TrustErrorsEntry
-	nil,                     // 84: causeway.routefeed.v1.Shares.ClustersEntry
+	(*PairCalls)(nil),       // 53: causeway.routefeed.v1.PairCalls
+	(*CPUReport)(nil),       // 54: causeway.routefeed.v1.CPUReport
+	(*PacedPort)(nil),       // 55: causeway.routefeed.v1.PacedPort
+	(*ShedCalls)(nil),       // 56: causeway.routefeed.v1.ShedCalls
+	(*LookResult)(nil),      // 57: causeway.routefeed.v1.LookResult
+	(*RelayedPath)(nil),     // 58: causeway.routefeed.v1.RelayedPath
+	(*DegradedTarget)(nil),  // 59: causeway.routefeed.v1.DegradedTarget
+	(*Degradation)(nil),     // 60: causeway.routefeed.v1.Degradation
+	(*Veto)(nil),            // 61: causeway.routefeed.v1.Veto
+	(*Callers)(nil),         // 62: causeway.routefeed.v1.Callers
+	(*FaultObstacle)(nil),   // 63: causeway.routefeed.v1.FaultObstacle
+	(*FaultStatus)(nil),     // 64: causeway.routefeed.v1.FaultStatus
+	(*Shares)(nil),          // 65: causeway.routefeed.v1.Shares
+	(*DrillReading)(nil),    // 66: causeway.routefeed.v1.DrillReading
+	(*DrillAnswers)(nil),    // 67: causeway.routefeed.v1.DrillAnswers
+	(*StandbyCheck)(nil),    // 68: causeway.routefeed.v1.StandbyCheck
+	(*Calls)(nil),           // 69: causeway.routefeed.v1.Calls
+	(*PortCalls)(nil),       // 70: causeway.routefeed.v1.PortCalls
+	(*Uses)(nil),            // 71: causeway.routefeed.v1.Uses
+	(*PortUse)(nil),         // 72: causeway.routefeed.v1.PortUse
+	(*Path)(nil),            // 73: causeway.routefeed.v1.Path
+	(*FailedPort)(nil),      // 74: causeway.routefeed.v1.FailedPort
+	(*Requests)(nil),        // 75: causeway.routefeed.v1.Requests
+	(*PortRequests)(nil),    // 76: causeway.routefeed.v1.PortRequests
+	(*TargetRequests)(nil),  // 77: causeway.routefeed.v1.TargetRequests
+	(*Outcomes)(nil),        // 78: causeway.routefeed.v1.Outcomes
+	(*Outlier)(nil),         // 79: causeway.routefeed.v1.Outlier
+	(*OpenConnections)(nil), // 80: causeway.routefeed.v1.OpenConnections
+	(*Split)(nil),           // 81: causeway.routefeed.v1.Split
+	(*Times)(nil),           // 82: causeway.routefeed.v1.Times
+	nil,                     // 83: causeway.routefeed.v1.Table.BundlesEntry
+	nil,                     // 84: causeway.routefeed.v1.Table.ReplicasEntry
+	nil,                     // 85: causeway.routefeed.v1.Delta.BundlesEntry
+	nil,                     // 86: causeway.routefeed.v1.Delta.ReplicasEntry
+	nil,                     // 87: causeway.routefeed.v1.Served.PodsEntry
+	nil,                     // 88: causeway.routefeed.v1.Report.TrustErrorsEntry
+	nil,                     // 89: causeway.routefeed.v1.Shares.ClustersEntry
 }
 var file_feedpb_feed_proto_depIdxs = []int32{
 	52,  // 0: causeway.routefeed.v1.GatewayMessage.report:type_name -> causeway.routefeed.v1.Report
@@ -7411,7 +7938,7 @@ var file_feedpb_feed_proto_depIdxs = []int32{
 	23,  // 18: causeway.routefeed.v1.Table.peers:type_name -> causeway.routefeed.v1.Peer
 	27,  // 19: causeway.routefeed.v1.Table.routes:type_name -> causeway.routefeed.v1.Route
 	48,  // 20: causeway.routefeed.v1.Table.served:type_name -> causeway.routefeed.v1.Served
-	78,  // 21: causeway.routefeed.v1.Table.bundles:type_name -> causeway.routefeed.v1.Table.BundlesEntry
+	83,  // 21: causeway.routefeed.v1.Table.bundles:type_name -> causeway.routefeed.v1.Table.BundlesEntry
 	26,  // 22: causeway.routefeed.v1.Table.operators:type_name -> causeway.routefeed.v1.Operator
 	24,  // 23: causeway.routefeed.v1.Table.place:type_name -> causeway.routefeed.v1.Place
 	43,  // 24: causeway.routefeed.v1.Table.pod_routes:type_name -> causeway.routefeed.v1.PodRoute
@@ -7420,7 +7947,7 @@ var file_feedpb_feed_proto_depIdxs = []int32{
 	17,  // 27: causeway.routefeed.v1.Table.access:type_name -> causeway.routefeed.v1.Access
 	48,  // 28: causeway.routefeed.v1.Table.guarded_served:type_name -> causeway.routefeed.v1.Served
 	14,  // 29: causeway.routefeed.v1.Table.service_health:type_name -> causeway.routefeed.v1.ServiceHealth
-	79,  // 30: causeway.routefeed.v1.Table.replicas:type_name -> causeway.routefeed.v1.Table.ReplicasEntry
+	84,  // 30: causeway.routefeed.v1.Table.replicas:type_name -> causeway.routefeed.v1.Table.ReplicasEntry
 	16,  // 31: causeway.routefeed.v1.ServiceHealth.service:type_name -> causeway.routefeed.v1.ServiceName
 	11,  // 32: causeway.routefeed.v1.Delta.base:type_name -> causeway.routefeed.v1.TableVersion
 	11,  // 33: causeway.routefeed.v1.Delta.version:type_name -> causeway.routefeed.v1.TableVersion
@@ -7429,7 +7956,7 @@ var file_feedpb_feed_proto_depIdxs = []int32{
 	21,  // 36: causeway.routefeed.v1.Delta.removed_routes:type_name -> causeway.routefeed.v1.ServicePort
 	48,  // 37: causeway.routefeed.v1.Delta.served:type_name -> causeway.routefeed.v1.Served
 	21,  // 38: causeway.routefeed.v1.Delta.removed_served:type_name -> causeway.routefeed.v1.ServicePort
-	80,  // 39: causeway.routefeed.v1.Delta.bundles:type_name -> causeway.routefeed.v1.Delta.BundlesEntry
+	85,  // 39: causeway.routefeed.v1.Delta.bundles:type_name -> causeway.routefeed.v1.Delta.BundlesEntry
 	26,  // 40: causeway.routefeed.v1.Delta.operators:type_name -> causeway.routefeed.v1.Operator
 	24,  // 41: causeway.routefeed.v1.Delta.place:type_name -> causeway.routefeed.v1.Place
 	43,  // 42: causeway.routefeed.v1.Delta.pod_routes:type_name -> causeway.routefeed.v1.PodRoute
@@ -7443,7 +7970,7 @@ var file_feedpb_feed_proto_depIdxs = []int32{
 	48,  // 50: causeway.routefeed.v1.Delta.guarded_served:type_name -> causeway.routefeed.v1.Served
 	14,  // 51: causeway.routefeed.v1.Delta.service_health:type_name -> causeway.routefeed.v1.ServiceHealth
 	16,  // 52: causeway.routefeed.v1.Delta.removed_service_health:type_name -> causeway.routefeed.v1.ServiceName
-	81,  // 53: causeway.routefeed.v1.Delta.replicas:type_name -> causeway.routefeed.v1.Delta.ReplicasEntry
+	86,  // 53: causeway.routefeed.v1.Delta.replicas:type_name -> causeway.routefeed.v1.Delta.ReplicasEntry
 	16,  // 54: causeway.routefeed.v1.Access.service:type_name -> causeway.routefeed.v1.ServiceName
 	18,  // 55: causeway.routefeed.v1.Access.policies:type_name -> causeway.routefeed.v1.AccessPolicy
 	19,  // 56: causeway.routefeed.v1.AccessPolicy.allow:type_name -> causeway.routefeed.v1.AccessRule
@@ -7487,66 +8014,75 @@ var file_feedpb_feed_proto_depIdxs = []int32{
 	47,  // 94: causeway.routefeed.v1.Tier.targets:type_name -> causeway.routefeed.v1.Target
 	21,  // 95: causeway.routefeed.v1.Served.port:type_name -> causeway.routefeed.v1.ServicePort
 	25,  // 96: causeway.routefeed.v1.Served.residencies:type_name -> causeway.routefeed.v1.Residency
-	82,  // 97: causeway.routefeed.v1.Served.pods:type_name -> causeway.routefeed.v1.Served.PodsEntry
+	87,  // 97: causeway.routefeed.v1.Served.pods:type_name -> causeway.routefeed.v1.Served.PodsEntry
 	50,  // 98: causeway.routefeed.v1.Served.check:type_name -> causeway.routefeed.v1.HealthCheck
 	49,  // 99: causeway.routefeed.v1.Served.zones:type_name -> causeway.routefeed.v1.ServedZone
 	39,  // 100: causeway.routefeed.v1.Served.degraded:type_name -> causeway.routefeed.v1.PodPolicy
 	16,  // 101: causeway.routefeed.v1.CheckResult.service:type_name -> causeway.routefeed.v1.ServiceName
 	11,  // 102: causeway.routefeed.v1.Report.applied:type_name -> causeway.routefeed.v1.TableVersion
-	71,  // 103: causeway.routefeed.v1.Report.paths:type_name -> causeway.routefeed.v1.Path
-	72,  // 104: causeway.routefeed.v1.Report.failed_ports:type_name -> causeway.routefeed.v1.FailedPort
-	83,  // 105: causeway.routefeed.v1.Report.trust_errors:type_name -> causeway.routefeed.v1.Report.TrustErrorsEntry
-	69,  // 106: causeway.routefeed.v1.Report.uses:type_name -> causeway.routefeed.v1.Uses
-	67,  // 107: causeway.routefeed.v1.Report.calls:type_name -> causeway.routefeed.v1.Calls
-	64,  // 108: causeway.routefeed.v1.Report.drills:type_name -> causeway.routefeed.v1.DrillReading
-	63,  // 109: causeway.routefeed.v1.Report.unsettled:type_name -> causeway.routefeed.v1.Shares
-	60,  // 110: causeway.routefeed.v1.Report.callers:type_name -> causeway.routefeed.v1.Callers
-	61,  // 111: causeway.routefeed.v1.Report.obstacles:type_name -> causeway.routefeed.v1.FaultObstacle
-	62,  // 112: causeway.routefeed.v1.Report.faults:type_name -> causeway.routefeed.v1.FaultStatus
-	72,  // 113: causeway.routefeed.v1.Report.udp_failed_ports:type_name -> causeway.routefeed.v1.FailedPort
-	63,  // 114: causeway.routefeed.v1.Report.udp_unsettled:type_name -> causeway.routefeed.v1.Shares
-	73,  // 115: causeway.routefeed.v1.Report.requests:type_name -> causeway.routefeed.v1.Requests
+	73,  // 103: causeway.routefeed.v1.Report.paths:type_name -> causeway.routefeed.v1.Path
+	74,  // 104: causeway.routefeed.v1.Report.failed_ports:type_name -> causeway.routefeed.v1.FailedPort
+	88,  // 105: causeway.routefeed.v1.Report.trust_errors:type_name -> causeway.routefeed.v1.Report.TrustErrorsEntry
+	71,  // 106: causeway.routefeed.v1.Report.uses:type_name -> causeway.routefeed.v1.Uses
+	69,  // 107: causeway.routefeed.v1.Report.calls:type_name -> causeway.routefeed.v1.Calls
+	66,  // 108: causeway.routefeed.v1.Report.drills:type_name -> causeway.routefeed.v1.DrillReading
+	65,  // 109: causeway.routefeed.v1.Report.unsettled:type_name -> causeway.routefeed.v1.Shares
+	62,  // 110: causeway.routefeed.v1.Report.callers:type_name -> causeway.routefeed.v1.Callers
+	63,  // 111: causeway.routefeed.v1.Report.obstacles:type_name -> causeway.routefeed.v1.FaultObstacle
+	64,  // 112: causeway.routefeed.v1.Report.faults:type_name -> causeway.routefeed.v1.FaultStatus
+	74,  // 113: causeway.routefeed.v1.Report.udp_failed_ports:type_name -> causeway.routefeed.v1.FailedPort
+	65,  // 114: causeway.routefeed.v1.Report.udp_unsettled:type_name -> causeway.routefeed.v1.Shares
+	75,  // 115: causeway.routefeed.v1.Report.requests:type_name -> causeway.routefeed.v1.Requests
 	51,  // 116: causeway.routefeed.v1.Report.checks:type_name -> causeway.routefeed.v1.CheckResult
-	57,  // 117: causeway.routefeed.v1.Report.degraded:type_name -> causeway.routefeed.v1.DegradedTarget
-	56,  // 118: causeway.routefeed.v1.Report.relayed:type_name -> causeway.routefeed.v1.RelayedPath
-	55,  // 119: causeway.routefeed.v1.Report.looks:type_name -> causeway.routefeed.v1.LookResult
-	53,  // 120: causeway.routefeed.v1.Report.cpu:type_name -> causeway.routefeed.v1.CPUReport
-	54,  // 121: causeway.routefeed.v1.CPUReport.shed:type_name -> causeway.routefeed.v1.ShedCalls
-	21,  // 122: causeway.routefeed.v1.ShedCalls.port:type_name -> causeway.routefeed.v1.ServicePort
-	21,  // 123: causeway.routefeed.v1.LookResult.port:type_name -> causeway.routefeed.v1.ServicePort
-	66,  // 124: causeway.routefeed.v1.LookResult.check:type_name -> causeway.routefeed.v1.StandbyCheck
-	21,  // 125: causeway.routefeed.v1.DegradedTarget.port:type_name -> causeway.routefeed.v1.ServicePort
-	58,  // 126: causeway.routefeed.v1.DegradedTarget.evidence:type_name -> causeway.routefeed.v1.Degradation
-	59,  // 127: causeway.routefeed.v1.Degradation.veto:type_name -> causeway.routefeed.v1.Veto
-	21,  // 128: causeway.routefeed.v1.Shares.port:type_name -> causeway.routefeed.v1.ServicePort
-	84,  // 129: causeway.routefeed.v1.Shares.clusters:type_name -> causeway.routefeed.v1.Shares.ClustersEntry
-	21,  // 130: causeway.routefeed.v1.DrillReading.port:type_name -> causeway.routefeed.v1.ServicePort
-	65,  // 131: causeway.routefeed.v1.DrillReading.answers:type_name -> causeway.routefeed.v1.DrillAnswers
-	66,  // 132: causeway.routefeed.v1.DrillReading.checks:type_name -> causeway.routefeed.v1.StandbyCheck
-	68,  // 133: causeway.routefeed.v1.Calls.ports:type_name -> causeway.routefeed.v1.PortCalls
-	68,  // 134: causeway.routefeed.v1.Calls.udp_ports:type_name -> causeway.routefeed.v1.PortCalls
-	21,  // 135: causeway.routefeed.v1.PortCalls.port:type_name -> causeway.routefeed.v1.ServicePort
-	70,  // 136: causeway.routefeed.v1.Uses.ports:type_name -> causeway.routefeed.v1.PortUse
-	70,  // 137: causeway.routefeed.v1.Uses.udp_ports:type_name -> causeway.routefeed.v1.PortUse
-	21,  // 138: causeway.routefeed.v1.PortUse.port:type_name -> causeway.routefeed.v1.ServicePort
-	58,  // 139: causeway.routefeed.v1.Path.degraded:type_name -> causeway.routefeed.v1.Degradation
-	21,  // 140: causeway.routefeed.v1.FailedPort.port:type_name -> causeway.routefeed.v1.ServicePort
-	74,  // 141: causeway.routefeed.v1.Requests.ports:type_name -> causeway.routefeed.v1.PortRequests
-	21,  // 142: causeway.routefeed.v1.PortRequests.port:type_name -> causeway.routefeed.v1.ServicePort
-	75,  // 143: causeway.routefeed.v1.PortRequests.targets:type_name -> causeway.routefeed.v1.TargetRequests
-	76,  // 144: causeway.routefeed.v1.TargetRequests.split:type_name -> causeway.routefeed.v1.Split
-	77,  // 145: causeway.routefeed.v1.Split.gateways:type_name -> causeway.routefeed.v1.Times
-	77,  // 146: causeway.routefeed.v1.Split.link:type_name -> causeway.routefeed.v1.Times
-	77,  // 147: causeway.routefeed.v1.Split.pod:type_name -> causeway.routefeed.v1.Times
-	13,  // 148: causeway.routefeed.v1.Table.ReplicasEntry.value:type_name -> causeway.routefeed.v1.Replica
-	13,  // 149: causeway.routefeed.v1.Delta.ReplicasEntry.value:type_name -> causeway.routefeed.v1.Replica
-	0,   // 150: causeway.routefeed.v1.RouteFeed.Feed:input_type -> causeway.routefeed.v1.GatewayMessage
-	1,   // 151: causeway.routefeed.v1.RouteFeed.Feed:output_type -> causeway.routefeed.v1.OperatorMessage
-	151, // [151:152] is the sub-list for method output_type
-	150, // [150:151] is the sub-list for method input_type
-	150, // [150:150] is the sub-list for extension type_name
-	150, // [150:150] is the sub-list for extension extendee
-	0,   // [0:150] is the sub-list for field type_name
+	59,  // 117: causeway.routefeed.v1.Report.degraded:type_name -> causeway.routefeed.v1.DegradedTarget
+	58,  // 118: causeway.routefeed.v1.Report.relayed:type_name -> causeway.routefeed.v1.RelayedPath
+	57,  // 119: causeway.routefeed.v1.Report.looks:type_name -> causeway.routefeed.v1.LookResult
+	54,  // 120: causeway.routefeed.v1.Report.cpu:type_name -> causeway.routefeed.v1.CPUReport
+	53,  // 121: causeway.routefeed.v1.Report.pairs:type_name -> causeway.routefeed.v1.PairCalls
+	79,  // 122: causeway.routefeed.v1.Report.outliers:type_name -> causeway.routefeed.v1.Outlier
+	80,  // 123: causeway.routefeed.v1.Report.pools:type_name -> causeway.routefeed.v1.OpenConnections
+	21,  // 124: causeway.routefeed.v1.PairCalls.port:type_name -> causeway.routefeed.v1.ServicePort
+	56,  // 125: causeway.routefeed.v1.CPUReport.shed:type_name -> causeway.routefeed.v1.ShedCalls
+	55,  // 126: causeway.routefeed.v1.CPUReport.paced:type_name -> causeway.routefeed.v1.PacedPort
+	21,  // 127: causeway.routefeed.v1.PacedPort.port:type_name -> causeway.routefeed.v1.ServicePort
+	21,  // 128: causeway.routefeed.v1.ShedCalls.port:type_name -> causeway.routefeed.v1.ServicePort
+	21,  // 129: causeway.routefeed.v1.LookResult.port:type_name -> causeway.routefeed.v1.ServicePort
+	68,  // 130: causeway.routefeed.v1.LookResult.check:type_name -> causeway.routefeed.v1.StandbyCheck
+	21,  // 131: causeway.routefeed.v1.DegradedTarget.port:type_name -> causeway.routefeed.v1.ServicePort
+	60,  // 132: causeway.routefeed.v1.DegradedTarget.evidence:type_name -> causeway.routefeed.v1.Degradation
+	61,  // 133: causeway.routefeed.v1.Degradation.veto:type_name -> causeway.routefeed.v1.Veto
+	21,  // 134: causeway.routefeed.v1.Shares.port:type_name -> causeway.routefeed.v1.ServicePort
+	89,  // 135: causeway.routefeed.v1.Shares.clusters:type_name -> causeway.routefeed.v1.Shares.ClustersEntry
+	21,  // 136: causeway.routefeed.v1.DrillReading.port:type_name -> causeway.routefeed.v1.ServicePort
+	67,  // 137: causeway.routefeed.v1.DrillReading.answers:type_name -> causeway.routefeed.v1.DrillAnswers
+	68,  // 138: causeway.routefeed.v1.DrillReading.checks:type_name -> causeway.routefeed.v1.StandbyCheck
+	70,  // 139: causeway.routefeed.v1.Calls.ports:type_name -> causeway.routefeed.v1.PortCalls
+	70,  // 140: causeway.routefeed.v1.Calls.udp_ports:type_name -> causeway.routefeed.v1.PortCalls
+	21,  // 141: causeway.routefeed.v1.PortCalls.port:type_name -> causeway.routefeed.v1.ServicePort
+	72,  // 142: causeway.routefeed.v1.Uses.ports:type_name -> causeway.routefeed.v1.PortUse
+	72,  // 143: causeway.routefeed.v1.Uses.udp_ports:type_name -> causeway.routefeed.v1.PortUse
+	21,  // 144: causeway.routefeed.v1.PortUse.port:type_name -> causeway.routefeed.v1.ServicePort
+	60,  // 145: causeway.routefeed.v1.Path.degraded:type_name -> causeway.routefeed.v1.Degradation
+	21,  // 146: causeway.routefeed.v1.FailedPort.port:type_name -> causeway.routefeed.v1.ServicePort
+	76,  // 147: causeway.routefeed.v1.Requests.ports:type_name -> causeway.routefeed.v1.PortRequests
+	21,  // 148: causeway.routefeed.v1.PortRequests.port:type_name -> causeway.routefeed.v1.ServicePort
+	77,  // 149: causeway.routefeed.v1.PortRequests.targets:type_name -> causeway.routefeed.v1.TargetRequests
+	81,  // 150: causeway.routefeed.v1.TargetRequests.split:type_name -> causeway.routefeed.v1.Split
+	78,  // 151: causeway.routefeed.v1.TargetRequests.outcomes:type_name -> causeway.routefeed.v1.Outcomes
+	21,  // 152: causeway.routefeed.v1.Outlier.port:type_name -> causeway.routefeed.v1.ServicePort
+	21,  // 153: causeway.routefeed.v1.OpenConnections.port:type_name -> causeway.routefeed.v1.ServicePort
+	82,  // 154: causeway.routefeed.v1.Split.gateways:type_name -> causeway.routefeed.v1.Times
+	82,  // 155: causeway.routefeed.v1.Split.link:type_name -> causeway.routefeed.v1.Times
+	82,  // 156: causeway.routefeed.v1.Split.pod:type_name -> causeway.routefeed.v1.Times
+	13,  // 157: causeway.routefeed.v1.Table.ReplicasEntry.value:type_name -> causeway.routefeed.v1.Replica
+	13,  // 158: causeway.routefeed.v1.Delta.ReplicasEntry.value:type_name -> causeway.routefeed.v1.Replica
+	0,   // 159: causeway.routefeed.v1.RouteFeed.Feed:input_type -> causeway.routefeed.v1.GatewayMessage
+	1,   // 160: causeway.routefeed.v1.RouteFeed.Feed:output_type -> causeway.routefeed.v1.OperatorMessage
+	160, // [160:161] is the sub-list for method output_type
+	159, // [159:160] is the sub-list for method input_type
+	159, // [159:159] is the sub-list for extension type_name
+	159, // [159:159] is the sub-list for extension extendee
+	0,   // [0:159] is the sub-list for field type_name
 }
 
 func init() { file_feedpb_feed_proto_init() }
@@ -7567,7 +8103,7 @@ func file_feedpb_feed_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_feedpb_feed_proto_rawDesc), len(file_feedpb_feed_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   85,
+			NumMessages:   90,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

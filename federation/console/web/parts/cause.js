@@ -9,10 +9,10 @@ const parts = [['Gateways', 'gateways', 'warn-solid'], ['Link', 'link', 'accent'
 const stepSeconds = 10;
 const minSpanSeconds = 300;
 
-/** The operator's sentence. Its `commands` are shown as code. */
-export function cause(diagnosis) {
+/** The operator's sentence, in the tone of its port. Its `commands` are shown as code. */
+export function cause(diagnosis, severity) {
   if (!diagnosis) return null;
-  const tone = { NoCauseFound: 'none', Undecided: 'info' }[diagnosis.cause] ?? (diagnosis.failing ? 'bad' : 'warn');
+  const tone = severity === 'good' ? 'none' : severity;
   const marked = (text = '') => text.split('`').map((piece, i) => (i % 2 ? el('code', piece) : piece));
   return el('section.panel.cause', { class: tone }, icon(tone), el('p', el('b', marked(diagnosis.finding)), ' ', marked(diagnosis.next)));
 }

@@ -3,7 +3,7 @@ import { el } from '../dom.js';
 import { ms, percent, rate, unknown } from '../format.js';
 import { serviceLink } from '../route.js';
 import { command, empty, muted, table } from './layout.js';
-import { badge, objectiveStates, routeStates } from './status.js';
+import { badge, objectiveStates, portState } from './status.js';
 
 /** The share of failed requests and, if there are any, of those that access rules have refused. */
 function errorShare({ perSecond, errors, denied }) {
@@ -19,7 +19,7 @@ export const requestColumns = [
 
 const columns = [
   { label: 'Service', cell: ({ service, port }) => el('a.name', { href: serviceLink(service) }, service, muted(`:${port}`)) },
-  { label: 'Route', cell: ({ state }) => badge(routeStates[state]) },
+  { label: 'Route', cell: (port) => badge(portState(port)) },
   { label: 'Goes to', cell: destination },
   ...requestColumns,
   { label: 'Objectives', cell: ({ objectives }) => (objectives.state === 'None' ? muted('None set') : badge(objectiveStates[objectives.state])) },

@@ -1,6 +1,6 @@
 // States as symbol, word and colour. Each tone has a shape of its own, so none relies on colour.
 import { el } from '../dom.js';
-import { plural } from '../format.js';
+import { plural, words } from '../format.js';
 
 const circle = 'M8 .75a7.25 7.25 0 1 0 0 14.5A7.25 7.25 0 0 0 8 .75z';
 const shapes = {
@@ -30,16 +30,11 @@ export const pairStates = {
   Unknown: ['none', 'Unknown'],
 };
 
-export const routeStates = {
-  OK: ['good', 'Normal'],
-  Reduced: ['info', 'Fewer targets'],
-  Advised: ['warn', 'Move advised'],
-  Spilling: ['warn', 'Spilling'],
-  Moved: ['warn', 'Moved'],
-  Degraded: ['bad', 'Degraded'],
-  Shedding: ['bad', 'Shedding'],
-  Unserved: ['bad', 'Unserved'],
-};
+/** A port's state. Where its route is as planned and its calls have a cause, the word is that cause. */
+export function portState({ state, tone, cause }) {
+  if (cause && ['OK', 'Reduced'].includes(state)) return [tone, cause === 'APIServerLost' ? 'API server lost' : words(cause)];
+  return [tone, { OK: 'Normal', Reduced: 'Fewer targets', Advised: 'Move advised' }[state] ?? state];
+}
 
 export const objectiveStates = {
   None: ['none', 'None set'],
@@ -55,11 +50,11 @@ export function drillState(phase) {
   return [{ Passed: 'good', Failed: 'bad', Simulated: 'info' }[phase] ?? 'warn', phase];
 }
 
-export function clusterState({ verdict, down, drained, degraded, via }) {
+export function clusterState({ verdict, down, drained, degraded, failing, via }) {
   if (via) return ['warn', `Link down, via ${via[0]}`];
   if (down) return ['bad', { LinkDown: 'Link down', GatewayDown: 'Gateways down' }[verdict] ?? 'Down'];
   if (drained) return ['warn', 'Drained'];
-  if (degraded) return ['warn', 'Degraded'];
+  if (degraded) return [failing ? 'bad' : 'warn', 'Degraded'];
   return { Reachable: ['good', 'Healthy'], ControlPlaneDown: ['warn', 'Control plane down'], Draining: ['warn', 'Shutting down'] }[verdict] ?? ['none', 'Unknown'];
 }
 
@@ -72,7 +67,7 @@ export function regionState(region) {
   if (states.every(([, word]) => word === states[0][1])) return states[0];
   if (down === states.length) return ['bad', 'Down'];
   if (down) return ['warn', `${down} of ${states.length} down`];
-  return [others.some(([tone]) => tone === 'warn') ? 'warn' : 'none', `${plural(others.length, 'cluster')}: ${others[0][1].toLowerCase()}`];
+  return [worst(others.map(([tone]) => tone)), `${plural(others.length, 'cluster')}: ${others[0][1].toLowerCase()}`];
 }
 
 /** The most serious of some tones. */

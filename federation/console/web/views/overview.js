@@ -5,8 +5,8 @@ import { eventList } from '../parts/events.js';
 import { empty, heading, panel } from '../parts/layout.js';
 import { regionMap } from '../parts/map.js';
 import { noServices, portTable } from '../parts/ports.js';
-import { icon, isDown, regionState, worst } from '../parts/status.js';
-import { link } from '../route.js';
+import { icon, isDown, portState, regionState, worst } from '../parts/status.js';
+import { link, serviceLink } from '../route.js';
 
 export function render({ overview }) {
   const { regions, services, events, cluster, now } = overview;
@@ -40,7 +40,7 @@ function health({ regions }) {
     const [{ cause, ageMs }] = down[0].clusters;
     return { topic, tone: 'bad', title, headline: `${title}.`, detail: `For ${age(ageMs)}: ${cause.split(': ')[0]}`, href: link(['regions', down[0].name]) };
   }
-  for (const tone of ['warn', 'none']) {
+  for (const tone of ['bad', 'warn', 'none']) {
     const found = regions.filter((region) => regionState(region)[0] === tone);
     if (!found.length) continue;
     const title = `${found[0].name}: ${regionState(found[0])[1].toLowerCase()}`;
@@ -75,14 +75,25 @@ function traffic({ services: { total, states, movedFrom, movedTo, urgent } }) {
   const some = (state, one, many) => plural(states[state], `service ${one}`, `services ${many}`);
   if (states.Unserved) return answer('bad', 'Unserved', some('Unserved', 'is unserved', 'are unserved'), `No reachable cluster takes the traffic${states.Moved ? `; ${count(states.Moved)} more moved` : ''}`);
   if (states.Shedding) return answer('bad', 'Shedding', some('Shedding', 'is shedding load', 'are shedding load'), 'The remaining clusters lack capacity');
-  if (states.Degraded) return answer('bad', 'Degraded', some('Degraded', 'is degraded', 'are degraded'), urgent.find(({ state }) => state === 'Degraded')?.degraded[0] ?? 'Callers get errors or late answers');
+  const bad = urgent.filter(({ tone }) => tone === 'bad');
+  // A failover nearly always fails some calls, and must show all the same.
+  const failing = bad.find(({ state }) => state === 'Degraded') ?? bad.find(({ state }) => state !== 'Moved');
+  const named = ({ service, tone, finding }, title) => ({ ...answer(tone, '', title, finding), href: serviceLink(service) });
+  if (failing && failing.state !== 'Degraded') return named(failing, `Calls to ${failing.service} fail`);
+  if (states.Degraded) {
+    const port = failing ?? urgent.find(({ state }) => state === 'Degraded');
+    return answer(port?.tone ?? 'warn', 'Degraded', some('Degraded', 'is degraded', 'are degraded'), port?.degraded[0] ?? 'Callers get errors or late answers');
+  }
   if (states.Moved) {
     const to = movedTo.length > 2 ? plural(movedTo.length, 'region') : names(movedTo);
     const left = movedFrom.map(({ region, why }) => `${region} (${why})`);
-    return answer('warn', 'Moved', `${plural(states.Moved, 'service')} moved to ${to}`, `From ${names(left, 2)}`);
+    const failed = bad.length ? `; calls to ${bad[0].service} failed in the last 10 s` : '';
+    return answer(bad.length ? 'bad' : 'warn', 'Moved', `${plural(states.Moved, 'service')} moved to ${to}`, `From ${names(left, 2)}${failed}`);
   }
   if (states.Spilling) return answer('warn', 'Spilling', some('Spilling', 'spills traffic', 'spill traffic'), 'Too few endpoints are ready in the preferred cluster');
   if (states.Advised) return answer('warn', 'Advised', some('Advised', 'should move', 'should move'), 'The mode Advise leaves the move to you');
+  const troubled = urgent.find(({ cause }) => cause);
+  if (troubled) return named(troubled, `${troubled.service}: ${portState(troubled)[1].toLowerCase()}`);
   if (!total) return answer('none', '', 'No services', 'This cluster imports none');
   if (states.Reduced) return answer('info', 'Reduced', 'No move seen', `${some('Reduced', 'has', 'have')} fewer targets than usual`);
   return answer('good', '', 'Nothing has moved', 'Every service goes to its usual cluster');

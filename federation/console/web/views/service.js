@@ -5,7 +5,7 @@ import { age, count, exactPercent, ms, number, percent, plural, rate, sentence, 
 import { cause, split } from '../parts/cause.js';
 import { bar, command, empty, figures, heading, loading, muted, panel, table } from '../parts/layout.js';
 import { requestColumns } from '../parts/ports.js';
-import { badge, icon, objectiveStates, routeStates } from '../parts/status.js';
+import { badge, icon, objectiveStates } from '../parts/status.js';
 import { link, serviceLink } from '../route.js';
 
 // A service that all clusters export has hundreds of candidates.
@@ -17,7 +17,8 @@ export async function load({ args: [namespace, name] }) {
   const ports = await get(path`api/services/${namespace}/${name}`);
   const explained = get(path`v1/explain?service=${`${namespace}/${name}`}`);
   // Without an import the operator may still know that access is denied, or may not know the name at all.
-  return { ports, decisions: await (ports.length ? explained : explained.catch(() => [])) };
+  if (ports.length) return { ports, decisions: await explained };
+  return { ports, decisions: await explained.catch(() => []), absent: await get(path`v1/import?service=${`${namespace}/${name}`}`).catch(() => ({})) };
 }
 
 export function render({ overview, route: { args }, data }) {
@@ -25,7 +26,8 @@ export function render({ overview, route: { args }, data }) {
   if (!data.ports.length) {
     const denied = data.decisions.find(({ accessDenied }) => accessDenied);
     if (denied) return accessDenied(denied);
-    return empty(`${args.join('/')} has no route in ${overview.cluster}`, 'No cluster exports it, it is headless, or its namespace does not exist here. To see the imports:', command('kubectl get serviceimports -A'));
+    const why = [data.absent.finding, data.absent.next, 'To see the imports:'].filter(Boolean).join(' ').replaceAll('`', '"');
+    return empty(`${args.join('/')} has no route in ${overview.cluster}`, why, command('kubectl get serviceimports -A'));
   }
   return data.ports.map((port) => {
     const decision = data.decisions.find((one) => port.port === (one.protocol ? `${one.port}/${one.protocol}` : String(one.port)));
@@ -58,10 +60,12 @@ function summary(port, decision) {
   ];
   return [
     heading({
-      above: el('a', { href: '#/services' }, 'Services'), tone: routeStates[state][0], detail: notes.filter(Boolean).join(' '),
+      above: el('a', { href: '#/services' }, 'Services'), tone: port.tone,
       title: [service, muted(`:${port.port}`), state === 'Unserved' ? ' has no reachable cluster' : ` goes to ${to.cluster}`],
+      aside: el('a.button', { href: link(['map'], { around: service }) }, 'Map of its calls'),
     }),
-    cause(decision.diagnosis),
+    cause(decision.diagnosis, port.tone),
+    el('p.notes', notes.filter(Boolean).join(' ')),
     el('section.panel', figures([
       { label: 'Requests', value: rate(requests.perSecond), note: `from ${decision.from}, last 10 s` },
       { label: 'Errors', value: requests.perSecond ? percent(requests.errors) : unknown, note: statusClasses(requests) },
@@ -100,14 +104,14 @@ function httpRules({ httpRules: rules, ignoreHttpRules: outdated }) {
     outdated && el('p.more', `These gateways are too old, and ignore the rules: ${outdated.join(', ')}.`));
 }
 
-function candidateState({ in: eligible, lastResort, share, reason, via }) {
-  if (reason === 'Relayed') return ['warn', `${share ? 'Serving' : 'Standing by'} via ${via}`];
+/** A cluster's fault has the tone of the port, so that the page shows one severity. */
+function candidateState({ share, reason, via }, port) {
+  const tone = port.tone === 'good' ? 'info' : port.tone;
+  if (reason === 'Relayed') return [tone, `${share ? 'Serving' : 'Standing by'} via ${via}`];
   if (reason === 'Healthy') return share ? ['good', 'Serving'] : ['none', 'Standing by'];
   if (reason === 'HealthUnknown') return ['none', 'Health unknown'];
-  if (reason === 'Degraded') return ['warn', reason];
   const word = { PathDead: 'Unreachable' }[reason] ?? words(reason);
-  if (['AccessDenied', 'Forbidden', 'NotActive', 'TooFar'].includes(reason)) return ['info', word];
-  return [eligible && lastResort && reason !== 'PathDead' ? 'warn' : 'bad', word];
+  return [['AccessDenied', 'Forbidden', 'NotActive', 'TooFar', 'Unlisted'].includes(reason) ? 'info' : tone, word];
 }
 
 function targets(port, { candidates }) {
@@ -117,7 +121,7 @@ function targets(port, { candidates }) {
   return panel({ title: 'Where it goes', name: 'targets', note: 'Exporting clusters, the largest share first' },
     table([
       { label: 'Cluster', cell: ({ cluster, region }) => el('a.name', { href: link(['regions', region]) }, cluster) },
-      { label: 'State', cell: (row) => badge(candidateState(row)) },
+      { label: 'State', cell: (row) => badge(candidateState(row, port)) },
       { label: 'Share', cell: ({ intended, actual }) => [share('intended', intended), share('actual', port.requests.perSecond ? actual : null)] },
       { label: 'Ready', numeric: true, cell: ({ healthKnown, ready, total }) => (healthKnown ? `${ready} of ${total}` : unknown) },
       { label: 'Round trip', numeric: true, cell: ({ rttMs }) => ms(rttMs) },
@@ -134,15 +138,16 @@ function reasons(port, { candidates }) {
       const steps = candidate.steps ?? [];
       const decisive = steps.find(({ outcome }) => outcome !== 'passed') ?? steps.find(({ rule }) => rule === 'spill');
       const open = candidate.cluster === (port.from ?? port.to).cluster;
+      const [tone] = candidateState(candidate, port);
       return el('details', { key: candidate.cluster, open },
-        el('summary', icon(candidateState(candidate)[0]), el('b', candidate.cluster), muted(sentence(decisive?.value))),
-        table(stepColumns, steps, ({ rule }) => rule));
+        el('summary', icon(tone), el('b', candidate.cluster), muted(sentence(decisive?.value))),
+        table(stepColumns(tone), steps, ({ rule }) => rule));
     }));
 }
 
-const stepColumns = [
+const stepColumns = (tone) => [
   { label: 'Rule', cell: ({ rule }) => sentence(rule) },
-  { label: 'Outcome', cell: ({ outcome }) => badge([{ passed: 'good', out: 'bad' }[outcome] ?? 'warn', sentence(outcome)]) },
+  { label: 'Outcome', cell: ({ outcome }) => badge([outcome === 'passed' ? 'good' : tone, sentence(outcome)]) },
   { label: 'What it saw', cell: ({ value, instead }) => el('span.wrap', value, instead && el('span.instead', `Changes when ${instead}`)) },
   { label: 'Source', cell: ({ origin }) => muted(origin) },
   { label: 'Age', numeric: true, cell: ({ ageMs }) => muted(ageMs === null ? '' : age(ageMs)) },

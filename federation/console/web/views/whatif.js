@@ -1,7 +1,7 @@
 // What the loss of a region would do, as `causewayctl simulate` predicts it.
 import { post } from '../api.js';
 import { el } from '../dom.js';
-import { age, ago, count, names, percent, plural, sentence, unknown } from '../format.js';
+import { age, ago, count, ms, names, percent, plural, sentence, unknown } from '../format.js';
 import { bar, choices, empty, heading, muted, panel, table } from '../parts/layout.js';
 import { badge, icon } from '../parts/status.js';
 import { link, serviceLink } from '../route.js';
@@ -19,12 +19,13 @@ export async function load({ args: [region] }, { regions }) {
   previous = previous.catch(() => {}).then(() => post('v1/simulate', { lose: [`region=${region}`] }));
   const [simulation] = await previous;
   const regionOf = new Map(regions.flatMap(({ name, clusters }) => clusters.map((cluster) => [cluster.name, name])));
-  const impacts = simulation.services.map((impact) => digest(impact, regionOf));
-  return { impacts: impacts.sort((a, b) => b.rank - a.rank), computedAt: performance.now() };
+  const roots = new Map(simulation.calls?.breaksThrough?.map(({ service, root }) => [service, root]));
+  const impacts = simulation.services.map((impact) => digest(impact, regionOf, roots.get(impact.service)));
+  return { impacts: impacts.sort((a, b) => b.rank - a.rank), calls: simulation.calls, computedAt: performance.now() };
 }
 
 /** Sums up one port's impact over its callers, each of which is taken to send the same amount. */
-function digest({ service, port, protocol, callers, targets, broken, unjudged, headroom, standbys, proof, httpRoutes, failedDestinations }, regionOf) {
+function digest({ service, port, protocol, callers, targets, broken, unjudged, headroom, standbys, proof, httpRoutes, failedDestinations }, regionOf, root) {
   const gains = new Map();
   for (const { before, after } of callers) {
     for (const [cluster, share] of Object.entries(after)) {
@@ -35,6 +36,7 @@ function digest({ service, port, protocol, callers, targets, broken, unjudged, h
   const dark = callers.filter((caller) => caller.dark).map(({ cluster }) => cluster);
   const [rank, state, note] = [
     dark.length && [7, ['bad', 'Unserved'], `no cluster is left to serve ${names(dark)}${callers.some(({ forbidden }) => forbidden) ? '; a residency rule forbids the others' : ''}`],
+    root && [6.5, ['bad', 'Loses a dependency'], `it depends on ${root}, which would be unserved`],
     broken.length > (failedDestinations?.length ?? 0) && [6, ['bad', 'Misses objectives'], broken[0]],
     proof && !proof.passed && [5, ['bad', 'Drill failed'], `see the drill ${proof.drill}`],
     failedDestinations && [6, ['bad', 'Standby fails'], failedDestinations[0].text],
@@ -59,14 +61,14 @@ export function render({ overview, route: { args: [region] }, data, loading, rel
       el('section.panel', known ? empty('Simulating…', 'A large federation takes a few seconds.') : empty(region ? `No member is in the region ${region}` : 'Choose a region', 'You will see which services fail over, where to, and which would be left unserved.')),
     ];
   }
-  const { impacts, computedAt } = data;
+  const { impacts, calls, computedAt } = data;
   return [
     heading({
       above: 'What if', ...verdict(region, impacts), detail: `${unknowns(impacts)}Predicted ${age(performance.now() - computedAt)} ago by the code that routes, from what ${overview.cluster} knew then. Nothing is changed.`,
       aside: el('button.button', { onClick: reload, 'aria-busy': loading }, loading ? 'Simulating…' : 'Simulate again'),
     }),
     picker,
-    impacts.length ? [el('div.halves', outcomes(impacts), takers(impacts)), services(impacts, overview.now)] : el('section.panel', empty(`${region} exports no service`, 'Only its own clients would be affected.')),
+    impacts.length ? [el('div.halves', outcomes(impacts), takers(impacts)), dependencies(calls), services(impacts, overview.now)] : el('section.panel', empty(`${region} exports no service`, 'Only its own clients would be affected.')),
   ];
 }
 
@@ -75,6 +77,7 @@ function verdict(region, impacts) {
   const n = new Set(impacts.filter(({ state }) => state[1] === word).map(({ service }) => service)).size;
   const outcome = {
     Unserved: plural(n, 'service is unserved', 'services are unserved'),
+    'Loses a dependency': plural(n, 'service loses a dependency', 'services lose a dependency'),
     'Misses objectives': plural(n, 'service misses its objectives', 'services miss their objectives'),
     'Drill failed': plural(n, 'service relies on a failover that failed its last drill', 'services rely on failovers that failed their last drills'),
     'Over capacity': plural(n, 'service is over capacity', 'services are over capacity'),
@@ -98,6 +101,22 @@ function takers(impacts) {
   const sum = [...totals.values()].reduce((a, b) => a + b, 0);
   return panel({ title: 'Who takes over', name: 'takers', note: 'Share of the traffic that moves, if all clusters call all services equally' },
     sum ? el('ol.bars', largestFirst(totals).slice(0, 6).map(([region, gain]) => el('li', el('span', region), bar(gain / sum, 'actual'), el('b', percent(gain / sum))))) : empty('No traffic moves'));
+}
+
+function dependencies({ breaksThrough = [], pulledApart = [] } = {}) {
+  const rows = [
+    ...breaksThrough.map(({ service, through = [], root }) => ({ service, state: ['bad', 'Loses a dependency'], note: [service, ...through, root].join(' → ') })),
+    ...pulledApart.map(({ caller, service, from, to, addedMs, perRequest }) => ({
+      service: caller, state: ['warn', 'Pulled apart'],
+      note: `From ${from} to ${service} in ${to}: ${ms(addedMs)} more for each call${perRequest >= 1.5 ? `, ${Math.round(perRequest)} times a request` : ''}`,
+    })),
+  ];
+  return rows.length > 0 && panel({ title: 'Calls between services', name: 'dependencies', note: 'As gateways have seen them in the last half hour' },
+    table([
+      { label: 'Service', cell: ({ service }) => el('a.name', { href: link(['map'], { around: service }) }, service) },
+      { label: 'Outcome', cell: ({ state }) => badge(state) },
+      { label: 'Why', cell: ({ note }) => el('span.wrap', muted(note)) },
+    ], rows.slice(0, maxRows)));
 }
 
 const largestFirst = (shares) => [...shares].sort((a, b) => b[1] - a[1]);

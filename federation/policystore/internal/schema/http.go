@@ -27,6 +27,10 @@ type readValue struct {
 type sessionValue struct {
 	Header string `json:"header,omitempty"`
 	Cookie string `json:"cookie,omitempty"`
+
+	Secure      bool   `json:"secure,omitempty"`
+	SameSite    string `json:"sameSite,omitempty"`
+	Partitioned bool   `json:"partitioned,omitempty"`
 }
 
 // retriesValue has the author's defaults filled in: an absent field is zero, not a default.

@@ -35,6 +35,10 @@ type memberValue struct {
 	MovesEpoch uint64 `json:"movesEpoch,omitempty"`
 	// SessionsEpoch is the same for declared reads and sessions.
 	SessionsEpoch uint64 `json:"sessionsEpoch,omitempty"`
+	// CookiesEpoch is the same for the attributes of a session's cookie.
+	CookiesEpoch uint64 `json:"cookiesEpoch,omitempty"`
+	// NearEpoch is the same for the services that a policy keeps together.
+	NearEpoch uint64 `json:"nearEpoch,omitempty"`
 	// FencesEpoch is the same for fences.
 	FencesEpoch *uint64 `json:"fencesEpoch,omitempty"`
 	// PodFaultsEpoch is the same for drills' faults at pods.
@@ -43,6 +47,8 @@ type memberValue struct {
 	DrillChecksEpoch *uint64 `json:"drillChecksEpoch,omitempty"`
 	// TransitEpoch is the same for a cluster that relays tunnels.
 	TransitEpoch *uint64 `json:"transitEpoch,omitempty"`
+	// LeaseLostEpoch is the same for a leader that has lost only its Lease.
+	LeaseLostEpoch *uint64 `json:"leaseLostEpoch,omitempty"`
 	// Trust is a rotation.Statement, and TrustEpoch the Epoch of the leader that has written it.
 	Trust      json.RawMessage `json:"trust,omitempty"`
 	TrustEpoch uint64          `json:"trustEpoch,omitempty"`
@@ -81,6 +87,12 @@ func memberToValue(m federation.Member) memberValue {
 	if m.ReadsSessions {
 		v.SessionsEpoch = m.Epoch
 	}
+	if m.ReadsCookieAttributes {
+		v.CookiesEpoch = m.Epoch
+	}
+	if m.ReadsNear {
+		v.NearEpoch = m.Epoch
+	}
 	if m.ReadsRemovals {
 		v.RemovalsEpoch = m.Epoch
 	}
@@ -104,6 +116,7 @@ func EncodeMember(m federation.Member, old []byte) ([]byte, error) {
 	}
 	v.FencesEpoch, v.PodFaultsEpoch, v.TransitEpoch = epochIf(m.Fences, "fencesEpoch"), epochIf(m.PodFaults, "podFaultsEpoch"), epochIf(m.Transit, "transitEpoch")
 	v.DrillChecksEpoch = epochIf(m.DrillChecks, "drillChecksEpoch")
+	v.LeaseLostEpoch = epochIf(m.LeaseLost, "leaseLostEpoch")
 	return encodeValue(v, old)
 }
 
@@ -135,13 +148,17 @@ func DecodeMember(r Ref, data []byte) (federation.Member, error) {
 		ReadsExportRules: v.Epoch != 0 && v.ExportRulesEpoch == v.Epoch,
 		ReadsMoves:       v.Epoch != 0 && v.MovesEpoch == v.Epoch,
 		ReadsSessions:    v.Epoch != 0 && v.SessionsEpoch == v.Epoch,
+		ReadsNear:        v.Epoch != 0 && v.NearEpoch == v.Epoch,
 		ReadsCharter:     v.Epoch != 0 && v.CharterEpoch == v.Epoch,
 		ReadsPromotions:  v.Epoch != 0 && v.PromotionsEpoch == v.Epoch,
 		Fences:           v.Epoch != 0 && v.FencesEpoch != nil && *v.FencesEpoch == v.Epoch,
 		DrillChecks:      v.Epoch != 0 && v.DrillChecksEpoch != nil && *v.DrillChecksEpoch == v.Epoch,
 		PodFaults:        v.Epoch != 0 && v.PodFaultsEpoch != nil && *v.PodFaultsEpoch == v.Epoch,
 		Transit:          v.Epoch != 0 && v.TransitEpoch != nil && *v.TransitEpoch == v.Epoch,
+		LeaseLost:        v.Epoch != 0 && v.LeaseLostEpoch != nil && *v.LeaseLostEpoch == v.Epoch,
 		ReadsRemovals:    v.Epoch != 0 && v.RemovalsEpoch == v.Epoch,
+
+		ReadsCookieAttributes: v.Epoch != 0 && v.CookiesEpoch == v.Epoch,
 	}
 	if v.TrustEpoch == v.Epoch {
 		m.Trust = string(v.Trust)

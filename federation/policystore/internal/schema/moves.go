@@ -15,7 +15,7 @@ func boundedMoves(m federation.MoveReport) federation.MoveReport {
 		m.DrainsAt = 0
 	}
 	finding := func(f *federation.Finding) {
-		f.Failure, f.Check = printable(f.Failure), printable(f.Check)
+		f.Failure, f.Check, f.After = printable(f.Failure), printable(f.Check), federation.FindingIDs(short(string(f.After)))
 		f.Evidence = cmp.Or(known(f.Evidence, federation.EvidenceCalls, federation.EvidenceChecks), federation.EvidenceConnections)
 	}
 	m.Looks = first(m.Looks, federation.MaxLooks, func(l *federation.Look) {

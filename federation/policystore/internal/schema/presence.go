@@ -32,6 +32,8 @@ type presenceValue struct {
 	Locations       string                   `json:"locations,omitempty"`
 	Rates           *ratesValue              `json:"rates,omitempty"`
 	Moves           *federation.MoveReport   `json:"moves,omitempty"`
+	// Unaccepted is left out until there is one.
+	Unaccepted []federation.UnacceptedPolicy `json:"unaccepted,omitzero"`
 }
 
 type refusalValue struct {
@@ -77,11 +79,20 @@ func EncodePresence(p federation.Presence, old []byte) ([]byte, error) {
 	if len(p.IgnoredRemovals) > 0 || bytes.Contains(old, []byte(`"ignoredRemovals"`)) { // a field that is left out keeps its old value
 		v.IgnoredRemovals = append([]federation.ClusterName{}, p.IgnoredRemovals[:min(len(p.IgnoredRemovals), federation.MaxRefusals)]...)
 	}
-	if p.Rates.Complete || len(p.Rates.Ports) > 0 || bytes.Contains(old, []byte(`"rates"`)) {
+	if len(p.Unaccepted) > 0 || bytes.Contains(old, []byte(`"unaccepted"`)) {
+		v.Unaccepted = append([]federation.UnacceptedPolicy{}, boundedUnaccepted(p.Unaccepted)...)
+	}
+	if p.Rates.Complete || len(p.Rates.Ports)+len(p.Rates.Pairs) > 0 || bytes.Contains(old, []byte(`"rates"`)) {
 		v.Rates = ratesToValue(p.Rates)
 	}
 	if !reflect.ValueOf(p.Moves).IsZero() || bytes.Contains(old, []byte(`"moves"`)) {
 		v.Moves = new(boundedMoves(p.Moves))
+	}
+	v.Rates.fitPairs(func() ([]byte, error) { return encodeValue(v, old) })
+	if len(v.Unaccepted) > 0 { // they only inform, so they give way to what follows
+		if _, err := encodeValue(v, old); errors.Is(err, ErrTooLarge) {
+			v.Unaccepted = v.Unaccepted[:0]
+		}
 	}
 	for readings := v.Drills; ; v.Drills = readings {
 		value, err := withFewerReadings(&v.Drills, func() ([]byte, error) { return encodeValue(v, old) })
@@ -109,6 +120,7 @@ func DecodePresence(at Ref, value []byte) (federation.Presence, error) {
 	p := federation.Presence{Cluster: at.Cluster, Applied: v.Applied, Obstacles: boundedObstacles(v.Obstacles), Faults: boundedFaults(v.Faults)}
 	p.Authors, p.Locations, p.Rates = short(v.Authors), short(v.Locations), v.Rates.read()
 	p.IgnoredRemovals = append(p.IgnoredRemovals, v.IgnoredRemovals[:min(len(v.IgnoredRemovals), federation.MaxRefusals)]...)
+	p.Unaccepted = boundedUnaccepted(v.Unaccepted)
 	if v.Moves != nil {
 		p.Moves = boundedMoves(*v.Moves)
 	}

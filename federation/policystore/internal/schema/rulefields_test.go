@@ -51,6 +51,9 @@ func ruleFields() map[string]ruleField {
 		clusters = rules{ClusterWeights: []federation.ClusterWeight{{Cluster: "us-east", Weight: 1}, {Cluster: "us-west", Weight: 1}}}
 		active   = rules{Active: federation.Active{Cluster: "us-east", Lease: time.Minute, Promotion: 1}}
 		paused   = rules{Active: federation.Active{Cluster: "us-east", Lease: time.Minute, Promotion: 1, Paused: true}}
+		cookie   = rules{HTTP: federation.HTTPPolicy{Session: federation.HTTPSession{Cookie: "route"}}}
+		secure   = rules{HTTP: federation.HTTPPolicy{Session: federation.HTTPSession{Cookie: "route", Secure: true}}}
+		near     = rules{Near: []federation.ServiceName{{Namespace: "shop", Name: "cart"}}}
 		retries  = rules{HTTP: federation.HTTPPolicy{Retries: &federation.HTTPRetries{Attempts: 1, Codes: []int{503}}}}
 	)
 	west := rules{Regions: []federation.Region{"us-west"}}
@@ -68,7 +71,9 @@ func ruleFields() map[string]ruleField {
 		"Callers.ClusterWeights.Weight":  {entry("eu-west", clusters), uint32(9), inRouting},
 		"Callers.Unlisted":               {entry("eu-west", west), federation.UnlistedNever, inRouting},
 		"Unlisted":                       {west, federation.UnlistedNever, inRouting},
-		"HoldAfter":                      {none, time.Minute, inWords}, // it acts after a failure
+		"HoldAfter":                      {none, time.Minute, inWords},        // it acts after a failure
+		"Near.Namespace":                 {near, "data", inWords | inExplain}, // it acts once that service is exported
+		"Near.Name":                      {near, "db", inWords | inExplain},
 		"Regions":                        {none, []federation.Region{"us-west"}, inRouting},
 		"Weights.Region":                 {weights, federation.Region("ap-south"), inRouting},
 		"Weights.Weight":                 {weights, uint32(9), inRouting},
@@ -109,6 +114,9 @@ func ruleFields() map[string]ruleField {
 		"HTTP.Reads.Calls.Prefix":        {reads(federation.HTTPRead{Path: "/query"}), true, inRouting},
 		"HTTP.Session.Header":            {none, "x-user", inRouting},
 		"HTTP.Session.Cookie":            {none, "route", inRouting},
+		"HTTP.Session.Secure":            {cookie, true, inRouting},
+		"HTTP.Session.SameSite":          {secure, "None", inRouting},
+		"HTTP.Session.Partitioned":       {secure, true, inRouting},
 		"SilenceTimeout":                 {none, time.Minute, inWords | inTable | inPodRoute},
 		"ConnectionDrain":                {none, federation.NeverDrain, inWords | inTable | inPodRoute},
 		"FailureCodes":                   {none, []int{429}, inWords | inTable},

@@ -51,6 +51,13 @@ type rulesValue struct {
 	Callers   []callerValue       `json:"callers,omitempty"`
 	Unlisted  federation.Unlisted `json:"unlisted,omitempty"`
 	HoldAfter string              `json:"holdAfter,omitempty"`
+
+	Near []nearValue `json:"near,omitempty"`
+}
+
+type nearValue struct {
+	Namespace string `json:"namespace"`
+	Name      string `json:"name"`
 }
 
 type clusterWeightValue struct {
@@ -110,6 +117,9 @@ func rulesToValue(r federation.Rules) *rulesValue {
 	for _, w := range r.ClusterWeights {
 		v.ClusterWeights = append(v.ClusterWeights, clusterWeightValue(w))
 	}
+	for _, service := range r.Near {
+		v.Near = append(v.Near, nearValue(service))
+	}
 	if text, err := json.Marshal(v); err != nil || string(text) == "{}" {
 		return nil
 	}
@@ -134,6 +144,9 @@ func (v *rulesValue) into(r *federation.Rules) error {
 	r.Clusters, r.Callers, r.Unlisted = v.Clusters, readCallers(v.Callers), readUnlisted(v.Unlisted)
 	for _, w := range v.ClusterWeights {
 		r.ClusterWeights = append(r.ClusterWeights, federation.ClusterWeight(w))
+	}
+	for _, service := range v.Near {
+		r.Near = append(r.Near, federation.ServiceName(service))
 	}
 	r.BeyondLatency = known(v.BeyondLatency, federation.BeyondShed, federation.BeyondServe)
 	r.Mode = known(v.Mode, federation.ModeAutomatic, federation.ModeAdvise, federation.ModeManual)

@@ -1,0 +1,401 @@
+package routing
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/causeway-mesh/causeway/federation"
+)
+
+// footprint is where one service runs, as far as that decides any cluster's first choice for it. Round trips, shares and the
+// states of links are left out, because each cluster sees others, and all clusters should agree on what is near.
+type footprint struct {
+	service federation.ServiceName
+	group   *nearGroup
+	ruling  Ruling
+	rules   federation.Rules
+	exports []federation.Export
+	holds   []federation.Hold
+	// outposts are sorted by cluster.
+	outposts []outpost
+	// choices are indexed by the federation.Entry of the caller.
+	choices []choices
+	// strays are the outposts that are not together with the service's own dependencies.
+	strays []stray
+	// due is when time alone may change it; 0 is never.
+	due time.Duration
+}
+
+// stray is a cluster with its closeness.
+type stray struct {
+	cluster   federation.ClusterName
+	closeness closeness
+	abrupt    bool
+}
+
+// outpost is one exporter in a footprint.
+type outpost struct {
+	cluster  federation.ClusterName
+	area     area
+	audience *federation.Audience
+	// barred says that a residency or a fence forbids it.
+	barred bool
+	rank   Rank
+	// thin says that fewer of its pods are ready than spill.floor asks.
+	thin bool
+	// failing says that all its pods fail the health check, whether or not its rank shows that.
+	failing bool
+	// why names its worst drawback.
+	why Reason
+	// ramp is how long calls take to leave it, and returnRamp how long to come back.
+	ramp, returnRamp time.Duration
+	// ill is since when all its pods fail a health check that pods elsewhere pass; 0 is that they do not.
+	ill time.Duration
+	comeback
+	tie tie
+	// eased says that an edit of the service's own policy has put it apart, so that calls leave it in steps whatever the tie was.
+	eased bool
+}
+
+// area is a region, or a cluster that has none.
+type area struct {
+	region  federation.Region
+	cluster federation.ClusterName
+}
+
+func areaOf(cluster federation.ClusterName, s site) area {
+	if s.region == "" {
+		return area{cluster: cluster}
+	}
+	return area{region: s.region}
+}
+
+// comeback retraces the dwell time and the ramp with which callers return to a recovered exporter. Our own course cannot tell
+// them: our calls may never have gone there.
+type comeback struct {
+	// begins and ends bound the last ramp; both are 0 if there is none since the exporter was last left.
+	begins, ends time.Duration
+	doubled      uint8
+	// dwelling and ramping say that begins and ends lie in the future.
+	dwelling, ramping bool
+}
+
+func (f *footprint) madeFrom(in *Inputs, book *rulebook, group *nearGroup) bool {
+	return f.group.equal(group) && sameList(f.exports, in.Exports[f.service]) && sameList(f.holds, in.Holds[f.service]) && f.ruling.same(book.rule(f.service, f.exports))
+}
+
+func (f *footprint) wake(at, now time.Duration) {
+	if at > now {
+		f.due = shortest(f.due, at)
+	}
+}
+
+func (f *footprint) outpost(cluster federation.ClusterName) *outpost {
+	if i, found := slices.BinarySearchFunc(f.outposts, cluster, func(o outpost, c federation.ClusterName) int { return cmp.Compare(o.cluster, c) }); found {
+		return &f.outposts[i]
+	}
+	return nil
+}
+
+// newFootprint has neither ties nor choices yet. was is nil for a service that is new here, whose exporters count as settled.
+func newFootprint(service federation.ServiceName, group *nearGroup, was *footprint, in *Inputs, g *ground, now time.Duration) *footprint {
+	exports := in.Exports[service]
+	f := &footprint{service: service, group: group, ruling: g.book.rule(service, exports), exports: exports, holds: in.Holds[service]}
+	headless := federation.HeadlessService(exports)
+	if !headless && f.ruling.Active == nil { // otherwise no order or hold applies
+		f.rules = f.ruling.Rules()
+	}
+	fill(&f.rules)
+	f.outposts = make([]outpost, 0, len(exports))
+	pods := podsOf(exports, in)
+	for i := range exports {
+		e := &exports[i]
+		if s, member := g.sites[e.Cluster]; member && e.Headless == headless && !pods[i].Withdrawn {
+			f.outposts = append(f.outposts, f.newOutpost(e, s, &pods[i], in))
+		}
+	}
+	slices.SortFunc(f.outposts, func(a, b outpost) int { return cmp.Compare(a.cluster, b.cluster) })
+	f.judgeChecks(pods, was, now)
+	for i := 0; was != nil && i < len(f.outposts); i++ {
+		f.retrace(&f.outposts[i], cmp.Or(was.outpost(f.outposts[i].cluster), &outpost{rank: RankOut}), now)
+	}
+	return f
+}
+
+// podsOf returns the record of each export's worst port. A port that is ready nowhere counts only if all are like it.
+// An export without a record counts as ready.
+func podsOf(exports []federation.Export, in *Inputs) []federation.HealthRecord {
+	ready := map[federation.ServicePort]bool{}
+	for i := range exports {
+		for p := range exports[i].CarriedPorts() {
+			if port := p.Of(exports[i].Service); !ready[port] && in.Health[exports[i].Cluster][port].Ready > 0 {
+				ready[port] = true
+			}
+		}
+	}
+	out := make([]federation.HealthRecord, len(exports))
+	for i := range exports {
+		e, worst, found := &exports[i], federation.HealthRecord{Ready: 1, Total: 1}, false
+		for p := range e.CarriedPorts() {
+			r, known := in.Health[e.Cluster][p.Of(e.Service)]
+			if known && (len(ready) == 0 || ready[p.Of(e.Service)]) && (!found || RankPods(e.Cluster, r.HealthRecord, in.Drains) > RankPods(e.Cluster, worst, in.Drains)) {
+				worst, found = r.HealthRecord, true
+			}
+		}
+		worst.Cluster = e.Cluster
+		out[i] = worst
+	}
+	return out
+}
+
+func (f *footprint) newOutpost(e *federation.Export, s site, pods *federation.HealthRecord, in *Inputs) outpost {
+	o := outpost{cluster: e.Cluster, area: areaOf(e.Cluster, s), audience: e.Audience, ramp: f.rules.Spill.Ramp, failing: pods.Failing.PerMille == whole}
+	if f.rules.Mode == federation.ModeAutomatic && uint64(pods.Ready)*whole < uint64(pods.Total)*uint64(f.rules.Spill.Floor) {
+		o.thin, o.why = true, reasonBelowFloor
+	}
+	for i := 0; !e.Headless && i < len(in.Drains); i++ {
+		if d := &in.Drains[i]; d.Covers(in.Members[e.Cluster], f.service) {
+			if o.rank == 0 {
+				o.ramp = 0
+			}
+			o.rank, o.why, o.ramp, o.returnRamp = RankDrained, ReasonDrained, shortest(o.ramp, cmp.Or(d.Ramp, f.rules.Spill.Ramp)), shortest(o.returnRamp, d.ReturnRamp)
+		}
+	}
+	if f.rules.HoldAfter > 0 && in.Holds.Has(f.service, e.Cluster) {
+		o.rank, o.why = RankDrained, ReasonHeld
+	}
+	switch rank := RankPods(e.Cluster, *pods, in.Drains) &^ RankFailing; {
+	case (s.kind == federation.ClusterDown || s.kind == federation.GatewayDown) && len(in.Relays[e.Cluster]) == 0 && rank < RankOut:
+		o.rank, o.why = o.rank|RankCutOff, ReasonPathDead // its last record says nothing of its pods
+	case rank == RankOut:
+		o.rank, o.why = RankOut, ReasonNoReadyEndpoints
+	case rank > 0:
+		o.rank, o.why = o.rank|rank, ReasonDrained
+	}
+	switch {
+	case !f.permits(s):
+		o.barred, o.why = true, ReasonForbidden
+	case f.ruling.Active != nil && f.ruling.Active.Active.Cluster != e.Cluster: // a paused promotion has named its cluster already
+		o.barred, o.why = true, ReasonNotActive
+	}
+	return o
+}
+
+func (f *footprint) permits(s site) bool {
+	return !slices.ContainsFunc(f.ruling.Residencies, func(r BoundResidency) bool { _, ok := r.Permits(s.location, s.attested); return !ok })
+}
+
+// judgeChecks demotes the outposts whose pods all fail the health check, when the service's own routing does.
+func (f *footprint) judgeChecks(pods []federation.HealthRecord, was *footprint, now time.Duration) {
+	passes := func(r federation.HealthRecord) bool {
+		o := f.outpost(r.Cluster)
+		return r.Failing.Known && r.Failing.PerMille < whole && o != nil && !o.barred && o.rank.Works()
+	}
+	if !f.ruling.MovesDegraded() || !slices.ContainsFunc(pods, func(r federation.HealthRecord) bool { return r.Failing.PerMille == whole }) || !slices.ContainsFunc(pods, passes) {
+		return
+	}
+	for i := range pods {
+		o := f.outpost(pods[i].Cluster)
+		if o == nil || !o.rank.Works() || pods[i].Failing.PerMille < whole {
+			continue
+		}
+		switch o.ill = max(now, 1); {
+		case was == nil:
+			o.ill = -confirmAfter
+		case was.outpost(o.cluster) == nil || !was.outpost(o.cluster).rank.Works() && was.outpost(o.cluster).ill == 0:
+			o.ill = -confirmAfter // it has not worked before either
+		default:
+			o.ill = cmp.Or(was.outpost(o.cluster).ill, o.ill)
+		}
+		if f.wake(o.ill+confirmAfter, now); now >= o.ill+confirmAfter {
+			o.rank, o.why = o.rank|RankFailing, ReasonDegraded
+		}
+	}
+}
+
+// retrace times an outpost's comeback as motion.step and motion.trust do.
+func (f *footprint) retrace(o, was *outpost, now time.Duration) {
+	o.comeback = was.comeback
+	dwell := f.rules.Spill.Dwell << o.doubled
+	switch change := cmp.Or(cmp.Compare(o.rank, was.rank), compareBools(o.thin, was.thin)); {
+	case change < 0 && (was.why == ReasonDrained || was.why == ReasonHeld): // a person's word has nothing to prove
+		o.comeback = comeback{begins: now, ends: now + cmp.Or(was.returnRamp, f.rules.Spill.Ramp)}
+	case change < 0:
+		o.begins, o.ends = now+dwell, now+dwell+f.rules.Spill.Ramp
+	case change > 0:
+		if o.ends > 0 && now >= o.begins+calm*dwell {
+			o.doubled = 0
+		} else if o.ends > 0 && now >= o.begins {
+			o.doubled = min(o.doubled+1, maxDoubled)
+		}
+		o.begins, o.ends = 0, 0
+	}
+	o.dwelling, o.ramping = now < o.begins, now < o.ends
+	f.wake(o.begins, now)
+	f.wake(o.ends, now)
+}
+
+func compareBools(a, b bool) int {
+	switch {
+	case a == b:
+		return 0
+	case b:
+		return -1
+	}
+	return 1
+}
+
+// follow gives each outpost its tie.
+func (f *footprint) follow(ties map[federation.ClusterName]tie, was *footprint, now time.Duration) {
+	edited := was != nil && !was.ruling.same(f.ruling)
+	for i := range f.outposts {
+		o := &f.outposts[i]
+		if o.tie = ties[o.cluster]; o.tie.abrupt && was != nil {
+			before := cmp.Or(was.outpost(o.cluster), &outpost{})
+			o.eased = before.eased || edited && !before.tie.abrupt
+			o.tie.abrupt = !o.eased
+		}
+		if o.tie.closeness != together {
+			f.strays = append(f.strays, stray{o.cluster, o.tie.closeness, o.tie.abrupt})
+		}
+		f.wake(o.tie.back, now)
+		f.wake(f.back(o), now)
+		o.ramping = now < f.back(o) // which tells this service's own followers when it ends
+	}
+}
+
+// back is when the service's calls are back at an outpost: after its own recovery, and one ramp after its dependencies.
+func (f *footprint) back(o *outpost) time.Duration {
+	if o.tie.back == 0 {
+		return o.ends
+	}
+	return max(o.ends, o.tie.back+f.rules.Spill.Ramp)
+}
+
+// choices are the outposts that some callers may use, best first: all of them, and those of each area.
+type choices struct {
+	all    []choice
+	byArea map[area][]choice
+}
+
+// choice is an outpost with its position in the callers' order. Among equal choices a caller takes one of its own region.
+type choice struct {
+	*outpost
+	listed uint32
+	// closeness is that of the outpost's tie. One that fails is no closer than the closest that works, as in weighing.follow.
+	closeness closeness
+}
+
+// compareForGood leaves out what passes with time.
+func (c choice) compareForGood(o choice) int {
+	return cmp.Or(cmp.Compare(c.rank, o.rank), compareBools(c.thin, o.thin), compareBools(c.closeness == apart && c.tie.back == 0, o.closeness == apart && o.tie.back == 0), cmp.Compare(c.listed, o.listed))
+}
+
+func (c choice) compare(o choice) int {
+	return cmp.Or(cmp.Compare(c.rank, o.rank), compareBools(c.thin, o.thin), compareBools(c.dwelling, o.dwelling), cmp.Compare(c.closeness, o.closeness), cmp.Compare(c.listed, o.listed))
+}
+
+func (f *footprint) sortChoices() {
+	f.choices = make([]choices, len(f.rules.Callers)+1)
+	var entry federation.Entry
+	for ; int(entry) < len(f.choices); entry++ {
+		rules, c := f.rules, choices{all: make([]choice, 0, len(f.outposts)), byArea: map[area][]choice{}}
+		rules.Resolve(entry)
+		for i := range f.outposts {
+			if o := &f.outposts[i]; !o.barred && !rules.Excludes(o.cluster, o.area.region) {
+				c.all = append(c.all, choice{o, placed(o.cluster, site{region: o.area.region}, &rules).listed, o.tie.closeness})
+			}
+		}
+		levelFailing(c.all)
+		slices.SortFunc(c.all, func(a, b choice) int {
+			return cmp.Or(a.compare(b), cmp.Compare(f.back(a.outpost), f.back(b.outpost)), cmp.Compare(a.cluster, b.cluster))
+		})
+		for _, one := range c.all {
+			c.byArea[one.area] = append(c.byArea[one.area], one)
+		}
+		f.choices[entry] = c
+	}
+}
+
+// levelFailing takes from failing choices the lead that their nearness gives them over working ones of their rank.
+func levelFailing(all []choice) {
+	if !slices.ContainsFunc(all, func(c choice) bool { return c.failing }) {
+		return
+	}
+	closest := map[Rank]closeness{}
+	for _, c := range all {
+		if was, known := closest[c.rank]; !c.failing && (!known || c.closeness < was) {
+			closest[c.rank] = c.closeness
+		}
+	}
+	for i := range all {
+		if c := &all[i]; c.failing {
+			c.closeness = max(c.closeness, closest[c.rank])
+		}
+	}
+}
+
+// firstFor is the first of the choices that admits a caller; nil is none.
+func firstFor(caller federation.ClusterName, all []choice) *choice {
+	for i := range all {
+		if all[i].audience.Admits(caller) {
+			return &all[i]
+		}
+	}
+	return nil
+}
+
+// tieOf says how a calling cluster stands to the service.
+func (f *footprint) tieOf(caller federation.ClusterName, s site, now time.Duration) tie {
+	c := &f.choices[f.rules.EntryOf(caller, s.region)]
+	first, own := firstFor(caller, c.all), firstFor(caller, c.byArea[areaOf(caller, s)])
+	t := tie{closeness: apart, cause: Apart{Service: f.service}, ramp: f.rules.Spill.Ramp}
+	if first == nil || !f.permits(s) {
+		t.cause.Why = reasonNoChoice
+		return t
+	}
+	t.cause.Cluster = first.cluster
+	if own == nil {
+		t.cause.Why, t.abrupt = f.whyAbsent(caller, s), true
+		return t
+	}
+	if first.rank == RankOut && slices.ContainsFunc(f.outposts, func(o outpost) bool { return !o.barred && o.rank.Works() }) {
+		t.cause.Why, t.abrupt = own.why, true // this caller may use none of the pods that are left, but others may
+		return t
+	}
+	if own.compare(*first) == 0 {
+		if t.back = f.back(own.outpost); t.back <= now {
+			return tie{back: t.back}
+		}
+		t.closeness, t.cause = arriving, Apart{Service: f.service, Cluster: own.cluster, Why: reasonReturning}
+		return t
+	}
+	switch {
+	case own.compareForGood(*first) <= 0:
+		t.cause.Why, t.back = reasonReturning, f.back(own.outpost)
+	case own.rank > first.rank || own.thin && !first.thin:
+		t.cause.Why, t.abrupt, t.ramp = own.why, !own.rank.Works() || own.why == ReasonHeld, own.ramp
+	case own.closeness > first.closeness:
+		t.cause.Why, t.abrupt, t.ramp = ReasonFollowing, own.tie.abrupt, own.tie.ramp
+	default:
+		t.cause.Why = reasonOrdered
+	}
+	return t
+}
+
+// whyAbsent says why a caller's area has no outpost that it may use.
+func (f *footprint) whyAbsent(caller federation.ClusterName, s site) Reason {
+	for i := range f.outposts {
+		switch o := &f.outposts[i]; {
+		case o.area != areaOf(caller, s):
+		case o.barred:
+			return o.why
+		case !o.audience.Admits(caller):
+			return ReasonAccessDenied
+		default:
+			return ReasonUnlisted
+		}
+	}
+	return ReasonWithdrawn
+}
