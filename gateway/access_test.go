@@ -36,8 +36,8 @@ func TestOnlyNamedCallersConnectAndRefusalsBlameNobody(t *testing.T) {
 		}
 		wantDenied(t, nodeIP, s.address)
 		holdFrom(t, webIP, s.address)
-		s.wantNoBlame(t)
 		s.awaitReportedDenials(t, 31)
+		s.wantNoBlame(t)
 		for reason, want := range map[access.Reason]float64{access.CallerNotAllowed: 30, access.CallerUnknown: 1} {
 			if got := s.exporter.count(t, refusalsTotal, string(reason)); got != want {
 				t.Errorf("%v refusals for %s, want %v", got, reason, want)
@@ -72,8 +72,8 @@ func TestEachRequestIsJudgedAndARefusedOneGets403(t *testing.T) {
 		s.exporter.guard(t, allowing(batchCaller))
 		batch.get(t, "/").wantStatus(t, http.StatusOK)
 		web.get(t, "/").wantStatus(t, http.StatusForbidden)
-		s.wantNoBlame(t)
 		s.awaitReportedDenials(t, 21)
+		s.wantNoBlame(t)
 	}
 	eachPlacementAndVersion(t, func(t *testing.T, at placement, v httpVersion) {
 		t.Run("pooled", func(t *testing.T) { test(t, at, v, false) })

@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
-	"golang.org/x/sys/unix"
 
 	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/gateway/admission"
 )
 
 // cpuReading is how much CPU time the process had used and waited for at some time.
@@ -48,9 +48,7 @@ func (g *Gateway) cpuMetric() prometheus.Collector {
 }
 
 func (g *Gateway) cpuReport() table.CPUReport {
-	var used unix.Timespec
-	_ = unix.ClockGettime(unix.CLOCK_PROCESS_CPUTIME_ID, &used) // every process has this clock
-	r := table.CPUReport{Shed: g.recorder.RecentlyShed()}
-	r.Millicores, r.Waiting = g.cpu.rates(cpuReading{at: g.now(), used: time.Duration(used.Nano()), waited: g.cpuWaited()})
+	r := table.CPUReport{Shed: g.recorder.RecentlyShed(), Paced: g.recorder.RecentlyPaced()}
+	r.Millicores, r.Waiting = g.cpu.rates(cpuReading{at: g.now(), used: admission.CPUTime(), waited: g.cpuWaited()})
 	return r
 }

@@ -13,6 +13,7 @@ import (
 // The only gateway of a cluster is going: until its delay is over it serves what
 // peers open, on their tunnels and on new ones, though it has said DRAIN.
 func TestLeavingGatewayServesPeersUntilItsDelayIsOver(t *testing.T) {
+	t.Parallel()
 	ca := identitytest.NewCA(t, domain)
 	const delay = 10 * time.Second // busy machines
 	consumer := start(t, ca, "eu-west")
@@ -125,6 +126,7 @@ func TestClientsOfALeavingGatewayOutliveItsPort(t *testing.T) {
 }
 
 func TestClientsOutliveTheWayBackToTheirGateway(t *testing.T) {
+	t.Parallel()
 	cut := func() {}
 	_, east, held := leaving(t, func(address string) string {
 		address, cut = blackhole(t, address)

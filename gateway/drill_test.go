@@ -89,6 +89,7 @@ func TestADrillMovesTrafficAndMeasuresIt(t *testing.T) {
 
 // Nobody renews the order: the operator, the coordinator or the policy store is dead.
 func TestADrillEndsWithNobodyAlive(t *testing.T) {
+	t.Parallel()
 	n, egress := drilled(t)
 	n.feed.Order(drillOrder(federation.FaultBlackHole, true))
 	servedBy(t, egress, "us-west")

@@ -9,6 +9,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -99,6 +100,7 @@ func TestARequestThatADrillHasHeldIsServedOnceAfterIt(t *testing.T) {
 	s := throughPair.imports(t, httpExport{pods: pods.addresses})
 	cure := s.sicken(t, federation.Fault{Kind: federation.FaultHang})
 	c := sendTo(t, s.address, "POST / HTTP/1.1\r\nHost: shop\r\nConnection: close\r\nContent-Length: 2\r\n\r\nhi")
+	s.exporter.use(t, "the request at the exporter", func(u table.PortUse) bool { return u.InFlight > 0 })
 	wantSilence(t, c)
 	if n := len(pods.requests()); n > 0 {
 		t.Fatalf("pods have seen %d requests", n)
@@ -132,10 +134,13 @@ func wantSilence(t *testing.T, c net.Conn) {
 
 func TestADrillResetsOrHoldsTCPConnections(t *testing.T) {
 	inParallel(t, []federation.FaultKind{federation.FaultError, federation.FaultHang}, func(t *testing.T, kind federation.FaultKind) {
-		s := throughPair.imports(t, httpExport{pods: []string{endpoint(t, named("us-east"))}, appProtocol: "tcp"})
+		var replaced atomic.Bool // the fault closes the pod's connection, and takes its place
+		pod := endpoint(t, func(c net.Conn) { named("us-east")(c); replaced.Store(true) })
+		s := throughPair.imports(t, httpExport{pods: []string{pod}, appProtocol: "tcp"})
 		cure := s.sicken(t, federation.Fault{Kind: kind})
 		c := sendTo(t, s.address, "hello\n")
 		if kind == federation.FaultHang {
+			await(t, "the connection to meet the fault", replaced.Load)
 			wantSilence(t, c)
 			cure()
 		}

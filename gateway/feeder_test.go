@@ -36,6 +36,7 @@ func (n *node) count(t *testing.T, name, label string) float64 {
 }
 
 func TestStandbyIsObeyedOnlyAfterTheLeadersSilence(t *testing.T) {
+	t.Parallel()
 	ca := identitytest.NewCA(t, domain)
 	const beat, silence = 50 * time.Millisecond, 2 * time.Second // busy machines
 	l := listen(t)

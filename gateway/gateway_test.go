@@ -5,12 +5,15 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
+	"flag"
 	"fmt"
 	"io"
 	"log/slog"
 	"maps"
 	"net"
 	"net/netip"
+	"runtime"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -30,7 +33,13 @@ import (
 	"github.com/causeway-mesh/causeway/gateway/lasttable"
 )
 
+// testsAtOnce is the default of -parallel, unless there are more cores. These tests wait for timers nine tenths of their time.
+const testsAtOnce = 8
+
 func TestMain(m *testing.M) {
+	if err := flag.Set("test.parallel", strconv.Itoa(max(testsAtOnce, runtime.GOMAXPROCS(0)))); err != nil {
+		panic(err)
+	}
 	catchInteropFailures()
 	goleak.VerifyTestMain(m)
 }
@@ -151,6 +160,9 @@ func (n *node) publish(t *testing.T, change func(*table.Table)) {
 	n.table = next
 	n.feed.Publish(next)
 	await(t, "table in force", func() bool { return n.gw.Table().Version == next.Version })
+	applying := n.gw.TableLock() // paths, ports and open calls follow the table while it is held
+	applying.Lock()
+	defer applying.Unlock()
 }
 
 var await = polltest.Await
@@ -172,15 +184,13 @@ func link(t *testing.T, from, to *node, via string) {
 // route makes n import the port from clusters, best first, on a free egress port.
 func (n *node) route(t *testing.T, clusters ...federation.ClusterName) string {
 	t.Helper()
-	l := listen(t)
-	egress := l.Addr().(*net.TCPAddr)
-	_ = l.Close()
+	egress := unusedAddress(t)
 	var tiers []table.Tier
 	for _, c := range clusters {
 		tiers = append(tiers, table.Tier{Region: federation.Region(c), Targets: []table.Target{{Cluster: c, Weight: 1}}})
 	}
 	n.publish(t, func(x *table.Table) {
-		x.Routes[port] = table.Route{Port: port, EgressPort: uint16(egress.Port), Tiers: tiers}
+		x.Routes[port] = table.Route{Port: port, EgressPort: egress.Port(), Tiers: tiers}
 	})
 	await(t, "egress port", func() bool {
 		c, err := net.Dial("tcp", egress.String())
@@ -212,7 +222,11 @@ func (n *node) up(t *testing.T, peers int) {
 // endpoint serves connections with handle until the test ends.
 func endpoint(t *testing.T, handle func(net.Conn)) string {
 	t.Helper()
-	l := listen(t)
+	return endpointOn(t, listen(t), handle)
+}
+
+func endpointOn(t *testing.T, l net.Listener, handle func(net.Conn)) string {
+	t.Helper()
 	var wg sync.WaitGroup
 	wg.Go(func() {
 		for {

@@ -138,20 +138,13 @@ func (at placement) imports(t *testing.T, e httpExport) *httpImport {
 	return s
 }
 
-// open publishes the route on a free port. A parallel test may take that port first; then it chooses another.
+// open publishes the route on a free port.
 func (s *httpImport) open(t *testing.T, route table.Route) {
 	t.Helper()
-	for s.address == "" {
-		at := unusedAddress(t)
-		route.EgressPort = at.Port()
-		s.consumer.publish(t, func(x *table.Table) { x.Routes[route.Port] = route })
-		await(t, "the egress port", func() bool {
-			if slices.ContainsFunc(s.consumer.gw.Sockets(), func(l *net.TCPListener) bool { return l.Addr().String() == at.String() }) {
-				s.address = at.String()
-			}
-			return s.address != "" || strings.Contains(s.consumer.gw.Report().FailedPorts[route.Port], at.String())
-		})
-	}
+	at := unusedAddress(t)
+	route.EgressPort, s.address = at.Port(), at.String()
+	s.consumer.publish(t, func(x *table.Table) { x.Routes[route.Port] = route })
+	s.consumer.awaitListening(t, at)
 }
 
 // setPods replaces the ready pods of the first region.

@@ -15,6 +15,7 @@ import (
 
 // A cluster behind a firewall dials out, and nobody dials it.
 func TestClusterThatCanOnlyDialOutTakesMoreThanItsWarmTunnels(t *testing.T) {
+	t.Parallel()
 	ca := identitytest.NewCA(t, domain)
 	consumer := start(t, ca, "eu-west")
 	east := start(t, ca, "us-east")
@@ -72,6 +73,7 @@ func TestClusterThatCanOnlyDialOutTakesMoreThanItsWarmTunnels(t *testing.T) {
 
 // Whoever stayed with it to the end of its drain would lose the request that is under way then.
 func TestRequestsLeaveAGatewayThatOnlyDialsOutWhenThatGoes(t *testing.T) {
+	t.Parallel()
 	ca := identitytest.NewCA(t, domain)
 	consumer := start(t, ca, "eu-west")
 	closed := listen(t)

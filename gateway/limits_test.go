@@ -120,6 +120,7 @@ func TestSlowlorisIsClosedInTimeAndCostsLittle(t *testing.T) {
 
 // The operator's side has ended, and who had it opened says nothing and stays.
 func TestSilentGossipStreamsKeepNoPlaces(t *testing.T) {
+	t.Parallel()
 	east := start(t, identitytest.NewCA(t, domain), "us-east")
 	hello := firstFlight(t, func(c net.Conn) *tls.Conn {
 		return tls.Client(c, &tls.Config{ServerName: federation.SeatServerName(fed, "us-east"), NextProtos: []string{federation.ALPNGossip}, MinVersion: tls.VersionTLS13})

@@ -135,6 +135,42 @@ func TestAFloodIsShedWhileOtherCallsAreServed(t *testing.T) {
 	})
 }
 
+// The gateway starts 128 calls a second. A storm follows each time that a flood has lasted long enough to be shed.
+func TestAStormOfStreamsIsRefusedUnread(t *testing.T) {
+	t.Parallel()
+	stormPods, quietPods := startWebPods(t, "storm", 1), startWebPods(t, "quiet", 1)
+	s := throughPair.importsWithoutStalls(t, httpExport{pods: stormPods.addresses, appProtocol: "kubernetes.io/h2c",
+		rooms: map[federation.ClusterName]*admission.Room{"eu-west": slowRoom(t, 250*time.Millisecond)}})
+	quiet, transport := s.sibling(t, "quiet", quietPods.addresses...), &http.Transport{Protocols: new(http.Protocols)}
+	transport.Protocols.SetUnencryptedHTTP2(true)
+	conn, err := transport.NewClientConn(t.Context(), "http", s.address) // which, unlike its Transport, repeats no call
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+	var f flood
+	var calls sync.WaitGroup
+	var refused int64
+	await(t, "50 streams to be refused unread", func() bool {
+		inFlight := 200
+		if now := f.refused.Load(); now > refused {
+			inFlight, refused = 700, now
+		}
+		for range inFlight - conn.InFlight() {
+			calls.Go(func() { f.post(t.Context(), conn, s.address) })
+		}
+		quiet.once(t, h2c, http.MethodPost, "/").wantStatus(t, http.StatusOK)
+		return f.broken.Load() >= 50
+	})
+	calls.Wait()
+	if seen := stormPods.received(); seen != f.served.Load() || conn.Err() != nil {
+		t.Errorf("the pod has seen %d calls, of which %d were served; the connection's error is %v", seen, f.served.Load(), conn.Err())
+	}
+	if report := s.consumer.gw.Report(); len(report.CPU.Shed) != 1 || report.CPU.Shed[0].Port != port || len(report.Degraded) > 0 {
+		t.Errorf("the gateway reports %+v and %+v", report.CPU.Shed, report.Degraded)
+	}
+}
+
 func (p *webPods) received() int64 { return int64(len(p.requests())) }
 
 func TestCallsThatWaitForTheirPodShedNothing(t *testing.T) {

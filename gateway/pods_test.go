@@ -14,6 +14,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/identity/identitytest"
 	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/federation/testport"
 	"github.com/causeway-mesh/causeway/gateway"
 )
 
@@ -22,9 +23,7 @@ var database = federation.ServicePort{Service: federation.ServiceName{Namespace:
 // unusedAddress is one on which nobody listens.
 func unusedAddress(t *testing.T) netip.AddrPort {
 	t.Helper()
-	l := listen(t)
-	defer func() { _ = l.Close() }()
-	return l.Addr().(*net.TCPAddr).AddrPort()
+	return netip.MustParseAddrPort(testport.Reserve(t))
 }
 
 func tiersOf(c federation.ClusterName) []table.Tier {
@@ -152,6 +151,7 @@ func TestPodIsReachedThroughItsClustersOtherGateway(t *testing.T) {
 }
 
 func TestPodOfAClusterThatOnlyDialsOutIsReached(t *testing.T) {
+	t.Parallel()
 	ca := identitytest.NewCA(t, domain)
 	eu, east := start(t, ca, "eu-west"), start(t, ca, "us-east")
 	link(t, eu, east, unusedAddress(t).String())

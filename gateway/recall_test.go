@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation/polltest"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 // databasePod answers each byte with its name, unless a writer holds stall. It never answers a question mark.
@@ -122,13 +123,26 @@ func TestARelayedSessionReturnsToTheDirectLink(t *testing.T) {
 	s.direct.cut.Store(true)
 	wantAnswer(t, s.egress, "east")
 	s.awaitRelayed(t)
-	wantTalk(t, hold(t, s.egress))
+	session := hold(t, s.egress)
+	wantTalk(t, session)
 	s.direct.cut.Store(false)
 	mended := time.Now()
-	if !polltest.Within(time.Minute, func() bool { return s.eu.path("us-east", "us-west").InUse == 0 }) {
-		t.Fatal("the session stays on the relay")
+	recalled := func() bool { return s.eu.count(t, "causeway_gateway_retired_connections_total", "us-east") > 0 }
+	// A busy machine makes heartbeats late, and no session returns to a link that is degraded by that.
+	soundSince := mended
+	polltest.Within(5*time.Minute, func() bool {
+		if direct := s.eu.path("us-east", ""); direct.State != table.PathUp || direct.Degraded.Symptom != "" {
+			soundSince = time.Now()
+		}
+		return recalled() || time.Since(soundSince) > 30*time.Second
+	})
+	if !recalled() {
+		t.Fatalf("the session stays on the relay; the direct link has been sound for %s", time.Since(soundSince))
 	}
-	if s.eu.path("us-east", "us-west").State == "" || time.Since(mended) < 15*time.Second {
-		t.Errorf("after %s it has not been ended for a link that has held", time.Since(mended))
+	if time.Since(mended) < 15*time.Second {
+		t.Errorf("it has been recalled after only %s", time.Since(mended))
 	}
+	_ = session.SetDeadline(time.Now().Add(time.Minute))
+	wantEnded(t, session)
+	await(t, "the relay to be unused", func() bool { return s.eu.path("us-east", "us-west").InUse == 0 })
 }

@@ -139,6 +139,9 @@ func TestStreamsOutliveTheirPeersCertificateIfItHasTheNextOne(t *testing.T) {
 		t.Fatal(err)
 	}
 	await(t, "a review after the certificate's end", func() bool { return time.Since(expires) > 6*time.Second })
+	// That review may be late. A new member causes one, and the next table is applied only after it.
+	p.eu.publish(t, func(x *table.Table) { x.Peers["ap-south"] = table.Peer{Cluster: "ap-south", TrustDomain: domain} })
+	p.eu.publish(t, func(*table.Table) {})
 	_ = p.held["from us"].SetDeadline(time.Now().Add(time.Minute))
 	if got, err := talk(p.held["from us"]); err != nil || got != "east hello" {
 		t.Fatalf("the stream was cut: %q, %v", got, err)

@@ -1,6 +1,7 @@
 package gateway_test
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"maps"
@@ -121,7 +122,15 @@ func (s *ruledService) startPod(t *testing.T) (address string) {
 	serve := func(wait func()) { s.open.Add(1); s.arrived.Add(1); wait(); s.open.Add(-1) }
 	switch s.protocol {
 	case "tcp":
-		return rawPod(t, func(c net.Conn) { serve(func() { _, _ = io.Copy(io.Discard, c) }) })
+		// It counts every connection, so it keeps off 127.0.0.1, where other tests go on dialling ports that they have closed.
+		l, err := net.Listen("tcp", "127.0.96.1:0")
+		if err != nil {
+			t.Fatal(err)
+		}
+		return endpointOn(t, l, func(c net.Conn) {
+			defer context.AfterFunc(t.Context(), func() { _ = c.Close() })()
+			serve(func() { _, _ = io.Copy(io.Discard, c) })
+		})
 	case "udp":
 		c, err := net.ListenPacket("udp", "127.0.0.1:0")
 		if err != nil {

@@ -75,6 +75,7 @@ func TestFramesOfALaterVersionAreCountedAtThePort(t *testing.T) {
 // A peer that has opened a stream and then says nothing more, not even PONG, must not
 // keep an endpoint's connection for ever.
 func TestEndpointIsFreedWhenItsPeerFallsSilent(t *testing.T) {
+	t.Parallel()
 	ca := identitytest.NewCA(t, domain)
 	consumer, east := start(t, ca, "eu-west"), start(t, ca, "us-east")
 	link(t, consumer, east, east.address)

@@ -19,6 +19,7 @@ func (g *Gateway) LeaseLapsed(service federation.ServiceName) bool {
 // beforeTable gives the parts what the first call under a new table needs.
 func (g *Gateway) beforeTable(was, t *table.Table) {
 	g.callers.Want(t.NeedsCallers())
+	g.recorder.Requests().SetCallers(t)
 	g.pods.SetInstance(t.InstanceID)
 	g.pods.SetZone(t.Replicas[g.cfg.Instance].Zone)
 	g.egress.SetDrained(t.Replicas[g.cfg.Instance].Drained)

@@ -106,9 +106,9 @@ func (s *triangle) carriesBulk(t *testing.T) {
 	if got, err := whole(c, sent); err != nil || got != digestOf(sent) {
 		t.Errorf("the pod has got %q, %v", got, err)
 	}
-	if got := s.west.count(t, "causeway_transit_bytes_total", "eu-west"); got < float64(len(sent)) {
-		t.Errorf("the relay has counted %.0f bytes of %d", got, len(sent))
-	}
+	await(t, "the relay to count all bytes", func() bool { // it does so after each write
+		return s.west.count(t, "causeway_transit_bytes_total", "eu-west") >= float64(len(sent))
+	})
 }
 
 func TestARelayJoinsTwoClustersThatOnlyDialOut(t *testing.T) {

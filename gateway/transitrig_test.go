@@ -4,8 +4,6 @@ import (
 	"context"
 	"crypto/tls"
 	"net"
-	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -109,21 +107,14 @@ func newIdleTriangle(t *testing.T, outbound bool) *triangle {
 }
 
 // imports routes a TCP port to us-east, and returns where clients connect.
-func (s *triangle) imports(t *testing.T, p federation.ServicePort, appProtocol string) (address string) {
+func (s *triangle) imports(t *testing.T, p federation.ServicePort, appProtocol string) string {
 	t.Helper()
-	for address == "" { // a parallel test may take the port first
-		at := unusedAddress(t)
-		s.eu.publish(t, func(x *table.Table) {
-			x.Routes[p] = table.Route{Port: p, EgressPort: at.Port(), AppProtocol: appProtocol, Tiers: tiersOf("us-east")}
-		})
-		await(t, "the egress port", func() bool {
-			if slices.ContainsFunc(s.eu.gw.Sockets(), func(l *net.TCPListener) bool { return l.Addr().String() == at.String() }) {
-				address = at.String()
-			}
-			return address != "" || strings.Contains(s.eu.gw.Report().FailedPorts[p], at.String())
-		})
-	}
-	return address
+	at := unusedAddress(t)
+	s.eu.publish(t, func(x *table.Table) {
+		x.Routes[p] = table.Route{Port: p, EgressPort: at.Port(), AppProtocol: appProtocol, Tiers: tiersOf("us-east")}
+	})
+	s.eu.awaitListening(t, at)
+	return at.String()
 }
 
 func (s *triangle) awaitRelayed(t *testing.T) {

@@ -77,6 +77,7 @@ func (g *Gateway) Report() table.GatewayReport {
 	r.Trust, r.Checks, r.Unsettled = g.sweeper.TrustReport(tbl), g.pods.Checks(), tbl.Unsettled()
 	r.Ramps = tbl.Ramps(r.Unsettled, degraded.DefaultConfig().Ramp)
 	r.AnswersLooks, r.Looks, r.CPU = true, g.looks.Results(), g.cpuReport()
+	r.Pairs, r.Outliers, r.Pools = g.recorder.Requests().Pairs(), g.pods.Outliers(), g.egress.Pools()
 	g.planner.Report(&r)
 	return r
 }

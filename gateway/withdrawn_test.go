@@ -14,6 +14,7 @@ import (
 
 // Whoever is connected would else keep for ever what nobody may open any more.
 func TestConnectionsToAWithdrawnServiceEndAfterTheirDrain(t *testing.T) {
+	t.Parallel()
 	const drain = time.Second
 	ca := identitytest.NewCA(t, domain)
 	consumer := start(t, ca, "eu-west")

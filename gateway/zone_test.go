@@ -36,6 +36,7 @@ func TestAGatewayTakesThePodsOfItsZoneWhileOneAnswers(t *testing.T) {
 }
 
 func TestAStoppingGatewayAcceptsWhileItsClientsStillCome(t *testing.T) {
+	t.Parallel()
 	const longest = 4 * time.Second
 	n := startWith(t, identitytest.NewCA(t, domain), "eu-west", func(c *gateway.Config) { c.MaxShutdownDelay = longest })
 	egress := n.route(t, "eu-west")

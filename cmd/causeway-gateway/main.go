@@ -56,7 +56,8 @@ A flag overrides the environment variable named with it. These variables have no
   CAUSEWAY_ACCESS_LOG    true writes a JSON access log to standard output
   CAUSEWAY_ACCESS_LOG_RATIO
                          share of requests and connections in it (default: 0.01)
-  GOMAXPROCS             threads that run Go code (default: Go's, but at least 2)`,
+  GOMAXPROCS             threads that run Go code (default: Go's, but at least 2, and
+                         fewer while the gateway is starved of CPU)`,
 		Example: `  causeway-gateway --local-address 10.0.0.8 --advertise gw-1.eu-west.example.org:15443 \
     --operators 10.0.0.7:15010 --identity-dir /etc/causeway/identity`,
 		Version:       version.String(),
@@ -67,15 +68,6 @@ A flag overrides the environment variable named with it. These variables have no
 	}
 	o.bind(cmd.Flags())
 	return cmd
-}
-
-// spread has Go use two threads where it sees one processor. Handshakes take half of them at
-// most, so that the kernel, which is fair, shares the processor between strangers and
-// streams: Go alone looks at the network only every 10 ms while one thread is busy.
-func spread() {
-	if os.Getenv("GOMAXPROCS") == "" && runtime.GOMAXPROCS(0) == 1 {
-		runtime.GOMAXPROCS(2)
-	}
 }
 
 // mutexSampling is one in how many waits for a lock the mutex profile records.

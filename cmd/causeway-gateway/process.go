@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"net"
 	"os"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -88,14 +89,20 @@ func (p *process) forward(ctx context.Context, source *identity.Source, metrics 
 	}
 	p.log.Info("gateway starts", "cluster", string(cfg.Cluster), "federation", cfg.Federation,
 		"gateway", cfg.Instance, "advertises", cfg.Advertise)
+	room := admission.NewRoom()
 	g, err := gateway.New(cfg, gateway.Deps{
 		Identity: source, Listener: p.listener, Log: p.log, Metrics: metrics, AccessLog: os.Stdout,
-		Room: admission.NewRoom(), Listen: p.heritage.Listen, Last: p.keeper(source), Proxy: p.options.proxy,
+		Room: room, Listen: p.heritage.Listen, Last: p.keeper(source), Proxy: p.options.proxy,
 	})
 	if err != nil {
 		return err
 	}
 	p.running.Store(g)
+	var fitting sync.WaitGroup
+	defer fitting.Wait()
+	running, stop := context.WithCancel(context.WithoutCancel(ctx)) // the drain needs its threads too
+	defer stop()
+	fitting.Go(func() { fitThreads(running, room.CPU, p.log) })
 	return g.Run(ctx)
 }
 

@@ -9,6 +9,7 @@ import (
 	"maps"
 	"net"
 	"net/http"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"strings"
@@ -23,6 +24,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation/identity/identitytest"
 	"github.com/causeway-mesh/causeway/federation/routefeed"
 	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/federation/testport"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -253,7 +255,7 @@ func TestTerminatingPodTakesClientsUntilItsDelayIsOver(t *testing.T) {
 	ca := identitytest.NewCA(t, domain)
 	const delay = 10 * time.Second // busy machines
 	p := startPod(t, ca, func(o *options) { o.delay, o.drain = delay, time.Second })
-	endpoint, egress := bind(t), bind(t)
+	endpoint, egress := bind(t), netip.MustParseAddrPort(testport.Reserve(t))
 	defer func() { _ = endpoint.Close() }()
 	go func() {
 		for {
@@ -265,16 +267,15 @@ func TestTerminatingPodTakesClientsUntilItsDelayIsOver(t *testing.T) {
 			_ = c.Close()
 		}
 	}()
-	_ = egress.Close()
 	port := federation.ServicePort{Service: federation.ServiceName{Namespace: "shop", Name: "checkout"}, Port: 80}
 	p.mount(t, ca, id("prod", "us-east", identity.RoleGateway))
 	p.publish(map[federation.ServicePort]table.Route{port: {
-		Port: port, EgressPort: uint16(egress.Addr().(*net.TCPAddr).Port),
+		Port: port, EgressPort: egress.Port(),
 		Tiers: []table.Tier{{Region: "r", Targets: []table.Target{{Cluster: "us-east", Weight: 1}}}},
 	}}, map[federation.ServicePort]table.Served{port: {Port: port, Endpoints: []string{endpoint.Addr().String()}}})
 	p.awaitReadyz(t, 200, "ok")
 	ask := func() error {
-		c, err := net.Dial("tcp", egress.Addr().String())
+		c, err := net.Dial("tcp", egress.String())
 		if err != nil {
 			return err
 		}

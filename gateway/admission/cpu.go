@@ -25,6 +25,8 @@ const (
 type CPU struct {
 	// CatchUp returns when the work that was ready has run. It is nil, which asks Go's scheduler, except in tests.
 	CatchUp func()
+	// Used is how much CPU time the process has used. It is CPUTime, except in tests.
+	Used func() time.Duration
 
 	born time.Time
 	wake chan struct{} // from calls to Run; buffer 1, full = already told
@@ -38,10 +40,12 @@ type CPU struct {
 	mu        sync.Mutex
 	scheduler backlog.Scheduler[queueKey]
 	calledAt  time.Duration
+
+	transfers transfers
 }
 
 // NewCPU starts nothing.
-func NewCPU() *CPU { return &CPU{born: time.Now(), wake: make(chan struct{}, 1)} }
+func NewCPU() *CPU { return &CPU{Used: CPUTime, born: time.Now(), wake: make(chan struct{}, 1)} }
 
 func (c *CPU) now() time.Duration { return time.Since(c.born) + 1 }
 
@@ -61,6 +65,7 @@ func (c *CPU) Run(ctx context.Context) error {
 
 func (c *CPU) run(ctx context.Context, catchUp func()) {
 	defer c.stop()
+	defer c.transfers.flush()
 	timer := time.NewTimer(idleTick)
 	defer timer.Stop()
 	for due := c.now(); ctx.Err() == nil; due = min(due, c.now()) {
@@ -69,7 +74,7 @@ func (c *CPU) run(ctx context.Context, catchUp func()) {
 		now := c.now()
 		c.delay.note(now, now-due)
 		c.waited.Add(int64(now - due))
-		pause := c.endRound(now)
+		pause := c.endTransfersRound(now, now-due, c.endRound(now))
 		if due = now + pause; pause == 0 {
 			continue
 		}

@@ -2,8 +2,8 @@
 // something new: a connection, a handshake's public-key work, a stream.
 //
 // It owns counts and their limits, the turns at public-key work, the watch over memory,
-// the wait of new calls for CPU time, and the descriptors that are kept for health and admin. It leaves to the listeners
-// what to say to whom is turned away.
+// the wait of new calls and of large transfers for CPU time, and the descriptors that are kept for health and admin.
+// It leaves to the listeners what to say to whom is turned away.
 //
 // All methods may be called from any goroutine.
 //

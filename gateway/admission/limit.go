@@ -41,11 +41,12 @@ func (l *Limit[K]) take(k K, total, perKey int) bool {
 func (l *Limit[K]) TakeIf(k K, allow func(used int) bool) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.sum >= l.total || l.used[k] >= l.perKey || !allow(l.used[k]) {
+	used := l.used[k]
+	if l.sum >= l.total || used >= l.perKey || !allow(used) {
 		return false
 	}
 	l.sum++
-	l.used[k]++
+	l.used[k] = used + 1
 	return true
 }
 
@@ -54,8 +55,10 @@ func (l *Limit[K]) Give(k K) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.sum--
-	if l.used[k]--; l.used[k] == 0 {
+	if used := l.used[k] - 1; used == 0 {
 		delete(l.used, k)
+	} else {
+		l.used[k] = used
 	}
 }
 

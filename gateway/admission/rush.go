@@ -42,6 +42,17 @@ func (r *rush) took() {
 	if first := r.counted.Load(); first == nil || now.Sub(*first) > rushWithin {
 		return
 	}
+	r.renew(now)
+}
+
+// waits notes a call that waits for the CPU. That is a rush too: with little CPU time, a collection stalls all calls.
+func (r *rush) waits() {
+	if now, until := time.Now(), r.until.Load(); until == nil || until.Sub(now) < rushLasts-rushWithin {
+		r.renew(now)
+	}
+}
+
+func (r *rush) renew(now time.Time) {
 	if last := r.until.Swap(new(now.Add(rushLasts))); last == nil || now.After(*last) {
 		select {
 		case r.begun <- struct{}{}:

@@ -63,3 +63,22 @@ func TestWhatGOGCSaysIsNeverLowered(t *testing.T) {
 		}
 	}
 }
+
+func TestTheCollectorIsHeldBackWhileCallsWaitForTheCPU(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		room := NewRoom()
+		room.TryStart(Call{})
+		if room.Memory.rush.on() {
+			t.Error("a call that starts at once is a rush")
+		}
+		for range 2 * rushLasts / rushWithin {
+			room.Enqueue(Call{}, func(time.Duration, bool) {})
+			if time.Sleep(rushWithin); !room.Memory.rush.on() {
+				t.Fatal("calls wait, and that is no rush")
+			}
+		}
+		if time.Sleep(rushLasts); room.Memory.rush.on() {
+			t.Error("the rush has outlasted the waiting calls")
+		}
+	})
+}

@@ -54,6 +54,7 @@ func (r *Room) TryStart(call Call) bool {
 // Enqueue has a call wait without a goroutine, whose stack would cost more than the call. decide is told once whether
 // it starts. It must neither block nor start another call.
 func (r *Room) Enqueue(call Call, decide func(waited time.Duration, start bool)) {
+	r.noteWait()
 	c, now := r.CPU, r.CPU.now()
 	w := backlog.Waiter{Call: backlog.Call{Arrived: now, Timeout: call.Timeout}, Decide: decide}
 	if call.Inbound {
@@ -65,6 +66,17 @@ func (r *Room) Enqueue(call Call, decide func(waited time.Duration, start bool))
 	c.enqueue(now, call.key(), &call, w)
 }
 
+// TurnAway says whether so many local calls come to a port that the next one should be refused without a look at it.
+func (r *Room) TurnAway(port federation.ServicePort) bool {
+	if r == nil || r.CPU == nil {
+		return false
+	}
+	c, now := r.CPU, r.CPU.now()
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.scheduler.TurnsAway(now, queueKey{port: port})
+}
+
 // Start is TryStart and Enqueue for a call that has a goroutine already.
 func (r *Room) Start(call Call) bool {
 	return r.TryStart(call) || r.CPU.await(call.key(), &call, backlog.Call{Arrived: r.CPU.now(), Timeout: call.Timeout})
@@ -74,24 +86,62 @@ func (r *Room) Start(call Call) bool {
 // dials again, and even to refuse each such connection would take much of the CPU. In the kernel's queue it costs nothing.
 const acceptEvery, maxAcceptPause = 20 * time.Millisecond, 500 * time.Millisecond
 
-// StartConnection is Start for a listener's next connection, which has already waited in the kernel for age.
-// The caller accepts no other meanwhile, and resets one that is refused.
+// gonePerPause connections whose clients have gone leave the kernel's queue in one such step: live ones wait behind them.
+const gonePerPause = 4
+
+// pacedBound is as many connections as a listener reaches in time at that pace.
+const pacedBound = int(backlog.MaxWait / acceptEvery)
+
+// Connection is a listener's next one.
+type Connection struct {
+	Call
+	// Age is how long it has waited in the kernel, and Gone says that its client has given up meanwhile.
+	Age  time.Duration
+	Gone bool
+}
+
+// StartConnection is AdmitConnection for a listener whose queue has no bound.
 func (r *Room) StartConnection(call Call, age time.Duration) bool {
+	return r.AdmitConnection(Connection{Call: call, Age: age}, func(int) {})
+}
+
+// AdmitConnection is Start for a listener. The caller accepts no other connection meanwhile, and resets one that is
+// refused. bound is told how many may wait in the kernel from now on; 0 is any number.
+func (r *Room) AdmitConnection(conn Connection, bound func(length int)) bool {
 	if r == nil || r.CPU == nil {
 		return true
 	}
-	c, key, now := r.CPU, queueKey{port: call.Port, listener: true}, r.CPU.now()
-	arrival := backlog.Call{Arrived: now - age}
+	c, key, now := r.CPU, queueKey{port: conn.Port, listener: true}, r.CPU.now()
+	arrival := backlog.Call{Arrived: now - conn.Age, Gone: conn.Gone}
 	c.mu.Lock()
-	q, congested := c.queue(now, key, &call), c.scheduler.Congested(call.key())
+	q, congested := c.queue(now, key, &conn.Call), c.scheduler.Congested(conn.key())
+	if q.Bound(now) > 0 && c.scheduler.Late(now, conn.key()) { // or each empty queue would let a crowd in
+		congested = max(congested, 1)
+	}
 	if congested > 0 {
 		q.Delay(now)
 	}
 	dropped := q.Drop(now, arrival)
-	started := !dropped && q.Start(now, arrival)
+	started, length := !dropped && q.Start(now, arrival), q.Bound(now)
+	pauses := !conn.Gone || q.Drops()%gonePerPause == 0
 	c.mu.Unlock()
-	time.Sleep(min(time.Duration(congested)*acceptEvery, maxAcceptPause))
-	return started || !dropped && c.await(key, &call, arrival)
+	if congested > 0 {
+		length = min(length, pacedBound)
+	}
+	if !started || length > 0 {
+		r.noteWait()
+	}
+	if bound(length); pauses {
+		time.Sleep(min(time.Duration(congested)*acceptEvery, maxAcceptPause))
+	}
+	return started || !dropped && c.await(key, &conn.Call, arrival)
+}
+
+// noteWait holds the garbage collector back.
+func (r *Room) noteWait() {
+	if r.Memory != nil {
+		r.Memory.rush.waits()
+	}
 }
 
 // queue finds the queue for a call, and has Run end the round in time. The caller holds the lock.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/table"
 	"github.com/causeway-mesh/causeway/gateway/internal/rendezvous"
 )
@@ -17,6 +18,16 @@ func (in *Input) hashed() (rendezvous.Client, bool) {
 		return rendezvous.OfSession(in.Session), true
 	}
 	return rendezvous.Client{Addr: in.Client}, in.sticky()
+}
+
+// SessionCluster is the cluster that a route's shares choose for a session, given Input's Session and Pinned. It is empty for a
+// route without shares.
+func SessionCluster(r *table.Route, session uint64, pinned federation.ClusterName) federation.ClusterName {
+	in := Input{Route: *r, Session: session, Pinned: pinned}
+	if t := in.pick(); t != nil {
+		return t.Cluster
+	}
+	return ""
 }
 
 // pick chooses the first target by the shares; nil is a route without shares.

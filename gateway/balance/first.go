@@ -78,10 +78,11 @@ func (in *Input) takesTurn(t table.Target, turn degraded.Turn) bool {
 }
 
 // ask is the answer of Takes or First. It does not apply to a route with affinity, whose order must be the
-// same at every gateway, nor to a pod's route, which has no other target.
+// same at every gateway, nor to a pod's route, which has no other target. On a port with a session cookie it does: each user's
+// first request goes by its address.
 func (in *Input) ask(c federation.ClusterName, turn degraded.Turn) bool {
 	switch {
-	case in.sticky() || in.Route.Pod != "":
+	case in.sticky() && (in.Route.HTTP.Session.Cookie == "" || !in.Route.HasSessions()), in.Route.Pod != "":
 		return true
 	case in.Takes != nil:
 		return in.Takes(in.Route.Port, c, turn, in.Call)

@@ -55,6 +55,10 @@ func (p *passage) endAnswer(res tunnel.Result, err error) {
 // for the answer.
 func (v *visit) taken(t *table.Table, ill bool) {
 	v.e.deps.Recorder.Calls().Waited(v.port, v.rec.Connect)
+	if v.open == nil {
+		v.open = v.e.deps.Recorder.Requests().Service(v.port)
+		v.open.Opened(v.rec.Client.Addr())
+	}
 	if v.uncounted = t; !ill {
 		v.count(degraded.Served)
 	}
@@ -70,8 +74,8 @@ func (v *visit) count(o degraded.Outcome) {
 	calls := v.e.deps.Recorder.Calls()
 	if v.failed = o == degraded.Failed || o == degraded.Dropped || o == degraded.Abandoned; v.failed {
 		calls.Failed(v.port)
-		if v.failedBy = table.SourcePod; o == degraded.Abandoned {
-			v.failedBy = table.SourceCaller
+		if v.failedBy, v.failure = table.SourcePod, (table.Failure{Kind: table.ErrorReset}); o == degraded.Abandoned {
+			v.failedBy, v.failure = table.SourceCaller, table.Failure{}
 		}
 		v.observe(t, telemetry.Failure)
 		return
@@ -82,7 +86,7 @@ func (v *visit) count(o degraded.Outcome) {
 
 // observe counts a connection or flow once an endpoint has accepted it, or none has.
 func (v *visit) observe(t *table.Table, result telemetry.Result) {
-	r := telemetry.Request{Cluster: v.rec.Cluster, Protocol: v.protocol(), Result: result, Duration: time.Since(v.began), TraceID: v.rec.TraceID, FailedBy: v.failedBy}
+	r := telemetry.Request{Cluster: v.rec.Cluster, Protocol: v.protocol(), Result: result, Duration: time.Since(v.began), TraceID: v.rec.TraceID, FailedBy: v.failedBy, Failure: v.failure, Client: v.rec.Client.Addr()}
 	if v.rec.Connect > 0 {
 		r.Duration = v.rec.Connect // it may be counted later
 	}
@@ -101,7 +105,7 @@ func (v *visit) connect(ctx context.Context, s *upstream.Search) (upstream.Conn,
 	began := time.Now()
 	up, err := s.Connect(ctx)
 	if err != nil {
-		v.failedBy = cmp.Or(s.FailedBy, upstream.SourceOf(err))
+		v.failedBy, v.failure = cmp.Or(s.FailedBy, upstream.SourceOf(err)), s.Failure
 		return up, err
 	}
 	split := up.Split(s.Connector, time.Since(began), httpproxy.Timing{})

@@ -263,6 +263,9 @@ func (e *Egress) drain(cut context.CancelFunc) {
 // Degraded lists the targets that serve local clients badly.
 func (e *Egress) Degraded() []table.DegradedTarget { return e.targets.Degraded() }
 
+// Pools counts the clients' connections that are carried unread.
+func (e *Egress) Pools() map[federation.ServicePort]table.Pool { return e.closer.Pools() }
+
 // Counts returns the sampled calls that have ended since it was last called.
 func (e *Egress) Counts() degraded.Counts { return e.targets.Counts() }
 
@@ -308,7 +311,7 @@ func (e *Egress) accept(ctx context.Context, l listener) {
 		}
 		e.accepted.Store(int64(e.now()))
 		c := conn.(*socket.Conn)
-		if !e.awaitCPU(l.to, c) || !e.admit(l.to.Port.Service, c) {
+		if !e.awaitCPU(l, c) || !e.admit(l.to.Port.Service, c) {
 			tunnel.Reset(c)
 			continue
 		}

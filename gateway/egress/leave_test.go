@@ -53,6 +53,7 @@ func TestDrainLetsARequestEndAndNoIdleClientHoldsItUp(t *testing.T) {
 		<-began
 		drained := make(chan struct{})
 		go func() { r.stop(); close(drained) }()
+		eventually(t, "the drain to begin", r.egress.sessions.Leaving)
 		select {
 		case <-drained:
 			t.Error("the drain does not wait for the request")

@@ -74,6 +74,7 @@ func TestSlowClientsOfHTTP2TogetherHoldABoundedPartOfTheMemory(t *testing.T) {
 	for range clients {
 		neglect(t, r.address, 1)
 	}
+	eventually(t, "answers to pile up", func() bool { return httpproxy.Memory.Held() >= limit/heldPart/2 })
 	settled(written)
 	if got := httpproxy.Memory.Held(); got < limit/heldPart/2 || got > limit/heldPart+clients*2*heldEach {
 		t.Errorf("%d KiB are held, want at most %d, and a little for each client", got>>10, limit/heldPart>>10)

@@ -138,6 +138,8 @@ func (p *passage) begin() bool {
 func (p *passage) splice(rest []byte) {
 	ports := p.e.deps.Recorder.Ports()
 	ports.Take(p.port)
+	p.client.PaceReads(p.e.pace(p.port))
+	p.up.Endpoint.PaceReads(p.e.pace(p.port))
 	var res tunnel.Result
 	var err error
 	switch {

@@ -51,15 +51,15 @@ func (e *Egress) serve(ctx context.Context, c *socket.Conn, to destination, gone
 		}
 		tbl = e.deps.Table()   // time has passed
 		route = tbl.Routes[sp] // which has no target if it is gone
-		if len(route.HTTPRules) > 0 {
+		if session.ReadsUpgrade(&route, head) {
 			if v.upgrade = e.sessions.RouteUpgrade(ctx, tbl, &route, c, head); v.upgrade == nil {
 				v.end()
 				return nil
 			}
-			if backend := v.upgrade.Backend; backend != sp {
+			if backend := v.upgrade.Route.Port; backend != sp {
 				v.parent, v.port, v.rec.Service = sp, backend, backend
 			}
-			route, head = tbl.Routes[v.port], v.upgrade.Request
+			route, head = v.upgrade.Route, v.upgrade.Request
 		}
 	}
 	up, first := v.reach(ctx, c, tbl, route, head)
@@ -85,8 +85,8 @@ type visit struct {
 	call   *tracing.Call // of the search for its endpoint; nil unless that is traced
 	// handedOver is set once an HTTP client has gone on with something that needs a connection of its own.
 	handedOver bool
-	// upgrade is set once a rule has picked port for the client's WebSocket. parent is the port that it has called,
-	// if that is another.
+	// upgrade is set for a WebSocket on a port with rules or a session cookie. parent is the port that it has called,
+	// if a rule has picked another.
 	upgrade *session.Upgrade
 	parent  federation.ServicePort
 	// displacedFrom is the cluster that would have got it, if that had served well.
@@ -97,9 +97,15 @@ type visit struct {
 	uncounted *table.Table
 	failed    bool
 	failedBy  table.Source
+	failure   table.Failure
+	// open counts it as under way, from its acceptance on.
+	open *telemetry.Service
 }
 
 func (v *visit) end() {
+	if v.open != nil {
+		v.open.Closed(v.rec.Client.Addr())
+	}
 	if v.upgrade != nil {
 		v.upgrade.Ended(v.refusal)
 	}
@@ -165,7 +171,6 @@ func (v *visit) search(t *table.Table, route table.Route) *upstream.Search {
 func (v *visit) reach(ctx context.Context, c *socket.Conn, tbl *table.Table, route table.Route, head []byte) (upstream.Conn, *upstream.Early) {
 	e, way, first := v.e, v.search(tbl, route), &upstream.Early{Data: head}
 	way.Kind, way.Sender = upstream.KindOf(v.rec.Client.Addr()), c
-	way.SetSession(affinity.OfHandshake(route.HTTP.Session, head))
 	switch {
 	case route.EarlyData && len(head) > 0 && len(head) <= e.cfg.MaxEarly:
 		way.Early = first
@@ -176,6 +181,9 @@ func (v *visit) reach(ctx context.Context, c *socket.Conn, tbl *table.Table, rou
 	connecting := ctx
 	if v.upgrade != nil {
 		connecting = v.upgrade.Handshake
+		way.SetSession(v.upgrade.Session)
+	} else {
+		way.SetSession(affinity.OfUnread(&route, head))
 	}
 	up, err := v.connect(connecting, way)
 	first.Stop()
@@ -205,7 +213,9 @@ func (v *visit) reach(ctx context.Context, c *socket.Conn, tbl *table.Table, rou
 		}
 		return upstream.Conn{}, nil
 	}
-	v.rec.Connect = time.Since(v.began)
+	if v.rec.Connect = time.Since(v.began); v.upgrade != nil {
+		v.upgrade.Pin(way, &up)
+	}
 	v.rec.Outcome, v.displacedFrom = "ok", way.DisplacedFrom
 	v.taken(tbl, up.Attempt.Ill())
 	return up, first

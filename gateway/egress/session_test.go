@@ -106,6 +106,7 @@ func TestACallThatNobodyReadsLetsTheOthersThrough(t *testing.T) {
 			sent.Add(1)
 		}
 	}()
+	eventually(t, "the first message", func() bool { return sent.Load() > 0 })
 	for last := int64(-1); last != sent.Load(); time.Sleep(200 * time.Millisecond) { // until nothing more goes in
 		last = sent.Load()
 	}

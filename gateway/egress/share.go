@@ -2,6 +2,7 @@ package egress
 
 import (
 	"net"
+	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/table"
@@ -25,15 +26,19 @@ func (e *Egress) admit(service federation.ServiceName, c net.Conn) bool {
 	return refusal == ""
 }
 
+// leastTimeout is the shortest wait after which a client that closes its connection is taken to have given up.
+const leastTimeout = 500 * time.Millisecond
+
 // awaitCPU waits until a new client may start, or counts its refusal.
-func (e *Egress) awaitCPU(to destination, c *socket.Conn) bool {
-	t, age := e.deps.Table(), c.Unanswered()
+func (e *Egress) awaitCPU(l listener, c *socket.Conn) bool {
+	to, t, age := l.to, e.deps.Table(), c.Unanswered()
 	route, _ := to.Route(t)
-	ok := e.deps.Room.StartConnection(admission.Call{Port: to.Port, Priority: route.Priority}, age)
+	gone := age >= leastTimeout && c.GaveUp(leastTimeout)
+	ok := e.deps.Room.AdmitConnection(admission.Connection{Call: admission.Call{Port: to.Port, Priority: route.Priority}, Age: age, Gone: gone}, l.Bound)
 	if !ok {
 		e.deps.Recorder.Shed(admission.NoCPU)
 		e.deps.Recorder.ShedForCPU(to.Port, "")
-		e.deps.Recorder.Requests().Service(to.Port).Observe(t, telemetry.Request{Protocol: telemetry.ProtocolTCP, Result: telemetry.Failure, Duration: age, FailedBy: table.SourceGateway})
+		e.deps.Recorder.Requests().Service(to.Port).Observe(t, telemetry.Request{Protocol: telemetry.ProtocolTCP, Result: telemetry.Failure, Duration: age, FailedBy: table.SourceGateway, Client: c.Remote().Addr()})
 	}
 	return ok
 }

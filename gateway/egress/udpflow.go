@@ -7,6 +7,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation/degraded"
 	"github.com/causeway-mesh/causeway/gateway/admission"
+	"github.com/causeway-mesh/causeway/gateway/internal/bulk"
 	"github.com/causeway-mesh/causeway/gateway/internal/inflight"
 	"github.com/causeway-mesh/causeway/gateway/internal/udp"
 	"github.com/causeway-mesh/causeway/gateway/internal/upstream"
@@ -57,7 +58,11 @@ func (u *udpPorts) visit(f *udp.Flow, key flowKey) {
 	e.deps.Recorder.Calls().Taken(v.port, v.rec.Connect)
 
 	up.Attempt.Tell(degraded.Served) // a flow need not get an answer; a refusal corrects this
-	res, err := u.carry(f, up, v, udp.Relay{Early: first.Data, EarlySent: up.EarlySent, Deliver: key.port.Sender(key.client)})
+	send, pace := key.port.Sender(key.client), e.pace(to.Port)
+	res, err := u.carry(f, up, v, udp.Relay{Early: first.Data, EarlySent: up.EarlySent, Deliver: func(datagram []byte) error {
+		defer pace(bulk.DatagramCost + len(datagram))
+		return send(datagram)
+	}})
 	v.rec.Sent, v.rec.Received, v.rec.Err = res.Sent, res.Received, err
 	verdict := blameEnd(err, res.Received)
 	if err != nil {

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/causeway-mesh/causeway/gateway/internal/bulk"
 	"github.com/causeway-mesh/causeway/gateway/internal/udp"
 	"github.com/causeway-mesh/causeway/gateway/telemetry"
 )
@@ -77,7 +78,11 @@ func (u *udpPorts) listen(ctx context.Context, at netip.AddrPort, to destination
 	ctx, p.cancel = context.WithCancel(ctx)
 	u.open[at] = p
 	u.e.work.Go(func() {
-		p.Serve(p.metrics, func(c udp.Client, datagram []byte) { u.take(ctx, flowKey{p, c}, datagram) })
+		pace := u.e.pace(to.Port)
+		p.Serve(p.metrics, func(c udp.Client, datagram []byte) {
+			u.take(ctx, flowKey{p, c}, datagram)
+			pace(bulk.DatagramCost + len(datagram)) // the kernel drops what comes meanwhile beyond its buffer
+		})
 	})
 	return nil
 }

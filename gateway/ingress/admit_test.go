@@ -47,8 +47,8 @@ func listening(t *testing.T, change func(*Config)) string {
 	return l.Addr().String()
 }
 
-// stays says whether a new connection is kept; else it was reset.
-func stays(t *testing.T, address, from string) bool {
+// stays says whether a new connection is kept for a time; else it was reset.
+func stays(t *testing.T, address, from string, within time.Duration) bool {
 	t.Helper()
 	d := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.ParseIP(from)}}
 	c, err := d.Dial("tcp", address)
@@ -59,7 +59,7 @@ func stays(t *testing.T, address, from string) bool {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = c.Close() })
-	_ = c.SetReadDeadline(time.Now().Add(time.Second))
+	_ = c.SetReadDeadline(time.Now().Add(within))
 	_, err = c.Read(make([]byte, 1))
 	if errors.Is(err, syscall.ECONNRESET) {
 		return false
@@ -80,7 +80,11 @@ func TestOneSourceLeavesHandshakesToOthersAndStrangersToMembers(t *testing.T) {
 		from  string
 		stays bool
 	}{{"127.0.0.2", true}, {"127.0.0.2", true}, {"127.0.0.2", false}, {"127.0.0.3", true}, {"127.0.0.4", false}} {
-		if got := stays(t, address, step.from); got != step.stays {
+		within := time.Minute // for a reset that must come
+		if step.stays {
+			within = time.Second
+		}
+		if got := stays(t, address, step.from, within); got != step.stays {
 			t.Errorf("a connection from %s: kept is %t", step.from, got)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation/identity"
 	"github.com/causeway-mesh/causeway/federation/table"
 	"github.com/causeway-mesh/causeway/gateway/admission"
+	"github.com/causeway-mesh/causeway/gateway/endpoint"
 	"github.com/causeway-mesh/causeway/gateway/internal/inflight"
 	"github.com/causeway-mesh/causeway/gateway/internal/limits"
 	"github.com/causeway-mesh/causeway/gateway/internal/rules"
@@ -30,6 +31,9 @@ type call struct {
 	client netip.AddrPort  // whom an endpoint is told of; invalid is unknown
 	gone   <-chan struct{} // closed when the caller is
 	budget time.Duration   // the caller's patience
+	// dialError and podPort say how and where its last dial has failed, if no pod has taken it.
+	dialError table.ErrorKind
+	podPort   uint16
 }
 
 // Revoke implements inflight.Revocable.
@@ -154,6 +158,8 @@ func (g *Ingress) noEndpoint(ctx context.Context, c *call, waited time.Duration,
 	if c.pod == "" && blames(ctx, c, waited) { // a named pod need not be ready, and says nothing of the others
 		g.deps.Recorder.Ports().Outcome(c.Port, true)
 	}
+	failure := endpoint.FailureOf(err)
+	c.dialError, c.podPort = failure.Kind, failure.PodPort
 	g.deps.Log.Debug("no endpoint", "service", c.Port.String(), "error", err)
 	return tunnel.NoEndpoint
 }

@@ -126,7 +126,9 @@ func (g *Ingress) call(ctx context.Context, a *dispatch.Conn, h dispatch.Hello, 
 	}
 	if client, ok := a.Conn.(*socket.Conn); ok {
 		client.ResetOnExit()
+		client.PaceReads(g.pace(port))
 	}
+	endpoint.PaceReads(g.pace(port))
 	stop := context.AfterFunc(ctx, func() { tunnel.Reset(endpoint); tunnel.Reset(a.Conn) })
 	defer stop()
 	held := &plainCall{call: c, ends: [2]net.Conn{a.Conn, endpoint}}

@@ -8,6 +8,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation/table"
 	"github.com/causeway-mesh/causeway/gateway/admission"
 	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy"
+	"github.com/causeway-mesh/causeway/gateway/internal/stopwatch"
 	"github.com/causeway-mesh/causeway/gateway/internal/tracing"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
 )
@@ -52,7 +53,7 @@ func (g *Ingress) pickPod(ctx context.Context, request *tunnel.HTTPRequest, c *c
 	if served.ProxyProtocol {
 		return nil, tunnel.Dedicated
 	}
-	began := time.Now()
+	began := stopwatch.Start()
 	x, err := g.pods.Open(ctx, c.Port, httpproxy.NewWant(request, served, c.request(), g.wait(ctx, c)))
 	switch {
 	case err == nil && c.expired():

@@ -28,7 +28,11 @@ func (g *Ingress) Serve(ctx context.Context, in *tunnel.Incoming, id identity.ID
 	if reason != tunnel.Dedicated { // the peer comes again at once
 		g.deps.Recorder.Refused(reason.String())
 	}
-	_ = in.Nack(reason)
+	nack := tunnel.NackError{Reason: reason}
+	if c != nil {
+		nack.Dial, nack.PodPort = c.dialError, c.podPort
+	}
+	_ = in.Refuse(nack)
 }
 
 // admitStream returns the call if that has begun, and either what is left to do for it or the reason to refuse it. It
@@ -60,7 +64,13 @@ func (g *Ingress) admitConnection(ctx context.Context, in *tunnel.Incoming, c *c
 	if reason != allowed {
 		return nil, reason
 	}
-	if err := in.Accept(); err != nil {
+	var err error
+	if in.Request.Session != 0 || served.HTTP && served.Affinity { // the opener may set a cookie
+		err = in.AcceptAt(g.deps.Pods.IDOf(endpoint.Remote()))
+	} else {
+		err = in.Accept()
+	}
+	if err != nil {
 		tunnel.Reset(endpoint)
 		return nil, allowed
 	}

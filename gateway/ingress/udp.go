@@ -7,6 +7,8 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation/table"
 	"github.com/causeway-mesh/causeway/gateway/admission"
+	"github.com/causeway-mesh/causeway/gateway/endpoint"
+	"github.com/causeway-mesh/causeway/gateway/internal/bulk"
 	"github.com/causeway-mesh/causeway/gateway/internal/udp"
 	"github.com/causeway-mesh/causeway/gateway/telemetry"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
@@ -52,6 +54,7 @@ func (g *Ingress) openFlow(ctx context.Context, in *tunnel.Incoming, c *call, se
 			g.deps.Recorder.Ports().Outcome(c.Port, true)
 		}
 		g.deps.Log.Debug("no endpoint", "service", c.Port.String(), "error", err)
+		c.dialError = endpoint.FailureOf(err).Kind
 		return nil, nil, tunnel.NoEndpoint
 	}
 	flow := g.udp.Open(ctx, in, metrics)
@@ -76,10 +79,17 @@ func (g *Ingress) carryFlow(in *tunnel.Incoming, c *call, flow *udp.Flow, pod *u
 	var answers sync.WaitGroup
 	defer answers.Wait()
 	defer pod.Close()
-	answers.Go(func() { stop(pod.Receive(func(datagram []byte) { flow.Put(datagram) })) })
+	paceAnswers, paceRequests := g.pace(c.Port), g.pace(c.Port)
+	answers.Go(func() {
+		stop(pod.Receive(func(datagram []byte) {
+			flow.Put(datagram)
+			paceAnswers(bulk.DatagramCost + len(datagram))
+		}))
+	})
 	return flow.Carry(ctx, udp.Relay{
 		Link: stream,
 		Deliver: func(datagram []byte) error {
+			defer paceRequests(bulk.DatagramCost + len(datagram))
 			err := pod.Send(datagram)
 			if errors.Is(err, udp.ErrRefused) {
 				stop(err)

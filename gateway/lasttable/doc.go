@@ -13,4 +13,5 @@
 //     is an error: nobody is trusted because of it.
 //  3. The trust bundle of the gateway's own trust domain is not kept: the one that is
 //     mounted counts.
+//  4. After a reboot of the node Load returns no address of a pod: it may be another pod's by now.
 package lasttable

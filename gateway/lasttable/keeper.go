@@ -24,17 +24,25 @@ const (
 type Keeper struct {
 	path string
 	own  Owner
+	boot string
 	log  *slog.Logger
 	next chan table.Table // from Save to Run; buffer 1, a newer one replaces what is there
 }
 
 // New keeps tables in a directory that exists; Run makes it write.
 func New(dir string, own Owner, log *slog.Logger) *Keeper {
-	return &Keeper{path: filepath.Join(dir, name), own: own, log: log, next: make(chan table.Table, 1)}
+	return &Keeper{path: filepath.Join(dir, name), own: own, boot: currentBoot(), log: log, next: make(chan table.Table, 1)}
 }
 
-// Load returns the table that was kept, and when it was in force for certain.
-func (k *Keeper) Load() (table.Table, time.Time, error) { return load(k.path, k.own, time.Now()) }
+// Load returns the table that was kept, and when it was in force for certain. After a reboot of the node it has no pods.
+func (k *Keeper) Load() (table.Table, time.Time, error) {
+	t, saved, err := load(k.path, k.own, time.Now())
+	if err == nil && k.rebooted() {
+		k.log.Warn("the node has restarted since the route table was saved: this cluster's pods get no calls until an operator sends their addresses")
+		forgetPods(&t)
+	}
+	return t, saved, err
+}
 
 // Save keeps a table soon; it never waits. One goroutine at a time calls it.
 func (k *Keeper) Save(t table.Table) {
@@ -56,6 +64,9 @@ func (k *Keeper) Run(ctx context.Context) {
 			return
 		}
 		err := save(k.path, k.own, t, time.Now())
+		if err == nil {
+			err = k.recordBoot()
+		}
 		if err == nil {
 			kept, at = t.Version, time.Now()
 		} else if !failing {

@@ -107,7 +107,7 @@ func TestKeeperWritesTheLastTableBeforeItEnds(t *testing.T) {
 	if err != nil || got.Version.Sequence != 100 {
 		t.Fatalf("%+v, %v", got.Version, err)
 	}
-	if files, _ := os.ReadDir(filepath.Dir(k.path)); len(files) != 1 {
+	if files, _ := os.ReadDir(filepath.Dir(k.path)); len(files) != 2 { // the table and its boot
 		t.Errorf("%d files are left", len(files))
 	}
 }
@@ -135,4 +135,46 @@ func FuzzLoad(f *testing.F) {
 			t.Fatalf("a table of %s was taken", got.Self)
 		}
 	})
+}
+
+func TestAfterARebootNoPodHasAnAddress(t *testing.T) {
+	dir, kept := t.TempDir(), sample(1)
+	kept.Served[port] = table.Served{
+		Port: port, Endpoints: []string{"10.0.0.1:8080"}, Drained: []string{"10.0.0.2:8080"}, Pods: map[string]string{"db-0": "10.0.0.3:8080"},
+		Zones: []table.ServedZone{{Zone: "a", Endpoints: []string{"10.0.0.1:8080"}}}, Limit: 7,
+	}
+	kept.ServiceHealth = map[federation.ServiceName]table.ServiceHealth{port.Service: {Healthy: true, Reason: "Serving"}}
+	start := func(boot string) *Keeper {
+		k := New(dir, own, slog.New(slog.DiscardHandler))
+		k.boot += boot
+		return k
+	}
+	keep := func(boot string) {
+		ended, end := context.WithCancel(t.Context())
+		end()
+		k := start(boot)
+		k.Save(kept)
+		k.Run(ended)
+	}
+	want := func(boot string, pods bool) {
+		t.Helper()
+		got, _, err := start(boot).Load()
+		served := table.Served{Port: port, Limit: 7}
+		if pods {
+			served = kept.Served[port]
+		}
+		if err != nil || !got.Served[port].Equal(served) || got.ServiceHealth[port.Service].Healthy != pods || len(got.Peers) != 1 {
+			t.Errorf("in boot %q: %+v, %v", boot, got, err)
+		}
+	}
+	keep("")
+	want("", true)
+	want("next", false)
+	want("next", false) // a second restart, still without an operator
+	keep("next")
+	want("next", true)
+	if err := os.Remove(filepath.Join(dir, name+bootSuffix)); err != nil {
+		t.Fatal(err)
+	}
+	want("of a file from an earlier release", true)
 }

@@ -15,11 +15,14 @@ type breaker struct {
 	// window bounds the pending attempts until windowEnds, because the target's gateways are short of CPU.
 	window     float64
 	windowEnds time.Duration
+	// excessAt is when the window was last set or has refused a call.
+	excessAt time.Duration
+	turns    turns
 	// acceptances counts the accepted attempts.
 	acceptances uint64
 }
 
-const limitPending = "pending"
+const limitPending, limitCPU = "pending", "gateway_cpu"
 
 // full names the limit that leaves no room for another connection; "" is none.
 func (b *breaker) full(c Config) string {
@@ -60,19 +63,34 @@ func (b *breaker) saturated(now time.Duration, c Config) bool {
 // refusal the window is windowPart of what it has accepted while that attempt waited. Each acceptance adds windowGrowth.
 const minWindow, windowPart, windowGrowth = 32, 0.6, 0.1
 
+// calmSpan without an excess ends the window early, so that it does not cut the next burst.
+const calmSpan = 500 * time.Millisecond
+
 // backlogged notes that the target's gateways have refused or delayed an attempt for want of CPU, which began after so many acceptances.
 func (b *breaker) backlogged(now time.Duration, began uint64, c Config) {
 	b.window, b.windowEnds = max(minWindow, windowPart*float64(b.acceptances-began)), now+3*c.LearnDouble
+	b.excessAt = now
 }
 
-// beyondWindow says whether another attempt would only lengthen the queue at the target's gateways.
-func (b *breaker) beyondWindow(now func() time.Duration) bool {
-	return b.window > 0 && float64(b.use.Pending) >= b.window && now() < b.windowEnds
+func (b *breaker) hasWindow(now time.Duration) bool {
+	return b.window > 0 && now < min(b.windowEnds, b.excessAt+calmSpan)
+}
+
+// refuses says whether another attempt would only lengthen the queue at the target's gateways, or overtake calls that wait.
+func (b *breaker) refuses(now time.Duration) bool {
+	if !b.hasWindow(now) || float64(b.use.Pending) < b.window && b.turns.waiting == 0 {
+		return false
+	}
+	b.excessAt = now
+	return true
 }
 
 // accepted counts a pending attempt as a connection.
-func (b *breaker) accepted() {
-	b.use.Pending--
+func (b *breaker) accepted(now func() time.Duration) {
+	if b.use.Pending >= minAhead/2 { // which spares most calls the clock
+		b.turns.accepted.add(now(), acceptanceSpan, 1, 0)
+	}
+	b.answered()
 	b.use.Connections++
 	if b.acceptances++; b.window > 0 {
 		b.window += windowGrowth

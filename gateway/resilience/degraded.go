@@ -23,10 +23,10 @@ func (c Config) degraded() degraded.Config {
 }
 
 // policyOf is a route's policy. Affinity turns moving off: each gateway decides by itself, and they would disagree on a
-// client's cluster.
+// client's cluster. Sessions take the place of affinity.
 func policyOf(r table.Route) federation.DegradedPolicy {
 	p := r.Degraded
-	p.Off = p.Off || r.Affinity
+	p.Off = p.Off || r.Affinity && !r.HasSessions()
 	return p
 }
 

@@ -8,7 +8,7 @@
 // speaks against a gateway, only against one service of one cluster.
 //
 // Budget and breaker are pure: they know no clock, no lock and no chance but
-// what they are given. A Book and its Targets may be used from any goroutine.
+// what they are given. Only BeginInTurn waits. A Book and its Targets may be used from any goroutine.
 //
 // Invariants:
 //  1. A target that is held back goes behind the others; it is never removed. With one

@@ -86,7 +86,9 @@ func (t *Target) again(again bool) Call {
 }
 
 // BeginCall is called before an attempt to connect. The attempt is the caller's to Accept or Refuse.
-func (t *Target) BeginCall(c Call) (*Attempt, error) {
+func (t *Target) BeginCall(c Call) (*Attempt, error) { return t.beginCall(c, false) }
+
+func (t *Target) beginCall(c Call, inTurn bool) (*Attempt, error) {
 	if err := c.pay(t); err != nil {
 		return nil, err
 	}
@@ -95,8 +97,8 @@ func (t *Target) BeginCall(c Call) (*Attempt, error) {
 	if limit := t.breaker.full(t.cfg); limit != "" {
 		return nil, t.shed(limit)
 	}
-	if t.breaker.beyondWindow(t.now) {
-		t.countShed("gateway_cpu")
+	if !inTurn && t.breaker.window > 0 && t.breaker.refuses(t.now()) {
+		t.countShed(limitCPU)
 		return nil, ErrBacklog
 	}
 	t.breaker.use.Pending++
@@ -198,7 +200,7 @@ func (a *Attempt) Accepted() {
 	a.t.mu.Lock()
 	defer a.t.mu.Unlock()
 	a.pending = false
-	a.t.breaker.accepted()
+	a.t.breaker.accepted(a.t.now)
 	a.call.Accepted()
 }
 
@@ -240,7 +242,7 @@ func (a *Attempt) Refused(v Verdict) {
 		return
 	}
 	a.done = true
-	a.t.breaker.use.Pending--
+	a.t.breaker.answered()
 	outcome := degraded.Declined
 	switch v {
 	case Services:

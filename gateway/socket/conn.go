@@ -31,6 +31,7 @@ type Conn struct {
 	file    *os.File // has the descriptor since the reader has moved over; set during a call
 
 	delayed       atomic.Pointer[delayLine] // see Delay; nil is none
+	pace          atomic.Pointer[readPace]  // see PaceReads; nil is none
 	watcher       atomic.Pointer[Watcher]
 	pauses        atomic.Pointer[pauseLog]
 	peerSpokeLast atomic.Bool
@@ -78,6 +79,7 @@ func (c *Conn) Close() error {
 
 // Await returns once there may be something to read, an end or an error included.
 func (c *Conn) Await() error {
+	c.pace.Load().await()
 	if c.reads == talkative && c.file == nil {
 		c.moveOver()
 	}
@@ -136,6 +138,7 @@ func (c *Conn) Take(p []byte) (int, error) {
 		return 0, io.EOF
 	}
 	c.tell(GotData)
+	c.pace.Load().add(n)
 	c.more, c.reads = c.more || n == len(p), min(c.reads+1, talkative)
 	return n, nil
 }

@@ -13,6 +13,7 @@ type Listener struct {
 	c                *Conn // waits at a descriptor of its own
 	// emptied says that the backlog has been empty. Until then it may hold connections that are older than the options.
 	emptied bool
+	bound   queueBound
 }
 
 // Listen takes a listener over.
@@ -57,4 +58,11 @@ func (l *Listener) Accept() (net.Conn, error) {
 }
 
 // Close implements net.Listener.
-func (l *Listener) Close() error { return errors.Join(l.c.Close(), l.TCPListener.Close()) }
+func (l *Listener) Close() error {
+	l.bound.mu.Lock()
+	defer l.bound.mu.Unlock()
+	if l.bound.length != 0 { // a successor may have the same socket
+		l.setLength(0)
+	}
+	return errors.Join(l.c.Close(), l.TCPListener.Close())
+}

@@ -47,6 +47,7 @@ func (c *Conn) drain(pipe int, n int64) (int64, error) {
 		}
 		got, err := splice(c.fd, pipe, n)
 		c.release()
+		c.pace.Load().add(int(got))
 		switch {
 		case got == 0 && (err == nil || errors.Is(err, unix.EAGAIN)):
 			got, err = c.step(pipe)

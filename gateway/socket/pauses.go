@@ -54,6 +54,17 @@ func (c *Conn) Pauses() (p Pauses) {
 	return p
 }
 
+// LastByte says how long ago the latest byte has passed, and whether it was the client's. spoken is false if none has since MeasurePauses.
+func (c *Conn) LastByte() (ago time.Duration, client, spoken bool) {
+	l := c.pauses.Load()
+	if l == nil {
+		return 0, false, false
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return time.Since(l.began) - l.last, !l.answered, l.last > 0
+}
+
 // OnUnansweredEnd has f called, once, if the client ends the connection while it awaits an answer other than the first.
 // It follows MeasurePauses of a client's connection. f must not block.
 func (c *Conn) OnUnansweredEnd(f func(awaited time.Duration)) {

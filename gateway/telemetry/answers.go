@@ -4,11 +4,10 @@ import (
 	"math/bits"
 	"time"
 
-	"google.golang.org/grpc/codes"
-
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/degraded"
 	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/gateway/internal/callclass"
 )
 
 // AnswerTotals counts what callers have got from one cluster. The counts only grow, and may wrap around.
@@ -99,37 +98,31 @@ func (r *Request) count(result Result, all, writes *federation.AnswerCounts) {
 }
 
 func (r *Request) class(result Result) federation.AnswerClass {
-	code := codes.OK
-	if r.GRPCStatus != "" {
-		code = grpcCode(r.GRPCStatus)
-	}
-	switch outcome := degraded.OfStatus(r.Status); {
+	switch answer := callclass.Of(r.Status, r.GRPCStatus).Answer; {
 	case result == Failure:
 		return federation.AnswerFailed
-	case result == Denied, outcome == degraded.Unauthorized, code == codes.Unauthenticated, code == codes.PermissionDenied:
+	case result == Denied:
 		return federation.AnswerUnauthorized
-	case r.Status == 0 && result == Canceled:
+	case r.Status != 0:
+		return answer
+	case result == Canceled:
 		return federation.AnswerAbandoned
-	case r.Status == 0:
-		return federation.AnswerConnected
-	case outcome == degraded.NotFound, code == codes.NotFound:
-		return federation.AnswerNotFound
-	case outcome == degraded.Throttled, code == codes.ResourceExhausted:
-		return federation.AnswerThrottled
-	case outcome == degraded.Redirected:
-		return federation.AnswerRedirected
-	case outcome == degraded.Rejected, code != codes.OK:
-		return federation.AnswerRejected
 	}
-	return federation.AnswerOK
+	return federation.AnswerConnected
 }
 
 // Left counts a client that has given up. In HTTP/1 its request goes on, and may end much later, or with a response that nobody reads.
 func (s *Service) Left(t *table.Table, c federation.ClusterName, p Protocol, waited time.Duration) {
-	to := s.target(t, c, p)
+	s.ClientLeft(t, Request{Cluster: c, Protocol: p, Waited: waited})
+}
+
+// ClientLeft is Left for a request whose Client is known.
+func (s *Service) ClientLeft(t *table.Table, r Request) {
+	to, now := s.target(t, r.Cluster, r.Protocol), s.requests.now()
 	to.mu.Lock()
 	defer to.mu.Unlock()
-	to.countAnswer(s.requests.now(), &Request{Waited: waited}, Canceled)
+	to.countAnswer(now, &r, Canceled)
+	s.countPair(to, now, &r, Canceled)
 }
 
 // Answers returns a port's totals by cluster: now, and as they were 15 to 30 s ago.

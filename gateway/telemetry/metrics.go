@@ -30,6 +30,7 @@ type Recorder struct {
 	ended       book[kind, *series]
 	attempted   book[attemptKind, prometheus.Counter]
 	cpuShed     *cpuShed
+	paced       *paced
 	ports       *Ports
 	calls       *Calls
 	udp         udpMetrics
@@ -44,7 +45,7 @@ func New(reg prometheus.Registerer, log *slog.Logger) *Recorder {
 	start := time.Now()
 	now := func() time.Duration { return time.Since(start) }
 	r := &Recorder{
-		log: log, ports: NewPorts(now), calls: NewCalls(now), overShare: newOverShare(reg), cpuShed: newCPUShed(reg, now),
+		log: log, ports: NewPorts(now), calls: NewCalls(now), overShare: newOverShare(reg), cpuShed: newCPUShed(reg, now), paced: newPaced(reg, now),
 		connections: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "causeway_gateway_connections_total", Help: "Ended connections by side, service, the cluster at the other end and outcome.",
 		}, []string{"side", "service", "cluster", "outcome"}),

@@ -1,14 +1,13 @@
 package telemetry
 
 import (
-	"net/http"
-	"strconv"
+	"net/netip"
 	"time"
 
-	"google.golang.org/grpc/codes"
-
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/degraded"
 	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/gateway/internal/callclass"
 )
 
 // Protocol is what a client has spoken.
@@ -60,6 +59,12 @@ type Request struct {
 	Write bool
 	// FailedBy is who has made the request fail, if it has.
 	FailedBy table.Source
+	// Failure is the way in which it has failed. Its Status is set for StatusNoRule too.
+	Failure table.Failure
+	// Own says that the response is the gateway's, and no pod's.
+	Own bool
+	// Client is the address that it has come from.
+	Client netip.Addr
 }
 
 // outcome holds the label values that tell the requests of one target apart.
@@ -73,33 +78,36 @@ func (r *Request) outcome() outcome {
 	if r.Protocol == ProtocolHTTP || r.Protocol == ProtocolGRPC {
 		o.code = statusClass(r.Status)
 	}
-	if r.Status >= http.StatusInternalServerError {
+	class := callclass.Of(r.Status, r.GRPCStatus)
+	if class.Answer == federation.AnswerFailed {
 		o.result = Failure
 	}
 	if r.GRPCStatus != "" {
-		code := grpcCode(r.GRPCStatus)
-		if o.grpcCode = code.String(); serverFault(code) {
-			o.result = Failure
-		}
+		o.grpcCode = class.Code.String()
 	}
 	return o
+}
+
+// countOutcome adds an ended request. TryFailed has counted the status of a pod that has failed it.
+func (r *Request) countOutcome(to *table.Outcomes, result Result) {
+	failure := r.Failure
+	switch class := callclass.Of(r.Status, r.GRPCStatus); {
+	case r.Own && r.Status/100 == 5:
+		to.Own5xx++
+	case r.Own && failure.Status == table.StatusNoRule:
+		to.Statuses.Add(table.StatusNoRule, 1)
+	case r.Own, r.Cluster == "", r.Left, class.Outcome == degraded.Served:
+	case class.Outcome != degraded.Failed:
+		to.Statuses.Add(class.Reported(r.Status), 1)
+	}
+	if result == Failure && failure.Kind != table.ErrorUnknown {
+		to.Calls[failure.Kind]++
+		to.Note(failure)
+	}
 }
 
 var statusClasses = [...]string{"none", "1xx", "2xx", "3xx", "4xx", "5xx", "6xx", "7xx", "8xx", "9xx"}
 
 func statusClass(status int) string {
 	return statusClasses[min(max(status/100, 0), len(statusClasses)-1)]
-}
-
-// grpcCode maps what is not a defined status to Unknown, as gRPC clients do: a pod must not invent label values.
-func grpcCode(status string) codes.Code {
-	n, err := strconv.ParseUint(status, 10, 8)
-	if err != nil || codes.Code(n) > codes.Unauthenticated {
-		return codes.Unknown
-	}
-	return codes.Code(n)
-}
-
-func serverFault(c codes.Code) bool {
-	return c == codes.Unknown || c == codes.DeadlineExceeded || c == codes.Internal || c == codes.Unavailable || c == codes.DataLoss
 }

@@ -24,6 +24,7 @@ type Requests struct {
 	parts                                    *prometheus.SummaryVec
 	bytes                                    *prometheus.CounterVec
 	partLimit, bytesLimit                    *seriesLimit
+	pairs                                    *pairs
 
 	mu       sync.RWMutex // guards services, and is held to change the targets of one
 	services map[federation.ServicePort]*Service
@@ -35,7 +36,7 @@ func newRequests(reg prometheus.Registerer, now func() time.Duration) *Requests 
 		buckets = append(buckets, bound.Seconds())
 	}
 	r := &Requests{
-		now: now, routes: newRoutes(reg), services: map[federation.ServicePort]*Service{},
+		now: now, routes: newRoutes(reg), pairs: newPairs(reg), services: map[federation.ServicePort]*Service{},
 		total: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "causeway_gateway_requests_total",
 			Help: "Ended requests of local clients, or with TCP and UDP their connections, by region pair, status and result (success, failure, canceled, denied).",
@@ -66,7 +67,7 @@ func (r *Requests) Service(port federation.ServicePort) *Service {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.current(&Service{requests: r, port: port, label: port.String(), bytes: new(book[regionPair, *Bytes])})
+	return r.current(&Service{requests: r, port: port, label: port.String(), bytes: new(book[regionPair, *Bytes]), open: new(openCalls)})
 }
 
 // current returns the registered Service of s's port, which becomes s if there is none. The caller holds mu.
@@ -96,6 +97,7 @@ func (r *Requests) Prune(t *table.Table) {
 		s.targets.Store(nil)
 		delete(r.services, port)
 	}
+	r.pairs.prune(t, gone)
 	if len(gone) > 0 {
 		r.totalLimit.release(gone, r.total.DeleteLabelValues)
 		r.durationLimit.release(gone, r.duration.DeleteLabelValues)

@@ -2,6 +2,7 @@ package telemetry
 
 import (
 	"cmp"
+	"net/http"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -22,6 +23,7 @@ type Service struct {
 	// targets is replaced, never changed, and only under the lock of requests. It is nil after Prune.
 	targets atomic.Pointer[[]*target]
 	bytes   *book[regionPair, *Bytes]
+	open    *openCalls
 }
 
 // target holds the series of one port's requests of one protocol to one cluster.
@@ -37,6 +39,7 @@ type target struct {
 	parts     [parts]prometheus.Observer             // the same
 	recent    *ring[table.RequestStats]              // nil while the target is idle
 	answers   answerHistory
+	pairs     map[caller]*pairCount
 }
 
 type outcomeCounter struct {
@@ -77,10 +80,16 @@ func (s *Service) Observe(t *table.Table, r Request) {
 	if o.result == Failure {
 		recent.Split.Calls[r.FailedBy]++
 	}
+	if r.Status >= http.StatusMultipleChoices || r.GRPCStatus != "" || o.result == Failure {
+		r.countOutcome(&recent.Outcomes, o.result)
+	}
 	if r.AccessDenied || o.result == Denied {
 		recent.Denied++
 	}
 	to.countAnswer(now, &r, o.result)
+	if !r.Left {
+		s.countPair(to, now, &r, o.result)
+	}
 	to.mu.Unlock()
 
 	total.Inc()

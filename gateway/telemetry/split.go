@@ -25,6 +25,8 @@ type Split struct {
 	// Own is the time in this gateway, and Peer that in the destination's.
 	Own, Peer, Link, Pod time.Duration
 	Known                PodTime
+	// Outliers is what another cluster's gateway has told with the answer.
+	Outliers table.Outliers
 }
 
 // The parts of a try's time, as the label part names them.
@@ -49,7 +51,11 @@ func (s *Service) Timed(t *table.Table, c federation.ClusterName, p Protocol, tr
 	to, now := s.target(t, c, p), s.requests.now()
 	to.mu.Lock()
 	defer to.mu.Unlock()
-	recent := &to.slot(now).Split
+	slot := to.slot(now)
+	if try.Outliers.Count > 0 {
+		slot.Outcomes.Outliers = slot.Outcomes.Outliers.Graver(try.Outliers)
+	}
+	recent := &slot.Split
 	recent.OwnTime, recent.PeerTime = recent.OwnTime+try.Own, recent.PeerTime+try.Peer
 	recent.Gateways.Observe(try.Own + try.Peer)
 	recent.Link.Observe(try.Link)
@@ -78,8 +84,18 @@ func (s *Service) part(to *target, part int) prometheus.Observer {
 
 // TryFailed counts a try that has failed at a cluster. Its call may yet succeed.
 func (s *Service) TryFailed(t *table.Table, c federation.ClusterName, p Protocol, by table.Source) {
+	s.TryFailedWith(t, c, p, by, table.Failure{})
+}
+
+// TryFailedWith is TryFailed for a try of which more is known.
+func (s *Service) TryFailedWith(t *table.Table, c federation.ClusterName, p Protocol, by table.Source, how table.Failure) {
 	to, now := s.target(t, c, p), s.requests.now()
 	to.mu.Lock()
 	defer to.mu.Unlock()
-	to.slot(now).Split.Tries[by]++
+	recent := to.slot(now)
+	if recent.Split.Tries[by]++; how.Kind != table.ErrorUnknown {
+		recent.Outcomes.Tries[how.Kind]++
+		recent.Outcomes.Statuses.Add(how.Status, 1)
+		recent.Outcomes.Note(how)
+	}
 }

@@ -94,7 +94,7 @@ const fullFor = time.Second
 // Full tells the path that its gateway has refused an OPEN because it has no room itself.
 func (p *Path) Full() { p.answers.fullAt.Store(int64(max(p.deps.Now(), 1))) }
 
-func (a *answers) full(now time.Duration) bool {
+func (a *answers) full(now func() time.Duration) bool {
 	at := time.Duration(a.fullAt.Load())
-	return at != 0 && now-at < fullFor
+	return at != 0 && now()-at < fullFor
 }

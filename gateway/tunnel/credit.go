@@ -47,7 +47,7 @@ func (s *Stream) adopt(shared, widen bool) (grant int64) {
 		s.window.Open(s.t.cfg.Budget)
 		s.inbox.Budget = s.t.cfg.Budget
 		if widen {
-			return s.window.First(s.expected)
+			return s.window.First(s.expectedSoon())
 		}
 	}
 	return 0

@@ -31,6 +31,8 @@ type fabric struct {
 	changes      []string // only read when the bubble is still
 	// handshake is what the peer does for each connection; nil costs it nothing.
 	handshake func(context.Context) error
+	// starved makes each piece of a transfer wait for longestTurn at our end.
+	starved atomic.Bool
 
 	mu      sync.Mutex
 	refuse  error
@@ -94,7 +96,7 @@ func withPeer(t *testing.T, shares bool, f func(*fabric)) {
 		cfg := DefaultPathConfig()
 		cfg.Instance, cfg.Cluster = "gw", "us"
 		x.path = NewPath(Key{Cluster: "peer", Instance: "gw"}, cfg, PathDeps{
-			Dial: x.dial, OnOpen: func(in *Incoming) { _ = in.Nack(Refused) }, Now: x.now, Budget: x.ours,
+			Dial: x.dial, OnOpen: func(in *Incoming) { _ = in.Nack(Refused) }, Now: x.now, Budget: x.ours, CPU: pacedCPU{starved: &x.starved},
 			OnChange: func(_ Key, s table.PathState, cause string) { x.changes = append(x.changes, string(s)+" "+cause) },
 		})
 		ctx, cancel := context.WithCancel(t.Context())
@@ -115,6 +117,7 @@ func withPeer(t *testing.T, shares bool, f func(*fabric)) {
 			c.far.Close(ErrClosed)
 		}
 		x.working.Wait()
+		synctest.Wait() // whoever has closed a tunnel may still be ending its streams
 		if n := x.ours.Promised(); n != 0 {
 			t.Errorf("credit for %d bytes is left after the last stream", n)
 		}

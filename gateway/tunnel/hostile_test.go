@@ -57,7 +57,8 @@ func TestAPeerThatBreaksTheRulesLosesItsTunnel(t *testing.T) {
 	for n := range uint32(MaxStreams + 1) {
 		endless = endless.open(2*n + 1)
 	}
-	for range maxSharedBacklog / pongLen {
+	// The write that blocks may have taken a whole backlog out of the queue.
+	for range 2 * maxSharedBacklog / pongLen {
 		pings = pings.frame(TypePing, 0, appendClock(nil, 1))
 	}
 	one := func() script { return newScript().open(1) }

@@ -41,7 +41,7 @@ func (s *Stream) receive(p []byte) error {
 		s.Abort()
 		return nil
 	}
-	if s.socket == nil || s.delivering || s.inbox.Len() > 0 {
+	if s.socket == nil || s.delivering || s.inbox.Len() > 0 || !s.in.Ready(s.pacer(), s.flow()) {
 		s.inbox.Append(p)
 		s.deliver()
 		return nil
@@ -88,9 +88,16 @@ func (s *Stream) fail(cause error) {
 		s.end(cause)
 		return
 	}
-	s.doom = cause
-	time.AfterFunc(resetGrace, func() { s.end(cause) })
+	if s.doom = cause; !s.paced {
+		s.beginResetGrace()
+	}
 	s.deliver()
+}
+
+// beginResetGrace needs the lock.
+func (s *Stream) beginResetGrace() {
+	cause := s.doom
+	time.AfterFunc(resetGrace, func() { s.end(cause) })
 }
 
 // deliver passes on what waits for the local end, and ends the stream if nothing is left to do. It never
@@ -129,6 +136,7 @@ func (s *Stream) drain() {
 	var room [8][]byte
 	s.mu.Lock()
 	for !s.ended && s.inbox.Len() > 0 {
+		s.awaitInboxTurn()
 		pieces := s.inbox.Peek(room[:0])
 		s.mu.Unlock()
 		n, err := writeAll(s.local, pieces)
@@ -211,6 +219,7 @@ func (s *Stream) awaitInbox() {
 	for !s.readable() {
 		s.changed.Wait()
 	}
+	s.awaitInboxTurn()
 }
 
 // readInbox is the Take of a stream that has no local end.

@@ -7,12 +7,14 @@ type Meter interface {
 }
 
 func (s *Stream) countSent(n int) {
+	s.out.Add(n)
 	if s.sent.Add(int64(n)); s.meter != nil {
 		s.meter.Sent(n)
 	}
 }
 
 func (s *Stream) countReceived(n int) {
+	s.in.Add(n)
 	if s.received.Add(int64(n)); s.meter != nil {
 		s.meter.Received(n)
 	}

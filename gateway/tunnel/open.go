@@ -2,9 +2,11 @@ package tunnel
 
 import (
 	"cmp"
+	"encoding/binary"
 	"fmt"
 	"time"
 
+	"github.com/causeway-mesh/causeway/federation/table"
 	"github.com/causeway-mesh/causeway/gateway/tunnel/internal/mux"
 )
 
@@ -176,23 +178,37 @@ func (in *Incoming) awaitsAnswer() error {
 }
 
 // Accept tells the opener that an endpoint has taken the connection.
-func (in *Incoming) Accept() error {
+func (in *Incoming) Accept() error { return in.accept(nil) }
+
+// AcceptAt is Accept that names the pod, for the cookie of a user's session. An opener that does not know the field skips it.
+func (in *Incoming) AcceptAt(pod uint32) error {
+	return in.accept(binary.BigEndian.AppendUint32(nil, pod))
+}
+
+// podIDLen is the length of OPENED's payload, if it has one.
+const podIDLen = 4
+
+// SessionPod is the pod that the peer has named with its acceptance, which must have come; 0 is none.
+func (s *Stream) SessionPod() uint32 { return s.sessionPod }
+
+func (in *Incoming) accept(payload []byte) error {
 	t := in.t
 	var grant int64
+	expected := in.expectedSoon()
 	if !in.complete {
 		in.mu.Lock()
-		grant = in.window.First(in.expected)
+		grant = in.window.First(expected)
 		in.mu.Unlock()
 	}
-	var room [3*HeaderLen + 2*creditLen]byte
-	frames := appendCredit(AppendFrame(room[:0], TypeOpened, in.id, nil), in.id, grant)
+	var room [3*HeaderLen + 2*creditLen + podIDLen]byte
+	frames := appendCredit(AppendFrame(room[:0], TypeOpened, in.id, payload), in.id, grant)
 	t.mu.Lock()
 	if err := in.awaitsAnswer(); err != nil {
 		t.mu.Unlock()
 		return err
 	}
-	if in.expected > 0 && t.shared.Load() {
-		frames = appendCredit(frames, 0, t.reserves.granted.Refill(t.cfg.Budget, in.expected))
+	if expected > 0 && t.shared.Load() {
+		frames = appendCredit(frames, 0, t.reserves.granted.Refill(t.cfg.Budget, expected))
 	}
 	in.state.Phase = mux.Open
 	t.streams.unanswered--
@@ -207,7 +223,10 @@ func (in *Incoming) Accept() error {
 }
 
 // Nack refuses the stream; the tunnel stays usable.
-func (in *Incoming) Nack(r Reason) error {
+func (in *Incoming) Nack(r Reason) error { return in.Refuse(NackError{Reason: r}) }
+
+// Refuse is Nack with all that a refusal can tell.
+func (in *Incoming) Refuse(nack NackError) error {
 	t := in.t
 	t.mu.Lock()
 	if err := in.awaitsAnswer(); err != nil {
@@ -215,7 +234,7 @@ func (in *Incoming) Nack(r Reason) error {
 		return err
 	}
 	empty := t.streams.remove(in.Stream)
-	backlog := t.out.Queue(nackFrame(in.id, r))
+	backlog := t.out.Queue(AppendFrame(nil, TypeNack, in.id, nack.payload()))
 	t.mu.Unlock()
 	var err error
 	if t.shared.Load() { // a peer that opens and does not read must not make us keep goroutines
@@ -223,7 +242,7 @@ func (in *Incoming) Nack(r Reason) error {
 	} else {
 		err = t.out.Write(nil, nil)
 	}
-	in.end(cmp.Or(err, error(&NackError{Reason: r})))
+	in.end(cmp.Or(err, error(&nack)))
 	if empty && err == nil {
 		t.emptied()
 	}
@@ -231,3 +250,24 @@ func (in *Incoming) Nack(r Reason) error {
 }
 
 func nackFrame(id uint32, r Reason) []byte { return AppendFrame(nil, TypeNack, id, []byte{byte(r)}) }
+
+// dialNackLen is the length of a NACK's payload that tells of a dial. Earlier releases read only its first byte.
+const dialNackLen = 4
+
+func (e *NackError) payload() []byte {
+	if e.Dial == table.ErrorUnknown {
+		return []byte{byte(e.Reason)}
+	}
+	return binary.BigEndian.AppendUint16([]byte{byte(e.Reason), byte(e.Dial)}, e.PodPort)
+}
+
+func decodeNack(payload []byte) *NackError {
+	e := new(NackError)
+	if len(payload) > 0 {
+		e.Reason = Reason(payload[0])
+	}
+	if len(payload) >= dialNackLen && e.Reason == NoEndpoint && table.ErrorKind(payload[1]).IsDial() {
+		e.Dial, e.PodPort = table.ErrorKind(payload[1]), binary.BigEndian.Uint16(payload[2:])
+	}
+	return e
+}

@@ -35,9 +35,8 @@ func (p *Path) unpark(t *Tunnel) {
 // Awaited is how much of a silence timeout is left in which the peer may yet answer on a tunnel that stands. It is 0 for
 // a path that answers, and for one whose tunnels have been reset.
 func (p *Path) Awaited(timeout time.Duration) time.Duration {
-	left := timeout - (p.deps.Now() - time.Duration(p.suspicion.heard.Load()))
-	if left <= 0 || p.State() != table.PathDown && !p.Suspect() || !slices.ContainsFunc(p.dialled.appendTo(nil), (*Tunnel).Shared) {
+	if p.State() != table.PathDown && !p.Suspect() || !slices.ContainsFunc(p.dialled.appendTo(nil), (*Tunnel).Shared) {
 		return 0
 	}
-	return left
+	return max(0, timeout-(p.deps.Now()-time.Duration(p.suspicion.heard.Load())))
 }

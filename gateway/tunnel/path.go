@@ -337,7 +337,7 @@ func (p *Path) View() View {
 	}
 	return View{
 		Key: p.key, State: s.State, Cause: s.Cause, Trust: s.Trust, Refused: s.Refused, Hung: s.Hung, Unheard: s.Unheard, Draining: s.Draining,
-		RTT: s.RTT, Jitter: s.Jitter, Loss: s.Loss, Silence: s.Silence, Full: p.answers.full(p.deps.Now()), NoDial: noDial, Suspect: p.Suspect(),
+		RTT: s.RTT, Jitter: s.Jitter, Loss: s.Loss, Silence: s.Silence, Full: p.answers.full(p.deps.Now), NoDial: noDial, Suspect: p.Suspect(),
 		InUse: int(p.usage.streams.Load()), Waiting: n.Waiting, Idle: n.Idle, Shared: n.Shared, Tunnels: p.dialled.len(),
 		Degraded: s.Degraded, Better: s.Better, Quality: s.Quality, LastLate: s.LastLate, RecentLoss: s.RecentLoss,
 	}

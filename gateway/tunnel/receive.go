@@ -1,6 +1,7 @@
 package tunnel
 
 import (
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
@@ -15,7 +16,7 @@ import (
 func (t *Tunnel) read() error {
 	_ = t.conn.SetReadDeadline(time.Now().Add(helloTimeout))
 	for {
-		if err := t.readFull(t.head[:]); err != nil {
+		if _, err := io.ReadFull(t.in, t.head[:]); err != nil {
 			return t.readFailed(err)
 		}
 		if err := t.readFrame(); err != nil {
@@ -48,7 +49,7 @@ func (t *Tunnel) readFrame() error {
 		defer putBuffer(payload)
 	}
 	payload = payload[:h.Length] // whoever takes it keeps nothing of it
-	if err := t.readFull(payload); err != nil {
+	if _, err := io.ReadFull(t.in, payload); err != nil {
 		return fmt.Errorf("reading from the tunnel: %w", noEOF(err))
 	}
 	switch h.Type {
@@ -193,7 +194,9 @@ func (t *Tunnel) onAnswer(h Header, payload []byte) error {
 		return err
 	}
 	if h.Type == TypeOpened {
-		s.state.Phase = mux.Open
+		if s.state.Phase = mux.Open; len(payload) >= podIDLen {
+			s.sessionPod = binary.BigEndian.Uint32(payload)
+		}
 		close(s.opened) // under the lock: who has seen the stream end knows whether it was accepted
 		t.mu.Unlock()
 		s.returnClaim()
@@ -202,11 +205,7 @@ func (t *Tunnel) onAnswer(h Header, payload []byte) error {
 	}
 	empty := t.streams.remove(s)
 	t.mu.Unlock()
-	reason := Reason(0)
-	if len(payload) > 0 {
-		reason = Reason(payload[0])
-	}
-	s.end(&NackError{Reason: reason})
+	s.end(decodeNack(payload))
 	if empty {
 		t.emptied()
 	}

@@ -47,6 +47,7 @@ func (s *Stream) write(p []byte) (int, error) {
 
 // sendData sends what follows HeaderLen bytes of room, in as many frames as credit and pace make necessary.
 func (s *Stream) sendData(frame []byte) error {
+	s.out.Wait(s.pacer(), s.flow())
 	for len(frame) > HeaderLen {
 		n, err := s.takeCredit(s.awaitPace(len(frame) - HeaderLen))
 		if err != nil {

@@ -2,7 +2,6 @@ package tunnel
 
 import (
 	"errors"
-	"io"
 	"time"
 
 	"github.com/causeway-mesh/causeway/gateway/tunnel/internal/tcpinfo"
@@ -121,26 +120,23 @@ func (t *Tunnel) deliver(f func()) {
 	t.delivering.Store(false)
 }
 
-// readFull reads all of p; every byte is a sign of life. io.EOF comes only in front of the
-// first one. A tunnel's reader waits here for as long as the tunnel is idle: what is on its
-// stack then is held by thousands.
-func (t *Tunnel) readFull(p []byte) error {
-	for got := 0; got < len(p); {
-		n, err := t.conn.Read(p[got:])
-		if n > 0 {
-			got += n
-			now := int64(t.now())
-			t.heard.Store(now)
-			if path := t.witness.Load(); path != nil {
-				path.suspicion.heard.Store(now)
-			}
-		}
-		if err != nil && got < len(p) {
-			if got > 0 && errors.Is(err, io.EOF) {
-				err = io.ErrUnexpectedEOF
-			}
-			return err
+// readAhead is how much the reader asks of TLS at least: the frames of a small request. Each call costs a lock and a
+// read of the clock. An idle tunnel holds that many bytes.
+const readAhead = 512
+
+// heardReader reads a tunnel's connection; every byte is a sign of life. A tunnel's reader waits here for as long as the
+// tunnel is idle: what is on its stack then is held by thousands.
+type heardReader struct{ t *Tunnel }
+
+func (l heardReader) Read(p []byte) (int, error) {
+	t := l.t
+	n, err := t.conn.Read(p)
+	if n > 0 {
+		now := int64(t.now())
+		t.heard.Store(now)
+		if path := t.witness.Load(); path != nil {
+			path.suspicion.heard.Store(now)
 		}
 	}
-	return nil
+	return n, err
 }

@@ -14,12 +14,19 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/access"
+	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/gateway/internal/bulk"
 	"github.com/causeway-mesh/causeway/gateway/socket"
 	"github.com/causeway-mesh/causeway/gateway/tunnel/internal/mux"
 )
 
 // NackError is the peer's refusal of a stream, which may always be tried elsewhere.
-type NackError struct{ Reason Reason }
+type NackError struct {
+	Reason Reason
+	// Dial and PodPort say how and where the dial behind NoEndpoint has failed, if the peer tells.
+	Dial    table.ErrorKind
+	PodPort uint16
+}
 
 func (e *NackError) Error() string { return "refused by the peer gateway: " + e.Reason.String() }
 
@@ -51,6 +58,7 @@ type Stream struct {
 	silenceTimeout time.Duration
 	client         Movable
 	mobility       atomic.Uint32
+	sessionPod     uint32 // set before opened is closed
 
 	// Guarded by the tunnel's lock; see caller.go.
 	caller   access.Caller
@@ -66,8 +74,9 @@ type Stream struct {
 	err    error         // set before done is closed
 
 	received, sent atomic.Int64
-	meter          Meter        // nil unless the opener counts them
-	credit         atomic.Int64 // bytes that we may send; changed under mu
+	in, out        bulk.Transfer // see pace.go
+	meter          Meter         // nil unless the opener counts them
+	credit         atomic.Int64  // bytes that we may send; changed under mu
 	pace           atomic.Pointer[rate.Limiter]
 	asked          atomic.Int64 // our clock at Ask; 0 is never
 	answered       atomic.Bool  // it no longer counts as opening
@@ -95,6 +104,7 @@ type inbound struct {
 	read       bool         // a Conn reads the inbox instead
 	unwanted   bool         // that Conn has been closed
 	delivering bool         // a goroutine writes to local
+	paced      bool         // the inbox waits for its turn; see pace.go
 	bulk       bool         // the peer has run out of credit once
 	gotFin     bool
 	finPassed  bool  // the local end has got all bytes, and their end

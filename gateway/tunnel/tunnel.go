@@ -1,6 +1,7 @@
 package tunnel
 
 import (
+	"bufio"
 	"cmp"
 	"context"
 	"errors"
@@ -93,6 +94,7 @@ type Tunnel struct {
 	cfg   Config
 	hooks Hooks
 	conn  net.Conn
+	in    *bufio.Reader // the reader's
 	out   *mux.Writer
 	now   func() time.Duration
 	born  time.Duration // our clock
@@ -140,6 +142,7 @@ type Tunnel struct {
 func New(conn net.Conn, cfg Config, hooks Hooks, now func() time.Duration) *Tunnel {
 	t := &Tunnel{cfg: cfg, hooks: hooks, conn: conn, now: now, born: now(), done: make(chan struct{}), hello: make(chan struct{}), ponged: make(chan struct{})}
 	t.streams.ids.Dialer = cfg.Dialer
+	t.in = bufio.NewReaderSize(heardReader{t}, readAhead)
 	t.out = mux.NewWriter(conn, func(err error) { t.Close(fmt.Errorf("writing to the tunnel: %w", err)) })
 	hello := Hello{Version: Version, Purpose: cfg.Purpose, Sent: now(), Instance: cfg.Instance, Cluster: cfg.Cluster, Pods: cfg.Pods, UDP: cfg.UDP, HTTP: cfg.HTTP, Shares: cfg.Budget != nil}
 	hello.Sizes = hello.Shares && hello.HTTP

@@ -26,6 +26,7 @@ var wireFrames = map[string]struct {
 	"hello-pods":      {Header{Type: TypeHello}, podsHello.Append(nil)},
 	"open-pod":        {Header{Type: TypeOpen, Stream: 1}, podOpen.Append(nil)},
 	"opened":          {Header{Type: TypeOpened, Stream: 1}, nil},
+	"opened-pod":      {Header{Type: TypeOpened, Stream: 1}, []byte{0xeb, 0x70, 0x34, 0x15}},
 	"nack-refused":    {Header{Type: TypeNack, Stream: 1}, []byte{1}},
 	"nack-noendpoint": {Header{Type: TypeNack, Stream: 1}, []byte{2}},
 	"nack-overloaded": {Header{Type: TypeNack, Stream: 1}, []byte{3}},

@@ -1,16 +1,19 @@
-// Package affinity reads a user's session from a request, and writes its cookie.
+// Package affinity reads a user's session from a request, and writes its cookies.
 //
 // A session only states a preference among the targets that its request could get anyway, so a forged one gains nothing.
-// The package leaves that choice to balance and podwatch. Plain values; any goroutine.
+// The package leaves the choice of a cluster to balance, and that of a pod to podwatch. Any goroutine may call it.
 //
-// Gateways of all clusters and releases must agree on the hash of a header and on the cookie: 32 hexadecimal digits, with a
-// random key, a hash of key and cluster, and the pod's ID.
+// Gateways of all clusters and releases must agree on the hash of a header and on the cookies; see cookie.go.
+//
+// Invariants:
+//  1. A cookie is only replaced by a request to the port that it was set for. One of the application is never replaced.
+//  2. A session keeps its cluster and its pod there while the routing table chooses that cluster, whichever one answers meanwhile.
+//  3. A response that gets a cookie is one that no shared cache may store.
 package affinity
 
 import (
-	"encoding/binary"
-	"encoding/hex"
 	"math/rand/v2"
+	"net/netip"
 	"strings"
 
 	"github.com/cespare/xxhash/v2"
@@ -25,73 +28,108 @@ import (
 // maxValue is the length of the longest header that counts as a key.
 const maxValue = 1 << 10
 
-// Session is one user's. The zero value is none.
+// Session is one user's at one port. The zero value is none.
 type Session struct {
 	Key uint64
-	// Pod is the ID of the pod that the cookie was set for; 0 is none.
-	Pod uint32
-	// New says that the request has brought no cookie. Any pod will do.
+	// New says that the request has brought no cookie.
 	New bool
+	// ByAddress says that the client's address chooses the cluster and the pod, as ClientIP affinity does. A client that keeps no
+	// cookies looks like a new user with each request.
+	ByAddress bool
 
-	cluster uint32
+	// anyPod leaves the pod to the load and the zone.
+	anyPod bool
+	// forwarded says that the key is made of the address in X-Forwarded-For, which other users may share.
+	forwarded bool
+	pins      pins
+	jar       *jar // nil for a session by header
 }
 
-// Of returns the session of a request. One without a valid cookie begins a new session, and one without its header has none.
-func Of(by federation.HTTPSession, h httprule.Header) Session {
+// Of returns the session of a request to a route. One without a cookie begins a new session, and one without its header has none.
+func Of(r *table.Route, h httprule.Header, client netip.Addr) Session {
+	s := find(r.HTTP.Session, r.Port, h)
+	if s.Key != 0 || s.jar == nil {
+		return s
+	}
+	seed := rand.Uint64()
+	switch s.New = true; {
+	case !r.Affinity:
+		s.anyPod = true
+	case forwardedFor(h) != 0: // by the client's address, all users of an ingress would get one pod
+		s.forwarded, seed = true, forwardedFor(h)
+	default:
+		s.ByAddress, s.anyPod, seed = true, true, rendezvous.Client{Addr: client}.Score("session")
+	}
+	s.Key = keyFor(s.jar.port, seed)
+	return s
+}
+
+// OfWebSocket is Of for a handshake. Its key always decides the pod, because a gateway of release 0.8.0 does not tell which one
+// has accepted a connection.
+func OfWebSocket(r *table.Route, h httprule.Header, client netip.Addr) Session {
+	s := Of(r, h, client)
+	s.anyPod = s.ByAddress
+	return s
+}
+
+// OfUnread is Of for the first bytes of a connection that is carried unread. It begins no session.
+func OfUnread(r *table.Route, first []byte) Session {
+	if !r.HasSessions() || http1.HeadLen(first, 0) == 0 {
+		return Session{}
+	}
+	h, err := http1.ParseRequest(string(first[:http1.HeadLen(first, 0)]))
+	if err != nil {
+		return Session{}
+	}
+	return find(r.HTTP.Session, r.Port, h)
+}
+
+// find returns the session that a request has. Its Key is 0 if there is none.
+func find(by federation.HTTPSession, port federation.ServicePort, h httprule.Header) Session {
+	switch {
+	case by.Header != "":
+		return Session{Key: headerKey(h, by.Header)}
+	case by.Cookie == "":
+		return Session{}
+	}
+	j := readJar(by, port, h)
+	v := j.session()
+	return Session{Key: v.key, pins: v.pins, jar: j}
+}
+
+// headerKey is the hash of a header's first value; 0 if that is missing, empty or too long.
+func headerKey(h httprule.Header, header string) uint64 {
 	for name, value, next := h.Field(0); next != 0; name, value, next = h.Field(next) {
-		switch {
-		case by.Header != "" && strings.EqualFold(name, by.Header):
-			if value == "" || len(value) > maxValue {
-				return Session{}
-			}
-			return Session{Key: xxhash.Sum64String(value) | 1}
-		case by.Cookie != "" && strings.EqualFold(name, "cookie"):
-			if s := findCookie(by.Cookie, value); s.Key != 0 {
-				return s
-			}
+		if strings.EqualFold(name, header) {
+			return hashKey(value)
 		}
 	}
-	if by.Cookie == "" {
-		return Session{}
-	}
-	return Session{Key: rand.Uint64() | 1, New: true} //nolint:gosec // it grants nothing
+	return 0
 }
 
-// OfHandshake is Of for the first bytes of a connection that is carried unread, such as a WebSocket. It begins no session.
-func OfHandshake(by federation.HTTPSession, first []byte) Session {
-	if by == (federation.HTTPSession{}) || http1.HeadLen(first, 0) == 0 {
-		return Session{}
-	}
-	if h, err := http1.ParseRequest(string(first[:http1.HeadLen(first, 0)])); err == nil {
-		if s := Of(by, h); !s.New {
-			return s
-		}
-	}
-	return Session{}
+// forwardedFor is the hash of the first address in X-Forwarded-For, or 0. The others are those of proxies, and may vary.
+func forwardedFor(h httprule.Header) uint64 {
+	first, _, _ := strings.Cut(strings.Join(values(h, "x-forwarded-for"), ","), ",")
+	return hashKey(strings.TrimSpace(first))
 }
 
-// findCookie does not use http.ParseCookie, which rejects a whole line for one malformed cookie of the application.
-func findCookie(name, line string) Session {
-	var b [16]byte
-	for cookie := range strings.SplitSeq(line, ";") {
-		if n, value, _ := strings.Cut(strings.TrimSpace(cookie), "="); n == name && len(value) == hex.EncodedLen(len(b)) {
-			if _, err := hex.Decode(b[:], []byte(value)); err == nil {
-				return Session{Key: binary.BigEndian.Uint64(b[:]), cluster: binary.BigEndian.Uint32(b[8:]), Pod: binary.BigEndian.Uint32(b[12:])}
-			}
-		}
+func hashKey(value string) uint64 {
+	if value == "" || len(value) > maxValue {
+		return 0
 	}
-	return Session{}
+	return xxhash.Sum64String(value) | 1
 }
 
-func (s Session) tag(c federation.ClusterName) uint32 {
-	return uint32(rendezvous.OfSession(s.Key).Score(string(c))) | 1 //nolint:gosec // a hash
+// tag stands for a cluster in the cookies that have a key. It is never 0.
+func tag(key uint64, c federation.ClusterName) uint32 {
+	return uint32(rendezvous.OfSession(key).Score(string(c))) | 1 //nolint:gosec // a hash
 }
 
-// Cluster returns the target of a route that the cookie was set for, or "".
+// Cluster returns the target of a route that the session is pinned to, or "".
 func (s Session) Cluster(r *table.Route) federation.ClusterName {
-	for i := 0; s.cluster != 0 && i < len(r.Tiers); i++ {
+	for i := 0; s.pins[0].cluster != 0 && i < len(r.Tiers); i++ {
 		for _, t := range r.Tiers[i].Targets {
-			if s.tag(t.Cluster) == s.cluster {
+			if tag(s.Key, t.Cluster) == s.pins[0].cluster {
 				return t.Cluster
 			}
 		}
@@ -99,21 +137,20 @@ func (s Session) Cluster(r *table.Route) federation.ClusterName {
 	return ""
 }
 
-// PodKey is the key that decides the pod; 0 leaves that to the load. With ClientIP affinity a new session needs its key too,
-// or all users of one ingress would begin at one pod.
-func (s Session) PodKey(r *table.Route) uint64 {
-	if s.New && !r.Affinity {
+// Pod is the ID of the pod that has had the session in a cluster; 0 is none.
+func (s Session) Pod(c federation.ClusterName) uint32 {
+	for _, p := range s.pins {
+		if p.cluster != 0 && p.cluster == tag(s.Key, c) {
+			return p.pod
+		}
+	}
+	return 0
+}
+
+// PodKey is the key that decides the pod; 0 leaves that to the pod's gateway.
+func (s Session) PodKey() uint64 {
+	if s.anyPod {
 		return 0
 	}
 	return s.Key
-}
-
-// SetCookie returns the Set-Cookie value that keeps the session at a pod, or "" if the client has that already.
-func (s Session) SetCookie(name string, cluster federation.ClusterName, pod uint32) string {
-	if s.tag(cluster) == s.cluster && pod == s.Pod {
-		return ""
-	}
-	b := binary.BigEndian.AppendUint64(make([]byte, 0, 16), s.Key)
-	b = binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint32(b, s.tag(cluster)), pod)
-	return name + "=" + hex.EncodeToString(b) + "; Path=/; HttpOnly"
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/gateway/balance"
 	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy"
+	"github.com/causeway-mesh/causeway/gateway/internal/stopwatch"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
 )
 
@@ -58,7 +59,7 @@ type Call struct {
 // Run tries targets until one answers. The answer's try is open, unless held says that the whole response
 // is in First. The caller releases an open one.
 func (c *Call) Run(ctx context.Context) (answer *Try, held bool, err error) {
-	c.ctx, c.giveUp = ctx, time.Now().Add(c.Policy.Budget)
+	c.ctx, c.giveUp = ctx, stopwatch.Start().Add(c.Policy.Budget)
 	c.repeatable = c.Policy.Retries.Attempts > 0 && c.Request.Repeatable()
 	if answer, err = c.rounds(); answer != nil {
 		return answer, false, nil

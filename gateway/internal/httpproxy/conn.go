@@ -9,6 +9,7 @@ import (
 	"golang.org/x/net/http2"
 
 	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy/h2"
+	"github.com/causeway-mesh/causeway/gateway/internal/stopwatch"
 	"github.com/causeway-mesh/causeway/gateway/socket"
 )
 
@@ -93,7 +94,7 @@ func (c *Conn) quiet() bool {
 func (c *Conn) release() {
 	c.mu.Lock()
 	c.exchanges--
-	c.idleSince = time.Now()
+	c.idleSince = stopwatch.Start()
 	last := c.retired && c.exchanges == 0
 	c.mu.Unlock()
 	if last {

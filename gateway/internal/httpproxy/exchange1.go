@@ -1,9 +1,11 @@
 package httpproxy
 
 import (
+	"bytes"
 	"errors"
 	"io"
 	"net/http"
+	"strings"
 	"sync"
 	"syscall"
 
@@ -62,14 +64,14 @@ func (x *http1Exchange) Read() (Part, error) {
 	if err != nil {
 		return Part{}, x.noHead(err)
 	}
-	parsed, err := x.parse(raw)
+	head, err := x.parse(raw)
 	if err != nil {
 		return Part{}, MalformedError(err.Error())
 	}
+	parsed := head.v1
 	if parsed.Status == http.StatusSwitchingProtocols {
 		return Part{}, MalformedError("it switches protocols, and no upgrade was asked for")
 	}
-	head := headOf(parsed)
 	if x.heard = true; head.informational() {
 		return Part{Head: head}, nil
 	}
@@ -81,17 +83,18 @@ func (x *http1Exchange) Read() (Part, error) {
 }
 
 // parse reads a response's head, and decides what becomes of the connection.
-func (x *http1Exchange) parse(raw string) (*http1.Head, error) {
+func (x *http1Exchange) parse(raw string) (*Head, error) {
 	x.mu.Lock()
 	request, whole := x.request, x.last
 	x.mu.Unlock()
 	if request == nil {
 		return nil, errors.New("the response arrived before the request was sent")
 	}
-	response, err := http1.ParseResponse(raw, request.Method)
+	head, err := parseHTTP1(raw, request.Method)
 	if err != nil {
 		return nil, err
 	}
+	response := head.v1
 	if response.Irregular || response.Status >= 200 && (!whole || !reusable(request, response)) {
 		x.spoil()
 	}
@@ -99,7 +102,7 @@ func (x *http1Exchange) parse(raw string) (*http1.Head, error) {
 	if whole && response.Length == http1.UntilClose && !request.Version10 && !request.Persistent && response.Get("connection") == "" {
 		x.CloseWrite()
 	}
-	return response, nil
+	return head, nil
 }
 
 // reusable says whether another client's request may follow these two. Some servers leave a body unread that
@@ -130,8 +133,16 @@ func (x *http1Exchange) noHead(err error) error {
 		return ErrUnprocessed
 	case x.reused && !x.heard && len(x.conn.in.unread) == 0:
 		return ErrStale
+	case errors.Is(podError(err), errClosed) && !mayBeginResponse(x.conn.in.unread):
+		return MalformedError("it is not HTTP") // such as the alert of a TLS server
 	}
 	return podError(err)
+}
+
+func mayBeginResponse(b []byte) bool {
+	const version = "HTTP/"
+	b = bytes.TrimLeft(b, "\r\n")
+	return strings.HasPrefix(version, string(b[:min(len(b), len(version))]))
 }
 
 // podError words the end of a pod's connection for the client.

@@ -152,7 +152,10 @@ func (h *Head) edited(c *httprule.HeaderChanges) *Head {
 	}
 	for _, fields := range [...]httprule.Fields{c.Set, c.Add} {
 		for _, f := range fields {
-			out.fields = append(out.fields, hpack.HeaderField{Name: strings.ToLower(f.Name), Value: f.Value})
+			name := strings.ToLower(f.Name)
+			// What its sender has kept out of the compression table stays out (RFC 7541, section 7.1.3).
+			sensitive := slices.ContainsFunc(h.fields, func(old hpack.HeaderField) bool { return old.Sensitive && old.Name == name })
+			out.fields = append(out.fields, hpack.HeaderField{Name: name, Value: f.Value, Sensitive: sensitive})
 		}
 	}
 	return &out

@@ -145,6 +145,14 @@ func TestFiltersChangeOnlyTheFinalResponse(t *testing.T) {
 	}
 }
 
+func TestAChangedHeaderStaysOutOfTheCompressionTable(t *testing.T) {
+	h := &Head{fields: h2.Fields{{Name: "cookie", Value: "a=1; b=2", Sensitive: true}}}
+	got := h.edited(&httprule.HeaderChanges{Set: oneField("Cookie", "a=1"), Add: oneField("Other", "c")}).fields
+	if d := cmp.Diff(h2.Fields{{Name: "cookie", Value: "a=1", Sensitive: true}, {Name: "other", Value: "c"}}, got); d != "" {
+		t.Error(d)
+	}
+}
+
 func TestFiltersThatAnswer(t *testing.T) {
 	redirect := httprule.Filters{Redirect: &httprule.Redirect{Status: 308, Path: prefixRewrite("", "/b").Path}, ResponseHeaders: httprule.HeaderChanges{Set: oneField("X", "1")}}
 	for _, c := range []struct {

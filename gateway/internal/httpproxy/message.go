@@ -37,6 +37,24 @@ func headOf(h *http1.Head) *Head {
 	return &Head{Method: h.Method, Target: h.Target, Status: h.Status, v1: h}
 }
 
+// parseHTTP1 reads a request's head or, if method is not empty, that of the response to such a request.
+func parseHTTP1(raw, method string) (_ *Head, err error) {
+	both := new(struct { // in one allocation
+		head Head
+		v1   http1.Head
+	})
+	if method == "" {
+		err = both.v1.ParseRequest(raw)
+	} else {
+		err = both.v1.ParseResponse(raw, method)
+	}
+	if err != nil {
+		return nil, err
+	}
+	both.head = *headOf(&both.v1)
+	return &both.head, nil
+}
+
 // HTTP2 says which version the message has.
 func (h *Head) HTTP2() bool { return h.v1 == nil }
 
@@ -100,6 +118,11 @@ func (h *Head) needsOwnConnection() bool {
 			return true
 		}
 	}
+	return h.logsInConnection() || h.Method == http.MethodConnect
+}
+
+// logsInConnection says whether an HTTP/1 request has credentials that hold for its connection.
+func (h *Head) logsInConnection() bool {
 	for _, name := range []string{"authorization", "proxy-authorization"} {
 		for credentials := range h.v1.Values(name) {
 			scheme, _, _ := strings.Cut(credentials, " ")
@@ -108,7 +131,7 @@ func (h *Head) needsOwnConnection() bool {
 			}
 		}
 	}
-	return h.Method == http.MethodConnect
+	return false
 }
 
 // connectionLogins are the authentication schemes whose login holds for a connection.

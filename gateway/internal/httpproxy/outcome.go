@@ -8,8 +8,10 @@ import (
 	"time"
 
 	"golang.org/x/net/http2"
+	"google.golang.org/grpc/codes"
 
 	"github.com/causeway-mesh/causeway/federation/degraded"
+	"github.com/causeway-mesh/causeway/gateway/internal/callclass"
 	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy/h2"
 )
 
@@ -31,8 +33,8 @@ func (t *Try) tell(o Outcome) {
 	told := [...]degraded.Outcome{Unknown: degraded.Declined, Served: degraded.Served, Failed: degraded.Failed, Abandoned: degraded.Abandoned}[o]
 	status := 0
 	if o == Served {
-		status = t.seen.httpStatus()
-		if told = degraded.OfStatus(status); t.r.Head.Get("user-agent") == probeAgent {
+		class := t.seen.class()
+		if status, told = class.Status, class.Outcome; t.r.Head.Get("user-agent") == probeAgent {
 			status, told = 0, degraded.Reached
 		}
 	}
@@ -63,18 +65,17 @@ func (t *Try) tellHead(p Part) {
 // Result is how a try has ended.
 type Result struct{ Outcome Outcome }
 
-// The gRPC status codes that are the server's failure. The others are about the call.
+// The gRPC statuses that the gateway itself answers with.
 const (
-	grpcUnknown          = "2"
 	grpcDeadlineExceeded = "4"
 	grpcInternal         = "13"
 	grpcUnavailable      = "14"
-	grpcDataLoss         = "15"
 )
 
 // observed is what has come of a response.
 type observed struct {
-	status     int // 0 before the head
+	status     int  // 0 before the head
+	post       bool // the request is a POST
 	grpc       bool
 	grpcStatus string
 	data       bool
@@ -85,6 +86,9 @@ func (o *observed) part(p Part) {
 	if p.Head != nil {
 		if o.status, o.grpc = p.Head.Status, p.Head.Status == http.StatusOK && p.Head.isGRPC(); o.grpc {
 			o.grpcStatus = p.Head.Get("grpc-status")
+		} else if o.post && o.status == http.StatusOK { // gRPC-Web has the status of a call without a message in its header
+			o.grpcStatus = p.Head.Get("grpc-status")
+			o.grpc = o.grpcStatus != ""
 		}
 	}
 	if o.grpc && p.Trailer != nil {
@@ -93,24 +97,7 @@ func (o *observed) part(p Part) {
 	o.data = o.data || len(p.Data) > 0
 }
 
-// httpStatus is the status, or for gRPC the one that corresponds to its code, unless that is a server's failure.
-func (o *observed) httpStatus() int {
-	switch o.grpcStatus {
-	case "", "0":
-		return o.status
-	case "5": // NOT_FOUND
-		return http.StatusNotFound
-	case "7": // PERMISSION_DENIED
-		return http.StatusForbidden
-	case "8": // RESOURCE_EXHAUSTED
-		return http.StatusTooManyRequests
-	case "12": // UNIMPLEMENTED
-		return http.StatusNotImplemented
-	case "16": // UNAUTHENTICATED
-		return http.StatusUnauthorized
-	}
-	return http.StatusBadRequest
-}
+func (o *observed) class() callclass.Class { return callclass.Of(o.status, o.grpcStatus) }
 
 // Result is what the try says of the pod so far. For gRPC that is known only at the end of the response.
 func (t *Try) Result() Result { return Result{t.outcome()} }
@@ -123,7 +110,7 @@ func (t *Try) outcome() Outcome {
 		return t.unanswered()
 	case t.seen.grpc:
 		return t.grpcOutcome()
-	case status >= 500 && status != http.StatusNotImplemented && status != http.StatusHTTPVersionNotSupported:
+	case t.seen.class().Outcome == degraded.Failed:
 		return Failed
 	case t.sized && t.seen.err != nil && t.clientGone():
 		return Abandoned
@@ -164,12 +151,12 @@ func (t *Try) unanswered() Outcome {
 // grpcOutcome blames a call without a status only where the pod has broken it before the first message.
 // Otherwise it may be a watch with nothing to say.
 func (t *Try) grpcOutcome() Outcome {
-	switch t.seen.grpcStatus {
-	case grpcUnknown, grpcInternal, grpcUnavailable, grpcDataLoss:
+	switch class := t.seen.class(); {
+	case class.Outcome == degraded.Failed:
 		return Failed
-	case grpcDeadlineExceeded:
+	case class.Code == codes.DeadlineExceeded:
 		return failedIf(t.fair())
-	case "":
+	case t.seen.grpcStatus == "":
 		if reset, ok := errors.AsType[http2.StreamError](t.seen.err); !t.seen.data || t.seen.err == nil {
 			return failedIf(ok && reset.Code == http2.ErrCodeInternal && !t.overdue())
 		}

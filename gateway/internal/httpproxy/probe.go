@@ -5,6 +5,8 @@ import (
 	"net/http"
 	"strings"
 
+	"github.com/causeway-mesh/causeway/federation/degraded"
+	"github.com/causeway-mesh/causeway/gateway/internal/callclass"
 	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy/h2"
 	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy/http1"
 )
@@ -59,9 +61,5 @@ func (*probeClient) write(Part) error { return nil }
 
 // Failed says whether the response's status is a server's failure, and not an answer to the request.
 func (s Summary) Failed() bool {
-	switch s.GRPCStatus {
-	case grpcUnknown, grpcInternal, grpcUnavailable, grpcDataLoss:
-		return true
-	}
-	return s.Status >= 500 && s.Status != http.StatusNotImplemented && s.Status != http.StatusHTTPVersionNotSupported
+	return callclass.Of(s.Status, s.GRPCStatus).Outcome == degraded.Failed
 }

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"io"
+	"syscall"
 
 	"golang.org/x/net/http2"
 	"golang.org/x/net/http2/hpack"
@@ -31,7 +32,7 @@ const (
 	recordFields  recordKind = 2 // an HTTP/2 head
 	recordData    recordKind = 3
 	recordTrailer recordKind = 4
-	recordPod     recordKind = 5 // which pod has the request, whether there is another, and perhaps a Timing
+	recordPod     recordKind = 5 // which pod has the request, whether there is another, and perhaps a Timing and a PodNote
 	recordFailure recordKind = 6 // why there is no response, or no more of it
 )
 
@@ -90,7 +91,8 @@ func flag(set bool) byte {
 func parseFields(payload []byte) (_ h2.Fields, err error) {
 	defer contain.Recover(contain.HTTP2, &err)
 	text := string(payload)
-	fields := make(h2.Fields, 0, 8)
+	var room [32]hpack.HeaderField // on the stack, so that the result takes one allocation of its own size
+	fields := h2.Fields(room[:0])
 	for at := 0; at < len(payload); {
 		if len(payload)-at < fieldHeader {
 			return nil, errRecord
@@ -106,7 +108,7 @@ func parseFields(payload []byte) (_ h2.Fields, err error) {
 	if len(fields) == 0 {
 		return nil, errRecord
 	}
-	return fields, nil
+	return append(make(h2.Fields, 0, len(fields)), fields...), nil
 }
 
 // The first byte of a failure record. A reset's code follows in four bytes; any other failure's text.
@@ -117,6 +119,7 @@ const (
 	failureMalformed
 	failureReset
 	failureHeaderTooLarge
+	failureClosed
 )
 
 func appendFailure(b []byte, err error) []byte {
@@ -132,6 +135,8 @@ func appendFailure(b []byte, err error) []byte {
 		return append(b, failureStale)
 	case errors.Is(err, h2.ErrRequestHeaderTooLarge):
 		return append(b, failureHeaderTooLarge)
+	case errors.Is(err, errClosed), errors.Is(err, syscall.EPIPE):
+		return append(append(b, failureClosed), errClosed.Error()...) // earlier releases show the text
 	}
 	return append(append(b, failureOther), printable(err.Error())...)
 }
@@ -147,6 +152,8 @@ func parseFailure(payload []byte) error {
 		return ErrStale
 	case kind == failureHeaderTooLarge:
 		return h2.ErrRequestHeaderTooLarge
+	case kind == failureClosed:
+		return errClosed
 	case kind == failureMalformed:
 		return MalformedError(printable(string(rest)))
 	case kind == failureReset && len(rest) == 4:
@@ -165,6 +172,7 @@ type recordReader struct {
 
 	pod    Choice
 	timing Timing
+	note   PodNote
 	length int64 // as requestHead returns it
 	final  bool  // the final head has been read
 	body   http1.Body
@@ -288,7 +296,7 @@ func (r *recordReader) decode(p *Part, kind recordKind, payload []byte, end bool
 		p.Trailer, err = parseFields(payload)
 	case recordPod:
 		r.pod = Choice{Pod: binary.BigEndian.Uint32(payload), Another: payload[4] != 0}
-		r.timing = parseTiming(payload[podRecordSize:])
+		r.timing, r.note = parseTiming(payload[podRecordSize:]), parseNote(payload[podRecordSize:])
 	case recordFailure:
 		return parseFailure(payload)
 	}
@@ -312,18 +320,13 @@ func (r *recordReader) parseHead(payload []byte) (head *Head, err error) {
 		head, r.length, err = requestHead(fields)
 		return head, err
 	}
-	var parsed *http1.Head
-	if r.length = -1; r.method != "" {
-		parsed, err = http1.ParseResponse(string(payload), r.method)
-	} else {
-		parsed, err = http1.ParseRequest(string(payload))
-	}
-	if err != nil {
+	r.length = -1
+	if head, err = parseHTTP1(string(payload), r.method); err != nil {
 		return nil, err
 	}
-	if head = headOf(parsed); r.method == "" && head.needsOwnConnection() {
+	if r.method == "" && head.needsOwnConnection() {
 		return nil, errRecord
 	}
-	r.body = http1.NewBody(parsed.Length)
+	r.body = http1.NewBody(head.v1.Length)
 	return head, nil
 }

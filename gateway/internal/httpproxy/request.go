@@ -9,8 +9,6 @@ import (
 	"slices"
 	"sync"
 	"time"
-
-	"github.com/causeway-mesh/causeway/federation/httprule"
 )
 
 // MaxReplay is how much of a request's body is kept for another try.
@@ -44,10 +42,11 @@ type Request struct {
 	refused   bool  // no pod has processed it, and its HTTP/2 client is to be told so by a reset
 	failure   error // what has broken the response off
 	written   written
+	first     Try  // most requests have no other, and need no allocation for it
 	last      bool // its client is asked to connect again
 	filters   filterChain
-	cookie    string // for the final response; empty is none
-	filtered  *Head  // Head after Filter; nil if that has changed nothing
+	editor    ResponseEditor // nil is none
+	filtered  *Head          // Head after Filter and EditRequest; nil if those have changed nothing
 
 	mu           sync.Mutex
 	current      *Try  // nil between tries
@@ -65,6 +64,7 @@ type Request struct {
 // Its server calls cancel when the client has gone.
 func newRequest(c client, first Part, length int64) *Request {
 	r := &Request{Head: first.Head, outgoing: first.Head, client: c, declared: length}
+	r.written.post = first.Head.Method == http.MethodPost
 	r.ctx, r.end = context.WithCancelCause(context.Background())
 	if err := r.keep(first); err != nil {
 		r.cancel(err)
@@ -251,9 +251,6 @@ func (r *Request) uploaded() bool {
 // Respond sends a whole response that Try.Hold has kept.
 func (r *Request) Respond(p Part) { _ = r.write(p) } // a client that has gone needs nothing more
 
-// SetCookie adds a Set-Cookie to those of the final response; "" is none.
-func (r *Request) SetCookie(value string) { r.cookie = value }
-
 // Reconnect asks the client to send later requests on a new connection: by Connection: close, or by GOAWAY.
 func (r *Request) Reconnect() { r.last = true }
 
@@ -274,10 +271,7 @@ func (r *Request) Fail(e *Error) {
 func (r *Request) write(p Part) error {
 	r.written.part(p)
 	if p.Head != nil && !p.Head.informational() {
-		r.begun, p.Head = true, r.filters.response(p.Head)
-		if r.cookie != "" {
-			p.Head = p.Head.edited(&httprule.HeaderChanges{Add: httprule.Fields{{Name: "Set-Cookie", Value: r.cookie}}})
-		}
+		r.begun, p.Head = true, r.filters.response(p.Head).editedBy(r.editor)
 	}
 	if err := r.client.write(p); err != nil {
 		r.cancel(errClientGone)

@@ -77,7 +77,10 @@ func (c *http1Client) serve(ctx context.Context, handle func(*Request)) (unread 
 			c.refuse(head, err)
 			return nil
 		}
-		first.Head = head
+		if first.Head = head; len(first.Data) == 0 {
+			first.Data = nil
+			c.in.release() // thousands of requests may wait
+		}
 		r := newRequest(c, first, -1)
 		r.Admission = pass(c.gate)
 		if c.current.Store(r); ctx.Err() != nil {
@@ -113,11 +116,10 @@ func (c *http1Client) readHead() (head *Head, unread []byte, err error) {
 	if err != nil {
 		return nil, nil, c.headError(err)
 	}
-	parsed, err := http1.ParseRequest(raw)
-	if err != nil {
+	if head, err = parseHTTP1(raw, ""); err != nil {
 		return nil, nil, err
 	}
-	if head = headOf(parsed); head.needsOwnConnection() {
+	if head.needsOwnConnection() {
 		return nil, append([]byte(raw), c.in.unread...), nil
 	}
 	return head, nil, nil

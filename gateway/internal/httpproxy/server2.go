@@ -25,6 +25,7 @@ func (s *Server) serveHTTP2(c ClientConn, unread []byte, gate Gate, handle func(
 	var handlers sync.WaitGroup
 	defer handlers.Wait()
 	var conn *h2.Conn
+	queued := false // the latest stream had to wait; only the connection's reader uses it
 	start := func(stream *h2.Stream, a Admission) {
 		s.Go(func() {
 			defer handlers.Done()
@@ -33,6 +34,7 @@ func (s *Server) serveHTTP2(c ClientConn, unread []byte, gate Gate, handle func(
 			}
 			s.serveStream(stream, func(r *Request) {
 				r.Admission = a
+				r.Admission.Reset = a.Waited > 0 && stream.Failed()
 				if handle(r); r.last {
 					conn.Shutdown()
 				}
@@ -41,13 +43,15 @@ func (s *Server) serveHTTP2(c ClientConn, unread []byte, gate Gate, handle func(
 	}
 	conn = h2.New(&buffered{c, input{from: c, unread: unread}}, h2.Config{
 		MaxStreams: maxStreams, HeaderTimeout: s.HeaderTimeout, MaxHeader: uint32(s.MaxHeader), StreamWindow: requestWindow, ConnWindow: clientWindow, Memory: &Memory, //nolint:gosec // small
+		TurnAway: func() bool { return queued && gate.TurnAway() },
 		OnStream: func(stream *h2.Stream) {
-			if handlers.Add(1); gate == nil || gate.TryStart() {
+			handlers.Add(1)
+			if queued = gate != nil && !gate.TryStart(); !queued {
 				start(stream, Admission{})
 				return
 			}
 			head := Head{fields: stream.RequestHead()}
-			gate.Enqueue(head.GRPCTimeout(), func(waited time.Duration, ok bool) { start(stream, Admission{waited, !ok}) })
+			gate.Enqueue(head.GRPCTimeout(), func(waited time.Duration, ok bool) { start(stream, Admission{Waited: waited, Refused: !ok}) })
 		},
 	})
 	defer s.track(conn)()

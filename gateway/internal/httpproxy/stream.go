@@ -7,6 +7,7 @@ import (
 	"io"
 	"time"
 
+	"github.com/causeway-mesh/causeway/gateway/internal/stopwatch"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
 )
 
@@ -113,7 +114,7 @@ func (c *streamClient) send(to io.Writer, build func([]byte) []byte) error {
 	_, err := writeJoined(to, func(b []byte) []byte {
 		if !c.told {
 			b = appendRecord(b, recordPod, false, func(b []byte) []byte {
-				return c.timing.append(append(binary.BigEndian.AppendUint32(b, c.pod.Choice.Pod), flag(c.pod.Choice.Another)))
+				return c.pod.Note().append(c.timing.append(append(binary.BigEndian.AppendUint32(b, c.pod.Choice.Pod), flag(c.pod.Choice.Another))))
 			})
 			c.told = true
 		}
@@ -139,7 +140,7 @@ func ServeStream(conn *tunnel.Conn, request tunnel.HTTPRequest, x *PodExchange, 
 	if request.Timeout > 0 { // the peer has to know whom to avoid, even if the pod never answers
 		_ = c.send(corked{conn}, func(b []byte) []byte { return b }) // the read tells of a stream that has ended
 	}
-	accepted := time.Now()
+	accepted := stopwatch.Start()
 	first, err := c.read()
 	if err != nil {
 		x.Close(Result{})
@@ -148,7 +149,7 @@ func ServeStream(conn *tunnel.Conn, request tunnel.HTTPRequest, x *PodExchange, 
 	}
 	r := newRequest(c, first, c.request.length)
 	c.request.in.release() // the request has its own copy
-	c.served, c.arrived = r, time.Now()
+	c.served, c.arrived = r, stopwatch.Start()
 	begin(r)
 	conn.Notify(func(err error) {
 		if errors.Is(err, io.EOF) {
@@ -157,7 +158,7 @@ func ServeStream(conn *tunnel.Conn, request tunnel.HTTPRequest, x *PodExchange, 
 			r.cancel(errClientGone)
 		}
 	})
-	if time.Since(accepted) > recheckAfter && x.conn.h2 == nil && !x.conn.quiet() {
+	if c.arrived.Sub(accepted) > recheckAfter && x.conn.h2 == nil && !x.conn.quiet() {
 		x.Close(Result{})
 		err = ErrUnprocessed
 	} else {

@@ -6,6 +6,10 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/gateway/internal/bulk"
+	"github.com/causeway-mesh/causeway/gateway/internal/stopwatch"
 )
 
 // Exchange is the way of one request to a pod, and of its response back.
@@ -38,6 +42,9 @@ type Limits struct {
 	Pod     *PodExchange
 	// Failures are further statuses that count as failures of the cluster.
 	Failures []int
+	// Pacer slows large bodies down as those of Port. It is nil on a tunnel's stream, which does that itself.
+	Pacer bulk.Pacer
+	Port  *federation.ServicePort
 }
 
 // Timeout is how long a pod has for the head of its response; 0 is for ever.
@@ -77,7 +84,11 @@ type Try struct {
 // Send begins a try, which ends with ctx at the latest. The request must be Replayable, and have no open
 // try. The caller calls Close.
 func (r *Request) Send(ctx context.Context, x Exchange, limits Limits) *Try {
-	t := &Try{r: r, x: x, ctx: ctx, limits: limits, began: time.Now()}
+	t := &r.first
+	if t.r != nil { // others may still hold a try that has been closed
+		t = new(Try)
+	}
+	*t = Try{r: r, x: x, ctx: ctx, limits: limits, began: stopwatch.Start(), seen: observed{post: r.written.post}}
 	if ctx != r.ctx { // cancel sees to that one
 		t.unwatch = context.AfterFunc(ctx, x.Abort)
 	}
@@ -104,12 +115,22 @@ func (r *Request) Send(ctx context.Context, x Exchange, limits Limits) *Try {
 
 // upload sends the request from p on. Response tells of what goes wrong.
 func (t *Try) upload(p Part) {
+	var body bulk.Transfer
 	for offset, err := 0, error(nil); err == nil && t.write(p) == nil; p, err = t.r.next(t, offset) {
 		offset += len(p.Data)
 		if t.wrote(offset, p.End); p.End {
 			t.passHalfClose()
 			return
 		}
+		t.pace(&body, p)
+	}
+}
+
+// pace counts a part of a body that has been sent, and returns when the next one may follow.
+func (t *Try) pace(body *bulk.Transfer, p Part) {
+	if t.limits.Pacer != nil {
+		body.Add(len(p.Data))
+		body.Wait(t.limits.Pacer, bulk.Flow{Port: *t.limits.Port})
 	}
 }
 
@@ -226,12 +247,14 @@ func (t *Try) observe(p Part, err error) (Part, error) {
 
 // Relay sends the response to the client, from p on. An error has broken it off.
 func (t *Try) Relay(p Part) (err error) {
+	var body bulk.Transfer
 	for err == nil {
 		if err = t.r.write(p); err == nil && p.End {
 			t.awaitUpload()
 			return nil
 		}
 		if err == nil {
+			t.pace(&body, p)
 			p, err = t.observe(t.x.Read())
 		}
 	}

@@ -43,6 +43,12 @@ func RouteWebSocket(c UpgradeClient, unread []byte, route func(*Request)) (conn 
 	return &UpgradeConn{client: c, filters: r.filters}, []byte(r.outgoing.v1.Raw), 0
 }
 
+// IsWebSocket says whether what Serve has given back is a handshake that needs no further request on its connection, as NTLM does.
+func IsWebSocket(unread []byte) bool {
+	h := webSocketHead(unread)
+	return h != nil && !h.logsInConnection()
+}
+
 // webSocketHead returns nil unless unread is a handshake and nothing more: a client must wait for the response
 // (RFC 6455, section 4.1).
 func webSocketHead(unread []byte) *Head {
@@ -77,9 +83,10 @@ func (c handshakeClient) write(p Part) error {
 type UpgradeConn struct {
 	client  UpgradeClient
 	filters filterChain
-	status  atomic.Int32 // of the final response; set before the client has it
-	ended   atomic.Bool  // the sending side is closed
-	expired atomic.Bool  // the response is Expire's
+	editor  ResponseEditor // nil is none
+	status  atomic.Int32   // of the final response; set before the client has it
+	ended   atomic.Bool    // the sending side is closed
+	expired atomic.Bool    // the response is Expire's
 
 	writing sync.Mutex // guards what follows
 	head    []byte     // what has come of a response's head
@@ -150,7 +157,7 @@ func (c *UpgradeConn) writeHead(p []byte) (rest []byte, err error) {
 	}
 	rest, c.head = c.head[n:], nil
 	out := []byte(h.Raw)
-	switch filtered := c.filters.response(headOf(h)).v1; {
+	switch filtered := c.filters.response(headOf(h)).editedBy(c.editor).v1; {
 	case h.Status == http.StatusSwitchingProtocols:
 		out = []byte(filtered.Raw)
 	case h.Status >= 200:

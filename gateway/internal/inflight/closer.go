@@ -58,8 +58,7 @@ func (c *Closer) Add(p *Placement) {
 	if s := p.Session; s != nil {
 		s.Conn.MeasurePauses(s.ToPod)
 	}
-	p.shard = c.open.pick()
-	p.shard.add(p)
+	c.open.add(p, &p.member)
 }
 
 // Len is the number of placements under review.
@@ -155,7 +154,7 @@ func (c *Closer) closeIfDue(p *Placement, now time.Time) bool {
 		if !quiet && !overdue || cause == Recalled && !c.recalls.take(c.Homes, p.Session, now) {
 			continue
 		}
-		if p.shard.remove(p) {
+		if p.member.remove() {
 			if c.Closing != nil {
 				c.Closing(p, cause)
 			}

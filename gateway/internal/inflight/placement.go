@@ -38,12 +38,12 @@ type Placement struct {
 	// Dead says whether its pod has stopped acknowledging data; may be nil.
 	Dead func(now time.Duration) bool
 
-	shard  *shard[Placement]
+	member member[Placement]
 	ending *ending // nil without a cause; only Closer.Run uses it
 }
 
 // Remove ends the review of a placement, if that has begun.
-func (p *Placement) Remove() { p.shard.remove(p) }
+func (p *Placement) Remove() { p.member.remove() }
 
 // Session is a TCP connection that is carried unread.
 type Session struct {

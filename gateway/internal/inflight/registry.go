@@ -28,8 +28,8 @@ type Grant struct {
 	Stream *tunnel.Stream
 	Holder Revocable
 
-	shard *shard[Grant]
-	known access.Caller // the last caller that was not unknown
+	member member[Grant]
+	known  access.Caller // the last caller that was not unknown
 }
 
 // Revocable is what a Grant ends.
@@ -45,7 +45,7 @@ type RevokeFunc func(cause error)
 func (f RevokeFunc) Revoke(cause error) { f(cause) }
 
 // Release takes a grant out of its registry, if it is in one.
-func (g *Grant) Release() { g.shard.remove(g) }
+func (g *Grant) Release() { g.member.remove() }
 
 // CurrentCaller is the client's identity as of the latest sweep. The grant must have been held.
 func (g *Grant) CurrentCaller() access.Caller {
@@ -55,10 +55,10 @@ func (g *Grant) CurrentCaller() access.Caller {
 
 // current returns the call as it is now, and whether it is still held.
 func (g *Grant) current() (c rules.Call, held bool) {
-	g.shard.mu.Lock()
+	g.member.shard.mu.Lock()
 	c = g.Call
-	_, held = g.shard.items[g]
-	g.shard.mu.Unlock()
+	held = g.member.held()
+	g.member.shard.mu.Unlock()
 	if c.Way == rules.Inbound && g.Stream != nil {
 		c.Caller = g.Stream.Caller()
 	}
@@ -78,8 +78,8 @@ type Registry struct {
 
 // Hold registers an admitted call until its Release, unless the rules have changed since and refuse it.
 func (r *Registry) Hold(g *Grant) error {
-	g.shard, g.Open, g.known = r.open.pick(), true, g.Caller
-	g.shard.add(g) // first, so that the sweep after any later change finds it
+	g.Open, g.known = true, g.Caller
+	r.open.add(g, &g.member) // first, so that the sweep after any later change finds it
 	return r.Check(g)
 }
 
@@ -104,8 +104,8 @@ func (r *Registry) Check(g *Grant) error {
 
 // Stamps says whether a held connection to a pod needs the caller header. If not, it ends once the rules ask for one.
 func (r *Registry) Stamps(g *Grant) bool {
-	g.shard.mu.Lock()
-	defer g.shard.mu.Unlock()
+	g.member.shard.mu.Lock()
+	defer g.member.shard.mu.Unlock()
 	g.Unread = !r.Rules.Table().StampsBytes(g.Port) // under the lock: the sweep of a later table sees the mark
 	return !g.Unread
 }
@@ -127,7 +127,7 @@ func (r *Registry) Sweep() (withdrawn int) {
 			err = r.Rules.Authorize(r.Rules.Table(), &c)
 			allowed[c] = err == nil
 		}
-		if err == nil || !g.shard.remove(g) {
+		if err == nil || !g.member.remove() {
 			continue
 		}
 		if g.Holder.Revoke(err); errors.Is(err, rules.ErrNotServed) {
@@ -139,11 +139,11 @@ func (r *Registry) Sweep() (withdrawn int) {
 
 // identify looks a local client up again. The cluster that serves it is told if it has become known or unknown.
 func (r *Registry) identify(g *Grant) error {
-	g.shard.mu.Lock()
-	defer g.shard.mu.Unlock()
+	g.member.shard.mu.Lock()
+	defer g.member.shard.mu.Unlock()
 	t := r.Rules.Table()
 	route, _ := upstream.Destination{Port: g.Port, Pod: g.Pod}.Route(t)
-	if _, held := g.shard.items[g]; !held || !g.Caller.Known() && !t.CallerNeeded(&route) {
+	if !g.member.held() || !g.Caller.Known() && !t.CallerNeeded(&route) {
 		return nil
 	}
 	now, _ := r.Caller(g.Client)

@@ -84,7 +84,9 @@ func (p *Pick) Dial(ctx context.Context, r endpoint.Request, avoid []uint32, wai
 	if c.Remote() != p.Pod.at {
 		s.mu.Lock()
 		p.call.End(time.Since(epoch), degraded.Refused)
-		p.Pod.load--
+		if p.Pod.load--; p.Pod.failures != nil {
+			p.Pod.failures.general = true // no user makes a pod refuse connections
+		}
 		p.Pod = s.find(c.Remote())
 		p.begin(time.Since(epoch))
 		s.mu.Unlock()

@@ -19,6 +19,8 @@ type Pick struct {
 	Pod *Pod
 	// Another says that a retry would find a pod that nothing speaks against. Closed says that all pods refuse datagrams.
 	Another, Closed bool
+	// Outliers are those among the service's pods.
+	Outliers table.Outliers
 
 	watch           *Watch
 	service         *service
@@ -26,6 +28,9 @@ type Pick struct {
 	affinity, alone bool
 	// plain is a TCP connection, which no timeout would free from a frozen pod. unreached says that Dial has failed.
 	plain, unreached bool
+	// served and failed are what the pod's failures have been told of the call.
+	served, failed bool
+	session        uint64
 }
 
 // SetZone says where this gateway is; empty is unknown.
@@ -40,7 +45,7 @@ func (w *Watch) Pick(served *table.Served, r endpoint.Request, avoid []uint32) (
 func (w *Watch) pickAt(now time.Duration, served *table.Served, r endpoint.Request, avoid []uint32) (Pick, error) {
 	s := w.lock(served, now)
 	defer s.mu.Unlock()
-	p := Pick{watch: w, service: s, affinity: served.Affinity && r.Session == 0, alone: len(s.pods) < 2}
+	p := Pick{Outliers: s.outliers, watch: w, service: s, affinity: served.Affinity && r.Session == 0, alone: len(s.pods) < 2, session: r.Session}
 	switch {
 	case r.Pod != "":
 		order, err := endpoint.Order(*served, r)
@@ -114,8 +119,10 @@ func (p *Pick) Report(o degraded.Outcome) {
 	if p.call.Sampled() {
 		p.service.mu.Lock()
 		defer p.service.mu.Unlock()
+		now := time.Since(epoch)
 		p.excuseLag()
-		p.call.End(time.Since(epoch), o)
+		p.call.End(now, o)
+		p.noteOutcome(now, o)
 	}
 }
 
@@ -143,6 +150,9 @@ func (p *Pick) release() {
 	defer p.service.mu.Unlock()
 	if p.Pod.load--; !p.unreached {
 		p.call.Accepted()
+	}
+	if p.served {
+		p.Pod.failures.run = 0
 	}
 }
 

@@ -70,6 +70,21 @@ func TestIfAPodWorksEveryCallGetsOne(t *testing.T) {
 	}
 }
 
+// A cookie may name any pod.
+func TestASessionGetsItsPodOnlyIfNoOtherIsBetter(t *testing.T) {
+	for states := range podStates * podStates * podStates {
+		w, served := watchOf([]int{states % podStates, states / podStates % podStates, states / podStates / podStates})
+		p, err := w.Pick(&served, endpoint.Request{Session: 1, SessionPod: podID("", "10.0.0.0:80")}, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		named, best := p.service.findAddress("10.0.0.0:80"), p.service.tiers[0].marks
+		if stays := named.marks&^rankUnchecked <= best&^rankUnchecked; stays != (p.Pod == named) || !stays && p.Pod.marks != best {
+			t.Fatalf("a session of a pod with the marks %b has got one with %b, and the best has %b", named.marks, p.Pod.marks, best)
+		}
+	}
+}
+
 func TestANewPodIsCheckedAtOnceAndServesOnlyAfterwards(t *testing.T) {
 	w, served := New(slog.New(slog.DiscardHandler)), table.Served{Port: checkedPort, Check: federation.HealthCheck{Protocol: federation.CheckHTTP, Path: "/", Interval: 5 * time.Minute}}
 	t.Cleanup(w.Close)

@@ -27,7 +27,11 @@ type Pod struct {
 	load        int  // picks that are not done
 	marks       rank // what the table, the health check and the probes say
 	closedUntil time.Duration
+	failures    *failures // nil until a session has asked for it
 }
+
+// Port is the one in its Address.
+func (p *Pod) Port() uint16 { return p.at.Port() }
 
 var epoch = time.Now()
 
@@ -51,6 +55,8 @@ type service struct {
 	pods               []*Pod   // in the same order
 	byAddress          map[netip.AddrPort]*Pod
 	byID               map[uint32]*Pod // filled on demand
+
+	outliers table.Outliers // as Watch.Outliers has last found them
 
 	marked   markers // what the pods' marks are of
 	markedAt time.Duration

@@ -15,6 +15,7 @@
 //  3. While more than two thirds of a service's pods are silent, none is set aside for it: its server may just not react.
 //     At most two thirds are degraded at once.
 //  4. A pod that is drained or fails its check serves when no better one does.
+//  5. The failures of a few sessions move no other session.
 package podwatch
 
 import (

@@ -72,7 +72,11 @@ func (r *Rules) Forbids(c *Call) *table.Forbidden {
 	if r.hooks != nil {
 		return r.hooks.forbids(c)
 	}
-	t, silence := r.Table(), r.obeyed.silent(r.now())
+	t := r.Table()
+	if t == r.unbound.Load() && r.leases.held.Load() == nil { // saves a request a dozen lookups
+		return nil
+	}
+	silence := r.obeyed.silent(r.now())
 	residency := func(port federation.ServicePort, cluster federation.ClusterName) *table.Forbidden {
 		if port.Port == 0 || cluster == "" {
 			return nil

@@ -43,6 +43,7 @@ type Rules struct {
 
 	applying  sync.Mutex // held while a table is applied, so that an older one is never stored after a newer one
 	table     atomic.Pointer[table.Table]
+	unbound   atomic.Pointer[table.Table] // the table in force if it has no residency and no fence, else another or nil
 	obeyed    feeder
 	leases    leases
 	withdrawn atomic.Pointer[withdrawals]
@@ -113,7 +114,11 @@ func (r *Rules) enforce(t *table.Table) {
 	r.fence(was, t)
 	r.noteWithdrawals(was, t)
 	r.deps.Before(was, t)
-	r.table.Store(t)
+	if r.table.Store(t); t.Restricts() {
+		r.unbound.Store(nil)
+	} else {
+		r.unbound.Store(t)
+	}
 	r.first.Do(func() { close(r.loaded) })
 	r.deps.Sweep()
 	r.deps.After(was, t)

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"os"
 	"syscall"
+	"unsafe"
 
 	"golang.org/x/sys/unix"
 )
@@ -35,16 +36,23 @@ func NewRound() (*Round, error) {
 // Wait returns within microseconds in an idle process.
 func (r *Round) Wait() {
 	signalled := false
-	_ = r.raw.Read(func(descriptor uintptr) (done bool) { // fails only after Close
-		fd, count := int(descriptor), [8]byte{1} //nolint:gosec // a descriptor
+	_ = r.raw.Read(func(fd uintptr) (done bool) { // fails only after Close
 		if signalled {
-			_, _ = unix.Read(fd, count[:]) // resets the counter
 			return true
 		}
 		signalled = true
-		_, err := unix.Write(fd, count[:])
-		return err != nil
+		return !signal(fd)
 	})
+}
+
+// signal makes an eventfd ready. Go's poller hears of each write, so the counter, which has 64 bits, is never read.
+//
+// The call cannot block, and the scheduler is not told of it. unix.Write would wake the runtime's monitor, which then
+// runs every 20 µs for a while.
+func signal(fd uintptr) (ok bool) {
+	one := uint64(1)
+	_, _, errno := unix.RawSyscall(unix.SYS_WRITE, fd, uintptr(unsafe.Pointer(&one)), unsafe.Sizeof(one)) //nolint:gosec // a system call's argument
+	return errno == 0
 }
 
 // Close gives the descriptor back.

@@ -7,18 +7,20 @@ import (
 
 // classify applies what the service's owner has declared: which calls are reads, and which belong to one user.
 func (r *request) classify() {
-	policy := &r.search.Route.HTTP
-	if policy.Reads != nil && r.req.DeclareRead(policy.Reads.Calls) {
+	route := &r.search.Route
+	if reads := route.HTTP.Reads; reads != nil && r.req.DeclareRead(reads.Calls) {
 		if r.search.Kind.Write = false; r.call.Policy.Retries.Attempts > 0 {
 			r.search.Read = r.req
 		}
 	}
-	r.search.SetSession(affinity.Of(policy.Session, r.req.Head))
+	user := affinity.Of(route, r.req.Head, r.search.Client.Addr())
+	r.search.SetSession(user)
+	r.call.Policy.Affinity = route.Affinity
+	r.req.EditRequest(user.Hide)
 }
 
-// pin has the client's cookie name the pod that answers. A retry moves no user: one failure may not last.
+// pin has the client's cookies name the pod that answers.
 func (r *request) pin(answer *forward.Try) {
-	if s := r.search.Session; s.New || r.retried == nil {
-		r.req.SetCookie(s.SetCookie(r.search.Route.HTTP.Session.Cookie, answer.Cluster, answer.Pod.Pod))
-	}
+	r.req.EditResponse(&affinity.Answer{Session: r.search.Session, Route: &r.search.Route, Method: r.req.Head.Method,
+		Cluster: answer.Cluster, Pod: answer.Pod.Pod, Retried: r.retried != nil, AppCookies: &r.b.s.srv.appCookies})
 }

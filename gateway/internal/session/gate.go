@@ -8,6 +8,7 @@ import (
 	"github.com/causeway-mesh/causeway/gateway/admission"
 	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy"
 	"github.com/causeway-mesh/causeway/gateway/internal/upstream"
+	"github.com/causeway-mesh/causeway/gateway/telemetry"
 )
 
 // noCPU is the response to a request that has waited too long for its start.
@@ -25,6 +26,20 @@ func (s *session) Enqueue(timeout time.Duration, decide func(waited time.Duratio
 	s.srv.deps.Room.Enqueue(s.call(policy.orSooner(timeout, byClient).after), decide)
 }
 
+// TurnAway implements httpproxy.Gate.
+func (s *session) TurnAway() bool {
+	if !s.srv.deps.Room.TurnAway(s.home.port) {
+		return false
+	}
+	t, protocol := s.srv.deps.Table(), telemetry.ProtocolHTTP
+	if t.Routes[s.home.port].AppProtocol == "grpc" { // nobody has read the request's content type
+		protocol = telemetry.ProtocolGRPC
+	}
+	s.recorder.ShedForCPU(s.home.port, "")
+	s.home.requests.Observe(t, telemetry.Request{Protocol: protocol, Result: telemetry.Failure, FailedBy: table.SourceGateway, Client: s.client.Addr()})
+	return true
+}
+
 // call counts a request for the port that its client has connected to, whichever backend a rule picks later.
 func (s *session) call(timeout time.Duration) admission.Call {
 	return admission.Call{Port: s.home.port, Priority: s.srv.deps.Table().Routes[s.home.port].Priority, Timeout: timeout}
@@ -34,7 +49,7 @@ func (s *session) call(timeout time.Duration) admission.Call {
 const departedAfter = time.Second
 
 func (s *session) sheds(a httpproxy.Admission) bool {
-	return a.Refused || a.Waited >= departedAfter && s.conn.HalfClosed()
+	return a.Refused || a.Waited >= departedAfter && (a.Reset || s.conn.HalfClosed())
 }
 
 // shed answers a request that there is no CPU time for. It is not among the port's calls, by which rollouts judge a cluster.

@@ -52,7 +52,7 @@ func (r *request) abandon(c federation.ClusterName) {
 		if waited-deps.Room.Lag() < degraded.Impatient { // drains and rollouts must not hold our own lateness against the cluster
 			at = ""
 		}
-		r.b.requests.Left(deps.Table(), at, r.spoken, waited)
+		r.b.requests.ClientLeft(deps.Table(), telemetry.Request{Cluster: at, Protocol: r.spoken, Waited: waited, Client: r.b.s.client.Addr()})
 	}
 	if r.search.Connector.Target(r.b.port, c).Ill() {
 		r.abandoned.Store(true)
@@ -65,7 +65,11 @@ func (r *request) observe() {
 	sent := r.req.Summary()
 	ended := telemetry.Request{Cluster: r.target, Protocol: r.protocol(), Status: sent.Status, GRPCStatus: sent.GRPCStatus,
 		Result: telemetry.Failure, Duration: r.search.Queued + time.Since(r.began), TraceID: r.search.Trace.TraceID()}
+	if !r.mirrored { // its caller does not depend on a mirror
+		ended.Client = r.b.s.client.Addr()
+	}
 	ended.AccessDenied, ended.Write, ended.FailedBy = isDeniedError(sent.Own), r.search.Kind.Write, r.failedBy(&sent)
+	ended.Own, ended.Failure = sent.Own != nil, r.failure(&sent, ended.FailedBy)
 	objectives := r.search.Route.Degraded.Objectives
 	ended.Waited, ended.Late, ended.Left = r.waited, objectives.Responses && r.waited > objectives.LatencyP99, r.left.Load()
 	switch {

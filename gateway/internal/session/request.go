@@ -9,7 +9,6 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/httprule"
-	"github.com/causeway-mesh/causeway/federation/table"
 	"github.com/causeway-mesh/causeway/gateway/balance"
 	"github.com/causeway-mesh/causeway/gateway/internal/forward"
 	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy"
@@ -51,6 +50,8 @@ type request struct {
 func (r *request) serve() {
 	defer r.sample().End()
 	defer r.observe()
+	r.b.requests.Opened(r.b.s.client.Addr())
+	defer r.b.requests.Closed(r.b.s.client.Addr())
 	r.run()
 }
 
@@ -145,11 +146,7 @@ func (r *request) Send(ctx context.Context, cand balance.Candidate, a forward.At
 	r.sentAfter = time.Since(r.began)
 	t, err := r.send(ctx, cand)
 	if err != nil {
-		if r.callerLeft(r.ctx) {
-			r.search.FailedBy = table.SourceCaller
-		} else {
-			r.search.BlameRefusal(cand, err)
-		}
+		r.blameUnaccepted(cand, err)
 		if r.traceRefusal(err); upstream.MayHaveReached(err) && !tunnel.AskAgain(err) {
 			r.search.Reached(cand.Cluster)
 		}

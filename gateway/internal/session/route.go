@@ -1,6 +1,7 @@
 package session
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"net/http"
@@ -8,6 +9,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/httprule"
 	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/gateway/internal/affinity"
 	"github.com/causeway-mesh/causeway/gateway/internal/contain"
 	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy"
 )
@@ -30,7 +32,7 @@ func (rules *ruleSet) apply(t *table.Table, req *httpproxy.Request) (d decision,
 	var why string
 	if contain.Do(contain.Route, func() {
 		if d.index, d.rule = rules.matcher().Match(req.Head.Method, req.Head.Target, req.Head); d.rule != nil {
-			why = d.pick(t)
+			why = d.pick(t, req.Head)
 		}
 	}) != nil {
 		req.Fail(httpproxy.Panicked())
@@ -48,12 +50,18 @@ func (rules *ruleSet) apply(t *table.Table, req *httpproxy.Request) (d decision,
 	return d, !req.Filter(d.rule, d.backend, rules.parent.Port)
 }
 
-// pick draws a backend, unless the rule redirects. It returns why the request cannot be served, or "".
-func (d *decision) pick(t *table.Table) (invalid string) {
+// pick takes the session's backend or draws one, unless the rule redirects. It returns why the request cannot be served, or "".
+func (d *decision) pick(t *table.Table, h httprule.Header) (invalid string) {
 	if d.rule.Invalid != "" || d.rule.Filters.Redirect != nil {
 		return d.rule.Invalid
 	}
-	if d.backend = d.rule.Pick(rand.Uint64()); d.backend == nil {
+	if len(d.rule.Backends) > 1 {
+		d.backend = affinity.Backend(t, d.rules.parent, d.rule, h)
+	}
+	if d.backend == nil {
+		d.backend = d.rule.Pick(rand.Uint64())
+	}
+	if d.backend == nil {
 		return "the rule has no backend with a weight above 0"
 	}
 	if d.backend.Invalid != "" || d.backend.Filters.Redirect != nil {
@@ -94,7 +102,9 @@ func (s *session) route(r *request, rules []httprule.Rule) {
 		return
 	}
 	if port := d.backend.Port; port != s.home.port { // the backend's own rules are not applied, so nothing loops
+		ofParent := r.search.Route.HTTP.Session
 		r.b, r.search.Route, r.search.Parent = s.backend(port), t.Routes[port], s.home.port
+		r.search.Route.HTTP.Session = cmp.Or(r.search.Route.HTTP.Session, ofParent)
 	}
 	r.sampleMirrors(&d)
 	r.mirror(false)

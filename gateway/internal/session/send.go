@@ -10,6 +10,7 @@ import (
 	"github.com/causeway-mesh/causeway/gateway/balance"
 	"github.com/causeway-mesh/causeway/gateway/internal/forward"
 	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy"
+	"github.com/causeway-mesh/causeway/gateway/internal/stopwatch"
 	"github.com/causeway-mesh/causeway/gateway/internal/upstream"
 	"github.com/causeway-mesh/causeway/gateway/resilience"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
@@ -49,7 +50,7 @@ func (r *request) send(ctx context.Context, cand balance.Candidate) (*try, error
 // at a plain Service either. A connection's first POST waits for the acceptance, and so survives the loss of
 // a region that has not been noticed yet. Without another target, that is not worth a slow link's round trip.
 func (r *request) sendAlone(ctx context.Context, cand balance.Candidate) (*try, error) {
-	s, search, limits, began := r.b.s, &r.search, r.limits(cand), time.Now()
+	s, search, limits, began := r.b.s, &r.search, r.limits(cand), stopwatch.Start()
 	search.Ahead = r.attempt.Repeatable || s.kept.Load() || search.SoleAndSlow(cand)
 	search.Request = tunnel.HTTPRequest{Version: 1, Repeatable: r.attempt.Repeatable && !r.attempt.Stale, Fresh: r.attempt.Stale,
 		Timeout: limits.Timeout(), Avoid: r.attempt.Avoid}
@@ -161,7 +162,11 @@ func (r *request) useLink(ctx context.Context, l *link) (t *try, err error) {
 			return nil, err
 		}
 	}
-	t = r.newTry(l.cand, l.up)
+	up := l.up
+	if l.begun.Load() {
+		up = up.Reused()
+	}
+	t = r.newTry(l.cand, up)
 	if t.link, t.exchange = l, l.Open(); t.exchange == nil { // it has ended meanwhile
 		return nil, cmp.Or(l.accepted(ctx), httpproxy.ErrUnprocessed)
 	}

@@ -13,8 +13,11 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/table"
 	"github.com/causeway-mesh/causeway/gateway/admission"
+	"github.com/causeway-mesh/causeway/gateway/internal/affinity"
+	"github.com/causeway-mesh/causeway/gateway/internal/bulk"
 	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy"
 	"github.com/causeway-mesh/causeway/gateway/internal/inflight"
+	"github.com/causeway-mesh/causeway/gateway/internal/limits"
 	"github.com/causeway-mesh/causeway/gateway/internal/tracing"
 	"github.com/causeway-mesh/causeway/gateway/internal/upstream"
 	"github.com/causeway-mesh/causeway/gateway/internal/watchdog"
@@ -53,13 +56,15 @@ type Deps struct {
 
 // Server is what all sessions share.
 type Server struct {
-	cfg       Config
-	deps      Deps
-	http      httpproxy.Server
-	dedicated dedicatedPeers
-	sizes     serviceSizes
-	rules     ruleSets
-	mirroring mirrorLoad
+	cfg        Config
+	deps       Deps
+	http       httpproxy.Server
+	pacer      bulk.Pacer
+	dedicated  dedicatedPeers
+	sizes      serviceSizes
+	rules      ruleSets
+	mirroring  mirrorLoad
+	appCookies affinity.AppCookies
 	// unreported counts the requests that are no client's. It is never read.
 	unreported *telemetry.Recorder
 }
@@ -67,6 +72,7 @@ type Server struct {
 // New starts nothing.
 func New(cfg Config, deps Deps) *Server {
 	srv := &Server{cfg: cfg, deps: deps, unreported: telemetry.New(prometheus.NewRegistry(), deps.Log)}
+	srv.pacer = limits.CPU{Room: deps.Room, Table: deps.Table, Recorder: deps.Recorder}
 	srv.sizes.seed, srv.rules.metrics = maphash.MakeSeed(), deps.Recorder.Requests().Routes()
 	srv.http.MaxHeader, srv.http.HeaderTimeout, srv.http.Go = cfg.MaxHeader, cfg.HeaderTimeout, deps.Go
 	return srv

@@ -14,6 +14,7 @@ import (
 	"github.com/causeway-mesh/causeway/gateway/balance"
 	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy"
 	"github.com/causeway-mesh/causeway/gateway/internal/inflight"
+	"github.com/causeway-mesh/causeway/gateway/internal/stopwatch"
 	"github.com/causeway-mesh/causeway/gateway/internal/upstream"
 	"github.com/causeway-mesh/causeway/gateway/socket"
 	"github.com/causeway-mesh/causeway/gateway/telemetry"
@@ -91,7 +92,7 @@ func (s *session) handle(req *httpproxy.Request) {
 
 // newRequest returns a request to the session's own port, without a route.
 func (s *session) newRequest(req *httpproxy.Request) *request {
-	r := &request{b: &s.home, req: req, began: time.Now()}
+	r := &request{b: &s.home, req: req, began: stopwatch.Start()}
 	r.search.Connector, r.search.Table, r.search.Record = s.srv.deps.Connector, s.srv.deps.Table(), &r.rec
 	r.search.Client, r.search.Kind = s.client, upstream.WithPath(s.kind, req.Head.Path())
 	r.search.Kind.Write, r.search.Queued = !req.Head.Safe(), req.Admission.Waited

@@ -1,12 +1,14 @@
 package session
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/http"
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/gateway/balance"
 	"github.com/causeway-mesh/causeway/gateway/internal/forward"
 	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy"
 	"github.com/causeway-mesh/causeway/gateway/telemetry"
@@ -33,7 +35,11 @@ func (t *try) timeAnswer() {
 	} else if t.stream != nil {
 		told = t.stream.Timing()
 	}
-	t.countTime(t.up.Split(t.r.search.Connector, took, told))
+	split := t.up.Split(t.r.search.Connector, took, told)
+	if t.stream != nil {
+		split.Outliers = t.stream.Note().Outliers
+	}
+	t.countTime(split)
 }
 
 // timeSilence says who has left an accepted try without an answer, and counts its time if that is the pod. Any goroutine
@@ -54,19 +60,71 @@ func (t *try) blame() {
 	r, outcome := t.r, t.Result().Outcome
 	answered, search := t.First.Head != nil, &r.search
 	switch {
-	case outcome == httpproxy.Served, outcome == httpproxy.Abandoned:
+	case outcome == httpproxy.Served && t.Err() == nil, outcome == httpproxy.Abandoned:
 	case r.callerLeft(t.ctx):
 		if search.FailedBy = table.SourceCaller; !answered && outcome == httpproxy.Failed {
 			t.timeSilence()
 		}
 	case !answered && (t.TimedOut() || errors.Is(t.ctx.Err(), context.DeadlineExceeded)):
 		t.blameTimeout(outcome == httpproxy.Failed)
+	case outcome == httpproxy.Served:
+		t.blameBreak()
 	case forward.CutOff(t.Stream):
 		search.BlameCut(t.Cluster, t.Stream)
 	case outcome == httpproxy.Failed:
-		search.Blame(t.Cluster, table.SourcePod)
+		search.Blame(t.Cluster, table.SourcePod, t.podFailure())
 	case !answered: // as when a pod closes an idle connection: only a call that ends so has failed
-		search.FailedBy = table.SourcePod
+		search.NoteFailure(table.SourcePod, t.podFailure())
+	}
+}
+
+// blameBreak is blame for a response that began well and has not ended. That fails the call, and no try.
+func (t *try) blameBreak() {
+	if timeout := t.r.timeoutOf(t.Err()); timeout.Kind != table.ErrorUnknown {
+		t.r.search.NoteFailure(table.SourceRule, timeout)
+	} else if how := t.podFailure(); how.Kind != table.ErrorUnknown && !forward.CutOff(t.Stream) {
+		t.r.search.NoteFailure(table.SourcePod, how)
+	}
+}
+
+// podFailure is what the try's pod has done wrong, and on which port.
+func (t *try) podFailure() table.Failure {
+	how := t.Failure()
+	if t.up.Pooled != nil {
+		how.PodPort = t.up.Pooled.Note().Port
+	} else if t.stream != nil {
+		how.PodPort = t.stream.Note().Port
+	}
+	return how
+}
+
+// timeoutOf says which configured timeout has caused err. It is zero for a client's own deadline, and for any other error.
+func (r *request) timeoutOf(err error) table.Failure {
+	backend, ofBackend := errors.AsType[backendTimeoutError](err)
+	switch timeout, _ := errors.AsType[timeoutError](err); {
+	case timeout.by == byPolicy:
+		return table.Failure{Kind: table.ErrorPolicyTimeout, Timeout: timeout.after}
+	case timeout.by == byRule:
+		return table.Failure{Kind: table.ErrorRouteTimeout, Timeout: timeout.after}
+	case ofBackend:
+		return table.Failure{Kind: table.ErrorBackendTimeout, Timeout: time.Duration(backend)}
+	case errors.Is(err, httpproxy.ErrTimeout):
+		return table.Failure{Kind: table.ErrorTryTimeout, Timeout: cmp.Or(r.search.Route.HTTP.PerTryTimeout, r.b.s.srv.cfg.ResponseTimeout)}
+	}
+	return table.Failure{}
+}
+
+// blameUnaccepted is blame for a try that its candidate has not accepted. A timeout that is too short for a sound link is not the link's fault.
+func (r *request) blameUnaccepted(cand balance.Candidate, err error) {
+	switch timeout := r.timeoutOf(err); {
+	case r.callerLeft(r.ctx):
+		r.search.FailedBy = table.SourceCaller
+	case timeout.Kind != table.ErrorUnknown && !cand.Local && r.search.Connector.Reaches(cand, timeout.Timeout):
+		if r.search.FailedBy != table.SourcePod { // the tries before it may have used up the time
+			r.search.NoteFailure(table.SourceRule, timeout)
+		}
+	default:
+		r.search.BlameRefusal(cand, err)
 	}
 }
 
@@ -78,12 +136,12 @@ func (r *request) callerLeft(ctx context.Context) bool {
 
 // blameTimeout is blame for a try that a timeout has ended. fair says that a sound pod could have answered in that time.
 func (t *try) blameTimeout(fair bool) {
-	search := &t.r.search
-	if !fair && t.up.Silence(search.Connector, t.waited()) == table.SourcePod {
-		search.FailedBy = table.SourceRule
+	search, timeout := &t.r.search, t.r.timeoutOf(t.Err())
+	if !fair && t.up.Sound(search.Connector, t.waited()) {
+		search.NoteFailure(table.SourceRule, timeout)
 		return
 	}
-	search.Blame(t.Cluster, t.timeSilence())
+	search.Blame(t.Cluster, t.timeSilence(), timeout)
 }
 
 // failedBy says who has made the request fail, if it has. sent is what its client has got.
@@ -97,4 +155,19 @@ func (r *request) failedBy(sent *httpproxy.Summary) table.Source {
 		return table.SourceRule // a route, or a review that has ended the request
 	}
 	return r.search.FailedBy
+}
+
+// failure says how the request has failed, if by has made it fail.
+func (r *request) failure(sent *httpproxy.Summary, by table.Source) table.Failure {
+	switch {
+	case sent.Own == nil && sent.Complete:
+		return table.Failure{Kind: table.ErrorStatus}
+	case sent.Own != nil && sent.Own.Type == configurationError:
+		return table.Failure{Kind: table.ErrorInvalidRoute}
+	case sent.Own != nil && sent.Own.Status == http.StatusNotFound:
+		return table.Failure{Status: table.StatusNoRule}
+	case by == r.search.FailedBy && by != table.SourceCaller:
+		return r.search.Failure
+	}
+	return table.Failure{}
 }

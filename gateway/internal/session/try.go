@@ -93,6 +93,9 @@ func (t *try) hold() error {
 // start sends the request on the try's exchange.
 func (t *try) start(limits httpproxy.Limits) {
 	limits.Cluster, limits.Failures = t, t.r.search.Route.FailureCodes
+	if t.Stream == nil {
+		limits.Pacer, limits.Port = t.r.b.s.srv.pacer, &t.r.b.port
+	}
 	t.ctx = t.r.ctx
 	if d := t.r.backendTimeout(); d > 0 {
 		t.ctx, t.stopTimeout = context.WithTimeoutCause(t.ctx, d, backendTimeoutError(d))

@@ -18,7 +18,7 @@ import (
 const podBuffer = 2 << 20
 
 // ErrRefused is an ICMP error for a datagram to a pod, usually "port unreachable".
-var ErrRefused = errors.New("the pod does not take datagrams on its port")
+var ErrRefused = endpoint.ErrDatagramsRefused
 
 // Dial connects a flow to a pod of this cluster. UDP has no handshake that would show a closed port, so it fails
 // if all pods have lately refused a datagram, unless r names one.

@@ -28,6 +28,8 @@ type Conn struct {
 	Attempt *resilience.Attempt
 
 	path *tunnel.Path // of Stream
+	// held is how long the attempt has waited for a busy peer before it was sent.
+	held time.Duration
 	// Of a stream whose OPEN has no answer yet. lag is the part of timeout that allows for busy gateways.
 	timeout, lag time.Duration
 	search       *Search
@@ -36,6 +38,13 @@ type Conn struct {
 // Pending says that the Conn was returned before the answer to its OPEN. The caller calls Await, and
 // reports the result to Attempt.
 func (up *Conn) Pending() bool { return up.timeout > 0 }
+
+// Reused is the Conn for a further request, which has not shared the first one's wait.
+func (up *Conn) Reused() Conn {
+	again := *up
+	again.held = 0
+	return again
+}
 
 // Await waits for the answer to a pending Conn's OPEN; nil is an acceptance.
 func (up *Conn) Await(ctx context.Context) error {

@@ -69,7 +69,15 @@ func (s *Search) pickPod(ctx context.Context) (*httpproxy.PodExchange, error) {
 
 func (s *Search) endpointRequest() endpoint.Request {
 	return endpoint.Request{Pod: s.Route.Pod, Cluster: s.Table.Self, Client: s.Client.Addr(), Budget: s.Connector.cfg.ConnectBudget,
-		Session: s.Session.PodKey(&s.Route), SessionPod: s.Session.Pod}
+		Session: s.Session.PodKey(), SessionPod: s.Session.Pod(s.Table.Self)}
+}
+
+// PodOf returns the ID of the pod that has accepted a session's connection; 0 is unknown.
+func (s *Search) PodOf(up *Conn) uint32 {
+	if up.Stream != nil {
+		return up.Stream.SessionPod()
+	}
+	return s.Connector.deps.Pods.IDOf(up.Endpoint.Remote())
 }
 
 func (s *Search) endpointWait(ctx context.Context) endpoint.Wait {

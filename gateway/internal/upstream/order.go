@@ -132,8 +132,8 @@ func (s *Search) offerDown(ctx context.Context, r *roundState, yield yieldFunc) 
 func (s *Search) input() balance.Input {
 	in := s.Connector.evidence
 	in.Self, in.Route, in.Peers, in.Client, in.Call = s.Table.Self, s.Route, s.Table.Peers, s.Client.Addr(), s.Kind
-	if in.Session = s.Session.Key; in.Session != 0 {
-		in.Pinned = s.Session.Cluster(&s.Route)
+	if s.Session.Key != 0 && !s.Session.ByAddress {
+		in.Session, in.Pinned = s.Session.Key, s.Session.Cluster(&s.Route)
 	}
 	if s.takes != nil {
 		in.Takes = s.takes

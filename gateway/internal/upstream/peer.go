@@ -10,6 +10,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation/table"
 	"github.com/causeway-mesh/causeway/gateway/balance"
 	"github.com/causeway-mesh/causeway/gateway/endpoint"
+	"github.com/causeway-mesh/causeway/gateway/internal/stopwatch"
 	"github.com/causeway-mesh/causeway/gateway/resilience"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
 )
@@ -40,7 +41,7 @@ func (s *Search) openPeer(ctx context.Context, a *resilience.Attempt, cand balan
 		lag := c.lag(path)
 		stream, err := s.open(ctx, path, tunnel.Open{Port: s.Route.Port, Budget: timeout + lag, EarlyData: s.Early != nil || s.Ahead, Client: s.Client, Pod: s.Route.Pod,
 			HTTP: s.Request, Caller: s.Caller, SilenceTimeout: s.silenceTimeout(), Movable: s.movable(), Upload: s.Upload, Download: s.Download,
-			Session: s.Session.PodKey(&s.Route), SessionPod: s.Session.Pod,
+			Session: s.Session.PodKey(), SessionPod: s.Session.Pod(cand.Cluster),
 			Meter: c.deps.Recorder.Requests().Service(s.Route.Port).Bytes(s.Table, cand.Cluster)}, early)
 		if err != nil {
 			return Conn{}, err
@@ -77,13 +78,14 @@ func (c *Connector) answerTimeout(path *tunnel.Path) time.Duration {
 // answer is await, and tells the path how long it took. With affinity the wait may be for the client's own pod,
 // and says nothing of the gateway.
 func (up *Conn) answer(ctx context.Context, first *Early) (int, error) {
-	began := time.Now()
+	began := stopwatch.Start()
 	sent, err := up.await(ctx, first)
+	took := time.Since(began)
 	if late := gatewayLate(err); !up.search.Route.Affinity && (err == nil || late && up.path.State() == table.PathUp && !up.path.Suspect()) {
-		up.path.Answered(time.Since(began), late)
+		up.path.Answered(took, late)
 	}
 	if err == nil {
-		up.noteBacklog(time.Since(began))
+		up.noteBacklog(took)
 	}
 	return sent, up.Explain(err)
 }

@@ -43,10 +43,12 @@ type Search struct {
 	Session affinity.Session
 	// Read is set for a declared read, which may turn out to be repeatable only after it has been sent.
 	Read *httpproxy.Request
-	// Counter counts the failed tries, as those of Protocol; nil counts none. FailedBy is set to who has made the latest fail.
+	// Counter counts the failed tries, as those of Protocol; nil counts none. FailedBy is set to who has made the latest fail,
+	// and Failure to how.
 	Counter  *telemetry.Service
 	Protocol telemetry.Protocol
 	FailedBy table.Source
+	Failure  table.Failure
 	// Trace records the attempts; nil unless the client is sampled.
 	Trace *tracing.Call
 	// Early is the client's first bytes; nil without early data.
@@ -72,6 +74,8 @@ type Search struct {
 	denials denials
 	// linkAwaited is until when the client waits for a silent link; zero is that it has not had to.
 	linkAwaited time.Time
+	// held is how long the latest attempt has waited here for a busy peer.
+	held time.Duration
 	// backlogged is the latest cluster whose gateways were short of CPU.
 	backlogged federation.ClusterName
 	// reached are the clusters whose service may have seen the client. Another attempt there needs retry budget.
@@ -141,10 +145,15 @@ func (s *Search) ask(port federation.ServicePort, c federation.ClusterName, turn
 	return s.Connector.Target(port, c).TakesSession(turn, k, rand.Float64(), rendezvous.OfSession(s.Session.Key).Fraction("return/"+string(c)))
 }
 
-// SetSession makes the search prefer the targets of a user's session.
+// SetSession makes the search prefer the targets of a user's session, which takes the place of ClientIP affinity. It follows
+// the setting of Route and Kind.
 func (s *Search) SetSession(session affinity.Session) {
-	if s.Session = session; session.Key != 0 {
-		s.takes = s.ask
+	if s.Session = session; session.Key == 0 {
+		return
+	}
+	s.takes, s.Route.Affinity = s.ask, session.ByAddress
+	if !session.New { // if one user's calls fail, a comparison of clusters diverts those and not all of its ingress
+		s.Kind.Client = uint32(session.Key>>32) | 1 //nolint:gosec // 32 bits
 	}
 }
 
@@ -183,16 +192,13 @@ func (s *Search) round(ctx context.Context, times time.Duration) (up Conn, late 
 // times multiplies the timeout for its answer.
 func (s *Search) Attempt(ctx context.Context, cand balance.Candidate, times time.Duration) (Conn, error) {
 	c := s.Connector
-	a, err := s.target(cand.Cluster).BeginCall(s.CallAt(cand.Cluster))
+	a, err := s.begin(ctx, cand)
 	if err != nil {
-		if path := c.Path(cand); path != nil && path.PeerLag() > 0 && errors.Is(err, resilience.ErrPending) {
-			err = resilience.ErrBacklog // a fast gateway's queue reaches this limit before it refuses anything
-		}
 		c.CountAttempt(cand, err)
 		return Conn{}, err
 	}
 	if a.Sampled() {
-		a.Excuse(s.Queued + c.Lag(cand))
+		a.Excuse(s.Queued + s.held + c.Lag(cand))
 	}
 	s.FailedAt = "" // if this candidate does not accept, the next one is still the same try
 	s.Record.Attempts++
@@ -203,7 +209,7 @@ func (s *Search) Attempt(ctx context.Context, cand balance.Candidate, times time
 	} else {
 		up, err = s.openPeer(ctx, a, cand, times)
 	}
-	if up.Attempt, up.Via = a, cand.Via; s.link { // its requests are judged, each by itself
+	if up.Attempt, up.Via, up.held = a, cand.Via, s.held; s.link { // its requests are judged, each by itself
 		a.Tell(degraded.Void)
 	}
 	if err == nil && up.Pending() {

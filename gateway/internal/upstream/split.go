@@ -23,14 +23,14 @@ func (up *Conn) Split(c *Connector, took time.Duration, told httpproxy.Timing) (
 	if up.path != nil {
 		rtt, peerLag = up.path.RTT(), up.path.PeerLag()
 	}
-	rest := max(0, took-told.Gateway-told.Pod)
+	rest := max(0, took-up.held-told.Gateway-told.Pod)
 	// A gateway that is short of CPU leaves messages unread, which looks like a longer link.
 	if lag := c.deps.Room.Lag() + peerLag; lag > 0 && rest > rtt {
 		unread := min(rest-rtt, lag)
 		s.Peer = time.Duration(float64(unread) * float64(peerLag) / float64(lag))
 		s.Own, rest = unread-s.Peer, rest-unread
 	}
-	switch {
+	switch s.Peer += up.held; {
 	case !told.Known:
 		s.Link, s.Pod, s.Known = min(rest, rtt), max(0, rest-rtt), telemetry.PodUntold
 		if up.Stream == nil {
@@ -46,7 +46,10 @@ func (up *Conn) Split(c *Connector, took time.Duration, told httpproxy.Timing) (
 
 // Silence says who has left a try on the Conn without an answer for so long, although a pod has accepted it.
 func (up *Conn) Silence(c *Connector, waited time.Duration) table.Source {
-	if late := c.lateGateway(up.path, waited); late != table.SourceUnknown {
+	if up.mostlyHeld(waited) {
+		return table.SourcePeer
+	}
+	if late := c.lateGateway(up.path, waited-up.held); late != table.SourceUnknown {
 		return late
 	}
 	if p := up.path; p != nil && (p.Suspect() || p.State() != table.PathUp || waited < 2*p.RTT()) {
@@ -66,10 +69,13 @@ func (c *Connector) lateGateway(path *tunnel.Path, waited time.Duration) table.S
 	return table.SourcePeer
 }
 
-// Blame notes who has made a try at a cluster fail, and counts the try. A caller that leaves fails no try.
-func (s *Search) Blame(c federation.ClusterName, by table.Source) {
-	if s.FailedBy = by; by != table.SourceCaller && s.Counter != nil {
-		s.Counter.TryFailed(s.Table, c, s.Protocol, by)
+// NoteFailure notes who has made the latest try fail, and how. That counts only if the call ends so.
+func (s *Search) NoteFailure(by table.Source, how table.Failure) { s.FailedBy, s.Failure = by, how }
+
+// Blame is NoteFailure, and counts the try at a cluster. A caller that leaves fails no try.
+func (s *Search) Blame(c federation.ClusterName, by table.Source, how table.Failure) {
+	if s.NoteFailure(by, how); by != table.SourceCaller && s.Counter != nil {
+		s.Counter.TryFailedWith(s.Table, c, s.Protocol, by, how)
 	}
 }
 
@@ -79,12 +85,54 @@ func (s *Search) BlameRefusal(cand balance.Candidate, err error) {
 	switch by := SourceOf(err); {
 	case tunnel.AskAgain(err), tunnel.Leaving(err), errors.Is(err, httpproxy.ErrUnprocessed), errors.Is(err, context.Canceled), errors.Is(err, resilience.ErrBudget):
 	case by == table.SourceRule: // another cluster may be allowed, or have capacity
-		s.FailedBy = by
+		s.NoteFailure(by, failureOf(err))
 	case by != table.SourceUnknown:
-		s.Blame(cand.Cluster, by)
+		s.Blame(cand.Cluster, by, failureOf(err))
 	default:
-		s.Blame(cand.Cluster, s.unaccepted(cand, err))
+		by, how := s.unaccepted(cand, err), table.Failure{}
+		if by == table.SourcePod {
+			if how = endpoint.FailureOf(err); errors.Is(err, errServiceSilent) {
+				how.Kind = table.ErrorConnectTimeout
+			}
+		}
+		s.Blame(cand.Cluster, by, how)
 	}
+}
+
+// failureOf says what a refusal tells beyond its source.
+func failureOf(err error) (f table.Failure) {
+	switch nack, refused := errors.AsType[*tunnel.NackError](err); {
+	case refused && nack.Reason == tunnel.Refused:
+		f.Kind = table.ErrorNotExported
+	case refused && nack.Reason == tunnel.Overloaded:
+		f.Kind = table.ErrorPodLimit
+	case refused:
+		f.Kind, f.PodPort = nack.Dial, nack.PodPort
+	case errors.Is(err, tunnel.ErrUDPUnsupported), errors.Is(err, tunnel.ErrPodsUnsupported):
+		f.Kind = table.ErrorOldPeer
+	case errors.Is(err, resilience.ErrFull):
+		f.Kind = table.ErrorCircuitBreaker
+	default:
+		f = endpoint.FailureOf(err)
+	}
+	return f
+}
+
+// Reaches says whether nothing speaks against the way to a candidate, so that a wait there tells nothing of a link or a gateway.
+func (c *Connector) Reaches(cand balance.Candidate, waited time.Duration) bool {
+	return c.sound(c.Path(cand), waited) && (cand.Local || c.Path(cand) != nil)
+}
+
+// Sound is Reaches for the way of the Conn.
+func (up *Conn) Sound(c *Connector, waited time.Duration) bool {
+	return !up.mostlyHeld(waited) && c.sound(up.path, waited-up.held)
+}
+
+// mostlyHeld says whether more than half of a wait has passed here, before the attempt was sent to its busy peer.
+func (up *Conn) mostlyHeld(waited time.Duration) bool { return 2*up.held > waited }
+
+func (c *Connector) sound(p *tunnel.Path, waited time.Duration) bool {
+	return c.lateGateway(p, waited) == table.SourceUnknown && (p == nil || !p.Suspect() && p.State() == table.PathUp)
 }
 
 // unaccepted says who is to blame for an attempt that has got neither an acceptance nor a refusal.
@@ -122,8 +170,8 @@ func SourceOf(err error) table.Source {
 // BlameCut is Blame for a try whose stream neither of its ends has ended.
 func (s *Search) BlameCut(c federation.ClusterName, stream *tunnel.Stream) {
 	if SourceOf(stream.Cut()) == table.SourceRule {
-		s.FailedBy = table.SourceRule
+		s.NoteFailure(table.SourceRule, table.Failure{})
 		return
 	}
-	s.Blame(c, table.SourceLink)
+	s.Blame(c, table.SourceLink, table.Failure{})
 }

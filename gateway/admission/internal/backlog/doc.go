@@ -8,7 +8,8 @@
 //
 // Invariants:
 //  1. A queue that stays within its share of each round never waits.
-//  2. A call is refused only after it has waited, or if MaxWaiting others wait in its queue.
+//  2. A call is refused only after it has waited, or if more wait in its queue than MaxWaiting or TurnsAway allow.
 //  3. A call that arrives within BurstSpan of a backlog's beginning may wait for BurstWait, or most of its timeout.
 //  4. However many calls a queue refuses, it starts its share of each round.
+//  5. After calmSpan without a late or refused call, a backlog is a new one, whatever came before.
 package backlog

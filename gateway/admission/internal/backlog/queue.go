@@ -1,6 +1,9 @@
 package backlog
 
-import "time"
+import (
+	"cmp"
+	"time"
+)
 
 const (
 	// MaxWait is how long a call may wait in a backlog that lasts.
@@ -16,9 +19,11 @@ const (
 	// refusalsPerCall bounds a round's refusals, which take CPU time too, in proportion to the calls that it starts.
 	refusalsPerCall = 2
 	// dropCost is the part of a call that a connection counts for which is reset unread.
-	dropCost = 0.125
-	// floodLasts is for how long after a refusal a new backlog is taken for more of the same flood, and not for a burst.
-	floodLasts = 5 * time.Second
+	dropCost = 0.5
+	// calmSpan without a late or refused call ends a flood. Until then a new backlog is more of the same, and no burst.
+	calmSpan = MaxWait
+	// stormLasts is for how long after turning a call away a queue stays short.
+	stormLasts = 2 * time.Second
 	// limitedFor is how long a queue counts as the cause of its own delay after it has used up its share of a round.
 	limitedFor = 2 * time.Second
 )
@@ -28,6 +33,8 @@ type Call struct {
 	Arrived time.Duration
 	// Timeout is how long its client waits for an answer; 0 is unknown.
 	Timeout time.Duration
+	// Gone says that its client has given up.
+	Gone bool
 }
 
 // maxWait leaves at least half of the timeout to the pod.
@@ -56,9 +63,15 @@ type Queue struct {
 	waiting  []Waiter
 	// usedAt is the time of the latest call, and limitedAt that of the latest which had to wait.
 	usedAt, limitedAt time.Duration
-	// behindSince is since when calls start late; 0 if they do not. Before floodedUntil a punctual call does not end that.
-	behindSince, floodedUntil time.Duration
-	congested                 bool
+	// behindSince is since when calls start late; 0 if they do not. lateAt is when the latest did, or was refused.
+	behindSince, lateAt time.Duration
+	// flooded is set by a refusal. A punctual call then does not end the backlog.
+	flooded   bool
+	congested bool
+	// stormUntil is until when TurnsAway keeps the queue short.
+	stormUntil time.Duration
+	starts     meter
+	drops      uint64
 }
 
 func (q *Queue) refill() {
@@ -73,7 +86,7 @@ func (q *Queue) Start(now time.Duration, c Call) bool {
 		return false
 	}
 	q.noteDelay(now, c)
-	q.charge()
+	q.charge(now)
 	return true
 }
 
@@ -88,34 +101,81 @@ func (q *Queue) Wait(now time.Duration, w Waiter) bool {
 
 // Drop counts the refusal of a connection that has waited too long in the kernel, if there is time for that in this round.
 func (q *Queue) Drop(now time.Duration, c Call) bool {
-	if q.credit <= 0 || now-q.limitedAt > limitedFor || q.limitedAt == 0 || !q.overdue(now, c) {
+	if q.noteDelay(now, c); q.credit <= 0 || !q.limited(now) || !q.overdue(now, c) {
 		return false
 	}
-	q.credit, q.limitedAt, q.floodedUntil = q.credit-dropCost, now, now+floodLasts
+	q.credit, q.limitedAt = q.credit-dropCost, now
+	q.drops++
+	q.noteRefusal(now)
 	return true
+}
+
+// Drops counts the refusals of Drop.
+func (q *Queue) Drops() uint64 { return q.drops }
+
+// Bound is how many connections should wait in the kernel at most; 0 is any number. The kernel hands out the oldest
+// first, so in a longer queue all would grow old behind those that the refusals have yet to reach.
+func (q *Queue) Bound(now time.Duration) int {
+	if !q.lasts(now) || !q.limited(now) {
+		return 0
+	}
+	return q.startsIn((1 + refusalsPerCall) * MaxWait)
+}
+
+// TurnsAway counts the refusal of a call that is not even worth reading. That begins when more calls arrive than the
+// rounds can start or refuse. From then on the queue takes only as many as it starts in time.
+func (q *Queue) TurnsAway(now time.Duration) bool {
+	span := (1 + refusalsPerCall) * MaxWait
+	if now < q.stormUntil {
+		span = MaxWait / 2
+	}
+	excess := len(q.waiting) - q.startsIn(span)
+	if excess < 0 || !q.lasts(now) || now-q.waiting[excess].Arrived > MaxWait { // older calls will not start
+		return false
+	}
+	q.stormUntil = now + stormLasts
+	q.noteRefusal(now)
+	return true
+}
+
+// startsIn is how many calls the queue has lately started in such a span, and at least a round's.
+func (q *Queue) startsIn(span time.Duration) int { return int(max(minRound, q.starts.in(span))) }
+
+// lasts says whether the backlog is older than a burst.
+func (q *Queue) lasts(now time.Duration) bool {
+	return q.behindSince != 0 && now >= q.behindSince+BurstSpan
+}
+
+func (q *Queue) limited(now time.Duration) bool {
+	return q.limitedAt != 0 && now-q.limitedAt <= limitedFor
 }
 
 // Delay notes that the caller holds the queue's calls back by itself.
 func (q *Queue) Delay(now time.Duration) { q.limitedAt = now }
 
-func (q *Queue) charge() {
+func (q *Queue) charge(now time.Duration) {
 	q.credit--
+	q.starts.add(now, 1)
 	q.round.started++
 }
 
 // noteDelay takes a call that has reached the head of the queue.
 func (q *Queue) noteDelay(now time.Duration, c Call) {
-	switch punctual := now-c.Arrived < c.maxWait()/punctualPart; {
-	case punctual && now >= q.floodedUntil:
+	if c.Arrived > q.lateAt+calmSpan {
+		q.flooded, q.behindSince = false, 0
+	}
+	if now-c.Arrived >= c.maxWait()/punctualPart {
+		q.behindSince, q.lateAt = cmp.Or(q.behindSince, now), now
+	} else if !q.flooded {
 		q.behindSince = 0
-	case !punctual && q.behindSince == 0:
-		q.behindSince = now
 	}
 }
 
+func (q *Queue) noteRefusal(now time.Duration) { q.flooded, q.lateAt = true, now }
+
 func (q *Queue) overdue(now time.Duration, c Call) bool {
-	if q.behindSince == 0 || c.Arrived < q.behindSince+BurstSpan {
-		return now-c.Arrived > BurstWait || c.Timeout > 0 && now-c.Arrived > c.Timeout*3/4
+	if !q.lasts(c.Arrived) {
+		return c.Gone || now-c.Arrived > BurstWait || c.Timeout > 0 && now-c.Arrived > c.Timeout*3/4
 	}
 	return now-c.Arrived > c.maxWait()
 }
@@ -123,16 +183,17 @@ func (q *Queue) overdue(now time.Duration, c Call) bool {
 // release starts and refuses this round's share of the waiting calls.
 func (q *Queue) release(now time.Duration) {
 	for refusals := refusalsPerCall * q.credit; q.credit > 0 && len(q.waiting) > 0; {
-		switch first := &q.waiting[0]; {
-		case !q.overdue(now, first.Call):
-			q.noteDelay(now, first.Call)
-			q.charge()
+		first := q.waiting[0].Call
+		switch q.noteDelay(now, first); {
+		case !q.overdue(now, first):
+			q.charge(now)
 			q.takeOldest().decide(now, true)
 		case refusals > 0:
-			refusals, q.floodedUntil = refusals-1, now+floodLasts
+			refusals--
+			q.noteRefusal(now)
 			q.takeOldest().decide(now, false)
 		default: // the refusals lag behind, and only the newest calls can still be served in time
-			q.charge()
+			q.charge(now)
 			newest := q.takeNewest()
 			newest.decide(now, !q.overdue(now, newest.Call))
 		}

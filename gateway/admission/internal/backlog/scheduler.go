@@ -10,19 +10,16 @@ const (
 	// A round starts as many calls as have lately started in roundTarget, and at least minRound. That bounds the delay
 	// which a flood causes to heartbeats and to other services.
 	roundTarget, minRound = 25 * time.Millisecond, 32
-	// rateSpan is over how long that rate is measured: several periods of a CPU quota.
-	rateSpan = 500 * time.Millisecond
 	// forgetAfter is how long a queue outlives its last call.
 	forgetAfter = time.Minute
 )
 
 // Scheduler has a queue for each key. The zero value is ready. All times are of one monotonic clock, and positive.
 type Scheduler[K comparable] struct {
-	queues map[K]*Queue
-	round  round
-	// started counts the calls since measuredAt.
-	started             int
-	measuredAt, sweptAt time.Duration
+	queues  map[K]*Queue
+	round   round
+	starts  meter
+	sweptAt time.Duration
 }
 
 // round is what the queues share.
@@ -63,17 +60,26 @@ func (s *Scheduler[K]) Congested(key K) int {
 	return s.round.congested
 }
 
+// Late says whether a key's calls have lately started late.
+func (s *Scheduler[K]) Late(now time.Duration, key K) bool {
+	q := s.queues[key]
+	return q != nil && q.lateAt != 0 && now < q.lateAt+calmSpan
+}
+
+// TurnsAway is that of a key's queue.
+func (s *Scheduler[K]) TurnsAway(now time.Duration, key K) bool {
+	q := s.queues[key]
+	return q != nil && q.TurnsAway(now)
+}
+
 // HalfUsed says whether the round should end soon, so that no call has to wait for that.
 func (s *Scheduler[K]) HalfUsed() bool { return float64(2*s.round.started) >= s.round.size }
 
 // EndRound begins the next round, and decides about calls that wait. It returns whether any still do.
 func (s *Scheduler[K]) EndRound(now time.Duration) (waiting bool) {
 	r := &s.round
-	s.started += r.started
-	if span := now - s.measuredAt; span >= rateSpan {
-		r.size = max(minRound, float64(s.started)*float64(roundTarget)/float64(span))
-		s.started, s.measuredAt = 0, now
-	}
+	s.starts.add(now, r.started)
+	r.size = max(minRound, s.starts.in(roundTarget))
 	r.number, r.started, r.weights, r.congested = r.number+1, 0, 0, 0
 	for _, q := range r.active {
 		r.weights += q.weight

@@ -76,6 +76,8 @@ type Config struct {
 	Shared bool
 	// OnStream makes the connection a server's. It gets each new stream, and must not block.
 	OnStream func(*Stream)
+	// TurnAway says whether a server refuses its next stream unread; nil never does. It must not block.
+	TurnAway func() bool
 }
 
 // Conn is one HTTP/2 connection.
@@ -100,6 +102,8 @@ type Conn struct {
 	resets    int // that we have sent
 	liveness  liveness
 	out       output
+
+	turnedAway turnedAway
 }
 
 // shutdown is how far the connection has come towards its graceful end.
@@ -123,7 +127,8 @@ type output struct {
 	encoder  *hpack.Encoder
 	block    bytes.Buffer // the encoder's
 	queue    queue
-	flushing bool // a goroutine writes the queue
+	flushing bool   // a goroutine writes the queue
+	flush    func() // is Conn.flush: to make the method value anew would allocate
 }
 
 // queue holds memory only while there is something to write.
@@ -151,6 +156,7 @@ func New(t Transport, cfg Config) *Conn {
 		peer: peerSettings{maxStreams: assumedStreams, maxHeader: math.MaxUint32, streamWindow: firstWindow}}
 	c.writable.L = &c.mu
 	c.in.window = int64(cfg.ConnWindow)
+	c.out.flush = c.flush
 	c.out.framer = http2.NewFramer(&c.out.queue, nil)
 	c.out.encoder = hpack.NewEncoder(&c.out.block)
 
@@ -215,6 +221,7 @@ func (c *Conn) Shutdown() {
 func (c *Conn) drain() {
 	if c.shutdown == announced && c.err == nil {
 		c.shutdown = draining
+		c.refuseOldest(len(c.turnedAway.ids))
 		c.queued(c.out.framer.WriteGoAway(c.lastID, http2.ErrCodeNo, nil))
 		c.endIfDrained()
 	}
@@ -254,7 +261,7 @@ func (c *Conn) queued(err error) {
 func (c *Conn) flushSoon() {
 	if !c.out.flushing {
 		c.out.flushing = true
-		sched.GoLast(c.flush) // other streams add their frames first
+		sched.GoLast(c.out.flush) // other streams add their frames first
 	}
 }
 

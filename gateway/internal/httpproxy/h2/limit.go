@@ -50,7 +50,7 @@ func (c *Conn) readFrame(framer *http2.Framer) (http2.Frame, error) {
 		return nil, err
 	}
 	if h.Type != http2.FrameHeaders || c.cfg.HeaderTimeout == 0 {
-		return framer.ReadFrameForHeader(h)
+		return c.readPayload(framer, h)
 	}
 	if c.limits.header == nil {
 		c.limits.header = time.AfterFunc(c.cfg.HeaderTimeout, c.headerLate)
@@ -58,7 +58,7 @@ func (c *Conn) readFrame(framer *http2.Framer) (http2.Frame, error) {
 		c.limits.header.Reset(c.cfg.HeaderTimeout)
 	}
 	defer c.limits.header.Stop()
-	return framer.ReadFrameForHeader(h)
+	return c.readPayload(framer, h)
 }
 
 func (c *Conn) headerLate() {

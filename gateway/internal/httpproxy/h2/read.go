@@ -83,6 +83,8 @@ func (c *Conn) dispatch(f http2.Frame) error {
 	switch f := f.(type) {
 	case *http2.MetaHeadersFrame:
 		return c.onHeaders(f)
+	case *http2.HeadersFrame:
+		c.onSkippedHead(f.StreamID)
 	case *http2.DataFrame:
 		return c.onData(f)
 	case *http2.WindowUpdateFrame:
@@ -247,6 +249,7 @@ func (c *Conn) onReset(f *http2.RSTStreamFrame) error {
 	s, err := c.find(f.StreamID)
 	switch {
 	case s == nil:
+		c.turnedAway.forget(f.StreamID)
 	case !c.mayReset():
 		return errCalm
 	case f.ErrCode == http2.ErrCodeRefusedStream && !s.in.begun:

@@ -59,6 +59,8 @@ type inbox struct {
 	flow    inflow
 	// stalledAt is when ShedStalled first saw data wait; each Read clears it.
 	stalledAt time.Time
+	// firstHead holds heads while there is only one, as is usual.
+	firstHead [1]Fields
 }
 
 // append joins small frames, so that they cost no more memory than their data.
@@ -75,6 +77,7 @@ func (in *inbox) empty() bool { return len(in.heads) == 0 && len(in.chunks) == 0
 func (c *Conn) newStream() *Stream {
 	s := &Stream{c: c}
 	s.readable.L = &c.mu
+	s.in.heads = s.in.firstHead[:0]
 	s.in.flow.window = int64(c.cfg.StreamWindow)
 	c.open++
 	return s
@@ -127,6 +130,13 @@ func (s *Stream) OnFail(f func(error)) {
 	if s.onFail = f; s.err != nil {
 		go f(s.err)
 	}
+}
+
+// Failed says whether the peer or the connection has ended the stream.
+func (s *Stream) Failed() bool {
+	s.c.mu.Lock()
+	defer s.c.mu.Unlock()
+	return s.err != nil
 }
 
 // Read waits for the next part, and returns all that has come, up to one frame of data. The data counts
@@ -257,6 +267,7 @@ func (s *Stream) Close(code http2.ErrCode) {
 	s.release(s.in.flow.held)
 	s.in.heads, s.in.chunks = nil, nil
 	c.open--
+	c.refuseSooner()
 	c.endIfDrained()
 }
 

@@ -37,10 +37,11 @@ type Head struct {
 	// Length is the body's length, Chunked or UntilClose.
 	Length int64
 
-	fields  string   // the part of Raw between the start line and the empty line
-	start   int      // the start line's length
-	options []string // the names in Connection
-	hasHops bool     // some line is hop-by-hop
+	fields  string    // the part of Raw between the start line and the empty line
+	start   int       // the start line's length
+	options []string  // the names in Connection
+	option  [1]string // holds options while there is only one, as is usual
+	hasHops bool      // some line is hop-by-hop
 }
 
 // HeadLen returns the length of the head with which b begins, or 0 if its end has not come yet. The

@@ -31,54 +31,70 @@ const (
 const maxOptions = 32
 
 // ParseRequest reads a whole request head, as delimited by HeadLen.
-func ParseRequest(raw string) (_ *Head, err error) {
-	defer contain.Recover(contain.HTTP1, &err)
-	contain.Failpoint(contain.HTTP1)
-	h, line, declared, err := parse(raw, false)
-	if err != nil {
-		return nil, err
-	}
-	var version string
-	h.Method, line, _ = strings.Cut(line, " ")
-	h.Target, version, _ = strings.Cut(line, " ")
-	if !isName(h.Method) || h.Target == "" || strings.ContainsFunc(h.Target, isControl) || !h.setVersion(version) {
-		return nil, ErrStartLine
-	}
-	if declared.encodings > 0 && !equalFold(declared.encoding, "chunked") {
-		return nil, ErrEncoding
-	}
-	if h.Length, err = declared.bodyLength(h.Version10, 0); err != nil {
+func ParseRequest(raw string) (*Head, error) {
+	h := new(Head)
+	if err := h.ParseRequest(raw); err != nil {
 		return nil, err
 	}
 	return h, nil
 }
 
-// ParseResponse reads the whole head of a response to a request with that method. Unlike a request, it may
-// have bare line feeds and folded lines: small servers send them, and the client is their only other reader.
-func ParseResponse(raw, method string) (_ *Head, err error) {
+// ParseRequest fills a zero Head, which its caller may allocate as part of something else.
+func (h *Head) ParseRequest(raw string) (err error) {
 	defer contain.Recover(contain.HTTP1, &err)
 	contain.Failpoint(contain.HTTP1)
-	h, line, declared, err := parse(raw, true)
+	line, declared, err := h.parse(raw, false)
 	if err != nil {
+		return err
+	}
+	var version string
+	h.Method, line, _ = strings.Cut(line, " ")
+	h.Target, version, _ = strings.Cut(line, " ")
+	if !isName(h.Method) || h.Target == "" || strings.ContainsFunc(h.Target, isControl) || !h.setVersion(version) {
+		return ErrStartLine
+	}
+	if declared.encodings > 0 && !equalFold(declared.encoding, "chunked") {
+		return ErrEncoding
+	}
+	h.Length, err = declared.bodyLength(h.Version10, 0)
+	return err
+}
+
+// ParseResponse reads the whole head of a response to a request with that method. Unlike a request, it may
+// have bare line feeds and folded lines: small servers send them, and the client is their only other reader.
+func ParseResponse(raw, method string) (*Head, error) {
+	h := new(Head)
+	if err := h.ParseResponse(raw, method); err != nil {
 		return nil, err
+	}
+	return h, nil
+}
+
+// ParseResponse fills a zero Head, like Head.ParseRequest.
+func (h *Head) ParseResponse(raw, method string) (err error) {
+	defer contain.Recover(contain.HTTP1, &err)
+	contain.Failpoint(contain.HTTP1)
+	line, declared, err := h.parse(raw, true)
+	if err != nil {
+		return err
 	}
 	version, line, _ := strings.Cut(line, " ")
 	code, _, _ := strings.Cut(strings.TrimLeft(line, " "), " ")
 	status, err := strconv.ParseUint(code, 10, 16)
 	if err != nil || len(code) != 3 || status < 100 || !h.setVersion(version) {
-		return nil, ErrStartLine
+		return ErrStartLine
 	}
 	h.Status = int(status)
 	if method == "HEAD" || status < 200 || status == 204 || status == 304 {
 		// A server that announces a body where none may follow might send it all the same, and late.
 		h.Irregular = h.Irregular || declared.encodings > 0 || declared.length > 0
-		return h, nil
+		return nil
 	}
 	if h.Length, err = declared.bodyLength(h.Version10, UntilClose); err != nil {
-		return nil, err
+		return err
 	}
 	h.Persistent = h.Persistent && h.Length != UntilClose
-	return h, nil
+	return nil
 }
 
 func (h *Head) setVersion(version string) (known bool) {
@@ -120,36 +136,36 @@ func (f framing) bodyLength(version10 bool, absent int64) (int64, error) {
 }
 
 // parse checks the lines of a head, and returns the start line without its end.
-func parse(raw string, lenient bool) (h *Head, start string, f framing, err error) {
-	h = &Head{Raw: raw}
+func (h *Head) parse(raw string, lenient bool) (start string, f framing, err error) {
+	h.Raw = raw
 	at, foldable := 0, false
 	for whole := range strings.Lines(raw) {
 		line, regular := strings.CutSuffix(whole, "\r\n")
 		if !regular {
 			if line, h.Irregular = strings.CutSuffix(whole, "\n"); !lenient || !h.Irregular {
-				return nil, "", f, ErrLineEnd
+				return "", f, ErrLineEnd
 			}
 		}
 		switch {
 		case strings.IndexByte(line, '\r') >= 0 || strings.IndexByte(line, 0) >= 0:
-			return nil, "", f, ErrControl
+			return "", f, ErrControl
 		case at == 0:
 			start, h.start = line, len(whole)
 		case line == "" && at+len(whole) == len(raw):
 			h.fields = raw[h.start:at]
-			return h, start, f, nil
+			return start, f, nil
 		case line != "" && isSpace(line[0]):
 			if h.Irregular = true; !lenient || !foldable {
-				return nil, "", f, ErrFolded
+				return "", f, ErrFolded
 			}
 		default:
 			if foldable, err = h.field(line, &f); err != nil {
-				return nil, "", f, err
+				return "", f, err
 			}
 		}
 		at += len(whole)
 	}
-	return nil, "", f, ErrLineEnd
+	return "", f, ErrLineEnd
 }
 
 // field takes in one header line. foldable says that framing does not depend on it.
@@ -165,7 +181,9 @@ func (h *Head) field(line string, f *framing) (foldable bool, err error) {
 		f.encoding = trim(value)
 		return false, nil
 	case equalFold(name, "Connection"):
-		h.hasHops = true
+		if h.hasHops = true; h.options == nil {
+			h.options = h.option[:0]
+		}
 		for option := range strings.SplitSeq(value, ",") {
 			if h.options = append(h.options, trim(option)); len(h.options) > maxOptions {
 				return false, ErrOptions

@@ -28,12 +28,13 @@ const maxPooledQueue = 128 << 10
 // Writer writes the frames of all streams to one connection. Small frames are queued, and go out
 // together with the next write; large ones are written by their senders, in the order of arrival.
 type Writer struct {
-	conn    net.Conn
-	batcher *tlsconn.Batcher // below conn; nil is none
-	failed  func(error)
-	turn    chan struct{} // holds a value while somebody writes; senders wait to put theirs in
-	records atomic.Int64
-	work    sync.WaitGroup
+	conn      net.Conn
+	batcher   *tlsconn.Batcher // below conn; nil is none
+	failed    func(error)
+	flushFunc func()        // is flush: to make the method value anew would allocate
+	turn      chan struct{} // holds a value while somebody writes; senders wait to put theirs in
+	records   atomic.Int64
+	work      sync.WaitGroup
 
 	mu      sync.Mutex
 	queue   *[]byte     // nil while it is empty
@@ -47,6 +48,7 @@ type Writer struct {
 // NewWriter returns a writer to conn. failed is told the error of the first write that fails.
 func NewWriter(conn net.Conn, failed func(error)) *Writer {
 	w := &Writer{conn: conn, failed: failed, turn: make(chan struct{}, 1)}
+	w.flushFunc = w.flush
 	if upper, ok := conn.(interface{ NetConn() net.Conn }); ok {
 		w.batcher, _ = upper.NetConn().(*tlsconn.Batcher)
 	}
@@ -90,9 +92,9 @@ func (w *Writer) FlushSoon(gather bool) {
 	w.flusher = true
 	w.work.Add(1) // under the lock: Close comes before or after, so Wait sees it
 	if gather {
-		sched.GoLast(w.flush)
+		sched.GoLast(w.flushFunc)
 	} else {
-		go w.flush()
+		go w.flushFunc()
 	}
 }
 

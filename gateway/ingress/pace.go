@@ -1,0 +1,12 @@
+package ingress
+
+import (
+	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/gateway/internal/bulk"
+	"github.com/causeway-mesh/causeway/gateway/internal/limits"
+)
+
+// pace is bulk.Pace for what a tunnel's stream does not count: datagrams, and connections without one.
+func (g *Ingress) pace(port federation.ServicePort) func(bytes int) {
+	return bulk.Pace(limits.CPU{Room: g.deps.Room, Table: g.deps.Table, Recorder: g.deps.Recorder}, bulk.Flow{Port: port, Inbound: true})
+}

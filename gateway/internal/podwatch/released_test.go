@@ -1,0 +1,62 @@
+package podwatch
+
+import (
+	"encoding/json"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/gateway/internal/affinity"
+	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy/http1"
+	"github.com/causeway-mesh/causeway/gateway/internal/rendezvous"
+)
+
+// releasedSession is what e2e/mesh/record_sessions_test.go has recorded of one user.
+type releasedSession struct {
+	Cookie, Header, Instance, Pod string
+	Cluster                       federation.ClusterName
+}
+
+// Browsers keep cookies through an upgrade, and callers their headers.
+func TestASessionOfAReleaseKeepsItsClusterAndItsPod(t *testing.T) {
+	files, err := filepath.Glob("../../../e2e/internal/compat/testdata/*/sessions.json")
+	if err != nil || len(files) == 0 {
+		t.Fatalf("no release has recorded sessions: %v", err)
+	}
+	for _, file := range files {
+		var sessions []releasedSession
+		text, err := os.ReadFile(file)
+		if err != nil || json.Unmarshal(text, &sessions) != nil || len(sessions) == 0 {
+			t.Fatalf("%s has no sessions: %v", file, err)
+		}
+		for _, s := range sessions {
+			s.check(t)
+		}
+	}
+}
+
+func (s releasedSession) check(t *testing.T) {
+	route := &table.Route{
+		Port:  federation.ServicePort{Service: federation.ServiceName{Namespace: "shop", Name: "web-22"}, Port: 80},
+		Tiers: []table.Tier{{Targets: []table.Target{{Cluster: "us-east", Share: 500}}}, {Targets: []table.Target{{Cluster: "us-west", Share: 500}}}},
+	}
+	if route.AppProtocol, route.HTTP.Session.Cookie = "http", "route"; s.Header != "" {
+		route.HTTP.Session = federation.HTTPSession{Header: "X-User"}
+	}
+	cookie, _, _ := strings.Cut(s.Cookie, ";")
+	head, err := http1.ParseRequest("GET / HTTP/1.1\r\nHost: web\r\nCookie: " + cookie + "\r\nX-User: " + s.Header + "\r\n\r\n")
+	if err != nil {
+		t.Fatal(err)
+	}
+	got := affinity.Of(route, head, netip.Addr{})
+	if user := rendezvous.OfSession(got.Key); (user.Weighted("us-east", 500) > user.Weighted("us-west", 500)) != (s.Cluster == "us-east") {
+		t.Errorf("the key of %+v now prefers the other cluster", s)
+	}
+	if s.Cookie != "" && (got.New || got.Cluster(route) != s.Cluster || got.Pod(s.Cluster) != podID(s.Instance, s.Pod)) {
+		t.Errorf("%+v is read as %+v", s, got)
+	}
+}

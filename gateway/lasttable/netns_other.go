@@ -1,0 +1,5 @@
+//go:build !linux
+
+package lasttable
+
+func networkNamespace() string { return "" }
