@@ -46,6 +46,7 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/serviceimport"
 	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/hostdial"
+	"github.com/causeway-mesh/causeway/internal/tenantlabels"
 )
 
 // Controller is one of them.
@@ -67,8 +68,11 @@ type Deps struct {
 	DialPeer hostdial.Connector
 	// DialStore connects to a member of the built-in store, to follow or administer it; nil dials it directly.
 	DialStore hostdial.Connector
+	// TenantLabels go on what the controllers create in other namespaces; nil is none.
+	TenantLabels *tenantlabels.Setting
 
-	// monitored and dns are set by NewRunner, whose managers come and go.
+	// These are set by a Runner, whose managers come and go.
+	endpoints *export.Controller
 	monitored *monitor.Metrics
 	dns       *dnswatch.Watcher
 }
@@ -90,6 +94,10 @@ func All(mgr ctrl.Manager, d Deps) []Controller {
 	store := builtinstore.New(mgr.GetClient(), mgr.GetAPIReader(), d.Engine, d.Namespace).WithDialer(d.DialStore)
 	dns := cmp.Or(d.dns, dnswatch.New(nil, d.Namespace, nil))
 	charters := charter.NewController(mgr.GetClient(), d.Engine, store)
+	exports := export.NewController(mgr.GetClient(), recorder, d.Engine, elected)
+	if d.endpoints != nil {
+		exports = exports.WithEndpointsFrom(d.endpoints)
+	}
 	return []Controller{
 		store,
 		admission.NewController(admission.Deps{Client: mgr.GetClient(), Reader: mgr.GetAPIReader(), Engine: d.Engine, Store: store, Namespace: d.Namespace, Elected: elected}),
@@ -97,17 +105,17 @@ func All(mgr ctrl.Manager, d Deps) []Controller {
 		charters,
 		federation.NewController(mgr.GetClient(), mgr.GetAPIReader(), recorder, d.Engine, d.Namespace, elected).WithDNS(dns.Condition).WithMembers(charters.Members).WithDialer(d.DialPeer),
 		rotation.NewController(rotation.Deps{Client: mgr.GetClient(), Reader: mgr.GetAPIReader(), Events: recorder, Engine: d.Engine, Store: store, Namespace: d.Namespace, Elected: elected}),
-		export.NewController(mgr.GetClient(), recorder, d.Engine, elected),
-		serviceimport.NewController(mgr.GetClient(), recorder, d.Engine, elected),
-		deadgateway.NewController(mgr.GetClient(), d.Engine, elected),
-		binding.NewController(mgr.GetClient(), recorder),
+		exports,
+		serviceimport.NewController(mgr.GetClient(), recorder, d.Engine, elected).WithLabels(d.TenantLabels),
+		deadgateway.NewController(mgr.GetClient(), d.Engine),
+		binding.NewController(mgr.GetClient(), recorder).In(d.Namespace, d.TenantLabels),
 		gatewayneed.NewController(mgr.GetClient(), d.Engine),
 		accesspolicy.NewController(recorder, d.Engine),
 		httproute.NewController(recorder, d.Engine),
 		policy.NewController(mgr.GetClient(), recorder, d.Engine),
 		drain.NewController(mgr.GetClient(), recorder, d.Engine),
 		&holds.Keeper{Client: mgr.GetClient(), Reader: mgr.GetAPIReader(), Engine: d.Engine, Namespace: d.Namespace},
-		effectivepolicy.NewController(mgr.GetClient(), d.Engine, d.Namespace),
+		effectivepolicy.NewController(mgr.GetClient(), d.Engine, d.Namespace).WithLabels(d.TenantLabels),
 		drill.NewController(mgr.GetClient(), recorder, d.Engine),
 		&monitor.Monitor{Client: mgr.GetClient(), Store: store, Fleet: d.Engine.Fleet, Metrics: cmp.Or(d.monitored, monitor.NewMetrics(nil)), Elected: elected},
 		dns,

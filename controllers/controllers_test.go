@@ -62,8 +62,14 @@ func newScene(t *testing.T) *scene {
 			t.Errorf("the manager ended: %v", err)
 		}
 	})
+	s.prepare()
+	return s
+}
+
+// prepare creates what a MeshFederation needs.
+func (s *scene) prepare() {
 	s.create(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: api.SystemNamespace}})
-	s.namespace = controllertest.Namespace(t, s.kube, "shop")
+	s.namespace = controllertest.Namespace(s.t, s.kube, "shop")
 	s.create(&corev1.Secret{
 		ObjectMeta: metav1.ObjectMeta{Namespace: api.SystemNamespace, Name: "store"},
 		Data:       map[string][]byte{"ca.crt": s.store.CA, "tls.crt": s.store.CA, "tls.key": s.store.KeyPEM},
@@ -71,8 +77,7 @@ func newScene(t *testing.T) *scene {
 	issuer := &certmanager.ClusterIssuer{ObjectMeta: metav1.ObjectMeta{Name: "causeway"}}
 	issuer.Spec.CA = &certmanager.CAIssuer{SecretName: "root"}
 	issuer.Status.Conditions = []certmanager.IssuerCondition{{Type: certmanager.IssuerConditionReady, Status: cmmeta.ConditionTrue}}
-	controllertest.CreateWithStatus(t, s.kube, issuer)
-	return s
+	controllertest.CreateWithStatus(s.t, s.kube, issuer)
 }
 
 func (s *scene) create(o client.Object) {

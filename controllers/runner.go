@@ -2,26 +2,37 @@ package controllers
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
+	"net/http"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"golang.org/x/sync/errgroup"
 	coordinationv1 "k8s.io/api/coordination/v1"
+	discoveryv1 "k8s.io/api/discovery/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
+	toolscache "k8s.io/client-go/tools/cache"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/config"
 	"sigs.k8s.io/controller-runtime/pkg/metrics/server"
 
+	"github.com/causeway-mesh/causeway/controllers/export"
 	"github.com/causeway-mesh/causeway/controllers/internal/compact"
 	"github.com/causeway-mesh/causeway/controllers/internal/dnswatch"
 	"github.com/causeway-mesh/causeway/controllers/internal/leadership"
 	"github.com/causeway-mesh/causeway/controllers/internal/lenient"
 	"github.com/causeway-mesh/causeway/controllers/internal/monitor"
+	"github.com/causeway-mesh/causeway/controllers/internal/slicewatch"
 	"github.com/causeway-mesh/causeway/federation/explain"
 )
 
@@ -31,8 +42,16 @@ const LeaseName = leadership.LeaseName
 // Leader returns the name of the pod that holds the operators' Lease, or "" if none does.
 func Leader(lease *coordinationv1.Lease) string { return leadership.Leader(lease) }
 
-// restartDelay is the pause before stopped controllers are started again.
-const restartDelay = time.Second
+const (
+	// restartDelay is the pause before stopped controllers are started again.
+	restartDelay = time.Second
+	// writeTimeout bounds a controller's write. It leaves time for two webhooks that hang for their default of 10 s, and are then ignored.
+	writeTimeout = 25 * time.Second
+)
+
+// errAPIServerBack ends the watches after an outage of reads. They back off for up to a minute, and the API server may have
+// been restored to older resource versions, so new ones are current sooner.
+var errAPIServerBack = errors.New("the API server answers again")
 
 // RunnerConfig is how a replica takes part in its cluster's leader election.
 type RunnerConfig struct {
@@ -50,8 +69,14 @@ type Runner struct {
 	deps    Deps
 	log     *slog.Logger
 	elector *leadership.Elector
-	// blocked is the result of the last preflight check. Run writes it.
+	slices  *slicewatch.Tracker
+	// blocked is what the last preflight check has found, and passed says that one has found nothing. Run writes them.
+	passed  atomic.Bool
 	blocked atomic.Pointer[error]
+	// recheck asks repeatPreflight for a check. It is never closed. Its buffer is 1, and a full one has asked already.
+	recheck chan struct{}
+	// cache is that of the running controllers; nil between their managers.
+	cache atomic.Pointer[client.Reader]
 }
 
 // NewRunner returns a Runner. It starts nothing.
@@ -66,7 +91,9 @@ func NewRunner(cfg RunnerConfig, deps Deps, log *slog.Logger) *Runner {
 		log.Warn("the cluster's DNS is not watched", "error", err)
 	}
 	deps.dns = dnswatch.New(nameservers, deps.Namespace, deps.Metrics)
-	return &Runner{cfg: cfg, deps: deps, log: log, elector: leadership.New(election, deps.Engine, log)}
+	slices := &slicewatch.Tracker{Log: log}
+	election.Watching = slices.Open
+	return &Runner{cfg: cfg, deps: deps, log: log, elector: leadership.New(election, deps.Engine, log), slices: slices, recheck: make(chan struct{}, 1)}
 }
 
 // Superseded is the engine's callback of the same name: a newer epoch of this cluster has
@@ -85,50 +112,128 @@ func (r *Runner) Ready() error {
 	return nil
 }
 
-// Run blocks until ctx ends. When the Lease is lost the controllers stop and the replica
-// campaigns again, while the engine keeps gossiping and feeding gateways until a newer epoch
-// appears.
+// Run blocks until ctx ends. When the Lease is lost the controllers that write stop, and the replica
+// campaigns again. The watch of endpoints goes on, and the engine keeps gossiping and feeding
+// gateways until a newer epoch appears.
 func (r *Runner) Run(ctx context.Context) error {
-	client, err := kubernetes.NewForConfig(r.cfg.APIServer)
+	kube, err := kubernetes.NewForConfig(r.cfg.APIServer)
 	if err != nil {
 		return fmt.Errorf("creating the Kubernetes client: %w", err)
 	}
-	var watching sync.WaitGroup
-	defer watching.Wait()
-	watching.Go(func() { r.elector.Watch(ctx, client.CoordinationV1()) })
-	for r.awaitPreflight(ctx, client) {
-		err := r.runManager(ctx, client)
-		if ctx.Err() != nil {
-			break
-		}
-		r.log.Warn("the controllers have stopped and will be restarted; routing and gossip continue", "error", err)
-		select {
-		case <-ctx.Done():
-		case <-time.After(restartDelay):
+	var background sync.WaitGroup
+	defer background.Wait()
+	background.Go(func() { r.elector.Watch(ctx, kube.CoordinationV1()) })
+	r.awaitPreflight(ctx, kube)
+	background.Go(func() { r.repeatPreflight(ctx, kube) })
+	for ctx.Err() == nil {
+		if err := r.watchAndCampaign(ctx, kube); ctx.Err() == nil && !errors.Is(err, errAPIServerBack) {
+			r.stopped(ctx, "the watches have stopped and will be restarted; routing and gossip continue", err)
 		}
 	}
 	return nil
 }
 
-func (r *Runner) runManager(ctx context.Context, client kubernetes.Interface) error {
+// stopped records that no controller writes any more, and pauses before the next attempt.
+func (r *Runner) stopped(ctx context.Context, message string, cause error) {
+	r.deps.Engine.LoseLease()
+	r.log.Warn(message, "error", cause)
+	select {
+	case r.recheck <- struct{}{}:
+	default:
+	}
+	pause(ctx, restartDelay)
+}
+
+// watchAndCampaign runs a manager that only reads. It caches what exports are made of and tells the engine the endpoints, while the managers
+// that need the Lease come and go.
+func (r *Runner) watchAndCampaign(ctx context.Context, kube kubernetes.Interface) error {
 	untyped, err := dynamic.NewForConfig(r.cfg.APIServer)
 	if err != nil {
 		return fmt.Errorf("creating the Kubernetes client: %w", err)
 	}
 	informers := lenient.Informers{Client: untyped, Scheme: Scheme(), Log: r.log}
-	restartable := true // each manager registers the same controller names
-	mgr, err := r.elector.NewManager(r.cfg.APIServer, client.CoordinationV1(), ctrl.Options{
-		Scheme:     informers.Scheme,
-		Metrics:    server.Options{BindAddress: "0"}, // served on the admin address
-		Cache:      cache.Options{NewInformer: informers.New},
-		NewCache:   compact.NewCache,
-		Controller: config.Controller{SkipNameValidation: &restartable},
-	})
+	options := managerOptions(informers)
+	options.Cache.NewInformer = func(source toolscache.ListerWatcher, empty runtime.Object, resync time.Duration, indexers toolscache.Indexers) toolscache.SharedIndexInformer {
+		if _, ok := empty.(*discoveryv1.EndpointSlice); ok {
+			source = r.slices.Wrap(source)
+		}
+		return informers.New(source, empty, resync, indexers)
+	}
+	watches, err := ctrl.NewManager(r.cfg.APIServer, options)
 	if err != nil {
 		return fmt.Errorf("creating the controller manager: %w", err)
 	}
-	if err := Register(mgr, r.deps); err != nil {
+	deps := r.deps
+	deps.endpoints = export.NewController(watches.GetClient(), nil, deps.Engine, nil)
+	if err := deps.endpoints.WatchEndpoints(watches); err != nil {
+		return fmt.Errorf("watching endpoints: %w", err)
+	}
+	lender, termOptions := &compact.Lender{Cache: watches.GetCache()}, managerOptions(informers)
+	termOptions.Client.HTTPClient = &http.Client{Transport: watches.GetHTTPClient().Transport, Timeout: writeTimeout} // it reads from the cache
+	group, ctx := errgroup.WithContext(ctx)
+	group.Go(func() error { return watches.Start(ctx) })
+	group.Go(func() error {
+		for {
+			err := r.runTerm(ctx, kube, termOptions, lender, deps)
+			if ctx.Err() != nil {
+				return nil //nolint:nilerr // the term was told to end
+			}
+			r.stopped(ctx, "the controllers have stopped and will be restarted; endpoints, routing and gossip continue", err)
+			if r.awaitReads(ctx, kube) {
+				return errAPIServerBack
+			}
+		}
+	})
+	return group.Wait()
+}
+
+// runTerm campaigns, and runs the controllers until the Lease is lost.
+func (r *Runner) runTerm(ctx context.Context, kube kubernetes.Interface, options ctrl.Options, lender *compact.Lender, deps Deps) error {
+	ctx, end := context.WithCancel(ctx)
+	defer end()
+	options.NewCache = func(config *rest.Config, options cache.Options) (cache.Cache, error) {
+		own, err := compact.NewCache(config, options)
+		return lender.Lend(ctx, own), err
+	}
+	mgr, err := r.elector.NewManager(r.cfg.APIServer, kube.CoordinationV1(), options)
+	if err != nil {
+		return fmt.Errorf("creating the controller manager: %w", err)
+	}
+	if err := Register(mgr, deps); err != nil {
 		return fmt.Errorf("registering the controllers: %w", err)
 	}
+	r.cache.Store(new(client.Reader(mgr.GetClient())))
+	defer r.cache.Store(nil)
 	return mgr.Start(ctx)
+}
+
+func managerOptions(informers lenient.Informers) ctrl.Options {
+	return ctrl.Options{
+		Scheme:     informers.Scheme,
+		Cache:      cache.Options{NewInformer: informers.New},
+		NewCache:   compact.NewCache,
+		Metrics:    server.Options{BindAddress: "0"},                 // served on the admin address
+		Controller: config.Controller{SkipNameValidation: new(true)}, // each manager registers the same controller names
+	}
+}
+
+// awaitReads returns when the Lease can be read, and reports whether it could not at first.
+func (r *Runner) awaitReads(ctx context.Context, kube kubernetes.Interface) (wasAway bool) {
+	for ; ctx.Err() == nil; wasAway = true {
+		limited, cancel := context.WithTimeout(ctx, preflightTimeout)
+		_, err := kube.CoordinationV1().Leases(r.deps.Namespace).Get(limited, LeaseName, metav1.GetOptions{})
+		cancel()
+		if err == nil || apierrors.IsNotFound(err) {
+			break
+		}
+		pause(ctx, restartDelay)
+	}
+	return wasAway
+}
+
+func pause(ctx context.Context, d time.Duration) {
+	select {
+	case <-ctx.Done():
+	case <-time.After(d):
+	}
 }

@@ -18,33 +18,42 @@ const (
 	maxEventBytes = 1000
 )
 
-// awaitPreflight waits until the cluster has the CRDs and permissions that the controllers need,
-// and returns false if ctx ends first. Meanwhile Ready, the log and an event on the pod say what is
-// missing, which is easier to diagnose than a crash loop.
-func (r *Runner) awaitPreflight(ctx context.Context, client kubernetes.Interface) bool {
+// awaitPreflight waits until the cluster has the CRDs and permissions that the controllers need, or ctx ends.
+// Meanwhile Ready, the log and an event on the pod say what is missing, which is easier to diagnose than a crash loop.
+func (r *Runner) awaitPreflight(ctx context.Context, client kubernetes.Interface) {
 	reported := ""
-	for ctx.Err() == nil {
+	for {
 		limited, cancel := context.WithTimeout(ctx, preflightTimeout)
 		err := preflight.Check(limited, client, r.deps.Namespace)
 		cancel()
-		if ctx.Err() != nil {
-			break
-		}
-		r.blocked.Store(&err)
-		if err == nil {
-			return true
-		}
-		if err.Error() != reported {
+		switch passedBefore := r.passed.Load(); {
+		case ctx.Err() != nil:
+			return
+		case err == nil:
+			r.passed.Store(true)
+			r.blocked.Store(nil)
+			return
+		case passedBefore && preflight.Unanswered(err): // gateways may lose an unready replica, which still feeds them
+		case err.Error() != reported:
 			reported = err.Error()
+			r.blocked.Store(&err)
 			r.log.Error("the controllers cannot start yet; checking again every 2 s", "error", err)
 			r.recordCannotStart(ctx, client, reported)
 		}
+		pause(ctx, preflightInterval)
+	}
+}
+
+// repeatPreflight checks again whenever the controllers have stopped. It only reports: no campaign waits for it.
+func (r *Runner) repeatPreflight(ctx context.Context, client kubernetes.Interface) {
+	for {
 		select {
 		case <-ctx.Done():
-		case <-time.After(preflightInterval):
+			return
+		case <-r.recheck:
+			r.awaitPreflight(ctx, client)
 		}
 	}
-	return false
 }
 
 // recordCannotStart puts an event on this replica's pod, if the replica has the permission.
@@ -57,6 +66,8 @@ func (r *Runner) recordCannotStart(ctx context.Context, client kubernetes.Interf
 		Source: corev1.EventSource{Component: "causeway-operator"}, ReportingController: "causeway-operator", ReportingInstance: pod,
 		FirstTimestamp: now, LastTimestamp: now, EventTime: metav1.NewMicroTime(now.Time), Count: 1,
 	}
+	ctx, cancel := context.WithTimeout(ctx, preflightTimeout)
+	defer cancel()
 	if _, err := client.CoreV1().Events(namespace).Create(ctx, event, metav1.CreateOptions{}); err != nil {
 		r.log.Debug("recording an event on the pod", "error", err)
 	}

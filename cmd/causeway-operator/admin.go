@@ -40,7 +40,7 @@ func serveHTTP(ctx context.Context, name string, l net.Listener, handler http.Ha
 func (op *operator) newAPI() *adminapi.Server {
 	return adminapi.NewServer(adminapi.Deps{
 		Engine: op.engine, Replica: op.options.replica, Federation: op.federation, ParsePolicy: parsePolicy, FormatPolicy: formatPolicy,
-		Certificates: op.engine.Certificates, Removal: op.engine.Removal, Authority: op.engine.Authored, DNS: op.runner.QueryDNS,
+		Certificates: op.engine.Certificates, Removal: op.engine.Removal, Authority: op.engine.Authored, DNS: op.runner.QueryDNS, Import: op.runner.ImportState,
 	})
 }
 

@@ -43,6 +43,9 @@ A flag overrides the environment variable named with it. These variables have no
                          http://host:port of a proxy for connections to other clusters
                          and the policy store, the addresses that bypass it, and a
                          directory with the files username and password
+  CAUSEWAY_TENANT_LABELS, CAUSEWAY_TENANT_LABELS_FROM_NAMESPACE
+                         labels for the objects that it creates in other namespaces, as
+                         key=value, and keys to copy from the namespace; comma-separated
   HTTPS_PROXY            (or https_proxy) without CAUSEWAY_PROXY, a proxy for the policy
                          store alone; drills cannot cut that connection then
   GOGC                   Go's garbage collection target (default: 50)`,

@@ -14,6 +14,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation/hostdial"
 	"github.com/causeway-mesh/causeway/federation/sever"
 	"github.com/causeway-mesh/causeway/gateway/admission"
+	"github.com/causeway-mesh/causeway/internal/tenantlabels"
 )
 
 // options are the operator's flags; the environment gives what a pod knows of
@@ -37,6 +38,8 @@ type options struct {
 	proxy *hostdial.Proxy
 	// loopbackOnly keeps all but health and metrics off the pod's address; also from the environment.
 	loopbackOnly bool
+	// tenantLabels go on the objects in tenants' namespaces; also from the environment.
+	tenantLabels *tenantlabels.Setting
 	// consoleAddress is empty if the console is off.
 	consoleAddress string
 }
@@ -64,7 +67,7 @@ func (o *options) bind(f *pflag.FlagSet) {
 	f.StringVar(&o.adminAddress, "admin-address", o.adminAddress, "listen address for health checks, metrics and the read-only API (plain HTTP); env CAUSEWAY_ADMIN_LOOPBACK_ONLY=true serves the API to loopback only")
 	f.StringVar(&o.consoleAddress, "console-address", o.consoleAddress, "listen address for the web console, which has no login of its own; "+defaultConsoleAddress+" unless set, and empty turns it off (env CAUSEWAY_CONSOLE_ADDRESS)")
 	f.StringVar(&o.logLevel, "log-level", o.logLevel, "log level: debug, info, warn or error")
-	f.DurationVar(&o.lease, "leader-lease", o.lease, "how long a standby waits before it takes over a Lease that is not renewed")
+	f.DurationVar(&o.lease, "leader-lease", o.lease, "how long another replica waits before it takes over a Lease that is not renewed")
 	f.DurationVar(&o.renew, "leader-renew", o.renew, "how long the leader tries to renew the Lease before it gives up; less than --leader-lease")
 	f.DurationVar(&o.retry, "leader-retry", o.retry, "interval between attempts to acquire or renew the Lease; less than --leader-renew")
 	f.BoolVar(&o.pprof, "pprof", false, "serve /debug/pprof on the admin address")
@@ -80,6 +83,9 @@ func (o *options) validate() error {
 		errs = append(errs, err)
 	}
 	if o.loopbackOnly, err = admission.LoopbackOnlyFromEnv(); err != nil {
+		errs = append(errs, err)
+	}
+	if o.tenantLabels, err = tenantlabels.FromEnv(os.Getenv); err != nil {
 		errs = append(errs, err)
 	}
 	if o.replica == "" {

@@ -35,6 +35,9 @@ import (
 	"github.com/causeway-mesh/causeway/federation/routing"
 )
 
+// storeWriteInterval keeps an object that a controller edits without a pause to a few percent of the store's default quota.
+const storeWriteInterval = 2 * time.Second
+
 // operator is the wiring of one process.
 type operator struct {
 	options  *options
@@ -121,6 +124,7 @@ func newOperator(o *options, log *slog.Logger, config *rest.Config) *operator {
 	_, gossipPort, _ := net.SplitHostPort(o.gossipAddress)
 	cfg := engine.DefaultConfig()
 	cfg.Replica, cfg.GossipAddress = o.replica, net.JoinHostPort(o.podIP, gossipPort)
+	cfg.WriteInterval = storeWriteInterval
 	lines := newLines(o.faultMeans, o.proxy)
 	dialPeer := dialByName(&op.hosts, o.proxy, lines[federation.PartGossip])
 	if config != nil {
@@ -146,13 +150,13 @@ func newOperator(o *options, log *slog.Logger, config *rest.Config) *operator {
 		SeverMeans: lines.means,
 		DialStore:  lines.dialStore(&op.hosts, o.proxy),
 		Superseded: func(epoch uint64) { op.runner.Superseded(epoch) },
-		Memory:     op.memory(),
-		Log:        log, Metrics: op.metrics,
+		Memory:     op.memory(), CallersUnknown: func() string { return op.callers.Lapse() },
+		Log: log, Metrics: op.metrics,
 	})
 	op.runner = controllers.NewRunner(
 		controllers.RunnerConfig{APIServer: config, Replica: o.replica, LeaseDuration: o.lease, RenewDeadline: o.renew, RetryPeriod: o.retry},
 		controllers.Deps{Engine: op.engine, Namespace: o.namespace, Metrics: op.metrics, ResolvConf: resolvConf(o.kubeconfig), DialPeer: dialFunc(dialPeer),
-			DialStore: lines.administerStore(&op.hosts, o.proxy)}, log)
+			DialStore: lines.administerStore(&op.hosts, o.proxy), TenantLabels: o.tenantLabels}, log)
 	op.api = op.newAPI()
 	unknown := prometheus.NewCounter(prometheus.CounterOpts{
 		Name: "causeway_routefeed_unknown_messages_total", Help: "Messages of gateways that this version does not know, as a later one may send; skipped.",

@@ -27,6 +27,11 @@ priorityClassName: ""
 podUser: ""
 # Extra labels for every object of the chart.
 commonLabels: {}
+tenantLabels:
+  # Labels for what the operator creates in other namespaces: ServiceImports, their Services and EndpointSlices, and EffectivePolicies. At most 32. For admission rules that require a label.
+  fixed: {}
+  # Keys of labels that those objects copy from their namespace, if it has them; they win over fixed. At most 32.
+  fromNamespace: []
 
 certManager:
   # Whether the install fails if cert-manager is missing. Turn it off for `helm template`, which has no API server to ask.
@@ -104,7 +109,7 @@ identity:
   commonName: ""
 
 operator:
-  # Number of replicas. One is the leader; the others are standbys and can also send route tables to gateways.
+  # Number of replicas. One is the leader; the others wait for its Lease, and can also send route tables to gateways.
   replicas: 2
   # Extra flags for causeway-operator; see docs/reference/flags.md.
   extraArgs: []
@@ -236,7 +241,7 @@ store:
   # Affinity of the pod.
   affinity: {}
   podDisruptionBudget:
-    # Whether to refuse the eviction of a voter while the store has fewer than three and a service has an active cluster. With false its node drains, and such services may stop until the voter is back.
+    # Whether to refuse the eviction of a voter while the other voters that answer are no majority and a service has an active cluster. With false its node drains, and such services may stop until the voter is back.
     enabled: true
 
 dns:

@@ -1,5 +1,5 @@
 # Chart values for Amazon EKS with the AWS Load Balancer Controller.
-# Written from its documentation and rendered by the chart's tests; not run on EKS.
+# Written from its documentation and rendered by the chart's tests; not run on EKS. docs/guide/clouds.md has the recipe.
 gateway:
   # A Network Load Balancer can take minutes to register a new target.
   peerWaitSeconds: 600

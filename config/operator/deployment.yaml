@@ -29,7 +29,7 @@ spec:
         app.kubernetes.io/managed-by: kustomize
       annotations:
         # The number in the CRDs' titles. By it, rbac/downgrade.yaml recognizes an older manifest.
-        federation.causeway.dev/schema: "8"
+        federation.causeway.dev/schema: "9"
     spec:
       serviceAccountName: causeway-operator
       terminationGracePeriodSeconds: 30

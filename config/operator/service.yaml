@@ -1,5 +1,5 @@
 # Rendered from config/chart by `make generate`: edit there.
-# Headless: a gateway connects to every operator, ready or not, so that a standby
+# Headless: a gateway connects to every operator, ready or not, so that a non-leader
 # can feed it while the leader is away.
 apiVersion: v1
 kind: Service

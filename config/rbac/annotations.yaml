@@ -22,15 +22,15 @@ spec:
   variables:
     - name: anywhere
       expression: >-
-        ["allow-delete","allow-downgrade","borrowed-selector","built-in-store","bypass","copied-selector","created-by","direct-connections","egress-ports","exported-keys","fenced","headless-import","kept-since","local-pods","moving-selector","needs-gateways","origin","pod-absent-since","pod-cluster","pod-hostname","pod-name","pods-of","scaled"]
+        ["allow-delete","allow-downgrade","borrowed-selector","built-in-store","bypass","copied-selector","created-by","direct-connections","egress-ports","exported-keys","fenced","headless-import","kept-since","local-pods","moving-selector","needs-gateways","origin","pod-absent-since","pod-cluster","pod-hostname","pod-name","pods-of","scaled","tenant-labels"]
     - name: known_annotations
       expression: >-
-        {"accesspolicies":"","drains":"ended-by","failoverdrills":"drill-run, drill-abort","meshfederations":"found, allow-uninstall","routingpolicies":"rollout-hold, rollout-undo, holds-request","serviceexports":"allowed-regions, denied-regions, allowed-jurisdictions, denied-jurisdictions, endpoint-weight, endpoint-connections, endpoints-from, http, early-data, proxy-protocol, drill-paths, health-check, health-check-port, health-check-path, health-check-service, health-check-interval, skip-validation","services":"import"}[request.resource.resource]
+        {"accesspolicies":"","drains":"ended-by","failoverdrills":"drill-run, drill-abort","meshfederations":"found, allow-uninstall","routingpolicies":"rollout-hold, rollout-undo, holds-request","serviceexports":"allowed-regions, denied-regions, allowed-jurisdictions, denied-jurisdictions, endpoint-weight, endpoint-connections, endpoints-from, http, early-data, proxy-protocol, drill-paths, health-check, health-check-port, health-check-path, health-check-service, health-check-interval, skip-validation","services":"import, name-gateways"}[request.resource.resource]
     - name: missed_annotations
       expression: >-
         object.metadata.?annotations.orValue({}).filter(k,
         (oldObject == null || oldObject.metadata.?annotations[?k] != object.metadata.?annotations[?k]) &&
-        k.matches('(?i)^federation.?causeway|^causeway[.](dev|io)/|^[^/]*(federation|causeway|multicluster)[^/]*/(allowed-regions|denied-regions|allowed-jurisdictions|denied-jurisdictions|endpoint-weight|endpoint-connections|endpoints-from|http|early-data|proxy-protocol|drill-paths|health-check|health-check-port|health-check-path|health-check-service|health-check-interval|skip-validation|health-path|import|gateway-instance|gateway-ports|found|allow-uninstall|rollout-hold|rollout-undo|holds-request|drill-run|drill-abort|ended-by)$|^((allowed|denied)-(region|jurisdiction)s?|endpoints-from|endpoint-(weight|connections))$') &&
+        k.matches('(?i)^federation.?causeway|^causeway[.](dev|io)/|^[^/]*(federation|causeway|multicluster)[^/]*/(allowed-regions|denied-regions|allowed-jurisdictions|denied-jurisdictions|endpoint-weight|endpoint-connections|endpoints-from|http|early-data|proxy-protocol|drill-paths|health-check|health-check-port|health-check-path|health-check-service|health-check-interval|skip-validation|health-path|import|name-gateways|gateway-instance|gateway-ports|found|allow-uninstall|rollout-hold|rollout-undo|holds-request|drill-run|drill-abort|ended-by)$|^((allowed|denied)-(region|jurisdiction)s?|endpoints-from|endpoint-(weight|connections))$') &&
         !(variables.known_annotations.split(', ') + variables.anywhere).exists(name, k == 'federation.causeway.dev/' + name))
     - name: known_labels
       expression: >-
@@ -39,7 +39,7 @@ spec:
       expression: >-
         object.metadata.?labels.orValue({}).filter(k,
         (oldObject == null || oldObject.metadata.?labels[?k] != object.metadata.?labels[?k]) &&
-        k.matches('(?i)^federation.?causeway|^causeway[.](dev|io)/|^[^/]*(federation|causeway|multicluster)[^/]*/(allowed-regions|denied-regions|allowed-jurisdictions|denied-jurisdictions|endpoint-weight|endpoint-connections|endpoints-from|http|early-data|proxy-protocol|drill-paths|health-check|health-check-port|health-check-path|health-check-service|health-check-interval|skip-validation|health-path|import|gateway-instance|gateway-ports|found|allow-uninstall|rollout-hold|rollout-undo|holds-request|drill-run|drill-abort|ended-by)$|^((allowed|denied)-(region|jurisdiction)s?|endpoints-from|endpoint-(weight|connections))$') &&
+        k.matches('(?i)^federation.?causeway|^causeway[.](dev|io)/|^[^/]*(federation|causeway|multicluster)[^/]*/(allowed-regions|denied-regions|allowed-jurisdictions|denied-jurisdictions|endpoint-weight|endpoint-connections|endpoints-from|http|early-data|proxy-protocol|drill-paths|health-check|health-check-port|health-check-path|health-check-service|health-check-interval|skip-validation|health-path|import|name-gateways|gateway-instance|gateway-ports|found|allow-uninstall|rollout-hold|rollout-undo|holds-request|drill-run|drill-abort|ended-by)$|^((allowed|denied)-(region|jurisdiction)s?|endpoints-from|endpoint-(weight|connections))$') &&
         !(variables.known_labels.split(', ') + variables.anywhere).exists(name, k == 'federation.causeway.dev/' + name))
   validations:
     - expression: size(variables.missed_annotations) == 0

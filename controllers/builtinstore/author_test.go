@@ -63,6 +63,22 @@ func (r *rig) isPeer(p keyPair) bool {
 	return resp.StatusCode == http.StatusOK
 }
 
+// revocationLag is how long a member may accept a key after its revocation: server.keyringEvery.
+const revocationLag = 500 * time.Millisecond
+
+// awaitRevoked waits until a key is refused. An attempt that begins more than revocationLag after the revocation must be.
+func awaitRevoked(t *testing.T, what string, revoked time.Time, accepted func() bool) {
+	t.Helper()
+	controllertest.Await(t, what+" to be refused", func() bool {
+		began := time.Since(revoked)
+		still := accepted()
+		if still && began > revocationLag {
+			t.Fatalf("%s opens the store %s after its revocation", what, began)
+		}
+		return !still
+	})
+}
+
 // mint issues a certificate with a cluster's CA, as whoever has taken that cluster can.
 func mint(ca keyPair, name string) keyPair {
 	pair := must(must(pki.Load(ca.cert, ca.key)).Issue(pki.Subject{CommonName: name}))
@@ -155,15 +171,13 @@ func TestTheKeysOfAFormerClusterOrAuthorOpenNothing(t *testing.T) {
 	if err := r.founder.Remove(t.Context(), "replaced"); err != nil {
 		t.Fatal(err)
 	}
+	removed := time.Now()
 	successor := r.secondAuthor("replaced")
 	for what, p := range old {
-		if r.opens(p) {
-			t.Errorf("%s opens the store", what)
-		}
+		awaitRevoked(t, what, removed, func() bool { return r.opens(p) })
 	}
-	if r.isPeer(peer) || !r.mayRead(successor) || !r.mayRead(dismissed) {
-		t.Errorf("the old CA makes a peer: %t; the successor may read: %t, and the dismissed author: %t", r.isPeer(peer), r.mayRead(successor), r.mayRead(dismissed))
-	}
+	awaitRevoked(t, "a peer that the old CA makes", removed, func() bool { return r.isPeer(peer) })
+	controllertest.Await(t, "the successor and the dismissed author to read", func() bool { return r.mayRead(successor) && r.mayRead(dismissed) })
 	if status := dismissed.reconcile(t); status.Admin || controllertest.Exists(t, kube, &corev1.Secret{ObjectMeta: dismissed.meta(SecretRoot, nil)}) {
 		t.Error("the dismissed author keeps its root user")
 	}
@@ -243,9 +257,15 @@ func TestAnAuthorsOldKeyEndsAfterARotation(t *testing.T) {
 	registered.Trust = string(must(json.Marshal(rotation.Statement{StoreRequest: string(must(pki.NewRequest(key, "us-west")))})))
 	r.founder.reconcile(t)
 	r.founder.now = func() time.Time { return time.Now().Add(oldKeyGrace) }
-	if r.founder.reconcile(t); !r.opens(old) {
-		t.Fatal("the old key is refused before the cluster has fetched the new certificate")
-	}
+	r.founder.reconcile(t)
+	reconciled := time.Now()
+	controllertest.Await(t, "the member to read its keyring again", func() bool {
+		began := time.Since(reconciled)
+		if !r.opens(old) {
+			t.Fatal("the old key is refused before the cluster has fetched the new certificate")
+		}
+		return began > revocationLag
+	})
 	west.reconcile(t)
 	registered.Trust = ""
 	r.founder.reconcile(t)

@@ -8,8 +8,10 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
+	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/engine"
 )
 
@@ -23,7 +25,7 @@ func (r *round) guardEviction(ctx context.Context) error {
 		return nil
 	}
 	voters := r.status.VoterNames()
-	needed := !r.cfg.evictable && len(voters) < 3 && slices.Contains(voters, r.self) && slices.ContainsFunc(r.view.Policies, func(p *engine.HeldPolicy) bool { return p.Active.IsSet() })
+	needed := !r.cfg.evictable && r.neededForQuorum(voters) && slices.Contains(voters, r.self) && slices.ContainsFunc(r.view.Policies, func(p *engine.HeldPolicy) bool { return p.Active.IsSet() })
 	budget := &policyv1.PodDisruptionBudget{ObjectMeta: r.meta(Name+"-quorum", r.owner), Spec: policyv1.PodDisruptionBudgetSpec{
 		MinAvailable: new(intstr.FromInt32(1)), UnhealthyPodEvictionPolicy: new(policyv1.AlwaysAllow),
 		Selector: &metav1.LabelSelector{MatchLabels: map[string]string{"app.kubernetes.io/name": Name}},
@@ -36,4 +38,15 @@ func (r *round) guardEviction(ctx context.Context) error {
 	default:
 		return client.IgnoreNotFound(err)
 	}
+}
+
+// neededForQuorum says whether the other voters are no majority, without those that failed their latest probe.
+func (r *round) neededForQuorum(voters []federation.ClusterName) bool {
+	probed, others := ptr.Deref(r.probed.Load(), nil), 0
+	for _, name := range voters {
+		if up, known := probed[name]; name != r.self && (up || !known) {
+			others++
+		}
+	}
+	return others <= len(voters)/2
 }

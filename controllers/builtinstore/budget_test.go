@@ -10,6 +10,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
+	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/engine"
 )
 
@@ -32,6 +33,25 @@ func TestTheValuesTurnASoleVotersBudgetOffAndOn(t *testing.T) {
 		budget := &policyv1.PodDisruptionBudget{ObjectMeta: metav1.ObjectMeta{Namespace: r.founder.namespace, Name: "causeway-store-quorum"}}
 		if exists := controllertest.Exists(t, kube, budget); exists != step.budget {
 			t.Errorf("%+v: the budget exists: %t", step, exists)
+		}
+	}
+}
+
+func TestAVoterIsNeededOnceTheOthersAreNoMajority(t *testing.T) {
+	t.Parallel()
+	type probe = map[federation.ClusterName]bool
+	for _, c := range []struct {
+		voters int
+		probed probe
+		needed bool
+	}{
+		{1, nil, true}, {2, probe{"b": true}, true}, {3, nil, false}, {3, probe{"a": false, "b": true}, false}, {3, probe{"b": false}, true},
+		{3, probe{"e": false}, false}, {5, probe{"b": false}, false}, {5, probe{"b": false, "e": false}, true},
+	} {
+		r := &round{Store: &Store{}, self: "a"}
+		r.probed.Store(&c.probed)
+		if got := r.neededForQuorum([]federation.ClusterName{"a", "b", "c", "d", "e"}[:c.voters]); got != c.needed {
+			t.Errorf("%+v: got %t", c, got)
 		}
 	}
 }

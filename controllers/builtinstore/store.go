@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -37,6 +38,9 @@ type Store struct {
 	mu       sync.Mutex
 	applied  applied
 	madeRoom time.Time // when MakeRoom last worked
+
+	// probed is the latest result of ProbeVoters; nil before the first.
+	probed atomic.Pointer[map[federation.ClusterName]bool]
 }
 
 // New starts nothing. reader must not cache. A manager has one Store.

@@ -3,6 +3,7 @@ package builtinstore
 import (
 	"context"
 	"fmt"
+	"maps"
 	"sync"
 
 	"github.com/causeway-mesh/causeway/federation"
@@ -22,6 +23,12 @@ func (s Status) VoterNames() []federation.ClusterName {
 // a round. To keep the load on the store small, a cluster without a vote probes only while the store does
 // not answer it; otherwise, and with a store of the user's, the result is empty.
 func (s *Store) ProbeVoters(ctx context.Context) (map[federation.ClusterName]bool, error) {
+	up, err := s.probeVoters(ctx)
+	s.probed.Store(new(maps.Clone(up))) // also without a result: an old one would keep the budget for good
+	return up, err
+}
+
+func (s *Store) probeVoters(ctx context.Context) (map[federation.ClusterName]bool, error) {
 	view := s.engine.View()
 	status, err := ReadStatus(ctx, s.reader, s.namespace)
 	if err != nil {

@@ -19,6 +19,9 @@ func TestAClusterWithoutAVoteReportsTheDeadFounder(t *testing.T) {
 		if diff := cmp.Diff(want, must(c.ProbeVoters(t.Context()))); diff != "" {
 			t.Errorf("in %s, connected %t:\n%s", self, connected, diff)
 		}
+		if diff := cmp.Diff(want, *c.probed.Load()); diff != "" {
+			t.Errorf("the budget in %s goes by another result:\n%s", self, diff)
+		}
 	}
 	want(other, "eu-west", true, nil)
 	want(other, "eu-west", false, map[federation.ClusterName]bool{"us-east": true})
@@ -30,4 +33,5 @@ func TestAClusterWithoutAVoteReportsTheDeadFounder(t *testing.T) {
 
 	r.stop()
 	want(other, "eu-west", false, map[federation.ClusterName]bool{"us-east": false})
+	want(other, "eu-west", true, nil)
 }

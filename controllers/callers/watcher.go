@@ -54,6 +54,11 @@ type Sink interface {
 	Confirm(at time.Time)
 }
 
+// failureSink is a Sink that takes the watch's errors too.
+type failureSink interface{ Fail(err error) }
+
+var _ failureSink = (*callerfeed.Publisher)(nil)
+
 // Deps is what a Watcher works with.
 type Deps struct {
 	// Pods reads all namespaces, and OwnPods only a small one, such as the operator's.
@@ -95,6 +100,9 @@ func (w *Watcher) Run(ctx context.Context) {
 			w.deps.Log.Warn("the watch of pods has failed; if that lasts, rules that name callers match no pod of this cluster", "error", err, "lease", callerfeed.Lease.String())
 		}
 		failing = true
+		if sink, ok := w.deps.Sink.(failureSink); ok {
+			sink.Fail(err)
+		}
 		wait := retry.Next()
 		if errors.Is(err, errTooMany) {
 			wait = time.Minute // each attempt lists them all

@@ -15,14 +15,24 @@ const mark = "# Managed by causewayctl dns."
 
 // serverBlock has no cache, which would keep every answer for at least 5 s, "no such name"
 // too. max_concurrent bounds the memory that queries take while our servers are silent.
+// force_tcp is for firewalls that admit UDP between nodes only on port 53, while our servers listen on 1053.
 func serverBlock(key string, service netip.Addr) string {
 	return fmt.Sprintf(`%s {
     %s
     errors
     forward . %s {
+        force_tcp
         max_concurrent 1000
     }
 }`, key, mark, service)
+}
+
+const forceTCP = "force_tcp"
+
+// outdated says whether a block is what earlier releases wrote, so that replacing it loses no edit of a user's.
+func outdated(f corefile.File, b corefile.Block) bool {
+	earlier := slices.DeleteFunc(corefile.Words(serverBlock(b.Keys[0], target(b))), func(word string) bool { return word == forceTCP })
+	return slices.Equal(corefile.Words(f.Text(b)), earlier)
 }
 
 var (

@@ -126,6 +126,8 @@ func checkForwarding(ctx context.Context, kube client.Reader, service netip.Addr
 		return failed(name, "the rule in %s was edited and does not forward to %s alone", own.place, service).remedy("run `causewayctl dns install`")
 	case own.target != service:
 		return failed(name, "%s forwards %s to %s, but the Service is at %s now", own.place, Zone, own.target, service).remedy("run `causewayctl dns install`")
+	case own.overUDP:
+		return passed(name, "%s forwards %s to %s; %s", own.place, Zone, service, own.udpNote())
 	}
 	return passed(name, "%s forwards %s to %s; %s", own.place, Zone, service, dns.loading())
 }

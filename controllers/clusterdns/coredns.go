@@ -106,7 +106,7 @@ func (d coreDNS) find(service netip.Addr) (*entry, error) {
 	var own *entry
 	others := d.texts()
 	if s, b, found := d.ours(service); found {
-		own = &entry{place: s.String(), target: target(b)}
+		own = &entry{place: s.String(), target: target(b), outdated: outdated(s.file, b), overUDP: !slices.Contains(corefile.Words(s.file.Text(b)), forceTCP)}
 		others[s.String()] = s.file.Remove(b)
 	}
 	for _, at := range slices.Sorted(maps.Keys(others)) {

@@ -7,6 +7,7 @@ import (
 	"net/netip"
 
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
@@ -38,16 +39,24 @@ func PlanInstall(ctx context.Context, kube client.Reader, namespace string) (Pla
 	if err != nil {
 		return Plan{}, err
 	}
+	change, err := needed(dns, own, service)
+	if err != nil {
+		return Plan{}, err
+	}
 	var plan Plan
-	if own == nil || own.target != service {
-		change, err := dns.forward(service)
-		if err != nil {
-			return Plan{}, err
-		}
-		plan = Plan{Changes: []Change{change}, Notes: []string{dns.loading()}}
-		if core, ok := dns.(coreDNS); ok {
+	core, isCore := dns.(coreDNS)
+	switch {
+	case change != nil:
+		plan = Plan{Changes: []Change{*change}, Notes: []string{dns.loading()}}
+		if isCore {
 			plan.CoreDNS = core.deployment.Name
 		}
+	case own.overUDP:
+		own.outdated = false // its ConfigMap cannot be edited
+		plan.Notes = []string{own.udpNote()}
+	}
+	if isCore {
+		plan.Notes = append(plan.Notes, eksNotes(ctx, kube, core, service)...)
 	}
 	if f, found := checkNodeLocal(ctx, kube); found && !f.OK {
 		plan.Notes = append(plan.Notes, f.Message)
@@ -55,22 +64,56 @@ func PlanInstall(ctx context.Context, kube client.Reader, namespace string) (Pla
 	return plan, nil
 }
 
+// needed returns the change that makes own, which may be nil, the rule for service; nil if it is that already.
+func needed(dns provider, own *entry, service netip.Addr) (*Change, error) {
+	works := own != nil && service.IsValid() && own.target == service
+	if works && !own.outdated {
+		return nil, nil
+	}
+	change, err := dns.forward(cmp.Or(service, netip.IPv4Unspecified()))
+	switch {
+	case err == nil:
+		return &change, nil
+	case works: // a rule that cannot be updated is no reason to fail
+		return nil, nil
+	}
+	return nil, err
+}
+
 // CheckEditable returns the error that PlanInstall would return for the configuration of the
 // cluster's DNS. It does not need the Service to exist.
 func CheckEditable(ctx context.Context, kube client.Reader, namespace string) error {
+	_, err := trialChange(ctx, kube, namespace)
+	return err
+}
+
+// CheckWritable is CheckEditable, and also has the API server judge the edit in a dry run.
+func CheckWritable(ctx context.Context, kube client.Client, namespace string) error {
+	change, err := trialChange(ctx, kube, namespace)
+	if change == nil {
+		return err
+	}
+	if err := change.Apply(ctx, client.NewDryRunClient(kube)); !apierrors.IsConflict(err) && !apierrors.IsAlreadyExists(err) {
+		return err
+	}
+	return nil
+}
+
+// trialChange is the change of PlanInstall, with a placeholder for the address of a Service that does not exist yet.
+func trialChange(ctx context.Context, kube client.Reader, namespace string) (*Change, error) {
 	service, err := serviceAddress(ctx, kube, namespace)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	dns, err := detect(ctx, kube)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	if own, err := dns.find(service); err != nil || own != nil && service.IsValid() && own.target == service {
-		return err
+	own, err := dns.find(service)
+	if err != nil {
+		return nil, err
 	}
-	_, err = dns.forward(cmp.Or(service, netip.IPv4Unspecified()))
-	return err
+	return needed(dns, own, service)
 }
 
 // PlanRemove plans the removal of our entry from every ConfigMap that PlanInstall may have

@@ -16,6 +16,7 @@ const wantBlock = `clusterset.local:53 {
     # Managed by causewayctl dns.
     errors
     forward . ADDRESS {
+        force_tcp
         max_concurrent 1000
     }
 }

@@ -27,6 +27,20 @@ type provider interface {
 type entry struct {
 	place  string
 	target netip.Addr // not valid if the rule names no single address
+	// overUDP is set for a server block without force_tcp, and outdated if an earlier release wrote it so.
+	overUDP, outdated bool
+}
+
+// udpNote says what a rule needs that forwards over UDP; "" for any other.
+func (e *entry) udpNote() string {
+	const needs = "the rule forwards over UDP, which a firewall between nodes must admit to port 1053: "
+	switch {
+	case e.outdated:
+		return needs + "`causewayctl dns install` changes it to TCP"
+	case e.overUDP:
+		return needs + "add " + forceTCP + " to its forward plugin to use TCP"
+	}
+	return ""
 }
 
 // byHand is the remedy wherever this package does not know what to write.
@@ -42,6 +56,8 @@ func detect(ctx context.Context, kube client.Reader) (provider, error) {
 	}
 	coreDNS, kubeDNS := mounting(deployments.Items, coreDNSName), mounting(deployments.Items, kubeDNSName)
 	switch {
+	case coreDNS == nil && isAutopilot(ctx, kube):
+		return nil, errAutopilot
 	case coreDNS != nil && kubeDNS != nil && coreDNS != kubeDNS:
 		return nil, fmt.Errorf("both CoreDNS (Deployment %s) and kube-dns (Deployment %s) run in kube-system: scale the unused one to zero, or %s", coreDNS.Name, kubeDNS.Name, byHand)
 	case coreDNS != nil:
@@ -52,6 +68,9 @@ func detect(ctx context.Context, kube client.Reader) (provider, error) {
 	}
 	if kube.Get(ctx, client.ObjectKey{Name: "openshift-dns"}, &corev1.Namespace{}) == nil {
 		return nil, errOpenShift
+	}
+	if hasAutoModeNodes(ctx, kube) {
+		return nil, errAutoMode
 	}
 	return nil, fmt.Errorf("the cluster's DNS is of an unknown kind: no running Deployment in kube-system mounts the ConfigMap %s or %s; %s", coreDNSName, kubeDNSName, byHand)
 }

@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"net"
 	"testing"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
@@ -23,6 +24,7 @@ func NewEngine(t testing.TB, epoch uint64) (e *engine.Engine, stop func()) {
 	t.Helper()
 	cfg := engine.DefaultConfig()
 	cfg.Replica, cfg.UnsealedStore = "op-1", true // nobody issues identities here
+	cfg.WriteInterval = 2 * time.Second           // as in the operator
 	e = engine.New(cfg, engine.Deps{
 		Identity:     identity.NewSource(),
 		ListenGossip: func() (net.Listener, error) { return net.Listen("tcp", "127.0.0.1:0") },

@@ -57,6 +57,9 @@ func (c *Controller) begin(ctx context.Context, view *engine.View, drain *api.Dr
 	case errors.Is(err, policystore.ErrStale): // each of the two alone may leave a home, and both together none
 		condition.Unknown(&drain.Status.Conditions, api.ConditionActive, api.ReasonPending, "another drain was created at the same time: checking this one's effect again", drain.Generation)
 		return ctrl.Result{RequeueAfter: finalizer.Retry}
+	case errors.Is(err, engine.ErrPaced):
+		condition.Unknown(&drain.Status.Conditions, api.ConditionActive, api.ReasonPending, err.Error(), drain.Generation)
+		return ctrl.Result{RequeueAfter: finalizer.Retry}
 	case errors.Is(err, policystore.ErrForbidden):
 		meta.RemoveStatusCondition(&drain.Status.Conditions, api.ConditionSafe) // so that it is not retried
 		return no(api.ReasonForbidden, "the policy store does not let this cluster write drains, so nothing is drained: create the Drain in a cluster that may write policies: "+err.Error(), 0)

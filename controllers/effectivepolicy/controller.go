@@ -31,10 +31,12 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/condition"
+	"github.com/causeway-mesh/causeway/controllers/internal/tenantmeta"
 	"github.com/causeway-mesh/causeway/controllers/standing"
 	"github.com/causeway-mesh/causeway/controllers/trigger"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/internal/tenantlabels"
 )
 
 // Engine is what this controller asks of federation/engine.
@@ -48,12 +50,19 @@ type Controller struct {
 	client    client.Client
 	engine    Engine
 	namespace string
+	labels    *tenantlabels.Setting
 }
 
 // NewController returns a controller that Register starts. namespace is that of Causeway's own
 // objects: the defaults of the federation, which belong to no namespace, are shown there.
 func NewController(c client.Client, e Engine, namespace string) *Controller {
 	return &Controller{client: c, engine: e, namespace: namespace}
+}
+
+// WithLabels has the objects get the labels of a setting.
+func (c *Controller) WithLabels(labels *tenantlabels.Setting) *Controller {
+	c.labels = labels
+	return c
 }
 
 // place is the namespace that a policy is shown in.
@@ -73,7 +82,7 @@ func (c *Controller) Register(mgr ctrl.Manager) error {
 		For(&api.EffectivePolicy{}).
 		Watches(&corev1.Namespace{}, handler.EnqueueRequestsFromMapFunc(c.inNamespace)).
 		WatchesRawSource(trigger.Source(trigger.Config{Signal: c.engine, Requests: c.all})).
-		WithOptions(trigger.Options()).
+		WithOptions(trigger.Fair(1)).
 		Complete(c)
 }
 
@@ -115,6 +124,9 @@ func (c *Controller) create(ctx context.Context, view *engine.View, p engine.Hel
 		ObjectMeta: metav1.ObjectMeta{Namespace: c.place(p.ID), Name: NameOf(p.ID), Labels: labels(p)},
 		Spec:       specOf(p),
 	}
+	if err := tenantmeta.Apply(ctx, c.client, c.labels, fresh); err != nil {
+		return ctrl.Result{}, err
+	}
 	if err := c.client.Create(ctx, fresh); err != nil {
 		return ctrl.Result{}, client.IgnoreAlreadyExists(err)
 	}
@@ -129,6 +141,9 @@ func (c *Controller) update(ctx context.Context, view *engine.View, p engine.Hel
 	}
 	for key, value := range labels(p) {
 		have.Labels[key] = value
+	}
+	if err := tenantmeta.Apply(ctx, c.client, c.labels, have); err != nil {
+		return err
 	}
 	if !equality.Semantic.DeepEqual(before, have) {
 		if err := c.client.Patch(ctx, have, client.MergeFrom(before)); err != nil {

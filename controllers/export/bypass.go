@@ -22,13 +22,13 @@ type bypasses struct {
 	unbound bool
 }
 
-// findBypasses finds none for a service without an active cluster, manual failback or a drill of its local callers. service may be nil.
+// findBypasses finds none for a service without an active cluster, manual failback, a list near or a drill of its local callers. service may be nil.
 func (c *Controller) findBypasses(ctx context.Context, name federation.ServiceName, service *corev1.Service) (bypasses, error) {
 	var out bypasses
 	view := c.engine.View()
 	drilled := slices.ContainsFunc(view.Drills, func(d federation.Drill) bool { return d.DrillSpec.LocalCallers && d.DrillSpec.Target.Service == name })
 	guarded := view.Fences[name].IsSet() || drilled
-	if service == nil || headless(service) || !guarded && !view.HasManualFailback(name) { // a headless Service cannot be bound
+	if service == nil || headless(service) || !guarded && !view.HasManualFailback(name) && !view.Follows(name) { // a headless Service cannot be bound
 		return out, nil
 	}
 	var services corev1.ServiceList

@@ -4,8 +4,8 @@
 // It owns the status of ServiceExport and its finalizer. It leaves to the engine
 // what travels how, and to controllers/serviceimport what consumers see.
 //
-// Reconcile is called by controller-runtime's workers, on every replica: standbys
-// keep their endpoints up to date and write nothing.
+// Reconcile is called by controller-runtime's workers, and writes only on the leader. A worker of
+// WatchEndpoints keeps the endpoints up to date on every replica.
 //
 // Invariants:
 //  1. Ports of all protocols are published; a condition names those that are not carried.
@@ -17,6 +17,7 @@
 //     closes the service.
 //  5. EndpointSlices that Causeway has written are never exported.
 //  6. A new export waits for the fence that a policy in its cluster asks for, unless that names this cluster.
+//  7. The engine learns of endpoints without any write to the API server or the store, and never behind one.
 package export
 
 import (
@@ -63,23 +64,27 @@ type Controller struct {
 	engine  Engine
 	elected <-chan struct{}
 	now     func() time.Time
-	stated  statements
+	stated  *statements
 	// slicesOf selects the EndpointSlices of a Service.
 	slicesOf func(service string) client.ListOption
 	// uncached reads from the API server itself.
 	uncached client.Reader
-	// pods has the pending ones; Register makes it.
+	// pods has the pending ones; WatchEndpoints makes it.
 	pods client.Reader
+	// hostPods has the client.ObjectKey of each pod on its host's network.
+	hostPods sync.Map
 	// refused has the UID of each forbidden export, by service; see auditForbidden.
 	refused sync.Map
 	// checks has the last valid healthCheck of each export, by service.
-	checks sync.Map
+	checks *sync.Map
+	// watched is true once WatchEndpoints tells the engine the endpoints. Until then Reconcile does.
+	watched bool
 }
 
 // NewController returns a controller that Register starts; elected closes when
 // this replica becomes the leader.
 func NewController(c client.Client, recorder events.EventRecorder, e Engine, elected <-chan struct{}) *Controller {
-	return &Controller{client: c, uncached: c, events: recorder, engine: e, elected: elected, now: time.Now, slicesOf: func(service string) client.ListOption {
+	return &Controller{client: c, uncached: c, events: recorder, engine: e, elected: elected, now: time.Now, stated: &statements{}, checks: &sync.Map{}, slicesOf: func(service string) client.ListOption {
 		return client.MatchingLabels{discoveryv1.LabelServiceName: service}
 	}}
 }
@@ -93,26 +98,16 @@ const byService = "service"
 
 // Register adds the controller to mgr.
 func (c *Controller) Register(mgr ctrl.Manager) error {
-	err := mgr.GetFieldIndexer().IndexField(context.Background(), &discoveryv1.EndpointSlice{}, byService, func(slice client.Object) []string {
-		return []string{slice.GetLabels()[discoveryv1.LabelServiceName]}
-	})
-	if err != nil {
-		return err
+	if !c.watched {
+		if err := c.WatchEndpoints(mgr); err != nil {
+			return err
+		}
 	}
-	if err := mgr.GetFieldIndexer().IndexField(context.Background(), &mcs.ServiceExport{}, bySource, sourceOf); err != nil {
-		return err
-	}
-	c.slicesOf = func(service string) client.ListOption { return client.MatchingFields{byService: service} }
 	c.uncached = mgr.GetAPIReader()
-	pending, err := c.watchPending(mgr)
-	if err != nil {
-		return err
-	}
 	return watchingFences(mgr).Named(c.Name()).
 		For(&mcs.ServiceExport{}).
 		Watches(&corev1.Service{}, handler.EnqueueRequestsFromMapFunc(c.exportsOf)).
 		Watches(&discoveryv1.EndpointSlice{}, handler.EnqueueRequestsFromMapFunc(c.serviceOf)).
-		WatchesRawSource(pending).
 		WatchesRawSource(trigger.Source(trigger.Config{Signal: c.engine, Elected: c.elected, Requests: c.all, View: c.engine.View})).
 		WithOptions(options()).
 		Complete(c)
@@ -128,13 +123,20 @@ func (c *Controller) Register(mgr ctrl.Manager) error {
 // Reconcile brings one export, its endpoints and the store together.
 func (c *Controller) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Result, error) {
 	name := federation.ServiceName{Namespace: req.Namespace, Name: req.Name}
+	if !c.watched {
+		if err := c.refreshEndpoints(ctx, req); err != nil {
+			return ctrl.Result{}, err
+		}
+	}
+	if !trigger.Leading(c.elected) {
+		return ctrl.Result{}, nil
+	}
 	var export mcs.ServiceExport
 	if err := c.client.Get(ctx, req.NamespacedName, &export); err != nil {
 		if apierrors.IsNotFound(err) {
 			c.stated.forget(name)
 			c.refused.Delete(name)
 			c.checks.Delete(name)
-			c.engine.RemoveEndpoints(name)
 			return c.sweep(ctx, name)
 		}
 		return ctrl.Result{}, err
@@ -146,7 +148,7 @@ func (c *Controller) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Resu
 	if err != nil {
 		return ctrl.Result{}, err
 	}
-	one, faults := c.stated.read(name, export.Annotations)
+	_, faults := c.stated.read(name, export.Annotations)
 	faults = append(faults, idle(export.Annotations)...)
 	if _, err := federation.ParseDrillPaths(export.Annotations[api.AnnotationDrillPaths]); err != nil {
 		faults = append(faults, fmt.Sprintf("annotation %s allows no path: %v", api.AnnotationDrillPaths, err))
@@ -156,12 +158,9 @@ func (c *Controller) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Resu
 	} else if _, annotated := export.Annotations[api.LabelHealthPath]; annotated {
 		faults = append(faults, fmt.Sprintf("annotation %s has no effect: make it a label", api.LabelHealthPath))
 	}
-	behind, err := c.endpoints(ctx, name, service, one, export.Annotations)
+	behind, err := c.backends(ctx, name, service, export.Annotations)
 	if err != nil {
 		return ctrl.Result{}, err
-	}
-	if !trigger.Leading(c.elected) {
-		return ctrl.Result{}, nil
 	}
 	if behind.bypasses, err = c.findBypasses(ctx, name, service); err != nil {
 		return ctrl.Result{}, err
@@ -191,10 +190,6 @@ func (c *Controller) lead(ctx context.Context, name federation.ServiceName, expo
 
 // withdraw takes a deleted export back, then lets its object go.
 func (c *Controller) withdraw(ctx context.Context, name federation.ServiceName, export *mcs.ServiceExport) (ctrl.Result, error) {
-	c.engine.RemoveEndpoints(name)
-	if !trigger.Leading(c.elected) {
-		return ctrl.Result{}, nil
-	}
 	return finalizer.Release(ctx, c.client, export, c.now(), func() error {
 		// Under a name that another cluster holds nothing is ours.
 		if view := c.engine.View(); !view.Configured || view.NameConflict != "" {
@@ -207,7 +202,7 @@ func (c *Controller) withdraw(ctx context.Context, name federation.ServiceName, 
 // sweep removes what the store holds of an export whose object has gone.
 func (c *Controller) sweep(ctx context.Context, name federation.ServiceName) (ctrl.Result, error) {
 	view := c.engine.View()
-	if !trigger.Leading(c.elected) || !view.StoreSynced || !stored(view, name) {
+	if !view.StoreSynced || !stored(view, name) {
 		return ctrl.Result{}, nil
 	}
 	if err := c.engine.RemoveExport(ctx, name); err != nil {

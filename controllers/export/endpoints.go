@@ -11,6 +11,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
+	"k8s.io/apimachinery/pkg/util/validation"
 	"k8s.io/utils/ptr"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
@@ -24,20 +25,20 @@ type backends struct {
 	unsupported findings
 	check       healthCheck
 	bypasses    bypasses
+
+	// source is the Service that has the pods. usable are its slices without the endpoints that gateways of these families cannot dial.
+	source         *corev1.Service
+	slices, usable []discoveryv1.EndpointSlice
+	families       []federation.IPFamily
 }
 
-// endpoints tells the engine what stands behind an exported service.
-func (c *Controller) endpoints(ctx context.Context, name federation.ServiceName, service *corev1.Service, one capacity, annotations map[string]string) (backends, error) {
+// backends reads what stands behind an exported service.
+func (c *Controller) backends(ctx context.Context, name federation.ServiceName, service *corev1.Service, annotations map[string]string) (backends, error) {
 	var out backends
 	if reason, _ := invalid(name, service); reason != "" {
-		c.engine.RemoveEndpoints(name)
 		return out, nil
 	}
 	source, slices, err := c.source(ctx, service, annotations, &out.unsupported)
-	if err != nil {
-		return out, err
-	}
-	awaited, err := c.awaited(ctx, source, slices)
 	if err != nil {
 		return out, err
 	}
@@ -52,22 +53,33 @@ func (c *Controller) endpoints(ctx context.Context, name federation.ServiceName,
 		}
 	}
 	out.unsupported.add(api.ReasonUnreachableEndpoints, portless(service, out.pods)...)
-	c.udpEndpoints(name, source, usable, one, awaited)
-	ports := collect(source, usable)
-	exported, _ := splitPorts(service)
 	out.check = c.readCheck(name, service, annotations)
+	out.source, out.slices, out.usable, out.families = source, slices, usable, families
+	return out, nil
+}
+
+// setEndpoints tells the engine the endpoints of a service's ports.
+func (c *Controller) setEndpoints(ctx context.Context, name federation.ServiceName, service *corev1.Service, behind *backends, one capacity, annotations map[string]string) error {
+	awaited, err := c.awaited(ctx, behind.source, behind.slices)
+	if err != nil {
+		return err
+	}
+	c.udpEndpoints(name, behind.source, behind.usable, one, awaited)
+	ports := collect(behind.source, behind.usable)
+	exported, _ := splitPorts(service)
+	hostNetwork := c.onHostNetwork(behind.slices)
 	for _, port := range exported {
 		p := ports[port.Port]
 		p.Total += awaited
 		p.Weight, p.Connections, p.ProxyProtocol = one.weight, one.connections, annotations[api.AnnotationProxyProtocol] == api.ProxyProtocolV2
-		p.Pods = podAddresses(out.pods, port.Name, families)
-		if port.Port == out.check.port {
-			p.Check = out.check.check
+		p.Pods, p.HostNetwork = podAddresses(behind.pods, port.Name, behind.families), hostNetwork
+		if port.Port == behind.check.port {
+			p.Check = behind.check.check
 		}
 		ports[port.Port] = p
 	}
 	c.engine.SetEndpoints(name, ports)
-	return out, nil
+	return nil
 }
 
 // collect counts endpoints by TCP service port.
@@ -129,11 +141,13 @@ type endpoint struct {
 	// wanted: it does not terminate. lingers: it does, and still serves.
 	wanted, ready, lingers bool
 	zone                   federation.Zone // empty if the slices do not say
+	pod                    string          // the same
 }
 
 func count(addresses map[string]endpoint) engine.PortEndpoints {
 	out := engine.PortEndpoints{Ready: []string{}}
 	zones, byZone := map[federation.Zone]federation.ZoneCount{}, map[federation.Zone][]string{}
+	names := map[string]string{}
 	for address, e := range addresses {
 		if !e.wanted {
 			if e.lingers {
@@ -148,6 +162,9 @@ func count(addresses map[string]endpoint) engine.PortEndpoints {
 		if e.ready {
 			z.Ready++
 			out.Ready = append(out.Ready, address)
+			if e.pod != "" {
+				names[address], out.Names = e.pod, names
+			}
 			if e.zone != "" {
 				byZone[e.zone] = append(byZone[e.zone], address)
 			}
@@ -198,6 +215,9 @@ func addAll(addresses map[string]endpoint, endpoints []discoveryv1.Endpoint, por
 		}
 		if e.Zone != nil && len(*e.Zone) <= maxZone {
 			one.zone = federation.Zone(*e.Zone)
+		}
+		if ref := e.TargetRef; ref != nil && ref.Kind == "Pod" && len(validation.IsDNS1123Subdomain(ref.Name)) == 0 {
+			one.pod = ref.Name
 		}
 		addresses[address] = one
 	}

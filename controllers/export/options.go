@@ -6,9 +6,10 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/trigger"
 )
 
-// options lets the controller run on standbys too: it feeds their engines. Its workers mostly wait
+// options starts the controller on standbys too, so that its caches are full at the election. Its workers mostly wait
 // for the policy store, which takes the exports of all of them in one transaction.
 func options() controller.Options {
-	everywhere := false
-	return controller.Options{NeedLeaderElection: &everywhere, MaxConcurrentReconciles: 16, NewQueue: trigger.Queue}
+	out := trigger.Fair(16)
+	out.NeedLeaderElection = new(false)
+	return out
 }

@@ -3,6 +3,7 @@ package export
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"reflect"
@@ -88,13 +89,17 @@ func (c *Controller) publish(ctx context.Context, name federation.ServiceName, e
 		condition.False(list, ready, pending, "waits until the operator has read the AccessPolicies and the federation's members", generation)
 		return ctrl.Result{}
 	}
+	var result ctrl.Result
 	if have == nil || !same(*have, want) {
-		got, err := c.engine.SetExport(ctx, want)
-		if err != nil {
+		switch got, err := c.engine.SetExport(ctx, want); {
+		case errors.Is(err, engine.ErrPaced) && have != nil: // the published version serves meanwhile
+			result.RequeueAfter = finalizer.Retry
+		case err != nil:
 			condition.False(list, ready, failed, unpublished(view, err), generation)
 			return ctrl.Result{RequeueAfter: finalizer.Retry}
+		default:
+			have = &got
 		}
-		have = &got
 	}
 	want.Order = have.Order
 	if slices.Contains(stays.AllowedRegions, federation.NoRegion) {
@@ -109,7 +114,7 @@ func (c *Controller) publish(ctx context.Context, name federation.ServiceName, e
 	}
 	tellAccess(view, export, want)
 	conflicts(list, view, want, generation)
-	return ctrl.Result{}
+	return result
 }
 
 // tellProtocols writes the condition ProtocolsSupported, and counts the carried ones of the ports that are not TCP.

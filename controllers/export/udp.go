@@ -26,7 +26,7 @@ func (c *Controller) udpEndpoints(name federation.ServiceName, service *corev1.S
 	ports := collectProtocol(service, list, corev1.ProtocolUDP)
 	for number, p := range ports {
 		p.Total += awaited
-		p.Weight = one.weight
+		p.Weight, p.HostNetwork = one.weight, c.onHostNetwork(list)
 		ports[number] = p
 	}
 	e.SetUDPEndpoints(name, ports)

@@ -60,6 +60,9 @@ func publishDefaults(ctx context.Context, e Engine, f *api.MeshFederation, view 
 			return finding.False(api.ReasonClusterNotReady, "spec.defaults: "+refusal.Message)
 		}
 		got, err := e.SetPolicy(ctx, want)
+		if errors.Is(err, engine.ErrPaced) {
+			return finding.False(api.ReasonPending, "spec.defaults: "+err.Error())
+		}
 		if errors.Is(err, policystore.ErrForbidden) {
 			return finding.False(api.ReasonForbidden, "the policy store does not let this cluster write policies: "+err.Error())
 		}

@@ -69,9 +69,9 @@ func firstFew(names []string) string {
 	return strings.Join(names, ", ")
 }
 
-// pastHolds warns of the bound Services whose callers return to their own cluster's pods, although a policy has manual failback.
+// pastHolds warns of the bound Services whose callers return to their own cluster's pods, although a policy has manual failback or near.
 func pastHolds(view *engine.View, p *federation.Policy) []string {
-	if p.HoldAfter == 0 || p.Active.IsSet() {
+	if p.HoldAfter == 0 && len(p.Near) == 0 || p.Active.IsSet() {
 		return nil
 	}
 	var names []string
@@ -85,6 +85,9 @@ func pastHolds(view *engine.View, p *federation.Policy) []string {
 	if slices.Sort(names); len(names) == 0 {
 		return nil
 	}
-	return []string{"callers of a bound Service with a selector return to its pods as soon as one is ready, even while their cluster is held (" +
-		firstFew(names) + "): run `causewayctl bind SERVICE --always` there"}
+	effect := "return to its pods as soon as one is ready, even while their cluster is held"
+	if p.HoldAfter == 0 {
+		effect = "stay with its pods while one is ready, even if their cluster is not near"
+	}
+	return []string{"callers of a bound Service with a selector " + effect + " (" + firstFew(names) + "): run `causewayctl bind SERVICE --always` there"}
 }

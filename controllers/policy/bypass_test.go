@@ -54,3 +54,22 @@ func TestAPolicyReportsTheServicesThatBypassItsHolds(t *testing.T) {
 	east.BoundBypasses = nil
 	r.want("db", api.ConditionRulesApply, metav1.ConditionTrue, api.ReasonRulesApply)
 }
+
+func TestAPolicyReportsTheServicesThatBypassNear(t *testing.T) {
+	f := newFake()
+	r := newRig(t, f)
+	east := &federation.ServiceProperties{BoundBypasses: []string{"web"}}
+	f.view.Exports = map[federation.ServiceName][]federation.Export{
+		{Namespace: r.namespace, Name: "web"}: {{Cluster: "us-east", Properties: east}}, {Namespace: r.namespace, Name: "db"}: {{Cluster: "us-east"}},
+	}
+	for i := range f.view.Members {
+		f.view.Members[i].ReadsNear = true
+	}
+	controllertest.Create(t, kube, &api.RoutingPolicy{
+		ObjectMeta: metav1.ObjectMeta{Namespace: r.namespace, Name: "web"},
+		Spec:       api.RoutingPolicySpec{TargetRefs: []api.LocalPolicyTargetReference{{Name: "web"}}, Near: []api.NearService{"db"}},
+	})
+	r.want("web", api.ConditionRulesApply, metav1.ConditionFalse, api.ReasonNoEffect, "is not near (web in us-east)", "bind SERVICE --always")
+	east.BoundBypasses = nil
+	r.want("web", api.ConditionRulesApply, metav1.ConditionTrue, api.ReasonRulesApply)
+}

@@ -4,7 +4,7 @@
 // routing is federation/routing's; how it looks in other clusters is
 // controllers/effectivepolicy's.
 //
-// Reconcile is called by controller-runtime's workers, on the leader only.
+// Reconcile is called by controller-runtime's workers, on the leader only, for one policy of a namespace at a time.
 //
 // Invariants:
 //  1. A spec that is not accepted never replaces the published one.
@@ -68,11 +68,14 @@ func (c *Controller) Name() string { return "policy" }
 
 // Register adds the controller to mgr.
 func (c *Controller) Register(mgr ctrl.Manager) error {
+	if e, tells := c.engine.(unacceptedEngine); tells {
+		e.ForgetUnaccepted()
+	}
 	return ctrl.NewControllerManagedBy(mgr).Named(c.Name()).
 		For(&api.RoutingPolicy{}).
 		Watches(&mcs.ServiceImport{}, handler.EnqueueRequestsFromMapFunc(c.targeting)).
 		WatchesRawSource(trigger.Source(trigger.Config{Signal: c.engine, Requests: c.flow.Requests})).
-		WithOptions(trigger.Options()).
+		WithOptions(trigger.Fair(1)).
 		Complete(c)
 }
 
@@ -82,6 +85,7 @@ func (c *Controller) Register(mgr ctrl.Manager) error {
 
 // Reconcile brings one policy and the store together.
 func (c *Controller) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Result, error) {
+	c.tellUnaccepted(ctx, req.NamespacedName)
 	return c.flow.Reconcile(ctx, req)
 }
 

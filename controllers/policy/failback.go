@@ -122,11 +122,12 @@ func (c *Controller) decideRelease(policy *api.RoutingPolicy, raised federation.
 func warnIneffective(view *engine.View, policy *api.RoutingPolicy, want *federation.Policy) {
 	list := &policy.Status.Conditions
 	switch warning := strings.Join(append(routing.Ineffective(want, view.Registered(), view.Exports), pastHolds(view, want)...), "; "); {
-	case !want.NeedsMoves() && !want.HTTP.NeedsSessions():
+	case !want.NeedsMoves() && !want.HTTP.NeedsSessions() && len(want.Near) == 0:
 		meta.RemoveStatusCondition(list, api.ConditionRulesApply)
 	case warning == "":
 		condition.True(list, api.ConditionRulesApply, api.ReasonRulesApply, "every member knows these rules, and every entry has a caller", policy.Generation)
-	case want.NeedsMoves() && len(view.TooOldForMoves()) > 0, len(routing.WithoutSessions(want, view.Registered())) > 0:
+	case want.NeedsMoves() && len(view.TooOldForMoves()) > 0, len(routing.WithoutSessions(want, view.Registered())) > 0,
+		len(routing.WithoutCookieAttributes(want, view.Registered())) > 0, len(routing.WithoutNear(want, view.Registered())) > 0:
 		condition.False(list, api.ConditionRulesApply, api.ReasonMemberTooOld, warning, policy.Generation)
 	default:
 		condition.False(list, api.ConditionRulesApply, api.ReasonNoEffect, warning, policy.Generation)

@@ -224,6 +224,11 @@ func (c *Controller) refused(view *engine.View, status *api.RoutingPolicyStatus,
 		condition.Unknown(&status.Conditions, api.ConditionAccepted, api.ReasonPending, "the policy store has a newer promotion than this operator has read", generation)
 		return ctrl.Result{RequeueAfter: finalizer.Retry}
 	}
+	if errors.Is(err, engine.ErrPaced) {
+		condition.Unknown(&status.Conditions, api.ConditionPublished, api.ReasonPending, err.Error(), generation)
+		condition.True(&status.Conditions, api.ConditionAccepted, api.ReasonAccepted, "takes effect once it is published", generation)
+		return ctrl.Result{RequeueAfter: finalizer.Retry}
+	}
 	if errors.Is(err, policystore.ErrTooLarge) || errors.Is(err, policystore.ErrInvalid) {
 		condition.False(&status.Conditions, api.ConditionAccepted, api.ReasonInvalid, "the policy store refused the policy: "+err.Error(), generation)
 		condition.False(&status.Conditions, api.ConditionPublished, api.ReasonNotAccepted, staysInForce(status), generation)
@@ -322,6 +327,7 @@ func Wanted(self federation.ClusterName, policy *api.RoutingPolicy) (federation.
 	var faults [3]error
 	p.Rules, faults[0] = rule.Of(policy.Spec.RoutingRules)
 	p.Active = activeOf(policy.Spec.Active)
+	p.Near = nearOf(policy.Namespace, policy.Spec.Near)
 	p.HoldAfter, p.Release = failbackOf(policy.Spec.Failback)
 	if a := policy.Spec.Active; a != nil && a.Promotion < 0 { // how package lenient reads one that overflows
 		faults[2] = fmt.Errorf("spec.active.promotion must lie between 1 and %d: choose the next number", federation.MaxPromotion)

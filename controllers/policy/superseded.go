@@ -42,7 +42,7 @@ func (c *Controller) superseded(ctx context.Context, view *engine.View, policy *
 
 // SpecOf is the inverse of Wanted for one version of a policy. It has no rollout plan.
 func SpecOf(p federation.Policy) api.RoutingPolicySpec {
-	spec := api.RoutingPolicySpec{RoutingRules: rule.Spec(p.Rules), Active: activeSpec(p.Active), Failback: failbackSpec(&p)}
+	spec := api.RoutingPolicySpec{RoutingRules: rule.Spec(p.Rules), Active: activeSpec(p.Active), Failback: failbackSpec(&p), Near: nearSpec(&p)}
 	for _, t := range p.Targets {
 		spec.TargetRefs = append(spec.TargetRefs, api.LocalPolicyTargetReference{Name: t.Name})
 	}

@@ -20,6 +20,7 @@ import (
 	"slices"
 	"strings"
 
+	"golang.org/x/sync/errgroup"
 	authorizationv1 "k8s.io/api/authorization/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -61,23 +62,37 @@ func kinds(namespace string) []kind {
 func Check(ctx context.Context, client kubernetes.Interface, namespace string) error {
 	absent, err := AbsentKinds(ctx, client)
 	if err != nil {
-		return err
+		return unansweredError{err}
 	}
-	var forbidden []string
-	for _, k := range kinds(namespace) {
+	// A review is a write, which webhooks may delay. In a row they would add up.
+	needed := kinds(namespace)
+	forbidden := make([]string, len(needed))
+	var reviews errgroup.Group
+	for i, k := range needed {
 		if slices.Contains(absent.Missing, k.name()) || slices.Contains(absent.Outdated, k.name()) {
 			continue
 		}
-		allowed, err := may(ctx, client, k)
-		if err != nil {
-			return fmt.Errorf("asking the API server for the operator's rights: %w", err)
-		}
-		if !allowed {
-			forbidden = append(forbidden, k.verb+" "+k.name())
-		}
+		reviews.Go(func() error {
+			allowed, err := may(ctx, client, k)
+			if !allowed {
+				forbidden[i] = k.verb + " " + k.name()
+			}
+			return err
+		})
 	}
+	if err := reviews.Wait(); err != nil {
+		return unansweredError{fmt.Errorf("asking the API server for the operator's rights: %w", err)}
+	}
+	forbidden = slices.DeleteFunc(forbidden, func(right string) bool { return right == "" })
 	return errors.Join(kindsMissing(absent.Missing), versionMissing(absent.Outdated), rightsMissing(forbidden))
 }
+
+type unansweredError struct{ error }
+
+func (e unansweredError) Unwrap() error { return e.error }
+
+// Unanswered reports whether an error of Check is a failed request, and no finding.
+func Unanswered(err error) bool { return errors.As(err, new(unansweredError)) }
 
 func kindsMissing(names []string) error {
 	if len(names) == 0 {

@@ -20,58 +20,104 @@ import (
 // does not write with every look.
 const causeHolds = 6 * time.Second
 
-const noCause = "No cause found: this cluster's calls are as usual, or there are none."
-
 // cause is what a condition CallsHealthy is rewritten for. Figures are no part of it.
 type cause struct {
 	port           string
 	kind           explain.Cause
+	detail         explain.Detail
 	cluster, drill string
+	// root is the service and the cause at the end of the calls.
+	root     string
+	advisory bool
+}
+
+// harmless says whether it is an advisory under which callers are served: some calls are slow, or single pods differ.
+func (c cause) harmless() bool {
+	return c.advisory && (c.kind.OfPods() || c.kind == explain.CauseDependency || c.detail == explain.DetailSomePods)
+}
+
+// toldCause is a cause with the shares of the calls and of the tries that it has struck.
+type toldCause struct {
+	cause
+	calls, tries float64
+}
+
+// outdatedBy says whether the cause is another now, or strikes a very different share. A share of tries that is 0 is unknown.
+func (was toldCause) outdatedBy(is toldCause) bool {
+	return was.cause != is.cause || differGreatly(was.calls, is.calls) || is.calls == 0 && is.tries > 0 && differGreatly(was.tries, is.tries)
+}
+
+// differGreatly is false for what chance does to a steady share of some dozen calls. A share that has reached all calls
+// differs from any lower one, but not the reverse, so one that wavers just below does not write each time.
+func differGreatly(was, is float64) bool {
+	low, high := min(was, is), max(was, is)
+	return high-low >= 0.25 || high-low >= 0.15 && high >= 2*low || is >= 0.99 && was < 0.95
 }
 
 // toldCauses are the causes that this leader has written, by import. An import without a cause has no entry.
-type toldCauses map[types.UID]cause
+type toldCauses map[types.UID]toldCause
 
-// callsHealthy returns an import's condition with its cause, which is the gravest of its ports.
-func callsHealthy(view *engine.View, i *mcs.ServiceImport) (out metav1.Condition, why cause, known bool) {
-	out = metav1.Condition{Type: api.ConditionCallsHealthy, Status: metav1.ConditionTrue, Reason: string(explain.CauseNone), Message: noCause, ObservedGeneration: i.Generation}
+// callsHealthy returns an import's condition with its cause, which is the gravest of its ports. Without one the message
+// names a state that the calls have not felt, if there is any.
+func callsHealthy(view *engine.View, i *mcs.ServiceImport) (out metav1.Condition, why toldCause, known bool) {
+	out = metav1.Condition{Type: api.ConditionCallsHealthy, Status: metav1.ConditionTrue, Reason: string(explain.CauseNone), Message: explain.AsUsual, ObservedGeneration: i.Generation}
 	var worst explain.Diagnosis
 	for _, p := range i.Spec.Ports {
 		port := federation.ExportedPort{Port: uint16(p.Port), Protocol: federation.Protocol(p.Protocol)}.Of(nameOf(i)) //nolint:gosec // the schema bounds it
-		d, diagnosed := view.Diagnosis(port)
-		if known = known || diagnosed; diagnosed && d.Graver(&worst) {
-			worst, why = d, cause{port.PortText(), d.Cause, d.Cluster, d.Drill}
+		d, diagnosed := view.OwnerDiagnosis(port)
+		known = known || diagnosed
+		switch {
+		case diagnosed && d.Graver(&worst):
+			worst, why = d, toldCause{cause{port.PortText(), d.Cause, d.Detail, d.Cluster, d.Drill, "", d.Advisory}, d.Failing, d.Share}
+			if d.Root != nil {
+				why.root = fmt.Sprint(*d.Root)
+			}
+		case d.NamesState() && tellsNothing(out.Message):
+			out.Message = fmt.Sprintf("Port %s: %s", port.PortText(), d)
+		case d.Detail == explain.DetailConnectionsBusy && tellsNothing(out.Message):
+			out.Message = explain.OnlyBytes
 		}
 	}
-	if why == (cause{}) {
+	if why == (toldCause{}) {
 		return out, why, known
 	}
 	out.Status, out.Reason, out.Message = metav1.ConditionFalse, string(why.kind), fmt.Sprintf("Port %s: %s", why.port, worst)
-	if why.kind == explain.CauseUndecided {
+	switch {
+	case why.kind == explain.CauseUndecided:
 		out.Status = metav1.ConditionUnknown
+	case why.harmless():
+		out.Status = metav1.ConditionTrue
 	}
 	return out, why, known
 }
 
-// update sets an import's condition in list if its cause has changed, and returns what to call once that is written.
-// A first condition without a cause waits for another write, so that an upgrade writes to no import.
+// tellsNothing says whether a message names neither a cause nor a state.
+func tellsNothing(message string) bool {
+	return message == explain.AsUsual || message == explain.OnlyBytes
+}
+
+// update sets an import's condition in list if it is out of date, and returns what to call once that is written.
+// A first condition with nothing to tell waits for another write, so that an upgrade writes to no import.
 func (told toldCauses) update(view *engine.View, i *mcs.ServiceImport, list *[]metav1.Condition, writing bool, now time.Time) (written func()) {
 	is, why, known := callsHealthy(view, i)
 	was := meta.FindStatusCondition(i.Status.Conditions, api.ConditionCallsHealthy)
-	switch {
-	case !known, was == nil && why == (cause{}) && !writing:
+	if !known || was == nil && is.Message == explain.AsUsual && !writing {
 		return nil
-	case was == nil:
-	case was.Reason == is.Reason && told[i.UID] == why && (was.ObservedGeneration == is.ObservedGeneration || !writing):
-		return nil
-	case was.Status != metav1.ConditionTrue && now.Sub(was.LastTransitionTime.Time).Abs() < causeHolds:
-		return nil
+	}
+	if was != nil {
+		// A message without a cause has no figures. A pool that falls idle is not worth a write.
+		same := was.Message == is.Message || was.Message == explain.OnlyBytes && is.Message == explain.AsUsual
+		current := was.Reason == is.Reason && !told[i.UID].outdatedBy(why) && (why != toldCause{} || same)
+		held := !tellsNothing(was.Message) && now.Sub(was.LastTransitionTime.Time).Abs() < causeHolds
+		if held || current && (was.ObservedGeneration == is.ObservedGeneration || !writing) {
+			return nil
+		}
 	}
 	is.LastTransitionTime = metav1.NewTime(now)
 	meta.RemoveStatusCondition(list, is.Type) // a new cause is a transition too
 	meta.SetStatusCondition(list, is)
 	return func() {
-		if told[i.UID] = why; why == (cause{}) {
+		if told[i.UID] = why; why == (toldCause{}) {
 			delete(told, i.UID)
 		}
 	}
@@ -86,5 +132,5 @@ func (told toldCauses) keepOnly(imports []mcs.ServiceImport) {
 	for i := range imports {
 		exists[imports[i].UID] = true
 	}
-	maps.DeleteFunc(told, func(uid types.UID, _ cause) bool { return !exists[uid] })
+	maps.DeleteFunc(told, func(uid types.UID, _ toldCause) bool { return !exists[uid] })
 }

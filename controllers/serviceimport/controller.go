@@ -15,7 +15,6 @@ import (
 	"k8s.io/client-go/tools/events"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/controller"
 	"sigs.k8s.io/controller-runtime/pkg/handler"
 	"sigs.k8s.io/controller-runtime/pkg/log"
 	"sigs.k8s.io/controller-runtime/pkg/manager"
@@ -28,6 +27,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/internal/tenantlabels"
 )
 
 // Engine is what this controller asks of federation/engine.
@@ -51,6 +51,7 @@ type Controller struct {
 	engine  Engine
 	elected <-chan struct{}
 	now     func() time.Time
+	labels  *tenantlabels.Setting
 
 	// madeFor selects the Services and EndpointSlices of a headless import.
 	madeFor func(name string) client.ListOption
@@ -69,7 +70,7 @@ type Controller struct {
 
 	telling sync.Mutex // held while the engine is told: an older allotment must not overtake a newer one
 
-	causes toldCauses // of keepRouted alone
+	conditions conditionWriter
 }
 
 // NewController returns a controller that Register starts; elected closes when
@@ -77,8 +78,9 @@ type Controller struct {
 func NewController(c client.Client, recorder events.EventRecorder, e Engine, elected <-chan struct{}) *Controller {
 	return &Controller{
 		client: c, events: recorder, engine: e, elected: elected, now: time.Now,
-		madeFor: func(name string) client.ListOption { return client.MatchingLabels{api.LabelHeadlessImport: name} },
-		ports:   newAllotment(), told: map[types.UID]bool{}, asked: map[types.UID]string{}, advised: map[federation.ServiceName]map[federation.ServicePort]advice{},
+		madeFor:    func(name string) client.ListOption { return client.MatchingLabels{api.LabelHeadlessImport: name} },
+		conditions: conditionWriter{causes: toldCauses{}, busy: map[string]bool{}},
+		ports:      newAllotment(), told: map[types.UID]bool{}, asked: map[types.UID]string{}, advised: map[federation.ServiceName]map[federation.ServicePort]advice{},
 	}
 }
 
@@ -93,7 +95,8 @@ func (c *Controller) Register(mgr ctrl.Manager) error {
 	if err := errors.Join(mgr.Add(manager.RunnableFunc(c.keepRouted)), mgr.Add(manager.RunnableFunc(c.keepReleasing))); err != nil {
 		return err
 	}
-	everywhere := false
+	options := trigger.Fair(4)
+	options.NeedLeaderElection = new(false)
 	return ctrl.NewControllerManagedBy(mgr).Named(c.Name()).
 		For(&mcs.ServiceImport{}).
 		Owns(&corev1.Service{}).
@@ -103,7 +106,7 @@ func (c *Controller) Register(mgr ctrl.Manager) error {
 			// Short: a draining gateway should lose its new clients soon.
 			Signal: c.engine, Elected: c.elected, Debounce: 50 * time.Millisecond, Requests: c.all, View: c.engine.View,
 		})).
-		WithOptions(controller.Options{NeedLeaderElection: &everywhere, MaxConcurrentReconciles: 4, NewQueue: trigger.Queue}).
+		WithOptions(options).
 		Complete(c)
 }
 

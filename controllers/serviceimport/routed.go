@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -20,48 +21,94 @@ import (
 )
 
 const (
-	// routedEvery is the pause between two looks at all imports. One writes at most routedWrites conditions.
+	// routedEvery is the pause between two looks at all imports. One writes at most routedWrites conditions, and
+	// beyond those one for each of as many namespaces.
 	routedEvery, routedWrites = 2 * time.Second, 20
-	// routedYield is how long no condition is written after another object of an import was.
+	// routedYield is how long a look waits, once, after another object of an import was written.
 	routedYield = time.Second
 	// routedDwell is the time left of a dwell that is not worth a write.
 	routedDwell = 10 * time.Second
 )
 
+// conditionWriter is the state of keepRouted and the goroutines that it starts.
+type conditionWriter struct {
+	running sync.WaitGroup
+
+	mu     sync.Mutex // guards what follows
+	causes toldCauses
+	// busy are the namespaces whose conditions are being written.
+	busy map[string]bool
+}
+
 // keepRouted keeps the conditions Routed and CallsHealthy of all imports up to date, on the leader. It is apart from Reconcile, so that no
 // EndpointSlice ever waits behind it.
 func (c *Controller) keepRouted(ctx context.Context) error {
+	defer c.conditions.running.Wait()
 	for tick := time.Tick(routedEvery); ; {
 		select {
 		case <-ctx.Done():
 			return nil
 		case <-tick:
-			c.writeRouted(ctx)
 		}
+		if yield := routedYield - time.Since(time.Unix(0, c.wrote.Load())); yield > 0 {
+			select {
+			case <-ctx.Done():
+				return nil
+			case <-time.After(min(yield, routedYield)):
+			}
+		}
+		c.writeRouted(ctx)
 	}
 }
 
-// writeRouted writes some of the conditions that are out of date. What is left or fails is tried again with the next look.
+// writeRouted begins to write some of the conditions that are out of date, with a goroutine for each namespace. What is left or
+// fails is tried again with the next look.
 func (c *Controller) writeRouted(ctx context.Context) {
 	view := c.engine.View()
 	var list mcs.ServiceImportList
 	if !view.Leading || c.client.List(ctx, &list, client.MatchingLabels{api.LabelManagedBy: api.ManagedBy}, client.UnsafeDisableDeepCopy) != nil {
 		return
 	}
-	if c.causes == nil {
-		c.causes = toldCauses{}
-	}
-	c.causes.keepOnly(list.Items)
+	w := &c.conditions
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.causes.keepOnly(list.Items)
+	due, total := map[string][]*mcs.ServiceImport{}, 0
 	// A cache lists in any order, so no import waits for ever behind others that keep changing.
-	for n, written := 0, 0; n < len(list.Items) && written < routedWrites && time.Since(time.Unix(0, c.wrote.Load())) >= routedYield; n++ {
-		if c.writeConditions(ctx, view, &list.Items[n]) {
-			written++
+	for n := range list.Items {
+		i := &list.Items[n]
+		first := due[i.Namespace] == nil && len(due) < routedWrites
+		if !w.busy[i.Namespace] && (first || total < routedWrites) && c.changeOf(view, i).due() {
+			due[i.Namespace], total = append(due[i.Namespace], i), total+1
 		}
+	}
+	for namespace, imports := range due {
+		w.busy[namespace] = true
+		w.running.Go(func() {
+			for _, i := range imports {
+				c.writeConditions(ctx, i)
+			}
+			w.mu.Lock()
+			defer w.mu.Unlock()
+			delete(w.busy, namespace)
+		})
 	}
 }
 
-// writeConditions says whether one of an import's two conditions was out of date. It does not change have.
-func (c *Controller) writeConditions(ctx context.Context, view *engine.View, have *mcs.ServiceImport) bool {
+// conditionChange is what an import's conditions should become.
+type conditionChange struct {
+	conditions []metav1.Condition
+	// was and now are Routed, and rerouted says that they differ. causeWritten is set if CallsHealthy has changed.
+	was          *metav1.Condition
+	now          metav1.Condition
+	rerouted     bool
+	causeWritten func()
+}
+
+func (c conditionChange) due() bool { return c.rerouted || c.causeWritten != nil }
+
+// changeOf does not change have. The caller holds conditions.mu.
+func (c *Controller) changeOf(view *engine.View, have *mcs.ServiceImport) conditionChange {
 	conditions := slices.Clone(have.Status.Conditions)
 	was := meta.FindStatusCondition(have.Status.Conditions, api.ConditionRouted)
 	now, known := routed(view, have)
@@ -72,26 +119,35 @@ func (c *Controller) writeConditions(ctx context.Context, view *engine.View, hav
 		}
 		meta.SetStatusCondition(&conditions, now)
 	}
-	causeWritten := c.causes.update(view, have, &conditions, rerouted, c.now())
-	if !rerouted && causeWritten == nil {
-		return false
+	causeWritten := c.conditions.causes.update(view, have, &conditions, rerouted, c.now())
+	return conditionChange{conditions: conditions, was: was, now: now, rerouted: rerouted, causeWritten: causeWritten}
+}
+
+// writeConditions goes by the newest view, because earlier writes may have been slow.
+func (c *Controller) writeConditions(ctx context.Context, have *mcs.ServiceImport) {
+	c.conditions.mu.Lock()
+	change := c.changeOf(c.engine.View(), have)
+	c.conditions.mu.Unlock()
+	if !change.due() {
+		return
 	}
 	want := have.DeepCopy()
-	want.Status.Conditions = conditions
+	want.Status.Conditions = change.conditions
 	if c.client.Status().Patch(ctx, want, client.MergeFromWithOptions(have, client.MergeFromWithOptimisticLock{})) != nil {
-		return true
+		return
 	}
-	if causeWritten != nil {
-		causeWritten()
+	if change.causeWritten != nil {
+		c.conditions.mu.Lock()
+		change.causeWritten()
+		c.conditions.mu.Unlock()
 	}
-	switch {
-	case !rerouted || was != nil && was.Message == now.Message:
+	switch was, now := change.was, change.now; {
+	case !change.rerouted || was != nil && was.Message == now.Message:
 	case now.Reason != api.ReasonAsPlanned:
 		c.events.Eventf(want, nil, corev1.EventTypeWarning, now.Reason, "Route", "%.1000s", now.Message)
 	case was != nil:
 		c.events.Eventf(want, nil, corev1.EventTypeNormal, now.Reason, "Route", "%.1000s", now.Message)
 	}
-	return true
 }
 
 // routed says where an import's calls go and why. It has no figures, which would change all the time.
@@ -124,6 +180,9 @@ func destination(d *routing.Decision) (reason, text string) {
 		}
 		if c.Held {
 			notes = append(notes, fmt.Sprintf("%s waits for `causewayctl failback %s`", c.Cluster, d.Port.Service))
+		}
+		if c.Behind && c.In {
+			notes = append(notes, fmt.Sprintf("%s is not near %s", c.Cluster, c.Apart.Service))
 		}
 		if reported := c.Reason == routing.ReasonDegraded && c.Degraded.Advisory(); c.Impaired() && !reported || !c.In {
 			impaired, notes = impaired || c.Impaired(), append(notes, fmt.Sprintf("%s: %s", c.Cluster, c.Reason))

@@ -81,7 +81,7 @@ func setStatus(view *engine.View, i *mcs.ServiceImport, m merged, o outcome) {
 	case o.foreign != "":
 		condition.False(list, ready, api.ReasonNotManaged, fmt.Sprintf("%s exists and was not created by Causeway: delete it, or label it %s=%s to hand it over", o.foreign, api.LabelManagedBy, api.ManagedBy), i.Generation)
 	case o.refused != "":
-		condition.False(list, ready, api.ReasonWriteRefused, "the API server refuses an object that the import needs; raise the quota or change the rule, and it is created within 10 s: "+o.refused, i.Generation)
+		condition.False(list, ready, api.ReasonWriteRefused, "the API server refuses an object that the import needs; raise the quota, change the rule, or supply a required label with the chart's tenantLabels, and it is created within 10 s: "+o.refused, i.Generation)
 	case o.forbidden:
 		condition.False(list, ready, api.ReasonResidencyForbids, "residency rules forbid this cluster to call any cluster that exports the service: see the policies of the namespace and the annotations of the exports", i.Generation)
 	case o.direct && !o.idle:

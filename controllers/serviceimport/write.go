@@ -20,6 +20,7 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/internal/exportedmeta"
+	"github.com/causeway-mesh/causeway/controllers/internal/tenantmeta"
 	"github.com/causeway-mesh/causeway/federation"
 )
 
@@ -60,6 +61,9 @@ func (c *Controller) writeImport(ctx context.Context, name federation.ServiceNam
 	exportedmeta.Apply(&want.ObjectMeta, m.properties.Labels, m.properties.Annotations)
 	if delete(want.Labels, api.LabelFenced); m.fenced {
 		want.Labels[api.LabelFenced] = "true"
+	}
+	if err := tenantmeta.Apply(ctx, c.client, c.labels, want); err != nil {
+		return nil, err
 	}
 	m.describe(&want.Spec)
 	if m.headless {
@@ -109,6 +113,9 @@ func (c *Controller) read(ctx context.Context, kind string, o client.Object) (fo
 
 // write creates want, or patches what was found.
 func (c *Controller) write(ctx context.Context, found bool, have, want client.Object) error {
+	if err := tenantmeta.Apply(ctx, c.client, c.labels, want); err != nil {
+		return err
+	}
 	if found {
 		return c.patch(ctx, have, want)
 	}

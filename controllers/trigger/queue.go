@@ -17,6 +17,10 @@ const longestRetry = 10 * time.Second
 // each controller's queue wakes up twice a second, which was a sixth of all that an idle
 // operator woke up for. What controllers do is in controller_runtime_reconcile_*.
 func Queue(_ string, limiter workqueue.TypedRateLimiter[reconcile.Request]) workqueue.TypedRateLimitingInterface[reconcile.Request] {
+	return newQueue(limiter)
+}
+
+func newQueue(limiter workqueue.TypedRateLimiter[reconcile.Request]) priorityqueue.PriorityQueue[reconcile.Request] {
 	limiter = workqueue.NewTypedWithMaxWaitRateLimiter(limiter, longestRetry)
 	return priorityqueue.New("", func(o *priorityqueue.Opts[reconcile.Request]) { o.RateLimiter = limiter })
 }

@@ -17,7 +17,7 @@ resources:
       endpoints-from, http, early-data, proxy-protocol, drill-paths, health-check, health-check-port, health-check-path,
       health-check-service, health-check-interval, skip-validation]
     labels: [health-path]
-  - {group: "", version: v1, resource: services, annotations: [import], labels: [gateway-instance, gateway-ports]}
+  - {group: "", version: v1, resource: services, annotations: [import, name-gateways], labels: [gateway-instance, gateway-ports]}
   - {group: federation.causeway.dev, version: v1alpha1, resource: meshfederations, annotations: [found, allow-uninstall], labels: []}
   - {group: federation.causeway.dev, version: v1alpha1, resource: routingpolicies, annotations: [rollout-hold, rollout-undo, holds-request], labels: []}
   - {group: federation.causeway.dev, version: v1alpha1, resource: failoverdrills, annotations: [drill-run, drill-abort], labels: []}
@@ -27,4 +27,4 @@ resources:
 # What Causeway writes itself, and the overrides of its guards. They pass on every resource.
 anywhere: [allow-delete, allow-downgrade, borrowed-selector, built-in-store, bypass, copied-selector, created-by, direct-connections,
   egress-ports, exported-keys, fenced, headless-import, kept-since, local-pods, moving-selector, needs-gateways, origin,
-  pod-absent-since, pod-cluster, pod-hostname, pod-name, pods-of, scaled]
+  pod-absent-since, pod-cluster, pod-hostname, pod-name, pods-of, scaled, tenant-labels]

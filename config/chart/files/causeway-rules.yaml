@@ -1,5 +1,5 @@
 # What somebody should look at, and what to do then. Only the leading operator of a cluster
-# speaks of peers, so a standby neither fires nor quiets anything. `observer` is the cluster
+# speaks of peers, so a non-leader neither fires nor quiets anything. `observer` is the cluster
 # that looks, as the scrape configuration names it; without that label everything works for
 # the one cluster that a Prometheus serves. Each metric is explained in docs/reference/metrics.md.
 # The label `cluster` and the deprecated `_ratio` names stay for clusters that run an earlier release.

@@ -35,16 +35,17 @@ import (
 	"k8s.io/client-go/tools/events"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/controller"
 	"sigs.k8s.io/controller-runtime/pkg/handler"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 	mcs "sigs.k8s.io/mcs-api/pkg/apis/v1beta1"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/boundservice"
+	"github.com/causeway-mesh/causeway/controllers/internal/tenantmeta"
 	"github.com/causeway-mesh/causeway/controllers/serviceimport"
 	"github.com/causeway-mesh/causeway/controllers/trigger"
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/internal/tenantlabels"
 )
 
 // The cache's indexes: Services by the derived Service of the import that they name, EndpointSlices by their
@@ -57,6 +58,9 @@ type Controller struct {
 	events events.EventRecorder
 	// reader reads past the cache, which has no managedFields; Register sets it.
 	reader client.Reader
+	// In sets these.
+	gateways client.ObjectKey
+	labels   *tenantlabels.Setting
 
 	mu sync.Mutex
 	// told is the last event on each Service.
@@ -101,7 +105,8 @@ func (c *Controller) Register(mgr ctrl.Manager) error {
 		Watches(&discoveryv1.EndpointSlice{}, watch(func(o client.Object) string { return o.GetLabels()[discoveryv1.LabelServiceName] })).
 		Watches(&mcs.ServiceImport{}, watch(func(o client.Object) string { return derivedName(o.GetNamespace(), o.GetName()) })).
 		Watches(&mcs.ServiceExport{}, watch(client.Object.GetName)).
-		WithOptions(controller.Options{MaxConcurrentReconciles: 4, NewQueue: trigger.Queue}).
+		Watches(&corev1.Namespace{}, handler.EnqueueRequestsFromMapFunc(func(ctx context.Context, o client.Object) []reconcile.Request { return c.boundIn(ctx, o.GetName()) })).
+		WithOptions(trigger.Fair(4)).
 		Complete(c)
 }
 
@@ -113,6 +118,9 @@ func derivedName(namespace, imported string) string {
 func (c *Controller) concerned(ctx context.Context, service client.ObjectKey) []reconcile.Request {
 	if service.Name == "" {
 		return nil // a slice of no Service
+	}
+	if service == c.gateways {
+		return c.boundIn(ctx, "")
 	}
 	out := []reconcile.Request{{NamespacedName: service}}
 	for _, bound := range append(c.pastGateways(ctx, service), c.boundTo(ctx, service.Namespace, service.Name)...) {
@@ -242,7 +250,9 @@ func (c *Controller) wanted(ctx context.Context, service *corev1.Service, import
 		return pods, client.IgnoreNotFound(err) // its creation brings us here again
 	}
 	sources, err := c.slicesOf(ctx, key)
-	return append(pods, copies(service, derived, sources, len(pods) > 0 || selects && anyReady(others))...), err
+	gateways := copies(service, derived, sources, len(pods) > 0 || selects && anyReady(others))
+	err = errors.Join(err, c.nameGateways(ctx, service, have, gateways))
+	return append(pods, gateways...), err
 }
 
 // write turns have into want, and deletes last.
@@ -251,6 +261,9 @@ func (c *Controller) write(ctx context.Context, have, want []discoveryv1.Endpoin
 		slice := &want[i]
 		n := slices.IndexFunc(have, func(s discoveryv1.EndpointSlice) bool { return s.Name == slice.Name })
 		if n < 0 {
+			if err := tenantmeta.Apply(ctx, c.client, c.labels, slice); err != nil {
+				return err
+			}
 			if err := c.client.Create(ctx, slice); client.IgnoreAlreadyExists(err) != nil { // the watch brings what is there
 				return fmt.Errorf("creating EndpointSlice %s: %w", slice.Name, err)
 			}
@@ -259,6 +272,9 @@ func (c *Controller) write(ctx context.Context, have, want []discoveryv1.Endpoin
 		old, next := &have[n], have[n].DeepCopy()
 		maps.Copy(next.Labels, slice.Labels)
 		next.OwnerReferences, next.Endpoints, next.Ports = slice.OwnerReferences, slice.Endpoints, slice.Ports
+		if err := tenantmeta.Apply(ctx, c.client, c.labels, next); err != nil {
+			return err
+		}
 		if !equality.Semantic.DeepEqual(old, next) {
 			if err := c.client.Patch(ctx, next, client.MergeFrom(old)); client.IgnoreNotFound(err) != nil {
 				return fmt.Errorf("updating EndpointSlice %s: %w", slice.Name, err)

@@ -21,6 +21,7 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
+	"github.com/causeway-mesh/causeway/internal/tenantlabels"
 	"github.com/causeway-mesh/causeway/internal/testneed"
 )
 
@@ -64,7 +65,11 @@ func newRig(t *testing.T) *rig {
 		t.Fatal(err)
 	}
 	r := &rig{T: t, kube: apiServer.Client, recorder: events.NewFakeRecorder(100)}
-	if err := NewController(mgr.GetClient(), r.recorder).Register(mgr); err != nil {
+	labels, err := tenantlabels.FromEnv(func(name string) string { return map[string]string{tenantlabels.FixedVariable: "team=platform"}[name] })
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := NewController(mgr.GetClient(), r.recorder).In(gatewayNamespace, labels).Register(mgr); err != nil {
 		t.Fatal(err)
 	}
 	ctx, cancel := context.WithCancel(context.Background())

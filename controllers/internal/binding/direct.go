@@ -125,10 +125,11 @@ func directPods(derived *corev1.Service) sets.Set[string] {
 func readyPods(list []discoveryv1.EndpointSlice) sets.Set[string] {
 	pods := sets.New[string]()
 	for i := range list {
+		namespace := list[i].Namespace
 		for _, e := range list[i].Endpoints {
 			switch ref := e.TargetRef; {
 			case !ptr.Deref(e.Conditions.Ready, true):
-			case ref != nil && ref.Kind == "Pod" && (ref.Namespace == "" || ref.Namespace == list[i].Namespace):
+			case ref != nil && ref.Kind == "Pod" && (ref.Namespace == "" || ref.Namespace == namespace):
 				pods.Insert(ref.Name + "/" + string(ref.UID))
 			default:
 				pods.Insert(otherPods)

@@ -1,7 +1,7 @@
 // Package compact keeps the operator's cache small in a cluster with many Services. No selector can tell the exported
 // ones from the rest, so all are watched.
 //
-// It owns how Services and EndpointSlices are listed and stored. Any goroutine may call it.
+// It owns how Services and EndpointSlices are listed and stored, and how managers share them. Any goroutine may call it.
 //
 // Invariants:
 //  1. Get and List return whole objects, without managed fields, and never ask the API server.

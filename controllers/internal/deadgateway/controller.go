@@ -1,14 +1,15 @@
-// Package deadgateway lets a standby operator take a silent gateway out of the EndpointSlices. The node
-// that died may have run the leader too, and the next one is elected only some seconds later.
+// Package deadgateway takes a silent gateway out of the EndpointSlices, ahead of all else that their imports may be waiting
+// to write. It runs on standbys too: the node that died may have run the leader, and the next one is elected only some seconds later.
 //
 // It owns the one write that a standby makes. It leaves the verdict to the engine, and everything else
-// about the slices, the gateway's return too, to the leader.
+// about the slices, the gateway's return too, to the leader's other controllers.
 //
-// Reconcile is called by one worker of controller-runtime, on every replica.
+// Reconcile is called by controller-runtime's workers, on every replica, for one slice each.
 //
 // Invariants:
 //  1. It only removes addresses, and only from a slice that keeps a gateway which takes clients.
 //  2. It changes a slice once for one silence. A leader that still hears the gateway has the last word.
+//  3. A slice whose write is slow or refused holds up none in another namespace.
 package deadgateway
 
 import (
@@ -23,10 +24,8 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/sets"
-	"k8s.io/utils/ptr"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/controller"
 	"sigs.k8s.io/controller-runtime/pkg/log"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
@@ -43,54 +42,49 @@ type Engine interface {
 
 // Controller takes silent gateways out.
 type Controller struct {
-	client  client.Client
-	engine  Engine
-	elected <-chan struct{}
-
-	// silent are the addresses that were silent at the last look. pending are the slices that had one
-	// when that set last changed, and that are yet to be written.
-	silent  sets.Set[string]
-	pending []types.NamespacedName
+	client client.Client
+	engine Engine
+	// silent are the addresses that were silent at the last call of newlySilent.
+	silent sets.Set[string]
 }
 
-// NewController returns a controller that Register starts; elected closes when this replica becomes the leader.
-func NewController(c client.Client, e Engine, elected <-chan struct{}) *Controller {
-	return &Controller{client: c, engine: e, elected: elected}
-}
+// NewController returns a controller that Register starts.
+func NewController(c client.Client, e Engine) *Controller { return &Controller{client: c, engine: e} }
 
 // Name is the controller's name in logs and metrics.
 func (c *Controller) Name() string { return "deadgateway" }
 
 // Register adds the controller to mgr.
 func (c *Controller) Register(mgr ctrl.Manager) error {
-	one := func(context.Context) []reconcile.Request { return []reconcile.Request{{}} }
+	options := trigger.Fair(4)
+	options.NeedLeaderElection = new(false)
 	return ctrl.NewControllerManagedBy(mgr).Named(c.Name()).
-		WatchesRawSource(trigger.Source(trigger.Config{Signal: c.engine, Debounce: 50 * time.Millisecond, Requests: one})).
-		WithOptions(controller.Options{NeedLeaderElection: ptr.To(false), NewQueue: trigger.Queue}).
+		WatchesRawSource(trigger.Source(trigger.Config{Signal: c.engine, Debounce: 50 * time.Millisecond, Requests: c.newlySilent})).
+		WithOptions(options).
 		Complete(c)
 }
 
-// Reconcile goes through the slices when the set of silent gateways has changed.
-func (c *Controller) Reconcile(ctx context.Context, _ ctrl.Request) (ctrl.Result, error) {
-	for !trigger.Leading(c.elected) {
-		silent, live := addresses(c.engine.View().Gateways)
-		if !silent.Equal(c.silent) {
-			pending, err := c.slicesWith(ctx, silent.Difference(c.silent))
-			if err != nil {
-				return ctrl.Result{}, err
-			}
-			c.silent, c.pending = silent, append(c.pending, pending...)
-		}
-		if len(c.pending) == 0 {
-			break
-		}
-		switch err := c.trim(ctx, c.pending[0], live); {
-		case apierrors.IsConflict(err): // the cache is behind, as a rule behind the leader's write
-			return ctrl.Result{RequeueAfter: 50 * time.Millisecond}, nil
-		case client.IgnoreNotFound(err) != nil:
-			return ctrl.Result{}, fmt.Errorf("taking a silent gateway out of EndpointSlice %s: %w", c.pending[0], err)
-		}
-		c.pending = c.pending[1:]
+// newlySilent lists the slices with a gateway that has fallen silent since the last call.
+func (c *Controller) newlySilent(ctx context.Context) (out []reconcile.Request) {
+	silent, _ := addresses(c.engine.View().Gateways)
+	keys, err := c.slicesWith(ctx, silent.Difference(c.silent))
+	if err != nil {
+		return nil // the next call lists again
+	}
+	c.silent = silent
+	for _, key := range keys {
+		out = append(out, reconcile.Request{NamespacedName: key})
+	}
+	return out
+}
+
+// Reconcile takes the silent gateways out of one slice.
+func (c *Controller) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Result, error) {
+	switch err := c.trim(ctx, req.NamespacedName); {
+	case apierrors.IsConflict(err): // the cache is behind, as a rule behind the leader's write
+		return ctrl.Result{RequeueAfter: 50 * time.Millisecond}, nil
+	case client.IgnoreNotFound(err) != nil:
+		return ctrl.Result{}, fmt.Errorf("taking a silent gateway out of EndpointSlice %s: %w", req.NamespacedName, err)
 	}
 	return ctrl.Result{}, nil
 }
@@ -126,18 +120,19 @@ func (c *Controller) slicesWith(ctx context.Context, gateways sets.Set[string]) 
 		}
 	}
 	if len(services) > 0 {
-		log.FromContext(ctx).Info("a gateway is silent: this standby takes it out of the EndpointSlices", "addresses", sets.List(gateways), "slices", len(services))
+		log.FromContext(ctx).Info("a gateway is silent: taking it out of the EndpointSlices", "addresses", sets.List(gateways), "slices", len(services))
 	}
 	return slices.SortedFunc(maps.Keys(services), func(a, b types.NamespacedName) int { return cmp.Compare(services[b], services[a]) }), nil
 }
 
-func (c *Controller) trim(ctx context.Context, key types.NamespacedName, live sets.Set[string]) error {
+func (c *Controller) trim(ctx context.Context, key types.NamespacedName) error {
+	silent, live := addresses(c.engine.View().Gateways)
 	var have discoveryv1.EndpointSlice
 	if err := c.client.Get(ctx, key, &have); err != nil {
 		return err
 	}
 	want := have.DeepCopy()
-	want.Endpoints = slices.DeleteFunc(want.Endpoints, among(c.silent))
+	want.Endpoints = slices.DeleteFunc(want.Endpoints, among(silent))
 	if len(want.Endpoints) == len(have.Endpoints) || !slices.ContainsFunc(want.Endpoints, among(live)) {
 		return nil
 	}

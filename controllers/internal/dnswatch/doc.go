@@ -1,5 +1,5 @@
 // Package dnswatch resolves the zone clusterset.local through the cluster's DNS, as any pod would, and
-// says why that fails.
+// says why that fails. Query also tries what a firewall between the nodes admits.
 //
 // It owns the query, its interval, the metric and the content of the condition DNSReady. It leaves
 // writing the condition to controllers/federation, and the forwarding rule to controllers/clusterdns.

@@ -47,7 +47,7 @@ func Nameservers(path string) ([]string, error) {
 // diagnose asks for the zone's SOA record, which exists without any import and has the TTL of the other
 // records. The TXT record dns-version has a TTL of 8 hours, so a cache would hide an outage.
 func (w *Watcher) diagnose(ctx context.Context, service netip.AddrPort) explain.DNS {
-	reply := w.ask(ctx, w.nameservers, zone, dns.TypeSOA)
+	reply := w.ask(ctx, "udp", w.nameservers, zone, dns.TypeSOA)
 	if ours(reply) {
 		return explain.DNS{Resolves: true, Reason: api.ReasonResolved, Message: "the operator's pod resolves " + clusterdns.Zone + " through the cluster's DNS"}
 	}
@@ -55,13 +55,13 @@ func (w *Watcher) diagnose(ctx context.Context, service netip.AddrPort) explain.
 		return notForwarded("the cluster's DNS does not forward " + clusterdns.Zone + " to Causeway: it does not know the zone, or has it from another server")
 	}
 	// An error or silence may come from our servers, from an upstream resolver, or from the cluster's DNS itself.
-	var direct *dns.Msg
+	var overTCP, overUDP bool
 	var both sync.WaitGroup
-	both.Go(func() { direct = w.ask(ctx, []string{service.String()}, zone, dns.TypeSOA) })
+	both.Go(func() { overTCP, overUDP = w.answers(ctx, service.String()) })
 	if reply == nil {
 		// The cluster's DNS answers for a cluster IP by itself, whatever the cluster's domain is.
 		reverse, _ := dns.ReverseAddr(service.Addr().String()) // fails only for what is no address
-		reply = w.ask(ctx, w.nameservers, reverse, dns.TypePTR)
+		reply = w.ask(ctx, "udp", w.nameservers, reverse, dns.TypePTR)
 	}
 	both.Wait()
 	switch {
@@ -70,10 +70,16 @@ func (w *Watcher) diagnose(ctx context.Context, service netip.AddrPort) explain.
 			Reason: api.ReasonClusterDNSUnreachable, Message: "the cluster's DNS at " + strings.Join(w.nameservers, ", ") + " does not answer the operator's pod, for its own zones either",
 			Remedy: "Check the cluster's DNS pods, and that no NetworkPolicy keeps the operators from them.",
 		}
-	case !ours(direct):
+	case overTCP && !overUDP:
+		return explain.DNS{
+			Reason: api.ReasonNotForwarded, Message: fmt.Sprintf("%s does not resolve, and Causeway's DNS servers answer at %s over TCP, but not over UDP", clusterdns.Zone, service),
+			Remedy: "Run `causewayctl dns install`, whose rule for CoreDNS forwards over TCP, or admit UDP to port 1053 between all nodes.",
+		}
+	case !overUDP:
 		return explain.DNS{
 			Reason: api.ReasonServersUnreachable, Message: fmt.Sprintf("%s does not resolve, and Causeway's DNS servers do not answer at %s", clusterdns.Zone, service),
-			Remedy: fmt.Sprintf("Run `causewayctl dns check`, and see `kubectl --namespace %s describe pods --selector app.kubernetes.io/name=%s`.", w.namespace, clusterdns.ServiceName),
+			Remedy: fmt.Sprintf("Run `causewayctl dns check`, and see `kubectl --namespace %s describe pods --selector app.kubernetes.io/name=%s`. "+
+				"If they are ready, admit TCP to port 1053 between all nodes.", w.namespace, clusterdns.ServiceName),
 		}
 	}
 	return notForwarded(fmt.Sprintf("Causeway's DNS servers answer at %s, but the cluster's DNS does not forward %s to them, or cannot reach them", service, clusterdns.Zone))
@@ -87,9 +93,18 @@ func notForwarded(message string) explain.DNS {
 	}
 }
 
+// answers says over which protocols one of our servers answers.
+func (w *Watcher) answers(ctx context.Context, server string) (overTCP, overUDP bool) {
+	var both sync.WaitGroup
+	both.Go(func() { overTCP = ours(w.ask(ctx, "tcp", []string{server}, zone, dns.TypeSOA)) })
+	overUDP = ours(w.ask(ctx, "udp", []string{server}, zone, dns.TypeSOA))
+	both.Wait()
+	return overTCP, overUDP
+}
+
 // ask returns nil if there is no reply. Like a pod's resolver, it tries the next server only then.
-func (w *Watcher) ask(ctx context.Context, servers []string, name string, kind uint16) *dns.Msg {
-	client := dns.Client{Timeout: w.timeout}
+func (w *Watcher) ask(ctx context.Context, network string, servers []string, name string, kind uint16) *dns.Msg {
+	client := dns.Client{Net: network, Timeout: w.timeout}
 	for i := range attempts {
 		if reply, _, err := client.ExchangeContext(ctx, new(dns.Msg).SetQuestion(name, kind), servers[i%len(servers)]); err == nil {
 			return reply

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"net/netip"
 	"sync/atomic"
 	"time"
@@ -36,6 +37,7 @@ type Watcher struct {
 	nameservers []string
 	namespace   string
 	timeout     time.Duration // of one attempt
+	dial        func(ctx context.Context, network, address string) (net.Conn, error)
 
 	// reader is the latest manager's cache.
 	reader atomic.Pointer[client.Reader]
@@ -47,7 +49,7 @@ type Watcher struct {
 // New returns a Watcher of the DNS servers in Causeway's namespace. nameservers are the pod's, and empty
 // outside a pod. The metric is registered with reg, unless that is nil.
 func New(nameservers []string, namespace string, reg prometheus.Registerer) *Watcher {
-	w := &Watcher{nameservers: nameservers, namespace: namespace, timeout: attemptTimeout}
+	w := &Watcher{nameservers: nameservers, namespace: namespace, timeout: attemptTimeout, dial: new(net.Dialer).DialContext}
 	promauto.With(reg).NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "causeway_dns_failing_state",
 		Help: "1 while this operator cannot resolve clusterset.local through the cluster's DNS, as the condition DNSReady says. 0 where DNS is not watched.",
@@ -91,9 +93,12 @@ func (w *Watcher) Start(ctx context.Context) error {
 // It returns nil while this replica has no result, and an earlier leader's should stay.
 func (w *Watcher) Condition() *metav1.Condition { return w.result.Load() }
 
-// Query resolves the zone now. It does not change the condition.
+// Query resolves the zone now, and tries the network between the nodes. It does not change the condition.
 func (w *Watcher) Query(ctx context.Context) (explain.DNS, error) {
+	nodes := make(chan *explain.NodeNetwork, 1) // never full: it gets one value
+	go func() { nodes <- w.tryNodes(ctx) }()
 	result, _, err := w.query(ctx)
+	result.Nodes = <-nodes
 	return result, err
 }
 

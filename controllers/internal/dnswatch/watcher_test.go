@@ -15,8 +15,10 @@ import (
 	"github.com/miekg/dns"
 	"github.com/prometheus/client_golang/prometheus"
 	corev1 "k8s.io/api/core/v1"
+	discoveryv1 "k8s.io/api/discovery/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
@@ -93,6 +95,7 @@ type rig struct {
 	t       *testing.T
 	cluster *server
 	service *corev1.Service
+	slices  []discoveryv1.EndpointSlice
 	metrics *prometheus.Registry
 	now     time.Time
 }
@@ -115,6 +118,16 @@ func (r *rig) Get(_ context.Context, key client.ObjectKey, into client.Object, _
 		return apierrors.NewNotFound(corev1.Resource("services"), key.Name)
 	}
 	r.service.DeepCopyInto(into.(*corev1.Service))
+	return nil
+}
+
+func (r *rig) List(_ context.Context, into client.ObjectList, options ...client.ListOption) error {
+	list, selector := into.(*discoveryv1.EndpointSliceList), new(client.ListOptions).ApplyOptions(options).LabelSelector
+	for _, slice := range r.slices {
+		if selector.Matches(labels.Set(slice.Labels)) {
+			list.Items = append(list.Items, slice)
+		}
+	}
 	return nil
 }
 

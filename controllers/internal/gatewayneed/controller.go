@@ -3,7 +3,7 @@
 // It owns the annotation boundservice.AnnotationNeeds. It leaves it to controllers/internal/binding and to
 // `causewayctl bypass` to lead calls past the gateways.
 //
-// Reconcile is called by one worker of controller-runtime, on the leader.
+// Reconcile is called by controller-runtime's workers, on the leader.
 //
 // Invariants:
 //  1. A leader that has not read all rules only adds to a record.
@@ -19,7 +19,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/controller"
 	"sigs.k8s.io/controller-runtime/pkg/handler"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 	mcs "sigs.k8s.io/mcs-api/pkg/apis/v1beta1"
@@ -67,7 +66,7 @@ func (c *Controller) Register(mgr ctrl.Manager) error {
 		For(&mcs.ServiceImport{}).
 		Watches(&corev1.Service{}, handler.EnqueueRequestsFromMapFunc(importOf)).
 		WatchesRawSource(trigger.Source(trigger.Config{Signal: c.engine, Requests: c.all})).
-		WithOptions(controller.Options{NewQueue: trigger.Queue}).
+		WithOptions(trigger.Fair(1)).
 		Complete(c)
 }
 

@@ -11,7 +11,8 @@
 // Invariants:
 //  1. The epoch is raised by compare-and-swap, and only by the Lease's holder.
 //  2. The engine leads only under an epoch that this replica has written to the Lease.
-//  3. Losing the Lease stops the controllers, but not the engine: it steps down only when a newer
+//  3. Losing the Lease stops the controllers that write, but not the engine: it steps down only when a newer
 //     epoch appears. Routing therefore survives the loss of the API server.
 //  4. An epoch that no leader can have reached is taken for a forgery, and ignored.
+//  5. While writes are too slow to keep the Lease, no replica takes the lead, and none gives it up because of the Lease.
 package leadership

@@ -3,7 +3,6 @@ package leadership
 import (
 	"context"
 	"errors"
-	"fmt"
 	"log/slog"
 	"sync/atomic"
 	"time"
@@ -34,6 +33,8 @@ type Config struct {
 	Replica string
 	// As in client-go's leader election: LeaseDuration > RenewDeadline > RetryPeriod > 0.
 	LeaseDuration, RenewDeadline, RetryPeriod time.Duration
+	// Watching reports whether the replica's watch of endpoints is open. Without that, a read of the Lease counts as failed.
+	Watching func() bool
 }
 
 // Engine is the part of *engine.Engine that follows the election.
@@ -41,6 +42,7 @@ type Engine interface {
 	Lead(epoch uint64)
 	StepDown()
 	SetAPIServer(answers bool)
+	SetLeaseOverdue(overdue bool)
 	View() *engine.View
 }
 
@@ -54,67 +56,67 @@ type Elector struct {
 	superseded chan uint64
 	// raised is the epoch that this replica last wrote, or is writing, to the Lease; 0 is none.
 	raised atomic.Uint64
+	// overdue is what the engine was told last.
+	overdue atomic.Bool
+	// holder is the same in all terms, so that a replica can take up its own Lease without waiting for its end.
+	holder string
 }
 
 // New returns an Elector. It starts nothing.
 func New(cfg Config, e Engine, log *slog.Logger) *Elector {
-	return &Elector{cfg: cfg, engine: e, log: log, superseded: make(chan uint64, 1)}
+	return &Elector{cfg: cfg, engine: e, log: log, superseded: make(chan uint64, 1), holder: newHolder(cfg.Replica)}
 }
 
 // NewManager returns a manager that campaigns for the Lease and, when it wins, has the engine
 // lead under a new epoch. The manager stops when it loses the Lease, and cannot be started again.
 func (e *Elector) NewManager(config *rest.Config, client coordination.LeasesGetter, options manager.Options) (manager.Manager, error) {
-	holder := newHolder(e.cfg.Replica)
+	t := e.newTerm(client)
 	options.LeaderElection, options.LeaderElectionID, options.LeaderElectionReleaseOnCancel = true, LeaseName, true
 	options.LeaseDuration, options.RenewDeadline, options.RetryPeriod = &e.cfg.LeaseDuration, &e.cfg.RenewDeadline, &e.cfg.RetryPeriod
-	options.LeaderElectionResourceLockInterface = &resourcelock.LeaseLock{
-		LeaseMeta:  metav1.ObjectMeta{Namespace: e.cfg.Namespace, Name: LeaseName},
-		Client:     client,
-		LockConfig: resourcelock.ResourceLockConfig{Identity: holder},
-	}
+	options.LeaderElectionResourceLockInterface = e.lock(t)
 	mgr, err := manager.New(config, options)
 	if err != nil {
 		return nil, err
 	}
 	return mgr, mgr.Add(manager.RunnableFunc(func(ctx context.Context) error {
-		return e.lead(ctx, client.Leases(e.cfg.Namespace), holder)
+		e.lead(ctx, t)
+		return nil
 	}))
 }
 
-// lead raises the epoch, and has the engine lead until ctx ends with the Lease. A higher epoch
-// can appear although holder still has the Lease: after the Lease was deleted, or the cluster
+func (e *Elector) lock(t *term) resourcelock.Interface {
+	return &resourcelock.LeaseLock{
+		LeaseMeta:  metav1.ObjectMeta{Namespace: e.cfg.Namespace, Name: LeaseName},
+		Client:     t,
+		LockConfig: resourcelock.ResourceLockConfig{Identity: e.holder},
+	}
+}
+
+// lead has the engine lead under each epoch that the term writes, until ctx ends with the Lease. A higher epoch
+// can appear although this replica still has the Lease: after the Lease was deleted, or the cluster
 // restored from a backup. The engine then leads on above that epoch.
-func (e *Elector) lead(ctx context.Context, leases leaseClient, holder string) error {
+func (e *Elector) lead(ctx context.Context, t *term) {
 	select {
 	case <-e.superseded: // left from an earlier term
 	default:
 	}
-	var seen uint64
-	epoch, err := e.raise(ctx, leases, holder, 0)
-	for err == nil || errors.Is(err, errNotHolder) {
-		if err != nil {
-			// A former leader that thaws can release our Lease. Leader election takes it again, and tells nobody.
-			select {
-			case <-ctx.Done():
-				return nil
-			case <-time.After(checkInterval):
-			}
-			epoch, err = e.raise(ctx, leases, holder, seen)
-			continue
-		}
-		e.log.Info("leading", "epoch", epoch)
-		e.engine.Lead(epoch)
+	for {
 		select {
 		case <-ctx.Done():
-			return nil
-		case seen = <-e.superseded:
-			epoch, err = e.raiseWithRetry(ctx, leases, holder, seen)
+			return
+		case epoch := <-t.written:
+			e.log.Info("leading", "epoch", epoch)
+			e.engine.Lead(epoch)
+		case seen := <-e.superseded:
+			t.raiseAbove(seen)
 		}
 	}
-	if ctx.Err() == nil {
-		return fmt.Errorf("raising the fencing epoch: %w", err)
+}
+
+func (e *Elector) setOverdue(overdue bool) {
+	if e.overdue.Swap(overdue) != overdue {
+		e.engine.SetLeaseOverdue(overdue)
 	}
-	return nil
 }
 
 // Superseded reports that a peer, a gateway or the Lease has shown a newer epoch of this
@@ -133,11 +135,11 @@ func (e *Elector) Superseded(epoch uint64) {
 }
 
 // Watch reads the Lease while the engine leads, until ctx ends. It steps down when the Lease shows
-// a newer epoch, and tells the engine whether the API server answers.
+// a newer epoch and is being renewed, and tells the engine whether the API server answers.
 func (e *Elector) Watch(ctx context.Context, client coordination.LeasesGetter) {
 	ticker := time.NewTicker(checkInterval)
 	defer ticker.Stop()
-	failed := 0
+	failed, seen := 0, renewals{}
 	for {
 		select {
 		case <-ctx.Done():
@@ -146,21 +148,47 @@ func (e *Elector) Watch(ctx context.Context, client coordination.LeasesGetter) {
 		}
 		view := e.engine.View()
 		if !view.Leading {
-			failed = 0
+			failed, seen = 0, renewals{}
 			continue
 		}
 		check, cancel := context.WithTimeout(ctx, checkInterval)
 		lease, err := client.Leases(e.cfg.Namespace).Get(check, LeaseName, metav1.GetOptions{})
 		cancel()
-		if failed++; err == nil {
+		if failed++; err == nil && e.cfg.Watching() {
 			failed = 0
 		}
 		e.engine.SetAPIServer(failed < lostAfter)
 		switch {
 		case err != nil && !errors.Is(err, context.Canceled):
 			e.log.Debug("reading the Lease", "error", err)
-		case err == nil && e.isForeign(epochOf(lease), view.Epoch) && e.engine.View().Epoch == view.Epoch:
+		case err == nil && seen.timely(lease.ResourceVersion, e.cfg.RenewDeadline) && e.isForeign(epochOf(lease), view.Epoch) && e.engine.View().Epoch == view.Epoch:
 			e.Superseded(epochOf(lease))
 		}
 	}
+}
+
+// isForeign reports whether the Lease's epoch is a newer one of another replica. The engine's
+// view lags behind Lead, so an epoch above it may still be this replica's own.
+func (e *Elector) isForeign(onLease, inView uint64) bool {
+	return onLease > inView && onLease != e.raised.Load()
+}
+
+// renewals follows the Lease's changes from one read to the next. A write can take effect after its sender has given up on
+// it, so an epoch on a Lease that nobody keeps does not show that anybody leads under it (invariant 5).
+type renewals struct {
+	version string
+	// unchanged counts the reads since the last change.
+	unchanged int
+}
+
+// timely notes a read, and reports whether it shows a change that came within the deadline after the one before.
+func (r *renewals) timely(version string, deadline time.Duration) bool {
+	if version == r.version {
+		r.unchanged++
+		return false
+	}
+	atMost := time.Duration(r.unchanged+2) * checkInterval // each change may be a whole interval older than its read
+	timely := r.version != "" && atMost <= max(deadline, 2*checkInterval)
+	*r = renewals{version: version}
+	return timely
 }

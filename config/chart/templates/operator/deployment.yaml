@@ -24,7 +24,7 @@ spec:
         {{- end }}
       annotations:
         # The number in the CRDs' titles. By it, rbac/downgrade.yaml recognizes an older manifest.
-        federation.causeway.dev/schema: "8"
+        federation.causeway.dev/schema: "9"
         {{- with .Values.operator.podAnnotations }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
@@ -54,6 +54,16 @@ spec:
             {{- end }}
             {{- with include "causeway.proxyEnv" . }}
             {{- . | nindent 12 }}
+            {{- end }}
+            {{- with (.Values.tenantLabels).fixed }}
+            {{- $pairs := list }}
+            {{- range $key, $value := . }}{{ $pairs = append $pairs (printf "%s=%s" $key $value) }}{{ end }}
+            - name: CAUSEWAY_TENANT_LABELS
+              value: {{ join "," $pairs | quote }}
+            {{- end }}
+            {{- with (.Values.tenantLabels).fromNamespace }}
+            - name: CAUSEWAY_TENANT_LABELS_FROM_NAMESPACE
+              value: {{ join "," . | quote }}
             {{- end }}
           ports:
             - {name: feed, containerPort: 15010}

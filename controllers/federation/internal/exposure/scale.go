@@ -116,6 +116,7 @@ func (g *Gateways) writeScaled(ctx context.Context, have *corev1.Service, models
 	for key, value := range commonAnnotations(models) {
 		metav1.SetMetaDataAnnotation(&want.ObjectMeta, key, value)
 	}
+	copyUsersLabels(&want.ObjectMeta, model)
 	spec := &want.Spec
 	spec.Type, spec.ExternalTrafficPolicy, spec.PublishNotReadyAddresses = model.Spec.Type, model.Spec.ExternalTrafficPolicy, model.Spec.PublishNotReadyAddresses
 	spec.LoadBalancerClass, spec.LoadBalancerSourceRanges = model.Spec.LoadBalancerClass, model.Spec.LoadBalancerSourceRanges

@@ -63,6 +63,7 @@ func (g *Gateways) backPort(ctx context.Context, service *corev1.Service, port c
 		}}
 		_, err := controllerutil.CreateOrUpdate(ctx, g.client, slice, func() error {
 			slice.Labels = map[string]string{discoveryv1.LabelServiceName: service.Name, discoveryv1.LabelManagedBy: sharedSliceManager}
+			copyUsersLabels(&slice.ObjectMeta, service)
 			slice.OwnerReferences = []metav1.OwnerReference{{APIVersion: "v1", Kind: "Service", Name: service.Name, UID: service.UID}}
 			slice.AddressType, slice.Endpoints = discoveryv1.AddressType(family), podEndpoints(&pod, family)
 			slice.Ports = []discoveryv1.EndpointPort{{Name: &port.Name, Protocol: &port.Protocol, Port: &port.TargetPort.IntVal}}
