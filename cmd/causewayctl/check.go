@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/util/validation"
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -19,6 +20,7 @@ import (
 	"github.com/causeway-mesh/causeway/cmd/internal/inspect"
 	"github.com/causeway-mesh/causeway/controllers"
 	"github.com/causeway-mesh/causeway/controllers/clusterdns"
+	"github.com/causeway-mesh/causeway/controllers/serviceimport"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/adminapi"
 )
@@ -148,6 +150,14 @@ func (f *flags) check(ctx context.Context, o inspect.Options, timeout time.Durat
 	facts, err := cluster.Gather(ctx, o)
 	if err != nil {
 		return check.Report{}, err
+	}
+	if s := facts.Service; s != nil && s.Import.Err == nil && s.Import.Value == nil {
+		// If neither can tell, the check service-import still fails.
+		if facts.Status.Err == nil {
+			s.Absent, _ = admin(facts.Leader, adminPort).Import(ctx, s.Name.String())
+		} else if apierrors.IsForbidden(facts.Status.Err) {
+			s.Absent, _ = serviceimport.State(ctx, kube, nil, s.Name)
+		}
 	}
 	return check.Judge(facts), nil
 }

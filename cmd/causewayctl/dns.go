@@ -31,7 +31,7 @@ that makes the cluster's DNS forward that zone to them. See docs/reference/dns.m
 the diff. The command edits one ConfigMap in kube-system: coredns, coredns-custom (AKS,
 k3s) or kube-dns (GKE). It restarts nothing, and refuses a configuration that it does
 not understand. Run it again after reinstalling Causeway, because the Service then has a
-new address.`,
+new address. It also updates the rule of an earlier release.`,
 			Example: `  causewayctl dns install --context eu-west --dry-run
   causewayctl dns install --context eu-west`,
 		}),

@@ -215,7 +215,7 @@ func (f *flags) kube() (client.Client, error) {
 	if err != nil {
 		return nil, fmt.Errorf("creating the Kubernetes client: %w", err)
 	}
-	return c, nil
+	return tenantClient{Client: c, namespace: f.namespace}, nil
 }
 
 // create asks for the drain in the name that the API server knows the caller by.

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"math"
@@ -114,7 +115,18 @@ func notImported(ctx context.Context, op *adminapi.Client, service string) error
 	if err := onlyIgnored(ctx, op, service); err != nil {
 		return err
 	}
+	if state, err := op.Import(ctx, service); err == nil && state.Reason != "" { // an operator of 0.8.0 does not tell
+		return noRoute(state, service)
+	}
 	return fmt.Errorf("service %s is not imported in this cluster: no cluster of the federation exports it, it is headless (clients choose the pod, so there is no route to explain), or its namespace does not exist here", service)
+}
+
+// noRoute is the error for a service that has no route to explain.
+func noRoute(state explain.Import, service string) error {
+	if state.Reason == explain.ImportHeadless || state.Reason == explain.ImportNotReady {
+		return errors.New(printable(state.String()))
+	}
+	return fmt.Errorf("%s\nThe service %s is not imported in this cluster", printable(state.String()), service)
 }
 
 // portText is "53" for a TCP port and "53/UDP" for a UDP port.
@@ -146,10 +158,14 @@ func explainTable(w io.Writer, services []explain.Service) {
 		}
 		answersText(w, s)
 		splitsText(w, s.Diagnosis)
+		callsText(w, &s)
 		if s.Late != nil {
 			_, _ = fmt.Fprintf(w, "Late: %s\n", s.Late)
 		}
 		_, _ = fmt.Fprintf(w, "Ordered by %s\n", withEntry(s.Rule, s.Entry))
+		if s.Follows != "" {
+			say(w, "%s", s.Follows)
+		}
 		_, _ = fmt.Fprintf(w, "On a partition: %s; health records: %s\n", orNone(s.OnPartition), maxAge(s.MaxRecordAgeMS))
 		if s.Stays != "" {
 			_, _ = fmt.Fprintf(w, "A degraded cluster keeps its traffic, because of %s\n", s.Stays)

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -10,11 +11,11 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	mcs "sigs.k8s.io/mcs-api/pkg/apis/v1beta1"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
+	"github.com/causeway-mesh/causeway/controllers/serviceimport"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/adminapi"
 	"github.com/causeway-mesh/causeway/federation/explain"
@@ -38,7 +39,8 @@ func (f *flags) explainRecorded(ctx context.Context, kubeContext, service string
 	var imported mcs.ServiceImport
 	switch err := kube.Get(ctx, client.ObjectKey{Namespace: name.Namespace, Name: name.Name}, &imported); {
 	case apierrors.IsNotFound(err):
-		return fmt.Errorf("service %s is not imported in this cluster: no cluster of the federation exports it, or their AccessPolicies allow no caller of this one", name)
+		state, err := serviceimport.State(ctx, kube, nil, name)
+		return cmp.Or(err, noRoute(state, name.String()))
 	case err != nil:
 		return fmt.Errorf("reading the ServiceImport: %w", err)
 	}
@@ -51,18 +53,9 @@ func (f *flags) explainRecorded(ctx context.Context, kubeContext, service string
 
 // recorded returns the ports of an import, or the one that is named, each with the conditions of the whole import.
 func recorded(i *mcs.ServiceImport, port string) (out []explain.Service) {
-	route, diagnosis := &explain.RecordedRoute{Text: "no route is recorded"}, &explain.Diagnosis{Cause: explain.CauseUndecided}
+	route, diagnosis := &explain.RecordedRoute{Text: "no route is recorded"}, new(serviceimport.Recorded(i))
 	if c := meta.FindStatusCondition(i.Status.Conditions, api.ConditionRouted); c != nil {
 		route.Text, route.Since = c.Message, c.LastTransitionTime.UTC()
-	}
-	ready := meta.FindStatusCondition(i.Status.Conditions, string(mcs.ServiceImportConditionReady))
-	switch c := meta.FindStatusCondition(i.Status.Conditions, api.ConditionCallsHealthy); {
-	case ready != nil && ready.Status == metav1.ConditionFalse:
-		diagnosis.Finding, diagnosis.At = fmt.Sprintf("The import is not ready (%s): %s.", ready.Reason, ready.Message), ready.LastTransitionTime.UTC()
-	case c != nil:
-		diagnosis.Cause, diagnosis.Finding, diagnosis.At = explain.Cause(c.Reason), c.Message, c.LastTransitionTime.UTC()
-	default:
-		diagnosis.Finding = "No cause is recorded: none has been found yet, the service is headless, or the operator is of release 0.7.0 or earlier."
 	}
 	for _, p := range i.Spec.Ports {
 		one := federation.ExportedPort{Port: uint16(p.Port), Protocol: federation.Protocol(p.Protocol)}.Of(federation.ServiceName{Namespace: i.Namespace, Name: i.Name}) //nolint:gosec // the schema bounds it
@@ -74,15 +67,9 @@ func recorded(i *mcs.ServiceImport, port string) (out []explain.Service) {
 }
 
 func recordedText(w io.Writer, i *mcs.ServiceImport, s explain.Service, now time.Time) {
-	when := func(t time.Time) string {
-		if t.IsZero() {
-			return ""
-		}
-		return fmt.Sprintf(" (written at %s, %s ago)", t.Format("2006-01-02 15:04:05 MST"), max(0, now.Sub(t)).Round(time.Second))
-	}
-	say(w, "%s%s", printable(s.Diagnosis.Finding), when(s.Diagnosis.At))
-	say(w, "Route: %s%s", printable(s.Recorded.Text), when(s.Recorded.Since))
-	say(w, "\nThis is from the ServiceImport %s/%s, which changes only when the cause or the route does.", i.Namespace, i.Name)
+	say(w, "%s%s", printable(s.Diagnosis.Finding), explain.Written(s.Diagnosis.At, now))
+	say(w, "Route: %s%s", printable(s.Recorded.Text), explain.Written(s.Recorded.Since, now))
+	say(w, "\nThis is from the ServiceImport %s/%s, which changes only with the cause, its share or the route.", i.Namespace, i.Name)
 	say(w, "Current figures and each rule need the rights in %s.", rightsPage)
 }
 

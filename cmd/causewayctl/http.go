@@ -28,6 +28,9 @@ func explainHTTPText(w io.Writer, h *explain.HTTP) {
 	if len(h.Reads) > 0 {
 		say(w, "Retried and moved as GETs are: %s", strings.Join(h.Reads, ", "))
 	}
+	if h.NotRetried != "" {
+		say(w, "Not retried: %s", h.NotRetried)
+	}
 	if h.Session != "" {
 		say(w, "Sessions by %s", h.Session)
 	}

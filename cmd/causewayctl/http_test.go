@@ -52,6 +52,17 @@ func TestExplainShowsHTTPAndWhereItHasNoEffect(t *testing.T) {
 	}
 }
 
+func TestExplainSaysWhichFailureOfAGRPCReadIsNotRetried(t *testing.T) {
+	for read, want := range map[federation.HTTPRead]bool{{Service: "shop.Catalog"}: true, {Path: "/search"}: false} {
+		d := routing.Decision{AppProtocol: "grpc", HTTP: federation.HTTPPolicy{Reads: federation.ReadsOf([]federation.HTTPRead{read})}}
+		var out strings.Builder
+		explainTable(&out, throughJSON(t, explain.Explained([]routing.Decision{d})))
+		if strings.Contains(out.String(), "Not retried: a gRPC call whose server sends its headers first") != want {
+			t.Errorf("for %s:\n%s", read, &out)
+		}
+	}
+}
+
 // planOfHTTP adds http to the policy of a service that two clusters export, us-east the earlier.
 func planOfHTTP(t *testing.T, headless bool, appProtocols [2]string) explain.Plan {
 	t.Helper()

@@ -20,13 +20,17 @@ type installFlags struct {
 	*flags
 	timeout time.Duration
 	dryRun  bool
+	// given says whether the user has set a flag.
+	given func(name string) bool
 }
 
 func (i *installFlags) addTimeout(p *pflag.FlagSet, fallback time.Duration) {
 	p.DurationVar(&i.timeout, "timeout", fallback, "how long to wait for a cluster")
+	i.given = p.Changed
 }
 
 func (i *installFlags) addChart(p *pflag.FlagSet, o *install.ChartOptions) {
+	p.Lookup("timeout").Usage += "; unless given, as much longer as gateway.peerWaitSeconds needs"
 	p.BoolVar(&i.dryRun, "dry-run", false, "run the checks and change nothing; with -o yaml, print the objects")
 	p.StringVar(&o.ImageRepository, "image-repository", "", "prefix of the images causeway-operator and causeway-gateway, such as registry.example.org/causeway")
 	p.StringVar(&o.ImageTag, "image-tag", "", "tag of the images (default: the version of this program)")
@@ -82,10 +86,19 @@ func (i *installFlags) carryOut(ctx context.Context, cluster *install.Cluster, p
 	if i.dryRun {
 		return i.printPlan(plan)
 	}
-	ctx, cancel := context.WithTimeout(ctx, i.timeout)
+	timeout := i.timeout
+	if !i.given("timeout") {
+		timeout = max(timeout, plan.Takes)
+	}
+	applying, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	if err := cluster.Apply(ctx, plan); err != nil {
+	if err := cluster.Apply(applying, plan); err != nil {
 		return withRerunAdvice(err)
+	}
+	if plan.ForwardsDNS {
+		for _, line := range tryNames(ctx, i.queryDNS, plan.DNSLoading) {
+			warn("%s", asInvoked(line))
+		}
 	}
 	_, err := fmt.Fprintln(i.out, asInvoked(done))
 	return err

@@ -55,6 +55,7 @@ func planDetailsText(w io.Writer, p explain.Plan) {
 			say(w, "! %s", text)
 		}
 	}
+	callEffectsText(w, p.Calls)
 	say(w, "\nPredicted from what cluster %s knows:", p.Cluster)
 	for _, a := range p.Assumes {
 		say(w, "  %s", a)

@@ -7,9 +7,9 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"net/url"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -34,6 +34,8 @@ type podProxy struct {
 	kube      kubernetes.Interface
 	http      *http.Client
 	namespace string
+	// unreached is set once a port-forward has overtaken pods/proxy.
+	unreached atomic.Bool
 }
 
 func (f *flags) podProxy(kubeContext string) (*podProxy, error) {
@@ -56,7 +58,7 @@ func (f *flags) podProxy(kubeContext string) (*podProxy, error) {
 // client returns a client of one pod, which its errors call by name.
 func (p *podProxy) client(name, pod, port string) *adminapi.Client {
 	base := p.kube.CoreV1().RESTClient().Get().Namespace(p.namespace).Resource("pods").Name("http:" + pod + ":" + port).SubResource("proxy").URL()
-	return adminapi.NewClient(name, *base, podRoute{proxy: p, prefix: base.Path, forward: p.forward(pod, port)})
+	return adminapi.NewClient(name, *base, podRoute{proxy: p, prefix: base.Path, forward: p.forward(pod, port), port: port, unreached: &p.unreached})
 }
 
 // forward is a port on a pod's loopback interface.
@@ -64,37 +66,6 @@ func (p *podProxy) forward(pod, port string) portforward.Target {
 	at := p.kube.CoreV1().RESTClient().Post().Namespace(p.namespace).Resource("pods").Name(pod).SubResource("portforward").URL()
 	at.RawQuery = "" // the configuration's timeout would end a console
 	return portforward.Target{Config: p.config, URL: at, Port: port}
-}
-
-// podRoute sends a request through pods/proxy, and through a port-forward if the pod or RBAC forbids that.
-type podRoute struct {
-	proxy   http.RoundTripper
-	prefix  string // of the paths that lead through pods/proxy
-	forward http.RoundTripper
-}
-
-func (r podRoute) RoundTrip(request *http.Request) (*http.Response, error) {
-	response, refusal := r.proxy.RoundTrip(request)
-	switch {
-	case refusal == nil && response.StatusCode == http.StatusForbidden:
-		_ = response.Body.Close()
-		refusal = errors.New("the pod serves this on loopback only")
-	case !apierrors.IsForbidden(refusal):
-		return response, refusal
-	}
-	direct := request.Clone(request.Context())
-	direct.URL = &url.URL{Scheme: "http", Host: "127.0.0.1", Path: strings.TrimPrefix(request.URL.Path, r.prefix), RawQuery: request.URL.RawQuery}
-	direct.Host = direct.URL.Host
-	var err error
-	if request.GetBody != nil {
-		if direct.Body, err = request.GetBody(); err != nil {
-			return nil, err
-		}
-	}
-	if response, err = r.forward.RoundTrip(direct); err != nil {
-		return nil, fmt.Errorf("%w; %w", refusal, err)
-	}
-	return response, nil
 }
 
 // RoundTrip turns the API server's own errors into Go errors, so that they are not taken for the

@@ -18,6 +18,7 @@ func releases() []numberedCommit {
 		{"efd46d6492ca73d2e01a6e96f91ce5eb4fa31ed0", "0.5.0"},
 		{"8ee7b853211e7399deaf150ed5bae98b495ba565", "0.6.0"},
 		{"e072c7da33c6e2db4770f8a6098201cc1f4bd038", "0.7.0"},
+		{"ac1588cf0680849c88fd78deae5667ddea47d73c", "0.8.0"},
 	}
 }
 

@@ -108,7 +108,9 @@ func simulateText(w io.Writer, answer []explain.Simulation) {
 		}
 		for _, one := range s.Services {
 			impactText(w, one)
+			breaksThroughText(w, one.Service, s.Calls)
 		}
+		callEffectsText(w, s.Calls)
 		say(w, "\n%s%s", verdictText(s), headroomText(s.Services))
 	}
 }
@@ -170,6 +172,8 @@ func verdictText(s explain.Simulation) string {
 		}
 	}
 	switch {
+	case broken > 0 && s.Calls != nil && len(s.Calls.BreaksThrough) > 0:
+		return fmt.Sprintf("Service ports that would break: %d of %d. Services that would break through them: %d.", broken, len(s.Services), len(s.Calls.BreaksThrough))
 	case broken > 0:
 		return fmt.Sprintf("Service ports that would break: %d of %d.", broken, len(s.Services))
 	case dark > 0:

@@ -90,6 +90,11 @@ func statusTable(w io.Writer, s explain.Status) {
 	}
 	if s.APIServerLost {
 		_, _ = fmt.Fprintln(w, "API SERVER LOST: this cluster's API server does not answer its operator; routes are unchanged")
+	} else if s.LeaseLost {
+		_, _ = fmt.Fprintln(w, "LEASE LOST: this cluster's API server delays or refuses writes; endpoints are current, and all other changes wait")
+	}
+	if s.CallersUnknown != "" {
+		say(w, "CALLERS UNKNOWN: rules that name callers refuse this cluster's pods: %s", s.CallersUnknown)
 	}
 	if i := slices.IndexFunc(s.Fences, func(f explain.Fence) bool { return f.Fault != "" }); i >= 0 {
 		_, _ = fmt.Fprintf(w, "CALLS FAIL: %s: %s; the last table has all active clusters\n", s.Fences[i].Service, s.Fences[i].Fault)

@@ -22,43 +22,48 @@ func portOf(s *explain.Service) string {
 	return federation.ServicePort{Port: s.Port, Protocol: s.Protocol}.PortText()
 }
 
-// diagnoses are the sentences of the checked service's ports, the gravest first.
-func (j judge) diagnoses() (out []string) {
-	ports := slices.DeleteFunc(slices.Clone(j.Status.Value.Services), func(s explain.Service) bool { return !j.concerns(s.Service) || s.Diagnosis == nil })
-	for i := range ports {
-		if ports[i].Diagnosis.Graver(ports[0].Diagnosis) {
-			ports[0], ports[i] = ports[i], ports[0]
-		}
-	}
-	for i := range ports {
-		text := ports[i].Diagnosis.String()
-		if len(ports) > 1 {
-			text = fmt.Sprintf("Port %s: %s", portOf(&ports[i]), text)
-		}
-		out = append(out, plain(text))
-	}
-	return out
-}
-
-// calls has a result for each port whose calls are slow or fail. Only failures that nobody has asked for can change the exit code.
-func (j judge) calls() (out []Result) {
+// calls has a result for each root of calls that are slow or fail. Only failures that nobody has asked for can change the exit code.
+func (j judge) calls() []Result {
+	var troubled []*explain.Service
 	for i := range j.Status.Value.Services {
 		s := &j.Status.Value.Services[i]
-		if j.leaderless || !j.concerns(s.Service) || !s.Troubled() {
-			continue
+		if !j.leaderless && j.concerns(s.Service) && s.Troubled() {
+			troubled = append(troubled, s)
 		}
-		d, report := s.Diagnosis, calls.warn
-		intended := d.Drill != "" || d.Cause == explain.CauseDenied
-		if d.Failing >= failingFrom && !intended {
-			report = calls.fail
-		}
-		result := report("%s:%s: %s", s.Service, portOf(s), d.Finding).fix("%s", cmp.Or(d.Next, "Run `causewayctl explain`."))
-		if d.Failing == 0 || intended {
-			result = advisory(result)
-		}
-		out = append(out, result)
 	}
-	return bounded(calls, out)
+	return bounded(calls, byRoot(troubled))
+}
+
+func callsResult(s *explain.Service) Result {
+	d, report := s.Diagnosis, calls.warn
+	intended := d.Drill != "" || d.Cause == explain.CauseDenied
+	if d.Failing >= failingFrom && !intended {
+		report = calls.fail
+	}
+	result := report("%s:%s: %s", s.Service, portOf(s), d.Finding).fix("%s", cmp.Or(d.Next, "Run `causewayctl explain`."))
+	if d.Failing == 0 || intended {
+		result = advisory(result)
+	}
+	return result
+}
+
+func (j judge) residencyGaps() (out []Result) {
+	for _, gap := range j.Status.Value.ResidencyGaps {
+		if j.concerns(gap.Caller) {
+			out = append(out, advisory(residencyGap.warn("%s", gap).fix("If those calls carry the same data, give %s the same rule.", gap.Service)))
+		}
+	}
+	return bounded(residencyGap, out)
+}
+
+// callerIdentity has a result only while the leader cannot tell the gateways which pod has which address.
+func (j judge) callerIdentity() []Result {
+	why := j.Status.Value.CallersUnknown
+	if why == "" {
+		return nil
+	}
+	return []Result{callerIdentity.fail("rules that name callers refuse this cluster's pods, unless another operator replica can still watch them: %s", why).
+		fix("Let the operators list and watch pods. If the API server answers 429, give them a priority level of their own: docs/reference/api-server.md")}
 }
 
 func (j judge) drills() (out []Result) {

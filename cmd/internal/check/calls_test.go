@@ -18,6 +18,7 @@ func TestOnlyFailuresThatNobodyHasAskedForChangeTheExitCode(t *testing.T) {
 		"most calls fail": {explain.Diagnosis{Cause: explain.CauseGateways, Failing: 0.99}, Failed, false},
 		"some fail":       {explain.Diagnosis{Cause: explain.CausePodsFail, Failing: 0.1}, Warning, false},
 		"they are slow":   {explain.Diagnosis{Cause: explain.CauseLinkSlow}, Warning, true},
+		"they get 401":    {explain.Diagnosis{Cause: explain.CausePodsReject, Advisory: true}, Warning, true},
 		"by a drill":      {explain.Diagnosis{Cause: explain.CausePodsFail, Failing: 1, Drill: "x"}, Warning, true},
 		"by a policy":     {explain.Diagnosis{Cause: explain.CauseDenied, Failing: 1}, Warning, true},
 	} {
@@ -47,5 +48,14 @@ func TestASlowLinkIsNotOKAndNamesItsDrill(t *testing.T) {
 	}
 	if slices.ContainsFunc(report.Results(OK), func(r Result) bool { return strings.HasPrefix(r.Message, pair{status.Cluster, peer}.String()) }) {
 		t.Error("the link is also ok")
+	}
+}
+
+func TestLostWritesAndUnknownCallersAreNamedWithTheirCause(t *testing.T) {
+	f := healthy(2)
+	f.Status.Value.LeaseLost, f.Status.Value.CallersUnknown = true, "listing pods: Too Many Requests"
+	want := []string{"failed leader: *delays or refuses writes*webhook*", "failed caller-identity: rules that name callers refuse*Too Many Requests*"}
+	if got := findings(t, Judge(f)); !slices.EqualFunc(got, want, matches) {
+		t.Errorf("got\n%s", strings.Join(got, "\n"))
 	}
 }

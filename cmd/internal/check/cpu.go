@@ -25,7 +25,7 @@ func (j judge) gatewayCPU() []Result {
 				report = gatewayCPU.fail
 			}
 			out = append(out, report("%s is %s", g.Instance, short).
-				fix("If the load is intended, %s (the chart's gateway.replicas and gateway.resources).%s", explain.CPURemedy, j.autoscalerNote(short)))
+				fix("If the load is intended, %s (the chart's gateway.replicas and gateway.resources).%s%s", explain.CPURemedy, j.autoscalerNote(short), priorityNote(short)))
 		}
 		for _, shed := range g.ShedByPeers {
 			if j.concernsCalls(shed) {
@@ -39,6 +39,13 @@ func (j judge) gatewayCPU() []Result {
 func (j judge) concernsCalls(shed explain.ShedCalls) bool {
 	service, _, _ := strings.Cut(shed.Port, ":")
 	return j.concerns(service)
+}
+
+func priorityNote(short *explain.CPUShortage) string {
+	if len(short.Paced) == 0 {
+		return ""
+	}
+	return " Transfers share the CPU by their RoutingPolicy's priority."
 }
 
 // autoscalerNote says why the gateways' autoscaler does not help, if there is one.

@@ -19,7 +19,7 @@ func (j judge) degradedTargets() []Result {
 			continue
 		}
 		for _, c := range s.Candidates {
-			if c.Degraded != nil {
+			if c.Degraded != nil && !explainedByRoot(&s, &c) {
 				out = append(out, degradedTarget(s, c))
 			}
 		}

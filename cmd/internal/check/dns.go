@@ -52,7 +52,7 @@ func (j judge) dnsQuery(configured bool) []Result {
 		return nil
 	case query.Resolves:
 		return []Result{dns.ok("query: %s", query.Message)}
-	case configured && query.Reason == api.ReasonNotForwarded:
+	case configured && query.Reason == api.ReasonNotForwarded && (query.Nodes == nil || len(query.Nodes.NoUDP) == 0): // else the remedy names the firewall
 		return []Result{dns.fail("query: %s", query.Message).fix("The rule is there, but has no effect. If it is new, wait two minutes or restart the cluster's DNS. " +
 			"Otherwise see docs/reference/dns.md#monitoring. Where the cluster's DNS cannot forward, as Cloud DNS for GKE, " +
 			"give each import a cluster.local name with `causewayctl bind NAMESPACE/SERVICE`.")}

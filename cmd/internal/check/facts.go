@@ -11,6 +11,7 @@ import (
 	mcs "sigs.k8s.io/mcs-api/pkg/apis/v1beta1"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
+	"github.com/causeway-mesh/causeway/cmd/internal/platform"
 	"github.com/causeway-mesh/causeway/controllers/clusterdns"
 	"github.com/causeway-mesh/causeway/controllers/preflight"
 	"github.com/causeway-mesh/causeway/federation"
@@ -54,6 +55,8 @@ type Facts struct {
 	DNS Fact[[]clusterdns.Finding]
 	// DNSShutdown is clusterdns.CheckShutdown; zero if it was not asked.
 	DNSShutdown clusterdns.Finding
+	// Rivals are the other implementations of multi-cluster Services that could be seen.
+	Rivals []platform.Rival
 
 	// Denied are the permissions for installing that the user lacks. Only with Pre.
 	Denied Fact[[]string]
@@ -137,6 +140,8 @@ type Service struct {
 	Namespace Fact[*corev1.Namespace]
 	Export    Fact[*mcs.ServiceExport]
 	Import    Fact[*mcs.ServiceImport]
+	// Absent says why there is no import, if that is known.
+	Absent explain.Import
 	// Slices are the import's: they name the gateways, or the pods of a headless service.
 	Slices Fact[[]discoveryv1.EndpointSlice]
 	// Members are nil unless this cluster exports a headless Service with a selector.

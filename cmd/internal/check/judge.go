@@ -37,6 +37,8 @@ const (
 	clockSkew         id = "clock-skew"
 	dns               id = "dns"
 	dnsShutdown       id = "dns-shutdown"
+	nodeNetwork       id = "node-network"
+	otherMCS          id = "other-mcs"
 	trust             id = "trust"
 	link              id = "link"
 	linkLoss          id = "link-loss"
@@ -45,6 +47,8 @@ const (
 	linkDegraded      id = "link-degraded"
 	degraded          id = "degraded"
 	calls             id = "calls"
+	residencyGap      id = "residency-gap"
+	callerIdentity    id = "caller-identity"
 	runningDrill      id = "drill"
 	linkSlow          id = "link-slow"
 	destination       id = "destination"
@@ -87,7 +91,7 @@ func Judge(f *Facts) Report {
 		j.beforeInstall(&r)
 		return r
 	}
-	r.add("Kubernetes", []Result{j.kubernetesVersion(), j.crds(), j.certManager()})
+	r.add("Kubernetes", append([]Result{j.kubernetesVersion(), j.crds(), j.certManager()}, j.rivals()...))
 	r.add("Processes", append([]Result{j.pods(operators, "operator", f.Operators), j.leader(), j.pods(gateways, "gateway", f.Gateways), j.versions()}, j.gatewayCPU()...))
 	if j.federation == nil && f.Federations.Err == nil {
 		r.add("Federation", j.membership())
@@ -97,11 +101,14 @@ func Judge(f *Facts) Report {
 	r.add("Federation", j.membership())
 	r.add("Clocks", append([]Result{j.localClock()}, j.clockSkew()...))
 	r.add("DNS", append(j.dns(), j.dnsShutdown()...))
+	if j.DNSQuery.Err == nil {
+		r.add("Nodes", NodeNetwork(j.DNSQuery.Value.Nodes))
+	}
 	r.add("Links", j.links())
 	r.add("Bound Services", j.bindings())
 	r.add("Exports", j.sharedPods())
 	r.add("Annotations", j.nearMisses())
-	r.add("Traffic", slices.Concat(j.drills(), j.calls(), j.degradedTargets(), j.failedDestinations(), j.holds(), j.httpRules()))
+	r.add("Traffic", slices.Concat(j.drills(), j.callerIdentity(), j.calls(), j.degradedTargets(), j.failedDestinations(), j.holds(), j.httpRules(), j.residencyGaps()))
 	r.add("Active clusters", append(j.fences(), j.directConnections()...))
 	r.Notes = []string{
 		"Links from other clusters are as those clusters report them. Their versions, certificates and DNS are not visible here: run the check in each.",
@@ -110,8 +117,8 @@ func Judge(f *Facts) Report {
 		r.Notes = append(r.Notes, "DNS is checked by its configuration only: an operator outside a pod, or of an older release, sends no query.")
 	}
 	if f.Service != nil {
-		r.Diagnoses = j.diagnoses()
 		r.add("Service "+plain(f.Service.Name.String()), j.service())
+		r.Diagnoses = j.diagnoses(&r)
 		r.Notes = append(r.Notes, "No call is made to the service, so a NetworkPolicy that blocks its clients goes unnoticed.")
 	}
 	return r

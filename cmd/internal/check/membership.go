@@ -95,7 +95,7 @@ func (j judge) remedy(kind, reason string) string {
 		api.ReasonNameConflict: "Delete this cluster's MeshFederation and create it with a spec.cluster.name that no member has. " +
 			"If the other " + spec.Cluster.Name + " no longer exists, run `causewayctl store remove-cluster " + spec.Cluster.Name + "` instead, or join with a token of `causewayctl token create --replace`.",
 		api.ReasonRemoved:          "Run `causewayctl leave` here. The cluster can join again only under another name: docs/reference/trust.md#removing-a-cluster",
-		api.ReasonNoGateway:        "Make the gateways' pods ready, and let them reach the operators on port 15010.",
+		api.ReasonNoGateway:        "Make the gateways' pods ready, and let them reach the operators on port 15010, also through a firewall between nodes.",
 		api.ReasonAddressPending:   "Give the gateways' Services an external address. Without load balancers, set the chart's gateway.expose.type=NodePort.",
 		api.ReasonAddressInvalid:   "Correct spec.gateway.addresses of the MeshFederation.",
 		api.ReasonGatewayUntrusted: "See the check `trust` below.",

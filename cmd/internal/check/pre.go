@@ -4,7 +4,7 @@ package check
 const StoreSecretName = "causeway-store" //nolint:gosec // a name
 
 func (j judge) beforeInstall(r *Report) {
-	r.add("Kubernetes", []Result{j.kubernetesVersion(), j.crds(), j.certManager(), j.permissions(), j.notInstalled()})
+	r.add("Kubernetes", append([]Result{j.kubernetesVersion(), j.crds(), j.certManager(), j.permissions(), j.notInstalled()}, j.rivals()...))
 	certificates := []Result{j.anyIssuer(), j.storeSecret()}
 	if j.InUse.Err == nil {
 		certificates = append(certificates, j.expiry()...)

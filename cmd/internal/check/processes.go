@@ -66,11 +66,15 @@ func (j judge) leader() Result {
 	switch {
 	case j.leaderless:
 		return leader.fail("no operator leads; gateways keep their last routes, and changes wait").
-			fix("A standby takes over within seconds. If none does, see `kubectl --namespace %s logs --selector app.kubernetes.io/name=causeway-operator`.", j.Namespace)
+			fix("Another replica takes over within seconds. If none does, see `kubectl --namespace %s logs --selector app.kubernetes.io/name=causeway-operator`.", j.Namespace)
 	case j.Status.Err != nil:
 		return leader.unread(j.Status.Err)
 	case j.Status.Value.APIServerLost:
-		return leader.fail("%s leads, but cannot reach the API server", j.Leader).fix("Allow egress from the operators' pods to the API server.")
+		return leader.fail("%s leads, but cannot reach the API server", j.Leader).
+			fix("Allow egress from the operators' pods to the API server. If that throttles or forbids their reads, the operator's log has its answer.")
+	case j.Status.Value.LeaseLost:
+		return leader.fail("%s cannot renew its Lease: the API server delays or refuses writes. It follows endpoints, and all other changes wait", j.Leader).
+			fix("Look for an admission webhook that hangs (`kubectl get validatingwebhookconfigurations,mutatingwebhookconfigurations`), or a slow etcd.")
 	}
 	return leader.ok("%s leads and answers", j.Leader)
 }

@@ -118,9 +118,9 @@ func (c id) unread(err error) Result {
 	case apierrors.IsForbidden(err):
 		return p.fix("Ask for this permission; docs/reference/check.md#permissions lists all that the checks use.")
 	case errors.Is(err, context.DeadlineExceeded):
-		return p.fix("Try again, with a longer --timeout if all of it was used. The API server must be able to reach the pods' admin ports.")
+		return p.fix("Try again, with a longer --timeout if all of it was used. To query pods, the API server must reach their kubelets, or their admin ports if you may not create pods/portforward.")
 	}
-	return p.fix("Try again. To query pods, you need the permissions in docs/reference/check.md#permissions, and the API server must reach their admin ports.")
+	return p.fix("Try again. To query pods, you need the permissions in docs/reference/check.md#permissions, and the API server must reach their kubelets or their admin ports.")
 }
 
 // maxText bounds a message or a fix, in characters.

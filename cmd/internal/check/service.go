@@ -189,7 +189,7 @@ func (j judge) exporterPods(port string, c explain.Candidate) []Result {
 			fix("In %s, check the selector and the pods of the Service: `kubectl --namespace %s describe service %s`.", c.Cluster, name.Namespace, name.Name)}
 	case ptr.Deref(c.ErrorsPerMille, 0) >= maxErrorsPerMille:
 		return []Result{servicePods.warn("%s: the pods in %s refuse or reset %d%% of connections", port, c.Cluster, *c.ErrorsPerMille/10).
-			fix("In %s, check that the pods listen on the target port, and that NetworkPolicies admit the gateways: docs/guide/services.md#allow-the-gateways", c.Cluster)}
+			fix("In %s, check that the pods listen on the target port, and that NetworkPolicies and the firewall between nodes admit the gateways: docs/guide/services.md#allow-the-gateways", c.Cluster)}
 	}
 	return []Result{servicePods.ok("%s: %d of %d pods are ready in %s", port, c.Ready, c.Total, c.Cluster)}
 }

@@ -27,6 +27,7 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/cmd/internal/check"
+	"github.com/causeway-mesh/causeway/cmd/internal/platform"
 	"github.com/causeway-mesh/causeway/controllers/clusterdns"
 	"github.com/causeway-mesh/causeway/controllers/preflight"
 	"github.com/causeway-mesh/causeway/federation"
@@ -95,6 +96,7 @@ func (c *Cluster) Gather(ctx context.Context, o Options) (*check.Facts, error) {
 	all.Go(func() { f.Kinds = check.Read(preflight.AbsentKinds(ctx, c.kube)) })
 	all.Go(func() { f.CertManager = check.Read(c.serves(ctx, certmanager.SchemeGroupVersion)) })
 	all.Go(func() { f.CertManagerStopped = check.Read(preflight.CertManagerStopped(ctx, c.kube, f.Now)) })
+	all.Go(func() { f.Rivals = platform.Rivals(ctx, c.kube) })
 	federations := sync.OnceValue(func() *api.MeshFederation {
 		f.Federations = check.Read(list[api.MeshFederation](ctx, c.objects.Resource(api.GroupVersion.WithResource("meshfederations"))))
 		return f.Federation()

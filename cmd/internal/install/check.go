@@ -49,8 +49,11 @@ func (c *Cluster) check(ctx context.Context, values release.Values, dns DNSMode)
 	if ownStore(all) {
 		faults = append(faults, c.checkStoreSecret(ctx, all.Text("policyStore.secretName")))
 	}
-	if dns != DNSSkip && all.Bool("dns.enabled") {
-		if err := clusterdns.CheckEditable(ctx, c.kube, namespace); err != nil {
+	c.warnOfServiceLB(ctx, all)
+	forwardsDNS := dns != DNSSkip && all.Bool("dns.enabled")
+	faults = append(faults, c.checkRivals(ctx, forwardsDNS)...)
+	if forwardsDNS {
+		if err := clusterdns.CheckWritable(ctx, c.kube, namespace); err != nil {
 			faults = append(faults, fmt.Errorf("%w; --dns=%s installs without the forwarding rule", err, DNSSkip))
 		}
 	}

@@ -57,6 +57,7 @@ func (c *Cluster) forwardDNS(ctx context.Context, p *Plan) (restarted string, er
 	if err != nil {
 		return "", fmt.Errorf("forwarding %s: %w", clusterdns.Zone, err)
 	}
+	p.ForwardsDNS, p.DNSLoading = true, len(plan.Changes) > 0 && restarted == ""
 	if restarted != "" {
 		plan.Notes = plan.Notes[1:] // how to restart it
 	}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	corev1apply "k8s.io/client-go/applyconfigurations/core/v1"
@@ -24,6 +25,10 @@ type Plan struct {
 	Images string
 	// From is the version that is installed; empty if none is.
 	From string
+	// Takes is the time that the values allow the gateways to get ready, with a margin for all else.
+	Takes time.Duration
+	// Apply sets these: whether the cluster's DNS has the rule for clusterset.local, and whether it has yet to load it.
+	ForwardsDNS, DNSLoading bool
 
 	values   release.Values // as they are stored in the release
 	all      release.Values // with the chart's defaults
@@ -91,7 +96,7 @@ func (c *Cluster) plan(ctx context.Context, previous *release.Release, values re
 	p := &Plan{
 		Federation: all.Text("federation.name"), Cluster: all.Text("cluster.name"), Region: all.Text("cluster.region"),
 		Images: all.Text("image.repository") + "/causeway-{operator,gateway}:" + cmp.Or(all.Text("image.tag"), c.version),
-		values: values, all: all, manifest: manifest, dns: dns,
+		values: values, all: all, manifest: manifest, dns: dns, Takes: installTime(all),
 	}
 	if previous != nil {
 		if err := refusal(previous.CheckChange(c.version, values)); err != nil {

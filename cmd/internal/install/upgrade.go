@@ -52,6 +52,7 @@ func (c *Cluster) PlanUpgrade(ctx context.Context, o UpgradeOptions) (*Plan, err
 		return nil, err
 	}
 	c.warnOfSoleVoter(ctx)
+	p.Takes = c.upgradeTime(ctx, p.all)
 	// Older CRDs would drop the fields of newer objects.
 	p.keepCRDs = !p.all.Bool("hooks.crds") || older(c.version, previous.Version)
 	return p, nil

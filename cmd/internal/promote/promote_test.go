@@ -214,8 +214,11 @@ func TestAClusterThatCannotServeIsNotPromoted(t *testing.T) {
 	w.West.NoGateway.Store(true)
 	awaitWest("the loss of its gateway", func(_ federation.Member, f federation.Fence) bool { return f.Lacks == federation.LacksGateway })
 	w.refuses(w.Europe, promote.Request{To: "us-west"}, "us-west has no gateway")
+	w.West.Engine.LoseLease()
+	awaitWest("the loss of its Lease", func(m federation.Member, _ federation.Fence) bool { return m.LeaseLost })
+	w.refuses(w.Europe, promote.Request{To: "us-west"}, "delays or refuses writes")
 	w.West.Engine.SetAPIServer(false)
-	awaitWest("the loss of its API server", func(m federation.Member, _ federation.Fence) bool { return m.APIServerLost })
+	awaitWest("the loss of its API server", func(m federation.Member, _ federation.Fence) bool { return m.Blind() })
 	w.refuses(w.Europe, promote.Request{To: "us-west"}, "does not reach its API server")
 	if after := w.Europe.Policy().Spec.Active; after.Cluster != before.Cluster || after.Promotion != before.Promotion {
 		t.Errorf("the refusals have left %+v", after)

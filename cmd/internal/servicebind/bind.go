@@ -27,6 +27,7 @@ import (
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/boundservice"
 	"github.com/causeway-mesh/causeway/controllers/serviceimport"
+	"github.com/causeway-mesh/causeway/internal/tenantlabels"
 )
 
 var errNotInstalled = errors.New("this cluster has no ServiceImports, so Causeway is not installed: check --context")
@@ -84,7 +85,7 @@ func Bind(ctx context.Context, kube client.Client, key client.ObjectKey, o Optio
 	}
 	if boundservice.SelectsPods(b.service) {
 		return fmt.Sprintf("%s is bound to the import %s: calls go there while none of its own pods is ready. "+
-			"They return as soon as one is, even under manual failback, unless you add --always", key, name), nil
+			"They return as soon as one is, even under manual failback, unless you add --always", key, name) + b.balancerNote(ctx), nil
 	}
 	return b.describeFullBinding(name, imported, move, create), b.settle(ctx)
 }
@@ -184,6 +185,7 @@ func serviceFor(key client.ObjectKey, i *mcs.ServiceImport) *corev1.Service {
 	if i == nil {
 		return s
 	}
+	s.Labels = tenantlabels.On(i)
 	for _, p := range i.Spec.Ports {
 		if p.Name == "" && len(i.Spec.Ports) > 1 {
 			p.Name = fmt.Sprint("port-", p.Port)
