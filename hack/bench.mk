@@ -42,7 +42,8 @@ bench-staying: prerequisites ## bad calls on real gateways with and without move
 .PHONY: bench-brownout
 bench-brownout: assets build proxies ## bad calls while a region answers badly, and moves without a reason, compared with haproxy; RUN= selects
 	@[ -n '$(RUN)' -a '$(RUN)' != reads ] || go test -tags bench -count=1 -v ./gateway -run '^TestBenchDeclaredReads$$'
-	@[ '$(RUN)' != reads ] || exit 0; go test -tags bench -count=1 -v -timeout 60m ./e2e/failoverbench -run '^TestBenchBrownout$$' -args -out "$(CURDIR)/out/bench" -workloads '$(RUN)' $(FLAGS) | \
+	@[ -n '$(RUN)' -a '$(RUN)' != applications ] || { hack/hotrod.sh && go test -tags bench -count=1 -v -timeout 20m ./e2e/failoverbench -run '^TestBenchApplications$$' -args -out "$(CURDIR)/out/bench" $(FLAGS); }
+	@[ '$(RUN)' != reads -a '$(RUN)' != applications ] || exit 0; go test -tags bench -count=1 -v -timeout 60m ./e2e/failoverbench -run '^TestBenchBrownout$$' -args -out "$(CURDIR)/out/bench" -workloads '$(RUN)' $(FLAGS) | \
 	  grep --line-buffered -vE '^(=== | *--- PASS|PASS$$)'
 
 # Ours, haproxy's and nginx's, each an egress and an ingress, take turns; processor time and memory are compared. ROUNDS= (7), BURST= (1000),
@@ -51,7 +52,7 @@ bench-brownout: assets build proxies ## bad calls while a region answers badly, 
 # PROFILE= is a directory for profiles, FLAGS= goes to the test (-loss-for 20s).
 # Payload and Loss compare with the first release's gateways, which are built unless RUN= names neither. HTTP and Previous compare with
 # the previous version's, if RUN= names them; Previous runs only then.
-# So does Overload, which needs root for its cgroups, and an hour for three rounds. RUN='Overload/^http$$$$' is one of its rows.
+# So does Overload, which needs root for its cgroups, and two hours for three rounds. RUN='Overload/^http$$$$' is one of its rows.
 FIRST_RELEASE = $(firstword $(shell cat hack/releases))
 OVERLOAD = $(findstring Overload,$(RUN))
 BESIDE_PREVIOUS = $(findstring Previous,$(RUN))$(findstring HTTP,$(RUN))
@@ -60,7 +61,7 @@ bench-gateway: measured-gateway proxies ## gateway CPU, memory and round trips, 
 	@hack/traefik.sh || echo "going on without Traefik"
 	@$(if $(or $(if $(RUN),,all),$(findstring Payload,$(RUN)),$(findstring Loss,$(RUN))),hack/compat.sh build $(FIRST_RELEASE))
 	@$(if $(BESIDE_PREVIOUS),hack/previous.sh)
-	@go test -tags bench -count=1 -v -timeout 90m ./e2e/gatewaybench -run '^TestBench$(RUN)' $(if $(OVERLOAD),-args -rounds 3,-skip Overload -args) -gateway "$(MEASURED)" -out "$(CURDIR)/out/bench" -traefik "$(BIN)/traefik/bin/traefik" \
+	@go test -tags bench -count=1 -v -timeout 4h ./e2e/gatewaybench -run '^TestBench$(RUN)' $(if $(OVERLOAD),-args -rounds 3,-skip Overload -args) -gateway "$(MEASURED)" -out "$(CURDIR)/out/bench" -traefik "$(BIN)/traefik/bin/traefik" \
 	  -released "$(CURDIR)/bin/releases/$(FIRST_RELEASE)/bin/causeway-gateway" $(if $(BESIDE_PREVIOUS),-previous "$(CURDIR)/bin/previous/causeway-gateway") $(FLAGS) \
 	  $(if $(ROUNDS),-rounds $(ROUNDS)) $(if $(BURST),-burst $(BURST)) $(if $(PROFILE),-profiles "$(abspath $(PROFILE))") | $(GOSSIP_LINES)
 

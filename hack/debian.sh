@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Checks for programs that tests and benchmarks take from Debian. As root where apt-get is, it installs what is missing;
 # otherwise it says what to install.
-#   hack/debian.sh chromium|postgresql|proxies|stateful|tinyproxy
+#   hack/debian.sh chromium|postgresql|proxies|qemu|stateful|tinyproxy
 set -euo pipefail
 PATH=$PATH:/usr/sbin
 
@@ -10,9 +10,10 @@ case ${1:-} in
   chromium) needs=(chromium) packages=(chromium fonts-inter) otherwise='link Chrome, 123 or newer, into a directory of PATH under the name chromium' ;;
   postgresql) needs=('/usr/lib/postgresql/*/bin/initdb') packages=(postgresql) otherwise='leave its tests out with SKIP="Postgres|Transit"' ;;
   proxies) needs=(haproxy nginx h2load /usr/lib/nginx/modules/ngx_stream_module.so) packages=(haproxy nginx-light libnginx-mod-stream nghttp2-client) otherwise= ;;
+  qemu) needs=(qemu-aarch64-static) packages=(qemu-user-static) otherwise= ;;
   stateful) needs=(patroni nats-server nft /usr/lib/postgresql/15/bin/initdb /usr/lib/python3/dist-packages/etcd) packages=(patroni python3-etcd postgresql-15 nats-server nftables) otherwise= ;;
   tinyproxy) needs=(tinyproxy) packages=(tinyproxy-bin) otherwise='leave its test out with SKIP=Proxy' ;;
-  *) echo "hack/debian.sh: give chromium, postgresql, proxies, stateful or tinyproxy" >&2; exit 2 ;;
+  *) echo "hack/debian.sh: give chromium, postgresql, proxies, qemu, stateful or tinyproxy" >&2; exit 2 ;;
 esac
 
 missing() {

@@ -61,7 +61,7 @@ jobs:
         run: sudo hack/debian.sh postgresql
       - if: contains(matrix.suite.needs, 'tinyproxy')
         run: sudo hack/debian.sh tinyproxy
-      - if: contains(matrix.suite.needs, 'haproxy')
+      - if: contains(matrix.suite.needs, 'haproxy') || contains(matrix.suite.needs, 'nginx')
         run: sudo hack/debian.sh proxies
       - run: make test-all
         env:

@@ -1,6 +1,6 @@
 // Command app is what runs in the pods of the kind tests: a service that says who
 // answers (`app serve`, `app nameserver`), an open-loop client that prints a line for each
-// request (`app load`) or each run of a program (`app repeat`), a flood (`app flood`), a load balancer (`app balance`), and the small clients of probe.go.
+// request (`app load`) or each run of a program (`app repeat`), a flood (`app flood`), a load balancer (`app balance`), a webhook that hangs (`app silent`), and the small clients of probe.go.
 package main
 
 import (
@@ -33,7 +33,7 @@ func main() {
 
 func run(ctx context.Context, args []string) error {
 	if len(args) == 0 {
-		return errors.New("want serve, nameserver, load, flood, repeat, balance, get, dial, lookup or srv")
+		return errors.New("want serve, nameserver, load, flood, repeat, balance, silent, get, dial, lookup or srv")
 	}
 	switch args[0] {
 	case "serve":
@@ -46,12 +46,14 @@ func run(ctx context.Context, args []string) error {
 		return flood(ctx, args[1:])
 	case "balance":
 		return balance(ctx, args[1:])
+	case "silent":
+		return silent(ctx)
 	case "repeat":
 		return repeat(ctx, args[1:])
 	case "get", "dial", "lookup", "srv":
 		return probe(ctx, args[0], args[1:])
 	}
-	return fmt.Errorf("%q: want serve, nameserver, load, flood, repeat, balance, get, dial, lookup or srv", args[0])
+	return fmt.Errorf("%q: want serve, nameserver, load, flood, repeat, balance, silent, get, dial, lookup or srv", args[0])
 }
 
 // serve answers as CLUSTER/POD_NAME until ctx ends, then lets requests finish.

@@ -14,6 +14,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/explain"
 	"github.com/causeway-mesh/causeway/federation/plan"
 	"github.com/causeway-mesh/causeway/federation/routing"
 	"github.com/causeway-mesh/causeway/federation/table"
@@ -148,11 +149,39 @@ func (f *fleet) round() {
 		gateway.Requests[port] = requests(d, f.in.Egress[port].Port%40)
 		v.Burns[port.Service] = routing.Burn{Short: 0.2, Long: 0.1, Known: true}
 	}
+	v.Exports, v.Diagnoses = f.in.Exports, f.calls(v)
 	if last != nil {
 		f.noteFailovers(last, v)
 	}
 	v.Failovers = f.failovers
 	f.view.Store(v)
+}
+
+// calls makes each service call two later ones, mostly of its own namespace. A few of those calls fail, or cross regions.
+func (f *fleet) calls(v *engine.View) *engine.Diagnoses {
+	ports := slices.SortedFunc(maps.Keys(v.Decisions), federation.ServicePort.Compare)
+	random := rand.New(rand.NewPCG(2, 2))
+	out := &engine.Diagnoses{Uncalled: explain.Diagnosis{Cause: explain.CauseNone, Finding: "No cause found."}, Pairs: map[federation.CallPair]table.PairCalls{}}
+	for i, port := range ports {
+		for range 2 {
+			to, cluster := i+1+random.IntN(12), v.Self
+			if random.IntN(12) == 0 {
+				to = i + 1 + random.IntN(len(ports))
+			}
+			if to >= len(ports) {
+				continue
+			}
+			if winner, _ := v.Decisions[ports[to]].Winner(); random.IntN(25) == 0 {
+				cluster = winner.Cluster
+			}
+			stats := table.PairStats{Count: 10 << random.IntN(8)}
+			if stats.Time = time.Duration(stats.Count) * 4 * time.Millisecond; random.IntN(40) == 0 {
+				stats.Failed = stats.Count / 5
+			}
+			out.Pairs[federation.CallPair{Caller: port.Service, Port: ports[to]}] = table.PairCalls{PairStats: stats, Clusters: map[federation.ClusterName]table.PairStats{cluster: stats}}
+		}
+	}
+	return out
 }
 
 func requests(d routing.Decision, perSecond uint16) map[federation.ClusterName]table.RequestStats {

@@ -102,6 +102,7 @@ var matrix = []scenario{
 	{row: 29, name: "every operator restarted at once", fast: true, inject: restartOperators, lasts: time.Second, order: stays, healed: everybodyReachable},
 	{row: 30, name: "poisonous policies", fast: true, inject: poisonPolicies, order: stays},
 	{row: 31, name: "API server hangs", inject: hangAPIServer, lasts: 3 * time.Second, order: stays, seen: verdict("ControlPlaneDown", 20*time.Second), healed: reachableAgain},
+	{row: 31, name: "writes hang while pods are replaced", fast: true, inject: hangWrites, order: stays, healed: writesAgain},
 	{row: 32, name: "operator starved", inject: starve, lasts: 20 * time.Second, order: stays, seen: nobodyWrong},
 	{row: 32, name: "gateways starved", inject: starveGateways, lasts: 10 * time.Second, struck: true},
 	// These come last: the second leaves other issuers behind, and the third one cluster fewer.

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
+	"github.com/causeway-mesh/causeway/e2e/internal/story"
 	"github.com/causeway-mesh/causeway/e2e/load"
 	"github.com/causeway-mesh/causeway/e2e/mesh"
 	"github.com/causeway-mesh/causeway/federation/identity"
@@ -26,11 +27,10 @@ import (
 // ctl runs causewayctl in a cluster, and ends the row if it fails.
 func (x *strike) ctl(cluster string, args ...string) string {
 	x.t.Helper()
-	out, err := x.Ctl(x.ctx, x.cluster(cluster), args...)
-	if err != nil {
-		x.t.Fatalf("causewayctl %s in %s: %v\n%s", strings.Join(args, " "), cluster, err, out)
+	in := func(ctx context.Context, args ...string) (string, error) {
+		return x.Ctl(ctx, x.cluster(cluster), args...)
 	}
-	return out
+	return story.Ctl(in).With(args[1:]...).Run(x.t, args[0])
 }
 
 // calling returns what became of the consumer's requests while f ran, and for a while before and after.

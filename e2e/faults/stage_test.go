@@ -17,6 +17,7 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/e2e/internal/priority"
+	"github.com/causeway-mesh/causeway/e2e/internal/story"
 	"github.com/causeway-mesh/causeway/e2e/internal/timing"
 	"github.com/causeway-mesh/causeway/e2e/mesh"
 	"github.com/causeway-mesh/causeway/e2e/testbed"
@@ -79,12 +80,7 @@ type stage struct {
 	revisions Revisions // of the scenarios so far
 }
 
-func must(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
+var must = story.Must
 
 // within stretches a bound of time for the machine.
 func within(d time.Duration) time.Duration { return time.Duration(float64(d) * *slack) }

@@ -8,6 +8,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"iter"
 	"math/rand/v2"
 	"net"
 	"net/http"
@@ -16,8 +17,12 @@ import (
 	"time"
 )
 
-// clientTimeout is after how long a client gives up. None ever retries.
-const clientTimeout = 2 * time.Second
+const (
+	// clientTimeout is after how long a client gives up.
+	clientTimeout = 2 * time.Second
+	// lateAfter is the delay from which the generator has begun a call late.
+	lateAfter = 50 * time.Millisecond
+)
 
 // callResult is what became of a call.
 type callResult uint8
@@ -27,10 +32,23 @@ const (
 	refused              // an error status, or the reset of a new connection
 	timedOut
 	cut // the end of a connection that had been served
+	// begunLate is no result. A history counts these calls beside their results.
+	begunLate
 )
 
-// caller makes one call.
-type caller func() callResult
+// caller makes one call, and gives up at the deadline.
+type caller func(deadline time.Time) callResult
+
+// retrying repeats a failed call at once, while its deadline allows.
+func retrying(call caller, tries int) caller {
+	return func(deadline time.Time) callResult {
+		result := call(deadline)
+		for try := 1; try < tries && result != succeeded && time.Now().Before(deadline); try++ {
+			result = call(deadline)
+		}
+		return result
+	}
+}
 
 const (
 	getRequest  = "GET / HTTP/1.1\r\nHost: bench\r\n\r\n"
@@ -66,8 +84,8 @@ func (c *http1Clients) takeIdle() (conn net.Conn) {
 	return conn
 }
 
-func (c *http1Clients) call() callResult {
-	deadline, conn, broken := time.Now().Add(clientTimeout), c.takeIdle(), cut
+func (c *http1Clients) call(deadline time.Time) callResult {
+	conn, broken := c.takeIdle(), cut
 	if conn == nil {
 		ctx, cancel := context.WithDeadline(context.Background(), deadline)
 		defer cancel()
@@ -135,8 +153,8 @@ func (w *world) http2Caller(address string, grpc bool) caller {
 		conns[i] = conn
 	}
 	var turn atomic.Int64
-	return func() callResult {
-		ctx, cancel := context.WithTimeout(context.Background(), clientTimeout)
+	return func(deadline time.Time) callResult {
+		ctx, cancel := context.WithDeadline(context.Background(), deadline)
 		defer cancel()
 		request, _ := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+address, nil) // the address is valid
 		if grpc {
@@ -152,15 +170,15 @@ func (w *world) http2Caller(address string, grpc bool) caller {
 	}
 }
 
-// closedLoop returns the successes a second of 32 clients that call again at once.
-func closedLoop(call caller, span time.Duration) float64 {
+// closedLoop returns the successes a second of so many clients that call again at once.
+func closedLoop(call caller, n int, span time.Duration) float64 {
 	var clients sync.WaitGroup
 	var successes atomic.Int64
 	began := time.Now()
-	for range 32 {
+	for range n {
 		clients.Go(func() {
 			for time.Since(began) < span {
-				if call() == succeeded {
+				if call(time.Now().Add(clientTimeout)) == succeeded {
 					successes.Add(1)
 				}
 			}
@@ -171,22 +189,34 @@ func closedLoop(call caller, span time.Duration) float64 {
 }
 
 // history counts the calls that began in each second, by their result.
-type history [][cut + 1]int
+type history [][begunLate + 1]int
 
 // arrivals makes calls at the times of a Poisson process, whatever becomes of the earlier ones.
 func arrivals(call caller, seconds int, rate func(second int) float64) history {
+	return callAt(call, seconds, func(yield func(float64) bool) {
+		for at := 0.0; at < float64(seconds) && yield(at); {
+			at += rand.ExpFloat64() / rate(int(at)) //nolint:gosec // a load
+		}
+	})
+}
+
+// callAt makes a call at each of the times, which are in seconds from now.
+func callAt(call caller, seconds int, times iter.Seq[float64]) history {
 	h := make(history, seconds)
 	var mu sync.Mutex
 	var calls sync.WaitGroup
 	began := time.Now()
-	for at := 0.0; at < float64(seconds); at += rand.ExpFloat64() / rate(int(at)) { //nolint:gosec // a load
-		time.Sleep(time.Until(began.Add(time.Duration(at * float64(time.Second)))))
-		second := int(at)
+	for at := range times {
+		due := began.Add(time.Duration(at * float64(time.Second)))
+		time.Sleep(time.Until(due))
 		calls.Go(func() {
-			result := call()
+			late := time.Since(due) > lateAfter
+			result := call(time.Now().Add(clientTimeout))
 			mu.Lock()
 			defer mu.Unlock()
-			h[second][result]++
+			if h[int(at)][result]++; late {
+				h[int(at)][begunLate]++
+			}
 		})
 	}
 	calls.Wait()
@@ -206,6 +236,20 @@ func (h history) count(results ...callResult) (n float64) {
 func (h history) failed() float64 {
 	bad := h.count(refused, timedOut, cut)
 	return 100 * bad / max(1, bad+h.count(succeeded))
+}
+
+// late is the percentage of the calls that the generator has begun late.
+func (h history) late() float64 {
+	return 100 * h.count(begunLate) / max(1, h.count(succeeded, refused, timedOut, cut))
+}
+
+// leastRate is the successes a second in the worst span of so many seconds.
+func (h history) leastRate(span int) float64 {
+	least := h[:span].count(succeeded)
+	for i := range len(h) - span + 1 {
+		least = min(least, h[i:i+span].count(succeeded))
+	}
+	return least / float64(span)
 }
 
 // recovery is the second at which four in a row begin with 99 % success each; the history's length if none do.

@@ -18,7 +18,7 @@ import (
 )
 
 var (
-	overloadCPU        = flag.Int("overload-millicores", 100, "the CPU of the limited proxy in TestBenchOverload")
+	overloadCPU        = flag.Int("overload-millicores", 0, "the CPU of the limited proxy in TestBenchOverload; 0 is each row's own")
 	overloadHistory    = flag.Bool("overload-history", false, "whether TestBenchOverload prints the calls of each second")
 	slowLinkReads      = flag.Float64("slow-link-reads", 200, "reads a second while TestBenchOverload slows a link down")
 	overloadContenders = flag.String("overload-contenders", "causeway,haproxy,haproxy_queue", "who takes turns in TestBenchOverload; previous is allowed too")
@@ -33,6 +33,14 @@ type overloadRow struct {
 	// standby gives the services a second choice, which has CPU to spare: the caller's own cluster.
 	standby bool
 	times   float64 // the capacity
+	// seconds is the overload's length; 0 is 15.
+	seconds int
+	// millicores is the limited proxy's CPU; 0 is 100.
+	millicores int
+	// tries is how often a client of the busy services makes a call that fails; 0 is once.
+	tries int
+	// far puts a link of 66 ms between the proxies. Their admin ports, with the profiles, are then out of reach.
+	far bool
 	// services share the load equally. With ranked, the first has the priority High and the others Low.
 	services int
 	ranked   bool
@@ -62,7 +70,15 @@ var overloads = []overloadRow{
 	{name: "triple", times: 3, alone: true},
 	{name: "triple_http2", protocol: overHTTP2, times: 3, alone: true},
 	{name: "triple_exporter", exporter: true, times: 3, alone: true},
+	{name: "long_spike", seconds: 30, millicores: 20, far: true},
+	{name: "storm_grpc", protocol: overGRPC, times: 10, tries: 3, millicores: 50},
+	{name: "storm_exporter", exporter: true, times: 10, tries: 3, millicores: 20},
+	{name: "storm_http", times: 10, tries: 3, millicores: 20, alone: true},
+	{name: "storm_tcp", protocol: overTCP, times: 10, tries: 3, millicores: 20, alone: true},
+	{name: "storm_grpc_exporter", protocol: overGRPC, exporter: true, times: 10, tries: 3, millicores: 20, alone: true},
 }
+
+func (o overloadRow) cpu() int { return cmp.Or(*overloadCPU, o.millicores, 100) }
 
 // TestBenchOverload offers a proxy with little CPU half of its capacity for 4 s, more than all of it for 15 s, and then half
 // again. Capacity is what 32 clients get that wait for each answer. A quiet service gets 20 POSTs a second meanwhile.
@@ -70,7 +86,11 @@ func TestBenchOverload(t *testing.T) {
 	for _, o := range overloads {
 		t.Run(o.name, func(t *testing.T) { compareUnderLoad(t, "overload_"+o.name, o.alone, o.play) })
 	}
+	for _, o := range []overloadRow{{name: "bursts", crowded: true}, {name: "bursts_exporter", exporter: true, alone: true}} {
+		t.Run(o.name, func(t *testing.T) { compareUnderLoad(t, "overload_"+o.name, o.alone, o.playBursts) })
+	}
 	t.Run("slow_link", func(t *testing.T) { compareUnderLoad(t, "overload_slow_link", false, slowDownLink) })
+	benchTransfers(t)
 }
 
 // figures are those of one run, by name and unit.
@@ -99,7 +119,12 @@ func compareUnderLoad(t *testing.T, name string, alone bool, play func(*testing.
 
 // start returns the pair, the group of its limited proxy, and a caller for each service. The last one is the quiet service's.
 func (o overloadRow) start(t *testing.T, c contender) (*pair, cpuGroup, []caller) {
-	w := newWorld(t, loopback, loopback)
+	var w *world
+	if o.far {
+		w = newFarWorld(t)
+	} else {
+		w = newWorld(t, loopback, loopback)
+	}
 	w.env, w.endpoint = []string{"GOMAXPROCS=2", "GOMEMLIMIT=460MiB"}, w.webServer(o.protocol.version())
 	exports := w.webExports(o.protocol, max(1, o.services)+1)
 	if o.ranked {
@@ -127,29 +152,38 @@ func (o overloadRow) start(t *testing.T, c contender) (*pair, cpuGroup, []caller
 	}
 	group := newCPUGroup(t, limited)
 	if o.crowded {
-		group.request(*overloadCPU)
-		newCPUGroup(t, w.run(w.west, "sh", "-c", "while :; do :; done")).request(1000 - *overloadCPU)
+		group.request(o.cpu())
+		newCPUGroup(t, w.run(w.west, "sh", "-c", "while :; do :; done")).request(1000 - o.cpu())
 	} else {
-		group.limit(*overloadCPU)
+		group.limit(o.cpu())
 	}
 	var callers []caller
 	for _, e := range exports[:len(exports)-1] {
-		callers = append(callers, w.caller(o.protocol, e.egress, getRequest))
+		callers = append(callers, retrying(w.caller(o.protocol, e.egress, getRequest), o.tries))
 	}
 	return p, group, append(callers, w.caller(o.protocol, exports[len(exports)-1].egress, postRequest))
+}
+
+func (o overloadRow) capacity(call caller) float64 {
+	clients := 32
+	if o.far { // or the round trip would set the rate
+		clients = 96
+		closedLoop(call, 1, time.Second) // or haproxy would begin a handshake for each of them
+	}
+	closedLoop(call, clients, time.Second) // fills the pools
+	return closedLoop(call, clients, 3*time.Second)
 }
 
 func (o overloadRow) play(t *testing.T, c contender) figures {
 	p, group, callers := o.start(t, c)
 	busy := callers[:len(callers)-1]
-	anyBusy := func() callResult { return busy[rand.N(len(busy))]() } //nolint:gosec // a load
-	closedLoop(anyBusy, time.Second)                                  // fills the pools
-	capacity := closedLoop(anyBusy, 3*time.Second)
-	from, until, end, usual, peak := 4, 19, 28, 0.5, cmp.Or(o.times, 2)
+	capacity := o.capacity(func(deadline time.Time) callResult { return busy[rand.N(len(busy))](deadline) }) //nolint:gosec // a load
+	from, until := 4, 4+cmp.Or(o.seconds, 15)
+	end, usual, peak := until+9, 0.5, cmp.Or(o.times, 2)
 	if o.squeezed {
 		until, end, usual, peak = 9, 23, 0.7, 0.7
-		time.AfterFunc(time.Duration(from)*time.Second, func() { group.limit(*overloadCPU / 5) })
-		time.AfterFunc(time.Duration(until)*time.Second, func() { group.limit(*overloadCPU) })
+		time.AfterFunc(time.Duration(from)*time.Second, func() { group.limit(o.cpu() / 5) })
+		time.AfterFunc(time.Duration(until)*time.Second, func() { group.limit(o.cpu()) })
 	}
 	histories := make([]history, len(callers))
 	var loads sync.WaitGroup
@@ -168,7 +202,7 @@ func (o overloadRow) play(t *testing.T, c contender) figures {
 	}
 	memory := 0
 	for second := range end {
-		if time.Sleep(time.Second); second == until-4 {
+		if time.Sleep(time.Second); second == until-4 && !o.far {
 			loads.Go(func() { profile(t, p)() })
 		}
 		memory = max(memory, p.egress.rss(), p.receive.rss())
@@ -176,13 +210,16 @@ func (o overloadRow) play(t *testing.T, c contender) figures {
 	loads.Wait()
 	all, quiet := sum(histories), histories[len(busy)]
 	if *overloadHistory {
-		t.Logf("succeeded, refused, timed out and cut in each second: %v", all)
+		t.Logf("succeeded, refused, timed out, cut and begun late in each second: %v; of the quiet service: %v", all, quiet)
+	}
+	if *overloadHistory && !o.far {
 		(&world{t: t}).explain(p)
 	}
 	f := figures{
 		{"capacity", "calls/s"}: capacity, {"goodput", "ratio"}: all[from:until].count(succeeded) / float64(until-from) / capacity,
 		{"quiet_failed", "%"}: quiet[from:until].failed(), {"failed_before", "%"}: all[:from].failed(), {"recovery", "s"}: all[until:].recovery(),
 		{"cut", "calls"}: all.count(cut), {"memory", "MiB"}: float64(memory) / 1024,
+		{"least_goodput", "ratio"}: all[from:until].leastRate(3) / capacity, {"generator_late", "%"}: all[from:until].late(),
 	}
 	if o.standby {
 		f[[2]string{"failed", "%"}] = all[from:until].failed()
@@ -191,6 +228,24 @@ func (o overloadRow) play(t *testing.T, c contender) figures {
 		f[[2]string{"high_failed", "%"}] = histories[0][from:until].failed()
 	}
 	return f
+}
+
+// playBursts offers twice the capacity for 2 s. A burst follows every 2 s, and the bursts need a quarter of the capacity.
+func (o overloadRow) playBursts(t *testing.T, c contender) figures {
+	const overload, every, bursts = 2, 2, 8
+	_, _, callers := o.start(t, c)
+	capacity := o.capacity(callers[0])
+	arrivals(callers[0], overload, func(int) float64 { return 2 * capacity })
+	size := int(capacity * every / 4)
+	h := callAt(callers[0], every*bursts, func(yield func(float64) bool) {
+		for i := 0; i < bursts*size && yield(float64(1+i/size*every)); {
+			i++
+		}
+	})
+	if *overloadHistory {
+		t.Logf("succeeded, refused, timed out, cut and begun late in each second: %v", h)
+	}
+	return figures{{"capacity", "calls/s"}: capacity, {"failed", "%"}: h.failed()}
 }
 
 // slowDownLink lengthens the round trip to a sole exporter from 66 ms to 1.2 s, under reads of one service and 20 POSTs a second to another.
@@ -213,7 +268,7 @@ func slowDownLink(t *testing.T, c contender) figures {
 		t.Error(err)
 	}
 	if loads.Wait(); *overloadHistory {
-		t.Logf("succeeded, refused, timed out and cut in each second: %v", histories)
+		t.Logf("succeeded, refused, timed out, cut and begun late in each second: %v", histories)
 	}
 	return figures{{"reads_failed", "%"}: histories[0][from:].failed(), {"posts_failed", "%"}: histories[1][from:].failed()}
 }

@@ -7,6 +7,7 @@ import (
 	"net"
 	"os/exec"
 	"runtime"
+	"sync"
 	"syscall"
 
 	"github.com/causeway-mesh/causeway/e2e/wan/netns"
@@ -68,11 +69,18 @@ func (p place) dial(ctx context.Context, address string) (c net.Conn, err error)
 	return c, err
 }
 
+// promised are the addresses that free has named. The kernel may pick one again before its process has bound it.
+var promised sync.Map
+
 // free names a port that nobody has now.
 func (p place) free() (string, error) {
 	l, err := p.listen()
 	if err != nil {
 		return "", err
 	}
-	return l.Addr().String(), l.Close()
+	defer func() { _ = l.Close() }()
+	if _, taken := promised.LoadOrStore(l.Addr().String(), true); taken {
+		return p.free()
+	}
+	return l.Addr().String(), nil
 }

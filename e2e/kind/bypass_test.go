@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/causeway-mesh/causeway/e2e/internal/story"
 	"github.com/causeway-mesh/causeway/e2e/kind"
 )
 
@@ -37,14 +38,14 @@ func bypass(t *testing.T) {
 
 	startOperators := stopWorkloads(t, "deployment/causeway-operator") // first, or they would fall back on the pods
 	startOthers := stopWorkloads(t, "statefulset/causeway-gateway", "deployment/causeway-dns")
-	says(t, ctl(t, consumer, "bypass --namespace "+c.namespace), "2 planned, 0 skipped")
+	story.Contains(t, ctl(t, consumer, "bypass --namespace "+c.namespace), "2 planned, 0 skipped")
 	c.await(consumer, "a failure", func(lines []string) bool { return strings.HasPrefix(lines[0], "error: ") }, "get", url)
-	says(t, ctl(t, consumer, "bypass --yes "+web), "1 bypassed")
+	story.Contains(t, ctl(t, consumer, "bypass --yes "+web), "1 bypassed")
 	c.eventually(consumer, near, "get", "-n", "10", url)
-	refused(t, consumer, "bypass --undo --yes --timeout 5s", "unfinished")
+	ctlIn(consumer).Fails(t, "bypass --undo --yes --timeout 5s", "unfinished")
 	c.expect(consumer, near, "get", "-n", "10", url)
-	says(t, ctl(t, consumer, "bypass --yes "+web), "1 bypassed")
-	says(t, ctlExits(t, 2, consumer, "", "check"), web+" is bypassed")
+	story.Contains(t, ctl(t, consumer, "bypass --yes "+web), "1 bypassed")
+	story.Contains(t, ctlIn(consumer).Exits(t, 2, "check"), web+" is bypassed")
 
 	startOperators()
 	c.eventually(consumer, near, "get", "-n", "2", "http://"+c.plain("spare"))
@@ -55,7 +56,7 @@ func bypass(t *testing.T) {
 		}
 	}
 	c.expect(consumer, near, "get", "-n", "10", url)
-	says(t, ctl(t, consumer, "bypass --undo --yes"), "1 restored")
+	story.Contains(t, ctl(t, consumer, "bypass --undo --yes"), "1 restored")
 	c.eventually(consumer, far, "get", "-n", "10", url)
 
 	for _, name := range []string{"web", "spare"} { // a bound Service would stop the uninstall

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/e2e/internal/archive"
+	"github.com/causeway-mesh/causeway/e2e/internal/story"
 	"github.com/causeway-mesh/causeway/e2e/kind"
 )
 
@@ -22,8 +23,8 @@ func diagnoseHealthy(t *testing.T) {
 		passesChecks(t, cluster, nil, "crds", "versions", "issuer", "identity", "expiry", "store", "clock-skew", "dns", "link")
 	}
 	passesChecks(t, consumer, []string{"--service", "shop/checkout"}, "service-import", "service-name", "service-gateways", "service-route", "service-pods")
-	says(t, ctl(t, consumer, "check --pre"), "has the MeshFederation demo already", "Issuer causeway", "knows this cluster's kind of DNS")
-	says(t, ctlExits(t, 2, consumer, "", "check --service shop/no-such-service"), "there is no ServiceImport shop/no-such-service", "Fix: Create a ServiceExport")
+	story.Contains(t, ctl(t, consumer, "check --pre"), "has the MeshFederation demo already", "Issuer causeway", "knows this cluster's kind of DNS")
+	story.Contains(t, ctlIn(consumer).Exits(t, 2, "check --service shop/no-such-service"), "there is no ServiceImport shop/no-such-service", "Fix: Create a ServiceExport")
 	for _, cluster := range []string{lost, consumer} { // Helm's and kustomize's
 		bundlesEverything(t, cluster)
 	}
@@ -76,7 +77,7 @@ func awaitNil(t *testing.T, what string, f func() error) {
 func bundlesEverything(t *testing.T, cluster string) {
 	t.Helper()
 	name := filepath.Join(t.TempDir(), "bundle.tar.gz")
-	says(t, ctl(t, cluster, "support-bundle", name), "wrote "+name)
+	story.Contains(t, ctl(t, cluster, "support-bundle", name), "wrote "+name)
 	files, err := archive.Read(name)
 	if err != nil {
 		t.Fatal(err)

@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/causeway-mesh/causeway/e2e/internal/story"
 	"github.com/causeway-mesh/causeway/e2e/kind"
 )
 
@@ -31,14 +32,14 @@ func adminPorts(t *testing.T) {
 		} {
 			c.expect(cluster, "ok", "get", "http://"+address+"/healthz")
 			c.expect(cluster, "error: status 403 Forbidden", "get", "http://"+address+path)
-			says(t, strings.Join(c.probe(cluster, "get", "http://"+address+"/metrics"), "\n"), "# HELP ")
+			story.Contains(t, strings.Join(c.probe(cluster, "get", "http://"+address+"/metrics"), "\n"), "# HELP ")
 		}
 		// From the node, which no NetworkPolicy stops.
 		if _, err := lab.Exec(t.Context(), cluster, "bash", "-c", `exec 3<>"/dev/tcp/$0/8082"`, operator); err == nil || !strings.Contains(err.Error(), "refused") {
 			t.Errorf("%s: connecting to the console at the pod's address: got %v, want a refusal", cluster, err)
 		}
 	}
-	says(t, ctl(t, consumer, "latency"), `FROM \ TO`, lost, backup, " / ")
+	story.Contains(t, ctl(t, consumer, "latency"), `FROM \ TO`, lost, backup, " / ")
 }
 
 func podIP(t *testing.T, cluster, pod string) string {
@@ -59,7 +60,7 @@ func consoleFollowsTheLeader(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	says(t, page, "<title>", "Causeway")
+	story.Contains(t, page, "<title>", "Causeway")
 
 	old := leaderOf(t, consumer)
 	kubectl(t, consumer, "--namespace", "causeway-system", "delete", "pod", old)

@@ -4,13 +4,12 @@ package kind_test
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"os/exec"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/causeway-mesh/causeway/e2e/internal/story"
 	"github.com/causeway-mesh/causeway/e2e/kind"
 )
 
@@ -18,46 +17,19 @@ import (
 // split at spaces; more are further arguments.
 func ctl(t *testing.T, cluster, command string, more ...string) string {
 	t.Helper()
-	return ctlExits(t, 0, cluster, "", command, more...)
+	return ctlIn(cluster).With(more...).Run(t, command)
 }
 
-// ctlExits is ctl with standard input, for a command that has to end with the given exit code.
-func ctlExits(t *testing.T, want int, cluster, stdin, command string, more ...string) string {
-	t.Helper()
-	text, err := lab.Ctl(within(t, 3*time.Minute), cluster, stdin, append(strings.Fields(command), more...)...)
-	code := 0
-	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
-		code = exit.ExitCode()
-	} else if err != nil {
-		t.Fatal(err)
-	}
-	if code != want {
-		t.Fatalf("causewayctl %s: exit code %d, want %d: %v\n%s", command, code, want, err, text)
-	}
-	return text
-}
+func ctlIn(cluster string) story.Ctl { return ctlReading(cluster, "") }
 
-// says fails unless text has all the parts.
-func says(t *testing.T, text string, parts ...string) {
-	t.Helper()
-	for _, part := range parts {
-		if !strings.Contains(text, part) {
-			t.Errorf("%q is missing in:\n%s", part, text)
-		}
+// ctlReading is causewayctl with a text as its standard input.
+func ctlReading(cluster, stdin string) story.Ctl {
+	return func(ctx context.Context, args ...string) (string, error) {
+		return lab.Ctl(ctx, cluster, stdin, args...)
 	}
 }
 
-// awaitCtl waits until causewayctl prints a text, whatever its exit code.
-func awaitCtl(t *testing.T, cluster, text, command string, more ...string) {
-	t.Helper()
-	noError(t, kind.Await(within(t, time.Minute), text, func(ctx context.Context) error {
-		out, err := lab.Ctl(ctx, cluster, "", append(strings.Fields(command), more...)...)
-		if !strings.Contains(out, text) {
-			return errors.Join(err, errors.New(out))
-		}
-		return nil
-	}))
-}
+var noError = story.Must
 
 // awaitOutput waits until a kubectl command prints want, and nothing else.
 func awaitOutput(t *testing.T, cluster, want string, args ...string) {

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/causeway-mesh/causeway/e2e/internal/story"
 	"github.com/causeway-mesh/causeway/e2e/kind"
 )
 
@@ -66,6 +67,6 @@ func discovery(t *testing.T, cluster string) {
 	await(`sum(up{job="causeway"}) == 4`)
 	await(`up{pod="web/checkout"}`)
 	ctl(t, cluster, "export shop/web")
-	says(t, ctl(t, cluster, "bind shop/web --always"), "web-pods")
+	story.Contains(t, ctl(t, cluster, "bind shop/web --always"), "web-pods")
 	await(`up{pod="web-pods/checkout"}`)
 }

@@ -11,13 +11,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/causeway-mesh/causeway/e2e/internal/story"
 	"github.com/causeway-mesh/causeway/e2e/kind"
 )
 
 // dnsIsWatched restores the Corefile of one cluster, as a managed add-on does. It needs keepCorefiles before the installation.
 func dnsIsWatched(t *testing.T) {
 	awaitDNSReady(t, consumer, "True Resolved")
-	says(t, ctl(t, consumer, "check --wait 90s"), "query: the operator's pod resolves clusterset.local")
+	story.Contains(t, ctl(t, consumer, "check --wait 90s"), "query: the operator's pod resolves clusterset.local")
 
 	original, err := os.ReadFile(filepath.Join(out, "corefile-"+consumer))
 	if err != nil {
@@ -31,8 +32,8 @@ func dnsIsWatched(t *testing.T) {
 	kubectl(t, consumer, "--namespace", "kube-system", "patch", "configmap", "coredns", "--type=merge", "--patch", `{"data":`+string(original)+`}`)
 	reloadClusterDNS(t, consumer)
 	const remedy = "dns install"
-	says(t, awaitDNSReady(t, consumer, "False NotForwarded"), "`causewayctl "+remedy+"`")
-	says(t, ctlExits(t, 2, consumer, "", "check"), "FAIL  dns                 query: ", "Fix: Run `causewayctl "+remedy+"`; ")
+	story.Contains(t, awaitDNSReady(t, consumer, "False NotForwarded"), "`causewayctl "+remedy+"`")
+	story.Contains(t, ctlIn(consumer).Exits(t, 2, "check"), "FAIL  dns                 query: ", "Fix: Run `causewayctl "+remedy+"`; ")
 	awaitReady(t, consumer)
 
 	ctl(t, consumer, remedy)

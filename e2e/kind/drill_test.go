@@ -14,6 +14,7 @@ import (
 	"time"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
+	"github.com/causeway-mesh/causeway/e2e/internal/story"
 	"github.com/causeway-mesh/causeway/e2e/kind"
 	"github.com/causeway-mesh/causeway/e2e/load"
 	"github.com/causeway-mesh/causeway/gateway"
@@ -57,8 +58,8 @@ func sampleDrill(t *testing.T) {
 	})
 	report := ctl(t, consumer, "drill report", sampleDrillName, "--plot", filepath.Join(out, sampleDrillName+".svg"))
 	t.Log("\n" + report)
-	says(t, report, "# Drill region-us-east: Passed", "us-east → us-west", "| means | ")
-	says(t, ctl(t, consumer, "drill list"), sampleDrillName, "Passed")
+	story.Contains(t, report, "# Drill region-us-east: Passed", "us-east → us-west", "| means | ")
+	story.Contains(t, ctl(t, consumer, "drill list"), sampleDrillName, "Passed")
 
 	drills := time.Duration(consumerReading(t, drillStatus(t, sampleDrillName)).SteadyUS) * time.Microsecond
 	pods, stalls := podRecovery(t, results)
@@ -185,12 +186,12 @@ func drillWithoutMeans(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	printed := ctlExits(t, 1, consumer, "", "drill run -f", sampleDrillFile)
+	printed := ctlIn(consumer).With(sampleDrillFile).Exits(t, 1, "drill run -f")
 	t.Log("\n" + printed)
-	says(t, printed, "Refused", "gateway causeway-gateway-0 of us-east cannot inject the fault BlackHole", "SocketFilter: "+cause)
+	story.Contains(t, printed, "Refused", "gateway causeway-gateway-0 of us-east cannot inject the fault BlackHole", "SocketFilter: "+cause)
 	status := drillStatus(t, sampleDrillName)
 	if status.Reason != "FaultUnavailable" || status.Recovery != "" || len(status.Readings) > 0 || strings.Contains(printed, "recovery") {
 		t.Errorf("the refused drill shows %+v", status)
 	}
-	says(t, ctl(t, consumer, "drill report", sampleDrillName), "| recovery | – |")
+	story.Contains(t, ctl(t, consumer, "drill report", sampleDrillName), "| recovery | – |")
 }

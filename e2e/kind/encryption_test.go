@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/causeway-mesh/causeway/e2e/internal/story"
 	"github.com/causeway-mesh/causeway/e2e/kind"
 )
 
@@ -25,7 +26,7 @@ func mutualTLS(t *testing.T) {
 	if err := errors.Join(lab.StartPayments(ctx, lost), lab.StartPayments(ctx, backup)); err != nil {
 		t.Fatal(err)
 	}
-	says(t, printedBy(t, "Call it with a certificate"), "/payments")
+	story.Contains(t, printedBy(t, "Call it with a certificate"), "/payments")
 
 	call := func(ctx context.Context, more ...string) (string, error) {
 		return lab.Kubectl(ctx, consumer, append([]string{"--namespace", "shop", "exec", "till", "--", "curl", "--silent", "--show-error", "--fail",

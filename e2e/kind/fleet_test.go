@@ -52,13 +52,6 @@ func must[T any](t *testing.T, value T, err error) T {
 	return value
 }
 
-func noError(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 func sampleFile(t *testing.T, name string) string {
 	text, err := os.ReadFile(filepath.Join(fleetSample, name))
 	return must(t, string(text), err)

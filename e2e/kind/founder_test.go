@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/e2e/internal/rules"
+	"github.com/causeway-mesh/causeway/e2e/internal/story"
 	"github.com/causeway-mesh/causeway/e2e/kind"
 )
 
@@ -33,8 +34,8 @@ func awaitNoWarning(ctx context.Context, cluster string) error {
 func (s *lifeStory) lose(t *testing.T) {
 	ctx := within(t, 5*time.Minute)
 	ctl(t, lost, "drain cluster "+consumer, "--reason", "a test")
-	says(t, kubectl(t, lost, "get", "drains", "--output", "wide"), consumer, "a test")
-	refused(t, backup, "drain cluster "+lost, "causewayctl promote "+fencedService)
+	story.Contains(t, kubectl(t, lost, "get", "drains", "--output", "wide"), consumer, "a test")
+	ctlIn(backup).Fails(t, "drain cluster "+lost, "causewayctl promote "+fencedService)
 	s.ruled.stopIn(t, lost)
 	noError(t, lab.Destroy(ctx, lost))
 	s.answeredBy(t, backup)
@@ -54,14 +55,14 @@ func (s *lifeStory) lose(t *testing.T) {
 }
 
 func (s *lifeStory) takeOver(t *testing.T) {
-	says(t, printedBy(t, "Take over from an author that is down"), "rules/resident", "is now this cluster's", "has ended")
+	story.Contains(t, printedBy(t, "Take over from an author that is down"), "rules/resident", "is now this cluster's", "has ended")
 	s.answeredBy(t, consumer) // only with the new order, and without the drain
 }
 
 func (s *lifeStory) remove(t *testing.T) {
-	refused(t, backup, "cluster remove "+consumer+" --yes", "no quorum")
-	says(t, printedBy(t, "Remove a cluster that is lost"), "rules/resident of "+lost+" stays in force", consumer+" has applied the removal", "no member in "+lost)
-	says(t, ctl(t, consumer, "store status"), "quorum true")
+	ctlIn(backup).Fails(t, "cluster remove "+consumer+" --yes", "no quorum")
+	story.Contains(t, printedBy(t, "Remove a cluster that is lost"), "rules/resident of "+lost+" stays in force", consumer+" has applied the removal", "no member in "+lost)
+	story.Contains(t, ctl(t, consumer, "store status"), "quorum true")
 }
 
 func (s *lifeStory) regrow(t *testing.T) {
@@ -72,9 +73,9 @@ func (s *lifeStory) regrow(t *testing.T) {
 	if err := emptied(ctx, lost); err != nil {
 		t.Fatal(err)
 	}
-	says(t, printedBy(t, "Return to three voters"), "voting members in us-west, eu-west and "+successor+", and all three are authors")
+	story.Contains(t, printedBy(t, "Return to three voters"), "voting members in us-west, eu-west and "+successor+", and all three are authors")
 	inEveryCluster(t, func(cluster string) error { return awaitNoWarning(ctx, cluster) })
-	says(t, ctl(t, successor, "store status"), "quorum true")
+	story.Contains(t, ctl(t, successor, "store status"), "quorum true")
 	kubectl(t, lost, "create", "namespace", rules.Namespace)
 	// It is the rule that refuses calls from the EU: the new cluster, which is in the US, gets an answer.
 	if err := kind.Await(within(t, 2*time.Minute), "an answer in the US", func(ctx context.Context) error {
@@ -87,7 +88,7 @@ func (s *lifeStory) regrow(t *testing.T) {
 
 // retire takes the heir out too. Its own policy and the inherited one pass on.
 func (s *lifeStory) retire(t *testing.T) {
-	refused(t, backup, "leave", "store remove-member "+backup)
+	ctlIn(backup).Fails(t, "leave", "store remove-member "+backup)
 	ctl(t, consumer, "store remove-member "+backup)
 	ctx := within(t, 5*time.Minute)
 	if err := kind.Await(ctx, "us-west to leave", func(ctx context.Context) error {
@@ -108,17 +109,17 @@ func (s *lifeStory) retire(t *testing.T) {
 	}); err != nil {
 		t.Fatal(err)
 	}
-	says(t, ctl(t, successor, "authors"), "eu-west", "no member")
+	story.Contains(t, ctl(t, successor, "authors"), "eu-west", "no member")
 }
 
 func (s *lifeStory) amend(t *testing.T) {
-	says(t, ctl(t, successor, "authors remove "+backup), "the authors are "+consumer+", "+successor)
-	refused(t, successor, "authors remove "+successor, "itself")
-	says(t, ctl(t, successor, "authors add "+consumer), "the authors are "+consumer+", "+successor) // as it was
-	says(t, ctl(t, successor, "store reclaim"), "Freed")
+	story.Contains(t, ctl(t, successor, "authors remove "+backup), "the authors are "+consumer+", "+successor)
+	ctlIn(successor).Fails(t, "authors remove "+successor, "itself")
+	story.Contains(t, ctl(t, successor, "authors add "+consumer), "the authors are "+consumer+", "+successor) // as it was
+	story.Contains(t, ctl(t, successor, "store reclaim"), "Freed")
 
 	ctl(t, successor, "cluster locate "+consumer+" --jurisdiction UK")
-	refused(t, successor, "policy delete rules/resident", "--yes")
+	ctlIn(successor).Fails(t, "policy delete rules/resident", "--yes")
 	ctl(t, successor, "policy delete rules/resident --yes")
 	if err := kind.Await(within(t, time.Minute), "eu-west to follow", func(ctx context.Context) error {
 		members, asked := lab.Ctl(ctx, consumer, "", "authors")

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/causeway-mesh/causeway/e2e/internal/story"
 	"github.com/causeway-mesh/causeway/e2e/kind"
 )
 
@@ -65,7 +66,7 @@ func (s *gitOpsStory) found(t *testing.T) {
 	s.sync(t, s.commit(), 0)
 	s.startCalls(t)
 	awaitReason(t, backup, prod, "Ready", "NoReference")
-	says(t, awaitReason(t, lost, prod, "Ready", "NoReference"), "kubectl annotate")
+	story.Contains(t, awaitReason(t, lost, prod, "Ready", "NoReference"), "kubectl annotate")
 	s.follow(t, "Found the federation", "federation.yaml")
 	noError(t, s.database[lost].AwaitServedBy(within(t, time.Minute), lost, 5))
 }
@@ -78,12 +79,12 @@ func (s *gitOpsStory) soleVoter(t *testing.T) {
 	noError(t, err)
 	kubectl(t, lost, system, "create", "job", "now", "--from=cronjob/causeway-backup")
 	kubectl(t, lost, system, "wait", "job/now", "--for=condition=Complete", "--timeout=2m", "--request-timeout=0")
-	says(t, kubectl(t, lost, system, "logs", "job/now"), "wrote and read back")
+	story.Contains(t, kubectl(t, lost, system, "logs", "job/now"), "wrote and read back")
 
 	kubectl(t, lost, system, "wait", "pdb/causeway-store-quorum", "--for=create")
 	_, err = lab.Apply(ctx, lost, `{"apiVersion":"policy/v1","kind":"Eviction","metadata":{"name":"causeway-store-0"}}`,
 		"create", "--raw", "/api/v1/namespaces/causeway-system/pods/causeway-store-0/eviction", "-f", "-")
-	says(t, fmt.Sprint(err), "disruption budget")
+	story.Contains(t, fmt.Sprint(err), "disruption budget")
 }
 
 func awaitThreeVoters(t *testing.T) {
@@ -96,7 +97,7 @@ func (s *gitOpsStory) join(t *testing.T) {
 	awaitThreeVoters(t)
 	figure(t, "gitops_commits_to_three_voters", float64(len(s.history)), "count")
 	s.count(t)
-	says(t, awaitReason(t, lost, prod, "SafeToRebuild", "Outdated"), "status.reference")
+	story.Contains(t, awaitReason(t, lost, prod, "SafeToRebuild", "Outdated"), "status.reference")
 	kubectl(t, lost, system, "wait", "pdb/causeway-store-quorum", "--for=delete")
 	s.recordReference(t, lost, 3)
 	s.sync(t, s.commit(), healthy)
@@ -117,9 +118,9 @@ func (s *gitOpsStory) settle(t *testing.T) {
 		}
 	}
 	kubectl(t, backup, "patch", prod, "--type=json", `--patch=[{"op":"replace","path":"/spec/members/2/jurisdiction","value":"US"}]`)
-	says(t, awaitReason(t, lost, prod, "MembersAccepted", "Conflict"), "us-west declares it differently")
+	story.Contains(t, awaitReason(t, lost, prod, "MembersAccepted", "Conflict"), "us-west declares it differently")
 	changed, err := s.install(t.Context(), backup, s.head(), healthy)
-	says(t, must(t, changed, err), "MeshFederation/prod configured")
+	story.Contains(t, must(t, changed, err), "MeshFederation/prod configured")
 	awaitReason(t, lost, prod, "MembersAccepted", "Accepted")
 }
 
@@ -129,7 +130,7 @@ func (s *gitOpsStory) observe(t *testing.T) {
 	for _, cluster := range clusters() {
 		seen = append(seen, checkFlows(t, cluster)...)
 	}
-	says(t, strings.Join(seen, " "), "outside>causeway-gateway:15443", "db-calls>causeway-gateway:2", "causeway-gateway>causeway-operator:15010", "causeway-gateway>causeway-operator:15011",
+	story.Contains(t, strings.Join(seen, " "), "outside>causeway-gateway:15443", "db-calls>causeway-gateway:2", "causeway-gateway>causeway-operator:15010", "causeway-gateway>causeway-operator:15011",
 		"causeway-gateway>causeway-store:2380", "causeway-operator>causeway-store:2379", "prometheus>causeway-gateway:8081")
 	kubectl(t, backup, "--namespace=shop", "delete", "deployment/prometheus")
 }
@@ -169,7 +170,7 @@ func (s *gitOpsStory) rebuildMember(t *testing.T) {
 	wrong, _ := newSecret()
 	for _, c := range [][3]string{{"0123abcd", "SecretInvalid", "openssl rand"}, {wrong, "NotDeclared", "secretHash"}, {s.spent, "TokenUsed", "replace: true"}} {
 		giveSecret(t, backup, c[0])
-		says(t, awaitReason(t, backup, prod, "Joined", c[1]), c[2])
+		story.Contains(t, awaitReason(t, backup, prod, "Joined", c[1]), c[2])
 	}
 	s.replace(t, backup)
 }
@@ -180,7 +181,7 @@ func (s *gitOpsStory) rebuildFounder(t *testing.T) {
 	awaitReason(t, lost, prod, "Ready", "NoReference")
 	s.awaitRefusals(t, lost)
 	s.sync(t, s.head(), 0, lost)
-	says(t, awaitReason(t, lost, prod, "Ready", "SecretNotFound"), "replace: true")
+	story.Contains(t, awaitReason(t, lost, prod, "Ready", "SecretNotFound"), "replace: true")
 	s.replace(t, lost)
 }
 

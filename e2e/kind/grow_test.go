@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/causeway-mesh/causeway/e2e/internal/story"
 	"github.com/causeway-mesh/causeway/e2e/kind"
 )
 
@@ -34,7 +35,7 @@ func oneMember(t *testing.T) {
 	options := []string{"--expose", "NodePort", "--image-tag", env("IMAGE_TAG"), "--set", "dns.enabled=false"}
 	ctl(t, lost, "init --federation demo", options...)
 	for _, cluster := range []string{backup, consumer} {
-		ctlExits(t, 0, cluster, ctl(t, lost, "token create --cluster "+cluster), "join -", options...)
+		ctlReading(cluster, ctl(t, lost, "token create --cluster "+cluster)).With(options...).Run(t, "join -")
 	}
 }
 
@@ -60,7 +61,7 @@ func growStore(t *testing.T) {
 }
 
 func shrinkStore(t *testing.T) {
-	refused(t, consumer, "leave", "store remove-member "+consumer)
+	ctlIn(consumer).Fails(t, "leave", "store remove-member "+consumer)
 	for _, cluster := range []string{consumer, backup} {
 		ctx := within(t, 5*time.Minute)
 		for _, step := range []struct{ in, command string }{{lost, "store remove-member " + cluster}, {cluster, "leave"}} {
@@ -73,6 +74,6 @@ func shrinkStore(t *testing.T) {
 			}
 		}
 	}
-	says(t, ctl(t, lost, "store status"), "quorum true")
+	story.Contains(t, ctl(t, lost, "store status"), "quorum true")
 	ctl(t, lost, "leave --force")
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/causeway-mesh/causeway/e2e/internal/story"
 	"github.com/causeway-mesh/causeway/e2e/kind"
 )
 
@@ -77,7 +78,7 @@ func (c testCase) headArrivesUnchanged(cluster string) {
 	c.t.Helper()
 	url := "http://" + c.imported("mirror")
 	c.await(cluster, "an answer", func(lines []string) bool { return strings.HasPrefix(lines[0], "GET / ") }, "get", url)
-	says(c.t, c.probe(cluster, "get", "-target", "/50%off", "-header", "SOAPAction: b", url)[0], "GET /50%off HTTP/1.1", "SOAPAction: b")
+	story.Contains(c.t, c.probe(cluster, "get", "-target", "/50%off", "-header", "SOAPAction: b", url)[0], "GET /50%off HTTP/1.1", "SOAPAction: b")
 }
 
 // timeoutEndsSlowAnswer has the same pods answer in full through the Service without a policy.

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	manual "github.com/causeway-mesh/causeway/e2e/internal/guide"
+	"github.com/causeway-mesh/causeway/e2e/internal/story"
 )
 
 // guideStory follows the guide in the order of its index, in one terminal and on one set of clusters.
@@ -64,7 +65,7 @@ func follow(t *testing.T, reader *manual.Reader, page manual.Page) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		says(t, printed, answers(section)...)
+		story.Contains(t, printed, answers(section)...)
 	}
 }
 

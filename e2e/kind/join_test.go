@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/causeway-mesh/causeway/e2e/internal/story"
 	"github.com/causeway-mesh/causeway/e2e/kind"
 )
 
@@ -114,7 +115,7 @@ func checkJoined(t *testing.T) {
 }
 
 func freezeFounder(t *testing.T) {
-	says(t, ctl(t, consumer, "status"), "store grow")
+	story.Contains(t, ctl(t, consumer, "status"), "store grow")
 	defer func() { _ = kind.Unpause(context.WithoutCancel(t.Context()), lost) }()
 	sectionIsAnsweredBy(t, "Freeze a region", backup)
 	allReachable(t)
@@ -126,34 +127,24 @@ func freezeFounder(t *testing.T) {
 func savedToken() string { return filepath.Join(guide.Root, "token") }
 
 func repeatCommands(t *testing.T) {
-	says(t, ctl(t, lost, "init --federation demo"), "is ready")
-	says(t, ctl(t, consumer, "join", savedToken()), "is a member")
+	story.Contains(t, ctl(t, lost, "init --federation demo"), "is ready")
+	story.Contains(t, ctl(t, consumer, "join", savedToken()), "is a member")
 	section(t, "Upgrade the clusters")
-	says(t, ctl(t, backup, "unexport shop/checkout"), "no longer exported")
-	says(t, ctl(t, backup, "export shop/checkout"), "checkout.shop.svc.clusterset.local")
+	story.Contains(t, ctl(t, backup, "unexport shop/checkout"), "no longer exported")
+	story.Contains(t, ctl(t, backup, "export shop/checkout"), "checkout.shop.svc.clusterset.local")
 	ctl(t, lost, "token create --cluster spare")
 	for line := range strings.Lines(ctl(t, lost, "token list")) {
 		if strings.Contains(line, "spare") {
 			ctl(t, lost, "token revoke", strings.Fields(line)[0])
 		}
 	}
-	refused(t, lost, "leave", "holds the policy store")
-}
-
-// refused runs a command that has to fail, and to say why.
-func refused(t *testing.T, cluster, command string, why ...string) {
-	t.Helper()
-	_, err := lab.Ctl(within(t, 3*time.Minute), cluster, "", strings.Fields(command)...)
-	if err == nil {
-		t.Fatalf("causewayctl %s succeeded in %s", command, cluster)
-	}
-	says(t, err.Error(), why...)
+	ctlIn(lost).Fails(t, "leave", "holds the policy store")
 }
 
 func usedToken(t *testing.T) {
 	ctl(t, consumer, "leave")
 	nothingLeft(t, consumer)
-	refused(t, consumer, "join --expose NodePort "+savedToken(), "TokenUsed")
+	ctlIn(consumer).Fails(t, "join --expose NodePort "+savedToken(), "TokenUsed")
 	nothingLeft(t, consumer)
 }
 

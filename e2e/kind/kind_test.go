@@ -15,6 +15,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/causeway-mesh/causeway/e2e/internal/story"
 	"github.com/causeway-mesh/causeway/e2e/internal/watchdog"
 	"github.com/causeway-mesh/causeway/e2e/kind"
 	"github.com/causeway-mesh/causeway/e2e/load"
@@ -111,6 +112,7 @@ func TestRanking(t *testing.T)         { rankingStory(t) }
 func TestStretched(t *testing.T)       { stretchedStory(t) }
 func TestOverload(t *testing.T)        { new(overloadStory).play(t) }
 func TestOnCall(t *testing.T)          { new(onCallStory).play(t) }
+func TestHotROD(t *testing.T)          { new(hotRODStory).play(t) }
 func TestRestore(t *testing.T)         { new(restoreStory).play(t) }
 func TestLife(t *testing.T)            { new(lifeStory).play(t) }
 func TestTheGuideInOrder(t *testing.T) { guideStory(t) }
@@ -149,7 +151,7 @@ func install(t *testing.T) {
 		figure(t, "install_to_ready_s_"+cluster, installTime(t, cluster).Seconds(), "s")
 	}
 	section(t, "Forward the DNS zone")
-	says(t, ctl(t, lost, "status"), clusters()...)
+	story.Contains(t, ctl(t, lost, "status"), clusters()...)
 	ctl(t, lost, "version --all")
 }
 

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/causeway-mesh/causeway/e2e/internal/story"
 	"github.com/causeway-mesh/causeway/e2e/kind"
 	"github.com/causeway-mesh/causeway/e2e/load"
 )
@@ -54,6 +55,7 @@ func (s *lifeStory) play(t *testing.T) {
 		chapter{"ASurvivorRemovesIt", s.judged(s.remove)},
 		chapter{"ANewClusterJoinsAndVotes", s.judged(s.regrow)},
 		chapter{"OnlyUnfenceOpensASecondWriter", s.unfence},
+		chapter{"NamesAndCommandsPassAFirewall", func(t *testing.T) { firewallOnOneNode(t, consumer) }},
 		chapter{"AnAuthorLeavesAndItsPolicyStays", s.retire},
 		chapter{"TheNewestAuthorAmendsAlone", s.amend},
 	)
@@ -156,10 +158,10 @@ func (s *lifeStory) upgrade(t *testing.T) {
 	runsVersion(t, backup, env("IMAGE_TAG"))
 	runsVersion(t, consumer, env("IMAGE_TAG"))
 
-	says(t, ctl(t, consumer, "status"), "Authors: "+lost, "store grow")
-	refused(t, backup, "token create --cluster spare", "not an author")
-	refused(t, lost, "uninstall", "store grow")
-	refused(t, lost, "upgrade --set cluster.jurisdiction=EU", "cluster locate")
+	story.Contains(t, ctl(t, consumer, "status"), "Authors: "+lost, "store grow")
+	ctlIn(backup).Fails(t, "token create --cluster spare", "not an author")
+	ctlIn(lost).Fails(t, "uninstall", "store grow")
+	ctlIn(lost).Fails(t, "upgrade --set cluster.jurisdiction=EU", "cluster locate")
 }
 
 // rollBack takes the step of docs/guide/upgrade.md, and upgrades again.
@@ -171,10 +173,10 @@ func (s *lifeStory) rollBack(t *testing.T) {
 }
 
 func (s *lifeStory) spread(t *testing.T) {
-	says(t, ctl(t, lost, "store status"), "authentication on", "store grow")
-	says(t, ctl(t, lost, "store backup", filepath.Join(t.TempDir(), "store.db")), "wrote and read back")
+	story.Contains(t, ctl(t, lost, "store status"), "authentication on", "store grow")
+	story.Contains(t, ctl(t, lost, "store backup", filepath.Join(t.TempDir(), "store.db")), "wrote and read back")
 	section(t, "Spread the store and the authors")
-	says(t, ctl(t, lost, "store grow", backup, consumer), "has voting members in")
+	story.Contains(t, ctl(t, lost, "store grow", backup, consumer), "has voting members in")
 	ctx := within(t, 5*time.Minute)
 	inEveryCluster(t, func(cluster string) error {
 		_, err := lab.Rollout(ctx, cluster, gatewaySet)

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/causeway-mesh/causeway/e2e/internal/story"
 )
 
 // maintain follows docs/guide/maintenance.md beside the story's HTTP calls, and a pool of connections that gateways carry unread.
@@ -21,8 +23,8 @@ func (s *lifeStory) maintain(t *testing.T) {
 	begin := time.Now()
 
 	guide.Env = append(guide.Env, "AUTHOR="+lost, "STAY="+fencedService)
-	refused(t, lost, "drain region us-east", "--except")
-	says(t, printedBy(t, "Drain it, and wait"), "is empty")
+	ctlIn(lost).Fails(t, "drain region us-east", "--except")
+	story.Contains(t, printedBy(t, "Drain it, and wait"), "is empty")
 	shop(t).kubectl(lost, "delete", "pods", "--selector", "app=checkout", "--grace-period=1")
 	noError(t, pool.AwaitServedBy(within(t, time.Minute), backup, 3))
 	section(t, "Bring it back")
@@ -34,16 +36,17 @@ func (s *lifeStory) maintain(t *testing.T) {
 	noError(t, pool.Stop(t.Context()))
 	shop(t).kubectl(lost, "delete", "routingpolicy/pooled", "serviceexport/pooled")
 	shop(t).kubectl(backup, "delete", "serviceexport/pooled")
+	ctlIn(lost).AwaitTidy(t, "")
 }
 
 func failsBackByHand(t *testing.T) {
-	explained := func(text string) { awaitCtl(t, lost, text, "explain shop/pooled") }
+	explained := func(text string) { ctlIn(lost).AwaitText(t, "explain shop/pooled", text) }
 	shop(t).kubectl(lost, "set", "selector", "service", "pooled", "app=none")
 	explained("us-east is held")
-	refused(t, lost, "failback shop/pooled", "no pod is ready")
+	ctlIn(lost).Fails(t, "failback shop/pooled", "no pod is ready")
 	shop(t).kubectl(lost, "set", "selector", "service", "pooled", "app=checkout")
 	explained(" Held ")
-	says(t, kubectl(t, lost, system, "get", "configmap", "causeway-holds", "--output", "json"), "no pod is ready")
+	story.Contains(t, kubectl(t, lost, system, "get", "configmap", "causeway-holds", "--output", "json"), "no pod is ready")
 	ctl(t, lost, "failback shop/pooled")
 	explained("goes to us-east\n")
 }

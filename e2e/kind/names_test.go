@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/causeway-mesh/causeway/e2e/internal/story"
 	"github.com/causeway-mesh/causeway/e2e/kind"
 )
 
@@ -75,7 +76,7 @@ func noPods(t *testing.T, cluster string) {
 
 func fallBack(t *testing.T) {
 	l, begin := calling(t, "old-name", localURL, consumer), time.Now()
-	says(t, ctl(t, consumer, "bind shop/checkout"), "while none of its own pods is ready")
+	story.Contains(t, ctl(t, consumer, "bind shop/checkout"), "while none of its own pods is ready")
 	servedBy(t, l, consumer)
 	scale(t, consumer, 0)
 	noPods(t, consumer)
@@ -83,7 +84,7 @@ func fallBack(t *testing.T) {
 	scale(t, consumer, 2)
 	servedBy(t, l, consumer)
 	noneFailed(t, "old-name", since(t, l, "old-name", begin))
-	says(t, ctl(t, consumer, "unbind shop/checkout"), "no longer bound")
+	story.Contains(t, ctl(t, consumer, "unbind shop/checkout"), "no longer bound")
 }
 
 func noLoop(t *testing.T) {
@@ -95,17 +96,17 @@ func noLoop(t *testing.T) {
 	noPods(t, lost)
 	noPods(t, consumer)
 	calling(t, "no-loop", localURL, backup)
-	says(t, ctl(t, backup, "check --service shop/checkout --wait 1m"), lost+" has no ready pod", consumer+" has no ready pod")
+	story.Contains(t, ctl(t, backup, "check --service shop/checkout --wait 1m"), lost+" has no ready pod", consumer+" has no ready pod")
 }
 
 func fullPolicy(t *testing.T) {
 	l, begin := calling(t, "full-policy", localURL, consumer), time.Now()
-	says(t, ctl(t, consumer, "bind shop/checkout --always"), "all calls go there")
+	story.Contains(t, ctl(t, consumer, "bind shop/checkout --always"), "all calls go there")
 	servedBy(t, l, lost)
-	says(t, ctl(t, consumer, "check --service shop/checkout --wait 1m"), "shop/checkout leads to the import checkout", "2 of 2 pods are ready in "+consumer)
-	refused(t, consumer, "leave", "causewayctl unbind shop/checkout")
-	refused(t, consumer, "unexport shop/checkout", "causewayctl unbind shop/checkout")
-	says(t, ctl(t, consumer, "unbind shop/checkout"), "no longer bound")
+	story.Contains(t, ctl(t, consumer, "check --service shop/checkout --wait 1m"), "shop/checkout leads to the import checkout", "2 of 2 pods are ready in "+consumer)
+	ctlIn(consumer).Fails(t, "leave", "causewayctl unbind shop/checkout")
+	ctlIn(consumer).Fails(t, "unexport shop/checkout", "causewayctl unbind shop/checkout")
+	story.Contains(t, ctl(t, consumer, "unbind shop/checkout"), "no longer bound")
 	servedBy(t, l, consumer)
 	noneFailed(t, "full-policy", since(t, l, "full-policy", begin))
 	awaitOutput(t, consumer, "", "--namespace", "shop", "get", "service/checkout-pods", "endpointslice/checkout-causeway-ipv4", "--ignore-not-found", "--output", "name")
@@ -132,11 +133,11 @@ func unbindManifests(t *testing.T) {
 
 func badBinding(t *testing.T) {
 	s := shop(t)
-	refused(t, consumer, "bind shop/checkout --import basket", "no ServiceImport shop/basket")
+	ctlIn(consumer).Fails(t, "bind shop/checkout --import basket", "no ServiceImport shop/basket")
 	l, begin := calling(t, "bad-binding", localURL, consumer), time.Now()
 	s.kubectl(consumer, "annotate", "service", "checkout", "federation.causeway.dev/import=basket")
 	awaitOutput(t, consumer, "Warning", "--namespace", "shop", "get", "events", "--field-selector", "involvedObject.name=checkout,reason=ImportNotFound", "--output", "jsonpath={.items[0].type}")
-	says(t, ctlExits(t, 2, consumer, "", "check"), "shop/checkout: Causeway has no ServiceImport shop/basket")
+	story.Contains(t, ctlIn(consumer).Exits(t, 2, "check"), "shop/checkout: Causeway has no ServiceImport shop/basket")
 	servedBy(t, l, consumer)
 	noneFailed(t, "bad-binding", since(t, l, "bad-binding", begin))
 	ctl(t, consumer, "bind shop/checkout")
@@ -180,7 +181,7 @@ spec: {parentRefs: [{name: traefik}], rules: [{backendRefs: [{name: checkout-glo
 `
 
 func traefik(t *testing.T) {
-	says(t, ctl(t, consumer, "bind shop/checkout-global --import checkout"), "all calls go there")
+	story.Contains(t, ctl(t, consumer, "bind shop/checkout-global --import checkout"), "all calls go there")
 	kubectl(t, consumer, "apply", "--server-side", "-f", env("E2E_GATEWAY_API"))
 	kubectl(t, consumer, "wait", "--for=condition=Established", "crd", "--all")
 	shop(t).apply(consumer, traefikObjects)

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/causeway-mesh/causeway/e2e/internal/story"
 	"github.com/causeway-mesh/causeway/e2e/kind"
 )
 
@@ -109,7 +110,7 @@ func callAcrossFamilies(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	says(t, rules, clusterSetIP(t, consumer, lost+"-tcp"))
+	story.Contains(t, rules, clusterSetIP(t, consumer, lost+"-tcp"))
 }
 
 func headlessAcrossFamilies(t *testing.T) {

@@ -13,6 +13,7 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 
 	manual "github.com/causeway-mesh/causeway/e2e/internal/guide"
+	"github.com/causeway-mesh/causeway/e2e/internal/story"
 	"github.com/causeway-mesh/causeway/e2e/kind"
 )
 
@@ -76,30 +77,30 @@ func (s *onCallStory) hang(t *testing.T) {
 	for command, text := range map[string]string{
 		"status": "MEMBER", "explain shop/stock": "No cause found", "latency": lost, "simulate --lose region=us-east": "WOULD GO TO",
 	} {
-		awaitCtl(t, consumer, text, command, engineer)
+		ctlIn(consumer).With(engineer).AwaitText(t, command, text)
 	}
-	refused(t, lost, "drain region us-west "+engineer, "You lack the right to")
-	refused(t, consumer, "status "+owner, "You lack the right to get leases")
+	ctlIn(lost).Fails(t, "drain region us-west "+engineer, "You lack the right to")
+	ctlIn(consumer).Fails(t, "status "+owner, "You lack the right to get leases")
 
-	for _, step := range []struct{ path, sentence string }{{"hang", "Pods in us-east do not answer"}, {"cure", "No cause found"}} {
+	for _, step := range []struct{ path, sentence string }{{"hang", "Pods in us-east do not answer"}, {"cure", `"cause": "NoCauseFound"`}} {
 		_, err = lab.Probe(t.Context(), lost, "shop", "stock", "get", "http://127.0.0.1:8080/"+step.path)
 		noError(t, err)
 		began := time.Now()
-		awaitCtl(t, consumer, step.sentence, "explain shop/stock", engineer)
+		ctlIn(consumer).With(engineer).AwaitText(t, "explain shop/stock -o json", step.sentence)
 		figure(t, "cause_after_"+step.path+"_s", time.Since(began).Seconds(), "s")
-		awaitCtl(t, consumer, step.sentence, "explain shop/stock", owner)
+		ctlIn(consumer).With(owner).AwaitText(t, "explain shop/stock -o json", step.sentence)
 	}
 	noError(t, s.calls.AwaitServedBy(within(t, 3*time.Minute), lost, 30))
 }
 
 func (s *onCallStory) drain(t *testing.T) {
 	shop(t).export(lost, "direct", "clusterIP: None, "+stockSpec)
-	awaitCtl(t, lost, "no drain moves the headless shop/direct", "drain region us-east --preview")
+	ctlIn(lost).AwaitText(t, "drain region us-east --preview", "no drain moves the headless shop/direct")
 	began := time.Now()
-	refused(t, lost, "drain region us-east --wait", "cannot become empty")
+	ctlIn(lost).Fails(t, "drain region us-east --wait", "cannot become empty")
 	ctl(t, lost, "undrain region us-east")
 	noError(t, s.calls.AwaitServedBy(within(t, time.Minute), lost, 10))
-	says(t, ctl(t, lost, "drain region us-east --except shop/direct --wait"), "is empty")
+	story.Contains(t, ctl(t, lost, "drain region us-east --except shop/direct --wait"), "is empty")
 	noError(t, s.calls.AwaitServedBy(within(t, time.Minute), backup, 10))
 	ctl(t, lost, "undrain region us-east")
 	noError(t, s.calls.AwaitServedBy(within(t, time.Minute), lost, 10))
@@ -112,10 +113,10 @@ func (s *onCallStory) restore(t *testing.T) {
 	shop(t).kubectl(lost, "delete", "service", "stock")
 	noError(t, s.calls.AwaitServedBy(within(t, time.Minute), backup, 100))
 	shop(t).apply(lost, service("stock", stockSpec))
-	awaitCtl(t, consumer, "HELD: shop/stock", "status")
-	awaitCtl(t, consumer, " Held ", "explain shop/stock")
+	ctlIn(consumer).AwaitText(t, "status", "HELD: shop/stock")
+	ctlIn(consumer).AwaitText(t, "explain shop/stock", " Held ")
 	noError(t, s.calls.AwaitServedBy(within(t, time.Minute), backup, 30))
 	shop(t).kubectl(lost, "create", "rolebinding", "owner", "--clusterrole=admin", "--user=owner")
-	says(t, ctl(t, lost, "failback shop/stock", asUser(t, "owner")), "returns to us-east")
+	story.Contains(t, ctl(t, lost, "failback shop/stock", asUser(t, "owner")), "returns to us-east")
 	noError(t, s.calls.AwaitServedBy(within(t, time.Minute), lost, 10))
 }

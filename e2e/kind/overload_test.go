@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/causeway-mesh/causeway/e2e/internal/story"
 	"github.com/causeway-mesh/causeway/e2e/kind"
 	"github.com/causeway-mesh/causeway/e2e/load"
 )
@@ -45,8 +46,8 @@ func (s *overloadStory) play(t *testing.T) {
 
 func (s *overloadStory) install(t *testing.T) {
 	federate(t, []string{backup})
-	ctlExits(t, 0, consumer, ctl(t, lost, "token create --cluster "+consumer), "join - --expose NodePort --set gateway.autoscaling.enabled=true", "--image-tag", env("IMAGE_TAG"),
-		"--set", "gateway.resources.requests.cpu="+floodedCPU, "--set", "gateway.resources.limits.cpu="+floodedCPU)
+	ctlReading(consumer, ctl(t, lost, "token create --cluster "+consumer)).With("--image-tag", env("IMAGE_TAG"),
+		"--set", "gateway.resources.requests.cpu="+floodedCPU, "--set", "gateway.resources.limits.cpu="+floodedCPU).Run(t, "join - --expose NodePort --set gateway.autoscaling.enabled=true")
 	for _, name := range []string{"flood", "quiet"} {
 		for _, cluster := range []string{lost, backup} {
 			shop(t).start(cluster, kind.Pod{Name: name, App: name})
@@ -110,12 +111,12 @@ func (s *overloadStory) awaitQuietCalls(t *testing.T, period time.Duration) {
 func (s *overloadStory) shed(t *testing.T) {
 	s.startFlood(t, "first-flood")
 	s.awaitQuietCalls(t, 30*time.Second)
-	status, findings := ctl(t, consumer, "status"), ctlExits(t, 2, consumer, "", "check")
+	status, findings := ctl(t, consumer, "status"), ctlIn(consumer).Exits(t, 2, "check")
 	t.Log(status, findings)
-	says(t, status, "short of CPU", "add gateways")
-	says(t, findings, "gateway-cpu", "causeway-gateway-0 is short of CPU", "shop/flood:80", "The autoscaler will not help: it aims at 700m")
+	story.Contains(t, status, "short of CPU", "add gateways")
+	story.Contains(t, findings, "gateway-cpu", "causeway-gateway-0 is short of CPU", "shop/flood:80", "The autoscaler will not help: it aims at 700m")
 	const cause = "The gateways of eu-west are short of CPU"
-	awaitCtl(t, consumer, cause, "explain shop/flood")
+	ctlIn(consumer).AwaitText(t, "explain shop/flood", cause)
 	others := strings.ReplaceAll(findings, "shop/quiet:80: "+cause, "") // its calls wait for the gateways too
 	if strings.Contains(others, "shop/quiet") || strings.Contains(findings, "degraded in") {
 		t.Error("check blames another service or cluster")

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/causeway-mesh/causeway/e2e/internal/story"
 	"github.com/causeway-mesh/causeway/e2e/kind"
 )
 
@@ -24,13 +25,13 @@ func predictions(t *testing.T) {
 	}
 	applied := kubectl(t, consumer, "kustomize", dir)
 	ctl(t, consumer, "rollout status checkout --namespace shop --timeout 1m")
-	ctlExits(t, 0, consumer, applied, "plan -f -")
+	ctlReading(consumer, applied).Run(t, "plan -f -")
 	swapped := strings.NewReplacer("- us-east", "- us-west", "- us-west", "- us-east").Replace(applied)
-	says(t, ctlExits(t, 2, consumer, swapped, "plan -f -"), "shop/checkout:80", "us-east -> us-west", "nothing is written")
+	story.Contains(t, ctlReading(consumer, swapped).Exits(t, 2, "plan -f -"), "shop/checkout:80", "us-east -> us-west", "nothing is written")
 
-	says(t, ctl(t, consumer, "simulate --lose region=us-east"), "shop/checkout:80", "us-west")
-	says(t, ctlExits(t, 2, consumer, "", "simulate --lose region=us-east --lose region=us-west"), "shop/checkout:80")
-	says(t, ctl(t, consumer, "explain shop/checkout"), "us-east", "us-west", "eu-west:shop/checkout")
+	story.Contains(t, ctl(t, consumer, "simulate --lose region=us-east"), "shop/checkout:80", "us-west")
+	story.Contains(t, ctlIn(consumer).Exits(t, 2, "simulate --lose region=us-east --lose region=us-west"), "shop/checkout:80")
+	story.Contains(t, ctl(t, consumer, "explain shop/checkout"), "us-east", "us-west", "eu-west:shop/checkout")
 }
 
 func sample(t *testing.T, name string) string {
@@ -62,6 +63,6 @@ func policyRollout(t *testing.T) {
 			awaitOutput(t, cluster, before, inForce...)
 		}
 		servedBy(t, l, lost)
-		says(t, ctl(t, consumer, "rollout history"+policy), "GENERATION")
+		story.Contains(t, ctl(t, consumer, "rollout history"+policy), "GENERATION")
 	})
 }

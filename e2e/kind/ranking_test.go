@@ -5,10 +5,10 @@ package kind_test
 import (
 	"context"
 	"fmt"
-	"strings"
 	"testing"
 	"time"
 
+	"github.com/causeway-mesh/causeway/e2e/internal/story"
 	"github.com/causeway-mesh/causeway/e2e/kind"
 )
 
@@ -29,21 +29,6 @@ func (c testCase) exportChecked(cluster, name, spec string) {
 	c.t.Helper()
 	c.export(cluster, name, spec)
 	c.kubectl(cluster, "annotate", "serviceexport", name, "federation.causeway.dev/health-check=HTTP")
-}
-
-// awaitExplain waits until `explain` in the consumer says something.
-func awaitExplain(t *testing.T, service, words string) {
-	t.Helper()
-	err := kind.Await(within(t, time.Minute), words, func(ctx context.Context) error {
-		text, err := lab.Ctl(ctx, consumer, "", "explain", "shop/"+service)
-		if err == nil && !strings.Contains(text, words) {
-			err = fmt.Errorf("explain says:\n%s", text)
-		}
-		return err
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
 }
 
 // awaitPodBehind waits until a pod answers ten of the consumer's calls in a row.
@@ -72,16 +57,16 @@ func rankingInstall(t *testing.T) {
 	}
 	awaitPodBehind(t, s.imported("web"), consumer+"/web")
 	lines, err := lab.Probe(t.Context(), consumer, "shop", "web", "get", "http://127.0.0.1:8080/hang")
-	says(t, must(t, lines, err)[0], "done")
-	awaitExplain(t, "web", "fail the health check here, 0 % in "+backup)
+	story.Contains(t, must(t, lines, err)[0], "done")
+	ctlIn(consumer).Await(t, "explain shop/web", "fail the health check here, 0 % in "+backup)
 	awaitPodBehind(t, s.imported("web"), backup+"/web")
 }
 
 func drainBesideFailing(t *testing.T) {
-	refused(t, lost, "drain cluster "+backup, "shop/web fails its health check in "+consumer)
+	ctlIn(lost).Fails(t, "drain cluster "+backup, "shop/web fails its health check in "+consumer)
 	ctl(t, lost, "drain cluster --force", backup)
-	awaitExplain(t, "web", "drained by")
-	awaitExplain(t, "web", "fail the health check here, 0 % in "+backup)
+	ctlIn(consumer).Await(t, "explain shop/web", "drained by")
+	ctlIn(consumer).Await(t, "explain shop/web", "fail the health check here, 0 % in "+backup)
 	awaitPodBehind(t, shop(t).imported("web"), backup+"/web")
 	ctl(t, lost, "undrain cluster", backup)
 }
@@ -96,9 +81,9 @@ func drainZoneBesideFailing(t *testing.T) {
 {apiVersion: discovery.k8s.io/v1, kind: EndpointSlice, metadata: {name: zonal, labels: {kubernetes.io/service-name: zonal}},
   addressType: IPv4, ports: [{name: web, port: 8080}], endpoints: [{addresses: [%s], zone: zone-a}, {addresses: [%s], zone: zone-b}]}`, ip("spare"), ip("web")))
 	s.exportChecked(consumer, "zonal", checkedPorts)
-	awaitExplain(t, "zonal", "50 % fail the health check")
+	ctlIn(consumer).Await(t, "explain shop/zonal", "50 % fail the health check")
 	ctl(t, lost, "drain zone zone-a --force")
-	awaitExplain(t, "zonal", "0 of 2 endpoints ready")
+	ctlIn(consumer).Await(t, "explain shop/zonal", "0 of 2 endpoints ready")
 	awaitPodBehind(t, s.imported("zonal"), consumer+"/spare")
 	ctl(t, lost, "undrain zone zone-a")
 }
@@ -117,9 +102,9 @@ func relayBesideFailing(t *testing.T) {
 		rule("-I")
 		t.Cleanup(func() { rule("-D") })
 	}
-	awaitExplain(t, "web", "via "+lost)
+	ctlIn(consumer).Await(t, "explain shop/web", "via "+lost)
 	awaitPodBehind(t, s.imported("web"), backup+"/web")
 	awaitPodBehind(t, "db-0."+backup+"."+s.imported("pods")+":8080", backup+"/db-0")
 	text, err := lab.Ctl(t.Context(), consumer, "", "simulate", "--lose", "cluster="+lost) // its exit code says the same
-	says(t, fmt.Sprint(text, err), "no cluster is left to serve "+consumer)
+	story.Contains(t, fmt.Sprint(text, err), "no cluster is left to serve "+consumer)
 }

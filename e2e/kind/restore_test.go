@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/causeway-mesh/causeway/e2e/internal/story"
 	"github.com/causeway-mesh/causeway/e2e/kind"
 )
 
@@ -55,7 +56,7 @@ func (restoreStory) found(t *testing.T) {
 	})
 	options := []string{"--expose", "NodePort", "--image-tag", env("IMAGE_TAG"), "--set", "dns.enabled=false"}
 	ctl(t, lost, "init --federation demo", options...)
-	ctlExits(t, 0, consumer, ctl(t, lost, "token create --cluster "+consumer), "join -", options...)
+	ctlReading(consumer, ctl(t, lost, "token create --cluster "+consumer)).With(options...).Run(t, "join -")
 	shop(t).export(consumer, "accounts", fmt.Sprintf(tcpSpec, "checkout"))
 	awaitNil(t, "an answer without a rule", func() error { return callAccounts(t) })
 	shop(t).apply(lost, residencyRules)
@@ -66,8 +67,8 @@ func (restoreStory) found(t *testing.T) {
 }
 
 func (s restoreStory) backUp(t *testing.T) {
-	says(t, ctl(t, lost, "backup", s.file, "--passphrase-file", s.passphrase), "wrote and read back")
-	refused(t, backup, "init --restore "+s.file+" --passphrase-file "+s.passphrase, "still runs", "confirm that with --region "+lost)
+	story.Contains(t, ctl(t, lost, "backup", s.file, "--passphrase-file", s.passphrase), "wrote and read back")
+	ctlIn(backup).Fails(t, "init --restore "+s.file+" --passphrase-file "+s.passphrase, "still runs", "confirm that with --region "+lost)
 }
 
 func (s restoreStory) restore(t *testing.T) {
@@ -81,13 +82,13 @@ func (s restoreStory) restore(t *testing.T) {
 		t.Fatal(err)
 	}
 	figure(t, "restore_s", time.Since(began).Seconds(), "s")
-	says(t, text, "Cluster "+lost+" of federation demo is restored")
+	story.Contains(t, text, "Cluster "+lost+" of federation demo is restored")
 }
 
 func (restoreStory) carryOn(t *testing.T) {
 	checkoutIsAnsweredBy(t, backup) // its pods say the name of their kind cluster
-	says(t, ctl(t, consumer, "status"), "Policy store: Connected")
-	says(t, ctl(t, consumer, "explain shop/checkout"), "founder-and-consumer")
+	story.Contains(t, ctl(t, consumer, "status"), "Policy store: Connected")
+	story.Contains(t, ctl(t, consumer, "explain shop/checkout"), "founder-and-consumer")
 	accountsIsClosed(t)
 	name := unique("web")
 	if _, err := lab.Apply(t.Context(), consumer, service(name, webSpec)+serviceExport(name), "--namespace", "shop", "apply", "-f", "-"); err != nil {
@@ -124,7 +125,7 @@ func accountsIsClosed(t *testing.T) {
 	if callAccounts(t) == nil {
 		t.Error("the consumer's own pods have answered, against the residency rule")
 	}
-	says(t, ctl(t, consumer, "explain shop/accounts"), "only-the-founder")
+	story.Contains(t, ctl(t, consumer, "explain shop/accounts"), "only-the-founder")
 }
 
 // checkoutIsAnsweredBy waits until the pods of a kind cluster answer the consumer.

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/causeway-mesh/causeway/e2e/internal/story"
 	"github.com/causeway-mesh/causeway/e2e/kind"
 )
 
@@ -23,19 +24,19 @@ func storeAdministration(t *testing.T) {
 			store("store add-cluster --federation demo --author --coordinator --issue=false", cluster)
 		}
 		store("store init --federation demo")
-		says(t, store("store status"), "causeway-store", lost, backup, consumer)
-		says(t, store("store compact-check --federation demo"), "revision")
-		says(t, store("store remove-cluster --federation demo", backup), "--yes")
+		story.Contains(t, store("store status"), "causeway-store", lost, backup, consumer)
+		story.Contains(t, store("store compact-check --federation demo"), "revision")
+		story.Contains(t, store("store remove-cluster --federation demo", backup), "--yes")
 
 		file := filepath.Join(t.TempDir(), "store.db")
-		says(t, store("store backup", file), "sha256")
+		story.Contains(t, store("store backup", file), "sha256")
 		patchPolicy(t, `{"maxRecordAge":"3h"}`) // what the backup lacks
 		awaitOutput(t, lost, "3h0m0s", recordAge...)
-		says(t, store("store add-member causeway-store --peer-url https://"+kind.StoreContainer+":2380"), kind.StoreContainer+":2380")
+		story.Contains(t, store("store add-member causeway-store --peer-url https://"+kind.StoreContainer+":2380"), kind.StoreContainer+":2380")
 
 		restoreStore(t, file)
 		awaitStore(t, "Rewound")
-		says(t, storeCommands(t)("store accept --federation demo"), "accepted store")
+		story.Contains(t, storeCommands(t)("store accept --federation demo"), "accepted store")
 		awaitStore(t, "Connected")
 		awaitOutput(t, lost, "3h0m0s", recordAge...)
 		patchPolicy(t, `{"maxRecordAge":null}`)
@@ -76,7 +77,7 @@ func restoreStore(t *testing.T, backupFile string) {
 	if err := os.RemoveAll(data); err != nil {
 		t.Fatal(err)
 	}
-	says(t, ctl(t, consumer, "store restore", backupFile, "--data-dir", data), "restored")
+	story.Contains(t, ctl(t, consumer, "store restore", backupFile, "--data-dir", data), "restored")
 	if err := kind.StartStore(t.Context()); err != nil {
 		t.Fatal(err)
 	}

@@ -56,7 +56,7 @@ func federate(t *testing.T, members []string, options ...string) {
 	options = append(options, "--expose", "NodePort", "--image-tag", env("IMAGE_TAG"))
 	ctl(t, lost, "init --federation demo", options...)
 	for _, cluster := range members {
-		ctlExits(t, 0, cluster, ctl(t, lost, "token create --cluster "+cluster), "join -", options...)
+		ctlReading(cluster, ctl(t, lost, "token create --cluster "+cluster)).With(options...).Run(t, "join -")
 	}
 }
 

@@ -15,6 +15,7 @@ import (
 
 	manual "github.com/causeway-mesh/causeway/e2e/internal/guide"
 	"github.com/causeway-mesh/causeway/e2e/internal/stateful"
+	"github.com/causeway-mesh/causeway/e2e/internal/story"
 	"github.com/causeway-mesh/causeway/e2e/kind"
 )
 
@@ -104,5 +105,5 @@ func writeFromPod(t *testing.T) {
 
 func omitPeerPort(t *testing.T) {
 	shop(t).kubectl(consumer, "patch", "service", "etcd", "--type=json", "--patch", `[{"op": "remove", "path": "/spec/ports/1"}]`)
-	says(t, checkService(t, "etcd"), "omits ports of its pods: 2380 (peer)")
+	story.Contains(t, checkService(t, "etcd"), "omits ports of its pods: 2380 (peer)")
 }

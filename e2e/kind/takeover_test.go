@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/causeway-mesh/causeway/e2e/internal/story"
 )
 
 // takeoverStory brings a federation that the commands of 0.5.0 have made under Git.
@@ -72,17 +74,17 @@ func (s *takeoverStory) revert(t *testing.T) {
 			t.Fatalf("%s has taken the old CRDs", cluster)
 		}
 	}
-	says(t, kubectl(t, consumer, system, "logs", "job/causeway-crds"), "hooks.crds=false")
+	story.Contains(t, kubectl(t, consumer, system, "logs", "job/causeway-crds"), "hooks.crds=false")
 	shop(t).apply(backup, fmt.Sprintf(newer, "later", `from: "2999-01-01T00:00:00Z"`))
 	awaitReason(t, backup, "drain/later", "Active", "Scheduled")
 	_, err := s.install(t.Context(), backup, back, 0)
-	says(t, fmt.Sprint(err), "first delete the Drain later")
+	story.Contains(t, fmt.Sprint(err), "first delete the Drain later")
 	kubectl(t, backup, "delete", "drain/later")
 	s.sync(t, back, healthy, backup, consumer)
 	s.awaitWriter(t)
 	s.sync(t, s.upgraded, healthy, backup, consumer)
 	for _, cluster := range []string{backup, consumer} {
-		says(t, kubectl(t, cluster, "get", "drain/past", "--output=jsonpath={.spec.until}"), "2020")
+		story.Contains(t, kubectl(t, cluster, "get", "drain/past", "--output=jsonpath={.spec.until}"), "2020")
 	}
 }
 
@@ -97,7 +99,7 @@ func (s *takeoverStory) declare(t *testing.T) {
 	for _, cluster := range []string{backup, consumer} {
 		awaitReason(t, cluster, prod, "SafeToUninstall", "StoreVoter")
 		_, err := s.install(t.Context(), cluster, s.upgraded, 0)
-		says(t, fmt.Sprint(err), "voting member")
+		story.Contains(t, fmt.Sprint(err), "voting member")
 	}
 	s.sync(t, s.upgraded, healthy, lost)
 	s.sync(t, s.head(), healthy)
@@ -112,9 +114,9 @@ func (s *takeoverStory) refound(t *testing.T) {
 	old.files["federation.yaml"] = "store: {members: [us-west, eu-west]}"
 	s.sync(t, old, 0, lost)
 	awaitReason(t, lost, prod, "Ready", "Ready")
-	says(t, awaitReason(t, lost, "routingpolicy/db", "Ready", "VotersUnknown"), "never admitted", "--replace us-east")
+	story.Contains(t, awaitReason(t, lost, "routingpolicy/db", "Ready", "VotersUnknown"), "never admitted", "--replace us-east")
 	s.awaitRefusals(t, lost)
 	s.sync(t, s.head(), 0, lost)
-	says(t, awaitReason(t, lost, prod, "Ready", "AlreadyFounded"), "replace: true")
+	story.Contains(t, awaitReason(t, lost, prod, "Ready", "AlreadyFounded"), "replace: true")
 	s.awaitRefusals(t, lost)
 }

@@ -5,6 +5,8 @@ package kind_test
 import (
 	"strings"
 	"testing"
+
+	"github.com/causeway-mesh/causeway/e2e/internal/story"
 )
 
 // printedBy runs a section of the guide, and returns its standard output.
@@ -20,7 +22,7 @@ func printedBy(t *testing.T, name string) string {
 // narrowTrust follows the first sections of docs/guide/trust.md. Their rules stay in force.
 func narrowTrust(t *testing.T) {
 	printed := printedBy(t, "Decide who may call")
-	says(t, printed, "/checkout-", "default is refused")
+	story.Contains(t, printed, "/checkout-", "default is refused")
 	if strings.Contains(printed, "shop is refused") {
 		t.Errorf("the allowed namespace was refused:\n%s", printed)
 	}
@@ -35,5 +37,5 @@ func rotateRoot(t *testing.T) {
 }
 
 func readAuditRecords(t *testing.T) {
-	says(t, printedBy(t, "Read the audit records"), `"kind":"removal"`, `"object":"MeshFederation/exporters"`, "eu-west/default/default")
+	story.Contains(t, printedBy(t, "Read the audit records"), `"kind":"removal"`, `"object":"MeshFederation/exporters"`, "eu-west/default/default")
 }

@@ -15,6 +15,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/causeway-mesh/causeway/e2e/internal/story"
 	"github.com/causeway-mesh/causeway/e2e/kind"
 	"github.com/causeway-mesh/causeway/e2e/load"
 )
@@ -59,7 +60,7 @@ func zonesInstall(t *testing.T) {
 	}
 	federate(t, []string{consumer})
 	// Before any load: the CoreDNS pods that this replaces lose queries as they stop.
-	says(t, ctl(t, consumer, "check --wait 90s"), "dns-shutdown", "lameduck 25s")
+	story.Contains(t, ctl(t, consumer, "check --wait 90s"), "dns-shutdown", "lameduck 25s")
 	slowDownDNS(t)
 	s := shop(t)
 	s.start(lost, kind.Pod{Name: "far", App: "far"})
@@ -147,18 +148,18 @@ func callsStayInZone(t *testing.T) {
 
 func drainZone(t *testing.T) {
 	loads, begin := zoneLoads(t), time.Now()
-	refused(t, lost, "drain zone eu-west-1z", "eu-west-1z", "known zones: "+zoneA+", "+zoneB)
+	ctlIn(lost).Fails(t, "drain zone eu-west-1z", "eu-west-1z", "known zones: "+zoneA+", "+zoneB)
 	t.Log("\n" + ctl(t, lost, "simulate --lose zone="+zoneA))
-	preview := ctlExits(t, 2, lost, "", "drain zone --preview", zoneA)
+	preview := ctlIn(lost).With(zoneA).Exits(t, 2, "drain zone --preview")
 	t.Log("\n" + preview)
-	says(t, preview, "in "+consumer+": gateways causeway-gateway-", "ready pods of exports: 2")
+	story.Contains(t, preview, "in "+consumer+": gateways causeway-gateway-", "ready pods of exports: 2")
 
-	says(t, ctl(t, lost, "drain zone", zoneA), "is active")
+	story.Contains(t, ctl(t, lost, "drain zone", zoneA), "is active")
 	for _, name := range []string{zoneA, fromPeer} {
 		awaitAnswers(t, loads[name], consumer+"/"+zoneB, 25)
 	}
 	awaitOutput(t, consumer, zoneB, "--namespace", "shop", "get", "endpointslice", "far-causeway-ipv4", "--output", "jsonpath={.endpoints[?(@.conditions.ready==true)].zone}")
-	refused(t, lost, "drain zone "+zoneB, zoneB+" is the last zone with gateways of cluster "+consumer)
+	ctlIn(lost).Fails(t, "drain zone "+zoneB, zoneB+" is the last zone with gateways of cluster "+consumer)
 
 	ctl(t, lost, "undrain zone", zoneA)
 	awaitAnswers(t, loads[zoneA], consumer+"/"+zoneA, 25)
@@ -171,7 +172,7 @@ func drillZone(t *testing.T) {
 	begin := time.Now()
 	report := ctl(t, lost, "drill run -f", file)
 	t.Log("\n" + report)
-	says(t, report, "Passed")
+	story.Contains(t, report, "Passed")
 	// Only the fault lets a caller in the zone meet the other zone's pod.
 	if !slices.ContainsFunc(since(t, loads[zoneA], "zone-drill", begin), func(r load.Result) bool { return r.Served == consumer+"/"+zoneB }) {
 		t.Errorf("the pod of %s stayed in use during the drill", zoneA)

@@ -57,7 +57,7 @@ func (a *aging) scale(t *testing.T, cluster string) {
 	}
 	const more = 3 // each one that goes is a chance for a race
 	for n := range more {
-		a.must(t, start(t.Context(), a.world.Clusters[cluster], mesh.Replicas+1+n))
+		noError(t, start(t.Context(), a.world.Clusters[cluster], mesh.Replicas+1+n))
 	}
 	added := a.Gateways[cluster][mesh.Replicas:]
 	inUse := func() bool {
@@ -82,22 +82,22 @@ func (a *aging) starveOperators(t *testing.T, cluster string, exited <-chan erro
 	for done := false; !done; {
 		time.Sleep(runs)
 		for _, pod := range a.Operators[cluster] {
-			a.must(t, pod.Process.Pause())
+			noError(t, pod.Process.Pause())
 		}
 		select {
 		case err := <-exited:
-			a.must(t, err)
+			noError(t, err)
 			done = true
 		case <-time.After(waits):
 		}
 		for _, pod := range a.Operators[cluster] {
-			a.must(t, pod.Process.Continue())
+			noError(t, pod.Process.Continue())
 		}
 	}
 }
 
 func (a *aging) restartGateway(t *testing.T, cluster string) {
-	a.must(t, a.ReplaceGateway(t.Context(), a.world.Clusters[cluster], 2))
+	noError(t, a.ReplaceGateway(t.Context(), a.world.Clusters[cluster], 2))
 }
 
 func (a *aging) killGateway(t *testing.T, cluster string) {
@@ -113,14 +113,14 @@ func (a *aging) stopGateways(t *testing.T, cluster string) {
 	for _, pod := range a.runningGateways(cluster) {
 		deleting.Go(func() error { return pod.Delete(t.Context()) })
 	}
-	a.must(t, deleting.Wait())
+	noError(t, deleting.Wait())
 	a.awaitOwnPods(t, cluster)
 	others := agingClustersBut(cluster)
 	eventually(t, agingLimit, func() string {
 		return firstTrouble(others, func(from string) string { return a.misrouted(t, from, "checkout", others) })
 	})
 	for n := range mesh.Replicas {
-		a.must(t, a.StartGateway(t.Context(), a.world.Clusters[cluster], n+1))
+		noError(t, a.StartGateway(t.Context(), a.world.Clusters[cluster], n+1))
 	}
 }
 
@@ -164,8 +164,8 @@ func (a *aging) rollOperators(t *testing.T, cluster string) {
 func (a *aging) replaceOperator(t *testing.T, cluster string, leading bool) {
 	leader := a.leader(t, cluster)
 	n := slices.IndexFunc(a.Operators[cluster], func(p *testbed.Pod) bool { return (p.Process == leader) == leading })
-	a.must(t, a.Operators[cluster][n].Delete(t.Context()))
-	a.must(t, a.StartOperator(t.Context(), a.world.Clusters[cluster], n+1))
+	noError(t, a.Operators[cluster][n].Delete(t.Context()))
+	noError(t, a.StartOperator(t.Context(), a.world.Clusters[cluster], n+1))
 }
 
 func (a *aging) toggleExport(t *testing.T, cluster string) {
@@ -192,7 +192,7 @@ func (a *aging) toggleRoute(t *testing.T, cluster string) {
 		a.kubectl(t, cluster, "-n", "shop", "delete", "httproute", "catalog")
 		return
 	}
-	a.must(t, a.world.Clusters[cluster].Apply(t.Context(), `apiVersion: gateway.networking.k8s.io/v1
+	noError(t, a.world.Clusters[cluster].Apply(t.Context(), `apiVersion: gateway.networking.k8s.io/v1
 kind: HTTPRoute
 metadata: {name: catalog, namespace: shop}
 spec:
@@ -226,7 +226,7 @@ func (a *aging) toggleFence(t *testing.T, cluster string) {
 
 func (a *aging) openFence(t *testing.T, service, active string) {
 	t.Helper()
-	a.must(t, a.world.Clusters[agingAuthor].Apply(t.Context(), agingPolicy(service, fmt.Sprintf("targetRefs: [{name: %s}], active: {%s, lease: 5s}", service, active))))
+	noError(t, a.world.Clusters[agingAuthor].Apply(t.Context(), agingPolicy(service, fmt.Sprintf("targetRefs: [{name: %s}], active: {%s, lease: 5s}", service, active))))
 	a.awaitStatus(t)
 }
 
@@ -256,7 +256,7 @@ func (a *aging) cutUntil(t *testing.T, these, those []wan.Site, cluster string, 
 	set := func(drop bool) {
 		for _, from := range these {
 			for _, to := range those {
-				a.must(t, errors.Join(a.world.WAN.SetDrop(from, to, drop), a.world.WAN.SetDrop(to, from, drop)))
+				noError(t, errors.Join(a.world.WAN.SetDrop(from, to, drop), a.world.WAN.SetDrop(to, from, drop)))
 			}
 		}
 	}

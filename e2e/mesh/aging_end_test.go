@@ -46,10 +46,10 @@ func (a *aging) footprints(t *testing.T) map[string]agingFootprint {
 func (a *aging) footprint(t *testing.T, pod *testbed.Pod) (f agingFootprint) {
 	read := func(profile, label string, number *int) string {
 		page, err := adminpage.Get(t.Context(), pod.Process.Site, pod, "/debug/pprof/"+profile)
-		a.must(t, err)
+		noError(t, err)
 		_, rest, _ := strings.Cut(string(page), label)
 		_, err = fmt.Sscan(rest, number)
-		a.must(t, err)
+		noError(t, err)
 		return string(page)
 	}
 	f.stacks = read("goroutine?debug=1", "goroutine profile: total ", &f.goroutines)
@@ -105,7 +105,7 @@ func (a *aging) states(t *testing.T) map[string]agingState {
 		})
 		for _, pod := range a.runningGateways(cluster) {
 			table := state.Tables[pod.Spec.Name]
-			a.must(t, readAdmin(t, pod, "/config", &table))
+			noError(t, readAdmin(t, pod, "/config", &table))
 			state.Tables[pod.Spec.Name] = table
 		}
 		state.Conditions = strings.Split(a.kubectl(t, cluster, "get", "-A", "meshfederations,serviceexports,serviceimports,routingpolicies,effectivepolicies", "-o", conditions), "\n")
@@ -146,10 +146,10 @@ func (a *aging) restartChangesNothing(t *testing.T) {
 	})
 	for _, cluster := range agingClusters {
 		for _, pod := range a.Operators[cluster] {
-			a.must(t, pod.Delete(t.Context()))
+			noError(t, pod.Delete(t.Context()))
 		}
 		for n := range a.Operators[cluster] {
-			a.must(t, a.StartOperator(t.Context(), a.world.Clusters[cluster], n+1))
+			noError(t, a.StartOperator(t.Context(), a.world.Clusters[cluster], n+1))
 		}
 	}
 	eventually(t, agingLimit, func() string {

@@ -68,9 +68,9 @@ func (a *aging) admitGuest(t *testing.T, name string) engine.Settings {
 	s.CertPEM, s.KeyPEM = ca.Issue(identity.ID{TrustDomain: s.TrustDomain, Federation: s.Federation, Cluster: s.Cluster, Role: identity.RoleOperator})
 	var err error
 	s.StoreKey, err = pki.NewKey()
-	a.must(t, err)
+	noError(t, err)
 	request, err := pki.NewRequest(s.StoreKey, name)
-	a.must(t, err)
+	noError(t, err)
 	var welcome join.Welcome
 	eventually(t, agingLimit, func() string {
 		if welcome, err = join.Redeem(t.Context(), token, token.Inviter.Addresses[0], join.Newcomer{
@@ -98,7 +98,7 @@ func (a *aging) startGuest(t *testing.T, s engine.Settings) (guest *engine.Engin
 		Publish: func(routing.Table) {}, Silence: func() {}, Superseded: func(uint64) {},
 	})
 	guest.SetEgressPorts(map[federation.ServicePort]engine.EgressPort{})
-	a.must(t, guest.Configure(s))
+	noError(t, guest.Configure(s))
 	guest.Lead(1)
 	ctx, cancel := context.WithCancel(t.Context())
 	var running sync.WaitGroup

@@ -57,7 +57,7 @@ func TestAging(t *testing.T) {
 	young := a.footprints(t)
 	for n := range *agingBusy {
 		_, err := a.world.StartProcess(a.world.Site(agingNode), testbed.Command{Name: fmt.Sprint("busy-", n), Path: "/bin/sh", Args: []string{"-c", "while :; do :; done"}})
-		a.must(t, err)
+		noError(t, err)
 	}
 	for n := range *agingActs {
 		if n%len(acts) == 0 { // each kind comes once in a round, and scaling begins it
@@ -110,11 +110,11 @@ func newAging(t *testing.T) *aging {
 	a.joins(t, "us-west", a.invite(t, "us-west"))
 	a.joins(t, "eu-west", a.invite(t, "eu-west"))
 	routeCRDs, err := os.ReadFile(filepath.Join(a.bin, "crds", "gateway-api.yaml"))
-	a.must(t, err)
+	noError(t, err)
 	for name, c := range a.world.Clusters {
-		a.must(t, c.InstallCRDs(t.Context(), routeCRDs))
-		a.must(t, c.Apply(t.Context(), a.shopManifest(name)))
-		a.must(t, a.StartShop(t.Context(), name))
+		noError(t, c.InstallCRDs(t.Context(), routeCRDs))
+		noError(t, c.Apply(t.Context(), a.shopManifest(name)))
+		noError(t, a.StartShop(t.Context(), name))
 		a.proxies[name] = newServiceProxy(t, c)
 	}
 	a.awaitCalls(t, "ledger", a.exporters["ledger"]...)
@@ -169,7 +169,7 @@ func (a *aging) keepLogs(t *testing.T) {
 		return
 	}
 	dir := filepath.Join(*agingOut, fmt.Sprint("seed-", *agingSeed))
-	a.must(t, os.RemoveAll(dir))
-	a.must(t, os.CopyFS(dir, os.DirFS(filepath.Join(a.world.Dir, "logs"))))
+	noError(t, os.RemoveAll(dir))
+	noError(t, os.CopyFS(dir, os.DirFS(filepath.Join(a.world.Dir, "logs"))))
 	t.Logf("the logs are in %s", dir)
 }

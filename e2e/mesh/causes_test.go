@@ -18,6 +18,7 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/e2e/internal/browser"
+	"github.com/causeway-mesh/causeway/e2e/internal/story"
 	"github.com/causeway-mesh/causeway/e2e/mesh"
 	"github.com/causeway-mesh/causeway/e2e/wan/link"
 	"github.com/causeway-mesh/causeway/federation/explain"
@@ -37,6 +38,7 @@ func (s *scene) explainsPods(t *testing.T) {
 		"pods that hang":      s.explainsHungPods,
 		"an access rule":      s.explainsDenials,
 		"pods that fail":      s.explainsFailingPods,
+		"a wrong targetPort":  s.explainsWrongTargetPort,
 		"long polls get none": s.explainsNoLongPolls,
 		"bytes of a download": s.countsBytes,
 	} {
@@ -47,23 +49,23 @@ func (s *scene) explainsPods(t *testing.T) {
 
 // explainsTheWay plays the causes that all services share, one after another.
 func (s *scene) explainsTheWay(t *testing.T) {
-	w := s.calledWeb(t, 46, "regions: [us-east], unlisted: Never, ")
+	w := s.calledWeb(t, onlyEast)
 	t.Run("a slow link", func(t *testing.T) {
 		usual := w.diagnosis(t).Splits[0].Link.UsualMS
 		repair := w.changeLink(t, func(l *link.Settings) { l.Delay += 75 * time.Millisecond })
 		w.awaitCause(t, explain.CauseLinkSlow, "us-east")
 		w.awaitSplit(t, usual+150, explain.Millis(podTime))
-		w.says(t, "status", false, "Slow, usually")
+		w.author().Await(t, "status", "Slow, usually")
 		w.awaitNone(t, repair, explain.CauseLinkSlow)
 	})
 	t.Run("a drill", func(t *testing.T) {
 		const drill = "---\n{apiVersion: %s, kind: FailoverDrill, metadata: {name: slow-east}, spec: {target: {region: us-east}, fault: {type: Delay, delay: 150ms}, duration: 2m, force: true}}"
-		mustDo(t, w.world.Clusters["eu-west"].Apply(t.Context(), fmt.Sprintf(drill, api.GroupVersion)))
-		w.says(t, "status", false, "DRILL: the drill `slow-east` injects")
+		noError(t, w.world.Clusters["eu-west"].Apply(t.Context(), fmt.Sprintf(drill, api.GroupVersion)))
+		w.author().Await(t, "status", "DRILL: the drill `slow-east` injects")
 		if d := w.awaitCause(t, explain.CauseLinkSlow, "us-east"); d.Drill != "slow-east" {
 			t.Errorf("the drill is not named: %s", d)
 		}
-		w.says(t, "check --service shop/"+w.name, false, "The drill `slow-east` causes this until", "link-slow", "None is needed")
+		w.author().Await(t, "check --service "+w.id, "The drill `slow-east` causes this until", "link-slow", "None is needed")
 		w.awaitNone(t, func() { w.kubectl(t, "eu-west", "delete", "failoverdrill", "slow-east") }, explain.CauseLinkSlow)
 	})
 	t.Run("a slow link and slow pods", func(t *testing.T) {
@@ -87,9 +89,9 @@ func (s *scene) explainsTheWay(t *testing.T) {
 }
 
 // calledWeb exports a service that eu-west calls, and returns once its baseline is known.
-func (s *scene) calledWeb(t *testing.T, number int, rules string) *webService {
+func (s *scene) calledWeb(t *testing.T, rules string) *webService {
 	t.Helper()
-	w := s.exportWeb(t, number, rules)
+	w := s.exportWeb(t, rules)
 	w.east.set(taking(podTime))
 	w.west.set(taking(podTime))
 	w.call(t, "eu-west", 10, 0)
@@ -101,8 +103,13 @@ func (s *scene) calledWeb(t *testing.T, number int, rules string) *webService {
 
 func (w *webService) diagnosis(t *testing.T) explain.Diagnosis {
 	t.Helper()
+	return w.diagnosisIn(t, "eu-west")
+}
+
+func (w *webService) diagnosisIn(t *testing.T, cluster string) explain.Diagnosis {
+	t.Helper()
 	var ports []explain.Service
-	out, err := w.ctl(t, "eu-west", "explain", "shop/"+w.name, "-o", "json")
+	out, err := w.ctl(t, cluster, "explain", w.id, "-o", "json")
 	if err != nil || json.Unmarshal([]byte(out), &ports) != nil || ports[0].Diagnosis == nil {
 		return explain.Diagnosis{Cause: explain.CauseUndecided, Finding: fmt.Sprint(out, err)}
 	}
@@ -163,10 +170,10 @@ func (w *webService) awaitSplit(t *testing.T, linkMS, podMS float64) {
 func (s *scene) changeLink(t *testing.T, change func(*link.Settings)) (repair func()) {
 	t.Helper()
 	was, err := s.world.WAN.Settings("eu-west", "us-east")
-	mustDo(t, err)
+	noError(t, err)
 	set := func(l link.Settings) {
-		mustDo(t, s.world.WAN.Set("eu-west", "us-east", l))
-		mustDo(t, s.world.WAN.Set("us-east", "eu-west", l))
+		noError(t, s.world.WAN.Set("eu-west", "us-east", l))
+		noError(t, s.world.WAN.Set("us-east", "eu-west", l))
 	}
 	is := was
 	change(&is)
@@ -196,7 +203,7 @@ func (s *scene) throttleGateways(t *testing.T, cluster string) (repair func()) {
 }
 
 func (s *scene) explainsSlowPods(t *testing.T) {
-	w := s.calledWeb(t, 40, eastFirst)
+	w := s.calledWeb(t, eastFirst)
 	usual := w.diagnosis(t).Splits[0].Link.UsualMS
 	w.east.set(taking(400 * time.Millisecond))
 	w.awaitCause(t, explain.CausePodsSlow, "us-east")
@@ -204,16 +211,16 @@ func (s *scene) explainsSlowPods(t *testing.T) {
 	const sentence = "Slow in the pods in us-east: "
 	for _, command := range []string{"explain", "check --service"} {
 		eventually(t, time.Minute, func() string {
-			if out, _ := s.ctl(t, "eu-west", strings.Fields(command+" shop/"+w.name)...); !strings.HasPrefix(out, sentence) {
+			if out, _ := s.ctl(t, "eu-west", strings.Fields(command+" "+w.id)...); !strings.HasPrefix(out, sentence) {
 				return command + " begins otherwise:\n" + out
 			}
 			return ""
 		})
 	}
 
-	owner := s.ownerOfShop(t)
-	awaitText(t, sentence, func() string { return owner(t, "explain shop/"+w.name) })
-	if out := owner(t, "explain shop/"+w.name); !regexp.MustCompile(`(?s)written at .* ago.*Route: port 80: calls go to us-east`).MatchString(out) {
+	owner := w.owner(t)
+	story.AwaitText(t, sentence, func() string { return owner(t, "explain "+w.id) })
+	if out := owner(t, "explain "+w.id); !regexp.MustCompile(`(?s)written at .* ago.*Route: port 80: calls go to us-east`).MatchString(out) {
 		t.Errorf("the owner gets no time, or no route:\n%s", out)
 	}
 	if out := owner(t, "status"); !strings.Contains(out, `You lack the right to get leases in the namespace "causeway-system"`) {
@@ -223,8 +230,8 @@ func (s *scene) explainsSlowPods(t *testing.T) {
 	l := listenForBrowser(t)
 	go s.ForwardConsole(l, s.world.Clusters["eu-west"])
 	console := &onCall{Page: browser.New(t), s: s, url: "http://" + l.Addr().String() + "/"}
-	console.open(t, "services/shop/"+w.name)
-	console.Shows(t, ".cause", sentence+".* Check the pods of shop/"+w.name)
+	console.open(t, "services/"+w.id)
+	console.Shows(t, ".cause", sentence+".* Check the pods of "+w.id)
 	console.Shows(t, ".times:has(canvas)", `us-east .* [34]\d\d ms usually \d\d ms`)
 	console.keep(t, "service-slow")
 	if logged := console.Logged(); len(logged) > 0 {
@@ -232,45 +239,45 @@ func (s *scene) explainsSlowPods(t *testing.T) {
 	}
 
 	w.awaitNone(t, func() { w.east.set(taking(podTime)) }, explain.CausePodsSlow)
-	awaitText(t, "No cause found", func() string { return owner(t, "explain shop/"+w.name) })
+	story.AwaitText(t, "No cause found", func() string { return owner(t, "explain "+w.id) })
 }
 
 func (s *scene) explainsHungPods(t *testing.T) {
-	w := s.calledWeb(t, 41, eastFirst)
+	w := s.calledWeb(t, eastFirst)
 	w.east.set(taking(time.Hour))
 	w.awaitCause(t, explain.CausePodsHang, "us-east")
-	w.says(t, "explain shop/"+w.name, false, "left before an answer")
+	w.author().Await(t, "explain "+w.id, "left before an answer")
 	w.awaitNone(t, func() { w.east.set(taking(podTime)) }, explain.CausePodsHang)
 }
 
 func (s *scene) explainsFailingPods(t *testing.T) {
-	w := s.calledWeb(t, 42, eastFirst)
+	w := s.calledWeb(t, eastFirst)
 	w.east.set(answering(http.StatusServiceUnavailable))
 	w.awaitCause(t, explain.CausePodsFail, "us-east")
 	w.west.set(answering(http.StatusInternalServerError))
-	w.says(t, "check --service shop/"+w.name, true, "FAIL  calls", "calls failed in the last 10 s")
-	w.says(t, "explain shop/"+w.name, false, "failed (pod: ")
+	w.author().AwaitFailure(t, "check --service "+w.id, "FAIL  calls", "calls failed in the last 10 s")
+	w.author().Await(t, "explain "+w.id, "failed (pod: ")
 	w.awaitNone(t, func() { w.east.set(taking(podTime)); w.west.set(taking(podTime)) }, explain.CausePodsFail)
 }
 
 func (s *scene) explainsDenials(t *testing.T) {
-	w := s.calledWeb(t, 43, eastFirst)
+	w := s.calledWeb(t, eastFirst)
 	exporters := []string{"us-east", "us-west"}
 	for _, cluster := range exporters {
 		const policy = "---\n{apiVersion: %s, kind: AccessPolicy, metadata: {name: %s, namespace: shop}, spec: {services: [%[2]s], allow: [{callers: [{namespace: billing}]}]}}"
-		mustDo(t, s.world.Clusters[cluster].Apply(t.Context(), fmt.Sprintf(policy, api.GroupVersion, w.name)))
+		w.apply(t, cluster, fmt.Sprintf(policy, api.GroupVersion, w.name))
 	}
 	w.awaitOnly(t, causeWithin, []explain.Cause{explain.CauseDenied}, func(d explain.Diagnosis) bool { return d.Cause == explain.CauseDenied })
 	w.awaitNone(t, func() {
 		for _, cluster := range exporters {
-			s.kubectl(t, cluster, "-n", "shop", "delete", "accesspolicy", w.name)
+			s.kubectl(t, cluster, "-n", w.namespace, "delete", "accesspolicy", w.name)
 		}
 	}, explain.CauseDenied)
 }
 
 // explainsNoLongPolls has a third of the calls wait for an event that never comes, until their client gives up.
 func (s *scene) explainsNoLongPolls(t *testing.T) {
-	w := s.exportWeb(t, 44, eastFirst)
+	w := s.exportWeb(t, eastFirst)
 	w.east.set(func(rw http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/missing" {
 			<-r.Context().Done()
@@ -287,34 +294,34 @@ func (s *scene) explainsNoLongPolls(t *testing.T) {
 // countsBytes reads the counter in the middle of a download.
 func (s *scene) countsBytes(t *testing.T) {
 	const size = 4 << 20
-	w := s.exportWeb(t, 45, eastFirst)
+	w := s.exportWeb(t, eastFirst)
 	w.east.set(func(rw http.ResponseWriter, r *http.Request) {
 		_, _ = rw.Write(make([]byte, size)) // the client tells of a failure
 		_ = http.NewResponseController(rw).Flush()
 		<-r.Context().Done()
 	})
-	dialer := s.dialer(t, "eu-west", w.name)
+	dialer := w.caller(t, "eu-west")
 	client := &http.Client{Transport: &http.Transport{DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) { return dialer.Dial(ctx) }}}
 	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://web/", nil)
-	mustDo(t, err)
+	noError(t, err)
 	var body io.ReadCloser
 	eventually(t, time.Minute, func() string {
 		response, err := client.Do(request) //nolint:bodyclose // below
 		if err == nil {
 			body = response.Body
 		}
-		return trouble(err)
+		return story.Trouble(err)
 	})
 	defer body.Close()
 	_, err = io.CopyN(io.Discard, body, size)
-	mustDo(t, err)
-	series := regexp.MustCompile(`cross_cluster_bytes_total{direction="in",service="shop/` + w.name + `:80",source_region="eu-west",target_region="us-east"} (\S+)`)
+	noError(t, err)
+	series := regexp.MustCompile(`cross_cluster_bytes_total{direction="in",service="` + w.id + `:80",source_region="eu-west",target_region="us-east"} (\S+)`)
 	counted := 0.0
 	for _, pod := range s.Gateways["eu-west"] {
 		page := s.kubectl(t, "eu-west", "get", "--raw", "/api/v1/namespaces/"+mesh.Namespace+"/pods/http:"+pod.Spec.Name+":8080/proxy/metrics")
 		if match := series.FindStringSubmatch(page); match != nil {
 			n, err := strconv.ParseFloat(match[1], 64)
-			mustDo(t, err)
+			noError(t, err)
 			counted += n
 		}
 	}

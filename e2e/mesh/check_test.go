@@ -16,6 +16,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/config"
 	"github.com/causeway-mesh/causeway/e2e/internal/archive"
+	"github.com/causeway-mesh/causeway/e2e/internal/story"
 	"github.com/causeway-mesh/causeway/e2e/mesh"
 	"github.com/causeway-mesh/causeway/e2e/testbed"
 	"github.com/causeway-mesh/causeway/e2e/wan"
@@ -89,23 +90,16 @@ func (d *doctor) diagnose(t *testing.T, cluster string, user testbed.Identity, a
 	t.Helper()
 	c := d.world.Clusters[cluster]
 	kubeconfig, err := c.Kubeconfig(user)
-	mustDo(t, err)
+	noError(t, err)
 	var out, errs bytes.Buffer
 	cmd := exec.Command(filepath.Join(d.bin, "causewayctl"), append([]string{"check", "--output", "json", "--kubeconfig", kubeconfig}, args...)...)
 	cmd.Stdout, cmd.Stderr = &out, &errs
-	mustDo(t, c.Site.Start(cmd))
-	got := diagnosis{code: exitCode(cmd.Wait())}
+	noError(t, c.Site.Start(cmd))
+	got := diagnosis{code: story.ExitCode(cmd.Wait())}
 	if err := json.Unmarshal(out.Bytes(), &got); err != nil {
 		t.Fatalf("exit code %d: %v\n%s%s", got.code, err, &out, &errs)
 	}
 	return got
-}
-
-func mustDo(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
 }
 
 // await repeats the check until judge has no objection.
@@ -195,7 +189,7 @@ addressType: IPv4
 endpoints: [{addresses: [192.0.2.53]}]
 `
 	for name, c := range d.world.Clusters {
-		mustDo(t, c.Apply(t.Context(), objects))
+		noError(t, c.Apply(t.Context(), objects))
 		d.run(t, name, "dns", "install")
 	}
 }
@@ -243,7 +237,7 @@ func (d *doctor) followsService(t *testing.T) {
 		finding{"service-pods", "ok", "2 of 2 pods are ready in us-west", ""})
 	follow("bank/vault", 2, finding{"service-import", "failed", "no namespace bank", "kubectl create namespace bank"})
 	follow("shop/cart", 2, finding{"service-import", "failed", "no ServiceImport shop/cart", "Create a ServiceExport"})
-	mustDo(t, d.world.Clusters["us-east"].Apply(t.Context(), `
+	noError(t, d.world.Clusters["us-east"].Apply(t.Context(), `
 apiVersion: v1
 kind: Service
 metadata: {name: cart, namespace: shop}
@@ -254,6 +248,9 @@ kind: ServiceExport
 metadata: {name: cart, namespace: shop}
 `))
 	follow("shop/cart", 2, finding{"service-route", "failed", "us-east (NoReadyEndpoints)", "Make a pod ready"}, finding{"service-pods", "warning", "us-east has no ready pod", "selector"})
+	d.names(t, "eu-west", 0, nil, finding{"calls", "warning", "No pod is ready in any cluster", "Check the pods of shop/cart"}) // only an advisory, since nobody calls
+	d.kubectl(t, "us-east", "--namespace", "shop", "delete", "serviceexport", "cart")
+	d.clean(t, "eu-west")
 }
 
 func (d *doctor) fewPermissions(t *testing.T) {
@@ -282,7 +279,7 @@ func (d *doctor) bundles(t *testing.T) {
 		t.Log(d.run(t, "eu-west", "support-bundle", name))
 		var err error
 		files, err = archive.Read(name)
-		mustDo(t, err)
+		noError(t, err)
 		leader := "pods/causeway-" + strings.TrimPrefix(d.leader(t, "eu-west").Name, "eu-west-")
 		for file, want := range map[string]string{
 			"check.json": "us-east -> us-west", "objects/meshfederations.json": "mesh.example.org", "objects/derived-endpointslices.json": "checkout", "events/federation.json": "MeshFederation",
@@ -325,8 +322,8 @@ func (d *doctor) missingCRD(t *testing.T) {
 	d.kubectl(t, "us-west", "delete", "crd", "failoverdrills.federation.causeway.dev")
 	defer func() {
 		crd, err := fs.ReadFile(config.Files, "crd/federation.causeway.dev_failoverdrills.yaml")
-		mustDo(t, err)
-		mustDo(t, d.world.Clusters["us-west"].InstallCRDs(t.Context(), crd))
+		noError(t, err)
+		noError(t, d.world.Clusters["us-west"].InstallCRDs(t.Context(), crd))
 		d.clean(t, "us-west")
 	}()
 	d.names(t, "us-west", 2, nil, finding{"crds", "failed", "failoverdrills.federation.causeway.dev", "config/crd"})
@@ -336,7 +333,7 @@ func (d *doctor) missingCRD(t *testing.T) {
 func (d *doctor) issueFrom(t *testing.T, cluster string, root *testbed.Authority, name string) {
 	t.Helper()
 	ca, err := root.Intermediate(name)
-	mustDo(t, err)
+	noError(t, err)
 	encode := base64.StdEncoding.EncodeToString
 	d.kubectl(t, cluster, "-n", mesh.Namespace, "patch", "secret", "causeway-ca", "--type=merge", "-p",
 		fmt.Sprintf(`{"data":{"tls.crt":%q,"tls.key":%q}}`, encode(slices.Concat(ca.CertPEM, root.CertPEM)), encode(ca.KeyPEM)))
@@ -364,7 +361,7 @@ func (d *doctor) expiringCA(t *testing.T) {
 func (d *doctor) storeDown(t *testing.T) {
 	d.Store.Kill()
 	defer func() {
-		mustDo(t, d.StartStore(t.Context()))
+		noError(t, d.StartStore(t.Context()))
 		d.clean(t, "us-east", "us-west", "eu-west")
 	}()
 	d.names(t, "eu-west", 2, nil, finding{"store", "failed", "Unreachable", "Start the policy store, or let the operators' pods reach it at https://10.40.0.1:2379"})
@@ -373,7 +370,7 @@ func (d *doctor) storeDown(t *testing.T) {
 func (d *doctor) duplicateName(t *testing.T) {
 	rejoinAs := func(name string) {
 		d.kubectl(t, "us-west", "delete", "meshfederation", "demo", "--timeout=60s")
-		mustDo(t, d.ApplySample(t.Context(), d.world.Clusters["us-west"], "meshfederation-"+name+".yaml"))
+		noError(t, d.ApplySample(t.Context(), d.world.Clusters["us-west"], "meshfederation-"+name+".yaml"))
 	}
 	rejoinAs("us-east")
 	defer func() {
@@ -393,17 +390,17 @@ func (d *doctor) versionSkew(t *testing.T) {
 	d.Amend = func(c *testbed.Command) { c.Path = other }
 	defer func() {
 		d.Amend = nil
-		mustDo(t, d.ReplaceGateway(t.Context(), c, 2))
+		noError(t, d.ReplaceGateway(t.Context(), c, 2))
 		d.clean(t, "us-west")
 	}()
-	mustDo(t, d.ReplaceGateway(t.Context(), c, 2))
+	noError(t, d.ReplaceGateway(t.Context(), c, 2))
 	d.names(t, "us-west", 0, nil, finding{"versions", "warning", "v0.0.1 on causeway-gateway-2", "Finish the upgrade"})
 }
 
 func (d *doctor) skewedClock(t *testing.T) {
 	shift := func(by time.Duration) {
 		for _, pod := range d.Operators["us-west"] {
-			mustDo(t, pod.Process.ShiftClock(by))
+			noError(t, pod.Process.ShiftClock(by))
 		}
 	}
 	shift(-45 * time.Second) // its Lease looks expired, but certificates, which begin a minute early, stay valid
@@ -466,15 +463,15 @@ func (d *doctor) operatorsDown(t *testing.T) {
 		want = []finding{{"versions", "warning", "causeway-operator-1", "Finish the upgrade"}}
 	}
 	for n, pod := range slices.Clone(d.Operators["eu-west"]) {
-		mustDo(t, pod.Delete(t.Context()))
-		mustDo(t, d.StartOperator(t.Context(), c, n+1))
+		noError(t, pod.Delete(t.Context()))
+		noError(t, d.StartOperator(t.Context(), c, n+1))
 	}
 	d.names(t, "eu-west", 0, nil, want...)
 }
 
 func (d *doctor) wrongCA(t *testing.T) {
 	foreign, err := testbed.NewAuthority("another root")
-	mustDo(t, err)
+	noError(t, err)
 	d.issueFrom(t, "us-west", foreign, "under another root")
 	also := []string{"link", "gateway-feed", "gossip", "clock-skew", "peer-operator", "agreement"}
 	d.names(t, "us-west", 2, also, finding{"trust", "failed", "between this cluster and eu-west, us-east", "Give the issuer of this cluster a CA under the federation's root"})

@@ -22,18 +22,18 @@ import (
 func TestConsole(t *testing.T) {
 	besideOthers(t)
 	c := newOnCall(t)
-	t.Run("a healthy federation", c.healthy)
-	t.Run("a rollout, a drain and a drill are on the timeline", c.changes)
-	t.Run("a drill has a report", c.drillReport)
-	t.Run("what if a region dies", c.whatIf)
-	t.Run("a slow pair is named", c.slowPair)
-	t.Run("a region dies", c.regionDies)
-	t.Run("the keyboard and the theme", c.keyboard)
-	t.Run("a standby says that it is one", c.standby)
+	c.s.chapter(t, "a healthy federation", c.healthy)
+	changes := c.s.chapter(t, "a rollout, a drain and a drill are on the timeline", c.changes)
+	c.s.chapter(t, "a drill has a report", c.drillReport, changes)
+	c.s.chapter(t, "what if a region dies", c.whatIf, changes) // which sets the objectives
+	c.s.chapter(t, "a slow pair is named", c.slowPair)
+	c.s.chapter(t, "a region dies", c.regionDies, changes)
+	c.s.chapter(t, "the keyboard and the theme", c.keyboard)
+	c.s.chapter(t, "a standby says that it is one", c.standby)
 	if logged := c.Logged(); len(logged) > 0 {
 		t.Errorf("the browser's console has %q", logged)
 	}
-	t.Run("stale data looks stale", c.stale) // last: it makes requests fail, and a leader lose its Lease
+	c.s.chapter(t, "stale data looks stale", c.stale) // last: it makes requests fail, and a leader lose its Lease
 }
 
 // onCall is a browser on the console of eu-west, while a client there calls shop/checkout.
@@ -173,6 +173,7 @@ func (c *onCall) cut(t *testing.T) time.Duration {
 func (c *onCall) regionDies(t *testing.T) {
 	c.open(t, "")
 	began := time.Now()
+	t.Cleanup(func() { noError(t, c.s.world.WAN.Isolate("us-east", false)) })
 	t.Logf("the failover showed %s after the cut", c.cut(t))
 	// From the operator's decision on; how long detection takes has its own tests.
 	lag := browser.Eval[float64](t, c.Page, `Date.now() - Date.parse([...document.querySelectorAll('.events li')].find((li) => li.innerText.includes('moved from us-east')).querySelector('time').dateTime)`)
@@ -186,7 +187,8 @@ func (c *onCall) regionDies(t *testing.T) {
 	c.keep(t, "overview")
 
 	c.Click(t, `.rows a[href="#/services/shop/checkout"]`)
-	c.Shows(t, ".heading", "shop/checkout:80 goes to us-west It has left us-east: unreachable. Rule: eu-west:shop/checkout")
+	c.Shows(t, ".heading", "shop/checkout:80 goes to us-west")
+	c.Shows(t, ".cause + .notes", "It has left us-east: unreachable. Rule: eu-west:shop/checkout")
 	c.Shows(t, ".targets", "us-west Serving intended 100% actual 100% 2 of 2 .* us-east Unreachable intended 0% actual 0%")
 	c.Shows(t, ".reasons", "Path Last resort .*Down.* Changes when a gateway of us-east answers ours")
 	c.keep(t, "service")
@@ -256,7 +258,7 @@ func (c *onCall) standby(t *testing.T) {
 			return pod.Process.Site.Dial(ctx, "tcp", mesh.ConsoleAddr(pod))
 		})
 		c.Load(t, "http://"+l.Addr().String()+"/#/latency")
-		c.Shows(t, "main", pod.Spec.Name+" is a standby")
+		c.Shows(t, "main", pod.Spec.Name+" is not the leader")
 		c.keep(t, "standby")
 		c.open(t, "") // before the listener closes
 	}

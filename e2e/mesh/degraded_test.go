@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"net/http"
 	"net/netip"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -30,7 +29,7 @@ func (s *scene) exportCatalog(t *testing.T, cluster string, ill *atomic.Bool) {
 	c := s.world.Clusters[cluster]
 	address := c.Site.PodAddr(51)
 	l, err := c.Site.Listen("tcp", netip.AddrPortFrom(address, 8080).String())
-	mustDo(t, err)
+	noError(t, err)
 	server := &http.Server{ReadHeaderTimeout: time.Minute, Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch {
 		case r.URL.Path != "/good":
@@ -42,21 +41,7 @@ func (s *scene) exportCatalog(t *testing.T, cluster string, ill *atomic.Bool) {
 	var serving sync.WaitGroup
 	serving.Go(func() { _ = server.Serve(l) })
 	t.Cleanup(func() { _ = server.Close(); serving.Wait() })
-	mustDo(t, c.Apply(t.Context(), fmt.Sprintf(catalogService, address)))
-}
-
-// says waits until the output of causewayctl in eu-west has all the texts, and the command fails or not.
-func (s *scene) says(t *testing.T, command string, fails bool, texts ...string) {
-	t.Helper()
-	eventually(t, time.Minute, func() string {
-		out, err := s.ctl(t, "eu-west", strings.Fields(command)...)
-		for _, text := range texts {
-			if !strings.Contains(fmt.Sprint(out, err), text) || fails != (err != nil) {
-				return fmt.Sprintf("causewayctl %s ends with %v, and is to say %q:\n%s", command, err, text, out)
-			}
-		}
-		return ""
-	})
+	noError(t, c.Apply(t.Context(), fmt.Sprintf(catalogService, address)))
 }
 
 // tellsDegraded has the preferred region answer 500 with its pods ready, first while the policy keeps the traffic there.
@@ -67,11 +52,11 @@ func (s *scene) tellsDegraded(t *testing.T, w *watch) {
 		defer s.kubectl(t, cluster, "-n", "shop", "delete", "serviceexport", "catalog")
 	}
 	caller := s.world.Clusters["eu-west"]
-	mustDo(t, caller.Apply(t.Context(), fmt.Sprintf(reportingPolicy, "Report")))
+	noError(t, caller.Apply(t.Context(), fmt.Sprintf(reportingPolicy, "Report")))
 	defer s.kubectl(t, "eu-west", "-n", "shop", "delete", "routingpolicy", "catalog")
 	c := s.callCatalog(t)
 	const explain = "explain shop/catalog"
-	s.says(t, explain, false, "goes to us-east\n", "keeps its traffic, because of degraded: Report")
+	s.author().Await(t, explain, "goes to us-east\n", "keeps its traffic, because of degraded: Report")
 
 	var calling sync.WaitGroup
 	var enough atomic.Bool
@@ -84,8 +69,8 @@ func (s *scene) tellsDegraded(t *testing.T, w *watch) {
 		})
 	}
 	ill.Store(true)
-	s.says(t, explain, false, "goes to us-east\n", "Degraded in us-east: ", "% failed here")
-	s.says(t, "check --service shop/catalog", true, "shop/catalog:80 is degraded in us-east: ")
+	s.author().Await(t, explain, "goes to us-east\n", "Degraded in us-east: ", "% failed here")
+	s.author().AwaitFailure(t, "check --service shop/catalog", "shop/catalog:80 is degraded in us-east: ")
 	l := listenForBrowser(t)
 	go s.ForwardConsole(l, caller)
 	console := &onCall{Page: browser.New(t), s: s, url: "http://" + l.Addr().String() + "/"}
@@ -94,9 +79,9 @@ func (s *scene) tellsDegraded(t *testing.T, w *watch) {
 	console.Shows(t, "[data-topic=Traffic]", "1 service is degraded")
 	console.keep(t, "overview-degraded")
 
-	mustDo(t, caller.Apply(t.Context(), fmt.Sprintf(reportingPolicy, "Move")))
-	s.says(t, explain, false, "goes to us-west", "% failed here, 0 % in us-west; ", "% of its traffic has moved")
-	s.says(t, "status", false, "Degraded", "% failed here, 0 % in us-west")
+	noError(t, caller.Apply(t.Context(), fmt.Sprintf(reportingPolicy, "Move")))
+	s.author().Await(t, explain, "goes to us-west", "% failed here, 0 % in us-west; ", "% of its traffic has moved")
+	s.author().Await(t, "status", "Degraded", "% failed here, 0 % in us-west")
 	console.Shows(t, ".events", `Traffic moved from us-east to us-west us-east: degraded \(\d+ % failed here, 0 % in us-west\)`)
 	console.open(t, "services/shop/catalog")
 	console.Shows(t, "main", `goes to us-west .*us-east is degraded: \d+ % failed here, 0 % in us-west; .* of its traffic has moved`)

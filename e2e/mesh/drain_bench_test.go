@@ -30,7 +30,7 @@ func TestBenchDrain(t *testing.T) {
 	}
 
 	began := time.Now()
-	mustDo(t, s.world.Clusters["eu-west"].Apply(t.Context(), fmt.Sprintf("---\n{apiVersion: %s, kind: Drain, metadata: {name: east}, spec: {region: us-east}}", api.GroupVersion)))
+	noError(t, s.world.Clusters["eu-west"].Apply(t.Context(), fmt.Sprintf("---\n{apiVersion: %s, kind: Drain, metadata: {name: east}, spec: {region: us-east}}", api.GroupVersion)))
 	s.kubectl(t, "eu-west", "wait", "drain/east", "--for=condition=Active", "--timeout=1m")
 	fmt.Printf("drain_begins_s %.1f s\n", time.Since(began).Seconds())
 	await("us-west")

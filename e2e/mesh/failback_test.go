@@ -10,6 +10,7 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/e2e/internal/browser"
+	"github.com/causeway-mesh/causeway/e2e/internal/story"
 	"github.com/causeway-mesh/causeway/e2e/mesh"
 	"github.com/causeway-mesh/causeway/e2e/testbed"
 )
@@ -22,40 +23,41 @@ func (w *webService) tellClusters() {
 
 func (w *webService) awaitServed(t *testing.T, caller, by string) {
 	t.Helper()
-	noError(t, w.dialer(t, caller, w.name).AwaitServedBy(t.Context(), by, time.Minute))
+	noError(t, w.caller(t, caller).AwaitServedBy(t.Context(), by, time.Minute))
 }
 
 func (s *scene) ordersByCaller(t *testing.T) {
-	w := s.exportWeb(t, 17, eastFirst+`callers: [{from: {regions: [eu-west]}, regions: [us-west], unlisted: Never}, {from: {clusters: [eu-west]}, clusters: [us-east]}], `)
+	w := s.exportWeb(t, eastFirst+`callers: [{from: {regions: [eu-west]}, regions: [us-west], unlisted: Never}, {from: {clusters: [eu-west]}, clusters: [us-east]}], `)
 	w.tellClusters()
 	w.awaitServed(t, "eu-west", "us-west")
 	w.awaitServed(t, "us-west", "us-east")
 	w.awaitRouted(t, "eu-west", "AsPlanned", "callers[0] (us-east: Unlisted)")
-	w.once(t, "explain shop/"+w.name, 0, "Ordered by eu-west:shop/"+w.name+" callers[0]")
-	w.once(t, "simulate --lose region=us-west,service=shop/"+w.name, 2, "eu-west callers[0]", "no cluster is left to serve eu-west")
-	awaitText(t, "callers[1] is hidden", func() string { return w.kubectl(t, "eu-west", "-n", "shop", "describe", "routingpolicy", w.name) })
+	w.author().Run(t, "explain "+w.id, "Ordered by eu-west:"+w.id+" callers[0]")
+	w.author().Exits(t, 2, "simulate --lose region=us-west,service="+w.id, "eu-west callers[0]", "no cluster is left to serve eu-west")
+	story.AwaitText(t, "callers[1] is hidden", func() string { return w.kubectl(t, "eu-west", "-n", w.namespace, "describe", "routingpolicy", w.name) })
 
 	const second = "---\n{apiVersion: %s, kind: RoutingPolicy, metadata: {name: second, namespace: shop}, spec: {targetRefs: [{name: %s}], regions: [us-west]}}"
-	mustDo(t, w.world.Clusters["eu-west"].Apply(t.Context(), fmt.Sprintf(second, api.GroupVersion, w.name)))
-	w.says(t, "policy list", false, "CONFLICT, loses to eu-west:shop/"+w.name)
+	w.apply(t, "eu-west", fmt.Sprintf(second, api.GroupVersion, w.name))
+	w.author().Await(t, "policy list", "CONFLICT, loses to eu-west:"+w.id)
 }
 
 // holdsUntilFailback lets the home fail the calls of one cluster, whose gateways leave it by themselves.
 func (s *scene) holdsUntilFailback(t *testing.T) {
 	const manual = eastFirst + "failback: {mode: Manual, after: 5s, release: 0}, "
-	w := s.exportWeb(t, 18, manual)
-	failback := "failback shop/" + w.name
+	w := s.exportWeb(t, manual)
+	failback := "failback " + w.id
 	w.tellClusters()
 	w.writeCheck(t)
 	stop := w.call(t, "eu-west", 10, 0)
-	w.once(t, failback, 0, "no cluster is held")
-	owner := s.ownerOfShop(t)
-	awaitText(t, "no cluster is held", func() string { return owner(t, failback) })
+	w.author().Run(t, failback, "no cluster is held")
+	owner := w.owner(t)
+	w.kubectl(t, "eu-west", "-n", w.namespace, "wait", "routingpolicy", w.name, "--for=condition=Ready", "--as=owner")
+	story.Contains(t, owner(t, failback), "no cluster is held")
 
 	w.east.set(answering(http.StatusInternalServerError))
 	w.awaitRouted(t, "us-east", "ClusterImpaired", "us-east waits for `causewayctl "+failback)
-	awaitText(t, "calls go to us-west", func() string {
-		return w.kubectl(t, "us-east", "-n", "shop", "get", "events", "--field-selector", "involvedObject.name="+w.name+",reason="+api.ReasonClusterImpaired)
+	story.AwaitText(t, "calls go to us-west", func() string {
+		return w.kubectl(t, "us-east", "-n", w.namespace, "get", "events", "--field-selector", "involvedObject.name="+w.name+",reason="+api.ReasonClusterImpaired)
 	})
 	stop()
 	if out := owner(t, failback); !strings.Contains(out, "release 1 is refused") || !strings.Contains(out, "status 500") {
@@ -63,14 +65,14 @@ func (s *scene) holdsUntilFailback(t *testing.T) {
 	}
 	w.tellClusters()
 	w.setPolicy(t, manual+"priority: High, ")
-	w.once(t, "status", 0, "HELD: shop/"+w.name, "its calls failed")
-	w.once(t, "drain service shop/"+w.name+" --region us-west", 1, "is held away from us-east")
+	w.author().Run(t, "status", "HELD: "+w.id, "its calls failed")
+	w.author().Exits(t, 1, "drain service "+w.id+" --region us-west", "is held away from us-east")
 	w.awaitServed(t, "us-east", "us-west")
 
 	l := listenForBrowser(t)
 	go s.ForwardConsole(l, s.world.Clusters["eu-west"])
 	console := &onCall{Page: browser.New(t), s: s, url: "http://" + l.Addr().String() + "/"}
-	console.open(t, "services/shop/"+w.name)
+	console.open(t, "services/"+w.id)
 	console.Shows(t, "main", "us-east is held until “causewayctl "+failback)
 	console.keep(t, "service-held")
 
@@ -86,13 +88,12 @@ func (s *scene) holdsUntilFailback(t *testing.T) {
 
 // exposesHold lets a home fail until Prometheus has the metrics that exist only then.
 func (s *scene) exposesHold(t *testing.T, prometheus *watch) {
-	w := s.exportWeb(t, 19, eastFirst+"failback: {mode: Manual, after: 5s}, ")
-	defer w.kubectl(t, "eu-west", "-n", "shop", "delete", "routingpolicy", w.name)
+	w := s.exportWeb(t, eastFirst+"failback: {mode: Manual, after: 5s}, ")
 	defer w.call(t, "eu-west", 10, 0)()
-	prometheus.called = append(prometheus.called, "shop/"+w.name+":80")
+	prometheus.called = append(prometheus.called, w.id+":80")
 	w.east.set(answering(http.StatusInternalServerError))
 	for _, metric := range []string{"causeway_engine_destination_failed_state", "causeway_engine_failback_held_seconds"} {
-		awaitText(t, "shop/"+w.name, func() string { return fmt.Sprint(prometheus.over(t, metric+`{peer="us-east"}`)) })
+		story.AwaitText(t, w.id, func() string { return fmt.Sprint(prometheus.over(t, metric+`{peer="us-east"}`)) })
 	}
 }
 
@@ -111,22 +112,22 @@ func TestAHoldNeedsNoStore(t *testing.T) {
 	noError(t, s.StartShop(t.Context(), "us-east", "us-west"))
 	const policy = "---\n{apiVersion: %s, kind: RoutingPolicy, metadata: {name: checkout, namespace: shop}, spec: {targetRefs: [{name: checkout}], regions: [us-east, us-west], failback: {mode: Manual}}}"
 	noError(t, east.Apply(t.Context(), fmt.Sprintf(policy, api.GroupVersion)))
-	w := &webService{scene: s.scene, name: "checkout"}
+	w := &webService{scene: s.scene, namespace: "shop", name: "checkout"}
 	w.awaitServed(t, "us-west", "us-east")
 	status := func(cluster string) func() string {
 		return func() string { out, _ := s.ctl(t, cluster, "status"); return out }
 	}
 
 	noError(t, east.Isolate(true))
-	awaitText(t, "it could not be reached", func() string {
+	story.AwaitText(t, "it could not be reached", func() string {
 		return s.kubectl(t, "us-west", "-n", mesh.Namespace, "get", "configmap", "causeway-holds", "--ignore-not-found", "-o", "json")
 	})
 	s.leader(t, "us-west").Stop()
-	awaitText(t, "HELD: shop/checkout", status("us-west"))
+	story.AwaitText(t, "HELD: shop/checkout", status("us-west"))
 
 	noError(t, east.Isolate(false))
 	healed := time.Now()
-	awaitText(t, "HELD: shop/checkout has been held away from us-east", status("us-east"))
+	story.AwaitText(t, "HELD: shop/checkout has been held away from us-east", status("us-east"))
 	w.awaitServed(t, "us-east", "us-west")
 	t.Logf("the returning cluster's own callers have left it after %s", time.Since(healed))
 	w.awaitRouted(t, "us-west", "ClusterImpaired", "us-east: Held")
@@ -143,22 +144,22 @@ func TestAHoldNeedsNoStore(t *testing.T) {
 
 // holdsRestoredService deletes the home's Service, and applies it again as Git would. It then binds it, past the hold.
 func (s *scene) holdsRestoredService(t *testing.T) {
-	w := s.exportWeb(t, 29, eastFirst+"failback: {mode: Manual, after: 5s}, ")
+	w := s.exportWeb(t, eastFirst+"failback: {mode: Manual, after: 5s}, ")
 	w.tellClusters()
 	w.awaitServed(t, "eu-west", "us-east")
-	w.kubectl(t, "us-east", "-n", "shop", "delete", "service", w.name)
-	awaitText(t, "its export was gone", func() string {
+	w.kubectl(t, "us-east", "-n", w.namespace, "delete", "service", w.name)
+	story.AwaitText(t, "its export was gone", func() string {
 		return s.kubectl(t, "eu-west", "-n", mesh.Namespace, "get", "configmap", "causeway-holds", "--ignore-not-found", "-o", "json")
 	})
-	if out := w.once(t, "status", 0); strings.Contains(out, "HELD: shop/"+w.name) {
+	if out := w.author().Run(t, "status"); strings.Contains(out, "HELD: "+w.id) {
 		t.Errorf("an export that is away is shown as held:\n%s", out)
 	}
 
-	mustDo(t, w.world.Clusters["us-east"].Apply(t.Context(), fmt.Sprintf(strings.ReplaceAll(catalogService, "catalog", w.name), w.east.address)))
-	w.kubectl(t, "us-east", "-n", "shop", "annotate", "service", w.name, api.AnnotationImport+"="+w.name)
-	w.says(t, "status", false, "HELD: shop/"+w.name)
+	w.apply(t, "us-east", fmt.Sprintf(strings.ReplaceAll(catalogService, "catalog", w.name), w.east.address))
+	w.kubectl(t, "us-east", "-n", w.namespace, "annotate", "service", w.name, api.AnnotationImport+"="+w.name)
+	w.author().Await(t, "status", "HELD: "+w.id)
 	w.awaitServed(t, "us-east", "us-west")
-	awaitText(t, w.name+" in us-east): run `causewayctl bind", func() string { return w.kubectl(t, "eu-west", "-n", "shop", "describe", "routingpolicy", w.name) })
-	w.once(t, "failback shop/"+w.name, 0, "returns to us-east")
+	story.AwaitText(t, w.name+" in us-east): run `causewayctl bind", func() string { return w.kubectl(t, "eu-west", "-n", w.namespace, "describe", "routingpolicy", w.name) })
+	w.author().Run(t, "failback "+w.id, "returns to us-east")
 	w.awaitServed(t, "eu-west", "us-east")
 }

@@ -75,7 +75,7 @@ func (s *scene) prepareServices(t *testing.T, exporter string, n int) *testbed.P
 	// A cluster tells the health of 1,000 service ports, and all of them are for the bench.
 	s.kubectl(t, exporter, "-n", "shop", "delete", "serviceexport", "checkout", "--ignore-not-found")
 	for name := range s.world.Clusters {
-		mustDo(t, s.world.Clusters[name].Apply(t.Context(), "---\n{apiVersion: v1, kind: Namespace, metadata: {name: "+benchNamespace+"}}"))
+		noError(t, s.world.Clusters[name].Apply(t.Context(), "---\n{apiVersion: v1, kind: Namespace, metadata: {name: "+benchNamespace+"}}"))
 	}
 	c, labels := s.world.Clusters[exporter], map[string]string{"app": "bench"}
 	pod, err := c.StartPod(t.Context(), testbed.PodSpec{Namespace: benchNamespace, Name: "bench", Labels: labels, Addr: c.Site.PodAddr(3), Ports: map[string]uint16{"http": 8080}})

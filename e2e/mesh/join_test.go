@@ -40,13 +40,6 @@ type joinScene struct {
 	alsoOutbound string
 }
 
-func (s *joinScene) must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 func (s *joinScene) invite(t *testing.T, name string, args ...string) jointoken.Token {
 	t.Helper()
 	out, err := s.ctl(t, "us-east", append([]string{"token", "create", "--cluster", name}, args...)...)
@@ -54,7 +47,7 @@ func (s *joinScene) invite(t *testing.T, name string, args ...string) jointoken.
 		t.Fatalf("token create: %v\n%s", err, out)
 	}
 	token, err := jointoken.Parse(regexp.MustCompile(`causeway-join-\S+`).FindString(out))
-	s.must(t, err)
+	noError(t, err)
 	return token
 }
 
@@ -62,12 +55,12 @@ func (s *joinScene) invite(t *testing.T, name string, args ...string) jointoken.
 func (s *joinScene) present(t *testing.T, cluster string, token jointoken.Token, reason, says string) {
 	t.Helper()
 	text, err := token.Encode()
-	s.must(t, err)
+	noError(t, err)
 	spec := fmt.Sprintf("join: {tokenSecretRef: {name: join-%s}}", token.ID)
 	if cluster == "eu-west" || cluster == s.alsoOutbound { // as the chart's gateway.expose.type Outbound
 		spec += ", gateway: {addresses: [{instance: causeway-gateway-1, address: one.outbound-only.invalid.}, {instance: causeway-gateway-2, address: two.outbound-only.invalid.}]}"
 	}
-	s.must(t, s.world.Clusters[cluster].Apply(t.Context(), fmt.Sprintf(
+	noError(t, s.world.Clusters[cluster].Apply(t.Context(), fmt.Sprintf(
 		"apiVersion: v1\nkind: Secret\nmetadata: {name: join-%s, namespace: %s}\nstringData: {token: \" %s\\r\\n\"}\n---\n%s",
 		token.ID, mesh.Namespace, text, mesh.OwnFederation(string(token.Cluster), spec))))
 	eventually(t, time.Minute, func() string {
@@ -83,7 +76,7 @@ func (s *joinScene) present(t *testing.T, cluster string, token jointoken.Token,
 func (s *joinScene) joins(t *testing.T, cluster string, token jointoken.Token) {
 	t.Helper()
 	s.present(t, cluster, token, "Admitted", "us-east has admitted")
-	s.must(t, s.Await(t.Context(), s.world.Clusters[cluster], "meshfederation/"+mesh.Federation, "Ready"))
+	noError(t, s.Await(t.Context(), s.world.Clusters[cluster], "meshfederation/"+mesh.Federation, "Ready"))
 }
 
 func (s *joinScene) secondJoins(t *testing.T) {
@@ -130,21 +123,21 @@ func (s *joinScene) refusesTokens(t *testing.T) {
 func (s *joinScene) serves(t *testing.T, server, caller string) {
 	t.Helper()
 	s.kubectl(t, caller, "-n", "shop", "delete", "serviceexport", "checkout", "--ignore-not-found")
-	s.must(t, s.world.Clusters[server].Apply(t.Context(), `apiVersion: multicluster.x-k8s.io/v1beta1
+	noError(t, s.world.Clusters[server].Apply(t.Context(), `apiVersion: multicluster.x-k8s.io/v1beta1
 kind: ServiceExport
 metadata: {name: checkout, namespace: shop, annotations: {federation.causeway.dev/allowed-jurisdictions: "US,EU"}}
 `))
 	client := mesh.NewClient(s.world.Clusters[caller], "shop", "checkout")
 	go client.Run(t.Context())
-	s.must(t, client.AwaitServedBy(t.Context(), server, time.Minute))
+	noError(t, client.AwaitServedBy(t.Context(), server, time.Minute))
 }
 
 func (s *joinScene) thirdJoins(t *testing.T) {
 	s.joins(t, "eu-west", s.invite(t, "eu-west", "--jurisdiction", "EU"))
 	for _, name := range []string{"us-west", "eu-west"} {
-		s.must(t, s.ApplyShop(t.Context(), s.world.Clusters[name]))
+		noError(t, s.ApplyShop(t.Context(), s.world.Clusters[name]))
 	}
-	s.must(t, s.StartShop(t.Context(), "us-west", "eu-west"))
+	noError(t, s.StartShop(t.Context(), "us-west", "eu-west"))
 	s.serves(t, "us-west", "eu-west")
 	s.serves(t, "eu-west", "us-west")
 	if got := s.kubectl(t, "us-west", "get", "meshfederation", mesh.Federation, "-o", "jsonpath={.metadata.generation}"); got != "1" {
@@ -185,7 +178,7 @@ func (s *joinScene) rejoins(t *testing.T) {
 		}
 		return ""
 	})
-	s.must(t, s.NewRoot(t.Context(), s.world.Clusters["eu-west"]))
+	noError(t, s.NewRoot(t.Context(), s.world.Clusters["eu-west"]))
 	s.joins(t, "eu-west", s.invite(t, "eu-west", "--jurisdiction", "EU"))
 	s.serves(t, "eu-west", "us-west")
 }
@@ -207,12 +200,12 @@ func (s *joinScene) restartsWithoutStore(t *testing.T) {
 	})
 	s.Store.Kill()
 	for n := range mesh.Replicas {
-		s.must(t, s.Operators["us-west"][n].Delete(t.Context()))
+		noError(t, s.Operators["us-west"][n].Delete(t.Context()))
 		s.Gateways["us-west"][n].Process.Kill()
 	}
 	for n := 1; n <= mesh.Replicas; n++ {
-		s.must(t, s.StartOperator(t.Context(), west, n))
-		s.must(t, s.ReplaceGateway(t.Context(), west, n))
+		noError(t, s.StartOperator(t.Context(), west, n))
+		noError(t, s.ReplaceGateway(t.Context(), west, n))
 	}
 	s.serves(t, "eu-west", "us-west")
 }
@@ -221,7 +214,7 @@ func (s *joinScene) restartsWithoutStore(t *testing.T) {
 func (s *joinScene) losesVolume(t *testing.T) {
 	east := s.world.Clusters["us-east"]
 	s.Store.Kill()
-	s.must(t, s.StartBuiltinMember(t.Context(), east, "empty"))
+	noError(t, s.StartBuiltinMember(t.Context(), east, "empty"))
 	s.awaitReason(t, "us-east", "PolicyStoreReady", "Rewound")
 	if out, err := s.ctl(t, "us-east", append([]string{"store", "accept", "--federation", mesh.Federation}, s.BuiltinRoot(east)...)...); err != nil {
 		t.Fatalf("store accept: %v\n%s", err, out)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -49,6 +50,8 @@ type scene struct {
 	client *mesh.Client
 	wire   *wan.TLSCheck
 	meter  *timing.Meter
+	// webServices counts the services of exportWeb.
+	webServices atomic.Int32
 }
 
 // findBin finds the directory of what `make build` makes.

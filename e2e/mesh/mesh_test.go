@@ -1,6 +1,7 @@
 package mesh_test
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -9,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/causeway-mesh/causeway/e2e/internal/story"
 	"github.com/causeway-mesh/causeway/e2e/load"
 	"github.com/causeway-mesh/causeway/e2e/testbed"
 	"github.com/causeway-mesh/causeway/federation/explain"
@@ -28,39 +30,40 @@ func TestFailover(t *testing.T) {
 func TestThreeRegions(t *testing.T) {
 	besideOthers(t)
 	s := newScene(t)
-	t.Run("kubectl shows every kind, ready", s.shows)
-	t.Run("operators and gateways have a pod's rights", s.restricted)
-	t.Run("a standby says that it stands by", s.standsBy)
-	t.Run("causewayctl tells what the operator decided", s.tells)
-	t.Run("an edit of an EffectivePolicy is refused with a word on where to go", s.readOnly)
+	s.chapter(t, "kubectl shows every kind, ready", s.shows)
+	s.chapter(t, "operators and gateways have a pod's rights", s.restricted)
+	s.chapter(t, "a standby says that it stands by", s.standsBy)
+	s.chapter(t, "causewayctl tells what the operator decided", s.tells)
+	s.chapter(t, "an edit of an EffectivePolicy is refused with a word on where to go", s.readOnly)
 	s.returnsQuickly(t)
 	w := s.newWatch(t)
-	t.Run("Prometheus has a client's requests by region pair and status", func(t *testing.T) { s.countsRequests(t, w) })
-	t.Run("Prometheus answers every query of a healthy federation's dashboards", w.watches)
-	t.Run("Prometheus has the lease of an active cluster", func(t *testing.T) { s.showsLease(t, w) })
-	t.Run("a region that answers 500 is told as degraded in every view", func(t *testing.T) { s.tellsDegraded(t, w) })
-	t.Run("Prometheus has the recovery times of a drill", func(t *testing.T) { s.timesDrill(t, w) })
-	t.Run("Prometheus has a failed destination and a hold", func(t *testing.T) { s.exposesHold(t, w) })
-	t.Run("a lost region costs no request on a new connection", s.losesRegion)
-	t.Run("gateways that hang are left, and told as hanging", s.hangs)
-	t.Run("a lost API server is told and nothing moves", s.losesAPIServer)
-	t.Run("Prometheus answers the queries that faults are for, and rules have seen them", w.watched)
+	counted := s.chapter(t, "Prometheus has a client's requests by region pair and status", func(t *testing.T) { s.countsRequests(t, w) })
+	s.chapter(t, "Prometheus answers every query of a healthy federation's dashboards", w.watches, counted)
+	leased := s.chapter(t, "Prometheus has the lease of an active cluster", func(t *testing.T) { s.showsLease(t, w) })
+	degraded := s.chapter(t, "a region that answers 500 is told as degraded in every view", func(t *testing.T) { s.tellsDegraded(t, w) })
+	drilled := s.chapter(t, "Prometheus has the recovery times of a drill", func(t *testing.T) { s.timesDrill(t, w) })
+	held := s.chapter(t, "Prometheus has a failed destination and a hold", func(t *testing.T) { s.exposesHold(t, w) })
+	lost := s.chapter(t, "a lost region costs no request on a new connection", s.losesRegion)
+	hung := s.chapter(t, "gateways that hang are left, and told as hanging", s.hangs)
+	silent := s.chapter(t, "a lost API server is told and nothing moves", s.losesAPIServer)
+	s.chapter(t, "Prometheus answers the queries that faults are for, and rules have seen them", w.watched,
+		counted, leased, degraded, drilled, held, lost, hung, silent)
 	r := s.callRuledInEurope(t) // their refusals would have raised alerts
-	t.Run("an unknown region in an order changes nothing in force", s.unknownRegion)
-	t.Run("a missing issuer is told and the identity stays", s.missingIssuer)
-	t.Run("an unreachable policy store is told and nothing stops", s.unreachableStore)
-	t.Run("a wrong CA of the policy store is told and nothing stops", s.wrongStoreCA)
-	t.Run("a second MeshFederation changes nothing", s.secondFederation)
-	t.Run("a name that is taken is told and its owner is not disturbed", s.nameTaken)
-	t.Run("a leader whose predecessors are forgotten leads above what peers know of them", s.losesLease)
+	s.chapter(t, "an unknown region in an order changes nothing in force", s.unknownRegion)
+	s.chapter(t, "a missing issuer is told and the identity stays", s.missingIssuer)
+	s.chapter(t, "an unreachable policy store is told and nothing stops", s.unreachableStore)
+	s.chapter(t, "a wrong CA of the policy store is told and nothing stops", s.wrongStoreCA)
+	s.chapter(t, "a second MeshFederation changes nothing", s.secondFederation)
+	s.chapter(t, "a name that is taken is told and its owner is not disturbed", s.nameTaken)
+	s.chapter(t, "a leader whose predecessors are forgotten leads above what peers know of them", s.losesLease)
 	r.served(t) // without the store the fence closes
-	t.Run("kill -9 of the policy store costs nothing", func(t *testing.T) { s.kills(t, s.Store) })
-	t.Run("an upgrade of every gateway under 200 requests/s fails none", s.upgrades)
-	t.Run("kill -9 of each gateway of a region costs what was in flight on it", s.killsEach)
-	t.Run("kill -9 of a client's gateway costs what was in flight on it", func(t *testing.T) { s.kills(t, s.Gateways["eu-west"][0].Process) })
-	t.Run("kill -9 of the leading operator costs nothing", func(t *testing.T) { s.kills(t, s.leader(t, "eu-west")) })
-	t.Run("no operator was refused anything by its API server", s.neverForbidden)
-	t.Run("between clusters only TLS was seen", s.onlyTLS)
+	s.chapter(t, "kill -9 of the policy store costs nothing", func(t *testing.T) { s.kills(t, s.Store) })
+	s.chapter(t, "an upgrade of every gateway under 200 requests/s fails none", s.upgrades)
+	s.chapter(t, "kill -9 of each gateway of a region costs what was in flight on it", s.killsEach)
+	s.chapter(t, "kill -9 of a client's gateway costs what was in flight on it", func(t *testing.T) { s.kills(t, s.Gateways["eu-west"][0].Process) })
+	s.chapter(t, "kill -9 of the leading operator costs nothing", func(t *testing.T) { s.kills(t, s.leader(t, "eu-west")) })
+	s.chapter(t, "no operator was refused anything by its API server", s.neverForbidden)
+	s.chapter(t, "between clusters only TLS was seen", s.onlyTLS)
 }
 
 // kubectlLimit bounds one call of kubectl with all its attempts: more than any --timeout in here.
@@ -92,6 +95,8 @@ func (s *scene) kubectl(t *testing.T, cluster string, args ...string) string {
 
 // eventually polls until check says nothing, at most limit.
 var eventually = polltest.Eventually
+
+var noError = story.Must
 
 func (s *scene) shows(t *testing.T) {
 	for name := range s.world.Clusters {
@@ -138,7 +143,23 @@ func (s *scene) readOnly(t *testing.T) {
 	}
 }
 
-// ctl runs causewayctl inside the cluster's site.
+// in is causewayctl inside a cluster's site.
+func (s *scene) in(cluster string) story.Ctl {
+	return func(ctx context.Context, args ...string) (string, error) {
+		return s.Ctl(ctx, s.world.Clusters[cluster], args...)
+	}
+}
+
+// author is causewayctl in the cluster that writes the policies.
+func (s *scene) author() story.Ctl { return s.in(cmp.Or(s.Founder, "eu-west")) }
+
+// chapter plays a part of a story that can run alone, and must leave nothing behind.
+func (s *scene) chapter(t *testing.T, name string, play func(*testing.T), after ...*story.Chapter) *story.Chapter {
+	t.Helper()
+	return s.author().Play(t, name, play, after...)
+}
+
+// ctl runs causewayctl once, for a test that reads its output by itself.
 func (s *scene) ctl(t *testing.T, cluster string, args ...string) (string, error) {
 	t.Helper()
 	return s.Ctl(context.WithoutCancel(t.Context()), s.world.Clusters[cluster], args...)
@@ -219,7 +240,7 @@ func (s *scene) losesRegion(t *testing.T) {
 		s.meter.Missed(t, fault, "traffic did not recover within 5 s")
 	}
 	t.Logf("recovered after %s", recovery)
-	s.says(t, "status", false, "Down")
+	s.author().Await(t, "status", "Down")
 	if err := east.Isolate(false); err != nil {
 		t.Fatal(err)
 	}

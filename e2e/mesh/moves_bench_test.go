@@ -41,7 +41,7 @@ func plannedMoves() (all []plannedMove) {
 // play says whether the move has ended with the exit code 0.
 func (m plannedMove) play(t *testing.T, w *webService) (out string, passed bool) {
 	if w.west.set(m.flaw.handler); m.flaw.handler == nil {
-		mustDo(t, w.west.server.Close())
+		noError(t, w.west.server.Close())
 	}
 	if m.checks {
 		w.writeCheck(t)
@@ -55,7 +55,7 @@ func (m plannedMove) play(t *testing.T, w *webService) (out string, passed bool)
 		return w.rollWest(t)
 	case "promotion":
 		w.fence(t)
-		command = "promote shop/" + w.name + " --to us-west"
+		command = "promote " + w.id + " --to us-west"
 	}
 	out, err := w.ctl(t, "eu-west", strings.Fields(command)...)
 	return out, err == nil
@@ -65,7 +65,7 @@ func (s *scene) benchMoves(t *testing.T) {
 	var sound, falseRefusals, flawed, falsePasses atomic.Int64
 	var lanes errgroup.Group
 	lanes.SetLimit(6)
-	for n, m := range plannedMoves() {
+	for _, m := range plannedMoves() {
 		lanes.Go(func() error {
 			t.Run(fmt.Sprintf("%s, %s, callers %t", m.kind, m.flaw.name, m.callers), func(t *testing.T) {
 				cases, wrong, well := &flawed, &falsePasses, m.flaw.name == "well"
@@ -73,7 +73,7 @@ func (s *scene) benchMoves(t *testing.T) {
 					cases, wrong = &sound, &falseRefusals
 				}
 				cases.Add(1)
-				if out, passed := m.play(t, s.exportWeb(t, 101+n, eastFirst)); passed != well {
+				if out, passed := m.play(t, s.exportWeb(t, eastFirst)); passed != well {
 					wrong.Add(1)
 					t.Error(out)
 				}
@@ -81,11 +81,11 @@ func (s *scene) benchMoves(t *testing.T) {
 			return nil
 		})
 	}
-	for n, standby := range slices.Repeat(untidyStandbys(), 2) {
+	for _, standby := range slices.Repeat(untidyStandbys(), 2) {
 		lanes.Go(func() error {
 			t.Run("untidy, "+standby.name, func(t *testing.T) {
 				sound.Add(1)
-				if out, passed := standby.play(t, s.exportWeb(t, 101+len(plannedMoves())+n, eastFirst, standby.annotations...)); !passed {
+				if out, passed := standby.play(t, s.exportWeb(t, eastFirst, standby.annotations...)); !passed {
 					falseRefusals.Add(1)
 					t.Error(out)
 				}
@@ -93,7 +93,7 @@ func (s *scene) benchMoves(t *testing.T) {
 			return nil
 		})
 	}
-	mustDo(t, lanes.Wait())
+	noError(t, lanes.Wait())
 	fmt.Printf("move_sound_standbys %d cases\nmove_visible_flaws %d cases\n", sound.Load(), flawed.Load())
 	fmt.Printf("move_false_passes %d cases\nmove_false_refusal_percent %.1f %%\n", falsePasses.Load(), 100*float64(falseRefusals.Load())/float64(sound.Load()))
 }

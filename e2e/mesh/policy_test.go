@@ -2,10 +2,8 @@ package mesh_test
 
 import (
 	"encoding/json"
-	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -13,6 +11,7 @@ import (
 	"time"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
+	"github.com/causeway-mesh/causeway/e2e/internal/story"
 )
 
 // TestPolicy is one policy for all regions: what a change would do, its waves, a gate that
@@ -21,12 +20,12 @@ func TestPolicy(t *testing.T) {
 	besideOthers(t)
 	s := newScene(t)
 	r := s.callRuledInEurope(t)
-	t.Run("a plan lists each shift and writes nothing", s.plans)
-	t.Run("a change comes in waves and holds everywhere at the end", s.waves)
-	t.Run("a wave that a gate stops is taken back everywhere", s.gateFails)
-	t.Run("undo brings back an earlier version at once", s.undoes)
-	t.Run("operators that restart while the store is away route and fail over", s.losesStore)
-	t.Run("a store restored from an old backup is refused until a person accepts it", s.restoresStore)
+	s.chapter(t, "a plan lists each shift and writes nothing", s.plans)
+	waves := s.chapter(t, "a change comes in waves and holds everywhere at the end", s.waves)
+	s.chapter(t, "a wave that a gate stops is taken back everywhere", s.gateFails)
+	s.chapter(t, "undo brings back an earlier version at once", s.undoes, waves)
+	s.chapter(t, "operators that restart while the store is away route and fail over", s.losesStore)
+	s.chapter(t, "a store restored from an old backup is refused until a person accepts it", s.restoresStore)
 	r.served(t)
 }
 
@@ -55,16 +54,6 @@ func (s *scene) inForce(t *testing.T, cluster string) api.EffectivePolicySpec {
 	return p.Spec
 }
 
-func exitCode(err error) int {
-	if exit := (*exec.ExitError)(nil); errors.As(err, &exit) {
-		return exit.ExitCode()
-	}
-	if err != nil {
-		return -1
-	}
-	return 0
-}
-
 func (s *scene) plans(t *testing.T) {
 	before := s.policy(t)
 	file := filepath.Join(t.TempDir(), "policy.yaml")
@@ -77,8 +66,8 @@ func (s *scene) plans(t *testing.T) {
 	}
 	write("[us-west, us-east, eu-west]")
 	out, err := s.ctl(t, "eu-west", "plan", "-f", file)
-	if exitCode(err) != 2 {
-		t.Fatalf("a plan that moves traffic exits with %d:\n%s", exitCode(err), out)
+	if story.ExitCode(err) != 2 {
+		t.Fatalf("a plan that moves traffic exits with %d:\n%s", story.ExitCode(err), out)
 	}
 	for _, says := range []string{"shop/checkout:80", "eu-west", "us-east -> us-west", "nothing is written"} {
 		if !strings.Contains(out, says) {
@@ -87,12 +76,12 @@ func (s *scene) plans(t *testing.T) {
 	}
 	t.Log("\n" + out)
 	write("[us-east, us-west, eu-west]")
-	if out, err := s.ctl(t, "eu-west", "plan", "-f", file); exitCode(err) != 0 {
-		t.Errorf("a plan of what holds exits with %d:\n%s", exitCode(err), out)
+	if out, err := s.ctl(t, "eu-west", "plan", "-f", file); story.ExitCode(err) != 0 {
+		t.Errorf("a plan of what holds exits with %d:\n%s", story.ExitCode(err), out)
 	}
 	write("[mars]")
-	if out, err := s.ctl(t, "eu-west", "plan", "-f", file); exitCode(err) != 1 || !strings.Contains(out, "mars") {
-		t.Errorf("a plan with an unknown region exits with %d:\n%s", exitCode(err), out)
+	if out, err := s.ctl(t, "eu-west", "plan", "-f", file); story.ExitCode(err) != 1 || !strings.Contains(out, "mars") {
+		t.Errorf("a plan with an unknown region exits with %d:\n%s", story.ExitCode(err), out)
 	}
 	if after := s.policy(t); after.ResourceVersion != before.ResourceVersion && after.Generation != before.Generation {
 		t.Errorf("planning has changed the policy: generation %d became %d", before.Generation, after.Generation)
@@ -159,8 +148,8 @@ func (s *scene) gateFails(t *testing.T) {
 		t.Errorf("the rollout says %q", r.Message)
 	}
 	out, err := s.ctl(t, "eu-west", "rollout", "status", "checkout", "-n", "shop", "--timeout", "20s")
-	if exitCode(err) != 1 {
-		t.Errorf("rollout status of what was taken back exits with %d", exitCode(err))
+	if story.ExitCode(err) != 1 {
+		t.Errorf("rollout status of what was taken back exits with %d", story.ExitCode(err))
 	}
 	t.Log("\n" + out)
 }

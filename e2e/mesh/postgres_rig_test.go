@@ -18,6 +18,7 @@ import (
 
 	"github.com/lib/pq"
 
+	"github.com/causeway-mesh/causeway/e2e/internal/story"
 	"github.com/causeway-mesh/causeway/e2e/mesh"
 	"github.com/causeway-mesh/causeway/e2e/testbed"
 )
@@ -76,24 +77,10 @@ func (s *scene) startPostgres(t *testing.T, cluster string, primary *postgres) *
 	noError(t, err)
 	p.db = openSQL(t, func(ctx context.Context) (net.Conn, error) { return c.Site.Dial(ctx, "tcp", addr.String()+":5432") })
 	t.Cleanup(func() { _ = p.db.Close(); p.pod.Process.Stop() })
-	eventually(t, time.Minute, func() string { return trouble(p.db.PingContext(t.Context())) })
+	eventually(t, time.Minute, func() string { return story.Trouble(p.db.PingContext(t.Context())) })
 	noError(t, p.pod.AwaitReady(t.Context()))
 	noError(t, c.Apply(t.Context(), postgresService))
 	return p
-}
-
-func noError(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
-func trouble(err error) string {
-	if err != nil {
-		return err.Error()
-	}
-	return ""
 }
 
 func (p *postgres) text(t *testing.T, query string) (answer string) {

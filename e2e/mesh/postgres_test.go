@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/causeway-mesh/causeway/e2e/internal/story"
 	"github.com/causeway-mesh/causeway/e2e/mesh"
 )
 
@@ -52,13 +53,6 @@ func (s *scene) promote(t *testing.T, from, args string) {
 	}
 }
 
-func (s *scene) refuses(t *testing.T, from, command, why string) {
-	t.Helper()
-	if out, err := s.ctl(t, from, strings.Fields(command)...); err == nil || !strings.Contains(out, why) {
-		t.Errorf("causewayctl %s: %v, want a refusal with %q:\n%s", command, err, why, out)
-	}
-}
-
 // overlap is how long after the standby's first write the old primary has acknowledged its last.
 func (d *database) overlap() time.Duration {
 	old := d.writers.by(d.primary, time.Time{})
@@ -85,7 +79,7 @@ func TestPostgres(t *testing.T) {
 		if late := d.overlap(); late > 0 {
 			t.Errorf("the old primary has acknowledged a write %s after the new one's first", late)
 		}
-		d.refuses(t, "us-east", "promote shop/orders-db --to us-east", "belongs to eu-west")
+		d.in("us-east").Fails(t, "promote shop/orders-db --to us-east", "belongs to eu-west")
 	})
 	t.Run("a sync of the first manifest opens nothing", func(t *testing.T) {
 		besideOthers(t)
@@ -162,14 +156,14 @@ func (d *database) partition(t *testing.T, takeOver func()) {
 }
 
 func (d *database) refusesBadInput(t *testing.T) {
-	d.refuses(t, "us-east", "promote shop/orders-db --to mars", `no member is called "mars"`)
-	d.refuses(t, "us-east", "promote shop/orders-db --to eu-west", "eu-west does not export shop/orders-db")
-	d.refuses(t, "us-east", "promote shop/checkout --to us-west", "has no active cluster")
-	d.refuses(t, "eu-west", "promote shop/orders-db --to us-west", "belongs to us-east")
-	d.refuses(t, "eu-west", "drain cluster us-east", "causewayctl promote shop/orders-db")
-	d.refuses(t, "eu-west", "simulate --lose cluster=us-east", "causewayctl promote")
+	d.in("us-east").Fails(t, "promote shop/orders-db --to mars", `no member is called "mars"`)
+	d.in("us-east").Fails(t, "promote shop/orders-db --to eu-west", "eu-west does not export shop/orders-db")
+	d.in("us-east").Fails(t, "promote shop/checkout --to us-west", "has no active cluster")
+	d.in("eu-west").Fails(t, "promote shop/orders-db --to us-west", "belongs to us-east")
+	d.in("eu-west").Fails(t, "drain cluster us-east", "causewayctl promote shop/orders-db")
+	d.in("eu-west").Fails(t, "simulate --lose cluster=us-east", "causewayctl promote")
 	patch := []string{"-n", "shop", "patch", "routingpolicy", "orders-db", "--type=merge", "-p"}
-	if _, err := d.primary.cluster.Kubectl(t.Context(), nil, append(patch, `{"spec":{"regions":["us-east"]}}`)...); !strings.Contains(trouble(err), "excludes regions") {
+	if _, err := d.primary.cluster.Kubectl(t.Context(), nil, append(patch, `{"spec":{"regions":["us-east"]}}`)...); !strings.Contains(story.Trouble(err), "excludes regions") {
 		t.Errorf("active beside an order: %v", err)
 	}
 
@@ -195,7 +189,7 @@ func (d *database) survivesRestarts(t *testing.T) {
 	go client.Run(t.Context())
 	db := openSQL(t, client.Dial)
 	defer func() { _ = db.Close() }()
-	eventually(t, time.Minute, func() string { return trouble(db.PingContext(t.Context())) })
+	eventually(t, time.Minute, func() string { return story.Trouble(db.PingContext(t.Context())) })
 	session, err := db.Conn(t.Context())
 	noError(t, err)
 	defer func() { _ = session.Close() }()
@@ -229,5 +223,5 @@ func (d *database) switches(t *testing.T) {
 		}
 	}
 	t.Logf("%d acknowledged rows", len(d.writers.done))
-	d.refuses(t, "us-east", "rollout undo orders-db -n shop --to-generation 1", "causewayctl promote")
+	d.in("us-east").Fails(t, "rollout undo orders-db -n shop --to-generation 1", "causewayctl promote")
 }

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/controllers/builtinstore"
+	"github.com/causeway-mesh/causeway/e2e/internal/story"
 	"github.com/causeway-mesh/causeway/e2e/mesh"
 	"github.com/causeway-mesh/causeway/e2e/testbed"
 	"github.com/causeway-mesh/causeway/e2e/wan"
@@ -78,7 +79,7 @@ func (s *proxyScene) restartProxy(t *testing.T, password string) {
 
 func (s *proxyScene) awaitCondition(t *testing.T, kind, want string) {
 	t.Helper()
-	awaitText(t, want, func() string {
+	story.AwaitText(t, want, func() string {
 		return s.kubectl(t, "eu-west", "get", "meshfederation", mesh.Federation, "-o", fmt.Sprintf(`jsonpath={.status.conditions[?(@.type==%q)]['reason','message']}`, kind))
 	})
 }
@@ -91,9 +92,9 @@ func (s *proxyScene) joinsThrough(t *testing.T) {
 	s.joins(t, "eu-west", token)
 	s.awaitCondition(t, "PolicyStoreReady", "Connected")
 	s.awaitCondition(t, "GossipReady", "Joined")
-	awaitText(t, `"members"`, func() string { // a controller reads them on a connection of its own
+	story.AwaitText(t, `"members"`, func() string { // a controller reads them on a connection of its own
 		out, err := s.world.Clusters["eu-west"].Kubectl(t.Context(), nil, "-n", mesh.Namespace, "get", "configmap", builtinstore.ConfigMapStatus, "-o", "jsonpath={.data.*}")
-		return out + trouble(err)
+		return out + story.Trouble(err)
 	})
 }
 
@@ -120,10 +121,10 @@ func (s *proxyScene) callsThrough(t *testing.T) {
 func (s *proxyScene) changesPassword(t *testing.T) {
 	s.restartProxy(t, "second")
 	s.awaitCondition(t, "PolicyStoreReady", "correct username and password")
-	s.awaitCtl(t, "eu-west", "check", "correct username and password")
+	s.in("eu-west").AwaitText(t, "check", "correct username and password")
 	s.write(t, "username", "")
 	s.awaitCondition(t, "PolicyStoreReady", "407")
-	s.awaitCtl(t, "eu-west", "status", "407")
+	s.in("eu-west").AwaitText(t, "status", "407")
 	s.write(t, "password", "second")
 	s.write(t, "username", "causeway")
 	s.awaitCondition(t, "PolicyStoreReady", "Connected")
@@ -135,8 +136,8 @@ func (s *proxyScene) reachesOutbound(t *testing.T) {
 	s.joins(t, "us-west", s.invite(t, "us-west", "--jurisdiction", "US"))
 	noError(t, s.ApplyShop(t.Context(), s.world.Clusters["us-west"]))
 	s.answers(t, "eu-west", "us-west")
-	s.awaitCtl(t, "us-west", "explain shop/checkout", "via us-east")
-	s.awaitCtl(t, "us-west", "check", "both only dial out; reached via us-east")
+	s.in("us-west").AwaitText(t, "explain shop/checkout", "via us-east")
+	s.in("us-west").AwaitText(t, "check", "both only dial out; reached via us-east")
 }
 
 func (s *proxyScene) staysInside(t *testing.T) {

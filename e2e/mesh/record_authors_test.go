@@ -50,8 +50,8 @@ func TestRecordAuthors(t *testing.T) {
 
 // amendCharter makes every cluster an author, moves one, and names the store's voter.
 func (s *trustScene) amendCharter(t *testing.T) {
-	s.succeeds(t, recordedFounder, "authors add "+recordedMember+" "+recordedAbsentee)
-	s.succeeds(t, recordedFounder, "cluster locate "+recordedMember+" --jurisdiction CA")
+	s.in(recordedFounder).Run(t, "authors add "+recordedMember+" "+recordedAbsentee)
+	s.in(recordedFounder).Run(t, "cluster locate "+recordedMember+" --jurisdiction CA")
 	// As `store grow` asks for it. A second voter would be dialled wherever the store is opened.
 	s.kubectl(t, recordedFounder, "annotate", "meshfederation", mesh.Federation, `amend.federation.causeway.dev/voters={"voters":["`+recordedFounder+`"]}`)
 	s.awaitOutput(t, recordedMember, "secret/causeway-store-root", "get", "secrets", "-n", mesh.Namespace, "-o", "name")
@@ -60,12 +60,12 @@ func (s *trustScene) amendCharter(t *testing.T) {
 // fenceServices leaves shop/checkout promoted to the member, shop/orders open in the absentee, and a service paused.
 func (s *trustScene) fenceServices(t *testing.T) {
 	founder := s.world.Clusters[recordedFounder]
-	s.must(t, s.ApplySample(t.Context(), founder, "serviceexport.yaml"))
+	noError(t, s.ApplySample(t.Context(), founder, "serviceexport.yaml"))
 	for _, cluster := range []string{recordedMember, recordedAbsentee} {
 		s.exportEcho(t, cluster, "shop", "orders", loadPod-1)
 	}
-	s.succeeds(t, recordedMember, "bind shop/orders") // it keeps its selector, which is refused once there is a fence
-	s.must(t, founder.Apply(t.Context(), fmt.Sprintf(recordedPolicy, "shop", "checkout", "checkout", "active: {cluster: "+recordedFounder+"}")+
+	s.in(recordedMember).Run(t, "bind shop/orders") // it keeps its selector, which is refused once there is a fence
+	noError(t, founder.Apply(t.Context(), fmt.Sprintf(recordedPolicy, "shop", "checkout", "checkout", "active: {cluster: "+recordedFounder+"}")+
 		fmt.Sprintf(recordedPolicy, "shop", "orders", "orders", "active: {cluster: "+recordedAbsentee+"}")+
 		fmt.Sprintf(recordedPolicy, loadNamespace, "paused", recordedFounder, "active: {cluster: "+recordedFounder+", paused: true}")))
 	s.awaitPhase(t, "shop", "checkout", "Open")
@@ -78,8 +78,8 @@ func (s *trustScene) fenceServices(t *testing.T) {
 
 // bindServices binds Services of the member in the two ways that a fence allows, and gives one a health path.
 func (s *trustScene) bindServices(t *testing.T) {
-	s.succeeds(t, recordedMember, "bind shop/checkout-global --import checkout")
-	s.succeeds(t, recordedMember, "bind shop/checkout --always")
+	s.in(recordedMember).Run(t, "bind shop/checkout-global --import checkout")
+	s.in(recordedMember).Run(t, "bind shop/checkout --always")
 	s.kubectl(t, recordedMember, "label", "serviceexport", "checkout", "-n", "shop", "federation.causeway.dev/health-path=true")
 }
 
@@ -87,32 +87,21 @@ func (s *trustScene) bindServices(t *testing.T) {
 // claim that waits for a lease.
 func (s *trustScene) loseAuthor(t *testing.T) {
 	absentee := s.world.Clusters[recordedAbsentee]
-	s.must(t, absentee.Apply(t.Context(), fmt.Sprintf(recordedPolicy, loadNamespace, "revoked", recordedAbsentee, "priority: Low")+
+	noError(t, absentee.Apply(t.Context(), fmt.Sprintf(recordedPolicy, loadNamespace, "revoked", recordedAbsentee, "priority: Low")+
 		fmt.Sprintf(recordedPolicy, loadNamespace, "ordered", recordedAbsentee, "clusters: [eu-west, us-west]")+
 		fmt.Sprintf(recordedPolicy, loadNamespace, "weighted", recordedMember,
 			"clusterWeights: [{cluster: us-west, weight: 9}, {cluster: us-east, weight: 1}], silenceTimeout: 30s, residency: {allowedJurisdictions: [US, CA]}")))
 	s.bind(t, recordedAbsentee, recordedMember, "Accepted")
 	for _, name := range []string{"revoked", "ordered", "weighted"} {
-		s.must(t, s.Await(t.Context(), absentee, "routingpolicy/"+name, "Published", "-n", loadNamespace))
+		noError(t, s.Await(t.Context(), absentee, "routingpolicy/"+name, "Published", "-n", loadNamespace))
 	}
 
-	s.must(t, absentee.Isolate(true))
-	s.succeeds(t, recordedMember, "policy delete "+loadNamespace+"/revoked --yes")
-	s.succeeds(t, recordedMember, "authors remove "+recordedAbsentee)
+	noError(t, absentee.Isolate(true))
+	s.in(recordedMember).Run(t, "policy delete "+loadNamespace+"/revoked --yes")
+	s.in(recordedMember).Run(t, "authors remove "+recordedAbsentee)
 	s.kubectl(t, recordedFounder, "patch", "routingpolicy", "orders", "-n", "shop", "--type=merge", "-p", "spec: {active: {cluster: "+recordedMember+"}}")
 	s.awaitPhase(t, "shop", "orders", "Closing")
 	s.awaitSaved(t, recordedMember, `"state":"Claimed"`)
-}
-
-// succeeds repeats a command until it does: each of them may be repeated, and an operator may be behind the last one.
-func (s *trustScene) succeeds(t *testing.T, cluster, command string) {
-	t.Helper()
-	eventually(t, 2*time.Minute, func() string {
-		if out, err := s.ctl(t, cluster, strings.Fields(command)...); err != nil {
-			return fmt.Sprintf("causewayctl %s in %s: %v\n%s", command, cluster, err, out)
-		}
-		return ""
-	})
 }
 
 func (s *trustScene) awaitPhase(t *testing.T, namespace, policy, phase string) {
@@ -130,9 +119,9 @@ func (s *trustScene) awaitSaved(t *testing.T, cluster, text string) {
 	eventually(t, time.Minute, func() string {
 		piece := field("causeway-known-"+field("causeway-known", ".data.slot")+"-0", ".binaryData.data")
 		unzipped, err := gzip.NewReader(base64.NewDecoder(base64.StdEncoding, strings.NewReader(piece)))
-		s.must(t, err)
+		noError(t, err)
 		var saved struct{ Items []item }
-		s.must(t, json.NewDecoder(unzipped).Decode(&saved))
+		noError(t, json.NewDecoder(unzipped).Decode(&saved))
 		if !slices.ContainsFunc(saved.Items, func(i item) bool { return bytes.Contains(i.Value, []byte(text)) }) {
 			return "the saved copy of " + cluster + " lacks " + text
 		}

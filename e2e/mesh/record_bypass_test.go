@@ -40,17 +40,17 @@ spec:
 func (s *trustScene) bindBilling(t *testing.T) {
 	founder, member := s.world.Clusters[recordedFounder], s.world.Clusters[recordedMember]
 	s.exportEcho(t, recordedMember, "billing", "own", loadPod-1)
-	s.succeeds(t, recordedMember, "bind billing/own")
+	s.in(recordedMember).Run(t, "bind billing/own")
 	for _, name := range []string{"moved", "guarded", "ending", "free", "ruled", "fenced"} {
-		s.must(t, member.Apply(t.Context(), fmt.Sprintf(recordedBilling, name)))
-		s.succeeds(t, recordedMember, "bind --always billing/"+name)
+		noError(t, member.Apply(t.Context(), fmt.Sprintf(recordedBilling, name)))
+		s.in(recordedMember).Run(t, "bind --always billing/"+name)
 	}
-	s.succeeds(t, recordedMember, "bind billing/alias --import moved")
+	s.in(recordedMember).Run(t, "bind billing/alias --import moved")
 
 	const active = "active: {cluster: " + recordedMember + "}"
 	s.kubectl(t, recordedFounder, "create", "namespace", "billing")
-	s.must(t, member.Apply(t.Context(), recordedBillingRules))
-	s.must(t, founder.Apply(t.Context(), fmt.Sprintf(recordedPolicy, "billing", "ruled", "ruled", "residency: {allowedJurisdictions: [US]}")+
+	noError(t, member.Apply(t.Context(), recordedBillingRules))
+	noError(t, founder.Apply(t.Context(), fmt.Sprintf(recordedPolicy, "billing", "ruled", "ruled", "residency: {allowedJurisdictions: [US]}")+
 		fmt.Sprintf(recordedPolicy, "billing", "fenced", "fenced", active)+fmt.Sprintf(recordedPolicy, "billing", "guarded", "guarded", active)))
 	for _, name := range []string{"fenced", "guarded"} {
 		s.awaitOutput(t, recordedMember, "fenced", "get", "service", name, "-n", "billing", "-o", "jsonpath={.spec.selector}")
@@ -66,7 +66,7 @@ func (s *trustScene) bindBilling(t *testing.T) {
 // that only the imports tell of the rules.
 func (s *trustScene) bypassBilling(t *testing.T, dir string) {
 	for _, name := range []string{"own", "moved", "alias", "guarded", "ending"} {
-		s.succeeds(t, recordedMember, "bypass --yes billing/"+name)
+		s.in(recordedMember).Run(t, "bypass --yes billing/"+name)
 	}
 	if out, err := s.ctl(t, recordedMember, "bypass", "billing/ending", "--undo", "--yes", "--timeout=5s"); err == nil {
 		t.Fatalf("bypass --undo has not waited for the gateways:\n%s", out)

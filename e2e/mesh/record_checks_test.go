@@ -49,32 +49,32 @@ spec: {cluster: us-west, service: {namespace: shop, name: quotes}, from: %q, unt
 func (s *scene) checkStandbys(t *testing.T) {
 	cluster := s.world.Clusters[recorded]
 	for _, name := range []string{"us-east", "us-west"} {
-		recordStep(t, s.world.Clusters[name].Apply(t.Context(), fmt.Sprintf(recordedChecked, "quotes")))
+		noError(t, s.world.Clusters[name].Apply(t.Context(), fmt.Sprintf(recordedChecked, "quotes")))
 	}
-	recordStep(t, cluster.Apply(t.Context(), fmt.Sprintf(recordedPolicy, "shop", "quotes", "quotes",
+	noError(t, cluster.Apply(t.Context(), fmt.Sprintf(recordedPolicy, "shop", "quotes", "quotes",
 		"regions: [us-east, us-west], degraded: MoveOnFailure, objectives: {latencyP99: 5s, latencyOf: Response}")))
-	recordStep(t, s.Await(t.Context(), cluster, "routingpolicy/quotes", "Published", "-n", "shop"))
+	noError(t, s.Await(t.Context(), cluster, "routingpolicy/quotes", "Published", "-n", "shop"))
 	s.awaitOutput(t, recorded, "us-east us-west", "get", "serviceimport", "quotes", "-n", "shop", "--ignore-not-found", "-o", "jsonpath={.status.clusters[*].cluster}")
-	recordStep(t, s.Await(t.Context(), cluster, "serviceimport/quotes", "Ready", "-n", "shop"))
+	noError(t, s.Await(t.Context(), cluster, "serviceimport/quotes", "Ready", "-n", "shop"))
 
 	const check = "checks: [{service: {namespace: shop, name: quotes}, port: 80, %s}]"
 	for _, drill := range []struct{ name, request, ends string }{
 		{"sound", "http: {path: /order, status: 200, contains: us-west}", "Passed"},
 		{"broken", "http: {method: HEAD, path: /order, status: 204}", "StandbyFails"},
 	} {
-		recordStep(t, cluster.Apply(t.Context(), fmt.Sprintf(recordedCheckDrill, drill.name, "checksOnly: true, "+fmt.Sprintf(check, drill.request))))
+		noError(t, cluster.Apply(t.Context(), fmt.Sprintf(recordedCheckDrill, drill.name, "checksOnly: true, "+fmt.Sprintf(check, drill.request))))
 		s.awaitOutput(t, recorded, drill.ends, "get", "failoverdrill", drill.name, "-o", "jsonpath={.status.phase} {.status.reason} {.status.message}")
 	}
-	recordStep(t, cluster.Apply(t.Context(), fmt.Sprintf(recordedCheckDrill, "local", "dryRun: true, localCallers: true, "+fmt.Sprintf(check, "grpc: {service: shop.Quotes}"))))
-	recordStep(t, s.Await(t.Context(), cluster, "failoverdrill/local", "Accepted"))
+	noError(t, cluster.Apply(t.Context(), fmt.Sprintf(recordedCheckDrill, "local", "dryRun: true, localCallers: true, "+fmt.Sprintf(check, "grpc: {service: shop.Quotes}"))))
+	noError(t, s.Await(t.Context(), cluster, "failoverdrill/local", "Accepted"))
 }
 
 // scheduleDrains leaves a window that has ended, one that is open, and one that is to come.
 func (s *scene) scheduleDrains(t *testing.T) {
 	cluster, now := s.world.Clusters[recorded], time.Now().UTC()
 	for name, from := range map[string]time.Time{"past": now.AddDate(-1, 0, 0), "present": now.Add(-time.Hour), "future": now.AddDate(100, 0, 0)} {
-		recordStep(t, cluster.Apply(t.Context(), fmt.Sprintf(recordedWindow, name, from.Format(time.RFC3339), from.AddDate(0, 0, 1).Format(time.RFC3339))))
-		recordStep(t, s.Await(t.Context(), cluster, "drain/"+name, "Ready"))
+		noError(t, cluster.Apply(t.Context(), fmt.Sprintf(recordedWindow, name, from.Format(time.RFC3339), from.AddDate(0, 0, 1).Format(time.RFC3339))))
+		noError(t, s.Await(t.Context(), cluster, "drain/"+name, "Ready"))
 	}
 }
 
@@ -82,10 +82,10 @@ func (s *scene) scheduleDrains(t *testing.T) {
 func (s *scene) keepAddresses(t *testing.T, dir string) {
 	kept := strings.Fields("get services -n shop -l federation.causeway.dev/kept-since -o json")
 	for _, name := range []string{"returns", "expires"} {
-		recordStep(t, s.world.Clusters["us-east"].Apply(t.Context(), fmt.Sprintf(recordedChecked, name)))
+		noError(t, s.world.Clusters["us-east"].Apply(t.Context(), fmt.Sprintf(recordedChecked, name)))
 		s.awaitOutput(t, recorded, ".", "get", "serviceimport", name, "-n", "shop", "--ignore-not-found", "-o", "jsonpath={.spec.ips}")
 		s.kubectl(t, "us-east", "delete", "serviceexport", name, "-n", "shop")
 		s.awaitOutput(t, recorded, name, kept...)
 	}
-	recordStep(t, os.WriteFile(filepath.Join(dir, "kept.json"), []byte(s.kubectl(t, recorded, kept...)), 0o600))
+	noError(t, os.WriteFile(filepath.Join(dir, "kept.json"), []byte(s.kubectl(t, recorded, kept...)), 0o600))
 }

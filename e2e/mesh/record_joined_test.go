@@ -84,7 +84,7 @@ func newRecordedScene(t *testing.T, dir string) *trustScene {
 	s := newTrustScene(t)
 	founding := s.Amend
 	s.Amend = func(c *testbed.Command) { c.Args = append(c.Args, "--state-dir", dir) }
-	s.must(t, s.ReplaceGateway(t.Context(), s.world.Clusters[recordedMember], 1))
+	noError(t, s.ReplaceGateway(t.Context(), s.world.Clusters[recordedMember], 1))
 	s.Amend = founding
 	return s
 }
@@ -105,17 +105,17 @@ func (s *trustScene) saveRoot(t *testing.T, dir, cluster string) {
 
 func (s *trustScene) save(t *testing.T, file, text string) {
 	t.Helper()
-	s.must(t, errors.Join(os.MkdirAll(filepath.Dir(file), 0o750), os.WriteFile(file, []byte(text), 0o600)))
+	noError(t, errors.Join(os.MkdirAll(filepath.Dir(file), 0o750), os.WriteFile(file, []byte(text), 0o600)))
 }
 
 // exportEverything leaves pod lists, UDP ports, rules for HTTP, for callers and for exporters.
 func (s *trustScene) exportEverything(t *testing.T) {
 	member := s.world.Clusters[recordedMember]
-	s.must(t, s.world.Clusters[recordedFounder].Apply(t.Context(), recordedExports))
-	s.must(t, member.Apply(t.Context(), recordedAccess))
+	noError(t, s.world.Clusters[recordedFounder].Apply(t.Context(), recordedExports))
+	noError(t, member.Apply(t.Context(), recordedAccess))
 	s.bind(t, recordedFounder, recordedMember, "Accepted")
-	s.must(t, s.Await(t.Context(), member, "accesspolicy/checkout", "Accepted", "-n", "shop"))
-	s.must(t, s.Await(t.Context(), s.world.Clusters[recordedFounder], "routingpolicy/checkout", "Published", "-n", "shop"))
+	noError(t, s.Await(t.Context(), member, "accesspolicy/checkout", "Accepted", "-n", "shop"))
+	noError(t, s.Await(t.Context(), s.world.Clusters[recordedFounder], "routingpolicy/checkout", "Published", "-n", "shop"))
 	for _, name := range []string{"db", "dns"} {
 		s.awaitOutput(t, recordedMember, "True", "get", "serviceimport", name, "-n", "shop", "--ignore-not-found", "-o", `jsonpath={.status.conditions[?(@.type=="Ready")].status}`)
 	}
@@ -130,17 +130,17 @@ func (s *trustScene) changeTrust(t *testing.T) {
 		t.Fatalf("cluster remove: %v\n%s", err, out)
 	}
 	root, err := testbed.NewAuthority("second root of " + recordedMember)
-	s.must(t, err)
+	noError(t, err)
 	bundle := filepath.Join(t.TempDir(), "root.crt")
-	s.must(t, os.WriteFile(bundle, root.CertPEM, 0o600))
+	noError(t, os.WriteFile(bundle, root.CertPEM, 0o600))
 	s.rotate(t, recordedMember, "root", "--bundle", bundle, "--wait=false")
-	s.awaitTrustStatus(t, recordedMember, "your turn")
+	s.in(recordedMember).Await(t, "trust status", "your turn")
 }
 
 // leaveTokens adds an open token and a revoked one to those that were used.
 func (s *trustScene) leaveTokens(t *testing.T, dir string) {
 	text, err := s.invite(t, "ap-south", "--jurisdiction", "IN").Encode()
-	s.must(t, errors.Join(err, os.WriteFile(filepath.Join(dir, "token"), []byte(text), 0o600)))
+	noError(t, errors.Join(err, os.WriteFile(filepath.Join(dir, "token"), []byte(text), 0o600)))
 	if out, err := s.ctl(t, recordedFounder, "token", "revoke", s.invite(t, "ap-east").ID); err != nil {
 		t.Fatalf("token revoke: %v\n%s", err, out)
 	}
@@ -152,14 +152,14 @@ func (s *trustScene) copyStore(t *testing.T, dir string) {
 	if out, err := s.ctl(t, recordedFounder, append([]string{"store", "backup", filepath.Join(dir, "backup.db")}, s.BuiltinRoot(founder)...)...); err != nil {
 		t.Fatalf("store backup: %v\n%s", err, out)
 	}
-	s.must(t, s.Store.Pause())
-	s.must(t, errors.Join(os.CopyFS(filepath.Join(dir, "data"), os.DirFS(filepath.Join(founder.Dir(), "store", "data"))), s.Store.Continue()))
+	noError(t, s.Store.Pause())
+	noError(t, errors.Join(os.CopyFS(filepath.Join(dir, "data"), os.DirFS(filepath.Join(founder.Dir(), "store", "data"))), s.Store.Continue()))
 }
 
 // beginToGrow sets what the chart does for `store grow`, and waits until the second member could start.
 func (s *trustScene) beginToGrow(t *testing.T) {
 	member := s.world.Clusters[recordedMember]
-	s.must(t, member.Apply(t.Context(), fmt.Sprintf("apiVersion: v1\nkind: ConfigMap\nmetadata: {name: causeway-store, namespace: %s}\ndata: {ROLE: Joiner, ENDPOINT: 'https://%s:%d'}\n",
+	noError(t, member.Apply(t.Context(), fmt.Sprintf("apiVersion: v1\nkind: ConfigMap\nmetadata: {name: causeway-store, namespace: %s}\ndata: {ROLE: Joiner, ENDPOINT: 'https://%s:%d'}\n",
 		mesh.Namespace, member.Site.PodAddr(9), mesh.StorePort)))
 	s.kubectl(t, recordedFounder, "patch", "configmap", "causeway-store", "-n", mesh.Namespace, "--type=merge", "-p", "data: {MEMBERS: "+recordedMember+"}")
 	s.awaitOutput(t, recordedFounder, "has not started", "get", "configmap", "causeway-store-status", "-n", mesh.Namespace, "-o", `jsonpath={.data.status\.json}`)

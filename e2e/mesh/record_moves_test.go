@@ -38,19 +38,19 @@ spec:
 
 // orderAndHold leaves callers' orders, a finding from real calls, a hold whose release was refused, and a drain and a drill with exceptions.
 func (s *scene) orderAndHold(t *testing.T) {
-	s.exportWeb(t, 20, eastFirst+recordedOrders)
-	s.failsByWrites(t)
+	s.exportWebIn(t, "shop", 20, eastFirst+recordedOrders)
+	s.exportWebIn(t, "shop", 15, eastFirst).failsByWrites(t)
 
-	held := s.exportWeb(t, 21, eastFirst+"connectionDrain: Never, failback: {mode: Manual, after: 5s, release: 2}, ")
+	held := s.exportWebIn(t, "shop", 21, eastFirst+"connectionDrain: Never, failback: {mode: Manual, after: 5s, release: 2}, ")
 	held.writeCheck(t)
 	stop := held.call(t, recorded, 10, 0)
 	held.east.set(answering(http.StatusInternalServerError))
 	s.awaitOutput(t, recorded, "its calls failed", "get", "configmap", "causeway-holds", "-n", mesh.Namespace, "--ignore-not-found", "-o", "json")
 	stop()
-	held.once(t, "failback shop/"+held.name, 1, "release 3 is refused")
+	held.author().Exits(t, 1, "failback shop/"+held.name, "release 3 is refused")
 
 	cluster := s.world.Clusters[recorded]
-	recordStep(t, cluster.Apply(t.Context(), recordedExceptions))
-	recordStep(t, s.Await(t.Context(), cluster, "failoverdrill/sparing", "Accepted"))
-	recordStep(t, s.Await(t.Context(), cluster, "drain/sparing", "Active"))
+	noError(t, cluster.Apply(t.Context(), recordedExceptions))
+	noError(t, s.Await(t.Context(), cluster, "failoverdrill/sparing", "Accepted"))
+	noError(t, s.Await(t.Context(), cluster, "drain/sparing", "Active"))
 }

@@ -121,11 +121,11 @@ func TestRecordRouted(t *testing.T) {
 	s.checkAndRoute(t)
 	s.bindBilling(t)
 	s.bypassBilling(t, work)
-	s.must(t, s.world.Clusters[recordedFounder].Apply(t.Context(),
+	noError(t, s.world.Clusters[recordedFounder].Apply(t.Context(),
 		fmt.Sprintf(recordedPolicy, "shop", "stock", "stock", "degraded: Move, failureCodes: [409, 429]")+
 			fmt.Sprintf(recordedPolicy, "billing", "free", "free", "objectives: {latencyP99: 250ms}")))
 	s.numberPromotions(t)
-	s.must(t, s.world.Clusters[recordedFounder].Apply(t.Context(), recordedZoneObjects))
+	noError(t, s.world.Clusters[recordedFounder].Apply(t.Context(), recordedZoneObjects))
 	for _, text := range []string{`"halted":true`, `"name":"us-east-1b"`, `"name":"us-west-1b"`, `"Error"`, `"failureCodes"`, `"250ms"`} {
 		s.awaitSaved(t, recordedMember, text)
 	}
@@ -143,7 +143,7 @@ func (s *trustScene) describeGateways(t *testing.T, cluster string) {
 	s.kubectl(t, cluster, "patch", "meshfederation", mesh.Federation, "--type=merge", "-p", "spec: {gateway: {transit: true}}")
 	for i, gateway := range s.Gateways[cluster] {
 		name, addr := gateway.Spec.Name, gateway.Spec.Addr
-		s.must(t, s.world.Clusters[cluster].Apply(t.Context(), fmt.Sprintf(recordedGateway, name, addr, fmt.Sprintf("%s-1%c", cluster, 'a'+i))))
+		noError(t, s.world.Clusters[cluster].Apply(t.Context(), fmt.Sprintf(recordedGateway, name, addr, fmt.Sprintf("%s-1%c", cluster, 'a'+i))))
 		s.kubectl(t, cluster, "patch", "service", name, "-n", mesh.Namespace, "--subresource=status", "--type=merge", "-p",
 			fmt.Sprintf("status: {loadBalancer: {ingress: [{ip: %s}, {ip: '2001:db8:%d::%d'}]}}", addr, addr.As4()[1], i+1))
 	}
@@ -154,12 +154,12 @@ func (s *trustScene) checkAndRoute(t *testing.T) {
 	member := s.world.Clusters[recordedMember]
 	s.kubectl(t, recordedMember, "apply", "--server-side", "-f", filepath.Join(s.bin, "crds", "gateway-api.yaml"))
 	s.kubectl(t, recordedMember, "wait", "-f", filepath.Join(s.bin, "crds", "gateway-api.yaml"), "--for=condition=Established", "--timeout=2m")
-	s.must(t, member.Apply(t.Context(), fmt.Sprintf(recordedCatalog, member.Site.PodAddr(1), member.Site.PodAddr(2), member.Site.PodAddr(3))))
-	s.succeeds(t, recordedMember, "export shop/catalog --health-check HTTP --health-check-path /healthz --health-check-interval 2s")
-	s.succeeds(t, recordedMember, "export shop/stock --health-check GRPC --health-check-service shop.Stock")
-	s.succeeds(t, recordedFounder, "export shop/checkout --health-check HTTP --health-check-port http")
-	s.must(t, member.Apply(t.Context(), fmt.Sprintf(recordedRoutes, "group: multicluster.x-k8s.io, kind: ServiceImport")))
-	s.must(t, s.world.Clusters[recordedFounder].Apply(t.Context(),
+	noError(t, member.Apply(t.Context(), fmt.Sprintf(recordedCatalog, member.Site.PodAddr(1), member.Site.PodAddr(2), member.Site.PodAddr(3))))
+	s.in(recordedMember).Run(t, "export shop/catalog --health-check HTTP --health-check-path /healthz --health-check-interval 2s")
+	s.in(recordedMember).Run(t, "export shop/stock --health-check GRPC --health-check-service shop.Stock")
+	s.in(recordedFounder).Run(t, "export shop/checkout --health-check HTTP --health-check-port http")
+	noError(t, member.Apply(t.Context(), fmt.Sprintf(recordedRoutes, "group: multicluster.x-k8s.io, kind: ServiceImport")))
+	noError(t, s.world.Clusters[recordedFounder].Apply(t.Context(),
 		fmt.Sprintf(recordedPolicy, "shop", "catalog", "catalog", "degraded: Report, objectives: {availability: 99.9%, latencyP99: 300ms}")))
 }
 
@@ -167,8 +167,8 @@ func (s *trustScene) checkAndRoute(t *testing.T) {
 // that has outlived its policy, and a promotion that was paused after it had opened.
 func (s *trustScene) numberPromotions(t *testing.T) {
 	const active = "active: {cluster: %s, promotion: %d, lease: 15s}"
-	s.succeeds(t, recordedMember, "bind shop/checkout")
-	s.must(t, s.world.Clusters[recordedFounder].Apply(t.Context(),
+	s.in(recordedMember).Run(t, "bind shop/checkout")
+	noError(t, s.world.Clusters[recordedFounder].Apply(t.Context(),
 		fmt.Sprintf(recordedPolicy, "shop", "checkout", "checkout", fmt.Sprintf(active, recordedFounder, 1))+
 			fmt.Sprintf(recordedPolicy, loadNamespace, "deleted", recordedMember, fmt.Sprintf(active, recordedMember, 7))+
 			fmt.Sprintf(recordedPolicy, loadNamespace, "halted", recordedFounder, fmt.Sprintf(active, recordedFounder, 5))))

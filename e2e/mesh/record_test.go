@@ -77,17 +77,18 @@ func TestRecord(t *testing.T) {
 	to, s := recordDirectory(t), newScene(t)
 	cluster, work := s.world.Clusters[recorded], t.TempDir()
 	s.Amend = func(c *testbed.Command) { c.Args = append(c.Args, "--state-dir", work) }
-	recordStep(t, s.ReplaceGateway(t.Context(), cluster, 1))
+	noError(t, s.ReplaceGateway(t.Context(), cluster, 1))
 	s.keepAddresses(t, work)
+	noError(t, os.MkdirAll(to, 0o750))
+	s.keepSessions(t, to)
 	s.useEverything(t)
 
-	recordStep(t, os.MkdirAll(to, 0o750))
 	for name, args := range map[string][]string{
 		"resources.json":  {"get", "causeway,serviceexports,serviceimports", "--all-namespaces", "-o", "json"},
 		"configmaps.json": {"get", "configmaps", "-n", mesh.Namespace, "-l", "app.kubernetes.io/managed-by=causeway.dev", "-o", "json"},
 		"roots.pem":       {"get", "secret", "causeway-ca", "-n", mesh.Namespace, "-o", `go-template={{index .data "tls.crt" | base64decode}}`},
 	} {
-		recordStep(t, os.WriteFile(filepath.Join(to, name), []byte(s.kubectl(t, recorded, args...)), 0o600))
+		noError(t, os.WriteFile(filepath.Join(to, name), []byte(s.kubectl(t, recorded, args...)), 0o600))
 	}
 	s.store(t, "sha256", "backup", filepath.Join(work, "backup.db"))
 	s.Store.Stop()
@@ -114,11 +115,11 @@ func pack(t *testing.T, dir string, files ...string) {
 // useEverything leaves exports, policies, finished drills, a rollout under way and drains.
 func (s *scene) useEverything(t *testing.T) {
 	cluster := s.world.Clusters[recorded]
-	recordStep(t, s.StartShop(t.Context(), recorded))
-	recordStep(t, cluster.Apply(t.Context(), recordedObjects))
-	recordStep(t, s.Await(t.Context(), cluster, "routingpolicy/personal-data", "Published", "-n", "shop"))
+	noError(t, s.StartShop(t.Context(), recorded))
+	noError(t, cluster.Apply(t.Context(), recordedObjects))
+	noError(t, s.Await(t.Context(), cluster, "routingpolicy/personal-data", "Published", "-n", "shop"))
 
-	recordStep(t, cluster.Apply(t.Context(), recordedDrill))
+	noError(t, cluster.Apply(t.Context(), recordedDrill))
 	eventually(t, 3*time.Minute, func() string {
 		if d := s.drill(t, recorded); federation.DrillPhase(d.Phase).Active() || len(d.Readings) == 0 {
 			return "the drill has not ended with readings: " + d.Phase + ": " + d.Message
@@ -127,7 +128,10 @@ func (s *scene) useEverything(t *testing.T) {
 	})
 
 	s.checkStandbys(t)
+	s.endHold(t)
+	s.rollOutWarned(t)
 	s.orderAndHold(t)
+	s.listHolds(t)
 	s.scheduleDrains(t)
 
 	s.patch(t, recordedRollout)
@@ -137,19 +141,12 @@ func (s *scene) useEverything(t *testing.T) {
 		return s.kubectl(t, recorded, "get", "configmap", "causeway-known", "-n", mesh.Namespace, "-o", "jsonpath={.data.sha256}")
 	}
 	before := known()
-	recordStep(t, cluster.Apply(t.Context(), recordedDrain))
-	recordStep(t, s.Await(t.Context(), cluster, "drain/maintenance", "Active"))
+	noError(t, cluster.Apply(t.Context(), recordedDrain))
+	noError(t, s.Await(t.Context(), cluster, "drain/maintenance", "Active"))
 	eventually(t, time.Minute, func() string {
 		if known() == before {
 			return "causeway-known is as it was before the drain"
 		}
 		return ""
 	})
-}
-
-func recordStep(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
 }

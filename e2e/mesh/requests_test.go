@@ -123,7 +123,7 @@ func (s *scene) isRefused(t *testing.T) {
 // timesDrill compares the histogram of recovery times with a drill's own report.
 func (s *scene) timesDrill(t *testing.T, w *watch) {
 	const name = "watched"
-	s.applyDrill(t, "misspelt", `schedule: "@monthly", target: {region: us-esat}, `) // watched wants its alert
+	s.applyDrill(t, "misspelt", `schedule: "@monthly", target: {region: us-esat}, `)
 	s.rehearse(t, []quick{{name, "{cluster: us-west, gateway: causeway-gateway-1}", "{type: BlackHole}", nil}})
 	count, total := 0.0, 0.0
 	for _, r := range s.drills(t, "eu-west")[name].Readings {
@@ -137,6 +137,12 @@ func (s *scene) timesDrill(t *testing.T, w *watch) {
 	w.reads(t, `sum(causeway_failover_recovery_seconds_count{kind="drill"})`, expected{"the count of recoveries in drills", nil, count, count})
 	w.reads(t, `sum(causeway_failover_recovery_seconds_sum{kind="drill"})`, expected{"their sum", nil, total - 0.01, total + 0.01})
 	w.shows(t, ".*", expected{`failovers: panel "Last result" A`, observe.Series{"drill": name}, 1, 1})
+	eventually(t, time.Minute+dataLimit, func() string { // operators look at drills every 30 s, and this one ends with the chapter
+		if len(w.over(t, `ALERTS{alertname="CausewayDrillRefused"}`)) == 0 {
+			return "no alert has told of the misspelt drill"
+		}
+		return ""
+	})
 }
 
 // timesFailovers looks at what the loss of a region and its hanging gateways have left in the metrics.

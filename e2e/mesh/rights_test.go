@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/e2e/internal/guide"
+	"github.com/causeway-mesh/causeway/e2e/internal/story"
 	"github.com/causeway-mesh/causeway/e2e/mesh"
 	"github.com/causeway-mesh/causeway/e2e/testbed"
 	"github.com/causeway-mesh/causeway/federation/explain"
@@ -82,30 +83,31 @@ func (s *scene) userWith(t *testing.T, name, namespace, ref string) user {
 	t.Helper()
 	const binding = "---\n{apiVersion: %s/v1, kind: RoleBinding, metadata: {name: %s, namespace: %s}, subjects: [{apiGroup: %[1]s, kind: User, name: %[2]s}], roleRef: {apiGroup: %[1]s, %[4]s}}"
 	c := s.world.Clusters["eu-west"]
-	mustDo(t, c.Apply(t.Context(), fmt.Sprintf(binding, "rbac.authorization.k8s.io", name, namespace, ref)))
+	noError(t, c.Apply(t.Context(), fmt.Sprintf(binding, "rbac.authorization.k8s.io", name, namespace, ref)))
 	return func(t *testing.T, command string) string {
 		t.Helper()
 		out, err := s.CtlAs(t.Context(), c, testbed.Identity{User: name}, strings.Fields(command)...)
-		return out + trouble(err)
+		return out + story.Trouble(err)
 	}
 }
 
-func (s *scene) ownerOfShop(t *testing.T) user {
+// owner is the administrator of the service's namespace.
+func (w *webService) owner(t *testing.T) user {
 	t.Helper()
-	return s.userWith(t, "owner", "shop", "kind: ClusterRole, name: admin")
+	return w.userWith(t, "owner", w.namespace, "kind: ClusterRole, name: admin")
 }
 
 // servesOnCall gives a user the role that the manual has for an engineer on call.
 func (s *scene) servesOnCall(t *testing.T) {
 	blocks, err := guide.Read("../../docs/reference/rights.md")
-	mustDo(t, err)
+	noError(t, err)
 	role := blocks[0].Text
-	mustDo(t, s.world.Clusters["eu-west"].Apply(t.Context(), strings.ReplaceAll(role, "pods/portforward", "pods/proxy"))) // no kubelet forwards ports here
+	noError(t, s.world.Clusters["eu-west"].Apply(t.Context(), strings.ReplaceAll(role, "pods/portforward", "pods/proxy"))) // no kubelet forwards ports here
 	engineer := s.userWith(t, "on-call", mesh.Namespace, "kind: Role, name: causeway-on-call")
 	for command, text := range map[string]string{
 		"status": "MEMBER", "explain shop/checkout": "VERDICT", "latency": "us-east", "simulate --lose region=us-east": "WOULD GO TO",
-		"drain region us-west": "You lack the right to",
 	} {
-		awaitText(t, text, func() string { return engineer(t, command) })
+		story.AwaitText(t, text, func() string { return engineer(t, command) })
 	}
+	story.Contains(t, engineer(t, "drain region us-west"), "You lack the right to")
 }

@@ -15,6 +15,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/causeway-mesh/causeway/e2e/internal/story"
 	"github.com/causeway-mesh/causeway/e2e/load"
 	"github.com/causeway-mesh/causeway/e2e/testbed"
 	"github.com/causeway-mesh/causeway/federation/explain"
@@ -191,8 +192,8 @@ func (s *scene) evicts(t *testing.T, pods []*testbed.Pod) {
 
 func (s *scene) simulates(t *testing.T) {
 	out, err := s.ctl(t, "eu-west", "simulate", "--lose", "region=us-east")
-	if exitCode(err) != 0 || !strings.Contains(out, "us-west 100.0%") {
-		t.Errorf("a loss that us-west takes over exits with %d:\n%s", exitCode(err), out)
+	if story.ExitCode(err) != 0 || !strings.Contains(out, "us-west 100.0%") {
+		t.Errorf("a loss that us-west takes over exits with %d:\n%s", story.ExitCode(err), out)
 	}
 	keep(t, "simulate --lose region=us-east", out)
 	load := filepath.Join(t.TempDir(), "calls.json")
@@ -200,20 +201,20 @@ func (s *scene) simulates(t *testing.T) {
 		t.Fatal(err)
 	}
 	out, err = s.ctl(t, "eu-west", "simulate", "--lose", "region=us-east", "--load", load)
-	if exitCode(err) == 1 || !strings.Contains(out, "150% OVER") {
-		t.Errorf("a load of 3 endpoints on the 2 that are left exits with %d:\n%s", exitCode(err), out)
+	if story.ExitCode(err) == 1 || !strings.Contains(out, "150% OVER") {
+		t.Errorf("a load of 3 endpoints on the 2 that are left exits with %d:\n%s", story.ExitCode(err), out)
 	}
 	keep(t, "simulate --lose region=us-east --load calls.json", out)
 	out, err = s.ctl(t, "eu-west", "simulate", "--lose", "region=us-east", "--lose", "region=us-west")
-	if exitCode(err) != 2 || !strings.Contains(out, "no cluster is left to serve eu-west") {
-		t.Errorf("a loss of both exits with %d:\n%s", exitCode(err), out)
+	if story.ExitCode(err) != 2 || !strings.Contains(out, "no cluster is left to serve eu-west") {
+		t.Errorf("a loss of both exits with %d:\n%s", story.ExitCode(err), out)
 	}
 	keep(t, "simulate --lose region=us-east --lose region=us-west", out)
-	if out, err = s.ctl(t, "eu-west", "simulate", "--each-region"); exitCode(err) != 0 {
-		t.Errorf("--each-region exits with %d:\n%s", exitCode(err), out)
+	if out, err = s.ctl(t, "eu-west", "simulate", "--each-region"); story.ExitCode(err) != 0 {
+		t.Errorf("--each-region exits with %d:\n%s", story.ExitCode(err), out)
 	}
-	if out, err = s.ctl(t, "eu-west", "simulate", "--lose", "region=mars"); exitCode(err) != 1 || !strings.Contains(out, "no member matches") {
-		t.Errorf("a region that nobody has exits with %d:\n%s", exitCode(err), out)
+	if out, err = s.ctl(t, "eu-west", "simulate", "--lose", "region=mars"); story.ExitCode(err) != 1 || !strings.Contains(out, "no member matches") {
+		t.Errorf("a region that nobody has exits with %d:\n%s", story.ExitCode(err), out)
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/e2e/internal/rules"
+	"github.com/causeway-mesh/causeway/e2e/internal/story"
 	"github.com/causeway-mesh/causeway/e2e/load"
 	"github.com/causeway-mesh/causeway/e2e/mesh"
 	"github.com/causeway-mesh/causeway/e2e/testbed"
@@ -74,7 +75,7 @@ func (r *ruledCalls) history() rules.History {
 func (r *ruledCalls) served(t *testing.T) {
 	t.Helper()
 	since := time.Now()
-	eventually(t, 2*time.Minute, func() string { return trouble(r.Settled(r.history(), since)) })
+	eventually(t, 2*time.Minute, func() string { return story.Trouble(r.Settled(r.history(), since)) })
 }
 
 // loseHome takes the only allowed pod away, while the forbidden one is ready.

@@ -16,12 +16,12 @@ import (
 
 // keepsSessions has users with cookies call two regions of equal weight, one of which is drained and comes back.
 func (s *scene) keepsSessions(t *testing.T) {
-	w := s.exportWeb(t, 47, "regionWeights: [{region: us-east, weight: 1}, {region: us-west, weight: 1}], http: {session: {cookie: route}, reads: [{path: /search}]}, ")
+	w := s.exportWeb(t, "regionWeights: [{region: us-east, weight: 1}, {region: us-west, weight: 1}], http: {session: {cookie: route}, reads: [{path: /search}]}, ")
 	for name, pod := range map[string]*webPod{"us-east": &w.east, "us-west": &w.west} {
 		pod.set(func(w http.ResponseWriter, _ *http.Request) { w.Header().Set("Cluster", name) })
 	}
-	w.says(t, "explain shop/"+w.name, false, "Sessions by the cookie route", "as GETs are: POST /search", "50.0%")
-	dialer := s.dialer(t, "eu-west", w.name)
+	w.author().Await(t, "explain "+w.id, "Sessions by the cookie route", "as GETs are: POST /search", "50.0%")
+	dialer := w.caller(t, "eu-west")
 	users := newUsers(t, dialer)
 	// Each gateway follows its table by itself, so the users are settled once several rounds agree.
 	settle := func(what string, ok func(at string) bool) (at string) {
@@ -39,9 +39,9 @@ func (s *scene) keepsSessions(t *testing.T) {
 		return at
 	}
 	first := settle("at first", func(at string) bool { return strings.Contains(at, "us-east") && strings.Contains(at, "us-west") })
-	w.says(t, "drain service shop/"+w.name+" --cluster us-east", false)
+	w.author().Run(t, "drain service "+w.id+" --cluster us-east")
 	settle("during the drain", func(at string) bool { return !strings.Contains(at, "us-east") })
-	w.says(t, "undrain service shop/"+w.name+" --cluster us-east", false)
+	w.author().Run(t, "undrain service "+w.id+" --cluster us-east")
 	settle("after the drain, coming from "+first, func(at string) bool { return at == first })
 
 	// With us-east as the first choice, all of them go back.
@@ -57,7 +57,7 @@ func newUsers(t *testing.T, dialer *mesh.Client) (users webUsers) {
 	transport := &http.Transport{DisableKeepAlives: true, DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) { return dialer.Dial(ctx) }}
 	for range 20 {
 		jar, err := cookiejar.New(nil)
-		mustDo(t, err)
+		noError(t, err)
 		users = append(users, &http.Client{Jar: jar, Timeout: 10 * time.Second, Transport: transport})
 	}
 	return users

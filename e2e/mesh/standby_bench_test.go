@@ -69,7 +69,7 @@ func (s *scene) benchVerdicts(t *testing.T) {
 		random := rand.New(rand.NewPCG(*drillSeed, uint64(n))) //nolint:gosec // seeded
 		perSecond, missing, callers, checks := 4+16*random.Float64(), 0.3*random.Float64(), n%2 == 0, n%4 >= 2
 		flaws := standbyFlaws(perSecond)
-		flaw, w := flaws[n%len(flaws)], s.exportWeb(t, n, eastFirst)
+		flaw, w := flaws[n%len(flaws)], s.exportWeb(t, eastFirst)
 		spec := w.target() + "fault: {type: " + []string{"BlackHole", "Refuse"}[random.IntN(2)] + "}, "
 		if w.west.set(flaw.handler); callers {
 			w.call(t, "eu-west", perSecond, missing)
@@ -123,7 +123,7 @@ func (s *scene) benchLoad(t *testing.T) {
 	random := rand.New(rand.NewPCG(*drillSeed, 0)) //nolint:gosec // seeded
 	var all []workload
 	for n, rules := range []string{"", "", eastFirst} {
-		w := workload{webService: s.exportWeb(t, 157+n, rules, fmt.Sprintf("federation.causeway.dev/endpoint-connections: '%d'", capacity)), eastRate: 8 + 12*random.Float64()}
+		w := workload{webService: s.exportWeb(t, rules, fmt.Sprintf("federation.causeway.dev/endpoint-connections: '%d'", capacity)), eastRate: 8 + 12*random.Float64()}
 		w.east.set(taking(1500 * time.Millisecond))
 		w.west.set(taking(1500 * time.Millisecond))
 		w.stopEast = w.call(t, "us-east", w.eastRate, 0)
@@ -147,10 +147,10 @@ func (s *scene) benchLoad(t *testing.T) {
 	}
 	out, _ := s.ctl(t, "eu-west", "simulate", "--lose", "region=us-east", "-o", "json")
 	var predicted []explain.Simulation
-	mustDo(t, json.NewDecoder(strings.NewReader(out)).Decode(&predicted))
+	noError(t, json.NewDecoder(strings.NewReader(out)).Decode(&predicted))
 
-	mustDo(t, s.world.WAN.Isolate("us-east", true))
-	defer func() { mustDo(t, s.world.WAN.Isolate("us-east", false)) }()
+	noError(t, s.world.WAN.Isolate("us-east", true))
+	defer func() { noError(t, s.world.WAN.Isolate("us-east", false)) }()
 	for _, w := range all {
 		w.stopEast()
 		w.call(t, "us-west", w.eastRate, 0)
@@ -159,7 +159,7 @@ func (s *scene) benchLoad(t *testing.T) {
 	worst := 0.0
 	for n, w := range all {
 		services := predicted[0].Services
-		west := services[slices.IndexFunc(services, func(i explain.Impact) bool { return i.Service == "shop/"+w.name })].Targets[1]
+		west := services[slices.IndexFunc(services, func(i explain.Impact) bool { return i.Service == w.id })].Targets[1]
 		if west.Cluster != "us-west" || west.WithUsers == nil {
 			t.Fatalf("%s has no prediction: %s", w.name, out)
 		}

@@ -67,8 +67,9 @@ func taking(d time.Duration) http.HandlerFunc {
 // webService has one pod in us-east and one in us-west.
 type webService struct {
 	*scene
-	name       string
-	east, west webPod
+	// id is "namespace/name".
+	namespace, name, id string
+	east, west          webPod
 	// writeEvery makes each so many-th call a POST; 0 is none.
 	writeEvery int64
 	// failed counts the calls that got no answer, or a status of 500 or more.
@@ -78,31 +79,63 @@ type webService struct {
 // eastFirst is the rules of a policy with us-west as the standby.
 const eastFirst = "regions: [us-east, us-west], "
 
-// exportWeb exports a service of the namespace shop until the test ends. Each needs its own number, below 160.
-func (s *scene) exportWeb(t *testing.T, number int, rules string, annotations ...string) *webService {
+// webPods is how many pod addresses, from number 60 on, the services take in turn.
+const webPods = 160
+
+// exportWeb exports a service from a namespace of its own. When the test ends, the service goes with its policies, and must
+// leave no drill, drain or hold.
+func (s *scene) exportWeb(t *testing.T, rules string, annotations ...string) *webService {
 	t.Helper()
-	w := &webService{scene: s, name: fmt.Sprint("web-", number)}
+	number := int(s.webServices.Add(1))
+	return s.exportWebIn(t, s.newTeam(t, number), number, rules, annotations...)
+}
+
+// newTeam makes the namespace team-<number> in every cluster.
+func (s *scene) newTeam(t *testing.T, number int) string {
+	t.Helper()
+	namespace := fmt.Sprint("team-", number)
+	for _, c := range s.world.Clusters {
+		noError(t, c.Apply(t.Context(), "---\n{apiVersion: v1, kind: Namespace, metadata: {name: "+namespace+"}}"))
+	}
+	t.Cleanup(func() {
+		_, err := s.world.Clusters["eu-west"].Kubectl(context.WithoutCancel(t.Context()), nil, "-n", namespace, "delete", "routingpolicies", "--all", "--wait=false")
+		noError(t, err)
+		s.author().AwaitTidy(t, namespace)
+	})
+	return namespace
+}
+
+// exportWebIn exports the service web-<number> until the test ends.
+func (s *scene) exportWebIn(t *testing.T, namespace string, number int, rules string, annotations ...string) *webService {
+	t.Helper()
+	return s.exportNamedWeb(t, namespace, fmt.Sprint("web-", number), number, rules, annotations...)
+}
+
+// exportNamedWeb is exportWebIn with a name. The number chooses the pods' addresses.
+func (s *scene) exportNamedWeb(t *testing.T, namespace, name string, number int, rules string, annotations ...string) *webService {
+	t.Helper()
+	w := &webService{scene: s, namespace: namespace, name: name, id: namespace + "/" + name}
 	for cluster, pod := range map[string]*webPod{"us-east": &w.east, "us-west": &w.west} {
 		pod.set(inStock)
 		c := s.world.Clusters[cluster]
-		address := c.Site.PodAddr(60 + number)
+		address := c.Site.PodAddr(60 + number%webPods)
 		l, err := c.Site.Listen("tcp", netip.AddrPortFrom(address, 8080).String())
-		mustDo(t, err)
+		noError(t, err)
 		server := &http.Server{ReadHeaderTimeout: time.Minute, Handler: pod}
 		pod.server, pod.address = server, address
 		var serving sync.WaitGroup
 		serving.Go(func() { _ = server.Serve(l) })
 		t.Cleanup(func() {
-			_, _ = c.Kubectl(context.WithoutCancel(t.Context()), nil, "-n", "shop", "delete", "serviceexport", w.name, "--timeout=10s")
+			_, _ = c.Kubectl(context.WithoutCancel(t.Context()), nil, "-n", w.namespace, "delete", "serviceexport", w.name, "--timeout=10s")
 			_ = server.Close()
 			serving.Wait()
 		})
 		manifest := strings.TrimSuffix(strings.ReplaceAll(fmt.Sprintf(catalogService, address), "catalog", w.name), "}\n")
-		mustDo(t, c.Apply(t.Context(), fmt.Sprintf("%s, annotations: {%s: /ready, %s}}\n", manifest, api.AnnotationDrillPaths, strings.Join(annotations, ", "))))
+		w.apply(t, cluster, fmt.Sprintf("%s, annotations: {%s: /ready, %s}}\n", manifest, api.AnnotationDrillPaths, strings.Join(annotations, ", ")))
 	}
 	w.setPolicy(t, rules)
 	for cluster := range s.world.Clusters {
-		w.awaitRouted(t, cluster, "AsPlanned", "eu-west:shop/"+w.name)
+		w.awaitRouted(t, cluster, "AsPlanned", "eu-west:"+w.id)
 	}
 	return w
 }
@@ -110,17 +143,30 @@ func (s *scene) exportWeb(t *testing.T, number int, rules string, annotations ..
 func (w *webService) setPolicy(t *testing.T, rules string) {
 	t.Helper()
 	const policy = "{apiVersion: %s, kind: RoutingPolicy, metadata: {name: %s, namespace: shop}, spec: {%stargetRefs: [{name: %[2]s}], spill: {ramp: 1s, dwell: 1s}}}"
-	mustDo(t, w.world.Clusters["eu-west"].Apply(t.Context(), "---\n"+fmt.Sprintf(policy, api.GroupVersion, w.name, rules)))
+	w.apply(t, "eu-west", "---\n"+fmt.Sprintf(policy, api.GroupVersion, w.name, rules))
+}
+
+// apply applies a manifest, with the service's namespace in place of shop.
+func (w *webService) apply(t *testing.T, cluster, manifest string) {
+	t.Helper()
+	noError(t, w.world.Clusters[cluster].Apply(t.Context(), strings.ReplaceAll(manifest, "namespace: shop", "namespace: "+w.namespace)))
+}
+
+// caller returns a client of the service, which lasts as long as t.
+func (w *webService) caller(t *testing.T, cluster string) *mesh.Client {
+	client := mesh.NewClient(w.world.Clusters[cluster], w.namespace, w.name)
+	go client.Run(t.Context())
+	return client
 }
 
 // awaitRouted waits until the import's condition Routed has a reason, and a text in its message.
 func (w *webService) awaitRouted(t *testing.T, cluster, reason, text string) {
 	t.Helper()
 	eventually(t, time.Minute, func() string {
-		got := w.kubectl(t, cluster, "-n", "shop", "get", "serviceimport", w.name, "--ignore-not-found", "-o", `jsonpath={.status.conditions[?(@.type=="Routed")]['reason','message']}`)
+		got := w.kubectl(t, cluster, "-n", w.namespace, "get", "serviceimport", w.name, "--ignore-not-found", "-o", `jsonpath={.status.conditions[?(@.type=="Routed")]['reason','message']}`)
 		if !strings.HasPrefix(got, reason) || !strings.Contains(got, text) {
 			<-time.After(time.Second) // each look starts a process
-			explained, _ := w.ctl(t, cluster, "explain", "shop/"+w.name)
+			explained, _ := w.ctl(t, cluster, "explain", w.id)
 			return fmt.Sprintf("Routed of %s in %s is %q\n%s", w.name, cluster, got, explained)
 		}
 		return ""
@@ -132,7 +178,7 @@ func (w *webService) awaitRouted(t *testing.T, cluster, reason, text string) {
 func (w *webService) call(t *testing.T, cluster string, perSecond, missing float64) (stop func()) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
-	dialer := mesh.NewClient(w.world.Clusters[cluster], "shop", w.name)
+	dialer := mesh.NewClient(w.world.Clusters[cluster], w.namespace, w.name)
 	client := &http.Client{Timeout: 3 * time.Second, Transport: &http.Transport{DisableKeepAlives: true,
 		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) { return dialer.Dial(ctx) }}}
 	var calling sync.WaitGroup
@@ -176,17 +222,22 @@ func (w *webService) call(t *testing.T, cluster string, perSecond, missing float
 
 // target and check are parts of a drill's spec.
 func (w *webService) target() string {
-	return "target: {region: us-east, service: {namespace: shop, name: " + w.name + "}}, "
+	return "target: {region: us-east, service: {namespace: " + w.namespace + ", name: " + w.name + "}}, "
 }
 
 func (w *webService) check() string {
-	return "checks: [{service: {namespace: shop, name: " + w.name + "}, http: {path: /ready, contains: in stock}}], "
+	return "checks: [{service: {namespace: " + w.namespace + ", name: " + w.name + "}, http: {path: /ready, contains: in stock}}], "
 }
 
+// applyDrill applies a drill, which goes with its findings when the test ends.
 func (s *scene) applyDrill(t *testing.T, name, spec string) {
 	t.Helper()
+	t.Cleanup(func() {
+		_, err := s.world.Clusters["eu-west"].Kubectl(context.WithoutCancel(t.Context()), nil, "delete", "failoverdrill", name, "--ignore-not-found", "--timeout=1m")
+		noError(t, err)
+	})
 	const drill = "---\n{apiVersion: %s, kind: FailoverDrill, metadata: {name: %s}, spec: {%sduration: 8s, guards: {maxConcurrent: 4}}}"
-	mustDo(t, s.world.Clusters["eu-west"].Apply(t.Context(), fmt.Sprintf(drill, api.GroupVersion, name, spec)))
+	noError(t, s.world.Clusters["eu-west"].Apply(t.Context(), fmt.Sprintf(drill, api.GroupVersion, name, spec)))
 }
 
 // runDrill applies a drill, and waits for its end.

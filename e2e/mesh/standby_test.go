@@ -19,14 +19,18 @@ func (s *scene) judgesStandbys(t *testing.T) {
 	l := listenForBrowser(t)
 	go s.ForwardConsole(l, s.world.Clusters["eu-west"])
 	console := &onCall{Page: browser.New(t), s: s, url: "http://" + l.Addr().String() + "/"}
-	w := s.exportWeb(t, 0, eastFirst)
-	t.Run("bad input is said at once", w.refusesBadDrills)
-	t.Run("checks find a broken standby that nobody calls", func(t *testing.T) { w.checksStandby(t, console) })
-	t.Run("401 to real calls fails the drill", w.failsByAnswers)
-	t.Run("so do callers that give up", w.failsByHanging)
-	t.Run("local callers fail over", func(t *testing.T) { s.exportWeb(t, 1, "").rehearsesLocalCallers(t) })
-	t.Run("late responses are no bare Met", func(t *testing.T) { w.answersLate(t, console) })
-	t.Run("the refusal of a rule is no failed check", w.deniesChecks)
+	s.chapter(t, "bad input is said at once", s.withWeb((*webService).refusesBadDrills))
+	s.chapter(t, "checks find a broken standby that nobody calls", func(t *testing.T) { s.exportWeb(t, eastFirst).checksStandby(t, console) })
+	s.chapter(t, "401 to real calls fails the drill", s.withWeb((*webService).failsByAnswers))
+	s.chapter(t, "so do callers that give up", s.withWeb((*webService).failsByHanging))
+	s.chapter(t, "local callers fail over", func(t *testing.T) { s.exportWeb(t, "").rehearsesLocalCallers(t) })
+	s.chapter(t, "late responses are no bare Met", func(t *testing.T) { s.exportWeb(t, eastFirst).answersLate(t, console) })
+	s.chapter(t, "the refusal of a rule is no failed check", s.withWeb((*webService).deniesChecks))
+}
+
+// withWeb gives a chapter a service of its own, with us-west as the standby.
+func (s *scene) withWeb(play func(*webService, *testing.T)) func(*testing.T) {
+	return func(t *testing.T) { play(s.exportWeb(t, eastFirst), t) }
 }
 
 func wantEnd(t *testing.T, d api.FailoverDrillStatus, pattern string) {
@@ -39,7 +43,7 @@ func wantEnd(t *testing.T, d api.FailoverDrillStatus, pattern string) {
 func (w *webService) refusesBadDrills(t *testing.T) {
 	for spec, want := range map[string]string{
 		"target: {region: us-esat}, ":                                 "us-esat",
-		strings.Replace(w.target(), w.name, "wbe", 1):                 "does not export shop/wbe",
+		strings.Replace(w.target(), w.name, "wbe", 1):                 "does not export " + w.namespace + "/wbe",
 		w.target() + strings.Replace(w.check(), "/ready", "/drop", 1): "does not allow the path /drop",
 		"target: {region: us-east}, localCallers: true, ":             "needs target.service",
 	} {
@@ -58,8 +62,8 @@ func (w *webService) refusesBadDrills(t *testing.T) {
 		t.Errorf("the next run is missing:\n%s", got)
 	}
 	w.kubectl(t, "eu-west", "delete", "failoverdrill", "weekly")
-	w.says(t, "drain us-east", true, "causewayctl drain region us-east")
-	w.says(t, "simulate --lose us-east", true, "region=us-east")
+	w.author().Fails(t, "drain us-east", "causewayctl drain region us-east")
+	w.author().AwaitFailure(t, "simulate --lose us-east", "region=us-east")
 }
 
 func (w *webService) checksStandby(t *testing.T, console *onCall) {
@@ -75,23 +79,22 @@ func (w *webService) checksStandby(t *testing.T, console *onCall) {
 	}
 	console.open(t, "whatif/us-east")
 	console.Shows(t, "h1", "1 service relies on a failover that failed its last drill")
-	console.Shows(t, "main", "shop/web-0:80 Drill failed us-west Unknown .*Failed")
+	console.Shows(t, "main", w.id+":80 Drill failed us-west Unknown .*Failed")
 	console.keep(t, "whatif-failed-drill")
-	w.says(t, "simulate --each-region", true, "FAILED")
+	w.author().AwaitFailure(t, "simulate --each-region", "FAILED")
 
 	w.kubectl(t, "eu-west", "delete", "failoverdrill", "checked")
 	w.west.set(inStock)
 	wantEnd(t, w.runDrill(t, "daily", w.target()+w.check()+"checksOnly: true, "), "^Passed ChecksPassed: .*evidence: checks$")
-	w.says(t, "simulate --each-region", false, "(daily): checks, without a fault", "Capacity unknown: 4.")
-	w.says(t, "simulate --each-region --users-follow", true)
+	w.author().Await(t, "simulate --each-region", "(daily): checks, without a fault", "Capacity unknown: 4.")
+	w.author().AwaitFailure(t, "simulate --each-region --users-follow")
 }
 
 func (w *webService) failsByAnswers(t *testing.T) {
 	w.west.set(answering(http.StatusUnauthorized))
-	defer w.west.set(inStock)
 	w.call(t, "eu-west", 10, 0.2)
 	wantEnd(t, w.runDrill(t, "keyless", "target: {region: us-east}, "), `^Aborted StandbyFails: .*standby us-west, \d+ of \d+ real calls got 401/403`)
-	w.says(t, "drill report keyless", false, "| us-east | before | 2xx: ", "| us-west | during | 401/403: ")
+	w.author().Await(t, "drill report keyless", "| us-east | before | 2xx: ", "| us-west | during | 401/403: ")
 	w.awaitRouted(t, "eu-west", "AsPlanned", "calls go to us-east,")
 	w.awaitLinks(t)
 	w.refusesMovesAfterTheDrill(t)
@@ -99,7 +102,6 @@ func (w *webService) failsByAnswers(t *testing.T) {
 
 func (w *webService) failsByHanging(t *testing.T) {
 	w.west.set(taking(time.Minute))
-	defer w.west.set(inStock)
 	w.call(t, "eu-west", 10, 0)
 	wantEnd(t, w.runDrill(t, "hung", "target: {region: us-east}, "), `^(Aborted|Failed) StandbyFails: .*standby us-west.* without an answer`)
 }
@@ -107,11 +109,10 @@ func (w *webService) failsByHanging(t *testing.T) {
 func (w *webService) rehearsesLocalCallers(t *testing.T) {
 	w.call(t, "us-east", 10, 0.2)
 	d := w.runDrill(t, "local", w.target()+"localCallers: true, ")
-	if wantEnd(t, d, "^Passed .*evidence: real calls.*do not pass the gateways: the Services shop/web-1 in us-east"); w.west.calls.Load() < 20 {
+	if wantEnd(t, d, "^Passed .*evidence: real calls.*do not pass the gateways: the Services "+w.id+" in us-east"); w.west.calls.Load() < 20 {
 		t.Errorf("the standby has got %d calls", w.west.calls.Load())
 	}
-	// Earlier drills have found the standby of web-0 broken.
-	w.says(t, "simulate --lose region=us-east --except shop/web-0", false, "each pod in us-west would get 1.0 times today's busiest pod's calls")
+	w.author().Await(t, "simulate --lose region=us-east", "each pod in us-west would get 1.0 times today's busiest pod's calls")
 	w.call(t, "eu-west", 10, 0.2)
 	wantEnd(t, w.runDrill(t, "remote", w.target()), "^Passed .*evidence: real calls")
 }
@@ -119,19 +120,18 @@ func (w *webService) rehearsesLocalCallers(t *testing.T) {
 func (w *webService) answersLate(t *testing.T, console *onCall) {
 	w.east.set(taking(2100 * time.Millisecond))
 	w.west.set(taking(2100 * time.Millisecond))
-	defer w.west.set(inStock)
 	w.setPolicy(t, eastFirst+"objectives: {latencyP99: 1s}, ")
 	w.call(t, "eu-west", 20, 0)
-	w.says(t, "explain shop/web-0", false, "of recent responses took longer than latencyP99 (1000ms)")
-	w.says(t, "status", false, "Late")
-	console.open(t, "services/shop/web-0")
+	w.author().Await(t, "explain "+w.id, "of recent responses took longer than latencyP99 (1000ms)")
+	w.author().Await(t, "status", "Late")
+	console.open(t, "services/"+w.id)
 	console.Shows(t, "main", "of recent responses took longer than")
 	console.Shows(t, "main", "Late responses|Missed|Burning fast")
 }
 
 func (w *webService) deniesChecks(t *testing.T) {
 	const policy = "---\n{apiVersion: %s, kind: AccessPolicy, metadata: {name: web, namespace: shop}, spec: {services: [%s], allow: [{clusters: [eu-west, us-west], callers: [{namespace: shop, serviceAccount: web}]}]}}"
-	mustDo(t, w.world.Clusters["us-west"].Apply(t.Context(), fmt.Sprintf(policy, api.GroupVersion, w.name)))
-	w.kubectl(t, "us-west", "-n", "shop", "wait", "--for=condition="+api.ConditionAccessEnforced, "serviceexport/"+w.name)
-	wantEnd(t, w.runDrill(t, "denied", w.target()+w.check()+"checksOnly: true, "), `^Failed NotMeasured: .*not checked: shop/web-0:80 in us-west \(access rules`)
+	w.apply(t, "us-west", fmt.Sprintf(policy, api.GroupVersion, w.name))
+	w.kubectl(t, "us-west", "-n", w.namespace, "wait", "--for=condition="+api.ConditionAccessEnforced, "serviceexport/"+w.name)
+	wantEnd(t, w.runDrill(t, "denied", w.target()+w.check()+"checksOnly: true, "), `^Failed NotMeasured: .*not checked: `+w.id+`:80 in us-west \(access rules`)
 }

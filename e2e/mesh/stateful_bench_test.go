@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/e2e/internal/stateful"
+	"github.com/causeway-mesh/causeway/e2e/internal/story"
 	"github.com/causeway-mesh/causeway/e2e/mesh"
 	"github.com/causeway-mesh/causeway/e2e/testbed"
 )
@@ -185,7 +186,7 @@ func (b statefulBench) during(t *testing.T, fault func()) (got []statefulOutcome
 		x.await(t, func(ctx context.Context) error {
 			leader, err := x.Client.Leader(ctx)
 			if mover, ok := x.Client.(leaderMover); ok && err == nil && leader.Cluster != leading {
-				return fmt.Errorf("%s leads. %s", leader.Cluster, trouble(mover.MoveLeader(ctx, leader.Cluster, leading)))
+				return fmt.Errorf("%s leads. %s", leader.Cluster, story.Trouble(mover.MoveLeader(ctx, leader.Cluster, leading)))
 			}
 			return err
 		})

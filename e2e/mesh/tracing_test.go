@@ -158,9 +158,9 @@ func (s *tracedScene) tracesRetries(t *testing.T) {
 
 func (s *tracedScene) tracesLostRegion(t *testing.T) {
 	s.visitor.awaitCluster(t, "us-east")
-	if err := s.world.Clusters["us-east"].Isolate(true); err != nil {
-		t.Fatal(err)
-	}
+	east := s.world.Clusters["us-east"]
+	noError(t, east.Isolate(true))
+	t.Cleanup(func() { noError(t, east.Isolate(false)) })
 	for _, failed := range s.wantFailover(t, s.request(t, "/")) {
 		if failed.attribute("error.type") == "" || failed.attribute("http.response.status_code") != "" {
 			t.Errorf("want an error and no response in %+v", failed)

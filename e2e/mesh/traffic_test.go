@@ -13,33 +13,38 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/causeway-mesh/causeway/e2e/internal/story"
 	"github.com/causeway-mesh/causeway/e2e/mesh"
 	"github.com/causeway-mesh/causeway/e2e/testbed"
 )
 
-// TestTraffic plays what decides the path of a call, and what tells of it, on one federation. Each part can run alone.
+// TestTraffic plays what decides the path of a call, and what tells of it, on one federation.
 func TestTraffic(t *testing.T) {
 	besideOthers(t)
 	s := newTracedScene(t)
 	s.returnsQuickly(t)
 	// This part comes before the rules: it simulates the loss of each region, which a fenced service does not survive.
-	t.Run("drills", s.judgesStandbys)
-	t.Run("a drill spares an excepted service", s.sparesExcepted)
+	s.chapter(t, "drills", s.judgesStandbys)
+	s.chapter(t, "a drill spares an excepted service", s.sparesExcepted)
 	r := s.callRuledInEurope(t)
-	t.Run("a fenced and a resident service fail rather than move", r.loseHome)
-	t.Run("a drain takes a region off and gives it back", s.drains)
-	t.Run("moves", s.movesSafely)
+	s.chapter(t, "a fenced and a resident service fail rather than move", r.loseHome)
+	s.chapter(t, "a drain takes a region off and gives it back", s.drains)
+	s.chapter(t, "moves", s.movesSafely)
 	var lanes sync.WaitGroup
 	lanes.Go(func() { t.Run("a region that hangs is left and rejoined", s.leavesHungRegion) })
 	lanes.Go(func() { t.Run("causes", s.explainsPods) })
+	lanes.Go(func() { t.Run("states", s.explainsStates) })
 	lanes.Go(func() { t.Run("sessions follow a drain and its return", s.keepsSessions) })
+	lanes.Go(func() { t.Run("dependencies", s.followsCalls) })
+	lanes.Go(func() { t.Run("a promotion takes the application along", s.promotesApplication) })
 	lanes.Wait()
-	t.Run("causes on the way", s.explainsTheWay)
-	t.Run("the role of an engineer on call", s.servesOnCall)
-	t.Run("datagrams go to the preferred region, and then to the next", s.carriesDatagrams)
-	t.Run("calls stay in their zone", s.keepsZone)
-	t.Run("routes", s.followsRoutes)
-	t.Run("traces", func(t *testing.T) {
+	s.chapter(t, "causes on the way", s.explainsTheWay)
+	s.chapter(t, "how calls end", s.explainsOutcomes)
+	s.chapter(t, "the role of an engineer on call", s.servesOnCall)
+	s.chapter(t, "datagrams go to the preferred region, and then to the next", s.carriesDatagrams)
+	s.chapter(t, "calls stay in their zone", s.keepsZone)
+	s.chapter(t, "routes", s.followsRoutes)
+	s.chapter(t, "traces", func(t *testing.T) {
 		s.visitor = s.speaksHTTP(t)
 		t.Run("a request that us-east answers with 503 fails over, in one trace", s.tracesRetries)
 		t.Run("a request into a dead region fails over, in one trace", s.tracesLostRegion)
@@ -67,21 +72,21 @@ func (s *scene) leavesHungRegion(t *testing.T) {
 	named := func(cluster string) http.HandlerFunc {
 		return func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, cluster+"/web") }
 	}
-	w := s.exportWeb(t, 2, "")
+	w := s.exportWeb(t, "")
 	w.east.set(named("us-east"))
 	w.west.set(named("us-west"))
 	w.call(t, "eu-west", 20, 0)
-	client := s.dialer(t, "eu-west", w.name)
+	client := w.caller(t, "eu-west")
 	noError(t, client.AwaitServedBy(t.Context(), "us-east", time.Minute))
 
 	w.east.set(taking(time.Hour))
 	noError(t, client.AwaitServedBy(t.Context(), "us-west", time.Minute))
-	w.says(t, "explain shop/"+w.name, false, "Degraded in us-east")
+	w.author().Await(t, "explain "+w.id, "Degraded in us-east")
 
 	w.east.set(named("us-east"))
 	noError(t, client.AwaitServedBy(t.Context(), "us-east", 2*time.Minute))
 	eventually(t, time.Minute, func() string {
-		if out, err := s.ctl(t, "eu-west", "explain", "shop/"+w.name); err != nil || strings.Contains(out, "Degraded in") {
+		if out, err := s.ctl(t, "eu-west", "explain", w.id); err != nil || strings.Contains(out, "Degraded in") {
 			return fmt.Sprint(out, err)
 		}
 		return ""
@@ -125,7 +130,7 @@ func (s *scene) carriesDatagrams(t *testing.T) {
 			return err.Error()
 		}
 		flow, err = s.world.Clusters["eu-west"].Site.Dial(t.Context(), "udp", gateway)
-		return trouble(err)
+		return story.Trouble(err)
 	})
 	defer flow.Close()
 	ask := func() string {
@@ -133,12 +138,12 @@ func (s *scene) carriesDatagrams(t *testing.T) {
 		_, _ = io.WriteString(flow, "ping") // the read reports what went wrong
 		noError(t, flow.SetReadDeadline(time.Now().Add(time.Second)))
 		n, err := flow.Read(answer)
-		return string(answer[:n]) + trouble(err)
+		return string(answer[:n]) + story.Trouble(err)
 	}
-	s.says(t, "explain shop/datagrams", false, "goes to us-east", "us-west")
-	awaitText(t, "us-east got ping", ask)
+	s.author().Await(t, "explain shop/datagrams", "goes to us-east", "us-west")
+	story.AwaitText(t, "us-east got ping", ask)
 	exportEndpoints(t, s.world.Clusters["us-east"], "datagrams", "UDP", "")
-	awaitText(t, "us-west got ping", ask)
+	story.AwaitText(t, "us-west got ping", ask)
 }
 
 // udpGateway is where kube-proxy would send the datagrams of the only UDP import.
@@ -190,9 +195,9 @@ func (s *scene) keepsZone(t *testing.T) {
 	client := s.dialer(t, "eu-west", "zonal")
 	call := func() string {
 		zone, err := client.Request(t.Context())
-		return zone + trouble(err)
+		return zone + story.Trouble(err)
 	}
-	awaitText(t, "eu-west-1b", call)
+	story.AwaitText(t, "eu-west-1b", call)
 
 	s.kubectl(t, "eu-west", "-n", "shop", "patch", "service", "zonal", "-p", `{"spec":{"trafficDistribution":"PreferSameZone"}}`)
 	eventually(t, time.Minute, func() string {

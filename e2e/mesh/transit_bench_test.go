@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/causeway-mesh/causeway/e2e/internal/story"
 	"github.com/causeway-mesh/causeway/e2e/load"
 )
 
@@ -32,7 +33,7 @@ func TestBenchTransit(t *testing.T) {
 		ratios = append(ratios, s.roundTripMS(t)/links)
 		results, _ = s.under(t, 2*time.Second, func() {
 			s.link(t, "eu-west<>us-east clear")
-			awaitText(t, "Reachable", func() string {
+			story.AwaitText(t, "Reachable", func() string {
 				members, trouble := s.members(t, "eu-west")
 				return members["us-east"].Verdict + trouble
 			})

@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/causeway-mesh/causeway/e2e/internal/story"
 	"github.com/causeway-mesh/causeway/e2e/mesh"
 	"github.com/causeway-mesh/causeway/e2e/testbed"
 	"github.com/causeway-mesh/causeway/e2e/wan"
@@ -29,8 +30,8 @@ func TestTransit(t *testing.T) {
 	maps.DeleteFunc(cfg.Matrix, func(d wan.Direction, _ time.Duration) bool { return spare(d.From) || spare(d.To) })
 	s := newSceneIn(t, cfg, func(m *mesh.Mesh) { m.ReplicaCount = 1 })
 	s.relays(t, "us-west")
-	t.Run("PostgreSQL's writers go on through a cut link, unread", s.writesThroughRelay)
-	t.Run("a service restricted to the EU never passes a relay in the US", s.keepsFromRelay)
+	s.chapter(t, "PostgreSQL's writers go on through a cut link, unread", s.writesThroughRelay)
+	s.chapter(t, "a service restricted to the EU never passes a relay in the US", s.keepsFromRelay)
 }
 
 // relays opts a cluster in, and waits until eu-west knows.
@@ -59,30 +60,11 @@ func (s *scene) page(t *testing.T, cluster, address, path string) string {
 	}
 	defer func() { _ = response.Body.Close() }()
 	body, err := io.ReadAll(response.Body)
-	return string(body) + trouble(err)
+	return string(body) + story.Trouble(err)
 }
 
 func adminAddr(p *testbed.Pod) string {
 	return netip.AddrPortFrom(p.Spec.Addr, p.Spec.Ports["admin"]).String()
-}
-
-// awaitText waits until what read returns has a part.
-func awaitText(t *testing.T, want string, read func() string) {
-	t.Helper()
-	eventually(t, time.Minute, func() string {
-		if got := read(); !strings.Contains(got, want) {
-			return fmt.Sprintf("no %q in:\n%s", want, got)
-		}
-		return ""
-	})
-}
-
-// awaitCtl waits until causewayctl prints a text in a cluster.
-func (s *scene) awaitCtl(t *testing.T, cluster, command, want string) {
-	t.Helper()
-	var out string
-	awaitText(t, want, func() string { out, _ = s.ctl(t, cluster, strings.Fields(command)...); return out })
-	t.Logf("$ causewayctl %s\n%s", command, out)
 }
 
 func (s *scene) writesThroughRelay(t *testing.T) {
@@ -114,7 +96,7 @@ func (s *scene) writesThroughRelay(t *testing.T) {
 
 	s.link(t, "eu-west<>us-east clear")
 	before := writers.next.Load() - int64(len(writers.by(primary, time.Time{})))
-	awaitText(t, "Reachable", func() string {
+	story.AwaitText(t, "Reachable", func() string {
 		members, trouble := s.members(t, "eu-west")
 		return members["us-east"].Verdict + trouble
 	})
@@ -125,17 +107,17 @@ func (s *scene) writesThroughRelay(t *testing.T) {
 }
 
 func (s *scene) showsRelay(t *testing.T) {
-	s.awaitCtl(t, "eu-west", "explain shop/orders-db", "via us-west")
-	s.awaitCtl(t, "eu-west", "status", "reached via us-west")
-	s.awaitCtl(t, "eu-west", "check --service shop/orders-db", "goes to us-east via us-west")
-	s.awaitCtl(t, "eu-west", "check", "go via us-west")
+	s.in("eu-west").AwaitText(t, "explain shop/orders-db", "via us-west")
+	s.in("eu-west").AwaitText(t, "status", "reached via us-west")
+	s.in("eu-west").AwaitText(t, "check --service shop/orders-db", "goes to us-east via us-west")
+	s.in("eu-west").AwaitText(t, "check", "go via us-west")
 	console := mesh.ConsoleAddr(s.Operators["eu-west"][0])
-	awaitText(t, `"via":["us-west"]`, func() string { return s.page(t, "eu-west", console, "/api/overview") })
-	awaitText(t, "Relayed", func() string { return s.page(t, "eu-west", console, "/v1/explain?service=shop/orders-db") })
+	story.AwaitText(t, `"via":["us-west"]`, func() string { return s.page(t, "eu-west", console, "/api/overview") })
+	story.AwaitText(t, "Relayed", func() string { return s.page(t, "eu-west", console, "/v1/explain?service=shop/orders-db") })
 	if page := s.page(t, "eu-west", console, "/api/services/shop/orders-db"); !strings.Contains(page, "us-east") || strings.Contains(strings.ToLower(page), "unserved") {
 		t.Errorf("the console does not show the service as served: %s", page)
 	}
-	awaitText(t, `causeway_transit_bytes_total{from="eu-west",to="us-east"}`, func() string {
+	story.AwaitText(t, `causeway_transit_bytes_total{from="eu-west",to="us-east"}`, func() string {
 		return s.page(t, "us-west", adminAddr(s.Gateways["us-west"][0]), "/metrics")
 	})
 }
@@ -168,8 +150,8 @@ metadata: {name: %[1]s, namespace: shop, annotations: {%[2]s}}
 			t.Fatalf("%s has answered, which only the relay leads to", served)
 		}
 	}
-	s.awaitCtl(t, "eu-west", "explain shop/catalog", "via us-west")
-	s.awaitCtl(t, "eu-west", "explain shop/profiles", "PathDead")
+	s.in("eu-west").AwaitText(t, "explain shop/catalog", "via us-west")
+	s.in("eu-west").AwaitText(t, "explain shop/profiles", "PathDead")
 
 	s.link(t, "eu-west<>eu-west-2 clear")
 	noError(t, clients["profiles"].AwaitServedBy(t.Context(), "eu-west-2", time.Minute))

@@ -294,7 +294,7 @@ func (s *trustScene) sumOf(t *testing.T, cluster string, pods []*testbed.Pod, pa
 		page := s.kubectl(t, cluster, "get", "--raw", "/api/v1/namespaces/"+mesh.Namespace+"/pods/http:"+pod.Spec.Name+":8080/proxy/metrics")
 		for _, match := range series.FindAllStringSubmatch(page, -1) {
 			value, err := strconv.ParseFloat(match[1], 64)
-			s.must(t, err)
+			noError(t, err)
 			sum += value
 		}
 	}
@@ -309,7 +309,7 @@ func (s *trustScene) awaitAccessRecord(t *testing.T, action audit.Action, actor 
 		var seen []audit.Record
 		for _, pod := range s.Gateways["us-west"] {
 			log, err := os.ReadFile(pod.Process.Log)
-			s.must(t, err)
+			noError(t, err)
 			seen = append(seen, audit.Parse(log)...)
 		}
 		for _, r := range seen {

@@ -30,10 +30,10 @@ type accessScene struct {
 // whoMayCall narrows the callers of an export step by step, and opens it again. The parts run in order.
 func (s *trustScene) whoMayCall(t *testing.T) {
 	for _, c := range s.world.Clusters {
-		s.must(t, c.Apply(t.Context(), accessNamespaces))
+		noError(t, c.Apply(t.Context(), accessNamespaces))
 	}
 	pod := s.exportEcho(t, "us-west", "bank", tcpService, bankPod)
-	s.must(t, s.world.Clusters["us-west"].Apply(t.Context(), bankOverHTTP))
+	noError(t, s.world.Clusters["us-west"].Apply(t.Context(), bankOverHTTP))
 	running := func(cluster, namespace, account string, n int) *workload {
 		return s.workload(t, cluster, namespace, account, n).create(t).report(t)
 	}
@@ -58,10 +58,10 @@ func (s *trustScene) whoMayCall(t *testing.T) {
 	t.Run("the default can be to deny", a.deniesByDefault)
 
 	s.kubectl(t, "us-west", "-n", "bank", "delete", "serviceexports,accesspolicies", "--all", "--timeout=30s")
-	s.must(t, pod.Delete(t.Context()))
-	s.must(t, s.client.AwaitServedBy(t.Context(), "us-west", time.Minute))
+	noError(t, pod.Delete(t.Context()))
+	noError(t, s.client.AwaitServedBy(t.Context(), "us-west", time.Minute))
 	for r, client := range s.ring {
-		s.must(t, client.AwaitServedBy(t.Context(), r.to, time.Minute))
+		noError(t, client.AwaitServedBy(t.Context(), r.to, time.Minute))
 	}
 }
 
@@ -71,7 +71,7 @@ func bankPolicy(spec string) string {
 
 func (a *accessScene) apply(t *testing.T, spec string) {
 	t.Helper()
-	a.must(t, a.world.Clusters["us-west"].Apply(t.Context(), bankPolicy(spec)))
+	noError(t, a.world.Clusters["us-west"].Apply(t.Context(), bankPolicy(spec)))
 }
 
 // awaitCondition waits for the reason of a condition of an object in the bank's namespace in us-west.
@@ -231,10 +231,10 @@ func (a *accessScene) changesLeader(t *testing.T) {
 			leader := a.leader(t, cluster)
 			for n := range mesh.Replicas {
 				if pod := a.Operators[cluster][n]; pod.Process == leader {
-					a.must(t, pod.Delete(t.Context()))
+					noError(t, pod.Delete(t.Context()))
 					a.leader(t, cluster)
-					a.must(t, a.StartOperator(t.Context(), a.world.Clusters[cluster], n+1))
-					a.must(t, a.Operators[cluster][n].AwaitReady(t.Context()))
+					noError(t, a.StartOperator(t.Context(), a.world.Clusters[cluster], n+1))
+					noError(t, a.Operators[cluster][n].AwaitReady(t.Context()))
 				}
 			}
 			a.neighbour.is(t, refused)
@@ -258,7 +258,7 @@ func (a *accessScene) failsClosed(t *testing.T) {
 	})
 	defer resume()
 	for _, pod := range a.Operators["eu-west"] {
-		a.must(t, pod.Process.Pause())
+		noError(t, pod.Process.Pause())
 	}
 	heir, deleted := a.handOver(t, old)
 	mistaken := heir.downloads(t)

@@ -21,9 +21,9 @@ const billingPod = 30
 // exporting its name with a residency. Only us-east's MeshFederation is edited.
 func (s *trustScene) exporters(t *testing.T) {
 	s.exportEcho(t, "us-west", "billing", "invoices", billingPod)
-	s.must(t, s.world.Clusters["us-east"].Apply(t.Context(), "apiVersion: v1\nkind: Namespace\nmetadata: {name: billing}\n"))
+	noError(t, s.world.Clusters["us-east"].Apply(t.Context(), "apiVersion: v1\nkind: Namespace\nmetadata: {name: billing}\n"))
 	client := s.caller(t, "us-east", "billing", "invoices")
-	s.must(t, client.AwaitServedBy(t.Context(), "us-west", time.Minute))
+	noError(t, client.AwaitServedBy(t.Context(), "us-west", time.Minute))
 	s.exportEcho(t, "eu-west", "billing", "invoices", billingPod)
 	s.kubectl(t, "eu-west", "-n", "billing", "annotate", "serviceexport", "invoices", "federation.causeway.dev/denied-regions=us-east")
 	awaitClosed := func(t *testing.T) {
@@ -46,19 +46,19 @@ func (s *trustScene) exporters(t *testing.T) {
 	t.Run("every member ignores another cluster's export", func(t *testing.T) {
 		s.underLoad(t, func() {
 			s.bind(t, "us-east", "us-west", "Accepted")
-			s.must(t, client.AwaitServedBy(t.Context(), "us-west", 30*time.Second))
+			noError(t, client.AwaitServedBy(t.Context(), "us-west", 30*time.Second))
 			// eu-west has a ready pod of its own, which would be the nearest.
-			s.must(t, s.caller(t, "eu-west", "billing", "invoices").AwaitServedBy(t.Context(), "us-west", 30*time.Second))
+			noError(t, s.caller(t, "eu-west", "billing", "invoices").AwaitServedBy(t.Context(), "us-west", 30*time.Second))
 		})
 		s.awaitExportReady(t, "eu-west", "ExporterNotAllowed: ignored by the federation: "+ignored)
 		s.awaitExportReady(t, "us-west", "Exported: ")
 		for cluster := range s.world.Clusters {
-			s.awaitExplainSays(t, cluster, "billing/invoices", "Ignored export: "+ignored)
+			s.in(cluster).AwaitText(t, "explain billing/invoices", "Ignored export: "+ignored)
 		}
 	})
 	t.Run("explain names an ignored export of a service without a route", func(t *testing.T) {
 		s.exportEcho(t, "eu-west", "billing", "refunds", billingPod+1)
-		s.awaitExplainSays(t, "us-east", "billing/refunds", "are ignored: "+ignored)
+		s.in("us-east").AwaitText(t, "explain billing/refunds", "are ignored: "+ignored)
 		if got := s.kubectl(t, "us-east", "-n", "billing", "get", "serviceimports", "-o", "name"); strings.Contains(got, "refunds") {
 			t.Errorf("us-east imports it: %s", got)
 		}
@@ -70,7 +70,7 @@ func (s *trustScene) exporters(t *testing.T) {
 		s.bind(t, "us-east", "eu-wset", "UnknownCluster")
 		s.bind(t, "eu-west", "eu-west", "Forbidden")
 		s.kubectl(t, "eu-west", "patch", "meshfederation", mesh.Federation, "--type=merge", "-p", `{"spec":{"exporters":null}}`)
-		s.awaitExplainSays(t, "us-west", "billing/invoices", "Ignored export: "+ignored)
+		s.in("us-west").AwaitText(t, "explain billing/invoices", "Ignored export: "+ignored)
 		if served, err := client.Request(t.Context()); err != nil {
 			t.Errorf("the service is closed again: %s, %v", served, err)
 		}
@@ -105,16 +105,6 @@ func (s *trustScene) awaitExportReady(t *testing.T, cluster, prefix string) {
 	})
 }
 
-func (s *trustScene) awaitExplainSays(t *testing.T, cluster, service, says string) {
-	t.Helper()
-	eventually(t, 30*time.Second, func() string {
-		if out, _ := s.ctl(t, cluster, "explain", service); !strings.Contains(out, says) {
-			return fmt.Sprintf("explain in %s does not say %q:\n%s", cluster, says, out)
-		}
-		return ""
-	})
-}
-
 // audited adds two policies, a drain and a drill to the joins and exports so far, and reads the operators' logs.
 func (s *trustScene) audited(t *testing.T) {
 	const objects = `apiVersion: federation.causeway.dev/v1alpha1
@@ -133,7 +123,7 @@ metadata: {name: audited}
 spec: {target: {region: eu-west}, fault: {type: BlackHole}, duration: 20s, dryRun: true}
 `
 	east := s.world.Clusters["us-east"]
-	s.must(t, east.Apply(t.Context(), objects))
+	noError(t, east.Apply(t.Context(), objects))
 	if out, err := s.ctl(t, "us-east", "drain", "service", "billing/invoices", "--cluster", "eu-west", "--force", "--reason", "an audit"); err != nil {
 		t.Errorf("drain: %v\n%s", err, out)
 	}
@@ -157,11 +147,11 @@ func (s *trustScene) awaitAudited(t *testing.T, prefixes []string) {
 	t.Helper()
 	eventually(t, 30*time.Second, func() string {
 		logs, err := filepath.Glob(filepath.Join(s.world.Dir, "logs", "*-operator-*.log"))
-		s.must(t, err)
+		noError(t, err)
 		var lines, faults []string
 		for _, path := range logs {
 			text, err := os.ReadFile(path) //nolint:gosec // a log of this test
-			s.must(t, err)
+			noError(t, err)
 			if bytes.Contains(text, []byte("causeway-join-")) || bytes.Contains(text, []byte("PRIVATE KEY")) {
 				t.Fatalf("%s holds a token or a key", path)
 			}

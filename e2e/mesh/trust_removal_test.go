@@ -45,7 +45,7 @@ func (s *trustScene) removal(t *testing.T) {
 	r := &removalScene{trustScene: s, secrets: map[string]map[string][]byte{}}
 	for _, name := range []string{api.CertificateOperator, api.CertificateGateway, "causeway-store"} {
 		secret, err := s.world.Clusters["eu-west"].Client().CoreV1().Secrets(mesh.Namespace).Get(t.Context(), name, metav1.GetOptions{})
-		s.must(t, err)
+		noError(t, err)
 		r.secrets[name] = secret.Data
 	}
 	t.Run("bad requests change nothing", r.refusesRequests)
@@ -57,24 +57,14 @@ func (s *trustScene) removal(t *testing.T) {
 	t.Run("every cluster says so", r.saysSo)
 	t.Run("it cannot return", r.staysOut)
 	t.Run("nor with an older backup of the store", r.restores)
-	t.Run("it can still uninstall", func(t *testing.T) { r.says(t, "eu-west", "uninstall", true) })
-}
-
-// says runs a command, which must succeed or fail, and print every part.
-func (s *removalScene) says(t *testing.T, cluster, command string, succeeds bool, parts ...string) {
-	t.Helper()
-	out, err := s.ctl(t, cluster, strings.Fields(command)...)
-	t.Logf("causewayctl %s, in %s:\n%s", command, cluster, out)
-	if (err == nil) != succeeds || slices.ContainsFunc(parts, func(part string) bool { return !strings.Contains(out, part) }) {
-		t.Errorf("causewayctl %s in %s: %v; want success: %t, and %q", command, cluster, err, succeeds, parts)
-	}
+	t.Run("it can still uninstall", func(t *testing.T) { r.in("eu-west").Run(t, "uninstall") })
 }
 
 func (s *removalScene) refusesRequests(t *testing.T) {
-	s.says(t, "us-east", "cluster remove us-east --yes", false, "cannot remove itself")
-	s.says(t, "us-west", "cluster remove eu-west --yes", false, "not an author")
-	s.says(t, "us-east", "cluster remove eu-wset --yes", false, "knows no cluster eu-wset", "eu-west, us-east, us-west")
-	s.says(t, "us-east", "cluster remove eu-west", false, "cannot be undone", "nothing was removed")
+	s.in("us-east").Fails(t, "cluster remove us-east --yes", "cannot remove itself")
+	s.in("us-west").Fails(t, "cluster remove eu-west --yes", "not an author")
+	s.in("us-east").Fails(t, "cluster remove eu-wset --yes", "knows no cluster eu-wset", "eu-west, us-east, us-west")
+	s.in("us-east").Fails(t, "cluster remove eu-west", "cannot be undone", "nothing was removed")
 	if got := s.kubectl(t, "us-east", "get", "meshfederation", mesh.Federation, "-o", "jsonpath={.metadata.annotations}"); strings.Contains(got, api.AnnotationRemovePrefix) {
 		t.Errorf("a request was left: %s", got)
 	}
@@ -86,7 +76,7 @@ func (s *removalScene) trustedByHand(t *testing.T) {
 		Cluster: "eu-west", TrustDomain: string(federation.ClusterTrustDomain(mesh.Federation, "eu-west")),
 		Addresses: []api.Address{api.Address(s.gateway("eu-west"))}, Bundle: string(s.secrets[api.CertificateGateway]["ca.crt"]),
 	}}}})
-	s.must(t, err)
+	noError(t, err)
 	s.kubectl(t, "us-west", "patch", "meshfederation", mesh.Federation, "--type=merge", "-p", string(patch))
 	s.kubectl(t, "us-west", "wait", "meshfederation", mesh.Federation, "--timeout=30s",
 		"--for=jsonpath={.status.observedGeneration}="+s.kubectl(t, "us-west", "get", "meshfederation", mesh.Federation, "-o", "jsonpath={.metadata.generation}"))
@@ -100,14 +90,14 @@ func (s *removalScene) gateway(cluster string) string {
 // backUpStore copies the store's volume while its process stands still.
 func (s *removalScene) backUpStore(t *testing.T) {
 	dir := filepath.Join(s.world.Clusters["us-east"].Dir(), "store")
-	s.must(t, s.Store.Pause())
-	s.must(t, errors.Join(os.CopyFS(filepath.Join(dir, "backup"), os.DirFS(filepath.Join(dir, "data"))), s.Store.Continue()))
+	noError(t, s.Store.Pause())
+	noError(t, errors.Join(os.CopyFS(filepath.Join(dir, "backup"), os.DirFS(filepath.Join(dir, "data"))), s.Store.Continue()))
 }
 
 // asRemoved is a client with one of eu-west's certificates.
 func (s *removalScene) asRemoved(t *testing.T, secret, serverName string, alpn ...string) *tls.Config {
 	pair, err := tls.X509KeyPair(s.secrets[secret]["tls.crt"], s.secrets[secret]["tls.key"])
-	s.must(t, err)
+	noError(t, err)
 	if leaf, err := x509.ParseCertificate(pair.Certificate[0]); err != nil || time.Until(leaf.NotAfter) < 10*time.Minute {
 		t.Fatalf("the certificate in %s is about to expire, and would show nothing: %v", secret, err)
 	}
@@ -180,9 +170,9 @@ func (s *removalScene) watchStore(t *testing.T) (read func(), err error) {
 // gossips reports whether a cluster's operator takes eu-west's certificate.
 func (s *removalScene) gossips(t *testing.T, with string) bool {
 	raw, err := s.dial(t.Context(), with)
-	s.must(t, err)
+	noError(t, err)
 	defer func() { _ = raw.Close() }()
-	s.must(t, raw.SetDeadline(time.Now().Add(20*time.Second)))
+	noError(t, raw.SetDeadline(time.Now().Add(20*time.Second)))
 	conn := tls.Client(raw, s.asRemoved(t, api.CertificateOperator, federation.SeatServerName(mesh.Federation, federation.ClusterName(with)), federation.ALPNGossip))
 	_, _ = conn.Write([]byte("none")) // no valid preamble: an operator that has accepted us hangs up without an alert
 	_, err = conn.Read(make([]byte, 1))
@@ -212,7 +202,7 @@ func (s *removalScene) removes(t *testing.T) {
 	stop := s.startLoad(t)
 	<-time.After(time.Second) // the load is the measurement, here and below
 	began := time.Now()
-	s.says(t, "us-east", "cluster remove eu-west --reason incident-4711 --yes", true,
+	s.in("us-east").Run(t, "cluster remove eu-west --reason incident-4711 --yes",
 		"us-east has applied the removal", "us-west has applied the removal", "the policy store has no user eu-west")
 	t.Logf("the command took %s", time.Since(began).Round(time.Millisecond))
 	for name, end := range ended {
@@ -243,12 +233,12 @@ func (s *removalScene) removes(t *testing.T) {
 }
 
 func (s *removalScene) saysSo(t *testing.T) {
-	s.says(t, "us-west", "status", true, "REMOVED", "incident-4711")
+	s.in("us-west").Run(t, "status", "REMOVED", "incident-4711")
 	// Gossip reconnects once within 30 s of the rotation before, when its connections' old root ends.
-	s.awaitCtl(t, "us-west", "status", "1 other members answer")
+	s.in("us-west").AwaitText(t, "status", "1 other members answer")
 	s.awaitReason(t, "eu-west", "Ready", api.ReasonRemoved)
-	s.says(t, "eu-west", "status", true, "REMOVED: cluster eu-west was removed from the federation by us-east")
-	s.says(t, "us-east", "cluster remove eu-west", true, "eu-west is removed")
+	s.in("eu-west").Run(t, "status", "REMOVED: cluster eu-west was removed from the federation by us-east")
+	s.in("us-east").Run(t, "cluster remove eu-west", "eu-west is removed")
 	for _, cluster := range []string{"us-east", "us-west"} {
 		eventually(t, 30*time.Second, func() string {
 			if got := s.kubectl(t, cluster, "-n", loadNamespace, "get", "serviceimports", "-o", "name"); strings.Contains(got, "eu-west") {
@@ -259,7 +249,7 @@ func (s *removalScene) saysSo(t *testing.T) {
 		var records []audit.Record
 		for _, operator := range s.Operators[cluster] {
 			log, err := os.ReadFile(operator.Process.Log)
-			s.must(t, err)
+			noError(t, err)
 			records = append(records, slices.DeleteFunc(audit.Parse(log), func(r audit.Record) bool { return r.Kind != audit.KindRemoval })...)
 		}
 		if len(records) != 1 || records[0].Actor != "us-east" || records[0].Object != "Cluster/eu-west" || !strings.Contains(records[0].Detail, "incident-4711") {
@@ -286,22 +276,22 @@ func (s *removalScene) staysOut(t *testing.T) {
 		}
 		return ""
 	})
-	s.says(t, "us-east", "token create --cluster eu-west", false, "cannot be used again")
+	s.in("us-east").Fails(t, "token create --cluster eu-west", "cannot be used again")
 }
 
 // restores brings back a store in which eu-west is admitted and registered, and has its user.
 func (s *removalScene) restores(t *testing.T) {
 	east := s.world.Clusters["us-east"]
 	s.Store.Kill()
-	s.must(t, s.StartBuiltinMember(t.Context(), east, "backup"))
+	noError(t, s.StartBuiltinMember(t.Context(), east, "backup"))
 	for _, cluster := range []string{"us-east", "us-west"} {
 		s.awaitReason(t, cluster, "PolicyStoreReady", "Rewound")
 	}
-	s.says(t, "us-east", "store accept --federation "+mesh.Federation+" "+strings.Join(s.BuiltinRoot(east), " "), true)
+	s.in("us-east").Run(t, "store accept --federation "+mesh.Federation+" "+strings.Join(s.BuiltinRoot(east), " "))
 	for _, cluster := range []string{"us-east", "us-west"} {
 		s.awaitReason(t, cluster, "PolicyStoreReady", "Connected")
 	}
-	s.says(t, "us-east", "cluster remove eu-west", true, "us-east has applied the removal", "the policy store has no user eu-west")
+	s.in("us-east").Run(t, "cluster remove eu-west", "us-east has applied the removal", "the policy store has no user eu-west")
 	s.staysOut(t)
-	s.must(t, s.ring[trustRoute{"us-east", "us-west"}].AwaitServedBy(t.Context(), "us-west", 20*time.Second))
+	noError(t, s.ring[trustRoute{"us-east", "us-west"}].AwaitServedBy(t.Context(), "us-west", 20*time.Second))
 }

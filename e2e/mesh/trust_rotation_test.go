@@ -26,7 +26,7 @@ import (
 func (s *trustScene) rotation(t *testing.T) {
 	s.adoptByCertManager(t)
 	root, err := testbed.NewAuthority("second root of us-west")
-	s.must(t, err)
+	noError(t, err)
 	for _, c := range []struct {
 		name, cluster string
 		args          []string
@@ -39,7 +39,7 @@ func (s *trustScene) rotation(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			handshake := s.withGatewayKey(t, c.cluster)
-			s.must(t, handshake())
+			noError(t, handshake())
 			s.underLoad(t, func() {
 				if c.before != nil {
 					c.before(t)
@@ -107,39 +107,29 @@ func (s *trustScene) awaitOtherKey(t *testing.T, cluster string, role rotation.K
 func (s *trustScene) secretKey(t *testing.T, cluster, secret, key string) []byte {
 	t.Helper()
 	data, err := base64.StdEncoding.DecodeString(s.kubectl(t, cluster, "-n", mesh.Namespace, "get", "secret", secret, "-o", "jsonpath={.data."+strings.ReplaceAll(key, ".", `\.`)+"}"))
-	s.must(t, err)
+	noError(t, err)
 	return data
 }
 
 // switchIssuer does the user's part of "Your own issuer" in docs/reference/trust.md.
 func (s *trustScene) switchIssuer(t *testing.T, cluster string, root *testbed.Authority) {
 	bundle := filepath.Join(t.TempDir(), "root.crt")
-	s.must(t, os.WriteFile(bundle, root.CertPEM, 0o600))
+	noError(t, os.WriteFile(bundle, root.CertPEM, 0o600))
 	s.rotate(t, cluster, "root", "--bundle", bundle, "--wait=false")
-	s.awaitTrustStatus(t, cluster, "your turn")
+	s.in(cluster).Await(t, "trust status", "your turn")
 	ca, err := root.Intermediate("first intermediate")
-	s.must(t, err)
+	noError(t, err)
 	patch, err := json.Marshal(map[string]map[string][]byte{"data": {"tls.crt": slices.Concat(ca.CertPEM, root.CertPEM), "tls.key": ca.KeyPEM}})
-	s.must(t, err)
+	noError(t, err)
 	s.kubectl(t, cluster, "-n", mesh.Namespace, "patch", "secret", "causeway-ca", "--type=merge", "-p", string(patch))
-}
-
-func (s *trustScene) awaitTrustStatus(t *testing.T, cluster, says string) {
-	t.Helper()
-	eventually(t, 2*time.Minute, func() string {
-		if out, err := s.ctl(t, cluster, "trust", "status"); err != nil || !strings.Contains(out, says) {
-			return fmt.Sprintf("trust status in %s: %v, want %q:\n%s", cluster, err, says, out)
-		}
-		return ""
-	})
 }
 
 // intermediateFile writes a new intermediate as --ca takes it.
 func (s *trustScene) intermediateFile(t *testing.T, root *testbed.Authority) string {
 	ca, err := root.Intermediate("intermediate")
-	s.must(t, err)
+	noError(t, err)
 	file := filepath.Join(t.TempDir(), "ca.pem")
-	s.must(t, os.WriteFile(file, slices.Concat(ca.CertPEM, root.CertPEM, ca.KeyPEM), 0o600))
+	noError(t, os.WriteFile(file, slices.Concat(ca.CertPEM, root.CertPEM, ca.KeyPEM), 0o600))
 	return file
 }
 
@@ -147,7 +137,7 @@ func (s *trustScene) intermediateFile(t *testing.T, root *testbed.Authority) str
 // cluster's gateways have now. It resumes sessions where the server lets it.
 func (s *trustScene) withGatewayKey(t *testing.T, cluster string) func() error {
 	pair, err := tls.X509KeyPair(s.secretKey(t, cluster, "causeway-gateway", "tls.crt"), s.secretKey(t, cluster, "causeway-gateway", "tls.key"))
-	s.must(t, err)
+	noError(t, err)
 	to := s.world.Clusters["us-east"]
 	if cluster == to.Name {
 		to = s.world.Clusters["us-west"]
@@ -191,29 +181,29 @@ func (s *trustScene) adoptByCertManager(t *testing.T) {
 	ready := func() {
 		s.kubectl(t, "us-east", "-n", mesh.Namespace, "wait", "certificate", "--all", "--for=condition=Ready", "--timeout=60s")
 	}
-	s.must(t, east.Apply(t.Context(), object("Issuer", "selfsigned", "selfSigned: {}")+object("Issuer", "causeway-store-ca", "ca: {secretName: causeway-store-ca}")+
+	noError(t, east.Apply(t.Context(), object("Issuer", "selfsigned", "selfSigned: {}")+object("Issuer", "causeway-store-ca", "ca: {secretName: causeway-store-ca}")+
 		ca("causeway-ca", "root of us-east")+ca("causeway-store-ca", "policy store CA")))
 	ready()
-	s.must(t, east.Apply(t.Context(), leaf("causeway-store", "commonName: us-east, usages: [digital signature, client auth]")+
+	noError(t, east.Apply(t.Context(), leaf("causeway-store", "commonName: us-east, usages: [digital signature, client auth]")+
 		leaf("causeway-store-root", "commonName: root, usages: [digital signature, client auth]")+
 		leaf("causeway-store-server", fmt.Sprintf("commonName: policy-store, dnsNames: [%s], ipAddresses: ['%s'], usages: [digital signature, server auth, client auth]",
 			federation.StoreServerName(mesh.Federation), east.Site.PodAddr(9)))))
 	ready()
 	dir := filepath.Join(east.Dir(), "store")
 	mount, err := east.MountSecret(mesh.Namespace, "causeway-store-server", filepath.Join(dir, "secret"))
-	s.must(t, err)
+	noError(t, err)
 	go func() { _ = mount.Run(t.Context()) }() // a failure shows as a rotation that does not end
 	<-mount.Mounted()
 	for _, name := range []string{"ca.crt", "tls.crt", "tls.key", rotation.StoreCAsFile} {
 		link := filepath.Join(dir, name+".link")
-		s.must(t, errors.Join(os.Symlink(filepath.Join(mount.Dir, name), link), os.Rename(link, filepath.Join(dir, name))))
+		noError(t, errors.Join(os.Symlink(filepath.Join(mount.Dir, name), link), os.Rename(link, filepath.Join(dir, name))))
 	}
 }
 
 // saveStoreRoot keeps Mesh.BuiltinRoot working after the store's CA was replaced.
 func (s *trustScene) saveStoreRoot(t *testing.T) {
 	for file, key := range map[string]string{"store-ca.crt": "ca.crt", "store-root.crt": "tls.crt", "store-root.key": "tls.key"} {
-		s.must(t, os.WriteFile(filepath.Join(s.world.Clusters["us-east"].Dir(), "store-root", file), s.secretKey(t, "us-east", "causeway-store-root", key), 0o600))
+		noError(t, os.WriteFile(filepath.Join(s.world.Clusters["us-east"].Dir(), "store-root", file), s.secretKey(t, "us-east", "causeway-store-root", key), 0o600))
 	}
 }
 
@@ -225,9 +215,9 @@ func (s *trustScene) refusesRotations(t *testing.T) {
 		}
 	}
 	damaged := filepath.Join(t.TempDir(), "damaged.pem")
-	s.must(t, os.WriteFile(damaged, []byte("-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n"), 0o600))
+	noError(t, os.WriteFile(damaged, []byte("-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n"), 0o600))
 	fixed, err := json.Marshal(string(s.secretKey(t, "eu-west", "causeway-operator", "ca.crt")))
-	s.must(t, err)
+	noError(t, err)
 	bundles := func(list string) {
 		s.kubectl(t, "us-west", "patch", "meshfederation", mesh.Federation, "--type=merge", "-p", `{"spec":{"trustBundles":`+list+`}}`)
 	}
@@ -243,20 +233,20 @@ func (s *trustScene) refusesRotations(t *testing.T) {
 // returnsAfterRotation stops all of us-west. The founder replaces its root, and its leader ends in the middle.
 func (s *trustScene) returnsAfterRotation(t *testing.T) {
 	for n := range mesh.Replicas {
-		s.must(t, s.Operators["us-west"][n].Delete(t.Context()))
+		noError(t, s.Operators["us-west"][n].Delete(t.Context()))
 		s.Gateways["us-west"][n].Process.Kill()
 	}
 	s.rotate(t, "us-east", "root", "--wait=false")
 	for n := 1; n <= mesh.Replicas; n++ {
-		s.must(t, s.Operators["us-east"][n-1].Delete(t.Context()))
-		s.must(t, s.StartOperator(t.Context(), s.world.Clusters["us-east"], n))
+		noError(t, s.Operators["us-east"][n-1].Delete(t.Context()))
+		noError(t, s.StartOperator(t.Context(), s.world.Clusters["us-east"], n))
 	}
-	s.awaitTrustStatus(t, "us-east", ": Done")
+	s.in("us-east").Await(t, "trust status", ": Done")
 	for n := 1; n <= mesh.Replicas; n++ {
-		s.must(t, s.StartOperator(t.Context(), s.world.Clusters["us-west"], n))
-		s.must(t, s.ReplaceGateway(t.Context(), s.world.Clusters["us-west"], n))
+		noError(t, s.StartOperator(t.Context(), s.world.Clusters["us-west"], n))
+		noError(t, s.ReplaceGateway(t.Context(), s.world.Clusters["us-west"], n))
 	}
 	for r, client := range s.ring {
-		s.must(t, client.AwaitServedBy(t.Context(), r.to, time.Minute))
+		noError(t, client.AwaitServedBy(t.Context(), r.to, time.Minute))
 	}
 }

@@ -20,26 +20,26 @@ import (
 func TestTrust(t *testing.T) {
 	watchdog.Start(t, hangAfter) // it runs alone: its load takes up to a core
 	s := newTrustScene(t)
-	t.Run("baseline", func(t *testing.T) { s.underLoad(t, func() {}) })
+	s.chapter(t, "baseline", func(t *testing.T) { s.underLoad(t, func() {}) })
 
 	// Who may call.
-	t.Run("access", s.whoMayCall)
+	s.chapter(t, "access", s.whoMayCall)
 
 	// That part needs a federation without access rules.
 	r := s.callRuled(t, "us-east", rules.Setting{Fence: rules.Fence{Active: "us-west"}, Home: "us-west", Abroad: "us-east", Jurisdiction: "US"})
 
 	// Who may export.
-	t.Run("exporters", s.exporters)
+	s.chapter(t, "exporters", s.exporters)
 
 	// Certificates and roots.
-	t.Run("rotation", s.rotation)
+	s.chapter(t, "rotation", s.rotation)
 
 	// The removal comes last: the federation has two clusters afterwards.
-	t.Run("removal", s.removal)
+	s.chapter(t, "removal", s.removal)
 	r.served(t)
 
-	t.Run("no operator was refused anything by its API server", s.neverForbidden)
-	t.Run("between clusters only TLS was seen", s.onlyTLS)
+	s.chapter(t, "no operator was refused anything by its API server", s.neverForbidden)
+	s.chapter(t, "between clusters only TLS was seen", s.onlyTLS)
 }
 
 // trustScene is a federation that us-east has founded, with the built-in store. us-west and eu-west have
@@ -71,22 +71,22 @@ func newTrustScene(t *testing.T) *trustScene {
 		ring:      map[trustRoute]*mesh.Client{},
 	}
 	// A rotation keeps the control planes busy for seconds. On two cores they would starve the emulated network.
-	s.must(t, priority.LowerControlPlanes(s.world))
+	noError(t, priority.LowerControlPlanes(s.world))
 	s.joins(t, "us-west", s.invite(t, "us-west", "--jurisdiction", "US"))
 	s.joins(t, "eu-west", s.invite(t, "eu-west", "--jurisdiction", "EU"))
 	for name, c := range s.world.Clusters {
-		s.must(t, s.ApplyShop(t.Context(), c))
-		s.must(t, s.StartShop(t.Context(), name))
+		noError(t, s.ApplyShop(t.Context(), c))
+		noError(t, s.StartShop(t.Context(), name))
 		s.exportEcho(t, name, loadNamespace, name, loadPod)
 	}
-	s.must(t, s.ApplySample(t.Context(), s.world.Clusters["us-west"], "serviceexport.yaml"))
+	noError(t, s.ApplySample(t.Context(), s.world.Clusters["us-west"], "serviceexport.yaml"))
 	s.client = s.caller(t, "eu-west", "shop", "checkout")
 	for _, r := range []trustRoute{{"us-east", "us-west"}, {"us-west", "eu-west"}, {"eu-west", "us-east"}} {
 		s.ring[r] = s.caller(t, r.from, loadNamespace, r.to)
 	}
-	s.must(t, s.client.AwaitServedBy(t.Context(), "us-west", time.Minute))
+	noError(t, s.client.AwaitServedBy(t.Context(), "us-west", time.Minute))
 	for r, client := range s.ring {
-		s.must(t, client.AwaitServedBy(t.Context(), r.to, time.Minute))
+		noError(t, client.AwaitServedBy(t.Context(), r.to, time.Minute))
 	}
 	return s
 }
@@ -96,7 +96,7 @@ func newTrustScene(t *testing.T) *trustScene {
 func (s *trustScene) exportEcho(t *testing.T, cluster, namespace, service string, n int) *testbed.Pod {
 	t.Helper()
 	c := s.world.Clusters[cluster]
-	s.must(t, c.Apply(t.Context(), fmt.Sprintf(`apiVersion: v1
+	noError(t, c.Apply(t.Context(), fmt.Sprintf(`apiVersion: v1
 kind: Namespace
 metadata: {name: %[1]s}
 ---
@@ -113,8 +113,8 @@ metadata: {name: %[2]s, namespace: %[1]s}
 		Namespace: namespace, Name: service + "-1", Labels: map[string]string{"app": service},
 		Addr: c.Site.PodAddr(n), Ports: map[string]uint16{"http": 8080},
 	})
-	s.must(t, err)
-	s.must(t, pod.AwaitReady(t.Context()))
+	noError(t, err)
+	noError(t, pod.AwaitReady(t.Context()))
 	return pod
 }
 

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
+	"github.com/causeway-mesh/causeway/e2e/internal/story"
 )
 
 // untidyStandby is a standby that is well, and a move towards it that must go on. play says whether it has.
@@ -50,14 +51,14 @@ func (w *webService) drainsPastSickPod(t *testing.T, pods uint16) (out string, p
 	west := w.world.Clusters["us-west"]
 	for port, handler := uint16(8081), answering(http.StatusInternalServerError); port < 8080+pods; port, handler = port+1, inStock {
 		l, err := west.Site.Listen("tcp", netip.AddrPortFrom(w.west.address, port).String())
-		mustDo(t, err)
+		noError(t, err)
 		server := &http.Server{ReadHeaderTimeout: time.Minute, Handler: handler}
 		var serving sync.WaitGroup
 		serving.Go(func() { _ = server.Serve(l) })
 		t.Cleanup(func() { _ = server.Close(); serving.Wait() })
-		mustDo(t, west.Apply(t.Context(), fmt.Sprintf(slice, w.name, port, w.west.address)))
+		w.apply(t, "us-west", fmt.Sprintf(slice, w.name, port, w.west.address))
 	}
-	awaitText(t, fmt.Sprintf("1 of %d", pods), func() string { return w.kubectl(t, "us-west", "-n", "shop", "describe", "serviceexport", w.name) })
+	story.AwaitText(t, fmt.Sprintf("1 of %d", pods), func() string { return w.kubectl(t, "us-west", "-n", w.namespace, "describe", "serviceexport", w.name) })
 	w.call(t, "eu-west", 6, 0)
 	return w.drainAndWait(t, "")
 }
@@ -67,9 +68,9 @@ func rollsUnderCrawler(t *testing.T, w *webService) (out string, passed bool) {
 	w.call(t, "eu-west", 6, 0)
 	w.setPolicy(t, "clusterWeights: [{cluster: us-east, weight: 50}, {cluster: us-west, weight: 50}], "+
 		"rollout: {waves: [{regions: [eu-west, us-east, us-west]}], bake: 25s, maxErrorRate: 5%}, ")
-	w.says(t, "explain shop/"+w.name, false, "50.0%")
+	w.author().Await(t, "explain "+w.id, "50.0%")
 	w.call(t, "eu-west", 7, 1)
-	out, err := w.ctl(t, "eu-west", "rollout", "status", "shop/"+w.name, "--timeout", "2m")
+	out, err := w.ctl(t, "eu-west", "rollout", "status", w.id, "--timeout", "2m")
 	return out, err == nil
 }
 
@@ -83,6 +84,6 @@ func drainsAfterRepair(t *testing.T, w *webService) (out string, passed bool) {
 	}
 	w.west.set(inStock)
 	enough := w.west.calls.Load() + 15*perSecond
-	awaitText(t, "true", func() string { return fmt.Sprint(w.west.calls.Load() >= enough) })
+	story.AwaitText(t, "true", func() string { return fmt.Sprint(w.west.calls.Load() >= enough) })
 	return w.drainAndWait(t, "--force")
 }

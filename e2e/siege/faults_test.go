@@ -234,6 +234,11 @@ func TestGatewayThatHungServesNothingStale(t *testing.T) {
 	if err := east.cmd.Process.Signal(syscall.SIGSTOP); err != nil {
 		t.Fatal(err)
 	}
+	// On a busy machine its threads run on for a moment, and would rightly serve the first client.
+	await(t, time.Minute, "all its threads to stop", func() bool {
+		var info unix.Siginfo
+		return unix.Waitid(unix.P_PID, east.cmd.Process.Pid, &info, unix.WSTOPPED|unix.WNOWAIT|unix.WNOHANG, nil) == nil && info.Signo != 0
+	})
 	began := time.Now()
 	for range 5 {
 		c, err := net.Dial("tcp", s.egress)

@@ -67,6 +67,7 @@ nav:
       - guide/brownouts.md
       - guide/moves.md
       - guide/databases.md
+      - guide/applications.md
       - guide/stretched.md
       - guide/requests.md
       - guide/residency.md
@@ -107,8 +108,10 @@ nav:
           - reference/drills.md
           - reference/readiness.md
           - reference/moves.md
+          - reference/near.md
       - Diagnosis:
           - reference/causes.md
+          - reference/calls.md
           - reference/symptoms.md
           - reference/check.md
           - reference/conditions.md
@@ -129,6 +132,7 @@ nav:
           - reference/gitops.md
           - reference/networks.md
           - reference/nodes.md
+          - reference/api-server.md
           - reference/containment.md
           - reference/overload.md
           - reference/guards.md
@@ -183,3 +187,4 @@ nav:
           - design/adr/0040-moves-and-holds-travel-in-the-presence.md
           - design/adr/0041-calls-start-in-rounds.md
           - design/adr/0042-a-symptom-is-shown-with-its-cause.md
+          - design/adr/0043-nearness-orders-targets.md

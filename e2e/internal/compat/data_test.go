@@ -61,8 +61,11 @@ func recordings(data string) []recording {
 	case "8ee7b85": // it has no order by caller, hold, exception or finding
 		all[0].kinds = checkedData()
 		all = append(all, declared)
-	default:
+	case "e072c7d": // it has no declared read, session or ended hold
 		all[0].kinds = heldData()
+		all = append(all, declared)
+	default:
+		all[0].kinds = sessionData()
 		all = append(all, declared)
 	}
 	return all

@@ -47,6 +47,7 @@ func Pages() []Page {
 		{File: "brownouts.md"},
 		{File: "moves.md"},
 		{File: "databases.md"},
+		{File: "applications.md", Aside: true, Kind: []string{"Run an application", "Keep its services together", "Lose a service", "Let it return"}},
 		{File: "stretched.md", Aside: true, Kind: []string{"Start the members"}},
 		{File: "requests.md", Aside: true, OwnTest: "TestTraffic"},
 		{File: "residency.md"},

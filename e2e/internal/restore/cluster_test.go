@@ -25,6 +25,7 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
+	"github.com/causeway-mesh/causeway/e2e/internal/story"
 	"github.com/causeway-mesh/causeway/e2e/internal/watchdog"
 	"github.com/causeway-mesh/causeway/federation/testport"
 	"github.com/causeway-mesh/causeway/internal/testneed"
@@ -136,17 +137,18 @@ func (c *cluster) try(onLine func(string), args ...string) (string, error) {
 // ctl runs a command that has to succeed.
 func (c *cluster) ctl(args ...string) string {
 	c.Helper()
-	out, err := c.try(nil, args...)
-	c.must(err)
-	return out
+	return c.with(args[1:]).Run(c, args[0])
 }
 
 // refuses runs a command that has to fail, and to say why.
 func (c *cluster) refuses(why string, args ...string) {
 	c.Helper()
-	if _, err := c.try(nil, args...); err == nil || !strings.Contains(err.Error(), why) {
-		c.Fatalf("%s: causewayctl %s: got %v, want an error with %q", c.context, args, err, why)
-	}
+	c.with(args[1:]).Fails(c, args[0], why)
+}
+
+// with is causewayctl with further arguments, which may have spaces.
+func (c *cluster) with(more []string) story.Ctl {
+	return story.Ctl(func(_ context.Context, args ...string) (string, error) { return c.try(nil, args...) }).With(more...)
 }
 
 // install runs init or join, and starts the pods once the chart is applied.

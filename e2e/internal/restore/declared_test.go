@@ -63,7 +63,7 @@ func (c *cluster) declare(members ...api.DeclaredMember) {
 	c.edit(func(f *api.MeshFederation) { f.Spec.Members = members })
 }
 
-func (c *cluster) says(kind, reason, words string) {
+func (c *cluster) awaitCondition(kind, reason, words string) {
 	c.Helper()
 	polltest.Eventually(c, 2*time.Minute, func() string {
 		f := c.federation()
@@ -96,8 +96,8 @@ func TestADeclaredFleetIsFoundedOnceAndRestored(t *testing.T) {
 		metav1.SetMetaDataAnnotation(&f.ObjectMeta, api.AnnotationFound, string(f.UID))
 	})
 	founder.startPods()
-	founder.says(api.ConditionSafeToRebuild, api.ReasonNoReference, "status.reference")
-	founder.says(api.ConditionReady, api.ReasonReady, "")
+	founder.awaitCondition(api.ConditionSafeToRebuild, api.ReasonNoReference, "status.reference")
+	founder.awaitCondition(api.ConditionReady, api.ReasonReady, "")
 	founder.hasCertificatesOf(released)
 	file := founder.path("prod.backup")
 	founder.ctl("backup", file)
@@ -109,9 +109,9 @@ func TestADeclaredFleetIsFoundedOnceAndRestored(t *testing.T) {
 	member.sync(manifests)
 	west.SecretHash = member.giveSecret()
 	member.startPods()
-	member.says(api.ConditionJoined, api.ReasonNotDeclared, west.SecretHash)
+	member.awaitCondition(api.ConditionJoined, api.ReasonNotDeclared, west.SecretHash)
 	founder.declare(east, west)
-	member.says(api.ConditionReady, api.ReasonReady, "")
+	member.awaitCondition(api.ConditionReady, api.ReasonReady, "")
 	member.refusesToFound(released)
 	member.apply(databases, database, databaseEndpoints, databaseExport)
 	founder.apply(databases, fence)
@@ -120,7 +120,7 @@ func TestADeclaredFleetIsFoundedOnceAndRestored(t *testing.T) {
 	t.Log("A prune lets the operator finish, and the next installation has the same secret.")
 	member.prune()
 	member.sync(manifests)
-	member.says(api.ConditionJoined, api.ReasonAdmitted, "")
+	member.awaitCondition(api.ConditionJoined, api.ReasonAdmitted, "")
 	member.prune()
 
 	t.Log("The backup is from before the secret was spent.")
@@ -129,23 +129,23 @@ func TestADeclaredFleetIsFoundedOnceAndRestored(t *testing.T) {
 	spare.install("init", "--restore", file)
 	spare.declare(east, west)
 	member.sync(manifests)
-	member.says(api.ConditionJoined, api.ReasonTokenUsed, "restored from a backup")
+	member.awaitCondition(api.ConditionJoined, api.ReasonTokenUsed, "restored from a backup")
 	first := west
 	west.Revision, west.SecretHash = 299901010000, member.giveSecret()
 	spare.declare(east, west)
-	member.says(api.ConditionJoined, api.ReasonAdmitted, "")
+	member.awaitCondition(api.ConditionJoined, api.ReasonAdmitted, "")
 
 	t.Log("Only an express edit removes, and no old manifest undoes that.")
 	spare.declare(east, first)
-	spare.says(api.ConditionMembersAccepted, api.ReasonOutdated, "this entry does nothing")
+	spare.awaitCondition(api.ConditionMembersAccepted, api.ReasonOutdated, "this entry does nothing")
 	west.Removed = true
 	spare.declare(east, west)
-	spare.says(api.ConditionReady, api.ReasonConflict, "revision: 299901010001")
+	spare.awaitCondition(api.ConditionReady, api.ReasonConflict, "revision: 299901010001")
 	west.Revision++
 	spare.declare(east, west)
-	spare.says(api.ConditionMembersAccepted, api.ReasonAccepted, "")
+	spare.awaitCondition(api.ConditionMembersAccepted, api.ReasonAccepted, "")
 	spare.declare(east, first)
-	spare.says(api.ConditionMembersAccepted, api.ReasonOutdated, "removed for good")
+	spare.awaitCondition(api.ConditionMembersAccepted, api.ReasonOutdated, "removed for good")
 }
 
 // refusesToFound offers a member the objects by which a founder's values would make it one.

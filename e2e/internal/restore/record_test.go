@@ -78,8 +78,8 @@ func TestRecordDeclared(t *testing.T) {
 		metav1.SetMetaDataAnnotation(&f.ObjectMeta, api.AnnotationFound, string(f.UID))
 	})
 	founder.startPods()
-	founder.says(api.ConditionSafeToRebuild, api.ReasonNoReference, "")
-	founder.says(api.ConditionReady, api.ReasonReady, "")
+	founder.awaitCondition(api.ConditionSafeToRebuild, api.ReasonNoReference, "")
+	founder.awaitCondition(api.ConditionReady, api.ReasonReady, "")
 	founder.edit(func(f *api.MeshFederation) { f.Spec.Reference = f.Status.Reference })
 	reference, err := json.Marshal(founder.federation().Spec.Reference)
 	founder.must(err)
@@ -92,10 +92,10 @@ func TestRecordDeclared(t *testing.T) {
 	}
 	founder.declare(members...)
 	member.startPods()
-	member.says(api.ConditionReady, api.ReasonReady, "")
+	member.awaitCondition(api.ConditionReady, api.ReasonReady, "")
 	members[0].Revision, members[0].SecretHash = 2, strings.Repeat("2b", 32)
 	founder.declare(members...)
-	founder.says(api.ConditionMembersAccepted, api.ReasonAccepted, "")
+	founder.awaitCondition(api.ConditionMembersAccepted, api.ReasonAccepted, "")
 	founder.awaitSaved(`"closed"`)
 	founder.ctl("backup", founder.path("founder.backup"))
 

@@ -34,7 +34,7 @@ func TestASoleFounderIsRestoredAtNewAddresses(t *testing.T) {
 	all := newClusters(t, "us-east", "us-east", "eu-west", "eu-west", "spare", "us-east")
 	founder, member, spare := all[0], all[1], all[2]
 	founder.install("init", "--federation=prod")
-	founder.says(api.ConditionSafeToRebuild, api.ReasonReferenced, "")
+	founder.awaitCondition(api.ConditionSafeToRebuild, api.ReasonReferenced, "")
 	member.join(founder, "--cluster=eu-west")
 	founder.apply(shop, residency)
 	member.apply(shop)

@@ -36,19 +36,19 @@ func TestBehindLoadBalancers(t *testing.T) {
 func (w *world) firstCluster(t *testing.T) {
 	w.install(t, provider)
 	w.rolledOut(t, provider)
-	w.says(t, provider, "GatewaysReady", "False AddressPending")
+	w.awaitCondition(t, provider, "GatewaysReady", "False AddressPending")
 	w.provision(t, provider, kind.Balancer{TrustAfter: trustAfter}, first, second)
-	w.says(t, provider, "Ready", "True")
-	w.says(t, provider, "GatewaysReachable", "Unknown NoPeer")
+	w.awaitCondition(t, provider, "Ready", "True")
+	w.awaitCondition(t, provider, "GatewaysReachable", "Unknown NoPeer")
 }
 
 func (w *world) secondCluster(t *testing.T) {
 	w.install(t, consumer)
 	w.provision(t, consumer, kind.Balancer{TrustAfter: trustAfter, Internal: true}, first, second)
 	w.rolledOut(t, consumer)
-	w.says(t, provider, "GatewaysReachable", "True Reached")
-	w.says(t, consumer, "GatewaysReachable", "False NotReached", first+"."+consumer+".balancer.test:15443", provider, "internal")
-	w.says(t, consumer, "GatewaysReady", "True NotReached")
+	w.awaitCondition(t, provider, "GatewaysReachable", "True Reached")
+	w.awaitCondition(t, consumer, "GatewaysReachable", "False NotReached", first+"."+consumer+".balancer.test:15443", provider, "internal")
+	w.awaitCondition(t, consumer, "GatewaysReady", "True NotReached")
 
 	w.kubectl(t, provider, "apply", "-f", root+"/config/samples/serviceexport.yaml")
 	must(t, w.StartCheckout(within(t, 2*time.Minute), provider))
@@ -113,8 +113,8 @@ func (w *world) control(t *testing.T) {
 	results := w.underLoad(t, "control", func() {
 		w.upgrade(t, provider, "gateway.peerWaitSeconds=0")
 		w.rolledOut(t, provider)
-		w.says(t, provider, "GatewaysReachable", "False")
-		w.says(t, provider, "GatewaysReachable", "True Reached")
+		w.awaitCondition(t, provider, "GatewaysReachable", "False")
+		w.awaitCondition(t, provider, "GatewaysReachable", "True Reached")
 	})
 	if load.Failed(results) == 0 {
 		t.Error("no request has failed, so the other tests prove nothing")
@@ -132,11 +132,11 @@ func (w *world) shared(t *testing.T) {
 	w.upgrade(t, consumer, "gateway.expose.shared=true,gateway.expose.proxyProtocolFrom={10.0.0.0/8,172.16.0.0/12,192.168.0.0/16}")
 	w.provision(t, consumer, kind.Balancer{TrustAfter: time.Second, ProxyProtocol: true}, "causeway-gateways")
 	w.rolledOut(t, consumer)
-	w.says(t, consumer, "GatewaysReachable", "True Reached")
+	w.awaitCondition(t, consumer, "GatewaysReachable", "True Reached")
 	host := "causeway-gateways." + consumer + ".balancer.test"
 	got := w.kubectl(t, consumer, "get", "meshfederation", "demo", "-o", "jsonpath={.status.gateways[*].address}")
 	if want := host + ":15443 " + host + ":15444"; got != want {
 		t.Errorf("the addresses are %q, want %q", got, want)
 	}
-	w.says(t, provider, "Ready", "True")
+	w.awaitCondition(t, provider, "Ready", "True")
 }

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/causeway-mesh/causeway/e2e/internal/story"
 	"github.com/causeway-mesh/causeway/e2e/kind"
 	"github.com/causeway-mesh/causeway/e2e/load"
 )
@@ -34,12 +35,7 @@ type world struct {
 	url           string   // of the import, by IP, so that the load needs no DNS
 }
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
+var must = story.Must
 
 func within(t *testing.T, limit time.Duration) context.Context {
 	ctx, cancel := context.WithTimeout(t.Context(), limit)
@@ -149,8 +145,8 @@ func (w *world) rolledOut(t *testing.T, cluster string) {
 	must(t, err)
 }
 
-// says waits until a condition's "status reason message" contains every word.
-func (w *world) says(t *testing.T, cluster, condition string, words ...string) {
+// awaitCondition waits until a condition's "status reason message" contains every word.
+func (w *world) awaitCondition(t *testing.T, cluster, condition string, words ...string) {
 	t.Helper()
 	path := fmt.Sprintf(`jsonpath={range .status.conditions[?(@.type==%q)]}{.status} {.reason} {.message}{end}`, condition)
 	must(t, kind.Await(within(t, 90*time.Second), condition+" in "+cluster, func(ctx context.Context) error {

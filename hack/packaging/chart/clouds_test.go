@@ -42,6 +42,7 @@ func TestTheCloudsValuesFilesRender(t *testing.T) {
 		"gke.yaml":        {2, "cloud.google.com/l4-rbs", "enabled"},
 		"aks.yaml":        {2, "service.beta.kubernetes.io/azure-load-balancer-health-probe-interval", "5"},
 		"bare-metal.yaml": {balancers: 1},
+		"k3s.yaml":        {balancers: 1},
 	}
 	files, err := filepath.Glob(dir + "/../clouds/*.yaml")
 	if err != nil || len(files) != len(want) {
@@ -127,5 +128,15 @@ func TestIssuersGetACommonNameAndGatewaysTheRoot(t *testing.T) {
 		return v.ConfigMap != nil && v.ConfigMap.Name == api.ConfigMapTrust && *v.ConfigMap.Optional
 	}) {
 		t.Error(volumes)
+	}
+}
+
+func TestOperatorsGetTheTenantLabels(t *testing.T) {
+	objects := rendered(t, `tenantLabels: {fixed: {team: platform, example.org/tier: "1"}, fromNamespace: [team, owner]}`)
+	env := find[*appsv1.Deployment](t, objects, "causeway-operator").Spec.Template.Spec.Containers[0].Env
+	for name, value := range map[string]string{"CAUSEWAY_TENANT_LABELS": "example.org/tier=1,team=platform", "CAUSEWAY_TENANT_LABELS_FROM_NAMESPACE": "team,owner"} {
+		if !slices.Contains(env, corev1.EnvVar{Name: name, Value: value}) {
+			t.Errorf("no %s=%s in %v", name, value, env)
+		}
 	}
 }

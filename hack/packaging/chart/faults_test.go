@@ -58,6 +58,8 @@ var faults = map[string]struct{ values, want string }{
 	"a CA without TLS":        {`tracing: {endpoint: "http://collector", caSecretName: ca}`, "is plain http: write https://"},
 	// The schema's words.
 	"a proxy without a mask": {`gateway: {expose: {proxyProtocolFrom: [10.0.0.1]}}`, "/gateway/expose/proxyProtocolFrom"},
+	"a reserved label":       {`tenantLabels: {fromNamespace: [kubernetes.io/service-name]}`, "/tenantLabels/fromNamespace"},
+	"two labels in a value":  {`tenantLabels: {fixed: {team: "a,b=c"}}`, "/tenantLabels/fixed/team"},
 	"an unknown exposure":    {`gateway: {expose: {type: Ingress}}`, "/gateway/expose/type"},
 	"a misspelt key":         {`gateway: {expose: {nodePort: 30443}}`, "nodePort"},
 	"a bad cluster name":     {`cluster: {name: EU_West}`, "/cluster/name"},
