@@ -7,12 +7,14 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/httprule"
 	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/gateway"
 )
 
 // actingPod does what a request's path says. Its delay is in real time, as are the times that gateways measure.
@@ -134,6 +136,29 @@ func TestACallerThatLeavesIsNoFailure(t *testing.T) {
 		got := s.awaitSplit(t, "an unanswered try", func(s table.Split) bool { return s.Unanswered == 1 })
 		if got.Calls.Total() > got.Calls[table.SourceCaller] || got.Tries.Total() > 0 {
 			t.Errorf("calls %v, tries %v", got.Calls, got.Tries)
+		}
+	})
+}
+
+// One suspicion, which may be wrong, moves all requests that wait at hung pods or poll.
+func TestRequestsThatASuspicionTakesFromTheirPodsAreNoFailuresOfTheLink(t *testing.T) {
+	t.Parallel()
+	inParallel(t, []httpVersion{http1, h2c}, func(t *testing.T, v httpVersion) {
+		const waiting = 8
+		silent := new(cable)
+		s := throughPair.importsWithoutStalls(t, httpExport{pods: []string{actingPod(t)}, spare: []string{httpPod(t, "spare")}, cable: silent,
+			configure: func(c *gateway.Config) { c.AttemptMin = 2 * time.Second }})
+		var calls sync.WaitGroup
+		get := func() { s.once(t, v, http.MethodGet, "/hang").wantStatus(t, http.StatusOK) }
+		for range waiting {
+			calls.Go(get)
+		}
+		await(t, "the requests' acceptance", func() bool { return s.consumer.count(t, "causeway_egress_attempts_total", "accepted") >= waiting })
+		silent.cut.Store(true)
+		calls.Go(get) // its overdue acceptance makes the path suspect
+		calls.Wait()
+		if got := s.awaitSplit(t, "all answers", func(s table.Split) bool { return s.Pod.Total() > waiting }); got.Tries[table.SourceLink] != 1 {
+			t.Errorf("the failed tries are %v, want one of the link's", got.Tries)
 		}
 	})
 }

@@ -167,11 +167,15 @@ func SourceOf(err error) table.Source {
 	return table.SourceUnknown
 }
 
-// BlameCut is Blame for a try whose stream neither of its ends has ended.
+// BlameCut is Blame for an accepted try whose stream neither of its ends has ended. A suspicion fails no such try: it may
+// be wrong, and it moves at once all that wait for their pods, however long they have.
 func (s *Search) BlameCut(c federation.ClusterName, stream *tunnel.Stream) {
-	if SourceOf(stream.Cut()) == table.SourceRule {
+	switch cut := stream.Cut(); {
+	case SourceOf(cut) == table.SourceRule:
 		s.NoteFailure(table.SourceRule, table.Failure{})
-		return
+	case errors.Is(cut, tunnel.ErrSuspect):
+		s.NoteFailure(table.SourceLink, table.Failure{})
+	default:
+		s.Blame(c, table.SourceLink, table.Failure{})
 	}
-	s.Blame(c, table.SourceLink, table.Failure{})
 }
