@@ -32,6 +32,7 @@ func (s *scene) explainsOutcomes(t *testing.T) {
 		"every call gets 401":        s.explainsUnauthorized,
 		"a third get 429":            s.explainsThrottling,
 		"some always get 404":        s.explainsNoUsualStatus,
+		"a server on 127.0.0.1":      s.explainsLoopbackServer,
 		"dropped SYNs":               s.explainsDroppedSYNs,
 		"TLS, and then resets":       s.explainsWrongProtocol,
 		"one pod of three fails":     s.explainsOneFailingPod,
@@ -157,6 +158,17 @@ func (s *scene) explainsWrongTargetPort(t *testing.T) {
 	for _, cluster := range bothCallers {
 		w.awaitSentence(t, cluster, causeWithin, explain.DetailConnectionRefused, "Pods in us-east refuse connections on port 8081", "targetPort", "127.0.0.1")
 		w.in(cluster).Await(t, "explain "+w.id, "the gateway's own 5xx")
+	}
+}
+
+func (s *scene) explainsLoopbackServer(t *testing.T) {
+	l, err := s.world.Clusters["us-east"].Site.Listen("tcp", "127.0.0.1:8083")
+	noError(t, err)
+	t.Cleanup(func() { _ = l.Close() })
+	w := s.calledFrom(t, 0, bothCallers...)
+	w.setEndpoint(t, "", 8083)
+	for _, cluster := range bothCallers {
+		w.awaitSentence(t, cluster, causeWithin, explain.DetailConnectionRefused, "refuse connections on port 8083", "not only on 127.0.0.1")
 	}
 }
 
