@@ -164,6 +164,9 @@ func (e *examination) findFailures(cluster federation.ClusterName, s *table.Requ
 			f.cause = explain.CauseLinkLossy
 		case source == table.SourceLink && l.slow():
 			f.cause = explain.CauseLinkSlow
+		case source == table.SourceLink && f.impact == absorbed && !lately(l.downAt, e.in.Now) && e.drillBehind(&f) == nil:
+			e.add(e.pause(cluster, failed, tries))
+			continue
 		}
 		if f.cluster == cluster {
 			e.narrow(&f, failed)
@@ -172,6 +175,17 @@ func (e *examination) findFailures(cluster federation.ClusterName, s *table.Requ
 		}
 		f.text = e.failureText(&f, failed, tries)
 		e.add(f)
+	}
+}
+
+// pause is the finding for tries that have failed on the way, where neither callers nor heartbeats show a fault.
+// A gateway that stands still for a moment fails them as a link does.
+func (e *examination) pause(cluster federation.ClusterName, failed, tries uint32) finding {
+	return finding{
+		cause: explain.CauseUndecided, cluster: cluster, impact: unsure,
+		text: fmt.Sprintf("Cause unknown: %d of %d tries at %s were not accepted or were cut in the last 10 s, but its heartbeats are as usual. %s",
+			failed, tries, cluster, e.failedText()),
+		next: fmt.Sprintf("If this recurs, look for pauses of the gateways of %s, and for a balancer or firewall that drops connections to them.", cluster),
 	}
 }
 

@@ -19,8 +19,8 @@ type link struct {
 	rtt, lag, formerLag time.Duration
 	loss                float64
 	degraded            bool
-	// slowAt and lossyAt are when it last was so; 0 is never.
-	slowAt, lossyAt time.Duration
+	// slowAt and lossyAt are when it last was so, and downAt when one of its paths last was down; 0 is never.
+	slowAt, lossyAt, downAt time.Duration
 }
 
 // observe takes the paths to the cluster that are up.
@@ -69,6 +69,8 @@ func (t *Tracker) observeLinks(in *Input) {
 		for i := range g.Paths {
 			if p := &g.Paths[i]; p.State == table.PathUp && p.RTT > 0 {
 				paths[p.Cluster] = append(paths[p.Cluster], p)
+			} else if l := t.links[p.Cluster]; l != nil && p.State == table.PathDown {
+				l.downAt = in.Now
 			}
 		}
 	}

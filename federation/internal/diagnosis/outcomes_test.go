@@ -1,6 +1,7 @@
 package diagnosis_test
 
 import (
+	"fmt"
 	"net/http"
 	"strings"
 	"testing"
@@ -77,6 +78,36 @@ func TestEverySourceOfFailuresReachesTheSentence(t *testing.T) {
 	for source := range table.Source(len(table.Failures{})) {
 		wantSentence(t, newWorld(1).failAll(source, table.Failure{}), causes[source], "50 of 50 call")
 	}
+}
+
+func TestPropertyHiddenFailuresAloneDoNotProveThatALinkFails(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		w := drawWorld(t)
+		w.play(10 * time.Second)
+		wasDown := rapid.Bool().Draw(t, "a path was down")
+		w.pathDown = wasDown
+		drilled := rapid.Bool().Draw(t, "a drill cuts the link")
+		if drilled {
+			w.input.DrillRuns = map[string]federation.DrillRun{"x": {Run: "1", Phase: federation.DrillInjected, DrillSpec: federation.DrillSpec{
+				Target: federation.DrillTarget{Region: "east"}, Fault: federation.Fault{Kind: federation.FaultBlackHole}, Duration: time.Minute,
+			}}}
+		}
+		w.step()
+		w.pathDown = false
+
+		const calls = 50
+		failed := rapid.Uint32Range(3, calls).Draw(t, "failed tries")
+		s := table.RequestStats{Count: rapid.Uint32Range(0, calls).Draw(t, "calls served there")}
+		s.Split.Tries[table.SourceLink] = failed
+		w.input.Requests, w.now = table.Requests{checkout: {home: s, standby: {Count: calls - s.Count}}}, w.now+diagnosis.Interval
+		want := explain.CauseUndecided
+		if wasDown || drilled {
+			want = explain.CauseLinkFails
+		}
+		if d := w.observe().Of(checkout); d.Cause != want || d.Failing > 0 || !strings.Contains(d.Finding, fmt.Sprintf(": %d of %d tries", failed, s.Count+failed)) {
+			t.Fatalf("want %s, got %s: %s", want, d.Cause, d)
+		}
+	})
 }
 
 func TestATimeoutIsBlamedOnlyIfThePodsAreAsFastAsEver(t *testing.T) {

@@ -51,6 +51,8 @@ type world struct {
 	// outliers and pool are reported as they are.
 	outliers table.Outliers
 	pool     table.Pool
+	// pathDown: a second gateway of the exporter is silent.
+	pathDown bool
 
 	now      time.Duration
 	seconds  map[time.Duration]*table.RequestStats // by the second in which their calls end
@@ -165,6 +167,9 @@ func (w *world) observe(degraded ...table.DegradedTarget) *diagnosis.Report {
 	w.input.Gateways = []*table.GatewayReport{{Degraded: degraded, Paths: []table.PathReport{
 		{Cluster: home, State: table.PathUp, RTT: w.rtt + w.faults.delay + lag/2, Lag: lag, RecentLoss: w.lossSeen},
 	}}}
+	if g := w.input.Gateways[0]; w.pathDown {
+		g.Paths = append(g.Paths, table.PathReport{Cluster: home, State: table.PathDown})
+	}
 	if w.pool.Open > 0 {
 		w.input.Gateways[0].Pools = map[federation.ServicePort]table.Pool{checkout: w.pool}
 	}
