@@ -161,7 +161,7 @@ func (c *callChain) moves(t *testing.T) {
 func (c *callChain) showsMap(t *testing.T) {
 	l := listenForBrowser(t)
 	go c.ForwardConsole(l, c.world.Clusters["us-east"])
-	console := &onCall{Page: browser.New(t), s: c.scene, url: "http://" + l.Addr().String() + "/"}
+	console := &onCall{Page: browser.NewNice(t), s: c.scene, url: "http://" + l.Addr().String() + "/"}
 	console.open(t, "map?namespace="+c.front.namespace)
 	console.Shows(t, ".graph", "front.*middle.*back|back.*front.*middle")
 	console.Shows(t, ".pairs:has(tbody)", c.middle.id+" "+c.back.id+` \S+ req/s 0% .* 100% to us-west`)

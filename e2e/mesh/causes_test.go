@@ -229,7 +229,7 @@ func (s *scene) explainsSlowPods(t *testing.T) {
 
 	l := listenForBrowser(t)
 	go s.ForwardConsole(l, s.world.Clusters["eu-west"])
-	console := &onCall{Page: browser.New(t), s: s, url: "http://" + l.Addr().String() + "/"}
+	console := &onCall{Page: browser.NewNice(t), s: s, url: "http://" + l.Addr().String() + "/"}
 	console.open(t, "services/"+w.id)
 	console.Shows(t, ".cause", sentence+".* Check the pods of "+w.id)
 	console.Shows(t, ".times:has(canvas)", `us-east .* [34]\d\d ms usually \d\d ms`)

@@ -26,6 +26,9 @@ func (m *Mesh) CtlAs(ctx context.Context, c *testbed.Cluster, user testbed.Ident
 	if err := c.Site.Start(cmd); err != nil {
 		return "", err
 	}
+	if m.World.OnCommand != nil {
+		m.World.OnCommand(cmd.Process.Pid)
+	}
 	err = cmd.Wait()
 	return out.String(), err
 }

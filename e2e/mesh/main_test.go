@@ -33,7 +33,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// hangAfter is twice what the longest test takes on a slow machine.
+// hangAfter is twice what any test but TestTraffic takes on a slow machine.
 const hangAfter = 12 * time.Minute
 
 // besideOthers makes a test parallel, and ends it if it hangs. Each has clusters and a network of its own.

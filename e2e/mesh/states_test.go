@@ -113,7 +113,7 @@ func (s *scene) rewritesShare(t *testing.T) {
 
 	l := listenForBrowser(t)
 	go s.ForwardConsole(l, s.world.Clusters["eu-west"])
-	console := &onCall{Page: browser.New(t), s: s, url: "http://" + l.Addr().String() + "/"}
+	console := &onCall{Page: browser.NewNice(t), s: s, url: "http://" + l.Addr().String() + "/"}
 	console.open(t, "services/"+w.id)
 	console.Shows(t, ".heading:has(.icon.bad) + .cause.bad + .notes", "us-east is degraded")
 	console.Shows(t, ".targets .badge.bad", "Degraded")

@@ -13,15 +13,21 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/causeway-mesh/causeway/e2e/internal/priority"
 	"github.com/causeway-mesh/causeway/e2e/internal/story"
+	"github.com/causeway-mesh/causeway/e2e/internal/watchdog"
 	"github.com/causeway-mesh/causeway/e2e/mesh"
 	"github.com/causeway-mesh/causeway/e2e/testbed"
 )
 
 // TestTraffic plays what decides the path of a call, and what tells of it, on one federation.
 func TestTraffic(t *testing.T) {
-	besideOthers(t)
+	t.Parallel()
+	watchdog.Start(t, 2*hangAfter) // with the parts that CI leaves out, it takes about hangAfter
 	s := newTracedScene(t)
+	// This process is the links and the pods. If the commands of twenty lanes starved it, explain would rightly blame those.
+	noError(t, priority.LowerControlPlanes(s.world))
+	priority.LowerCommands(s.world)
 	s.returnsQuickly(t)
 	// This part comes before the rules: it simulates the loss of each region, which a fenced service does not survive.
 	s.chapter(t, "drills", s.judgesStandbys)

@@ -36,6 +36,9 @@ func (c *Cluster) Kubectl(ctx context.Context, stdin io.Reader, args ...string) 
 	if err := c.Site.Start(cmd); err != nil {
 		return "", fmt.Errorf("starting kubectl: %w", err)
 	}
+	if c.w.OnCommand != nil {
+		c.w.OnCommand(cmd.Process.Pid)
+	}
 	if err := cmd.Wait(); err != nil {
 		return out.String(), fmt.Errorf("kubectl --context %s %s: %w: %s", c.Name, strings.Join(args, " "), err, strings.TrimSpace(errs.String()))
 	}

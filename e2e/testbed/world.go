@@ -133,6 +133,8 @@ type World struct {
 	// OnExit is called for every process that ends without having been asked to.
 	// Set it before the first process starts; it must not block for long.
 	OnExit func(*Process)
+	// OnCommand is told the process id of each kubectl and causewayctl that has started. It may be nil.
+	OnCommand func(pid int)
 
 	cfg   Config
 	host  *Host

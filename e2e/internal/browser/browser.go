@@ -44,6 +44,11 @@ type Page struct {
 // New starts Chromium, which ends with the test.
 func New(t *testing.T) *Page {
 	t.Helper()
+	return start(t)
+}
+
+func start(t *testing.T, further ...chromedp.ExecAllocatorOption) *Page {
+	t.Helper()
 	path, err := exec.LookPath("chromium")
 	if err != nil {
 		t.Fatalf("%v: run `make chromium`", err)
@@ -52,7 +57,7 @@ func New(t *testing.T) *Page {
 		chromedp.NoSandbox, // it does not start as root otherwise
 		chromedp.StartTimeout(timeout), chromedp.Flag("hide-scrollbars", true), chromedp.Flag("disable-lcd-text", true),
 		chromedp.Flag("no-proxy-server", true), chromedp.Flag("host-resolver-rules", "MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"))
-	ctx, stopBrowser := chromedp.NewExecAllocator(context.Background(), options...)
+	ctx, stopBrowser := chromedp.NewExecAllocator(context.Background(), append(options, further...)...)
 	ctx, closeTab := chromedp.NewContext(ctx)
 	p, messages := &Page{ctx: ctx}, chromedp.Console(ctx)
 	var collecting sync.WaitGroup
