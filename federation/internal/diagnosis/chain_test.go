@@ -40,8 +40,8 @@ type application struct {
 	random *rand.Rand
 	tiers  []*tier
 	rate   int
-	// patience is how long the outermost client waits, and all calls end with it. With 0 a call that hangs never ends.
-	patience time.Duration
+	// timeout is how long the outermost client waits, and all calls end with it. With 0 a call that hangs never ends.
+	timeout time.Duration
 	// unseen says that the first tier is called directly.
 	unseen bool
 	onHost []federation.ServiceName
@@ -53,7 +53,7 @@ type application struct {
 }
 
 func newApplication(seed uint64, names ...string) *application {
-	a := &application{random: rand.New(rand.NewPCG(seed, 0)), rate: 10, patience: 3 * time.Second, open: table.Pairs{}}
+	a := &application{random: rand.New(rand.NewPCG(seed, 0)), rate: 10, timeout: 3 * time.Second, open: table.Pairs{}}
 	for i, text := range names {
 		name, _ := federation.ParseServiceName(text)
 		a.tiers = append(a.tiers, &tier{port: federation.ServicePort{Service: name, Port: 80}, times: 1, takes: 3 * time.Millisecond})
@@ -85,7 +85,7 @@ func (a *application) call(from federation.ServiceName, to *tier, depth int) (to
 		}
 	}
 	pair := table.PairTarget{CallPair: federation.CallPair{Caller: from, Port: to.port}}
-	if hung && a.patience == 0 && depth > 0 {
+	if hung && a.timeout == 0 && depth > 0 {
 		a.open[pair] = a.open[pair].Plus(table.PairStats{Open: 1})
 		return 0, false, true
 	}
@@ -94,7 +94,7 @@ func (a *application) call(from federation.ServiceName, to *tier, depth int) (to
 		pair.Cluster, link = standby, 66*time.Millisecond
 	}
 	if hung {
-		took, failed = max(a.patience, time.Second), false
+		took, failed = max(a.timeout, time.Second), false
 	}
 	if to.pooled {
 		a.open[table.PairTarget{CallPair: pair.CallPair}] = table.PairStats{Open: 4}
@@ -175,7 +175,7 @@ var chainFaults = map[string]func(*application, *tier){
 	"fails":          func(_ *application, t *tier) { t.fail = 1 },
 	"fails at times": func(_ *application, t *tier) { t.fail = 0.4 },
 	"hangs":          func(_ *application, t *tier) { t.hang = 1 },
-	"hangs for ever": func(a *application, t *tier) { t.hang, a.patience = 1, 0 },
+	"hangs for ever": func(a *application, t *tier) { t.hang, a.timeout = 1, 0 },
 	"is slow":        func(_ *application, t *tier) { t.takes = 300 * time.Millisecond },
 }
 
@@ -214,7 +214,7 @@ func TestPropertyADependencyThatAlwaysHasErrorsIsNotBlamed(t *testing.T) {
 				t.Fatal(d)
 			}
 		}
-		if a.patience > 0 && (!d.Cause.OfPods() || !strings.Contains(d.Next, "unseen")) {
+		if a.timeout > 0 && (!d.Cause.OfPods() || !strings.Contains(d.Next, "unseen")) {
 			t.Fatalf("%s: %s", d.Cause, d)
 		}
 	})
