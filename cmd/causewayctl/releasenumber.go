@@ -19,6 +19,7 @@ func releases() []numberedCommit {
 		{"8ee7b853211e7399deaf150ed5bae98b495ba565", "0.6.0"},
 		{"e072c7da33c6e2db4770f8a6098201cc1f4bd038", "0.7.0"},
 		{"ac1588cf0680849c88fd78deae5667ddea47d73c", "0.8.0"},
+		{"a6c3fe836f7a6f703660c77b1ebb3cd3f1eb0287", "0.9.0"},
 	}
 }
 

@@ -43,6 +43,7 @@ func (s *trustScene) bindBilling(t *testing.T) {
 	s.in(recordedMember).Run(t, "bind billing/own")
 	for _, name := range []string{"moved", "guarded", "ending", "free", "ruled", "fenced"} {
 		noError(t, member.Apply(t.Context(), fmt.Sprintf(recordedBilling, name)))
+		s.awaitOutput(t, recordedMember, name, "get", "serviceimport", name, "-n", "billing", "--ignore-not-found", "-o", "name")
 		s.in(recordedMember).Run(t, "bind --always billing/"+name)
 	}
 	s.in(recordedMember).Run(t, "bind billing/alias --import moved")

@@ -24,8 +24,8 @@ const recordedReads = `reads: [{service: shop.v1.Catalog}, {service: shop.v1.Car
 
 // recordedSession is a user's key, and the pod that the release has given it.
 type recordedSession struct {
-	// Cookie is a Set-Cookie line, and Header the value of the session's header. One of them is set.
-	Cookie, Header string `json:",omitempty"`
+	// Cookie and PortCookie are the Set-Cookie lines of the plain cookie and of the port's. Header is the value of the session's header.
+	Cookie, PortCookie, Header string `json:",omitempty"`
 	// Instance is the instance ID of Cluster, and Pod the address of the pod.
 	Cluster, Instance, Pod string
 }
@@ -64,7 +64,14 @@ func (w *webService) sessions(t *testing.T, header string) (all []recordedSessio
 		}
 		noError(t, response.Body.Close())
 		one := homes[response.Header.Get("Cluster")]
-		one.Cookie, one.Header = response.Header.Get("Set-Cookie"), request.Header.Get(header)
+		one.Header = request.Header.Get(header)
+		for _, line := range response.Header.Values("Set-Cookie") {
+			if strings.HasPrefix(line, "route=") {
+				one.Cookie = line
+			} else {
+				one.PortCookie = line
+			}
+		}
 		if one.Cluster != "" && one.Cookie+one.Header != "" && served[one.Cluster] < 4 {
 			all = append(all, one)
 			served[one.Cluster]++

@@ -76,12 +76,15 @@ spec: {cluster: us-west, service: {namespace: shop, name: checkout}, for: 24h, b
 func TestRecord(t *testing.T) {
 	to, s := recordDirectory(t), newScene(t)
 	cluster, work := s.world.Clusters[recorded], t.TempDir()
+	s.labelTenants(t)
 	s.Amend = func(c *testbed.Command) { c.Args = append(c.Args, "--state-dir", work) }
 	noError(t, s.ReplaceGateway(t.Context(), cluster, 1))
 	s.keepAddresses(t, work)
 	noError(t, os.MkdirAll(to, 0o750))
 	s.keepSessions(t, to)
+	s.keepNear(t)
 	s.useEverything(t)
+	s.saveLabelled(t, work)
 
 	for name, args := range map[string][]string{
 		"resources.json":  {"get", "causeway,serviceexports,serviceimports", "--all-namespaces", "-o", "json"},
@@ -92,7 +95,12 @@ func TestRecord(t *testing.T) {
 	}
 	s.store(t, "sha256", "backup", filepath.Join(work, "backup.db"))
 	s.Store.Stop()
-	pack(t, to, "-C", work, "table", "backup.db", "kept.json", "-C", filepath.Join(s.world.Dir, "store", "1"), "data")
+	noError(t, os.Mkdir(filepath.Join(work, "rebooted"), 0o750))
+	for _, name := range []string{"table", "table-boot"} { // without the second file, a table keeps its pods
+		noError(t, os.Link(filepath.Join(work, name), filepath.Join(work, "rebooted", name)))
+	}
+	pack(t, to, "-C", work, "table", "rebooted", "backup.db", "kept.json", "labelled.json", "-C", filepath.Join(s.world.Dir, "store", "1"), "data")
+	noError(t, s.StartStoreMember(t.Context(), 1)) // the clean-up withdraws exports and drills
 }
 
 func recordDirectory(t *testing.T) string {
@@ -128,6 +136,7 @@ func (s *scene) useEverything(t *testing.T) {
 	})
 
 	s.checkStandbys(t)
+	s.passAfterFailure(t)
 	s.endHold(t)
 	s.rollOutWarned(t)
 	s.orderAndHold(t)

@@ -64,8 +64,11 @@ func recordings(data string) []recording {
 	case "e072c7d": // it has no declared read, session or ended hold
 		all[0].kinds = heldData()
 		all = append(all, declared)
-	default:
+	case "ac1588c": // it has no near, attribute of a cookie, ordered finding or tenant label
 		all[0].kinds = sessionData()
+		all = append(all, declared)
+	default:
+		all[0].kinds = nearData()
 		all = append(all, declared)
 	}
 	return all

@@ -17,8 +17,8 @@ import (
 
 // releasedSession is what e2e/mesh/record_sessions_test.go has recorded of one user.
 type releasedSession struct {
-	Cookie, Header, Instance, Pod string
-	Cluster                       federation.ClusterName
+	Cookie, PortCookie, Header, Instance, Pod string
+	Cluster                                   federation.ClusterName
 }
 
 // Browsers keep cookies through an upgrade, and callers their headers.
@@ -34,12 +34,17 @@ func TestASessionOfAReleaseKeepsItsClusterAndItsPod(t *testing.T) {
 			t.Fatalf("%s has no sessions: %v", file, err)
 		}
 		for _, s := range sessions {
-			s.check(t)
+			s.check(t, s.Cookie)
+			if s.PortCookie != "" {
+				s.check(t, s.PortCookie)
+				s.check(t, s.Cookie, s.PortCookie)
+			}
 		}
 	}
 }
 
-func (s releasedSession) check(t *testing.T) {
+// check sends the cookies of some Set-Cookie lines.
+func (s releasedSession) check(t *testing.T, lines ...string) {
 	route := &table.Route{
 		Port:  federation.ServicePort{Service: federation.ServiceName{Namespace: "shop", Name: "web-22"}, Port: 80},
 		Tiers: []table.Tier{{Targets: []table.Target{{Cluster: "us-east", Share: 500}}}, {Targets: []table.Target{{Cluster: "us-west", Share: 500}}}},
@@ -47,8 +52,10 @@ func (s releasedSession) check(t *testing.T) {
 	if route.AppProtocol, route.HTTP.Session.Cookie = "http", "route"; s.Header != "" {
 		route.HTTP.Session = federation.HTTPSession{Header: "X-User"}
 	}
-	cookie, _, _ := strings.Cut(s.Cookie, ";")
-	head, err := http1.ParseRequest("GET / HTTP/1.1\r\nHost: web\r\nCookie: " + cookie + "\r\nX-User: " + s.Header + "\r\n\r\n")
+	for i, line := range lines {
+		lines[i], _, _ = strings.Cut(line, ";")
+	}
+	head, err := http1.ParseRequest("GET / HTTP/1.1\r\nHost: web\r\nCookie: " + strings.Join(lines, "; ") + "\r\nX-User: " + s.Header + "\r\n\r\n")
 	if err != nil {
 		t.Fatal(err)
 	}
