@@ -245,3 +245,27 @@ func TestAServiceWithoutAnyReadyPodHasACauseWithoutCallers(t *testing.T) {
 		}
 	}
 }
+
+func TestAChanceRunOfLongPollsIsNoFault(t *testing.T) {
+	for name, c := range map[string]struct {
+		seed          uint64
+		rate          int
+		pod, pollTime time.Duration
+		sigma, polls  float64
+		answered      bool
+	}{
+		"answered":   {0x2be, 4, 159 * time.Millisecond, 1004 * time.Millisecond, 0, 0.375, true},
+		"unanswered": {0, 3, time.Millisecond, 1250 * time.Millisecond, 1, 0.3379449280910194, false},
+	} {
+		w := newWorld(c.seed)
+		w.rate, w.pod, w.sigma, w.rtt = c.rate, c.pod, c.sigma, time.Millisecond
+		w.polls, w.pollTime, w.pollsAnswered = c.polls, c.pollTime, c.answered
+		for _, d := range w.play(6 * time.Minute) {
+			if d.Cause != explain.CauseNone {
+				t.Fatalf("%s: %s", name, d)
+			}
+		}
+		w.faults.hang = 1
+		wantSentence(t, w.last(20*time.Second), explain.CausePodsHang)
+	}
+}

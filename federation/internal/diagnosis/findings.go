@@ -272,7 +272,7 @@ func (e *examination) findSilence(cluster federation.ClusterName, s *table.Split
 		return false
 	case answered == 0 && b.answered() < 1:
 		f.usual = true
-	case !b.knows(pod, e.in.Now) || more < minSlowShare || now.Bad < 1.5*float64(b.unanswered/b.windows) || now.Exceeds(b.silence()) < proof:
+	case !b.knows(pod, e.in.Now) || more < minSlowShare || now.Bad < 1.5*float64(b.unanswered/b.windows) || now.Exceeds(atMost(b.silence())) < proof:
 		return false
 	case b.answered()-answered >= min(more*now.All/2, b.answered()/3):
 		f.cause, f.impact, f.calls = e.whySilent(cluster), failing, min(s.Unanswered, e.all.Answers[federation.AnswerAbandoned]+e.all.Failed)

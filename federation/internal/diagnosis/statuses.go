@@ -122,7 +122,8 @@ func (b *statusBaseline) risen(now *statusMix, i int) bool {
 		return false
 	}
 	status, served := table.StatusAt(i), float64(b.usual.served/b.usual.windows)
-	missing := min(more*is.All/2, max(served/3, 4*math.Sqrt(served))) // few calls vary much by chance
+	// Few calls vary much by chance, in this window and in those of a young baseline.
+	missing := min(more*is.All/2, max(served/3, math.Sqrt(proof*served*(1+1/float64(b.usual.windows)))))
 	return status == http.StatusTooManyRequests || status == grpcResourceExhausted || served-float64(now.served) >= missing
 }
 

@@ -128,9 +128,16 @@ func (h *times) overBy(usual *times, windows, least float64) (best rise) {
 		}
 		typical := h.median(slow)
 		added := time.Duration(more * float64(typical-bucketTimes[bucket]))
-		if added >= slowMargin && added > best.added && now.Exceeds(before) >= least {
+		if added >= slowMargin && added > best.added && now.Exceeds(atMost(before)) >= least {
 			best = rise{share: now.Share(), typical: typical, added: added, bucket: slow}
 		}
 	}
 	return best
+}
+
+// atMost is the usual share of a kind of try, at twice its odds. A service's mix of calls varies, so a kind that it always has,
+// such as long polls, must outgrow that before it is a fault. The share of a kind that it never has stays 0.
+func atMost(usual stat.Ratio) stat.Ratio {
+	share := usual.Share()
+	return stat.Ratio{Bad: usual.All * 2 * share / (1 + share), All: usual.All}
 }
