@@ -3,7 +3,7 @@ SHELL := bash
 .SHELLFLAGS := -eu -o pipefail -c
 .DEFAULT_GOAL := help
 export GOTOOLCHAIN ?= local
-# One build configuration for programs, vet, lint and tests, so that Go compiles the dependencies once. `make vet` runs
+# One build configuration for programs, vet, lint and tests, so that Go compiles the dependencies once. `make lint` runs
 # every analyzer; `go test` would run a few of them over all dependencies again.
 export CGO_ENABLED := 0
 SHARED_FLAGS := -trimpath -buildvcs=false -vet=off
@@ -76,8 +76,8 @@ else
 endif
 
 .PHONY: test
-test: linux assets build ## vet, unit and API server tests, the chart, and one failover end to end; RACE=1 adds the race detector and the installer's tests, and SHORT=1 limits those as CI does
-	@hack/skips.sh $(MAKE) --no-print-directory --jobs 1 vet unit chart-test $(if $(SHORT),,one-failover)
+test: linux assets build ## unit and API server tests, the chart, and one failover end to end; RACE=1 adds the race detector and the installer's tests, and SHORT=1 limits those as CI does
+	@hack/skips.sh $(MAKE) --no-print-directory --jobs 1 unit chart-test $(if $(SHORT),,one-failover)
 
 .PHONY: one-failover
 one-failover:
@@ -136,16 +136,12 @@ installer-test: assets ## the tests of init, join, leave, upgrade and store grow
 
 .PHONY: chart-test
 chart-test: prerequisites ## only the tests of the Helm chart, the kustomize bases, the images and the release files
-	cd hack/packaging && go vet ./... && go test -count=1 -timeout 5m ./... # what they read lies outside the module: no cache
-
-.PHONY: vet
-vet: prerequisites ## only go vet, of benchmarks and the kind suite too
-	go vet ./... && go vet -tags e2ekind ./e2e/kind/... && go vet -tags bench ./...
+	cd hack/packaging && go test -count=1 -timeout 5m ./... # what they read lies outside the module: no cache
 
 .PHONY: lint
 lint: prerequisites ## gofmt, go vet, and golangci-lint on the files added since the first release
 	@out=$$(gofmt -l $$(git ls-files '*.go')); [ -z "$$out" ] || { echo "not gofmt-ed:"; echo "$$out"; exit 1; }
-	go vet ./...
+	go vet ./... && go vet -tags e2ekind ./e2e/kind/... && go vet -tags bench ./... && go vet -C hack/packaging ./...
 	@hack/lint-test.sh
 	hack/lint.sh
 
