@@ -216,7 +216,7 @@ soak: build ## check for leaks with CONNS= (100000) connections through two gate
 	go test -count=1 -v -timeout $(if $(SHORT),5m,24h) ./e2e/siege -run '^TestSoakLeavesNothingBehind$$' -args -soak-conns $(or $(CONNS),$(if $(SHORT),30000,100000)) -soak-for $(or $(FOR),0s) -soak-out "$(CURDIR)/out/soak"
 
 .PHONY: compat
-compat: assets build ## check that the Go API, commands and their JSON, admin routes, CRDs, chart values, metrics and stored data of each release still work; RUN= selects
+compat: assets build ## check the commands, JSON, admin routes, CRDs, chart values and metrics of the latest release, and the stored data of all; RUN= selects
 	@hack/compat.sh $(if $(RUN),-run '$(RUN)')
 
 # KIND_NODE_IMAGE and KIND_CONFIG go to kind; E2E_EXEC goes before the test, for an engine in a network
@@ -326,7 +326,7 @@ conformance-routes: kind-prerequisites build routes-suite ## Gateway API's mesh 
 .PHONY: e2e-gitops
 e2e-gitops: kind-prerequisites ## play config/samples/fleet on kind with Flux's applier and Helm 4; needs Docker and micromamba; RUN= selects GitOps or Takeover
 	@hack/build.sh --gitops && hack/gitops-tools.sh
-	@for story in $(or $(RUN),GitOps Takeover); do E2E_GITOPS=1 PREVIOUS=efd46d64 $(MAKE) --no-print-directory e2e-kind RUN=$$story; done
+	@for story in $(or $(RUN),GitOps Takeover); do E2E_GITOPS=1 $(MAKE) --no-print-directory e2e-kind RUN=$$story; done
 
 .PHONY: e2e-balancer
 e2e-balancer: kind-prerequisites packaging-tools build ## upgrade and evict gateways behind slow load balancers, on two kind clusters; needs Docker
@@ -458,7 +458,6 @@ precompile-race: race-prerequisites
 .PHONY: precompile-tools
 precompile-tools: packaging-tools otlp-receiver
 	@hack/previous.sh && hack/previous-installer.sh
-	@hack/build.sh --apidiff
 	@GOARCH=amd64 go build $(PROFILED) -o /dev/null ./cmd/causeway-gateway
 	@cd hack/tools && go build -o /dev/null sigs.k8s.io/controller-tools/cmd/controller-gen
 

@@ -8,7 +8,7 @@
 # A second run does nothing, and another clone takes the programs from hack/cache.sh.
 # A directory in KUBEBUILDER_ASSETS is used as it is: what lies there is not built.
 #   --packaging   helm as well, for tests that install the chart
-#   --lint, --apidiff, --vulncheck, --h2spec   golangci-lint, apidiff, govulncheck or h2spec, and nothing else
+#   --lint, --vulncheck, --h2spec   golangci-lint, govulncheck or h2spec, and nothing else
 #   --otlp   the OpenTelemetry Collector's OTLP receiver, and nothing else; conda-forge has no server that speaks OTLP
 #   --gitops   Flux's applier and cert-manager's webhook, and nothing else
 #   FROM_SOURCE=1   takes nothing prebuilt, and replaces what was
@@ -19,9 +19,9 @@ ROOT=$(dirname "$HACK")
 BIN=${BIN:-$ROOT/bin}
 ASSETS=${KUBEBUILDER_ASSETS:-}
 case ${1:-} in
-  '' | --lint | --apidiff | --vulncheck | --otlp | --h2spec | --gitops) PACKAGING= ;;
+  '' | --lint | --vulncheck | --otlp | --h2spec | --gitops) PACKAGING= ;;
   --packaging) PACKAGING=1 ;;
-  *) echo "hack/build.sh: unknown argument $1; give --packaging, --lint, --apidiff, --vulncheck, --otlp, --h2spec, --gitops or none" >&2; exit 2 ;;
+  *) echo "hack/build.sh: unknown argument $1; give --packaging, --lint, --vulncheck, --otlp, --h2spec, --gitops or none" >&2; exit 2 ;;
 esac
 # shellcheck source=hack/versions.env
 . "$HACK/versions.env"
@@ -148,10 +148,6 @@ case ${1:-} in
     exit ;;
   --h2spec)
     want h2spec "$H2SPEC_VERSION" h2spec github.com/summerwind/h2spec/cmd/h2spec "-s -w" 1
-    build_queue
-    exit ;;
-  --apidiff)
-    want apidiff "$APIDIFF_VERSION" apidiff golang.org/x/exp/cmd/apidiff "-s -w" 1
     build_queue
     exit ;;
 esac

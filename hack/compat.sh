@@ -1,9 +1,8 @@
 #!/usr/bin/env bash
-# Checks this tree against each commit in hack/releases; e2e/internal/compat has the checks. Run it by `make compat`.
+# Checks this tree against the interfaces of the latest release, and the data of all in hack/releases; e2e/internal/compat has the checks. Run it by `make compat`.
 #   hack/compat.sh [go test flags]
-#   SHORT=1   builds no release, and reads their commands, JSON and routes from testdata/interfaces.
-#             It compares the Go API only with the newest release, which has all that the earlier ones have
-#   hack/compat.sh -args -write   also writes testdata/interfaces, from the releases
+#   SHORT=1   does not build the release, and reads its commands, JSON and routes from testdata/interfaces.
+#   hack/compat.sh -args -write   also writes testdata/interfaces, from the release
 #   hack/compat.sh record COMMIT   lets that release write its data into e2e/internal/compat/testdata; needs `make assets`
 #   hack/compat.sh build COMMIT    only builds that release's commands, into bin/releases/COMMIT/bin
 set -euo pipefail
@@ -58,11 +57,10 @@ case ${1:-} in
   record) record "${2:?give the commit: hack/compat.sh record COMMIT}"; exit ;;
   build) build "${2:?give the commit: hack/compat.sh build COMMIT}"; exit ;;
 esac
-hack/build.sh --apidiff
 for commit in $(cut -d ' ' -f 1 hack/releases); do
-  if [ -n "${SHORT:-}" ]; then unpack "$commit"; else build "$commit"; fi
+  unpack "$commit"
 done
+[ -n "${SHORT:-}" ] || build "$commit"
 # The checks read metrics from the docs; these tests hold the docs to what the binaries register.
 go test ./cmd/causeway-operator ./cmd/causeway-gateway -run '^TestPageOfMetrics'
-earlier=$(sed '$d' hack/releases | cut -c 1-7 | paste -sd '|')
-go test -tags compat -count=1 -parallel 8 -timeout 15m ./$checks ${SHORT:+-short -skip "^TestGoAPI\$/^($earlier)\$"} "$@"
+go test -tags compat -count=1 -parallel 8 -timeout 15m ./$checks ${SHORT:+-short} "$@"

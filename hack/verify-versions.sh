@@ -21,7 +21,6 @@ check fluxsync github.com/fluxcd/pkg/ssa "$FLUX_SSA_VERSION"
 check otlp go.opentelemetry.io/collector/receiver/otlpreceiver "$OTEL_COLLECTOR_VERSION"
 check packaging helm.sh/helm/v3 "$HELM_VERSION"
 check lint github.com/golangci/golangci-lint/v2 "$GOLANGCI_LINT_VERSION"
-check apidiff golang.org/x/exp "$APIDIFF_VERSION"
 check h2spec github.com/summerwind/h2spec "$H2SPEC_VERSION"
 check vulncheck golang.org/x/vuln "$GOVULNCHECK_VERSION"
 if [ "v$CONDA_GOLANGCI_LINT_VERSION" != "$GOLANGCI_LINT_VERSION" ]; then # two versions would disagree about findings

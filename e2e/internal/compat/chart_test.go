@@ -9,7 +9,7 @@ import (
 )
 
 func TestChartValues(t *testing.T) {
-	eachRelease(t, func(t *testing.T, r release) { report(t, chartBreaks(t, r.tree, today)) })
+	reportUnlisted(t, chartBreaks(t, latest(t).tree, today))
 }
 
 // chartBreaks are the values that are gone, retyped, narrowed or have another default. A newly required

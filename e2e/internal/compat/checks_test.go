@@ -19,6 +19,7 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/serviceimport"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // checkedData is storedData with what e2e/mesh/record_checks_test.go adds.
@@ -70,7 +71,7 @@ func openKept(t *testing.T, dir string) facts {
 	elected := make(chan struct{})
 	close(elected)
 	key := client.ObjectKey{Namespace: returns.Namespace, Name: returns.Name}
-	_, err := serviceimport.NewController(kube, &events.FakeRecorder{}, oneExport{idle, returns}, elected).Reconcile(t.Context(), ctrl.Request{NamespacedName: key})
+	_, err := serviceimport.NewController(kube, &events.FakeRecorder{}, oneExport{idle, returns}, elected, nil).Reconcile(t.Context(), ctrl.Request{NamespacedName: key})
 	must(t, err)
 	var imported mcs.ServiceImport
 	must(t, kube.Get(t.Context(), key, &imported))
@@ -85,7 +86,7 @@ type oneExport struct {
 	service federation.ServiceName
 }
 
-func (e oneExport) View() *engine.View {
+func (e oneExport) View() *reconcile.View {
 	export := federation.Export{Cluster: recordedFounder, Service: e.service, Order: 1, Ports: []federation.ExportedPort{{Name: "http", Port: 80, Protocol: federation.TCP}}}
-	return &engine.View{Configured: true, StoreSynced: true, Self: recordedCluster, Exports: map[federation.ServiceName][]federation.Export{e.service: {export}}}
+	return &reconcile.View{Configured: true, StoreSynced: true, Self: recordedCluster, Exports: map[federation.ServiceName][]federation.Export{e.service: {export}}}
 }

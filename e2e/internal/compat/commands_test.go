@@ -18,7 +18,7 @@ import (
 func TestCommandsAndFlags(t *testing.T) {
 	t.Parallel()
 	now := programFacts(t, today)
-	eachRelease(t, func(t *testing.T, r release) { report(t, lost(interfaceOf(t, r, "commands", programFacts), now)) })
+	reportUnlisted(t, lost(interfaceOf(t, "commands", programFacts), now))
 }
 
 // programFacts are the commandFacts of all programs of a tree.

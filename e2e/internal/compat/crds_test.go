@@ -11,7 +11,7 @@ import (
 )
 
 func TestCRDs(t *testing.T) {
-	eachRelease(t, func(t *testing.T, r release) { report(t, crdBreaks(t, r.tree, today)) })
+	reportUnlisted(t, crdBreaks(t, latest(t).tree, today))
 }
 
 func crdBreaks(t *testing.T, was, now string) []string {

@@ -12,13 +12,14 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-var write = flag.Bool("write", false, "write testdata/interfaces from the releases")
+var write = flag.Bool("write", false, "write testdata/interfaces from the latest release")
 
-// interfaceOf is what derive finds in a release. That takes a build of the release and has the same result every
+// interfaceOf is what derive finds in the latest release. That takes a build of the release and has the same result every
 // time, so a short run reads the result from a file. Any other run checks the file.
-func interfaceOf[T facts | documents](t *testing.T, r release, name string, derive func(t *testing.T, tree string) T) T {
+func interfaceOf[T facts | documents](t *testing.T, name string, derive func(t *testing.T, tree string) T) T {
 	t.Helper()
 	const remedy = "run `hack/compat.sh -args -write`, and commit the result"
+	r := latest(t)
 	file := filepath.Join("testdata/interfaces", filepath.Base(r.data), name+".json")
 	if *write {
 		text, err := json.MarshalIndent(derive(t, r.tree), "", " ")

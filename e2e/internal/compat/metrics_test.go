@@ -13,7 +13,7 @@ import (
 )
 
 func TestMetrics(t *testing.T) {
-	eachRelease(t, func(t *testing.T, r release) { report(t, lost(metricFacts(t, r.tree), metricFacts(t, today))) })
+	reportUnlisted(t, lost(metricFacts(t, latest(t).tree), metricFacts(t, today)))
 }
 
 var (

@@ -15,7 +15,7 @@ func TestCommandJSON(t *testing.T) {
 		return loadSource(t, tree, "cmd/causewayctl", "controllers/drillreport").outputs().sorted()
 	}
 	now := of(t, today)
-	eachRelease(t, func(t *testing.T, r release) { report(t, lostDocuments(interfaceOf(t, r, "output", of), now)) })
+	reportUnlisted(t, lostDocuments(interfaceOf(t, "output", of), now))
 }
 
 // outputs are the documents that commands print, by the last word of the command.

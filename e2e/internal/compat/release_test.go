@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/causeway-mesh/causeway/federation/version"
 )
 
 // today is the root of this tree.
@@ -22,23 +24,25 @@ type release struct {
 	data string // what it stored
 }
 
+func releaseAt(t *testing.T, commit string) release {
+	t.Helper()
+	r := release{tree: filepath.Join(today, "bin/releases", commit), data: filepath.Join("testdata", commit[:7])}
+	if _, err := os.Stat(r.tree); err != nil {
+		t.Fatalf("%v: run `make compat`", err)
+	}
+	return r
+}
+
+func latest(t *testing.T) release {
+	t.Helper()
+	return releaseAt(t, version.Latest().Commit)
+}
+
 // eachRelease runs check as one subtest per release.
 func eachRelease(t *testing.T, check func(*testing.T, release)) {
 	t.Helper()
-	lines := string(read(t, today, "hack/releases"))
-	if lines == "" {
-		t.Fatal("hack/releases names no commit")
-	}
-	for line := range strings.Lines(lines) {
-		commit, _, numbered := strings.Cut(line, " ")
-		if len(commit) != 40 || !numbered {
-			t.Fatalf("hack/releases has %q: give a full commit hash and a version number on each line", line)
-		}
-		r := release{tree: filepath.Join(today, "bin/releases", commit), data: filepath.Join("testdata", commit[:7])}
-		if _, err := os.Stat(r.tree); err != nil {
-			t.Fatalf("%v: run `make compat`", err)
-		}
-		t.Run(commit[:7], func(t *testing.T) { check(t, r) })
+	for _, r := range version.Releases() {
+		t.Run(r.Commit[:7], func(t *testing.T) { check(t, releaseAt(t, r.Commit)) })
 	}
 }
 

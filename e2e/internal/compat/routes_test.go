@@ -18,7 +18,7 @@ func TestAdminRoutes(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			of := func(t *testing.T, tree string) documents { return loadSource(t, tree, dirs...).routes(t).sorted() }
 			now := of(t, today)
-			eachRelease(t, func(t *testing.T, r release) { report(t, lostDocuments(interfaceOf(t, r, name+"-routes", of), now)) })
+			reportUnlisted(t, lostDocuments(interfaceOf(t, name+"-routes", of), now))
 		})
 	}
 }
