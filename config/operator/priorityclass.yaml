@@ -17,16 +17,3 @@ metadata:
 value: 1000000000
 preemptionPolicy: PreemptLowerPriority
 description: Causeway's pods are scheduled before workloads, and preempt those of the lowest priority if no node has capacity.
----
-# The class of release 0.5.0, whose pods may have to be replaced during an upgrade.
-apiVersion: scheduling.k8s.io/v1
-kind: PriorityClass
-metadata:
-  name: causeway
-  labels:
-    app.kubernetes.io/part-of: causeway
-    app.kubernetes.io/version: "dev"
-    app.kubernetes.io/managed-by: kustomize
-value: 1000000000
-preemptionPolicy: Never
-description: Causeway's pods are scheduled before workloads, and preempt none.

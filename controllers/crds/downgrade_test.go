@@ -3,6 +3,7 @@ package crds
 import (
 	"errors"
 	"fmt"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -13,6 +14,7 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
+	"github.com/causeway-mesh/causeway/federation/version"
 	"github.com/causeway-mesh/causeway/internal/testneed"
 )
 
@@ -49,30 +51,10 @@ func TestNoRevertTakesFieldsAway(t *testing.T) {
 		t.Errorf("schema %d, %v", n, err)
 	}
 
-	t.Log("The operators stay while an older one would misread an object.")
-	const (
-		to5     = `{"op": "remove", "path": "/spec/template/metadata/annotations"}`
-		schema  = `"path": "/spec/template/metadata/annotations/federation.causeway.dev~1schema"`
-		to6     = `{"op": "replace", "value": "6", ` + schema + `}`
-		upgrade = `{"op": "replace", "value": "100", ` + schema + `}`
-	)
+	t.Log("The upgrade check tells the release by the same number.")
 	operators := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: api.SystemNamespace, Name: "causeway-operator"}}
-	answers(operators, fmt.Sprintf(`{"op": "test", "value": "%d", %s}`, schemaOf(definitionOf(t, c, "failoverdrills."+api.GroupName)), schema), "<nil>")
-	for _, misread := range []struct {
-		path, refused, allowed string
-		kind                   client.Object
-	}{
-		{"../../config/samples/fleet/operations/drain.yaml", to5, to6, &api.Drain{}},
-		{"../../config/samples/failoverdrill-checks.yaml", to5, to6, &api.FailoverDrill{}},
-		{"testdata/drain-except.yaml", to6, upgrade, &api.Drain{}},
-		{"testdata/drill-except.yaml", to6, upgrade, &api.FailoverDrill{}},
-	} {
-		controllertest.Apply(t, c, misread.path)
-		answers(operators, misread.refused, "first delete the ")
-		answers(operators, misread.allowed, "<nil>")
-		if err := c.DeleteAllOf(ctx, misread.kind); err != nil {
-			t.Fatal(err)
-		}
-		answers(operators, misread.refused, "<nil>")
+	n := schemaOf(definitionOf(t, c, "failoverdrills."+api.GroupName))
+	if !controllertest.Exists(t, c, operators) || operators.Spec.Template.Annotations[api.GroupName+"/schema"] != strconv.Itoa(n) || n != version.Latest().Schema+1 {
+		t.Errorf("the CRDs have schema %d, the latest release %d, and the operators %v", n, version.Latest().Schema, operators.Spec.Template.Annotations)
 	}
 }

@@ -41,12 +41,11 @@ func TestEveryPodMayConnectUnderDefaultDeny(t *testing.T) {
 
 func TestPodsRankAboveWorkloads(t *testing.T) {
 	// The API server refuses an upgrade that changes a class's value or policy.
-	for name, policy := range map[string]corev1.PreemptionPolicy{"causeway": corev1.PreemptNever, "causeway-critical": corev1.PreemptLowerPriority} {
-		if class := find[*schedulingv1.PriorityClass](t, rendered(t), name); class.Value != 1e9 || class.GlobalDefault || *class.PreemptionPolicy != policy {
-			t.Errorf("%+v", class)
-		}
+	critical := find[*schedulingv1.PriorityClass](t, rendered(t), "causeway-critical")
+	if critical.Value != 1e9 || critical.GlobalDefault || *critical.PreemptionPolicy != corev1.PreemptLowerPriority {
+		t.Errorf("%+v", critical)
 	}
-	if find[*schedulingv1.PriorityClass](t, rendered(t), "causeway-critical").Annotations["helm.sh/resource-policy"] != "keep" {
+	if critical.Annotations["helm.sh/resource-policy"] != "keep" {
 		t.Error("a rollback would delete the class while pods have it")
 	}
 	for text, class := range map[string]string{``: "causeway-critical", `priorityClassName: mine`: "mine"} {

@@ -13,15 +13,4 @@ metadata:
 value: 1000000000
 preemptionPolicy: PreemptLowerPriority
 description: Causeway's pods are scheduled before workloads, and preempt those of the lowest priority if no node has capacity.
----
-# The class of release 0.5.0, whose pods may have to be replaced during an upgrade.
-apiVersion: scheduling.k8s.io/v1
-kind: PriorityClass
-metadata:
-  name: causeway
-  labels:
-    {{- include "causeway.labels" . | nindent 4 }}
-value: 1000000000
-preemptionPolicy: Never
-description: Causeway's pods are scheduled before workloads, and preempt none.
 {{- end }}
