@@ -91,31 +91,30 @@ func Scheme() *runtime.Scheme {
 // All lists the controllers for a manager.
 func All(mgr ctrl.Manager, d Deps) []Controller {
 	recorder, elected := mgr.GetEventRecorder("causeway-operator"), mgr.Elected()
-	store := builtinstore.New(mgr.GetClient(), mgr.GetAPIReader(), d.Engine, d.Namespace).WithDialer(d.DialStore)
+	store := builtinstore.New(mgr.GetClient(), mgr.GetAPIReader(), d.Engine, d.Namespace, d.DialStore)
 	dns := cmp.Or(d.dns, dnswatch.New(nil, d.Namespace, nil))
 	charters := charter.NewController(mgr.GetClient(), d.Engine, store)
-	exports := export.NewController(mgr.GetClient(), recorder, d.Engine, elected)
-	if d.endpoints != nil {
-		exports = exports.WithEndpointsFrom(d.endpoints)
-	}
 	return []Controller{
 		store,
 		admission.NewController(admission.Deps{Client: mgr.GetClient(), Reader: mgr.GetAPIReader(), Engine: d.Engine, Store: store, Namespace: d.Namespace, Elected: elected}),
 		removal.NewController(removal.Deps{Client: mgr.GetClient(), Events: recorder, Engine: d.Engine, Store: store}),
 		charters,
-		federation.NewController(mgr.GetClient(), mgr.GetAPIReader(), recorder, d.Engine, d.Namespace, elected).WithDNS(dns.Condition).WithMembers(charters.Members).WithDialer(d.DialPeer),
+		federation.NewController(federation.Deps{
+			Client: mgr.GetClient(), Reader: mgr.GetAPIReader(), Events: recorder, Engine: d.Engine, Namespace: d.Namespace, Elected: elected,
+			DNS: dns.Condition, Members: charters.Members, Dialer: d.DialPeer,
+		}),
 		rotation.NewController(rotation.Deps{Client: mgr.GetClient(), Reader: mgr.GetAPIReader(), Events: recorder, Engine: d.Engine, Store: store, Namespace: d.Namespace, Elected: elected}),
-		exports,
-		serviceimport.NewController(mgr.GetClient(), recorder, d.Engine, elected).WithLabels(d.TenantLabels),
+		export.NewController(mgr.GetClient(), recorder, d.Engine, elected, d.endpoints),
+		serviceimport.NewController(mgr.GetClient(), recorder, d.Engine, elected, d.TenantLabels),
 		deadgateway.NewController(mgr.GetClient(), d.Engine),
-		binding.NewController(mgr.GetClient(), recorder).In(d.Namespace, d.TenantLabels),
+		binding.NewController(mgr.GetClient(), recorder, d.Namespace, d.TenantLabels),
 		gatewayneed.NewController(mgr.GetClient(), d.Engine),
 		accesspolicy.NewController(recorder, d.Engine),
 		httproute.NewController(recorder, d.Engine),
 		policy.NewController(mgr.GetClient(), recorder, d.Engine),
 		drain.NewController(mgr.GetClient(), recorder, d.Engine),
 		&holds.Keeper{Client: mgr.GetClient(), Reader: mgr.GetAPIReader(), Engine: d.Engine, Namespace: d.Namespace},
-		effectivepolicy.NewController(mgr.GetClient(), d.Engine, d.Namespace).WithLabels(d.TenantLabels),
+		effectivepolicy.NewController(mgr.GetClient(), d.Engine, d.Namespace, d.TenantLabels),
 		drill.NewController(mgr.GetClient(), recorder, d.Engine),
 		&monitor.Monitor{Client: mgr.GetClient(), Store: store, Fleet: d.Engine.Fleet, Metrics: cmp.Or(d.monitored, monitor.NewMetrics(nil)), Elected: elected},
 		dns,

@@ -164,7 +164,7 @@ func (r *Runner) watchAndCampaign(ctx context.Context, kube kubernetes.Interface
 		return fmt.Errorf("creating the controller manager: %w", err)
 	}
 	deps := r.deps
-	deps.endpoints = export.NewController(watches.GetClient(), nil, deps.Engine, nil)
+	deps.endpoints = export.NewController(watches.GetClient(), nil, deps.Engine, nil, nil)
 	if err := deps.endpoints.WatchEndpoints(watches); err != nil {
 		return fmt.Errorf("watching endpoints: %w", err)
 	}

@@ -33,7 +33,7 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/serviceimport"
 	mesh "github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/engine"
-	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/table"
 	"github.com/causeway-mesh/causeway/internal/testneed"
 )
 
@@ -237,7 +237,7 @@ func TestANamespaceWhoseWritesHangHoldsUpNoOther(t *testing.T) {
 	o := newOperated(t, time.Minute)
 	gateways := func(draining string) {
 		for _, address := range []string{"10.0.0.1", "10.0.0.2"} {
-			o.engine.OnReport(routing.GatewayReport{Instance: address, Local: address, Advertise: address + ":15443", Draining: address == draining})
+			o.engine.OnReport(table.GatewayReport{Instance: address, Local: address, Advertise: address + ":15443", Draining: address == draining})
 		}
 	}
 	checkout, tenant := mesh.ServiceName{Namespace: o.namespace, Name: "checkout"}, controllertest.Namespace(t, o.kube, "tenant")

@@ -99,8 +99,7 @@ func appendNew[T ~string](all, more []T) []T {
 	return append(all, slices.DeleteFunc(more, func(one T) bool { return slices.Contains(all, one) })...)
 }
 
-// NeedsMoves reports whether r uses per-caller orders, UnlistedNever or manual failback. Older members, which lack Member.ReadsMoves,
-// ignore these rules.
+// NeedsMoves reports whether r uses per-caller orders, UnlistedNever or manual failback.
 func (r *Rules) NeedsMoves() bool {
 	return len(r.Callers) > 0 || r.Unlisted == UnlistedNever || r.HoldAfter > 0
 }

@@ -122,5 +122,5 @@ func (s HTTPSession) String() string {
 	return ""
 }
 
-// NeedsSessions says whether the policy has what a member without Member.ReadsSessions ignores.
+// NeedsSessions says whether the policy declares reads or a session.
 func (p HTTPPolicy) NeedsSessions() bool { return p.Reads != nil || p.Session != HTTPSession{} }

@@ -27,33 +27,11 @@ type Member struct {
 	// Epoch is that of the leader that has written this; 0 is one that did not tell. A leader
 	// that finds a newer one's is not the last, and writes no more.
 	Epoch uint64
-	// ReadsAdmissions is false for a leader of a release that ignores admissions.
-	ReadsAdmissions bool
-	// ReadsExportRules is false for a leader of a release that ignores ExportRules.
-	ReadsExportRules bool
-	// ReadsRemovals is false for a leader of a release that ignores removals.
-	ReadsRemovals bool
-	// ReadsCharter is false for a leader of a release that ignores the Charter, and inherited values.
-	ReadsCharter bool
-	// Fences is false while the leader or a gateway is of a release that ignores Rules.Active and the rules by cluster.
-	Fences bool `json:",omitempty"`
-	// ReadsPromotions is false for a leader of a release that ignores Active.Promotion and Policy.ActiveInstance.
-	ReadsPromotions bool `json:",omitempty"`
-	// PodFaults is false while the leader or a gateway is of a release that ignores Order.AtPods.
-	PodFaults bool `json:",omitempty"`
-	// DrillChecks is the same for Order.Checks, real callers' answers, and faults for local callers.
-	DrillChecks bool `json:",omitempty"`
-	// ReadsMoves is false for a leader of a release that ignores MoveReports, exceptions, orders by caller and manual failback.
-	ReadsMoves bool `json:",omitempty"`
-	// ReadsSessions is false for a leader of a release that ignores a policy's declared reads and sessions.
-	ReadsSessions bool `json:",omitempty"`
-	// ReadsCookieAttributes is false for a leader of a release that ignores the attributes of a session's cookie.
-	ReadsCookieAttributes bool `json:",omitempty"`
-	// ReadsNear is false for a leader of a release that ignores Rules.Near.
-	ReadsNear bool `json:",omitempty"`
+	// Level is the lowest protocol level among the leader and its connected gateways.
+	Level Level `json:",omitempty"`
 	// Transit says that the cluster relays tunnels between other members.
 	Transit bool `json:",omitempty"`
-	// Trust is a rotation.Statement, as JSON. It is empty for a leader of a release without rotations.
+	// Trust is a rotation.Statement, as JSON.
 	Trust string
 }
 

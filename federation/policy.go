@@ -393,12 +393,11 @@ type Presence struct {
 	// Authors and Locations are digests of the authors and of the members' locations that the cluster goes by.
 	// Clusters from before the fields have none.
 	Authors, Locations string
-	// Unaccepted are its RoutingPolicies that have a mistake, at most MaxUnaccepted. Members of 0.8.0 tell none,
-	// but may keep those of a later release, so they count only while the member ReadsNear.
+	// Unaccepted are its RoutingPolicies that have a mistake, at most MaxUnaccepted.
 	Unaccepted []UnacceptedPolicy `json:",omitempty"`
 	// Rates are those of its callers, for predictions.
 	Rates CallRates `json:",omitzero"`
-	// Moves counts only while the member ReadsMoves: an earlier release keeps the field without knowing it.
+	// Moves is its part in planned moves and holds.
 	Moves MoveReport `json:",omitzero"`
 }
 

@@ -43,9 +43,6 @@ func TestOnlyNamedCallersConnectAndRefusalsBlameNobody(t *testing.T) {
 				t.Errorf("%v refusals for %s, want %v", got, reason, want)
 			}
 		}
-		if !s.exporter.gw.Report().EnforcesAccess {
-			t.Error("the report does not say that the gateway enforces")
-		}
 	})
 }
 

@@ -74,10 +74,6 @@ type Config struct {
 	// AttemptMin is how long an attempt waits for an endpoint's acceptance at least,
 	// however short the round trip. Default 150 ms.
 	AttemptMin time.Duration
-	// FullHandshakes has no effect: every tunnel has a full handshake.
-	//
-	// Deprecated: leave it out.
-	FullHandshakes bool
 	// FaultMeans are the means by which drills may lose traffic; an empty list is none. Default nil:
 	// all of federation.DropMeans.
 	FaultMeans []federation.FaultMeans

@@ -121,7 +121,7 @@ func (g *Gateway) makePaths() (err error) {
 		Dial: g.dialer.Dial, Reserved: g.deps.Room.Reserved, OnOpen: g.onOpen, Now: g.now, Metrics: g.tunnels,
 		OnChange:   func(k tunnel.Key, state table.PathState, cause string) { g.planner.OnPath(k, state, cause) },
 		OnDegraded: func(k tunnel.Key, evidence federation.Degradation) { g.planner.OnDegraded(k, evidence) },
-		Untrusted:  peers.Untrusted, Pods: true, UDP: true, HTTP: true, Budget: g.budget,
+		Untrusted:  peers.Untrusted, Budget: g.budget,
 		CPU: limits.CPU{Room: g.deps.Room, Table: g.Table, Recorder: g.recorder},
 	}
 	g.paths, err = tunnel.NewSet(cfg, deps)

@@ -119,9 +119,6 @@ func TestPodRouteReachesExactlyItsPodReadyOrNot(t *testing.T) {
 		wantReset(t, eu.routePod(t, cluster, "db-2"))
 		wantReset(t, eu.routePod(t, cluster, "db-unknown"))
 	}
-	if !eu.gw.Report().RoutesPods {
-		t.Error("the report does not say that the gateway routes to pods")
-	}
 	for _, n := range []*node{eu, east} {
 		if n.hasLabel(t, "db-") {
 			t.Errorf("%s has a pod's name in a metric's label", n.cluster)

@@ -149,7 +149,7 @@ func (r *ring) accept(p *ringPeer, l net.Listener) {
 
 // hold takes a stream on which nothing is said.
 func (r *ring) hold(in *tunnel.Incoming) {
-	if in.Accept() != nil {
+	if in.Accept(0) != nil {
 		return
 	}
 	near, far := net.Pipe()

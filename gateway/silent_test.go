@@ -28,7 +28,7 @@ func speakAs(t *testing.T, ca *identitytest.CA, to *node, frames []byte, protoco
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = c.Close() })
-	hello := tunnel.Hello{Version: tunnel.Version, Instance: "gw-9", Cluster: "eu-west"}
+	hello := tunnel.Hello{Version: tunnel.Version, Instance: "gw-9", Cluster: "eu-west", Level: federation.CurrentLevel}
 	if _, err := c.Write(append(tunnel.AppendFrame(nil, tunnel.TypeHello, 0, hello.Append(nil)), frames...)); err != nil {
 		t.Fatal(err)
 	}

@@ -68,7 +68,7 @@ func (g *Gateway) Report() table.GatewayReport {
 	tbl := g.Table()
 	promised := func(p federation.ServicePort) time.Duration { return tbl.PortRoute(p).Promise }
 	r := table.GatewayReport{
-		Instance: g.cfg.Instance, Advertise: g.cfg.Advertise, Local: g.cfg.Local.String(), LocalIPs: g.cfg.localIPs(), RoutesPods: true, CarriesUDP: true, EnforcesAccess: true, Fences: true, PodFaults: true, DrillChecks: true, RoutesRequests: true,
+		Instance: g.cfg.Instance, Advertise: g.cfg.Advertise, Local: g.cfg.Local.String(), LocalIPs: g.cfg.localIPs(), Level: federation.CurrentLevel,
 		Applied: tbl.Version, FailedPorts: g.egress.FailedPorts(),
 		Draining: g.draining.Load() || g.Alive() != nil, // the operator sends neither clients nor peers to one that is about to be restarted
 		Uses:     g.recorder.Ports().Uses(), Calls: g.recorder.Calls().Calls(promised), Drills: g.drills.Readings(),
@@ -76,7 +76,7 @@ func (g *Gateway) Report() table.GatewayReport {
 	}
 	r.Trust, r.Checks, r.Unsettled = g.sweeper.TrustReport(tbl), g.pods.Checks(), tbl.Unsettled()
 	r.Ramps = tbl.Ramps(r.Unsettled, degraded.DefaultConfig().Ramp)
-	r.AnswersLooks, r.Looks, r.CPU = true, g.looks.Results(), g.cpuReport()
+	r.Looks, r.CPU = g.looks.Results(), g.cpuReport()
 	r.Pairs, r.Outliers, r.Pools = g.recorder.Requests().Pairs(), g.pods.Outliers(), g.egress.Pools()
 	g.planner.Report(&r)
 	return r

@@ -44,7 +44,6 @@ type options struct {
 	connDrain      time.Duration
 	limits         gateway.Config // those of its fields that bindLimits names; the others have their defaults
 	classBandwidth map[string]int64
-	fullHandshakes bool
 	pprof          bool
 	loopbackOnly   bool // config reads it from the environment
 }
@@ -83,7 +82,6 @@ func (o *options) bind(f *pflag.FlagSet) {
 	f.StringVar(&o.stateDir, "state-dir", o.stateDir, "directory, not shared with other replicas, in which the last route table is saved for use after a restart; nothing is saved if it does not exist")
 	f.StringVar(&o.handover, "handover", o.handover, "Unix socket through which a new process on this host takes over the listening sockets of the old one; disabled if empty")
 	f.DurationVar(&o.connDrain, "connection-drain", o.connDrain, "how long an open connection may stay with a cluster that no longer gets new ones, or twice as long while it is active; 0 is no limit")
-	f.BoolVar(&o.fullHandshakes, "full-handshakes", false, "deprecated and ignored: every tunnel does a full key exchange")
 	f.BoolVar(&o.pprof, "pprof", false, "serve /debug/pprof on the admin address")
 	o.balancer.bind(f)
 	o.bindLimits(f)

@@ -22,6 +22,8 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/explain"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
+	"github.com/causeway-mesh/causeway/federation/routing"
 	"github.com/causeway-mesh/causeway/internal/testneed"
 )
 
@@ -58,8 +60,8 @@ func newPlanner(t *testing.T) *planner {
 	if _, err := p.engine.SetExport(t.Context(), export); err != nil {
 		t.Fatal(err)
 	}
-	p.engine.SetEndpoints(p.svc, map[uint16]engine.PortEndpoints{80: {Ready: []string{"10.0.0.1:80"}, Total: 1}})
-	p.engine.SetEgressPorts(map[federation.ServicePort]engine.EgressPort{p.port(): {Port: 20000}})
+	p.engine.SetEndpoints(p.svc, map[uint16]reconcile.PortEndpoints{80: {Ready: []string{"10.0.0.1:80"}, Total: 1}})
+	p.engine.SetEgressPorts(map[federation.ServicePort]routing.EgressPort{p.port(): {Port: 20000}})
 	controllertest.Await(t, "both exports", func() bool { return p.goes() == "us-east" && len(p.engine.View().Exports[p.svc]) == 2 })
 	return p
 }

@@ -13,7 +13,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/controllers/callers"
 	"github.com/causeway-mesh/causeway/federation/callerfeed"
-	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 const (
@@ -40,8 +40,8 @@ type warmUp struct {
 }
 
 // onReport notes a gateway that has a table, and so knows whether it needs callers.
-func (w *warmUp) onReport(r routing.GatewayReport) {
-	if r.Applied != (routing.TableVersion{}) {
+func (w *warmUp) onReport(r table.GatewayReport) {
+	if r.Applied != (table.Version{}) {
 		w.reported.Store(true)
 	}
 }

@@ -23,7 +23,7 @@ import (
 	"github.com/causeway-mesh/causeway/controllers"
 	"github.com/causeway-mesh/causeway/controllers/callers"
 	"github.com/causeway-mesh/causeway/federation/callerfeed"
-	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 const callerAddress = "10.0.0.1"
@@ -83,7 +83,7 @@ func (s replicaStart) start(t *testing.T, gateway *callerfeed.Registry) (stop fu
 	running.Go(func() { op.warmUp.run(ctx, own, log) })
 	running.Go(func() {
 		if elapse(ctx, s.discovery) == nil {
-			op.warmUp.onReport(routing.GatewayReport{Applied: routing.TableVersion{Epoch: 1}})
+			op.warmUp.onReport(table.GatewayReport{Applied: table.Version{Epoch: 1}})
 			gateway.Follow(ctx, conn, log)
 		}
 	})

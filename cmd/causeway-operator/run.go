@@ -32,7 +32,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation/identity"
 	"github.com/causeway-mesh/causeway/federation/policystore"
 	"github.com/causeway-mesh/causeway/federation/routefeed"
-	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 // storeWriteInterval keeps an object that a controller edits without a pause to a few percent of the store's default quota.
@@ -142,8 +142,8 @@ func newOperator(o *options, log *slog.Logger, config *rest.Config) *operator {
 		Dial:       dialPeer,
 		DialLocal:  dialByName(&op.hosts, nil, lines[federation.PartGossip]),
 		Race:       race(&op.hosts, o.proxy),
-		Publish:    func(t routing.Table) { op.feed.Publish(t) },
-		Confirm:    func(v routing.TableVersion, at time.Time) { op.feed.Confirm(v, at) },
+		Publish:    func(t table.Table) { op.feed.Publish(t) },
+		Confirm:    func(v table.Version, at time.Time) { op.feed.Confirm(v, at) },
 		Silence:    func() { op.feed.Silence() },
 		Order:      func(o []federation.Order) { op.feed.Order(o) },
 		Sever:      lines.cutter(log),
@@ -168,7 +168,7 @@ func newOperator(o *options, log *slog.Logger, config *rest.Config) *operator {
 		Register:  op.callers.Register,
 		OnUnknown: unknown.Inc,
 		TLS:       op.identity.ServerConfig(op.ownGateway),
-		OnReport: func(r routing.GatewayReport) {
+		OnReport: func(r table.GatewayReport) {
 			op.warmUp.onReport(r)
 			op.engine.OnReport(r)
 		},

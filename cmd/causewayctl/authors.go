@@ -106,7 +106,7 @@ func authorsTable(w io.Writer, now explain.Authority) {
 	for _, m := range now.Members {
 		var notes []string
 		for text, applies := range map[string]bool{
-			"away": m.Away, "too old to follow changes": m.TooOld,
+			"away": m.Away,
 			"registers the region " + m.RegisteredRegion + ", so residency rules place it nowhere": m.Region != "" && m.Region != m.RegisteredRegion,
 		} {
 			if applies {

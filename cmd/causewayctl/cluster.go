@@ -77,7 +77,7 @@ docs/reference/trust.md.`,
 	p := cmd.Flags()
 	p.StringVar(&o.Reason, "reason", "", "why the cluster is removed, for the audit records; one line of at most 200 bytes")
 	p.BoolVar(&o.Yes, "yes", false, "remove; without it, only say what would happen")
-	p.BoolVar(&o.Force, "force", false, "bar a name that the federation does not know, such as that of a cluster that has left; remove an author although members are too old to keep its values")
+	p.BoolVar(&o.Force, "force", false, "bar a name that the federation does not know, such as that of a cluster that has left")
 	p.StringSliceVar(&o.Drop, "drop", nil, "what of an author's values ends with it: policies (with their residency rules), admissions, or both")
 	p.DurationVar(&timeout, "timeout", timeout, "time limit for the whole command")
 	return cmd

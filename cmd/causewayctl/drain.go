@@ -288,7 +288,7 @@ func (f *flags) follow(ctx context.Context, kube client.Client, d *api.Drain) er
 	switch {
 	case err != nil:
 		return fmt.Errorf("drain %s was created, but no operator has processed it yet (watch it with kubectl get drain %s): %w", d.Name, d.Name, err)
-	case is.Reason == api.ReasonDestinationFails || is.Reason == api.ReasonMemberTooOld: // the preview cannot tell these, and leaves no object for the others
+	case is.Reason == api.ReasonDestinationFails: // the preview cannot tell these, and leaves no object for the others
 		asFlags := strings.NewReplacer("create it again", "drain again", "spec.except", "--except", "spec.force", "--force")
 		return errors.Join(errors.New(asFlags.Replace(is.Message)), kube.Delete(ctx, d))
 	case is.Status != metav1.ConditionTrue:

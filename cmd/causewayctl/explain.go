@@ -115,7 +115,7 @@ func notImported(ctx context.Context, op *adminapi.Client, service string) error
 	if err := onlyIgnored(ctx, op, service); err != nil {
 		return err
 	}
-	if state, err := op.Import(ctx, service); err == nil && state.Reason != "" { // an operator of 0.8.0 does not tell
+	if state, err := op.Import(ctx, service); err == nil && state.Reason != "" {
 		return noRoute(state, service)
 	}
 	return fmt.Errorf("service %s is not imported in this cluster: no cluster of the federation exports it, it is headless (clients choose the pod, so there is no route to explain), or its namespace does not exist here", service)
@@ -209,7 +209,7 @@ func splitsText(w io.Writer, d *explain.Diagnosis) {
 // stepsText shows what each rule made of a candidate, and what would have to change.
 func stepsText(w io.Writer, c explain.Candidate) {
 	if len(c.Steps) == 0 {
-		return // of an older operator
+		return
 	}
 	_, _ = fmt.Fprintf(w, "\n%s\n", c.Cluster)
 	for _, s := range c.Steps {

@@ -34,7 +34,6 @@ func explainRequestText(w io.Writer, request explain.Request, services []explain
 		if result.Matched != nil {
 			invalidBackendsText(w, result.Matched)
 		}
-		outdatedGatewaysText(w, s)
 		if len(decisions) > 0 {
 			say(w, "")
 			explainTable(w, decisions)
@@ -52,7 +51,6 @@ func explainRulesText(w io.Writer, s explain.Service) {
 		rule := &s.HTTPRules[i]
 		say(w, "  %s\t%s\t-> %s", rule.Name, rule.Match, actionText(rule))
 	}
-	outdatedGatewaysText(w, s)
 }
 
 func actionText(rule *explain.HTTPRule) string {
@@ -92,11 +90,5 @@ func invalidBackendsText(w io.Writer, rule *explain.HTTPRule) {
 		if b.Invalid != "" && b.Share > 0 {
 			say(w, "Invalid backend: %s", b.Invalid)
 		}
-	}
-}
-
-func outdatedGatewaysText(w io.Writer, s explain.Service) {
-	if len(s.IgnoreHTTPRules) > 0 {
-		say(w, "These gateways ignore routes, and send every request to %s: %s. Upgrade them", s.Service, strings.Join(s.IgnoreHTTPRules, ", "))
 	}
 }

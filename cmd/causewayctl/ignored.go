@@ -2,10 +2,8 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
-	"net/http"
 	"strings"
 
 	"github.com/causeway-mesh/causeway/federation/adminapi"
@@ -21,10 +19,6 @@ func ignoredText(w io.Writer, ignored []explain.IgnoredExport) {
 // onlyIgnored returns an error that names the ignored exports of a service without a route; nil if it has none.
 func onlyIgnored(ctx context.Context, op *adminapi.Client, service string) error {
 	ignored, err := op.IgnoredExports(ctx, service)
-	var refused *adminapi.StatusError
-	if errors.As(err, &refused) && refused.Code == http.StatusNotFound {
-		return nil // an older operator, which ignores none
-	}
 	if err != nil || len(ignored) == 0 {
 		return err
 	}

@@ -113,7 +113,11 @@ func withRerunAdvice(err error) error {
 
 func (i *installFlags) printPlan(plan *install.Plan) error {
 	if i.output != "yaml" {
-		_, err := fmt.Fprintf(i.out, "dry run: would set up cluster %s of federation %s in region %s, with the images %s\n", plan.Cluster, plan.Federation, plan.Region, plan.Images)
+		comment := ""
+		if plan.From != "" { // the manifests of an upgrade may precede it
+			comment = "# "
+		}
+		_, err := fmt.Fprintf(i.out, comment+"dry run: would set up cluster %s of federation %s in region %s, with the images %s\n", plan.Cluster, plan.Federation, plan.Region, plan.Images)
 		return err
 	}
 	text, err := plan.YAML()

@@ -60,7 +60,7 @@ func readinessText(w io.Writer, answer []explain.Simulation) {
 				cmp.Or(strings.Join(i.Standbys, ", "), "NONE"), orNone(words[i.Headroom]), proofText(i.Proof)))
 		}
 	}
-	if !slices.ContainsFunc(all, func(i explain.Impact) bool { return i.Headroom != "" || len(i.Broken) > 0 }) { // an older operator tells none of this
+	if !slices.ContainsFunc(all, func(i explain.Impact) bool { return i.Headroom != "" || len(i.Broken) > 0 }) {
 		return
 	}
 	slices.Sort(rows)

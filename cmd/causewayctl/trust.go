@@ -79,14 +79,14 @@ func trustText(w io.Writer, s rotator.Status, now time.Time) {
 		}
 	}
 	if len(s.Members) > 0 {
-		say(w, "\nMEMBER\tLIVE\tFOLLOWS ROTATIONS\tROTATING")
+		say(w, "\nMEMBER\tLIVE\tROTATING")
 	}
 	for _, m := range s.Members {
 		rotating := "-"
 		if slices.Contains(rotation.Kinds(), m.Kind) { // another cluster's text
 			rotating = string(m.Kind)
 		}
-		say(w, "%s\t%t\t%t\t%s", m.Name, m.Live, m.Follows, rotating)
+		say(w, "%s\t%t\t%s", m.Name, m.Live, rotating)
 	}
 	if r := s.Rotation; r.Phase == "" {
 		say(w, "\nNo rotation has run in %s.", s.Cluster)
@@ -241,9 +241,7 @@ func rotatedText(out io.Writer, s rotator.Status) {
 		return
 	}
 	for _, m := range s.Members {
-		if !m.Follows {
-			say(out, "WARNING: %s runs an earlier release, and accepts the old key until it is upgraded", m.Name)
-		} else if !m.Live {
+		if !m.Live {
 			say(out, "%s is away, and follows when it reaches the policy store again", m.Name)
 		}
 	}

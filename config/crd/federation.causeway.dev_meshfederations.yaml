@@ -1354,9 +1354,8 @@ spec:
                   unsignedValues:
                     default: Refuse
                     description: |-
-                      unsignedValues is how unsigned values in the store are treated. Refuse, the default,
-                      ignores them. Use Accept only while upgrading members that do not sign yet. A value with
-                      an invalid signature is always ignored.
+                      unsignedValues has no effect: a value in the store that is unsigned, or whose signature is
+                      invalid, is always ignored.
                     enum:
                     - Refuse
                     - Accept
@@ -1800,7 +1799,7 @@ spec:
             type: object
         required:
         - spec
-        title: schema 9
+        title: schema 10
         type: object
         x-kubernetes-validations:
         - message: 'spec.members needs status.reference, which this cluster does not

@@ -28,8 +28,8 @@ spec:
         app.kubernetes.io/version: "dev"
         app.kubernetes.io/managed-by: kustomize
       annotations:
-        # The number in the CRDs' titles. By it, rbac/downgrade.yaml recognizes an older manifest.
-        federation.causeway.dev/schema: "9"
+        # The number in the CRDs' titles. By it, the upgrade check recognizes the installed release.
+        federation.causeway.dev/schema: "10"
     spec:
       serviceAccountName: causeway-operator
       terminationGracePeriodSeconds: 30

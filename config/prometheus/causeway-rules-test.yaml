@@ -11,8 +11,8 @@ tests:
       - {series: 'causeway_engine_gateways{observer="a", job="j", instance="1"}', values: "2x300"}
       - {series: 'causeway_engine_gateways{observer="a", job="j", instance="2"}', values: "0x300"}
       - {series: 'causeway_policystore_age_seconds{observer="a", job="j", instance="1"}', values: "2x300"}
-      - {series: 'causeway_policystore_no_space_ratio{observer="a", job="j", instance="1"}', values: "0x300"}
-      - {series: 'causeway_policystore_rewound_ratio{observer="a", job="j", instance="1"}', values: "0x300"}
+      - {series: 'causeway_policystore_no_space_state{observer="a", job="j", instance="1"}', values: "0x300"}
+      - {series: 'causeway_policystore_rewound_state{observer="a", job="j", instance="1"}', values: "0x300"}
       - {series: 'causeway_policystore_age_seconds{observer="a", job="j", instance="2"}', values: "900x300"}
       - {series: 'causeway_engine_verdict_info{observer="a", peer="b", region="r", verdict="Reachable", cause="Answers"}', values: "1x300"}
       - {series: 'causeway_engine_region_rtt_seconds{observer="a", from="r", to="s"}', values: "0.066x100 0.07x200"}
@@ -168,8 +168,8 @@ tests:
       - {series: 'causeway_engine_leading{observer="b", job="j", instance="1"}', values: "0x300"}
       - {series: 'causeway_engine_gateways{observer="a", job="j", instance="1"}', values: "0x300"}
       - {series: 'causeway_policystore_age_seconds{observer="a", job="j", instance="1"}', values: "0+5x300"}
-      - {series: 'causeway_policystore_no_space_ratio{observer="a", job="j", instance="1"}', values: "1x300"}
-      - {series: 'causeway_policystore_rewound_ratio{observer="a", job="j", instance="1"}', values: "1x300"}
+      - {series: 'causeway_policystore_no_space_state{observer="a", job="j", instance="1"}', values: "1x300"}
+      - {series: 'causeway_policystore_rewound_state{observer="a", job="j", instance="1"}', values: "1x300"}
       - {series: 'causeway_engine_region_rtt_seconds{observer="a", from="r", to="s"}', values: "0.066x200 0.2x100"}
       - {series: 'causeway_engine_region_loss_ratio{observer="a", from="r", to="s"}', values: "0.1x300"}
       - {series: 'causeway_gossip_clock_skew_seconds{observer="a", cluster="b"}', values: "-300x300"}

@@ -11,7 +11,7 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/federation/audit"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // auditTrail writes one record for each outcome of a policy's spec, and one for its deletion. At the start of
@@ -30,7 +30,7 @@ type outcome struct {
 }
 
 // update takes the judgements of all policies.
-func (a *auditTrail) update(view *engine.View, judgements []judgement) {
+func (a *auditTrail) update(view *reconcile.View, judgements []judgement) {
 	if a.epoch != view.Epoch {
 		a.epoch, a.recorded = view.Epoch, nil
 	}

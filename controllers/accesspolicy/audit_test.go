@@ -8,12 +8,12 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/federation/audit"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 func TestEachOutcomeOfAPolicyHasOneAuditRecord(t *testing.T) {
 	var log bytes.Buffer
-	trail, view := auditTrail{log: slog.New(slog.NewJSONHandler(&log, nil))}, &engine.View{Self: "us-east", Epoch: 1}
+	trail, view := auditTrail{log: slog.New(slog.NewJSONHandler(&log, nil))}, &reconcile.View{Self: "us-east", Epoch: 1}
 	want := func(step string, policies []*api.AccessPolicy, lines ...string) {
 		t.Helper()
 		log.Reset()

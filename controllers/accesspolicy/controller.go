@@ -21,7 +21,7 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/trigger"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 const (
@@ -39,9 +39,9 @@ const (
 // Engine is what this controller asks of federation/engine.
 type Engine interface {
 	trigger.Signal
-	View() *engine.View
+	View() *reconcile.View
 	RequireAccessPolicies()
-	SetAccessPolicies(engine.AccessPolicies)
+	SetAccessPolicies(reconcile.AccessPolicies)
 }
 
 // Controller puts AccessPolicies in force.
@@ -193,7 +193,7 @@ func (c *Controller) listFailed(epoch uint64, err error) error {
 		c.refusedSince = time.Now()
 	}
 	if c.readEpoch != epoch || time.Since(c.refusedSince) >= unreadableGrace {
-		c.engine.SetAccessPolicies(engine.AccessPolicies{Epoch: epoch, Unreadable: why})
+		c.engine.SetAccessPolicies(reconcile.AccessPolicies{Epoch: epoch, Unreadable: why})
 	}
 	return fmt.Errorf("%s: %w", why, err)
 }
@@ -216,7 +216,7 @@ func (c *Controller) apply(epoch uint64, policies map[types.UID]*api.AccessPolic
 	if view.Epoch != epoch {
 		return false
 	}
-	inForce := engine.AccessPolicies{Epoch: epoch, ByNamespace: map[string][]engine.AccessPolicy{}}
+	inForce := reconcile.AccessPolicies{Epoch: epoch, ByNamespace: map[string][]reconcile.AccessPolicy{}}
 	accepted := make(map[types.UID]version, len(policies))
 	var changes []statusChange
 	pending := false

@@ -90,8 +90,8 @@ func (s *scene) restart() {
 	recorder := mgr.GetEventRecorder("test")
 	for _, c := range []controllers.Controller{
 		accesspolicy.NewController(recorder, e),
-		export.NewController(mgr.GetClient(), recorder, e, mgr.Elected()),
-		serviceimport.NewController(mgr.GetClient(), recorder, e, mgr.Elected()),
+		export.NewController(mgr.GetClient(), recorder, e, mgr.Elected(), nil),
+		serviceimport.NewController(mgr.GetClient(), recorder, e, mgr.Elected(), nil),
 	} {
 		if err := c.Register(mgr); err != nil {
 			t.Fatal(err)

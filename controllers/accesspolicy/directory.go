@@ -7,6 +7,7 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // maxListed bounds the names in one list of a message.
@@ -50,7 +51,7 @@ type directory struct {
 	complete bool
 }
 
-func newDirectory(view *engine.View) directory {
+func newDirectory(view *reconcile.View) directory {
 	d := directory{names: newNames(), complete: view.Configured && (view.StoreSynced || len(view.Members) > 0)}
 	if view.Configured {
 		d.clusters[string(view.Self)] = true

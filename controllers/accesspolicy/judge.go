@@ -11,7 +11,7 @@ import (
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/access"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // maxNamespaceNames bounds the clusters, regions and callers in the policies of one namespace. The route
@@ -96,7 +96,7 @@ func size(spec *api.AccessPolicySpec) (names int) {
 
 // inForce returns the accepted version and, after it, a refused one. The latter governs the services that
 // only it selects, which would otherwise be open. An unknown name in it matches nobody.
-func (j *judgement) inForce() (versions []engine.AccessPolicy) {
+func (j *judgement) inForce() (versions []reconcile.AccessPolicy) {
 	refused := j.reason != ""
 	if j.accepted.spec != nil {
 		versions = append(versions, translate(j.policy.Name, j.accepted.spec, refused))
@@ -111,7 +111,7 @@ func (j *judgement) inForce() (versions []engine.AccessPolicy) {
 	return versions
 }
 
-func translate(name string, spec *api.AccessPolicySpec, refused bool) engine.AccessPolicy {
+func translate(name string, spec *api.AccessPolicySpec, refused bool) reconcile.AccessPolicy {
 	p := access.Policy{Name: name, Audit: spec.Mode == api.AccessAudit, CallerHeader: spec.CallerHeader}
 	for _, rule := range spec.Allow {
 		var r access.Rule
@@ -126,5 +126,5 @@ func translate(name string, spec *api.AccessPolicySpec, refused bool) engine.Acc
 		}
 		p.Allow = append(p.Allow, r)
 	}
-	return engine.AccessPolicy{Policy: p, Services: spec.Services, Refused: refused}
+	return reconcile.AccessPolicy{Policy: p, Services: spec.Services, Refused: refused}
 }

@@ -11,11 +11,11 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 func twoClusters() directory {
-	return newDirectory(&engine.View{
+	return newDirectory(&reconcile.View{
 		Configured: true, StoreSynced: true, Self: "us-east", Locations: map[federation.ClusterName]federation.Location{"eu-west": {Region: "eu"}},
 	})
 }
@@ -43,7 +43,7 @@ func TestWhichSpecsAreAccepted(t *testing.T) {
 	inRegion := func(r api.RegionName) *api.AccessPolicySpec {
 		return &api.AccessPolicySpec{Allow: []api.AccessRule{{Regions: []api.RegionName{r}}}}
 	}
-	unread := newDirectory(&engine.View{Configured: true, Self: "us-east"})
+	unread := newDirectory(&reconcile.View{Configured: true, Self: "us-east"})
 	for name, c := range map[string]struct {
 		spec, accepted *api.AccessPolicySpec
 		known          directory

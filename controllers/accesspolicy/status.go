@@ -18,7 +18,7 @@ import (
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/condition"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // statusChange is a policy as it was read, and the status that it should have. Both are read only.
@@ -28,7 +28,7 @@ type statusChange struct {
 }
 
 // statusChange returns false if the policy's status is up to date.
-func (j *judgement) statusChange(view *engine.View) (statusChange, bool) {
+func (j *judgement) statusChange(view *reconcile.View) (statusChange, bool) {
 	p := j.policy
 	status := api.AccessPolicyStatus{ObservedGeneration: p.Generation, Accepted: j.accepted.spec, AcceptedGeneration: j.accepted.generation, Conditions: slices.Clone(p.Status.Conditions)}
 	list := &status.Conditions
@@ -73,7 +73,7 @@ func (j *judgement) consequence() string {
 }
 
 // tellReferences warns of names that lead nowhere, but do not refuse the policy.
-func (j *judgement) tellReferences(list *[]metav1.Condition, view *engine.View) {
+func (j *judgement) tellReferences(list *[]metav1.Condition, view *reconcile.View) {
 	p := j.policy
 	missing := slices.DeleteFunc(slices.Clone(p.Spec.Services), func(service string) bool {
 		exports := view.Exports[federation.ServiceName{Namespace: p.Namespace, Name: service}]

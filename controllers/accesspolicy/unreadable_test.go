@@ -11,16 +11,16 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // toldEngine remembers the policies that it was last given.
 type toldEngine struct {
 	Engine
-	last engine.AccessPolicies
+	last reconcile.AccessPolicies
 }
 
-func (e *toldEngine) SetAccessPolicies(p engine.AccessPolicies) { e.last = p }
+func (e *toldEngine) SetAccessPolicies(p reconcile.AccessPolicies) { e.last = p }
 
 func TestOnlyALastingRefusalReplacesPoliciesThatWereRead(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -29,7 +29,7 @@ func TestOnlyALastingRefusalReplacesPoliciesThatWereRead(t *testing.T) {
 		c.readEpoch = 1
 		fail := func(epoch uint64, err error, want bool) {
 			t.Helper()
-			e.last = engine.AccessPolicies{}
+			e.last = reconcile.AccessPolicies{}
 			if got := c.listFailed(epoch, err); !errors.Is(got, err) || (e.last.Unreadable != "") != want {
 				t.Errorf("epoch %d, %v: the engine has %+v", epoch, got, e.last)
 			}

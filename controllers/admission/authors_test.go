@@ -22,6 +22,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation/explain"
 	"github.com/causeway-mesh/causeway/federation/join"
 	"github.com/causeway-mesh/causeway/federation/jointoken"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 	"github.com/causeway-mesh/causeway/federation/testport"
 )
 
@@ -42,10 +43,10 @@ func (o ownFederation) List(ctx context.Context, list client.ObjectList, options
 // newChartered is a world whose founder has what `init` installs, and keeps its charter.
 func newChartered(t *testing.T) *world {
 	w := newWorld(t)
-	w.founder.settings.Initial = engine.Initial{Founder: true, Authors: true, Locations: map[federation.ClusterName]bool{"us-east": true}}
+	w.founder.settings.Initial = reconcile.Initial{Founder: true, Authors: true, Locations: map[federation.ClusterName]bool{"us-east": true}}
 	w.configure(w.founder)
 	w.keeps(w.founder)
-	w.awaits(w.founder, "the first charter", func(v *engine.View) bool { return v.Charter.Founder == "us-east" })
+	w.awaits(w.founder, "the first charter", func(v *reconcile.View) bool { return v.Charter.Founder == "us-east" })
 	return w
 }
 
@@ -62,7 +63,7 @@ func (w *world) keeps(c *cluster) {
 	w.t.Cleanup(stop)
 }
 
-func (w *world) awaits(c *cluster, what string, ok func(*engine.View) bool) {
+func (w *world) awaits(c *cluster, what string, ok func(*reconcile.View) bool) {
 	w.t.Helper()
 	controllertest.Await(w.t, what+" in "+string(c.name), func() bool { return ok(c.View()) })
 }
@@ -85,7 +86,7 @@ func (w *world) secondAuthor() *cluster {
 	c, _ := w.join(name)
 	w.keeps(c)
 	w.amends(w.founder, federation.Amendment{AddAuthors: []federation.ClusterName{name}})
-	w.awaits(c, "the authorship", func(v *engine.View) bool { return !v.NoAuthor })
+	w.awaits(c, "the authorship", func(v *reconcile.View) bool { return !v.NoAuthor })
 	return c
 }
 
@@ -110,7 +111,7 @@ func (w *world) publishes(c *cluster) federation.Policy {
 	return p
 }
 
-func binds(v *engine.View, p federation.Policy) bool {
+func binds(v *reconcile.View, p federation.Policy) bool {
 	return slices.ContainsFunc(v.InForce(), func(o *federation.Policy) bool { return o.ID == p.ID && o.Order == p.Order && o.Same(p.PolicyVersion) })
 }
 
@@ -118,9 +119,9 @@ func binds(v *engine.View, p federation.Policy) bool {
 // rules or one of the members.
 func (w *world) holdsThroughout(c *cluster, p federation.Policy, members ...federation.ClusterName) (stop func()) {
 	w.t.Helper()
-	holds := func(v *engine.View) bool {
+	holds := func(v *reconcile.View) bool {
 		return binds(v, p) && len(v.ExportRules) == 1 && !slices.ContainsFunc(members, func(name federation.ClusterName) bool {
-			return !slices.ContainsFunc(v.Members, func(m engine.MemberView) bool { return m.Name == name })
+			return !slices.ContainsFunc(v.Members, func(m reconcile.MemberView) bool { return m.Name == name })
 		})
 	}
 	w.awaits(c, "the policy", holds)
@@ -149,18 +150,18 @@ func TestTheFederationOutlivesItsFounder(t *testing.T) {
 	eu, _ := w.join("eu-west")
 	away, _ := w.join("sa-east")
 	p := w.publishes(east)
-	w.awaits(away, "the policy", func(v *engine.View) bool { return binds(v, p) })
+	w.awaits(away, "the policy", func(v *reconcile.View) bool { return binds(v, p) })
 	away.stop() // it knows only the founder as an author
 	west := w.secondAuthor()
 	drain, err := east.SetDrain(t.Context(), federation.Drain{ID: federation.PolicyID{Origin: "us-east", Name: "repair"}, Cluster: "eu-west"}, 0)
 	w.must(err)
-	w.awaits(eu, "the drain", func(v *engine.View) bool { return len(v.Drains) == 1 })
-	w.awaits(west, "the drain", func(v *engine.View) bool { return len(v.Drains) == 1 })
+	w.awaits(eu, "the drain", func(v *reconcile.View) bool { return len(v.Drains) == 1 })
+	w.awaits(west, "the drain", func(v *reconcile.View) bool { return len(v.Drains) == 1 })
 	released := w.holdsThroughout(eu, p, "eu-west", "us-west", "sa-east")
 	east.stop()
 
 	w.amends(west, federation.Amendment{Revoke: []federation.Revocation{{Origin: drain.ID.Origin, Name: drain.ID.Name}}})
-	w.awaits(eu, "the drain's end", func(v *engine.View) bool { return len(v.Drains) == 0 })
+	w.awaits(eu, "the drain's end", func(v *reconcile.View) bool { return len(v.Drains) == 0 })
 
 	if plan := west.Removal("us-east"); len(plan.Values) != 2 || plan.Values[0].Residency == "" || !slices.Equal(plan.Admitted, []string{"eu-west", "sa-east", "us-west"}) {
 		t.Errorf("the removal shows %+v", plan)
@@ -171,7 +172,7 @@ func TestTheFederationOutlivesItsFounder(t *testing.T) {
 	w.start(away)
 	for _, c := range []*cluster{west, eu, late, away} {
 		w.catchesUp(c)
-		w.awaits(c, "the removal", func(v *engine.View) bool {
+		w.awaits(c, "the removal", func(v *reconcile.View) bool {
 			_, removed := v.Removed["us-east"]
 			return removed && slices.Equal(v.Authors, names("us-west")) && len(v.Members) == 4
 		})
@@ -179,7 +180,7 @@ func TestTheFederationOutlivesItsFounder(t *testing.T) {
 			t.Errorf("%s has the policies %v, the export rules %v and the locations %v", c.name, v.InForce(), v.ExportRules, v.Locations)
 		}
 	}
-	w.awaits(west, "all members to agree", func(v *engine.View) bool { return len(v.Disagreements) == 0 })
+	w.awaits(west, "all members to agree", func(v *reconcile.View) bool { return len(v.Disagreements) == 0 })
 
 	t.Log("A restart without the store loses none of it.")
 	released()
@@ -191,7 +192,7 @@ func TestTheFederationOutlivesItsFounder(t *testing.T) {
 	endpoints := eu.settings.StoreEndpoints
 	eu.settings.StoreEndpoints = []string{"https://" + testport.Reserve(t)}
 	w.start(eu)
-	w.awaits(eu, "the saved state", func(v *engine.View) bool {
+	w.awaits(eu, "the saved state", func(v *reconcile.View) bool {
 		return len(v.Members) == 4 && binds(v, p) && slices.Equal(v.Authors, names("us-west"))
 	})
 	eu.settings.StoreEndpoints = endpoints
@@ -199,7 +200,7 @@ func TestTheFederationOutlivesItsFounder(t *testing.T) {
 
 	t.Log("Only a deletion ends the policy. The copy goes then, and so does the revocation.")
 	w.amends(west, federation.Amendment{Revoke: []federation.Revocation{{Origin: p.ID.Origin, Namespace: p.ID.Namespace, Name: p.ID.Name, Order: p.Order}}})
-	w.awaits(eu, "the policy's end", func(v *engine.View) bool { return len(v.Policies) == 0 && len(v.Charter.Revoked) == 0 })
+	w.awaits(eu, "the policy's end", func(v *reconcile.View) bool { return len(v.Policies) == 0 && len(v.Charter.Revoked) == 0 })
 }
 
 func TestACompromisedAuthorsValuesCanBeDropped(t *testing.T) {
@@ -208,11 +209,11 @@ func TestACompromisedAuthorsValuesCanBeDropped(t *testing.T) {
 	w.invitesFrom(west)
 	w.join("eu-west")
 	p := w.publishes(west)
-	w.awaits(east, "the policy", func(v *engine.View) bool { return binds(v, p) && len(v.Members) == 3 })
+	w.awaits(east, "the policy", func(v *reconcile.View) bool { return binds(v, p) && len(v.Members) == 3 })
 	controllertest.Await(t, "the removal", func() bool {
 		return east.RemoveAndDrop(t.Context(), "us-west", "", engine.Drop{Policies: true, Admissions: true}) == nil
 	})
-	w.awaits(east, "the end of all that it has signed", func(v *engine.View) bool {
+	w.awaits(east, "the end of all that it has signed", func(v *reconcile.View) bool {
 		return len(v.Removed) == 1 && len(v.Policies)+len(v.ExportRules)+len(v.Admissions) == 0 && len(v.Members) == 1
 	})
 }
@@ -273,25 +274,25 @@ func TestAuthorsAndLocationsChangeEverywhereButSettingsWin(t *testing.T) {
 	east.settings.Locations = map[federation.ClusterName]federation.Location{"us-east": {Region: "us-east", Jurisdiction: "MX"}} // its values say so
 	w.configure(east)
 	for _, c := range []*cluster{east, west, eu} {
-		w.awaits(c, "the new locations", func(v *engine.View) bool {
+		w.awaits(c, "the new locations", func(v *reconcile.View) bool {
 			return v.Locations["us-east"].Jurisdiction == "CA" && v.Locations["eu-west"].Jurisdiction == "UK" && len(v.Authors) == 2 && len(v.Disagreements) == 0
 		})
 	}
 
 	p := w.publishes(east)
-	w.awaits(west, "the policy", func(v *engine.View) bool { return binds(v, p) && len(v.ExportRules) == 1 })
+	w.awaits(west, "the policy", func(v *reconcile.View) bool { return binds(v, p) && len(v.ExportRules) == 1 })
 	released := w.holdsThroughout(eu, p, "us-east", "us-west", "eu-west")
 	w.amends(west, federation.Amendment{RemoveAuthors: names("us-east")})
-	w.awaits(east, "its dismissal", func(v *engine.View) bool { return v.NoAuthor && binds(v, p) })
-	w.awaits(eu, "the copy", func(v *engine.View) bool { return len(v.Policies) == 1 && v.Policies[0].Heir == "us-west" })
+	w.awaits(east, "its dismissal", func(v *reconcile.View) bool { return v.NoAuthor && binds(v, p) })
+	w.awaits(eu, "the copy", func(v *reconcile.View) bool { return len(v.Policies) == 1 && v.Policies[0].Heir == "us-west" })
 	w.amends(west, federation.Amendment{AddAuthors: names("us-east")})
-	w.awaits(eu, "the original", func(v *engine.View) bool { return len(v.Policies) == 1 && v.Policies[0].Heir == "" })
+	w.awaits(eu, "the original", func(v *reconcile.View) bool { return len(v.Policies) == 1 && v.Policies[0].Heir == "" })
 	released()
 
 	eu.settings.Authors, eu.settings.Initial.Authors = names("us-east"), false
 	eu.settings.Locations, eu.settings.Initial.Locations = map[federation.ClusterName]federation.Location{"eu-west": {Region: "eu-west", Jurisdiction: "EU"}}, nil
 	w.configure(eu)
-	w.awaits(west, "the disagreement", func(v *engine.View) bool {
+	w.awaits(west, "the disagreement", func(v *reconcile.View) bool {
 		return slices.Equal(v.Disagreements, []explain.Disagreement{{Cluster: "eu-west", Authors: true, Locations: true}})
 	})
 	if v := eu.View(); !slices.Equal(v.Authors, names("us-east")) || v.Locations["eu-west"].Jurisdiction != "EU" {
@@ -320,7 +321,7 @@ func TestWhatAnAuthorHasSignedStaysWhenItLeaves(t *testing.T) {
 			})
 			again, _ := w.join(leaves)
 			w.sees(eu, leaves)
-			w.awaits(again, "the policy", func(v *engine.View) bool { return binds(v, p) && len(v.Members) == 3 })
+			w.awaits(again, "the policy", func(v *reconcile.View) bool { return binds(v, p) && len(v.Members) == 3 })
 		})
 	}
 }
@@ -338,8 +339,8 @@ func TestAClusterIsReplacedUnderItsName(t *testing.T) {
 		w.round()
 		return w.tokens.Create(t.Context(), tokenstore.Invitation{Cluster: name, Replace: true, Lifetime: time.Hour}, time.Now())
 	}
-	w.awaits(west, "all leases", func(v *engine.View) bool {
-		return !slices.ContainsFunc(v.Members, func(m engine.MemberView) bool { return !m.Present })
+	w.awaits(west, "all leases", func(v *reconcile.View) bool {
+		return !slices.ContainsFunc(v.Members, func(m reconcile.MemberView) bool { return !m.Present })
 	})
 	for name, says := range map[federation.ClusterName]string{"eu-west": "still runs", "us-west": "still runs", "typo": "no cluster typo to replace"} {
 		if _, err := replace(name); err == nil || !strings.Contains(err.Error(), says) {
@@ -370,6 +371,6 @@ func TestAClusterIsReplacedUnderItsName(t *testing.T) {
 			}
 		}
 		w.refused(second, w.newcomer(old.name), join.NameTaken, "has taken the name")
-		w.awaits(successor, "the policy and its own rights", func(v *engine.View) bool { return binds(v, p) && v.NoAuthor == (old == eu) && len(v.Members) == 4 })
+		w.awaits(successor, "the policy and its own rights", func(v *reconcile.View) bool { return binds(v, p) && v.NoAuthor == (old == eu) && len(v.Members) == 4 })
 	}
 }

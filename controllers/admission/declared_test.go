@@ -10,9 +10,9 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/internal/charter"
 	"github.com/causeway-mesh/causeway/controllers/internal/inforce"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/join"
 	"github.com/causeway-mesh/causeway/federation/jointoken"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // declare puts an entry for eu-west with a new secret in force, and returns what its cluster would present.
@@ -23,8 +23,8 @@ func (w *world) declare(revision int64, replace bool) jointoken.Token {
 	w.must(err)
 	f.Spec.Members = []api.DeclaredMember{{Name: "eu-west", Region: "eu-west", Revision: revision, Replace: replace, SecretHash: hex.EncodeToString(jointoken.Hash(secret))}}
 	w.must(kube.Update(w.t.Context(), f))
-	w.awaits(w.founder, "the declaration", func(v *engine.View) bool {
-		_, _ = w.founder.Declare(w.t.Context(), engine.Manifest{Members: charter.Declarations(f)})
+	w.awaits(w.founder, "the declaration", func(v *reconcile.View) bool {
+		_, _ = w.founder.Declare(w.t.Context(), reconcile.Manifest{Members: charter.Declarations(f)})
 		return v.Charter.Roster.Entry("eu-west").Revision == revision
 	})
 	token := w.invite("spare")
@@ -52,11 +52,11 @@ func TestADeclaredSecretAdmitsOneRootAndReplacesOnlyOnRequest(t *testing.T) {
 	w.refusesSecret(first, w.clusterUnder("eu-west", old.ca), join.NameTaken, "another cluster has the name")
 	w.refusesSecret(w.declare(2, false), rebuilt, join.NameTaken, "`revision: 3`")
 	replacement := w.declare(3, true)
-	present := func(v *engine.View) bool { return v.Members[0].Name == "eu-west" && v.Members[0].Present }
+	present := func(v *reconcile.View) bool { return v.Members[0].Name == "eu-west" && v.Members[0].Present }
 	w.awaits(w.founder, "the member's lease", present)
 	w.refusesSecret(replacement, rebuilt, join.NameTaken, "still runs")
 	old.stop()
-	w.awaits(w.founder, "the end of the lease", func(v *engine.View) bool { return !present(v) })
+	w.awaits(w.founder, "the end of the lease", func(v *reconcile.View) bool { return !present(v) })
 	w.joinWith(replacement, rebuilt)
 	w.refusesSecret(first, old, join.TokenUnknown, "was revoked")
 }

@@ -21,6 +21,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/explain"
 	"github.com/causeway-mesh/causeway/federation/identity/identitytest"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // The store has no authentication in these tests, so a removed cluster can go on writing to it.
@@ -49,8 +50,8 @@ func (w *world) drops(c *cluster, name federation.ClusterName) {
 			w.t.Errorf("%s has the export %s of %s", c.name, service, name)
 		}
 	}
-	if slices.ContainsFunc(view.Policies, func(p *engine.HeldPolicy) bool { return p.Signer() == name }) ||
-		slices.ContainsFunc(view.Drains, func(d engine.HeldDrain) bool { return d.ID.Origin == name }) {
+	if slices.ContainsFunc(view.Policies, func(p *reconcile.HeldPolicy) bool { return p.Signer() == name }) ||
+		slices.ContainsFunc(view.Drains, func(d reconcile.HeldDrain) bool { return d.ID.Origin == name }) {
 		w.t.Errorf("%s has policies or drains of %s: %+v, %+v", c.name, name, view.Policies, view.Drains)
 	}
 }
@@ -152,7 +153,7 @@ func TestARemovedAuthorRemovesNobody(t *testing.T) {
 		}
 	}
 	holds := func(c *cluster, origin federation.ClusterName) bool {
-		return slices.ContainsFunc(c.View().Policies, func(p *engine.HeldPolicy) bool {
+		return slices.ContainsFunc(c.View().Policies, func(p *reconcile.HeldPolicy) bool {
 			return p.ID.Origin == origin && p.Holds && p.Why.Reason == "Completed"
 		})
 	}
@@ -173,7 +174,7 @@ func TestARemovedAuthorRemovesNobody(t *testing.T) {
 	w.configure(b)
 	w.removes(a, "rogue")
 	w.drops(a, "rogue")
-	if !slices.ContainsFunc(a.View().Policies, func(p *engine.HeldPolicy) bool { return p.ID.Origin == "rogue" && p.Heir == "a" && p.Holds }) {
+	if !slices.ContainsFunc(a.View().Policies, func(p *reconcile.HeldPolicy) bool { return p.ID.Origin == "rogue" && p.Heir == "a" && p.Holds }) {
 		t.Errorf("a has not inherited the removed author's policy: %+v", a.View().Policies)
 	}
 	if !holds(a, "a") {
@@ -229,7 +230,7 @@ func TestWhoMayNotRemove(t *testing.T) {
 
 	recorder := events.NewFakeRecorder(4)
 	controller := removal.NewController(removal.Deps{
-		Client: kube, Events: recorder, Engine: w.founder.Engine, Store: builtinstore.New(kube, kube, w.founder.Engine, w.founder.namespace),
+		Client: kube, Events: recorder, Engine: w.founder.Engine, Store: builtinstore.New(kube, kube, w.founder.Engine, w.founder.namespace, nil),
 	})
 	f, err := removal.InForce(t.Context(), kube)
 	w.must(err)

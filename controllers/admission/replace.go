@@ -4,12 +4,12 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/tokenstore"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/join"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // replaceable says of each name whether a token may take it from the cluster that has it.
@@ -40,17 +40,8 @@ func (s snapshot) replaceObstacle(c federation.ClusterName) string {
 	if slices.Contains(s.view.Charter.Authors, c) && !slices.Contains(s.view.Authors, c) {
 		return fmt.Sprintf("authority.authors in %s lacks the author %s, so its policies would end: empty that setting, or use another author", s.view.Self, c)
 	}
-	var old []string
-	for _, m := range s.view.Members {
-		switch {
-		case m.Name == c && (m.Self || m.Present):
-			return fmt.Sprintf("cluster %s still runs and reaches the policy store: shut it down, or run `causewayctl leave` in it and invite the name with --cluster", c)
-		case m.Name != c && !m.ReadsCharter:
-			old = append(old, string(m.Name))
-		}
-	}
-	if len(old) > 0 {
-		return fmt.Sprintf("the operators of %s are too old to follow a replacement: run `causewayctl upgrade` there", strings.Join(old, ", "))
+	if slices.ContainsFunc(s.view.Members, func(m reconcile.MemberView) bool { return m.Name == c && (m.Self || m.Present) }) {
+		return fmt.Sprintf("cluster %s still runs and reaches the policy store: shut it down, or run `causewayctl leave` in it and invite the name with --cluster", c)
 	}
 	return ""
 }

@@ -13,12 +13,13 @@ import (
 	"github.com/causeway-mesh/causeway/federation/join"
 	"github.com/causeway-mesh/causeway/federation/jointoken"
 	"github.com/causeway-mesh/causeway/federation/policystore"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 	"github.com/causeway-mesh/causeway/federation/rotation"
 )
 
 // snapshot is what one redemption or round decides from. Its methods do no I/O.
 type snapshot struct {
-	view      *engine.View
+	view      *reconcile.View
 	authority engine.Authority
 	owner     *api.MeshFederation
 	// builtIn says that the federation has the built-in store, and storeAdmin that this cluster has a CA for it.

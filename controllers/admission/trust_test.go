@@ -66,8 +66,8 @@ func TestAnUneditedMemberLearnsBundleAndLocation(t *testing.T) {
 	if got := west.View().Locations["eu-west"]; got != (federation.Location{Region: "eu-west", Jurisdiction: "EU"}) {
 		t.Errorf("location: %+v", got)
 	}
-	if m, _ := west.member("eu-west"); !m.ReadsAdmissions {
-		t.Error("eu-west does not say that it reads admissions")
+	if m, _ := west.member("eu-west"); m.Level != federation.CurrentLevel {
+		t.Errorf("eu-west has registered the level %d", m.Level)
 	}
 
 	static, other := federation.Location{Region: "eu-west", Jurisdiction: "CH"}, identitytest.NewCA(t, eu.ca.Domain())

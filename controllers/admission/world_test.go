@@ -29,7 +29,9 @@ import (
 	"github.com/causeway-mesh/causeway/federation/identity/identitytest"
 	"github.com/causeway-mesh/causeway/federation/join"
 	"github.com/causeway-mesh/causeway/federation/jointoken"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/table"
 	"github.com/causeway-mesh/causeway/federation/testport"
 )
 
@@ -53,7 +55,7 @@ type cluster struct {
 	namespace string
 
 	identity *identity.Source
-	table    atomic.Pointer[routing.Table]
+	table    atomic.Pointer[table.Table]
 	epoch    uint64
 	stop     func()
 }
@@ -106,7 +108,7 @@ func (w *world) newInviterWith(cached client.Client, c *cluster, leads bool) *ad
 		close(elected)
 	}
 	inviter := admission.NewController(admission.Deps{
-		Client: cached, Reader: kube, Engine: c.Engine, Store: builtinstore.New(kube, kube, c.Engine, c.namespace), Namespace: c.namespace, Elected: elected,
+		Client: cached, Reader: kube, Engine: c.Engine, Store: builtinstore.New(kube, kube, c.Engine, c.namespace, nil), Namespace: c.namespace, Elected: elected,
 	})
 	inviter.SetClock(func() time.Time { return time.Now().Add(time.Duration(w.ahead.Load())) })
 	return inviter
@@ -144,7 +146,7 @@ func (w *world) start(c *cluster) {
 func (w *world) standBy(c *cluster) {
 	w.t.Helper()
 	c.identity = identity.NewSource()
-	c.table.Store(&routing.Table{})
+	c.table.Store(&table.Table{})
 	cfg := engine.DefaultConfig()
 	cfg.GatewayGrace = time.Millisecond // no gateway will connect
 	c.Engine = engine.New(cfg, engine.Deps{
@@ -153,10 +155,10 @@ func (w *world) standBy(c *cluster) {
 		Dial: func(ctx context.Context, address string) (net.Conn, error) {
 			return new(net.Dialer).DialContext(ctx, "tcp", address)
 		},
-		Publish: func(t routing.Table) { c.table.Store(&t) }, Silence: func() {}, Superseded: func(uint64) {},
+		Publish: func(t table.Table) { c.table.Store(&t) }, Silence: func() {}, Superseded: func(uint64) {},
 		Log: slog.New(slog.DiscardHandler), Metrics: prometheus.NewRegistry(),
 	})
-	c.SetEgressPorts(map[federation.ServicePort]engine.EgressPort{})
+	c.SetEgressPorts(map[federation.ServicePort]routing.EgressPort{})
 	w.configure(c)
 	c.stop = runUntil(c.Run)
 	w.t.Cleanup(c.stop)
@@ -234,7 +236,7 @@ func (w *world) joinWith(token jointoken.Token, c *cluster) *cluster {
 		return err == nil
 	})
 	c.settings.Authors, c.settings.Locations = welcome.Authors, map[federation.ClusterName]federation.Location{}
-	initial := engine.Initial{Authors: true, Charter: welcome.Charter, Domains: map[federation.TrustDomain]bool{}, Locations: map[federation.ClusterName]bool{}}
+	initial := reconcile.Initial{Authors: true, Charter: welcome.Charter, Domains: map[federation.TrustDomain]bool{}, Locations: map[federation.ClusterName]bool{}}
 	for td, pem := range welcome.Bundles {
 		c.settings.Bundles[td], initial.Domains[td] = []byte(pem), true
 	}

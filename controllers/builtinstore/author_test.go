@@ -17,11 +17,11 @@ import (
 
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/explain"
 	"github.com/causeway-mesh/causeway/federation/pki"
 	"github.com/causeway-mesh/causeway/federation/policystore"
 	"github.com/causeway-mesh/causeway/federation/policystore/admin"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 	"github.com/causeway-mesh/causeway/federation/rotation"
 )
 
@@ -253,7 +253,7 @@ func TestAnAuthorsOldKeyEndsAfterARotation(t *testing.T) {
 	if err := west.writeKeyPair(t.Context(), SecretNextKey, nil, keyPair{key: key}); err != nil {
 		t.Fatal(err)
 	}
-	registered := &r.view.Members[slices.IndexFunc(r.view.Members, func(m engine.MemberView) bool { return m.Name == "us-west" })]
+	registered := &r.view.Members[slices.IndexFunc(r.view.Members, func(m reconcile.MemberView) bool { return m.Name == "us-west" })]
 	registered.Trust = string(must(json.Marshal(rotation.Statement{StoreRequest: string(must(pki.NewRequest(key, "us-west")))})))
 	r.founder.reconcile(t)
 	r.founder.now = func() time.Time { return time.Now().Add(oldKeyGrace) }

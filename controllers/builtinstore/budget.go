@@ -12,7 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // +kubebuilder:rbac:groups=policy,namespace=causeway-system,resources=poddisruptionbudgets,verbs=get;create;delete
@@ -25,7 +25,7 @@ func (r *round) guardEviction(ctx context.Context) error {
 		return nil
 	}
 	voters := r.status.VoterNames()
-	needed := !r.cfg.evictable && r.neededForQuorum(voters) && slices.Contains(voters, r.self) && slices.ContainsFunc(r.view.Policies, func(p *engine.HeldPolicy) bool { return p.Active.IsSet() })
+	needed := !r.cfg.evictable && r.neededForQuorum(voters) && slices.Contains(voters, r.self) && slices.ContainsFunc(r.view.Policies, func(p *reconcile.HeldPolicy) bool { return p.Active.IsSet() })
 	budget := &policyv1.PodDisruptionBudget{ObjectMeta: r.meta(Name+"-quorum", r.owner), Spec: policyv1.PodDisruptionBudgetSpec{
 		MinAvailable: new(intstr.FromInt32(1)), UnhealthyPodEvictionPolicy: new(policyv1.AlwaysAllow),
 		Selector: &metav1.LabelSelector{MatchLabels: map[string]string{"app.kubernetes.io/name": Name}},

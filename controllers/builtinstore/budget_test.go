@@ -11,14 +11,14 @@ import (
 
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 func TestTheValuesTurnASoleVotersBudgetOffAndOn(t *testing.T) {
 	r := newRig(t)
-	fence := &engine.HeldPolicy{}
+	fence := &reconcile.HeldPolicy{}
 	fence.Active.Cluster = "us-east"
-	r.view.Policies = []*engine.HeldPolicy{fence}
+	r.view.Policies = []*reconcile.HeldPolicy{fence}
 	r.founder.reconcile(t)
 	for _, step := range []struct {
 		value          string

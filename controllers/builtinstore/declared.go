@@ -18,8 +18,8 @@ import (
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/internal/founding"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/policystore/admin"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // roleDeclared is the chart's ROLE where members are declared. The cluster's record of founding then says which it has.
@@ -38,7 +38,7 @@ func FounderInstanceID(ctx context.Context, reader client.Reader, namespace stri
 }
 
 // Manifest returns what an author's declarations depend on in the built-in store. It has no members.
-func (s *Store) Manifest(ctx context.Context) (m engine.Manifest, err error) {
+func (s *Store) Manifest(ctx context.Context) (m reconcile.Manifest, err error) {
 	status, err := ReadStatus(ctx, s.reader, s.namespace)
 	if err != nil {
 		return m, err

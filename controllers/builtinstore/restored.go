@@ -11,7 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/log"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 const (
@@ -72,7 +72,7 @@ func (r *round) acceptRestored(ctx context.Context) error {
 		return r.client.Update(ctx, m)
 	}
 	view := r.engine.View()
-	if len(view.Members) == 0 || !slices.ContainsFunc(view.Gateways, func(g engine.GatewayView) bool { return g.Connected && g.Advertise != "" }) {
+	if len(view.Members) == 0 || !slices.ContainsFunc(view.Gateways, func(g reconcile.GatewayView) bool { return g.Connected && g.Advertise != "" }) {
 		return fmt.Errorf("the restored store is accepted once a gateway of %s runs and has an address", r.self)
 	}
 	since, err := time.Parse(time.RFC3339, m.Data[keyAddressed])
@@ -92,7 +92,7 @@ func (r *round) acceptRestored(ctx context.Context) error {
 	return note(keyAccepted)
 }
 
-func absentMembers(view *engine.View) (absent []federation.ClusterName) {
+func absentMembers(view *reconcile.View) (absent []federation.ClusterName) {
 	for _, m := range view.Members {
 		if !m.Self && !m.DialsUs {
 			absent = append(absent, m.Name)

@@ -16,11 +16,11 @@ import (
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/pki"
 	"github.com/causeway-mesh/causeway/federation/policystore/admin"
 	"github.com/causeway-mesh/causeway/federation/policystore/server"
 	"github.com/causeway-mesh/causeway/federation/policystore/storetest"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 	"github.com/causeway-mesh/causeway/federation/testport"
 )
 
@@ -52,7 +52,7 @@ func (o ownFederation) List(ctx context.Context, list client.ObjectList, _ ...cl
 // rig is a founder us-east with its member, whose own port stands for its gateways.
 type rig struct {
 	t       *testing.T
-	view    engine.View
+	view    reconcile.View
 	founder *cluster
 	ca      *pki.Authority
 	member  server.Config
@@ -64,7 +64,7 @@ type cluster struct {
 	owner *api.MeshFederation
 }
 
-func (r *rig) View() *engine.View { return &r.view }
+func (r *rig) View() *reconcile.View { return &r.view }
 
 func newRig(t *testing.T) *rig {
 	t.Helper()
@@ -93,15 +93,15 @@ func newRig(t *testing.T) *rig {
 
 // register sets the founder's gateways.
 func (r *rig) register(addresses ...string) {
-	r.view.Members = []engine.MemberView{engineMember("us-east", addresses...)}
+	r.view.Members = []reconcile.MemberView{engineMember("us-east", addresses...)}
 }
 
-func engineMember(name federation.ClusterName, addresses ...string) engine.MemberView {
+func engineMember(name federation.ClusterName, addresses ...string) reconcile.MemberView {
 	m := federation.Member{Name: name, Region: federation.Region(name)}
 	for _, a := range addresses {
 		m.Gateways = append(m.Gateways, federation.GatewayAddress{Address: a})
 	}
-	return engine.MemberView{Member: m}
+	return reconcile.MemberView{Member: m}
 }
 
 // startEmpty starts the member on a new volume.
@@ -118,7 +118,7 @@ func (r *rig) cluster(name string) *cluster {
 		Join: &api.Join{TokenSecretRef: api.SecretReference{Name: "token"}},
 	}}
 	controllertest.Create(r.t, kube, owner)
-	return &cluster{Store: New(kube, ownFederation{kube, namespace}, r, namespace), owner: owner}
+	return &cluster{Store: New(kube, ownFederation{kube, namespace}, r, namespace, nil), owner: owner}
 }
 
 // join enrols a new cluster, and lets it keep the answer.

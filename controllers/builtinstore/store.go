@@ -16,15 +16,15 @@ import (
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/internal/inforce"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/hostdial"
 	"github.com/causeway-mesh/causeway/federation/policystore"
 	"github.com/causeway-mesh/causeway/federation/policystore/admin"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // Engine is what this package asks of federation/engine: the members' registrations.
 type Engine interface {
-	View() *engine.View
+	View() *reconcile.View
 }
 
 // Store is the built-in store as one cluster's leading operator works with it. It is also the controller.
@@ -43,15 +43,11 @@ type Store struct {
 	probed atomic.Pointer[map[federation.ClusterName]bool]
 }
 
-// New starts nothing. reader must not cache. A manager has one Store.
-func New(c client.Client, reader client.Reader, e Engine, namespace string) *Store {
-	return &Store{objects: objects{client: c, reader: reader, namespace: namespace}, engine: e, now: time.Now}
-}
-
-// WithDialer has the store's members reached through d; nil dials them directly.
-func (s *Store) WithDialer(d hostdial.Connector) *Store {
-	if d != nil {
-		s.dial = d.Dial
+// New starts nothing. reader must not cache. A manager has one Store. A nil dialer dials the store's members directly.
+func New(c client.Client, reader client.Reader, e Engine, namespace string, dialer hostdial.Connector) *Store {
+	s := &Store{objects: objects{client: c, reader: reader, namespace: namespace}, engine: e, now: time.Now}
+	if dialer != nil {
+		s.dial = dialer.Dial
 	}
 	return s
 }
@@ -67,7 +63,7 @@ type round struct {
 	self       federation.ClusterName
 	cfg        Config
 	status     Status
-	view       *engine.View
+	view       *reconcile.View
 	registered map[federation.ClusterName]federation.Member
 	rewound    bool // the engine has found the store restored or replaced
 	removed    map[federation.ClusterName]policystore.Removed

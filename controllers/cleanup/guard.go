@@ -88,7 +88,7 @@ func (r run) dependence(ctx context.Context, f *api.MeshFederation) (string, err
 	return "", nil
 }
 
-// lastKnownDependence judges by the cluster's objects, for an operator that is too old to say or does not know.
+// lastKnownDependence judges by the cluster's objects, for an operator that has not said, or does not know.
 func (r run) lastKnownDependence(ctx context.Context, f *api.MeshFederation) (string, error) {
 	if condition.Because(f.Status.Conditions, api.ConditionRegistered, api.ReasonRemoved, api.ReasonNameConflict) {
 		return "", nil

@@ -12,7 +12,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/identity"
-	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 // Instance is the instance ID of the cluster under test.
@@ -32,7 +32,7 @@ func NewEngine(t testing.TB, epoch uint64) (e *engine.Engine, stop func()) {
 			var d net.Dialer
 			return d.DialContext(ctx, "tcp", address)
 		},
-		Publish: func(routing.Table) {}, Silence: func() {}, Superseded: func(uint64) {},
+		Publish: func(table.Table) {}, Silence: func() {}, Superseded: func(uint64) {},
 		Log: slog.New(slog.DiscardHandler), Metrics: prometheus.NewRegistry(),
 	})
 	e.Lead(epoch)

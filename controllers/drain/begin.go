@@ -15,6 +15,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/policystore"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // inactive returns a function that sets a drain's condition Active to False, and asks for another try unless again is 0.
@@ -26,7 +27,7 @@ func inactive(drain *api.Drain) func(reason, message string, again time.Duration
 }
 
 // begin carries out the decision on a drain that is due: it waits, refuses it, or publishes it. left is the rest of its time.
-func (c *Controller) begin(ctx context.Context, view *engine.View, drain *api.Drain, d federation.Drain, left time.Duration) ctrl.Result {
+func (c *Controller) begin(ctx context.Context, view *reconcile.View, drain *api.Drain, d federation.Drain, left time.Duration) ctrl.Result {
 	no := inactive(drain)
 	switch o := c.lookFirst(view, drain, d); o.reason {
 	case api.ReasonPending:

@@ -31,8 +31,8 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/trigger"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/audit"
-	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/plan"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // KeptFor is how long a drain that has ended stays, for those who ask what happened.
@@ -41,7 +41,7 @@ const KeptFor = 7 * 24 * time.Hour
 // Engine is what this controller asks of federation/engine.
 type Engine interface {
 	trigger.Signal
-	View() *engine.View
+	View() *reconcile.View
 	Plan(plan.Change) (plan.Plan, error)
 	SetDrain(context.Context, federation.Drain, uint64) (federation.Drain, error)
 	RemoveDrain(context.Context, federation.PolicyID) error
@@ -96,7 +96,7 @@ func (c *Controller) kind() publish.Kind[*api.Drain] {
 		New:        func() *api.Drain { return &api.Drain{} },
 		NewList:    func() client.ObjectList { return &api.DrainList{} },
 		Conditions: notable,
-		Publish: func(ctx context.Context, view *engine.View, drain *api.Drain) (ctrl.Result, error) {
+		Publish: func(ctx context.Context, view *reconcile.View, drain *api.Drain) (ctrl.Result, error) {
 			result := c.hold(ctx, view, drain)
 			if showProgress(view, drain) {
 				result.RequeueAfter = min(cmp.Or(result.RequeueAfter, progressEvery), progressEvery)
@@ -110,14 +110,14 @@ func (c *Controller) kind() publish.Kind[*api.Drain] {
 			condition.True(&drain.Status.Conditions, api.ConditionActive, api.ReasonNotWithdrawn, message, drain.Generation)
 		},
 		Stored: storedKeys,
-		Remove: func(ctx context.Context, view *engine.View, key types.NamespacedName) error {
+		Remove: func(ctx context.Context, view *reconcile.View, key types.NamespacedName) error {
 			return c.engine.RemoveDrain(ctx, idOf(view, key.Name))
 		},
 	}
 }
 
 // withdraw takes a deleted drain back, unless it has ended.
-func (c *Controller) withdraw(ctx context.Context, view *engine.View, drain *api.Drain) error {
+func (c *Controller) withdraw(ctx context.Context, view *reconcile.View, drain *api.Drain) error {
 	c.applied.Delete(drain.Name)
 	c.planned.Delete(drain.UID)
 	if drain.Status.EndedAt != nil {
@@ -132,7 +132,7 @@ func (c *Controller) withdraw(ctx context.Context, view *engine.View, drain *api
 }
 
 // storedKeys lists this cluster's drains in the store.
-func storedKeys(view *engine.View) []types.NamespacedName {
+func storedKeys(view *reconcile.View) []types.NamespacedName {
 	var out []types.NamespacedName
 	for _, d := range view.Drains {
 		if d.ID.Origin == view.Self {
@@ -147,12 +147,12 @@ func storedKeys(view *engine.View) []types.NamespacedName {
 	return out
 }
 
-func idOf(view *engine.View, name string) federation.PolicyID {
+func idOf(view *reconcile.View, name string) federation.PolicyID {
 	return federation.PolicyID{Origin: view.Self, Name: name}
 }
 
 // stored is what the store holds of a drain.
-func stored(view *engine.View, id federation.PolicyID) *engine.HeldDrain {
+func stored(view *reconcile.View, id federation.PolicyID) *reconcile.HeldDrain {
 	for i := range view.Drains {
 		if view.Drains[i].ID == id {
 			return &view.Drains[i]

@@ -19,7 +19,8 @@ import (
 	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/plan"
 	"github.com/causeway-mesh/causeway/federation/policystore"
-	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 // kube is a client of a real API server; no controller runs but the one under test.
@@ -32,7 +33,7 @@ func TestMain(m *testing.M) {
 // fake is an engine with a store that may refuse, in which service shop/checkout has its last
 // home in us-east.
 type fake struct {
-	view    engine.View
+	view    reconcile.View
 	err     error
 	planErr error
 	// otherwise is the plan of a drain that is not of the region us-east.
@@ -41,15 +42,15 @@ type fake struct {
 }
 
 func newFake() *fake {
-	f := &fake{view: engine.View{Self: "eu-west", Configured: true, StoreSynced: true}}
+	f := &fake{view: reconcile.View{Self: "eu-west", Configured: true, StoreSynced: true}}
 	for _, region := range []federation.Region{"eu-west", "us-east"} {
-		f.view.Members = append(f.view.Members, engine.MemberView{Member: federation.Member{Name: federation.ClusterName(region), Region: region}})
+		f.view.Members = append(f.view.Members, reconcile.MemberView{Member: federation.Member{Name: federation.ClusterName(region), Region: region}})
 	}
 	return f
 }
 
 func (f *fake) Subscribe() (<-chan struct{}, func()) { return nil, func() {} }
-func (f *fake) View() *engine.View                   { v := f.view; return &v }
+func (f *fake) View() *reconcile.View                { v := f.view; return &v }
 
 func (f *fake) Plan(c plan.Change) (plan.Plan, error) {
 	if f.planErr != nil {
@@ -58,7 +59,7 @@ func (f *fake) Plan(c plan.Change) (plan.Plan, error) {
 	if c.Drain[0].Region != "us-east" {
 		return f.otherwise, nil
 	}
-	home := plan.Side{Tiers: []routing.Tier{{Targets: []routing.Target{{Cluster: "us-east"}}}}}
+	home := plan.Side{Tiers: []table.Tier{{Targets: []table.Target{{Cluster: "us-east"}}}}}
 	port := federation.ServicePort{Service: federation.ServiceName{Namespace: "shop", Name: "checkout"}, Port: 80}
 	return plan.Plan{Services: []plan.Service{{Port: port, Consumers: []plan.Consumer{{Cluster: "eu-west", Before: home}}}}}, nil
 }
@@ -69,14 +70,14 @@ func (f *fake) SetDrain(_ context.Context, d federation.Drain, known uint64) (fe
 	}
 	if f.err == nil {
 		_ = f.RemoveDrain(context.Background(), d.ID)
-		f.view.Drains = append(f.view.Drains, engine.HeldDrain{Drain: d, Holds: true})
+		f.view.Drains = append(f.view.Drains, reconcile.HeldDrain{Drain: d, Holds: true})
 	}
 	return d, f.err
 }
 
 func (f *fake) RemoveDrain(_ context.Context, id federation.PolicyID) error {
 	if f.err == nil {
-		f.view.Drains = slices.DeleteFunc(slices.Clone(f.view.Drains), func(d engine.HeldDrain) bool { return d.ID == id })
+		f.view.Drains = slices.DeleteFunc(slices.Clone(f.view.Drains), func(d reconcile.HeldDrain) bool { return d.ID == id })
 	}
 	return f.err
 }
@@ -172,8 +173,8 @@ func TestUndrainingTakesItBackOnceTheStoreAnswers(t *testing.T) {
 func TestADrainUnderAnEarlierOnesNameHoldsForItself(t *testing.T) {
 	r := newRig(t)
 	d := r.ask(api.DrainSpec{Cluster: "eu-west"})
-	earlier := engine.HeldDrain{Drain: federation.Drain{ID: idOf(&r.fake.view, d.Name), Cluster: "us-east", By: "admin"}, Holds: true}
-	r.fake.view.Drains = []engine.HeldDrain{earlier}
+	earlier := reconcile.HeldDrain{Drain: federation.Drain{ID: idOf(&r.fake.view, d.Name), Cluster: "us-east", By: "admin"}, Holds: true}
+	r.fake.view.Drains = []reconcile.HeldDrain{earlier}
 	r.want(d, metav1.ConditionTrue, api.ReasonDraining, "eu-west")
 	if got := r.fake.view.Drains; len(got) != 1 || got[0].Cluster != "eu-west" {
 		t.Errorf("drained in truth: %+v", got)
@@ -183,7 +184,7 @@ func TestADrainUnderAnEarlierOnesNameHoldsForItself(t *testing.T) {
 
 	refused := r.ask(api.DrainSpec{Region: "us-east"})
 	earlier.ID = idOf(&r.fake.view, refused.Name)
-	r.fake.view.Drains = []engine.HeldDrain{earlier}
+	r.fake.view.Drains = []reconcile.HeldDrain{earlier}
 	r.want(refused, metav1.ConditionFalse, api.ReasonHomeless)
 	if got := r.fake.view.Drains; len(got) != 0 {
 		t.Errorf("it is refused, and the earlier one drains on: %+v", got)

@@ -14,7 +14,7 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/finalizer"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/audit"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // valueOf translates a Drain of the cluster self into the federation's value.
@@ -50,7 +50,7 @@ func exceptions(drain *api.Drain) (federation.ServiceSet, error) {
 
 // hold publishes a drain if it is new, ends it if its time is over, and writes the outcome
 // into its status (in memory).
-func (c *Controller) hold(ctx context.Context, view *engine.View, drain *api.Drain) ctrl.Result {
+func (c *Controller) hold(ctx context.Context, view *reconcile.View, drain *api.Drain) ctrl.Result {
 	d, no := valueOf(view.Self, drain), inactive(drain)
 	held := stored(view, d.ID)
 	left := time.Duration(0)
@@ -128,5 +128,5 @@ func (c *Controller) draining(drain *api.Drain, d federation.Drain) {
 // nobody looks.
 func refused(drain *api.Drain) bool {
 	return condition.Because(drain.Status.Conditions, api.ConditionActive,
-		api.ReasonHomeless, api.ReasonDestinationFails, api.ReasonMemberTooOld, api.ReasonUnknownPlace, api.ReasonInvalid, api.ReasonForbidden)
+		api.ReasonHomeless, api.ReasonDestinationFails, api.ReasonUnknownPlace, api.ReasonInvalid, api.ReasonForbidden)
 }

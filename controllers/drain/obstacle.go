@@ -2,8 +2,6 @@ package drain
 
 import (
 	"errors"
-	"fmt"
-	"strings"
 	"time"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
@@ -12,6 +10,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/plan"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 const (
@@ -38,7 +37,7 @@ func (o obstacle) show(drain *api.Drain) {
 
 // lookFirst returns what prevents a drain from starting, if anything. It requests checks of the destination clusters
 // and returns ReasonPending until they finish. It skips them if the drain is forced, or refused for another reason.
-func (c *Controller) lookFirst(view *engine.View, drain *api.Drain, d federation.Drain) obstacle {
+func (c *Controller) lookFirst(view *reconcile.View, drain *api.Drain, d federation.Drain) obstacle {
 	looker, looks := c.engine.(publish.Looker)
 	what := func() federation.Look {
 		switch p, o := c.foresee(view, drain, d); {
@@ -59,13 +58,11 @@ func (c *Controller) lookFirst(view *engine.View, drain *api.Drain, d federation
 
 // foresee predicts the effect of a drain from current data, without sending checks, and returns what prevents it, if
 // anything. others are the drains that will have started before it.
-func (c *Controller) foresee(view *engine.View, drain *api.Drain, d federation.Drain, others ...federation.Drain) (plan.Plan, obstacle) {
+func (c *Controller) foresee(view *reconcile.View, drain *api.Drain, d federation.Drain, others ...federation.Drain) (plan.Plan, obstacle) {
 	forced := obstacle{message: "nothing was checked, because of spec.force"}
-	switch old := view.TooOldForMoves(); {
+	switch {
 	case view.UnknownPlace(d) != "":
 		return plan.Plan{}, obstacle{api.ReasonUnknownPlace, unknownPlace(view, d)}
-	case d.Except != "" && len(old) > 0:
-		return plan.Plan{}, obstacle{api.ReasonMemberTooOld, fmt.Sprintf("the release in %.500s would ignore spec.except, so nothing is drained: upgrade there, or drain the other services one by one", strings.Join(old, ", "))}
 	case drain.Spec.Force && d.Zone == "":
 		return plan.Plan{}, forced
 	}
@@ -84,7 +81,7 @@ func (c *Controller) foresee(view *engine.View, drain *api.Drain, d federation.D
 }
 
 // overBy returns the active drains that will have ended when drain starts at spec.from, or within handover after that.
-func overBy(view *engine.View, drain *api.Drain) (out []federation.PolicyID) {
+func overBy(view *reconcile.View, drain *api.Drain) (out []federation.PolicyID) {
 	for _, held := range view.Drains {
 		if drain.Spec.From != nil && !held.Ends.IsZero() && held.Ends.Before(drain.Spec.From.Add(handover)) {
 			out = append(out, held.ID)

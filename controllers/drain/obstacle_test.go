@@ -13,8 +13,8 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/condition"
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/plan"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 func (r *rig) window(spec api.DrainSpec) *api.Drain {
@@ -59,19 +59,16 @@ func TestAWindowIsPlannedWithoutTheOneThatEndsAsItBegins(t *testing.T) {
 	r := newRig(t)
 	d := r.window(api.DrainSpec{Cluster: "eu-west"})
 	for name, ends := range map[string]time.Time{"before": d.Spec.From.Add(time.Second), "overlapping": d.Spec.From.Add(time.Minute), "endless": {}} {
-		r.view.Drains = append(r.view.Drains, engine.HeldDrain{Drain: federation.Drain{ID: federation.PolicyID{Name: name}}, Ends: ends})
+		r.view.Drains = append(r.view.Drains, reconcile.HeldDrain{Drain: federation.Drain{ID: federation.PolicyID{Name: name}}, Ends: ends})
 	}
 	if got := overBy(r.View(), d); len(got) != 1 || got[0].Name != "before" {
 		t.Errorf("over by then: %v", got)
 	}
 }
 
-func TestNoDrainExceptsWhileAMemberWouldIgnoreThat(t *testing.T) {
+func TestADrainNamesAndChecksItsExceptions(t *testing.T) {
 	r := newRig(t)
 	spec := api.DrainSpec{Cluster: "eu-west", Force: true, Except: &[]api.DrainedService{{Namespace: "shop", Name: "db"}}}
-	r.view.Members[0].ReadsMoves = true
-	r.want(r.ask(spec), metav1.ConditionFalse, api.ReasonMemberTooOld, "us-east")
-	r.view.Members[1].ReadsMoves = true
 	r.want(r.ask(spec), metav1.ConditionTrue, api.ReasonDraining, "except shop/db")
 	(*spec.Except)[0].Name = "db,shop"
 	r.want(r.ask(spec), metav1.ConditionFalse, api.ReasonInvalid, "spec.except")

@@ -11,8 +11,8 @@ import (
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/condition"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/explain"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // progressEvery is how often an active drain's conditions Empty and Safe are brought up to date.
@@ -21,7 +21,7 @@ const progressEvery = time.Second
 const unseen = "calls that pass no gateway are not seen: those to a plain or bypassed Service, and to pods over a flat network"
 
 // showProgress reports whether the drain is active. If so, it updates the conditions Empty and Safe. Otherwise it removes Empty.
-func showProgress(view *engine.View, drain *api.Drain) bool {
+func showProgress(view *reconcile.View, drain *api.Drain) bool {
 	list := &drain.Status.Conditions
 	if !meta.IsStatusConditionTrue(*list, api.ConditionActive) {
 		meta.RemoveStatusCondition(list, api.ConditionEmpty)
@@ -50,7 +50,7 @@ func showProgress(view *engine.View, drain *api.Drain) bool {
 }
 
 // inForce returns the drain in effect that equals d, whichever cluster published it, or nil.
-func inForce(view *engine.View, d federation.Drain) *engine.HeldDrain {
+func inForce(view *reconcile.View, d federation.Drain) *reconcile.HeldDrain {
 	for i, held := range view.Drains {
 		if d.ID.Origin = held.ID.Origin; held.Holds && same(held.Drain, d) {
 			return &view.Drains[i]

@@ -15,8 +15,8 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/finalizer"
 	"github.com/causeway-mesh/causeway/controllers/internal/applied"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/plan"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // maxLength bounds a drain that has an end.
@@ -71,7 +71,7 @@ func summarize(drain *api.Drain) {
 }
 
 // judgeCopy writes the status of a drain in a cluster that is no author.
-func judgeCopy(view *engine.View, drain *api.Drain, d federation.Drain) {
+func judgeCopy(view *reconcile.View, drain *api.Drain, d federation.Drain) {
 	if held := inForce(view, d); held != nil {
 		condition.True(&drain.Status.Conditions, api.ConditionActive, api.ReasonCopy, fmt.Sprintf("equals the drain of cluster %s, which is in force", held.ID.Origin), drain.Generation)
 		return
@@ -80,7 +80,7 @@ func judgeCopy(view *engine.View, drain *api.Drain, d federation.Drain) {
 }
 
 // await writes the status of a drain that has not begun. A misspelled place is told now, and not when the work begins.
-func (c *Controller) await(ctx context.Context, view *engine.View, drain *api.Drain, d federation.Drain) ctrl.Result {
+func (c *Controller) await(ctx context.Context, view *reconcile.View, drain *api.Drain, d federation.Drain) ctrl.Result {
 	reason, message := api.ReasonScheduled, fmt.Sprintf("the drain of %s begins at %s", d.Place(), drain.Spec.From.UTC().Format(time.RFC3339))
 	if why := unknownPlace(view, d); why != "" {
 		reason, message = api.ReasonUnknownPlace, why
@@ -101,7 +101,7 @@ func (c *Controller) await(ctx context.Context, view *engine.View, drain *api.Dr
 }
 
 // earlierWindows are this cluster's other waiting drains that will be in force when one begins.
-func (c *Controller) earlierWindows(ctx context.Context, view *engine.View, drain *api.Drain) (out []federation.Drain) {
+func (c *Controller) earlierWindows(ctx context.Context, view *reconcile.View, drain *api.Drain) (out []federation.Drain) {
 	var list api.DrainList
 	_ = c.cache.List(ctx, &list) // without them the warning is only less complete
 	for i := range list.Items {
@@ -132,7 +132,7 @@ func retried(drain *api.Drain) bool {
 }
 
 // unknownPlace says that no member is in a drain's region or cluster; "" if one is.
-func unknownPlace(view *engine.View, d federation.Drain) string {
+func unknownPlace(view *reconcile.View, d federation.Drain) string {
 	if why := view.UnknownPlace(d); why != "" {
 		return why + ", and create the Drain again"
 	}

@@ -12,7 +12,7 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // commit applies a Drain as a GitOps tool does, without spec.by.
@@ -56,6 +56,6 @@ func TestACopyOfAnAuthorsDrainIsActive(t *testing.T) {
 	r.view.NoAuthor = true
 	d := r.commit("copy", "cluster: eu-west, by: 'manifest:platform'")
 	r.want(d, metav1.ConditionFalse, api.ReasonForbidden, "no author")
-	r.view.Drains = []engine.HeldDrain{{Drain: valueOf("us-east", d), Holds: true}}
+	r.view.Drains = []reconcile.HeldDrain{{Drain: valueOf("us-east", d), Holds: true}}
 	r.want(d, metav1.ConditionTrue, api.ReasonCopy, "us-east")
 }

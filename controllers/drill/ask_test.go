@@ -13,8 +13,8 @@ import (
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/condition"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/policystore"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // asked is an engine that notes what it is asked for, or refuses.
@@ -37,10 +37,10 @@ func (a *asked) RemoveDrill(_ context.Context, name string) error {
 
 func TestWhoMayNotAuthorIsToldSo(t *testing.T) {
 	for says, c := range map[string]struct {
-		view   engine.View
+		view   reconcile.View
 		answer error
 	}{
-		"no author":         {view: engine.View{NoAuthor: true}},
+		"no author":         {view: reconcile.View{NoAuthor: true}},
 		"store add-cluster": {answer: fmt.Errorf("writing: %w", policystore.ErrForbidden)},
 	} {
 		c.view.Configured, c.view.StoreSynced = true, true
@@ -56,7 +56,7 @@ func TestWhoMayNotAuthorIsToldSo(t *testing.T) {
 // Authority that comes weeks later must break nothing: whoever asked has gone home.
 func TestADrillRefusedForWantOfAuthorityRunsOnlyWhenItIsAskedForAgain(t *testing.T) {
 	d, e := &api.FailoverDrill{}, &asked{}
-	view := &engine.View{Configured: true, StoreSynced: true, NoAuthor: true}
+	view := &reconcile.View{Configured: true, StoreSynced: true, NoAuthor: true}
 	c := &Controller{engine: e, now: time.Now}
 	c.ask(t.Context(), view, d)
 	view.NoAuthor = false
@@ -72,7 +72,7 @@ func TestADrillRefusedForWantOfAuthorityRunsOnlyWhenItIsAskedForAgain(t *testing
 // So must what a schedule asked for in vain; its next time is another run.
 func TestAScheduledRunThatWasRefusedIsNotMadeUpFor(t *testing.T) {
 	d, e, now := scheduled(), &asked{}, monday
-	view := &engine.View{Configured: true, StoreSynced: true, NoAuthor: true}
+	view := &reconcile.View{Configured: true, StoreSynced: true, NoAuthor: true}
 	c := &Controller{engine: e, now: func() time.Time { return now }}
 	c.ask(t.Context(), view, d)
 	view.NoAuthor, now = false, monday.AddDate(0, 0, 2)
@@ -89,7 +89,7 @@ func TestAScheduledRunThatWasRefusedIsNotMadeUpFor(t *testing.T) {
 func TestAScheduledDrillRunsWhenItIsAskedForBeforeItsFirstTime(t *testing.T) {
 	d, e := scheduled(), &asked{}
 	d.Annotations = map[string]string{api.AnnotationDrillRun: "now"}
-	view := &engine.View{Configured: true, StoreSynced: true}
+	view := &reconcile.View{Configured: true, StoreSynced: true}
 	c := &Controller{engine: e, now: func() time.Time { return monday.Add(-time.Hour) }}
 	for range 3 { // the store's answer and our own status each make us look again
 		c.ask(t.Context(), view, d)
@@ -104,7 +104,7 @@ func TestAScheduledDrillRunsWhenItIsAskedForBeforeItsFirstTime(t *testing.T) {
 func TestNothingIsAskedForBeforeTheScheduledTime(t *testing.T) {
 	d, e := scheduled(), &asked{}
 	now := d.CreationTimestamp.Add(time.Hour)
-	view := &engine.View{Configured: true, StoreSynced: true, Self: "us-west", Drills: []federation.Drill{{Origin: "us-west", Name: d.Name, Run: "old"}}}
+	view := &reconcile.View{Configured: true, StoreSynced: true, Self: "us-west", Drills: []federation.Drill{{Origin: "us-west", Name: d.Name, Run: "old"}}}
 	result := (&Controller{engine: e, now: func() time.Time { return now }}).ask(t.Context(), view, d)
 	got := meta.FindStatusCondition(d.Status.Conditions, api.ConditionAccepted)
 	if len(e.set) != 0 || len(e.removed) != 1 || got == nil || !strings.Contains(got.Message, "2026-03-09T10:00:00Z") || now.Add(result.RequeueAfter).Weekday() != time.Monday {
@@ -115,13 +115,13 @@ func TestNothingIsAskedForBeforeTheScheduledTime(t *testing.T) {
 // A store that comes back hours later would cut a region off in the busiest hour.
 func TestARunThatCouldNotBeAskedForIsNotMadeUpFor(t *testing.T) {
 	away := errors.New("away")
-	for name, outage := range map[string]func(*asked, *engine.View, bool){
-		"it takes no write": func(e *asked, _ *engine.View, over bool) { e.refuses = map[bool]error{false: away}[over] },
-		"it cannot be read": func(_ *asked, v *engine.View, over bool) { v.StoreSynced = over },
+	for name, outage := range map[string]func(*asked, *reconcile.View, bool){
+		"it takes no write": func(e *asked, _ *reconcile.View, over bool) { e.refuses = map[bool]error{false: away}[over] },
+		"it cannot be read": func(_ *asked, v *reconcile.View, over bool) { v.StoreSynced = over },
 	} {
 		for kind, d := range map[string]*api.FailoverDrill{"scheduled": scheduled(), "applied": {}} {
 			e, now := &asked{}, monday
-			view := &engine.View{Configured: true, StoreSynced: true}
+			view := &reconcile.View{Configured: true, StoreSynced: true}
 			c := &Controller{engine: e, now: func() time.Time { return now }}
 			outage(e, view, false)
 			c.ask(t.Context(), view, d)
@@ -142,7 +142,7 @@ func TestARunThatCouldNotBeAskedForIsNotMadeUpFor(t *testing.T) {
 
 func TestAShortOutageOfTheStoreCostsNoRun(t *testing.T) {
 	d, e, now := &api.FailoverDrill{}, &asked{refuses: errors.New("away")}, monday
-	view := &engine.View{Configured: true, StoreSynced: true}
+	view := &reconcile.View{Configured: true, StoreSynced: true}
 	c := &Controller{engine: e, now: func() time.Time { return now }}
 	c.ask(t.Context(), view, d)
 	e.refuses, e.set, now = nil, nil, monday.Add(missed)

@@ -33,14 +33,14 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/internal/publish"
 	"github.com/causeway-mesh/causeway/controllers/trigger"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/policystore"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // Engine is what this controller asks of federation/engine.
 type Engine interface {
 	trigger.Signal
-	View() *engine.View
+	View() *reconcile.View
 	SetDrill(context.Context, federation.Drill) error
 	RemoveDrill(context.Context, string) error
 }
@@ -86,7 +86,7 @@ func (c *Controller) kind() publish.Kind[*api.FailoverDrill] {
 		New:        func() *api.FailoverDrill { return &api.FailoverDrill{} },
 		NewList:    func() client.ObjectList { return &api.FailoverDrillList{} },
 		Conditions: func(drill *api.FailoverDrill) []metav1.Condition { return drill.Status.Conditions },
-		Publish: func(ctx context.Context, view *engine.View, drill *api.FailoverDrill) (ctrl.Result, error) {
+		Publish: func(ctx context.Context, view *reconcile.View, drill *api.FailoverDrill) (ctrl.Result, error) {
 			result := c.ask(ctx, view, drill)
 			show(drill, view)
 			return result, nil
@@ -100,14 +100,14 @@ func (c *Controller) kind() publish.Kind[*api.FailoverDrill] {
 			condition.False(&drill.Status.Conditions, api.ConditionAccepted, api.ReasonNotWithdrawn, message, drill.Generation)
 		},
 		Stored: storedKeys,
-		Remove: func(ctx context.Context, _ *engine.View, key types.NamespacedName) error {
+		Remove: func(ctx context.Context, _ *reconcile.View, key types.NamespacedName) error {
 			return c.engine.RemoveDrill(ctx, key.Name)
 		},
 	}
 }
 
 // ask publishes what is wanted now, and comes back when the schedule wants something else.
-func (c *Controller) ask(ctx context.Context, view *engine.View, drill *api.FailoverDrill) ctrl.Result {
+func (c *Controller) ask(ctx context.Context, view *reconcile.View, drill *api.FailoverDrill) ctrl.Result {
 	status, generation := &drill.Status, drill.Generation
 	if view.StoreSynced {
 		recall(view, drill, c.now())
@@ -152,11 +152,6 @@ func (c *Controller) ask(ctx context.Context, view *engine.View, drill *api.Fail
 		}
 		return again
 	}
-	if why := tooOld(view, spec); why != "" && !published(view, want) && want.Ended == "" && want.Abort != want.Run {
-		condition.False(&status.Conditions, api.ConditionAccepted, api.ReasonFaultUnavailable, why, generation)
-		condition.False(&status.Conditions, api.ConditionPublished, api.ReasonNotAccepted, "not published: see the condition Accepted", generation)
-		return again
-	}
 	if !published(view, want) {
 		err := c.engine.SetDrill(ctx, want)
 		if errors.Is(err, policystore.ErrForbidden) {
@@ -185,20 +180,20 @@ func (c *Controller) forbidden(drill *api.FailoverDrill, why string) ctrl.Result
 	return ctrl.Result{RequeueAfter: time.Minute}
 }
 
-// refused says whether the run that is wanted was not let through, for want of authority, because
-// its time was over, or because a member is too old.
+// refused says whether the run that is wanted was not let through, for want of authority or because
+// its time was over.
 func refused(drill *api.FailoverDrill) bool {
 	return condition.Because(drill.Status.Conditions, api.ConditionAccepted, api.ReasonForbidden, api.ReasonTooLate, api.ReasonFaultUnavailable)
 }
 
-func published(view *engine.View, want federation.Drill) bool {
+func published(view *reconcile.View, want federation.Drill) bool {
 	return slices.ContainsFunc(view.Drills, func(d federation.Drill) bool {
 		return d.Origin == want.Origin && d.Name == want.Name && d.Run == want.Run && d.Ended == want.Ended && d.Abort == want.Abort && d.DrillSpec.SameAs(want.DrillSpec)
 	})
 }
 
 // withdraw takes a deleted drill back, unless no run of it is wanted.
-func (c *Controller) withdraw(ctx context.Context, _ *engine.View, drill *api.FailoverDrill) error {
+func (c *Controller) withdraw(ctx context.Context, _ *reconcile.View, drill *api.FailoverDrill) error {
 	if drill.Status.Wanted == "" {
 		return nil
 	}
@@ -206,7 +201,7 @@ func (c *Controller) withdraw(ctx context.Context, _ *engine.View, drill *api.Fa
 }
 
 // withdrawn sees to it that the store holds no drill of ours under a name.
-func (c *Controller) withdrawn(ctx context.Context, view *engine.View, name string) error {
+func (c *Controller) withdrawn(ctx context.Context, view *reconcile.View, name string) error {
 	if !view.StoreSynced || view.NameConflict != "" || !slices.Contains(storedKeys(view), types.NamespacedName{Name: name}) {
 		return nil
 	}
@@ -214,7 +209,7 @@ func (c *Controller) withdrawn(ctx context.Context, view *engine.View, name stri
 }
 
 // storedKeys lists this cluster's drills in the store.
-func storedKeys(view *engine.View) []types.NamespacedName {
+func storedKeys(view *reconcile.View) []types.NamespacedName {
 	var out []types.NamespacedName
 	for _, d := range view.Drills {
 		if d.Origin == view.Self {

@@ -5,15 +5,15 @@ import (
 	"testing"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/httprule"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 func TestARunNamesTheRoutesOfTheServicesThatItHasMeasured(t *testing.T) {
 	port := func(name string) federation.ServicePort {
 		return federation.ServicePort{Service: federation.ServiceName{Namespace: "shop", Name: name}, Port: 80}
 	}
-	view := &engine.View{Self: "eu-west", HTTPRouting: engine.HTTPRouting{Rules: map[federation.ServicePort][]httprule.Rule{
+	view := &reconcile.View{Self: "eu-west", HTTPRouting: reconcile.HTTPRouting{Rules: map[federation.ServicePort][]httprule.Rule{
 		port("orders"): {{Name: "HTTPRoute/orders/reads", Backends: []httprule.Backend{{Port: port("orders-read")}}}},
 	}}}
 	for name, routed := range map[string]bool{"orders": true, "orders-read": true, "checkout": false} {

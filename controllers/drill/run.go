@@ -16,7 +16,7 @@ import (
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/drill"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // A run's name is its occasion, a person's word, or both with a dash between them. The occasion
@@ -82,7 +82,7 @@ func choose(spec federation.DrillSpec, d *api.FailoverDrill, last federation.Dri
 
 // request is what this cluster asks of the federation. A word that ended a run stands there still
 // when the same is wanted again, and must not end that, too.
-func request(view *engine.View, spec federation.DrillSpec, d *api.FailoverDrill) federation.Drill {
+func request(view *reconcile.View, spec federation.DrillSpec, d *api.FailoverDrill) federation.Drill {
 	out, last := federation.Drill{Origin: view.Self, Name: d.Name, DrillSpec: spec, Run: d.Status.Wanted}, view.DrillRuns[d.Name]
 	if word := d.Annotations[api.AnnotationDrillAbort]; word == last.Run && last.Phase.Active() {
 		out.Abort = word
@@ -95,7 +95,7 @@ func request(view *engine.View, spec federation.DrillSpec, d *api.FailoverDrill)
 
 // recall notes a time of the schedule that was run, or asked for, and that the status does not
 // know: that of an API server that was restored from a backup would be run again else.
-func recall(view *engine.View, d *api.FailoverDrill, now time.Time) {
+func recall(view *reconcile.View, d *api.FailoverDrill, now time.Time) {
 	names := []string{view.DrillRuns[d.Name].Run}
 	for _, own := range view.Drills {
 		if own.Origin == view.Self && own.Name == d.Name {
@@ -124,7 +124,7 @@ func notice(d *api.FailoverDrill, now time.Time) {
 
 // late says whether a run that was never published is older than missed: the store was away, and
 // whoever asked for it has gone home.
-func late(view *engine.View, want federation.Drill, d *api.FailoverDrill, now time.Time) bool {
+func late(view *reconcile.View, want federation.Drill, d *api.FailoverDrill, now time.Time) bool {
 	asked := d.Status.AskedTime.Time
 	if at := d.Status.ScheduledFor; at != nil && at.After(asked) {
 		asked = at.Time

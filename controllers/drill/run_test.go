@@ -10,7 +10,7 @@ import (
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/drill"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 var (
@@ -24,14 +24,14 @@ type desk struct {
 	t    *testing.T
 	d    *api.FailoverDrill
 	now  time.Time
-	view engine.View
+	view reconcile.View
 	ran  []string
 }
 
 func newDesk(t *testing.T) *desk {
 	k := &desk{t: t, d: &api.FailoverDrill{Spec: rehearses}, now: monday.Add(-time.Hour)}
 	k.d.Name, k.d.CreationTimestamp = "region", metav1.Time{Time: monday.AddDate(0, 0, -7)}
-	k.view = engine.View{Configured: true, StoreSynced: true, Self: "a", DrillRuns: map[string]federation.DrillRun{}}
+	k.view = reconcile.View{Configured: true, StoreSynced: true, Self: "a", DrillRuns: map[string]federation.DrillRun{}}
 	return k
 }
 

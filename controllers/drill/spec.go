@@ -13,7 +13,7 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/condition"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/drill"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // Spec translates a FailoverDrill into the federation's value.
@@ -108,13 +108,7 @@ func minute(s string) int {
 	return hours*60 + minutes
 }
 
-// tooOld says why the members cannot rehearse a spec. The coordinator checks that too, unless it is of an
-// earlier release itself.
-func tooOld(view *engine.View, spec federation.DrillSpec) string {
-	return drill.Unsupported(spec, membersOf(view))
-}
-
-func membersOf(view *engine.View) map[federation.ClusterName]federation.Member {
+func membersOf(view *reconcile.View) map[federation.ClusterName]federation.Member {
 	members := map[federation.ClusterName]federation.Member{}
 	for _, m := range view.Members {
 		members[m.Name] = m.Member
@@ -124,11 +118,8 @@ func membersOf(view *engine.View) map[federation.ClusterName]federation.Member {
 
 // accept sets the condition Accepted. It is False for a scheduled drill whose next run could not begin for what it names.
 // Any other drill runs at once, and its run says so.
-func accept(d *api.FailoverDrill, view *engine.View, spec federation.DrillSpec, message string) {
+func accept(d *api.FailoverDrill, view *reconcile.View, spec federation.DrillSpec, message string) {
 	f := drill.Unknown(spec, membersOf(view), view.Exports)
-	if why := tooOld(view, spec); why != "" {
-		f = drill.Finding{Reason: api.ReasonMemberTooOld, Message: why}
-	}
 	if d.Spec.Schedule != "" && f.Reason != "" {
 		condition.False(&d.Status.Conditions, api.ConditionAccepted, f.Reason, f.Message, d.Generation)
 		return
@@ -137,7 +128,7 @@ func accept(d *api.FailoverDrill, view *engine.View, spec federation.DrillSpec, 
 }
 
 // rival is the cluster whose drill of the same name rules, if it asks for something else.
-func rival(view *engine.View, own federation.Drill) federation.ClusterName {
+func rival(view *reconcile.View, own federation.Drill) federation.ClusterName {
 	var all []federation.Drill
 	for _, d := range view.Drills {
 		if d.Name == own.Name {

@@ -13,12 +13,12 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/condition"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/drill"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // show tells of the last run. What an earlier process kept of it is older than what is shown
 // already, and may have it under way still.
-func show(d *api.FailoverDrill, view *engine.View) {
+func show(d *api.FailoverDrill, view *reconcile.View) {
 	s, r := &d.Status, drill.Proven(view.DrillRuns[d.Name])
 	if !view.StoreSynced {
 		return
@@ -63,7 +63,7 @@ func show(d *api.FailoverDrill, view *engine.View) {
 }
 
 // routesNote continues a run's message if this cluster has routes for a service that was measured.
-func routesNote(r federation.DrillRun, view *engine.View) string {
+func routesNote(r federation.DrillRun, view *reconcile.View) string {
 	var names []string
 	for port, routes := range view.HTTPRouting.Routes() {
 		if slices.ContainsFunc(r.Readings, func(one federation.DrillReading) bool { return one.Service == port }) {

@@ -10,7 +10,7 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // shown is the status of a drill whose last run was r.
@@ -18,7 +18,7 @@ func shown(r federation.DrillRun) api.FailoverDrillStatus {
 	d := &api.FailoverDrill{Spec: rehearses}
 	spec, _ := Spec(rehearses)
 	r.Run, r.DrillSpec, d.Status.Wanted = "r", spec, "r"
-	show(d, &engine.View{StoreSynced: true, DrillRuns: map[string]federation.DrillRun{"": r}})
+	show(d, &reconcile.View{StoreSynced: true, DrillRuns: map[string]federation.DrillRun{"": r}})
 	return d.Status
 }
 

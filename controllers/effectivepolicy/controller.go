@@ -25,7 +25,6 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/handler"
-	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	corev1 "k8s.io/api/core/v1"
 
@@ -35,14 +34,14 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/standing"
 	"github.com/causeway-mesh/causeway/controllers/trigger"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 	"github.com/causeway-mesh/causeway/internal/tenantlabels"
 )
 
 // Engine is what this controller asks of federation/engine.
 type Engine interface {
 	trigger.Signal
-	View() *engine.View
+	View() *reconcile.View
 }
 
 // Controller projects policies.
@@ -55,14 +54,8 @@ type Controller struct {
 
 // NewController returns a controller that Register starts. namespace is that of Causeway's own
 // objects: the defaults of the federation, which belong to no namespace, are shown there.
-func NewController(c client.Client, e Engine, namespace string) *Controller {
-	return &Controller{client: c, engine: e, namespace: namespace}
-}
-
-// WithLabels has the objects get the labels of a setting.
-func (c *Controller) WithLabels(labels *tenantlabels.Setting) *Controller {
-	c.labels = labels
-	return c
+func NewController(c client.Client, e Engine, namespace string, labels *tenantlabels.Setting) *Controller {
+	return &Controller{client: c, engine: e, namespace: namespace, labels: labels}
 }
 
 // place is the namespace that a policy is shown in.
@@ -112,7 +105,7 @@ func (c *Controller) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Resu
 	}
 }
 
-func (c *Controller) create(ctx context.Context, view *engine.View, p engine.HeldPolicy) (ctrl.Result, error) {
+func (c *Controller) create(ctx context.Context, view *reconcile.View, p reconcile.HeldPolicy) (ctrl.Result, error) {
 	var ns corev1.Namespace
 	if err := c.client.Get(ctx, types.NamespacedName{Name: c.place(p.ID)}, &ns); err != nil {
 		return ctrl.Result{}, client.IgnoreNotFound(err) // not here: nothing to show
@@ -133,7 +126,7 @@ func (c *Controller) create(ctx context.Context, view *engine.View, p engine.Hel
 	return ctrl.Result{}, c.status(ctx, view, p, fresh)
 }
 
-func (c *Controller) update(ctx context.Context, view *engine.View, p engine.HeldPolicy, have *api.EffectivePolicy) error {
+func (c *Controller) update(ctx context.Context, view *reconcile.View, p reconcile.HeldPolicy, have *api.EffectivePolicy) error {
 	before := have.DeepCopy()
 	have.Spec = specOf(p)
 	if have.Labels == nil {
@@ -153,7 +146,7 @@ func (c *Controller) update(ctx context.Context, view *engine.View, p engine.Hel
 	return c.status(ctx, view, p, have)
 }
 
-func (c *Controller) status(ctx context.Context, view *engine.View, p engine.HeldPolicy, have *api.EffectivePolicy) error {
+func (c *Controller) status(ctx context.Context, view *reconcile.View, p reconcile.HeldPolicy, have *api.EffectivePolicy) error {
 	before := have.DeepCopy()
 	winner, lost := overridden(view, p)
 	have.Status.OverriddenBy, have.Status.Why = winner, p.Why.Message
@@ -173,12 +166,12 @@ func (c *Controller) status(ctx context.Context, view *engine.View, p engine.Hel
 	return client.IgnoreNotFound(c.client.Status().Patch(ctx, have, client.MergeFrom(before)))
 }
 
-func labels(p engine.HeldPolicy) map[string]string {
+func labels(p reconcile.HeldPolicy) map[string]string {
 	return map[string]string{api.LabelManagedBy: api.ManagedBy, api.LabelOrigin: string(p.ID.Origin)}
 }
 
 // specOf shows what holds here; of a policy that does not hold yet, what is awaited.
-func specOf(p engine.HeldPolicy) api.EffectivePolicySpec {
+func specOf(p reconcile.HeldPolicy) api.EffectivePolicySpec {
 	v := p.Version
 	if !p.Holds {
 		v = p.PolicyVersion
@@ -217,7 +210,7 @@ func NameOf(id federation.PolicyID) string {
 	return strings.TrimRight(name[:limit-11], ".-") + "-" + hex.EncodeToString(sum[:5])
 }
 
-func (c *Controller) find(view *engine.View, key types.NamespacedName) *engine.HeldPolicy {
+func (c *Controller) find(view *reconcile.View, key types.NamespacedName) *reconcile.HeldPolicy {
 	for _, p := range view.Policies {
 		if c.place(p.ID) == key.Namespace && NameOf(p.ID) == key.Name {
 			return p
@@ -227,7 +220,7 @@ func (c *Controller) find(view *engine.View, key types.NamespacedName) *engine.H
 }
 
 // overridden names the policy that decides in the place of p, and for which services.
-func overridden(view *engine.View, p engine.HeldPolicy) (winner string, lost []string) {
+func overridden(view *reconcile.View, p reconcile.HeldPolicy) (winner string, lost []string) {
 	if !p.Holds {
 		return "", nil
 	}
@@ -241,14 +234,14 @@ func overridden(view *engine.View, p engine.HeldPolicy) (winner string, lost []s
 	return NameOf(among.Winner.ID), lost
 }
 
-func (c *Controller) all(ctx context.Context) []reconcile.Request {
+func (c *Controller) all(ctx context.Context) []ctrl.Request {
 	var list api.EffectivePolicyList
 	if err := c.client.List(ctx, &list); err != nil {
 		return nil // the next look lists again
 	}
-	var out []reconcile.Request
+	var out []ctrl.Request
 	for i := range list.Items {
-		out = append(out, reconcile.Request{NamespacedName: client.ObjectKeyFromObject(&list.Items[i])})
+		out = append(out, ctrl.Request{NamespacedName: client.ObjectKeyFromObject(&list.Items[i])})
 	}
 	for _, p := range c.engine.View().Policies {
 		out = append(out, c.request(p.ID))
@@ -256,8 +249,8 @@ func (c *Controller) all(ctx context.Context) []reconcile.Request {
 	return out
 }
 
-func (c *Controller) inNamespace(_ context.Context, ns client.Object) []reconcile.Request {
-	var out []reconcile.Request
+func (c *Controller) inNamespace(_ context.Context, ns client.Object) []ctrl.Request {
+	var out []ctrl.Request
 	for _, p := range c.engine.View().Policies {
 		if c.place(p.ID) == ns.GetName() {
 			out = append(out, c.request(p.ID))
@@ -266,6 +259,6 @@ func (c *Controller) inNamespace(_ context.Context, ns client.Object) []reconcil
 	return out
 }
 
-func (c *Controller) request(id federation.PolicyID) reconcile.Request {
-	return reconcile.Request{NamespacedName: types.NamespacedName{Namespace: c.place(id), Name: NameOf(id)}}
+func (c *Controller) request(id federation.PolicyID) ctrl.Request {
+	return ctrl.Request{NamespacedName: types.NamespacedName{Namespace: c.place(id), Name: NameOf(id)}}
 }

@@ -15,7 +15,7 @@ import (
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 	"github.com/causeway-mesh/causeway/federation/rollout"
 )
 
@@ -40,10 +40,10 @@ func TestMain(m *testing.M) {
 	os.Exit(controllertest.RunWith(m, &kube, controllertest.Causeway, controllertest.MCS))
 }
 
-type fake struct{ view engine.View }
+type fake struct{ view reconcile.View }
 
 func (f *fake) Subscribe() (<-chan struct{}, func()) { return nil, func() {} }
-func (f *fake) View() *engine.View                   { v := f.view; return &v }
+func (f *fake) View() *reconcile.View                { v := f.view; return &v }
 
 // rig is a controller on a namespace of its own.
 type rig struct {
@@ -55,8 +55,8 @@ type rig struct {
 
 func newRig(t *testing.T) *rig {
 	t.Helper()
-	r := &rig{t: t, fake: &fake{view: engine.View{Configured: true, StoreSynced: true, Self: "eu-west"}}, namespace: controllertest.Namespace(t, kube, "shop")}
-	r.Controller = NewController(kube, r.fake, r.namespace)
+	r := &rig{t: t, fake: &fake{view: reconcile.View{Configured: true, StoreSynced: true, Self: "eu-west"}}, namespace: controllertest.Namespace(t, kube, "shop")}
+	r.Controller = NewController(kube, r.fake, r.namespace, nil)
 	return r
 }
 
@@ -71,13 +71,13 @@ func (r *rig) hold(name string, order uint64, targets []string, regions ...feder
 		p.Targets = append(p.Targets, federation.ServiceName{Namespace: r.namespace, Name: target})
 	}
 	r.drop(name)
-	r.fake.view.Policies = append(r.fake.view.Policies, &engine.HeldPolicy{Policy: p, Version: p.PolicyVersion, Holds: true})
-	slices.SortFunc(r.fake.view.Policies, func(a, b *engine.HeldPolicy) int { return int(a.Order) - int(b.Order) })
+	r.fake.view.Policies = append(r.fake.view.Policies, &reconcile.HeldPolicy{Policy: p, Version: p.PolicyVersion, Holds: true})
+	slices.SortFunc(r.fake.view.Policies, func(a, b *reconcile.HeldPolicy) int { return int(a.Order) - int(b.Order) })
 	return p
 }
 
 func (r *rig) drop(name string) {
-	r.fake.view.Policies = slices.DeleteFunc(slices.Clone(r.fake.view.Policies), func(p *engine.HeldPolicy) bool { return p.ID.Name == name })
+	r.fake.view.Policies = slices.DeleteFunc(slices.Clone(r.fake.view.Policies), func(p *reconcile.HeldPolicy) bool { return p.ID.Name == name })
 }
 
 // get returns nil if there is none.
@@ -222,7 +222,7 @@ func TestDefaultsAreShownWhereCausewayIs(t *testing.T) {
 	r := newRig(t)
 	p := federation.Policy{ID: federation.DefaultsOf("us-east"), Order: 1, Observed: 1}
 	p.Generation, p.Scope = 1, federation.ScopeFederation
-	r.fake.view.Policies = []*engine.HeldPolicy{{Policy: p, Version: p.PolicyVersion, Holds: true}}
+	r.fake.view.Policies = []*reconcile.HeldPolicy{{Policy: p, Version: p.PolicyVersion, Holds: true}}
 	r.look()
 	if got := r.get("us-east-defaults"); got.Spec.Scope != "Federation" {
 		t.Errorf("%+v", got.Spec)

@@ -14,7 +14,7 @@ func TestAnEffectivePolicyFollowsTheTenantLabels(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		r.WithLabels(setting)
+		r.labels = setting
 		r.look()
 		if got := r.get("us-east.first").Labels; got["team"] != team {
 			t.Errorf("got the labels %v, want team=%s", got, team)

@@ -6,11 +6,11 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 func TestRulesOfAPolicyAreShown(t *testing.T) {
-	spec := specOf(engine.HeldPolicy{Holds: true, Version: federation.PolicyVersion{
+	spec := specOf(reconcile.HeldPolicy{Holds: true, Version: federation.PolicyVersion{
 		Rules: federation.Rules{OnPartition: federation.PartitionWithdraw, MaxRecordAge: time.Minute},
 	}})
 	if spec.OnPartition != "Withdraw" || spec.MaxRecordAge == nil || spec.MaxRecordAge.Duration != time.Minute {
@@ -19,7 +19,7 @@ func TestRulesOfAPolicyAreShown(t *testing.T) {
 }
 
 func TestWhatHoldsHereIsShownAndNotWhatIsNewest(t *testing.T) {
-	p := engine.HeldPolicy{Policy: federation.Policy{Observed: 5, PolicyVersion: federation.PolicyVersion{Generation: 5, Rules: federation.Rules{Regions: []federation.Region{"new"}}}}}
+	p := reconcile.HeldPolicy{Policy: federation.Policy{Observed: 5, PolicyVersion: federation.PolicyVersion{Generation: 5, Rules: federation.Rules{Regions: []federation.Region{"new"}}}}}
 	p.Version, p.Holds = federation.PolicyVersion{Generation: 4, Rules: federation.Rules{Regions: []federation.Region{"old"}}}, true
 	if spec := specOf(p); spec.Generation != 4 || spec.NewestGeneration != 5 || !slices.Equal(spec.Regions, []string{"old"}) {
 		t.Errorf("%+v", spec)

@@ -10,12 +10,12 @@ import (
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/condition"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // audience is who may call an export; have is the export in the store, if any. While that is unknown, a
 // published export keeps its audience, and ok is false for a new one: importers would take it as open.
-func audience(view *engine.View, name federation.ServiceName, have *federation.Export) (_ *federation.Audience, ok bool) {
+func audience(view *reconcile.View, name federation.ServiceName, have *federation.Export) (_ *federation.Audience, ok bool) {
 	if have == nil {
 		return view.Access.Audience(name, nil)
 	}
@@ -26,7 +26,7 @@ func audience(view *engine.View, name federation.ServiceName, have *federation.E
 }
 
 // tellAccess sets the condition AccessEnforced of a published export, or removes it if there are no rules.
-func tellAccess(view *engine.View, export *mcs.ServiceExport, published federation.Export) {
+func tellAccess(view *reconcile.View, export *mcs.ServiceExport, published federation.Export) {
 	if view.Access.Pending {
 		return
 	}
@@ -56,9 +56,6 @@ func tellAccess(view *engine.View, export *mcs.ServiceExport, published federati
 	if !rules.Restricts() {
 		gaps.add(api.ReasonAuditOnly, "everybody may call the service: its policies are in mode Audit, and only report what they would refuse")
 	}
-	if outdated := view.GatewaysWithoutAccess(); len(outdated) > 0 && rules.Guarded() {
-		gaps.add(api.ReasonGatewayOutdated, "the service is closed on gateways that cannot enforce access rules: upgrade "+strings.Join(outdated, ", "))
-	}
 	if published.Headless && view.FlatPodNetwork && rules.Guarded() {
 		gaps.add(api.ReasonFlatPodNetwork, "imports lead through the gateways, but with podNetwork Flat a client that knows a pod's address can bypass them: "+
 			"admit only the gateways to the pods with a NetworkPolicy")
@@ -79,7 +76,7 @@ func tellAccess(view *engine.View, export *mcs.ServiceExport, published federati
 }
 
 // audienceText names the importers, and says so if this cluster is not one: that is easily overlooked.
-func audienceText(view *engine.View, a *federation.Audience) string {
+func audienceText(view *reconcile.View, a *federation.Audience) string {
 	if a == nil || !a.Restricted {
 		return "every member may import the service"
 	}

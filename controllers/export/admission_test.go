@@ -10,7 +10,7 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 func TestAnnotationsThatWouldCloseAServiceAreRefused(t *testing.T) {
@@ -69,7 +69,7 @@ func TestAnnotationsThatWouldCloseAServiceAreRefused(t *testing.T) {
 		strings.Repeat("r,", maxPlaces-1) + "r", strings.Repeat("r,", maxPlaces) + "r",
 	} {
 		x := annotated("denied-regions", value)
-		if _, faults := residency(x.Annotations, &engine.View{}); (apply(x) != nil) != (len(faults) > 0) {
+		if _, faults := residency(x.Annotations, &reconcile.View{}); (apply(x) != nil) != (len(faults) > 0) {
 			t.Errorf("%q: the API server says %v, and the operator %v", value, apply(x), faults)
 		}
 	}

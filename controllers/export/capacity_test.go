@@ -13,7 +13,7 @@ import (
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // annotate sets the export's annotations, and no others.
@@ -119,7 +119,7 @@ func TestEndpointsAreCountedByTheZoneThatTheirSliceNames(t *testing.T) {
 		},
 	})
 	r.reconcile()
-	want := engine.PortEndpoints{
+	want := reconcile.PortEndpoints{
 		Ready: []string{"10.0.0.1:8080", "10.0.0.2:8080", "10.0.0.4:8080"}, Total: 4,
 		Zones:  []federation.ZoneCount{{Zone: "eu-west-1a", Ready: 1, Total: 2}, {Zone: "eu-west-1b", Ready: 1, Total: 1}},
 		ByZone: map[federation.Zone][]string{"eu-west-1a": {"10.0.0.2:8080"}, "eu-west-1b": {"10.0.0.1:8080"}},

@@ -13,7 +13,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/controllers/condition"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // conflictRule is one property that all exports of a service must agree on (KEP-1645).
@@ -61,7 +61,7 @@ var conflictRules = []conflictRule{
 
 // conflicts compares an export with those of the other clusters. Every export of a service with a
 // conflict has the condition, the oldest too.
-func conflicts(list *[]metav1.Condition, view *engine.View, mine federation.Export, generation int64) {
+func conflicts(list *[]metav1.Condition, view *reconcile.View, mine federation.Export, generation int64) {
 	exports := slices.DeleteFunc(slices.Clone(view.Exports[mine.Service]), func(x federation.Export) bool { return x.Cluster == mine.Cluster })
 	exports = append(exports, mine) // the view may not have it yet
 	slices.SortStableFunc(exports, func(a, b federation.Export) int { return cmp.Compare(a.Order, b.Order) })

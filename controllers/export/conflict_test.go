@@ -7,7 +7,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 func agreeing(cluster federation.ClusterName, order uint64) federation.Export {
@@ -18,7 +18,7 @@ func agreeing(cluster federation.ClusterName, order uint64) federation.Export {
 }
 
 func conflictOf(mine federation.Export, all ...federation.Export) (list []metav1.Condition) {
-	conflicts(&list, &engine.View{Exports: map[federation.ServiceName][]federation.Export{checkout: all}}, mine, 1)
+	conflicts(&list, &reconcile.View{Exports: map[federation.ServiceName][]federation.Export{checkout: all}}, mine, 1)
 	return list
 }
 

@@ -36,7 +36,6 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/handler"
-	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 	mcs "sigs.k8s.io/mcs-api/pkg/apis/v1beta1"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
@@ -44,16 +43,16 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/finalizer"
 	"github.com/causeway-mesh/causeway/controllers/trigger"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // Engine is what this controller asks of federation/engine.
 type Engine interface {
 	trigger.Signal
-	View() *engine.View
+	View() *reconcile.View
 	SetExport(context.Context, federation.Export) (federation.Export, error)
 	RemoveExport(context.Context, federation.ServiceName) error
-	SetEndpoints(federation.ServiceName, map[uint16]engine.PortEndpoints)
+	SetEndpoints(federation.ServiceName, map[uint16]reconcile.PortEndpoints)
 	RemoveEndpoints(federation.ServiceName)
 }
 
@@ -81,12 +80,16 @@ type Controller struct {
 	watched bool
 }
 
-// NewController returns a controller that Register starts; elected closes when
-// this replica becomes the leader.
-func NewController(c client.Client, recorder events.EventRecorder, e Engine, elected <-chan struct{}) *Controller {
-	return &Controller{client: c, uncached: c, events: recorder, engine: e, elected: elected, now: time.Now, stated: &statements{}, checks: &sync.Map{}, slicesOf: func(service string) client.ListOption {
+// NewController returns a controller that Register starts; elected closes when this replica becomes the leader.
+// A watcher that is not nil takes over the endpoints: its WatchEndpoints runs on the same cache, and may outlast this controller.
+func NewController(c client.Client, recorder events.EventRecorder, e Engine, elected <-chan struct{}, watcher *Controller) *Controller {
+	out := &Controller{client: c, uncached: c, events: recorder, engine: e, elected: elected, now: time.Now, stated: &statements{}, checks: &sync.Map{}, slicesOf: func(service string) client.ListOption {
 		return client.MatchingLabels{discoveryv1.LabelServiceName: service}
 	}}
+	if watcher != nil {
+		out.watched, out.slicesOf, out.stated, out.checks = true, watcher.slicesOf, watcher.stated, watcher.checks
+	}
+	return out
 }
 
 // Name is the controller's name in logs and metrics.
@@ -221,25 +224,25 @@ func (c *Controller) service(ctx context.Context, key types.NamespacedName) (*co
 }
 
 // all lists the exports here and those that the store holds of this cluster.
-func (c *Controller) all(ctx context.Context) []reconcile.Request {
+func (c *Controller) all(ctx context.Context) []ctrl.Request {
 	var list mcs.ServiceExportList
 	if err := c.client.List(ctx, &list, client.UnsafeDisableDeepCopy); err != nil {
 		return nil // the next look lists again
 	}
-	var out []reconcile.Request
+	var out []ctrl.Request
 	for i := range list.Items {
-		out = append(out, reconcile.Request{NamespacedName: client.ObjectKeyFromObject(&list.Items[i])})
+		out = append(out, ctrl.Request{NamespacedName: client.ObjectKeyFromObject(&list.Items[i])})
 	}
 	view := c.engine.View()
 	for _, name := range slices.AppendSeq(slices.Collect(maps.Keys(view.Exports)), maps.Keys(view.IgnoredExports)) {
 		if stored(view, name) {
-			out = append(out, reconcile.Request{NamespacedName: types.NamespacedName{Namespace: name.Namespace, Name: name.Name}})
+			out = append(out, ctrl.Request{NamespacedName: types.NamespacedName{Namespace: name.Namespace, Name: name.Name}})
 		}
 	}
 	return out
 }
 
-func (c *Controller) serviceOf(ctx context.Context, slice client.Object) []reconcile.Request {
+func (c *Controller) serviceOf(ctx context.Context, slice client.Object) []ctrl.Request {
 	name := slice.GetLabels()[discoveryv1.LabelServiceName]
 	if name == "" {
 		return nil
@@ -253,7 +256,7 @@ func (c *Controller) serviceOf(ctx context.Context, slice client.Object) []recon
 }
 
 // own is what the store holds of this cluster's export of a service.
-func own(view *engine.View, name federation.ServiceName) *federation.Export {
+func own(view *reconcile.View, name federation.ServiceName) *federation.Export {
 	if view.NameConflict != "" {
 		return nil // they are another cluster's
 	}

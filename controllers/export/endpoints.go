@@ -16,7 +16,7 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // backends is what an export says of a Service's endpoints, beside their health.
@@ -83,19 +83,19 @@ func (c *Controller) setEndpoints(ctx context.Context, name federation.ServiceNa
 }
 
 // collect counts endpoints by TCP service port.
-func collect(service *corev1.Service, list []discoveryv1.EndpointSlice) map[uint16]engine.PortEndpoints {
+func collect(service *corev1.Service, list []discoveryv1.EndpointSlice) map[uint16]reconcile.PortEndpoints {
 	return collectProtocol(service, list, corev1.ProtocolTCP)
 }
 
 // collectProtocol counts endpoints by service port of one protocol. A slice speaks of ports by the
 // name that they have in the Service; its numbers are the containers'.
-func collectProtocol(service *corev1.Service, list []discoveryv1.EndpointSlice, protocol corev1.Protocol) map[uint16]engine.PortEndpoints {
+func collectProtocol(service *corev1.Service, list []discoveryv1.EndpointSlice, protocol corev1.Protocol) map[uint16]reconcile.PortEndpoints {
 	byName := map[string]uint16{}
-	out := map[uint16]engine.PortEndpoints{}
+	out := map[uint16]reconcile.PortEndpoints{}
 	for _, p := range service.Spec.Ports {
 		if cmp.Or(p.Protocol, corev1.ProtocolTCP) == protocol {
 			byName[p.Name] = uint16(p.Port)
-			out[uint16(p.Port)] = engine.PortEndpoints{Ready: []string{}}
+			out[uint16(p.Port)] = reconcile.PortEndpoints{Ready: []string{}}
 		}
 	}
 	list = once(service, list)
@@ -144,8 +144,8 @@ type endpoint struct {
 	pod                    string          // the same
 }
 
-func count(addresses map[string]endpoint) engine.PortEndpoints {
-	out := engine.PortEndpoints{Ready: []string{}}
+func count(addresses map[string]endpoint) reconcile.PortEndpoints {
+	out := reconcile.PortEndpoints{Ready: []string{}}
 	zones, byZone := map[federation.Zone]federation.ZoneCount{}, map[federation.Zone][]string{}
 	names := map[string]string{}
 	for address, e := range addresses {

@@ -23,7 +23,7 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
 	"github.com/causeway-mesh/causeway/controllers/finalizer"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // kube is a client of a real API server; no controller runs but the one under test.
@@ -35,24 +35,24 @@ func TestMain(m *testing.M) {
 
 // fake is an engine with a store that may refuse.
 type fake struct {
-	view      engine.View
+	view      reconcile.View
 	err       error
 	writes    int
-	endpoints map[federation.ServiceName]map[uint16]engine.PortEndpoints
+	endpoints map[federation.ServiceName]map[uint16]reconcile.PortEndpoints
 }
 
 func newFake() *fake {
 	return &fake{
-		view: engine.View{
-			Configured: true, StoreSynced: true, Self: "us-east", Store: engine.StoreStatus{Connected: true},
+		view: reconcile.View{
+			Configured: true, StoreSynced: true, Self: "us-east", Store: reconcile.StoreStatus{Connected: true},
 			Exports: map[federation.ServiceName][]federation.Export{},
 		},
-		endpoints: map[federation.ServiceName]map[uint16]engine.PortEndpoints{},
+		endpoints: map[federation.ServiceName]map[uint16]reconcile.PortEndpoints{},
 	}
 }
 
 func (f *fake) Subscribe() (<-chan struct{}, func()) { return nil, func() {} }
-func (f *fake) View() *engine.View                   { v := f.view; return &v }
+func (f *fake) View() *reconcile.View                { v := f.view; return &v }
 
 func (f *fake) SetExport(_ context.Context, x federation.Export) (federation.Export, error) {
 	if f.err != nil {
@@ -80,7 +80,7 @@ func (f *fake) drop(name federation.ServiceName) {
 	f.view.Exports[name] = slices.DeleteFunc(f.view.Exports[name], func(x federation.Export) bool { return x.Cluster == f.view.Self })
 }
 
-func (f *fake) SetEndpoints(name federation.ServiceName, ports map[uint16]engine.PortEndpoints) {
+func (f *fake) SetEndpoints(name federation.ServiceName, ports map[uint16]reconcile.PortEndpoints) {
 	f.endpoints[name] = ports
 }
 func (f *fake) RemoveEndpoints(name federation.ServiceName) { delete(f.endpoints, name) }
@@ -98,7 +98,7 @@ func newRig(t *testing.T, e Engine) *rig {
 	r := &rig{t: t, name: federation.ServiceName{Namespace: controllertest.Namespace(t, kube, "shop"), Name: "checkout"}, at: time.Now()}
 	elected := make(chan struct{})
 	close(elected)
-	r.Controller = NewController(kube, events.NewFakeRecorder(100), e, elected)
+	r.Controller = NewController(kube, events.NewFakeRecorder(100), e, elected, nil)
 	r.now = func() time.Time { return r.at }
 	r.pods = kube // nobody runs any: all are pending
 	return r
@@ -181,7 +181,7 @@ func TestServiceIsPublishedOnceWithItsEndpoints(t *testing.T) {
 	r.want(valid, metav1.ConditionTrue, string(mcs.ServiceExportReasonValid))
 	r.want(ready, metav1.ConditionTrue, string(mcs.ServiceExportReasonExported))
 	r.want(api.ConditionProtocolsSupported, metav1.ConditionTrue, api.ReasonTCPOnly)
-	want := map[uint16]engine.PortEndpoints{80: {Ready: []string{"10.0.0.1:8080"}, Total: 2}}
+	want := map[uint16]reconcile.PortEndpoints{80: {Ready: []string{"10.0.0.1:8080"}, Total: 2}}
 	if diff := cmp.Diff(want, f.endpoints[r.name]); diff != "" {
 		t.Error(diff)
 	}
@@ -301,7 +301,7 @@ func TestLaterExportNamesTheClusterThatWasFirst(t *testing.T) {
 
 func TestExportWaitsForAMeshFederation(t *testing.T) {
 	f := newFake()
-	f.view = engine.View{}
+	f.view = reconcile.View{}
 	r := newRig(t, f)
 	r.serve(ports(tcp("http", 80)))
 	r.export()
@@ -319,12 +319,12 @@ func TestUnreachableStoreIsToldAndTriedAgain(t *testing.T) {
 	r := newRig(t, f)
 	r.serve(ports(tcp("http", 80)))
 	r.export()
-	f.err, f.view.Store = errors.New("deadline exceeded"), engine.StoreStatus{Reason: "Unreachable", Message: "nobody answers at 10.0.0.1"}
+	f.err, f.view.Store = errors.New("deadline exceeded"), reconcile.StoreStatus{Reason: "Unreachable", Message: "nobody answers at 10.0.0.1"}
 	if got := r.reconcile(); got.RequeueAfter != finalizer.Retry {
 		t.Errorf("it is not tried again: %+v", got)
 	}
 	r.want(ready, metav1.ConditionFalse, failed, "nobody answers at 10.0.0.1", "tried again")
-	f.err, f.view.Store = nil, engine.StoreStatus{Connected: true}
+	f.err, f.view.Store = nil, reconcile.StoreStatus{Connected: true}
 	r.want(ready, metav1.ConditionTrue, string(mcs.ServiceExportReasonExported))
 }
 

@@ -4,7 +4,6 @@ import (
 	"context"
 	"log/slog"
 	"slices"
-	"strings"
 
 	"github.com/go-logr/logr"
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -17,30 +16,21 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/finalizer"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/audit"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // forbidden handles an export from a namespace that is bound to other clusters. The export stays in the
-// store, where `explain` in every member can show it as ignored. It is withdrawn only while a member is too
-// old to ignore it: that one would send clients to gateways that refuse them.
-func (c *Controller) forbidden(ctx context.Context, view *engine.View, export *mcs.ServiceExport, want federation.Export, refusal federation.ExportRefusal) ctrl.Result {
+// store, where `explain` in every member can show it as ignored.
+func (c *Controller) forbidden(ctx context.Context, view *reconcile.View, export *mcs.ServiceExport, want federation.Export, refusal federation.ExportRefusal) ctrl.Result {
 	list := &export.Status.Conditions
 	message := "ignored by the federation: " + refusal.String()
 	var err error
-	switch old := view.WithoutExportRules(); {
-	case len(old) > 0:
-		message += "; it is not published, because the operators of " + strings.Join(old, ", ") + " are too old to ignore it"
-		if stored(view, want.Service) {
-			err = c.engine.RemoveExport(ctx, want.Service)
-		}
-	default:
-		// The export is kept current, because it counts from the moment the rule goes.
-		var known bool
-		want.Audience, known = audience(view, want.Service, nil)
-		// While the policies are unreadable, the stored audience is the only trace of them.
-		if known && (view.Access.Unreadable == "" || !stored(view, want.Service)) {
-			_, err = c.engine.SetExport(ctx, want)
-		}
+	// The export is kept current, because it counts from the moment the rule goes.
+	var known bool
+	want.Audience, known = audience(view, want.Service, nil)
+	// While the policies are unreadable, the stored audience is the only trace of them.
+	if known && (view.Access.Unreadable == "" || !stored(view, want.Service)) {
+		_, err = c.engine.SetExport(ctx, want)
 	}
 	condition.False(list, ready, api.ReasonExporterNotAllowed, message, export.Generation)
 	meta.RemoveStatusCondition(list, conflict) // an ignored export conflicts with nothing
@@ -52,7 +42,7 @@ func (c *Controller) forbidden(ctx context.Context, view *engine.View, export *m
 }
 
 // stored reports whether the store holds this cluster's export of a service, even an ignored one.
-func stored(view *engine.View, name federation.ServiceName) bool {
+func stored(view *reconcile.View, name federation.ServiceName) bool {
 	ours := func(r federation.ExportRefusal) bool { return r.Cluster == view.Self }
 	return own(view, name) != nil || view.NameConflict == "" && slices.ContainsFunc(view.IgnoredExports[name], ours)
 }

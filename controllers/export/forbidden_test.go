@@ -23,7 +23,7 @@ func TestAnExportFromABoundNamespaceSaysThatItIsIgnored(t *testing.T) {
 	e, _ := controllertest.NewEngine(t, 1)
 	store.Join(e, "us-east")
 	r := newRig(t, e)
-	author := store.Member("us-west", "uid-west") // registers as a release without export rules does
+	author := store.Member("us-west", "uid-west")
 	bind := func(rules ...federation.ExportRule) {
 		t.Helper()
 		if err := author.PutExportRules(ctx, rules); err != nil {
@@ -47,17 +47,8 @@ func TestAnExportFromABoundNamespaceSaysThatItIsIgnored(t *testing.T) {
 	until("the export", true)
 
 	bind(federation.ExportRule{Namespace: r.name.Namespace, Clusters: []federation.ClusterName{"us-west"}})
-	until("the export to be withdrawn for the old member", false)
-	r.want(ready, metav1.ConditionFalse, api.ReasonExporterNotAllowed, "cluster us-west allows only us-west", "us-west are too old")
-
-	upgraded := author.State().Members["us-west"]
-	upgraded.Epoch, upgraded.ReadsExportRules = 1, true
-	if err := author.Register(ctx, upgraded); err != nil {
-		t.Fatal(err)
-	}
-	r.refused.Clear() // as after a restart
-	until("the export to be published again", true)
-	r.want(ready, metav1.ConditionFalse, api.ReasonExporterNotAllowed)
+	until("the ignored export", true)
+	r.want(ready, metav1.ConditionFalse, api.ReasonExporterNotAllowed, "cluster us-west allows only us-west")
 	if view := e.View(); len(view.Exports[r.name]) != 0 || len(view.Ignored(r.name)) != 1 {
 		t.Errorf("counted: %+v, ignored: %+v", view.Exports[r.name], view.Ignored(r.name))
 	}

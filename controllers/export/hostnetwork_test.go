@@ -16,16 +16,16 @@ import (
 
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // lastEndpoints is an engine that keeps what it was last told of port 80.
 type lastEndpoints struct {
 	*fake
-	last atomic.Pointer[engine.PortEndpoints]
+	last atomic.Pointer[reconcile.PortEndpoints]
 }
 
-func (e *lastEndpoints) SetEndpoints(_ federation.ServiceName, ports map[uint16]engine.PortEndpoints) {
+func (e *lastEndpoints) SetEndpoints(_ federation.ServiceName, ports map[uint16]reconcile.PortEndpoints) {
 	e.last.Store(new(ports[80]))
 }
 
@@ -40,7 +40,7 @@ func TestTheEngineLearnsOfPodsOnTheHostsNetwork(t *testing.T) {
 	})
 	e := &lastEndpoints{fake: newFake()}
 	if err == nil {
-		err = NewController(mgr.GetClient(), events.NewFakeRecorder(1), e, nil).WatchEndpoints(mgr)
+		err = NewController(mgr.GetClient(), events.NewFakeRecorder(1), e, nil, nil).WatchEndpoints(mgr)
 	}
 	if err != nil {
 		t.Fatal(err)

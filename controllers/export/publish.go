@@ -22,6 +22,7 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/internal/uncarried"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 const (
@@ -118,7 +119,7 @@ func (c *Controller) publish(ctx context.Context, name federation.ServiceName, e
 }
 
 // tellProtocols writes the condition ProtocolsSupported, and counts the carried ones of the ports that are not TCP.
-func tellProtocols(view *engine.View, export *mcs.ServiceExport, others []federation.ExportedPort, headless bool) (carried int) {
+func tellProtocols(view *reconcile.View, export *mcs.ServiceExport, others []federation.ExportedPort, headless bool) (carried int) {
 	list, generation := &export.Status.Conditions, export.Generation
 	count, message := uncarried.Ports(view, others, headless)
 	switch {
@@ -133,7 +134,7 @@ func tellProtocols(view *engine.View, export *mcs.ServiceExport, others []federa
 }
 
 // untold are the ports of a service whose health other clusters are not told.
-func untold(view *engine.View, name federation.ServiceName) (ports []string) {
+func untold(view *reconcile.View, name federation.ServiceName) (ports []string) {
 	for _, p := range view.Untold {
 		if p.Service == name {
 			ports = append(ports, p.PortText())
@@ -162,7 +163,7 @@ func (c *Controller) retract(ctx context.Context, name federation.ServiceName, e
 
 // unpublished is for people: it says what stands and what to look at, and is the
 // same text at each try.
-func unpublished(view *engine.View, err error) string {
+func unpublished(view *reconcile.View, err error) string {
 	text := "the federation does not know of it yet; it is tried again every 2 s"
 	switch {
 	case view.NameConflict != "":

@@ -11,7 +11,7 @@ import (
 	mcs "sigs.k8s.io/mcs-api/pkg/apis/v1beta1"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 var checkout = federation.ServiceName{Namespace: "shop", Name: "checkout"}
@@ -47,7 +47,7 @@ func TestExportsWithOtherPortsNameEachOther(t *testing.T) {
 		return federation.Export{Cluster: c, Service: checkout, Order: order, Ports: []federation.ExportedPort{{Port: port, Protocol: federation.TCP}}}
 	}
 	first, later := export("us-east", 1, 80), export("us-west", 2, 81)
-	view := &engine.View{Exports: map[federation.ServiceName][]federation.Export{checkout: {first, later}}}
+	view := &reconcile.View{Exports: map[federation.ServiceName][]federation.Export{checkout: {first, later}}}
 	var loser, winner []metav1.Condition
 	conflicts(&loser, view, later, 1)
 	conflicts(&winner, view, first, 1)

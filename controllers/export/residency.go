@@ -10,7 +10,7 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // maxPlaces bounds a list, as in the residency of a RoutingPolicy.
@@ -19,7 +19,7 @@ const maxPlaces = 16
 // residency reads where an export's annotations let the service's bytes go, and says for people
 // what is wrong with them. One that cannot be read, or whose name is mistyped, may have been
 // meant to forbid any place, so that it closes the service; what held before may be too loose.
-func residency(annotations map[string]string, view *engine.View) (r federation.Residency, faults []string) {
+func residency(annotations map[string]string, view *reconcile.View) (r federation.Residency, faults []string) {
 	for _, key := range slices.Sorted(maps.Keys(annotations)) {
 		name, ours := strings.CutPrefix(key, api.GroupName+"/")
 		if !ours || !strings.HasPrefix(name, "allowed-") && !strings.HasPrefix(name, "denied-") {

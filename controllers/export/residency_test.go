@@ -10,14 +10,14 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 func TestResidencyIsReadFromAllFourAnnotations(t *testing.T) {
 	got, faults := residency(map[string]string{
 		api.AnnotationAllowedRegions: "eu-west, eu-north", api.AnnotationDeniedRegions: "us-east",
 		api.AnnotationAllowedJurisdictions: "EU", api.AnnotationDeniedJurisdictions: "US,CN", api.AnnotationEndpointWeight: "4", "example.com/allowed-regions": "?",
-	}, &engine.View{})
+	}, &reconcile.View{})
 	want := federation.Residency{
 		AllowedRegions: []federation.Region{"eu-west", "eu-north"}, DeniedRegions: []federation.Region{"us-east"},
 		AllowedJurisdictions: []federation.Jurisdiction{"EU"}, DeniedJurisdictions: []federation.Jurisdiction{"US", "CN"},
@@ -35,7 +35,7 @@ func TestAResidencyThatCannotBeReadAllowsNoPlace(t *testing.T) {
 		api.GroupName + "/allowed-zones":  {"a"},
 	} {
 		for _, value := range values {
-			r, faults := residency(map[string]string{key: value, api.AnnotationAllowedRegions: "eu-west"}, &engine.View{})
+			r, faults := residency(map[string]string{key: value, api.AnnotationAllowedRegions: "eu-west"}, &reconcile.View{})
 			if _, allowed := r.Permits(federation.Location{Region: "eu-west", Jurisdiction: "EU"}, true); allowed || len(faults) != 1 || !strings.Contains(faults[0], key) {
 				t.Errorf("%s: %q: allowed %t, told %q", key, value, allowed, faults)
 			}

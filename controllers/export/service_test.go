@@ -19,8 +19,8 @@ import (
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
-	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 var (
@@ -69,12 +69,12 @@ func TestTerminatingEndpointsServeOnlyWhileNoneIsReady(t *testing.T) {
 	r, f := exported(t, plain)
 	r.list(discoveryv1.AddressTypeIPv4, at("10.0.0.1", stillServes), at("10.0.0.2", servesNoMore), at("10.0.0.3", isNotReady))
 	r.reconcile()
-	if d := cmp.Diff(engine.PortEndpoints{Ready: []string{}, Total: 1, Terminating: []string{"10.0.0.1:8080"}}, f.endpoints[r.name][80]); d != "" {
+	if d := cmp.Diff(reconcile.PortEndpoints{Ready: []string{}, Total: 1, Terminating: []string{"10.0.0.1:8080"}}, f.endpoints[r.name][80]); d != "" {
 		t.Error(d)
 	}
 	r.list(discoveryv1.AddressTypeIPv4, at("10.0.0.1", stillServes), at("10.0.0.3", isReady))
 	r.reconcile()
-	if d := cmp.Diff(engine.PortEndpoints{Ready: []string{"10.0.0.3:8080"}, Total: 1}, f.endpoints[r.name][80]); d != "" {
+	if d := cmp.Diff(reconcile.PortEndpoints{Ready: []string{"10.0.0.3:8080"}, Total: 1}, f.endpoints[r.name][80]); d != "" {
 		t.Error(d)
 	}
 }
@@ -95,7 +95,7 @@ func TestReadinessFlipWritesNothing(t *testing.T) {
 
 func TestEndpointsThatCannotBeDialledAreNotReady(t *testing.T) {
 	r, f := exported(t, plain)
-	f.view.Gateways = []engine.GatewayView{{GatewayReport: routing.GatewayReport{LocalIPs: []string{"10.0.9.1"}}}}
+	f.view.Gateways = []reconcile.GatewayView{{GatewayReport: table.GatewayReport{LocalIPs: []string{"10.0.9.1"}}}}
 	r.list(discoveryv1.AddressTypeFQDN, at("db.example.org", isReady))
 	r.list(discoveryv1.AddressTypeIPv6, at("fd00::1", isReady))
 	r.want(api.ConditionServiceSupported, metav1.ConditionFalse, api.ReasonUnreachableEndpoints, "checkout-fqdn", "by IP", "checkout-ipv6", "add the family IPv4")

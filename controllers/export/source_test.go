@@ -11,7 +11,7 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 func (r *rig) slice(service, manager, port string, endpoints ...discoveryv1.Endpoint) {
@@ -26,7 +26,7 @@ func TestTheGatewaysInABoundServiceAreNotExported(t *testing.T) {
 	r, f := exported(t, plain)
 	r.slice("checkout", api.ManagedBy, "http", at("10.0.0.8", isReady), at("10.0.0.9", stillServes))
 	r.reconcile()
-	if d := cmp.Diff(engine.PortEndpoints{Ready: []string{}}, f.endpoints[r.name][80]); d != "" {
+	if d := cmp.Diff(reconcile.PortEndpoints{Ready: []string{}}, f.endpoints[r.name][80]); d != "" {
 		t.Error(d)
 	}
 }

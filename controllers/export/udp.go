@@ -6,11 +6,12 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // udpEngine is an Engine that serves UDP ports, as federation/engine's does.
 type udpEngine interface {
-	SetUDPEndpoints(federation.ServiceName, map[uint16]engine.PortEndpoints)
+	SetUDPEndpoints(federation.ServiceName, map[uint16]reconcile.PortEndpoints)
 }
 
 var _ udpEngine = (*engine.Engine)(nil)

@@ -12,8 +12,7 @@ import (
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
-	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 func sctp(name string, port int32) corev1.ServicePort {
@@ -23,10 +22,10 @@ func sctp(name string, port int32) corev1.ServicePort {
 // udpFake is a fake that is told of UDP endpoints too.
 type udpFake struct {
 	*fake
-	udp map[uint16]engine.PortEndpoints
+	udp map[uint16]reconcile.PortEndpoints
 }
 
-func (f *udpFake) SetUDPEndpoints(_ federation.ServiceName, ports map[uint16]engine.PortEndpoints) {
+func (f *udpFake) SetUDPEndpoints(_ federation.ServiceName, ports map[uint16]reconcile.PortEndpoints) {
 	f.udp = ports
 }
 
@@ -55,16 +54,12 @@ func TestTCPAndUDPPortsOfOneNumberHaveTheirOwnEndpoints(t *testing.T) {
 	}
 }
 
-func TestServiceWithOnlyUDPPortsIsReadyOnceAGatewayCarriesUDP(t *testing.T) {
+func TestServiceWithOnlyUDPPortsIsReady(t *testing.T) {
 	f := newFake()
-	f.view.Gateways = []engine.GatewayView{{Connected: true}}
+	f.view.Gateways = []reconcile.GatewayView{{Connected: true}}
 	r := newRig(t, f)
 	r.serve(ports(udp("dns", 53)))
 	r.export()
-	r.want(ready, metav1.ConditionFalse, api.ReasonUnsupportedProtocol)
-	r.want(api.ConditionProtocolsSupported, metav1.ConditionFalse, api.ReasonUnsupportedProtocol, "53/UDP", "upgrade")
-
-	f.view.Gateways = append(f.view.Gateways, engine.GatewayView{Connected: true, GatewayReport: routing.GatewayReport{CarriesUDP: true}})
 	r.want(ready, metav1.ConditionTrue, string(mcs.ServiceExportReasonExported))
 	r.want(api.ConditionProtocolsSupported, metav1.ConditionTrue, api.ReasonTCPAndUDP)
 }

@@ -55,12 +55,6 @@ func (c *Controller) WatchEndpoints(mgr ctrl.Manager) error {
 		}))
 }
 
-// WithEndpointsFrom leaves the endpoints to a controller whose WatchEndpoints runs on the same cache, and may outlast c.
-func (c *Controller) WithEndpointsFrom(watcher *Controller) *Controller {
-	c.watched, c.slicesOf, c.stated, c.checks = true, watcher.slicesOf, watcher.stated, watcher.checks
-	return c
-}
-
 // allForNewFamilies lists all exports at first, and then whenever the gateways' IP families have changed. Endpoints
 // depend on nothing else in the engine's view.
 func (c *Controller) allForNewFamilies() func(context.Context) []reconcile.Request {

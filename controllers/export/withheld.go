@@ -9,17 +9,16 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/handler"
-	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 	mcs "sigs.k8s.io/mcs-api/pkg/apis/v1beta1"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // withheld reports whether a service must not be exported, because a policy here asks for a fence that this cluster
 // may not open. Without its fence, the export would serve freely.
-func (c *Controller) withheld(ctx context.Context, view *engine.View, name federation.ServiceName) bool {
+func (c *Controller) withheld(ctx context.Context, view *reconcile.View, name federation.ServiceName) bool {
 	if !view.Withholds(name) {
 		return false
 	}
@@ -29,7 +28,7 @@ func (c *Controller) withheld(ctx context.Context, view *engine.View, name feder
 
 // awaitedFence returns the policy for whose fence an export has to wait, or nil. The cluster that is named active does not
 // wait, because no fence is accepted before it exports. Nor does a published export, so a refused fence stops no service.
-func (c *Controller) awaitedFence(ctx context.Context, view *engine.View, name federation.ServiceName, export *mcs.ServiceExport) (*api.RoutingPolicy, error) {
+func (c *Controller) awaitedFence(ctx context.Context, view *reconcile.View, name federation.ServiceName, export *mcs.ServiceExport) (*api.RoutingPolicy, error) {
 	// Only a published export has the condition Conflict. Unlike Ready, it outlasts a store that is unread or has lost its data.
 	if own(view, name) != nil || meta.FindStatusCondition(export.Status.Conditions, conflict) != nil || view.HasFence(name) {
 		return nil, nil
@@ -58,17 +57,17 @@ func fencePolicies(ctx context.Context, reader client.Reader, name federation.Se
 		return nil, err
 	}
 	policies := slices.DeleteFunc(list.Items, func(p api.RoutingPolicy) bool {
-		return !slices.ContainsFunc(fencedBy(ctx, &p), func(r reconcile.Request) bool { return r.Name == name.Name })
+		return !slices.ContainsFunc(fencedBy(ctx, &p), func(r ctrl.Request) bool { return r.Name == name.Name })
 	})
 	slices.SortFunc(policies, func(a, b api.RoutingPolicy) int { return cmp.Compare(a.Name, b.Name) })
 	return policies, nil
 }
 
 // fencedBy lists the services for which a RoutingPolicy names an active cluster.
-func fencedBy(_ context.Context, o client.Object) (out []reconcile.Request) {
+func fencedBy(_ context.Context, o client.Object) (out []ctrl.Request) {
 	if p, ok := o.(*api.RoutingPolicy); ok && p.Spec.Active != nil {
 		for _, target := range p.Spec.TargetRefs {
-			out = append(out, reconcile.Request{NamespacedName: client.ObjectKey{Namespace: p.Namespace, Name: target.Name}})
+			out = append(out, ctrl.Request{NamespacedName: client.ObjectKey{Namespace: p.Namespace, Name: target.Name}})
 		}
 	}
 	return out

@@ -15,7 +15,7 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/boundservice"
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 func TestAFounderThatMayBeASecondOneExportsNoDatabase(t *testing.T) {
@@ -33,7 +33,7 @@ func TestAFounderThatMayBeASecondOneExportsNoDatabase(t *testing.T) {
 	}
 
 	t.Log("A fence that is in force stays open.")
-	fence := &engine.HeldPolicy{}
+	fence := &reconcile.HeldPolicy{}
 	fence.Targets, fence.Active.Cluster = []federation.ServiceName{r.name}, f.view.Self
 	f.view.Policies = append(f.view.Policies, fence)
 	r.want(ready, metav1.ConditionTrue, string(mcs.ServiceExportReasonExported))

@@ -17,8 +17,8 @@ import (
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
 	mesh "github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/identity/identitytest"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 	"github.com/causeway-mesh/causeway/federation/table"
 )
 
@@ -27,14 +27,14 @@ func TestTheStatusSaysWhichPeersGetIn(t *testing.T) {
 	r := newRig(t)
 	r.create("mesh", nil)
 	see := func(peer mesh.VerdictKind, gateways ...callers) {
-		r.fake.view.Members = []engine.MemberView{{Member: mesh.Member{Name: "us-east"}, Self: true}}
+		r.fake.view.Members = []reconcile.MemberView{{Member: mesh.Member{Name: "us-east"}, Self: true}}
 		if peer != "" {
-			r.fake.view.Members = append(r.fake.view.Members, engine.MemberView{Member: mesh.Member{Name: "us-west"}, Verdict: mesh.Verdict{Kind: peer}})
+			r.fake.view.Members = append(r.fake.view.Members, reconcile.MemberView{Member: mesh.Member{Name: "us-west"}, Verdict: mesh.Verdict{Kind: peer}})
 		}
 		r.fake.view.Gateways = nil
 		for i, c := range gateways {
 			report := table.GatewayReport{Instance: fmt.Sprint("gw-", i), Advertise: fmt.Sprintf("lb-%d:15443", i), Callers: c}
-			r.fake.view.Gateways = append(r.fake.view.Gateways, engine.GatewayView{GatewayReport: report, Connected: true})
+			r.fake.view.Gateways = append(r.fake.view.Gateways, reconcile.GatewayView{GatewayReport: report, Connected: true})
 		}
 	}
 	const reachable = api.ConditionGatewaysReachable

@@ -17,7 +17,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 	"sigs.k8s.io/controller-runtime/pkg/handler"
 	"sigs.k8s.io/controller-runtime/pkg/log"
-	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/condition"
@@ -28,6 +27,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/hostdial"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 const (
@@ -41,7 +41,7 @@ const (
 // Engine is what this controller asks of federation/engine.
 type Engine interface {
 	trigger.Signal
-	View() *engine.View
+	View() *reconcile.View
 	Configure(engine.Settings) error
 	Unregister(context.Context) error
 	Unconfigure()
@@ -67,32 +67,31 @@ type Controller struct {
 	leave    leave
 }
 
-// NewController returns a controller that Register starts. reader must not cache; elected
-// closes when this replica becomes the leader.
-func NewController(c client.Client, reader client.Reader, recorder events.EventRecorder, e Engine, namespace string, elected <-chan struct{}) *Controller {
-	out := &Controller{client: c, reader: reader, events: recorder, engine: e, namespace: namespace, elected: elected, now: time.Now}
+// Deps is what a Controller works with.
+type Deps struct {
+	Client client.Client
+	// Reader must not cache.
+	Reader    client.Reader
+	Events    events.EventRecorder
+	Engine    Engine
+	Namespace string
+	// Elected closes when this replica becomes the leader.
+	Elected <-chan struct{}
+	// DNS gives the condition DNSReady: nil while there is none, and one without a status where DNS is not watched. It may be nil.
+	DNS func() *metav1.Condition
+	// Members gives the condition MembersAccepted, or nil while there is none. It may be nil.
+	Members func() *metav1.Condition
+	// Dialer reaches the inviter of a join token; nil dials it directly.
+	Dialer hostdial.Connector
+}
+
+// NewController returns a controller that Register starts.
+func NewController(d Deps) *Controller {
+	out := &Controller{client: d.Client, reader: d.Reader, events: d.Events, engine: d.Engine, namespace: d.Namespace, elected: d.Elected, dialer: d.Dialer, now: time.Now}
 	now := func() time.Time { return out.now() } // tests replace out.now
-	out.gateways, out.status = exposure.New(c, reader, recorder, namespace, now), statusWriter{engine: e, now: now}
+	out.gateways = exposure.New(d.Client, d.Reader, d.Events, d.Namespace, now)
+	out.status = statusWriter{engine: d.Engine, now: now, dnsResult: d.DNS, membersResult: d.Members}
 	return out
-}
-
-// WithDNS has c write the condition DNSReady, and returns c. result returns nil while there is none, and
-// a condition without a status where DNS is not watched.
-func (c *Controller) WithDNS(result func() *metav1.Condition) *Controller {
-	c.status.dnsResult = result
-	return c
-}
-
-// WithMembers has c write the condition MembersAccepted, and returns c. result returns nil while there is none.
-func (c *Controller) WithMembers(result func() *metav1.Condition) *Controller {
-	c.status.membersResult = result
-	return c
-}
-
-// WithDialer has join tokens redeemed through d; nil dials the inviter directly.
-func (c *Controller) WithDialer(d hostdial.Connector) *Controller {
-	c.dialer = d
-	return c
 }
 
 // Name is the controller's name in logs and metrics.
@@ -185,7 +184,7 @@ func (c *Controller) patch(ctx context.Context, before, f *api.MeshFederation) e
 	return err
 }
 
-func (c *Controller) all(ctx context.Context) []reconcile.Request {
+func (c *Controller) all(ctx context.Context) []ctrl.Request {
 	var list api.MeshFederationList
 	if err := c.client.List(ctx, &list); err != nil {
 		return nil // the next look lists again
@@ -194,16 +193,16 @@ func (c *Controller) all(ctx context.Context) []reconcile.Request {
 		// Also after a restart: what an earlier membership derived has to go.
 		c.engine.Unconfigure()
 	}
-	var out []reconcile.Request
+	var out []ctrl.Request
 	for _, f := range list.Items {
-		out = append(out, reconcile.Request{NamespacedName: types.NamespacedName{Name: f.Name}})
+		out = append(out, ctrl.Request{NamespacedName: types.NamespacedName{Name: f.Name}})
 	}
 	return out
 }
 
 // enqueueIf reconciles every MeshFederation when a matching object in the operator's namespace changes.
 func (c *Controller) enqueueIf(matches func(client.Object) bool) handler.EventHandler {
-	return handler.EnqueueRequestsFromMapFunc(func(ctx context.Context, o client.Object) []reconcile.Request {
+	return handler.EnqueueRequestsFromMapFunc(func(ctx context.Context, o client.Object) []ctrl.Request {
 		if o.GetNamespace() != c.namespace || !matches(o) {
 			return nil
 		}

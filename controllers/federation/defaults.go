@@ -14,13 +14,14 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/policystore"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 	"github.com/causeway-mesh/causeway/federation/routing"
 )
 
 // syncDefaults brings spec.defaults and the policy store together, and says in DefaultsAccepted
 // what became of them. They move no traffic away from this cluster's membership: Ready does
 // not depend on them.
-func syncDefaults(ctx context.Context, e Engine, f *api.MeshFederation, view *engine.View) {
+func syncDefaults(ctx context.Context, e Engine, f *api.MeshFederation, view *reconcile.View) {
 	all := stated(view)
 	have := published(view, all)
 	if f.Spec.Defaults == nil {
@@ -33,7 +34,7 @@ func syncDefaults(ctx context.Context, e Engine, f *api.MeshFederation, view *en
 	publishDefaults(ctx, e, f, view, all, have).Write(f, api.ConditionDefaultsAccepted)
 }
 
-func publishDefaults(ctx context.Context, e Engine, f *api.MeshFederation, view *engine.View, all []*federation.Policy, have *federation.Policy) finding.Finding {
+func publishDefaults(ctx context.Context, e Engine, f *api.MeshFederation, view *reconcile.View, all []*federation.Policy, have *federation.Policy) finding.Finding {
 	want := federation.Policy{ID: federation.DefaultsOf(view.Self), Observed: f.Generation}
 	want.Generation, want.Scope = f.Generation, federation.ScopeFederation
 	var err error
@@ -86,7 +87,7 @@ func publishDefaults(ctx context.Context, e Engine, f *api.MeshFederation, view 
 }
 
 // published are this cluster's defaults as the store has them; nil is none.
-func published(view *engine.View, all []*federation.Policy) *federation.Policy {
+func published(view *reconcile.View, all []*federation.Policy) *federation.Policy {
 	for _, p := range all {
 		if p.ID.Origin == view.Self && p.Heir == "" && view.NameConflict == "" {
 			return p
@@ -96,7 +97,7 @@ func published(view *engine.View, all []*federation.Policy) *federation.Policy {
 }
 
 // stated are all members' defaults, by order.
-func stated(view *engine.View) []*federation.Policy {
+func stated(view *reconcile.View) []*federation.Policy {
 	var out []*federation.Policy
 	for _, p := range view.Policies {
 		if p.ID == federation.DefaultsOf(p.ID.Origin) {

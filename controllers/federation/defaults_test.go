@@ -7,13 +7,13 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	mesh "github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 func TestDefaultsArePublishedAndTakenBack(t *testing.T) {
 	fake := newFake()
 	fake.view.Self, fake.view.StoreSynced = "us-east", true
-	fake.view.Members = []engine.MemberView{{Member: mesh.Member{Name: "us-east", Region: "us-east"}}}
+	fake.view.Members = []reconcile.MemberView{{Member: mesh.Member{Name: "us-east", Region: "us-east"}}}
 	f := &api.MeshFederation{}
 	reason := func() string {
 		syncDefaults(t.Context(), fake, f, fake.View())
@@ -37,7 +37,7 @@ func TestDefaultsArePublishedAndTakenBack(t *testing.T) {
 	}
 	first := mesh.Policy{ID: mesh.DefaultsOf("eu-west")}
 	first.Scope, first.Mode = mesh.ScopeFederation, mesh.ModeManual
-	fake.view.Policies = append([]*engine.HeldPolicy{{Policy: first}}, fake.view.Policies...)
+	fake.view.Policies = append([]*reconcile.HeldPolicy{{Policy: first}}, fake.view.Policies...)
 	if got := reason(); got != api.ReasonConflict {
 		t.Errorf("beside an older member's: %s", got)
 	}

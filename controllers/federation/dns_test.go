@@ -13,7 +13,7 @@ import (
 func TestDNSReadyOutlivesALeaderAndGoesWithTheServers(t *testing.T) {
 	r := newRig(t)
 	var result *metav1.Condition
-	r.WithDNS(func() *metav1.Condition { return result })
+	r.status.dnsResult = func() *metav1.Condition { return result }
 	r.create("demo", func(*api.MeshFederationSpec) {})
 	r.reconcile("demo")
 	r.reconcile("demo")

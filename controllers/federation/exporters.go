@@ -15,6 +15,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/policystore"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // exportRulesEngine is an Engine that publishes export rules, as *engine.Engine does.
@@ -26,7 +27,7 @@ var _ exportRulesEngine = (*engine.Engine)(nil)
 
 // syncExporters brings spec.exporters and the policy store together, and writes ExportersAccepted. The list is
 // published as a whole or not at all, so a refused one leaves the last good one in force.
-func syncExporters(ctx context.Context, e exportRulesEngine, f *api.MeshFederation, view *engine.View) {
+func syncExporters(ctx context.Context, e exportRulesEngine, f *api.MeshFederation, view *reconcile.View) {
 	want := exportRules(f.Spec.Exporters)
 	if by := view.Revoked[federation.ExportRulesOf(view.Self)]; by != "" {
 		if len(want) > 0 || e.SetExportRules(ctx, nil) != nil {
@@ -59,7 +60,7 @@ func exportRules(spec []api.NamespaceExporters) (rules []federation.ExportRule) 
 	return rules
 }
 
-func publishExporters(ctx context.Context, e exportRulesEngine, view *engine.View, want []federation.ExportRule) finding.Finding {
+func publishExporters(ctx context.Context, e exportRulesEngine, view *reconcile.View, want []federation.ExportRule) finding.Finding {
 	switch unknown := unknownExporter(view, want); {
 	case view.Self == "" || !view.StoreSynced || view.NameConflict != "":
 		return finding.Pending("waits for the policy store")
@@ -90,7 +91,7 @@ func publishExporters(ctx context.Context, e exportRulesEngine, view *engine.Vie
 
 // unknownExporter describes the first cluster in want that the federation does not know; it is empty if there
 // is none. A name that is published already counts as known: a cluster that has left blocks no other change.
-func unknownExporter(view *engine.View, want []federation.ExportRule) string {
+func unknownExporter(view *reconcile.View, want []federation.ExportRule) string {
 	known := map[federation.ClusterName]bool{}
 	var members []string
 	for _, m := range view.Members {
@@ -116,12 +117,8 @@ func unknownExporter(view *engine.View, want []federation.ExportRule) string {
 }
 
 // exportersInForce says where the rules hold, and whether another author narrows them.
-func exportersInForce(view *engine.View, rules []federation.ExportRule) finding.Finding {
+func exportersInForce(view *reconcile.View, rules []federation.ExportRule) finding.Finding {
 	found := finding.True(api.ReasonAccepted, "published for every member that has this cluster as an author")
-	if old := view.WithoutExportRules(); len(old) > 0 {
-		found.Reason = api.ReasonNotFollowedByAll
-		found.Message = fmt.Sprintf("published, but the operators of %s are too old to follow it, and use every cluster's exports: upgrade them", strings.Join(old, ", "))
-	}
 	for _, rule := range rules {
 		for _, name := range rule.Clusters {
 			if refusal, refused := federation.RefuseExport(view.ExportRules, name, rule.Namespace); refused {

@@ -36,7 +36,7 @@ func TestBadExportersAreRefusedAndTheLastListStays(t *testing.T) {
 	}
 	const first = "[{us-east [shop: north, us-west] }]" // without an heir
 	set(exportersOf("shop", "us-west", "north"))
-	await(api.ReasonNotFollowedByAll, "north, us-west are too old", first)
+	await(api.ReasonAccepted, "every member", first)
 
 	for says, entry := range map[string]api.NamespaceExporters{
 		"at least 1 items":   {Namespace: "shop", Clusters: []api.ClusterName{}},
@@ -52,11 +52,6 @@ func TestBadExportersAreRefusedAndTheLastListStays(t *testing.T) {
 	await(api.ReasonUnknownCluster, `"us-wset"`, first)
 
 	if err := north.Unregister(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	upgraded := west.State().Members["us-west"]
-	upgraded.Epoch, upgraded.ReadsExportRules = 1, true
-	if err := west.Register(t.Context(), upgraded); err != nil {
 		t.Fatal(err)
 	}
 	controllertest.Await(t, "north to leave", func() bool { return len(r.engine.View().Members) == 2 })

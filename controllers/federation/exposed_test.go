@@ -17,6 +17,7 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/federation/internal/exposure"
 	mesh "github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 func hostPort(host string, port int32) string { return net.JoinHostPort(host, strconv.Itoa(int(port))) }
@@ -66,7 +67,7 @@ func TestGatewayAddressIsFoundInItsService(t *testing.T) {
 }
 
 func TestGatewayWithoutAnExternalAddressIsNamed(t *testing.T) {
-	view := &engine.View{Gateways: []engine.GatewayView{gateway(true, nil)}}
+	view := &reconcile.View{Gateways: []reconcile.GatewayView{gateway(true, nil)}}
 	for name, c := range map[string]struct {
 		addresses exposure.Addresses
 		reason    string
@@ -84,7 +85,7 @@ func TestGatewayWithoutAnExternalAddressIsNamed(t *testing.T) {
 }
 
 func TestAddressesThatNobodyReachesAreTold(t *testing.T) {
-	view := &engine.View{Gateways: []engine.GatewayView{gateway(true, nil)}}
+	view := &reconcile.View{Gateways: []reconcile.GatewayView{gateway(true, nil)}}
 	for addresses, says := range map[[2]string]string{
 		{"a:1", "b:1"}: "", {"a:1", "a:2"}: "", {"a:99999", "b:1"}: "a:99999", {"a:1", "b:0"}: "b:0", {"a:1", "a:1"}: "gw-1 and for gw-2",
 	} {

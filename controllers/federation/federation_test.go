@@ -18,11 +18,11 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
-	"github.com/causeway-mesh/causeway/controllers/federation/internal/settings"
 	mesh "github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/identity"
 	"github.com/causeway-mesh/causeway/federation/identity/identitytest"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // kube is a client of a real API server; no controller runs but the one under test.
@@ -34,20 +34,20 @@ const trustDomain = "mesh.example.org"
 
 // fake is an engine that keeps what it is told.
 type fake struct {
-	view         engine.View
+	view         reconcile.View
 	settings     *engine.Settings
 	unregister   error
 	unregistered int
 }
 
 func newFake() *fake {
-	return &fake{view: engine.View{
-		Store: engine.StoreStatus{Reason: "Unreachable", Message: "it does not answer"}, Gossip: engine.GossipStatus{Reason: "NoIdentity"},
+	return &fake{view: reconcile.View{
+		Store: reconcile.StoreStatus{Reason: "Unreachable", Message: "it does not answer"}, Gossip: reconcile.GossipStatus{Reason: "NoIdentity"},
 	}}
 }
 
 func (f *fake) Subscribe() (<-chan struct{}, func()) { return nil, func() {} }
-func (f *fake) View() *engine.View                   { v := f.view; return &v }
+func (f *fake) View() *reconcile.View                { v := f.view; return &v }
 func (f *fake) Configure(s engine.Settings) error {
 	f.settings, f.view.Configured = &s, true
 	return nil
@@ -55,11 +55,11 @@ func (f *fake) Configure(s engine.Settings) error {
 func (f *fake) Unconfigure() { f.settings, f.view.Configured = nil, false }
 func (f *fake) SetPolicy(_ context.Context, p mesh.Policy) (mesh.Policy, error) {
 	p.Order = uint64(len(f.view.Policies)) + 1
-	f.view.Policies = append(f.view.Policies, &engine.HeldPolicy{Policy: p, Version: p.PolicyVersion, Holds: true})
+	f.view.Policies = append(f.view.Policies, &reconcile.HeldPolicy{Policy: p, Version: p.PolicyVersion, Holds: true})
 	return p, nil
 }
 func (f *fake) RemovePolicy(_ context.Context, id mesh.PolicyID) error {
-	f.view.Policies = slices.DeleteFunc(f.view.Policies, func(p *engine.HeldPolicy) bool { return p.ID == id })
+	f.view.Policies = slices.DeleteFunc(f.view.Policies, func(p *reconcile.HeldPolicy) bool { return p.ID == id })
 	return nil
 }
 func (f *fake) Unregister(context.Context) error {
@@ -91,7 +91,7 @@ func newRig(t *testing.T) *rig {
 func (r *rig) on(c client.Client, e Engine, namespace string) {
 	elected := make(chan struct{})
 	close(elected)
-	r.Controller = NewController(c, c, events.NewFakeRecorder(100), e, namespace, elected)
+	r.Controller = NewController(Deps{Client: c, Reader: c, Events: events.NewFakeRecorder(100), Engine: e, Namespace: namespace, Elected: elected})
 	r.now = func() time.Time { return r.at }
 }
 
@@ -219,14 +219,4 @@ func (r *rig) want(name, kind string, status metav1.ConditionStatus, reason stri
 	r.t.Helper()
 	r.reconcile(name)
 	controllertest.Want(r.t, r.get(name).Status.Conditions, kind, status, reason, says...)
-}
-
-func TestUnsignedValuesAreTakenOnlyWhereTheSpecSaysSo(t *testing.T) {
-	for choice, want := range map[api.UnsignedValues]bool{"": false, api.UnsignedRefuse: false, api.UnsignedAccept: true} {
-		f := &api.MeshFederation{}
-		f.Spec.PolicyStore.UnsignedValues = choice
-		if s := settings.FromSpec(f, ""); s.AcceptUnsigned != want {
-			t.Errorf("%q: %t", choice, s.AcceptUnsigned)
-		}
-	}
 }

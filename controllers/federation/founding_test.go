@@ -15,10 +15,10 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
 	"github.com/causeway-mesh/causeway/controllers/federation/internal/membership"
 	mesh "github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/identity"
 	"github.com/causeway-mesh/causeway/federation/identity/identitytest"
 	"github.com/causeway-mesh/causeway/federation/join"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 	"github.com/causeway-mesh/causeway/federation/rotation"
 )
 
@@ -93,7 +93,7 @@ func TestAFounderKnowsItsReferenceAfterARotationAndAReinstall(t *testing.T) {
 	r.update("prod", func(s *api.MeshFederationSpec) { s.Reference = referenceTo(first, "127.0.0.1:1") })
 	self := mesh.Member{Name: "us-east", TrustDomain: first.Domain(), Gateways: []mesh.GatewayAddress{{Address: "127.0.0.1:1"}}}
 	r.fake.view.Self, r.fake.view.Authors = self.Name, []mesh.ClusterName{self.Name}
-	r.fake.view.Members = []engine.MemberView{{Member: mesh.Member{Name: "eu-west"}}, {Member: self, Self: true}}
+	r.fake.view.Members = []reconcile.MemberView{{Member: mesh.Member{Name: "eu-west"}}, {Member: self, Self: true}}
 	r.wantStore(true)
 	r.update("prod", func(s *api.MeshFederationSpec) { s.Reference = nil })
 	r.want("prod", api.ConditionSafeToRebuild, metav1.ConditionFalse, api.ReasonNoReference, "second federation")
@@ -133,7 +133,7 @@ func TestAMemberLocatesAFounderThatHasStatedNoLocation(t *testing.T) {
 	text := fmt.Appendf(nil, `{"token": %q, "inviter": "us-east", "welcome": %s}`, r.token.ID, welcome)
 	controllertest.Create(t, kube, &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: r.namespace, Name: api.SecretMembership}, Data: map[string][]byte{"membership.json": text}})
 	for _, claimed := range []mesh.Jurisdiction{"US", "EU"} {
-		r.fake.view.Members = []engine.MemberView{{Member: mesh.Member{Name: "us-east", Region: "us-east", Jurisdiction: claimed}}}
+		r.fake.view.Members = []reconcile.MemberView{{Member: mesh.Member{Name: "us-east", Region: "us-east", Jurisdiction: claimed}}}
 		r.on(kube, r.fake, r.namespace)
 		if r.reconcile("prod"); r.fake.settings.Locations["us-east"].Jurisdiction != "US" {
 			t.Errorf("after it has claimed %s: %v", claimed, r.fake.settings.Locations)

@@ -20,7 +20,6 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
 	"github.com/causeway-mesh/causeway/controllers/federation/internal/membership"
 	mesh "github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/identity"
 	"github.com/causeway-mesh/causeway/federation/identity/identitytest"
 	"github.com/causeway-mesh/causeway/federation/join"
@@ -190,15 +189,6 @@ func TestAJoinCanBeInterruptedAtEachWrite(t *testing.T) {
 			}
 		})
 	}
-}
-
-func TestJoinedNamesMembersThatIgnoreAdmissions(t *testing.T) {
-	r := newJoinRig(t)
-	r.fake.view.Self, r.fake.view.StoreSynced = "eu-west", true
-	r.fake.view.Members = []engine.MemberView{{Member: mesh.Member{Name: "ap-south"}}, {Member: mesh.Member{Name: "us-east", ReadsAdmissions: true}}}
-	r.want("prod", api.ConditionJoined, metav1.ConditionFalse, api.ReasonNotAdmitted, "new token")
-	r.fake.view.Admissions = map[mesh.ClusterName]mesh.Admission{"eu-west": {Author: "us-east", TrustDomain: r.token.TrustDomain()}}
-	r.want("prod", api.ConditionJoined, metav1.ConditionTrue, api.ReasonAdmitted, "WARNING: ap-south ignore", "spec.trustBundles for eu-west.prod.causeway.internal")
 }
 
 func TestJoinedSaysWhyATokenFails(t *testing.T) {

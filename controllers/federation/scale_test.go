@@ -15,6 +15,7 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
 	"github.com/causeway-mesh/causeway/controllers/federation/internal/exposure"
 	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 const gatewaySet = exposure.GatewaySet
@@ -96,7 +97,7 @@ func TestAReplicaThatScalingAddsIsExposedLikeTheOthers(t *testing.T) {
 	if address, known := settings.Exposed[third]; !known || address != "" {
 		t.Errorf("before its load balancer has an address it is advertised: %v", settings.Exposed)
 	}
-	if got := settings.Replicas[gatewaySet+"-0"]; got != (engine.Replica{Zone: "a", SecondIP: "2001:db8::1"}) || settings.Replicas[fourth].Zone != "b" {
+	if got := settings.Replicas[gatewaySet+"-0"]; got != (reconcile.Replica{Zone: "a", SecondIP: "2001:db8::1"}) || settings.Replicas[fourth].Zone != "b" {
 		t.Errorf("replicas: %v", settings.Replicas)
 	}
 

@@ -14,8 +14,8 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/federation/internal/finding"
 	"github.com/causeway-mesh/causeway/controllers/federation/internal/settings"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/explain"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 	"github.com/causeway-mesh/causeway/federation/rotation"
 )
 
@@ -105,7 +105,7 @@ func (w *statusWriter) dns(f *api.MeshFederation) {
 }
 
 // declared writes the condition MembersAccepted. It returns what that means for Ready, which is nothing for an old manifest.
-func (w *statusWriter) declared(f *api.MeshFederation, v *engine.View) (unready finding.Finding) {
+func (w *statusWriter) declared(f *api.MeshFederation, v *reconcile.View) (unready finding.Finding) {
 	if !settings.DeclaresMembers(f) || w.membersResult == nil {
 		meta.RemoveStatusCondition(&f.Status.Conditions, api.ConditionMembersAccepted)
 		return finding.Finding{}
@@ -123,7 +123,7 @@ func (w *statusWriter) declared(f *api.MeshFederation, v *engine.View) (unready 
 	return found
 }
 
-func registeredFinding(v *engine.View) finding.Finding {
+func registeredFinding(v *reconcile.View) finding.Finding {
 	switch {
 	case v.SelfRemoved():
 		return finding.Removed(v)
@@ -140,7 +140,7 @@ func registeredFinding(v *engine.View) finding.Finding {
 	return finding.Pending("waits for the policy store to take the registration")
 }
 
-func gossipFinding(v *engine.View) finding.Finding {
+func gossipFinding(v *reconcile.View) finding.Finding {
 	others := len(v.Members) - 1
 	switch {
 	case !v.Gossip.Running:
@@ -185,14 +185,14 @@ const (
 	revisionSlack = 5 * time.Second
 )
 
-func (w *statusWriter) storeRevision(f *api.MeshFederation, s engine.StoreStatus) {
+func (w *statusWriter) storeRevision(f *api.MeshFederation, s reconcile.StoreStatus) {
 	if f.Status.StoreRevision == 0 || w.now().Sub(w.revised).Abs() >= revisionSlack {
 		f.Status.StoreRevision, w.revised = int64(s.Revision), w.now()
 	}
 }
 
 // storeProven writes how old our knowledge of the policy store is.
-func (w *statusWriter) storeProven(f *api.MeshFederation, s engine.StoreStatus) {
+func (w *statusWriter) storeProven(f *api.MeshFederation, s reconcile.StoreStatus) {
 	switch {
 	case s.Connected:
 		f.Status.StoreProven = moment(f.Status.StoreProven, w.now().Add(-s.Age), proofSlack)
@@ -202,7 +202,7 @@ func (w *statusWriter) storeProven(f *api.MeshFederation, s engine.StoreStatus) 
 }
 
 // members writes the verdicts, keeping what has not changed materially.
-func (w *statusWriter) members(f *api.MeshFederation, v *engine.View) {
+func (w *statusWriter) members(f *api.MeshFederation, v *reconcile.View) {
 	old := map[string]api.MemberStatus{}
 	for _, m := range f.Status.Members {
 		old[m.Name] = m

@@ -14,52 +14,52 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/federation/internal/exposure"
 	"github.com/causeway-mesh/causeway/controllers/federation/internal/finding"
 	mesh "github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
-	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
-func member(name mesh.ClusterName, self bool) engine.MemberView {
-	return engine.MemberView{Member: mesh.Member{Name: name}, Self: self}
+func member(name mesh.ClusterName, self bool) reconcile.MemberView {
+	return reconcile.MemberView{Member: mesh.Member{Name: name}, Self: self}
 }
 
-func gateway(connected bool, trust map[mesh.ClusterName]string) engine.GatewayView {
-	return engine.GatewayView{GatewayReport: routing.GatewayReport{Instance: "gw-1", TrustErrors: trust}, Connected: connected}
+func gateway(connected bool, trust map[mesh.ClusterName]string) reconcile.GatewayView {
+	return reconcile.GatewayView{GatewayReport: table.GatewayReport{Instance: "gw-1", TrustErrors: trust}, Connected: connected}
 }
 
-func gatewaysFinding(v *engine.View) finding.Finding { return exposure.Addresses{}.Status(v).Ready }
+func gatewaysFinding(v *reconcile.View) finding.Finding { return exposure.Addresses{}.Status(v).Ready }
 
 func TestWhatTheEngineSeesIsToldByItsDocumentedReason(t *testing.T) {
 	type say struct {
 		OK, Pending bool
 		Reason      string
 	}
-	two := []engine.MemberView{member("us-east", true), member("us-west", false)}
+	two := []reconcile.MemberView{member("us-east", true), member("us-west", false)}
 	for name, c := range map[string]struct {
-		find func(*engine.View) finding.Finding
-		view engine.View
+		find func(*reconcile.View) finding.Finding
+		view reconcile.View
 		want say
 	}{
-		"store: no settings yet":   {credentials.StoreReady, engine.View{}, say{Reason: api.ReasonNotConfigured}},
-		"store: away":              {credentials.StoreReady, engine.View{Configured: true, Store: engine.StoreStatus{Reason: "Unreachable"}}, say{Reason: api.ReasonUnreachable}},
-		"store: went back":         {credentials.StoreReady, engine.View{Configured: true, Store: engine.StoreStatus{Reason: "Rewound"}}, say{Reason: api.ReasonRewound}},
-		"store: full":              {credentials.StoreReady, engine.View{Configured: true, StoreSynced: true, Store: engine.StoreStatus{Connected: true, Reason: "NoSpace"}}, say{Reason: api.ReasonNoSpace}},
-		"store: distrusted":        {credentials.StoreReady, engine.View{Configured: true, Store: engine.StoreStatus{Reason: "Untrusted"}}, say{Reason: api.ReasonUntrusted}},
-		"store: lets us not in":    {credentials.StoreReady, engine.View{Configured: true, Store: engine.StoreStatus{Reason: "Forbidden"}}, say{Reason: api.ReasonUntrusted}},
-		"store: being read":        {credentials.StoreReady, engine.View{Configured: true, Store: engine.StoreStatus{Reason: "NotSynced"}}, say{Pending: true, Reason: api.ReasonPending}},
-		"store: read":              {credentials.StoreReady, engine.View{Configured: true, StoreSynced: true, Store: engine.StoreStatus{Connected: true, Reason: "Connected"}}, say{OK: true, Reason: api.ReasonConnected}},
-		"gossip: no seat":          {gossipFinding, engine.View{}, say{Reason: api.ReasonNotRunning}},
-		"gossip: no certificate":   {gossipFinding, engine.View{Gossip: engine.GossipStatus{Reason: "NoIdentity"}}, say{Reason: api.ReasonNoIdentity}},
-		"gossip: only member":      {gossipFinding, engine.View{Gossip: engine.GossipStatus{Running: true}, Members: two[:1]}, say{OK: true, Reason: api.ReasonAlone}},
-		"gossip: nobody answers":   {gossipFinding, engine.View{Gossip: engine.GossipStatus{Running: true}, Members: two}, say{Reason: api.ReasonNoPeerAlive}},
-		"gossip: one answers":      {gossipFinding, engine.View{Gossip: engine.GossipStatus{Running: true, Alive: 1}, Members: two}, say{OK: true, Reason: api.ReasonJoined}},
-		"gateways: none":           {gatewaysFinding, engine.View{}, say{Reason: api.ReasonNoGateway}},
-		"gateways: gone":           {gatewaysFinding, engine.View{Gateways: []engine.GatewayView{gateway(false, nil)}}, say{Reason: api.ReasonNoGateway}},
-		"gateways: connected":      {gatewaysFinding, engine.View{Gateways: []engine.GatewayView{gateway(true, nil)}}, say{OK: true, Reason: api.ReasonConnected}},
-		"gateways: distrust":       {gatewaysFinding, engine.View{Gateways: []engine.GatewayView{gateway(true, map[mesh.ClusterName]string{"us-west": "unknown authority"})}}, say{Reason: api.ReasonGatewayUntrusted}},
-		"registration: waits":      {registeredFinding, engine.View{Members: two[1:]}, say{Pending: true, Reason: api.ReasonPending}},
-		"registration: fails":      {registeredFinding, engine.View{Registration: "the store is full"}, say{Pending: true, Reason: api.ReasonPending}},
-		"registration: done":       {registeredFinding, engine.View{Members: two}, say{OK: true, Reason: api.ReasonRegistered}},
-		"registration: name taken": {registeredFinding, engine.View{NameConflict: "taken", Members: two}, say{Reason: api.ReasonNameConflict}},
+		"store: no settings yet":   {credentials.StoreReady, reconcile.View{}, say{Reason: api.ReasonNotConfigured}},
+		"store: away":              {credentials.StoreReady, reconcile.View{Configured: true, Store: reconcile.StoreStatus{Reason: "Unreachable"}}, say{Reason: api.ReasonUnreachable}},
+		"store: went back":         {credentials.StoreReady, reconcile.View{Configured: true, Store: reconcile.StoreStatus{Reason: "Rewound"}}, say{Reason: api.ReasonRewound}},
+		"store: full":              {credentials.StoreReady, reconcile.View{Configured: true, StoreSynced: true, Store: reconcile.StoreStatus{Connected: true, Reason: "NoSpace"}}, say{Reason: api.ReasonNoSpace}},
+		"store: distrusted":        {credentials.StoreReady, reconcile.View{Configured: true, Store: reconcile.StoreStatus{Reason: "Untrusted"}}, say{Reason: api.ReasonUntrusted}},
+		"store: lets us not in":    {credentials.StoreReady, reconcile.View{Configured: true, Store: reconcile.StoreStatus{Reason: "Forbidden"}}, say{Reason: api.ReasonUntrusted}},
+		"store: being read":        {credentials.StoreReady, reconcile.View{Configured: true, Store: reconcile.StoreStatus{Reason: "NotSynced"}}, say{Pending: true, Reason: api.ReasonPending}},
+		"store: read":              {credentials.StoreReady, reconcile.View{Configured: true, StoreSynced: true, Store: reconcile.StoreStatus{Connected: true, Reason: "Connected"}}, say{OK: true, Reason: api.ReasonConnected}},
+		"gossip: no seat":          {gossipFinding, reconcile.View{}, say{Reason: api.ReasonNotRunning}},
+		"gossip: no certificate":   {gossipFinding, reconcile.View{Gossip: reconcile.GossipStatus{Reason: "NoIdentity"}}, say{Reason: api.ReasonNoIdentity}},
+		"gossip: only member":      {gossipFinding, reconcile.View{Gossip: reconcile.GossipStatus{Running: true}, Members: two[:1]}, say{OK: true, Reason: api.ReasonAlone}},
+		"gossip: nobody answers":   {gossipFinding, reconcile.View{Gossip: reconcile.GossipStatus{Running: true}, Members: two}, say{Reason: api.ReasonNoPeerAlive}},
+		"gossip: one answers":      {gossipFinding, reconcile.View{Gossip: reconcile.GossipStatus{Running: true, Alive: 1}, Members: two}, say{OK: true, Reason: api.ReasonJoined}},
+		"gateways: none":           {gatewaysFinding, reconcile.View{}, say{Reason: api.ReasonNoGateway}},
+		"gateways: gone":           {gatewaysFinding, reconcile.View{Gateways: []reconcile.GatewayView{gateway(false, nil)}}, say{Reason: api.ReasonNoGateway}},
+		"gateways: connected":      {gatewaysFinding, reconcile.View{Gateways: []reconcile.GatewayView{gateway(true, nil)}}, say{OK: true, Reason: api.ReasonConnected}},
+		"gateways: distrust":       {gatewaysFinding, reconcile.View{Gateways: []reconcile.GatewayView{gateway(true, map[mesh.ClusterName]string{"us-west": "unknown authority"})}}, say{Reason: api.ReasonGatewayUntrusted}},
+		"registration: waits":      {registeredFinding, reconcile.View{Members: two[1:]}, say{Pending: true, Reason: api.ReasonPending}},
+		"registration: fails":      {registeredFinding, reconcile.View{Registration: "the store is full"}, say{Pending: true, Reason: api.ReasonPending}},
+		"registration: done":       {registeredFinding, reconcile.View{Members: two}, say{OK: true, Reason: api.ReasonRegistered}},
+		"registration: name taken": {registeredFinding, reconcile.View{NameConflict: "taken", Members: two}, say{Reason: api.ReasonNameConflict}},
 	} {
 		got := c.find(&c.view)
 		if diff := cmp.Diff(c.want, say{got.OK, got.Pending, got.Reason}); diff != "" {
@@ -69,7 +69,7 @@ func TestWhatTheEngineSeesIsToldByItsDocumentedReason(t *testing.T) {
 }
 
 func TestDistrustedPeerIsNamedWithTheGateway(t *testing.T) {
-	got := gatewaysFinding(&engine.View{Gateways: []engine.GatewayView{gateway(true, map[mesh.ClusterName]string{"us-west": "unknown authority"})}})
+	got := gatewaysFinding(&reconcile.View{Gateways: []reconcile.GatewayView{gateway(true, map[mesh.ClusterName]string{"us-west": "unknown authority"})}})
 	for _, word := range []string{"gw-1", "us-west", "unknown authority"} {
 		if !strings.Contains(got.Message, word) {
 			t.Errorf("%q does not name %s", got.Message, word)
@@ -100,7 +100,7 @@ func shown(verdicts ...mesh.Verdict) []api.MemberStatus {
 	f := &api.MeshFederation{}
 	var out []api.MemberStatus
 	for _, v := range verdicts {
-		c.members(f, &engine.View{Members: []engine.MemberView{{Member: mesh.Member{Name: "us-west"}, Verdict: v}}})
+		c.members(f, &reconcile.View{Members: []reconcile.MemberView{{Member: mesh.Member{Name: "us-west"}, Verdict: v}}})
 		out = append(out, f.Status.Members[0])
 		now = now.Add(time.Minute)
 	}
@@ -110,20 +110,20 @@ func shown(verdicts ...mesh.Verdict) []api.MemberStatus {
 func TestStalenessOfTheStoreIsExactWhileItIsAway(t *testing.T) {
 	now := time.Now()
 	c, f := &statusWriter{now: func() time.Time { return now }}, &api.MeshFederation{}
-	if c.storeProven(f, engine.StoreStatus{}); f.Status.StoreProven != nil {
+	if c.storeProven(f, reconcile.StoreStatus{}); f.Status.StoreProven != nil {
 		t.Errorf("before it was ever read: %s", f.Status.StoreProven)
 	}
 	proved := now
-	c.storeProven(f, engine.StoreStatus{Connected: true})
+	c.storeProven(f, reconcile.StoreStatus{Connected: true})
 	first := f.Status.StoreProven
 	now = now.Add(20 * time.Second)
-	if c.storeProven(f, engine.StoreStatus{Connected: true}); f.Status.StoreProven != first {
+	if c.storeProven(f, reconcile.StoreStatus{Connected: true}); f.Status.StoreProven != first {
 		t.Error("status is written for the passing of time")
 	}
 	proved = now
 	for range 3 { // an operator that restarts meanwhile keeps the age as well
 		now = now.Add(20 * time.Minute)
-		c.storeProven(f, engine.StoreStatus{Age: now.Sub(proved)})
+		c.storeProven(f, reconcile.StoreStatus{Age: now.Sub(proved)})
 		if off := f.Status.StoreProven.Sub(proved).Abs(); off > lostSlack {
 			t.Errorf("%s after the last proof it is %s off", now.Sub(proved), off)
 		}
@@ -159,7 +159,7 @@ func TestStatusDoesNotFollowEveryRevisionOfTheStore(t *testing.T) {
 	c, f := &statusWriter{now: func() time.Time { return now }}, &api.MeshFederation{}
 	var shown []int64
 	for revision := range uint64(7) {
-		c.members(f, &engine.View{StoreSynced: true, Store: engine.StoreStatus{Revision: revision + 1}})
+		c.members(f, &reconcile.View{StoreSynced: true, Store: reconcile.StoreStatus{Revision: revision + 1}})
 		shown, now = append(shown, f.Status.StoreRevision), now.Add(time.Second)
 	}
 	if diff := cmp.Diff([]int64{1, 1, 1, 1, 1, 6, 6}, shown); diff != "" {
@@ -168,7 +168,7 @@ func TestStatusDoesNotFollowEveryRevisionOfTheStore(t *testing.T) {
 }
 
 func TestDistrustedPeersAreAlwaysListedInOneOrder(t *testing.T) {
-	view := &engine.View{Gateways: []engine.GatewayView{gateway(true, map[mesh.ClusterName]string{"a": "x", "b": "y", "c": "z"})}}
+	view := &reconcile.View{Gateways: []reconcile.GatewayView{gateway(true, map[mesh.ClusterName]string{"a": "x", "b": "y", "c": "z"})}}
 	first := gatewaysFinding(view)
 	for range 50 {
 		if again := gatewaysFinding(view); again != first {

@@ -7,11 +7,11 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/federation/internal/credentials"
 	"github.com/causeway-mesh/causeway/controllers/federation/internal/finding"
 	"github.com/causeway-mesh/causeway/controllers/internal/dependents"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // safeToUninstall writes the condition SafeToUninstall. It is no part of Ready.
-func safeToUninstall(f *api.MeshFederation, v *engine.View, store *credentials.Access) {
+func safeToUninstall(f *api.MeshFederation, v *reconcile.View, store *credentials.Access) {
 	found := uninstallFinding(v, store)
 	// An operator that restarts while the store is down must not lift the protection.
 	if found.Pending && meta.IsStatusConditionFalse(f.Status.Conditions, api.ConditionSafeToUninstall) {
@@ -23,7 +23,7 @@ func safeToUninstall(f *api.MeshFederation, v *engine.View, store *credentials.A
 
 // uninstallFinding finds dependents in old knowledge too, but claims safety only from current knowledge.
 // store is nil while the cluster has no access to one.
-func uninstallFinding(v *engine.View, store *credentials.Access) finding.Finding {
+func uninstallFinding(v *reconcile.View, store *credentials.Access) finding.Finding {
 	if v.NameConflict != "" { // also set in a removed cluster
 		return finding.True(api.ReasonNoDependents, "this cluster is not a member of the federation")
 	}

@@ -9,19 +9,19 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
 	"github.com/causeway-mesh/causeway/controllers/federation/internal/credentials"
 	mesh "github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 func TestSafetyIsClaimedOnlyFromCurrentKnowledge(t *testing.T) {
 	var store *credentials.Access
 	f := &api.MeshFederation{}
-	want := func(v engine.View, status metav1.ConditionStatus, reason string, says ...string) {
+	want := func(v reconcile.View, status metav1.ConditionStatus, reason string, says ...string) {
 		t.Helper()
 		safeToUninstall(f, &v, store)
 		controllertest.Want(t, f.Status.Conditions, api.ConditionSafeToUninstall, status, reason, says...)
 	}
-	starting := engine.View{Self: "a"}
-	synced := engine.View{Self: "a", Authors: []mesh.ClusterName{"a", "b"}, StoreSynced: true, Store: engine.StoreStatus{Connected: true}, Members: []engine.MemberView{
+	starting := reconcile.View{Self: "a"}
+	synced := reconcile.View{Self: "a", Authors: []mesh.ClusterName{"a", "b"}, StoreSynced: true, Store: reconcile.StoreStatus{Connected: true}, Members: []reconcile.MemberView{
 		{Member: mesh.Member{Name: "a"}, Self: true}, {Member: mesh.Member{Name: "b"}},
 	}}
 	cutOff, removed := synced, synced

@@ -11,7 +11,7 @@ import (
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/internal/publish"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 	"github.com/causeway-mesh/causeway/federation/routing"
 )
 
@@ -47,7 +47,7 @@ func refusedPromotion(policy *api.RoutingPolicy) *metav1.Condition {
 }
 
 // refuseClusters checks the clusters of a version that is not published yet.
-func refuseClusters(view *engine.View, want *federation.Policy) (reason, fault string) {
+func refuseClusters(view *reconcile.View, want *federation.Policy) (reason, fault string) {
 	switch refusal := view.RefusePolicy(want); {
 	case refusal.Promotion:
 		return api.ReasonNotPromoted, refusal.Message + api.NotPromotedRemedy
@@ -60,7 +60,7 @@ func refuseClusters(view *engine.View, want *federation.Policy) (reason, fault s
 
 // outranked says that only a kept fence keeps a policy's active cluster from counting; "" if not. Between two
 // policies, conflict says so.
-func outranked(view *engine.View, p *federation.Policy) string {
+func outranked(view *reconcile.View, p *federation.Policy) string {
 	for i := 0; p.Active.IsSet() && i < len(p.Targets); i++ {
 		binds := routing.Rule(newest(view, p.ID.Namespace), p.Targets[i], nil).Active
 		if binds == nil || binds.Active.Cluster == p.Active.Cluster || p.Active.Supersedes(binds.Active) {
@@ -76,7 +76,7 @@ func outranked(view *engine.View, p *federation.Policy) string {
 
 // rivals are the policies that p competes with. Those that it has overtaken count with its own active cluster, so that
 // a promotion in one of several copies is no conflict for that copy.
-func rivals(view *engine.View, p *federation.Policy) []*federation.Policy {
+func rivals(view *reconcile.View, p *federation.Policy) []*federation.Policy {
 	out := newest(view, p.ID.Namespace)
 	for i, o := range out {
 		if o.Active.IsSet() && p.Active.Supersedes(o.Active) && slices.Equal(o.Targets, p.Targets) {
@@ -88,7 +88,7 @@ func rivals(view *engine.View, p *federation.Policy) []*federation.Policy {
 }
 
 // dialStandby refuses a promotion that would close a cluster that serves for one at which nothing listens.
-func (c *Controller) dialStandby(view *engine.View, policy *api.RoutingPolicy, want *federation.Policy) (reason, fault string) {
+func (c *Controller) dialStandby(view *reconcile.View, policy *api.RoutingPolicy, want *federation.Policy) (reason, fault string) {
 	looker, looks := c.engine.(publish.Looker)
 	if !looks || !want.Active.IsSet() || policy.Spec.Active.SkipDial {
 		return "", ""

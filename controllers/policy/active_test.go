@@ -28,7 +28,7 @@ func TestARefusedPromotionNeverHappensByItself(t *testing.T) {
 			f := newFake()
 			r := newRig(t, f)
 			for i := range f.view.Members {
-				f.view.Members[i].Fences, f.view.Members[i].Present = true, true
+				f.view.Members[i].Present = true
 			}
 			service := federation.ServiceName{Namespace: r.namespace, Name: "db"}
 			f.view.Exports = map[federation.ServiceName][]federation.Export{service: {{Cluster: "us-east"}}}

@@ -13,12 +13,12 @@ import (
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/condition"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 	"github.com/causeway-mesh/causeway/federation/routing"
 )
 
 // activeStatus is nil unless the published version's active cluster binds all its targets.
-func (c *Controller) activeStatus(view *engine.View, have *engine.HeldPolicy) *api.ActiveStatus {
+func (c *Controller) activeStatus(view *reconcile.View, have *reconcile.HeldPolicy) *api.ActiveStatus {
 	if have == nil || !have.Active.IsSet() {
 		return nil
 	}
@@ -67,8 +67,8 @@ func (c *Controller) activeStatus(view *engine.View, have *engine.HeldPolicy) *a
 }
 
 // lease says why the active cluster's lease has ended. lapsing, a clause to append, says that it is about to.
-func (c *Controller) lease(view *engine.View, active federation.Active) (lapsed, lapsing string) {
-	at := slices.IndexFunc(view.Members, func(m engine.MemberView) bool { return m.Name == active.Cluster })
+func (c *Controller) lease(view *reconcile.View, active federation.Active) (lapsed, lapsing string) {
+	at := slices.IndexFunc(view.Members, func(m reconcile.MemberView) bool { return m.Name == active.Cluster })
 	away := at < 0 || !view.Members[at].Present
 	awayFor := c.away.note(active.Cluster, away, c.now())
 	switch {
@@ -110,7 +110,7 @@ func (a *absences) note(cluster federation.ClusterName, away bool, now time.Time
 }
 
 // fenceSafety sets ConditionFenceSafe, or removes it if no target has an active cluster.
-func fenceSafety(view *engine.View, policy *api.RoutingPolicy, have *engine.HeldPolicy, targets []federation.ServiceName) {
+func fenceSafety(view *reconcile.View, policy *api.RoutingPolicy, have *reconcile.HeldPolicy, targets []federation.ServiceName) {
 	var reason string
 	var risks []string
 	risk := func(why, message string) { reason, risks = cmp.Or(reason, why), append(risks, message) }
@@ -124,11 +124,6 @@ func fenceSafety(view *engine.View, policy *api.RoutingPolicy, have *engine.Held
 		risk(api.ReasonNoCounter, "an old manifest would open the old cluster again, and deleting this policy would let every exporter serve: "+
 			"add `promotion: 1` to spec.active, in a manifest that names the cluster which is active now")
 	}
-	if fenced {
-		if old := ignoreCounter(view); len(old) > 0 {
-			risk(api.ReasonMemberTooOld, fmt.Sprintf("the release in %s ignores spec.active.promotion and a replaced cluster, and so may follow a stale copy: run `causewayctl upgrade` there", strings.Join(old, ", ")))
-		}
-	}
 	if fenced && view.Store.Warning != "" {
 		risk(api.ReasonStoreAtRisk, "the targets stop one lease after the policy store does: "+view.Store.Warning)
 	}
@@ -140,17 +135,4 @@ func fenceSafety(view *engine.View, policy *api.RoutingPolicy, have *engine.Held
 	default:
 		meta.RemoveStatusCondition(conditions, api.ConditionFenceSafe)
 	}
-}
-
-// ignoreCounter names the members whose release does.
-func ignoreCounter(view *engine.View) (names []string) {
-	for _, m := range view.Members {
-		if !m.ReadsPromotions {
-			names = append(names, string(m.Name))
-		}
-	}
-	if more := len(names) - maxRefusers; more > 0 {
-		names = append(names[:maxRefusers], fmt.Sprintf("%d more", more))
-	}
-	return names
 }

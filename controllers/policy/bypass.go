@@ -11,13 +11,13 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/condition"
 	"github.com/causeway-mesh/causeway/controllers/serviceimport"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 	"github.com/causeway-mesh/causeway/federation/routing"
 )
 
 // tellBypasses sets the condition CallersFenced from what the exporters of a policy's targets state. It is never True:
-// exporters of earlier releases state nothing, and no cluster knows of callers that dial pods.
-func tellBypasses(view *engine.View, policy *api.RoutingPolicy) {
+// no cluster knows of callers that dial pods.
+func tellBypasses(view *reconcile.View, policy *api.RoutingPolicy) {
 	if !view.StoreSynced {
 		return
 	}
@@ -70,7 +70,7 @@ func firstFew(names []string) string {
 }
 
 // pastHolds warns of the bound Services whose callers return to their own cluster's pods, although a policy has manual failback or near.
-func pastHolds(view *engine.View, p *federation.Policy) []string {
+func pastHolds(view *reconcile.View, p *federation.Policy) []string {
 	if p.HoldAfter == 0 && len(p.Near) == 0 || p.Active.IsSet() {
 		return nil
 	}

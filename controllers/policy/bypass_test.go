@@ -43,9 +43,6 @@ func TestAPolicyReportsTheServicesThatBypassItsHolds(t *testing.T) {
 	r := newRig(t, f)
 	east := &federation.ServiceProperties{BoundBypasses: []string{"db"}}
 	f.view.Exports = map[federation.ServiceName][]federation.Export{{Namespace: r.namespace, Name: "db"}: {{Cluster: "us-east", Properties: east}}}
-	for i := range f.view.Members {
-		f.view.Members[i].ReadsMoves = true
-	}
 	controllertest.Create(t, kube, &api.RoutingPolicy{
 		ObjectMeta: metav1.ObjectMeta{Namespace: r.namespace, Name: "db"},
 		Spec:       api.RoutingPolicySpec{TargetRefs: []api.LocalPolicyTargetReference{{Name: "db"}}, Failback: &api.Failback{Mode: api.FailbackManual}},
@@ -61,9 +58,6 @@ func TestAPolicyReportsTheServicesThatBypassNear(t *testing.T) {
 	east := &federation.ServiceProperties{BoundBypasses: []string{"web"}}
 	f.view.Exports = map[federation.ServiceName][]federation.Export{
 		{Namespace: r.namespace, Name: "web"}: {{Cluster: "us-east", Properties: east}}, {Namespace: r.namespace, Name: "db"}: {{Cluster: "us-east"}},
-	}
-	for i := range f.view.Members {
-		f.view.Members[i].ReadsNear = true
 	}
 	controllertest.Create(t, kube, &api.RoutingPolicy{
 		ObjectMeta: metav1.ObjectMeta{Namespace: r.namespace, Name: "web"},

@@ -26,7 +26,6 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/handler"
-	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 	mcs "sigs.k8s.io/mcs-api/pkg/apis/v1beta1"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
@@ -34,13 +33,13 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/internal/publish"
 	"github.com/causeway-mesh/causeway/controllers/trigger"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // Engine is what this controller asks of federation/engine.
 type Engine interface {
 	trigger.Signal
-	View() *engine.View
+	View() *reconcile.View
 	SetPolicy(context.Context, federation.Policy) (federation.Policy, error)
 	RemovePolicy(context.Context, federation.PolicyID) error
 }
@@ -101,14 +100,14 @@ func (c *Controller) kind() publish.Kind[*api.RoutingPolicy] {
 			summarize(policy)
 		},
 		Stored: storedKeys,
-		Remove: func(ctx context.Context, view *engine.View, key types.NamespacedName) error {
+		Remove: func(ctx context.Context, view *reconcile.View, key types.NamespacedName) error {
 			return c.engine.RemovePolicy(ctx, idOf(view, key))
 		},
 	}
 }
 
 // withdraw takes a deleted policy out of force, unless it was never published.
-func (c *Controller) withdraw(ctx context.Context, view *engine.View, policy *api.RoutingPolicy) error {
+func (c *Controller) withdraw(ctx context.Context, view *reconcile.View, policy *api.RoutingPolicy) error {
 	id := idOf(view, client.ObjectKeyFromObject(policy))
 	if policy.Status.Order == 0 && published(view, id) == nil {
 		return nil
@@ -119,7 +118,7 @@ func (c *Controller) withdraw(ctx context.Context, view *engine.View, policy *ap
 // storedKeys lists this cluster's policies in the store. Its defaults are left out: they belong
 // to the MeshFederation, and the sweep would remove them for having no RoutingPolicy. So are
 // the kept fences that are still needed.
-func storedKeys(view *engine.View) []types.NamespacedName {
+func storedKeys(view *reconcile.View) []types.NamespacedName {
 	var out []types.NamespacedName
 	for _, p := range view.Policies {
 		if p.ID.Origin == view.Self && p.Heir == "" && p.ID != federation.DefaultsOf(view.Self) && !view.FenceNeeded(&p.Policy) {
@@ -135,16 +134,16 @@ func storedKeys(view *engine.View) []types.NamespacedName {
 }
 
 // targeting lists the policies that name an import.
-func (c *Controller) targeting(ctx context.Context, o client.Object) []reconcile.Request {
+func (c *Controller) targeting(ctx context.Context, o client.Object) []ctrl.Request {
 	var list api.RoutingPolicyList
 	if err := c.client.List(ctx, &list, client.InNamespace(o.GetNamespace())); err != nil {
 		return nil
 	}
-	var out []reconcile.Request
+	var out []ctrl.Request
 	for i := range list.Items {
 		for _, ref := range list.Items[i].Spec.TargetRefs {
 			if ref.Name == o.GetName() {
-				out = append(out, reconcile.Request{NamespacedName: client.ObjectKeyFromObject(&list.Items[i])})
+				out = append(out, ctrl.Request{NamespacedName: client.ObjectKeyFromObject(&list.Items[i])})
 			}
 		}
 	}

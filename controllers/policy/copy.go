@@ -8,12 +8,12 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/condition"
 	"github.com/causeway-mesh/causeway/controllers/standing"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // judgeCopy writes the status of a policy in a cluster that is no author. One application's chart puts the same policy
 // into every cluster, so a copy of an author's policy is as healthy as that one.
-func (c *Controller) judgeCopy(view *engine.View, policy *api.RoutingPolicy, want federation.Policy, invalid error) {
+func (c *Controller) judgeCopy(view *reconcile.View, policy *api.RoutingPolicy, want federation.Policy, invalid error) {
 	status, why := &policy.Status, view.NotAnAuthor()
 	for _, p := range view.Policies {
 		if p.ID.Namespace != want.ID.Namespace || p.ID.Name != want.ID.Name {

@@ -12,7 +12,7 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/condition"
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 func TestACopySaysWhetherItEqualsAnAuthors(t *testing.T) {
@@ -25,7 +25,7 @@ func TestACopySaysWhetherItEqualsAnAuthors(t *testing.T) {
 	f.view.NoAuthor, f.view.Authors = true, []federation.ClusterName{"paris"}
 	r.want("order", api.ConditionReady, metav1.ConditionTrue, api.ReasonNotInForce, "the authors are paris")
 	original, _ := Wanted("paris", r.get("order"))
-	f.view.Policies = []*engine.HeldPolicy{hold(original)}
+	f.view.Policies = []*reconcile.HeldPolicy{hold(original)}
 	r.want("order", api.ConditionReady, metav1.ConditionTrue, api.ReasonCopy, "paris")
 	r.order("order", "us-west")
 	r.want("order", api.ConditionReady, metav1.ConditionTrue, api.ReasonNotInForce, "differs from the RoutingPolicy "+r.namespace+"/order of cluster paris")
@@ -102,12 +102,12 @@ func TestAPolicyThatIsMerelyNotInForceIsReady(t *testing.T) {
 					return p
 				}
 				theirs, _ := Wanted("us-east", object(c.theirName, c.theirs))
-				f.view.NoAuthor, f.view.Policies = !author, []*engine.HeldPolicy{hold(theirs)}
+				f.view.NoAuthor, f.view.Policies = !author, []*reconcile.HeldPolicy{hold(theirs)}
 				f.view.Exports = map[federation.ServiceName][]federation.Export{
 					{Namespace: r.namespace, Name: "db"}: {{Cluster: "us-east", Fence: federation.Fence{State: federation.FenceHeld, Term: 1}}},
 				}
 				for i := range f.view.Members {
-					f.view.Members[i].Present, f.view.Members[i].Fences = true, true
+					f.view.Members[i].Present = true
 				}
 				controllertest.Create(t, kube, object("db", c.ours))
 				r.reconcile("db")

@@ -17,6 +17,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/engine"
 	prediction "github.com/causeway-mesh/causeway/federation/plan"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 	"github.com/causeway-mesh/causeway/federation/routing"
 )
 
@@ -42,7 +43,7 @@ func releaseOf(p *federation.Policy) int32 { return int32(p.Release) } //nolint:
 // release handles a raised spec.failback.release. It keeps want.Release at the stored number until the held clusters have
 // been checked, without delaying the rest of the spec. A refused number is never retried, because the clusters' data may be
 // stale again by the time the checks pass.
-func (c *Controller) release(view *engine.View, policy *api.RoutingPolicy, want, stored *federation.Policy) (again ctrl.Result) {
+func (c *Controller) release(view *reconcile.View, policy *api.RoutingPolicy, want, stored *federation.Policy) (again ctrl.Result) {
 	spec, status := policy.Spec.Failback, &policy.Status
 	if stored == nil {
 		if status.Failback != nil { // the store has lost the policy, which is no reason to skip the checks
@@ -77,7 +78,7 @@ func (c *Controller) release(view *engine.View, policy *api.RoutingPolicy, want,
 }
 
 // requestedHolds answers api.AnnotationHoldsRequest; nil if the policy has none. It tells nothing of other namespaces.
-func requestedHolds(view *engine.View, policy *api.RoutingPolicy) *api.NamespaceHolds {
+func requestedHolds(view *reconcile.View, policy *api.RoutingPolicy) *api.NamespaceHolds {
 	request, asked := policy.Annotations[api.AnnotationHoldsRequest]
 	if !asked {
 		return nil
@@ -118,24 +119,21 @@ func (c *Controller) decideRelease(policy *api.RoutingPolicy, raised federation.
 	return p.Decide(federation.MoveRelease, looking)
 }
 
-// warnIneffective sets the condition RulesApply, which warns about rules that have no effect or that a member is too old to apply.
-func warnIneffective(view *engine.View, policy *api.RoutingPolicy, want *federation.Policy) {
+// warnIneffective sets the condition RulesApply, which warns about rules that have no effect.
+func warnIneffective(view *reconcile.View, policy *api.RoutingPolicy, want *federation.Policy) {
 	list := &policy.Status.Conditions
 	switch warning := strings.Join(append(routing.Ineffective(want, view.Registered(), view.Exports), pastHolds(view, want)...), "; "); {
 	case !want.NeedsMoves() && !want.HTTP.NeedsSessions() && len(want.Near) == 0:
 		meta.RemoveStatusCondition(list, api.ConditionRulesApply)
 	case warning == "":
-		condition.True(list, api.ConditionRulesApply, api.ReasonRulesApply, "every member knows these rules, and every entry has a caller", policy.Generation)
-	case want.NeedsMoves() && len(view.TooOldForMoves()) > 0, len(routing.WithoutSessions(want, view.Registered())) > 0,
-		len(routing.WithoutCookieAttributes(want, view.Registered())) > 0, len(routing.WithoutNear(want, view.Registered())) > 0:
-		condition.False(list, api.ConditionRulesApply, api.ReasonMemberTooOld, warning, policy.Generation)
+		condition.True(list, api.ConditionRulesApply, api.ReasonRulesApply, "each of these rules has an effect", policy.Generation)
 	default:
 		condition.False(list, api.ConditionRulesApply, api.ReasonNoEffect, warning, policy.Generation)
 	}
 }
 
 // warnDropped keeps the condition KeepsBroaderRules while the policy makes a service lose settings.
-func warnDropped(view *engine.View, policy *api.RoutingPolicy, want *federation.Policy) {
+func warnDropped(view *reconcile.View, policy *api.RoutingPolicy, want *federation.Policy) {
 	all := make([]*federation.Policy, len(view.Policies))
 	for i, p := range view.Policies {
 		all[i] = &p.Policy

@@ -9,7 +9,7 @@ import (
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/rule"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // proposal is a policy's newest spec, with what is already known against it.
@@ -23,7 +23,7 @@ type proposal struct {
 }
 
 // objection says why a proposal may not be published, or with the reason Pending not yet. fault is empty if it may.
-func (c *Controller) objection(view *engine.View, policy *api.RoutingPolicy, p proposal) (reason, fault string) {
+func (c *Controller) objection(view *reconcile.View, policy *api.RoutingPolicy, p proposal) (reason, fault string) {
 	want, have := p.want, p.have
 	switch {
 	case want.Active.IsSet() && slices.ContainsFunc(want.Targets, view.Withholds):

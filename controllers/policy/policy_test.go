@@ -22,8 +22,8 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
 	"github.com/causeway-mesh/causeway/controllers/finalizer"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/policystore"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // kube is a client of a real API server; no controller runs but the one under test.
@@ -35,19 +35,19 @@ func TestMain(m *testing.M) {
 
 // fake is an engine with a store that may refuse.
 type fake struct {
-	view  engine.View
+	view  reconcile.View
 	err   error
 	order uint64
 }
 
 func newFake() *fake {
 	v := view()
-	v.Configured, v.StoreSynced, v.Store = true, true, engine.StoreStatus{Connected: true, Message: "all is well"}
+	v.Configured, v.StoreSynced, v.Store = true, true, reconcile.StoreStatus{Connected: true, Message: "all is well"}
 	return &fake{view: *v}
 }
 
 func (f *fake) Subscribe() (<-chan struct{}, func()) { return nil, func() {} }
-func (f *fake) View() *engine.View                   { v := f.view; return &v }
+func (f *fake) View() *reconcile.View                { v := f.view; return &v }
 
 func (f *fake) SetPolicy(_ context.Context, p federation.Policy) (federation.Policy, error) {
 	if f.err != nil {
@@ -72,7 +72,7 @@ func (f *fake) RemovePolicy(_ context.Context, id federation.PolicyID) error {
 }
 
 func (f *fake) drop(id federation.PolicyID) {
-	f.view.Policies = slices.DeleteFunc(slices.Clone(f.view.Policies), func(p *engine.HeldPolicy) bool { return p.ID == id })
+	f.view.Policies = slices.DeleteFunc(slices.Clone(f.view.Policies), func(p *reconcile.HeldPolicy) bool { return p.ID == id })
 }
 
 // rig is a controller on a namespace of its own.
@@ -223,7 +223,7 @@ func TestPolicyWhoseRegionLeftIsStillShownAsPublished(t *testing.T) {
 	r := newRig(t, f)
 	r.create("order", "us-west")
 	r.reconcile("order")
-	f.view.Members = slices.DeleteFunc(slices.Clone(f.view.Members), func(m engine.MemberView) bool { return m.Region == "us-west" })
+	f.view.Members = slices.DeleteFunc(slices.Clone(f.view.Members), func(m reconcile.MemberView) bool { return m.Region == "us-west" })
 	r.want("order", api.ConditionAccepted, metav1.ConditionFalse, api.ReasonUnknownRegion)
 	r.want("order", api.ConditionPublished, metav1.ConditionTrue, api.ReasonPublished)
 }
@@ -271,7 +271,7 @@ func TestUndoAndPauseReachTheStore(t *testing.T) {
 func TestPauseAndUndoReachTheStoreThoughTheNewestSpecIsRefused(t *testing.T) {
 	for name, spoil := range map[string]func(*rig, *fake){
 		"a region has left": func(_ *rig, f *fake) {
-			f.view.Members = slices.DeleteFunc(slices.Clone(f.view.Members), func(m engine.MemberView) bool { return m.Region == "us-west" })
+			f.view.Members = slices.DeleteFunc(slices.Clone(f.view.Members), func(m reconcile.MemberView) bool { return m.Region == "us-west" })
 		},
 		"the correction has a typo": func(r *rig, _ *fake) { r.order("order", "us-esat") },
 	} {
@@ -298,7 +298,7 @@ func TestPauseAndUndoReachTheStoreThoughTheNewestSpecIsRefused(t *testing.T) {
 		if r.reconcile("order"); f.order != writes {
 			t.Errorf("%s: it is written again and again", name)
 		}
-		f.view.Members = append(f.view.Members, engine.MemberView{Member: federation.Member{Name: "new", Region: "us-esat"}}, engine.MemberView{Member: federation.Member{Name: "back", Region: "us-west"}})
+		f.view.Members = append(f.view.Members, reconcile.MemberView{Member: federation.Member{Name: "new", Region: "us-esat"}}, reconcile.MemberView{Member: federation.Member{Name: "back", Region: "us-west"}})
 		r.reconcile("order")
 		if got := published(&f.view, held.ID); got.Undo != 1 || got.Observed != p.Generation {
 			t.Errorf("%s: once its region is there, the store has %+v", name, got.Policy)
@@ -351,7 +351,7 @@ func TestResidencyOfAMistypedPlaceIsPublishedWithAWarning(t *testing.T) {
 
 func TestPolicyWaitsForAMeshFederation(t *testing.T) {
 	f := newFake()
-	f.view = engine.View{}
+	f.view = reconcile.View{}
 	r := newRig(t, f)
 	r.create("order", "us-east")
 	r.want("order", api.ConditionAccepted, metav1.ConditionUnknown, api.ReasonPending)
@@ -367,13 +367,13 @@ func TestUnreachableStoreIsToldAndTriedAgain(t *testing.T) {
 	f := newFake()
 	r := newRig(t, f)
 	r.create("order", "us-east")
-	f.err, f.view.Store = errors.New("deadline exceeded"), engine.StoreStatus{Reason: "Unreachable", Message: "nobody answers at 10.0.0.1"}
+	f.err, f.view.Store = errors.New("deadline exceeded"), reconcile.StoreStatus{Reason: "Unreachable", Message: "nobody answers at 10.0.0.1"}
 	if got := r.reconcile("order"); got.RequeueAfter != finalizer.Retry {
 		t.Errorf("it is not tried again: %+v", got)
 	}
 	r.want("order", api.ConditionPublished, metav1.ConditionFalse, api.ReasonStoreUnreachable, "nobody answers at 10.0.0.1", "tried again")
 	r.want("order", api.ConditionAccepted, metav1.ConditionTrue, api.ReasonAccepted)
-	f.err, f.view.Store = nil, engine.StoreStatus{Connected: true}
+	f.err, f.view.Store = nil, reconcile.StoreStatus{Connected: true}
 	r.want("order", api.ConditionPublished, metav1.ConditionTrue, api.ReasonPublished)
 }
 

@@ -23,12 +23,13 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/policystore"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 	"github.com/causeway-mesh/causeway/federation/rollout"
 )
 
 // publish checks a policy, publishes it if it is new, and writes the outcome into
 // its status (in memory).
-func (c *Controller) publish(ctx context.Context, view *engine.View, policy *api.RoutingPolicy) (ctrl.Result, error) {
+func (c *Controller) publish(ctx context.Context, view *reconcile.View, policy *api.RoutingPolicy) (ctrl.Result, error) {
 	status, generation := &policy.Status, policy.Generation
 	status.ObservedGeneration = generation
 	tellBypasses(view, policy)
@@ -132,7 +133,7 @@ func (c *Controller) publish(ctx context.Context, view *engine.View, policy *api
 
 // whereItHolds says in whom an accepted policy is in force. have is nil if the store has not told
 // of it yet.
-func whereItHolds(have *engine.HeldPolicy, refused []rollout.Refusal) string {
+func whereItHolds(have *reconcile.HeldPolicy, refused []rollout.Refusal) string {
 	text := "in force in every member of the federation"
 	if have != nil {
 		switch phase := have.Standing.Phase; {
@@ -160,7 +161,7 @@ const maxRefusers = 5
 
 // notAccepted tells why the newest spec is not published. What a person has said of the rollout
 // that is under way is published all the same.
-func (c *Controller) notAccepted(ctx context.Context, view *engine.View, policy *api.RoutingPolicy, have *engine.HeldPolicy, reason, fault string) ctrl.Result {
+func (c *Controller) notAccepted(ctx context.Context, view *reconcile.View, policy *api.RoutingPolicy, have *reconcile.HeldPolicy, reason, fault string) ctrl.Result {
 	status, generation, result := &policy.Status, policy.Generation, ctrl.Result{}
 	inStore, unwritten := false, false
 	if have != nil {
@@ -192,8 +193,8 @@ func (c *Controller) notAccepted(ctx context.Context, view *engine.View, policy 
 
 // anew is a policy that has just been published: what held of it holds on, until the store tells
 // otherwise. Whoever waits for the new version must not take the old one for it.
-func anew(have *engine.HeldPolicy, got federation.Policy) *engine.HeldPolicy {
-	out := &engine.HeldPolicy{Policy: got}
+func anew(have *reconcile.HeldPolicy, got federation.Policy) *reconcile.HeldPolicy {
+	out := &reconcile.HeldPolicy{Policy: got}
 	if have != nil {
 		out.Version, out.Holds, out.Standing = have.Version, have.Holds, have.Standing
 	}
@@ -215,7 +216,7 @@ func held(status *api.RoutingPolicyStatus, generation int64) {
 
 // refused tells why the store did not take a policy. Only what another try cannot
 // change is the policy's own fault.
-func (c *Controller) refused(view *engine.View, status *api.RoutingPolicyStatus, generation int64, err error) ctrl.Result {
+func (c *Controller) refused(view *reconcile.View, status *api.RoutingPolicyStatus, generation int64, err error) ctrl.Result {
 	if errors.Is(err, policystore.ErrForbidden) {
 		forbidden(status, generation, "the policy store does not let this cluster write policies ("+err.Error()+")")
 		return ctrl.Result{RequeueAfter: finalizer.ForbiddenRetry}
@@ -241,7 +242,7 @@ func (c *Controller) refused(view *engine.View, status *api.RoutingPolicyStatus,
 
 // resolve sets ResolvedRefs: a warning only. A place that nobody stands in is one too: to refuse
 // it would keep a looser residency in force.
-func (c *Controller) resolve(ctx context.Context, view *engine.View, policy *api.RoutingPolicy, asks federation.Residency) error {
+func (c *Controller) resolve(ctx context.Context, view *reconcile.View, policy *api.RoutingPolicy, asks federation.Residency) error {
 	missing, err := c.missing(ctx, policy)
 	if err != nil {
 		return err
@@ -296,7 +297,7 @@ func staysInForce(status *api.RoutingPolicyStatus) string {
 	return fmt.Sprintf("not published: see the condition Accepted; generation %d stays in force", status.PublishedGeneration)
 }
 
-func unreachable(view *engine.View, err error) string {
+func unreachable(view *reconcile.View, err error) string {
 	text := "the policy store cannot be written now; it is tried again, and what was published stays in force"
 	switch {
 	case view.NameConflict != "":
@@ -337,12 +338,12 @@ func Wanted(self federation.ClusterName, policy *api.RoutingPolicy) (federation.
 	return p, errors.Join(faults[:]...)
 }
 
-func idOf(view *engine.View, key types.NamespacedName) federation.PolicyID {
+func idOf(view *reconcile.View, key types.NamespacedName) federation.PolicyID {
 	return federation.PolicyID{Origin: view.Self, Namespace: key.Namespace, Name: key.Name}
 }
 
 // published is what the store holds of a policy.
-func published(view *engine.View, id federation.PolicyID) *engine.HeldPolicy {
+func published(view *reconcile.View, id federation.PolicyID) *reconcile.HeldPolicy {
 	for _, p := range view.Policies {
 		if p.ID == id && p.Heir == "" {
 			return p
@@ -357,7 +358,7 @@ func same(have, want federation.Policy) bool {
 }
 
 // newest are the newest versions of a namespace's policies that count.
-func newest(view *engine.View, namespace string) []*federation.Policy {
+func newest(view *reconcile.View, namespace string) []*federation.Policy {
 	var out []*federation.Policy
 	for _, p := range view.Policies {
 		if p.ID.Namespace == namespace {

@@ -11,14 +11,14 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/rule"
 	"github.com/causeway-mesh/causeway/controllers/standing"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 	"github.com/causeway-mesh/causeway/federation/rollout"
 )
 
-func view() *engine.View {
-	v := &engine.View{Self: "eu-west"}
+func view() *reconcile.View {
+	v := &reconcile.View{Self: "eu-west"}
 	for _, r := range []federation.Region{"us-west", "us-east", "eu-west", "us-east"} {
-		v.Members = append(v.Members, engine.MemberView{Member: federation.Member{Name: federation.ClusterName(r), Region: r}})
+		v.Members = append(v.Members, reconcile.MemberView{Member: federation.Member{Name: federation.ClusterName(r), Region: r}})
 	}
 	return v
 }
@@ -29,14 +29,14 @@ func want(p *api.RoutingPolicy) federation.Policy {
 }
 
 // hold is a policy whose newest version holds.
-func hold(p federation.Policy) *engine.HeldPolicy {
-	return &engine.HeldPolicy{Policy: p, Version: p.PolicyVersion, Holds: true}
+func hold(p federation.Policy) *reconcile.HeldPolicy {
+	return &reconcile.HeldPolicy{Policy: p, Version: p.PolicyVersion, Holds: true}
 }
 
 // "Accepted" must not read as if a policy held where it does not.
 func TestAcceptedSaysWhereAPolicyHolds(t *testing.T) {
 	plain := hold(federation.Policy{})
-	waves := func(phase federation.RolloutPhase) *engine.HeldPolicy {
+	waves := func(phase federation.RolloutPhase) *reconcile.HeldPolicy {
 		p := hold(federation.Policy{Rollout: &federation.RolloutPlan{}})
 		p.Generation, p.Standing.Phase = 5, phase
 		return p
@@ -44,7 +44,7 @@ func TestAcceptedSaysWhereAPolicyHolds(t *testing.T) {
 	undone := hold(federation.Policy{Undo: 4})
 	refused := []rollout.Refusal{{Cluster: "eu-west", Refusal: federation.Refusal{Reason: federation.RefusedNoAuthority, Message: "not there"}}}
 	for name, c := range map[string]struct {
-		have    *engine.HeldPolicy
+		have    *reconcile.HeldPolicy
 		refused []rollout.Refusal
 		want    string
 	}{
@@ -74,7 +74,7 @@ func TestUnknownRegionIsNamedWithThoseThatThereAre(t *testing.T) {
 }
 
 // against is the conflict of a policy with those of a view.
-func against(v *engine.View, p federation.Policy) string {
+func against(v *reconcile.View, p federation.Policy) string {
 	return conflict(standing.Among(newest(v, p.ID.Namespace), v.Exports, &p), p)
 }
 
@@ -88,14 +88,14 @@ func TestEarlierPolicyWinsAndIsNamed(t *testing.T) {
 	}
 	first, second, same := policy("first", 1, "us-east"), policy("second", 2, "us-west"), policy("same", 3, "us-east")
 	v := view()
-	v.Policies = []*engine.HeldPolicy{hold(first), hold(second), hold(same)}
+	v.Policies = []*reconcile.HeldPolicy{hold(first), hold(second), hold(same)}
 	if got := against(v, first); got != "" {
 		t.Errorf("the earliest has a conflict: %s", got)
 	}
 	if got := against(v, second); !strings.Contains(got, "us-east:shop/first (order 1") {
 		t.Errorf("the loser does not name the winner: %q", got)
 	}
-	v.Policies = []*engine.HeldPolicy{hold(first), hold(same)}
+	v.Policies = []*reconcile.HeldPolicy{hold(first), hold(same)}
 	if got := against(v, same); got != "" {
 		t.Errorf("the same order of regions is a conflict: %s", got)
 	}

@@ -13,13 +13,13 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/rule"
 	"github.com/causeway-mesh/causeway/controllers/standing"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 	"github.com/causeway-mesh/causeway/federation/rollout"
 	"github.com/causeway-mesh/causeway/federation/routing"
 )
 
 // publishAndSummarize is publish, and sets the condition Ready by the same view.
-func (c *Controller) publishAndSummarize(ctx context.Context, view *engine.View, policy *api.RoutingPolicy) (ctrl.Result, error) {
+func (c *Controller) publishAndSummarize(ctx context.Context, view *reconcile.View, policy *api.RoutingPolicy) (ctrl.Result, error) {
 	result, err := c.publish(ctx, view, policy)
 	if err != nil {
 		return result, err
@@ -35,7 +35,7 @@ func (c *Controller) publishAndSummarize(ctx context.Context, view *engine.View,
 
 // merelyNotInForce reports whether a policy is not accepted, and yet must not fail the release that has brought it:
 // a chart reaches the clusters one by one, and a default may have no service left to decide.
-func (c *Controller) merelyNotInForce(view *engine.View, policy *api.RoutingPolicy) bool {
+func (c *Controller) merelyNotInForce(view *reconcile.View, policy *api.RoutingPolicy) bool {
 	status := &policy.Status
 	want, invalid := Wanted(view.Self, policy)
 	switch {
@@ -56,7 +56,7 @@ func (c *Controller) merelyNotInForce(view *engine.View, policy *api.RoutingPoli
 func isOpen(active *api.ActiveStatus) bool { return active != nil && active.Phase == api.ActiveOpen }
 
 // contradicted reports whether p loses a target to an equally specific policy of another name.
-func contradicted(view *engine.View, p *federation.Policy) bool {
+func contradicted(view *reconcile.View, p *federation.Policy) bool {
 	others := rivals(view, p)
 	among := standing.Among(others, view.Exports, p)
 	return !among.Narrower && slices.ContainsFunc(among.Lost, func(service federation.ServiceName) bool {
@@ -66,18 +66,18 @@ func contradicted(view *engine.View, p *federation.Policy) bool {
 }
 
 // undone reports whether an author has published the version that a copy asks for, and has undone it.
-func undone(view *engine.View, want *federation.Policy) bool {
+func undone(view *reconcile.View, want *federation.Policy) bool {
 	return slices.ContainsFunc(newest(view, want.ID.Namespace), func(p *federation.Policy) bool {
 		return p.ID.Name == want.ID.Name && p.Undo != 0 && p.Same(want.PolicyVersion)
 	})
 }
 
 // restrictionsInForce reports whether an author's policy enforces the residency rule and the fence of a copy, if it has any.
-func (c *Controller) restrictionsInForce(view *engine.View, want *federation.Policy) bool {
+func (c *Controller) restrictionsInForce(view *reconcile.View, want *federation.Policy) bool {
 	if !want.Residency.Asks() && !want.Active.IsSet() {
 		return true
 	}
-	return slices.ContainsFunc(view.Policies, func(p *engine.HeldPolicy) bool {
+	return slices.ContainsFunc(view.Policies, func(p *reconcile.HeldPolicy) bool {
 		if p.ID.Namespace != want.ID.Namespace || !p.Holds || rollout.Tightens(p.Version, want.PolicyVersion) {
 			return false
 		}

@@ -14,7 +14,7 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/rule"
 	"github.com/causeway-mesh/causeway/controllers/standing"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 	"github.com/causeway-mesh/causeway/federation/rollout"
 )
 
@@ -146,7 +146,7 @@ func generations(history []federation.PolicyVersion) string {
 }
 
 // unknownWaves names what waves name and no member is.
-func unknownWaves(view *engine.View, p *federation.RolloutPlan) string {
+func unknownWaves(view *reconcile.View, p *federation.RolloutPlan) string {
 	if p == nil {
 		return ""
 	}
@@ -155,7 +155,7 @@ func unknownWaves(view *engine.View, p *federation.RolloutPlan) string {
 			return fmt.Sprintf("spec.rollout.waves[%d]: %s", i, fault)
 		}
 		for _, c := range w.Clusters {
-			if !slices.ContainsFunc(view.Members, func(m engine.MemberView) bool { return m.Name == c }) {
+			if !slices.ContainsFunc(view.Members, func(m reconcile.MemberView) bool { return m.Name == c }) {
 				return fmt.Sprintf("spec.rollout.waves[%d]: no member is called %q", i, c)
 			}
 		}
@@ -165,7 +165,7 @@ func unknownWaves(view *engine.View, p *federation.RolloutPlan) string {
 
 // show tells of a published policy which versions there are and how far the newest has
 // come. have is nil before that.
-func show(status *api.RoutingPolicyStatus, have *engine.HeldPolicy) {
+func show(status *api.RoutingPolicyStatus, have *reconcile.HeldPolicy) {
 	shown := status.History
 	status.Rollout, status.History = nil, nil
 	if have == nil {

@@ -13,13 +13,13 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/finalizer"
 	"github.com/causeway-mesh/causeway/controllers/rule"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // superseded handles a policy that another author has adopted or deleted, and reports whether it is one. The
 // condition is written first and the value deleted afterwards, because the charter forgets a revocation with
 // its value. The policy then stays out of force until its spec changes.
-func (c *Controller) superseded(ctx context.Context, view *engine.View, policy *api.RoutingPolicy) (ctrl.Result, bool) {
+func (c *Controller) superseded(ctx context.Context, view *reconcile.View, policy *api.RoutingPolicy) (ctrl.Result, bool) {
 	id, status := idOf(view, client.ObjectKeyFromObject(policy)), &policy.Status
 	by, revoked := view.Revoked[id]
 	accepted := meta.FindStatusCondition(status.Conditions, api.ConditionAccepted)

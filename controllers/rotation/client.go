@@ -103,7 +103,7 @@ func (c Client) read(ctx context.Context) (*document[Status], *api.MeshFederatio
 	}
 	status, err := read[Status](ctx, c.reader, c.namespace, ConfigMapStatus, owner)
 	if err == nil && status.value.Cluster == "" {
-		err = fmt.Errorf("the operator has not written ConfigMap %s/%s: if it has just started, try again; if it is of an earlier release, run `causewayctl upgrade`", c.namespace, ConfigMapStatus)
+		err = fmt.Errorf("the operator has not written ConfigMap %s/%s: if it has just started, try again", c.namespace, ConfigMapStatus)
 	}
 	return status, owner, err
 }

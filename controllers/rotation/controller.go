@@ -15,7 +15,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/controller"
 	"sigs.k8s.io/controller-runtime/pkg/log"
-	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/builtinstore"
@@ -25,6 +24,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation/audit"
 	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/identity"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 	"github.com/causeway-mesh/causeway/federation/rotation"
 )
 
@@ -79,7 +79,7 @@ func (c *Controller) Name() string { return "rotation" }
 
 // Register adds the controller to mgr.
 func (c *Controller) Register(mgr ctrl.Manager) error {
-	one := func(context.Context) []reconcile.Request { return []reconcile.Request{{}} }
+	one := func(context.Context) []ctrl.Request { return []ctrl.Request{{}} }
 	return ctrl.NewControllerManagedBy(mgr).Named(c.Name()).
 		WatchesRawSource(trigger.Source(trigger.Config{Signal: trigger.OfMembership(c.deps.Engine), Elected: c.deps.Elected, Debounce: debounce, Every: whileIdle, Requests: one})).
 		WithOptions(controller.Options{NewQueue: trigger.Queue}).
@@ -111,7 +111,7 @@ func (c *Controller) Reconcile(ctx context.Context, _ ctrl.Request) (ctrl.Result
 type round struct {
 	*Controller
 	owner   *api.MeshFederation
-	view    *engine.View
+	view    *reconcile.View
 	trust   engine.Trust
 	updates *document[updates]
 	status  *document[Status]
@@ -143,14 +143,14 @@ func (c *Controller) begin(ctx context.Context) (r *round, err error) {
 	r.rotation, r.gateways = &r.status.value.Rotation, r.lookAtGateways()
 	r.audience = rotation.Audience{Self: r.view.Self, Domain: federation.TrustDomain(r.owner.Spec.TrustDomain)}
 	for _, m := range r.view.Members {
-		s, ok := rotation.ParseStatement(m.Trust)
+		s, _ := rotation.ParseStatement(m.Trust) // a member without one confirms nothing
 		if m.Self {
 			r.registered = s
 			continue
 		}
 		_, present := r.trust.Presence[m.Name]
 		silent := m.Verdict.Kind == federation.ClusterDown || m.Verdict.Kind == federation.LinkDown || m.Verdict.Kind == federation.GatewayDown
-		r.audience.Peers = append(r.audience.Peers, rotation.Peer{Name: m.Name, Domain: m.TrustDomain, Live: present || !silent, Released: !ok, Statement: s})
+		r.audience.Peers = append(r.audience.Peers, rotation.Peer{Name: m.Name, Domain: m.TrustDomain, Live: present || !silent, Statement: s})
 	}
 	return r, nil
 }
@@ -241,7 +241,7 @@ func (r *round) describe() {
 	s.AdmittedRoots = r.admittedRoots()
 	s.Cluster, s.Certificates, s.Members = r.view.Self, rotation.Inventory(r.deps.Engine.Certificates()), []Member{}
 	for _, p := range r.audience.Peers {
-		s.Members = append(s.Members, Member{Name: p.Name, Live: p.Live, Follows: !p.Released, Kind: p.Kind, Phase: p.Phase})
+		s.Members = append(s.Members, Member{Name: p.Name, Live: p.Live, Kind: p.Kind, Phase: p.Phase})
 	}
 }
 

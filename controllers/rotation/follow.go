@@ -12,6 +12,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/identity"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 	"github.com/causeway-mesh/causeway/federation/rotation"
 )
 
@@ -60,7 +61,7 @@ func static(f *api.MeshFederation, td federation.TrustDomain) bool {
 func (r *round) origin(cluster federation.ClusterName) rotation.Followed {
 	own := federation.ClusterTrustDomain(r.owner.Spec.Federation, cluster)
 	registered := federation.TrustDomain("")
-	if i := slices.IndexFunc(r.view.Members, func(m engine.MemberView) bool { return m.Name == cluster }); i >= 0 {
+	if i := slices.IndexFunc(r.view.Members, func(m reconcile.MemberView) bool { return m.Name == cluster }); i >= 0 {
 		registered = r.view.Members[i].TrustDomain
 	}
 	f := rotation.Followed{Domain: cmp.Or(registered, r.updates.value.Followed[cluster].Domain, own), Origin: rotation.Static}
@@ -119,10 +120,8 @@ func (r *round) follow() {
 
 // gateways is what this cluster's connected gateways report together.
 type gateways struct {
-	// current: all that report it hold the bundles in force.
+	// current: all hold the bundles in force.
 	current bool
-	// old: one is of a release that does not report.
-	old     bool
 	tunnels bool
 	keys    []identity.KeyID
 }
@@ -130,11 +129,7 @@ type gateways struct {
 func (r *round) lookAtGateways() gateways {
 	g, digest := gateways{current: true}, identity.Digest(r.trust.Bundles)
 	for _, one := range r.view.Gateways {
-		switch {
-		case !one.Connected:
-		case one.Trust.Bundles == "":
-			g.old = true
-		default:
+		if one.Connected {
 			g.current = g.current && one.Trust.Bundles == digest
 			g.tunnels = g.tunnels || one.Trust.RetiringTunnels > 0
 			g.keys = append(g.keys, identity.KeyID(one.Trust.Key))
@@ -161,7 +156,7 @@ func (r *round) receipts() map[federation.ClusterName]rotation.Receipt {
 		roots := rotation.KeysOf(rotation.Certificates(r.trust.Bundles[p.Domain]))
 		out[p.Name] = rotation.Receipt{
 			Sequence: r.updates.value.Followed[p.Name].Sequence, Roots: roots[:min(len(roots), rotation.MaxKeys)],
-			Static: r.origin(p.Name).Origin == rotation.Static, Tunnels: r.gateways.tunnels, OldGateways: r.gateways.old,
+			Static: r.origin(p.Name).Origin == rotation.Static, Tunnels: r.gateways.tunnels,
 		}
 	}
 	return out

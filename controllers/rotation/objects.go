@@ -45,8 +45,6 @@ type Status struct {
 type Member struct {
 	Name federation.ClusterName `json:"name"`
 	Live bool                   `json:"live"`
-	// Follows is false for a release without rotations.
-	Follows bool `json:"follows"`
 	// Kind and Phase are those of its own rotation under way.
 	Kind  rotation.Kind  `json:"kind,omitempty"`
 	Phase rotation.Phase `json:"phase,omitempty"`

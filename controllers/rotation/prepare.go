@@ -45,8 +45,6 @@ func (r *round) prepare(ctx context.Context) (obstacles, error) {
 		return nil, refuse("the operator has no certificate: see the condition IdentityReady")
 	case r.now().After(root.NotAfter):
 		return nil, refuse("the root has expired, and cannot vouch for a successor: see docs/reference/trust.md#when-a-root-has-expired")
-	case r.gateways.old:
-		return nil, refuse("a gateway of this cluster is of a release that does not report its certificate: finish the upgrade first")
 	case r.rotation.Kind != rotation.Leaf && len(r.keys().RetiredCAs) >= rotation.MaxKeys,
 		r.rotation.Kind == rotation.Root && r.updates.value.Own.Size() > rotation.MaxHistoryBytes:
 		return nil, refuse("this cluster has replaced as many CAs as its registration can record: let it leave and join again")

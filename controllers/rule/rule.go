@@ -21,7 +21,7 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // Of reads rules. An error joins all faults, each with its field; the rest stands.
@@ -114,7 +114,7 @@ func texts[T, S ~string](in []S) []T {
 func Places(r federation.Rules) []federation.Region { return r.NamedRegions() }
 
 // UnknownRegions names the regions that no member has, and those that there are.
-func UnknownRegions(view *engine.View, regions []federation.Region) string {
+func UnknownRegions(view *reconcile.View, regions []federation.Region) string {
 	var known, faults []string
 	for _, m := range view.Members {
 		if m.Region != "" {

@@ -7,7 +7,7 @@ import (
 	mcs "sigs.k8s.io/mcs-api/pkg/apis/v1beta1"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 const (
@@ -29,7 +29,7 @@ type advice struct {
 // advise tells with an event when traffic would begin to move, were the mode of the
 // service's policy not Advise. It tells again only after the reason had gone: the event of an
 // unchanged import would but count up the first. It returns when to look again; 0 is no matter.
-func (c *Controller) advise(view *engine.View, name federation.ServiceName, i *mcs.ServiceImport) (wait time.Duration) {
+func (c *Controller) advise(view *reconcile.View, name federation.ServiceName, i *mcs.ServiceImport) (wait time.Duration) {
 	for _, p := range i.Spec.Ports {
 		port := federation.ExportedPort{Port: uint16(p.Port), Protocol: federation.Protocol(p.Protocol)}.Of(name) //nolint:gosec // the schema bounds it
 		text := view.Decisions[port].Advice()

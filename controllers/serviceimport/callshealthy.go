@@ -12,8 +12,8 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/explain"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // causeHolds is the least time between two writes of one import's condition CallsHealthy, so that a cause at its threshold
@@ -59,7 +59,7 @@ type toldCauses map[types.UID]toldCause
 
 // callsHealthy returns an import's condition with its cause, which is the gravest of its ports. Without one the message
 // names a state that the calls have not felt, if there is any.
-func callsHealthy(view *engine.View, i *mcs.ServiceImport) (out metav1.Condition, why toldCause, known bool) {
+func callsHealthy(view *reconcile.View, i *mcs.ServiceImport) (out metav1.Condition, why toldCause, known bool) {
 	out = metav1.Condition{Type: api.ConditionCallsHealthy, Status: metav1.ConditionTrue, Reason: string(explain.CauseNone), Message: explain.AsUsual, ObservedGeneration: i.Generation}
 	var worst explain.Diagnosis
 	for _, p := range i.Spec.Ports {
@@ -98,7 +98,7 @@ func tellsNothing(message string) bool {
 
 // update sets an import's condition in list if it is out of date, and returns what to call once that is written.
 // A first condition with nothing to tell waits for another write, so that an upgrade writes to no import.
-func (told toldCauses) update(view *engine.View, i *mcs.ServiceImport, list *[]metav1.Condition, writing bool, now time.Time) (written func()) {
+func (told toldCauses) update(view *reconcile.View, i *mcs.ServiceImport, list *[]metav1.Condition, writing bool, now time.Time) (written func()) {
 	is, why, known := callsHealthy(view, i)
 	was := meta.FindStatusCondition(i.Status.Conditions, api.ConditionCallsHealthy)
 	if !known || was == nil && is.Message == explain.AsUsual && !writing {

@@ -11,8 +11,9 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/explain"
+	"github.com/causeway-mesh/causeway/federation/explain/diagnosis"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 	"github.com/causeway-mesh/causeway/federation/routing"
 )
 
@@ -39,9 +40,9 @@ func TestTheCauseIsWrittenOnlyWhenItChanges(t *testing.T) {
 		{"none again", time.Minute, none, ""},
 	} {
 		now = now.Add(step.after)
-		view := &engine.View{
+		view := &reconcile.View{
 			Decisions: map[federation.ServicePort]routing.Decision{quiet: {}, busy: {}},
-			Diagnoses: &engine.Diagnoses{Uncalled: none, Ports: map[federation.ServicePort]explain.Diagnosis{busy: step.diagnosis}},
+			Diagnoses: &diagnosis.Report{Uncalled: none, Ports: map[federation.ServicePort]explain.Diagnosis{busy: step.diagnosis}},
 		}
 		list := i.DeepCopy().Status.Conditions
 		written := told.update(view, i, &list, false, now)

@@ -14,8 +14,9 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/explain"
+	"github.com/causeway-mesh/causeway/federation/explain/diagnosis"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 	"github.com/causeway-mesh/causeway/federation/routing"
 )
 
@@ -35,7 +36,7 @@ func newConditionKeeper() *conditionKeeper {
 // look plays one look at all imports, and returns the condition.
 func (k *conditionKeeper) look(calls explain.Diagnosis, route routing.Decision) (c *metav1.Condition, wrote bool) {
 	k.now, route.Port = k.now.Add(routedEvery), federation.ServicePort{Service: nameOf(&k.imported), Port: 80}
-	view := &engine.View{Decisions: map[federation.ServicePort]routing.Decision{route.Port: route}, Diagnoses: &engine.Diagnoses{Uncalled: calls}}
+	view := &reconcile.View{Decisions: map[federation.ServicePort]routing.Decision{route.Port: route}, Diagnoses: &diagnosis.Report{Uncalled: calls}}
 	list := k.imported.DeepCopy().Status.Conditions
 	written := k.told.update(view, &k.imported, &list, false, k.now)
 	if written != nil {

@@ -7,7 +7,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // preferClose is the older name of PreferSameZone.
@@ -19,7 +19,7 @@ func isReady(e discoveryv1.Endpoint) bool { return ptr.Deref(e.Conditions.Ready,
 // their old ones: some proxies reset the connections to an endpoint that leaves the slice. UDP has no terminating
 // endpoints, because kube-proxy would keep flows there after the gateway has closed its ports.
 // A starting gateway is listed likewise, so that proxies fall back to it when a standby has removed the others.
-func (d derived) endpoints(ready []string, gateways []engine.GatewayView) (out []discoveryv1.Endpoint) {
+func (d derived) endpoints(ready []string, gateways []reconcile.GatewayView) (out []discoveryv1.Endpoint) {
 	zones := map[string]federation.Zone{}
 	var leaving []string
 	for _, g := range gateways {

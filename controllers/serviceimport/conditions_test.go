@@ -8,7 +8,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // states describes each endpoint of the derived Service's slice.
@@ -32,11 +32,11 @@ func (r *rig) states() string {
 
 func TestAGatewayThatStillServesStaysAsTerminating(t *testing.T) {
 	r := newRig(t)
-	for name, leave := range map[string]func(*engine.GatewayView){
-		"stopping": func(g *engine.GatewayView) { g.Draining = true },
-		"drained":  func(g *engine.GatewayView) { g.Drained = true },
-		"starting": func(g *engine.GatewayView) { g.Starting = true },
-		"isolated": func(g *engine.GatewayView) { g.Isolated = true },
+	for name, leave := range map[string]func(*reconcile.GatewayView){
+		"stopping": func(g *reconcile.GatewayView) { g.Draining = true },
+		"drained":  func(g *reconcile.GatewayView) { g.Drained = true },
+		"starting": func(g *reconcile.GatewayView) { g.Starting = true },
+		"isolated": func(g *reconcile.GatewayView) { g.Isolated = true },
 	} {
 		r.gateways("10.0.0.1", "10.0.0.2")
 		if got := r.states(); got != "10.0.0.1, 10.0.0.2" {

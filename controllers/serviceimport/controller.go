@@ -18,7 +18,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/handler"
 	"sigs.k8s.io/controller-runtime/pkg/log"
 	"sigs.k8s.io/controller-runtime/pkg/manager"
-	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 	mcs "sigs.k8s.io/mcs-api/pkg/apis/v1beta1"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
@@ -26,20 +25,22 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/trigger"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/table"
 	"github.com/causeway-mesh/causeway/internal/tenantlabels"
 )
 
 // Engine is what this controller asks of federation/engine.
 type Engine interface {
 	trigger.Signal
-	View() *engine.View
-	SetEgressPorts(map[federation.ServicePort]engine.EgressPort)
+	View() *reconcile.View
+	SetEgressPorts(map[federation.ServicePort]routing.EgressPort)
 }
 
 // podEngine is an Engine that routes to the pods of headless services, as federation/engine's does.
 type podEngine interface {
-	SetPodEgressPorts(map[routing.PodPort]uint16)
+	SetPodEgressPorts(map[table.PodPort]uint16)
 }
 
 var _ podEngine = (*engine.Engine)(nil)
@@ -74,10 +75,10 @@ type Controller struct {
 }
 
 // NewController returns a controller that Register starts; elected closes when
-// this replica becomes the leader.
-func NewController(c client.Client, recorder events.EventRecorder, e Engine, elected <-chan struct{}) *Controller {
+// this replica becomes the leader. Imports, and their Services and EndpointSlices, get the labels.
+func NewController(c client.Client, recorder events.EventRecorder, e Engine, elected <-chan struct{}, labels *tenantlabels.Setting) *Controller {
 	return &Controller{
-		client: c, events: recorder, engine: e, elected: elected, now: time.Now,
+		client: c, events: recorder, engine: e, elected: elected, labels: labels, now: time.Now,
 		madeFor:    func(name string) client.ListOption { return client.MatchingLabels{api.LabelHeadlessImport: name} },
 		conditions: conditionWriter{causes: toldCauses{}, busy: map[string]bool{}},
 		ports:      newAllotment(), told: map[types.UID]bool{}, asked: map[types.UID]string{}, advised: map[federation.ServiceName]map[federation.ServicePort]advice{},
@@ -166,7 +167,7 @@ func (c *Controller) lead(ctx context.Context, req ctrl.Request, have *mcs.Servi
 }
 
 // ensure is the pipeline for an import that should be there.
-func (c *Controller) ensure(ctx context.Context, view *engine.View, name federation.ServiceName, m merged, have *mcs.ServiceImport) (ctrl.Result, error) {
+func (c *Controller) ensure(ctx context.Context, view *reconcile.View, name federation.ServiceName, m merged, have *mcs.ServiceImport) (ctrl.Result, error) {
 	c.reconsider(name, have)
 	tcp, tcpErr := c.ports.allot(owner{service: name}, m.egress(federation.TCP))
 	udp, udpErr := c.ports.allot(udpOwner(name), m.egress(federation.UDP))
@@ -226,7 +227,7 @@ func (c *Controller) remove(ctx context.Context, name federation.ServiceName, ha
 }
 
 // derive writes the Service behind an import and its slices.
-func (c *Controller) derive(ctx context.Context, view *engine.View, i *mcs.ServiceImport, m merged, ports allotted, out *outcome) error {
+func (c *Controller) derive(ctx context.Context, view *reconcile.View, i *mcs.ServiceImport, m merged, ports allotted, out *outcome) error {
 	if err := c.dropHeadless(ctx, nameOf(i)); err != nil {
 		return err
 	}
@@ -309,14 +310,14 @@ func (c *Controller) seed(ctx context.Context) error {
 // adopt takes over an import's annotation, with the protocols of its ports.
 func (c *Controller) adopt(i *mcs.ServiceImport) {
 	said, _ := parseAllotted(i.Annotations[api.AnnotationEgressPorts]) // the leader tells of what cannot be read
-	tcp, udp := map[uint16]engine.EgressPort{}, map[uint16]engine.EgressPort{}
+	tcp, udp := map[uint16]routing.EgressPort{}, map[uint16]routing.EgressPort{}
 	for _, p := range i.Spec.Ports {
 		number := uint16(p.Port)
 		if port, has := said.tcp[number]; has && isTCP(p) {
-			tcp[number] = engine.EgressPort{Port: port, AppProtocol: value(p.AppProtocol)}
+			tcp[number] = routing.EgressPort{Port: port, AppProtocol: value(p.AppProtocol)}
 		}
 		if port, has := said.udp[number]; has && p.Protocol == corev1.ProtocolUDP {
-			udp[number] = engine.EgressPort{Port: port, AppProtocol: value(p.AppProtocol)}
+			udp[number] = routing.EgressPort{Port: port, AppProtocol: value(p.AppProtocol)}
 		}
 	}
 	c.ports.mirror(udpOwner(nameOf(i)), udp) // first: a leader that does not know UDP gives its numbers to TCP ports
@@ -361,7 +362,7 @@ func (c *Controller) leaveAlone(have *mcs.ServiceImport) {
 		"a service of this name is exported in the federation, but this ServiceImport was not created by Causeway and is left alone: delete it to import the service, or label it %s=%s to hand it over", api.LabelManagedBy, api.ManagedBy)
 }
 
-func (c *Controller) all(ctx context.Context) []reconcile.Request {
+func (c *Controller) all(ctx context.Context) []ctrl.Request {
 	// Even without a single import the engine must be told so: it sends no table
 	// before it knows the allotment.
 	if err := c.seed(ctx); err != nil {
@@ -371,9 +372,9 @@ func (c *Controller) all(ctx context.Context) []reconcile.Request {
 	if err := c.client.List(ctx, &list, client.MatchingLabels{api.LabelManagedBy: api.ManagedBy}, client.UnsafeDisableDeepCopy); err != nil {
 		return nil // the next look lists again
 	}
-	var out []reconcile.Request
+	var out []ctrl.Request
 	for i := range list.Items {
-		out = append(out, reconcile.Request{NamespacedName: client.ObjectKeyFromObject(&list.Items[i])})
+		out = append(out, ctrl.Request{NamespacedName: client.ObjectKeyFromObject(&list.Items[i])})
 	}
 	for name := range c.engine.View().Exports {
 		out = append(out, request(name))
@@ -381,8 +382,8 @@ func (c *Controller) all(ctx context.Context) []reconcile.Request {
 	return out
 }
 
-func (c *Controller) inNamespace(_ context.Context, ns client.Object) []reconcile.Request {
-	var out []reconcile.Request
+func (c *Controller) inNamespace(_ context.Context, ns client.Object) []ctrl.Request {
+	var out []ctrl.Request
 	for name := range c.engine.View().Exports {
 		if name.Namespace == ns.GetName() {
 			out = append(out, request(name))
@@ -391,8 +392,8 @@ func (c *Controller) inNamespace(_ context.Context, ns client.Object) []reconcil
 	return out
 }
 
-func request(name federation.ServiceName) reconcile.Request {
-	return reconcile.Request{NamespacedName: types.NamespacedName{Namespace: name.Namespace, Name: name.Name}}
+func request(name federation.ServiceName) ctrl.Request {
+	return ctrl.Request{NamespacedName: types.NamespacedName{Namespace: name.Namespace, Name: name.Name}}
 }
 
 func nameOf(i *mcs.ServiceImport) federation.ServiceName {

@@ -20,7 +20,7 @@ import (
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/boundservice"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // derived describes a selectorless Service whose endpoints are this cluster's gateways. Its
@@ -45,7 +45,7 @@ type derived struct {
 
 // clusterSetService is the Service behind an import's ClusterSet IP. The endpoints in its slices
 // are this cluster's gateways, so this cluster is their source.
-func clusterSetService(view *engine.View, i *mcs.ServiceImport, m merged, egress map[uint16]uint16) derived {
+func clusterSetService(view *reconcile.View, i *mcs.ServiceImport, m merged, egress map[uint16]uint16) derived {
 	return derived{
 		owner: owner{service: nameOf(i)}, name: DerivedName(nameOf(i)), ports: m.ports, egress: egress, dualStack: dualStack(view, m),
 		prefersZone: federation.PrefersZone(m.properties.TrafficDistribution),
@@ -57,7 +57,7 @@ func clusterSetService(view *engine.View, i *mcs.ServiceImport, m merged, egress
 // dualStack says whether an import needs more than the cluster's primary IP family. Gateways
 // translate between families, so the primary one always works. It is nil while the gateways have
 // not shown that they listen on both: their absence must not take an address away.
-func dualStack(view *engine.View, m merged) *bool {
+func dualStack(view *reconcile.View, m merged) *bool {
 	gateways := view.GatewayFamilies()
 	if len(gateways) < 2 {
 		return nil
@@ -128,15 +128,12 @@ func (c *Controller) writeService(ctx context.Context, i *mcs.ServiceImport, d d
 
 // writeSlices keeps one EndpointSlice for each IP family of a derived Service, and says in out what
 // is behind them.
-func (c *Controller) writeSlices(ctx context.Context, view *engine.View, i *mcs.ServiceImport, service *corev1.Service, d derived, out *outcome) error {
+func (c *Controller) writeSlices(ctx context.Context, view *reconcile.View, i *mcs.ServiceImport, service *corev1.Service, d derived, out *outcome) error {
 	list, err := c.gatewaySlices(ctx, service, d.protocol())
 	if err != nil {
 		return err
 	}
 	existing := addressesOf(list)
-	if d.protocol() == federation.UDP {
-		existing = withoutTCPOnlyGateways(existing, view.Gateways)
-	}
 	usable, declined := candidates(view.Gateways, d)
 	offered := len(usable)
 	usable = slices.DeleteFunc(usable, func(address string) bool {

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // grace is how long a gateway that vanished stays in the slices, if another one is
@@ -37,9 +37,9 @@ type sighting struct {
 // known ones was last usable. An address that it has never seen (written before
 // this process began) counts as seen now, once; or lookup later if it is not that of a
 // gateway that was met.
-func (s *sightings) see(now time.Time, gateways []engine.GatewayView, usable, existing []string) map[string]time.Time {
+func (s *sightings) see(now time.Time, gateways []reconcile.GatewayView, usable, existing []string) map[string]time.Time {
 	wasMet := met(gateways)
-	serves := met(slices.DeleteFunc(slices.Clone(gateways), func(g engine.GatewayView) bool { return !g.Connected || g.Silent || g.Draining }))
+	serves := met(slices.DeleteFunc(slices.Clone(gateways), func(g reconcile.GatewayView) bool { return !g.Connected || g.Silent || g.Draining }))
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.known == nil {
@@ -84,7 +84,7 @@ func away(now time.Time, usable []string, last map[string]time.Time) (since time
 }
 
 // met are the addresses of gateways that are connected, or were.
-func met(gateways []engine.GatewayView) map[string]bool {
+func met(gateways []reconcile.GatewayView) map[string]bool {
 	out := map[string]bool{}
 	for _, g := range gateways {
 		for _, address := range g.Addresses() {
@@ -98,14 +98,14 @@ func met(gateways []engine.GatewayView) map[string]bool {
 // those that take new clients and those that say of themselves that they do not:
 // draining, or without a listener on one of the import's ports. A silent one is among the latter,
 // and so is a starting, isolated or drained one while another is usable.
-func candidates(gateways []engine.GatewayView, d derived) (usable, declined []string) {
+func candidates(gateways []reconcile.GatewayView, d derived) (usable, declined []string) {
 	var isolated []string
 	for _, g := range gateways {
 		if !g.Connected && !g.Silent {
 			continue
 		}
 		for _, address := range g.Addresses() {
-			if g.Silent || g.Draining || d.owner.isPod() && !g.RoutesPods || d.protocol() == federation.UDP && !g.CarriesUDP || failsAny(g, d.servicePorts()) {
+			if g.Silent || g.Draining || failsAny(g, d.servicePorts()) {
 				declined = append(declined, address.String())
 			} else if g.Starting || g.Isolated || g.Drained {
 				isolated = append(isolated, address.String())
@@ -122,7 +122,7 @@ func candidates(gateways []engine.GatewayView, d derived) (usable, declined []st
 	return slices.Compact(usable), declined
 }
 
-func failsAny(g engine.GatewayView, ports []federation.ServicePort) bool {
+func failsAny(g reconcile.GatewayView, ports []federation.ServicePort) bool {
 	for _, port := range ports {
 		if _, failed := g.FailedPorts[port]; failed {
 			return true

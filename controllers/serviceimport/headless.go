@@ -15,7 +15,7 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 	"github.com/causeway-mesh/causeway/federation/routing"
 )
 
@@ -51,7 +51,7 @@ func (c *Controller) indexHeadless(indexer client.FieldIndexer) error {
 
 // deriveHeadless gives each pod of a headless import an address, and writes the slices that DNS
 // answers from.
-func (c *Controller) deriveHeadless(ctx context.Context, view *engine.View, i *mcs.ServiceImport, m merged, out *outcome) error {
+func (c *Controller) deriveHeadless(ctx context.Context, view *reconcile.View, i *mcs.ServiceImport, m merged, out *outcome) error {
 	name := nameOf(i)
 	if err := c.dropDerived(ctx, name.Namespace, DerivedName(name)); err != nil { // it may have had a ClusterSet IP
 		return err
@@ -95,11 +95,11 @@ func (c *Controller) dropHeadless(ctx context.Context, name federation.ServiceNa
 // importedPods are the pods of all members that this cluster may call. Those of a cluster that
 // cannot be reached are not ready, as those of a lost node are; unless no other pod is ready, for a
 // wrong verdict must not take the last address away.
-func importedPods(view *engine.View, name federation.ServiceName, m merged) []importedPod {
+func importedPods(view *reconcile.View, name federation.ServiceName, m merged) []importedPod {
 	var pods []importedPod
 	lost := map[federation.ClusterName]bool{}
 	for _, export := range federation.Callable(view.Exports[name], view.Self) {
-		member := slices.IndexFunc(view.Members, func(m engine.MemberView) bool { return m.Name == export.Cluster })
+		member := slices.IndexFunc(view.Members, func(m reconcile.MemberView) bool { return m.Name == export.Cluster })
 		if member < 0 || slices.Contains(view.ForbiddenPods[name], export.Cluster) {
 			continue
 		}

@@ -20,8 +20,8 @@ import (
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
-	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 func pod(hostname, address string) federation.Pod {
@@ -34,14 +34,13 @@ func newHeadless(t *testing.T) *rig {
 	t.Helper()
 	r := newRig(t)
 	r.gateways("10.0.0.1")
-	r.fake.view.Gateways[0].RoutesPods = true
 	east := *r.oldest()
 	east.Headless = true
 	west := east
 	west.Cluster, west.Order = "us-west", 2
 	r.fake.view.Exports[r.name] = []federation.Export{east, west}
 	for i, cluster := range []federation.ClusterName{east.Cluster, west.Cluster} {
-		r.fake.view.Members = append(r.fake.view.Members, engine.MemberView{Member: federation.Member{Name: cluster}})
+		r.fake.view.Members = append(r.fake.view.Members, reconcile.MemberView{Member: federation.Member{Name: cluster}})
 		r.lists(i, pod("db-0", "10.244.0.5"))
 	}
 	return r
@@ -91,7 +90,7 @@ func (r *rig) services() []corev1.Service {
 }
 
 func (r *rig) podPort(id federation.PodID) uint16 {
-	return r.fake.pods[routing.PodPort{Port: federation.ServicePort{Service: r.name, Port: 80}, Pod: id}]
+	return r.fake.pods[table.PodPort{Port: federation.ServicePort{Service: r.name, Port: 80}, Pod: id}]
 }
 
 var eastDB = federation.PodID{Cluster: "us-east", Name: "db-0"}
@@ -233,12 +232,6 @@ func TestRefusedPodServiceIsAConditionAndTheOtherPodsStay(t *testing.T) {
 	r.lists(0, pod("a-new-one", "10.244.0.6"), pod("db-0", "10.244.0.5"))
 	r.want(metav1.ConditionFalse, api.ReasonWriteRefused, "exceeded quota")
 	r.wantNames("db-0.us-east db-0.us-west")
-}
-
-func TestGatewayThatDoesNotRouteToPodsGetsNoneOfTheirClients(t *testing.T) {
-	r := newHeadless(t)
-	r.fake.view.Gateways[0].RoutesPods = false
-	r.want(metav1.ConditionFalse, string(mcs.ServiceImportReasonPending), "waits for a gateway")
 }
 
 func TestStandbyFollowsThePortsOfPods(t *testing.T) {

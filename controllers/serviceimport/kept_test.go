@@ -41,7 +41,6 @@ func TestAnImportThatReturnsInTimeHasItsOldAddresses(t *testing.T) {
 		t.Run(kind, func(t *testing.T) {
 			r := newRig(t)
 			r.gateways("10.0.0.1")
-			r.fake.view.Gateways[0].RoutesPods = true
 			r.reconcile()
 			addresses, exports := r.clusterIPs(), r.unexport()
 			if r.get() != nil {

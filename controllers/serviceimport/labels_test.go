@@ -17,8 +17,8 @@ import (
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
-	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
+	"github.com/causeway-mesh/causeway/federation/table"
 	"github.com/causeway-mesh/causeway/internal/tenantlabels"
 )
 
@@ -70,7 +70,7 @@ func (r *rig) wantTeam(team string) {
 
 func TestTheImportingClustersLabelsSatisfyItsAdmissionRule(t *testing.T) {
 	r := newRig(t)
-	r.fake.view.Gateways = []engine.GatewayView{{Connected: true, GatewayReport: routing.GatewayReport{Instance: "gateway-0", Local: "10.0.0.1"}}}
+	r.fake.view.Gateways = []reconcile.GatewayView{{Connected: true, GatewayReport: table.GatewayReport{Instance: "gateway-0", Local: "10.0.0.1"}}}
 	r.fake.view.Exports[r.name][0].Properties = &federation.ServiceProperties{Labels: map[string]string{"team": "exporter", "tier": "gold"}}
 	r.requireTeam()
 	r.reconcile()
@@ -81,7 +81,7 @@ func TestTheImportingClustersLabelsSatisfyItsAdmissionRule(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r.WithLabels(setting)
+	r.labels = setting
 	r.reconcile()
 	r.want(metav1.ConditionTrue, string(mcs.ServiceImportReasonReady))
 	r.wantTeam("platform")

@@ -14,7 +14,8 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
+	"github.com/causeway-mesh/causeway/federation/routing"
 )
 
 const (
@@ -27,7 +28,7 @@ const (
 
 // writePodServices gives each pod a derived Service, and replaces its addresses by that Service's.
 // A pod whose Service is refused has none; the others are not held up by it.
-func (c *Controller) writePodServices(ctx context.Context, view *engine.View, i *mcs.ServiceImport, m merged, pods []importedPod, out *outcome) error {
+func (c *Controller) writePodServices(ctx context.Context, view *reconcile.View, i *mcs.ServiceImport, m merged, pods []importedPod, out *outcome) error {
 	defer c.tell()
 	listed := map[federation.PodID]bool{}
 	for n := range pods {
@@ -46,7 +47,7 @@ func (c *Controller) writePodServices(ctx context.Context, view *engine.View, i 
 	return c.retirePodServices(ctx, nameOf(i), listed)
 }
 
-func (c *Controller) writePodService(ctx context.Context, view *engine.View, i *mcs.ServiceImport, m merged, pod *importedPod, out *outcome) error {
+func (c *Controller) writePodService(ctx context.Context, view *reconcile.View, i *mcs.ServiceImport, m merged, pod *importedPod, out *outcome) error {
 	who := owner{service: nameOf(i), pod: pod.id}
 	wanted := map[uint16]string{}
 	for _, servicePort := range pod.carried {
@@ -162,9 +163,9 @@ func (c *Controller) adoptPods(ctx context.Context, i *mcs.ServiceImport) error 
 	c.ports.releasePods(nameOf(i), stay)
 	for _, s := range services {
 		said, _ := parse(s.Annotations[api.AnnotationEgressPorts]) // what cannot be read is allotted anew
-		ports := map[uint16]engine.EgressPort{}
+		ports := map[uint16]routing.EgressPort{}
 		for number, port := range said {
-			ports[number] = engine.EgressPort{Port: port}
+			ports[number] = routing.EgressPort{Port: port}
 		}
 		c.ports.mirror(owner{service: nameOf(i), pod: podOf(s)}, ports)
 	}

@@ -12,8 +12,8 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 // errExhausted is returned when no egress port is free.
@@ -45,7 +45,7 @@ type allotment struct {
 
 // lot is one service port's share.
 type lot struct {
-	engine.EgressPort
+	routing.EgressPort
 	written bool // in the import's annotation: only then may a gateway listen there
 }
 
@@ -61,7 +61,7 @@ func newAllotment() *allotment {
 
 // mirror makes a service's lots what its annotation says. A port that another
 // service port holds is left to that one: allot gives a new one.
-func (a *allotment) mirror(name owner, said map[uint16]engine.EgressPort) {
+func (a *allotment) mirror(name owner, said map[uint16]routing.EgressPort) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	same := len(said) == len(a.lots[name])
@@ -139,20 +139,20 @@ func (a *allotment) releasePods(service federation.ServiceName, stay map[federat
 }
 
 // changes is a copy of what is written, and whether it differs from the last one.
-func (a *allotment) changes() (out map[federation.ServicePort]engine.EgressPort, pods map[routing.PodPort]uint16, changed bool) {
+func (a *allotment) changes() (out map[federation.ServicePort]routing.EgressPort, pods map[table.PodPort]uint16, changed bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if !a.news {
 		return nil, nil, false
 	}
 	a.news = false
-	out, pods = make(map[federation.ServicePort]engine.EgressPort, len(a.taken)), map[routing.PodPort]uint16{}
+	out, pods = make(map[federation.ServicePort]routing.EgressPort, len(a.taken)), map[table.PodPort]uint16{}
 	for name, lots := range a.lots {
 		for number, one := range lots {
 			switch port := (federation.ServicePort{Service: name.service, Port: number, Protocol: name.protocol}); {
 			case !one.written:
 			case name.isPod():
-				pods[routing.PodPort{Port: port, Pod: name.pod}] = one.Port
+				pods[table.PodPort{Port: port, Pod: name.pod}] = one.Port
 			default:
 				out[port] = one.EgressPort
 			}

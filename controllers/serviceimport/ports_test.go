@@ -17,7 +17,7 @@ import (
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/routing"
 )
 
 const (
@@ -27,9 +27,9 @@ const (
 
 // hog is a service that has n egress ports, from the highest down.
 func (r *rig) hog(n int) {
-	ports := map[uint16]engine.EgressPort{}
+	ports := map[uint16]routing.EgressPort{}
 	for i := range n {
-		ports[uint16(i+1)] = engine.EgressPort{Port: uint16(api.EgressPortMax - i)}
+		ports[uint16(i+1)] = routing.EgressPort{Port: uint16(api.EgressPortMax - i)}
 	}
 	r.ports.mirror(owner{service: federation.ServiceName{Namespace: r.name.Namespace, Name: "hog"}}, ports)
 }

@@ -17,8 +17,8 @@ import (
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
-	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 // oldest is the export that decides.
@@ -108,7 +108,6 @@ func TestTCPAndUDPOfOneNumberDoNotCollide(t *testing.T) {
 	r.want(metav1.ConditionTrue, ready)
 	r.restart()
 	r.want(metav1.ConditionTrue, ready)
-	controllertest.Want(t, r.get().Status.Conditions, api.ConditionProtocolsSupported, metav1.ConditionFalse, api.ReasonUnsupportedProtocol, "80/UDP")
 	service, slice := r.derivedObjects()
 	if ports := r.get().Spec.Ports; len(ports) != 2 || ports[0].Protocol != corev1.ProtocolTCP || ports[1].Protocol != corev1.ProtocolUDP || len(service.Spec.Ports) != 2 {
 		t.Errorf("the import has %+v, its Service %+v", ports, service.Spec.Ports)
@@ -116,7 +115,7 @@ func TestTCPAndUDPOfOneNumberDoNotCollide(t *testing.T) {
 	if len(slice.Ports) != 1 || *slice.Ports[0].Name != "tcp" || r.fake.ports[federation.ServicePort{Service: r.name, Port: 80}].AppProtocol != "http" {
 		t.Errorf("the slice has %+v, the engine %+v", slice.Ports, r.fake.ports)
 	}
-	r.oldest().Ports = nil
+	r.oldest().Ports, r.oldest().OtherPorts[0].Protocol = nil, federation.SCTP
 	r.want(metav1.ConditionFalse, api.ReasonUnsupportedProtocol, "no port that gateways carry")
 }
 
@@ -147,10 +146,10 @@ func TestDualStackImportHasAnAddressAndGatewaysOfEachFamily(t *testing.T) {
 	t.Cleanup(func() { kube = single; _ = server.Stop() })
 	kube = server.Client
 	r := newRig(t)
-	gateways := []engine.GatewayView{{Connected: true, GatewayReport: routing.GatewayReport{Local: "10.0.0.1", LocalIPs: []string{"10.0.0.1", "fd00::1"}}}}
+	gateways := []reconcile.GatewayView{{Connected: true, GatewayReport: table.GatewayReport{Local: "10.0.0.1", LocalIPs: []string{"10.0.0.1", "fd00::1"}}}}
 	for _, step := range []struct {
 		name      string
-		gateways  []engine.GatewayView
+		gateways  []reconcile.GatewayView
 		exported  []federation.IPFamily
 		ips       int
 		addresses string

@@ -16,7 +16,7 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 	"github.com/causeway-mesh/causeway/federation/routing"
 )
 
@@ -108,7 +108,7 @@ type conditionChange struct {
 func (c conditionChange) due() bool { return c.rerouted || c.causeWritten != nil }
 
 // changeOf does not change have. The caller holds conditions.mu.
-func (c *Controller) changeOf(view *engine.View, have *mcs.ServiceImport) conditionChange {
+func (c *Controller) changeOf(view *reconcile.View, have *mcs.ServiceImport) conditionChange {
 	conditions := slices.Clone(have.Status.Conditions)
 	was := meta.FindStatusCondition(have.Status.Conditions, api.ConditionRouted)
 	now, known := routed(view, have)
@@ -151,7 +151,7 @@ func (c *Controller) writeConditions(ctx context.Context, have *mcs.ServiceImpor
 }
 
 // routed says where an import's calls go and why. It has no figures, which would change all the time.
-func routed(view *engine.View, i *mcs.ServiceImport) (_ metav1.Condition, known bool) {
+func routed(view *reconcile.View, i *mcs.ServiceImport) (_ metav1.Condition, known bool) {
 	ascending, worst := []string{api.ReasonAsPlanned, api.ReasonClusterImpaired, api.ReasonCallsFail, api.ReasonNoEligibleCluster}, 0
 	var texts []string
 	for _, p := range i.Spec.Ports {

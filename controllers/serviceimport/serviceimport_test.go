@@ -19,8 +19,9 @@ import (
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 // kube is a client of a real API server; no controller runs but the one under test.
@@ -32,18 +33,18 @@ func TestMain(m *testing.M) {
 
 // fake is an engine that says what a test wants.
 type fake struct {
-	view  engine.View
-	ports map[federation.ServicePort]engine.EgressPort
-	pods  map[routing.PodPort]uint16
+	view  reconcile.View
+	ports map[federation.ServicePort]routing.EgressPort
+	pods  map[table.PodPort]uint16
 }
 
 func (f *fake) Subscribe() (<-chan struct{}, func()) { return nil, func() {} }
-func (f *fake) View() *engine.View                   { return &f.view }
-func (f *fake) SetEgressPorts(p map[federation.ServicePort]engine.EgressPort) {
+func (f *fake) View() *reconcile.View                { return &f.view }
+func (f *fake) SetEgressPorts(p map[federation.ServicePort]routing.EgressPort) {
 	f.ports = p
 }
 
-func (f *fake) SetPodEgressPorts(p map[routing.PodPort]uint16) { f.pods = p }
+func (f *fake) SetPodEgressPorts(p map[table.PodPort]uint16) { f.pods = p }
 
 // rig is a controller on a namespace of its own.
 type rig struct {
@@ -60,7 +61,7 @@ func newRig(t *testing.T) *rig {
 	t.Helper()
 	r := &rig{t: t, name: federation.ServiceName{Namespace: controllertest.Namespace(t, kube, "shop"), Name: "checkout"}, at: time.Now(), elected: make(chan struct{})}
 	close(r.elected)
-	r.fake = &fake{view: engine.View{Configured: true, StoreSynced: true, Self: "eu-west", Exports: map[federation.ServiceName][]federation.Export{
+	r.fake = &fake{view: reconcile.View{Configured: true, StoreSynced: true, Self: "eu-west", Exports: map[federation.ServiceName][]federation.Export{
 		r.name: {{Cluster: "us-east", Service: r.name, Order: 1, Ports: []federation.ExportedPort{{Name: "http", Port: 80, Protocol: federation.TCP}}}},
 	}}}
 	r.restart()
@@ -75,7 +76,7 @@ func newRig(t *testing.T) *rig {
 // restart is a new controller, as after a restart of the operator.
 func (r *rig) restart() {
 	r.recorder = events.NewFakeRecorder(100)
-	r.Controller = NewController(kube, r.recorder, r.fake, r.elected)
+	r.Controller = NewController(kube, r.recorder, r.fake, r.elected, nil)
 	r.now = func() time.Time { return r.at }
 }
 
@@ -139,9 +140,9 @@ func (r *rig) get() *mcs.ServiceImport {
 }
 
 func (r *rig) gateways(connected ...string) {
-	var out []engine.GatewayView
+	var out []reconcile.GatewayView
 	for _, ip := range connected {
-		out = append(out, engine.GatewayView{GatewayReport: routing.GatewayReport{Instance: "gw-" + ip, Local: ip}, Connected: true})
+		out = append(out, reconcile.GatewayView{GatewayReport: table.GatewayReport{Instance: "gw-" + ip, Local: ip}, Connected: true})
 	}
 	r.fake.view.Gateways = out
 }

@@ -13,13 +13,13 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/explain"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // State says why a service has no ServiceImport that leads to the gateways; it is zero if it has one. view is nil for a
 // user who may not ask the operator. What kube may not read, apart from the import, is left out.
-func State(ctx context.Context, kube client.Reader, view *engine.View, name federation.ServiceName) (explain.Import, error) {
+func State(ctx context.Context, kube client.Reader, view *reconcile.View, name federation.ServiceName) (explain.Import, error) {
 	var i mcs.ServiceImport
 	switch err := kube.Get(ctx, client.ObjectKey{Namespace: name.Namespace, Name: name.Name}, &i); {
 	case err == nil:
@@ -58,7 +58,7 @@ func State(ctx context.Context, kube client.Reader, view *engine.View, name fede
 }
 
 // keptOut is the state of a service whose exports are unknown, ignored, or closed to this cluster.
-func keptOut(view *engine.View, name federation.ServiceName) explain.Import {
+func keptOut(view *reconcile.View, name federation.ServiceName) explain.Import {
 	exports := view.Exports[name]
 	switch ignored := view.Ignored(name); {
 	case len(federation.Callable(exports, view.Self)) > 0:
@@ -128,7 +128,7 @@ func Recorded(i *mcs.ServiceImport) explain.Diagnosis {
 			d.Detail = explain.DetailRecorded
 		}
 	default:
-		d.Finding = "No cause is recorded: none has been found yet, or the operator is of release 0.7.0 or earlier."
+		d.Finding = "No cause is recorded: none has been found yet."
 	}
 	return d
 }

@@ -18,7 +18,7 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/condition"
 	"github.com/causeway-mesh/causeway/controllers/internal/uncarried"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // outcome is what became of an import in one round.
@@ -59,7 +59,7 @@ func (o *outcome) record(err error) error {
 	return nil
 }
 
-func setStatus(view *engine.View, i *mcs.ServiceImport, m merged, o outcome) {
+func setStatus(view *reconcile.View, i *mcs.ServiceImport, m merged, o outcome) {
 	i.Status.Clusters = nil
 	for _, cluster := range m.clusters {
 		i.Status.Clusters = append(i.Status.Clusters, mcs.ClusterStatus{Cluster: cluster})
@@ -111,7 +111,7 @@ func setStatus(view *engine.View, i *mcs.ServiceImport, m merged, o outcome) {
 }
 
 // failedPorts tells which gateways could not open a port of a service.
-func failedPorts(view *engine.View, name federation.ServiceName) []string {
+func failedPorts(view *reconcile.View, name federation.ServiceName) []string {
 	var out []string
 	for _, g := range view.Gateways {
 		for port, reason := range g.FailedPorts {

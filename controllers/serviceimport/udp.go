@@ -3,14 +3,13 @@ package serviceimport
 import (
 	"context"
 	"errors"
-	"slices"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	mcs "sigs.k8s.io/mcs-api/pkg/apis/v1beta1"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // udpOwner has the egress ports of a service's UDP ports.
@@ -47,9 +46,9 @@ func parseAllotted(text string) (allotted, error) {
 }
 
 // writeUDPSlices keeps the EndpointSlices for a derived Service's UDP ports. They are apart from
-// those for TCP because their endpoints can differ: a gateway that does not carry UDP, or cannot
-// open a UDP port, still takes TCP clients.
-func (c *Controller) writeUDPSlices(ctx context.Context, view *engine.View, i *mcs.ServiceImport, service *corev1.Service, d derived, out *outcome) error {
+// those for TCP because their endpoints can differ: a gateway that cannot
+// open a UDP port still takes TCP clients.
+func (c *Controller) writeUDPSlices(ctx context.Context, view *reconcile.View, i *mcs.ServiceImport, service *corev1.Service, d derived, out *outcome) error {
 	if len(d.egress) == 0 {
 		return c.dropGatewaySlices(ctx, service, federation.UDP)
 	}
@@ -57,11 +56,4 @@ func (c *Controller) writeUDPSlices(ctx context.Context, view *engine.View, i *m
 	err := c.writeSlices(ctx, view, i, service, d, &udp)
 	out.udpEndpoints, out.wait = udp.endpoints, sooner(out.wait, udp.wait)
 	return err
-}
-
-// withoutTCPOnlyGateways removes the addresses of connected gateways that do not carry UDP. Unlike
-// a draining gateway, such a one is of no use as a slice's last endpoint.
-func withoutTCPOnlyGateways(addresses []string, gateways []engine.GatewayView) []string {
-	tcpOnly := met(slices.DeleteFunc(slices.Clone(gateways), func(g engine.GatewayView) bool { return !g.Connected || g.CarriesUDP }))
-	return slices.DeleteFunc(addresses, func(address string) bool { return tcpOnly[address] })
 }

@@ -22,14 +22,7 @@ func newUDPRig(t *testing.T) *rig {
 	r := newRig(t)
 	r.oldest().OtherPorts = []federation.ExportedPort{{Name: "udp", Port: 80, Protocol: federation.UDP}}
 	r.gateways("10.0.0.1", "10.0.0.2")
-	r.carryUDP(true, true)
 	return r
-}
-
-func (r *rig) carryUDP(carries ...bool) {
-	for i, is := range carries {
-		r.fake.view.Gateways[i].CarriesUDP = is
-	}
 }
 
 func (r *rig) udpPort() federation.ServicePort {
@@ -99,20 +92,13 @@ func TestUDPGoesOnlyToGatewaysThatCarryItAndNeverAffectsTCP(t *testing.T) {
 	r.wantUDPGateways("10.0.0.2")
 	r.want(metav1.ConditionFalse, api.ReasonEgressPortUnavailable, "port 80/UDP")
 	r.fake.view.Gateways[0].FailedPorts = nil
-	r.carryUDP(true, false)
-	r.wantUDPGateways("10.0.0.1")
-	r.carryUDP(false, false)
-	r.wantUDPGateways("")
-	r.want(metav1.ConditionTrue, ready)
-	controllertest.Want(t, r.get().Status.Conditions, api.ConditionProtocolsSupported, metav1.ConditionFalse, api.ReasonUnsupportedProtocol, "80/UDP", "upgrade")
+	r.wantUDPGateways("10.0.0.1 10.0.0.2")
 }
 
-func TestImportWithOnlyUDPPortsIsReadyWhileAGatewayCarriesUDP(t *testing.T) {
+func TestImportWithOnlyUDPPortsIsReady(t *testing.T) {
 	r := newUDPRig(t)
 	r.oldest().Ports = nil
 	r.want(metav1.ConditionTrue, ready)
-	r.carryUDP(false, false)
-	r.want(metav1.ConditionFalse, api.ReasonUnsupportedProtocol)
 }
 
 // parse is the reader of release 1016494, which uses what parse returns beside an error.

@@ -5,21 +5,21 @@ import (
 	"slices"
 
 	"k8s.io/apimachinery/pkg/types"
-	"sigs.k8s.io/controller-runtime/pkg/reconcile"
+	ctrl "sigs.k8s.io/controller-runtime"
 
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // tracker compares each View with the one before. Looking at every service after each new export
 // would make the time for n exports grow with the square of n.
 type tracker struct {
-	view func() *engine.View // nil: every change concerns everything
-	last *engine.View
+	view func() *reconcile.View // nil: every change concerns everything
+	last *reconcile.View
 	next int // whose turn it is
 }
 
 // changes are the services to look at since the last call, or all.
-func (t *tracker) changes() (requests []reconcile.Request, all bool) {
+func (t *tracker) changes() (requests []ctrl.Request, all bool) {
 	if t.view == nil {
 		return nil, true
 	}
@@ -29,7 +29,7 @@ func (t *tracker) changes() (requests []reconcile.Request, all bool) {
 	}
 	services, all := t.last.ChangedServices(last)
 	for _, name := range services {
-		requests = append(requests, reconcile.Request{NamespacedName: types.NamespacedName{Namespace: name.Namespace, Name: name.Name}})
+		requests = append(requests, ctrl.Request{NamespacedName: types.NamespacedName{Namespace: name.Namespace, Name: name.Name}})
 	}
 	return requests, all
 }
@@ -38,8 +38,8 @@ func (t *tracker) changes() (requests []reconcile.Request, all bool) {
 const turnSize = 100
 
 // inTurn picks those of all requests whose turn it is.
-func (t *tracker) inTurn(all []reconcile.Request) []reconcile.Request {
-	slices.SortFunc(all, func(a, b reconcile.Request) int {
+func (t *tracker) inTurn(all []ctrl.Request) []ctrl.Request {
+	slices.SortFunc(all, func(a, b ctrl.Request) int {
 		return cmp.Or(cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Name, b.Name))
 	})
 	if all = slices.Compact(all); t.next >= len(all) {

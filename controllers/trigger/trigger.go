@@ -15,10 +15,10 @@ import (
 	"time"
 
 	"k8s.io/client-go/util/workqueue"
-	"sigs.k8s.io/controller-runtime/pkg/reconcile"
+	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // Signal is the part of the engine that says when its view changed.
@@ -37,10 +37,10 @@ type Config struct {
 	// Every bounds how long nothing is looked at. Default 10 s.
 	Every time.Duration
 	// Requests lists what to look at.
-	Requests func(context.Context) []reconcile.Request
+	Requests func(context.Context) []ctrl.Request
 	// View, if not nil, narrows what is looked at: after a signal to the services that have changed,
 	// and after Every to a hundred services, in turn.
-	View func() *engine.View
+	View func() *reconcile.View
 }
 
 // Source gives cfg as a controller's source.
@@ -51,7 +51,7 @@ func Source(cfg Config) source.Source {
 	if cfg.Every <= 0 {
 		cfg.Every = 10 * time.Second
 	}
-	return source.Func(func(ctx context.Context, queue workqueue.TypedRateLimitingInterface[reconcile.Request]) error {
+	return source.Func(func(ctx context.Context, queue workqueue.TypedRateLimitingInterface[ctrl.Request]) error {
 		go loop(ctx, cfg, queue.Add)
 		return nil
 	})
@@ -66,7 +66,7 @@ const (
 	due                     // Every has passed
 )
 
-func loop(ctx context.Context, cfg Config, add func(reconcile.Request)) {
+func loop(ctx context.Context, cfg Config, add func(ctrl.Request)) {
 	changed, end := cfg.Signal.Subscribe()
 	defer end()
 	timer := time.NewTimer(cfg.Every)

@@ -9,28 +9,28 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/types"
-	"sigs.k8s.io/controller-runtime/pkg/reconcile"
+	ctrl "sigs.k8s.io/controller-runtime"
 
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 func TestUnchangedServicesAreLookedAtInTurn(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const services, every = 250, 10 * time.Second
-		view, elected := &engine.View{}, make(chan struct{})
+		view, elected := &reconcile.View{}, make(chan struct{})
 		cfg := Config{
 			Signal:  signalFunc(func() (<-chan struct{}, func()) { return nil, func() {} }),
-			Elected: elected, Every: every, View: func() *engine.View { return view },
-			Requests: func(context.Context) (all []reconcile.Request) {
+			Elected: elected, Every: every, View: func() *reconcile.View { return view },
+			Requests: func(context.Context) (all []ctrl.Request) {
 				for i := range 2 * services { // controllers list a service for its object and for its export
-					all = append(all, reconcile.Request{NamespacedName: types.NamespacedName{Name: strconv.Itoa(i % services)}})
+					all = append(all, ctrl.Request{NamespacedName: types.NamespacedName{Name: strconv.Itoa(i % services)}})
 				}
 				return all
 			},
 		}
 		var mu sync.Mutex
 		seen := map[string]bool{}
-		go loop(t.Context(), cfg, func(r reconcile.Request) {
+		go loop(t.Context(), cfg, func(r ctrl.Request) {
 			mu.Lock()
 			defer mu.Unlock()
 			seen[r.Name] = true

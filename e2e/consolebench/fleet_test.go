@@ -15,7 +15,9 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/explain"
+	"github.com/causeway-mesh/causeway/federation/explain/diagnosis"
 	"github.com/causeway-mesh/causeway/federation/plan"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 	"github.com/causeway-mesh/causeway/federation/routing"
 	"github.com/causeway-mesh/causeway/federation/table"
 )
@@ -32,13 +34,13 @@ var regionNames = []federation.Region{
 // fleet is a made-up federation behind the engine's interface, seen from its first cluster.
 type fleet struct {
 	start time.Time
-	view  atomic.Pointer[engine.View]
+	view  atomic.Pointer[reconcile.View]
 
 	mu        sync.Mutex // guards what follows
 	in        routing.Inputs
 	router    routing.Router
 	links     []federation.Leg
-	failovers []engine.FailoverEvent
+	failovers []reconcile.FailoverEvent
 	// lost is the region that is down, and slow the one that has become twice as far.
 	lost, slow federation.Region
 	changed    time.Duration
@@ -133,17 +135,17 @@ func (f *fleet) round() {
 	defer f.mu.Unlock()
 	now, last := time.Since(f.start), f.view.Load()
 	f.router.Update(f.in, routing.News{}, now)
-	gateway := engine.GatewayView{Connected: true}
+	gateway := reconcile.GatewayView{Connected: true}
 	gateway.Requests = table.Requests{}
-	v := &engine.View{
-		Configured: true, Leading: true, StoreSynced: true, Self: f.in.Self, Store: engine.StoreStatus{Connected: true}, Gossip: engine.GossipStatus{Running: true},
-		Decisions: f.router.Decisions(), Table: routing.TableVersion{Sequence: f.router.Changes()}, Legs: f.links,
-		Gateways: []engine.GatewayView{gateway}, Burns: map[federation.ServiceName]routing.Burn{},
+	v := &reconcile.View{
+		Configured: true, Leading: true, StoreSynced: true, Self: f.in.Self, Store: reconcile.StoreStatus{Connected: true}, Gossip: reconcile.GossipStatus{Running: true},
+		Decisions: f.router.Decisions(), Table: table.Version{Sequence: f.router.Changes()}, Legs: f.links,
+		Gateways: []reconcile.GatewayView{gateway}, Burns: map[federation.ServiceName]routing.Burn{},
 	}
 	for _, name := range slices.Sorted(maps.Keys(f.in.Members)) {
 		verdict := f.in.Verdicts[name]
 		verdict.Age = now - f.changed
-		v.Members = append(v.Members, engine.MemberView{Member: f.in.Members[name], Self: name == f.in.Self, Verdict: verdict})
+		v.Members = append(v.Members, reconcile.MemberView{Member: f.in.Members[name], Self: name == f.in.Self, Verdict: verdict})
 	}
 	for port, d := range v.Decisions {
 		gateway.Requests[port] = requests(d, f.in.Egress[port].Port%40)
@@ -158,10 +160,10 @@ func (f *fleet) round() {
 }
 
 // calls makes each service call two later ones, mostly of its own namespace. A few of those calls fail, or cross regions.
-func (f *fleet) calls(v *engine.View) *engine.Diagnoses {
+func (f *fleet) calls(v *reconcile.View) *diagnosis.Report {
 	ports := slices.SortedFunc(maps.Keys(v.Decisions), federation.ServicePort.Compare)
 	random := rand.New(rand.NewPCG(2, 2))
-	out := &engine.Diagnoses{Uncalled: explain.Diagnosis{Cause: explain.CauseNone, Finding: "No cause found."}, Pairs: map[federation.CallPair]table.PairCalls{}}
+	out := &diagnosis.Report{Uncalled: explain.Diagnosis{Cause: explain.CauseNone, Finding: "No cause found."}, Pairs: map[federation.CallPair]table.PairCalls{}}
 	for i, port := range ports {
 		for range 2 {
 			to, cluster := i+1+random.IntN(12), v.Self
@@ -198,7 +200,7 @@ func requests(d routing.Decision, perSecond uint16) map[federation.ClusterName]t
 }
 
 // noteFailovers keeps the last 128 moves between two clusters, as the engine does.
-func (f *fleet) noteFailovers(last, next *engine.View) {
+func (f *fleet) noteFailovers(last, next *reconcile.View) {
 	moved := map[[2]federation.ClusterName][]federation.ServicePort{}
 	for port, d := range next.Decisions {
 		from, _ := last.Decisions[port].Winner()
@@ -208,7 +210,7 @@ func (f *fleet) noteFailovers(last, next *engine.View) {
 	}
 	all := slices.Clone(f.failovers)
 	for ends, ports := range moved {
-		e := engine.FailoverEvent{ID: 1, At: time.Now(), From: ends[0], To: ends[1], Cause: "Preferred", Ports: ports, Count: len(ports)}
+		e := reconcile.FailoverEvent{ID: 1, At: time.Now(), From: ends[0], To: ends[1], Cause: "Preferred", Ports: ports, Count: len(ports)}
 		if len(all) > 0 {
 			e.ID = all[len(all)-1].ID + 1
 		}
@@ -220,7 +222,7 @@ func (f *fleet) noteFailovers(last, next *engine.View) {
 	f.failovers = all[max(0, len(all)-128):]
 }
 
-func (f *fleet) View() *engine.View { return f.view.Load() }
+func (f *fleet) View() *reconcile.View { return f.view.Load() }
 
 func (f *fleet) Explain(only func(federation.ServicePort) bool) (out []routing.Decision, err error) {
 	for port, d := range f.View().Decisions {

@@ -6,17 +6,17 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/causeway-mesh/causeway/e2e/testbed"
+	"github.com/causeway-mesh/causeway/federation/pki"
 )
 
 // files writes a client's three files and returns an environment that names them.
 func files(t *testing.T) map[string]string {
 	t.Helper()
-	ca, err := testbed.NewAuthority("etcd")
+	ca, err := pki.NewAuthority("etcd")
 	if err != nil {
 		t.Fatal(err)
 	}
-	pair, err := ca.Issue(testbed.Subject{CommonName: "demo"})
+	pair, err := ca.Issue(pki.Subject{CommonName: "demo"})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -24,6 +24,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation/identity/identitytest"
 	"github.com/causeway-mesh/causeway/federation/routefeed"
 	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 // host is what TestMain got from Enter; tests only read it.
@@ -191,19 +192,19 @@ func (r *rig) startFeed(t *testing.T, ctx context.Context, wg *sync.WaitGroup, c
 	must(t, err)
 	feed := routefeed.NewServer(routefeed.ServerDeps{
 		TLS: r.ca.Source(id(cluster, identity.RoleOperator)).ServerConfig(identity.Exactly(id(cluster, identity.RoleGateway))),
-		Log: slog.New(slog.DiscardHandler), OnReport: func(routing.GatewayReport) {}, OnGone: func(string) {},
+		Log: slog.New(slog.DiscardHandler), OnReport: func(table.GatewayReport) {}, OnGone: func(string) {},
 	})
 	feed.Publish(r.table(cluster))
 	wg.Go(func() { _ = feed.Serve(ctx, l) })
 }
 
 // table is what the routing core makes of a federation in which all is well.
-func (r *rig) table(self string) routing.Table {
+func (r *rig) table(self string) table.Table {
 	in := routing.Inputs{
 		Self: federation.ClusterName(self), Federation: fedName, Members: map[federation.ClusterName]federation.Member{},
 		Exports: map[federation.ServiceName][]federation.Export{}, Verdicts: map[federation.ClusterName]federation.Verdict{},
 		Health: map[federation.ClusterName]map[federation.ServicePort]federation.HeldRecord{},
-		Egress: map[federation.ServicePort]routing.EgressPort{}, Served: map[federation.ServicePort]routing.Served{},
+		Egress: map[federation.ServicePort]routing.EgressPort{}, Served: map[federation.ServicePort]table.Served{},
 	}
 	for n := range services {
 		in.Egress[service(n)] = routing.EgressPort{Port: uint16(egressPort + n)} //nolint:gosec // constants
@@ -233,7 +234,7 @@ func (r *rig) table(self string) routing.Table {
 			if name != self {
 				continue
 			}
-			served := routing.Served{Port: port, HTTP: n == services}
+			served := table.Served{Port: port, HTTP: n == services}
 			for pod := 1; pod <= replicas; pod++ {
 				served.Endpoints = append(served.Endpoints, at(c.Site.PodAddr(pod), podPort))
 			}
@@ -245,7 +246,7 @@ func (r *rig) table(self string) routing.Table {
 		route.Degraded = r.degraded
 		result.Table.Routes[port] = route
 	}
-	result.Table.Version = routing.TableVersion{Epoch: 1, Feeder: "operator-1", Sequence: 1}
+	result.Table.Version = table.Version{Epoch: 1, Feeder: "operator-1", Sequence: 1}
 	return result.Table
 }
 

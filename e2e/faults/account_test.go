@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/e2e/testbed"
-	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 // telling are the metrics that say why a gateway sends its clients where it does.
@@ -68,7 +68,7 @@ func (a *account) write(f *os.File) error {
 // connections that its table gives to each cluster.
 func accountOf(ctx context.Context, pod *testbed.Pod, site *testbed.Site) (map[string]string, error) {
 	var table struct {
-		Routes []routing.Route
+		Routes []table.Route
 	}
 	if err := get(ctx, pod, site, "/config", &table); err != nil {
 		return nil, err

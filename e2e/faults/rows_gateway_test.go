@@ -20,7 +20,7 @@ import (
 	"github.com/causeway-mesh/causeway/e2e/attack"
 	"github.com/causeway-mesh/causeway/e2e/load"
 	"github.com/causeway-mesh/causeway/e2e/testbed"
-	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 // shopName is what a client of plain TLS asks a gateway for.
@@ -187,13 +187,13 @@ func (g *guest) ask() error {
 func (x *strike) through(g *testbed.Pod) func() (*guest, error) {
 	x.t.Helper()
 	site := x.cluster(first).Site
-	var table struct{ Routes []routing.Route }
-	x.must(get(x.ctx, g, site, "/config", &table))
-	i := slices.IndexFunc(table.Routes, func(r routing.Route) bool { return r.Port.Service.Name == "checkout" })
+	var config struct{ Routes []table.Route }
+	x.must(get(x.ctx, g, site, "/config", &config))
+	i := slices.IndexFunc(config.Routes, func(r table.Route) bool { return r.Port.Service.Name == "checkout" })
 	if i < 0 {
 		x.t.Fatalf("%s has no route to the shop", g.Process.Name)
 	}
-	address := netip.AddrPortFrom(g.Spec.Addr, table.Routes[i].EgressPort).String()
+	address := netip.AddrPortFrom(g.Spec.Addr, config.Routes[i].EgressPort).String()
 	return func() (*guest, error) {
 		conn, err := site.DialFrom(x.ctx, "tcp", site.ClientAddr(2), address)
 		if err != nil {

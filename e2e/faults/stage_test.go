@@ -24,7 +24,7 @@ import (
 	"github.com/causeway-mesh/causeway/e2e/wan"
 	"github.com/causeway-mesh/causeway/federation/explain"
 	"github.com/causeway-mesh/causeway/federation/polltest"
-	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/table"
 	"github.com/causeway-mesh/causeway/internal/testneed"
 )
 
@@ -160,7 +160,7 @@ func (s *stage) exporters() []string { return s.clusters(first, second) }
 // none of the wanted clusters: single clients do not show the last steps of a ramp.
 func (s *stage) elsewhere(from string, wanted ...string) string {
 	for _, g := range s.replicas(s.Gateways, from) {
-		var table struct{ Routes []routing.Route }
+		var table struct{ Routes []table.Route }
 		if err := get(s.ctx, g, s.world.Clusters[from].Site, "/config", &table); err != nil {
 			return err.Error()
 		}

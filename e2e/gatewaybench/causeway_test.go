@@ -13,7 +13,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation/callerfeed"
 	"github.com/causeway-mesh/causeway/federation/identity"
 	"github.com/causeway-mesh/causeway/federation/routefeed"
-	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 func service(name string) federation.ServicePort {
@@ -27,19 +27,19 @@ func (w *world) causeway() *pair {
 	safe, ingress := w.addresses()
 	early, back := w.addresses()
 	p := &pair{name: "causeway", address: safe, early: early, ingress: ingress}
-	peer := func(c federation.ClusterName, address string) map[federation.ClusterName]routing.Peer {
-		return map[federation.ClusterName]routing.Peer{c: {Cluster: c, Region: federation.Region(c), TrustDomain: domain,
+	peer := func(c federation.ClusterName, address string) map[federation.ClusterName]table.Peer {
+		return map[federation.ClusterName]table.Peer{c: {Cluster: c, Region: federation.Region(c), TrustDomain: domain,
 			Gateways: []federation.GatewayAddress{{Instance: "gw-" + string(c), Address: address}}}}
 	}
 	safePort, earlyPort := service("safe"), service("early")
-	served := map[federation.ServicePort]routing.Served{}
+	served := map[federation.ServicePort]table.Served{}
 	for _, sp := range []federation.ServicePort{safePort, earlyPort} {
-		served[sp] = routing.Served{Port: sp, Endpoints: []string{w.endpoint}}
+		served[sp] = table.Served{Port: sp, Endpoints: []string{w.endpoint}}
 	}
-	tiers := []routing.Tier{{Region: "east", Targets: []routing.Target{{Cluster: east, Weight: 1, Share: 1000}}}}
+	tiers := []table.Tier{{Region: "east", Targets: []table.Target{{Cluster: east, Weight: 1, Share: 1000}}}}
 	westListen := net.JoinHostPort(w.west.ip, portOf(back))
-	p.receive = w.gateway(w.east, east, ingress, routing.Table{Peers: peer(west, westListen), Served: served})
-	p.egress = w.gateway(w.west, west, westListen, routing.Table{Peers: peer(east, ingress), Routes: map[federation.ServicePort]routing.Route{
+	p.receive = w.gateway(w.east, east, ingress, table.Table{Peers: peer(west, westListen), Served: served})
+	p.egress = w.gateway(w.west, west, westListen, table.Table{Peers: peer(east, ingress), Routes: map[federation.ServicePort]table.Route{
 		safePort:  {Port: safePort, EgressPort: number(safe), Tiers: tiers},
 		earlyPort: {Port: earlyPort, EgressPort: number(early), Tiers: tiers, EarlyData: true},
 	}})
@@ -59,20 +59,20 @@ func number(address string) uint16 {
 }
 
 // gateway starts one, and what feeds it with its table.
-func (w *world) gateway(p place, c federation.ClusterName, listen string, table routing.Table) proxy {
+func (w *world) gateway(p place, c federation.ClusterName, listen string, table table.Table) proxy {
 	w.t.Helper()
 	started, _ := w.fedGateway(*program, p, c, listen, table)
 	return started
 }
 
 // fedGateway starts a gateway of the given binary, and returns its operator too.
-func (w *world) fedGateway(binary string, p place, c federation.ClusterName, listen string, table routing.Table) (proxy, *operator) {
+func (w *world) fedGateway(binary string, p place, c federation.ClusterName, listen string, routes table.Table) (proxy, *operator) {
 	w.t.Helper()
 	l, err := p.listen()
 	if err != nil {
 		w.t.Fatal(err)
 	}
-	o := &operator{cluster: c, callers: callerfeed.NewPublisher(nil), reports: make(chan routing.GatewayReport, 1)}
+	o := &operator{cluster: c, callers: callerfeed.NewPublisher(nil), reports: make(chan table.GatewayReport, 1)}
 	o.feed = routefeed.NewServer(routefeed.ServerDeps{
 		TLS: w.ca.Source(id(c, identity.RoleOperator)).ServerConfig(identity.Exactly(id(c, identity.RoleGateway))),
 		Log: slog.New(slog.DiscardHandler), OnReport: o.keep, OnGone: func(string) {}, Register: o.callers.Register,
@@ -80,7 +80,7 @@ func (w *world) fedGateway(binary string, p place, c federation.ClusterName, lis
 	ctx, cancel := context.WithCancel(context.Background())
 	w.work.Go(func() { _ = o.feed.Serve(ctx, l) })
 	w.t.Cleanup(cancel)
-	o.publish(table)
+	o.publish(routes)
 	admin, err := p.free()
 	if err != nil {
 		w.t.Fatal(err)

@@ -9,7 +9,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/polltest"
-	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 // httpVersion is what both the clients and the endpoint speak, without TLS.
@@ -68,13 +68,13 @@ func (w *world) localGateway() *pair {
 
 func (w *world) localGatewayOf(c contender, exports ...export) *pair {
 	w.t.Helper()
-	table := routing.Table{Routes: map[federation.ServicePort]routing.Route{}, Served: map[federation.ServicePort]routing.Served{}}
+	routes := table.Table{Routes: map[federation.ServicePort]table.Route{}, Served: map[federation.ServicePort]table.Served{}}
 	for _, e := range exports {
-		table.Routes[e.port] = routing.Route{Port: e.port, EgressPort: number(e.egress), Tiers: eastSpare[:1], AppProtocol: "http"}
-		table.Served[e.port] = routing.Served{Port: e.port, Endpoints: []string{e.endpoint}, HTTP: true}
+		routes.Routes[e.port] = table.Route{Port: e.port, EgressPort: number(e.egress), Tiers: eastSpare[:1], AppProtocol: "http"}
+		routes.Served[e.port] = table.Served{Port: e.port, Endpoints: []string{e.endpoint}, HTTP: true}
 	}
 	listen, _ := w.addresses()
-	egress, _ := w.fedGateway(c.binary(w.t), w.west, west, listen, table)
+	egress, _ := w.fedGateway(c.binary(w.t), w.west, west, listen, routes)
 	w.awaitListening(w.west, exports[0].egress)
 	return &pair{name: string(c), address: exports[0].egress, egress: egress}
 }

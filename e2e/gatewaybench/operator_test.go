@@ -10,7 +10,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/callerfeed"
 	"github.com/causeway-mesh/causeway/federation/routefeed"
-	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 // operator feeds one gateway with tables and reads its reports.
@@ -18,18 +18,18 @@ type operator struct {
 	cluster federation.ClusterName
 	feed    *routefeed.Server
 	callers *callerfeed.Publisher
-	version routing.TableVersion // of the last table
+	version table.Version // of the last table
 	// reports holds the latest report. Sent by keep, which replaces an unread one; never closed.
-	reports chan routing.GatewayReport
+	reports chan table.GatewayReport
 }
 
-func (o *operator) publish(table routing.Table) {
-	o.version = routing.TableVersion{Epoch: 1, Feeder: "bench", Sequence: o.version.Sequence + 1}
-	table.Self, table.Federation, table.Version = o.cluster, fed, o.version
-	o.feed.Publish(table)
+func (o *operator) publish(routes table.Table) {
+	o.version = table.Version{Epoch: 1, Feeder: "bench", Sequence: o.version.Sequence + 1}
+	routes.Self, routes.Federation, routes.Version = o.cluster, fed, o.version
+	o.feed.Publish(routes)
 }
 
-func (o *operator) keep(r routing.GatewayReport) {
+func (o *operator) keep(r table.GatewayReport) {
 	for {
 		select {
 		case o.reports <- r:
@@ -47,8 +47,8 @@ func (o *operator) keep(r routing.GatewayReport) {
 // sends no client through the gateway.
 func (o *operator) await(t *testing.T) {
 	t.Helper()
-	var last routing.GatewayReport
-	up := func(p routing.PathReport) bool { return p.State == routing.PathUp }
+	var last table.GatewayReport
+	up := func(p table.PathReport) bool { return p.State == table.PathUp }
 	for timeout := time.After(time.Minute); last.Applied != o.version || !slices.ContainsFunc(last.Paths, up); {
 		select {
 		case last = <-o.reports:

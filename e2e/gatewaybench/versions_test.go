@@ -12,7 +12,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/access"
 	"github.com/causeway-mesh/causeway/federation/httprule"
-	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 var (
@@ -86,44 +86,44 @@ func (w *world) export(name, endpoint string) export {
 }
 
 var (
-	eastOnly  = []routing.Tier{{Region: "east", Targets: []routing.Target{{Cluster: east, Weight: 1, Share: 1000}}}}
-	eastSpare = []routing.Tier{
-		{Region: "west", Targets: []routing.Target{{Cluster: west, Weight: 1, Share: 1000}}},
-		{Region: "east", Targets: []routing.Target{{Cluster: east, Weight: 1}}},
+	eastOnly  = []table.Tier{{Region: "east", Targets: []table.Target{{Cluster: east, Weight: 1, Share: 1000}}}}
+	eastSpare = []table.Tier{
+		{Region: "west", Targets: []table.Target{{Cluster: west, Weight: 1, Share: 1000}}},
+		{Region: "east", Targets: []table.Target{{Cluster: east, Weight: 1}}},
 	}
 )
 
 // gateways starts a pair at shipped defaults whose routes have the given tiers, and returns when both
 // gateways report each other up. No client has gone through it. The pair's address is the first export's.
-func (w *world) gateways(c contender, tiers []routing.Tier, exports ...export) *pair {
+func (w *world) gateways(c contender, tiers []table.Tier, exports ...export) *pair {
 	w.t.Helper()
 	back, ingress := w.addresses()
-	peer := func(cluster federation.ClusterName, address string) map[federation.ClusterName]routing.Peer {
-		return map[federation.ClusterName]routing.Peer{cluster: {Cluster: cluster, Region: federation.Region(cluster), TrustDomain: domain,
+	peer := func(cluster federation.ClusterName, address string) map[federation.ClusterName]table.Peer {
+		return map[federation.ClusterName]table.Peer{cluster: {Cluster: cluster, Region: federation.Region(cluster), TrustDomain: domain,
 			Gateways: []federation.GatewayAddress{{Instance: "gw-" + string(cluster), Address: address}}}}
 	}
-	imports := func(tiers []routing.Tier) routing.Table {
-		routes, standbys := map[federation.ServicePort]routing.Route{}, map[federation.ServicePort]routing.Served{}
+	imports := func(tiers []table.Tier) table.Table {
+		routes, standbys := map[federation.ServicePort]table.Route{}, map[federation.ServicePort]table.Served{}
 		for _, e := range exports {
 			tiers := tiers
 			if e.standby {
-				tiers = slices.Concat(tiers, []routing.Tier{{Region: "west", Targets: []routing.Target{{Cluster: west, Weight: 1}}}})
-				standbys[e.port] = routing.Served{Port: e.port, Endpoints: []string{e.endpoint}, HTTP: federation.IsHTTP(e.appProtocol)}
+				tiers = slices.Concat(tiers, []table.Tier{{Region: "west", Targets: []table.Target{{Cluster: west, Weight: 1}}}})
+				standbys[e.port] = table.Served{Port: e.port, Endpoints: []string{e.endpoint}, HTTP: federation.IsHTTP(e.appProtocol)}
 			}
-			routes[e.port] = routing.Route{Port: e.port, EgressPort: number(e.egress), Tiers: tiers, EarlyData: e.early, AppProtocol: e.appProtocol,
+			routes[e.port] = table.Route{Port: e.port, EgressPort: number(e.egress), Tiers: tiers, EarlyData: e.early, AppProtocol: e.appProtocol,
 				NeedsCallers: e.rules.NeedsCallers(), HTTPRules: e.httpRules, Priority: e.priority}
 		}
-		return routing.Table{Peers: peer(east, ingress), Routes: routes, Served: standbys}
+		return table.Table{Peers: peer(east, ingress), Routes: routes, Served: standbys}
 	}
-	served := map[federation.ServicePort]routing.Served{}
+	served := map[federation.ServicePort]table.Served{}
 	rules := map[federation.ServiceName]*access.Rules{}
 	for _, e := range exports {
-		served[e.port] = routing.Served{Port: e.port, Endpoints: []string{e.endpoint}, HTTP: federation.IsHTTP(e.appProtocol)}
+		served[e.port] = table.Served{Port: e.port, Endpoints: []string{e.endpoint}, HTTP: federation.IsHTTP(e.appProtocol)}
 		if e.rules != nil {
 			rules[e.port.Service] = e.rules
 		}
 	}
-	receive, far := w.fedGateway(c.binary(w.t), w.east, east, ingress, routing.Table{Peers: peer(west, back), Served: served, Access: rules})
+	receive, far := w.fedGateway(c.binary(w.t), w.east, east, ingress, table.Table{Peers: peer(west, back), Served: served, Access: rules})
 	egress, near := w.fedGateway(c.binary(w.t), w.west, west, back, imports(tiers))
 	far.await(w.t)
 	near.await(w.t)

@@ -12,7 +12,7 @@ import (
 	"github.com/causeway-mesh/causeway/e2e/internal/story"
 )
 
-// takeoverStory brings a federation that the commands of 0.5.0 have made under Git.
+// takeoverStory brings a federation that the commands of the latest release have made under Git.
 type takeoverStory struct {
 	*fleet
 	// released is the commit with that release's chart and values, and upgraded the one with this chart.
@@ -65,26 +65,16 @@ func (s *takeoverStory) upgrade(t *testing.T) {
 
 // revert takes one cluster of each tool back, and forth again.
 func (s *takeoverStory) revert(t *testing.T) {
-	const newer = "apiVersion: federation.causeway.dev/v1alpha1\nkind: Drain\nmetadata: {name: %s}\nspec: {cluster: us-west, %s}"
 	back := s.released
 	back.keepCRDs = true
-	for _, cluster := range []string{backup, consumer} {
-		shop(t).apply(cluster, fmt.Sprintf(newer, "past", `until: "2020-01-01T00:00:00Z"`))
-		if _, err := s.install(t.Context(), cluster, s.released, 0); err == nil {
-			t.Fatalf("%s has taken the old CRDs", cluster)
-		}
+	if _, err := s.install(t.Context(), backup, s.released, 0); err == nil {
+		t.Fatalf("%s has taken the old CRDs", backup)
 	}
-	story.Contains(t, kubectl(t, consumer, system, "logs", "job/causeway-crds"), "hooks.crds=false")
-	shop(t).apply(backup, fmt.Sprintf(newer, "later", `from: "2999-01-01T00:00:00Z"`))
-	awaitReason(t, backup, "drain/later", "Active", "Scheduled")
-	_, err := s.install(t.Context(), backup, back, 0)
-	story.Contains(t, fmt.Sprint(err), "first delete the Drain later")
-	kubectl(t, backup, "delete", "drain/later")
 	s.sync(t, back, healthy, backup, consumer)
 	s.awaitWriter(t)
 	s.sync(t, s.upgraded, healthy, backup, consumer)
 	for _, cluster := range []string{backup, consumer} {
-		story.Contains(t, kubectl(t, cluster, "get", "drain/past", "--output=jsonpath={.spec.until}"), "2020")
+		awaitReady(t, cluster)
 	}
 }
 
@@ -106,7 +96,7 @@ func (s *takeoverStory) declare(t *testing.T) {
 	awaitThreeVoters(t)
 }
 
-// refound installs a wiped founder with the values that `store grow` of 0.5.0 leaves, and the old policy.
+// refound installs a wiped founder with the values that `store grow` leaves, and the old policy.
 func (s *takeoverStory) refound(t *testing.T) {
 	s.wipe(t, lost)
 	old := s.upgraded

@@ -21,6 +21,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation/pki"
 	"github.com/causeway-mesh/causeway/federation/polltest"
 	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 // removeGuest lets a further member join and export, and removes it while it runs. A removed name is gone for good,
@@ -95,9 +96,9 @@ func (a *aging) startGuest(t *testing.T, s engine.Settings) (guest *engine.Engin
 		ListenGossip: func() (net.Listener, error) {
 			return a.world.Site(agingNode).Listen("tcp", s.GatewayAddresses[0].Address)
 		},
-		Publish: func(routing.Table) {}, Silence: func() {}, Superseded: func(uint64) {},
+		Publish: func(table.Table) {}, Silence: func() {}, Superseded: func(uint64) {},
 	})
-	guest.SetEgressPorts(map[federation.ServicePort]engine.EgressPort{})
+	guest.SetEgressPorts(map[federation.ServicePort]routing.EgressPort{})
 	noError(t, guest.Configure(s))
 	guest.Lead(1)
 	ctx, cancel := context.WithCancel(t.Context())

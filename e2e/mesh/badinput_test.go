@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/causeway-mesh/causeway/e2e/testbed"
+	"github.com/causeway-mesh/causeway/federation/pki"
 )
 
 // reason is why a condition of a cluster's MeshFederation stands as it does.
@@ -45,7 +45,7 @@ func (s *scene) unreachableStore(t *testing.T) {
 }
 
 func (s *scene) wrongStoreCA(t *testing.T) {
-	other, err := testbed.NewAuthority("somebody else")
+	other, err := pki.NewAuthority("somebody else")
 	if err != nil {
 		t.Fatal(err)
 	}

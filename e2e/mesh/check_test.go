@@ -20,6 +20,7 @@ import (
 	"github.com/causeway-mesh/causeway/e2e/mesh"
 	"github.com/causeway-mesh/causeway/e2e/testbed"
 	"github.com/causeway-mesh/causeway/e2e/wan"
+	"github.com/causeway-mesh/causeway/federation/pki"
 )
 
 // TestCheck plants one fault after another in one federation, and wants `causewayctl check` to name each with its fix.
@@ -330,7 +331,7 @@ func (d *doctor) missingCRD(t *testing.T) {
 }
 
 // issueFrom gives a cluster's issuer a new intermediate CA under root, and has its certificates reissued.
-func (d *doctor) issueFrom(t *testing.T, cluster string, root *testbed.Authority, name string) {
+func (d *doctor) issueFrom(t *testing.T, cluster string, root *pki.Authority, name string) {
 	t.Helper()
 	ca, err := root.Intermediate(name)
 	noError(t, err)
@@ -470,7 +471,7 @@ func (d *doctor) operatorsDown(t *testing.T) {
 }
 
 func (d *doctor) wrongCA(t *testing.T) {
-	foreign, err := testbed.NewAuthority("another root")
+	foreign, err := pki.NewAuthority("another root")
 	noError(t, err)
 	d.issueFrom(t, "us-west", foreign, "under another root")
 	also := []string{"link", "gateway-feed", "gossip", "clock-skew", "peer-operator", "agreement"}

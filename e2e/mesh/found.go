@@ -9,6 +9,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/e2e/testbed"
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/pki"
 )
 
 // found is Install as `causewayctl init` and `join` do it: each cluster has a root of its own.
@@ -50,7 +51,7 @@ spec: {federation: %[1]s, cluster: {name: %[2]s, region: %[2]s}, trustDomain: %[
 
 // NewRoot gives a cluster's issuer a root that no other cluster has.
 func (m *Mesh) NewRoot(ctx context.Context, c *testbed.Cluster) error {
-	root, err := testbed.NewAuthority("root of " + c.Name)
+	root, err := pki.NewAuthority("root of " + c.Name)
 	if err != nil {
 		return err
 	}
@@ -64,7 +65,7 @@ func (m *Mesh) startBuiltinStore(ctx context.Context, c *testbed.Cluster, addres
 		fmt.Sprintf("apiVersion: v1\nkind: ConfigMap\nmetadata: {name: causeway-store, namespace: %s}\ndata: {ROLE: Founder, ENDPOINT: 'https://%s'}\n", Namespace, address),
 	}
 	files := map[string]map[string][]byte{}
-	for name, subject := range map[string]testbed.Subject{
+	for name, subject := range map[string]pki.Subject{
 		"causeway-store":        {CommonName: c.Name},
 		"causeway-store-root":   {CommonName: "root"},
 		"causeway-store-server": {CommonName: "policy-store", DNSNames: []string{federation.StoreServerName(Federation)}, Addrs: addrs(c.Site.PodAddr(9))},

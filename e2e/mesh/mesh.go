@@ -14,6 +14,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/config"
 	"github.com/causeway-mesh/causeway/e2e/testbed"
+	"github.com/causeway-mesh/causeway/federation/pki"
 )
 
 const (
@@ -54,7 +55,7 @@ type Mesh struct {
 	// Step is called as each step begins, for whoever watches.
 	Step func(format string, args ...any)
 
-	root, storeCA *testbed.Authority
+	root, storeCA *pki.Authority
 	bin           string
 	mounts        errgroup.Group
 	mu            sync.Mutex // clusters are installed at the same time
@@ -80,10 +81,10 @@ func New(w *testbed.World, bin string) (*Mesh, error) {
 		Step: func(string, ...any) {},
 	}
 	var err error
-	if m.root, err = testbed.NewAuthority("demo federation root"); err != nil {
+	if m.root, err = pki.NewAuthority("demo federation root"); err != nil {
 		return nil, err
 	}
-	m.storeCA, err = testbed.NewAuthority("policy store CA")
+	m.storeCA, err = pki.NewAuthority("policy store CA")
 	return m, err
 }
 
@@ -215,7 +216,7 @@ func (m *Mesh) storeSecret(c *testbed.Cluster) (map[string][]byte, error) {
 	if u := m.UserStore; u != nil {
 		return map[string][]byte{"ca.crt": u.CA, "tls.crt": u.Cert, "tls.key": u.Key}, nil
 	}
-	client, err := m.storeCA.Issue(testbed.Subject{CommonName: c.Name})
+	client, err := m.storeCA.Issue(pki.Subject{CommonName: c.Name})
 	return map[string][]byte{"ca.crt": m.storeCA.CertPEM, "tls.crt": client.CertPEM, "tls.key": client.KeyPEM}, err
 }
 

@@ -13,6 +13,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/e2e/mesh"
 	"github.com/causeway-mesh/causeway/e2e/testbed"
+	"github.com/causeway-mesh/causeway/federation/pki"
 )
 
 // recordedFounder runs the built-in store. recordedMember has joined it, and its route table is recorded.
@@ -129,7 +130,7 @@ func (s *trustScene) changeTrust(t *testing.T) {
 	if out, err := s.ctl(t, recordedFounder, "cluster", "remove", "eu-west", "--yes", "--reason", "retired"); err != nil {
 		t.Fatalf("cluster remove: %v\n%s", err, out)
 	}
-	root, err := testbed.NewAuthority("second root of " + recordedMember)
+	root, err := pki.NewAuthority("second root of " + recordedMember)
 	noError(t, err)
 	bundle := filepath.Join(t.TempDir(), "root.crt")
 	noError(t, os.WriteFile(bundle, root.CertPEM, 0o600))

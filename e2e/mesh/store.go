@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/causeway-mesh/causeway/e2e/testbed"
+	"github.com/causeway-mesh/causeway/federation/pki"
 )
 
 // storePeerPort is where members of a store with several listen for each other.
@@ -50,7 +51,7 @@ func storeName(n int) string {
 
 func (m *Mesh) startStoreMember(n int) error {
 	name, dir := storeName(n), filepath.Join(m.World.Dir, "store", fmt.Sprint(n))
-	pair, err := m.storeCA.Issue(testbed.Subject{CommonName: "policy-store", DNSNames: []string{"policy-store"}, Addrs: addrs(m.World.Store.Addr(0, byte(n)))})
+	pair, err := m.storeCA.Issue(pki.Subject{CommonName: "policy-store", DNSNames: []string{"policy-store"}, Addrs: addrs(m.World.Store.Addr(0, byte(n)))})
 	if err != nil {
 		return err
 	}

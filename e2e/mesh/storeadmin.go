@@ -11,14 +11,14 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/causeway-mesh/causeway/e2e/testbed"
+	"github.com/causeway-mesh/causeway/federation/pki"
 )
 
 // StoreCommand is `causewayctl store <args>` where the policy store runs, as its root. It
 // returns all that the command prints; ctx bounds it.
 func (m *Mesh) StoreCommand(ctx context.Context, args ...string) (string, error) {
 	dir := filepath.Join(m.World.Dir, "store", "root")
-	pair, err := m.storeCA.Issue(testbed.Subject{CommonName: "root"})
+	pair, err := m.storeCA.Issue(pki.Subject{CommonName: "root"})
 	if err != nil {
 		return "", err
 	}
@@ -44,7 +44,7 @@ func (m *Mesh) StoreCommand(ctx context.Context, args ...string) (string, error)
 
 // StoreRoot is what a client of the policy store needs to be its root, with the members' addresses.
 func (m *Mesh) StoreRoot() (*tls.Config, []string, error) {
-	pair, err := m.storeCA.Issue(testbed.Subject{CommonName: "root"})
+	pair, err := m.storeCA.Issue(pki.Subject{CommonName: "root"})
 	if err != nil {
 		return nil, nil, err
 	}

@@ -16,16 +16,16 @@ import (
 
 	rotator "github.com/causeway-mesh/causeway/controllers/rotation"
 	"github.com/causeway-mesh/causeway/e2e/mesh"
-	"github.com/causeway-mesh/causeway/e2e/testbed"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/identity"
+	"github.com/causeway-mesh/causeway/federation/pki"
 	"github.com/causeway-mesh/causeway/federation/rotation"
 )
 
 // rotation replaces each kind of certificate under load, and then a root while a member is away.
 func (s *trustScene) rotation(t *testing.T) {
 	s.adoptByCertManager(t)
-	root, err := testbed.NewAuthority("second root of us-west")
+	root, err := pki.NewAuthority("second root of us-west")
 	noError(t, err)
 	for _, c := range []struct {
 		name, cluster string
@@ -112,7 +112,7 @@ func (s *trustScene) secretKey(t *testing.T, cluster, secret, key string) []byte
 }
 
 // switchIssuer does the user's part of "Your own issuer" in docs/reference/trust.md.
-func (s *trustScene) switchIssuer(t *testing.T, cluster string, root *testbed.Authority) {
+func (s *trustScene) switchIssuer(t *testing.T, cluster string, root *pki.Authority) {
 	bundle := filepath.Join(t.TempDir(), "root.crt")
 	noError(t, os.WriteFile(bundle, root.CertPEM, 0o600))
 	s.rotate(t, cluster, "root", "--bundle", bundle, "--wait=false")
@@ -125,7 +125,7 @@ func (s *trustScene) switchIssuer(t *testing.T, cluster string, root *testbed.Au
 }
 
 // intermediateFile writes a new intermediate as --ca takes it.
-func (s *trustScene) intermediateFile(t *testing.T, root *testbed.Authority) string {
+func (s *trustScene) intermediateFile(t *testing.T, root *pki.Authority) string {
 	ca, err := root.Intermediate("intermediate")
 	noError(t, err)
 	file := filepath.Join(t.TempDir(), "ca.pem")

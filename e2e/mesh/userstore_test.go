@@ -19,7 +19,7 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
-	"github.com/causeway-mesh/causeway/e2e/testbed"
+	"github.com/causeway-mesh/causeway/federation/pki"
 )
 
 // ownEtcd is an etcd as a user has one: on 127.0.0.1, client certificates required.
@@ -88,11 +88,11 @@ func (e *ownEtcd) files(t *testing.T) tls.Certificate {
 			t.Fatal(err)
 		}
 	}
-	ca, err := testbed.NewAuthority("a user's etcd")
+	ca, err := pki.NewAuthority("a user's etcd")
 	must(err)
-	other, err := testbed.NewAuthority("somebody else")
+	other, err := pki.NewAuthority("somebody else")
 	must(err)
-	pair, err := ca.Issue(testbed.Subject{CommonName: "etcd", Addrs: []netip.Addr{netip.MustParseAddr("127.0.0.1")}, DNSNames: []string{"localhost"}})
+	pair, err := ca.Issue(pki.Subject{CommonName: "etcd", Addrs: []netip.Addr{netip.MustParseAddr("127.0.0.1")}, DNSNames: []string{"localhost"}})
 	must(err)
 	for name, data := range map[string][]byte{"ca.crt": ca.CertPEM, "other.crt": other.CertPEM, "tls.crt": pair.CertPEM, "tls.key": pair.KeyPEM} {
 		must(os.WriteFile(e.path(name), data, 0o600))

@@ -13,7 +13,9 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/policystore"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 // agent is a cluster that follows the store and keeps a table, as the engine does: what
@@ -23,7 +25,7 @@ type agent struct {
 	store  *policystore.Store
 	dirty  chan struct{} // capacity 1: OnChange sends, follow receives; full is enough
 	state  atomic.Pointer[policystore.State]
-	table  atomic.Pointer[routing.Table]
+	table  atomic.Pointer[table.Table]
 	egress map[federation.ServicePort]routing.EgressPort
 	self   federation.ClusterName
 }
@@ -80,7 +82,7 @@ func (a *agent) changed(s policystore.State) {
 func (a *agent) follow(ctx context.Context) {
 	var (
 		router   routing.Router
-		holdings engine.Holdings
+		holdings reconcile.Holdings
 		pace     = engine.Pace{Settle: engine.DefaultConfig().Settle}
 	)
 	began := time.Now()

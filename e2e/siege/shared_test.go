@@ -78,7 +78,7 @@ func TestTwoThousandStalledReadersHoldUpNobody(t *testing.T) {
 func TestGatewaysCarryTrafficInFIPSMode(t *testing.T) {
 	s := newSiege(t)
 	fips := []string{"GODEBUG=fips140=only"}
-	west, east := s.start("eu-west", "gw-1", fips, "--full-handshakes"), s.start("us-east", "gw-1", fips)
+	west, east := s.start("eu-west", "gw-1", fips), s.start("us-east", "gw-1", fips)
 	s.join(west, east)
 	west.awaitReady()
 	s.awaitTraffic()

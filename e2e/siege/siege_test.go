@@ -28,7 +28,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation/identity/identitytest"
 	"github.com/causeway-mesh/causeway/federation/polltest"
 	"github.com/causeway-mesh/causeway/federation/routefeed"
-	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/table"
 	"github.com/causeway-mesh/causeway/federation/testport"
 	"github.com/causeway-mesh/causeway/internal/testneed"
 )
@@ -58,7 +58,7 @@ type siege struct {
 type feed struct {
 	server  *routefeed.Server
 	address string
-	table   routing.Table
+	table   table.Table
 }
 
 // replica is one gateway process.
@@ -93,13 +93,13 @@ func newSiege(t *testing.T) *siege {
 	t.Cleanup(func() { cancel(); wg.Wait() })
 	for _, c := range []federation.ClusterName{"eu-west", "us-east"} {
 		l := bind(t)
-		f := &feed{address: l.Addr().String(), table: routing.Table{
-			Self: c, Federation: "prod", Peers: map[federation.ClusterName]routing.Peer{},
-			Routes: map[federation.ServicePort]routing.Route{}, Served: map[federation.ServicePort]routing.Served{},
+		f := &feed{address: l.Addr().String(), table: table.Table{
+			Self: c, Federation: "prod", Peers: map[federation.ClusterName]table.Peer{},
+			Routes: map[federation.ServicePort]table.Route{}, Served: map[federation.ServicePort]table.Served{},
 		}}
 		f.server = routefeed.NewServer(routefeed.ServerDeps{
 			TLS: s.ca.Source(id(c, identity.RoleOperator)).ServerConfig(identity.Exactly(id(c, identity.RoleGateway))),
-			Log: slog.New(slog.DiscardHandler), OnReport: func(routing.GatewayReport) {}, OnGone: func(string) {},
+			Log: slog.New(slog.DiscardHandler), OnReport: func(table.GatewayReport) {}, OnGone: func(string) {},
 		})
 		s.feeds[c] = f
 		wg.Go(func() { _ = f.server.Serve(ctx, l) })
@@ -111,15 +111,15 @@ func newSiege(t *testing.T) *siege {
 // export makes us-east serve a port, and returns where eu-west's clients reach it.
 func (s *siege) export(port federation.ServicePort, appProtocol, endpoint string) string {
 	egress := testport.Reserve(s.t)
-	s.feeds["eu-west"].table.Routes[port] = routing.Route{Port: port, EgressPort: netip.MustParseAddrPort(egress).Port(), AppProtocol: appProtocol,
-		Tiers: []routing.Tier{{Region: "us-east", Targets: []routing.Target{{Cluster: "us-east", Weight: 1}}}}}
-	s.feeds["us-east"].table.Served[port] = routing.Served{Port: port, Endpoints: []string{endpoint}}
+	s.feeds["eu-west"].table.Routes[port] = table.Route{Port: port, EgressPort: netip.MustParseAddrPort(egress).Port(), AppProtocol: appProtocol,
+		Tiers: []table.Tier{{Region: "us-east", Targets: []table.Target{{Cluster: "us-east", Weight: 1}}}}}
+	s.feeds["us-east"].table.Served[port] = table.Served{Port: port, Endpoints: []string{endpoint}}
 	return egress
 }
 
 // join tells both clusters of the gateways that they have.
 func (s *siege) join(replicas ...*replica) {
-	peers := map[federation.ClusterName]routing.Peer{}
+	peers := map[federation.ClusterName]table.Peer{}
 	for _, r := range replicas {
 		p := peers[r.cluster]
 		p.Cluster, p.Region, p.TrustDomain = r.cluster, federation.Region(r.cluster), domain
@@ -130,7 +130,7 @@ func (s *siege) join(replicas ...*replica) {
 		next := f.table
 		next.Peers = maps.Clone(peers)
 		delete(next.Peers, name)
-		next.Version = routing.TableVersion{Epoch: 1, Feeder: "op", Sequence: f.table.Version.Sequence + 1}
+		next.Version = table.Version{Epoch: 1, Feeder: "op", Sequence: f.table.Version.Sequence + 1}
 		f.table = next
 		f.server.Publish(next)
 	}

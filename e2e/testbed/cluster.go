@@ -21,6 +21,7 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 
 	"github.com/causeway-mesh/causeway/e2e/wan"
+	"github.com/causeway-mesh/causeway/federation/pki"
 )
 
 // startTimeout bounds the start of one cluster on a busy machine.
@@ -40,7 +41,7 @@ type Cluster struct {
 
 	w         *World
 	dir       string
-	authority *Authority // of everything inside the cluster: API server, etcd, clients
+	authority *pki.Authority // of everything inside the cluster: API server, etcd, clients
 	rest      *rest.Config
 	client    *kubernetes.Clientset
 
@@ -89,12 +90,12 @@ func (c *Cluster) writePKI(context.Context) (err error) {
 	if err := os.MkdirAll(c.dir, 0o755); err != nil {
 		return err
 	}
-	if c.authority, err = NewAuthority(c.Name + "-kubernetes"); err != nil {
+	if c.authority, err = pki.NewAuthority(c.Name + "-kubernetes"); err != nil {
 		return err
 	}
 	api := c.Site.APIServerAddr()
 	local := []netip.Addr{api, netip.MustParseAddr("127.0.0.1"), netip.MustParseAddr("10.96.0.1")}
-	pairs := map[string]Subject{
+	pairs := map[string]pki.Subject{
 		"apiserver": {CommonName: "kube-apiserver", Addrs: local, DNSNames: []string{"localhost", "kubernetes", "kubernetes.default", "kubernetes.default.svc"}},
 		"etcd":      {CommonName: "etcd", Addrs: []netip.Addr{api}},
 		"etcd-user": {CommonName: "kube-apiserver-etcd-client"},
@@ -108,7 +109,7 @@ func (c *Cluster) writePKI(context.Context) (err error) {
 		files[name+".crt"], files[name+".key"] = pair.CertPEM, pair.KeyPEM
 	}
 	// Any key pair will do to sign tokens with.
-	sa, err := c.authority.Issue(Subject{CommonName: "service-accounts"})
+	sa, err := c.authority.Issue(pki.Subject{CommonName: "service-accounts"})
 	if err != nil {
 		return err
 	}
@@ -204,7 +205,7 @@ func (c *Cluster) readyz(ctx context.Context, client *http.Client) error {
 	return nil
 }
 
-func (c *Cluster) httpClient(pair KeyPair) (*http.Client, func(), error) {
+func (c *Cluster) httpClient(pair pki.KeyPair) (*http.Client, func(), error) {
 	cert, err := tls.X509KeyPair(pair.CertPEM, pair.KeyPEM)
 	if err != nil {
 		return nil, nil, err

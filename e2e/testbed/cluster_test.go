@@ -17,6 +17,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/tools/clientcmd"
+
+	"github.com/causeway-mesh/causeway/federation/pki"
 )
 
 const checkout = `
@@ -140,7 +142,7 @@ func awaitReadyAddresses(ctx context.Context, t *testing.T, c *Cluster, want []s
 }
 
 func certificate(ctx context.Context, t *testing.T, c *Cluster) {
-	root, err := NewAuthority("root")
+	root, err := pki.NewAuthority("root")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -7,6 +7,8 @@ import (
 	"os"
 	"strings"
 	"time"
+
+	"github.com/causeway-mesh/causeway/federation/pki"
 )
 
 // heap by default keeps Go's collector busy rather than the machine's memory: several control
@@ -50,7 +52,7 @@ func (c *Cluster) startAPIServer(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	pair, err := c.authority.Issue(Subject{CommonName: "admin", Organizations: Admin().Groups})
+	pair, err := c.authority.Issue(pki.Subject{CommonName: "admin", Organizations: Admin().Groups})
 	if err != nil {
 		return err
 	}

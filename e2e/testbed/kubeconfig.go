@@ -9,6 +9,8 @@ import (
 
 	"k8s.io/client-go/tools/clientcmd"
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
+
+	"github.com/causeway-mesh/causeway/federation/pki"
 )
 
 // Identity is a client of a cluster's API server.
@@ -40,7 +42,7 @@ func (c *Cluster) Kubeconfig(id Identity) (string, error) {
 }
 
 func (c *Cluster) kubeconfig(id Identity, server string) (*clientcmdapi.Config, error) {
-	pair, err := c.authority.Issue(Subject{CommonName: id.User, Organizations: id.Groups})
+	pair, err := c.authority.Issue(pki.Subject{CommonName: id.User, Organizations: id.Groups})
 	if err != nil {
 		return nil, err
 	}

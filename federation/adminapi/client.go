@@ -49,11 +49,7 @@ func (c *Client) Explain(ctx context.Context, service string) ([]explain.Service
 // ExplainRequest is Explain for one service, with what each port's HTTPRoutes or GRPCRoutes do with a request.
 func (c *Client) ExplainRequest(ctx context.Context, service string, request explain.Request) ([]explain.Service, error) {
 	query := url.Values{serviceParameter: {service}, methodParameter: {request.Method}, pathParameter: {request.Path}, headerParameter: request.Headers}
-	services, err := call[[]explain.Service](ctx, c, explainRoute, query, nil)
-	if len(services) > 0 && services[0].Request == nil { // an older operator ignores the parameters
-		return nil, fmt.Errorf("querying %s: %w", c.name, &StatusError{Code: http.StatusNotFound})
-	}
-	return services, err
+	return call[[]explain.Service](ctx, c, explainRoute, query, nil)
 }
 
 // Latency returns the round trips between all regions. Only the leader answers.

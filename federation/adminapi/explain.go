@@ -58,9 +58,6 @@ func (s *Server) addHTTPRules(services []explain.Service, asked *request) (err e
 		for n := range rules {
 			one.HTTPRules = append(one.HTTPRules, describeRule(&rules[n]))
 		}
-		if len(rules) > 0 {
-			one.IgnoreHTTPRules = view.GatewaysWithoutHTTPRules()
-		}
 		if asked == nil {
 			continue
 		}

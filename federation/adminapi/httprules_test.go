@@ -4,8 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
-	"net/http/httptest"
-	"net/url"
 	"strings"
 	"testing"
 
@@ -84,18 +82,5 @@ func TestExplainRefusesAMalformedRequest(t *testing.T) {
 		if w := routedFixture().do("GET /v1/explain?"+query, ""); w.Code != http.StatusBadRequest || !strings.Contains(w.Body.String(), want) {
 			t.Errorf("%s: %d %s", query, w.Code, w.Body)
 		}
-	}
-}
-
-func TestAnOlderOperatorDoesNotPassForOneWithoutRoutes(t *testing.T) {
-	f := routedFixture()
-	older := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		r.URL.RawQuery = "service=shop/orders"
-		f.mux.ServeHTTP(w, r)
-	}))
-	defer older.Close()
-	client := NewClient("operator", url.URL{Scheme: "http", Host: older.Listener.Addr().String()}, older.Client().Transport)
-	if _, err := client.ExplainRequest(t.Context(), "shop/orders", explain.Request{}); err == nil || !strings.Contains(err.Error(), "upgrade it") {
-		t.Errorf("got %v", err)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/explain"
 	"github.com/causeway-mesh/causeway/federation/internal/latency"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // latencyLog is the matrix with its clock and its lock.
@@ -38,7 +39,7 @@ func (s *Server) Run(ctx context.Context) error {
 	}
 }
 
-func (l *latencyLog) observe(v *engine.View) {
+func (l *latencyLog) observe(v *reconcile.View) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if v.Leading {

@@ -7,14 +7,14 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/explain"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 func TestTheLeaderServesLatencyAndItsHistory(t *testing.T) {
 	f := newFixture()
-	f.engine.view = engine.View{
-		Members: []engine.MemberView{{Member: federation.Member{Name: "a", Region: "east"}}, {Member: federation.Member{Name: "b", Region: "west"}}},
+	f.engine.view = reconcile.View{
+		Members: []reconcile.MemberView{{Member: federation.Member{Name: "a", Region: "east"}}, {Member: federation.Member{Name: "b", Region: "west"}}},
 		Legs:    []federation.Leg{{From: "a", To: "b", Up: true, RTT: 64 * time.Millisecond}},
 	}
 	c := serve(t, f.mux)

@@ -13,6 +13,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation/explain"
 	"github.com/causeway-mesh/causeway/federation/internal/callgraph"
 	"github.com/causeway-mesh/causeway/federation/plan"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 	"github.com/causeway-mesh/causeway/federation/routing"
 )
 
@@ -88,7 +89,7 @@ func (s *Server) plan(w http.ResponseWriter, r *http.Request) {
 }
 
 // staleWarning returns "" if the operator's copy of the policy store is current.
-func staleWarning(s engine.StoreStatus) string {
+func staleWarning(s reconcile.StoreStatus) string {
 	if s.Connected || s.Age < staleAfter {
 		return ""
 	}

@@ -7,17 +7,17 @@ import (
 	"sync"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/explain"
 	"github.com/causeway-mesh/causeway/federation/internal/latency"
 	"github.com/causeway-mesh/causeway/federation/plan"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 	"github.com/causeway-mesh/causeway/federation/routing"
 	"github.com/causeway-mesh/causeway/federation/version"
 )
 
 // Engine is the part of *engine.Engine that a Server reads.
 type Engine interface {
-	View() *engine.View
+	View() *reconcile.View
 	Explain(only func(federation.ServicePort) bool) ([]routing.Decision, error)
 	Plan(plan.Change) (plan.Plan, error)
 	Fleet() (routing.Fleet, error)

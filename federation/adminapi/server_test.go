@@ -14,19 +14,20 @@ import (
 	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/explain"
 	"github.com/causeway-mesh/causeway/federation/plan"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 	"github.com/causeway-mesh/causeway/federation/routing"
 	"github.com/causeway-mesh/causeway/federation/version"
 )
 
 // fakeEngine leads us-east, in a federation with us-west, unless err is set.
 type fakeEngine struct {
-	view      engine.View
+	view      reconcile.View
 	decisions []routing.Decision
 	err       error
 	planned   plan.Change
 }
 
-func (e *fakeEngine) View() *engine.View { return &e.view }
+func (e *fakeEngine) View() *reconcile.View { return &e.view }
 
 func (e *fakeEngine) Explain(only func(federation.ServicePort) bool) (out []routing.Decision, err error) {
 	for _, d := range e.decisions {
@@ -58,7 +59,7 @@ type fixture struct {
 }
 
 func newFixture() fixture {
-	f := fixture{engine: &fakeEngine{view: engine.View{Self: "us-east"}}, mux: http.NewServeMux()}
+	f := fixture{engine: &fakeEngine{view: reconcile.View{Self: "us-east"}}, mux: http.NewServeMux()}
 	f.server = NewServer(Deps{
 		Engine: f.engine, Replica: "op-1", Federation: func() string { return "prod" },
 		ParsePolicy: func(author federation.ClusterName, object []byte) (federation.Policy, error) {
@@ -143,12 +144,12 @@ func TestPlanOfManyTinyElementsCostsLittle(t *testing.T) {
 // A stale plan that reports no change would let a pipeline continue.
 func TestPlanWarnsOfAnUnreachableStore(t *testing.T) {
 	for _, c := range []struct {
-		store engine.StoreStatus
+		store reconcile.StoreStatus
 		stale bool
 	}{
-		{engine.StoreStatus{Connected: true, Age: time.Hour}, false},
-		{engine.StoreStatus{Age: staleAfter - time.Second}, false}, // reconnecting
-		{engine.StoreStatus{Age: 90 * time.Second, Message: "connection refused"}, true},
+		{reconcile.StoreStatus{Connected: true, Age: time.Hour}, false},
+		{reconcile.StoreStatus{Age: staleAfter - time.Second}, false}, // reconnecting
+		{reconcile.StoreStatus{Age: 90 * time.Second, Message: "connection refused"}, true},
 	} {
 		f := newFixture()
 		f.engine.view.Store = c.store

@@ -10,8 +10,6 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 
 	"github.com/causeway-mesh/causeway/federation/backoff"
 	pb "github.com/causeway-mesh/causeway/federation/callerfeed/callerpb"
@@ -32,10 +30,6 @@ func (r *Registry) Follow(ctx context.Context, conn grpc.ClientConnInterface, lo
 		var again <-chan time.Time
 		if wanted {
 			err := r.subscribe(ctx, pb.NewCallerFeedClient(conn), toggled)
-			if status.Code(err) == codes.Unimplemented {
-				log.Warn("this operator is too old to say which pod has which address: upgrade it, or rules that name callers match nobody")
-				return
-			}
 			log.Debug("the operator's feed of callers has ended", "error", err)
 			again = time.After(retry.Next())
 		}

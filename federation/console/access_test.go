@@ -5,13 +5,13 @@ import (
 	"testing"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 func TestServicesThatTheClusterMayNotCallAreListed(t *testing.T) {
 	closed := federation.Export{Cluster: "west", Audience: &federation.Audience{Restricted: true}}
 	r := newRig()
-	r.change(func(v *engine.View) {
+	r.change(func(v *reconcile.View) {
 		v.Exports = map[federation.ServiceName][]federation.Export{
 			{Namespace: "bank", Name: "vault"}: {closed},
 			checkout.Service:                   {closed, {Cluster: "east-1"}},

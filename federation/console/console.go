@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation/adminapi"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 const (
@@ -27,7 +27,7 @@ var web embed.FS
 // Deps is what a Console needs. All fields are required.
 type Deps struct {
 	// View returns what the engine knows now.
-	View func() *engine.View
+	View func() *reconcile.View
 	// API is served beside the page. Its Run is the caller's to call.
 	API *adminapi.Server
 	// Replica is the name of this operator replica.
@@ -41,7 +41,7 @@ type Console struct {
 	deps Deps
 
 	mu       sync.Mutex // guards what follows
-	view     *engine.View
+	view     *reconcile.View
 	viewAt   time.Time // when view was first seen
 	timeline timeline
 	homes    homes
@@ -88,7 +88,7 @@ func (c *Console) Handler() http.Handler {
 
 // moment is what the console knows at one time. Nobody changes it.
 type moment struct {
-	*engine.View
+	*reconcile.View
 	// age is for how long the engine has made no newer View.
 	age time.Duration
 	// events are those that the console has noted itself, the oldest first; revision grows with each.

@@ -15,8 +15,8 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/adminapi"
-	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/explain"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 	"github.com/causeway-mesh/causeway/federation/routing"
 )
 
@@ -29,7 +29,7 @@ type rig struct {
 	in     routing.Inputs
 	router routing.Router
 	now    time.Duration
-	view   atomic.Pointer[engine.View]
+	view   atomic.Pointer[reconcile.View]
 }
 
 func newRig() *rig {
@@ -54,26 +54,26 @@ func newRig() *rig {
 func (r *rig) round(down ...federation.Region) {
 	r.now += time.Second
 	r.in.Verdicts = map[federation.ClusterName]federation.Verdict{}
-	var members []engine.MemberView
+	var members []reconcile.MemberView
 	for _, name := range []federation.ClusterName{"east-1", "east-2", "eu", "west"} {
 		m := r.in.Members[name]
 		verdict := federation.Verdict{Kind: federation.Reachable, RTT: map[federation.Region]time.Duration{"east": 60, "west": 140}[m.Region] * time.Millisecond}
 		if slices.Contains(down, m.Region) {
 			verdict.Kind, verdict.Cause = federation.ClusterDown, "nobody reaches it"
 		}
-		r.in.Verdicts[name], members = verdict, append(members, engine.MemberView{Member: m, Self: name == "eu", Verdict: verdict})
+		r.in.Verdicts[name], members = verdict, append(members, reconcile.MemberView{Member: m, Self: name == "eu", Verdict: verdict})
 	}
 	r.router.Update(r.in, routing.News{}, r.now)
-	r.change(func(v *engine.View) {
+	r.change(func(v *reconcile.View) {
 		v.Members, v.Decisions, v.Table.Sequence = members, r.router.Decisions(), r.router.Changes()
 	})
 }
 
 // change publishes an edited copy of the View, and has the console look at it.
-func (r *rig) change(edit func(*engine.View)) {
-	v := engine.View{
-		Configured: true, Leading: true, StoreSynced: true, Self: "eu", Store: engine.StoreStatus{Connected: true},
-		Gossip: engine.GossipStatus{Running: true}, Gateways: []engine.GatewayView{{Connected: true}},
+func (r *rig) change(edit func(*reconcile.View)) {
+	v := reconcile.View{
+		Configured: true, Leading: true, StoreSynced: true, Self: "eu", Store: reconcile.StoreStatus{Connected: true},
+		Gossip: reconcile.GossipStatus{Running: true}, Gateways: []reconcile.GatewayView{{Connected: true}},
 	}
 	if last := r.view.Load(); last != nil {
 		v = *last
@@ -172,8 +172,8 @@ func TestSilentSourcesAreNamed(t *testing.T) {
 	if got := get[overview](t, r, "/api/overview").Warnings; len(got) > 0 {
 		t.Errorf("a healthy operator warns: %q", got)
 	}
-	r.change(func(v *engine.View) {
-		v.Store, v.Gateways = engine.StoreStatus{Reason: "Unreachable", Age: time.Minute}, nil
+	r.change(func(v *reconcile.View) {
+		v.Store, v.Gateways = reconcile.StoreStatus{Reason: "Unreachable", Age: time.Minute}, nil
 	})
 	want := []string{
 		"The policy store was last heard 1m0s ago (Unreachable). Members, policies, drains and drills are as of then.",
@@ -186,7 +186,7 @@ func TestSilentSourcesAreNamed(t *testing.T) {
 
 func TestTheListOfServicesIsBoundedAndTheFilterFindsTheRest(t *testing.T) {
 	r := newRig()
-	r.change(func(v *engine.View) {
+	r.change(func(v *reconcile.View) {
 		d := v.Decisions[checkout]
 		v.Decisions = map[federation.ServicePort]routing.Decision{}
 		for i := range 2 * maxListedPorts {
@@ -221,7 +221,7 @@ func TestADeadClusterDoesNotHideASlowPair(t *testing.T) {
 func TestOnlyTheLeaderKeepsConnections(t *testing.T) {
 	r := newRig()
 	for leading, want := range map[bool]string{true: "", false: "close"} {
-		r.change(func(v *engine.View) { v.Leading = leading })
+		r.change(func(v *reconcile.View) { v.Leading = leading })
 		w := httptest.NewRecorder()
 		r.Handler().ServeHTTP(w, httptest.NewRequest(http.MethodGet, "http://localhost/api/overview", nil))
 		if got := w.Header().Get("Connection"); got != want {

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 	"github.com/causeway-mesh/causeway/federation/routing"
 )
 
@@ -30,7 +30,7 @@ func (c degradedCluster) String() string {
 	}
 }
 
-func degradedClusters(v *engine.View) map[federation.ClusterName]degradedCluster {
+func degradedClusters(v *reconcile.View) map[federation.ClusterName]degradedCluster {
 	out := map[federation.ClusterName]degradedCluster{}
 	for port, c := range v.Degraded() {
 		one, known := out[c.Cluster]
@@ -44,7 +44,7 @@ func degradedClusters(v *engine.View) map[federation.ClusterName]degradedCluster
 }
 
 // degradedEvents has an event for each cluster that begins or ceases to be degraded for any port.
-func (t *timeline) degradedEvents(v *engine.View) (out []event) {
+func (t *timeline) degradedEvents(v *reconcile.View) (out []event) {
 	next := degradedClusters(v)
 	for name, c := range next {
 		if !t.degraded[name] {

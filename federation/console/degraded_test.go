@@ -6,18 +6,18 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 	"github.com/causeway-mesh/causeway/federation/routing"
 )
 
 // degrade shows checkout as the engine does when gateways have that evidence against east-1, its only nearby exporter.
-func (r *rig) degrade(evidence federation.Degradation, failovers ...engine.FailoverEvent) {
+func (r *rig) degrade(evidence federation.Degradation, failovers ...reconcile.FailoverEvent) {
 	east := routing.Candidate{Cluster: "east-1", Region: "east", In: true, Reason: routing.ReasonHealthy, Want: 1000, Share: 1000 - evidence.Moved}
 	if !evidence.IsZero() {
 		east.Reason, east.Degraded, east.Left = routing.ReasonDegraded, evidence, evidence.Moved >= 500
 	}
 	west := routing.Candidate{Cluster: "west", Region: "west", In: true, Tier: 1, Reason: routing.ReasonHealthy, Share: evidence.Moved}
-	r.change(func(v *engine.View) {
+	r.change(func(v *reconcile.View) {
 		v.Decisions = map[federation.ServicePort]routing.Decision{checkout: {Port: checkout, Candidates: []routing.Candidate{east, west}}}
 		v.Failovers = slices.Concat(v.Failovers, failovers)
 	})
@@ -39,7 +39,7 @@ func TestADegradedClusterIsShownWithItsEvidence(t *testing.T) {
 	r.degrade(federation.Degradation{Symptom: federation.SymptomAbandoned, Here: 410})
 	want(routeDegraded, "41 % abandoned here, and no other cluster is known to do better")
 	r.degrade(federation.Degradation{Symptom: federation.SymptomAbandoned, Here: 410, Other: "west", Moved: 950},
-		engine.FailoverEvent{ID: 1, At: time.Now(), From: "east-1", To: "west", Cause: "Degraded", Ports: []federation.ServicePort{checkout}})
+		reconcile.FailoverEvent{ID: 1, At: time.Now(), From: "east-1", To: "west", Cause: "Degraded", Ports: []federation.ServicePort{checkout}})
 	want(routeMoved, compared)
 	if s := get[overview](t, r, "/api/overview").Services; !slices.Equal(s.MovedFrom, []departure{{"east", "degraded"}}) {
 		t.Errorf("moved from %v", s.MovedFrom)

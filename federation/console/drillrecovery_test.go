@@ -5,18 +5,18 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 func TestADrillsFailoverHasTheRecoveryTimeOfItsReport(t *testing.T) {
 	for run, want := range map[string]float64{"last": 146, "earlier": 90, "forgotten": 0} {
 		r := newRig()
-		r.change(func(v *engine.View) {
+		r.change(func(v *reconcile.View) {
 			v.DrillRuns = map[string]federation.DrillRun{"east": {
 				Run: "last", Phase: federation.DrillPassed, Readings: []federation.DrillReading{{Injected: true, Steady: 146 * time.Millisecond}},
 				History: []federation.DrillResult{{Run: "earlier", Phase: federation.DrillPassed, Recovery: 90 * time.Millisecond}},
 			}}
-			v.Failovers = []engine.FailoverEvent{{
+			v.Failovers = []reconcile.FailoverEvent{{
 				ID: 1, At: time.Now(), From: "east-1", To: "west", Cause: "LinkDown", Drill: "east", Run: run, Recovery: 708 * time.Millisecond,
 			}}
 		})

@@ -10,7 +10,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/drill"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // drillSummary is the last run of a drill, in the list of all.
@@ -62,7 +62,7 @@ func drillRecovery(last federation.DrillRun, run string) time.Duration {
 }
 
 // drillEvents has one event for each run that the store remembers, at its start.
-func drillEvents(v *engine.View) (out []event) {
+func drillEvents(v *reconcile.View) (out []event) {
 	for _, name := range slices.Sorted(maps.Keys(v.DrillRuns)) {
 		run := drill.Proven(v.DrillRuns[name])
 		out = append(out, drillEvent(name, run.Phase, run.Began, run.Message))

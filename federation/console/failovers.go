@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/explain"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 	"github.com/causeway-mesh/causeway/federation/routing"
 )
 
@@ -52,8 +52,8 @@ type cause struct{ name, evidence string }
 // replaced, never written to.
 type failoverCauses map[uint64]cause
 
-func (c failoverCauses) next(v *engine.View) (next failoverCauses, changed bool) {
-	if !slices.ContainsFunc(v.Failovers, func(f engine.FailoverEvent) bool { _, known := c[f.ID]; return !known }) {
+func (c failoverCauses) next(v *reconcile.View) (next failoverCauses, changed bool) {
+	if !slices.ContainsFunc(v.Failovers, func(f reconcile.FailoverEvent) bool { _, known := c[f.ID]; return !known }) {
 		return c, false
 	}
 	next = make(failoverCauses, len(v.Failovers))
@@ -66,7 +66,7 @@ func (c failoverCauses) next(v *engine.View) (next failoverCauses, changed bool)
 	return next, true
 }
 
-func causeOf(v *engine.View, f engine.FailoverEvent) cause {
+func causeOf(v *reconcile.View, f reconcile.FailoverEvent) cause {
 	if verdict := member(v, f.From).Verdict; verdict.Kind.Dead() && federation.VerdictKind(f.Cause).Dead() {
 		return cause{f.Cause, verdict.Cause}
 	}
@@ -81,8 +81,8 @@ func causeOf(v *engine.View, f engine.FailoverEvent) cause {
 }
 
 // member returns the zero value for a cluster that has left.
-func member(v *engine.View, name federation.ClusterName) (m engine.MemberView) {
-	if i, found := slices.BinarySearchFunc(v.Members, name, func(m engine.MemberView, name federation.ClusterName) int { return cmp.Compare(m.Name, name) }); found {
+func member(v *reconcile.View, name federation.ClusterName) (m reconcile.MemberView) {
+	if i, found := slices.BinarySearchFunc(v.Members, name, func(m reconcile.MemberView, name federation.ClusterName) int { return cmp.Compare(m.Name, name) }); found {
 		return v.Members[i]
 	}
 	return m
@@ -95,7 +95,7 @@ func (m moment) failoverEvents() []event {
 		from              federation.Region
 		cause, drill, run string
 	}
-	var incidents [][]engine.FailoverEvent
+	var incidents [][]reconcile.FailoverEvent
 	latest := map[key]int{}
 	for _, f := range m.Failovers {
 		k := key{member(m.View, f.From).Region, m.causes[f.ID].name, f.Drill, f.Run}
@@ -111,7 +111,7 @@ func (m moment) failoverEvents() []event {
 	return out
 }
 
-func (m moment) failoverEvent(incident []engine.FailoverEvent) event {
+func (m moment) failoverEvent(incident []reconcile.FailoverEvent) event {
 	f := incident[0]
 	e := event{At: f.At, Kind: kindFailover, Tone: toneWarn, Drill: f.Drill}
 	var from, to []federation.ClusterName

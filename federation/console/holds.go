@@ -4,12 +4,12 @@ import (
 	"fmt"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 	"github.com/causeway-mesh/causeway/federation/routing"
 )
 
 // holdEvents has one event for the services whose hold of a cluster has begun, or has ended, in the same way.
-func (t *timeline) holdEvents(v *engine.View) (out []event) {
+func (t *timeline) holdEvents(v *reconcile.View) (out []event) {
 	type change struct {
 		title, detail string
 		tone          tone
@@ -38,7 +38,7 @@ func (t *timeline) holdEvents(v *engine.View) (out []event) {
 	return sortedByTitle(out)
 }
 
-func howReleased(v *engine.View, service federation.ServiceName, h federation.Hold) string {
+func howReleased(v *reconcile.View, service federation.ServiceName, h federation.Hold) string {
 	if p := routing.Rule(v.InForce(), service, v.Exports[service]).Policy; p != nil && p.HoldAfter > 0 && p.Release > h.Release {
 		return fmt.Sprintf("by release %d of the policy %s", p.Release, h.Policy)
 	}

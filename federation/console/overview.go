@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/explain"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 	"github.com/causeway-mesh/causeway/federation/version"
 )
 
@@ -88,7 +88,7 @@ func (c *Console) serveOverview(w http.ResponseWriter, r *http.Request) {
 
 // sortPairs puts the pairs that need a look first, the worst at the start, and counts them. Links that
 // are down or silent because a cluster is down need none: the cluster is reported by itself.
-func sortPairs(v *engine.View, pairs []explain.RegionPair) (troubled int) {
+func sortPairs(v *reconcile.View, pairs []explain.RegionPair) (troubled int) {
 	hasDead := map[string]bool{}
 	for _, m := range v.Members {
 		hasDead[string(m.Region)] = hasDead[string(m.Region)] || m.Verdict.Kind.Dead()
@@ -110,7 +110,7 @@ func sortPairs(v *engine.View, pairs []explain.RegionPair) (troubled int) {
 	return troubled
 }
 
-func regions(v *engine.View, pairs []explain.RegionPair, failing map[federation.ClusterName]bool) []region {
+func regions(v *reconcile.View, pairs []explain.RegionPair, failing map[federation.ClusterName]bool) []region {
 	byName, traffic := map[federation.Region]*region{}, v.RegionTraffic()
 	var own federation.Region
 	degraded := map[federation.ClusterName]string{}
@@ -128,7 +128,7 @@ func regions(v *engine.View, pairs []explain.RegionPair, failing map[federation.
 		}
 		r.Clusters = append(r.Clusters, cluster{
 			Name: m.Name, Verdict: m.Verdict.Kind, Down: m.Verdict.Kind.Dead(), Cause: m.Verdict.Cause, AgeMS: m.Verdict.Age.Milliseconds(), Degraded: degraded[m.Name], Failing: failing[m.Name], Via: m.Via,
-			Drained: slices.ContainsFunc(v.Drains, func(d engine.HeldDrain) bool { return d.Holds && d.Covers(m.Member, federation.ServiceName{}) }),
+			Drained: slices.ContainsFunc(v.Drains, func(d reconcile.HeldDrain) bool { return d.Holds && d.Covers(m.Member, federation.ServiceName{}) }),
 		})
 	}
 	for i, p := range pairs {
@@ -143,7 +143,7 @@ func regions(v *engine.View, pairs []explain.RegionPair, failing map[federation.
 	return out
 }
 
-func warnings(v *engine.View) []string {
+func warnings(v *reconcile.View) []string {
 	out := []string{}
 	if !v.Leading || !v.Configured {
 		return out
@@ -159,7 +159,7 @@ func warnings(v *engine.View) []string {
 	note(v.StoreSynced && !v.Store.Connected && v.Store.Age >= storeStaleAfter,
 		"The policy store was last heard "+v.Store.Age.Round(time.Second).String()+" ago ("+v.Store.Reason+"). Members, policies, drains and drills are as of then.")
 	note(!v.Gossip.Running, "Gossip is not running ("+v.Gossip.Reason+"). Other clusters' health and latency are not updated.")
-	note(!slices.ContainsFunc(v.Gateways, func(g engine.GatewayView) bool { return g.Connected }), "No gateway reports to this operator. This cluster's traffic and latency are unknown.")
+	note(!slices.ContainsFunc(v.Gateways, func(g reconcile.GatewayView) bool { return g.Connected }), "No gateway reports to this operator. This cluster's traffic and latency are unknown.")
 	note(v.APIServerLost, "This cluster's API server does not answer. Local endpoints are as last seen.")
 	note(v.LeaseLost && !v.APIServerLost, "This cluster's API server delays or refuses writes. Endpoints are current; imports, policies and promotions wait.")
 	const shown = 3

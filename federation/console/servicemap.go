@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/explain"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // A map shows what a reader can take in. The rest is counted, and a click away.
@@ -219,7 +219,7 @@ func (c *Console) serveMap(w http.ResponseWriter, r *http.Request) {
 			causes[service] = d
 		}
 		if known && service == view.around && (centre == nil || d.Graver(centre)) {
-			centre, centreTone = &d, now.port(now.Decisions[port], engine.PortTraffic{}).Tone
+			centre, centreTone = &d, now.port(now.Decisions[port], reconcile.PortTraffic{}).Tone
 		}
 	}
 	graph := now.CallGraph()

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/explain"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 	"github.com/causeway-mesh/causeway/federation/routing"
 	"github.com/causeway-mesh/causeway/federation/table"
 )
@@ -150,7 +150,7 @@ func (m moment) ports(only *federation.ServiceName) []port {
 	return out
 }
 
-func (m moment) port(d routing.Decision, traffic engine.PortTraffic) port {
+func (m moment) port(d routing.Decision, traffic reconcile.PortTraffic) port {
 	winner, served := d.Winner()
 	p := port{
 		Service: d.Port.Service.String(), Port: d.Port.PortText(), State: routeOK, To: place{winner.Cluster, winner.Region},

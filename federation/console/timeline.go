@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // timeline notes what a View shows only as a state: verdicts, degraded clusters, drains, rollouts and holds.
@@ -28,7 +28,7 @@ type timeline struct {
 	holds    federation.Holds
 }
 
-func (t *timeline) observe(v *engine.View, now time.Time) {
+func (t *timeline) observe(v *reconcile.View, now time.Time) {
 	if !v.Leading {
 		*t = timeline{revision: t.revision}
 		return
@@ -63,12 +63,12 @@ func (t *timeline) observe(v *engine.View, now time.Time) {
 }
 
 // verdictEvents has one event for the clusters of a region that have changed to the same verdict.
-func (t *timeline) verdictEvents(v *engine.View) (out []event) {
+func (t *timeline) verdictEvents(v *reconcile.View) (out []event) {
 	type change struct {
 		region federation.Region
 		kind   federation.VerdictKind
 	}
-	changed := map[change][]engine.MemberView{}
+	changed := map[change][]reconcile.MemberView{}
 	next := make(map[federation.ClusterName]federation.VerdictKind, len(v.Members))
 	for _, m := range v.Members {
 		was, known := t.verdicts[m.Name]
@@ -98,7 +98,7 @@ func (t *timeline) verdictEvents(v *engine.View) (out []event) {
 	return sortedByTitle(out)
 }
 
-func (t *timeline) drainEvents(v *engine.View) (out []event) {
+func (t *timeline) drainEvents(v *reconcile.View) (out []event) {
 	next := map[federation.PolicyID]federation.Drain{}
 	for _, d := range v.Drains {
 		if !d.Holds {
@@ -139,7 +139,7 @@ type rolloutStep struct {
 	wave       int
 }
 
-func (t *timeline) rolloutEvents(v *engine.View) (out []event) {
+func (t *timeline) rolloutEvents(v *reconcile.View) (out []event) {
 	next := make(map[federation.PolicyID]rolloutStep, len(v.Policies))
 	for _, p := range v.Policies {
 		step := rolloutStep{p.Generation, p.Standing.Phase, p.Standing.Wave}
@@ -158,7 +158,7 @@ func (t *timeline) rolloutEvents(v *engine.View) (out []event) {
 	return sortedByTitle(out)
 }
 
-func rolloutEvent(p *engine.HeldPolicy) event {
+func rolloutEvent(p *reconcile.HeldPolicy) event {
 	s := p.Standing
 	e, state := event{Kind: kindRollout, Tone: toneInfo}, "was published"
 	switch s.Phase {

@@ -9,7 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 	"github.com/causeway-mesh/causeway/federation/rollout"
 )
 
@@ -28,8 +28,8 @@ func wantTitles(t *testing.T, r *rig, want ...string) []event {
 	return events
 }
 
-func drainEast(v *engine.View) {
-	v.Drains = []engine.HeldDrain{{Holds: true, Drain: federation.Drain{ID: federation.PolicyID{Origin: "eu", Name: "east"}, Region: "east"}}}
+func drainEast(v *reconcile.View) {
+	v.Drains = []reconcile.HeldDrain{{Holds: true, Drain: federation.Drain{ID: federation.PolicyID{Origin: "eu", Name: "east"}, Region: "east"}}}
 }
 
 func TestOneIncidentIsOneEventWithItsEvidence(t *testing.T) {
@@ -37,8 +37,8 @@ func TestOneIncidentIsOneEventWithItsEvidence(t *testing.T) {
 		r := newRig()
 		r.round("east")
 		time.Sleep(time.Second)
-		r.change(func(v *engine.View) {
-			v.Failovers = []engine.FailoverEvent{
+		r.change(func(v *reconcile.View) {
+			v.Failovers = []reconcile.FailoverEvent{
 				{ID: 1, At: time.Now(), From: "east-1", To: "west", Cause: "ClusterDown", Ports: []federation.ServicePort{checkout}},
 				{ID: 2, At: time.Now(), From: "east-2", To: "west", Cause: "ClusterDown", Ports: []federation.ServicePort{checkout}, Recovery: time.Second},
 			}
@@ -56,9 +56,9 @@ func TestAMoveForADrainSaysSoAndComesAfterIt(t *testing.T) {
 	r := newRig()
 	r.in.Drains = []federation.Drain{{ID: federation.PolicyID{Origin: "eu", Name: "east"}, Region: "east"}}
 	r.round()
-	r.change(func(v *engine.View) {
+	r.change(func(v *reconcile.View) {
 		drainEast(v)
-		v.Failovers = []engine.FailoverEvent{{ID: 1, At: time.Now().Add(-time.Second), From: "east-1", To: "west", Cause: "Drained", Ports: []federation.ServicePort{checkout}}}
+		v.Failovers = []reconcile.FailoverEvent{{ID: 1, At: time.Now().Add(-time.Second), From: "east-1", To: "west", Cause: "Drained", Ports: []federation.ServicePort{checkout}}}
 	})
 	if e := wantTitles(t, r, "Drain of region east began", "Traffic moved from east-1 to west")[1]; e.Detail != "east-1: drained" {
 		t.Errorf("%+v", e)
@@ -67,12 +67,12 @@ func TestAMoveForADrainSaysSoAndComesAfterIt(t *testing.T) {
 
 func TestDrainsAndRolloutsAreNotedWhenTheyChange(t *testing.T) {
 	r := newRig()
-	policy := func(s rollout.Standing) func(*engine.View) {
-		p := &engine.HeldPolicy{Policy: federation.Policy{ID: federation.PolicyID{Origin: "eu", Namespace: "shop", Name: "checkout"}}, Standing: s}
-		return func(v *engine.View) { v.Policies = []*engine.HeldPolicy{p} }
+	policy := func(s rollout.Standing) func(*reconcile.View) {
+		p := &reconcile.HeldPolicy{Policy: federation.Policy{ID: federation.PolicyID{Origin: "eu", Namespace: "shop", Name: "checkout"}}, Standing: s}
+		return func(v *reconcile.View) { v.Policies = []*reconcile.HeldPolicy{p} }
 	}
-	for _, edit := range []func(*engine.View){
-		drainEast, drainEast, func(v *engine.View) { v.Drains = nil },
+	for _, edit := range []func(*reconcile.View){
+		drainEast, drainEast, func(v *reconcile.View) { v.Drains = nil },
 		policy(rollout.Standing{Phase: federation.RolloutProgressing, Wave: 1, Waves: 2}),
 		policy(rollout.Standing{Phase: federation.RolloutProgressing, Wave: 1, Waves: 2, Updated: 1}),
 		policy(rollout.Standing{Phase: federation.RolloutRolledBack}),
@@ -86,8 +86,8 @@ func TestANewLeaderDoesNotDateWhatItFinds(t *testing.T) {
 	r := newRig()
 	r.round("west")
 	r.round()
-	r.change(func(v *engine.View) { v.Leading = false })
-	r.change(func(v *engine.View) { v.Leading = true; drainEast(v) })
+	r.change(func(v *reconcile.View) { v.Leading = false })
+	r.change(func(v *reconcile.View) { v.Leading = true; drainEast(v) })
 	if e := wantTitles(t, r, "Drain of region east began")[0]; !e.Earlier {
 		t.Errorf("%+v is not marked as earlier", e)
 	}
@@ -97,7 +97,7 @@ func TestTheTimelineIsBounded(t *testing.T) {
 	r := newRig()
 	for range maxEvents {
 		r.change(drainEast)
-		r.change(func(v *engine.View) { v.Drains = nil })
+		r.change(func(v *reconcile.View) { v.Drains = nil })
 	}
 	if n := len(r.timeline.events); n != maxEvents {
 		t.Errorf("%d events are kept, want %d", n, maxEvents)
@@ -106,7 +106,7 @@ func TestTheTimelineIsBounded(t *testing.T) {
 
 func TestDrillsShowEachRunOnceAndNoUnprovenTime(t *testing.T) {
 	r, now := newRig(), time.Now()
-	r.change(func(v *engine.View) {
+	r.change(func(v *reconcile.View) {
 		v.DrillRuns = map[string]federation.DrillRun{"east": {
 			Run: "b", Began: now, Phase: federation.DrillFailed,
 			Readings: []federation.DrillReading{{Injected: true, Steady: time.Second}, {Steady: time.Minute}},

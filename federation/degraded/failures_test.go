@@ -248,8 +248,10 @@ func TestProbesShowARecoveryUnlessTheTrialFails(t *testing.T) {
 	recalled := func(seconds int, reacts bool, trial degraded.Outcome) (trials int, all bool) {
 		for ; seconds > 0 && !all; seconds-- {
 			w.now += time.Second
-			recall := target.Probed(w.now, reacts)
-			if all = recall == degraded.RecallAll; recall == degraded.RecallOne && target.Takes(w.now, degraded.Own, degraded.Kind{}, 0.99) {
+			if _, probe := target.ReviewRecall(w.now); probe {
+				target.NoteProbe(w.now, false, reacts)
+			}
+			if all = target.RecallSize() > 1; !all && target.TakeRecall(w.now) && target.Takes(w.now, degraded.Own, degraded.Kind{}, 0.99) {
 				target.Begin(w.now, degraded.Kind{}).End(w.now+200*time.Millisecond, trial)
 				trials++
 			}

@@ -173,30 +173,3 @@ func (t *Target) holdAsRefusing(now time.Duration) {
 	r.asked, r.found, r.accepted = now, 1, 0
 	r.begin(now)
 }
-
-// Recall says which of the connections that a target has lost should end now, so that their clients connect again.
-type Recall uint8
-
-// The values.
-const (
-	RecallNone Recall = iota
-	// RecallOne asks for a trial.
-	RecallOne
-	RecallAll
-)
-
-// Probed takes the result of a probe, about once a second.
-//
-// Deprecated: use ReviewRecall, NoteProbe and TakeRecall, with which connections return in steps.
-func (t *Target) Probed(now time.Duration, reacted bool) Recall {
-	if _, probe := t.ReviewRecall(now); probe {
-		t.NoteProbe(now, false, reacted)
-	}
-	switch {
-	case t.recall.size > 1:
-		return RecallAll
-	case t.TakeRecall(now):
-		return RecallOne
-	}
-	return RecallNone
-}

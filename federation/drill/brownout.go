@@ -15,32 +15,6 @@ import (
 // degradedReturn is how long gateways may take to trust a degraded cluster again after its cure.
 const degradedReturn = time.Minute
 
-// TooOld says which members keep a fault from being injected because they are of an earlier release, or
-// returns "". Every member has a part in Error and Hang: it injects the fault or measures it.
-func TooOld(kind federation.FaultKind, all map[federation.ClusterName]federation.Member) string {
-	old := withoutPodFaults(all)
-	if !kind.Brownout() || len(old) == 0 {
-		return ""
-	}
-	return fmt.Sprintf("the leading operator or a gateway of %s is too old for the fault %s: upgrade Causeway there, and run the drill again", some(old), kind)
-}
-
-func withoutPodFaults(all members) (names []string) {
-	for name, m := range all {
-		if !m.PodFaults {
-			names = append(names, string(name))
-		}
-	}
-	slices.Sort(names)
-	return names
-}
-
-// atPods says whether the target's gateways inject a fault at their pods. While a member is too old for
-// that, the callers' gateways delay one service's new connections instead.
-func atPods(s federation.DrillSpec, all members) bool {
-	return s.AtPods() && len(withoutPodFaults(all)) == 0
-}
-
 // Unit names what a drill measures, in the plural.
 func Unit(s federation.DrillSpec) string {
 	if s.AtPods() {

@@ -10,23 +10,14 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 )
 
-// brownout asks for a fault of the pods in region-b, in a federation whose members can all inject it.
+// brownout asks for a fault of the pods in region-b.
 func brownout(t *testing.T, kind federation.FaultKind) *rig {
 	r := newRig(t)
-	for name := range r.in.Members {
-		r.setPodFaults(name, true)
-	}
 	r.ask("d", "a", func(d *federation.Drill) {
 		d.DrillSpec.Fault = federation.Fault{Kind: kind, Part: 1000}
 		d.DrillSpec.Objectives.Errors = federation.Measure{Known: true, PerMille: 250}
 	})
 	return r
-}
-
-func (r *rig) setPodFaults(name federation.ClusterName, able bool) {
-	m := r.in.Members[name]
-	m.PodFaults = able
-	r.in.Members[name] = m
 }
 
 func (r *rig) wantMessage(part string) {
@@ -83,12 +74,11 @@ func TestABrownoutIsRefusedWithItsCause(t *testing.T) {
 		edit   func(*rig)
 		reason string
 	}{
-		"a gateway of c is too old for the fault Hang": {func(r *rig) { r.setPodFaults("c", false); r.in.Drills[0].DrillSpec.Force = true }, ReasonFaultUnavailable},
-		"no healthy cluster would be left":             {func(r *rig) { r.health("c", federation.Health{Total: 1}) }, ReasonNoHome},
-		"objectives.maxErrorRate is 0%":                {func(r *rig) { r.in.Drills[0].DrillSpec.Objectives.Errors.PerMille = 0 }, ReasonOutOfReach},
-		"degraded: Report":                             {rules(federation.Rules{Degraded: federation.DegradedReport}), ReasonOutOfReach},
-		"mode: Advise":                                 {rules(federation.Rules{Mode: federation.ModeAdvise}), ReasonOutOfReach},
-		"or set degraded: Move":                        {func(r *rig) { r.in.Drills[0].DrillSpec.Fault.Part = 300 }, ReasonOutOfReach},
+		"no healthy cluster would be left": {func(r *rig) { r.health("c", federation.Health{Total: 1}) }, ReasonNoHome},
+		"objectives.maxErrorRate is 0%":    {func(r *rig) { r.in.Drills[0].DrillSpec.Objectives.Errors.PerMille = 0 }, ReasonOutOfReach},
+		"degraded: Report":                 {rules(federation.Rules{Degraded: federation.DegradedReport}), ReasonOutOfReach},
+		"mode: Advise":                     {rules(federation.Rules{Mode: federation.ModeAdvise}), ReasonOutOfReach},
+		"or set degraded: Move":            {func(r *rig) { r.in.Drills[0].DrillSpec.Fault.Part = 300 }, ReasonOutOfReach},
 		"set objectives.latencyP99 below 2s": {func(r *rig) {
 			s := &r.in.Drills[0].DrillSpec
 			s.Objectives.Recovery = 10 * time.Second
@@ -120,11 +110,6 @@ func TestTheTargetInjectsAFaultAtPodsAndTheOthersMeasure(t *testing.T) {
 		}
 		if caller, _ := Orders("a", run, r.in.Members); !caller.AtPods || !caller.Measure {
 			t.Errorf("%s: a caller's order is %+v", kind, caller)
-		}
-		r.setPodFaults("c", false)
-		_, targetActs := Orders("b", run, r.in.Members)
-		if caller, acts := Orders("a", run, r.in.Members); targetActs || caller.AtPods || acts != (kind == federation.FaultDelay) {
-			t.Errorf("%s beside an older member: the target acts: %t, a caller: %t, with %+v", kind, targetActs, acts, caller)
 		}
 	}
 }

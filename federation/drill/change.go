@@ -128,9 +128,6 @@ func (c change) history() []federation.DrillResult {
 
 // against is what speaks against a run now.
 func (c change) against(s federation.DrillSpec) Finding {
-	if text := Unsupported(s, c.in.Members); text != "" { // first, because such a member states no consent either
-		return Finding{ReasonFaultUnavailable, text}
-	}
 	if f := Unknown(s, c.in.Members, c.in.World.Inputs.Exports); f.Reason != "" || s.ChecksOnly {
 		return f
 	}

@@ -130,28 +130,6 @@ func healthChecks(exports []federation.Export) (out []federation.OrderedCheck) {
 	return out
 }
 
-// Unsupported is TooOld for a whole drill, with its checks and local callers.
-func Unsupported(s federation.DrillSpec, all map[federation.ClusterName]federation.Member) string {
-	if old := withoutChecks(all); len(old) > 0 && (len(s.Checks) > 0 || s.ChecksOnly || s.LocalCallers) {
-		return fmt.Sprintf("the leading operator or a gateway of %s is too old for checks, checksOnly and localCallers: upgrade Causeway there, and run the drill again", some(old))
-	}
-	for _, name := range slices.Sorted(maps.Keys(all)) {
-		if s.Target.Except != "" && !all[name].ReadsMoves {
-			return fmt.Sprintf("the leading operator of %s would ignore target.except: upgrade Causeway there, and run the drill again", name)
-		}
-	}
-	return TooOld(s.Fault.Kind, all)
-}
-
-func withoutChecks(all members) (names []string) {
-	for _, name := range slices.Sorted(maps.Keys(all)) {
-		if !all[name].DrillChecks {
-			names = append(names, string(name))
-		}
-	}
-	return names
-}
-
 // checking says whether some gateway still waits for the first results of its checks.
 func checking(readings map[reader]federation.DrillReading) bool {
 	for _, r := range readings {

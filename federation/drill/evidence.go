@@ -105,9 +105,6 @@ func notChecked(s federation.DrillSpec, readings []federation.DrillReading) stri
 // blindSpots continues a verdict with the callers that the run could not see.
 func (c change) blindSpots() (text string) {
 	s := c.run.DrillSpec
-	if old := withoutChecks(c.in.Members); len(old) > 0 && len(old) < len(c.in.Members) {
-		text = "; too old to judge answers: " + some(old)
-	}
 	var direct []string
 	for _, e := range c.in.World.Inputs.Exports[s.Target.Service] {
 		if !s.LocalCallers || e.Properties == nil || !s.Target.Hits(c.in.Members[e.Cluster]) {

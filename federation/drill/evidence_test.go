@@ -81,14 +81,6 @@ func TestTheVerdictNamesItsEvidence(t *testing.T) {
 	}
 }
 
-func (r *rig) upgrade(names ...federation.ClusterName) {
-	for _, name := range names {
-		m := r.in.Members[name]
-		m.DrillChecks = true
-		r.in.Members[name] = m
-	}
-}
-
 func TestNoFaultBeginsUntilTheChecksHavePassed(t *testing.T) {
 	r := newRig(t)
 	r.reads["a"] = federation.DrillReading{Before: []uint32{10}, Checks: []federation.StandbyCheck{{Cluster: "c", Pending: true}}}
@@ -103,17 +95,10 @@ func TestNoFaultBeginsUntilTheChecksHavePassed(t *testing.T) {
 	}
 }
 
-func TestChecksAloneInjectNothingAndNeedNewMembers(t *testing.T) {
+func TestChecksAloneInjectNothing(t *testing.T) {
 	r := newRig(t)
 	r.reads["a"] = federation.DrillReading{Before: []uint32{10}, Checks: []federation.StandbyCheck{{Cluster: "c", Sent: 8}}}
 	only := func(d *federation.Drill) { d.DrillSpec.ChecksOnly, d.DrillSpec.DryRun = true, true }
-	r.upgrade("a", "b")
-	r.ask("early", "a", only)
-	r.tick(1)
-	if r.want("early", federation.DrillRefused, ReasonFaultUnavailable); !strings.Contains(r.in.Runs["early"].Message, "of c is too old") {
-		t.Error(r.in.Runs["early"].Message)
-	}
-	r.upgrade("c")
 	r.ask("daily", "a", only)
 	for range 20 {
 		if r.tick(1); r.in.Runs["daily"].Phase == federation.DrillInjected {

@@ -15,10 +15,9 @@ const (
 )
 
 // unavailable names the gateways and operators that have a part in a fault and cannot make it.
-// Those of versions that report no obstacles are taken to be able.
 func (c change) unavailable(s federation.DrillSpec) string {
-	if text := Unsupported(s, c.in.Members); text != "" || s.ChecksOnly {
-		return text
+	if s.ChecksOnly {
+		return ""
 	}
 	var who []string
 	cause := ""
@@ -118,7 +117,7 @@ func unattested(r federation.DrillRun) string {
 	if !elsewhere || len(r.Means) > 0 {
 		return ""
 	}
-	return "no gateway or operator has reported that it injected the fault; those of the first release never report it: upgrade the target"
+	return "no gateway or operator has reported that it injected the fault"
 }
 
 // Proven is a run without the times that no fault stands behind: those of a gateway that did not

@@ -102,10 +102,10 @@ func Orders(self federation.ClusterName, r federation.DrillRun, all members) (fe
 	o := federation.Order{
 		Drill: r.Name, Run: r.Run, Inject: r.Phase == federation.DrillInjected, Fault: r.DrillSpec.Fault,
 		TTL: Holds, Longest: r.DrillSpec.Duration + margin,
-		Slow: cmp.Or(r.DrillSpec.Objectives.Latency, slowAfter), AtPods: atPods(r.DrillSpec, all), CheckStandbys: checksStandbys(r.DrillSpec),
+		Slow: cmp.Or(r.DrillSpec.Objectives.Latency, slowAfter), AtPods: r.DrillSpec.AtPods(), CheckStandbys: checksStandbys(r.DrillSpec),
 	}
 	own, member := all[self]
-	if !member || !r.Phase.Active() || o.Fault.Kind.Brownout() && !o.AtPods { // a coordinator of an earlier release refuses none
+	if !member || !r.Phase.Active() {
 		return o, false
 	}
 	t := r.DrillSpec.Target

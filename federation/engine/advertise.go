@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/internal/reconcile"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // advertise keeps the address that gossip spreads that of a gateway which works now. Peers that cannot read

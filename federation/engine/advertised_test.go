@@ -7,7 +7,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/internal/reconcile"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 	"github.com/causeway-mesh/causeway/federation/table"
 )
 
@@ -20,11 +20,11 @@ func TestGatewaysAreRegisteredWithTheirZonesAndBothFamilies(t *testing.T) {
 		want     []federation.GatewayAddress
 	}{
 		"a pod and a Service": {
-			Settings{Exposed: map[string]string{"gw-1": "192.0.2.2:443"}, Replicas: map[string]Replica{"gw-1": {Zone: "b", SecondIP: "2001:db8::2"}}},
+			Settings{Exposed: map[string]string{"gw-1": "192.0.2.2:443"}, Replicas: map[string]reconcile.Replica{"gw-1": {Zone: "b", SecondIP: "2001:db8::2"}}},
 			[]federation.GatewayAddress{{Instance: "gw-0", Address: "10.0.0.1:15443", SecondIP: "fd00::1"}, {Instance: "gw-1", Address: "192.0.2.2:443", SecondIP: "2001:db8::2", Zone: "b"}},
 		},
 		"by hand": {
-			Settings{GatewayAddresses: []federation.GatewayAddress{{Instance: "gw-0", Address: "lb:443"}}, Replicas: map[string]Replica{"gw-0": {Zone: "a"}}},
+			Settings{GatewayAddresses: []federation.GatewayAddress{{Instance: "gw-0", Address: "lb:443"}}, Replicas: map[string]reconcile.Replica{"gw-0": {Zone: "a"}}},
 			[]federation.GatewayAddress{{Instance: "gw-0", Address: "lb:443", Zone: "a"}},
 		},
 		"outbound, and scaled up": {

@@ -7,7 +7,9 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 // BenchmarkPolicyChange is a round after one of 1,000 policies has changed, in a cluster that
@@ -15,7 +17,7 @@ import (
 func BenchmarkPolicyChange(b *testing.B) {
 	const services, members = 1000, 50
 	r := ready(b)
-	s, egress := state(), map[federation.ServicePort]EgressPort{}
+	s, egress := state(), map[federation.ServicePort]routing.EgressPort{}
 	for i := range members {
 		m := s.Members["us-west"]
 		m.Name = federation.ClusterName(fmt.Sprint("c", i))
@@ -30,8 +32,8 @@ func BenchmarkPolicyChange(b *testing.B) {
 		p := &federation.Policy{ID: federation.PolicyID{Origin: "us-west", Namespace: "shop", Name: svc.Name}, Order: uint64(i + 1)} //nolint:gosec // small
 		p.Targets, p.Regions = []federation.ServiceName{svc}, []federation.Region{"us-west", "us-east"}
 		s.Policies = append(s.Policies, p)
-		egress[federation.ServicePort{Service: svc, Port: 80}] = EgressPort{Port: uint16(20_000 + i)} //nolint:gosec // small
-		r.SetEndpoints(svc, map[uint16]PortEndpoints{80: {Ready: []string{"10.0.1.1:8080"}, Total: 1}})
+		egress[federation.ServicePort{Service: svc, Port: 80}] = routing.EgressPort{Port: uint16(20_000 + i)} //nolint:gosec // small
+		r.SetEndpoints(svc, map[uint16]reconcile.PortEndpoints{80: {Ready: []string{"10.0.1.1:8080"}, Total: 1}})
 	}
 	r.onState(s)
 	r.SetEgressPorts(egress)
@@ -39,7 +41,7 @@ func BenchmarkPolicyChange(b *testing.B) {
 	var began time.Time
 	var active time.Duration
 	tables := 0
-	r.deps.Publish = func(routing.Table) { active, tables = active+time.Since(began), tables+1 }
+	r.deps.Publish = func(table.Table) { active, tables = active+time.Since(began), tables+1 }
 	changes := 0
 	for ; b.Loop(); changes++ {
 		p := *s.Policies[changes%services]

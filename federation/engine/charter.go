@@ -8,15 +8,12 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/explain"
-	"github.com/causeway-mesh/causeway/federation/internal/reconcile"
 	"github.com/causeway-mesh/causeway/federation/policystore"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // ErrMayNotAmend is wrapped by an error of Amend or Retire that trying again does not mend.
 var ErrMayNotAmend = errors.New("the change is refused")
-
-// Initial says which settings only stand in for the charter.
-type Initial = reconcile.Initial
 
 // authorView is what an author decides a change from.
 type authorView struct {

@@ -6,18 +6,18 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 var everySecond = federation.HealthCheck{Protocol: federation.CheckHTTP, Path: "/", Interval: time.Second}
 
 func (r *rig) asksFor(check federation.HealthCheck) {
-	r.SetEndpoints(checkout, map[uint16]PortEndpoints{80: {Ready: []string{"10.0.1.1:8080"}, Total: 1, Check: check}})
+	r.SetEndpoints(checkout, map[uint16]reconcile.PortEndpoints{80: {Ready: []string{"10.0.1.1:8080"}, Total: 1, Check: check}})
 }
 
 func (r *rig) reportsCheck(instance string, failing, checked uint32) {
-	r.OnReport(routing.GatewayReport{Instance: instance, Checks: map[federation.ServiceName]table.CheckResult{checkout: {Checked: checked, Failing: failing}}})
+	r.OnReport(table.GatewayReport{Instance: instance, Checks: map[federation.ServiceName]table.CheckResult{checkout: {Checked: checked, Failing: failing}}})
 }
 
 func TestTheHealthRecordHasTheBestGatewaysCheckResult(t *testing.T) {
@@ -25,10 +25,10 @@ func TestTheHealthRecordHasTheBestGatewaysCheckResult(t *testing.T) {
 		do   func(*rig)
 		want federation.Measure
 	}{
-		"no result yet":               {func(r *rig) { r.OnReport(routing.GatewayReport{Instance: "gw-1"}) }, federation.Measure{}},
+		"no result yet":               {func(r *rig) { r.OnReport(table.GatewayReport{Instance: "gw-1"}) }, federation.Measure{}},
 		"all pass":                    {func(r *rig) { r.reportsCheck("gw-1", 0, 3) }, known(0)},
 		"one gateway reaches no pod":  {func(r *rig) { r.reportsCheck("gw-1", 3, 3); r.reportsCheck("gw-2", 1, 3) }, known(330)},
-		"one gateway runs no checks":  {func(r *rig) { r.reportsCheck("gw-1", 3, 3); r.OnReport(routing.GatewayReport{Instance: "gw-2"}) }, known(1000)},
+		"one gateway runs no checks":  {func(r *rig) { r.reportsCheck("gw-1", 3, 3); r.OnReport(table.GatewayReport{Instance: "gw-2"}) }, known(1000)},
 		"one gateway has gone":        {func(r *rig) { r.reportsCheck("gw-1", 3, 3); r.reportsCheck("gw-2", 0, 3); r.OnGone("gw-2") }, known(1000)},
 		"one of very many pods lives": {func(r *rig) { r.reportsCheck("gw-1", 999, 1000) }, known(990)},
 		"the check is removed":        {func(r *rig) { r.reportsCheck("gw-1", 3, 3); r.asksFor(federation.HealthCheck{}) }, federation.Measure{}},

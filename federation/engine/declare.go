@@ -5,15 +5,12 @@ import (
 	"slices"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/internal/reconcile"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
-
-// Manifest is what an author declares.
-type Manifest = reconcile.Manifest
 
 // Declare puts a manifest's new declarations in force, and says by cluster why one is refused. What a dismissed author has
 // signed is inherited first. After policystore.ErrStale, call it again.
-func (e *Engine) Declare(ctx context.Context, m Manifest) (refused map[federation.ClusterName]error, err error) {
+func (e *Engine) Declare(ctx context.Context, m reconcile.Manifest) (refused map[federation.ClusterName]error, err error) {
 	err = e.asAuthor(func(v authorView) error {
 		var next federation.Charter
 		next, refused = v.spec.Declare(v.state, m)
@@ -26,7 +23,7 @@ func (e *Engine) Declare(ctx context.Context, m Manifest) (refused map[federatio
 }
 
 // CheckManifest returns what Declare would refuse, and changes nothing.
-func (e *Engine) CheckManifest(m Manifest) (refused map[federation.ClusterName]error, err error) {
+func (e *Engine) CheckManifest(m reconcile.Manifest) (refused map[federation.ClusterName]error, err error) {
 	err = e.asAuthor(func(v authorView) error {
 		_, refused = v.spec.Declare(v.state, m)
 		return nil

@@ -2,15 +2,17 @@ package engine
 
 import (
 	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // degradedMetrics show the evidence against degraded targets. Only the leader shows them.
 type degradedMetrics struct {
-	view                               func() *View
+	view                               func() *reconcile.View
 	here, there, moved, kept, advisory *prometheus.Desc
 }
 
-func newDegradedMetrics(view func() *View) *degradedMetrics {
+func newDegradedMetrics(view func() *reconcile.View) *degradedMetrics {
 	desc := func(name, help string, labels ...string) *prometheus.Desc {
 		return prometheus.NewDesc(name, help, append([]string{"service", "peer"}, labels...), nil)
 	}

@@ -7,7 +7,6 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/routing"
 	"github.com/causeway-mesh/causeway/federation/table"
 )
 
@@ -16,7 +15,7 @@ func TestAGatewaysEvidenceIsMeasuredByTheLeaderAndCountsAsAFailover(t *testing.T
 	r := ready(t)
 	r.metrics = newMetrics(reg)
 	reg.MustRegister(newDegradedMetrics(r.View))
-	report := seen(routing.PathUp)
+	report := seen(table.PathUp)
 	r.OnReport(report)
 	r.round()
 	report.Degraded = []table.DegradedTarget{{

@@ -1,6 +1,6 @@
 // Package engine drives an operator's control loop. It gathers settings and local endpoints from the
 // controllers, members, exports and policies from the policy store, health from gossip and reports from
-// the gateways. After each change it runs one step of federation/internal/reconcile, and delivers the
+// the gateways. After each change it runs one step of federation/reconcile, and delivers the
 // result: a table to the gateways, health to gossip, a View to readers.
 //
 // It owns the lifecycles of the store client and of the cluster's gossip member. It leaves the decisions

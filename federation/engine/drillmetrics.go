@@ -5,17 +5,18 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/drill"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // drillMetrics show the last run of each drill. The coordinating cluster's leader tells of
 // the run, and each cluster's leader what its own clients have seen.
 type drillMetrics struct {
-	view                    func() *View
+	view                    func() *reconcile.View
 	active, passed          *prometheus.Desc
 	recovery, failed, total *prometheus.Desc
 }
 
-func newDrillMetrics(view func() *View) *drillMetrics {
+func newDrillMetrics(view func() *reconcile.View) *drillMetrics {
 	desc := func(name, help string, labels ...string) *prometheus.Desc {
 		return prometheus.NewDesc(name, help, labels, nil)
 	}

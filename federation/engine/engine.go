@@ -14,9 +14,9 @@ import (
 	"github.com/causeway-mesh/causeway/federation/identity"
 	"github.com/causeway-mesh/causeway/federation/internal/drillagent"
 	"github.com/causeway-mesh/causeway/federation/internal/pace"
-	"github.com/causeway-mesh/causeway/federation/internal/reconcile"
 	"github.com/causeway-mesh/causeway/federation/policystore"
-	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 // Config is what an engine is told at its start.
@@ -63,10 +63,10 @@ type Deps struct {
 	// Race has gossip try all addresses of a gateway's hostname; see gossip.Deps. May be nil.
 	Race func(ctx context.Context, address string, connect func(context.Context, string) (net.Conn, error)) (net.Conn, error)
 	// Publish hands a table to the route feed; Silence stops it.
-	Publish func(routing.Table)
+	Publish func(table.Table)
 	Silence func()
 	// Confirm tells the route feed when the policy store last stood by a table. Without it no lease is renewed.
-	Confirm func(routing.TableVersion, time.Time)
+	Confirm func(table.Version, time.Time)
 	// Order hands the gateways their part in drills; nil is no drills.
 	Order func([]federation.Order)
 	// Sever takes a part of the control plane from this operator for a while, 0 gives it
@@ -103,7 +103,7 @@ type Engine struct {
 	memberSubs subscribers
 	removal    atomic.Pointer[failedRemoval] // nil after a success
 	authoring  sync.Mutex                    // see asAuthor; taken before all other locks
-	view       atomic.Pointer[View]
+	view       atomic.Pointer[reconcile.View]
 	rounded    atomic.Int64 // when Run's last round has ended, on our clock; 0 is before the first
 
 	mu     sync.Mutex // held for a round and for a change of role; guards what follows
@@ -131,7 +131,7 @@ func New(cfg Config, deps Deps) *Engine {
 		deps.Metrics.MustRegister(newHealthMetrics(e.View), newDrillMetrics(e.View), newTrafficMetrics(e.View), newDegradedMetrics(e.View), newMoveMetrics(e.View))
 		deps.Metrics.MustRegister(newCertificateMetrics(e.Certificates))
 	}
-	e.view.Store(&View{Store: StoreStatus{Reason: "NotConfigured"}, Gossip: GossipStatus{Reason: "NotConfigured"}})
+	e.view.Store(&reconcile.View{Store: reconcile.StoreStatus{Reason: "NotConfigured"}, Gossip: reconcile.GossipStatus{Reason: "NotConfigured"}})
 	return e
 }
 
@@ -169,7 +169,7 @@ func (e *Engine) Still() time.Duration {
 }
 
 // View returns what the engine knows now; never nil.
-func (e *Engine) View() *View { return e.view.Load() }
+func (e *Engine) View() *reconcile.View { return e.view.Load() }
 
 // Subscribe returns a channel that gets a signal after the View has changed
 // materially (signals coalesce), and a function that ends the subscription.

@@ -13,7 +13,9 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/identity"
 	"github.com/causeway-mesh/causeway/federation/policystore"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 var (
@@ -25,7 +27,7 @@ var (
 // is handed in, published tables are kept.
 type rig struct {
 	*Engine
-	tables   []routing.Table
+	tables   []table.Table
 	silenced int
 }
 
@@ -36,7 +38,7 @@ func newRig(t testing.TB) *rig {
 	cfg.Replica, cfg.GossipAddress = "op-1", "10.0.0.1:15011"
 	r.Engine = New(cfg, Deps{
 		Identity: identity.NewSource(), Log: slog.New(slog.DiscardHandler),
-		Publish: func(table routing.Table) { r.tables = append(r.tables, table) },
+		Publish: func(table table.Table) { r.tables = append(r.tables, table) },
 		Silence: func() { r.silenced++ },
 	})
 	return r
@@ -69,8 +71,8 @@ func ready(t testing.TB) *rig {
 		t.Fatal(err)
 	}
 	r.onState(state())
-	r.SetEgressPorts(map[federation.ServicePort]EgressPort{port: {Port: 20000}})
-	r.SetEndpoints(checkout, map[uint16]PortEndpoints{80: {Ready: []string{"10.0.1.1:8080"}, Total: 2}})
+	r.SetEgressPorts(map[federation.ServicePort]routing.EgressPort{port: {Port: 20000}})
+	r.SetEndpoints(checkout, map[uint16]reconcile.PortEndpoints{80: {Ready: []string{"10.0.1.1:8080"}, Total: 2}})
 	return r
 }
 
@@ -127,7 +129,7 @@ func TestTableGoesOutOnceAndThenOnlyWhenItChanges(t *testing.T) {
 		t.Fatalf("%d tables for one state", len(r.tables))
 	}
 	first := r.tables[0]
-	if first.Version != (routing.TableVersion{Epoch: 7, Feeder: "op-1", Sequence: 1}) {
+	if first.Version != (table.Version{Epoch: 7, Feeder: "op-1", Sequence: 1}) {
 		t.Errorf("version %+v", first.Version)
 	}
 	if got := first.Served[port].Endpoints; len(got) != 1 || got[0] != "10.0.1.1:8080" {
@@ -136,7 +138,7 @@ func TestTableGoesOutOnceAndThenOnlyWhenItChanges(t *testing.T) {
 	if got := first.Routes[port]; got.EgressPort != 20000 || got.Tiers[0].Targets[0].Cluster != "us-east" {
 		t.Errorf("route %+v", got)
 	}
-	r.SetEndpoints(checkout, map[uint16]PortEndpoints{80: {Total: 2}})
+	r.SetEndpoints(checkout, map[uint16]reconcile.PortEndpoints{80: {Total: 2}})
 	r.round()
 	if len(r.tables) != 2 || r.tables[1].Version.Sequence != 2 {
 		t.Fatalf("after a change: %d tables", len(r.tables))
@@ -147,7 +149,7 @@ func TestSteppedDownEngineIsSilent(t *testing.T) {
 	r := ready(t)
 	r.round()
 	r.StepDown()
-	r.SetEndpoints(checkout, map[uint16]PortEndpoints{80: {}})
+	r.SetEndpoints(checkout, map[uint16]reconcile.PortEndpoints{80: {}})
 	r.round()
 	if len(r.tables) != 1 || r.silenced != 1 {
 		t.Fatalf("%d tables, silenced %d times", len(r.tables), r.silenced)
@@ -197,8 +199,8 @@ func TestBadSettingsLeaveTheOldOnes(t *testing.T) {
 func TestGatewayStaysAdvertisedForItsGraceAndTheLastOneForEver(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := ready(t)
-		report := func(name string) routing.GatewayReport {
-			return routing.GatewayReport{Instance: name, Advertise: "10.0.0." + name[3:] + ":15443"}
+		report := func(name string) table.GatewayReport {
+			return table.GatewayReport{Instance: name, Advertise: "10.0.0." + name[3:] + ":15443"}
 		}
 		names := func() string {
 			var out []string
@@ -237,7 +239,7 @@ func TestGatewayIsAdvertisedWhereItIsExposedAndNotBeforeThatIsKnown(t *testing.T
 		t.Fatal(err)
 	}
 	for _, name := range []string{"gw-1", "gw-2", "gw-3"} {
-		r.OnReport(routing.GatewayReport{Instance: name, Advertise: "10.0.0.9:15443"})
+		r.OnReport(table.GatewayReport{Instance: name, Advertise: "10.0.0.9:15443"})
 	}
 	got := r.advertised()
 	want := []federation.GatewayAddress{{Instance: "gw-1", Address: "10.0.0.9:15443"}, {Instance: "gw-2", Address: "lb.example.org:15443"}}
@@ -397,13 +399,13 @@ func TestSubscribersHearMaterialChangesOnly(t *testing.T) {
 		t.Error("a round without a change was told")
 	default:
 	}
-	r.SetEndpoints(checkout, map[uint16]PortEndpoints{80: {Total: 2}})
+	r.SetEndpoints(checkout, map[uint16]reconcile.PortEndpoints{80: {Total: 2}})
 	r.round()
-	r.OnReport(routing.GatewayReport{Instance: "gw-1"})
+	r.OnReport(table.GatewayReport{Instance: "gw-1"})
 	r.round()
 	<-changed
-	r.OnReport(routing.GatewayReport{Instance: "gw-1", Applied: r.tables[1].Version})
-	r.SetEndpoints(checkout, map[uint16]PortEndpoints{80: {Total: 3}})
+	r.OnReport(table.GatewayReport{Instance: "gw-1", Applied: r.tables[1].Version})
+	r.SetEndpoints(checkout, map[uint16]reconcile.PortEndpoints{80: {Total: 3}})
 	r.round()
 	select {
 	case <-changed:
@@ -426,8 +428,8 @@ func TestWhatWasKeptIsRoutedByAndDeletesNothing(t *testing.T) {
 	kept := state()
 	kept.Kept = true
 	r.onState(kept)
-	r.SetEgressPorts(map[federation.ServicePort]EgressPort{port: {Port: 20000}})
-	r.SetEndpoints(checkout, map[uint16]PortEndpoints{80: {Ready: []string{"10.0.1.1:8080"}, Total: 2}})
+	r.SetEgressPorts(map[federation.ServicePort]routing.EgressPort{port: {Port: 20000}})
+	r.SetEndpoints(checkout, map[uint16]reconcile.PortEndpoints{80: {Ready: []string{"10.0.1.1:8080"}, Total: 2}})
 	r.round()
 	if v := r.View(); len(r.tables) != 1 || v.StoreSynced || len(v.Members) != 2 {
 		t.Fatalf("%d tables, synced %t, %d members", len(r.tables), v.StoreSynced, len(v.Members))

@@ -12,7 +12,9 @@ import (
 	"github.com/causeway-mesh/causeway/federation/identity"
 	"github.com/causeway-mesh/causeway/federation/identity/identitytest"
 	"github.com/causeway-mesh/causeway/federation/polltest"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 // replica is an operator on loopback without a store: its state is handed in. Its
@@ -40,7 +42,7 @@ func newReplica(t *testing.T, ca *identitytest.CA, c federation.ClusterName) *re
 		Dial: func(ctx context.Context, address string) (net.Conn, error) {
 			return (&net.Dialer{}).DialContext(ctx, "tcp", address)
 		},
-		Publish: func(routing.Table) {}, Silence: func() {}, Superseded: func(uint64) {}, Log: slog.New(slog.DiscardHandler),
+		Publish: func(table.Table) {}, Silence: func() {}, Superseded: func(uint64) {}, Log: slog.New(slog.DiscardHandler),
 	})
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan struct{})
@@ -99,12 +101,12 @@ func TestStandbyThatTakesOverKnowsWhatItsLeaderKnew(t *testing.T) {
 		r.Lead(7)
 		r.configure(t)
 		r.knows(t, east, west)
-		r.SetEgressPorts(map[federation.ServicePort]EgressPort{port: {Port: 20000}})
-		r.SetEndpoints(checkout, map[uint16]PortEndpoints{80: {Ready: []string{"10.0.1.1:8080"}, Total: 3, Weight: 4}})
+		r.SetEgressPorts(map[federation.ServicePort]routing.EgressPort{port: {Port: 20000}})
+		r.SetEndpoints(checkout, map[uint16]reconcile.PortEndpoints{80: {Ready: []string{"10.0.1.1:8080"}, Total: 3, Weight: 4}})
 	}
 	await(t, "the leader to hear us-west", func() bool { return east.of("us-west").HealthKnown })
 	standby.configure(t)
-	standby.OnReport(routing.GatewayReport{Instance: "gw-1", Advertise: east.listener.Addr().String()})
+	standby.OnReport(table.GatewayReport{Instance: "gw-1", Advertise: east.listener.Addr().String()})
 	await(t, "the standby to follow", func() bool { return standby.follows() == 2 })
 	await(t, "the standby to say so", func() bool { return strings.Contains(standby.View().Gossip.Message, "2 clusters") })
 	if v := standby.View(); v.Gossip.Running || v.Leading {
@@ -113,8 +115,8 @@ func TestStandbyThatTakesOverKnowsWhatItsLeaderKnew(t *testing.T) {
 	west.stop()
 	east.stop()
 	began := time.Now()
-	standby.SetEgressPorts(map[federation.ServicePort]EgressPort{port: {Port: 20000}})
-	standby.SetEndpoints(checkout, map[uint16]PortEndpoints{80: {}})
+	standby.SetEgressPorts(map[federation.ServicePort]routing.EgressPort{port: {Port: 20000}})
+	standby.SetEndpoints(checkout, map[uint16]reconcile.PortEndpoints{80: {}})
 	standby.Lead(8)
 	await(t, "the seat", func() bool { return standby.View().Gossip.Running })
 	standby.knows(t, east, west)
@@ -154,7 +156,7 @@ func TestStandbyReachesItsLeaderThroughTheGatewaysThatAreConnected(t *testing.T)
 		t.Fatal(err)
 	}
 	for i, name := range []string{"gw-1", "gw-2", "gw-3"} {
-		r.OnReport(routing.GatewayReport{Instance: name, Advertise: net.JoinHostPort("10.0.0."+string(rune('1'+i)), "15443")})
+		r.OnReport(table.GatewayReport{Instance: name, Advertise: net.JoinHostPort("10.0.0."+string(rune('1'+i)), "15443")})
 	}
 	r.OnGone("gw-2")
 	want := []string{"10.0.0.1:15443", "lb.example.org:15443", "10.0.0.3:15443"}

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/internal/reconcile"
-	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 // forgetAfter is how long a gateway that went away is remembered: until the longest lease has ended for certain.
@@ -20,7 +20,7 @@ const outboundSuffix = ".outbound-only.invalid.:15443"
 
 // OnReport takes a gateway's evidence; the route feed calls it. A gateway that holds a table of
 // a newer epoch follows none of ours.
-func (e *Engine) OnReport(r routing.GatewayReport) {
+func (e *Engine) OnReport(r table.GatewayReport) {
 	if e.gateways.heard(r, e.now()) || e.View().Recovering() || len(e.View().Fences) > 0 { // a recovery and a closing end with a report
 		e.touch()
 	}
@@ -42,7 +42,7 @@ type gatewayRegistry struct {
 }
 
 // heard records a report, and says whether it may lead to another decision.
-func (g *gatewayRegistry) heard(r routing.GatewayReport, now time.Duration) (changed bool) {
+func (g *gatewayRegistry) heard(r table.GatewayReport, now time.Duration) (changed bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	old := g.all[r.Instance]
@@ -70,29 +70,28 @@ func (g *gatewayRegistry) snapshot(now time.Duration) reconcile.Gateways {
 
 // sameReport compares what leads to a decision; ages, round trips and uses wait for the
 // next tick.
-func sameReport(a, b routing.GatewayReport) bool {
-	state := func(p, q routing.PathReport) bool {
+func sameReport(a, b table.GatewayReport) bool {
+	state := func(p, q table.PathReport) bool {
 		return p.Address == q.Address && p.State == q.State && p.Refused == q.Refused && p.Hung == q.Hung &&
 			p.Unheard == q.Unheard && p.Draining == q.Draining && p.Degraded.IsZero() == q.Degraded.IsZero()
 	}
-	return a.Advertise == b.Advertise && a.Local == b.Local && a.Draining == b.Draining && a.CarriesUDP == b.CarriesUDP &&
+	return a.Advertise == b.Advertise && a.Local == b.Local && a.Draining == b.Draining && a.Level == b.Level &&
 		slices.EqualFunc(a.Paths, b.Paths, state) && maps.Equal(a.FailedPorts, b.FailedPorts) &&
 		maps.Equal(a.TrustErrors, b.TrustErrors) && maps.Equal(a.Checks, b.Checks) && len(a.Degraded) == len(b.Degraded) && len(a.Relayed) == len(b.Relayed) &&
 		slices.Equal(a.Looks, b.Looks)
 }
 
-// abilities says what no connected gateway is too old for.
-func (g *gatewayRegistry) abilities() (fences, podFaults, drillChecks bool) {
+// level is the lowest protocol level among this operator and its connected gateways.
+func (g *gatewayRegistry) level() federation.Level {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	fences, podFaults, drillChecks = true, true, true
+	lowest := federation.CurrentLevel
 	for _, one := range g.all {
 		if one.Connected {
-			fences, podFaults = fences && one.Report.Fences, podFaults && one.Report.PodFaults
-			drillChecks = drillChecks && one.Report.DrillChecks
+			lowest = min(lowest, one.Report.Level)
 		}
 	}
-	return fences, podFaults, drillChecks
+	return lowest
 }
 
 // advertised is the list of gateway addresses to register. A replica that is

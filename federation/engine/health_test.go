@@ -9,13 +9,13 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/internal/reconcile"
-	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 // counts is a gateway's report of n connections in flight, and failed of ended streams.
-func counts(instance string, n, failed, ended uint32) routing.GatewayReport {
-	return routing.GatewayReport{Instance: instance, Advertise: "10.0.0.9:15443", Uses: map[federation.ServicePort]routing.PortUse{
+func counts(instance string, n, failed, ended uint32) table.GatewayReport {
+	return table.GatewayReport{Instance: instance, Advertise: "10.0.0.9:15443", Uses: map[federation.ServicePort]table.PortUse{
 		port: {InFlight: n, Failed: failed, Ended: ended},
 	}}
 }
@@ -31,7 +31,7 @@ func (r *rig) said() federation.Health {
 }
 
 func (r *rig) bears(connections uint32) {
-	r.SetEndpoints(checkout, map[uint16]PortEndpoints{80: {
+	r.SetEndpoints(checkout, map[uint16]reconcile.PortEndpoints{80: {
 		Ready: []string{"10.0.1.1:8080", "10.0.1.2:8080"}, Total: 3, Weight: 5, Connections: connections,
 		Zones: []federation.ZoneCount{{Zone: "a", Ready: 1, Total: 2}, {Zone: "b", Ready: 1, Total: 1}},
 	}})
@@ -58,7 +58,7 @@ func TestHealthIsWhatEndpointsAndGatewaysSay(t *testing.T) {
 }
 
 func TestWhatIsNotMeasuredIsUnknownAndNotZero(t *testing.T) {
-	old := routing.GatewayReport{Instance: "gw-2"} // of the version before: it does not count
+	old := table.GatewayReport{Instance: "gw-2"} // of the version before: it does not count
 	for name, c := range map[string]struct {
 		do           func(*rig)
 		load, errors federation.Measure
@@ -77,7 +77,7 @@ func TestWhatIsNotMeasuredIsUnknownAndNotZero(t *testing.T) {
 		}, federation.Measure{}, federation.Measure{}},
 		"one has drained and gone": {func(r *rig) {
 			r.OnReport(counts("gw-1", 50, 0, 10))
-			r.OnReport(routing.GatewayReport{Instance: "gw-2", Draining: true})
+			r.OnReport(table.GatewayReport{Instance: "gw-2", Draining: true})
 			r.OnGone("gw-2")
 		}, known(250), known(0)},
 		"more than the endpoints do": {func(r *rig) { r.OnReport(counts("gw-1", 300, 0, 10)) }, known(1500), known(0)},

@@ -4,17 +4,18 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // healthMetrics shows what this cluster says of its own service ports, straight from
 // the View: what is not known has no series. Its own ports only, so that their number
 // does not grow with the federation's.
 type healthMetrics struct {
-	view                            func() *View
+	view                            func() *reconcile.View
 	ready, capacity, load, failures *prometheus.Desc
 }
 
-func newHealthMetrics(view func() *View) *healthMetrics {
+func newHealthMetrics(view func() *reconcile.View) *healthMetrics {
 	desc := func(name, help string) *prometheus.Desc {
 		return prometheus.NewDesc("causeway_engine_service_"+name, help, []string{"service"}, nil)
 	}

@@ -3,7 +3,7 @@ package engine
 import (
 	"time"
 
-	"github.com/causeway-mesh/causeway/federation/internal/reconcile"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 const (

@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/causeway-mesh/causeway/federation/internal/reconcile"
-	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 // pulses feeds a registry in virtual time.
@@ -18,7 +18,7 @@ type pulses struct {
 func newPulses(names ...string) *pulses {
 	p := &pulses{gatewayRegistry: gatewayRegistry{all: reconcile.Gateways{}}, now: time.Minute}
 	for _, name := range names {
-		p.heard(routing.GatewayReport{Instance: name}, p.now)
+		p.heard(table.GatewayReport{Instance: name}, p.now)
 	}
 	return p
 }
@@ -60,7 +60,7 @@ func TestAGatewayIsSilentWithinASecondUntilItIsHeardAgain(t *testing.T) {
 	p.gone("b", p.now)
 	p.run(time.Minute, "a")
 	p.wantSilent(t, "b")
-	if !p.heard(routing.GatewayReport{Instance: "b"}, p.now) {
+	if !p.heard(table.GatewayReport{Instance: "b"}, p.now) {
 		t.Error("the engine is not told of the return")
 	}
 	p.wantSilent(t)
@@ -78,7 +78,7 @@ func TestAPauseOfTheOperatorSilencesNoGateway(t *testing.T) {
 func TestAGatewayThatIsRolledBackToAVersionWithoutHeartbeatsIsNeverSilent(t *testing.T) {
 	p := newPulses("a", "b")
 	p.run(time.Second, "a", "b")
-	p.heard(routing.GatewayReport{Instance: "b"}, p.now)
+	p.heard(table.GatewayReport{Instance: "b"}, p.now)
 	p.run(5*time.Second, "a")
 	p.wantSilent(t)
 }

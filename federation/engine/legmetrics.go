@@ -8,6 +8,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // legMetrics show the directed region × region matrix. Of several clusters in a region
@@ -33,7 +34,7 @@ type regionPair struct{ from, to federation.Region }
 
 // regionLegs are the shortest measured legs between each two regions, or where there
 // are none the shortest estimate.
-func regionLegs(v *View) map[regionPair]federation.Leg {
+func regionLegs(v *reconcile.View) map[regionPair]federation.Leg {
 	regions := map[federation.ClusterName]federation.Region{}
 	for _, m := range v.Members {
 		regions[m.Name] = m.Region
@@ -58,11 +59,11 @@ const legMaxAge = 2 * time.Minute
 // maxRegionPairs bounds the matrix that one operator shows. Beyond it, it shows its own region's row and column.
 const maxRegionPairs = 64 * 64
 
-func (m legMetrics) collect(show shower, v *View) {
+func (m legMetrics) collect(show shower, v *reconcile.View) {
 	legs := regionLegs(v)
 	if len(legs) > maxRegionPairs {
 		var own federation.Region
-		if i := slices.IndexFunc(v.Members, func(m MemberView) bool { return m.Self }); i >= 0 {
+		if i := slices.IndexFunc(v.Members, func(m reconcile.MemberView) bool { return m.Self }); i >= 0 {
 			own = v.Members[i].Region
 		}
 		maps.DeleteFunc(legs, func(p regionPair, _ federation.Leg) bool { return p.from != own && p.to != own })

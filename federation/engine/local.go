@@ -6,12 +6,13 @@ import (
 	"sync"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/internal/reconcile"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 // SetEndpoints replaces the endpoints of one local service's TCP ports, by port number.
-func (e *Engine) SetEndpoints(svc federation.ServiceName, ports map[uint16]PortEndpoints) {
+func (e *Engine) SetEndpoints(svc federation.ServiceName, ports map[uint16]reconcile.PortEndpoints) {
 	if e.local.setTCP(svc, ports) { // a round goes through all services
 		e.touch()
 	}
@@ -19,7 +20,7 @@ func (e *Engine) SetEndpoints(svc federation.ServiceName, ports map[uint16]PortE
 
 // SetUDPEndpoints replaces the endpoints of one local service's UDP ports, by port number. Call it
 // before SetEndpoints, after which the service counts as looked up. RemoveEndpoints forgets them.
-func (e *Engine) SetUDPEndpoints(svc federation.ServiceName, ports map[uint16]PortEndpoints) {
+func (e *Engine) SetUDPEndpoints(svc federation.ServiceName, ports map[uint16]reconcile.PortEndpoints) {
 	if e.local.setUDP(svc, ports) {
 		e.touch()
 	}
@@ -35,14 +36,14 @@ func (e *Engine) RemoveEndpoints(svc federation.ServiceName) {
 // SetEgressPorts replaces the set of imported ports that gateways listen for. The
 // first call must have them all, and an empty set must not be nil: no table goes
 // out before it.
-func (e *Engine) SetEgressPorts(ports map[federation.ServicePort]EgressPort) {
+func (e *Engine) SetEgressPorts(ports map[federation.ServicePort]routing.EgressPort) {
 	e.local.setEgress(ports)
 	e.touch()
 }
 
 // SetPodEgressPorts replaces the egress ports that lead to single pods of headless services. Call
 // it before the first SetEgressPorts, after which tables go out.
-func (e *Engine) SetPodEgressPorts(ports map[routing.PodPort]uint16) {
+func (e *Engine) SetPodEgressPorts(ports map[table.PodPort]uint16) {
 	e.local.setPodEgress(ports)
 	e.touch()
 }
@@ -59,14 +60,14 @@ func (e *Engine) RecallHolds(epoch uint64, record federation.HoldRecord) {
 // localCache holds what the controllers have found in this cluster. Standbys keep it too.
 type localCache struct {
 	mu       sync.Mutex
-	tcp, udp map[federation.ServiceName]map[uint16]PortEndpoints
+	tcp, udp map[federation.ServiceName]map[uint16]reconcile.PortEndpoints
 	// last is the snapshot. Its endpoints are copied again only once they are stale.
 	last  reconcile.Local
 	stale bool
 }
 
 func newLocalCache() *localCache {
-	return &localCache{tcp: map[federation.ServiceName]map[uint16]PortEndpoints{}, udp: map[federation.ServiceName]map[uint16]PortEndpoints{}}
+	return &localCache{tcp: map[federation.ServiceName]map[uint16]reconcile.PortEndpoints{}, udp: map[federation.ServiceName]map[uint16]reconcile.PortEndpoints{}}
 }
 
 func (c *localCache) snapshot() reconcile.Local {
@@ -78,7 +79,7 @@ func (c *localCache) snapshot() reconcile.Local {
 	return c.last
 }
 
-func (c *localCache) setTCP(svc federation.ServiceName, ports map[uint16]PortEndpoints) (changed bool) {
+func (c *localCache) setTCP(svc federation.ServiceName, ports map[uint16]reconcile.PortEndpoints) (changed bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if held, known := c.tcp[svc]; known && reflect.DeepEqual(held, ports) {
@@ -88,7 +89,7 @@ func (c *localCache) setTCP(svc federation.ServiceName, ports map[uint16]PortEnd
 	return true
 }
 
-func (c *localCache) setUDP(svc federation.ServiceName, ports map[uint16]PortEndpoints) (changed bool) {
+func (c *localCache) setUDP(svc federation.ServiceName, ports map[uint16]reconcile.PortEndpoints) (changed bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	switch held := c.udp[svc]; {
@@ -114,7 +115,7 @@ func (c *localCache) remove(svc federation.ServiceName) (changed bool) {
 	return changed
 }
 
-func (c *localCache) setEgress(ports map[federation.ServicePort]EgressPort) {
+func (c *localCache) setEgress(ports map[federation.ServicePort]routing.EgressPort) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.last.Egress == nil || !maps.Equal(c.last.Egress, ports) { // the router takes another map for a change
@@ -122,7 +123,7 @@ func (c *localCache) setEgress(ports map[federation.ServicePort]EgressPort) {
 	}
 }
 
-func (c *localCache) setPodEgress(ports map[routing.PodPort]uint16) {
+func (c *localCache) setPodEgress(ports map[table.PodPort]uint16) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.last.PodEgress = ports

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/internal/reconcile"
 	"github.com/causeway-mesh/causeway/federation/plan"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 	"github.com/causeway-mesh/causeway/federation/rollout"
 )
 
@@ -32,7 +32,7 @@ type ownLook struct {
 
 // underWay returns the destination checks that are still running. It marks answered or timed-out checks as done, and
 // deletes those older than lookKept.
-func (l *lookRegistry) underWay(v *View, now time.Duration) (out []federation.Look) {
+func (l *lookRegistry) underWay(v *reconcile.View, now time.Duration) (out []federation.Look) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, key := range slices.Sorted(maps.Keys(l.all)) {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/gossip"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // gossipMember is this replica's part in gossip. The leader is the cluster's one member. A standby
@@ -175,24 +176,24 @@ func (m *gossipMember) outdated(r *role) []running {
 	return out
 }
 
-func (m *gossipMember) status(r *role, stored storeSnapshot) GossipStatus {
+func (m *gossipMember) status(r *role, stored storeSnapshot) reconcile.GossipStatus {
 	switch {
 	case r.settings == nil:
-		return GossipStatus{Reason: "NotConfigured", Message: "no MeshFederation is in force"}
+		return reconcile.GossipStatus{Reason: "NotConfigured", Message: "no MeshFederation is in force"}
 	case r.epoch == 0 && m.followed == nil:
-		return GossipStatus{Reason: "NotLeading", Message: "another replica leads; waiting for the operator's certificate to follow it"}
+		return reconcile.GossipStatus{Reason: "NotLeading", Message: "another replica leads; waiting for the operator's certificate to follow it"}
 	case r.epoch == 0:
-		return GossipStatus{Reason: "NotLeading", Message: fmt.Sprintf("another replica leads; this one has the health records of %d clusters", m.followed.follower.Held())}
+		return reconcile.GossipStatus{Reason: "NotLeading", Message: fmt.Sprintf("another replica leads; this one has the health records of %d clusters", m.followed.follower.Held())}
 	case stored.ownRemoval(r.settings) != "":
-		return GossipStatus{Reason: "Removed", Message: "not joining gossip: this cluster was removed from the federation"}
+		return reconcile.GossipStatus{Reason: "Removed", Message: "not joining gossip: this cluster was removed from the federation"}
 	case stored.nameConflict(r) != "":
-		return GossipStatus{Reason: "NameConflict", Message: "not joining gossip: another cluster has this cluster's name"}
+		return reconcile.GossipStatus{Reason: "NameConflict", Message: "not joining gossip: another cluster has this cluster's name"}
 	case m.joined == nil && !m.mayJoin(r, stored):
-		return GossipStatus{Reason: "Pending", Message: "waiting for the policy store to say whether our name is free"}
+		return reconcile.GossipStatus{Reason: "Pending", Message: "waiting for the policy store to say whether our name is free"}
 	case m.joined == nil && m.failure != "":
-		return GossipStatus{Reason: "Failed", Message: m.failure}
+		return reconcile.GossipStatus{Reason: "Failed", Message: m.failure}
 	case m.joined == nil:
-		return GossipStatus{Reason: "NoIdentity", Message: "waiting for the operator's certificate"}
+		return reconcile.GossipStatus{Reason: "NoIdentity", Message: "waiting for the operator's certificate"}
 	}
-	return GossipStatus{Running: true, Epoch: r.epoch, Reason: "Running"}
+	return reconcile.GossipStatus{Running: true, Epoch: r.epoch, Reason: "Running"}
 }

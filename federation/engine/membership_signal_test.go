@@ -3,7 +3,7 @@ package engine
 import (
 	"testing"
 
-	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 func TestSubscribersOfTheMembershipHearOfGatewaysAndOfWake(t *testing.T) {
@@ -17,7 +17,7 @@ func TestSubscribersOfTheMembershipHearOfGatewaysAndOfWake(t *testing.T) {
 		heard bool
 	}{
 		{"nothing", func() {}, false},
-		{"a new gateway", func() { r.OnReport(routing.GatewayReport{Instance: "gw-9"}) }, true},
+		{"a new gateway", func() { r.OnReport(table.GatewayReport{Instance: "gw-9"}) }, true},
 		{"Wake", r.Wake, true},
 	} {
 		step.do()

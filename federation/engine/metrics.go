@@ -6,7 +6,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/causeway-mesh/causeway/federation/internal/reconcile"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // part collects from whichever registry the current incarnation of a part uses:
@@ -62,7 +62,7 @@ func newMetrics(reg prometheus.Registerer) *metrics {
 	return m
 }
 
-func (m *metrics) round(v *View, took time.Duration) {
+func (m *metrics) round(v *reconcile.View, took time.Duration) {
 	m.rounds.Observe(took.Seconds())
 	m.view.shown.Store(v)
 }

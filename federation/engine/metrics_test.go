@@ -9,7 +9,9 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 // ofPeers are the metrics that tell of other clusters.
@@ -22,7 +24,7 @@ func TestMetricsOfAPeerGoWithIt(t *testing.T) {
 	reg := prometheus.NewRegistry()
 	r := ready(t)
 	r.metrics = newMetrics(reg)
-	r.OnReport(seen(routing.PathUp))
+	r.OnReport(seen(table.PathUp))
 	r.round()
 	if len(ofPeers(t, reg)) == 0 {
 		t.Fatal("nothing is said of a peer that is there")
@@ -44,10 +46,10 @@ func TestAStandbySaysNothingOfPeersAndCountsNoFailovers(t *testing.T) {
 	reg := prometheus.NewRegistry()
 	r := ready(t)
 	r.metrics = newMetrics(reg)
-	r.OnReport(seen(routing.PathUp))
+	r.OnReport(seen(table.PathUp))
 	r.round()
 	r.StepDown()
-	r.SetEndpoints(checkout, map[uint16]PortEndpoints{80: {Total: 2}}) // nothing is ready at home: a failover
+	r.SetEndpoints(checkout, map[uint16]reconcile.PortEndpoints{80: {Total: 2}}) // nothing is ready at home: a failover
 	r.round()
 	if d := cmp.Diff([]string{"causeway_engine_leading 0"}, values(t, reg, "causeway_engine_leading", "causeway_engine_failovers")); d != "" {
 		t.Error(d)
@@ -76,11 +78,11 @@ func TestMetricsSayNothingOfWhatIsNotKnownYet(t *testing.T) {
 	if got := values(t, reg, "causeway_engine_leading", "causeway_policystore_age"); got != nil {
 		t.Errorf("said before the first round: %v", got)
 	}
-	m.round(&View{}, 0)
+	m.round(&reconcile.View{}, 0)
 	if d := cmp.Diff([]string{"causeway_engine_leading 0"}, values(t, reg, "causeway_engine_leading", "causeway_policystore_age")); d != "" {
 		t.Error("a store that has proved nothing has no age:", d)
 	}
-	m.round(&View{Store: StoreStatus{Age: time.Minute}}, 0)
+	m.round(&reconcile.View{Store: reconcile.StoreStatus{Age: time.Minute}}, 0)
 	if d := cmp.Diff([]string{"causeway_policystore_age_seconds 60"}, values(t, reg, "causeway_policystore_age")); d != "" {
 		t.Error(d)
 	}
@@ -92,7 +94,7 @@ func TestAnAdvisedMoveIsMeasured(t *testing.T) {
 	port := federation.ServicePort{Service: checkout, Port: 80}
 	moving := []routing.Candidate{{Cluster: "us-east", Share: 1000, Want: 250}, {Cluster: "us-west", Want: 750}}
 	show := func(leading bool, mode federation.Mode) []string {
-		m.round(&View{Leading: leading, Decisions: map[federation.ServicePort]routing.Decision{port: {Port: port, Mode: mode, Candidates: moving}}}, 0)
+		m.round(&reconcile.View{Leading: leading, Decisions: map[federation.ServicePort]routing.Decision{port: {Port: port, Mode: mode, Candidates: moving}}}, 0)
 		return values(t, reg, "causeway_engine_advised")
 	}
 	if got := show(true, federation.ModeAdvise); len(got) != 1 || !strings.HasSuffix(got[0], " 0.75") {
@@ -109,11 +111,11 @@ func TestOnlyARehearsalHasPassedOrFailed(t *testing.T) {
 			{Client: "us-east", Connections: 10, Failed: 1, FailbackFailed: 1, Steady: time.Second}, {Client: "us-west", Connections: 9},
 		}}
 	}
-	view := &View{Self: "us-east", Leading: true, StoreSynced: true, DrillRuns: map[string]federation.DrillRun{
+	view := &reconcile.View{Self: "us-east", Leading: true, StoreSynced: true, DrillRuns: map[string]federation.DrillRun{
 		"active": run(federation.DrillInjected), "dry": run(federation.DrillSimulated), "failed": run(federation.DrillFailed), "passed": run(federation.DrillPassed),
 	}}
 	reg := prometheus.NewRegistry()
-	reg.MustRegister(newDrillMetrics(func() *View { return view }))
+	reg.MustRegister(newDrillMetrics(func() *reconcile.View { return view }))
 	want := []string{"causeway_drill_passed_state drill=failed 0", "causeway_drill_passed_state drill=passed 1"}
 	if d := cmp.Diff(want, values(t, reg, "causeway_drill_passed")); d != "" {
 		t.Error(d)

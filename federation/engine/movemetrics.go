@@ -4,15 +4,17 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // moveMetrics show failed destinations and holds. Only the leader shows them.
 type moveMetrics struct {
-	view         func() *View
+	view         func() *reconcile.View
 	failed, held *prometheus.Desc
 }
 
-func newMoveMetrics(view func() *View) *moveMetrics {
+func newMoveMetrics(view func() *reconcile.View) *moveMetrics {
 	return &moveMetrics{
 		view:   view,
 		failed: prometheus.NewDesc("causeway_engine_destination_failed_state", "1 while a drill, a check or real calls say that a cluster fails a service port. Otherwise absent.", []string{"service", "peer", "evidence"}, nil),

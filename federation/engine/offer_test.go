@@ -4,14 +4,15 @@ import (
 	"testing"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 func TestWhatIsServedFollowsEverythingThatItIsMadeOf(t *testing.T) {
 	r := ready(t)
 	const elsewhere = "10.0.1.2:8080"
-	r.SetEndpoints(checkout, map[uint16]PortEndpoints{80: {Ready: []string{elsewhere}, Total: 1, Connections: 100}})
-	served := func() routing.Served {
+	r.SetEndpoints(checkout, map[uint16]reconcile.PortEndpoints{80: {Ready: []string{elsewhere}, Total: 1, Connections: 100}})
+	served := func() table.Served {
 		r.round()
 		return r.tables[len(r.tables)-1].Served[port]
 	}
@@ -19,7 +20,7 @@ func TestWhatIsServedFollowsEverythingThatItIsMadeOf(t *testing.T) {
 		t.Errorf("with other endpoints: %+v", got)
 	}
 	for _, gateway := range []string{"gw-1", "gw-2"} {
-		r.OnReport(routing.GatewayReport{Instance: gateway})
+		r.OnReport(table.GatewayReport{Instance: gateway})
 	}
 	if got := served(); got.Limit != 50 {
 		t.Errorf("with two gateways each takes %d of 100 connections", got.Limit)

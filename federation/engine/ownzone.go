@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // registeredZone is the configured zone, or none once the cluster has outgrown it: it has a gateway or an exported pod
@@ -14,7 +15,7 @@ func (c *localCache) registeredZone(configured federation.Zone, gateways []feder
 	}
 	inside, outside := slices.ContainsFunc(gateways, func(g federation.GatewayAddress) bool { return g.Zone == configured }), false
 	local := c.snapshot()
-	for _, services := range []map[federation.ServiceName]map[uint16]PortEndpoints{local.TCP, local.UDP} {
+	for _, services := range []map[federation.ServiceName]map[uint16]reconcile.PortEndpoints{local.TCP, local.UDP} {
 		for _, ports := range services {
 			for _, port := range ports {
 				for _, z := range port.Zones {

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 func TestADrainOfAZoneTakesAWholeClusterOnlyWhileItLiesInThatZone(t *testing.T) {
@@ -20,12 +21,12 @@ func TestADrainOfAZoneTakesAWholeClusterOnlyWhileItLiesInThatZone(t *testing.T) 
 		"all pods have moved":           {"a", []federation.Zone{"b"}, false},
 		"the gateways' zone is unknown": {"", []federation.Zone{"a", "b"}, false},
 	} {
-		var port PortEndpoints
+		var port reconcile.PortEndpoints
 		for _, zone := range c.pods {
 			port.Zones = append(port.Zones, federation.ZoneCount{Zone: zone, Total: 1})
 		}
 		local, member := newLocalCache(), federation.Member{Name: "us-east", Gateways: []federation.GatewayAddress{{Zone: c.gateway}}}
-		local.setTCP(checkout, map[uint16]PortEndpoints{80: port})
+		local.setTCP(checkout, map[uint16]reconcile.PortEndpoints{80: port})
 		member.Zone = local.registeredZone("a", member.Gateways)
 		if got := (federation.Drain{Zone: "a"}).Covers(member, checkout); got != c.whole {
 			t.Errorf("%s: the whole cluster is drained: %t", name, got)

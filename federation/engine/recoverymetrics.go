@@ -4,7 +4,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/causeway-mesh/causeway/federation/drill"
-	"github.com/causeway-mesh/causeway/federation/internal/reconcile"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // The values of the label "kind", and the cause of all drills.
@@ -32,7 +32,7 @@ func newRecoveryMetrics() *recoveryMetrics {
 	return m
 }
 
-func (m *recoveryMetrics) observe(v *View, recovered []FailoverEvent) {
+func (m *recoveryMetrics) observe(v *reconcile.View, recovered []reconcile.FailoverEvent) {
 	for _, e := range recovered {
 		if e.Drill != "" { // the drill's own measurement counts
 			continue
@@ -45,7 +45,7 @@ func (m *recoveryMetrics) observe(v *View, recovered []FailoverEvent) {
 	m.observeDrills(v)
 }
 
-func (m *recoveryMetrics) observeDrills(v *View) {
+func (m *recoveryMetrics) observeDrills(v *reconcile.View) {
 	was := m.running
 	if m.running = nil; !v.Leading || !v.StoreSynced {
 		return

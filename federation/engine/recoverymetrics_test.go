@@ -8,6 +8,7 @@ import (
 	dto "github.com/prometheus/client_model/go"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 func (m *recoveryMetrics) has(t *testing.T, kind, cause string, count uint64, sum float64) {
@@ -23,7 +24,7 @@ func (m *recoveryMetrics) has(t *testing.T, kind, cause string, count uint64, su
 
 func TestARealRecoveryCountsForEachPortThatMoved(t *testing.T) {
 	m := newRecoveryMetrics()
-	m.observe(&View{}, []FailoverEvent{
+	m.observe(&reconcile.View{}, []reconcile.FailoverEvent{
 		{Cause: "LinkDown", Count: 3, Recovery: time.Second / 2}, {Cause: "LinkDown", Count: 1, Recovery: time.Second, Drill: "d"},
 	})
 	m.has(t, kindReal, "LinkDown", 3, 1.5)
@@ -32,7 +33,7 @@ func TestARealRecoveryCountsForEachPortThatMoved(t *testing.T) {
 func TestADrillsRecoveryCountsOnceAndOnlyForItsWitness(t *testing.T) {
 	m := newRecoveryMetrics()
 	see := func(run string, phase federation.DrillPhase) {
-		m.observe(&View{Self: "us-east", Leading: true, StoreSynced: true, DrillRuns: map[string]federation.DrillRun{"d": {
+		m.observe(&reconcile.View{Self: "us-east", Leading: true, StoreSynced: true, DrillRuns: map[string]federation.DrillRun{"d": {
 			Run: run, Phase: phase, Readings: []federation.DrillReading{
 				{Client: "us-east", Steady: time.Second, Injected: true}, {Client: "us-west", Steady: time.Minute, Injected: true},
 			},

@@ -32,11 +32,10 @@ func (c *storeClient) registerSoon(ctx context.Context, gateways *gatewayRegistr
 	want := federation.Member{
 		Name: s.Cluster, Region: s.Region, Jurisdiction: s.Jurisdiction, TrustDomain: s.TrustDomain, InstanceID: s.InstanceID,
 		Gateways:      gateways.advertised(r, c.snapshot().members()[s.Cluster].Gateways, c.cfg.GatewayGrace, now),
-		APIServerLost: r.apiServerLost || r.leaseLost, LeaseLost: r.leaseLost && !r.apiServerLost, Epoch: r.epoch, ReadsAdmissions: true,
-		ReadsExportRules: true, ReadsRemovals: true, ReadsCharter: true, ReadsPromotions: true, ReadsMoves: true, ReadsSessions: true, ReadsCookieAttributes: true, ReadsNear: true, Transit: s.Transit,
+		APIServerLost: r.apiServerLost || r.leaseLost, LeaseLost: r.leaseLost && !r.apiServerLost, Epoch: r.epoch,
+		Level: gateways.level(), Transit: s.Transit,
 	}
 	want.Zone = c.local.registeredZone(s.Zone, want.Gateways)
-	want.Fences, want.PodFaults, want.DrillChecks = gateways.abilities()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.session == nil || c.role.Load() != r || !c.synced || c.register.busy || c.register.leaving || now < c.register.retry {

@@ -10,7 +10,8 @@ import (
 	"github.com/causeway-mesh/causeway/federation/identity"
 	"github.com/causeway-mesh/causeway/federation/identity/identitytest"
 	"github.com/causeway-mesh/causeway/federation/policystore"
-	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 // What the federation was when this replica led last may be a month old.
@@ -47,9 +48,9 @@ func TestSecondReignDoesNotBeginWithWhatTheFirstOneKnew(t *testing.T) {
 func TestANewLeaderGoesOnFromTheSharesThatItsGatewaysHold(t *testing.T) {
 	r := ready(t)
 	held := func(name string, epoch uint64, west uint16) {
-		r.OnReport(routing.GatewayReport{
-			Instance: name, Applied: routing.TableVersion{Epoch: epoch, Sequence: 1},
-			Unsettled: routing.Unsettled{port: {"us-east": 1000 - west, "us-west": west}},
+		r.OnReport(table.GatewayReport{
+			Instance: name, Applied: table.Version{Epoch: epoch, Sequence: 1},
+			Unsettled: table.Unsettled{port: {"us-east": 1000 - west, "us-west": west}},
 		})
 	}
 	held("gw-0", 6, 700)
@@ -73,7 +74,7 @@ func TestGatewayThatHoldsANewerEpochsTableOutrunsItsLeader(t *testing.T) {
 	r := ready(t)
 	var seen []uint64
 	r.deps.Superseded = func(epoch uint64) { seen = append(seen, epoch); r.StepDown() }
-	report := routing.GatewayReport{Instance: "gw-1", Applied: routing.TableVersion{Epoch: 7}}
+	report := table.GatewayReport{Instance: "gw-1", Applied: table.Version{Epoch: 7}}
 	r.OnReport(report)
 	report.Applied.Epoch = 57
 	r.OnReport(report)
@@ -112,7 +113,7 @@ func TestEngineThatHangsIsSeenToStandStill(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
 		r, tables := ready(t), 0
-		r.deps.Publish = func(routing.Table) {
+		r.deps.Publish = func(table.Table) {
 			if tables++; tables > 1 {
 				<-ctx.Done()
 			}
@@ -125,7 +126,7 @@ func TestEngineThatHangsIsSeenToStandStill(t *testing.T) {
 		if d := r.Still(); d > 2*r.cfg.Tick {
 			t.Errorf("still for %s while it works", d)
 		}
-		r.SetEndpoints(checkout, map[uint16]PortEndpoints{80: {}})
+		r.SetEndpoints(checkout, map[uint16]reconcile.PortEndpoints{80: {}})
 		time.Sleep(time.Minute)
 		if d := r.Still(); d < 59*time.Second {
 			t.Errorf("it hangs, and was still for %s", d)

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation/identity"
-	"github.com/causeway-mesh/causeway/federation/internal/reconcile"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // role says which federation this replica is in, and whether it leads. It is immutable.

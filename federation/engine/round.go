@@ -5,7 +5,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation/drill"
 	"github.com/causeway-mesh/causeway/federation/internal/drillagent"
-	"github.com/causeway-mesh/causeway/federation/internal/reconcile"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 	"github.com/causeway-mesh/causeway/federation/rollout"
 )
 

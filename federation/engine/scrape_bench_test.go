@@ -13,7 +13,7 @@ import (
 	"github.com/causeway-mesh/causeway/e2e/observe/scrapebench"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/exposition"
-	"github.com/causeway-mesh/causeway/federation/internal/reconcile"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 	"github.com/causeway-mesh/causeway/federation/routing"
 	"github.com/causeway-mesh/causeway/federation/table"
 )
@@ -28,12 +28,12 @@ func TestBenchScrape(t *testing.T) {
 	peer := func(n int) federation.ClusterName {
 		return federation.ClusterName(fmt.Sprintf("prod-%03d", n%(scrapebench.Clusters-2)))
 	}
-	s, egress, report := state(), map[federation.ServicePort]EgressPort{}, routing.GatewayReport{Instance: "gw-1", Requests: table.Requests{}}
+	s, egress, report := state(), map[federation.ServicePort]routing.EgressPort{}, table.GatewayReport{Instance: "gw-1", Requests: table.Requests{}}
 	for n := range scrapebench.Clusters - 2 {
 		m := s.Members["us-west"]
 		m.Name, m.Region = peer(n), federation.Region(fmt.Sprint("region-", n%scrapebench.Regions))
 		s.Members[m.Name] = m
-		report.Paths = append(report.Paths, routing.PathReport{Cluster: m.Name, Address: m.Gateways[0].Address, State: routing.PathUp, RTT: 66 * time.Millisecond})
+		report.Paths = append(report.Paths, table.PathReport{Cluster: m.Name, Address: m.Gateways[0].Address, State: table.PathUp, RTT: 66 * time.Millisecond})
 	}
 	var moves []reconcile.Failover
 	burns := map[federation.ServiceName]routing.Burn{}
@@ -52,9 +52,9 @@ func TestBenchScrape(t *testing.T) {
 		}
 		p := &federation.Policy{ID: federation.PolicyID{Origin: "us-west", Namespace: port.Service.Namespace, Name: port.Service.Name}, Order: uint64(i + 1)}
 		p.Targets, p.Objectives = []federation.ServiceName{port.Service}, federation.Objectives{Availability: 999_000, LatencyP99: time.Second}
-		s.Policies, egress[port] = append(s.Policies, p), EgressPort{Port: uint16(20_000 + i)}
+		s.Policies, egress[port] = append(s.Policies, p), routing.EgressPort{Port: uint16(20_000 + i)}
 		burns[port.Service] = routing.Burn{Short: 1.0 / 3, Long: 1.0 / 7, Known: true}
-		r.SetEndpoints(port.Service, map[uint16]PortEndpoints{80: {Ready: []string{"10.0.1.1:8080"}, Total: 1}})
+		r.SetEndpoints(port.Service, map[uint16]reconcile.PortEndpoints{80: {Ready: []string{"10.0.1.1:8080"}, Total: 1}})
 	}
 	r.onState(s)
 	r.SetEgressPorts(egress)
@@ -70,7 +70,7 @@ func TestBenchScrape(t *testing.T) {
 		}
 	}
 	r.metrics.round(&v, 0)
-	view := func() *View { return &v }
+	view := func() *reconcile.View { return &v }
 	reg.MustRegister(newHealthMetrics(view), newDrillMetrics(view), newTrafficMetrics(view))
 	body := scrapebench.Measure(t, "operator", exposition.Handler(reg))
 	for _, name := range []string{"traffic_drift_ratio", "objective_availability_ratio", "service_ready_endpoints", "region_rtt_seconds"} {

@@ -46,14 +46,6 @@ func TestStoreIsNotReadBeforeThereIsAnIdentityToVerifyWith(t *testing.T) {
 	part.stop()
 }
 
-func TestUnsignedValuesAreAQuestionOfTheStoresClient(t *testing.T) {
-	a, b := settings(), settings()
-	b.AcceptUnsigned = true
-	if a.sameStore(b) {
-		t.Error("the client goes on as before")
-	}
-}
-
 func TestSettingsKnowOurDomainAndThatOfASeedThatNamesIt(t *testing.T) {
 	r := newRig(t)
 	s := settings()

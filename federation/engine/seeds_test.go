@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/internal/reconcile"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 func TestASeedWithOnlyAddressesLeavesItsAdmissionInForce(t *testing.T) {

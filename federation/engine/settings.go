@@ -11,7 +11,7 @@ import (
 	"slices"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/internal/reconcile"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // Settings is the federation as the cluster's MeshFederation states it, with the
@@ -36,8 +36,6 @@ type Settings struct {
 	StoreCA, StoreCert, StoreKey []byte
 	// StoreMemberCert is the certificate of this cluster's member of the built-in store. It is only shown.
 	StoreMemberCert []byte
-	// AcceptUnsigned takes values of the store that nobody has signed, too.
-	AcceptUnsigned bool
 
 	// GatewayAddresses are advertised as they are; empty means what the gateways
 	// themselves advertise.
@@ -48,7 +46,7 @@ type Settings struct {
 	// it is.
 	Exposed map[string]string
 	// Replicas are what Kubernetes says of the gateways' pods, by instance.
-	Replicas map[string]Replica
+	Replicas map[string]reconcile.Replica
 	// Transit offers the gateways as a relay between other members.
 	Transit bool
 	Seeds   []Seed
@@ -62,7 +60,7 @@ type Settings struct {
 	// Locations say where clusters stand, on the word of the federation's authority.
 	Locations map[federation.ClusterName]federation.Location
 	// Initial says which of Authors, Bundles and Locations give way to the charter. The others win.
-	Initial Initial
+	Initial reconcile.Initial
 	// UnknownVoters are the clusters that a founder's values name as voters, and that it has not enrolled.
 	UnknownVoters []federation.ClusterName
 	// FlatPodNetwork says that this cluster's pods reach those of other members at their own addresses.
@@ -72,9 +70,6 @@ type Settings struct {
 	// CertPEM and KeyPEM are the operator's identity; nil until it is issued.
 	CertPEM, KeyPEM []byte
 }
-
-// Replica is one gateway's pod.
-type Replica = reconcile.Replica
 
 // Seed is a member whose gateways can be reached before the store was read.
 type Seed struct {
@@ -130,7 +125,7 @@ func (s Settings) storeTLS() (*tls.Config, error) {
 
 // sameStore says whether a store client made for s serves o as well.
 func (s Settings) sameStore(o Settings) bool {
-	return s.Federation == o.Federation && s.Cluster == o.Cluster && s.AcceptUnsigned == o.AcceptUnsigned && slices.Equal(s.StoreEndpoints, o.StoreEndpoints) &&
+	return s.Federation == o.Federation && s.Cluster == o.Cluster && slices.Equal(s.StoreEndpoints, o.StoreEndpoints) &&
 		s.StoreServerName == o.StoreServerName && bytes.Equal(s.StoreCA, o.StoreCA) && bytes.Equal(s.StoreCert, o.StoreCert) && bytes.Equal(s.StoreKey, o.StoreKey)
 }
 

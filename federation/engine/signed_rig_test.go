@@ -25,7 +25,9 @@ import (
 	"github.com/causeway-mesh/causeway/federation/policystore/server"
 	"github.com/causeway-mesh/causeway/federation/policystore/storetest"
 	"github.com/causeway-mesh/causeway/federation/polltest"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/table"
 	"github.com/causeway-mesh/causeway/federation/testport"
 )
 
@@ -89,7 +91,7 @@ func newFleet(t *testing.T, coordinator federation.ClusterName, names ...federat
 		c.role = admin.Cluster{Federation: fleetName, Name: name, Author: name == founder, Coordinator: name == coordinator}
 		s := &c.settings
 		s.Federation, s.Cluster, s.Region, s.TrustDomain, s.InstanceID = fleetName, name, "us", ca.Domain(), string(name)
-		s.Authors, s.Initial = []federation.ClusterName{founder}, Initial{Founder: name == founder, Authors: true}
+		s.Authors, s.Initial = []federation.ClusterName{founder}, reconcile.Initial{Founder: name == founder, Authors: true}
 		s.CertPEM, s.KeyPEM = ca.Issue(c.id())
 		f.clusters[name] = c
 		f.must(f.admin.AddCluster(t.Context(), c.role))
@@ -154,11 +156,11 @@ func (f *fleet) start(c *fleetCluster) {
 		Identity: identity.NewSource(), Memory: c.saved, Log: slog.New(slog.DiscardHandler), Metrics: prometheus.NewRegistry(),
 		ListenGossip: func() (net.Listener, error) { return net.Listen("tcp", "127.0.0.1:0") },
 		Dial:         func(context.Context, string) (net.Conn, error) { return nil, errors.ErrUnsupported },
-		Publish:      func(routing.Table) {}, Silence: func() {}, Superseded: func(uint64) {},
+		Publish:      func(table.Table) {}, Silence: func() {}, Superseded: func(uint64) {},
 	})
 	c.Engine = e
 	c.epoch++
-	e.SetEgressPorts(map[federation.ServicePort]EgressPort{})
+	e.SetEgressPorts(map[federation.ServicePort]routing.EgressPort{})
 	f.configure(c)
 	e.Lead(c.epoch)
 	running := start(f.t.Context(), func(ctx context.Context) {

@@ -18,6 +18,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation/identity/identitytest"
 	"github.com/causeway-mesh/causeway/federation/policystore"
 	"github.com/causeway-mesh/causeway/federation/polltest"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 	"github.com/causeway-mesh/causeway/federation/rotation"
 )
 
@@ -340,7 +341,7 @@ func (f *fleet) wanted() facts {
 	return out
 }
 
-func (f *fleet) inForce(v *View) facts {
+func (f *fleet) inForce(v *reconcile.View) facts {
 	out := facts{}
 	for m := range v.Registered() {
 		out.add("member", m.Name)

@@ -8,6 +8,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/internal/coordinator"
 	"github.com/causeway-mesh/causeway/federation/policystore"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // storeClient runs the policy store's client while this replica leads, keeps what it has read, and
@@ -73,7 +74,7 @@ func (c *storeClient) connect(ctx context.Context, r *role) {
 	cfg := policystore.DefaultConfig()
 	cfg.Federation, cfg.Cluster = r.settings.Federation, r.settings.Cluster
 	cfg.Endpoints, cfg.TLS = r.settings.StoreEndpoints, tlsConfig
-	cfg.AcceptUnsigned, cfg.Unsealed = r.settings.AcceptUnsigned, c.cfg.UnsealedStore
+	cfg.Unsealed = c.cfg.UnsealedStore
 	cfg.Charter = c.admissions.heldCharter()
 	registry, session, id := newRegistry(), &storeSession{settings: *r.settings}, c.deps.Identity
 	session.client, err = policystore.New(cfg, policystore.Deps{
@@ -221,16 +222,16 @@ func (s storeSnapshot) nameConflict(r *role) string {
 }
 
 // status says why there is no client, or else what the client has reported in st.
-func (s storeSnapshot) status(r *role, st policystore.Status) StoreStatus {
+func (s storeSnapshot) status(r *role, st policystore.Status) reconcile.StoreStatus {
 	switch {
 	case r.settings == nil:
-		return StoreStatus{Reason: "NotConfigured", Message: "no MeshFederation is in force"}
+		return reconcile.StoreStatus{Reason: "NotConfigured", Message: "no MeshFederation is in force"}
 	case s.client == nil && r.epoch == 0:
-		return StoreStatus{Reason: "NotSynced", Message: "standing by: only the leading replica reads the policy store"}
+		return reconcile.StoreStatus{Reason: "NotSynced", Message: "standing by: only the leading replica reads the policy store"}
 	case s.client == nil && r.settings.StoreCert != nil:
-		return StoreStatus{Reason: "NotSynced", Message: "waiting for the operator's certificate, with which the store's values are signed and verified"}
+		return reconcile.StoreStatus{Reason: "NotSynced", Message: "waiting for the operator's certificate, with which the store's values are signed and verified"}
 	case s.client == nil:
-		return StoreStatus{Reason: "NotConfigured", Message: "the store's client certificate is missing"}
+		return reconcile.StoreStatus{Reason: "NotConfigured", Message: "the store's client certificate is missing"}
 	}
-	return StoreStatus{Connected: st.Connected, Reason: string(st.Reason), Message: st.Message, Revision: st.Revision, Age: st.Age, Warning: r.settings.StoreWarning}
+	return reconcile.StoreStatus{Connected: st.Connected, Reason: string(st.Reason), Message: st.Message, Revision: st.Revision, Age: st.Age, Warning: r.settings.StoreWarning}
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // maxShareSeries bounds the pairs of service port and cluster whose shares are shown.
@@ -14,12 +15,12 @@ const maxShareSeries = 8192
 
 // trafficMetrics compare this cluster's traffic with its routes and objectives. Only the leader shows them.
 type trafficMetrics struct {
-	view                                 func() *View
+	view                                 func() *reconcile.View
 	intended, actual, drift              *prometheus.Desc
 	availability, latency, burning, late *prometheus.Desc
 }
 
-func newTrafficMetrics(view func() *View) *trafficMetrics {
+func newTrafficMetrics(view func() *reconcile.View) *trafficMetrics {
 	desc := func(name, help string, labels ...string) *prometheus.Desc {
 		return prometheus.NewDesc(name, help, append([]string{"service"}, labels...), nil)
 	}
@@ -50,7 +51,7 @@ func (m *trafficMetrics) Collect(ch chan<- prometheus.Metric) {
 	}
 }
 
-func (m *trafficMetrics) shares(show shower, traffic map[federation.ServicePort]PortTraffic) {
+func (m *trafficMetrics) shares(show shower, traffic map[federation.ServicePort]reconcile.PortTraffic) {
 	left := maxShareSeries
 	for _, port := range slices.SortedFunc(maps.Keys(traffic), federation.ServicePort.Compare) {
 		p, service := traffic[port], port.String()
@@ -67,7 +68,7 @@ func (m *trafficMetrics) shares(show shower, traffic map[federation.ServicePort]
 	}
 }
 
-func (m *trafficMetrics) objectives(show shower, v *View) {
+func (m *trafficMetrics) objectives(show shower, v *reconcile.View) {
 	for port, d := range v.Decisions {
 		if d.Objectives.Availability > 0 {
 			show(m.availability, float64(d.Objectives.Availability)/1e6, port.String())

@@ -8,6 +8,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // viewMetrics show the last round's View. They are made at each look from one immutable
@@ -15,7 +16,7 @@ import (
 // round that lost it. What is said of peers, the leader alone says: a standby's word would
 // be a second, worse one.
 type viewMetrics struct {
-	shown                                              atomic.Pointer[View] // nil before the first round
+	shown                                              atomic.Pointer[reconcile.View] // nil before the first round
 	leading, gateways, routes, advised, burn, storeAge *prometheus.Desc
 	verdict, verdictAge, info, rtt, recordAge, relayed *prometheus.Desc
 	regions                                            legMetrics
@@ -107,7 +108,7 @@ func gauge(ch chan<- prometheus.Metric) shower {
 
 // peer is what is said of one member. Records of a cluster that has left may be held for
 // a while: they are not shown.
-func (m *viewMetrics) peer(show shower, one MemberView, ages map[federation.ClusterName]time.Duration) {
+func (m *viewMetrics) peer(show shower, one reconcile.MemberView, ages map[federation.ClusterName]time.Duration) {
 	name, region := string(one.Name), string(one.Region)
 	for _, k := range verdictKinds() {
 		show(m.verdict, flag(one.Verdict.Kind == k), name, string(k))
@@ -123,15 +124,15 @@ func (m *viewMetrics) peer(show shower, one MemberView, ages map[federation.Clus
 }
 
 // relays tells through how many members a peer is reached, and whether a direct link is to be expected.
-func (m *viewMetrics) relays(show shower, peer MemberView, members []MemberView) {
+func (m *viewMetrics) relays(show shower, peer reconcile.MemberView, members []reconcile.MemberView) {
 	link := "direct"
-	if dialsOutOnly(peer.Gateways) && slices.ContainsFunc(members, func(own MemberView) bool { return own.Self && dialsOutOnly(own.Gateways) }) {
+	if dialsOutOnly(peer.Gateways) && slices.ContainsFunc(members, func(own reconcile.MemberView) bool { return own.Self && dialsOutOnly(own.Gateways) }) {
 		link = "none"
 	}
 	show(m.relayed, float64(len(peer.Via)), string(peer.Name), link)
 }
 
-func connected(gateways []GatewayView) int {
+func connected(gateways []reconcile.GatewayView) int {
 	n := 0
 	for _, g := range gateways {
 		if g.Connected {

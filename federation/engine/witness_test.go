@@ -12,14 +12,14 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/internal/reconcile"
 	"github.com/causeway-mesh/causeway/federation/liveness"
-	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 // seen is a report of our gateway on us-west's.
-func seen(state routing.PathState) routing.GatewayReport {
-	return routing.GatewayReport{Instance: "gw-1", Advertise: "10.0.0.1:15443", Paths: []routing.PathReport{{
+func seen(state table.PathState) table.GatewayReport {
+	return table.GatewayReport{Instance: "gw-1", Advertise: "10.0.0.1:15443", Paths: []table.PathReport{{
 		Cluster: "us-west", Address: "10.0.0.9:15443", State: state, RTT: 66 * time.Millisecond,
 		Jitter: 2 * time.Millisecond, Loss: 0.05, Cause: "silent for 612ms on 2 connections",
 	}}}
@@ -41,7 +41,7 @@ func (r *rig) verdict(t *testing.T, c federation.ClusterName) federation.Verdict
 func TestAReportThatIsOldIsNoEvidence(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := ready(t)
-		r.OnReport(seen(routing.PathUp))
+		r.OnReport(seen(table.PathUp))
 		r.round()
 		if v := r.verdict(t, "us-west"); v.Kind != federation.Reachable {
 			t.Fatalf("%+v", v)
@@ -56,7 +56,7 @@ func TestAReportThatIsOldIsNoEvidence(t *testing.T) {
 
 func TestAnOwnersLostAPIServerIsTold(t *testing.T) {
 	r := ready(t)
-	r.OnReport(seen(routing.PathUp))
+	r.OnReport(seen(table.PathUp))
 	s := state()
 	m := s.Members["us-west"]
 	m.APIServerLost = true
@@ -83,7 +83,7 @@ func TestAnOwnersLostAPIServerIsTold(t *testing.T) {
 
 func TestLegsShowWhatEachEndMeasures(t *testing.T) {
 	r := ready(t)
-	r.OnReport(seen(routing.PathUp))
+	r.OnReport(seen(table.PathUp))
 	r.round()
 	own := federation.Leg{From: "us-east", To: "us-west", Up: true, RTT: 66 * time.Millisecond, Jitter: 2 * time.Millisecond, Loss: 0.05}
 	got := r.View().Legs
@@ -101,7 +101,7 @@ func TestEstimatesAreShownApartFromMeasurements(t *testing.T) {
 		{From: "a", To: "b", Up: true, RTT: 60 * time.Millisecond}, {From: "a", To: "c", Down: true},
 		{From: "b", To: "a", Up: true, RTT: 50 * time.Millisecond, Estimated: true}, {From: "b", To: "c", RTT: 50 * time.Millisecond, Estimated: true},
 	}
-	v := &View{Legs: want, Members: []MemberView{
+	v := &reconcile.View{Legs: want, Members: []reconcile.MemberView{
 		{Member: federation.Member{Name: "a", Region: "east"}}, {Member: federation.Member{Name: "b", Region: "west"}},
 		{Member: federation.Member{Name: "c", Region: "north"}},
 	}}
@@ -126,9 +126,9 @@ func TestMetricsShowRegionsVerdictsAndFailovers(t *testing.T) {
 	reg := prometheus.NewRegistry()
 	r := ready(t)
 	r.metrics = newMetrics(reg)
-	r.OnReport(seen(routing.PathUp))
+	r.OnReport(seen(table.PathUp))
 	r.round()
-	r.SetEndpoints(checkout, map[uint16]PortEndpoints{80: {Total: 2}}) // nothing is ready at home
+	r.SetEndpoints(checkout, map[uint16]reconcile.PortEndpoints{80: {Total: 2}}) // nothing is ready at home
 	r.round()
 	want := []string{
 		"causeway_engine_failovers_total cause=NoReadyEndpoints from=us-east service=shop/checkout:80 to=us-west 1",

@@ -48,10 +48,8 @@ type AuthorityMember struct {
 	Jurisdiction     string `json:"jurisdiction"`
 	RegisteredRegion string `json:"registeredRegion"`
 	// Away: its operator does not reach the policy store. Pending: it has not applied the charter yet.
-	// TooOld: its release ignores the charter.
 	Away    bool `json:"away,omitempty"`
 	Pending bool `json:"pending,omitempty"`
-	TooOld  bool `json:"tooOld,omitempty"`
 }
 
 // Disagreement says in what a member differs from the answering cluster.

@@ -29,7 +29,6 @@ const (
 	DetailNotServed       Detail = "NotServed"
 	DetailConnectionLimit Detail = "ConnectionLimit"
 	DetailCircuitBreaker  Detail = "CircuitBreaker"
-	DetailGatewayTooOld   Detail = "GatewayTooOld"
 
 	// DetailConnectionsBusy goes with CauseNone: open connections are in use, and gateways cannot read them.
 	DetailConnectionsBusy Detail = "ConnectionsBusy"

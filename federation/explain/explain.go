@@ -54,8 +54,6 @@ type Status struct {
 	AuthorsWarning string `json:"authorsWarning,omitempty"`
 	// Fences are those of the services that have an active cluster, by service.
 	Fences []Fence `json:"fences,omitempty"`
-	// IgnorePromotions are the members whose release does. It is empty without Fences.
-	IgnorePromotions []string `json:"ignorePromotions,omitempty"`
 	// FailingHTTPRules are by service and rule.
 	FailingHTTPRules []FailingHTTPRule `json:"failingHttpRules,omitempty"`
 	// HTTPRouteWarnings describe the HTTPRoutes and GRPCRoutes that are not accepted, or cannot be read.
@@ -125,6 +123,8 @@ type Member struct {
 	JitterMS float64  `json:"jitterMs,omitempty"`
 	Loss     float64  `json:"loss,omitempty"` // 0 to 1
 	Gateways []string `json:"gateways"`
+	// Outdated says that it has registered a protocol level below the one that this operator needs.
+	Outdated bool `json:"outdated,omitempty"`
 	// Transit says that it relays tunnels between other members.
 	Transit bool `json:"transit,omitempty"`
 	// Via are the relays through which it is reached while the direct path is dead, the nearest first.
@@ -196,18 +196,17 @@ type Service struct {
 	HTTP *HTTP `json:"http,omitempty"`
 	// AccessDenied says that the port is not imported, because the cluster may call none of its exporters.
 	AccessDenied bool `json:"accessDenied,omitempty"`
-	// HTTPRules pick an import for each request, in this order. IgnoreHTTPRules are the gateways that are too old
-	// to apply them. Request is present if one was asked about. Only explain tells these three.
-	HTTPRules       []HTTPRule     `json:"httpRules,omitempty"`
-	IgnoreHTTPRules []string       `json:"ignoreHttpRules,omitempty"`
-	Request         *RequestResult `json:"request,omitempty"`
+	// HTTPRules pick an import for each request, in this order. Request is present if one was asked about.
+	// Only explain tells these two.
+	HTTPRules []HTTPRule     `json:"httpRules,omitempty"`
+	Request   *RequestResult `json:"request,omitempty"`
 	// Entry is that of the policy which orders this caller's clusters, such as "callers[0]"; absent for the top level.
 	Entry string `json:"entry,omitempty"`
 	// Follows says in a sentence what the policy's list near does to the order; absent without that list.
 	Follows string `json:"follows,omitempty"`
 	// DwellLeftMS is how much longer it is Waiting.
 	DwellLeftMS int64 `json:"dwellLeftMs,omitempty"`
-	// Diagnosis is absent from an operator of release 0.7.0 or earlier, and from a replica that does not lead.
+	// Diagnosis is absent from a replica that does not lead.
 	Diagnosis *Diagnosis `json:"diagnosis,omitempty"`
 	// Recorded is set where the answer was read from the ServiceImport, for want of the right to ask the operator.
 	// Only Service, Port, Protocol and Diagnosis are known then.

@@ -11,7 +11,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/plan"
-	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 // MaxPlanBytes bounds the body of a PlanRequest, and MaxPlanItems each of its lists: a tiny
@@ -268,8 +268,8 @@ func otherRules(s plan.Side) []string {
 	return out
 }
 
-func planTier(t routing.Tier) []PlanTarget {
-	return each(t.Targets, func(t routing.Target) PlanTarget {
+func planTier(t table.Tier) []PlanTarget {
+	return each(t.Targets, func(t table.Target) PlanTarget {
 		return PlanTarget{Cluster: string(t.Cluster), Weight: t.Weight, LastResort: t.LastResort}
 	})
 }

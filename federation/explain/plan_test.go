@@ -7,14 +7,14 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/plan"
-	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 // evacuation moves two ports of one service away from us-east, in one of two clusters.
 func evacuation() plan.Plan {
 	side := func(region federation.Region, rules federation.Rules) plan.Side {
 		return plan.Side{Rules: rules, Shares: plan.Shares{region: 1},
-			Tiers: []routing.Tier{{Region: region, Targets: []routing.Target{{Cluster: federation.ClusterName(region), Weight: 2}}}}}
+			Tiers: []table.Tier{{Region: region, Targets: []table.Target{{Cluster: federation.ClusterName(region), Weight: 2}}}}}
 	}
 	p := plan.Plan{Self: "us-east"}
 	for _, port := range []uint16{80, 81} {

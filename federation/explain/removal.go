@@ -25,8 +25,6 @@ type Removal struct {
 	// has admitted. The answering cluster inherits them, unless they are dropped.
 	Values   []AuthoredValue `json:"values,omitempty"`
 	Admitted []string        `json:"admitted,omitempty"`
-	// TooOld are the members whose release ignores inherited values.
-	TooOld []string `json:"tooOld,omitempty"`
 	// Dependents are the clusters whose admissions end with it if its admissions are dropped.
 	Dependents []string `json:"dependents,omitempty"`
 	// SharesDomainWith are the members in its trust domain, for which its CA can sign.
@@ -59,6 +57,4 @@ const (
 	RemovalIgnored RemovalState = "Ignored"
 	// RemovalAway is a member whose operator does not reach the policy store.
 	RemovalAway RemovalState = "Away"
-	// RemovalUnsupported is a member of a release that does not read removals.
-	RemovalUnsupported RemovalState = "Unsupported"
 )

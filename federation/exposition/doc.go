@@ -1,7 +1,6 @@
 // Package exposition serves the registries of the operator and the gateway at /metrics.
 //
-// It owns what is added on the way out: the label "peer" beside "cluster", the deprecated names of
-// renamed gauges, and the choice of a format.
+// It owns what is added on the way out: the label "peer" beside "cluster", and the choice of a format.
 // It leaves declaring and counting to the packages that own the metrics.
 //
 // All functions and handlers may be used from any goroutine.

@@ -26,20 +26,16 @@ func scrape(t *testing.T, h http.Handler, accept string) []string {
 	return slices.DeleteFunc(strings.Split(answer.Body.String(), "\n"), func(l string) bool { return l == "" || l[0] == '#' })
 }
 
-func TestPeerAndDeprecatedNamesAreServed(t *testing.T) {
+func TestPeerIsServedBesideCluster(t *testing.T) {
 	reg := prometheus.NewPedanticRegistry()
 	gauge := func(name string, labels ...string) *prometheus.GaugeVec {
 		g := prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: name, Help: "h"}, labels)
 		g.WithLabelValues(labels...).Set(1)
 		return g
 	}
-	renamed := func() prometheus.Collector {
-		return exposition.Rename(gauge("causeway_up_state", "service", "cluster"), "causeway_up_ratio", "causeway_up_state", "service", "cluster")
-	}
-	reg.MustRegister(renamed(), gauge("causeway_both", "cluster", "peer"), gauge("foreign", "cluster"))
+	reg.MustRegister(gauge("causeway_up_state", "service", "cluster"), gauge("causeway_both", "cluster", "peer"), gauge("foreign", "cluster"))
 	want := []string{
 		`causeway_both{cluster="cluster",peer="peer"} 1`,
-		`causeway_up_ratio{cluster="cluster",peer="cluster",service="service"} 1`,
 		`causeway_up_state{cluster="cluster",peer="cluster",service="service"} 1`,
 		`foreign{cluster="cluster"} 1`,
 	}
@@ -47,9 +43,6 @@ func TestPeerAndDeprecatedNamesAreServed(t *testing.T) {
 		if d := cmp.Diff(want, scrape(t, exposition.Handler(reg), openMetrics)); d != "" {
 			t.Error(d)
 		}
-	}
-	if !reg.Unregister(renamed()) {
-		t.Error("a renamed gauge cannot be unregistered")
 	}
 }
 

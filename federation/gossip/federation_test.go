@@ -165,7 +165,7 @@ func TestFormerPeerIsOffTheMetrics(t *testing.T) {
 	_, seats := four(t)
 	federate(t, seats...)
 	up := func() int {
-		n, err := testutil.GatherAndCount(seats[0].metrics, "causeway_gossip_link_up_ratio")
+		n, err := testutil.GatherAndCount(seats[0].metrics, "causeway_gossip_link_up_state")
 		if err != nil {
 			t.Fatal(err)
 		}

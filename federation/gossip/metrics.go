@@ -5,7 +5,6 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/causeway-mesh/causeway/federation/exposition"
 	"github.com/causeway-mesh/causeway/federation/gossip/internal/codec"
 	"github.com/causeway-mesh/causeway/federation/gossip/internal/healthlog"
 )
@@ -115,9 +114,7 @@ func newMetrics(reg prometheus.Registerer, held func() float64) (*metrics, error
 
 func (m *metrics) all() []prometheus.Collector {
 	return []prometheus.Collector{
-		m.refused, m.dropped, m.frames, m.dials, m.superseded, m.throttled, m.bytes, m.unsaid, m.skew,
-		exposition.Rename(m.links, "causeway_gossip_link_up_ratio", "causeway_gossip_link_up_state", "cluster"),
-		exposition.Rename(m.records, "causeway_gossip_records_count", "causeway_gossip_records"),
+		m.refused, m.dropped, m.frames, m.dials, m.superseded, m.throttled, m.bytes, m.unsaid, m.skew, m.links, m.records,
 	}
 }
 

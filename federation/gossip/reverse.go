@@ -11,8 +11,7 @@ import (
 
 // A link carries frames from the cluster that dials it. Peers cannot dial a cluster that is
 // Config.OutboundOnly, so it dials a second connection to each, of kindReverse, on which the roles
-// are swapped: the peer runs its link there. A peer of an earlier release refuses that kind. Its
-// records then arrive only on request, once they are overdue.
+// are swapped: the peer runs its link there.
 
 // reverseConn is a connection of kindReverse on its way from the acceptor to a link.
 type reverseConn struct {

@@ -14,7 +14,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/liveness"
-	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 var (
@@ -160,7 +160,7 @@ func (f *fleet) quiet(x *node) quiet {
 		rtt := 2 * oneWay(x.name, o.name)
 		q.evidence[o.cfg.Cluster] = liveness.Evidence{
 			Self: x.cfg.Cluster, Others: len(f.nodes) - 1,
-			Paths: []routing.PathReport{{Cluster: o.cfg.Cluster, State: routing.PathUp, RTT: rtt, Silence: time.Second}},
+			Paths: []table.PathReport{{Cluster: o.cfg.Cluster, State: table.PathUp, RTT: rtt, Silence: time.Second}},
 		}
 	}
 	return q

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 // Membership is what gossip says of a member.
@@ -82,7 +82,7 @@ const (
 type Evidence struct {
 	// Paths are the reports of our connected gateways, each with the age of the
 	// report added to its silence.
-	Paths []routing.PathReport
+	Paths []table.PathReport
 	// Member is gossip's view.
 	Member Membership
 	// Owner is what the peer's own control plane says.

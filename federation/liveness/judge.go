@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 // Held is a verdict as Judge keeps it from one round to the next.
@@ -56,7 +56,7 @@ func Judge(evidence map[federation.ClusterName]Evidence, prev map[federation.Clu
 
 // AsksOthers says whether a verdict on a peer with these paths looks at Evidence.Legs: all
 // ways between 250 clusters are many, and most are good.
-func AsksOthers(paths []routing.PathReport) bool { return summarize(paths).state == routing.PathDown }
+func AsksOthers(paths []table.PathReport) bool { return summarize(paths).state == table.PathDown }
 
 // follow makes h the successor of old.
 func follow(old, h Held, now time.Duration) Held {

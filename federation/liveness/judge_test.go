@@ -10,7 +10,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/liveness"
-	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 const (
@@ -19,9 +19,9 @@ const (
 	never = -time.Second
 )
 
-func path(state routing.PathState, changes ...func(*routing.PathReport)) routing.PathReport {
-	p := routing.PathReport{Address: "10.0.0.1:15443", State: state, RTT: 60 * time.Millisecond, Silence: 100 * time.Millisecond, Cause: "cause"}
-	if state == routing.PathDown {
+func path(state table.PathState, changes ...func(*table.PathReport)) table.PathReport {
+	p := table.PathReport{Address: "10.0.0.1:15443", State: state, RTT: 60 * time.Millisecond, Silence: 100 * time.Millisecond, Cause: "cause"}
+	if state == table.PathDown {
 		p.Silence = 20 * time.Second
 	}
 	for _, change := range changes {
@@ -30,15 +30,15 @@ func path(state routing.PathState, changes ...func(*routing.PathReport)) routing
 	return p
 }
 
-func refused(p *routing.PathReport)  { p.Refused = true }
-func hung(p *routing.PathReport)     { p.Hung = true }
-func unheard(p *routing.PathReport)  { p.Unheard = true }
-func draining(p *routing.PathReport) { p.Draining = true }
-func stale(p *routing.PathReport)    { p.Silence = liveness.ProofMaxAge + 1 }
+func refused(p *table.PathReport)  { p.Refused = true }
+func hung(p *table.PathReport)     { p.Hung = true }
+func unheard(p *table.PathReport)  { p.Unheard = true }
+func draining(p *table.PathReport) { p.Draining = true }
+func stale(p *table.PathReport)    { p.Silence = liveness.ProofMaxAge + 1 }
 
 // since is a path that has been silent for so long.
-func since(d time.Duration) routing.PathReport {
-	return path(routing.PathDown, func(p *routing.PathReport) { p.Silence = d })
+func since(d time.Duration) table.PathReport {
+	return path(table.PathDown, func(p *table.PathReport) { p.Silence = d })
 }
 
 // dying is the evidence of one that fell silent so long ago, with all that it has.
@@ -52,18 +52,18 @@ func told(l federation.Leg, ago time.Duration) federation.Leg {
 }
 
 var (
-	up, down, unknown = path(routing.PathUp), path(routing.PathDown), path(routing.PathUnknown)
+	up, down, unknown = path(table.PathUp), path(table.PathDown), path(table.PathUnknown)
 	reaches           = federation.Leg{From: "west", To: "x", Up: true}
 	findsDead         = federation.Leg{From: "west", To: "x", Down: true}
 )
 
 // speaking is the evidence of a peer whose control plane is well.
-func speaking(paths ...routing.PathReport) liveness.Evidence {
+func speaking(paths ...table.PathReport) liveness.Evidence {
 	return liveness.Evidence{Self: "us", Others: 2, Paths: paths, Member: liveness.MemberAlive, Owner: liveness.Owner{Age: young}}
 }
 
 // gone is the evidence of one whose control plane is silent.
-func gone(paths ...routing.PathReport) liveness.Evidence {
+func gone(paths ...table.PathReport) liveness.Evidence {
 	e := speaking(paths...)
 	e.Member, e.Owner.Age = liveness.MemberDead, old
 	return e
@@ -94,8 +94,8 @@ func TestTruthTable(t *testing.T) {
 		"all well":                           {speaking(up, up), federation.Reachable, liveness.ReasonAnswers},
 		"one gateway is enough":              {speaking(down, up), federation.Reachable, liveness.ReasonAnswers},
 		"first moments":                      {with(speaking(up), func(e *liveness.Evidence) { e.Member, e.Owner.Age = liveness.MemberUnknown, never }), federation.Reachable, liveness.ReasonAnswers},
-		"all gateways drain":                 {speaking(path(routing.PathUp, draining), down), federation.Draining, liveness.ReasonDraining},
-		"one gateway drains":                 {speaking(path(routing.PathUp, draining), up), federation.Reachable, liveness.ReasonAnswers},
+		"all gateways drain":                 {speaking(path(table.PathUp, draining), down), federation.Draining, liveness.ReasonDraining},
+		"one gateway drains":                 {speaking(path(table.PathUp, draining), up), federation.Reachable, liveness.ReasonAnswers},
 		"API server lost":                    {with(speaking(up), func(e *liveness.Evidence) { e.Owner.APIServerLost = true }), federation.ControlPlaneDown, liveness.ReasonAPIServerLost},
 		"API server lost, then the operator": {with(speaking(up), func(e *liveness.Evidence) { e.Owner = liveness.Owner{Age: old, APIServerLost: true} }), federation.ControlPlaneDown, liveness.ReasonOwnerSilent},
 		"a late beat in a large federation": {with(speaking(up), func(e *liveness.Evidence) {
@@ -109,13 +109,13 @@ func TestTruthTable(t *testing.T) {
 		"operator silent":                        {with(speaking(up), func(e *liveness.Evidence) { e.Owner.Age = old }), federation.ControlPlaneDown, liveness.ReasonOwnerSilent},
 		"operator left the gossip":               {with(speaking(up), func(e *liveness.Evidence) { e.Member, e.Owner.Age = liveness.MemberDead, never }), federation.ControlPlaneDown, liveness.ReasonLeftGossip},
 		"gossip loses it, it speaks":             {with(speaking(up), func(e *liveness.Evidence) { e.Member = liveness.MemberDead }), federation.Reachable, liveness.ReasonAnswers},
-		"hosts refuse":                           {gone(path(routing.PathDown, refused), path(routing.PathDown, refused)), federation.GatewayDown, liveness.ReasonRefused},
-		"hosts answer, gateways hang":            {speaking(path(routing.PathDown, hung), path(routing.PathDown, hung)), federation.GatewayDown, liveness.ReasonHung},
-		"one refuses, one hangs":                 {gone(path(routing.PathDown, refused), path(routing.PathDown, hung)), federation.GatewayDown, liveness.ReasonHung},
-		"one refuses, one silent":                {gone(path(routing.PathDown, refused), down), federation.ClusterDown, liveness.ReasonNobodyReachesIt},
-		"they do not hear us":                    {speaking(path(routing.PathDown, unheard), down), federation.LinkDown, liveness.ReasonTheyDoNotHearUs},
-		"they did not hear us, and died":         {gone(path(routing.PathDown, unheard), down), federation.ClusterDown, liveness.ReasonNobodyReachesIt},
-		"they do not hear us, others reach it":   {hinted(gone(path(routing.PathDown, unheard)), reaches), federation.LinkDown, liveness.ReasonTheyDoNotHearUs},
+		"hosts refuse":                           {gone(path(table.PathDown, refused), path(table.PathDown, refused)), federation.GatewayDown, liveness.ReasonRefused},
+		"hosts answer, gateways hang":            {speaking(path(table.PathDown, hung), path(table.PathDown, hung)), federation.GatewayDown, liveness.ReasonHung},
+		"one refuses, one hangs":                 {gone(path(table.PathDown, refused), path(table.PathDown, hung)), federation.GatewayDown, liveness.ReasonHung},
+		"one refuses, one silent":                {gone(path(table.PathDown, refused), down), federation.ClusterDown, liveness.ReasonNobodyReachesIt},
+		"they do not hear us":                    {speaking(path(table.PathDown, unheard), down), federation.LinkDown, liveness.ReasonTheyDoNotHearUs},
+		"they did not hear us, and died":         {gone(path(table.PathDown, unheard), down), federation.ClusterDown, liveness.ReasonNobodyReachesIt},
+		"they do not hear us, others reach it":   {hinted(gone(path(table.PathDown, unheard)), reaches), federation.LinkDown, liveness.ReasonTheyDoNotHearUs},
 		"we do not hear them":                    {hinted(speaking(down), federation.Leg{From: "x", To: "us", Down: true, Unheard: true}), federation.LinkDown, liveness.ReasonWeDoNotHearThem},
 		"what they said of us is old":            {hinted(speaking(down), aged(federation.Leg{From: "x", To: "us", Down: true, Unheard: true})), federation.LinkDown, liveness.ReasonSilent},
 		"others reach it":                        {hinted(gone(down), reaches), federation.LinkDown, liveness.ReasonOthersReachIt},
@@ -132,7 +132,7 @@ func TestTruthTable(t *testing.T) {
 		"path silent, gossip hears it":         {speaking(down, down), federation.LinkDown, liveness.ReasonSilent},
 		"not probed":                           {speaking(unknown), federation.Unknown, liveness.ReasonNoProof},
 		"one undecided keeps it from the dead": {gone(unknown, down), federation.Unknown, liveness.ReasonNoProof},
-		"the proof is old":                     {speaking(path(routing.PathUp, stale)), federation.Unknown, liveness.ReasonNoProof},
+		"the proof is old":                     {speaking(path(table.PathUp, stale)), federation.Unknown, liveness.ReasonNoProof},
 		"no gateway reports":                   {speaking(), federation.Unknown, liveness.ReasonNoReport},
 		"it has no gateway":                    {with(speaking(), func(e *liveness.Evidence) { e.Unregistered = true }), federation.Unknown, liveness.ReasonNoGateways},
 	} {
@@ -144,7 +144,7 @@ func TestTruthTable(t *testing.T) {
 }
 
 func TestAllSilentAtOnceMeansSuspectYourself(t *testing.T) {
-	just := path(routing.PathDown, func(p *routing.PathReport) { p.Silence = time.Second }) // what b's owner said was said before
+	just := path(table.PathDown, func(p *table.PathReport) { p.Silence = time.Second }) // what b's owner said was said before
 	held := liveness.Judge(map[federation.ClusterName]liveness.Evidence{"a": gone(down), "b": speaking(just)}, nil, 0)
 	for name, h := range held {
 		if h.Kind != federation.Unknown || !strings.Contains(h.Cause, "suspects its own network") || h.Agree != 0 {
@@ -156,7 +156,7 @@ func TestAllSilentAtOnceMeansSuspectYourself(t *testing.T) {
 func TestASignOfOthersLiftsTheSuspicion(t *testing.T) {
 	for name, sign := range map[string]liveness.Evidence{
 		"one answers":                 speaking(up),
-		"a host refuses":              speaking(path(routing.PathDown, refused)),
+		"a host refuses":              speaking(path(table.PathDown, refused)),
 		"an owner was heard since":    speaking(down),
 		"one has not been probed yet": speaking(unknown),
 	} {
@@ -289,16 +289,16 @@ func TestFlapsAreHeldBackUpwardsOnly(t *testing.T) {
 
 func TestAKnownDistanceOutlivesThePath(t *testing.T) {
 	var f fleet
-	f.at(0, speaking(path(routing.PathUp, func(p *routing.PathReport) { p.Jitter, p.Loss = time.Millisecond, 0.1 })))
-	silent := path(routing.PathDown)
+	f.at(0, speaking(path(table.PathUp, func(p *table.PathReport) { p.Jitter, p.Loss = time.Millisecond, 0.1 })))
+	silent := path(table.PathDown)
 	if v := f.at(time.Second, speaking(silent)); v.RTT != 60*time.Millisecond || v.Jitter != time.Millisecond || v.Loss != 0.1 {
 		t.Errorf("%+v", v)
 	}
 }
 
 func TestTheNearestGatewayIsMeasured(t *testing.T) {
-	far := path(routing.PathUp, func(p *routing.PathReport) { p.RTT, p.Loss, p.Silence = 90*time.Millisecond, 0.5, 0 })
-	for _, paths := range [][]routing.PathReport{{far, up}, {up, far}} {
+	far := path(table.PathUp, func(p *table.PathReport) { p.RTT, p.Loss, p.Silence = 90*time.Millisecond, 0.5, 0 })
+	for _, paths := range [][]table.PathReport{{far, up}, {up, far}} {
 		var f fleet
 		if v := f.at(0, speaking(paths...)); v.RTT != 60*time.Millisecond || v.Loss != 0 || v.ProofAge != 0 {
 			t.Errorf("%+v", v)
@@ -309,7 +309,7 @@ func TestTheNearestGatewayIsMeasured(t *testing.T) {
 // In a rolling restart the next gateway goes as soon as the one before is ready, which we may
 // not have dialled again by then. That is no reason to leave the region.
 func TestARollingRestartIsNoLeaving(t *testing.T) {
-	goes := path(routing.PathUp, draining)
+	goes := path(table.PathUp, draining)
 	var held map[federation.ClusterName]liveness.Held
 	for _, step := range []struct {
 		at   time.Duration

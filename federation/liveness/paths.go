@@ -6,12 +6,12 @@ import (
 	"slices"
 	"time"
 
-	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 // summary is what all local gateways together saw of one peer.
 type summary struct {
-	state                routing.PathState
+	state                table.PathState
 	total, up, draining  int // draining ones are up too
 	refused, hung        int
 	unheard              bool
@@ -23,14 +23,14 @@ type summary struct {
 // summarize: one live path makes the peer live; it is down only when every known
 // path is down and none is still undecided. A path that is up by an old proof is
 // undecided.
-func summarize(paths []routing.PathReport) summary {
-	s := summary{state: routing.PathUnknown, total: len(paths)}
+func summarize(paths []table.PathReport) summary {
+	s := summary{state: table.PathUnknown, total: len(paths)}
 	down := 0
 	for _, p := range paths {
 		switch {
-		case p.State == routing.PathUp && p.Silence <= ProofMaxAge:
+		case p.State == table.PathUp && p.Silence <= ProofMaxAge:
 			s.addUp(p)
-		case p.State == routing.PathDown:
+		case p.State == table.PathDown:
 			down++
 			s.refused, s.hung = s.refused+count(p.Refused), s.hung+count(p.Hung)
 			s.unheard = s.unheard || p.Unheard
@@ -38,10 +38,10 @@ func summarize(paths []routing.PathReport) summary {
 	}
 	switch {
 	case s.up > 0:
-		s.state = routing.PathUp
+		s.state = table.PathUp
 	case down > 0 && down == len(paths):
-		s.state = routing.PathDown
-		p := slices.MinFunc(paths, func(a, b routing.PathReport) int { return cmp.Compare(a.Silence, b.Silence) })
+		s.state = table.PathDown
+		p := slices.MinFunc(paths, func(a, b table.PathReport) int { return cmp.Compare(a.Silence, b.Silence) })
 		s.cause, s.silence = fmt.Sprintf("%s: %s", p.Address, p.Cause), p.Silence
 	}
 	return s
@@ -49,7 +49,7 @@ func summarize(paths []routing.PathReport) summary {
 
 // addUp: the nearest gateway's measurements stand for the peer, the newest answer is
 // the proof.
-func (s *summary) addUp(p routing.PathReport) {
+func (s *summary) addUp(p table.PathReport) {
 	if s.up == 0 || p.RTT != 0 && (s.rtt == 0 || p.RTT < s.rtt) {
 		s.rtt, s.jitter, s.loss = p.RTT, p.Jitter, p.Loss
 	}

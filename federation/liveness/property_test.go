@@ -10,12 +10,12 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/liveness"
-	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
-func anyPath(t *rapid.T) routing.PathReport {
-	return routing.PathReport{
-		State:   rapid.SampledFrom([]routing.PathState{routing.PathUp, routing.PathDown, routing.PathUnknown}).Draw(t, "state"),
+func anyPath(t *rapid.T) table.PathReport {
+	return table.PathReport{
+		State:   rapid.SampledFrom([]table.PathState{table.PathUp, table.PathDown, table.PathUnknown}).Draw(t, "state"),
 		Silence: anyAge(t), RTT: 50 * time.Millisecond, Refused: rapid.Bool().Draw(t, "refused"), Hung: rapid.Bool().Draw(t, "hung"),
 		Unheard: rapid.Bool().Draw(t, "unheard"), Draining: rapid.Bool().Draw(t, "draining"),
 	}
@@ -48,8 +48,8 @@ func anyFleet(t *rapid.T) map[federation.ClusterName]liveness.Evidence {
 func proved(e liveness.Evidence) (proved, refuted bool) {
 	refuted = len(e.Paths) > 0
 	for _, p := range e.Paths {
-		proved = proved || p.State == routing.PathUp && p.Silence <= liveness.ProofMaxAge
-		refuted = refuted && p.State == routing.PathDown
+		proved = proved || p.State == table.PathUp && p.Silence <= liveness.ProofMaxAge
+		refuted = refuted && p.State == table.PathDown
 	}
 	return proved, refuted
 }
@@ -95,8 +95,8 @@ func TestPropertySelfSuspicionDeclaresNobodyDead(t *testing.T) {
 		fleet := map[federation.ClusterName]liveness.Evidence{}
 		for _, name := range []federation.ClusterName{"a", "b", "c"}[:rapid.IntRange(2, 3).Draw(t, "peers")] {
 			e := anyEvidence(t)
-			e.Paths = rapid.SliceOfN(rapid.Custom(func(t *rapid.T) routing.PathReport {
-				return path(routing.PathDown, func(p *routing.PathReport) { p.Unheard, p.Silence = rapid.Bool().Draw(t, "unheard"), time.Second })
+			e.Paths = rapid.SliceOfN(rapid.Custom(func(t *rapid.T) table.PathReport {
+				return path(table.PathDown, func(p *table.PathReport) { p.Unheard, p.Silence = rapid.Bool().Draw(t, "unheard"), time.Second })
 			}), 1, 3).Draw(t, "down")
 			fleet[name] = e
 		}
@@ -119,9 +119,9 @@ func TestPropertyReturnsAreHalfAMinuteApart(t *testing.T) {
 		fallen := false
 		for range rapid.IntRange(1, 60).Draw(t, "rounds") {
 			now += time.Duration(rapid.IntRange(1, 8).Draw(t, "step")) * time.Second
-			p := rapid.SampledFrom([]routing.PathReport{up, down, unknown}).Draw(t, "path")
+			p := rapid.SampledFrom([]table.PathReport{up, down, unknown}).Draw(t, "path")
 			v := f.at(now, speaking(p))
-			if p.State == routing.PathDown && !v.Kind.Dead() {
+			if p.State == table.PathDown && !v.Kind.Dead() {
 				t.Fatalf("at %s it is down and %s", now, v.Kind)
 			}
 			fallen = fallen || v.Kind.Dead()

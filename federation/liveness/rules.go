@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 // suspicion is what all peers together say of ourselves.
@@ -35,12 +35,12 @@ func suspect(evidence map[federation.ClusterName]Evidence) suspicion {
 		s.peers++
 		paths := summarize(e.Paths)
 		silence = min(silence, paths.silence)
-		if paths.state == routing.PathDown && !paths.hostsAnswer() && !e.Owner.spokeAfter(paths.silence) {
+		if paths.state == table.PathDown && !paths.hostsAnswer() && !e.Owner.spokeAfter(paths.silence) {
 			s.silences[name] = paths.silence
 			continue
 		}
 		s.isolated = false
-		s.left += count(paths.state == routing.PathUp || paths.hostsAnswer() || e.Owner.speaks())
+		s.left += count(paths.state == table.PathUp || paths.hostsAnswer() || e.Owner.speaks())
 	}
 	for _, e := range evidence {
 		if len(e.Paths) == 0 && e.Owner.spokeAfter(silence) {
@@ -68,9 +68,9 @@ func judge(e Evidence, self suspicion) Held {
 	paths := summarize(e.Paths)
 	h := Held{RTT: paths.rtt, Jitter: paths.jitter, Loss: paths.loss, Proof: paths.silence, absent: paths.up < paths.total}
 	switch paths.state {
-	case routing.PathUp:
+	case table.PathUp:
 		h.Kind, h.Reason, h.Cause = answering(e, paths, self.deaf)
-	case routing.PathDown:
+	case table.PathDown:
 		h.Kind, h.Reason, h.Cause = silent(e, paths, self)
 		h.Agree = 1 + len(e.others(paths.silence, self).dead)
 	default:

@@ -14,10 +14,6 @@ import (
 // towardsWest is a world in which a drain of us-east would move all calls to us-west.
 func towardsWest(home, standby, callers []federation.Finding) (plan.World, plan.Change) {
 	w := world(policy("p", 1, "us-east", "us-west"))
-	for name, m := range w.Inputs.Members {
-		m.ReadsMoves = true
-		w.Inputs.Members[name] = m
-	}
 	w.Presence = map[federation.ClusterName]federation.Presence{
 		"us-east": {Moves: federation.MoveReport{Checks: home}}, "us-west": {Moves: federation.MoveReport{Checks: standby}},
 		"eu-west": {Moves: federation.MoveReport{Calls: callers}},

@@ -17,7 +17,7 @@ func followedWorld(checkoutPolicy federation.Policy) plan.World {
 		e.Service = cart
 		w.Inputs.Exports[cart] = append(w.Inputs.Exports[cart], e)
 		w.Inputs.Health[e.Cluster][federation.ServicePort{Service: cart, Port: 80}] = w.Inputs.Health[e.Cluster][port]
-		w.Inputs.Members[e.Cluster] = federation.Member{Name: e.Cluster, Region: federation.Region(e.Cluster), ReadsMoves: true, ReadsNear: true}
+		w.Inputs.Members[e.Cluster] = federation.Member{Name: e.Cluster, Region: federation.Region(e.Cluster)}
 	}
 	return w
 }

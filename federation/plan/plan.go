@@ -10,6 +10,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 // MaxDecisions bounds what one plan asks of Compute: service ports times clusters.
@@ -86,7 +87,7 @@ type Side struct {
 	Residencies []federation.Residency
 	// Active is the cluster that alone may serve; empty is none.
 	Active federation.ClusterName
-	Tiers  []routing.Tier
+	Tiers  []table.Tier
 	// Shares is where new connections go.
 	Shares Shares
 	// AppProtocol is the port's, Headless the service's. Rules.HTTP has an effect only where the
@@ -112,8 +113,8 @@ func (c Consumer) homeless() bool {
 
 // rank is Rank, or what the tiers say of a Side that was made without one.
 func (s Side) rank() routing.Rank {
-	if s.Rank != 0 || slices.ContainsFunc(s.Tiers, func(t routing.Tier) bool {
-		return slices.ContainsFunc(t.Targets, func(t routing.Target) bool { return !t.LastResort })
+	if s.Rank != 0 || slices.ContainsFunc(s.Tiers, func(t table.Tier) bool {
+		return slices.ContainsFunc(t.Targets, func(t table.Target) bool { return !t.LastResort })
 	}) {
 		return s.Rank
 	}
@@ -245,7 +246,7 @@ func (a atlas) compare(d draft) []Service {
 		if d.callers != nil && !slices.Contains(d.callers, name) {
 			after = before
 		}
-		had := a.sides(now, a.others.AsReadBy(name, before))
+		had := a.sides(now, before)
 		in := then.inputs(name, after, d.services)
 		in.Health, in.Holds = health, d.holds
 		later := a.others.Then(now, in)

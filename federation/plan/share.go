@@ -2,7 +2,7 @@ package plan
 
 import (
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 // Shares are parts of a service's new connections, 0 to 1, by the region that takes them.
@@ -10,7 +10,7 @@ import (
 type Shares map[federation.Region]float64
 
 // shares is where one consumer's new connections go, by the table.
-func shares(members map[federation.ClusterName]federation.Member, tiers []routing.Tier) Shares {
+func shares(members map[federation.ClusterName]federation.Member, tiers []table.Tier) Shares {
 	out := Shares{}
 	for _, tier := range tiers {
 		for _, t := range tier.Targets {

@@ -56,7 +56,7 @@ func survey(w World) atlas {
 // services: our own inputs for ourselves.
 func (a atlas) inputs(consumer federation.ClusterName, policies []*federation.Policy, services map[federation.ServiceName]bool) routing.Inputs {
 	in := a.others.Inputs(consumer)
-	in.Policies, in.Drains = a.others.AsReadBy(consumer, policies), a.Inputs.Drains
+	in.Policies, in.Drains = policies, a.Inputs.Drains
 	imported := in.Egress
 	in.Egress = map[federation.ServicePort]routing.EgressPort{}
 	for port, egress := range imported {

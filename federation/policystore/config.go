@@ -34,9 +34,6 @@ type Config struct {
 	ProofInterval time.Duration
 	// RetryMin and RetryMax bound the jittered back-off. Defaults 200 ms and 5 s.
 	RetryMin, RetryMax time.Duration
-	// AcceptUnsigned takes values without a seal too, of members that do not sign yet. A
-	// seal that does not fit is refused all the same.
-	AcceptUnsigned bool
 	// Unsealed neither signs nor verifies: for tests, and tools that read no values.
 	Unsealed bool
 	// Known is what an earlier process learnt of the store (Status.Known). A store that

@@ -67,19 +67,16 @@ func TestUnsignedValuesAreSignedWhenTheyArePublishedAgain(t *testing.T) {
 	s := startStore(t)
 	old := s.clientOf(t, "a", identity.NewSource(), func(c *policystore.Config, _ *policystore.Deps) { c.Unsealed = true })
 	old.register(t, "a")
-	first, err := old.PutExport(t.Context(), export("a", "x"))
-	if err != nil {
+	if _, err := old.PutExport(t.Context(), export("a", "x")); err != nil {
 		t.Fatal(err)
 	}
-	lenient := func(c *policystore.Config, _ *policystore.Deps) { c.AcceptUnsigned = true }
-	a, strict := s.clientOf(t, "a", s.ca.Source(operator("a")), lenient), s.client(t, "b")
-	if len(a.State().Exports) != 1 || len(strict.State().Exports) != 0 {
-		t.Fatalf("the lenient one has %d exports, the strict one %d", len(a.State().Exports), len(strict.State().Exports))
+	a, strict := s.client(t, "a"), s.client(t, "b")
+	if got := strict.State().Exports; len(got) != 0 {
+		t.Fatalf("unsigned exports are believed: %v", got)
 	}
 	a.register(t, "a")
-	again, err := a.PutExport(t.Context(), export("a", "x"))
-	if err != nil || again.Order != first.Order {
-		t.Errorf("order %d became %d, %v", first.Order, again.Order, err)
+	if _, err := a.PutExport(t.Context(), export("a", "x")); err != nil {
+		t.Fatal(err)
 	}
 	await(t, "the strict one to believe", func() bool { return len(strict.State().Members) == 1 && len(strict.State().Exports) == 1 })
 }

@@ -22,7 +22,7 @@ var refusals = []struct {
 	err            error
 	reason, advice string
 }{
-	{signature.ErrUnsigned, "unsigned", "upgrade the cluster that wrote it; until then, set spec.policyStore.unsignedValues to Accept"},
+	{signature.ErrUnsigned, "unsigned", "every operator signs its values, so find out who else can write to the policy store"},
 	{signature.ErrMismatch, "seal", "the value was changed after it was signed: check who can write to the store, and have its author publish it again"},
 	{signature.ErrUntrusted, "untrusted", "if its author belongs to the federation, add the author's CA to trustBundles"},
 	{signature.ErrWrongAuthor, "author", "find out who can write to the store, and delete the key if its owner has not written it"},

@@ -2,8 +2,6 @@ package policystore
 
 import (
 	"github.com/prometheus/client_golang/prometheus"
-
-	"github.com/causeway-mesh/causeway/federation/exposition"
 )
 
 type metrics struct {
@@ -73,11 +71,7 @@ func (m *metrics) register() error {
 
 func (m *metrics) all() []prometheus.Collector {
 	return []prometheus.Collector{
-		m.requests, m.refused, m.relists, m.size.database, m.size.quota,
-		exposition.Rename(m.connected, "causeway_policystore_connected_ratio", "causeway_policystore_connected_state"),
-		exposition.Rename(m.revision, "causeway_policystore_revision_count", "causeway_policystore_revision"),
-		exposition.Rename(m.rewound, "causeway_policystore_rewound_ratio", "causeway_policystore_rewound_state"),
-		exposition.Rename(m.noSpace, "causeway_policystore_no_space_ratio", "causeway_policystore_no_space_state"),
+		m.requests, m.refused, m.relists, m.size.database, m.size.quota, m.connected, m.revision, m.rewound, m.noSpace,
 	}
 }
 

@@ -167,7 +167,7 @@ func TestStoreRestoredFromASnapshotIsRefusedUntilAPersonAccepts(t *testing.T) {
 	if st.Connected || !strings.Contains(st.Message, "causewayctl store accept") {
 		t.Errorf("connected %t: %s", st.Connected, st.Message)
 	}
-	await(t, "the metric, which follows the status", func() bool { return c.gauge(t, "causeway_policystore_rewound_ratio") == 1 })
+	await(t, "the metric, which follows the status", func() bool { return c.gauge(t, "causeway_policystore_rewound_state") == 1 })
 	c.SetPresence(federation.Presence{Applied: c.State().Revision})
 	if _, err := c.PutExport(t.Context(), export("a", "kept")); !errors.Is(err, policystore.ErrRewound) {
 		t.Errorf("publishing to a store that went back: %v", err)
@@ -186,7 +186,7 @@ func TestStoreRestoredFromASnapshotIsRefusedUntilAPersonAccepts(t *testing.T) {
 	if k := c.Status().Known; k.StoreID != a.StoreID || k.StoreID == was.StoreID || k.Revision < a.Revision {
 		t.Errorf("known is %+v, accepted was %+v", k, a)
 	}
-	if got := c.gauge(t, "causeway_policystore_rewound_ratio"); got != 0 {
+	if got := c.gauge(t, "causeway_policystore_rewound_state"); got != 0 {
 		t.Errorf("rewound is %v still", got)
 	}
 	c.publish(t, "a", "after")

@@ -63,7 +63,7 @@ func assemble(cfg Config, deps Deps, known knownStore) *Store {
 	)
 	removed := &removedSet{}
 	verifier := signature.NewVerifier(signature.Config{
-		Federation: cfg.Federation, AcceptUnsigned: cfg.AcceptUnsigned, Disabled: cfg.Unsealed, VerifyChain: deps.VerifyChain, Domain: deps.Domain,
+		Federation: cfg.Federation, Disabled: cfg.Unsealed, VerifyChain: deps.VerifyChain, Domain: deps.Domain,
 		Removed:  removed.has,
 		Retiring: deps.Retiring,
 	})

@@ -117,9 +117,7 @@ func TestOneTrialAtATimeAndTheNextClearsWhatAKilledOneLeft(t *testing.T) {
 func TestATrialOnAStoreThatIsAwaySaysSo(t *testing.T) {
 	s := startStore(t)
 	s.stop()
-	cfg := policystore.DefaultConfig()
-	cfg.Federation, cfg.Cluster, cfg.Endpoints = "prod", "a", []string{"http://" + s.address}
-	_, err := policystore.NewTrial(t.Context(), cfg)
+	_, err := s.trial(t.Context())
 	if !errors.Is(err, policystore.ErrUnreachable) || !strings.Contains(err.Error(), "connection refused") {
 		t.Errorf("the trial says %v", err)
 	}

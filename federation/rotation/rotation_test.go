@@ -136,8 +136,6 @@ func TestANewRootWaitsForEveryLiveMember(t *testing.T) {
 		"away":            {peer: rotation.Peer{}},
 		"silent":          {rotation.Peer{Live: true}, "has not confirmed", false},
 		"away and shared": {rotation.Peer{Domain: domain}, "shares the trust domain", false},
-		"released":        {rotation.Peer{Live: true, Released: true}, "causewayctl upgrade", true},
-		"old gateway":     {rotation.Peer{Live: true, Statement: receipt(rotation.Receipt{Roots: []identity.KeyID{"new"}, OldGateways: true})}, "finish the upgrade", true},
 		"static":          {rotation.Peer{Live: true, Statement: receipt(rotation.Receipt{Static: true})}, "spec.trustBundles", true},
 	} {
 		got := rotation.Audience{Self: "a", Domain: domain, Peers: []rotation.Peer{c.peer}}.HasRoot("new")

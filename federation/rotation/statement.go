@@ -74,8 +74,6 @@ type Receipt struct {
 	Static bool `json:"static,omitempty"`
 	// Tunnels says that some still depend on a retiring key.
 	Tunnels bool `json:"tunnels,omitempty"`
-	// OldGateways says that a gateway is of a release that does not report what it holds.
-	OldGateways bool `json:"oldGateways,omitempty"`
 }
 
 // StoreCAsFile is the file beside a store member's ca.crt that holds both CAs while the store's CA is replaced.

@@ -14,8 +14,6 @@ type Peer struct {
 	Domain federation.TrustDomain
 	// Live is false for a member that neither reaches the store nor answers on a gateway.
 	Live bool
-	// Released says that its operator is of a release without rotations. It then has no Statement.
-	Released bool
 	Statement
 }
 
@@ -50,10 +48,6 @@ func (a Audience) HasRoot(root identity.KeyID) (out []Obstacle) {
 		r, answered := p.Receipts[a.Self]
 		switch shared := p.Domain == a.Domain; {
 		case !p.Live && !shared:
-		case p.Released:
-			out = append(out, Refuse("%s runs a release that cannot follow a rotation, and would be locked out: run `causewayctl upgrade` there", p.Name))
-		case r.OldGateways:
-			out = append(out, Refuse("%s has a gateway of a release that cannot confirm the new root: finish the upgrade there", p.Name))
 		case slices.Contains(r.Roots, root):
 		case shared:
 			out = append(out, Wait("%s shares the trust domain and does not have the new root: run `causewayctl trust rotate root` there too, for the same root", p.Name))
@@ -77,11 +71,10 @@ func (a Audience) UsesRoot(root identity.KeyID) (peer federation.ClusterName, us
 	return "", false
 }
 
-// HasUpdate returns the live members that lack an update. Those of a release without rotations ignore
-// it, and go on accepting the old keys.
+// HasUpdate returns the live members that lack an update.
 func (a Audience) HasUpdate(sequence uint64) (out []Obstacle) {
 	for _, p := range a.Peers {
-		if p.Live && !p.Released && p.Receipts[a.Self].Sequence < sequence {
+		if p.Live && p.Receipts[a.Self].Sequence < sequence {
 			out = append(out, Wait("%s has not confirmed the update", p.Name))
 		}
 	}
@@ -98,10 +91,10 @@ func (a Audience) Drained() (out []Obstacle) {
 	return out
 }
 
-// LeftRoots returns the members of the same trust domain that still depend on one of the old roots.
+// LeftRoots returns the members of the same trust domain that still depend on one of the old roots, or do not say.
 func (a Audience) LeftRoots(old []identity.KeyID) (out []Obstacle) {
 	for _, p := range a.Peers {
-		if p.Domain == a.Domain && (p.Released || slices.Contains(old, p.Root) || p.Kind == Root && p.Phase != Retire) {
+		if p.Domain == a.Domain && (p.Root == "" || slices.Contains(old, p.Root) || p.Kind == Root && p.Phase != Retire) {
 			out = append(out, Wait("%s shares the trust domain and still uses the old root", p.Name))
 		}
 	}
@@ -113,8 +106,6 @@ func (a Audience) LeftRoots(old []identity.KeyID) (out []Obstacle) {
 func (a Audience) AtStore(ok func(StoreReceipt) bool, lacks string) (out []Obstacle) {
 	for _, p := range a.Peers {
 		switch {
-		case p.Released:
-			out = append(out, Refuse("%s runs a release that cannot follow a rotation, and would be locked out of the store: run `causewayctl upgrade` there", p.Name))
 		case p.Store != nil && ok(*p.Store):
 		case !p.Live:
 			out = append(out, Wait("%s is away, and would be locked out of the store: bring it back, or remove it from the federation", p.Name))

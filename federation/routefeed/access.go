@@ -1,9 +1,6 @@
 package routefeed
 
 import (
-	"maps"
-	"slices"
-
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/access"
 	pb "github.com/causeway-mesh/causeway/federation/routefeed/feedpb"
@@ -63,58 +60,10 @@ func fillAccess(t *table.Table, rules []*pb.Access) {
 	}
 }
 
-func guarded(t *table.Table, p *pb.ServicePort) bool {
-	return t.Access[federation.ServiceName{Namespace: p.GetNamespace(), Name: p.GetName()}].Guarded()
-}
-
-// splitGuarded separates the entries that only a gateway which enforces access rules may see, in place.
-func splitGuarded(t *table.Table, all []*pb.Served) (open, hidden []*pb.Served) {
-	return splitBy(all, func(s *pb.Served) bool { return guarded(t, s.GetPort()) })
-}
-
-// hideLocalTargets leaves our own cluster out of the tiers of guarded services, and puts the
-// complete tiers where only a gateway that enforces access rules reads them.
-func hideLocalTargets(t *table.Table, routes []*pb.Route, podRoutes []*pb.PodRoute) {
-	local := func(target *pb.Target) bool { return target.GetCluster() == string(t.Self) }
-	hide := func(r *pb.Route) {
-		if !guarded(t, r.GetPort()) || !slices.ContainsFunc(r.Tiers, func(tier *pb.Tier) bool { return slices.ContainsFunc(tier.Targets, local) }) {
-			return
-		}
-		r.GuardedTiers, r.Tiers = r.Tiers, nil
-		for _, tier := range r.GuardedTiers {
-			if remote := slices.DeleteFunc(slices.Clone(tier.Targets), local); len(remote) > 0 {
-				r.Tiers = append(r.Tiers, &pb.Tier{Region: tier.Region, Targets: remote})
-			}
-		}
-	}
-	for _, r := range routes {
-		hide(r)
-	}
-	for _, r := range podRoutes {
-		hide(r.GetRoute())
-	}
-}
-
-// completeTiers undoes hideLocalTargets.
+// completeTiers returns a route's tiers. Release 0.9.0 puts those of a service with access rules into a field of their own.
 func completeTiers(r *pb.Route) []*pb.Tier {
 	if tiers := r.GetGuardedTiers(); len(tiers) > 0 {
 		return tiers
 	}
 	return r.GetTiers()
-}
-
-// withoutReguarded returns base without the ports of the services that next guards and base does not,
-// or the other way round. A delta has to repeat those ports, because they move to other fields.
-func withoutReguarded(base table.Table, next *table.Table) table.Table {
-	if federation.SameMap(base.Access, next.Access) {
-		return base
-	}
-	moves := func(p federation.ServicePort) bool {
-		return base.Access[p.Service].Guarded() != next.Access[p.Service].Guarded()
-	}
-	base.Routes, base.PodRoutes, base.Served = maps.Clone(base.Routes), maps.Clone(base.PodRoutes), maps.Clone(base.Served)
-	maps.DeleteFunc(base.Routes, func(p federation.ServicePort, _ table.Route) bool { return moves(p) })
-	maps.DeleteFunc(base.PodRoutes, func(p table.PodPort, _ table.Route) bool { return moves(p.Port) })
-	maps.DeleteFunc(base.Served, func(p federation.ServicePort, _ table.Served) bool { return moves(p) })
-	return base
 }

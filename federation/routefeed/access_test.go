@@ -1,13 +1,11 @@
 package routefeed
 
 import (
-	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 	"google.golang.org/protobuf/proto"
-	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/access"
@@ -34,36 +32,13 @@ func withRules(rules *access.Rules) table.Table {
 	return t
 }
 
-// closed is withRules as a gateway must see it that cannot enforce them.
-func closed() table.Table {
-	t := withRules(nil)
-	delete(t.Served, checkout)
-	delete(t.Served, checkoutUDP)
-	tcp, udp, pod := t.Routes[checkout], t.Routes[checkoutUDP], t.PodRoutes[ownPod]
-	tcp.Tiers, udp.Tiers, pod.Tiers = tcp.Tiers[1:], nil, nil
-	t.Routes[checkout], t.Routes[checkoutUDP], t.PodRoutes[ownPod] = tcp, udp, pod
-	return t
-}
-
-// withoutAccess is a message as a gateway reads it that knows no access rules.
-func withoutAccess(msg *pb.OperatorMessage) *pb.OperatorMessage {
-	out := proto.CloneOf(msg)
-	clearFields(out.ProtoReflect(), func(name protoreflect.Name) bool {
-		return strings.Contains(string(name), "access") || strings.Contains(string(name), "guarded")
-	})
-	return out
-}
-
-func TestAGuardedServiceIsAbsentForAReleasedGateway(t *testing.T) {
-	states := map[string]struct {
-		rules    *access.Rules
-		released table.Table
-	}{
-		"no rules":     {nil, withRules(nil)},
-		"audit":        {access.Compile([]access.Policy{{Name: "p", Audit: true, Allow: someRules}}, false), withRules(nil)},
-		"enforced":     {access.Compile([]access.Policy{{Name: "p", Allow: someRules}}, false), closed()},
-		"default deny": {access.Compile(nil, true), closed()},
-		"header":       {access.Compile([]access.Policy{{Name: "p", Audit: true, CallerHeader: true, Allow: someRules}}, false), closed()},
+func TestEveryChangeOfAccessRulesTravels(t *testing.T) {
+	states := map[string]*access.Rules{
+		"no rules":     nil,
+		"audit":        access.Compile([]access.Policy{{Name: "p", Audit: true, Allow: someRules}}, false),
+		"enforced":     access.Compile([]access.Policy{{Name: "p", Allow: someRules}}, false),
+		"default deny": access.Compile(nil, true),
+		"header":       access.Compile([]access.Policy{{Name: "p", Audit: true, CallerHeader: true, Allow: someRules}}, false),
 	}
 	check := func(name string, held *table.Table, msg *pb.OperatorMessage, want table.Table) {
 		t.Helper()
@@ -73,20 +48,18 @@ func TestAGuardedServiceIsAbsentForAReleasedGateway(t *testing.T) {
 		}
 	}
 	for to, next := range states {
-		kept, err := Encode(withRules(next.rules))
+		kept, err := Encode(withRules(next))
 		var whole pb.Table
 		if err != nil || proto.Unmarshal(kept, &whole) != nil {
 			t.Fatalf("%s cannot be kept: %v", to, err)
 		}
 		msg := &pb.OperatorMessage{Body: &pb.OperatorMessage_Full{Full: &whole}}
-		check(to, nil, msg, withRules(next.rules))
-		check(to+", as released", nil, withoutAccess(msg), next.released)
+		check(to, nil, msg, withRules(next))
 		for from, base := range states {
-			held := withRules(base.rules)
-			held.Version.Sequence, base.released.Version.Sequence = 7, 7
-			msg := delta(held, withRules(next.rules))
-			check(from+" to "+to, &held, msg, withRules(next.rules))
-			check(from+" to "+to+", as released", &base.released, withoutAccess(msg), next.released)
+			held := withRules(base)
+			held.Version.Sequence = 7
+			msg := delta(held, withRules(next))
+			check(from+" to "+to, &held, msg, withRules(next))
 		}
 	}
 }

@@ -185,10 +185,6 @@ func tableToPB(t table.Table) *pb.Table {
 	for service, rules := range t.Access {
 		out.Access = append(out.Access, accessToPB(service, rules))
 	}
-	hideLocalTargets(&t, out.Routes, out.PodRoutes)
-	out.Served, out.GuardedServed = splitGuarded(&t, out.Served)
-	out.Routes, out.UdpRoutes = splitUDP(out.Routes)
-	out.Served, out.UdpServed = splitUDP(out.Served)
 	return out
 }
 
@@ -235,9 +231,12 @@ func fill(t *table.Table, peers []*pb.Peer, routes []*pb.Route, served []*pb.Ser
 func reportToPB(r table.GatewayReport) *pb.Report {
 	out := &pb.Report{
 		Instance: r.Instance, Advertise: r.Advertise, Local: r.Local, Applied: versionToPB(r.Applied),
-		Draining: r.Draining, TrustErrors: map[string]string{}, LocalIps: r.LocalIPs, RoutesPods: r.RoutesPods, CarriesUdp: r.CarriesUDP,
-		EnforcesAccess: r.EnforcesAccess, Fences: r.Fences, PodFaults: r.PodFaults, DrillChecks: r.DrillChecks,
-		AnswersLooks: r.AnswersLooks, Looks: looksToPB(r.Looks), Relayed: relayedToPB(r.Relayed), RoutesRequests: r.RoutesRequests, Cpu: cpuToPB(r.CPU),
+		Draining: r.Draining, TrustErrors: map[string]string{}, LocalIps: r.LocalIPs, Level: uint32(r.Level),
+		Looks: looksToPB(r.Looks), Relayed: relayedToPB(r.Relayed), Cpu: cpuToPB(r.CPU),
+	}
+	if r.Level >= federation.MinLevel { // release 0.9.0 reads these in place of the level
+		out.RoutesPods, out.CarriesUdp, out.EnforcesAccess, out.Fences = true, true, true, true
+		out.PodFaults, out.DrillChecks, out.AnswersLooks, out.RoutesRequests = true, true, true, true
 	}
 	out.Callers, out.Checks = callersToPB(r.Callers), checkResultsToPB(r.Checks)
 	out.Paths = make([]*pb.Path, 0, len(r.Paths))
@@ -257,12 +256,11 @@ func reportToPB(r table.GatewayReport) *pb.Report {
 		out.TrustErrors[string(c)] = msg
 	}
 	out.Uses, out.Calls, out.Drills = usesToPB(r.Uses), callsToPB(r.Calls), readingsToPB(r.Drills)
-	out.Drills, _ = splitUDP(out.Drills) // drills measure TCP ports only
+	out.Drills = slices.DeleteFunc(out.Drills, func(d *pb.DrillReading) bool { return d.GetPort().GetUdp() }) // drills measure TCP ports only
 	out.Requests, out.Degraded, out.Pairs = requestsToPB(r.Requests), degradedToPB(r.Degraded), pairsToPB(r.Pairs)
 	out.Outliers, out.Pools = outliersToPB(r.Outliers), poolsToPB(r.Pools)
 	out.Obstacles, out.Faults = obstaclesToPB(r.Obstacles), faultsToPB(r.Faults)
-	out.Unsettled, out.UdpUnsettled = splitUDP(sharesToPB(r.Unsettled, r.Ramps))
-	out.FailedPorts, out.UdpFailedPorts = splitUDP(out.FailedPorts)
+	out.Unsettled = sharesToPB(r.Unsettled, r.Ramps)
 	return out
 }
 
@@ -276,7 +274,6 @@ func callsToPB(calls map[federation.ServicePort]table.PortCalls) *pb.Calls {
 		out.Ports = append(out.Ports, &pb.PortCalls{Port: portToPB(port), Outcomes: c.Outcomes, Failed: c.Failed, SlowestUs: micros(c.Slowest), Late: c.Late,
 			Responses: c.Responses, LateResponses: c.LateResponses, SlowestResponseUs: micros(c.SlowestResponse)})
 	}
-	out.Ports, out.UdpPorts = splitUDP(out.Ports)
 	return out
 }
 
@@ -312,7 +309,6 @@ func usesToPB(uses map[federation.ServicePort]table.PortUse) *pb.Uses {
 		u := uses[port]
 		out.Ports = append(out.Ports, &pb.PortUse{Port: portToPB(port), InFlight: u.InFlight, Ended: u.Ended, Failed: u.Failed})
 	}
-	out.Ports, out.UdpPorts = splitUDP(out.Ports)
 	return out
 }
 
@@ -331,13 +327,16 @@ func usesFromPB(in *pb.Uses) (map[federation.ServicePort]table.PortUse, error) {
 	return out, nil
 }
 
+func levelOf(r *pb.Report) federation.Level {
+	return federation.LevelOf(federation.Level(r.GetLevel()), r.GetRoutesPods() && r.GetCarriesUdp() && r.GetEnforcesAccess() && r.GetFences() &&
+		r.GetPodFaults() && r.GetDrillChecks() && r.GetAnswersLooks() && r.GetRoutesRequests())
+}
+
 func reportFromPB(r *pb.Report) (table.GatewayReport, error) {
 	out := table.GatewayReport{
 		Instance: r.GetInstance(), Advertise: r.GetAdvertise(), Local: r.GetLocal(),
-		Applied: versionFromPB(r.GetApplied()), Draining: r.GetDraining(), LocalIPs: r.GetLocalIps(), RoutesPods: r.GetRoutesPods(),
-		CarriesUDP: r.GetCarriesUdp(), Callers: callersFromPB(r.GetCallers()), EnforcesAccess: r.GetEnforcesAccess(), Fences: r.GetFences(), PodFaults: r.GetPodFaults(), DrillChecks: r.GetDrillChecks(),
-		AnswersLooks: r.GetAnswersLooks(), Looks: looksFromPB(r.GetLooks()),
-		RoutesRequests: r.GetRoutesRequests(), CPU: cpuFromPB(r.GetCpu()), Pairs: pairsFromPB(r.GetPairs()),
+		Applied: versionFromPB(r.GetApplied()), Draining: r.GetDraining(), LocalIPs: r.GetLocalIps(), Level: levelOf(r),
+		Callers: callersFromPB(r.GetCallers()), Looks: looksFromPB(r.GetLooks()), CPU: cpuFromPB(r.GetCpu()), Pairs: pairsFromPB(r.GetPairs()),
 		Outliers: outliersFromPB(r.GetOutliers()), Pools: poolsFromPB(r.GetPools()),
 	}
 	out.Paths = slices.Grow(out.Paths, len(r.GetPaths()))

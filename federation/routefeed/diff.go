@@ -28,14 +28,13 @@ func diff(base, next table.Table) *pb.Delta {
 			d.RemovedPeers = append(d.RemovedPeers, string(name))
 		}
 	}
-	kept := withoutReguarded(base, &next)
-	for _, port := range changed(kept.Routes, next.Routes, table.Route.Equal) {
+	for _, port := range changed(base.Routes, next.Routes, table.Route.Equal) {
 		d.Routes = append(d.Routes, routeToPB(next.Routes[port]))
 	}
-	for _, key := range changed(kept.PodRoutes, next.PodRoutes, table.Route.Equal) {
+	for _, key := range changed(base.PodRoutes, next.PodRoutes, table.Route.Equal) {
 		d.PodRoutes = append(d.PodRoutes, podRouteToPB(key.Pod, next.PodRoutes[key]))
 	}
-	for _, port := range changed(kept.Served, next.Served, table.Served.Equal) {
+	for _, port := range changed(base.Served, next.Served, table.Served.Equal) {
 		d.Served = append(d.Served, servedToPB(next.Served[port]))
 	}
 	for _, service := range changed(base.Access, next.Access, (*access.Rules).Equal) {
@@ -43,17 +42,8 @@ func diff(base, next table.Table) *pb.Delta {
 	}
 	d.RemovedAccess = removed(base.Access, next.Access, serviceToPB)
 	d.ServiceHealth, d.RemovedServiceHealth = diffHealth(base.ServiceHealth, next.ServiceHealth), removed(base.ServiceHealth, next.ServiceHealth, serviceToPB)
-	hideLocalTargets(&next, d.Routes, d.PodRoutes)
-	d.Served, d.GuardedServed = splitGuarded(&next, d.Served)
-	unserved := removed(base.Served, next.Served, portToPB)
-	for _, s := range d.GuardedServed {
-		unserved = append(unserved, s.GetPort())
-	}
-	d.Routes, d.UdpRoutes = splitUDP(d.Routes)
-	d.Served, d.UdpServed = splitUDP(d.Served)
-	d.RemovedRoutes, d.RemovedUdpRoutes = splitUDPPorts(removed(base.Routes, next.Routes, portToPB))
+	d.RemovedRoutes, d.RemovedServed = removed(base.Routes, next.Routes, portToPB), removed(base.Served, next.Served, portToPB)
 	d.RemovedPodRoutes = removed(base.PodRoutes, next.PodRoutes, podPortToPB)
-	d.RemovedServed, d.RemovedUdpServed = splitUDPPorts(unserved)
 	if base.Place != next.Place || base.Region != next.Region || !slices.Equal(base.Operators, next.Operators) || !maps.EqualFunc(base.Bundles, next.Bundles, bytes.Equal) ||
 		base.Transit != next.Transit || !maps.Equal(base.Replicas, next.Replicas) {
 		d.ReplaceRest, d.Region, d.Transit, d.Replicas = true, string(next.Region), next.Transit, replicasToPB(next.Replicas)

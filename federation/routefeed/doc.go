@@ -17,7 +17,6 @@
 //     table: the gateway can tell a quiet feeder from a dead one, and is offered the
 //     table of a standby again after the leader's silence.
 //  4. The end of a stream changes nothing at the gateway: the last table stays.
-//  5. A reader that does not know access rules sees neither the endpoints of a guarded service nor
-//     its own cluster among that service's targets.
+//  5. A gateway below federation.MinLevel gets no table.
 //  6. OnGone follows a gateway's last report, in whatever order its streams end.
 package routefeed

@@ -172,7 +172,7 @@ func newRigAlive(t *testing.T, clientRole identity.Role, every time.Duration) *r
 		Report: func() table.GatewayReport {
 			mu.Lock()
 			defer mu.Unlock()
-			return table.GatewayReport{Instance: "gw-1", Applied: applied}
+			return table.GatewayReport{Instance: "gw-1", Applied: applied, Level: federation.CurrentLevel}
 		},
 		Apply: func(tbl table.Table) {
 			mu.Lock()

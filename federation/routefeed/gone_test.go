@@ -9,6 +9,7 @@ import (
 
 	"google.golang.org/grpc"
 
+	"github.com/causeway-mesh/causeway/federation"
 	pb "github.com/causeway-mesh/causeway/federation/routefeed/feedpb"
 	"github.com/causeway-mesh/causeway/federation/table"
 )
@@ -27,7 +28,7 @@ func (s *scriptedStream) Recv() (*pb.GatewayMessage, error) {
 	if _, open := <-s.reports; !open {
 		return nil, io.EOF
 	}
-	return &pb.GatewayMessage{Report: reportToPB(table.GatewayReport{Instance: "gw-1"})}, nil
+	return &pb.GatewayMessage{Report: reportToPB(table.GatewayReport{Instance: "gw-1", Level: federation.CurrentLevel})}, nil
 }
 
 func (s *scriptedStream) report() { s.reports <- struct{}{} }

@@ -91,11 +91,3 @@ func TestAMatchOrFilterOfALaterVersionIsNotIgnored(t *testing.T) {
 		}
 	}
 }
-
-func TestAReportSaysWhetherTheGatewayRoutesRequests(t *testing.T) {
-	for _, want := range []bool{false, true} {
-		if got, err := reportFromPB(reportToPB(table.GatewayReport{RoutesRequests: want})); err != nil || got.RoutesRequests != want {
-			t.Errorf("sent %t, got %t: %v", want, got.RoutesRequests, err)
-		}
-	}
-}

@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/identity"
 	"github.com/causeway-mesh/causeway/federation/identity/identitytest"
 	"github.com/causeway-mesh/causeway/federation/table"
@@ -66,7 +67,9 @@ func TestFeedThatHadStoodTellsOfItsEnd(t *testing.T) {
 	}
 	c, err := NewClient(ClientConfig{Operators: []string{l.Addr().String()}}, ClientDeps{
 		TLS: ca.Source(ownID(identity.RoleGateway)).ClientConfig(identity.Exactly(ownID(identity.RoleOperator)), ""), Log: discard,
-		Report: func() table.GatewayReport { return table.GatewayReport{Instance: "gw-1"} }, Apply: func(table.Table) {},
+		Report: func() table.GatewayReport {
+			return table.GatewayReport{Instance: "gw-1", Level: federation.CurrentLevel}
+		}, Apply: func(table.Table) {},
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -74,7 +77,10 @@ func TestFeedThatHadStoodTellsOfItsEnd(t *testing.T) {
 	ctx, stop := context.WithCancel(t.Context())
 	var wg sync.WaitGroup
 	wg.Go(func() { _ = server.Serve(ctx, l) })
-	c.deps.Report = func() table.GatewayReport { stop(); return table.GatewayReport{Instance: "gw-1"} } // it stands: its first report is due
+	c.deps.Report = func() table.GatewayReport {
+		stop()
+		return table.GatewayReport{Instance: "gw-1", Level: federation.CurrentLevel}
+	} // it stands: its first report is due
 	_ = c.stream(t.Context(), l.Addr().String())
 	wg.Wait()
 	if len(c.ended) != 1 {

@@ -40,7 +40,7 @@ func TestOrdersThatLastLongerThanAllowedAreRefused(t *testing.T) {
 }
 
 func TestReadingsOfDrillsTravel(t *testing.T) {
-	want := table.GatewayReport{Instance: "gw-0", PodFaults: true, Drills: []federation.DrillReading{{
+	want := table.GatewayReport{Instance: "gw-0", Drills: []federation.DrillReading{{
 		Drill: "region", Run: "r1", Service: checkout, From: "us-east", To: "us-west", Detected: 1 * time.Millisecond, Decided: 2 * time.Millisecond,
 		Active: 3 * time.Millisecond, FirstSuccess: 4 * time.Millisecond, Steady: 5 * time.Millisecond, Connections: 6, Failed: 7, Slow: 8,
 		Latency: 9 * time.Millisecond, Failback: 10 * time.Millisecond, FailbackFailed: 11, Before: []uint32{1}, During: []uint32{2, 3}, Injected: true, Lifted: true,

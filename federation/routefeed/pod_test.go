@@ -85,9 +85,9 @@ func TestPodRouteThatCouldReachAnotherPodIsRefused(t *testing.T) {
 	}
 }
 
-func TestLocalIPsAndRoutesPodsAreReported(t *testing.T) {
+func TestLocalIPsAreReported(t *testing.T) {
 	want := wireReport()
-	want.LocalIPs, want.RoutesPods = []string{"2001:db8::1", "10.1.0.3"}, true
+	want.LocalIPs = []string{"2001:db8::1", "10.1.0.3"}
 	got, err := reportFromPB(reportToPB(want))
 	if d := cmp.Diff(want, got); err != nil || d != "" {
 		t.Errorf("%v\n%s", err, d)

@@ -37,7 +37,9 @@ func TestCountsReachTheOtherGateway(t *testing.T) {
 	counts := [2]degraded.Counts{someCounts(3), someCounts(100)}
 	for i := range counts {
 		c, err := NewClient(cfg, ClientDeps{TLS: ca.Source(gateway).ClientConfig(identity.Exactly(operator), ""), Log: discard, Apply: func(table.Table) {},
-			Report: func() table.GatewayReport { return table.GatewayReport{Instance: strconv.Itoa(i)} },
+			Report: func() table.GatewayReport {
+				return table.GatewayReport{Instance: strconv.Itoa(i), Level: federation.CurrentLevel}
+			},
 			Counts: func() degraded.Counts { return counts[i] },
 			Pool:   func(got degraded.Counts) { heard[i].CompareAndSwap(false, cmp.Equal(got, counts[1-i])) }})
 		if err != nil {

@@ -5,6 +5,7 @@ import (
 	"os/exec"
 	"testing"
 
+	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/polltest"
 	pb "github.com/causeway-mesh/causeway/federation/routefeed/feedpb"
 	"github.com/causeway-mesh/causeway/federation/table"
@@ -24,8 +25,10 @@ func TestTheFeedTakesNoProxy(t *testing.T) {
 	tables := make(chan table.Table, 10)
 	// No proxy is used for 127.0.0.1. 0.0.0.0 leads to the same place, and has no such exception.
 	serveLaterAs(t, "0.0.0.0", &laterFeeder{messages: []*pb.OperatorMessage{full(wireTable())}}, ClientDeps{
-		Report: func() table.GatewayReport { return table.GatewayReport{Instance: "gw-0"} },
-		Apply:  func(tbl table.Table) { tables <- tbl },
+		Report: func() table.GatewayReport {
+			return table.GatewayReport{Instance: "gw-0", Level: federation.CurrentLevel}
+		},
+		Apply: func(tbl table.Table) { tables <- tbl },
 	})
 	polltest.Await(t, "a table", func() bool { return len(tables) > 0 })
 }

@@ -11,8 +11,10 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/keepalive"
+	"google.golang.org/grpc/status"
 
 	"github.com/causeway-mesh/causeway/federation"
 	pb "github.com/causeway-mesh/causeway/federation/routefeed/feedpb"
@@ -21,8 +23,11 @@ import (
 
 // maxReport bounds one report: 250 peers with two gateways each take 60 KiB, 10,000 busy service
 // ports and what Table.Unsettled tells up to 2 MiB, and the counts of requests up to 1.2 MiB. Pooled counts add 0.2 MiB.
-// Pairs get what is left, because operators of 0.8.0 take no more.
+// Pairs get what is left.
 const maxReport = 4 << 20
+
+// errOutdated ends the stream of a gateway below federation.MinLevel, which could ignore access rules and fences.
+var errOutdated = status.Error(codes.FailedPrecondition, "this gateway's release is too old for its operator: run `causewayctl upgrade`, which gives both the same image tag")
 
 // aliveEvery is how often a feeder with nothing new to say shows that it lives. A
 // gateway obeys another feeder only after a much longer silence.
@@ -215,6 +220,10 @@ func (s *Server) receive(stream grpc.BidiStreamingServer[pb.GatewayMessage, pb.O
 		report, err := reportFromPB(msg.GetReport())
 		if err != nil {
 			return fmt.Errorf("reading report: %w", err)
+		}
+		if report.Level < federation.MinLevel {
+			s.deps.Log.Warn("gateway is refused", "gateway", report.Instance, "error", errOutdated)
+			return errOutdated
 		}
 		if first {
 			f.instance = report.Instance

@@ -7,13 +7,10 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/credentials"
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/identity"
-	"github.com/causeway-mesh/causeway/federation/identity/identitytest"
 	pb "github.com/causeway-mesh/causeway/federation/routefeed/feedpb"
 	"github.com/causeway-mesh/causeway/federation/routefeed/wiretest"
 	"github.com/causeway-mesh/causeway/federation/table"
@@ -157,7 +154,6 @@ func TestWireReportsMeanWhatTheyMeantInVersion1(t *testing.T) {
 func TestMeasurementsOfAPathTravel(t *testing.T) {
 	want := wireReport()
 	want.Paths[0].Jitter, want.Paths[0].Loss = 3*time.Millisecond, 0.05
-	want.EnforcesAccess = true
 	want.Paths[0].Hung, want.Paths[0].Unheard, want.Paths[0].Draining = true, true, true
 	got, err := reportFromPB(reportToPB(want))
 	if d := cmp.Diff(want, got); err != nil || d != "" {
@@ -268,8 +264,10 @@ func TestMessagesOfALaterVersionAreSkippedAndCounted(t *testing.T) {
 	tables := make(chan table.Table, 10)
 	serveLater(t, &laterFeeder{messages: []*pb.OperatorMessage{&strange, full(wireTable()), &strange, delta(wireTable(), wireNext())}},
 		ClientDeps{
-			Report: func() table.GatewayReport { return table.GatewayReport{Instance: "gw-0"} },
-			Apply:  func(tbl table.Table) { tables <- tbl }, OnUnknown: func() { unknown <- struct{}{} },
+			Report: func() table.GatewayReport {
+				return table.GatewayReport{Instance: "gw-0", Level: federation.CurrentLevel}
+			},
+			Apply: func(tbl table.Table) { tables <- tbl }, OnUnknown: func() { unknown <- struct{}{} },
 		})
 	for _, want := range []table.Table{wireTable(), wireNext()} {
 		if d := cmp.Diff(want, <-tables); d != "" {
@@ -283,29 +281,17 @@ func TestServerSkipsMessagesOfALaterVersion(t *testing.T) {
 	var strange pb.GatewayMessage
 	fixture(t, "gateway-message-of-a-later-version", later(&pb.GatewayMessage{}), &strange)
 	unknown, reports := make(chan struct{}, 10), make(chan table.GatewayReport, 10)
-	ca := identitytest.NewCA(t, "d")
-	address := serve(t, NewServer(ServerDeps{
-		TLS: ca.Source(ownID(identity.RoleOperator)).ServerConfig(identity.Exactly(ownID(identity.RoleGateway))), Log: discard,
-		OnReport: func(r table.GatewayReport) { reports <- r }, OnGone: func(string) {}, OnUnknown: func() { unknown <- struct{}{} },
-	}))
-	conn, err := grpc.NewClient("passthrough:///"+address, grpc.WithTransportCredentials(credentials.NewTLS(
-		ca.Source(ownID(identity.RoleGateway)).ClientConfig(identity.Exactly(ownID(identity.RoleOperator)), ""))))
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = conn.Close() })
-	feed, err := pb.NewRouteFeedClient(conn).Feed(t.Context())
-	if err != nil {
-		t.Fatal(err)
-	}
-	report := &pb.GatewayMessage{Report: reportToPB(wireReport())}
+	feed := openFeed(t, ServerDeps{OnReport: func(r table.GatewayReport) { reports <- r }, OnUnknown: func() { unknown <- struct{}{} }})
+	sent := wireReport()
+	sent.Level = federation.CurrentLevel
+	report := &pb.GatewayMessage{Report: reportToPB(sent)}
 	for _, m := range []*pb.GatewayMessage{&strange, report, &strange, report} {
 		if err := feed.Send(m); err != nil {
 			t.Fatal(err)
 		}
 	}
 	for range 2 {
-		if d := cmp.Diff(wireReport(), <-reports); d != "" {
+		if d := cmp.Diff(sent, <-reports); d != "" {
 			t.Error(d)
 		}
 		<-unknown

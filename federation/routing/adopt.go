@@ -6,11 +6,12 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 // Adopt has the next Update go on from shares that an earlier leader has left on their way, in
 // the place of moving everything at once.
-func (r *Router) Adopt(shares Unsettled, now time.Duration) {
+func (r *Router) Adopt(shares table.Unsettled, now time.Duration) {
 	if r.state.courses == nil {
 		r.state.courses = map[federation.ServicePort]course{}
 	}

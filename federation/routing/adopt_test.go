@@ -8,6 +8,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 func TestTrafficThatIsOnItsWayBackGoesOnUnderTheNextLeader(t *testing.T) {
@@ -33,7 +34,7 @@ func TestTrafficThatIsOnItsWayBackGoesOnUnderTheNextLeader(t *testing.T) {
 	look(time.Second, "hard loss", 0, 1000)
 	f.ready("us-east", 10, 10)
 	look(time.Second, "home is ready again", 0, 1000)
-	if d := cmp.Diff(routing.Unsettled{port: {"us-west": 1000}}, f.result.Table.Unsettled()); d != "" {
+	if d := cmp.Diff(table.Unsettled{port: {"us-west": 1000}}, f.result.Table.Unsettled()); d != "" {
 		t.Error(d)
 	}
 	succeed()

@@ -27,19 +27,18 @@ func TestEachCallerGetsWhatIsPredictedForIt(t *testing.T) {
 			rules.Callers = append(rules.Callers, federation.CallerOrder{From: federation.Wave{Regions: some.Draw(t, "from")}, Regions: some.Draw(t, "to")})
 		}
 		pick := rapid.SampledFrom(regions)
-		caller, down, onHold, current := pick.Draw(t, "caller"), pick.Draw(t, "down"), pick.Draw(t, "held"), rapid.Bool().Draw(t, "current")
+		caller, down, onHold := pick.Draw(t, "caller"), pick.Draw(t, "down"), pick.Draw(t, "held")
 		name := federation.ClusterName(caller)
 		in.Policies, in.Holds = ruledBy(rules), federation.Holds{checkout: {{Cluster: federation.ClusterName(onHold)}}}
 		in.Health[federation.ClusterName(down)] = held(federation.ClusterName(down), 0)
-		current = current || name == in.Self
-		in.Members[name] = federation.Member{Name: name, Region: caller, ReadsMoves: current}
+		in.Members[name] = federation.Member{Name: name, Region: caller}
 
 		order := rules.Regions
-		if i := slices.IndexFunc(rules.Callers, func(o federation.CallerOrder) bool { return slices.Contains(o.From.Regions, caller) }); i >= 0 && current {
+		if i := slices.IndexFunc(rules.Callers, func(o federation.CallerOrder) bool { return slices.Contains(o.From.Regions, caller) }); i >= 0 {
 			order = rules.Callers[i].Regions
 		}
 		order = slices.DeleteFunc(slices.Clone(order), func(r federation.Region) bool { return r == down || r == "eu-west" })
-		if current && len(order) > 1 && order[0] == onHold {
+		if len(order) > 1 && order[0] == onHold {
 			order = order[1:]
 		}
 		want := append(order, "")[0]
@@ -47,7 +46,7 @@ func TestEachCallerGetsWhatIsPredictedForIt(t *testing.T) {
 		atlas := routing.NewAtlas(routing.Fleet{Inputs: in})
 		predicted, _ := atlas.Settle(atlas.Inputs(name)).Decisions[port].Winner()
 		in.Self = name
-		if got, _ := routing.Decide(in, port).Winner(); predicted.Region != want || current && got.Region != want {
+		if got, _ := routing.Decide(in, port).Winner(); predicted.Region != want || got.Region != want {
 			t.Fatalf("predicted %q, got %q, want %q", predicted.Region, got.Region, want)
 		}
 	})
@@ -88,7 +87,7 @@ func TestRulesThatDoNothingAreNamed(t *testing.T) {
 	in.Exports[checkout][0].Headless = true
 	europe := federation.CallerOrder{From: federation.Wave{Regions: []federation.Region{"eu-west"}}}
 	got := strings.Join(routing.Ineffective(ruledBy(federation.Rules{Callers: []federation.CallerOrder{europe, europe, {}}})[0], maps.Values(in.Members), in.Exports), "\n")
-	for _, want := range []string{"the release in eu-west, us-east, us-west", "headless shop/checkout", "callers[1] is hidden", "callers[2] matches no member"} {
+	for _, want := range []string{"headless shop/checkout", "callers[1] is hidden", "callers[2] matches no member"} {
 		if !strings.Contains(got, want) || strings.Contains(got, "callers[0]") {
 			t.Errorf("want %q in:\n%s", want, got)
 		}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 // Inputs is everything a decision may depend on.
@@ -40,10 +41,10 @@ type Inputs struct {
 	// Egress holds the imported ports that have a listening port allotted.
 	Egress map[federation.ServicePort]EgressPort
 	// PodEgress holds the listening ports that are allotted to pods of headless services.
-	PodEgress map[PodPort]uint16
+	PodEgress map[table.PodPort]uint16
 	// Served, Operators and Bundles go into the table as they are.
-	Served    map[federation.ServicePort]Served
-	Operators []Operator
+	Served    map[federation.ServicePort]table.Served
+	Operators []table.Operator
 	Bundles   map[federation.TrustDomain][]byte
 }
 
@@ -97,7 +98,7 @@ func (s State) standing(now time.Duration) State {
 
 // Result is a table without a version, and why it is as it is.
 type Result struct {
-	Table     Table
+	Table     table.Table
 	Decisions map[federation.ServicePort]Decision
 }
 
@@ -112,7 +113,7 @@ func Compute(in Inputs, prev State, now time.Duration) (Result, State) {
 func compute(in Inputs, ground ground, prev State, now time.Duration, solve solver) (Result, State) {
 	book := ground.book
 	out := Result{Table: frame(&in, book), Decisions: make(map[federation.ServicePort]Decision, len(in.Egress))}
-	out.Table.Routes = make(map[federation.ServicePort]Route, len(in.Egress))
+	out.Table.Routes = make(map[federation.ServicePort]table.Route, len(in.Egress))
 	next := State{book: book, far: ground.far, near: ground.near, courses: make(map[federation.ServicePort]course, len(in.Egress))}
 	w := weighing{in: &in, ground: &ground, now: now}
 	for port := range in.Egress {
@@ -143,8 +144,8 @@ func DecideFrom(in Inputs, prev State, now time.Duration, port federation.Servic
 const ageStep = 10 * time.Second
 
 // frame is a table without its routes.
-func frame(in *Inputs, book *rulebook) Table {
-	t := Table{
+func frame(in *Inputs, book *rulebook) table.Table {
+	t := table.Table{
 		Self: in.Self, Region: in.Members[in.Self].Region, Federation: in.Federation, Peers: peers(in),
 		Served: in.Served, Operators: in.Operators, Bundles: in.Bundles, PodRoutes: podRoutes(in, book), Transit: in.Members[in.Self].Transit,
 	}
@@ -153,7 +154,7 @@ func frame(in *Inputs, book *rulebook) Table {
 		t.PolicyAge = (max(0, in.PolicyAge) + ageStep - 1) / ageStep * ageStep
 	}
 	if book.restricts+book.ejects > 0 || restricted(in) {
-		t.Served = make(map[federation.ServicePort]Served, len(in.Served))
+		t.Served = make(map[federation.ServicePort]table.Served, len(in.Served))
 		for port, s := range in.Served {
 			ruling := book.rule(port.Service, in.Exports[port.Service])
 			s.Residencies, s.Degraded = ruling.Residencies, podPolicy(new(ruling.Rules()))
@@ -173,7 +174,7 @@ func restricted(in *Inputs) bool {
 	return false
 }
 
-func route(in *Inputs, d *Decision, egress EgressPort) Route {
+func route(in *Inputs, d *Decision, egress EgressPort) table.Route {
 	priority := d.Priority
 	if priority == federation.PriorityNormal {
 		priority = ""
@@ -186,7 +187,7 @@ func route(in *Inputs, d *Decision, egress EgressPort) Route {
 	if federation.IsHTTP(egress.AppProtocol) {
 		http = d.HTTP
 	}
-	return Route{
+	return table.Route{
 		Promise: d.Objectives.LatencyP99, Priority: priority, Affinity: federation.HasAffinity(in.Exports[d.Port.Service]),
 		Port: d.Port, EgressPort: egress.Port, AppProtocol: egress.AppProtocol, HTTP: http, SilenceTimeout: d.SilenceTimeout,
 		EarlyData: tcp && earlyData(in.Exports[d.Port.Service]), Tiers: d.tiers(), Rule: d.Rule,
@@ -196,15 +197,15 @@ func route(in *Inputs, d *Decision, egress EgressPort) Route {
 	}
 }
 
-func peers(in *Inputs) map[federation.ClusterName]Peer {
-	out := make(map[federation.ClusterName]Peer, len(in.Members))
+func peers(in *Inputs) map[federation.ClusterName]table.Peer {
+	out := make(map[federation.ClusterName]table.Peer, len(in.Members))
 	for name, m := range in.Members {
 		if name == in.Self {
 			continue
 		}
-		var place Place
+		var place table.Place
 		place.Location, place.Attested = in.Locations[name]
-		out[name] = Peer{Cluster: name, Region: m.Region, TrustDomain: m.TrustDomain, Gateways: m.Gateways, Place: place,
+		out[name] = table.Peer{Cluster: name, Region: m.Region, TrustDomain: m.TrustDomain, Gateways: m.Gateways, Place: place,
 			Drained: m.GatewaysIn(federation.DrainedZones(in.Drains, name)...), Transit: m.Transit}
 	}
 	return out

@@ -70,7 +70,7 @@ type Decision struct {
 	ConnectionDrain federation.ConnectionDrain `json:",omitempty"`
 	// Residencies bind whoever decides; PolicyAge is how old the policy store's last proof of all
 	// policies is.
-	Residencies []BoundResidency
+	Residencies []table.BoundResidency
 	PolicyAge   time.Duration
 	// Fence has the active cluster, if the service has one.
 	Fence table.Fence
@@ -194,7 +194,7 @@ func (d Decision) forbidden() (out []federation.ClusterName) {
 }
 
 // tiers is the decision as the gateway needs it.
-func (d Decision) tiers() []Tier {
+func (d Decision) tiers() []table.Tier {
 	n, last := 0, -1
 	for _, c := range d.Candidates {
 		if c.In {
@@ -204,11 +204,11 @@ func (d Decision) tiers() []Tier {
 	if n == 0 {
 		return nil
 	}
-	out, targets := make([]Tier, 0, last+1), make([]Target, 0, n)
+	out, targets := make([]table.Tier, 0, last+1), make([]table.Target, 0, n)
 	for _, c := range d.Candidates[:n] {
-		targets = append(targets, Target{Cluster: c.Cluster, Weight: c.Weight, Share: c.Share, LastResort: c.LastResort, Failing: c.Demotion&RankFailing != 0})
+		targets = append(targets, table.Target{Cluster: c.Cluster, Weight: c.Weight, Share: c.Share, LastResort: c.LastResort, Failing: c.Demotion&RankFailing != 0})
 		if c.Tier == len(out) {
-			out = append(out, Tier{Region: c.Region})
+			out = append(out, table.Tier{Region: c.Region})
 		}
 		t := &out[c.Tier]
 		t.Targets = targets[len(targets)-len(t.Targets)-1:]

@@ -1,7 +1,6 @@
 package routing_test
 
 import (
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -27,23 +26,5 @@ func TestANarrowerPolicyNamesWhatItDrops(t *testing.T) {
 		if team.Targets[0].Namespace, team.ID.Namespace = "other", "other"; routing.Dropped(team, []*federation.Policy{platform}, nil) != nil {
 			t.Error("a service of another namespace loses something")
 		}
-	}
-}
-
-func TestAMemberThatIgnoresACookiesAttributesIsNamed(t *testing.T) {
-	members := slices.Values([]federation.Member{{Name: "new", ReadsSessions: true, ReadsCookieAttributes: true}, {Name: "old", ReadsSessions: true}})
-	for secure, want := range map[bool]int{false: 0, true: 1} {
-		p := ruledBy(federation.Rules{HTTP: federation.HTTPPolicy{Session: federation.HTTPSession{Cookie: "route", Secure: secure}}})[0]
-		if got := routing.Ineffective(p, members, nil); len(got) != want || secure && !strings.HasPrefix(got[0], "the release in old ignores secure") {
-			t.Errorf("secure %t: %q", secure, got)
-		}
-	}
-}
-
-func TestAMemberThatIgnoresSessionsIsNamed(t *testing.T) {
-	p := ruledBy(federation.Rules{HTTP: federation.HTTPPolicy{Session: federation.HTTPSession{Header: "x-user"}}})[0]
-	got := routing.Ineffective(p, slices.Values([]federation.Member{{Name: "new", ReadsSessions: true}, {Name: "old", ReadsMoves: true}}), nil)
-	if len(got) != 1 || !strings.HasPrefix(got[0], "the release in old ignores http.reads and http.session") {
-		t.Errorf("%q", got)
 	}
 }

@@ -78,7 +78,6 @@ func (a *Atlas) Inputs(consumer federation.ClusterName) Inputs {
 	if consumer == in.Self {
 		return in
 	}
-	in.Policies = a.AsReadBy(consumer, in.Policies)
 	in.Self, in.Relays = consumer, map[federation.ClusterName][]federation.ClusterName{}
 	in.Verdicts = make(map[federation.ClusterName]federation.Verdict, len(in.Members))
 	for to := range in.Members {

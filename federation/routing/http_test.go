@@ -8,6 +8,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 func onlyHTTP(http federation.HTTPPolicy) []*federation.Policy {
@@ -37,7 +38,7 @@ func TestAChangeOfOnlyHTTPOrAppProtocolMakesAnotherTable(t *testing.T) {
 	}
 	var (
 		router routing.Router
-		last   routing.Table
+		last   table.Table
 	)
 	in := world()
 	for i, step := range []struct {

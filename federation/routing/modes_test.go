@@ -9,6 +9,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 func TestAdviseSaysWhatItWouldDoAndDoesNothing(t *testing.T) {
@@ -243,7 +244,7 @@ func TestTheResidencyOfAnExportBindsAllExportsOfTheService(t *testing.T) {
 		t.Errorf("eu-west calls %v", got)
 	}
 	in.Exports[checkout] = append(in.Exports[checkout], export("eu-west", 3))
-	in.Egress, in.Served = nil, map[federation.ServicePort]routing.Served{port: {Port: port}}
+	in.Egress, in.Served = nil, map[federation.ServicePort]table.Served{port: {Port: port}}
 	result, _ := routing.Compute(in, routing.State{}, 0)
 	why := result.Table.Permits(port, "us-east", 0)
 	if why == nil || why.Policy.String() != "us-west:shop/ServiceExport/checkout" || why.Rule != "deniedRegions" {
@@ -264,7 +265,7 @@ func TestAgedPolicyStopsWhatIsRestricted(t *testing.T) {
 	f.in.PolicyAge = time.Hour + 1
 	f.after(0)
 	f.want(t, "the policy store was lost long ago", 0, 0)
-	f.in.Served = map[federation.ServicePort]routing.Served{port: {Port: port}}
+	f.in.Served = map[federation.ServicePort]table.Served{port: {Port: port}}
 	for silence, age := range map[time.Duration]time.Duration{0: time.Hour + 1, time.Minute: time.Hour - 30*time.Second} {
 		f.in.PolicyAge = age
 		f.after(0)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 var (
@@ -191,7 +192,7 @@ func TestPropertyFollowersNeitherLatchNorFlap(t *testing.T) {
 			a.pass(tick)
 			var want routing.Result
 			want, state = routing.Compute(a.in, state, a.now)
-			if got := a.router.Table().Routes; !maps.EqualFunc(want.Table.Routes, got, routing.Route.Equal) {
+			if got := a.router.Table().Routes; !maps.EqualFunc(want.Table.Routes, got, table.Route.Equal) {
 				t.Fatalf("the table differs (-naive +incremental):\n%s", cmp.Diff(want.Table.Routes, got))
 			}
 		}

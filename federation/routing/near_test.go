@@ -9,6 +9,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 // application is services that all run in us-east and us-west, as one cluster's router sees them.
@@ -43,10 +44,6 @@ func newChain(change func(map[string]*federation.Rules)) *application {
 	a := &application{in: world(), now: time.Hour}
 	a.in.Self, a.in.Verdicts["eu-west"] = "us-east", federation.Verdict{Kind: federation.Reachable, RTT: 80 * time.Millisecond}
 	a.in.Exports, a.in.Egress = map[federation.ServiceName][]federation.Export{}, map[federation.ServicePort]routing.EgressPort{}
-	for name, m := range a.in.Members {
-		m.ReadsMoves, m.ReadsNear = true, true
-		a.in.Members[name] = m
-	}
 	for name := range rules {
 		for _, c := range []federation.ClusterName{"us-east", "us-west"} {
 			a.export(name, c)
@@ -103,7 +100,7 @@ func (a *application) pass(d time.Duration, each ...func()) {
 // home is the share of us-east in the table.
 func (a *application) home(name string) uint16 {
 	for _, tier := range a.router.Table().Routes[appPort(name)].Tiers {
-		if i := slices.IndexFunc(tier.Targets, func(t routing.Target) bool { return t.Cluster == "us-east" }); i >= 0 {
+		if i := slices.IndexFunc(tier.Targets, func(t table.Target) bool { return t.Cluster == "us-east" }); i >= 0 {
 			return tier.Targets[i].Share
 		}
 	}
@@ -275,17 +272,14 @@ func TestACycleMovesAsOneGroup(t *testing.T) {
 
 func TestSimulateNamesTheFollowersThatMove(t *testing.T) {
 	a := newChain(nil)
-	old := a.in.Members["eu-west"]
-	old.ReadsNear = false
-	a.in.Members["eu-west"] = old
 	fleet := routing.Fleet{Inputs: a.in, State: a.router.State(), Now: a.now}
 	s := routing.Simulate(fleet, []routing.Loss{{Cluster: "us-east", Service: appService("back")}}, nil)
 	if len(s.Services) != 3 {
 		t.Fatalf("%d services are named, want 3", len(s.Services))
 	}
 	for _, r := range s.Services[1].Callers {
-		if follows := r.After["us-west"] == 1000; s.Services[1].Port != appPort("front") || follows != (r.Cluster != "eu-west") {
-			t.Errorf("%s from %s would go to %v; only eu-west ignores the list", s.Services[1].Port, r.Cluster, r.After)
+		if s.Services[1].Port != appPort("front") || r.After["us-west"] != 1000 {
+			t.Errorf("%s from %s would go to %v", s.Services[1].Port, r.Cluster, r.After)
 		}
 	}
 	a = newChain(func(r map[string]*federation.Rules) { r["back"].Active.Cluster = "us-east" })
@@ -296,8 +290,8 @@ func TestSimulateNamesTheFollowersThatMove(t *testing.T) {
 
 func TestAListWithoutEffectIsExplained(t *testing.T) {
 	a := newChain(nil)
-	members := slices.Values([]federation.Member{{Name: "new", ReadsNear: true}, {Name: "old"}})
-	for near, want := range map[string]string{"cart": "no cluster exports shop/cart", "checkout": "names only the policy's own target", "back": "the release in old ignores near"} {
+	members := slices.Values([]federation.Member{{Name: "us-east"}})
+	for near, want := range map[string]string{"cart": "no cluster exports shop/cart", "checkout": "names only the policy's own target"} {
 		if got := strings.Join(routing.Ineffective(ruledBy(nearTo(near))[0], members, a.in.Exports), "; "); !strings.Contains(got, want) {
 			t.Errorf("near %s: %q, want %q", near, got, want)
 		}

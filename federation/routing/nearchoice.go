@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 // footprint is where one service runs, as far as that decides any cluster's first choice for it. Round trips, shares and the
@@ -183,7 +184,7 @@ func (f *footprint) newOutpost(e *federation.Export, s site, pods *federation.He
 }
 
 func (f *footprint) permits(s site) bool {
-	return !slices.ContainsFunc(f.ruling.Residencies, func(r BoundResidency) bool { _, ok := r.Permits(s.location, s.attested); return !ok })
+	return !slices.ContainsFunc(f.ruling.Residencies, func(r table.BoundResidency) bool { _, ok := r.Permits(s.location, s.attested); return !ok })
 }
 
 // judgeChecks demotes the outposts whose pods all fail the health check, when the service's own routing does.

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 const (
@@ -15,15 +16,15 @@ const (
 )
 
 // solver decides one port, and makes its route. A decision without candidates has none.
-type solver func(w *weighing, port federation.ServicePort, was course) (Decision, Route, course)
+type solver func(w *weighing, port federation.ServicePort, was course) (Decision, table.Route, course)
 
-func (w *weighing) solve(port federation.ServicePort, was course) (Decision, Route, course) {
+func (w *weighing) solve(port federation.ServicePort, was course) (Decision, table.Route, course) {
 	d, c := w.weigh(port, was)
 	return d, route(w.in, &d, w.in.Egress[port]), c
 }
 
 // solve contains a panic. That is safe because a weighing writes only to its own scratch space.
-func (r *Router) solve(w *weighing, port federation.ServicePort, was course) (d Decision, out Route, c course) {
+func (r *Router) solve(w *weighing, port federation.ServicePort, was course) (d Decision, out table.Route, c course) {
 	defer r.contain(port, func() { d, out, c = r.fallback(w, port, was) })
 	return w.solve(port, was)
 }
@@ -58,7 +59,7 @@ func (r *Router) keepFallback(port federation.ServicePort) {
 
 // fallback is a port's last route under today's restrictions. If these forbid one of its targets, or if there is no
 // last route, the targets are all exporters that they allow.
-func (r *Router) fallback(w *weighing, port federation.ServicePort, was course) (Decision, Route, course) {
+func (r *Router) fallback(w *weighing, port federation.ServicePort, was course) (Decision, table.Route, course) {
 	exports, egress := w.in.Exports[port.Service], w.in.Egress[port]
 	ruling := w.ground.book.rule(port.Service, exports)
 	d, out := r.decisions[port], r.routes[port]
@@ -66,10 +67,10 @@ func (r *Router) fallback(w *weighing, port federation.ServicePort, was course) 
 	rules := ruling.Rules()
 	rules.Resolve(rules.EntryOf(w.in.Self, w.ground.region))
 	allowed := r.exporters(w.in, &d, &rules)
-	lost := func(last Target) bool {
+	lost := func(last table.Target) bool {
 		return !slices.ContainsFunc(allowed, func(c Candidate) bool { return c.In && c.Cluster == last.Cluster })
 	}
-	if len(out.Tiers) == 0 || slices.ContainsFunc(out.Tiers, func(t Tier) bool { return slices.ContainsFunc(t.Targets, lost) }) {
+	if len(out.Tiers) == 0 || slices.ContainsFunc(out.Tiers, func(t table.Tier) bool { return slices.ContainsFunc(t.Targets, lost) }) {
 		d.Candidates, d.Shed = allowed, 0
 		out.Tiers, out.Forbidden, out.Shed = d.tiers(), d.forbidden(), 0
 	}

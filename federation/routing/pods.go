@@ -4,11 +4,12 @@ import (
 	"slices"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 // podRoutes are the routes to the pods that their clusters list and that have an egress port.
 // Health, drains and verdicts do not count: there is no other target to prefer.
-func podRoutes(in *Inputs, book *rulebook) map[PodPort]Route {
+func podRoutes(in *Inputs, book *rulebook) map[table.PodPort]table.Route {
 	if len(in.PodEgress) == 0 {
 		return nil
 	}
@@ -16,7 +17,7 @@ func podRoutes(in *Inputs, book *rulebook) map[PodPort]Route {
 	for key := range in.PodEgress {
 		services[key.Port.Service] = true
 	}
-	out := make(map[PodPort]Route, len(in.PodEgress))
+	out := make(map[table.PodPort]table.Route, len(in.PodEgress))
 	for service := range services {
 		exports := in.Exports[service]
 		ruling := book.rule(service, exports)
@@ -27,26 +28,26 @@ func podRoutes(in *Inputs, book *rulebook) map[PodPort]Route {
 	return out
 }
 
-func addPodRoutes(routes map[PodPort]Route, in *Inputs, export *federation.Export, ruling Ruling) {
+func addPodRoutes(routes map[table.PodPort]table.Route, in *Inputs, export *federation.Export, ruling Ruling) {
 	residencies := ruling.Residencies
 	member, isMember := in.Members[export.Cluster]
 	if !isMember || !export.Audience.Admits(in.Self) {
 		return
 	}
-	route := Route{Rule: RulePod, Fence: ruling.fence(in.Members), Residencies: residencies, NeedsCallers: needsCallers(in.Self, *export)}
+	route := table.Route{Rule: RulePod, Fence: ruling.fence(in.Members), Residencies: residencies, NeedsCallers: needsCallers(in.Self, *export)}
 	if ruling.Policy != nil {
 		route.SilenceTimeout, route.ConnectionDrain = ruling.Policy.SilenceTimeout, ruling.Policy.ConnectionDrain
 	}
 	if !permitted(in, residencies, export.Cluster) {
 		route.Forbidden = []federation.ClusterName{export.Cluster}
 	} else if !route.Fence.On || route.Fence.Active == export.Cluster {
-		route.Tiers = []Tier{{Region: member.Region, Targets: []Target{{Cluster: export.Cluster, Weight: 1, Share: whole}}}}
+		route.Tiers = []table.Tier{{Region: member.Region, Targets: []table.Target{{Cluster: export.Cluster, Weight: 1, Share: whole}}}}
 	}
 	for _, set := range export.Pods {
 		for _, number := range set.CarriedPorts(export) {
 			route.Port = federation.ServicePort{Service: export.Service, Port: number}
 			for _, pod := range set.Pods {
-				key := PodPort{Port: route.Port, Pod: federation.PodID{Cluster: export.Cluster, Name: pod.Name()}}
+				key := table.PodPort{Port: route.Port, Pod: federation.PodID{Cluster: export.Cluster, Name: pod.Name()}}
 				if egress, allotted := in.PodEgress[key]; allotted {
 					route.Pod, route.EgressPort = key.Pod.Name, egress
 					routes[key] = route
@@ -80,7 +81,7 @@ func Undrainable(d federation.Drain, members map[federation.ClusterName]federati
 const RulePod = "the pod that the client named"
 
 // permitted says whether residencies let our cluster call a cluster.
-func permitted(in *Inputs, residencies []BoundResidency, cluster federation.ClusterName) bool {
+func permitted(in *Inputs, residencies []table.BoundResidency, cluster federation.ClusterName) bool {
 	var (
 		g ground
 		x exporter

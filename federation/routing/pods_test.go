@@ -10,10 +10,11 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
-func podPort(cluster federation.ClusterName, name string) routing.PodPort {
-	return routing.PodPort{Port: port, Pod: federation.PodID{Cluster: cluster, Name: name}}
+func podPort(cluster federation.ClusterName, name string) table.PodPort {
+	return table.PodPort{Port: port, Pod: federation.PodID{Cluster: cluster, Name: name}}
 }
 
 // headlessWorld has a pod db-0 in each exporting cluster, and a port for one that is not listed.
@@ -27,7 +28,7 @@ func headlessWorld() routing.Inputs {
 		}}
 	}
 	in.Egress = nil
-	in.PodEgress = map[routing.PodPort]uint16{podPort("us-east", "db-0"): 20001, podPort("us-west", "db-0"): 20002, podPort("us-west", "gone"): 20003}
+	in.PodEgress = map[table.PodPort]uint16{podPort("us-east", "db-0"): 20001, podPort("us-west", "db-0"): 20002, podPort("us-west", "gone"): 20003}
 	return in
 }
 
@@ -35,9 +36,9 @@ func TestPodRouteLeadsToItsClusterWhateverItsHealth(t *testing.T) {
 	in := headlessWorld()
 	in.Verdicts["us-east"], in.Health["us-east"] = federation.Verdict{Kind: federation.ClusterDown}, held("us-east", 0)
 	result, _ := routing.Compute(in, routing.State{}, 0)
-	want := routing.Route{
+	want := table.Route{
 		Port: port, Pod: "db-0", EgressPort: 20001, Rule: routing.RulePod,
-		Tiers: []routing.Tier{{Region: "us-east", Targets: []routing.Target{{Cluster: "us-east", Weight: 1, Share: 1000}}}},
+		Tiers: []table.Tier{{Region: "us-east", Targets: []table.Target{{Cluster: "us-east", Weight: 1, Share: 1000}}}},
 	}
 	if d := cmp.Diff(want, result.Table.PodRoutes[podPort("us-east", "db-0")]); d != "" || len(result.Table.PodRoutes) != 2 {
 		t.Errorf("%d routes\n%s", len(result.Table.PodRoutes), d)

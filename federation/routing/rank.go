@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 // Rank is the one order of clusters, for whoever routes, resolves, guards or predicts. It is the set of a cluster's
@@ -39,7 +40,7 @@ func RankPods(cluster federation.ClusterName, r federation.HealthRecord, drains 
 }
 
 // RankPath is what our verdict on a cluster says. via is the first of the relays that every residency allows.
-func RankPath(verdict federation.VerdictKind, relays []federation.ClusterName, residencies []BoundResidency,
+func RankPath(verdict federation.VerdictKind, relays []federation.ClusterName, residencies []table.BoundResidency,
 	locations map[federation.ClusterName]federation.Location,
 ) (rank Rank, via federation.ClusterName) {
 	if !verdict.Dead() {
@@ -47,7 +48,7 @@ func RankPath(verdict federation.VerdictKind, relays []federation.ClusterName, r
 	}
 	for _, via := range relays {
 		at, attested := locations[via]
-		if !slices.ContainsFunc(residencies, func(r BoundResidency) bool { _, ok := r.Permits(at, attested); return !ok }) {
+		if !slices.ContainsFunc(residencies, func(r table.BoundResidency) bool { _, ok := r.Permits(at, attested); return !ok }) {
 			return RankRelayed, via
 		}
 	}

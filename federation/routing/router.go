@@ -31,14 +31,14 @@ type Router struct {
 	ground ground
 	w      weighing
 
-	routes    map[federation.ServicePort]Route
+	routes    map[federation.ServicePort]table.Route
 	decisions map[federation.ServicePort]Decision
 	// done are the ports decided since the last Update: once is enough.
 	done map[federation.ServicePort]bool
 	// timed are the ports that time alone may change, and when.
 	timed map[federation.ServicePort]time.Duration
 	// shown and told are what was handed out, nil after a change.
-	shown map[federation.ServicePort]Route
+	shown map[federation.ServicePort]table.Route
 	told  map[federation.ServicePort]Decision
 	// imports are the ports of in.Egress, by service.
 	imports map[federation.ServiceName][]federation.ServicePort
@@ -225,7 +225,7 @@ func (r *Router) Explain(port federation.ServicePort) (Decision, bool) {
 }
 
 // Table is the table of the last Update, without a version.
-func (r *Router) Table() Table {
+func (r *Router) Table() table.Table {
 	if r.shown == nil {
 		r.shown = maps.Clone(r.routes)
 	}

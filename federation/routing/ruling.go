@@ -15,7 +15,7 @@ type Ruling struct {
 	Policy *federation.Policy
 	// Residencies bind whoever decides: those of every policy that reaches the service and
 	// asks for one, by order, and then those of its exports.
-	Residencies []BoundResidency
+	Residencies []table.BoundResidency
 	// Active is the policy whose active cluster binds whoever decides; nil is none. See Binding.
 	Active *federation.Policy
 	// Degraded is the action that holds; empty is the default. It may be of another policy than the one that decides.
@@ -37,13 +37,13 @@ func Rule(policies []*federation.Policy, svc federation.ServiceName, exports []f
 			out.Active = Binding(out.Active, p)
 		}
 		if asks && reaches(p, svc, exports, mayHave) {
-			out.Residencies = append(out.Residencies, BoundResidency{Policy: p.ID, Residency: p.Residency})
+			out.Residencies = append(out.Residencies, table.BoundResidency{Policy: p.ID, Residency: p.Residency})
 		}
 	}
 	out.Degraded = degradedAction(out.Policy, policies, svc, exports[:min(1, len(exports))])
 	for i := range exports {
 		if e := &exports[i]; e.Residency.Asks() {
-			out.Residencies = append(out.Residencies, BoundResidency{Policy: federation.ResidencyOf(e.Cluster, svc), Residency: e.Residency})
+			out.Residencies = append(out.Residencies, table.BoundResidency{Policy: federation.ResidencyOf(e.Cluster, svc), Residency: e.Residency})
 		}
 	}
 	return out

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 // Loss is something that a simulation takes away: the exports of a region's clusters or of
@@ -133,7 +134,7 @@ type Reroute struct {
 	// Dark: nobody is left that may serve it, can be reached and passes its check. Forbidden are those that could, but for a
 	// residency.
 	Dark      bool
-	Forbidden []Forbidden
+	Forbidden []table.Forbidden
 	// Shed is the part that is refused for want of headroom, in thousandths.
 	Shed uint16
 	// Entry is as in Decision.
@@ -366,7 +367,7 @@ func (s *simulation) reroute(c caller) {
 				i.Held = append(i.Held, c.Cluster)
 			}
 			if c.Reason == ReasonForbidden && !s.gone[port.Service][c.Cluster] {
-				r.Forbidden = append(r.Forbidden, Forbidden{Port: port, Cluster: c.Cluster, Policy: c.ForbiddenBy, Rule: c.Forbidden})
+				r.Forbidden = append(r.Forbidden, table.Forbidden{Port: port, Cluster: c.Cluster, Policy: c.ForbiddenBy, Rule: c.Forbidden})
 			}
 		}
 		s.impacts[port].Callers = append(s.impacts[port].Callers, r)

@@ -5,6 +5,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 var udpPort = federation.ServicePort{Service: checkout, Port: 80, Protocol: federation.UDP}
@@ -48,7 +49,7 @@ func TestResidencyBindsUDPPorts(t *testing.T) {
 	in := udpWorld()
 	in.Exports[checkout][0].Residency = federation.Residency{DeniedRegions: []federation.Region{"us-east"}}
 	in.Locations = map[federation.ClusterName]federation.Location{"us-east": {Region: "us-east"}, "us-west": {Region: "us-west"}, "eu-west": {Region: "eu-west"}}
-	in.Served = map[federation.ServicePort]routing.Served{udpPort: {Port: udpPort}}
+	in.Served = map[federation.ServicePort]table.Served{udpPort: {Port: udpPort}}
 	result, _ := routing.Compute(in, routing.State{}, 0)
 	route := result.Table.Routes[udpPort]
 	if len(route.Tiers) != 1 || route.Tiers[0].Targets[0].Cluster != "us-west" || len(result.Table.Served[udpPort].Residencies) != 1 {

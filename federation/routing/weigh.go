@@ -18,7 +18,7 @@ type weighing struct {
 
 	port        federation.ServicePort
 	rules       federation.Rules // the deciding policy's, defaults filled in
-	residencies []BoundResidency
+	residencies []table.BoundResidency
 	fence       table.Fence
 	holds       []federation.Hold
 	exporters   []exporter

@@ -12,9 +12,10 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/internal/fence"
-	"github.com/causeway-mesh/causeway/federation/internal/reconcile"
 	"github.com/causeway-mesh/causeway/federation/policystore"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 // authorWorld is the federation of TestOldManifests. The operators' step, their checks of a policy, what the
@@ -49,7 +50,7 @@ type authorCluster struct {
 	state *reconcile.State
 	in    reconcile.Inputs
 	view  *reconcile.View
-	table *routing.Table
+	table *table.Table
 }
 
 type policyObject struct {
@@ -66,7 +67,7 @@ func newAuthorWorld() *authorWorld {
 	w.history = []*revision{first}
 	for i := range 3 {
 		c := &authorCluster{name: clusterName(i), exports: true}
-		first.Members[c.name] = federation.Member{Name: c.name, Region: regionOf(i), InstanceID: "first", Fences: true, ReadsCharter: true, ReadsPromotions: true}
+		first.Members[c.name] = federation.Member{Name: c.name, Region: regionOf(i), InstanceID: "first"}
 		first.Presence[c.name] = federation.Presence{Cluster: c.name}
 		w.clusters = append(w.clusters, c)
 	}
@@ -132,7 +133,7 @@ func specAt(c *authorCluster, r *revision) *reconcile.Spec {
 }
 
 func (w *authorWorld) step(c *authorCluster) {
-	read, report := w.history[c.read], routing.GatewayReport{Instance: "gw"}
+	read, report := w.history[c.read], table.GatewayReport{Instance: "gw"}
 	if c.in.Spec == nil || c.in.Spec.Charter.Sequence != read.Charter.Sequence {
 		c.in.Spec = specAt(c, read)
 	}

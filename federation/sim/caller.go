@@ -8,7 +8,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/degraded"
-	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 const (
@@ -94,7 +94,7 @@ func (c *caller) call(w *World, now time.Duration) {
 
 // turns lists the targets that the network reaches: first the one whose turn it is by the shares, then the
 // tiers, then the last resorts. A cluster that has left the route is forgotten.
-func (c *caller) turns(w *World, route *routing.Route, now time.Duration) (turns []*callee) {
+func (c *caller) turns(w *World, route *table.Route, now time.Duration) (turns []*callee) {
 	listed, drawn := map[int]bool{}, c.rng.IntN(wholeShare)
 	for _, tier := range route.Tiers {
 		for _, t := range tier.Targets {

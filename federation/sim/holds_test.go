@@ -13,8 +13,8 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/gossip"
-	"github.com/causeway-mesh/causeway/federation/internal/reconcile"
 	"github.com/causeway-mesh/causeway/federation/policystore"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 	"github.com/causeway-mesh/causeway/federation/routing"
 )
 
@@ -89,7 +89,7 @@ func newHoldWorld(t *testing.T, seed uint64) *holdWorld {
 		c.in.Local.Egress = map[federation.ServicePort]routing.EgressPort{heldPort: {Port: 20000}}
 		w.replaceLeader(c)
 		w.clusters, policy.Clusters = append(w.clusters, c), append(policy.Clusters, c.name)
-		w.stored.Members[c.name] = federation.Member{Name: c.name, Region: regionOf(i), ReadsMoves: true, Gateways: []federation.GatewayAddress{{Instance: "gw", Address: "gw:1"}}}
+		w.stored.Members[c.name] = federation.Member{Name: c.name, Region: regionOf(i), Gateways: []federation.GatewayAddress{{Instance: "gw", Address: "gw:1"}}}
 		export := federation.Export{Cluster: c.name, Service: heldPort.Service, Ports: []federation.ExportedPort{{Port: 80, Protocol: federation.TCP}}}
 		w.stored.Exports[heldPort.Service] = append(w.stored.Exports[heldPort.Service], export)
 	}

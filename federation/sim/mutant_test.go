@@ -69,7 +69,7 @@ var mutants = []mutant{
 		{"../liveness/evidence.go", "StatementMaxAge = 5 * time.Second", "StatementMaxAge = 500 * time.Millisecond"},
 	}},
 	{"a silent path counts as up", "no verdict without proof", false, []edit{
-		{"../liveness/paths.go", "		s.state = routing.PathDown\n", "		s.state, s.up = routing.PathUp, 1\n"},
+		{"../liveness/paths.go", "		s.state = table.PathDown\n", "		s.state, s.up = table.PathUp, 1\n"},
 	}},
 	{"a withdrawing policy keeps", "forbidden", false, []edit{
 		{"../routing/check.go", "return finding{Out, ReasonPartitioned}", "return finding{LastResort, ReasonPathDead}"},
@@ -87,31 +87,31 @@ var mutants = []mutant{
 		{"../routing/router.go", " || !slices.Equal(r.in.Drains, in.Drains)", ""},
 	}},
 	{"a new leader counts a drain's time from the start", "drain ends", false, []edit{
-		{"../internal/reconcile/step.go", "	s.drains.recall(r.stored.Drains, r.stored.DrainsSeen, in.Wall, now)\n", ""},
+		{"../reconcile/step.go", "	s.drains.recall(r.stored.Drains, r.stored.DrainsSeen, in.Wall, now)\n", ""},
 	}},
 	{"a revoked drain goes on", "drain ends", false, []edit{
-		{"../internal/reconcile/succession.go", "return spec.revokes(d.ID, 0)", "return false"},
+		{"../reconcile/succession.go", "return spec.revokes(d.ID, 0)", "return false"},
 	}},
 	{"the step ignores inherited policies", "policies hold", false, []edit{
-		{"../internal/reconcile/succession.go", "counting(s, st.Policies, copies,", "counting(s, st.Policies, copies[:0],"},
+		{"../reconcile/succession.go", "counting(s, st.Policies, copies,", "counting(s, st.Policies, copies[:0],"},
 	}},
 	{"an heir drops the copies of a dismissed author's policies", "policies hold", false, []edit{
-		{"../internal/reconcile/succession.go", "member && chartered && s.MayAuthor(id.Origin) && ", "member && (chartered || true) && "},
+		{"../reconcile/succession.go", "member && chartered && s.MayAuthor(id.Origin) && ", "member && (chartered || true) && "},
 	}},
 	{"a dismissed author stays one", "succession", false, []edit{
-		{"../internal/reconcile/charter.go", "s.Initial.Authors && len(c.Authors) > 0 {", "false {"},
+		{"../reconcile/charter.go", "s.Initial.Authors && len(c.Authors) > 0 {", "false {"},
 	}},
 	{"a lost API server is not announced", "API server told", false, []edit{
-		{"../internal/reconcile/gossip.go", "g.SetAPIServer(!a.APIServerLost)", "g.SetAPIServer(true)"},
+		{"../reconcile/gossip.go", "g.SetAPIServer(!a.APIServerLost)", "g.SetAPIServer(true)"},
 	}},
 	{"a lease is no evidence", "lease counts", false, []edit{
-		{"../internal/reconcile/evidence.go", "Leased: leased}", "Leased: false}"},
+		{"../reconcile/evidence.go", "Leased: leased}", "Leased: false}"},
 	}},
 	{"a lease counts without the store", "lease ends", false, []edit{
-		{"../internal/reconcile/evidence.go", "leased = leased && r.Store.Client.Connected", "_ = leased"},
+		{"../reconcile/evidence.go", "leased = leased && r.Store.Client.Connected", "_ = leased"},
 	}},
 	{"only a leader's first table is published", "table", false, []edit{
-		{"../internal/reconcile/routes.go", " && next.Same(&t.table)", ""},
+		{"../reconcile/routes.go", " && next.Same(&t.table)", ""},
 	}},
 	{"no cluster is suspected", "ill is left", false, []edit{
 		{"../degraded/class.go", "func (c *class) review(now time.Duration) {", "func (c *class) review(now time.Duration) {\nreturn"},
@@ -132,19 +132,19 @@ var mutants = []mutant{
 		{"../routing/ramp.go", "case !c.In, c.Held && c.Demotion > m.rung:", "case !c.In:"},
 	}},
 	{"a new leader does not wait for the holds", heldGetsNothing, false, []edit{
-		{"../internal/reconcile/step.go", " && !s.holds.awaited", ""},
+		{"../reconcile/step.go", " && !s.holds.awaited", ""},
 	}},
 	{"a hold outlives one release", releaseEnds, false, []edit{
-		{"../internal/reconcile/holds.go", "h.Release < release", "h.Release+1 < release"},
+		{"../reconcile/holds.go", "h.Release < release", "h.Release+1 < release"},
 	}},
 	{"a promotion opens early", neverTwoOpen, false, []edit{
 		{"../internal/fence/exporter.go", "if now-e.claimed < Expiry(r.lease) {", "if now-e.claimed < r.lease/2 {"},
 	}},
 	{"a closing is acknowledged before the gateways have closed", neverTwoOpen, false, []edit{
-		{"../internal/reconcile/fences.go", "if !g.Report.Applied.Follows(version) && (", "if false && ("},
+		{"../reconcile/fences.go", "if !g.Report.Applied.Follows(version) && (", "if false && ("},
 	}},
 	{"a lease is renewed without the store", neverTwoOpen, false, []edit{
-		{"../internal/reconcile/fences.go", "r.Store.Asked-client.Age", "r.Store.Asked"},
+		{"../reconcile/fences.go", "r.Store.Asked-client.Age", "r.Store.Asked"},
 	}},
 	{"a deleted policy leaves no fence", onlyTheLastOpens, false, []edit{
 		{"../internal/fence/writes.go", "return s.keep(p.ID, nil, inForce), ", "return Writes{}, "},

@@ -7,9 +7,10 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/internal/reconcile"
 	"github.com/causeway-mesh/causeway/federation/policystore"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 const (
@@ -31,11 +32,11 @@ type operator struct {
 	in    reconcile.Inputs
 	// wanted is the health that the endpoints and uses in the inputs stand for.
 	wanted map[federation.ServicePort]federation.Health
-	uses   map[federation.ServicePort]routing.PortUse
+	uses   map[federation.ServicePort]table.PortUse
 	// stored is the cluster's copy of the store, last confirmed at confirmed.
 	stored    *policystore.State
 	confirmed time.Duration
-	table     routing.Table
+	table     table.Table
 }
 
 func newOperator(w *World, cluster int, epoch uint64) *operator {
@@ -67,13 +68,13 @@ func (o *operator) change(alter func() bool) {
 // setHealth gives the operator endpoints and traffic from which it should derive this health.
 func (o *operator) setHealth(wanted map[federation.ServicePort]federation.Health) {
 	o.change(func() bool {
-		o.wanted, o.uses = maps.Clone(wanted), map[federation.ServicePort]routing.PortUse{}
+		o.wanted, o.uses = maps.Clone(wanted), map[federation.ServicePort]table.PortUse{}
 		o.in.Local.TCP = map[federation.ServiceName]map[uint16]reconcile.PortEndpoints{}
 		for port, h := range wanted {
 			o.in.Local.TCP[port.Service] = map[uint16]reconcile.PortEndpoints{port.Port: {
 				Ready: slices.Repeat([]string{"10.0.0.1:80"}, int(h.Ready)), Total: int(h.Total), Weight: endpointWeight, Connections: endpointConnections,
 			}}
-			o.uses[port] = routing.PortUse{InFlight: h.Ready * uint32(h.Load.PerMille)}
+			o.uses[port] = table.PortUse{InFlight: h.Ready * uint32(h.Load.PerMille)}
 		}
 		o.applyWithdrawals()
 		return true
@@ -133,7 +134,7 @@ func (o *operator) leaseLost() bool {
 }
 
 // step takes one round. report is the gateway's, nil while it is not connected.
-func (o *operator) step(exchange reconcile.Exchange, report *routing.GatewayReport, now time.Duration) (reconcile.Output, thought) {
+func (o *operator) step(exchange reconcile.Exchange, report *table.GatewayReport, now time.Duration) (reconcile.Output, thought) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	switch last, known := o.in.Gateways[gatewayName]; {

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/internal/reconcile"
 	"github.com/causeway-mesh/causeway/federation/policystore"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 	"github.com/causeway-mesh/causeway/federation/routing"
 	"github.com/causeway-mesh/causeway/federation/table"
 )
@@ -88,7 +88,7 @@ type exportingCluster struct {
 	saved    *policystore.State // for the next leader
 	provenAt time.Duration
 	writing  bool
-	table    *routing.Table
+	table    *table.Table
 	gateways []*leasedGateway
 }
 
@@ -96,7 +96,7 @@ type leasedGateway struct {
 	name     string
 	clock    hostClock
 	cutUntil time.Duration // from its operator
-	table    routing.Table
+	table    table.Table
 	leases   table.Leases
 }
 
@@ -105,7 +105,7 @@ func newPromotionWorld(seed uint64) *promotionWorld {
 	w.stored = &policystore.State{Revision: 1, Members: map[federation.ClusterName]federation.Member{}, Exports: map[federation.ServiceName][]federation.Export{}}
 	for i := range 3 {
 		c := &exportingCluster{name: clusterName(i), wall: time.Unix(1e9, 0), gateways: []*leasedGateway{{name: "a", clock: w.clock()}, {name: "b", clock: w.clock()}}}
-		w.stored.Members[c.name] = federation.Member{Name: c.name, Region: regionOf(i), Fences: true}
+		w.stored.Members[c.name] = federation.Member{Name: c.name, Region: regionOf(i)}
 		w.stored.Exports[serviceName(0)] = append(w.stored.Exports[serviceName(0)], federation.Export{
 			Cluster: c.name, Service: serviceName(0), Ports: []federation.ExportedPort{{Port: servicePort(0).Port, Protocol: federation.TCP}},
 		})
@@ -237,7 +237,7 @@ func (w *promotionWorld) step(c *exportingCluster) {
 	for _, g := range c.gateways {
 		switch last, known := c.in.Gateways[g.name]; {
 		case w.now >= g.cutUntil:
-			c.in.Gateways[g.name] = reconcile.Gateway{Report: routing.GatewayReport{Instance: g.name, Applied: g.table.Version}, Connected: true, Heard: now}
+			c.in.Gateways[g.name] = reconcile.Gateway{Report: table.GatewayReport{Instance: g.name, Applied: g.table.Version}, Connected: true, Heard: now}
 		case known && last.Connected:
 			last.Connected, last.Gone = false, now
 			c.in.Gateways[g.name] = last
@@ -258,7 +258,7 @@ func (w *promotionWorld) step(c *exportingCluster) {
 	}
 }
 
-func (w *promotionWorld) feed(g *leasedGateway, t *routing.Table, confirmed bool, age time.Duration) {
+func (w *promotionWorld) feed(g *leasedGateway, t *table.Table, confirmed bool, age time.Duration) {
 	clock := g.clock
 	at := clock.at(w.now) - age
 	w.after(func() {

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 func record(epoch, sequence uint64, ready uint32, withdrawn bool) federation.HeldRecord {
@@ -68,7 +68,7 @@ func TestTheConeFollowsOpenWaysOverOthers(t *testing.T) {
 }
 
 // at brings tunnels to a moment and says what a's gateway reports of b's.
-func (t *tunnels) at(now time.Duration, a, b int) routing.PathReport {
+func (t *tunnels) at(now time.Duration, a, b int) table.PathReport {
 	return t.reports(a, now)[b]
 }
 
@@ -77,24 +77,24 @@ func TestTunnelsTellEachKindOfSilence(t *testing.T) {
 	for _, c := range []struct {
 		name       string
 		injure     func(*tunnels)
-		from, back routing.PathReport
+		from, back table.PathReport
 	}{
-		{"nothing", func(*tunnels) {}, routing.PathReport{State: routing.PathUp}, routing.PathReport{State: routing.PathUp}},
-		{"one way", func(n *tunnels) { n.addCut(0, 1, 1) }, routing.PathReport{State: routing.PathDown, Unheard: true}, routing.PathReport{State: routing.PathDown}},
-		{"gone", func(n *tunnels) { n.setGateway(1, gatewayGone) }, routing.PathReport{State: routing.PathDown, Refused: true}, routing.PathReport{}},
-		{"hung", func(n *tunnels) { n.setGateway(1, gatewayHung) }, routing.PathReport{State: routing.PathDown, Hung: true}, routing.PathReport{}},
-		{"dark", func(n *tunnels) { n.setGateway(1, gatewayDark) }, routing.PathReport{State: routing.PathDown}, routing.PathReport{}},
+		{"nothing", func(*tunnels) {}, table.PathReport{State: table.PathUp}, table.PathReport{State: table.PathUp}},
+		{"one way", func(n *tunnels) { n.addCut(0, 1, 1) }, table.PathReport{State: table.PathDown, Unheard: true}, table.PathReport{State: table.PathDown}},
+		{"gone", func(n *tunnels) { n.setGateway(1, gatewayGone) }, table.PathReport{State: table.PathDown, Refused: true}, table.PathReport{}},
+		{"hung", func(n *tunnels) { n.setGateway(1, gatewayHung) }, table.PathReport{State: table.PathDown, Hung: true}, table.PathReport{}},
+		{"dark", func(n *tunnels) { n.setGateway(1, gatewayDark) }, table.PathReport{State: table.PathDown}, table.PathReport{}},
 	} {
 		n := newTunnels(2)
 		n.update(0)
 		n.update(settled)
 		c.injure(n)
 		n.update(settled + 1)
-		if got := n.at(settled+1, 0, 1); got.State != routing.PathUp {
+		if got := n.at(settled+1, 0, 1); got.State != table.PathUp {
 			t.Errorf("%s: %s at once", c.name, got.State)
 		}
 		n.update(2 * settled)
-		for want, got := range map[routing.PathReport]routing.PathReport{c.from: n.at(2*settled, 0, 1), c.back: n.at(2*settled, 1, 0)} {
+		for want, got := range map[table.PathReport]table.PathReport{c.from: n.at(2*settled, 0, 1), c.back: n.at(2*settled, 1, 0)} {
 			if got.State != want.State || got.Unheard != want.Unheard || got.Refused != want.Refused || got.Hung != want.Hung {
 				t.Errorf("%s: %+v, want %+v", c.name, got, want)
 			}

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 // gatewayState is what a cluster's one gateway does.
@@ -38,14 +38,14 @@ type tunnels struct {
 	cut      map[[2]int]int // how many faults cut the way from one cluster to another
 	gateways []gatewayState
 	paths    map[[2]int]*path // as of the last update
-	tables   []routing.Table  // in force at each gateway
+	tables   []table.Table    // in force at each gateway
 }
 
 // path is from one cluster's gateway to another's and back.
 type path struct {
 	good    bool
 	since   time.Duration // when good last changed
-	state   routing.PathState
+	state   table.PathState
 	heard   time.Duration // the last answer
 	refused bool
 	hung    bool
@@ -53,11 +53,11 @@ type path struct {
 }
 
 func newTunnels(n int) *tunnels {
-	t := &tunnels{n: n, cut: map[[2]int]int{}, gateways: make([]gatewayState, n), paths: map[[2]int]*path{}, tables: make([]routing.Table, n)}
+	t := &tunnels{n: n, cut: map[[2]int]int{}, gateways: make([]gatewayState, n), paths: map[[2]int]*path{}, tables: make([]table.Table, n)}
 	for a := range n {
 		for b := range n {
 			if a != b {
-				t.paths[[2]int{a, b}] = &path{state: routing.PathUnknown}
+				t.paths[[2]int{a, b}] = &path{state: table.PathUnknown}
 			}
 		}
 	}
@@ -104,24 +104,24 @@ func (t *tunnels) follow(p *path, a, b int, now time.Duration) {
 	}
 	switch stood := now - p.since; {
 	case good && stood >= redialAfter:
-		*p = path{good: true, since: p.since, state: routing.PathUp, heard: now - roundTrip(a, b)}
+		*p = path{good: true, since: p.since, state: table.PathUp, heard: now - roundTrip(a, b)}
 	case t.gateways[a] != gatewayUp:
-		p.state = routing.PathUnknown // who restarts knows nothing
-	case !good && (stood >= detectAfter+roundTrip(a, b) || p.state != routing.PathUp):
-		p.state = routing.PathDown
+		p.state = table.PathUnknown // who restarts knows nothing
+	case !good && (stood >= detectAfter+roundTrip(a, b) || p.state != table.PathUp):
+		p.state = table.PathDown
 		p.refused, p.hung = network && t.gateways[b] == gatewayGone, network && t.gateways[b] == gatewayHung
 		p.unheard = t.gateways[b] == gatewayUp && t.carries(b, a) && !t.carries(a, b)
 	}
 }
 
 // reports is what a's gateway says of all others, by number: nothing while it does not live.
-func (t *tunnels) reports(a int, now time.Duration) map[int]routing.PathReport {
+func (t *tunnels) reports(a int, now time.Duration) map[int]table.PathReport {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.gateways[a] != gatewayUp {
 		return nil
 	}
-	out := make(map[int]routing.PathReport, t.n-1)
+	out := make(map[int]table.PathReport, t.n-1)
 	for b := range t.n {
 		if p := t.paths[[2]int{a, b}]; p != nil {
 			out[b] = p.report(a, b, now)
@@ -131,18 +131,18 @@ func (t *tunnels) reports(a int, now time.Duration) map[int]routing.PathReport {
 }
 
 // report is all that a's gateway tells its operator; nil while it does not live.
-func (t *tunnels) report(a int, now time.Duration) *routing.GatewayReport {
+func (t *tunnels) report(a int, now time.Duration) *table.GatewayReport {
 	paths := t.reports(a, now)
 	if paths == nil {
 		return nil
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return &routing.GatewayReport{Instance: gatewayName, Paths: slices.Collect(maps.Values(paths)), Applied: t.tables[a].Version, Unsettled: t.tables[a].Unsettled()}
+	return &table.GatewayReport{Instance: gatewayName, Paths: slices.Collect(maps.Values(paths)), Applied: t.tables[a].Version, Unsettled: t.tables[a].Unsettled()}
 }
 
 // apply gives a's gateway a table, which it takes unless it has a newer leader's.
-func (t *tunnels) apply(a int, table *routing.Table) {
+func (t *tunnels) apply(a int, table *table.Table) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if table.Version.Epoch >= t.tables[a].Version.Epoch {
@@ -151,21 +151,21 @@ func (t *tunnels) apply(a int, table *routing.Table) {
 }
 
 // table is the one in force at a's gateway.
-func (t *tunnels) table(a int) routing.Table {
+func (t *tunnels) table(a int) table.Table {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return t.tables[a]
 }
 
-func (p *path) report(a, b int, now time.Duration) routing.PathReport {
-	r := routing.PathReport{
+func (p *path) report(a, b int, now time.Duration) table.PathReport {
+	r := table.PathReport{
 		Cluster: clusterName(b), Address: string(clusterName(b)), State: p.state, Silence: now - p.heard,
 		Refused: p.refused, Hung: p.hung, Unheard: p.unheard,
 	}
 	switch p.state {
-	case routing.PathUp:
+	case table.PathUp:
 		r.RTT = roundTrip(a, b)
-	case routing.PathDown:
+	case table.PathDown:
 		r.Cause = fmt.Sprintf("silent for %s", r.Silence)
 	}
 	return r

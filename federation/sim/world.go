@@ -115,7 +115,7 @@ func newWorld(t testing.TB, p Plan) *World {
 		name := clusterName(i)
 		w.identities = append(w.identities, ca.Source(identity.ID{TrustDomain: trustDomain, Federation: fedName, Cluster: name, Role: identity.RoleOperator}))
 		w.members[name] = federation.Member{
-			Name: name, Region: regionOf(i), TrustDomain: trustDomain, ReadsCharter: true,
+			Name: name, Region: regionOf(i), TrustDomain: trustDomain, Level: federation.CurrentLevel,
 			Gateways: []federation.GatewayAddress{{Instance: gatewayName, Address: string(name)}},
 		}
 		c := &cluster{index: i, lit: true, said: map[federation.ServicePort]federation.Health{}, since: map[federation.ServicePort]time.Duration{}}

@@ -36,8 +36,6 @@ const (
 	// ErrorPodLimit is the export's limit on the connections of its pods, and ErrorCircuitBreaker that of the caller's gateway.
 	ErrorPodLimit
 	ErrorCircuitBreaker
-	// ErrorOldPeer is a gateway of a release that cannot carry the call.
-	ErrorOldPeer
 	errorKinds
 )
 

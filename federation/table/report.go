@@ -16,22 +16,8 @@ type GatewayReport struct {
 	// LocalIPs are all IPs on which its egress ports listen, Local first: one of each IP family
 	// that its pod has. Nil is a gateway that does not say, and listens on Local alone.
 	LocalIPs []string
-	// RoutesPods says that the gateway listens on the ports of Table.PodRoutes.
-	RoutesPods bool
-	// CarriesUDP says that the gateway listens on the egress ports of UDP routes, and serves UDP ports.
-	CarriesUDP bool
-	// EnforcesAccess says that the gateway enforces Table.Access. One that does not is never sent the
-	// endpoints of a guarded service.
-	EnforcesAccess bool
-	// Fences says that the gateway enforces Served.Fence. One that does not refuses such ports.
-	Fences bool `json:",omitempty"`
-	// PodFaults says that the gateway obeys federation.Order.AtPods.
-	PodFaults bool `json:",omitempty"`
-	// DrillChecks says that it obeys federation.Order.Checks and cuts of its own cluster, and reports answers.
-	DrillChecks bool `json:",omitempty"`
-	// RoutesRequests says that the gateway applies Route.HTTPRules. One that does not sends every request to the
-	// port that was called.
-	RoutesRequests bool `json:",omitempty"`
+	// Level is its protocol level.
+	Level federation.Level
 	// Applied is the version of the table in force.
 	Applied Version
 	// Paths is what the gateway's probes say of each peer gateway.
@@ -57,10 +43,9 @@ type GatewayReport struct {
 	Calls map[federation.ServicePort]PortCalls
 	// Requests is where local clients' requests went. Nil is unknown: a gateway that does not count.
 	Requests Requests
-	// Pairs is who has made those requests. A gateway of release 0.8.0 or earlier does not tell.
+	// Pairs is who has made those requests.
 	Pairs Pairs `json:"-"`
 	// Outliers are the pods of its cluster that serve worse than their siblings, and Pools its clients' open TCP connections.
-	// A gateway of release 0.8.0 or earlier tells neither.
 	Outliers []Outlier                       `json:"-"`
 	Pools    map[federation.ServicePort]Pool `json:"-"`
 	// Degraded are the targets that serve local clients badly, at most MaxReportedDegraded.
@@ -78,9 +63,8 @@ type GatewayReport struct {
 	Ramps map[federation.ServicePort]time.Duration `json:",omitempty"`
 	// Trust is how far it has followed rotations.
 	Trust TrustReport
-	// AnswersLooks says that it obeys federation.Order.Look. Looks are the results of the recent ones that have ended.
-	AnswersLooks bool         `json:",omitempty"`
-	Looks        []LookResult `json:",omitempty"`
+	// Looks are the results of the recent ones that have ended.
+	Looks []LookResult `json:",omitempty"`
 	// CPU says whether it keeps up with its calls.
 	CPU CPUReport `json:",omitzero"`
 }

@@ -42,10 +42,8 @@ type RequestStats struct {
 	Denied uint32 `json:",omitzero"`
 	// Answers counts them by what the callers got, and Writes those whose method is not safe. Not all gateways report these.
 	Answers, Writes federation.AnswerCounts `json:",omitzero"`
-	// Split lacks the requests of gateways of release 0.7.0 and earlier.
-	Split Split `json:",omitzero"`
-	// Outcomes lacks those of release 0.8.0 and earlier.
-	Outcomes Outcomes `json:",omitzero"`
+	Split           Split                   `json:",omitzero"`
+	Outcomes        Outcomes                `json:",omitzero"`
 }
 
 // The middle of a fine bucket is within 9.1 % of its edges.

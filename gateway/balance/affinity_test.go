@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/degraded"
 	"github.com/causeway-mesh/causeway/federation/table"
 )
 
@@ -19,8 +20,10 @@ func clustersOf(i int, tiers ...[]table.Target) []federation.ClusterName {
 	in := Input{
 		Route: table.Route{Affinity: true}, Peers: map[federation.ClusterName]table.Peer{}, Random: rand.Uint64N,
 		Client: netip.AddrFrom4([4]byte{10, 0, byte(i >> 8 & 0xff), byte(i & 0xff)}),
-		First:  func(federation.ServicePort, federation.ClusterName) bool { return rand.N(2) == 0 }, //nolint:gosec // a test
-		Path:   func(federation.ClusterName, federation.GatewayAddress) Path { return Path{State: table.PathUp} },
+		Takes: func(federation.ServicePort, federation.ClusterName, degraded.Turn, degraded.Kind) bool {
+			return rand.N(2) == 0
+		}, //nolint:gosec // a test
+		Path: func(federation.ClusterName, federation.GatewayAddress) Path { return Path{State: table.PathUp} },
 	}
 	for _, targets := range tiers {
 		in.Route.Tiers = append(in.Route.Tiers, table.Tier{Targets: targets})

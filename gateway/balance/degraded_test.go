@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/degraded"
 	"github.com/causeway-mesh/causeway/federation/table"
 )
 
@@ -44,7 +45,9 @@ func TestADegradedPathIsLeftOnlyForAClearlyBetterOne(t *testing.T) {
 			change: func(in *Input) { in.Self = "b" }},
 		"the others fail their calls": {paths: [4]Path{lossy(400), lossy(400), sound, sound}, want: "a1 a2 b1 c1",
 			change: func(in *Input) {
-				in.First = func(_ federation.ServicePort, c federation.ClusterName) bool { return c == "a" }
+				in.Takes = func(_ federation.ServicePort, c federation.ClusterName, _ degraded.Turn, _ degraded.Kind) bool {
+					return c == "a"
+				}
 			}},
 		"the route has affinity": {paths: [4]Path{lossy(400), lossy(400), sound, sound}, want: "a1 a2 b1 c1",
 			change: func(in *Input) { in.Route.Affinity = true }},

@@ -77,17 +77,15 @@ func (in *Input) takesTurn(t table.Target, turn degraded.Turn) bool {
 	return in.ask(t.Cluster, turn)
 }
 
-// ask is the answer of Takes or First. It does not apply to a route with affinity, whose order must be the
+// ask is the answer of Takes. It does not apply to a route with affinity, whose order must be the
 // same at every gateway, nor to a pod's route, which has no other target. On a port with a session cookie it does: each user's
 // first request goes by its address.
 func (in *Input) ask(c federation.ClusterName, turn degraded.Turn) bool {
 	switch {
 	case in.sticky() && (in.Route.HTTP.Session.Cookie == "" || !in.Route.HasSessions()), in.Route.Pod != "":
 		return true
-	case in.Takes != nil:
-		return in.Takes(in.Route.Port, c, turn, in.Call)
 	}
-	return in.First == nil || in.First(in.Route.Port, c)
+	return in.Takes == nil || in.Takes(in.Route.Port, c, turn, in.Call)
 }
 
 // better says whether a new connection is better off on p than on o.

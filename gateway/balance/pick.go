@@ -45,10 +45,8 @@ type Input struct {
 	Path func(federation.ClusterName, federation.GatewayAddress) Path
 	// Relayed lists the paths to a cluster that lead through a relay and that the port's bytes may take; nil is none.
 	Relayed func(federation.ServicePort, federation.ClusterName) []RelayedPath
-	// First says whether a target takes its turn for this client of the route's port; nil is
+	// Takes says whether a target takes its turn for this Call to the route's port; nil is
 	// always. One that does not goes behind those that do.
-	First func(federation.ServicePort, federation.ClusterName) bool
-	// Takes is First for a caller that wants to know why a target is asked, and for which Call. It takes First's place.
 	Takes func(federation.ServicePort, federation.ClusterName, degraded.Turn, degraded.Kind) bool
 	Call  degraded.Kind
 	// Fails says whether most of a target's calls fail or get no answer; nil is never.
@@ -154,7 +152,7 @@ func (in *Input) gateways(target table.Target, turn degraded.Turn) []ranked {
 	case target.LastResort && target.Share == 0, in.hasLastResort() && in.Fails != nil && in.Fails(in.Route.Port, target.Cluster):
 		rank, in.passedFailing = failing, true
 	case target.LastResort:
-	case in.Takes != nil && turn != degraded.Fallback && in.ask(target.Cluster, degraded.Fallback):
+	case turn != degraded.Fallback && in.ask(target.Cluster, degraded.Fallback):
 		rank = passing
 	default:
 		rank = held

@@ -10,6 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/degraded"
 	"github.com/causeway-mesh/causeway/federation/table"
 )
 
@@ -52,7 +53,9 @@ func anyWorld(t *rapid.T) world {
 func (w world) order(first func(federation.ClusterName) bool) []Candidate {
 	w.in.Path = func(_ federation.ClusterName, g federation.GatewayAddress) Path { return w.paths[g.Address] }
 	w.in.Random = rand.New(rand.NewPCG(w.seed, 0)).Uint64N //nolint:gosec // no secret
-	w.in.First = func(_ federation.ServicePort, c federation.ClusterName) bool { return first == nil || first(c) }
+	w.in.Takes = func(_ federation.ServicePort, c federation.ClusterName, _ degraded.Turn, _ degraded.Kind) bool {
+		return first == nil || first(c)
+	}
 	return Order(w.in)
 }
 
@@ -144,7 +147,9 @@ func TestPropertyCandidatesAreThoseOfOrder(t *testing.T) {
 		r := rapid.Uint64Range(0, 5000).Draw(t, "random")
 		w.in.Path = func(_ federation.ClusterName, g federation.GatewayAddress) Path { return w.paths[g.Address] }
 		w.in.Random = func(n uint64) uint64 { return r % n }
-		w.in.First = func(_ federation.ServicePort, c federation.ClusterName) bool { return !w.held[c] }
+		w.in.Takes = func(_ federation.ServicePort, c federation.ClusterName, _ degraded.Turn, _ degraded.Kind) bool {
+			return !w.held[c]
+		}
 		if d := cmp.Diff(Order(w.in), slices.Collect(Candidates(w.in))); d != "" {
 			t.Fatalf("-Order +Candidates\n%s", d)
 		}
@@ -155,8 +160,8 @@ func TestPropertyCandidatesAreThoseOfOrder(t *testing.T) {
 func TestWhoIsHeldBackHasNoSecondChance(t *testing.T) {
 	in, asked := shared(1000, 0), 0
 	in.Random = func(uint64) uint64 { return 0 }
-	in.First = func(_ federation.ServicePort, c federation.ClusterName) bool {
-		if c == "a" {
+	in.Takes = func(_ federation.ServicePort, c federation.ClusterName, turn degraded.Turn, _ degraded.Kind) bool {
+		if c == "a" && turn == degraded.Own {
 			asked++
 		}
 		return c == "b" || asked > 1 // another answer to a second question
@@ -169,7 +174,7 @@ func TestWhoIsHeldBackHasNoSecondChance(t *testing.T) {
 func TestTheFirstChoiceAllocatesNothing(t *testing.T) {
 	in := shared(600, 400)
 	in.Random = rand.Uint64N
-	in.First = func(federation.ServicePort, federation.ClusterName) bool { return true }
+	in.Takes = func(federation.ServicePort, federation.ClusterName, degraded.Turn, degraded.Kind) bool { return true }
 	var got Candidate
 	if n := testing.AllocsPerRun(100, func() {
 		for c := range Candidates(in) {

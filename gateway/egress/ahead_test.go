@@ -11,11 +11,11 @@ import (
 // An idempotent request follows OPEN at once, so that its answer takes
 // one round trip. The peer here accepts only when it has the request.
 func TestIdempotentRequestsGoAheadOfTheAnswerToOpen(t *testing.T) {
-	p := &scripted{name: "c0", deed: breaks, after: len("GET /x HTTP/1.1\r\n")}
+	p := &scripted{name: "c0", deed: breaks, after: len("GET /x HTTP/1.1\r\n") + 4} // behind the header of its record
 	address, end := egressOf(t, scene{peers: []*scripted{p}, http: true})
 	defer end()
 	ask(t, browser(t, false), http.MethodGet, "http://"+address+"/x", "")
-	if !strings.HasPrefix(string(p.got()), "GET /x HTTP/1.1\r\n") {
+	if !strings.Contains(string(p.got()), "GET /x HTTP/1.1\r\n") {
 		t.Errorf("the peer got %q before it had accepted", p.got())
 	}
 }
@@ -44,7 +44,7 @@ func TestARequestThatWentAheadOfARefusalIsSentElsewhere(t *testing.T) {
 		if n := a.opened(); n > 10 {
 			t.Errorf("a was asked %d times, and has never had an endpoint", n)
 		}
-		links := map[bool]float64{true: 1}[b.released]
+		links := map[bool]float64{true: 1}[b.dedicated]
 		eventually(t, "count of the links alone", func() bool { return r.count(t, "causeway_gateway_target_in_flight", "connections") == links })
 	})
 }

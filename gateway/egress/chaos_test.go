@@ -47,14 +47,14 @@ func unreliableEcho(t *testing.T, posts *sync.Map) string {
 // Clients share connections to pods. Whatever breaks, each gets its own whole response or an error.
 func TestNoClientGetsAnothersBytesWhileRequestsBreak(t *testing.T) {
 	const clients, each = 8, 150
-	for _, where := range []string{"here", "there", "released"} {
+	for _, where := range []string{"here", "there", "dedicated"} {
 		t.Run(where, func(t *testing.T) {
 			var posts sync.Map
 			var local []string
 			if where == "here" {
 				local = []string{unreliableEcho(t, &posts), unreliableEcho(t, &posts)}
 			}
-			r := newRig(t, httpRoute, local, &far{name: "a", released: where == "released", endpoint: unreliableEcho(t, &posts)})
+			r := newRig(t, httpRoute, local, &far{name: "a", dedicated: where == "dedicated", endpoint: unreliableEcho(t, &posts)})
 			var whole atomic.Int32
 			var all sync.WaitGroup
 			browsers := []*http.Client{browser(t, true), browser(t, false), browser(t, false), browser(t, false)}

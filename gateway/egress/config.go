@@ -37,17 +37,13 @@ type Config struct {
 	ConnectionDrain time.Duration
 	// LinkAge is how long the requests of an HTTP client go to one endpoint of a cluster, and LinkRest how
 	// long an HTTP/1 endpoint surely keeps a connection on which nothing comes. Both apply only where a client
-	// has connections of its own: to gateways of earlier releases, and with the PROXY protocol.
+	// has connections of its own, as with the PROXY protocol.
 	LinkAge, LinkRest time.Duration
 	// Bandwidth is what the connections to one cluster may take, and those from it.
 	Bandwidth resilience.Bandwidth
 	// Sniff is how long a client of a service that promises HTTP may say nothing until it
 	// is carried unread.
 	Sniff time.Duration
-	// Continue has no effect: the client decides how long it waits for 100 Continue.
-	//
-	// Deprecated: leave it as it is.
-	Continue time.Duration
 	// ResponseTimeout is how long an endpoint may take from the end of a request to the header of its
 	// answer, where the route has no PerTryTimeout. 0 is for ever: some wait on purpose.
 	ResponseTimeout time.Duration
@@ -67,7 +63,7 @@ func DefaultConfig() Config {
 	return Config{ConnectBudget: 20 * time.Second, AttemptMax: 3 * time.Second, AttemptMin: 150 * time.Millisecond, AttemptSlack: 100 * time.Millisecond,
 		FirstContact: time.Second, EndpointTimeout: time.Second, MaxEarly: 16 << 10,
 		RetryPorts: 3 * time.Second, Drain: 30 * time.Second,
-		ConnectionDrain: 5 * time.Minute, LinkAge: 30 * time.Second, LinkRest: 3 * time.Second, Sniff: time.Second, Continue: time.Second, MaxHeader: 128 << 10, HeaderTimeout: 30 * time.Second, Resilience: resilience.DefaultConfig()}
+		ConnectionDrain: 5 * time.Minute, LinkAge: 30 * time.Second, LinkRest: 3 * time.Second, Sniff: time.Second, MaxHeader: 128 << 10, HeaderTimeout: 30 * time.Second, Resilience: resilience.DefaultConfig()}
 }
 
 // Validate joins all faults.

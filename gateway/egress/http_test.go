@@ -67,7 +67,7 @@ func TestRequestsOfOneConnectionAreRoutedOneByOne(t *testing.T) {
 				t.Fatalf("%q answers, want a", got)
 			}
 		}
-		if n, want := a.opened(), map[bool]int{true: 1, false: 3}[a.released]; n != want {
+		if n, want := a.opened(), map[bool]int{true: 1, false: 3}[a.dedicated]; n != want {
 			t.Errorf("three requests of a connection took %d streams to a, want %d", n, want)
 		}
 		r.swap()

@@ -29,7 +29,7 @@ func asksAgain(t *testing.T, c *http.Client, address, who string) {
 // One of a cluster's pods fails its readiness probe, and lives on.
 func TestRequestsDoNotStayWithAnEndpointForTheLifeOfTheirClient(t *testing.T) {
 	bothVersions(t, func(t *testing.T, c *http.Client) {
-		a := &far{name: "a", released: true, endpoint: says(t, "first", nil)}
+		a := &far{name: "a", dedicated: true, endpoint: says(t, "first", nil)}
 		r := newRig(t, table.Route{AppProtocol: "http", Rule: soonRenewed}, nil, a)
 		asksAgain(t, c, r.address, "first")
 		second := says(t, "second", nil)
@@ -66,7 +66,7 @@ func TestRequestsLeaveAnEndpointOfOursWithItsReadiness(t *testing.T) {
 // A service is at its limit: those that it serves do not lose it when their connection is to be renewed.
 func TestARefusedRenewalLeavesAClientWhereItIs(t *testing.T) {
 	bothVersions(t, func(t *testing.T, c *http.Client) {
-		a := &far{name: "a", released: true, endpoint: says(t, "a", nil)}
+		a := &far{name: "a", dedicated: true, endpoint: says(t, "a", nil)}
 		r := newRig(t, table.Route{AppProtocol: "http", Rule: soonRenewed}, nil, a)
 		ask(t, c, http.MethodGet, "http://"+r.address, "")
 		a.set(tunnel.Overloaded)
@@ -82,7 +82,7 @@ func TestARefusedRenewalLeavesAClientWhereItIs(t *testing.T) {
 
 func TestAClientThatIsQuietHoldsOneConnection(t *testing.T) {
 	bothVersions(t, func(t *testing.T, c *http.Client) {
-		a := &far{name: "a", released: true, endpoint: says(t, "a", nil)}
+		a := &far{name: "a", dedicated: true, endpoint: says(t, "a", nil)}
 		r := newRig(t, table.Route{AppProtocol: "http", Rule: soonRenewed}, nil, a)
 		asksAgain(t, c, r.address, "a")
 		before := a.opened()
@@ -151,7 +151,7 @@ func TestAnEndpointThatHangsUpOnARestedConnectionIsAskedAgain(t *testing.T) {
 }
 
 func TestWhatCannotBeSentAgainTakesNoRestedConnection(t *testing.T) {
-	a := &far{name: "a", released: true, endpoint: hangsUpLater(t, "a")}
+	a := &far{name: "a", dedicated: true, endpoint: hangsUpLater(t, "a")}
 	r := newRig(t, table.Route{AppProtocol: "http", Rule: neverRested}, nil, a)
 	c := browser(t, false)
 	for range 5 {

@@ -70,7 +70,7 @@ func TestSlowClientsOfHTTP2TogetherHoldABoundedPartOfTheMemory(t *testing.T) {
 	const limit, clients = 64 << 20, 24 // each with a window of 1 MiB
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(limit))
 	endpoint, written := flood(t, 1<<30)
-	r := newRig(t, httpRoute, nil, &far{name: "a", released: true, endpoint: endpoint})
+	r := newRig(t, httpRoute, nil, &far{name: "a", dedicated: true, endpoint: endpoint})
 	for range clients {
 		neglect(t, r.address, 1)
 	}

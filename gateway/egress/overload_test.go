@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/degraded"
 	"github.com/causeway-mesh/causeway/federation/table"
 	"github.com/causeway-mesh/causeway/gateway/balance"
 	"github.com/causeway-mesh/causeway/gateway/resilience"
@@ -52,8 +53,8 @@ func runOverload(t *testing.T, room map[federation.ClusterName]int) *overload {
 func (o *overload) client(t *testing.T) {
 	t.Helper()
 	in := balance.Input{Self: "self", Peers: map[federation.ClusterName]table.Peer{}, Random: o.rng.Uint64N,
-		First: func(_ federation.ServicePort, c federation.ClusterName) bool {
-			return o.book.Target(resilience.Key{Port: checkout, Cluster: c}).First(o.rng.Float64())
+		Takes: func(_ federation.ServicePort, c federation.ClusterName, _ degraded.Turn, _ degraded.Kind) bool {
+			return o.book.Target(resilience.Key{Port: checkout, Cluster: c}).Takes(degraded.Own, degraded.Kind{}, o.rng.Float64())
 		},
 		Path: func(c federation.ClusterName, _ federation.GatewayAddress) balance.Path {
 			return balance.Path{State: map[bool]table.PathState{true: table.PathDown, false: table.PathUp}[c == "a"]}
@@ -64,7 +65,7 @@ func (o *overload) client(t *testing.T) {
 		in.Route.Tiers = append(in.Route.Tiers, table.Tier{Targets: []table.Target{{Cluster: c, Weight: 1}}})
 	}
 	for _, cand := range balance.Order(in) {
-		a, err := o.book.Target(resilience.Key{Port: checkout, Cluster: cand.Cluster}).Begin(false)
+		a, err := o.book.Target(resilience.Key{Port: checkout, Cluster: cand.Cluster}).Begin(resilience.Call{})
 		switch {
 		case err != nil:
 			t.Fatal(err)

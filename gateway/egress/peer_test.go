@@ -3,6 +3,7 @@ package egress
 import (
 	"bytes"
 	"crypto/sha256"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
@@ -95,7 +96,7 @@ func send(c net.Conn, t tunnel.Type, stream uint32, payload []byte) {
 // serve answers beats like any peer, unless it is silent, and the first OPEN with
 // its deed.
 func (p *scripted) serve(c net.Conn) {
-	send(c, tunnel.TypeHello, 0, tunnel.Hello{Version: tunnel.Version, Instance: "gw", Cluster: p.name}.Append(nil))
+	send(c, tunnel.TypeHello, 0, tunnel.Hello{Version: tunnel.Version, Instance: "gw", Cluster: p.name, Level: federation.CurrentLevel}.Append(nil))
 	for {
 		f, err := read(c)
 		if err != nil {
@@ -107,8 +108,9 @@ func (p *scripted) serve(c net.Conn) {
 				send(c, tunnel.TypePong, 0, append(f.payload, f.payload...))
 			}
 		case tunnel.TypeOpen:
-			p.answer(c, f)
-			return
+			if p.answer(c, f); p.deed != isLate {
+				return
+			}
 		}
 	}
 }
@@ -151,6 +153,7 @@ func (p *scripted) answer(c net.Conn, f frame) {
 		return
 	case accepts:
 		send(c, tunnel.TypeOpened, f.Stream, nil)
+		send(c, tunnel.TypeCredit, f.Stream, binary.BigEndian.AppendUint32(nil, 64<<10))
 		for p.take(c, false) {
 		}
 		send(c, tunnel.TypeData, f.Stream, []byte(reply(p.name, p.got())))

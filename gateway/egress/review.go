@@ -68,18 +68,3 @@ func (e *Egress) drains() func(inflight.Place) time.Duration {
 
 // ReviewAccess ends the open calls that the rules no longer allow, and those whose address has passed to another caller.
 func (e *Egress) ReviewAccess() { e.deps.Calls.Sweep() }
-
-// ReviewFences is ReviewAccess.
-//
-// Deprecated: use ReviewAccess.
-func (e *Egress) ReviewFences() { e.ReviewAccess() }
-
-// ReviewParents is ReviewAccess.
-//
-// Deprecated: use ReviewAccess.
-func (e *Egress) ReviewParents() { e.ReviewAccess() }
-
-// ReviewCallers is ReviewAccess.
-//
-// Deprecated: use ReviewAccess.
-func (e *Egress) ReviewCallers() { e.ReviewAccess() }

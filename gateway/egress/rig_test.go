@@ -35,10 +35,10 @@ import (
 type far struct {
 	name     federation.ClusterName
 	endpoint string // "" is none
-	// released is a gateway that takes no request streams.
-	released bool
-	pods     httpproxy.Pods
-	watched  sync.Once
+	// dedicated says that its pods need a connection for each client, so that it refuses request streams.
+	dedicated bool
+	pods      httpproxy.Pods
+	watched   sync.Once
 
 	mu      sync.Mutex
 	refuses tunnel.Reason // says so to every OPEN; 0 does not
@@ -86,6 +86,10 @@ func (f *far) opened() int {
 }
 
 func (f *far) serve(in *tunnel.Incoming, gateway string) {
+	if f.dedicated && in.Request.HTTP.Version != 0 {
+		_ = in.Nack(tunnel.Dedicated)
+		return
+	}
 	f.mu.Lock()
 	f.opens++
 	f.upload = in.Request.Upload
@@ -122,7 +126,7 @@ func (f *far) serve(in *tunnel.Incoming, gateway string) {
 		_ = in.Nack(tunnel.NoEndpoint)
 		return
 	}
-	if in.Accept() != nil {
+	if in.Accept(0) != nil {
 		_ = c.Close()
 		return
 	}
@@ -139,7 +143,7 @@ func (f *far) serveRequest(in *tunnel.Incoming, address string) {
 		return
 	}
 	c, err := in.Conn()
-	if err != nil || in.Accept() != nil {
+	if err != nil || in.Accept(0) != nil {
 		x.Close(httpproxy.Result{})
 		return
 	}
@@ -164,7 +168,7 @@ func (f *far) dial(ctx context.Context, gateway string, now func() time.Duration
 	if err != nil {
 		return nil, err
 	}
-	t := tunnel.New(c, tunnel.Config{Instance: "gw", Cluster: f.name, Peer: "self", Budget: budget, HTTP: !f.released}, tunnel.Hooks{OnOpen: func(in *tunnel.Incoming) { f.serve(in, gateway) }}, now)
+	t := tunnel.New(c, tunnel.Config{Instance: "gw", Cluster: f.name, Peer: "self", Budget: budget}, tunnel.Hooks{OnOpen: func(in *tunnel.Incoming) { f.serve(in, gateway) }}, now)
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.gone {
@@ -271,7 +275,7 @@ func newRig(t *testing.T, route table.Route, local []string, peers ...*far) *rig
 	var keys []tunnel.Key
 	for _, p := range peers {
 		byName[p.name] = p
-		p.released = p.released || strings.HasPrefix(t.Name(), withReleasedPeers)
+		p.dedicated = p.dedicated || strings.HasPrefix(t.Name(), withDedicatedPeers)
 		g := federation.GatewayAddress{Instance: "gw", Address: string(p.name)}
 		tbl.Peers[p.name] = table.Peer{Cluster: p.name, Gateways: []federation.GatewayAddress{g}}
 		route.Tiers = append(route.Tiers, table.Tier{Targets: []table.Target{{Cluster: p.name, Weight: 1}}})

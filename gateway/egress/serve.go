@@ -2,7 +2,6 @@ package egress
 
 import (
 	"context"
-	"errors"
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
@@ -209,7 +208,6 @@ func (v *visit) reach(ctx context.Context, c *socket.Conn, tbl *table.Table, rou
 		if result == telemetry.Failure { // these may wait for the log
 			way.CountForbidden(err)
 			way.CountShed()
-			v.podsUnsupported(err)
 		}
 		return upstream.Conn{}, nil
 	}
@@ -219,11 +217,4 @@ func (v *visit) reach(ctx context.Context, c *socket.Conn, tbl *table.Table, rou
 	v.rec.Outcome, v.displacedFrom = "ok", way.DisplacedFrom
 	v.taken(tbl, up.Attempt.Ill())
 	return up, first
-}
-
-// podsUnsupported logs a failure that only an upgrade of another cluster mends.
-func (v *visit) podsUnsupported(err error) {
-	if errors.Is(err, tunnel.ErrPodsUnsupported) {
-		v.e.deps.Log.Warn("pod cannot be reached by name", "service", v.port.String(), "pod", v.pod.String(), "error", err)
-	}
 }

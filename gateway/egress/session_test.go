@@ -17,6 +17,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/table"
 	"github.com/causeway-mesh/causeway/gateway/internal/upstream"
+	"github.com/causeway-mesh/causeway/gateway/resilience"
 	"github.com/causeway-mesh/causeway/gateway/telemetry"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
 )
@@ -25,7 +26,7 @@ import (
 // drain, which would take a POST along.
 func TestRequestsLeaveAGatewayThatDrains(t *testing.T) {
 	bothVersions(t, func(t *testing.T, c *http.Client) {
-		a := &far{name: "a", released: true, endpoint: says(t, "a", nil)}
+		a := &far{name: "a", dedicated: true, endpoint: says(t, "a", nil)}
 		r := newRig(t, table.Route{AppProtocol: "http", Rule: soonRetired}, nil, a)
 		post := func() {
 			t.Helper()
@@ -49,20 +50,6 @@ func TestRequestsLeaveAGatewayThatDrains(t *testing.T) {
 		}
 		eventually(t, "end of the first connection, for which the drain waits", func() bool { return a.streams() == 1 })
 	})
-}
-
-// Both ends of a tunnel open at once: the one that loses has been seen by nobody.
-func TestAnOpenThatCollidesIsRepeated(t *testing.T) {
-	a := &far{name: "a", endpoint: says(t, "a", nil)}
-	r := newRig(t, httpRoute, nil, a)
-	for _, method := range []string{http.MethodGet, http.MethodPost} {
-		a.mu.Lock()
-		a.first = []tunnel.Reason{tunnel.Busy, tunnel.Busy, tunnel.Busy}
-		a.mu.Unlock()
-		if status, got := ask(t, browser(t, false), method, "http://"+r.address, ""); status != 200 || got != "a" {
-			t.Errorf("%s: %d %q, want a's answer", method, status, got)
-		}
-	}
 }
 
 // Its successor at the same address takes the next one.
@@ -135,7 +122,7 @@ func TestAClientThatResetsWhileAnEndpointAcceptsIsNoEnd(t *testing.T) {
 	r := newRig(t, table.Route{}, nil, a)
 	near := dial(t, a.endpoint) // stands for the client's
 	target := r.egress.connector.Target(checkout, "a")
-	attempt, err := target.Begin(false)
+	attempt, err := target.Begin(resilience.Call{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -101,20 +101,8 @@ func (u *udpPorts) search(flow context.Context, to destination, first *upstream.
 		e.deps.Recorder.Calls().Failed(v.port)
 		search.CountForbidden(err)
 		search.CountShed()
-		if errors.Is(err, tunnel.ErrUDPUnsupported) || errors.Is(err, tunnel.ErrPodsUnsupported) {
-			u.warnUnsupported(to, err)
-		}
 	}
 	return up, err
-}
-
-// warnUnsupported logs a failure that only an upgrade of another cluster mends, once a second at most:
-// a resolver would cause thousands.
-func (u *udpPorts) warnUnsupported(to destination, err error) {
-	second := int64(u.e.now()/time.Second) + 1
-	if u.warned.Swap(second) != second {
-		u.e.deps.Log.Warn("UDP port cannot be reached", "service", to.String(), "error", err)
-	}
 }
 
 // carry completes a relay with the link that has accepted, and runs it.

@@ -18,7 +18,6 @@ type udpPorts struct {
 	table   *udp.Table[flowKey]
 	open    map[netip.AddrPort]*udpPort // only Run uses it
 	leaving atomic.Bool
-	warned  atomic.Int64 // the second of the latest warning
 
 	mu    sync.Mutex // orders the start of a flow before stop's wait
 	flows sync.WaitGroup

@@ -199,10 +199,6 @@ func open(ctx context.Context, f federation.Fault, patience time.Duration) error
 			return &tunnel.NackError{Reason: tunnel.Overloaded}
 		}
 		return nil
-	case federation.FaultDelay: // of one service, while a member is too old for a fault at pods
-		if wait := drawDelay(f); wait < patience {
-			return pause(ctx, wait)
-		}
 	case federation.FaultLoss:
 		if rand.N(1000) >= int(f.Part) { //nolint:gosec // a share, no secret
 			return nil

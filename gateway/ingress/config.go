@@ -29,10 +29,6 @@ type Config struct {
 	// ClientHello. More wait, and make those give way that have taken longer than AnsweredGrace.
 	MaxAnswered   int
 	AnsweredGrace time.Duration
-	// FullHandshakes has no effect: every tunnel has a full handshake.
-	//
-	// Deprecated: leave it out.
-	FullHandshakes bool
 	// MaxGossip bounds gossip streams being passed through, in all and per source. A source that
 	// has proved itself lately may have three quarters of MaxGossip.
 	MaxGossip, MaxGossipPerSource int

@@ -46,7 +46,7 @@ type Deps struct {
 	Identity *identity.Source
 	// Paths learn of the tunnels that peers have dialled, for streams of ours.
 	Paths *tunnel.Set
-	// Budget lets streams share the tunnels of peers that can; nil is wire version 1.
+	// Budget is the memory for streams' credit; with nil they get only their first window.
 	Budget   *tunnel.Budget
 	Recorder *telemetry.Recorder
 	// Room says whether the process has memory and descriptors for more; nil always has.

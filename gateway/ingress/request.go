@@ -24,7 +24,7 @@ func (g *Ingress) serveRequest(ctx context.Context, in *tunnel.Incoming, c *call
 	}
 	conn, err := in.Conn()
 	if err == nil {
-		err = in.Accept()
+		err = in.Accept(0)
 	}
 	if err != nil {
 		x.Close(httpproxy.Result{})

@@ -64,13 +64,11 @@ func (g *Ingress) admitConnection(ctx context.Context, in *tunnel.Incoming, c *c
 	if reason != allowed {
 		return nil, reason
 	}
-	var err error
+	var pod uint32
 	if in.Request.Session != 0 || served.HTTP && served.Affinity { // the opener may set a cookie
-		err = in.AcceptAt(g.deps.Pods.IDOf(endpoint.Remote()))
-	} else {
-		err = in.Accept()
+		pod = g.deps.Pods.IDOf(endpoint.Remote())
 	}
-	if err != nil {
+	if err := in.Accept(pod); err != nil {
 		tunnel.Reset(endpoint)
 		return nil, allowed
 	}

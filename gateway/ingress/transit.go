@@ -45,7 +45,7 @@ func (g *Ingress) serveRelayed(ctx context.Context, in *tunnel.Incoming, via fed
 	}
 	defer g.tunnels.Give(via)
 	stream, err := in.Conn()
-	if err != nil || in.Accept() != nil {
+	if err != nil || in.Accept(0) != nil {
 		return allowed // the relay has given up
 	}
 	handshake, cancel := context.WithTimeout(ctx, g.cfg.HandshakeTimeout)

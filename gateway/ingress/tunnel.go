@@ -34,7 +34,7 @@ func (g *Ingress) keep(ctx context.Context, a *dispatch.Conn, conn *tls.Conn, id
 
 // newTunnel makes a peer's tunnel known, whose handshake began at that time; ended is told the cause of its end.
 func (g *Ingress) newTunnel(ctx context.Context, conn *tls.Conn, id identity.ID, via federation.ClusterName, began time.Duration) (t *tunnel.Tunnel, ended func(error)) {
-	cfg := tunnel.Config{Instance: g.cfg.Instance, Cluster: g.cfg.Cluster, Peer: id.Cluster, Via: via, Pods: true, UDP: true, HTTP: true, Budget: g.deps.Budget, Workers: &g.workers,
+	cfg := tunnel.Config{Instance: g.cfg.Instance, Cluster: g.cfg.Cluster, Peer: id.Cluster, Via: via, Budget: g.deps.Budget, Workers: &g.workers,
 		LossyCongestion: g.cfg.LossyCongestion, Handshake: g.deps.Now() - began, CPU: limits.CPU{Room: g.deps.Room, Table: g.deps.Table, Recorder: g.deps.Recorder}}
 	t = tunnel.New(conn, cfg, tunnel.Hooks{
 		OnHello:   func(t *tunnel.Tunnel, h tunnel.Hello) { g.callers.add(t, h); g.greet(t, h); g.vouch(t); g.offer(t) },

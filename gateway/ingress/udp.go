@@ -67,7 +67,7 @@ func (g *Ingress) openFlow(ctx context.Context, in *tunnel.Incoming, c *call, se
 
 // carryFlow accepts a stream, and exchanges datagrams between it and a pod until either ends.
 func (g *Ingress) carryFlow(in *tunnel.Incoming, c *call, flow *udp.Flow, pod *udp.Pod) (udp.Result, error) {
-	if err := in.Accept(); err != nil {
+	if err := in.Accept(0); err != nil {
 		return udp.Result{}, err
 	}
 	stream, err := udp.NewStream(in.Stream)

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"pgregory.net/rapid"
+
+	"github.com/causeway-mesh/causeway/federation/degraded"
 )
 
 func TestBreakerOpensAtEachLimitAndClosesWithRoom(t *testing.T) {
@@ -13,7 +15,7 @@ func TestBreakerOpensAtEachLimitAndClosesWithRoom(t *testing.T) {
 	target := b.Target(Key{checkout, "a"})
 	begin := func() *Attempt {
 		t.Helper()
-		a, err := target.Begin(false)
+		a, err := target.Begin(Call{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -21,7 +23,7 @@ func TestBreakerOpensAtEachLimitAndClosesWithRoom(t *testing.T) {
 	}
 	full := func(why string) {
 		t.Helper()
-		if _, err := target.Begin(false); !errors.Is(err, ErrFull) {
+		if _, err := target.Begin(Call{}); !errors.Is(err, ErrFull) {
 			t.Errorf("%s: %v, want %v", why, err, ErrFull)
 		}
 	}
@@ -39,16 +41,16 @@ func TestBreakerOpensAtEachLimitAndClosesWithRoom(t *testing.T) {
 	begin().Accepted()
 	full("three are open again")
 
-	r, err := target.BeginRequest(false, false)
+	r, err := target.BeginRequest(Call{}, false)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := target.BeginRequest(false, false); !errors.Is(err, ErrFull) {
+	if _, err := target.BeginRequest(Call{}, false); !errors.Is(err, ErrFull) {
 		t.Errorf("a second request: %v", err)
 	}
 	r.Done()
 	r.Done()
-	if _, err := target.BeginRequest(false, false); err != nil {
+	if _, err := target.BeginRequest(Call{}, false); err != nil {
 		t.Error(err)
 	}
 }
@@ -64,7 +66,7 @@ func TestPropertyBreakerGivesBack(t *testing.T) {
 			now += time.Second
 			switch v := Verdict(rapid.IntRange(0, 3).Draw(t, "verdict")); rapid.IntRange(0, 3).Draw(t, "step") { //nolint:gosec // 0 to 3
 			case 0, 1:
-				a, err := target.Begin(rapid.Bool().Draw(t, "again"))
+				a, err := target.Begin(rapid.SampledFrom([]Call{{}, {RetryOf: target}}).Draw(t, "call"))
 				if errors.Is(err, ErrBudget) && target.failsAll() { // a target that refuses all calls has no minimum of retries
 					continue
 				}
@@ -98,26 +100,26 @@ func TestOverloadedTeachesALimitThatIsForgotten(t *testing.T) {
 	b, clock := bookOf(t, nil)
 	target := b.Target(Key{checkout, "a"})
 	for range 8 {
-		a, err := target.Begin(false)
+		a, err := target.Begin(Call{})
 		if err != nil {
 			t.Fatal(err)
 		}
 		a.Accepted()
 	}
-	if !target.First(0) {
+	if !target.Takes(degraded.Own, degraded.Kind{}, 0) {
 		t.Fatal("it does not take its turn, and nothing has happened")
 	}
 	connect(t, target, TooMuch)
-	if target.First(0) {
+	if target.Takes(degraded.Own, degraded.Kind{}, 0) {
 		t.Error("it said that it is overloaded, and takes its turn")
 	}
-	if a, err := target.Begin(false); err != nil {
+	if a, err := target.Begin(Call{}); err != nil {
 		t.Errorf("if nothing else is left it is asked all the same: %v", err)
 	} else {
 		a.Refused(Nobodys)
 	}
 	clock.now += 2 * time.Second
-	if !target.First(0) {
+	if !target.Takes(degraded.Own, degraded.Kind{}, 0) {
 		t.Error("it is not asked again after two seconds")
 	}
 	clock.now += time.Minute
@@ -132,7 +134,7 @@ func TestGatewaysThatAreShortOfCPUGetLittleMoreThanTheyAccept(t *testing.T) {
 	pending := func() (n int) {
 		var attempts []*Attempt
 		for range 1000 {
-			if a, err := target.Begin(false); err == nil {
+			if a, err := target.Begin(Call{}); err == nil {
 				attempts = append(attempts, a)
 			} else if !errors.Is(err, ErrBacklog) {
 				t.Fatal(err)
@@ -143,7 +145,7 @@ func TestGatewaysThatAreShortOfCPUGetLittleMoreThanTheyAccept(t *testing.T) {
 		}
 		return len(attempts)
 	}
-	refused, _ := target.Begin(false)
+	refused, _ := target.Begin(Call{})
 	for range 500 {
 		connect(t, target, NoFailure)
 	}

@@ -16,7 +16,7 @@ func TestRetriesAreAFifthOfTheTrafficAndTenPerSecond(t *testing.T) {
 	}
 	allowed := 0
 	for range 1000 {
-		a, err := target.Begin(true)
+		a, err := target.Begin(Call{RetryOf: target})
 		if errors.Is(err, ErrBudget) {
 			continue
 		}
@@ -27,10 +27,11 @@ func TestRetriesAreAFifthOfTheTrafficAndTenPerSecond(t *testing.T) {
 		t.Errorf("%d retries were allowed, want %d", allowed, want)
 	}
 	clock.now += 20 * time.Second
-	if _, err := target.Begin(true); err != nil {
+	if _, err := target.Begin(Call{RetryOf: target}); err != nil {
 		t.Errorf("a quiet target has no retry: %v", err)
 	}
-	if _, err := b.Target(Key{cart, "a"}).Begin(true); err != nil {
+	other := b.Target(Key{cart, "a"})
+	if _, err := other.Begin(Call{RetryOf: other}); err != nil {
 		t.Errorf("another service pays for it: %v", err)
 	}
 }
@@ -77,13 +78,13 @@ func TestTheMinimumIsKeptForRetriesThatMayHelp(t *testing.T) {
 	b, _ := bookOf(t, nil)
 	failing, other := b.Target(Key{checkout, "a"}), b.Target(Key{checkout, "b"})
 	for range 100 {
-		r, _ := failing.BeginRequest(false, false)
+		r, _ := failing.BeginRequest(Call{}, false)
 		r.Answered(Services)
 		r.Done()
 	}
 	allowed := func(at *Target) (n int) {
 		for ; n < 1000; n++ {
-			if _, err := at.BeginCall(Call{RetryOf: failing}); err != nil {
+			if _, err := at.Begin(Call{RetryOf: failing}); err != nil {
 				break
 			}
 		}

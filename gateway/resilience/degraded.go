@@ -160,15 +160,6 @@ func (t *Target) TakeRecall() bool {
 	return t.health.TakeRecall(t.now())
 }
 
-// Probed takes the result of a probe.
-//
-// Deprecated: use ReviewRecall, NoteProbe and TakeRecall.
-func (t *Target) Probed(reacted bool) degraded.Recall {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	return t.health.Probed(t.now(), reacted) //nolint:staticcheck // forwards a deprecated name
-}
-
 // Fails says whether at least half of the target's calls fail or get no answer.
 func (t *Target) Fails() bool {
 	t.mu.Lock()

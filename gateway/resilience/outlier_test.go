@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/degraded"
 	"github.com/causeway-mesh/causeway/federation/table"
 )
 
@@ -24,11 +25,11 @@ func TestAStreakOfFailuresHoldsOneServiceOfOneCluster(t *testing.T) {
 		}
 		connect(t, bad, Services)
 	}
-	if s := bad.standing(); s != Held || bad.First(0) {
+	if s := bad.standing(); s != Held || bad.Takes(degraded.Own, degraded.Kind{}, 0) {
 		t.Errorf("it is %s after five failures", s)
 	}
 	for _, k := range []Key{{cart, "a"}, {checkout, "b"}} {
-		if !b.Target(k).First(0.99) {
+		if !b.Target(k).Takes(degraded.Own, degraded.Kind{}, 0.99) {
 			t.Errorf("%v pays for it", k)
 		}
 	}
@@ -49,7 +50,7 @@ func TestFailuresOfGatewaysAndClientsHoldNoService(t *testing.T) {
 func TestFailuresHoldATargetOnlyIfAnotherDoesBetter(t *testing.T) {
 	calls := map[string]func(*Target, Verdict){
 		"connections": func(target *Target, v Verdict) {
-			a, err := target.Begin(false)
+			a, err := target.Begin(Call{})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -57,7 +58,7 @@ func TestFailuresHoldATargetOnlyIfAnotherDoesBetter(t *testing.T) {
 			a.Ended(v)
 		},
 		"requests": func(target *Target, v Verdict) {
-			r, err := target.BeginRequest(false, false)
+			r, err := target.BeginRequest(Call{}, false)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -80,7 +81,7 @@ func TestFailuresHoldATargetOnlyIfAnotherDoesBetter(t *testing.T) {
 			b.SetRoutes(map[federation.ServicePort]table.Route{checkout: c.route})
 			first, second := b.Target(Key{checkout, "a"}), b.Target(Key{checkout, "b"})
 			for i := range 40 {
-				if clock.now += time.Millisecond; first.First(float64(i%2) * 0.9) {
+				if clock.now += time.Millisecond; first.Takes(degraded.Own, degraded.Kind{}, float64(i%2)*0.9) {
 					call(first, Services)
 				} else {
 					call(second, c.other)
@@ -118,7 +119,7 @@ func TestSlowStart(t *testing.T) {
 	share := map[int]int{}             // by second since the failures
 	begin := clock.now
 	for ; clock.now-begin < 20*time.Second; clock.now += 10 * time.Millisecond {
-		if target.First(rng.Float64()) {
+		if target.Takes(degraded.Own, degraded.Kind{}, rng.Float64()) {
 			share[int((clock.now-begin)/time.Second)]++
 			connect(t, target, NoFailure)
 		}
@@ -150,10 +151,10 @@ func TestFault27FlappingEndpoint(t *testing.T) {
 			away := false
 			begin := clock.now
 			for ; clock.now-begin < 2*time.Minute; clock.now += 10 * time.Millisecond {
-				if flaps.First(rng.Float64()) {
+				if flaps.Takes(degraded.Own, degraded.Kind{}, rng.Float64()) {
 					connect(t, flaps, []Verdict{NoFailure, Services}[(clock.now-begin)/half%2])
 				}
-				if !other.First(rng.Float64()) {
+				if !other.Takes(degraded.Own, degraded.Kind{}, rng.Float64()) {
 					t.Fatalf("%g Hz: another service of the cluster is held back", hz)
 				}
 				connect(t, other, NoFailure)

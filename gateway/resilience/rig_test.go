@@ -34,7 +34,7 @@ func bookOf(t *testing.T, change func(*Config)) (*Book, *clock) {
 // connect makes one attempt with a given end.
 func connect(t *testing.T, target *Target, v Verdict) {
 	t.Helper()
-	a, err := target.Begin(false)
+	a, err := target.Begin(Call{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -17,18 +17,3 @@ const (
 func (s Standing) String() string {
 	return [...]string{Trusted: "Trusted", Held: "Held", OnTrial: "OnTrial", Ramping: "Ramping", Suspected: "Suspected"}[s]
 }
-
-// Event is what became of something at a target.
-//
-// Deprecated: Use degraded.Outcome.
-type Event uint8
-
-// The events.
-//
-// Deprecated: Use the values of degraded.Outcome.
-const (
-	Accepted Event = iota
-	Refused
-	Served
-	Broken
-)

@@ -41,9 +41,6 @@ type counters struct {
 	denied  int // retries, for want of budget
 }
 
-// First is Takes for a call of the target's own, of no known kind.
-func (t *Target) First(chance float64) bool { return t.Takes(degraded.Own, degraded.Kind{}, chance) }
-
 // Takes says whether the target takes its turn for one more call; if not, it goes
 // behind those that do. chance is a random number from [0, 1).
 func (t *Target) Takes(turn degraded.Turn, k degraded.Kind, chance float64) bool {
@@ -75,18 +72,8 @@ type Call struct {
 	RetryOf *Target
 }
 
-// Begin is BeginCall for a call of no known kind. again says that the same client has been here before.
-func (t *Target) Begin(again bool) (*Attempt, error) { return t.BeginCall(t.again(again)) }
-
-func (t *Target) again(again bool) Call {
-	if again {
-		return Call{RetryOf: t}
-	}
-	return Call{}
-}
-
-// BeginCall is called before an attempt to connect. The attempt is the caller's to Accept or Refuse.
-func (t *Target) BeginCall(c Call) (*Attempt, error) { return t.beginCall(c, false) }
+// Begin is called before an attempt to connect. The attempt is the caller's to Accept or Refuse.
+func (t *Target) Begin(c Call) (*Attempt, error) { return t.beginCall(c, false) }
 
 func (t *Target) beginCall(c Call, inTurn bool) (*Attempt, error) {
 	if err := c.pay(t); err != nil {
@@ -105,14 +92,9 @@ func (t *Target) beginCall(c Call, inTurn bool) (*Attempt, error) {
 	return &Attempt{outcomes: t.begin(c, true), pending: true, acceptances: t.breaker.acceptances}, nil
 }
 
-// BeginRequest is BeginRequestCall for a call of no known kind; again as in Begin.
-func (t *Target) BeginRequest(again, first bool) (*Request, error) {
-	return t.BeginRequestCall(t.again(again), first)
-}
-
-// BeginRequestCall is called before an HTTP request is sent on a connection. Done ends it.
+// BeginRequest is called before an HTTP request is sent on a connection. Done ends it.
 // The retry budget has counted the first request of a connection with its attempt.
-func (t *Target) BeginRequestCall(c Call, first bool) (*Request, error) {
+func (t *Target) BeginRequest(c Call, first bool) (*Request, error) {
 	if !first {
 		if err := c.pay(t); err != nil {
 			return nil, err
@@ -204,12 +186,7 @@ func (a *Attempt) Accepted() {
 	a.call.Accepted()
 }
 
-// AcceptedRequest is Accepted.
-//
-// Deprecated: Use Accepted.
-func (a *Attempt) AcceptedRequest() { a.Accepted() }
-
-// Request is BeginRequestCall for an attempt that carries a single request. Both are one call.
+// Request is BeginRequest for an attempt that carries a single request. Both are one call.
 func (a *Attempt) Request() (*Request, error) {
 	a.t.mu.Lock()
 	defer a.t.mu.Unlock()
@@ -277,11 +254,6 @@ type Request struct {
 
 // Answered tells of the answer as soon as it is known; the request may go on.
 func (r *Request) Answered(v Verdict) { r.Tell(v.outcome()) }
-
-// Failed is Answered for a failure.
-//
-// Deprecated: Use Tell. The kind of a request is part of its Call.
-func (r *Request) Failed(uint64) { r.Tell(degraded.Failed) }
 
 // Done gives the request's place back. A second call has no effect.
 func (r *Request) Done() {

@@ -46,7 +46,7 @@ func (t *Target) Behind(roundTrip time.Duration) bool {
 	return now-b.turns.aheadSince >= roundTrip+answersWithin
 }
 
-// BeginInTurn is BeginCall for a call that first waits until the target has caught up. It fails with the cause of ctx,
+// BeginInTurn is Begin for a call that first waits until the target has caught up. It fails with the cause of ctx,
 // or with the error of check, which it calls after the wait. Calls that wait count against MaxPending.
 func (t *Target) BeginInTurn(ctx context.Context, c Call, roundTrip time.Duration, check func() error) (*Attempt, error) {
 	if !t.joinTurns() {

@@ -17,7 +17,7 @@ func beginMany(t *testing.T, target *Target, n int) (attempts []*Attempt) {
 		if target.Behind(testRoundTrip) {
 			t.Fatalf("call %d of a burst has to wait", len(attempts))
 		}
-		a, err := target.Begin(false)
+		a, err := target.Begin(Call{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -79,7 +79,7 @@ func TestAWindowEndsWithTheExcess(t *testing.T) {
 	beginMany(t, target, 2*minWindow)[0].Refused(Backlogged)
 	for range 5 {
 		now.now += calmSpan / 2
-		if _, err := target.Begin(false); !errors.Is(err, ErrBacklog) {
+		if _, err := target.Begin(Call{}); !errors.Is(err, ErrBacklog) {
 			t.Fatalf("a call of the flood gets %v", err)
 		}
 	}

@@ -112,12 +112,7 @@ func (r *Request) class(result Result) federation.AnswerClass {
 }
 
 // Left counts a client that has given up. In HTTP/1 its request goes on, and may end much later, or with a response that nobody reads.
-func (s *Service) Left(t *table.Table, c federation.ClusterName, p Protocol, waited time.Duration) {
-	s.ClientLeft(t, Request{Cluster: c, Protocol: p, Waited: waited})
-}
-
-// ClientLeft is Left for a request whose Client is known.
-func (s *Service) ClientLeft(t *table.Table, r Request) {
+func (s *Service) Left(t *table.Table, r Request) {
 	to, now := s.target(t, r.Cluster, r.Protocol), s.requests.now()
 	to.mu.Lock()
 	defer to.mu.Unlock()

@@ -53,7 +53,7 @@ func TestACallIsCountedForTheServiceThatHasItsAddressNow(t *testing.T) {
 		now += table.UseWindow
 		r.SetCallers(tbl)
 		back.Observe(tbl, Request{Cluster: "here", Result: Success, Status: 503, Waited: time.Second, Duration: time.Hour, Client: client})
-		back.ClientLeft(tbl, Request{Cluster: "here", Waited: time.Second, Client: client})
+		back.Left(tbl, Request{Cluster: "here", Waited: time.Second, Client: client})
 		back.Observe(tbl, Request{Cluster: "here", Result: Canceled, Left: true, Duration: time.Hour, Client: client})
 		want := table.PairStats{Count: 2, Failed: 1, Left: 1, Time: 2 * time.Second}
 		if step.caller != "" {

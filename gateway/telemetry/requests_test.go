@@ -161,7 +161,7 @@ func TestAClientThatGivesUpIsReportedAtOnceAndItsLateAnswerIsNot(t *testing.T) {
 	r, tbl := newTestRequests(new(time.Duration)), importing(numbered(0))
 	s, late := r.Service(numbered(0)), served("east-1")
 	late.Left = true
-	for _, step := range []func(){func() { s.Left(tbl, "east-1", ProtocolHTTP, 3*time.Second) }, func() { s.Observe(tbl, late) }} {
+	for _, step := range []func(){func() { s.Left(tbl, Request{Cluster: "east-1", Protocol: ProtocolHTTP, Waited: 3 * time.Second}) }, func() { s.Observe(tbl, late) }} {
 		step()
 		if got := r.Recent()[numbered(0)]["east-1"].Answers; got != (federation.AnswerCounts{federation.AnswerAbandoned: 1}) {
 			t.Errorf("answers: %v", got)

@@ -83,12 +83,7 @@ func (s *Service) part(to *target, part int) prometheus.Observer {
 }
 
 // TryFailed counts a try that has failed at a cluster. Its call may yet succeed.
-func (s *Service) TryFailed(t *table.Table, c federation.ClusterName, p Protocol, by table.Source) {
-	s.TryFailedWith(t, c, p, by, table.Failure{})
-}
-
-// TryFailedWith is TryFailed for a try of which more is known.
-func (s *Service) TryFailedWith(t *table.Table, c federation.ClusterName, p Protocol, by table.Source, how table.Failure) {
+func (s *Service) TryFailed(t *table.Table, c federation.ClusterName, p Protocol, by table.Source, how table.Failure) {
 	to, now := s.target(t, c, p), s.requests.now()
 	to.mu.Lock()
 	defer to.mu.Unlock()

@@ -47,7 +47,7 @@ func TestAStreamIsResetWhenItsNearEndIsDead(t *testing.T) {
 	ours, theirs := net.Pipe()
 	opener := New(ours, Config{Dialer: true, Instance: "gw", Cluster: "us", Peer: "eu"}, Hooks{}, now)
 	serves := New(theirs, Config{Instance: "gw", Cluster: "eu", Peer: "us"}, Hooks{OnOpen: func(in *Incoming) {
-		if in.Accept() == nil {
+		if in.Accept(0) == nil {
 			_, _ = in.Relay(endpoint)
 		}
 	}}, now)

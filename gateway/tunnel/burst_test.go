@@ -106,25 +106,28 @@ func TestFailedDialSpeaksForAllWhoWaited(t *testing.T) {
 	})
 }
 
-func TestWaiterTakesTheTunnelThatIsFreeFirst(t *testing.T) {
+func TestWaitersShareTheTunnelThatIsReadyFirst(t *testing.T) {
 	inBubble(t, func(x *fabric) {
-		x.local = func() Local { return &quickEnd{} }
-		x.handshake = func(ctx context.Context) error { wait(ctx, time.Hour); return ctx.Err() }
-		held := []*Stream{}
-		for range 2 {
-			s, _, err := x.path.Open(x.t.Context(), Open{Port: sampleOpen.Port, Budget: time.Second})
-			if err != nil || s.Await(x.t.Context()) != nil {
-				t.Fatal(err)
+		var dials atomic.Int32
+		x.handshake = func(ctx context.Context) error {
+			if dials.Add(1) > 1 {
+				wait(ctx, time.Hour)
 			}
-			held = append(held, s)
+			return ctx.Err()
 		}
-		time.AfterFunc(50*time.Millisecond, func() { _, _ = held[0].Relay(&quickEnd{}) })
-		s, warm, err := x.path.Open(x.t.Context(), Open{Port: sampleOpen.Port, Budget: time.Second})
-		if err != nil || warm || s.t != held[0].t {
-			t.Fatalf("got %v, warm %t", err, warm)
+		x.loseTunnels()
+		var streams [5]*Stream
+		var waiters sync.WaitGroup
+		for i := range streams {
+			waiters.Go(func() { streams[i], _, _ = x.path.Open(x.t.Context(), plainOpen) })
 		}
-		held[1].Abort()
-		s.Abort()
+		waiters.Wait()
+		for _, s := range streams {
+			if s == nil || s.t != streams[0].t {
+				t.Fatalf("the streams %v are not on one tunnel", streams)
+			}
+			s.Abort()
+		}
 	})
 }
 
@@ -133,7 +136,8 @@ func TestClientsThatWaitForATunnelAreLoad(t *testing.T) {
 	inBubble(t, func(x *fabric) {
 		x.handshake = func(ctx context.Context) error { wait(ctx, time.Hour); return ctx.Err() }
 		ctx, cancel := context.WithCancel(x.t.Context())
-		for range 12 { // two tunnels are warm
+		x.loseTunnels()
+		for range 12 {
 			x.working.Go(func() {
 				if s, _, err := x.path.Open(ctx, Open{Port: sampleOpen.Port, Budget: time.Second}); err == nil {
 					<-ctx.Done()
@@ -142,8 +146,8 @@ func TestClientsThatWaitForATunnelAreLoad(t *testing.T) {
 			})
 		}
 		synctest.Wait()
-		if v := x.path.View(); v.Waiting != 10 || v.Load() != 12 {
-			t.Errorf("%d clients wait, and the load is %d, want 10 and 12", v.Waiting, v.Load())
+		if v := x.path.View(); v.Waiting != 12 || v.Load() != 12 {
+			t.Errorf("%d clients wait, and the load is %d, want 12 and 12", v.Waiting, v.Load())
 		}
 		cancel()
 		synctest.Wait()
@@ -179,9 +183,7 @@ func TestFullPeerIsNotHammeredWithHandshakes(t *testing.T) {
 func TestLivePeerThatTakesNoDialsIsGivenUpAfterAWhile(t *testing.T) {
 	inBubble(t, func(x *fabric) {
 		x.handshake = func(ctx context.Context) error { wait(ctx, time.Hour); return ctx.Err() }
-		for range 2 {
-			x.open(newSink())
-		}
+		x.loseTunnels()
 		began := x.now()
 		_, _, err := x.path.Open(x.t.Context(), Open{Port: sampleOpen.Port, Budget: time.Second})
 		var late *dialer.TimeoutError

@@ -3,7 +3,6 @@ package tunnel
 import (
 	"errors"
 	"fmt"
-	"sync/atomic"
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/access"
@@ -27,11 +26,6 @@ func decodeCaller(d *decoder) access.Caller {
 
 // PeerCluster is the cluster that the certificate at the other end names.
 func (s *Stream) PeerCluster() federation.ClusterName { return s.t.cfg.Peer }
-
-// Verbatim is a mark for the stream's acceptor.
-//
-// Deprecated: the gateway no longer sets it.
-func (s *Stream) Verbatim() *atomic.Bool { return &s.verbatim }
 
 // Caller is the client's identity, as the stream's opener has last stated it.
 func (s *Stream) Caller() access.Caller {

@@ -17,8 +17,6 @@ const (
 	creditLen = 4
 	// maxCredit is far more than any window. A peer that grants more has lost count.
 	maxCredit = 1 << 30
-	// noCredit stands for the credit of a stream on a tunnel that is not shared.
-	noCredit = math.MaxInt64 / 2
 	// maxUnsentLocal is how much of a stream's bulk waits in the kernel for a local end that does not
 	// read. Without it the kernel would take megabytes, and the stream's window would grow for them.
 	maxUnsentLocal = 256 << 10
@@ -36,21 +34,10 @@ func appendCount(b []byte, t Type, id uint32, n int64) []byte {
 	return AppendFrame(b, t, id, payload[:])
 }
 
-// adopt sets a stream up for the kind of its tunnel. With widen it returns credit to grant at once.
-// The caller holds the stream's lock, or is the only one who knows the stream.
-func (s *Stream) adopt(shared, widen bool) (grant int64) {
-	switch {
-	case !shared:
-		s.credit.Store(noCredit)
-		s.changed.Broadcast()
-	case !s.ended:
-		s.window.Open(s.t.cfg.Budget)
-		s.inbox.Budget = s.t.cfg.Budget
-		if widen {
-			return s.window.First(s.expectedSoon())
-		}
-	}
-	return 0
+// openWindow gives a new stream its first credit. The caller is the only one who knows the stream.
+func (s *Stream) openWindow() {
+	s.window.Open(s.t.cfg.Budget)
+	s.inbox.Budget = s.t.cfg.Budget
 }
 
 // grant gives the peer credit. The caller holds the stream's lock, which it gives up.
@@ -107,7 +94,7 @@ func (s *Stream) takeCredit(n int) (int, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for s.credit.Load() <= 0 && !s.ended {
-		if s.complained || !s.t.shared.Load() {
+		if s.complained {
 			s.changed.Wait()
 			continue
 		}

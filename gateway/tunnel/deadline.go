@@ -10,8 +10,7 @@ import (
 // MaxDrain is the longest grace period that a DRAIN frame announces.
 const MaxDrain = 24 * time.Hour
 
-// deadlineLen is the size of a DRAIN frame's payload, which holds the milliseconds until the deadline. Release 0.6.0 neither
-// sends nor reads the payload.
+// deadlineLen is the size of a DRAIN frame's payload, which holds the milliseconds until the deadline.
 const deadlineLen = 4
 
 // DrainWithin asks the peer to open no more streams, and announces how long the open ones may continue. A later call

@@ -69,7 +69,7 @@ func (p *Path) dial(ctx context.Context, purpose Purpose, hooks Hooks) (*Tunnel,
 		return nil, err
 	}
 	p.prober.Heard(p.deps.Now()) // the handshake is the gateway's own, not its host's
-	cfg := Config{Dialer: true, Instance: p.cfg.Instance, Cluster: p.cfg.Cluster, Purpose: purpose, Peer: p.key.Cluster, Via: p.key.Via, Pods: p.deps.Pods, UDP: p.deps.UDP, HTTP: p.deps.HTTP, CPU: p.deps.CPU}
+	cfg := Config{Dialer: true, Instance: p.cfg.Instance, Cluster: p.cfg.Cluster, Purpose: purpose, Peer: p.key.Cluster, Via: p.key.Via, CPU: p.deps.CPU}
 	if purpose == ForData {
 		cfg.Budget, cfg.LossyCongestion, cfg.KeepSilent = p.deps.Budget, p.cfg.LossyCongestion, p.cfg.KeepSilent
 	}
@@ -85,9 +85,8 @@ func (p *Path) dial(ctx context.Context, purpose Purpose, hooks Hooks) (*Tunnel,
 func (p *Path) dialData(ctx context.Context) (*pooled, error) {
 	p.ask() // a path that was cold has something to look after again
 	t, err := p.dial(ctx, ForData, Hooks{
-		OnHello: func(t *Tunnel, h Hello) {
+		OnHello: func(t *Tunnel, _ Hello) {
 			p.dialer.Accepted()
-			p.expect(t, h)
 			p.pool.Greeted((*pooled)(t))
 		},
 		OnOpen:  func(in *Incoming) { p.pool.Lent((*pooled)(in.t)); p.deps.OnOpen(in) },
@@ -115,13 +114,9 @@ func (p *Path) dialData(ctx context.Context) (*pooled, error) {
 	return (*pooled)(t), nil
 }
 
-// expect tells the pool what the peer's next tunnels will be.
-func (p *Path) expect(_ *Tunnel, h Hello) { p.pool.Expect(h.Shares && p.deps.Budget != nil) }
-
 // dialBeats makes a connection for the prober.
 func (p *Path) dialBeats(ctx context.Context, tell prober.Events) (prober.Conn, error) {
 	t, err := p.dial(ctx, ForBeats, Hooks{
-		OnHello: p.expect,
 		OnPong:  func(_ *Tunnel, rtt time.Duration) { tell.Pong(rtt) },
 		OnDrain: func(*Tunnel) { tell.Drain() },
 	})

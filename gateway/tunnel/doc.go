@@ -2,19 +2,19 @@
 // connections between two gateways.
 //
 // It owns the frames, the life of a stream, and the Path to each peer gateway, which joins a pool of
-// tunnels, a dialer and a prober (internal/). In wire version 2 many streams share a tunnel, each
-// with credit of its own; a version 1 tunnel carries one at a time. It leaves to others who may call
+// tunnels, a dialer and a prober (internal/). Many streams share a data tunnel, each
+// with credit of its own; a heartbeat connection carries none. It leaves to others who may call
 // (gateway/ingress), where to go (gateway/balance) and when to try again elsewhere (gateway/internal/upstream).
 //
 // A Tunnel, a Stream, a Path and a Set may be used from any goroutine. Run of each blocks until
 // everything it started has ended.
 //
 // Invariants:
-//  1. A tunnel is shared only if the HELLOs of both ends say so. Otherwise at most one stream holds it,
-//     and when both ends open at once the dialer's stream wins.
+//  1. A tunnel ends if the peer's HELLO is below federation.MinLevel. Until that HELLO, it carries at most
+//     one stream.
 //  2. A stream's receiver sees a clean end only after the sender's FIN and all bytes before it.
 //     Every other end is a reset.
-//  3. The goroutine that reads a tunnel never waits to write to it and, on a shared tunnel, never
+//  3. The goroutine that reads a tunnel never waits to write to it, and never
 //     waits for a stream's local end.
 //  4. No clock is compared with another machine's: lateness is what a frame took
 //     beyond the fastest frame seen lately on the same tunnel.

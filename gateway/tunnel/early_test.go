@@ -34,7 +34,7 @@ func offer(t *testing.T, f func(s *Stream, in *Incoming, dialled chan struct{}, 
 			offered <- in
 			select {
 			case <-dialled:
-				_ = in.Accept()
+				_ = in.Accept(0)
 				_, _ = in.Relay(endpoint)
 			case <-in.Done():
 			}

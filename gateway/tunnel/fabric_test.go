@@ -26,7 +26,7 @@ type fabric struct {
 	path  *Path
 	start time.Time
 	local func() Local // what the peer serves streams with
-	// ours is the path's, theirs the peer's; nil is a peer of wire version 1.
+	// ours is the path's, theirs the peer's.
 	ours, theirs *Budget
 	changes      []string // only read when the bubble is still
 	// handshake is what the peer does for each connection; nil costs it nothing.
@@ -72,27 +72,13 @@ func (e end) Write(p []byte) (int, error) {
 	}
 }
 
-// inBubble runs f with a path that is up, to a peer of wire version 1.
-func inBubble(t *testing.T, f func(*fabric)) {
-	t.Helper()
-	withPeer(t, false, f)
-}
-
-// withSharing is inBubble with a peer of wire version 2.
-func withSharing(t *testing.T, f func(*fabric)) {
-	t.Helper()
-	withPeer(t, true, f)
-}
-
 func newBudget() *Budget { return NewBudget(func() int64 { return 64 << 20 }) }
 
-func withPeer(t *testing.T, shares bool, f func(*fabric)) {
+// inBubble runs f with a path that is up.
+func inBubble(t *testing.T, f func(*fabric)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		x := &fabric{t: t, start: time.Now(), local: func() Local { return newSink() }, ours: newBudget()}
-		if shares {
-			x.theirs = newBudget()
-		}
+		x := &fabric{t: t, start: time.Now(), local: func() Local { return newSink() }, ours: newBudget(), theirs: newBudget()}
 		cfg := DefaultPathConfig()
 		cfg.Instance, cfg.Cluster = "gw", "us"
 		x.path = NewPath(Key{Cluster: "peer", Instance: "gw"}, cfg, PathDeps{
@@ -154,7 +140,7 @@ func (x *fabric) dial(ctx context.Context, _ Key) (net.Conn, error) {
 	c.far = New(end{far, c.stalled, nil}, Config{Instance: "gw", Cluster: "peer", Peer: "us", Budget: x.theirs}, Hooks{
 		OnHello: func(_ *Tunnel, h Hello) { x.mu.Lock(); c.purpose = h.Purpose; x.mu.Unlock() },
 		OnOpen: func(in *Incoming) {
-			if in.Accept() == nil {
+			if in.Accept(0) == nil {
 				_, _ = in.Relay(x.local())
 			}
 		},
@@ -190,6 +176,14 @@ func (x *fabric) live(p Purpose) []*pipe {
 // idle lists the path's data tunnels that carry nothing.
 func (x *fabric) idle() []*Tunnel {
 	return slices.DeleteFunc(x.path.dialled.appendTo(nil), func(t *Tunnel) bool { return t.cfg.Purpose != ForData || !t.Idle() })
+}
+
+// loseTunnels closes all data tunnels, so that the next stream has to wait for a dial.
+func (x *fabric) loseTunnels() {
+	for _, c := range x.live(ForData) {
+		c.far.Close(ErrClosed)
+	}
+	synctest.Wait()
 }
 
 // stallAll stalls all that stands or is being dialled: the way is dead.

@@ -16,7 +16,7 @@ import (
 // minor version may add some.
 type Type uint8
 
-// The frames of wire version 1.
+// The frames of every tunnel.
 const (
 	TypeHello  Type = 1
 	TypeOpen   Type = 2
@@ -30,7 +30,7 @@ const (
 	TypePong   Type = 10
 )
 
-// The frames that wire version 2 adds. They are sent on shared tunnels only.
+// The frames that only data tunnels have.
 const (
 	// TypeCredit lets the peer send so many more bytes on a stream.
 	TypeCredit Type = 11
@@ -47,8 +47,7 @@ const (
 )
 
 const (
-	// Version is what HELLO carries, and the ALPN says. Released peers refuse any other, so wire
-	// version 2 is announced by Hello.Shares instead.
+	// Version is what HELLO carries, and the ALPN says. Peers refuse any other: what they understand is told by Hello.Level.
 	Version = 1
 	// HeaderLen is the length of a frame's header: type (1), payload length (3),
 	// stream (4), big-endian.
@@ -117,7 +116,6 @@ const (
 	NoEndpoint Reason = 2
 	Overloaded Reason = 3
 	Draining   Reason = 4
-	Busy       Reason = 5
 	Expired    Reason = 6
 	Full       Reason = 7
 	// Dedicated refuses a request's stream only: the service's pods need a connection for each client.
@@ -157,35 +155,28 @@ type Hello struct {
 	Sent     time.Duration // sender's monotonic clock, microsecond resolution
 	Instance string        // the sender's replica name
 	Cluster  federation.ClusterName
-	// Resumes says that the sender takes tunnels that resume the session of a beat connection. Only
-	// the first release does.
-	Resumes bool
-	// Pods says that the sender connects a stream to the pod that its OPEN names.
-	Pods bool
-	// UDP says that the sender takes streams to UDP ports.
-	UDP bool
-	// Shares says that the sender speaks wire version 2: many streams on the tunnel, each with credit.
-	Shares bool
-	// HTTP says that the sender takes streams that carry one HTTP request each.
-	HTTP bool
-	// Sizes says that the sender knows HTTPRequest.Complete and Open.Upload.
-	Sizes bool
+	// Level is the sender's protocol level.
+	Level federation.Level
 }
 
-// HELLO's flags are in a byte behind its names, which is left out where it would be 0.
+// HELLO has a byte of capability flags behind its names, and then the level. Release 0.9.0 reads only the flags.
 const (
-	flagResumes = 1
-	flagPods    = 2
-	flagShares  = 4
-	flagUDP     = 8
-	flagHTTP    = 16
-	flagSizes   = 32
+	// heartbeatFlags stand for named pods, UDP and HTTP requests.
+	heartbeatFlags = 2 | 8 | 16
+	// dataFlags add that streams share the tunnel, and that OPEN tells sizes.
+	dataFlags = heartbeatFlags | 4 | 32
 )
+
+func (p Purpose) flags() byte {
+	if p == ForBeats {
+		return heartbeatFlags
+	}
+	return dataFlags
+}
 
 // Open asks for a stream to a service port.
 type Open struct {
-	// Port is a TCP or a UDP port. A UDP port is sent only to a peer whose HELLO has UDP: others
-	// would take it for the TCP port of that number.
+	// Port is a TCP or a UDP port.
 	Port federation.ServicePort
 	// Budget is how long the opener will wait for the answer; later it has gone
 	// elsewhere, and the acceptor must not serve it. Millisecond resolution.
@@ -196,10 +187,9 @@ type Open struct {
 	// Client is the address of whom the stream is for; invalid is unknown.
 	Client netip.AddrPort
 	// Pod names the one pod of a headless service that may take the stream; empty is any
-	// endpoint. It is sent only to a peer whose HELLO has Pods: others would ignore it.
+	// endpoint.
 	Pod string
-	// HTTP makes the stream carry one request. It is sent only to a peer whose HELLO has HTTP: others would
-	// pass the stream's records to a pod.
+	// HTTP makes the stream carry one request.
 	HTTP HTTPRequest
 	// Caller is the client's identity in the opener's cluster; zero is unknown. It follows those on the wire,
 	// where a peer that does not know it skips it.
@@ -214,7 +204,7 @@ type Open struct {
 	// Movable is the stream's client if that can go elsewhere when the path is suspect. It is not sent.
 	Movable Movable
 	// Upload and Download are how many bytes the opener expects to send and to receive; 0 is unknown. Each
-	// direction then starts with credit for them. Only a large request's Upload is sent, and only to a peer whose HELLO has Sizes.
+	// direction then starts with credit for them. Only a large request's Upload is sent.
 	Upload, Download int64
 	// Meter counts the stream's payload as it passes; nil counts nothing. It is not sent.
 	Meter Meter
@@ -242,27 +232,8 @@ func (h Hello) Append(b []byte) []byte {
 	b = appendClock(b, h.Sent)
 	b = appendText(b, h.Instance)
 	b = appendText(b, string(h.Cluster))
-	var flags byte
-	if h.Resumes {
-		flags |= flagResumes
-	}
-	if h.Pods {
-		flags |= flagPods
-	}
-	if h.Shares {
-		flags |= flagShares
-	}
-	if h.UDP {
-		flags |= flagUDP
-	}
-	if h.HTTP {
-		flags |= flagHTTP
-	}
-	if h.Sizes {
-		flags |= flagSizes
-	}
-	if flags != 0 {
-		b = append(b, flags)
+	if h.Level >= federation.MinLevel {
+		b = binary.BigEndian.AppendUint32(append(b, h.Purpose.flags()), uint32(h.Level))
 	}
 	return b
 }
@@ -275,9 +246,10 @@ func DecodeHello(p []byte) (_ Hello, err error) {
 	h.Instance, h.Cluster = d.text(), federation.ClusterName(d.text())
 	if len(d.rest) > 0 {
 		flags := d.byte()
-		h.Resumes, h.Pods = flags&flagResumes != 0, flags&flagPods != 0
-		h.Shares, h.UDP, h.HTTP = flags&flagShares != 0, flags&flagUDP != 0, flags&flagHTTP != 0
-		h.Sizes = flags&flagSizes != 0
+		if len(d.rest) >= 4 {
+			h.Level = federation.Level(d.uint32())
+		}
+		h.Level = federation.LevelOf(h.Level, flags&h.Purpose.flags() == h.Purpose.flags())
 	}
 	if d.bad || h.Cluster == "" || h.Instance == "" {
 		return Hello{}, fmt.Errorf("HELLO: %w", ErrBadFrame)

@@ -10,14 +10,15 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/gateway/tunnel/internal/mux"
 )
 
-// script is what a dialer of wire version 2 sends.
+// script is what a dialer sends.
 type script []byte
 
 func newScript() script {
-	return AppendFrame(nil, TypeHello, 0, Hello{Version: Version, Instance: "gw", Cluster: "peer", Shares: true}.Append(nil))
+	return AppendFrame(nil, TypeHello, 0, Hello{Version: Version, Instance: "gw", Cluster: "peer", Level: federation.CurrentLevel}.Append(nil))
 }
 
 func (s script) frame(t Type, id uint32, payload []byte) script {
@@ -118,7 +119,7 @@ func TestATunnelThatIsCutAtAnyByteEndsNoStreamShort(t *testing.T) {
 		var mu sync.Mutex
 		arrived := map[uint32]arrival{}
 		_ = play(t, whole[:cut], true, func(in *Incoming) {
-			a := arrival{err: in.Accept()}
+			a := arrival{err: in.Accept(0)}
 			if c, err := in.Conn(); err == nil {
 				a.got, a.err = io.ReadAll(c)
 			} else {
@@ -148,7 +149,7 @@ func FuzzSharedTunnel(f *testing.F) {
 	f.Add([]byte(none.frame(TypePing, 0, appendClock(nil, 1)).open(5).frame(TypeGoAway, 0, nil).frame(TypeDrain, 0, nil)))
 	f.Fuzz(func(t *testing.T, frames []byte) {
 		cause := play(t, append(newScript(), frames...), true, func(in *Incoming) {
-			if in.id%3 != 0 && in.Accept() == nil {
+			if in.id%3 != 0 && in.Accept(0) == nil {
 				_, _ = in.Relay(newMirror())
 			}
 		})

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/gateway/socket"
-	"github.com/causeway-mesh/causeway/gateway/tunnel/internal/mux"
 )
 
 // This file is a stream's way from the tunnel's reader to its local end. The reader writes to a
@@ -19,15 +18,6 @@ import (
 // resetGrace is how long the bytes that came before a reset may wait for a slow local end. An answer
 // often comes just before one, as when a server refuses an upload.
 const resetGrace = time.Second
-
-// awaitRoom makes the reader of a tunnel that is not shared wait while the inbox is full.
-func (s *Stream) awaitRoom(n int) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for !s.ended && s.inbox.Len() > 0 && s.inbox.Len()+n > mux.BaseWindow {
-		s.changed.Wait()
-	}
-}
 
 // receive takes a DATA payload. It never waits. An error ends the tunnel.
 func (s *Stream) receive(p []byte) error {

@@ -36,7 +36,7 @@ func (l *peerLag) note(now, lag time.Duration) {
 	l.lag.Store(int64(min(lag, maxPeerLag)))
 }
 
-// PeerLag is how late the peer gateway says that it is; 0 if it keeps up, or is of release 0.7.0 or earlier.
+// PeerLag is how late the peer gateway says that it is; 0 if it keeps up.
 func (p *Path) PeerLag() time.Duration {
 	lag := time.Duration(p.peerLag.lag.Load())
 	if lag == 0 || p.deps.Now()-time.Duration(p.peerLag.at.Load()) > peerLagLasts {
@@ -66,7 +66,7 @@ func (p *Path) probeLag() time.Duration {
 var ErrLagged = errors.New("a gateway was short of CPU")
 
 // AskAgain says whether the peer has refused a stream for a reason that a second OPEN would not meet.
-func AskAgain(err error) bool { return WrongTunnel(err) || errors.Is(err, ErrLagged) }
+func AskAgain(err error) bool { return errors.Is(err, ErrLagged) }
 
 // lagLen is the size of the field behind a PONG's clocks, which has the sender's lag in milliseconds unless that is 0.
 const lagLen = 4

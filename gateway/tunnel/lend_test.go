@@ -29,7 +29,7 @@ func (x *fabric) lent() (t *Tunnel, end func()) {
 	near, far := net.Pipe()
 	t = New(near, Config{Instance: "gw", Cluster: "us", Peer: "peer", Budget: x.ours}, Hooks{}, x.now)
 	peer := New(far, Config{Dialer: true, Instance: "gw", Cluster: "peer", Peer: "us", Budget: x.theirs}, Hooks{
-		OnOpen: func(in *Incoming) { _ = in.Accept(); _, _ = in.Relay(newSink()) },
+		OnOpen: func(in *Incoming) { _ = in.Accept(0); _, _ = in.Relay(newSink()) },
 	}, x.now)
 	x.working.Go(func() { _ = t.Run(context.Background()) })
 	x.working.Go(func() { _ = peer.Run(context.Background()) })

@@ -11,7 +11,6 @@ type Metrics struct {
 	dials   *prometheus.CounterVec
 	seconds *prometheus.HistogramVec
 	unknown prometheus.Counter
-	refused *prometheus.CounterVec
 	changes *prometheus.CounterVec
 }
 
@@ -28,14 +27,11 @@ func NewMetrics(reg prometheus.Registerer) *Metrics {
 		unknown: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "causeway_tunnel_unknown_frames_total", Help: "Frames of a type that this version does not know, skipped.",
 		}),
-		refused: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "causeway_tunnel_resumptions_refused_total", Help: "Deprecated: never counted, because no tunnel resumes a TLS session.",
-		}, []string{"cluster"}),
 		changes: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "causeway_tunnel_path_changes_total", Help: "Changes of a path's state, by peer cluster and new state.",
 		}, []string{"cluster", "state"}),
 	}
-	reg.MustRegister(m.dials, m.seconds, m.unknown, m.refused, m.changes)
+	reg.MustRegister(m.dials, m.seconds, m.unknown, m.changes)
 	return m
 }
 

@@ -15,11 +15,7 @@ func (t *Tunnel) Open(o Open) (*Stream, error) { return t.open(o, nil, nil) }
 
 // open sends as much of early along with OPEN as needs no waiting.
 func (t *Tunnel) open(o Open, early []byte, p *Path) (*Stream, error) {
-	h, _ := t.Peer()
-	if err := h.supports(o); err != nil {
-		return nil, cmp.Or(t.Err(), err) // it may have ended before HELLO
-	}
-	if !h.Sizes || t.cfg.Budget == nil || o.HTTP.Version == 0 {
+	if o.HTTP.Version == 0 {
 		o.HTTP.Complete, o.Upload = false, 0
 	}
 	s := newStream(t)
@@ -42,11 +38,10 @@ func (t *Tunnel) open(o Open, early []byte, p *Path) (*Stream, error) {
 	s.id, o.Sent, o.claim = t.streams.ids.Next(), t.now(), t.claim(s, o.Upload)
 	frames := o.appendFrame(buf[:0], s.id)
 	s.credit.Add(-int64(len(early)))
-	if t.cfg.Budget == nil || t.peer.Load() != nil { // else the peer's HELLO will tell
-		frames = appendCredit(frames, s.id, s.adopt(t.shared.Load(), true)) // nobody else knows s yet
-	}
+	s.openWindow() // nobody else knows s yet
+	frames = appendCredit(frames, s.id, s.window.First(s.expectedSoon()))
 	if len(early) > 0 {
-		frames, t.probe.data = AppendFrame(frames, TypeData, s.id, early), true
+		frames = AppendFrame(frames, TypeData, s.id, early)
 		s.countSent(len(early))
 	}
 	t.streams.add(s)
@@ -61,6 +56,9 @@ func (t *Tunnel) open(o Open, early []byte, p *Path) (*Stream, error) {
 }
 
 func (t *Tunnel) onOpen(now time.Duration, h Header, payload []byte) error {
+	if !t.shared.Load() {
+		return fmt.Errorf("%w: OPEN on a heartbeat connection", errProtocol)
+	}
 	req, err := DecodeOpen(payload)
 	if err != nil {
 		return err
@@ -68,23 +66,14 @@ func (t *Tunnel) onOpen(now time.Duration, h Header, payload []byte) error {
 	s := newStream(t)
 	s.id, s.port, s.incoming, s.state.Phase = h.Stream, req.Port, true, mux.Offered
 	s.request, s.caller, s.silenceTimeout = req.HTTP.Version != 0, req.Caller, req.SilenceTimeout
-	s.complete, s.expected = req.HTTP.Complete && t.shared.Load(), req.Upload
+	s.complete, s.expected = req.HTTP.Complete, req.Upload
 
 	t.mu.Lock()
-	rival, err := t.rival(h.Stream)
-	if err = cmp.Or(t.err, err, t.streams.admit(h.Stream)); err != nil {
+	if err = cmp.Or(t.err, t.streams.admit(h.Stream)); err != nil {
 		t.mu.Unlock()
 		return err
 	}
-	if rival != nil && t.cfg.Dialer {
-		t.mu.Unlock()
-		t.queue(nackFrame(h.Stream, Busy))
-		return nil
-	}
-	if rival != nil {
-		t.streams.remove(rival)
-	}
-	s.adopt(t.shared.Load(), false)
+	s.openWindow()
 	t.streams.add(s)
 	if err := t.reserves.granted.Claim(&s.window, req.claim); err != nil {
 		t.mu.Unlock()
@@ -93,9 +82,6 @@ func (t *Tunnel) onOpen(now time.Duration, h Header, payload []byte) error {
 	t.streams.unanswered++
 	in := &Incoming{Stream: s, Request: req, Lateness: t.floor.late(now, req.Sent), received: now}
 	t.mu.Unlock()
-	if rival != nil {
-		rival.end(&NackError{Reason: Busy})
-	}
 	t.work.Add(1)
 	if cpu := t.cfg.CPU; cpu != nil && !cpu.TryStart(in) {
 		cpu.Enqueue(in, func(start bool) { t.dispatch(in, start) })
@@ -108,21 +94,6 @@ func (t *Tunnel) onOpen(now time.Duration, h Header, payload []byte) error {
 // dispatch has a worker serve a stream, or refuse one that there is no CPU time for.
 func (t *Tunnel) dispatch(in *Incoming, start bool) {
 	t.cfg.Workers.Go(func() { t.serve(in, start); t.work.Done() })
-}
-
-// rival is the stream of ours that the peer's OPEN has crossed on a tunnel that is not shared. The
-// caller holds the lock.
-func (t *Tunnel) rival(id uint32) (*Stream, error) {
-	if t.shared.Load() {
-		return nil, nil
-	}
-	for _, s := range t.streams.byID {
-		if s.state.Phase != mux.Opening {
-			return nil, fmt.Errorf("%w: OPEN of stream %d while stream %d is open", errProtocol, id, s.id)
-		}
-		return s, nil
-	}
-	return nil, nil
 }
 
 // serve runs the owner's hook and makes sure that the stream does not outlive it.
@@ -177,21 +148,19 @@ func (in *Incoming) awaitsAnswer() error {
 	return nil
 }
 
-// Accept tells the opener that an endpoint has taken the connection.
-func (in *Incoming) Accept() error { return in.accept(nil) }
-
-// AcceptAt is Accept that names the pod, for the cookie of a user's session. An opener that does not know the field skips it.
-func (in *Incoming) AcceptAt(pod uint32) error {
-	return in.accept(binary.BigEndian.AppendUint32(nil, pod))
-}
-
 // podIDLen is the length of OPENED's payload, if it has one.
 const podIDLen = 4
 
 // SessionPod is the pod that the peer has named with its acceptance, which must have come; 0 is none.
 func (s *Stream) SessionPod() uint32 { return s.sessionPod }
 
-func (in *Incoming) accept(payload []byte) error {
+// Accept tells the opener that an endpoint has taken the connection. pod names it for the cookie of a user's session; 0 names none.
+func (in *Incoming) Accept(pod uint32) error {
+	var id [podIDLen]byte
+	payload := id[:0]
+	if pod != 0 {
+		payload = binary.BigEndian.AppendUint32(payload, pod)
+	}
 	t := in.t
 	var grant int64
 	expected := in.expectedSoon()
@@ -207,7 +176,7 @@ func (in *Incoming) accept(payload []byte) error {
 		t.mu.Unlock()
 		return err
 	}
-	if expected > 0 && t.shared.Load() {
+	if expected > 0 {
 		frames = appendCredit(frames, 0, t.reserves.granted.Refill(t.cfg.Budget, expected))
 	}
 	in.state.Phase = mux.Open
@@ -236,22 +205,15 @@ func (in *Incoming) Refuse(nack NackError) error {
 	empty := t.streams.remove(in.Stream)
 	backlog := t.out.Queue(AppendFrame(nil, TypeNack, in.id, nack.payload()))
 	t.mu.Unlock()
-	var err error
-	if t.shared.Load() { // a peer that opens and does not read must not make us keep goroutines
-		t.flushSoon(backlog)
-	} else {
-		err = t.out.Write(nil, nil)
-	}
-	in.end(cmp.Or(err, error(&nack)))
-	if empty && err == nil {
+	t.flushSoon(backlog) // a peer that opens and does not read must not make us keep goroutines
+	in.end(&nack)
+	if empty {
 		t.emptied()
 	}
-	return err
+	return nil
 }
 
-func nackFrame(id uint32, r Reason) []byte { return AppendFrame(nil, TypeNack, id, []byte{byte(r)}) }
-
-// dialNackLen is the length of a NACK's payload that tells of a dial. Earlier releases read only its first byte.
+// dialNackLen is the length of a NACK's payload that tells of a dial.
 const dialNackLen = 4
 
 func (e *NackError) payload() []byte {

@@ -33,27 +33,25 @@ func (c pacedCPU) Move(bulk.Flow, int) {
 }
 
 func TestBytesBeforeAResetAreDeliveredThoughTheyWaitForTheirTurn(t *testing.T) {
-	for name, bubble := range map[string]func(*testing.T, func(*fabric)){"version 1": inBubble, "version 2": withSharing} {
-		bubble(t, func(x *fabric) {
-			endpoint := newSink()
-			endpoint.feed = make(chan []byte)
-			x.local = func() Local { return endpoint }
-			x.starved.Store(true)
-			c := x.connect(plainOpen)
-			defer c.Close()
-			var got []byte
-			var err error
-			read := make(chan struct{})
-			go func() { got, err = io.ReadAll(c); close(read) }()
-			sent := randomBytes(bulk.PieceSize + 3<<10)
-			for rest := sent; len(rest) > 0; rest = rest[1<<10:] {
-				endpoint.feed <- rest[:1<<10]
-				synctest.Wait()
-			}
-			_ = endpoint.Close()
-			if <-read; !bytes.Equal(got, sent) || !errors.Is(err, ErrReset) {
-				t.Errorf("%s: read %d of %d bytes, error %v", name, len(got), len(sent), err)
-			}
-		})
-	}
+	inBubble(t, func(x *fabric) {
+		endpoint := newSink()
+		endpoint.feed = make(chan []byte)
+		x.local = func() Local { return endpoint }
+		x.starved.Store(true)
+		c := x.connect(plainOpen)
+		defer c.Close()
+		var got []byte
+		var err error
+		read := make(chan struct{})
+		go func() { got, err = io.ReadAll(c); close(read) }()
+		sent := randomBytes(bulk.PieceSize + 3<<10)
+		for rest := sent; len(rest) > 0; rest = rest[1<<10:] {
+			endpoint.feed <- rest[:1<<10]
+			synctest.Wait()
+		}
+		_ = endpoint.Close()
+		if <-read; !bytes.Equal(got, sent) || !errors.Is(err, ErrReset) {
+			t.Errorf("read %d of %d bytes, error %v", len(got), len(sent), err)
+		}
+	})
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/causeway-mesh/causeway/gateway/tunnel/internal/dialer"
 	"github.com/causeway-mesh/causeway/gateway/tunnel/internal/pool"
 	"github.com/causeway-mesh/causeway/gateway/tunnel/internal/prober"
-	"github.com/causeway-mesh/causeway/gateway/tunnel/record" //nolint:staticcheck // for a deprecated field
+	//nolint:staticcheck // for a deprecated field
 )
 
 // Key names one peer gateway; another address is another path.
@@ -43,18 +43,13 @@ var (
 type PathDeps struct {
 	// Dial connects and authenticates: the certificate names the cluster of the key.
 	Dial func(ctx context.Context, k Key) (net.Conn, error)
-	// Deprecated: no session is resumed. Resume is never called.
-	Resume func(ctx context.Context, k Key, s *record.Session) (net.Conn, error)
-	// Budget lets streams share tunnels, where the peer can; nil is wire version 1.
+	// Budget is that of each tunnel's Config.
 	Budget *Budget
 	// Reserved says whether a connection has got a descriptor that is kept for others: no data
 	// tunnel may keep it, but beats. Nil is never.
 	Reserved func(net.Conn) bool
 	// OnOpen serves streams that the peer opens on tunnels that we dialled.
 	OnOpen func(*Incoming)
-	// Pods says that OnOpen honours Open.Pod, UDP that it serves UDP ports, HTTP that it honours Open.HTTP;
-	// HELLO announces each.
-	Pods, UDP, HTTP bool
 	// OnChange is told that the state has changed; it must not block.
 	OnChange func(Key, table.PathState, string)
 	// OnDegraded is told that the path has become degraded, or with zero evidence that it has recovered; it must not block.
@@ -232,8 +227,8 @@ func (p *Path) Open(ctx context.Context, o Open) (s *Stream, warm bool, err erro
 
 // OpenEarly is Open with early data in the same segment: what early returns once there is a tunnel,
 // or the part of it that need not wait. Stream.Sent says how many bytes that were. An OPEN that names a
-// pod, a UDP port or a request waits for the peer's HELLO on its tunnel, and fails with ErrPodsUnsupported,
-// ErrUDPUnsupported or ErrHTTPUnsupported unless that announces them.
+// pod, a UDP port or a request waits for the peer's HELLO on its tunnel, because a peer below
+// federation.MinLevel would take it for a plain TCP stream.
 func (p *Path) OpenEarly(ctx context.Context, o Open, early func() []byte) (s *Stream, warm bool, err error) {
 	p.use()
 	p.answers.opening.Add(1) // until the stream is answered
@@ -252,8 +247,8 @@ func (p *Path) OpenEarly(ctx context.Context, o Open, early func() []byte) (s *S
 			o.Budget += 2 * max(0, p.RTT()-rtt) // the link may have proved slow during the wait
 		}
 		t := (*Tunnel)(from)
-		if o.needsHello() {
-			if err = t.awaitSupport(ctx, o); unsupported(err) || err != nil && ctx.Err() != nil {
+		if o.Pod != "" || o.Port.Protocol == federation.UDP || o.HTTP.Version != 0 {
+			if err = t.awaitHello(ctx); err != nil && ctx.Err() != nil {
 				p.giveBack(t)
 				break
 			}
@@ -262,7 +257,7 @@ func (p *Path) OpenEarly(ctx context.Context, o Open, early func() []byte) (s *S
 			p.batch.begin(o, t, p.deps.Now)
 			return s, warm, nil
 		}
-		// It has ended or is going, or the peer has opened first: the next one.
+		// It has ended or is going: the next one.
 		again = (warm || errors.Is(err, errBusy)) && ctx.Err() == nil
 	}
 	p.answers.opening.Add(-1)

@@ -101,17 +101,15 @@ func TestDialsThatWorkAgainAreExpectedAgain(t *testing.T) {
 func TestNoDataTunnelKeepsAReservedDescriptor(t *testing.T) {
 	inBubble(t, func(x *fabric) {
 		x.path.deps.Reserved = func(net.Conn) bool { return true }
-		for range 2 {
-			x.open(newSink()) // on what was warm
-		}
+		x.loseTunnels()
 		if _, _, err := x.path.Open(x.t.Context(), Open{Port: sampleOpen.Port, Budget: time.Second}); !errors.Is(err, errReserved) {
-			t.Errorf("a third one: %v", err)
+			t.Errorf("a new one: %v", err)
 		}
 		x.live(ForBeats)[0].stall()
 		time.Sleep(timeOfSilence + 3*oneWay)
 		synctest.Wait()
-		if beats, data := len(x.live(ForBeats)), len(x.live(ForData)); beats != 2 || data != 2 {
-			t.Errorf("%d beats and %d data tunnels stand, want two each", beats, data)
+		if beats, data := len(x.live(ForBeats)), len(x.live(ForData)); beats != 2 || data != 0 {
+			t.Errorf("%d beats and %d data tunnels stand, want two beats alone", beats, data)
 		}
 	})
 }
@@ -189,12 +187,10 @@ func TestSignsOfDeath(t *testing.T) {
 		"nothing was asked":            {func(s *signs) { s.sent = 0 }, false},
 		"asked just now":               {func(s *signs) { s.sent = s.now - timeout/2 }, false},
 		"bytes have come":              {func(s *signs) { s.heard = s.now - timeout/2 }, false},
-		"we do not read":               {func(s *signs) { s.delivering = true }, false},
-		"the peer may not read":        {func(s *signs) { s.clogged = true }, false},
 		"its kernel has everything":    {func(s *signs) { s.acknowledged = true }, false},
 		"and nobody has read it since": {func(s *signs) { s.acknowledged, s.now = true, s.sent+lateFor }, true},
-		"not even its kernel answers":  {func(s *signs) { s.clogged, s.unacknowledged = true, timeout }, true},
-		"its kernel has just done so":  {func(s *signs) { s.clogged, s.unacknowledged = true, timeout/2 }, false},
+		"not even its kernel answers":  {func(s *signs) { s.heard, s.unacknowledged = s.now, timeout }, true},
+		"its kernel has just done so":  {func(s *signs) { s.heard, s.unacknowledged = s.now, timeout/2 }, false},
 	} {
 		s := silent
 		c.change(&s)

@@ -5,10 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
-	"slices"
 	"time"
 
+	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/gateway/tunnel/internal/mux"
 	"github.com/causeway-mesh/causeway/gateway/tunnel/internal/tcpinfo"
 )
@@ -76,7 +75,7 @@ func (t *Tunnel) readFrame() error {
 	return t.onOther(h, payload)
 }
 
-// onOther takes the frames of wire version 2, and skips what this version does not know.
+// onOther takes the frames of data tunnels, and skips what this version does not know.
 func (t *Tunnel) onOther(h Header, payload []byte) error {
 	switch shared := t.shared.Load(); {
 	case shared && h.Type == TypeGoAway:
@@ -104,24 +103,20 @@ func (t *Tunnel) onHello(now time.Duration, payload []byte) error {
 	if hello.Version != Version || hello.Cluster != t.cfg.Peer {
 		return fmt.Errorf("%w: version %d, cluster %q instead of %q", ErrHello, hello.Version, hello.Cluster, t.cfg.Peer)
 	}
+	if hello.Level < federation.MinLevel {
+		return ErrOutdated
+	}
 	t.greeted = true
 	_ = t.conn.SetReadDeadline(time.Time{})
-	shared := hello.Shares && t.cfg.Budget != nil
+	shared := hello.Purpose == ForData && t.cfg.Purpose == ForData
 	t.mu.Lock()
 	t.floor.sample(now, hello.Sent)
 	t.floor.doubt = t.cfg.Handshake + now - t.born
 	t.shared.Store(shared)
 	t.peer.Store(&hello)
-	early := slices.Collect(maps.Values(t.streams.byID))
 	t.mu.Unlock()
 	if shared {
 		tcpinfo.LimitUnsent(t.conn, maxUnsent)
-	}
-	if t.cfg.Budget != nil {
-		for _, s := range early { // one at most, opened before anybody knew what the tunnel is
-			s.mu.Lock()
-			s.grant(s.adopt(shared, true))
-		}
 	}
 	close(t.hello)
 	if t.hooks.OnHello != nil {
@@ -228,9 +223,6 @@ func (t *Tunnel) onData(h Header, payload []byte) error {
 	if s == nil {
 		return err
 	}
-	if !t.shared.Load() { // there is no credit: TCP's own flow control slows the sender
-		t.deliver(func() { s.awaitRoom(len(payload)) })
-	}
 	t.noteData(len(payload))
 	return s.receive(payload)
 }
@@ -253,7 +245,7 @@ func (t *Tunnel) onFin(h Header) error {
 	return nil
 }
 
-// onReset ends one stream of a shared tunnel, and any other tunnel as a whole.
+// onReset ends one stream.
 func (t *Tunnel) onReset(h Header, payload []byte) error {
 	cause := ErrReset
 	if len(payload) > 0 && Reason(payload[0]) == Denied {
@@ -261,10 +253,7 @@ func (t *Tunnel) onReset(h Header, payload []byte) error {
 	}
 	t.mu.Lock()
 	s, err := t.streams.find(h)
-	if s != nil && !t.shared.Load() {
-		err = ErrReset
-	}
-	if s == nil || err != nil {
+	if s == nil {
 		t.mu.Unlock()
 		return err
 	}

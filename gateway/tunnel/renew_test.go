@@ -1,7 +1,6 @@
 package tunnel
 
 import (
-	"errors"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -42,7 +41,8 @@ func TestReviewLetsStreamsOutliveACertificateThatWasRenewed(t *testing.T) {
 		if n := Review([]*Tunnel{s.t, free}, func(*Tunnel) error { return ErrOld }); n != 0 {
 			t.Errorf("%d tunnels count as refused", n)
 		}
-		if s.t.Err() != nil || !errors.Is(free.Err(), ErrOld) {
+		time.Sleep(time.Second) // a free tunnel ends once its peer knows of the GOAWAY
+		if synctest.Wait(); s.t.Err() != nil || free.Err() == nil {
 			t.Errorf("the stream's tunnel: %v; the free one: %v", s.t.Err(), free.Err())
 		}
 	})

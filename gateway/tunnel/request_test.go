@@ -51,14 +51,6 @@ func TestFreshInOpenIsAsDocumented(t *testing.T) {
 	}
 }
 
-func TestOnlyAPeerThatAnnouncesItIsSentARequest(t *testing.T) {
-	for h, want := range map[Hello]error{{HTTP: true, Shares: true}: nil, {HTTP: true}: ErrHTTPUnsupported, {Shares: true}: ErrHTTPUnsupported} {
-		if err := h.supports(requestOpen); !errors.Is(err, want) {
-			t.Errorf("%+v: %v", h, err)
-		}
-	}
-}
-
 func TestABatchEndsWithAPauseOrWithBulk(t *testing.T) {
 	var now time.Duration
 	clock := func() time.Duration { return now }

@@ -36,9 +36,8 @@ type longLink struct {
 	think        time.Duration
 }
 
-// overLongLink runs f, and checks that the tunnel's end leaves no credit behind. Without sizes the acceptor does
-// not announce Hello.Sizes.
-func overLongLink(t *testing.T, sizes bool, f func(*longLink)) {
+// overLongLink runs f, and checks that the tunnel's end leaves no credit behind.
+func overLongLink(t *testing.T, f func(*longLink)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		l, began := &longLink{t: t, ours: newBudget(), theirs: newBudget()}, time.Now()
@@ -47,15 +46,12 @@ func overLongLink(t *testing.T, sizes bool, f func(*longLink)) {
 		conn := func(in, out *lane) net.Conn {
 			return countedWrites{&lossy{in: in, out: out, done: make(chan struct{})}, &l.writes}
 		}
-		l.near = New(conn(back, there), Config{Dialer: true, Instance: "gw", Cluster: "us", Peer: "eu", HTTP: true, Budget: l.ours}, Hooks{}, now)
-		far := New(conn(there, back), Config{Instance: "gw", Cluster: "eu", Peer: "us", HTTP: true, Budget: l.theirs}, Hooks{OnOpen: l.serve}, now)
+		l.near = New(conn(back, there), Config{Dialer: true, Instance: "gw", Cluster: "us", Peer: "eu", Budget: l.ours}, Hooks{}, now)
+		far := New(conn(there, back), Config{Instance: "gw", Cluster: "eu", Peer: "us", Budget: l.theirs}, Hooks{OnOpen: l.serve}, now)
 		var work sync.WaitGroup
 		work.Go(func() { _ = l.near.Run(t.Context()) })
 		work.Go(func() { _ = far.Run(t.Context()) })
 		time.Sleep(longRoundTrip)
-		hello, _ := l.near.Peer()
-		hello.Sizes = hello.Sizes && sizes
-		l.near.peer.Store(&hello)
 		f(l)
 		l.near.Close(ErrClosed)
 		work.Wait()
@@ -69,7 +65,7 @@ func overLongLink(t *testing.T, sizes bool, f func(*longLink)) {
 func (l *longLink) serve(in *Incoming) {
 	c, err := in.Conn()
 	var head [8]byte
-	if err != nil || in.Accept() != nil {
+	if err != nil || in.Accept(0) != nil {
 		return
 	}
 	if _, err := io.ReadFull(c, head[:]); err != nil {
@@ -119,7 +115,7 @@ func (l *longLink) exchange(upload, download int) float64 {
 
 func TestARepeatedMessageTakesOneRoundTrip(t *testing.T) {
 	for _, size := range []int{1 << 10, mux.BaseWindow + 1, 50 << 10, 1 << 20, mux.MaxExpected} {
-		overLongLink(t, true, func(l *longLink) {
+		overLongLink(t, func(l *longLink) {
 			if trips := l.exchange(100, size); trips > 1.05 {
 				t.Errorf("a response of %d bytes takes %.2f round trips", size, trips)
 			}
@@ -133,7 +129,7 @@ func TestARepeatedMessageTakesOneRoundTrip(t *testing.T) {
 }
 
 func TestASmallRequestIsOneWriteEachWay(t *testing.T) {
-	overLongLink(t, true, func(l *longLink) {
+	overLongLink(t, func(l *longLink) {
 		before := l.writes.Load()
 		for range 10 {
 			l.exchange(100, 1<<10)
@@ -146,7 +142,7 @@ func TestASmallRequestIsOneWriteEachWay(t *testing.T) {
 }
 
 func TestASlowResponseDoesNotHoldBackTheAcceptance(t *testing.T) {
-	overLongLink(t, true, func(l *longLink) {
+	overLongLink(t, func(l *longLink) {
 		l.think = time.Second
 		began := time.Now()
 		s, c := l.open(100, 100)
@@ -157,21 +153,8 @@ func TestASlowResponseDoesNotHoldBackTheAcceptance(t *testing.T) {
 	})
 }
 
-// Such a peer waits for the opener's FIN, and would take a claim for a breach of its credit.
-func TestAPeerWithoutSizesIsServedAsBefore(t *testing.T) {
-	overLongLink(t, false, func(l *longLink) {
-		for _, upload := range []int{100, 1 << 20, 1 << 20} {
-			l.exchange(upload, 100)
-		}
-		time.Sleep(longRoundTrip)
-		if l.theirs.Promised() != 0 {
-			t.Errorf("the peer holds credit for %d bytes", l.theirs.Promised())
-		}
-	})
-}
-
 func TestAnUnusedReserveIsGivenBack(t *testing.T) {
-	overLongLink(t, true, func(l *longLink) {
+	overLongLink(t, func(l *longLink) {
 		l.exchange(1<<20, 100)
 		for sweep := range 2 * reserveSweeps {
 			if time.Sleep(time.Second); l.theirs.Lent() < 1<<20 {
@@ -186,7 +169,7 @@ func TestAnUnusedReserveIsGivenBack(t *testing.T) {
 }
 
 func TestSmallClaimsDoNotKeepALargeReserve(t *testing.T) {
-	overLongLink(t, true, func(l *longLink) {
+	overLongLink(t, func(l *longLink) {
 		l.exchange(mux.MaxExpected, 100)
 		for sweep := range 4 * reserveSweeps {
 			if trips := l.exchange(50<<10, 100); trips > 1.05 {
@@ -202,7 +185,7 @@ func TestSmallClaimsDoNotKeepALargeReserve(t *testing.T) {
 }
 
 func TestAnAcceptedStreamHoldsNoClaim(t *testing.T) {
-	overLongLink(t, true, func(l *longLink) {
+	overLongLink(t, func(l *longLink) {
 		l.exchange(1<<20, 100)
 		l.think = time.Second
 		s, c := l.open(1<<20, 100)
@@ -228,7 +211,7 @@ func TestAPeerCannotTakeMoreThanItsReserve(t *testing.T) {
 
 func TestABusyPathKeepsATunnelForEachStream(t *testing.T) {
 	const streams = 32
-	withSharing(t, func(x *fabric) {
+	inBubble(t, func(x *fabric) {
 		for round := range 2 {
 			on := map[*Tunnel]*Stream{}
 			var all []*Stream

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/causeway-mesh/causeway/gateway/tunnel/internal/tcpinfo"
-	"github.com/causeway-mesh/causeway/gateway/tunnel/record" //nolint:staticcheck // for a deprecated method
+	//nolint:staticcheck // for a deprecated method
 )
 
 // Retire asks for no more than that the streams under way may end: nothing is dialled
@@ -80,16 +80,3 @@ func (s *Stream) Leaving() bool {
 	defer s.t.mu.Unlock()
 	return s.t.leave.draining
 }
-
-// WrongTunnel says whether an error speaks against one tunnel alone, so that another one to the same
-// gateway takes the stream: the tunnel is not shared, and the peer has opened its own stream on it at
-// the same moment, which goes first.
-func WrongTunnel(err error) bool {
-	var nack *NackError
-	return errors.As(err, &nack) && nack.Reason == Busy
-}
-
-// Session is nil.
-//
-// Deprecated: no session is resumed.
-func (t *Tunnel) Session() *record.Session { return nil }

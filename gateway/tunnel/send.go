@@ -78,7 +78,6 @@ func (s *Stream) placeFrame(frame []byte) (carried bool, err error) {
 	t := s.t
 	t.mu.Lock()
 	state, holds, alone, others := s.state, t.streams.holds(s), s.alone(), len(t.streams.byID) > 1
-	t.probe.data = true
 	if s.undelivered != nil {
 		t.answerBegins(s)
 	}
@@ -149,11 +148,11 @@ func (s *Stream) sendFin() error {
 	return nil
 }
 
-// Abort resets the stream at both ends; the peer cannot serve it later. A tunnel that is not shared
-// ends with it, because nobody knows what the peer has got of it.
+// Abort resets the stream at both ends; the peer cannot serve it later. A tunnel whose peer
+// has not said HELLO ends with it.
 func (s *Stream) Abort() { s.Reset(ErrAborted) }
 
-// Reset is Abort with another cause. On a shared tunnel the peer learns of ErrDenied, and of no other.
+// Reset is Abort with another cause. The peer learns of ErrDenied, and of no other.
 func (s *Stream) Reset(cause error) {
 	t := s.t
 	var frame [HeaderLen]byte

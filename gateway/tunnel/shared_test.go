@@ -37,7 +37,7 @@ func echoed(c *Conn, data []byte) ([]byte, error) {
 }
 
 func TestABurstWaitsForNoDialAndThePoolGrowsBehindIt(t *testing.T) {
-	withSharing(t, func(x *fabric) {
+	inBubble(t, func(x *fabric) {
 		began := x.now()
 		if failed := x.burst(1000); failed != 0 || x.now() != began {
 			t.Errorf("%d clients failed, and the last one was served after %s", failed, x.now()-began)
@@ -50,7 +50,7 @@ func TestABurstWaitsForNoDialAndThePoolGrowsBehindIt(t *testing.T) {
 }
 
 func TestThePoolStopsGrowingAndShrinksWhenIdle(t *testing.T) {
-	withSharing(t, func(x *fabric) {
+	inBubble(t, func(x *fabric) {
 		var streams []*Stream
 		for range 2 * maxShared {
 			s, _ := x.open(newSink())
@@ -71,7 +71,7 @@ func TestThePoolStopsGrowingAndShrinksWhenIdle(t *testing.T) {
 }
 
 func TestAColdPathServesABurstWithItsFirstDials(t *testing.T) {
-	withSharing(t, func(x *fabric) {
+	inBubble(t, func(x *fabric) {
 		x.path.PeerBeats(&Tunnel{})
 		x.path.Heat(Cold)
 		time.Sleep(cooled())
@@ -88,7 +88,7 @@ func TestAColdPathServesABurstWithItsFirstDials(t *testing.T) {
 }
 
 func TestAStreamTakesAnEmptyTunnelElseTheQuietest(t *testing.T) {
-	withSharing(t, func(x *fabric) {
+	inBubble(t, func(x *fabric) {
 		x.noMoreDials()
 		bulk, _ := x.open(newSink())
 		quiet, _ := x.open(newSink())
@@ -107,7 +107,7 @@ func TestAStreamTakesAnEmptyTunnelElseTheQuietest(t *testing.T) {
 }
 
 func TestStreamsOnOneTunnelArriveWhole(t *testing.T) {
-	withSharing(t, func(x *fabric) {
+	inBubble(t, func(x *fabric) {
 		x.noMoreDials()
 		x.local = func() Local { return newMirror() }
 		var all sync.WaitGroup
@@ -131,7 +131,7 @@ func TestStreamsOnOneTunnelArriveWhole(t *testing.T) {
 }
 
 func TestStalledReadersHoldUpNobodyAndCostTheirWindows(t *testing.T) {
-	withSharing(t, func(x *fabric) {
+	inBubble(t, func(x *fabric) {
 		x.noMoreDials()
 		x.local = func() Local { s := newSink(); s.shut = make(chan struct{}); return s }
 		var stalled []*Stream
@@ -154,7 +154,7 @@ func TestStalledReadersHoldUpNobodyAndCostTheirWindows(t *testing.T) {
 }
 
 func TestAnIdleStreamGivesItsCreditBack(t *testing.T) {
-	withSharing(t, func(x *fabric) {
+	inBubble(t, func(x *fabric) {
 		s, _ := x.open(newSink())
 		if err := s.Early(make([]byte, 8<<20)); err != nil {
 			t.Fatal(err)
@@ -173,7 +173,7 @@ func TestAnIdleStreamGivesItsCreditBack(t *testing.T) {
 }
 
 func TestAResetEndsOneStreamOfATunnel(t *testing.T) {
-	withSharing(t, func(x *fabric) {
+	inBubble(t, func(x *fabric) {
 		x.noMoreDials()
 		var streams []*Stream
 		for range 6 {
@@ -203,7 +203,7 @@ func TestAResetEndsOneStreamOfATunnel(t *testing.T) {
 
 // net/http closes the connection of a request that is called off while its body is being written.
 func TestAFinDoesNotOvertakeData(t *testing.T) {
-	withSharing(t, func(x *fabric) {
+	inBubble(t, func(x *fabric) {
 		s, _ := x.open(newSink())
 		var writers sync.WaitGroup
 		for range 200 {
@@ -229,22 +229,20 @@ func TestAFinDoesNotOvertakeData(t *testing.T) {
 
 // A server refuses an upload: it answers, and resets the connection.
 func TestBytesBeforeAResetAreDelivered(t *testing.T) {
-	for name, bubble := range map[string]func(*testing.T, func(*fabric)){"version 1": inBubble, "version 2": withSharing} {
-		bubble(t, func(x *fabric) {
-			endpoint := newSink()
-			endpoint.feed = make(chan []byte)
-			x.local = func() Local { return endpoint }
-			c := x.connect(plainOpen)
-			defer c.Close()
-			endpoint.feed <- []byte("413")
-			synctest.Wait()
-			_ = endpoint.Close()
-			synctest.Wait()
-			if got, err := io.ReadAll(c); string(got) != "413" || !errors.Is(err, ErrReset) {
-				t.Errorf("%s: read %q, error %v", name, got, err)
-			}
-		})
-	}
+	inBubble(t, func(x *fabric) {
+		endpoint := newSink()
+		endpoint.feed = make(chan []byte)
+		x.local = func() Local { return endpoint }
+		c := x.connect(plainOpen)
+		defer c.Close()
+		endpoint.feed <- []byte("413")
+		synctest.Wait()
+		_ = endpoint.Close()
+		synctest.Wait()
+		if got, err := io.ReadAll(c); string(got) != "413" || !errors.Is(err, ErrReset) {
+			t.Errorf("read %q, error %v", got, err)
+		}
+	})
 }
 
 func TestARetiredTunnelEndsAfterItsLastStream(t *testing.T) {
@@ -253,7 +251,7 @@ func TestARetiredTunnelEndsAfterItsLastStream(t *testing.T) {
 		"the peer's is":          func(_ *fabric, _, far *Tunnel) { Review([]*Tunnel{far}, func(*Tunnel) error { return ErrOld }) },
 		"both are":               func(_ *fabric, near, far *Tunnel) { near.retire(ErrOld); far.retire(ErrOld) },
 	} {
-		withSharing(t, func(x *fabric) {
+		inBubble(t, func(x *fabric) {
 			x.local = func() Local { return newMirror() }
 			c := x.connect(plainOpen)
 			near := c.Stream().t
@@ -283,7 +281,7 @@ func TestARetiredTunnelEndsAfterItsLastStream(t *testing.T) {
 }
 
 func TestATunnelThatSwallowsAnOpenTakesNoMore(t *testing.T) {
-	withSharing(t, func(x *fabric) {
+	inBubble(t, func(x *fabric) {
 		x.noMoreDials()
 		x.open(newSink())
 		other, dead := x.open(newSink())
@@ -304,7 +302,7 @@ func TestATunnelThatSwallowsAnOpenTakesNoMore(t *testing.T) {
 }
 
 func TestAPacedStreamSlowsNoOther(t *testing.T) {
-	withSharing(t, func(x *fabric) {
+	inBubble(t, func(x *fabric) {
 		paced, _ := x.open(newSink())
 		free, err := paced.t.Open(plainOpen)
 		if err != nil || free.Await(x.t.Context()) != nil {
@@ -325,7 +323,7 @@ func TestAPacedStreamSlowsNoOther(t *testing.T) {
 }
 
 func TestOneLentTunnelServesAllWhoWait(t *testing.T) {
-	withSharing(t, func(x *fabric) {
+	inBubble(t, func(x *fabric) {
 		x.path.PeerBeats(&Tunnel{})
 		x.stallAll()
 		time.Sleep(10 * time.Second)

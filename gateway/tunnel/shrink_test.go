@@ -57,7 +57,7 @@ func TestShrinkingClosesNothingThatWouldBeDialledAgain(t *testing.T) {
 }
 
 func TestAShrunkPoolDoesNotGrowBackAtOnce(t *testing.T) {
-	withSharing(t, func(x *fabric) {
+	inBubble(t, func(x *fabric) {
 		setOf(x.path).Shrink()
 		for range 64 {
 			defer x.connect(plainOpen).Stream().Abort()

@@ -10,22 +10,14 @@ import (
 // ErrSilent ends a tunnel that has said nothing for too long, though its path lives.
 var ErrSilent = errors.New("tunnel is silent, although the peer gateway answers on other connections")
 
-// probe is the PING of Probe that is under way, and what happened since.
+// probe is the PING of Probe that is under way.
 type probe struct {
-	sent    time.Duration // our clock, whole microseconds as on the wire; 0 is none
-	clogged bool          // DATA went out before it that no PONG has covered
-	data    bool          // DATA went out since
+	sent time.Duration // our clock, whole microseconds as on the wire; 0 is none
 }
 
 // signs is what a tunnel shows at one moment.
 type signs struct {
 	now, sent, heard time.Duration // heard is when the last byte came
-	// delivering says that our own reader waits for our local end: what the peer says
-	// is there to be read, and is not.
-	delivering bool
-	// clogged says that the peer's reader may be waiting for its local end in the same
-	// way, so that it does not come to our PING. That of a shared tunnel never does.
-	clogged bool
 	// unacknowledged says for how long the peer's kernel has left bytes of ours without
 	// an acknowledgement; 0 is none, or not known.
 	unacknowledged time.Duration
@@ -38,8 +30,7 @@ type signs struct {
 // One that has thousands, and little of its processor, needs seconds to come to all of them.
 const lateFor = 15 * time.Second
 
-// dead says whether the connection no longer carries anything. A slow reader at
-// either end is not silence.
+// dead says whether the connection no longer carries anything.
 func (s signs) dead(timeout time.Duration) bool {
 	if s.sent == 0 || s.now-s.sent < timeout {
 		return false
@@ -50,7 +41,7 @@ func (s signs) dead(timeout time.Duration) bool {
 	if s.acknowledged {
 		timeout = lateFor
 	}
-	return !s.delivering && !s.clogged && s.now-max(s.sent, s.heard) >= timeout
+	return s.now-max(s.sent, s.heard) >= timeout
 }
 
 // idleProbe is how long a tunnel that carries nothing may say nothing before it is
@@ -70,14 +61,13 @@ func (t *Tunnel) Probe(timeout time.Duration) (asked bool) {
 		return false
 	}
 	if t.probe.sent == 0 {
-		t.probe = probe{sent: max(now, time.Microsecond), clogged: t.probe.data && !t.shared.Load()}
+		t.probe = probe{sent: max(now, time.Microsecond)}
 		sent := t.probe.sent
 		t.mu.Unlock()
 		t.ping(sent)
 		return true
 	}
-	s := signs{now: now, sent: t.probe.sent, heard: time.Duration(t.heard.Load()),
-		delivering: t.delivering.Load(), clogged: t.probe.clogged}
+	s := signs{now: now, sent: t.probe.sent, heard: time.Duration(t.heard.Load())}
 	t.mu.Unlock()
 	s.unacknowledged, s.acknowledged = tcpinfo.Unacknowledged(t.conn), tcpinfo.Acknowledged(t.conn)
 	if s.dead(max(timeout, 2*tcpinfo.RoundTrip(t.conn))) {
@@ -93,7 +83,7 @@ func (t *Tunnel) tend() {
 	for _, s := range t.Streams() {
 		if s.leadsNowhere() {
 			s.abortForLocal()
-		} else if t.shared.Load() {
+		} else {
 			s.releaseSurplus()
 		}
 	}
@@ -108,16 +98,8 @@ func (t *Tunnel) answered(echo time.Duration) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.probe.sent != 0 && echo >= t.probe.sent {
-		t.probe = probe{data: t.probe.data}
+		t.probe = probe{}
 	}
-}
-
-// deliver runs f, which may wait for our local end, outside the peer's silence.
-func (t *Tunnel) deliver(f func()) {
-	t.delivering.Store(true)
-	f()
-	t.heard.Store(int64(t.now()))
-	t.delivering.Store(false)
 }
 
 // readAhead is how much the reader asks of TLS at least: the frames of a small request. Each call costs a lock and a

@@ -80,7 +80,6 @@ type Stream struct {
 	pace           atomic.Pointer[rate.Limiter]
 	asked          atomic.Int64 // our clock at Ask; 0 is never
 	answered       atomic.Bool  // it no longer counts as opening
-	verbatim       atomic.Bool  // see Verbatim
 	corked         atomic.Bool  // see Conn.WriteMore
 	broke          atomic.Bool  // the local end has failed, and before the stream had ended
 

@@ -8,6 +8,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/causeway-mesh/causeway/federation"
 )
 
 // failing is a connection that breaks when the FIN is to be written.
@@ -24,7 +26,7 @@ func (f failing) Write(p []byte) (int, error) {
 
 // answering is a peer that accepts each stream, and ends its own direction at once.
 func answering(c net.Conn) {
-	_, _ = c.Write(AppendFrame(nil, TypeHello, 0, Hello{Version: Version, Instance: "gw", Cluster: "peer"}.Append(nil)))
+	_, _ = c.Write(AppendFrame(nil, TypeHello, 0, Hello{Version: Version, Instance: "gw", Cluster: "peer", Level: federation.CurrentLevel}.Append(nil)))
 	var head [HeaderLen]byte
 	for {
 		if _, err := io.ReadFull(c, head[:]); err != nil {
@@ -93,7 +95,7 @@ func TestIncomingEndsWhenItsRefusalCannotBeWritten(t *testing.T) {
 		}, func() time.Duration { return time.Since(start) + time.Second })
 		go func() { _ = tun.Run(context.Background()) }()
 		defer tun.Close(ErrClosed)
-		hello := AppendFrame(nil, TypeHello, 0, Hello{Version: Version, Instance: "gw", Cluster: "peer"}.Append(nil))
+		hello := AppendFrame(nil, TypeHello, 0, Hello{Version: Version, Instance: "gw", Cluster: "peer", Level: federation.CurrentLevel}.Append(nil))
 		if _, err := far.Write(AppendFrame(hello, TypeOpen, 1, plainOpen.Append(nil))); err != nil {
 			t.Fatal(err)
 		}

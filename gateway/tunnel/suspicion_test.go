@@ -29,7 +29,7 @@ func (x *fabric) untilSuspect() time.Duration {
 }
 
 func TestSlowAnswersDelayASuspicionOnlyOnce(t *testing.T) {
-	withSharing(t, func(x *fabric) {
+	inBubble(t, func(x *fabric) {
 		x.path.Answered(time.Second, false)
 		x.silence()
 		overdue := x.path.Overdue(floor)
@@ -41,7 +41,7 @@ func TestSlowAnswersDelayASuspicionOnlyOnce(t *testing.T) {
 }
 
 func TestAnAnsweredQuestionDoesNotHoldUpTheNext(t *testing.T) {
-	withSharing(t, func(x *fabric) {
+	inBubble(t, func(x *fabric) {
 		x.path.Answered(time.Second, false)
 		for !x.path.Question(floor) {
 			time.Sleep(time.Millisecond)
@@ -77,7 +77,7 @@ type anywhere struct{}
 func (anywhere) Elsewhere() bool { return true }
 
 func TestAStreamThatOpensJustAfterTheSuspicionIsMovedToo(t *testing.T) {
-	withSharing(t, func(x *fabric) {
+	inBubble(t, func(x *fabric) {
 		x.silence()
 		x.untilSuspect()
 		time.Sleep(20 * time.Millisecond)

@@ -30,7 +30,9 @@ var (
 	ErrReset   = errors.New("stream was reset by the peer")
 	ErrAborted = errors.New("stream was reset by us")
 	ErrHello   = errors.New("peer's HELLO does not fit its certificate")
-	errFlooded = errors.New("peer sends frames faster than it reads the replies")
+	// ErrOutdated ends a tunnel to a gateway below federation.MinLevel, which could ignore access rules and fences.
+	ErrOutdated = errors.New("the peer gateway's release is too old: run `causewayctl upgrade` in its cluster, one release at a time")
+	errFlooded  = errors.New("peer sends frames faster than it reads the replies")
 )
 
 // Budget is the memory from which a gateway's streams get credit beyond their first 16 KiB.
@@ -41,8 +43,7 @@ func NewBudget(limit func() int64) *Budget { return mux.NewBudget(limit) }
 
 // Config says what a tunnel is.
 type Config struct {
-	// Dialer is true at the end that dialled: its stream ids are odd, and it wins
-	// when both ends open at once.
+	// Dialer is true at the end that dialled: its stream ids are odd.
 	Dialer bool
 	// Instance and Cluster are ours, for HELLO.
 	Instance string
@@ -52,9 +53,7 @@ type Config struct {
 	Peer federation.ClusterName
 	// Via is the cluster that relays the tunnel; empty is none.
 	Via federation.ClusterName
-	// Pods, UDP and HTTP are for HELLO.
-	Pods, UDP, HTTP bool
-	// Budget offers the peer to share the tunnel among streams; nil is wire version 1.
+	// Budget lends its streams credit beyond their first 16 KiB; nil lends none.
 	Budget *Budget
 	// LossyCongestion is the TCP congestion control for a lossy tunnel on which several streams send bulk, if
 	// the kernel allows it. Empty keeps the node's.
@@ -67,10 +66,6 @@ type Config struct {
 	CPU CPU
 	// Workers call OnOpen; nil is a new goroutine each time.
 	Workers *worker.Pool
-	// Deprecated: no session is resumed. Resumes has no effect.
-	Resumes bool
-	// Deprecated: no session is resumed. Origin has no effect.
-	Origin *Tunnel
 }
 
 // Hooks are what a tunnel tells its owner. Any may be nil. None may block, except
@@ -104,7 +99,7 @@ type Tunnel struct {
 	ponged   chan struct{} // closed by the reader at the first PONG
 	work     sync.WaitGroup
 	peer     atomic.Pointer[Hello]
-	shared   atomic.Bool  // both HELLOs have said so; set under mu
+	shared   atomic.Bool  // it is a data tunnel, and the peer's HELLO has come; set under mu
 	lastPong atomic.Int64 // our clock, 0 = never
 	echoed   atomic.Int64 // our clock, when the latest answered PING was sent
 	heard    atomic.Int64 // our clock, when the last byte came
@@ -118,8 +113,7 @@ type Tunnel struct {
 	congestion congestion
 	bulk       atomic.Pointer[bulkMeter] // its path's; nil is none
 
-	unheard    atomic.Bool // the peer has ended its beat without having got our last answers
-	delivering atomic.Bool // the reader of a tunnel that is not shared waits for our local end
+	unheard atomic.Bool // the peer has ended its beat without having got our last answers
 
 	// The reader's: whether HELLO has come, the header in work, and payloads that are short.
 	greeted bool
@@ -140,12 +134,14 @@ type Tunnel struct {
 // New returns a tunnel over an authenticated connection; it sends HELLO with its
 // first write. now is a monotonic clock that never runs backwards.
 func New(conn net.Conn, cfg Config, hooks Hooks, now func() time.Duration) *Tunnel {
+	if cfg.Budget == nil {
+		cfg.Budget = NewBudget(func() int64 { return 0 })
+	}
 	t := &Tunnel{cfg: cfg, hooks: hooks, conn: conn, now: now, born: now(), done: make(chan struct{}), hello: make(chan struct{}), ponged: make(chan struct{})}
 	t.streams.ids.Dialer = cfg.Dialer
 	t.in = bufio.NewReaderSize(heardReader{t}, readAhead)
 	t.out = mux.NewWriter(conn, func(err error) { t.Close(fmt.Errorf("writing to the tunnel: %w", err)) })
-	hello := Hello{Version: Version, Purpose: cfg.Purpose, Sent: now(), Instance: cfg.Instance, Cluster: cfg.Cluster, Pods: cfg.Pods, UDP: cfg.UDP, HTTP: cfg.HTTP, Shares: cfg.Budget != nil}
-	hello.Sizes = hello.Shares && hello.HTTP
+	hello := Hello{Version: Version, Purpose: cfg.Purpose, Sent: now(), Instance: cfg.Instance, Cluster: cfg.Cluster, Level: federation.CurrentLevel}
 	t.out.Queue(AppendFrame(nil, TypeHello, 0, hello.Append(nil)))
 	return t
 }
@@ -232,7 +228,7 @@ func (t *Tunnel) Idle() bool {
 	return len(t.streams.byID) == 0 && t.refusal() == nil
 }
 
-// Shared says whether the tunnel carries many streams at once: wire version 2.
+// Shared says whether the tunnel takes many streams at once: it is a data tunnel, and the peer's HELLO has come.
 func (t *Tunnel) Shared() bool { return t.shared.Load() }
 
 // Streams are those on the tunnel now, of either direction.
@@ -240,25 +236,6 @@ func (t *Tunnel) Streams() []*Stream {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return slices.Collect(maps.Values(t.streams.byID))
-}
-
-// Carries tells the service port of a stream under way, of either direction, if there is one.
-// A shared tunnel may have others: see Streams.
-func (t *Tunnel) Carries() (federation.ServicePort, bool) {
-	for _, s := range t.Streams() {
-		return s.port, true
-	}
-	return federation.ServicePort{}, false
-}
-
-// Serves is Carries for streams that the peer has opened.
-func (t *Tunnel) Serves() (federation.ServicePort, bool) {
-	for _, s := range t.Streams() {
-		if s.incoming {
-			return s.port, true
-		}
-	}
-	return federation.ServicePort{}, false
 }
 
 // Ping asks for a sign of life; OnPong tells the answer.
@@ -311,4 +288,16 @@ func (t *Tunnel) flush(s *Stream, backlog int, alone bool) error {
 		return nil
 	}
 	return t.out.Write(nil, s.done)
+}
+
+// awaitHello waits for the peer's HELLO.
+func (t *Tunnel) awaitHello(ctx context.Context) error {
+	select {
+	case <-t.hello:
+		return nil
+	case <-t.done:
+		return t.Err()
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
 }

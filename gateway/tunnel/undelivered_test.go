@@ -32,13 +32,11 @@ func TestLateAnswersAreBoundedInNumberAndTime(t *testing.T) {
 }
 
 func TestAnUnexpectedUndeliveredHarmsNoTunnel(t *testing.T) {
-	for _, shares := range []bool{false, true} {
-		withPeer(t, shares, func(x *fabric) {
-			s, _ := x.open(newSink())
-			s.ReportUndelivered()
-			if synctest.Wait(); s.Cut() != nil {
-				t.Errorf("shared %t: %v", shares, s.Cut())
-			}
-		})
-	}
+	inBubble(t, func(x *fabric) {
+		s, _ := x.open(newSink())
+		s.ReportUndelivered()
+		if synctest.Wait(); s.Cut() != nil {
+			t.Error(s.Cut())
+		}
+	})
 }

@@ -23,7 +23,6 @@ var wireFrames = map[string]struct {
 	"hello-data":      {Header{Type: TypeHello}, Hello{Version: 1, Purpose: ForData, Sent: time.Hour, Instance: "causeway-gateway-0", Cluster: "eu-west"}.Append(nil)},
 	"open":            {Header{Type: TypeOpen, Stream: 1}, plainOpen.Append(nil)},
 	"open-early-data": {Header{Type: TypeOpen, Stream: 3}, sampleOpen.Append(nil)},
-	"hello-pods":      {Header{Type: TypeHello}, podsHello.Append(nil)},
 	"open-pod":        {Header{Type: TypeOpen, Stream: 1}, podOpen.Append(nil)},
 	"opened":          {Header{Type: TypeOpened, Stream: 1}, nil},
 	"opened-pod":      {Header{Type: TypeOpened, Stream: 1}, []byte{0xeb, 0x70, 0x34, 0x15}},
@@ -31,7 +30,6 @@ var wireFrames = map[string]struct {
 	"nack-noendpoint": {Header{Type: TypeNack, Stream: 1}, []byte{2}},
 	"nack-overloaded": {Header{Type: TypeNack, Stream: 1}, []byte{3}},
 	"nack-draining":   {Header{Type: TypeNack, Stream: 1}, []byte{4}},
-	"nack-busy":       {Header{Type: TypeNack, Stream: 2}, []byte{5}},
 	"nack-expired":    {Header{Type: TypeNack, Stream: 1}, []byte{6}},
 	"nack-full":       {Header{Type: TypeNack, Stream: 1}, []byte{7}},
 	"data":            {Header{Type: TypeData, Stream: 1}, []byte("GET / HTTP/1.1\r\n\r\n")},
@@ -40,19 +38,18 @@ var wireFrames = map[string]struct {
 	"drain":           {Header{Type: TypeDrain}, nil},
 	"ping":            {Header{Type: TypePing}, appendClock(nil, 1500*time.Millisecond)},
 	"pong":            {Header{Type: TypePong}, pong{echo: 1500 * time.Millisecond, sent: time.Second}.append(nil)},
-	// Wire version 2.
-	"hello-shares": {Header{Type: TypeHello}, Hello{Version: 1, Sent: time.Hour, Instance: "causeway-gateway-0", Cluster: "eu-west", Pods: true, Shares: true, UDP: true}.Append(nil)},
-	"open-udp":     {Header{Type: TypeOpen, Stream: 1}, Open{Port: federation.ServicePort{Service: sampleOpen.Port.Service, Port: 53, Protocol: federation.UDP}}.Append(nil)},
-	"credit":       {Header{Type: TypeCredit, Stream: 1}, appendCredit(nil, 1, 48<<10)[HeaderLen:]},
-	"blocked":      {Header{Type: TypeBlocked, Stream: 1}, nil},
-	"release":      {Header{Type: TypeRelease, Stream: 1}, appendCount(nil, TypeRelease, 1, 48<<10)[HeaderLen:]},
-	"open-caller":  {Header{Type: TypeOpen, Stream: 1}, callerOpen.Append(nil)},
-	"caller":       {Header{Type: TypeCaller, Stream: 1}, appendCaller(nil, callerOpen.Caller)},
-	"nack-denied":  {Header{Type: TypeNack, Stream: 1}, []byte{byte(Denied)}},
-	"reset-denied": {Header{Type: TypeReset, Stream: 1}, []byte{byte(Denied)}},
-	"undelivered":  {Header{Type: TypeUndelivered, Stream: 1}, nil},
-	"pong-lag":     {Header{Type: TypePong}, appendLag(pong{echo: 1500 * time.Millisecond, sent: time.Second}.append(nil), lateCPU{lag: 300 * time.Millisecond})},
-	"goaway":       {Header{Type: TypeGoAway}, nil},
+	"hello-level":     {Header{Type: TypeHello}, Hello{Version: 1, Sent: time.Hour, Instance: "causeway-gateway-0", Cluster: "eu-west", Level: 10}.Append(nil)},
+	"open-udp":        {Header{Type: TypeOpen, Stream: 1}, Open{Port: federation.ServicePort{Service: sampleOpen.Port.Service, Port: 53, Protocol: federation.UDP}}.Append(nil)},
+	"credit":          {Header{Type: TypeCredit, Stream: 1}, appendCredit(nil, 1, 48<<10)[HeaderLen:]},
+	"blocked":         {Header{Type: TypeBlocked, Stream: 1}, nil},
+	"release":         {Header{Type: TypeRelease, Stream: 1}, appendCount(nil, TypeRelease, 1, 48<<10)[HeaderLen:]},
+	"open-caller":     {Header{Type: TypeOpen, Stream: 1}, callerOpen.Append(nil)},
+	"caller":          {Header{Type: TypeCaller, Stream: 1}, appendCaller(nil, callerOpen.Caller)},
+	"nack-denied":     {Header{Type: TypeNack, Stream: 1}, []byte{byte(Denied)}},
+	"reset-denied":    {Header{Type: TypeReset, Stream: 1}, []byte{byte(Denied)}},
+	"undelivered":     {Header{Type: TypeUndelivered, Stream: 1}, nil},
+	"pong-lag":        {Header{Type: TypePong}, appendLag(pong{echo: 1500 * time.Millisecond, sent: time.Second}.append(nil), lateCPU{lag: 300 * time.Millisecond})},
+	"goaway":          {Header{Type: TypeGoAway}, nil},
 }
 
 // lateCPU is that of a gateway which is behind.
@@ -76,7 +73,7 @@ func TestWireFramesAreThoseOfVersion1(t *testing.T) {
 			t.Errorf("%s reads as %+v with %x, %v", name, h, data[HeaderLen:], err)
 		}
 	}
-	for _, n := range []string{"alpn-tunnel", "alpn-gossip", "sni-gateway", "sni-seat", "from-a-later-version"} {
+	for _, n := range []string{"alpn-tunnel", "alpn-gossip", "sni-gateway", "sni-seat", "from-a-later-level", "hello-pods", "hello-shares", "hello-flags"} {
 		names[n] = true
 	}
 	wiretest.Complete(t, names)
@@ -105,7 +102,7 @@ func TestWirePayloadsMeanTheSame(t *testing.T) {
 			t.Errorf("%s: %+v with a lag of %s, %v", name, p, decodeLag(payload(name)), err)
 		}
 	}
-	for _, r := range []Reason{Refused, NoEndpoint, Overloaded, Draining, Busy, Expired, Full} {
+	for _, r := range []Reason{Refused, NoEndpoint, Overloaded, Draining, Expired, Full} {
 		if got := Reason(payload("nack-" + strings.ToLower(r.String()))[0]); got != r {
 			t.Errorf("%s reads as %s", r, got)
 		}
@@ -123,7 +120,7 @@ func TestHandshakeNamesAreThoseOfVersion1(t *testing.T) {
 // A dialler of a later minor version: it adds a field to HELLO and OPEN, a flag, and
 // frames of two new types. All of that is skipped, and its stream is served.
 func laterVersion() []byte {
-	hello := Hello{Version: 1, Instance: "gw-1", Cluster: "us-east"}.Append(nil)
+	hello := Hello{Version: 1, Instance: "gw-1", Cluster: "us-east", Level: 11}.Append(nil)
 	open := plainOpen.Append(nil)
 	open[0] |= 0x80
 	b := AppendFrame(nil, TypeHello, 0, append(hello, "new field"...))
@@ -135,7 +132,7 @@ func laterVersion() []byte {
 }
 
 func TestFramesAndFieldsOfALaterVersionAreSkippedAndCounted(t *testing.T) {
-	data := wiretest.Same(t, "from-a-later-version", laterVersion())
+	data := wiretest.Same(t, "from-a-later-level", laterVersion())
 	near, far := net.Pipe()
 	defer func() { _ = far.Close() }()
 	got := make(chan string, 1)
@@ -144,7 +141,7 @@ func TestFramesAndFieldsOfALaterVersionAreSkippedAndCounted(t *testing.T) {
 	tun := New(near, Config{Instance: "gw", Cluster: "eu-west", Peer: "us-east"}, Hooks{
 		OnUnknown: func(typ Type) { unknown = append(unknown, typ) },
 		OnOpen: func(in *Incoming) {
-			if in.Accept() == nil {
+			if in.Accept(0) == nil {
 				local := newEcho()
 				_, _ = in.Relay(local)
 				got <- local.got.String()

@@ -65,7 +65,7 @@ func TestMakeTestRunsWhatItCanAndEndsWithWhatItLeftOut(t *testing.T) {
 		s.write(dir+"/x_test.go", `package x; import ("testing"; "example/internal/testneed"); func TestFailover(t *testing.T) { testneed.Require(t, testneed.`+need+`()) }`)
 	}
 	run := func(args string) string {
-		return asUser(denyUserNamespaces, `env -u NO_SKIPS -u E2E_STORIES -u RACE make -o build MAKE="make -o vet -o chart-test" `+args)
+		return asUser(denyUserNamespaces, `env -u NO_SKIPS -u E2E_STORIES -u RACE make -o build MAKE="make -o chart-test" `+args)
 	}
 	out := s.succeeds(run("test"), "ok  \texample/plain", "left out:\n\n  e2e/mesh: TestFailover\n  e2e/wan: TestFailover\n    The demo", "sudo sysctl -w")
 	if !strings.Contains(out[strings.LastIndex(out, "\nok")+1:], "left out") {

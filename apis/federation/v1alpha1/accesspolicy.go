@@ -14,7 +14,7 @@ import (
 // +kubebuilder:object:root=true
 // +kubebuilder:metadata:labels="app.kubernetes.io/part-of=causeway"
 // +kubebuilder:subresource:status
-// +kubebuilder:title="schema 9"
+// +kubebuilder:title="schema 10"
 // +kubebuilder:resource:categories=causeway
 // +kubebuilder:printcolumn:name="Accepted",type=string,JSONPath=`.status.conditions[?(@.type=="Accepted")].status`
 // +kubebuilder:printcolumn:name="Mode",type=string,JSONPath=`.status.accepted.mode`
@@ -206,8 +206,6 @@ const (
 	// ReasonPoliciesUnreadable means that the operator may not list AccessPolicies, and has closed
 	// the export because it had rules before.
 	ReasonPoliciesUnreadable = "PoliciesUnreadable"
-	// ReasonGatewayOutdated means that a gateway cannot enforce rules, and does not serve the export.
-	ReasonGatewayOutdated = "GatewayOutdated"
 	// ReasonFlatPodNetwork means that the pods of a headless export can be reached without a gateway.
 	ReasonFlatPodNetwork = "FlatPodNetwork"
 	// ReasonCallerHeaderUnsupported means that a policy asks for the caller header on an export whose requests pass unread.

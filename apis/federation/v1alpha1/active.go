@@ -84,7 +84,7 @@ type ClusterWeight struct {
 
 // Reasons of the condition Accepted of a RoutingPolicy that names clusters, beside ReasonUnknownCluster.
 const (
-	// ReasonClusterNotReady: a member's release is too old, or the first active cluster cannot serve yet.
+	// ReasonClusterNotReady: the first active cluster cannot serve yet.
 	// The policy is checked again.
 	ReasonClusterNotReady = "ClusterNotReady"
 	// ReasonNotPromoted: a change of spec.active.cluster was refused. That generation is never tried again.
@@ -102,8 +102,6 @@ const (
 	ReasonFenceSafe = "FenceSafe"
 	// ReasonNoCounter: spec.active.promotion is missing.
 	ReasonNoCounter = "NoCounter"
-	// ReasonMemberTooOld: a member's release ignores spec.active.promotion.
-	ReasonMemberTooOld = "MemberTooOld"
 	// ReasonStoreAtRisk: the policy store would not survive the loss of one cluster.
 	ReasonStoreAtRisk = "StoreAtRisk"
 	// ReasonFenceKept: the policy has no spec.active, and a target's fence has outlived an earlier policy.

@@ -68,7 +68,7 @@ type CallingClusters struct {
 }
 
 // ConditionRulesApply says that a RoutingPolicy's callers, unlisted, manual failback, near, reads and session each have their effect.
-// It does not count for Ready. True: RulesApply. False: MemberTooOld, NoEffect.
+// It does not count for Ready. True: RulesApply. False: NoEffect.
 const ConditionRulesApply = "RulesApply"
 
 // ConditionKeepsBroaderRules is present, and False with ReasonRulesDropped, while a RoutingPolicy takes a service from a broader

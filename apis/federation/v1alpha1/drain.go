@@ -18,7 +18,7 @@ import (
 // +kubebuilder:object:root=true
 // +kubebuilder:metadata:labels="app.kubernetes.io/part-of=causeway"
 // +kubebuilder:subresource:status
-// +kubebuilder:title="schema 9"
+// +kubebuilder:title="schema 10"
 // +kubebuilder:resource:scope=Cluster,categories=causeway
 // +kubebuilder:printcolumn:name="Active",type=string,JSONPath=`.status.conditions[?(@.type=="Active")].status`
 // +kubebuilder:printcolumn:name="Region",type=string,JSONPath=`.spec.region`
@@ -202,7 +202,7 @@ type DrainStatus struct {
 }
 
 // ConditionActive, of a Drain: it holds in the federation.
-// True: Draining, NotWithdrawn, Copy. False: Scheduled, Ended, Homeless, DestinationFails, MemberTooOld, UnknownPlace, Forbidden, StoreUnreachable, Invalid, Pending.
+// True: Draining, NotWithdrawn, Copy. False: Scheduled, Ended, Homeless, DestinationFails, UnknownPlace, Forbidden, StoreUnreachable, Invalid, Pending.
 // Unknown: Pending.
 const ConditionActive = "Active"
 

@@ -20,13 +20,11 @@ type NamespaceExporters struct {
 
 // ConditionExportersAccepted says whether spec.exporters of a MeshFederation is in force. It exists only
 // while that field is set or being withdrawn, and Ready does not depend on it.
-// True: Accepted, NotFollowedByAll. False: UnknownCluster, Forbidden, InvalidSpec, StoreUnreachable,
+// True: Accepted. False: UnknownCluster, Forbidden, InvalidSpec, StoreUnreachable,
 // NotWithdrawn. Unknown: Pending.
 const ConditionExportersAccepted = "ExportersAccepted"
 
 const (
-	// ReasonNotFollowedByAll means that the rules are in force, except in members whose operators are too old.
-	ReasonNotFollowedByAll = "NotFollowedByAll"
 	// ReasonExporterNotAllowed is a reason of a ServiceExport's Ready: an author has bound its namespace to
 	// other clusters.
 	ReasonExporterNotAllowed = "ExporterNotAllowed"

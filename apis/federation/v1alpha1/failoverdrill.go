@@ -15,7 +15,7 @@ import (
 // +kubebuilder:object:root=true
 // +kubebuilder:metadata:labels="app.kubernetes.io/part-of=causeway"
 // +kubebuilder:subresource:status
-// +kubebuilder:title="schema 9"
+// +kubebuilder:title="schema 10"
 // +kubebuilder:resource:scope=Cluster,shortName=drill,categories=causeway
 // +kubebuilder:printcolumn:name="Phase",type=string,JSONPath=`.status.phase`
 // +kubebuilder:printcolumn:name="Reason",type=string,JSONPath=`.status.reason`
@@ -585,7 +585,7 @@ const (
 	// ReasonTooLate, of Accepted: the policy store was away for more than five minutes after the
 	// run was asked for. It is left out.
 	ReasonTooLate = "TooLate"
-	// ReasonFaultUnavailable, of Accepted: a member is of a release that lacks the fault. The run is left out.
+	// ReasonFaultUnavailable, of Accepted: a gateway or an operator cannot inject the fault. The run is left out.
 	ReasonFaultUnavailable = "FaultUnavailable"
 )
 

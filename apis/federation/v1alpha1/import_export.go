@@ -47,13 +47,9 @@ const (
 	ReasonTCPOnly = "TCPOnly"
 	// ReasonTCPAndUDP: every port of the service is carried, and at least one is UDP.
 	ReasonTCPAndUDP = "TCPAndUDP"
-	// ReasonUnsupportedProtocol: a port is SCTP, or is UDP where the service is headless or the cluster's
-	// gateways are too old. Of Ready when no port of the service is carried.
+	// ReasonUnsupportedProtocol: a port is SCTP, or is UDP where the service is headless.
+	// Of Ready when no port of the service is carried.
 	ReasonUnsupportedProtocol = "UnsupportedProtocol"
-	// ReasonUnsupported was Ready's for headless services.
-	//
-	// Deprecated: headless services are supported, and no condition has this reason.
-	ReasonUnsupported = "Unsupported"
 
 	// ReasonTooManyPorts, of Ready on a ServiceExport: this cluster exports more than 1,000 service
 	// ports. The export is published, but other clusters are not told how many of its endpoints

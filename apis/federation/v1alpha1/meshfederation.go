@@ -19,7 +19,7 @@ import (
 // +kubebuilder:object:root=true
 // +kubebuilder:metadata:labels="app.kubernetes.io/part-of=causeway"
 // +kubebuilder:subresource:status
-// +kubebuilder:title="schema 9"
+// +kubebuilder:title="schema 10"
 // +kubebuilder:resource:scope=Cluster,shortName=meshfed,categories=causeway
 // +kubebuilder:printcolumn:name="Ready",type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].status`
 // +kubebuilder:printcolumn:name="Cluster",type=string,JSONPath=`.spec.cluster.name`
@@ -258,16 +258,15 @@ type PolicyStore struct {
 	// +required
 	TLSSecretRef SecretReference `json:"tlsSecretRef"`
 
-	// unsignedValues is how unsigned values in the store are treated. Refuse, the default,
-	// ignores them. Use Accept only while upgrading members that do not sign yet. A value with
-	// an invalid signature is always ignored.
+	// unsignedValues has no effect: a value in the store that is unsigned, or whose signature is
+	// invalid, is always ignored.
 	// +optional
 	// +kubebuilder:default=Refuse
 	// +kubebuilder:validation:Enum=Refuse;Accept
 	UnsignedValues UnsignedValues `json:"unsignedValues,omitempty"`
 }
 
-// UnsignedValues is what becomes of the policy store's unsigned values.
+// UnsignedValues is the type of a field that stored objects have, and that has no effect.
 type UnsignedValues string
 
 // The choices of PolicyStore.UnsignedValues.

@@ -24,7 +24,9 @@ import (
 	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/explain"
 	"github.com/causeway-mesh/causeway/federation/identity"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 const (
@@ -46,7 +48,7 @@ type Cluster struct {
 	NoGateway atomic.Bool
 
 	world  *World
-	table  atomic.Pointer[routing.Table]
+	table  atomic.Pointer[table.Table]
 	serves atomic.Bool
 	// amending is set once a command may have asked for a change of the charter.
 	amending atomic.Bool
@@ -77,8 +79,8 @@ func (w *World) start(name federation.ClusterName, instanceID string) *Cluster {
 		CertPEM: cert, KeyPEM: key, Bundles: map[federation.TrustDomain][]byte{trustDomain: w.ca.Bundle()}, Locations: locations(),
 	}))
 	c.Engine.Lead(1)
-	c.Engine.SetEgressPorts(map[federation.ServicePort]engine.EgressPort{}) // no table is published before that
-	c.Engine.SetEndpoints(Service, map[uint16]engine.PortEndpoints{port.Port: {Ready: []string{"10.0.0.1:5432"}, Total: 1}})
+	c.Engine.SetEgressPorts(map[federation.ServicePort]routing.EgressPort{}) // no table is published before that
+	c.Engine.SetEndpoints(Service, map[uint16]reconcile.PortEndpoints{port.Port: {Ready: []string{"10.0.0.1:5432"}, Total: 1}})
 	c.stopEngine = w.run(func(ctx context.Context) { _ = c.Engine.Run(ctx) }) // what it could not do shows in the test
 	c.stopControllers = w.run(c.control)
 	return c
@@ -93,7 +95,7 @@ func (w *World) run(f func(context.Context)) (stop func()) {
 	return stop
 }
 
-func (c *Cluster) publish(t routing.Table) {
+func (c *Cluster) publish(t table.Table) {
 	served, exported := t.Served[port]
 	if serves := exported && (!served.Fence.On || served.Fence.Lease > 0); c.serves.Swap(serves) != serves && serves {
 		c.Openings.Add(1)
@@ -140,11 +142,11 @@ func (c *Cluster) report() {
 	case c.NoGateway.Load():
 		c.Engine.OnGone(gateway)
 	case t != nil:
-		c.Engine.OnReport(routing.GatewayReport{Instance: gateway, Fences: true, PodFaults: true, DrillChecks: true, Applied: t.Version})
+		c.Engine.OnReport(table.GatewayReport{Instance: gateway, Level: federation.CurrentLevel, Applied: t.Version})
 	}
 }
 
-func (c *Cluster) export(ctx context.Context, view *engine.View) {
+func (c *Cluster) export(ctx context.Context, view *reconcile.View) {
 	for _, x := range view.Exports[Service] {
 		if x.Cluster == c.Name && x.Fence == view.Fences[Service] {
 			return

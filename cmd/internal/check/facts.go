@@ -75,9 +75,6 @@ type Facts struct {
 	Skew Fact[map[string]time.Duration]
 	// DNSQuery is the leader's query through the cluster's DNS. It has no reason if the leader sends none.
 	DNSQuery Fact[explain.DNS]
-	// RefusedUntrusted: the leader has at some time refused a value in the policy store for its certificate.
-	// It is set only if the leader cannot name its certificates.
-	RefusedUntrusted bool
 	// Bindings are the Services that are bound to imports.
 	Bindings Fact[[]Binding]
 	// Direct are the derived Services of fenced imports that have boundservice.AnnotationDirect. They are read with Bindings.

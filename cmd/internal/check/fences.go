@@ -27,10 +27,6 @@ func (j judge) fences() []Result {
 			serving, risks = append(serving, fenceServes(f)), append(risks, fenceRisks(f)...)
 		}
 	}
-	if old := j.Status.Value.IgnorePromotions; len(old) > 0 && len(serving) > 0 {
-		risks = append(risks, fenceSafe.warn("the release in %s ignores spec.active.promotion and a replaced cluster, and so may follow a stale copy of a policy", list(old)).
-			fix("Run `causewayctl upgrade` there."))
-	}
 	if j.Policies.Err != nil && len(serving) > 0 {
 		risks = append(risks, fenceSafe.unread(j.Policies.Err))
 	}

@@ -26,7 +26,6 @@ func TestAFenceAtRiskWarnsAndOneThatDoesNotServeFails(t *testing.T) {
 		"no counter": {func(_ *Facts, x *explain.Fence) { x.Promotion = 0 }, []string{"warning fence-safe*old manifest*| Put `active: {cluster: b, promotion: 1}`"}},
 		"kept":       {func(_ *Facts, x *explain.Fence) { x.Kept = true }, []string{"warning fence-safe*outlived*promotion: 2}*causewayctl unfence shop/checkout"}},
 		"stale copy": {func(_ *Facts, x *explain.Fence) { x.StaleCopies = []string{"c:shop/db"} }, []string{"warning fence-safe*stale: c:shop/db"}},
-		"old member": {func(f *Facts, _ *explain.Fence) { f.Status.Value.IgnorePromotions = []string{"c"} }, []string{"warning fence-safe: the release in c"}},
 		"paused":     {func(_ *Facts, x *explain.Fence) { x.Paused = true }, []string{"warning active-cluster*paused"}},
 		"closing":    {func(_ *Facts, x *explain.Fence) { x.Closing = "waiting for c" }, []string{"warning active-cluster*waiting for c"}},
 		"no lease":   {func(_ *Facts, x *explain.Fence) { x.Fault = "no store" }, []string{"failed active-cluster: calls to shop/checkout fail: no store"}},

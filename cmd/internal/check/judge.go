@@ -114,7 +114,7 @@ func Judge(f *Facts) Report {
 		"Links from other clusters are as those clusters report them. Their versions, certificates and DNS are not visible here: run the check in each.",
 	}
 	if j.DNSQuery.Err == nil && j.DNSQuery.Value.Reason == "" && len(j.DNS.Value) > 0 {
-		r.Notes = append(r.Notes, "DNS is checked by its configuration only: an operator outside a pod, or of an older release, sends no query.")
+		r.Notes = append(r.Notes, "DNS is checked by its configuration only: an operator outside a pod sends no query.")
 	}
 	if f.Service != nil {
 		r.add("Service "+plain(f.Service.Name.String()), j.service())

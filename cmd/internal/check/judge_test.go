@@ -198,9 +198,8 @@ func TestEachFaultHasExactlyItsFindings(t *testing.T) {
 		"our CA is wrong, so that we know no peer": {func(f *Facts) {
 			f.Status.Value.Members, f.InUse.Value.Untrusted = f.Status.Value.Members[:1], map[string]string{"b": "unknown authority", "c": "unknown authority"}
 		}, []string{"failed trust*this cluster and b, c: unknown authority*issuer of this cluster a CA"}},
-		"our CA is wrong under an older operator": {
-			func(f *Facts) { f.Status.Value.Members, f.RefusedUntrusted = f.Status.Value.Members[:1], true }, []string{"warning trust*issuer of this cluster"},
-		},
+		"a member is too old":      {func(f *Facts) { f.Status.Value.Members[1].Outdated = true }, []string{"failed versions*cluster b*one release at a time"}},
+		"so is a gateway":          {func(f *Facts) { f.Gateways.Value[0].Version.Value = "ac1588cf (ac1588cf)" }, []string{"failed versions*older than release*one release at a time"}},
 		"a newcomer's CA is wrong": {func(f *Facts) { f.InUse.Value.Untrusted = map[string]string{"d": "unknown authority"} }, []string{"failed trust*issuer of d a CA"}},
 		"a member goes by other locations": {func(f *Facts) {
 			f.Status.Value.Disagreements = []explain.Disagreement{{Cluster: "b", Locations: true}}

@@ -50,7 +50,7 @@ func (j judge) spec() Result {
 		return meshFederation.fail("no operator has processed the current spec of %s", f.Name).fix("Check again in a few seconds. If this stays, read the operators' logs.")
 	case ready.Reason == api.ReasonInvalidSpec:
 		return meshFederation.fail("%s", ready.Message).fix("Correct that field: `kubectl edit meshfederation %s`, or the chart's value for it.", f.Name)
-	case exporters != nil && (exporters.Status == metav1.ConditionFalse || exporters.Reason == api.ReasonNotFollowedByAll):
+	case exporters != nil && exporters.Status == metav1.ConditionFalse:
 		return meshFederation.warn("spec.exporters is not in effect everywhere: %s", exporters.Message).fix("See the reason %s in docs/reference/conditions.md.", exporters.Reason)
 	case defaults != nil && defaults.Status == metav1.ConditionFalse:
 		return meshFederation.warn("spec.defaults are not in effect: %s", defaults.Message).fix("See the reason %s in docs/reference/conditions.md.", defaults.Reason)

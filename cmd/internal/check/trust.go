@@ -55,12 +55,8 @@ func (j judge) trustResult(errs map[string]string, peers []string) []Result {
 // alone judges a cluster that knows no peer. One with the wrong CA looks the same as the first of a
 // federation, because it refuses every other registration.
 func (j judge) alone(untrusted map[string]string) []Result {
-	switch {
-	case len(untrusted) > 0:
+	if len(untrusted) > 0 {
 		return j.trustResult(untrusted, nil)
-	case j.RefusedUntrusted: // from an operator too old to say whose, and whether it still does
-		return []Result{trust.warn("no other member is known, and the operator has refused values in the policy store for their certificates").
-			fix(shareRoot, "this cluster")}
 	}
 	return []Result{link.ok("no other member is known, so there is no link yet")}
 }

@@ -63,7 +63,7 @@ func Run(ctx context.Context, a Author, o Options) error {
 	}
 	s := state{spec: f.Spec, present: map[string]time.Time{}}
 	s.advance(plan, time.Now())
-	if s.drop, _ = removal.ParseDrop(o.Drop); s.drop.Admissions || plan.Admitted == nil { // an earlier release inherits none
+	if s.drop, _ = removal.ParseDrop(o.Drop); s.drop.Admissions || plan.Admitted == nil {
 		s.dependents = slices.DeleteFunc(plan.Dependents, func(c string) bool { return c == f.Spec.Cluster.Name })
 	}
 	s.inherited = len(plan.Values) > 0 && !s.drop.Policies
@@ -98,8 +98,6 @@ func (a Author) confirm(s state, o Options) error {
 		return errors.New(s.Obstacle)
 	case len(s.Members) == 0:
 		return errors.New("this cluster's operator has not read the policy store: see `causewayctl status`")
-	case len(s.TooOld) > 0 && len(s.Values)+len(s.Admitted) > 0 && !o.Force:
-		return fmt.Errorf("the operators of %s are too old to keep what %s has signed: run `causewayctl upgrade` there, or give --force", strings.Join(s.TooOld, ", "), s.Cluster)
 	case !s.Known && !o.Force:
 		return fmt.Errorf("the federation knows no cluster %s; its members are %s; to bar the name all the same, give --force", s.Cluster, strings.Join(s.names(nil), ", "))
 	}

@@ -151,7 +151,6 @@ func (s state) todo() (out []string) {
 	add(s.in(explain.RemovalIgnored) != "", "In %s, %s is no author or its CA is not trusted. Correct spec.authority.authors or spec.trustBundles there.",
 		s.in(explain.RemovalIgnored), s.Removed.Author)
 	add(s.in(explain.RemovalAway) != "", "The operator of %s does not reach the policy store. Its gateways accept %s until it does.", s.in(explain.RemovalAway), s.Cluster)
-	add(s.in(explain.RemovalUnsupported) != "", "The release in %s does not read removals. Upgrade it, or %s.", s.in(explain.RemovalUnsupported), s.edit())
 	add(len(s.dependents) > 0, "The admissions of %s have ended. Remove those clusters too, or let them leave and join again.", strings.Join(s.dependents, ", "))
 	own := s.TrustDomain == string(federation.ClusterTrustDomain(s.spec.Federation, federation.ClusterName(s.Cluster)))
 	add(len(s.SharesDomainWith) > 0, "Its CA can still sign for %s, which share the trust domain %s. If it was compromised, replace that\n"+

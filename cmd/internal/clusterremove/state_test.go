@@ -34,7 +34,6 @@ func TestWhatIsAwaitedAndWhatIsLeftToDo(t *testing.T) {
 		"a slow member":    {change: in(explain.RemovalPending), awaited: "ap"},
 		"a lost store":     {change: func(s *state) { s.Current = false }, awaited: "the policy store"},
 		"an absent member": {change: in(explain.RemovalAway), todo: "The operator of ap does not reach"},
-		"an old release":   {change: in(explain.RemovalUnsupported), todo: "eu.prod.causeway.internal from spec.trustBundles"},
 		"other authors":    {change: in(explain.RemovalIgnored), todo: "In ap, us is no author", fails: true},
 		"a store of one's own": {
 			change: func(s *state) { s.builtIn = false },

@@ -94,7 +94,7 @@ func requestHolds(ctx context.Context, kube client.Client, policy *api.RoutingPo
 	defer cancel()
 	_ = annotate(cleanup, "null") // one that stays only keeps the list in the status
 	if wait.Interrupted(err) {
-		return nil, errors.New("no operator has listed the holds in the status of RoutingPolicy " + key.String() + ": it is down, or of release 0.7.0 or earlier")
+		return nil, errors.New("no operator has listed the holds in the status of RoutingPolicy " + key.String() + ": see `causewayctl check`")
 	}
 	return holds, err
 }

@@ -86,7 +86,7 @@ func (c *Cluster) storeCertificates(ctx context.Context, secret string) (out exp
 	return out, err
 }
 
-// secretCertificates stands in for an operator that is down, or too old to name its certificates.
+// secretCertificates stands in for an operator that is down.
 func (c *Cluster) secretCertificates(ctx context.Context, f *api.MeshFederation) (explain.Certificates, error) {
 	out, err := c.storeCertificates(ctx, cmp.Or(f.Spec.PolicyStore.TLSSecretRef.Name, check.StoreSecretName))
 	if err != nil {

@@ -138,12 +138,10 @@ func (c *Cluster) leader(ctx context.Context, f *check.Facts) {
 	admin := c.deps.Admin(f.Leader, operatorPort)
 	var all sync.WaitGroup
 	all.Go(func() { f.Status = check.Read(admin.Status(ctx)) })
-	var refused bool
-	all.Go(func() { f.Skew.Value, refused, f.Skew.Err = metrics(ctx, admin) })
+	all.Go(func() { f.Skew = check.Read(clockSkew(ctx, admin)) })
 	all.Go(func() { f.InUse = check.Read(admin.Certificates(ctx)) })
 	all.Go(func() { f.DNSQuery = check.Read(queryDNS(ctx, admin)) })
 	all.Wait()
-	f.RefusedUntrusted = refused && f.InUse.Err != nil
 	if f.Leaderless() {
 		f.Status.Err, f.Skew.Err, f.InUse.Err, f.DNSQuery.Err = check.ErrNoLeader, check.ErrNoLeader, check.ErrNoLeader, check.ErrNoLeader
 	}
@@ -160,42 +158,34 @@ func queryDNS(ctx context.Context, admin *adminapi.Client) (explain.DNS, error) 
 
 // These are read in place of JSON fields because operators of every version have them.
 const (
-	skewMetric    = "causeway_gossip_clock_skew_seconds"
-	refusedMetric = "causeway_policystore_refused_values_total"
+	skewMetric = "causeway_gossip_clock_skew_seconds"
 )
 
-// metrics returns the peers' clock skew, and whether the operator has refused an untrusted value.
-func metrics(ctx context.Context, admin *adminapi.Client) (skew map[string]time.Duration, refused bool, err error) {
+// clockSkew returns how far each peer's clock is from the operator's.
+func clockSkew(ctx context.Context, admin *adminapi.Client) (map[string]time.Duration, error) {
 	body, err := admin.Raw(ctx, "/metrics")
 	if err != nil {
-		return nil, false, err
+		return nil, err
 	}
 	var samples bytes.Buffer // a large federation's other series are not worth parsing
 	for line := range bytes.Lines(body) {
-		if bytes.HasPrefix(line, []byte(skewMetric+"{")) || bytes.HasPrefix(line, []byte(refusedMetric+"{")) {
+		if bytes.HasPrefix(line, []byte(skewMetric+"{")) {
 			samples.Write(line)
 		}
 	}
 	parser := expfmt.NewTextParser(model.UTF8Validation)
 	families, err := parser.TextToMetricFamilies(&samples)
 	if err != nil {
-		return nil, false, fmt.Errorf("reading the operator's metrics: %w", err)
-	}
-	by := func(metric, label string) map[string]float64 {
-		out := map[string]float64{}
-		for _, m := range families[metric].GetMetric() {
-			for _, l := range m.GetLabel() {
-				if l.GetName() == label {
-					out[l.GetValue()] = m.GetUntyped().GetValue()
-				}
-			}
-		}
-		return out
+		return nil, fmt.Errorf("reading the operator's metrics: %w", err)
 	}
 	const century = 100 * 365 * 24 * 3600 // whatever a peer claims must fit into a Duration
-	skew = map[string]time.Duration{}
-	for cluster, seconds := range by(skewMetric, "cluster") {
-		skew[cluster] = time.Duration(max(-century, min(century, seconds)) * float64(time.Second))
+	skew := map[string]time.Duration{}
+	for _, m := range families[skewMetric].GetMetric() {
+		for _, l := range m.GetLabel() {
+			if l.GetName() == "cluster" {
+				skew[l.GetValue()] = time.Duration(max(-century, min(century, m.GetUntyped().GetValue())) * float64(time.Second))
+			}
+		}
 	}
-	return skew, by(refusedMetric, "reason")["untrusted"] > 0, nil
+	return skew, nil
 }

@@ -70,8 +70,8 @@ func New(config *rest.Config, version string, say func(format string, args ...an
 	}, nil
 }
 
-// errUnmanaged is returned for an installation that is no Helm release.
-var errUnmanaged = errors.New("this cluster has an installation of Causeway that is no Helm release " + release.Name +
+// ErrUnmanaged is returned for an installation that is no Helm release.
+var ErrUnmanaged = errors.New("this cluster has an installation of Causeway that is no Helm release " + release.Name +
 	": upgrade it with the tool that installed it, or remove it with `causewayctl uninstall` and that tool")
 
 // installed returns the release, or nil if Causeway is not installed.
@@ -89,7 +89,7 @@ func (c *Cluster) installed(ctx context.Context) (*release.Release, error) {
 	}
 	runs, err := c.exists(ctx, client.ObjectKey{Namespace: namespace, Name: operatorName}, &appsv1.Deployment{})
 	if err == nil && (runs || f != nil) {
-		err = errUnmanaged
+		err = ErrUnmanaged
 	}
 	return nil, err
 }

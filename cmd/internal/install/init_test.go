@@ -197,7 +197,6 @@ func TestUpgradeKeepsTheValuesAndMovesTheImages(t *testing.T) {
 		t.Errorf("the user's Pod Security level became %q", ns.Labels[level])
 	}
 	want("example.org/mine/causeway-operator:1234", 3)
-	c.wantError(upgrade("v1.4.0", install.UpgradeOptions{}), "skips a release")
 	c.wantError(upgrade("v1.1.9", install.UpgradeOptions{}), "the older v1.1.9")
 	c.wantError(upgrade("v1.3.0", install.UpgradeOptions{ChartOptions: set("cluster.name=other")}), "cluster.name")
 	c.wantError(upgrade("v1.3.0", install.UpgradeOptions{ChartOptions: set("trustDomain=other.example.org")}), "would refuse it under other.example.org")

@@ -75,7 +75,7 @@ func Bind(ctx context.Context, kube client.Client, key client.ObjectKey, o Optio
 	if err != nil {
 		return "", fmt.Errorf("writing Service %s: %w", key, err)
 	}
-	if err := b.await(ctx, "the operator has not bound it; it may be too old, or see `causewayctl check`", b.key, func(e endpoints) bool { return e.imported == name }); err != nil {
+	if err := b.await(ctx, "the operator has not bound it; see `causewayctl check`", b.key, func(e endpoints) bool { return e.imported == name }); err != nil {
 		return "", err
 	}
 	if move {

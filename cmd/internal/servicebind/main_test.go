@@ -25,7 +25,7 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
 	"github.com/causeway-mesh/causeway/controllers/export"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 	"github.com/causeway-mesh/causeway/internal/testneed"
 )
 
@@ -89,7 +89,7 @@ func operator() (ctrl.Manager, error) {
 	if err != nil {
 		return nil, err
 	}
-	err = export.NewController(mgr.GetClient(), mgr.GetEventRecorder("test"), exported, mgr.Elected()).Register(mgr)
+	err = export.NewController(mgr.GetClient(), mgr.GetEventRecorder("test"), exported, mgr.Elected(), nil).Register(mgr)
 	for _, c := range controllers.All(mgr, controllers.Deps{}) {
 		if c.Name() == "binding" {
 			err = errors.Join(err, c.Register(mgr))
@@ -115,10 +115,10 @@ func (e *exports) Subscribe() (<-chan struct{}, func()) {
 	return e.changed, func() {}
 }
 
-func (e *exports) View() *engine.View {
+func (e *exports) View() *reconcile.View {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	v := &engine.View{
+	v := &reconcile.View{
 		Configured: true, StoreSynced: true, Self: "us-east", ExportRules: e.rules,
 		Exports: map[federation.ServiceName][]federation.Export{}, Fences: map[federation.ServiceName]federation.Fence{},
 	}
@@ -145,7 +145,7 @@ func (e *exports) RemoveExport(_ context.Context, name federation.ServiceName) e
 	return nil
 }
 
-func (e *exports) SetEndpoints(name federation.ServiceName, ports map[uint16]engine.PortEndpoints) {
+func (e *exports) SetEndpoints(name federation.ServiceName, ports map[uint16]reconcile.PortEndpoints) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.endpoints[name] = ports[port].Ready

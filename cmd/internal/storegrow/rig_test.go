@@ -41,6 +41,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation/identity/identitytest"
 	"github.com/causeway-mesh/causeway/federation/pki"
 	"github.com/causeway-mesh/causeway/federation/policystore/server"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 	"github.com/causeway-mesh/causeway/federation/table"
 	"github.com/causeway-mesh/causeway/federation/testport"
 	"github.com/causeway-mesh/causeway/gateway"
@@ -217,9 +218,9 @@ func (c *cluster) startOperator() {
 	kube := inCluster{must(client.New(config, client.Options{Scheme: controllertest.Scheme()})), c.member.Client}
 	c.epoch++
 	e, stopEngine := controllertest.NewEngine(c.t, c.epoch)
-	store, elected := builtinstore.New(kube, kube, e, namespace), make(chan struct{})
+	store, elected := builtinstore.New(kube, kube, e, namespace, nil), make(chan struct{})
 	close(elected)
-	membership := federationcontroller.NewController(kube, kube, &events.FakeRecorder{}, e, namespace, elected)
+	membership := federationcontroller.NewController(federationcontroller.Deps{Client: kube, Reader: kube, Events: &events.FakeRecorder{}, Engine: e, Namespace: namespace, Elected: elected})
 	request := ctrl.Request{NamespacedName: client.ObjectKey{Name: controllertest.Federation}}
 	stop := run(c.t, func(ctx context.Context) {
 		var wg sync.WaitGroup
@@ -346,7 +347,7 @@ func (c *cluster) write(zone string, reader *cluster) {
 		c.t.Fatal(err)
 	}
 	reader.await("the write "+zone, func() bool {
-		return slices.ContainsFunc(reader.engine.View().Members, func(m engine.MemberView) bool { return m.Name == c.name && string(m.Zone) == zone })
+		return slices.ContainsFunc(reader.engine.View().Members, func(m reconcile.MemberView) bool { return m.Name == c.name && string(m.Zone) == zone })
 	})
 }
 

@@ -73,7 +73,7 @@ func (c *collector) collectRoutes(ctx context.Context, p *corev1.Pod) {
 		file := path.Join("pods", p.Name, r.file)
 		body, err := admin.Raw(ctx, r.path)
 		if refusal, ok := errors.AsType[*adminapi.StatusError](err); ok && refusal.Code == http.StatusNotFound {
-			continue // an older version
+			continue // the latest release may lack a route
 		}
 		if err != nil {
 			c.failed(file, err)

@@ -1465,7 +1465,7 @@ spec:
             type: object
         required:
         - spec
-        title: schema 9
+        title: schema 10
         type: object
     served: true
     storage: true

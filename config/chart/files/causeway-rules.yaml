@@ -223,7 +223,7 @@ groups:
           description: >-
             A full store takes no writes. Run `causewayctl store reclaim`: it frees space, or says what fills the store.
       - alert: CausewayStoreRewound
-        expr: max by (observer) (causeway_policystore_rewound_state or causeway_policystore_rewound_ratio) == 1
+        expr: max by (observer) (causeway_policystore_rewound_state) == 1
         for: 10s
         labels: {severity: critical}
         annotations:
@@ -234,7 +234,7 @@ groups:
             on purpose, run `causewayctl store accept`. Otherwise check which etcd answers at spec.policyStore.endpoints. See
             docs/reference/policy-store.md.
       - alert: CausewayStoreFull
-        expr: max by (observer) (causeway_policystore_no_space_state or causeway_policystore_no_space_ratio) == 1
+        expr: max by (observer) (causeway_policystore_no_space_state) == 1
         for: 30s
         labels: {severity: critical}
         annotations:

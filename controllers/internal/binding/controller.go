@@ -69,9 +69,12 @@ type Controller struct {
 	guards map[client.ObjectKey]*rate.Limiter
 }
 
-// NewController returns a controller that Register starts.
-func NewController(c client.Client, recorder events.EventRecorder) *Controller {
-	return &Controller{client: c, events: recorder, told: map[client.ObjectKey]string{}, guards: map[client.ObjectKey]*rate.Limiter{}}
+// NewController returns a controller that Register starts. namespace is Causeway's, and labels are those that its slices get.
+func NewController(c client.Client, recorder events.EventRecorder, namespace string, labels *tenantlabels.Setting) *Controller {
+	return &Controller{
+		client: c, events: recorder, gateways: client.ObjectKey{Namespace: namespace, Name: gatewayService}, labels: labels,
+		told: map[client.ObjectKey]string{}, guards: map[client.ObjectKey]*rate.Limiter{},
+	}
 }
 
 // Name is the controller's name in logs and metrics.

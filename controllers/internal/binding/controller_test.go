@@ -69,7 +69,7 @@ func newRig(t *testing.T) *rig {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := NewController(mgr.GetClient(), r.recorder).In(gatewayNamespace, labels).Register(mgr); err != nil {
+	if err := NewController(mgr.GetClient(), r.recorder, gatewayNamespace, labels).Register(mgr); err != nil {
 		t.Fatal(err)
 	}
 	ctx, cancel := context.WithCancel(context.Background())

@@ -11,7 +11,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
-	"github.com/causeway-mesh/causeway/internal/tenantlabels"
 )
 
 const (
@@ -20,12 +19,6 @@ const (
 	// gatewayService is the gateways' headless Service, whose EndpointSlices name their pods and nodes.
 	gatewayService = "causeway-gateway"
 )
-
-// In tells the controller of Causeway's namespace, and of the labels that its slices get.
-func (c *Controller) In(namespace string, labels *tenantlabels.Setting) *Controller {
-	c.gateways, c.labels = client.ObjectKey{Namespace: namespace, Name: gatewayService}, labels
-	return c
-}
 
 // nameGateways gives the gateways in want their pods and nodes, without which the controllers of AWS's and Google's
 // load balancers skip them. A gateway that Kubernetes no longer lists keeps what it has in have, so that its end costs no further write.

@@ -12,6 +12,7 @@ import (
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // Declarations translates spec.members.
@@ -46,7 +47,7 @@ func (c *Controller) declare(ctx context.Context, f *api.MeshFederation) (err er
 	return err
 }
 
-func (c *Controller) publish(ctx context.Context, view *engine.View, all []federation.Declaration) (map[federation.ClusterName]error, error) {
+func (c *Controller) publish(ctx context.Context, view *reconcile.View, all []federation.Declaration) (map[federation.ClusterName]error, error) {
 	manifest, err := c.store.Manifest(ctx)
 	if err != nil {
 		return nil, err
@@ -68,7 +69,7 @@ func (c *Controller) publish(ctx context.Context, view *engine.View, all []feder
 }
 
 // takeAway removes the cluster, or its member of the store, if a new declaration says so. The charter alone does neither.
-func (c *Controller) takeAway(ctx context.Context, view *engine.View, d federation.Declaration, voters []federation.ClusterName) error {
+func (c *Controller) takeAway(ctx context.Context, view *reconcile.View, d federation.Declaration, voters []federation.ClusterName) error {
 	if !d.Removed && (d.Voter || d.Revision == 1 || !slices.Contains(voters, d.Cluster)) {
 		return nil
 	}

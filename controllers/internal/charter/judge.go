@@ -10,15 +10,15 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/policystore"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // maxFaults is how many entries a condition names.
 const maxFaults = 5
 
 // judge makes the condition MembersAccepted. refused says why this author has not put an entry in force.
-func judge(view *engine.View, all []federation.Declaration, refused map[federation.ClusterName]error) metav1.Condition {
+func judge(view *reconcile.View, all []federation.Declaration, refused map[federation.ClusterName]error) metav1.Condition {
 	faults := map[string][]string{}
 	var awaited []federation.ClusterName
 	for _, d := range all {
@@ -44,12 +44,12 @@ func judge(view *engine.View, all []federation.Declaration, refused map[federati
 	return metav1.Condition{Status: metav1.ConditionTrue, Reason: api.ReasonAccepted, Message: message}
 }
 
-func isMember(view *engine.View, c federation.ClusterName) bool {
-	return slices.ContainsFunc(view.Members, func(m engine.MemberView) bool { return m.Name == c })
+func isMember(view *reconcile.View, c federation.ClusterName) bool {
+	return slices.ContainsFunc(view.Members, func(m reconcile.MemberView) bool { return m.Name == c })
 }
 
 // judgeOne returns no reason for an entry that says what is in force.
-func judgeOne(view *engine.View, d federation.Declaration, refusal error) (reason, message string) {
+func judgeOne(view *reconcile.View, d federation.Declaration, refusal error) (reason, message string) {
 	entry := view.Charter.Roster.Entry(d.Cluster)
 	next := fmt.Sprintf("`revision: %d`", entry.Revision+1)
 	_, removed := view.Removed[d.Cluster]
@@ -78,7 +78,7 @@ func judgeOne(view *engine.View, d federation.Declaration, refusal error) (reaso
 }
 
 // driftOf says what a command has changed since an entry came into force.
-func driftOf(view *engine.View, d federation.Declaration, entry federation.RosterEntry) string {
+func driftOf(view *reconcile.View, d federation.Declaration, entry federation.RosterEntry) string {
 	var fields []string
 	if author := slices.Contains(view.Authors, d.Cluster); author != d.Author {
 		fields = append(fields, fmt.Sprintf("author: %t", author))

@@ -27,17 +27,16 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/log"
-	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/trigger"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // Engine is what this controller asks of federation/engine.
 type Engine interface {
 	trigger.Signal
-	View() *engine.View
+	View() *reconcile.View
 }
 
 // Controller takes silent gateways out.
@@ -65,7 +64,7 @@ func (c *Controller) Register(mgr ctrl.Manager) error {
 }
 
 // newlySilent lists the slices with a gateway that has fallen silent since the last call.
-func (c *Controller) newlySilent(ctx context.Context) (out []reconcile.Request) {
+func (c *Controller) newlySilent(ctx context.Context) (out []ctrl.Request) {
 	silent, _ := addresses(c.engine.View().Gateways)
 	keys, err := c.slicesWith(ctx, silent.Difference(c.silent))
 	if err != nil {
@@ -73,7 +72,7 @@ func (c *Controller) newlySilent(ctx context.Context) (out []reconcile.Request) 
 	}
 	c.silent = silent
 	for _, key := range keys {
-		out = append(out, reconcile.Request{NamespacedName: key})
+		out = append(out, ctrl.Request{NamespacedName: key})
 	}
 	return out
 }
@@ -90,7 +89,7 @@ func (c *Controller) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Resu
 }
 
 // addresses are those of the silent gateways, and of those that take new clients.
-func addresses(gateways []engine.GatewayView) (silent, live sets.Set[string]) {
+func addresses(gateways []reconcile.GatewayView) (silent, live sets.Set[string]) {
 	silent, live = sets.New[string](), sets.New[string]()
 	for _, g := range gateways {
 		for _, address := range g.Addresses() {

@@ -13,8 +13,8 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
-	"github.com/causeway-mesh/causeway/federation/engine"
-	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 var kube client.Client
@@ -23,10 +23,10 @@ func TestMain(m *testing.M) {
 	os.Exit(controllertest.RunWith(m, &kube, controllertest.Causeway, controllertest.MCS))
 }
 
-type fake struct{ view *engine.View }
+type fake struct{ view *reconcile.View }
 
 func (fake) Subscribe() (<-chan struct{}, func()) { return nil, func() {} }
-func (f fake) View() *engine.View                 { return f.view }
+func (f fake) View() *reconcile.View              { return f.view }
 
 func endpoints(addresses string) (out []discoveryv1.Endpoint) {
 	for address := range strings.FieldsSeq(addresses) {
@@ -45,9 +45,9 @@ func TestASilentGatewayIsTakenOutOnceAndNeverTheLast(t *testing.T) {
 		return s
 	}
 	ours, last, foreign := slice("ours", api.ManagedBy, both), slice("last", api.ManagedBy, "10.0.0.1 10.0.0.9"), slice("foreign", "other", both)
-	v := &engine.View{}
+	v := &reconcile.View{}
 	for address := range strings.FieldsSeq(both) {
-		v.Gateways = append(v.Gateways, engine.GatewayView{GatewayReport: routing.GatewayReport{Local: address}, Connected: true})
+		v.Gateways = append(v.Gateways, reconcile.GatewayView{GatewayReport: table.GatewayReport{Local: address}, Connected: true})
 	}
 	c := NewController(kube, fake{v})
 	want := func(when string, s *discoveryv1.EndpointSlice, want string) {
@@ -107,8 +107,8 @@ func TestARefusedSliceIsTriedAgainAndStopsNoOther(t *testing.T) {
 			Namespace: namespace, Name: "ours", Labels: map[string]string{discoveryv1.LabelManagedBy: api.ManagedBy, discoveryv1.LabelServiceName: service},
 		}})
 	}
-	c := NewController(refusing{kube, tenant}, fake{&engine.View{Gateways: []engine.GatewayView{
-		{GatewayReport: routing.GatewayReport{Local: "10.0.1.1"}, Connected: true, Silent: true}, {GatewayReport: routing.GatewayReport{Local: "10.0.1.2"}, Connected: true},
+	c := NewController(refusing{kube, tenant}, fake{&reconcile.View{Gateways: []reconcile.GatewayView{
+		{GatewayReport: table.GatewayReport{Local: "10.0.1.1"}, Connected: true, Silent: true}, {GatewayReport: table.GatewayReport{Local: "10.0.1.2"}, Connected: true},
 	}}})
 	requests := c.newlySilent(t.Context())
 	if len(requests) != 2 {

@@ -20,14 +20,13 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/handler"
-	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 	mcs "sigs.k8s.io/mcs-api/pkg/apis/v1beta1"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/boundservice"
 	"github.com/causeway-mesh/causeway/controllers/trigger"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // byImport is the cache's index of bound Services. It has each under its import's name, and under anyImport.
@@ -36,7 +35,7 @@ const byImport, anyImport = "gatewayneed.import", "*"
 // Engine is what this controller asks of federation/engine.
 type Engine interface {
 	trigger.Signal
-	View() *engine.View
+	View() *reconcile.View
 }
 
 // Controller keeps the records.
@@ -70,14 +69,14 @@ func (c *Controller) Register(mgr ctrl.Manager) error {
 		Complete(c)
 }
 
-func importOf(_ context.Context, service client.Object) []reconcile.Request {
+func importOf(_ context.Context, service client.Object) []ctrl.Request {
 	if name := service.GetAnnotations()[api.AnnotationImport]; name != "" {
-		return []reconcile.Request{{NamespacedName: client.ObjectKey{Namespace: service.GetNamespace(), Name: name}}}
+		return []ctrl.Request{{NamespacedName: client.ObjectKey{Namespace: service.GetNamespace(), Name: name}}}
 	}
 	return nil
 }
 
-func (c *Controller) all(ctx context.Context) (out []reconcile.Request) {
+func (c *Controller) all(ctx context.Context) (out []ctrl.Request) {
 	var bound corev1.ServiceList
 	_ = c.client.List(ctx, &bound, client.MatchingFields{byImport: anyImport}, client.UnsafeDisableDeepCopy) // it fails only when the cache is closed
 	for i := range bound.Items {
@@ -111,7 +110,7 @@ func (c *Controller) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Resu
 	return ctrl.Result{}, client.IgnoreNotFound(c.client.Patch(ctx, next, client.MergeFrom(&imported)))
 }
 
-func record(view *engine.View, imported *mcs.ServiceImport) string {
+func record(view *reconcile.View, imported *mcs.ServiceImport) string {
 	list := needs(view, federation.ServiceName{Namespace: imported.Namespace, Name: imported.Name})
 	if !view.HasAllRules() {
 		list = append(list, boundservice.Needs(imported, nil)...)

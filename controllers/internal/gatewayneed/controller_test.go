@@ -20,9 +20,10 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/access"
-	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/httprule"
 	"github.com/causeway-mesh/causeway/federation/polltest"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
+	"github.com/causeway-mesh/causeway/federation/routing"
 	"github.com/causeway-mesh/causeway/internal/testneed"
 )
 
@@ -43,7 +44,7 @@ func TestTheRecordFollowsEveryKindOfRule(t *testing.T) {
 	kube, store, port := apiServer.Client, controllertest.NewStore(t), federation.ServicePort{Service: orders, Port: 80}
 	e, _ := controllertest.NewEngine(t, 1)
 	e.RequireHTTPRules()
-	e.SetEgressPorts(map[federation.ServicePort]engine.EgressPort{port: {Port: 20000, AppProtocol: "http"}})
+	e.SetEgressPorts(map[federation.ServicePort]routing.EgressPort{port: {Port: 20000, AppProtocol: "http"}})
 	store.Join(e, "us-east")
 	mgr, err := ctrl.NewManager(apiServer.Config, ctrl.Options{
 		Scheme: controllertest.Scheme(), Metrics: server.Options{BindAddress: "0"}, Controller: config.Controller{SkipNameValidation: new(true)},
@@ -81,13 +82,13 @@ func TestTheRecordFollowsEveryKindOfRule(t *testing.T) {
 
 	export(federation.Residency{DeniedRegions: []federation.Region{"us-west"}})
 	await("[residency unknown]") // the routes are not read yet
-	e.SetHTTPRules(engine.HTTPRules{Epoch: 1})
+	e.SetHTTPRules(reconcile.HTTPRules{Epoch: 1})
 	await("[residency]")
 	export(federation.Residency{})
 	await("[]")
-	e.SetHTTPRules(engine.HTTPRules{Epoch: 1, ByPort: map[federation.ServicePort][]httprule.Rule{port: {{Name: "HTTPRoute/orders/0"}}}})
+	e.SetHTTPRules(reconcile.HTTPRules{Epoch: 1, ByPort: map[federation.ServicePort][]httprule.Rule{port: {{Name: "HTTPRoute/orders/0"}}}})
 	await("[route]")
-	e.SetAccessPolicies(engine.AccessPolicies{Epoch: 1, ByNamespace: map[string][]engine.AccessPolicy{orders.Namespace: {{Policy: access.Policy{Name: "nobody"}}}}})
+	e.SetAccessPolicies(reconcile.AccessPolicies{Epoch: 1, ByNamespace: map[string][]reconcile.AccessPolicy{orders.Namespace: {{Policy: access.Policy{Name: "nobody"}}}}})
 	await("[access route]")
 	controllertest.Delete(t, kube, service)
 	await("[unknown]")
@@ -97,11 +98,11 @@ func TestALeaderWithoutAllRulesOnlyAdds(t *testing.T) {
 	imported := &mcs.ServiceImport{ObjectMeta: metav1.ObjectMeta{
 		Namespace: orders.Namespace, Name: orders.Name, Annotations: map[string]string{boundservice.AnnotationNeeds: "route"},
 	}}
-	var fence, defaults engine.HeldPolicy
+	var fence, defaults reconcile.HeldPolicy
 	fence.ID.Namespace, fence.Targets, fence.Active.Cluster = orders.Namespace, []federation.ServiceName{orders}, "eu-west"
 	// The newest version has dropped the rule, but its rollout has not come here yet.
 	defaults.Version.Scope, defaults.Version.Residency = federation.ScopeFederation, federation.ClosedResidency()
-	if got := record(&engine.View{Policies: []*engine.HeldPolicy{&fence, &defaults}}, imported); got != "fence,residency,route" {
+	if got := record(&reconcile.View{Policies: []*reconcile.HeldPolicy{&fence, &defaults}}, imported); got != "fence,residency,route" {
 		t.Error(got)
 	}
 }

@@ -3,12 +3,12 @@ package gatewayneed
 import (
 	"github.com/causeway-mesh/causeway/controllers/boundservice"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 	"github.com/causeway-mesh/causeway/federation/routing"
 )
 
 // needs may name one several times.
-func needs(view *engine.View, service federation.ServiceName) (out []boundservice.Need) {
+func needs(view *reconcile.View, service federation.ServiceName) (out []boundservice.Need) {
 	ruling := routing.Rule(restrictions(view, service.Namespace), service, view.Exports[service])
 	if ruling.Active != nil {
 		out = append(out, boundservice.NeedFence)
@@ -29,7 +29,7 @@ func needs(view *engine.View, service federation.ServiceName) (out []boundservic
 
 // restrictions are the policies that may fence or confine a service of a namespace. During a rollout both the newest
 // version and the one that holds here count.
-func restrictions(view *engine.View, namespace string) (out []*federation.Policy) {
+func restrictions(view *reconcile.View, namespace string) (out []*federation.Policy) {
 	for _, held := range view.Policies {
 		for _, v := range []*federation.PolicyVersion{&held.PolicyVersion, &held.Version} {
 			if (held.ID.Namespace == namespace || v.Scope == federation.ScopeFederation) && (v.Active.IsSet() || v.Residency.Asks()) {

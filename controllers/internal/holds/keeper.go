@@ -25,7 +25,7 @@ import (
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/memory"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 const (
@@ -37,7 +37,7 @@ const (
 
 // Engine is what a Keeper asks of federation/engine.
 type Engine interface {
-	View() *engine.View
+	View() *reconcile.View
 	RecallHolds(epoch uint64, record federation.HoldRecord)
 }
 

@@ -17,8 +17,8 @@ import (
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/httprule"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 const (
@@ -91,7 +91,7 @@ func compiled(objects ...client.Object) (map[federation.ServicePort][]httprule.R
 	}
 	c, statuses := compile(shop(), routes), map[string][]gatewayapi.RouteParentStatus{}
 	for _, o := range c.outcomes {
-		statuses[o.route.GetName()] = o.status(&engine.View{HTTPRouting: engine.HTTPRouting{Rules: c.rules}})
+		statuses[o.route.GetName()] = o.status(&reconcile.View{HTTPRouting: reconcile.HTTPRouting{Rules: c.rules}})
 	}
 	return c.rules, statuses
 }
@@ -238,14 +238,14 @@ func TestARouteOutlastsASelectorThatGitPutsBack(t *testing.T) {
 func TestAServiceKeepsItsExportsWhileARouteRefersToIt(t *testing.T) {
 	var known term
 	orders := exportOf("orders")
-	known.exportsOf(&engine.View{Exports: map[federation.ServiceName][]federation.Export{orders.Service: {orders}}})(orders.Service)
+	known.exportsOf(&reconcile.View{Exports: map[federation.ServiceName][]federation.Export{orders.Service: {orders}}})(orders.Service)
 	for range 2 {
-		if got := known.exportsOf(&engine.View{})(orders.Service); len(got) != 1 {
+		if got := known.exportsOf(&reconcile.View{})(orders.Service); len(got) != 1 {
 			t.Fatalf("after its export has gone, it has %v", got)
 		}
 	}
-	known.exportsOf(&engine.View{}) // no route asks for it
-	if got := known.exportsOf(&engine.View{})(orders.Service); len(got) != 0 {
+	known.exportsOf(&reconcile.View{}) // no route asks for it
+	if got := known.exportsOf(&reconcile.View{})(orders.Service); len(got) != 0 {
 		t.Errorf("it still has %v", got)
 	}
 }

@@ -16,8 +16,8 @@ import (
 
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/httprule"
+	"github.com/causeway-mesh/causeway/federation/routing"
 )
 
 // hangingLists is an API server that does not answer lists.
@@ -74,7 +74,7 @@ func (s *scene) leadsWithTheStandbysRoutes(t *testing.T) {
 	e, stop := controllertest.NewEngine(t, s.epoch+1)
 	defer stop()
 	e.RequireHTTPRules()
-	e.SetEgressPorts(map[federation.ServicePort]engine.EgressPort{portOf("orders", 80): {Port: 20000, AppProtocol: "http"}})
+	e.SetEgressPorts(map[federation.ServicePort]routing.EgressPort{portOf("orders", 80): {Port: 20000, AppProtocol: "http"}})
 	s.store.Join(e, "us-east")
 	kube, err := client.NewWithWatch(s.apiserver.Config, client.Options{Scheme: controllertest.Scheme()})
 	if err != nil {

@@ -20,7 +20,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/controllers/trigger"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 const (
@@ -41,9 +41,9 @@ const (
 // Engine is what this controller asks of federation/engine.
 type Engine interface {
 	trigger.Signal
-	View() *engine.View
+	View() *reconcile.View
 	RequireHTTPRules()
-	SetHTTPRules(engine.HTTPRules)
+	SetHTTPRules(reconcile.HTTPRules)
 	ReportPanic(subject string, value any)
 }
 
@@ -172,7 +172,7 @@ type term struct {
 }
 
 // exportsOf returns the lookup for one compilation.
-func (t *term) exportsOf(view *engine.View) func(federation.ServiceName) []federation.Export {
+func (t *term) exportsOf(view *reconcile.View) func(federation.ServiceName) []federation.Export {
 	last := t.exports
 	t.exports = map[federation.ServiceName][]federation.Export{}
 	return func(name federation.ServiceName) []federation.Export {
@@ -212,7 +212,7 @@ func (c *Controller) apply(ctx context.Context, known *term) error {
 	if err := errors.Join(errs...); err != nil {
 		return fmt.Errorf("reading Services: %w", err)
 	}
-	rules := engine.HTTPRules{Epoch: known.epoch, ByPort: compiled.rules, Warnings: append(unread, compiled.refused()...)}
+	rules := reconcile.HTTPRules{Epoch: known.epoch, ByPort: compiled.rules, Warnings: append(unread, compiled.refused()...)}
 	if c.engine.SetHTTPRules(rules); !view.HTTPRouting.Follows(&rules) {
 		return nil // the next table changes the View
 	}

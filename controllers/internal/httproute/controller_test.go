@@ -27,6 +27,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/policystore"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 	"github.com/causeway-mesh/causeway/federation/routing"
 	"github.com/causeway-mesh/causeway/internal/testneed"
 )
@@ -77,7 +78,7 @@ func (s *scene) export(t *testing.T, name string, residency federation.Residency
 }
 
 // restart replaces the operator with one that remembers nothing, and returns the View of its first table.
-func (s *scene) restart(t *testing.T) (first *engine.View) {
+func (s *scene) restart(t *testing.T) (first *reconcile.View) {
 	t.Helper()
 	s.stop()
 	s.epoch++
@@ -95,7 +96,7 @@ func (s *scene) restart(t *testing.T) (first *engine.View) {
 	if err := c.Register(mgr); err != nil {
 		t.Fatal(err)
 	}
-	e.SetEgressPorts(map[federation.ServicePort]engine.EgressPort{
+	e.SetEgressPorts(map[federation.ServicePort]routing.EgressPort{
 		portOf("orders", 80): {Port: 20000, AppProtocol: "http"}, portOf("orders", 7070): {Port: 20001, AppProtocol: "grpc"},
 		portOf("orders-read", 80): {Port: 20002, AppProtocol: "http"},
 	})
@@ -175,12 +176,7 @@ func TestRoutesOnAnAPIServer(t *testing.T) {
 		s.export(t, "orders-read", eu)
 		s.await(t, reads, "ResolvedRefs", "ResolvedRefs")
 	})
-	t.Run("an old gateway", func(t *testing.T) {
-		s.engine.OnReport(routing.GatewayReport{Instance: "gateway-old"})
-		if message := s.await(t, reads, conditionSupported, "GatewayOutdated"); !strings.Contains(message, "gateway-old") {
-			t.Error(message)
-		}
-		s.engine.OnReport(routing.GatewayReport{Instance: "gateway-old", RoutesRequests: true})
+	t.Run("gateways apply routes", func(t *testing.T) {
 		s.await(t, reads, conditionSupported, "Supported")
 	})
 	t.Run("a Service that is bound and unbound", s.followsBindings)

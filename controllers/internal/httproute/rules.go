@@ -14,8 +14,8 @@ import (
 	gatewayapi "sigs.k8s.io/gateway-api/apis/v1"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/httprule"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // What the loss of a reference means for requests.
@@ -38,7 +38,7 @@ type translation struct {
 	backendless []string
 	// unresolved are the references that lead nowhere. uses are the others, which the engine may yet refuse.
 	unresolved []problem
-	uses       []engine.BackendUse
+	uses       []reconcile.BackendUse
 }
 
 func translate(d directory, r *route, port federation.ServicePort) *translation {
@@ -145,7 +145,7 @@ func (t *translation) resolve(ref gatewayapi.BackendObjectReference, mirror bool
 	if p != nil {
 		t.unresolved = append(t.unresolved, problem{p.reason, p.message + ". " + effect})
 	} else {
-		t.uses = append(t.uses, engine.BackendUse{Parent: t.port, Backend: port, Mirror: mirror})
+		t.uses = append(t.uses, reconcile.BackendUse{Parent: t.port, Backend: port, Mirror: mirror})
 	}
 	return port, p
 }

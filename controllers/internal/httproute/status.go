@@ -12,7 +12,7 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/condition"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // controllerName marks Causeway's entries in status.parents.
@@ -22,7 +22,7 @@ const (
 	conditionAccepted         = string(gatewayapi.RouteConditionAccepted)
 	conditionResolvedRefs     = string(gatewayapi.RouteConditionResolvedRefs)
 	conditionPartiallyInvalid = string(gatewayapi.RouteConditionPartiallyInvalid)
-	// conditionSupported says whether all connected gateways apply routes. Only an accepted route has it.
+	// conditionSupported is True on every accepted route: a gateway that could not apply routes is not connected.
 	conditionSupported = api.GroupName + "/GatewaysSupportRoutes"
 	reasonSupported    = "Supported"
 	// conditionServes is False or absent. Gateway API's own cannot say that a rule without backends answers with
@@ -36,7 +36,7 @@ const (
 const maxListed = 5
 
 // status returns the route's status.parents. Other controllers' entries, and the order of all, stay as they are.
-func (o *outcome) status(view *engine.View) []gatewayapi.RouteParentStatus {
+func (o *outcome) status(view *reconcile.View) []gatewayapi.RouteParentStatus {
 	out := statusOf(o.route.Object).DeepCopy().Parents
 	out = slices.DeleteFunc(out, func(entry gatewayapi.RouteParentStatus) bool {
 		return entry.ControllerName == controllerName && !slices.ContainsFunc(o.parents, func(p parentOutcome) bool { return p.owns(entry) })
@@ -63,7 +63,7 @@ type findings struct {
 	refusals, dropped, unresolved []problem
 }
 
-func (p *parentOutcome) findings(routing *engine.HTTPRouting) (f findings) {
+func (p *parentOutcome) findings(routing *reconcile.HTTPRouting) (f findings) {
 	if p.problem != nil {
 		f.refusals = append(f.refusals, *p.problem)
 	}
@@ -99,7 +99,7 @@ func (p *parentOutcome) unserved() *problem {
 	return nil
 }
 
-func refusedUses(uses []engine.BackendUse, routing *engine.HTTPRouting) (out []problem) {
+func refusedUses(uses []reconcile.BackendUse, routing *reconcile.HTTPRouting) (out []problem) {
 	for _, use := range uses {
 		refusal, refused := routing.Refused[use]
 		if !refused {
@@ -118,7 +118,7 @@ func refusedUses(uses []engine.BackendUse, routing *engine.HTTPRouting) (out []p
 }
 
 // tell sets the conditions of one parent.
-func (p *parentOutcome) tell(list *[]metav1.Condition, view *engine.View, generation int64) {
+func (p *parentOutcome) tell(list *[]metav1.Condition, view *reconcile.View, generation int64) {
 	f := p.findings(&view.HTTPRouting)
 	if len(f.ports) == 0 {
 		condition.False(list, conditionAccepted, string(f.refusals[0].reason), joined(f.refusals, "; "), generation)
@@ -129,7 +129,7 @@ func (p *parentOutcome) tell(list *[]metav1.Condition, view *engine.View, genera
 			message += ", but not to all requests: " + joined(f.refusals, "; ")
 		}
 		condition.True(list, conditionAccepted, string(gatewayapi.RouteReasonAccepted), message, generation)
-		tellSupport(list, view.GatewaysWithoutHTTPRules(), generation)
+		condition.True(list, conditionSupported, reasonSupported, "all connected gateways apply routes", generation)
 	}
 
 	switch {
@@ -153,15 +153,6 @@ func (p *parentOutcome) tell(list *[]metav1.Condition, view *engine.View, genera
 	}
 	message := "Dropped Rule " + joined(f.dropped, ". Rule ") + ". Requests that such a rule matches get status 500"
 	condition.True(list, conditionPartiallyInvalid, string(gatewayapi.RouteReasonUnsupportedValue), message, generation)
-}
-
-func tellSupport(list *[]metav1.Condition, outdated []string, generation int64) {
-	if len(outdated) == 0 {
-		condition.True(list, conditionSupported, reasonSupported, "all connected gateways apply routes", generation)
-		return
-	}
-	message := "these gateways ignore routes, and send every request to the parent: " + strings.Join(outdated, ", ") + ". Upgrade them"
-	condition.False(list, conditionSupported, api.ReasonGatewayOutdated, message, generation)
 }
 
 // joined lists the messages of problems, each once.

@@ -14,7 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/manager"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 const (
@@ -43,7 +43,7 @@ type Engine interface {
 	StepDown()
 	SetAPIServer(answers bool)
 	SetLeaseOverdue(overdue bool)
-	View() *engine.View
+	View() *reconcile.View
 }
 
 // Elector takes part in the election for one replica.

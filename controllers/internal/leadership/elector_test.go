@@ -19,7 +19,7 @@ import (
 	"k8s.io/client-go/tools/leaderelection"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 var timing = Config{LeaseDuration: 6 * time.Second, RenewDeadline: 4 * time.Second, RetryPeriod: 750 * time.Millisecond, Watching: func() bool { return true }}
@@ -102,9 +102,9 @@ func (r *replica) StepDown()                    { r.Lead(0) }
 func (r *replica) SetAPIServer(answers bool)    { r.apiServerLost.Store(!answers) }
 func (r *replica) SetLeaseOverdue(overdue bool) { r.overdue.Store(overdue) }
 
-func (r *replica) View() *engine.View {
+func (r *replica) View() *reconcile.View {
 	epoch := r.epoch.Load()
-	return &engine.View{Leading: epoch != 0, Epoch: epoch}
+	return &reconcile.View{Leading: epoch != 0, Epoch: epoch}
 }
 
 // start runs client-go's leader election as one manager after another does.

@@ -18,8 +18,8 @@ import (
 
 	"github.com/causeway-mesh/causeway/controllers/condition"
 	"github.com/causeway-mesh/causeway/controllers/finalizer"
-	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/policystore"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // Deps are what a Flow works with.
@@ -27,7 +27,7 @@ type Deps struct {
 	Client client.Client
 	Events events.EventRecorder
 	// View returns the engine's current view of the federation.
-	View func() *engine.View
+	View func() *reconcile.View
 	Now  func() time.Time
 }
 
@@ -83,7 +83,7 @@ func (f *Flow[O]) Requests(ctx context.Context) []ctrl.Request {
 	return out
 }
 
-func (f *Flow[O]) publish(ctx context.Context, view *engine.View, o O) (ctrl.Result, error) {
+func (f *Flow[O]) publish(ctx context.Context, view *reconcile.View, o O) (ctrl.Result, error) {
 	// Outside a federation nothing is published, so a finalizer would only hold up deletion.
 	if view.Configured {
 		if err := finalizer.Add(ctx, f.deps.Client, o); err != nil {
@@ -114,7 +114,7 @@ func (f *Flow[O]) expire(ctx context.Context, o O, at time.Time) (ctrl.Result, e
 }
 
 // withdraw removes a deleted object's value from the store, then the object's finalizer.
-func (f *Flow[O]) withdraw(ctx context.Context, view *engine.View, o O) (ctrl.Result, error) {
+func (f *Flow[O]) withdraw(ctx context.Context, view *reconcile.View, o O) (ctrl.Result, error) {
 	return finalizer.Release(ctx, f.deps.Client, o, f.deps.Now(), func() error {
 		if !view.Configured || view.NameConflict != "" {
 			return nil
@@ -130,7 +130,7 @@ func (f *Flow[O]) withdraw(ctx context.Context, view *engine.View, o O) (ctrl.Re
 
 // sweep removes the value of an object that has gone. It returns no error: the store's failures
 // have their own retry intervals.
-func (f *Flow[O]) sweep(ctx context.Context, view *engine.View, key types.NamespacedName) ctrl.Result {
+func (f *Flow[O]) sweep(ctx context.Context, view *reconcile.View, key types.NamespacedName) ctrl.Result {
 	if !view.StoreSynced || view.NameConflict != "" || !slices.Contains(f.kind.Stored(view), key) {
 		return ctrl.Result{}
 	}

@@ -23,8 +23,8 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
 	"github.com/causeway-mesh/causeway/controllers/finalizer"
 	"github.com/causeway-mesh/causeway/controllers/internal/publish"
-	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/policystore"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // kube is a client of a real API server; no controller runs.
@@ -39,7 +39,7 @@ type rig struct {
 	t    *testing.T
 	flow *publish.Flow[*api.Drain]
 	key  types.NamespacedName
-	view engine.View
+	view reconcile.View
 	now  time.Time
 
 	stored       bool
@@ -50,10 +50,10 @@ type rig struct {
 
 func newRig(t *testing.T, name string) *rig {
 	t.Helper()
-	r := &rig{t: t, key: types.NamespacedName{Name: name}, view: engine.View{Self: "eu-west", Configured: true, StoreSynced: true}, now: time.Now()}
+	r := &rig{t: t, key: types.NamespacedName{Name: name}, view: reconcile.View{Self: "eu-west", Configured: true, StoreSynced: true}, now: time.Now()}
 	r.flow = publish.New(r.kind(), publish.Deps{
 		Client: kube, Events: events.NewFakeRecorder(10),
-		View: func() *engine.View { return &r.view }, Now: func() time.Time { return r.now },
+		View: func() *reconcile.View { return &r.view }, Now: func() time.Time { return r.now },
 	})
 	return r
 }
@@ -67,7 +67,7 @@ func (r *rig) kind() publish.Kind[*api.Drain] {
 		New:        func() *api.Drain { return &api.Drain{} },
 		NewList:    func() client.ObjectList { return &api.DrainList{} },
 		Conditions: func(d *api.Drain) []metav1.Condition { return d.Status.Conditions },
-		Publish: func(_ context.Context, _ *engine.View, d *api.Drain) (ctrl.Result, error) {
+		Publish: func(_ context.Context, _ *reconcile.View, d *api.Drain) (ctrl.Result, error) {
 			if !slices.Contains(r.get().Finalizers, api.Finalizer) {
 				r.t.Error("published before the object had the finalizer")
 			}
@@ -76,17 +76,17 @@ func (r *rig) kind() publish.Kind[*api.Drain] {
 			return ctrl.Result{}, nil
 		},
 		StatusWritten: func(_, _ *api.Drain) { r.statusWrites++ },
-		Withdraw:      func(context.Context, *engine.View, *api.Drain) error { return remove() },
+		Withdraw:      func(context.Context, *reconcile.View, *api.Drain) error { return remove() },
 		NotWithdrawn: func(d *api.Drain, message string) {
 			condition.True(&d.Status.Conditions, api.ConditionActive, api.ReasonNotWithdrawn, message, d.Generation)
 		},
-		Stored: func(*engine.View) []types.NamespacedName {
+		Stored: func(*reconcile.View) []types.NamespacedName {
 			if !r.stored {
 				return nil
 			}
 			return []types.NamespacedName{r.key}
 		},
-		Remove: func(context.Context, *engine.View, types.NamespacedName) error { return remove() },
+		Remove: func(context.Context, *reconcile.View, types.NamespacedName) error { return remove() },
 	}
 }
 

@@ -9,7 +9,7 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // Kind is what differs between the published kinds. O is a pointer to the API type. All functions
@@ -23,7 +23,7 @@ type Kind[O client.Object] struct {
 
 	// Publish brings the store up to date with an object and records the outcome in its status,
 	// in memory. After an error the status is not written.
-	Publish func(context.Context, *engine.View, O) (ctrl.Result, error)
+	Publish func(context.Context, *reconcile.View, O) (ctrl.Result, error)
 	// Summarize sets the condition Ready from the rest of the status, in memory.
 	Summarize func(O)
 	// StatusWritten is called after the status that Publish has set was patched.
@@ -33,12 +33,12 @@ type Kind[O client.Object] struct {
 	Expires func(context.Context, O) (at time.Time, over bool)
 
 	// Withdraw removes the value of a deleted object from the store, if it may have one there.
-	Withdraw func(context.Context, *engine.View, O) error
+	Withdraw func(context.Context, *reconcile.View, O) error
 	// NotWithdrawn sets the condition that says that the store has forbidden Withdraw, in memory.
 	NotWithdrawn func(o O, message string)
 
 	// Stored lists the objects for which the store holds a value of this cluster.
-	Stored func(*engine.View) []types.NamespacedName
+	Stored func(*reconcile.View) []types.NamespacedName
 	// Remove removes such a value from the store, after its object has gone.
-	Remove func(context.Context, *engine.View, types.NamespacedName) error
+	Remove func(context.Context, *reconcile.View, types.NamespacedName) error
 }

@@ -12,11 +12,11 @@ import (
 	"strings"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // Ports counts the ports that are not carried, and names each with cause and remedy.
-func Ports(view *engine.View, ports []federation.ExportedPort, headless bool) (count int, message string) {
+func Ports(view *reconcile.View, ports []federation.ExportedPort, headless bool) (count int, message string) {
 	var sentences []string
 	for _, protocol := range []federation.Protocol{federation.UDP, federation.SCTP} {
 		var names []string
@@ -34,7 +34,7 @@ func Ports(view *engine.View, ports []federation.ExportedPort, headless bool) (c
 }
 
 // cause says why ports of a protocol other than TCP are not carried; empty is that they are.
-func cause(view *engine.View, protocol federation.Protocol, headless bool) string {
+func cause(view *reconcile.View, protocol federation.Protocol, headless bool) string {
 	switch {
 	case protocol == federation.SCTP:
 		return "gateways carry TCP and UDP only"
@@ -42,8 +42,6 @@ func cause(view *engine.View, protocol federation.Protocol, headless bool) strin
 		return "" // clients reach the pods without a gateway
 	case headless:
 		return "gateways carry only TCP to the pods of a headless Service, so export the port on a Service with a cluster IP"
-	case view.GatewaysLackUDP():
-		return "this cluster's gateways are too old to carry UDP, so upgrade them"
 	}
 	return ""
 }

@@ -108,8 +108,13 @@ func (s stored) expected(t *testing.T, dir string) facts {
 			t.Errorf("the recorded %s has no %s…: record it again", s.name, prefix)
 		}
 	}
+	maps.DeleteFunc(f, func(name, _ string) bool { return droppedFields.MatchString(name) })
 	return f
 }
+
+// droppedFields matches the facts whose Go fields are gone. A member's capability flags are read as its Level, which
+// TestOldRegistrationsDecodeAsOutdated checks.
+var droppedFields = regexp.MustCompile(`\.Members\[[^\]]+\]\.(Reads(Admissions|ExportRules|Removals|Charter|Promotions|Moves|Sessions|CookieAttributes|Near)|Fences|PodFaults|DrillChecks)$`)
 
 // TestStoredData wants every field that a release read from its own data to be read the same today.
 func TestStoredData(t *testing.T) {
@@ -145,6 +150,16 @@ func TestUnreadDataIsCaught(t *testing.T) {
 	for _, want := range []string{".Admissions[0].Cluster is gone", ".Removed[eu-west].Removal.Reason is gone"} {
 		if !slices.Contains(breaks, want) {
 			t.Errorf("no value of the founder can be verified, yet the breaks lack %q: %q", want, breaks)
+		}
+	}
+}
+
+// The flags tell 0.9.0 from every release before it.
+func TestOldRegistrationsDecodeAsOutdated(t *testing.T) {
+	t.Parallel()
+	for data, level := range map[string]string{"1016494": "0", "ac1588c": "0", "a6c3fe8": "9"} {
+		if got := openKnown(t, unpacked(t, filepath.Join("testdata", data)))[".Members[eu-west].Level"]; got != level {
+			t.Errorf("a member of %s has the level %q, want %s", data, got, level)
 		}
 	}
 }

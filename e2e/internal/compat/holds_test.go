@@ -10,7 +10,7 @@ import (
 	"github.com/causeway-mesh/causeway/controllers"
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // heldData is checkedData with what e2e/mesh/record_moves_test.go adds.
@@ -54,7 +54,7 @@ func openHolds(t *testing.T, dir string) facts {
 // newLeader is an engine that has just begun to lead. It gets one record from the controller, for the test to take.
 type newLeader chan federation.HoldRecord
 
-func (newLeader) View() *engine.View { return &engine.View{Leading: true, Epoch: 100} }
+func (newLeader) View() *reconcile.View { return &reconcile.View{Leading: true, Epoch: 100} }
 
 func (l newLeader) RecallHolds(epoch uint64, record federation.HoldRecord) {
 	if epoch > 0 {

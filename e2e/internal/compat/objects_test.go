@@ -76,7 +76,7 @@ func settingsOf(t *testing.T, kube client.Client, owner *api.MeshFederation) eng
 	t.Helper()
 	idle, _ := controllertest.NewEngine(t, 1)
 	e := &unconfigured{Engine: idle}
-	_, err := meshfederation.NewController(kube, kube, &events.FakeRecorder{}, e, recordedNamespace, make(chan struct{})).
+	_, err := meshfederation.NewController(meshfederation.Deps{Client: kube, Reader: kube, Events: &events.FakeRecorder{}, Engine: e, Namespace: recordedNamespace, Elected: make(chan struct{})}).
 		Reconcile(t.Context(), ctrl.Request{NamespacedName: client.ObjectKeyFromObject(owner)})
 	must(t, err)
 	return e.settings

@@ -15,6 +15,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/gossip"
 	"github.com/causeway-mesh/causeway/federation/identity"
+	"github.com/causeway-mesh/causeway/federation/pki"
 )
 
 var discard = slog.New(slog.DiscardHandler)
@@ -58,9 +59,9 @@ func (p *peer) start(ctx context.Context) error {
 }
 
 // issue makes an identity under the peer's intermediate, as cert-manager does.
-func (p *peer) issue(ca *testbed.Authority, role identity.Role) (*identity.Source, error) {
+func (p *peer) issue(ca *pki.Authority, role identity.Role) (*identity.Source, error) {
 	id := identity.ID{TrustDomain: trustDomain, Federation: mesh.Federation, Cluster: p.name, Role: role}
-	pair, err := ca.Issue(testbed.Subject{CommonName: string(role), URIs: []string{id.String()}})
+	pair, err := ca.Issue(pki.Subject{CommonName: string(role), URIs: []string{id.String()}})
 	if err != nil {
 		return nil, err
 	}

@@ -36,7 +36,6 @@ func (p *peer) register(ctx context.Context) (err error) {
 	running.Go(func() { cancel(store.Run(ctx)) })
 	member := federation.Member{
 		Name: p.name, Region: federation.Region(p.region.name), TrustDomain: trustDomain, InstanceID: string(p.name), Gateways: p.gateways, Epoch: 1,
-		ReadsAdmissions: true, ReadsExportRules: true, ReadsRemovals: true, ReadsCharter: true, Fences: true,
 	}
 	if err := until(ctx, func() error { return store.Register(ctx, member) }); err != nil {
 		return fmt.Errorf("registering: %w", err)

@@ -11,11 +11,6 @@ import (
 // Path is the page, seen from a command's directory, where its test runs.
 const Path = "../../docs/reference/metrics.md"
 
-// File is a symbolic link to Path.
-//
-// Deprecated: use Path.
-const File = "../../docs/observability.md"
-
 // Check compares a command's section of the page with what is registered, and fails with
 // the difference. With write it brings the section up to date instead.
 func Check(t testing.TB, registered prometheus.Collector, command string, write bool) {

@@ -36,7 +36,7 @@ func newWorld() *world {
 		Verdicts: map[federation.ClusterName]federation.Verdict{home: {Kind: federation.Reachable, RTT: trip}},
 	}
 	for _, c := range []federation.ClusterName{home, standby} {
-		in.Members[c], in.Locations[c] = federation.Member{Name: c, Region: federation.Region(c), ReadsMoves: true, ReadsNear: true}, federation.Location{Region: federation.Region(c)}
+		in.Members[c], in.Locations[c] = federation.Member{Name: c, Region: federation.Region(c)}, federation.Location{Region: federation.Region(c)}
 		in.Health[c] = map[federation.ServicePort]federation.HeldRecord{}
 	}
 	return &world{

@@ -10,6 +10,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation/explain"
 	"github.com/causeway-mesh/causeway/federation/plan"
 	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 // Predictor follows the calls through the routes of a fleet.
@@ -118,7 +119,7 @@ func (s *scenario) findConcerned() {
 	}
 }
 
-func sharesOf(tiers []routing.Tier) routing.Shares {
+func sharesOf(tiers []table.Tier) routing.Shares {
 	out := routing.Shares{}
 	for _, tier := range tiers {
 		for _, t := range tier.Targets {
@@ -211,9 +212,7 @@ func (p *Predictor) OfPlan(planned plan.Plan) *explain.CallEffects {
 		for j := range one.Consumers {
 			c := &one.Consumers[j]
 			s.change(one.Port, routing.Reroute{Cluster: c.Cluster, Before: sharesOf(c.Before.Tiers), After: sharesOf(c.After.Tiers), Dark: c.After.NoTarget() && !c.Before.NoTarget()})
-			if len(s.planned[one.Port.Service]) == 0 { // a member of 0.8.0 reads none
-				s.planned[one.Port.Service] = c.After.Rules.Near
-			}
+			s.planned[one.Port.Service] = c.After.Rules.Near
 			if !reflect.DeepEqual(c.Before.Residencies, c.After.Residencies) {
 				rules[one.Port.Service] = c.After.Residencies
 			}

@@ -3,7 +3,6 @@ package coordinator
 import (
 	"context"
 	"log/slog"
-	"slices"
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
@@ -23,7 +22,7 @@ func coordinateRollouts(ctx context.Context, l policystore.Leadership, store *po
 		in, now := source.RolloutInputs()
 		var d rollout.Decision
 		d, state = rollout.Step(in, now, state)
-		for _, r := range append(d.Put, inherited(in, d, store.State())...) {
+		for _, r := range d.Put {
 			if _, err := l.PutRollout(ctx, r, in.Rollouts[r.Policy].Revision, revisionOf(in.Policies, r.Policy)); err != nil {
 				log.Warn("a rollout could not be written, trying again", "policy", r.Policy, "error", err)
 				continue
@@ -43,18 +42,6 @@ func coordinateRollouts(ctx context.Context, l policystore.Leadership, store *po
 			return
 		}
 	}
-}
-
-// inherited are the records that a removed cluster has signed, and that d leaves as they are. Members of release
-// 0.5.0 hold them only until they restart, so they are written again.
-func inherited(in rollout.Inputs, d rollout.Decision, state policystore.State) (out []federation.Rollout) {
-	for id, r := range in.Rollouts {
-		_, removed := state.Removed[r.Coordinator]
-		if removed && !slices.Contains(d.Delete, id) && !slices.ContainsFunc(d.Put, func(p federation.Rollout) bool { return p.Policy == id }) {
-			out = append(out, r)
-		}
-	}
-	return out
 }
 
 // revisionOf is a policy's revision in the store; 0 if there is no such policy.

@@ -16,7 +16,7 @@ var web = federation.ServicePort{Port: 80}
 
 // decide moves web from home to standby.
 func decide(kind federation.MoveKind, home, standby federation.MoveReport, drilled ...federation.Finding) federation.MoveDecision {
-	e := destination.Gather(map[federation.ClusterName]federation.Member{"standby": {ReadsMoves: true}, "home": {ReadsMoves: true}},
+	e := destination.Gather(map[federation.ClusterName]federation.Member{"standby": {}, "home": {}},
 		map[federation.ClusterName]federation.Presence{"standby": {Moves: standby}, "home": {Moves: home}}, map[string]federation.DrillRun{"d": {Findings: drilled}})
 	shift := destination.Shift{Port: web, From: []federation.ClusterName{"home"}, To: []federation.ClusterName{"standby"}}
 	return destination.Decide(destination.Move{Kind: kind, Ports: []destination.Assessment{e.Assess(kind, shift)}})
@@ -74,7 +74,7 @@ func TestEachKindOfMoveWeighsItsOwnEvidence(t *testing.T) {
 	}
 	readOnly := federation.Finding{Service: web, Cluster: "standby", Evidence: federation.EvidenceCalls, Failure: "500"}
 	calls := func(r federation.MoveReport) federation.MoveReport {
-		known := destination.Gather(map[federation.ClusterName]federation.Member{"standby": {ReadsMoves: true}},
+		known := destination.Gather(map[federation.ClusterName]federation.Member{"standby": {}},
 			map[federation.ClusterName]federation.Presence{"standby": {Moves: dial("refused")}}, map[string]federation.DrillRun{"d": {Findings: []federation.Finding{readOnly}}}).Failures(web, "standby")
 		r.Calls = []federation.Finding{{Service: web, Cluster: "standby", At: time.Unix(120, 0), Evidence: federation.EvidenceCalls, After: known}}
 		return r

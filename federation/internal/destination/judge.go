@@ -43,9 +43,6 @@ func Gather(members map[federation.ClusterName]federation.Member, presence map[f
 		}
 	}
 	for name := range presence {
-		if !members[name].ReadsMoves {
-			continue
-		}
 		for _, f := range presence[name].Moves.Checks {
 			f.Cluster = name
 			add(finding{Finding: f, origin: byLook, source: "its own gateways"})
@@ -89,9 +86,6 @@ func (f finding) clearedBy(newer finding) bool {
 // Judge weighs the findings on one cluster. present are the clusters that a move would take the calls from.
 func (e Evidence) Judge(port federation.ServicePort, cluster federation.ClusterName, present ...federation.ClusterName) federation.Judgement {
 	out := federation.Judgement{Service: port, Cluster: cluster, State: federation.DestinationUnknown, Cause: "no check or drill has a result for it"}
-	if !e.members[cluster].ReadsMoves {
-		out.Cause = "its release is too old to check its pods"
-	}
 	own := slices.DeleteFunc(slices.Clone(e.byPort[port]), func(f finding) bool { return f.Cluster != cluster })
 	heaviest := 0
 	for _, f := range own {

@@ -44,7 +44,7 @@ func TestAFailureStandsUntilItsKindPassesOrItsPodsAreGone(t *testing.T) {
 				later[i].After = first
 			}
 		}
-		got := destination.Gather(map[federation.ClusterName]federation.Member{"standby": {ReadsMoves: true}, "home": {ReadsMoves: true}},
+		got := destination.Gather(map[federation.ClusterName]federation.Member{"standby": {}, "home": {}},
 			map[federation.ClusterName]federation.Presence{
 				"standby": {Moves: federation.MoveReport{Checks: c.look, Pods: []federation.PortPods{{Service: port, Pods: destination.Sample(c.pods)}}}},
 				"home":    {Moves: federation.MoveReport{Checks: c.home}},

@@ -13,7 +13,7 @@ import (
 
 // Drills fail their checks while looks begin and pass, in any order. Each finding is stamped by a clock that is off by up to a day.
 func TestOnlyAPassThatBeganAfterEveryFailureProves(t *testing.T) {
-	port, members := federation.ServicePort{Port: 80}, map[federation.ClusterName]federation.Member{"standby": {ReadsMoves: true}}
+	port, members := federation.ServicePort{Port: 80}, map[federation.ClusterName]federation.Member{"standby": {}}
 	rapid.Check(t, func(t *rapid.T) {
 		runs, presence := map[string]federation.DrillRun{}, map[federation.ClusterName]federation.Presence{}
 		var step, lastFailure, lookBegan, passBegan int

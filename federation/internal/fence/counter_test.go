@@ -53,7 +53,7 @@ func world(policies ...*federation.Policy) *fence.World {
 		NoReadyPod: func(federation.ClusterName, federation.ServiceName) bool { return false },
 	}
 	for _, c := range []federation.ClusterName{"a", "b", "c"} {
-		w.Members[c], w.Locations[c] = federation.Member{Name: c, Fences: true, InstanceID: "new"}, federation.Location{Region: federation.Region(c)}
+		w.Members[c], w.Locations[c] = federation.Member{Name: c, InstanceID: "new"}, federation.Location{Region: federation.Region(c)}
 	}
 	return w
 }
@@ -138,13 +138,13 @@ func TestAPromotionThatCouldNotServeIsRefused(t *testing.T) {
 		"a residency that it lifts": {open("c", 3), func(w *fence.World, _ *federation.Policy) { w.Policies[0].Residency = onlyA }, ""},
 		"no gateway":                {open("c", 3), func(w *fence.World, _ *federation.Policy) { w.Exports[db][2].Fence.Lacks = federation.LacksGateway }, "c has no gateway"},
 		"no API server": {open("c", 3), func(w *fence.World, _ *federation.Policy) {
-			w.Members["c"] = federation.Member{Name: "c", Fences: true, APIServerLost: true}
+			w.Members["c"] = federation.Member{Name: "c", APIServerLost: true}
 		}, "does not reach its API server"},
 		"no writes": {open("c", 3), func(w *fence.World, _ *federation.Policy) {
-			w.Members["c"] = federation.Member{Name: "c", Fences: true, APIServerLost: true, LeaseLost: true}
+			w.Members["c"] = federation.Member{Name: "c", APIServerLost: true, LeaseLost: true}
 		}, "delays or refuses writes"},
 		"no writes, after a loss": {open("c", 3), func(w *fence.World, _ *federation.Policy) {
-			w.Members["c"] = federation.Member{Name: "c", Fences: true, APIServerLost: true, LeaseLost: true}
+			w.Members["c"] = federation.Member{Name: "c", APIServerLost: true, LeaseLost: true}
 			w.Away = func(c federation.ClusterName) bool { return c == "a" }
 		}, ""},
 		"past a paused promotion":       {open("c", 3), pausedInB, "to change its target, promote c with --pause"},
@@ -174,7 +174,7 @@ func TestAnExporterWhosePolicyHasLostItsNumber(t *testing.T) {
 		"it has served":                {active: open("a", 0), exports: exports(having(held(2), ""), having(closed(1), "")), serves: true},
 	} {
 		var e fence.Exporter
-		in := fence.Inputs{Self: "a", Active: c.active, Exports: c.exports, Synced: true, Applied: true, MayLift: true, Lifted: c.lifted}
+		in := fence.Inputs{Self: "a", Active: c.active, Exports: c.exports, Synced: true, Applied: true, Lifted: c.lifted}
 		e.Step(in, time.Hour)
 		if out := e.Step(in, 2*time.Hour); (!out.Fenced || out.Lease > 0) != c.serves || !c.serves && out.Statement != c.exports[0].Fence {
 			t.Errorf("%s: %+v", name, out)

@@ -22,8 +22,6 @@ type Inputs struct {
 	WatchedSince time.Duration
 	// Applied says that no gateway of ours follows a table from before the last change of Output.Lease.
 	Applied bool
-	// MayLift says that every member's release knows fences, so that a missing Active was meant.
-	MayLift bool
 	// Lifted says that a person has lifted the fence, which one with a counter needs too.
 	Lifted bool
 }
@@ -113,7 +111,7 @@ func lift(in *Inputs, s *statements) Output {
 	if s.open() {
 		out.Lease = s.own.Lease
 	}
-	if in.MayLift && in.Synced {
+	if in.Synced {
 		out.Statement = federation.Fence{}
 	}
 	return out

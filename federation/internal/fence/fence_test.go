@@ -76,13 +76,9 @@ func TestAFormerActiveClusterWaitsForASuccessorThatWasRemoved(t *testing.T) {
 	}
 }
 
-func TestAFenceIsNotLiftedWhileAMemberIsTooOld(t *testing.T) {
+func TestAFenceIsLiftedOnceItsStatementIsGone(t *testing.T) {
 	var e fence.Exporter
 	in := fence.Inputs{Self: "a", Exports: exports(closed(0), held(1)), Synced: true}
-	if out := e.Step(in, time.Hour); out != (fence.Output{Fenced: true, Statement: closed(0)}) {
-		t.Errorf("beside an old member: %+v", out)
-	}
-	in.MayLift = true
 	if out := e.Step(in, time.Hour); out != (fence.Output{Fenced: true}) {
 		t.Errorf("until the store has taken the statement back: %+v", out)
 	}
@@ -100,9 +96,6 @@ func TestRefusals(t *testing.T) {
 		w.Exports[db] = exports(closed(1), held(2), closed(0))
 		w.Policies[0].Active = federation.Active{Cluster: "b", Paused: true}
 	}
-	old := func(c federation.ClusterName) func(*fence.World) {
-		return func(w *fence.World) { w.Members[c] = federation.Member{Name: c} }
-	}
 	for name, c := range map[string]struct {
 		to     federation.ClusterName
 		change []func(*fence.World)
@@ -114,11 +107,8 @@ func TestRefusals(t *testing.T) {
 		"no ready pod": {"b", []func(*fence.World){func(w *fence.World) {
 			w.NoReadyPod = func(federation.ClusterName, federation.ServiceName) bool { return true }
 		}}, "no ready pod"},
-		"old exporter":   {"b", []func(*fence.World){old("c")}, "the release in c cannot fence"},
-		"old caller":     {"b", []func(*fence.World){old("d")}, ""},
-		"first, old one": {"b", []func(*fence.World){old("d"), func(w *fence.World) { w.Policies = nil }}, "the release in d cannot fence"},
-		"two at once":    {"c", []func(*fence.World){paused}, "the promotion of shop/db to b has not finished"},
-		"back":           {"a", []func(*fence.World){paused}, ""},
+		"two at once": {"c", []func(*fence.World){paused}, "the promotion of shop/db to b has not finished"},
+		"back":        {"a", []func(*fence.World){paused}, ""},
 		"past a dead one": {"c", []func(*fence.World){paused, func(w *fence.World) {
 			w.Away = func(c federation.ClusterName) bool { return c == "b" }
 		}}, ""},
@@ -132,7 +122,7 @@ func TestRefusals(t *testing.T) {
 				NoReadyPod: func(federation.ClusterName, federation.ServiceName) bool { return false },
 			}
 			for _, m := range []federation.ClusterName{"a", "b", "c", "d"} {
-				w.Members[m] = federation.Member{Name: m, Fences: true}
+				w.Members[m] = federation.Member{Name: m}
 			}
 			for _, change := range c.change {
 				change(&w)

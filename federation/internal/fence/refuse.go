@@ -37,7 +37,7 @@ type Refusal struct {
 // Refuse checks the clusters that a version of a policy names.
 func (w *World) Refuse(p *federation.Policy) Refusal {
 	if !p.Active.IsSet() {
-		return w.refuseNames(p.NamedClusters(), true)
+		return w.refuseNames(p.NamedClusters())
 	}
 	if why := w.Stale(p); why != "" {
 		return Refusal{Message: why, Promotion: true, Stale: true}
@@ -47,7 +47,7 @@ func (w *World) Refuse(p *federation.Policy) Refusal {
 		if was != nil && was.Active.Cluster == p.Active.Cluster {
 			continue
 		}
-		out := w.refuseNames(p.NamedClusters(), was == nil) // a caller's release must not hold up a promotion
+		out := w.refuseNames(p.NamedClusters())
 		if out.Promotion = was != nil; out.Message == "" {
 			out.Message = w.refuseActive(service, was, p)
 		}
@@ -63,7 +63,7 @@ func (w *World) binding(service federation.ServiceName) *federation.Policy {
 	return routing.Rule(w.Policies, service, nil).Active
 }
 
-func (w *World) refuseNames(named []federation.ClusterName, allMustRead bool) Refusal {
+func (w *World) refuseNames(named []federation.ClusterName) Refusal {
 	if len(named) == 0 {
 		return Refusal{}
 	}
@@ -73,23 +73,11 @@ func (w *World) refuseNames(named []federation.ClusterName, allMustRead bool) Re
 			return Refusal{Unknown: true, Message: fmt.Sprintf("no member is called %q; known: %s", c, join(members))}
 		}
 	}
-	if old := slices.DeleteFunc(members, func(c federation.ClusterName) bool { return w.Members[c].Fences }); allMustRead && len(old) > 0 {
-		return Refusal{Message: tooOld(old...)}
-	}
 	return Refusal{}
-}
-
-func tooOld(clusters ...federation.ClusterName) string {
-	return fmt.Sprintf("the release in %s cannot fence, and does not know clusters or clusterWeights: run `causewayctl upgrade` there", join(clusters))
 }
 
 func (w *World) refuseActive(service federation.ServiceName, was, p *federation.Policy) string {
 	exports, to := w.Exports[service], p.Active.Cluster
-	for i := range exports {
-		if m, member := w.Members[exports[i].Cluster]; member && !m.Fences {
-			return tooOld(m.Name)
-		}
-	}
 	if why := cmp.Or(w.unfit(service, to, was != nil && w.lost(service, was)), w.forbids(service, p)); why != "" || was == nil {
 		return why
 	}

@@ -1044,8 +1044,8 @@ type Table struct {
 	// No peer has a connection to any gateway of this cluster.
 	NoCallers bool      `protobuf:"varint,15,opt,name=no_callers,json=noCallers,proto3" json:"no_callers,omitempty"`
 	Access    []*Access `protobuf:"bytes,16,rep,name=access,proto3" json:"access,omitempty"`
-	// The TCP and UDP ports of services that a gateway may serve only if it knows access. They are in
-	// no other field, so to an older gateway they are not exported.
+	// Release 0.9.0 puts the ports of services with access rules here, and UDP ports into the fields with "udp" in their
+	// name. Its kept tables have them too. They are read like those of the plain fields, and no longer written.
 	GuardedServed []*Served        `protobuf:"bytes,17,rep,name=guarded_served,json=guardedServed,proto3" json:"guarded_served,omitempty"`
 	ServiceHealth []*ServiceHealth `protobuf:"bytes,18,rep,name=service_health,json=serviceHealth,proto3" json:"service_health,omitempty"`
 	// Those of this cluster's gateways whose zone is known, by instance.
@@ -1376,8 +1376,7 @@ type Delta struct {
 	NoCallers     bool           `protobuf:"varint,21,opt,name=no_callers,json=noCallers,proto3" json:"no_callers,omitempty"`
 	Access        []*Access      `protobuf:"bytes,22,rep,name=access,proto3" json:"access,omitempty"`
 	RemovedAccess []*ServiceName `protobuf:"bytes,23,rep,name=removed_access,json=removedAccess,proto3" json:"removed_access,omitempty"`
-	// Each of these is also among the removed ports, for an older gateway that has it. Removals
-	// are applied first.
+	// Each of these is also among the removed ports. Removals are applied first.
 	GuardedServed        []*Served        `protobuf:"bytes,24,rep,name=guarded_served,json=guardedServed,proto3" json:"guarded_served,omitempty"`
 	ServiceHealth        []*ServiceHealth `protobuf:"bytes,25,rep,name=service_health,json=serviceHealth,proto3" json:"service_health,omitempty"`
 	RemovedServiceHealth []*ServiceName   `protobuf:"bytes,26,rep,name=removed_service_health,json=removedServiceHealth,proto3" json:"removed_service_health,omitempty"`
@@ -1918,13 +1917,11 @@ func (x *AccessCaller) GetServiceAccount() string {
 }
 
 type ServicePort struct {
-	state     protoimpl.MessageState `protogen:"open.v1"`
-	Namespace string                 `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
-	Name      string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
-	Port      uint32                 `protobuf:"varint,3,opt,name=port,proto3" json:"port,omitempty"`
-	// A reader that does not know this field would take the port for the TCP port of the same
-	// number. What concerns a UDP port therefore travels only in fields with "udp" in their name.
-	Udp           bool `protobuf:"varint,4,opt,name=udp,proto3" json:"udp,omitempty"`
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Namespace     string                 `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
+	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	Port          uint32                 `protobuf:"varint,3,opt,name=port,proto3" json:"port,omitempty"`
+	Udp           bool                   `protobuf:"varint,4,opt,name=udp,proto3" json:"udp,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4376,9 +4373,8 @@ type Report struct {
 	Fences         bool           `protobuf:"varint,23,opt,name=fences,proto3" json:"fences,omitempty"`
 	Checks         []*CheckResult `protobuf:"bytes,33,rep,name=checks,proto3" json:"checks,omitempty"`
 	// The gateway obeys an order's at_pods.
-	PodFaults bool `protobuf:"varint,40,opt,name=pod_faults,json=podFaults,proto3" json:"pod_faults,omitempty"`
-	// Every reader of this field knows UDP ports.
-	Degraded []*DegradedTarget `protobuf:"bytes,24,rep,name=degraded,proto3" json:"degraded,omitempty"`
+	PodFaults bool              `protobuf:"varint,40,opt,name=pod_faults,json=podFaults,proto3" json:"pod_faults,omitempty"`
+	Degraded  []*DegradedTarget `protobuf:"bytes,24,rep,name=degraded,proto3" json:"degraded,omitempty"`
 	// These are never among paths, which say whether the direct links work.
 	Relayed []*RelayedPath `protobuf:"bytes,25,rep,name=relayed,proto3" json:"relayed,omitempty"`
 	// The gateway applies a route's http_rules.
@@ -4386,12 +4382,14 @@ type Report struct {
 	// The gateway obeys an order's checks, and reports answers.
 	DrillChecks bool `protobuf:"varint,41,opt,name=drill_checks,json=drillChecks,proto3" json:"drill_checks,omitempty"`
 	// The gateway answers looks.
-	AnswersLooks  bool               `protobuf:"varint,42,opt,name=answers_looks,json=answersLooks,proto3" json:"answers_looks,omitempty"`
-	Looks         []*LookResult      `protobuf:"bytes,43,rep,name=looks,proto3" json:"looks,omitempty"`
-	Cpu           *CPUReport         `protobuf:"bytes,44,opt,name=cpu,proto3" json:"cpu,omitempty"`
-	Pairs         []*PairCalls       `protobuf:"bytes,50,rep,name=pairs,proto3" json:"pairs,omitempty"`
-	Outliers      []*Outlier         `protobuf:"bytes,60,rep,name=outliers,proto3" json:"outliers,omitempty"`
-	Pools         []*OpenConnections `protobuf:"bytes,61,rep,name=pools,proto3" json:"pools,omitempty"`
+	AnswersLooks bool               `protobuf:"varint,42,opt,name=answers_looks,json=answersLooks,proto3" json:"answers_looks,omitempty"`
+	Looks        []*LookResult      `protobuf:"bytes,43,rep,name=looks,proto3" json:"looks,omitempty"`
+	Cpu          *CPUReport         `protobuf:"bytes,44,opt,name=cpu,proto3" json:"cpu,omitempty"`
+	Pairs        []*PairCalls       `protobuf:"bytes,50,rep,name=pairs,proto3" json:"pairs,omitempty"`
+	Outliers     []*Outlier         `protobuf:"bytes,60,rep,name=outliers,proto3" json:"outliers,omitempty"`
+	Pools        []*OpenConnections `protobuf:"bytes,61,rep,name=pools,proto3" json:"pools,omitempty"`
+	// A federation.Level. Release 0.9.0 has none, and reads the flags above, which are all set.
+	Level         uint32 `protobuf:"varint,62,opt,name=level,proto3" json:"level,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4690,6 +4688,13 @@ func (x *Report) GetPools() []*OpenConnections {
 		return x.Pools
 	}
 	return nil
+}
+
+func (x *Report) GetLevel() uint32 {
+	if x != nil {
+		return x.Level
+	}
+	return 0
 }
 
 // One caller's part of the requests; see table.PairStats.
@@ -7544,7 +7549,7 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\achecked\x18\x02 \x01(\rR\achecked\x12\x18\n" +
 	"\afailing\x18\x03 \x01(\rR\afailing\x12\x14\n" +
 	"\x05cause\x18\x04 \x01(\tR\x05cause\x12'\n" +
-	"\x0fdrained_passing\x18\x05 \x01(\rR\x0edrainedPassing\"\xa7\x0f\n" +
+	"\x0fdrained_passing\x18\x05 \x01(\rR\x0edrainedPassing\"\xbd\x0f\n" +
 	"\x06Report\x12\x1a\n" +
 	"\binstance\x18\x01 \x01(\tR\binstance\x12\x1c\n" +
 	"\tadvertise\x18\x02 \x01(\tR\tadvertise\x12\x14\n" +
@@ -7587,7 +7592,8 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\x03cpu\x18, \x01(\v2 .causeway.routefeed.v1.CPUReportR\x03cpu\x126\n" +
 	"\x05pairs\x182 \x03(\v2 .causeway.routefeed.v1.PairCallsR\x05pairs\x12:\n" +
 	"\boutliers\x18< \x03(\v2\x1e.causeway.routefeed.v1.OutlierR\boutliers\x12<\n" +
-	"\x05pools\x18= \x03(\v2&.causeway.routefeed.v1.OpenConnectionsR\x05pools\x1a>\n" +
+	"\x05pools\x18= \x03(\v2&.causeway.routefeed.v1.OpenConnectionsR\x05pools\x12\x14\n" +
+	"\x05level\x18> \x01(\rR\x05level\x1a>\n" +
 	"\x10TrustErrorsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xe4\x01\n" +

@@ -64,8 +64,8 @@ func Of(r *table.Route, h httprule.Header, client netip.Addr) Session {
 	return s
 }
 
-// OfWebSocket is Of for a handshake. Its key always decides the pod, because a gateway of release 0.8.0 does not tell which one
-// has accepted a connection.
+// OfWebSocket is Of for a handshake. Its key always decides the pod, because a peer names the pod that has accepted a
+// connection only if it is given a key, or the Service has affinity.
 func OfWebSocket(r *table.Route, h httprule.Header, client netip.Addr) Session {
 	s := Of(r, h, client)
 	s.anyPod = s.ByAddress

@@ -136,7 +136,7 @@ func appendFailure(b []byte, err error) []byte {
 	case errors.Is(err, h2.ErrRequestHeaderTooLarge):
 		return append(b, failureHeaderTooLarge)
 	case errors.Is(err, errClosed), errors.Is(err, syscall.EPIPE):
-		return append(append(b, failureClosed), errClosed.Error()...) // earlier releases show the text
+		return append(b, failureClosed)
 	}
 	return append(append(b, failureOther), printable(err.Error())...)
 }

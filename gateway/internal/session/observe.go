@@ -52,7 +52,7 @@ func (r *request) abandon(c federation.ClusterName) {
 		if waited-deps.Room.Lag() < degraded.Impatient { // drains and rollouts must not hold our own lateness against the cluster
 			at = ""
 		}
-		r.b.requests.ClientLeft(deps.Table(), telemetry.Request{Cluster: at, Protocol: r.spoken, Waited: waited, Client: r.b.s.client.Addr()})
+		r.b.requests.Left(deps.Table(), telemetry.Request{Cluster: at, Protocol: r.spoken, Waited: waited, Client: r.b.s.client.Addr()})
 	}
 	if r.search.Connector.Target(r.b.port, c).Ill() {
 		r.abandoned.Store(true)

@@ -174,7 +174,7 @@ func (r *request) useLink(ctx context.Context, l *link) (t *try, err error) {
 		t.exchange = r.b.s.paced(r.ctx, t.exchange)
 	}
 	if err = t.hold(); err == nil {
-		t.account, err = r.search.Connector.Target(r.b.port, t.Cluster).BeginRequestCall(r.search.CallAt(t.Cluster), !l.begun.Swap(true))
+		t.account, err = r.search.Connector.Target(r.b.port, t.Cluster).BeginRequest(r.search.CallAt(t.Cluster), !l.begun.Swap(true))
 	}
 	if err == nil {
 		t.start(r.limits(l.cand))

@@ -74,7 +74,7 @@ var refusals = map[tunnel.Reason]string{
 	tunnel.SecondHop:  "a relayed tunnel is not relayed again",
 	tunnel.NoEndpoint: "it does not reach the target either",
 	tunnel.Full:       "it or the target is at its limit of relayed tunnels",
-	tunnel.Refused:    "its gateway or the target's is too old for transit: upgrade them",
+	tunnel.Refused:    "it or the target has refused the stream",
 }
 
 // open asks the gateway at the end of a direct path for a stream to a target gateway.

@@ -60,7 +60,7 @@ func (r *Relay) Serve(ctx context.Context, in *tunnel.Incoming, from federation.
 		return tunnel.NoEndpoint
 	}
 	defer onward.Close() //nolint:errcheck // never fails
-	if in.Accept() == nil {
+	if in.Accept(0) == nil {
 		_, _ = in.Relay(&counted{Conn: onward, there: r.bytes.WithLabelValues(string(from), string(to)), back: r.bytes.WithLabelValues(string(to), string(from))})
 	}
 	return 0

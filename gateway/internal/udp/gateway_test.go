@@ -145,13 +145,10 @@ func TestAFlowMovesToTheNextRegion(t *testing.T) {
 func TestTheFirstDatagramPassesThoseThatCannotTakeIt(t *testing.T) {
 	w := newWorld(t)
 	forbidden := w.region("forbidden", named(t, "forbidden"))
-	c := w.consumer(freePort(), nil, w.released("old"), forbidden, w.region("empty"), w.region("west", named(t, "west")))
+	c := w.consumer(freePort(), nil, forbidden, w.region("empty"), w.region("west", named(t, "west")))
 	c.forbidden.Store(forbidden.name)
 	if got := dial(t, c.at).who(); got != "west" {
 		t.Errorf("answered by %s", got)
-	}
-	if n := c.count("egress_attempts_total", "old", "udp_unsupported"); n != 1 {
-		t.Errorf("%d attempts are counted as udp_unsupported, want 1", n)
 	}
 	if n := forbidden.count("gateway_udp_datagrams_total"); n != 0 {
 		t.Errorf("%d datagrams went to the forbidden cluster", n)

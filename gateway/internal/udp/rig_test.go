@@ -135,7 +135,7 @@ func (w world) identity(c federation.ClusterName) *identity.Source {
 func paths(c federation.ClusterName, dial func(context.Context, tunnel.Key) (net.Conn, error)) *tunnel.Set {
 	cfg := tunnel.DefaultPathConfig()
 	cfg.Instance, cfg.Cluster, cfg.Silence = "gw", c, timeout
-	return must(tunnel.NewSet(cfg, tunnel.PathDeps{Dial: dial, Now: now, Budget: newBudget(), Pods: true, UDP: true, OnOpen: func(in *tunnel.Incoming) { _ = in.Nack(tunnel.Refused) }}))
+	return must(tunnel.NewSet(cfg, tunnel.PathDeps{Dial: dial, Now: now, Budget: newBudget(), OnOpen: func(in *tunnel.Incoming) { _ = in.Nack(tunnel.Refused) }}))
 }
 
 func (w world) region(name federation.ClusterName, pods ...string) *region {
@@ -152,24 +152,6 @@ func (w world) region(name federation.ClusterName, pods ...string) *region {
 	}))
 	r.stop = background(w.t, func(ctx context.Context) { _ = in.Run(ctx, l) })
 	return r
-}
-
-// released is a region whose gateway does not announce UDP.
-func (w world) released(name federation.ClusterName) *region {
-	anybody := identity.Members(fed, identity.RoleGateway, func(federation.ClusterName, federation.TrustDomain) bool { return true })
-	l := must(tls.Listen("tcp", "127.0.0.1:0", w.identity(name).ServerConfig(anybody, federation.ALPNTunnel)))
-	hooks := tunnel.Hooks{OnOpen: func(in *tunnel.Incoming) { w.t.Errorf("a released gateway was asked for %s", in.Request.Port) }}
-	background(w.t, func(ctx context.Context) {
-		context.AfterFunc(ctx, func() { _ = l.Close() })
-		var wg sync.WaitGroup
-		defer wg.Wait()
-		for c, err := l.Accept(); err == nil; c, err = l.Accept() {
-			wg.Go(func() {
-				_ = tunnel.New(c, tunnel.Config{Instance: "gw", Cluster: name, Peer: home}, hooks, now).Run(ctx)
-			})
-		}
-	})
-	return &region{side: side{name: name}, address: l.Addr().String()}
 }
 
 // consumer is the egress of the cluster home.

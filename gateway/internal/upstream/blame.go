@@ -35,10 +35,6 @@ func outcome(err error) string {
 		return "path_suspect"
 	case errors.Is(err, tunnel.ErrPathDown):
 		return "path_down"
-	case errors.Is(err, tunnel.ErrPodsUnsupported):
-		return "pods_unsupported"
-	case errors.Is(err, tunnel.ErrUDPUnsupported):
-		return "udp_unsupported"
 	case errors.Is(err, resilience.ErrFull), errors.Is(err, resilience.ErrBacklog):
 		return "breaker"
 	case errors.Is(err, resilience.ErrBudget):
@@ -51,7 +47,7 @@ func outcome(err error) string {
 // MayHaveReached says whether a failed attempt may have got as far as the cluster's service.
 func MayHaveReached(err error) bool {
 	if nack, refused := errors.AsType[*tunnel.NackError](err); refused {
-		return nack.Reason != tunnel.Draining && nack.Reason != tunnel.Busy && nack.Reason != tunnel.Full && nack.Reason != tunnel.Dedicated && nack.Reason != tunnel.Denied
+		return nack.Reason != tunnel.Draining && nack.Reason != tunnel.Full && nack.Reason != tunnel.Dedicated && nack.Reason != tunnel.Denied
 	}
 	return errors.Is(err, ErrNoAnswer) || errors.Is(err, endpoint.ErrNone)
 }

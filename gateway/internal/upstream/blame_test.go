@@ -28,7 +28,7 @@ func opened(t *testing.T, answer func(c net.Conn, f frame) bool) *tunnel.Stream 
 		func() time.Duration { return time.Since(start) })
 	go func() {
 		defer func() { _ = far.Close() }()
-		send(far, tunnel.TypeHello, 0, tunnel.Hello{Version: tunnel.Version, Instance: "gw", Cluster: "a"}.Append(nil))
+		send(far, tunnel.TypeHello, 0, tunnel.Hello{Version: tunnel.Version, Instance: "gw", Cluster: "a", Level: federation.CurrentLevel}.Append(nil))
 		for {
 			if f, err := read(far); err != nil || !answer(far, f) {
 				return

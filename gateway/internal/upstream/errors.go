@@ -39,10 +39,10 @@ func ClientGone(err error) bool {
 // Denied says whether access rules are the cause of an error, ours or a peer's.
 func Denied(err error) bool { return errors.Is(err, tunnel.ErrDenied) }
 
-// NeedsDedicated says whether a peer wants a connection for each HTTP client: it is of an earlier release, or
+// NeedsDedicated says whether a peer wants a connection for each HTTP client, because
 // the service's pods want the PROXY protocol.
 func NeedsDedicated(err error) bool {
-	return NackReason(err) == tunnel.Dedicated || errors.Is(err, tunnel.ErrHTTPUnsupported)
+	return NackReason(err) == tunnel.Dedicated
 }
 
 // NackReason is why a peer gateway has refused; 0 if err is no refusal.

@@ -62,7 +62,7 @@ func (s *Search) maySpill(busy federation.ClusterName) bool {
 func (s *Search) begin(ctx context.Context, cand balance.Candidate) (*resilience.Attempt, error) {
 	target, call, path := s.target(cand.Cluster), s.CallAt(cand.Cluster), s.Connector.Path(cand)
 	if s.held = 0; path == nil || path.PeerLag() == 0 {
-		return target.BeginCall(call)
+		return target.Begin(call)
 	}
 	if target.Behind(path.RTT()) {
 		if s.backlogged == cand.Cluster { // it has waited for another of the cluster's gateways
@@ -70,7 +70,7 @@ func (s *Search) begin(ctx context.Context, cand balance.Candidate) (*resilience
 		}
 		return s.beginInTurn(ctx, cand, path.RTT())
 	}
-	a, err := target.BeginCall(call)
+	a, err := target.Begin(call)
 	if errors.Is(err, resilience.ErrPending) { // a fast gateway's queue reaches this limit before it refuses anything
 		return nil, resilience.ErrBacklog
 	}

@@ -75,7 +75,7 @@ func (s *Search) NoteFailure(by table.Source, how table.Failure) { s.FailedBy, s
 // Blame is NoteFailure, and counts the try at a cluster. A caller that leaves fails no try.
 func (s *Search) Blame(c federation.ClusterName, by table.Source, how table.Failure) {
 	if s.NoteFailure(by, how); by != table.SourceCaller && s.Counter != nil {
-		s.Counter.TryFailedWith(s.Table, c, s.Protocol, by, how)
+		s.Counter.TryFailed(s.Table, c, s.Protocol, by, how)
 	}
 }
 
@@ -108,8 +108,6 @@ func failureOf(err error) (f table.Failure) {
 		f.Kind = table.ErrorPodLimit
 	case refused:
 		f.Kind, f.PodPort = nack.Dial, nack.PodPort
-	case errors.Is(err, tunnel.ErrUDPUnsupported), errors.Is(err, tunnel.ErrPodsUnsupported):
-		f.Kind = table.ErrorOldPeer
 	case errors.Is(err, resilience.ErrFull):
 		f.Kind = table.ErrorCircuitBreaker
 	default:
@@ -159,7 +157,7 @@ func SourceOf(err error) table.Source {
 		return table.SourceRule
 	case errors.Is(err, ErrNoCapacity), errors.Is(err, ErrNoCPU), admission.Scarce(err):
 		return table.SourceGateway
-	case errors.Is(err, resilience.ErrBacklog), reason == tunnel.Full, errors.Is(err, tunnel.ErrUDPUnsupported), errors.Is(err, tunnel.ErrPodsUnsupported):
+	case errors.Is(err, resilience.ErrBacklog), reason == tunnel.Full:
 		return table.SourcePeer
 	case reason == tunnel.NoEndpoint, errors.Is(err, endpoint.ErrNone):
 		return table.SourcePod

@@ -23,8 +23,8 @@ spec:
         {{- toYaml . | nindent 8 }}
         {{- end }}
       annotations:
-        # The number in the CRDs' titles. By it, rbac/downgrade.yaml recognizes an older manifest.
-        federation.causeway.dev/schema: "9"
+        # The number in the CRDs' titles. By it, the upgrade check recognizes the installed release.
+        federation.causeway.dev/schema: "10"
         {{- with .Values.operator.podAnnotations }}
         {{- toYaml . | nindent 8 }}
         {{- end }}

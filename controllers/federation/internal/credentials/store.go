@@ -18,6 +18,7 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/federation/internal/settings"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // Access is the policy store's endpoints, and the client certificate for them.
@@ -130,7 +131,7 @@ func (st *Store) MemberCertificate(ctx context.Context) ([]byte, error) {
 }
 
 // StoreReady returns the condition PolicyStoreReady as it follows from the engine's connection.
-func StoreReady(v *engine.View) finding.Finding {
+func StoreReady(v *reconcile.View) finding.Finding {
 	switch {
 	case !v.Configured:
 		return finding.False(api.ReasonNotConfigured, "the operator has not applied the settings yet")

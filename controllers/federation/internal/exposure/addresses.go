@@ -15,6 +15,7 @@ import (
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // Addresses says where the gateways are reached. The maps' keys are the names of the gateways' pods.
@@ -24,7 +25,7 @@ type Addresses struct {
 	// Exposed is the host and port of each gateway's Service, or "" while it has none.
 	Exposed map[string]string
 	// Replicas is each gateway's zone, and its address in the other IP family.
-	Replicas map[string]engine.Replica
+	Replicas map[string]reconcile.Replica
 }
 
 // Apply adds the discovered addresses to s.
@@ -80,7 +81,7 @@ func expose(at *Addresses, instance string, hosts []string, port int32) {
 	}
 	if len(hosts) > 0 && port != 0 {
 		at.Exposed[instance] = hostPort(hosts[0], port)
-		describe(at, instance, func(r *engine.Replica) { r.SecondIP = secondIP(hosts) })
+		describe(at, instance, func(r *reconcile.Replica) { r.SecondIP = secondIP(hosts) })
 	}
 }
 

@@ -12,7 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // GatewaySet is the name of the gateways' StatefulSet, and of its headless Service.
@@ -42,7 +42,7 @@ func (g *Gateways) replicas(ctx context.Context, at *Addresses) error {
 	pods, err := g.gatewayPods(ctx)
 	byServices := len(at.Exposed) > 0
 	for instance, pod := range pods {
-		describe(at, instance, func(r *engine.Replica) { r.Zone = federation.Zone(ptr.Deref(pod.Zone, "")) })
+		describe(at, instance, func(r *reconcile.Replica) { r.Zone = federation.Zone(ptr.Deref(pod.Zone, "")) })
 		if _, known := at.Exposed[instance]; byServices && !known {
 			at.Exposed[instance] = ""
 		}
@@ -65,20 +65,20 @@ func (g *Gateways) hostPort(ctx context.Context, at *Addresses, instance string)
 	for _, container := range pod.Spec.Containers {
 		for _, port := range container.Ports {
 			if port.Name == gatewayPortName && port.HostPort != 0 {
-				describe(at, instance, func(r *engine.Replica) { r.SecondIP = secondIP(nodeIPs(&pod)) })
+				describe(at, instance, func(r *reconcile.Replica) { r.SecondIP = secondIP(nodeIPs(&pod)) })
 			}
 		}
 	}
 	return nil
 }
 
-func describe(at *Addresses, instance string, change func(*engine.Replica)) {
+func describe(at *Addresses, instance string, change func(*reconcile.Replica)) {
 	replica := at.Replicas[instance]
-	if change(&replica); replica == (engine.Replica{}) {
+	if change(&replica); replica == (reconcile.Replica{}) {
 		return
 	}
 	if at.Replicas == nil {
-		at.Replicas = map[string]engine.Replica{}
+		at.Replicas = map[string]reconcile.Replica{}
 	}
 	at.Replicas[instance] = replica
 }

@@ -11,7 +11,7 @@ import (
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/federation/internal/finding"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // maxNamed limits the clusters listed in one gateway's NotReachedBy.
@@ -25,13 +25,13 @@ type Status struct {
 }
 
 // Status compares the addresses with what the gateways report to the engine.
-func (at Addresses) Status(v *engine.View) Status {
+func (at Addresses) Status(v *reconcile.View) Status {
 	gateways := gatewayStatuses(v, at)
 	reachable := reachableFinding(gateways, at)
 	return Status{Gateways: gateways, Ready: withReach(addressed(gatewaysFinding(v), v, at), reachable), Reachable: reachable}
 }
 
-func gatewaysFinding(v *engine.View) finding.Finding {
+func gatewaysFinding(v *reconcile.View) finding.Finding {
 	var connected int
 	var untrusted []string
 	for _, g := range v.Gateways {
@@ -55,7 +55,7 @@ func gatewaysFinding(v *engine.View) finding.Finding {
 
 // addressed turns the condition GatewaysReady from True to False if a static address is invalid, or a connected gateway's
 // Service has no address yet. A gateway that is missing from the static addresses is only noted in the message.
-func addressed(gateways finding.Finding, v *engine.View, at Addresses) finding.Finding {
+func addressed(gateways finding.Finding, v *reconcile.View, at Addresses) finding.Finding {
 	if !gateways.OK {
 		return gateways
 	}
@@ -102,7 +102,7 @@ func misaddressed(addresses []federation.GatewayAddress) string {
 }
 
 // gatewayStatuses says of each connected gateway which peers reach it.
-func gatewayStatuses(v *engine.View, at Addresses) []api.GatewayStatus {
+func gatewayStatuses(v *reconcile.View, at Addresses) []api.GatewayStatus {
 	var out []api.GatewayStatus
 	for _, g := range v.Gateways {
 		if !g.Connected || g.Draining || len(out) == federation.MaxGatewaysPerCluster {
@@ -146,7 +146,7 @@ func reachableFinding(gateways []api.GatewayStatus, at Addresses) finding.Findin
 			": check that the load balancer is not internal (on EKS it is by default), its firewall, and DNS in those clusters; "+
 			"meanwhile they can call this cluster only over tunnels that it dials")
 	case untold || len(gateways) == 0:
-		return finding.Pending("waiting for gateways that report which clusters connect to them; older releases do not")
+		return finding.Pending("waiting for gateways that report which clusters connect to them")
 	case !reached:
 		return finding.Unknown(api.ReasonNoPeer, "no other member is up that could connect")
 	}

@@ -7,7 +7,7 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/condition"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // maxText bounds a text from outside the operator, in bytes.
@@ -35,7 +35,7 @@ func Unknown(reason, message string) Finding {
 func Pending(message string) Finding { return Unknown(api.ReasonPending, message) }
 
 // Removed returns a False Finding which says that this cluster was removed from the federation.
-func Removed(v *engine.View) Finding { return False(api.ReasonRemoved, v.NameConflict) }
+func Removed(v *reconcile.View) Finding { return False(api.ReasonRemoved, v.NameConflict) }
 
 // Of converts a Kubernetes condition to a Finding.
 func Of(c *metav1.Condition) Finding {

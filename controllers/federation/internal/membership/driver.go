@@ -14,6 +14,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/hostdial"
 	"github.com/causeway-mesh/causeway/federation/identity"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // Deps are what a Driver uses.
@@ -21,7 +22,7 @@ type Deps struct {
 	Client    client.Client
 	Reader    client.Reader // must not cache
 	Namespace string        // the operator's
-	View      func() *engine.View
+	View      func() *reconcile.View
 	Now       func() time.Time
 	Dialer    hostdial.Connector // nil dials the inviter directly
 }

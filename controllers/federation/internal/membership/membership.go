@@ -2,12 +2,12 @@ package membership
 
 import (
 	"fmt"
-	"strings"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/federation/internal/finding"
 	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/identity"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // Membership is the cluster's State in one reconcile, with the settings and conditions that follow from it.
@@ -41,7 +41,7 @@ func (m Membership) Apply(s *engine.Settings) {
 }
 
 // Joined returns the condition Joined. applies is false for a cluster that needs no admission.
-func (m Membership) Joined(v *engine.View) (joined finding.Finding, applies bool) {
+func (m Membership) Joined(v *reconcile.View) (joined finding.Finding, applies bool) {
 	switch {
 	case m.state == Founder || m.state == MemberByTrust:
 		return finding.Finding{}, false
@@ -52,8 +52,8 @@ func (m Membership) Joined(v *engine.View) (joined finding.Finding, applies bool
 }
 
 // admissionFinding returns the condition Joined for a cluster whose join token was accepted. It is True only once the policy
-// store has been read, so that its message can name the members that are too old to honor the admission.
-func admissionFinding(m *admission, v *engine.View, token finding.Finding) finding.Finding {
+// store has been read.
+func admissionFinding(m *admission, v *reconcile.View, token finding.Finding) finding.Finding {
 	a, admitted := v.Admissions[v.Self]
 	if !admitted {
 		switch {
@@ -68,19 +68,5 @@ func admissionFinding(m *admission, v *engine.View, token finding.Finding) findi
 		return finding.Pending(fmt.Sprintf("cluster %s has accepted the token; waits for the policy store: see the condition PolicyStoreReady", m.Inviter))
 	}
 	message := fmt.Sprintf("cluster %s has admitted this cluster in region %s", a.Author, a.Location.Region)
-	if names := outdated(v); len(names) > 0 {
-		message += fmt.Sprintf("; WARNING: %s ignore admissions and do not trust this cluster yet: upgrade them, or add to their MeshFederations "+
-			"this cluster's ca.crt under spec.trustBundles for %s, and its location under spec.authority.locations", strings.Join(names, ", "), a.TrustDomain)
-	}
 	return finding.True(api.ReasonAdmitted, message)
-}
-
-// outdated returns the other members whose operators are too old to read admissions.
-func outdated(v *engine.View) (names []string) {
-	for _, m := range v.Members {
-		if !m.Self && !m.ReadsAdmissions {
-			names = append(names, string(m.Name))
-		}
-	}
-	return names
 }

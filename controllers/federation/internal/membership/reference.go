@@ -11,12 +11,13 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/identity"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 	"github.com/causeway-mesh/causeway/federation/rotation"
 )
 
 // Reference returns status.reference, which tells new clusters where to join. It returns previous while no author cluster's
 // address is known, and nil while this cluster waits to be admitted.
-func (m Membership) Reference(previous *api.FederationReference, v *engine.View, s engine.Settings) *api.FederationReference {
+func (m Membership) Reference(previous *api.FederationReference, v *reconcile.View, s engine.Settings) *api.FederationReference {
 	if m.AwaitsAdmission() {
 		return nil
 	}
@@ -25,7 +26,7 @@ func (m Membership) Reference(previous *api.FederationReference, v *engine.View,
 
 // referenceOf returns the addresses and root CAs of the author clusters that a new cluster can dial to join. It returns nil
 // if there are none, or if the federation does not use admissions.
-func (m Membership) referenceOf(v *engine.View, s engine.Settings) *api.FederationReference {
+func (m Membership) referenceOf(v *reconcile.View, s engine.Settings) *api.FederationReference {
 	var authors []api.ReferencedAuthor
 	for _, member := range v.Members {
 		founderAdmits := len(v.Authors) == 0 && member.Self && m.state == Founder
@@ -61,7 +62,7 @@ func overlap[T comparable](a, b []T) bool {
 
 // SafeToRebuild returns the condition SafeToRebuild, and whether it applies to this cluster. The condition is True if a
 // cluster rebuilt from this manifest would not found a second federation. f's status.reference must be current.
-func (m Membership) SafeToRebuild(f *api.MeshFederation, v *engine.View, s engine.Settings) (safe finding.Finding, applies bool) {
+func (m Membership) SafeToRebuild(f *api.MeshFederation, v *reconcile.View, s engine.Settings) (safe finding.Finding, applies bool) {
 	// A rebuilt founder could start a second federation, unless it uses an external etcd and its spec trusts the other
 	// members. In that case it finds them in etcd again.
 	mayRefound := m.state == Founder && (s.StoreServerName != "" || trustsNoOther(&f.Spec))
@@ -71,7 +72,7 @@ func (m Membership) SafeToRebuild(f *api.MeshFederation, v *engine.View, s engin
 	return m.rebuildFinding(f, v), true
 }
 
-func (m Membership) rebuildFinding(f *api.MeshFederation, v *engine.View) finding.Finding {
+func (m Membership) rebuildFinding(f *api.MeshFederation, v *reconcile.View) finding.Finding {
 	const remedy = ": put status.reference into spec.reference (the chart's federation.reference)"
 	given := f.Spec.Reference
 	switch {

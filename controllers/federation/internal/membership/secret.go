@@ -18,6 +18,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation/identity"
 	"github.com/causeway-mesh/causeway/federation/join"
 	"github.com/causeway-mesh/causeway/federation/jointoken"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 const (
@@ -83,7 +84,7 @@ func (d *Driver) joinBySecret(ctx context.Context, f *api.MeshFederation, s *eng
 }
 
 // expelled reports whether the policy store has shown that a cluster's admission has ended.
-func expelled(v *engine.View) bool {
+func expelled(v *reconcile.View) bool {
 	_, admitted := v.Admissions[v.Self]
 	return v.StoreSynced && !admitted || credentials.StoreReady(v).Reason == api.ReasonUntrusted
 }

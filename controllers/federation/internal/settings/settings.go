@@ -20,8 +20,8 @@ func FromSpec(f *api.MeshFederation, instance string) engine.Settings {
 		Federation: f.Spec.Federation, Cluster: federation.ClusterName(f.Spec.Cluster.Name), Region: federation.Region(f.Spec.Cluster.Region),
 		Zone: federation.Zone(f.Spec.Cluster.Zone), Jurisdiction: federation.Jurisdiction(f.Spec.Cluster.Jurisdiction),
 		TrustDomain: federation.TrustDomain(f.Spec.TrustDomain), InstanceID: cmp.Or(f.Spec.Cluster.InstanceID, instance), Bundles: map[federation.TrustDomain][]byte{},
-		AcceptUnsigned: f.Spec.PolicyStore.UnsignedValues == api.UnsignedAccept, FlatPodNetwork: f.Spec.PodNetwork == api.PodNetworkFlat,
-		DenyByDefault: f.Spec.Access != nil && f.Spec.Access.Default == api.AccessDeny, Transit: f.Spec.Gateway.Transit,
+		FlatPodNetwork: f.Spec.PodNetwork == api.PodNetworkFlat,
+		DenyByDefault:  f.Spec.Access != nil && f.Spec.Access.Default == api.AccessDeny, Transit: f.Spec.Gateway.Transit,
 	}
 	authority(&s, f.Spec.Authority)
 	for _, e := range f.Spec.PolicyStore.Endpoints {

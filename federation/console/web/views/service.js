@@ -84,7 +84,7 @@ function degradedNote({ cluster, share, want, degraded: { evidence, moved } }, {
   return `${cluster} is degraded: ${evidence}${outcome}.`;
 }
 
-function httpRules({ httpRules: rules, ignoreHttpRules: outdated }) {
+function httpRules({ httpRules: rules }) {
   if (!rules) return null;
   const shares = (backends = []) => backends.filter(({ share }) => share).map(({ backend, share, invalid }) => (invalid
     ? el('span.wrap', badge(['bad', `${percent(share)} get status 500`]), el('span.instead', invalid))
@@ -100,8 +100,7 @@ function httpRules({ httpRules: rules, ignoreHttpRules: outdated }) {
       { label: 'Matches', cell: ({ match }) => el('span.wrap', sentence(match)) },
       { label: 'Goes to', cell: action },
       { label: 'Copies', cell: ({ mirrors }) => shares(mirrors) },
-    ], rules.map((rule, place) => ({ ...rule, place })), ({ place }) => String(place)),
-    outdated && el('p.more', `These gateways are too old, and ignore the rules: ${outdated.join(', ')}.`));
+    ], rules.map((rule, place) => ({ ...rule, place })), ({ place }) => String(place)));
 }
 
 /** A cluster's fault has the tone of the port, so that the page shows one severity. */

@@ -112,15 +112,3 @@ func TestAStatementsPromotionAndLack(t *testing.T) {
 		t.Errorf("values out of range are read as %#v", got)
 	}
 }
-
-func TestAnEarlierLeaderDoesNotInheritReadsPromotions(t *testing.T) {
-	m := federation.Member{Name: "a", Region: "r", TrustDomain: "d", InstanceID: "uid", Epoch: 1, ReadsPromotions: true}
-	var value []byte
-	for _, reads := range []bool{true, false} {
-		m.Epoch, m.ReadsPromotions = m.Epoch+1, reads
-		value, _ = EncodeMember(m, value)
-		if got, err := DecodeMember(Ref{Cluster: "a"}, value); err != nil || got.ReadsPromotions != reads {
-			t.Errorf("%s is read as %t, %v", value, got.ReadsPromotions, err)
-		}
-	}
-}

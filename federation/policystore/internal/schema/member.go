@@ -20,38 +20,45 @@ type memberValue struct {
 	APIServerLost bool `json:"apiServerLost"`
 	// Epoch is, too.
 	Epoch uint64 `json:"epoch"`
-	// AdmissionsEpoch is the Epoch of the last leader that reads admissions. It is no flag, because
-	// a leader of an earlier release keeps the fields that it does not know.
-	AdmissionsEpoch uint64 `json:"admissionsEpoch,omitempty"`
-	// ExportRulesEpoch is the same for export rules.
-	ExportRulesEpoch uint64 `json:"exportRulesEpoch,omitempty"`
-	// RemovalsEpoch is the same for removals.
-	RemovalsEpoch uint64 `json:"removalsEpoch,omitempty"`
-	// CharterEpoch is the same for the charter.
-	CharterEpoch uint64 `json:"charterEpoch,omitempty"`
-	// PromotionsEpoch is the same for the counter of promotions.
-	PromotionsEpoch uint64 `json:"promotionsEpoch,omitempty"`
-	// MovesEpoch is the same for planned moves and holds.
-	MovesEpoch uint64 `json:"movesEpoch,omitempty"`
-	// SessionsEpoch is the same for declared reads and sessions.
-	SessionsEpoch uint64 `json:"sessionsEpoch,omitempty"`
-	// CookiesEpoch is the same for the attributes of a session's cookie.
-	CookiesEpoch uint64 `json:"cookiesEpoch,omitempty"`
-	// NearEpoch is the same for the services that a policy keeps together.
-	NearEpoch uint64 `json:"nearEpoch,omitempty"`
-	// FencesEpoch is the same for fences.
-	FencesEpoch *uint64 `json:"fencesEpoch,omitempty"`
-	// PodFaultsEpoch is the same for drills' faults at pods.
-	PodFaultsEpoch *uint64 `json:"podFaultsEpoch,omitempty"`
-	// DrillChecksEpoch is the same for drills' checks.
-	DrillChecksEpoch *uint64 `json:"drillChecksEpoch,omitempty"`
-	// TransitEpoch is the same for a cluster that relays tunnels.
+	// Level counts only while LevelEpoch is the Epoch: the leader of an older release keeps the fields that it does not know.
+	Level      federation.Level `json:"level,omitempty"`
+	LevelEpoch uint64           `json:"levelEpoch,omitempty"`
+	capabilityFlags
+	// TransitEpoch is the Epoch while the cluster relays tunnels.
 	TransitEpoch *uint64 `json:"transitEpoch,omitempty"`
 	// LeaseLostEpoch is the same for a leader that has lost only its Lease.
 	LeaseLostEpoch *uint64 `json:"leaseLostEpoch,omitempty"`
 	// Trust is a rotation.Statement, and TrustEpoch the Epoch of the leader that has written it.
 	Trust      json.RawMessage `json:"trust,omitempty"`
 	TrustEpoch uint64          `json:"trustEpoch,omitempty"`
+}
+
+// capabilityFlags are what release 0.9.0 reads in place of a level. Each is the epoch of the last leader that has had the capability.
+type capabilityFlags struct {
+	Admissions  uint64 `json:"admissionsEpoch,omitempty"`
+	ExportRules uint64 `json:"exportRulesEpoch,omitempty"`
+	Removals    uint64 `json:"removalsEpoch,omitempty"`
+	Charter     uint64 `json:"charterEpoch,omitempty"`
+	Promotions  uint64 `json:"promotionsEpoch,omitempty"`
+	Moves       uint64 `json:"movesEpoch,omitempty"`
+	Sessions    uint64 `json:"sessionsEpoch,omitempty"`
+	Cookies     uint64 `json:"cookiesEpoch,omitempty"`
+	Near        uint64 `json:"nearEpoch,omitempty"`
+	Fences      uint64 `json:"fencesEpoch,omitempty"`
+	PodFaults   uint64 `json:"podFaultsEpoch,omitempty"`
+	DrillChecks uint64 `json:"drillChecksEpoch,omitempty"`
+}
+
+func allFlags(epoch uint64) capabilityFlags {
+	return capabilityFlags{epoch, epoch, epoch, epoch, epoch, epoch, epoch, epoch, epoch, epoch, epoch, epoch}
+}
+
+func (v *memberValue) level() federation.Level {
+	stated := v.Level
+	if v.LevelEpoch != v.Epoch {
+		stated = 0
+	}
+	return federation.LevelOf(stated, v.Epoch != 0 && v.capabilityFlags == allFlags(v.Epoch))
 }
 
 type gatewayValue struct {
@@ -66,35 +73,11 @@ func memberToValue(m federation.Member) memberValue {
 		header: header{schemaVersion}, Region: m.Region, Zone: m.Zone, Jurisdiction: m.Jurisdiction, TrustDomain: m.TrustDomain,
 		InstanceID: m.InstanceID, Gateways: []gatewayValue{}, APIServerLost: m.APIServerLost, Epoch: m.Epoch,
 	}
-	if m.ReadsExportRules {
-		v.ExportRulesEpoch = m.Epoch
+	if m.Level >= federation.MinLevel {
+		v.Level, v.LevelEpoch, v.capabilityFlags = m.Level, m.Epoch, allFlags(m.Epoch)
 	}
 	if m.Trust != "" {
 		v.Trust, v.TrustEpoch = json.RawMessage(m.Trust), m.Epoch
-	}
-	if m.ReadsAdmissions {
-		v.AdmissionsEpoch = m.Epoch
-	}
-	if m.ReadsCharter {
-		v.CharterEpoch = m.Epoch
-	}
-	if m.ReadsPromotions {
-		v.PromotionsEpoch = m.Epoch
-	}
-	if m.ReadsMoves {
-		v.MovesEpoch = m.Epoch
-	}
-	if m.ReadsSessions {
-		v.SessionsEpoch = m.Epoch
-	}
-	if m.ReadsCookieAttributes {
-		v.CookiesEpoch = m.Epoch
-	}
-	if m.ReadsNear {
-		v.NearEpoch = m.Epoch
-	}
-	if m.ReadsRemovals {
-		v.RemovalsEpoch = m.Epoch
 	}
 	for _, g := range m.Gateways {
 		v.Gateways = append(v.Gateways, gatewayValue(g))
@@ -114,9 +97,7 @@ func EncodeMember(m federation.Member, old []byte) ([]byte, error) {
 		}
 		return nil
 	}
-	v.FencesEpoch, v.PodFaultsEpoch, v.TransitEpoch = epochIf(m.Fences, "fencesEpoch"), epochIf(m.PodFaults, "podFaultsEpoch"), epochIf(m.Transit, "transitEpoch")
-	v.DrillChecksEpoch = epochIf(m.DrillChecks, "drillChecksEpoch")
-	v.LeaseLostEpoch = epochIf(m.LeaseLost, "leaseLostEpoch")
+	v.TransitEpoch, v.LeaseLostEpoch = epochIf(m.Transit, "transitEpoch"), epochIf(m.LeaseLost, "leaseLostEpoch")
 	return encodeValue(v, old)
 }
 
@@ -143,22 +124,9 @@ func DecodeMember(r Ref, data []byte) (federation.Member, error) {
 	}
 	m := federation.Member{
 		Name: r.Cluster, Region: v.Region, Zone: v.Zone, Jurisdiction: v.Jurisdiction,
-		TrustDomain: v.TrustDomain, InstanceID: v.InstanceID, APIServerLost: v.APIServerLost, Epoch: v.Epoch,
-		ReadsAdmissions:  v.Epoch != 0 && v.AdmissionsEpoch == v.Epoch,
-		ReadsExportRules: v.Epoch != 0 && v.ExportRulesEpoch == v.Epoch,
-		ReadsMoves:       v.Epoch != 0 && v.MovesEpoch == v.Epoch,
-		ReadsSessions:    v.Epoch != 0 && v.SessionsEpoch == v.Epoch,
-		ReadsNear:        v.Epoch != 0 && v.NearEpoch == v.Epoch,
-		ReadsCharter:     v.Epoch != 0 && v.CharterEpoch == v.Epoch,
-		ReadsPromotions:  v.Epoch != 0 && v.PromotionsEpoch == v.Epoch,
-		Fences:           v.Epoch != 0 && v.FencesEpoch != nil && *v.FencesEpoch == v.Epoch,
-		DrillChecks:      v.Epoch != 0 && v.DrillChecksEpoch != nil && *v.DrillChecksEpoch == v.Epoch,
-		PodFaults:        v.Epoch != 0 && v.PodFaultsEpoch != nil && *v.PodFaultsEpoch == v.Epoch,
-		Transit:          v.Epoch != 0 && v.TransitEpoch != nil && *v.TransitEpoch == v.Epoch,
-		LeaseLost:        v.Epoch != 0 && v.LeaseLostEpoch != nil && *v.LeaseLostEpoch == v.Epoch,
-		ReadsRemovals:    v.Epoch != 0 && v.RemovalsEpoch == v.Epoch,
-
-		ReadsCookieAttributes: v.Epoch != 0 && v.CookiesEpoch == v.Epoch,
+		TrustDomain: v.TrustDomain, InstanceID: v.InstanceID, APIServerLost: v.APIServerLost, Epoch: v.Epoch, Level: v.level(),
+		Transit:   v.Epoch != 0 && v.TransitEpoch != nil && *v.TransitEpoch == v.Epoch,
+		LeaseLost: v.Epoch != 0 && v.LeaseLostEpoch != nil && *v.LeaseLostEpoch == v.Epoch,
 	}
 	if v.TrustEpoch == v.Epoch {
 		m.Trust = string(v.Trust)

@@ -15,6 +15,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation/explain"
 	"github.com/causeway-mesh/causeway/federation/routefeed"
 	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 // effect is a set of places where a change of one field shows at once, in the federation of routerInputs.
@@ -262,14 +263,14 @@ func checkIncrementalUpdate(t *testing.T, before, after federation.Rules) {
 }
 
 // plainRoute is a Route without its method Equal, which is under test.
-type plainRoute routing.Route
+type plainRoute table.Route
 
-func checkoutRoute(t routing.Table) plainRoute { return plainRoute(t.Routes[checkoutPort()]) }
+func checkoutRoute(t table.Table) plainRoute { return plainRoute(t.Routes[checkoutPort()]) }
 
 // effects also sends each table through the feed's encoding.
 func effects(t *testing.T, before, after federation.Rules) (shows effect) {
 	t.Helper()
-	var tables [2]routing.Table
+	var tables [2]table.Table
 	var explained [2][]explain.Service
 	for i, rules := range []federation.Rules{before, after} {
 		result, _ := routing.Compute(routerInputs(rules, 1), routing.State{}, time.Hour)
@@ -301,11 +302,11 @@ func effects(t *testing.T, before, after federation.Rules) (shows effect) {
 // podEffect also sends each route to the pod through the feed's encoding.
 func podEffect(t *testing.T, before, after federation.Rules) effect {
 	t.Helper()
-	pod := routing.PodPort{Port: checkoutPort(), Pod: federation.PodID{Cluster: "us-east", Name: "checkout-0"}}
+	pod := table.PodPort{Port: checkoutPort(), Pod: federation.PodID{Cluster: "us-east", Name: "checkout-0"}}
 	var routes [2]plainRoute
 	for i, rules := range []federation.Rules{before, after} {
 		in := routerInputs(rules, 1)
-		in.PodEgress = map[routing.PodPort]uint16{pod: 20001}
+		in.PodEgress = map[table.PodPort]uint16{pod: 20001}
 		export := &in.Exports[pod.Port.Service][0]
 		export.Pods = []federation.PodSet{{Ports: export.Ports, Pods: []federation.Pod{{Hostname: pod.Pod.Name, Ready: true}}}}
 		result, _ := routing.Compute(in, routing.State{}, time.Hour)

@@ -195,13 +195,12 @@ func TestASignatureIsCutOutAsItIsParsed(t *testing.T) {
 	}
 }
 
-func TestUnsignedIsAcceptedOnRequestAndAWrongSignatureNever(t *testing.T) {
+func TestAMissingSignatureIsToldFromAWrongOne(t *testing.T) {
 	ca := identitytest.NewCA(t, "d")
 	s := verifier(ca.Source(operator("b")))
-	s.cfg.AcceptUnsigned = true
 	good := exportBy(t, certificate(t, ca, operator("a")))
-	if err := s.verdict(fields(t, good, func(f map[string]json.RawMessage) { delete(f, schema.SignatureField) })); err != nil {
-		t.Error(err)
+	if err := s.verdict(fields(t, good, func(f map[string]json.RawMessage) { delete(f, schema.SignatureField) })); !errors.Is(err, ErrUnsigned) {
+		t.Errorf("no signature: %v", err)
 	}
 	if err := s.verdict(fields(t, good, func(f map[string]json.RawMessage) { f["headless"] = json.RawMessage("true") })); !errors.Is(err, ErrMismatch) {
 		t.Errorf("a wrong signature: %v", err)

@@ -15,8 +15,6 @@ import (
 type Config struct {
 	// Federation is the one that authors must belong to.
 	Federation string
-	// AcceptUnsigned accepts values without a signature. A wrong signature is still refused.
-	AcceptUnsigned bool
 	// Disabled turns signing and verification off.
 	Disabled bool
 	// VerifyChain returns the identity of a chain that leads to a trusted authority.
@@ -84,8 +82,6 @@ func (v *Verifier) verifyAny(key string, value []byte, origin *Origin) (content 
 	switch {
 	case err != nil:
 		return nil, err
-	case env == nil && v.cfg.AcceptUnsigned:
-		return content, nil
 	case env == nil:
 		return nil, ErrUnsigned
 	case origin.Author != nil:

@@ -26,7 +26,7 @@ const (
 // It grows when the sender has run out of credit while the reader keeps up, which stops at about the
 // path's bandwidth-delay product: from there on the sender waits for TCP, not for credit.
 //
-// The zero value is closed: it accepts everything and grants nothing, as wire version 1 needs.
+// The zero value is closed: it accepts everything and grants nothing, because frames may outlive their stream.
 type Window struct {
 	budget *Budget
 	// size is credit, held and consumed together.

@@ -52,7 +52,7 @@ func (p *Pool[T]) Acquire(ctx context.Context) (t T, warm bool, err error) {
 
 // take picks a tunnel, and has the pool grow behind it. The caller holds the lock.
 func (p *Pool[T]) take() (T, bool) {
-	if len(p.own.empty) == 0 && p.size.peerShares && p.deps.Now() >= p.size.noGrowth && !p.sparesCPU() {
+	if len(p.own.empty) == 0 && p.deps.Now() >= p.size.noGrowth && !p.sparesCPU() {
 		p.size.peak = max(p.size.peak, min(p.deps.Streams(), p.cfg.MaxShared))
 	}
 	t, found := p.own.take()
@@ -75,9 +75,6 @@ func (p *Pool[T]) enqueue() (chan claim[T], error) {
 	}
 	got := make(chan claim[T], 1)
 	p.waiting = append(p.waiting, waiter[T]{since: p.deps.Now(), got: got})
-	if !p.size.peerShares {
-		p.size.target = max(p.size.target, min(len(p.waiting), maxWarm, p.cfg.MaxIdle))
-	}
 	p.dialMore()
 	return got, nil
 }

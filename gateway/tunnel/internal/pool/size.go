@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	// maxAhead bounds the dials under way that no stream waits for, and all dials to a peer that shares tunnels.
+	// maxAhead bounds the dials under way: a few shared tunnels serve any number of streams that wait.
 	maxAhead = 4
 	// maxGrowth bounds them instead while a path has fewer tunnels than it lately had streams.
 	maxGrowth = 16
@@ -31,18 +31,9 @@ type size struct {
 	dialing     int           // of them, are being dialled
 	target      int           // empty ones that are wanted
 	peak        int           // streams that the path has lately had at once: as many shared tunnels are wanted
-	peerShares  bool          // by the peer's latest HELLO
 	notAhead    time.Duration // before this nothing is dialled ahead of demand
 	noGrowth    time.Duration // before this peak stays 0
 	lastDialled time.Duration // when a dial last succeeded
-}
-
-// Expect says whether the peer's next tunnels will be shared ones. Then a few serve any number of
-// streams that wait.
-func (p *Pool[T]) Expect(shared bool) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.size.peerShares = shared
 }
 
 // Fill dials what is missing.
@@ -75,9 +66,7 @@ func (p *Pool[T]) dialMore() {
 		want += max(0, min(maxAhead, p.size.target-len(p.own.empty), p.cfg.MaxShared-len(p.own.shared)))
 		growth = min(maxGrowth, p.size.peak-p.size.dialled+p.size.dialing)
 	}
-	if p.size.peerShares {
-		want = max(min(want, maxAhead), growth)
-	}
+	want = max(min(want, maxAhead), growth)
 	for ctx := p.ctx; p.size.dialing < want && p.size.dialing < p.deps.Parallel() && p.size.dialled < p.cfg.MaxTunnels; {
 		p.size.dialing++
 		p.size.dialled++

@@ -1,0 +1,214 @@
+package reconcile
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/internal/destination"
+	"github.com/causeway-mesh/causeway/federation/table"
+)
+
+const (
+	// gatewaysTimeout is how long a destination check waits for the gateways' results.
+	gatewaysTimeout = 4 * time.Second
+	// lookKept is how long a result counts. A failed check is then repeated. A pass is dropped, unless the port has a failed
+	// finding, because judging that failure depends on the pass.
+	lookKept = time.Minute
+)
+
+// looks runs the checks of this cluster's pods that members request before they move traffic.
+type looks struct {
+	asked map[string]*askedLook
+	found map[federation.ServicePort]ownFindings
+	// renewal is the look that this cluster has requested by itself, at renewedAt. renewed has the pods that such looks were for.
+	renewal   federation.Look
+	renewedAt time.Duration
+	renewed   map[federation.ServicePort]federation.PodSample
+}
+
+type askedLook struct {
+	checks   []federation.OrderedCheck
+	began    time.Duration
+	answered bool
+	// known is the evidence from when the look began.
+	known destination.Evidence
+}
+
+// ownFindings are the results of the latest look at a port: one for each failed check, or else one pass.
+type ownFindings struct {
+	all   []federation.Finding
+	pods  federation.PodSample
+	since time.Duration
+}
+
+func (f ownFindings) failed() bool { return len(f.all) > 0 && f.all[0].Failure != "" }
+
+// update returns gateway orders for the unfinished destination checks, and the IDs of the finished ones.
+func (l *looks) update(r *round, served map[federation.ServicePort]table.Served) (orders []federation.Order, answered []string) {
+	// While the Lease is in doubt, an answer waits for a renewal, or until the store tells the asker of the loss.
+	inDoubt := r.LeaseOverdue && !r.stored.Members[r.self].APIServerLost
+	was := l.asked
+	l.asked = map[string]*askedLook{}
+	for _, look := range looksAt(r, l.requested(r)) {
+		one := was[look.ID]
+		if one == nil {
+			one = &askedLook{checks: ownChecks(r, look.Ports), began: r.now, known: r.evidence()}
+		}
+		l.asked[look.ID], one.answered = one, one.answered || !inDoubt && l.collect(r, look.ID, one, served)
+		if one.answered {
+			answered = append(answered, look.ID)
+		} else {
+			orders = append(orders, federation.Order{Look: true, Run: look.ID, Checks: one.checks})
+		}
+	}
+	return orders, answered
+}
+
+// looksAt returns the destination checks requested of this cluster, sorted by ID. Any member may request one, because any member may
+// coordinate a rollout.
+func looksAt(r *round, own []federation.Look) (out []federation.Look) {
+	out = slices.Clone(own)
+	for name := range r.stored.Presence {
+		if name != r.self {
+			out = append(out, r.stored.Presence[name].Moves.Looks...)
+		}
+	}
+	out = slices.DeleteFunc(out, func(l federation.Look) bool { return !slices.Contains(l.Clusters, r.self) })
+	slices.SortFunc(out, func(a, b federation.Look) int { return cmp.Compare(a.ID, b.ID) })
+	return out[:min(len(out), federation.MaxLooks)]
+}
+
+// collect records the results of a check once all gateways have reported or gatewaysTimeout has passed, and reports
+// whether it did. For each port it takes the gateway with the fewest failed checks, because real calls also avoid a gateway
+// that cannot reach the pods.
+func (l *looks) collect(r *round, id string, look *askedLook, served map[federation.ServicePort]table.Served) bool {
+	best := map[federation.ServicePort][]federation.StandbyCheck{}
+	for g := range r.Gateways.reporting(r.now) {
+		results := worstResults(g.Report.Looks, id)
+		if awaited := len(look.checks) > 0 && len(results) == 0; awaited && r.now-look.began < gatewaysTimeout {
+			return false
+		}
+		for port, checks := range results {
+			if checks[0].Sent > 0 && (len(best[port]) == 0 || !checks[0].Fails() || len(checks) < len(best[port])) {
+				best[port] = checks
+			}
+		}
+	}
+	if l.found == nil {
+		l.found = map[federation.ServicePort]ownFindings{}
+	}
+	for _, c := range look.checks {
+		found := ownFindings{pods: destination.Sample(served[c.Port].Endpoints), since: r.now}
+		for _, result := range best[c.Port] {
+			f := result.AsFinding()
+			f.Service, f.At, f.After = c.Port, r.Wall.UTC(), look.known.Failures(c.Port, r.self)
+			found.all = append(found.all, f)
+		}
+		if len(found.all) > 0 {
+			l.found[c.Port] = found
+		} else if found.pods == "" || !l.found[c.Port].failed() { // silence clears no failure
+			delete(l.found, c.Port)
+		}
+	}
+	return true
+}
+
+// worstResults has for each port the checks that have failed, or else the worst of the others.
+func worstResults(all []table.LookResult, id string) map[federation.ServicePort][]federation.StandbyCheck {
+	out := map[federation.ServicePort][]federation.StandbyCheck{}
+	for _, result := range all {
+		switch have := out[result.Port]; {
+		case result.Look != id:
+		case len(have) == 0 || have[0].Fails() && result.Check.Fails():
+			out[result.Port] = append(have, result.Check)
+		default:
+			have[0] = have[0].Worse(result.Check)
+		}
+	}
+	return out
+}
+
+// findings deletes check results that have expired or whose pods were replaced, and returns the rest. Each port's first result
+// comes before any port's second, so that a report that is cut short has one for each; within that, the newest come first.
+func (l *looks) findings(r *round, served map[federation.ServicePort]table.Served) []federation.Finding {
+	if len(l.found) == 0 {
+		return nil
+	}
+	var first, further []federation.Finding
+	for port, f := range l.found {
+		_, exported := served[port]
+		expired := !f.failed() && r.now-f.since > lookKept && !r.evidence().Disputed(port)
+		if expired || !exported || destination.Replaced(f.pods, destination.Sample(served[port].Endpoints)) {
+			delete(l.found, port)
+		} else {
+			first, further = append(first, f.all[0]), append(further, f.all[1:]...)
+		}
+	}
+	newestFirst := func(a, b federation.Finding) int {
+		return cmp.Or(b.At.Compare(a.At), cmp.Compare(b.Failure, a.Failure), a.Service.Compare(b.Service))
+	}
+	slices.SortFunc(first, newestFirst)
+	slices.SortFunc(further, newestFirst)
+	return append(first, further...)
+}
+
+// ownChecks returns the checks to run on those of ports that this cluster exports. It skips a port whose checks would take the total above
+// MaxOrderedChecks.
+func ownChecks(r *round, ports []federation.ServicePort) (out []federation.OrderedCheck) {
+	var written []federation.DrillCheck
+	for _, d := range r.stored.Drills {
+		if r.Spec.MayAuthor(d.Origin) {
+			written = append(written, d.DrillSpec.Checks...)
+		}
+	}
+	for _, port := range ports {
+		exports := r.stored.Exports[port.Service]
+		if i := slices.IndexFunc(exports, func(e federation.Export) bool { return e.Cluster == r.self }); i >= 0 {
+			if checks := checksOf(&exports[i], port, written); len(out)+len(checks) <= federation.MaxOrderedChecks {
+				out = append(out, checks...)
+			}
+		}
+	}
+	return out
+}
+
+// checksOf returns a port's health check and the drill checks that its export allows, or else a default probe (an empty request or a dial).
+// A service with an active cluster is only dialled, because its standby may rightly fail a check. A service with access rules gets only its
+// health check or a dial, because the rules reject other requests that have no caller identity.
+func checksOf(e *federation.Export, port federation.ServicePort, written []federation.DrillCheck) (out []federation.OrderedCheck) {
+	i := slices.IndexFunc(e.Ports, func(p federation.ExportedPort) bool { return p.Of(e.Service) == port })
+	if i < 0 {
+		return nil
+	}
+	probe := federation.OrderedCheck{Port: port, AppProtocol: "tcp"}
+	if e.Fence.IsSet() {
+		return []federation.OrderedCheck{probe}
+	}
+	if p := e.Properties; p != nil && p.CheckPort == port.Port {
+		out = append(out, federation.OrderedCheck{Port: port, Health: p.Check})
+	}
+	if e.Audience == nil {
+		probe.AppProtocol = cmp.Or(e.Ports[i].AppProtocol, probe.AppProtocol)
+		for _, request := range allowedRequests(e, port.Port, written) {
+			out = append(out, federation.OrderedCheck{Port: port, Request: request, AppProtocol: probe.AppProtocol})
+		}
+	}
+	if len(out) == 0 {
+		return []federation.OrderedCheck{probe}
+	}
+	return out
+}
+
+func allowedRequests(e *federation.Export, port uint16, written []federation.DrillCheck) (out []federation.DrillCheck) {
+	for _, c := range written {
+		if c.Port == 0 && len(e.Ports) == 1 {
+			c.Port = port
+		}
+		if ours := c.Service == e.Service && c.Port == port; ours && e.Consents(c) && !slices.Contains(out, c) {
+			out = append(out, c)
+		}
+	}
+	return out[:min(len(out), federation.MaxDrillChecks)]
+}

@@ -1,0 +1,189 @@
+package reconcile
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/table"
+)
+
+const (
+	// measureEvery is how often our clients' calls are reported to the coordinator during a rollout or drill.
+	measureEvery = 2 * time.Second
+	// enoughCalls is the least number of outcomes within table.UseWindow that makes a measurement.
+	enoughCalls = 10
+)
+
+// progress is what coordinators were last told of this cluster.
+type progress struct {
+	calls      []federation.ServiceCalls
+	measuredAt time.Duration
+	rates      callRates
+	// applied is the store's revision that all our gateways follow.
+	applied uint64
+	// pending is the next revision, which they follow once they have applied pendingTable.
+	pending      uint64
+	pendingTable table.Version
+}
+
+// presence is what this cluster shows of itself in the policy store.
+func (s *State) presence(r *round) federation.Presence {
+	readings, p := drillReadings(r), &s.progress
+	switch watched := s.watched(r, readings); {
+	case len(watched) == 0:
+		p.calls = nil
+	case p.calls == nil || r.now-p.measuredAt >= measureEvery:
+		p.calls, p.measuredAt = measureCalls(r, watched, s.budgets.burns, s.routes.router.Decisions()), r.now
+		measured := slices.Clone(p.calls)
+		countAvoided(p.calls, r, &s.routes.router)
+		countDegraded(p.calls, r, s.degraded.decisions, &s.moves.calls)
+		s.moves.calls.countWorse(p.calls, r, s.degraded.decisions)
+		markLoneFailures(p.calls, measured, r)
+	}
+	refusals, complete := s.refusals(r)
+	if complete { // else we would seem to follow a policy that we refuse
+		p.advance(r, s.routes.revision, s.routes.table.Version)
+	}
+	s.agreement.update(r)
+
+	return federation.Presence{
+		Authors: s.agreement.authors, Locations: s.agreement.locations, Rates: p.rates.update(r, s.diagnoses.report),
+		Applied: p.applied, Calls: p.calls, Drills: readings, Refusals: refusals, Obstacles: faultObstacles(r), Faults: faultStatuses(r),
+		Unaccepted: r.Local.Unaccepted[:min(len(r.Local.Unaccepted), federation.MaxUnaccepted)],
+	}
+}
+
+// advance moves applied towards revision, for which table stands.
+func (p *progress) advance(r *round, revision uint64, table table.Version) {
+	if r.awaitsGateway() {
+		return // that gateway follows an older table
+	}
+	if !table.Follows(p.pendingTable) { // it is of another leader term
+		p.pending, p.pendingTable = revision, table
+	}
+	// In a busy federation tables change faster than gateways report them, so the newest one is
+	// awaited only once the pending one has arrived.
+	for range 2 {
+		for report := range r.Gateways.connected() {
+			if !report.Applied.Follows(p.pendingTable) {
+				return
+			}
+		}
+		p.applied, p.pending, p.pendingTable = p.pending, revision, table
+	}
+}
+
+func underWay(r federation.Rollout) bool {
+	return r.Phase == federation.RolloutProgressing || r.Phase == federation.RolloutPaused
+}
+
+// watched are the services that a rollout or a drill affects, by name.
+func (s *State) watched(r *round, readings []federation.DrillReading) []federation.ServiceName {
+	var lists [][]federation.ServiceName
+	for _, p := range r.stored.Policies {
+		if underWay(r.stored.Rollouts[p.ID]) {
+			lists = append(lists, selected(r, p))
+		}
+	}
+	var drilled []federation.ServiceName
+	for _, reading := range readings {
+		drilled = append(drilled, reading.Service.Service)
+	}
+	out := roundRobin(append(lists, drilled), federation.MaxPresenceCalls)
+	if r.Drills.Involved {
+		for _, svc := range failing(r, s.budgets.burns) { // they get the slots that are left
+			if len(out) < federation.MaxPresenceCalls && !slices.Contains(out, svc) {
+				out = append(out, svc)
+			}
+		}
+	}
+	slices.SortFunc(out, federation.ServiceName.Compare)
+	return out
+}
+
+// roundRobin takes up to limit services, one of each list in turn, none twice.
+func roundRobin(lists [][]federation.ServiceName, limit int) (out []federation.ServiceName) {
+	taken := map[federation.ServiceName]bool{}
+	for i, more := 0, true; more; i++ {
+		more = false
+		for _, l := range lists {
+			if i >= len(l) {
+				continue
+			}
+			more = true
+			if !taken[l[i]] && len(out) < limit {
+				taken[l[i]] = true
+				out = append(out, l[i])
+			}
+		}
+		more = more && len(out) < limit
+	}
+	return out
+}
+
+// failing are the services whose calls fail here or burn an error budget, those with the most failures
+// first. A drill may be the cause although it measures other services.
+func failing(r *round, burns map[federation.ServiceName]routing.Burn) []federation.ServiceName {
+	failed := map[federation.ServiceName]uint32{}
+	for report := range r.Gateways.connected() {
+		for port, c := range report.Calls {
+			if c.Failed > 0 || burns[port.Service].Fast() {
+				failed[port.Service] += c.Failed
+			}
+		}
+	}
+	return slices.SortedFunc(maps.Keys(failed), func(a, b federation.ServiceName) int {
+		return cmp.Or(-cmp.Compare(failed[a], failed[b]), a.Compare(b))
+	})
+}
+
+// selected are the services that a policy applies to, in a fixed order.
+func selected(r *round, p *federation.Policy) []federation.ServiceName {
+	if p.Scope == federation.ScopeName {
+		return p.Targets
+	}
+	var out []federation.ServiceName
+	for svc, exports := range r.stored.Exports {
+		if routing.Speaks(p, svc, exports) {
+			out = append(out, svc)
+		}
+	}
+	slices.SortFunc(out, federation.ServiceName.Compare)
+	return out
+}
+
+// measureCalls sums up our gateways' counts for each service. It is never nil. With too few calls the
+// error rate is unknown.
+func measureCalls(r *round, services []federation.ServiceName, burns map[federation.ServiceName]routing.Burn, decisions map[federation.ServicePort]routing.Decision) []federation.ServiceCalls {
+	type sum struct {
+		outcomes, failed uint64
+		slowest          time.Duration
+	}
+	ports := map[federation.ServicePort]sum{}
+	for g := range r.Gateways.reporting(r.now) {
+		for port, c := range g.Report.Calls {
+			if decisions[port].Objectives.Responses {
+				c.Slowest = max(c.Slowest, c.SlowestResponse)
+			}
+			s := ports[port]
+			ports[port] = sum{s.outcomes + uint64(c.Outcomes), s.failed + uint64(c.Failed), max(s.slowest, c.Slowest)}
+		}
+	}
+	out := make([]federation.ServiceCalls, 0, len(services))
+	for _, service := range services {
+		one := federation.ServiceCalls{Service: service, Burning: burns[service].Fast()}
+		for port, s := range ports {
+			if port.Service != service || s.outcomes < enoughCalls {
+				continue
+			}
+			one.Errors = one.Errors.Worse(share(s.failed, s.outcomes, 1))
+			one.Latency = max(one.Latency, s.slowest)
+		}
+		out = append(out, one)
+	}
+	return out
+}

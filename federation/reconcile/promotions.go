@@ -1,0 +1,187 @@
+package reconcile
+
+import (
+	"fmt"
+	"iter"
+	"slices"
+
+	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/internal/destination"
+	"github.com/causeway-mesh/causeway/federation/internal/fence"
+	"github.com/causeway-mesh/causeway/federation/policystore"
+	"github.com/causeway-mesh/causeway/federation/routing"
+)
+
+// RefuseClusters checks the clusters that a new version of a policy names. RefusePolicy also knows which policy it replaces.
+func (v *View) RefuseClusters(version *federation.PolicyVersion) fence.Refusal {
+	return v.RefusePolicy(&federation.Policy{PolicyVersion: *version})
+}
+
+// RefusePolicy checks the clusters that a policy's new version names.
+func (v *View) RefusePolicy(p *federation.Policy) fence.Refusal {
+	if len(p.NamedClusters()) == 0 {
+		return fence.Refusal{}
+	}
+	return v.fenceWorld().Refuse(p)
+}
+
+// PlacePromotion sets Active.Halted and ActiveInstance of a policy that is made from a spec. It says why the policy is
+// older than the promotion in force; "" if it is not.
+func (v *View) PlacePromotion(p *federation.Policy) (stale string) {
+	if !p.Active.IsSet() {
+		return ""
+	}
+	w := v.fenceWorld()
+	w.Place(p)
+	return w.Stale(p)
+}
+
+// FenceNeeded says whether a policy is a kept fence that must stay.
+func (v *View) FenceNeeded(p *federation.Policy) bool {
+	_, kept := p.ID.KeptFence()
+	return kept && fence.Needed(p, v.InForce())
+}
+
+// FencePending says what keeps a cluster from being the only one that may serve a service; "" is nothing.
+func (v *View) FencePending(service federation.ServiceName, active federation.ClusterName) string {
+	pending := fence.Pending(active, v.Exports[service])
+	if pending != "" && v.members()[active].APIServerLost {
+		return fmt.Sprintf("%s; the operator of %s cannot write to its API server, and opens the service only when it can: see `causewayctl check` there", pending, active)
+	}
+	for i := 0; pending != "" && i < len(v.Exports[service]); i++ {
+		if e := &v.Exports[service][i]; e.Fence.State == federation.FenceHeld && v.members()[e.Cluster].APIServerLost {
+			return fmt.Sprintf("%s; the operator of %s cannot write to its API server, and so cannot state that it has closed", pending, e.Cluster)
+		}
+	}
+	if wait := v.FenceWaits[service]; pending != "" && wait != "" {
+		return pending + "; in " + string(v.Self) + ", " + wait
+	}
+	return pending
+}
+
+// FenceState is how a service fares under the policy that binds it.
+type FenceState struct {
+	// Replaced: another cluster has the active one's name. Outdated: the exporters have read a later promotion.
+	// Either keeps the active cluster closed.
+	Replaced, Outdated bool
+	// Unavailable says why calls fail although the cluster may serve.
+	Unavailable string
+	// Unleased: no gateway has taken the lease yet.
+	Unleased bool
+}
+
+// FenceState examines one target of a policy that has an active cluster.
+func (v *View) FenceState(service federation.ServiceName, p *federation.Policy) FenceState {
+	w, exports := v.fenceWorld(), v.Exports[service]
+	return FenceState{
+		Replaced: p.Replaced(w.Members), Outdated: fence.Outdated(p.Active, exports),
+		Unavailable: w.Unavailable(service, p), Unleased: fence.Lacks(p.Active.Cluster, exports) == federation.LacksLease,
+	}
+}
+
+func (v *View) fenceWorld() *fence.World {
+	w := &fence.World{
+		Members: map[federation.ClusterName]federation.Member{}, Exports: v.Exports, Policies: v.InForce(), Locations: v.Locations, NoReadyPod: v.noReadyPod,
+	}
+	away := map[federation.ClusterName]bool{}
+	for _, m := range v.Members {
+		w.Members[m.Name], away[m.Name] = m.Member, !m.Present
+	}
+	w.Away = func(c federation.ClusterName) bool { return away[c] }
+	return w
+}
+
+func (v *View) noReadyPod(cluster federation.ClusterName, service federation.ServiceName) (none bool) {
+	for port, d := range v.Decisions {
+		for i := 0; port.Service == service && i < len(d.Candidates); i++ {
+			if c := &d.Candidates[i]; c.Cluster == cluster && c.HealthKnown {
+				// Its check does not count: a standby may fail one that asks for the primary.
+				if routing.RankPods(cluster, federation.HealthRecord{Ready: c.Ready, Capacity: c.Capacity}, inForceDrains(v.Drains)) < routing.RankOut {
+					return false
+				}
+				none = true
+			}
+		}
+	}
+	return none
+}
+
+// noNewFence says why this founder may be a second one, whose federation runs on without it; "" if nothing suggests that.
+func (s *Spec) noNewFence(st *policystore.State) string {
+	unknown := slices.DeleteFunc(slices.Clone(s.UnknownVoters), func(c federation.ClusterName) bool {
+		_, removed := st.Removed[c]
+		return removed || slices.Contains(s.Charter.Voters, c) && len(s.Charter.Roster.Entries) == 0 // only a member gets there undeclared
+	})
+	if len(unknown) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("store.members names %v, which this founder has never admitted, so it opens no new fence: it may have been rebuilt, while its federation serves the data elsewhere. "+
+		"If so, run `causewayctl leave` here, and join with `causewayctl token create --replace %s`. Otherwise let those clusters join, or take them out of store.members", unknown, s.Cluster)
+}
+
+// Withholds reports whether NoNewFence applies to a service, because no policy in force names an active cluster for it.
+func (v *View) Withholds(service federation.ServiceName) bool {
+	return v.NoNewFence != "" && !v.HasFence(service)
+}
+
+// HasFence reports whether a policy names an active cluster for a service. Its newest version counts, because
+// a change of the active cluster skips rollouts.
+func (v *View) HasFence(service federation.ServiceName) bool {
+	return slices.ContainsFunc(v.Policies, func(p *HeldPolicy) bool { return p.Active.IsSet() && slices.Contains(p.Targets, service) })
+}
+
+// PromotionLook asks the standby and the active cluster to dial their pods, if a policy's new version would close a
+// cluster that may be serving. Otherwise it has no ports.
+func (v *View) PromotionLook(p *federation.Policy) (look federation.Look) {
+	for port, from := range v.closedBy(p) {
+		look.Ports = append(look.Ports, port)
+		look.Clusters = append(look.Clusters, from, p.Active.Cluster)
+	}
+	look.Clusters = slices.Compact(slices.Sorted(slices.Values(look.Clusters)))
+	return look
+}
+
+// DecidePromotion says whether a policy's new version may close its active cluster. looking says that the PromotionLook is under way.
+func (v *View) DecidePromotion(p *federation.Policy, looking bool) federation.MoveDecision {
+	evidence, m := v.evidence(), destination.Move{Kind: federation.MovePromotion, Looking: looking}
+	closed := map[federation.ServicePort]federation.ClusterName{}
+	for port, from := range v.closedBy(p) {
+		closed[port] = from
+		shift := destination.Shift{Port: port, From: []federation.ClusterName{from}, To: []federation.ClusterName{p.Active.Cluster}}
+		m.Ports = append(m.Ports, evidence.Assess(m.Kind, shift))
+	}
+	d := destination.Decide(m)
+	if d.Action == federation.MoveRefuse {
+		port := d.Failed[0].Service
+		d.Why = fmt.Sprintf("no pod of %s accepts a connection in %s, and %s still serves", port, p.Active.Cluster, closed[port])
+	}
+	return d
+}
+
+// closedBy yields the ports whose open and reachable active cluster a policy would replace, with that cluster.
+func (v *View) closedBy(p *federation.Policy) iter.Seq2[federation.ServicePort, federation.ClusterName] {
+	return func(yield func(federation.ServicePort, federation.ClusterName) bool) {
+		for _, service := range p.Targets {
+			was := routing.Rule(v.InForce(), service, nil).Active
+			if was == nil || was.Active.Cluster == p.Active.Cluster || p.Residency.Tighter(was.Residency) {
+				continue
+			}
+			for _, port := range v.openPorts(service, was) {
+				if !yield(port.Of(service), was.Active.Cluster) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// openPorts are the TCP ports of a service in a policy's active cluster; none if that is not known to serve.
+func (v *View) openPorts(service federation.ServiceName, p *federation.Policy) []federation.ExportedPort {
+	active, exports := p.Active.Serving(), v.Exports[service]
+	reachable := slices.ContainsFunc(v.Members, func(m MemberView) bool { return m.Name == active && m.Present && !m.Verdict.Kind.Dead() })
+	i := slices.IndexFunc(exports, func(e federation.Export) bool { return e.Cluster == active && e.Fence.State == federation.FenceHeld })
+	if !reachable || i < 0 || v.FenceState(service, p) != (FenceState{}) {
+		return nil
+	}
+	return exports[i].Ports
+}

@@ -1,0 +1,140 @@
+package reconcile
+
+import (
+	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/explain"
+	"github.com/causeway-mesh/causeway/federation/explain/diagnosis"
+	"github.com/causeway-mesh/causeway/federation/table"
+)
+
+// Status is the View as causewayctl shows it.
+func (v *View) Status() explain.Status {
+	s := explain.Status{
+		Leading: v.Leading, Epoch: v.Epoch, Cluster: string(v.Self), NameConflict: v.NameConflict, Registration: v.Registration,
+		Store: explain.Store{
+			Connected: v.Store.Connected, Reason: v.Store.Reason, Message: v.Store.Message,
+			Revision: v.Store.Revision, AgeMS: v.Store.Age.Milliseconds(), Warning: v.Store.Warning,
+		},
+		Gossip:   explain.Gossip{Running: v.Gossip.Running, Reason: v.Gossip.Reason, Message: v.Gossip.Message, Alive: v.Gossip.Alive},
+		Members:  []explain.Member{},
+		Gateways: []explain.Gateway{},
+		Services: explain.Services(v.Decisions, nil),
+		Matrix:   v.matrix(), APIServerLost: v.APIServerLost, LeaseLost: v.LeaseLost, Removed: v.removedClusters(),
+		IgnoredExports: v.allIgnored(), Authors: names(v.Authors), Disagreements: v.Disagreements, AuthorsWarning: v.authorsWarning(),
+		Fences: v.fenceStatus(), CallersUnknown: v.CallersUnknown,
+	}
+	v.AddAnswers(s.Services)
+	s.ResidencyGaps = v.ResidencyGaps(v.CallGraph())
+	for _, d := range v.Drains {
+		if d.Holds {
+			s.Drains = append(s.Drains, v.DrainProgress(d))
+		}
+	}
+	for _, j := range v.FailedDestinations() {
+		s.FailedDestinations = append(s.FailedDestinations, explain.DestinationOf(j))
+	}
+	s.Holds, s.Unheld, s.Drills = v.HoldStatus(), v.Unheld, v.RunningDrills()
+	for _, m := range v.Members {
+		s.Members = append(s.Members, member(m))
+	}
+	for _, g := range v.Gateways {
+		if g.Connected || !g.Draining { // one that has drained and gone is not missing
+			s.Gateways = append(s.Gateways, v.gateway(g))
+		}
+	}
+	return s
+}
+
+// AddAnswers gives services what this cluster's callers have got from them, and why.
+func (v *View) AddAnswers(services []explain.Service) {
+	explain.AddAnswers(services, v.requests())
+	for i := range services {
+		s := &services[i]
+		name, _ := federation.ParseServiceName(s.Service) // it was written from one
+		port := federation.ServicePort{Service: name, Port: s.Port, Protocol: s.Protocol}
+		s.Late = v.late(port)
+		if d, known := v.Diagnosis(port); known {
+			s.Diagnosis = &d
+		} else if s.AccessDenied { // it is not imported, so the view has no decision for it
+			var exporters []federation.ClusterName
+			for j := range s.Candidates {
+				exporters = append(exporters, federation.ClusterName(s.Candidates[j].Cluster))
+			}
+			s.Diagnosis = new(diagnosis.NotImported(federation.ClusterName(s.From), name, exporters))
+		}
+		for _, c := range s.Candidates {
+			if c.Degraded != nil {
+				c.Degraded.AgeMS = failedAgo(v.Gateways, port, federation.ClusterName(c.Cluster), s.Diagnosis).Milliseconds()
+			}
+		}
+	}
+}
+
+func member(m MemberView) explain.Member {
+	out := explain.Member{
+		Name: string(m.Name), Region: string(m.Region), Zone: string(m.Zone), Self: m.Self, Transit: m.Transit, Outdated: m.Outdated(),
+		Verdict: string(m.Verdict.Kind), Reason: m.Verdict.Reason, Cause: m.Verdict.Cause, AgeMS: m.Verdict.Age.Milliseconds(),
+		ProofMS: m.Verdict.ProofAge.Milliseconds(), RTTMS: explain.Millis(m.Verdict.RTT), JitterMS: explain.Millis(m.Verdict.Jitter), Loss: m.Verdict.Loss, Gateways: []string{},
+	}
+	for _, g := range m.Gateways {
+		out.Gateways = append(out.Gateways, g.Address)
+	}
+	for _, via := range m.Via {
+		out.Via = append(out.Via, string(via))
+	}
+	return out
+}
+
+func (v *View) matrix() []explain.Leg {
+	out := []explain.Leg{}
+	regions := map[federation.ClusterName]string{}
+	for _, m := range v.Members {
+		regions[m.Name] = string(m.Region)
+	}
+	for _, l := range v.Legs {
+		state := table.PathUnknown
+		switch {
+		case l.Up:
+			state = table.PathUp
+		case l.Down:
+			state = table.PathDown
+		}
+		out = append(out, explain.Leg{
+			From: string(l.From), FromRegion: regions[l.From], To: string(l.To), ToRegion: regions[l.To], State: string(state),
+			RTTMS: explain.Millis(l.RTT), JitterMS: explain.Millis(l.Jitter), Loss: l.Loss, AgeMS: (l.Age + v.LegsAge).Milliseconds(), Estimated: l.Estimated,
+		})
+	}
+	return out
+}
+
+func (v *View) gateway(g GatewayView) explain.Gateway {
+	out := explain.Gateway{
+		Instance: g.Instance, Connected: g.Connected, Advertise: g.Advertise, Draining: g.Draining, Starting: g.Starting, Isolated: g.Isolated,
+		TableEpoch: g.Applied.Epoch, Table: g.Applied.Sequence, Behind: g.Applied != v.Table,
+	}
+	for port, reason := range g.FailedPorts {
+		if out.FailedPorts == nil {
+			out.FailedPorts = map[string]string{}
+		}
+		out.FailedPorts[port.String()] = reason
+	}
+	out.Zone, out.Drained = string(g.Zone), g.Drained
+	if g.Connected {
+		out.SetCPU(g.CPU)
+	}
+	for cluster, reason := range g.TrustErrors {
+		if out.Untrusted == nil {
+			out.Untrusted = map[string]string{}
+		}
+		out.Untrusted[string(cluster)] = reason
+	}
+	for i := range g.Paths {
+		if p := &g.Paths[i]; g.Connected && p.State == table.PathUp && !p.Degraded.IsZero() {
+			out.DegradedPaths = append(out.DegradedPaths, explain.DegradedPath{Cluster: string(p.Cluster), Address: p.Address, Evidence: p.Degraded.Finding()})
+		}
+	}
+	for _, cluster := range v.Absent(g) {
+		out.NotReachedBy = append(out.NotReachedBy, string(cluster))
+	}
+	return out
+}
