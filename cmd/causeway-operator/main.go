@@ -57,7 +57,7 @@ A flag overrides the environment variable named with it. These variables have no
 		RunE:          func(cmd *cobra.Command, _ []string) error { return run(cmd.Context(), o) },
 	}
 	o.bind(cmd.Flags())
-	cmd.AddCommand(storeCommand(), crdsCommand(), cleanupCommand(), keepReplicasCommand())
+	cmd.AddCommand(storeCommand(), checkUpgradeCommand(), crdsCommand(), cleanupCommand(), keepReplicasCommand())
 	return cmd
 }
 

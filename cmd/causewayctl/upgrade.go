@@ -1,10 +1,10 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -24,6 +24,11 @@ program. All are checked first. They are then upgraded one at a time: the CRDs, 
 workloads, whose pods are replaced one by one. The command stops at the first cluster
 that does not become ready.
 
+The command refuses to skip a release. It lists each object whose behaviour this version
+changes, with the manifests that keep it, and stops until you have applied them or give
+--accept-changes. --dry-run only prints that list, also for an installation that is no
+Helm release.
+
 A cluster keeps the chart values that were set, unless you give others; only the image
 tag follows the version. Without a change of version, the command just applies your
 values. It works for every Helm release named causeway. If Flux owns the release, the
@@ -40,39 +45,59 @@ command changes nothing, and prints what to put into the HelmRelease.`,
 			case len(contexts) > 1 && (f.output == "yaml" || slices.Contains(o.Overrides.Files, "-")):
 				return errors.New("--output yaml and --values - work for one context at a time")
 			}
-			clusters, plans := make([]*install.Cluster, len(contexts)), make([]*install.Plan, len(contexts))
-			for n, name := range contexts {
-				var err error
-				if clusters[n], err = i.cluster(name); err == nil {
-					plans[n], err = clusters[n].PlanUpgrade(cmd.Context(), o)
-				}
-				if err != nil {
-					return fmt.Errorf("%s: %w", name, err)
-				}
-			}
-			for n, name := range contexts {
-				warn("%s: from %s to %s", name, plans[n].From, version.Current())
-				if note := changedDefault(plans[n].From); note != "" {
-					warn("%s", note)
-				}
-				if err := i.carryOut(cmd.Context(), clusters[n], plans[n], fmt.Sprintf("%s is ready, with the images %s.", name, plans[n].Images)); err != nil {
-					return fmt.Errorf("%s: %w", name, err)
-				}
-			}
-			return nil
+			return i.upgrade(cmd.Context(), contexts, o)
 		},
 	}
 	i.addTimeout(cmd.Flags(), 10*time.Minute)
 	i.addChart(cmd.Flags(), &o.ChartOptions)
 	cmd.Flags().BoolVar(&o.Force, "force", false, "allow an older version, one that skips a release, another trust domain, or stopping the founder's policy store")
+	cmd.Flags().BoolVar(&o.AcceptChanges, "accept-changes", false, "upgrade although objects will behave differently; --dry-run lists them")
 	return cmd
 }
 
-// changedDefault says which default changes with an upgrade from a version, or returns "".
-func changedDefault(from string) string {
-	if number := releaseOf(from+" ("+from+")", ""); number != "0.5.0" && !strings.HasSuffix(number, "0.4.0") { // an untagged version is its commit
-		return ""
+// upgrade checks every cluster, and then upgrades them in turn.
+func (i *installFlags) upgrade(ctx context.Context, contexts []string, o install.UpgradeOptions) error {
+	o.DryRun = i.dryRun
+	clusters, plans, faults := make([]*install.Cluster, len(contexts)), make([]*install.Plan, len(contexts)), make([]error, len(contexts))
+	for n, name := range contexts {
+		var err error
+		if clusters[n], err = i.cluster(name); err == nil && i.dryRun {
+			err = i.printChanges(ctx, name, clusters[n], o)
+		}
+		if err == nil {
+			plans[n], err = clusters[n].PlanUpgrade(ctx, o)
+		}
+		if err != nil && (!i.dryRun || i.output == "yaml" || !errors.Is(err, install.ErrUnmanaged)) {
+			faults[n] = fmt.Errorf("%s: %w", name, err)
+		}
 	}
-	return "note: by default, only failures now move traffic; slowness and unusual statuses are reported. To keep the old behaviour, " +
-		"set `degraded: Move` in a RoutingPolicy, or for all services run `causewayctl upgrade --set defaults.degraded=Move` in the cluster that has the defaults"
+	if err := errors.Join(faults...); err != nil {
+		return err
+	}
+	for n, name := range contexts {
+		plan := plans[n]
+		if plan == nil { // a dry run of an installation that another tool upgrades
+			continue
+		}
+		warn("%s: from %s to %s", name, plan.From, version.Current())
+		if err := i.carryOut(ctx, clusters[n], plan, fmt.Sprintf("%s is ready, with the images %s.", name, plan.Images)); err != nil {
+			return fmt.Errorf("%s: %w", name, err)
+		}
+	}
+	return nil
+}
+
+// printChanges prints what an upgrade would change, as YAML. With -o yaml, standard output is the chart's.
+func (i *installFlags) printChanges(ctx context.Context, name string, cluster *install.Cluster, o install.UpgradeOptions) error {
+	changes, err := cluster.UpgradeChanges(ctx, o)
+	switch {
+	case err != nil:
+	case len(changes) == 0:
+		warn("%s: the upgrade changes the behaviour of no object", name)
+	case i.output == "yaml":
+		warn("%s", changes)
+	default:
+		_, err = fmt.Fprintf(i.out, "# In %q, the upgrade changes these:\n%s", name, changes)
+	}
+	return err
 }

@@ -36,12 +36,12 @@ func versionCommand(f *flags) *cobra.Command {
 		Short: "Show the version of causewayctl, and of operators and gateways",
 		Long: `Show the version of causewayctl. With --all, also query every operator and gateway in
 every context of the kubeconfig, or only in --context. Each process reports the version
-that it is running. The release is added where it is known; see docs/reference/releases.md.
+that it is running. The release is added where it is known; see CHANGELOG.md.
 Exits with 1 if any process does not answer.`,
 		Example: "  causewayctl version --all",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			v := versions{Client: version.String(), Release: releaseOf(version.String(), version.String())}
+			v := versions{Client: version.String(), Release: version.Number(version.String(), version.String())}
 			var failed error
 			if all {
 				contexts, err := f.contexts()
@@ -115,7 +115,7 @@ func (f *flags) versionsIn(ctx context.Context, name string) ([]clusterRow, erro
 			continue // a finished job
 		}
 		answer, err := proxy.client("the pod", p.Name, port).Version(ctx)
-		row := clusterRow{Context: name, Process: p.Name, Version: answer.Version, Release: releaseOf(answer.Version, version.String())}
+		row := clusterRow{Context: name, Process: p.Name, Version: answer.Version, Release: version.Number(answer.Version, version.String())}
 		if err != nil {
 			row.Error = "does not answer: " + err.Error()
 		}

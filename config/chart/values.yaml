@@ -72,7 +72,7 @@ policyStore:
   endpoints: []
   # Secret in causeway-system with the policy store's CA (ca.crt) and this cluster's client certificate (tls.crt, tls.key).
   secretName: causeway-store
-  # `Refuse` ignores unsigned values in the policy store. Use `Accept` only while upgrading members that do not sign yet.
+  # Has no effect: unsigned values in the policy store are always ignored.
   unsignedValues: Refuse
 join:
   # Secret in causeway-system whose key `token` holds the output of `causewayctl token create`, or whose key `secret` holds a declared secret. With the built-in store, policyStore.endpoints then stays empty. Empty: causeway-join with federation.members, and else none.
@@ -343,6 +343,10 @@ accessLog:
   sampleRatio: 0.01
 
 hooks:
+  # Whether `helm upgrade` stops, before it changes anything, if it would skip a release or change how an object behaves. The Job causeway-check-upgrade logs what to do.
+  checkUpgrade: true
+  # The number of the installed release, such as 0.9.0, to accept the changes of behaviour that this check lists. It does not accept those of a later upgrade.
+  acceptChangesSince: ""
   # Whether `helm upgrade` first updates Causeway's CRDs. Helm itself never does.
   crds: true
   # Whether install and upgrade also update MCS CRDs that do not serve both v1beta1 and v1alpha1. Their objects are kept. Off by default, because other software may own these CRDs.

@@ -314,9 +314,6 @@ const previous = "previous"
 // skew rolls to the previous version and back, one cluster at a time, operators
 // before gateways: every mixture of the two on the way carries traffic. The third cluster would add no other.
 func skew(t *testing.T) {
-	if env("PREVIOUS") != "" { // hack/previous.sh may have built an older release
-		outlastKubeProxy(t, consumer)
-	}
 	for _, version := range []string{previous, env("IMAGE_TAG")} {
 		whilePodsStart(t, "rolling-to-"+map[bool]string{true: "previous", false: "new"}[version == previous], func(*kind.Load) {
 			for _, cluster := range []string{lost, consumer} {

@@ -15,6 +15,7 @@ import (
 	"github.com/causeway-mesh/causeway/e2e/internal/story"
 	"github.com/causeway-mesh/causeway/e2e/kind"
 	"github.com/causeway-mesh/causeway/e2e/load"
+	"github.com/causeway-mesh/causeway/federation/version"
 )
 
 const checkoutPolicy = `apiVersion: federation.causeway.dev/v1alpha1
@@ -98,7 +99,7 @@ func releasedCtl(ctx context.Context, cluster, in, command string) (string, erro
 func (s *lifeStory) found(t *testing.T) {
 	ctx := within(t, 10*time.Minute)
 	inEveryCluster(t, func(cluster string) error { return errors.Join(emptied(ctx, cluster), startLingering(t, cluster)) })
-	_, err := releasedCtl(ctx, lost, "", "init --federation demo --jurisdiction US --expose NodePort")
+	_, err := releasedCtl(ctx, lost, "", "init --federation demo --jurisdiction US --expose NodePort --set gateway.extraArgs={--full-handshakes}")
 	noError(t, err)
 	inEveryCluster(t, func(cluster string) error {
 		if cluster == lost {
@@ -142,11 +143,27 @@ func runsVersion(t *testing.T, cluster, tag string) {
 	}
 }
 
+// refuseSkip gives the founder's operators the label of the release before the latest.
+func refuseSkip(t *testing.T) {
+	label := func(name string) {
+		kubectl(t, lost, system, "label", "--overwrite", "deployment/causeway-operator", "app.kubernetes.io/version="+name)
+	}
+	releases := version.Releases()
+	label(releases[len(releases)-2].Commit[:8])
+	ctlIn(lost).Fails(t, "upgrade", "skips a release", "upgrade to "+version.Latest().Number)
+	label(previous)
+}
+
 func (s *lifeStory) upgrade(t *testing.T) {
 	runsVersion(t, lost, previous)
-	upgradeClusters(t, lost)
+	refuseSkip(t)
+	ctlIn(lost).Fails(t, "upgrade --accept-changes", "--full-handshakes", "nothing was changed")
+	story.Contains(t, ctl(t, lost, "upgrade --dry-run"), "# chart value gateway.extraArgs")
+	runsVersion(t, lost, previous)
+	ctl(t, lost, "upgrade --set-json gateway.extraArgs=[]")
+	runsVersion(t, lost, env("IMAGE_TAG"))
 	// The members of the previous release still follow the new founder's charter.
-	if text := ctl(t, lost, "authors"); strings.Contains(text, "too old") || strings.Contains(text, "Warning") {
+	if text := ctl(t, lost, "authors"); strings.Contains(text, "Warning") {
 		t.Errorf("beside the previous release, the founder says:\n%s", text)
 	}
 	inEveryCluster(t, func(cluster string) (err error) {
@@ -164,11 +181,18 @@ func (s *lifeStory) upgrade(t *testing.T) {
 	ctlIn(lost).Fails(t, "upgrade --set cluster.jurisdiction=EU", "cluster locate")
 }
 
-// rollBack takes the step of docs/guide/upgrade.md, and upgrades again.
+// rollBack takes the step of docs/guide/upgrade.md, and upgrades again with Helm, whose hook stops at the values that have come back.
 func (s *lifeStory) rollBack(t *testing.T) {
 	noError(t, lab.Helm(t.Context(), lost, "rollback", "causeway", system, "--wait"))
 	runsVersion(t, lost, previous)
 	awaitReady(t, lost)
+	upgrade := []string{"upgrade", "causeway", filepath.Join(root, "config", "chart"), system, "--reuse-values", "--set-string", "image.tag=" + env("IMAGE_TAG")}
+	if lab.Helm(t.Context(), lost, upgrade...) == nil {
+		t.Fatal("Helm has upgraded gateways that have --full-handshakes")
+	}
+	story.Contains(t, kubectl(t, lost, system, "logs", "job/causeway-check-upgrade"), "--full-handshakes")
+	runsVersion(t, lost, previous)
+	noError(t, lab.Helm(t.Context(), lost, append(upgrade, "--set-json", "gateway.extraArgs=[]", "--wait")...))
 	upgradeClusters(t, lost)
 }
 

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"k8s.io/utils/ptr"
+
+	"github.com/causeway-mesh/causeway/federation/version"
 )
 
 func (j judge) pods(check id, role string, pods Fact[[]Pod]) Result {
@@ -88,7 +90,21 @@ func (j judge) versions() Result {
 		}
 	}
 	all := slices.Sorted(maps.Keys(running))
+	var outdated []string
+	for _, v := range all {
+		if version.Outdated(v) {
+			outdated = append(outdated, running[v]...)
+		}
+	}
+	for _, m := range j.Status.Value.Members {
+		if m.Outdated {
+			outdated = append(outdated, "cluster "+m.Name)
+		}
+	}
 	switch {
+	case len(outdated) > 0:
+		return versions.fail("older than release %s, and not supported beside this version: %s", version.Latest().Number, list(outdated)).
+			fix("Upgrade them to %s, one release at a time: docs/guide/upgrade.md.", version.Latest().Number)
 	case len(all) > 1:
 		for i, v := range all {
 			all[i] = fmt.Sprintf("%s on %s", v, list(running[v]))

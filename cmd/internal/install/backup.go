@@ -11,7 +11,7 @@ import (
 // Backup reads what PlanRestore needs. It waits until the operator has saved its latest state.
 func (c *Cluster) Backup(ctx context.Context) (b *backup.Backup, err error) {
 	installed, err := c.installed(ctx)
-	rendered := errors.Is(err, errUnmanaged)
+	rendered := errors.Is(err, ErrUnmanaged)
 	if err != nil && !rendered {
 		return nil, err
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/causeway-mesh/causeway/cmd/internal/backup"
 	"github.com/causeway-mesh/causeway/cmd/internal/release"
 	"github.com/causeway-mesh/causeway/controllers/builtinstore"
+	"github.com/causeway-mesh/causeway/controllers/upgrade"
 )
 
 // PlanRestore plans the installation of a founder from its backup. The options change the values that it had.
@@ -93,8 +94,8 @@ func checkRestorable(b *backup.Backup, given release.Values) (faults []error) {
 func (c *Cluster) restoredValues(ctx context.Context, b *backup.Backup, given release.Values) (release.Values, []error) {
 	nodes, err := c.topology(ctx)
 	faults := []error{err}
-	if checkStep(b.Version, c.version) != nil {
-		faults = append(faults, fmt.Errorf("the backup is of version %s, and this program is %s: restore it with that version of causewayctl, and upgrade afterwards", b.Version, c.version))
+	if upgrade.Older(c.version, b.Version) {
+		faults = append(faults, fmt.Errorf("the backup is of version %s, and this program is the older %s: restore it with that version of causewayctl", b.Version, c.version))
 	}
 	region := b.Values.Text("cluster.region")
 	if len(nodes.regions) > 0 && !slices.Contains(nodes.regions, region) && given.Text("cluster.region") == "" {

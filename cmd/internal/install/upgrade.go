@@ -5,10 +5,12 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/Masterminds/semver/v3"
+	appsv1 "k8s.io/api/apps/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/causeway-mesh/causeway/cmd/internal/release"
-	"github.com/causeway-mesh/causeway/federation/version"
+	"github.com/causeway-mesh/causeway/controllers/upgrade"
 )
 
 // UpgradeOptions describe an upgrade to the embedded chart.
@@ -16,6 +18,10 @@ type UpgradeOptions struct {
 	ChartOptions
 	// Force allows a step back, a step over a release, and values that cut the cluster off from its federation.
 	Force bool
+	// AcceptChanges goes on although objects will behave differently.
+	AcceptChanges bool
+	// DryRun plans an upgrade whatever it changes.
+	DryRun bool
 }
 
 // PlanUpgrade plans an upgrade to the embedded chart. It keeps the values that were set, except
@@ -34,9 +40,16 @@ func (c *Cluster) PlanUpgrade(ctx context.Context, o UpgradeOptions) (*Plan, err
 	case previous.Removing:
 		return nil, errRemoving
 	}
+	from, changes, err := c.checkUpgrade(ctx, previous, given, o.Force)
+	if err != nil {
+		return nil, err
+	}
+	if err := changes.Refusal(o.AcceptChanges, "give --accept-changes"); err != nil && !o.DryRun {
+		return nil, refusal(err)
+	}
 	if !o.Force {
 		after := previous.Values.With(given)
-		if err := refusal(checkStep(previous.Version, c.version), checkStaysConnected(previous.Values, after), c.checkLocation(ctx, previous.Values, after)); err != nil {
+		if err := refusal(checkStaysConnected(previous.Values, after), c.checkLocation(ctx, previous.Values, after)); err != nil {
 			return nil, err
 		}
 	}
@@ -54,8 +67,60 @@ func (c *Cluster) PlanUpgrade(ctx context.Context, o UpgradeOptions) (*Plan, err
 	c.warnOfSoleVoter(ctx)
 	p.Takes = c.upgradeTime(ctx, p.all)
 	// Older CRDs would drop the fields of newer objects.
-	p.keepCRDs = !p.all.Bool("hooks.crds") || older(c.version, previous.Version)
+	p.keepCRDs = !p.all.Bool("hooks.crds") || from.NewerThan(c.version)
 	return p, nil
+}
+
+// UpgradeChanges lists what an upgrade would change. It also works for an installation that is no Helm release.
+func (c *Cluster) UpgradeChanges(ctx context.Context, o UpgradeOptions) (upgrade.Changes, error) {
+	given, err := o.values()
+	if err != nil {
+		return nil, err
+	}
+	previous, err := c.installed(ctx)
+	if err != nil && !errors.Is(err, ErrUnmanaged) {
+		return nil, err
+	}
+	_, changes, err := c.checkUpgrade(ctx, previous, given, o.Force)
+	return changes, err
+}
+
+// checkUpgrade runs the check that the chart's hook runs too. previous is nil unless a Helm release is installed.
+func (c *Cluster) checkUpgrade(ctx context.Context, previous *release.Release, given release.Values, force bool) (upgrade.Installed, upgrade.Changes, error) {
+	from, err := upgrade.ReadInstalled(ctx, c.kube, namespace)
+	if err != nil {
+		return from, nil, err
+	}
+	if err := upgrade.CheckStep(from, c.version); err != nil && !force {
+		return from, nil, refusal(fmt.Errorf("%w, or give --force", err))
+	}
+	values, err := c.valuesAfter(ctx, previous, given)
+	if err != nil {
+		return from, nil, err
+	}
+	changes, err := upgrade.Find(ctx, c.kube, from, values)
+	return from, changes, err
+}
+
+// valuesAfter returns the values that will hold after an upgrade. Without a Helm release, the gateways' arguments stand for them.
+func (c *Cluster) valuesAfter(ctx context.Context, previous *release.Release, given release.Values) (upgrade.Values, error) {
+	var out upgrade.Values
+	if previous == nil {
+		var gateways appsv1.StatefulSet
+		_, err := c.exists(ctx, client.ObjectKey{Namespace: namespace, Name: "causeway-gateway"}, &gateways)
+		for _, container := range gateways.Spec.Template.Spec.Containers {
+			out.Gateway.Args = append(out.Gateway.Args, container.Args...)
+		}
+		return out, err
+	}
+	all, err := previous.Values.With(given).WithDefaults()
+	if err != nil {
+		return out, err
+	}
+	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(all, &out); err != nil {
+		return out, refusal(fmt.Errorf("reading the chart values: %w", err))
+	}
+	return out, nil
 }
 
 // checkStaysConnected refuses values with which the other members would lose this cluster, or their policy store.
@@ -67,33 +132,4 @@ func checkStaysConnected(before, after release.Values) error {
 		return errors.New("store.enabled=false would stop the policy store that this cluster has founded: give --force if no member uses it any more")
 	}
 	return nil
-}
-
-func older(name, than string) bool {
-	a, b := numbered(name), numbered(than)
-	return a != nil && b != nil && a.LessThan(b)
-}
-
-// checkStep refuses versions that are not known to work together. Builds of untagged commits have
-// no order, and pass.
-func checkStep(installed, next string) error {
-	from, to := numbered(installed), numbered(next)
-	switch {
-	case from == nil || to == nil:
-		return nil
-	case to.LessThan(from):
-		return fmt.Errorf("version %s is installed, and this program is the older %s: use a newer causewayctl, or give --force to go back", installed, next)
-	case to.Major() == from.Major() && to.Minor() > from.Minor()+1, to.Major() > from.Major()+1, to.Major() > from.Major() && to.Minor() > 0:
-		return fmt.Errorf("going from %s to %s skips a release, and only consecutive releases work together: upgrade to each in turn, or give --force", installed, next)
-	}
-	return nil
-}
-
-// numbered returns the release that a version is or follows; nil if it names none.
-func numbered(name string) *semver.Version {
-	v, err := semver.StrictNewVersion(version.Semantic(name))
-	if err != nil || v.Major()+v.Minor()+v.Patch() == 0 {
-		return nil
-	}
-	return semver.New(v.Major(), v.Minor(), v.Patch(), "", "")
 }

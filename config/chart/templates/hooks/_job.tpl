@@ -11,7 +11,7 @@ helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
 {{- end }}
 {{- end }}
 
-{{/* Who a hook runs as, and its Job: dict "root" . "hook" "pre-delete" "command" "cleanup" "seconds" 60, and "flags" (a list) if it has any */}}
+{{/* Who a hook runs as, and its Job: dict "root" . "hook" "pre-delete" "command" "cleanup" "seconds" 60, and "flags" (a list) and "weight" if it has any */}}
 {{- define "causeway.hookAccount" -}}
 {{- $labels := include "causeway.labels" .root -}}
 {{- $annotations := include "causeway.hookAnnotations" (dict "root" .root "hook" .hook "weight" -10) -}}
@@ -70,7 +70,7 @@ metadata:
   labels:
     {{- include "causeway.labels" .root | nindent 4 }}
   annotations:
-    {{- include "causeway.hookAnnotations" (dict "root" .root "hook" .hook "weight" 0) | nindent 4 }}
+    {{- include "causeway.hookAnnotations" (dict "root" .root "hook" .hook "weight" (.weight | default 0)) | nindent 4 }}
     helm.sh/hook-output-log-policy: hook-failed
 spec:
   backoffLimit: 2

@@ -1,4 +1,4 @@
-package main
+package version
 
 import (
 	"fmt"
@@ -10,20 +10,20 @@ import (
 
 func TestAVersionIsGivenItsReleaseNumber(t *testing.T) {
 	const own = "20946e5e (20946e5e)"
-	known := releases()
+	known := Releases()
 	for reported, want := range map[string]string{
 		"1016494 (1016494)":              "0.1.0",
 		"31fdecf5 (31fdecf5)":            "0.2.0",
 		"77b1f223-dirty (77b1f223)":      "after 0.3.0",
-		"ours (" + known[2].commit + ")": "0.3.0",
+		"ours (" + known[2].Commit + ")": "0.3.0",
 		"v1.2.3 (abcdef12)":              "1.2.3",
 		"v1.2.3-4-gabcdef12 (abcdef12)":  "after 1.2.3",
-		own:                              "after " + known[len(known)-1].number,
+		own:                              "after " + known[len(known)-1].Number,
 		"abcdef12 (abcdef12)":            "",
 		"dev":                            "",
 		"":                               "",
 	} {
-		if got := releaseOf(reported, own); got != want {
+		if got := Number(reported, own); got != want {
 			t.Errorf("%q is release %q, want %q", reported, got, want)
 		}
 	}
@@ -37,25 +37,36 @@ func TestReleasesHaveOneNumberAndNoOtherUserPageNamesACommit(t *testing.T) {
 		}
 		return string(text)
 	}
-	const table = "../../docs/reference/releases.md"
+	const table = "../../CHANGELOG.md"
 	pages := []string{"../../README.md", "../../SECURITY.md"}
 	for _, pattern := range []string{"*.md", "guide/*.md", "reference/*.md"} {
 		found, _ := filepath.Glob("../../docs/" + pattern) // the patterns are valid
 		pages = append(pages, found...)
 	}
 	var lines strings.Builder
-	for _, r := range releases() {
-		fmt.Fprintln(&lines, r.commit, r.number)
-		if head := fmt.Sprintf("## %s\n\nCommit `%s`.", r.number, r.commit[:8]); !strings.Contains(read(table), head) {
+	for _, r := range Releases() {
+		fmt.Fprintln(&lines, r.Commit, r.Number)
+		if head := fmt.Sprintf("## %s\n\nCommit `%s`.", r.Number, r.Commit[:8]); !strings.Contains(read(table), head) {
 			t.Errorf("%s has no section %q", table, head)
 		}
 		for _, page := range pages {
-			if page != table && strings.Contains(read(page), r.commit[:7]) {
-				t.Errorf("%s names the commit %s: write \"release %s\"", page, r.commit[:7], r.number)
+			if page != table && strings.Contains(read(page), r.Commit[:7]) {
+				t.Errorf("%s names the commit %s: write \"release %s\"", page, r.Commit[:7], r.Number)
 			}
 		}
 	}
 	if got := read("../../hack/releases"); got != lines.String() {
-		t.Errorf("hack/releases has\n%sand releases() has\n%s", got, lines.String())
+		t.Errorf("hack/releases has\n%sand Releases() has\n%s", got, lines.String())
+	}
+}
+
+func TestOnlyReleasesBeforeTheLatestAreOutdated(t *testing.T) {
+	for reported, want := range map[string]bool{
+		"ac1588cf (ac1588cf)": true, "v0.2.0-4-gabcdef12 (abcdef12)": true,
+		"previous (" + Latest().Commit + ")": false, "abcdef12 (abcdef12)": false, "v1.2.3": false, "": false,
+	} {
+		if got := Outdated(reported); got != want {
+			t.Errorf("%q is outdated: %t", reported, got)
+		}
 	}
 }

@@ -1,0 +1,29 @@
+{{- /* `helm upgrade --reuse-values` from a chart without the key has no hooks.checkUpgrade. */}}
+{{- if ne (toString .Values.hooks.checkUpgrade) "false" }}
+{{- $values := dict "gateway" (pick .Values.gateway "extraArgs") "meshFederation" (pick .Values.meshFederation "create") "policyStore" (pick .Values.policyStore "unsignedValues") }}
+{{- $flags := list (print "--values=" (toJson $values) | toJson) (print "--accept-changes-since=" (.Values.hooks.acceptChangesSince | default "") | toJson) }}
+{{- $hook := dict "root" . "hook" "pre-upgrade" "command" "check-upgrade" "seconds" 120 "weight" -5 "flags" $flags }}
+{{- include "causeway.hookAccount" $hook }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: causeway-check-upgrade
+  labels:
+    {{- include "causeway.labels" . | nindent 4 }}
+  annotations:
+    {{- include "causeway.hookAnnotations" (dict "root" . "hook" $hook.hook "weight" -10) | nindent 4 }}
+rules:
+  - apiGroups: [apps]
+    resources: [deployments]
+    resourceNames: [causeway-operator]
+    verbs: [get]
+  - apiGroups: [federation.causeway.dev]
+    resources: [meshfederations]
+    verbs: [list]
+  - apiGroups: [monitoring.coreos.com]
+    resources: [prometheusrules]
+    verbs: [list]
+---
+{{ include "causeway.hookJob" $hook }}
+{{- end }}
