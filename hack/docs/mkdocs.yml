@@ -2,11 +2,9 @@
 site_name: Causeway
 docs_dir: ../../docs
 site_dir: ../../out/site
-# observability.md is a symbolic link to reference/metrics.md.
 exclude_docs: |
   *.go
   *.dot
-  /observability.md
 
 strict: true
 validation:
@@ -91,7 +89,6 @@ nav:
           - reference/api.md
           - reference/ports.md
           - reference/limits.md
-          - reference/releases.md
       - Services:
           - reference/services.md
           - reference/names.md
