@@ -50,19 +50,16 @@ bench-brownout: assets build proxies ## bad calls while a region answers badly, 
 # RUN= selects (NewConnections, Bulk, Keepalive, Handshakes, Idle, FirstByte, Burst, IdleLink, Flood, Payload, Loss, LongLink, Waiting, Sizing, UDP, Message, InFlight, HTTP;
 # HTTP/http1, HTTP/newconn, HTTP/http2, HTTP/routes and HTTP/latency are its parts),
 # PROFILE= is a directory for profiles, FLAGS= goes to the test (-loss-for 20s).
-# Payload and Loss compare with the first release's gateways, which are built unless RUN= names neither. HTTP and Previous compare with
-# the previous version's, if RUN= names them; Previous runs only then.
+# HTTP, Loss, Payload and Previous compare with the previous version's gateways, if RUN= names them; Previous runs only then.
 # So does Overload, which needs root for its cgroups, and two hours for three rounds. RUN='Overload/^http$$$$' is one of its rows.
-FIRST_RELEASE = $(firstword $(shell cat hack/releases))
 OVERLOAD = $(findstring Overload,$(RUN))
-BESIDE_PREVIOUS = $(findstring Previous,$(RUN))$(findstring HTTP,$(RUN))
+BESIDE_PREVIOUS = $(strip $(foreach name,HTTP Loss Payload Previous,$(findstring $(name),$(RUN))))
 .PHONY: bench-gateway
 bench-gateway: measured-gateway proxies ## gateway CPU, memory and round trips, compared with haproxy, nginx (both Debian's) and Traefik (needs micromamba)
 	@hack/traefik.sh || echo "going on without Traefik"
-	@$(if $(or $(if $(RUN),,all),$(findstring Payload,$(RUN)),$(findstring Loss,$(RUN))),hack/compat.sh build $(FIRST_RELEASE))
 	@$(if $(BESIDE_PREVIOUS),hack/previous.sh)
 	@go test -tags bench -count=1 -v -timeout 4h ./e2e/gatewaybench -run '^TestBench$(RUN)' $(if $(OVERLOAD),-args -rounds 3,-skip Overload -args) -gateway "$(MEASURED)" -out "$(CURDIR)/out/bench" -traefik "$(BIN)/traefik/bin/traefik" \
-	  -released "$(CURDIR)/bin/releases/$(FIRST_RELEASE)/bin/causeway-gateway" $(if $(BESIDE_PREVIOUS),-previous "$(CURDIR)/bin/previous/causeway-gateway") $(FLAGS) \
+	  $(if $(BESIDE_PREVIOUS),-previous "$(CURDIR)/bin/previous/causeway-gateway") $(FLAGS) \
 	  $(if $(ROUNDS),-rounds $(ROUNDS)) $(if $(BURST),-burst $(BURST)) $(if $(PROFILE),-profiles "$(abspath $(PROFILE))") | $(GOSSIP_LINES)
 
 .PHONY: measured-gateway

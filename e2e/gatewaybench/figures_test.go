@@ -45,7 +45,7 @@ func median(vs []float64) float64 {
 // print says each pair's median, and keeps what it is made of.
 func (c costs) print(name, unit string) {
 	c.keep(name, unit)
-	for _, who := range []string{"causeway", "no_rules", "released", "previous", "haproxy", "haproxy_1thread", "haproxy_queue", "traefik", "traefik_fast", "nginx", "relay", "cleartext", "direct", "alone"} {
+	for _, who := range []string{"causeway", "no_rules", "previous", "haproxy", "haproxy_1thread", "haproxy_queue", "traefik", "traefik_fast", "nginx", "relay", "cleartext", "direct", "alone"} {
 		if vs := c[who]; len(vs) > 0 {
 			line(name+"_"+who, median(vs), unit)
 		}

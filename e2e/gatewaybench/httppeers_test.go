@@ -74,7 +74,7 @@ func (w *world) localGatewayOf(c contender, exports ...export) *pair {
 		routes.Served[e.port] = table.Served{Port: e.port, Endpoints: []string{e.endpoint}, HTTP: true}
 	}
 	listen, _ := w.addresses()
-	egress, _ := w.fedGateway(c.binary(w.t), w.west, west, listen, routes)
+	egress, _ := w.fedGateway(c.binary(), w.west, west, listen, routes)
 	w.awaitListening(w.west, exports[0].egress)
 	return &pair{name: string(c), address: exports[0].egress, egress: egress}
 }

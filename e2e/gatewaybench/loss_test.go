@@ -31,7 +31,7 @@ var (
 )
 
 // TestBenchLoss: 2,000 requests a second beside 32 bulk downloads, on a 66 ms link that loses 1 % of the
-// packets in each direction, independently. Our gateways and the first release's take turns, newly started
+// packets in each direction, independently. Our gateways and the previous version's take turns, newly started
 // each time, with cubic and with BBR.
 //
 // Each request is a new connection without early data: 128 bytes there, 1 KiB back. The loop is open: a request
@@ -42,7 +42,7 @@ var (
 // The endpoint paces each download to 4 Mbit/s. That is about twice what one cubic connection
 // carries on this link; unpaced, BBR would fill the processors and these would be measured.
 //
-// loss_p99_ratio is our p99 over the first release's, with the congestion control that makes it higher; its
+// loss_p99_ratio is our p99 over the previous version's, with the congestion control that makes it higher; its
 // goal is at most 1.25. Read the bulk rates beside it: a pair can buy a short tail by starving the downloads.
 // Those of bulk_rate are the first clients that the path has. For busy_bulk_rate they are then replaced by new ones,
 // and the requests are made again.
@@ -50,7 +50,7 @@ func TestBenchLoss(t *testing.T) {
 	var ratios []float64
 	eachCongestion(t, func(t *testing.T, cc congestion) {
 		f := lossFigures{costs{}, costs{}, costs{}, costs{}, costs{}, costs{}, costs{}}
-		freshTurns(t, []contender{current, released}, func(t *testing.T, c contender) { f.measure(t, c, cc) })
+		freshTurns(t, versions(), func(t *testing.T, c contender) { f.measure(t, c, cc) })
 		name := "loss_" + string(cc)
 		f.dropped.print(name+"_dropped", "%")
 		f.cpu.print(name+"_cpu", "cores")
@@ -59,11 +59,11 @@ func TestBenchLoss(t *testing.T) {
 		f.failed.print(name+"_failed", "connections")
 		f.p50.print(name+"_p50", "ms")
 		f.p99.print(name+"_p99", "ms")
-		if f.p99.paired(released) && !t.Failed() {
-			ratio := f.p99.ratio(string(released))
+		if f.p99.paired(previous) && !t.Failed() {
+			ratio := f.p99.ratio(string(previous))
 			line(name+"_p99_ratio", ratio, "ratio")
-			line(name+"_bulk_rate_ratio", f.bulk.ratio(string(released)), "ratio")
-			line(name+"_busy_bulk_rate_ratio", f.busyBulk.ratio(string(released)), "ratio")
+			line(name+"_bulk_rate_ratio", f.bulk.ratio(string(previous)), "ratio")
+			line(name+"_busy_bulk_rate_ratio", f.busyBulk.ratio(string(previous)), "ratio")
 			ratios = append(ratios, ratio)
 		}
 	})

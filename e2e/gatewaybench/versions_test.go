@@ -5,7 +5,6 @@ package gatewaybench
 import (
 	"flag"
 	"fmt"
-	"os"
 	"slices"
 	"testing"
 
@@ -15,33 +14,30 @@ import (
 	"github.com/causeway-mesh/causeway/federation/table"
 )
 
-var (
-	releasedProgram = flag.String("released", "", "the first release's causeway-gateway, which `make bench-gateway` builds")
-	previousProgram = flag.String("previous", "", "the previous version's causeway-gateway, which `make bench-gateway RUN=Previous` builds")
-)
+var previousProgram = flag.String("previous", "", "the previous version's causeway-gateway, which `make bench-gateway RUN=Previous` builds")
 
 // contender names a pair in the printed lines.
 type contender string
 
 const (
 	current  contender = "causeway" // the gateways of -gateway
-	released contender = "released" // the gateways of -released
 	previous contender = "previous" // the gateways of -previous
 	noProxy  contender = "direct"
 )
 
-func (c contender) binary(t *testing.T) string {
-	t.Helper()
-	if c == current {
-		return *program
-	}
+func (c contender) binary() string {
 	if c == previous {
 		return *previousProgram
 	}
-	if _, err := os.Stat(*releasedProgram); err != nil {
-		t.Fatalf("the first release's gateway: %v: run `make bench-gateway`, which builds it and sets -released", err)
+	return *program
+}
+
+// versions are our gateways, and the previous version's if -previous names them.
+func versions() []contender {
+	if *previousProgram == "" {
+		return []contender{current}
 	}
-	return *releasedProgram
+	return []contender{current, previous}
 }
 
 // freshTurns runs work for each contender in every round, in another order each time. Each turn is a
@@ -123,8 +119,8 @@ func (w *world) gateways(c contender, tiers []table.Tier, exports ...export) *pa
 			rules[e.port.Service] = e.rules
 		}
 	}
-	receive, far := w.fedGateway(c.binary(w.t), w.east, east, ingress, table.Table{Peers: peer(west, back), Served: served, Access: rules})
-	egress, near := w.fedGateway(c.binary(w.t), w.west, west, back, imports(tiers))
+	receive, far := w.fedGateway(c.binary(), w.east, east, ingress, table.Table{Peers: peer(west, back), Served: served, Access: rules})
+	egress, near := w.fedGateway(c.binary(), w.west, west, back, imports(tiers))
 	far.await(w.t)
 	near.await(w.t)
 	return &pair{name: string(c), address: exports[0].egress, ingress: ingress, egress: egress, receive: receive, callers: near.callers,
