@@ -2,7 +2,6 @@
 # speaks of peers, so a non-leader neither fires nor quiets anything. `observer` is the cluster
 # that looks, as the scrape configuration names it; without that label everything works for
 # the one cluster that a Prometheus serves. Each metric is explained in docs/reference/metrics.md.
-# The label `cluster` and the deprecated `_ratio` names stay for clusters that run an earlier release.
 #
 #   promtool check rules causeway-rules.yaml
 #   promtool test rules causeway-rules-test.yaml
