@@ -211,7 +211,7 @@ func TestACompromisedAuthorsValuesCanBeDropped(t *testing.T) {
 	p := w.publishes(west)
 	w.awaits(east, "the policy", func(v *reconcile.View) bool { return binds(v, p) && len(v.Members) == 3 })
 	controllertest.Await(t, "the removal", func() bool {
-		return east.RemoveAndDrop(t.Context(), "us-west", "", engine.Drop{Policies: true, Admissions: true}) == nil
+		return east.RemoveCluster(t.Context(), "us-west", "", engine.Drop{Policies: true, Admissions: true}) == nil
 	})
 	w.awaits(east, "the end of all that it has signed", func(v *reconcile.View) bool {
 		return len(v.Removed) == 1 && len(v.Policies)+len(v.ExportRules)+len(v.Admissions) == 0 && len(v.Members) == 1

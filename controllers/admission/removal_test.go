@@ -28,7 +28,7 @@ import (
 
 func (w *world) removes(author *cluster, name federation.ClusterName) {
 	w.t.Helper()
-	controllertest.Await(w.t, "the removal to be written", func() bool { return author.RemoveCluster(w.t.Context(), name, "a test") == nil })
+	controllertest.Await(w.t, "the removal to be written", func() bool { return author.RemoveCluster(w.t.Context(), name, "a test", engine.Drop{}) == nil })
 }
 
 // drops waits until a cluster has accepted a removal, and checks that it has kept nothing of the removed one.
@@ -214,7 +214,7 @@ func TestWhoMayNotRemove(t *testing.T) {
 		{eu, "us-west", "not an author"},
 		{w.founder, "no/name", "not the name of a cluster"},
 	} {
-		err := c.author.RemoveCluster(t.Context(), federation.ClusterName(c.name), "")
+		err := c.author.RemoveCluster(t.Context(), federation.ClusterName(c.name), "", engine.Drop{})
 		if !errors.Is(err, engine.ErrMayNotRemove) || !strings.Contains(err.Error(), c.says) {
 			t.Errorf("%s removing %s: %v, want %q", c.author.name, c.name, err, c.says)
 		}
@@ -234,7 +234,7 @@ func TestWhoMayNotRemove(t *testing.T) {
 	})
 	f, err := removal.InForce(t.Context(), kube)
 	w.must(err)
-	w.must(errors.Join(removal.Request(t.Context(), kube, f, "us-east", ""), removal.Request(t.Context(), kube, f, "eu-west", "lost")))
+	w.must(errors.Join(removal.Request(t.Context(), kube, f, "us-east", "", nil), removal.Request(t.Context(), kube, f, "eu-west", "lost", nil)))
 	_, err = controller.Reconcile(t.Context(), ctrl.Request{})
 	w.must(err)
 	w.drops(west, "eu-west")

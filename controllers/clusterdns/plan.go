@@ -80,14 +80,8 @@ func needed(dns provider, own *entry, service netip.Addr) (*Change, error) {
 	return nil, err
 }
 
-// CheckEditable returns the error that PlanInstall would return for the configuration of the
-// cluster's DNS. It does not need the Service to exist.
-func CheckEditable(ctx context.Context, kube client.Reader, namespace string) error {
-	_, err := trialChange(ctx, kube, namespace)
-	return err
-}
-
-// CheckWritable is CheckEditable, and also has the API server judge the edit in a dry run.
+// CheckWritable returns the error that PlanInstall would return for the configuration of the cluster's DNS, and
+// has the API server judge the edit in a dry run. It does not need the Service to exist.
 func CheckWritable(ctx context.Context, kube client.Client, namespace string) error {
 	change, err := trialChange(ctx, kube, namespace)
 	if change == nil {

@@ -114,7 +114,7 @@ func (c *Controller) remove(ctx context.Context, f *api.MeshFederation, cluster 
 	case why != "":
 		return fmt.Errorf("%w: %s", engine.ErrMayNotRemove, why)
 	}
-	err = c.deps.Engine.RemoveAndDrop(ctx, cluster, reason, drop)
+	err = c.deps.Engine.RemoveCluster(ctx, cluster, reason, drop)
 	if errors.Is(err, policystore.ErrNoSpace) {
 		err = errors.Join(err, c.deps.Store.MakeRoom(ctx, plan))
 	}

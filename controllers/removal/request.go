@@ -24,13 +24,8 @@ func InForce(ctx context.Context, c client.Reader) (*api.MeshFederation, error) 
 // InForceAmong returns the one of a cluster's MeshFederations that is in force or will be, or nil if there is none.
 func InForceAmong(items []api.MeshFederation) *api.MeshFederation { return inforce.Among(items) }
 
-// Request asks the operator of f's cluster to remove another.
-func Request(ctx context.Context, c client.Writer, f *api.MeshFederation, cluster federation.ClusterName, reason string) error {
-	return RequestAndDrop(ctx, c, f, cluster, reason, nil)
-}
-
-// RequestAndDrop is Request for an author whose values should end with it; see ParseDrop.
-func RequestAndDrop(ctx context.Context, c client.Writer, f *api.MeshFederation, cluster federation.ClusterName, reason string, drop []string) error {
+// Request asks the operator of f's cluster to remove another. drop says which of an author's values end with it; see ParseDrop.
+func Request(ctx context.Context, c client.Writer, f *api.MeshFederation, cluster federation.ClusterName, reason string, drop []string) error {
 	return annotate(ctx, c, f, func(all map[string]string) {
 		all[api.AnnotationRemovePrefix+string(cluster)] = reason
 		if all[api.AnnotationDropPrefix+string(cluster)] = strings.Join(drop, ","); len(drop) == 0 {

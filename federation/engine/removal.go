@@ -28,13 +28,8 @@ type Drop struct {
 	Admissions bool
 }
 
-// RemoveCluster takes a cluster's name out of the federation for good. It is idempotent.
-func (e *Engine) RemoveCluster(ctx context.Context, cluster federation.ClusterName, reason string) error {
-	return e.RemoveAndDrop(ctx, cluster, reason, Drop{})
-}
-
-// RemoveAndDrop is RemoveCluster for an author that may have been compromised.
-func (e *Engine) RemoveAndDrop(ctx context.Context, cluster federation.ClusterName, reason string, drop Drop) error {
+// RemoveCluster takes a cluster's name out of the federation for good. It is idempotent. drop is for an author that may have been compromised.
+func (e *Engine) RemoveCluster(ctx context.Context, cluster federation.ClusterName, reason string, drop Drop) error {
 	// What is inherited must be read from a current state. But an author that keeps writing must not put
 	// off its own removal, so the last attempt does not insist on one.
 	const attempts, pause = 30, 100 * time.Millisecond

@@ -223,7 +223,7 @@ func (f *fleet) play(act signerAct) {
 		f.must(f.admin.AddCluster(f.t.Context(), c.role))
 		f.writeLate(c)
 	case removal:
-		f.retry("removing", func(ctx context.Context) error { return by.RemoveCluster(ctx, act.of, "") })
+		f.retry("removing", func(ctx context.Context) error { return by.RemoveCluster(ctx, act.of, "", Drop{}) })
 		c.role.Author, c.removed = false, true
 		f.check()
 		c.stop()

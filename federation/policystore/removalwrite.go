@@ -13,7 +13,7 @@ import (
 )
 
 // PutRemoval publishes a removal by this cluster. The same transaction deletes this cluster's admissions
-// of the removed one, so that members which do not read removals stop trusting it too. A removal cannot
+// of the removed one. A removal cannot
 // be withdrawn, and one that is there already stays as it is.
 func (s *Store) PutRemoval(ctx context.Context, r federation.Removal) error {
 	return s.writer.putRemoval(ctx, r, 0)

@@ -12,11 +12,6 @@ import (
 	"github.com/causeway-mesh/causeway/federation/routing"
 )
 
-// RefuseClusters checks the clusters that a new version of a policy names. RefusePolicy also knows which policy it replaces.
-func (v *View) RefuseClusters(version *federation.PolicyVersion) fence.Refusal {
-	return v.RefusePolicy(&federation.Policy{PolicyVersion: *version})
-}
-
 // RefusePolicy checks the clusters that a policy's new version names.
 func (v *View) RefusePolicy(p *federation.Policy) fence.Refusal {
 	if len(p.NamedClusters()) == 0 {

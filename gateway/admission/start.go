@@ -100,11 +100,6 @@ type Connection struct {
 	Gone bool
 }
 
-// StartConnection is AdmitConnection for a listener whose queue has no bound.
-func (r *Room) StartConnection(call Call, age time.Duration) bool {
-	return r.AdmitConnection(Connection{Call: call, Age: age}, func(int) {})
-}
-
 // AdmitConnection is Start for a listener. The caller accepts no other connection meanwhile, and resets one that is
 // refused. bound is told how many may wait in the kernel from now on; 0 is any number.
 func (r *Room) AdmitConnection(conn Connection, bound func(length int)) bool {

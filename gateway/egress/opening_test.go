@@ -21,6 +21,6 @@ func TestARuleMovesAConnectionThatAwaitsItsAcceptance(t *testing.T) {
 	})
 	eventually(t, "the OPEN", func() bool { return slow.opened() > 0 })
 	r.barred.Store(slow.name)
-	r.egress.ReviewAccess()
+	r.egress.deps.Calls.Sweep()
 	eventually(t, "the end of the stream that sends early data", func() bool { return r.count(t, "causeway_gateway_forbidden_total", "egress", "a") > 0 })
 }

@@ -65,6 +65,3 @@ func (e *Egress) drains() func(inflight.Place) time.Duration {
 		return e.connectionDrain(t, p.Port, p.Pod)
 	}
 }
-
-// ReviewAccess ends the open calls that the rules no longer allow, and those whose address has passed to another caller.
-func (e *Egress) ReviewAccess() { e.deps.Calls.Sweep() }

@@ -8,9 +8,6 @@ import (
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
 )
 
-// ReviewAccess ends the open calls that the rules no longer allow.
-func (g *Ingress) ReviewAccess() { g.deps.Calls.Sweep() }
-
 // reviewCaller judges a stream again whose opener has stated another caller.
 func (g *Ingress) reviewCaller(s *tunnel.Stream) {
 	c := rules.Call{Way: rules.Inbound, Port: s.Port(), Cluster: s.PeerCluster(), Caller: s.Caller(), Open: true}

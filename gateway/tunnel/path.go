@@ -12,7 +12,6 @@ import (
 	"github.com/causeway-mesh/causeway/gateway/tunnel/internal/dialer"
 	"github.com/causeway-mesh/causeway/gateway/tunnel/internal/pool"
 	"github.com/causeway-mesh/causeway/gateway/tunnel/internal/prober"
-	//nolint:staticcheck // for a deprecated field
 )
 
 // Key names one peer gateway; another address is another path.

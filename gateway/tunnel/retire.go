@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/causeway-mesh/causeway/gateway/tunnel/internal/tcpinfo"
-	//nolint:staticcheck // for a deprecated method
 )
 
 // Retire asks for no more than that the streams under way may end: nothing is dialled

@@ -130,9 +130,6 @@ func newStream(t *Tunnel) *Stream {
 // Port is the service port that the stream leads to.
 func (s *Stream) Port() federation.ServicePort { return s.port }
 
-// FromPeer says whether the peer has opened the stream.
-func (s *Stream) FromPeer() bool { return s.incoming }
-
 func (s *Stream) accepted() bool {
 	select {
 	case <-s.opened:

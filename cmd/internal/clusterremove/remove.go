@@ -75,7 +75,7 @@ func Run(ctx context.Context, a Author, o Options) error {
 		if err := a.confirm(s, o); err != nil {
 			return err
 		}
-		if err := removal.RequestAndDrop(ctx, a.Kube, f, o.Cluster, o.Reason, o.Drop); err != nil {
+		if err := removal.Request(ctx, a.Kube, f, o.Cluster, o.Reason, o.Drop); err != nil {
 			return fmt.Errorf("annotating MeshFederation %s: %w", f.Name, err)
 		}
 	}

@@ -156,10 +156,7 @@ func queryDNS(ctx context.Context, admin *adminapi.Client) (explain.DNS, error) 
 	return result, err
 }
 
-// These are read in place of JSON fields because operators of every version have them.
-const (
-	skewMetric = "causeway_gossip_clock_skew_seconds"
-)
+const skewMetric = "causeway_gossip_clock_skew_seconds"
 
 // clockSkew returns how far each peer's clock is from the operator's.
 func clockSkew(ctx context.Context, admin *adminapi.Client) (map[string]time.Duration, error) {

@@ -82,7 +82,7 @@ func (c *Controller) takeAway(ctx context.Context, view *reconcile.View, d feder
 	case why != "":
 		return errors.New(why)
 	case d.Removed:
-		return c.engine.RemoveAndDrop(ctx, d.Cluster, fmt.Sprintf("revision %d in spec.members", d.Revision), engine.Drop{})
+		return c.engine.RemoveCluster(ctx, d.Cluster, fmt.Sprintf("revision %d in spec.members", d.Revision), engine.Drop{})
 	}
 	return c.store.RemoveVoter(ctx, d.Cluster)
 }
