@@ -16,7 +16,7 @@ import (
 
 func TestOutcomesCrossTheFeedWithoutWhatCannotBeRead(t *testing.T) {
 	outcomes := table.Outcomes{
-		Calls: table.Errors{table.ErrorRefused: 3}, Tries: table.Errors{table.ErrorStatus: 2, table.ErrorCircuitBreaker: 4}, Own5xx: 3, PodPort: 8080, Timeout: time.Second,
+		Calls: table.Errors{table.ErrorRefused: 3}, Tries: table.Errors{table.ErrorStatus: 2}, Own5xx: 3, PodPort: 8080, Timeout: time.Second,
 		Outliers: table.Outliers{Symptom: table.PodFails, Count: 2, Avoided: 1},
 	}
 	outcomes.Statuses.Add(401, 7)

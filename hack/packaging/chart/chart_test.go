@@ -245,8 +245,8 @@ func TestSelectorsAndPortsMeetThePods(t *testing.T) {
 			t.Errorf("%T %s selects %v", o, o.GetName(), got)
 		}
 	}
-	if checked != 17 {
-		t.Errorf("%d selectors were checked, want 17", checked)
+	if checked != 18 {
+		t.Errorf("%d selectors were checked, want 18", checked)
 	}
 	for _, o := range objects {
 		service, ok := o.(*corev1.Service)

@@ -29,8 +29,8 @@ func TestTheUsualValuesOfAGitOpsRepository(t *testing.T) {
 			t.Errorf("%s has the annotations %v", o.GetName(), notes)
 		}
 	}
-	if len(pods) != 6 {
-		t.Errorf("%d kinds of pods, want four workloads and two hooks", len(pods))
+	if len(pods) != 7 {
+		t.Errorf("%d kinds of pods, want four workloads and three hooks", len(pods))
 	}
 	for text, want := range map[string]string{
 		"enabled: false": "condition: causeway.enabled", "gateway: {podLabels: {app.kubernetes.io/name: x}}": "gateway.podLabels",

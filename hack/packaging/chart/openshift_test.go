@@ -27,8 +27,8 @@ func allPods(t *testing.T, c *chart.Chart, o chart.Options, set string) map[stri
 		}
 	}
 	pods := templates(objects)
-	if len(pods) != 6 {
-		t.Fatalf("the pods are %v, want operator, gateway, DNS, store and two hooks", slices.Sorted(maps.Keys(pods)))
+	if len(pods) != 7 {
+		t.Fatalf("the pods are %v, want operator, gateway, DNS, store and three hooks", slices.Sorted(maps.Keys(pods)))
 	}
 	return pods
 }
