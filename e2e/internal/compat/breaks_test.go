@@ -27,6 +27,7 @@ func deliberateBreaks() []deliberateBreak {
 		{"TestCommandJSON", tooOld, outdated},
 		{"TestCommandJSON", `\.members\[\]\.follows is gone$`, outdated},
 		{"TestAdminRoutes/operator", tooOld, outdated},
+		{"TestAdminRoutes/gateway", `settings\.\w+\.(FullHandshakes|Continue) is gone$`, "Stop reading `FullHandshakes` and `Continue`"},
 	}
 }
 

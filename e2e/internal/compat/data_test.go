@@ -158,8 +158,10 @@ func TestUnreadDataIsCaught(t *testing.T) {
 func TestOldRegistrationsDecodeAsOutdated(t *testing.T) {
 	t.Parallel()
 	for data, level := range map[string]string{"1016494": "0", "ac1588c": "0", "a6c3fe8": "9"} {
-		if got := openKnown(t, unpacked(t, filepath.Join("testdata", data)))[".Members[eu-west].Level"]; got != level {
-			t.Errorf("a member of %s has the level %q, want %s", data, got, level)
-		}
+		t.Run(data, func(t *testing.T) {
+			if got := openKnown(t, unpacked(t, filepath.Join("testdata", data)))[".Members[eu-west].Level"]; got != level {
+				t.Errorf("a member has the level %q, want %s", got, level)
+			}
+		})
 	}
 }
