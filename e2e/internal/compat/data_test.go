@@ -113,8 +113,8 @@ func (s stored) expected(t *testing.T, dir string) facts {
 }
 
 // droppedFields matches the facts whose Go fields are gone. A member's capability flags are read as its Level, which
-// TestOldRegistrationsDecodeAsOutdated checks.
-var droppedFields = regexp.MustCompile(`\.Members\[[^\]]+\]\.(Reads(Admissions|ExportRules|Removals|Charter|Promotions|Moves|Sessions|CookieAttributes|Near)|Fences|PodFaults|DrillChecks)$`)
+// TestOldRegistrationsDecodeAsOutdated checks. Follows was one more, in the status of rotations.
+var droppedFields = regexp.MustCompile(`\.Members\[[^\]]+\]\.(Reads(Admissions|ExportRules|Removals|Charter|Promotions|Moves|Sessions|CookieAttributes|Near)|Fences|PodFaults|DrillChecks|Follows)$`)
 
 // TestStoredData wants every field that a release read from its own data to be read the same today.
 func TestStoredData(t *testing.T) {
