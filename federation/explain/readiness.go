@@ -71,13 +71,8 @@ func (p *Proof) outweighs(o *Proof) bool {
 	return p.At.After(o.At)
 }
 
-// Proofs has for each port what the drills have found of a region's loss.
-func Proofs(runs map[string]federation.DrillRun, region federation.Region) map[federation.ServicePort]*Proof {
-	return CurrentProofs(runs, region, func(federation.Finding) bool { return false })
-}
-
-// CurrentProofs is Proofs, with a pass marked as old if it rests on a finding that is outdated.
-func CurrentProofs(runs map[string]federation.DrillRun, region federation.Region, outdated func(federation.Finding) bool) map[federation.ServicePort]*Proof {
+// Proofs has for each port what the drills have found of a region's loss. A pass is marked as old if it rests on a finding that is outdated.
+func Proofs(runs map[string]federation.DrillRun, region federation.Region, outdated func(federation.Finding) bool) map[federation.ServicePort]*Proof {
 	out := map[federation.ServicePort]*Proof{}
 	for _, name := range slices.Sorted(maps.Keys(runs)) {
 		for _, p := range runs[name].Proofs {

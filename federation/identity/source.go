@@ -210,12 +210,6 @@ func parseBundles(pems map[federation.TrustDomain][]byte) (*x509bundle.Set, erro
 	return set, nil
 }
 
-// domain converts a name that parseBundles has accepted.
-func domain(td federation.TrustDomain) spiffeid.TrustDomain {
-	sd, _ := spiffeid.TrustDomainFromString(string(td))
-	return sd
-}
-
 func leafID(leaf *x509.Certificate) (ID, error) {
 	sid, err := x509svid.IDFromCert(leaf)
 	if err != nil {

@@ -65,7 +65,7 @@ func (v *View) FailedDestinations() []federation.Judgement { return v.evidence()
 // Proofs has for each port what the drills have found of a region's loss.
 func (v *View) Proofs(region federation.Region) map[federation.ServicePort]*explain.Proof {
 	members := v.members()
-	return explain.CurrentProofs(v.DrillRuns, region, func(f federation.Finding) bool {
+	return explain.Proofs(v.DrillRuns, region, func(f federation.Finding) bool {
 		return members[f.Cluster].Region != region && destination.Replaced(f.Pods, destination.PodsOf(v.Presence[f.Cluster].Moves, f.Service))
 	})
 }

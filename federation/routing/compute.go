@@ -127,10 +127,9 @@ func compute(in Inputs, ground ground, prev State, now time.Duration, solve solv
 }
 
 // Decide ranks the clusters that export one port, best first, as if for the first time.
-func Decide(in Inputs, port federation.ServicePort) Decision { return DecideFrom(in, State{}, 0, port) }
-
-// DecideFrom decides one port as Compute does.
-func DecideFrom(in Inputs, prev State, now time.Duration, port federation.ServicePort) Decision {
+func Decide(in Inputs, port federation.ServicePort) Decision {
+	var prev State
+	const now = 0
 	ground := survey(&in, prev.far.measure(in, now), prev.book)
 	only := in
 	only.Egress = map[federation.ServicePort]EgressPort{port: {}}

@@ -1,7 +1,6 @@
 package clusterremove
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -157,13 +156,4 @@ func (s state) todo() (out []string) {
 		"    domain's root: docs/reference/trust.md", strings.Join(s.SharesDomainWith, ", "), s.TrustDomain)
 	add(len(s.SharesDomainWith) == 0 && !own && s.TrustDomain != "", "Its CA can still sign other names in the trust domain %s. Delete that domain from spec.trustBundles of every member.", s.TrustDomain)
 	return out
-}
-
-// edit is what takes the cluster out of a member that does not read removals.
-func (s state) edit() string {
-	text := "in its MeshFederation delete " + s.Cluster + " from spec.seeds and spec.authority"
-	if len(s.SharesDomainWith) > 0 {
-		return text + ";\n    it then drops the cluster once the policy store has no user and keys of it"
-	}
-	return text + ",\n    and " + cmp.Or(s.TrustDomain, "its trust domain") + " from spec.trustBundles"
 }

@@ -36,7 +36,7 @@ func Run(ctx context.Context, store *policystore.Store, source Source, log *slog
 	wg.Go(func() {
 		err := store.Lead(ctx, policystore.RolloutElection, func(ctx context.Context, l policystore.Leadership) {
 			log.Info("this cluster coordinates the federation's rollouts")
-			coordinateRollouts(ctx, l, store, source, log)
+			coordinateRollouts(ctx, l, source, log)
 		})
 		if err != nil {
 			log.Error("rollouts cannot be coordinated from here", "error", err)

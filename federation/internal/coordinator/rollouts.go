@@ -14,7 +14,7 @@ import (
 const rolloutEvery = time.Second
 
 // coordinateRollouts decides and writes until ctx ends.
-func coordinateRollouts(ctx context.Context, l policystore.Leadership, store *policystore.Store, source Source, log *slog.Logger) {
+func coordinateRollouts(ctx context.Context, l policystore.Leadership, source Source, log *slog.Logger) {
 	changed, stop := source.Subscribe()
 	defer stop()
 	var state rollout.State
