@@ -4,7 +4,7 @@
 set -euo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 bin=$here/../../../bin
-command -v npm >/dev/null || { echo "make dashboards-test needs Node.js 20 or newer, with npm" >&2; exit 1; }
+command -v npm >/dev/null || { echo "make dashboards-test needs Node.js 26 or newer, with npm" >&2; exit 1; }
 if ! cmp -s "$here/package-lock.json" "$bin/grafana/installed"; then
   mkdir -p "$bin/grafana"
   cp "$here"/package{,-lock}.json "$bin/grafana"
