@@ -448,7 +448,7 @@ routes-suite: packaging-tools
 	@$(GOBUILD) -o "$(BIN)/e2e-app" ./e2e/app
 	@go test -c -tags e2ekind -o "$(BIN)/routeconformance/clusters.test" ./e2e/kind/internal/routes
 	@cd hack/routeconformance && go test -c -o "$(BIN)/routeconformance/suite.test" . && \
-	  CGO_ENABLED=0 go build -o "$(BIN)/routeconformance/image/" ./echo sigs.k8s.io/gateway-api/conformance/echo-basic
+	  CGO_ENABLED=0 go build -o "$(BIN)/routeconformance/image/" ./echo sigs.k8s.io/gateway-api-conformance-images/echo-basic
 
 # These two only fill Go's build cache and bin/ for later targets. .ci/run has them done while tests wait.
 .PHONY: precompile-race
@@ -471,9 +471,9 @@ linux:
 
 .PHONY: prerequisites
 prerequisites:
-	@command -v go >/dev/null || { echo "Go 1.26 or newer is required: install it and put it on PATH" >&2; exit 1; }
-	@case "$$(go env GOVERSION)" in go1.2[6-9]*|go1.[3-9]?*|devel*) ;; *) \
-	  echo "Go 1.26 or newer is required, this is $$(go env GOVERSION): install it, or let Go fetch it with GOTOOLCHAIN=auto" >&2; exit 1;; esac
+	@command -v go >/dev/null || { echo "Go 1.27 or newer is required: install it and put it on PATH" >&2; exit 1; }
+	@case "$$(go env GOVERSION)" in go1.2[7-9]*|go1.[3-9]?*|devel*) ;; *) \
+	  echo "Go 1.27 or newer is required, this is $$(go env GOVERSION): install it, or let Go fetch it with GOTOOLCHAIN=auto" >&2; exit 1;; esac
 	@command -v git >/dev/null || { echo "git is required: install it" >&2; exit 1; }
 
 .PHONY: race-prerequisites

@@ -1,15 +1,13 @@
 package docs_test
 
 import (
-	"bytes"
 	"fmt"
 	"regexp"
 	"strings"
 
-	"github.com/yuin/goldmark"
-	"github.com/yuin/goldmark/ast"
-	"github.com/yuin/goldmark/extension"
-	"github.com/yuin/goldmark/text"
+	"github.com/yuin/goldmark/v2/ast"
+	"github.com/yuin/goldmark/v2/extension"
+	"github.com/yuin/goldmark/v2/parser"
 )
 
 // page is what the checks need of one Markdown file.
@@ -27,7 +25,7 @@ var (
 
 func parsePage(source []byte) (*page, error) {
 	p := &page{anchors: map[string]bool{}}
-	root := goldmark.New(goldmark.WithExtensions(extension.Table)).Parser().Parse(text.NewReader(source))
+	root := parser.New(parser.WithExtensions(extension.TableParser)).Parse(source)
 	err := ast.Walk(root, func(node ast.Node, entering bool) (ast.WalkStatus, error) {
 		if entering {
 			p.add(node, source)
@@ -40,19 +38,19 @@ func parsePage(source []byte) (*page, error) {
 func (p *page) add(node ast.Node, source []byte) {
 	switch n := node.(type) {
 	case *ast.Link:
-		p.links = append(p.links, string(n.Destination))
+		p.links = append(p.links, n.Destination.Value(source))
 	case *ast.Image:
-		p.links = append(p.links, string(n.Destination))
+		p.links = append(p.links, n.Destination.Value(source))
 	case *ast.Heading:
 		p.addHeading(plainText(n, source))
 	case *ast.CodeSpan:
 		p.code = append(p.code, plainText(n, source))
-	case *ast.CodeBlock, *ast.FencedCodeBlock:
-		p.code = append(p.code, strings.Split(string(n.Lines().Value(source)), "\n")...)
+	case *ast.CodeBlock:
+		p.code = append(p.code, strings.Split(n.Value.Str(source), "\n")...)
 	case *ast.HTMLBlock:
-		p.addHTML(n.Lines().Value(source))
+		p.addHTML(n.Value.Bytes(source))
 	case *ast.RawHTML:
-		p.addHTML(n.Segments.Value(source))
+		p.addHTML(n.Value.Bytes(source))
 	}
 }
 
@@ -77,8 +75,11 @@ func (p *page) addHTML(html []byte) {
 
 // plainText is the text of a node without its markup, on one line.
 func plainText(node ast.Node, source []byte) string {
-	if t, ok := node.(*ast.Text); ok {
-		return string(bytes.ReplaceAll(t.Value(source), []byte("\n"), []byte(" ")))
+	switch n := node.(type) {
+	case *ast.Text:
+		return n.Value.Value(source)
+	case *ast.CodeSpan:
+		return strings.ReplaceAll(n.Value.Value(source), "\n", " ")
 	}
 	var out strings.Builder
 	for child := node.FirstChild(); child != nil; child = child.NextSibling() {

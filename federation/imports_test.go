@@ -133,7 +133,7 @@ func TestImportRulesFindABreach(t *testing.T) {
 		"federation/liveness":                  "github.com/hashicorp/memberlist",
 		"federation/rollout":                   "federation/routing",
 		"controllers/federation":               "go.etcd.io/etcd/client/v3",
-		"cmd/internal/install":                 "helm.sh/helm/v3/pkg/action",
+		"cmd/internal/install":                 "helm.sh/helm/v4/pkg/action",
 		"e2e/mesh":                             "sigs.k8s.io/controller-runtime/pkg/client",
 	} {
 		i := imported

@@ -2,7 +2,7 @@
 # Puts what is missing of the parts of a test cluster into bin/:
 #   kube-apiserver kube-controller-manager etcd cert-manager-controller, kubectl only where none is on PATH,
 #   and the CustomResourceDefinitions of cert-manager, the MCS API and Gateway API's routes into bin/crds/.
-# With micromamba on PATH, Kubernetes' programs and golangci-lint come prebuilt from conda-forge. Without it, Kubernetes'
+# With micromamba on PATH, Kubernetes' programs come prebuilt from conda-forge. Without it, Kubernetes'
 # come from its official release. All else, and these too if that fails, is built from the Go module that its project publishes.
 # Needs Go, bash and coreutils; no root, no compiler for C. Versions: hack/versions.env, nowhere else.
 # A second run does nothing, and another clone takes the programs from hack/cache.sh.
@@ -41,7 +41,7 @@ trap 'rm -rf "$TMP"' EXIT
 say() { printf '[%s] %s\n' "$(date +%T)" "$*" >&2; }
 die() { say "$*"; exit 1; }
 
-command -v go >/dev/null || die "go is not on PATH; install Go 1.26 (https://go.dev/dl) and run this again"
+command -v go >/dev/null || die "go is not on PATH; install Go 1.27 (https://go.dev/dl) and run this again"
 
 # have NAME STAMP: is it there, and does its stamp say so?
 have() { [ -e "$BIN/$1" ] && [ "$(cat "$STAMPS/$1" 2>/dev/null)" = "$2" ]; }
@@ -130,7 +130,7 @@ crds() {
 
 case ${1:-} in
   --lint)
-    want golangci-lint "$GOLANGCI_LINT_VERSION" lint github.com/golangci/golangci-lint/v2/cmd/golangci-lint "-s -w" 2 "golangci-lint=$CONDA_GOLANGCI_LINT_VERSION"
+    want golangci-lint "$GOLANGCI_LINT_VERSION" lint github.com/golangci/golangci-lint/v2/cmd/golangci-lint "-s -w" 2
     build_queue
     exit ;;
   --otlp)

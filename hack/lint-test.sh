@@ -18,7 +18,7 @@ unused() { # FILE [FIRST_LINE]: a Go file with a function that nothing calls
 commit() { git add . && git -c user.name=test -c user.email=test@example.org -c commit.gpgsign=false commit --quiet --message "$1"; }
 
 git init --quiet
-printf 'module example.org/scratch\n\ngo 1.26\n' >go.mod
+printf 'module example.org/scratch\n\ngo 1.27\n' >go.mod
 unused p/old.go
 commit released
 echo "$(git rev-parse HEAD) 0.1.0" >hack/releases

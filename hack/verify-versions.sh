@@ -23,10 +23,6 @@ check packaging helm.sh/helm/v3 "$HELM_VERSION"
 check lint github.com/golangci/golangci-lint/v2 "$GOLANGCI_LINT_VERSION"
 check h2spec github.com/summerwind/h2spec "$H2SPEC_VERSION"
 check vulncheck golang.org/x/vuln "$GOVULNCHECK_VERSION"
-if [ "v$CONDA_GOLANGCI_LINT_VERSION" != "$GOLANGCI_LINT_VERSION" ]; then # two versions would disagree about findings
-  echo "hack/versions.env pins golangci-lint $GOLANGCI_LINT_VERSION, and $CONDA_GOLANGCI_LINT_VERSION from conda-forge" >&2
-  bad=1
-fi
 # Every staging module must be replaced by the version that goes with the Kubernetes version.
 while read -r module version; do
   [ "$version" = "$KUBERNETES_STAGING_VERSION" ] && continue

@@ -25,7 +25,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@v6
         with:
-          go-version: "1.26" # go.mod would select 1.26.0, which lacks the security fixes
+          go-version: "1.27" # go.mod would select a patch release that lacks the latest security fixes
           check-latest: true
           cache: false
       - run: make vulncheck release-check VERSION="$GITHUB_REF_NAME"

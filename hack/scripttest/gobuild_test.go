@@ -33,7 +33,7 @@ func withModule(t *testing.T) (*shell, *atomic.Int32) {
 	}
 	s.write("mirror/example.org/dep/@v/v1.0.0.mod", "module example.org/dep\n")
 	s.write("mirror/example.org/dep/@v/v1.0.0.info", `{"Version": "v1.0.0"}`)
-	s.write("go.mod", "module example.org/example\n\ngo 1.26\n\nrequire example.org/dep v1.0.0\n")
+	s.write("go.mod", "module example.org/example\n\ngo 1.27\n\nrequire example.org/dep v1.0.0\n")
 	s.write("example.go", "package example\n\nimport \"example.org/dep\"\n\nvar Text = dep.Text\n")
 	s.succeeds("mkdir out && go mod download example.org/dep && rm -r modules")
 	return s, damage

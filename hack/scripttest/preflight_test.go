@@ -58,7 +58,7 @@ func TestRootMustBeAbleToConfigureANamespace(t *testing.T) {
 func TestMakeTestRunsWhatItCanAndEndsWithWhatItLeftOut(t *testing.T) {
 	s := newShell(t)
 	s.succeeds("mkdir -p hack internal/testneed && cp $REPO/Makefile . && cp $REPO/hack/{*.sh,bench.mk,suites} hack && cp $REPO/internal/testneed/testneed.go internal/testneed")
-	s.write("go.mod", "module example\ngo 1.26\n")
+	s.write("go.mod", "module example\ngo 1.27\n")
 	s.write("hack/build.sh", "#!/bin/sh\n")
 	s.write("hack/prometheus.sh", "#!/bin/sh\nexit 1\n")
 	for dir, need := range map[string]string{"plain": "Stories", "e2e/wan": "Namespaces", "e2e/mesh": "Namespaces"} {

@@ -40,7 +40,7 @@ func withTests(t *testing.T, sources map[string]string) *shell {
 	t.Helper()
 	s := newShell(t)
 	s.env = append(s.env, "TEST_TIMES="+s.dir+"/times", "RERUN=1", "RETRIED=")
-	s.write("go.mod", "module example\n\ngo 1.26\n")
+	s.write("go.mod", "module example\n\ngo 1.27\n")
 	for name, source := range sources {
 		s.write(name+"/x_test.go", "package x\nimport (\"testing\"; \"time\")\nvar _ time.Time\n"+source+"\n")
 	}

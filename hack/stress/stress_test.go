@@ -43,7 +43,7 @@ func write(t *testing.T, name, text string) {
 func enterRepository(t *testing.T) options {
 	t.Chdir(t.TempDir())
 	for name, text := range map[string]string{
-		"go.mod": "module m\ngo 1.26\n", "a/a.go": "package a\n", "a/a_test.go": steadyTests, "c/c_test.go": orderedTests,
+		"go.mod": "module m\ngo 1.27\n", "a/a.go": "package a\n", "a/a_test.go": steadyTests, "c/c_test.go": orderedTests,
 		"b/b.go": "package b\nimport _ \"m/a\"\n", "b/b_test.go": "package b\n",
 	} {
 		write(t, name, text)

@@ -5,7 +5,7 @@ runs:
   steps:
     - uses: actions/setup-go@v6
       with:
-        go-version: "1.26" # go.mod would select 1.26.0, which lacks the security fixes
+        go-version: "1.27" # go.mod would select a patch release that lacks the latest security fixes
         check-latest: true
         cache-dependency-path: "**/go.sum"
     - name: Install packages

@@ -6,9 +6,10 @@ import (
 	"strings"
 	"testing"
 
-	helm "helm.sh/helm/v3/pkg/release"
-	"helm.sh/helm/v3/pkg/storage"
-	"helm.sh/helm/v3/pkg/storage/driver"
+	"helm.sh/helm/v4/pkg/release/common"
+	helm "helm.sh/helm/v4/pkg/release/v1"
+	"helm.sh/helm/v4/pkg/storage"
+	"helm.sh/helm/v4/pkg/storage/driver"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
@@ -34,8 +35,9 @@ type flux struct {
 
 func (c *cluster) handToFlux() *flux {
 	c.Helper()
-	last, err := revisionsIn(release.Namespace).Last(release.Name)
+	stored, err := revisionsIn(release.Namespace).Last(release.Name)
 	c.must(err)
+	last := stored.(*helm.Release)
 	last.Name = "causeway-system-mesh"
 	f := &flux{c, last}
 	f.commit("")
@@ -69,7 +71,7 @@ func (f *flux) commit(refusal string) {
 	f.must(yaml.Unmarshal([]byte(text), &printed))
 	f.last.Config = release.Values(f.last.Config).With(printed.Spec.Values)
 	f.last.Version++
-	f.last.SetStatus(helm.StatusPendingUpgrade, "")
+	f.last.SetStatus(common.StatusPendingUpgrade, "")
 	f.must(revisionsIn("default").Create(f.last))
 }
 

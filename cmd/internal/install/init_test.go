@@ -5,8 +5,9 @@ import (
 	"strings"
 	"testing"
 
-	"helm.sh/helm/v3/pkg/release"
-	"helm.sh/helm/v3/pkg/storage/driver"
+	"helm.sh/helm/v4/pkg/release/common"
+	helm "helm.sh/helm/v4/pkg/release/v1"
+	"helm.sh/helm/v4/pkg/storage/driver"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	networkingv1 "k8s.io/api/networking/v1"
@@ -110,7 +111,7 @@ func TestInitContinuesAfterATimeoutAndAKillAndLeaveUndoesIt(t *testing.T) {
 	revisions := driver.NewSecrets(kubernetes.NewForConfigOrDie(server.Config).CoreV1().Secrets(api.SystemNamespace))
 	revision, err := revisions.Get("sh.helm.release.v1.causeway.v1")
 	c.must(err)
-	revision.Info.Status = release.StatusPendingInstall
+	revision.(*helm.Release).Info.Status = common.StatusPendingInstall
 	c.must(revisions.Update("sh.helm.release.v1.causeway.v1", revision))
 	controllertest.Delete(t, c.kube, c.deployment(api.SystemNamespace, "causeway-operator"))
 

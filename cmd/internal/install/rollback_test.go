@@ -4,7 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"helm.sh/helm/v3/pkg/action"
+	"helm.sh/helm/v4/pkg/action"
+	"helm.sh/helm/v4/pkg/kube"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/cmd/internal/install"
@@ -35,6 +36,8 @@ func TestHelmRollbackUndoesAnUpgradeThatWasRepeatedAndHasRecordedTheReference(t 
 		t.Errorf("the reference is not recorded: %v", values)
 	}
 
-	c.must(action.NewRollback(c.helm()).Run(release.Name))
+	rollback := action.NewRollback(c.helm())
+	rollback.WaitStrategy = kube.HookOnlyStrategy
+	c.must(rollback.Run(release.Name))
 	wantVersion("v1.2.0")
 }

@@ -7,12 +7,13 @@ import (
 
 	certmanager "github.com/cert-manager/cert-manager/pkg/apis/certmanager/v1"
 	"github.com/google/go-cmp/cmp"
-	"helm.sh/helm/v3/pkg/action"
-	"helm.sh/helm/v3/pkg/kube"
+	"helm.sh/helm/v4/pkg/action"
+	"helm.sh/helm/v4/pkg/kube"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/cli-runtime/pkg/genericclioptions"
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
@@ -26,11 +27,12 @@ import (
 // helm is the configuration with which the helm command would run.
 func (c *cluster) helm() *action.Configuration {
 	c.Helper()
-	flags := kube.GetConfig("", "", api.SystemNamespace)
+	flags := genericclioptions.NewConfigFlags(true)
+	flags.Namespace = new(api.SystemNamespace)
 	flags.APIServer, flags.CacheDir = &server.Config.Host, new(c.TempDir())
 	flags.WrapConfigFn = func(*rest.Config) *rest.Config { return rest.CopyConfig(server.Config) }
-	cfg := &action.Configuration{}
-	c.must(cfg.Init(flags, api.SystemNamespace, "secret", func(string, ...any) {}))
+	cfg := action.NewConfiguration()
+	c.must(cfg.Init(flags, api.SystemNamespace, "secret"))
 	return cfg
 }
 
@@ -39,6 +41,7 @@ func (c *cluster) helmUninstall(hooks bool) error {
 	c.Helper()
 	uninstall := action.NewUninstall(c.helm())
 	uninstall.DisableHooks, uninstall.Timeout, uninstall.DeletionPropagation = !hooks, time.Second, "background"
+	uninstall.WaitStrategy = kube.HookOnlyStrategy
 	_, err := uninstall.Run(release.Name)
 	return err
 }

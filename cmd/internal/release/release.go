@@ -4,14 +4,17 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"strings"
 
-	"helm.sh/helm/v3/pkg/action"
-	"helm.sh/helm/v3/pkg/chart"
-	"helm.sh/helm/v3/pkg/chartutil"
-	helm "helm.sh/helm/v3/pkg/release"
-	"helm.sh/helm/v3/pkg/releaseutil"
-	"helm.sh/helm/v3/pkg/storage/driver"
+	"helm.sh/helm/v4/pkg/action"
+	chartcommon "helm.sh/helm/v4/pkg/chart/common"
+	chart "helm.sh/helm/v4/pkg/chart/v2"
+	"helm.sh/helm/v4/pkg/kube"
+	"helm.sh/helm/v4/pkg/release/common"
+	helm "helm.sh/helm/v4/pkg/release/v1"
+	releaseutil "helm.sh/helm/v4/pkg/release/v1/util"
+	"helm.sh/helm/v4/pkg/storage/driver"
 	"k8s.io/client-go/discovery"
 	"k8s.io/client-go/rest"
 
@@ -66,21 +69,33 @@ func (c *Client) helm(storage string) (*action.Configuration, error) {
 	if err != nil {
 		return nil, fmt.Errorf("creating the Kubernetes client: %w", err)
 	}
-	cfg := &action.Configuration{}
-	if err := cfg.Init(getter, storage, "secret", func(string, ...any) {}); err != nil {
+	cfg := quietConfiguration()
+	if err := cfg.Init(getter, storage, "secret"); err != nil {
 		return nil, fmt.Errorf("setting up Helm: %w", err)
 	}
 	return cfg, nil
 }
 
+// quietConfiguration has no log, in which Helm would repeat the errors that it returns.
+func quietConfiguration() *action.Configuration {
+	return action.NewConfiguration(action.ConfigurationSetLogger(slog.DiscardHandler))
+}
+
 // history returns the revisions, newest first, or ErrNotInstalled.
 func history(cfg *action.Configuration, name string) ([]*helm.Release, error) {
-	all, err := cfg.Releases.History(name)
+	stored, err := cfg.Releases.History(name)
 	switch {
-	case errors.Is(err, driver.ErrReleaseNotFound), err == nil && len(all) == 0:
+	case errors.Is(err, driver.ErrReleaseNotFound), err == nil && len(stored) == 0:
 		return nil, ErrNotInstalled
 	case err != nil:
 		return nil, fmt.Errorf("reading the Helm release: %w", err)
+	}
+	all := make([]*helm.Release, len(stored))
+	for i, revision := range stored {
+		var known bool
+		if all[i], known = revision.(*helm.Release); !known {
+			return nil, fmt.Errorf("the Helm release %s has the unknown format %T: use a newer causewayctl", name, revision)
+		}
 	}
 	releaseutil.Reverse(all, releaseutil.SortByRevision)
 	return all, nil
@@ -105,7 +120,7 @@ func (c *Client) Current(ctx context.Context) (Release, error) {
 	}
 	current := all[0]
 	for _, revision := range all {
-		if revision.Info.Status == helm.StatusDeployed {
+		if revision.Info.Status == common.StatusDeployed {
 			current = revision
 			break
 		}
@@ -117,7 +132,7 @@ func newRelease(current, last *helm.Release) Release {
 	status := last.Info.Status
 	return Release{
 		Version: current.Chart.AppVersion(), Values: Values{}.With(current.Config), chart: current.Chart, effective: effectiveValues(current),
-		Removing: status == helm.StatusUninstalling && !stoppedByHook(last) || status == helm.StatusUninstalled,
+		Removing: status == common.StatusUninstalling && !stoppedByHook(last) || status == common.StatusUninstalled,
 	}
 }
 
@@ -128,9 +143,9 @@ func (c *Client) Render(ctx context.Context, values Values) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	install := action.NewInstall(&action.Configuration{Log: func(string, ...any) {}})
+	install := action.NewInstall(quietConfiguration())
 	install.ReleaseName, install.Namespace = Name, Namespace
-	install.DryRun, install.ClientOnly, install.IncludeCRDs = true, true, true
+	install.DryRunStrategy, install.IncludeCRDs = action.DryRunClient, true
 	if install.KubeVersion, install.APIVersions, err = c.capabilities(); err != nil {
 		return "", err
 	}
@@ -138,10 +153,10 @@ func (c *Client) Render(ctx context.Context, values Values) (string, error) {
 	if err != nil {
 		return "", chartError{err}
 	}
-	return rendered.Manifest, nil
+	return rendered.(*helm.Release).Manifest, nil
 }
 
-func (c *Client) capabilities() (*chartutil.KubeVersion, chartutil.VersionSet, error) {
+func (c *Client) capabilities() (*chartcommon.KubeVersion, chartcommon.VersionSet, error) {
 	server, err := discovery.NewDiscoveryClientForConfig(c.config)
 	if err != nil {
 		return nil, nil, fmt.Errorf("creating the Kubernetes client: %w", err)
@@ -154,7 +169,7 @@ func (c *Client) capabilities() (*chartutil.KubeVersion, chartutil.VersionSet, e
 	if err != nil {
 		return nil, nil, fmt.Errorf("asking the API server for its kinds: %w", err)
 	}
-	return &chartutil.KubeVersion{Version: version.GitVersion, Major: version.Major, Minor: version.Minor}, apis, nil
+	return &chartcommon.KubeVersion{Version: version.GitVersion, Major: version.Major, Minor: version.Minor}, apis, nil
 }
 
 // chartError shows the chart's own list of faults without the place in the template that raised it.
@@ -210,6 +225,7 @@ func (c *Client) apply(ctx context.Context, ch *chart.Chart, values Values) erro
 		install := action.NewInstall(cfg)
 		install.ReleaseName, install.Namespace = Name, Namespace
 		install.SkipCRDs, install.DisableHooks = true, true
+		install.ServerSideApply, install.WaitStrategy = false, kube.HookOnlyStrategy
 		_, err = install.RunWithContext(ctx, ch, values)
 	case err == nil:
 		err = upgrade(ctx, cfg, all[0], ch, values)
@@ -223,7 +239,7 @@ func (c *Client) apply(ctx context.Context, ch *chart.Chart, values Values) erro
 func upgrade(ctx context.Context, cfg *action.Configuration, last *helm.Release, ch *chart.Chart, values Values) error {
 	// Helm takes a pending revision for a lock, which a killed process never releases.
 	if last.Info.Status.IsPending() || stoppedByHook(last) {
-		last.SetStatus(helm.StatusFailed, "Interrupted")
+		last.SetStatus(common.StatusFailed, "Interrupted")
 		if err := cfg.Releases.Update(last); err != nil {
 			return fmt.Errorf("closing the interrupted revision %d: %w", last.Version, err)
 		}
@@ -231,6 +247,8 @@ func upgrade(ctx context.Context, cfg *action.Configuration, last *helm.Release,
 	up := action.NewUpgrade(cfg)
 	up.Namespace, up.MaxHistory = Namespace, maxHistory
 	up.ResetValues, up.DisableHooks = true, true
+	// A server-side apply would fail on each field that kubectl or the helm command has set since.
+	up.ServerSideApply, up.WaitStrategy = "false", kube.HookOnlyStrategy
 	if _, err := up.RunWithContext(ctx, Name, ch, values); err != nil {
 		return err
 	}
@@ -253,6 +271,7 @@ func (c *Client) Uninstall(ctx context.Context) error {
 	}
 	uninstall := action.NewUninstall(cfg)
 	uninstall.DisableHooks, uninstall.DeletionPropagation = true, "background"
+	uninstall.WaitStrategy = kube.HookOnlyStrategy
 	if _, err := uninstall.Run(Name); err != nil {
 		return fmt.Errorf("uninstalling the Helm release: %w", err)
 	}

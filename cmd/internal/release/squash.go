@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"reflect"
 
-	"helm.sh/helm/v3/pkg/action"
-	helm "helm.sh/helm/v3/pkg/release"
+	"helm.sh/helm/v4/pkg/action"
+	helm "helm.sh/helm/v4/pkg/release/v1"
 )
 
 // squash merges the newest Helm revisions into one if they belong to the same change. Otherwise `helm rollback`, which goes

@@ -11,12 +11,13 @@ import (
 	"testing"
 	"time"
 
-	helm "helm.sh/helm/v3/pkg/kube"
+	helm "helm.sh/helm/v4/pkg/kube"
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
 	eventsv1 "k8s.io/api/events/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/watch"
+	"k8s.io/cli-runtime/pkg/genericclioptions"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	mcs "sigs.k8s.io/mcs-api/pkg/apis/v1beta1"
@@ -286,15 +287,15 @@ func (r *rig) kubectl(manifest string, args ...string) error {
 	return nil
 }
 
-// helmUpgrade is the step of `helm upgrade --install` that writes.
+// helmUpgrade is the step of `helm upgrade --install --server-side=false` that writes, as in Helm 3.
 func (r *rig) helmUpgrade(release string) error {
-	c := helm.New(helm.GetConfig(kubeconfig, "", r.key.Namespace))
+	c := helm.New(&genericclioptions.ConfigFlags{KubeConfig: &kubeconfig, Namespace: &r.key.Namespace})
 	last, err := c.Build(strings.NewReader(r.released), false)
 	r.must(err)
 	r.released = r.manifest(release)
 	next, err := c.Build(strings.NewReader(r.released), false)
 	r.must(err)
-	_, err = c.Update(last, next, false)
+	_, err = c.Update(last, next, helm.ClientUpdateOptionServerSideApply(false, false))
 	return err
 }
 

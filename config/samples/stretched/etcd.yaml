@@ -34,7 +34,7 @@ spec:
         - {name: CLUSTER, valueFrom: {configMapKeyRef: {name: member, key: cluster}}}
         - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
         - {name: DOMAIN, value: etcd.shop.svc.clusterset.local}
-        image: gcr.io/etcd-development/etcd:v3.7.3
+        image: gcr.io/etcd-development/etcd:v3.7.5
         command:
         - etcd
         - --name=$(CLUSTER)

@@ -55,7 +55,7 @@ func (s source) commands(f *ast.FuncDecl) map[ast.Node]string {
 func program(t *testing.T, text string, replace ...string) source {
 	t.Helper()
 	text = "package main\n" + strings.NewReplacer(replace...).Replace(text) + "\nfunc main() {}"
-	return loadSource(t, tree(t, map[string]string{"go.mod": "module example.org/m\ngo 1.26", "m/main.go": text}), "m")
+	return loadSource(t, tree(t, map[string]string{"go.mod": "module example.org/m\ngo 1.27", "m/main.go": text}), "m")
 }
 
 func TestCommandJSONBreaksAreCaught(t *testing.T) {

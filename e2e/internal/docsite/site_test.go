@@ -15,8 +15,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/yuin/goldmark"
-	"github.com/yuin/goldmark/extension"
+	"github.com/yuin/goldmark/v2/extension"
+	"github.com/yuin/goldmark/v2/parser"
+	markdown "github.com/yuin/goldmark/v2/renderer/html"
 
 	"github.com/causeway-mesh/causeway/e2e/internal/browser"
 )
@@ -55,7 +56,8 @@ func TestPagesHaveTheSameStructureAsOnGitHub(t *testing.T) {
 	article := regexp.MustCompile(`(?s)<article.*</article>`)
 	for path, source := range pages(t) {
 		var github bytes.Buffer
-		if err := goldmark.New(goldmark.WithExtensions(extension.Table)).Convert(source, &github); err != nil {
+		root := parser.New(parser.WithExtensions(extension.TableParser)).Parse(source)
+		if err := markdown.New(markdown.WithExtensions(extension.TableHTMLRenderer)).Render(&github, source, root); err != nil {
 			t.Fatal(err)
 		}
 		built := string(article.Find(must(os.ReadFile(filepath.Join(site, path)))))

@@ -147,7 +147,7 @@ func TestEverySampleIsListedOrBelongsToAnotherCluster(t *testing.T) {
 func fake(t *testing.T) release.Request {
 	t.Helper()
 	src, dist := t.TempDir(), t.TempDir()
-	for name, text := range map[string]string{"go.mod": "module example.org/fake\n\ngo 1.26\n", "main.go": "package main\n\nfunc main() {}\n"} {
+	for name, text := range map[string]string{"go.mod": "module example.org/fake\n\ngo 1.27\n", "main.go": "package main\n\nfunc main() {}\n"} {
 		if err := os.WriteFile(filepath.Join(src, name), []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
