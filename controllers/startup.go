@@ -60,7 +60,7 @@ func (r *Runner) repeatPreflight(ctx context.Context, client kubernetes.Interfac
 func (r *Runner) recordCannotStart(ctx context.Context, client kubernetes.Interface, message string) {
 	now, namespace, pod := metav1.Now(), r.deps.Namespace, r.cfg.Replica
 	event := &corev1.Event{
-		ObjectMeta:     metav1.ObjectMeta{GenerateName: pod + "-", Namespace: namespace},
+		GenerateName: pod + "-", Namespace: namespace,
 		InvolvedObject: corev1.ObjectReference{APIVersion: "v1", Kind: "Pod", Namespace: namespace, Name: pod},
 		Type:           corev1.EventTypeWarning, Reason: "CannotStart", Message: message[:min(len(message), maxEventBytes)], Action: "Start",
 		Source: corev1.EventSource{Component: "causeway-operator"}, ReportingController: "causeway-operator", ReportingInstance: pod,

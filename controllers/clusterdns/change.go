@@ -78,7 +78,7 @@ func (c Change) Apply(ctx context.Context, kube client.Client) error {
 
 // configMap reads one of kube-system; one that does not exist is empty and has no resource version.
 func configMap(ctx context.Context, kube client.Reader, name string) (*corev1.ConfigMap, error) {
-	cm := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: metav1.NamespaceSystem, Name: name}}
+	cm := &corev1.ConfigMap{Namespace: metav1.NamespaceSystem, Name: name}
 	if err := kube.Get(ctx, client.ObjectKeyFromObject(cm), cm); client.IgnoreNotFound(err) != nil {
 		return nil, fmt.Errorf("reading ConfigMap %s/%s: %w", metav1.NamespaceSystem, name, err)
 	}

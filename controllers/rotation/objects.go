@@ -99,7 +99,7 @@ type document[T any] struct {
 
 // read returns the zero value if the ConfigMap is missing, or is left over from an earlier MeshFederation.
 func read[T any](ctx context.Context, reader client.Reader, namespace, name string, owner *api.MeshFederation) (*document[T], error) {
-	m := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name}}
+	m := &corev1.ConfigMap{Namespace: namespace, Name: name}
 	if err := reader.Get(ctx, client.ObjectKeyFromObject(m), m); client.IgnoreNotFound(err) != nil {
 		return nil, fmt.Errorf("reading ConfigMap %s/%s: %w", namespace, name, err)
 	}
@@ -167,7 +167,7 @@ type objects struct {
 
 // secret returns one without data and resource version if it does not exist.
 func (o objects) secret(ctx context.Context, name string) (*corev1.Secret, error) {
-	s := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: o.namespace, Name: name}}
+	s := &corev1.Secret{Namespace: o.namespace, Name: name}
 	if err := o.reader.Get(ctx, client.ObjectKeyFromObject(s), s); client.IgnoreNotFound(err) != nil {
 		return nil, fmt.Errorf("reading Secret %s/%s: %w", o.namespace, name, err)
 	}
@@ -188,5 +188,5 @@ func (o objects) putSecret(ctx context.Context, name string, owner *api.MeshFede
 }
 
 func (o objects) deleteSecret(ctx context.Context, name string) error {
-	return client.IgnoreNotFound(o.writer.Delete(ctx, &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: o.namespace, Name: name}}))
+	return client.IgnoreNotFound(o.writer.Delete(ctx, &corev1.Secret{Namespace: o.namespace, Name: name}))
 }

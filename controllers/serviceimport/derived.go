@@ -93,7 +93,7 @@ func (d derived) portName(p federation.ExportedPort) string {
 // writeService creates or updates a derived Service. It returns notManagedError when there is one
 // of that name that is not ours.
 func (c *Controller) writeService(ctx context.Context, i *mcs.ServiceImport, d derived) (*corev1.Service, error) {
-	have := &corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: i.Namespace, Name: d.name}}
+	have := &corev1.Service{Namespace: i.Namespace, Name: d.name}
 	found, err := c.read(ctx, "Service", have)
 	if err != nil {
 		return nil, err
@@ -196,7 +196,7 @@ func endpointPort(p federation.ExportedPort) discoveryv1.EndpointPort {
 
 // writeSlice creates an EndpointSlice, or gives the one of its name its labels, endpoints and ports.
 func (c *Controller) writeSlice(ctx context.Context, i *mcs.ServiceImport, slice *discoveryv1.EndpointSlice) error {
-	have := &discoveryv1.EndpointSlice{ObjectMeta: metav1.ObjectMeta{Namespace: slice.Namespace, Name: slice.Name}}
+	have := &discoveryv1.EndpointSlice{Namespace: slice.Namespace, Name: slice.Name}
 	found, err := c.read(ctx, "EndpointSlice", have)
 	if err != nil {
 		return err
@@ -229,7 +229,7 @@ func (c *Controller) gatewaySlices(ctx context.Context, service *corev1.Service,
 
 // dropDerived deletes a derived Service and its slices, as far as they exist and are ours.
 func (c *Controller) dropDerived(ctx context.Context, namespace, name string) error {
-	service := &corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name}}
+	service := &corev1.Service{Namespace: namespace, Name: name}
 	for _, protocol := range []federation.Protocol{federation.TCP, federation.UDP} {
 		if err := c.dropGatewaySlices(ctx, service, protocol); err != nil {
 			return err

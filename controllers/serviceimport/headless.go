@@ -8,7 +8,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	mcs "sigs.k8s.io/mcs-api/pkg/apis/v1beta1"
@@ -139,9 +138,9 @@ func dnsSlices(name federation.ServiceName, pods []importedPod) map[string]*disc
 			key := DerivedName(name) + "-dns-" + digest(fmt.Sprint(pod.id.Cluster, "/", family, "/", pod.ports))
 			slice := out[key]
 			if slice == nil {
-				slice = &discoveryv1.EndpointSlice{AddressType: family, ObjectMeta: metav1.ObjectMeta{Namespace: name.Namespace, Name: key, Labels: map[string]string{
+				slice = &discoveryv1.EndpointSlice{AddressType: family, Namespace: name.Namespace, Name: key, Labels: map[string]string{
 					api.LabelHeadlessImport: name.Name, mcs.LabelServiceName: name.Name, mcs.LabelSourceCluster: string(pod.id.Cluster),
-				}}}
+				}}
 				for _, p := range pod.ports {
 					slice.Ports = append(slice.Ports, endpointPort(p))
 				}

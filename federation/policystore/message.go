@@ -29,8 +29,7 @@ func (h *health) silentMessage(silence time.Duration) string {
 
 func (h *health) rewoundMessage(err error) string {
 	cause := err.Error()
-	var r *rewoundError
-	if errors.As(err, &r) {
+	if r, ok := errors.AsType[*rewoundError](err); ok {
 		cause = fmt.Sprintf("%s: expected store %d at revision %d, found store %d at revision %d", r.why, r.known.id, r.known.revision, r.got.id, r.got.revision)
 	}
 	return fmt.Sprintf("The policy store at %s was replaced or restored from a backup (%s), so its data may be older than what is in force. This cluster neither reads nor writes it, and routing continues with the last known data, but a service with an active cluster stops when its lease ends. Bring the original store back; or check that this is the backup you want, and accept it with: causewayctl store accept", h.addresses, cause)

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/tools/events"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -61,7 +60,7 @@ func (w *World) start(name federation.ClusterName, instanceID string) *Cluster {
 	scope := scoped{w.kube, controllertest.Namespace(w.t, w.kube, string(name))}
 	c := &Cluster{Name: name, Kube: scope, world: w}
 	controllertest.Create(w.t, w.kube, &api.MeshFederation{
-		ObjectMeta: metav1.ObjectMeta{Name: scope.namespace, Finalizers: []string{api.Finalizer}}, Spec: w.sample.Spec,
+		Name: scope.namespace, Finalizers: []string{api.Finalizer}, Spec: w.sample.Spec,
 	})
 	cfg := engine.DefaultConfig()
 	cfg.Replica = "operator-0"

@@ -16,7 +16,6 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/util/retry"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
@@ -138,7 +137,7 @@ func (c *Cluster) Sync(ctx context.Context, rules string) error {
 		return err
 	}
 	return retry.OnError(retry.DefaultBackoff, apierrors.IsConflict, func() error {
-		policy := &api.RoutingPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: PolicyKey.Namespace, Name: PolicyKey.Name}, Spec: spec}
+		policy := &api.RoutingPolicy{Namespace: PolicyKey.Namespace, Name: PolicyKey.Name, Spec: spec}
 		if err := c.Kube.Get(ctx, PolicyKey, policy); apierrors.IsNotFound(err) {
 			return c.Kube.Create(ctx, policy)
 		} else if err != nil {

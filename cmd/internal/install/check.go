@@ -86,7 +86,7 @@ func (c *Cluster) checkPermissions(ctx context.Context) error {
 
 // checkCertManager creates an Issuer as a dry run, which also passes through cert-manager's webhook.
 func (c *Cluster) checkCertManager(ctx context.Context) error {
-	probe := &certmanager.Issuer{ObjectMeta: metav1.ObjectMeta{Namespace: metav1.NamespaceDefault, GenerateName: "causeway-check-"}}
+	probe := &certmanager.Issuer{Namespace: metav1.NamespaceDefault, GenerateName: "causeway-check-"}
 	probe.Spec.SelfSigned = &certmanager.SelfSignedIssuer{}
 	switch err := c.kube.Create(ctx, probe, client.DryRunAll); {
 	case meta.IsNoMatchError(err):

@@ -140,7 +140,7 @@ func Adopt(ctx context.Context, a amend.Author, t Target) error {
 
 // ensure returns the cluster's RoutingPolicy in the place of v.
 func ensure(ctx context.Context, a amend.Author, now explain.Authority, v explain.AuthoredValue, promotion bool) (*api.RoutingPolicy, error) {
-	want := &api.RoutingPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: v.Namespace, Name: v.Name}}
+	want := &api.RoutingPolicy{Namespace: v.Namespace, Name: v.Name}
 	if err := json.Unmarshal(v.Spec, &want.Spec); err != nil {
 		return nil, fmt.Errorf("reading the policy of %s: %w", v.Origin, err)
 	}

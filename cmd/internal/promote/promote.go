@@ -176,7 +176,7 @@ func (p *promotion) takeOver(ctx context.Context, now explain.Authority, v expla
 	if err != nil {
 		return err
 	}
-	policy := &api.RoutingPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: v.Namespace, Name: v.Name}}
+	policy := &api.RoutingPolicy{Namespace: v.Namespace, Name: v.Name}
 	if at := slices.IndexFunc(now.Values, func(o explain.AuthoredValue) bool { return o.Revocation() == v.Revocation() }); at >= 0 {
 		v = now.Values[at]
 		err = json.Unmarshal(v.Spec, &policy.Spec)

@@ -181,7 +181,7 @@ func (b binder) imported(ctx context.Context, name string) (*mcs.ServiceImport, 
 
 // serviceFor is a Service without a selector that has the carried ports of an import, which may be nil.
 func serviceFor(key client.ObjectKey, i *mcs.ServiceImport) *corev1.Service {
-	s := &corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, Name: key.Name}}
+	s := &corev1.Service{Namespace: key.Namespace, Name: key.Name}
 	if i == nil {
 		return s
 	}

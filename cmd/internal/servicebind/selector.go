@@ -70,7 +70,7 @@ func (b binder) mayMove(ctx context.Context, imported string) error {
 // cluster the Service keeps it with a guard, so that no sync can put it back before the operator notices.
 func (b binder) moveSelector(ctx context.Context, fenced bool) error {
 	spec := &b.service.Spec
-	pods := &corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: b.key.Namespace, Name: b.podsKey().Name}}
+	pods := &corev1.Service{Namespace: b.key.Namespace, Name: b.podsKey().Name}
 	_, err := controllerutil.CreateOrPatch(ctx, b.kube, pods, func() error {
 		metav1.SetMetaDataAnnotation(&pods.ObjectMeta, boundservice.AnnotationPodsOf, b.key.Name)
 		boundservice.CopySelector(pods, b.service)

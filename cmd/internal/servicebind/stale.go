@@ -24,7 +24,7 @@ func (b binder) inspect(ctx context.Context, service client.ObjectKey) (endpoint
 	if err != nil {
 		return e, nil, fmt.Errorf("the EndpointSlices of %s cannot be read: %w", service, err)
 	}
-	legacy := &metav1.PartialObjectMetadata{TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "Endpoints"}}
+	legacy := &metav1.PartialObjectMetadata{APIVersion: "v1", Kind: "Endpoints"}
 	if err := b.kube.Get(ctx, service, legacy); apierrors.IsNotFound(err) {
 		legacy = nil
 	} else if err != nil {

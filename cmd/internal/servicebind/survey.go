@@ -35,7 +35,7 @@ type slicesByService map[client.ObjectKey][]discoveryv1.EndpointSlice
 func takeSurvey(ctx context.Context, kube client.Client, namespace string) (*survey, error) {
 	var s survey
 	var group errgroup.Group
-	legacy := &metav1.PartialObjectMetadataList{TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "EndpointsList"}}
+	legacy := &metav1.PartialObjectMetadataList{APIVersion: "v1", Kind: "EndpointsList"}
 	group.Go(func() error { return listByKey(ctx, kube, namespace, &corev1.ServiceList{}, &s.services) })
 	group.Go(func() error { return listByKey(ctx, kube, namespace, &mcs.ServiceImportList{}, &s.imports) })
 	group.Go(func() error { return listByKey(ctx, kube, namespace, &mcs.ServiceExportList{}, &s.exports) })

@@ -29,7 +29,7 @@ const pollEvery = 200 * time.Millisecond
 var errNotInstalled = errors.New("this cluster has no ServiceExports, so Causeway is not installed: check --context, or run `causewayctl init` or `causewayctl join`")
 
 func object(service client.ObjectKey) *mcs.ServiceExport {
-	return &mcs.ServiceExport{ObjectMeta: metav1.ObjectMeta{Namespace: service.Namespace, Name: service.Name}}
+	return &mcs.ServiceExport{Namespace: service.Namespace, Name: service.Name}
 }
 
 // Export exports a Service and waits until the export is published or ctx ends. It returns the

@@ -36,14 +36,15 @@ func copies(service, derived *corev1.Service, sources []discoveryv1.EndpointSlic
 }
 
 func emptySlice(service *corev1.Service, suffix string, family discoveryv1.AddressType, ports []discoveryv1.EndpointPort) discoveryv1.EndpointSlice {
-	return discoveryv1.EndpointSlice{AddressType: family, Ports: ports, ObjectMeta: metav1.ObjectMeta{
+	return discoveryv1.EndpointSlice{
+		AddressType: family, Ports: ports,
 		Namespace: service.Namespace, Name: service.Name + "-causeway" + suffix,
 		Labels: map[string]string{
 			discoveryv1.LabelServiceName: service.Name, discoveryv1.LabelManagedBy: api.ManagedBy, api.LabelManagedBy: api.ManagedBy,
 			api.AnnotationImport: service.Annotations[api.AnnotationImport],
 		},
 		OwnerReferences: []metav1.OwnerReference{{APIVersion: "v1", Kind: "Service", Name: service.Name, UID: service.UID}},
-	}}
+	}
 }
 
 // portsOf gives each port of a Service the target port that another Service's slice has for the same number and protocol.

@@ -9,7 +9,6 @@ import (
 	"sync"
 
 	discoveryv1 "k8s.io/api/discovery/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 )
@@ -30,7 +29,7 @@ func pack(slice *discoveryv1.EndpointSlice) error {
 	if len(slice.Endpoints) == 0 || slice.Labels[discoveryv1.LabelManagedBy] == api.ManagedBy {
 		return nil
 	}
-	content := discoveryv1.EndpointSlice{ObjectMeta: metav1.ObjectMeta{Annotations: slice.Annotations}, Endpoints: slice.Endpoints}
+	content := discoveryv1.EndpointSlice{Annotations: slice.Annotations, Endpoints: slice.Endpoints}
 	encoded, encodeErr := content.Marshal()
 	var packed strings.Builder
 	w := compressors.Get().(*flate.Writer)

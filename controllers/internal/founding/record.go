@@ -11,7 +11,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
@@ -54,8 +53,8 @@ func Read(ctx context.Context, reader client.Reader, namespace string) (*Record,
 func Write(ctx context.Context, writer client.Writer, namespace string, r Record) error {
 	text, _ := json.Marshal(r) // strings cannot fail
 	m := &corev1.ConfigMap{
-		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: Name, Labels: map[string]string{api.LabelManagedBy: api.ManagedBy}},
-		Data:       map[string]string{key: string(text)},
+		Namespace: namespace, Name: Name, Labels: map[string]string{api.LabelManagedBy: api.ManagedBy},
+		Data: map[string]string{key: string(text)},
 	}
 	err := writer.Create(ctx, m)
 	if apierrors.IsAlreadyExists(err) {

@@ -18,7 +18,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -89,7 +88,7 @@ func (k *Keeper) sync(ctx context.Context) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	object := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: k.Namespace, Name: memory.HoldsName, Labels: map[string]string{api.LabelManagedBy: api.ManagedBy}}}
+	object := &corev1.ConfigMap{Namespace: k.Namespace, Name: memory.HoldsName, Labels: map[string]string{api.LabelManagedBy: api.ManagedBy}}
 	if err := k.Reader.Get(ctx, client.ObjectKeyFromObject(object), object); client.IgnoreNotFound(err) != nil {
 		return err
 	}

@@ -3,9 +3,9 @@ package leadership
 import (
 	"strconv"
 	"strings"
+	"uuid"
 
 	coordinationv1 "k8s.io/api/coordination/v1"
-	"k8s.io/apimachinery/pkg/util/uuid"
 )
 
 const (
@@ -16,7 +16,7 @@ const (
 )
 
 // newHolder returns a holder identity that no earlier run of the replica has used.
-func newHolder(replica string) string { return replica + "_" + string(uuid.NewUUID()) }
+func newHolder(replica string) string { return replica + "_" + uuid.New().String() }
 
 // Leader returns the replica that holds the Lease, or "" if none does.
 func Leader(lease *coordinationv1.Lease) string {

@@ -108,10 +108,8 @@ func (is *Issuance) certificate(f *api.MeshFederation, name string, id identity.
 		before = &metav1.Duration{Duration: 8 * time.Hour}
 	}
 	return &certmanager.Certificate{
-		ObjectMeta: metav1.ObjectMeta{
-			Namespace: is.namespace, Name: name, Labels: map[string]string{api.LabelManagedBy: api.ManagedBy},
-			OwnerReferences: []metav1.OwnerReference{*metav1.NewControllerRef(f, api.GroupVersion.WithKind("MeshFederation"))},
-		},
+		Namespace: is.namespace, Name: name, Labels: map[string]string{api.LabelManagedBy: api.ManagedBy},
+		OwnerReferences: []metav1.OwnerReference{*metav1.NewControllerRef(f, api.GroupVersion.WithKind("MeshFederation"))},
 		Spec: certmanager.CertificateSpec{
 			SecretName: name, CommonName: f.Spec.Identity.CommonName, URIs: []string{id.String()}, Duration: duration, RenewBefore: before,
 			IssuerRef:  cmmeta.IssuerReference{Name: ref.Name, Kind: ref.Kind, Group: ref.Group},

@@ -91,7 +91,7 @@ func (is *Issuance) operatorSecret(ctx context.Context, want identity.ID, ownBun
 	if len(secret.Data["tls.crt"]) == 0 { // also if the Secret is missing
 		return out, finding.False(api.ReasonCertificateNotReady, name+" holds no certificate: waiting for cert-manager to fill it"), nil
 	}
-	out = Identity{id: want, keyPair: keyPair{ca: secret.Data["ca.crt"], cert: secret.Data["tls.crt"], key: secret.Data["tls.key"]}}
+	out = Identity{id: want, ca: secret.Data["ca.crt"], cert: secret.Data["tls.crt"], key: secret.Data["tls.key"]}
 	if len(bytes.TrimSpace(out.ca)) == 0 {
 		out.ca = ownBundle
 	}
@@ -137,11 +137,9 @@ func (is *Issuance) shareOwnBundle(ctx context.Context, f *api.MeshFederation) e
 		return nil
 	}
 	want := &corev1.ConfigMap{
-		ObjectMeta: metav1.ObjectMeta{
-			Namespace: is.namespace, Name: api.ConfigMapTrust, Labels: map[string]string{api.LabelManagedBy: api.ManagedBy},
-			OwnerReferences: []metav1.OwnerReference{*metav1.NewControllerRef(f, api.GroupVersion.WithKind("MeshFederation"))},
-		},
-		Data: map[string]string{"ca.crt": pem},
+		Namespace: is.namespace, Name: api.ConfigMapTrust, Labels: map[string]string{api.LabelManagedBy: api.ManagedBy},
+		OwnerReferences: []metav1.OwnerReference{*metav1.NewControllerRef(f, api.GroupVersion.WithKind("MeshFederation"))},
+		Data:            map[string]string{"ca.crt": pem},
 	}
 	var have corev1.ConfigMap
 	switch err := is.reader.Get(ctx, client.ObjectKeyFromObject(want), &have); {

@@ -101,7 +101,7 @@ func (g *Gateways) writeScaled(ctx context.Context, have *corev1.Service, models
 	if port == nil {
 		return nil
 	}
-	want := &corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: g.namespace, Name: instance + "-scaled"}}
+	want := &corev1.Service{Namespace: g.namespace, Name: instance + "-scaled"}
 	if have != nil {
 		want = have.DeepCopy()
 	} else {

@@ -58,9 +58,7 @@ func (g *Gateways) backPort(ctx context.Context, service *corev1.Service, port c
 		return err
 	}
 	for _, family := range service.Spec.IPFamilies {
-		slice := &discoveryv1.EndpointSlice{ObjectMeta: metav1.ObjectMeta{
-			Namespace: g.namespace, Name: service.Name + "-" + port.Name + "-" + strings.ToLower(string(family)),
-		}}
+		slice := &discoveryv1.EndpointSlice{Namespace: g.namespace, Name: service.Name + "-" + port.Name + "-" + strings.ToLower(string(family))}
 		_, err := controllerutil.CreateOrUpdate(ctx, g.client, slice, func() error {
 			slice.Labels = map[string]string{discoveryv1.LabelServiceName: service.Name, discoveryv1.LabelManagedBy: sharedSliceManager}
 			copyUsersLabels(&slice.ObjectMeta, service)

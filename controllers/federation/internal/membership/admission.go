@@ -34,7 +34,7 @@ type admission struct {
 // loadAdmission returns api.SecretMembership, and remembers the admission in it. A Secret that is missing, or is left
 // over from an earlier MeshFederation, comes back without data.
 func (d *Driver) loadAdmission(ctx context.Context, f *api.MeshFederation) (*corev1.Secret, error) {
-	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: d.Namespace, Name: api.SecretMembership}}
+	secret := &corev1.Secret{Namespace: d.Namespace, Name: api.SecretMembership}
 	if err := d.Reader.Get(ctx, client.ObjectKeyFromObject(secret), secret); client.IgnoreNotFound(err) != nil {
 		return nil, err
 	}

@@ -31,9 +31,8 @@ func (c Config) Classify(err error) error {
 			return err
 		}
 	}
-	var ee rpctypes.EtcdError
 	code := status.Code(err)
-	if errors.As(err, &ee) {
+	if ee, ok := errors.AsType[rpctypes.EtcdError](err); ok {
 		code = ee.Code()
 	}
 	switch {
