@@ -122,7 +122,7 @@ func TestARetriedHelloIsNoHandshake(t *testing.T) {
 	source := identitytest.NewCA(t, "d").Source(identity.ID{TrustDomain: "d", Federation: "prod", Cluster: "us-east", Role: identity.RoleOperator})
 	server := source.ServerConfig(func(identity.ID) error { return nil }, "x")
 	server.CurvePreferences = []tls.CurveID{tls.CurveP384}
-	for curve, again := range map[tls.CurveID]bool{tls.CurveP384: false, tls.X25519: true} {
+	for curve, again := range map[tls.CurveID]bool{tls.CurveP384: false, tls.X25519MLKEM768: true} {
 		near, far := net.Pipe()
 		go func() { _ = tls.Server(far, server).Handshake(); _ = far.Close() }()
 		client := &tls.Config{InsecureSkipVerify: true, NextProtos: []string{"x"}, CurvePreferences: []tls.CurveID{curve, tls.CurveP384}} //nolint:gosec // nothing is said
