@@ -76,7 +76,7 @@ func TestTheCAsOutliveHelmUninstallAndGoWithLeave(t *testing.T) {
 	}
 
 	t.Log("A release whose hook has refused can still be upgraded.")
-	c.wantError(c.helmUninstall(true), "timed out")
+	c.wantError(c.helmUninstall(true), "causeway-cleanup not ready")
 	c.must(c.apply("dev", func(run *install.Cluster) (*install.Plan, error) {
 		return run.PlanUpgrade(t.Context(), install.UpgradeOptions{})
 	}))
