@@ -132,7 +132,8 @@ func jsonType(typ types.Type) string {
 		return found != nil
 	}
 	if has("MarshalJSON") {
-		return "as " + types.TypeString(types.Unalias(typ), (*types.Package).Name) + " writes it"
+		name := types.TypeString(types.Unalias(typ), (*types.Package).Name)
+		return "as " + strings.Replace(name, "jsontext.Value", "json.RawMessage", 1) + " writes it" // the second is an alias of the first
 	}
 	if has("MarshalText") || types.Identical(typ.Underlying(), types.NewSlice(types.Typ[types.Byte])) {
 		return "string"
