@@ -25,7 +25,7 @@ var (
 
 func parsePage(source []byte) (*page, error) {
 	p := &page{anchors: map[string]bool{}}
-	root := parser.New(parser.WithExtensions(extension.TableParser)).Parse(source)
+	root := parser.New(parser.WithExtensions(extension.NewTableParser())).Parse(source)
 	err := ast.Walk(root, func(node ast.Node, entering bool) (ast.WalkStatus, error) {
 		if entering {
 			p.add(node, source)

@@ -97,7 +97,7 @@ func post[Response, Request any](ctx context.Context, c *Client, r route, reques
 func call[Response any](ctx context.Context, c *Client, r route, query url.Values, body io.Reader) (response Response, err error) {
 	ctx, cancel := context.WithTimeout(ctx, r.timeout)
 	defer cancel()
-	target := c.base.JoinPath(r.path)
+	target := c.base.JoinPath(r.path) //nolint:gosec // the path is a constant of this package
 	target.RawQuery = query.Encode()
 	request, err := http.NewRequestWithContext(ctx, r.method, target.String(), body)
 	if err != nil {

@@ -15,7 +15,7 @@ const MaxRawBytes = 32 << 20
 func (c *Client) Raw(ctx context.Context, path string) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, QueryTimeout)
 	defer cancel()
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, c.base.JoinPath(path).String(), nil)
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, c.base.JoinPath(path).String(), nil) //nolint:gosec // callers name fixed routes
 	if err != nil {
 		return nil, fmt.Errorf("querying %s: %w", c.name, err)
 	}

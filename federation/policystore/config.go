@@ -55,8 +55,8 @@ func DefaultConfig() Config {
 	return Config{
 		RequestTimeout: etcdclient.DefaultRequestTimeout,
 		ProofInterval:  time.Second,
-		RetryMin:       etcdclient.DefaultRetryMin,
-		RetryMax:       etcdclient.DefaultRetryMax,
+		RetryMin:       etcdclient.DefaultFirstRetry,
+		RetryMax:       etcdclient.DefaultLongestRetry,
 		PresenceTTL:    10 * time.Second,
 		ElectionTTL:    10 * time.Second,
 	}

@@ -44,7 +44,7 @@ func routeOf(o client.Object) *route {
 	case *gatewayapi.GRPCRoute:
 		out.kind, out.parents = grpcKind, o.Spec.ParentRefs
 		for _, r := range o.Spec.Rules {
-			asHTTP := gatewayapi.HTTPRouteRule{Name: r.Name, Filters: grpcFilters(r.Filters), SessionPersistence: r.SessionPersistence}
+			asHTTP := gatewayapi.HTTPRouteRule{Name: r.Name, Filters: grpcFilters(r.Filters), SessionPersistence: r.SessionPersistence} //nolint:staticcheck // it is deprecated, and must still be refused
 			for _, b := range r.BackendRefs {
 				asHTTP.BackendRefs = append(asHTTP.BackendRefs, gatewayapi.HTTPBackendRef{BackendRef: b.BackendRef, Filters: grpcFilters(b.Filters)})
 			}

@@ -93,7 +93,7 @@ func (t *translation) action(declared *rule) (out httprule.Rule, err error) {
 		return out, declared.unreadable
 	case declared.Retry != nil:
 		return out, errors.New("retry is not supported: set spec.http.retries in the backend's RoutingPolicy")
-	case declared.SessionPersistence != nil:
+	case declared.SessionPersistence != nil: //nolint:staticcheck // it is deprecated, and must still be refused
 		return out, errors.New("sessionPersistence is not supported: set http.session in a RoutingPolicy, or sessionAffinity on the exported Service")
 	}
 	timeouts := ptr.Deref(declared.Timeouts, gatewayapi.HTTPRouteTimeouts{})

@@ -56,8 +56,8 @@ func TestPagesHaveTheSameStructureAsOnGitHub(t *testing.T) {
 	article := regexp.MustCompile(`(?s)<article.*</article>`)
 	for path, source := range pages(t) {
 		var github bytes.Buffer
-		root := parser.New(parser.WithExtensions(extension.TableParser)).Parse(source)
-		if err := markdown.New(markdown.WithExtensions(extension.TableHTMLRenderer)).Render(&github, source, root); err != nil {
+		root := parser.New(parser.WithExtensions(extension.NewTableParser())).Parse(source)
+		if err := markdown.New(markdown.WithExtensions(extension.NewTableHTMLRenderer())).Render(&github, source, root); err != nil {
 			t.Fatal(err)
 		}
 		built := string(article.Find(must(os.ReadFile(filepath.Join(site, path)))))

@@ -59,7 +59,7 @@ func New(ctx context.Context, cfg Config) (*Trial, error) {
 	}
 	t := &Trial{federation: cfg.Federation, keys: schema.NewKeys(cfg.Federation), etcd: etcdclient.Config{
 		Endpoints: cfg.Endpoints, TLS: cfg.TLS, RequestTimeout: cmp.Or(cfg.RequestTimeout, etcdclient.DefaultRequestTimeout),
-		RetryMin: etcdclient.DefaultRetryMin, RetryMax: etcdclient.DefaultRetryMax,
+		RetryMin: etcdclient.DefaultFirstRetry, RetryMax: etcdclient.DefaultLongestRetry,
 	}}
 	for _, e := range cfg.Endpoints {
 		if err := t.checkEndpoint(ctx, e); err != nil {

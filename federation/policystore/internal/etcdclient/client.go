@@ -21,8 +21,8 @@ import (
 // The defaults of a Config.
 const (
 	DefaultRequestTimeout = 5 * time.Second
-	DefaultRetryMin       = 200 * time.Millisecond
-	DefaultRetryMax       = 5 * time.Second
+	DefaultFirstRetry     = 200 * time.Millisecond
+	DefaultLongestRetry   = 5 * time.Second
 )
 
 // Config says how to reach the store.
