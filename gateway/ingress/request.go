@@ -36,6 +36,8 @@ func (g *Ingress) serveRequest(ctx context.Context, in *tunnel.Incoming, c *call
 	err = httpproxy.ServeStream(conn, in.Request.HTTP, x, func(r *httpproxy.Request) {
 		if stamp || g.deps.Table().Access[c.Port.Service].CallerHeader() { // asked again: a peer can hold its request back
 			x.Exchange = httpproxy.Stamp(x.Exchange, c.Cluster, in.Caller())
+		} else {
+			x.Exchange = httpproxy.Unstamp(x.Exchange, r.Head)
 		}
 		x.Exchange = g.drilledExchange(x.Exchange, c, r.Head)
 		traced = g.traceRequest(&rec, began, r)

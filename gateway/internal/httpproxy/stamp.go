@@ -44,13 +44,18 @@ func callerValue(cluster federation.ClusterName, caller access.Caller) string {
 }
 
 func stampHTTP1(h *http1.Head, value string) *http1.Head {
-	return h.Without(isCallerHeader).With(callerHeader, value)
+	if h = h.Without(isCallerHeader); value == "" {
+		return h
+	}
+	return h.With(callerHeader, value)
 }
 
 // withoutCaller returns a copy, with capacity for one more field.
 func withoutCaller(fields h2.Fields) h2.Fields {
-	return slices.DeleteFunc(append(make(h2.Fields, 0, len(fields)+1), fields...), func(f hpack.HeaderField) bool { return isCallerHeader(f.Name) })
+	return slices.DeleteFunc(append(make(h2.Fields, 0, len(fields)+1), fields...), isCallerField)
 }
+
+func isCallerField(f hpack.HeaderField) bool { return isCallerHeader(f.Name) }
 
 // Stamp returns an exchange that gives its request the caller header, in place of any header or trailer
 // of that name.
@@ -58,22 +63,39 @@ func Stamp(x Exchange, cluster federation.ClusterName, caller access.Caller) Exc
 	return &stampedExchange{Exchange: x, value: callerValue(cluster, caller)}
 }
 
+// Unstamp returns an exchange whose request, which has this head, reaches the pod without any caller header or trailer.
+// That is x itself for most requests of HTTP/1.
+func Unstamp(x Exchange, head *Head) Exchange {
+	if !head.HTTP2() && head.v1.Length != http1.Chunked && !head.v1.Has(isCallerHeader) {
+		return x
+	}
+	return &stampedExchange{Exchange: x}
+}
+
 type stampedExchange struct {
 	Exchange
-	value string
+	value string         // empty is no header
 	body  http1.Redactor // has ended in HTTP/2
+}
+
+// stamp returns the head that the pod gets.
+func (x *stampedExchange) stamp(original *Head) *Head {
+	if original.HTTP2() && x.value == "" && !slices.ContainsFunc(original.fields, isCallerField) {
+		return original
+	}
+	head := *original
+	if !head.HTTP2() {
+		head.v1, x.body = stampHTTP1(head.v1, x.value), http1.NewRedactor(head.v1.Length, isCallerHeader)
+	} else if head.fields = withoutCaller(head.fields); x.value != "" {
+		head.fields = append(head.fields, hpack.HeaderField{Name: callerField, Value: x.value})
+	}
+	return &head
 }
 
 // Write implements Exchange. It changes nothing of p, which another try may send again.
 func (x *stampedExchange) Write(p Part) (err error) {
 	if p.Head != nil {
-		head := *p.Head
-		if head.HTTP2() {
-			head.fields = append(withoutCaller(head.fields), hpack.HeaderField{Name: callerField, Value: x.value})
-		} else {
-			head.v1, x.body = stampHTTP1(head.v1, x.value), http1.NewRedactor(head.v1.Length, isCallerHeader)
-		}
-		p.Head = &head
+		p.Head = x.stamp(p.Head)
 	}
 	if !x.body.Done() {
 		if p.Data, _, err = x.body.Scan(p.Data); err != nil { // its reader has checked the same bytes

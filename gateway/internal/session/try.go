@@ -75,7 +75,7 @@ func (r *request) backendTimeout() time.Duration {
 }
 
 // hold keeps the try under review until it is closed, and gives a request to a pod of this cluster the
-// caller header if the service asks for it.
+// caller header if the service asks for it, and else none.
 func (t *try) hold() error {
 	b, caller := t.r.b, t.r.search.Caller
 	err := b.s.srv.deps.Calls.Hold(&t.grant)
@@ -84,7 +84,9 @@ func (t *try) hold() error {
 		return err
 	case t.Stream == nil && tbl.Access[b.port.Service].CallerHeader():
 		t.exchange = httpproxy.Stamp(t.exchange, tbl.Self, caller)
-	case t.Stream != nil && t.link != nil:
+	case t.Stream == nil:
+		t.exchange = httpproxy.Unstamp(t.exchange, t.r.req.Head)
+	case t.link != nil:
 		t.Stream.SetCaller(caller) // it was opened for an earlier request
 	}
 	return nil

@@ -8,6 +8,16 @@ import (
 	"github.com/causeway-mesh/causeway/gateway/internal/contain"
 )
 
+// Has says whether the name of some field matches.
+func (h *Head) Has(match func(name string) bool) bool {
+	for line := range strings.Lines(h.fields) {
+		if name, _, _ := strings.Cut(line, ":"); match(name) {
+			return true
+		}
+	}
+	return false
+}
+
 // Without returns a copy of a request's head without the lines for which drop is true. A name that drop
 // accepts is no longer an option of Connection either, so AppendTo keeps a line that With adds under it.
 // None of these fields may affect framing.
