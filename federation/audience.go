@@ -17,6 +17,12 @@ type Audience struct {
 	// HidePods keeps the pods of a headless export from releases that ignore Guarded, and would give
 	// their clients the pods' own addresses.
 	HidePods bool
+	// Shares says that the exporter has enforced policies, which it shares with the other exporters.
+	Shares bool `json:",omitempty"`
+	// RulesOf are the clusters whose policies the exporter enforces because it has none of its own.
+	RulesOf []ClusterName `json:",omitempty"`
+	// Isolated says that a NetworkPolicy isolates the pods, so that only the exporter's own policies admit callers.
+	Isolated bool `json:",omitempty"`
 }
 
 // Admits says whether at least one caller of a cluster may call.
@@ -27,13 +33,22 @@ func (a *Audience) Admits(cluster ClusterName) bool {
 // IsGuarded returns Guarded.
 func (a *Audience) IsGuarded() bool { return a != nil && a.Guarded }
 
+// SharesRules returns Shares.
+func (a *Audience) SharesRules() bool { return a != nil && a.Shares }
+
+// IsIsolated returns Isolated.
+func (a *Audience) IsIsolated() bool { return a != nil && a.Isolated }
+
+// Narrows says whether the rules may refuse some caller of a member.
+func (a *Audience) Narrows() bool { return a.IsGuarded() && (a.Restricted || a.NeedsCallers) }
+
 // Equal says whether two differ in nothing; nil equals only nil.
 func (a *Audience) Equal(o *Audience) bool {
 	if a == nil || o == nil {
 		return a == o
 	}
 	return a.Restricted == o.Restricted && a.NeedsCallers == o.NeedsCallers && a.Guarded == o.Guarded && a.HidePods == o.HidePods &&
-		slices.Equal(a.Clusters, o.Clusters)
+		a.Shares == o.Shares && a.Isolated == o.Isolated && slices.Equal(a.Clusters, o.Clusters) && slices.Equal(a.RulesOf, o.RulesOf)
 }
 
 // Callable returns the exports that a cluster may call, in their order.

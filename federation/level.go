@@ -10,6 +10,8 @@ type Level uint32
 const (
 	// MinLevel is that of the latest release. A peer below it is refused.
 	MinLevel Level = 9
+	// LevelSharedAccess is the first at which an exporter shares its access rules, and enforces those of others.
+	LevelSharedAccess Level = 10
 	// CurrentLevel is that of this program.
 	CurrentLevel Level = 10
 )

@@ -16,6 +16,9 @@ type audienceValue struct {
 	NeedsCallers bool                     `json:"needsCallers,omitempty"`
 	Guarded      bool                     `json:"guarded,omitempty"`
 	HidePods     bool                     `json:"hidePods,omitempty"`
+	Shares       bool                     `json:"shares,omitempty"`
+	RulesOf      []federation.ClusterName `json:"rulesOf,omitempty"`
+	Isolated     bool                     `json:"isolated,omitempty"`
 }
 
 // setAudience must follow the setting of the pods.
