@@ -55,6 +55,8 @@ func (a auditor) about(key string) audit.Record {
 	switch id := (federation.PolicyID{Origin: at.Cluster, Namespace: at.Namespace, Name: at.Name}); {
 	case at.Kind == schema.Exports:
 		return audit.Record{Kind: audit.KindExport, Object: name("ServiceExport")}
+	case at.Kind == schema.SharedAccess:
+		return audit.Record{Kind: audit.KindExport, Object: name("SharedAccess")}
 	case at.Kind == schema.Drains:
 		return audit.Record{Kind: audit.KindDrain, Object: name("Drain")}
 	case at.Kind == schema.Drills, at.Kind == schema.DrillRuns:

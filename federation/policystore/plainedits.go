@@ -45,6 +45,6 @@ func onlyPlainEdits(was, is *State) bool {
 	plain := func(a, b *federation.Policy) bool { return a == b || a.ID == b.ID && !pace.UrgentPolicy(a, b) }
 	return !slices.Equal(was.Policies, is.Policies) && slices.EqualFunc(was.Policies, is.Policies, plain) &&
 		federation.SameMap(was.Members, is.Members) && federation.SameMap(was.Exports, is.Exports) && federation.SameMap(was.Rollouts, is.Rollouts) &&
-		slices.Equal(was.Drains, is.Drains) && slices.Equal(was.Inherited, is.Inherited) &&
+		federation.SameMap(was.SharedAccess, is.SharedAccess) && slices.Equal(was.Drains, is.Drains) && slices.Equal(was.Inherited, is.Inherited) &&
 		reflect.DeepEqual(was.ExportRules, is.ExportRules) && reflect.DeepEqual(was.InheritedRules, is.InheritedRules)
 }

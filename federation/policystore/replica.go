@@ -7,6 +7,7 @@ import (
 	"maps"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/access"
 	"github.com/causeway-mesh/causeway/federation/policystore/internal/schema"
 	"github.com/causeway-mesh/causeway/federation/policystore/internal/signature"
 )
@@ -36,6 +37,7 @@ type replica struct {
 	last     State            // what state has returned
 
 	exportRules *shelf[federation.ExportRules]
+	shared      *shelf[access.Shared]
 
 	inherited      *shelf[*federation.Policy]
 	inheritedRules *shelf[federation.ExportRules]
@@ -67,7 +69,7 @@ func newReplica(k schema.Keys, v *signature.Verifier) *replica {
 		charters: map[string]charterRecord{}, inherited: newShelf[*federation.Policy](), inheritedRules: newShelf[federation.ExportRules](),
 		members: newShelf[federation.Member](), exports: newShelf[federation.Export](),
 		policies: newShelf[*federation.Policy](), rollouts: newShelf[federation.Rollout](),
-		drains: newShelf[federation.Drain](), exportRules: newShelf[federation.ExportRules](),
+		drains: newShelf[federation.Drain](), exportRules: newShelf[federation.ExportRules](), shared: newShelf[access.Shared](),
 		presence: newShelf[federation.Presence](), drills: newShelf[federation.Drill](), runs: newShelf[federation.DrillRun](), raw: map[string]item{}, shares: map[string]share{},
 	}
 }
@@ -130,6 +132,12 @@ func (r *replica) put(o opened) error {
 			return err
 		}
 		r.exports.put(o.key, e)
+	case schema.SharedAccess:
+		s, err := schema.DecodeSharedAccess(o.at, o.content)
+		if err != nil {
+			return err
+		}
+		r.shared.put(o.key, s)
 	case schema.Policies:
 		p, err := schema.DecodePolicy(o.at, o.content, o.revision)
 		if err != nil {
@@ -205,6 +213,7 @@ func (r *replica) remove(key string) {
 	r.release(key)
 	r.members.drop(key)
 	r.exports.drop(key)
+	r.shared.drop(key)
 	r.policies.drop(key)
 	r.exportRules.drop(key)
 	r.drains.drop(key)
@@ -230,6 +239,7 @@ func (r *replica) retain(listed map[string]bool) {
 	}
 	r.members.retain(listed)
 	r.exports.retain(listed)
+	r.shared.retain(listed)
 	r.policies.retain(listed)
 	r.exportRules.retain(listed)
 	r.drains.retain(listed)
@@ -258,8 +268,8 @@ func (r *replica) undate() {
 // and the slices inside values with the replica, which never changes them in place.
 func (r *replica) state(revision uint64) State {
 	r.last = State{
-		Members:  indexed(r.last.Members, r.members, func(m federation.Member) federation.ClusterName { return m.Name }),
-		Exports:  r.offers(),
+		Members: indexed(r.last.Members, r.members, func(m federation.Member) federation.ClusterName { return m.Name }),
+		Exports: r.offers(), SharedAccess: r.sharedAccess(),
 		Policies: r.inOrder(), ExportRules: r.rulesByAuthor(),
 		Drains:   r.drained(),
 		Rollouts: indexed(r.last.Rollouts, r.rollouts, func(o federation.Rollout) federation.PolicyID { return o.Policy }),
@@ -296,30 +306,7 @@ func (r *replica) inOrder() []*federation.Policy {
 
 // offers are the exports, each service's in their order.
 func (r *replica) offers() map[federation.ServiceName][]federation.Export {
-	gone, fresh := r.exports.changes()
-	if r.last.Exports != nil && len(gone)+len(fresh) == 0 {
-		return r.last.Exports
-	}
-	without, with := byService(gone), byService(fresh)
-	out := make(map[federation.ServiceName][]federation.Export, len(r.last.Exports)+len(with))
-	maps.Copy(out, r.last.Exports)
-	for _, changed := range []map[federation.ServiceName][]federation.Export{without, with} {
-		for service := range changed {
-			list := merged(r.last.Exports[service], without[service], with[service], func(a, b federation.Export) int {
-				return cmp.Or(cmp.Compare(a.Order, b.Order), cmp.Compare(a.Cluster, b.Cluster))
-			})
-			if out[service] = list; len(list) == 0 {
-				delete(out, service)
-			}
-		}
-	}
-	return out
-}
-
-func byService(all []federation.Export) map[federation.ServiceName][]federation.Export {
-	out := map[federation.ServiceName][]federation.Export{}
-	for _, e := range all {
-		out[e.Service] = append(out[e.Service], e)
-	}
-	return out
+	return grouped(r.last.Exports, r.exports, func(e federation.Export) federation.ServiceName { return e.Service }, func(a, b federation.Export) int {
+		return cmp.Or(cmp.Compare(a.Order, b.Order), cmp.Compare(a.Cluster, b.Cluster))
+	})
 }

@@ -14,6 +14,8 @@ type SavedCopy struct {
 	// Members are the clusters that were registered then, and Gateways their addresses.
 	Members  []federation.ClusterName
 	Gateways map[federation.ClusterName][]federation.GatewayAddress
+	// Exports are by service.
+	Exports map[federation.ServiceName][]federation.Export
 	// Policies include heirs' copies, and lack what was revoked. After MarkAsBackup, they are as a client will load them.
 	Policies []federation.Policy
 }
@@ -25,8 +27,15 @@ func ReadSavedCopy(data []byte) (SavedCopy, error) {
 		return SavedCopy{}, fmt.Errorf("%w: %w", ErrMemoryBroken, err)
 	}
 	out, keys := SavedCopy{Revision: v.Revision, Gateways: map[federation.ClusterName][]federation.GatewayAddress{}}, schema.NewKeys(v.Federation)
+	out.Exports = map[federation.ServiceName][]federation.Export{}
 	for _, item := range v.Items {
-		if at, err := keys.Parse(item.Key); err == nil && at.Kind == schema.Members {
+		switch at, err := keys.Parse(item.Key); {
+		case err != nil:
+		case at.Kind == schema.Exports:
+			if e, err := schema.DecodeExport(at, item.Value); err == nil {
+				out.Exports[e.Service] = append(out.Exports[e.Service], e)
+			}
+		case at.Kind == schema.Members:
 			member, _ := schema.DecodeMember(at, item.Value) // an unreadable one has no gateways
 			out.Members, out.Gateways[at.Cluster] = append(out.Members, at.Cluster), member.Gateways
 		}

@@ -82,6 +82,32 @@ func indexed[K comparable, V any](last map[K]V, s *shelf[V], by func(V) K) map[K
 	return out
 }
 
+// grouped is indexed for values that share an index. Each list is in the order of compare, and is replaced only if it changes.
+func grouped[K comparable, V any](last map[K][]V, s *shelf[V], by func(V) K, compare func(a, b V) int) map[K][]V {
+	gone, fresh := s.changes()
+	if last != nil && len(gone)+len(fresh) == 0 {
+		return last
+	}
+	type change struct{ gone, fresh []V }
+	changes := map[K]change{}
+	for _, v := range gone {
+		c := changes[by(v)]
+		changes[by(v)] = change{append(c.gone, v), c.fresh}
+	}
+	for _, v := range fresh {
+		c := changes[by(v)]
+		changes[by(v)] = change{c.gone, append(c.fresh, v)}
+	}
+	out := make(map[K][]V, len(last)+len(changes))
+	maps.Copy(out, last)
+	for key, c := range changes {
+		if out[key] = merged(last[key], c.gone, c.fresh, compare); len(out[key]) == 0 {
+			delete(out, key)
+		}
+	}
+	return out
+}
+
 // merged is last, in the order of compare, without gone and with fresh. No two values that
 // exist at one time compare as equal. last stays as it is; gone and fresh are sorted.
 func merged[V any](last, gone, fresh []V, compare func(a, b V) int) []V {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/access"
 	"github.com/causeway-mesh/causeway/federation/policystore/internal/etcdclient"
 	"github.com/causeway-mesh/causeway/federation/policystore/internal/schema"
 	"github.com/causeway-mesh/causeway/federation/policystore/internal/signature"
@@ -16,6 +17,8 @@ type State struct {
 	Exports  map[federation.ServiceName][]federation.Export // by Order
 	Policies []*federation.Policy                           // by Order; each is as immutable as the State
 	Drains   []federation.Drain                             // by ID
+	// SharedAccess is what clusters tell about access to each service, by cluster.
+	SharedAccess map[federation.ServiceName][]access.Shared
 	// ExportRules are those of every cluster that has written any, by author. Exports has the exports
 	// that they forbid, too: only the reader knows who may author.
 	ExportRules []federation.ExportRules

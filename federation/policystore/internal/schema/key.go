@@ -177,6 +177,8 @@ func parseNested(key string, p []string) (Ref, bool) {
 		return Ref{Kind: Charters, Cluster: federation.ClusterName(p[1])}, Kind(p[2]) == Charters
 	case keyShape{Exports, 3}:
 		return Ref{Kind: Endorsements, Cluster: federation.ClusterName(p[1])}, Kind(p[2]) == Endorsements
+	case keyShape{Exports, 5}:
+		return Ref{Kind: SharedAccess, Cluster: federation.ClusterName(p[1]), Namespace: p[2], Name: p[3]}, Kind(p[4]) == SharedAccess
 	case keyShape{Admissions, 5}:
 		return Ref{Kind: Removals, Cluster: federation.ClusterName(p[1]), Name: p[2]}, strings.HasSuffix(key, removalSuffix)
 	case keyShape{Policies, 5}:
