@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
-	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/access"
 	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
@@ -32,7 +32,7 @@ func namesIn(spec *api.AccessPolicySpec) names {
 			n.regions[string(region)] = true
 		}
 	}
-	delete(n.clusters, string(engine.EveryCluster))
+	delete(n.clusters, string(access.EveryCluster))
 	return n
 }
 

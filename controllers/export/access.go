@@ -9,30 +9,35 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/condition"
+	"github.com/causeway-mesh/causeway/controllers/isolation"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // audience is who may call an export; have is the export in the store, if any. While that is unknown, a
 // published export keeps its audience, and ok is false for a new one: importers would take it as open.
-func audience(view *reconcile.View, name federation.ServiceName, have *federation.Export) (_ *federation.Audience, ok bool) {
-	if have == nil {
-		return view.Access.Audience(name, nil)
+func audience(view *reconcile.View, name federation.ServiceName, have *federation.Export, pods isolation.Finding) (_ *federation.Audience, ok bool) {
+	var published federation.Audience
+	if have != nil && have.Audience != nil {
+		published = *have.Audience
 	}
-	if next, known := view.Access.Audience(name, have.Audience); known {
-		return next, true
+	published.Isolated = len(pods.Policies) > 0 || pods.Uncertain && published.Isolated
+	if next, known := view.Access.Audience(name, &published); known || have == nil {
+		return next, known
 	}
 	return have.Audience, true
 }
 
 // tellAccess sets the condition AccessEnforced of a published export, or removes it if there are no rules.
-func tellAccess(view *reconcile.View, export *mcs.ServiceExport, published federation.Export) {
+func tellAccess(view *reconcile.View, export *mcs.ServiceExport, published federation.Export, pods isolation.Finding) {
 	if view.Access.Pending {
 		return
 	}
 	list, generation := &export.Status.Conditions, export.Generation
 	rules := view.Access.Rules(published.Service, published.Audience)
-	if rules == nil {
+	var gaps findings
+	sharingGaps(view, published, &gaps)
+	if rules == nil && len(gaps.reasons) == 0 {
 		meta.RemoveStatusCondition(list, api.ConditionAccessEnforced)
 		return
 	}
@@ -46,14 +51,17 @@ func tellAccess(view *reconcile.View, export *mcs.ServiceExport, published feder
 		}
 	}
 
-	var gaps findings
-	if why := view.Access.Unreadable; why != "" {
+	if published.Audience.IsIsolated() && len(enforced) == 0 {
+		gaps.add(api.ReasonPodsIsolated, "nobody may call the service: "+strings.TrimSpace("NetworkPolicy "+strings.Join(pods.Policies, ", "))+
+			" isolates its pods, and cannot tell the callers behind a gateway apart. Name them in an AccessPolicy in this cluster")
+	}
+	if why := view.Access.Unreadable; why != "" && rules != nil {
 		gaps.add(api.ReasonPoliciesUnreadable, "nobody may call the service, because its rules are unknown: "+why)
 	}
 	if len(refused) > 0 {
 		gaps.add(api.ReasonPolicyRefused, "the latest spec of AccessPolicy "+strings.Join(refused, ", ")+" is not accepted: its condition Accepted says what is in force")
 	}
-	if !rules.Restricts() {
+	if rules != nil && !rules.Restricts() {
 		gaps.add(api.ReasonAuditOnly, "everybody may call the service: its policies are in mode Audit, and only report what they would refuse")
 	}
 	if published.Headless && view.FlatPodNetwork && rules.Guarded() {
@@ -66,6 +74,9 @@ func tellAccess(view *reconcile.View, export *mcs.ServiceExport, published feder
 	switch {
 	case len(gaps.reasons) > 0:
 		condition.False(list, api.ConditionAccessEnforced, gaps.reason(), gaps.message(), generation)
+	case published.Audience != nil && len(published.Audience.RulesOf) > 0:
+		condition.True(list, api.ConditionAccessEnforced, api.ReasonEnforced, "the gateways enforce the AccessPolicies of "+joined(published.Audience.RulesOf)+
+			", because this cluster has none for the service; "+audienceText(view, published.Audience), generation)
 	case len(enforced) == 0:
 		condition.True(list, api.ConditionAccessEnforced, api.ReasonDefaultDeny,
 			"nobody may call the service: spec.access.default of the MeshFederation is Deny, and no AccessPolicy in mode Enforce selects it", generation)
@@ -83,11 +94,7 @@ func audienceText(view *reconcile.View, a *federation.Audience) string {
 	if len(a.Clusters) == 0 {
 		return "no member may import the service"
 	}
-	names := make([]string, 0, len(a.Clusters))
-	for _, c := range a.Clusters {
-		names = append(names, string(c))
-	}
-	text := "the service may be imported by " + strings.Join(names, ", ")
+	text := "the service may be imported by " + joined(a.Clusters)
 	if !slices.Contains(a.Clusters, view.Self) {
 		text += ", and not by this cluster"
 	}

@@ -30,6 +30,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
+	networkingv1 "k8s.io/api/networking/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/tools/events"
@@ -41,8 +42,10 @@ import (
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/condition"
 	"github.com/causeway-mesh/causeway/controllers/finalizer"
+	"github.com/causeway-mesh/causeway/controllers/isolation"
 	"github.com/causeway-mesh/causeway/controllers/trigger"
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/access"
 	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
@@ -52,6 +55,7 @@ type Engine interface {
 	View() *reconcile.View
 	SetExport(context.Context, federation.Export) (federation.Export, error)
 	RemoveExport(context.Context, federation.ServiceName) error
+	SetSharedAccess(context.Context, access.Shared) error
 	SetEndpoints(federation.ServiceName, map[uint16]reconcile.PortEndpoints)
 	RemoveEndpoints(federation.ServiceName)
 }
@@ -111,6 +115,7 @@ func (c *Controller) Register(mgr ctrl.Manager) error {
 		For(&mcs.ServiceExport{}).
 		Watches(&corev1.Service{}, handler.EnqueueRequestsFromMapFunc(c.exportsOf)).
 		Watches(&discoveryv1.EndpointSlice{}, handler.EnqueueRequestsFromMapFunc(c.serviceOf)).
+		Watches(&networkingv1.NetworkPolicy{}, handler.EnqueueRequestsFromMapFunc(c.exportsBeside)).
 		WatchesRawSource(trigger.Source(trigger.Config{Signal: c.engine, Elected: c.elected, Requests: c.all, View: c.engine.View})).
 		WithOptions(options()).
 		Complete(c)
@@ -168,6 +173,11 @@ func (c *Controller) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Resu
 	if behind.bypasses, err = c.findBypasses(ctx, name, service); err != nil {
 		return ctrl.Result{}, err
 	}
+	if behind.source != nil {
+		if behind.isolation, err = isolation.Find(ctx, c.client, c.uncached, behind.source, behind.slices); err != nil {
+			return ctrl.Result{}, err
+		}
+	}
 	return c.lead(ctx, name, &export, service, behind, faults)
 }
 
@@ -204,11 +214,7 @@ func (c *Controller) withdraw(ctx context.Context, name federation.ServiceName, 
 
 // sweep removes what the store holds of an export whose object has gone.
 func (c *Controller) sweep(ctx context.Context, name federation.ServiceName) (ctrl.Result, error) {
-	view := c.engine.View()
-	if !view.StoreSynced || !stored(view, name) {
-		return ctrl.Result{}, nil
-	}
-	if err := c.engine.RemoveExport(ctx, name); err != nil {
+	if err := c.unpublish(ctx, c.engine.View(), name); err != nil {
 		return ctrl.Result{RequeueAfter: finalizer.Retry}, nil //nolint:nilerr // the store is away; the next look tries again
 	}
 	return ctrl.Result{}, nil
@@ -223,17 +229,28 @@ func (c *Controller) service(ctx context.Context, key types.NamespacedName) (*co
 	return &service, nil
 }
 
-// all lists the exports here and those that the store holds of this cluster.
-func (c *Controller) all(ctx context.Context) []ctrl.Request {
+// exportsIn lists the exports of one namespace, or of all.
+func (c *Controller) exportsIn(ctx context.Context, namespace string) (out []ctrl.Request) {
 	var list mcs.ServiceExportList
-	if err := c.client.List(ctx, &list, client.UnsafeDisableDeepCopy); err != nil {
+	if err := c.client.List(ctx, &list, client.InNamespace(namespace), client.UnsafeDisableDeepCopy); err != nil {
 		return nil // the next look lists again
 	}
-	var out []ctrl.Request
 	for i := range list.Items {
 		out = append(out, ctrl.Request{NamespacedName: client.ObjectKeyFromObject(&list.Items[i])})
 	}
-	view := c.engine.View()
+	return out
+}
+
+func (c *Controller) exportsBeside(ctx context.Context, o client.Object) []ctrl.Request {
+	return c.exportsIn(ctx, o.GetNamespace())
+}
+
+// all lists the exports here, and the services of which the store holds this cluster's export or access rules.
+func (c *Controller) all(ctx context.Context) []ctrl.Request {
+	out, view := c.exportsIn(ctx, corev1.NamespaceAll), c.engine.View()
+	for _, name := range view.Access.Told() {
+		out = append(out, ctrl.Request{NamespacedName: types.NamespacedName{Namespace: name.Namespace, Name: name.Name}})
+	}
 	for _, name := range slices.AppendSeq(slices.Collect(maps.Keys(view.Exports)), maps.Keys(view.IgnoredExports)) {
 		if stored(view, name) {
 			out = append(out, ctrl.Request{NamespacedName: types.NamespacedName{Namespace: name.Namespace, Name: name.Name}})

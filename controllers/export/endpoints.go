@@ -15,6 +15,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
+	"github.com/causeway-mesh/causeway/controllers/isolation"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
@@ -25,6 +26,7 @@ type backends struct {
 	unsupported findings
 	check       healthCheck
 	bypasses    bypasses
+	isolation   isolation.Finding
 
 	// source is the Service that has the pods. usable are its slices without the endpoints that gateways of these families cannot dial.
 	source         *corev1.Service

@@ -23,6 +23,7 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
 	"github.com/causeway-mesh/causeway/controllers/finalizer"
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/access"
 	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
@@ -75,6 +76,8 @@ func (f *fake) RemoveExport(_ context.Context, name federation.ServiceName) erro
 	f.drop(name)
 	return nil
 }
+
+func (f *fake) SetSharedAccess(context.Context, access.Shared) error { return f.err }
 
 func (f *fake) drop(name federation.ServiceName) {
 	f.view.Exports[name] = slices.DeleteFunc(f.view.Exports[name], func(x federation.Export) bool { return x.Cluster == f.view.Self })

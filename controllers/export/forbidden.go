@@ -14,6 +14,7 @@ import (
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/condition"
 	"github.com/causeway-mesh/causeway/controllers/finalizer"
+	"github.com/causeway-mesh/causeway/controllers/isolation"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/audit"
 	"github.com/causeway-mesh/causeway/federation/reconcile"
@@ -21,13 +22,13 @@ import (
 
 // forbidden handles an export from a namespace that is bound to other clusters. The export stays in the
 // store, where `explain` in every member can show it as ignored.
-func (c *Controller) forbidden(ctx context.Context, view *reconcile.View, export *mcs.ServiceExport, want federation.Export, refusal federation.ExportRefusal) ctrl.Result {
+func (c *Controller) forbidden(ctx context.Context, view *reconcile.View, export *mcs.ServiceExport, want federation.Export, pods isolation.Finding, refusal federation.ExportRefusal) ctrl.Result {
 	list := &export.Status.Conditions
 	message := "ignored by the federation: " + refusal.String()
 	var err error
 	// The export is kept current, because it counts from the moment the rule goes.
 	var known bool
-	want.Audience, known = audience(view, want.Service, nil)
+	want.Audience, known = audience(view, want.Service, nil, pods)
 	// While the policies are unreadable, the stored audience is the only trace of them.
 	if known && (view.Access.Unreadable == "" || !stored(view, want.Service)) {
 		_, err = c.engine.SetExport(ctx, want)

@@ -82,13 +82,17 @@ func (c *Controller) publish(ctx context.Context, name federation.ServiceName, e
 		Fence:     view.Fences[name],
 	}
 	if refusal, refused := federation.RefuseExport(view.ExportRules, view.Self, name.Namespace); refused {
-		return c.forbidden(ctx, view, export, want, refusal)
+		return c.forbidden(ctx, view, export, want, behind.isolation, refusal)
 	}
 	have := own(view, name)
 	var known bool
-	if want.Audience, known = audience(view, name, have); !known {
+	if want.Audience, known = audience(view, name, have, behind.isolation); !known {
 		condition.False(list, ready, pending, "waits until the operator has read the AccessPolicies and the federation's members", generation)
 		return ctrl.Result{}
+	}
+	if err := c.shareAccess(ctx, view, name, true); err != nil {
+		condition.False(list, ready, failed, unpublished(view, err), generation)
+		return ctrl.Result{RequeueAfter: finalizer.Retry}
 	}
 	var result ctrl.Result
 	if have == nil || !same(*have, want) {
@@ -113,7 +117,7 @@ func (c *Controller) publish(ctx context.Context, name federation.ServiceName, e
 	} else {
 		condition.True(list, ready, string(mcs.ServiceExportReasonExported), "published to the federation"+affinityNotice(want), generation)
 	}
-	tellAccess(view, export, want)
+	tellAccess(view, export, want, behind.isolation)
 	conflicts(list, view, want, generation)
 	return result
 }
@@ -151,14 +155,24 @@ func (c *Controller) retract(ctx context.Context, name federation.ServiceName, e
 	meta.RemoveStatusCondition(list, api.ConditionServiceSupported)
 	meta.RemoveStatusCondition(list, api.ConditionAccessEnforced)
 	view := c.engine.View()
-	if !view.StoreSynced || !stored(view, name) {
-		return ctrl.Result{}
-	}
-	if err := c.engine.RemoveExport(ctx, name); err != nil {
+	if err := c.unpublish(ctx, view, name); err != nil {
 		condition.False(list, ready, failed, "not withdrawn yet: "+unpublished(view, err), generation)
 		return ctrl.Result{RequeueAfter: finalizer.Retry}
 	}
 	return ctrl.Result{}
+}
+
+// unpublish removes this cluster's export from the store, if it is there. The service's access rules stay, and follow the policies.
+func (c *Controller) unpublish(ctx context.Context, view *reconcile.View, name federation.ServiceName) error {
+	if !view.StoreSynced {
+		return nil
+	}
+	if stored(view, name) {
+		if err := c.engine.RemoveExport(ctx, name); err != nil {
+			return err
+		}
+	}
+	return c.shareAccess(ctx, view, name, false)
 }
 
 // unpublished is for people: it says what stands and what to look at, and is the

@@ -56,7 +56,7 @@ func (c *Controller) servedBy(ctx context.Context, service client.ObjectKey) []r
 // api.AnnotationEndpointsFrom that is the other Service, reduced to the exported ports. Our own slices
 // are left out: they lead to gateways, and two clusters that fall back on each other would loop.
 func (c *Controller) source(ctx context.Context, service *corev1.Service, annotations map[string]string, unsupported *findings) (*corev1.Service, []discoveryv1.EndpointSlice, error) {
-	name, err := c.sourceName(ctx, service, annotations)
+	name, err := boundservice.SourceName(ctx, c.client, service, annotations)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -81,22 +81,6 @@ func (c *Controller) source(ctx context.Context, service *corev1.Service, annota
 			service.Name, api.AnnotationEndpointsFrom))
 	}
 	return service, own, err
-}
-
-// sourceName names the Service that has an export's pods. An export that a sync has made anew lacks the annotation
-// that `bind --always` had set, so the Service to which that command has moved the selector counts without it.
-func (c *Controller) sourceName(ctx context.Context, service *corev1.Service, annotations map[string]string) (string, error) {
-	if name, stated := annotations[api.AnnotationEndpointsFrom]; stated {
-		return name, nil
-	}
-	if boundservice.SelectsPods(service) {
-		return service.Name, nil
-	}
-	pods, err := c.service(ctx, client.ObjectKey{Namespace: service.Namespace, Name: service.Name + boundservice.PodsSuffix})
-	if boundservice.HoldsSelector(pods, service.Name) {
-		return pods.Name, nil
-	}
-	return service.Name, err
 }
 
 // otherService returns the Service of that name with those ports that the exported one has too; nil if it cannot serve.

@@ -55,6 +55,8 @@ func (s *trustScene) whoMayCall(t *testing.T) {
 	t.Run("taking access away ends open connections", a.revokes)
 	t.Run("a change of leader refuses no allowed call", a.changesLeader)
 	t.Run("without operators named callers are refused after the lease", a.failsClosed)
+	t.Run("a standby enforces the rules of the service's owner", a.standbyInherits)
+	t.Run("an export of isolated pods is closed until a policy opens it", a.closesIsolated)
 	t.Run("the default can be to deny", a.deniesByDefault)
 
 	s.kubectl(t, "us-west", "-n", "bank", "delete", "serviceexports,accesspolicies", "--all", "--timeout=30s")

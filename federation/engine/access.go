@@ -1,13 +1,21 @@
 package engine
 
 import (
+	"context"
 	"reflect"
 
+	"github.com/causeway-mesh/causeway/federation/access"
 	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
-// EveryCluster stands for all members in a rule of an AccessPolicy.
-const EveryCluster = reconcile.EveryCluster
+// SetSharedAccess replaces what this cluster tells other exporters about access to a service. It is idempotent.
+func (e *Engine) SetSharedAccess(ctx context.Context, shared access.Shared) error {
+	store, err := e.store.writer()
+	if err != nil {
+		return err
+	}
+	return store.PutSharedAccess(ctx, shared)
+}
 
 // RequireAccessPolicies makes each leader term publish no table until SetAccessPolicies has been
 // called with its epoch. Gateways keep their last table meanwhile. Call it before Lead.

@@ -8,9 +8,6 @@ import (
 	"github.com/causeway-mesh/causeway/federation/access"
 )
 
-// EveryCluster stands for all members in the Clusters of an AccessPolicy's rule.
-const EveryCluster federation.ClusterName = "*"
-
 // AccessPolicy is one version of a policy, with the services that it governs.
 type AccessPolicy struct {
 	access.Policy
@@ -45,8 +42,12 @@ type Access struct {
 
 	policies          *AccessPolicies // nil where no controller provides any
 	defaultDeny, flat bool
+	// self is empty until the store has been read, from which exports and shared are.
+	self    federation.ClusterName
+	exports map[federation.ServiceName][]federation.Export
+	shared  map[federation.ServiceName][]access.Shared
 	// members has the attested region of each member, or an empty one. It is nil while they are
-	// unknown, and where no export has rules.
+	// unknown, and where no rule names anybody.
 	members map[federation.ClusterName]federation.Region
 }
 
@@ -58,7 +59,10 @@ func accessOf(r *round) Access {
 	if r.Spec != nil {
 		a.defaultDeny, a.flat = r.Spec.DenyByDefault, r.Spec.FlatPodNetwork
 	}
-	if r.informed() && a.inUse() {
+	if r.informed() {
+		a.self, a.exports, a.shared = r.self, r.stored.Exports, r.stored.SharedAccess
+	}
+	if r.informed() && a.hasPolicies() {
 		attested := r.Spec.attested(r.stored.Members)
 		a.members = map[federation.ClusterName]federation.Region{r.self: attested[r.self].Region}
 		for name := range r.stored.Members {
@@ -68,13 +72,68 @@ func accessOf(r *round) Access {
 	return a
 }
 
-// inUse says whether any export can have rules.
-func (a *Access) inUse() bool {
-	return a.defaultDeny || a.Unreadable != "" || a.policies != nil && len(a.policies.ByNamespace) > 0
+func (a *Access) hasPolicies() bool {
+	return len(a.shared) > 0 || a.policies != nil && len(a.policies.ByNamespace) > 0
 }
 
+// same compares all but what the store has of single services.
 func (a *Access) same(o *Access) bool {
-	return a.Pending == o.Pending && a.policies == o.policies && a.defaultDeny == o.defaultDeny && a.flat == o.flat && maps.Equal(a.members, o.members)
+	return a.self == o.self && a.Pending == o.Pending && a.policies == o.policies && a.defaultDeny == o.defaultDeny && a.flat == o.flat && maps.Equal(a.members, o.members)
+}
+
+// sameService says whether the store has the same of a service. It replaces a list that changes.
+func (a *Access) sameService(o *Access, service federation.ServiceName) bool {
+	return sameList(a.exports[service], o.exports[service]) && sameList(a.shared[service], o.shared[service])
+}
+
+func sameList[T any](a, b []T) bool { return len(a) == len(b) && (len(a) == 0 || &a[0] == &b[0]) }
+
+func (a *Access) service(name federation.ServiceName) access.Service {
+	return access.Service{Exports: a.exports[name], Shared: a.shared[name]}
+}
+
+// enforced returns this cluster's own policies for a service, but those in mode Audit.
+func (a *Access) enforced(service federation.ServiceName) (out []access.Policy) {
+	for _, p := range a.Policies(service) {
+		if !p.Audit {
+			out = append(out, p.Policy)
+		}
+	}
+	return out
+}
+
+// closed says whether only this cluster's own policies can admit a caller. published is as for Rules.
+func (a *Access) closed(published *federation.Audience) bool {
+	return a.defaultDeny || published.IsIsolated() || a.Unreadable != "" && published.IsGuarded()
+}
+
+// Inherited returns the policies of other clusters that this one enforces for a service. They never open a closed export.
+func (a *Access) Inherited(service federation.ServiceName, published *federation.Audience) []access.Inherited {
+	if a.closed(published) || len(a.enforced(service)) > 0 {
+		return nil
+	}
+	return a.service(service).Inherited(a.self)
+}
+
+// ToShare returns what this cluster has to tell other exporters about a service, and whether the store has something else.
+func (a *Access) ToShare(service federation.ServiceName, exporting bool) (next access.Shared, changed bool) {
+	if a.Pending || a.Unreadable != "" || a.self == "" {
+		return next, false
+	}
+	stored := a.service(service)
+	next = stored.Next(a.self, a.enforced(service), exporting)
+	next.Service = service
+	return next, !next.Equal(stored.SharedBy(a.self))
+}
+
+// Told lists the services about which the store has this cluster's word.
+func (a *Access) Told() (services []federation.ServiceName) {
+	for name := range a.shared {
+		if !a.service(name).SharedBy(a.self).Empty() {
+			services = append(services, name)
+		}
+	}
+	return services
 }
 
 // Policies returns the policies that govern a service, by name.
@@ -91,19 +150,26 @@ func (a *Access) Policies(service federation.ServiceName) (out []AccessPolicy) {
 }
 
 // Rules compiles the rules of a service; nil is none. published is the audience of our export in the
-// store, which is the only trace of the rules while the policies are unreadable.
+// store. It says whether the pods are isolated, and is the only trace of the rules while the policies are unreadable.
 func (a *Access) Rules(service federation.ServiceName, published *federation.Audience) *access.Rules {
 	var policies []access.Policy
 	for _, p := range a.Policies(service) {
-		p.Allow = slices.Clone(p.Allow)
-		for i, rule := range p.Allow {
-			if slices.Contains(rule.Clusters, EveryCluster) {
-				p.Allow[i].Clusters = append(slices.Sorted(maps.Keys(a.members)), EveryCluster)
-			}
-		}
 		policies = append(policies, p.Policy)
 	}
-	return access.Compile(policies, a.defaultDeny || a.Unreadable != "" && published.IsGuarded())
+	if inherited := a.Inherited(service, published); len(inherited) > 0 {
+		combined, _ := access.Combine(inherited) // if it is incomplete, it allows nobody
+		policies = append(policies, combined)
+	}
+	for at := range policies {
+		p := &policies[at]
+		p.Allow = slices.Clone(p.Allow)
+		for i, rule := range p.Allow {
+			if slices.Contains(rule.Clusters, access.EveryCluster) {
+				p.Allow[i].Clusters = append(slices.Sorted(maps.Keys(a.members)), access.EveryCluster)
+			}
+		}
+	}
+	return access.Compile(policies, a.closed(published))
 }
 
 // Audience returns what our export of a service has to tell importers. ok is false while that is
@@ -113,12 +179,13 @@ func (a *Access) Audience(service federation.ServiceName, published *federation.
 		return nil, false
 	}
 	rules := a.Rules(service, published)
-	if rules == nil || a.members == nil {
+	if rules == nil || a.self == "" {
 		return nil, rules == nil
 	}
 	audience = &federation.Audience{
-		Restricted: !rules.Admits(EveryCluster, ""), NeedsCallers: rules.NeedsCallers(),
+		Restricted: !rules.Admits(access.EveryCluster, ""), NeedsCallers: rules.NeedsCallers(),
 		Guarded: rules.Guarded(), HidePods: rules.Guarded() && a.flat,
+		Shares: len(a.enforced(service)) > 0, RulesOf: access.Owners(a.Inherited(service, published)), Isolated: published.IsIsolated(),
 	}
 	for _, name := range slices.Sorted(maps.Keys(a.members)) {
 		if audience.Restricted && rules.Admits(name, a.members[name]) {

@@ -59,7 +59,7 @@ func TestTheFirstTableThatServesAnExportHasItsRules(t *testing.T) {
 
 func TestEveryClusterIncludesOneThatJoinsLater(t *testing.T) {
 	r := ready()
-	r.allow(access.Rule{Clusters: clusterNames{EveryCluster}})
+	r.allow(access.Rule{Clusters: clusterNames{access.EveryCluster}})
 	if mayCall(t, r.step(), "eu-west") {
 		t.Error("a cluster that is no member may call")
 	}
@@ -78,7 +78,7 @@ func TestAudience(t *testing.T) {
 		want federation.Audience
 	}{
 		"a cluster":              {access.Rule{Clusters: clusterNames{"us-west", "gone"}}, federation.Audience{Restricted: true, Clusters: clusterNames{"us-west"}}},
-		"every cluster":          {access.Rule{Clusters: clusterNames{EveryCluster}}, federation.Audience{}},
+		"every cluster":          {access.Rule{Clusters: clusterNames{access.EveryCluster}}, federation.Audience{}},
 		"callers anywhere":       {access.Rule{Callers: shop}, federation.Audience{NeedsCallers: true}},
 		"only attested regions":  {access.Rule{Regions: []federation.Region{"us-east", "us-west"}}, federation.Audience{Restricted: true, Clusters: clusterNames{"us-west"}}},
 		"all fields must match":  {access.Rule{Clusters: clusterNames{"us-east"}, Regions: []federation.Region{"us-west"}}, federation.Audience{Restricted: true}},
@@ -87,7 +87,7 @@ func TestAudience(t *testing.T) {
 		r := ready()
 		r.in.Spec.Locations = map[federation.ClusterName]federation.Location{"us-west": {Region: "us-west"}}
 		r.allow(c.rule)
-		c.want.Guarded = true
+		c.want.Guarded, c.want.Shares = true, true
 		if got, _ := r.step().View.Access.Audience(checkout, nil); !got.Equal(&c.want) {
 			t.Errorf("%s: got %+v, want %+v", name, got, c.want)
 		}

@@ -20,14 +20,11 @@ type accessCache struct {
 func (c *accessCache) update(r *round, o *offer) {
 	next := accessOf(r)
 	same := next.same(&c.access)
-	if same && o == c.offer {
+	if same && o == c.offer && federation.SameMap(next.shared, c.access.shared) {
 		return
 	}
+	last := c.access
 	c.access, c.offer = next, o
-	if !next.inUse() {
-		c.rules = nil
-		return
-	}
 	rules := map[federation.ServiceName]*access.Rules{}
 	for port := range o.ports {
 		service := port.Service
@@ -35,7 +32,7 @@ func (c *accessCache) update(r *round, o *offer) {
 			continue
 		}
 		one := c.rules[service]
-		if one == nil || !same || next.Unreadable != "" {
+		if one == nil || !same || !next.sameService(&last, service) {
 			if compiled := next.Rules(service, publishedAudience(r, service)); !compiled.Equal(one) {
 				one = compiled
 			}

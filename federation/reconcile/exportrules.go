@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/access"
 	"github.com/causeway-mesh/causeway/federation/explain"
 	"github.com/causeway-mesh/causeway/federation/policystore"
 )
@@ -19,6 +20,8 @@ type exportFilter struct {
 	rules   []federation.ExportRules
 	allowed map[federation.ServiceName][]federation.Export
 	ignored map[federation.ServiceName][]federation.ExportRefusal
+	// shared is in.SharedAccess without the rules of clusters that may not export the service.
+	shared map[federation.ServiceName][]access.Shared
 }
 
 // apply returns the state without the forbidden exports.
@@ -31,12 +34,18 @@ func (f *exportFilter) apply(spec *Spec, st *policystore.State) *policystore.Sta
 		return f.out
 	}
 	rules := slices.DeleteFunc(slices.Clone(st.ExportRules), func(r federation.ExportRules) bool { return !spec.MayAuthor(r.Signer()) })
-	if f.in == nil || !federation.SameMap(f.in.Exports, st.Exports) || !slices.EqualFunc(f.rules, rules, federation.ExportRules.Equal) {
+	anew := f.in == nil || !slices.EqualFunc(f.rules, rules, federation.ExportRules.Equal)
+	if anew {
 		f.rules = rules
+	}
+	if anew || !federation.SameMap(f.in.Exports, st.Exports) {
 		f.divide(st.Exports)
 	}
+	if anew || !federation.SameMap(f.in.SharedAccess, st.SharedAccess) {
+		f.shared = f.allowedAccess(st.SharedAccess)
+	}
 	out := *st
-	out.Exports = f.allowed
+	out.Exports, out.SharedAccess = f.allowed, f.shared
 	f.spec, f.in, f.out = spec, st, &out
 	return f.out
 }
@@ -70,6 +79,18 @@ func (f *exportFilter) divide(exports map[federation.ServiceName][]federation.Ex
 			delete(f.allowed, service)
 		}
 	}
+}
+
+// allowedAccess drops what forbidden exporters have shared, and every copy of it.
+func (f *exportFilter) allowedAccess(all map[federation.ServiceName][]access.Shared) map[federation.ServiceName][]access.Shared {
+	out := maps.Clone(all)
+	for service, shared := range all {
+		out[service] = access.Without(shared, func(c federation.ClusterName) bool {
+			_, refused := federation.RefuseExport(f.rules, c, service.Namespace)
+			return refused
+		})
+	}
+	return out
 }
 
 // governing returns each author's one rule for a namespace.

@@ -218,12 +218,13 @@ func (v *View) Registered() iter.Seq[federation.Member] {
 	}
 }
 
-// ChangedServices lists the services whose exports, health checks or exporters' verdicts differ from an earlier View's,
+// ChangedServices lists the services whose exports, shared access rules, health checks or exporters' verdicts differ from an earlier View's,
 // and those for which a move is or was advised. all says that something has changed that may concern every service.
 func (v *View) ChangedServices(since *View) (services []federation.ServiceName, all bool) {
 	now, then := v.withoutLiveness(), since.withoutLiveness()
 	now.Exports, then.Exports = nil, nil
 	now.IgnoredExports, then.IgnoredExports = nil, nil
+	now.Access.exports, now.Access.shared, then.Access.exports, then.Access.shared = nil, nil, nil, nil
 	now.Fences, then.Fences = nil, nil
 	now.Checks, then.Checks = nil, nil
 	now.HTTPRouting, then.HTTPRouting = HTTPRouting{}, HTTPRouting{}
@@ -247,6 +248,11 @@ func (v *View) ChangedServices(since *View) (services []federation.ServiceName, 
 	for _, view := range []*View{since, v} {
 		for name := range view.IgnoredExports {
 			if len(since.IgnoredExports[name]) != len(v.IgnoredExports[name]) {
+				services = append(services, name)
+			}
+		}
+		for name := range view.Access.shared {
+			if !sameList(since.Access.shared[name], v.Access.shared[name]) {
 				services = append(services, name)
 			}
 		}

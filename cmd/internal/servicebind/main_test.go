@@ -25,6 +25,7 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
 	"github.com/causeway-mesh/causeway/controllers/export"
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/access"
 	"github.com/causeway-mesh/causeway/federation/reconcile"
 	"github.com/causeway-mesh/causeway/internal/testneed"
 )
@@ -144,6 +145,8 @@ func (e *exports) RemoveExport(_ context.Context, name federation.ServiceName) e
 	delete(e.published, name)
 	return nil
 }
+
+func (e *exports) SetSharedAccess(context.Context, access.Shared) error { return nil }
 
 func (e *exports) SetEndpoints(name federation.ServiceName, ports map[uint16]reconcile.PortEndpoints) {
 	e.mu.Lock()

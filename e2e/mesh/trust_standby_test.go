@@ -1,0 +1,82 @@
+package mesh_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
+)
+
+// standbyInherits gives the bank a standby in us-east, which never has a policy, and takes the owner's exports away.
+func (a *accessScene) standbyInherits(t *testing.T) {
+	const enforced = `jsonpath={.items[*].status.conditions[?(@.type=="` + api.ConditionAccessEnforced + `")].message}`
+	a.apply(t, teamA)
+	a.batch.becomes(t, served)
+	pod := a.exportEcho(t, "us-east", "bank", tcpService, bankPod)
+	noError(t, a.world.Clusters["us-east"].Apply(t.Context(), bankOverHTTP))
+	eventually(t, 30*time.Second, func() string {
+		if got := a.kubectl(t, "us-east", "-n", "bank", "get", "serviceexports", "-o", enforced); strings.Count(got, "the AccessPolicies of us-west") != 2 {
+			return "the standby's exports say: " + got
+		}
+		return ""
+	})
+	a.neighbour.is(t, refused)
+	a.web.is(t, served)
+	eventually(t, 10*time.Second, func() string {
+		if out, _ := a.ctl(t, "eu-west", "explain", "bank/"+tcpService); !strings.Contains(out, "us-east has no AccessPolicy for the service, and enforces those of us-west") {
+			return "explain does not say whose rules apply:\n" + out
+		}
+		return ""
+	})
+
+	t.Log("The rules outlast their cluster's export, and follow its policy.")
+	a.kubectl(t, "us-west", "-n", "bank", "delete", "serviceexports", "--all", "--timeout=30s")
+	a.web.becomes(t, served)
+	a.neighbour.is(t, refused)
+	a.apply(t, "allow: [{callers: [{namespace: team-b}]}]")
+	a.neighbour.becomes(t, served)
+	a.web.is(t, refused)
+	a.kubectl(t, "us-west", "-n", "bank", "delete", "accesspolicy", "callers")
+	a.web.becomes(t, served)
+
+	t.Log("Without any policy, a client's own caller header still reaches no pod.")
+	a.outsider.becomes(t, served)
+	for _, w := range []*workload{a.web, a.outsider} {
+		if got, header := w.call(t.Context(), httpService, "Causeway-Caller: forged\r\n"); got != served || len(header.Values("Received-Caller")) > 0 {
+			t.Errorf("%s: %s, and the pod gets %q", w, got, header.Values("Received-Caller"))
+		}
+	}
+
+	for _, service := range []string{tcpService, httpService} {
+		noError(t, a.world.Clusters["us-west"].Apply(t.Context(),
+			fmt.Sprintf("{apiVersion: multicluster.x-k8s.io/v1beta1, kind: ServiceExport, metadata: {name: %s, namespace: bank}}", service)))
+		a.awaitCondition(t, "serviceexport/"+service, "Ready", "Exported")
+	}
+	a.kubectl(t, "us-east", "-n", "bank", "delete", "serviceexports", "--all", "--timeout=30s")
+	noError(t, pod.Delete(t.Context()))
+	a.outsider.becomes(t, served)
+}
+
+func (a *accessScene) closesIsolated(t *testing.T) {
+	const isolating = `apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata: {name: gateways-only, namespace: bank}
+spec:
+  podSelector: {matchLabels: {app: ` + tcpService + `}}
+  ingress: [{from: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: causeway-system}}}]}]
+`
+	noError(t, a.world.Clusters["us-west"].Apply(t.Context(), isolating))
+	a.awaitCondition(t, "serviceexport/"+httpService, api.ConditionAccessEnforced, api.ReasonPodsIsolated)
+	for cluster := range a.world.Clusters {
+		a.awaitImports(t, cluster, 0)
+	}
+	if out, _ := a.ctl(t, "us-west", "export", "bank/"+httpService); !strings.Contains(out, "NetworkPolicy gateways-only isolates") || !strings.Contains(out, "\nkind: AccessPolicy\n") {
+		t.Errorf("export does not say why the service is closed, with a policy to start from:\n%s", out)
+	}
+	a.apply(t, teamA)
+	a.web.becomes(t, served)
+	a.neighbour.is(t, refused)
+	a.kubectl(t, "us-west", "-n", "bank", "delete", "networkpolicy", "gateways-only")
+}

@@ -1,0 +1,59 @@
+package reconcile
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/access"
+	"github.com/causeway-mesh/causeway/federation/policystore"
+)
+
+// restrictedElsewhere is a store in which the cluster "owner" lets only us-east call checkout.
+func restrictedElsewhere() policystore.State {
+	st := stored()
+	policies := []access.Policy{{Name: "p", Allow: []access.Rule{{Clusters: clusterNames{"us-east"}}}}}
+	st.SharedAccess = map[federation.ServiceName][]access.Shared{checkout: {{Cluster: "owner", Service: checkout, Policies: policies}}}
+	return st
+}
+
+func TestAnExporterEnforcesSharedRulesUntilItHasItsOwn(t *testing.T) {
+	r := ready()
+	before := r.step().View
+	r.store(restrictedElsewhere())
+	out := r.step()
+	if !mayCall(t, out, "us-east") || mayCall(t, out, "us-west") {
+		t.Errorf("the table has the rules %+v", out.Table.Access[checkout].Policies())
+	}
+	if services, all := out.View.ChangedServices(before); !all && !slices.Contains(services, checkout) {
+		t.Error("the controllers are not told to look at the service")
+	}
+	if next, changed := out.View.Access.ToShare(checkout, true); !changed || !slices.Equal(access.Owners(next.Kept), clusterNames{"owner"}) {
+		t.Errorf("the exporter keeps %+v", next)
+	}
+	r.allow(access.Rule{Clusters: clusterNames{"us-west"}})
+	if out = r.step(); mayCall(t, out, "us-east") || !mayCall(t, out, "us-west") {
+		t.Errorf("with its own policy, the table has the rules %+v", out.Table.Access[checkout].Policies())
+	}
+}
+
+func TestSharedRulesOpenNoClosedExport(t *testing.T) {
+	for _, isolated := range []bool{false, true} {
+		r, st := ready(), restrictedElsewhere()
+		r.in.Spec.DenyByDefault = !isolated
+		for i := range st.Exports[checkout] {
+			st.Exports[checkout][i].Audience = &federation.Audience{Isolated: isolated}
+		}
+		if r.store(st); mayCall(t, r.step(), "us-east") {
+			t.Errorf("isolated %t: another cluster's policy has admitted a caller", isolated)
+		}
+	}
+}
+
+func TestRulesOfAClusterThatMayNotExportCountForNothing(t *testing.T) {
+	r, st := ready(), restrictedElsewhere()
+	st.ExportRules = []federation.ExportRules{{Author: "us-east", Rules: []federation.ExportRule{{Namespace: checkout.Namespace, Clusters: clusterNames{"us-east", "us-west"}}}}}
+	if r.store(st); !mayCall(t, r.step(), "us-west") {
+		t.Error("it has closed the service")
+	}
+}
