@@ -16,6 +16,12 @@ func explainDeniedText(w io.Writer, s explain.Service) {
 	}
 }
 
+func inheritedAccessText(w io.Writer, all []explain.InheritedAccess) {
+	for _, one := range all {
+		say(w, "%s has no AccessPolicy for the service, and enforces those of %s", one.Cluster, strings.Join(one.RulesOf, ", "))
+	}
+}
+
 func planDenialsText(w io.Writer, port string, denials []explain.PlanDenial) {
 	for _, d := range denials {
 		result := "not routed there"

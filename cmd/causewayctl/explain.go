@@ -144,6 +144,7 @@ func explainTable(w io.Writer, services []explain.Service) {
 		}
 		if s.AccessDenied {
 			explainDeniedText(w, s)
+			inheritedAccessText(w, s.InheritedAccess)
 			ignoredText(w, s.IgnoredExports)
 			continue
 		}
@@ -172,6 +173,7 @@ func explainTable(w io.Writer, services []explain.Service) {
 		}
 		explainHTTPText(w, s.HTTP)
 		explainRulesText(w, s)
+		inheritedAccessText(w, s.InheritedAccess)
 		ignoredText(w, s.IgnoredExports)
 		_, _ = fmt.Fprintln(w)
 		_, _ = fmt.Fprintln(w, "CLUSTER\tREGION\tIN\tTIER\tSHARE\tWANTED\tWHY\tREADY\tCAP\tLOAD\tERRORS\tZONES\tHEALTH AGE\tVERDICT\tFOR\tRTT")

@@ -43,7 +43,8 @@ func (s *Server) decisions(only func(federation.ServicePort) bool) ([]explain.Se
 	view.AddAnswers(services)
 	view.AddCalls(services)
 	for i := range services {
-		services[i].IgnoredExports = view.Ignored(portOf(services[i].Service, services[i].Port, services[i].Protocol).Service)
+		name := portOf(services[i].Service, services[i].Port, services[i].Protocol).Service
+		services[i].IgnoredExports, services[i].InheritedAccess = view.Ignored(name), explain.InheritedBy(view.Exports[name])
 	}
 	return services, nil
 }

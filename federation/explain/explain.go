@@ -192,6 +192,8 @@ type Service struct {
 	Candidates []Candidate `json:"candidates"`
 	// IgnoredExports are the exports of the service that are no candidates; only explain tells them.
 	IgnoredExports []IgnoredExport `json:"ignoredExports,omitempty"`
+	// InheritedAccess lists the exporters that enforce the AccessPolicies of others; only explain tells them.
+	InheritedAccess []InheritedAccess `json:"inheritedAccess,omitempty"`
 	// HTTP is absent for a port that carries no HTTP, unless its policy sets spec.http.
 	HTTP *HTTP `json:"http,omitempty"`
 	// AccessDenied says that the port is not imported, because the cluster may call none of its exporters.

@@ -8,6 +8,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -135,12 +137,27 @@ func warningsOf(export *mcs.ServiceExport) (warnings []string) {
 		if c.Type == string(mcs.ServiceExportConditionConflict) {
 			bad = metav1.ConditionTrue
 		}
+		if slices.Contains(strings.Split(c.Reason, ","), api.ReasonPodsIsolated) {
+			c.Message += fmt.Sprintf(ownNamespaceOnly, export.Namespace, export.Name)
+		}
 		if c.Status == bad {
 			warnings = append(warnings, c.Reason+": "+c.Message)
 		}
 	}
 	return warnings
 }
+
+// ownNamespaceOnly offers an AccessPolicy to start from, for a namespace and a service.
+const ownNamespaceOnly = `. This one admits the service's own namespace in every member:
+
+apiVersion: federation.causeway.dev/v1alpha1
+kind: AccessPolicy
+metadata: {name: %[2]q, namespace: %[1]q}
+spec:
+  services: [%[2]q]
+  allow:
+    - callers: [{namespace: %[1]q}]
+`
 
 // onlyWayToPods says whether an export's Service is bound to it, and has left its pods to another Service.
 func onlyWayToPods(ctx context.Context, kube client.Client, export *mcs.ServiceExport) bool {
