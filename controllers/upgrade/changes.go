@@ -41,13 +41,14 @@ type Change struct {
 type Changes []Change
 
 // Find lists what the upgrade will change in a cluster. It is empty once the cluster has left the latest release.
-func Find(ctx context.Context, kube client.Reader, from Installed, values Values) (Changes, error) {
+func Find(ctx context.Context, kube client.Client, from Installed, values Values) (Changes, error) {
 	if !from.pending {
 		return nil, nil
 	}
 	unsigned, unsignedErr := unsignedValues(ctx, kube, values)
 	metrics, metricsErr := removedMetrics(ctx, kube)
-	return slices.Concat(fullHandshakes(values), unsigned, metrics), errors.Join(unsignedErr, metricsErr)
+	exports, exportsErr := restrictedExports(ctx, kube, from.namespace)
+	return slices.Concat(fullHandshakes(values), unsigned, metrics, exports), errors.Join(unsignedErr, metricsErr, exportsErr)
 }
 
 // String is a YAML stream for `kubectl apply`: a comment for each change, and its manifest.

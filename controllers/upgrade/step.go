@@ -27,8 +27,9 @@ type Installed struct {
 	// orEarlier says that release is only an upper bound.
 	orEarlier bool
 	// pending says that the cluster has yet to take the step from the latest release.
-	pending bool
-	schema  int
+	pending   bool
+	schema    int
+	namespace string
 }
 
 // ReadInstalled finds the release of the operators' Deployment. A user may give images and charts any name, so
@@ -43,7 +44,7 @@ func ReadInstalled(ctx context.Context, kube client.Reader, namespace string) (I
 	}
 	pod := operators.Spec.Template
 	schema, _ := strconv.Atoi(pod.Annotations[annotationSchema]) // the first releases have none
-	out := Installed{release: numbered(operators.Labels[labelVersion]), pending: schema <= version.Latest().Schema, schema: schema}
+	out := Installed{release: numbered(operators.Labels[labelVersion]), pending: schema <= version.Latest().Schema, schema: schema, namespace: namespace}
 	for _, container := range pod.Spec.Containers {
 		image, _, _ := strings.Cut(container.Image, "@")
 		_, tag, _ := strings.Cut(image, operatorName+":")

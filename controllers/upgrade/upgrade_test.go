@@ -23,7 +23,9 @@ import (
 
 var kube client.Client
 
-func TestMain(m *testing.M) { os.Exit(controllertest.RunWith(m, &kube, controllertest.Causeway)) }
+func TestMain(m *testing.M) {
+	os.Exit(controllertest.RunWith(m, &kube, controllertest.Causeway, controllertest.MCS))
+}
 
 // installed puts an operators' Deployment into a new namespace, and reads it.
 func installed(t *testing.T, label, tag string, schema int) upgrade.Installed {
