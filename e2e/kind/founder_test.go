@@ -62,6 +62,7 @@ func (s *lifeStory) takeOver(t *testing.T) {
 func (s *lifeStory) remove(t *testing.T) {
 	ctlIn(backup).Fails(t, "cluster remove "+consumer+" --yes", "no quorum")
 	story.Contains(t, printedBy(t, "Remove a cluster that is lost"), "rules/resident of "+lost+" stays in force", consumer+" has applied the removal", "no member in "+lost)
+	s.guarded.holdsAtTheStandby(t) // the only AccessPolicy was in the cluster that is gone
 	story.Contains(t, ctl(t, consumer, "store status"), "quorum true")
 }
 

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/e2e/internal/story"
 	"github.com/causeway-mesh/causeway/e2e/kind"
 	"github.com/causeway-mesh/causeway/e2e/load"
@@ -26,7 +27,8 @@ spec: {targetRefs: [{name: checkout}], regions: [us-east, us-west, eu-west], spi
 
 // lifeStory is the life of a federation, from the last release's `init` to the time after its founder.
 type lifeStory struct {
-	ruled *ruledCalls
+	ruled   *ruledCalls
+	guarded *guardedService
 	// calls go to checkout from each of the two other clusters. None after began may fail, except while the consumer has no gateways.
 	calls              map[string]*kind.Load
 	began              time.Time
@@ -117,6 +119,7 @@ func (s *lifeStory) found(t *testing.T) {
 		return err
 	})
 	s.ruled = callRuled(t)
+	s.guarded = exportGuarded(t)
 	for _, cluster := range []string{backup, consumer} {
 		s.calls[cluster], err = lab.StartLoad(ctx, cluster, "checkout-calls", checkoutURL, fleetInterval)
 		noError(t, err)
@@ -166,14 +169,19 @@ func (s *lifeStory) upgrade(t *testing.T) {
 	if text := ctl(t, lost, "authors"); strings.Contains(text, "Warning") {
 		t.Errorf("beside the previous release, the founder says:\n%s", text)
 	}
+	s.guarded.awaitReason(t, lost, api.ReasonMemberOutdated)
+	ctlIn(backup).Fails(t, "upgrade", "ServiceExport rules/guarded: it will enforce the AccessPolicies of "+lost, "kind: AccessPolicy")
 	inEveryCluster(t, func(cluster string) (err error) {
 		if cluster != lost {
-			_, err = tool(within(t, 10*time.Minute), "", "causewayctl", "upgrade", cluster)
+			_, err = tool(within(t, 10*time.Minute), "", "causewayctl", "upgrade", "--accept-changes", cluster)
 		}
 		return err
 	})
 	runsVersion(t, backup, env("IMAGE_TAG"))
 	runsVersion(t, consumer, env("IMAGE_TAG"))
+	s.guarded.holdsAtTheStandby(t)
+	s.guarded.awaitReason(t, lost, api.ReasonEnforced)
+	noneFailed(t, "life-guarded", since(t, s.guarded.calls, "life-guarded", s.guarded.began))
 
 	story.Contains(t, ctl(t, consumer, "status"), "Authors: "+lost, "store grow")
 	ctlIn(backup).Fails(t, "token create --cluster spare", "not an author")
