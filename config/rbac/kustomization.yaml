@@ -11,6 +11,7 @@ resources:
   - drains.yaml
   - exports.yaml
   - founding.yaml
+  - places.yaml
   - role.yaml
   - readonly.yaml
   - routes.yaml

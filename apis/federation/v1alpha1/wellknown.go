@@ -78,6 +78,8 @@ const (
 
 	// AnnotationDeniedJurisdictions is as AnnotationDeniedRegions.
 	AnnotationDeniedJurisdictions = GroupName + "/denied-jurisdictions"
+	// AnnotationSkipValidation, set to "true", exempts a ServiceExport or a RoutingPolicy from the admission policies on places.
+	AnnotationSkipValidation = GroupName + "/skip-validation"
 
 	// AnnotationRolloutHold, on a RoutingPolicy, with the value "true", lets no further
 	// wave of its rollout begin; what holds stays. `causewayctl rollout pause` sets it.
@@ -149,3 +151,6 @@ const (
 // NoCauseFound, Unknown with Undecided, and otherwise False with the cause as its reason. It is rewritten only when the
 // cause changes, so its figures are those of its lastTransitionTime.
 const ConditionCallsHealthy = "CallsHealthy"
+
+// ReasonResidencyConflict is a reason of a ServiceExport's condition Conflict: one export's residency forbids the cluster of another.
+const ReasonResidencyConflict = "ResidencyConflict"

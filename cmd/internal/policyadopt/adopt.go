@@ -144,6 +144,7 @@ func ensure(ctx context.Context, a amend.Author, now explain.Authority, v explai
 	if err := json.Unmarshal(v.Spec, &want.Spec); err != nil {
 		return nil, fmt.Errorf("reading the policy of %s: %w", v.Origin, err)
 	}
+	KeepDeniedPlaces(want)
 	var have api.RoutingPolicy
 	err := a.Kube.Get(ctx, client.ObjectKeyFromObject(want), &have)
 	if !apierrors.IsNotFound(err) {

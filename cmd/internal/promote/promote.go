@@ -188,6 +188,7 @@ func (p *promotion) takeOver(ctx context.Context, now explain.Authority, v expla
 		return err
 	}
 	p.ask(policy.Spec.Active)
+	policyadopt.KeepDeniedPlaces(policy)
 	switch err = p.Kube.Create(ctx, policy); {
 	case apierrors.IsAlreadyExists(err) && p.number == 0:
 		err = p.editCopy(ctx, v)
