@@ -11,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	mcs "sigs.k8s.io/mcs-api/pkg/apis/v1beta1"
 
+	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/condition"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/reconcile"
@@ -71,11 +72,28 @@ func conflicts(list *[]metav1.Condition, view *reconcile.View, mine federation.E
 			found.add(string(rule.reason), message)
 		}
 	}
+	found.add(api.ReasonResidencyConflict, closedByResidency(view, exports, &mine)...)
 	if len(found.reasons) == 0 {
 		condition.False(list, conflict, string(mcs.ServiceExportReasonNoConflicts), "no other export conflicts with this one", generation)
 		return
 	}
 	condition.True(list, conflict, found.reason(), found.message(), generation)
+}
+
+// closedByResidency describes the first other export that our residency shuts out, and the first whose residency shuts ours out.
+func closedByResidency(view *reconcile.View, exports []federation.Export, mine *federation.Export) (messages []string) {
+	forbids := func(by, of *federation.Export) bool {
+		at, attested := view.Locations[of.Cluster]
+		_, allowed := by.Residency.Permits(at, attested)
+		return by.Cluster != of.Cluster && !allowed
+	}
+	if i := slices.IndexFunc(exports, func(x federation.Export) bool { return forbids(mine, &x) }); i >= 0 {
+		messages = append(messages, fmt.Sprintf("residency: this export's rule forbids cluster %q, whose export gets no calls", exports[i].Cluster))
+	}
+	if i := slices.IndexFunc(exports, func(x federation.Export) bool { return forbids(&x, mine) }); i >= 0 {
+		messages = append(messages, fmt.Sprintf("residency: the rule of the export in cluster %q forbids this cluster, so this export gets no calls", exports[i].Cluster))
+	}
+	return messages
 }
 
 // check describes the first export that differs from ours; empty if none does.
