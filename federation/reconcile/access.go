@@ -108,8 +108,10 @@ func (a *Access) closed(published *federation.Audience) bool {
 }
 
 // Inherited returns the policies of other clusters that this one enforces for a service. They never open a closed export.
+// A cluster that does not export the service inherits nothing, unless it gives the audience that it is about to publish.
 func (a *Access) Inherited(service federation.ServiceName, published *federation.Audience) []access.Inherited {
-	if a.closed(published) || len(a.enforced(service)) > 0 {
+	exporter := published != nil || slices.ContainsFunc(a.exports[service], func(e federation.Export) bool { return e.Cluster == a.self })
+	if !exporter || a.closed(published) || len(a.enforced(service)) > 0 {
 		return nil
 	}
 	return a.service(service).Inherited(a.self)

@@ -37,6 +37,15 @@ func TestAnExporterEnforcesSharedRulesUntilItHasItsOwn(t *testing.T) {
 	}
 }
 
+func TestAClusterThatOnlyImportsInheritsNothing(t *testing.T) {
+	r, st := ready(), restrictedElsewhere()
+	st.Exports = nil
+	r.store(st)
+	if a := r.step().View.Access; a.Rules(checkout, nil) != nil || a.Rules(checkout, &federation.Audience{}) == nil {
+		t.Error("want rules only for an export that is about to be published")
+	}
+}
+
 func TestSharedRulesOpenNoClosedExport(t *testing.T) {
 	for _, isolated := range []bool{false, true} {
 		r, st := ready(), restrictedElsewhere()
