@@ -51,7 +51,7 @@ func (a *accessScene) standbyInherits(t *testing.T) {
 
 	for _, service := range []string{tcpService, httpService} {
 		noError(t, a.world.Clusters["us-west"].Apply(t.Context(),
-			fmt.Sprintf("{apiVersion: multicluster.x-k8s.io/v1beta1, kind: ServiceExport, metadata: {name: %s, namespace: bank}}", service)))
+			fmt.Sprintf("apiVersion: multicluster.x-k8s.io/v1beta1\nkind: ServiceExport\nmetadata: {name: %s, namespace: bank}\n", service)))
 		a.awaitCondition(t, "serviceexport/"+service, "Ready", "Exported")
 	}
 	a.kubectl(t, "us-east", "-n", "bank", "delete", "serviceexports", "--all", "--timeout=30s")

@@ -12,6 +12,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/access"
 	"github.com/causeway-mesh/causeway/federation/policystore/internal/schema"
 	"github.com/causeway-mesh/causeway/federation/policystore/internal/signature"
 )
@@ -27,6 +28,11 @@ func naive(r *replica, revision uint64) State {
 		Presence:  make(map[federation.ClusterName]federation.Presence),
 		DrillRuns: make(map[string]federation.DrillRun),
 		Revision:  revision,
+
+		SharedAccess: make(map[federation.ServiceName][]access.Shared),
+	}
+	for _, shared := range slices.SortedFunc(maps.Values(r.shared.values), func(a, b access.Shared) int { return cmp.Compare(a.Cluster, b.Cluster) }) {
+		s.SharedAccess[shared.Service] = append(s.SharedAccess[shared.Service], shared)
 	}
 	for _, d := range r.runs.values {
 		s.DrillRuns[d.Name] = d
@@ -65,11 +71,13 @@ func change(t *rapid.T, r *replica, revision uint64) {
 	order := rapid.Uint64Range(1, 4).Draw(t, "order")
 	service, id := federation.ServiceName{Namespace: "shop", Name: name}, federation.PolicyID{Origin: cluster, Namespace: "shop", Name: name}
 	key, value := "", []byte(nil)
-	switch rapid.SampledFrom([]schema.Kind{schema.Members, schema.Exports, schema.Policies, schema.Drains, schema.Rollouts, schema.Presence}).Draw(t, "kind") {
+	switch rapid.SampledFrom([]schema.Kind{schema.Members, schema.Exports, schema.Policies, schema.Drains, schema.Rollouts, schema.Presence, schema.SharedAccess}).Draw(t, "kind") {
 	case schema.Members:
 		key, value = r.keys.Member(cluster), must(schema.EncodeMember(federation.Member{InstanceID: name, Region: "r", APIServerLost: order == 1}, nil))
 	case schema.Exports:
 		key, value = r.keys.Export(cluster, service), must(schema.EncodeExport(federation.Export{Order: order, Ports: []federation.ExportedPort{{Port: 80}}}, nil))
+	case schema.SharedAccess:
+		key, value = r.keys.SharedAccess(cluster, service), must(schema.EncodeSharedAccess(access.Shared{Lifted: order == 1}, nil))
 	case schema.Policies:
 		p := federation.Policy{Order: order}
 		p.Generation, p.Targets, p.Regions = int64(revision), []federation.ServiceName{service}, []federation.Region{"r"} //nolint:gosec // small
