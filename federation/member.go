@@ -74,6 +74,8 @@ type Export struct {
 	// Labels are the ServiceExport's, for policies that name services by label; at most
 	// MaxExportLabels, the first by name.
 	Labels map[string]string
+	// KeptLabels keep the residency rules that select other exports in force when those go.
+	KeptLabels []KeptLabels `json:",omitempty"`
 	// Residency is where the service's bytes may go by the word of this export. It binds all
 	// exports of the service, beside those of policies.
 	Residency Residency
@@ -89,6 +91,15 @@ type Export struct {
 
 // MaxExportLabels bounds the labels of one export.
 const MaxExportLabels = 32
+
+// KeptLabels are labels that another cluster's export of the service has, or had when it went.
+type KeptLabels struct {
+	Cluster ClusterName       `json:"cluster"`
+	Labels  map[string]string `json:"labels"`
+}
+
+// MaxKeptLabels bounds the KeptLabels of one export.
+const MaxKeptLabels = 32
 
 // ExportedPort is one port of an exported service.
 type ExportedPort struct {

@@ -81,6 +81,7 @@ func (c *Controller) publish(ctx context.Context, name federation.ServiceName, e
 		Residency: stays,
 		Fence:     view.Fences[name],
 	}
+	want.KeptLabels = keptLabels(view, &want)
 	if refusal, refused := federation.RefuseExport(view.ExportRules, view.Self, name.Namespace); refused {
 		return c.forbidden(ctx, view, export, want, behind.isolation, refusal)
 	}
@@ -232,7 +233,7 @@ func unread(ports []federation.ExportedPort) []federation.ExportedPort {
 
 func same(have, want federation.Export) bool {
 	return have.Fence == want.Fence && have.EarlyData == want.EarlyData && have.Headless == want.Headless && slices.Equal(have.Ports, want.Ports) && maps.Equal(have.Labels, want.Labels) &&
-		reflect.DeepEqual(have.Residency, want.Residency) && slices.Equal(have.OtherPorts, want.OtherPorts) &&
+		reflect.DeepEqual(have.Residency, want.Residency) && reflect.DeepEqual(have.KeptLabels, want.KeptLabels) && slices.Equal(have.OtherPorts, want.OtherPorts) &&
 		have.Properties.Equal(want.Properties) && slices.EqualFunc(have.Pods, want.Pods, federation.PodSet.Equal) && have.Audience.Equal(want.Audience)
 }
 

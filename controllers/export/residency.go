@@ -11,6 +11,7 @@ import (
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/reconcile"
+	"github.com/causeway-mesh/causeway/federation/routing"
 )
 
 // maxPlaces bounds a list, as in the residency of a RoutingPolicy.
@@ -48,6 +49,17 @@ func residency(annotations map[string]string, view *reconcile.View) (r federatio
 		faults = append(faults, unplaced)
 	}
 	return r, faults
+}
+
+// keptLabels are those that an export has to keep. During a rollout, both a policy's newest version and the one that holds here count.
+func keptLabels(view *reconcile.View, export *federation.Export) []federation.KeptLabels {
+	var policies []*federation.Policy
+	for _, held := range view.Policies {
+		if held.ID.Namespace == export.Service.Namespace {
+			policies = append(policies, &held.Policy, &federation.Policy{ID: held.ID, PolicyVersion: held.Version})
+		}
+	}
+	return routing.KeepLabels(policies, export, view.Exports[export.Service])
 }
 
 // places reads a list of regions or jurisdictions.

@@ -186,6 +186,9 @@ func (s *lifeStory) upgrade(t *testing.T) {
 	story.Contains(t, ctl(t, consumer, "status"), "Authors: "+lost, "store grow")
 	ctlIn(backup).Fails(t, "token create --cluster spare", "not an author")
 	ctlIn(lost).Fails(t, "uninstall", "store grow")
+	_, err := lab.Kubectl(t.Context(), lost, "--namespace", "shop", "patch", "routingpolicy", "checkout", "--type=merge", "--dry-run=server",
+		"--patch", `{"spec": {"residency": {"deniedRegions": ["us-wset"]}}}`)
+	story.Contains(t, fmt.Sprint(err), `did you mean "us-west"?`)
 	ctlIn(lost).Fails(t, "upgrade --set cluster.jurisdiction=EU", "cluster locate")
 }
 

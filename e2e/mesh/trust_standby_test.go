@@ -49,14 +49,48 @@ func (a *accessScene) standbyInherits(t *testing.T) {
 		}
 	}
 
+	a.exportAgain(t)
+	a.residencyOutlastsItsLabel(t)
+	a.kubectl(t, "us-east", "-n", "bank", "delete", "serviceexports", "--all", "--timeout=30s")
+	noError(t, pod.Delete(t.Context()))
+	a.outsider.becomes(t, served)
+}
+
+func (a *accessScene) exportAgain(t *testing.T) {
 	for _, service := range []string{tcpService, httpService} {
 		noError(t, a.world.Clusters["us-west"].Apply(t.Context(),
 			fmt.Sprintf("apiVersion: multicluster.x-k8s.io/v1beta1\nkind: ServiceExport\nmetadata: {name: %s, namespace: bank}\n", service)))
 		a.awaitCondition(t, "serviceexport/"+service, "Ready", "Exported")
 	}
-	a.kubectl(t, "us-east", "-n", "bank", "delete", "serviceexports", "--all", "--timeout=30s")
-	noError(t, pod.Delete(t.Context()))
-	a.outsider.becomes(t, served)
+}
+
+// residencyOutlastsItsLabel denies the standby's region by a label of the first export, and deletes that export.
+func (a *accessScene) residencyOutlastsItsLabel(t *testing.T) {
+	const policy = `apiVersion: federation.causeway.dev/v1alpha1
+kind: RoutingPolicy
+metadata: {name: personal, namespace: bank}
+spec: {targetSelector: {matchLabels: {data: personal}}, residency: {deniedRegions: [us-east]}}
+`
+	// awaitForbidden waits for a view with or without the first export, in which the standby is forbidden.
+	awaitForbidden := func(withFirst bool) {
+		eventually(t, 30*time.Second, func() string {
+			out, _ := a.ctl(t, "eu-west", "explain", "bank/"+httpService, "-o", "json")
+			if !strings.Contains(out, "deniedRegions forbids us-east") || strings.Contains(out, `"cluster": "us-west"`) != withFirst {
+				return "explain says:\n" + out
+			}
+			return ""
+		})
+	}
+	a.kubectl(t, "us-west", "-n", "bank", "label", "serviceexport", httpService, "data=personal")
+	noError(t, a.world.Clusters["us-east"].Apply(t.Context(), policy))
+	awaitForbidden(true)
+	a.kubectl(t, "us-west", "-n", "bank", "delete", "serviceexport", httpService, "--timeout=30s")
+	awaitForbidden(false)
+	if got, _ := a.web.call(t.Context(), httpService, ""); got == served {
+		t.Error("the denied region serves since the labelled export has gone")
+	}
+	a.kubectl(t, "us-east", "-n", "bank", "delete", "routingpolicy", "personal", "--timeout=30s")
+	a.exportAgain(t)
 }
 
 func (a *accessScene) closesIsolated(t *testing.T) {

@@ -24,7 +24,7 @@ type Ruling struct {
 
 // Rule says which of policies, which are sorted by Order, hold for a service with these
 // exports, which are sorted by Order too. The first export's labels say which policy
-// decides, so that all clusters read the same; a residency binds if any export has the labels
+// decides, so that all clusters read the same; a residency binds if any export has or keeps the labels
 // (fail closed). A policy that asks for a residency alone decides nothing else.
 func Rule(policies []*federation.Policy, svc federation.ServiceName, exports []federation.Export) Ruling {
 	var out Ruling
@@ -36,7 +36,7 @@ func Rule(policies []*federation.Policy, svc federation.ServiceName, exports []f
 		if p.Active.IsSet() && slices.Contains(p.Targets, svc) {
 			out.Active = Binding(out.Active, p)
 		}
-		if asks && reaches(p, svc, exports, mayHave) {
+		if asks && (reaches(p, svc, exports, mayHave) || keptFor(p, svc, exports)) {
 			out.Residencies = append(out.Residencies, table.BoundResidency{Policy: p.ID, Residency: p.Residency})
 		}
 	}

@@ -19,6 +19,8 @@ type exportValue struct {
 	Created int64 `json:"created,omitempty"`
 	// Labels are at most federation.MaxExportLabels.
 	Labels map[string]string `json:"labels"`
+	// KeptLabels are at most federation.MaxKeptLabels.
+	KeptLabels []federation.KeptLabels `json:"keptLabels"`
 	// Residency is a residencyValue, read as that of a policy; null is none.
 	Residency json.RawMessage `json:"residency"`
 	serviceValue
@@ -34,7 +36,7 @@ type portValue struct {
 
 func exportToValue(e federation.Export) exportValue {
 	v := exportValue{header: header{schemaVersion}, Order: e.Order, Ports: []portValue{}, EarlyData: e.EarlyData, Headless: e.Headless, Labels: e.Labels, Residency: exportResidencyToValue(e.Residency, e.Fence)}
-	v.serviceValue = serviceToValue(e)
+	v.serviceValue, v.KeptLabels = serviceToValue(e), e.KeptLabels
 	v.setAudience(e.Audience)
 	if !e.Created.IsZero() {
 		v.Created = e.Created.Unix()
@@ -62,6 +64,7 @@ func DecodeExport(r Ref, data []byte) (federation.Export, error) {
 	e := federation.Export{
 		Cluster: r.Cluster, Service: federation.ServiceName{Namespace: r.Namespace, Name: r.Name},
 		Order: v.Order, EarlyData: v.EarlyData, Headless: v.Headless, Labels: v.Labels,
+		KeptLabels: v.KeptLabels[:min(len(v.KeptLabels), federation.MaxKeptLabels)],
 	}
 	e.Residency, e.Fence = readExportResidency(v.Residency)
 	if e.Residency.MaxPolicyAge > 0 { // no export of this version has one, and tables count its age for policies alone
