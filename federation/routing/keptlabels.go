@@ -9,7 +9,7 @@ import (
 
 // KeepLabels returns the KeptLabels for own, a cluster's next export of a service, given the exports in the store.
 // It has the selector of each residency policy that binds the service by the labels of another export. Such an entry
-// ends when that export drops the labels, but not when it goes.
+// ends when that export drops the labels. If it goes, the entry stays until own has the labels itself, and a new export copies it.
 func KeepLabels(policies []*federation.Policy, own *federation.Export, exports []federation.Export) (out []federation.KeptLabels) {
 	keep := func(k federation.KeptLabels) {
 		same := func(o federation.KeptLabels) bool { return maps.Equal(o.Labels, k.Labels) }
@@ -18,19 +18,23 @@ func KeepLabels(policies []*federation.Policy, own *federation.Export, exports [
 		}
 	}
 	others := slices.DeleteFunc(slices.Clone(exports), func(e federation.Export) bool { return e.Cluster == own.Cluster })
+	published := len(others) < len(exports)
+	for i := range exports {
+		if published && exports[i].Cluster != own.Cluster {
+			continue
+		}
+		for _, k := range exports[i].KeptLabels {
+			if k.Cluster != own.Cluster && !slices.ContainsFunc(others, func(e federation.Export) bool { return e.Cluster == k.Cluster }) {
+				keep(k)
+			}
+		}
+	}
 	for _, p := range policies {
 		if p.Scope != federation.ScopeLabels || p.ID.Namespace != own.Service.Namespace || !p.Residency.Asks() {
 			continue
 		}
 		if i := slices.IndexFunc(others, func(e federation.Export) bool { return mayHave(e.Labels, p.Labels) }); i >= 0 {
 			keep(federation.KeptLabels{Cluster: others[i].Cluster, Labels: p.Labels})
-		}
-	}
-	for i := range exports {
-		for _, k := range exports[i].KeptLabels {
-			if k.Cluster != own.Cluster && !slices.ContainsFunc(others, func(e federation.Export) bool { return e.Cluster == k.Cluster }) {
-				keep(k)
-			}
 		}
 	}
 	return out

@@ -25,6 +25,8 @@ func TestAResidencyByLabelHoldsWhileAnyExportRemains(t *testing.T) {
 		{cluster: "a", labels: personal, binds: true},
 		{cluster: "a", goes: true, binds: true},
 		{cluster: "c", binds: true},
+		{cluster: "b", labels: personal, binds: true},
+		{cluster: "b", binds: true}, // one cluster cannot end another's copy
 		{cluster: "b", goes: true, binds: true},
 		{cluster: "c", labels: personal, binds: true},
 		{cluster: "c"},
