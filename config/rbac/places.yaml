@@ -15,7 +15,7 @@ spec:
   matchConstraints:
     resourceRules:
       - {apiGroups: [multicluster.x-k8s.io], apiVersions: ["*"], operations: [CREATE, UPDATE], resources: [serviceexports]}
-      - {apiGroups: [federation.causeway.dev], apiVersions: ["*"], operations: [CREATE, UPDATE], resources: [routingpolicies]}
+      - {apiGroups: [federation.causeway.dev], apiVersions: ["*"], operations: [CREATE, UPDATE], resources: [routingpolicies, meshfederations]}
   matchConditions:
     - name: checked
       expression: object.metadata.?annotations[?'federation.causeway.dev/skip-validation'].orValue('') != 'true'
@@ -26,6 +26,7 @@ spec:
     - name: denied_regions
       expression: >-
         [dyn(object), dyn(oldObject)].map(o, o == null ? [] : o.kind == 'RoutingPolicy' ? o.?spec.?residency.?deniedRegions.orValue([]) :
+        o.kind == 'MeshFederation' ? o.?spec.?defaults.?residency.?deniedRegions.orValue([]) :
         o.metadata.?annotations[?'federation.causeway.dev/denied-regions'].orValue('').split(',').map(name, name.trim()))
     - name: known_regions
       expression: variables.members.filter(m, has(m.region)).map(m, m.region)
@@ -42,6 +43,7 @@ spec:
     - name: denied_jurisdictions
       expression: >-
         [dyn(object), dyn(oldObject)].map(o, o == null ? [] : o.kind == 'RoutingPolicy' ? o.?spec.?residency.?deniedJurisdictions.orValue([]) :
+        o.kind == 'MeshFederation' ? o.?spec.?defaults.?residency.?deniedJurisdictions.orValue([]) :
         o.metadata.?annotations[?'federation.causeway.dev/denied-jurisdictions'].orValue('').split(',').map(name, name.trim()))
     - name: known_jurisdictions
       expression: variables.members.filter(m, has(m.jurisdiction)).map(m, m.jurisdiction)

@@ -1,10 +1,12 @@
 package export
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	mcs "sigs.k8s.io/mcs-api/pkg/apis/v1beta1"
 
@@ -89,6 +91,12 @@ func TestADeniedPlaceWithoutAMemberIsRefused(t *testing.T) {
 		if err := apply(c.object); err != nil {
 			t.Errorf("case %d with the override: %v", i, err)
 		}
+	}
+
+	typo := client.RawPatch(types.MergePatchType, []byte(`{"spec": {"authority": {"locations": [{"cluster": "a", "region": "us-east"}]},
+		"defaults": {"residency": {"deniedRegions": ["us-wset"]}}}}`))
+	if err := kube.Patch(t.Context(), &api.MeshFederation{Name: "prod"}, typo); !strings.Contains(fmt.Sprint(err), `did you mean "us-west"?`) {
+		t.Errorf("in the federation's defaults: %v", err)
 	}
 
 	t.Log("A name that the policy already has blocks no edit.")

@@ -78,7 +78,7 @@ const (
 
 	// AnnotationDeniedJurisdictions is as AnnotationDeniedRegions.
 	AnnotationDeniedJurisdictions = GroupName + "/denied-jurisdictions"
-	// AnnotationSkipValidation, set to "true", exempts a ServiceExport or a RoutingPolicy from the admission policies on places.
+	// AnnotationSkipValidation, set to "true", exempts an object from the admission policies on places.
 	AnnotationSkipValidation = GroupName + "/skip-validation"
 
 	// AnnotationRolloutHold, on a RoutingPolicy, with the value "true", lets no further

@@ -18,7 +18,7 @@ resources:
       health-check-service, health-check-interval, skip-validation]
     labels: [health-path]
   - {group: "", version: v1, resource: services, annotations: [import, name-gateways], labels: [gateway-instance, gateway-ports]}
-  - {group: federation.causeway.dev, version: v1alpha1, resource: meshfederations, annotations: [found, allow-uninstall], labels: []}
+  - {group: federation.causeway.dev, version: v1alpha1, resource: meshfederations, annotations: [found, allow-uninstall, skip-validation], labels: []}
   - {group: federation.causeway.dev, version: v1alpha1, resource: routingpolicies, annotations: [rollout-hold, rollout-undo, holds-request, skip-validation], labels: []}
   - {group: federation.causeway.dev, version: v1alpha1, resource: failoverdrills, annotations: [drill-run, drill-abort], labels: []}
   - {group: federation.causeway.dev, version: v1alpha1, resource: accesspolicies, annotations: [], labels: []}

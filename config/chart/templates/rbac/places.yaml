@@ -12,7 +12,7 @@ spec:
   matchConstraints:
     resourceRules:
       - {apiGroups: [multicluster.x-k8s.io], apiVersions: ["*"], operations: [CREATE, UPDATE], resources: [serviceexports]}
-      - {apiGroups: [federation.causeway.dev], apiVersions: ["*"], operations: [CREATE, UPDATE], resources: [routingpolicies]}
+      - {apiGroups: [federation.causeway.dev], apiVersions: ["*"], operations: [CREATE, UPDATE], resources: [routingpolicies, meshfederations]}
   matchConditions:
     - name: checked
       expression: object.metadata.?annotations[?'federation.causeway.dev/skip-validation'].orValue('') != 'true'
@@ -24,6 +24,7 @@ spec:
     - name: denied_{{ . }}s
       expression: >-
         [dyn(object), dyn(oldObject)].map(o, o == null ? [] : o.kind == 'RoutingPolicy' ? o.?spec.?residency.?denied{{ title . }}s.orValue([]) :
+        o.kind == 'MeshFederation' ? o.?spec.?defaults.?residency.?denied{{ title . }}s.orValue([]) :
         o.metadata.?annotations[?'federation.causeway.dev/denied-{{ . }}s'].orValue('').split(',').map(name, name.trim()))
     - name: known_{{ . }}s
       expression: variables.members.filter(m, has(m.{{ . }})).map(m, m.{{ . }})
