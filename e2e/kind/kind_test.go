@@ -58,6 +58,7 @@ func TestCauseway(t *testing.T) {
 		{"AnImportWithoutPodsRefusesConnections", withoutPods},
 		{"HTTPRequestsAreBalancedUnchangedAndBounded", httpRequests},
 		{"AnAccessPolicyTellsNamespacesApart", accessPolicy},
+		{"AResidencyFailsClosed", residencyFailsClosed},
 		{"TheSampleDrillPassesAndAPodSeesTheSame", sampleDrill},
 		{"DrillsOfEveryFaultPass", everyFault},
 		{"PlanSimulateAndExplainAnswer", predictions},
