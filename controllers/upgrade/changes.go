@@ -9,6 +9,7 @@ import (
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/federation/version"
 )
 
@@ -25,6 +26,10 @@ type Values struct {
 	PolicyStore struct {
 		UnsignedValues string `json:"unsignedValues"`
 	} `json:"policyStore"`
+	IssuerRef api.IssuerReference `json:"issuerRef"`
+	Admin     struct {
+		LoopbackOnly bool `json:"loopbackOnly"`
+	} `json:"admin"`
 }
 
 // Change is an object or a chart value whose behaviour this version alters.
@@ -48,7 +53,8 @@ func Find(ctx context.Context, kube client.Client, from Installed, values Values
 	unsigned, unsignedErr := unsignedValues(ctx, kube, values)
 	metrics, metricsErr := removedMetrics(ctx, kube)
 	exports, exportsErr := restrictedExports(ctx, kube, from.namespace)
-	return slices.Concat(fullHandshakes(values), unsigned, metrics, exports), errors.Join(unsignedErr, metricsErr, exportsErr)
+	issuer, issuerErr := issuerKind(ctx, kube, values)
+	return slices.Concat(fullHandshakes(values), unsigned, issuer, adminRoutes(from, values), metrics, exports), errors.Join(unsignedErr, issuerErr, metricsErr, exportsErr)
 }
 
 // String is a YAML stream for `kubectl apply`: a comment for each change, and its manifest.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/Masterminds/semver/v3"
 	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/causeway-mesh/causeway/federation/version"
@@ -30,6 +31,8 @@ type Installed struct {
 	pending   bool
 	schema    int
 	namespace string
+	// openRoutes says that the operators serve their JSON routes on their pods' addresses.
+	openRoutes bool
 }
 
 // ReadInstalled finds the release of the operators' Deployment. A user may give images and charts any name, so
@@ -46,6 +49,7 @@ func ReadInstalled(ctx context.Context, kube client.Reader, namespace string) (I
 	schema, _ := strconv.Atoi(pod.Annotations[annotationSchema]) // the first releases have none
 	out := Installed{release: numbered(operators.Labels[labelVersion]), pending: schema <= version.Latest().Schema, schema: schema, namespace: namespace}
 	for _, container := range pod.Spec.Containers {
+		out.openRoutes = out.openRoutes || container.Name == "operator" && !slices.Contains(container.Env, corev1.EnvVar{Name: "CAUSEWAY_ADMIN_LOOPBACK_ONLY", Value: "true"})
 		image, _, _ := strings.Cut(container.Image, "@")
 		_, tag, _ := strings.Cut(image, operatorName+":")
 		if r, known := version.AtCommit(tag); known {

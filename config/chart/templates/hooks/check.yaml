@@ -1,6 +1,6 @@
 {{- /* `helm upgrade --reuse-values` from a chart without the key has no hooks.checkUpgrade. */}}
 {{- if ne (toString .Values.hooks.checkUpgrade) "false" }}
-{{- $values := dict "gateway" (pick .Values.gateway "extraArgs") "meshFederation" (pick .Values.meshFederation "create") "policyStore" (pick .Values.policyStore "unsignedValues") }}
+{{- $values := dict "gateway" (pick .Values.gateway "extraArgs") "meshFederation" (pick .Values.meshFederation "create") "policyStore" (pick .Values.policyStore "unsignedValues") "issuerRef" .Values.issuerRef "admin" (.Values.admin | default dict) }}
 {{- $flags := list (print "--values=" (toJson $values) | toJson) (print "--accept-changes-since=" (.Values.hooks.acceptChangesSince | default "") | toJson) }}
 {{- $hook := dict "root" . "hook" "pre-upgrade" "command" "check-upgrade" "seconds" 120 "weight" -5 "flags" $flags }}
 {{- $annotations := include "causeway.hookAnnotations" (dict "root" . "hook" $hook.hook "weight" -10) }}
