@@ -94,7 +94,7 @@ func (s *scene) federate(name, cluster string) *api.MeshFederation {
 	f := &api.MeshFederation{ObjectMeta: metav1.ObjectMeta{Name: name}, Spec: api.MeshFederationSpec{
 		Federation: controllertest.Federation, Cluster: api.ClusterIdentity{Name: cluster, Region: api.RegionName(cluster)}, TrustDomain: "mesh.example.org",
 		PolicyStore: api.PolicyStore{Endpoints: []api.StoreEndpoint{api.StoreEndpoint(s.store.Endpoint())}, TLSSecretRef: api.SecretReference{Name: "store"}},
-		IssuerRef:   api.IssuerReference{Name: "causeway"},
+		IssuerRef:   api.IssuerReference{Name: "causeway", Kind: "ClusterIssuer"},
 	}}
 	s.create(f)
 	return f

@@ -32,7 +32,7 @@ func (i *installFlags) addTimeout(p *pflag.FlagSet, fallback time.Duration) {
 func (i *installFlags) addChart(p *pflag.FlagSet, o *install.ChartOptions) {
 	p.Lookup("timeout").Usage += "; unless given, as much longer as gateway.peerWaitSeconds needs"
 	p.BoolVar(&i.dryRun, "dry-run", false, "run the checks and change nothing; with -o yaml, print the objects")
-	p.StringVar(&o.ImageRepository, "image-repository", "", "prefix of the images causeway-operator and causeway-gateway, such as registry.example.org/causeway")
+	p.StringVar(&o.ImageRepository, "image-repository", "", "prefix of the images causeway-operator and causeway-gateway, such as registry.example.org/causeway; a new installation needs it")
 	p.StringVar(&o.ImageTag, "image-tag", "", "tag of the images (default: the version of this program)")
 	p.StringArrayVarP(&o.Overrides.Files, "values", "f", nil, "YAML file with chart values, as for helm; can be repeated")
 	p.StringArrayVar(&o.Overrides.Set, "set", nil, "chart values as key=value, as for helm; can be repeated")
@@ -79,10 +79,6 @@ func (f *flags) contextName() string {
 
 // carryOut applies a plan and prints done, or with --dry-run prints the plan.
 func (i *installFlags) carryOut(ctx context.Context, cluster *install.Cluster, plan *install.Plan, done string) error {
-	if plan.HasDefaultRepository() {
-		warn("warning: without --image-repository, nodes pull from docker.io/%s, a public namespace that is not this project's. "+
-			"Unless you have loaded the images into the nodes, push them to a registry of yours (`make push-images`) and name it", plan.Repository())
-	}
 	if i.dryRun {
 		return i.printPlan(plan)
 	}

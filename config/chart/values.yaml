@@ -5,8 +5,8 @@
 enabled: true
 
 image:
-  # Prefix of the images <repository>/causeway-operator and <repository>/causeway-gateway.
-  repository: causeway
+  # Prefix of the images <repository>/causeway-operator and <repository>/causeway-gateway. Required: there is no public registry.
+  repository: ""
   # Tag of both images. Empty: the chart's appVersion.
   tag: ""
   digests:
@@ -83,8 +83,8 @@ issuer:
 issuerRef:
   # cert-manager issuer of the operator's and the gateways' certificates. Required unless issuer.create is true.
   name: ""
-  # Issuer (in causeway-system) or ClusterIssuer, or the kind of an external issuer.
-  kind: ClusterIssuer
+  # Issuer (in causeway-system), the kind of an external issuer, or ClusterIssuer, from which every namespace can get a mesh certificate.
+  kind: Issuer
   # The issuer's API group.
   group: cert-manager.io
 # Members to contact before the policy store has been read, and further addresses of the built-in store while it is lost. Each has `cluster` and `addresses`; one in another trust domain also has `trustDomain` and `bundle` (PEM).
@@ -278,8 +278,8 @@ drills:
   faultMeans: []
 
 admin:
-  # Whether operators and gateways serve only health and metrics on their pods' addresses. Their JSON routes then need a port-forward, so that RBAC decides who reads them; causewayctl makes one by itself. Leave it off while you use an older causewayctl.
-  loopbackOnly: false
+  # Whether operators and gateways serve only health and metrics on their pods' addresses. Their JSON routes then need a port-forward, so that RBAC decides who reads them; causewayctl makes one by itself. Turn it off under a sandboxed runtime such as gVisor, whose port-forward does not reach loopback.
+  loopbackOnly: true
 
 networkPolicy:
   # Whether to restrict who may connect to operators, gateways and DNS servers. Needs a network plugin that enforces NetworkPolicy.

@@ -10,9 +10,9 @@ resources:
   - ../operator
   - ../gateway
   - ../dns
-# Another version or registry: `kustomize edit set image`, or entries here.
+# There is no public registry, and no image has this digest. Give yours as newName and newTag, here or in an overlay.
 images:
   - name: causeway/causeway-operator
-    newTag: dev
+    digest: sha256:0000000000000000000000000000000000000000000000000000000000000000
   - name: causeway/causeway-gateway
-    newTag: dev
+    digest: sha256:0000000000000000000000000000000000000000000000000000000000000000

@@ -88,6 +88,8 @@ spec:
               valueFrom: {fieldRef: {fieldPath: status.podIP}}
             - name: GOMEMLIMIT
               value: "483183820"
+            - name: CAUSEWAY_ADMIN_LOOPBACK_ONLY
+              value: "true"
             - name: CAUSEWAY_PEER_WAIT
               value: 180s
             - name: CAUSEWAY_MAX_SHUTDOWN_DELAY

@@ -82,6 +82,8 @@ spec:
               valueFrom: {fieldRef: {fieldPath: status.podIP}}
             - name: GOMEMLIMIT
               value: "241591910"
+            - name: CAUSEWAY_ADMIN_LOOPBACK_ONLY
+              value: "true"
           ports:
             - {name: feed, containerPort: 15010}
             - {name: gossip, containerPort: 15011}

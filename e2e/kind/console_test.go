@@ -21,7 +21,7 @@ import (
 	"github.com/causeway-mesh/causeway/e2e/kind"
 )
 
-// adminPorts holds the guide's admin.loopbackOnly to its promise, as Helm and as kustomize set it.
+// adminPorts holds the default admin.loopbackOnly to its promise, under Helm and under kustomize.
 func adminPorts(t *testing.T) {
 	c := newCase(t, "admin")
 	for _, cluster := range []string{lost, consumer} {

@@ -94,7 +94,7 @@ func closeWorkers(t *testing.T) {
 
 // federateBehindFirewall makes the consumer an author too, so that its commands preview a drain.
 func federateBehindFirewall(t *testing.T) {
-	federate(t, []string{consumer}, "--image-repository", "causeway")
+	federate(t, []string{consumer})
 	for _, cluster := range []string{lost, consumer} {
 		shop(t).start(cluster, kind.Pod{Name: "checkout", App: "checkout"})
 		shop(t).apply(cluster, service("checkout", fmt.Sprintf(httpSpec, "checkout")))

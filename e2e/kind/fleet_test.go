@@ -117,7 +117,7 @@ func (f *fleet) flux(ctx context.Context, cluster, name, manifests string, wait 
 
 // install applies a commit's chart in a cluster. With a wait, it also waits until kstatus finds every object current.
 func (f *fleet) install(ctx context.Context, cluster string, c commit, wait time.Duration) (changed string, err error) {
-	args := []string{"causeway", c.chart, "--set-string=image.tag=" + c.tag, "--set=gateway.expose.type=NodePort,dns.replicas=1", fmt.Sprint("--set=hooks.crds=", !c.keepCRDs)}
+	args := []string{"causeway", c.chart, "--set-string=image.tag=" + c.tag, "--set=image.repository=causeway,gateway.expose.type=NodePort,dns.replicas=1", fmt.Sprint("--set=hooks.crds=", !c.keepCRDs)}
 	for i, name := range []string{"federation.yaml", "reference.yaml", "clusters/" + cluster + ".yaml"} {
 		path := filepath.Join(f.dir, fmt.Sprint(cluster, i))
 		if err := os.WriteFile(path, []byte(c.files[name]), 0o600); err != nil {

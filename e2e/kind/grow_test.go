@@ -32,7 +32,7 @@ func oneMember(t *testing.T) {
 		_, labelled := lab.Kubectl(ctx, cluster, "label", "nodes", "--all", "--overwrite", "topology.kubernetes.io/region="+cluster)
 		return errors.Join(left, labelled, lab.SupplyVolume(ctx, cluster), lab.SetFirewall(ctx, cluster, false))
 	})
-	options := []string{"--expose", "NodePort", "--image-tag", env("IMAGE_TAG"), "--set", "dns.enabled=false"}
+	options := []string{"--expose", "NodePort", "--image-repository", "causeway", "--image-tag", env("IMAGE_TAG"), "--set", "dns.enabled=false"}
 	ctl(t, lost, "init --federation demo", options...)
 	for _, cluster := range []string{backup, consumer} {
 		ctlReading(cluster, ctl(t, lost, "token create --cluster "+cluster)).With(options...).Run(t, "join -")

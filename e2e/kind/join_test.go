@@ -144,7 +144,7 @@ func repeatCommands(t *testing.T) {
 func usedToken(t *testing.T) {
 	ctl(t, consumer, "leave")
 	nothingLeft(t, consumer)
-	ctlIn(consumer).Fails(t, "join --expose NodePort "+savedToken(), "TokenUsed")
+	ctlIn(consumer).Fails(t, "join --expose NodePort --image-repository causeway "+savedToken(), "TokenUsed")
 	nothingLeft(t, consumer)
 }
 

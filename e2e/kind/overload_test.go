@@ -47,7 +47,7 @@ func (s *overloadStory) play(t *testing.T) {
 func (s *overloadStory) install(t *testing.T) {
 	federate(t, []string{backup})
 	ctlReading(consumer, ctl(t, lost, "token create --cluster "+consumer)).With("--image-tag", env("IMAGE_TAG"),
-		"--set", "gateway.resources.requests.cpu="+floodedCPU, "--set", "gateway.resources.limits.cpu="+floodedCPU).Run(t, "join - --expose NodePort --set gateway.autoscaling.enabled=true")
+		"--set", "gateway.resources.requests.cpu="+floodedCPU, "--set", "gateway.resources.limits.cpu="+floodedCPU).Run(t, "join - --image-repository causeway --expose NodePort --set gateway.autoscaling.enabled=true")
 	for _, name := range []string{"flood", "quiet"} {
 		for _, cluster := range []string{lost, backup} {
 			shop(t).start(cluster, kind.Pod{Name: name, App: name})

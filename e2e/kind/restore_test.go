@@ -54,7 +54,7 @@ func (restoreStory) found(t *testing.T) {
 	inEveryCluster(t, func(cluster string) error {
 		return errors.Join(emptied(ctx, cluster), lab.StartCheckout(ctx, cluster))
 	})
-	options := []string{"--expose", "NodePort", "--image-tag", env("IMAGE_TAG"), "--set", "dns.enabled=false"}
+	options := []string{"--expose", "NodePort", "--image-repository", "causeway", "--image-tag", env("IMAGE_TAG"), "--set", "dns.enabled=false"}
 	ctl(t, lost, "init --federation demo", options...)
 	ctlReading(consumer, ctl(t, lost, "token create --cluster "+consumer)).With(options...).Run(t, "join -")
 	shop(t).export(consumer, "accounts", fmt.Sprintf(tcpSpec, "checkout"))

@@ -53,7 +53,7 @@ func federate(t *testing.T, members []string, options ...string) {
 	if err := lab.SupplyVolume(ctx, lost); err != nil {
 		t.Fatal(err)
 	}
-	options = append(options, "--expose", "NodePort", "--image-tag", env("IMAGE_TAG"))
+	options = append(options, "--expose", "NodePort", "--image-repository", "causeway", "--image-tag", env("IMAGE_TAG"))
 	ctl(t, lost, "init --federation demo", options...)
 	for _, cluster := range members {
 		ctlReading(cluster, ctl(t, lost, "token create --cluster "+cluster)).With(options...).Run(t, "join -")

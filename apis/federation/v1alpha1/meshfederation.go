@@ -392,10 +392,10 @@ type IssuerReference struct {
 	// +kubebuilder:validation:MaxLength=253
 	Name string `json:"name"`
 
-	// kind is ClusterIssuer, the default, or Issuer (in causeway-system), or the kind of an
-	// external issuer.
+	// kind is Issuer (in causeway-system), the kind of an external issuer, or ClusterIssuer, from
+	// which every namespace can get a mesh certificate.
 	// +optional
-	// +kubebuilder:default=ClusterIssuer
+	// +kubebuilder:default=Issuer
 	// +kubebuilder:validation:MaxLength=63
 	Kind string `json:"kind,omitempty"`
 

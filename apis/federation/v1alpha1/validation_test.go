@@ -57,7 +57,7 @@ func TestGoodObjectsAreTakenWithDefaults(t *testing.T) {
 	if err := kube.Create(t.Context(), f); err != nil {
 		t.Fatal(err)
 	}
-	if f.Spec.Gateway.Port != 15443 || f.Spec.IssuerRef.Kind != "ClusterIssuer" || f.Spec.Identity.Duration.Hours() != 24 {
+	if f.Spec.Gateway.Port != 15443 || f.Spec.IssuerRef.Kind != "Issuer" || f.Spec.Identity.Duration.Hours() != 24 {
 		t.Errorf("defaults: %+v", f.Spec)
 	}
 	p := routingPolicy()

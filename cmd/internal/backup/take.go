@@ -49,7 +49,7 @@ func Take(ctx context.Context, kube client.Client, installed release.Release, f 
 	if r := trust.Rotation; !r.Phase.Ended() {
 		return nil, fmt.Errorf("a rotation (%s) is under way, and would outdate the backup: wait until `causewayctl trust status` shows it as done", r.Kind)
 	}
-	b := &Backup{Format: format, Taken: time.Now().UTC(), Version: installed.Version, Federation: f.Spec.Federation, Values: installed.Values}
+	b := &Backup{Format: format, Taken: time.Now().UTC(), Version: installed.Version, Federation: f.Spec.Federation, Values: installed.Pinned()}
 	if err := errors.Join(b.takeSpec(ctx, kube, f), b.takeMembers(ctx, kube, f)); err != nil {
 		return nil, err
 	}

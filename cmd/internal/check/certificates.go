@@ -41,7 +41,7 @@ func (j judge) issuer() Result {
 		return issuer.unread(j.Issuers.Err)
 	case len(j.Issuers.Value) == 0:
 		return issuer.fail("%s does not exist", name).
-			fix("Create it, or correct spec.issuerRef. Its kind defaults to ClusterIssuer, and an Issuer must be in namespace %s.", j.Namespace)
+			fix("Create it, or correct spec.issuerRef. Its kind defaults to Issuer, which must be in namespace %s.", j.Namespace)
 	case !j.Issuers.Value[0].Ready:
 		return issuer.fail("%s is not ready: %s", name, cmp.Or(j.Issuers.Value[0].Message, "cert-manager has not processed it")).
 			fix("Repair the issuer, and make sure that cert-manager's pods run.")

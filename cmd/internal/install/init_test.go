@@ -1,6 +1,7 @@
 package install_test
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"testing"
@@ -31,6 +32,7 @@ func (c *cluster) initWith(amend func(*install.InitOptions)) func(*install.Clust
 	if amend != nil {
 		amend(&o)
 	}
+	o.ImageRepository = cmp.Or(o.ImageRepository, "causeway")
 	return func(run *install.Cluster) (*install.Plan, error) { return run.PlanInit(c.Context(), o) }
 }
 
@@ -92,11 +94,8 @@ func TestADryRunPrintsTheObjectsAndChangesNothing(t *testing.T) {
 	if strings.Contains(text, "helm.sh/hook") {
 		t.Error("it has a hook, which would remove the cluster from its federation if it were applied")
 	}
-	named, err := c.initWith(func(o *install.InitOptions) { o.ImageRepository = "causeway" })(c.as("v1.2.3"))
-	c.must(err)
-	if !plan.HasDefaultRepository() || named.HasDefaultRepository() {
-		t.Error("only a repository that the user has not named is the default")
-	}
+	_, err = c.as("v1.2.3").PlanInit(t.Context(), install.InitOptions{Federation: "prod", Context: "us-east", DNS: install.DNSSkip})
+	c.wantError(err, "image.repository is missing", "--image-repository")
 	c.wantNothingLeft()
 }
 

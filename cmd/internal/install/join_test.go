@@ -38,6 +38,7 @@ func (c *cluster) joinWith(token jointoken.Token, amend func(*install.Options)) 
 	if amend != nil {
 		amend(&o)
 	}
+	o.ImageRepository = "causeway"
 	return func(run *install.Cluster) (*install.Plan, error) { return run.PlanJoin(c.Context(), token, o) }
 }
 

@@ -71,9 +71,6 @@ func (p *Plan) YAML() (string, error) {
 // Repository is the prefix of the images.
 func (p *Plan) Repository() string { return p.all.Text("image.repository") }
 
-// HasDefaultRepository reports whether the user has never chosen where the images come from.
-func (p *Plan) HasDefaultRepository() bool { return p.values.Text("image.repository") == "" }
-
 // Founds reports whether the plan's objects would found a federation in any empty cluster.
 func (p *Plan) Founds() bool {
 	return p.all.Bool("store.enabled") && !p.all.Bool("store.join") &&
@@ -162,7 +159,6 @@ func sameMember(before, after release.Values) error {
 func firstValues(given release.Values, nodes topology) release.Values {
 	values := release.Values{}
 	values.Set("issuer.create", given.Text("issuerRef.name") == "")
-	values.Set("admin.loopbackOnly", true)
 	values.Set("cluster.zone", nodes.zone())
 	return values
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	certmanager "github.com/cert-manager/cert-manager/pkg/apis/certmanager/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -103,6 +104,9 @@ func (c *Cluster) restoredValues(ctx context.Context, b *backup.Backup, given re
 			"check --context, or confirm that with --region %[2]s", strings.Join(nodes.regions, ", "), region))
 	}
 	values := release.Values{}.With(b.Values)
+	if values.Text("issuerRef.name") != "" && values.Text("issuerRef.kind") == "" {
+		values.Set("issuerRef.kind", certmanager.ClusterIssuerKind) // only backups up to 0.9.0 lack it, and that was the default
+	}
 	values.Set("cluster.zone", nodes.zone())
 	values.Set("store.members", list()) // learners of the lost store
 	if b.Version != c.version {

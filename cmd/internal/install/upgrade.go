@@ -40,6 +40,7 @@ func (c *Cluster) PlanUpgrade(ctx context.Context, o UpgradeOptions) (*Plan, err
 	case previous.Removing:
 		return nil, errRemoving
 	}
+	previous.Values = previous.Pinned()
 	from, changes, err := c.checkUpgrade(ctx, previous, given, o.Force)
 	if err != nil {
 		return nil, err
@@ -106,6 +107,7 @@ func (c *Cluster) checkUpgrade(ctx context.Context, previous *release.Release, g
 func (c *Cluster) valuesAfter(ctx context.Context, previous *release.Release, given release.Values) (upgrade.Values, error) {
 	var out upgrade.Values
 	if previous == nil {
+		out.Admin.LoopbackOnly = true // as in the kustomize bases
 		var gateways appsv1.StatefulSet
 		_, err := c.exists(ctx, client.ObjectKey{Namespace: namespace, Name: "causeway-gateway"}, &gateways)
 		for _, container := range gateways.Spec.Template.Spec.Containers {
@@ -113,7 +115,7 @@ func (c *Cluster) valuesAfter(ctx context.Context, previous *release.Release, gi
 		}
 		return out, err
 	}
-	all, err := previous.Values.With(given).WithDefaults()
+	all, err := previous.Pinned().With(given).WithDefaults()
 	if err != nil {
 		return out, err
 	}

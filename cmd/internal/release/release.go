@@ -50,6 +50,19 @@ type Release struct {
 	owner *helmRelease
 }
 
+// Pinned returns Values with the repository of the images and the kind of the user's issuer, also where those are the
+// defaults of the installed chart. Another chart's defaults then change neither.
+func (r Release) Pinned() Values {
+	pins := Values{}
+	if repository := r.effective.Text("image.repository"); repository != "" {
+		pins.Set("image.repository", repository)
+	}
+	if r.effective.Text("issuerRef.name") != "" {
+		pins.Set("issuerRef.kind", r.effective.Text("issuerRef.kind"))
+	}
+	return pins.With(r.Values)
+}
+
 // Client manages the release in one cluster.
 type Client struct {
 	config  *rest.Config

@@ -134,7 +134,7 @@ func (c *cluster) install(founder bool) (err error) {
 	v := release.Values{}
 	for path, value := range map[string]any{
 		"federation.name": controllertest.Federation, "cluster.name": string(c.name), "cluster.region": string(c.name),
-		"trustDomain": trustDomain, "issuerRef.name": "none", "dns.enabled": false,
+		"trustDomain": trustDomain, "image.repository": "causeway", "issuerRef.name": "none", "dns.enabled": false,
 		"gateway.expose.type": "None", "gateway.expose.addresses": []any{c.gateways[0], c.gateways[1]},
 	} {
 		v.Set(path, value)

@@ -1176,10 +1176,10 @@ spec:
                     maxLength: 253
                     type: string
                   kind:
-                    default: ClusterIssuer
+                    default: Issuer
                     description: |-
-                      kind is ClusterIssuer, the default, or Issuer (in causeway-system), or the kind of an
-                      external issuer.
+                      kind is Issuer (in causeway-system), the kind of an external issuer, or ClusterIssuer, from
+                      which every namespace can get a mesh certificate.
                     maxLength: 63
                     type: string
                   name:

@@ -21,6 +21,9 @@ and what to do. templates/faults.yaml fails with all of them at once.
 {{- if eq (toString .Values.enabled) "false" }}
 enabled is false, and the chart is installed all the same: give the umbrella chart's dependency `condition: causeway.enabled`, or remove the value
 {{- end }}
+{{- if not .Values.image.repository }}
+image.repository is missing: push the images to a registry of yours with `make push-images`, and name it with --set image.repository, or causewayctl's --image-repository
+{{- end }}
 {{- if ne .Release.Namespace "causeway-system" }}
 the namespace is {{ .Release.Namespace }}: Causeway runs in causeway-system only; run helm with --namespace causeway-system --create-namespace
 {{- end }}

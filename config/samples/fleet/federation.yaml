@@ -7,4 +7,3 @@ federation:
     - {name: us-west, revision: 1, region: us-west, jurisdiction: US, author: true, voter: true, secretHash: HASH_OF_us-west}
     - {name: eu-west, revision: 1, region: eu-west, jurisdiction: EU, author: true, voter: true, secretHash: HASH_OF_eu-west}
 issuer: {create: true}
-admin: {loopbackOnly: true}

@@ -160,7 +160,7 @@ func (c *cluster) install(args ...string) string {
 		} else if strings.Contains(line, "recorded the federation's reference") {
 			c.localizeStore()
 		}
-	}, append(args, "--expose=None", "--set=dns.enabled=false", "--set=gateway.replicas=1")...)
+	}, append(args, "--image-repository=causeway", "--expose=None", "--set=dns.enabled=false", "--set=gateway.replicas=1")...)
 	c.must(err)
 	return out
 }

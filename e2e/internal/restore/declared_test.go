@@ -30,7 +30,7 @@ import (
 
 // render returns what a GitOps tool would apply for a cluster with these values.
 func (c *cluster) render(name string, values ...string) (objects []*unstructured.Unstructured) {
-	args := append([]string{"init", "--federation=prod", "--cluster=" + name, "--dry-run", "--output=yaml", "--expose=None", "--set=dns.enabled=false,gateway.replicas=1"}, values...)
+	args := append([]string{"init", "--federation=prod", "--cluster=" + name, "--dry-run", "--output=yaml", "--image-repository=causeway", "--expose=None", "--set=dns.enabled=false,gateway.replicas=1"}, values...)
 	for text := range strings.SplitSeq(c.ctl(args...), "\n---\n") {
 		o := &unstructured.Unstructured{}
 		if c.must(yaml.Unmarshal([]byte(text), &o.Object)); o.GetKind() != "" {

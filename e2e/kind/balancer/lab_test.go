@@ -119,7 +119,7 @@ func (w *world) install(t *testing.T, cluster string) {
 	w.kubectl(t, cluster, "label", "namespace", "causeway-system", "pod-security.kubernetes.io/enforce=restricted")
 	w.kubectl(t, cluster, "apply", "-f", filepath.Join(w.out, "certs", cluster+".yaml"), "-f", root+"/config/samples/issuer.yaml", "-f", root+"/config/samples/shop.yaml")
 	must(t, w.Helm(t.Context(), cluster, "install", "causeway", root+"/config/chart", system, "--set-string", "image.tag="+w.tag, "--set",
-		"federation.name=demo,trustDomain=mesh.example.org,issuerRef.name=causeway,issuerRef.kind=Issuer,cluster.name="+cluster+",cluster.region="+cluster,
+		"image.repository=causeway,federation.name=demo,trustDomain=mesh.example.org,issuerRef.name=causeway,issuerRef.kind=Issuer,cluster.name="+cluster+",cluster.region="+cluster,
 		"--set", "policyStore.endpoints={https://"+store+":2379},dns.enabled=false",
 		"--set", "gateway.expose.type=LoadBalancer,gateway.minReadySeconds=0"))
 }

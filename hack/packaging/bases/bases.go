@@ -26,9 +26,10 @@ type base struct {
 	hooks     bool // Helm's annotations are taken out
 }
 
-// plain are the values of the bases: everything but the MeshFederation.
+// plain are the values of the bases: everything but the MeshFederation. Overlays replace the images by these names.
 func plain(extra map[string]any) map[string]any {
 	out := map[string]any{"meshFederation": map[string]any{"create": false}, "certManager": map[string]any{"check": false}}
+	out["image"] = map[string]any{"repository": "causeway"}
 	maps.Copy(out, extra)
 	return out
 }

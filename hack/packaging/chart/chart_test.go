@@ -29,6 +29,7 @@ const dir = "../../../config/chart"
 
 // required is the least that an installation needs.
 const required = `
+image: {repository: causeway}
 federation: {name: demo}
 cluster: {name: eu-west, region: eu-west}
 trustDomain: mesh.example.org

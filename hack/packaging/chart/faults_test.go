@@ -19,6 +19,7 @@ var faults = map[string]struct{ values, want string }{
 	"no cluster name":         {`cluster: {name: ""}`, "cluster.name is missing: set"},
 	"no region":               {`cluster: {region: ""}`, "cluster.region is missing: set"},
 	"no trust domain":         {`trustDomain: ""`, "trustDomain is missing: set"},
+	"no repository":           {`image: {repository: ""}`, "image.repository is missing: push"},
 	"no issuer":               {`issuerRef: {name: ""}`, "issuerRef.name is missing: name"},
 	"two issuers":             {`issuer: {create: true}`, "issuer.create is true and issuerRef.name is set: remove"},
 	"outbound with address":   {`gateway: {expose: {type: Outbound, addresses: [a, b]}}`, "type is Outbound: remove the addresses"},

@@ -10,6 +10,7 @@ import (
 	"sigs.k8s.io/kustomize/api/krusty"
 	"sigs.k8s.io/kustomize/api/types"
 	"sigs.k8s.io/kustomize/kyaml/filesys"
+	"sigs.k8s.io/kustomize/kyaml/resid"
 
 	"github.com/causeway-mesh/causeway/hack/packaging/bases"
 	"github.com/causeway-mesh/causeway/hack/packaging/chart"
@@ -25,7 +26,7 @@ func Kustomize(config, dir string) ([]byte, error) {
 }
 
 // Install is the YAML that installs a version without Helm: config/default with the
-// bases rendered anew for that version.
+// bases rendered anew for that version. Its images must be on the nodes, because no registry has them under these names.
 func Install(config string, c *chart.Chart, version string) (out []byte, err error) {
 	work, err := os.MkdirTemp("", "causeway-install-")
 	if err != nil {
@@ -40,13 +41,13 @@ func Install(config string, c *chart.Chart, version string) (out []byte, err err
 	if err := bases.Write(chart.Stamp(c, version), work); err != nil {
 		return nil, err
 	}
-	if err := setTag(filepath.Join(work, "default", "kustomization.yaml"), version); err != nil {
+	if err := useLoadedImages(filepath.Join(work, "default", "kustomization.yaml"), version); err != nil {
 		return nil, err
 	}
 	return Kustomize(work, "default")
 }
 
-func setTag(path, version string) error {
+func useLoadedImages(path, version string) error {
 	data, err := os.ReadFile(path)
 	if err != nil {
 		return err
@@ -56,8 +57,12 @@ func setTag(path, version string) error {
 		return fmt.Errorf("%s: %w", path, err)
 	}
 	for i := range k.Images {
-		k.Images[i].NewTag = version
+		k.Images[i].NewTag, k.Images[i].Digest = version, ""
 	}
+	k.Patches = append(k.Patches, types.Patch{
+		Target: &types.Selector{ResId: resid.ResId{Group: "apps", Name: "causeway-(operator|gateway)"}},
+		Patch:  "- {op: add, path: /spec/template/spec/containers/0/imagePullPolicy, value: Never}",
+	})
 	return writeYAML(path, k)
 }
 

@@ -73,11 +73,12 @@ func fromChart(t *testing.T, gateway map[string]any) objects {
 		t.Fatal(err)
 	}
 	values := map[string]any{"meshFederation": map[string]any{"create": false}, "gateway": gateway}
+	values["image"] = map[string]any{"repository": "causeway", "tag": "TAG"}
 	files, err := chart.Render(c, values, chart.Options{APIs: []string{"cert-manager.io/v1"}})
 	if err != nil {
 		t.Fatal(err)
 	}
-	out := parse(t, chart.Objects(files))
+	out := parse(t, strings.ReplaceAll(chart.Objects(files), ":TAG", "@sha256:"+strings.Repeat("0", 64))) // the bases name no image that exists
 	for _, crd := range c.CRDObjects() {
 		for key, o := range parse(t, string(crd.File.Data)) {
 			out[key] = o
@@ -276,6 +277,9 @@ func TestTheInstallYAMLIsOfItsVersion(t *testing.T) {
 		if !strings.Contains(text, want) {
 			t.Errorf("lacks %q", want)
 		}
+	}
+	if strings.Count(text, "imagePullPolicy: Never\n") != 2 {
+		t.Error("nodes would pull operators or gateways from a public name that is not this project's")
 	}
 	if strings.Contains(text, ":dev\n") || strings.Contains(text, "version: dev\n") {
 		t.Error("something is still of the version dev")
