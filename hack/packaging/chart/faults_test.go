@@ -110,8 +110,8 @@ func TestAllFaultsAreNamedAtOnce(t *testing.T) {
 }
 
 // Without a MeshFederation its values are nobody's business.
-func TestOwnMeshFederationNeedsNoValues(t *testing.T) {
-	if _, err := chart.Render(load(t), values(t, variants["own MeshFederation"]), cluster); err != nil {
+func TestOwnMeshFederationNeedsOnlyTheImages(t *testing.T) {
+	if _, err := chart.Render(load(t), values(t, "image: {repository: causeway}", variants["own MeshFederation"]), cluster); err != nil {
 		t.Error(err)
 	}
 }
