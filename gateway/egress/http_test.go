@@ -96,8 +96,8 @@ func TestIdempotentRequestsAreSentElsewhereAfterAFailure(t *testing.T) {
 		})}
 		r := newRig(t, httpRoute, nil, a, b)
 		for _, path := range []string{"/breaks", "/fails"} {
-			if status, got := ask(t, c, http.MethodPut, "http://"+r.address+path, "hello"); status != 200 || got != "hello b" {
-				t.Errorf("PUT %s: %d %q, want b's answer", path, status, got)
+			if status, got := ask(t, c, http.MethodGet, "http://"+r.address+path, "hello"); status != 200 || got != "hello b" {
+				t.Errorf("GET %s: %d %q, want b's answer", path, status, got)
 			}
 		}
 		before := seen.Load()

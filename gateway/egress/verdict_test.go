@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -125,10 +126,28 @@ func TestAFailureOfUnknownLengthIsRetriedUnlessItIsLong(t *testing.T) {
 	})
 }
 
-func TestAPostWithAnIdempotencyKeyIsRetried(t *testing.T) {
-	r := broken(t, httpRoute, func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusBadGateway) })
-	if got := r.post(t.Context(), browser(t, false), "Idempotency-Key", "1").StatusCode; got != http.StatusOK {
-		t.Errorf("status %d", got)
+func TestAWriteIsRetriedOnlyInTheClusterThatHasSeenIt(t *testing.T) {
+	for name, fail := range map[string]func(http.ResponseWriter){
+		"a 504":               func(w http.ResponseWriter) { w.WriteHeader(http.StatusGatewayTimeout) },
+		"a broken connection": func(http.ResponseWriter) { panic(http.ErrAbortHandler) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			bothVersions(t, func(t *testing.T, c *http.Client) {
+				for _, method := range []string{http.MethodPut, http.MethodDelete, http.MethodPost} {
+					var tries atomic.Int32
+					r := broken(t, httpRoute, func(w http.ResponseWriter, _ *http.Request) { tries.Add(1); fail(w) })
+					var status int
+					if method == http.MethodPost {
+						status = r.post(t.Context(), c, "Idempotency-Key", "1").StatusCode
+					} else {
+						status, _ = ask(t, c, method, "http://"+r.address, "x")
+					}
+					if status < http.StatusBadGateway || tries.Load() < 2 {
+						t.Errorf("%s: status %d after %d tries in the first cluster, want its failure after a retry", method, status, tries.Load())
+					}
+				}
+			})
+		})
 	}
 }
 

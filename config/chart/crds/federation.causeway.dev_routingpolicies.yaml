@@ -518,7 +518,7 @@ spec:
                     x-kubernetes-list-type: atomic
                   retries:
                     description: |-
-                      retries says when a request is sent again: to another pod, then to another cluster.
+                      retries says when a request is sent again: to another pod, then, unless it is a write, to another cluster.
                       Only idempotent requests (GET, HEAD, OPTIONS, TRACE, PUT, DELETE, or any with an
                       Idempotency-Key header) and those in reads are retried, with a body of up to 16 KiB. A
                       response with Retry-After is never retried. Unset, the default: 2 retries, on 502, 503 and 504.

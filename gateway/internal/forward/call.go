@@ -48,6 +48,7 @@ type Call struct {
 	current    Round
 
 	sent     []federation.ClusterName // of each failed try that a pod may have seen
+	home     federation.ClusterName   // the only cluster that a write may go to, once a pod there may have seen it
 	another  bool                     // the last try's cluster has another pod
 	failures []failure
 	broken   int                    // the tries whose connection to a pod has broken
@@ -123,6 +124,9 @@ func (r *Round) Try(ctx context.Context, cand balance.Candidate) bool {
 	if c.over(ctx) {
 		return false
 	}
+	if c.home != "" && cand.Cluster != c.home {
+		return true
+	}
 	if slices.Contains(c.sent[r.sends:], cand.Cluster) { // its other gateways lead to the same pods
 		return true
 	}
@@ -149,7 +153,7 @@ func (r *Round) Try(ctx context.Context, cand balance.Candidate) bool {
 // try sends the request to one candidate's cluster. more says that another try may follow.
 func (c *Call) try(ctx context.Context, cand balance.Candidate, times time.Duration) (answer *Try, more bool, err error) {
 	for resends := 0; ; resends++ {
-		t, err := c.Targets.Send(ctx, cand, Attempt{Times: times, Until: c.giveUp, Repeatable: c.Repeatable(), Stale: c.stale,
+		t, err := c.Targets.Send(ctx, cand, Attempt{Times: times, Until: c.giveUp, Repeatable: c.Portable(), Stale: c.stale,
 			Retry: slices.Contains(c.sent, cand.Cluster), FailedAt: c.failedAt, Avoid: c.avoid(cand.Cluster)})
 		switch {
 		case t == nil && tunnel.AskAgain(err) && !c.over(ctx):
@@ -159,7 +163,9 @@ func (c *Call) try(ctx context.Context, cand balance.Candidate, times time.Durat
 		case err == nil:
 			return c.judge(t)
 		}
-		c.close(t)
+		if c.close(t); !errors.Is(err, httpproxy.ErrUnprocessed) {
+			c.seenIn(t.Cluster)
+		}
 		if !c.resends(err) {
 			c.lost = Lost(t.Cluster, err)
 			return nil, c.MayRetry() && c.backOff(t), c.lost
@@ -182,6 +188,7 @@ func (c *Call) resends(err error) bool {
 func (c *Call) mayGoOn(err error) bool {
 	if lost, ok := errors.AsType[*LostError](err); ok {
 		c.lost = lost
+		c.seenIn(lost.Cluster)
 		return c.Repeatable() && c.Request.Replayable()
 	}
 	return c.Request.Replayable()
@@ -196,6 +203,17 @@ func (c *Call) Repeatable() bool {
 	return c.repeatable || c.Request.IsRead() && c.Policy.Retries.Attempts > 0 && c.Request.Repeatable()
 }
 
+// Portable says whether the request may reach pods in two clusters. A write may not, even with an idempotency key:
+// the clusters' databases share neither rows nor keys.
+func (c *Call) Portable() bool { return c.Repeatable() && !c.Request.IsWrite() }
+
+// seenIn notes that a pod of a cluster may have seen the request.
+func (c *Call) seenIn(cluster federation.ClusterName) {
+	if c.Request.IsWrite() {
+		c.home = cluster
+	}
+}
+
 // MayEverRetry is MayRetry, but also true for a declared read that has yet to end.
 func (c *Call) MayEverRetry() bool {
 	return (c.repeatable || c.Request.IsRead()) && c.broken < maxBroken && len(c.sent) < c.Policy.Retries.Attempts && c.ctx.Err() == nil && c.Request.Replayable() && !c.Request.HalfClosed()
@@ -204,6 +222,7 @@ func (c *Call) MayEverRetry() bool {
 // backOff counts a failed try, and waits as the policy says. It returns false if there is no time for another.
 func (c *Call) backOff(t *Try) bool {
 	c.sent = append(c.sent, t.Cluster)
+	c.seenIn(t.Cluster)
 	if wait := c.Policy.Retries.Backoff; wait > 0 {
 		c.pause(wait + rand.N(wait/4+1))
 	}

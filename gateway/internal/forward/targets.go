@@ -33,7 +33,7 @@ type Attempt struct {
 	Times time.Duration
 	// Until is when the search for a target that accepts ends.
 	Until time.Time
-	// Repeatable says that the request may reach two pods, and Stale that it has met a closing connection.
+	// Repeatable says that the request may reach pods in two clusters, and Stale that it has met a closing connection.
 	Repeatable, Stale bool
 	// Retry says that the candidate's cluster has failed the request, so this try needs retry budget.
 	Retry bool

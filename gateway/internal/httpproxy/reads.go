@@ -20,6 +20,9 @@ func (r *Request) DeclareRead(reads []federation.HTTPRead) bool {
 // IsRead says what DeclareRead has found.
 func (r *Request) IsRead() bool { return r.read }
 
+// IsWrite says whether the request may change something: its method is not safe, and it is no declared read.
+func (r *Request) IsWrite() bool { return !r.read && !r.Head.Safe() }
+
 // Movable says whether the request loses nothing if its stream ends now. Any goroutine may call it.
 func (r *Request) Movable() bool { return !r.hasTry() || r.Repeatable() }
 

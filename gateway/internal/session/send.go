@@ -47,7 +47,7 @@ func (r *request) send(ctx context.Context, cand balance.Candidate) (*try, error
 // sendAlone sends the request on a stream of its own, or to a pod of this cluster from the pool.
 //
 // The request follows OPEN at once if it can be sent twice, or if its client has kept the connection and would not wait
-// at a plain Service either. A connection's first POST waits for the acceptance, and so survives the loss of
+// at a plain Service either. A connection's first write waits for the acceptance, and so survives the loss of
 // a region that has not been noticed yet. Without another target, that is not worth a slow link's round trip.
 func (r *request) sendAlone(ctx context.Context, cand balance.Candidate) (*try, error) {
 	s, search, limits, began := r.b.s, &r.search, r.limits(cand), stopwatch.Start()
@@ -74,7 +74,7 @@ func (r *request) sendAlone(ctx context.Context, cand balance.Candidate) (*try, 
 		t.close()
 		return nil, err
 	}
-	if t.Stream != nil && !r.call.MayEverRetry() {
+	if t.Stream != nil && (!r.call.MayEverRetry() || r.req.IsWrite()) {
 		t.Stream.Stay() // if it has just been moved, its response says so
 	}
 	s.connected(r.b.port, time.Since(began))
@@ -115,7 +115,7 @@ func (t *try) awaitAcceptance(ctx context.Context, cand balance.Candidate, faile
 		return failed
 	}
 	err := t.up.Await(ctx)
-	if errors.Is(err, upstream.ErrNoAnswer) && !r.call.Repeatable() {
+	if errors.Is(err, upstream.ErrNoAnswer) && !r.call.Portable() {
 		budget, cancel := context.WithDeadlineCause(ctx, r.attempt.Until, upstream.ErrConnectBudget)
 		defer cancel()
 		err = t.up.Explain(t.Stream.Await(budget))
