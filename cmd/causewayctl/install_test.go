@@ -11,7 +11,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/causeway-mesh/causeway/cmd/internal/install"
 	"github.com/causeway-mesh/causeway/federation/jointoken"
 	"github.com/causeway-mesh/causeway/federation/pki"
 )
@@ -69,21 +68,6 @@ func TestInstallCommandsRefuseBadFlagsBeforeTheyReadTheKubeconfig(t *testing.T) 
 		if err := cmd.Execute(); err == nil || !strings.Contains(err.Error(), says) {
 			t.Errorf("%s: got %v, want %q", call, err, says)
 		}
-	}
-}
-
-func TestAPlanWithTheDefaultRepositoryIsWarnedOf(t *testing.T) {
-	defer func(stderr *os.File) { os.Stderr = stderr }(os.Stderr)
-	warnings, w, err := os.Pipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	os.Stderr = w
-	i := installFlags{flags: &flags{out: io.Discard}, dryRun: true}
-	err = errors.Join(i.carryOut(t.Context(), nil, &install.Plan{}, ""), w.Close())
-	printed, _ := io.ReadAll(warnings)
-	if err := errors.Join(err, warnings.Close()); err != nil || !bytes.Contains(printed, []byte("public namespace that is not this project's")) {
-		t.Errorf("got %q, %v", printed, err)
 	}
 }
 

@@ -25,7 +25,9 @@ func TestMissingIssuerIsNamed(t *testing.T) {
 
 func TestMissingClusterIssuerIsNamed(t *testing.T) {
 	r := newRig(t)
-	r.create("mesh", func(s *api.MeshFederationSpec) { s.IssuerRef = api.IssuerReference{Name: "nobody", Kind: "ClusterIssuer"} })
+	r.create("mesh", func(s *api.MeshFederationSpec) {
+		s.IssuerRef = api.IssuerReference{Name: "nobody", Kind: "ClusterIssuer"}
+	})
 	r.want("mesh", api.ConditionIdentityReady, metav1.ConditionFalse, api.ReasonIssuerNotFound, "ClusterIssuer nobody")
 }
 

@@ -27,7 +27,7 @@ import (
 )
 
 func restoreOptions() install.InitOptions {
-	return install.InitOptions{Options: install.Options{DNS: install.DNSSkip}}
+	return install.InitOptions{Options: install.Options{ImageRepository: "causeway", DNS: install.DNSSkip}}
 }
 
 // lostFounder is the backup of a cluster whose gateway does not answer.
@@ -68,6 +68,11 @@ func TestARestoreThatCannotWorkIsRefused(t *testing.T) {
 		"confirm that with --region eu-west":     func(b *backup.Backup, _ *install.InitOptions) { b.Values.Set("cluster.region", "eu-west") },
 		"only the root CA that is in the backup": func(_ *backup.Backup, o *install.InitOptions) { o.Issuer = "own" },
 		"leave out --store-endpoints":            func(_ *backup.Backup, o *install.InitOptions) { o.StoreEndpoints = []string{"https://127.0.0.1:1"} },
+		"image.repository is missing":            func(_ *backup.Backup, o *install.InitOptions) { o.ImageRepository = "" },
+		"there is no ClusterIssuer own": func(b *backup.Backup, _ *install.InitOptions) { // a backup of 0.9.0 may lack the kind
+			b.Values.Set("issuer.create", false)
+			b.Values.Set("issuerRef.name", "own")
+		},
 	} {
 		b, o := c.lostFounder(), restoreOptions()
 		change(b, &o)
