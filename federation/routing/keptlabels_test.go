@@ -38,7 +38,9 @@ func TestAResidencyByLabelHoldsWhileAnyExportRemains(t *testing.T) {
 		case before >= 0:
 			exports[before].Labels = step.labels
 		default:
-			exports = append(exports, federation.Export{Cluster: step.cluster, Service: service, Labels: step.labels})
+			fresh := federation.Export{Cluster: step.cluster, Service: service, Labels: step.labels}
+			fresh.KeptLabels = routing.KeepLabels(policies, &fresh, exports) // before the store has it
+			exports = append(exports, fresh)
 		}
 		for j := range exports {
 			exports[j].KeptLabels = routing.KeepLabels(policies, &exports[j], exports)
