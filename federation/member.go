@@ -94,8 +94,10 @@ const MaxExportLabels = 32
 
 // KeptLabels are labels that another cluster's export of the service has, or had when it went.
 type KeptLabels struct {
-	Cluster ClusterName       `json:"cluster"`
-	Labels  map[string]string `json:"labels"`
+	Cluster ClusterName `json:"cluster"`
+	// Order is that export's. It tells the removal of a label from a new export that lacks it.
+	Order  uint64            `json:"order"`
+	Labels map[string]string `json:"labels"`
 }
 
 // MaxKeptLabels bounds the KeptLabels of one export.

@@ -24,7 +24,10 @@ func KeepLabels(policies []*federation.Policy, own *federation.Export, exports [
 			continue
 		}
 		for _, k := range exports[i].KeptLabels {
-			if k.Cluster != own.Cluster && !slices.ContainsFunc(others, func(e federation.Export) bool { return e.Cluster == k.Cluster }) {
+			speaksFor := func(e federation.Export) bool {
+				return e.Cluster == k.Cluster && (e.Order == k.Order || mayHave(e.Labels, k.Labels))
+			}
+			if !slices.ContainsFunc(others, speaksFor) {
 				keep(k)
 			}
 		}
@@ -34,7 +37,7 @@ func KeepLabels(policies []*federation.Policy, own *federation.Export, exports [
 			continue
 		}
 		if i := slices.IndexFunc(others, func(e federation.Export) bool { return mayHave(e.Labels, p.Labels) }); i >= 0 {
-			keep(federation.KeptLabels{Cluster: others[i].Cluster, Labels: p.Labels})
+			keep(federation.KeptLabels{Cluster: others[i].Cluster, Order: others[i].Order, Labels: p.Labels})
 		}
 	}
 	return out

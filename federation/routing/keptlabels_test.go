@@ -24,6 +24,8 @@ func TestAResidencyByLabelHoldsWhileAnyExportRemains(t *testing.T) {
 		{cluster: "a"}, // the label is removed on purpose
 		{cluster: "a", labels: personal, binds: true},
 		{cluster: "a", goes: true, binds: true},
+		{cluster: "a", binds: true}, // made anew, without the label
+		{cluster: "a", goes: true, binds: true},
 		{cluster: "c", binds: true},
 		{cluster: "b", labels: personal, binds: true},
 		{cluster: "b", binds: true}, // one cluster cannot end another's copy
@@ -38,7 +40,7 @@ func TestAResidencyByLabelHoldsWhileAnyExportRemains(t *testing.T) {
 		case before >= 0:
 			exports[before].Labels = step.labels
 		default:
-			fresh := federation.Export{Cluster: step.cluster, Service: service, Labels: step.labels}
+			fresh := federation.Export{Cluster: step.cluster, Service: service, Order: uint64(i + 1), Labels: step.labels}
 			fresh.KeptLabels = routing.KeepLabels(policies, &fresh, exports) // before the store has it
 			exports = append(exports, fresh)
 		}
