@@ -107,7 +107,7 @@ func (s Service) Inherited(self federation.ClusterName) (out []Inherited) {
 func (s Service) Next(self federation.ClusterName, own []Policy, exporting bool) Shared {
 	was := s.SharedBy(self)
 	next := Shared{Cluster: self}
-	if len(own) > 0 && (exporting || was.owns()) {
+	if len(own) > 0 && (exporting || was.owns() || was.Lifted) {
 		if next.TooLarge = tooLarge(own); !next.TooLarge {
 			next.Policies = own
 		}
@@ -118,7 +118,7 @@ func (s Service) Next(self federation.ClusterName, own []Policy, exporting bool)
 		// Any exporter may be about to write a copy.
 		next.Lifted = len(s.Exports) > 0 || slices.ContainsFunc(s.Shared, func(o Shared) bool { return slices.Contains(Owners(o.Kept), self) })
 	}
-	if exporting || len(was.Kept) > 0 {
+	if exporting || len(was.Kept) > 0 && len(own) == 0 {
 		next.Kept = s.Inherited(self)
 	}
 	return next

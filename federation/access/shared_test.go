@@ -125,7 +125,7 @@ func (w *world) step(r *rand.Rand, c federation.ClusterName) (what string) {
 	}
 	if _, owner := w.restrict[c]; len(w.own[c]) == 0 {
 		delete(w.restrict, c)
-	} else if owner || w.exports[c] {
+	} else if owner || w.exports[c] || w.store.SharedBy(c).Lifted {
 		w.restrict[c] = w.own[c]
 	}
 	return string(c) + " " + what
@@ -197,6 +197,25 @@ func TestRulesThatAreUnreadOrTooLargeCloseAStandby(t *testing.T) {
 		if combined, complete := access.Combine(inherited); len(inherited) == 0 || complete || len(combined.Allow) > 0 {
 			t.Errorf("%s: complete %t, with %d rules", name, complete, len(combined.Allow))
 		}
+	}
+}
+
+func TestAPolicyThatReturnsAfterItsExportHasGoneAppliesAgain(t *testing.T) {
+	own := []access.Policy{{Name: "p"}}
+	s := access.Service{Exports: []federation.Export{{Cluster: "b"}}, Shared: []access.Shared{{Cluster: "a", Policies: own}}}
+	for _, policies := range [][]access.Policy{nil, own} {
+		s.Shared[0] = s.Next("a", policies, false)
+		if got := s.Inherited("b"); len(got) != len(policies) {
+			t.Errorf("with the policies %v, the standby inherits %v", policies, got)
+		}
+	}
+}
+
+func TestAPolicyEndsTheCopyOfAClusterThatNoLongerExports(t *testing.T) {
+	own := []access.Policy{{Name: "p"}}
+	s := access.Service{Shared: []access.Shared{{Cluster: "c", Kept: []access.Inherited{{Owners: members[:1], Policies: own}}}}}
+	if with, without := s.Next("c", own, false), s.Next("c", nil, false); !with.Empty() || without.Empty() {
+		t.Errorf("it tells %+v with a policy, and %+v without", with, without)
 	}
 }
 
