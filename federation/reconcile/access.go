@@ -46,6 +46,8 @@ type Access struct {
 	self    federation.ClusterName
 	exports map[federation.ServiceName][]federation.Export
 	shared  map[federation.ServiceName][]access.Shared
+	// saved says that they are from the saved copy of an earlier process.
+	saved bool
 	// members has the attested region of each member, or an empty one. It is nil while they are
 	// unknown, and where no rule names anybody.
 	members map[federation.ClusterName]federation.Region
@@ -60,7 +62,7 @@ func accessOf(r *round) Access {
 		a.defaultDeny, a.flat = r.Spec.DenyByDefault, r.Spec.FlatPodNetwork
 	}
 	if r.informed() {
-		a.self, a.exports, a.shared = r.self, r.stored.Exports, r.stored.SharedAccess
+		a.self, a.exports, a.shared, a.saved = r.self, r.stored.Exports, r.stored.SharedAccess, r.stored.Kept
 	}
 	if r.informed() && a.hasPolicies() {
 		attested := r.Spec.attested(r.stored.Members)
@@ -78,7 +80,7 @@ func (a *Access) hasPolicies() bool {
 
 // same compares all but what the store has of single services.
 func (a *Access) same(o *Access) bool {
-	return a.self == o.self && a.Pending == o.Pending && a.policies == o.policies && a.defaultDeny == o.defaultDeny && a.flat == o.flat && maps.Equal(a.members, o.members)
+	return a.self == o.self && a.saved == o.saved && a.Pending == o.Pending && a.policies == o.policies && a.defaultDeny == o.defaultDeny && a.flat == o.flat && maps.Equal(a.members, o.members)
 }
 
 // sameService says whether the store has the same of a service. It replaces a list that changes.
@@ -114,7 +116,12 @@ func (a *Access) Inherited(service federation.ServiceName, published *federation
 	if !exporter || a.closed(published) || len(a.enforced(service)) > 0 {
 		return nil
 	}
-	return a.service(service).Inherited(a.self)
+	stored := a.service(service)
+	if a.saved {
+		// The copy of 0.9.0 has the exports that announce rules, but not the rules. What it has served stays open until the store is read.
+		stored.Exports = nil
+	}
+	return stored.Inherited(a.self)
 }
 
 // ToShare returns what this cluster has to tell other exporters about a service, and whether the store has something else.

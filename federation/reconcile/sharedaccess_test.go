@@ -46,6 +46,18 @@ func TestAClusterThatOnlyImportsInheritsNothing(t *testing.T) {
 	}
 }
 
+func TestAnnouncedRulesCloseAnExportUnlessASavedCopyLacksThem(t *testing.T) {
+	r := ready()
+	for _, saved := range []bool{true, false} {
+		st := stored()
+		st.Kept = saved
+		st.Exports[checkout] = append(st.Exports[checkout], federation.Export{Cluster: "owner", Service: checkout, Audience: &federation.Audience{Shares: true}})
+		if r.store(st); mayCall(t, r.step(), "us-west") != saved {
+			t.Errorf("from a saved copy: %t; open: %t", saved, !saved)
+		}
+	}
+}
+
 func TestSharedRulesOpenNoClosedExport(t *testing.T) {
 	for _, isolated := range []bool{false, true} {
 		r, st := ready(), restrictedElsewhere()
