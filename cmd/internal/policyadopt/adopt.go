@@ -144,7 +144,6 @@ func ensure(ctx context.Context, a amend.Author, now explain.Authority, v explai
 	if err := json.Unmarshal(v.Spec, &want.Spec); err != nil {
 		return nil, fmt.Errorf("reading the policy of %s: %w", v.Origin, err)
 	}
-	KeepDeniedPlaces(want)
 	var have api.RoutingPolicy
 	err := a.Kube.Get(ctx, client.ObjectKeyFromObject(want), &have)
 	if !apierrors.IsNotFound(err) {
@@ -181,7 +180,7 @@ func ensure(ctx context.Context, a amend.Author, now explain.Authority, v explai
 		o.RegionWeights = slices.DeleteFunc(o.RegionWeights, func(w api.RegionWeight) bool { return gone(w.Region) })
 		o.ClusterWeights = slices.DeleteFunc(o.ClusterWeights, func(w api.ClusterWeight) bool { return left(w.Cluster) })
 	}
-	switch err := a.Kube.Create(ctx, want); {
+	switch err := CreateCopy(ctx, a.Kube, want); {
 	case apierrors.IsInvalid(err):
 		return nil, fmt.Errorf("%w: apply a RoutingPolicy %s with the rules that you want now, and run the command again", err, v.Title())
 	case apierrors.IsNotFound(err):

@@ -188,8 +188,7 @@ func (p *promotion) takeOver(ctx context.Context, now explain.Authority, v expla
 		return err
 	}
 	p.ask(policy.Spec.Active)
-	policyadopt.KeepDeniedPlaces(policy)
-	switch err = p.Kube.Create(ctx, policy); {
+	switch err = policyadopt.CreateCopy(ctx, p.Kube, policy); {
 	case apierrors.IsAlreadyExists(err) && p.number == 0:
 		err = p.editCopy(ctx, v)
 	case apierrors.IsAlreadyExists(err):
