@@ -14,6 +14,7 @@ import (
 	networkingv1 "k8s.io/api/networking/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
@@ -68,13 +69,16 @@ func admitsAll(rule networkingv1.NetworkPolicyIngressRule) bool {
 	return len(rule.From) == 0 && len(rule.Ports) == 0
 }
 
-// onePod reads the first pod by name, so that the result does not depend on the order of the endpoints. It is nil if there is none.
+// onePod reads the first pod by name that is not terminating, or else the first that is, so that the result does not
+// depend on the order of the endpoints. It is nil if there is none.
 func onePod(ctx context.Context, pods client.Reader, endpoints []discoveryv1.EndpointSlice) (*metav1.PartialObjectMetadata, error) {
 	var first client.ObjectKey
+	var firstLeaves bool
 	for i := range endpoints {
 		for _, e := range endpoints[i].Endpoints {
-			if ref := e.TargetRef; ref != nil && ref.Kind == "Pod" && (first.Name == "" || ref.Name < first.Name) {
-				first = client.ObjectKey{Namespace: endpoints[i].Namespace, Name: ref.Name}
+			ref, leaves := e.TargetRef, ptr.Deref(e.Conditions.Terminating, false)
+			if ref != nil && ref.Kind == "Pod" && (first.Name == "" || firstLeaves && !leaves || firstLeaves == leaves && ref.Name < first.Name) {
+				first, firstLeaves = client.ObjectKey{Namespace: endpoints[i].Namespace, Name: ref.Name}, leaves
 			}
 		}
 	}

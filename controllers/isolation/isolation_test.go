@@ -51,7 +51,10 @@ func TestWhichPoliciesIsolateAService(t *testing.T) {
 				})
 			}
 			service := &corev1.Service{Namespace: namespace, Name: "db", Spec: corev1.ServiceSpec{Selector: map[string]string{"app": "db"}}}
-			endpoints := []discoveryv1.EndpointSlice{{Namespace: namespace, Endpoints: []discoveryv1.Endpoint{{TargetRef: &corev1.ObjectReference{Kind: "Pod", Name: "db-0"}}}}}
+			endpoints := []discoveryv1.EndpointSlice{{Namespace: namespace, Endpoints: []discoveryv1.Endpoint{
+				{TargetRef: &corev1.ObjectReference{Kind: "Pod", Name: "a-deleted-one"}, Conditions: discoveryv1.EndpointConditions{Terminating: new(true)}},
+				{TargetRef: &corev1.ObjectReference{Kind: "Pod", Name: "db-0"}},
+			}}}
 			got, err := isolation.Find(t.Context(), kube, kube, service, endpoints)
 			if err != nil || slices.Equal(got.Policies, []string{"a"}) != c.isolated || got.Uncertain != c.uncertain {
 				t.Errorf("got %+v, %v", got, err)
