@@ -10,7 +10,7 @@ resources:
   - ../operator
   - ../gateway
   - ../dns
-# There is no public registry, and no image has this digest. Give yours as newName and newTag, here or in an overlay.
+# There is no public registry, and no image has this digest. Give yours as newName and newTag in an overlay, or here in place of the digest.
 images:
   - name: causeway/causeway-operator
     digest: sha256:0000000000000000000000000000000000000000000000000000000000000000

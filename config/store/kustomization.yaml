@@ -33,7 +33,7 @@ labels:
       app.kubernetes.io/part-of: causeway
     includeSelectors: true
     includeTemplates: true
-# There is no public registry, and no image has this digest. Give yours as newName and newTag, here or in an overlay.
+# There is no public registry, and no image has this digest. Give yours as newName and newTag in an overlay, or here in place of the digest.
 images:
   - name: causeway/causeway-operator
     digest: sha256:0000000000000000000000000000000000000000000000000000000000000000

@@ -40,10 +40,9 @@ spec:
         description: |-
           AccessPolicy says who may call the services that this cluster exports from the policy's
           namespace. A call is allowed if any rule of any enforced policy that selects the service
-          matches it. For a service that no enforced policy selects, spec.access.default of the
-          MeshFederation decides.
-
-          A policy governs only this cluster's pods. Apply it in every cluster that exports the service.
+          matches it. An export that no enforced policy selects is closed if spec.access.default of the
+          MeshFederation is Deny, or if a NetworkPolicy isolates its pods. Otherwise it enforces the policies
+          of the service's other exporters, and is open if there are none.
         properties:
           apiVersion:
             description: |-
