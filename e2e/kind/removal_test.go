@@ -12,7 +12,10 @@ import (
 // removeCluster takes the cluster behind the firewall out from the founder. It stays installed, so that
 // the next chapter shows that a removed cluster can leave.
 func removeCluster(t *testing.T) {
-	kubectl(t, lost, "--namespace", "shop", "delete", "accesspolicy", "checkout") // under it, the founder has no import to look at
+	for _, cluster := range []string{lost, backup} { // under either policy, the founder has no import to look at
+		kubectl(t, cluster, "--namespace", "shop", "delete", "accesspolicy", "checkout")
+	}
+	awaitOutput(t, lost, "", "--namespace", "shop", "get", "serviceexport", "checkout", "-o", `jsonpath={.status.conditions[?(@.type=="federation.causeway.dev/AccessEnforced")].reason}`)
 	ctlIn(backup).Fails(t, "cluster remove "+lost+" --yes", "not an author")
 	ctlIn(lost).Fails(t, "cluster remove "+backup, "nothing was removed")
 	began := time.Now()
