@@ -33,10 +33,11 @@ spec:
     - name: unknown_regions
       expression: >-
         variables.denied_regions[0].filter(name, name != '' && !(name in variables.denied_regions[1]) && !(name in variables.known_regions))
-    # The known names by how many letters only they, or only the first unknown name, have.
+    # The known names by how many letters only they, or only the first unknown name, have. Another first letter counts as one.
     - name: similar_regions
       expression: >-
         [0, 1, 2].map(distance, variables.known_regions.filter(name, distance ==
+        (variables.unknown_regions[0].lowerAscii().startsWith(name.lowerAscii().charAt(0)) ? 0 : 1) +
         size(name.lowerAscii().split('').filter(c, !variables.unknown_regions[0].lowerAscii().contains(c))) +
         size(variables.unknown_regions[0].lowerAscii().split('').filter(c, !name.lowerAscii().contains(c))))).filter(names, size(names) > 0)
     # The names that the object has after the write, and before it.
@@ -50,10 +51,11 @@ spec:
     - name: unknown_jurisdictions
       expression: >-
         variables.denied_jurisdictions[0].filter(name, name != '' && !(name in variables.denied_jurisdictions[1]) && !(name in variables.known_jurisdictions))
-    # The known names by how many letters only they, or only the first unknown name, have.
+    # The known names by how many letters only they, or only the first unknown name, have. Another first letter counts as one.
     - name: similar_jurisdictions
       expression: >-
         [0, 1, 2].map(distance, variables.known_jurisdictions.filter(name, distance ==
+        (variables.unknown_jurisdictions[0].lowerAscii().startsWith(name.lowerAscii().charAt(0)) ? 0 : 1) +
         size(name.lowerAscii().split('').filter(c, !variables.unknown_jurisdictions[0].lowerAscii().contains(c))) +
         size(variables.unknown_jurisdictions[0].lowerAscii().split('').filter(c, !name.lowerAscii().contains(c))))).filter(names, size(names) > 0)
   validations:

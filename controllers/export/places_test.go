@@ -64,7 +64,8 @@ func TestADeniedPlaceWithoutAMemberIsRefused(t *testing.T) {
 			IssuerRef: api.IssuerReference{Name: "ca"}, Join: &api.Join{TokenSecretRef: api.SecretReference{Name: "token"}},
 		},
 		Status: api.MeshFederationStatus{Members: []api.MemberStatus{
-			{Name: "a", Self: true, Region: "us-east", Jurisdiction: "US", Verdict: "Reachable"}, {Name: "b", Region: "us-west", Verdict: "Reachable"},
+			{Name: "a", Self: true, Region: "us-east", Jurisdiction: "US", Verdict: "Reachable"}, {Name: "b", Region: "eu-west", Verdict: "Reachable"},
+			{Name: "c", Region: "us-west", Verdict: "Reachable"},
 		}},
 	})
 	controllertest.Apply(t, kube, "../../config/rbac/places.yaml")
@@ -75,6 +76,7 @@ func TestADeniedPlaceWithoutAMemberIsRefused(t *testing.T) {
 		says   string
 	}{
 		{regions("us-east", "us-wset"), `region "us-wset", so the rule would deny nothing: did you mean "us-west"?`},
+		{regions("eu-wset"), `did you mean "eu-west"?`},
 		{regions("mars"), "correct the name"},
 		{policy(api.Residency{DeniedJurisdictions: []api.JurisdictionName{"us"}}), `did you mean "US"?`},
 		{export(api.AnnotationDeniedRegions, "us-west, us-eats"), `did you mean "us-east"?`},

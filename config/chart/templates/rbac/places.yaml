@@ -31,10 +31,11 @@ spec:
     - name: unknown_{{ . }}s
       expression: >-
         variables.denied_{{ . }}s[0].filter(name, name != '' && !(name in variables.denied_{{ . }}s[1]) && !(name in variables.known_{{ . }}s))
-    # The known names by how many letters only they, or only the first unknown name, have.
+    # The known names by how many letters only they, or only the first unknown name, have. Another first letter counts as one.
     - name: similar_{{ . }}s
       expression: >-
         [0, 1, 2].map(distance, variables.known_{{ . }}s.filter(name, distance ==
+        (variables.unknown_{{ . }}s[0].lowerAscii().startsWith(name.lowerAscii().charAt(0)) ? 0 : 1) +
         size(name.lowerAscii().split('').filter(c, !variables.unknown_{{ . }}s[0].lowerAscii().contains(c))) +
         size(variables.unknown_{{ . }}s[0].lowerAscii().split('').filter(c, !name.lowerAscii().contains(c))))).filter(names, size(names) > 0)
     {{- end }}
