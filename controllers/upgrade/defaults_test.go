@@ -3,6 +3,7 @@ package upgrade_test
 import (
 	"encoding/json"
 	"slices"
+	"strings"
 	"testing"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
@@ -33,7 +34,9 @@ func TestNewDefaultsAreListedWhereTheyChangeAnInstallation(t *testing.T) {
 		changes, err := upgrade.Find(t.Context(), kube, from, values)
 		var got []string
 		for _, c := range changes {
-			got = append(got, c.Object)
+			if strings.HasPrefix(c.Object, "chart value") { // other tests leave objects of their own
+				got = append(got, c.Object)
+			}
 		}
 		if err != nil || !slices.Equal(got, want) {
 			t.Errorf("%s: got %q, %v, want %q", text, got, err, want)
