@@ -2,13 +2,11 @@ package servicebind_test
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 	corev1 "k8s.io/api/core/v1"
-	discoveryv1 "k8s.io/api/discovery/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/intstr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -198,11 +196,7 @@ func TestBypassSkipsWhatARuleProtectsOrNoPodServes(t *testing.T) {
 
 	r.patch(&corev1.Pod{ObjectMeta: r.meta("old")}, `{"metadata":{"labels":null}}`)
 	r.awaitLocal("")
-	polltest.Await(r, "db-pods, by which the command judges, to lose its pod too", func() bool {
-		var list discoveryv1.EndpointSliceList
-		r.must(kube.List(r.Context(), &list, client.InNamespace(r.key.Namespace), client.MatchingLabels{discoveryv1.LabelServiceName: "db-pods"}))
-		return !slices.ContainsFunc(list.Items, func(s discoveryv1.EndpointSlice) bool { return len(s.Endpoints) > 0 })
-	})
+	polltest.Await(r, "db-pods, by which the command judges, to lose its pod too", func() bool { return r.readyBehind("db-pods") == "" })
 	r.skips("no ready pod")
 	r.checks(check.Failed, "is bypassed and has no ready pod")
 }
