@@ -71,13 +71,9 @@ func accessPolicy(t *testing.T) {
 
 // standbyAndIsolation exports the service from a second cluster, which has no AccessPolicy, and then isolates its pod.
 func standbyAndIsolation(c testCase, url string) {
-	awaitReason := func(reason string) {
-		awaitOutput(c.t, backup, reason, "--namespace", c.namespace, "get", "serviceexport", "api",
-			"--output", `jsonpath={.status.conditions[?(@.type=="federation.causeway.dev/AccessEnforced")].reason}`)
-	}
 	noError(c.t, lab.StartPods(within(c.t, 90*time.Second), backup, c.namespace, kind.Pod{Name: "mirror", App: "mirror", Mirror: true}))
 	c.apply(backup, service("api", "selector: {app: mirror}, ports: [{name: web, port: 80, targetPort: http, appProtocol: http}]")+serviceExport("api"))
-	awaitReason("Enforced")
+	c.awaitAccess(backup, "api", "Enforced")
 	c.kubectl(lost, "delete", "serviceexport", "api")
 	named := func(line string) bool {
 		return strings.Contains(line, "Causeway-Caller: cluster=") && !strings.Contains(line, "forged")
@@ -86,8 +82,15 @@ func standbyAndIsolation(c testCase, url string) {
 	c.awaitFrom(consumer, c.namespace, "neighbour", "a 403 of the standby", hasStatus("403"), url)
 
 	c.apply(backup, "apiVersion: networking.k8s.io/v1\nkind: NetworkPolicy\nmetadata: {name: deny}\nspec: {podSelector: {}}\n")
-	awaitReason("PodsIsolated")
+	c.awaitAccess(backup, "api", "PodsIsolated")
 	awaitOutput(c.t, consumer, "raw", "--namespace", c.namespace, "get", "serviceimports", "--output", "jsonpath={.items[*].metadata.name}")
+}
+
+// awaitAccess waits for the reason of an export's condition AccessEnforced. An empty one waits until the condition is gone.
+func (c testCase) awaitAccess(cluster, export, reason string) {
+	c.t.Helper()
+	awaitOutput(c.t, cluster, reason, "--namespace", c.namespace, "get", "serviceexport", export,
+		"--output", `jsonpath={.status.conditions[?(@.type=="federation.causeway.dev/AccessEnforced")].reason}`)
 }
 
 // awaitFrom repeats six GETs from a pod, which pass both gateways as a rule, until ok holds for each.

@@ -55,17 +55,10 @@ func (g *guardedService) awaitAnswer(t *testing.T) {
 	}))
 }
 
-// awaitReason waits for the reason of an exporter's condition AccessEnforced.
-func (*guardedService) awaitReason(t *testing.T, cluster, reason string) {
-	t.Helper()
-	awaitOutput(t, cluster, reason, "--namespace", rules.Namespace, "get", "serviceexport", guardedName,
-		"--output", `jsonpath={.status.conditions[?(@.type=="`+api.ConditionAccessEnforced+`")].reason}`)
-}
-
 // holdsAtTheStandby checks that the standby serves the allowed cluster, and not even its own.
 func (g *guardedService) holdsAtTheStandby(t *testing.T) {
 	t.Helper()
-	g.awaitReason(t, backup, api.ReasonEnforced)
+	ruled(t).awaitAccess(backup, guardedName, api.ReasonEnforced)
 	awaitOutput(t, backup, "", "--namespace", rules.Namespace, "get", "serviceimport", guardedName, "--ignore-not-found", "--output", "name")
 	g.awaitAnswer(t)
 }

@@ -169,7 +169,7 @@ func (s *lifeStory) upgrade(t *testing.T) {
 	if text := ctl(t, lost, "authors"); strings.Contains(text, "Warning") {
 		t.Errorf("beside the previous release, the founder says:\n%s", text)
 	}
-	s.guarded.awaitReason(t, lost, api.ReasonMemberOutdated)
+	ruled(t).awaitAccess(lost, guardedName, api.ReasonMemberOutdated)
 	ctlIn(backup).Fails(t, "upgrade", "ServiceExport rules/guarded: it will enforce the AccessPolicies of "+lost, "kind: AccessPolicy")
 	inEveryCluster(t, func(cluster string) (err error) {
 		if cluster != lost {
@@ -180,7 +180,7 @@ func (s *lifeStory) upgrade(t *testing.T) {
 	runsVersion(t, backup, env("IMAGE_TAG"))
 	runsVersion(t, consumer, env("IMAGE_TAG"))
 	s.guarded.holdsAtTheStandby(t)
-	s.guarded.awaitReason(t, lost, api.ReasonEnforced)
+	ruled(t).awaitAccess(lost, guardedName, api.ReasonEnforced)
 	noneFailed(t, "life-guarded", since(t, s.guarded.calls, "life-guarded", s.guarded.began))
 
 	story.Contains(t, ctl(t, consumer, "status"), "Authors: "+lost, "store grow")

@@ -15,7 +15,7 @@ func removeCluster(t *testing.T) {
 	for _, cluster := range []string{lost, backup} { // under either policy, the founder has no import to look at
 		kubectl(t, cluster, "--namespace", "shop", "delete", "accesspolicy", "checkout")
 	}
-	awaitOutput(t, lost, "", "--namespace", "shop", "get", "serviceexport", "checkout", "-o", `jsonpath={.status.conditions[?(@.type=="federation.causeway.dev/AccessEnforced")].reason}`)
+	shop(t).awaitAccess(lost, "checkout", "")
 	ctlIn(backup).Fails(t, "cluster remove "+lost+" --yes", "not an author")
 	ctlIn(lost).Fails(t, "cluster remove "+backup, "nothing was removed")
 	began := time.Now()
