@@ -106,7 +106,7 @@ func (e Export) Consents(c DrillCheck) bool {
 		return true
 	}
 	p := e.Properties
-	return p != nil && (c.Path == p.Check.Path && c.Port == p.CheckPort || slices.ContainsFunc(p.DrillPaths, func(allowed string) bool {
+	return p != nil && (c.Path == p.Check.Path && c.Port == p.CheckPort && p.Check.PodPort == 0 || slices.ContainsFunc(p.DrillPaths, func(allowed string) bool {
 		prefix, open := strings.CutSuffix(allowed, "*")
 		return c.Path == allowed || open && strings.HasPrefix(c.Path, prefix)
 	}))

@@ -26,6 +26,11 @@ func TestHealthCheckSettingsTakeDefaults(t *testing.T) {
 			federation.HealthCheckSettings{Protocol: "gRPC", Port: "8008", Service: "shop.Cart"}, checkedPorts,
 			federation.HealthCheck{Protocol: federation.CheckGRPC, Service: "shop.Cart", Interval: time.Second}, 8008,
 		},
+		{federation.HealthCheckSettings{Protocol: "postgresql", Port: "05432"}, checkedPorts, federation.HealthCheck{Protocol: federation.CheckPostgreSQL, Interval: time.Second}, 5432},
+		{
+			federation.HealthCheckSettings{Protocol: "HTTP", Port: "8008", Path: "/primary", Primary: true}, checkedPorts[:1],
+			federation.HealthCheck{Protocol: federation.CheckHTTP, Path: "/primary", Interval: time.Second, PodPort: 8008, Primary: true}, 5432,
+		},
 	} {
 		if got, port, err := c.settings.Parse(c.ports); err != nil || got != c.want || port != c.port {
 			t.Errorf("%+v gives %+v on port %d, %v", c.settings, got, port, err)
@@ -37,9 +42,16 @@ func TestBadHealthCheckSettingsNameCauseAndRemedy(t *testing.T) {
 	type settings = federation.HealthCheckSettings
 	for want, s := range map[string]settings{
 		"health-check is not set: write HTTP":                   {Port: "sql", Path: "/"},
-		`health-check "TCP" is no protocol: write HTTP`:         {Protocol: "TCP", Port: "sql"},
+		`health-check "UDP" is no protocol: write HTTP`:         {Protocol: "UDP", Port: "sql"},
+		`health-check-send cannot be read at "\\q": write`:      {Protocol: "TCP", Port: "sql", Send: `a\q`},
+		`health-check-send cannot be read at "\n"`:              {Protocol: "TCP", Port: "sql", Send: "a\n"},
+		`health-check-expect cannot be read at "é"`:             {Protocol: "TCP", Port: "sql", Expect: "é"},
+		"health-check-expect has 1025 bytes":                    {Protocol: "TCP", Port: "sql", Expect: strings.Repeat("a", 1025)},
+		"health-check-send is only for TCP":                     {Protocol: "Redis", Port: "sql", Send: "a"},
+		"primary-check cannot be MySQL":                         {Protocol: "mysql", Port: "sql", Primary: true},
+		"primary-check-expect is not set":                       {Protocol: "TCP", Port: "sql", Primary: true},
 		"several TCP ports: write one of 5432, 8008":            {Protocol: "HTTP"},
-		`"9090" is no TCP port of the Service: write the name`:  {Protocol: "HTTP", Port: "9090"},
+		`"90900" is no TCP port of the Service: write the name`: {Protocol: "HTTP", Port: "90900"},
 		`"/a\r\nHost: b" has a control character`:               {Protocol: "HTTP", Port: "sql", Path: "/a\r\nHost: b"},
 		`"/\x7f" has a control character`:                       {Protocol: "HTTP", Port: "sql", Path: "/\x7f"},
 		`"http://other.example/" is no URL path: write one`:     {Protocol: "HTTP", Port: "sql", Path: "http://other.example/"},

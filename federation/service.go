@@ -45,6 +45,8 @@ type ServiceProperties struct {
 	Check      HealthCheck `json:",omitzero"`
 	CheckPort  uint16      `json:",omitempty"`
 	DrillPaths []string    `json:",omitempty"`
+	// HasPrimaryCheck says that a promotion opens the cluster only when one of its pods is the primary.
+	HasPrimaryCheck bool `json:",omitempty"`
 
 	// The bypasses are stated only while the service has an active cluster, or a drill of its local callers.
 
@@ -68,7 +70,7 @@ func (p *ServiceProperties) Equal(o *ServiceProperties) bool {
 		p.PublishNotReady == o.PublishNotReady && slices.Equal(p.IPFamilies, o.IPFamilies) &&
 		maps.Equal(p.Labels, o.Labels) && maps.Equal(p.Annotations, o.Annotations) &&
 		slices.Equal(p.BoundBypasses, o.BoundBypasses) && p.UnboundBypass == o.UnboundBypass &&
-		p.Check == o.Check && p.CheckPort == o.CheckPort && slices.Equal(p.DrillPaths, o.DrillPaths)
+		p.HasPrimaryCheck == o.HasPrimaryCheck && p.Check == o.Check && p.CheckPort == o.CheckPort && slices.Equal(p.DrillPaths, o.DrillPaths)
 }
 
 // PropertiesOf are those of the oldest export that states any. exports are sorted by Order.

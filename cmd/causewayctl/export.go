@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -16,7 +17,7 @@ import (
 )
 
 func exportCommand(f *flags) *cobra.Command {
-	var check federation.HealthCheckSettings
+	health, primary := federation.HealthCheckSettings{}, federation.HealthCheckSettings{Primary: true}
 	cmd := serviceCommand(f, &cobra.Command{
 		Use:   "export SERVICE",
 		Short: "Make a Service reachable from all clusters",
@@ -27,11 +28,14 @@ With --health-check, the cluster's gateways check the Service's pods, and traffi
 those that fail. The flags replace the export's check; without them it stays as it is.
 Give every cluster's export the same check.
 
+With --primary-check, a promotion opens this cluster only when one of the pods is the primary.
+
 SERVICE is name or namespace/name.`,
 		Example: `  causewayctl export shop/checkout --context us-east
-  causewayctl export shop/checkout --health-check HTTP --health-check-path /healthz`,
+  causewayctl export shop/checkout --health-check HTTP --health-check-path /healthz
+  causewayctl export shop/db --health-check PostgreSQL --primary-check HTTP --primary-check-port 8008 --primary-check-path /primary`,
 	}, func(ctx context.Context, kube client.Client, service client.ObjectKey) error {
-		warnings, err := serviceexport.Export(ctx, kube, service, check)
+		warnings, err := serviceexport.Export(ctx, kube, service, health, primary)
 		if err != nil {
 			return err
 		}
@@ -41,11 +45,21 @@ SERVICE is name or namespace/name.`,
 		_, err = fmt.Fprintf(f.out, "%s is exported as %s.%s.svc.%s\n", service, service.Name, service.Namespace, clusterdns.Zone)
 		return err
 	})
-	cmd.Flags().StringVar(&check.Protocol, "health-check", "", "protocol of a health check: HTTP, HTTPS or GRPC")
-	cmd.Flags().StringVar(&check.Port, "health-check-port", "", "name or number of the Service's port that is checked (default: its only TCP port)")
-	cmd.Flags().StringVar(&check.Path, "health-check-path", "", "path of an HTTP or HTTPS check (default: /)")
-	cmd.Flags().StringVar(&check.Service, "health-check-service", "", "service that a GRPC check asks about (default: the whole server)")
-	cmd.Flags().StringVar(&check.Interval, "health-check-interval", "", "time between checks, from 500ms to 5m (default: 1s)")
+	usage := map[string]string{
+		"health-check":  "protocol of a health check: HTTP, HTTPS, GRPC, TCP, PostgreSQL, MySQL or Redis",
+		"primary-check": "protocol of a check that only a database's primary passes: HTTP, HTTPS, GRPC, TCP or Redis",
+		"port":          "name or number of a port of the Service, or number of another port of the pods (default: the only TCP port)",
+		"path":          "path of an HTTP or HTTPS check (default: /)",
+		"service":       "service that a GRPC check asks about (default: the whole server)",
+		"send":          `bytes that a TCP check sends, with escapes such as \r, \n and \x00`,
+		"expect":        "bytes that the answer to a TCP check must contain",
+		"interval":      "time between checks, from 500ms to 5m (default: 1s)",
+	}
+	for _, settings := range []*federation.HealthCheckSettings{&health, &primary} {
+		for name, value := range settings.All() {
+			cmd.Flags().StringVar(value, name, "", cmp.Or(usage[name], usage[name[strings.LastIndexByte(name, '-')+1:]]))
+		}
+	}
 	return cmd
 }
 

@@ -78,7 +78,7 @@ type Controller struct {
 	hostPods sync.Map
 	// refused has the UID of each forbidden export, by service; see auditForbidden.
 	refused sync.Map
-	// checks has the last valid healthCheck of each export, by service.
+	// checks has the last valid exportChecks of each export, by service.
 	checks *sync.Map
 	// watched is true once WatchEndpoints tells the engine the endpoints. Until then Reconcile does.
 	watched bool
@@ -192,7 +192,7 @@ func (c *Controller) lead(ctx context.Context, name federation.ServiceName, expo
 	before := export.DeepCopy()
 	stays, misplaced := residency(export.Annotations, c.engine.View())
 	tellCapacity(export, append(faults, misplaced...))
-	tellCheck(export, behind.check, c.engine.View().Checks[name])
+	tellChecks(export, behind.checks, c.engine.View().Checks[name])
 	result := c.publish(ctx, name, export, service, behind, stays)
 	if err := condition.WriteQuietly(ctx, c.client, c.events, before, export, before.Status.Conditions, export.Status.Conditions); err != nil {
 		return ctrl.Result{}, err

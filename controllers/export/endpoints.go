@@ -24,7 +24,7 @@ import (
 type backends struct {
 	pods        []federation.PodSet // of a headless Service
 	unsupported findings
-	check       healthCheck
+	checks      exportChecks
 	bypasses    bypasses
 	isolation   isolation.Finding
 
@@ -55,7 +55,7 @@ func (c *Controller) backends(ctx context.Context, name federation.ServiceName, 
 		}
 	}
 	out.unsupported.add(api.ReasonUnreachableEndpoints, portless(service, out.pods)...)
-	out.check = c.readCheck(name, service, annotations)
+	out.checks = c.readChecks(name, service, annotations)
 	out.source, out.slices, out.usable, out.families = source, slices, usable, families
 	return out, nil
 }
@@ -75,8 +75,11 @@ func (c *Controller) setEndpoints(ctx context.Context, name federation.ServiceNa
 		p.Total += awaited
 		p.Weight, p.Connections, p.ProxyProtocol = one.weight, one.connections, annotations[api.AnnotationProxyProtocol] == api.ProxyProtocolV2
 		p.Pods, p.HostNetwork = podAddresses(behind.pods, port.Name, behind.families), hostNetwork
-		if port.Port == behind.check.port {
-			p.Check = behind.check.check
+		if h := behind.checks.health; port.Port == h.port {
+			p.Check = h.check
+		}
+		if h := behind.checks.primary; port.Port == h.port {
+			p.PrimaryCheck = h.check
 		}
 		ports[port.Port] = p
 	}

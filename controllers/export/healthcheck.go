@@ -24,49 +24,68 @@ type healthCheck struct {
 }
 
 // String is the message of HealthCheckValid, which `causewayctl export` waits for.
-func (h healthCheck) String() string { return fmt.Sprintf("%s on port %d", h.check, h.port) }
+func (h healthCheck) String() string { return h.check.On(h.port) }
 
-// readCheck reads an export's annotations. If they are refused the last valid check stays, so that a
-// mistake does not send callers back to failing endpoints.
-func (c *Controller) readCheck(name federation.ServiceName, service *corev1.Service, annotations map[string]string) healthCheck {
-	settings := federation.HealthCheckSettings{
-		Protocol: annotations[api.AnnotationHealthCheck], Port: annotations[api.AnnotationHealthCheckPort], Path: annotations[api.AnnotationHealthCheckPath],
-		Service: annotations[api.AnnotationHealthCheckService], Interval: annotations[api.AnnotationHealthCheckInterval],
-	}
-	var h healthCheck
-	if settings == (federation.HealthCheckSettings{}) {
-		c.checks.Delete(name)
-		return h
-	}
-	ports, _ := splitPorts(service)
-	if h.check, h.port, h.fault = settings.Parse(ports); h.fault == nil {
-		c.checks.Store(name, h)
-		return h
-	}
+// exportChecks are an export's two checks.
+type exportChecks struct{ health, primary healthCheck }
+
+// readChecks reads an export's annotations.
+func (c *Controller) readChecks(name federation.ServiceName, service *corev1.Service, annotations map[string]string) exportChecks {
 	stored, _ := c.checks.Load(name)
-	if last, ok := stored.(healthCheck); ok && slices.ContainsFunc(ports, func(p federation.ExportedPort) bool { return p.Port == last.port }) {
+	last, _ := stored.(exportChecks)
+	ports, _ := splitPorts(service)
+	out := exportChecks{
+		health:  readCheck(federation.HealthCheckSettings{}, annotations, ports, last.health),
+		primary: readCheck(federation.HealthCheckSettings{Primary: true}, annotations, ports, last.primary),
+	}
+	if out.health.port == 0 && out.primary.port == 0 {
+		c.checks.Delete(name)
+	} else {
+		c.checks.Store(name, out)
+	}
+	return out
+}
+
+// readCheck fills settings in from annotations. If they are refused the last valid check stays, so that a
+// mistake does not send callers back to failing endpoints.
+func readCheck(settings federation.HealthCheckSettings, annotations map[string]string, ports []federation.ExportedPort, last healthCheck) (h healthCheck) {
+	for setting, value := range settings.All() {
+		*value = annotations[api.GroupName+"/"+setting]
+	}
+	if !settings.IsSet() {
+		return h
+	}
+	h.check, h.port, h.fault = settings.Parse(ports)
+	if h.fault != nil && slices.ContainsFunc(ports, func(p federation.ExportedPort) bool { return p.Port == last.port }) {
 		h.check, h.port = last.check, last.port
 	}
 	return h
 }
 
-// tellCheck writes the conditions on the health check into the status (in memory).
-func tellCheck(export *mcs.ServiceExport, h healthCheck, result table.CheckResult) {
+// tellValid writes the condition on one check's annotations. without says what holds if it is refused, and no earlier one stays.
+func tellValid(export *mcs.ServiceExport, kind string, h healthCheck, without string) {
 	list, generation := &export.Status.Conditions, export.Generation
 	switch {
 	case h.fault != nil:
-		stays := "The export serves without a check"
+		stays := without
 		if h.port != 0 {
 			stays = "The previous check stays in force: " + h.String()
 		}
 		const prefix = "annotation " + api.GroupName + "/"
 		faults := prefix + strings.ReplaceAll(h.fault.Error(), "\n", "; "+prefix)
-		condition.False(list, api.ConditionHealthCheckValid, api.ReasonInvalidAnnotation, faults+". "+stays, generation)
+		condition.False(list, kind, api.ReasonInvalidAnnotation, faults+". "+stays, generation)
 	case h.port != 0:
-		condition.True(list, api.ConditionHealthCheckValid, api.ReasonHealthCheckConfigured, h.String(), generation)
+		condition.True(list, kind, api.ReasonHealthCheckConfigured, h.String(), generation)
 	default:
-		meta.RemoveStatusCondition(list, api.ConditionHealthCheckValid)
+		meta.RemoveStatusCondition(list, kind)
 	}
+}
+
+// tellChecks writes the conditions on the checks into the status (in memory).
+func tellChecks(export *mcs.ServiceExport, checks exportChecks, result table.CheckResult) {
+	list, generation, h := &export.Status.Conditions, export.Generation, checks.health
+	tellValid(export, api.ConditionHealthCheckValid, h, "The export serves without a check")
+	tellValid(export, api.ConditionPrimaryCheckValid, checks.primary, "No promotion opens this cluster until that is corrected")
 	switch {
 	case h.port == 0:
 		meta.RemoveStatusCondition(list, api.ConditionHealthCheckPassing)

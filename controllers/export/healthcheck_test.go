@@ -30,7 +30,7 @@ func TestABadHealthCheckIsRefusedAndTheExportServesOn(t *testing.T) {
 		reason      string
 		says        []string
 	}{
-		{asks("9090", "/up", "2s"), federation.HealthCheck{}, api.ReasonInvalidAnnotation, []string{api.AnnotationHealthCheckPort + ` "9090"`, "5432, 8008", "without a check"}},
+		{asks("metrics", "/up", "2s"), federation.HealthCheck{}, api.ReasonInvalidAnnotation, []string{api.AnnotationHealthCheckPort + ` "metrics"`, "5432, 8008", "without a check"}},
 		{asks("admin", "/up", "2s"), good, api.ReasonHealthCheckConfigured, []string{"HTTP GET /up every 2s on port 8008"}},
 		{asks("admin", "/a\r\nb", "10ms"), good, api.ReasonInvalidAnnotation, []string{
 			api.AnnotationHealthCheckPath, "control character", api.AnnotationHealthCheckInterval + " 10ms", "500ms to", "previous check stays in force: HTTP GET /up",
@@ -68,4 +68,19 @@ func TestTheExportTellsTheResultOfItsHealthCheck(t *testing.T) {
 	r.want(ready, metav1.ConditionTrue, string(mcs.ServiceExportReasonExported))
 	f.view.Checks[r.name] = table.CheckResult{Checked: 2}
 	r.want(api.ConditionHealthCheckPassing, metav1.ConditionTrue, api.ReasonEndpointsPassing)
+}
+
+func TestAPrimaryCheckIsPublishedEvenIfItCannotBeRead(t *testing.T) {
+	f := newFake()
+	r := newDatabase(t, f)
+	r.annotate(map[string]string{api.AnnotationPrimaryCheck: "PostgreSQL"})
+	r.want(api.ConditionPrimaryCheckValid, metav1.ConditionFalse, api.ReasonInvalidAnnotation, "only after a login", "No promotion opens this cluster")
+	if !r.published().Properties.HasPrimaryCheck {
+		t.Error("a typo would let a standby open")
+	}
+	r.annotate(map[string]string{api.AnnotationPrimaryCheck: "HTTP", api.AnnotationPrimaryCheck + "-port": "8008", api.AnnotationPrimaryCheck + "-path": "/primary"})
+	r.want(api.ConditionPrimaryCheckValid, metav1.ConditionTrue, api.ReasonHealthCheckConfigured, "HTTP GET /primary every 1s on the pods' port 8008")
+	if got := f.endpoints[r.name][5432]; got.PrimaryCheck.PodPort != 8008 || got.Check.Protocol != "" {
+		t.Errorf("the engine has %+v", got)
+	}
 }

@@ -49,7 +49,8 @@ func (c *Controller) publish(ctx context.Context, name federation.ServiceName, e
 	carried := len(ports) + tellProtocols(view.ForService(name), export, others, headless(service))
 	stated := properties(export, service, &behind.unsupported)
 	stated.BoundBypasses, stated.UnboundBypass = behind.bypasses.bound, behind.bypasses.unbound
-	stated.Check, stated.CheckPort = behind.check.check, behind.check.port
+	stated.Check, stated.CheckPort = behind.checks.health.check, behind.checks.health.port
+	stated.HasPrimaryCheck = behind.checks.primary.port != 0 || behind.checks.primary.fault != nil  // one that cannot be read never passes
 	stated.DrillPaths, _ = federation.ParseDrillPaths(export.Annotations[api.AnnotationDrillPaths]) // CapacityValid has its fault
 	tellSupport(export, behind.unsupported)
 	condition.True(list, valid, string(mcs.ServiceExportReasonValid), "the Service can be exported", generation)

@@ -118,7 +118,7 @@ func Checks(s federation.DrillSpec, all map[federation.ClusterName]federation.Me
 func healthChecks(exports []federation.Export) (out []federation.OrderedCheck) {
 	for _, e := range exports {
 		p := e.Properties
-		if p == nil || p.CheckPort == 0 || p.Check.Validate() != nil {
+		if p == nil || p.CheckPort == 0 || p.Check.PodPort != 0 || p.Check.Validate() != nil { // other clusters reach only the Service's ports
 			continue
 		}
 		i := slices.IndexFunc(out, func(c federation.OrderedCheck) bool { return c.Port.Port == p.CheckPort && c.Health == p.Check })

@@ -11,4 +11,13 @@ type CheckResult struct {
 	DrainedPassing uint32 `json:",omitempty"`
 	// Cause names one failing endpoint, and how it fails.
 	Cause string `json:",omitempty"`
+	// Primary is the result of the primary check.
+	Primary PrimaryResult `json:",omitzero"`
+}
+
+// PrimaryResult is what the latest round of a primary check has found. The zero value is no result.
+type PrimaryResult struct {
+	// Found says that an endpoint has passed. Otherwise Answer names one, and how it has failed.
+	Found  bool   `json:",omitempty"`
+	Answer string `json:",omitempty"`
 }

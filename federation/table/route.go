@@ -173,6 +173,8 @@ type Served struct {
 	// Check is the export's health check, on the one port that it goes to. Its result holds for all
 	// ports of the service.
 	Check federation.HealthCheck `json:",omitzero"`
+	// PrimaryCheck is the export's primary check, on the one port that it goes to. Only promotions use its result.
+	PrimaryCheck federation.HealthCheck `json:",omitzero"`
 	// Zones split Endpoints where the service prefers the caller's zone; see DrawZone.
 	Zones []ServedZone `json:",omitempty"`
 	// Degraded says for which answers an endpoint is ejected.
@@ -181,7 +183,7 @@ type Served struct {
 
 // Equal says whether two served ports differ in nothing.
 func (s Served) Equal(o Served) bool {
-	return s.Port == o.Port && s.Fence == o.Fence && s.Check == o.Check && s.Affinity == o.Affinity && s.HTTP == o.HTTP && s.ProxyProtocol == o.ProxyProtocol && s.Limit == o.Limit &&
+	return s.Port == o.Port && s.Fence == o.Fence && s.Check == o.Check && s.PrimaryCheck == o.PrimaryCheck && s.Affinity == o.Affinity && s.HTTP == o.HTTP && s.ProxyProtocol == o.ProxyProtocol && s.Limit == o.Limit &&
 		slices.Equal(s.Endpoints, o.Endpoints) && slices.Equal(s.Drained, o.Drained) && maps.Equal(s.Pods, o.Pods) && SameResidencies(s.Residencies, o.Residencies) &&
 		slices.EqualFunc(s.Zones, o.Zones, ServedZone.equal) && s.Degraded.Equal(o.Degraded)
 }

@@ -21,8 +21,8 @@ func TestExportReplacesTheHealthCheckAndABadOneChangesNothing(t *testing.T) {
 	name := metav1.ObjectMeta{Namespace: key.Namespace, Name: key.Name}
 	controllertest.Create(t, kube, &corev1.Service{ObjectMeta: name, Spec: corev1.ServiceSpec{Ports: []corev1.ServicePort{{Name: "http", Port: 80}}}})
 	export := &mcs.ServiceExport{ObjectMeta: name}
-	_, err := serviceexport.Export(t.Context(), kube, key, federation.HealthCheckSettings{Protocol: "HTTP", Port: "81"})
-	if err == nil || !strings.Contains(err.Error(), `--health-check-port "81" is no TCP port`) || controllertest.Exists(t, kube, export) {
+	_, err := serviceexport.Export(t.Context(), kube, key, federation.HealthCheckSettings{Protocol: "HTTP", Port: "admin"})
+	if err == nil || !strings.Contains(err.Error(), `--health-check-port "admin" is no TCP port`) || controllertest.Exists(t, kube, export) {
 		t.Fatalf("a check with an unknown port: %v", err)
 	}
 
@@ -45,5 +45,20 @@ func TestExportReplacesTheHealthCheckAndABadOneChangesNothing(t *testing.T) {
 		if controllertest.Exists(t, kube, got); err != nil || warnings != nil || !maps.Equal(got.Annotations, want) {
 			t.Errorf("%+v: annotations %v, warnings %q, %v", settings, got.Annotations, warnings, err)
 		}
+	}
+}
+
+func TestExportSuggestsTheCheckOfAKnownPort(t *testing.T) {
+	name := metav1.ObjectMeta{Namespace: controllertest.Namespace(t, kube, "shop"), Name: "cache"}
+	controllertest.Create(t, kube, &corev1.Service{ObjectMeta: name, Spec: corev1.ServiceSpec{Ports: []corev1.ServicePort{{Port: 6379}}}})
+	export := &mcs.ServiceExport{ObjectMeta: name}
+	controllertest.Create(t, kube, export)
+	export.Status.Conditions = []metav1.Condition{{Type: "Ready", Status: metav1.ConditionTrue, Reason: "Exported", LastTransitionTime: metav1.Now()}}
+	if err := kube.Status().Update(t.Context(), export); err != nil {
+		t.Fatal(err)
+	}
+	warnings, err := serviceexport.Export(t.Context(), kube, client.ObjectKeyFromObject(export))
+	if err != nil || len(warnings) != 1 || !strings.Contains(warnings[0], "--health-check Redis --health-check-port 6379") {
+		t.Errorf("%q, %v", warnings, err)
 	}
 }

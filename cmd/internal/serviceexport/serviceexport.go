@@ -35,13 +35,13 @@ func object(service client.ObjectKey) *mcs.ServiceExport {
 }
 
 // Export exports a Service and waits until the export is published or ctx ends. It returns the
-// export's warnings, such as a conflict with another cluster's. Settings other than the zero value replace its health check.
-func Export(ctx context.Context, kube client.Client, service client.ObjectKey, settings federation.HealthCheckSettings) (warnings []string, err error) {
+// export's warnings, such as a conflict with another cluster's. Settings that are set replace its check of that kind.
+func Export(ctx context.Context, kube client.Client, service client.ObjectKey, settings ...federation.HealthCheckSettings) (warnings []string, err error) {
 	s, err := exportableService(ctx, kube, service)
 	if err != nil {
 		return nil, err
 	}
-	check, err := parseCheck(settings, s)
+	check, err := parseChecks(settings, s)
 	if err != nil {
 		return nil, err
 	}
@@ -79,7 +79,7 @@ func exportableService(ctx context.Context, kube client.Client, service client.O
 }
 
 // awaitPublished rereads export until the operator has published it and accepted its health check.
-func awaitPublished(ctx context.Context, kube client.Client, export *mcs.ServiceExport, check healthCheck) error {
+func awaitPublished(ctx context.Context, kube client.Client, export *mcs.ServiceExport, check checks) error {
 	service := client.ObjectKeyFromObject(export)
 	state := "no operator has looked at it; see `causewayctl status`"
 	published := false
@@ -113,7 +113,7 @@ func awaitPublished(ctx context.Context, kube client.Client, export *mcs.Service
 	return fmt.Errorf("the ServiceExport %s is not published: %w", service, err)
 }
 
-// hints point out the ports that look like HTTP and are carried as TCP, unless that is by choice or cannot be changed.
+// hints point out the ports that look like HTTP and are carried as TCP, or like a database and have no check, unless that is by choice or cannot be changed.
 func hints(service *corev1.Service, export *mcs.ServiceExport) (out []string) {
 	if service.Spec.ClusterIP == corev1.ClusterIPNone || export.Annotations[api.AnnotationHTTP] == api.HTTPPassthrough {
 		return nil
@@ -123,7 +123,7 @@ func hints(service *corev1.Service, export *mcs.ServiceExport) (out []string) {
 			out = append(out, finding+". "+remedy)
 		}
 	}
-	return out
+	return append(out, suggestCheck(service, export)...)
 }
 
 func temporary(reason string) bool {

@@ -15,7 +15,8 @@ resources:
     resource: serviceexports
     annotations: [allowed-regions, denied-regions, allowed-jurisdictions, denied-jurisdictions, endpoint-weight, endpoint-connections,
       endpoints-from, http, early-data, proxy-protocol, drill-paths, health-check, health-check-port, health-check-path,
-      health-check-service, health-check-interval, skip-validation]
+      health-check-service, health-check-send, health-check-expect, health-check-interval, primary-check, primary-check-port,
+      primary-check-path, primary-check-service, primary-check-send, primary-check-expect, primary-check-interval, skip-validation]
     labels: [health-path]
   - {group: "", version: v1, resource: services, annotations: [import, name-gateways], labels: [gateway-instance, gateway-ports]}
   - {group: federation.causeway.dev, version: v1alpha1, resource: meshfederations, annotations: [found, allow-uninstall, skip-validation], labels: []}

@@ -3998,8 +3998,10 @@ type Served struct {
 	// Set where the service prefers the caller's zone.
 	Zones []*ServedZone `protobuf:"bytes,10,rep,name=zones,proto3" json:"zones,omitempty"`
 	// Further ready endpoints, in drained zones.
-	Drained       []string   `protobuf:"bytes,11,rep,name=drained,proto3" json:"drained,omitempty"`
-	Degraded      *PodPolicy `protobuf:"bytes,12,opt,name=degraded,proto3" json:"degraded,omitempty"`
+	Drained  []string   `protobuf:"bytes,11,rep,name=drained,proto3" json:"drained,omitempty"`
+	Degraded *PodPolicy `protobuf:"bytes,12,opt,name=degraded,proto3" json:"degraded,omitempty"`
+	// The export's primary check, if it goes to this port.
+	PrimaryCheck  *HealthCheck `protobuf:"bytes,13,opt,name=primary_check,json=primaryCheck,proto3" json:"primary_check,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4118,6 +4120,13 @@ func (x *Served) GetDegraded() *PodPolicy {
 	return nil
 }
 
+func (x *Served) GetPrimaryCheck() *HealthCheck {
+	if x != nil {
+		return x.PrimaryCheck
+	}
+	return nil
+}
+
 // ServedZone is the endpoints in one zone; see table.ServedZone.
 type ServedZone struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -4189,11 +4198,16 @@ func (x *ServedZone) GetSpare() uint32 {
 
 type HealthCheck struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// HTTP, HTTPS or GRPC. A gateway does not run a check of another protocol.
-	Protocol      string `protobuf:"bytes,1,opt,name=protocol,proto3" json:"protocol,omitempty"`
-	Path          string `protobuf:"bytes,2,opt,name=path,proto3" json:"path,omitempty"`
-	Service       string `protobuf:"bytes,3,opt,name=service,proto3" json:"service,omitempty"`
-	IntervalUs    uint64 `protobuf:"varint,4,opt,name=interval_us,json=intervalUs,proto3" json:"interval_us,omitempty"`
+	// A gateway does not run a check whose protocol it does not know.
+	Protocol   string `protobuf:"bytes,1,opt,name=protocol,proto3" json:"protocol,omitempty"`
+	Path       string `protobuf:"bytes,2,opt,name=path,proto3" json:"path,omitempty"`
+	Service    string `protobuf:"bytes,3,opt,name=service,proto3" json:"service,omitempty"`
+	IntervalUs uint64 `protobuf:"varint,4,opt,name=interval_us,json=intervalUs,proto3" json:"interval_us,omitempty"`
+	// With their escapes.
+	Send          string `protobuf:"bytes,5,opt,name=send,proto3" json:"send,omitempty"`
+	Expect        string `protobuf:"bytes,6,opt,name=expect,proto3" json:"expect,omitempty"`
+	PodPort       uint32 `protobuf:"varint,7,opt,name=pod_port,json=podPort,proto3" json:"pod_port,omitempty"`
+	Primary       bool   `protobuf:"varint,8,opt,name=primary,proto3" json:"primary,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4256,6 +4270,34 @@ func (x *HealthCheck) GetIntervalUs() uint64 {
 	return 0
 }
 
+func (x *HealthCheck) GetSend() string {
+	if x != nil {
+		return x.Send
+	}
+	return ""
+}
+
+func (x *HealthCheck) GetExpect() string {
+	if x != nil {
+		return x.Expect
+	}
+	return ""
+}
+
+func (x *HealthCheck) GetPodPort() uint32 {
+	if x != nil {
+		return x.PodPort
+	}
+	return 0
+}
+
+func (x *HealthCheck) GetPrimary() bool {
+	if x != nil {
+		return x.Primary
+	}
+	return false
+}
+
 // CheckResult counts the endpoints of an exported service that a health check has asked, and those that fail.
 type CheckResult struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
@@ -4264,6 +4306,8 @@ type CheckResult struct {
 	Failing        uint32                 `protobuf:"varint,3,opt,name=failing,proto3" json:"failing,omitempty"`
 	Cause          string                 `protobuf:"bytes,4,opt,name=cause,proto3" json:"cause,omitempty"`
 	DrainedPassing uint32                 `protobuf:"varint,5,opt,name=drained_passing,json=drainedPassing,proto3" json:"drained_passing,omitempty"`
+	PrimaryFound   bool                   `protobuf:"varint,6,opt,name=primary_found,json=primaryFound,proto3" json:"primary_found,omitempty"`
+	PrimaryAnswer  string                 `protobuf:"bytes,7,opt,name=primary_answer,json=primaryAnswer,proto3" json:"primary_answer,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -4331,6 +4375,20 @@ func (x *CheckResult) GetDrainedPassing() uint32 {
 		return x.DrainedPassing
 	}
 	return 0
+}
+
+func (x *CheckResult) GetPrimaryFound() bool {
+	if x != nil {
+		return x.PrimaryFound
+	}
+	return false
+}
+
+func (x *CheckResult) GetPrimaryAnswer() string {
+	if x != nil {
+		return x.PrimaryAnswer
+	}
+	return ""
 }
 
 type Report struct {
@@ -7514,7 +7572,7 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\vlast_resort\x18\x03 \x01(\bR\n" +
 	"lastResort\x12\x14\n" +
 	"\x05share\x18\x04 \x01(\rR\x05share\x12\x18\n" +
-	"\afailing\x18\x05 \x01(\bR\afailing\"\xd0\x04\n" +
+	"\afailing\x18\x05 \x01(\bR\afailing\"\x99\x05\n" +
 	"\x06Served\x126\n" +
 	"\x04port\x18\x01 \x01(\v2\".causeway.routefeed.v1.ServicePortR\x04port\x12\x1c\n" +
 	"\tendpoints\x18\x02 \x03(\tR\tendpoints\x12B\n" +
@@ -7528,7 +7586,8 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\x05zones\x18\n" +
 	" \x03(\v2!.causeway.routefeed.v1.ServedZoneR\x05zones\x12\x18\n" +
 	"\adrained\x18\v \x03(\tR\adrained\x12<\n" +
-	"\bdegraded\x18\f \x01(\v2 .causeway.routefeed.v1.PodPolicyR\bdegraded\x1a7\n" +
+	"\bdegraded\x18\f \x01(\v2 .causeway.routefeed.v1.PodPolicyR\bdegraded\x12G\n" +
+	"\rprimary_check\x18\r \x01(\v2\".causeway.routefeed.v1.HealthCheckR\fprimaryCheck\x1a7\n" +
 	"\tPodsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"h\n" +
@@ -7537,19 +7596,25 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\x04zone\x18\x01 \x01(\tR\x04zone\x12\x1c\n" +
 	"\tendpoints\x18\x02 \x03(\tR\tendpoints\x12\x12\n" +
 	"\x04keep\x18\x03 \x01(\rR\x04keep\x12\x14\n" +
-	"\x05spare\x18\x04 \x01(\rR\x05spare\"x\n" +
+	"\x05spare\x18\x04 \x01(\rR\x05spare\"\xd9\x01\n" +
 	"\vHealthCheck\x12\x1a\n" +
 	"\bprotocol\x18\x01 \x01(\tR\bprotocol\x12\x12\n" +
 	"\x04path\x18\x02 \x01(\tR\x04path\x12\x18\n" +
 	"\aservice\x18\x03 \x01(\tR\aservice\x12\x1f\n" +
 	"\vinterval_us\x18\x04 \x01(\x04R\n" +
-	"intervalUs\"\xbe\x01\n" +
+	"intervalUs\x12\x12\n" +
+	"\x04send\x18\x05 \x01(\tR\x04send\x12\x16\n" +
+	"\x06expect\x18\x06 \x01(\tR\x06expect\x12\x19\n" +
+	"\bpod_port\x18\a \x01(\rR\apodPort\x12\x18\n" +
+	"\aprimary\x18\b \x01(\bR\aprimary\"\x8a\x02\n" +
 	"\vCheckResult\x12<\n" +
 	"\aservice\x18\x01 \x01(\v2\".causeway.routefeed.v1.ServiceNameR\aservice\x12\x18\n" +
 	"\achecked\x18\x02 \x01(\rR\achecked\x12\x18\n" +
 	"\afailing\x18\x03 \x01(\rR\afailing\x12\x14\n" +
 	"\x05cause\x18\x04 \x01(\tR\x05cause\x12'\n" +
-	"\x0fdrained_passing\x18\x05 \x01(\rR\x0edrainedPassing\"\xbd\x0f\n" +
+	"\x0fdrained_passing\x18\x05 \x01(\rR\x0edrainedPassing\x12#\n" +
+	"\rprimary_found\x18\x06 \x01(\bR\fprimaryFound\x12%\n" +
+	"\x0eprimary_answer\x18\a \x01(\tR\rprimaryAnswer\"\xbd\x0f\n" +
 	"\x06Report\x12\x1a\n" +
 	"\binstance\x18\x01 \x01(\tR\binstance\x12\x1c\n" +
 	"\tadvertise\x18\x02 \x01(\tR\tadvertise\x12\x14\n" +
@@ -8024,71 +8089,72 @@ var file_feedpb_feed_proto_depIdxs = []int32{
 	50,  // 98: causeway.routefeed.v1.Served.check:type_name -> causeway.routefeed.v1.HealthCheck
 	49,  // 99: causeway.routefeed.v1.Served.zones:type_name -> causeway.routefeed.v1.ServedZone
 	39,  // 100: causeway.routefeed.v1.Served.degraded:type_name -> causeway.routefeed.v1.PodPolicy
-	16,  // 101: causeway.routefeed.v1.CheckResult.service:type_name -> causeway.routefeed.v1.ServiceName
-	11,  // 102: causeway.routefeed.v1.Report.applied:type_name -> causeway.routefeed.v1.TableVersion
-	73,  // 103: causeway.routefeed.v1.Report.paths:type_name -> causeway.routefeed.v1.Path
-	74,  // 104: causeway.routefeed.v1.Report.failed_ports:type_name -> causeway.routefeed.v1.FailedPort
-	88,  // 105: causeway.routefeed.v1.Report.trust_errors:type_name -> causeway.routefeed.v1.Report.TrustErrorsEntry
-	71,  // 106: causeway.routefeed.v1.Report.uses:type_name -> causeway.routefeed.v1.Uses
-	69,  // 107: causeway.routefeed.v1.Report.calls:type_name -> causeway.routefeed.v1.Calls
-	66,  // 108: causeway.routefeed.v1.Report.drills:type_name -> causeway.routefeed.v1.DrillReading
-	65,  // 109: causeway.routefeed.v1.Report.unsettled:type_name -> causeway.routefeed.v1.Shares
-	62,  // 110: causeway.routefeed.v1.Report.callers:type_name -> causeway.routefeed.v1.Callers
-	63,  // 111: causeway.routefeed.v1.Report.obstacles:type_name -> causeway.routefeed.v1.FaultObstacle
-	64,  // 112: causeway.routefeed.v1.Report.faults:type_name -> causeway.routefeed.v1.FaultStatus
-	74,  // 113: causeway.routefeed.v1.Report.udp_failed_ports:type_name -> causeway.routefeed.v1.FailedPort
-	65,  // 114: causeway.routefeed.v1.Report.udp_unsettled:type_name -> causeway.routefeed.v1.Shares
-	75,  // 115: causeway.routefeed.v1.Report.requests:type_name -> causeway.routefeed.v1.Requests
-	51,  // 116: causeway.routefeed.v1.Report.checks:type_name -> causeway.routefeed.v1.CheckResult
-	59,  // 117: causeway.routefeed.v1.Report.degraded:type_name -> causeway.routefeed.v1.DegradedTarget
-	58,  // 118: causeway.routefeed.v1.Report.relayed:type_name -> causeway.routefeed.v1.RelayedPath
-	57,  // 119: causeway.routefeed.v1.Report.looks:type_name -> causeway.routefeed.v1.LookResult
-	54,  // 120: causeway.routefeed.v1.Report.cpu:type_name -> causeway.routefeed.v1.CPUReport
-	53,  // 121: causeway.routefeed.v1.Report.pairs:type_name -> causeway.routefeed.v1.PairCalls
-	79,  // 122: causeway.routefeed.v1.Report.outliers:type_name -> causeway.routefeed.v1.Outlier
-	80,  // 123: causeway.routefeed.v1.Report.pools:type_name -> causeway.routefeed.v1.OpenConnections
-	21,  // 124: causeway.routefeed.v1.PairCalls.port:type_name -> causeway.routefeed.v1.ServicePort
-	56,  // 125: causeway.routefeed.v1.CPUReport.shed:type_name -> causeway.routefeed.v1.ShedCalls
-	55,  // 126: causeway.routefeed.v1.CPUReport.paced:type_name -> causeway.routefeed.v1.PacedPort
-	21,  // 127: causeway.routefeed.v1.PacedPort.port:type_name -> causeway.routefeed.v1.ServicePort
-	21,  // 128: causeway.routefeed.v1.ShedCalls.port:type_name -> causeway.routefeed.v1.ServicePort
-	21,  // 129: causeway.routefeed.v1.LookResult.port:type_name -> causeway.routefeed.v1.ServicePort
-	68,  // 130: causeway.routefeed.v1.LookResult.check:type_name -> causeway.routefeed.v1.StandbyCheck
-	21,  // 131: causeway.routefeed.v1.DegradedTarget.port:type_name -> causeway.routefeed.v1.ServicePort
-	60,  // 132: causeway.routefeed.v1.DegradedTarget.evidence:type_name -> causeway.routefeed.v1.Degradation
-	61,  // 133: causeway.routefeed.v1.Degradation.veto:type_name -> causeway.routefeed.v1.Veto
-	21,  // 134: causeway.routefeed.v1.Shares.port:type_name -> causeway.routefeed.v1.ServicePort
-	89,  // 135: causeway.routefeed.v1.Shares.clusters:type_name -> causeway.routefeed.v1.Shares.ClustersEntry
-	21,  // 136: causeway.routefeed.v1.DrillReading.port:type_name -> causeway.routefeed.v1.ServicePort
-	67,  // 137: causeway.routefeed.v1.DrillReading.answers:type_name -> causeway.routefeed.v1.DrillAnswers
-	68,  // 138: causeway.routefeed.v1.DrillReading.checks:type_name -> causeway.routefeed.v1.StandbyCheck
-	70,  // 139: causeway.routefeed.v1.Calls.ports:type_name -> causeway.routefeed.v1.PortCalls
-	70,  // 140: causeway.routefeed.v1.Calls.udp_ports:type_name -> causeway.routefeed.v1.PortCalls
-	21,  // 141: causeway.routefeed.v1.PortCalls.port:type_name -> causeway.routefeed.v1.ServicePort
-	72,  // 142: causeway.routefeed.v1.Uses.ports:type_name -> causeway.routefeed.v1.PortUse
-	72,  // 143: causeway.routefeed.v1.Uses.udp_ports:type_name -> causeway.routefeed.v1.PortUse
-	21,  // 144: causeway.routefeed.v1.PortUse.port:type_name -> causeway.routefeed.v1.ServicePort
-	60,  // 145: causeway.routefeed.v1.Path.degraded:type_name -> causeway.routefeed.v1.Degradation
-	21,  // 146: causeway.routefeed.v1.FailedPort.port:type_name -> causeway.routefeed.v1.ServicePort
-	76,  // 147: causeway.routefeed.v1.Requests.ports:type_name -> causeway.routefeed.v1.PortRequests
-	21,  // 148: causeway.routefeed.v1.PortRequests.port:type_name -> causeway.routefeed.v1.ServicePort
-	77,  // 149: causeway.routefeed.v1.PortRequests.targets:type_name -> causeway.routefeed.v1.TargetRequests
-	81,  // 150: causeway.routefeed.v1.TargetRequests.split:type_name -> causeway.routefeed.v1.Split
-	78,  // 151: causeway.routefeed.v1.TargetRequests.outcomes:type_name -> causeway.routefeed.v1.Outcomes
-	21,  // 152: causeway.routefeed.v1.Outlier.port:type_name -> causeway.routefeed.v1.ServicePort
-	21,  // 153: causeway.routefeed.v1.OpenConnections.port:type_name -> causeway.routefeed.v1.ServicePort
-	82,  // 154: causeway.routefeed.v1.Split.gateways:type_name -> causeway.routefeed.v1.Times
-	82,  // 155: causeway.routefeed.v1.Split.link:type_name -> causeway.routefeed.v1.Times
-	82,  // 156: causeway.routefeed.v1.Split.pod:type_name -> causeway.routefeed.v1.Times
-	13,  // 157: causeway.routefeed.v1.Table.ReplicasEntry.value:type_name -> causeway.routefeed.v1.Replica
-	13,  // 158: causeway.routefeed.v1.Delta.ReplicasEntry.value:type_name -> causeway.routefeed.v1.Replica
-	0,   // 159: causeway.routefeed.v1.RouteFeed.Feed:input_type -> causeway.routefeed.v1.GatewayMessage
-	1,   // 160: causeway.routefeed.v1.RouteFeed.Feed:output_type -> causeway.routefeed.v1.OperatorMessage
-	160, // [160:161] is the sub-list for method output_type
-	159, // [159:160] is the sub-list for method input_type
-	159, // [159:159] is the sub-list for extension type_name
-	159, // [159:159] is the sub-list for extension extendee
-	0,   // [0:159] is the sub-list for field type_name
+	50,  // 101: causeway.routefeed.v1.Served.primary_check:type_name -> causeway.routefeed.v1.HealthCheck
+	16,  // 102: causeway.routefeed.v1.CheckResult.service:type_name -> causeway.routefeed.v1.ServiceName
+	11,  // 103: causeway.routefeed.v1.Report.applied:type_name -> causeway.routefeed.v1.TableVersion
+	73,  // 104: causeway.routefeed.v1.Report.paths:type_name -> causeway.routefeed.v1.Path
+	74,  // 105: causeway.routefeed.v1.Report.failed_ports:type_name -> causeway.routefeed.v1.FailedPort
+	88,  // 106: causeway.routefeed.v1.Report.trust_errors:type_name -> causeway.routefeed.v1.Report.TrustErrorsEntry
+	71,  // 107: causeway.routefeed.v1.Report.uses:type_name -> causeway.routefeed.v1.Uses
+	69,  // 108: causeway.routefeed.v1.Report.calls:type_name -> causeway.routefeed.v1.Calls
+	66,  // 109: causeway.routefeed.v1.Report.drills:type_name -> causeway.routefeed.v1.DrillReading
+	65,  // 110: causeway.routefeed.v1.Report.unsettled:type_name -> causeway.routefeed.v1.Shares
+	62,  // 111: causeway.routefeed.v1.Report.callers:type_name -> causeway.routefeed.v1.Callers
+	63,  // 112: causeway.routefeed.v1.Report.obstacles:type_name -> causeway.routefeed.v1.FaultObstacle
+	64,  // 113: causeway.routefeed.v1.Report.faults:type_name -> causeway.routefeed.v1.FaultStatus
+	74,  // 114: causeway.routefeed.v1.Report.udp_failed_ports:type_name -> causeway.routefeed.v1.FailedPort
+	65,  // 115: causeway.routefeed.v1.Report.udp_unsettled:type_name -> causeway.routefeed.v1.Shares
+	75,  // 116: causeway.routefeed.v1.Report.requests:type_name -> causeway.routefeed.v1.Requests
+	51,  // 117: causeway.routefeed.v1.Report.checks:type_name -> causeway.routefeed.v1.CheckResult
+	59,  // 118: causeway.routefeed.v1.Report.degraded:type_name -> causeway.routefeed.v1.DegradedTarget
+	58,  // 119: causeway.routefeed.v1.Report.relayed:type_name -> causeway.routefeed.v1.RelayedPath
+	57,  // 120: causeway.routefeed.v1.Report.looks:type_name -> causeway.routefeed.v1.LookResult
+	54,  // 121: causeway.routefeed.v1.Report.cpu:type_name -> causeway.routefeed.v1.CPUReport
+	53,  // 122: causeway.routefeed.v1.Report.pairs:type_name -> causeway.routefeed.v1.PairCalls
+	79,  // 123: causeway.routefeed.v1.Report.outliers:type_name -> causeway.routefeed.v1.Outlier
+	80,  // 124: causeway.routefeed.v1.Report.pools:type_name -> causeway.routefeed.v1.OpenConnections
+	21,  // 125: causeway.routefeed.v1.PairCalls.port:type_name -> causeway.routefeed.v1.ServicePort
+	56,  // 126: causeway.routefeed.v1.CPUReport.shed:type_name -> causeway.routefeed.v1.ShedCalls
+	55,  // 127: causeway.routefeed.v1.CPUReport.paced:type_name -> causeway.routefeed.v1.PacedPort
+	21,  // 128: causeway.routefeed.v1.PacedPort.port:type_name -> causeway.routefeed.v1.ServicePort
+	21,  // 129: causeway.routefeed.v1.ShedCalls.port:type_name -> causeway.routefeed.v1.ServicePort
+	21,  // 130: causeway.routefeed.v1.LookResult.port:type_name -> causeway.routefeed.v1.ServicePort
+	68,  // 131: causeway.routefeed.v1.LookResult.check:type_name -> causeway.routefeed.v1.StandbyCheck
+	21,  // 132: causeway.routefeed.v1.DegradedTarget.port:type_name -> causeway.routefeed.v1.ServicePort
+	60,  // 133: causeway.routefeed.v1.DegradedTarget.evidence:type_name -> causeway.routefeed.v1.Degradation
+	61,  // 134: causeway.routefeed.v1.Degradation.veto:type_name -> causeway.routefeed.v1.Veto
+	21,  // 135: causeway.routefeed.v1.Shares.port:type_name -> causeway.routefeed.v1.ServicePort
+	89,  // 136: causeway.routefeed.v1.Shares.clusters:type_name -> causeway.routefeed.v1.Shares.ClustersEntry
+	21,  // 137: causeway.routefeed.v1.DrillReading.port:type_name -> causeway.routefeed.v1.ServicePort
+	67,  // 138: causeway.routefeed.v1.DrillReading.answers:type_name -> causeway.routefeed.v1.DrillAnswers
+	68,  // 139: causeway.routefeed.v1.DrillReading.checks:type_name -> causeway.routefeed.v1.StandbyCheck
+	70,  // 140: causeway.routefeed.v1.Calls.ports:type_name -> causeway.routefeed.v1.PortCalls
+	70,  // 141: causeway.routefeed.v1.Calls.udp_ports:type_name -> causeway.routefeed.v1.PortCalls
+	21,  // 142: causeway.routefeed.v1.PortCalls.port:type_name -> causeway.routefeed.v1.ServicePort
+	72,  // 143: causeway.routefeed.v1.Uses.ports:type_name -> causeway.routefeed.v1.PortUse
+	72,  // 144: causeway.routefeed.v1.Uses.udp_ports:type_name -> causeway.routefeed.v1.PortUse
+	21,  // 145: causeway.routefeed.v1.PortUse.port:type_name -> causeway.routefeed.v1.ServicePort
+	60,  // 146: causeway.routefeed.v1.Path.degraded:type_name -> causeway.routefeed.v1.Degradation
+	21,  // 147: causeway.routefeed.v1.FailedPort.port:type_name -> causeway.routefeed.v1.ServicePort
+	76,  // 148: causeway.routefeed.v1.Requests.ports:type_name -> causeway.routefeed.v1.PortRequests
+	21,  // 149: causeway.routefeed.v1.PortRequests.port:type_name -> causeway.routefeed.v1.ServicePort
+	77,  // 150: causeway.routefeed.v1.PortRequests.targets:type_name -> causeway.routefeed.v1.TargetRequests
+	81,  // 151: causeway.routefeed.v1.TargetRequests.split:type_name -> causeway.routefeed.v1.Split
+	78,  // 152: causeway.routefeed.v1.TargetRequests.outcomes:type_name -> causeway.routefeed.v1.Outcomes
+	21,  // 153: causeway.routefeed.v1.Outlier.port:type_name -> causeway.routefeed.v1.ServicePort
+	21,  // 154: causeway.routefeed.v1.OpenConnections.port:type_name -> causeway.routefeed.v1.ServicePort
+	82,  // 155: causeway.routefeed.v1.Split.gateways:type_name -> causeway.routefeed.v1.Times
+	82,  // 156: causeway.routefeed.v1.Split.link:type_name -> causeway.routefeed.v1.Times
+	82,  // 157: causeway.routefeed.v1.Split.pod:type_name -> causeway.routefeed.v1.Times
+	13,  // 158: causeway.routefeed.v1.Table.ReplicasEntry.value:type_name -> causeway.routefeed.v1.Replica
+	13,  // 159: causeway.routefeed.v1.Delta.ReplicasEntry.value:type_name -> causeway.routefeed.v1.Replica
+	0,   // 160: causeway.routefeed.v1.RouteFeed.Feed:input_type -> causeway.routefeed.v1.GatewayMessage
+	1,   // 161: causeway.routefeed.v1.RouteFeed.Feed:output_type -> causeway.routefeed.v1.OperatorMessage
+	161, // [161:162] is the sub-list for method output_type
+	160, // [160:161] is the sub-list for method input_type
+	160, // [160:160] is the sub-list for extension type_name
+	160, // [160:160] is the sub-list for extension extendee
+	0,   // [0:160] is the sub-list for field type_name
 }
 
 func init() { file_feedpb_feed_proto_init() }

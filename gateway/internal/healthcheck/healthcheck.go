@@ -1,4 +1,4 @@
-// Package healthcheck asks one endpoint whether it is healthy, over HTTP, HTTPS or gRPC.
+// Package healthcheck asks one endpoint whether it is healthy, over HTTP, gRPC, plain TCP or a database's own protocol.
 //
 // It owns the request and what counts as a pass. It leaves to podwatch and to drills when to ask, and what follows.
 // Any goroutine may call it.
@@ -6,6 +6,7 @@
 // Invariants:
 //  1. A check connects only to the address that it is given. No proxy, redirect or name leads elsewhere.
 //  2. It reads a bounded amount, and no error repeats what the endpoint has sent: errors are shown in a status.
+//  3. It ends each exchange as the server expects, so that no server takes it for an attack.
 package healthcheck
 
 import (
@@ -70,21 +71,24 @@ func run(ctx context.Context, served table.Served, address string) error {
 	if _, err := netip.ParseAddrPort(address); err != nil {
 		return err
 	}
-	return ask(ctx, func() (net.Conn, error) { return Dial(ctx, served, address, 0) }, hostOf(served.Port.Service), served.Check)
+	return ask(ctx, func() (net.Conn, error) { return Dial(ctx, served, served.Check, address, 0) }, hostOf(served.Port.Service), served.Check)
 }
 
-// Dial connects to the endpoint at "ip:port", within timeout unless that is 0. The connection ends with ctx.
-func Dial(ctx context.Context, served table.Served, address string, timeout time.Duration) (net.Conn, error) {
+// Dial connects to the endpoint at "ip:port" or to the check's port of its pod, within timeout unless that is 0. The connection ends with ctx.
+func Dial(ctx context.Context, served table.Served, check federation.HealthCheck, address string, timeout time.Duration) (net.Conn, error) {
 	to, err := netip.ParseAddrPort(address)
 	if err != nil {
 		return nil, err
+	}
+	if check.PodPort != 0 {
+		to = netip.AddrPortFrom(to.Addr(), check.PodPort)
 	}
 	conn, err := (&net.Dialer{Timeout: timeout}).DialTCP(ctx, "tcp", netip.AddrPort{}, to)
 	if err != nil {
 		return nil, err
 	}
 	context.AfterFunc(ctx, func() { _ = conn.Close() })
-	if served.ProxyProtocol {
+	if served.ProxyProtocol && check.PodPort == 0 {
 		_, err = conn.Write(proxyproto.Header(netip.AddrPort{}, conn.RemoteAddr()))
 	}
 	return conn, err
@@ -96,14 +100,26 @@ func hostOf(s federation.ServiceName) string {
 }
 
 func ask(ctx context.Context, connect dialer, host string, check federation.HealthCheck) error {
-	if check.Protocol != federation.CheckGRPC {
+	if check.Protocol == federation.CheckHTTP || check.Protocol == federation.CheckHTTPS {
 		return askHTTP(ctx, connect, host, check)
 	}
 	conn, err := connect()
 	if err != nil {
 		return plain(err, "no connection")
 	}
-	return askGRPC(ctx, once(conn), host, check)
+	defer func() { _ = conn.Close() }()
+	switch check.Protocol {
+	case federation.CheckGRPC:
+		return askGRPC(ctx, once(conn), host, check)
+	case federation.CheckPostgreSQL:
+		return askPostgreSQL(conn)
+	case federation.CheckMySQL:
+		return askMySQL(ctx, conn)
+	case federation.CheckRedis:
+		return askRedis(conn, check.Primary)
+	default:
+		return askTCP(conn, check)
+	}
 }
 
 // dialer gives a client its connection.
@@ -172,7 +188,7 @@ func askGRPC(ctx context.Context, dial dialer, host string, check federation.Hea
 	case code == codes.Unimplemented:
 		return errNoHealthService
 	case code == codes.NotFound:
-		return errors.New("the server does not know the name in health-check-service")
+		return fmt.Errorf("the server does not know the name in %s-service", check.Name())
 	case err != nil:
 		return fmt.Errorf("gRPC status %s", code)
 	case answer.GetStatus() != grpc_health_v1.HealthCheckResponse_SERVING:

@@ -165,18 +165,20 @@ func send(ctx context.Context, served table.Served, c federation.OrderedCheck, f
 	var connected atomic.Bool
 	dial := func() (net.Conn, error) {
 		for i := 0; i < len(served.Endpoints) && ctx.Err() == nil; i++ {
-			if conn, err := healthcheck.Dial(ctx, served, served.Endpoints[(first+i)%len(served.Endpoints)], dialTimeout); err == nil {
+			if conn, err := healthcheck.Dial(ctx, served, c.Health, served.Endpoints[(first+i)%len(served.Endpoints)], dialTimeout); err == nil {
 				connected.Store(true)
 				return conn, nil
 			}
 		}
 		return nil, errNoPod
 	}
+	var err error
 	if onlyDials(c) {
-		_, err := dial()
-		return err
+		err = awaitReaction(ctx, dial)
+	} else {
+		err = healthcheck.Drill(ctx, dial, c.AppProtocol, c)
 	}
-	switch err := healthcheck.Drill(ctx, dial, c.AppProtocol, c); {
+	switch {
 	case !connected.Load():
 		return errNoPod
 	case err != nil && ctx.Err() != nil:
@@ -184,4 +186,18 @@ func send(ctx context.Context, served table.Served, c federation.OrderedCheck, f
 	default:
 		return err
 	}
+}
+
+// awaitReaction ends a connection without a byte, and waits until the pod greets, closes or resets. The kernel of a frozen
+// server still accepts connections, but does none of these.
+func awaitReaction(ctx context.Context, dial func() (net.Conn, error)) error {
+	conn, err := dial()
+	if err != nil {
+		return err
+	}
+	if tcp, ok := conn.(*net.TCPConn); ok {
+		_ = tcp.CloseWrite() // the read tells
+	}
+	_, _ = conn.Read(make([]byte, 1)) // any result is a reaction
+	return ctx.Err()
 }

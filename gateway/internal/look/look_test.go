@@ -2,6 +2,7 @@ package look
 
 import (
 	"log/slog"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"sync/atomic"
@@ -61,5 +62,22 @@ func TestALookAsksWhatCallersWouldGet(t *testing.T) {
 				t.Errorf("%+v", got)
 			}
 		})
+	}
+}
+
+func TestADialFindsAServerThatHangsBehindItsKernel(t *testing.T) {
+	t.Parallel()
+	frozen, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = frozen.Close() }()
+	well := httptest.NewServer(nil)
+	defer well.Close()
+	for at, fails := range map[net.Addr]bool{frozen.Addr(): true, well.Listener.Addr(): false} {
+		served := table.Served{Endpoints: []string{at.String()}}
+		if got := New(nil, new(podwatch.Watch), nil).repeat(t.Context(), served, federation.OrderedCheck{AppProtocol: "tcp"}); got.Fails() != fails || got.Sent != dials {
+			t.Errorf("%+v", got)
+		}
 	}
 }

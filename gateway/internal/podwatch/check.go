@@ -19,6 +19,7 @@ import (
 
 const (
 	// An endpoint's first check decides at once. After that it takes failAfter failures or passAfter passes in a row.
+	// Each primary check decides at once, because a promotion waits for it.
 	failAfter, passAfter = 2, 3
 	// maxChecks bounds the checks under way, each of which takes a descriptor. One service has at most
 	// maxServiceChecks of them, so that its hung pods do not hold up the others' checks.
@@ -59,9 +60,15 @@ type verdict struct {
 func (w *Watch) Check(served map[federation.ServicePort]table.Served, changed func()) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	was, next := w.checks, checks{}
+	w.checks = w.replace(w.checks, served, func(s table.Served) federation.HealthCheck { return s.Check }, changed)
+	w.primaryChecks = w.replace(w.primaryChecks, served, func(s table.Served) federation.HealthCheck { return s.PrimaryCheck }, changed)
+}
+
+// replace returns the checks of one kind that served asks for, and stops the others of was.
+func (w *Watch) replace(was checks, served map[federation.ServicePort]table.Served, kind func(table.Served) federation.HealthCheck, changed func()) checks {
+	next := checks{}
 	for port, s := range served {
-		if s.Check.Protocol != "" && w.ctx.Err() == nil && next[port.Service] == nil {
+		if s.Check = kind(s); s.Check.Protocol != "" && w.ctx.Err() == nil && next[port.Service] == nil {
 			next[port.Service] = w.keep(was[port.Service], s, changed)
 		}
 	}
@@ -70,7 +77,7 @@ func (w *Watch) Check(served map[federation.ServicePort]table.Served, changed fu
 			c.stop()
 		}
 	}
-	w.checks = next
+	return next
 }
 
 // keep returns c with served's endpoints, or a new check if c is nil or asks something else.
@@ -94,13 +101,23 @@ func (w *Watch) keep(c *check, served table.Served, changed func()) *check {
 func (w *Watch) Checks() (out map[federation.ServiceName]table.CheckResult) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+	out = map[federation.ServiceName]table.CheckResult{}
 	for service, c := range w.checks {
 		if r := c.result.Load(); r != nil && r.Checked > 0 {
-			if out == nil {
-				out = map[federation.ServiceName]table.CheckResult{}
-			}
 			out[service] = r.CheckResult
 		}
+	}
+	for service, c := range w.primaryChecks {
+		if r := c.result.Load(); r != nil && r.Checked > 0 {
+			both := out[service]
+			if both.Primary.Found = r.Failing < r.Checked || r.DrainedPassing > 0; !both.Primary.Found {
+				both.Primary.Answer = r.Cause
+			}
+			out[service] = both
+		}
+	}
+	if len(out) == 0 {
+		return nil
 	}
 	return out
 }
@@ -159,7 +176,7 @@ func (w *Watch) repeat(ctx context.Context, c *check, changed func()) {
 			c.slowest.Store(int64(slowest))
 		}
 		if c.result.Store(result); result.CheckResult != was.CheckResult {
-			w.logChange(was, result)
+			w.logChange(served.Check, was, result)
 			changed()
 		}
 		was = result
@@ -238,7 +255,7 @@ func (r *checkResult) next(served table.Served, errs map[string]error) *checkRes
 		v, known := r.endpoints[address]
 		switch {
 		case asked && !admission.Scarce(err) && !errors.Is(err, errOwnLag): // this gateway's lack of descriptors or CPU says nothing about the pod
-			v = v.after(err, !known)
+			v = v.after(err, !known || served.Check.Primary)
 		case !known:
 			continue
 		}
@@ -272,8 +289,9 @@ func (v verdict) after(err error, first bool) verdict {
 	return v
 }
 
-func (w *Watch) logChange(was, is *checkResult) {
+func (w *Watch) logChange(c federation.HealthCheck, was, is *checkResult) {
 	switch {
+	case c.Primary: // a standby rightly fails it
 	case is.Failing > was.Failing:
 		w.log.Warn("endpoints fail the export's health check: they are tried last", "service", is.port.String(), "failing", is.Failing, "checked", is.Checked, "cause", is.Cause)
 	case is.Failing == 0 && was.Failing > 0:

@@ -67,11 +67,12 @@ type Watch struct {
 	mu       sync.Mutex
 	services map[federation.ServicePort]*service
 	instance string // the ID of the cluster
-	checks   checks
 	pods     map[netip.AddrPort]*probed
 	silences uint64 // counts the times that a pod was set aside or came back
 	probing  int
 	swept    time.Time
+
+	checks, primaryChecks checks
 }
 
 // probed is what the probes know of an address.

@@ -29,6 +29,7 @@ type propertiesValue struct {
 	Check                 federation.HealthCheck `json:"check,omitzero"`
 	CheckPort             uint16                 `json:"checkPort,omitempty"`
 	DrillPaths            []string               `json:"drillPaths,omitempty"`
+	HasPrimaryCheck       bool                   `json:"hasPrimaryCheck,omitempty"`
 	BoundBypasses         []string               `json:"boundBypasses,omitempty"`
 	UnboundBypass         bool                   `json:"unboundBypass,omitempty"`
 }
