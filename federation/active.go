@@ -14,7 +14,7 @@ type Active struct {
 	Lease time.Duration
 	// Paused keeps the cluster closed too.
 	Paused bool
-	// Promotion numbers the promotions of a service, from 1. It is 0 in a policy without a counter.
+	// Promotion numbers the promotions of a service, from 1.
 	Promotion uint32 `json:",omitempty"`
 	// Halted is set beside Paused if the cluster has been open under this number. Only a higher one opens it again.
 	Halted bool `json:",omitempty"`
@@ -42,9 +42,9 @@ func (a Active) Serving() ClusterName {
 }
 
 // Supersedes says whether a comes after o. Each number passes from paused to open to halted, and never back.
-// Values without a counter have no order among themselves.
+// Policies that were stored without a number may give 1 to different clusters. Those have no order among themselves.
 func (a Active) Supersedes(o Active) bool {
-	return a.Promotion > o.Promotion || a.Promotion == o.Promotion && a.Promotion > 0 && a.stage() > o.stage()
+	return a.Promotion > o.Promotion || a.Promotion == o.Promotion && a.Cluster == o.Cluster && a.stage() > o.stage()
 }
 
 func (a Active) stage() int {

@@ -43,7 +43,7 @@ func (r Rules) Words() []string {
 	say(len(near) > 0, "near %s", list(near))
 	say(r.HoldAfter > 0, "manual failback after a failure of %s", r.HoldAfter)
 	say(r.Active.IsSet(), "active cluster %s with a lease of %s", r.Active.Cluster, r.Active.Lease)
-	say(r.Active.Promotion > 0, "promotion %d", r.Active.Promotion)
+	say(r.Active.IsSet(), "promotion %d", r.Active.Promotion)
 	say(r.Active.Paused, "paused")
 	say(r.OnPartition != PartitionDemote, "on a partition %s", r.OnPartition)
 	say(r.MaxRecordAge > 0, "records up to %s old", r.MaxRecordAge)

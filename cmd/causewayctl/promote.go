@@ -22,14 +22,16 @@ cluster closes and ends its connections. The new one opens when the old one has
 acknowledged that, or when its lease has run out. The command prints each step. If it is
 interrupted, the promotion goes on, and the same command follows it again.
 
-While the old cluster serves, the new one's gateways first dial its pods. If none accepts a
-connection, nothing is closed.
+While the old cluster serves, the new one's gateways first run the export's health check, or
+else dial its pods. If that fails, nothing is closed.
 
-With --pause it stops when no cluster serves. Promote the database then, and run the
-command again without --pause. See docs/guide/databases.md.
+If the export has a primary check, the new cluster opens only when a pod passes it: promote
+the database while the command waits. Without one, use --pause, which stops when no cluster
+serves. Promote the database then, and run the command again without --pause. See
+docs/guide/databases.md.
 
-If the policy has spec.active.promotion, each step raises that number, and an older
-manifest is refused from then on. Copy the cluster and the number into your manifest.
+Each step raises spec.active.promotion, and an older manifest is refused from then
+on. Copy the cluster and the number into your manifest.
 
 --context is the cluster that has the policy. If that cluster is down, any other author
 will do, and adopts the policy.`,
@@ -59,7 +61,7 @@ func unfenceCommand(f *flags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "unfence NAMESPACE/SERVICE",
 		Short: "Let every exporter serve a service that had an active cluster",
-		Long: `Lift a fence that has outlived its policy. A fence with spec.active.promotion stays when
+		Long: `Lift a fence that has outlived its policy. A fence stays when
 its RoutingPolicy is deleted or loses spec.active, because a prune must not open an old
 primary. Afterwards every exporter serves, so first unexport those that must not.
 

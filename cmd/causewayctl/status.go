@@ -154,7 +154,7 @@ func fenceTable(w io.Writer, fences []explain.Fence) {
 		case f.Paused:
 			state = "Paused"
 		}
-		_, _ = fmt.Fprintf(w, "%s%s\t%s\t%s\t%s\t%s\n", header, f.Service, f.Active, unless(f.Promotion == 0, fmt.Sprint(f.Promotion)), f.Policy, state)
+		_, _ = fmt.Fprintf(w, "%s%s\t%s\t%d\t%s\t%s\n", header, f.Service, f.Active, f.Promotion, f.Policy, state)
 		header = ""
 	}
 }

@@ -3,6 +3,7 @@ package policy
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -12,7 +13,6 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/internal/publish"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/reconcile"
-	"github.com/causeway-mesh/causeway/federation/routing"
 )
 
 func activeOf(spec *api.ActiveCluster) federation.Active {
@@ -20,7 +20,7 @@ func activeOf(spec *api.ActiveCluster) federation.Active {
 		return federation.Active{}
 	}
 	out := federation.Active{Cluster: federation.ClusterName(spec.Cluster), Lease: federation.DefaultActiveLease, Paused: spec.Paused}
-	out.Promotion = uint32(max(spec.Promotion, 0))
+	out.Promotion = uint32(max(spec.Promotion, 1))
 	if spec.Lease != nil {
 		out.Lease = spec.Lease.Truncate(time.Millisecond) // as in the store
 	}
@@ -58,18 +58,12 @@ func refuseClusters(view *reconcile.View, want *federation.Policy) (reason, faul
 	}
 }
 
-// outranked says that only a kept fence keeps a policy's active cluster from counting; "" if not. Between two
-// policies, conflict says so.
-func outranked(view *reconcile.View, p *federation.Policy) string {
-	for i := 0; p.Active.IsSet() && i < len(p.Targets); i++ {
-		binds := routing.Rule(newest(view, p.ID.Namespace), p.Targets[i], nil).Active
-		if binds == nil || binds.Active.Cluster == p.Active.Cluster || p.Active.Supersedes(binds.Active) {
-			continue
-		}
-		if _, kept := binds.ID.KeptFence(); kept {
-			return fmt.Sprintf("%s stays the active cluster of %s, as in a copy of this policy that was deleted in %s: name it here too, or add spec.active.promotion",
-				binds.Active.Cluster, p.Targets[i], binds.ID.Origin)
-		}
+// halfReverted says that a sync has put the old cluster back beside the number that `causewayctl promote` has written; "" if not.
+func halfReverted(policy *api.RoutingPolicy) string {
+	number, cluster, _ := strings.Cut(policy.Annotations[api.AnnotationPromoted], "=")
+	if a := policy.Spec.Active; a != nil && number == fmt.Sprint(a.Promotion) && cluster != string(a.Cluster) {
+		return fmt.Sprintf("`causewayctl promote` has given promotion %d to %.63s, and this spec gives the same number to %s: "+
+			"put the cluster and the number that it has printed into the manifest, or give a new promotion a higher number", a.Promotion, cluster, a.Cluster)
 	}
 	return ""
 }

@@ -120,10 +120,6 @@ func fenceSafety(view *reconcile.View, policy *api.RoutingPolicy, have *reconcil
 			risk(api.ReasonFenceKept, fmt.Sprintf("only %s may serve %s, whose fence has outlived its policy: put spec.active back, or run `causewayctl unfence %[2]s`", binds.Active.Cluster, targets[i]))
 		}
 	}
-	if fenced && have.Active.Promotion == 0 {
-		risk(api.ReasonNoCounter, "an old manifest would open the old cluster again, and deleting this policy would let every exporter serve: "+
-			"add `promotion: 1` to spec.active, in a manifest that names the cluster which is active now")
-	}
 	if fenced && view.Store.Warning != "" {
 		risk(api.ReasonStoreAtRisk, "the targets stop one lease after the policy store does: "+view.Store.Warning)
 	}

@@ -68,7 +68,7 @@ func (c *Controller) publish(ctx context.Context, view *reconcile.View, policy *
 	}
 	stale := ""
 	if view.StoreSynced {
-		stale = view.PlacePromotion(&want)
+		stale = cmp.Or(view.PlacePromotion(&want), halfReverted(policy))
 	} else if have != nil {
 		want.Active.Halted, want.ActiveInstance = want.Active.Paused && have.Active.Halted, have.ActiveInstance
 	}
@@ -120,7 +120,7 @@ func (c *Controller) publish(ctx context.Context, view *reconcile.View, policy *
 	}
 	want.Order = uint64(status.Order)
 	among := standing.Among(rivals(view, &want), view.Exports, &want)
-	if loss := cmp.Or(conflict(among, want), outranked(view, &want)); loss != "" {
+	if loss := conflict(among, want); loss != "" {
 		if status.Active != nil {
 			loss += "; its active cluster applies all the same"
 		}

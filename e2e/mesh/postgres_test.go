@@ -83,7 +83,7 @@ func TestPostgres(t *testing.T) {
 	})
 	t.Run("a sync of the first manifest opens nothing", func(t *testing.T) {
 		besideOthers(t)
-		d := newFencedDatabase(t, "promotion: 1, lease: 8s")
+		d := newFencedDatabase(t, "lease: 8s")
 		syncs := d.keepApplying(t)
 		d.promote(t, "us-east", "shop/orders-db --to us-west --pause")
 		closed := time.Now()
@@ -177,7 +177,7 @@ func (d *database) refusesBadInput(t *testing.T) {
 		})
 	}
 	awaitReady(false, "0 of 1")
-	d.kubectl(t, "us-east", append(patch, `{"spec":{"active":{"cluster":"us-west"}}}`)...)
+	d.kubectl(t, "us-east", append(patch, `{"spec":{"active":{"cluster":"us-west","promotion":2}}}`)...)
 	d.kubectl(t, "us-east", "-n", "shop", "wait", "routingpolicy/orders-db", `--for=jsonpath={.status.conditions[?(@.type=="Accepted")].reason}=NotPromoted`)
 	awaitReady(true, "1 of 1") // the refused edit stays in the spec: survivesRestarts shows that it promotes nothing
 }

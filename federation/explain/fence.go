@@ -6,7 +6,7 @@ type Fence struct {
 	// Policy is the one that binds. Kept says that its RoutingPolicy has gone.
 	Policy string `json:"policy"`
 	Kept   bool   `json:"kept,omitempty"`
-	// Active is the cluster that it names. Promotion is 0 without a counter.
+	// Active is the cluster that it names. Promotion is the number of that choice.
 	Active    string `json:"active"`
 	Promotion uint32 `json:"promotion,omitempty"`
 	Paused    bool   `json:"paused,omitempty"`

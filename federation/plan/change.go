@@ -183,7 +183,7 @@ func (d *draft) lay(p *federation.Policy, old *federation.Policy) {
 
 // keepFences lays the fences that outlive a policy's old version. next is nil for a deletion.
 func (d *draft) keepFences(a atlas, old, next *federation.Policy) {
-	for _, kept := range fence.Kept(old, next, d.over(a.Published)) {
+	for _, kept := range fence.Kept(old, next) {
 		if has := find(a.Published, kept.ID); has == nil || !has.Active.Supersedes(kept.Active) {
 			d.lay(&kept, has)
 		}

@@ -60,10 +60,9 @@ func pausedVersion(old *savedPolicy, all []savedPolicy) federation.Policy {
 }
 
 func pausedActive(a federation.Active) federation.Active {
-	switch {
-	case a.Promotion >= federation.MaxPromotion:
+	if a.Promotion >= federation.MaxPromotion {
 		a.Halted = a.Halted || !a.Paused
-	case a.Promotion > 0:
+	} else {
 		a.Promotion, a.Halted = min(a.Promotion+restoreBump, federation.MaxPromotion), false
 	}
 	a.Paused = true

@@ -66,12 +66,10 @@ func TestTheFencesOfADroppedAuthor(t *testing.T) {
 		policies []*federation.Policy
 		want     []federation.ClusterName
 	}{
-		"a counter":                    {[]*federation.Policy{fencePolicy(copyIn("x"), 1, "b", 2)}, []federation.ClusterName{"b"}},
-		"a kept fence":                 {[]*federation.Policy{fencePolicy(kept, 1, "b", 2)}, []federation.ClusterName{"b"}},
-		"the later of two":             {[]*federation.Policy{fencePolicy(copyIn("x"), 1, "a", 1), fencePolicy(other, 2, "b", 2), fencePolicy(kept, 3, "a", 1)}, []federation.ClusterName{"b"}},
-		"an heir has a later one":      {[]*federation.Policy{fencePolicy(copyIn("x"), 1, "a", 1), heirs}, nil},
-		"no counter":                   {[]*federation.Policy{fencePolicy(copyIn("x"), 1, "b", 0)}, nil},
-		"no counter, and a stale copy": {[]*federation.Policy{fencePolicy(copyIn("x"), 1, "b", 0), fencePolicy(copyIn("y"), 2, "a", 0)}, []federation.ClusterName{"b"}},
+		"a counter":               {[]*federation.Policy{fencePolicy(copyIn("x"), 1, "b", 2)}, []federation.ClusterName{"b"}},
+		"a kept fence":            {[]*federation.Policy{fencePolicy(kept, 1, "b", 2)}, []federation.ClusterName{"b"}},
+		"the later of two":        {[]*federation.Policy{fencePolicy(copyIn("x"), 1, "a", 1), fencePolicy(other, 2, "b", 2), fencePolicy(kept, 3, "a", 1)}, []federation.ClusterName{"b"}},
+		"an heir has a later one": {[]*federation.Policy{fencePolicy(copyIn("x"), 1, "a", 1), heirs}, nil},
 	} {
 		spec, st := &Spec{Cluster: "y"}, &policystore.State{Policies: c.policies}
 		var got []federation.ClusterName

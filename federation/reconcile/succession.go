@@ -63,7 +63,7 @@ func (s *Spec) FencesOf(st *policystore.State, dropped []federation.Policy) (out
 	inForce := s.policiesOf(st)
 	for i := range dropped {
 		p := &dropped[i]
-		kept := fence.Kept(p, nil, inForce)
+		kept := fence.Kept(p, nil)
 		if _, is := p.ID.KeptFence(); is {
 			kept = []federation.Policy{*p}
 		}

@@ -11,10 +11,11 @@ type ActiveCluster struct {
 	// +required
 	Cluster ClusterName `json:"cluster"`
 
-	// promotion numbers the promotions, from 1. With it, another cluster opens only under a higher
-	// number, so an old manifest is refused, and the fence stays when this policy is deleted, until
-	// `causewayctl unfence`. Without it, an old manifest opens the old cluster again.
+	// promotion numbers the promotions, from 1. Another cluster opens only under a higher number,
+	// so an old manifest is refused. The fence stays when this policy is deleted, until
+	// `causewayctl unfence`.
 	// +optional
+	// +kubebuilder:default=1
 	// +kubebuilder:validation:Minimum=1
 	Promotion int32 `json:"promotion,omitempty"`
 
@@ -100,13 +101,15 @@ const ConditionFenceSafe = "FenceSafe"
 // The reasons of ConditionFenceSafe.
 const (
 	ReasonFenceSafe = "FenceSafe"
-	// ReasonNoCounter: spec.active.promotion is missing.
-	ReasonNoCounter = "NoCounter"
 	// ReasonStoreAtRisk: the policy store would not survive the loss of one cluster.
 	ReasonStoreAtRisk = "StoreAtRisk"
 	// ReasonFenceKept: the policy has no spec.active, and a target's fence has outlived an earlier policy.
 	ReasonFenceKept = "FenceKept"
 )
+
+// AnnotationPromoted is written on a RoutingPolicy by `causewayctl promote`, as "3=us-west". A sync of a manifest
+// without spec.active.promotion puts the old cluster back and leaves the new number. This tells that from a promotion.
+const AnnotationPromoted = GroupName + "/promoted"
 
 // NotPromotedRemedy ends the message of a condition with ReasonNotPromoted.
 const NotPromotedRemedy = "; to try again, run `causewayctl promote`, or change the spec again"

@@ -133,9 +133,6 @@ func (r Restoration) Advice() (text string) {
 		if _, kept := p.ID.KeptFence(); kept {
 			note += "; it has no policy, so this prints the one to apply"
 		}
-		if p.Active.Promotion == 0 {
-			note += "; it has no counter, so suspend its sync first: an old manifest may open it"
-		}
 		for _, service := range p.Targets {
 			lines = append(lines, fmt.Sprintf("\n  causewayctl promote %s --to CLUSTER   # %s", service, note))
 		}

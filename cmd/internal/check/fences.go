@@ -68,17 +68,13 @@ func fenceServes(f explain.Fence) Result {
 
 // fenceRisks are warnings only: calls succeed until the next mistake.
 func fenceRisks(f explain.Fence) (out []Result) {
-	inForce := fmt.Sprintf("active: {cluster: %s, promotion: %d}", f.Active, cmp.Or(f.Promotion, 1))
+	inForce := fmt.Sprintf("active: {cluster: %s, promotion: %d}", f.Active, f.Promotion)
 	if f.Paused {
-		inForce = fmt.Sprintf("active: {cluster: %s, promotion: %d, paused: true}", f.Active, cmp.Or(f.Promotion, 1))
+		inForce = fmt.Sprintf("active: {cluster: %s, promotion: %d, paused: true}", f.Active, f.Promotion)
 	}
-	switch {
-	case f.Kept:
+	if f.Kept {
 		out = append(out, fenceSafe.warn("the fence of %s has outlived its RoutingPolicy, and lets only %s serve", f.Service, f.Active).
 			fix("Apply the policy again with `%s`. To let every exporter serve, run `causewayctl unfence %s`.", inForce, f.Service))
-	case f.Promotion == 0:
-		out = append(out, fenceSafe.warn("the policy %s has no spec.active.promotion: an old manifest would open the old cluster of %s again, and deleting the policy would let every exporter serve", f.Policy, f.Service).
-			fix("Put `%s` into its manifest, and apply that.", inForce))
 	}
 	if len(f.StaleCopies) > 0 {
 		out = append(out, fenceSafe.warn("%s follows %s, and these policies are stale: %s", f.Service, f.Policy, list(f.StaleCopies)).

@@ -22,8 +22,8 @@ func TestAFenceAtRiskWarnsAndOneThatDoesNotServeFails(t *testing.T) {
 		plant func(*Facts, *explain.Fence)
 		want  []string
 	}{
-		"open":       {func(*Facts, *explain.Fence) {}, nil},
-		"no counter": {func(_ *Facts, x *explain.Fence) { x.Promotion = 0 }, []string{"warning fence-safe*old manifest*| Put `active: {cluster: b, promotion: 1}`"}},
+		"open": {func(*Facts, *explain.Fence) {}, nil},
+
 		"kept":       {func(_ *Facts, x *explain.Fence) { x.Kept = true }, []string{"warning fence-safe*outlived*promotion: 2}*causewayctl unfence shop/checkout"}},
 		"stale copy": {func(_ *Facts, x *explain.Fence) { x.StaleCopies = []string{"c:shop/db"} }, []string{"warning fence-safe*stale: c:shop/db"}},
 		"paused":     {func(_ *Facts, x *explain.Fence) { x.Paused = true }, []string{"warning active-cluster*paused"}},

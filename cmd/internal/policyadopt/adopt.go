@@ -87,9 +87,6 @@ func Delete(ctx context.Context, a amend.Author, t Target, yes bool) error {
 	if err := refuseDeletion(now, v); err != nil {
 		return err
 	}
-	if lifts(now, v) {
-		a.Say("deleting it lets every exporter serve, and not only %s", v.Active)
-	}
 	if !yes {
 		return errors.New("nothing was deleted: run the command again with --yes")
 	}
@@ -115,9 +112,6 @@ func Adopt(ctx context.Context, a amend.Author, t Target) error {
 		return nil
 	} else if !ok {
 		return cmp.Or(err, t.errAbsent())
-	}
-	if err := RefuseSuccessor(now, v, t.Promotion); err != nil {
-		return err
 	}
 	policy, err := ensure(ctx, a, now, v, t.Promotion)
 	if err != nil {

@@ -47,11 +47,6 @@ func successors(now explain.Authority, v explain.AuthoredValue) (out []explain.A
 	return out
 }
 
-// lifts says whether a service has no fence without v.
-func lifts(now explain.Authority, v explain.AuthoredValue) bool {
-	return slices.ContainsFunc(successors(now, v), func(next explain.AuthoredValue) bool { return next.Active == "" })
-}
-
 // promotedSince says whether a value, as it was read earlier, has another active cluster or promotion now.
 func promotedSince(now explain.Authority, was explain.AuthoredValue) bool {
 	return slices.ContainsFunc(now.Values, func(v explain.AuthoredValue) bool {
@@ -64,29 +59,9 @@ func refuseDeletion(now explain.Authority, v explain.AuthoredValue) error {
 		return fmt.Errorf("nothing was deleted: this is a fence that has outlived its policy; lift it with `causewayctl unfence %s/%s`", v.Namespace, v.Targets[0])
 	}
 	for _, next := range successors(now, v) {
-		switch {
-		case activeOf(next) == activeOf(v):
-		case v.Promotion > 0:
+		if activeOf(next) != activeOf(v) {
 			return fmt.Errorf("nothing was deleted: no other policy has its promotion %d; run `causewayctl policy adopt %s`, and delete it with kubectl, which keeps the fence", v.Promotion, v.Title())
-		case next.Active != "":
-			return fmt.Errorf("nothing was deleted: %w", errStaleCopy(next))
 		}
 	}
 	return nil
-}
-
-// RefuseSuccessor says why v must not be adopted: a third policy, which is older than this cluster's, would
-// then decide the active cluster. With a counter, none does. promotion says that the active cluster is to change.
-func RefuseSuccessor(now explain.Authority, v explain.AuthoredValue, promotion bool) error {
-	for _, next := range successors(now, v) {
-		ours := now.Owns(next) && next.Title() == v.Title()
-		if v.LastPromotion == 0 && next.Active != "" && !ours && (promotion || activeOf(next) != activeOf(v)) {
-			return fmt.Errorf("nothing was changed: %w", errStaleCopy(next))
-		}
-	}
-	return nil
-}
-
-func errStaleCopy(next explain.AuthoredValue) error {
-	return fmt.Errorf("the policy %s of %s would count next, and names %s: first delete that one, or apply the policy here with `promotion: 1` in spec.active", next.Title(), next.Origin, next.Active)
 }

@@ -49,7 +49,7 @@ type promotion struct {
 	amend.Author
 	Request
 	key client.ObjectKey
-	// number is that of spec.active.promotion; 0 for a policy without a counter.
+	// number is that of spec.active.promotion.
 	number int32
 }
 
@@ -67,12 +67,7 @@ func Run(ctx context.Context, a amend.Author, r Request) error {
 	if len(v.Targets) > 1 {
 		a.Say("RoutingPolicy %s moves these services together: %s", p.key, strings.Join(v.Targets, ", "))
 	}
-	if v.LastPromotion > 0 || v.KeptFence {
-		err = p.publishCounted(ctx, now, v)
-	} else {
-		err = p.publishUncounted(ctx, now, v)
-	}
-	if err != nil {
+	if err := p.publish(ctx, now, v); err != nil {
 		return err
 	}
 	if v.Active != r.To {
@@ -98,54 +93,6 @@ func (r Request) policy(now explain.Authority) (explain.AuthoredValue, error) {
 		return explain.AuthoredValue{}, fmt.Errorf("%s is the active cluster already, so there is nothing to pause: leave out --pause", r.To)
 	}
 	return fences[0], nil
-}
-
-// publishUncounted publishes the promotion in a policy without a counter. v is the version in force.
-func (p *promotion) publishUncounted(ctx context.Context, now explain.Authority, v explain.AuthoredValue) (err error) {
-	// Only the end of a pause opens a cluster that was replaced.
-	reopens := v.Replaced && v.Active == p.To && !v.Paused && !p.Pause
-	p.Pause = p.Pause || reopens
-	if now.Owns(v) {
-		err = p.edit(ctx, v)
-	} else {
-		err = p.takeOver(ctx, now, v)
-	}
-	if err == nil && reopens {
-		p.Pause = false
-		if err = p.poll(ctx, func(policy *api.RoutingPolicy) (bool, error) { return policy.Status.Active != nil, nil }); err == nil {
-			err = p.edit(ctx, v)
-		}
-	}
-	if err == nil {
-		p.Say("warning: RoutingPolicy %s has no counter, so a sync of its old manifest opens the old cluster again: set `cluster: %s` and `promotion: 1` in the manifest's spec.active", p.key, p.To)
-	}
-	return err
-}
-
-// edit publishes the promotion in this cluster's policy. now is the version in force.
-func (p *promotion) edit(ctx context.Context, now explain.AuthoredValue) error {
-	var before api.ActiveCluster
-	err := p.change(ctx, func(policy *api.RoutingPolicy) error {
-		if accepted := acceptance(policy); accepted != nil && accepted.Reason == api.ReasonNotPromoted {
-			policy.Spec.Active.Cluster, policy.Spec.Active.Paused = api.ClusterName(now.Active), now.Paused // only a new generation is checked again
-		}
-		return nil
-	})
-	if err == nil {
-		err = p.change(ctx, func(policy *api.RoutingPolicy) error {
-			if before = *policy.Spec.Active; string(before.Cluster) != now.Active && string(before.Cluster) != p.To {
-				return errJustAsked(before.Cluster, p.key)
-			}
-			policy.Spec.Active.Cluster, policy.Spec.Active.Paused, policy.Spec.Active.SkipDial = api.ClusterName(p.To), p.Pause, p.SkipDial
-			return nil
-		})
-	}
-	if err != nil {
-		return err
-	}
-	return p.awaitPublication(ctx, func() error {
-		return p.change(ctx, func(policy *api.RoutingPolicy) error { *policy.Spec.Active = before; return nil })
-	})
 }
 
 // change edits a policy that has spec.active.
@@ -184,13 +131,8 @@ func (p *promotion) takeOver(ctx context.Context, now explain.Authority, v expla
 	if err != nil || policy.Spec.Active == nil {
 		return errors.Join(fmt.Errorf("the policy of %s has changed meanwhile: run the command again", v.Origin), err)
 	}
-	if err := policyadopt.RefuseSuccessor(now, v, true); err != nil {
-		return err
-	}
-	p.ask(policy.Spec.Active)
+	p.ask(policy)
 	switch err = policyadopt.CreateCopy(ctx, p.Kube, policy); {
-	case apierrors.IsAlreadyExists(err) && p.number == 0:
-		err = p.editCopy(ctx, v)
 	case apierrors.IsAlreadyExists(err):
 		err = fmt.Errorf("this cluster has a RoutingPolicy %s that does not fence %s: delete it, or give it `%s`", p.key, p.Service, p.manifest())
 	case err == nil:
@@ -204,21 +146,14 @@ func (p *promotion) takeOver(ctx context.Context, now explain.Authority, v expla
 	return policyadopt.Adopt(ctx, p.Author, policyadopt.Target{Title: v.Title(), Origin: v.Origin, Promotion: true})
 }
 
-// ask writes the promotion into a spec.
-func (p *promotion) ask(a *api.ActiveCluster) {
-	a.Cluster, a.Paused, a.Promotion, a.SkipDial = api.ClusterName(p.To), p.Pause, p.number, p.SkipDial
-}
+// mark is the value of api.AnnotationPromoted.
+func (p *promotion) mark() string { return fmt.Sprintf("%d=%s", p.number, p.To) }
 
-// editCopy is edit for a policy that does not bind yet.
-func (p *promotion) editCopy(ctx context.Context, now explain.AuthoredValue) error {
-	var policy api.RoutingPolicy
-	if err := p.Kube.Get(ctx, p.key, &policy); err != nil {
-		return fmt.Errorf("reading RoutingPolicy %s: %w", p.key, err)
-	}
-	if err := refuseSuperseded(&policy); err != nil {
-		return err
-	}
-	return p.edit(ctx, now)
+// ask writes the promotion into a policy.
+func (p *promotion) ask(policy *api.RoutingPolicy) {
+	metav1.SetMetaDataAnnotation(&policy.ObjectMeta, api.AnnotationPromoted, p.mark())
+	a := policy.Spec.Active
+	a.Cluster, a.Paused, a.Promotion, a.SkipDial = api.ClusterName(p.To), p.Pause, p.number, p.SkipDial
 }
 
 // refuseSuperseded keeps an edit from publishing rules again that another author has replaced.
@@ -308,17 +243,15 @@ func (p *promotion) follow(ctx context.Context) error {
 // inForce says whether the policy's status is about this promotion.
 func (p *promotion) inForce(policy *api.RoutingPolicy) bool {
 	status := policy.Status.Active
-	return status != nil && string(status.Cluster) == p.To && (p.number == 0 || status.Promotion == p.number)
+	return status != nil && string(status.Cluster) == p.To && status.Promotion == p.number
 }
 
-// overtaken says whether somebody has replaced this promotion. With a counter, an older spec does not.
+// overtaken says whether somebody has replaced this promotion. An older spec does not.
 func (p *promotion) overtaken(ctx context.Context, policy *api.RoutingPolicy) bool {
 	spec, status, accepted := policy.Spec.Active, policy.Status.Active, acceptance(policy)
 	switch {
 	case spec == nil || accepted != nil && accepted.Reason == api.ReasonSuperseded:
 		return true
-	case p.number == 0:
-		return string(spec.Cluster) != p.To
 	case status != nil:
 		return status.Promotion > p.number
 	case accepted == nil || accepted.Reason != api.ReasonStalePromotion:

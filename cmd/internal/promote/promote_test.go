@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
@@ -26,10 +27,10 @@ func TestMain(m *testing.M) {
 	os.Exit(controllertest.RunWith(m, &kube, controllertest.Causeway, controllertest.MCS))
 }
 
-// The first manifests, with and without a counter.
+// The first manifests, which mean the same.
 const (
-	counted   = "active: {cluster: us-east, promotion: 1, lease: 5s}"
-	uncounted = "active: {cluster: us-east, lease: 5s}"
+	counted    = "active: {cluster: us-east, promotion: 1, lease: 5s}"
+	unnumbered = "active: {cluster: us-east, lease: 5s}"
 )
 
 var says = authortest.Says
@@ -94,8 +95,8 @@ func TestAnOlderManifestIsRefused(t *testing.T) {
 	defer w.staysClosed(w.East)()
 	defer w.staysClosed(w.West)() // it never closes, so it never opens again
 	for manifest, why := range map[string]string{
-		counted:   "the older promotion 1",
-		uncounted: "no active.promotion",
+		counted:    "the older promotion 1",
+		unnumbered: "the older promotion 1",
 		"active: {cluster: us-east, promotion: 2, lease: 5s}": "gives the same number to us-east",
 	} {
 		says(t, w.Europe.Apply(manifest, api.ReasonStalePromotion), "promotion 2 of shop/db to us-west is in force", why)
@@ -162,35 +163,32 @@ func TestTheFenceOutlivesItsPolicyUntilItIsLifted(t *testing.T) {
 }
 
 func TestAStaleCopyOpensNothing(t *testing.T) {
-	t.Parallel()
-	t.Run("with a counter", func(t *testing.T) {
-		w := fenced(t, counted)
-		w.East.Apply(counted, api.ReasonAccepted)
-		w.promote(w.East, promote.Request{To: "us-west"}) // in the younger copy
-		defer w.staysClosed(w.East)()
-		w.East.AwaitCondition(api.ConditionAccepted, api.ReasonAccepted)
-		says(t, w.Europe.AwaitCondition(api.ConditionAccepted, api.ReasonStalePromotion), "promotion 2 of shop/db to us-west")
-		w.East.Prune()
-		w.AwaitServing(w.West)
-		w.promote(w.West, promote.Request{To: "eu-west", Adopt: true})
-		w.AwaitServing(w.Europe)
-		polltest.Await(t, "the overtaken fence to go", func() bool { return !w.East.Keeps() })
-	})
-	t.Run("without one", func(t *testing.T) {
-		w := fenced(t, uncounted)
-		says(t, w.Europe.AwaitCondition(api.ConditionFenceSafe, api.ReasonNoCounter), "promotion: 1")
-		w.East.Apply(uncounted, api.ReasonAccepted)
-		says(t, w.promote(w.Europe, promote.Request{To: "us-west"}), "has no counter", "`cluster: us-west` and `promotion: 1`")
-		eastStaysClosed := w.staysClosed(w.East)
-		w.refuses(w.West, promote.Request{To: "eu-west", Adopt: true}, "shop/db of us-east would count next")
-		w.Europe.Prune()
-		polltest.Await(t, "us-east to read the deletion", func() bool { return w.East.Engine.View().Revision >= w.Europe.Engine.View().Revision })
-		w.AwaitServing(w.West)
-		w.East.AwaitCondition(api.ConditionAccepted, api.ReasonConflict)
-		eastStaysClosed()
-		w.East.Prune() // the last copy lifts a fence without a counter
-		w.AwaitServing(w.East, w.West, w.Europe)
-	})
+	w := fenced(t, unnumbered)
+	w.East.Apply(unnumbered, api.ReasonAccepted)
+	w.promote(w.East, promote.Request{To: "us-west"}) // in the younger copy
+	defer w.staysClosed(w.East)()
+	w.East.AwaitCondition(api.ConditionAccepted, api.ReasonAccepted)
+	says(t, w.Europe.AwaitCondition(api.ConditionAccepted, api.ReasonStalePromotion), "promotion 2 of shop/db to us-west")
+	w.East.Prune()
+	w.AwaitServing(w.West)
+	w.promote(w.West, promote.Request{To: "eu-west", Adopt: true})
+	w.AwaitServing(w.Europe)
+	polltest.Await(t, "the overtaken fence to go", func() bool { return !w.East.Keeps() })
+}
+
+func TestASyncThatRevertsOnlyTheClusterIsNoPromotion(t *testing.T) {
+	w := fenced(t, unnumbered)
+	defer w.staysClosed(w.East)()
+	w.promote(w.Europe, promote.Request{To: "us-west", Pause: true})
+
+	t.Log("The command writes promotion 3, and a sync puts its own field back before the operator has seen that.")
+	patch := `{"metadata": {"annotations": {"` + api.AnnotationPromoted + `": "3=us-west"}}, "spec": {"active": {"cluster": "us-east", "promotion": 3, "paused": false}}}`
+	if err := w.Europe.Kube.Patch(t.Context(), w.Europe.Policy(), client.RawPatch(types.MergePatchType, []byte(patch))); err != nil {
+		t.Fatal(err)
+	}
+	says(t, w.Europe.AwaitCondition(api.ConditionAccepted, api.ReasonStalePromotion), "has given promotion 3 to us-west")
+	w.promote(w.Europe, promote.Request{To: "us-west"})
+	w.AwaitServing(w.West)
 }
 
 func TestAClusterThatCannotServeIsNotPromoted(t *testing.T) {
@@ -235,21 +233,16 @@ func TestAClusterThatCannotServeIsNotPromoted(t *testing.T) {
 }
 
 func TestAReplacedClusterIsPaused(t *testing.T) {
-	t.Parallel()
-	for name, manifest := range map[string]string{"with a counter": counted, "without one": uncounted} {
-		t.Run(name, func(t *testing.T) {
-			w := fenced(t, manifest)
-			w.ReplaceEast()
-			says(t, w.Europe.AwaitPhase(api.ActivePaused), "us-east was replaced")
-			w.East.Apply(manifest, api.ReasonAccepted) // Git fills the new cluster
-			w.East.AwaitPhase(api.ActivePaused)
-			if w.AwaitServing(); w.East.Openings.Load() != 0 {
-				t.Error("the empty cluster has opened")
-			}
-			w.promote(w.Europe, promote.Request{To: "us-east"})
-			w.AwaitServing(w.East)
-		})
+	w := fenced(t, unnumbered)
+	w.ReplaceEast()
+	says(t, w.Europe.AwaitPhase(api.ActivePaused), "us-east was replaced")
+	w.East.Apply(unnumbered, api.ReasonAccepted) // Git fills the new cluster
+	w.East.AwaitPhase(api.ActivePaused)
+	if w.AwaitServing(); w.East.Openings.Load() != 0 {
+		t.Error("the empty cluster has opened")
 	}
+	w.promote(w.Europe, promote.Request{To: "us-east"})
+	w.AwaitServing(w.East)
 }
 
 func TestPauses(t *testing.T) {

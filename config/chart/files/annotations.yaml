@@ -28,4 +28,4 @@ resources:
 # What Causeway writes itself, and the overrides of its guards. They pass on every resource.
 anywhere: [allow-delete, allow-downgrade, borrowed-selector, built-in-store, bypass, copied-selector, created-by, direct-connections,
   egress-ports, exported-keys, fenced, headless-import, kept-since, local-pods, moving-selector, needs-gateways, origin,
-  pod-absent-since, pod-cluster, pod-hostname, pod-name, pods-of, scaled, tenant-labels]
+  pod-absent-since, pod-cluster, pod-hostname, pod-name, pods-of, promoted, scaled, tenant-labels]

@@ -31,12 +31,10 @@ func (w *World) Place(p *federation.Policy) {
 	} else {
 		p.Active.Halted = slices.ContainsFunc(earlier, func(o *federation.Policy) bool { return o.Active.Halted })
 	}
-	p.Active.Halted = p.Active.Halted && p.Active.Paused && p.Active.Promotion > 0
+	p.Active.Halted = p.Active.Halted && p.Active.Paused
 
-	// Without a counter, the end of a pause is the only sign of a deliberate act.
-	resumes := p.Active.Promotion == 0 && !p.Active.Paused && slices.Contains(earlier, own) && own.Active.Paused
 	p.ActiveInstance = w.Members[p.Active.Cluster].InstanceID
-	if at := slices.IndexFunc(earlier, func(o *federation.Policy) bool { return o.ActiveInstance != "" }); at >= 0 && !resumes {
+	if at := slices.IndexFunc(earlier, func(o *federation.Policy) bool { return o.ActiveInstance != "" }); at >= 0 {
 		p.ActiveInstance = earlier[at].ActiveInstance
 	}
 }
@@ -63,7 +61,7 @@ func LatestFirst(a, b *federation.Policy) int {
 }
 
 func behind(a, inForce federation.Active) bool {
-	return inForce.Supersedes(a) || inForce.Promotion > 0 && a.Promotion == inForce.Promotion && a.Cluster != inForce.Cluster
+	return inForce.Supersedes(a) || a.Promotion == inForce.Promotion && a.Cluster != inForce.Cluster
 }
 
 // Stale says why a policy's active cluster is older than the promotion in force; "" if it is not.
@@ -85,8 +83,6 @@ func (w *World) Stale(p *federation.Policy) string {
 func stale(a federation.Active, service federation.ServiceName, inForce federation.Active) string {
 	fault := fmt.Sprintf("this spec has the older promotion %d", a.Promotion)
 	switch {
-	case a.Promotion == 0:
-		fault = "this spec has no active.promotion"
 	case a.Promotion == inForce.Promotion && a.Cluster != inForce.Cluster:
 		fault = fmt.Sprintf("this spec gives the same number to %s", a.Cluster)
 	case a.Promotion == inForce.Promotion && inForce.Halted:

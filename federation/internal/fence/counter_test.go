@@ -83,7 +83,7 @@ func TestAPauseUnderTheSameNumber(t *testing.T) {
 func TestAStaleSpecIsToldThePromotionInForce(t *testing.T) {
 	for want, c := range map[string]struct{ inForce, spec federation.Active }{
 		"promotion 2 of shop/db to b is in force, and this spec has the older promotion 1": {open("b", 2), open("a", 1)},
-		"has no active.promotion: put `active: {cluster: b, promotion: 2}`":                {open("b", 2), open("b", 0)},
+		"older promotion 1: put `active: {cluster: b, promotion: 2}`":                      {open("b", 2), open("b", 1)},
 		"gives the same number to c": {paused("b", 2), open("c", 2)},
 		"paused after it had opened: put `active: {cluster: b, promotion: 2, p": {halted("b", 2), open("b", 2)},
 	} {
@@ -103,12 +103,9 @@ func TestAReplacedClusterOpensOnlyByANewAct(t *testing.T) {
 		was, spec federation.Active
 		replaced  bool
 	}{
-		"the same manifest":                 {open("a", 1), open("a", 1), true},
-		"the end of a pause":                {paused("a", 1), open("a", 1), true},
-		"a higher number":                   {open("a", 1), open("a", 2), false},
-		"no counter, the same manifest":     {open("a", 0), open("a", 0), true},
-		"no counter, the end of a pause":    {paused("a", 0), open("a", 0), false},
-		"no counter, after another cluster": {open("b", 0), open("a", 0), false},
+		"the same manifest":  {open("a", 1), open("a", 1), true},
+		"the end of a pause": {paused("a", 1), open("a", 1), true},
+		"a higher number":    {open("a", 1), open("a", 2), false},
 	} {
 		was, p := policy("a", 1, c.was), policy("a", 1, c.spec)
 		was.ActiveInstance = "old"
@@ -197,15 +194,17 @@ func deleted(policies []*federation.Policy, author federation.ClusterName) []*fe
 	})
 }
 
-func TestWithoutACounterNoDeletionHandsAServiceToAStaleCopy(t *testing.T) {
-	fresh, stale := open("b", 0), open("a", 0)
+// Copies that were stored without a number all open as 1.
+func TestNoDeletionHandsAServiceToAStaleCopyWithTheSameNumber(t *testing.T) {
+	fresh, stale := open("b", 1), open("a", 1)
 	for name, c := range map[string]struct {
 		policies []*federation.Policy
 		authors  []federation.ClusterName
 		want     federation.ClusterName
 	}{
 		"the edited copy":              {[]*federation.Policy{policy("x", 1, fresh), policy("y", 2, stale)}, []federation.ClusterName{"x"}, "b"},
-		"both copies":                  {[]*federation.Policy{policy("x", 1, fresh), policy("y", 2, stale)}, []federation.ClusterName{"x", "y"}, ""},
+		"both copies":                  {[]*federation.Policy{policy("x", 1, fresh), policy("y", 2, stale)}, []federation.ClusterName{"x", "y"}, "b"},
+		"none, in a paused promotion":  {[]*federation.Policy{policy("x", 1, paused("b", 1)), policy("y", 2, stale)}, nil, "b"},
 		"the stale one of three":       {[]*federation.Policy{policy("x", 1, fresh), policy("y", 2, stale), policy("z", 3, fresh)}, []federation.ClusterName{"y", "x"}, "b"},
 		"the stale one, after a prune": {[]*federation.Policy{kept("x", 1, fresh), policy("y", 2, stale), policy("x", 3, fresh)}, []federation.ClusterName{"y"}, "b"},
 		"a second prune":               {[]*federation.Policy{kept("x", 1, fresh), policy("y", 2, stale), policy("x", 3, fresh), policy("z", 4, stale)}, []federation.ClusterName{"x"}, "b"},

@@ -22,7 +22,7 @@ type Inputs struct {
 	WatchedSince time.Duration
 	// Applied says that no gateway of ours follows a table from before the last change of Output.Lease.
 	Applied bool
-	// Lifted says that a person has lifted the fence, which one with a counter needs too.
+	// Lifted says that a person has lifted the fence.
 	Lifted bool
 }
 

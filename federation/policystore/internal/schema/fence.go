@@ -54,6 +54,9 @@ func readActive(text json.RawMessage) (federation.Active, error) {
 			return federation.Active{}, fmt.Errorf("policy's active: %w", err)
 		}
 	}
+	if v.Cluster != "" { // the number used to be optional
+		v.Promotion = max(v.Promotion, 1)
+	}
 	return federation.Active{
 		Cluster: v.Cluster, Lease: leaseOf(v.LeaseMS), Paused: v.Paused || v.Halted, Promotion: min(v.Promotion, federation.MaxPromotion), Halted: v.Halted,
 	}, nil
@@ -78,6 +81,8 @@ type fenceValue struct {
 	LastHeld uint64                `json:"lastHeld"`
 	LeaseMS  int64                 `json:"leaseMS"`
 
+	// First stands for promotion 1. Release 0.9.0 reads a policy without a number as 0, and would close if an exporter stated 1.
+	First     bool                 `json:"first,omitempty"`
 	Promotion uint32               `json:"promotion,omitempty"`
 	Lacks     federation.FenceLack `json:"lacks,omitempty"`
 }
@@ -91,7 +96,11 @@ func exportResidencyToValue(r federation.Residency, f federation.Fence) json.Raw
 	}
 	fields := map[string]json.RawMessage{}
 	_ = json.Unmarshal(residencyToValue(r, false), &fields) // it fails only for none
-	fields["fence"], _ = json.Marshal(fenceValue{f.State, f.Term, f.LastHeld, f.Lease.Milliseconds(), f.Promotion, f.Lacks})
+	v := fenceValue{State: f.State, Term: f.Term, LastHeld: f.LastHeld, LeaseMS: f.Lease.Milliseconds(), Promotion: f.Promotion, Lacks: f.Lacks}
+	if f.Promotion == 1 {
+		v.First, v.Promotion = true, 0
+	}
+	fields["fence"], _ = json.Marshal(v)
 	text, _ := json.Marshal(fields)
 	return text
 }
@@ -106,7 +115,9 @@ func readExportResidency(text json.RawMessage) (federation.Residency, federation
 		known(v.State, federation.FenceClaimed, federation.FenceHeld, federation.FenceClosed) == "" || v.Term > maxTerm || v.LastHeld > v.Term {
 		return readResidency(text), federation.Fence{}
 	}
-	delete(fields, "fence")
+	if delete(fields, "fence"); v.First {
+		v.Promotion = 1
+	}
 	rest, _ := json.Marshal(fields) // they have just been read
 	return readResidency(rest), federation.Fence{
 		State: v.State, Term: v.Term, LastHeld: v.LastHeld, Lease: leaseOf(v.LeaseMS),

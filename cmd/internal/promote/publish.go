@@ -13,9 +13,9 @@ import (
 	"github.com/causeway-mesh/causeway/federation/explain"
 )
 
-// publishCounted publishes the promotion under the next number. v is the version in force. The highest number binds in
+// publish publishes the promotion under the next number. v is the version in force. The highest number binds in
 // whichever author it is, so this cluster's own copy of the policy will do.
-func (p *promotion) publishCounted(ctx context.Context, now explain.Authority, v explain.AuthoredValue) error {
+func (p *promotion) publish(ctx context.Context, now explain.Authority, v explain.AuthoredValue) error {
 	live := slices.DeleteFunc(policyadopt.Fences(now, p.Service), func(o explain.AuthoredValue) bool { return o.KeptFence })
 	policy, err := p.ownCopy(ctx, now, live)
 	if err != nil {
@@ -29,7 +29,7 @@ func (p *promotion) publishCounted(ctx context.Context, now explain.Authority, v
 		return fmt.Errorf("promotion %d is the highest that there can be: delete the policy, run `causewayctl unfence %s`, and begin again with 1", last, p.Service)
 	}
 	p.number = int32(last) + 1
-	done := v.Active == p.To && v.Paused == p.Pause && !v.Replaced && v.Promotion == v.LastPromotion && v.Promotion > 0
+	done := v.Active == p.To && v.Paused == p.Pause && !v.Replaced && v.Promotion == v.LastPromotion
 	switch {
 	case done && now.Owns(v) && !v.KeptFence: // an interrupted run is repeated
 		p.number = numberOf(v)
@@ -106,10 +106,11 @@ func (p *promotion) insist(ctx context.Context, policy *api.RoutingPolicy, v exp
 			return why != "" || policy.Status.PublishedGeneration == policy.Generation, nil
 		}
 		return false, p.change(ctx, func(policy *api.RoutingPolicy) error {
-			if policy.Spec.Active.Promotion >= p.number && !ours(policy.Spec.Active) {
+			halfReverted := policy.Spec.Active.Promotion == p.number && policy.Annotations[api.AnnotationPromoted] == p.mark()
+			if policy.Spec.Active.Promotion >= p.number && !ours(policy.Spec.Active) && !halfReverted {
 				return fmt.Errorf("RoutingPolicy %s %w", p.key, errChanged)
 			}
-			p.ask(policy.Spec.Active)
+			p.ask(policy)
 			return nil
 		})
 	})
@@ -117,6 +118,7 @@ func (p *promotion) insist(ctx context.Context, policy *api.RoutingPolicy, v exp
 		return p.change(ctx, func(policy *api.RoutingPolicy) error {
 			if ours(policy.Spec.Active) {
 				*policy.Spec.Active = before
+				delete(policy.Annotations, api.AnnotationPromoted)
 			}
 			return nil
 		})
