@@ -93,6 +93,8 @@ type Fence struct {
 	Promotion uint32 `json:",omitempty"`
 	// Lacks is what it would need to serve. Authors read it; so does the exporter, to tell whether it was serving.
 	Lacks FenceLack `json:",omitempty"`
+	// Answer is, beside LacksPrimary, how a pod has last failed the primary check; empty if none has been asked.
+	Answer string `json:",omitempty"`
 }
 
 // FenceLack is what an exporter lacks; empty is nothing, or a release that does not tell.
@@ -104,6 +106,8 @@ const (
 	LacksGateway FenceLack = "Gateway"
 	// LacksLease: it has gateways, and none of them has taken a lease.
 	LacksLease FenceLack = "Lease"
+	// LacksPrimary: it may open, and none of its pods has passed the export's primary check yet.
+	LacksPrimary FenceLack = "Primary"
 )
 
 // FenceState is how far an exporter has come in one term.

@@ -81,7 +81,7 @@ func rivals(view *reconcile.View, p *federation.Policy) []*federation.Policy {
 	return out
 }
 
-// dialStandby refuses a promotion that would close a cluster that serves for one at which nothing listens.
+// dialStandby refuses a promotion that would close a cluster that serves for one that does not answer, or fails its health check.
 func (c *Controller) dialStandby(view *reconcile.View, policy *api.RoutingPolicy, want *federation.Policy) (reason, fault string) {
 	looker, looks := c.engine.(publish.Looker)
 	if !looks || !want.Active.IsSet() || policy.Spec.Active.SkipDial {
@@ -92,10 +92,10 @@ func (c *Controller) dialStandby(view *reconcile.View, policy *api.RoutingPolicy
 	looking := len(look.Ports) > 0 && !looker.Look(key, func() federation.Look { return look })
 	switch d := c.engine.View().DecidePromotion(want, looking); d.Action {
 	case federation.MoveWait:
-		return api.ReasonPending, fmt.Sprintf("the gateways of %s dial its pods", want.Active.Cluster)
+		return api.ReasonPending, fmt.Sprintf("the gateways of %s check its pods", want.Active.Cluster)
 	case federation.MoveRefuse:
 		c.deafStandbys.Add(1)
-		return api.ReasonNotPromoted, d.Why + ": check the standby's targetPort; if it listens only once it is promoted, use --skip-dial or spec.active.skipDial" + api.NotPromotedRemedy
+		return api.ReasonNotPromoted, d.Why + ": check the standby, its targetPort and its health check; if it works only once it is promoted, use --skip-dial or spec.active.skipDial" + api.NotPromotedRemedy
 	case federation.MoveProceed, federation.MoveWarn:
 	}
 	return "", ""

@@ -38,6 +38,8 @@ func (c *Controller) activeStatus(view *reconcile.View, have *reconcile.HeldPoli
 			held = fmt.Sprintf("no cluster serves: the exporters of %s have read a later promotion than this one; run `causewayctl promote`", service.Name)
 		case state.Replaced:
 			held = fmt.Sprintf("no cluster serves: %s was replaced, and may lack the data; run `causewayctl promote`", active.Cluster)
+		case state.AwaitsPrimary != "" && !active.Paused:
+			held = fmt.Sprintf("no cluster serves %s: %s. Promote the database there, or run `causewayctl promote` to reopen the old cluster", service.Name, state.AwaitsPrimary)
 		case state.Unleased:
 			unleased = fmt.Sprintf("%s: waiting for a gateway of %s to take the lease", service.Name, active.Cluster)
 		}

@@ -136,7 +136,7 @@ func (s *scene) keepsPrimary(t *testing.T) {
 	w := s.exportWeb(t, eastFirst)
 	w.fence(t)
 	noError(t, w.west.server.Close())
-	w.author().Exits(t, 1, "promote "+w.id+" --to us-west", "nothing was promoted", "accepts a connection in us-west", "--skip-dial")
+	w.author().Exits(t, 1, "promote "+w.id+" --to us-west", "nothing was promoted", "does not work in us-west", "no pod accepts a connection", "--skip-dial")
 	w.author().Exits(t, 1, "promote "+w.id+" --to eu-west --skip-dial", "does not export")
 	w.author().Run(t, "explain "+w.id, "goes to us-east")
 	w.author().Run(t, "promote "+w.id+" --to us-west --skip-dial --pause", "no cluster serves")

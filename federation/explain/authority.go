@@ -104,6 +104,8 @@ type AuthoredValue struct {
 	LastPromotion uint32 `json:"lastPromotion,omitempty"`
 	// Replaced says that another cluster has taken the name of the active one, which pauses it.
 	Replaced bool `json:"replaced,omitempty"`
+	// Unchecked are the clusters that export a target with neither a health check nor a primary check.
+	Unchecked []string `json:"unchecked,omitempty"`
 	// KeptFence says that this is a fence which has outlived its RoutingPolicy.
 	KeptFence bool `json:"keptFence,omitempty"`
 	// Spec is that of an equal RoutingPolicy. Only the policies that the request names have one.

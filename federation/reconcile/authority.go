@@ -67,6 +67,12 @@ func notePromotions(values []explain.AuthoredValue, policies []federation.Policy
 	for at, p := range policies {
 		for i := 0; p.Active.IsSet() && i < len(p.Targets); i++ {
 			values[at].LastPromotion, values[at].Replaced = max(values[at].LastPromotion, last[p.Targets[i]]), p.Replaced(st.Members)
+			for _, e := range st.Exports[p.Targets[i]] {
+				checked := e.Properties != nil && (e.Properties.CheckPort != 0 || e.Properties.HasPrimaryCheck)
+				if !checked && !slices.Contains(values[at].Unchecked, string(e.Cluster)) {
+					values[at].Unchecked = append(values[at].Unchecked, string(e.Cluster))
+				}
+			}
 		}
 	}
 }

@@ -51,6 +51,8 @@ type fenced struct {
 	policy   *federation.Policy // nil if none names an active cluster
 	exporter fence.Exporter
 	out      fence.Output
+	// primary is the result of the export's primary check while that keeps the cluster closed, and else nil.
+	primary *table.PrimaryResult
 	// table is the version of the first route table that has out's lease; zero until that table is published.
 	table table.Version
 }
@@ -77,7 +79,7 @@ func (f *fences) update(r *round, policies []*federation.Policy) {
 			in.Active = one.policy.Active
 			in.Active.Paused = in.Active.Paused || one.policy.Replaced(r.stored.Members)
 		}
-		if wait := one.step(r, in); wait != "" {
+		if wait := one.step(r, service, in); wait != "" {
 			f.waits[service] = wait
 		}
 		if f.statements[service] = one.out.Statement; one.policy == nil && !one.out.Fenced && fence.Stated(in.Exports) == 0 {
@@ -97,23 +99,49 @@ func (r *round) lifted(service federation.ServiceName) bool {
 // The first answer gives the lease. If that has changed, no gateway follows it yet.
 // Only if all gateways do follow it, the second call says so, and may then state that we are closed.
 // It returns what our first statement or our closing waits for, if anything.
-func (f *fenced) step(r *round, in fence.Inputs) (wait string) {
+func (f *fenced) step(r *round, service federation.ServiceName, in fence.Inputs) (wait string) {
+	own, _ := ownFence(r.self, in.Exports)
+	f.primary = f.awaitedPrimary(r, service, &in, own)
+	in.Active.Paused = in.Active.Paused || f.primary != nil
 	out := f.exporter.Step(in, r.now)
 	if out.Fenced != f.out.Fenced || out.Lease != f.out.Lease {
 		f.table = table.Version{}
 	}
-	own, _ := ownFence(r.self, in.Exports)
 	wait = r.awaitedGateway(f.table, max(own.Lease, in.Active.Lease))
 	if in.Applied = wait == ""; in.Applied {
 		out = f.exporter.Step(in, r.now)
 	}
 	if f.out = out; out.Statement.IsSet() && in.Synced {
-		f.out.Statement.Lacks = f.lacks(r, own)
+		f.out.Statement.Lacks, f.out.Statement.Answer = f.lacks(r, own), ""
+		if f.out.Statement.Lacks == federation.LacksPrimary {
+			f.out.Statement.Answer = f.primary.Answer
+		}
 	}
 	if !out.Fenced || own.State == federation.FenceClosed || own.IsSet() && in.Active.Cluster == r.self {
 		return ""
 	}
 	return wait
+}
+
+// awaitedPrimary returns the result of the primary check if that has to keep our cluster closed. The check guards only the
+// opening: a cluster that serves, under this leader or an earlier one, is not closed while its database elects another primary.
+func (f *fenced) awaitedPrimary(r *round, service federation.ServiceName, in *fence.Inputs, own federation.Fence) *table.PrimaryResult {
+	serves := f.out.Lease > 0 || own.State == federation.FenceHeld && own.Lacks == "" && f.table.Epoch == 0
+	checked := slices.ContainsFunc(in.Exports, func(e federation.Export) bool {
+		return e.Cluster == r.self && e.Properties != nil && e.Properties.HasPrimaryCheck
+	})
+	if serves || !checked || in.Active.Serving() != r.self {
+		return nil
+	}
+	var last table.PrimaryResult
+	for g := range r.Gateways.reporting(r.now) {
+		result := g.Report.Checks[service].Primary
+		if result.Found {
+			return nil
+		}
+		last.Answer = max(last.Answer, result.Answer)
+	}
+	return &last
 }
 
 // lacks is what the author needs to know to refuse a promotion, and to call one open. was is our last statement.
@@ -132,6 +160,8 @@ func (f *fenced) lacks(r *round, was federation.Fence) federation.FenceLack {
 		return federation.LacksGateway
 	case f.out.Statement.State == federation.FenceClosed:
 		return ""
+	case f.primary != nil && f.out.Statement.State == federation.FenceHeld:
+		return federation.LacksPrimary
 	}
 	return federation.LacksLease
 }

@@ -38,7 +38,7 @@ func (v *View) describeFence(world *fence.World, service federation.ServiceName,
 	active, exports := binds.Active, v.Exports[service]
 	out := explain.Fence{
 		Service: service.String(), Policy: binds.ID.String(), Active: string(active.Cluster), Promotion: active.Promotion, Paused: active.Paused,
-		Closing: v.FencePending(service, active.Cluster),
+		Closing: cmp.Or(v.FencePending(service, active.Cluster), fence.AwaitsPrimary(active.Cluster, exports)),
 	}
 	_, out.Kept = binds.ID.KeptFence()
 	for _, p := range policies {

@@ -61,6 +61,8 @@ type FenceState struct {
 	Replaced, Outdated bool
 	// Unavailable says why calls fail although the cluster may serve.
 	Unavailable string
+	// AwaitsPrimary says that the export's primary check keeps the active cluster closed.
+	AwaitsPrimary string
 	// Unleased: no gateway has taken the lease yet.
 	Unleased bool
 }
@@ -69,7 +71,7 @@ type FenceState struct {
 func (v *View) FenceState(service federation.ServiceName, p *federation.Policy) FenceState {
 	w, exports := v.fenceWorld(), v.Exports[service]
 	return FenceState{
-		Replaced: p.Replaced(w.Members), Outdated: fence.Outdated(p.Active, exports),
+		Replaced: p.Replaced(w.Members), Outdated: fence.Outdated(p.Active, exports), AwaitsPrimary: fence.AwaitsPrimary(p.Active.Cluster, exports),
 		Unavailable: w.Unavailable(service, p), Unleased: fence.Lacks(p.Active.Cluster, exports) == federation.LacksLease,
 	}
 }
@@ -125,7 +127,7 @@ func (v *View) HasFence(service federation.ServiceName) bool {
 	return slices.ContainsFunc(v.Policies, func(p *HeldPolicy) bool { return p.Active.IsSet() && slices.Contains(p.Targets, service) })
 }
 
-// PromotionLook asks the standby and the active cluster to dial their pods, if a policy's new version would close a
+// PromotionLook asks the standby and the active cluster to check their pods, if a policy's new version would close a
 // cluster that may be serving. Otherwise it has no ports.
 func (v *View) PromotionLook(p *federation.Policy) (look federation.Look) {
 	for port, from := range v.closedBy(p) {
@@ -148,7 +150,7 @@ func (v *View) DecidePromotion(p *federation.Policy, looking bool) federation.Mo
 	d := destination.Decide(m)
 	if d.Action == federation.MoveRefuse {
 		port := d.Failed[0].Service
-		d.Why = fmt.Sprintf("no pod of %s accepts a connection in %s, and %s still serves", port, p.Active.Cluster, closed[port])
+		d.Why = fmt.Sprintf("%s does not work in %s (%s), and %s still serves", port, p.Active.Cluster, d.Failed[0].Cause, closed[port])
 	}
 	return d
 }

@@ -32,8 +32,9 @@ type ActiveCluster struct {
 	// +optional
 	Paused bool `json:"paused,omitempty"`
 
-	// skipDial closes a cluster that serves although no pod of this one accepts a connection.
-	// It is for a standby that listens only once it is promoted, and waives no other guard.
+	// skipDial closes a cluster that serves although this one does not answer, or fails its
+	// health check. It is for a standby that works only once it is promoted, and waives no
+	// other guard.
 	// +optional
 	SkipDial bool `json:"skipDial,omitempty"`
 }

@@ -19,6 +19,7 @@ import (
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
 	"github.com/causeway-mesh/causeway/controllers/policy"
+	"github.com/causeway-mesh/causeway/controllers/serviceimport"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/explain"
@@ -45,6 +46,10 @@ type Cluster struct {
 	Openings atomic.Int32
 	// NoGateway disconnects its gateway while it is set.
 	NoGateway atomic.Bool
+	// Primary gives its export a primary check with this result, unless it is nil.
+	Primary atomic.Pointer[table.PrimaryResult]
+	// Direct says that callers may hold connections past its gateway.
+	Direct atomic.Bool
 
 	world  *World
 	table  atomic.Pointer[table.Table]
@@ -141,18 +146,27 @@ func (c *Cluster) report() {
 	case c.NoGateway.Load():
 		c.Engine.OnGone(gateway)
 	case t != nil:
-		c.Engine.OnReport(table.GatewayReport{Instance: gateway, Level: federation.CurrentLevel, Applied: t.Version})
+		report := table.GatewayReport{Instance: gateway, Level: federation.CurrentLevel, Applied: t.Version}
+		if primary := c.Primary.Load(); primary != nil {
+			report.Checks = map[federation.ServiceName]table.CheckResult{Service: {Primary: *primary}}
+		}
+		c.Engine.OnReport(report)
 	}
 }
 
 func (c *Cluster) export(ctx context.Context, view *reconcile.View) {
+	properties := &federation.ServiceProperties{HasPrimaryCheck: c.Primary.Load() != nil}
+	if c.Direct.Load() {
+		properties.BoundBypasses = []string{serviceimport.DerivedName(Service)}
+	}
 	for _, x := range view.Exports[Service] {
-		if x.Cluster == c.Name && x.Fence == view.Fences[Service] {
+		if x.Cluster == c.Name && x.Fence == view.Fences[Service] && x.Properties.Equal(properties) {
 			return
 		}
 	}
 	_, _ = c.Engine.SetExport(ctx, federation.Export{
 		Cluster: c.Name, Service: Service, Ports: []federation.ExportedPort{{Port: port.Port, Protocol: federation.TCP}}, Fence: view.Fences[Service],
+		Properties: properties,
 	})
 }
 

@@ -41,7 +41,7 @@ type Request struct {
 	Pause bool
 	// Adopt takes the policy over from another author, although that one reaches the policy store.
 	Adopt bool
-	// SkipDial promotes although no pod of To accepts a connection.
+	// SkipDial promotes although To does not answer, or fails its health check.
 	SkipDial bool
 }
 
@@ -72,6 +72,10 @@ func Run(ctx context.Context, a amend.Author, r Request) error {
 	}
 	if v.Active != r.To {
 		a.Say("closing %s in %s", r.Service, v.Active)
+	}
+	if v.Active != r.To && slices.Contains(v.Unchecked, r.To) {
+		a.Say("warning: the export in %s has no check, so Causeway has at most seen a connection accepted there, and cannot tell whether the database works: "+
+			"see `causewayctl export --help`", r.To)
 	}
 	return p.follow(ctx)
 }
@@ -221,7 +225,7 @@ func (p *promotion) follow(ctx context.Context) error {
 			return false, fmt.Errorf("RoutingPolicy %s %w", p.key, errChanged)
 		case !p.inForce(policy):
 			return false, nil
-		case (status.Phase == api.ActiveClosing || status.Phase == api.ActiveUnavailable) && status.Message != said:
+		case status.Phase != api.ActiveOpen && (status.Phase != api.ActivePaused || !p.Pause) && status.Message != said:
 			said = status.Message
 			p.Say("%s", said)
 		}

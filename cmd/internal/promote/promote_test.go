@@ -4,6 +4,8 @@ import (
 	"context"
 	"flag"
 	"os"
+	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -18,6 +20,7 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/polltest"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 var kube client.Client
@@ -91,7 +94,7 @@ func (w world) staysClosed(c *authortest.Cluster) (check func()) {
 func TestAnOlderManifestIsRefused(t *testing.T) {
 	w := fenced(t, counted)
 	w.Europe.AwaitCondition(api.ConditionFenceSafe, api.ReasonFenceSafe)
-	says(t, w.promote(w.Europe, promote.Request{To: "us-west"}), "active: {cluster: us-west, promotion: 2}", "is open in us-west")
+	says(t, w.promote(w.Europe, promote.Request{To: "us-west"}), "active: {cluster: us-west, promotion: 2}", "is open in us-west", "at most seen a connection accepted")
 	defer w.staysClosed(w.East)()
 	defer w.staysClosed(w.West)() // it never closes, so it never opens again
 	for manifest, why := range map[string]string{
@@ -261,4 +264,42 @@ func TestPauses(t *testing.T) {
 	w.AwaitServing()
 	says(t, w.promote(w.Europe, promote.Request{To: "eu-west"}), "promotion 4")
 	w.AwaitServing(w.Europe)
+}
+
+// awaitExport waits until the author has read a cluster's export with some properties.
+func (w world) awaitExport(of *authortest.Cluster, has func(*federation.ServiceProperties) bool) {
+	polltest.Await(w.t, "the export", func() bool {
+		return slices.ContainsFunc(w.Europe.Engine.View().Exports[authortest.Service], func(e federation.Export) bool { return e.Cluster == of.Name && has(e.Properties) })
+	})
+}
+
+func TestAClusterOpensOnlyWhenItsPodIsThePrimary(t *testing.T) {
+	w := fenced(t, counted)
+	standby := &table.PrimaryResult{Answer: "10.0.0.1:5432: status 503"}
+	w.West.Primary.Store(standby)
+	w.awaitExport(w.West, func(p *federation.ServiceProperties) bool { return p.HasPrimaryCheck })
+	westStaysClosed := w.staysClosed(w.West)
+	w.Europe.Apply("active: {cluster: us-west, promotion: 2, lease: 5s}", api.ReasonAccepted)
+	says(t, w.Europe.AwaitPhase(api.ActivePaused), "primary check", "status 503")
+	w.AwaitServing()
+	w.refuses(w.Europe, promote.Request{To: "eu-west"}, "has not finished")
+	w.promote(w.Europe, promote.Request{To: "us-east"})
+	w.AwaitServing(w.East)
+
+	t.Log("One command waits while the database is promoted.")
+	said := make(chan string)
+	go func() { out, _ := run(w.Europe, promote.Request{To: "us-west"}); said <- out }()
+	w.Europe.AwaitPhase(api.ActivePaused)
+	westStaysClosed()
+	w.West.Primary.Store(&table.PrimaryResult{Found: true})
+	out := <-said
+	if says(t, out, "is open in us-west"); strings.Contains(out, "has no check") {
+		t.Error(out)
+	}
+
+	t.Log("The check closes no cluster that serves.")
+	w.West.Primary.Store(standby)
+	w.West.Direct.Store(true) // its arrival shows that the operator has had the result for a while
+	w.awaitExport(w.West, func(p *federation.ServiceProperties) bool { return len(p.BoundBypasses) > 0 })
+	w.AwaitServing(w.West)
 }

@@ -83,7 +83,7 @@ func (w *World) refuseActive(service federation.ServiceName, was, p *federation.
 	}
 	// Somebody may be promoting the database in from. Only a step that opens nothing, a step back, or a loss overrides that.
 	from := was.Active.Cluster
-	underWay := was.Active.Paused || Pending(from, exports) != ""
+	underWay := was.Active.Paused || Pending(from, exports) != "" || Lacks(from, exports) == federation.LacksPrimary
 	previous := survey(from, exports).previous
 	if !underWay || previous == "" || previous == to || was.Active.Paused && p.Active.Paused || was.Replaced(w.Members) || w.unfit(service, from, false) != "" {
 		return ""

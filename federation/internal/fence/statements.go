@@ -91,6 +91,18 @@ func Lacks(cluster federation.ClusterName, exports []federation.Export) federati
 	return statement.Lacks
 }
 
+// AwaitsPrimary says that a cluster stays closed because no pod of it passes the primary check; "" if it does not.
+func AwaitsPrimary(cluster federation.ClusterName, exports []federation.Export) string {
+	statement, _ := statementOf(cluster, exports)
+	switch {
+	case statement.Lacks != federation.LacksPrimary:
+		return ""
+	case statement.Answer == "":
+		return fmt.Sprintf("%s opens when a pod passes its primary check, which has no result: it needs a ready pod, and the export's condition PrimaryCheckValid", cluster)
+	}
+	return fmt.Sprintf("%s opens when a pod passes its primary check; the last answer was %q", cluster, statement.Answer)
+}
+
 // Pending says what keeps a cluster from being the only one that may serve; "" is nothing.
 func Pending(active federation.ClusterName, exports []federation.Export) string {
 	switch s := survey(active, exports); {

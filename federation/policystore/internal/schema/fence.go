@@ -85,6 +85,7 @@ type fenceValue struct {
 	First     bool                 `json:"first,omitempty"`
 	Promotion uint32               `json:"promotion,omitempty"`
 	Lacks     federation.FenceLack `json:"lacks,omitempty"`
+	Answer    string               `json:"answer,omitempty"`
 }
 
 // maxTerm leaves room for every later claim.
@@ -96,7 +97,7 @@ func exportResidencyToValue(r federation.Residency, f federation.Fence) json.Raw
 	}
 	fields := map[string]json.RawMessage{}
 	_ = json.Unmarshal(residencyToValue(r, false), &fields) // it fails only for none
-	v := fenceValue{State: f.State, Term: f.Term, LastHeld: f.LastHeld, LeaseMS: f.Lease.Milliseconds(), Promotion: f.Promotion, Lacks: f.Lacks}
+	v := fenceValue{State: f.State, Term: f.Term, LastHeld: f.LastHeld, LeaseMS: f.Lease.Milliseconds(), Promotion: f.Promotion, Lacks: f.Lacks, Answer: f.Answer}
 	if f.Promotion == 1 {
 		v.First, v.Promotion = true, 0
 	}
@@ -121,6 +122,7 @@ func readExportResidency(text json.RawMessage) (federation.Residency, federation
 	rest, _ := json.Marshal(fields) // they have just been read
 	return readResidency(rest), federation.Fence{
 		State: v.State, Term: v.Term, LastHeld: v.LastHeld, Lease: leaseOf(v.LeaseMS),
-		Promotion: min(v.Promotion, federation.MaxPromotion), Lacks: known(v.Lacks, federation.LacksGateway, federation.LacksLease),
+		Promotion: min(v.Promotion, federation.MaxPromotion), Lacks: known(v.Lacks, federation.LacksGateway, federation.LacksLease, federation.LacksPrimary),
+		Answer: short(v.Answer),
 	}
 }
