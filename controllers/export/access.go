@@ -29,7 +29,7 @@ func audience(view *reconcile.View, name federation.ServiceName, have *federatio
 }
 
 // tellAccess sets the condition AccessEnforced of a published export, or removes it if there are no rules.
-func tellAccess(view *reconcile.View, export *mcs.ServiceExport, published federation.Export, pods isolation.Finding) {
+func tellAccess(view *reconcile.View, export *mcs.ServiceExport, published federation.Export, behind *backends) {
 	if view.Access.Pending {
 		return
 	}
@@ -52,7 +52,7 @@ func tellAccess(view *reconcile.View, export *mcs.ServiceExport, published feder
 	}
 
 	if published.Audience.IsIsolated() && len(enforced) == 0 {
-		gaps.add(api.ReasonPodsIsolated, "nobody may call the service: "+strings.TrimSpace("NetworkPolicy "+strings.Join(pods.Policies, ", "))+
+		gaps.add(api.ReasonPodsIsolated, "nobody may call the service: "+strings.TrimSpace("NetworkPolicy "+strings.Join(behind.isolation.Policies, ", "))+
 			" isolates its pods, and cannot tell the callers behind a gateway apart. Name them in an AccessPolicy in this cluster")
 	}
 	if why := view.Access.Unreadable; why != "" && rules != nil {
@@ -67,6 +67,10 @@ func tellAccess(view *reconcile.View, export *mcs.ServiceExport, published feder
 	if published.Headless && view.FlatPodNetwork && rules.Guarded() {
 		gaps.add(api.ReasonFlatPodNetwork, "imports lead through the gateways, but with podNetwork Flat a client that knows a pod's address can bypass them: "+
 			"admit only the gateways to the pods with a NetworkPolicy")
+	}
+	if behind.bindingUndone && rules.Restricts() {
+		gaps.add(api.ReasonBoundSelector, "callers in this cluster reach the pods past the gateways, because the Service has the selector again that `causewayctl bind --always` had moved: "+
+			"run that command again, and move the selector in the manifests (docs/reference/names.md#in-manifests)")
 	}
 	if rules.CallerHeader() && export.Annotations[api.AnnotationHTTP] == api.HTTPPassthrough {
 		gaps.add(api.ReasonCallerHeaderUnsupported, "clients can forge the caller header, because the gateways do not read this export's requests: remove its annotation "+api.AnnotationHTTP)

@@ -11,10 +11,12 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/validation"
 	"k8s.io/utils/ptr"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
+	"github.com/causeway-mesh/causeway/controllers/boundservice"
 	"github.com/causeway-mesh/causeway/controllers/isolation"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/reconcile"
@@ -27,6 +29,8 @@ type backends struct {
 	checks      exportChecks
 	bypasses    bypasses
 	isolation   isolation.Finding
+	// bindingUndone says that the Service selects pods again after `bind --always`.
+	bindingUndone bool
 
 	// source is the Service that has the pods. usable are its slices without the endpoints that gateways of these families cannot dial.
 	source         *corev1.Service
@@ -55,6 +59,7 @@ func (c *Controller) backends(ctx context.Context, name federation.ServiceName, 
 		}
 	}
 	out.unsupported.add(api.ReasonUnreachableEndpoints, portless(service, out.pods)...)
+	out.bindingUndone = boundservice.HoldsSelector(source, service.Name) && boundservice.SelectsPods(service) && !metav1.HasAnnotation(service.ObjectMeta, boundservice.AnnotationMoving)
 	out.checks = c.readChecks(name, service, annotations)
 	out.source, out.slices, out.usable, out.families = source, slices, usable, families
 	return out, nil

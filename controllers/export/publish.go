@@ -119,7 +119,7 @@ func (c *Controller) publish(ctx context.Context, name federation.ServiceName, e
 	} else {
 		condition.True(list, ready, string(mcs.ServiceExportReasonExported), "published to the federation"+affinityNotice(want), generation)
 	}
-	tellAccess(view, export, want, behind.isolation)
+	tellAccess(view, export, want, &behind)
 	conflicts(list, view, want, generation)
 	return result
 }

@@ -8,6 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
+	"github.com/causeway-mesh/causeway/controllers/boundservice"
 	"github.com/causeway-mesh/causeway/controllers/condition"
 	"github.com/causeway-mesh/causeway/controllers/serviceimport"
 	"github.com/causeway-mesh/causeway/federation"
@@ -51,7 +52,7 @@ func tellBypasses(view *reconcile.View, policy *api.RoutingPolicy) {
 		if len(causes) == 0 {
 			reason = api.ReasonDirectConnections
 		}
-		causes = append(causes, "over connections that they may have kept from a fallback or a bypass: "+firstFew(direct))
+		causes = append(causes, "over connections that they may have kept from before the binding, a fallback or a bypass: "+firstFew(direct))
 	}
 	if len(causes) == 0 {
 		meta.RemoveStatusCondition(&policy.Status.Conditions, api.ConditionCallersFenced)
@@ -60,6 +61,23 @@ func tellBypasses(view *reconcile.View, policy *api.RoutingPolicy) {
 	condition.False(&policy.Status.Conditions, api.ConditionCallersFenced, reason, fmt.Sprintf(
 		"callers of these Services reach their own cluster's pods past the gateways, also while that cluster is not the active one (%s). "+
 			"Run `causewayctl check` there, which names the remedy", strings.Join(causes, "; ")), policy.Generation)
+}
+
+// unfencedCallers says why a planned promotion must not leave a cluster: its callers would go on writing to the old primary. "" if none would.
+func unfencedCallers(view *reconcile.View, want *federation.Policy) string {
+	for port, from := range view.ClosedBy(want) {
+		for _, x := range view.Exports[port.Service] {
+			if x.Cluster != from || x.Properties == nil || len(x.Properties.BoundBypasses) == 0 {
+				continue
+			}
+			remedy := "run `causewayctl check`, which names the remedy"
+			if derived := serviceimport.DerivedName(port.Service); slices.Equal(x.Properties.BoundBypasses, []string{derived}) {
+				remedy = boundservice.EndDirect(port.Service.Namespace, derived)
+			}
+			return fmt.Sprintf("callers in %s may reach the pods of %s past the gateways, and would go on writing to them. In that cluster, %s", from, port.Service, remedy)
+		}
+	}
+	return ""
 }
 
 func firstFew(names []string) string {

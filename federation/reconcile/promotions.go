@@ -130,7 +130,7 @@ func (v *View) HasFence(service federation.ServiceName) bool {
 // PromotionLook asks the standby and the active cluster to check their pods, if a policy's new version would close a
 // cluster that may be serving. Otherwise it has no ports.
 func (v *View) PromotionLook(p *federation.Policy) (look federation.Look) {
-	for port, from := range v.closedBy(p) {
+	for port, from := range v.ClosedBy(p) {
 		look.Ports = append(look.Ports, port)
 		look.Clusters = append(look.Clusters, from, p.Active.Cluster)
 	}
@@ -142,7 +142,7 @@ func (v *View) PromotionLook(p *federation.Policy) (look federation.Look) {
 func (v *View) DecidePromotion(p *federation.Policy, looking bool) federation.MoveDecision {
 	evidence, m := v.evidence(), destination.Move{Kind: federation.MovePromotion, Looking: looking}
 	closed := map[federation.ServicePort]federation.ClusterName{}
-	for port, from := range v.closedBy(p) {
+	for port, from := range v.ClosedBy(p) {
 		closed[port] = from
 		shift := destination.Shift{Port: port, From: []federation.ClusterName{from}, To: []federation.ClusterName{p.Active.Cluster}}
 		m.Ports = append(m.Ports, evidence.Assess(m.Kind, shift))
@@ -155,8 +155,8 @@ func (v *View) DecidePromotion(p *federation.Policy, looking bool) federation.Mo
 	return d
 }
 
-// closedBy yields the ports whose open and reachable active cluster a policy would replace, with that cluster.
-func (v *View) closedBy(p *federation.Policy) iter.Seq2[federation.ServicePort, federation.ClusterName] {
+// ClosedBy yields the ports whose open and reachable active cluster a policy would replace, with that cluster.
+func (v *View) ClosedBy(p *federation.Policy) iter.Seq2[federation.ServicePort, federation.ClusterName] {
 	return func(yield func(federation.ServicePort, federation.ClusterName) bool) {
 		for _, service := range p.Targets {
 			was := routing.Rule(v.InForce(), service, nil).Active

@@ -24,7 +24,7 @@ const (
 )
 
 // ConditionCallersFenced is on a RoutingPolicy with an active cluster, and only while it is False: a Service
-// in an exporting cluster leads callers to its pods past the gateways. It is a warning.
+// in an exporting cluster leads callers to its pods past the gateways.
 const ConditionCallersFenced = "CallersFenced"
 
 // Reasons of ConditionCallersFenced.
@@ -33,6 +33,6 @@ const (
 	ReasonBoundSelector = "BoundSelector"
 	// ReasonUnboundService: an exported Service has endpoints of its own, and is not bound to its import.
 	ReasonUnboundService = "UnboundService"
-	// ReasonDirectConnections: callers may still hold connections to pods that they made during a fallback or a bypass.
+	// ReasonDirectConnections: callers may still hold connections to pods that they made before the binding, or in a fallback or a bypass.
 	ReasonDirectConnections = "DirectConnections"
 )

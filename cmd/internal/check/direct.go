@@ -21,9 +21,9 @@ func (j judge) directConnections() (out []Result) {
 		if !slices.Contains(pods, "*") {
 			otherwise = " The warning ends by itself once these pods are replaced: " + list(pods) + "."
 		}
-		out = append(out, directConnections.warn("callers that connected to %s/%s during a fallback or a bypass may still reach this cluster's pods past the fence, %s",
+		out = append(out, directConnections.warn("callers that connected to %s/%s before it was bound, or in a fallback or a bypass, may still reach this cluster's pods past the fence, %s",
 			derived.Namespace, derived.Labels[mcs.LabelServiceName], pastTheFence).
-			fix("Restart the callers that keep a pool, and then run `kubectl --namespace %s annotate service %s %s-`.%s", derived.Namespace, derived.Name, boundservice.AnnotationDirect, otherwise))
+			fix("No planned promotion leaves this cluster until you %s.%s", boundservice.EndDirect(derived.Namespace, derived.Name), otherwise))
 	}
 	return bounded(directConnections, out)
 }

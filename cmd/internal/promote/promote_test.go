@@ -303,3 +303,16 @@ func TestAClusterOpensOnlyWhenItsPodIsThePrimary(t *testing.T) {
 	w.awaitExport(w.West, func(p *federation.ServiceProperties) bool { return len(p.BoundBypasses) > 0 })
 	w.AwaitServing(w.West)
 }
+
+func TestAPlannedPromotionWaitsForCallersFromBeforeTheBinding(t *testing.T) {
+	w := fenced(t, counted)
+	w.East.Direct.Store(true)
+	w.Europe.AwaitCondition(api.ConditionCallersFenced, api.ReasonDirectConnections)
+	w.refuses(w.Europe, promote.Request{To: "us-west", SkipDial: true}, "restart the callers that keep a pool, and then run `kubectl --namespace shop annotate service derived-")
+	w.AwaitServing(w.East)
+
+	t.Log("The loss of the cluster overrides that.")
+	w.East.NoGateway.Store(true)
+	w.Europe.AwaitPhase(api.ActiveUnavailable)
+	w.promote(w.Europe, promote.Request{To: "us-west"})
+}

@@ -27,6 +27,7 @@ import (
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/boundservice"
 	"github.com/causeway-mesh/causeway/controllers/serviceimport"
+	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/internal/tenantlabels"
 )
 
@@ -87,7 +88,7 @@ func Bind(ctx context.Context, kube client.Client, key client.ObjectKey, o Optio
 		return fmt.Sprintf("%s is bound to the import %s: calls go there while none of its own pods is ready. "+
 			"They return as soon as one is, even under manual failback, unless you add --always", key, name) + b.balancerNote(ctx), nil
 	}
-	return b.describeFullBinding(name, imported, move, create), b.settle(ctx)
+	return b.describeFullBinding(name, imported, move), b.settle(ctx)
 }
 
 // prepareBinding annotates the Service in memory, or refuses the binding. It writes nothing (invariant 1).
@@ -128,13 +129,14 @@ func (b binder) hasSelectorToMove(ctx context.Context) (bool, error) {
 }
 
 // describeFullBinding is the message for a Service whose calls now all go through the gateways.
-func (b binder) describeFullBinding(name string, imported *mcs.ServiceImport, moved, created bool) string {
+func (b binder) describeFullBinding(name string, imported *mcs.ServiceImport, moved bool) string {
 	text := fmt.Sprintf("%s is bound to the import %s: all calls go there, and follow its policies", b.key, name)
 	if moved && len(b.service.Labels) > 0 {
 		text += fmt.Sprintf(". Monitors find its pods under %s, which has its labels: see docs/reference/names.md#monitors-and-load-balancers", b.podsKey().Name)
 	}
-	if boundservice.Fenced(imported) && !created {
-		text += ". Connections from before the binding are not fenced: restart callers that keep a pool"
+	if boundservice.Fenced(imported) && moved {
+		text += ". Connections from before the binding are not fenced, and no planned promotion leaves this cluster until you " +
+			boundservice.EndDirect(b.key.Namespace, serviceimport.DerivedName(federation.ServiceName{Namespace: b.key.Namespace, Name: name}))
 	}
 	return text
 }

@@ -15,7 +15,7 @@
 //  3. While a Service with a selector has a ready pod, the gateways are not ready in its slices.
 //  4. Its slices have pods only while no gateway takes clients, the import is known to need none, and this cluster's export counts.
 //  5. A bypassed Service gets no slice, and loses those that it has once it has a ready pod.
-//  6. A pod to which a fallback or a bypass has led callers is on record until it ends, or a user removes the record.
+//  6. A pod to which a fallback, a bypass or a former selector has led callers is on record until it ends, or a user removes the record.
 package binding
 
 import (
@@ -151,7 +151,7 @@ func (c *Controller) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Resu
 		return ctrl.Result{}, err
 	}
 	recheck, pruneErr := c.pruneDirect(ctx, &service)
-	recordErr := c.recordDirect(ctx, &service) // first: what follows may take the pods out of the slices
+	recordErr := c.recordDirect(ctx, &service, boundservice.Fenced(imported)) // first: what follows may take the pods out of the slices
 	moved, followErr := c.followSelector(ctx, &service)
 	if followErr == nil {
 		followErr = c.followSource(ctx, &service)

@@ -30,19 +30,18 @@ const (
 
 // +kubebuilder:rbac:groups="",resources=pods,verbs=list
 
-// recordDirect adds the pods to which a fallback or a bypass leads a Service's callers to boundservice.AnnotationDirect.
-func (c *Controller) recordDirect(ctx context.Context, service *corev1.Service) error {
+// recordDirect adds the pods to which a Service leads its callers to boundservice.AnnotationDirect: in a fallback or a bypass, and
+// while it loses its selector. A selector that is meant to stay is recorded only beside a fence, which spares a write for each new pod.
+func (c *Controller) recordDirect(ctx context.Context, service *corev1.Service, fenced bool) error {
 	imported := service.Annotations[api.AnnotationImport]
 	if imported == "" {
 		return nil
 	}
 	list, err := c.slicesOf(ctx, client.ObjectKeyFromObject(service))
-	if boundservice.BorrowedSelector(service) != nil && boundservice.SelectsPods(service) {
-		list = slices.DeleteFunc(list, func(s discoveryv1.EndpointSlice) bool { return boundservice.Ours(&s) })
-	} else {
-		list = slices.DeleteFunc(list, func(s discoveryv1.EndpointSlice) bool { return s.Labels[boundservice.LabelLocalPods] == "" })
-	}
-	pods := readyPods(list)
+	ownPods := fenced || !boundservice.SelectsPods(service) || boundservice.BorrowedSelector(service) != nil || metav1.HasAnnotation(service.ObjectMeta, boundservice.AnnotationMoving)
+	pods := readyPods(slices.DeleteFunc(list, func(s discoveryv1.EndpointSlice) bool {
+		return s.Labels[boundservice.LabelLocalPods] == "" && (boundservice.Ours(&s) || !ownPods)
+	}))
 	if len(pods) == 0 {
 		return err
 	}
