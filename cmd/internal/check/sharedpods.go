@@ -56,6 +56,7 @@ func (j judge) looser(loose, strict federation.ServiceName) (out []string) {
 		return nil
 	}
 	switch {
+	case j.replicates(loose, strict):
 	case s.Fence.On && !l.Fence.On:
 		out = append(out, "no fence")
 	case s.Fence.On && s.Fence.Lease == 0 && l.Fence.Lease > 0 && l.Fence.Policy != s.Fence.Policy:
@@ -64,10 +65,17 @@ func (j judge) looser(loose, strict federation.ServiceName) (out []string) {
 	if looserResidency(l.Residencies, s.Residencies) {
 		out = append(out, "a looser residency")
 	}
-	if j.looserAccess(loose, strict) {
+	if !j.replicates(loose, strict) && !j.replicates(strict, loose) && j.looserAccess(loose, strict) {
 		out = append(out, "looser access rules")
 	}
 	return out
+}
+
+// replicates says whether second is meant as a way past the fence of database: it has none, and its AccessPolicies name who may take it.
+func (j judge) replicates(second, database federation.ServiceName) bool {
+	served := j.SharedPods.Value.Served
+	return served[database].Fence.On && !served[second].Fence.On &&
+		!slices.ContainsFunc(j.allowed(second), func(rule api.AccessRule) bool { return covers(rule, api.AccessRule{}) })
 }
 
 // looserResidency says whether all of loose permit a place that one of strict forbids.

@@ -36,20 +36,23 @@ func TestASecondExportUnderLooserRulesIsAWarning(t *testing.T) {
 		deny       bool
 		want       string
 	}{
-		"no rules":                     {},
-		"no fence":                     {db: fence("db", 0), want: "shop/second exports pods of shop/db with no fence"},
-		"the other way round":          {second: fence("db", 0), want: "shop/db exports pods of shop/second with no fence"},
-		"one fence for both":           {db: fence("db", 0), second: fence("db", time.Second)},
-		"a fence that stayed behind":   {db: fence("db", 0), second: fence("other", time.Second), want: "shop/second*a fence of its own"},
-		"no residency":                 {db: within([]federation.Region{"eu"}), want: "shop/second*a looser residency"},
-		"one more region":              {db: within([]federation.Region{"eu"}), second: within([]federation.Region{"eu", "us"}), want: "shop/second*a looser residency"},
-		"two rules that make the same": {db: within([]federation.Region{"eu"}), second: within([]federation.Region{"eu", "us"}, []federation.Region{"eu", "ap"})},
-		"no access rule":               {db: allow("web"), want: "shop/second*looser access rules"},
-		"only audited":                 {db: allow("web"), second: audited, want: "shop/second*looser access rules"},
-		"a whole namespace":            {db: allow("web"), second: allow(""), want: "shop/second*looser access rules"},
-		"one more cluster":             {db: allow("web", "a"), second: allow("web", "a", "b"), want: "shop/second*looser access rules"},
-		"the same callers":             {db: allow("web", "*"), second: allow("web")},
-		"denied by default":            {db: allow("web"), deny: true, want: "shop/db exports pods of shop/second with looser access rules"},
+		"no rules":                            {},
+		"no fence":                            {db: fence("db", 0), want: "shop/second exports pods of shop/db with no fence"},
+		"the other way round":                 {second: fence("db", 0), want: "shop/db exports pods of shop/second with no fence"},
+		"for replication":                     {db: fence("db", 0), second: allow("standby", "us-west")},
+		"for replication, with other callers": {db: rules{Served: fence("db", 0).Served, allow: allow("web").allow}, second: allow("standby")},
+		"for everybody":                       {db: fence("db", 0), second: rules{allow: []api.AccessRule{{Clusters: []string{"*"}}}}, want: "shop/second*no fence"},
+		"one fence for both":                  {db: fence("db", 0), second: fence("db", time.Second)},
+		"a fence that stayed behind":          {db: fence("db", 0), second: fence("other", time.Second), want: "shop/second*a fence of its own"},
+		"no residency":                        {db: within([]federation.Region{"eu"}), want: "shop/second*a looser residency"},
+		"one more region":                     {db: within([]federation.Region{"eu"}), second: within([]federation.Region{"eu", "us"}), want: "shop/second*a looser residency"},
+		"two rules that make the same":        {db: within([]federation.Region{"eu"}), second: within([]federation.Region{"eu", "us"}, []federation.Region{"eu", "ap"})},
+		"no access rule":                      {db: allow("web"), want: "shop/second*looser access rules"},
+		"only audited":                        {db: allow("web"), second: audited, want: "shop/second*looser access rules"},
+		"a whole namespace":                   {db: allow("web"), second: allow(""), want: "shop/second*looser access rules"},
+		"one more cluster":                    {db: allow("web", "a"), second: allow("web", "a", "b"), want: "shop/second*looser access rules"},
+		"the same callers":                    {db: allow("web", "*"), second: allow("web")},
+		"denied by default":                   {db: allow("web"), deny: true, want: "shop/db exports pods of shop/second with looser access rules"},
 	} {
 		db, second := federation.ServiceName{Namespace: "shop", Name: "db"}, federation.ServiceName{Namespace: "shop", Name: "second"}
 		f := healthy(1)
