@@ -48,6 +48,10 @@ type ServiceProperties struct {
 	// HasPrimaryCheck says that a promotion opens the cluster only when one of its pods is the primary.
 	HasPrimaryCheck bool `json:",omitempty"`
 
+	// Storage says whether its pods keep data. Standby says that it serves only under a policy that places the service.
+	Storage Storage `json:",omitempty"`
+	Standby bool    `json:",omitempty"`
+
 	// The bypasses are stated only while the service has an active cluster, or a drill of its local callers.
 
 	// BoundBypasses name the cluster's Services that are bound to the import and have endpoints of their own, so
@@ -70,7 +74,8 @@ func (p *ServiceProperties) Equal(o *ServiceProperties) bool {
 		p.PublishNotReady == o.PublishNotReady && slices.Equal(p.IPFamilies, o.IPFamilies) &&
 		maps.Equal(p.Labels, o.Labels) && maps.Equal(p.Annotations, o.Annotations) &&
 		slices.Equal(p.BoundBypasses, o.BoundBypasses) && p.UnboundBypass == o.UnboundBypass &&
-		p.HasPrimaryCheck == o.HasPrimaryCheck && p.Check == o.Check && p.CheckPort == o.CheckPort && slices.Equal(p.DrillPaths, o.DrillPaths)
+		p.Storage == o.Storage && p.Standby == o.Standby && p.HasPrimaryCheck == o.HasPrimaryCheck &&
+		p.Check == o.Check && p.CheckPort == o.CheckPort && slices.Equal(p.DrillPaths, o.DrillPaths)
 }
 
 // PropertiesOf are those of the oldest export that states any. exports are sorted by Order.

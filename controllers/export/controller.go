@@ -18,6 +18,7 @@
 //  5. EndpointSlices that Causeway has written are never exported.
 //  6. A new export waits for the fence that a policy in its cluster asks for, unless that names this cluster.
 //  7. The engine learns of endpoints without any write to the API server or the store, and never behind one.
+//  8. Of the exports whose pods keep data, only one serves until a policy says otherwise.
 package export
 
 import (
@@ -80,6 +81,8 @@ type Controller struct {
 	refused sync.Map
 	// checks has the last valid exportChecks of each export, by service.
 	checks *sync.Map
+	// storages has the latest storage.Finding of each export, by service.
+	storages sync.Map
 	// watched is true once WatchEndpoints tells the engine the endpoints. Until then Reconcile does.
 	watched bool
 }
@@ -144,6 +147,7 @@ func (c *Controller) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Resu
 		if apierrors.IsNotFound(err) {
 			c.stated.forget(name)
 			c.refused.Delete(name)
+			c.storages.Delete(name)
 			c.checks.Delete(name)
 			return c.sweep(ctx, name)
 		}

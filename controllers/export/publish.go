@@ -72,7 +72,6 @@ func (c *Controller) publish(ctx context.Context, name federation.ServiceName, e
 		condition.False(list, api.ConditionFenceInForce, api.ReasonAwaitingFence, why, generation)
 		return c.retract(ctx, name, export, pending, why) // health checks and `causewayctl export` wait on this reason
 	}
-	meta.RemoveStatusCondition(list, api.ConditionFenceInForce)
 	want := federation.Export{
 		Cluster: view.Self, Service: name, Ports: ports, OtherPorts: others, Properties: stated, Pods: behind.pods,
 		EarlyData: export.Annotations[api.AnnotationEarlyData] == api.EarlyDataAllow,
@@ -83,6 +82,17 @@ func (c *Controller) publish(ctx context.Context, name federation.ServiceName, e
 		Fence:     view.Fences[name],
 	}
 	want.KeptLabels = keptLabels(view, &want)
+	var result ctrl.Result
+	var unread error
+	if stated.Storage, unread = c.findStorage(ctx, view, &want, &behind); unread != nil {
+		result.RequeueAfter = finalizer.Retry
+	}
+	standby := placeStandby(view, &want)
+	if standby != "" {
+		condition.False(list, api.ConditionFenceInForce, api.ReasonAwaitingPolicy, standby, generation)
+	} else {
+		meta.RemoveStatusCondition(list, api.ConditionFenceInForce)
+	}
 	if refusal, refused := federation.RefuseExport(view.ExportRules, view.Self, name.Namespace); refused {
 		return c.forbidden(ctx, view, export, want, behind.isolation, refusal)
 	}
@@ -96,7 +106,6 @@ func (c *Controller) publish(ctx context.Context, name federation.ServiceName, e
 		condition.False(list, ready, failed, unpublished(view, err), generation)
 		return ctrl.Result{RequeueAfter: finalizer.Retry}
 	}
-	var result ctrl.Result
 	if have == nil || !same(*have, want) {
 		switch got, err := c.engine.SetExport(ctx, want); {
 		case errors.Is(err, engine.ErrPaced) && have != nil: // the published version serves meanwhile
@@ -111,6 +120,8 @@ func (c *Controller) publish(ctx context.Context, name federation.ServiceName, e
 	want.Order = have.Order
 	if slices.Contains(stays.AllowedRegions, federation.NoRegion) {
 		condition.False(list, ready, api.ReasonInvalidAnnotation, "published, but no cluster may call the service: an annotation on its residency cannot be read; see the condition CapacityValid", generation)
+	} else if standby != "" {
+		condition.False(list, ready, pending, standby, generation)
 	} else if untold := untold(view, name); len(untold) > 0 {
 		condition.False(list, ready, api.ReasonTooManyPorts, "published, but this cluster exports more service ports than it can report health for. Other clusters "+
 			"send clients here whether endpoints are ready or not, for port "+strings.Join(untold, ", ")+": export fewer ports", generation)

@@ -16,20 +16,15 @@ import (
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/boundservice"
 	"github.com/causeway-mesh/causeway/controllers/isolation"
-	"github.com/causeway-mesh/causeway/controllers/memory"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/access"
 	"github.com/causeway-mesh/causeway/federation/policystore"
 )
 
 // restrictedExports finds the open exports that will close because their pods are isolated, or get another exporter's rules.
-func restrictedExports(ctx context.Context, kube client.Client, namespace string) (Changes, error) {
+func restrictedExports(ctx context.Context, kube client.Client, saved *policystore.SavedCopy) (Changes, error) {
 	open, err := openExports(ctx, kube)
 	if err != nil || len(open) == 0 {
-		return nil, err
-	}
-	everywhere, err := savedExports(ctx, kube, namespace)
-	if err != nil {
 		return nil, err
 	}
 	var out Changes
@@ -40,7 +35,7 @@ func restrictedExports(ctx context.Context, kube client.Client, namespace string
 			return nil, fmt.Errorf("looking at the pods of the export %s: %w", client.ObjectKeyFromObject(export), err)
 		}
 		var owners []string
-		for _, theirs := range everywhere[federation.ServiceName{Namespace: export.Namespace, Name: export.Name}] {
+		for _, theirs := range saved.Exports[federation.ServiceName{Namespace: export.Namespace, Name: export.Name}] {
 			if theirs.Audience.Narrows() {
 				owners = append(owners, string(theirs.Cluster))
 			}
@@ -90,23 +85,20 @@ func openExports(ctx context.Context, kube client.Reader) ([]mcs.ServiceExport, 
 	}), nil
 }
 
-// savedExports reads every member's exports from this cluster's saved copy of the policy store.
-func savedExports(ctx context.Context, kube client.Client, namespace string) (map[federation.ServiceName][]federation.Export, error) {
-	data, _, err := memory.New(kube, namespace).Recall(ctx)
-	var saved policystore.SavedCopy
-	if err == nil && data != nil {
-		saved, err = policystore.ReadSavedCopy(data)
+func isolatingPolicies(ctx context.Context, kube client.Reader, export *mcs.ServiceExport) ([]string, error) {
+	service, endpoints, err := podsOf(ctx, kube, export)
+	if service == nil {
+		return nil, err
 	}
-	if err != nil {
-		return nil, fmt.Errorf("reading the saved copy of the policy store, which an operator may be writing: %w; try again", err)
-	}
-	return saved.Exports, nil
+	found, err := isolation.Find(ctx, kube, kube, service, endpoints)
+	return found.Policies, err
 }
 
-func isolatingPolicies(ctx context.Context, kube client.Reader, export *mcs.ServiceExport) ([]string, error) {
+// podsOf returns the Service that has an export's pods, and its slices. The Service is nil if it is missing.
+func podsOf(ctx context.Context, kube client.Reader, export *mcs.ServiceExport) (*corev1.Service, []discoveryv1.EndpointSlice, error) {
 	var service corev1.Service
 	if err := kube.Get(ctx, client.ObjectKeyFromObject(export), &service); err != nil {
-		return nil, client.IgnoreNotFound(err)
+		return nil, nil, client.IgnoreNotFound(err)
 	}
 	name, err := boundservice.SourceName(ctx, kube, &service, export.Annotations)
 	if err == nil && name != service.Name {
@@ -114,13 +106,11 @@ func isolatingPolicies(ctx context.Context, kube client.Reader, export *mcs.Serv
 		err = kube.Get(ctx, client.ObjectKey{Namespace: export.Namespace, Name: name}, &service)
 	}
 	if err != nil {
-		return nil, client.IgnoreNotFound(err)
+		return nil, nil, client.IgnoreNotFound(err)
 	}
 	var endpoints discoveryv1.EndpointSliceList
 	if err := kube.List(ctx, &endpoints, client.InNamespace(export.Namespace), client.MatchingLabels{discoveryv1.LabelServiceName: name}); err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	own := slices.DeleteFunc(endpoints.Items, func(s discoveryv1.EndpointSlice) bool { return s.Labels[discoveryv1.LabelManagedBy] == api.ManagedBy })
-	found, err := isolation.Find(ctx, kube, kube, &service, own)
-	return found.Policies, err
+	return &service, slices.DeleteFunc(endpoints.Items, func(s discoveryv1.EndpointSlice) bool { return boundservice.Ours(&s) }), nil
 }

@@ -10,6 +10,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
+	"github.com/causeway-mesh/causeway/controllers/memory"
+	"github.com/causeway-mesh/causeway/federation/policystore"
 	"github.com/causeway-mesh/causeway/federation/version"
 )
 
@@ -52,9 +54,25 @@ func Find(ctx context.Context, kube client.Client, from Installed, values Values
 	}
 	unsigned, unsignedErr := unsignedValues(ctx, kube, values)
 	metrics, metricsErr := removedMetrics(ctx, kube)
-	exports, exportsErr := restrictedExports(ctx, kube, from.namespace)
+	saved, savedErr := savedCopy(ctx, kube, from.namespace)
+	exports, exportsErr := restrictedExports(ctx, kube, &saved)
+	standbys, standbysErr := standbyExports(ctx, kube, &saved)
+	promotions, promotionsErr := unnumberedPromotions(ctx, kube)
 	issuer, issuerErr := issuerKind(ctx, kube, values)
-	return slices.Concat(fullHandshakes(values), unsigned, issuer, adminRoutes(from, values), metrics, exports), errors.Join(unsignedErr, issuerErr, metricsErr, exportsErr)
+	return slices.Concat(fullHandshakes(values), unsigned, issuer, adminRoutes(from, values), metrics, exports, standbys, promotions),
+		errors.Join(unsignedErr, issuerErr, metricsErr, savedErr, exportsErr, standbysErr, promotionsErr)
+}
+
+// savedCopy reads this cluster's saved copy of the policy store.
+func savedCopy(ctx context.Context, kube client.Client, namespace string) (saved policystore.SavedCopy, err error) {
+	data, _, err := memory.New(kube, namespace).Recall(ctx)
+	if err == nil && data != nil {
+		saved, err = policystore.ReadSavedCopy(data)
+	}
+	if err != nil {
+		return saved, fmt.Errorf("reading the saved copy of the policy store, which an operator may be writing: %w; try again", err)
+	}
+	return saved, nil
 }
 
 // String is a YAML stream for `kubectl apply`: a comment for each change, and its manifest.

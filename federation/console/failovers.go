@@ -40,6 +40,7 @@ var causeTexts = map[string]string{
 	string(routing.ReasonWithdrawn):        "export withdrawn",
 	string(routing.ReasonAccessDenied):     "not allowed by its access rules",
 	string(routing.ReasonNotActive):        "not the active cluster",
+	string(routing.ReasonAwaitingPolicy):   "another copy of the data, which no policy lets serve",
 	string(routing.ReasonForbidden):        "forbidden by a residency rule",
 }
 

@@ -64,6 +64,9 @@ func (o *offer) add(x federation.Export, affinity, prefersZone bool) {
 			served.Zones, o.zonal = o.zones.split(port, endpoints), append(o.zonal, port)
 		}
 		served.Affinity, served.HTTP = affinity, port.Protocol == "" && federation.IsHTTP(p.AppProtocol)
+		if x.IsStandby() { // callers of release 0.9.0 do not know the mark. An active cluster replaces this.
+			served.Fence = table.Fence{On: true}
+		}
 		o.ports[port] = served
 		if served.Check.Protocol != "" {
 			o.checked = append(o.checked, x.Service)

@@ -58,7 +58,7 @@ type pathStanding struct {
 func standingOf(x *federation.Export, in *routing.Inputs, struck []federation.DrillTarget, moves bool) pathStanding {
 	s := pathStanding{rank: routing.RankOut}
 	member, known := in.Members[x.Cluster]
-	if !known {
+	if !known || x.IsStandby() && !x.Fence.IsSet() {
 		return s
 	}
 	for p := range x.CarriedPorts() {

@@ -127,6 +127,17 @@ func (v *View) HasFence(service federation.ServiceName) bool {
 	return slices.ContainsFunc(v.Policies, func(p *HeldPolicy) bool { return p.Active.IsSet() && slices.Contains(p.Targets, service) })
 }
 
+// ActiveCluster is the one that the binding policy names for a service, paused or not; empty is none.
+func (v *View) ActiveCluster(service federation.ServiceName) federation.ClusterName {
+	if !v.HasFence(service) {
+		return ""
+	}
+	if binds := routing.Rule(v.InForce(), service, nil).Active; binds != nil {
+		return binds.Active.Cluster
+	}
+	return ""
+}
+
 // PromotionLook asks the standby and the active cluster to check their pods, if a policy's new version would close a
 // cluster that may be serving. Otherwise it has no ports.
 func (v *View) PromotionLook(p *federation.Policy) (look federation.Look) {

@@ -89,6 +89,8 @@ func (w *weighing) member(_ *Candidate, x *exporter) finding {
 		return finding{Out, ReasonAccessDenied}
 	case x.export.Headless:
 		return finding{Out, ReasonHeadless}
+	case x.export.IsStandby() && !w.fence.On:
+		return finding{Out, ReasonAwaitingPolicy}
 	case w.rules.Excludes(x.export.Cluster, x.site.region):
 		return finding{Out, ReasonUnlisted}
 	}

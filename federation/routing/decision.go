@@ -34,6 +34,7 @@ const (
 	ReasonWithdrawn        Reason = "Withdrawn"        // the owner has ended the export
 	ReasonForbidden        Reason = "Forbidden"        // a residency forbids it
 	ReasonNotActive        Reason = "NotActive"        // another cluster is the active one, or a promotion is paused
+	ReasonAwaitingPolicy   Reason = "AwaitingPolicy"   // its pods keep data, and no policy says that another copy than the first may serve
 	ReasonUnlisted         Reason = "Unlisted"         // the policy never uses what its order leaves out
 	ReasonNotMember        Reason = "NotMember"
 	ReasonHeadless         Reason = "Headless" // a headless export of a service that has a ClusterSet IP

@@ -179,6 +179,8 @@ func (f *footprint) newOutpost(e *federation.Export, s site, pods *federation.He
 		o.barred, o.why = true, ReasonForbidden
 	case f.ruling.Active != nil && f.ruling.Active.Active.Cluster != e.Cluster: // a paused promotion has named its cluster already
 		o.barred, o.why = true, ReasonNotActive
+	case f.ruling.Active == nil && e.IsStandby():
+		o.barred, o.why = true, ReasonAwaitingPolicy
 	}
 	return o
 }

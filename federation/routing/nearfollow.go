@@ -178,7 +178,8 @@ func (c *Candidate) sayApart() string {
 	return fmt.Sprintf("%s %s %s", a.Service, cmp.Or(map[Reason]string{
 		ReasonNoReadyEndpoints: "has no ready pod in", ReasonDrained: "is drained in", ReasonHeld: "waits for a manual failback to",
 		ReasonDegraded: "fails its health check in", ReasonPathDead: "has lost its cluster in", ReasonForbidden: "is kept by a residency rule out of",
-		ReasonAccessDenied: "denies this caller in", ReasonUnlisted: "is kept by its policy out of", reasonBelowFloor: "has fewer ready pods than spill.floor in",
+		ReasonAwaitingPolicy: "waits for a policy in",
+		ReasonAccessDenied:   "denies this caller in", ReasonUnlisted: "is kept by its policy out of", reasonBelowFloor: "has fewer ready pods than spill.floor in",
 	}[a.Why], "is not exported in"), here)
 }
 

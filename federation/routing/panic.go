@@ -119,6 +119,8 @@ func (r *Router) restriction(in *Inputs, d *Decision, e *federation.Export) (why
 		return ReasonAccessDenied
 	case e.Headless:
 		return ReasonHeadless
+	case e.IsStandby() && !d.Fence.On:
+		return ReasonAwaitingPolicy
 	case len(d.Residencies) > 0 && !permitted(in, d.Residencies, e.Cluster):
 		return ReasonForbidden
 	case d.Fence.On && d.Fence.Active != e.Cluster:

@@ -71,6 +71,8 @@ var explain = [Checks]func(*Decision, *Candidate) Step{
 			return d.sayAccessDenied(c)
 		case ReasonUnlisted:
 			s.Value, s.Origin, s.Instead = "not listed, and unlisted is Never", d.OrderedBy(), "the policy lists "+c.name()
+		case ReasonAwaitingPolicy:
+			s.Value, s.Instead = "its pods keep another copy of the data", "a RoutingPolicy names the service, with an active cluster or an order"
 		case ReasonHeadless:
 			s.Value, s.Instead = "headless there, while the oldest export has a cluster IP", "the service gets a cluster IP in "+c.name()
 		}

@@ -115,9 +115,13 @@ const AnnotationPromoted = GroupName + "/promoted"
 // NotPromotedRemedy ends the message of a condition with ReasonNotPromoted.
 const NotPromotedRemedy = "; to try again, run `causewayctl promote`, or change the spec again"
 
-// ConditionFenceInForce is on a ServiceExport only while it is False, with ReasonAwaitingFence.
+// ConditionFenceInForce is on a ServiceExport only while it is False, with ReasonAwaitingFence or ReasonAwaitingPolicy.
 const ConditionFenceInForce = "FenceInForce"
 
 // ReasonAwaitingFence means that a new export is not published, because a RoutingPolicy in its cluster names another
 // cluster as active, and no fence is in force yet.
 const ReasonAwaitingFence = "AwaitingFence"
+
+// ReasonAwaitingPolicy means that an export serves nothing, because its pods keep data in a volume claim, another
+// cluster has a copy, and no RoutingPolicy says which serves.
+const ReasonAwaitingPolicy = "AwaitingPolicy"

@@ -99,7 +99,8 @@ func awaitPublished(ctx context.Context, kube client.Client, export *mcs.Service
 		if refused {
 			return false, errors.New(state)
 		}
-		published = ready.Status == metav1.ConditionTrue
+		fence := meta.FindStatusCondition(export.Status.Conditions, api.ConditionFenceInForce)
+		published = ready.Status == metav1.ConditionTrue || fence != nil && fence.Reason == api.ReasonAwaitingPolicy && fence.Message == ready.Message
 		return published && check.accepted(export), nil
 	})
 	switch timedOut := ctx.Err() != nil; {
@@ -140,7 +141,7 @@ func warningsOf(export *mcs.ServiceExport) (warnings []string) {
 		if slices.Contains(strings.Split(c.Reason, ","), api.ReasonPodsIsolated) {
 			c.Message += fmt.Sprintf(ownNamespaceOnly, export.Namespace, export.Name)
 		}
-		if c.Status == bad {
+		if c.Status == bad && c.Type != string(mcs.ServiceExportConditionReady) { // FenceInForce repeats it
 			warnings = append(warnings, c.Reason+": "+c.Message)
 		}
 	}

@@ -101,6 +101,8 @@ func (s *State) excludingRule(c *routing.Candidate) (clause, next string) {
 			return "no cluster is active, because a promotion is paused or the active one was replaced", promote
 		}
 		return fmt.Sprintf("only the active cluster %s may serve", d.Fence.Active), promote
+	case routing.ReasonAwaitingPolicy:
+		return fmt.Sprintf("the pods in %s keep another copy of the data", c.Cluster), fmt.Sprintf("To let %s serve, %s.", c.Cluster, federation.PlacementAdvice(d.Port.Service))
 	case routing.ReasonUnlisted:
 		return fmt.Sprintf("the policy %s has unlisted: Never, and lists no exporter that can serve", d.Rule), change
 	case routing.ReasonTooFar:

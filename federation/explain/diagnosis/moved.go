@@ -54,7 +54,8 @@ func whyAway(c *routing.Candidate) explain.Cause {
 		return explain.CausePodsFail
 	case routing.ReasonAccessDenied:
 		return explain.CauseDenied
-	case routing.ReasonDrained, routing.ReasonHeld, routing.ReasonForbidden, routing.ReasonNotActive, routing.ReasonTooFar, routing.ReasonUnlisted, routing.ReasonRecordTooOld:
+	case routing.ReasonDrained, routing.ReasonHeld, routing.ReasonForbidden, routing.ReasonNotActive, routing.ReasonAwaitingPolicy,
+		routing.ReasonTooFar, routing.ReasonUnlisted, routing.ReasonRecordTooOld:
 		return explain.CauseRule
 	default:
 		return ""

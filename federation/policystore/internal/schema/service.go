@@ -30,6 +30,8 @@ type propertiesValue struct {
 	CheckPort             uint16                 `json:"checkPort,omitempty"`
 	DrillPaths            []string               `json:"drillPaths,omitempty"`
 	HasPrimaryCheck       bool                   `json:"hasPrimaryCheck,omitempty"`
+	Storage               federation.Storage     `json:"storage,omitempty"`
+	Standby               bool                   `json:"standby,omitempty"`
 	BoundBypasses         []string               `json:"boundBypasses,omitempty"`
 	UnboundBypass         bool                   `json:"unboundBypass,omitempty"`
 }

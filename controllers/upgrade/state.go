@@ -1,0 +1,86 @@
+package upgrade
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	mcs "sigs.k8s.io/mcs-api/pkg/apis/v1beta1"
+
+	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
+	"github.com/causeway-mesh/causeway/controllers/storage"
+	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/policystore"
+)
+
+// standbyExports finds the exports that will serve nothing, because their pods keep data and an older export's may too.
+func standbyExports(ctx context.Context, kube client.Reader, saved *policystore.SavedCopy) (out Changes, err error) {
+	var federations api.MeshFederationList
+	var exports mcs.ServiceExportList
+	for _, list := range []client.ObjectList{&federations, &exports} {
+		if err := kube.List(ctx, list); err != nil && !meta.IsNoMatchError(err) {
+			return nil, fmt.Errorf("looking for exports whose pods keep data: %w", err)
+		}
+	}
+	for i := 0; len(federations.Items) > 0 && i < len(exports.Items); i++ {
+		export, self := &exports.Items[i], federation.ClusterName(federations.Items[0].Spec.Cluster.Name)
+		service := federation.ServiceName{Namespace: export.Namespace, Name: export.Name}
+		original, mayWait := federation.Standby(self, federation.StorageClaims, saved.Exports[service])
+		if !mayWait || slices.ContainsFunc(saved.Policies, func(p federation.Policy) bool { return p.Places(service) }) {
+			continue
+		}
+		_, endpoints, err := podsOf(ctx, kube, export)
+		if err != nil {
+			return nil, err
+		}
+		if found, err := storage.Find(ctx, kube, endpoints, storage.Finding{}); err != nil {
+			return nil, err
+		} else if found.Storage != federation.StorageClaims {
+			continue
+		}
+		change := Change{
+			Object: "ServiceExport " + service.String(),
+			Effect: fmt.Sprintf("it will serve nothing, because its pods keep data in a volume claim, %s has an older export, and no RoutingPolicy says which copy serves.", original),
+			Remedy: "if one copy takes the writes, give the service a policy with `active: {cluster: NAME}`. If any copy may serve, apply this manifest in an author, " +
+				"or add its order to the service's own policy. With `callers`, each cluster can prefer its own copy.",
+		}
+		spec := api.RoutingPolicySpec{TargetRefs: []api.LocalPolicyTargetReference{{Name: service.Name}}}
+		for _, e := range saved.Exports[service] {
+			spec.Clusters = append(spec.Clusters, api.ClusterName(e.Cluster))
+		}
+		if change.Manifest, err = manifest(api.GroupVersion.WithKind("RoutingPolicy"), &metav1.ObjectMeta{Namespace: service.Namespace, Name: service.Name + "-copies"}, spec); err != nil {
+			return nil, err
+		}
+		out = append(out, change)
+	}
+	return out, nil
+}
+
+// unnumberedPromotions finds the policies whose active cluster has no number.
+func unnumberedPromotions(ctx context.Context, kube client.Reader) (out Changes, err error) {
+	var policies api.RoutingPolicyList
+	if err := kube.List(ctx, &policies); err != nil && !meta.IsNoMatchError(err) {
+		return nil, fmt.Errorf("looking for policies without spec.active.promotion: %w", err)
+	}
+	for i := range policies.Items {
+		p := &policies.Items[i]
+		// The status tells even if the new CRD has filled the default in.
+		if p.Spec.Active == nil || p.Spec.Active.Promotion > 0 && (p.Status.Active == nil || p.Status.Active.Promotion > 0) {
+			continue
+		}
+		change := Change{
+			Object: "RoutingPolicy " + client.ObjectKeyFromObject(p).String(),
+			Effect: "its active cluster will count as promotion 1. Another cluster then opens only under a higher number, and the fence outlives the policy.",
+			Remedy: "apply this manifest, and put `promotion: 1` into yours. Scripts that change spec.active.cluster must raise the number too.",
+		}
+		p.Spec.Active.Promotion = 1
+		if change.Manifest, err = manifest(api.GroupVersion.WithKind("RoutingPolicy"), p, p.Spec); err != nil {
+			return nil, err
+		}
+		out = append(out, change)
+	}
+	return out, nil
+}
