@@ -208,7 +208,7 @@ func (c change) advance() (*federation.DrillRun, *watch) {
 		case away == "" && (lasted >= c.homeward(w) || lasted >= baseline && restored(w.readings)):
 			all := sorted(w.readings)
 			r.Phase, r.Reason, r.Message = Judge(r.DrillSpec, struck(r.DrillSpec, c.in.Members), all)
-			r.Message += c.unmeasured(all) + c.blindSpots()
+			r.Message += c.unmeasured(all) + c.blindSpots(all)
 			if why := unattested(r); why != "" && r.Phase == federation.DrillPassed {
 				r.Phase, r.Reason, r.Message = federation.DrillFailed, ReasonNotMeasured, why
 			}

@@ -102,9 +102,12 @@ func notChecked(s federation.DrillSpec, readings []federation.DrillReading) stri
 	return "; not checked: " + some(slices.Compact(all))
 }
 
-// blindSpots continues a verdict with the callers that the run could not see.
-func (c change) blindSpots() (text string) {
+// blindSpots continues a verdict with the pods and callers that the run could not see.
+func (c change) blindSpots(readings []federation.DrillReading) (text string) {
 	s := c.run.DrillSpec
+	if ports := c.gatewayOnly(readings); len(ports) > 0 && !s.ChecksOnly {
+		text = "; probes ended at the exporter's gateway, and only checks and real calls reached the pods: " + some(ports)
+	}
 	var direct []string
 	for _, e := range c.in.World.Inputs.Exports[s.Target.Service] {
 		if !s.LocalCallers || e.Properties == nil || !s.Target.Hits(c.in.Members[e.Cluster]) {
@@ -122,6 +125,22 @@ func (c change) blindSpots() (text string) {
 		text += "; not rehearsed, because their callers do not pass the gateways: the Services " + some(direct)
 	}
 	return text
+}
+
+// gatewayOnly lists the measured ports that do not promise HTTP.
+func (c change) gatewayOnly(readings []federation.DrillReading) (ports []string) {
+	for _, r := range readings {
+		http := slices.ContainsFunc(c.in.World.Inputs.Exports[r.Service.Service], func(e federation.Export) bool {
+			return slices.ContainsFunc(e.Ports, func(p federation.ExportedPort) bool {
+				return p.Port == r.Service.Port && federation.IsHTTP(p.AppProtocol)
+			})
+		})
+		if !http {
+			ports = append(ports, r.Service.String())
+		}
+	}
+	slices.Sort(ports)
+	return slices.Compact(ports)
 }
 
 // proofs are the run's earlier ones, with those that its end adds. A failed run proves nothing of the ports that did not fail.

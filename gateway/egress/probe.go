@@ -18,7 +18,8 @@ const probeEnd = 2 * time.Second
 // Probe opens a connection as a client of sp does, the same way and with the same
 // patience. It says who took it and how many were tried, and gives the function that ends
 // it without a byte, which may wait for the endpoint; nil after an error. The connection is
-// counted as an attempt, and not as a client's.
+// counted as an attempt, and not as a client's. Unless the port promises HTTP it ends at the exporter's
+// gateway: a database may block a host whose connections say nothing.
 func (e *Egress) Probe(ctx context.Context, sp federation.ServicePort) (c federation.ClusterName, attempts int, end func(), err error) {
 	if sp.Protocol != "" {
 		return "", 0, nil, fmt.Errorf("%s cannot be probed: choose a TCP port", sp)
@@ -29,7 +30,7 @@ func (e *Egress) Probe(ctx context.Context, sp federation.ServicePort) (c federa
 		return "", 0, nil, upstream.ErrNoRoute
 	}
 	var rec telemetry.Access
-	up, err := (&upstream.Search{Connector: e.connector, Table: table, Route: route, Record: &rec}).Connect(ctx)
+	up, err := (&upstream.Search{Connector: e.connector, Table: table, Route: route, Record: &rec, GatewayOnly: !federation.IsHTTP(route.AppProtocol)}).Connect(ctx)
 	if err != nil {
 		return "", rec.Attempts, nil, err
 	}
@@ -41,6 +42,8 @@ func leave(up upstream.Conn) {
 	defer up.Attempt.Ended(resilience.NoFailure)
 	if up.Endpoint != nil {
 		_ = up.Endpoint.Close()
+	}
+	if up.Stream == nil {
 		return
 	}
 	late := time.AfterFunc(probeEnd, up.Stream.Abort)

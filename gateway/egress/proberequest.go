@@ -23,7 +23,7 @@ var errNoAnswer = errors.New("no complete answer")
 // for or against a cluster like a client's.
 //
 // On an HTTP port it sends a request that asks nothing. On any other it sends no byte and closes its sending side,
-// and the pod's greeting or its close is the answer.
+// and the exporter's gateway answers in the place of a pod.
 func (e *Egress) ProbeRequest(ctx context.Context, sp federation.ServicePort) (c federation.ClusterName, attempts int, err error) {
 	tbl := e.deps.Table()
 	route, ok := tbl.Routes[sp]
@@ -34,7 +34,7 @@ func (e *Egress) ProbeRequest(ctx context.Context, sp federation.ServicePort) (c
 	case federation.IsHTTP(route.AppProtocol):
 		err = probeError(ctx, e.sessions.Probe(ctx, &route, &rec))
 	default:
-		err = probeTCP(ctx, &upstream.Search{Connector: e.connector, Table: tbl, Route: route, Record: &rec, Kind: upstream.ProbeKind})
+		err = probeTCP(ctx, &upstream.Search{Connector: e.connector, Table: tbl, Route: route, Record: &rec, Kind: upstream.ProbeKind, GatewayOnly: true})
 	}
 	return rec.Cluster, rec.Attempts, err
 }
@@ -80,8 +80,10 @@ func awaitReaction(ctx context.Context, up upstream.Conn) (err error) {
 			return err
 		}
 		defer context.AfterFunc(ctx, up.Stream.Abort)()
-	} else {
+	} else if up.Endpoint != nil {
 		defer context.AfterFunc(ctx, func() { _ = up.Endpoint.Close() })()
+	} else {
+		return nil // it has ended at this gateway
 	}
 	defer func() { _ = conn.Close() }()
 	_ = conn.CloseWrite() // the read tells of a connection that has ended

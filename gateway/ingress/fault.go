@@ -1,12 +1,14 @@
 package ingress
 
 import (
+	"io"
 	"net"
 	"sync"
 	"syscall"
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/table"
 	"github.com/causeway-mesh/causeway/gateway/fault"
 	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy"
 	"github.com/causeway-mesh/causeway/gateway/socket"
@@ -56,6 +58,29 @@ func (g *Ingress) drilledConn(local tunnel.Local, pod *socket.Conn, c *call) tun
 		return local
 	}
 	_ = pod.Close()
+	return failingPod(f)
+}
+
+// admitProbe is the rest of admitStream for a drill's probe that no pod may see. It is taken if a client would be sent
+// to a pod, and then meets the drill's fault as that client would.
+func (g *Ingress) admitProbe(in *tunnel.Incoming, c *call, served table.Served) (rest func(), reason tunnel.Reason) {
+	if len(served.Endpoints) == 0 {
+		return nil, tunnel.NoEndpoint
+	}
+	if err := in.Accept(0); err != nil {
+		return nil, allowed
+	}
+	pod := &silentPod{end: time.After(0), closed: make(chan struct{})}
+	if f := g.podFault(c); f != nil && f.Kind == federation.FaultDelay {
+		pod.end = time.After(f.Wait())
+	} else if f != nil {
+		pod = failingPod(f)
+	}
+	return func() { _, _ = in.Relay(pod) }, allowed
+}
+
+// failingPod is the pod of a fault Error or Hang.
+func failingPod(f *fault.AtPod) *silentPod {
 	silent := &silentPod{over: f.Over, closed: make(chan struct{})}
 	if f.Kind == federation.FaultError {
 		silent.reset = time.After(resetAfter)
@@ -63,8 +88,9 @@ func (g *Ingress) drilledConn(local tunnel.Local, pod *socket.Conn, c *call) tun
 	return silent
 }
 
-// silentPod stands in for a pod that discards what it gets, sends nothing, and finally resets the connection.
+// silentPod stands in for a pod that discards what it gets, sends nothing, and finally closes or resets the connection.
 type silentPod struct {
+	end    <-chan time.Time // when it closes; nil is never
 	reset  <-chan time.Time // nil is not before over
 	over   <-chan struct{}
 	once   sync.Once
@@ -75,6 +101,8 @@ func (p *silentPod) Read([]byte) (int, error) {
 	select {
 	case <-p.closed:
 		return 0, net.ErrClosed
+	case <-p.end:
+		return 0, io.EOF
 	case <-p.reset:
 	case <-p.over:
 	}

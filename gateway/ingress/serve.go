@@ -51,6 +51,8 @@ func (g *Ingress) admitStream(ctx context.Context, in *tunnel.Incoming, id ident
 		rest, reason = g.admitFlow(ctx, in, c, served)
 	case in.Request.HTTP.Version != 0:
 		reason = g.serveRequest(ctx, in, c, served)
+	case in.Request.GatewayOnly:
+		rest, reason = g.admitProbe(in, c, served)
 	default:
 		rest, reason = g.admitConnection(ctx, in, c, served)
 	}

@@ -201,6 +201,9 @@ type Open struct {
 	// A peer that does not know them skips them.
 	Session    uint64
 	SessionPod uint32
+	// GatewayOnly asks the peer to answer in the place of a pod, which must not see a drill's silent connections.
+	// A peer that does not know it skips it, and dials a pod.
+	GatewayOnly bool
 	// Movable is the stream's client if that can go elsewhere when the path is suspect. It is not sent.
 	Movable Movable
 	// Upload and Download are how many bytes the opener expects to send and to receive; 0 is unknown. Each
@@ -225,6 +228,9 @@ const (
 
 // The option of OPEN that has a session's key and pod.
 const optionSession, sessionLen = 1, 12
+
+// optionGatewayOnly has no value.
+const optionGatewayOnly = 2
 
 // Append appends h's payload to b. Names longer than 255 bytes cannot be sent.
 func (h Hello) Append(b []byte) []byte {
@@ -281,7 +287,7 @@ func (o Open) Append(b []byte) []byte {
 	if o.SilenceTimeout >= time.Millisecond {
 		flags |= flagSilence
 	}
-	if o.Session != 0 {
+	if o.Session != 0 || o.GatewayOnly {
 		flags |= flagOptions
 	}
 	b = append(b, flags)
@@ -308,6 +314,9 @@ func (o Open) Append(b []byte) []byte {
 	}
 	if o.Session != 0 {
 		b = binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint64(append(b, optionSession, sessionLen), o.Session), o.SessionPod)
+	}
+	if o.GatewayOnly {
+		b = append(b, optionGatewayOnly, 0)
 	}
 	return b
 }
@@ -366,6 +375,7 @@ func DecodeOpen(p []byte) (_ Open, err error) {
 // decodeOptions skips what it does not know.
 func (o *Open) decodeOptions(b []byte) {
 	for ; len(b) >= 2 && len(b) >= 2+int(b[1]); b = b[2+int(b[1]):] {
+		o.GatewayOnly = o.GatewayOnly || b[0] == optionGatewayOnly
 		if b[0] == optionSession && b[1] >= sessionLen && binary.BigEndian.Uint64(b[2:]) != 0 {
 			o.Session, o.SessionPod = binary.BigEndian.Uint64(b[2:]), binary.BigEndian.Uint32(b[10:])
 		}

@@ -12,7 +12,7 @@ import (
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
 )
 
-// Conn leads to the target that has taken a client. One of its first four fields is set.
+// Conn leads to the target that has taken a client. One of its first four fields is set, except after Search.GatewayOnly.
 type Conn struct {
 	// Stream leads to another cluster.
 	Stream *tunnel.Stream

@@ -26,6 +26,10 @@ func (s *Search) openLocal(ctx context.Context) (up Conn, err error) {
 	switch {
 	case s.Route.Port.Protocol == federation.UDP:
 		up.UDP, err = udp.Dial(c.deps.Pods, c.deps.Table().Served[s.Route.Port], s.endpointRequest(), c.deps.Room, c.deps.Recorder.UDP(telemetry.Egress, s.Route.Port))
+	case s.GatewayOnly:
+		if len(c.deps.Table().Served[s.Route.Port].Endpoints) == 0 {
+			err = endpoint.ErrNone
+		}
 	case s.Request.Version != 0:
 		up.Pooled, err = s.pickPod(ctx)
 	default:

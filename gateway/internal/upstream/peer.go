@@ -41,7 +41,7 @@ func (s *Search) openPeer(ctx context.Context, a *resilience.Attempt, cand balan
 		lag := c.lag(path)
 		stream, err := s.open(ctx, path, tunnel.Open{Port: s.Route.Port, Budget: timeout + lag, EarlyData: s.Early != nil || s.Ahead, Client: s.Client, Pod: s.Route.Pod,
 			HTTP: s.Request, Caller: s.Caller, SilenceTimeout: s.silenceTimeout(), Movable: s.movable(), Upload: s.Upload, Download: s.Download,
-			Session: s.Session.PodKey(), SessionPod: s.Session.Pod(cand.Cluster),
+			Session: s.Session.PodKey(), SessionPod: s.Session.Pod(cand.Cluster), GatewayOnly: s.GatewayOnly,
 			Meter: c.deps.Recorder.Requests().Service(s.Route.Port).Bytes(s.Table, cand.Cluster)}, early)
 		if err != nil {
 			return Conn{}, err

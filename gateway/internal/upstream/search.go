@@ -56,6 +56,8 @@ type Search struct {
 
 	// Ahead is set where data may follow OPEN before its answer. Attempt then returns a pending Conn.
 	Ahead bool
+	// GatewayOnly makes the connection end at the gateway of the cluster that takes it. If that is this one, the Conn leads nowhere.
+	GatewayOnly bool
 	// Request is set where one HTTP request needs a pod, and no connection.
 	Request tunnel.HTTPRequest
 	// Upload and Download are the expected sizes of that request and its response, in bytes.
