@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// class is the reads or the writes of one target. Each is judged and moved by itself.
+// class is the reads or the writes of one target. Each is judged by itself, and may take the other along; see Group.together.
 // It asks the part that is in charge of its state for a decision, and applies that.
 type class struct {
 	inquiry
@@ -28,11 +28,17 @@ func (c *class) takes(now time.Duration, turn Turn, k Kind, chance float64, sess
 	if takes, decided := c.group.outage(c.write).steers(q, now, turn, session && q.down && q.isBystanderOfOutage(k, now)); decided {
 		return takes
 	}
-	if turn == Instead && slices.ContainsFunc(c.group.untrusted, func(o *class) bool { return slices.Contains(o.excluded, q) }) {
+	passedOver := func(o *class) bool {
+		return slices.Contains(o.excluded, q) || c.group.together() && slices.Contains(o.excluded, q.sibling())
+	}
+	if turn == Instead && slices.ContainsFunc(c.group.untrusted, passedOver) {
 		return false
 	}
 	if c.newFailure || now-c.reviewed >= reviewEvery && !c.reviewCanWait(now) || c.state == Suspected && c.seen != c.group.ended {
 		c.review(now)
+	}
+	if c.state != OnTrial && chance < c.takenAlong(now) {
+		return false
 	}
 	switch c.state {
 	case Suspected:
@@ -42,6 +48,18 @@ func (c *class) takes(now time.Duration, turn Turn, k Kind, chance float64, sess
 	default:
 		return c.admits(now, chance)
 	}
+}
+
+// takenAlong is the part of the class's calls that goes elsewhere because the target's other class does.
+func (c *class) takenAlong(now time.Duration) float64 {
+	if !c.group.together() {
+		return 0
+	}
+	s := c.target.class(!c.write)
+	if s.state == Shifting && s.move.split == nil && now-s.reviewed >= reviewEvery { // its own calls may be too rare to drive its ramp
+		s.review(now)
+	}
+	return s.part
 }
 
 // review asks the parts in their order. A class that stops being Trusted is reviewed in its new state at once.

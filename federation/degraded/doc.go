@@ -47,7 +47,8 @@
 //  6. A baseline does not learn a degradation that began after it, unless that is no failure, and has been reported for maxReport.
 //  7. A target's memory has a fixed bound.
 //  8. Under FailuresOnly no call leaves a cluster unless failures have risen above the baseline, exceed two thirds, or
-//     miss an objective. Writes and connections leave only if at least half of them fail.
+//     miss an objective. Writes, connections and the reads of a port with writes leave only if at least half of them
+//     fail. Reads and writes then leave together, except for the single calls of comparisons and trials.
 //  9. A step of a return is taken back when it fails clearly more calls than the others, however few those are.
 //  10. No backoff or split keeps calls in a cluster that fails all of them while another serves as usual.
 package degraded

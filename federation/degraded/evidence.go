@@ -33,6 +33,9 @@ func (t *Target) Evidence(now time.Duration) (federation.Degradation, bool) {
 		return thousandths((main.weight()*float64(a) + rare.weight()*float64(b)) / 1000)
 	}
 	sum.Here, sum.There, sum.Moved = mean(d.Here, e.Here), mean(d.There, e.There), mean(d.Moved, e.Moved)
+	if t.group.together() {
+		sum.Moved = max(d.Moved, e.Moved)
+	}
 	switch {
 	case sum.Here == 0:
 		return federation.Degradation{}, false

@@ -35,6 +35,8 @@ type Group struct {
 	baseline [2]sample.Baseline
 	// writes is their share in the latest calls, and sampled how many calls that is a mean of.
 	writes, sampled float64
+	// written is true once any gateway of the pool has had a write.
+	written bool
 	// ended counts the outcomes in all logs, and called is when the latest call began.
 	ended  uint64
 	called time.Duration
@@ -102,6 +104,9 @@ func (g *Group) outage(write bool) *outage {
 	}
 	return &g.outages[0]
 }
+
+// together says that reads and writes go to the same cluster, so that a client reads what it has written.
+func (g *Group) together() bool { return g.rules.cautious && g.written }
 
 // mayDegrade says whether MaxDegraded allows a target to be left.
 func (g *Group) mayDegrade(t *Target) bool {

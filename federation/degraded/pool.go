@@ -83,6 +83,7 @@ func poolable(o Outcome) bool {
 // Pool takes what the other gateways have counted in the last PoolEvery. Their calls only fill up the sample, so a
 // gateway with enough calls of its own judges alone. Outcomes of a later release are ignored.
 func (t *Target) Pool(now time.Duration, counts []Count) {
+	t.group.written = t.group.written || slices.ContainsFunc(counts, func(n Count) bool { return n.Write })
 	for i := range t.classes {
 		c, learnsFrom := &t.classes[i], time.Duration(math.MaxInt64)
 		if c.state == Trusted && t.group.rules.cautious {

@@ -49,7 +49,7 @@ func (t *tolerance) tolerateWaiting() {
 
 // needsMajority is true if the class moves only when at least half of its calls fail.
 func (s *series) needsMajority() bool {
-	return s.group.rules.cautious && (s.write || s.group.Connections)
+	return s.group.rules.cautious && (s.write || s.group.Connections || s.group.written)
 }
 
 // reference is the baseline that the newest calls are tested against.

@@ -131,7 +131,7 @@ func (t *Target) Begin(now time.Duration, k Kind) Call {
 	t.firstCall = cmp.Or(t.firstCall, now)
 	g.called, g.active, g.sampled = now, now, min(g.sampled+1, sample.Burst)
 	if g.writes -= g.writes / g.sampled; k.Write {
-		g.writes += 1 / g.sampled
+		g.writes, g.written = g.writes+1/g.sampled, true
 	} else if g.writes < 1.0/sample.BaselineCalls { // denormal numbers are slow
 		g.writes = 0
 	}
