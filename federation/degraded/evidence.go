@@ -123,12 +123,12 @@ func (s *series) outage(now time.Duration) federation.Degradation {
 		}
 	}
 	failed, abandoned := by[Failed]+by[Refused], 0
-	if s.group.answers {
+	if s.group.expectsAnswers() {
 		failed, abandoned = failed+by[Dropped], by[Abandoned]+by[pending]
 	}
 	d := federation.Degradation{Here: thousandths(float64(max(failed, abandoned)) / float64(cmp.Or(all, 1)))}
 	switch {
-	case failed+abandoned < max(minBad, all/2):
+	case failed+abandoned < max(minBad, all/2) && (!s.group.Connections || abandoned < max(few, all)): // a pool has only a few
 		return federation.Degradation{}
 	case failed >= abandoned:
 		d.Symptom = federation.SymptomFailed

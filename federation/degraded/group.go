@@ -45,6 +45,8 @@ type Group struct {
 	// served counts answers in a row. answers says that there were once many, so clients expect one.
 	served  int
 	answers bool
+	// missed is true once a call has got no answer. shortRun says that the latest answer was one of a few in a row, or that all before it were.
+	missed, shortRun bool
 	// pooled is true once the counts of another gateway have been entered.
 	pooled bool
 	// greets is true if the server speaks first, so a client that has sent nothing is waiting.
@@ -107,6 +109,15 @@ func (g *Group) outage(write bool) *outage {
 
 // together says that reads and writes go to the same cluster, so that a client reads what it has written.
 func (g *Group) together() bool { return g.rules.cautious && g.written }
+
+// expectsAnswers says whether clients wait for an answer. A pool opens too few connections to show that by a long run, so
+// there a short one counts for as long as no other answer ends it.
+func (g *Group) expectsAnswers() bool { return g.answers || g.Connections && g.shortRun }
+
+func (g *Group) noteAnswer() {
+	g.served++
+	g.answers, g.shortRun = g.answers || g.served >= minSample, g.served >= few || !g.missed
+}
 
 // mayDegrade says whether MaxDegraded allows a target to be left.
 func (g *Group) mayDegrade(t *Target) bool {

@@ -106,6 +106,7 @@ func (s *series) pool(now time.Duration, counts []Count, learnsFrom time.Duratio
 	ended, open, answered := s.sumCounts(counts)
 	if answered {
 		s.answeredElsewhere = now
+		s.group.shortRun = s.group.shortRun || !s.group.missed // this gateway may have none of the pool's connections
 	}
 	spare := s.spareSamples(now)
 	s.open, s.openAt = float64(open)*min(1, float64(max(spare, 1))/float64(max(ended, 1))), now

@@ -209,9 +209,8 @@ func (s *series) countOutcome(now time.Duration, o Outcome) {
 	switch g.ended++; {
 	case answers.Has(o):
 		s.target.served = now
-		g.served++
-		g.answers = g.answers || g.served >= minSample
+		g.noteAnswer()
 	case o != Canceled && o != Declined && o != Void:
-		g.served, s.newFailure, s.target.failed = 0, true, now
+		g.served, g.missed, s.newFailure, s.target.failed = 0, true, true, now
 	}
 }

@@ -274,6 +274,8 @@ func (e *examination) nextStep(f *finding) string {
 		return e.outlierStep(f)
 	case f.kind != table.ErrorUnknown && e.kindStep(f) != "":
 		return e.kindStep(f)
+	case f.cause.OfPods() && e.decision.Fence.On:
+		return fmt.Sprintf("Check the pods of %s in %s. No other cluster takes over until you run `causewayctl promote %[1]s --to CLUSTER`.", service, f.cluster)
 	case f.cause.OfPods():
 		return fmt.Sprintf("Check the pods of %s in %s, and what they depend on.", service, f.cluster)
 	case f.cause == explain.CauseLinkFails:
