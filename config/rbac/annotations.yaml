@@ -22,7 +22,7 @@ spec:
   variables:
     - name: anywhere
       expression: >-
-        ["allow-delete","allow-downgrade","borrowed-selector","built-in-store","bypass","copied-selector","created-by","direct-connections","egress-ports","exported-keys","fenced","headless-import","kept-since","local-pods","moving-selector","needs-gateways","origin","pod-absent-since","pod-cluster","pod-hostname","pod-name","pods-of","scaled","tenant-labels"]
+        ["allow-delete","allow-downgrade","borrowed-selector","built-in-store","bypass","copied-selector","created-by","direct-connections","egress-ports","exported-keys","fenced","headless-import","kept-since","local-pods","moving-selector","needs-gateways","origin","pod-absent-since","pod-cluster","pod-hostname","pod-name","pods-of","promoted","scaled","tenant-labels"]
     - name: known_annotations
       expression: >-
         {"accesspolicies":"","drains":"ended-by","failoverdrills":"drill-run, drill-abort","meshfederations":"found, allow-uninstall, skip-validation","routingpolicies":"rollout-hold, rollout-undo, holds-request, skip-validation","serviceexports":"allowed-regions, denied-regions, allowed-jurisdictions, denied-jurisdictions, endpoint-weight, endpoint-connections, endpoints-from, http, early-data, proxy-protocol, drill-paths, health-check, health-check-port, health-check-path, health-check-service, health-check-send, health-check-expect, health-check-interval, primary-check, primary-check-port, primary-check-path, primary-check-service, primary-check-send, primary-check-expect, primary-check-interval, skip-validation","services":"import, name-gateways"}[request.resource.resource]

@@ -134,3 +134,48 @@ spec:
   policyName: causeway-export-places
   paramRef: {selector: {}, parameterNotFoundAction: Allow}
   validationActions: [Deny]
+---
+# A Service that is bound to its own import and selects no pod reaches its pods only through the export.
+# The parameters are the Services of the export's namespace.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: causeway-bound-exports
+  labels:
+    app.kubernetes.io/part-of: causeway
+    app.kubernetes.io/version: "dev"
+    app.kubernetes.io/managed-by: kustomize
+spec:
+  failurePolicy: Ignore
+  paramKind: {apiVersion: v1, kind: Service}
+  matchConstraints:
+    resourceRules:
+      - {apiGroups: [multicluster.x-k8s.io], apiVersions: ["*"], operations: [DELETE], resources: [serviceexports]}
+  matchConditions:
+    - name: bound-to-it
+      expression: >-
+        params.metadata.name == oldObject.metadata.name && !has(params.metadata.deletionTimestamp) &&
+        params.metadata.?annotations[?'federation.causeway.dev/import'].orValue('') == oldObject.metadata.name
+    - name: not-deliberate
+      expression: oldObject.metadata.?annotations[?'federation.causeway.dev/allow-delete'].orValue('') != 'true'
+  validations:
+    - expression: >-
+        has(params.spec.selector) && !('federation.causeway.dev/fenced' in params.spec.selector) || namespaceObject.status.phase == 'Terminating'
+      reason: Forbidden
+      messageExpression: >-
+        'the Service ' + params.metadata.name + ' reaches its own pods only through this export: first run `causewayctl unbind ' +
+        request.namespace + '/' + params.metadata.name + '`, or delete the Service. ' +
+        'To delete the export all the same, give it the annotation federation.causeway.dev/allow-delete=true'
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: causeway-bound-exports
+  labels:
+    app.kubernetes.io/part-of: causeway
+    app.kubernetes.io/version: "dev"
+    app.kubernetes.io/managed-by: kustomize
+spec:
+  policyName: causeway-bound-exports
+  paramRef: {selector: {}, parameterNotFoundAction: Allow}
+  validationActions: [Deny]

@@ -125,17 +125,19 @@ spec:
                       database can be promoted first.
                     type: boolean
                   promotion:
+                    default: 1
                     description: |-
-                      promotion numbers the promotions, from 1. With it, another cluster opens only under a higher
-                      number, so an old manifest is refused, and the fence stays when this policy is deleted, until
-                      `causewayctl unfence`. Without it, an old manifest opens the old cluster again.
+                      promotion numbers the promotions, from 1. Another cluster opens only under a higher number,
+                      so an old manifest is refused. The fence stays when this policy is deleted, until
+                      `causewayctl unfence`.
                     format: int32
                     minimum: 1
                     type: integer
                   skipDial:
                     description: |-
-                      skipDial closes a cluster that serves although no pod of this one accepts a connection.
-                      It is for a standby that listens only once it is promoted, and waives no other guard.
+                      skipDial closes a cluster that serves although this one does not answer, or fails its
+                      health check. It is for a standby that works only once it is promoted, and waives no
+                      other guard.
                     type: boolean
                 required:
                 - cluster
