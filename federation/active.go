@@ -93,7 +93,7 @@ type Fence struct {
 	Promotion uint32 `json:",omitempty"`
 	// Lacks is what it would need to serve. Authors read it; so does the exporter, to tell whether it was serving.
 	Lacks FenceLack `json:",omitempty"`
-	// Answer is, beside LacksPrimary, how a pod has last failed the primary check; empty if none has been asked.
+	// Answer is how a pod of the active cluster has last failed the primary check, while none passes.
 	Answer string `json:",omitempty"`
 }
 

@@ -51,7 +51,7 @@ type fenced struct {
 	policy   *federation.Policy // nil if none names an active cluster
 	exporter fence.Exporter
 	out      fence.Output
-	// primary is the result of the export's primary check while that keeps the cluster closed, and else nil.
+	// primary is the result of the export's primary check while ours is the active cluster and no pod passes, and else nil.
 	primary *table.PrimaryResult
 	// table is the version of the first route table that has out's lease; zero until that table is published.
 	table table.Version
@@ -101,8 +101,11 @@ func (r *round) lifted(service federation.ServiceName) bool {
 // It returns what our first statement or our closing waits for, if anything.
 func (f *fenced) step(r *round, service federation.ServiceName, in fence.Inputs) (wait string) {
 	own, _ := ownFence(r.self, in.Exports)
-	f.primary = f.awaitedPrimary(r, service, &in, own)
-	in.Active.Paused = in.Active.Paused || f.primary != nil
+	// The primary check guards only the opening. A cluster that serves, under this leader or an earlier one, is not closed
+	// while its database elects another primary.
+	serves := f.out.Lease > 0 || own.State == federation.FenceHeld && own.Lacks == "" && f.table.Epoch == 0
+	f.primary = r.missingPrimary(service, &in)
+	in.Active.Paused = in.Active.Paused || f.primary != nil && !serves
 	out := f.exporter.Step(in, r.now)
 	if out.Fenced != f.out.Fenced || out.Lease != f.out.Lease {
 		f.table = table.Version{}
@@ -113,7 +116,7 @@ func (f *fenced) step(r *round, service federation.ServiceName, in fence.Inputs)
 	}
 	if f.out = out; out.Statement.IsSet() && in.Synced {
 		f.out.Statement.Lacks, f.out.Statement.Answer = f.lacks(r, own), ""
-		if f.out.Statement.Lacks == federation.LacksPrimary {
+		if f.primary != nil {
 			f.out.Statement.Answer = f.primary.Answer
 		}
 	}
@@ -123,14 +126,12 @@ func (f *fenced) step(r *round, service federation.ServiceName, in fence.Inputs)
 	return wait
 }
 
-// awaitedPrimary returns the result of the primary check if that has to keep our cluster closed. The check guards only the
-// opening: a cluster that serves, under this leader or an earlier one, is not closed while its database elects another primary.
-func (f *fenced) awaitedPrimary(r *round, service federation.ServiceName, in *fence.Inputs, own federation.Fence) *table.PrimaryResult {
-	serves := f.out.Lease > 0 || own.State == federation.FenceHeld && own.Lacks == "" && f.table.Epoch == 0
+// missingPrimary returns the result of the primary check if ours is the active cluster, and no pod of it passes.
+func (r *round) missingPrimary(service federation.ServiceName, in *fence.Inputs) *table.PrimaryResult {
 	checked := slices.ContainsFunc(in.Exports, func(e federation.Export) bool {
 		return e.Cluster == r.self && e.Properties != nil && e.Properties.HasPrimaryCheck
 	})
-	if serves || !checked || in.Active.Serving() != r.self {
+	if !checked || in.Active.Serving() != r.self {
 		return nil
 	}
 	var last table.PrimaryResult
@@ -160,7 +161,7 @@ func (f *fenced) lacks(r *round, was federation.Fence) federation.FenceLack {
 		return federation.LacksGateway
 	case f.out.Statement.State == federation.FenceClosed:
 		return ""
-	case f.primary != nil && f.out.Statement.State == federation.FenceHeld:
+	case f.primary != nil && !leased && f.out.Statement.State == federation.FenceHeld:
 		return federation.LacksPrimary
 	}
 	return federation.LacksLease

@@ -297,10 +297,9 @@ func TestAClusterOpensOnlyWhenItsPodIsThePrimary(t *testing.T) {
 		t.Error(out)
 	}
 
-	t.Log("The check closes no cluster that serves.")
+	t.Log("The check closes no cluster that serves, and the status tells of it.")
 	w.West.Primary.Store(standby)
-	w.West.Direct.Store(true) // its arrival shows that the operator has had the result for a while
-	w.awaitExport(w.West, func(p *federation.ServiceProperties) bool { return len(p.BoundBypasses) > 0 })
+	says(t, w.Europe.AwaitPhase(api.ActiveUnavailable), "passes the primary check any more", "status 503")
 	w.AwaitServing(w.West)
 }
 
