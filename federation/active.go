@@ -16,6 +16,8 @@ type Active struct {
 	Paused bool
 	// Promotion numbers the promotions of a service, from 1.
 	Promotion uint32 `json:",omitempty"`
+	// Unnumbered says that the policy was stored without a number, and so counts as 1.
+	Unnumbered bool `json:",omitempty"`
 	// Halted is set beside Paused if the cluster has been open under this number. Only a higher one opens it again.
 	Halted bool `json:",omitempty"`
 }
@@ -42,9 +44,15 @@ func (a Active) Serving() ClusterName {
 }
 
 // Supersedes says whether a comes after o. Each number passes from paused to open to halted, and never back.
-// Policies that were stored without a number may give 1 to different clusters. Those have no order among themselves.
+// Different clusters have one number only if a value is Unnumbered, and that gives way to one that is not.
 func (a Active) Supersedes(o Active) bool {
-	return a.Promotion > o.Promotion || a.Promotion == o.Promotion && a.Cluster == o.Cluster && a.stage() > o.stage()
+	switch {
+	case a.Promotion != o.Promotion:
+		return a.Promotion > o.Promotion
+	case a.Cluster != o.Cluster:
+		return o.Unnumbered && !a.Unnumbered
+	}
+	return a.stage() > o.stage()
 }
 
 func (a Active) stage() int {

@@ -71,6 +71,7 @@ func (c *Controller) publish(ctx context.Context, view *reconcile.View, policy *
 		stale = cmp.Or(view.PlacePromotion(&want), halfReverted(policy))
 	} else if have != nil {
 		want.Active.Halted, want.ActiveInstance = want.Active.Paused && have.Active.Halted, have.ActiveInstance
+		want.Active.Unnumbered = have.Active.Unnumbered && want.Active.Promotion == 1
 	}
 	if have == nil && view.StoreSynced { // withdrawn meanwhile: nothing of it is in force
 		note(status, federation.Policy{})

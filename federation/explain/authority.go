@@ -97,10 +97,11 @@ type AuthoredValue struct {
 	Active  string   `json:"active,omitempty"`
 	Paused  bool     `json:"paused,omitempty"`
 	Targets []string `json:"targets,omitempty"`
-	// Promotion and Halted are as in federation.Active. LastPromotion is the highest number that a policy or an
+	// Promotion, Halted and Unnumbered are as in federation.Active. LastPromotion is the highest number that a policy or an
 	// exporter has for one of the targets.
 	Promotion     uint32 `json:"promotion,omitempty"`
 	Halted        bool   `json:"halted,omitempty"`
+	Unnumbered    bool   `json:"unnumbered,omitempty"`
 	LastPromotion uint32 `json:"lastPromotion,omitempty"`
 	// Replaced says that another cluster has taken the name of the active one, which pauses it.
 	Replaced bool `json:"replaced,omitempty"`

@@ -23,19 +23,17 @@ func TestAStaleManifestIsRefused(t *testing.T) {
 	}
 }
 
-func TestOnlyAFenceWithACounterOutlivesItsPolicy(t *testing.T) {
+func TestAFenceOutlivesItsPolicy(t *testing.T) {
 	for name, change := range map[string]plan.Change{
 		"deleted":        {Delete: []federation.PolicyID{policy("db", 0).ID}},
 		"without active": apply(policy("db", 0, "us-east")),
 	} {
-		for promotion, lifts := range map[uint32]bool{0: true, 2: false} {
-			p := mustMake(t, world(active(1, "us-west", promotion)), change)
-			lifted := slices.ContainsFunc(p.Services, func(s plan.Service) bool {
-				return slices.ContainsFunc(s.Consumers, func(c plan.Consumer) bool { return c.After.Active != "us-west" })
-			})
-			if lifted != lifts || p.Policies[0].Action == plan.Refused {
-				t.Errorf("%s, promotion %d: %+v", name, promotion, p)
-			}
+		p := mustMake(t, world(active(1, "us-west", 1)), change)
+		lifted := slices.ContainsFunc(p.Services, func(s plan.Service) bool {
+			return slices.ContainsFunc(s.Consumers, func(c plan.Consumer) bool { return c.After.Active != "us-west" })
+		})
+		if lifted || p.Policies[0].Action == plan.Refused {
+			t.Errorf("%s: %+v", name, p)
 		}
 	}
 }

@@ -63,7 +63,7 @@ func pausedActive(a federation.Active) federation.Active {
 	if a.Promotion >= federation.MaxPromotion {
 		a.Halted = a.Halted || !a.Paused
 	} else {
-		a.Promotion, a.Halted = min(a.Promotion+restoreBump, federation.MaxPromotion), false
+		a.Promotion, a.Halted, a.Unnumbered = min(a.Promotion+restoreBump, federation.MaxPromotion), false, false
 	}
 	a.Paused = true
 	return a

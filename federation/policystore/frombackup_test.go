@@ -87,7 +87,7 @@ func TestAFounderFromABackupWritesEveryFenceBackPaused(t *testing.T) {
 	}
 	want := map[string]federation.Active{
 		"a:shop/counted": paused("a", 1007), "a:shop/halted": paused("a", 1007), "a:shop/last": paused("a", federation.MaxPromotion),
-		"a:shop/plain": paused("a", 0), "a:shop/Fence.pruned": paused("b", 1002), "a:shop/copied": paused("b", 1002),
+		"a:shop/plain": paused("a", 1001), "a:shop/Fence.pruned": paused("b", 1002), "a:shop/copied": paused("b", 1002),
 		"a:shop/undone": paused("a", 1001), "gone:shop/orphan": paused("b", 1003),
 	}
 	if d := cmp.Diff(want, got); d != "" {

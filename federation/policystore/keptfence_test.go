@@ -150,11 +150,6 @@ func TestKeptFences(t *testing.T) {
 		a.must(a.try("west", 2, "x"))
 		a.expect("a/db: west 2 uid")
 	})
-	run("a policy without a counter leaves none", func(t *testing.T, a, _ fenceAuthor) {
-		a.must(a.try("west", 0, "x"))
-		a.must(a.DeletePolicy(t.Context(), a.id))
-		a.expect()
-	})
 	run("an older promotion overwrites no policy, kept fence or heir's copy", func(t *testing.T, a, b fenceAuthor) {
 		refused := func(over string) {
 			for _, number := range []uint32{1, 2} {

@@ -99,7 +99,7 @@ func policyValue(p *federation.Policy) explain.AuthoredValue {
 	}
 	if p.Active.IsSet() {
 		v.Active, v.Paused, v.Targets = string(p.Active.Cluster), p.Active.Paused, p.ReachWords()
-		v.Promotion, v.Halted = p.Active.Promotion, p.Active.Halted
+		v.Promotion, v.Halted, v.Unnumbered = p.Active.Promotion, p.Active.Halted, p.Active.Unnumbered
 		_, v.KeptFence = p.ID.KeptFence()
 	}
 	if p.ID == federation.DefaultsOf(p.ID.Origin) {

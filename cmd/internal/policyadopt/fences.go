@@ -32,7 +32,7 @@ func Fences(now explain.Authority, service federation.ServiceName) (out []explai
 }
 
 func activeOf(v explain.AuthoredValue) federation.Active {
-	return federation.Active{Cluster: federation.ClusterName(v.Active), Paused: v.Paused, Promotion: v.Promotion, Halted: v.Halted}
+	return federation.Active{Cluster: federation.ClusterName(v.Active), Paused: v.Paused, Promotion: v.Promotion, Halted: v.Halted, Unnumbered: v.Unnumbered}
 }
 
 // successors returns, for each service whose active cluster v decides, the value that would without v. Its Active

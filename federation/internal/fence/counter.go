@@ -33,6 +33,7 @@ func (w *World) Place(p *federation.Policy) {
 	}
 	p.Active.Halted = p.Active.Halted && p.Active.Paused
 
+	p.Active.Unnumbered = slices.Contains(earlier, own) && own.Active.Unnumbered && !p.Active.Halted
 	p.ActiveInstance = w.Members[p.Active.Cluster].InstanceID
 	if at := slices.IndexFunc(earlier, func(o *federation.Policy) bool { return o.ActiveInstance != "" }); at >= 0 {
 		p.ActiveInstance = earlier[at].ActiveInstance

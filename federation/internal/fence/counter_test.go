@@ -196,18 +196,20 @@ func deleted(policies []*federation.Policy, author federation.ClusterName) []*fe
 
 // Copies that were stored without a number all open as 1.
 func TestNoDeletionHandsAServiceToAStaleCopyWithTheSameNumber(t *testing.T) {
-	fresh, stale := open("b", 1), open("a", 1)
+	fresh, stale, pausing := open("b", 1), open("a", 1), paused("b", 1)
+	fresh.Unnumbered, stale.Unnumbered, pausing.Unnumbered = true, true, true
 	for name, c := range map[string]struct {
 		policies []*federation.Policy
 		authors  []federation.ClusterName
 		want     federation.ClusterName
 	}{
-		"the edited copy":              {[]*federation.Policy{policy("x", 1, fresh), policy("y", 2, stale)}, []federation.ClusterName{"x"}, "b"},
-		"both copies":                  {[]*federation.Policy{policy("x", 1, fresh), policy("y", 2, stale)}, []federation.ClusterName{"x", "y"}, "b"},
-		"none, in a paused promotion":  {[]*federation.Policy{policy("x", 1, paused("b", 1)), policy("y", 2, stale)}, nil, "b"},
-		"the stale one of three":       {[]*federation.Policy{policy("x", 1, fresh), policy("y", 2, stale), policy("z", 3, fresh)}, []federation.ClusterName{"y", "x"}, "b"},
-		"the stale one, after a prune": {[]*federation.Policy{kept("x", 1, fresh), policy("y", 2, stale), policy("x", 3, fresh)}, []federation.ClusterName{"y"}, "b"},
-		"a second prune":               {[]*federation.Policy{kept("x", 1, fresh), policy("y", 2, stale), policy("x", 3, fresh), policy("z", 4, stale)}, []federation.ClusterName{"x"}, "b"},
+		"the edited copy":                             {[]*federation.Policy{policy("x", 1, fresh), policy("y", 2, stale)}, []federation.ClusterName{"x"}, "b"},
+		"both copies":                                 {[]*federation.Policy{policy("x", 1, fresh), policy("y", 2, stale)}, []federation.ClusterName{"x", "y"}, "b"},
+		"none, in a paused promotion":                 {[]*federation.Policy{policy("x", 1, pausing), policy("y", 2, stale)}, nil, "b"},
+		"none, beside a younger copy with the number": {[]*federation.Policy{policy("y", 1, stale), policy("x", 2, open("b", 1))}, nil, "b"},
+		"the stale one of three":                      {[]*federation.Policy{policy("x", 1, fresh), policy("y", 2, stale), policy("z", 3, fresh)}, []federation.ClusterName{"y", "x"}, "b"},
+		"the stale one, after a prune":                {[]*federation.Policy{kept("x", 1, fresh), policy("y", 2, stale), policy("x", 3, fresh)}, []federation.ClusterName{"y"}, "b"},
+		"a second prune":                              {[]*federation.Policy{kept("x", 1, fresh), policy("y", 2, stale), policy("x", 3, fresh), policy("z", 4, stale)}, []federation.ClusterName{"x"}, "b"},
 	} {
 		for _, author := range c.authors {
 			c.policies = deleted(c.policies, author)
@@ -218,6 +220,22 @@ func TestNoDeletionHandsAServiceToAStaleCopyWithTheSameNumber(t *testing.T) {
 		}
 		if got != c.want {
 			t.Errorf("%s: the active cluster is %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+func TestAnUnnumberedPolicyIsEditedWithoutOvertakingItsCopies(t *testing.T) {
+	fresh, stale := open("b", 1), open("a", 1)
+	fresh.Unnumbered, stale.Unnumbered = true, true
+	w := world(policy("x", 1, fresh), policy("y", 2, stale))
+	for _, c := range []struct {
+		p        *federation.Policy
+		accepted bool
+	}{{policy("x", 1, open("b", 1)), true}, {policy("y", 2, open("a", 1)), false}, {policy("z", 3, open("a", 1)), false}, {policy("x", 1, open("a", 1)), false}} {
+		w.Place(c.p)
+		_, written := (&fence.Stored{Policies: w.Policies}).Put(c.p)
+		if accepted := w.Stale(c.p) == "" && written; accepted != c.accepted || accepted && c.p.Active != fresh {
+			t.Errorf("%s with %+v: accepted %t", c.p.ID, c.p.Active, accepted)
 		}
 	}
 }

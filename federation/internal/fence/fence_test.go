@@ -94,7 +94,7 @@ func TestRefusals(t *testing.T) {
 	}
 	paused := func(w *fence.World) {
 		w.Exports[db] = exports(closed(1), held(2), closed(0))
-		w.Policies[0].Active = federation.Active{Cluster: "b", Paused: true}
+		w.Policies[0].Active = federation.Active{Cluster: "b", Paused: true, Promotion: 2}
 	}
 	for name, c := range map[string]struct {
 		to     federation.ClusterName
@@ -117,7 +117,7 @@ func TestRefusals(t *testing.T) {
 			w := fence.World{
 				Members:    map[federation.ClusterName]federation.Member{},
 				Exports:    map[federation.ServiceName][]federation.Export{db: exports(held(1), closed(0), closed(0))},
-				Policies:   []*federation.Policy{{PolicyVersion: version(federation.Active{Cluster: "a"})}},
+				Policies:   []*federation.Policy{{PolicyVersion: version(federation.Active{Cluster: "a", Promotion: 1})}},
 				Away:       func(federation.ClusterName) bool { return false },
 				NoReadyPod: func(federation.ClusterName, federation.ServiceName) bool { return false },
 			}
@@ -127,7 +127,7 @@ func TestRefusals(t *testing.T) {
 			for _, change := range c.change {
 				change(&w)
 			}
-			got := w.Refuse(&federation.Policy{PolicyVersion: version(federation.Active{Cluster: c.to})})
+			got := w.Refuse(&federation.Policy{PolicyVersion: version(federation.Active{Cluster: c.to, Promotion: 3})})
 			if !strings.Contains(got.Message, c.want) || (got.Message == "") != (c.want == "") || got.Promotion != (c.want != "" && w.Policies != nil) {
 				t.Errorf("got %+v, want %q", got, c.want)
 			}

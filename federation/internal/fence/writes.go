@@ -35,7 +35,7 @@ func (s *Stored) Put(p *federation.Policy) (Writes, bool) {
 	var takenBack []federation.PolicyID
 	for _, o := range inForce {
 		service, kept := o.ID.KeptFence()
-		ownFence := kept && o.ID.Origin == p.ID.Origin && fences(p, service)
+		ownFence := kept && o.ID.Origin == p.ID.Origin && fences(p, service) && !p.Active.Unnumbered
 		if (o.ID == p.ID || ownFence) && Reverts(p, o) || sharesNumber(p, o) {
 			return Writes{}, false
 		}
@@ -64,7 +64,9 @@ func (s *Stored) keep(id federation.PolicyID, next *federation.Policy, inForce [
 		return out
 	}
 	for _, kept := range Kept(inForce[at], next) {
-		if slices.ContainsFunc(inForce, func(o *federation.Policy) bool { return o.ID == kept.ID && o.Active.Supersedes(kept.Active) }) {
+		if slices.ContainsFunc(inForce, func(o *federation.Policy) bool {
+			return o.ID == kept.ID && (o.Active.Supersedes(kept.Active) || o.Active.Unnumbered && o.Active == kept.Active)
+		}) {
 			continue
 		}
 		if s.revoked(&kept) { // an earlier fence in this place was lifted, which must not lift this one
@@ -90,5 +92,5 @@ func (s *Stored) revoked(p *federation.Policy) bool {
 // sharesNumber says whether two policies give one number to different clusters, which may have had the same name.
 func sharesNumber(p, o *federation.Policy) bool {
 	otherInstance := p.ActiveInstance != o.ActiveInstance && p.ActiveInstance != "" && o.ActiveInstance != ""
-	return p.Active.Promotion == o.Active.Promotion && compete(p, o) && (p.Active.Cluster != o.Active.Cluster || otherInstance)
+	return !p.Active.Unnumbered && !o.Active.Unnumbered && p.Active.Promotion == o.Active.Promotion && compete(p, o) && (p.Active.Cluster != o.Active.Cluster || otherInstance)
 }

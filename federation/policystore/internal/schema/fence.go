@@ -43,6 +43,9 @@ func activeToValue(a federation.Active) json.RawMessage {
 	if !a.IsSet() {
 		return nil
 	}
+	if a.Unnumbered {
+		a.Promotion = 0
+	}
 	text, _ := json.Marshal(activeValue{a.Cluster, a.Lease.Milliseconds(), a.Paused, a.Promotion, a.Halted}) // such fields always marshal
 	return text
 }
@@ -54,11 +57,13 @@ func readActive(text json.RawMessage) (federation.Active, error) {
 			return federation.Active{}, fmt.Errorf("policy's active: %w", err)
 		}
 	}
-	if v.Cluster != "" { // the number used to be optional
-		v.Promotion = max(v.Promotion, 1)
+	unnumbered := v.Cluster != "" && v.Promotion == 0
+	if unnumbered {
+		v.Promotion = 1
 	}
 	return federation.Active{
 		Cluster: v.Cluster, Lease: leaseOf(v.LeaseMS), Paused: v.Paused || v.Halted, Promotion: min(v.Promotion, federation.MaxPromotion), Halted: v.Halted,
+		Unnumbered: unnumbered,
 	}, nil
 }
 

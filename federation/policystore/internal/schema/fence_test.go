@@ -1,6 +1,7 @@
 package schema
 
 import (
+	"bytes"
 	"encoding/json"
 	"testing"
 	"time"
@@ -31,7 +32,7 @@ func TestAnExportsFenceClosesItsServiceToEarlierReleases(t *testing.T) {
 func TestOnlyAnAuthorThatKnowsTheActiveClusterRemovesIt(t *testing.T) {
 	ref := Ref{Cluster: "a", Namespace: "shop", Name: "db"}
 	p := federation.Policy{Order: 1}
-	p.Targets, p.Active = []federation.ServiceName{{Namespace: "shop", Name: "db"}}, federation.Active{Cluster: "b", Lease: time.Minute, Paused: true}
+	p.Targets, p.Active = []federation.ServiceName{{Namespace: "shop", Name: "db"}}, federation.Active{Cluster: "b", Lease: time.Minute, Paused: true, Promotion: 1}
 	fenced, err := EncodePolicy(&p, nil, nil)
 	if err != nil {
 		t.Fatal(err)
@@ -84,7 +85,7 @@ func TestAPolicysCounterAndInstance(t *testing.T) {
 
 	// An earlier release writes the active cluster without its number, and keeps the instance.
 	for cluster, want := range map[federation.ClusterName]string{"b": "uid", "c": ""} {
-		p.Active = federation.Active{Cluster: cluster, Lease: time.Minute}
+		p.Active = federation.Active{Cluster: cluster, Lease: time.Minute, Promotion: 1, Unnumbered: true}
 		written, _ := encodeValue(policyToValue(p), value)
 		if got, err := DecodePolicy(ref, written, 1); err != nil || got.Active != p.Active || got.ActiveInstance != want {
 			t.Errorf("after an earlier release has named %s: %+v, instance %q, %v", cluster, got.Active, got.ActiveInstance, err)
@@ -94,6 +95,18 @@ func TestAPolicysCounterAndInstance(t *testing.T) {
 	cleared, _ := EncodePolicy(&p, value, nil)
 	if got, err := DecodePolicy(ref, cleared, 1); err != nil || got.ActiveInstance != "" {
 		t.Errorf("the instance %q stays, %v", got.ActiveInstance, err)
+	}
+}
+
+// Release 0.9.0 closes a service whose exporters have stated a higher number than its policy has, and reads none as 0.
+func TestTheFirstPromotionIsStatedWithoutItsNumber(t *testing.T) {
+	fence := federation.Fence{State: federation.FenceClosed, Promotion: 1}
+	value := exportResidencyToValue(federation.Residency{}, fence)
+	if _, got := readExportResidency(value); got != fence || bytes.Contains(value, []byte("promotion")) {
+		t.Errorf("%s is read as %+v", value, got)
+	}
+	if value := activeToValue(federation.Active{Cluster: "a", Promotion: 1, Unnumbered: true}); bytes.Contains(value, []byte("promotion")) {
+		t.Errorf("a copy of an unnumbered policy is written as %s", value)
 	}
 }
 
