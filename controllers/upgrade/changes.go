@@ -56,11 +56,12 @@ func Find(ctx context.Context, kube client.Client, from Installed, values Values
 	metrics, metricsErr := removedMetrics(ctx, kube)
 	saved, savedErr := savedCopy(ctx, kube, from.namespace)
 	exports, exportsErr := restrictedExports(ctx, kube, &saved)
-	standbys, standbysErr := standbyExports(ctx, kube, &saved)
+	self, selfErr := ownName(ctx, kube)
+	standbys, standbysErr := standbyExports(ctx, kube, self, &saved)
 	promotions, promotionsErr := unnumberedPromotions(ctx, kube)
 	issuer, issuerErr := issuerKind(ctx, kube, values)
 	return slices.Concat(fullHandshakes(values), unsigned, issuer, adminRoutes(from, values), metrics, exports, standbys, promotions),
-		errors.Join(unsignedErr, issuerErr, metricsErr, savedErr, exportsErr, standbysErr, promotionsErr)
+		errors.Join(unsignedErr, issuerErr, metricsErr, savedErr, exportsErr, selfErr, standbysErr, promotionsErr)
 }
 
 // savedCopy reads this cluster's saved copy of the policy store.

@@ -16,17 +16,26 @@ import (
 	"github.com/causeway-mesh/causeway/federation/policystore"
 )
 
-// standbyExports finds the exports that will serve nothing, because their pods keep data and an older export's may too.
-func standbyExports(ctx context.Context, kube client.Reader, saved *policystore.SavedCopy) (out Changes, err error) {
+// ownName is empty in a cluster without a MeshFederation, which has no saved exports either.
+func ownName(ctx context.Context, kube client.Reader) (federation.ClusterName, error) {
 	var federations api.MeshFederationList
-	var exports mcs.ServiceExportList
-	for _, list := range []client.ObjectList{&federations, &exports} {
-		if err := kube.List(ctx, list); err != nil && !meta.IsNoMatchError(err) {
-			return nil, fmt.Errorf("looking for exports whose pods keep data: %w", err)
-		}
+	if err := kube.List(ctx, &federations); err != nil && !meta.IsNoMatchError(err) {
+		return "", fmt.Errorf("listing MeshFederations: %w", err)
 	}
-	for i := 0; len(federations.Items) > 0 && i < len(exports.Items); i++ {
-		export, self := &exports.Items[i], federation.ClusterName(federations.Items[0].Spec.Cluster.Name)
+	if len(federations.Items) == 0 {
+		return "", nil
+	}
+	return federation.ClusterName(federations.Items[0].Spec.Cluster.Name), nil
+}
+
+// standbyExports finds the exports that will serve nothing, because their pods keep data and an older export's may too.
+func standbyExports(ctx context.Context, kube client.Reader, self federation.ClusterName, saved *policystore.SavedCopy) (out Changes, err error) {
+	var exports mcs.ServiceExportList
+	if err := kube.List(ctx, &exports); err != nil && !meta.IsNoMatchError(err) {
+		return nil, fmt.Errorf("looking for exports whose pods keep data: %w", err)
+	}
+	for i := range exports.Items {
+		export := &exports.Items[i]
 		service := federation.ServiceName{Namespace: export.Namespace, Name: export.Name}
 		original, mayWait := federation.Standby(self, federation.StorageClaims, saved.Exports[service])
 		if !mayWait || slices.ContainsFunc(saved.Policies, func(p federation.Policy) bool { return p.Places(service) }) {
