@@ -136,15 +136,56 @@ func TestWritesAndConnectionsMoveOnlyIfHalfFail(t *testing.T) {
 	}
 }
 
-func TestWritesDoNotFollowReadsForAFewFailures(t *testing.T) {
+func TestReadsAndWritesAreInOnePlace(t *testing.T) {
 	for seed := range uint64(seeds) {
-		moved := 0
-		w := afterOnset(seed, 20, 0.5, sometimes(0.3, fails), byClass(well, func(w *world, r request) (time.Duration, degraded.Outcome) {
-			moved++
-			return well(w, r)
-		})).under(byDefault)
-		if r := w.run(time.Minute); moved > 0 || r.movedPercent() < 30 {
-			t.Errorf("seed %d: %d writes have moved; %+v", seed, moved, r)
+		for name, c := range map[string]struct {
+			writes float64
+			ill    server
+			moves  bool
+		}{
+			"30 % of the reads fail":       {0.5, byClass(sometimes(0.3, fails), well), false},
+			"30 % of all calls fail":       {0.5, sometimes(0.3, fails), false},
+			"most reads fail":              {0.5, byClass(sometimes(0.8, fails), well), true},
+			"most writes fail":             {0.5, byClass(well, sometimes(0.8, fails)), true},
+			"rare writes fail":             {0.05, byClass(well, fails), true},
+			"30 % fail, and none is write": {0, sometimes(0.3, fails), true},
+		} {
+			w := afterOnset(seed, 20, c.writes, c.ill, well).under(byDefault)
+			w.run(30 * time.Second)
+			if r, d := w.run(time.Minute), w.evidence(); c.moves && (r.movedPercent() < 90 || d.Moved < 900) || !c.moves && r.movedPercent() > 0 || d.IsZero() || d.Advisory() {
+				t.Errorf("%s, seed %d: %+v; %s", name, seed, r, d)
+			}
+			if w.servers[0] = well; w.until(3*time.Minute, home) == never {
+				t.Errorf("%s, seed %d: the calls stay away", name, seed)
+			}
+		}
+	}
+}
+
+func TestWritesReturnFromAStandbyThatOnlyReads(t *testing.T) {
+	for seed := range uint64(seeds) {
+		w := afterOnset(seed, 20, 0.5, byClass(fails, well), byClass(well, fails)).under(byDefault)
+		w.run(30 * time.Second)
+		if r := w.run(time.Minute); r.badPercent() > 5 {
+			t.Errorf("seed %d: %+v", seed, r)
+		}
+	}
+}
+
+func TestAFewClientsThatAllGetNoAnswerAreEvidence(t *testing.T) {
+	for answered, hang := range map[int]bool{5: true, 1: true, 0: false} { // a service that has never answered may be one-way
+		g := degraded.NewGroup(degraded.DefaultConfig())
+		g.Connections = true
+		g.SetPolicy(federation.DegradedPolicy{FailuresOnly: true})
+		only := g.Add("us-east")
+		for range answered {
+			only.Begin(time.Second, degraded.Kind{}).End(time.Second+time.Millisecond, degraded.Served)
+		}
+		for i := range time.Duration(3) {
+			only.Begin(time.Hour+i, degraded.Kind{}).End(time.Hour+time.Second, degraded.Abandoned)
+		}
+		if d, _ := only.Evidence(time.Hour + 2*time.Second); (d.Symptom == federation.SymptomAbandoned) != hang {
+			t.Errorf("after %d answers: %#v", answered, d)
 		}
 	}
 }

@@ -23,7 +23,7 @@ func TestSessionsLeaveABrownoutWholeAndReturnOnce(t *testing.T) {
 			trial, at, outcome := targets[0].State() == degraded.OnTrial, 0, degraded.Served
 			if !targets[0].TakesSession(now, degraded.Own, kind, dice.Float64(), places[user]) {
 				at = 1
-			} else if ill && !kind.Write && dice.IntN(10) < 4 {
+			} else if ill && !kind.Write && dice.IntN(10) < 8 {
 				outcome = degraded.Failed
 			}
 			targets[at].Begin(now, kind).End(now+time.Millisecond, outcome)
