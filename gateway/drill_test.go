@@ -1,6 +1,8 @@
 package gateway_test
 
 import (
+	"net"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -100,4 +102,24 @@ func TestADrillEndsWithNobodyAlive(t *testing.T) {
 		t.Errorf("of a fault that has ended before its time it reports %+v", faults)
 	}
 	t.Logf("home again %s after the last word", time.Since(began).Round(10*time.Millisecond))
+}
+
+// MySQL blocks a host whose connections say nothing.
+func TestNoPodSeesTheProbesOfAPortThatIsNotHTTP(t *testing.T) {
+	ca := identitytest.NewCA(t, domain)
+	consumer := startWith(t, ca, "eu-west", hasty)
+	var seen atomic.Int32
+	pod := endpoint(t, func(net.Conn) { seen.Add(1) })
+	exporter := start(t, ca, "us-east")
+	link(t, consumer, exporter, exporter.address)
+	exporter.serve(t, pod)
+	consumer.serve(t, pod)
+	consumer.route(t, "us-east", "eu-west")
+	consumer.up(t, 1)
+	const kind = federation.FaultRefuse
+	consumer.reading(t, "a baseline", drillOrder(kind, false), func(r federation.DrillReading) bool { return r.From == "us-east" && r.Before != nil })
+	consumer.reading(t, "the recovery", drillOrder(kind, true), func(r federation.DrillReading) bool { return r.Steady > 0 && r.To == "eu-west" })
+	if n := seen.Load(); n > 0 {
+		t.Errorf("the pod has got %d connections", n)
+	}
 }

@@ -25,6 +25,7 @@ import (
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers"
 	"github.com/causeway-mesh/causeway/controllers/accesspolicy"
+	"github.com/causeway-mesh/causeway/controllers/boundservice"
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
 	"github.com/causeway-mesh/causeway/controllers/export"
 	"github.com/causeway-mesh/causeway/controllers/serviceimport"
@@ -301,6 +302,15 @@ func (s *scene) theDefaultDecidesWithoutAPolicy() {
 	s.configure(func(settings *engine.Settings) { settings.DenyByDefault = true })
 	s.awaitExport("checkout", api.ReasonDefaultDeny)
 	s.awaitImport(false)
+
+	s.t.Log("A sync has given a Service the selector back that `bind --always` had moved.")
+	spec := corev1.ServiceSpec{Selector: map[string]string{"app": "db"}, Ports: []corev1.ServicePort{{Port: 5432}}}
+	holder, export := &corev1.Service{ObjectMeta: named("db-pods"), Spec: spec}, &mcs.ServiceExport{ObjectMeta: named("db")}
+	holder.Annotations, export.Annotations = map[string]string{boundservice.AnnotationPodsOf: "db"}, map[string]string{api.AnnotationEndpointsFrom: "db-pods"}
+	for _, o := range []client.Object{holder, &corev1.Service{ObjectMeta: named("db"), Spec: *spec.DeepCopy()}, export} {
+		controllertest.Create(s.t, s.kube, o)
+	}
+	s.awaitExport("db", api.ReasonBoundSelector)
 
 	_, err := s.euWest.PutExport(s.t.Context(), federation.Export{
 		Cluster: "eu-west", Service: serviceName("checkout"), Ports: []federation.ExportedPort{{Name: "admin", Port: 81, Protocol: federation.TCP}},

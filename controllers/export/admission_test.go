@@ -1,9 +1,13 @@
 package export
 
 import (
+	"context"
+	"fmt"
+	"strconv"
 	"strings"
 	"testing"
 
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	mcs "sigs.k8s.io/mcs-api/pkg/apis/v1beta1"
@@ -88,5 +92,44 @@ func TestAnnotationsThatWouldCloseAServiceAreRefused(t *testing.T) {
 		if err := kube.Update(t.Context(), old, client.DryRunAll); (err != nil) != refused {
 			t.Errorf("an update to %q: %v", value, err)
 		}
+	}
+}
+
+func TestTheExportThatABoundServiceDependsOnIsNotDeleted(t *testing.T) {
+	server, err := controllertest.Start(controllertest.Causeway, controllertest.MCS)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = server.Stop() })
+	kube := server.Client
+	controllertest.Apply(t, kube, "../../config/rbac/exports.yaml")
+	for name, c := range map[string]struct {
+		imported            string
+		selector            map[string]string
+		deliberate, refused bool
+	}{
+		"always":     {imported: "always", refused: true},
+		"guarded":    {imported: "guarded", selector: map[string]string{"app": "db", api.LabelFenced: "true"}, refused: true},
+		"deliberate": {imported: "deliberate", deliberate: true},
+		"selecting":  {imported: "selecting", selector: map[string]string{"app": "db"}},
+		"another":    {imported: "always"},
+		"unbound":    {},
+	} {
+		controllertest.Create(t, kube, &corev1.Service{
+			Namespace: "default", Name: name, Annotations: map[string]string{api.AnnotationImport: c.imported},
+			Spec: corev1.ServiceSpec{Selector: c.selector, Ports: []corev1.ServicePort{{Port: 80}}},
+		})
+		export := &mcs.ServiceExport{Namespace: "default", Name: name, Annotations: map[string]string{api.GroupName + "/allow-delete": strconv.FormatBool(c.deliberate)}}
+		controllertest.Create(t, kube, export)
+		prune := func() error { return kube.Delete(t.Context(), export, client.DryRunAll) }
+		if c.refused {
+			controllertest.Await(t, "the refusal of "+name, func() bool { return strings.Contains(fmt.Sprint(prune()), "causewayctl unbind default/"+name) })
+			continue
+		}
+		t.Cleanup(func() { // the policy is in force by then
+			if err := kube.Delete(context.WithoutCancel(t.Context()), export); err != nil {
+				t.Errorf("%s: %v", name, err)
+			}
+		})
 	}
 }

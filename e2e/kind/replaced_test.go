@@ -46,6 +46,7 @@ func retiredExport(t *testing.T) {
 		c.awaitImport(consumer, name)
 		ctl(t, consumer, "bind --always "+c.namespace+"/"+name)
 	}
+	c.kubectl(consumer, "annotate", "serviceexport", "retired", "federation.causeway.dev/allow-delete=true")
 	c.kubectl(consumer, "delete", "serviceexport", "retired", "--timeout=60s")
 	c.eventually(consumer, lost+"/web-0", "get", "-n", "10", "http://"+c.plain("retired"))
 

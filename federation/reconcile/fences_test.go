@@ -118,3 +118,13 @@ func TestARevokedFenceStaysUntilEveryExporterHasLifted(t *testing.T) {
 		}
 	}
 }
+
+func TestTheGatewaysOfAStandbyRefuseItsCalls(t *testing.T) {
+	r, st := ready(), stored()
+	st.Exports[checkout][0].Properties = &federation.ServiceProperties{Standby: true}
+	r.store(st)
+	got := r.step().Table
+	if fence := got.Served[federation.ServicePort{Service: checkout, Port: 80}].Fence; !fence.On || fence.Lease != 0 {
+		t.Errorf("%+v", got.Served)
+	}
+}

@@ -47,3 +47,17 @@ func TestARouteNeedsCallersWhileAnExporterThatWeMayCallDoes(t *testing.T) {
 		}
 	}
 }
+
+func TestAStandbyIsNoTargetUnlessItIsTheActiveCluster(t *testing.T) {
+	in := withAudience(world(), nil)
+	in.Exports[checkout][1].Properties = &federation.ServiceProperties{Standby: true}
+	if got := clusters(t, in); !slices.Equal(got, []federation.ClusterName{"us-west"}) {
+		t.Errorf("the targets are %v", got)
+	}
+	fence := &federation.Policy{}
+	fence.Targets, fence.Active = []federation.ServiceName{checkout}, federation.Active{Cluster: "us-east", Promotion: 1}
+	in.Policies = []*federation.Policy{fence}
+	if got := clusters(t, in); !slices.Equal(got, []federation.ClusterName{"us-east"}) {
+		t.Errorf("under the fence, the targets are %v", got)
+	}
+}

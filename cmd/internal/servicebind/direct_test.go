@@ -73,7 +73,7 @@ func TestAFenceWarnsOfABypassesConnectionsUntilTheCallersAreRestarted(t *testing
 	r.undo()
 	r.warnsOfDirect("annotate service " + r.derived().Name + " " + boundservice.AnnotationDirect + "-")
 
-	r.patch(r.derived(), fmt.Sprintf(`{"metadata":{"annotations":{%q:null}}}`, boundservice.AnnotationDirect))
+	r.callersRestarted()
 	r.awaitBypasses(false)
 	r.silentOnDirect()
 }
@@ -96,4 +96,19 @@ func TestTheRecordOfDirectConnectionsIsBounded(t *testing.T) {
 	if pods := strings.Count(derived.Annotations[boundservice.AnnotationDirect], "/"); pods != 64 {
 		t.Errorf("%d pods are on record", pods)
 	}
+}
+
+func TestAFenceWarnsOfConnectionsFromBeforeTheBinding(t *testing.T) {
+	r := newRig(t).boundAlways()
+	r.fence()
+	r.warnsOfDirect("are replaced: old.")
+	r.callersRestarted()
+	r.awaitBypasses(false)
+	r.silentOnDirect()
+}
+
+// callersRestarted says so, as `check` asks.
+func (r *rig) callersRestarted() {
+	r.Helper()
+	r.patch(r.derived(), fmt.Sprintf(`{"metadata":{"annotations":{%q:null}}}`, boundservice.AnnotationDirect))
 }

@@ -50,6 +50,7 @@ var reasons = map[routing.Reason]struct {
 	routing.ReasonTooFar:           {"maxAddedLatency", true},
 	routing.ReasonForbidden:        {"residency rule", true},
 	routing.ReasonNotActive:        {"no cluster is active", true},
+	routing.ReasonAwaitingPolicy:   {"another copy of the data", true},
 	routing.ReasonUnlisted:         {"unlisted: Never", true},
 	routing.ReasonAccessDenied:     {"AccessPolicies of us-east", true},
 }
