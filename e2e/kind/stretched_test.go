@@ -6,8 +6,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -32,13 +30,7 @@ func stretchedStory(t *testing.T) {
 func prepareStretched(t *testing.T) {
 	federate(t, []string{backup, consumer})
 	ctx := within(t, 10*time.Minute)
-	archive := filepath.Join(bin, "stretched-images.tar") // the lab loads it again into a rebuilt cluster
-	if said, err := exec.CommandContext(ctx, filepath.Join(root, "hack", "stretched-images.sh"), bin, archive).CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, said)
-	}
-	if err := lab.Load(ctx, archive); err != nil {
-		t.Fatal(err)
-	}
+	loadStandIns(t)
 	for _, cluster := range clusters() {
 		kubectl(t, cluster, "label", "namespace", "shop", "pod-security.kubernetes.io/enforce=restricted")
 		for _, system := range stateful.Systems() {
@@ -50,16 +42,7 @@ func prepareStretched(t *testing.T) {
 }
 
 func startStretched(t *testing.T) {
-	clone, err := filepath.Abs(root)
-	if err != nil {
-		t.Fatal(err)
-	}
-	reader := &manual.Reader{Dir: t.TempDir(), Timeout: 10 * time.Minute, Start: (*exec.Cmd).Start,
-		Env: append(os.Environ(), "KUBECONFIG="+lab.Kubeconfig, "AUTHOR="+lost, "PASSWORD="+stateful.Password)}
-	if err := os.Symlink(filepath.Join(clone, "config"), filepath.Join(reader.Dir, "config")); err != nil {
-		t.Fatal(err)
-	}
-	follow(t, reader, manual.Page{File: "stretched.md"}) // its section "Start the members"
+	follow(t, newSampleReader(t), manual.Page{File: "stretched.md"}) // its section "Start the members"
 	for _, system := range stateful.Systems() {
 		if text := checkService(t, system.Name); strings.Contains(text, "service-peers") || !strings.Contains(text, "the import leads to pods") {
 			t.Errorf("check says of the sample:\n%s", text)

@@ -46,7 +46,7 @@ func Pages() []Page {
 		{File: "recipes.md", Aside: true},
 		{File: "brownouts.md"},
 		{File: "moves.md"},
-		{File: "databases.md"},
+		{File: "databases.md", Aside: true, Kind: []string{"Start the pair", "Name the active cluster", "Switch to the standby", "Go back"}},
 		{File: "applications.md", Aside: true, Kind: []string{"Run an application", "Keep its services together", "Lose a service", "Let it return"}},
 		{File: "stretched.md", Aside: true, Kind: []string{"Start the members"}},
 		{File: "requests.md", Aside: true, OwnTest: "TestTraffic"},
