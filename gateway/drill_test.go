@@ -116,6 +116,7 @@ func TestNoPodSeesTheProbesOfAPortThatIsNotHTTP(t *testing.T) {
 	consumer.serve(t, pod)
 	consumer.route(t, "us-east", "eu-west")
 	consumer.up(t, 1)
+	seen.Store(0) // route has connected as a client
 	const kind = federation.FaultRefuse
 	consumer.reading(t, "a baseline", drillOrder(kind, false), func(r federation.DrillReading) bool { return r.From == "us-east" && r.Before != nil })
 	consumer.reading(t, "the recovery", drillOrder(kind, true), func(r federation.DrillReading) bool { return r.Steady > 0 && r.To == "eu-west" })

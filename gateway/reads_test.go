@@ -115,7 +115,7 @@ func TestOnlyADeclaredReadThatHasEndedRunsTwice(t *testing.T) {
 	})
 }
 
-func TestDeclaredReadsLeaveABrownoutThatWritesStayIn(t *testing.T) {
+func TestWithDegradedMoveDeclaredReadsLeaveABrownoutThatWritesStayIn(t *testing.T) {
 	t.Parallel()
 	log := &callLog{runs: map[string]int{}}
 	var ill atomic.Bool
@@ -126,7 +126,7 @@ func TestDeclaredReadsLeaveABrownoutThatWritesStayIn(t *testing.T) {
 		}
 		return nil
 	})
-	conn := throughPair.importsWithoutStalls(t, httpExport{pods: home, spare: log.pod(t, serves), appProtocol: "grpc", policy: declaredReads, degraded: byDefault}).grpcClient(t)
+	conn := throughPair.importsWithoutStalls(t, httpExport{pods: home, spare: log.pod(t, serves), appProtocol: "grpc", policy: declaredReads}).grpcClient(t)
 	homeShare := func(method string) int64 {
 		before := atHome.Load()
 		for range 20 {

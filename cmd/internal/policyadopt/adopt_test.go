@@ -104,11 +104,19 @@ func TestAnAdoptionRevokesNoPromotionThatItHasNotCopied(t *testing.T) {
 func TestNoRevocationHandsTheServiceToAStaleCopy(t *testing.T) {
 	t.Parallel()
 	w := authortest.New(t, kube)
-	w.Europe.Apply("active: {cluster: us-west, lease: 5s}", api.ReasonAccepted)
+	w.East.Apply("active: {cluster: us-east, lease: 5s}", api.ReasonAccepted)
+	w.AwaitServing(w.East)
+	if err := w.Europe.Sync(t.Context(), "active: {cluster: us-west, promotion: 2, lease: 5s}"); err != nil {
+		t.Fatal(err)
+	}
 	w.AwaitServing(w.West)
-	w.East.Apply("active: {cluster: us-east, lease: 5s}", api.ReasonConflict)
+	openings := w.East.Openings.Load()
+	refusesDeletion(t, w.West, policyadopt.Target{Title: "shop/db", Origin: "eu-west"}, "no other policy has its promotion 2")
+	if out, err := adopt(w.West, "eu-west"); err != nil {
+		t.Fatal(out)
+	}
 	w.AwaitServing(w.West)
-	refusesDeletion(t, w.West, policyadopt.Target{Title: "shop/db", Origin: "eu-west"}, "shop/db of us-east would count next")
-	out, _ := adopt(w.West, "eu-west")
-	authortest.Says(t, out, "nothing was changed", "shop/db of us-east would count next")
+	if w.East.Openings.Load() != openings {
+		t.Error("the cluster of promotion 1 has opened again")
+	}
 }
