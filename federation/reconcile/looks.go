@@ -175,21 +175,18 @@ func ownChecks(r *round, ports []federation.ServicePort) (out []federation.Order
 }
 
 // checksOf returns a port's health check and the drill checks that its export allows, or else a default probe (an empty request or a dial).
-// A service with an active cluster is only dialled, because its standby may rightly fail a check. A service with access rules gets only its
-// health check or a dial, because the rules reject other requests that have no caller identity.
+// Two kinds of service get only their health check or a dial: one with an active cluster, because its standby may rightly fail other requests,
+// and one with access rules, because the rules reject requests that have no caller identity.
 func checksOf(e *federation.Export, port federation.ServicePort, written []federation.DrillCheck) (out []federation.OrderedCheck) {
 	i := slices.IndexFunc(e.Ports, func(p federation.ExportedPort) bool { return p.Of(e.Service) == port })
 	if i < 0 {
 		return nil
 	}
 	probe := federation.OrderedCheck{Port: port, AppProtocol: "tcp"}
-	if e.Fence.IsSet() {
-		return []federation.OrderedCheck{probe}
-	}
 	if p := e.Properties; p != nil && p.CheckPort == port.Port {
 		out = append(out, federation.OrderedCheck{Port: port, Health: p.Check})
 	}
-	if e.Audience == nil {
+	if e.Audience == nil && !e.Fence.IsSet() {
 		probe.AppProtocol = cmp.Or(e.Ports[i].AppProtocol, probe.AppProtocol)
 		for _, request := range allowedRequests(e, port.Port, written) {
 			out = append(out, federation.OrderedCheck{Port: port, Request: request, AppProtocol: probe.AppProtocol})

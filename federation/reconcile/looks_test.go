@@ -13,16 +13,20 @@ import (
 
 func TestALookSendsOnlyWhatTheExportAllows(t *testing.T) {
 	written := []federation.DrillCheck{{Service: checkout, Method: federation.MethodGet, Path: "/ready"}, {Service: checkout, Method: federation.MethodGet, Path: "/drop"}}
-	for want, change := range map[string]func(*federation.Export){
-		"[its health check GET /ready]": func(*federation.Export) {},
-		"[its health check]":            func(e *federation.Export) { e.Audience = &federation.Audience{} },
-		"[an empty request]":            func(e *federation.Export) { e.Fence.State = federation.FenceClosed },
+	for _, c := range []struct {
+		want   string
+		change func(*federation.Export)
+	}{
+		{"[its health check GET /ready]", func(*federation.Export) {}},
+		{"[its health check]", func(e *federation.Export) { e.Audience = &federation.Audience{} }},
+		{"[its health check]", func(e *federation.Export) { e.Fence.State = federation.FenceClosed }},
+		{"[an empty request]", func(e *federation.Export) { e.Fence.State, e.Properties.CheckPort = federation.FenceClosed, 0 }},
 	} {
 		e := stored().Exports[checkout][0]
 		e.Properties = &federation.ServiceProperties{CheckPort: 80, Check: federation.HealthCheck{Protocol: federation.CheckHTTP, Path: "/"}, DrillPaths: []string{"/ready"}}
-		change(&e)
-		if got := fmt.Sprint(checksOf(&e, port, written)); got != want {
-			t.Errorf("got %s, want %s", got, want)
+		c.change(&e)
+		if got := fmt.Sprint(checksOf(&e, port, written)); got != c.want {
+			t.Errorf("got %s, want %s", got, c.want)
 		}
 	}
 }
