@@ -43,7 +43,7 @@ func (c *Controller) activeStatus(view *reconcile.View, have *reconcile.HeldPoli
 		case state.Unleased:
 			unleased = fmt.Sprintf("%s: waiting for a gateway of %s to take the lease", service.Name, active.Cluster)
 		}
-		unavailable = cmp.Or(unavailable, state.Unavailable)
+		unavailable = cmp.Or(unavailable, state.Unavailable, state.LostPrimary)
 	}
 	lapsed, lapsing := c.lease(view, active)
 	out := &api.ActiveStatus{Cluster: api.ClusterName(active.Cluster), Promotion: number(active)}

@@ -53,6 +53,8 @@ type fenced struct {
 	out      fence.Output
 	// primary is the result of the export's primary check while ours is the active cluster and no pod passes, and else nil.
 	primary *table.PrimaryResult
+	// stepped is false until the first step under this fence and this leader.
+	stepped bool
 	// table is the version of the first route table that has out's lease; zero until that table is published.
 	table table.Version
 }
@@ -103,8 +105,8 @@ func (f *fenced) step(r *round, service federation.ServiceName, in fence.Inputs)
 	own, _ := ownFence(r.self, in.Exports)
 	// The primary check guards only the opening. A cluster that serves, under this leader or an earlier one, is not closed
 	// while its database elects another primary.
-	serves := f.out.Lease > 0 || own.State == federation.FenceHeld && own.Lacks == "" && f.table.Epoch == 0
-	f.primary = r.missingPrimary(service, &in)
+	serves := f.out.Lease > 0 || own.State == federation.FenceHeld && own.Lacks == "" && f.table.Epoch == 0 || !f.stepped && servesUnfenced(r.self, in.Exports)
+	f.primary, f.stepped = r.missingPrimary(service, &in), true
 	in.Active.Paused = in.Active.Paused || f.primary != nil && !serves
 	out := f.exporter.Step(in, r.now)
 	if out.Fenced != f.out.Fenced || out.Lease != f.out.Lease {
@@ -124,6 +126,12 @@ func (f *fenced) step(r *round, service federation.ServiceName, in fence.Inputs)
 		return ""
 	}
 	return wait
+}
+
+// servesUnfenced says whether a cluster serves a service that has had no active cluster so far.
+func servesUnfenced(self federation.ClusterName, exports []federation.Export) bool {
+	return !slices.ContainsFunc(exports, func(e federation.Export) bool { return e.Fence.Term > 0 }) &&
+		slices.ContainsFunc(exports, func(e federation.Export) bool { return e.Cluster == self && !e.Fence.IsSet() && !e.IsStandby() })
 }
 
 // missingPrimary returns the result of the primary check if ours is the active cluster, and no pod of it passes.

@@ -56,6 +56,35 @@ func TestWhatANewLeaderLacks(t *testing.T) {
 	}
 }
 
+func TestAFailingPrimaryCheckClosesNoClusterThatServes(t *testing.T) {
+	held := federation.Fence{State: federation.FenceHeld, Term: 2, LastHeld: 2, Lease: testLease, Promotion: 2}
+	waiting := held
+	waiting.Lacks = federation.LacksPrimary
+	for name, c := range map[string]struct {
+		stated          federation.Fence
+		standby, serves bool
+	}{
+		"the first fence names the copy that serves": {serves: true},
+		"the first fence names a waiting copy":       {standby: true},
+		"a new leader of an open cluster":            {stated: held, serves: true},
+		"a new leader of a waiting cluster":          {stated: waiting},
+	} {
+		r, st := ready(), stored()
+		st.Policies = []*federation.Policy{fencePolicy(copyIn("us-east"), 1, "us-east", 2)}
+		own := &st.Exports[checkout][0]
+		own.Fence, own.Properties = c.stated, &federation.ServiceProperties{HasPrimaryCheck: true, Standby: c.standby}
+		st.Exports[checkout][1].Fence = federation.Fence{State: federation.FenceClosed, Promotion: 2}
+		r.store(st)
+		for range 3 {
+			r.step()
+			if lease := r.fences.services[checkout].out.Lease; (lease > 0) != c.serves {
+				t.Errorf("%s: the lease is %s", name, lease)
+			}
+			r.follows("gw-1", nil)
+		}
+	}
+}
+
 func TestTheFencesOfADroppedAuthor(t *testing.T) {
 	kept := federation.KeptFenceOf("x", checkout)
 	other := copyIn("x")

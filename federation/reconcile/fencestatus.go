@@ -38,7 +38,7 @@ func (v *View) describeFence(world *fence.World, service federation.ServiceName,
 	active, exports := binds.Active, v.Exports[service]
 	out := explain.Fence{
 		Service: service.String(), Policy: binds.ID.String(), Active: string(active.Cluster), Promotion: active.Promotion, Paused: active.Paused,
-		Closing: cmp.Or(v.FencePending(service, active.Cluster), fence.AwaitsPrimary(active.Cluster, exports)),
+		Closing: v.FencePending(service, active.Cluster),
 	}
 	_, out.Kept = binds.ID.KeptFence()
 	for _, p := range policies {
@@ -52,7 +52,8 @@ func (v *View) describeFence(world *fence.World, service federation.ServiceName,
 	case fence.Outdated(active, exports):
 		out.Fault, out.NeedsPromotion = "its exporters have read a later promotion than any policy has", true
 	case !active.Paused:
-		out.Fault = cmp.Or(v.leaseFault(active), world.Unavailable(service, binds))
+		out.Fault = cmp.Or(v.leaseFault(active), world.Unavailable(service, binds),
+			fence.AwaitsPrimary(active.Cluster, exports), fence.LostPrimary(service, active.Cluster, exports))
 		if v.Store.Connected && world.Away(active.Cluster) {
 			out.Lapsing = fmt.Sprintf("%s does not reach the policy store, and calls fail once its lease of %s has ended", active.Cluster, active.Lease)
 		}

@@ -24,10 +24,12 @@ func TestStatusSaysWhyAnActiveClusterDoesNotServe(t *testing.T) {
 		"Fault: NeedsPromotion:false Lapsing:a does not reach the policy store": func(v *View) { v.Self, v.Members[0].Present = "b", false },
 		"a was replaced, and may lack the data NeedsPromotion:true":             func(v *View) { v.Members[0].InstanceID = "second" },
 		"later promotion than any policy has NeedsPromotion:true":               func(v *View) { v.Exports[db][1].Fence.Promotion = 3 },
-		"Fault:a has no gateway":       func(v *View) { v.Exports[db][0].Fence.Lacks = federation.LacksGateway },
-		"Paused:true Closing: Fault: ": func(v *View) { v.Policies[0].Version.Active.Paused, v.Store.Age = true, time.Hour },
-		"StaleCopies:[b:shop/db]":      func(v *View) { v.Policies = append(v.Policies, naming("b", "b", 1)) },
-		"Kept:true":                    func(v *View) { v.Policies[0].ID = federation.KeptFenceOf("a", db) },
+		"Fault:a has no gateway":                                         func(v *View) { v.Exports[db][0].Fence.Lacks = federation.LacksGateway },
+		"Paused:true Closing: Fault: ":                                   func(v *View) { v.Policies[0].Version.Active.Paused, v.Store.Age = true, time.Hour },
+		"StaleCopies:[b:shop/db]":                                        func(v *View) { v.Policies = append(v.Policies, naming("b", "b", 1)) },
+		"Fault:a opens when a pod passes its primary check":              func(v *View) { v.Exports[db][0].Fence.Lacks = federation.LacksPrimary },
+		"Fault:no pod of shop/db in a passes the primary check any more": func(v *View) { v.Exports[db][0].Fence.Answer = "status 503" },
+		"Kept:true": func(v *View) { v.Policies[0].ID = federation.KeptFenceOf("a", db) },
 	} {
 		v := View{Self: "a", Store: StoreStatus{Connected: true}, Policies: []*HeldPolicy{naming("a", "a", 2)}, Exports: map[federation.ServiceName][]federation.Export{db: {
 			{Cluster: "a", Fence: federation.Fence{State: federation.FenceHeld, Term: 1, LastHeld: 1, Promotion: 2}},

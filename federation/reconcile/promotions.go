@@ -63,6 +63,8 @@ type FenceState struct {
 	Unavailable string
 	// AwaitsPrimary says that the export's primary check keeps the active cluster closed.
 	AwaitsPrimary string
+	// LostPrimary says that the open cluster fails that check. It may serve all the same: the check can be wrong.
+	LostPrimary string
 	// Unleased: no gateway has taken the lease yet.
 	Unleased bool
 }
@@ -73,6 +75,7 @@ func (v *View) FenceState(service federation.ServiceName, p *federation.Policy) 
 	return FenceState{
 		Replaced: p.Replaced(w.Members), Outdated: fence.Outdated(p.Active, exports), AwaitsPrimary: fence.AwaitsPrimary(p.Active.Cluster, exports),
 		Unavailable: w.Unavailable(service, p), Unleased: fence.Lacks(p.Active.Cluster, exports) == federation.LacksLease,
+		LostPrimary: fence.LostPrimary(service, p.Active.Cluster, exports),
 	}
 }
 
@@ -188,7 +191,7 @@ func (v *View) openPorts(service federation.ServiceName, p *federation.Policy) [
 	active, exports := p.Active.Serving(), v.Exports[service]
 	reachable := slices.ContainsFunc(v.Members, func(m MemberView) bool { return m.Name == active && m.Present && !m.Verdict.Kind.Dead() })
 	i := slices.IndexFunc(exports, func(e federation.Export) bool { return e.Cluster == active && e.Fence.State == federation.FenceHeld })
-	if !reachable || i < 0 || v.FenceState(service, p) != (FenceState{}) {
+	if state := v.FenceState(service, p); !reachable || i < 0 || state != (FenceState{LostPrimary: state.LostPrimary}) {
 		return nil
 	}
 	return exports[i].Ports

@@ -141,9 +141,5 @@ func (w *World) forbids(service federation.ServiceName, p *federation.Policy) st
 
 // Unavailable says why calls to a policy's active cluster fail although it may serve; "" if nothing is known.
 func (w *World) Unavailable(service federation.ServiceName, p *federation.Policy) string {
-	demoted := ""
-	if statement, _ := statementOf(p.Active.Cluster, w.Exports[service]); statement.Lacks == "" && statement.Answer != "" {
-		demoted = fmt.Sprintf("no pod of %s in %s passes the primary check any more; the last answer was %q", service, p.Active.Cluster, statement.Answer)
-	}
-	return cmp.Or(w.forbids(service, p), w.lacks(service, p.Active.Cluster), demoted)
+	return cmp.Or(w.forbids(service, p), w.lacks(service, p.Active.Cluster))
 }

@@ -103,6 +103,14 @@ func AwaitsPrimary(cluster federation.ClusterName, exports []federation.Export) 
 	return fmt.Sprintf("%s opens when a pod passes its primary check; the last answer was %q", cluster, statement.Answer)
 }
 
+// LostPrimary says that no pod of an open cluster passes the primary check any more; "" if one does.
+func LostPrimary(service federation.ServiceName, cluster federation.ClusterName, exports []federation.Export) string {
+	if statement, _ := statementOf(cluster, exports); statement.Lacks == "" && statement.Answer != "" {
+		return fmt.Sprintf("no pod of %s in %s passes the primary check any more; the last answer was %q", service, cluster, statement.Answer)
+	}
+	return ""
+}
+
 // Pending says what keeps a cluster from being the only one that may serve; "" is nothing.
 func Pending(active federation.ClusterName, exports []federation.Export) string {
 	switch s := survey(active, exports); {

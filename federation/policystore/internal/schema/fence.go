@@ -90,7 +90,9 @@ type fenceValue struct {
 	First     bool                 `json:"first,omitempty"`
 	Promotion uint32               `json:"promotion,omitempty"`
 	Lacks     federation.FenceLack `json:"lacks,omitempty"`
-	Answer    string               `json:"answer,omitempty"`
+	// Primary narrows a lack of the lease to one of a primary. Release 0.9.0 would take an unknown lack for none, and report the cluster as open.
+	Primary bool   `json:"primary,omitempty"`
+	Answer  string `json:"answer,omitempty"`
 }
 
 // maxTerm leaves room for every later claim.
@@ -105,6 +107,9 @@ func exportResidencyToValue(r federation.Residency, f federation.Fence) json.Raw
 	v := fenceValue{State: f.State, Term: f.Term, LastHeld: f.LastHeld, LeaseMS: f.Lease.Milliseconds(), Promotion: f.Promotion, Lacks: f.Lacks, Answer: f.Answer}
 	if f.Promotion == 1 {
 		v.First, v.Promotion = true, 0
+	}
+	if f.Lacks == federation.LacksPrimary {
+		v.Primary, v.Lacks = true, federation.LacksLease
 	}
 	fields["fence"], _ = json.Marshal(v)
 	text, _ := json.Marshal(fields)
@@ -123,6 +128,9 @@ func readExportResidency(text json.RawMessage) (federation.Residency, federation
 	}
 	if delete(fields, "fence"); v.First {
 		v.Promotion = 1
+	}
+	if v.Primary {
+		v.Lacks = federation.LacksPrimary
 	}
 	rest, _ := json.Marshal(fields) // they have just been read
 	return readResidency(rest), federation.Fence{

@@ -120,6 +120,11 @@ func TestAStatementsPromotionAndLack(t *testing.T) {
 	if err := json.Unmarshal(value, &earlier); err != nil || earlier.Fence != (earlierFence{federation.FenceHeld, 3, 3, 60000}) {
 		t.Errorf("an earlier release reads %+v, %v", earlier, err)
 	}
+	fence.Lacks = federation.LacksPrimary
+	value = exportResidencyToValue(federation.Residency{}, fence)
+	if _, got := readExportResidency(value); got != fence || !bytes.Contains(value, []byte(`"lacks":"Lease"`)) {
+		t.Errorf("%s is read as %+v, or as open by release 0.9.0", value, got)
+	}
 	_, got := readExportResidency(json.RawMessage(`{"fence":{"state":"Closed","promotion":4294967295,"lacks":"Later"}}`))
 	if want := (federation.Fence{State: federation.FenceClosed, Promotion: federation.MaxPromotion}); got != want {
 		t.Errorf("values out of range are read as %#v", got)
