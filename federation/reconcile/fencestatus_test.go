@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/routing"
 )
 
 func TestStatusSaysWhyAnActiveClusterDoesNotServe(t *testing.T) {
@@ -42,6 +43,20 @@ func TestStatusSaysWhyAnActiveClusterDoesNotServe(t *testing.T) {
 		s := v.Status()
 		if got := fmt.Sprintf("%+v", s.Fences[0]); !strings.Contains(got, want) {
 			t.Errorf("got %s, want %q", got, want)
+		}
+	}
+}
+
+func TestAPromotionIsAnEmergencyIfPodsOrTheAPIServerFail(t *testing.T) {
+	v := View{
+		Members: []MemberView{{Member: federation.Member{Name: "blind", APIServerLost: true}}},
+		Decisions: map[federation.ServicePort]routing.Decision{port: {Candidates: []routing.Candidate{
+			{Cluster: "hung", Failing: federation.Measure{Known: true, PerMille: 1000}}, {Cluster: "well", Failing: federation.Measure{Known: true}},
+		}}},
+	}
+	for cluster, want := range map[federation.ClusterName]bool{"blind": true, "hung": true, "well": false} {
+		if v.InEmergency(cluster, port) != want {
+			t.Errorf("%s: want %t", cluster, want)
 		}
 	}
 }

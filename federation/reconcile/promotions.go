@@ -186,6 +186,12 @@ func (v *View) ClosedBy(p *federation.Policy) iter.Seq2[federation.ServicePort, 
 	}
 }
 
+// InEmergency says whether most pods of a port fail their health check in a cluster, or nobody can change anything there.
+func (v *View) InEmergency(cluster federation.ClusterName, port federation.ServicePort) bool {
+	return v.members()[cluster].APIServerLost ||
+		slices.ContainsFunc(v.Decisions[port].Candidates, func(c routing.Candidate) bool { return c.Cluster == cluster && routing.FailsCheck(c.Failing) })
+}
+
 // openPorts are the TCP ports of a service in a policy's active cluster; none if that is not known to serve.
 func (v *View) openPorts(service federation.ServiceName, p *federation.Policy) []federation.ExportedPort {
 	active, exports := p.Active.Serving(), v.Exports[service]
