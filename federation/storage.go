@@ -50,6 +50,19 @@ func Standby(self ClusterName, storage Storage, exports []Export) (original Clus
 	return "", was && stateless == 0
 }
 
+// Rivals lists the clusters whose copy of a service's data might serve beside that of the active cluster, or in its place, if the fence were lifted now.
+func Rivals(active ClusterName, exports []Export) (out []ClusterName) {
+	if HeadlessService(exports) || !slices.ContainsFunc(exports, func(e Export) bool { return e.Cluster == active && e.storage() == StorageClaims }) {
+		return nil
+	}
+	for i := range exports {
+		if e := &exports[i]; e.Cluster != active && !e.IsStandby() && e.storage() != StorageNone {
+			out = append(out, e.Cluster)
+		}
+	}
+	return out
+}
+
 // Places says whether the policy names a service, and says which cluster serves it: with an active cluster, an order or weights.
 func (v *PolicyVersion) Places(service ServiceName) bool {
 	return v.Scope == ScopeName && slices.Contains(v.Targets, service) && (v.preferences() > 0 || len(v.Callers) > 0)

@@ -107,6 +107,8 @@ type AuthoredValue struct {
 	Replaced bool `json:"replaced,omitempty"`
 	// Unchecked are the clusters that export a target with neither a health check nor a primary check.
 	Unchecked []string `json:"unchecked,omitempty"`
+	// Rivals are the clusters with a copy of a target's data that has not yet been marked as a standby, if no other policy places that target.
+	Rivals []string `json:"rivals,omitempty"`
 	// KeptFence says that this is a fence which has outlived its RoutingPolicy.
 	KeptFence bool `json:"keptFence,omitempty"`
 	// Spec is that of an equal RoutingPolicy. Only the policies that the request names have one.

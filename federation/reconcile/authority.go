@@ -67,6 +67,11 @@ func notePromotions(values []explain.AuthoredValue, policies []federation.Policy
 	for at, p := range policies {
 		for i := 0; p.Active.IsSet() && i < len(p.Targets); i++ {
 			values[at].LastPromotion, values[at].Replaced = max(values[at].LastPromotion, last[p.Targets[i]]), p.Replaced(st.Members)
+			if !slices.ContainsFunc(policies, func(o federation.Policy) bool { return !o.Active.IsSet() && o.Places(p.Targets[i]) }) {
+				for _, c := range federation.Rivals(p.Active.Cluster, st.Exports[p.Targets[i]]) {
+					values[at].Rivals = append(values[at].Rivals, string(c))
+				}
+			}
 			for _, e := range st.Exports[p.Targets[i]] {
 				checked := e.Properties != nil && (e.Properties.CheckPort != 0 || e.Properties.HasPrimaryCheck)
 				if !checked && !slices.Contains(values[at].Unchecked, string(e.Cluster)) {

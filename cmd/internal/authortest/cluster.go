@@ -46,6 +46,8 @@ type Cluster struct {
 	Openings atomic.Int32
 	// NoGateway disconnects its gateway while it is set.
 	NoGateway atomic.Bool
+	// Claims makes its export say that its pods keep data, and Standby that they are a second copy.
+	Claims, Standby atomic.Bool
 	// Primary gives its export a primary check with this result, unless it is nil.
 	Primary atomic.Pointer[table.PrimaryResult]
 	// Direct says that callers may hold connections past its gateway.
@@ -155,7 +157,10 @@ func (c *Cluster) report() {
 }
 
 func (c *Cluster) export(ctx context.Context, view *reconcile.View) {
-	properties := &federation.ServiceProperties{HasPrimaryCheck: c.Primary.Load() != nil}
+	properties := &federation.ServiceProperties{HasPrimaryCheck: c.Primary.Load() != nil, Standby: c.Standby.Load()}
+	if c.Claims.Load() {
+		properties.Storage = federation.StorageClaims
+	}
 	if c.Direct.Load() {
 		properties.BoundBypasses = []string{serviceimport.DerivedName(Service)}
 	}

@@ -315,3 +315,19 @@ func TestAPlannedPromotionWaitsForCallersFromBeforeTheBinding(t *testing.T) {
 	w.Europe.AwaitPhase(api.ActiveUnavailable)
 	w.promote(w.Europe, promote.Request{To: "us-west"})
 }
+
+func TestNoFenceIsLiftedWhileAStaleCopyWouldServe(t *testing.T) {
+	w := fenced(t, counted)
+	w.East.Claims.Store(true)
+	w.Europe.Standby.Store(true)
+	w.awaitExport(w.East, func(p *federation.ServiceProperties) bool { return p.Storage == federation.StorageClaims })
+	w.awaitExport(w.Europe, func(p *federation.ServiceProperties) bool { return p.Standby })
+	w.Europe.Prune()
+	out, _ := unfence(w.Europe)
+	says(t, out, "nothing was lifted", "in us-west would serve", "the data of us-east")
+	w.West.Standby.Store(true)
+	w.awaitExport(w.West, func(p *federation.ServiceProperties) bool { return p.Standby })
+	if out, err := unfence(w.Europe); err != nil {
+		t.Error(out)
+	}
+}

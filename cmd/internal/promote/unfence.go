@@ -3,6 +3,7 @@ package promote
 import (
 	"context"
 	"fmt"
+	"strings"
 
 	"github.com/causeway-mesh/causeway/cmd/internal/amend"
 	"github.com/causeway-mesh/causeway/cmd/internal/policyadopt"
@@ -30,10 +31,14 @@ func Unfence(ctx context.Context, a amend.Author, service federation.ServiceName
 			}
 			change.Revoke = append(change.Revoke, v.Revocation())
 		}
+		if rivals := fences[0].Rivals; len(rivals) > 0 {
+			return fmt.Errorf("nothing was lifted: the copy of %s in %s would serve, and may lack the data of %s; wait until that cluster is back and runs this release, "+
+				"or end its export, or apply a RoutingPolicy with `regions` or `clusters` if any copy may serve", service, strings.Join(rivals, " and "), fences[0].Active)
+		}
 		if now, err = a.Amend(ctx, change); err != nil {
 			return err
 		}
 	}
-	a.Say("the fence of %s is lifted, and every exporter may serve", service)
+	a.Say("the fence of %s is lifted, and every exporter may serve that is no second copy of its data", service)
 	return nil
 }
