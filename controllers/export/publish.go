@@ -85,7 +85,10 @@ func (c *Controller) publish(ctx context.Context, name federation.ServiceName, e
 	var result ctrl.Result
 	var unread error
 	if stated.Storage, unread = c.findStorage(ctx, view, &want, &behind); unread != nil {
-		result.RequeueAfter = finalizer.Retry
+		if result.RequeueAfter = finalizer.Retry; own(view, name) == nil {
+			condition.False(list, ready, pending, "waits until the operator knows whether the pods keep data, because another cluster exports the service too: "+unread.Error(), generation)
+			return result
+		}
 	}
 	standby := placeStandby(view, &want)
 	if standby != "" {

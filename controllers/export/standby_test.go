@@ -1,12 +1,15 @@
 package export
 
 import (
+	"context"
+	"errors"
 	"slices"
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 	mcs "sigs.k8s.io/mcs-api/pkg/apis/v1beta1"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
@@ -97,4 +100,21 @@ func TestTheCopyThatWasActiveServesOnWhenTheFenceIsLifted(t *testing.T) {
 	r.wantStandby(false)
 	f.view.Exports[r.name][0].Properties.Standby, f.view.Policies = true, nil
 	r.wantStandby(false)
+}
+
+// refusesPods is an API server that does not list pods.
+type refusesPods struct{ client.Reader }
+
+func (refusesPods) List(context.Context, client.ObjectList, ...client.ListOption) error {
+	return errors.New("too many requests")
+}
+
+func TestASecondExportIsNotPublishedWhileItsPodsCannotBeRead(t *testing.T) {
+	r, f := secondCopy(t, "")
+	r.mount(claim, false)
+	r.uncached = refusesPods{kube}
+	r.want(ready, metav1.ConditionFalse, pending, "whether the pods keep data", "too many requests")
+	if got := f.view.Exports[r.name]; len(got) != 1 {
+		t.Errorf("published %+v", got)
+	}
 }
