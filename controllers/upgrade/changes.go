@@ -58,7 +58,7 @@ func Find(ctx context.Context, kube client.Client, from Installed, values Values
 	exports, exportsErr := restrictedExports(ctx, kube, &saved)
 	self, selfErr := ownName(ctx, kube)
 	standbys, standbysErr := standbyExports(ctx, kube, self, &saved)
-	promotions, promotionsErr := unnumberedPromotions(ctx, kube)
+	promotions, promotionsErr := unnumberedPromotions(ctx, kube, self, &saved)
 	issuer, issuerErr := issuerKind(ctx, kube, values)
 	return slices.Concat(fullHandshakes(values), unsigned, issuer, adminRoutes(from, values), metrics, exports, standbys, promotions),
 		errors.Join(unsignedErr, issuerErr, metricsErr, savedErr, exportsErr, selfErr, standbysErr, promotionsErr)

@@ -1,4 +1,7 @@
 package upgrade
 
-// StandbyExports lets a test bring its own saved copy of the policy store.
-var StandbyExports = standbyExports
+// These let a test bring its own saved copy of the policy store.
+var (
+	StandbyExports       = standbyExports
+	UnnumberedPromotions = unnumberedPromotions
+)

@@ -49,7 +49,15 @@ func TestASecondCopyOfStateIsListedUntilAPolicyPlacesIt(t *testing.T) {
 		return changes
 	}
 	listed("us-east", 0)
+	if plain := policyOf(t, listed("us-west", 1)[0]); !slices.Equal(plain.Spec.Clusters, []api.ClusterName{"us-east", "us-west"}) {
+		t.Errorf("without a policy, the manifest has %+v", plain.Spec)
+	}
+	broad, _ := policy.Wanted("us-east", &api.RoutingPolicy{Namespace: db.Namespace, Name: "all", Spec: api.RoutingPolicySpec{TargetSelector: &api.TargetSelector{}, Regions: []api.RegionName{"us-west"}}})
+	saved.Policies = append(saved.Policies, broad)
 	keep := policyOf(t, listed("us-west", 1)[0])
+	if len(keep.Spec.Clusters) > 0 || !slices.Equal(keep.Spec.Regions, []api.RegionName{"us-west"}) {
+		t.Errorf("the manifest drops the order of the namespace: %+v", keep.Spec)
+	}
 	controllertest.Create(t, kube, &keep)
 	placed, _ := policy.Wanted("us-east", &keep)
 	saved.Policies = append(saved.Policies, placed)
@@ -74,5 +82,23 @@ func TestAPolicyThatWasPublishedWithoutANumberIsListed(t *testing.T) {
 	}
 	if p := policyOf(t, changes[0]); p.Name != "unnumbered" || *p.Spec.Active != (api.ActiveCluster{Cluster: "us-west", Promotion: 1}) {
 		t.Error(changes)
+	}
+}
+
+func TestTheManifestOfAStaleCopyNamesTheClusterInForce(t *testing.T) {
+	p := &api.RoutingPolicy{
+		Namespace: controllertest.Namespace(t, kube, "shop"), Name: "db",
+		Spec: api.RoutingPolicySpec{TargetRefs: []api.LocalPolicyTargetReference{{Name: "db"}}, Active: &api.ActiveCluster{Cluster: "us-west", Promotion: 1}},
+	}
+	binds, _ := policy.Wanted("eu-west", p)
+	p.Spec.Active.Cluster = "us-east"
+	controllertest.Create(t, kube, p)
+	defer controllertest.Delete(t, kube, p)
+	binds.Active.Unnumbered = true
+	own := binds
+	own.ID.Origin, own.Order, own.Active.Cluster = "us-east", binds.Order+1, "us-east"
+	changes, err := upgrade.UnnumberedPromotions(t.Context(), kube, "us-east", &policystore.SavedCopy{Policies: []federation.Policy{own, binds}})
+	if err != nil || len(changes) != 1 || policyOf(t, changes[0]).Spec.Active.Cluster != "us-west" || !strings.Contains(changes[0].Effect, "stale copy") {
+		t.Errorf("%v\n%s", err, changes)
 	}
 }
