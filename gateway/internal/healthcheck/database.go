@@ -10,11 +10,14 @@ import (
 	"io"
 	"net"
 	"strings"
+	"time"
 
 	"github.com/go-sql-driver/mysql"
 	"github.com/jackc/pgx/v5/pgproto3"
+	"golang.org/x/sync/singleflight"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 // databaseUser is the name under which checks begin a login. It need not exist.
@@ -91,6 +94,28 @@ func postgreSQLFault(code string) error {
 		return errors.New("the server has too many connections, or lacks another resource")
 	}
 	return nil
+}
+
+// maxMySQLStall is for how long a handshake waits for a server that has accepted its connection.
+const maxMySQLStall = time.Hour
+
+// mySQLHandshakes has the handshakes under way, by address and port of the check.
+var mySQLHandshakes singleflight.Group
+
+// awaitMySQL leaves a handshake open when ctx ends, and later checks of the endpoint wait for the same one. A server that resumes
+// after a stall would count each connection that was given up meanwhile.
+func awaitMySQL(ctx context.Context, served table.Served, address string) error {
+	done := mySQLHandshakes.DoChan(fmt.Sprint(address, " ", served.Check.PodPort), func() (any, error) {
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), maxMySQLStall)
+		defer cancel()
+		return nil, ask(ctx, func() (net.Conn, error) { return Dial(ctx, served, served.Check, address, maxTimeout) }, "", served.Check)
+	})
+	select {
+	case result := <-done:
+		return result.Err
+	case <-ctx.Done():
+		return ctx.Err()
+	}
 }
 
 // askMySQL passes if the server judges a login, whatever the verdict. The handshake is always completed: a server counts those

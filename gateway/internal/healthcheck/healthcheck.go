@@ -71,6 +71,9 @@ func run(ctx context.Context, served table.Served, address string) error {
 	if _, err := netip.ParseAddrPort(address); err != nil {
 		return err
 	}
+	if served.Check.Protocol == federation.CheckMySQL {
+		return awaitMySQL(ctx, served, address)
+	}
 	return ask(ctx, func() (net.Conn, error) { return Dial(ctx, served, served.Check, address, 0) }, hostOf(served.Port.Service), served.Check)
 }
 

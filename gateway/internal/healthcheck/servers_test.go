@@ -76,6 +76,11 @@ func (s *server) endures(t *testing.T, check federation.HealthCheck) {
 	_ = s.Process.Signal(syscall.SIGSTOP)
 	polltest.Await(t, "a failure", func() bool { return healthcheck.Run(t.Context(), served(check), s.at.String()) != nil })
 	expect(t, served(check), s.at, "no answer within 1s")
+	hasty := check
+	hasty.Interval = 10 * time.Millisecond
+	for range 30 { // more than MySQL's max_connect_errors
+		expect(t, served(hasty), s.at, "no answer within 10ms")
+	}
 	_ = s.Process.Signal(syscall.SIGCONT)
 	expect(t, served(check), s.at, "")
 }
