@@ -106,7 +106,7 @@ func notChecked(s federation.DrillSpec, readings []federation.DrillReading) stri
 func (c change) blindSpots(readings []federation.DrillReading) (text string) {
 	s := c.run.DrillSpec
 	if ports := c.gatewayOnly(readings); len(ports) > 0 && !s.ChecksOnly {
-		text = "; probes ended at the exporter's gateway, and only checks and real calls reached the pods: " + some(ports)
+		text = "; probes ended at the exporter's gateway, and only real calls and checks of the Service's own ports reached the pods: " + some(ports)
 	}
 	var direct []string
 	for _, e := range c.in.World.Inputs.Exports[s.Target.Service] {
