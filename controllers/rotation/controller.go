@@ -166,6 +166,11 @@ func (r *round) run(ctx context.Context) error {
 		r.follow()
 	}
 	if r.settled() {
+		if err := r.publishRenewedRoot(); err != nil {
+			log.FromContext(ctx).Error(err, "the other members cannot be told that the root was renewed")
+		}
+	}
+	if r.settled() {
 		r.renewRoot()
 		if err := r.advance(ctx); err != nil {
 			return err

@@ -38,6 +38,12 @@ func (u updates) apply(f *api.MeshFederation, s *engine.Settings) {
 	for _, cluster := range slices.Sorted(maps.Keys(u.Followed)) {
 		switch followed := u.Followed[cluster]; {
 		case followed.Origin == rotation.Static || static(f, followed.Domain):
+			held := rotation.Certificates(s.Bundles[followed.Domain])
+			for _, root := range rotation.Renewals(s.Bundles[followed.Domain], []byte(cmp.Or(followed.Renewed, followed.Roots))) {
+				if !slices.ContainsFunc(held, root.Equal) {
+					add(followed.Domain, rotation.Encode(root))
+				}
+			}
 			add(followed.Domain, followed.Marks(cluster))
 		case followed.Origin != rotation.Invited:
 			if s.Rotated == nil {

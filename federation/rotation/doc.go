@@ -12,6 +12,6 @@
 //     the member holds, with a key that the cluster has not retired.
 //  2. A member never goes back to an earlier update.
 //  3. An update changes roots only in a trust domain that belongs to its cluster alone, and only in
-//     members that do not list that domain in their own settings.
+//     members that do not list that domain in their own settings. Elsewhere it can only renew a root under its own key.
 //  4. A retired key is refused only in certificates of the cluster that retired it.
 package rotation

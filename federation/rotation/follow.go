@@ -1,6 +1,9 @@
 package rotation
 
 import (
+	"bytes"
+	"crypto/x509"
+	"encoding/asn1"
 	"slices"
 
 	"github.com/causeway-mesh/causeway/federation"
@@ -24,6 +27,32 @@ type Followed struct {
 	Domain federation.TrustDomain `json:"domain"`
 	Origin Origin                 `json:"origin"`
 	Keys
+	// Renewed are the certificates of the update that renew static roots, as PEM. They count only beside those roots.
+	Renewed string `json:"renewed,omitempty"`
+}
+
+// Renewals returns those of offered that are a root of held, or the same root with other dates. Only the root's own key can
+// have made such a certificate, so it does not matter who offers it.
+func Renewals(held, offered []byte) []*x509.Certificate {
+	roots := Certificates(held)
+	return slices.DeleteFunc(Certificates(offered), func(c *x509.Certificate) bool {
+		return !slices.ContainsFunc(roots, func(root *x509.Certificate) bool { return sameRoot(root, c) })
+	})
+}
+
+func sameRoot(a, b *x509.Certificate) bool {
+	return bytes.Equal(a.RawSubject, b.RawSubject) && bytes.Equal(a.RawSubjectPublicKeyInfo, b.RawSubjectPublicKeyInfo) &&
+		a.MaxPathLen == b.MaxPathLen && slices.Equal(a.ExtKeyUsage, b.ExtKeyUsage) && bytes.Equal(nameConstraints(a), nameConstraints(b)) &&
+		SelfSigned(a) && SelfSigned(b)
+}
+
+func nameConstraints(c *x509.Certificate) []byte {
+	for _, e := range c.Extensions {
+		if e.Id.Equal(asn1.ObjectIdentifier{2, 5, 29, 30}) {
+			return e.Value
+		}
+	}
+	return nil
 }
 
 // Follow returns f after the updates of a history. base is the bundle of f's origin. An update that
@@ -38,11 +67,13 @@ func (f Followed) Follow(federationName string, cluster federation.ClusterName, 
 		if f.Roots != "" {
 			bundle = f.Bundle(cluster)
 		}
-		if u.Verify(signer, bundle) != nil {
+		// A root that was renewed after its end has signed nothing under its old dates.
+		renewed := Encode(Renewals(bundle, []byte(u.Roots))...)
+		if u.Verify(signer, slices.Concat(bundle, renewed)) != nil {
 			continue
 		}
 		if f.Keys = u.Keys; f.Origin == Static {
-			f.Roots = ""
+			f.Roots, f.Renewed = "", string(renewed)
 		}
 	}
 	return f
