@@ -40,6 +40,8 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/internal/holds"
 	"github.com/causeway-mesh/causeway/controllers/internal/httproute"
 	"github.com/causeway-mesh/causeway/controllers/internal/monitor"
+	"github.com/causeway-mesh/causeway/controllers/internal/selfheal"
+	"github.com/causeway-mesh/causeway/controllers/memory"
 	"github.com/causeway-mesh/causeway/controllers/policy"
 	"github.com/causeway-mesh/causeway/controllers/removal"
 	"github.com/causeway-mesh/causeway/controllers/rotation"
@@ -91,19 +93,27 @@ func Scheme() *runtime.Scheme {
 // All lists the controllers for a manager.
 func All(mgr ctrl.Manager, d Deps) []Controller {
 	recorder, elected := mgr.GetEventRecorder("causeway-operator"), mgr.Elected()
-	store := builtinstore.New(mgr.GetClient(), mgr.GetAPIReader(), d.Engine, d.Namespace, d.DialStore)
+	healer := selfheal.New(selfheal.Deps{
+		Client: mgr.GetClient(), Reader: mgr.GetAPIReader(), Elected: elected, Namespace: d.Namespace,
+		Secrets: []string{api.SecretMembership, builtinstore.SecretClient},
+		ConfigMaps: []string{
+			builtinstore.ConfigMapStatus, builtinstore.ConfigMapFounding, rotation.ConfigMapStatus, rotation.ConfigMapUpdates, memory.HoldsName,
+		},
+	})
+	store := builtinstore.New(healer.Client(), healer, d.Engine, d.Namespace, d.DialStore)
 	dns := cmp.Or(d.dns, dnswatch.New(nil, d.Namespace, nil))
 	charters := charter.NewController(mgr.GetClient(), d.Engine, store)
 	return []Controller{
+		healer,
 		store,
-		admission.NewController(admission.Deps{Client: mgr.GetClient(), Reader: mgr.GetAPIReader(), Engine: d.Engine, Store: store, Namespace: d.Namespace, Elected: elected}),
+		admission.NewController(admission.Deps{Client: healer.Client(), Reader: healer, Engine: d.Engine, Store: store, Namespace: d.Namespace, Elected: elected}),
 		removal.NewController(removal.Deps{Client: mgr.GetClient(), Events: recorder, Engine: d.Engine, Store: store}),
 		charters,
 		federation.NewController(federation.Deps{
-			Client: mgr.GetClient(), Reader: mgr.GetAPIReader(), Events: recorder, Engine: d.Engine, Namespace: d.Namespace, Elected: elected,
+			Client: healer.Client(), Reader: healer, Events: recorder, Engine: d.Engine, Namespace: d.Namespace, Elected: elected,
 			DNS: dns.Condition, Members: charters.Members, Dialer: d.DialPeer,
 		}),
-		rotation.NewController(rotation.Deps{Client: mgr.GetClient(), Reader: mgr.GetAPIReader(), Events: recorder, Engine: d.Engine, Store: store, Namespace: d.Namespace, Elected: elected}),
+		rotation.NewController(rotation.Deps{Client: healer.Client(), Reader: healer, Events: recorder, Engine: d.Engine, Store: store, Namespace: d.Namespace, Elected: elected}),
 		export.NewController(mgr.GetClient(), recorder, d.Engine, elected, d.endpoints),
 		serviceimport.NewController(mgr.GetClient(), recorder, d.Engine, elected, d.TenantLabels),
 		deadgateway.NewController(mgr.GetClient(), d.Engine),
@@ -113,7 +123,7 @@ func All(mgr ctrl.Manager, d Deps) []Controller {
 		httproute.NewController(recorder, d.Engine),
 		policy.NewController(mgr.GetClient(), recorder, d.Engine),
 		drain.NewController(mgr.GetClient(), recorder, d.Engine),
-		&holds.Keeper{Client: mgr.GetClient(), Reader: mgr.GetAPIReader(), Engine: d.Engine, Namespace: d.Namespace},
+		&holds.Keeper{Client: healer.Client(), Reader: healer, Engine: d.Engine, Namespace: d.Namespace},
 		effectivepolicy.NewController(mgr.GetClient(), d.Engine, d.Namespace, d.TenantLabels),
 		drill.NewController(mgr.GetClient(), recorder, d.Engine),
 		&monitor.Monitor{Client: mgr.GetClient(), Store: store, Fleet: d.Engine.Fleet, Metrics: cmp.Or(d.monitored, monitor.NewMetrics(nil)), Elected: elected},
