@@ -98,12 +98,13 @@ func (m *Memory) Recall(ctx context.Context) ([]byte, time.Time, error) {
 }
 
 // Keep replaces what was kept; nil data is that nothing but the proof is newer.
+// That fails with policystore.ErrMemoryBroken if a part of what was kept has been deleted.
 func (m *Memory) Keep(ctx context.Context, data []byte, proven time.Time) error {
 	at := proven.UTC().Format(time.RFC3339)
 	if data == nil {
 		return m.put(ctx, name, func(head *corev1.ConfigMap) error {
 			head.Data[keyProven] = at
-			return nil
+			return m.whole(ctx, head)
 		})
 	}
 	var writer int
@@ -133,6 +134,23 @@ func (m *Memory) Keep(ctx context.Context, data []byte, proven time.Time) error 
 		head.Data[keySlot], head.Data[keyPieces], head.Data[keySum], head.Data[keyProven] = slot, strconv.Itoa(pieces), sum(data), at
 		return nil
 	})
+}
+
+// whole checks that a head names pieces, and that they exist.
+func (m *Memory) whole(ctx context.Context, head *corev1.ConfigMap) error {
+	pieces, err := strconv.Atoi(head.Data[keyPieces])
+	if err != nil {
+		return fmt.Errorf("%w: ConfigMap %s names no pieces", policystore.ErrMemoryBroken, name)
+	}
+	for n := range min(pieces, maxPieces) {
+		piece := &metav1.PartialObjectMetadata{APIVersion: "v1", Kind: "ConfigMap"}
+		if err := m.client.Get(ctx, client.ObjectKey{Namespace: m.namespace, Name: pieceName(head.Data[keySlot], n)}, piece); apierrors.IsNotFound(err) {
+			return fmt.Errorf("%w: %w", policystore.ErrMemoryBroken, err)
+		} else if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // outdates says whether what is kept was proven after a moment. A proof from our future is a wrong

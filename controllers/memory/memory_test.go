@@ -133,3 +133,20 @@ func (p *paused) Get(ctx context.Context, key client.ObjectKey, o client.Object,
 	}
 	return p.Client.Get(ctx, key, o, opts...)
 }
+
+func TestAProofFailsAfterAPartWasDeleted(t *testing.T) {
+	for _, part := range []string{name, pieceName("a", 0)} {
+		m, now := newMemory(t), time.Now().Truncate(time.Second)
+		if err := m.Keep(t.Context(), []byte("state"), now); err != nil {
+			t.Fatal(err)
+		}
+		_, _ = m.drop(t.Context(), part)
+		if err := m.Keep(t.Context(), nil, now); !errors.Is(err, policystore.ErrMemoryBroken) {
+			t.Errorf("without %s: %v", part, err)
+		}
+		if err := m.Keep(t.Context(), []byte("state"), now); err != nil {
+			t.Fatal(err)
+		}
+		wantKept(t, m, []byte("state"), now)
+	}
+}

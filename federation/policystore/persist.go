@@ -133,6 +133,8 @@ func (p *persister) run(ctx context.Context) {
 		case synced && proof.Sub(proven) >= proofEvery:
 			if err := p.memory.Keep(ctx, nil, proof); err == nil {
 				proven = proof
+			} else if errors.Is(err, ErrMemoryBroken) {
+				kept = edition{} // the next turn saves it all
 			}
 		}
 		select {
