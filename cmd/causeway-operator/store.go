@@ -1,12 +1,19 @@
 package main
 
 import (
+	"fmt"
+	"net"
+	"net/http"
 	"os"
+	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/causeway-mesh/causeway/federation/policystore/server"
 )
+
+// probeTimeout bounds the connection of a liveness probe.
+const probeTimeout = 10 * time.Second
 
 // storeCommand is a policy store of its own: one etcd member, for try-outs and
 // small fleets.
@@ -27,7 +34,8 @@ prints. docs/reference/policy-store.md covers authentication, backup and restore
 The chart's built-in store sets the variable CAUSEWAY_STORE_FEDERATION to the federation's
 name. The member then reaches the others through their clusters' gateways. The variable
 CAUSEWAY_STORE_PEER_HINTS names a file, in the form of --initial-cluster, with further
-addresses to try for a member that is not reached.`,
+addresses to try for a member that is not reached. CAUSEWAY_STORE_LIVENESS_ADDRESS is
+where it answers liveness probes over HTTP.`,
 		Example: `  causeway-operator store --data-dir /data --listen 0.0.0.0:2379 --advertise store-1.example.org:2379 \
     --listen-peer 0.0.0.0:2380 --advertise-peer store-1.example.org:2380 --name store-1 \
     --cert-file tls.crt --key-file tls.key --client-ca-file ca.crt`,
@@ -41,7 +49,17 @@ addresses to try for a member that is not reached.`,
 				cfg = cfg.BuiltIn(name)
 				cfg.PeerHintsFile = os.Getenv("CAUSEWAY_STORE_PEER_HINTS")
 			}
-			return server.RunReloading(cmd.Context(), cfg, server.Deps{Log: log})
+			deps := server.Deps{Log: log, Liveness: new(server.Liveness)}
+			if address := os.Getenv("CAUSEWAY_STORE_LIVENESS_ADDRESS"); address != "" {
+				listener, err := new(net.ListenConfig).Listen(cmd.Context(), "tcp", address)
+				if err != nil {
+					return fmt.Errorf("CAUSEWAY_STORE_LIVENESS_ADDRESS: %w", err)
+				}
+				probes := &http.Server{Handler: deps.Liveness, ReadTimeout: probeTimeout, WriteTimeout: probeTimeout}
+				go probes.Serve(listener) //nolint:errcheck // without it the probe fails, which restarts the pod
+				defer func() { _ = probes.Close() }()
+			}
+			return server.RunReloading(cmd.Context(), cfg, deps)
 		},
 	}
 	f := cmd.Flags()

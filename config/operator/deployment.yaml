@@ -90,9 +90,12 @@ spec:
             - {name: admin, containerPort: 8080}
           livenessProbe:
             httpGet: {path: /healthz, port: admin}
-            periodSeconds: 10
+            initialDelaySeconds: 30
+            periodSeconds: 5
             timeoutSeconds: 5
-            failureThreshold: 6
+            failureThreshold: 5
+            # A process that hangs does not drain.
+            terminationGracePeriodSeconds: 2
           readinessProbe:
             httpGet: {path: /readyz, port: admin}
             periodSeconds: 2

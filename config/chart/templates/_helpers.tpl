@@ -120,12 +120,19 @@ capabilities:
 {{- end }}
 {{- end }}
 
-{{- define "causeway.probes" -}}
+{{- define "causeway.livenessProbe" -}}
 livenessProbe:
   httpGet: {path: /healthz, port: admin}
-  periodSeconds: 10
+  initialDelaySeconds: 30
+  periodSeconds: 5
   timeoutSeconds: 5
-  failureThreshold: 6
+  failureThreshold: 5
+  # A process that hangs does not drain.
+  terminationGracePeriodSeconds: 2
+{{- end }}
+
+{{- define "causeway.probes" -}}
+{{ include "causeway.livenessProbe" . }}
 readinessProbe:
   httpGet: {path: /readyz, port: admin}
   periodSeconds: 2

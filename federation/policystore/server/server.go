@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -166,12 +167,17 @@ func loopback(address string) bool {
 }
 
 // Deps are what the server needs from outside.
-type Deps struct{ Log *slog.Logger }
+type Deps struct {
+	Log *slog.Logger
+	// Liveness is told of the running member; it may be nil.
+	Liveness *Liveness
+}
 
 // Server is one etcd member.
 type Server struct {
 	cfg   Config
 	log   *slog.Logger
+	live  *Liveness
 	ready chan struct{} // Run closes it once clients are served
 }
 
@@ -181,7 +187,7 @@ func New(cfg Config, deps Deps) (*Server, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
 	}
-	s := &Server{cfg: cfg, log: deps.Log, ready: make(chan struct{})}
+	s := &Server{cfg: cfg, log: deps.Log, live: cmp.Or(deps.Liveness, new(Liveness)), ready: make(chan struct{})}
 	if s.log == nil {
 		s.log = slog.New(slog.DiscardHandler)
 	}
@@ -224,6 +230,8 @@ func (s *Server) Run(ctx context.Context) error {
 	if err := s.awaitReady(ctx, etcd); err != nil || ctx.Err() != nil {
 		return err
 	}
+	s.live.serving.Store(etcd.Server)
+	defer s.live.serving.Store(nil)
 	if s.cfg.Federation != "" {
 		defer s.keepReclaiming(ctx, etcd.Server)()
 	}

@@ -1,8 +1,8 @@
 {{- $store := include "causeway.store" . | fromYaml }}
 {{- if $store.enabled }}
 {{- $name := dict "root" . "name" "store" "values" $store }}
-# One pod, because the other members are in other clusters. It has no liveness probe: without
-# a quorum it waits, and a restart would not help.
+# One pod, because the other members are in other clusters. Its probes need no quorum: without
+# one it waits, and a restart would not help.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -63,9 +63,13 @@ spec:
               value: {{ .Values.federation.name | quote }}
             - name: CAUSEWAY_STORE_PEER_HINTS
               value: /hints/peers
+            - name: CAUSEWAY_STORE_LIVENESS_ADDRESS
+              value: ":8081"
           ports:
             - {name: client, containerPort: 2379}
             - {name: peer, containerPort: 2380}
+            - {name: admin, containerPort: 8081}
+          {{- include "causeway.livenessProbe" . | nindent 10 }}
           readinessProbe:
             tcpSocket: {port: client}
             periodSeconds: 2
