@@ -204,6 +204,7 @@ func (g *Gateway) Run(ctx context.Context) error {
 	fed, silent := context.WithCancel(background)
 	defer silent()
 	rest.Go(func() error { return g.feed.Run(fed) })
+	rest.Go(func() error { g.rules.WatchFeeder(fed); return nil })
 	rest.Go(func() error { g.sweeper.Run(background); return nil })
 	rest.Go(func() error { g.recorder.Refusals().Run(background, g.cfg.Cluster); return nil })
 	rest.Go(func() error { g.planner.Run(background); return nil })

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"net"
+	"net/netip"
 	"slices"
 	"strconv"
 
@@ -80,6 +81,7 @@ func (c *Controller) setEndpoints(ctx context.Context, name federation.ServiceNa
 		p.Total += awaited
 		p.Weight, p.Connections, p.ProxyProtocol = one.weight, one.connections, annotations[api.AnnotationProxyProtocol] == api.ProxyProtocolV2
 		p.Pods, p.HostNetwork = podAddresses(behind.pods, port.Name, behind.families), hostNetwork
+		p.ServiceAddress = behind.serviceAddress(port.Port)
 		if h := behind.checks.health; port.Port == h.port {
 			p.Check = h.check
 		}
@@ -90,6 +92,20 @@ func (c *Controller) setEndpoints(ctx context.Context, name federation.ServiceNa
 	}
 	c.engine.SetEndpoints(name, ports)
 	return nil
+}
+
+// serviceAddress is where kube-proxy leads to the pods of a port. It is empty for a Service without a selector and for a bound one,
+// which may lead elsewhere.
+func (b *backends) serviceAddress(port uint16) string {
+	if b.source == nil || len(b.source.Spec.Selector) == 0 || metav1.HasAnnotation(b.source.ObjectMeta, api.AnnotationImport) ||
+		!slices.ContainsFunc(b.source.Spec.Ports, func(p corev1.ServicePort) bool { return p.Port == int32(port) }) {
+		return ""
+	}
+	ip, err := netip.ParseAddr(b.source.Spec.ClusterIP)
+	if err != nil { // it is headless
+		return ""
+	}
+	return netip.AddrPortFrom(ip, port).String()
 }
 
 // collect counts endpoints by TCP service port.

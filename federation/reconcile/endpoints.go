@@ -30,6 +30,8 @@ type PortEndpoints struct {
 	// Check is the export's health check and PrimaryCheck its primary check, if they go to this port.
 	Check        federation.HealthCheck
 	PrimaryCheck federation.HealthCheck `json:",omitzero"`
+	// ServiceAddress is table.Served.ServiceAddress.
+	ServiceAddress string `json:",omitempty"`
 	// HostNetwork is set when some endpoint shares its address with all else on its node.
 	HostNetwork bool `json:",omitempty"`
 
@@ -47,7 +49,7 @@ func (p PortEndpoints) serving() []string {
 
 // served is what each of so many gateways may send to them.
 func (p PortEndpoints) served(port federation.ServicePort, gateways int) table.Served {
-	out := table.Served{Port: port, Endpoints: p.serving(), Drained: p.Drained, Pods: p.Pods, ProxyProtocol: p.ProxyProtocol, Check: p.Check, PrimaryCheck: p.PrimaryCheck}
+	out := table.Served{Port: port, Endpoints: p.serving(), Drained: p.Drained, ServiceAddress: p.ServiceAddress, Pods: p.Pods, ProxyProtocol: p.ProxyProtocol, Check: p.Check, PrimaryCheck: p.PrimaryCheck}
 	if limit := uint64(len(out.Endpoints)) * uint64(p.Connections); limit > 0 {
 		n := uint64(max(1, gateways))
 		out.Limit = uint32(min((limit+n-1)/n, math.MaxUint32)) //nolint:gosec // bounded

@@ -9,11 +9,12 @@
 package feedpb
 
 import (
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
+
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 )
 
 const (
@@ -4001,9 +4002,11 @@ type Served struct {
 	Drained  []string   `protobuf:"bytes,11,rep,name=drained,proto3" json:"drained,omitempty"`
 	Degraded *PodPolicy `protobuf:"bytes,12,opt,name=degraded,proto3" json:"degraded,omitempty"`
 	// The export's primary check, if it goes to this port.
-	PrimaryCheck  *HealthCheck `protobuf:"bytes,13,opt,name=primary_check,json=primaryCheck,proto3" json:"primary_check,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	PrimaryCheck *HealthCheck `protobuf:"bytes,13,opt,name=primary_check,json=primaryCheck,proto3" json:"primary_check,omitempty"`
+	// "ip:port" of the Service that has the pods, for a gateway without an operator.
+	ServiceAddress string `protobuf:"bytes,14,opt,name=service_address,json=serviceAddress,proto3" json:"service_address,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Served) Reset() {
@@ -4125,6 +4128,13 @@ func (x *Served) GetPrimaryCheck() *HealthCheck {
 		return x.PrimaryCheck
 	}
 	return nil
+}
+
+func (x *Served) GetServiceAddress() string {
+	if x != nil {
+		return x.ServiceAddress
+	}
+	return ""
 }
 
 // ServedZone is the endpoints in one zone; see table.ServedZone.
@@ -7572,7 +7582,7 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\vlast_resort\x18\x03 \x01(\bR\n" +
 	"lastResort\x12\x14\n" +
 	"\x05share\x18\x04 \x01(\rR\x05share\x12\x18\n" +
-	"\afailing\x18\x05 \x01(\bR\afailing\"\x99\x05\n" +
+	"\afailing\x18\x05 \x01(\bR\afailing\"\xc2\x05\n" +
 	"\x06Served\x126\n" +
 	"\x04port\x18\x01 \x01(\v2\".causeway.routefeed.v1.ServicePortR\x04port\x12\x1c\n" +
 	"\tendpoints\x18\x02 \x03(\tR\tendpoints\x12B\n" +
@@ -7587,7 +7597,8 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	" \x03(\v2!.causeway.routefeed.v1.ServedZoneR\x05zones\x12\x18\n" +
 	"\adrained\x18\v \x03(\tR\adrained\x12<\n" +
 	"\bdegraded\x18\f \x01(\v2 .causeway.routefeed.v1.PodPolicyR\bdegraded\x12G\n" +
-	"\rprimary_check\x18\r \x01(\v2\".causeway.routefeed.v1.HealthCheckR\fprimaryCheck\x1a7\n" +
+	"\rprimary_check\x18\r \x01(\v2\".causeway.routefeed.v1.HealthCheckR\fprimaryCheck\x12'\n" +
+	"\x0fservice_address\x18\x0e \x01(\tR\x0eserviceAddress\x1a7\n" +
 	"\tPodsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"h\n" +

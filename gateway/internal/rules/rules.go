@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"context"
 	"errors"
 	"io/fs"
 	"log/slog"
@@ -44,6 +45,7 @@ type Rules struct {
 	applying  sync.Mutex // held while a table is applied, so that an older one is never stored after a newer one
 	table     atomic.Pointer[table.Table]
 	unbound   atomic.Pointer[table.Table] // the table in force if it has no residency and no fence, else another or nil
+	attended  *table.Table                // the operator's table while its Unattended is in force, and else nil
 	obeyed    feeder
 	leases    leases
 	withdrawn atomic.Pointer[withdrawals]
@@ -96,6 +98,7 @@ func (r *Rules) Apply(t table.Table) {
 	switch {
 	case r.obeyed.take(t.Version, r.now()):
 		r.kept.Store(nil)
+		r.attended = nil
 		r.enforce(&t)
 		r.deps.Recorder.Table("applied")
 	case t.Version == r.Table().Version:
@@ -106,6 +109,34 @@ func (r *Rules) Apply(t table.Table) {
 	}
 	if r.deps.Last != nil {
 		r.deps.Last.Save(t)
+	}
+}
+
+// WatchFeeder keeps the unattended form of the table in force while no operator speaks, until ctx ends.
+func (r *Rules) WatchFeeder(ctx context.Context) {
+	tick := time.NewTicker(r.cfg.FeederSilence / 10)
+	defer tick.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick.C:
+			r.followFeeder()
+		}
+	}
+}
+
+func (r *Rules) followFeeder() {
+	r.applying.Lock()
+	defer r.applying.Unlock()
+	switch t, silent := r.Table(), r.obeyed.silent(r.now()) > r.cfg.FeederSilence; {
+	case silent && r.attended == nil && len(t.Served) > 0:
+		r.attended = t
+		r.enforce(t.Unattended())
+		r.deps.Log.Warn("no operator sends tables: where the known pods fail, calls go to their Service's address")
+	case !silent && r.attended != nil:
+		r.enforce(r.attended)
+		r.attended = nil
 	}
 }
 
