@@ -30,6 +30,8 @@ const (
 	CauseRule Cause = "Rule"
 	// CauseAPIServer means that the operator of the Diagnosis' Cluster cannot read which pods there are.
 	CauseAPIServer Cause = "APIServerLost"
+	// CauseOperator means that the operator of the Diagnosis' Cluster is silent, so its gateways know only the pods of before.
+	CauseOperator Cause = "OperatorLost"
 	// CauseDependency means that the pods fail, hang or are slow because of a service that they call; see Diagnosis.Root.
 	CauseDependency Cause = "Dependency"
 	// CausePodsReject means that the pods answer far more calls than usual with a status that blames the caller, such as 401 or 429.

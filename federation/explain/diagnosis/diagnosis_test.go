@@ -228,6 +228,15 @@ func TestAnOperatorThatCannotSeeIsNamedFirst(t *testing.T) {
 	wantSentence(t, w.last(20*time.Second), explain.CauseAPIServer, "The operator of eu-west cannot watch its pods", "An AccessPolicy denies", "`causewayctl check` in eu-west")
 }
 
+func TestASilentOperatorIsNamedBeforeThePods(t *testing.T) {
+	w := newWorld(1)
+	w.faults.fail = 1
+	for i := range w.input.Decisions[checkout].Candidates {
+		w.input.Decisions[checkout].Candidates[i].Verdict.Kind = federation.ControlPlaneDown
+	}
+	wantSentence(t, w.last(20*time.Second), explain.CauseOperator, "The operator of us-east is silent", "Pods in us-east fail", "`causewayctl check` in us-east")
+}
+
 func TestAServiceWithoutAnyReadyPodHasACauseWithoutCallers(t *testing.T) {
 	empty := routing.Candidate{Cluster: home, HealthKnown: true, Reason: routing.ReasonNoReadyEndpoints}
 	for name, c := range map[string]struct {

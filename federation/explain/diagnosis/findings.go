@@ -317,8 +317,8 @@ func (e *examination) diagnosis() explain.Diagnosis {
 	if f.impact == failing {
 		d.Failing = min(1, float64(f.calls)/float64(e.calls))
 	}
-	if cluster, text := e.blindness(&f); text != "" {
-		d.Cause, d.Cluster, d.Finding, d.Next = explain.CauseAPIServer, string(cluster), text+" "+f.text, fmt.Sprintf("Run `causewayctl check` in %s.", cluster)
+	if cause, cluster, text := e.blindness(&f); text != "" {
+		d.Cause, d.Cluster, d.Finding, d.Next = cause, string(cluster), text+" "+f.text, fmt.Sprintf("Run `causewayctl check` in %s.", cluster)
 	}
 	if drill := e.drillBehind(&f); drill != nil {
 		d.Drill, d.Finding, d.Next = drill.Name, d.Finding+" "+drill.blame(), drill.nextStep()

@@ -88,15 +88,18 @@ func (e *examination) subject(f *finding) string {
 }
 
 // blindness is the sentence that comes before a finding for which an operator's old view of its pods may be the cause; "" if none is.
-func (e *examination) blindness(f *finding) (at federation.ClusterName, text string) {
+func (e *examination) blindness(f *finding) (_ explain.Cause, at federation.ClusterName, text string) {
+	atPods := f.cause == explain.CausePodsFail || f.cause == explain.CausePodsHang
 	blind := e.in.Members[f.cluster].Blind() || f.cluster == e.in.Self && e.in.APIServerLost
 	switch {
 	case f.cause == explain.CauseDenied && e.in.CallersUnknown:
-		return e.in.Self, fmt.Sprintf("The operator of %s cannot watch its pods, so rules that name callers match none of them.", e.in.Self)
-	case blind && (f.cause == explain.CausePodsFail || f.cause == explain.CausePodsHang):
-		return f.cluster, fmt.Sprintf("The operator of %s cannot read its API server, so calls may go to pods that have gone.", f.cluster)
+		return explain.CauseAPIServer, e.in.Self, fmt.Sprintf("The operator of %s cannot watch its pods, so rules that name callers match none of them.", e.in.Self)
+	case blind && atPods:
+		return explain.CauseAPIServer, f.cluster, fmt.Sprintf("The operator of %s cannot read its API server, so calls may go to pods that have gone.", f.cluster)
+	case atPods && e.candidate(f.cluster).Verdict.Kind == federation.ControlPlaneDown && !e.in.Members[f.cluster].APIServerLost:
+		return explain.CauseOperator, f.cluster, fmt.Sprintf("The operator of %s is silent, so calls may go to pods that have gone.", f.cluster)
 	}
-	return "", ""
+	return "", "", ""
 }
 
 // rule names the kind of rule that may refuse the port's calls.
