@@ -116,6 +116,8 @@ type Pod struct {
 	Ready      bool
 	// Problem says why it is not ready.
 	Problem string
+	// OutOfMemory is set if the pod was lately killed for its memory. It is the limit, or "none".
+	OutOfMemory string
 	// Version and Paths are read only from a ready pod; Paths only from a gateway.
 	Version Fact[string]
 	Paths   Fact[[]Path]

@@ -166,6 +166,10 @@ func TestEachFaultHasExactlyItsFindings(t *testing.T) {
 			},
 			[]string{"warning gateways: 1 of 2*gw-1: ImagePullBackOff"},
 		},
+		"a gateway that was killed for memory": {
+			func(f *Facts) { f.Gateways.Value[0].OutOfMemory = "512Mi" },
+			[]string{"warning gateways*lack of memory, with the limit 512Mi*gateway.resources.limits.memory"},
+		},
 		"a gateway without a way out": {
 			func(f *Facts) {
 				f.Status.Value.Gateways = append(f.Status.Value.Gateways, explain.Gateway{Instance: "gw-1", Connected: true, Isolated: true})

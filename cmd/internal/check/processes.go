@@ -28,13 +28,16 @@ func (j judge) pods(check id, role string, pods Fact[[]Pod]) Result {
 			unready = append(unready, p.Name+": "+p.Problem)
 		}
 	}
-	all := len(pods.Value)
-	if len(unready) == 0 {
-		return check.ok("%d of %d are ready", all, all)
-	}
-	report := check.warn
+	all, report := len(pods.Value), check.warn
 	if len(unready) == all {
 		report = check.fail
+	}
+	if i := slices.IndexFunc(pods.Value, func(p Pod) bool { return p.OutOfMemory != "" }); i >= 0 {
+		return report("%d of %d are ready; %s was killed for lack of memory, with the limit %s", all-len(unready), all, pods.Value[i].Name, pods.Value[i].OutOfMemory).
+			fix("Raise the chart's value %s.resources.limits.memory, for example with `causewayctl upgrade --set`. Without a limit, raise requests.memory.", role)
+	}
+	if len(unready) == 0 {
+		return check.ok("%d of %d are ready", all, all)
 	}
 	return report("%d of %d are ready; %s", all-len(unready), all, list(unready)).
 		fix("See `kubectl --namespace %s describe pods --selector app.kubernetes.io/name=causeway-%s` and their logs.", j.Namespace, role)

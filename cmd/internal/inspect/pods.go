@@ -74,7 +74,7 @@ func (c *Cluster) pods(ctx context.Context, app string) ([]check.Pod, error) {
 
 func (c *Cluster) pod(ctx context.Context, p *corev1.Pod, app string) check.Pod {
 	admin := c.deps.Admin(p.Name, AdminPort(p))
-	out := check.Pod{Name: p.Name, Node: p.Spec.NodeName, Ready: check.PodReady(&p.Status)}
+	out := check.Pod{Name: p.Name, Node: p.Spec.NodeName, Ready: check.PodReady(&p.Status), OutOfMemory: outOfMemory(p)}
 	if !out.Ready {
 		out.Problem = whyUnready(ctx, p, admin)
 		return out
@@ -85,6 +85,26 @@ func (c *Cluster) pod(ctx context.Context, p *corev1.Pod, app string) check.Pod 
 		out.Paths = check.Read(paths(ctx, admin))
 	}
 	return out
+}
+
+// killsCountFor is how long a pod that runs again is reported after it was killed for its memory.
+const killsCountFor = time.Hour
+
+// outOfMemory is check.Pod.OutOfMemory.
+func outOfMemory(p *corev1.Pod) string {
+	for _, s := range p.Status.ContainerStatuses {
+		ended := cmp.Or(s.State.Terminated, s.LastTerminationState.Terminated)
+		if ended == nil || ended.Reason != "OOMKilled" || s.Ready && time.Since(ended.FinishedAt.Time) > killsCountFor {
+			continue
+		}
+		for _, c := range p.Spec.Containers {
+			if limit := c.Resources.Limits.Memory(); c.Name == s.Name && !limit.IsZero() {
+				return limit.String()
+			}
+		}
+		return "none"
+	}
+	return ""
 }
 
 // whyUnready asks the kubelet's status first, and then the process.
