@@ -105,7 +105,7 @@ func (j judge) remedy(kind, reason string) string {
 	}
 	if j.builtInStore() {
 		remedies[api.ReasonUnreachable] = "Make the pod " + builtinstore.Pod + " ready in the clusters that run the built-in store, and let the other clusters' operators reach their gateways: " +
-			"docs/reference/policy-store.md#repair-it. Meanwhile traffic and failover continue, and changes wait."
+			"docs/reference/policy-store.md#repair-it. Meanwhile traffic and failover continue, and changes wait." + j.seedAdvice()
 		for _, r := range []string{api.ReasonUntrusted, api.ReasonSecretNotFound, api.ReasonSecretInvalid} {
 			remedies[r] = repairBuiltInSecret
 		}
