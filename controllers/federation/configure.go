@@ -31,6 +31,7 @@ type sources struct {
 	identity   *credentials.Issuance
 	store      *credentials.Store
 	membership *membership.Driver
+	delivery   *credentials.Delivery
 }
 
 func (c *Controller) sourcesOf(f *api.MeshFederation) *sources {
@@ -39,6 +40,7 @@ func (c *Controller) sourcesOf(f *api.MeshFederation) *sources {
 			of:       f.UID,
 			identity: credentials.NewIssuance(c.client, c.reader, c.namespace),
 			store:    credentials.NewStore(c.reader, c.namespace),
+			delivery: credentials.NewDelivery(c.client, c.reader, c.namespace),
 			membership: membership.New(membership.Deps{
 				Client: c.client, Reader: c.reader, Namespace: c.namespace, View: c.engine.View, Now: c.now, Dialer: c.dialer,
 			}),

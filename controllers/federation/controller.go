@@ -160,7 +160,11 @@ func (c *Controller) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Resu
 	if ready := c.status.update(ctx, f, config); !ready {
 		result.RequeueAfter = retry
 	}
-	return result, errors.Join(c.gateways.Reconcile(ctx, f), c.patch(ctx, before, f))
+	err = errors.Join(c.gateways.Reconcile(ctx, f), c.patch(ctx, before, f))
+	if late := c.sources.delivery.Reconcile(ctx); late != nil {
+		log.FromContext(ctx).Info("a renewed certificate may take 2 minutes to reach its pods", "error", late.Error())
+	}
+	return result, err
 }
 
 // standBy configures a standby's engine from the objects that the leader has written. The standby then has

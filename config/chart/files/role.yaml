@@ -229,6 +229,7 @@ rules:
   - pods
   verbs:
   - get
+  - patch
 - apiGroups:
   - ""
   resources:
