@@ -83,6 +83,7 @@ type Controller struct {
 	checks *sync.Map
 	// storages has the latest storage.Finding of each export, by service.
 	storages sync.Map
+	ports    portLimit
 	// watched is true once WatchEndpoints tells the engine the endpoints. Until then Reconcile does.
 	watched bool
 }

@@ -105,6 +105,14 @@ func (c *Controller) publish(ctx context.Context, name federation.ServiceName, e
 		condition.False(list, ready, pending, "waits until the operator has read the AccessPolicies and the federation's members", generation)
 		return ctrl.Result{}
 	}
+	noRoom := c.ports.grant(view, &want, c.now())
+	if noRoom != "" {
+		if result.RequeueAfter = askAgainAfter; have == nil {
+			condition.False(list, ready, api.ReasonTooManyPorts, "not exported: "+noRoom, generation)
+			return result
+		}
+		want.Ports, want.OtherPorts = have.Ports, have.OtherPorts
+	}
 	if err := c.shareAccess(ctx, view, name, true); err != nil {
 		condition.False(list, ready, failed, unpublished(view, err), generation)
 		return ctrl.Result{RequeueAfter: finalizer.Retry}
@@ -125,6 +133,8 @@ func (c *Controller) publish(ctx context.Context, name federation.ServiceName, e
 		condition.False(list, ready, api.ReasonInvalidAnnotation, "published, but no cluster may call the service: an annotation on its residency cannot be read; see the condition CapacityValid", generation)
 	} else if standby != "" {
 		condition.False(list, ready, pending, standby, generation)
+	} else if noRoom != "" {
+		condition.False(list, ready, api.ReasonTooManyPorts, "published with its earlier ports: "+noRoom, generation)
 	} else if untold := untold(view, name); len(untold) > 0 {
 		condition.False(list, ready, api.ReasonTooManyPorts, "published, but this cluster exports more service ports than it can report health for. Other clusters "+
 			"send clients here whether endpoints are ready or not, for port "+strings.Join(untold, ", ")+": export fewer ports", generation)

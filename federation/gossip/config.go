@@ -101,7 +101,7 @@ func DefaultConfig() Config {
 		FrameRate:         1000,
 		FrameBurst:        4000,
 		MaxClusters:       256,
-		MaxServices:       1000,
+		MaxServices:       federation.MaxExportedPorts,
 		MaxMessageBytes:   1 << 20,
 		QueueLength:       512,
 	}

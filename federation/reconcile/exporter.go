@@ -1,6 +1,10 @@
 package reconcile
 
 import (
+	"cmp"
+	"maps"
+	"slices"
+
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/table"
 )
@@ -24,6 +28,8 @@ type offer struct {
 	healthPaths, checked []federation.ServiceName
 	// zonal are the ports that prefer the caller's zone.
 	zonal []federation.ServicePort
+	// untold are the ports beyond federation.MaxExportedPorts, which belong to the newest exports. Only an earlier release publishes so many.
+	untold []federation.ServicePort
 
 	exports  map[federation.ServiceName][]federation.Export
 	local    Local
@@ -46,8 +52,30 @@ func (e *exporter) offer(r *round) *offer {
 			}
 		}
 	}
+	if len(o.ports) > federation.MaxExportedPorts {
+		o.untold = slices.SortedFunc(maps.Keys(o.ports), func(p, q federation.ServicePort) int {
+			return cmp.Or(cmp.Compare(o.order(p.Service), o.order(q.Service)), p.Compare(q))
+		})[federation.MaxExportedPorts:]
+	}
 	e.last = o
 	return o
+}
+
+// order is that of our export of a service.
+func (o *offer) order(service federation.ServiceName) uint64 {
+	all := o.exports[service]
+	return all[slices.IndexFunc(all, func(x federation.Export) bool { return x.Cluster == o.self })].Order
+}
+
+// told is health without the untold ports.
+func (o *offer) told(health map[federation.ServicePort]federation.Health) map[federation.ServicePort]federation.Health {
+	if len(o.untold) > 0 {
+		health = maps.Clone(health)
+	}
+	for _, port := range o.untold {
+		delete(health, port)
+	}
+	return health
 }
 
 func (o *offer) add(x federation.Export, affinity, prefersZone bool) {

@@ -89,9 +89,10 @@ func (s *State) Step(in Inputs, now time.Duration, exchange Exchange) Output {
 	if exchange != nil && in.Spec != nil {
 		a := Announcement{Peers: in.Spec.GossipPeers(r.stored), Links: links, APIServerLost: in.APIServerLost || in.LeaseLost, Silent: silentPeers(paths)}
 		if loaded {
-			a.Health = s.exporter.damped(r, own)
+			a.Health = offer.told(s.exporter.damped(r, own))
 		}
 		r.Peers = exchange(a)
+		r.Peers.Untold = slices.Concat(r.Peers.Untold, offer.untold)
 	}
 
 	news := s.health.update(r.Peers.News, r.self, own, r.stored.Exports, now)

@@ -51,9 +51,8 @@ const (
 	// Of Ready when no port of the service is carried.
 	ReasonUnsupportedProtocol = "UnsupportedProtocol"
 
-	// ReasonTooManyPorts, of Ready on a ServiceExport: this cluster exports more than 1,000 service
-	// ports. The export is published, but other clusters are not told how many of its endpoints
-	// are ready, and send clients all the same.
+	// ReasonTooManyPorts, of Ready on a ServiceExport: this cluster would export more than 1,000 service
+	// ports. A new export is not published, and a published one keeps its earlier ports.
 	ReasonTooManyPorts = "TooManyPorts"
 
 	// ReasonEgressPortUnavailable, of Ready on a ServiceImport: a gateway could not
