@@ -9,7 +9,7 @@
 // Invariants:
 //  1. It only removes addresses, and only from a slice that keeps a gateway which takes clients.
 //  2. It changes a slice once for one silence. A leader that still hears the gateway has the last word.
-//  3. A slice whose write is slow or refused holds up none in another namespace.
+//  3. A slice whose write is slow or refused holds up no other, unless writesAtOnce of its namespace are slow.
 package deadgateway
 
 import (
@@ -26,12 +26,17 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/controller"
 	"sigs.k8s.io/controller-runtime/pkg/log"
+	"sigs.k8s.io/controller-runtime/pkg/source"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/trigger"
 	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
+
+// writesAtOnce bounds the writes in one namespace. A webhook may delay each by seconds, while calls go to the dead gateway.
+const writesAtOnce = 256
 
 // Engine is what this controller asks of federation/engine.
 type Engine interface {
@@ -55,12 +60,17 @@ func (c *Controller) Name() string { return "deadgateway" }
 
 // Register adds the controller to mgr.
 func (c *Controller) Register(mgr ctrl.Manager) error {
-	options := trigger.Fair(4)
+	return ctrl.NewControllerManagedBy(mgr).Named(c.Name()).WatchesRawSource(c.source()).WithOptions(c.options()).Complete(c)
+}
+
+func (c *Controller) options() controller.Options {
+	options := trigger.Fair(writesAtOnce)
 	options.NeedLeaderElection = new(false)
-	return ctrl.NewControllerManagedBy(mgr).Named(c.Name()).
-		WatchesRawSource(trigger.Source(trigger.Config{Signal: c.engine, Debounce: 50 * time.Millisecond, Requests: c.newlySilent})).
-		WithOptions(options).
-		Complete(c)
+	return options
+}
+
+func (c *Controller) source() source.Source {
+	return trigger.Source(trigger.Config{Signal: c.engine, Debounce: 50 * time.Millisecond, Requests: c.newlySilent})
 }
 
 // newlySilent lists the slices with a gateway that has fallen silent since the last call.
