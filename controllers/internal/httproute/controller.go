@@ -34,8 +34,8 @@ const (
 	refusalTimeout = 20 * time.Second
 	// requestTimeout bounds a list and a write.
 	requestTimeout = 10 * time.Second
-	// pageSize is how many routes one request lists.
-	pageSize = 250
+	// pageSize is how many routes one request lists. A route may have 1 MiB, and takes several times that while it is decoded.
+	pageSize = 20
 )
 
 // Engine is what this controller asks of federation/engine.

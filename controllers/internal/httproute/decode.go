@@ -2,6 +2,7 @@ package httproute
 
 import (
 	"fmt"
+	"slices"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -24,6 +25,19 @@ func (k kind) newObject() client.Object {
 		return &gatewayapi.GRPCRoute{}
 	}
 	return &gatewayapi.HTTPRoute{}
+}
+
+// foreign says that a route is none of Causeway's: no parent is a Service or a ServiceImport, and its status has no entry of ours.
+func foreign(raw *unstructured.Unstructured) bool {
+	has := func(key string, values []any, path ...string) bool {
+		field, _, _ := unstructured.NestedFieldNoCopy(raw.Object, path...)
+		entries, _ := field.([]any)
+		return slices.ContainsFunc(entries, func(entry any) bool {
+			fields, _ := entry.(map[string]any)
+			return slices.Contains(values, fields[key])
+		})
+	}
+	return !has("kind", []any{"Service", "ServiceImport"}, "spec", "parentRefs") && !has("controllerName", []any{string(controllerName)}, "status", "parents")
 }
 
 // decode returns an HTTPRoute, a GRPCRoute or an undecodable. It changes raw.

@@ -41,7 +41,7 @@ func (k kind) newList() *unstructured.UnstructuredList {
 	return list
 }
 
-// listing is all routes of one kind at one moment. The objects are read only.
+// listing is the routes of one kind at one moment, without the foreign ones. The objects are read only.
 type listing struct {
 	kind    kind
 	objects []client.Object
@@ -117,7 +117,10 @@ func (w *watcher) follow(ctx context.Context) error {
 		switch {
 		case !ok || event.Type == watch.Error: // the watch has expired
 			return nil
-		case event.Type == watch.Deleted:
+		case event.Type == watch.Deleted || foreign(o):
+			if objects[o.GetUID()] == nil {
+				continue
+			}
 			delete(objects, o.GetUID())
 		default:
 			objects[o.GetUID()] = w.kind.decode(o)
@@ -138,7 +141,9 @@ func (w *watcher) list(ctx context.Context) (objects map[types.UID]client.Object
 			return nil, "", err
 		}
 		for i := range page.Items {
-			objects[page.Items[i].GetUID()] = w.kind.decode(&page.Items[i])
+			if o := &page.Items[i]; !foreign(o) {
+				objects[o.GetUID()] = w.kind.decode(o)
+			}
 		}
 		if next = page.GetContinue(); next == "" {
 			return objects, page.GetResourceVersion(), nil
