@@ -16,23 +16,33 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/handler"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 	"sigs.k8s.io/controller-runtime/pkg/source"
+	mcs "sigs.k8s.io/mcs-api/pkg/apis/v1beta1"
+
+	"github.com/causeway-mesh/causeway/controllers/internal/compact"
 )
 
 // watchHostNetwork keeps the names of the pods on their hosts' networks, which EndpointSlices do not tell from others.
 // The controller does not wait for the first list: endpoints matter more.
 func (c *Controller) watchHostNetwork(mgr ctrl.Manager) (source.Source, error) {
-	pods, err := cache.New(mgr.GetConfig(), cache.Options{
+	pods, err := compact.NewCache(mgr.GetConfig(), cache.Options{
 		HTTPClient: mgr.GetHTTPClient(), Scheme: mgr.GetScheme(), Mapper: mgr.GetRESTMapper(),
 		DefaultFieldSelector: fields.OneTermEqualSelector("spec.hostNetwork", "true"),
-		DefaultTransform:     trim,
+		DefaultTransform: func(o any) (any, error) {
+			if pod, ok := o.(*metav1.PartialObjectMetadata); ok && pod.Labels != nil {
+				pod.Labels = nil
+			}
+			return trim(o)
+		},
 	})
 	if err != nil {
 		return nil, err
 	}
 	type queue = workqueue.TypedRateLimitingInterface[reconcile.Request]
 	recount := func(ctx context.Context, pod client.Object, q queue) {
-		for _, request := range c.selecting(ctx, pod) {
-			q.Add(request)
+		var exports mcs.ServiceExportList
+		_ = c.client.List(ctx, &exports, client.InNamespace(pod.GetNamespace()), client.UnsafeDisableDeepCopy) // it fails only when the cache is closed
+		for i := range exports.Items {
+			q.Add(reconcile.Request{NamespacedName: client.ObjectKeyFromObject(&exports.Items[i])})
 		}
 	}
 	pod := &metav1.PartialObjectMetadata{}

@@ -17,6 +17,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/predicate"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 	"sigs.k8s.io/controller-runtime/pkg/source"
+
+	"github.com/causeway-mesh/causeway/controllers/internal/compact"
 )
 
 // +kubebuilder:rbac:groups="",resources=pods,verbs=list;watch
@@ -28,7 +30,7 @@ import (
 // watchPending gives the controller a cache of pending pods' labels, and returns what calls for a
 // new count when they come and go.
 func (c *Controller) watchPending(mgr ctrl.Manager) (source.Source, error) {
-	pods, err := cache.New(mgr.GetConfig(), cache.Options{
+	pods, err := compact.NewCache(mgr.GetConfig(), cache.Options{
 		HTTPClient: mgr.GetHTTPClient(), Scheme: mgr.GetScheme(), Mapper: mgr.GetRESTMapper(),
 		DefaultFieldSelector: fields.OneTermEqualSelector("status.phase", string(corev1.PodPending)),
 		DefaultTransform:     trim,

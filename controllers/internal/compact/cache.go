@@ -28,20 +28,24 @@ import (
 // pageSize full EndpointSlices take about 6 MiB when decoded.
 const pageSize = 100
 
-// NewCache is a value for manager.Options.NewCache. It sets the options' DefaultTransform.
+// NewCache is a value for manager.Options.NewCache. The options' DefaultTransform must change its object in place.
 func NewCache(config *rest.Config, options cache.Options) (cache.Cache, error) {
 	newInformer := options.NewInformer
 	if newInformer == nil {
 		newInformer = toolscache.NewSharedIndexInformer
 	}
+	transform, own := func(o any) (any, error) { return o, shrink(o) }, options.DefaultTransform
+	if own != nil {
+		transform = own
+	}
 	options.NewInformer = func(source toolscache.ListerWatcher, empty runtime.Object, resync time.Duration, indexers toolscache.Indexers) toolscache.SharedIndexInformer {
 		switch empty.(type) {
-		case *corev1.Service, *discoveryv1.EndpointSlice:
-			source = paged(toolscache.ToListerWatcherWithContext(source))
+		case *corev1.Service, *discoveryv1.EndpointSlice, *metav1.PartialObjectMetadata:
+			source = paged(toolscache.ToListerWatcherWithContext(source), transform)
 		}
 		return newInformer(source, empty, resync, indexers)
 	}
-	options.DefaultTransform = func(o any) (any, error) { return o, shrink(o) }
+	options.DefaultTransform = transform
 	c, err := cache.New(config, options)
 	if err != nil {
 		return nil, err
@@ -62,13 +66,16 @@ func shrink(o any) error {
 
 // paged shrinks each page of a list before it asks for the next. Where the API server cannot stream lists, an
 // informer would otherwise decode all objects before it transforms the first.
-func paged(source toolscache.ListerWatcherWithContext) toolscache.ListerWatcher {
+func paged(source toolscache.ListerWatcherWithContext, transform toolscache.TransformFunc) toolscache.ListerWatcher {
 	pages := pager.New(func(ctx context.Context, options metav1.ListOptions) (runtime.Object, error) {
 		page, err := source.ListWithContext(ctx, options)
 		if err != nil {
 			return nil, err
 		}
-		return page, meta.EachListItem(page, func(o runtime.Object) error { return shrink(o) })
+		return page, meta.EachListItem(page, func(o runtime.Object) error {
+			_, err := transform(o)
+			return err
+		})
 	})
 	return &toolscache.ListWatch{
 		WatchFuncWithContext: source.WatchWithContext,

@@ -107,6 +107,39 @@ func TestReadersGetWhatTheAPIServerHas(t *testing.T) {
 	}
 }
 
+func TestAListOfMetadataIsTrimmedPageByPage(t *testing.T) {
+	testneed.Require(t, testneed.Assets())
+	server, err := controllertest.Start()
+	must(t, err)
+	defer server.Stop()
+	for n := range pageSize + 1 {
+		must(t, server.Client.Create(t.Context(), sliceOf(n)))
+	}
+	featuretest.SetFeatureDuringTest(t, features.WatchListClient, false)
+	var trimmed, beforeLastPage atomic.Int32
+	config := rest.CopyConfig(server.Config)
+	config.Wrap(func(next http.RoundTripper) http.RoundTripper {
+		return roundTripper(func(r *http.Request) (*http.Response, error) {
+			if r.URL.Query().Has("continue") {
+				beforeLastPage.Store(trimmed.Load())
+			}
+			return next.RoundTrip(r)
+		})
+	})
+	c, err := NewCache(config, cache.Options{DefaultTransform: func(o any) (any, error) { trimmed.Add(1); return o, nil }})
+	must(t, err)
+	var running sync.WaitGroup
+	defer running.Wait()
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	running.Go(func() { _ = c.Start(ctx) })
+	c.WaitForCacheSync(ctx)
+	list := &metav1.PartialObjectMetadataList{APIVersion: "discovery.k8s.io/v1", Kind: "EndpointSliceList"}
+	if must(t, c.List(ctx, list)); len(list.Items) <= pageSize || beforeLastPage.Load() != pageSize {
+		t.Errorf("of %d objects, %d were trimmed before the last page", len(list.Items), beforeLastPage.Load())
+	}
+}
+
 func listed(t *testing.T, from client.Reader, options ...client.ListOption) []discoveryv1.EndpointSlice {
 	var list discoveryv1.EndpointSliceList
 	must(t, from.List(t.Context(), &list, append(options, client.InNamespace("kube-public"))...))
