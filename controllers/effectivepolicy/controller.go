@@ -16,6 +16,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
+	"slices"
 	"strings"
 
 	"k8s.io/apimachinery/pkg/api/equality"
@@ -35,6 +36,7 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/trigger"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/reconcile"
+	"github.com/causeway-mesh/causeway/federation/routing"
 	"github.com/causeway-mesh/causeway/internal/tenantlabels"
 )
 
@@ -46,6 +48,7 @@ type Engine interface {
 
 // Controller projects policies.
 type Controller struct {
+	lookup    standing.Memo[lookup]
 	client    client.Client
 	engine    Engine
 	namespace string
@@ -86,7 +89,7 @@ func (c *Controller) Register(mgr ctrl.Manager) error {
 // Reconcile makes one object say what the store says.
 func (c *Controller) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Result, error) {
 	view := c.engine.View()
-	policy := c.find(view, req.NamespacedName)
+	policy := c.lookupOf(view).policies[req.NamespacedName]
 	var have api.EffectivePolicy
 	err := c.client.Get(ctx, req.NamespacedName, &have)
 	if err != nil && !apierrors.IsNotFound(err) {
@@ -148,7 +151,7 @@ func (c *Controller) update(ctx context.Context, view *reconcile.View, p reconci
 
 func (c *Controller) status(ctx context.Context, view *reconcile.View, p reconcile.HeldPolicy, have *api.EffectivePolicy) error {
 	before := have.DeepCopy()
-	winner, lost := overridden(view, p)
+	winner, lost := c.overridden(view, p)
 	have.Status.OverriddenBy, have.Status.Why = winner, p.Why.Message
 	have.Status.Rollout = standing.Status(p.Standing)
 	switch {
@@ -210,21 +213,29 @@ func NameOf(id federation.PolicyID) string {
 	return strings.TrimRight(name[:limit-11], ".-") + "-" + hex.EncodeToString(sum[:5])
 }
 
-func (c *Controller) find(view *reconcile.View, key types.NamespacedName) *reconcile.HeldPolicy {
-	for _, p := range view.Policies {
-		if c.place(p.ID) == key.Namespace && NameOf(p.ID) == key.Name {
-			return p
+// lookup is what all objects need of one View.
+type lookup struct {
+	policies map[types.NamespacedName]*reconcile.HeldPolicy
+	inForce  *routing.Overlaps
+}
+
+func (c *Controller) lookupOf(view *reconcile.View) lookup {
+	return c.lookup.Of(view, func(view *reconcile.View) lookup {
+		out := lookup{map[types.NamespacedName]*reconcile.HeldPolicy{}, routing.NewOverlaps(view.InForce(), view.Exports)}
+		for _, p := range slices.Backward(view.Policies) { // the oldest of a name counts
+			out.policies[c.request(p.ID).NamespacedName] = p
 		}
-	}
-	return nil
+		return out
+	})
 }
 
 // overridden names the policy that decides in the place of p, and for which services.
-func overridden(view *reconcile.View, p reconcile.HeldPolicy) (winner string, lost []string) {
+func (c *Controller) overridden(view *reconcile.View, p reconcile.HeldPolicy) (winner string, lost []string) {
 	if !p.Holds {
 		return "", nil
 	}
-	among := standing.Among(view.InForce(), view.Exports, p.InForce())
+	policies, exports := c.lookupOf(view).inForce.Of(p.InForce())
+	among := standing.Among(policies, exports, p.InForce())
 	if among.Winner == nil {
 		return "", nil
 	}

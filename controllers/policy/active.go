@@ -13,6 +13,7 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/internal/publish"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/reconcile"
+	"github.com/causeway-mesh/causeway/federation/routing"
 )
 
 func activeOf(spec *api.ActiveCluster) federation.Active {
@@ -68,17 +69,29 @@ func halfReverted(policy *api.RoutingPolicy) string {
 	return ""
 }
 
-// rivals are the policies that p competes with. Those that it has overtaken count with its own active cluster, so that
-// a promotion in one of several copies is no conflict for that copy.
-func rivals(view *reconcile.View, p *federation.Policy) []*federation.Policy {
-	out := newest(view, p.ID.Namespace)
+// overlapping returns the newest versions of the policies that may speak of p's services, and the exports of those.
+func (c *Controller) overlapping(view *reconcile.View, p *federation.Policy) ([]*federation.Policy, map[federation.ServiceName][]federation.Export) {
+	return c.overlaps.Of(view, func(view *reconcile.View) *routing.Overlaps {
+		all := make([]*federation.Policy, len(view.Policies))
+		for i, held := range view.Policies {
+			all[i] = &held.Policy
+		}
+		return routing.NewOverlaps(all, view.Exports)
+	}).Of(p)
+}
+
+// rivals are the policies that p competes with, and the exports of its services. Those that it has overtaken count with its
+// own active cluster, so that a promotion in one of several copies is no conflict for that copy.
+func (c *Controller) rivals(view *reconcile.View, p *federation.Policy) ([]*federation.Policy, map[federation.ServiceName][]federation.Export) {
+	policies, exports := c.overlapping(view, p)
+	out := slices.DeleteFunc(slices.Clone(policies), func(o *federation.Policy) bool { return o.ID.Namespace != p.ID.Namespace })
 	for i, o := range out {
 		if o.Active.IsSet() && p.Active.Supersedes(o.Active) && slices.Equal(o.Targets, p.Targets) {
 			out[i] = new(*o)
 			out[i].Active = p.Active
 		}
 	}
-	return out
+	return out, exports
 }
 
 // dialStandby refuses a promotion that would close a cluster that serves for one that does not answer, or fails its health check.

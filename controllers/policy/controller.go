@@ -31,9 +31,11 @@ import (
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/condition"
 	"github.com/causeway-mesh/causeway/controllers/internal/publish"
+	"github.com/causeway-mesh/causeway/controllers/standing"
 	"github.com/causeway-mesh/causeway/controllers/trigger"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/reconcile"
+	"github.com/causeway-mesh/causeway/federation/routing"
 )
 
 // Engine is what this controller asks of federation/engine.
@@ -46,11 +48,12 @@ type Engine interface {
 
 // Controller publishes RoutingPolicies.
 type Controller struct {
-	client client.Client
-	engine Engine
-	now    func() time.Time
-	flow   *publish.Flow[*api.RoutingPolicy]
-	away   absences
+	client   client.Client
+	engine   Engine
+	now      func() time.Time
+	flow     *publish.Flow[*api.RoutingPolicy]
+	away     absences
+	overlaps standing.Memo[*routing.Overlaps]
 	// deafStandbys counts the promotions that a dial has refused, so that the next attempt dials again.
 	deafStandbys atomic.Uint64
 }

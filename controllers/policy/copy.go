@@ -20,7 +20,8 @@ func (c *Controller) judgeCopy(view *reconcile.View, policy *api.RoutingPolicy, 
 			continue
 		}
 		want.Active.Halted = want.Active.Paused && p.Active.Halted
-		switch winner := standing.Among(rivals(view, &p.Policy), view.Exports, &p.Policy).Winner; {
+		others, exports := c.rivals(view, &p.Policy)
+		switch winner := standing.Among(others, exports, &p.Policy).Winner; {
 		case invalid != nil || !p.Same(want.PolicyVersion) || !reflect.DeepEqual(p.Rollout, want.Rollout) || p.Undo != 0:
 			why = fmt.Sprintf("%s, and this copy differs from the RoutingPolicy %s/%s of cluster %s", view.NotAnAuthor(), p.ID.Namespace, p.ID.Name, p.ID.Origin)
 		case winner != nil:

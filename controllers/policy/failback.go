@@ -133,12 +133,9 @@ func warnIneffective(view *reconcile.View, policy *api.RoutingPolicy, want *fede
 }
 
 // warnDropped keeps the condition KeepsBroaderRules while the policy makes a service lose settings.
-func warnDropped(view *reconcile.View, policy *api.RoutingPolicy, want *federation.Policy) {
-	all := make([]*federation.Policy, len(view.Policies))
-	for i, p := range view.Policies {
-		all[i] = &p.Policy
-	}
-	if drops := routing.Dropped(want, all, view.Exports); len(drops) > 0 {
+func (c *Controller) warnDropped(view *reconcile.View, policy *api.RoutingPolicy, want *federation.Policy) {
+	policies, exports := c.overlapping(view, want)
+	if drops := routing.Dropped(want, policies, exports); len(drops) > 0 {
 		condition.False(&policy.Status.Conditions, api.ConditionKeepsBroaderRules, api.ReasonRulesDropped, strings.Join(drops, "; "), policy.Generation)
 	} else {
 		meta.RemoveStatusCondition(&policy.Status.Conditions, api.ConditionKeepsBroaderRules)

@@ -59,7 +59,7 @@ func (c *Controller) publish(ctx context.Context, view *reconcile.View, policy *
 	}
 	if view.StoreSynced {
 		warnIneffective(view, policy, &want)
-		warnDropped(view, policy, &want)
+		c.warnDropped(view, policy, &want)
 	}
 	if have != nil || view.StoreSynced {
 		show(status, have)
@@ -120,7 +120,8 @@ func (c *Controller) publish(ctx context.Context, view *reconcile.View, policy *
 		held(status, generation)
 	}
 	want.Order = uint64(status.Order)
-	among := standing.Among(rivals(view, &want), view.Exports, &want)
+	others, exports := c.rivals(view, &want)
+	among := standing.Among(others, exports, &want)
 	if loss := conflict(among, want); loss != "" {
 		if status.Active != nil {
 			loss += "; its active cluster applies all the same"

@@ -44,11 +44,11 @@ func (c *Controller) merelyNotInForce(view *reconcile.View, policy *api.RoutingP
 	case condition.Because(status.Conditions, api.ConditionAccepted, api.ReasonConflict): // it is published, so its residency rule applies
 		want.Order = uint64(status.Order) //nolint:gosec // the store's number
 		rolledBack := status.Rollout != nil && status.Rollout.Phase == string(federation.RolloutRolledBack)
-		return !rolledBack && (!want.Active.IsSet() || isOpen(status.Active)) && !contradicted(view, &want)
+		return !rolledBack && (!want.Active.IsSet() || isOpen(status.Active)) && !c.contradicted(view, &want)
 	case view.NoAuthor && condition.Because(status.Conditions, api.ConditionAccepted, api.ReasonForbidden):
 		want.Order = math.MaxUint64 // after all that are published
 		misspelled := rule.UnknownRegions(view, rule.Places(want.Rules)) != "" || unknownWaves(view, want.Rollout) != "" || view.RefusePolicy(&want).Unknown
-		return !misspelled && !undone(view, &want) && c.restrictionsInForce(view, &want) && !contradicted(view, &want)
+		return !misspelled && !undone(view, &want) && c.restrictionsInForce(view, &want) && !c.contradicted(view, &want)
 	}
 	return false
 }
@@ -56,9 +56,9 @@ func (c *Controller) merelyNotInForce(view *reconcile.View, policy *api.RoutingP
 func isOpen(active *api.ActiveStatus) bool { return active != nil && active.Phase == api.ActiveOpen }
 
 // contradicted reports whether p loses a target to an equally specific policy of another name.
-func contradicted(view *reconcile.View, p *federation.Policy) bool {
-	others := rivals(view, p)
-	among := standing.Among(others, view.Exports, p)
+func (c *Controller) contradicted(view *reconcile.View, p *federation.Policy) bool {
+	others, exports := c.rivals(view, p)
+	among := standing.Among(others, exports, p)
 	return !among.Narrower && slices.ContainsFunc(among.Lost, func(service federation.ServiceName) bool {
 		winner := routing.Rule(others, service, view.Exports[service]).Policy
 		return winner != nil && winner.ID.Name != p.ID.Name

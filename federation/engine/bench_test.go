@@ -57,3 +57,33 @@ func BenchmarkPolicyChange(b *testing.B) {
 	}
 	b.ReportMetric(float64(active.Microseconds())/float64(changes), "µs/active")
 }
+
+// BenchmarkOneMoreSelector is a round after a policy that selects one service by its label has come or gone,
+// beside as many such policies as there are services, all in one namespace.
+func BenchmarkOneMoreSelector(b *testing.B) {
+	for _, services := range []int{500, 5000} {
+		b.Run(fmt.Sprint(services), func(b *testing.B) {
+			r := ready(b)
+			s, egress := state(), map[federation.ServicePort]routing.EgressPort{}
+			var all []*federation.Policy
+			for i := range services {
+				svc, e := federation.ServiceName{Namespace: "shop", Name: fmt.Sprint("s", i)}, s.Exports[checkout][1]
+				e.Service, e.Labels = svc, map[string]string{"app": svc.Name, "tier": "front"}
+				s.Exports[svc] = []federation.Export{e}
+				p := &federation.Policy{ID: federation.PolicyID{Origin: "us-west", Namespace: "shop", Name: svc.Name}, Order: uint64(i + 1)} //nolint:gosec // small
+				p.Scope, p.Labels, p.Regions = federation.ScopeLabels, e.Labels, []federation.Region{"us-west", "us-east"}
+				all = append(all, p)
+				egress[federation.ServicePort{Service: svc, Port: 80}] = routing.EgressPort{Port: uint16(20_000 + i)} //nolint:gosec // small
+			}
+			s.Policies = all
+			r.onState(s)
+			r.SetEgressPorts(egress)
+			r.round()
+			for changes := 1; b.Loop(); changes++ {
+				s.Policies = all[:services-changes%2]
+				r.onState(s)
+				r.round()
+			}
+		})
+	}
+}
