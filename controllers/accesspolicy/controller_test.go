@@ -304,13 +304,13 @@ func (s *scene) theDefaultDecidesWithoutAPolicy() {
 	s.awaitImport(false)
 
 	s.t.Log("A sync has given a Service the selector back that `bind --always` had moved.")
-	spec := corev1.ServiceSpec{Selector: map[string]string{"app": "db"}, Ports: []corev1.ServicePort{{Port: 5432}}}
-	holder, export := &corev1.Service{ObjectMeta: named("db-pods"), Spec: spec}, &mcs.ServiceExport{ObjectMeta: named("db")}
-	holder.Annotations, export.Annotations = map[string]string{boundservice.AnnotationPodsOf: "db"}, map[string]string{api.AnnotationEndpointsFrom: "db-pods"}
-	for _, o := range []client.Object{holder, &corev1.Service{ObjectMeta: named("db"), Spec: *spec.DeepCopy()}, export} {
+	spec := corev1.ServiceSpec{Selector: map[string]string{"app": "ledger"}, Ports: []corev1.ServicePort{{Port: 5432}}}
+	holder, export := &corev1.Service{ObjectMeta: named("ledger-pods"), Spec: spec}, &mcs.ServiceExport{ObjectMeta: named("ledger")}
+	holder.Annotations, export.Annotations = map[string]string{boundservice.AnnotationPodsOf: "ledger"}, map[string]string{api.AnnotationEndpointsFrom: "ledger-pods"}
+	for _, o := range []client.Object{holder, &corev1.Service{ObjectMeta: named("ledger"), Spec: *spec.DeepCopy()}, export} {
 		controllertest.Create(s.t, s.kube, o)
 	}
-	s.awaitExport("db", api.ReasonBoundSelector)
+	s.awaitExport("ledger", api.ReasonBoundSelector)
 
 	_, err := s.euWest.PutExport(s.t.Context(), federation.Export{
 		Cluster: "eu-west", Service: serviceName("checkout"), Ports: []federation.ExportedPort{{Name: "admin", Port: 81, Protocol: federation.TCP}},

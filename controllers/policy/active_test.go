@@ -44,7 +44,7 @@ func TestARefusedPromotionNeverHappensByItself(t *testing.T) {
 				Spec:       api.RoutingPolicySpec{TargetRefs: []api.LocalPolicyTargetReference{{Name: "db"}}, Active: &api.ActiveCluster{Cluster: "us-east"}},
 			})
 			expect(metav1.ConditionTrue, api.ReasonAccepted, "us-east")
-			r.edit("db", func(p *api.RoutingPolicy) { p.Spec.Active.Cluster = "us-west" })
+			r.edit("db", func(p *api.RoutingPolicy) { p.Spec.Active.Cluster, p.Spec.Active.Promotion = "us-west", 2 })
 			expect(metav1.ConditionFalse, api.ReasonNotPromoted, "us-east")
 
 			f.view.Exports[service] = append(f.view.Exports[service], federation.Export{Cluster: "us-west"})

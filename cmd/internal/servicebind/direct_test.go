@@ -24,7 +24,7 @@ func (r *rig) derived() *corev1.Service {
 // warnsOfDirect wants the export and `check` to warn of direct connections, with that text in the remedy.
 func (r *rig) warnsOfDirect(says string) {
 	r.Helper()
-	r.awaitBypasses(false, r.derived().Name)
+	r.awaitBypasses(r.derived().Name)
 	polltest.Eventually(r, time.Minute, func() string {
 		if got := r.results("direct-connections"); len(got) != 1 || got[0].Status != check.Warning || !strings.Contains(got[0].Fix, says) {
 			return fmt.Sprintf("check says %+v, want a warning with %q", got, says)
@@ -59,7 +59,7 @@ func TestAFenceWarnsOfAFallbacksConnectionsUntilTheirPodsAreGone(t *testing.T) {
 	controllertest.Exists(t, kube, old)
 	r.must(kube.Delete(t.Context(), old, client.GracePeriodSeconds(0)))
 	controllertest.Create(t, kube, &corev1.Pod{ObjectMeta: r.meta("old"), Spec: old.Spec}) // as a StatefulSet does
-	r.awaitBypasses(false)
+	r.awaitBypasses()
 	r.silentOnDirect()
 }
 
@@ -74,7 +74,7 @@ func TestAFenceWarnsOfABypassesConnectionsUntilTheCallersAreRestarted(t *testing
 	r.warnsOfDirect("annotate service " + r.derived().Name + " " + boundservice.AnnotationDirect + "-")
 
 	r.callersRestarted()
-	r.awaitBypasses(false)
+	r.awaitBypasses()
 	r.silentOnDirect()
 }
 
@@ -103,7 +103,7 @@ func TestAFenceWarnsOfConnectionsFromBeforeTheBinding(t *testing.T) {
 	r.fence()
 	r.warnsOfDirect("are replaced: old.")
 	r.callersRestarted()
-	r.awaitBypasses(false)
+	r.awaitBypasses()
 	r.silentOnDirect()
 }
 

@@ -19,7 +19,7 @@ import (
 func TestAPlainBindBesideAnActiveClusterIsRefused(t *testing.T) {
 	r := newExported(t)
 	r.fence()
-	r.awaitBypasses(true)
+	r.awaitBypassingServices(true)
 	if !r.checks(check.Warning, "is not bound", "past the fence", "--always").Advisory {
 		t.Error("an unbound Service may have no callers, so its warning must be advisory")
 	}
@@ -32,7 +32,7 @@ func TestAPlainBindBesideAnActiveClusterIsRefused(t *testing.T) {
 		t.Errorf("bind has returned, and callers reach %s", got)
 	}
 	r.awaitCalls(gateway, oldPod)
-	r.awaitBypasses(false)
+	r.awaitBypassingServices(false)
 	r.checks(check.OK, "leads to the import")
 	r.bind(servicebind.Options{})
 	r.bind(always)
@@ -43,7 +43,7 @@ func TestAPlainBindBesideAnActiveClusterIsRefused(t *testing.T) {
 	r.refusesUnbind(false, "past the fence", "--force")
 	r.unbind(true)
 	r.awaitCalls(oldPod, oldPod)
-	r.awaitBypasses(true)
+	r.awaitBypassingServices(true)
 }
 
 func TestASelectorThatWasBoundBeforeTheFenceIsReported(t *testing.T) {
@@ -51,17 +51,17 @@ func TestASelectorThatWasBoundBeforeTheFenceIsReported(t *testing.T) {
 	r.bind(servicebind.Options{})
 	r.checks(check.OK, "falls back")
 	r.fence()
-	r.awaitBypasses(false, "db")
+	r.awaitBypassingServices(false, "db")
 	r.awaitEvent(api.ReasonBoundSelector, "past the fence")
 	r.checks(check.Failed, "has a selector", "--always")
 
 	other := r.selecting("primary", "old")
 	other.Annotations = map[string]string{api.AnnotationImport: "db"}
 	controllertest.Create(t, kube, other)
-	r.awaitBypasses(false, "db", "primary")
+	r.awaitBypassingServices(false, "db", "primary")
 	controllertest.Delete(t, kube, other)
 	r.bind(always)
-	r.awaitBypasses(false)
+	r.awaitBypassingServices(false)
 }
 
 func TestNoSyncLeadsPastTheFence(t *testing.T) {
@@ -83,7 +83,7 @@ func TestNoSyncLeadsPastTheFence(t *testing.T) {
 				r.must(sync(r, "new"))
 				r.awaitCalls(gateway, newPod)
 				r.awaitEvent("SelectorCopied", "app=db,new=true")
-				r.awaitBypasses(false)
+				r.awaitBypassingServices(false)
 				if tool == "server-side" { // it replaces the selector as a whole, so the guard has to be put back
 					r.awaitEvent("BindingChanged", "Connections made in between are not fenced")
 					return
@@ -138,7 +138,7 @@ func TestTheOperatorDoesNotFightASyncThatRepairsDrift(t *testing.T) {
 	}
 	removeGuard()
 	r.awaitEvent(api.ReasonBoundSelector, "past the fence")
-	r.awaitBypasses(false, "db")
+	r.awaitBypassingServices(false, "db")
 	r.checks(check.Failed, "has a selector", "in-manifests")
 }
 
@@ -149,7 +149,7 @@ func TestAReplacedServiceIsReported(t *testing.T) {
 	r.must(r.kubectl(r.manifest("new"), "replace"))
 	r.awaitCalls(newPod, newPod)
 	r.awaitEvent("BindingChanged", "has lost the annotation")
-	r.awaitBypasses(true)
+	r.awaitBypassingServices(true)
 	r.checks(check.Warning, "has lost the binding")
 }
 
@@ -159,7 +159,7 @@ func TestTheGuardGoesWithTheAnnotation(t *testing.T) {
 	r.bind(always)
 	r.patch(r.service(), `{"metadata":{"annotations":null}}`)
 	r.awaitCalls(oldPod, oldPod)
-	r.awaitBypasses(true)
+	r.awaitBypassingServices(true)
 	r.unbind(false)
 	if pods := (&corev1.Service{ObjectMeta: r.meta("db-pods")}); controllertest.Exists(t, kube, pods) {
 		t.Errorf("%s is left", client.ObjectKeyFromObject(pods))

@@ -75,7 +75,7 @@ func TestAnotherControllersEndpointsAreLeftAlone(t *testing.T) {
 				t.Error(got.Fix)
 			}
 			r.fence()
-			r.awaitBypasses(false, "db")
+			r.awaitBypassingServices(false, "db")
 			r.refusesUnbind(true, says) // with the selector of primary, Kubernetes would overwrite them
 
 			controllertest.Delete(t, kube, &corev1.Service{ObjectMeta: r.meta("primary")})
@@ -116,7 +116,7 @@ func TestTheDocumentedSetUpBesidePatroniIsFenced(t *testing.T) {
 	r.fence()
 	r.bind(servicebind.Options{})
 	r.awaitCalls(gateway, oldPod)
-	r.awaitBypasses(false)
+	r.awaitBypassingServices(false)
 	r.checks(check.OK)
 	r.unbind(false)
 	if !controllertest.Exists(t, kube, lock) || lock.GetResourceVersion() != version {

@@ -212,11 +212,23 @@ func (r *rig) awaitCalls(local, behindGateways string) {
 	})
 }
 
-// awaitBypasses waits until the export tells the policy of these bound Services, and of the unbound one.
-func (r *rig) awaitBypasses(unbound bool, bound ...string) {
+// awaitBypasses waits until the export tells the policy of these bound Services, and of no unbound one.
+func (r *rig) awaitBypasses(bound ...string) {
+	r.Helper()
+	r.awaitBypassesBut("", false, bound)
+}
+
+// awaitBypassingServices is awaitBypasses without the entry that stands for earlier connections, and with or without the unbound Service.
+func (r *rig) awaitBypassingServices(unbound bool, bound ...string) {
+	r.Helper()
+	r.awaitBypassesBut(serviceimport.DerivedName(r.name), unbound, bound)
+}
+
+func (r *rig) awaitBypassesBut(ignored string, unbound bool, bound []string) {
 	r.Helper()
 	polltest.Eventually(r, time.Minute, func() string {
-		if x, _ := exported.of(r.name); !x.Fence.IsSet() || x.Properties.UnboundBypass != unbound || !slices.Equal(x.Properties.BoundBypasses, bound) {
+		if x, _ := exported.of(r.name); !x.Fence.IsSet() || x.Properties.UnboundBypass != unbound ||
+			!slices.Equal(slices.DeleteFunc(slices.Clone(x.Properties.BoundBypasses), func(name string) bool { return name == ignored }), bound) {
 			return fmt.Sprintf("the export has %v and %+v, want %t and %q", x.Fence, x.Properties, unbound, bound)
 		}
 		return ""

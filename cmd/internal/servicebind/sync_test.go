@@ -55,7 +55,7 @@ func TestAPrunedExportComesBackWithItsPodsAndItsFence(t *testing.T) {
 	polltest.Await(t, "the export to go", func() bool { return !controllertest.Exists(t, kube, export) })
 	controllertest.Create(t, kube, &mcs.ServiceExport{ObjectMeta: r.meta("db")})
 	r.awaitCalls(gateway, oldPod)
-	r.awaitBypasses(false)
+	r.awaitBypassingServices(false)
 	if _, _, err := serviceexport.Unexport(t.Context(), kube, r.key); err == nil {
 		t.Error("unexport has cut the Service off from its pods")
 	}
@@ -119,7 +119,7 @@ func TestAnInterruptedCommandLoosensNothingAndGoesOn(t *testing.T) {
 					kept()
 					polltest.Await(t, "callers and gateways to have endpoints", func() bool { _, pods := exported.of(r.name); return len(pods) > 0 && r.local() != "" })
 					if s := r.service(); fenced && boundservice.SelectsPods(s) && s.Annotations[api.AnnotationImport] != "" {
-						r.awaitBypasses(false, "db")
+						r.awaitBypassingServices(false, "db")
 					}
 				}
 				cutShort(servicebind.Bind(r.limited(), &interrupted{Client: kube, writes: writes}, r.key, always))

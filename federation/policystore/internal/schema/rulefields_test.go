@@ -86,6 +86,7 @@ func ruleFields() map[string]ruleField {
 		"Active.Paused":                  {active, true, inRouting | inPodRoute},
 		"Active.Promotion":               {active, uint32(2), inWords}, // likewise
 		"Active.Halted":                  {paused, true, 0},            // likewise; to users it is Paused
+		"Active.Unnumbered":              {active, true, 0},            // only the order of promotions reads it
 		"OnPartition":                    {none, federation.PartitionWithdraw, inRouting},
 		"MaxRecordAge":                   {none, time.Second, inRouting},
 		"MaxAddedLatency":                {none, 100 * time.Millisecond, inRouting},
