@@ -27,6 +27,10 @@ func TestAnExpiredRootIsExtendedOnlyByItsOwnKey(t *testing.T) {
 			t.Errorf("%s: a retired root has renewed itself", origin)
 		}
 	}
+	saved := rotation.Followed{Domain: domain, Origin: rotation.Static, Keys: rotation.Keys{Sequence: own.Sequence}}
+	if saved.Follow("demo", "a", expired, rotation.History{own}).Renewed == "" {
+		t.Error("a renewal whose number an earlier release has saved is not followed")
+	}
 	both := update(leaf(renewed, "a", identity.RoleOperator), 2, renewed, stranger)
 	if got := follow(rotation.Followed{Origin: rotation.Static}, renewed, both); strings.Contains(got.Renewed, string(stranger.CertPEM)) {
 		t.Error("an update has added a root to static ones")
