@@ -29,6 +29,7 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/internal/inforce"
 	"github.com/causeway-mesh/causeway/controllers/trigger"
 )
@@ -150,8 +151,7 @@ func (h *Healer) note(ctx context.Context, o client.Object, failed error) error 
 		return failed
 	}
 	var next known
-	// cert-manager issues its own Secrets again. An object of an earlier MeshFederation is about to be collected.
-	if f, _ := inforce.Find(ctx, h.deps.Client); f != nil && o.GetAnnotations()[certmanager.CertificateNameKey] == "" && (metav1.GetControllerOf(o) == nil || metav1.IsControlledBy(o, f)) {
+	if f, _ := inforce.Find(ctx, h.deps.Client); f != nil && ours(o, f) {
 		next = known{deepCopy(o), f.UID, time.Now()}
 	}
 	h.mu.Lock()
@@ -163,6 +163,13 @@ func (h *Healer) note(ctx context.Context, o client.Object, failed error) error 
 	}
 	*last = next
 	return nil
+}
+
+// ours says whether the operator has written an object under this MeshFederation. A Secret of the same name may be
+// the user's, or cert-manager's, which issues it again.
+func ours(o client.Object, f *api.MeshFederation) bool {
+	return o.GetLabels()[api.LabelManagedBy] == api.ManagedBy && o.GetAnnotations()[certmanager.CertificateNameKey] == "" &&
+		(metav1.GetControllerOf(o) == nil || metav1.IsControlledBy(o, f))
 }
 
 // damaged says whether a ConfigMap's JSON does not parse. Its deletion then brings the last good version back.

@@ -45,10 +45,12 @@ func must(t *testing.T, err error) {
 	}
 }
 
+func managed() map[string]string { return map[string]string{api.LabelManagedBy: api.ManagedBy} }
+
 // watched is a ConfigMap that a Healer has read.
 func watched(t *testing.T, elected <-chan struct{}) (*selfheal.Healer, *corev1.ConfigMap) {
 	t.Helper()
-	m := &corev1.ConfigMap{Namespace: controllertest.Namespace(t, kube, "system"), Name: "state", Data: map[string]string{"state.json": "1"}}
+	m := &corev1.ConfigMap{Namespace: controllertest.Namespace(t, kube, "system"), Name: "state", Labels: managed(), Data: map[string]string{"state.json": "1"}}
 	controllertest.Create(t, kube, m)
 	h := selfheal.New(selfheal.Deps{Client: kube, Reader: kube, Elected: elected, Namespace: m.Namespace, ConfigMaps: []string{m.Name}, Secrets: []string{"keys"}})
 	must(t, h.Get(t.Context(), client.ObjectKeyFromObject(m), m))
@@ -98,14 +100,18 @@ func TestNothingIsRestoredAfterALeave(t *testing.T) {
 	}
 }
 
-func TestASecretOfCertManagerIsLeftToIt(t *testing.T) {
+func TestOnlyTheOperatorsOwnSecretIsRestored(t *testing.T) {
 	federate(t)
 	h, m := watched(t, nil)
-	for certificate, restored := range map[string]bool{"keys": false, "": true} {
-		s := &corev1.Secret{Namespace: m.Namespace, Name: "keys", Annotations: map[string]string{"cert-manager.io/certificate-name": certificate}}
+	for owner, s := range map[string]*corev1.Secret{
+		"the operator": {Labels: managed()},
+		"cert-manager": {Labels: managed(), Annotations: map[string]string{"cert-manager.io/certificate-name": "keys"}},
+		"the user":     {},
+	} {
+		s.Namespace, s.Name = m.Namespace, "keys"
 		must(t, errors.Join(h.Client().Create(t.Context(), s), kube.Delete(t.Context(), s)))
-		if err := h.Get(t.Context(), client.ObjectKeyFromObject(s), s); (err == nil) != restored {
-			t.Errorf("with the Certificate %q: %v", certificate, err)
+		if err := h.Get(t.Context(), client.ObjectKeyFromObject(s), s); (err == nil) != (owner == "the operator") {
+			t.Errorf("that of %s: %v", owner, err)
 		}
 	}
 }
