@@ -30,7 +30,7 @@ func (c *Controller) forbidden(ctx context.Context, view *reconcile.View, export
 	var known bool
 	want.Audience, known = audience(view, want.Service, nil, pods)
 	// While the policies are unreadable, the stored audience is the only trace of them.
-	if known && (view.Access.Unreadable == "" || !stored(view, want.Service)) {
+	if known && want.PortCount() <= federation.MaxExportedPorts && (view.Access.Unreadable == "" || !stored(view, want.Service)) {
 		_, err = c.engine.SetExport(ctx, want)
 	}
 	condition.False(list, ready, api.ReasonExporterNotAllowed, message, export.Generation)

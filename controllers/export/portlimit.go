@@ -13,6 +13,8 @@ import (
 const (
 	// reserveFor is how long ports that were granted count before the view has their export.
 	reserveFor = 10 * time.Second
+	// holdFor is how long an export that has become invalid keeps its ports, as while its Service is replaced.
+	holdFor = 5 * time.Minute
 	// askAgainAfter is the pause before an export that has found no room is tried again.
 	askAgainAfter = 15 * time.Second
 )
@@ -37,23 +39,37 @@ func (l *portLimit) grant(view *reconcile.View, want *federation.Export, now tim
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	maps.DeleteFunc(l.reserved, func(service federation.ServiceName, r reservation) bool {
-		return service == want.Service || now.After(r.until) || publishedPorts(view, service) >= r.ports
+		return service == want.Service || now.After(r.until)
 	})
 	taken := -publishedPorts(view, want.Service)
 	for service := range view.Exports {
 		taken += publishedPorts(view, service)
 	}
 	for service, r := range l.reserved {
-		taken += r.ports - publishedPorts(view, service)
+		taken += max(0, r.ports-publishedPorts(view, service))
 	}
 	if taken+asked > federation.MaxExportedPorts {
 		return fmt.Sprintf("a cluster exports at most %d service ports, other exports have %d, and this one asks for %d: export fewer ports", federation.MaxExportedPorts, taken, asked)
 	}
+	l.reserve(want.Service, reservation{asked, now.Add(reserveFor)})
+	return ""
+}
+
+// hold keeps the ports of a published export from newcomers while it is withdrawn.
+func (l *portLimit) hold(view *reconcile.View, service federation.ServiceName, now time.Time) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if ports := publishedPorts(view, service); ports > 0 {
+		l.reserve(service, reservation{ports, now.Add(holdFor)})
+	}
+}
+
+// reserve needs l.mu.
+func (l *portLimit) reserve(service federation.ServiceName, r reservation) {
 	if l.reserved == nil {
 		l.reserved = map[federation.ServiceName]reservation{}
 	}
-	l.reserved[want.Service] = reservation{asked, now.Add(reserveFor)}
-	return ""
+	l.reserved[service] = r
 }
 
 func publishedPorts(view *reconcile.View, service federation.ServiceName) int {

@@ -55,3 +55,15 @@ func TestExportsThatComeTogetherShareTheLimitOfPorts(t *testing.T) {
 		t.Errorf("ports that were never published stay taken: %s", why)
 	}
 }
+
+func TestAnExportKeepsItsPortsWhileItsServiceIsReplaced(t *testing.T) {
+	var limit portLimit
+	older, view, now := exportOf("older", 600), newFake().View(), time.Now()
+	view.Exports[older.Service] = []federation.Export{older}
+	limit.hold(view, older.Service, now)
+	delete(view.Exports, older.Service)
+	now = now.Add(time.Minute)
+	if newcomer, back := limit.grant(view, new(exportOf("newcomer", 600)), now), limit.grant(view, &older, now); newcomer == "" || back != "" {
+		t.Errorf("the newcomer got %q, and the older export %q", newcomer, back)
+	}
+}

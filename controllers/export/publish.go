@@ -181,6 +181,7 @@ func (c *Controller) retract(ctx context.Context, name federation.ServiceName, e
 	meta.RemoveStatusCondition(list, api.ConditionServiceSupported)
 	meta.RemoveStatusCondition(list, api.ConditionAccessEnforced)
 	view := c.engine.View()
+	c.ports.hold(view, name, c.now())
 	if err := c.unpublish(ctx, view, name); err != nil {
 		condition.False(list, ready, failed, "not withdrawn yet: "+unpublished(view, err), generation)
 		return ctrl.Result{RequeueAfter: finalizer.Retry}
