@@ -49,17 +49,18 @@ where it answers liveness probes over HTTP.`,
 				cfg = cfg.BuiltIn(name)
 				cfg.PeerHintsFile = os.Getenv("CAUSEWAY_STORE_PEER_HINTS")
 			}
-			deps := server.Deps{Log: log, Liveness: new(server.Liveness)}
 			if address := os.Getenv("CAUSEWAY_STORE_LIVENESS_ADDRESS"); address != "" {
 				listener, err := new(net.ListenConfig).Listen(cmd.Context(), "tcp", address)
 				if err != nil {
 					return fmt.Errorf("CAUSEWAY_STORE_LIVENESS_ADDRESS: %w", err)
 				}
-				probes := &http.Server{Handler: deps.Liveness, ReadTimeout: probeTimeout, WriteTimeout: probeTimeout}
+				// It does not ask etcd, which rightly waits without a quorum, and during a defragmentation.
+				alive := http.HandlerFunc(func(http.ResponseWriter, *http.Request) {})
+				probes := &http.Server{Handler: alive, ReadTimeout: probeTimeout, WriteTimeout: probeTimeout}
 				go probes.Serve(listener) //nolint:errcheck // without it the probe fails, which restarts the pod
 				defer func() { _ = probes.Close() }()
 			}
-			return server.RunReloading(cmd.Context(), cfg, deps)
+			return server.RunReloading(cmd.Context(), cfg, server.Deps{Log: log})
 		},
 	}
 	f := cmd.Flags()

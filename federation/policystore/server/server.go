@@ -1,7 +1,6 @@
 package server
 
 import (
-	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -167,17 +166,12 @@ func loopback(address string) bool {
 }
 
 // Deps are what the server needs from outside.
-type Deps struct {
-	Log *slog.Logger
-	// Liveness is told of the running member; it may be nil.
-	Liveness *Liveness
-}
+type Deps struct{ Log *slog.Logger }
 
 // Server is one etcd member.
 type Server struct {
 	cfg   Config
 	log   *slog.Logger
-	live  *Liveness
 	ready chan struct{} // Run closes it once clients are served
 }
 
@@ -187,7 +181,7 @@ func New(cfg Config, deps Deps) (*Server, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
 	}
-	s := &Server{cfg: cfg, log: deps.Log, live: cmp.Or(deps.Liveness, new(Liveness)), ready: make(chan struct{})}
+	s := &Server{cfg: cfg, log: deps.Log, ready: make(chan struct{})}
 	if s.log == nil {
 		s.log = slog.New(slog.DiscardHandler)
 	}
@@ -230,8 +224,6 @@ func (s *Server) Run(ctx context.Context) error {
 	if err := s.awaitReady(ctx, etcd); err != nil || ctx.Err() != nil {
 		return err
 	}
-	s.live.serving.Store(etcd.Server)
-	defer s.live.serving.Store(nil)
 	if s.cfg.Federation != "" {
 		defer s.keepReclaiming(ctx, etcd.Server)()
 	}
