@@ -139,7 +139,7 @@ func (c *cluster) wantFencesPaused(b *backup.Backup) {
 	c.Helper()
 	c.wantRestored()
 
-	c.Log("A sync brings a manifest without a counter, and the restore is repeated.")
+	c.Log("A sync ends the pause, and the restore is repeated.")
 	synced := &api.RoutingPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "open"}}
 	controllertest.Exists(c, c.kube, synced)
 	synced.Spec.Active.Paused = false
@@ -149,7 +149,7 @@ func (c *cluster) wantFencesPaused(b *backup.Backup) {
 
 	r, err := b.Restoration()
 	c.must(err)
-	for _, want := range []string{"promote default/stale --to CLUSTER   # was us-west\n", "default/open --to CLUSTER   # was us-east; it has no counter", "not restored: [default/superseded]"} {
+	for _, want := range []string{"promote default/stale --to CLUSTER   # was us-west\n", "default/open --to CLUSTER   # was us-east\n", "not restored: [default/superseded]"} {
 		if !strings.Contains(r.Advice(), want) {
 			c.Errorf("the advice lacks %q: %s", want, r.Advice())
 		}
@@ -198,7 +198,7 @@ func (c *cluster) wantRestored() {
 	paused := func(cluster federation.ClusterName, promotion uint32) federation.Active {
 		return federation.Active{Cluster: cluster, Lease: 10 * time.Second, Paused: true, Promotion: promotion}
 	}
-	if d := cmp.Diff(map[string]federation.Active{"open": paused("us-east", 0), "refused": paused("us-east", 1001), "stale": paused("us-west", 1002)}, got); d != "" {
+	if d := cmp.Diff(map[string]federation.Active{"open": paused("us-east", 1001), "refused": paused("us-east", 1001), "stale": paused("us-west", 1002)}, got); d != "" {
 		c.Error(d)
 	}
 }

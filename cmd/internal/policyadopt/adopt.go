@@ -6,7 +6,7 @@
 // Invariants:
 //  1. Adopt revokes a policy only once one with the same residency rule is in force in its place.
 //  2. A call can be interrupted and repeated.
-//  3. No revocation hands a service to a stale copy of its policy, or ends a fence that has a counter.
+//  3. No revocation hands a service to a stale copy of its policy, or ends a fence.
 package policyadopt
 
 import (
