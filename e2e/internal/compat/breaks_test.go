@@ -28,6 +28,7 @@ func deliberateBreaks() []deliberateBreak {
 		{"TestChartValues", `values\.issuerRef\.kind was`, "write `issuerRef.kind: ClusterIssuer`"},
 		{"TestChartValues", `values\.admin\.loopbackOnly was`, "set `admin.loopbackOnly=false`"},
 		{"TestCRDs", `\.spec\.issuerRef\.kind\b`, "write `issuerRef.kind: ClusterIssuer`"},
+		{"TestCRDs", `\.spec\.active\.promotion: default was <nil>, is 1$`, "Add `promotion: 1`"},
 		{"TestCommandJSON", tooOld, outdated},
 		{"TestCommandJSON", `\.members\[\]\.follows is gone$`, outdated},
 		{"TestAdminRoutes/operator", tooOld, outdated},
