@@ -86,10 +86,13 @@ func (a auditor) admitted(n federation.Admission, old []byte) {
 	}
 }
 
-// export leaves out changes of a headless service's pods, which come and go all day.
+// export leaves out changes of a headless service's pods, which come and go all day, and what the operator has found out about pods.
 func (a auditor) export(e federation.Export, old []byte) {
 	withoutPods := func(e federation.Export) []byte {
-		e.Pods = nil
+		if e.Pods = nil; e.Properties != nil {
+			e.Properties = new(*e.Properties)
+			e.Properties.Storage = ""
+		}
 		value, _ := schema.EncodeExport(e, nil) // no larger than what the store holds
 		return value
 	}
@@ -103,6 +106,9 @@ func (a auditor) export(e federation.Export, old []byte) {
 	}
 	if e.Fence.IsSet() {
 		words = append(words, e.Fence.String())
+	}
+	if e.IsStandby() {
+		words = append(words, "a standby")
 	}
 	if e.Headless {
 		words = append(words, "headless")
