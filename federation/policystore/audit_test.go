@@ -114,6 +114,12 @@ func TestEachChangeHasOneAuditRecordWhateverIsRepeated(t *testing.T) {
 	x.Pods = []federation.PodSet{{}}
 	publish()
 	a.want()
+	x.Properties = &federation.ServiceProperties{Standby: true}
+	publish()
+	a.want("a export applied ServiceExport/shop/cart Changed port 80/TCP; a standby; headless")
+	x.Properties = &federation.ServiceProperties{Standby: true, Storage: federation.StorageClaims}
+	publish()
+	a.want()
 
 	for range 2 {
 		a.must(a.DeleteExport(ctx, x.Service))
