@@ -1,6 +1,7 @@
 package mesh_test
 
 import (
+	"context"
 	"fmt"
 	"net/http"
 	"os"
@@ -126,8 +127,13 @@ func (s *scene) drainsUrgently(t *testing.T) {
 	}
 }
 
-// fence makes us-east the active cluster.
+// fence makes us-east the active cluster until the test ends.
 func (w *webService) fence(t *testing.T) {
+	t.Cleanup(func() {
+		_, err := w.world.Clusters["eu-west"].Kubectl(context.WithoutCancel(t.Context()), nil, "-n", w.namespace, "delete", "routingpolicy", w.name, "--ignore-not-found")
+		noError(t, err)
+		w.author().Await(t, "unfence "+w.id, "is lifted")
+	})
 	w.setPolicy(t, "active: {cluster: us-east, lease: 15s}, ")
 	w.kubectl(t, "eu-west", "-n", w.namespace, "wait", "routingpolicy", w.name, "--for=jsonpath={.status.active.phase}=Open", "--timeout=80s")
 }

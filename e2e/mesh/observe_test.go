@@ -133,7 +133,10 @@ func (s *scene) showsLease(t *testing.T, w *watch) {
 		s.kubectl(t, "eu-west", "-n", "shop", "wait", "routingpolicy/catalog", "--for=condition=Published")
 	}
 	setActive(`{"cluster":"us-east"}`)
-	defer setActive("null") // no drill may hit an active cluster
+	defer func() { // no drill may hit an active cluster
+		setActive("null")
+		s.author().Await(t, "unfence shop/catalog", "is lifted")
+	}()
 	eventually(t, dataLimit, func() string {
 		leased := w.over(t, `max by (observer, service) (causeway_gateway_lease_lapsed_state == 0)`)
 		if len(leased) != 1 || leased[0]["observer"] != "us-east" || leased[0]["service"] != "shop/catalog" {

@@ -79,7 +79,8 @@ func TestPostgres(t *testing.T) {
 		if late := d.overlap(); late > 0 {
 			t.Errorf("the old primary has acknowledged a write %s after the new one's first", late)
 		}
-		d.in("us-east").Fails(t, "promote shop/orders-db --to us-east", "belongs to eu-west")
+		d.kubectl(t, "us-east", "-n", "shop", "wait", "routingpolicy/orders-db", `--for=jsonpath={.status.conditions[?(@.type=="Accepted")].reason}=Superseded`)
+		d.in("us-east").Fails(t, "promote shop/orders-db --to us-east", "has a superseded RoutingPolicy")
 	})
 	t.Run("a sync of the first manifest opens nothing", func(t *testing.T) {
 		besideOthers(t)
