@@ -6,6 +6,7 @@ import (
 	"io"
 	"net/http"
 	"strconv"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -120,8 +121,8 @@ func TestWithDegradedMoveDeclaredReadsLeaveABrownoutThatWritesStayIn(t *testing.
 	log := &callLog{runs: map[string]int{}}
 	var ill atomic.Bool
 	var atHome atomic.Int64
-	home := log.pod(t, func(grpc.ServerStream) error {
-		if atHome.Add(1)%10 < 3 && ill.Load() {
+	home := log.pod(t, func(s grpc.ServerStream) error {
+		if method, _ := grpc.MethodFromServerStream(s); atHome.Add(1)%10 < 3 && ill.Load() && strings.HasSuffix(method, "/UnaryCall") {
 			return status.Error(codes.Internal, "no retry hides this")
 		}
 		return nil
