@@ -53,13 +53,15 @@ func (s *databaseStory) prepare(t *testing.T) {
 }
 
 // run starts a pod with a shell script, and waits until it runs. Its processes are no init, so the script can be frozen.
-func run(t *testing.T, cluster, name, script string) {
+// fields are further ones of its spec.
+func run(t *testing.T, cluster, name, script string, fields ...string) {
 	t.Helper()
 	shop(t).apply(cluster, fmt.Sprintf(`apiVersion: v1
 kind: Pod
 metadata: {name: %[1]s, labels: {app: %[1]s}}
 spec:
   shareProcessNamespace: true
+  %[4]s
   securityContext: {runAsUser: 65532}
   terminationGracePeriodSeconds: 1
   containers:
@@ -67,7 +69,7 @@ spec:
     image: patroni:bookworm
     command: [sh, -ec, %[2]q]
     env: [{name: PGPASSWORD, value: %[3]s}, {name: PGUSER, value: postgres}, {name: PGCONNECT_TIMEOUT, value: "2"}]
-`, name, "PATH=/usr/lib/postgresql/15/bin:/usr/bin:/bin\n"+strings.ReplaceAll(script, "$", "$$"), stateful.Password))
+`, name, "PATH=/usr/lib/postgresql/15/bin:/usr/bin:/bin\n"+strings.ReplaceAll(script, "$", "$$"), stateful.Password, strings.Join(fields, "\n  ")))
 	shop(t).kubectl(cluster, "wait", "pod/"+name, "--for=condition=Ready", "--timeout=120s", "--request-timeout=0")
 }
 
@@ -219,8 +221,11 @@ func (s *databaseStory) hangRedis(t *testing.T) {
 func (s *databaseStory) startMySQL(t *testing.T) {
 	mysqld := s.programs + "/mysqld --no-defaults --datadir=/tmp/data "
 	for _, cluster := range pair {
+		// MySQL looks up each client's name before it greets, and counts no errors of an address while that fails.
+		hosts := kubectl(t, cluster, system, "get", "pods", "--selector=app.kubernetes.io/name=causeway-gateway",
+			`--output=jsonpath={range .items[*]}{"{ip: "}{.status.podIP}{", hostnames: ["}{.metadata.name}{"]}, "}{end}`)
 		run(t, cluster, "mysql", mysqld+"--initialize-insecure; echo \"CREATE USER shop IDENTIFIED BY 'x';\" >/tmp/init.sql\n"+
-			"exec "+mysqld+"--init-file=/tmp/init.sql --mysqlx=OFF --performance-schema=OFF --max-connect-errors=10 --log-error-verbosity=3")
+			"exec "+mysqld+"--init-file=/tmp/init.sql --mysqlx=OFF --performance-schema=OFF --max-connect-errors=10 --log-error-verbosity=3", "hostAliases: ["+hosts+"]")
 	}
 	for _, cluster := range pair {
 		awaitLog(t, cluster, "mysql", "ready for connections", 1)
