@@ -217,7 +217,7 @@ func (a *aging) drain(t *testing.T, cluster string) {
 func (a *aging) toggleFence(t *testing.T, cluster string) {
 	if a.active["ledger"] != "" {
 		a.kubectl(t, agingAuthor, "-n", "shop", "delete", "routingpolicy", "ledger")
-		a.in(agingAuthor).Await(t, "unfence shop/ledger", "is lifted")
+		unfence(t, a.in(agingAuthor), "shop", "ledger")
 		delete(a.active, "ledger")
 		return
 	}

@@ -132,7 +132,7 @@ func (w *webService) fence(t *testing.T) {
 	t.Cleanup(func() {
 		_, err := w.world.Clusters["eu-west"].Kubectl(context.WithoutCancel(t.Context()), nil, "-n", w.namespace, "delete", "routingpolicy", w.name, "--ignore-not-found")
 		noError(t, err)
-		w.author().Await(t, "unfence "+w.id, "is lifted")
+		unfence(t, w.author(), w.namespace, w.name)
 	})
 	w.setPolicy(t, "active: {cluster: us-east, lease: 15s}, ")
 	w.kubectl(t, "eu-west", "-n", w.namespace, "wait", "routingpolicy", w.name, "--for=jsonpath={.status.active.phase}=Open", "--timeout=80s")

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/config"
+	"github.com/causeway-mesh/causeway/e2e/internal/story"
 	"github.com/causeway-mesh/causeway/e2e/observe"
 )
 
@@ -125,6 +126,13 @@ func (w *watch) watches(t *testing.T) {
 	t.Logf("%d queries of the dashboards have data", asked)
 }
 
+// unfence lifts a fence that its policy no longer has.
+func unfence(t *testing.T, author story.Ctl, namespace, service string) {
+	t.Helper()
+	author.Await(t, "status", namespace+"/Fence."+service)
+	author.Run(t, "unfence "+namespace+"/"+service, "is lifted")
+}
+
 // showsLease gives a service an active cluster, whose gateways alone must then report a lease.
 func (s *scene) showsLease(t *testing.T, w *watch) {
 	s.newCatalog(t)
@@ -135,7 +143,7 @@ func (s *scene) showsLease(t *testing.T, w *watch) {
 	setActive(`{"cluster":"us-east"}`)
 	defer func() { // no drill may hit an active cluster
 		setActive("null")
-		s.author().Await(t, "unfence shop/catalog", "is lifted")
+		unfence(t, s.author(), "shop", "catalog")
 	}()
 	eventually(t, dataLimit, func() string {
 		leased := w.over(t, `max by (observer, service) (causeway_gateway_lease_lapsed_state == 0)`)
