@@ -158,7 +158,7 @@ func (s *databaseStory) switchPair(t *testing.T) {
 			t.Errorf("check says in %s:\n%s", cluster, text)
 		}
 	}
-	losesNoRow(t, "db", func() { s.followGuide(t, "Switch to the standby") }, func() { s.followGuide(t, "Go back") })
+	losesNoRow(t, "db", func() { s.followGuide(t, "Switch to the standby", "Go back") })
 	for _, cluster := range pair {
 		shop(t).kubectl(cluster, "scale", "statefulset", "postgres", "--replicas=0")
 	}
