@@ -203,9 +203,7 @@ func count(addresses map[string]endpoint) reconcile.PortEndpoints {
 		slices.Sort(ready)
 		out.ByZone = byZone
 	}
-	if slices.Sort(out.Terminating); len(out.Ready) > 0 {
-		out.Terminating = nil
-	}
+	slices.Sort(out.Terminating)
 	for _, name := range slices.Sorted(maps.Keys(zones)) {
 		out.Zones = append(out.Zones, zones[name])
 	}

@@ -65,7 +65,7 @@ func exported(t *testing.T, change func(*corev1.ServiceSpec)) (*rig, *fake) {
 func plain(*corev1.ServiceSpec)          {}
 func withoutIP(spec *corev1.ServiceSpec) { spec.ClusterIP = corev1.ClusterIPNone }
 
-func TestTerminatingEndpointsServeOnlyWhileNoneIsReady(t *testing.T) {
+func TestTerminatingEndpointsAreListedWhileTheyServe(t *testing.T) {
 	r, f := exported(t, plain)
 	r.list(discoveryv1.AddressTypeIPv4, at("10.0.0.1", stillServes), at("10.0.0.2", servesNoMore), at("10.0.0.3", isNotReady))
 	r.reconcile()
@@ -74,7 +74,7 @@ func TestTerminatingEndpointsServeOnlyWhileNoneIsReady(t *testing.T) {
 	}
 	r.list(discoveryv1.AddressTypeIPv4, at("10.0.0.1", stillServes), at("10.0.0.3", isReady))
 	r.reconcile()
-	if d := cmp.Diff(reconcile.PortEndpoints{Ready: []string{"10.0.0.3:8080"}, Total: 1}, f.endpoints[r.name][80]); d != "" {
+	if d := cmp.Diff(reconcile.PortEndpoints{Ready: []string{"10.0.0.3:8080"}, Total: 1, Terminating: []string{"10.0.0.1:8080"}}, f.endpoints[r.name][80]); d != "" {
 		t.Error(d)
 	}
 }

@@ -18,6 +18,12 @@ func TestTerminatingEndpointsAreServedAndCountAsCapacityNotAsReady(t *testing.T)
 	if served, health := r.tables[len(r.tables)-1].Served[port], r.View().Own[port]; !slices.Equal(served.Endpoints, last) || health.Ready != 0 || health.Capacity != 3 {
 		t.Errorf("served is %+v, told is %+v", served, health)
 	}
+	next := []string{"10.0.1.3:8080"}
+	r.SetEndpoints(checkout, map[uint16]reconcile.PortEndpoints{80: {Ready: next, Total: 1, Terminating: last, Weight: 3}})
+	r.round()
+	if served, health := r.tables[len(r.tables)-1].Served[port], r.View().Own[port]; !slices.Equal(served.Endpoints, next) || !slices.Equal(served.Terminating, last) || health.Capacity != 3 {
+		t.Errorf("beside a ready endpoint, served is %+v, told is %+v", served, health)
+	}
 }
 
 func TestChangedServicesAreThoseWithOtherExportsOrAdvice(t *testing.T) {

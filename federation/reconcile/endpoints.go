@@ -11,7 +11,7 @@ import (
 type PortEndpoints struct {
 	Ready []string // "ip:port", sorted
 	Total int
-	// Terminating are, while none is ready, those that terminate but still serve; sorted.
+	// Terminating are those that terminate but still serve; sorted. Beside a ready one they get only their own sessions.
 	Terminating []string
 	// Pods are a headless service's endpoints, ready or not, by the pod's name.
 	Pods map[string]string
@@ -50,6 +50,9 @@ func (p PortEndpoints) serving() []string {
 // served is what each of so many gateways may send to them.
 func (p PortEndpoints) served(port federation.ServicePort, gateways int) table.Served {
 	out := table.Served{Port: port, Endpoints: p.serving(), Drained: p.Drained, ServiceAddress: p.ServiceAddress, Pods: p.Pods, ProxyProtocol: p.ProxyProtocol, Check: p.Check, PrimaryCheck: p.PrimaryCheck}
+	if len(p.Ready) > 0 && port.Protocol != federation.UDP {
+		out.Terminating = p.Terminating
+	}
 	if limit := uint64(len(out.Endpoints)) * uint64(p.Connections); limit > 0 {
 		n := uint64(max(1, gateways))
 		out.Limit = uint32(min((limit+n-1)/n, math.MaxUint32)) //nolint:gosec // bounded

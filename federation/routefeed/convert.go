@@ -120,7 +120,7 @@ func routeFromPB(r *pb.Route) (table.Route, error) {
 func servedToPB(s table.Served) *pb.Served {
 	return &pb.Served{Port: portToPB(s.Port), Endpoints: s.Endpoints, Drained: s.Drained, Residencies: servedRulesToPB(s),
 		ProxyProtocol: s.ProxyProtocol, Limit: s.Limit, Pods: s.Pods, Affinity: s.Affinity, Http: s.HTTP, Check: checkToPB(s.Check), PrimaryCheck: checkToPB(s.PrimaryCheck), Zones: zonesToPB(s.Zones),
-		Degraded: podPolicyToPB(s.Degraded), ServiceAddress: s.ServiceAddress}
+		Degraded: podPolicyToPB(s.Degraded), ServiceAddress: s.ServiceAddress, Terminating: s.Terminating}
 }
 
 func servedFromPB(s *pb.Served) (table.Served, error) {
@@ -128,7 +128,7 @@ func servedFromPB(s *pb.Served) (table.Served, error) {
 	residencies, fence := servedRulesFromPB(s.GetResidencies())
 	return table.Served{Port: port, Endpoints: s.GetEndpoints(), Drained: s.GetDrained(), Residencies: residencies, Fence: fence,
 		ProxyProtocol: s.GetProxyProtocol(), Limit: s.GetLimit(), Pods: s.GetPods(), Affinity: s.GetAffinity(), HTTP: s.GetHttp(), Check: checkFromPB(s.GetCheck()), PrimaryCheck: checkFromPB(s.GetPrimaryCheck()),
-		Zones: zonesFromPB(s.GetZones()), Degraded: podPolicyFromPB(s.GetDegraded()), ServiceAddress: s.GetServiceAddress()}, err
+		Zones: zonesFromPB(s.GetZones()), Degraded: podPolicyFromPB(s.GetDegraded()), ServiceAddress: s.GetServiceAddress(), Terminating: s.GetTerminating()}, err
 }
 
 func operatorsToPB(ops []table.Operator) []*pb.Operator {

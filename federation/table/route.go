@@ -153,6 +153,8 @@ type Served struct {
 	Endpoints []string
 	// Drained are further ready endpoints, in drained zones; sorted. They serve where those of Endpoints fail.
 	Drained []string `json:",omitempty"`
+	// Terminating are further endpoints that terminate but still serve; sorted. They get only the sessions that they already have.
+	Terminating []string `json:",omitempty"`
 	// ServiceAddress is the "ip:port" of the Service that has the pods; empty if that could lead anywhere else. See Table.Unattended.
 	ServiceAddress string `json:",omitempty"`
 	// Pods are the "ip:port" of a headless service's pods, ready or not, by the pod's name.
@@ -186,6 +188,6 @@ type Served struct {
 // Equal says whether two served ports differ in nothing.
 func (s Served) Equal(o Served) bool {
 	return s.Port == o.Port && s.ServiceAddress == o.ServiceAddress && s.Fence == o.Fence && s.Check == o.Check && s.PrimaryCheck == o.PrimaryCheck && s.Affinity == o.Affinity && s.HTTP == o.HTTP && s.ProxyProtocol == o.ProxyProtocol && s.Limit == o.Limit &&
-		slices.Equal(s.Endpoints, o.Endpoints) && slices.Equal(s.Drained, o.Drained) && maps.Equal(s.Pods, o.Pods) && SameResidencies(s.Residencies, o.Residencies) &&
+		slices.Equal(s.Endpoints, o.Endpoints) && slices.Equal(s.Drained, o.Drained) && slices.Equal(s.Terminating, o.Terminating) && maps.Equal(s.Pods, o.Pods) && SameResidencies(s.Residencies, o.Residencies) &&
 		slices.EqualFunc(s.Zones, o.Zones, ServedZone.equal) && s.Degraded.Equal(o.Degraded)
 }

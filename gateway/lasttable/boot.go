@@ -37,7 +37,7 @@ func (k *Keeper) recordBoot() error {
 // clusters' gateways stay, because those prove their identity.
 func forgetPods(t *table.Table) {
 	for port, served := range t.Served {
-		served.Endpoints, served.Drained, served.Pods, served.Zones = nil, nil, nil, nil
+		served.Endpoints, served.Drained, served.Terminating, served.Pods, served.Zones = nil, nil, nil, nil, nil
 		t.Served[port] = served
 	}
 	for service := range t.ServiceHealth {

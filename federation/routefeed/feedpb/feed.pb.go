@@ -4004,8 +4004,10 @@ type Served struct {
 	PrimaryCheck *HealthCheck `protobuf:"bytes,13,opt,name=primary_check,json=primaryCheck,proto3" json:"primary_check,omitempty"`
 	// "ip:port" of the Service that has the pods, for a gateway without an operator.
 	ServiceAddress string `protobuf:"bytes,14,opt,name=service_address,json=serviceAddress,proto3" json:"service_address,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// Further endpoints that terminate but still serve. They get only the sessions that they already have.
+	Terminating   []string `protobuf:"bytes,15,rep,name=terminating,proto3" json:"terminating,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Served) Reset() {
@@ -4134,6 +4136,13 @@ func (x *Served) GetServiceAddress() string {
 		return x.ServiceAddress
 	}
 	return ""
+}
+
+func (x *Served) GetTerminating() []string {
+	if x != nil {
+		return x.Terminating
+	}
+	return nil
 }
 
 // ServedZone is the endpoints in one zone; see table.ServedZone.
@@ -7581,7 +7590,7 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\vlast_resort\x18\x03 \x01(\bR\n" +
 	"lastResort\x12\x14\n" +
 	"\x05share\x18\x04 \x01(\rR\x05share\x12\x18\n" +
-	"\afailing\x18\x05 \x01(\bR\afailing\"\xc2\x05\n" +
+	"\afailing\x18\x05 \x01(\bR\afailing\"\xe4\x05\n" +
 	"\x06Served\x126\n" +
 	"\x04port\x18\x01 \x01(\v2\".causeway.routefeed.v1.ServicePortR\x04port\x12\x1c\n" +
 	"\tendpoints\x18\x02 \x03(\tR\tendpoints\x12B\n" +
@@ -7597,7 +7606,8 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\adrained\x18\v \x03(\tR\adrained\x12<\n" +
 	"\bdegraded\x18\f \x01(\v2 .causeway.routefeed.v1.PodPolicyR\bdegraded\x12G\n" +
 	"\rprimary_check\x18\r \x01(\v2\".causeway.routefeed.v1.HealthCheckR\fprimaryCheck\x12'\n" +
-	"\x0fservice_address\x18\x0e \x01(\tR\x0eserviceAddress\x1a7\n" +
+	"\x0fservice_address\x18\x0e \x01(\tR\x0eserviceAddress\x12 \n" +
+	"\vterminating\x18\x0f \x03(\tR\vterminating\x1a7\n" +
 	"\tPodsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"h\n" +
