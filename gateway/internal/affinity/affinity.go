@@ -9,6 +9,7 @@
 //  1. A cookie is only replaced by a request to the port that it was set for. One of the application is never replaced.
 //  2. A session keeps its cluster and its pod there while the routing table chooses that cluster, whichever one answers meanwhile.
 //  3. A response that gets a cookie is one that no shared cache may store.
+//  4. A request from another site, which may have come without the cookies, replaces them only if its pod sets one too.
 package affinity
 
 import (

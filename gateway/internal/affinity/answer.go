@@ -27,7 +27,7 @@ type Answer struct {
 	Route   *table.Route
 	// Method is the request's.
 	Method string
-	// Cluster has answered, from the pod with that ID; 0 is unknown.
+	// Cluster has answered, from the pod with that ID. With 0 the session keeps the pod that it has there.
 	Cluster federation.ClusterName
 	Pod     uint32
 	// Retried says that an earlier try has failed. That moves no session, because one failure may not last.
@@ -37,8 +37,8 @@ type Answer struct {
 
 // Changes returns the changes to a response's header that keep the session at its pod, or nil.
 func (a *Answer) Changes(status int, h httprule.Header) *httprule.HeaderChanges {
-	j, podCookies := a.Session.jar, values(h, "set-cookie")
-	cookies := a.cookies(a.isAppCookie(podCookies))
+	podCookies := values(h, "set-cookie")
+	cookies := a.cookies(podCookies)
 	if len(cookies) == 0 {
 		return nil
 	}
@@ -47,8 +47,7 @@ func (a *Answer) Changes(status int, h httprule.Header) *httprule.HeaderChanges 
 		return nil
 	}
 	for _, cookie := range cookies {
-		parts := append([]string{cookie, "Path=/", "HttpOnly"}, j.by.CookieAttributes()...)
-		changes.Add = append(changes.Add, httprule.Field{Name: "Set-Cookie", Value: strings.Join(parts, "; ")})
+		changes.Add = append(changes.Add, httprule.Field{Name: "Set-Cookie", Value: cookie})
 	}
 	return changes
 }
@@ -67,16 +66,29 @@ func (a *Answer) isAppCookie(podCookies []string) bool {
 	return known
 }
 
-// cookies returns name=value of each cookie that the client lacks.
-func (a *Answer) cookies(appCookie bool) (cookies []string) {
-	j, next := a.Session.jar, a.next()
+// setCookie returns the value of a Set-Cookie header.
+func setCookie(name, text string, by federation.HTTPSession) string {
+	return strings.Join(append([]string{name + "=" + text, "Path=/", "HttpOnly"}, by.CookieAttributes()...), "; ")
+}
+
+// cookies returns the Set-Cookie value of each cookie that the client lacks.
+func (a *Answer) cookies(podCookies []string) (cookies []string) {
+	j, next, appCookie := a.Session.jar, a.next(), a.isAppCookie(podCookies)
+	if lax := j.by; lax.SameSite == "Strict" && next != j.lax {
+		lax.SameSite = "Lax"
+		cookies = append(cookies, setCookie(j.portCookie()+laxSuffix, next.format(portLen), lax))
+	}
+	// Cookies that the browser has left out stay as they are, unless this pod may have begun a new login.
+	if j.mayLack(a.Method) && (len(podCookies) == 0 || j.lax.key != 0) {
+		return cookies
+	}
 	plain := j.plain()
 	if !appCookie && (a.Session.New && len(j.named) == 0 || plain.key != 0 && plain != next.plain()) {
-		cookies = append(cookies, j.by.Cookie+"="+next.format(plainLen))
+		cookies = append(cookies, setCookie(j.by.Cookie, next.format(plainLen), j.by))
 	}
-	plainIsEnough := j.own.key == 0 && !appCookie && j.session() == value{key: next.key, pins: next.pins}
+	plainIsEnough := j.ofPort().key == 0 && !appCookie && j.session() == value{key: next.key, pins: next.pins}
 	if next != j.own && !plainIsEnough {
-		cookies = append(cookies, j.by.Cookie+"-"+string(j.port)+"="+next.format(portLen))
+		cookies = append(cookies, setCookie(j.portCookie(), next.format(portLen), j.by))
 	}
 	return cookies
 }
@@ -84,8 +96,8 @@ func (a *Answer) cookies(appCookie bool) (cookies []string) {
 // next is what the port's cookie holds after the answer.
 func (a *Answer) next() value {
 	s := a.Session
-	v := value{s.Key, s.pins, s.jar.own.position}
-	if s.jar.own.key == 0 {
+	v := value{s.Key, s.pins, s.jar.ofPort().position}
+	if s.jar.ofPort().key == 0 {
 		v.position = uint8(len(s.jar.ports)) //nolint:gosec // at most maxCookies
 	}
 	if s.ByAddress || s.forwarded && a.Pod != 0 { // users behind one address must not count as one when their calls fail

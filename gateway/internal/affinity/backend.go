@@ -28,8 +28,8 @@ func Backend(t *table.Table, parent federation.ServicePort, rule *httprule.Rule,
 			continue
 		}
 		s := find(cmp.Or(t.Routes[b.Port].HTTP.Session, ofParent), b.Port, h)
-		if key = cmp.Or(key, s.Key); s.jar != nil && (s.jar.own.key != 0 || s.jar.plain().key != 0) {
-			positions[i] = int(s.jar.own.position)
+		if key = cmp.Or(key, s.Key); s.jar != nil && (s.jar.ofPort().key != 0 || s.jar.plain().key != 0) {
+			positions[i] = int(s.jar.ofPort().position)
 		}
 		first = min(first, positions[i])
 	}

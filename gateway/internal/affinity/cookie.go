@@ -1,9 +1,11 @@
 package affinity
 
 import (
+	"cmp"
 	"encoding/binary"
 	"encoding/hex"
 	"fmt"
+	"net/http"
 	"slices"
 	"strings"
 
@@ -21,7 +23,10 @@ import (
 //
 // The plain cookie has the policy's name, the key and the first pin. It is all that gateways of release 0.8.0 read, and they replace
 // any other format. It counts where a request lacks the port's cookie.
-const plainLen, portLen = 16, 25
+//
+// Under SameSite=Strict a browser sends neither with a link or a redirect from another site. A third cookie, with SameSite=Lax and
+// laxSuffix behind its name, then repeats the port's cookie. It is no credential, so it lets another site do nothing.
+const plainLen, portLen, laxSuffix = 16, 25, "-lax"
 
 // pin is a cluster's tag, and the ID of a pod there or 0. The zero value is none.
 type pin struct{ cluster, pod uint32 }
@@ -85,9 +90,11 @@ func (v value) setFor(port portID) bool { return v.key == keyFor(port, v.key) }
 type jar struct {
 	by   federation.HTTPSession
 	port portID
-	// own is the port's cookie. ports are those of which the request has a cookie.
-	own   value
-	ports []portID
+	// own is the port's cookie, and lax its copy. ports are those of which the request has a cookie.
+	own, lax value
+	ports    []portID
+	// crossSite says that the browser has sent the request on behalf of another site.
+	crossSite bool
 	// named are the values that have the policy's name.
 	named []string
 }
@@ -97,18 +104,31 @@ const maxCookies = 180
 
 // readJar does not use http.ParseCookie, which rejects a whole line for one malformed cookie of the application.
 func readJar(by federation.HTTPSession, port federation.ServicePort, h httprule.Header) *jar {
-	j := &jar{by: by, port: idOf(port)}
+	j := &jar{by: by, port: idOf(port), crossSite: slices.Contains(values(h, "sec-fetch-site"), "cross-site")}
 	for _, line := range values(h, "cookie") {
 		for cookie := range strings.SplitSeq(line, ";") {
 			name, text, _ := strings.Cut(strings.TrimSpace(cookie), "=")
 			if name == by.Cookie && len(j.named) < maxCookies {
 				j.named = append(j.named, text)
+			} else if base, isLax := strings.CutSuffix(name, laxSuffix); isLax && base == j.portCookie() {
+				j.lax = parse(text, portLen)
 			} else if dash := len(name) - portIDLen - 1; dash > 0 && name[dash] == '-' {
 				j.add(name[:dash], portID(name[dash+1:]), parse(text, portLen))
 			}
 		}
 	}
 	return j
+}
+
+// portCookie is the name of the port's cookie.
+func (j *jar) portCookie() string { return j.by.Cookie + "-" + string(j.port) }
+
+// ofPort is the value of the port's cookie, or else of its copy.
+func (j *jar) ofPort() value { return cmp.Or(j.own, j.lax) }
+
+// mayLack says whether the browser may have the port's cookie, and has left it out of a request with this method.
+func (j *jar) mayLack(method string) bool {
+	return j.crossSite && j.own.key == 0 && (j.by.SameSite == "Strict" || j.by.SameSite != "None" && method != http.MethodGet)
 }
 
 func (j *jar) add(name string, port portID, v value) {
@@ -151,8 +171,8 @@ func (j *jar) isGateways(text string) bool {
 
 // session returns the key and the pins of the request; the zero value if it has none.
 func (j *jar) session() value {
-	if j.own.key != 0 {
-		return j.own
+	if v := j.ofPort(); v.key != 0 {
+		return v
 	}
 	if v := j.plain(); v.key != 0 {
 		return v
