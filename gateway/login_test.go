@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -230,5 +231,59 @@ func TestTheCookieIsThatOfRelease080(t *testing.T) {
 		if again := s.get(t, old, "mail", "page"); again.loginPod != first.loginPod || len(again.gatewayCookies()) > 0 {
 			t.Errorf("the cookie of %s has led to %s, which has set %q", first.name, again.name, again.gatewayCookies())
 		}
+	}
+}
+
+func TestAPodThatStaysFrozenLosesItsUsers(t *testing.T) {
+	t.Parallel()
+	s, u := newLoginSite(t, siteConfig{session: routeCookie, local: true}), newSiteUser()
+	frozen := s.get(t, u, "mail", "page").loginPod
+	end := sync.OnceFunc(frozen.dropSYNs(t))
+	defer end()
+	began, substitute := time.Now(), s.get(t, u, "mail", "page")
+	for a := substitute; len(a.gatewayCookies()) == 0; a = s.get(t, u, "mail", "page") {
+		if a.loginPod != substitute.loginPod || time.Since(began) > time.Minute {
+			t.Fatalf("after %s, a detour has led to %s and then to %s", time.Since(began), substitute.name, a.name)
+		}
+	}
+	if took := time.Since(began); took < 5*time.Second {
+		t.Errorf("the user has lost its pod after %s", took)
+	}
+	end()
+	for range 10 {
+		if got := s.get(t, u, "mail", "page"); got.loginPod != substitute.loginPod {
+			t.Fatalf("the user has gone from %s to %s", substitute.name, got.name)
+		}
+	}
+}
+
+func TestARequestFromAnotherSiteKeepsTheUsersPod(t *testing.T) {
+	t.Parallel()
+	s := newLoginSite(t, siteConfig{session: federation.HTTPSession{Cookie: "route", SameSite: "Strict"}})
+	// fromAnotherSite is a browser that sends the cookies of some Set-Cookie lines.
+	fromAnotherSite := func(lines ...string) *siteUser {
+		u := &siteUser{header: http.Header{"Sec-Fetch-Site": {"cross-site"}}}
+		for _, line := range lines {
+			cookie, _, _ := strings.Cut(line, ";")
+			u.header.Add("Cookie", cookie)
+		}
+		return u
+	}
+	isStrict := func(line string) bool { return strings.HasSuffix(line, "SameSite=Strict") }
+	for range 12 {
+		first := s.get(t, newSiteUser(), "mail", "page")
+		lax := slices.DeleteFunc(first.gatewayCookies(), isStrict)
+		if len(lax) != 1 || !strings.HasSuffix(lax[0], "SameSite=Lax") {
+			t.Fatalf("the first response has the cookies %q", first.gatewayCookies())
+		}
+		if a := s.get(t, fromAnotherSite(lax...), "mail", "login"); a.loginPod != first.loginPod || len(a.gatewayCookies()) > 0 {
+			t.Errorf("a user of %s has followed a link to %s, which has set %q", first.name, a.name, a.gatewayCookies())
+		}
+	}
+	if set := s.get(t, fromAnotherSite(), "mail", "page").gatewayCookies(); slices.ContainsFunc(set, isStrict) {
+		t.Errorf("a request that may have left the cookies at home has got %q", set)
+	}
+	if set := s.get(t, fromAnotherSite(), "mail", "login").gatewayCookies(); len(set) != 3 {
+		t.Errorf("a new login has got the cookies %q", set)
 	}
 }

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 var withBrowser = flag.Bool("browser", false, "run the test that needs chromium and nginx")
@@ -224,4 +225,21 @@ func TestALoginSurvivesInABrowserBehindACache(t *testing.T) {
 	b.open("portal")
 	b.run("leaving = true; const frame = document.createElement('iframe'); frame.src = %s; document.body.append(frame)", b.url("framed", "/control/page"))
 	b.stays("a frame", "cart", b.logIn("cart"))
+
+	s.changeRoutes(t, func(r *table.Route) { r.HTTP.Session = federation.HTTPSession{Cookie: "route", SameSite: "Strict"} })
+	arrive := func(method, page string) {
+		b.open("identity-provider")
+		b.run(`leaving = true; const form = document.createElement('form'); form.method = '%s'; form.action = %s; document.body.append(form); form.submit()`,
+			method, b.url("strict", "/cart/"+page))
+	}
+	b.open("strict")
+	pod = b.logIn("cart")
+	for range 4 {
+		arrive("GET", "redirect")
+		b.stays("Strict, and a link", "cart", pod)
+		arrive("GET", "callback")
+		b.stays("Strict, and a login redirect", "cart", pod)
+		arrive("POST", "redirect")
+		b.stays("Strict, and a cross-site POST", "cart", pod)
+	}
 }

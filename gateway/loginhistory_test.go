@@ -1,21 +1,25 @@
 package gateway_test
 
 import (
+	"context"
 	"flag"
 	"maps"
 	"math/rand/v2"
 	"net/http"
 	"slices"
 	"strconv"
+	"sync"
+	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
 )
 
 var loginHistories = flag.Int("login-histories", 4, "how many histories of users with cookies are generated")
 
-// history plays events on a site, and checks each answer against the property: in each cluster, a user changes pods only if its pod
-// ends or its backend loses its weight, and it returns to the cluster that the table chooses.
+// history plays events on a site, and checks each answer against the property: in each cluster, a user changes pods for good only if
+// its pod ends or its backend loses its weight, and it returns to the cluster that the table chooses.
 type history struct {
 	t     *testing.T
 	site  *loginSite
@@ -78,6 +82,8 @@ func (h *history) visit(u *historyUser, app, page string) *loginPod {
 	at := placeOfUser{a.service, a.cluster}
 	switch was := u.pods[at]; {
 	case a.header.Get("Repeated") != "": // a retry avoids the pod whose answer has not come
+	case a.ended.Load(), a.terminating.Load() && was != a.loginPod:
+		h.t.Fatalf("%s is stopping, and has got a user", a.name)
 	case was != nil && was != a.loginPod && !was.ended.Load():
 		h.t.Fatalf("a user has gone from %s to %s", was.name, a.name)
 	default:
@@ -123,6 +129,67 @@ func (h *history) endPod() {
 		anyOf(h, pods...).ended.Store(true)
 		h.site.publishPods(h.t, service, h.chosen)
 	}
+}
+
+// mailPod is the pod that one of the users has for /mail.
+func (h *history) mailPod() *loginPod {
+	for u := anyOf(h, h.users...); ; {
+		if p := h.visit(u, "mail", "page"); p.cluster == h.chosen && u.pods[placeOfUser{"mail", h.chosen}] == p {
+			return p
+		}
+	}
+}
+
+// terminatePod has a pod serve through a preStop hook, while users browse and new ones arrive.
+func (h *history) terminatePod() {
+	p := h.mailPod()
+	h.site.addPods(h.t, "mail", h.chosen, 1)
+	p.terminating.Store(true)
+	h.site.publishPods(h.t, "mail", h.chosen)
+	for _, page := range []string{"page", "socket", "login"} {
+		h.arrive("mail", page)
+		for _, u := range h.users {
+			h.visit(u, "mail", page)
+		}
+	}
+	p.ended.Store(true)
+	h.site.publishPods(h.t, "mail", h.chosen)
+}
+
+// disturb gives a pod a fault that lasts for some time, while all users and a client without cookies keep calling. If the
+// fault is over within wait, no user may have been sent to another pod of the cluster.
+func (h *history) disturb(fault podFault, lasts, wait time.Duration) {
+	h.visitAll(h.chosen)
+	p := h.mailPod()
+	ctx, cancel := context.WithTimeout(h.t.Context(), lasts)
+	defer cancel()
+	var callers sync.WaitGroup
+	var detours atomic.Int32
+	began, end := time.Now(), fault(p, h.t)
+	for i, u := range append(slices.Clone(h.users), &historyUser{siteUser: &siteUser{header: http.Header{}}}) {
+		callers.Go(func() {
+			for own := u.pods[placeOfUser{"mail", h.chosen}]; ctx.Err() == nil; linger(ctx, 50*time.Millisecond) {
+				a := h.site.get(h.t, u.siteUser, "mail", []string{"page", "page", "socket"}[i%3])
+				if own != nil && a.loginPod != own && a.cluster == h.chosen && a.header.Get("Repeated") == "" {
+					detours.Add(1)
+				}
+			}
+		})
+	}
+	<-ctx.Done()
+	end()
+	callers.Wait()
+	if took := time.Since(began); took < wait && detours.Load() > 0 {
+		h.t.Errorf("%d calls have not waited for %s, whose fault was over after %s", detours.Load(), p.name, took)
+	}
+}
+
+// podFaults are the events in which a pod fails for less than the 5 s after which it would lose its users.
+var podFaults = map[string]func(*history){
+	"a pod pauses":              func(h *history) { h.disturb((*loginPod).pause, 2*time.Second, 4*time.Second) },
+	"a few SYNs are dropped":    func(h *history) { h.disturb((*loginPod).dropSYNs, 200*time.Millisecond, 600*time.Millisecond) },
+	"SYNs are dropped for long": func(h *history) { h.disturb((*loginPod).dropSYNs, 1500*time.Millisecond, 0) },
+	"an accept queue is full":   func(h *history) { h.disturb((*loginPod).fillAcceptQueue, 1500*time.Millisecond, 0) },
 }
 
 func (h *history) failOneUser() {
@@ -172,7 +239,13 @@ func (h *history) events() map[string]func() {
 				h.visit(u, anyOf(h, siteApps...), anyOf(h, pages...))
 			}
 		},
-		"a pod ends":      h.endPod,
+		"a pod ends":       h.endPod,
+		"a pod terminates": h.terminatePod,
+		"a pod has a fault": func() {
+			name := anyOf(h, slices.Sorted(maps.Keys(podFaults))...)
+			h.t.Log(name)
+			podFaults[name](h)
+		},
 		"one user fails":  h.failOneUser,
 		"a link stalls":   h.stall,
 		"the share moves": h.moveShare,
@@ -236,6 +309,11 @@ func TestAUserKeepsItsPodOnAnOrdinaryDay(t *testing.T) {
 		"a WebSocket first":           {siteConfig{session: route}, []string{"mail"}, "socket", (*history).scaleUp},
 		"a local WebSocket first":     {siteConfig{session: route, local: true}, []string{"mail"}, "socket", (*history).scaleUp},
 		"a WebSocket, with ClientIP":  {siteConfig{session: route, clientIP: true}, []string{"mail"}, "socket", (*history).scaleUp},
+		"a pod terminates":            {siteConfig{session: route}, []string{"mail"}, "page", (*history).terminatePod},
+		"a pod pauses":                {siteConfig{session: route}, []string{"mail"}, "page", podFaults["a pod pauses"]},
+		"a few SYNs are dropped":      {siteConfig{session: route, mayStall: true}, []string{"mail"}, "page", podFaults["a few SYNs are dropped"]},
+		"SYNs are dropped for long":   {siteConfig{session: route, local: true}, []string{"mail"}, "page", podFaults["SYNs are dropped for long"]},
+		"an accept queue is full":     {siteConfig{session: route}, []string{"mail"}, "page", podFaults["an accept queue is full"]},
 		"a public answer comes first": {siteConfig{session: route}, []string{"mail"}, "static", (*history).scaleUp},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -22,6 +22,8 @@ import (
 	"testing"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/httprule"
 	"github.com/causeway-mesh/causeway/federation/identity/identitytest"
@@ -41,10 +43,75 @@ type loginPod struct {
 	name, address, service string
 	cluster                federation.ClusterName
 	site                   *loginSite
-	sick, ended            atomic.Bool
+	// A pod that is terminating serves on, and is listed as such until it has ended.
+	sick, terminating, ended atomic.Bool
+	server                   *httptest.Server
+	// frozen is locked while the pod neither accepts nor answers.
+	frozen sync.RWMutex
+}
+
+// pausableListener is a pod's listener.
+type pausableListener struct {
+	*net.TCPListener
+	pod *loginPod
+}
+
+func (l pausableListener) Accept() (net.Conn, error) {
+	c, err := l.TCPListener.Accept()
+	l.pod.awaitThaw()
+	return c, err
+}
+
+func (p *loginPod) awaitThaw() {
+	p.frozen.RLock()
+	defer p.frozen.RUnlock()
+}
+
+// control calls f with the descriptor of the pod's listener.
+func (p *loginPod) control(t *testing.T, f func(fd int) error) {
+	t.Helper()
+	raw, err := p.server.Listener.(pausableListener).SyscallConn()
+	if err == nil {
+		_ = raw.Control(func(fd uintptr) { err = f(int(fd)) })
+	}
+	if err != nil {
+		t.Error(err)
+	}
+}
+
+// A podFault begins a fault of a pod, and returns what ends it.
+type podFault func(*loginPod, *testing.T) (end func())
+
+// pause stops the pod as a garbage collection does. Its kernel goes on accepting connections.
+func (p *loginPod) pause(*testing.T) (end func()) {
+	p.frozen.Lock()
+	return p.frozen.Unlock
+}
+
+// dropSYNs leaves the gateways without a connection to the pod, and loses their attempts at a new one.
+func (p *loginPod) dropSYNs(t *testing.T) (end func()) {
+	p.control(t, func(fd int) error {
+		return unix.SetsockoptSockFprog(fd, unix.SOL_SOCKET, unix.SO_ATTACH_FILTER, &unix.SockFprog{Len: 1, Filter: &unix.SockFilter{Code: unix.BPF_RET}})
+	})
+	p.server.CloseClientConnections()
+	return func() {
+		p.control(t, func(fd int) error { return unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_DETACH_FILTER, 0) })
+	}
+}
+
+// fillAcceptQueue pauses a pod whose accept queue holds one connection.
+func (p *loginPod) fillAcceptQueue(t *testing.T) (end func()) {
+	p.control(t, func(fd int) error { return unix.Listen(fd, 0) })
+	p.server.CloseClientConnections()
+	thaw := p.pause(t)
+	return func() {
+		p.control(t, func(fd int) error { return unix.Listen(fd, unix.SOMAXCONN) })
+		thaw()
+	}
 }
 
 func (p *loginPod) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	p.awaitThaw()
 	w.Header().Set("Pod", p.name)
 	if _, again := p.site.requests.LoadOrStore(r.Header.Get("Request"), true); again {
 		w.Header().Set("Repeated", "true")
@@ -59,10 +126,13 @@ func (p *loginPod) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		w.WriteHeader(http.StatusInternalServerError)
 	case err == nil:
 		w.WriteHeader(status)
-	case last == "login":
+	case last == "login", last == "callback":
 		id := hex.EncodeToString([]byte(rand.Text()[:16]))
 		p.site.logins.Store(id, p)
 		w.Header().Set("Set-Cookie", appCookie+"="+id+"; Path=/"+p.site.appAttributes)
+		if last == "callback" {
+			http.Redirect(w, r, "/control/page", http.StatusSeeOther)
+		}
 	case last == "redirect":
 		http.Redirect(w, r, "/control/page", http.StatusSeeOther)
 	case last == "static":
@@ -192,15 +262,19 @@ func (s *loginSite) addPods(t *testing.T, service string, cluster federation.Clu
 	t.Helper()
 	for range n {
 		p := &loginPod{name: fmt.Sprintf("%s/%s-%d", cluster, service, len(s.pods)), service: service, cluster: cluster, site: s}
-		server := httptest.NewServer(p)
-		t.Cleanup(server.Close)
-		p.address, s.pods = server.Listener.Addr().String(), append(s.pods, p)
+		p.server = httptest.NewUnstartedServer(p)
+		p.server.Listener = pausableListener{p.server.Listener.(*net.TCPListener), p}
+		p.server.Start()
+		t.Cleanup(p.server.Close)
+		p.address, s.pods = p.server.Listener.Addr().String(), append(s.pods, p)
 	}
 	s.publishPods(t, service, cluster)
 }
 
 func (s *loginSite) readyPods(service string, cluster federation.ClusterName) []*loginPod {
-	return slices.DeleteFunc(slices.Clone(s.pods), func(p *loginPod) bool { return p.service != service || p.cluster != cluster || p.ended.Load() })
+	return slices.DeleteFunc(slices.Clone(s.pods), func(p *loginPod) bool {
+		return p.service != service || p.cluster != cluster || p.terminating.Load() || p.ended.Load()
+	})
 }
 
 func (s *loginSite) publishPods(t *testing.T, service string, cluster federation.ClusterName) {
@@ -209,7 +283,13 @@ func (s *loginSite) publishPods(t *testing.T, service string, cluster federation
 	for _, p := range s.readyPods(service, cluster) {
 		served.Endpoints = append(served.Endpoints, p.address)
 	}
+	for _, p := range s.pods {
+		if p.service == service && p.cluster == cluster && p.terminating.Load() && !p.ended.Load() {
+			served.Terminating = append(served.Terminating, p.address)
+		}
+	}
 	slices.Sort(served.Endpoints)
+	slices.Sort(served.Terminating)
 	s.exporters[cluster].publish(t, func(x *table.Table) { x.Served[served.Port] = served })
 }
 

@@ -22,19 +22,27 @@ const fallbackTime = 5 * Quick
 // the others in the client's own order.
 func (w Wait) dialSticky(ctx context.Context, endpoints []string, r Request) (*socket.Conn, error) {
 	order := rank(endpoints, rendezvous.Client{Cluster: r.Cluster, Addr: r.Client})
-	left := min(AffinityTimeout, max(r.Budget/2, r.Budget-fallbackTime))
+	if c, over, err := w.DialOwn(ctx, order[0], r.Budget); err == nil || over {
+		return c, err
+	}
+	return w.dial(ctx, order, 1)
+}
+
+// DialOwn dials a client's own endpoint until it refuses or AffinityTimeout is over. It leaves a part of the
+// caller's budget to the other endpoints. over says that w.Over has ended the wait.
+func (w Wait) DialOwn(ctx context.Context, address string, budget time.Duration) (c *socket.Conn, over bool, err error) {
+	left, err := min(AffinityTimeout, max(budget/2, budget-fallbackTime)), ErrNone
 	for timeout := Quick; left > 0; timeout *= 2 { // each try sends a new SYN, long before the kernel would
 		timeout = min(timeout, left)
 		left -= timeout
-		c, err := w.try(ctx, order[0], timeout)
-		if err == nil || w.Over(err) {
-			return c, err
+		if c, err = w.try(ctx, address, timeout); err == nil {
+			break
 		}
-		if !timedOut(err) {
+		if over = w.Over(err); over || !timedOut(err) {
 			break
 		}
 	}
-	return w.dial(ctx, order, 1)
+	return c, over, err
 }
 
 // rank orders "ip:port" endpoints for one client, its own first. The IP decides before the port,

@@ -55,6 +55,8 @@ type Choice struct {
 	Pod uint32
 	// Another says that a retry would find another pod that is neither avoided nor degraded.
 	Another bool
+	// Detour says that the request's session keeps its own pod, which is another one.
+	Detour bool
 }
 
 // Want describes a request that needs a pod.
@@ -111,7 +113,7 @@ func (p *Pods) Open(ctx context.Context, port federation.ServicePort, want Want)
 		x.pick.Done()
 		return nil, err
 	}
-	x.Choice = Choice{Pod: x.pick.Pod.ID, Another: x.pick.Another}
+	x.Choice = Choice{Pod: x.pick.Pod.ID, Another: x.pick.Another, Detour: x.pick.Detour()}
 	return x, nil
 }
 

@@ -21,8 +21,10 @@ const (
 	endFlag      = 0x80
 	// maxRecord bounds what is not data. A header list's lengths take less than HPACK counts for them.
 	maxRecord = maxResponseHead
-	// podRecordSize is the least payload of a recordPod: four bytes for Choice.Pod, and one for Choice.Another.
+	// podRecordSize is the least payload of a recordPod: four bytes for Choice.Pod, and one for the flags.
 	podRecordSize = 5
+	// The flags of a recordPod.
+	anotherFlag, detourFlag = 1, 2
 )
 
 type recordKind uint8
@@ -79,6 +81,11 @@ func appendFields(b []byte, fields h2.Fields) []byte {
 		b = append(append(b, f.Name...), f.Value...)
 	}
 	return b
+}
+
+// append appends the first podRecordSize bytes of a recordPod.
+func (c Choice) append(b []byte) []byte {
+	return append(binary.BigEndian.AppendUint32(b, c.Pod), flag(c.Another)*anotherFlag|flag(c.Detour)*detourFlag)
 }
 
 func flag(set bool) byte {
@@ -295,7 +302,7 @@ func (r *recordReader) decode(p *Part, kind recordKind, payload []byte, end bool
 	case recordTrailer:
 		p.Trailer, err = parseFields(payload)
 	case recordPod:
-		r.pod = Choice{Pod: binary.BigEndian.Uint32(payload), Another: payload[4] != 0}
+		r.pod = Choice{Pod: binary.BigEndian.Uint32(payload), Another: payload[4]&anotherFlag != 0, Detour: payload[4]&detourFlag != 0}
 		r.timing, r.note = parseTiming(payload[podRecordSize:]), parseNote(payload[podRecordSize:])
 	case recordFailure:
 		return parseFailure(payload)

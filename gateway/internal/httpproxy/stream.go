@@ -2,7 +2,6 @@ package httpproxy
 
 import (
 	"context"
-	"encoding/binary"
 	"errors"
 	"io"
 	"time"
@@ -114,7 +113,7 @@ func (c *streamClient) send(to io.Writer, build func([]byte) []byte) error {
 	_, err := writeJoined(to, func(b []byte) []byte {
 		if !c.told {
 			b = appendRecord(b, recordPod, false, func(b []byte) []byte {
-				return c.pod.Note().append(c.timing.append(append(binary.BigEndian.AppendUint32(b, c.pod.Choice.Pod), flag(c.pod.Choice.Another))))
+				return c.pod.Note().append(c.timing.append(c.pod.Choice.append(b)))
 			})
 			c.told = true
 		}

@@ -17,7 +17,7 @@ const groupPatience = 4 * endpoint.Quick
 
 // Connect picks a pod for a plain TCP connection, dials it, and judges it by what becomes of the connection.
 func (w *Watch) Connect(ctx context.Context, served table.Served, r endpoint.Request, wait endpoint.Wait) (*socket.Conn, error) {
-	if r.Pod != "" || len(served.Endpoints) < 2 && len(served.Drained) == 0 {
+	if r.Pod != "" || len(served.Endpoints) < 2 && len(served.Drained)+len(served.Terminating) == 0 {
 		return endpoint.Connect(ctx, served, r, wait)
 	}
 	p, err := w.Pick(&served, r, nil)
@@ -48,7 +48,12 @@ func (p *Pick) Dial(ctx context.Context, r endpoint.Request, avoid []uint32, wai
 		return ended
 	}
 	quick := endpoint.Wait{Patience: min(wait.Patience, endpoint.Quick), Gone: wait.Gone, Over: wait.Over}
-	if err = endpoint.ErrNone; !sticky {
+	switch err = endpoint.ErrNone; {
+	case p.session != 0:
+		if c, _, err = wait.DialOwn(ctx, p.Pod.Address, r.Budget); err != nil && !ended {
+			c, err = endpoint.DialInOrder(ctx, p.substitute(avoid), quick)
+		}
+	case !sticky:
 		c, err = endpoint.DialInOrder(ctx, []string{p.Pod.Address}, quick)
 	}
 	if err != nil && !ended {
@@ -86,6 +91,7 @@ func (p *Pick) Dial(ctx context.Context, r endpoint.Request, avoid []uint32, wai
 		p.call.End(time.Since(epoch), degraded.Refused)
 		if p.Pod.load--; p.Pod.failures != nil {
 			p.Pod.failures.general = true // no user makes a pod refuse connections
+			p.Pod.failures.fail(time.Since(epoch), false)
 		}
 		p.Pod = s.find(c.Remote())
 		p.begin(time.Since(epoch))

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation/degraded"
+	"github.com/causeway-mesh/causeway/federation/table"
 	"github.com/causeway-mesh/causeway/gateway/endpoint"
 )
 
@@ -15,7 +16,7 @@ func serviceOf(pods int) *service {
 	for i := range endpoints {
 		endpoints[i] = fmt.Sprintf("10.0.0.%d:80", i)
 	}
-	s.update(endpoints, nil)
+	s.update(&table.Served{Endpoints: endpoints})
 	s.regroup()
 	return s
 }

@@ -12,6 +12,8 @@ const (
 	fewFailures, maxFailures = 5, 16
 	// deadAfter is how many sessions must fail, with no call served in between, to show that a pod fails everybody.
 	deadAfter = 3
+	// outageGap is how long a pod must have gone without a failure for the next one to begin a new outage.
+	outageGap = time.Minute
 )
 
 // failures are the latest failed calls of a pod that has sessions. They tell a sick pod from one that is degraded because of a
@@ -22,7 +24,31 @@ type failures struct {
 	run int
 	// general says that the pod has been found to fail everybody. That holds until it is trusted again.
 	general bool
+	// The pod has failed from since to until, and has answered no call in between. Both are 0 while it answers.
+	since, until time.Duration
+	// errors says that the latest failure was an error, and not a connection or an answer that did not come.
+	errors bool
 }
+
+// fail enters a failed call or dial.
+func (f *failures) fail(now time.Duration, isError bool) {
+	f.errors = isError
+	f.extend(now)
+}
+
+// extend notes that the pod fails at present.
+func (f *failures) extend(now time.Duration) {
+	if f.until == 0 || now-f.until > outageGap {
+		f.since = now
+	}
+	f.until = now
+}
+
+// lasts says whether the pod has failed for so long that its sessions leave it for good. f may be nil.
+func (f *failures) lasts() bool { return f != nil && f.until-f.since >= affinityProbeTimeout }
+
+// paused says whether all that speaks against the pod is a short silence.
+func (f *failures) paused() bool { return !f.errors && !f.lasts() }
 
 type failure struct {
 	at      time.Duration
@@ -95,7 +121,9 @@ func (p *Pick) noteOutcome(now time.Duration, o degraded.Outcome) {
 	case o == degraded.Failed, o == degraded.Abandoned, o == degraded.Dropped, o == degraded.Throttled:
 		p.failed, p.served = true, false
 		f.add(now, p.session)
-	case o == degraded.Served, o == degraded.Redirected:
-		p.served = true // a gRPC status may yet undo that
+		f.fail(now, o != degraded.Abandoned)
+	case o != degraded.Void && o != degraded.Canceled && o != degraded.Declined: // an answer
+		f.since, f.until = 0, 0
+		p.served = p.served || o == degraded.Served || o == degraded.Redirected // a gRPC status may yet undo that
 	}
 }

@@ -59,3 +59,21 @@ func TestAPodThatHasFailedEverybodyStaysEjectedThroughOneUsersTrials(t *testing.
 		t.Error("the finding has outlasted the ejection")
 	}
 }
+
+func TestASessionWaitsForAnEjectedPodThatHasOnlyPaused(t *testing.T) {
+	t.Parallel()
+	var f failures
+	f.fail(time.Second, false)
+	if f.fail(3*time.Second, false); !f.paused() {
+		t.Error("a silence of 2 s is no pause")
+	}
+	if f.fail(2*outageGap, false); !f.paused() {
+		t.Error("two pauses count as one long outage")
+	}
+	if f.fail(2*outageGap+time.Second, true); f.paused() || f.lasts() {
+		t.Error("errors lead to no detour")
+	}
+	if f.extend(2*outageGap + affinityProbeTimeout); !f.lasts() {
+		t.Error("the pod keeps its sessions")
+	}
+}

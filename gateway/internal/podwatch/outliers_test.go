@@ -12,7 +12,7 @@ import (
 // outliersAfter gives each of three pods eight calls, which end as call says.
 func outliersAfter(call func(pod int) degraded.Ended) []table.Outlier {
 	s, now := newService(), time.Minute
-	s.update([]string{"10.0.0.1:80", "10.0.0.2:80", "10.0.0.3:80"}, nil)
+	s.update(&table.Served{Endpoints: []string{"10.0.0.1:80", "10.0.0.2:80", "10.0.0.3:80"}})
 	for range latestCalls {
 		for i, p := range s.pods {
 			c := call(i)

@@ -30,7 +30,11 @@ type Pick struct {
 	plain, unreached bool
 	// served and failed are what the pod's failures have been told of the call.
 	served, failed bool
-	session        uint64
+	// session is the key of the call's session, and pinned the pod that its cookie names, if the table has that.
+	session uint64
+	pinned  *Pod
+	// probeTimeout is how long the pod has to react, should this call make it suspect.
+	probeTimeout time.Duration
 }
 
 // SetZone says where this gateway is; empty is unknown.
@@ -45,7 +49,14 @@ func (w *Watch) Pick(served *table.Served, r endpoint.Request, avoid []uint32) (
 func (w *Watch) pickAt(now time.Duration, served *table.Served, r endpoint.Request, avoid []uint32) (Pick, error) {
 	s := w.lock(served, now)
 	defer s.mu.Unlock()
-	p := Pick{Outliers: s.outliers, watch: w, service: s, affinity: served.Affinity && r.Session == 0, alone: len(s.pods) < 2, session: r.Session}
+	p := Pick{Outliers: s.outliers, watch: w, service: s, affinity: served.Affinity && r.Session == 0, alone: len(s.byAddress) < 2,
+		session: r.Session, probeTimeout: probeTimeout}
+	if r.Session != 0 {
+		s.sessionsUntil = now + forgetAfter
+	}
+	if served.Affinity || now < s.sessionsUntil {
+		p.probeTimeout = affinityProbeTimeout
+	}
 	switch {
 	case r.Pod != "":
 		order, err := endpoint.Order(*served, r)
@@ -56,7 +67,8 @@ func (w *Watch) pickAt(now time.Duration, served *table.Served, r endpoint.Reque
 	case len(s.pods) == 0:
 		return Pick{}, endpoint.ErrNone
 	case r.Session != 0:
-		p.Pod, p.Another = s.pickForSession(r, avoid, now)
+		p.pinned = s.withID(r.SessionPod)
+		p.Pod, p.Another = s.pickForSession(r.Session, p.pinned, avoid, now)
 	case served.Affinity && r.Client.IsValid():
 		p.Pod = s.pickSticky(r, now)
 	default:

@@ -49,12 +49,19 @@ type service struct {
 	instance string
 	usedAt   time.Duration // guarded by the Watch's lock
 
-	mu                 sync.Mutex
-	group              *degraded.Group
-	endpoints, drained []string // as the table has them
-	pods               []*Pod   // in the same order
-	byAddress          map[netip.AddrPort]*Pod
-	byID               map[uint32]*Pod // filled on demand
+	mu    sync.Mutex
+	group *degraded.Group
+	// endpoints, drained and terminating are as the table has them. pods are those of the first two, in the same order.
+	endpoints, drained, terminating []string
+	pods                            []*Pod
+	// listed are the pods, and behind them the terminating ones.
+	listed    []*Pod
+	byAddress map[netip.AddrPort]*Pod
+	byID      map[uint32]*Pod // filled on demand
+
+	// failuresOnly says that slow answers cost a pod no calls. The service has sessions until sessionsUntil.
+	failuresOnly  bool
+	sessionsUntil time.Duration
 
 	outliers table.Outliers // as Watch.Outliers has last found them
 
@@ -100,16 +107,21 @@ func (w *Watch) lock(served *table.Served, now time.Duration) *service {
 	}
 	w.mu.Unlock()
 	s.mu.Lock()
-	s.group.SetPolicy(policyOf(served.Degraded))
-	if s.update(served.Endpoints, served.Drained); m != s.marked {
+	policy := policyOf(served.Degraded)
+	s.group.SetPolicy(policy)
+	s.failuresOnly = policy.FailuresOnly
+	if s.update(served); m != s.marked {
 		s.marked, s.markedAt = m, now
 		m.result.mark(s, m.checked)
-		w.markSilent(s.pods)
+		for _, p := range s.listed[len(s.pods):] {
+			p.marks = 0 // the kubelet judges a terminating pod, and no health check does
+		}
+		w.markSilent(s.listed)
 		s.regroup()
 	} else if now-s.markedAt > refreshEvery {
 		s.markedAt = now
-		w.markSilent(s.pods) // which keeps the probes going
-		clear(s.zones)       // some may be of older tables
+		w.markSilent(s.listed) // which keeps the probes going
+		clear(s.zones)         // some may be of older tables
 	}
 	return s
 }
@@ -122,26 +134,28 @@ func policyOf(p table.PodPolicy) federation.DegradedPolicy {
 func same(a, b []string) bool { return len(a) == len(b) && (len(a) == 0 || &a[0] == &b[0]) }
 
 // update follows the table. It costs nothing for the same slices as before.
-func (s *service) update(endpoints, drained []string) {
-	if same(endpoints, s.endpoints) && same(drained, s.drained) {
+func (s *service) update(served *table.Served) {
+	if same(served.Endpoints, s.endpoints) && same(served.Drained, s.drained) && same(served.Terminating, s.terminating) {
 		return
 	}
 	old := s.byAddress
 	s.byID = nil
-	s.endpoints, s.drained, s.marked, s.pods, s.byAddress = endpoints, drained, markers{}, nil, map[netip.AddrPort]*Pod{}
-	for _, address := range slices.Concat(endpoints, drained) {
+	s.endpoints, s.drained, s.terminating = served.Endpoints, served.Drained, served.Terminating
+	s.marked, s.listed, s.byAddress = markers{}, nil, map[netip.AddrPort]*Pod{}
+	for _, address := range slices.Concat(s.endpoints, s.drained, s.terminating) {
 		at, _ := netip.ParseAddrPort(address)
 		p := cmp.Or(old[at], s.byAddress[at])
 		if p == nil {
 			p = s.newPod(address, s.group)
 		}
-		s.pods, s.byAddress[at] = append(s.pods, p), p
+		s.listed, s.byAddress[at] = append(s.listed, p), p
 		delete(old, at)
 	}
 	for _, gone := range old {
 		s.group.Remove(gone.health)
 	}
-	s.group.MaxDegraded = max(1, 2*len(s.byAddress)/3)
+	s.pods = s.listed[:len(s.endpoints)+len(s.drained)]
+	s.group.MaxDegraded = max(1, 2*len(s.pods)/3)
 }
 
 func (s *service) findAddress(address string) *Pod {

@@ -7,13 +7,14 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation/degraded"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 const a, b, c = "10.0.0.1:80", "10.0.0.2:80", "10.0.0.3:80"
 
 func setOf(endpoints ...string) *service {
 	s := newService()
-	s.update(endpoints, nil)
+	s.update(&table.Served{Endpoints: endpoints})
 	return s
 }
 
@@ -28,7 +29,7 @@ func refuses(pod *Pod) bool {
 func TestAPodIsKeptWhileTheTableHasIt(t *testing.T) {
 	s := setOf(a, b)
 	before := s.pods
-	s.update([]string{c, b, c}, nil)
+	s.update(&table.Served{Endpoints: []string{c, b, c}})
 	if now := s.pods; now[1] != before[1] || now[0] != now[2] || slices.Contains(before, now[0]) || s.find(netip.MustParseAddrPort(b)) != before[1] {
 		t.Errorf("the pods %p have become %p", before, now)
 	}
@@ -42,7 +43,7 @@ func TestAtMostTwoThirdsOfThePodsInTheTableAreDegraded(t *testing.T) {
 	if pods := s.pods; !refuses(pods[0]) || !refuses(pods[1]) || refuses(pods[2]) {
 		t.Fatal("not just two of three pods are held")
 	}
-	s.update([]string{c, "10.0.0.4:80"}, nil)
+	s.update(&table.Served{Endpoints: []string{c, "10.0.0.4:80"}})
 	if !refuses(s.pods[1]) {
 		t.Error("pods that are gone still count as degraded")
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation/degraded"
+	"github.com/causeway-mesh/causeway/federation/table"
 	"github.com/causeway-mesh/causeway/gateway/endpoint"
 	"github.com/causeway-mesh/causeway/gateway/internal/rendezvous"
 )
@@ -28,23 +29,54 @@ func podID(instance, address string) uint32 {
 	return binary.BigEndian.Uint32(sum[:]) | 1
 }
 
-// IDOf returns the ID of the pod at an address.
-func (w *Watch) IDOf(pod netip.AddrPort) uint32 {
-	w.mu.Lock()
-	instance := w.instance
-	w.mu.Unlock()
-	return podID(instance, pod.String())
+// PodToPin returns the ID that a session's cookie gets after a pod has accepted its connection. On a detour that
+// stays the ID of the pod that the cookie has named.
+func (w *Watch) PodToPin(served *table.Served, pinned uint32, accepted netip.AddrPort) uint32 {
+	now := time.Since(epoch)
+	s := w.lock(served, now)
+	defer s.mu.Unlock()
+	if own := s.withID(pinned); own != nil && !own.failures.lasts() {
+		return pinned
+	}
+	return podID(s.instance, accepted.String())
+}
+
+// Detour says that the call's session has another pod, and keeps it: that pod is listed, and has not failed for long.
+func (p *Pick) Detour() bool {
+	if p.pinned == nil || p.pinned == p.Pod {
+		return false
+	}
+	p.service.mu.Lock()
+	defer p.service.mu.Unlock()
+	return !p.pinned.failures.lasts()
+}
+
+// substitute returns the address of the pod that the session would get without the picked one.
+func (p *Pick) substitute(avoid []uint32) []string {
+	p.service.mu.Lock()
+	defer p.service.mu.Unlock()
+	next, _ := p.service.pickForSession(p.session, nil, append(slices.Clip(avoid), p.Pod.ID), time.Since(epoch))
+	return []string{next.Address}
 }
 
 // pickForSession returns the pod that has had a session, or else the first in the order of its key. It passes over those that
 // anything speaks against. There must be a pod.
-func (s *service) pickForSession(r endpoint.Request, avoid []uint32, now time.Duration) (chosen *Pod, another bool) {
-	user := rendezvous.OfSession(r.Session)
+func (s *service) pickForSession(key uint64, pinned *Pod, avoid []uint32, now time.Duration) (chosen *Pod, another bool) {
 	takes := func(p *Pod, ignored rank) bool {
-		return p != nil && p.standing(now)&^ignored <= s.tiers[0].marks&^ignored && !slices.Contains(avoid, p.ID) && p.takesSession(r.Session, now)
+		if p == nil || slices.Contains(avoid, p.ID) {
+			return false
+		}
+		if p.failures == nil {
+			p.failures = new(failures)
+		}
+		if p.standing(now)&^ignored <= s.tiers[0].marks&^ignored && p.takesSession(key, s.failuresOnly, now) {
+			return true
+		}
+		p.failures.extend(now)
+		return false
 	}
-	if chosen = s.withID(r.SessionPod); !takes(chosen, rankUnchecked) { // to a gateway that has just started, each pod is new
-		order, pinned := s.top(make([]string, 0, rendezvous.Depth), endpoint.Request{Client: user.Addr}), chosen
+	if chosen = pinned; !takes(pinned, rankUnchecked) { // to a gateway that has just started, each pod is new
+		order := s.top(make([]string, 0, rendezvous.Depth), endpoint.Request{Client: rendezvous.OfSession(key).Addr})
 		i := slices.IndexFunc(order, func(address string) bool { p := s.findAddress(address); return p != pinned && takes(p, 0) })
 		if i < 0 {
 			return s.pick(avoid, now)
@@ -55,10 +87,11 @@ func (s *service) pickForSession(r endpoint.Request, avoid []uint32, now time.Du
 	return chosen, second != nil && rank == 0
 }
 
-// takesSession says whether the outcomes of a pod's calls let a session go there.
-func (p *Pod) takesSession(key uint64, now time.Duration) bool {
-	if p.failures == nil {
-		p.failures = new(failures)
+// takesSession says whether the outcomes of a pod's calls let a session go there. Unless slow pods are to lose their calls,
+// a session waits for a pod that has only paused, as a client with affinity does.
+func (p *Pod) takesSession(key uint64, failuresOnly bool, now time.Duration) bool {
+	if failuresOnly && p.health.State() != degraded.Trusted && p.failures.paused() {
+		return true
 	}
 	chance := rand.Float64()
 	if state := p.health.State(); state == degraded.Suspected && p.failures.spares(key, state, now) {
@@ -72,7 +105,7 @@ func (p *Pod) takesSession(key uint64, now time.Duration) bool {
 func (s *service) withID(id uint32) *Pod {
 	if s.byID == nil && id != 0 {
 		s.byID = make(map[uint32]*Pod, len(s.pods))
-		for _, p := range s.pods {
+		for _, p := range s.byAddress {
 			s.byID[p.ID] = p
 		}
 	}

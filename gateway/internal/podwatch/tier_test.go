@@ -29,11 +29,11 @@ func TestPicksEqualThoseOfASearchThroughAllPods(t *testing.T) {
 		anyPod := func(t *rapid.T) *Pod { return s.pods[rapid.IntRange(0, len(s.pods)-1).Draw(t, "pod")] }
 		t.Repeat(map[string]func(*rapid.T){
 			"add": func(t *rapid.T) {
-				s.update(slices.Compact(slices.Sorted(slices.Values(append(rapid.SliceOf(address).Draw(t, "added"), s.endpoints...)))), nil)
+				s.update(&table.Served{Endpoints: slices.Compact(slices.Sorted(slices.Values(append(rapid.SliceOf(address).Draw(t, "added"), s.endpoints...))))})
 			},
 			"remove": func(t *rapid.T) {
 				if i := slices.Index(s.pods, anyPod(t)); len(s.pods) > 1 {
-					s.update(slices.Concat(s.endpoints[:i], s.endpoints[i+1:]), nil)
+					s.update(&table.Served{Endpoints: slices.Concat(s.endpoints[:i], s.endpoints[i+1:])})
 				}
 			},
 			"mark": func(t *rapid.T) {

@@ -16,6 +16,8 @@
 //     At most two thirds are degraded at once.
 //  4. A pod that is drained or fails its check serves when no better one does.
 //  5. The failures of a few sessions move no other session.
+//  6. A session leaves its pod for good only when the table has dropped that pod, or it has failed for 5 s.
+//  7. A pod that terminates beside ready ones gets only the sessions that name it.
 package podwatch
 
 import (
@@ -39,7 +41,7 @@ import (
 const (
 	// sampleEvery is how often one of a pod's connections is looked at, and suspectAfter how long it may be silent.
 	sampleEvery, suspectAfter = 100 * time.Millisecond, 250 * time.Millisecond
-	// probeTimeout is how long a suspect has to react. With affinity it has far longer: its clients would lose their
+	// probeTimeout is how long a suspect has to react. With affinity or sessions it has far longer: its clients would lose their
 	// sessions, and a server whose workers are all busy does not react either.
 	probeTimeout, affinityProbeTimeout = 500 * time.Millisecond, 5 * time.Second
 	// probeEvery is the pause after a probe that the pod has reacted to.
@@ -122,10 +124,10 @@ func (p *Pick) Reused(c *socket.Conn) {
 
 // expect makes the pod suspect unless it sends something soon.
 func (p *Pick) expect(c *socket.Conn, before uint64) {
-	w, port, affinity := p.watch, p.service.port, p.affinity
+	w, port, timeout := p.watch, p.service.port, p.probeTimeout
 	time.AfterFunc(suspectAfter, func() {
 		if now, open := received(c); open && now == before {
-			w.suspect(port, affinity, c.Remote())
+			w.suspect(port, timeout, c.Remote())
 		}
 	})
 }
@@ -134,7 +136,7 @@ func (p *Pick) expect(c *socket.Conn, before uint64) {
 func (p *Pick) dialFailed(err error) {
 	if failed, ok := errors.AsType[*net.OpError](err); ok && failed.Timeout() && p.watch.ctx != nil {
 		if to, ok := failed.Addr.(*net.TCPAddr); ok {
-			p.watch.suspect(p.service.port, p.affinity, netip.AddrPortFrom(to.AddrPort().Addr().Unmap(), to.AddrPort().Port()))
+			p.watch.suspect(p.service.port, p.probeTimeout, netip.AddrPortFrom(to.AddrPort().Addr().Unmap(), to.AddrPort().Port()))
 		}
 	}
 }
@@ -171,7 +173,7 @@ func (w *Watch) pod(at netip.AddrPort) *probed {
 	return p
 }
 
-func (w *Watch) suspect(port federation.ServicePort, affinity bool, at netip.AddrPort) {
+func (w *Watch) suspect(port federation.ServicePort, timeout time.Duration, at netip.AddrPort) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	p := w.pod(at)
@@ -180,15 +182,11 @@ func (w *Watch) suspect(port federation.ServicePort, affinity bool, at netip.Add
 	}
 	p.probing = true
 	w.probing++
-	w.probes.Go(func() { w.judge(port, affinity, at, p) })
+	w.probes.Go(func() { w.judge(port, timeout, at, p) })
 }
 
 // judge probes a suspect, and keeps it aside until it reacts or no client wants it any more.
-func (w *Watch) judge(port federation.ServicePort, affinity bool, at netip.AddrPort, p *probed) {
-	timeout := probeTimeout
-	if affinity {
-		timeout = affinityProbeTimeout
-	}
+func (w *Watch) judge(port federation.ServicePort, timeout time.Duration, at netip.AddrPort, p *probed) {
 	if timeout += w.Room.Lag(); !reacts(w.ctx, at, timeout) && w.ctx.Err() == nil && w.Room.Lag() < timeout {
 		w.setAside(p, true)
 		w.log.Warn("a ready pod does not answer: it gets no new clients until it does", "service", port.String(), "pod", at.String())

@@ -21,6 +21,10 @@ func (r *request) classify() {
 
 // pin has the client's cookies name the pod that answers.
 func (r *request) pin(answer *forward.Try) {
+	pod := answer.Pod.Pod
+	if answer.Pod.Detour {
+		pod = 0
+	}
 	r.req.EditResponse(&affinity.Answer{Session: r.search.Session, Route: &r.search.Route, Method: r.req.Head.Method,
-		Cluster: answer.Cluster, Pod: answer.Pod.Pod, Retried: r.retried != nil, AppCookies: &r.b.s.srv.appCookies})
+		Cluster: answer.Cluster, Pod: pod, Retried: r.retried != nil, AppCookies: &r.b.s.srv.appCookies})
 }

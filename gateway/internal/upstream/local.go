@@ -76,12 +76,13 @@ func (s *Search) endpointRequest() endpoint.Request {
 		Session: s.Session.PodKey(), SessionPod: s.Session.Pod(s.Table.Self)}
 }
 
-// PodOf returns the ID of the pod that has accepted a session's connection; 0 is unknown.
+// PodOf returns the ID of the pod that a session has once its connection has been accepted; 0 is unknown.
 func (s *Search) PodOf(up *Conn) uint32 {
 	if up.Stream != nil {
 		return up.Stream.SessionPod()
 	}
-	return s.Connector.deps.Pods.IDOf(up.Endpoint.Remote())
+	deps := &s.Connector.deps
+	return deps.Pods.PodToPin(new(deps.Table().Served[s.Route.Port]), s.Session.Pod(s.Table.Self), up.Endpoint.Remote())
 }
 
 func (s *Search) endpointWait(ctx context.Context) endpoint.Wait {

@@ -28,7 +28,7 @@ func (s *Search) openPeer(ctx context.Context, a *resilience.Attempt, cand balan
 			return Conn{}, err
 		}
 	}
-	if s.Route.Affinity && s.Route.Port.Protocol != federation.UDP { // the peer waits that long for the client's own pod
+	if s.awaitsOwnPod() {
 		timeout += endpoint.AffinityTimeout
 	}
 	early := func() []byte {
@@ -66,6 +66,11 @@ func (s *Search) openPeer(ctx context.Context, a *resilience.Attempt, cand balan
 	}
 }
 
+// awaitsOwnPod says whether the peer may wait up to endpoint.AffinityTimeout for the client's own pod before it answers.
+func (s *Search) awaitsOwnPod() bool {
+	return (s.Route.Affinity || s.Session.PodKey() != 0) && s.Route.Port.Protocol != federation.UDP
+}
+
 // answerTimeout is how long an attempt waits for its answer, by the measured round trip and by recent answers.
 func (c *Connector) answerTimeout(path *tunnel.Path) time.Duration {
 	rtt := path.RTT()
@@ -81,7 +86,7 @@ func (up *Conn) answer(ctx context.Context, first *Early) (int, error) {
 	began := stopwatch.Start()
 	sent, err := up.await(ctx, first)
 	took := time.Since(began)
-	if late := gatewayLate(err); !up.search.Route.Affinity && (err == nil || late && up.path.State() == table.PathUp && !up.path.Suspect()) {
+	if late := gatewayLate(err); !up.search.awaitsOwnPod() && (err == nil || late && up.path.State() == table.PathUp && !up.path.Suspect()) {
 		up.path.Answered(took, late)
 	}
 	if err == nil {
