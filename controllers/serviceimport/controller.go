@@ -57,8 +57,9 @@ type Controller struct {
 	// madeFor selects the Services and EndpointSlices of a headless import.
 	madeFor func(name string) client.ListOption
 
-	ports *allotment
-	seen  sightings
+	ports       *allotment
+	seen        sightings
+	propagation propagation
 	// wrote is when a write of an import's objects last began, in nanoseconds since 1970.
 	wrote atomic.Int64
 
@@ -79,9 +80,10 @@ type Controller struct {
 func NewController(c client.Client, recorder events.EventRecorder, e Engine, elected <-chan struct{}, labels *tenantlabels.Setting) *Controller {
 	return &Controller{
 		client: c, events: recorder, engine: e, elected: elected, labels: labels, now: time.Now,
-		madeFor:    func(name string) client.ListOption { return client.MatchingLabels{api.LabelHeadlessImport: name} },
-		conditions: conditionWriter{causes: toldCauses{}, busy: map[string]bool{}},
-		ports:      newAllotment(), told: map[types.UID]bool{}, asked: map[types.UID]string{}, advised: map[federation.ServiceName]map[federation.ServicePort]advice{},
+		propagation: propagation{delay: propagationDelay},
+		madeFor:     func(name string) client.ListOption { return client.MatchingLabels{api.LabelHeadlessImport: name} },
+		conditions:  conditionWriter{causes: toldCauses{}, busy: map[string]bool{}},
+		ports:       newAllotment(), told: map[types.UID]bool{}, asked: map[types.UID]string{}, advised: map[federation.ServiceName]map[federation.ServicePort]advice{},
 	}
 }
 
@@ -236,16 +238,16 @@ func (c *Controller) derive(ctx context.Context, view *reconcile.View, i *mcs.Se
 	if err != nil {
 		return err
 	}
-	if err := c.writeIPs(ctx, i, service); err != nil {
-		return err
-	}
 	err = c.writeSlices(ctx, view, i, service, d, out)
 	out.slices = out.endpoints > 0
 	if err != nil {
 		return err
 	}
 	d.owner, d.egress = udpOwner(nameOf(i)), ports.udp
-	return c.writeUDPSlices(ctx, view, i, service, d, out)
+	if err := c.writeUDPSlices(ctx, view, i, service, d, out); err != nil {
+		return err
+	}
+	return c.writeIPs(ctx, i, service) // last, because DNS then answers with them
 }
 
 // tell gives the engine the allotment if it has changed.

@@ -163,6 +163,9 @@ func (c *Controller) writeSlices(ctx context.Context, view *reconcile.View, i *m
 		if err := c.writeSlice(ctx, i, slice); err != nil {
 			return err
 		}
+		if len(list) == 0 && d.owner.isPod() {
+			c.propagation.begin(client.ObjectKeyFromObject(service), c.now())
+		}
 		// A change of gateways brings us here again, after the slices that kube-proxy reads of all other imports.
 		if d.mcsLabels == nil || len(list) > 0 && !slices.Equal(existing, addresses) {
 			continue

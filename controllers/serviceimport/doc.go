@@ -26,4 +26,6 @@
 //     carry UDP, even if that empties them, and nothing about UDP changes the slices for TCP.
 //  7. A deleted import's cluster IPs lead nowhere, and are its own again if it returns within
 //     addressRetention. No finalizer holds them.
+//  8. DNS gets an address after its slices are written, and a pod's new address propagationDelay later. A pod's
+//     Service is deleted after DNS has lost its address.
 package serviceimport

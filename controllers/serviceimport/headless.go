@@ -61,11 +61,13 @@ func (c *Controller) deriveHeadless(ctx context.Context, view *reconcile.View, i
 	out.forbidden = !slices.ContainsFunc(m.clusters, func(cluster string) bool {
 		return !slices.Contains(view.ForbiddenPods[name], federation.ClusterName(cluster))
 	})
+	var listed map[federation.PodID]bool
 	var err error
-	if out.direct {
-		err = c.dropPodServices(ctx, name)
-	} else {
-		err = c.writePodServices(ctx, view, i, m, pods, out)
+	if !out.direct {
+		listed, err = c.writePodServices(ctx, view, i, m, pods, out)
+	}
+	if err == nil && out.propagating {
+		err = c.keepLastAnswers(ctx, name, pods, out)
 	}
 	if err != nil {
 		return err
@@ -80,7 +82,32 @@ func (c *Controller) deriveHeadless(ctx context.Context, view *reconcile.View, i
 	if err := c.dropDNSSlices(ctx, name, want); err != nil {
 		return err
 	}
-	return c.writeFamilies(ctx, i, want)
+	if err := c.writeFamilies(ctx, i, want); err != nil {
+		return err
+	}
+	if out.direct { // Services go only now, when DNS no longer has their addresses
+		return c.dropPodServices(ctx, name)
+	}
+	return c.retirePodServices(ctx, name, listed)
+}
+
+// keepLastAnswers is for an import whose ready pods all wait for their addresses to work. The pods that DNS answers with then stay
+// there, although they are no longer ready: in a rollout they serve for a few seconds more.
+func (c *Controller) keepLastAnswers(ctx context.Context, name federation.ServiceName, pods []importedPod, out *outcome) error {
+	answered := func(p importedPod) bool { return p.ready && len(p.addresses) > 0 }
+	if slices.ContainsFunc(pods, answered) {
+		return nil
+	}
+	var list discoveryv1.EndpointSliceList
+	if err := c.client.List(ctx, &list, client.InNamespace(name.Namespace), c.madeFor(name.Name)); err != nil {
+		return err
+	}
+	published := addressesOf(slices.DeleteFunc(list.Items, func(s discoveryv1.EndpointSlice) bool { return s.Labels[mcs.LabelServiceName] == "" }))
+	for i := range pods {
+		pods[i].ready = len(pods[i].addresses) > 0 && slices.Contains(published, pods[i].addresses[0])
+	}
+	out.unpublished = !slices.ContainsFunc(pods, answered)
+	return nil
 }
 
 // dropHeadless deletes what an import had while it was headless.

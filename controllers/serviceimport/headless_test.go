@@ -269,7 +269,7 @@ func TestPodStaysInDNSWhenAnUpdateOfItsServiceIsRefused(t *testing.T) {
 	r.oldest().Pods[0].Ports = append(r.oldest().Pods[0].Ports, federation.ExportedPort{Name: "Not a name", Port: 9, Protocol: federation.UDP})
 	var out outcome
 	pods := importedPods(&r.fake.view, r.name, merged{})
-	if err := r.writePodServices(t.Context(), &r.fake.view, r.get(), merged{}, pods, &out); err != nil || out.refused == "" || len(pods[0].addresses) != 1 {
+	if _, err := r.writePodServices(t.Context(), &r.fake.view, r.get(), merged{}, pods, &out); err != nil || out.refused == "" || len(pods[0].addresses) != 1 {
 		t.Errorf("the pod has the addresses %v; refused: %q; %v", pods[0].addresses, out.refused, err)
 	}
 }

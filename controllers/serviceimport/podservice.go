@@ -27,8 +27,8 @@ const (
 )
 
 // writePodServices gives each pod a derived Service, and replaces its addresses by that Service's.
-// A pod whose Service is refused has none; the others are not held up by it.
-func (c *Controller) writePodServices(ctx context.Context, view *reconcile.View, i *mcs.ServiceImport, m merged, pods []importedPod, out *outcome) error {
+// A pod whose Service is refused has none; the others are not held up by it. It returns the pods that need a Service.
+func (c *Controller) writePodServices(ctx context.Context, view *reconcile.View, i *mcs.ServiceImport, m merged, pods []importedPod, out *outcome) (map[federation.PodID]bool, error) {
 	defer c.tell()
 	listed := map[federation.PodID]bool{}
 	for n := range pods {
@@ -39,12 +39,12 @@ func (c *Controller) writePodServices(ctx context.Context, view *reconcile.View,
 		}
 		listed[pod.id] = true
 		if err := out.record(c.writePodService(ctx, view, i, m, pod, out)); err != nil {
-			return err
+			return nil, err
 		}
 		pod.hostname = pod.id.Name // DNS would name it by the address of its Service, which differs between clusters
 	}
 	out.idle = len(listed) == 0
-	return c.retirePodServices(ctx, nameOf(i), listed)
+	return listed, nil
 }
 
 func (c *Controller) writePodService(ctx context.Context, view *reconcile.View, i *mcs.ServiceImport, m merged, pod *importedPod, out *outcome) error {
@@ -65,7 +65,11 @@ func (c *Controller) writePodService(ctx context.Context, view *reconcile.View, 
 		return err
 	}
 	c.ports.confirm(who) // only now: the annotation is written
-	return c.writeSlices(ctx, view, i, service, d, out)
+	err = c.writeSlices(ctx, view, i, service, d, out)
+	if left := c.propagation.left(client.ObjectKeyFromObject(service), c.now()); left > 0 && pod.ready {
+		pod.ready, out.propagating, out.wait = false, true, sooner(out.wait, left)
+	}
+	return err
 }
 
 // podService is the Service that leads to one pod, on the ports that the pod listens on. egress is
@@ -91,6 +95,7 @@ func podService(who owner, pod *importedPod, egress map[uint16]uint16) derived {
 
 // retirePodServices deletes the Services of pods that are not listed, once their retention is over.
 func (c *Controller) retirePodServices(ctx context.Context, name federation.ServiceName, listed map[federation.PodID]bool) error {
+	defer c.tell()
 	services, err := c.podServices(ctx, name)
 	if err != nil {
 		return err

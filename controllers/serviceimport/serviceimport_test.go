@@ -77,7 +77,7 @@ func newRig(t *testing.T) *rig {
 func (r *rig) restart() {
 	r.recorder = events.NewFakeRecorder(100)
 	r.Controller = NewController(kube, r.recorder, r.fake, r.elected, nil)
-	r.now = func() time.Time { return r.at }
+	r.now, r.propagation.delay = func() time.Time { return r.at }, 0
 }
 
 func (r *rig) reconcile() {

@@ -31,13 +31,15 @@ type outcome struct {
 	refused  string // what the API server said to a write
 	noFamily bool   // no gateway has an address of its Service's IP families
 	// idle: it is headless, and has no pod that could be reached.
-	idle      bool
-	endpoints int
-	away      time.Time // since when no gateway takes clients; zero is that one does
-	unserved  bool      // no gateway takes clients now, though one may be about to connect
-	failed    []string  // "gateway gw-1, port 80: address in use"
-	foreign   string    // what stands in the way: `Service "derived-x"`
-	wait      time.Duration
+	idle bool
+	// propagating: a ready pod is not in DNS yet, because its address is new. unpublished: no other pod is there.
+	propagating, unpublished bool
+	endpoints                int
+	away                     time.Time // since when no gateway takes clients; zero is that one does
+	unserved                 bool      // no gateway takes clients now, though one may be about to connect
+	failed                   []string  // "gateway gw-1, port 80: address in use"
+	foreign                  string    // what stands in the way: `Service "derived-x"`
+	wait                     time.Duration
 	// udpEndpoints counts the gateways in the slices for UDP ports, endpoints those in the others.
 	udpEndpoints int
 	portless     []string // see portlessClusters
@@ -102,6 +104,8 @@ func setStatus(view *reconcile.View, i *mcs.ServiceImport, m merged, o outcome) 
 		condition.False(list, ready, string(mcs.ServiceImportReasonPending), "waits for a gateway of this cluster to connect to the operator", i.Generation)
 	case !o.away.IsZero():
 		condition.False(list, ready, string(mcs.ServiceImportReasonPending), "no gateway of this cluster has taken new clients since "+o.away.UTC().Format(time.RFC3339)+": look at its gateways", i.Generation)
+	case o.unpublished:
+		condition.False(list, ready, string(mcs.ServiceImportReasonPending), "waits a few seconds for kube-proxy to learn the addresses of the pods", i.Generation)
 	case o.unserved && boundservice.NoGateway(i):
 		// A new leader waits for the gateways in the slices. Bound Services must not return to them meanwhile.
 		meta.FindStatusCondition(*list, ready).ObservedGeneration = i.Generation
