@@ -17,9 +17,7 @@ data:
   Corefile: |
     clusterset.local:1053 {
         errors
-        health :8080 {
-            lameduck 25s
-        }
+        health :8080
         ready :8181
         prometheus :9153
         kubernetes clusterset.local {

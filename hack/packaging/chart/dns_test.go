@@ -67,16 +67,12 @@ func TestADNSServerOutlastsALateKubeProxy(t *testing.T) {
 	const late = 15 * time.Second // docs/reference/nodes.md
 	objects := rendered(t, ``)
 	pod := find[*appsv1.Deployment](t, objects, "causeway-dns").Spec.Template.Spec
-	_, value, _ := strings.Cut(find[*corev1.ConfigMap](t, objects, "causeway-dns").Data["Corefile"], "lameduck ")
-	value, _, _ = strings.Cut(value, "\n")
-	lameduck, err := time.ParseDuration(value)
-	if err != nil {
-		t.Fatal(err)
+	if corefile := find[*corev1.ConfigMap](t, objects, "causeway-dns").Data["Corefile"]; strings.Contains(corefile, "lameduck") {
+		t.Errorf("the server would answer after it has stopped watching:\n%s", corefile)
 	}
-	probe := pod.Containers[0].ReadinessProbe
-	unready := time.Duration(probe.PeriodSeconds*probe.FailureThreshold) * time.Second
-	if grace := time.Duration(*pod.TerminationGracePeriodSeconds) * time.Second; lameduck < unready+late || lameduck >= grace {
-		t.Errorf("it is unready after %s, exits after %s, and is killed after %s", unready, lameduck, grace)
+	stays := time.Duration(pod.Containers[0].Lifecycle.PreStop.Sleep.Seconds) * time.Second
+	if grace := time.Duration(*pod.TerminationGracePeriodSeconds) * time.Second; stays <= late || stays >= grace {
+		t.Errorf("it exits after %s, and is killed after %s", stays, grace)
 	}
 }
 

@@ -14,10 +14,7 @@ data:
   Corefile: |
     clusterset.local:1053 {
         errors
-        health :8080 {
-            {{- /* The cluster's DNS keeps its UDP sockets, and kube-proxy moves them only once the readiness probe has failed, after 6 s. It may be 15 s late, as for the gateways. */}}
-            lameduck 25s
-        }
+        health :8080
         ready :8181
         prometheus :9153
         kubernetes clusterset.local {

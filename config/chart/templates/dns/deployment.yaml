@@ -46,6 +46,11 @@ spec:
             - {name: health, containerPort: 8080}
             - {name: ready, containerPort: 8181}
             - {name: metrics, containerPort: 9153}
+          # The server goes on until a late kube-proxy sends it nothing new. CoreDNS's own lameduck would not do: it stops
+          # watching first, and the cluster's DNS would get stale answers on its open connections.
+          lifecycle:
+            preStop:
+              sleep: {seconds: 25}
           livenessProbe:
             httpGet: {path: /health, port: health}
             periodSeconds: 10
