@@ -1,30 +1,31 @@
 package main
 
 import (
-	"encoding/json"
+	"context"
 	"net/http"
 	"strings"
+	"sync/atomic"
 	"testing"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/client-go/kubernetes"
+	"k8s.io/client-go/rest"
 )
 
 // A port-forward that works needs a kubelet: e2e/kind runs every command through one.
 func TestAUserWhoMayNotPortForwardIsToldSo(t *testing.T) {
-	const denial = `cannot create resource "pods/portforward"`
-	kubeconfig := booth(t, func(w http.ResponseWriter, r *http.Request) {
-		if !strings.HasSuffix(r.URL.Path, "/pods/op-1/portforward") {
-			http.Error(w, "loopback only", http.StatusForbidden)
-			return
-		}
-		w.Header().Set("Content-Type", "application/json")
-		w.WriteHeader(http.StatusForbidden)
-		_ = json.NewEncoder(w).Encode(metav1.Status{TypeMeta: metav1.TypeMeta{Kind: "Status", APIVersion: "v1"}, Status: metav1.StatusFailure,
-			Code: http.StatusForbidden, Message: denial})
-	})
-	for _, args := range [][]string{{"status"}, {"console", "--open=false"}} {
-		if _, err := ctl(t, append(args, "--kubeconfig", kubeconfig)...); err == nil || !strings.Contains(err.Error(), denial) {
-			t.Errorf("%s: got %v, want the API server's reason", args[0], err)
+	config := rest.CopyConfig(sharedServer(t).Config)
+	config.Impersonate.UserName = "nobody"
+	pods := &podProxy{config: config, kube: kubernetes.NewForConfigOrDie(config), namespace: "causeway-system"}
+	for hint, proxy := range map[string]scriptedRoute{
+		"serves this on loopback only":                    {status: http.StatusForbidden},
+		"admit the API server to the pod's TCP port 8080": {after: 2 * proxyHeadStart, err: context.DeadlineExceeded},
+	} {
+		request, _ := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://127.0.0.1/v1/status", http.NoBody)
+		_, err := podRoute{proxy: proxy, forward: pods.forward("op-1", "8080"), port: "8080", unreached: new(atomic.Bool)}.RoundTrip(request) //nolint:bodyclose // it fails
+		// check and explain tell by IsForbidden that the user lacks a right.
+		if !apierrors.IsForbidden(err) || !strings.Contains(err.Error(), hint) || !strings.Contains(err.Error(), `cannot create resource "pods/portforward"`) {
+			t.Errorf("got %v, want the API server's refusal and %q", err, hint)
 		}
 	}
 }

@@ -15,6 +15,8 @@ import (
 	"sync"
 
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/portforward"
 	"k8s.io/client-go/transport/spdy"
@@ -56,7 +58,8 @@ func (t Target) upgrade(ctx context.Context) (httpstream.Connection, error) {
 	if err != nil {
 		return nil, err
 	}
-	dialer := portforward.NewFallbackDialerForStreaming(websocket, spdy.NewDialerForStreaming(upgrader, &http.Client{Transport: transport}, http.MethodPost, t.URL),
+	fallback := &statusRecorder{RoundTripper: transport}
+	dialer := portforward.NewFallbackDialerForStreaming(websocket, spdy.NewDialerForStreaming(upgrader, &http.Client{Transport: fallback}, http.MethodPost, t.URL),
 		func(err error) bool { return httpstream.IsUpgradeFailure(err) || httpstream.IsHTTPSProxyError(err) })
 
 	// client-go's dialers take no context.
@@ -67,6 +70,9 @@ func (t Target) upgrade(ctx context.Context) (httpstream.Connection, error) {
 	done := make(chan result)
 	go func() {
 		session, _, err := dialer.Dial(portforward.PortForwardProtocolV1Name)
+		if err != nil && fallback.code >= http.StatusBadRequest {
+			err = &apierrors.StatusError{ErrStatus: metav1.Status{Status: metav1.StatusFailure, Code: fallback.code, Message: err.Error()}}
+		}
 		select {
 		case done <- result{session, err}:
 		case <-ctx.Done():
@@ -81,6 +87,20 @@ func (t Target) upgrade(ctx context.Context) (httpstream.Connection, error) {
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
+}
+
+// statusRecorder keeps the status code of a response. Of a refused SPDY upgrade, client-go returns only the text.
+type statusRecorder struct {
+	http.RoundTripper
+	code int32
+}
+
+func (r *statusRecorder) RoundTrip(request *http.Request) (*http.Response, error) {
+	response, err := r.RoundTripper.RoundTrip(request)
+	if err == nil {
+		r.code = int32(response.StatusCode) //nolint:gosec // three digits
+	}
+	return response, err
 }
 
 // RoundTrip sends one request to the port.
