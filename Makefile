@@ -226,7 +226,7 @@ KIND_SUITE = PATH="$(if $(KINDLAB),$(KINDLAB)/bin:)$(BIN):$$PATH" E2E_BIN="$(BIN
   E2E_LAYOUT=$(LAYOUT) E2E_PREVIOUS=$(WITH_PREVIOUS) E2E_WIRE="$(or $(E2E_WIRE),$(if $(KINDLAB),bash $(abspath $(KINDLAB_SH)) wire))" $(if $(findstring Names,$(RUN)),$(NAMES_TOOLS)) \
   "$(CURDIR)/hack/timed.sh" $(E2E_EXEC) "$(BIN)/e2e-kind.test" $(if $(QUIET),,-test.v) -test.timeout $(if $(SHORT),50m,2h) $(if $(RUN),-test.run '$(RUN)') $(if $(SKIP),-test.skip '$(SKIP)')
 # Whether a selected test may run the previous release.
-WITH_PREVIOUS = $(if $(LAYOUT)$(filter Databases FirstYear GitOps HotROD Join Names InOrder Overload Ranking Stretched,$(RUN)),,1)
+WITH_PREVIOUS = $(if $(LAYOUT)$(filter Databases FirstYear GitOps HotROD Join Names InOrder Overload Ranking Rollouts Stretched,$(RUN)),,1)
 # These tests need clusters of their own.
 LAYOUT = $(firstword $(foreach name,Nodes Zones Networks,$(findstring $(name),$(RUN))) $(if $(filter Firewall% TestFirewall%,$(RUN)),Zones))
 NAMES_TOOLS = E2E_TRAEFIK="$(BIN)/traefik/bin/traefik" E2E_HAPROXY="$$(PATH=$$PATH:/usr/sbin command -v haproxy)" \

@@ -97,12 +97,16 @@ func drive(ctx context.Context, args []string) error {
 	limit := flags.Duration("timeout", 5*time.Second, "bound of one request")
 	pool := flags.Bool("pool", false, "keep the connections, as a database's pool does")
 	method := flags.String("method", http.MethodGet, "of the requests, which have no body")
+	users := flags.Int("users", 0, "take turns among so many users with cookies, and add #<user> to each answer")
+	oneAddress := flags.Bool("one-address", false, "try only one of the host's addresses, as many clients do")
 	if err := flags.Parse(args); err != nil {
 		return err
 	}
-	client := &http.Client{Transport: &http.Transport{
-		DisableKeepAlives: !*pool, DialContext: (&net.Dialer{}).DialContext,
-	}}
+	transport := &http.Transport{DisableKeepAlives: !*pool, DialContext: (&net.Dialer{}).DialContext}
+	if *oneAddress {
+		transport.DialContext = dialOneAddress
+	}
+	call := asUsers(transport, *users)
 	var mu sync.Mutex
 	recorder := &load.Recorder{
 		Every: *every, Timeout: *limit,
@@ -111,7 +115,7 @@ func drive(ctx context.Context, args []string) error {
 			if err != nil {
 				return "", err
 			}
-			return send(client, request)
+			return call(request)
 		},
 		OnResult: func(r load.Result) {
 			mu.Lock()

@@ -113,6 +113,7 @@ func TestRanking(t *testing.T)         { rankingStory(t) }
 func TestStretched(t *testing.T)       { stretchedStory(t) }
 func TestDatabases(t *testing.T)       { new(databaseStory).play(t) }
 func TestFirstYear(t *testing.T)       { new(firstYearStory).play(t) }
+func TestRollouts(t *testing.T)        { rolloutsStory(t) }
 func TestOverload(t *testing.T)        { new(overloadStory).play(t) }
 func TestOnCall(t *testing.T)          { new(onCallStory).play(t) }
 func TestHotROD(t *testing.T)          { new(hotRODStory).play(t) }

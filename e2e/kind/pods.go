@@ -78,13 +78,13 @@ type Load struct {
 	began   time.Time
 }
 
-// StartLoad runs the open-loop client in a pod: a new connection every so often.
-func (l *Lab) StartLoad(ctx context.Context, cluster, name, url string, every time.Duration) (*Load, error) {
+// StartLoad runs the open-loop client in a pod: a new connection every so often. flags are further ones of `app load`.
+func (l *Lab) StartLoad(ctx context.Context, cluster, name, url string, every time.Duration, flags ...string) (*Load, error) {
 	return l.startClient(ctx, cluster, name, fmt.Sprintf(`%s
         image: %s
-        args: [load, -url, %q, -every, %s]
+        args: [load, -url, %q, -every, %s, %s]
       dnsConfig: {options: [{name: ndots, value: "1"}]} # two queries for each request instead of eight`,
-		restricted, tag("app"), url, every))
+		restricted, tag("app"), url, every, strings.Join(flags, ", ")))
 }
 
 // StartPool sends POSTs, which no client repeats, on connections that it keeps.
