@@ -80,6 +80,11 @@ bench-routing: prerequisites ## speed of route computation, and of picking a tar
 bench-pods: prerequisites ## CPU time of picking one of 30 and of 3,000 pods, with affinity and with failing pods
 	@go test -tags bench -count=1 -v ./gateway/internal/podwatch -run '^TestBenchPick$$' | $(GOSSIP_LINES)
 
+.PHONY: bench-redis
+bench-redis: proxies ## time until a health check finds a frozen Redis, compared with haproxy's redis-check; needs micromamba
+	@hack/databases.sh
+	@PATH=$$PATH:/usr/sbin go test -tags bench -count=1 -v ./gateway/internal/podwatch -run '^TestBenchHungRedis$$' | $(GOSSIP_LINES)
+
 # Wall clock, both sides in one run; the processor time of each beside it. PUTS (200) and STORMS (3) make it longer.
 .PHONY: bench-policy
 bench-policy: assets ## time until a policy is in force in 50 and 250 clusters
