@@ -126,6 +126,7 @@ func commandsPassFirewall(t *testing.T) {
 }
 
 func boundServiceNamesGateways(t *testing.T) {
+	shop(t).kubectl(consumer, "annotate", "--overwrite", "service", "checkout", "federation.causeway.dev/name-gateways=true")
 	ctl(t, consumer, "bind shop/checkout")
 	for line := range strings.Lines(kubectl(t, consumer, system, "get", "pods", "--selector", "app.kubernetes.io/name=causeway-gateway",
 		"--output", `jsonpath={range .items[*]}{.status.podIP} {.metadata.namespace}/{.metadata.name} {.spec.nodeName}{"\n"}{end}`)) {

@@ -5,10 +5,9 @@ import (
 	"fmt"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/apimachinery/pkg/api/meta"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/causeway-mesh/causeway/controllers/boundservice"
 )
 
 // refuseBalancer refuses a Service from whose endpoints a cloud's load balancer takes pods as its targets.
@@ -32,22 +31,18 @@ func (b binder) balancerNote(ctx context.Context) string {
 
 // balancer names what makes a cloud's load balancer take the Service's pods as its targets; "" if nothing does.
 func (b binder) balancer(ctx context.Context) (string, error) {
-	if metav1.HasAnnotation(b.service.ObjectMeta, "cloud.google.com/neg-status") {
+	if boundservice.HasEndpointGroup(b.service) {
 		return "a network endpoint group", nil
 	}
-	for _, version := range []string{"elbv2.k8s.aws/v1beta1", "eks.amazonaws.com/v1"} {
-		var list unstructured.UnstructuredList
-		list.SetAPIVersion(version)
-		list.SetKind("TargetGroupBindingList")
-		// A namespace's admin may lack the right, and could bind before there was this check.
-		if err := b.kube.List(ctx, &list, client.InNamespace(b.key.Namespace)); err != nil && !meta.IsNoMatchError(err) && !apierrors.IsForbidden(err) {
-			return "", fmt.Errorf("its load balancers cannot be read: %w", err)
+	bindings, err := boundservice.TargetGroupBindings(ctx, b.kube, client.InNamespace(b.key.Namespace))
+	for _, binding := range bindings {
+		if binding.Service == b.key {
+			return "the TargetGroupBinding " + binding.Name, nil
 		}
-		for _, binding := range list.Items {
-			if name, _, _ := unstructured.NestedString(binding.Object, "spec", "serviceRef", "name"); name == b.key.Name {
-				return "the TargetGroupBinding " + binding.GetName(), nil
-			}
-		}
+	}
+	// A namespace's admin may lack the right, and could bind before there was this check.
+	if err != nil && !apierrors.IsForbidden(err) {
+		return "", fmt.Errorf("its load balancers cannot be read: %w", err)
 	}
 	return "", nil
 }

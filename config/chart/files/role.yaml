@@ -82,6 +82,13 @@ rules:
   verbs:
   - create
 - apiGroups:
+  - eks.amazonaws.com
+  - elbv2.k8s.aws
+  resources:
+  - targetgroupbindings
+  verbs:
+  - list
+- apiGroups:
   - federation.causeway.dev
   resources:
   - accesspolicies

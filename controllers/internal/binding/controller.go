@@ -26,17 +26,23 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
+	"time"
 
 	"golang.org/x/time/rate"
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/client-go/tools/events"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/event"
 	"sigs.k8s.io/controller-runtime/pkg/handler"
+	"sigs.k8s.io/controller-runtime/pkg/manager"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
+	"sigs.k8s.io/controller-runtime/pkg/source"
 	mcs "sigs.k8s.io/mcs-api/pkg/apis/v1beta1"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
@@ -62,6 +68,12 @@ type Controller struct {
 	gateways client.ObjectKey
 	labels   *tenantlabels.Setting
 
+	// targeted are the Services whose pods are the targets of a TargetGroupBinding. It is nil until they have been read.
+	targeted atomic.Pointer[sets.Set[client.ObjectKey]]
+	// targetsChanged is sent to by pollTargetGroups, and never closed. A full buffer drops the event, because one is pending.
+	targetsChanged chan event.GenericEvent
+	pollInterval   time.Duration
+
 	mu sync.Mutex
 	// told is the last event on each Service.
 	told map[client.ObjectKey]string
@@ -73,6 +85,7 @@ type Controller struct {
 func NewController(c client.Client, recorder events.EventRecorder, namespace string, labels *tenantlabels.Setting) *Controller {
 	return &Controller{
 		client: c, events: recorder, gateways: client.ObjectKey{Namespace: namespace, Name: gatewayService}, labels: labels,
+		targetsChanged: make(chan event.GenericEvent, 1), pollInterval: targetGroupsInterval,
 		told: map[client.ObjectKey]string{}, guards: map[client.ObjectKey]*rate.Limiter{},
 	}
 }
@@ -85,6 +98,7 @@ func (c *Controller) Register(mgr ctrl.Manager) error {
 	c.reader = mgr.GetAPIReader()
 	ctx, indexer := context.Background(), mgr.GetFieldIndexer()
 	err := errors.Join(
+		mgr.Add(manager.RunnableFunc(c.pollTargetGroups)),
 		indexer.IndexField(ctx, &mcs.ServiceExport{}, bySource, sourceOf),
 		indexer.IndexField(ctx, &corev1.Service{}, byDerived, func(service client.Object) []string {
 			if name, bound := service.GetAnnotations()[api.AnnotationImport]; bound {
@@ -109,6 +123,7 @@ func (c *Controller) Register(mgr ctrl.Manager) error {
 		Watches(&mcs.ServiceImport{}, watch(func(o client.Object) string { return derivedName(o.GetNamespace(), o.GetName()) })).
 		Watches(&mcs.ServiceExport{}, watch(client.Object.GetName)).
 		Watches(&corev1.Namespace{}, handler.EnqueueRequestsFromMapFunc(func(ctx context.Context, o client.Object) []reconcile.Request { return c.boundIn(ctx, o.GetName()) })).
+		WatchesRawSource(source.Channel(c.targetsChanged, handler.EnqueueRequestsFromMapFunc(func(ctx context.Context, _ client.Object) []reconcile.Request { return c.boundIn(ctx, "") }))).
 		WithOptions(trigger.Fair(4)).
 		Complete(c)
 }

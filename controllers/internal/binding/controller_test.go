@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
@@ -69,7 +70,9 @@ func newRig(t *testing.T) *rig {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := NewController(mgr.GetClient(), r.recorder, gatewayNamespace, labels).Register(mgr); err != nil {
+	controller := NewController(mgr.GetClient(), r.recorder, gatewayNamespace, labels)
+	controller.pollInterval = 50 * time.Millisecond
+	if err := controller.Register(mgr); err != nil {
 		t.Fatal(err)
 	}
 	ctx, cancel := context.WithCancel(context.Background())

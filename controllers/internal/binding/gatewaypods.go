@@ -11,19 +11,16 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
+	"github.com/causeway-mesh/causeway/controllers/boundservice"
 )
 
-const (
-	// annotationNameGateways on a bound Service is "true" or "false", and overrides what namesGateways concludes from the namespace.
-	annotationNameGateways = api.GroupName + "/name-gateways"
-	// gatewayService is the gateways' headless Service, whose EndpointSlices name their pods and nodes.
-	gatewayService = "causeway-gateway"
-)
+// gatewayService is the gateways' headless Service, whose EndpointSlices name their pods and nodes.
+const gatewayService = "causeway-gateway"
 
 // nameGateways gives the gateways in want their pods and nodes, without which the controllers of AWS's and Google's
 // load balancers skip them. A gateway that Kubernetes no longer lists keeps what it has in have, so that its end costs no further write.
 func (c *Controller) nameGateways(ctx context.Context, service *corev1.Service, have, want []discoveryv1.EndpointSlice) error {
-	if names, err := c.namesGateways(ctx, service); !names || c.gateways.Name == "" {
+	if names, err := c.namesGateways(ctx, service, have); !names || c.gateways.Name == "" {
 		return err
 	}
 	listed, err := c.slicesOf(ctx, c.gateways)
@@ -75,11 +72,21 @@ func holdBackUnnamed(slice *discoveryv1.EndpointSlice, written map[string]discov
 	}
 }
 
-// namesGateways is false in Istio's namespaces. istiod drops an endpoint whose pod is outside its discovery selectors,
-// and in ambient mode it takes a named pod's port from the Service instead of the slice.
-func (c *Controller) namesGateways(ctx context.Context, service *corev1.Service) (bool, error) {
-	if chosen := service.Annotations[annotationNameGateways]; chosen == "true" || chosen == "false" {
-		return chosen == "true", nil
+// namesGateways is true where the annotation or a load balancer asks for names, because they harm the callers in a mesh. istiod drops
+// an endpoint whose pod is outside its discovery selectors. In ambient mode it also ignores a named endpoint's conditions, and takes its port
+// from the Service. In Istio's namespaces only the annotation counts, therefore.
+//
+// Until the TargetGroupBindings have been read, a Service keeps the names in have: a new leader must not empty a target group.
+func (c *Controller) namesGateways(ctx context.Context, service *corev1.Service, have []discoveryv1.EndpointSlice) (bool, error) {
+	if names, chosen := boundservice.NamesChosen(service); chosen {
+		return names, nil
+	}
+	needed := slices.ContainsFunc(have, boundservice.NamesGateways)
+	if targeted := c.targeted.Load(); targeted != nil {
+		needed = targeted.Has(client.ObjectKeyFromObject(service))
+	}
+	if !needed && !boundservice.HasEndpointGroup(service) {
+		return false, nil
 	}
 	namespace, err := find[corev1.Namespace](ctx, c.client, "", service.Namespace)
 	if namespace == nil {

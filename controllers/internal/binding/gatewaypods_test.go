@@ -12,6 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
+	"github.com/causeway-mesh/causeway/controllers/boundservice"
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
 )
 
@@ -49,21 +50,78 @@ func (r *rig) patch(o client.Object, text string) {
 	}
 }
 
-func TestBoundSlicesNameTheGatewaysWhereThatHarmsNobody(t *testing.T) {
-	t.Parallel()
-	const unnamed, both = "[/@ /@]", "[kube-system/gateway-0@a kube-system/gateway-1@b]"
-	r := newRig(t)
-	web := &corev1.Service{ObjectMeta: named("web", nil), Spec: corev1.ServiceSpec{Ports: []corev1.ServicePort{{Name: "web", Port: 80}}}}
-	web.Annotations = map[string]string{api.AnnotationImport: "checkout"}
-	controllertest.Create(t, r.kube, r.imported)
-	controllertest.Create(t, r.kube, web)
-	r.awaitNames(unnamed)
+const (
+	unnamed, both = "[/@ /@]", "[kube-system/gateway-0@a kube-system/gateway-1@b]"
+	negStatus     = "cloud.google.com/neg-status"
+)
 
-	listed := slice("causeway-gateway-abcde", gatewayService, "endpointslice-controller.k8s.io", "tunnel", 15443)
+// bindWeb creates the import, the bound Service web, and the slice in which Kubernetes lists the gateways' pods.
+func (r *rig) bindWeb() (web *corev1.Service, listed *discoveryv1.EndpointSlice) {
+	r.Helper()
+	listed = slice("causeway-gateway-abcde", gatewayService, "endpointslice-controller.k8s.io", "tunnel", 15443)
 	listed.Namespace, listed.Endpoints = gatewayNamespace, []discoveryv1.Endpoint{
 		gatewayPod("10.0.0.1", "gateway-0", "a", false), gatewayPod("10.0.0.2", "gateway-1", "b", false), gatewayPod("10.0.0.2", "gateway-2", "b", true),
 	}
-	controllertest.Create(t, r.kube, listed)
+	web = &corev1.Service{ObjectMeta: named("web", nil), Spec: corev1.ServiceSpec{Ports: []corev1.ServicePort{{Name: "web", Port: 80}}}}
+	web.Annotations = map[string]string{api.AnnotationImport: "checkout"}
+	for _, o := range []client.Object{listed, r.imported, web} {
+		controllertest.Create(r, r.kube, o)
+	}
+	return web, listed
+}
+
+// annotate sets an annotation to a JSON value; null removes it.
+func (r *rig) annotate(o client.Object, key, value string) {
+	r.Helper()
+	r.patch(o, fmt.Sprintf(`{"metadata": {"annotations": {%q: %s}}}`, key, value))
+}
+
+func TestGatewaysAreNamedOnlyForALoadBalancer(t *testing.T) {
+	t.Parallel()
+	r := newRig(t)
+	web, _ := r.bindWeb()
+	r.awaitNames(unnamed)
+	r.annotate(web, negStatus, `"{}"`)
+	r.awaitNames(both)
+	r.annotate(web, boundservice.AnnotationNameGateways, `"false"`)
+	r.awaitNames(unnamed)
+	r.annotate(web, negStatus, "null")
+	r.annotate(web, boundservice.AnnotationNameGateways, `"true"`)
+	r.awaitNames(both)
+	r.annotate(web, boundservice.AnnotationNameGateways, "null")
+	r.awaitNames(unnamed)
+
+	t.Log("Of the TargetGroupBindings, whose CRDs come late, only one counts that has this Service's pods as its targets.")
+	key := client.ObjectKeyFromObject(web)
+	for _, apiVersion := range []string{"elbv2.k8s.aws/v1beta1", "eks.amazonaws.com/v1"} {
+		controllertest.TargetGroupBinding(t, r.kube, apiVersion, key, "instance")
+		controllertest.TargetGroupBinding(t, r.kube, apiVersion, client.ObjectKey{Namespace: gatewayNamespace, Name: web.Name}, "ip")
+		binding := controllertest.TargetGroupBinding(t, r.kube, apiVersion, key, "ip")
+		r.awaitNames(both)
+		controllertest.Delete(t, r.kube, binding)
+		r.awaitNames(unnamed)
+	}
+}
+
+func TestNamesStayAsTheyAreUntilTheTargetGroupBindingsAreRead(t *testing.T) {
+	t.Parallel()
+	r := newRig(t)
+	web, _ := r.bindWeb()
+	without := r.awaitNames(unnamed)
+	controllertest.TargetGroupBinding(t, r.kube, "elbv2.k8s.aws/v1beta1", client.ObjectKeyFromObject(web), "ip")
+	successor := NewController(r.kube, r.recorder, gatewayNamespace, nil)
+	for want, have := range map[bool]*discoveryv1.EndpointSlice{false: without, true: r.awaitNames(both)} {
+		if got, err := successor.namesGateways(t.Context(), web, []discoveryv1.EndpointSlice{*have}); got != want || err != nil {
+			t.Errorf("names = %t, %v for %v", got, err, have.Endpoints)
+		}
+	}
+}
+
+func TestNamesFollowTheGatewaysPods(t *testing.T) {
+	t.Parallel()
+	r := newRig(t)
+	web, listed := r.bindWeb()
+	r.annotate(web, negStatus, `"{}"`)
 	before := r.awaitNames(both)
 	if before.Labels["team"] != "platform" {
 		t.Errorf("the slice lacks the tenant label: %v", before.Labels)
@@ -92,7 +150,7 @@ func TestBoundSlicesNameTheGatewaysWhereThatHarmsNobody(t *testing.T) {
 
 	r.patch(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespace}}, `{"metadata": {"labels": {"istio.io/dataplane-mode": "ambient"}}}`)
 	r.awaitNames(unnamed)
-	r.patch(web, `{"metadata": {"annotations": {"`+annotationNameGateways+`": "true"}}}`)
+	r.annotate(web, boundservice.AnnotationNameGateways, `"true"`)
 	r.awaitNames(both)
 	r.patch(web, `{"spec": {"type": "NodePort", "externalTrafficPolicy": "Local"}}`)
 	r.awaitNames("[kube-system/gateway-0@ kube-system/gateway-1@]")
