@@ -16,6 +16,7 @@
 //  4. Its slices have pods only while no gateway takes clients, the import is known to need none, and this cluster's export counts.
 //  5. A bypassed Service gets no slice, and loses those that it has once it has a ready pod.
 //  6. A pod to which a fallback, a bypass or a former selector has led callers is on record until it ends, or a user removes the record.
+//  7. No write gives a ready gateway address another pod, or a ready pod another address.
 package binding
 
 import (
@@ -270,11 +271,16 @@ func (c *Controller) wanted(ctx context.Context, service *corev1.Service, import
 	sources, err := c.slicesOf(ctx, key)
 	gateways := copies(service, derived, sources, len(pods) > 0 || selects && anyReady(others))
 	err = errors.Join(err, c.nameGateways(ctx, service, have, gateways))
+	for i := range gateways {
+		renameInSteps(&gateways[i], have)
+	}
 	return append(pods, gateways...), err
 }
 
-// write turns have into want, and deletes last.
+// write turns have into want, and deletes last. It leaves a slice alone that has changed since it was read, because want
+// holds the next step from have. The watch then brings the new one.
 func (c *Controller) write(ctx context.Context, have, want []discoveryv1.EndpointSlice) error {
+	stale := false
 	for i := range want {
 		slice := &want[i]
 		n := slices.IndexFunc(have, func(s discoveryv1.EndpointSlice) bool { return s.Name == slice.Name })
@@ -294,10 +300,16 @@ func (c *Controller) write(ctx context.Context, have, want []discoveryv1.Endpoin
 			return err
 		}
 		if !equality.Semantic.DeepEqual(old, next) {
-			if err := c.client.Patch(ctx, next, client.MergeFrom(old)); client.IgnoreNotFound(err) != nil {
+			err := c.client.Patch(ctx, next, client.MergeFromWithOptions(old, client.MergeFromWithOptimisticLock{}))
+			if apierrors.IsConflict(err) {
+				stale = true
+			} else if client.IgnoreNotFound(err) != nil {
 				return fmt.Errorf("updating EndpointSlice %s: %w", slice.Name, err)
 			}
 		}
+	}
+	if stale {
+		return nil
 	}
 	for _, slice := range have {
 		if !slices.ContainsFunc(want, func(s discoveryv1.EndpointSlice) bool { return s.Name == slice.Name }) {

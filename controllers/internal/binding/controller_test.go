@@ -12,6 +12,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/events"
 	"k8s.io/utils/ptr"
 	ctrl "sigs.k8s.io/controller-runtime"
@@ -29,6 +30,7 @@ import (
 // rig is the controller on a real API server, with the import checkout as controllers/serviceimport writes it.
 type rig struct {
 	*testing.T
+	config   *rest.Config
 	kube     client.Client
 	recorder *events.FakeRecorder
 	imported *mcs.ServiceImport
@@ -65,7 +67,7 @@ func newRig(t *testing.T) *rig {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := &rig{T: t, kube: apiServer.Client, recorder: events.NewFakeRecorder(100)}
+	r := &rig{T: t, config: apiServer.Config, kube: apiServer.Client, recorder: events.NewFakeRecorder(100)}
 	labels, err := tenantlabels.FromEnv(func(name string) string { return map[string]string{tenantlabels.FixedVariable: "team=platform"}[name] })
 	if err != nil {
 		t.Fatal(err)

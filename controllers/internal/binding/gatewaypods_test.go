@@ -133,8 +133,8 @@ func TestNamesFollowTheGatewaysPods(t *testing.T) {
 	t.Log("A pod that Kubernetes no longer lists keeps its name.")
 	listed.Endpoints = []discoveryv1.Endpoint{gatewayPod("10.0.0.1", "gateway-3", "a", false)}
 	r.update(listed)
-	if after := r.awaitNames("[kube-system/gateway-3@a kube-system/gateway-1@b]"); after.Generation != before.Generation+1 {
-		t.Errorf("one change took %d writes", after.Generation-before.Generation)
+	if after := r.awaitNames("[kube-system/gateway-3@a kube-system/gateway-1@b]"); after.Generation != before.Generation+2 {
+		t.Errorf("one rename took %d writes", after.Generation-before.Generation)
 	}
 
 	t.Log("A new gateway waits for its name, unless it is the only one.")

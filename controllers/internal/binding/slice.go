@@ -61,7 +61,5 @@ func portsOf(service, derived *corev1.Service, source *discoveryv1.EndpointSlice
 }
 
 func anyReady(list []discoveryv1.EndpointSlice) bool {
-	return slices.ContainsFunc(list, func(s discoveryv1.EndpointSlice) bool {
-		return slices.ContainsFunc(s.Endpoints, func(e discoveryv1.Endpoint) bool { return ptr.Deref(e.Conditions.Ready, true) })
-	})
+	return slices.ContainsFunc(list, func(s discoveryv1.EndpointSlice) bool { return slices.ContainsFunc(s.Endpoints, isReady) })
 }
