@@ -1,8 +1,9 @@
 // Package binding lets a user's Service stand for an import. It gives each Service with the annotation
 // api.AnnotationImport a copy of the EndpointSlices that lead the import to the gateways.
 //
-// It owns those copies, the events on the Service, and the upkeep of a selector that `bind --always` has moved. It leaves
-// to controllers/serviceimport which gateways are in the slices, and to controllers/export that the copies are never exported.
+// It owns those copies, the events on the Service, the placeholder Services that GKE's load balancer needs, and the upkeep of a
+// selector that `bind --always` has moved. It leaves to controllers/serviceimport which gateways are in the slices, and to
+// controllers/export that the copies are never exported.
 //
 // Reconcile is called by controller-runtime's workers, on the leader.
 //
@@ -101,6 +102,7 @@ func (c *Controller) Register(mgr ctrl.Manager) error {
 	err := errors.Join(
 		mgr.Add(manager.RunnableFunc(c.pollTargetGroups)),
 		indexer.IndexField(ctx, &mcs.ServiceExport{}, bySource, sourceOf),
+		indexer.IndexField(ctx, &corev1.Service{}, byEndpointGroup, endpointGroupOf),
 		indexer.IndexField(ctx, &corev1.Service{}, byDerived, func(service client.Object) []string {
 			if name, bound := service.GetAnnotations()[api.AnnotationImport]; bound {
 				return []string{derivedName(service.GetNamespace(), name)}
@@ -173,7 +175,8 @@ func (c *Controller) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Resu
 		followErr = c.followSource(ctx, &service)
 	}
 	wait, guardErr := c.guardSelector(ctx, &service, imported, moved)
-	if err := errors.Join(pruneErr, recordErr, followErr, guardErr, c.bind(ctx, req.NamespacedName, &service, imported, moved)); err != nil {
+	bindErr := c.bind(ctx, req.NamespacedName, &service, imported, moved)
+	if err := errors.Join(pruneErr, recordErr, followErr, guardErr, bindErr, c.keepPlaceholder(ctx, req.Name)); err != nil {
 		return ctrl.Result{}, err
 	}
 	return ctrl.Result{RequeueAfter: cmp.Or(wait, recheck)}, nil
