@@ -60,8 +60,9 @@ func Find(ctx context.Context, kube client.Client, from Installed, values Values
 	standbys, standbysErr := standbyExports(ctx, kube, self, &saved)
 	promotions, promotionsErr := unnumberedPromotions(ctx, kube, self, &saved)
 	issuer, issuerErr := issuerKind(ctx, kube, values)
-	return slices.Concat(fullHandshakes(values), unsigned, issuer, adminRoutes(from, values), metrics, exports, standbys, promotions),
-		errors.Join(unsignedErr, issuerErr, metricsErr, savedErr, exportsErr, selfErr, standbysErr, promotionsErr)
+	unnamed, unnamedErr := unnamedGateways(ctx, kube)
+	return slices.Concat(fullHandshakes(values), unsigned, issuer, adminRoutes(from, values), metrics, exports, standbys, promotions, unnamed),
+		errors.Join(unsignedErr, issuerErr, metricsErr, savedErr, exportsErr, selfErr, standbysErr, promotionsErr, unnamedErr)
 }
 
 // savedCopy reads this cluster's saved copy of the policy store.

@@ -40,6 +40,9 @@ rules:
   - apiGroups: [monitoring.coreos.com]
     resources: [prometheusrules]
     verbs: [list]
+  - apiGroups: [eks.amazonaws.com, elbv2.k8s.aws]
+    resources: [targetgroupbindings]
+    verbs: [list]
 ---
 # The saved copy of the policy store says which other exporters have access rules.
 apiVersion: rbac.authorization.k8s.io/v1
