@@ -184,7 +184,7 @@ func TestServiceIsPublishedOnceWithItsEndpoints(t *testing.T) {
 	r.want(valid, metav1.ConditionTrue, string(mcs.ServiceExportReasonValid))
 	r.want(ready, metav1.ConditionTrue, string(mcs.ServiceExportReasonExported))
 	r.want(api.ConditionProtocolsSupported, metav1.ConditionTrue, api.ReasonTCPOnly)
-	want := map[uint16]reconcile.PortEndpoints{80: {Ready: []string{"10.0.0.1:8080"}, Total: 2}}
+	want := map[uint16]reconcile.PortEndpoints{80: {Ready: []string{"10.0.0.1:8080"}, Total: 2, Terminating: []string{"10.0.0.3:8080"}}}
 	if diff := cmp.Diff(want, f.endpoints[r.name]); diff != "" {
 		t.Error(diff)
 	}
