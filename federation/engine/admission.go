@@ -13,8 +13,8 @@ import (
 
 // Admit publishes an admission by this cluster. known is the Revision of the View in which the name
 // was found free; see policystore.Store.PutAdmission.
-func (e *Engine) Admit(ctx context.Context, a federation.Admission, known uint64) error {
-	store, err := e.store.writer()
+func (au *author) Admit(ctx context.Context, a federation.Admission, known uint64) error {
+	store, err := au.store.writer()
 	if err != nil {
 		return err
 	}
@@ -22,8 +22,8 @@ func (e *Engine) Admit(ctx context.Context, a federation.Admission, known uint64
 }
 
 // AdmitReplacement is Admit for a name whose earlier cluster has been retired.
-func (e *Engine) AdmitReplacement(ctx context.Context, a federation.Admission, known uint64) error {
-	store, err := e.store.writer()
+func (au *author) AdmitReplacement(ctx context.Context, a federation.Admission, known uint64) error {
+	store, err := au.store.writer()
 	if err != nil {
 		return err
 	}
@@ -31,8 +31,8 @@ func (e *Engine) AdmitReplacement(ctx context.Context, a federation.Admission, k
 }
 
 // WithdrawAdmission deletes an admission by this cluster, unless its cluster is registered.
-func (e *Engine) WithdrawAdmission(ctx context.Context, a federation.Admission) error {
-	store, err := e.store.writer()
+func (au *author) WithdrawAdmission(ctx context.Context, a federation.Admission) error {
+	store, err := au.store.writer()
 	if err != nil {
 		return err
 	}
@@ -40,22 +40,12 @@ func (e *Engine) WithdrawAdmission(ctx context.Context, a federation.Admission) 
 }
 
 // CheckAdmission asks the policy store whether an admission is still there, and its cluster registered.
-func (e *Engine) CheckAdmission(ctx context.Context, a federation.Admission) (stored, registered bool, err error) {
-	store, err := e.store.writer()
+func (au *author) CheckAdmission(ctx context.Context, a federation.Admission) (stored, registered bool, err error) {
+	store, err := au.store.writer()
 	if err != nil {
 		return false, false, err
 	}
 	return store.CheckAdmission(ctx, a)
-}
-
-// FollowAdmissions gives a standby, which does not read the policy store, its leader's admissions.
-// It needs them to verify the admitted clusters' health records. A leader ignores the call.
-func (e *Engine) FollowAdmissions(stored []federation.Admission) {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	if r := e.role.Load(); r.epoch == 0 && r.settings != nil {
-		e.admissions.learn(r.settings.Federation, stored, nil)
-	}
 }
 
 // Authority is whom a cluster trusts by its settings and the charter, without admissions. Nobody may change it.
@@ -66,8 +56,8 @@ type Authority struct {
 }
 
 // Authority returns that of the settings in force; the zero value without any.
-func (e *Engine) Authority() Authority {
-	s := e.admissions.chartered()
+func (au *author) Authority() Authority {
+	s := au.admissions.chartered()
 	if s == nil {
 		return Authority{}
 	}

@@ -5,12 +5,22 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
+	"sync/atomic"
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/explain"
 	"github.com/causeway-mesh/causeway/federation/policystore"
 	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
+
+// author changes who belongs to the federation and who may write its policies, if this cluster may do that.
+type author struct {
+	*shared
+	store     *storeClient
+	authoring sync.Mutex                    // see asAuthor; taken before all other locks
+	removal   atomic.Pointer[failedRemoval] // nil after a success
+}
 
 // ErrMayNotAmend is wrapped by an error of Amend or Retire that trying again does not mend.
 var ErrMayNotAmend = errors.New("the change is refused")
@@ -26,21 +36,21 @@ type authorView struct {
 
 // asAuthor calls change while no other change of this cluster is under way: copies that one has just made
 // would look needless to another.
-func (e *Engine) asAuthor(change func(authorView) error) error {
-	e.authoring.Lock()
-	defer e.authoring.Unlock()
-	store, err := e.store.writer()
+func (au *author) asAuthor(change func(authorView) error) error {
+	au.authoring.Lock()
+	defer au.authoring.Unlock()
+	store, err := au.store.writer()
 	if err != nil {
 		return err
 	}
-	stored, spec := e.store.snapshot(), e.admissions.extend(e.role.Load().spec)
+	stored, spec := au.store.snapshot(), au.admissions.extend(au.role.Load().spec)
 	if spec == nil || !stored.synced {
 		return ErrNoStore
 	}
 	if spec.Charter.Follows(stored.state.Charter) {
 		return policystore.ErrStale // the state that shows it is on its way
 	}
-	return change(authorView{store, stored.state, spec, e.admissions.signed()})
+	return change(authorView{store, stored.state, spec, au.admissions.signed()})
 }
 
 // publish makes next the charter, unless it says nothing new.
@@ -65,8 +75,8 @@ func (v authorView) inherit(ctx context.Context, from federation.ClusterName) er
 
 // Amend changes the charter. What a dismissed author has signed is inherited first. It returns nil once the
 // charter in force has the change; after policystore.ErrStale, call it again.
-func (e *Engine) Amend(ctx context.Context, a federation.Amendment) error {
-	return e.asAuthor(func(v authorView) error {
+func (au *author) Amend(ctx context.Context, a federation.Amendment) error {
+	return au.asAuthor(func(v authorView) error {
 		next, err := v.spec.Amend(v.state, a)
 		if err != nil {
 			return fmt.Errorf("%w: %w", ErrMayNotAmend, err)
@@ -90,14 +100,14 @@ func (v authorView) amend(ctx context.Context, next federation.Charter, dismisse
 }
 
 // Inherit signs copies of what counts by the signature of a cluster that has left.
-func (e *Engine) Inherit(ctx context.Context, from federation.ClusterName) error {
-	return e.asAuthor(func(v authorView) error { return v.inherit(ctx, from) })
+func (au *author) Inherit(ctx context.Context, from federation.ClusterName) error {
+	return au.asAuthor(func(v authorView) error { return v.inherit(ctx, from) })
 }
 
 // Retire ends all members' trust in a cluster that has left or is replaced, and frees its name. What it has
 // signed is inherited first. After policystore.ErrStale, call it again.
-func (e *Engine) Retire(ctx context.Context, who federation.Incarnation) error {
-	return e.asAuthor(func(v authorView) error {
+func (au *author) Retire(ctx context.Context, who federation.Incarnation) error {
+	return au.asAuthor(func(v authorView) error {
 		if v.spec.Incarnation(who.Cluster) != who {
 			return nil
 		}
@@ -111,8 +121,8 @@ func (e *Engine) Retire(ctx context.Context, who federation.Incarnation) error {
 // KeepCharter does what an author owes without being asked: it signs the charter in force, keeps it tidy,
 // inherits from authors that have left, and deletes what it need not keep. It makes no request unless
 // something is due, and does nothing in a cluster that is no author.
-func (e *Engine) KeepCharter(ctx context.Context) error {
-	return e.asAuthor(func(v authorView) error {
+func (au *author) KeepCharter(ctx context.Context) error {
+	return au.asAuthor(func(v authorView) error {
 		self, known := v.spec.Cluster, v.state.ContentRevision
 		if !v.spec.MayAuthor(self) {
 			return nil
@@ -140,24 +150,14 @@ func (e *Engine) KeepCharter(ctx context.Context) error {
 	})
 }
 
-// FollowCharter gives a standby, which does not read the policy store, its leader's charter. Call it before
-// FollowAdmissions. A leader ignores the call.
-func (e *Engine) FollowCharter(c federation.Charter) {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	if r := e.role.Load(); r.epoch == 0 && r.settings != nil {
-		e.admissions.follow(r.settings.Federation, c)
-	}
-}
-
 // Authored says who the authors are, and what they have signed. The policies are those of its first Values.
-func (e *Engine) Authored() (explain.Authority, []federation.Policy) {
-	stored, spec := e.store.snapshot(), e.admissions.extend(e.role.Load().spec)
+func (au *author) Authored() (explain.Authority, []federation.Policy) {
+	stored, spec := au.store.snapshot(), au.admissions.extend(au.role.Load().spec)
 	if spec == nil || stored.state == nil {
 		return explain.Authority{}, nil
 	}
 	out, policies := spec.Authority(stored.state)
-	out.Current, out.Disagreements = stored.current(), e.View().Disagreements
+	out.Current, out.Disagreements = stored.current(), au.View().Disagreements
 	return out, policies
 }
 
@@ -192,4 +192,39 @@ func (s *admissionSet) signed() []federation.Admission {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.stored
+}
+
+// Declare puts a manifest's new declarations in force, and says by cluster why one is refused. What a dismissed author has
+// signed is inherited first. After policystore.ErrStale, call it again.
+func (au *author) Declare(ctx context.Context, m reconcile.Manifest) (refused map[federation.ClusterName]error, err error) {
+	err = au.asAuthor(func(v authorView) error {
+		var next federation.Charter
+		next, refused = v.spec.Declare(v.state, m)
+		dismissed := slices.DeleteFunc(slices.Clone(v.spec.Authors), func(c federation.ClusterName) bool {
+			return len(next.Authors) == 0 || slices.Contains(next.Authors, c) || next.Roster.Entry(c) == v.state.Charter.Roster.Entry(c)
+		})
+		return v.amend(ctx, next, dismissed)
+	})
+	return refused, err
+}
+
+// CheckManifest returns what Declare would refuse, and changes nothing.
+func (au *author) CheckManifest(m reconcile.Manifest) (refused map[federation.ClusterName]error, err error) {
+	err = au.asAuthor(func(v authorView) error {
+		_, refused = v.spec.Declare(v.state, m)
+		return nil
+	})
+	return refused, err
+}
+
+// SpendSecret binds a declaration's secret to a root, for all authors. It returns nil once the charter in force says so;
+// after policystore.ErrStale, call it again.
+func (au *author) SpendSecret(ctx context.Context, d federation.Declaration, root string) error {
+	return au.asAuthor(func(v authorView) (err error) {
+		next := v.state.Charter.Next(v.spec.Cluster)
+		if next.Roster, err = next.Roster.Spend(d, root); err != nil {
+			return err
+		}
+		return v.amend(ctx, next, nil)
+	})
 }

@@ -89,21 +89,21 @@ type Deps struct {
 	Metrics prometheus.Registerer
 }
 
-// Engine is an operator's core. See the package comment.
+// Engine is an operator's core. See the package comment. Its own methods run the control loop and change its role. The
+// parts that it embeds serve the controllers, and need no round.
 //
 // Lock order: mu, then the lock of one part. Parts do not call each other with their lock held.
 type Engine struct {
 	*shared
-	local      *localCache
+	*localInputs
+	*publisher
+	*author
+	*trustKeeper
 	gateways   *gatewayRegistry
 	store      *storeClient
 	looks      lookRegistry
-	writes     *pace.Limiter
 	subs       subscribers
 	memberSubs subscribers
-	removal    atomic.Pointer[failedRemoval] // nil after a success
-	authoring  sync.Mutex                    // see asAuthor; taken before all other locks
-	view       atomic.Pointer[reconcile.View]
 	rounded    atomic.Int64 // when Run's last round has ended, on our clock; 0 is before the first
 
 	mu     sync.Mutex // held for a round and for a change of role; guards what follows
@@ -118,14 +118,15 @@ func New(cfg Config, deps Deps) *Engine {
 	s.admissions = &admissionSet{identity: deps.Identity, log: deps.Log}
 	s.role.Store(&role{})
 	e := &Engine{
-		shared: s, local: newLocalCache(), gateways: &gatewayRegistry{all: reconcile.Gateways{}},
+		shared: s, localInputs: &localInputs{shared: s, local: newLocalCache()}, gateways: &gatewayRegistry{all: reconcile.Gateways{}},
 		state: reconcile.NewState(reconcile.Config{
 			Replica: cfg.Replica, GossipAddress: cfg.GossipAddress, GatewayGrace: cfg.GatewayGrace, LoadTimeout: cfg.LoadTimeout, OnPanic: s.reportPanic,
 		}),
 		drills: drillagent.New(drillagent.Deps{Order: deps.Order, Sever: deps.Sever, SeverMeans: deps.SeverMeans}),
 	}
-	e.writes = &pace.Limiter{Interval: cfg.WriteInterval, Burst: writeBurst}
 	e.store = &storeClient{shared: s, local: e.local, source: coordinatorSource{e}}
+	e.publisher = &publisher{store: e.store, writes: &pace.Limiter{Interval: cfg.WriteInterval, Burst: writeBurst}}
+	e.author, e.trustKeeper = &author{shared: s, store: e.store}, &trustKeeper{shared: s, store: e.store}
 	e.member = &gossipMember{shared: s, store: e.store, gateways: e.gateways}
 	if deps.Metrics != nil {
 		deps.Metrics.MustRegister(newHealthMetrics(e.View), newDrillMetrics(e.View), newTrafficMetrics(e.View), newDegradedMetrics(e.View), newMoveMetrics(e.View))
@@ -168,12 +169,19 @@ func (e *Engine) Still() time.Duration {
 	return 0
 }
 
-// View returns what the engine knows now; never nil.
-func (e *Engine) View() *reconcile.View { return e.view.Load() }
-
 // Subscribe returns a channel that gets a signal after the View has changed
 // materially (signals coalesce), and a function that ends the subscription.
 func (e *Engine) Subscribe() (<-chan struct{}, func()) { return e.subs.add() }
 
 // SubscribeMembership is Subscribe without the signals for changes of services, routing policies, drains and drills.
 func (e *Engine) SubscribeMembership() (<-chan struct{}, func()) { return e.memberSubs.add() }
+
+// ReportPanic counts and logs a panic that affects only subject. The deferred function that has recovered
+// must call it, because the stack is gone afterwards.
+func (e *Engine) ReportPanic(subject string, value any) { e.reportPanic(subject, value) }
+
+// Wake signals the subscribers although the View is the same: an object that no controller watches has changed.
+func (e *Engine) Wake() {
+	e.subs.notify()
+	e.memberSubs.notify()
+}

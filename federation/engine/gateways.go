@@ -144,3 +144,10 @@ func (g *gatewayRegistry) addresses(spec *reconcile.Spec, now time.Duration) []s
 	}
 	return out
 }
+
+// OnHeartbeat takes a gateway's heartbeat; the route feed calls it.
+func (e *Engine) OnHeartbeat(instance string) {
+	if e.gateways.beat(instance, e.now()) {
+		e.touch()
+	}
+}

@@ -17,13 +17,6 @@ const (
 	flapTime = 30 * time.Second
 )
 
-// OnHeartbeat takes a gateway's heartbeat; the route feed calls it.
-func (e *Engine) OnHeartbeat(instance string) {
-	if e.gateways.beat(instance, e.now()) {
-		e.touch()
-	}
-}
-
 // beat records a heartbeat, and marks the gateways whose own are overdue. It needs no timer: a
 // gateway is only of use to mark while another one lives.
 func (g *gatewayRegistry) beat(instance string, now time.Duration) (changed bool) {

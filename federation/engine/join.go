@@ -14,8 +14,8 @@ var errNoInviter = errors.New("this operator redeems no tokens")
 
 // ServeJoins makes the leader redeem tokens with inviter, on its gossip listener. It replaces an
 // earlier one.
-func (e *Engine) ServeJoins(inviter join.Inviter) {
-	e.joins.Store(join.NewServer(e.deps.Identity, inviter, e.deps.Log))
+func (k *trustKeeper) ServeJoins(inviter join.Inviter) {
+	k.joins.Store(join.NewServer(k.deps.Identity, inviter, k.deps.Log))
 }
 
 // withJoins lets a listener's configuration take newcomers too. They get a configuration of their

@@ -11,50 +11,56 @@ import (
 	"github.com/causeway-mesh/causeway/federation/table"
 )
 
+// localInputs takes what the controllers know of this cluster, and keeps it for the next round.
+type localInputs struct {
+	*shared
+	local *localCache
+}
+
 // SetEndpoints replaces the endpoints of one local service's TCP ports, by port number.
-func (e *Engine) SetEndpoints(svc federation.ServiceName, ports map[uint16]reconcile.PortEndpoints) {
-	if e.local.setTCP(svc, ports) { // a round goes through all services
-		e.touch()
+func (in *localInputs) SetEndpoints(svc federation.ServiceName, ports map[uint16]reconcile.PortEndpoints) {
+	if in.local.setTCP(svc, ports) { // a round goes through all services
+		in.touch()
 	}
 }
 
 // SetUDPEndpoints replaces the endpoints of one local service's UDP ports, by port number. Call it
 // before SetEndpoints, after which the service counts as looked up. RemoveEndpoints forgets them.
-func (e *Engine) SetUDPEndpoints(svc federation.ServiceName, ports map[uint16]reconcile.PortEndpoints) {
-	if e.local.setUDP(svc, ports) {
-		e.touch()
+func (in *localInputs) SetUDPEndpoints(svc federation.ServiceName, ports map[uint16]reconcile.PortEndpoints) {
+	if in.local.setUDP(svc, ports) {
+		in.touch()
 	}
 }
 
 // RemoveEndpoints forgets a local service.
-func (e *Engine) RemoveEndpoints(svc federation.ServiceName) {
-	if e.local.remove(svc) { // most services of a cluster are not exported
-		e.touch()
+func (in *localInputs) RemoveEndpoints(svc federation.ServiceName) {
+	if in.local.remove(svc) { // most services of a cluster are not exported
+		in.touch()
 	}
 }
 
 // SetEgressPorts replaces the set of imported ports that gateways listen for. The
 // first call must have them all, and an empty set must not be nil: no table goes
 // out before it.
-func (e *Engine) SetEgressPorts(ports map[federation.ServicePort]routing.EgressPort) {
-	e.local.setEgress(ports)
-	e.touch()
+func (in *localInputs) SetEgressPorts(ports map[federation.ServicePort]routing.EgressPort) {
+	in.local.setEgress(ports)
+	in.touch()
 }
 
 // SetPodEgressPorts replaces the egress ports that lead to single pods of headless services. Call
 // it before the first SetEgressPorts, after which tables go out.
-func (e *Engine) SetPodEgressPorts(ports map[table.PodPort]uint16) {
-	e.local.setPodEgress(ports)
-	e.touch()
+func (in *localInputs) SetPodEgressPorts(ports map[table.PodPort]uint16) {
+	in.local.setPodEgress(ports)
+	in.touch()
 }
 
 // RecallHolds gives the leader of a term what its predecessor has kept of View.HoldRecord. After a call with the epoch 0,
 // a leader with a manual failback waits for that before its first table.
-func (e *Engine) RecallHolds(epoch uint64, record federation.HoldRecord) {
-	e.local.mu.Lock()
-	e.local.last.Holds = &reconcile.KeptHolds{Epoch: epoch, Record: record}
-	e.local.mu.Unlock()
-	e.touch()
+func (in *localInputs) RecallHolds(epoch uint64, record federation.HoldRecord) {
+	in.local.mu.Lock()
+	in.local.last.Holds = &reconcile.KeptHolds{Epoch: epoch, Record: record}
+	in.local.mu.Unlock()
+	in.touch()
 }
 
 // localCache holds what the controllers have found in this cluster. Standbys keep it too.
@@ -127,4 +133,44 @@ func (c *localCache) setPodEgress(ports map[table.PodPort]uint16) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.last.PodEgress = ports
+}
+
+// RequireAccessPolicies makes each leader term publish no table until SetAccessPolicies has been
+// called with its epoch. Gateways keep their last table meanwhile. Call it before Lead.
+func (in *localInputs) RequireAccessPolicies() {
+	in.local.mu.Lock()
+	defer in.local.mu.Unlock()
+	if in.local.last.Access == nil {
+		in.local.last.Access = &reconcile.AccessPolicies{}
+	}
+}
+
+// SetAccessPolicies replaces the policies, which the caller must not change afterwards.
+func (in *localInputs) SetAccessPolicies(policies reconcile.AccessPolicies) {
+	in.local.mu.Lock()
+	defer in.local.mu.Unlock()
+	if !reflect.DeepEqual(in.local.last.Access, &policies) {
+		in.local.last.Access = &policies
+		in.touch()
+	}
+}
+
+// RequireHTTPRules makes each leader term hold back its first table until SetHTTPRules has been called with its epoch:
+// for at most 30 s, or 2 s if a lease depends on it. Gateways keep their last table meanwhile. Call it before Lead.
+func (in *localInputs) RequireHTTPRules() {
+	in.local.mu.Lock()
+	defer in.local.mu.Unlock()
+	if in.local.last.HTTPRules == nil {
+		in.local.last.HTTPRules = &reconcile.HTTPRules{}
+	}
+}
+
+// SetHTTPRules replaces the rules, which the caller must not change afterwards.
+func (in *localInputs) SetHTTPRules(rules reconcile.HTTPRules) {
+	in.local.mu.Lock()
+	defer in.local.mu.Unlock()
+	if !reflect.DeepEqual(in.local.last.HTTPRules, &rules) {
+		in.local.last.HTTPRules = &rules
+		in.touch()
+	}
 }

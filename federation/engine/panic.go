@@ -21,10 +21,6 @@ func newPanicReports() *panicReports {
 	})}
 }
 
-// ReportPanic counts and logs a panic that affects only subject. The deferred function that has recovered
-// must call it, because the stack is gone afterwards.
-func (e *Engine) ReportPanic(subject string, value any) { e.reportPanic(subject, value) }
-
 func (s *shared) reportPanic(subject string, value any) {
 	s.metrics.panics.total.Inc()
 	s.metrics.panics.logged.Do(func() {

@@ -7,9 +7,16 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/access"
 	"github.com/causeway-mesh/causeway/federation/internal/pace"
 	"github.com/causeway-mesh/causeway/federation/policystore"
 )
+
+// publisher writes this cluster's exports, policies, drains and drills to the policy store.
+type publisher struct {
+	store  *storeClient
+	writes *pace.Limiter
+}
 
 // ErrNoStore is returned while there is no policy store to publish to: none is
 // configured, or this replica does not lead.
@@ -22,25 +29,25 @@ var ErrPaced = errors.New("it changes too often, so its newest version is publis
 const writeBurst = 60
 
 // paced calls write, unless the object has had its share of writes and the stored state does not make the change urgent.
-func paced[V any](e *Engine, key string, value V, urgent func(*policystore.State) bool, write func(*policystore.Store) (V, error)) (V, error) {
-	store, err := e.store.writer()
+func paced[V any](w *publisher, key string, value V, urgent func(*policystore.State) bool, write func(*policystore.Store) (V, error)) (V, error) {
+	store, err := w.store.writer()
 	if err != nil {
 		return value, err
 	}
-	if !e.writes.Allows(key, time.Now()) {
-		if state := e.store.snapshot().state; state != nil && !urgent(state) {
+	if !w.writes.Allows(key, time.Now()) {
+		if state := w.store.snapshot().state; state != nil && !urgent(state) {
 			return value, ErrPaced
 		}
 	}
 	if value, err = write(store); err == nil {
-		e.writes.Count(key, time.Now())
+		w.writes.Count(key, time.Now())
 	}
 	return value, err
 }
 
 // SetExport publishes one of our exports and returns it with its place in the
 // global order. It is idempotent, and bounded by the store's request timeout.
-func (e *Engine) SetExport(ctx context.Context, x federation.Export) (federation.Export, error) {
+func (w *publisher) SetExport(ctx context.Context, x federation.Export) (federation.Export, error) {
 	urgent := func(state *policystore.State) bool {
 		stored, policies := state.Exports[x.Service], slices.Concat(state.Policies, state.Inherited)
 		if i := slices.IndexFunc(stored, func(o federation.Export) bool { return o.Cluster == x.Cluster }); i >= 0 {
@@ -48,12 +55,12 @@ func (e *Engine) SetExport(ctx context.Context, x federation.Export) (federation
 		}
 		return pace.UrgentExport(&federation.Export{}, &x, policies)
 	}
-	return paced(e, "export "+x.Service.String(), x, urgent, func(s *policystore.Store) (federation.Export, error) { return s.PutExport(ctx, x) })
+	return paced(w, "export "+x.Service.String(), x, urgent, func(s *policystore.Store) (federation.Export, error) { return s.PutExport(ctx, x) })
 }
 
 // RemoveExport withdraws one of our exports.
-func (e *Engine) RemoveExport(ctx context.Context, svc federation.ServiceName) error {
-	store, err := e.store.writer()
+func (w *publisher) RemoveExport(ctx context.Context, svc federation.ServiceName) error {
+	store, err := w.store.writer()
 	if err != nil {
 		return err
 	}
@@ -61,19 +68,19 @@ func (e *Engine) RemoveExport(ctx context.Context, svc federation.ServiceName) e
 }
 
 // SetPolicy publishes one of our policies; see SetExport.
-func (e *Engine) SetPolicy(ctx context.Context, p federation.Policy) (federation.Policy, error) {
+func (w *publisher) SetPolicy(ctx context.Context, p federation.Policy) (federation.Policy, error) {
 	urgent := func(state *policystore.State) bool {
 		if i := slices.IndexFunc(state.Policies, func(o *federation.Policy) bool { return o.ID == p.ID }); i >= 0 {
 			return pace.UrgentPolicy(state.Policies[i], &p)
 		}
 		return pace.UrgentPolicy(&federation.Policy{}, &p)
 	}
-	return paced(e, "policy "+p.ID.String(), p, urgent, func(s *policystore.Store) (federation.Policy, error) { return s.PutPolicy(ctx, p) })
+	return paced(w, "policy "+p.ID.String(), p, urgent, func(s *policystore.Store) (federation.Policy, error) { return s.PutPolicy(ctx, p) })
 }
 
 // RemovePolicy takes one of our policies out of force.
-func (e *Engine) RemovePolicy(ctx context.Context, id federation.PolicyID) error {
-	store, err := e.store.writer()
+func (w *publisher) RemovePolicy(ctx context.Context, id federation.PolicyID) error {
+	store, err := w.store.writer()
 	if err != nil {
 		return err
 	}
@@ -82,14 +89,14 @@ func (e *Engine) RemovePolicy(ctx context.Context, id federation.PolicyID) error
 
 // SetDrain publishes one of our drains; see SetExport. known is the Revision of the View that it
 // was decided from, 0 of none; see policystore.Store.PutDrain.
-func (e *Engine) SetDrain(ctx context.Context, d federation.Drain, known uint64) (federation.Drain, error) {
+func (w *publisher) SetDrain(ctx context.Context, d federation.Drain, known uint64) (federation.Drain, error) {
 	never := func(*policystore.State) bool { return false }
-	return paced(e, "drain "+d.ID.String(), d, never, func(s *policystore.Store) (federation.Drain, error) { return s.PutDrain(ctx, d, known) })
+	return paced(w, "drain "+d.ID.String(), d, never, func(s *policystore.Store) (federation.Drain, error) { return s.PutDrain(ctx, d, known) })
 }
 
 // RemoveDrain ends one of our drains.
-func (e *Engine) RemoveDrain(ctx context.Context, id federation.PolicyID) error {
-	store, err := e.store.writer()
+func (w *publisher) RemoveDrain(ctx context.Context, id federation.PolicyID) error {
+	store, err := w.store.writer()
 	if err != nil {
 		return err
 	}
@@ -98,20 +105,20 @@ func (e *Engine) RemoveDrain(ctx context.Context, id federation.PolicyID) error 
 
 // Unregister withdraws our registration, exports and policies, for good: only new
 // settings register again. Call it before Unconfigure.
-func (e *Engine) Unregister(ctx context.Context) error {
-	store, err := e.store.writer()
+func (w *publisher) Unregister(ctx context.Context) error {
+	store, err := w.store.writer()
 	if err != nil {
 		return err
 	}
-	if err := e.store.leave(store); err != nil {
+	if err := w.store.leave(store); err != nil {
 		return err
 	}
 	return store.Unregister(ctx)
 }
 
 // SetDrill asks the federation for a drill of this cluster. It is idempotent.
-func (e *Engine) SetDrill(ctx context.Context, d federation.Drill) error {
-	store, err := e.store.writer()
+func (w *publisher) SetDrill(ctx context.Context, d federation.Drill) error {
+	store, err := w.store.writer()
 	if err != nil {
 		return err
 	}
@@ -119,10 +126,28 @@ func (e *Engine) SetDrill(ctx context.Context, d federation.Drill) error {
 }
 
 // RemoveDrill withdraws a drill of this cluster; a run that is under way ends.
-func (e *Engine) RemoveDrill(ctx context.Context, name string) error {
-	store, err := e.store.writer()
+func (w *publisher) RemoveDrill(ctx context.Context, name string) error {
+	store, err := w.store.writer()
 	if err != nil {
 		return err
 	}
 	return store.DeleteDrill(ctx, name)
+}
+
+// SetSharedAccess replaces what this cluster tells other exporters about access to a service. It is idempotent.
+func (w *publisher) SetSharedAccess(ctx context.Context, shared access.Shared) error {
+	store, err := w.store.writer()
+	if err != nil {
+		return err
+	}
+	return store.PutSharedAccess(ctx, shared)
+}
+
+// SetExportRules replaces the export rules that this cluster authors; none withdraws them. It is idempotent.
+func (w *publisher) SetExportRules(ctx context.Context, rules []federation.ExportRule) error {
+	store, err := w.store.writer()
+	if err != nil {
+		return err
+	}
+	return store.PutExportRules(ctx, rules)
 }

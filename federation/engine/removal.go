@@ -29,39 +29,39 @@ type Drop struct {
 }
 
 // RemoveCluster takes a cluster's name out of the federation for good. It is idempotent. drop is for an author that may have been compromised.
-func (e *Engine) RemoveCluster(ctx context.Context, cluster federation.ClusterName, reason string, drop Drop) error {
+func (au *author) RemoveCluster(ctx context.Context, cluster federation.ClusterName, reason string, drop Drop) error {
 	// What is inherited must be read from a current state. But an author that keeps writing must not put
 	// off its own removal, so the last attempt does not insist on one.
 	const attempts, pause = 30, 100 * time.Millisecond
-	if store, err := e.store.writer(); err == nil && e.Removal(cluster).Obstacle == "" {
+	if store, err := au.store.writer(); err == nil && au.Removal(cluster).Obstacle == "" {
 		store.InheritRemovals(ctx, cluster)
 	}
-	err := e.removeCluster(ctx, cluster, reason, drop, true)
+	err := au.removeCluster(ctx, cluster, reason, drop, true)
 	for left := attempts; left > 0 && errors.Is(err, policystore.ErrStale); left-- {
 		select {
 		case <-ctx.Done():
 			left = 0
 		case <-time.After(pause):
-			err = e.removeCluster(ctx, cluster, reason, drop, left > 1)
+			err = au.removeCluster(ctx, cluster, reason, drop, left > 1)
 		}
 	}
 	if err == nil {
-		e.removal.Store(nil)
+		au.removal.Store(nil)
 	} else {
-		e.removal.Store(&failedRemoval{cluster, err.Error()})
+		au.removal.Store(&failedRemoval{cluster, err.Error()})
 	}
 	return err
 }
 
-func (e *Engine) removeCluster(ctx context.Context, cluster federation.ClusterName, reason string, drop Drop, insist bool) error {
-	plan := e.Removal(cluster)
+func (au *author) removeCluster(ctx context.Context, cluster federation.ClusterName, reason string, drop Drop, insist bool) error {
+	plan := au.Removal(cluster)
 	if plan.Removed != nil {
 		return nil
 	}
 	if plan.Obstacle != "" {
 		return fmt.Errorf("%w: %s", ErrMayNotRemove, plan.Obstacle)
 	}
-	err := e.asAuthor(func(v authorView) error {
+	err := au.asAuthor(func(v authorView) error {
 		if v.spec.RemovalObstacle(v.spec.Admissions, v.spec.Cluster, cluster) != "" { // this cluster's admission rests on that one
 			if err := v.publish(ctx, v.spec.Anchored(v.state)); err != nil {
 				return err
@@ -93,15 +93,15 @@ func (e *Engine) removeCluster(ctx context.Context, cluster federation.ClusterNa
 }
 
 // Removal says what removing a cluster would do, or how far that has come.
-func (e *Engine) Removal(cluster federation.ClusterName) explain.Removal {
-	stored, spec := e.store.snapshot(), e.admissions.extend(e.role.Load().spec)
+func (au *author) Removal(cluster federation.ClusterName) explain.Removal {
+	stored, spec := au.store.snapshot(), au.admissions.extend(au.role.Load().spec)
 	if spec == nil || stored.state == nil {
 		return explain.Removal{Cluster: string(cluster)}
 	}
 	out := spec.Removal(stored.state, cluster)
 	out.Current = stored.current()
-	out.Values, out.Admitted = reconcile.Describe(spec.Estate(stored.state, e.admissions.signed(), cluster))
-	if failed := e.removal.Load(); failed != nil && failed.cluster == cluster && out.Removed == nil {
+	out.Values, out.Admitted = reconcile.Describe(spec.Estate(stored.state, au.admissions.signed(), cluster))
+	if failed := au.removal.Load(); failed != nil && failed.cluster == cluster && out.Removed == nil {
 		out.Failure = failed.cause
 	}
 	return out

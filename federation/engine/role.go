@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/identity"
 	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
@@ -128,5 +129,25 @@ func (e *Engine) LoseLease() {
 func (s *shared) checkEpoch(seen uint64) {
 	if own := s.role.Load().epoch; own != 0 && seen > own {
 		s.deps.Superseded(seen)
+	}
+}
+
+// FollowAdmissions gives a standby, which does not read the policy store, its leader's admissions.
+// It needs them to verify the admitted clusters' health records. A leader ignores the call.
+func (e *Engine) FollowAdmissions(stored []federation.Admission) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if r := e.role.Load(); r.epoch == 0 && r.settings != nil {
+		e.admissions.learn(r.settings.Federation, stored, nil)
+	}
+}
+
+// FollowCharter gives a standby, which does not read the policy store, its leader's charter. Call it before
+// FollowAdmissions. A leader ignores the call.
+func (e *Engine) FollowCharter(c federation.Charter) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if r := e.role.Load(); r.epoch == 0 && r.settings != nil {
+		e.admissions.follow(r.settings.Federation, c)
 	}
 }

@@ -13,6 +13,12 @@ import (
 	"github.com/causeway-mesh/causeway/federation/rotation"
 )
 
+// trustKeeper tells which keys and certificates this cluster uses, and takes what a rotation or a join needs to be announced.
+type trustKeeper struct {
+	*shared
+	store *storeClient
+}
+
 // RotatedBundle stands in for the bundle of one admission, whose cluster has replaced a key since.
 type RotatedBundle struct {
 	// Token is the admission's.
@@ -33,13 +39,13 @@ type Trust struct {
 }
 
 // Trust returns the zero value outside a federation.
-func (e *Engine) Trust() Trust {
-	r := e.role.Load()
+func (k *trustKeeper) Trust() Trust {
+	r := k.role.Load()
 	if r.settings == nil {
 		return Trust{}
 	}
-	t := Trust{Version: r.settings.TrustVersion, Bundles: e.admissions.extend(r.spec).Bundles}
-	if state := e.store.snapshot().state; state != nil {
+	t := Trust{Version: r.settings.TrustVersion, Bundles: k.admissions.extend(r.spec).Bundles}
+	if state := k.store.snapshot().state; state != nil {
 		t.Presence, t.Unverified = state.Presence, state.UnverifiedTrust
 	}
 	return t
@@ -53,10 +59,10 @@ type trustStatement struct {
 
 // SetTrustStatement sets federation.Member.Trust of this cluster's registration. Until a leader has
 // called it, its predecessor's stays.
-func (e *Engine) SetTrustStatement(text string) {
-	next := trustStatement{e.role.Load().epoch, text}
-	if old := e.statement.Swap(&next); old == nil || *old != next {
-		e.touch()
+func (k *trustKeeper) SetTrustStatement(text string) {
+	next := trustStatement{k.role.Load().epoch, text}
+	if old := k.statement.Swap(&next); old == nil || *old != next {
+		k.touch()
 	}
 }
 
@@ -68,21 +74,15 @@ func (s *shared) statementOr(registered string, r *role) string {
 }
 
 // KeyPair returns the operator's certificate in use. Nobody may change it.
-func (e *Engine) KeyPair() (*tls.Certificate, error) { return e.deps.Identity.Certificate() }
+func (k *trustKeeper) KeyPair() (*tls.Certificate, error) { return k.deps.Identity.Certificate() }
 
 // RenewRetiring is policystore.Store.RenewRetiring.
-func (e *Engine) RenewRetiring(ctx context.Context) ([]string, error) {
-	store, err := e.store.writer()
+func (k *trustKeeper) RenewRetiring(ctx context.Context) ([]string, error) {
+	store, err := k.store.writer()
 	if err != nil {
 		return nil, err
 	}
 	return store.RenewRetiring(ctx)
-}
-
-// Wake signals the subscribers although the View is the same: an object that no controller watches has changed.
-func (e *Engine) Wake() {
-	e.subs.notify()
-	e.memberSubs.notify()
 }
 
 // certificateMetrics shows the age of the certificates in use.
@@ -139,4 +139,28 @@ func (s *admissionSet) withRotated(admitted reconcile.Admitted) reconcile.Admitt
 		}
 	}
 	return admitted
+}
+
+// Certificates returns those of the settings in force. They may be older than what the Secrets hold:
+// an unusable Secret leaves the last good one in use.
+func (k *trustKeeper) Certificates() explain.Certificates {
+	s := k.role.Load().settings
+	if s == nil {
+		return explain.Certificates{}
+	}
+	out := explain.Certificates{
+		Identity: explain.CertificatesIn(s.CertPEM), Roots: map[string][][]byte{},
+		StoreClient: explain.CertificatesIn(s.StoreCert), StoreRoots: explain.CertificatesIn(s.StoreCA),
+		StoreMember: explain.CertificatesIn(s.StoreMemberCert),
+	}
+	for domain, bundle := range k.Trust().Bundles {
+		out.Roots[string(domain)] = explain.CertificatesIn(bundle)
+	}
+	if state := k.store.snapshot().state; state != nil {
+		out.Untrusted = map[string]string{}
+		for cluster, why := range state.UntrustedMembers {
+			out.Untrusted[string(cluster)] = why
+		}
+	}
+	return out
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation/join"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // shared is what all parts of an engine use. None of it needs a lock.
@@ -14,8 +15,9 @@ type shared struct {
 	deps    Deps
 	start   time.Time // zero of the monotonic clock
 	metrics *metrics
-	role    atomic.Pointer[role] // never nil
-	dirty   chan struct{}        // any goroutine sends, Run drains; one pending round is enough
+	role    atomic.Pointer[role]           // never nil
+	view    atomic.Pointer[reconcile.View] // never nil
+	dirty   chan struct{}                  // any goroutine sends, Run drains; one pending round is enough
 
 	admissions *admissionSet               // has a lock of its own
 	joins      atomic.Pointer[join.Server] // nil until ServeJoins
@@ -24,6 +26,9 @@ type shared struct {
 }
 
 func (s *shared) now() time.Duration { return time.Since(s.start) }
+
+// View returns what the engine knows now; never nil.
+func (s *shared) View() *reconcile.View { return s.view.Load() }
 
 // touch asks for a round.
 func (s *shared) touch() { signal(s.dirty) }

@@ -10,10 +10,10 @@ import (
 
 // SetUnaccepted notes the mistake in a RoutingPolicy of this cluster, so that all members can name it. A policy
 // without a Message has none, or has gone.
-func (e *Engine) SetUnaccepted(p federation.UnacceptedPolicy) {
-	e.local.mu.Lock()
-	defer e.local.mu.Unlock()
-	all := e.local.last.Unaccepted
+func (in *localInputs) SetUnaccepted(p federation.UnacceptedPolicy) {
+	in.local.mu.Lock()
+	defer in.local.mu.Unlock()
+	all := in.local.last.Unaccepted
 	i, known := slices.BinarySearchFunc(all, p, func(a, b federation.UnacceptedPolicy) int {
 		return cmp.Or(cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Name, b.Name))
 	})
@@ -26,13 +26,13 @@ func (e *Engine) SetUnaccepted(p federation.UnacceptedPolicy) {
 	if p.Message != "" {
 		all = slices.Insert(all, i, p)
 	}
-	e.local.last.Unaccepted = all
-	e.touch()
+	in.local.last.Unaccepted = all
+	in.touch()
 }
 
 // ForgetUnaccepted is for the beginning of a leader term: policies may have gone since the last.
-func (e *Engine) ForgetUnaccepted() {
-	e.local.mu.Lock()
-	defer e.local.mu.Unlock()
-	e.local.last.Unaccepted = nil
+func (in *localInputs) ForgetUnaccepted() {
+	in.local.mu.Lock()
+	defer in.local.mu.Unlock()
+	in.local.last.Unaccepted = nil
 }
