@@ -39,7 +39,7 @@ func (c *Controller) findStorage(ctx context.Context, view *reconcile.View, want
 // Beside an active cluster every other copy is marked, so that the copy which has served last goes on alone when the fence is lifted.
 func placeStandby(view *reconcile.View, want *federation.Export) (why string) {
 	p, service := want.Properties, want.Service
-	if active := view.ActiveCluster(service); active != "" {
+	if active := view.Fencing().ActiveCluster(service); active != "" {
 		p.Standby = p.Storage == federation.StorageClaims && active != view.Self
 		return ""
 	}

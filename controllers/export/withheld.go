@@ -19,7 +19,7 @@ import (
 // withheld reports whether a service must not be exported, because a policy here asks for a fence that this cluster
 // may not open. Without its fence, the export would serve freely.
 func (c *Controller) withheld(ctx context.Context, view *reconcile.View, name federation.ServiceName) bool {
-	if !view.Withholds(name) {
+	if !view.Fencing().Withholds(name) {
 		return false
 	}
 	policies, err := fencePolicies(ctx, c.client, name)
@@ -30,7 +30,7 @@ func (c *Controller) withheld(ctx context.Context, view *reconcile.View, name fe
 // wait, because no fence is accepted before it exports. Nor does a published export, so a refused fence stops no service.
 func (c *Controller) awaitedFence(ctx context.Context, view *reconcile.View, name federation.ServiceName, export *mcs.ServiceExport) (*api.RoutingPolicy, error) {
 	// Only a published export has the condition Conflict. Unlike Ready, it outlasts a store that is unread or has lost its data.
-	if own(view, name) != nil || meta.FindStatusCondition(export.Status.Conditions, conflict) != nil || view.HasFence(name) {
+	if own(view, name) != nil || meta.FindStatusCondition(export.Status.Conditions, conflict) != nil || view.Fencing().HasFence(name) {
 		return nil, nil
 	}
 	policies, err := fencePolicies(ctx, c.client, name)

@@ -55,7 +55,7 @@ func publishDefaults(ctx context.Context, e Engine, f *api.MeshFederation, view 
 		return finding.False(api.ReasonUnknownRegion, "spec.defaults: "+unknown)
 	}
 	if have == nil || !have.Same(want.PolicyVersion) {
-		if refusal := view.RefusePolicy(&federation.Policy{PolicyVersion: want.PolicyVersion}); refusal.Unknown {
+		if refusal := view.Fencing().RefusePolicy(&federation.Policy{PolicyVersion: want.PolicyVersion}); refusal.Unknown {
 			return finding.False(api.ReasonUnknownCluster, "spec.defaults: "+refusal.Message)
 		} else if refusal.Message != "" {
 			return finding.False(api.ReasonClusterNotReady, "spec.defaults: "+refusal.Message)

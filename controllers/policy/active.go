@@ -49,7 +49,7 @@ func refusedPromotion(policy *api.RoutingPolicy) *metav1.Condition {
 
 // refuseClusters checks the clusters of a version that is not published yet.
 func refuseClusters(view *reconcile.View, want *federation.Policy) (reason, fault string) {
-	switch refusal := view.RefusePolicy(want); {
+	switch refusal := view.Fencing().RefusePolicy(want); {
 	case refusal.Promotion:
 		return api.ReasonNotPromoted, refusal.Message + api.NotPromotedRemedy
 	case refusal.Unknown:
@@ -101,9 +101,9 @@ func (c *Controller) dialStandby(view *reconcile.View, policy *api.RoutingPolicy
 		return "", ""
 	}
 	// A sync may put the old spec back during the look, so its key has no generation.
-	look, key := view.PromotionLook(want), fmt.Sprintln("promotion", policy.UID, want.Active.Cluster, want.Active.Promotion, c.deafStandbys.Load())
+	look, key := view.Fencing().PromotionLook(want), fmt.Sprintln("promotion", policy.UID, want.Active.Cluster, want.Active.Promotion, c.deafStandbys.Load())
 	looking := len(look.Ports) > 0 && !looker.Look(key, func() federation.Look { return look })
-	switch d := c.engine.View().DecidePromotion(want, looking); d.Action {
+	switch d := c.engine.View().Fencing().DecidePromotion(want, looking); d.Action {
 	case federation.MoveWait:
 		return api.ReasonPending, fmt.Sprintf("the gateways of %s check its pods", want.Active.Cluster)
 	case federation.MoveRefuse:

@@ -29,8 +29,8 @@ func (c *Controller) activeStatus(view *reconcile.View, have *reconcile.HeldPoli
 		if binds == nil || binds.Active != active {
 			return nil
 		}
-		state := view.FenceState(service, binds)
-		if why := view.FencePending(service, active.Cluster); why != "" {
+		state := view.Fencing().FenceState(service, binds)
+		if why := view.Fencing().FencePending(service, active.Cluster); why != "" {
 			closing = cmp.Or(closing, service.Name+": "+why)
 		}
 		switch {

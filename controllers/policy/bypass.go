@@ -65,8 +65,8 @@ func tellBypasses(view *reconcile.View, policy *api.RoutingPolicy) {
 
 // unfencedCallers says why a planned promotion must not leave a cluster: its callers would go on writing to the old primary. "" if none would.
 func unfencedCallers(view *reconcile.View, want *federation.Policy) string {
-	for port, from := range view.ClosedBy(want) {
-		if view.InEmergency(from, port) {
+	for port, from := range view.Fencing().ClosedBy(want) {
+		if view.Fencing().InEmergency(from, port) {
 			continue
 		}
 		for _, x := range view.Exports[port.Service] {

@@ -124,7 +124,7 @@ func (c *Controller) withdraw(ctx context.Context, view *reconcile.View, policy 
 func storedKeys(view *reconcile.View) []types.NamespacedName {
 	var out []types.NamespacedName
 	for _, p := range view.Policies {
-		if p.ID.Origin == view.Self && p.Heir == "" && p.ID != federation.DefaultsOf(view.Self) && !view.FenceNeeded(&p.Policy) {
+		if p.ID.Origin == view.Self && p.Heir == "" && p.ID != federation.DefaultsOf(view.Self) && !view.Fencing().FenceNeeded(&p.Policy) {
 			out = append(out, types.NamespacedName{Namespace: p.ID.Namespace, Name: p.ID.Name})
 		}
 	}

@@ -26,7 +26,7 @@ type proposal struct {
 func (c *Controller) objection(view *reconcile.View, policy *api.RoutingPolicy, p proposal) (reason, fault string) {
 	want, have := p.want, p.have
 	switch {
-	case want.Active.IsSet() && slices.ContainsFunc(want.Targets, view.Withholds):
+	case want.Active.IsSet() && slices.ContainsFunc(want.Targets, view.Fencing().Withholds):
 		return api.ReasonVotersUnknown, view.NoNewFence
 	case p.stale != "":
 		return api.ReasonStalePromotion, p.stale

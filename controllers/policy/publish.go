@@ -68,7 +68,7 @@ func (c *Controller) publish(ctx context.Context, view *reconcile.View, policy *
 	}
 	stale := ""
 	if view.StoreSynced {
-		stale = cmp.Or(view.PlacePromotion(&want), halfReverted(policy))
+		stale = cmp.Or(view.Fencing().PlacePromotion(&want), halfReverted(policy))
 	} else if have != nil {
 		want.Active.Halted, want.ActiveInstance = want.Active.Paused && have.Active.Halted, have.ActiveInstance
 		want.Active.Unnumbered = have.Active.Unnumbered && want.Active.Promotion == 1

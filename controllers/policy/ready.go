@@ -47,7 +47,7 @@ func (c *Controller) merelyNotInForce(view *reconcile.View, policy *api.RoutingP
 		return !rolledBack && (!want.Active.IsSet() || isOpen(status.Active)) && !c.contradicted(view, &want)
 	case view.NoAuthor && condition.Because(status.Conditions, api.ConditionAccepted, api.ReasonForbidden):
 		want.Order = math.MaxUint64 // after all that are published
-		misspelled := rule.UnknownRegions(view, rule.Places(want.Rules)) != "" || unknownWaves(view, want.Rollout) != "" || view.RefusePolicy(&want).Unknown
+		misspelled := rule.UnknownRegions(view, rule.Places(want.Rules)) != "" || unknownWaves(view, want.Rollout) != "" || view.Fencing().RefusePolicy(&want).Unknown
 		return !misspelled && !undone(view, &want) && c.restrictionsInForce(view, &want) && !c.contradicted(view, &want)
 	}
 	return false

@@ -64,7 +64,7 @@ func callsHealthy(view *reconcile.View, i *mcs.ServiceImport) (out metav1.Condit
 	var worst explain.Diagnosis
 	for _, p := range i.Spec.Ports {
 		port := federation.ExportedPort{Port: uint16(p.Port), Protocol: federation.Protocol(p.Protocol)}.Of(nameOf(i)) //nolint:gosec // the schema bounds it
-		d, diagnosed := view.OwnerDiagnosis(port)
+		d, diagnosed := view.Diagnoser().OwnerDiagnosis(port)
 		known = known || diagnosed
 		switch {
 		case diagnosed && d.Graver(&worst):

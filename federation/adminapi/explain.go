@@ -41,7 +41,7 @@ func (s *Server) decisions(only func(federation.ServicePort) bool) ([]explain.Se
 	}
 	services, view := explain.Explained(decisions), s.deps.Engine.View()
 	view.AddAnswers(services)
-	view.AddCalls(services)
+	view.Diagnoser().AddCalls(services)
 	for i := range services {
 		name := portOf(services[i].Service, services[i].Port, services[i].Protocol).Service
 		services[i].IgnoredExports, services[i].InheritedAccess = view.Ignored(name), explain.InheritedBy(view.Exports[name])

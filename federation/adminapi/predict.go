@@ -82,7 +82,7 @@ func (s *Server) plan(w http.ResponseWriter, r *http.Request) {
 		response := explain.PlanOf(p)
 		response.Stale = staleWarning(view.Store)
 		if fleet, err := s.deps.Engine.Fleet(); err == nil {
-			response.Calls = callgraph.NewPredictor(view.CallGraph(), fleet).OfPlan(p)
+			response.Calls = callgraph.NewPredictor(view.Diagnoser().CallGraph(), fleet).OfPlan(p)
 		}
 		writeJSON(w, response)
 	}
@@ -150,7 +150,7 @@ func (s *Server) simulate(w http.ResponseWriter, r *http.Request) {
 	}
 	response, routes := []explain.Simulation{}, s.deps.Engine.View().HTTPRouting.Routes()
 	failed := s.deps.Engine.View().FailedDestinations()
-	pairs := callgraph.NewPredictor(s.deps.Engine.View().CallGraph(), fleet)
+	pairs := callgraph.NewPredictor(s.deps.Engine.View().Diagnoser().CallGraph(), fleet)
 	for _, lost := range scenarios {
 		if r.Context().Err() != nil {
 			return // the client has disconnected

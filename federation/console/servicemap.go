@@ -213,7 +213,7 @@ func (c *Console) serveMap(w http.ResponseWriter, r *http.Request) {
 	var centre *explain.Diagnosis
 	var centreTone tone
 	for _, port := range slices.SortedFunc(maps.Keys(now.Decisions), federation.ServicePort.Compare) {
-		d, known := now.Diagnosis(port)
+		d, known := now.Diagnoser().Diagnosis(port)
 		service := port.Service.String()
 		if was := causes[service]; known && d.Cause != explain.CauseUndecided && d.Graver(&was) {
 			causes[service] = d
@@ -222,8 +222,8 @@ func (c *Console) serveMap(w http.ResponseWriter, r *http.Request) {
 			centre, centreTone = &d, now.port(now.Decisions[port], reconcile.PortTraffic{}).Tone
 		}
 	}
-	graph := now.CallGraph()
-	out := drawMap(now.Pairs(graph), causes, view)
+	graph := now.Diagnoser().CallGraph()
+	out := drawMap(now.Diagnoser().Pairs(graph), causes, view)
 	out.Partial, out.Diagnosis, out.Tone = graph.Partial, centre, centreTone
 	writeJSON(w, out)
 }

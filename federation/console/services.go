@@ -189,7 +189,7 @@ func (m moment) port(d routing.Decision, traffic reconcile.PortTraffic) port {
 	case slices.ContainsFunc(d.Candidates, routing.Candidate.Impaired):
 		p.State = routeReduced
 	}
-	why, _ := m.Diagnosis(d.Port)
+	why, _ := m.Diagnoser().Diagnosis(d.Port)
 	if p.Tone = severity(p.State, &why); why.Cause != explain.CauseNone && why.Cause != explain.CauseUndecided {
 		p.Cause = why.Cause
 	}

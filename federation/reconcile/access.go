@@ -35,18 +35,22 @@ type AccessPolicies struct {
 
 // Access is all that the access rules of this cluster's exports depend on. It is immutable.
 type Access struct {
+	accessRules
+	exports map[federation.ServiceName][]federation.Export
+	shared  map[federation.ServiceName][]access.Shared
+}
+
+// accessRules is the part of Access that holds for all services.
+type accessRules struct {
 	// Pending says that the policies have not been read in this leader term.
 	Pending bool
 	// Unreadable is as in AccessPolicies.
-	Unreadable string
-
+	Unreadable        string
 	policies          *AccessPolicies // nil where no controller provides any
 	defaultDeny, flat bool
-	// self is empty until the store has been read, from which exports and shared are.
-	self    federation.ClusterName
-	exports map[federation.ServiceName][]federation.Export
-	shared  map[federation.ServiceName][]access.Shared
-	// saved says that they are from the saved copy of an earlier process.
+	// self is empty until the store has been read.
+	self federation.ClusterName
+	// saved says that the exports and their shared rules are from the saved copy of an earlier process.
 	saved bool
 	// members has the attested region of each member, or an empty one. It is nil while they are
 	// unknown, and where no rule names anybody.
@@ -202,15 +206,4 @@ func (a *Access) Audience(service federation.ServiceName, published *federation.
 		}
 	}
 	return audience, true
-}
-
-// ForService returns the View as it applies to one service. Clients must not reach the pods of a
-// guarded export at their own addresses, so for its service the pod network is not flat.
-func (v *View) ForService(service federation.ServiceName) *View {
-	if !v.FlatPodNetwork || !slices.ContainsFunc(v.Exports[service], func(e federation.Export) bool { return e.Audience.IsGuarded() }) {
-		return v
-	}
-	separate := *v
-	separate.FlatPodNetwork = false
-	return &separate
 }

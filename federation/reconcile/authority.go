@@ -135,8 +135,3 @@ func Describe(e policystore.Estate) (values []explain.AuthoredValue, admitted []
 	slices.Sort(admitted)
 	return values, admitted
 }
-
-// NotAnAuthor begins the message for an object that this cluster may not publish.
-func (v *View) NotAnAuthor() string {
-	return fmt.Sprintf("cluster %s is no author of the federation (the authors are %s)", v.Self, strings.Join(names(v.Authors), ", "))
-}

@@ -7,16 +7,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/explain"
 	"github.com/causeway-mesh/causeway/federation/internal/callgraph"
-	"github.com/causeway-mesh/causeway/federation/table"
 )
-
-// ownPairs are those that this cluster's gateways have seen lately. Read only.
-func (v *View) ownPairs() map[federation.CallPair]table.PairCalls {
-	if v.Diagnoses == nil {
-		return nil
-	}
-	return v.Diagnoses.Pairs
-}
 
 // onHostNetwork lists the services with an endpoint that has its node's address.
 func (l Local) onHostNetwork() (out []federation.ServiceName) {
@@ -34,7 +25,7 @@ func (l Local) onHostNetwork() (out []federation.ServiceName) {
 }
 
 // CallGraph joins all pairs of this cluster with those that the other members have told.
-func (v *View) CallGraph() *callgraph.Graph {
+func (v Diagnoser) CallGraph() *callgraph.Graph {
 	told, own := ratesOf(v.Presence), federation.CallRates{Ports: map[federation.ServicePort]float64{}, Pairs: map[federation.CallPair]float64{}}
 	for name, pair := range v.ownPairs() {
 		own.Pairs[name] = pair.Rate()
@@ -52,7 +43,7 @@ func (v *View) CallGraph() *callgraph.Graph {
 }
 
 // Pairs are those of a CallGraph with what is known of their calls, and then this cluster's other clients by port.
-func (v *View) Pairs(g *callgraph.Graph) (out []explain.Pair) {
+func (v Diagnoser) Pairs(g *callgraph.Graph) (out []explain.Pair) {
 	own, regions := v.ownPairs(), v.regions()
 	others := slices.DeleteFunc(slices.Collect(maps.Keys(own)), func(p federation.CallPair) bool { return p.Known() || own[p].Count == 0 })
 	slices.SortFunc(others, federation.CallPair.Compare)
@@ -84,7 +75,7 @@ func (v *View) Pairs(g *callgraph.Graph) (out []explain.Pair) {
 }
 
 // ResidencyGaps are the calls of services with a residency rule that may leave its places.
-func (v *View) ResidencyGaps(g *callgraph.Graph) []explain.ResidencyGap {
+func (v Diagnoser) ResidencyGaps(g *callgraph.Graph) []explain.ResidencyGap {
 	if len(g.Pairs) == 0 {
 		return nil
 	}
@@ -98,7 +89,7 @@ func (v *View) ResidencyGaps(g *callgraph.Graph) []explain.ResidencyGap {
 }
 
 // AddCalls gives services the calls that their pods make.
-func (v *View) AddCalls(services []explain.Service) {
+func (v Diagnoser) AddCalls(services []explain.Service) {
 	g := v.CallGraph()
 	calls, gaps := map[string][]explain.Pair{}, map[string][]explain.ResidencyGap{}
 	for _, p := range v.Pairs(g) {

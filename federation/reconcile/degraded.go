@@ -94,17 +94,17 @@ func (g *degradations) apply(solved routing.Decision) routing.Decision {
 }
 
 // Degraded yields the degraded targets of all imported ports, by port. The candidates are read only.
-func (v *View) Degraded() iter.Seq2[federation.ServicePort, *routing.Candidate] {
+func (o *Observations) Degraded() iter.Seq2[federation.ServicePort, *routing.Candidate] {
 	return func(yield func(federation.ServicePort, *routing.Candidate) bool) {
 		var ports []federation.ServicePort
-		for port := range v.Decisions {
-			if slices.ContainsFunc(v.Decisions[port].Candidates, func(c routing.Candidate) bool { return !c.Degraded.IsZero() }) {
+		for port := range o.Decisions {
+			if slices.ContainsFunc(o.Decisions[port].Candidates, func(c routing.Candidate) bool { return !c.Degraded.IsZero() }) {
 				ports = append(ports, port)
 			}
 		}
 		slices.SortFunc(ports, federation.ServicePort.Compare)
 		for _, port := range ports {
-			candidates := v.Decisions[port].Candidates
+			candidates := o.Decisions[port].Candidates
 			for i := range candidates {
 				if c := &candidates[i]; !c.Degraded.IsZero() && !yield(port, c) {
 					return

@@ -39,21 +39,24 @@ func (d *diagnoses) update(r *round, v *View) *diagnosis.Report {
 		}
 	}
 	d.report, d.next = d.tracker.Observe(&in), max(d.next+diagnosis.Interval, r.now+diagnosis.Interval/2)
-	d.report.Policies, d.report.Unexported = v.policyStates(), d.tracker.Unexported(&in)
+	d.report.Policies, d.report.Unexported = v.Diagnoser().policyStates(), d.tracker.Unexported(&in)
 	return d.report
 }
 
+// Diagnoser explains from a View why calls are slow or fail, and which services call each other.
+type Diagnoser struct{ *View }
+
 // Diagnosis says why this cluster's calls to an imported port are slow or fail. known is false on a replica that does not lead.
-func (v *View) Diagnosis(port federation.ServicePort) (_ explain.Diagnosis, known bool) {
+func (v Diagnoser) Diagnosis(port federation.ServicePort) (_ explain.Diagnosis, known bool) {
 	return v.diagnose(port, false)
 }
 
 // OwnerDiagnosis is Diagnosis without what the owner of the port's namespace may not learn of other namespaces.
-func (v *View) OwnerDiagnosis(port federation.ServicePort) (_ explain.Diagnosis, known bool) {
+func (v Diagnoser) OwnerDiagnosis(port federation.ServicePort) (_ explain.Diagnosis, known bool) {
 	return v.diagnose(port, true)
 }
 
-func (v *View) diagnose(port federation.ServicePort, forOwner bool) (_ explain.Diagnosis, known bool) {
+func (v Diagnoser) diagnose(port federation.ServicePort, forOwner bool) (_ explain.Diagnosis, known bool) {
 	d, imported := v.Decisions[port]
 	switch {
 	case v.Diagnoses == nil || !imported:
@@ -71,19 +74,19 @@ func (v *View) diagnose(port federation.ServicePort, forOwner bool) (_ explain.D
 }
 
 // SplitHistory is where the time of a port's tries has gone in the last half hour. Read only.
-func (v *View) SplitHistory(port federation.ServicePort) []explain.SplitPoint {
-	if v.Diagnoses == nil {
+func (o *Observations) SplitHistory(port federation.ServicePort) []explain.SplitPoint {
+	if o.Diagnoses == nil {
 		return nil
 	}
-	return v.Diagnoses.History[port]
+	return o.Diagnoses.History[port]
 }
 
 // RunningDrills lists the drills that are under way, by name. Read only.
-func (v *View) RunningDrills() []explain.RunningDrill {
-	if v.Diagnoses == nil {
+func (o *Observations) RunningDrills() []explain.RunningDrill {
+	if o.Diagnoses == nil {
 		return nil
 	}
-	return v.Diagnoses.Drills
+	return o.Diagnoses.Drills
 }
 
 // failedAgo is the age of the gateways' evidence that a cluster fails a port's tries; 0 if it is of the last table.UseWindow,
@@ -112,4 +115,12 @@ func failedAgo(gateways []GatewayView, port federation.ServicePort, cluster fede
 		}
 	}
 	return ago
+}
+
+// ownPairs are those that this cluster's gateways have seen lately. Read only.
+func (o *Observations) ownPairs() map[federation.CallPair]table.PairCalls {
+	if o.Diagnoses == nil {
+		return nil
+	}
+	return o.Diagnoses.Pairs
 }

@@ -2,7 +2,6 @@ package reconcile
 
 import (
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
@@ -77,13 +76,4 @@ func inForceDrains(held []HeldDrain) []federation.Drain {
 		}
 	}
 	return out
-}
-
-// UnknownPlace says that no member is in a drain's region or cluster; "" if one is.
-func (v *View) UnknownPlace(d federation.Drain) string {
-	everywhere := federation.Drain{Region: d.Region, Cluster: d.Cluster}
-	if d.Zone != "" || slices.ContainsFunc(v.Members, func(m MemberView) bool { return everywhere.Covers(m.Member, d.Service) }) {
-		return ""
-	}
-	return "no member matches " + everywhere.Place() + ": look up the name with `causewayctl status`"
 }

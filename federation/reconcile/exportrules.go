@@ -114,17 +114,17 @@ func (f *exportFilter) show(v *View, r *round) {
 }
 
 // Ignored returns the ignored exports of a service, as causewayctl shows them.
-func (v *View) Ignored(service federation.ServiceName) (out []explain.IgnoredExport) {
-	for _, r := range v.IgnoredExports[service] {
+func (s *ServiceState) Ignored(service federation.ServiceName) (out []explain.IgnoredExport) {
+	for _, r := range s.IgnoredExports[service] {
 		out = append(out, explain.IgnoredExport{Service: service.String(), Cluster: string(r.Cluster), Author: string(r.Author), Why: r.String()})
 	}
 	return out
 }
 
 // allIgnored returns those of all services, by service and cluster.
-func (v *View) allIgnored() (out []explain.IgnoredExport) {
-	for service := range v.IgnoredExports {
-		out = append(out, v.Ignored(service)...)
+func (s *ServiceState) allIgnored() (out []explain.IgnoredExport) {
+	for service := range s.IgnoredExports {
+		out = append(out, s.Ignored(service)...)
 	}
 	slices.SortFunc(out, func(a, b explain.IgnoredExport) int {
 		return cmp.Or(cmp.Compare(a.Service, b.Service), cmp.Compare(a.Cluster, b.Cluster))

@@ -12,7 +12,7 @@ import (
 )
 
 // fenceStatus describes every service that has an active cluster.
-func (v *View) fenceStatus() (out []explain.Fence) {
+func (v Fencing) fenceStatus() (out []explain.Fence) {
 	naming := map[federation.ServiceName][]*federation.Policy{}
 	for _, p := range v.InForce() {
 		for i := 0; p.Active.IsSet() && i < len(p.Targets); i++ {
@@ -30,7 +30,7 @@ func (v *View) fenceStatus() (out []explain.Fence) {
 	return out
 }
 
-func (v *View) describeFence(world *fence.World, service federation.ServiceName, policies []*federation.Policy) explain.Fence {
+func (v Fencing) describeFence(world *fence.World, service federation.ServiceName, policies []*federation.Policy) explain.Fence {
 	var binds *federation.Policy
 	for _, p := range policies {
 		binds = routing.Binding(binds, p)
@@ -62,7 +62,7 @@ func (v *View) describeFence(world *fence.World, service federation.ServiceName,
 }
 
 // leaseFault says why the active cluster has no lease; "" if nothing is known.
-func (v *View) leaseFault(active federation.Active) string {
+func (v Fencing) leaseFault(active federation.Active) string {
 	at := slices.IndexFunc(v.Members, func(m MemberView) bool { return m.Name == active.Cluster })
 	switch lost := v.Store.Age > active.Lease; {
 	case lost && v.Self == active.Cluster:

@@ -55,7 +55,7 @@ func TestAPromotionIsAnEmergencyIfPodsOrTheAPIServerFail(t *testing.T) {
 		}}},
 	}
 	for cluster, want := range map[federation.ClusterName]bool{"blind": true, "hung": true, "well": false} {
-		if v.InEmergency(cluster, port) != want {
+		if v.Fencing().InEmergency(cluster, port) != want {
 			t.Errorf("%s: want %t", cluster, want)
 		}
 	}

@@ -2,7 +2,6 @@ package reconcile
 
 import (
 	"net/netip"
-	"slices"
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
@@ -12,6 +11,14 @@ import (
 // GatewayView is one of our own gateway replicas.
 type GatewayView struct {
 	table.GatewayReport
+	GatewayState
+	// Age is the time since its last report, Gone since its stream ended (0 while
+	// connected).
+	Age, Gone time.Duration
+}
+
+// GatewayState is what the operator concludes about one of its gateways.
+type GatewayState struct {
 	Connected bool
 	// Silent says that its heartbeats have stopped while another gateway's go on. The stream of
 	// a gateway whose node has died stays Connected for some seconds more.
@@ -23,9 +30,6 @@ type GatewayView struct {
 	// Zone is that of its node. Drained says that the zone is out of use, and that another gateway takes its clients.
 	Zone    federation.Zone `json:",omitempty"`
 	Drained bool            `json:",omitempty"`
-	// Age is the time since its last report, Gone since its stream ended (0 while
-	// connected).
-	Age, Gone time.Duration
 }
 
 // Addresses are the IPs on which the gateway's egress ports listen.
@@ -38,35 +42,6 @@ func (g GatewayView) Addresses() []netip.Addr {
 	for _, text := range texts {
 		if address, err := netip.ParseAddr(text); err == nil {
 			out = append(out, address.Unmap())
-		}
-	}
-	return out
-}
-
-// GatewayFamilies are the IP families of which this cluster's gateways have an address, the
-// primary one first. It is nil while no gateway is known, or one does not list its addresses.
-func (v *View) GatewayFamilies() []federation.IPFamily {
-	var out []federation.IPFamily
-	for _, g := range v.Gateways {
-		if g.LocalIPs == nil {
-			return nil
-		}
-		for _, address := range g.Addresses() {
-			if family := federation.FamilyOf(address); !slices.Contains(out, family) {
-				out = append(out, family)
-			}
-		}
-	}
-	return out
-}
-
-// PeerAddresses are the gateway addresses that the other members have registered.
-func (v *View) PeerAddresses() (out []string) {
-	for _, m := range v.Members {
-		for _, g := range m.Gateways {
-			if !m.Self {
-				out = append(out, g.Address)
-			}
 		}
 	}
 	return out

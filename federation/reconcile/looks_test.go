@@ -76,14 +76,14 @@ func TestALookIsNotAnsweredWhileTheLeaseIsInDoubt(t *testing.T) {
 
 func TestAPromotionIntoAClusterWithoutWritesSaysWhatItWaitsFor(t *testing.T) {
 	v := View{Members: []MemberView{{Member: federation.Member{Name: "us-west", APIServerLost: true, LeaseLost: true}}}, Exports: stored().Exports}
-	if got := v.FencePending(checkout, "us-west"); !strings.Contains(got, "the operator of us-west cannot write to its API server") {
+	if got := v.Fencing().FencePending(checkout, "us-west"); !strings.Contains(got, "the operator of us-west cannot write to its API server") {
 		t.Error(got)
 	}
 	v.Exports = map[federation.ServiceName][]federation.Export{checkout: {
 		{Cluster: "us-east", Fence: federation.Fence{State: federation.FenceClaimed, Term: 2, Lease: time.Minute}},
 		{Cluster: "us-west", Fence: federation.Fence{State: federation.FenceHeld, Term: 1, LastHeld: 1, Lease: time.Minute}},
 	}}
-	if got := v.FencePending(checkout, "us-east"); !strings.Contains(got, "us-west cannot write to its API server, and so cannot state that it has closed") {
+	if got := v.Fencing().FencePending(checkout, "us-east"); !strings.Contains(got, "us-west cannot write to its API server, and so cannot state that it has closed") {
 		t.Errorf("out of it: %s", got)
 	}
 }

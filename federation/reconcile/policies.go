@@ -107,7 +107,7 @@ func (h *HeldPolicy) InForce() *federation.Policy {
 
 // InForce are the policies that routing follows here, each with the version that holds,
 // by their order: the first that selects a service decides.
-func (v *View) InForce() []*federation.Policy { return inForce(v.Policies) }
+func (r *RuleState) InForce() []*federation.Policy { return inForce(r.Policies) }
 
 func inForce(all []*HeldPolicy) []*federation.Policy {
 	var out []*federation.Policy

@@ -18,7 +18,7 @@ import (
 const storeStaleAfter = 10 * time.Second
 
 // portState gathers what the control plane knows of a port. calls is the diagnosis of its calls alone.
-func (v *View) portState(d *routing.Decision, calls *explain.Diagnosis) *diagnosis.State {
+func (v Diagnoser) portState(d *routing.Decision, calls *explain.Diagnosis) *diagnosis.State {
 	port, report := d.Port, v.Diagnoses
 	s := &diagnosis.State{
 		Decision: d, Drills: report.Drills, Late: v.late(port), InvalidRoute: invalidRoute(v.HTTPRouting.Rules[port]),
@@ -43,7 +43,7 @@ func (v *View) portState(d *routing.Decision, calls *explain.Diagnosis) *diagnos
 }
 
 // late is nil unless more of a port's responses are late than its latencyP99 allows.
-func (v *View) late(port federation.ServicePort) *explain.Late {
+func (v Diagnoser) late(port federation.ServicePort) *explain.Late {
 	got := v.Responses[port]
 	if !got.Missed() {
 		return nil
@@ -68,7 +68,7 @@ func invalidRoute(rules []httprule.Rule) string {
 	return ""
 }
 
-func (v *View) staleness() string {
+func (v Diagnoser) staleness() string {
 	switch {
 	case v.APIServerLost:
 		return fmt.Sprintf("The operator of %s cannot read its API server, so local endpoints are as last seen", v.Self)
@@ -81,7 +81,7 @@ func (v *View) staleness() string {
 }
 
 // policyStates finds what is wrong with policies, once for all the services that they concern.
-func (v *View) policyStates() diagnosis.Policies {
+func (v Diagnoser) policyStates() diagnosis.Policies {
 	out := diagnosis.Policies{Unaccepted: map[string][]diagnosis.Unaccepted{}, Unplaced: map[federation.PolicyID]string{}, LeaseFaults: map[federation.PolicyID]string{}}
 	for m := range v.Registered() {
 		for _, p := range v.Presence[m.Name].Unaccepted {
@@ -94,7 +94,7 @@ func (v *View) policyStates() diagnosis.Policies {
 			out.Unplaced[p.ID] = unplaced
 		}
 		if p.Active.Serving() != "" {
-			out.LeaseFaults[p.ID] = v.leaseFault(p.Active)
+			out.LeaseFaults[p.ID] = v.Fencing().leaseFault(p.Active)
 		}
 	}
 	return out

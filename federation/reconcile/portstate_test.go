@@ -12,7 +12,7 @@ func TestAMemberTellsOfItsUnacceptedPolicyInPlainText(t *testing.T) {
 		Members:  []MemberView{{Member: federation.Member{Name: "east"}}, {Member: federation.Member{Name: "west"}}},
 		Presence: map[federation.ClusterName]federation.Presence{"west": mistake},
 	}
-	if got := v.policyStates().Unaccepted["shop"]; len(got) != 1 || got[0].Text != "RoutingPolicy shop/web in west is not accepted: a typo" {
+	if got := v.Diagnoser().policyStates().Unaccepted["shop"]; len(got) != 1 || got[0].Text != "RoutingPolicy shop/web in west is not accepted: a typo" {
 		t.Errorf("got %+v", got)
 	}
 }

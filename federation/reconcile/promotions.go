@@ -12,8 +12,11 @@ import (
 	"github.com/causeway-mesh/causeway/federation/routing"
 )
 
+// Fencing answers from a View which cluster may serve a service that has an active cluster, and whether a promotion may begin.
+type Fencing struct{ *View }
+
 // RefusePolicy checks the clusters that a policy's new version names.
-func (v *View) RefusePolicy(p *federation.Policy) fence.Refusal {
+func (v Fencing) RefusePolicy(p *federation.Policy) fence.Refusal {
 	if len(p.NamedClusters()) == 0 {
 		return fence.Refusal{}
 	}
@@ -22,7 +25,7 @@ func (v *View) RefusePolicy(p *federation.Policy) fence.Refusal {
 
 // PlacePromotion sets Active.Halted and ActiveInstance of a policy that is made from a spec. It says why the policy is
 // older than the promotion in force; "" if it is not.
-func (v *View) PlacePromotion(p *federation.Policy) (stale string) {
+func (v Fencing) PlacePromotion(p *federation.Policy) (stale string) {
 	if !p.Active.IsSet() {
 		return ""
 	}
@@ -32,13 +35,13 @@ func (v *View) PlacePromotion(p *federation.Policy) (stale string) {
 }
 
 // FenceNeeded says whether a policy is a kept fence that must stay.
-func (v *View) FenceNeeded(p *federation.Policy) bool {
+func (v Fencing) FenceNeeded(p *federation.Policy) bool {
 	_, kept := p.ID.KeptFence()
 	return kept && fence.Needed(p, v.InForce())
 }
 
 // FencePending says what keeps a cluster from being the only one that may serve a service; "" is nothing.
-func (v *View) FencePending(service federation.ServiceName, active federation.ClusterName) string {
+func (v Fencing) FencePending(service federation.ServiceName, active federation.ClusterName) string {
 	pending := fence.Pending(active, v.Exports[service])
 	if pending != "" && v.members()[active].APIServerLost {
 		return fmt.Sprintf("%s; the operator of %s cannot write to its API server, and opens the service only when it can: see `causewayctl check` there", pending, active)
@@ -70,7 +73,7 @@ type FenceState struct {
 }
 
 // FenceState examines one target of a policy that has an active cluster.
-func (v *View) FenceState(service federation.ServiceName, p *federation.Policy) FenceState {
+func (v Fencing) FenceState(service federation.ServiceName, p *federation.Policy) FenceState {
 	w, exports := v.fenceWorld(), v.Exports[service]
 	return FenceState{
 		Replaced: p.Replaced(w.Members), Outdated: fence.Outdated(p.Active, exports), AwaitsPrimary: fence.AwaitsPrimary(p.Active.Cluster, exports),
@@ -79,7 +82,7 @@ func (v *View) FenceState(service federation.ServiceName, p *federation.Policy) 
 	}
 }
 
-func (v *View) fenceWorld() *fence.World {
+func (v Fencing) fenceWorld() *fence.World {
 	w := &fence.World{
 		Members: map[federation.ClusterName]federation.Member{}, Exports: v.Exports, Policies: v.InForce(), Locations: v.Locations, NoReadyPod: v.noReadyPod,
 	}
@@ -91,7 +94,7 @@ func (v *View) fenceWorld() *fence.World {
 	return w
 }
 
-func (v *View) noReadyPod(cluster federation.ClusterName, service federation.ServiceName) (none bool) {
+func (v Fencing) noReadyPod(cluster federation.ClusterName, service federation.ServiceName) (none bool) {
 	for port, d := range v.Decisions {
 		for i := 0; port.Service == service && i < len(d.Candidates); i++ {
 			if c := &d.Candidates[i]; c.Cluster == cluster && c.HealthKnown {
@@ -120,18 +123,18 @@ func (s *Spec) noNewFence(st *policystore.State) string {
 }
 
 // Withholds reports whether NoNewFence applies to a service, because no policy in force names an active cluster for it.
-func (v *View) Withholds(service federation.ServiceName) bool {
+func (v Fencing) Withholds(service federation.ServiceName) bool {
 	return v.NoNewFence != "" && !v.HasFence(service)
 }
 
 // HasFence reports whether a policy names an active cluster for a service. Its newest version counts, because
 // a change of the active cluster skips rollouts.
-func (v *View) HasFence(service federation.ServiceName) bool {
+func (v Fencing) HasFence(service federation.ServiceName) bool {
 	return slices.ContainsFunc(v.Policies, func(p *HeldPolicy) bool { return p.Active.IsSet() && slices.Contains(p.Targets, service) })
 }
 
 // ActiveCluster is the one that the binding policy names for a service, paused or not; empty is none.
-func (v *View) ActiveCluster(service federation.ServiceName) federation.ClusterName {
+func (v Fencing) ActiveCluster(service federation.ServiceName) federation.ClusterName {
 	if !v.HasFence(service) {
 		return ""
 	}
@@ -143,7 +146,7 @@ func (v *View) ActiveCluster(service federation.ServiceName) federation.ClusterN
 
 // PromotionLook asks the standby and the active cluster to check their pods, if a policy's new version would close a
 // cluster that may be serving. Otherwise it has no ports.
-func (v *View) PromotionLook(p *federation.Policy) (look federation.Look) {
+func (v Fencing) PromotionLook(p *federation.Policy) (look federation.Look) {
 	for port, from := range v.ClosedBy(p) {
 		look.Ports = append(look.Ports, port)
 		look.Clusters = append(look.Clusters, from, p.Active.Cluster)
@@ -153,7 +156,7 @@ func (v *View) PromotionLook(p *federation.Policy) (look federation.Look) {
 }
 
 // DecidePromotion says whether a policy's new version may close its active cluster. looking says that the PromotionLook is under way.
-func (v *View) DecidePromotion(p *federation.Policy, looking bool) federation.MoveDecision {
+func (v Fencing) DecidePromotion(p *federation.Policy, looking bool) federation.MoveDecision {
 	evidence, m := v.evidence(), destination.Move{Kind: federation.MovePromotion, Looking: looking}
 	closed := map[federation.ServicePort]federation.ClusterName{}
 	for port, from := range v.ClosedBy(p) {
@@ -170,7 +173,7 @@ func (v *View) DecidePromotion(p *federation.Policy, looking bool) federation.Mo
 }
 
 // ClosedBy yields the ports whose open and reachable active cluster a policy would replace, with that cluster.
-func (v *View) ClosedBy(p *federation.Policy) iter.Seq2[federation.ServicePort, federation.ClusterName] {
+func (v Fencing) ClosedBy(p *federation.Policy) iter.Seq2[federation.ServicePort, federation.ClusterName] {
 	return func(yield func(federation.ServicePort, federation.ClusterName) bool) {
 		for _, service := range p.Targets {
 			was := routing.Rule(v.InForce(), service, nil).Active
@@ -187,13 +190,13 @@ func (v *View) ClosedBy(p *federation.Policy) iter.Seq2[federation.ServicePort, 
 }
 
 // InEmergency says whether most pods of a port fail their health check in a cluster, or nobody can change anything there.
-func (v *View) InEmergency(cluster federation.ClusterName, port federation.ServicePort) bool {
+func (v Fencing) InEmergency(cluster federation.ClusterName, port federation.ServicePort) bool {
 	return v.members()[cluster].APIServerLost ||
 		slices.ContainsFunc(v.Decisions[port].Candidates, func(c routing.Candidate) bool { return c.Cluster == cluster && routing.FailsCheck(c.Failing) })
 }
 
 // openPorts are the TCP ports of a service in a policy's active cluster; none if that is not known to serve.
-func (v *View) openPorts(service federation.ServiceName, p *federation.Policy) []federation.ExportedPort {
+func (v Fencing) openPorts(service federation.ServiceName, p *federation.Policy) []federation.ExportedPort {
 	active, exports := p.Active.Serving(), v.Exports[service]
 	reachable := slices.ContainsFunc(v.Members, func(m MemberView) bool { return m.Name == active && m.Present && !m.Verdict.Kind.Dead() })
 	i := slices.IndexFunc(exports, func(e federation.Export) bool { return e.Cluster == active && e.Fence.State == federation.FenceHeld })

@@ -172,6 +172,6 @@ func (all Gateways) applied(version table.Version, now time.Duration) (at time.D
 }
 
 // Recovering says whether a failover waits for gateways to apply its routes.
-func (v *View) Recovering() bool {
-	return slices.ContainsFunc(v.Failovers, func(e FailoverEvent) bool { return e.Recovering })
+func (o *Observations) Recovering() bool {
+	return slices.ContainsFunc(o.Failovers, func(e FailoverEvent) bool { return e.Recovering })
 }

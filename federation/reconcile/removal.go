@@ -114,16 +114,3 @@ func removalState(stored *policystore.State, r policystore.Removed, member feder
 func removedCluster(r federation.Removal) explain.RemovedCluster {
 	return explain.RemovedCluster{Name: string(r.Cluster), Author: string(r.Author), Reason: r.Reason, Time: r.Time}
 }
-
-func (v *View) removedClusters() (out []explain.RemovedCluster) {
-	for _, c := range slices.Sorted(maps.Keys(v.Removed)) {
-		out = append(out, removedCluster(v.Removed[c].Removal))
-	}
-	return out
-}
-
-// SelfRemoved reports whether this cluster is out of the federation.
-func (v *View) SelfRemoved() bool {
-	_, removed := v.Removed[v.Self]
-	return removed
-}

@@ -1,9 +1,16 @@
 package reconcile
 
 import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/explain"
 	"github.com/causeway-mesh/causeway/federation/explain/diagnosis"
+	"github.com/causeway-mesh/causeway/federation/routing"
 	"github.com/causeway-mesh/causeway/federation/table"
 )
 
@@ -21,10 +28,10 @@ func (v *View) Status() explain.Status {
 		Services: explain.Services(v.Decisions, nil),
 		Matrix:   v.matrix(), APIServerLost: v.APIServerLost, LeaseLost: v.LeaseLost, Removed: v.removedClusters(),
 		IgnoredExports: v.allIgnored(), Authors: names(v.Authors), Disagreements: v.Disagreements, AuthorsWarning: v.authorsWarning(),
-		Fences: v.fenceStatus(), CallersUnknown: v.CallersUnknown,
+		Fences: v.Fencing().fenceStatus(), CallersUnknown: v.CallersUnknown,
 	}
 	v.AddAnswers(s.Services)
-	s.ResidencyGaps = v.ResidencyGaps(v.CallGraph())
+	s.ResidencyGaps = v.Diagnoser().ResidencyGaps(v.Diagnoser().CallGraph())
 	for _, d := range v.Drains {
 		if d.Holds {
 			s.Drains = append(s.Drains, v.DrainProgress(d))
@@ -52,8 +59,8 @@ func (v *View) AddAnswers(services []explain.Service) {
 		s := &services[i]
 		name, _ := federation.ParseServiceName(s.Service) // it was written from one
 		port := federation.ServicePort{Service: name, Port: s.Port, Protocol: s.Protocol}
-		s.Late = v.late(port)
-		if d, known := v.Diagnosis(port); known {
+		s.Late = v.Diagnoser().late(port)
+		if d, known := v.Diagnoser().Diagnosis(port); known {
 			s.Diagnosis = &d
 		} else if s.AccessDenied { // it is not imported, so the view has no decision for it
 			var exporters []federation.ClusterName
@@ -135,6 +142,90 @@ func (v *View) gateway(g GatewayView) explain.Gateway {
 	}
 	for _, cluster := range v.Absent(g) {
 		out.NotReachedBy = append(out.NotReachedBy, string(cluster))
+	}
+	return out
+}
+
+// HoldStatus lists the holds, by service. It leaves out a cluster while that has no export, which it may never have again.
+func (v *View) HoldStatus() (out []explain.Hold) {
+	if len(v.Holds) == 0 {
+		return nil
+	}
+	faults, policies := map[exporterOf]string{}, v.InForce()
+	for port := range v.Decisions {
+		for _, c := range v.Decisions[port].Candidates {
+			if c.Held && c.Impaired() && !c.Rank().Works() {
+				faults[exporterOf{port.Service, c.Cluster}] = cmp.Or(podFault(&c), "it cannot be reached")
+			}
+		}
+	}
+	for _, service := range slices.SortedFunc(maps.Keys(v.Holds), federation.ServiceName.Compare) {
+		policy := cmp.Or(routing.Rule(policies, service, v.Exports[service]).Policy, &federation.Policy{}).ID
+		for _, h := range v.Holds[service] {
+			if exportedBy(v.Exports[service], h.Cluster) {
+				out = append(out, explain.Hold{
+					Service: service.String(), Cluster: string(h.Cluster), Since: h.Since, Cause: h.Cause, Release: h.Release,
+					Policy: policy.String(), Fault: faults[exporterOf{service, h.Cluster}],
+				})
+			}
+		}
+	}
+	return out
+}
+
+// HasManualFailback says whether the policy that decides for a service has manual failback.
+func (v *View) HasManualFailback(service federation.ServiceName) bool {
+	ruling := routing.Rule(v.InForce(), service, v.Exports[service])
+	return ruling.Policy != nil && ruling.Policy.HoldAfter > 0 && ruling.Active == nil
+}
+
+// Follows says whether the policy that decides for a service keeps it near another.
+func (v *View) Follows(service federation.ServiceName) bool {
+	ruling := routing.Rule(v.InForce(), service, v.Exports[service])
+	return ruling.Policy != nil && ruling.Active == nil && slices.ContainsFunc(ruling.Policy.Near, func(s federation.ServiceName) bool { return s != service })
+}
+
+// authorsWarning says what the loss of a region would cost, if all registered authors are in it and
+// other members are not. Otherwise it is empty.
+func (v *View) authorsWarning() string {
+	var authors []string
+	var region federation.Region
+	for _, m := range v.Members {
+		if !slices.Contains(v.Authors, m.Name) {
+			continue
+		}
+		if len(authors) > 0 && m.Region != region {
+			return ""
+		}
+		authors, region = append(authors, string(m.Name)), m.Region
+	}
+	if len(authors) == 0 || !slices.ContainsFunc(v.Members, func(m MemberView) bool { return m.Region != region }) {
+		return ""
+	}
+	return fmt.Sprintf("all authors (%s) are in region %s. Without it, traffic would still flow and fail over, but no policy, drain or active cluster could change, and no cluster could join or be removed. "+
+		"Run `causewayctl store grow` for three voters and three authors; with an etcd of your own, run `causewayctl authors add NAME` for a cluster in another region",
+		strings.Join(authors, ", "), region)
+}
+
+// Absent are the other members that have no connection to one of our gateways, although they or their
+// gateways are not known to be down. It is nil for a gateway that does not tell, is gone or is going.
+func (v *View) Absent(g GatewayView) []federation.ClusterName {
+	if g.Callers == nil || !g.Connected || g.Draining {
+		return nil
+	}
+	calls := func(g GatewayView, name federation.ClusterName) bool {
+		_, found := slices.BinarySearch(g.Callers, name)
+		return found && g.Connected
+	}
+	var out []federation.ClusterName
+	for _, m := range v.Members {
+		down := m.Verdict.Kind == federation.ClusterDown || m.Verdict.Kind == federation.GatewayDown
+		if m.Self || calls(g, m.Name) {
+			continue
+		}
+		if !down || slices.ContainsFunc(v.Gateways, func(other GatewayView) bool { return calls(other, m.Name) }) {
+			out = append(out, m.Name)
+		}
 	}
 	return out
 }

@@ -109,11 +109,3 @@ func (v *View) requests() table.Requests {
 	}
 	return out
 }
-
-func (v *View) regions() map[federation.ClusterName]federation.Region {
-	out := make(map[federation.ClusterName]federation.Region, len(v.Members))
-	for _, m := range v.Members {
-		out[m.Name] = m.Region
-	}
-	return out
-}

@@ -177,7 +177,7 @@ func TestAClusterWhoseOnlyPassingPodsAreDrainedCountsAsDrained(t *testing.T) {
 func TestAStandbyInADrainedZoneCanBePromotedButNotOneThatTerminates(t *testing.T) {
 	v := View{Decisions: map[federation.ServicePort]routing.Decision{port: {Candidates: []routing.Candidate{{Cluster: "us-west", HealthKnown: true, Total: 1, Capacity: 1}}}}}
 	for cluster, want := range map[federation.ClusterName]bool{"us-west": false, "us-east": true} {
-		if v.Drains = []HeldDrain{{Drain: federation.Drain{Zone: "a", Cluster: cluster}, Holds: true}}; v.noReadyPod("us-west", checkout) != want {
+		if v.Drains = []HeldDrain{{Drain: federation.Drain{Zone: "a", Cluster: cluster}, Holds: true}}; v.Fencing().noReadyPod("us-west", checkout) != want {
 			t.Errorf("with a zone of %s drained, no ready pod is %t", cluster, !want)
 		}
 	}

@@ -203,12 +203,12 @@ func (w *authorWorld) reconcilePolicy(c *authorCluster) {
 		return
 	}
 	want, have := c.object.policy(c), original(c.view.InForce(), c.policyID())
-	why := c.view.PlacePromotion(want)
+	why := c.view.Fencing().PlacePromotion(want)
 	c.object.refused = why != ""
 	switch same := have != nil && have.Same(want.PolicyVersion); {
 	case why != "" || same && have.ActiveInstance == want.ActiveInstance:
-	case !same && c.view.RefusePolicy(want).Message != "":
-		refusal := c.view.RefusePolicy(want)
+	case !same && c.view.Fencing().RefusePolicy(want).Message != "":
+		refusal := c.view.Fencing().RefusePolicy(want)
 		why, c.object.refused = refusal.Message, refusal.Promotion
 	case want.Active.IsSet() && want.Active.Promotion == 0: // no fence is known; policies without a counter are not played
 	default:
@@ -223,7 +223,7 @@ func (w *authorWorld) sweep(c *authorCluster) {
 	for _, id := range []federation.PolicyID{c.policyID(), federation.KeptFenceOf(c.name, fencedService)} {
 		have := original(c.view.InForce(), id)
 		_, revoked := c.view.Revoked[id]
-		if revoked || have != nil && (id != c.policyID() || c.object == nil) && !c.view.FenceNeeded(have) {
+		if revoked || have != nil && (id != c.policyID() || c.object == nil) && !c.view.Fencing().FenceNeeded(have) {
 			w.remove(id)
 		}
 	}

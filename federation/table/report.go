@@ -8,16 +8,7 @@ import (
 
 // GatewayReport is what a gateway tells its operator: its own evidence.
 type GatewayReport struct {
-	Instance string // the replica's name
-	// Advertise is where peers reach it ("host:port"); Local is the IP on which its
-	// egress ports listen.
-	Advertise string
-	Local     string
-	// LocalIPs are all IPs on which its egress ports listen, Local first: one of each IP family
-	// that its pod has. Nil is a gateway that does not say, and listens on Local alone.
-	LocalIPs []string
-	// Level is its protocol level.
-	Level federation.Level
+	GatewayStatus
 	// Applied is the version of the table in force.
 	Applied Version
 	// Paths is what the gateway's probes say of each peer gateway.
@@ -27,14 +18,6 @@ type GatewayReport struct {
 	// Callers are the clusters whose gateways have dialled a heartbeat connection to this one, by
 	// name: they reach its address. Nil is unknown: a gateway that does not tell.
 	Callers []federation.ClusterName
-	// FailedPorts are egress ports that could not be opened, with the reason. That of a pod's
-	// route is listed under its service port, and the reason names the pod.
-	FailedPorts map[federation.ServicePort]string
-	// Draining is set from SIGTERM on: no new clients should be sent here.
-	Draining bool
-	// TrustErrors maps peer clusters to the last identity error seen on dialling
-	// them, e.g. a certificate from an unknown authority. Empty when there is none.
-	TrustErrors map[federation.ClusterName]string
 	// Uses is the load that this gateway puts on the endpoints of its own cluster; a
 	// port that is not in it is idle. Nil is unknown: a gateway that does not count.
 	Uses map[federation.ServicePort]PortUse
@@ -54,19 +37,41 @@ type GatewayReport struct {
 	Checks map[federation.ServiceName]CheckResult
 	// Drills is what it measures, or has measured last, in drills.
 	Drills []federation.DrillReading
-	// Obstacles are the faults that it cannot inject, Faults the status of those that it was asked for.
-	Obstacles []federation.FaultObstacle
-	Faults    []federation.FaultStatus
+	Faults []federation.FaultStatus
 	// Unsettled is Table.Unsettled of the table in force.
 	Unsettled Unsettled
 	// Ramps is Table.Ramps of those ports.
 	Ramps map[federation.ServicePort]time.Duration `json:",omitempty"`
-	// Trust is how far it has followed rotations.
-	Trust TrustReport
 	// Looks are the results of the recent ones that have ended.
 	Looks []LookResult `json:",omitempty"`
 	// CPU says whether it keeps up with its calls.
 	CPU CPUReport `json:",omitzero"`
+}
+
+// GatewayStatus is the part of a GatewayReport that changes rarely, and that controllers are woken for.
+type GatewayStatus struct {
+	Instance string // the replica's name
+	// Advertise is where peers reach it ("host:port"); Local is the IP on which its
+	// egress ports listen.
+	Advertise string
+	Local     string
+	// LocalIPs are all IPs on which its egress ports listen, Local first: one of each IP family
+	// that its pod has. Nil is a gateway that does not say, and listens on Local alone.
+	LocalIPs []string
+	// Level is its protocol level.
+	Level federation.Level
+	// FailedPorts are egress ports that could not be opened, with the reason. That of a pod's
+	// route is listed under its service port, and the reason names the pod.
+	FailedPorts map[federation.ServicePort]string
+	// Draining is set from SIGTERM on: no new clients should be sent here.
+	Draining bool
+	// TrustErrors maps peer clusters to the last identity error seen on dialling
+	// them, e.g. a certificate from an unknown authority. Empty when there is none.
+	TrustErrors map[federation.ClusterName]string
+	// Obstacles are the faults that it cannot inject, Faults the status of those that it was asked for.
+	Obstacles []federation.FaultObstacle
+	// Trust is how far it has followed rotations.
+	Trust TrustReport
 }
 
 // LookResult is what a look has found at one port.
