@@ -29,7 +29,7 @@ type veto struct {
 func (v *verdict) stays(other string) decision { return decision{action: stay, veto: &veto{*v, other}} }
 
 // ends says whether the backoff is over at this review.
-func (r *backoff) ends(q *inquiry, now time.Duration) bool {
+func (r *backoff) ends(q *evaluation, now time.Duration) bool {
 	over := q.tolerated != nil && (now >= r.latest || now >= r.earliest && q.calls >= r.untilCall)
 	if over {
 		r.untilCall = min(r.untilCall, q.calls)
@@ -41,10 +41,10 @@ func (r *backoff) ends(q *inquiry, now time.Duration) bool {
 }
 
 // saved is how many calls a comparison may waste without a debt.
-func (r *backoff) saved(q *inquiry) int { return (q.calls - r.untilCall) / backoffPerCall }
+func (r *backoff) saved(q *evaluation) int { return (q.calls - r.untilCall) / backoffPerCall }
 
 // begin pays for the calls that a comparison has spent, and returns what is tolerated meanwhile.
-func (r *backoff) begin(q *inquiry, now time.Duration, v *veto, spent int) tolerance {
+func (r *backoff) begin(q *evaluation, now time.Duration, v *veto, spent int) tolerance {
 	g := q.group
 	pause := g.cfg.Proof
 	if q.degraded() {

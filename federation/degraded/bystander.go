@@ -23,7 +23,7 @@ func (s *series) isBystander(k Kind, symptoms signals, onset, limit, now time.Du
 }
 
 // isBystanderOfOutage is isBystander for the calls that make the class count as down.
-func (q *inquiry) isBystanderOfOutage(k Kind, now time.Duration) bool {
+func (q *evaluation) isBystanderOfOutage(k Kind, now time.Duration) bool {
 	onset, down := q.downSince(now)
 	return !down || q.isBystander(k, unserved, onset, noAnswer, now)
 }

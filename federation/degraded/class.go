@@ -8,7 +8,7 @@ import (
 // class is the reads or the writes of one target. Each is judged by itself, and may take the other along; see Group.together.
 // It asks the part that is in charge of its state for a decision, and applies that.
 type class struct {
-	inquiry
+	evaluation
 	detection  detection
 	comparison comparison
 	move       *move // nil unless it is degraded
@@ -21,7 +21,7 @@ type class struct {
 }
 
 func (c *class) takes(now time.Duration, turn Turn, k Kind, chance float64, session bool) bool {
-	q := &c.inquiry
+	q := &c.evaluation
 	if c.firstChoice = turn == Own; c.firstChoice {
 		c.lastFirstChoice = now
 	}
@@ -64,7 +64,7 @@ func (c *class) takenAlong(now time.Duration) float64 {
 
 // review asks the parts in their order. A class that stops being Trusted is reviewed in its new state at once.
 func (c *class) review(now time.Duration) {
-	q := &c.inquiry
+	q := &c.evaluation
 	c.reviewed, c.seen, c.newFailure = now, c.group.ended, false
 	c.group.expire(now)
 	if d := c.group.outage(c.write).review(q, now); c.apply(now, d) && d.action == leave {
@@ -98,7 +98,7 @@ func (c *class) review(now time.Duration) {
 // follow asks the move of the target's other class whether this one goes with it.
 func (c *class) follow(now time.Duration) decision {
 	if s := c.target.class(!c.write); s.part >= 1 && c.backoff.veto.Cluster == "" && len(c.tried) == 0 {
-		return s.move.draws(&s.inquiry, &c.inquiry, now)
+		return s.move.draws(&s.evaluation, &c.evaluation, now)
 	}
 	return decision{}
 }

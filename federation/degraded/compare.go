@@ -41,7 +41,7 @@ func (p *comparison) diverts(k Kind, chance float64) bool {
 
 // review judges a Suspected class against the calls that other targets have served in the same period. The class is trusted
 // again, or its calls move, or the comparison goes on. saved calls may be spent on warming.
-func (p *comparison) review(q *inquiry, now time.Duration, saved int) decision {
+func (p *comparison) review(q *evaluation, now time.Duration, saved int) decision {
 	r := p.read(q, now, saved)
 	p.symptoms = r.verdict.symptoms
 	p.credit, p.pace, p.alike = 0, 0.5, Kind{} // unless a case grants credit, no call is diverted until the next review
@@ -63,7 +63,7 @@ func (p *comparison) review(q *inquiry, now time.Duration, saved int) decision {
 }
 
 // goOn decides how many more calls an undecided comparison diverts, or gives up on the other target.
-func (p *comparison) goOn(q *inquiry, now time.Duration, r *reading) decision {
+func (p *comparison) goOn(q *evaluation, now time.Duration, r *reading) decision {
 	// Only the calls of one client or path were compared, and now other calls have the symptoms too.
 	spread := p.picked != Kind{} && r.alike == Kind{}
 	exhausted := r.there.All >= maxCalls/2
@@ -116,7 +116,7 @@ func (p *comparison) allow(v *verdict, here, there *sample.Tally, alike Kind, po
 }
 
 // needed returns the G statistic from which calls move.
-func needed(q *inquiry, now time.Duration, v *verdict, here *sample.Tally) float64 {
+func needed(q *evaluation, now time.Duration, v *verdict, here *sample.Tally) float64 {
 	switch {
 	case v.improves == slowness && !q.group.Replicas:
 		return conclusive
@@ -128,7 +128,7 @@ func needed(q *inquiry, now time.Duration, v *verdict, here *sample.Tally) float
 
 // othersDoNotHelp says that the others do not help, and have had too many bad calls for that to be bad luck. One is never
 // enough: an idle cluster may fail its first call.
-func (p *comparison) othersDoNotHelp(q *inquiry, v *verdict, here, there *sample.Tally) bool {
+func (p *comparison) othersDoNotHelp(q *evaluation, v *verdict, here, there *sample.Tally) bool {
 	n, anomalous := q.expectation(q.limit), there.Showing(v.anomalies)
 	marginal := v.improves == v.symptoms && 2*v.there.Bad > v.here.Bad && v.proof(here, there) < 1
 	switch proof := anomalous.Exceeds(n.Showing(v.anomalies)); {
@@ -145,7 +145,7 @@ func (p *comparison) othersDoNotHelp(q *inquiry, v *verdict, here, there *sample
 
 // warms says whether calls go on to others that have not helped yet, because they would fail here anyway. Others that
 // fail in the same way most likely share the cause, and get only the calls that have been saved up.
-func (p *comparison) warms(q *inquiry, now time.Duration, v *verdict, there *sample.Tally, saved int) bool {
+func (p *comparison) warms(q *evaluation, now time.Duration, v *verdict, there *sample.Tally, saved int) bool {
 	if now-q.onset > noAnswer && len(slices.Collect(q.others())) > 1 { // the next one may be warm
 		return false
 	}
@@ -159,7 +159,7 @@ func (p *comparison) warms(q *inquiry, now time.Duration, v *verdict, there *sam
 }
 
 // refuse goes on to the others that have not been tried, or else ends the comparison.
-func (p *comparison) refuse(q *inquiry, v *verdict, there *sample.Tally, other string) decision {
+func (p *comparison) refuse(q *evaluation, v *verdict, there *sample.Tally, other string) decision {
 	wasted := max(there.All+there.Open, int(few/max(v.here.Bad, minWrong))) // or what the next comparison is likely to take
 	if !v.shared {                                                          // their anomaly may pass, and their good calls have helped
 		wasted = int(there.Showing(v.anomalies).Bad)

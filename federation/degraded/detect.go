@@ -16,7 +16,7 @@ type detection struct {
 }
 
 // review suspects the class if its newest calls are worse than usual, and else has it learn from the older ones.
-func (d *detection) review(q *inquiry, now time.Duration) decision {
+func (d *detection) review(q *evaluation, now time.Duration) decision {
 	g := q.group
 	if now < d.probationEnds && q.tolerated == nil {
 		if step, failed := findFailedStep(q, now, q.learned, overwhelming); failed {
@@ -45,7 +45,7 @@ func (d *detection) review(q *inquiry, now time.Duration) decision {
 }
 
 // findDegradation tests the newest calls against the baseline, and then against what a baseline may have.
-func findDegradation(q *inquiry, now time.Duration) (onset time.Duration, found bool) {
+func findDegradation(q *evaluation, now time.Duration) (onset time.Duration, found bool) {
 	r, backingOff := &q.group.rules, q.tolerated != nil
 	q.strict = q.strict && backingOff
 	if onset, found = findOnset(q, q.learned, now, r.lateAfter(q.reference().Limit()), r.triggers); found {

@@ -94,12 +94,12 @@ func (c *class) evidence(now time.Duration) (d federation.Degradation) {
 		d.Veto = c.backoff.veto
 	}
 	if c.group.rules.cautious && d.IsZero() {
-		return c.detection.change.evidence(&c.inquiry, now)
+		return c.detection.change.evidence(&c.evaluation, now)
 	}
 	return d
 }
 
-func (q *inquiry) finding(t *sample.Tally, symptoms signals) federation.Degradation {
+func (q *evaluation) finding(t *sample.Tally, symptoms signals) federation.Degradation {
 	n := q.expectation(q.limit)
 	d := federation.Degradation{Symptom: symptomOf(n.Cost(t, symptoms).Dominant), Here: thousandths(t.Showing(symptoms).Share())}
 	if d.Symptom == federation.SymptomSlow || d.Symptom == federation.SymptomAbandoned && 2*t.Waiting > t.By[Abandoned] {

@@ -11,7 +11,7 @@ import (
 // may justify a move. All signals still count against the others.
 
 // findFailures is findDegradation for a cautious group. The symptoms are zero if failures have not risen.
-func findFailures(q *inquiry, now time.Duration) (onset time.Duration, symptoms signals) {
+func findFailures(q *evaluation, now time.Duration) (onset time.Duration, symptoms signals) {
 	q.dropUnordered(now)
 	calls, limit := q.log.Since(q.learned), q.group.rules.lateAfter(noAnswer)
 	n, strongest := failureBaseline(q).Expectation(limit, 0), 0.0
@@ -40,7 +40,7 @@ func findFailures(q *inquiry, now time.Duration) (onset time.Duration, symptoms 
 
 // failureBaseline is the class's reference. A cluster that routing has only just begun to choose is measured against the one that
 // has had most of the service's calls, or its first failures would be its baseline.
-func failureBaseline(q *inquiry) *sample.Baseline {
+func failureBaseline(q *evaluation) *sample.Baseline {
 	b := q.reference()
 	if !q.firstChoice || q.tolerated != nil || b.All >= maxCalls/2 {
 		return b
@@ -55,7 +55,7 @@ func failureBaseline(q *inquiry) *sample.Baseline {
 
 // beyondCeiling returns the signals that are too frequent for any baseline: they miss an objective, or nearly all calls have them.
 // A gateway that starts during an outage would otherwise learn it.
-func beyondCeiling(q *inquiry, calls []sample.Call, now time.Duration) (symptoms signals) {
+func beyondCeiling(q *evaluation, calls []sample.Call, now time.Duration) (symptoms signals) {
 	test := func(s signals, ceiling float64) {
 		if r := q.count(calls, now, s); r.Bad >= minBad && r.Above(ceiling) >= certain {
 			symptoms |= s
@@ -79,7 +79,7 @@ func beyondCeiling(q *inquiry, calls []sample.Call, now time.Duration) (symptoms
 }
 
 // mayBePolls is true if most unanswered calls have lasted as long polls do, and the target has not been silent for longer than those.
-func mayBePolls(q *inquiry, calls []sample.Call, now time.Duration) bool {
+func mayBePolls(q *evaluation, calls []sample.Call, now time.Duration) bool {
 	var t sample.Tally
 	for i := range calls {
 		t.Add(calls[i:i+1], now, noAnswer-1)
@@ -89,7 +89,7 @@ func mayBePolls(q *inquiry, calls []sample.Call, now time.Duration) bool {
 
 // mostFail says whether at least half of the calls fail, and from when on. The share since the onset must be clearly more
 // than a large minority. A later start is picked for its failures, so it needs far stronger proof.
-func mostFail(q *inquiry, now, onset time.Duration, symptoms signals) (from time.Duration, found bool) {
+func mostFail(q *evaluation, now, onset time.Duration, symptoms signals) (from time.Duration, found bool) {
 	calls := q.log.Since(onset)
 	r := q.count(calls, now, symptoms)
 	bad := r.Bad
@@ -106,7 +106,7 @@ func mostFail(q *inquiry, now, onset time.Duration, symptoms signals) (from time
 
 // hangs is true if no call since the onset has been answered, and callers wait or have only just given up. Each further call
 // would cost its caller a whole timeout, and tell nothing new.
-func hangs(q *inquiry, now time.Duration, here *sample.Tally) bool {
+func hangs(q *evaluation, now time.Duration, here *sample.Tally) bool {
 	if !q.group.rules.failuresOnly || here.By[Abandoned] < few || here.By[Abandoned] < here.Ended() {
 		return false
 	}
@@ -121,7 +121,7 @@ func hangs(q *inquiry, now time.Duration, here *sample.Tally) bool {
 }
 
 // narrow takes from a verdict what may not justify a move.
-func narrow(q *inquiry, v *verdict, n *sample.Expectation, here, there *sample.Tally) {
+func narrow(q *evaluation, v *verdict, n *sample.Expectation, here, there *sample.Tally) {
 	v.symptoms &= q.group.rules.triggers
 	if v.improves &= v.symptoms; n.Cost(there, v.improves).Bad >= helpful*n.Cost(here, v.improves).Bad {
 		v.improves = 0

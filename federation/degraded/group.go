@@ -68,7 +68,7 @@ func (g *Group) SetPolicy(p federation.DegradedPolicy) {
 		for i := range t.classes {
 			c := &t.classes[i]
 			c.backoff, c.tolerance, c.detection.change = backoff{}, tolerance{}, change{}
-			if c.state == Suspected || c.degraded() && !c.move.allowed(&c.inquiry) {
+			if c.state == Suspected || c.degraded() && !c.move.allowed(&c.evaluation) {
 				c.apply(c.reviewed, decision{action: trust})
 			}
 		}
@@ -80,7 +80,7 @@ func (g *Group) Add(name string) *Target {
 	t := &Target{group: g, name: name}
 	g.rules, t.refusals.of = newRules(g.policy, g.cfg, g.Replicas), t
 	for i := range t.classes {
-		t.classes[i] = class{inquiry: inquiry{series: series{group: g, target: t, write: i == 1, baseline: &g.baseline[i]}, hold: hold{of: t}}}
+		t.classes[i] = class{evaluation: evaluation{series: series{group: g, target: t, write: i == 1, baseline: &g.baseline[i]}, hold: hold{of: t}}}
 		if !g.Replicas {
 			t.classes[i].baseline = new(sample.Baseline)
 		}

@@ -36,7 +36,7 @@ func (m *move) tried() bool {
 func (m *move) fromOverload() bool { return m.found.Slow[Served] > 0 }
 
 // leastHold bounds what the next trial may cost in waiting time.
-func (m *move) leastHold(q *inquiry, now time.Duration) time.Duration {
+func (m *move) leastHold(q *evaluation, now time.Duration) time.Duration {
 	if !q.group.rules.failuresOnly {
 		return 0
 	}
@@ -49,7 +49,7 @@ func (m *move) leastHold(q *inquiry, now time.Duration) time.Duration {
 }
 
 // review judges the calls that have moved, and takes them back if they fare no better.
-func (m *move) review(q *inquiry, now time.Duration) decision {
+func (m *move) review(q *evaluation, now time.Duration) decision {
 	if m.found.Open+m.found.By[pending] > 0 { // a slow call may yet turn out to hang
 		m.found = sample.Tally{}
 		m.found.Add(q.log.Between(q.onset, m.left), now, q.limit)
@@ -76,7 +76,7 @@ func (m *move) review(q *inquiry, now time.Duration) decision {
 }
 
 // takeBack ends a move that does not help as a whole. A severe degradation is worth the search for a split.
-func takeBack(q *inquiry, v *verdict, other string) decision {
+func takeBack(q *evaluation, v *verdict, other string) decision {
 	switch {
 	case q.passOver(other):
 		return decision{action: compareAnew}
@@ -88,7 +88,7 @@ func takeBack(q *inquiry, v *verdict, other string) decision {
 
 // draws moves q without a comparison if its calls are as wrong as those of s, the class that has made this move. A rare class
 // would otherwise stay for long in a cluster that is down.
-func (m *move) draws(s, q *inquiry, now time.Duration) decision {
+func (m *move) draws(s, q *evaluation, now time.Duration) decision {
 	var t sample.Tally
 	onset, same := max(s.onset, q.learned), m.symptoms
 	t.Add(q.log.Since(onset), now, s.limit)
@@ -113,7 +113,7 @@ func (m *move) draws(s, q *inquiry, now time.Duration) decision {
 }
 
 // allowed says whether rules that have just been set allow the move, and narrows it to them.
-func (m *move) allowed(q *inquiry) bool {
+func (m *move) allowed(q *evaluation) bool {
 	r := &q.group.rules
 	if r.off || !r.failuresOnly {
 		return !r.off

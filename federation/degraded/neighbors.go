@@ -17,9 +17,9 @@ func (s *series) isNeighbor(now time.Duration) bool {
 
 // passOverNeighbors takes the neighbors that share the degradation out of the comparison, if any other cluster is left. A group
 // may know all of its targets only after a call has gone elsewhere, so one is sent first. It says whether it has done either.
-func (p *comparison) passOverNeighbors(q *inquiry, now time.Duration, r *reading) bool {
+func (p *comparison) passOverNeighbors(q *evaluation, now time.Duration, r *reading) bool {
 	symptoms := r.verdict.symptoms
-	var alike []*inquiry
+	var alike []*evaluation
 	var theirs stat.Ratio
 	ours, left := r.here.Showing(symptoms), 0
 	for o := range q.others() {
@@ -49,9 +49,9 @@ func (p *comparison) passOverNeighbors(q *inquiry, now time.Duration, r *reading
 
 // recallNeighbors lets the neighbors that have turned out to be well take the calls that have moved. One that
 // has failed with those is not among them: it may be well only without them.
-func (m *move) recallNeighbors(q *inquiry, now time.Duration) {
+func (m *move) recallNeighbors(q *evaluation, now time.Duration) {
 	found := m.found.Showing(m.symptoms)
-	q.excluded = slices.DeleteFunc(q.excluded, func(o *inquiry) bool {
+	q.excluded = slices.DeleteFunc(q.excluded, func(o *evaluation) bool {
 		if o.state != Trusted || slices.Contains(q.tried, o) {
 			return false
 		}

@@ -9,7 +9,7 @@ import (
 
 // findOnset returns the time since which one of the given signals is significantly more frequent than in the baseline.
 // It looks at the calls since from, which count as slow after limit.
-func findOnset(q *inquiry, from, now, limit time.Duration, among signals) (onset time.Duration, found bool) {
+func findOnset(q *evaluation, from, now, limit time.Duration, among signals) (onset time.Duration, found bool) {
 	search := newOnsetSearch(q, now, limit, among)
 	calls := q.log.Since(from)
 	for i := len(calls) - 1; i >= 0; i-- {
@@ -40,7 +40,7 @@ type onsetSearch struct {
 	found        bool
 }
 
-func newOnsetSearch(q *inquiry, now, limit time.Duration, among signals) onsetSearch {
+func newOnsetSearch(q *evaluation, now, limit time.Duration, among signals) onsetSearch {
 	s := onsetSearch{
 		now: now, limit: limit, among: among, expected: q.expectation(limit),
 		minDuration: minSpan, minBurst: minBad, slowMargin: minSlow, minStatistic: conclusive,

@@ -15,7 +15,7 @@ type outage struct {
 	// until is when the search ends, unless a class is found down again.
 	until time.Duration
 	// next is the class that the present call is to try; nil is none.
-	next *inquiry
+	next *evaluation
 }
 
 // downSince returns when the class's calls began to fail, if all have failed for Config.Proof.
@@ -35,7 +35,7 @@ func (s *series) downSince(now time.Duration) (onset time.Duration, down bool) {
 
 // queues is true if the calls go unanswered after a cluster was left for slow answers. Each may then be too small, and serve
 // only while it has no calls. The search for a split deals with that.
-func queues(q *inquiry, onset, now time.Duration) bool {
+func queues(q *evaluation, onset, now time.Duration) bool {
 	overloaded := func(o *class) bool { return o.write == q.write && o.move != nil && o.move.fromOverload() }
 	return slices.ContainsFunc(q.group.untrusted, overloaded) && q.count(q.log.Since(onset), now, unanswered).Share() >= half
 }
@@ -68,7 +68,7 @@ func (s *series) servedSince(now time.Duration, usual *sample.Expectation) (from
 }
 
 // review moves the calls of a class that is down, if another serves. Otherwise it has the others tried.
-func (o *outage) review(q *inquiry, now time.Duration) decision {
+func (o *outage) review(q *evaluation, now time.Duration) decision {
 	g := q.group
 	if q.down = false; g.Replicas || g.rules.off || q.part >= 1 || !g.mayDegrade(q.target) {
 		return decision{}
@@ -83,7 +83,7 @@ func (o *outage) review(q *inquiry, now time.Duration) decision {
 		return decision{}
 	}
 	for _, c := range g.untrusted {
-		c.excluded = slices.DeleteFunc(c.excluded, func(x *inquiry) bool { return x == serving })
+		c.excluded = slices.DeleteFunc(c.excluded, func(x *evaluation) bool { return x == serving })
 	}
 	switch {
 	case serving.degraded(): // if it comes first in the route, that is all it takes
@@ -102,7 +102,7 @@ func (o *outage) review(q *inquiry, now time.Duration) decision {
 
 // servingOther returns a class that serves as usual, and since when. It prefers one that is not degraded. In a split, that
 // must have lasted: the other has failed under all calls before.
-func servingOther(q *inquiry, now time.Duration) (serving *inquiry, from time.Duration) {
+func servingOther(q *evaluation, now time.Duration) (serving *evaluation, from time.Duration) {
 	b := q.usual()
 	usual := b.Expectation(b.Limit(), minSample)
 	for _, t := range q.group.targets {
@@ -135,7 +135,7 @@ func (s *series) dueForProbe(now time.Duration) bool {
 }
 
 // steers sends single calls from a class that is down to the others. decided is false for all other calls, such as a bystander's.
-func (o *outage) steers(q *inquiry, now time.Duration, turn Turn, bystander bool) (takes, decided bool) {
+func (o *outage) steers(q *evaluation, now time.Duration, turn Turn, bystander bool) (takes, decided bool) {
 	if turn == Own {
 		o.next = nil
 	}

@@ -30,7 +30,7 @@ type reading struct {
 }
 
 // read counts and weighs the calls on both sides. It also updates the class's latency limit and onset.
-func (p *comparison) read(q *inquiry, now time.Duration, saved int) (r reading) {
+func (p *comparison) read(q *evaluation, now time.Duration, saved int) (r reading) {
 	from := q.since
 	if q.group.Replicas { // the other pods had comparable calls before the suspicion too
 		from = q.onset

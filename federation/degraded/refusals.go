@@ -86,7 +86,7 @@ type exemption struct {
 	reviewed time.Duration
 }
 
-func (e *exemption) takes(q *inquiry, now time.Duration) bool {
+func (e *exemption) takes(q *evaluation, now time.Duration) bool {
 	g := q.group
 	if now-e.reviewed >= g.routineEvery() && !q.degraded() {
 		e.reviewed, q.limit = now, q.baseline.Limit()
@@ -102,7 +102,7 @@ func (e *exemption) takes(q *inquiry, now time.Duration) bool {
 }
 
 // applies is false while the target refuses all calls: the next one is then asked in its own right, and may be left too.
-func (e *exemption) applies(q *inquiry) bool {
+func (e *exemption) applies(q *evaluation) bool {
 	r := &q.target.refusals
 	return e.active && !q.degraded() && !r.costly && bits.TrailingZeros64(^r.latest) < minSample
 }

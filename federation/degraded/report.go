@@ -20,7 +20,7 @@ type change struct {
 }
 
 // findCautiously returns the onset of a degradation that may move calls, or else that of a change, which it notes.
-func (d *detection) findCautiously(q *inquiry, now time.Duration) (onset time.Duration, found bool) {
+func (d *detection) findCautiously(q *evaluation, now time.Duration) (onset time.Duration, found bool) {
 	was := d.change
 	d.change = change{}
 	onset, symptoms := findFailures(q, now)
@@ -54,7 +54,7 @@ func (s *series) recent(now time.Duration) []sample.Call {
 }
 
 // evidence describes the change while the newest calls still show it, with the setting that would act on it.
-func (c change) evidence(q *inquiry, now time.Duration) federation.Degradation {
+func (c change) evidence(q *evaluation, now time.Duration) federation.Degradation {
 	if c.since == 0 {
 		return q.idleEvidence(now)
 	}

@@ -23,7 +23,7 @@ func newSplit(now time.Duration) *split {
 }
 
 // review takes the next step, if one is due. The search ends when all calls have moved, or nearly none.
-func (s *split) review(q *inquiry, now time.Duration, fromOverload bool) decision {
+func (s *split) review(q *evaluation, now time.Duration, fromOverload bool) decision {
 	here := q.here(s.from, now)
 	there, other := q.there(s.from, now, maxCalls)
 	v := weigh(q, &here, &there)
@@ -46,7 +46,7 @@ func (s *split) review(q *inquiry, now time.Duration, fromOverload bool) decisio
 }
 
 // shifted returns the part that goes elsewhere after a step towards the side that serves better.
-func (s *split) shifted(q *inquiry, now time.Duration, v *verdict, halve bool) float64 {
+func (s *split) shifted(q *evaluation, now time.Duration, v *verdict, halve bool) float64 {
 	part, calm := q.part, q.group.cfg.HoldMax
 	switch s.from = now + settle; {
 	case halve:

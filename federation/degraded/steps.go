@@ -18,7 +18,7 @@ func (t *Target) Returning(now time.Duration) {
 }
 
 // shift gives calls back by the ramp, unless the degradation returns with them.
-func (m *move) shift(q *inquiry, now time.Duration) decision {
+func (m *move) shift(q *evaluation, now time.Duration) decision {
 	if m.split != nil {
 		return m.split.review(q, now, m.fromOverload())
 	}
@@ -58,7 +58,7 @@ type failedStep struct {
 // findFailedStep reports whether the calls since from fail significantly more often than both the baseline and calls
 // to other destinations. It ignores faults that those destinations share. It also ignores a near-total outage, which
 // the failover rule detects by comparing calls from the same period.
-func findFailedStep(q *inquiry, now, from time.Duration, needed float64) (step failedStep, found bool) {
+func findFailedStep(q *evaluation, now, from time.Duration, needed float64) (step failedStep, found bool) {
 	if q.group.Replicas || q.group.rules.off {
 		return step, false
 	}
@@ -86,7 +86,7 @@ func findFailedStep(q *inquiry, now, from time.Duration, needed float64) (step f
 }
 
 // back reduces the target's share to one rampStep below the share that it served successfully.
-func (s failedStep) back(q *inquiry) decision {
+func (s failedStep) back(q *evaluation) decision {
 	d := decision{action: leave, onset: s.onset, limit: q.group.rules.lateAfter(q.baseline.Limit()), symptoms: stepFailures}
 	if kept := (1-q.part)*(1-min(s.excess, half)) - rampStep; kept >= rampStep {
 		d.action, d.part = stepBack, 1-kept
@@ -95,7 +95,7 @@ func (s failedStep) back(q *inquiry) decision {
 }
 
 // retry notes a failed step, and returns how long the next one waits. Each waits longer.
-func (m *move) retry(q *inquiry, now time.Duration) time.Duration {
+func (m *move) retry(q *evaluation, now time.Duration) time.Duration {
 	m.symptoms, m.found, m.from = stepFailures, q.here(q.onset, now), now+settle
 	m.pause = max(min(2*m.pause, probation/2), 2*q.group.cfg.Proof)
 	return m.pause

@@ -64,11 +64,11 @@ func (t *Target) takes(now time.Duration, turn Turn, k Kind, chance float64, ses
 	c, r := t.class(k.Write), &t.refusals
 	switch {
 	case turn == Fallback:
-		return c.part < 0.5 && (r.part < 0.5 || c.exemption.applies(&c.inquiry))
+		return c.part < 0.5 && (r.part < 0.5 || c.exemption.applies(&c.evaluation))
 	case !k.Write && t.takesRecalled(now):
 		return true
 	case !r.takes(now, chance):
-		return c.exemption.takes(&c.inquiry, now)
+		return c.exemption.takes(&c.evaluation, now)
 	case r.state == OnTrial:
 		return true
 	}

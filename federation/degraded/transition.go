@@ -43,7 +43,7 @@ type decision struct {
 	// recovered says that no degradation has shown on the way to arrive.
 	recovered bool
 	// other is the class to reinstate.
-	other *inquiry
+	other *evaluation
 	// veto is why it stays.
 	veto *veto
 }
@@ -51,7 +51,7 @@ type decision struct {
 // apply is the only function that takes a class from one state to another, except that a hold ends by its time.
 // It says whether there was anything to do.
 func (c *class) apply(now time.Duration, d decision) bool {
-	q, g := &c.inquiry, c.group
+	q, g := &c.evaluation, c.group
 	if c.state == Trusted && (d.action == suspect || d.action == leave || d.action == stepBack) {
 		g.untrusted = append(g.untrusted, c)
 		c.limit, c.comparison, c.detection.change = d.limit, comparison{floor: d.limit}, change{}

@@ -7,7 +7,7 @@ import (
 
 // limitFor is the limit that the others have to meet: half of what the slow calls take here, or else twice the usual limit.
 // It is no stricter than the usual limit and, unless that is, no laxer than defaultLimit. An objective bounds it too.
-func limitFor(q *inquiry, now, floor time.Duration) time.Duration {
+func limitFor(q *evaluation, now, floor time.Duration) time.Duration {
 	var slow []time.Duration
 	limit := defaultLimit
 	if q.strict && !q.baseline.Confirmed {
@@ -32,7 +32,7 @@ func limitFor(q *inquiry, now, floor time.Duration) time.Duration {
 
 // trimOnset puts off the onset if most calls since are one run of bad ones. A stray bad call shortly before an outage
 // would make it seem partial.
-func trimOnset(q *inquiry, now time.Duration, symptoms signals) {
+func trimOnset(q *evaluation, now time.Duration, symptoms signals) {
 	calls, run := q.log.Since(q.onset), 0
 	for i := len(calls) - 1; i >= 0; i-- {
 		switch waited, o := calls[i].At(now); {
@@ -49,7 +49,7 @@ func trimOnset(q *inquiry, now time.Duration, symptoms signals) {
 
 // trend looks at the calls with the degradation. recovery is the proof that they have stopped, on the scale of the G-test.
 // alike is the client and path that they have in common: two such calls tell more than dozens that are picked at random.
-func trend(q *inquiry, now time.Duration, symptoms signals) (recovery float64, alike Kind) {
+func trend(q *evaluation, now time.Duration, symptoms signals) (recovery float64, alike Kind) {
 	var bad, own, all, run float64
 	for _, call := range q.log.Since(q.onset) {
 		waited, o := call.At(now)

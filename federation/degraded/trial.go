@@ -8,7 +8,7 @@ import (
 )
 
 // judgeTrials decides from the trial calls whether the target is held again, gets its calls back, or needs more trials.
-func (m *move) judgeTrials(q *inquiry, now time.Duration) decision {
+func (m *move) judgeTrials(q *evaluation, now time.Duration) decision {
 	t := m.readTrials(q, now)
 	urgent := m.badThere >= t.unhealthy/2 // the moved calls suffer too
 	wasDown := m.found.By[Served] == 0    // a target that was down, and not overloaded, needs no ramp
@@ -45,7 +45,7 @@ type trialResults struct {
 	slowShare float64
 }
 
-func (m *move) readTrials(q *inquiry, now time.Duration) (t trialResults) {
+func (m *move) readTrials(q *evaluation, now time.Duration) (t trialResults) {
 	expected, learned := q.expectation(q.limit), q.baseline.Expectation(q.limit, minSample)
 	t.calls = q.here(q.since, now)
 	t.symptoms = m.symptoms | learned.Unusual(&t.calls, q.group.rules.triggers, certain)
@@ -76,7 +76,7 @@ func (t *trialResults) fewWaiting() bool {
 
 // mayHang is true if trials are waiting at a target that hung before. Where slowness is no symptom, a hanging
 // trial counts as bad only when it ends.
-func (t *trialResults) mayHang(q *inquiry, now time.Duration) bool {
+func (t *trialResults) mayHang(q *evaluation, now time.Duration) bool {
 	hangShowsLate := q.group.rules.failuresOnly && t.symptoms&(unanswered|slowness) == unanswered
 	waiting := float64(t.calls.By[pending]) > minSample*t.slowShare
 	waitingAtOtherGateways := t.total.All == 0 && q.openElsewhere(now) > 0
@@ -85,7 +85,7 @@ func (t *trialResults) mayHang(q *inquiry, now time.Duration) bool {
 
 // passed is true if enough trials were good for long enough. Once the target's other class has returned, a
 // single good trial suffices, provided that none was bad.
-func (t *trialResults) passed(q *inquiry, now, left time.Duration) bool {
+func (t *trialResults) passed(q *evaluation, now, left time.Duration) bool {
 	enough := t.recovery() >= certain || t.total.All >= few*minSample
 	proven := enough && now-q.since >= q.proof
 	allGood := t.total.Bad == 0 && t.total.All > 0
@@ -94,7 +94,7 @@ func (t *trialResults) passed(q *inquiry, now, left time.Duration) bool {
 }
 
 // overdue is true if every call should now be a trial. A rarely called target would otherwise stay OnTrial for hours.
-func (t *trialResults) overdue(q *inquiry, now time.Duration) bool {
+func (t *trialResults) overdue(q *evaluation, now time.Duration) bool {
 	applies := q.group.Replicas || q.group.rules.failuresOnly
 	return applies && now-q.since >= max(memory/2, q.proof) && t.total.Bad == 0
 }

@@ -25,7 +25,7 @@ type verdict struct {
 }
 
 // weigh is the one comparison behind each move, and behind each step of it.
-func weigh(q *inquiry, here, there *sample.Tally) (v verdict) {
+func weigh(q *evaluation, here, there *sample.Tally) (v verdict) {
 	n, counted := q.expectation(q.limit), q.group.rules.counted
 	v.symptoms = n.Unusual(here, counted, likely)
 	v.here = n.Cost(here, v.symptoms)

@@ -8,9 +8,9 @@ import (
 	"github.com/causeway-mesh/causeway/federation/degraded/internal/sample"
 )
 
-// inquiry is a class as the deciding parts see it: its calls, its state, and the findings about its latest degradation.
+// evaluation is a class as the deciding parts see it: its calls, its state, and the findings about its latest degradation.
 // They add to the findings, and only read the state.
-type inquiry struct {
+type evaluation struct {
 	series
 	hold
 
@@ -22,15 +22,15 @@ type inquiry struct {
 	down bool
 	// excluded are the others that have turned out not to help, and get none of its calls. tried are those of them that
 	// have failed with its calls. The rest are neighbors with the same degradation.
-	excluded, tried []*inquiry
+	excluded, tried []*evaluation
 }
 
 // peer is the same class of another target.
-func (q *inquiry) peer(t *Target) *inquiry { return &t.class(q.write).inquiry }
+func (q *evaluation) peer(t *Target) *evaluation { return &t.class(q.write).evaluation }
 
-func (q *inquiry) sibling() *inquiry { return &q.target.class(!q.write).inquiry }
+func (q *evaluation) sibling() *evaluation { return &q.target.class(!q.write).evaluation }
 
-func (q *inquiry) expectation(limit time.Duration) sample.Expectation {
+func (q *evaluation) expectation(limit time.Duration) sample.Expectation {
 	n := q.baseline.Expectation(limit, minSample)
 	n.Of[Failed] = n.Of[Failed].AtMost(0.5) // it is never usual that most calls fail
 	if q.strict && !q.baseline.Confirmed {
@@ -43,8 +43,8 @@ func (q *inquiry) expectation(limit time.Duration) sample.Expectation {
 }
 
 // others are those that the class is compared with. In a large group they are of the panel, if that has any.
-func (q *inquiry) others() iter.Seq[*inquiry] {
-	return func(yield func(*inquiry) bool) {
+func (q *evaluation) others() iter.Seq[*evaluation] {
+	return func(yield func(*evaluation) bool) {
 		g := q.group
 		targets, left := g.targets, len(g.targets)
 		if g.large() {
@@ -63,12 +63,12 @@ func (q *inquiry) others() iter.Seq[*inquiry] {
 	}
 }
 
-func (q *inquiry) comparesWith(t *Target) bool {
+func (q *evaluation) comparesWith(t *Target) bool {
 	o := q.peer(t)
 	return o != q && !o.degraded() && t.refusals.part < 1 && !slices.Contains(q.excluded, o)
 }
 
-func (q *inquiry) hasOthers() bool {
+func (q *evaluation) hasOthers() bool {
 	for range q.others() {
 		return true
 	}
@@ -76,9 +76,9 @@ func (q *inquiry) hasOthers() bool {
 }
 
 // passOver excludes a cluster that has not helped, if there are others behind it.
-func (q *inquiry) passOver(name string) bool {
+func (q *evaluation) passOver(name string) bool {
 	others := slices.Collect(q.others())
-	i := slices.IndexFunc(others, func(o *inquiry) bool { return o.target.name == name })
+	i := slices.IndexFunc(others, func(o *evaluation) bool { return o.target.name == name })
 	if i < 0 || len(others) == 1 || q.group.Replicas {
 		return false
 	}
@@ -87,13 +87,13 @@ func (q *inquiry) passOver(name string) bool {
 }
 
 // here tallies the class's calls from a time on.
-func (q *inquiry) here(from, now time.Duration) (t sample.Tally) {
+func (q *evaluation) here(from, now time.Duration) (t sample.Tally) {
 	t.Add(q.log.Since(from), now, q.limit)
 	return t
 }
 
 // there tallies the newest n calls of each other from a time on, and names the one that has had most.
-func (q *inquiry) there(from, now time.Duration, n int) (t sample.Tally, busiest string) {
+func (q *evaluation) there(from, now time.Duration, n int) (t sample.Tally, busiest string) {
 	most := 0
 	for o := range q.others() {
 		calls := o.log.Since(from)
