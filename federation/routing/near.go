@@ -13,7 +13,7 @@ import (
 type nearMap struct {
 	// groups are the followers and all that they depend on, each after its dependencies.
 	groups   []*nearGroup
-	services map[federation.ServiceName]*footprint
+	services map[federation.ServiceName]*placement
 	// book, exports, egress and holds are the inputs that it was made from.
 	book    *rulebook
 	exports map[federation.ServiceName][]federation.Export
@@ -30,7 +30,7 @@ func (n nearMap) update(in *Inputs, g *ground, news News, now time.Duration) (ne
 	next = nearMap{groups: n.groups, services: n.services, book: g.book, exports: in.Exports, egress: in.Egress, holds: in.Holds}
 	regrouped := n.book != g.book || !federation.SameMap(n.exports, in.Exports) || !federation.SameMap(n.egress, in.Egress) || !federation.SameMap(n.holds, in.Holds)
 	if regrouped {
-		next.groups, next.services = nearGroups(in, g.book), make(map[federation.ServiceName]*footprint, len(n.services))
+		next.groups, next.services = nearGroups(in, g.book), make(map[federation.ServiceName]*placement, len(n.services))
 	}
 	stale := map[federation.ServiceName]bool{}
 	for _, port := range news.Ports {
@@ -54,7 +54,7 @@ func (n nearMap) update(in *Inputs, g *ground, news News, now time.Duration) (ne
 		next.locate(group, n, in, g, now)
 		for _, service := range group.members {
 			was, is := n.services[service], next.services[service]
-			if renewed[service] = was == nil || !was.ruling.same(is.ruling) || !slices.Equal(was.outposts, is.outposts); renewed[service] {
+			if renewed[service] = was == nil || !was.ruling.same(is.ruling) || !slices.Equal(was.exporters, is.exporters); renewed[service] {
 				changed = append(changed, service)
 			}
 		}
@@ -62,7 +62,7 @@ func (n nearMap) update(in *Inputs, g *ground, news News, now time.Duration) (ne
 	return next, changed
 }
 
-// locate makes the footprints of a group's members. The members are near or apart together, judged by where each of them
+// locate makes the placements of a group's members. The members are near or apart together, judged by where each of them
 // would go on its own, so that none of them waits for another.
 func (n nearMap) locate(group *nearGroup, was nearMap, in *Inputs, g *ground, now time.Duration) {
 	needs := group.needs
@@ -70,26 +70,26 @@ func (n nearMap) locate(group *nearGroup, was nearMap, in *Inputs, g *ground, no
 		needs = slices.Concat(group.members, needs)
 	}
 	for _, service := range group.members {
-		f := newFootprint(service, group, was.services[service], in, g, now)
+		f := newPlacement(service, group, was.services[service], in, g, now)
 		if n.services[service] = f; len(group.members) > 1 {
 			f.sortChoices()
 		}
 	}
 	if len(needs) > 0 {
-		dependencies, ties := make([]*footprint, len(needs)), map[federation.ClusterName]tie{}
+		dependencies, localities := make([]*placement, len(needs)), map[federation.ClusterName]locality{}
 		for i, service := range needs {
 			dependencies[i] = n.services[service]
 		}
 		for _, service := range group.members {
-			for i := range n.services[service].outposts {
-				o := &n.services[service].outposts[i]
-				if _, known := ties[o.cluster]; !known {
-					ties[o.cluster] = tieOf(o.cluster, g.sites[o.cluster], dependencies, now)
+			for i := range n.services[service].exporters {
+				o := &n.services[service].exporters[i]
+				if _, known := localities[o.cluster]; !known {
+					localities[o.cluster] = localityOf(o.cluster, g.sites[o.cluster], dependencies, now)
 				}
 			}
 		}
 		for _, service := range group.members {
-			n.services[service].follow(ties, was.services[service], now)
+			n.services[service].follow(localities, was.services[service], now)
 		}
 	}
 	for i := 0; group.followed && i < len(group.members); i++ {
@@ -106,8 +106,8 @@ const (
 	apart
 )
 
-// tie is how one cluster stands to all dependencies of a service.
-type tie struct {
+// locality is how one cluster stands to all dependencies of a service.
+type locality struct {
 	closeness closeness
 	// cause is the dependency that decides it.
 	cause Apart
@@ -118,9 +118,9 @@ type tie struct {
 	back time.Duration
 }
 
-func tieOf(cluster federation.ClusterName, s site, dependencies []*footprint, now time.Duration) (worst tie) {
+func localityOf(cluster federation.ClusterName, s site, dependencies []*placement, now time.Duration) (worst locality) {
 	for _, f := range dependencies {
-		t := f.tieOf(cluster, s, now)
+		t := f.localityOf(cluster, s, now)
 		back := max(worst.back, t.back)
 		if worst.closeness == apart && worst.back == 0 || t.closeness == apart && t.back == 0 {
 			back = 0

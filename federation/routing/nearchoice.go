@@ -9,34 +9,34 @@ import (
 	"github.com/causeway-mesh/causeway/federation/table"
 )
 
-// footprint is where one service runs, as far as that decides any cluster's first choice for it. Round trips, shares and the
+// placement is where one service runs, as far as that decides any cluster's first choice for it. Round trips, shares and the
 // states of links are left out, because each cluster sees others, and all clusters should agree on what is near.
-type footprint struct {
+type placement struct {
 	service federation.ServiceName
 	group   *nearGroup
 	ruling  Ruling
 	rules   federation.Rules
 	exports []federation.Export
 	holds   []federation.Hold
-	// outposts are sorted by cluster.
-	outposts []outpost
+	// exporters are sorted by cluster.
+	exporters []placedExporter
 	// choices are indexed by the federation.Entry of the caller.
 	choices []choices
-	// strays are the outposts that are not together with the service's own dependencies.
-	strays []stray
+	// nonLocals are the exporters that are not together with the service's own dependencies.
+	nonLocals []nonLocal
 	// due is when time alone may change it; 0 is never.
 	due time.Duration
 }
 
-// stray is a cluster with its closeness.
-type stray struct {
+// nonLocal is a cluster with its closeness.
+type nonLocal struct {
 	cluster   federation.ClusterName
 	closeness closeness
 	abrupt    bool
 }
 
-// outpost is one exporter in a footprint.
-type outpost struct {
+// placedExporter is one exporter in a placement.
+type placedExporter struct {
 	cluster  federation.ClusterName
 	area     area
 	audience *federation.Audience
@@ -53,9 +53,9 @@ type outpost struct {
 	ramp, returnRamp time.Duration
 	// ill is since when all its pods fail a health check that pods elsewhere pass; 0 is that they do not.
 	ill time.Duration
-	comeback
-	tie tie
-	// eased says that an edit of the service's own policy has put it apart, so that calls leave it in steps whatever the tie was.
+	recovery
+	locality locality
+	// eased says that an edit of the service's own policy has put it apart, so that calls leave it in steps whatever the locality was.
 	eased bool
 }
 
@@ -72,9 +72,9 @@ func areaOf(cluster federation.ClusterName, s site) area {
 	return area{region: s.region}
 }
 
-// comeback retraces the dwell time and the ramp with which callers return to a recovered exporter. Our own course cannot tell
+// recovery retraces the dwell time and the ramp with which callers return to a recovered exporter. Our own course cannot tell
 // them: our calls may never have gone there.
-type comeback struct {
+type recovery struct {
 	// begins and ends bound the last ramp; both are 0 if there is none since the exporter was last left.
 	begins, ends time.Duration
 	doubled      uint8
@@ -82,44 +82,44 @@ type comeback struct {
 	dwelling, ramping bool
 }
 
-func (f *footprint) madeFrom(in *Inputs, book *rulebook, group *nearGroup) bool {
+func (f *placement) madeFrom(in *Inputs, book *rulebook, group *nearGroup) bool {
 	return f.group.equal(group) && sameList(f.exports, in.Exports[f.service]) && sameList(f.holds, in.Holds[f.service]) && f.ruling.same(book.rule(f.service, f.exports))
 }
 
-func (f *footprint) wake(at, now time.Duration) {
+func (f *placement) wake(at, now time.Duration) {
 	if at > now {
 		f.due = shortest(f.due, at)
 	}
 }
 
-func (f *footprint) outpost(cluster federation.ClusterName) *outpost {
-	if i, found := slices.BinarySearchFunc(f.outposts, cluster, func(o outpost, c federation.ClusterName) int { return cmp.Compare(o.cluster, c) }); found {
-		return &f.outposts[i]
+func (f *placement) placedExporter(cluster federation.ClusterName) *placedExporter {
+	if i, found := slices.BinarySearchFunc(f.exporters, cluster, func(o placedExporter, c federation.ClusterName) int { return cmp.Compare(o.cluster, c) }); found {
+		return &f.exporters[i]
 	}
 	return nil
 }
 
-// newFootprint has neither ties nor choices yet. was is nil for a service that is new here, whose exporters count as settled.
-func newFootprint(service federation.ServiceName, group *nearGroup, was *footprint, in *Inputs, g *ground, now time.Duration) *footprint {
+// newPlacement has neither localities nor choices yet. was is nil for a service that is new here, whose exporters count as settled.
+func newPlacement(service federation.ServiceName, group *nearGroup, was *placement, in *Inputs, g *ground, now time.Duration) *placement {
 	exports := in.Exports[service]
-	f := &footprint{service: service, group: group, ruling: g.book.rule(service, exports), exports: exports, holds: in.Holds[service]}
+	f := &placement{service: service, group: group, ruling: g.book.rule(service, exports), exports: exports, holds: in.Holds[service]}
 	headless := federation.HeadlessService(exports)
 	if !headless && f.ruling.Active == nil { // otherwise no order or hold applies
 		f.rules = f.ruling.Rules()
 	}
 	fill(&f.rules)
-	f.outposts = make([]outpost, 0, len(exports))
+	f.exporters = make([]placedExporter, 0, len(exports))
 	pods := podsOf(exports, in)
 	for i := range exports {
 		e := &exports[i]
 		if s, member := g.sites[e.Cluster]; member && e.Headless == headless && !pods[i].Withdrawn {
-			f.outposts = append(f.outposts, f.newOutpost(e, s, &pods[i], in))
+			f.exporters = append(f.exporters, f.newPlacedExporter(e, s, &pods[i], in))
 		}
 	}
-	slices.SortFunc(f.outposts, func(a, b outpost) int { return cmp.Compare(a.cluster, b.cluster) })
+	slices.SortFunc(f.exporters, func(a, b placedExporter) int { return cmp.Compare(a.cluster, b.cluster) })
 	f.judgeChecks(pods, was, now)
-	for i := 0; was != nil && i < len(f.outposts); i++ {
-		f.retrace(&f.outposts[i], cmp.Or(was.outpost(f.outposts[i].cluster), &outpost{rank: RankOut}), now)
+	for i := 0; was != nil && i < len(f.exporters); i++ {
+		f.retrace(&f.exporters[i], cmp.Or(was.placedExporter(f.exporters[i].cluster), &placedExporter{rank: RankOut}), now)
 	}
 	return f
 }
@@ -150,8 +150,8 @@ func podsOf(exports []federation.Export, in *Inputs) []federation.HealthRecord {
 	return out
 }
 
-func (f *footprint) newOutpost(e *federation.Export, s site, pods *federation.HealthRecord, in *Inputs) outpost {
-	o := outpost{cluster: e.Cluster, area: areaOf(e.Cluster, s), audience: e.Audience, ramp: f.rules.Spill.Ramp, failing: pods.Failing.PerMille == whole}
+func (f *placement) newPlacedExporter(e *federation.Export, s site, pods *federation.HealthRecord, in *Inputs) placedExporter {
+	o := placedExporter{cluster: e.Cluster, area: areaOf(e.Cluster, s), audience: e.Audience, ramp: f.rules.Spill.Ramp, failing: pods.Failing.PerMille == whole}
 	if f.rules.Mode == federation.ModeAutomatic && uint64(pods.Ready)*whole < uint64(pods.Total)*uint64(f.rules.Spill.Floor) {
 		o.thin, o.why = true, reasonBelowFloor
 	}
@@ -185,31 +185,31 @@ func (f *footprint) newOutpost(e *federation.Export, s site, pods *federation.He
 	return o
 }
 
-func (f *footprint) permits(s site) bool {
+func (f *placement) permits(s site) bool {
 	return !slices.ContainsFunc(f.ruling.Residencies, func(r table.BoundResidency) bool { _, ok := r.Permits(s.location, s.attested); return !ok })
 }
 
-// judgeChecks demotes the outposts whose pods all fail the health check, when the service's own routing does.
-func (f *footprint) judgeChecks(pods []federation.HealthRecord, was *footprint, now time.Duration) {
+// judgeChecks demotes the exporters whose pods all fail the health check, when the service's own routing does.
+func (f *placement) judgeChecks(pods []federation.HealthRecord, was *placement, now time.Duration) {
 	passes := func(r federation.HealthRecord) bool {
-		o := f.outpost(r.Cluster)
+		o := f.placedExporter(r.Cluster)
 		return r.Failing.Known && r.Failing.PerMille < whole && o != nil && !o.barred && o.rank.Works()
 	}
 	if !f.ruling.MovesDegraded() || !slices.ContainsFunc(pods, func(r federation.HealthRecord) bool { return r.Failing.PerMille == whole }) || !slices.ContainsFunc(pods, passes) {
 		return
 	}
 	for i := range pods {
-		o := f.outpost(pods[i].Cluster)
+		o := f.placedExporter(pods[i].Cluster)
 		if o == nil || !o.rank.Works() || pods[i].Failing.PerMille < whole {
 			continue
 		}
 		switch o.ill = max(now, 1); {
 		case was == nil:
 			o.ill = -confirmAfter
-		case was.outpost(o.cluster) == nil || !was.outpost(o.cluster).rank.Works() && was.outpost(o.cluster).ill == 0:
+		case was.placedExporter(o.cluster) == nil || !was.placedExporter(o.cluster).rank.Works() && was.placedExporter(o.cluster).ill == 0:
 			o.ill = -confirmAfter // it has not worked before either
 		default:
-			o.ill = cmp.Or(was.outpost(o.cluster).ill, o.ill)
+			o.ill = cmp.Or(was.placedExporter(o.cluster).ill, o.ill)
 		}
 		if f.wake(o.ill+confirmAfter, now); now >= o.ill+confirmAfter {
 			o.rank, o.why = o.rank|RankFailing, ReasonDegraded
@@ -217,13 +217,13 @@ func (f *footprint) judgeChecks(pods []federation.HealthRecord, was *footprint, 
 	}
 }
 
-// retrace times an outpost's comeback as motion.step and motion.trust do.
-func (f *footprint) retrace(o, was *outpost, now time.Duration) {
-	o.comeback = was.comeback
+// retrace times an exporter's recovery as motion.step and motion.trust do.
+func (f *placement) retrace(o, was *placedExporter, now time.Duration) {
+	o.recovery = was.recovery
 	dwell := f.rules.Spill.Dwell << o.doubled
 	switch change := cmp.Or(cmp.Compare(o.rank, was.rank), compareBools(o.thin, was.thin)); {
 	case change < 0 && (was.why == ReasonDrained || was.why == ReasonHeld): // a person's word has nothing to prove
-		o.comeback = comeback{begins: now, ends: now + cmp.Or(was.returnRamp, f.rules.Spill.Ramp)}
+		o.recovery = recovery{begins: now, ends: now + cmp.Or(was.returnRamp, f.rules.Spill.Ramp)}
 	case change < 0:
 		o.begins, o.ends = now+dwell, now+dwell+f.rules.Spill.Ramp
 	case change > 0:
@@ -249,70 +249,70 @@ func compareBools(a, b bool) int {
 	return 1
 }
 
-// follow gives each outpost its tie.
-func (f *footprint) follow(ties map[federation.ClusterName]tie, was *footprint, now time.Duration) {
+// follow gives each exporter its locality.
+func (f *placement) follow(localities map[federation.ClusterName]locality, was *placement, now time.Duration) {
 	edited := was != nil && !was.ruling.same(f.ruling)
-	for i := range f.outposts {
-		o := &f.outposts[i]
-		if o.tie = ties[o.cluster]; o.tie.abrupt && was != nil {
-			before := cmp.Or(was.outpost(o.cluster), &outpost{})
-			o.eased = before.eased || edited && !before.tie.abrupt
-			o.tie.abrupt = !o.eased
+	for i := range f.exporters {
+		o := &f.exporters[i]
+		if o.locality = localities[o.cluster]; o.locality.abrupt && was != nil {
+			before := cmp.Or(was.placedExporter(o.cluster), &placedExporter{})
+			o.eased = before.eased || edited && !before.locality.abrupt
+			o.locality.abrupt = !o.eased
 		}
-		if o.tie.closeness != together {
-			f.strays = append(f.strays, stray{o.cluster, o.tie.closeness, o.tie.abrupt})
+		if o.locality.closeness != together {
+			f.nonLocals = append(f.nonLocals, nonLocal{o.cluster, o.locality.closeness, o.locality.abrupt})
 		}
-		f.wake(o.tie.back, now)
+		f.wake(o.locality.back, now)
 		f.wake(f.back(o), now)
 		o.ramping = now < f.back(o) // which tells this service's own followers when it ends
 	}
 }
 
-// back is when the service's calls are back at an outpost: after its own recovery, and one ramp after its dependencies.
-func (f *footprint) back(o *outpost) time.Duration {
-	if o.tie.back == 0 {
+// back is when the service's calls are back at an exporter: after its own recovery, and one ramp after its dependencies.
+func (f *placement) back(o *placedExporter) time.Duration {
+	if o.locality.back == 0 {
 		return o.ends
 	}
-	return max(o.ends, o.tie.back+f.rules.Spill.Ramp)
+	return max(o.ends, o.locality.back+f.rules.Spill.Ramp)
 }
 
-// choices are the outposts that some callers may use, best first: all of them, and those of each area.
+// choices are the exporters that some callers may use, best first: all of them, and those of each area.
 type choices struct {
 	all    []choice
 	byArea map[area][]choice
 }
 
-// choice is an outpost with its position in the callers' order. Among equal choices a caller takes one of its own region.
+// choice is an exporter with its position in the callers' order. Among equal choices a caller takes one of its own region.
 type choice struct {
-	*outpost
+	*placedExporter
 	listed uint32
-	// closeness is that of the outpost's tie. One that fails is no closer than the closest that works, as in weighing.follow.
+	// closeness is that of the exporter's locality. One that fails is no closer than the closest that works, as in weighing.follow.
 	closeness closeness
 }
 
 // compareForGood leaves out what passes with time.
 func (c choice) compareForGood(o choice) int {
-	return cmp.Or(cmp.Compare(c.rank, o.rank), compareBools(c.thin, o.thin), compareBools(c.closeness == apart && c.tie.back == 0, o.closeness == apart && o.tie.back == 0), cmp.Compare(c.listed, o.listed))
+	return cmp.Or(cmp.Compare(c.rank, o.rank), compareBools(c.thin, o.thin), compareBools(c.closeness == apart && c.locality.back == 0, o.closeness == apart && o.locality.back == 0), cmp.Compare(c.listed, o.listed))
 }
 
 func (c choice) compare(o choice) int {
 	return cmp.Or(cmp.Compare(c.rank, o.rank), compareBools(c.thin, o.thin), compareBools(c.dwelling, o.dwelling), cmp.Compare(c.closeness, o.closeness), cmp.Compare(c.listed, o.listed))
 }
 
-func (f *footprint) sortChoices() {
+func (f *placement) sortChoices() {
 	f.choices = make([]choices, len(f.rules.Callers)+1)
 	var entry federation.Entry
 	for ; int(entry) < len(f.choices); entry++ {
-		rules, c := f.rules, choices{all: make([]choice, 0, len(f.outposts)), byArea: map[area][]choice{}}
+		rules, c := f.rules, choices{all: make([]choice, 0, len(f.exporters)), byArea: map[area][]choice{}}
 		rules.Resolve(entry)
-		for i := range f.outposts {
-			if o := &f.outposts[i]; !o.barred && !rules.Excludes(o.cluster, o.area.region) {
-				c.all = append(c.all, choice{o, placed(o.cluster, site{region: o.area.region}, &rules).listed, o.tie.closeness})
+		for i := range f.exporters {
+			if o := &f.exporters[i]; !o.barred && !rules.Excludes(o.cluster, o.area.region) {
+				c.all = append(c.all, choice{o, placed(o.cluster, site{region: o.area.region}, &rules).listed, o.locality.closeness})
 			}
 		}
 		levelFailing(c.all)
 		slices.SortFunc(c.all, func(a, b choice) int {
-			return cmp.Or(a.compare(b), cmp.Compare(f.back(a.outpost), f.back(b.outpost)), cmp.Compare(a.cluster, b.cluster))
+			return cmp.Or(a.compare(b), cmp.Compare(f.back(a.placedExporter), f.back(b.placedExporter)), cmp.Compare(a.cluster, b.cluster))
 		})
 		for _, one := range c.all {
 			c.byArea[one.area] = append(c.byArea[one.area], one)
@@ -349,11 +349,11 @@ func firstFor(caller federation.ClusterName, all []choice) *choice {
 	return nil
 }
 
-// tieOf says how a calling cluster stands to the service.
-func (f *footprint) tieOf(caller federation.ClusterName, s site, now time.Duration) tie {
+// localityOf says how a calling cluster stands to the service.
+func (f *placement) localityOf(caller federation.ClusterName, s site, now time.Duration) locality {
 	c := &f.choices[f.rules.EntryOf(caller, s.region)]
 	first, own := firstFor(caller, c.all), firstFor(caller, c.byArea[areaOf(caller, s)])
-	t := tie{closeness: apart, cause: Apart{Service: f.service}, ramp: f.rules.Spill.Ramp}
+	t := locality{closeness: apart, cause: Apart{Service: f.service}, ramp: f.rules.Spill.Ramp}
 	if first == nil || !f.permits(s) {
 		t.cause.Why = reasonNoChoice
 		return t
@@ -363,34 +363,34 @@ func (f *footprint) tieOf(caller federation.ClusterName, s site, now time.Durati
 		t.cause.Why, t.abrupt = f.whyAbsent(caller, s), true
 		return t
 	}
-	if first.rank == RankOut && slices.ContainsFunc(f.outposts, func(o outpost) bool { return !o.barred && o.rank.Works() }) {
+	if first.rank == RankOut && slices.ContainsFunc(f.exporters, func(o placedExporter) bool { return !o.barred && o.rank.Works() }) {
 		t.cause.Why, t.abrupt = own.why, true // this caller may use none of the pods that are left, but others may
 		return t
 	}
 	if own.compare(*first) == 0 {
-		if t.back = f.back(own.outpost); t.back <= now {
-			return tie{back: t.back}
+		if t.back = f.back(own.placedExporter); t.back <= now {
+			return locality{back: t.back}
 		}
 		t.closeness, t.cause = arriving, Apart{Service: f.service, Cluster: own.cluster, Why: reasonReturning}
 		return t
 	}
 	switch {
 	case own.compareForGood(*first) <= 0:
-		t.cause.Why, t.back = reasonReturning, f.back(own.outpost)
+		t.cause.Why, t.back = reasonReturning, f.back(own.placedExporter)
 	case own.rank > first.rank || own.thin && !first.thin:
 		t.cause.Why, t.abrupt, t.ramp = own.why, !own.rank.Works() || own.why == ReasonHeld, own.ramp
 	case own.closeness > first.closeness:
-		t.cause.Why, t.abrupt, t.ramp = ReasonFollowing, own.tie.abrupt, own.tie.ramp
+		t.cause.Why, t.abrupt, t.ramp = ReasonFollowing, own.locality.abrupt, own.locality.ramp
 	default:
 		t.cause.Why = reasonOrdered
 	}
 	return t
 }
 
-// whyAbsent says why a caller's area has no outpost that it may use.
-func (f *footprint) whyAbsent(caller federation.ClusterName, s site) Reason {
-	for i := range f.outposts {
-		switch o := &f.outposts[i]; {
+// whyAbsent says why a caller's area has no exporter that it may use.
+func (f *placement) whyAbsent(caller federation.ClusterName, s site) Reason {
+	for i := range f.exporters {
+		switch o := &f.exporters[i]; {
 		case o.area != areaOf(caller, s):
 		case o.barred:
 			return o.why

@@ -34,7 +34,7 @@ func (a *Apart) equal(o *Apart) bool { return a == o || a != nil && o != nil && 
 
 // following is what a port's last decision has made of its dependencies.
 type following struct {
-	strays []stray
+	nonLocals []nonLocal
 	// behind are the clusters that it has put after nearer ones.
 	behind []federation.ClusterName
 }
@@ -47,14 +47,14 @@ func (w *weighing) follow(d *Decision, was, next *course) (returns time.Duration
 	if f == nil || len(d.Near) == 0 {
 		return 0
 	}
-	next.following.strays = f.strays
-	w.pulled = !was.adopted && !slices.Equal(f.strays, was.following.strays)
-	if len(f.strays) == 0 {
+	next.following.nonLocals = f.nonLocals
+	w.pulled = !was.adopted && !slices.Equal(f.nonLocals, was.following.nonLocals)
+	if len(f.nonLocals) == 0 {
 		return 0
 	}
-	tieAt := func(cluster federation.ClusterName) (t tie) {
-		if o := f.outpost(cluster); o != nil {
-			t = o.tie
+	localityAt := func(cluster federation.ClusterName) (t locality) {
+		if o := f.placedExporter(cluster); o != nil {
+			t = o.locality
 		}
 		return t
 	}
@@ -64,15 +64,15 @@ func (w *weighing) follow(d *Decision, was, next *course) (returns time.Duration
 	for i := range d.Candidates {
 		// A policy may leave a failing cluster its rank. Nearness must not bring more calls there.
 		if c := &d.Candidates[i]; w.takes(c) && (!someWork || c.Rank().Works()) {
-			best, usual = min(best, tieAt(c.Cluster).closeness), cmp.Or(usual, c.Cluster)
+			best, usual = min(best, localityAt(c.Cluster).closeness), cmp.Or(usual, c.Cluster)
 		}
 	}
-	if t := tieAt(usual); t.closeness > best {
+	if t := localityAt(usual); t.closeness > best {
 		returns = t.back
 	}
 	for i := range w.exporters {
 		x := &w.exporters[i]
-		t := tieAt(x.export.Cluster)
+		t := localityAt(x.export.Cluster)
 		if t.closeness <= best {
 			continue
 		}
@@ -93,7 +93,7 @@ func (w *weighing) follow(d *Decision, was, next *course) (returns time.Duration
 	for i := range d.Candidates {
 		c := &d.Candidates[i]
 		_, c.Behind = slices.BinarySearch(next.following.behind, c.Cluster)
-		if t := tieAt(c.Cluster); t.closeness != together {
+		if t := localityAt(c.Cluster); t.closeness != together {
 			c.Apart = new(t.cause)
 		}
 	}
@@ -112,20 +112,20 @@ func (m *motion) pulledAt(was, next *course) (ready time.Duration, pulled bool) 
 			continue
 		}
 		cluster := m.cs[i].Cluster
-		pulled = pulled || was.following.strayAt(cluster) != next.following.strayAt(cluster)
-		if o := m.ground.near.services[m.port.Service].outpost(cluster); o != nil && m.goal[i] > m.has[i] {
+		pulled = pulled || was.following.nonLocalAt(cluster) != next.following.nonLocalAt(cluster)
+		if o := m.ground.near.services[m.port.Service].placedExporter(cluster); o != nil && m.goal[i] > m.has[i] {
 			ready = max(ready, o.begins)
 		}
 	}
 	return ready, pulled
 }
 
-// strayAt is zero for a cluster that is together with the dependencies.
-func (f *following) strayAt(cluster federation.ClusterName) stray {
-	if i := slices.IndexFunc(f.strays, func(s stray) bool { return s.cluster == cluster }); i >= 0 {
-		return f.strays[i]
+// nonLocalAt is zero for a cluster that is together with the dependencies.
+func (f *following) nonLocalAt(cluster federation.ClusterName) nonLocal {
+	if i := slices.IndexFunc(f.nonLocals, func(s nonLocal) bool { return s.cluster == cluster }); i >= 0 {
+		return f.nonLocals[i]
 	}
-	return stray{}
+	return nonLocal{}
 }
 
 // Follows says in a sentence what the policy's list near does to the order; empty without that list.
