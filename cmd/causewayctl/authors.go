@@ -71,13 +71,13 @@ func authorsChangeCommand(f *flags, verb, short, long string) *cobra.Command {
 			if verb == "remove" {
 				change = federation.Amendment{RemoveAuthors: names}
 			}
-			return f.asAuthor(cmd.Context(), timeout, func(ctx context.Context, a amend.Author) error {
+			return asAuthor(cmd.Context(), f, timeout, func(ctx context.Context, a amend.Author) error {
 				now, err := a.Amend(ctx, change)
 				if err != nil {
 					return err
 				}
 				a.Say("the authors are %s", strings.Join(now.Charter.Authors, ", "))
-				f.sayWhatToCommit(ctx, func(m *api.DeclaredMember) { m.Author = verb == "add" }, names...)
+				sayWhatToCommit(ctx, f, func(m *api.DeclaredMember) { m.Author = verb == "add" }, names...)
 				return overridden(now)
 			})
 		},
@@ -126,17 +126,8 @@ func authorsTable(w io.Writer, now explain.Authority) {
 	}
 }
 
-// authority asks the operator that leads at the moment.
-func (f *flags) authority(ctx context.Context, policy string) (explain.Authority, error) {
-	op, err := f.leader(ctx, f.context)
-	if err != nil {
-		return explain.Authority{}, err
-	}
-	return op.Authority(ctx, policy)
-}
-
 // asAuthor calls do with the cluster of --context, under a time limit.
-func (f *flags) asAuthor(ctx context.Context, timeout time.Duration, do func(context.Context, amend.Author) error) error {
+func asAuthor(ctx context.Context, f *flags, timeout time.Duration, do func(context.Context, amend.Author) error) error {
 	if timeout <= 0 {
 		return fmt.Errorf("--timeout %s: want more than 0", timeout)
 	}

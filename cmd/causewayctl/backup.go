@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/causeway-mesh/causeway/cmd/internal/backup"
+	"github.com/causeway-mesh/causeway/cmd/internal/install"
 )
 
 func backupCommand(f *flags) *cobra.Command {
@@ -49,7 +50,7 @@ func (i *installFlags) backUp(ctx context.Context, path string, source passphras
 	}
 	ctx, cancel := context.WithTimeout(ctx, i.timeout)
 	defer cancel()
-	b, err := cluster.Backup(ctx)
+	b, err := install.TakeBackup(ctx, cluster)
 	if err != nil {
 		return err
 	}

@@ -63,7 +63,7 @@ some were skipped, and 1 if the command could not run.`,
 			if err := o.complete(); err != nil {
 				return err
 			}
-			report, err := f.checkUntil(cmd.Context(), o)
+			report, err := checkUntil(cmd.Context(), f, o)
 			if err != nil {
 				return err
 			}
@@ -107,12 +107,12 @@ func (o *checkOptions) outcome(r check.Report) error {
 	return nil
 }
 
-func (f *flags) checkUntil(ctx context.Context, o checkOptions) (check.Report, error) {
+func checkUntil(ctx context.Context, f *flags, o checkOptions) (check.Report, error) {
 	if _, err := f.rest(f.context); err != nil { // waiting does not mend a kubeconfig
 		return check.Report{}, err
 	}
 	for deadline := time.Now().Add(o.wait); ; {
-		report, err := f.check(ctx, o.Options, o.timeout)
+		report, err := runCheck(ctx, f, o.Options, o.timeout)
 		if err == nil && o.outcome(report) == nil || !time.Now().Before(deadline) {
 			return report, err
 		}
@@ -124,11 +124,11 @@ func (f *flags) checkUntil(ctx context.Context, o checkOptions) (check.Report, e
 	}
 }
 
-// check runs the checks once.
-func (f *flags) check(ctx context.Context, o inspect.Options, timeout time.Duration) (check.Report, error) {
+// runCheck runs the checks once.
+func runCheck(ctx context.Context, f *flags, o inspect.Options, timeout time.Duration) (check.Report, error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	config, admin, err := f.diagnosis(ctx)
+	config, admin, err := diagnosisClients(ctx, f)
 	if err != nil {
 		return check.Report{}, err
 	}
@@ -162,8 +162,8 @@ func (f *flags) check(ctx context.Context, o inspect.Options, timeout time.Durat
 	return check.Judge(facts), nil
 }
 
-// diagnosis is how check and support-bundle reach a cluster: with many requests at once, none of which outlives ctx.
-func (f *flags) diagnosis(ctx context.Context) (*rest.Config, func(pod, port string) *adminapi.Client, error) {
+// diagnosisClients is how check and support-bundle reach a cluster: with many requests at once, none of which outlives ctx.
+func diagnosisClients(ctx context.Context, f *flags) (*rest.Config, func(pod, port string) *adminapi.Client, error) {
 	config, err := f.rest(f.context)
 	if err != nil {
 		return nil, nil, err

@@ -10,7 +10,6 @@ import (
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/cmd/internal/clusterremove"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/explain"
 )
 
 func clusterCommand(f *flags) *cobra.Command {
@@ -69,7 +68,7 @@ docs/reference/trust.md.`,
 				Say: func(format string, args ...any) { _, _ = fmt.Fprintf(f.out, format+"\n", args...) },
 			}, o)
 			if err == nil {
-				f.sayWhatToCommit(ctx, func(m *api.DeclaredMember) { m.Removed = true }, o.Cluster)
+				sayWhatToCommit(ctx, f, func(m *api.DeclaredMember) { m.Removed = true }, o.Cluster)
 			}
 			return err
 		},
@@ -81,13 +80,4 @@ docs/reference/trust.md.`,
 	p.StringSliceVar(&o.Drop, "drop", nil, "what of an author's values ends with it: policies (with their residency rules), admissions, or both")
 	p.DurationVar(&timeout, "timeout", timeout, "time limit for the whole command")
 	return cmd
-}
-
-// removal asks the operator that leads at the moment.
-func (f *flags) removal(ctx context.Context, cluster federation.ClusterName) (explain.Removal, error) {
-	op, err := f.leader(ctx, f.context)
-	if err != nil {
-		return explain.Removal{}, err
-	}
-	return op.Removal(ctx, cluster)
 }

@@ -9,7 +9,7 @@ import (
 )
 
 // sayWhatToCommit prints the declarations that say what a command has done, if members are declared.
-func (f *flags) sayWhatToCommit(ctx context.Context, change func(*api.DeclaredMember), names ...federation.ClusterName) {
+func sayWhatToCommit(ctx context.Context, f *flags, change func(*api.DeclaredMember), names ...federation.ClusterName) {
 	kube, err := f.kube()
 	if err != nil {
 		return

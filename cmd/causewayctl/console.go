@@ -34,7 +34,7 @@ machine can see the console too.`,
   causewayctl console --port 8082 --open=false`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return f.console(cmd.Context(), port, open, cmd.ErrOrStderr())
+			return runConsole(cmd.Context(), f, port, open, cmd.ErrOrStderr())
 		},
 	}
 	cmd.Flags().Uint16Var(&port, "port", 0, "local port to listen on (default: any free one)")
@@ -42,7 +42,7 @@ machine can see the console too.`,
 	return cmd
 }
 
-func (f *flags) console(ctx context.Context, port uint16, open bool, stderr io.Writer) error {
+func runConsole(ctx context.Context, f *flags, port uint16, open bool, stderr io.Writer) error {
 	proxy, err := f.podProxy(f.context)
 	if err != nil {
 		return err

@@ -18,7 +18,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
-	"github.com/causeway-mesh/causeway/controllers"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/explain"
 )
@@ -78,7 +77,7 @@ and exits with 1 if the moved callers fare worse, or if a headless service has p
 			if o.hold != 0 && (o.hold < time.Minute || o.hold > 720*time.Hour) {
 				return fmt.Errorf("--for %s: want 1m to 720h, or omit it to drain until undrain", o.hold)
 			}
-			return f.drain(cmd.Context(), o)
+			return runDrain(cmd.Context(), f, o)
 		},
 	}
 	o.flags(cmd)
@@ -148,8 +147,8 @@ func (p *place) read(args []string) error {
 	return err
 }
 
-func (f *flags) drain(ctx context.Context, o drainOptions) error {
-	answer, err := f.foresee(ctx, o)
+func runDrain(ctx context.Context, f *flags, o drainOptions) error {
+	answer, err := foresee(ctx, f, o)
 	if err == nil {
 		text := intentText
 		if o.preview {
@@ -189,33 +188,20 @@ func (f *flags) drain(ctx context.Context, o drainOptions) error {
 	if err != nil {
 		return err
 	}
-	if err := f.follow(ctx, kube, d); err != nil || !o.wait {
+	if err := follow(ctx, f, kube, d); err != nil || !o.wait {
 		return err
 	}
-	return f.awaitEmpty(ctx, kube, d, o.timeout)
+	return awaitEmpty(ctx, f, kube, d, o.timeout)
 }
 
 // foresee asks what a drain would move.
-func (f *flags) foresee(ctx context.Context, o drainOptions) (explain.Plan, error) {
+func foresee(ctx context.Context, f *flags, o drainOptions) (explain.Plan, error) {
 	op, err := f.leader(ctx, f.context)
 	if err != nil {
 		return explain.Plan{}, err
 	}
 	request := explain.PlanRequest{Delete: []string{}, Drain: []explain.PlanDrain{{Region: o.region, Cluster: o.cluster, Zone: o.zone, Service: o.service, Except: o.except}}}
 	return op.Plan(ctx, request)
-}
-
-// kube is a client that knows our kinds.
-func (f *flags) kube() (client.Client, error) {
-	config, err := f.rest(f.context)
-	if err != nil {
-		return nil, err
-	}
-	c, err := client.New(config, client.Options{Scheme: controllers.Scheme()})
-	if err != nil {
-		return nil, fmt.Errorf("creating the Kubernetes client: %w", err)
-	}
-	return tenantClient{Client: c, namespace: f.namespace}, nil
 }
 
 // create asks for the drain in the name that the API server knows the caller by.
@@ -276,7 +262,7 @@ func (p place) prefix() string {
 }
 
 // follow waits until the operator has said what became of a drain.
-func (f *flags) follow(ctx context.Context, kube client.Client, d *api.Drain) error {
+func follow(ctx context.Context, f *flags, kube client.Client, d *api.Drain) error {
 	var is *metav1.Condition
 	err := wait.PollUntilContextTimeout(ctx, 100*time.Millisecond, applyTimeout, true, func(ctx context.Context) (bool, error) {
 		if err := kube.Get(ctx, client.ObjectKeyFromObject(d), d); err != nil {

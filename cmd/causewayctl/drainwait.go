@@ -37,7 +37,7 @@ func equalDrain(ctx context.Context, kube client.Client, want api.DrainSpec) *ap
 }
 
 // awaitEmpty prints a drain's progress until no traffic is left.
-func (f *flags) awaitEmpty(ctx context.Context, kube client.Client, d *api.Drain, timeout time.Duration) error {
+func awaitEmpty(ctx context.Context, f *flags, kube client.Client, d *api.Drain, timeout time.Duration) error {
 	said := "its operator has not reported"
 	err := wait.PollUntilContextTimeout(ctx, 500*time.Millisecond, timeout, true, func(ctx context.Context) (bool, error) {
 		if err := kube.Get(ctx, client.ObjectKeyFromObject(d), d); apierrors.IsNotFound(err) {

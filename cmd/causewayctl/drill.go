@@ -42,7 +42,7 @@ obstacle, and with 1 otherwise. Interrupting the command does not stop the drill
 		Example: "  causewayctl drill run region-us-east\n  causewayctl drill run -f config/samples/failoverdrill-region.yaml",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			d, err := f.drills()
+			d, err := drills(f)
 			if err != nil {
 				return err
 			}
@@ -65,7 +65,7 @@ obstacle, and with 1 otherwise. Interrupting the command does not stop the drill
 	return cmd
 }
 
-func (f *flags) drills() (drillclient.Client, error) {
+func drills(f *flags) (drillclient.Client, error) {
 	kube, err := f.kube()
 	return drillclient.New(kube), err
 }
@@ -101,7 +101,7 @@ func drillAbortCommand(f *flags) *cobra.Command {
 		Example: "  causewayctl drill abort region-us-east",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			d, err := f.drills()
+			d, err := drills(f)
 			if err != nil {
 				return err
 			}
@@ -123,7 +123,7 @@ func drillListCommand(f *flags) *cobra.Command {
 		Example: "  causewayctl drill list --context eu-west",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			d, err := f.drills()
+			d, err := drills(f)
 			if err != nil {
 				return err
 			}
@@ -157,7 +157,7 @@ histogram of how long new connections took.`,
 		Example: "  causewayctl drill report region-us-east --plot region-us-east.svg > region-us-east.md",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			d, err := f.drills()
+			d, err := drills(f)
 			if err != nil {
 				return err
 			}

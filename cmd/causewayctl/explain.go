@@ -60,10 +60,10 @@ a request matches, and then explains that rule's backends. A gRPC call is a POST
 			}
 			op, err := f.leader(cmd.Context(), from)
 			if err == nil {
-				err = f.explain(cmd.Context(), op, service, asked)
+				err = runExplain(cmd.Context(), f, op, service, asked)
 			}
 			if apierrors.IsForbidden(err) && asked == nil {
-				return f.explainRecorded(cmd.Context(), from, service)
+				return explainRecorded(cmd.Context(), f, from, service)
 			}
 			return err
 		},
@@ -76,8 +76,8 @@ a request matches, and then explains that rule's backends. A gRPC call is a POST
 	return cmd
 }
 
-// explain prints the decisions for a service or, unless request is nil, for that request to it.
-func (f *flags) explain(ctx context.Context, op *adminapi.Client, service string, request *explain.Request) (err error) {
+// runExplain prints the decisions for a service or, unless request is nil, for that request to it.
+func runExplain(ctx context.Context, f *flags, op *adminapi.Client, service string, request *explain.Request) (err error) {
 	var answer []explain.Service
 	text := func(w io.Writer) { explainTable(w, answer) }
 	if request == nil {

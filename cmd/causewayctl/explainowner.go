@@ -22,7 +22,7 @@ import (
 )
 
 // explainRecorded is explain for a user who may not ask the operator. It shows what that has written on the ServiceImport.
-func (f *flags) explainRecorded(ctx context.Context, kubeContext, service string) error {
+func explainRecorded(ctx context.Context, f *flags, kubeContext, service string) error {
 	text, port, _ := strings.Cut(service, ":")
 	name, err := federation.ParseServiceName(text)
 	if err != nil {

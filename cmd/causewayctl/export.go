@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-	"k8s.io/apimachinery/pkg/util/validation"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/causeway-mesh/causeway/cmd/internal/serviceexport"
@@ -107,22 +106,4 @@ func serviceCommand(f *flags, cmd *cobra.Command, run func(context.Context, clie
 		return run(ctx, kube, service)
 	}
 	return cmd
-}
-
-// serviceKey reads the argument SERVICE. given is the value of --namespace.
-func (f *flags) serviceKey(arg, given string) (key client.ObjectKey, err error) {
-	namespace, name, qualified := strings.Cut(arg, "/")
-	if !qualified {
-		name = arg
-		if namespace, err = f.ofContext(given, f.context); err != nil {
-			return key, err
-		}
-	}
-	if len(validation.IsDNS1123Label(namespace))+len(validation.IsDNS1123Label(name)) > 0 {
-		return key, fmt.Errorf("%.140q names no Service: write NAME or NAMESPACE/NAME", namespace+"/"+name)
-	}
-	if given != "" && given != namespace {
-		return key, fmt.Errorf("%s is not in --namespace %s: give the namespace once", arg, given)
-	}
-	return client.ObjectKey{Namespace: namespace, Name: name}, nil
 }

@@ -37,7 +37,7 @@ The role admin or edit in the service's namespace is enough.`,
 				}
 				return op.Status(ctx)
 			}
-			return f.asAuthor(cmd.Context(), timeout, func(ctx context.Context, a amend.Author) error {
+			return asAuthor(cmd.Context(), f, timeout, func(ctx context.Context, a amend.Author) error {
 				released, err := failback.Run(ctx, a, r)
 				if err != nil {
 					return err

@@ -46,7 +46,7 @@ by themselves. What the founder has changed or admitted since the backup is lost
 			if restore.given(cmd.Flags()) {
 				return restore.run(cmd.Context(), i, cluster, o)
 			}
-			plan, err := cluster.PlanInit(cmd.Context(), o)
+			plan, err := install.PlanInit(cmd.Context(), cluster, o)
 			if err != nil {
 				return err
 			}

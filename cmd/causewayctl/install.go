@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -69,12 +68,6 @@ func (i *installFlags) cluster(kubeContext string) (*install.Cluster, error) {
 	return install.New(config, version.Current(), func(format string, args ...any) {
 		warn("[%3.0fs] %s", time.Since(began).Seconds(), asInvoked(fmt.Sprintf(format, args...)))
 	})
-}
-
-// contextName is the name of the context that --context selects.
-func (f *flags) contextName() string {
-	raw, _ := f.loader("").RawConfig() // rest reports a kubeconfig that cannot be read
-	return cmp.Or(f.context, raw.CurrentContext)
 }
 
 // carryOut applies a plan and prints done, or with --dry-run prints the plan.

@@ -40,11 +40,3 @@ func tryNames(ctx context.Context, query func(context.Context) (explain.DNS, err
 	}
 	return lines
 }
-
-func (f *flags) queryDNS(ctx context.Context) (explain.DNS, error) {
-	leader, err := f.leader(ctx, f.context)
-	if err != nil {
-		return explain.DNS{}, err
-	}
-	return leader.DNS(ctx)
-}

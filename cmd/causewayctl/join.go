@@ -46,7 +46,7 @@ again, or undo it with "causewayctl leave".`,
 			if err != nil {
 				return err
 			}
-			plan, err := cluster.PlanJoin(cmd.Context(), token, o)
+			plan, err := install.PlanJoin(cmd.Context(), cluster, token, o)
 			if err != nil {
 				return err
 			}

@@ -40,7 +40,7 @@ Stale if its source has stopped reporting. A time with ~ is an estimate.`,
 			if interval < minWatchInterval {
 				return fmt.Errorf("--interval %s is too short: give at least %s", interval, minWatchInterval)
 			}
-			latency, err := f.latency(cmd.Context())
+			latency, err := readLatency(cmd.Context(), f)
 			if err != nil {
 				return err
 			}
@@ -48,7 +48,7 @@ Stale if its source has stopped reporting. A time with ~ is an estimate.`,
 			if !watch {
 				return show(latency)
 			}
-			return f.watchLatency(cmd.Context(), latency, interval, show, cmd.ErrOrStderr())
+			return watchLatency(cmd.Context(), f, latency, interval, show, cmd.ErrOrStderr())
 		},
 	}
 	cmd.Flags().BoolVarP(&watch, "watch", "w", false, "show it again and again, until Ctrl-C")
@@ -57,7 +57,7 @@ Stale if its source has stopped reporting. A time with ~ is an estimate.`,
 	return cmd
 }
 
-func (f *flags) latency(ctx context.Context) (explain.Latency, error) {
+func readLatency(ctx context.Context, f *flags) (explain.Latency, error) {
 	op, err := f.leader(ctx, f.context)
 	if err != nil {
 		return explain.Latency{}, err
@@ -66,7 +66,7 @@ func (f *flags) latency(ctx context.Context) (explain.Latency, error) {
 }
 
 // watchLatency outlasts errors, such as those of a change of leader. It shows the error in place of the old figures.
-func (f *flags) watchLatency(ctx context.Context, latency explain.Latency, interval time.Duration, show func(explain.Latency) error, stderr io.Writer) error {
+func watchLatency(ctx context.Context, f *flags, latency explain.Latency, interval time.Duration, show func(explain.Latency) error, stderr io.Writer) error {
 	separator := "\n"
 	if file, ok := f.out.(*os.File); ok && term.IsTerminal(int(file.Fd())) { //nolint:gosec // a descriptor fits an int
 		separator = clearScreen
@@ -86,7 +86,7 @@ func (f *flags) watchLatency(ctx context.Context, latency explain.Latency, inter
 		select {
 		case <-ctx.Done():
 		case <-tick.C:
-			latency, failure = f.latency(ctx)
+			latency, failure = readLatency(ctx, f)
 		}
 	}
 	return nil

@@ -35,7 +35,7 @@ After an interruption, run the command again. To come back, the cluster needs a 
 			}
 			ctx, cancel := context.WithTimeout(cmd.Context(), i.timeout)
 			defer cancel()
-			if err := cluster.Leave(ctx, o); err != nil {
+			if err := install.Leave(ctx, cluster, o); err != nil {
 				return withRerunAdvice(err)
 			}
 			_, err = fmt.Fprintf(f.out, "Causeway is removed from %s.\n", f.contextName())

@@ -33,7 +33,7 @@ residency rule. After changing the region, run "causewayctl upgrade" in that clu
 			if !given("region") && !given("jurisdiction") {
 				return errors.New("nothing to change: give --region, --jurisdiction or both")
 			}
-			return f.asAuthor(cmd.Context(), timeout, func(ctx context.Context, a amend.Author) error {
+			return asAuthor(cmd.Context(), f, timeout, func(ctx context.Context, a amend.Author) error {
 				now, err := a.Ready(ctx, "")
 				if err != nil {
 					return err
@@ -56,7 +56,7 @@ residency rule. After changing the region, run "causewayctl upgrade" in that clu
 				if string(to.Region) != old.RegisteredRegion {
 					a.Say("it still registers the region %s, and fails every residency rule until you run `causewayctl upgrade --set cluster.region=%s` in it", old.RegisteredRegion, to.Region)
 				}
-				f.sayWhatToCommit(ctx, func(m *api.DeclaredMember) { m.Region, m.Jurisdiction = api.RegionName(to.Region), jurisdiction }, to.Cluster)
+				sayWhatToCommit(ctx, f, func(m *api.DeclaredMember) { m.Region, m.Jurisdiction = api.RegionName(to.Region), jurisdiction }, to.Cluster)
 				return overridden(now)
 			})
 		},

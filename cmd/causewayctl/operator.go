@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,11 +10,15 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/validation"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/causeway-mesh/causeway/controllers"
+	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/adminapi"
+	"github.com/causeway-mesh/causeway/federation/explain"
 )
 
 // adminPort is the port of the operator's admin API.
@@ -101,4 +106,67 @@ func knownContext(loader clientcmd.ClientConfig, context string) error {
 	}
 	slices.Sort(names)
 	return fmt.Errorf("the kubeconfig has no context %q; it has: %s", context, strings.Join(names, ", "))
+}
+
+// authority asks the operator that leads at the moment.
+func (f *flags) authority(ctx context.Context, policy string) (explain.Authority, error) {
+	op, err := f.leader(ctx, f.context)
+	if err != nil {
+		return explain.Authority{}, err
+	}
+	return op.Authority(ctx, policy)
+}
+
+// removal asks the operator that leads at the moment.
+func (f *flags) removal(ctx context.Context, cluster federation.ClusterName) (explain.Removal, error) {
+	op, err := f.leader(ctx, f.context)
+	if err != nil {
+		return explain.Removal{}, err
+	}
+	return op.Removal(ctx, cluster)
+}
+
+func (f *flags) queryDNS(ctx context.Context) (explain.DNS, error) {
+	leader, err := f.leader(ctx, f.context)
+	if err != nil {
+		return explain.DNS{}, err
+	}
+	return leader.DNS(ctx)
+}
+
+// contextName is the name of the context that --context selects.
+func (f *flags) contextName() string {
+	raw, _ := f.loader("").RawConfig() // rest reports a kubeconfig that cannot be read
+	return cmp.Or(f.context, raw.CurrentContext)
+}
+
+// kube is a client that knows our kinds.
+func (f *flags) kube() (client.Client, error) {
+	config, err := f.rest(f.context)
+	if err != nil {
+		return nil, err
+	}
+	c, err := client.New(config, client.Options{Scheme: controllers.Scheme()})
+	if err != nil {
+		return nil, fmt.Errorf("creating the Kubernetes client: %w", err)
+	}
+	return tenantClient{Client: c, namespace: f.namespace}, nil
+}
+
+// serviceKey reads the argument SERVICE. given is the value of --namespace.
+func (f *flags) serviceKey(arg, given string) (key client.ObjectKey, err error) {
+	namespace, name, qualified := strings.Cut(arg, "/")
+	if !qualified {
+		name = arg
+		if namespace, err = f.ofContext(given, f.context); err != nil {
+			return key, err
+		}
+	}
+	if len(validation.IsDNS1123Label(namespace))+len(validation.IsDNS1123Label(name)) > 0 {
+		return key, fmt.Errorf("%.140q names no Service: write NAME or NAMESPACE/NAME", namespace+"/"+name)
+	}
+	if given != "" && given != namespace {
+		return key, fmt.Errorf("%s is not in --namespace %s: give the namespace once", arg, given)
+	}
+	return client.ObjectKey{Namespace: namespace, Name: name}, nil
 }

@@ -1,9 +1,12 @@
 package main
 
 import (
+	"encoding/json"
 	"fmt"
+	"io"
 	"slices"
 	"strings"
+	"text/tabwriter"
 
 	"github.com/spf13/cobra"
 )
@@ -54,4 +57,20 @@ func (f *flags) checkOutput(cmd *cobra.Command, _ []string) error {
 		return fmt.Errorf("--output %q: %s prints only plain text", f.output, name)
 	}
 	return fmt.Errorf("--output %q: want %s or %s", f.output, strings.Join(known[:last], ", "), known[last])
+}
+
+// print writes v as the --output flag asks.
+func (f *flags) print(v any, table func(io.Writer)) error {
+	switch f.output {
+	case "json":
+		enc := json.NewEncoder(f.out)
+		enc.SetIndent("", "  ")
+		return enc.Encode(v)
+	case "table":
+		w := tabwriter.NewWriter(f.out, 0, 4, 2, ' ', 0)
+		table(w)
+		return w.Flush()
+	default:
+		return fmt.Errorf("--output %q: want table or json", f.output)
+	}
 }

@@ -49,7 +49,7 @@ may be out of date.`,
   causewayctl plan --delete shop/evacuate-us-east`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return f.plan(cmd.Context(), cmd.InOrStdin(), cmd.ErrOrStderr(), o)
+			return runPlan(cmd.Context(), f, cmd.InOrStdin(), cmd.ErrOrStderr(), o)
 		},
 	}
 	cmd.Flags().StringArrayVarP(&o.files, "filename", "f", nil, "file with RoutingPolicies, or - for standard input; other kinds are skipped; may be repeated")
@@ -58,7 +58,7 @@ may be out of date.`,
 	return cmd
 }
 
-func (f *flags) plan(ctx context.Context, stdin io.Reader, notes io.Writer, o planOptions) error {
+func runPlan(ctx context.Context, f *flags, stdin io.Reader, notes io.Writer, o planOptions) error {
 	if len(o.files)+len(o.deletions) == 0 {
 		return errors.New("nothing to plan: give -f FILE, or --delete NAME")
 	}
@@ -69,7 +69,7 @@ func (f *flags) plan(ctx context.Context, stdin io.Reader, notes io.Writer, o pl
 	if len(docs)+len(o.deletions) == 0 {
 		return fmt.Errorf("%s: there is no RoutingPolicy in it", strings.Join(o.files, ", "))
 	}
-	api, err := f.rehearsal(o.namespace)
+	api, err := newRehearsal(f, o.namespace)
 	if err != nil {
 		return err
 	}

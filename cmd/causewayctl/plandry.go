@@ -27,7 +27,7 @@ type rehearsal struct {
 	namespace string // of what is given without one
 }
 
-func (f *flags) rehearsal(namespace string) (*rehearsal, error) {
+func newRehearsal(f *flags, namespace string) (*rehearsal, error) {
 	config, err := f.rest(f.context)
 	if err != nil {
 		return nil, err

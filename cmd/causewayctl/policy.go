@@ -60,7 +60,7 @@ func policyChange(f *flags, cmd *cobra.Command, do func(context.Context, amend.A
 	cmd.Args = cobra.ExactArgs(1)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		target.Title = args[0]
-		return f.asAuthor(cmd.Context(), timeout, func(ctx context.Context, a amend.Author) error { return do(ctx, a, target) })
+		return asAuthor(cmd.Context(), f, timeout, func(ctx context.Context, a amend.Author) error { return do(ctx, a, target) })
 	}
 	cmd.Flags().StringVar(&target.Origin, "origin", "", "the cluster that published it, if several did")
 	cmd.Flags().DurationVar(&timeout, "timeout", timeout, "time limit for the whole command")

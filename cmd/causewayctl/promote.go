@@ -44,7 +44,7 @@ will do, and adopts the policy.`,
 			if r.To == "" {
 				return errors.New("--to is missing: name the cluster that is to serve")
 			}
-			return f.asAuthor(cmd.Context(), timeout, func(ctx context.Context, a amend.Author) error { return promote.Run(ctx, a, r) })
+			return asAuthor(cmd.Context(), f, timeout, func(ctx context.Context, a amend.Author) error { return promote.Run(ctx, a, r) })
 		},
 	}
 	p := cmd.Flags()
@@ -74,7 +74,7 @@ author.`,
 			if err != nil {
 				return err
 			}
-			return f.asAuthor(cmd.Context(), timeout, func(ctx context.Context, a amend.Author) error { return promote.Unfence(ctx, a, service) })
+			return asAuthor(cmd.Context(), f, timeout, func(ctx context.Context, a amend.Author) error { return promote.Unfence(ctx, a, service) })
 		},
 	}
 	cmd.Flags().DurationVar(&timeout, "timeout", timeout, "time limit for the whole command")

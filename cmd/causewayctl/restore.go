@@ -47,7 +47,7 @@ func (r *restoreFlags) run(ctx context.Context, i *installFlags, cluster *instal
 	if err != nil {
 		return err
 	}
-	plan, err := cluster.PlanRestore(ctx, b, o)
+	plan, err := install.PlanRestore(ctx, cluster, b, o)
 	if err != nil {
 		return err
 	}

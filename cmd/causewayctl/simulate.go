@@ -61,7 +61,7 @@ The result shows that load too, and with --users-follow the exit code depends on
 					return fmt.Errorf(`reading %s: %w; want {"shop/checkout": {"eu-west": 12}}: the endpoints that each cluster's calls keep busy`, load, err)
 				}
 			}
-			return f.simulate(cmd.Context(), request, usersFollow)
+			return simulate(cmd.Context(), f, request, usersFollow)
 		},
 	}
 	cmd.Flags().StringArrayVar(&lose, "lose", nil, "what is lost: region=NAME or cluster=NAME; append ,service=NAMESPACE/NAME to lose only that service there; or zone=NAME, with ,cluster=NAME for one member; may be repeated")
@@ -72,7 +72,7 @@ The result shows that load too, and with --users-follow the exit code depends on
 	return cmd
 }
 
-func (f *flags) simulate(ctx context.Context, request explain.SimulateRequest, usersFollow bool) error {
+func simulate(ctx context.Context, f *flags, request explain.SimulateRequest, usersFollow bool) error {
 	op, err := f.leader(ctx, f.context)
 	if err != nil {
 		return err

@@ -1,12 +1,10 @@
 package main
 
 import (
-	"encoding/json"
 	"fmt"
 	"io"
 	"slices"
 	"strings"
-	"text/tabwriter"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -48,22 +46,6 @@ service is routed. During a network fault the views differ, so query more than o
 			}
 			return f.print(s, func(w io.Writer) { statusTable(w, s) })
 		},
-	}
-}
-
-// print writes v as the --output flag asks.
-func (f *flags) print(v any, table func(io.Writer)) error {
-	switch f.output {
-	case "json":
-		enc := json.NewEncoder(f.out)
-		enc.SetIndent("", "  ")
-		return enc.Encode(v)
-	case "table":
-		w := tabwriter.NewWriter(f.out, 0, 4, 2, ' ', 0)
-		table(w)
-		return w.Flush()
-	default:
-		return fmt.Errorf("--output %q: want table or json", f.output)
 	}
 }
 

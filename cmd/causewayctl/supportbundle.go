@@ -50,7 +50,7 @@ cannot be collected is listed in errors.txt, and does not fail the command.`,
 			} else if err != nil {
 				return err
 			}
-			summary, err := f.supportBundle(cmd.Context(), file, lines, timeout)
+			summary, err := writeSupportBundle(cmd.Context(), f, file, lines, timeout)
 			if err := errors.Join(err, file.Close()); err != nil {
 				return errors.Join(err, os.Remove(name))
 			}
@@ -67,10 +67,10 @@ cannot be collected is listed in errors.txt, and does not fail the command.`,
 	return cmd
 }
 
-func (f *flags) supportBundle(ctx context.Context, file *os.File, lines int64, timeout time.Duration) (supportbundle.Summary, error) {
+func writeSupportBundle(ctx context.Context, f *flags, file *os.File, lines int64, timeout time.Duration) (supportbundle.Summary, error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	report, err := f.check(ctx, inspect.Options{}, min(checkTimeout, timeout/2))
+	report, err := runCheck(ctx, f, inspect.Options{}, min(checkTimeout, timeout/2))
 	if err != nil {
 		return supportbundle.Summary{}, err
 	}
@@ -80,7 +80,7 @@ func (f *flags) supportBundle(ctx context.Context, file *os.File, lines int64, t
 	if err != nil {
 		return supportbundle.Summary{}, fmt.Errorf("encoding the result of the checks: %w", err)
 	}
-	config, admin, err := f.diagnosis(ctx)
+	config, admin, err := diagnosisClients(ctx, f)
 	if err != nil {
 		return supportbundle.Summary{}, err
 	}

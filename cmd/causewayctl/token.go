@@ -34,7 +34,7 @@ location that it was created for. Only an author of the federation can create on
 	return cmd
 }
 
-func (f *flags) tokens() (tokenstore.Store, error) {
+func tokenStore(f *flags) (tokenstore.Store, error) {
 	kube, err := f.kube()
 	return tokenstore.New(kube, kube, f.namespace), err
 }
@@ -66,7 +66,7 @@ new one. If it was an author, so is the new one, and its policies stay in force.
 			case cluster != "" && replace != "":
 				return errors.New("--replace names the cluster already: leave out --cluster")
 			}
-			token, err := f.createToken(cmd.Context(), tokenstore.Invitation{
+			token, err := createToken(cmd.Context(), f, tokenstore.Invitation{
 				Cluster: federation.ClusterName(cmp.Or(cluster, replace)), Lifetime: lifetime, Replace: replace != "",
 				Location: federation.Location{Region: federation.Region(cmp.Or(region, cluster)), Jurisdiction: federation.Jurisdiction(jurisdiction)},
 			})
@@ -89,7 +89,7 @@ new one. If it was an author, so is the new one, and its policies stay in force.
 			if token.ExternalStore {
 				warn("this federation has an etcd of its own: give the cluster access with `causewayctl store add-cluster %s`", token.Cluster)
 			}
-			f.sayWhatToCommit(cmd.Context(), func(m *api.DeclaredMember) {
+			sayWhatToCommit(cmd.Context(), f, func(m *api.DeclaredMember) {
 				m.Region, m.Jurisdiction = api.RegionName(token.Region), string(token.Jurisdiction)
 			}, token.Cluster)
 			_, err = fmt.Fprintln(f.out, text)
@@ -104,11 +104,11 @@ new one. If it was an author, so is the new one, and its policies stay in force.
 	return cmd
 }
 
-func (f *flags) createToken(ctx context.Context, i tokenstore.Invitation) (token jointoken.Token, err error) {
+func createToken(ctx context.Context, f *flags, i tokenstore.Invitation) (token jointoken.Token, err error) {
 	if err := i.Validate(); err != nil {
 		return token, err
 	}
-	tokens, err := f.tokens()
+	tokens, err := tokenStore(f)
 	if err != nil {
 		return token, err
 	}
@@ -137,7 +137,7 @@ func tokenListCommand(f *flags) *cobra.Command {
 		Example: "  causewayctl token list --context us-east",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			tokens, err := f.tokens()
+			tokens, err := tokenStore(f)
 			if err != nil {
 				return err
 			}
@@ -168,7 +168,7 @@ admission is withdrawn too. The command does not remove a cluster that has joine
 		Example: "  causewayctl token revoke 3f9a1c0b7d2e45a6b8c1 --context us-east",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			tokens, err := f.tokens()
+			tokens, err := tokenStore(f)
 			if err != nil {
 				return err
 			}

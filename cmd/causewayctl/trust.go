@@ -40,7 +40,7 @@ docs/reference/trust.md describes each step.`,
 	return cmd
 }
 
-func (f *flags) rotations() (rotator.Client, error) {
+func rotationClient(f *flags) (rotator.Client, error) {
 	kube, err := f.kube()
 	return rotator.NewClient(kube, f.namespace), err
 }
@@ -55,7 +55,7 @@ follow a rotation, and what the rotation under way waits for.`,
 		Example: "  causewayctl trust status --context eu-west",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			rotations, err := f.rotations()
+			rotations, err := rotationClient(f)
 			if err != nil {
 				return err
 			}
@@ -162,7 +162,7 @@ func readCAFile(name string) ([]byte, error) {
 func (o rotateOptions) run(ctx context.Context, f *flags, kind rotation.Kind) error {
 	ca, caErr := readCAFile(o.ca)
 	bundle, bundleErr := readCAFile(o.bundle)
-	rotations, err := f.rotations()
+	rotations, err := rotationClient(f)
 	if err = errors.Join(caErr, bundleErr, err); err != nil {
 		return err
 	}

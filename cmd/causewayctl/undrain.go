@@ -38,7 +38,7 @@ stays: delete it with kubectl.`,
 			if err := f.readPlace(&p, args, namespace); err != nil {
 				return err
 			}
-			return f.undrain(cmd.Context(), p, ignoreNotFound)
+			return undrain(cmd.Context(), f, p, ignoreNotFound)
 		},
 	}
 	p.flags(cmd)
@@ -47,7 +47,7 @@ stays: delete it with kubectl.`,
 	return cmd
 }
 
-func (f *flags) undrain(ctx context.Context, p place, ignoreNotFound bool) error {
+func undrain(ctx context.Context, f *flags, p place, ignoreNotFound bool) error {
 	kube, err := f.kube()
 	if err != nil {
 		return err
@@ -84,8 +84,8 @@ func (f *flags) undrain(ctx context.Context, p place, ignoreNotFound bool) error
 			held++
 		}
 	}
-	ended, err := f.takenBack(ctx, kube, deleted)
-	foreign, failure := f.undrainOthers(ctx, p, user, held == 0)
+	ended, err := takenBack(ctx, f, kube, deleted)
+	foreign, failure := undrainOthers(ctx, f, p, user, held == 0)
 	if ended, err = append(ended, foreign...), errors.Join(err, failure); err == nil && held+len(foreign) == 0 && !ignoreNotFound {
 		err = errors.New("the federation has no active drain of exactly this target: list the drains with `causewayctl policy list`")
 	}
@@ -97,8 +97,8 @@ func (f *flags) undrain(ctx context.Context, p place, ignoreNotFound bool) error
 
 // undrainOthers ends other authors' drains of a place, and returns their names. Unless needed is set, an operator
 // that cannot be asked is no error: the cluster's own drains need only its API server.
-func (f *flags) undrainOthers(ctx context.Context, p place, user string, needed bool) (ended []string, err error) {
-	err = f.asAuthor(ctx, amendTimeout, func(ctx context.Context, a amend.Author) error {
+func undrainOthers(ctx context.Context, f *flags, p place, user string, needed bool) (ended []string, err error) {
+	err = asAuthor(ctx, f, amendTimeout, func(ctx context.Context, a amend.Author) error {
 		now, err := a.Ask(ctx, "")
 		if err != nil && needed {
 			return fmt.Errorf("this cluster has no active drain of exactly this target, and those of other authors cannot be read (%w): "+
@@ -130,7 +130,7 @@ func (f *flags) undrainOthers(ctx context.Context, p place, user string, needed 
 
 // takenBack waits until the operator has let go of deleted drains, and returns those that held:
 // until then every member drains on.
-func (f *flags) takenBack(ctx context.Context, kube client.Client, deleted []*api.Drain) ([]string, error) {
+func takenBack(ctx context.Context, f *flags, kube client.Client, deleted []*api.Drain) ([]string, error) {
 	ctx, cancel := context.WithTimeout(ctx, applyTimeout)
 	defer cancel()
 	ended := []string{}

@@ -65,7 +65,7 @@ func (i *installFlags) upgrade(ctx context.Context, contexts []string, o install
 			err = i.printChanges(ctx, name, clusters[n], o)
 		}
 		if err == nil {
-			plans[n], err = clusters[n].PlanUpgrade(ctx, o)
+			plans[n], err = install.PlanUpgrade(ctx, clusters[n], o)
 		}
 		if err != nil && (!i.dryRun || i.output == "yaml" || !errors.Is(err, install.ErrUnmanaged)) {
 			faults[n] = fmt.Errorf("%s: %w", name, err)
@@ -89,7 +89,7 @@ func (i *installFlags) upgrade(ctx context.Context, contexts []string, o install
 
 // printChanges prints what an upgrade would change, as YAML. With -o yaml, standard output is the chart's.
 func (i *installFlags) printChanges(ctx context.Context, name string, cluster *install.Cluster, o install.UpgradeOptions) error {
-	changes, err := cluster.UpgradeChanges(ctx, o)
+	changes, err := install.UpgradeChanges(ctx, cluster, o)
 	switch {
 	case err != nil:
 	case len(changes) == 0:

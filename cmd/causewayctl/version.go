@@ -44,12 +44,12 @@ Exits with 1 if any process does not answer.`,
 			v := versions{Client: version.String(), Release: version.Number(version.String(), version.String())}
 			var failed error
 			if all {
-				contexts, err := f.contexts()
+				contexts, err := contexts(f)
 				if err != nil {
 					return err
 				}
 				for _, name := range contexts {
-					rows, err := f.versionsIn(cmd.Context(), name)
+					rows, err := versionsIn(cmd.Context(), f, name)
 					if err != nil {
 						rows = []clusterRow{{Context: name, Error: err.Error()}}
 						failed = errors.New("not every cluster answered")
@@ -79,7 +79,7 @@ func versionTable(w io.Writer, v versions) {
 }
 
 // contexts are those of the kubeconfig, or the one that --context names.
-func (f *flags) contexts() ([]string, error) {
+func contexts(f *flags) ([]string, error) {
 	if f.context != "" {
 		return []string{f.context}, nil
 	}
@@ -99,7 +99,7 @@ func (f *flags) contexts() ([]string, error) {
 }
 
 // versionsIn asks every pod of Causeway's in one cluster.
-func (f *flags) versionsIn(ctx context.Context, name string) ([]clusterRow, error) {
+func versionsIn(ctx context.Context, f *flags, name string) ([]clusterRow, error) {
 	proxy, err := f.podProxy(name)
 	if err != nil {
 		return nil, err

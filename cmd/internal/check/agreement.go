@@ -2,9 +2,9 @@ package check
 
 import "github.com/causeway-mesh/causeway/federation/explain"
 
-// agreement says whether all members go by the same authors and locations. An operator that does not
+// checkAgreement says whether all members go by the same authors and locations. An operator that does not
 // compare them reports no difference.
-func (j judge) agreement() []Result {
+func checkAgreement(j judge) []Result {
 	if j.Status.Err != nil || len(j.Status.Value.Disagreements) == 0 {
 		return nil
 	}
@@ -13,7 +13,7 @@ func (j judge) agreement() []Result {
 		words = append(words, d.String())
 	}
 	differ := agreement.warn("members enforce different rules: %s", list(words))
-	if len(j.trustErrors()) > 0 { // a cluster knows no location of a member whose certificates it rejects
+	if len(trustErrors(j)) > 0 { // a cluster knows no location of a member whose certificates it rejects
 		return []Result{differ.fix("Repair the check `trust` first.")}
 	}
 	return []Result{differ.fix("Compare `causewayctl authors` in both clusters. If it stays so, %s.", explain.AgreementRemedy)}

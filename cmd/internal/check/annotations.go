@@ -17,7 +17,7 @@ type NearMiss struct {
 	Known []string
 }
 
-func (j judge) nearMisses() (out []Result) {
+func checkAnnotations(j judge) (out []Result) {
 	for _, m := range j.NearMisses.Value {
 		known := "no " + m.Field
 		if len(m.Known) > 0 {

@@ -27,8 +27,8 @@ type Binding struct {
 	Moved bool
 }
 
-// bindings has no result in a cluster without any.
-func (j judge) bindings() []Result {
+// checkBindings has no result in a cluster without any.
+func checkBindings(j judge) []Result {
 	if j.Bindings.Err != nil {
 		return []Result{binding.unread(j.Bindings.Err)}
 	}

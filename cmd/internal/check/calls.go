@@ -22,8 +22,8 @@ func portOf(s *explain.Service) string {
 	return federation.ServicePort{Port: s.Port, Protocol: s.Protocol}.PortText()
 }
 
-// calls has a result for each root of calls that are slow or fail. Only failures that nobody has asked for can change the exit code.
-func (j judge) calls() []Result {
+// checkCalls has a result for each root of calls that are slow or fail. Only failures that nobody has asked for can change the exit code.
+func checkCalls(j judge) []Result {
 	var troubled []*explain.Service
 	for i := range j.Status.Value.Services {
 		s := &j.Status.Value.Services[i]
@@ -47,7 +47,7 @@ func callsResult(s *explain.Service) Result {
 	return result
 }
 
-func (j judge) residencyGaps() (out []Result) {
+func checkResidencyGaps(j judge) (out []Result) {
 	for _, gap := range j.Status.Value.ResidencyGaps {
 		if j.concerns(gap.Caller) {
 			out = append(out, advisory(residencyGap.warn("%s", gap).fix("If those calls carry the same data, give %s the same rule.", gap.Service)))
@@ -56,8 +56,8 @@ func (j judge) residencyGaps() (out []Result) {
 	return bounded(residencyGap, out)
 }
 
-// callerIdentity has a result only while the leader cannot tell the gateways which pod has which address.
-func (j judge) callerIdentity() []Result {
+// checkCallerIdentity has a result only while the leader cannot tell the gateways which pod has which address.
+func checkCallerIdentity(j judge) []Result {
 	why := j.Status.Value.CallersUnknown
 	if why == "" {
 		return nil
@@ -66,7 +66,7 @@ func (j judge) callerIdentity() []Result {
 		fix("Let the operators list and watch pods. If the API server answers 429, give them a priority level of their own: docs/reference/api-server.md")}
 }
 
-func (j judge) drills() (out []Result) {
+func checkDrills(j judge) (out []Result) {
 	for _, d := range j.Status.Value.Drills {
 		out = append(out, advisory(runningDrill.warn("%s", d).fix("Wait for its end, or run `causewayctl drill abort %s`.", d.Name)))
 	}
@@ -74,7 +74,7 @@ func (j judge) drills() (out []Result) {
 }
 
 // slowLinks has a result for each link from this cluster that is up, and much slower than usual.
-func (j judge) slowLinks() (out []Result) {
+func slowLinks(j judge) (out []Result) {
 	for _, l := range j.Status.Value.Matrix {
 		if l.From != j.Status.Value.Cluster || l.UsualMS == 0 {
 			continue
@@ -89,7 +89,7 @@ func (j judge) slowLinks() (out []Result) {
 }
 
 // afterShortage replaces the fixes of links that do not work while this cluster's gateways lack CPU: those miss their heartbeats.
-func (j judge) afterShortage(links []Result) []Result {
+func afterShortage(j judge, links []Result) []Result {
 	for i := 0; j.ShortOfCPU() && i < len(links); i++ {
 		if r := &links[i]; r.Status == Failed || r.Status == Warning {
 			r.Fix = "First repair `gateway-cpu` above: gateways that are short of CPU miss heartbeats. Then check again."

@@ -28,7 +28,7 @@ func ExternalIssuer(ref api.IssuerReference) bool {
 	return ref.Group != "" && ref.Group != certmanager.SchemeGroupVersion.Group
 }
 
-func (j judge) issuer() Result {
+func checkIssuer(j judge) Result {
 	if j.federation == nil {
 		return issuer.unread(j.Federations.Err)
 	}
@@ -49,21 +49,21 @@ func (j judge) issuer() Result {
 	return issuer.ok("%s is ready", name)
 }
 
-func (j judge) identities() []Result {
+func checkIdentities(j judge) []Result {
 	var out []Result
 	for _, name := range []string{api.CertificateOperator, api.CertificateGateway} {
-		out = append(out, j.identity(name, j.Certificates[name]))
+		out = append(out, checkIdentity(j, name, j.Certificates[name]))
 	}
 	if j.federation != nil {
 		// Only the operator sees that an issued certificate is of no use.
 		if c := conditionOf(j.federation, api.ConditionIdentityReady); c != nil && c.Reason == api.ReasonIdentityInvalid {
-			out = append(out, j.condition(identity, api.ConditionIdentityReady))
+			out = append(out, checkCondition(j, identity, api.ConditionIdentityReady))
 		}
 	}
 	return out
 }
 
-func (j judge) identity(name string, fact Fact[*certmanager.Certificate]) Result {
+func checkIdentity(j judge, name string, fact Fact[*certmanager.Certificate]) Result {
 	if fact.Err != nil {
 		return identity.unread(fact.Err)
 	}
@@ -80,16 +80,16 @@ func (j judge) identity(name string, fact Fact[*certmanager.Certificate]) Result
 	fix := fmt.Sprintf("Make sure that cert-manager's pods run, and see `kubectl --namespace %s describe certificate %s` for why it does not issue.", j.Namespace, name)
 	switch {
 	case status.NotAfter != nil && !j.Now.Before(status.NotAfter.Time):
-		return identity.fail("Certificate %s %s", name, j.ends(status.NotAfter.Time)).fix("%s", fix)
+		return identity.fail("Certificate %s %s", name, certificateEnds(j, status.NotAfter.Time)).fix("%s", fix)
 	case ready.Status != cmmeta.ConditionTrue || status.NotAfter == nil:
 		return identity.fail("Certificate %s is not ready: %s", name, ready.Message).fix("%s", fix)
 	case status.RenewalTime != nil && j.Now.Sub(status.RenewalTime.Time) > renewalGrace:
-		return identity.warn("Certificate %s is overdue for renewal, and %s", name, j.ends(status.NotAfter.Time)).fix("%s", fix)
+		return identity.warn("Certificate %s is overdue for renewal, and %s", name, certificateEnds(j, status.NotAfter.Time)).fix("%s", fix)
 	}
-	return identity.ok("Certificate %s is renewed by cert-manager, and %s", name, j.ends(status.NotAfter.Time))
+	return identity.ok("Certificate %s is renewed by cert-manager, and %s", name, certificateEnds(j, status.NotAfter.Time))
 }
 
-func (j judge) ends(at time.Time) string {
+func certificateEnds(j judge, at time.Time) string {
 	date := at.UTC().Format("2006-01-02 15:04 UTC")
 	if !j.Now.Before(at) {
 		return fmt.Sprintf("expired %s ago (%s)", duration.HumanDuration(j.Now.Sub(at)), date)
@@ -97,15 +97,15 @@ func (j judge) ends(at time.Time) string {
 	return fmt.Sprintf("expires in %s (%s)", duration.HumanDuration(at.Sub(j.Now)), date)
 }
 
-// expiry judges the certificates that cert-manager does not renew for Causeway.
-func (j judge) expiry() []Result {
+// checkExpiry judges the certificates that cert-manager does not renew for Causeway.
+func checkExpiry(j judge) []Result {
 	if j.InUse.Err != nil {
 		return []Result{expiry.unread(j.InUse.Err)}
 	}
 	var out []Result
 	add := func(role string, c *x509.Certificate, fix string) {
 		if c != nil {
-			out = append(out, j.lifetime(role, c, fix))
+			out = append(out, certificateLifetime(j, role, c, fix))
 		}
 	}
 	in := j.InUse.Value
@@ -120,7 +120,7 @@ func (j judge) expiry() []Result {
 		add("the root CA of "+domain, rotation.RootOf(chain, rotation.ParseDER(in.Roots[domain])), replaceCA)
 	}
 	renewClient := "Issue a new one with `causewayctl store add-cluster`, and put it into the store's Secret: docs/reference/policy-store.md#set-up"
-	if j.builtInStore() {
+	if hasBuiltInStore(j) {
 		renewClient = repairBuiltInSecret
 	}
 	for _, c := range rotation.ParseDER(in.StoreClient) {
@@ -133,7 +133,7 @@ func (j judge) expiry() []Result {
 	return out
 }
 
-func (j judge) lifetime(role string, c *x509.Certificate, fix string) Result {
+func certificateLifetime(j judge, role string, c *x509.Certificate, fix string) Result {
 	warning := expiryWarning
 	if !c.IsCA { // a short-lived one is renewed by a program, usually with a third of its life left
 		warning = min(warning, c.NotAfter.Sub(c.NotBefore)/4)
@@ -141,11 +141,11 @@ func (j judge) lifetime(role string, c *x509.Certificate, fix string) Result {
 	name := fmt.Sprintf("%s, %q,", role, c.Subject.CommonName)
 	switch left := c.NotAfter.Sub(j.Now); {
 	case left <= 0:
-		return expiry.fail("%s %s", name, j.ends(c.NotAfter)).fix("%s", fix)
+		return expiry.fail("%s %s", name, certificateEnds(j, c.NotAfter)).fix("%s", fix)
 	case c.NotBefore.Sub(j.Now) > maxSkew:
 		return expiry.fail("%s is not valid before %s", name, c.NotBefore.UTC().Format(time.RFC3339)).fix("Correct the clock of this cluster, or of the machine that issued it.")
 	case left < warning || left.Seconds() <= (1-rotation.WarnAt)*c.NotAfter.Sub(c.NotBefore).Seconds():
-		return expiry.warn("%s %s", name, j.ends(c.NotAfter)).fix("%s", fix)
+		return expiry.warn("%s %s", name, certificateEnds(j, c.NotAfter)).fix("%s", fix)
 	}
-	return expiry.ok("%s %s", name, j.ends(c.NotAfter))
+	return expiry.ok("%s %s", name, certificateEnds(j, c.NotAfter))
 }

@@ -22,8 +22,8 @@ func offset(ahead time.Duration) string {
 	return fmt.Sprintf("%s ahead of", ahead.Round(time.Second))
 }
 
-// localClock compares with this machine, which is all that can be done before an installation.
-func (j judge) localClock() Result {
+// checkLocalClock compares with this machine, which is all that can be done before an installation.
+func checkLocalClock(j judge) Result {
 	if j.ClockAhead.Abs() > noticeableSkew {
 		return localClock.warn("the API server's clock is %s this machine's", offset(j.ClockAhead)).
 			fix("Synchronize the clock that is wrong with NTP. %s", skewHarm)
@@ -31,11 +31,11 @@ func (j judge) localClock() Result {
 	return localClock.ok("the API server's clock is within %s of this machine's", noticeableSkew)
 }
 
-func (j judge) clockSkew() []Result {
+func checkClockSkew(j judge) []Result {
 	if j.Skew.Err != nil {
 		return []Result{clockSkew.unread(j.Skew.Err)}
 	}
-	if j.nameTaken() {
+	if nameTaken(j) {
 		return []Result{clockSkew.skip("peers send no clock readings to a cluster that is no member").fix(repairName)}
 	}
 	var off, unknown []string

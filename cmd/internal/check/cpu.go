@@ -15,20 +15,20 @@ func (f *Facts) ShortOfCPU() bool {
 	return slices.ContainsFunc(f.Status.Value.Gateways, func(g explain.Gateway) bool { return g.ShortOfCPU != nil })
 }
 
-// gatewayCPU has a result for each gateway that is short of CPU, or whose peers are. It fails where calls are refused.
-func (j judge) gatewayCPU() []Result {
+// checkGatewayCPU has a result for each gateway that is short of CPU, or whose peers are. It fails where calls are refused.
+func checkGatewayCPU(j judge) []Result {
 	var out []Result
 	for _, g := range j.Status.Value.Gateways {
 		if short := g.ShortOfCPU; short != nil {
 			report := gatewayCPU.warn
-			if slices.ContainsFunc(short.Shed, j.concernsCalls) {
+			if slices.ContainsFunc(short.Shed, func(shed explain.ShedCalls) bool { return concernsCalls(j, shed) }) {
 				report = gatewayCPU.fail
 			}
 			out = append(out, report("%s is %s", g.Instance, short).
-				fix("If the load is intended, %s (the chart's gateway.replicas and gateway.resources).%s%s", explain.CPURemedy, j.autoscalerNote(short), priorityNote(short)))
+				fix("If the load is intended, %s (the chart's gateway.replicas and gateway.resources).%s%s", explain.CPURemedy, autoscalerNote(j, short), priorityNote(short)))
 		}
 		for _, shed := range g.ShedByPeers {
-			if j.concernsCalls(shed) {
+			if concernsCalls(j, shed) {
 				out = append(out, gatewayCPU.fail("%s: %s", g.Instance, shed).fix("In %s, %s. Run the check there too.", shed.Peer, explain.CPURemedy))
 			}
 		}
@@ -36,7 +36,7 @@ func (j judge) gatewayCPU() []Result {
 	return bounded(gatewayCPU, out)
 }
 
-func (j judge) concernsCalls(shed explain.ShedCalls) bool {
+func concernsCalls(j judge, shed explain.ShedCalls) bool {
 	service, _, _ := strings.Cut(shed.Port, ":")
 	return j.concerns(service)
 }
@@ -49,7 +49,7 @@ func priorityNote(short *explain.CPUShortage) string {
 }
 
 // autoscalerNote says why the gateways' autoscaler does not help, if there is one.
-func (j judge) autoscalerNote(short *explain.CPUShortage) string {
+func autoscalerNote(j judge, short *explain.CPUShortage) string {
 	if j.Autoscalers.Err != nil {
 		return fmt.Sprintf(" An autoscaler adds no gateway unless it aims at less than %dm.", short.Millicores)
 	}

@@ -8,8 +8,8 @@ import (
 	"github.com/causeway-mesh/causeway/federation/explain"
 )
 
-// degradedTargets judges what callers get from the clusters of all imported ports, or of one service's.
-func (j judge) degradedTargets() []Result {
+// checkDegradedTargets judges what callers get from the clusters of all imported ports, or of one service's.
+func checkDegradedTargets(j judge) []Result {
 	if j.Status.Err != nil || j.leaderless {
 		return nil // the checks of the leader and the links say so
 	}
@@ -55,8 +55,8 @@ func degradedTarget(s explain.Service, c explain.Candidate) Result {
 	return found.fix("%s `causewayctl explain %s` shows the other clusters.", repair, s.Service)
 }
 
-// degradedPaths has a result for each path of a local gateway that is up and carries badly.
-func (j judge) degradedPaths() []Result {
+// checkDegradedPaths has a result for each path of a local gateway that is up and carries badly.
+func checkDegradedPaths(j judge) []Result {
 	var out []Result
 	for _, g := range j.Status.Value.Gateways {
 		for _, p := range g.DegradedPaths {

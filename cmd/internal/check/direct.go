@@ -9,8 +9,8 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/boundservice"
 )
 
-// directConnections warns of connections that are older than a fence, and pass no gateway.
-func (j judge) directConnections() (out []Result) {
+// checkDirectConnections warns of connections that are older than a fence, and pass no gateway.
+func checkDirectConnections(j judge) (out []Result) {
 	for _, derived := range j.Direct {
 		var pods []string
 		for pod := range strings.SplitSeq(derived.Annotations[boundservice.AnnotationDirect], ",") {

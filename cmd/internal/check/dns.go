@@ -15,9 +15,9 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/clusterdns"
 )
 
-func (j judge) dns() []Result {
+func checkDNS(j judge) []Result {
 	if j.DNS.Err != nil {
-		return append([]Result{dns.unread(j.DNS.Err)}, j.dnsQuery(false)...)
+		return append([]Result{dns.unread(j.DNS.Err)}, checkDNSQuery(j, false)...)
 	}
 	if len(j.DNS.Value) == 0 {
 		return []Result{dns.warn("Causeway's DNS servers are not installed, so names in %s resolve only if you serve them yourself", clusterdns.Zone).
@@ -39,11 +39,11 @@ func (j judge) dns() []Result {
 			out = append(out, dns.fail("%s: %s", f.Name, strings.TrimSuffix(f.Message, ": "+f.Remedy)).fix("%s%s.", strings.ToUpper(remedy[:1]), remedy[1:]))
 		}
 	}
-	return append(out, j.dnsQuery(!slices.ContainsFunc(j.DNS.Value, func(f clusterdns.Finding) bool { return !f.OK }))...)
+	return append(out, checkDNSQuery(j, !slices.ContainsFunc(j.DNS.Value, func(f clusterdns.Finding) bool { return !f.OK }))...)
 }
 
-// dnsQuery judges the leader's query. configured says that the configuration has no finding.
-func (j judge) dnsQuery(configured bool) []Result {
+// checkDNSQuery judges the leader's query. configured says that the configuration has no finding.
+func checkDNSQuery(j judge, configured bool) []Result {
 	query := j.DNSQuery.Value
 	switch {
 	case j.DNSQuery.Err != nil:
@@ -67,8 +67,8 @@ func requestFailed(err error) bool {
 	return errors.As(err, &status) || errors.As(err, &transport) || errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled)
 }
 
-// dnsShutdown names the setting outside the chart without which a node drain fails calls. A cluster of one node has no such drain.
-func (j judge) dnsShutdown() []Result {
+// checkDNSShutdown names the setting outside the chart without which a node drain fails calls. A cluster of one node has no such drain.
+func checkDNSShutdown(j judge) []Result {
 	pods, f := slices.Concat(j.Operators.Value, j.Gateways.Value), j.DNSShutdown
 	pods = slices.DeleteFunc(pods, func(p Pod) bool { return p.Node == "" })
 	if f.Remedy == "" || !slices.ContainsFunc(pods, func(p Pod) bool { return p.Node != pods[0].Node }) {

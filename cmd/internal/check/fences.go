@@ -12,8 +12,8 @@ import (
 	"github.com/causeway-mesh/causeway/federation/explain"
 )
 
-// fences judges the services that have an active cluster: all of them, or the one that is followed.
-func (j judge) fences() []Result {
+// checkFences judges the services that have an active cluster: all of them, or the one that is followed.
+func checkFences(j judge) []Result {
 	if j.leaderless {
 		return nil // the check of the leader says so
 	}
@@ -23,18 +23,18 @@ func (j judge) fences() []Result {
 	}
 	for _, f := range j.Status.Value.Fences {
 		if j.Service == nil || f.Service == j.Service.Name.String() {
-			f.Fault = cmp.Or(f.Fault, j.unavailable(f))
+			f.Fault = cmp.Or(f.Fault, whyUnavailable(j, f))
 			serving, risks = append(serving, fenceServes(f)), append(risks, fenceRisks(f)...)
 		}
 	}
 	if j.Policies.Err != nil && len(serving) > 0 {
 		risks = append(risks, fenceSafe.unread(j.Policies.Err))
 	}
-	return slices.Concat(bounded(activeCluster, serving), bounded(fenceSafe, append(risks, j.staleManifests()...)))
+	return slices.Concat(bounded(activeCluster, serving), bounded(fenceSafe, append(risks, checkStaleManifests(j)...)))
 }
 
-// unavailable is what this cluster's policy says of a lapsing lease. Only an author's operator times it.
-func (j judge) unavailable(f explain.Fence) string {
+// whyUnavailable is what this cluster's policy says of a lapsing lease. Only an author's operator times it.
+func whyUnavailable(j judge, f explain.Fence) string {
 	for i := range j.Policies.Value {
 		p := &j.Policies.Value[i]
 		if active := p.Status.Active; f.Lapsing != "" && active != nil && active.Phase == api.ActiveUnavailable && targets(p, f.Service) {
@@ -83,8 +83,8 @@ func fenceRisks(f explain.Fence) (out []Result) {
 	return out
 }
 
-// staleManifests are this cluster's policies whose spec is older than the promotion in force.
-func (j judge) staleManifests() (out []Result) {
+// checkStaleManifests are this cluster's policies whose spec is older than the promotion in force.
+func checkStaleManifests(j judge) (out []Result) {
 	for i := range j.Policies.Value {
 		p := &j.Policies.Value[i]
 		followed := j.Service == nil || targets(p, j.Service.Name.String())

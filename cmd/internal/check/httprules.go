@@ -1,8 +1,8 @@
 package check
 
-// httpRules fails for each rule of an HTTPRoute or GRPCRoute whose requests get status 500, on all imports or on one.
+// checkHTTPRules fails for each rule of an HTTPRoute or GRPCRoute whose requests get status 500, on all imports or on one.
 // It warns of the cluster's routes that have no effect.
-func (j judge) httpRules() []Result {
+func checkHTTPRules(j judge) []Result {
 	if j.Status.Err != nil || j.leaderless {
 		return nil // the check of the leader says so
 	}

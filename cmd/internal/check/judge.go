@@ -4,6 +4,8 @@ import (
 	"slices"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
+	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/explain"
 )
 
 // The checks. Scripts select results by these names, so they never change.
@@ -88,28 +90,28 @@ func Judge(f *Facts) Report {
 		r.Cluster, r.Federation = plain(j.federation.Spec.Cluster.Name), plain(j.federation.Spec.Federation)
 	}
 	if f.Pre {
-		j.beforeInstall(&r)
+		checkBeforeInstall(j, &r)
 		return r
 	}
-	r.add("Kubernetes", append([]Result{j.kubernetesVersion(), j.crds(), j.certManager()}, j.rivals()...))
-	r.add("Processes", append([]Result{j.pods(operators, "operator", f.Operators), j.leader(), j.pods(gateways, "gateway", f.Gateways), j.versions()}, j.gatewayCPU()...))
+	r.add("Kubernetes", append([]Result{checkKubernetesVersion(j), checkCRDs(j), checkCertManager(j)}, checkRivals(j)...))
+	r.add("Processes", append([]Result{checkPods(j, operators, "operator", f.Operators), checkLeader(j), checkPods(j, gateways, "gateway", f.Gateways), checkVersions(j)}, checkGatewayCPU(j)...))
 	if j.federation == nil && f.Federations.Err == nil {
-		r.add("Federation", j.membership())
+		r.add("Federation", checkMembership(j))
 		return r // all else would only repeat that
 	}
-	r.add("Certificates", slices.Concat([]Result{j.issuer()}, j.admittedRoot(), j.identities(), j.expiry()))
-	r.add("Federation", j.membership())
-	r.add("Clocks", append([]Result{j.localClock()}, j.clockSkew()...))
-	r.add("DNS", append(j.dns(), j.dnsShutdown()...))
+	r.add("Certificates", slices.Concat([]Result{checkIssuer(j)}, checkAdmittedRoot(j), checkIdentities(j), checkExpiry(j)))
+	r.add("Federation", checkMembership(j))
+	r.add("Clocks", append([]Result{checkLocalClock(j)}, checkClockSkew(j)...))
+	r.add("DNS", append(checkDNS(j), checkDNSShutdown(j)...))
 	if j.DNSQuery.Err == nil {
 		r.add("Nodes", NodeNetwork(j.DNSQuery.Value.Nodes))
 	}
-	r.add("Links", j.links())
-	r.add("Bound Services", j.bindings())
-	r.add("Exports", j.sharedPods())
-	r.add("Annotations", j.nearMisses())
-	r.add("Traffic", slices.Concat(j.drills(), j.callerIdentity(), j.calls(), j.degradedTargets(), j.failedDestinations(), j.holds(), j.httpRules(), j.residencyGaps()))
-	r.add("Active clusters", append(j.fences(), j.directConnections()...))
+	r.add("Links", checkLinks(j))
+	r.add("Bound Services", checkBindings(j))
+	r.add("Exports", checkSharedPods(j))
+	r.add("Annotations", checkAnnotations(j))
+	r.add("Traffic", slices.Concat(checkDrills(j), checkCallerIdentity(j), checkCalls(j), checkDegradedTargets(j), checkFailedDestinations(j), checkHolds(j), checkHTTPRules(j), checkResidencyGaps(j)))
+	r.add("Active clusters", append(checkFences(j), checkDirectConnections(j)...))
 	r.Notes = []string{
 		"Links from other clusters are as those clusters report them. Their versions, certificates and DNS are not visible here: run the check in each.",
 	}
@@ -117,9 +119,33 @@ func Judge(f *Facts) Report {
 		r.Notes = append(r.Notes, "DNS is checked by its configuration only: an operator outside a pod sends no query.")
 	}
 	if f.Service != nil {
-		r.add("Service "+plain(f.Service.Name.String()), j.service())
-		r.Diagnoses = j.diagnoses(&r)
+		r.add("Service "+plain(f.Service.Name.String()), checkService(j))
+		r.Diagnoses = diagnoseService(j, &r)
 		r.Notes = append(r.Notes, "No call is made to the service, so a NetworkPolicy that blocks its clients goes unnoticed.")
 	}
 	return r
+}
+
+// peers are the other members, as the leading operator sees them.
+func (j judge) peers() []explain.Member {
+	return slices.DeleteFunc(slices.Clone(j.Status.Value.Members), func(m explain.Member) bool { return m.Self })
+}
+
+// dialsOut says whether this cluster only dials out.
+func (j judge) dialsOut() bool {
+	return slices.ContainsFunc(j.Status.Value.Members, func(m explain.Member) bool { return m.Self && dialsOutOnly(m.Gateways) })
+}
+
+// usesAdmissions says whether the cluster has joined by a token, or is a founder: an author with a trust domain of its own.
+func (j judge) usesAdmissions() bool {
+	if j.federation == nil {
+		return false
+	}
+	spec := j.federation.Spec
+	return spec.Join != nil || len(spec.Members) > 0 || spec.Authority != nil && slices.Contains(spec.Authority.Authors, api.ClusterName(spec.Cluster.Name)) &&
+		spec.TrustDomain == string(federation.ClusterTrustDomain(spec.Federation, federation.ClusterName(spec.Cluster.Name)))
+}
+
+func (j judge) concerns(service string) bool {
+	return j.Service == nil || j.Service.Name.String() == service
 }

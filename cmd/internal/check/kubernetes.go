@@ -6,7 +6,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/version"
 )
 
-func (j judge) kubernetesVersion() Result {
+func checkKubernetesVersion(j judge) Result {
 	v, err := version.ParseGeneric(j.Kubernetes)
 	switch {
 	case err != nil:
@@ -19,7 +19,7 @@ func (j judge) kubernetesVersion() Result {
 	return kubernetesVersion.ok("Kubernetes %s is supported", j.Kubernetes)
 }
 
-func (j judge) crds() Result {
+func checkCRDs(j judge) Result {
 	absent := j.Kinds.Value
 	switch {
 	case j.Kinds.Err != nil:
@@ -36,7 +36,7 @@ func (j judge) crds() Result {
 	return crds.ok("the CRDs of Causeway and of the MCS API are served")
 }
 
-func (j judge) certManager() Result {
+func checkCertManager(j judge) Result {
 	switch {
 	case j.CertManager.Err != nil:
 		return certManager.unread(j.CertManager.Err)

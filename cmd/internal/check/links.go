@@ -23,11 +23,6 @@ const (
 	maxListed = 12
 )
 
-// peers are the other members, as the leading operator sees them.
-func (j judge) peers() []explain.Member {
-	return slices.DeleteFunc(slices.Clone(j.Status.Value.Members), func(m explain.Member) bool { return m.Self })
-}
-
 // gossips says whether a verdict implies that the peer's operator is heard.
 func gossips(m explain.Member) bool {
 	return m.Reason == liveness.ReasonAnswers || m.Reason == liveness.ReasonDraining || m.Reason == liveness.ReasonAPIServerLost
@@ -46,17 +41,17 @@ type pair struct{ from, to string }
 
 func (p pair) String() string { return p.from + " -> " + p.to }
 
-func (j judge) links() []Result {
-	if j.nameTaken() {
+func checkLinks(j judge) []Result {
+	if nameTaken(j) {
 		return []Result{link.skip("this cluster is no member while another has its name").fix(repairName)}
 	}
 	if j.Status.Err != nil || j.leaderless {
-		return j.linksWithoutOperator()
+		return checkLinksWithoutOperator(j)
 	}
-	self, peers, paths := j.Status.Value.Cluster, j.peers(), j.paths()
-	untrusted := j.trustErrors()
+	self, peers, paths := j.Status.Value.Cluster, j.peers(), pathsByPeer(j)
+	untrusted := trustErrors(j)
 	if len(peers) == 0 {
-		return j.alone(untrusted)
+		return alone(j, untrusted)
 	}
 	legs := map[pair]explain.Leg{}
 	for _, l := range j.Status.Value.Matrix {
@@ -89,11 +84,11 @@ func (j judge) links() []Result {
 			}
 		}
 	}
-	return slices.Concat(j.trustResult(untrusted, names), j.isolatedGateways(), bounded(link, append(j.afterShortage(own), others...)), bounded(linkSlow, j.slowLinks()), bounded(linkLoss, losses), j.degradedPaths(), bounded(peerOperator, operators))
+	return slices.Concat(trustResult(j, untrusted, names), checkIsolatedGateways(j), bounded(link, append(afterShortage(j, own), others...)), bounded(linkSlow, slowLinks(j)), bounded(linkLoss, losses), checkDegradedPaths(j), bounded(peerOperator, operators))
 }
 
-// isolatedGateways warns of each gateway that the operator has taken out because it reaches no peer.
-func (j judge) isolatedGateways() (out []Result) {
+// checkIsolatedGateways warns of each gateway that the operator has taken out because it reaches no peer.
+func checkIsolatedGateways(j judge) (out []Result) {
 	for _, g := range j.Status.Value.Gateways {
 		if g.Isolated {
 			out = append(out, gatewayIsolated.warn("gateway %s reaches no other cluster while another gateway does, so it gets no new clients", g.Instance).
@@ -103,8 +98,8 @@ func (j judge) isolatedGateways() (out []Result) {
 	return bounded(gatewayIsolated, out)
 }
 
-// paths are the local gateways' own views, by peer.
-func (j judge) paths() map[string][]Path {
+// pathsByPeer are the local gateways' own views, by peer.
+func pathsByPeer(j judge) map[string][]Path {
 	out := map[string][]Path{}
 	for _, g := range j.Gateways.Value {
 		for _, p := range g.Paths.Value {
@@ -130,11 +125,6 @@ func down(paths []Path) []string {
 // dialsOutOnly says whether these are the gateway addresses of a cluster that accepts no connections.
 func dialsOutOnly(addresses []string) bool {
 	return len(addresses) > 0 && !slices.ContainsFunc(addresses, func(a string) bool { return !federation.GatewayAddress{Address: a}.OutboundOnly() })
-}
-
-// dialsOut says whether this cluster only dials out.
-func (j judge) dialsOut() bool {
-	return slices.ContainsFunc(j.Status.Value.Members, func(m explain.Member) bool { return m.Self && dialsOutOnly(m.Gateways) })
 }
 
 // relayedByDesign says whether a relay leads to a peer with which this cluster can have no direct link.
@@ -251,14 +241,14 @@ func operatorOf(peer explain.Member) []Result {
 	return nil
 }
 
-// linksWithoutOperator makes do with the gateways' own probes, or else with the MeshFederation's status.
-func (j judge) linksWithoutOperator() []Result {
+// checkLinksWithoutOperator makes do with the gateways' own probes, or else with the MeshFederation's status.
+func checkLinksWithoutOperator(j judge) []Result {
 	self := "this cluster"
 	if j.federation != nil {
 		self = j.federation.Spec.Cluster.Name
 	}
 	var own []Result
-	paths := j.paths()
+	paths := pathsByPeer(j)
 	for _, name := range slices.Sorted(maps.Keys(paths)) {
 		own = append(own, probed(pair{self, name}, paths[name]))
 	}
@@ -269,7 +259,7 @@ func (j judge) linksWithoutOperator() []Result {
 			}
 		}
 	}
-	return slices.Concat(j.trustResult(j.trustErrors(), slices.Collect(maps.Keys(paths))), bounded(link, own),
+	return slices.Concat(trustResult(j, trustErrors(j), slices.Collect(maps.Keys(paths))), bounded(link, own),
 		[]Result{link.unread(fmt.Errorf("links from other clusters: %w", cmp.Or(j.Status.Err, ErrNoLeader)))})
 }
 

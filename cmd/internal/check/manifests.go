@@ -6,8 +6,8 @@ import (
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 )
 
-// manifests says whether the cluster's manifest is safe to apply again, and still describes the federation.
-func (j judge) manifests() (out []Result) {
+// checkManifests says whether the cluster's manifest is safe to apply again, and still describes the federation.
+func checkManifests(j judge) (out []Result) {
 	add := func(check id, kind string) {
 		switch c := conditionOf(j.federation, kind); {
 		case c == nil:
@@ -17,7 +17,7 @@ func (j judge) manifests() (out []Result) {
 			r.Advisory = len(j.federation.Spec.Members) == 0
 			out = append(out, r)
 		default:
-			out = append(out, j.condition(check, kind))
+			out = append(out, checkCondition(j, check, kind))
 		}
 	}
 	add(reference, api.ConditionSafeToRebuild)

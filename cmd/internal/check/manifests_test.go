@@ -13,7 +13,7 @@ func TestAMissingReferenceFailsStrictOnlyWhereMembersAreDeclared(t *testing.T) {
 		f := &api.MeshFederation{}
 		f.Spec.Members = make([]api.DeclaredMember, members)
 		f.Status.Conditions = []metav1.Condition{{Type: api.ConditionSafeToRebuild, Status: metav1.ConditionFalse, Message: "no reference"}}
-		got := judge{federation: f}.manifests()
+		got := checkManifests(judge{federation: f})
 		if len(got) != 1 || got[0].Status != Warning || got[0].Advisory != (members == 0) {
 			t.Errorf("with %d members: %+v", members, got)
 		}

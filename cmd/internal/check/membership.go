@@ -11,33 +11,32 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/builtinstore"
-	"github.com/causeway-mesh/causeway/federation"
 )
 
 func conditionOf(f *api.MeshFederation, kind string) *metav1.Condition {
 	return meta.FindStatusCondition(f.Status.Conditions, kind)
 }
 
-func (j judge) membership() []Result {
+func checkMembership(j judge) []Result {
 	switch {
 	case j.Federations.Err != nil:
 		return []Result{meshFederation.unread(j.Federations.Err)}
 	case j.federation == nil:
 		return []Result{meshFederation.fail("this cluster has no MeshFederation").fix("Create one: docs/guide/install.md. Before an installation, use --pre.")}
 	}
-	first := []Result{j.spec()}
+	first := []Result{checkSpec(j)}
 	if j.federation.Spec.Join != nil || conditionOf(j.federation, api.ConditionJoined) != nil {
-		first = append(first, j.condition(admission, api.ConditionJoined))
+		first = append(first, checkCondition(j, admission, api.ConditionJoined))
 	}
 	return slices.Concat(first, []Result{
-		j.condition(store, api.ConditionPolicyStoreReady),
-		j.condition(clusterName, api.ConditionRegistered),
-		j.condition(gatewayFeed, api.ConditionGatewaysReady),
-		j.condition(gossip, api.ConditionGossipReady),
-	}, j.locations(), j.agreement(), j.regionLoss(), j.manifests())
+		checkCondition(j, store, api.ConditionPolicyStoreReady),
+		checkCondition(j, clusterName, api.ConditionRegistered),
+		checkCondition(j, gatewayFeed, api.ConditionGatewaysReady),
+		checkCondition(j, gossip, api.ConditionGossipReady),
+	}, checkLocations(j), checkAgreement(j), checkRegionLoss(j), checkManifests(j))
 }
 
-func (j judge) spec() Result {
+func checkSpec(j judge) Result {
 	f := j.federation
 	ready, defaults := conditionOf(f, api.ConditionReady), conditionOf(f, api.ConditionDefaultsAccepted)
 	exporters := conditionOf(f, api.ConditionExportersAccepted)
@@ -58,8 +57,8 @@ func (j judge) spec() Result {
 	return meshFederation.ok("the spec of %s is in force", f.Name)
 }
 
-// condition passes on the operator's own judgement, and adds the fix.
-func (j judge) condition(check id, kind string) Result {
+// checkCondition passes on the operator's own judgement, and adds the fix.
+func checkCondition(j judge, check id, kind string) Result {
 	c := conditionOf(j.federation, kind)
 	switch {
 	case c == nil:
@@ -71,10 +70,10 @@ func (j judge) condition(check id, kind string) Result {
 	case c.Status == metav1.ConditionUnknown:
 		return check.skip("%s", c.Message).fix("Repair what fails above, or check again in a few seconds.")
 	}
-	return check.fail("%s: %s", c.Reason, c.Message).fix("%s", j.remedy(kind, c.Reason))
+	return check.fail("%s: %s", c.Reason, c.Message).fix("%s", conditionRemedy(j, kind, c.Reason))
 }
 
-func (j judge) remedy(kind, reason string) string {
+func conditionRemedy(j judge, kind, reason string) string {
 	if kind == api.ConditionJoined { // its messages say what to do
 		return "Do as the message says, and see Joined in docs/reference/conditions.md. `causewayctl token create` in an author makes a new token."
 	}
@@ -103,14 +102,14 @@ func (j judge) remedy(kind, reason string) string {
 		api.ReasonNoIdentity:       "Repair the certificates first.",
 		api.ReasonIdentityInvalid:  "Use an issuer that keeps the SPIFFE URI and puts its root into ca.crt: docs/guide/helm.md#certificates",
 	}
-	if j.builtInStore() {
+	if hasBuiltInStore(j) {
 		remedies[api.ReasonUnreachable] = "Make the pod " + builtinstore.Pod + " ready in the clusters that run the built-in store, and let the other clusters' operators reach their gateways: " +
-			"docs/reference/policy-store.md#repair-it. Meanwhile traffic and failover continue, and changes wait." + j.seedAdvice()
+			"docs/reference/policy-store.md#repair-it. Meanwhile traffic and failover continue, and changes wait." + seedAdvice(j)
 		for _, r := range []string{api.ReasonUntrusted, api.ReasonSecretNotFound, api.ReasonSecretInvalid} {
 			remedies[r] = repairBuiltInSecret
 		}
 	}
-	if j.nameTaken() && (kind == api.ConditionGossipReady || reason == api.ReasonGatewayUntrusted) {
+	if nameTaken(j) && (kind == api.ConditionGossipReady || reason == api.ReasonGatewayUntrusted) {
 		return repairName
 	}
 	return cmp.Or(remedies[reason], "See "+kind+" in docs/reference/conditions.md, and the operators' logs.")
@@ -121,8 +120,8 @@ const repairName = "Repair the cluster's name first."
 const repairBuiltInSecret = "In the first cluster cert-manager writes the Secret " + builtinstore.SecretClient + ": describe the Certificate of that name. " +
 	"Other clusters get it when they join, and renew it from the store: docs/reference/policy-store.md#the-built-in-store"
 
-// builtInStore says whether the cluster uses the built-in store: its founder names the Service, and the others name nothing.
-func (j judge) builtInStore() bool {
+// hasBuiltInStore says whether the cluster uses the built-in store: its founder names the Service, and the others name nothing.
+func hasBuiltInStore(j judge) bool {
 	if j.federation == nil {
 		return false
 	}
@@ -136,7 +135,7 @@ func (j judge) builtInStore() bool {
 }
 
 // nameTaken says whether another cluster has this one's name. Peers then refuse it, which is no fault of its links.
-func (j judge) nameTaken() bool {
+func nameTaken(j judge) bool {
 	if j.federation == nil {
 		return j.Status.Value.NameConflict != ""
 	}
@@ -144,17 +143,7 @@ func (j judge) nameTaken() bool {
 	return c != nil && (c.Reason == api.ReasonNameConflict || c.Reason == api.ReasonRemoved)
 }
 
-// usesAdmissions says whether the cluster has joined by a token, or is a founder: an author with a trust domain of its own.
-func (j judge) usesAdmissions() bool {
-	if j.federation == nil {
-		return false
-	}
-	spec := j.federation.Spec
-	return spec.Join != nil || len(spec.Members) > 0 || spec.Authority != nil && slices.Contains(spec.Authority.Authors, api.ClusterName(spec.Cluster.Name)) &&
-		spec.TrustDomain == string(federation.ClusterTrustDomain(spec.Federation, federation.ClusterName(spec.Cluster.Name)))
-}
-
-func (j judge) locations() []Result {
+func checkLocations(j judge) []Result {
 	authority := j.federation.Spec.Authority
 	if authority == nil || len(authority.Locations) == 0 || j.usesAdmissions() { // an admission has the location too
 		return nil

@@ -7,15 +7,11 @@ import (
 	"github.com/causeway-mesh/causeway/federation/explain"
 )
 
-func (j judge) concerns(service string) bool {
-	return j.Service == nil || j.Service.Name.String() == service
-}
-
-// failedDestinations warns about each cluster where a service's calls would fail after a failover. It skips clusters that
+// checkFailedDestinations warns about each cluster where a service's calls would fail after a failover. It skips clusters that
 // the local gateways find degraded, because another check reports those.
-func (j judge) failedDestinations() (out []Result) {
+func checkFailedDestinations(j judge) (out []Result) {
 	for _, d := range j.Status.Value.FailedDestinations {
-		if j.concerns(d.Service) && !j.findsDegraded(d) {
+		if j.concerns(d.Service) && !findsDegraded(j, d) {
 			out = append(out, destination.warn("%s", d.Text).
 				fix("A failover would send callers there. Repair the service in %s, and prove it with a drill.", d.Cluster))
 		}
@@ -23,7 +19,7 @@ func (j judge) failedDestinations() (out []Result) {
 	return bounded(destination, out)
 }
 
-func (j judge) findsDegraded(d explain.Destination) bool {
+func findsDegraded(j judge, d explain.Destination) bool {
 	there := func(c explain.Candidate) bool {
 		return c.Cluster == d.Cluster && c.Degraded != nil && !c.Degraded.Advisory
 	}
@@ -32,7 +28,7 @@ func (j judge) findsDegraded(d explain.Destination) bool {
 	})
 }
 
-func (j judge) holds() (out []Result) {
+func checkHolds(j judge) (out []Result) {
 	for _, u := range j.Status.Value.Unheld {
 		if j.concerns(u.Service) && u.Reason == explain.UnheldOverLimit {
 			out = append(out, failbackHold.fail("%s", u).fix("Release other holds, or run `causewayctl drain service %s --cluster %s`.", u.Service, u.Cluster))

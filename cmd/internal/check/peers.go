@@ -26,9 +26,9 @@ var (
 
 const ownIP = "_OWN_IP"
 
-// replicas points out what keeps the members of a replicated system from reaching this cluster's. Not every headless
+// checkPeerReplicas points out what keeps the members of a replicated system from reaching this cluster's. Not every headless
 // Service is such a system, so it is advisory. It quotes no values, which may hold passwords.
-func (j judge) replicas() (out []Result) {
+func checkPeerReplicas(j judge) (out []Result) {
 	members, name := j.Service.Members, j.Service.Name
 	if members.Err != nil {
 		return []Result{servicePeers.unread(members.Err)}
@@ -39,10 +39,10 @@ func (j judge) replicas() (out []Result) {
 	ports, settings, nameless := sets.New[string](), sets.New[string](), sets.New[string]()
 	for _, pod := range members.Value.Pods {
 		for _, c := range pod.Spec.Containers {
-			if !j.flat() {
+			if !hasFlatNetwork(j) {
 				ports.Insert(omittedPorts(members.Value.Service, c)...)
 			}
-			settings.Insert(localAdvertisements(c, j.flat())...)
+			settings.Insert(localAdvertisements(c, hasFlatNetwork(j))...)
 		}
 		running := pod.Status.Phase == corev1.PodRunning && pod.DeletionTimestamp == nil
 		if running && !PodReady(&pod.Status) && !members.Value.Service.PublishNotReadyAddresses {
@@ -63,7 +63,7 @@ func (j judge) replicas() (out []Result) {
 	return out
 }
 
-func (j judge) flat() bool {
+func hasFlatNetwork(j judge) bool {
 	return j.federation != nil && j.federation.Spec.PodNetwork == api.PodNetworkFlat
 }
 

@@ -2,8 +2,8 @@ package check
 
 import "github.com/causeway-mesh/causeway/federation/explain"
 
-// rivals has no result for GKE's MCS beside an installation without DNS servers.
-func (j judge) rivals() (out []Result) {
+// checkRivals has no result for GKE's MCS beside an installation without DNS servers.
+func checkRivals(j judge) (out []Result) {
 	for _, rival := range j.Rivals {
 		switch {
 		case !rival.OnlyNames:

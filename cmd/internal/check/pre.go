@@ -3,19 +3,19 @@ package check
 // StoreSecretName is the Secret that the guide and the samples use for the policy store's client certificate.
 const StoreSecretName = "causeway-store" //nolint:gosec // a name
 
-func (j judge) beforeInstall(r *Report) {
-	r.add("Kubernetes", append([]Result{j.kubernetesVersion(), j.crds(), j.certManager(), j.permissions(), j.notInstalled()}, j.rivals()...))
-	certificates := []Result{j.anyIssuer(), j.storeSecret()}
+func checkBeforeInstall(j judge, r *Report) {
+	r.add("Kubernetes", append([]Result{checkKubernetesVersion(j), checkCRDs(j), checkCertManager(j), checkPermissions(j), checkNotInstalled(j)}, checkRivals(j)...))
+	certificates := []Result{checkAnyIssuer(j), checkStoreSecret(j)}
 	if j.InUse.Err == nil {
-		certificates = append(certificates, j.expiry()...)
+		certificates = append(certificates, checkExpiry(j)...)
 	}
 	r.add("Certificates", certificates)
-	r.add("Clocks", []Result{j.localClock()})
-	r.add("DNS", j.dns())
+	r.add("Clocks", []Result{checkLocalClock(j)})
+	r.add("DNS", checkDNS(j))
 	r.Notes = []string{"Whether pods reach the policy store and the other clusters shows only once Causeway runs: check again then, without --pre."}
 }
 
-func (j judge) permissions() Result {
+func checkPermissions(j judge) Result {
 	switch {
 	case j.Denied.Err != nil:
 		return permissions.unread(j.Denied.Err)
@@ -25,7 +25,7 @@ func (j judge) permissions() Result {
 	return permissions.ok("you may create what an installation consists of")
 }
 
-func (j judge) notInstalled() Result {
+func checkNotInstalled(j judge) Result {
 	switch {
 	case j.Federations.Err != nil:
 		return notInstalled.unread(j.Federations.Err)
@@ -36,7 +36,7 @@ func (j judge) notInstalled() Result {
 	return notInstalled.ok("this cluster is in no federation yet")
 }
 
-func (j judge) anyIssuer() Result {
+func checkAnyIssuer(j judge) Result {
 	if j.Issuers.Err != nil {
 		return issuer.unread(j.Issuers.Err)
 	}
@@ -52,7 +52,7 @@ func (j judge) anyIssuer() Result {
 	return issuer.ok("ready to be named in issuerRef: %s", list(ready))
 }
 
-func (j judge) storeSecret() Result {
+func checkStoreSecret(j judge) Result {
 	switch in := j.InUse.Value; {
 	case j.InUse.Err != nil:
 		return storeSecret.unread(j.InUse.Err)

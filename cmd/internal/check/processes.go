@@ -14,7 +14,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation/version"
 )
 
-func (j judge) pods(check id, role string, pods Fact[[]Pod]) Result {
+func checkPods(j judge, check id, role string, pods Fact[[]Pod]) Result {
 	if pods.Err != nil {
 		return check.unread(pods.Err)
 	}
@@ -67,7 +67,7 @@ func (f *Facts) Leaderless() bool {
 	return errors.Is(f.Status.Err, ErrNoLeader) || f.leaseExpired()
 }
 
-func (j judge) leader() Result {
+func checkLeader(j judge) Result {
 	switch {
 	case j.leaderless:
 		return leader.fail("no operator leads; gateways keep their last routes, and changes wait").
@@ -84,7 +84,7 @@ func (j judge) leader() Result {
 	return leader.ok("%s leads and answers", j.Leader)
 }
 
-func (j judge) versions() Result {
+func checkVersions(j judge) Result {
 	unread := cmp.Or(j.Operators.Err, j.Gateways.Err)
 	running := map[string][]string{}
 	for _, p := range slices.Concat(j.Operators.Value, j.Gateways.Value) {

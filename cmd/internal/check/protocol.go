@@ -7,8 +7,8 @@ import (
 	"github.com/causeway-mesh/causeway/cmd/internal/httpport"
 )
 
-// protocols points out the import's ports that look like HTTP and are carried as TCP. It is a guess, so it is advisory.
-func (j judge) protocols(imported *mcs.ServiceImport) (out []Result) {
+// checkProtocols points out the import's ports that look like HTTP and are carried as TCP. It is a guess, so it is advisory.
+func checkProtocols(j judge, imported *mcs.ServiceImport) (out []Result) {
 	if export := j.Service.Export.Value; export != nil && export.Annotations[api.AnnotationHTTP] == api.HTTPPassthrough {
 		return nil
 	}

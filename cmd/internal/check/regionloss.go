@@ -2,9 +2,9 @@ package check
 
 import "strings"
 
-// regionLoss passes on what the operator says that the loss of one region would cost. It has no result
+// checkRegionLoss passes on what the operator says that the loss of one region would cost. It has no result
 // otherwise: the regions of an etcd of the user's are not known, and other checks report a silent operator.
-func (j judge) regionLoss() []Result {
+func checkRegionLoss(j judge) []Result {
 	if j.Status.Err != nil {
 		return nil
 	}

@@ -26,7 +26,7 @@ func (r Root) covers(chain []*x509.Certificate) bool {
 	})
 }
 
-func (j judge) admittedRoot() []Result {
+func checkAdmittedRoot(j judge) []Result {
 	const fix = "Put the admitted root and its key back from a backup, or let the cluster join again: docs/reference/guards.md#a-lost-root"
 	r, inUse := j.Root.Value, rotation.ParseDER(j.InUse.Value.Identity)
 	switch {

@@ -12,7 +12,7 @@ import (
 
 // seedAdvice has the command that gives another cluster the addresses of this one's gateways. It is empty while this
 // cluster reaches a peer, because gossip then spreads them.
-func (j judge) seedAdvice() string {
+func seedAdvice(j judge) string {
 	status := j.Status.Value
 	seed := api.Seed{Cluster: j.federation.Spec.Cluster.Name}
 	for _, g := range status.Gateways {

@@ -16,13 +16,13 @@ var leadingWarnings = []id{
 	activeCluster, serviceExport, serviceRoute, servicePods,
 }
 
-// diagnoses are the sentences of the checked service's ports, the gravest first. If that names no cause, it begins with
+// diagnoseService are the sentences of the checked service's ports, the gravest first. If that names no cause, it begins with
 // the result that may be one.
-func (j judge) diagnoses(r *Report) (out []string) {
+func diagnoseService(j judge, r *Report) (out []string) {
 	if absent := j.Service.Absent; absent.Reason != "" {
 		return []string{plain(absent.String())}
 	}
-	ports := j.diagnosedPorts()
+	ports := diagnosedPorts(j)
 	if len(ports) == 0 {
 		ports = []explain.Service{{Diagnosis: &explain.Diagnosis{Cause: explain.CauseNone}}}
 	}
@@ -43,7 +43,7 @@ func (j judge) diagnoses(r *Report) (out []string) {
 }
 
 // diagnosedPorts has the gravest first. Without the operator's answer, one entry has what the ServiceImport records.
-func (j judge) diagnosedPorts() []explain.Service {
+func diagnosedPorts(j judge) []explain.Service {
 	if imported := j.Service.Import.Value; j.Status.Err != nil && imported != nil && !j.leaderless {
 		d := serviceimport.Recorded(imported)
 		d.Finding += explain.Written(d.At, j.Now)

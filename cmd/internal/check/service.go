@@ -19,25 +19,25 @@ import (
 // maxErrorsPerMille is the share of failed connections to a cluster's pods from which they are reported.
 const maxErrorsPerMille = 50
 
-// service follows a call: name, ClusterSet IP, local gateways, route, and the exporters' pods.
-func (j judge) service() []Result {
+// checkService follows a call: name, ClusterSet IP, local gateways, route, and the exporters' pods.
+func checkService(j judge) []Result {
 	imported := j.Service.Import.Value
-	out := append(j.localExport(), j.imported())
+	out := append(checkLocalExport(j), checkImport(j))
 	if imported == nil {
 		return out
 	}
-	out = append(out, j.serviceName(imported), j.serviceEndpoints(imported))
+	out = append(out, checkServiceName(j, imported), checkServiceEndpoints(j, imported))
 	if imported.Spec.Type == mcs.Headless { // its pods are called by name, so there is no route to choose
-		return append(out, j.replicas()...)
+		return append(out, checkPeerReplicas(j)...)
 	}
-	out = append(out, j.protocols(imported)...)
+	out = append(out, checkProtocols(j, imported)...)
 	if j.Status.Err != nil || j.leaderless {
 		return append(out, serviceRoute.unread(cmp.Or(j.Status.Err, ErrNoLeader)))
 	}
 	before := len(out)
 	for _, port := range j.Status.Value.Services {
 		if port.Service == j.Service.Name.String() {
-			out = append(out, j.route(port)...)
+			out = append(out, checkRoute(j, port)...)
 		}
 	}
 	if len(out) == before {
@@ -46,8 +46,8 @@ func (j judge) service() []Result {
 	return out
 }
 
-// localExport has no result if this cluster does not export the service.
-func (j judge) localExport() []Result {
+// checkLocalExport has no result if this cluster does not export the service.
+func checkLocalExport(j judge) []Result {
 	export, name := j.Service.Export, j.Service.Name
 	if export.Err != nil {
 		return []Result{serviceExport.unread(export.Err)}
@@ -78,7 +78,7 @@ func (j judge) localExport() []Result {
 	return out
 }
 
-func (j judge) imported() Result {
+func checkImport(j judge) Result {
 	s := j.Service
 	switch {
 	case s.Import.Err != nil:
@@ -104,7 +104,7 @@ func (j judge) imported() Result {
 	return serviceImport.ok("imported from %s", list(from))
 }
 
-func (j judge) serviceName(imported *mcs.ServiceImport) Result {
+func checkServiceName(j judge, imported *mcs.ServiceImport) Result {
 	name := fmt.Sprintf("%s.%s.svc.%s", imported.Name, imported.Namespace, clusterdns.Zone)
 	target := list(imported.Spec.IPs)
 	if imported.Spec.Type == mcs.Headless {
@@ -113,14 +113,14 @@ func (j judge) serviceName(imported *mcs.ServiceImport) Result {
 	if target == "" {
 		return serviceName.fail("%s has no ClusterSet IP", name).fix("See `kubectl --namespace %s describe serviceimport %s`.", imported.Namespace, imported.Name)
 	}
-	dns := j.dns()
+	dns := checkDNS(j)
 	if i := slices.IndexFunc(dns, func(r Result) bool { return r.Status != OK }); i >= 0 {
 		return problem{serviceName.result(dns[i].Status, "%s stands for %s, but may not resolve", name, target)}.fix("See the check `dns` above.")
 	}
 	return serviceName.ok("%s stands for %s", name, target)
 }
 
-func (j judge) serviceEndpoints(imported *mcs.ServiceImport) Result {
+func checkServiceEndpoints(j judge, imported *mcs.ServiceImport) Result {
 	check, what, fix := serviceGateways, "local gateways", "See this cluster's gateways and operators above."
 	if imported.Spec.Type == mcs.Headless {
 		check, what, fix = servicePods, "pods", "Make a pod of the Service ready in an exporting cluster."
@@ -142,7 +142,7 @@ func (j judge) serviceEndpoints(imported *mcs.ServiceImport) Result {
 	return check.ok("the import leads to %s at %s", what, list(sets.List(ready)))
 }
 
-func (j judge) route(s explain.Service) []Result {
+func checkRoute(j judge, s explain.Service) []Result {
 	port := fmt.Sprint("port ", s.Port)
 	if s.Protocol != "" {
 		port += "/" + string(s.Protocol)
@@ -163,7 +163,7 @@ func (j judge) route(s explain.Service) []Result {
 			}
 			shares = append(shares, fmt.Sprintf("%s (%.0f%%)", name, 100*c.Share))
 		}
-		pods = append(pods, j.exporterPods(port, c)...)
+		pods = append(pods, checkExporterPods(j, port, c)...)
 	}
 	explainIt := fmt.Sprintf("`causewayctl explain %s` shows the rule behind each.", s.Service)
 	result := serviceRoute.ok("%s goes to %s", port, cmp.Or(list(shares), s.Goes))
@@ -176,8 +176,8 @@ func (j judge) route(s explain.Service) []Result {
 	return append([]Result{result}, bounded(servicePods, pods)...)
 }
 
-// exporterPods goes by the exporter's health record: no cluster sees another's pods.
-func (j judge) exporterPods(port string, c explain.Candidate) []Result {
+// checkExporterPods goes by the exporter's health record: no cluster sees another's pods.
+func checkExporterPods(j judge, port string, c explain.Candidate) []Result {
 	name := j.Service.Name
 	switch reason := routing.Reason(c.Reason); {
 	case reason == routing.ReasonAccessDenied || reason == routing.ReasonForbidden || reason == routing.ReasonWithdrawn:

@@ -26,8 +26,8 @@ type ExportPair struct {
 	SamePort bool
 }
 
-// sharedPods has a result only for an export that is a way round the rules of another.
-func (j judge) sharedPods() []Result {
+// checkSharedPods has a result only for an export that is a way round the rules of another.
+func checkSharedPods(j judge) []Result {
 	if j.SharedPods.Err != nil {
 		return []Result{secondExport.unread(j.SharedPods.Err)}
 	}
@@ -35,7 +35,7 @@ func (j judge) sharedPods() []Result {
 	for _, pair := range j.SharedPods.Value.Pairs {
 		for _, both := range [][2]federation.ServiceName{{pair.A, pair.B}, {pair.B, pair.A}} {
 			loose, strict := both[0], both[1]
-			looser := j.looser(loose, strict)
+			looser := looser(j, loose, strict)
 			if len(looser) == 0 {
 				continue
 			}
@@ -49,14 +49,14 @@ func (j judge) sharedPods() []Result {
 }
 
 // looser describes the rules in which an export permits more than another. A service that is not served has none.
-func (j judge) looser(loose, strict federation.ServiceName) (out []string) {
+func looser(j judge, loose, strict federation.ServiceName) (out []string) {
 	l, looseServed := j.SharedPods.Value.Served[loose]
 	s, strictServed := j.SharedPods.Value.Served[strict]
 	if !looseServed || !strictServed {
 		return nil
 	}
 	switch {
-	case j.replicates(loose, strict):
+	case replicates(j, loose, strict):
 	case s.Fence.On && !l.Fence.On:
 		out = append(out, "no fence")
 	case s.Fence.On && s.Fence.Lease == 0 && l.Fence.Lease > 0 && l.Fence.Policy != s.Fence.Policy:
@@ -65,17 +65,17 @@ func (j judge) looser(loose, strict federation.ServiceName) (out []string) {
 	if looserResidency(l.Residencies, s.Residencies) {
 		out = append(out, "a looser residency")
 	}
-	if !j.replicates(loose, strict) && !j.replicates(strict, loose) && j.looserAccess(loose, strict) {
+	if !replicates(j, loose, strict) && !replicates(j, strict, loose) && looserAccess(j, loose, strict) {
 		out = append(out, "looser access rules")
 	}
 	return out
 }
 
 // replicates says whether second is meant as a way past the fence of database: it has none, and its AccessPolicies name who may take it.
-func (j judge) replicates(second, database federation.ServiceName) bool {
+func replicates(j judge, second, database federation.ServiceName) bool {
 	served := j.SharedPods.Value.Served
 	return served[database].Fence.On && !served[second].Fence.On &&
-		!slices.ContainsFunc(j.allowed(second), func(rule api.AccessRule) bool { return covers(rule, api.AccessRule{}) })
+		!slices.ContainsFunc(allowedCallers(j, second), func(rule api.AccessRule) bool { return covers(rule, api.AccessRule{}) })
 }
 
 // looserResidency says whether all of loose permit a place that one of strict forbids.
@@ -101,15 +101,15 @@ func looserResidency(loose, strict []table.BoundResidency) bool {
 }
 
 // looserAccess says whether loose has an allow rule that no single one of strict covers.
-func (j judge) looserAccess(loose, strict federation.ServiceName) bool {
-	covering := j.allowed(strict)
-	return slices.ContainsFunc(j.allowed(loose), func(rule api.AccessRule) bool {
+func looserAccess(j judge, loose, strict federation.ServiceName) bool {
+	covering := allowedCallers(j, strict)
+	return slices.ContainsFunc(allowedCallers(j, loose), func(rule api.AccessRule) bool {
 		return !slices.ContainsFunc(covering, func(wider api.AccessRule) bool { return covers(wider, rule) })
 	})
 }
 
-// allowed are the enforced rules of an export. The empty rule admits everybody.
-func (j judge) allowed(service federation.ServiceName) (rules []api.AccessRule) {
+// allowedCallers are the enforced rules of an export. The empty rule admits everybody.
+func allowedCallers(j judge, service federation.ServiceName) (rules []api.AccessRule) {
 	for i := range j.SharedPods.Value.AccessPolicies {
 		p := &j.SharedPods.Value.AccessPolicies[i]
 		spec := cmp.Or(p.Status.Accepted, &p.Spec)

@@ -11,7 +11,7 @@ const shareRoot = "Give the issuer of %s a CA under the federation's root, or li
 const readmit = "Make sure that %s is admitted (the check `admission` there), and still has the root CA that it joined with: docs/reference/tokens.md#what-a-member-believes."
 
 // trustErrors are the certificate errors that the operator meets in the policy store and the gateways on their links, by peer.
-func (j judge) trustErrors() map[string]string {
+func trustErrors(j judge) map[string]string {
 	out := map[string]string{}
 	maps.Copy(out, j.InUse.Value.Untrusted)
 	for _, g := range j.Status.Value.Gateways {
@@ -19,7 +19,7 @@ func (j judge) trustErrors() map[string]string {
 			maps.Copy(out, g.Untrusted)
 		}
 	}
-	for name, paths := range j.paths() {
+	for name, paths := range pathsByPeer(j) {
 		for _, p := range paths {
 			if p.Trust != "" {
 				out[name] = p.Trust
@@ -30,7 +30,7 @@ func (j judge) trustErrors() map[string]string {
 }
 
 // trustResult blames the side that is alone with its CA.
-func (j judge) trustResult(errs map[string]string, peers []string) []Result {
+func trustResult(j judge, errs map[string]string, peers []string) []Result {
 	if len(errs) == 0 {
 		return nil
 	}
@@ -54,9 +54,9 @@ func (j judge) trustResult(errs map[string]string, peers []string) []Result {
 
 // alone judges a cluster that knows no peer. One with the wrong CA looks the same as the first of a
 // federation, because it refuses every other registration.
-func (j judge) alone(untrusted map[string]string) []Result {
+func alone(j judge, untrusted map[string]string) []Result {
 	if len(untrusted) > 0 {
-		return j.trustResult(untrusted, nil)
+		return trustResult(j, untrusted, nil)
 	}
 	return []Result{link.ok("no other member is known, so there is no link yet")}
 }

@@ -8,8 +8,8 @@ import (
 	"github.com/causeway-mesh/causeway/cmd/internal/release"
 )
 
-// Backup reads what PlanRestore needs. It waits until the operator has saved its latest state.
-func (c *Cluster) Backup(ctx context.Context) (b *backup.Backup, err error) {
+// TakeBackup reads what PlanRestore needs. It waits until the operator has saved its latest state.
+func TakeBackup(ctx context.Context, c *Cluster) (b *backup.Backup, err error) {
 	installed, err := c.installed(ctx)
 	rendered := errors.Is(err, ErrUnmanaged)
 	if err != nil && !rendered {

@@ -114,7 +114,7 @@ func bare(t *testing.T) *cluster {
 		reporter.Wait()
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(t.Context()), hangAfter)
 		defer cancel()
-		c.must(c.as("dev").Leave(ctx, install.LeaveOptions{Force: true, Purge: true}))
+		c.must(install.Leave(ctx, c.as("dev"), install.LeaveOptions{Force: true, Purge: true}))
 	})
 	return c
 }

@@ -21,8 +21,8 @@ import (
 // markTimeout is how long the marking of new CRDs goes on after an interruption.
 const markTimeout = 10 * time.Second
 
-// definitions returns the cluster's CRDs of Causeway and of the MCS API.
-func (c *Cluster) definitions(ctx context.Context) ([]*metav1.PartialObjectMetadata, error) {
+// crdDefinitions returns the cluster's CRDs of Causeway and of the MCS API.
+func crdDefinitions(ctx context.Context, c *Cluster) ([]*metav1.PartialObjectMetadata, error) {
 	var all metav1.PartialObjectMetadataList
 	all.SetGroupVersionKind(apiextensionsv1.SchemeGroupVersion.WithKind("CustomResourceDefinitionList"))
 	if err := c.kube.List(ctx, &all); err != nil {
@@ -40,8 +40,8 @@ func (c *Cluster) definitions(ctx context.Context) ([]*metav1.PartialObjectMetad
 }
 
 // applyCRDs does the work of the chart's hook, and marks the CRDs that it has created.
-func (c *Cluster) applyCRDs(ctx context.Context, upgradeMCS bool) error {
-	before, err := c.definitions(ctx)
+func applyCRDs(ctx context.Context, c *Cluster, upgradeMCS bool) error {
+	before, err := crdDefinitions(ctx, c)
 	if err != nil {
 		return err
 	}
@@ -60,15 +60,15 @@ func (c *Cluster) applyCRDs(ctx context.Context, upgradeMCS bool) error {
 	defer cancel()
 	stop := context.AfterFunc(ctx, func() { time.AfterFunc(markTimeout, cancel) })
 	defer stop()
-	return errors.Join(err, c.markNew(marking, before))
+	return errors.Join(err, markNew(marking, c, before))
 }
 
-func (c *Cluster) markNew(ctx context.Context, before []*metav1.PartialObjectMetadata) error {
+func markNew(ctx context.Context, c *Cluster, before []*metav1.PartialObjectMetadata) error {
 	existed := map[string]bool{}
 	for _, crd := range before {
 		existed[crd.Name] = true
 	}
-	after, err := c.definitions(ctx)
+	after, err := crdDefinitions(ctx, c)
 	if err != nil {
 		return err
 	}
@@ -85,8 +85,8 @@ func (c *Cluster) markNew(ctx context.Context, before []*metav1.PartialObjectMet
 }
 
 // removeCRDs returns those that it has deleted. Even purge spares the MCS API's, unless init or join has created them.
-func (c *Cluster) removeCRDs(ctx context.Context, purge bool) (deleted []client.Object, err error) {
-	all, err := c.definitions(ctx)
+func removeCRDs(ctx context.Context, c *Cluster, purge bool) (deleted []client.Object, err error) {
+	all, err := crdDefinitions(ctx, c)
 	if err != nil {
 		return nil, err
 	}
@@ -98,7 +98,7 @@ func (c *Cluster) removeCRDs(ctx context.Context, purge bool) (deleted []client.
 		}
 		remove := purge
 		if !purge && createdByUs(crd) {
-			if remove, err = c.unused(ctx, crd); err != nil {
+			if remove, err = unusedCRD(ctx, c, crd); err != nil {
 				return nil, err
 			}
 		}
@@ -120,8 +120,8 @@ func (c *Cluster) removeCRDs(ctx context.Context, purge bool) (deleted []client.
 	return deleted, nil
 }
 
-// unused reports whether there is no object of a CRD's kind.
-func (c *Cluster) unused(ctx context.Context, crd client.Object) (bool, error) {
+// unusedCRD reports whether there is no object of a CRD's kind.
+func unusedCRD(ctx context.Context, c *Cluster, crd client.Object) (bool, error) {
 	kind, err := c.kube.RESTMapper().KindFor(schema.ParseGroupResource(crd.GetName()).WithVersion(""))
 	var objects metav1.PartialObjectMetadataList
 	if err == nil {

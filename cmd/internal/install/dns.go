@@ -34,7 +34,7 @@ func (m DNSMode) validate() error {
 }
 
 // forwardDNS returns the name of the Deployment in kube-system that it has restarted, if any.
-func (c *Cluster) forwardDNS(ctx context.Context, p *Plan) (restarted string, err error) {
+func forwardDNS(ctx context.Context, c *Cluster, p *Plan) (restarted string, err error) {
 	if p.dns == DNSSkip || !p.all.Bool("dns.enabled") {
 		return "", nil
 	}
@@ -52,7 +52,7 @@ func (c *Cluster) forwardDNS(ctx context.Context, p *Plan) (restarted string, er
 		return nil
 	})
 	if err == nil && p.dns == DNSRestart && plan.CoreDNS != "" {
-		restarted, err = c.restartDNS(ctx, plan.CoreDNS)
+		restarted, err = restartDNS(ctx, c, plan.CoreDNS)
 	}
 	if err != nil {
 		return "", fmt.Errorf("forwarding %s: %w", clusterdns.Zone, err)
@@ -68,7 +68,7 @@ func (c *Cluster) forwardDNS(ctx context.Context, p *Plan) (restarted string, er
 }
 
 // restartDNS does what `kubectl rollout restart` does, unless that could interrupt name lookups.
-func (c *Cluster) restartDNS(ctx context.Context, name string) (restarted string, err error) {
+func restartDNS(ctx context.Context, c *Cluster, name string) (restarted string, err error) {
 	var d appsv1.Deployment
 	if err := c.kube.Get(ctx, client.ObjectKey{Namespace: metav1.NamespaceSystem, Name: name}, &d); err != nil {
 		return "", err
@@ -85,7 +85,7 @@ func (c *Cluster) restartDNS(ctx context.Context, name string) (restarted string
 	return name, nil
 }
 
-func (c *Cluster) lookAtDNS(ctx context.Context, restarted string) ([]part, error) {
+func lookAtDNS(ctx context.Context, c *Cluster, restarted string) ([]part, error) {
 	if restarted == "" {
 		return nil, nil
 	}

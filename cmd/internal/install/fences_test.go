@@ -164,7 +164,7 @@ func (c *cluster) wantSoleVoterWarning() {
 	for members, warns := range map[string]bool{`{"cluster":"us-east"},{"cluster":"b","learner":true}`: true, `{"cluster":"us-east"},{"cluster":"b"},{"cluster":"c"}`: false} {
 		status.Data, c.said = map[string]string{"status.json": `{"members":[` + members + `]}`}, nil
 		c.must(c.kube.Update(c.Context(), status))
-		_, err := c.as("dev").PlanUpgrade(c.Context(), install.UpgradeOptions{})
+		_, err := install.PlanUpgrade(c.Context(), c.as("dev"), install.UpgradeOptions{})
 		c.must(err)
 		if said := strings.Join(c.said, "\n"); strings.Contains(said, "one voter, in us-east") != warns {
 			c.Errorf("with the members %s it says %q", members, said)
@@ -214,7 +214,7 @@ func (c *cluster) wantVoterKept() {
 			return c.kube.Status().Update(c.Context(), &f)
 		}))
 		return c.apply("dev", func(run *install.Cluster) (*install.Plan, error) {
-			return run.PlanUpgrade(c.Context(), install.UpgradeOptions{})
+			return install.PlanUpgrade(c.Context(), run, install.UpgradeOptions{})
 		})
 	}
 	c.wantError(reapply(api.ReasonStoreVoter), "runs a voting member", "store.join=true")

@@ -96,7 +96,7 @@ func TestInitOnOpenShiftAndThenFlux(t *testing.T) {
 	f := c.handToFlux()
 	upgrade := func(version string, settings ...string) error {
 		return c.apply(version, func(run *install.Cluster) (*install.Plan, error) {
-			return run.PlanUpgrade(t.Context(), install.UpgradeOptions{ChartOptions: set(settings...), Force: true})
+			return install.PlanUpgrade(t.Context(), run, install.UpgradeOptions{ChartOptions: set(settings...), Force: true})
 		})
 	}
 	before, direct := c.secrets(), release.New(server.Config, "v1.2.0")
@@ -104,7 +104,7 @@ func TestInitOnOpenShiftAndThenFlux(t *testing.T) {
 	c.wantError(refused, "nothing was changed", "HelmRelease default/mesh", "\n\nspec:\n  values:\n    operator:\n      replicas: 3\n\n")
 	c.wantError(upgrade("v1.3.0"), "HelmRelease default/mesh", "chart of version 1.3.0")
 	c.wantError(c.apply("v1.2.0", c.initWith(func(o *install.InitOptions) { o.Expose = "NodePort" })), "nothing was changed", "type: NodePort")
-	c.wantError(c.as("v1.2.0").Leave(t.Context(), install.LeaveOptions{Force: true}), "nothing was changed", "HelmRelease default/mesh", "Remove it from Git")
+	c.wantError(install.Leave(t.Context(), c.as("v1.2.0"), install.LeaveOptions{Force: true}), "nothing was changed", "HelmRelease default/mesh", "Remove it from Git")
 	c.wantError(direct.Change(t.Context(), release.Values{"logLevel": "debug"}), "logLevel: debug")
 	c.wantError(direct.Uninstall(t.Context()), "Remove it from Git")
 	if err := upgrade("v1.2.0", "tracing.env.OTEL_EXPORTER_OTLP_HEADERS=key=secret"); err == nil || strings.Contains(err.Error(), "=secret") {

@@ -27,7 +27,7 @@ type InitOptions struct {
 
 // PlanInit plans the installation of a federation's first cluster, which is its author and by
 // default runs its policy store.
-func (c *Cluster) PlanInit(ctx context.Context, o InitOptions) (*Plan, error) {
+func PlanInit(ctx context.Context, c *Cluster, o InitOptions) (*Plan, error) {
 	given, err := o.values()
 	if err != nil {
 		return nil, err
@@ -42,14 +42,14 @@ func (c *Cluster) PlanInit(ctx context.Context, o InitOptions) (*Plan, error) {
 	var values release.Values
 	var faults []error
 	if previous == nil {
-		values, faults = c.founderValues(ctx, given, o.Context)
+		values, faults = founderValues(ctx, c, given, o.Context)
 		faults = append(faults, c.checkSecretNames(ctx, values)...)
-		faults = append(faults, c.checkNoRestore(ctx))
+		faults = append(faults, checkNoRestore(ctx, c))
 	} else if values, err = c.continued(previous, given); err != nil {
 		return nil, refusal(err)
 	}
 	if previous != nil {
-		faults = append(faults, c.checkLocation(ctx, previous.Values, values))
+		faults = append(faults, checkLocation(ctx, c, previous.Values, values))
 	}
 	if values.Text("join.tokenSecretName") != "" {
 		faults = append(faults, errors.New("this cluster joins a federation by a token: run `causewayctl join`, or `causewayctl leave` first"))
@@ -63,7 +63,7 @@ func (c *Cluster) PlanInit(ctx context.Context, o InitOptions) (*Plan, error) {
 	return c.plan(ctx, previous, values, o.DNS)
 }
 
-func (c *Cluster) founderValues(ctx context.Context, given release.Values, kubeContext string) (release.Values, []error) {
+func founderValues(ctx context.Context, c *Cluster, given release.Values, kubeContext string) (release.Values, []error) {
 	name, cluster := given.Text("federation.name"), cmp.Or(given.Text("cluster.name"), kubeContext)
 	faults := []error{checkName("federation", name), checkName("cluster", cluster)}
 	nodes, err := c.topology(ctx)

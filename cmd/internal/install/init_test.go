@@ -33,7 +33,7 @@ func (c *cluster) initWith(amend func(*install.InitOptions)) func(*install.Clust
 		amend(&o)
 	}
 	o.ImageRepository = cmp.Or(o.ImageRepository, "causeway")
-	return func(run *install.Cluster) (*install.Plan, error) { return run.PlanInit(c.Context(), o) }
+	return func(run *install.Cluster) (*install.Plan, error) { return install.PlanInit(c.Context(), run, o) }
 }
 
 func (c *cluster) deployment(namespace, name string) *appsv1.Deployment {
@@ -94,7 +94,7 @@ func TestADryRunPrintsTheObjectsAndChangesNothing(t *testing.T) {
 	if strings.Contains(text, "helm.sh/hook") {
 		t.Error("it has a hook, which would remove the cluster from its federation if it were applied")
 	}
-	_, err = c.as("v1.2.3").PlanInit(t.Context(), install.InitOptions{Federation: "prod", Context: "us-east", DNS: install.DNSSkip})
+	_, err = install.PlanInit(t.Context(), c.as("v1.2.3"), install.InitOptions{Federation: "prod", Context: "us-east", DNS: install.DNSSkip})
 	c.wantError(err, "image.repository is missing", "--image-repository")
 	c.wantNothingLeft()
 }
@@ -131,14 +131,14 @@ func TestInitContinuesAfterATimeoutAndAKillAndLeaveUndoesIt(t *testing.T) {
 		t.Errorf("want the rule, and no restart of a CoreDNS that had no ready replica then:\n%s", c.corefile())
 	}
 
-	c.wantError(c.as("dev").Leave(t.Context(), install.LeaveOptions{}), "nothing was changed", "on which eu-west depend")
+	c.wantError(install.Leave(t.Context(), c.as("dev"), install.LeaveOptions{}), "nothing was changed", "on which eu-west depend")
 	c.federation()
 	c.must(c.kube.Create(t.Context(), &mcs.ServiceExport{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "web", Finalizers: []string{api.Finalizer}}}))
-	c.must(c.as("dev").Leave(t.Context(), install.LeaveOptions{Force: true}))
+	c.must(install.Leave(t.Context(), c.as("dev"), install.LeaveOptions{Force: true}))
 	if left := c.left(); !slices.Equal(left, []string{"serviceexports.multicluster.x-k8s.io"}) || c.corefile() != corefile {
 		t.Errorf("want only the CRD of the user's export left, got %v and:\n%s", left, c.corefile())
 	}
-	c.must(c.as("dev").Leave(t.Context(), install.LeaveOptions{Purge: true}))
+	c.must(install.Leave(t.Context(), c.as("dev"), install.LeaveOptions{Purge: true}))
 	c.wantNothingLeft()
 }
 
@@ -154,7 +154,7 @@ func TestPurgeSparesTheMCSKindsOfAnotherController(t *testing.T) {
 	}
 	annotate(`{"federation.causeway.dev/created-by":null}`)
 	defer annotate(`{"federation.causeway.dev/created-by":"causewayctl"}`) // for the test's cleanup
-	c.must(c.as("dev").Leave(t.Context(), install.LeaveOptions{Purge: true}))
+	c.must(install.Leave(t.Context(), c.as("dev"), install.LeaveOptions{Purge: true}))
 	if left := c.left(); !slices.Equal(left, []string{crd.Name}) {
 		t.Errorf("want only %s left, got %v", crd.Name, left)
 	}
@@ -168,15 +168,15 @@ func TestLeaveAfterAnUninstallSparesAStoreThatOthersUse(t *testing.T) {
 		Data:       map[string]string{"eu-west.client.crt": "a certificate"},
 	})
 	c.must(c.kube.DeleteAllOf(t.Context(), &api.MeshFederation{}))
-	c.wantError(c.as("dev").Leave(t.Context(), install.LeaveOptions{}), "eu-west", "--force")
-	c.must(c.as("dev").Leave(t.Context(), install.LeaveOptions{Force: true}))
+	c.wantError(install.Leave(t.Context(), c.as("dev"), install.LeaveOptions{}), "eu-west", "--force")
+	c.must(install.Leave(t.Context(), c.as("dev"), install.LeaveOptions{Force: true}))
 	c.wantNothingLeft()
 }
 
 func TestUpgradeKeepsTheValuesAndMovesTheImages(t *testing.T) {
 	c := usable(t)
 	upgrade := func(version string, o install.UpgradeOptions) error {
-		return c.apply(version, func(run *install.Cluster) (*install.Plan, error) { return run.PlanUpgrade(t.Context(), o) })
+		return c.apply(version, func(run *install.Cluster) (*install.Plan, error) { return install.PlanUpgrade(t.Context(), run, o) })
 	}
 	want := func(image string, replicas int32) {
 		t.Helper()
@@ -248,7 +248,7 @@ func TestOwnIssuerAndEtcdAreUsedAndOutliveTheInstallation(t *testing.T) {
 	if f := c.federation(); f.IssuerRef.Name != "causeway" || len(f.PolicyStore.Endpoints) != 1 || controllertest.Exists(t, c.kube, store) || c.corefile() != corefile {
 		t.Errorf("want the user's issuer and etcd, no built-in store and no DNS rule: %+v", f)
 	}
-	c.must(c.as("dev").Leave(t.Context(), install.LeaveOptions{}))
+	c.must(install.Leave(t.Context(), c.as("dev"), install.LeaveOptions{}))
 	if left := c.left(); !slices.Equal(left, []string{ns.Name}) || !controllertest.Exists(t, c.kube, access) {
 		t.Errorf("want the user's namespace with their Secret, got %v", left)
 	}

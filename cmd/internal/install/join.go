@@ -28,7 +28,7 @@ const tokenSecretPrefix = "causeway-join-" //nolint:gosec // a name
 
 // PlanJoin plans the installation of a cluster that a token invites. If the cluster has been
 // admitted already, the token only has to name it.
-func (c *Cluster) PlanJoin(ctx context.Context, token jointoken.Token, o Options) (*Plan, error) {
+func PlanJoin(ctx context.Context, c *Cluster, token jointoken.Token, o Options) (*Plan, error) {
 	given, err := o.values()
 	if err != nil {
 		return nil, err
@@ -56,7 +56,7 @@ func (c *Cluster) PlanJoin(ctx context.Context, token jointoken.Token, o Options
 	values := firstValues(given, nodes).With(given)
 	if previous == nil {
 		faults = append(faults, c.checkSecretNames(ctx, values)...)
-	} else if values, err = c.continuedJoin(previous, given); err != nil {
+	} else if values, err = continuedJoin(c, previous, given); err != nil {
 		return nil, refusal(err)
 	}
 	// An earlier run may have redeemed this token in time: then the inviter decides.
@@ -72,7 +72,7 @@ func (c *Cluster) PlanJoin(ctx context.Context, token jointoken.Token, o Options
 	if err != nil || admitted {
 		return p, err
 	}
-	if p.keep, err = c.reasonToKeep(ctx, previous, f); err != nil {
+	if p.keep, err = reasonToKeep(ctx, c, previous, f); err != nil {
 		return nil, err
 	}
 	p.token, err = tokenSecret(values.Text("join.tokenSecretName"), token)
@@ -80,7 +80,7 @@ func (c *Cluster) PlanJoin(ctx context.Context, token jointoken.Token, o Options
 }
 
 // reasonToKeep names what a removal would destroy that no unfinished join has made; "" if nothing.
-func (c *Cluster) reasonToKeep(ctx context.Context, previous *release.Release, f *api.MeshFederation) (string, error) {
+func reasonToKeep(ctx context.Context, c *Cluster, previous *release.Release, f *api.MeshFederation) (string, error) {
 	if f != nil && mayBeRegistered(f) {
 		return "this cluster has been a member before", nil
 	}
@@ -102,7 +102,7 @@ func (c *Cluster) reasonToKeep(ctx context.Context, previous *release.Release, f
 	return "", nil
 }
 
-func (c *Cluster) continuedJoin(previous *release.Release, given release.Values) (release.Values, error) {
+func continuedJoin(c *Cluster, previous *release.Release, given release.Values) (release.Values, error) {
 	if previous.Values.Text("join.tokenSecretName") == "" {
 		return nil, fmt.Errorf("this cluster is already %s of federation %s: check --context, or run `causewayctl leave` first",
 			previous.Values.Text("cluster.name"), previous.Values.Text("federation.name"))
@@ -169,7 +169,7 @@ func tokenSecret(name string, token jointoken.Token) (*corev1apply.SecretApplyCo
 
 // awaitAdmission waits until the operator has redeemed the token. If the inviter refuses, or is
 // still unreachable when the time is up, it removes the installation, unless keep gives a reason.
-func (c *Cluster) awaitAdmission(ctx context.Context, keep string) error {
+func awaitAdmission(ctx context.Context, c *Cluster, keep string) error {
 	var joined metav1.Condition
 	err := c.await(ctx, func(ctx context.Context) ([]part, error) {
 		parts, f, err := c.look(ctx)
@@ -199,7 +199,7 @@ func (c *Cluster) awaitAdmission(ctx context.Context, keep string) error {
 	c.say("not admitted; removing what was installed")
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), rollbackTimeout)
 	defer cancel()
-	if failed := c.remove(ctx, LeaveOptions{}, false); failed != nil {
+	if failed := removeInstallation(ctx, c, LeaveOptions{}, false); failed != nil {
 		return fmt.Errorf("%w\nRun `causewayctl leave` to remove the rest of the installation: %w", err, failed)
 	}
 	return err

@@ -39,7 +39,7 @@ func (c *cluster) joinWith(token jointoken.Token, amend func(*install.Options)) 
 		amend(&o)
 	}
 	o.ImageRepository = "causeway"
-	return func(run *install.Cluster) (*install.Plan, error) { return run.PlanJoin(c.Context(), token, o) }
+	return func(run *install.Cluster) (*install.Plan, error) { return install.PlanJoin(c.Context(), run, token, o) }
 }
 
 func TestJoinRefusesATokenThatDoesNotFitAndChangesNothing(t *testing.T) {

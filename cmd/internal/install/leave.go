@@ -33,7 +33,7 @@ type LeaveOptions struct {
 
 // Leave withdraws the cluster from its federation, and removes Causeway with its keys and data.
 // In a cluster without Causeway it removes what an interrupted run has left.
-func (c *Cluster) Leave(ctx context.Context, o LeaveOptions) error {
+func Leave(ctx context.Context, c *Cluster, o LeaveOptions) error {
 	installed, err := c.installed(ctx)
 	if err != nil {
 		return err
@@ -57,7 +57,7 @@ func (c *Cluster) Leave(ctx context.Context, o LeaveOptions) error {
 				"run `causewayctl init` to serve it again, or give --force to delete it", enrolled))
 		}
 	}
-	return c.remove(ctx, o, f != nil && mayBeRegistered(f))
+	return removeInstallation(ctx, c, o, f != nil && mayBeRegistered(f))
 }
 
 // mayBeRegistered is false for a cluster that has not come as far as the policy store.
@@ -65,8 +65,8 @@ func mayBeRegistered(f *api.MeshFederation) bool {
 	return f.Status.MemberCount > 0 || meta.IsStatusConditionTrue(f.Status.Conditions, api.ConditionRegistered)
 }
 
-// remove takes Causeway out of the cluster. The operator gets time to withdraw only if registered is set.
-func (c *Cluster) remove(ctx context.Context, o LeaveOptions, registered bool) error {
+// removeInstallation takes Causeway out of the cluster. The operator gets time to withdraw only if registered is set.
+func removeInstallation(ctx context.Context, c *Cluster, o LeaveOptions, registered bool) error {
 	cfg := cleanup.Config{Namespace: namespace, Force: o.Force, Withdraw: time.Second}
 	if registered {
 		cfg = cleanup.Config{Namespace: namespace, Force: o.Force, Say: c.say}
@@ -79,10 +79,10 @@ func (c *Cluster) remove(ctx context.Context, o LeaveOptions, registered bool) e
 	if err := c.release.Uninstall(ctx); err != nil {
 		return err
 	}
-	if err := c.removeKept(ctx); err != nil {
+	if err := removeKept(ctx, c); err != nil {
 		return err
 	}
-	deleted, err := c.removeCRDs(ctx, o.Purge)
+	deleted, err := removeCRDs(ctx, c, o.Purge)
 	if err != nil {
 		return err
 	}
@@ -93,17 +93,17 @@ func (c *Cluster) remove(ctx context.Context, o LeaveOptions, registered bool) e
 		c.say("deleting the namespace %s", namespace)
 		err, deleted = client.IgnoreNotFound(c.kube.Delete(ctx, &ns)), append(deleted, &ns)
 	case found:
-		err = c.emptyNamespace(ctx)
+		err = emptyNamespace(ctx, c)
 	}
 	if err != nil {
 		return fmt.Errorf("cleaning up the namespace %s: %w", namespace, err)
 	}
-	return c.awaitGone(ctx, deleted)
+	return awaitGone(ctx, c, deleted)
 }
 
 // removeKept deletes the cluster-wide objects that outlast a prune or an uninstall. Helm refuses to install over those
 // that another tool has applied. An account that may not delete them has not installed them.
-func (c *Cluster) removeKept(ctx context.Context) error {
+func removeKept(ctx context.Context, c *Cluster) error {
 	guards := []string{"causeway-uninstall", "causeway-uninstall-workloads", "causeway-deletions"}
 	for _, kept := range []struct {
 		kind  client.Object
@@ -124,7 +124,7 @@ func (c *Cluster) removeKept(ctx context.Context) error {
 }
 
 // emptyNamespace deletes what the release's processes have stored in a namespace of the user's.
-func (c *Cluster) emptyNamespace(ctx context.Context) error {
+func emptyNamespace(ctx context.Context, c *Cluster) error {
 	err := c.await(ctx, func(ctx context.Context) (parts []part, _ error) { // an operator that still runs would write again
 		var pods corev1.PodList
 		err := c.kube.List(ctx, &pods, ofCauseway()...)
@@ -160,7 +160,7 @@ func (c *Cluster) emptyNamespace(ctx context.Context) error {
 	return client.IgnoreNotFound(c.kube.Delete(ctx, lease))
 }
 
-func (c *Cluster) awaitGone(ctx context.Context, objects []client.Object) error {
+func awaitGone(ctx context.Context, c *Cluster, objects []client.Object) error {
 	return c.await(ctx, func(ctx context.Context) (parts []part, _ error) {
 		for _, o := range objects {
 			found, err := c.exists(ctx, client.ObjectKeyFromObject(o), o)

@@ -1,32 +1,15 @@
 package install
 
 import (
-	"context"
 	"fmt"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/util/sets"
 )
 
 // topology is what the labels of a cluster's nodes say. Nodes without a label do not count.
 type topology struct {
 	regions, zones []string // sorted
-}
-
-func (c *Cluster) topology(ctx context.Context) (topology, error) {
-	var nodes metav1.PartialObjectMetadataList
-	nodes.SetGroupVersionKind(corev1.SchemeGroupVersion.WithKind("NodeList"))
-	if err := c.kube.List(ctx, &nodes); err != nil {
-		return topology{}, fmt.Errorf("reading the nodes' labels: %w", err)
-	}
-	regions, zones := sets.New[string](), sets.New[string]()
-	for _, node := range nodes.Items {
-		regions.Insert(node.Labels[corev1.LabelTopologyRegion])
-		zones.Insert(node.Labels[corev1.LabelTopologyZone])
-	}
-	return topology{regions: sets.List(regions.Delete("")), zones: sets.List(zones.Delete(""))}, nil
 }
 
 // region returns the one region of the nodes. example is what an error suggests instead.

@@ -68,7 +68,7 @@ func TestTheWaitFollowsTheValues(t *testing.T) {
 		"logLevel=debug": 4*time.Minute + 2*665*time.Second, "gateway.replicas=4": 4*time.Minute + 4*665*time.Second,
 		"gateway.replicas=1": 4*time.Minute + 2*665*time.Second, "gateway.peerWaitSeconds=0": 4*time.Minute + 2*65*time.Second,
 	} {
-		plan, err := c.as("dev").PlanUpgrade(t.Context(), install.UpgradeOptions{ChartOptions: set(setting)})
+		plan, err := install.PlanUpgrade(t.Context(), c.as("dev"), install.UpgradeOptions{ChartOptions: set(setting)})
 		c.must(err)
 		if plan.Takes != want {
 			t.Errorf("%s: an upgrade may take %s, want %s", setting, plan.Takes, want)

@@ -39,7 +39,7 @@ func TestLeaveResumesADeletionThatTheAPIServerHasDropped(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), hangAfter)
 	defer cancel()
 	run, left := c.as("dev"), make(chan error, 1)
-	go func() { left <- run.Leave(ctx, install.LeaveOptions{Purge: true}) }()
+	go func() { left <- install.Leave(ctx, run, install.LeaveOptions{Purge: true}) }()
 	c.await("the API server to delete the CRD's objects", func() bool {
 		return controllertest.Exists(t, kube, held) && held.DeletionTimestamp != nil
 	})

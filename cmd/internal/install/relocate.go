@@ -13,7 +13,7 @@ import (
 
 // checkLocation refuses a change of the cluster's location that the other members would not follow. They go by
 // its admission or the charter, which also say where it may be moved to.
-func (c *Cluster) checkLocation(ctx context.Context, before, after release.Values) error {
+func checkLocation(ctx context.Context, c *Cluster, before, after release.Values) error {
 	location := func(v release.Values) federation.Location {
 		return federation.Location{Region: federation.Region(v.Text("cluster.region")), Jurisdiction: federation.Jurisdiction(v.Text("cluster.jurisdiction"))}
 	}

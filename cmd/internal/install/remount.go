@@ -15,11 +15,11 @@ const lateSecret = 16 * time.Second
 
 // remount replaces pods that have not started, and whose Secret has since been issued. It only saves
 // time, so errors are ignored.
-func (c *Cluster) remount(ctx context.Context) {
+func remount(ctx context.Context, c *Cluster) {
 	var pods corev1.PodList
 	_ = c.kube.List(ctx, &pods, append(ofCauseway(), client.MatchingFields{"status.phase": string(corev1.PodPending)})...)
 	for i := range pods.Items {
-		if pod := &pods.Items[i]; pod.DeletionTimestamp == nil && unmounted(pod) && c.secretsCameLate(ctx, pod) {
+		if pod := &pods.Items[i]; pod.DeletionTimestamp == nil && unmounted(pod) && secretsCameLate(ctx, c, pod) {
 			_ = c.kube.Delete(ctx, pod, client.Preconditions{ResourceVersion: &pod.ResourceVersion})
 		}
 	}
@@ -32,7 +32,7 @@ func unmounted(pod *corev1.Pod) bool {
 }
 
 // secretsCameLate reports whether all Secrets of a pod exist now, and one of them was late.
-func (c *Cluster) secretsCameLate(ctx context.Context, pod *corev1.Pod) (late bool) {
+func secretsCameLate(ctx context.Context, c *Cluster, pod *corev1.Pod) (late bool) {
 	for _, volume := range pod.Spec.Volumes {
 		if volume.Secret == nil {
 			continue

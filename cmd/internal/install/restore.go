@@ -22,7 +22,7 @@ import (
 )
 
 // PlanRestore plans the installation of a founder from its backup. The options change the values that it had.
-func (c *Cluster) PlanRestore(ctx context.Context, b *backup.Backup, o InitOptions) (*Plan, error) {
+func PlanRestore(ctx context.Context, c *Cluster, b *backup.Backup, o InitOptions) (*Plan, error) {
 	given, err := o.values()
 	if err != nil {
 		return nil, err
@@ -52,8 +52,8 @@ func (c *Cluster) PlanRestore(ctx context.Context, b *backup.Backup, o InitOptio
 			return nil, refusal(err)
 		}
 	default:
-		values, faults = c.restoredValues(ctx, b, given)
-		faults = append(faults, c.checkEmpty(ctx, b, begun), b.CheckOriginalGone(ctx), b.CheckStoreGone(ctx))
+		values, faults = restoredValues(ctx, c, b, given)
+		faults = append(faults, checkEmpty(ctx, c, b, begun), b.CheckOriginalGone(ctx), b.CheckStoreGone(ctx))
 		faults = append(faults, c.checkSecretNames(ctx, values)...)
 	}
 	if err := refusal(append(faults, c.check(ctx, values, o.DNS)...)...); err != nil {
@@ -92,7 +92,7 @@ func checkRestorable(b *backup.Backup, given release.Values) (faults []error) {
 }
 
 // restoredValues are those of the backup, without what belonged to the lost cluster or its version.
-func (c *Cluster) restoredValues(ctx context.Context, b *backup.Backup, given release.Values) (release.Values, []error) {
+func restoredValues(ctx context.Context, c *Cluster, b *backup.Backup, given release.Values) (release.Values, []error) {
 	nodes, err := c.topology(ctx)
 	faults := []error{err}
 	if upgrade.Older(c.version, b.Version) {
@@ -120,7 +120,7 @@ func (c *Cluster) restoredValues(ctx context.Context, b *backup.Backup, given re
 
 // checkEmpty refuses what an earlier installation has left, which the restore would mix with the backup.
 // An interrupted restore of the same backup may have left its own objects.
-func (c *Cluster) checkEmpty(ctx context.Context, b *backup.Backup, begun builtinstore.Restore) error {
+func checkEmpty(ctx context.Context, c *Cluster, b *backup.Backup, begun builtinstore.Restore) error {
 	const remedy = "check --context, or delete that with `causewayctl leave --force`"
 	if begun.Accepted || !begun.Backup.IsZero() && !begun.Backup.Equal(b.Taken) {
 		return fmt.Errorf("this cluster has what is left of an earlier restore, from the backup of %s: %s", begun.Backup.Format(time.RFC3339), remedy)
@@ -145,7 +145,7 @@ func (c *Cluster) checkEmpty(ctx context.Context, b *backup.Backup, begun builti
 }
 
 // checkNoRestore refuses a plain init over an interrupted restore, which has left it the founder's keys.
-func (c *Cluster) checkNoRestore(ctx context.Context) error {
+func checkNoRestore(ctx context.Context, c *Cluster) error {
 	begun, err := builtinstore.ReadRestore(ctx, c.kube, namespace)
 	if err == nil && !begun.Backup.IsZero() && !begun.Accepted {
 		err = errors.New("this cluster has the keys of a restored founder: run `causewayctl init --restore` again, or `causewayctl leave --force` first")
@@ -154,7 +154,7 @@ func (c *Cluster) checkNoRestore(ctx context.Context) error {
 }
 
 // putBackup writes a plan's backup into the cluster, unless the chart is there already: it comes last.
-func (c *Cluster) putBackup(ctx context.Context, p *Plan) (err error) {
+func putBackup(ctx context.Context, c *Cluster, p *Plan) (err error) {
 	if p.backup == nil || p.From != "" {
 		return nil
 	}
@@ -175,7 +175,7 @@ func (c *Cluster) putBackup(ctx context.Context, p *Plan) (err error) {
 
 // withRestore makes the MeshFederation's part say what the operator waits for before it accepts the empty
 // store. Its condition would advise to accept that by hand.
-func (c *Cluster) withRestore(ctx context.Context, p *Plan, federation part) part {
+func withRestore(ctx context.Context, c *Cluster, p *Plan, federation part) part {
 	if p.backup == nil || federation.waiting == "" {
 		return federation
 	}

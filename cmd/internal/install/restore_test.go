@@ -76,7 +76,7 @@ func TestARestoreThatCannotWorkIsRefused(t *testing.T) {
 	} {
 		b, o := c.lostFounder(), restoreOptions()
 		change(b, &o)
-		if _, err := c.as("dev").PlanRestore(t.Context(), b, o); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := install.PlanRestore(t.Context(), c.as("dev"), b, o); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}
 	}
@@ -98,7 +98,7 @@ func TestARestoreKeepsGenerationsAndCanBeRepeated(t *testing.T) {
 	defer cancel()
 	for range 2 {
 		ctl := c.as("dev")
-		plan, err := ctl.PlanRestore(ctx, b, restoreOptions())
+		plan, err := install.PlanRestore(ctx, ctl, b, restoreOptions())
 		c.must(err)
 		c.must(ctl.Apply(ctx, plan))
 	}
@@ -116,7 +116,7 @@ func TestARestoreKeepsGenerationsAndCanBeRepeated(t *testing.T) {
 	if controllertest.Exists(t, c.kube, &api.Drain{ObjectMeta: metav1.ObjectMeta{Name: "over"}}) {
 		t.Error("a drain whose time is over was restored")
 	}
-	if _, err := c.as("dev").PlanRestore(ctx, c.lostFounder(), restoreOptions()); err == nil || !strings.Contains(err.Error(), "needs a cluster without Causeway") {
+	if _, err := install.PlanRestore(ctx, c.as("dev"), c.lostFounder(), restoreOptions()); err == nil || !strings.Contains(err.Error(), "needs a cluster without Causeway") {
 		t.Errorf("another backup: got %v, want a refusal", err)
 	}
 }

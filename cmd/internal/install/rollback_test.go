@@ -15,7 +15,7 @@ import (
 func TestHelmRollbackUndoesAnUpgradeThatWasRepeatedAndHasRecordedTheReference(t *testing.T) {
 	c := usable(t)
 	upgrade := func(run *install.Cluster) (*install.Plan, error) {
-		return run.PlanUpgrade(t.Context(), install.UpgradeOptions{})
+		return install.PlanUpgrade(t.Context(), run, install.UpgradeOptions{})
 	}
 	wantVersion := func(version string) {
 		t.Helper()

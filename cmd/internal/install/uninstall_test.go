@@ -78,7 +78,7 @@ func TestTheCAsOutliveHelmUninstallAndGoWithLeave(t *testing.T) {
 	t.Log("A release whose hook has refused can still be upgraded.")
 	c.wantError(c.helmUninstall(true), "causeway-cleanup not ready")
 	c.must(c.apply("dev", func(run *install.Cluster) (*install.Plan, error) {
-		return run.PlanUpgrade(t.Context(), install.UpgradeOptions{})
+		return install.PlanUpgrade(t.Context(), run, install.UpgradeOptions{})
 	}))
 
 	c.must(c.helmUninstall(false))
@@ -86,7 +86,7 @@ func TestTheCAsOutliveHelmUninstallAndGoWithLeave(t *testing.T) {
 	if diff := cmp.Diff(before, c.authorities()); diff != "" {
 		t.Errorf("the new installation has not adopted the CAs:\n%s", diff)
 	}
-	c.must(c.as("dev").Leave(t.Context(), install.LeaveOptions{}))
+	c.must(install.Leave(t.Context(), c.as("dev"), install.LeaveOptions{}))
 	if left := c.authorities(); len(left) > 0 {
 		t.Errorf("these are left in the user's namespace: %v", left)
 	}
@@ -109,7 +109,7 @@ func TestLeaveDeletesWhatAPruneHasKept(t *testing.T) {
 	if len(c.left()) == 0 {
 		t.Fatal("the chart keeps nothing from a prune")
 	}
-	c.must(c.as("dev").Leave(t.Context(), install.LeaveOptions{}))
+	c.must(install.Leave(t.Context(), c.as("dev"), install.LeaveOptions{}))
 	c.wantNothingLeft()
 	c.must(c.apply("dev", initialize))
 }

@@ -26,7 +26,7 @@ type UpgradeOptions struct {
 
 // PlanUpgrade plans an upgrade to the embedded chart. It keeps the values that were set, except
 // the image.tag and image.digests of another version, which would keep the old images running.
-func (c *Cluster) PlanUpgrade(ctx context.Context, o UpgradeOptions) (*Plan, error) {
+func PlanUpgrade(ctx context.Context, c *Cluster, o UpgradeOptions) (*Plan, error) {
 	given, err := o.values()
 	if err != nil {
 		return nil, err
@@ -41,7 +41,7 @@ func (c *Cluster) PlanUpgrade(ctx context.Context, o UpgradeOptions) (*Plan, err
 		return nil, errRemoving
 	}
 	previous.Values = previous.Pinned()
-	from, changes, err := c.checkUpgrade(ctx, previous, given, o.Force)
+	from, changes, err := checkUpgrade(ctx, c, previous, given, o.Force)
 	if err != nil {
 		return nil, err
 	}
@@ -50,7 +50,7 @@ func (c *Cluster) PlanUpgrade(ctx context.Context, o UpgradeOptions) (*Plan, err
 	}
 	if !o.Force {
 		after := previous.Values.With(given)
-		if err := refusal(checkStaysConnected(previous.Values, after), c.checkLocation(ctx, previous.Values, after)); err != nil {
+		if err := refusal(checkStaysConnected(previous.Values, after), checkLocation(ctx, c, previous.Values, after)); err != nil {
 			return nil, err
 		}
 	}
@@ -73,7 +73,7 @@ func (c *Cluster) PlanUpgrade(ctx context.Context, o UpgradeOptions) (*Plan, err
 }
 
 // UpgradeChanges lists what an upgrade would change. It also works for an installation that is no Helm release.
-func (c *Cluster) UpgradeChanges(ctx context.Context, o UpgradeOptions) (upgrade.Changes, error) {
+func UpgradeChanges(ctx context.Context, c *Cluster, o UpgradeOptions) (upgrade.Changes, error) {
 	given, err := o.values()
 	if err != nil {
 		return nil, err
@@ -82,12 +82,12 @@ func (c *Cluster) UpgradeChanges(ctx context.Context, o UpgradeOptions) (upgrade
 	if err != nil && !errors.Is(err, ErrUnmanaged) {
 		return nil, err
 	}
-	_, changes, err := c.checkUpgrade(ctx, previous, given, o.Force)
+	_, changes, err := checkUpgrade(ctx, c, previous, given, o.Force)
 	return changes, err
 }
 
 // checkUpgrade runs the check that the chart's hook runs too. previous is nil unless a Helm release is installed.
-func (c *Cluster) checkUpgrade(ctx context.Context, previous *release.Release, given release.Values, force bool) (upgrade.Installed, upgrade.Changes, error) {
+func checkUpgrade(ctx context.Context, c *Cluster, previous *release.Release, given release.Values, force bool) (upgrade.Installed, upgrade.Changes, error) {
 	from, err := upgrade.ReadInstalled(ctx, c.kube, namespace)
 	if err != nil {
 		return from, nil, err
@@ -95,7 +95,7 @@ func (c *Cluster) checkUpgrade(ctx context.Context, previous *release.Release, g
 	if err := upgrade.CheckStep(from, c.version); err != nil && !force {
 		return from, nil, refusal(fmt.Errorf("%w, or give --force", err))
 	}
-	values, err := c.valuesAfter(ctx, previous, given)
+	values, err := valuesAfter(ctx, c, previous, given)
 	if err != nil {
 		return from, nil, err
 	}
@@ -104,7 +104,7 @@ func (c *Cluster) checkUpgrade(ctx context.Context, previous *release.Release, g
 }
 
 // valuesAfter returns the values that will hold after an upgrade. Without a Helm release, the gateways' arguments stand for them.
-func (c *Cluster) valuesAfter(ctx context.Context, previous *release.Release, given release.Values) (upgrade.Values, error) {
+func valuesAfter(ctx context.Context, c *Cluster, previous *release.Release, given release.Values) (upgrade.Values, error) {
 	var out upgrade.Values
 	if previous == nil {
 		out.Admin.LoopbackOnly = true // as in the kustomize bases

@@ -11,7 +11,7 @@ import (
 func TestAnUpgradeThatStopsHasChangedNothing(t *testing.T) {
 	c := usable(t)
 	upgrade := func(to string, o install.UpgradeOptions) error {
-		return c.apply(to, func(run *install.Cluster) (*install.Plan, error) { return run.PlanUpgrade(t.Context(), o) })
+		return c.apply(to, func(run *install.Cluster) (*install.Plan, error) { return install.PlanUpgrade(t.Context(), run, o) })
 	}
 	stops := func(o install.UpgradeOptions, says ...string) {
 		t.Helper()
