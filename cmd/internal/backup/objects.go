@@ -1,8 +1,6 @@
 package backup
 
 import (
-	"slices"
-
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -69,10 +67,4 @@ func portable(o *unstructured.Unstructured) *unstructured.Unstructured {
 	out.SetAnnotations(o.GetAnnotations())
 	out.SetGeneration(o.GetGeneration())
 	return out
-}
-
-// complete reports whether a backup has all that a restore relies on.
-func (b *Backup) complete() bool {
-	return b.Format > 0 && !b.Taken.IsZero() && b.Federation != "" && b.Values.Text("cluster.instanceID") != "" && len(b.SavedCopy) > 0 &&
-		len(b.State) > 0 && !slices.Contains(b.State, nil) && !slices.Contains(b.Objects, nil)
 }

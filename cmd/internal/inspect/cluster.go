@@ -3,13 +3,18 @@ package inspect
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
+	"regexp"
+	"slices"
+	"strings"
 	"sync"
 	"time"
 
 	certmanager "github.com/cert-manager/cert-manager/pkg/apis/certmanager/v1"
+	authorizationv1 "k8s.io/api/authorization/v1"
 	autoscalingv2 "k8s.io/api/autoscaling/v2"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -23,11 +28,14 @@ import (
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/metadata"
 	"k8s.io/client-go/rest"
+	"k8s.io/client-go/tools/cache"
 	mcs "sigs.k8s.io/mcs-api/pkg/apis/v1beta1"
+	"sigs.k8s.io/yaml"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/cmd/internal/check"
 	"github.com/causeway-mesh/causeway/cmd/internal/platform"
+	"github.com/causeway-mesh/causeway/config"
 	"github.com/causeway-mesh/causeway/controllers/clusterdns"
 	"github.com/causeway-mesh/causeway/controllers/preflight"
 	"github.com/causeway-mesh/causeway/federation"
@@ -257,6 +265,72 @@ func list[T any](ctx context.Context, from dynamic.ResourceInterface) ([]T, erro
 	for i, object := range objects.Items {
 		if err := runtime.DefaultUnstructuredConverter.FromUnstructured(object.Object, &out[i]); err != nil {
 			return nil, fmt.Errorf("reading %s %s: %w", object.GetKind(), object.GetName(), err)
+		}
+	}
+	return out, nil
+}
+
+// denied lists the kinds of an installation that the user may not create.
+func (c *Cluster) denied(ctx context.Context) ([]string, error) {
+	namespace := c.deps.Namespace
+	var out []string
+	for _, kind := range []authorizationv1.ResourceAttributes{
+		{Group: "apiextensions.k8s.io", Resource: "customresourcedefinitions"},
+		{Group: "rbac.authorization.k8s.io", Resource: "clusterroles"},
+		{Group: "rbac.authorization.k8s.io", Resource: "clusterrolebindings"},
+		{Group: "admissionregistration.k8s.io", Resource: "validatingadmissionpolicies"},
+		{Group: "apps", Resource: "deployments", Namespace: namespace},
+		{Group: "apps", Resource: "statefulsets", Namespace: namespace},
+		{Resource: "services", Namespace: namespace},
+		{Resource: "secrets", Namespace: namespace},
+	} {
+		kind.Verb = "create"
+		review := &authorizationv1.SelfSubjectAccessReview{Spec: authorizationv1.SelfSubjectAccessReviewSpec{ResourceAttributes: &kind}}
+		answer, err := c.kube.AuthorizationV1().SelfSubjectAccessReviews().Create(ctx, review, metav1.CreateOptions{})
+		if err != nil {
+			return nil, fmt.Errorf("asking for your permissions: %w", err)
+		}
+		if !answer.Status.Allowed {
+			out = append(out, kind.Resource)
+		}
+	}
+	return out, nil
+}
+
+func readKnownKeys() (k knownKeys, err error) {
+	text, err := config.Chart.ReadFile("chart/files/annotations.yaml")
+	if err := errors.Join(err, yaml.UnmarshalStrict(text, &k)); err != nil {
+		return k, fmt.Errorf("reading the chart's list of annotations: %w", err)
+	}
+	var names []string
+	for _, r := range k.Resources {
+		names = slices.Concat(names, r.Annotations, r.Labels)
+	}
+	k.similar, err = regexp.Compile("(?i)" + strings.ReplaceAll(strings.Join(k.Patterns, "|"), "NAMES", strings.Join(names, "|")))
+	return k, err
+}
+
+// nearMisses leaves out a resource that the user may not list, so that the check demands no permission of its own.
+func (c *Cluster) nearMisses(ctx context.Context) (out []check.NearMiss, err error) {
+	keys, err := readKnownKeys()
+	if err != nil {
+		return nil, err
+	}
+	for _, r := range keys.Resources {
+		objects, err := c.metadata.Resource(r.GroupVersionResource).List(ctx, metav1.ListOptions{})
+		if apierrors.IsNotFound(err) || apierrors.IsForbidden(err) {
+			continue
+		} else if err != nil {
+			return out, fmt.Errorf("listing %s: %w", r.Resource, err)
+		}
+		for _, o := range objects.Items {
+			add := func(field string, values map[string]string, known []string) {
+				for _, key := range keys.missed(values, known) {
+					out = append(out, check.NearMiss{Resource: r.Resource, Object: cache.MetaObjectToName(&o).String(), Field: field, Key: key, Known: known})
+				}
+			}
+			add("annotation", o.Annotations, r.Annotations)
+			add("label", o.Labels, r.Labels)
 		}
 	}
 	return out, nil

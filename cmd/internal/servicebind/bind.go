@@ -15,12 +15,17 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	discoveryv1 "k8s.io/api/discovery/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/apimachinery/pkg/util/validation"
+	"k8s.io/apimachinery/pkg/util/wait"
+	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	mcs "sigs.k8s.io/mcs-api/pkg/apis/v1beta1"
 
@@ -217,6 +222,74 @@ func (b binder) patch(ctx context.Context, change func()) error {
 	change()
 	if err := b.kube.Patch(ctx, b.service, client.MergeFromWithOptions(before, client.MergeFromWithOptimisticLock{})); err != nil {
 		return fmt.Errorf("changing Service %s. Run the command again to go on: %w", b.key, err)
+	}
+	return nil
+}
+
+// letOperatorDrop is dropOurs for a user who may not delete slices.
+func (b binder) letOperatorDrop(ctx context.Context) error {
+	if err := b.markBypass(ctx, "true"); err != nil { // an earlier run may have left BypassEnding
+		return err
+	}
+	return poll(ctx, "it keeps its own pods until an operator runs: see `causewayctl check`", func(ctx context.Context) (bool, error) {
+		e, err := b.endpoints(ctx, b.key)
+		return e.imported == "", err
+	})
+}
+
+func (b binder) markBypass(ctx context.Context, state string) error {
+	return b.patchBypassed(ctx, func() { b.service.Annotations[boundservice.AnnotationBypass] = state })
+}
+
+const pollEvery = 200 * time.Millisecond
+
+func (b binder) endpoints(ctx context.Context, service client.ObjectKey) (endpoints, error) {
+	var list discoveryv1.EndpointSliceList
+	err := b.kube.List(ctx, &list, client.InNamespace(service.Namespace), client.MatchingLabels{discoveryv1.LabelServiceName: service.Name})
+	return summarize(list.Items), err
+}
+
+func summarize(list []discoveryv1.EndpointSlice) endpoints {
+	out := endpoints{all: list, pods: sets.New[string]()}
+	for _, slice := range list {
+		ready := sets.New[string]()
+		for _, e := range slice.Endpoints {
+			if ptr.Deref(e.Conditions.Ready, true) {
+				ready.Insert(e.Addresses...)
+			}
+		}
+		switch {
+		case boundservice.Ours(&slice):
+			out.imported, out.gatewaysReady = slice.Labels[api.AnnotationImport], out.gatewaysReady || len(ready) > 0 && slice.Labels[boundservice.LabelLocalPods] == ""
+		case boundservice.FromKubernetes(&slice):
+			out.kubernetes, out.pods = append(out.kubernetes, slice), out.pods.Union(ready)
+		}
+	}
+	return out
+}
+
+func (b binder) await(ctx context.Context, otherwise string, service client.ObjectKey, done func(endpoints) bool) error {
+	return poll(ctx, fmt.Sprintf("the Service %s is changed, but %s", b.key, otherwise), func(ctx context.Context) (bool, error) {
+		e, err := b.endpoints(ctx, service)
+		return done(e), err
+	})
+}
+
+// awaitPods waits until a Service has a ready pod, unless the one that it takes over from has none either.
+func (b binder) awaitPods(ctx context.Context, from, to client.ObjectKey) error {
+	return poll(ctx, fmt.Sprintf("the Service %s has no ready pod, though %s has", to, from), func(ctx context.Context) (bool, error) {
+		old, err := b.endpoints(ctx, from)
+		if err != nil {
+			return false, err
+		}
+		next, err := b.endpoints(ctx, to)
+		return len(next.pods) > 0 || len(old.pods) == 0, err
+	})
+}
+
+func poll(ctx context.Context, otherwise string, done wait.ConditionWithContextFunc) error {
+	if err := wait.PollUntilContextCancel(ctx, pollEvery, true, done); err != nil {
+		return fmt.Errorf("%s. Run the command again to go on: %w", otherwise, err)
 	}
 	return nil
 }

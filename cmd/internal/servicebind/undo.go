@@ -113,21 +113,6 @@ func (s *survey) beginUndo(ctx context.Context, kube client.Client, t *task) err
 	return b.markBypass(ctx, boundservice.BypassEnding)
 }
 
-// letOperatorDrop is dropOurs for a user who may not delete slices.
-func (b binder) letOperatorDrop(ctx context.Context) error {
-	if err := b.markBypass(ctx, "true"); err != nil { // an earlier run may have left BypassEnding
-		return err
-	}
-	return poll(ctx, "it keeps its own pods until an operator runs: see `causewayctl check`", func(ctx context.Context) (bool, error) {
-		e, err := b.endpoints(ctx, b.key)
-		return e.imported == "", err
-	})
-}
-
-func (b binder) markBypass(ctx context.Context, state string) error {
-	return b.patchBypassed(ctx, func() { b.service.Annotations[boundservice.AnnotationBypass] = state })
-}
-
 func (s *survey) offersGateways(key client.ObjectKey) bool {
 	if s.services[key] == nil {
 		return false
