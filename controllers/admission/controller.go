@@ -130,3 +130,12 @@ func (c *Controller) look(ctx context.Context) (s snapshot, ready bool, err erro
 	s.builtIn = config.Role != "" || status.ServerName != ""
 	return s, err == nil, err
 }
+
+// Live reports whether a token was issued here and has not expired, or is a secret that was ever declared.
+func (c *Controller) Live(ctx context.Context, id string) bool {
+	if c.deps.Engine.View().Charter.Roster.Knows(id) {
+		return true
+	}
+	_, declared := c.declaration(ctx, id, "")
+	return declared || c.live.has(ctx, id, c.now)
+}

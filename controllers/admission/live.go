@@ -21,15 +21,6 @@ type liveTokens struct {
 	expires map[string]time.Time // by ID
 }
 
-// Live reports whether a token was issued here and has not expired, or is a secret that was ever declared.
-func (c *Controller) Live(ctx context.Context, id string) bool {
-	if c.deps.Engine.View().Charter.Roster.Knows(id) {
-		return true
-	}
-	_, declared := c.declaration(ctx, id, "")
-	return declared || c.live.has(ctx, id, c.now)
-}
-
 func (l *liveTokens) has(ctx context.Context, id string, now func() time.Time) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -8,7 +8,6 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/pki"
-	"github.com/causeway-mesh/causeway/federation/policystore/admin"
 )
 
 // The errors of Enrol that trying again does not mend.
@@ -77,26 +76,6 @@ func (s *Store) Enrol(ctx context.Context, cluster federation.ClusterName, reque
 	return out, nil
 }
 
-func (r *round) checkName(cluster federation.ClusterName) error {
-	if cluster == r.self {
-		return fmt.Errorf("cluster name %q is this cluster's: choose another", cluster)
-	}
-	return admin.ValidateName(cluster)
-}
-
-// enrolment is the part of an Enrolment that all clusters share.
-func (r *round) enrolment() (Enrolment, error) {
-	r.learn()
-	out := Enrolment{CA: r.pair.ca, ServerName: r.status.ServerName}
-	for _, m := range r.status.Voters() {
-		out.Endpoints = append(out.Endpoints, m.Gateways...)
-	}
-	if out.Endpoints = sorted(out.Endpoints); len(out.Endpoints) == 0 {
-		return Enrolment{}, fmt.Errorf("the gateways of %s, through which the policy store is reached, have no address yet", r.self)
-	}
-	return out, nil
-}
-
 // Remove undoes Enrol: it removes the cluster's member of the store if it runs one, its user, and its keys.
 // What is gone already is no error, and neither is the absence of a built-in store.
 func (s *Store) Remove(ctx context.Context, cluster federation.ClusterName) error {
@@ -116,37 +95,6 @@ func (s *Store) Remove(ctx context.Context, cluster federation.ClusterName) erro
 		}
 		return r.unenrol(ctx, e, cluster)
 	})
-}
-
-// removeMember takes a cluster's member out of the store, if it runs one. etcd refuses if that would cost the quorum.
-func (r *round) removeMember(ctx context.Context, cluster federation.ClusterName) error {
-	p, runs := r.named().Named(string(cluster))
-	if !runs {
-		return nil
-	}
-	if err := r.admin.RemovePeer(ctx, p.ID); err != nil {
-		return fmt.Errorf("removing the store's member in %s: %w", cluster, err)
-	}
-	r.members.Peers = slices.DeleteFunc(r.members.Peers, func(other admin.Peer) bool { return other.ID == p.ID })
-	r.learn()
-	return r.ensureConfigMap(ctx, ConfigMapStatus, r.owner, r.status.data())
-}
-
-// unenrol deletes a cluster's user and values, and revokes its keys unless it still runs a member.
-func (r *round) unenrol(ctx context.Context, e *enrolments, cluster federation.ClusterName) error {
-	if _, runs := r.members.Named(string(cluster)); !runs {
-		for _, c := range []admin.Credentials{e.published.Credentials[cluster], {Certificate: e.Data[string(cluster)+clientSuffix]}} {
-			for key, until := range c.Keys() {
-				e.revoke(key, until)
-			}
-		}
-	}
-	e.drop(cluster)
-	if err := r.saveEnrolments(ctx, e); err != nil {
-		return err
-	}
-	r.applied.forget(cluster)
-	return r.admin.RemoveCluster(ctx, r.federation, cluster)
 }
 
 func (a applied) forget(cluster federation.ClusterName) {

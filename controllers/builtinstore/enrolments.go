@@ -4,7 +4,9 @@ import (
 	"bytes"
 	"context"
 	"crypto"
+	"crypto/tls"
 	"crypto/x509"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -15,6 +17,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/identity"
 	"github.com/causeway-mesh/causeway/federation/pki"
 	"github.com/causeway-mesh/causeway/federation/policystore/admin"
 	"github.com/causeway-mesh/causeway/federation/rotation"
@@ -189,4 +192,113 @@ func (e *enrolments) delegate(cluster federation.ClusterName, key crypto.PublicK
 		e.Data[entry] = string(cert) + string(e.chain)
 	}
 	return err
+}
+
+func (r *round) checkName(cluster federation.ClusterName) error {
+	if cluster == r.self {
+		return fmt.Errorf("cluster name %q is this cluster's: choose another", cluster)
+	}
+	return admin.ValidateName(cluster)
+}
+
+// enrolment is the part of an Enrolment that all clusters share.
+func (r *round) enrolment() (Enrolment, error) {
+	r.learn()
+	out := Enrolment{CA: r.pair.ca, ServerName: r.status.ServerName}
+	for _, m := range r.status.Voters() {
+		out.Endpoints = append(out.Endpoints, m.Gateways...)
+	}
+	if out.Endpoints = sorted(out.Endpoints); len(out.Endpoints) == 0 {
+		return Enrolment{}, fmt.Errorf("the gateways of %s, through which the policy store is reached, have no address yet", r.self)
+	}
+	return out, nil
+}
+
+// removeMember takes a cluster's member out of the store, if it runs one. etcd refuses if that would cost the quorum.
+func (r *round) removeMember(ctx context.Context, cluster federation.ClusterName) error {
+	p, runs := r.named().Named(string(cluster))
+	if !runs {
+		return nil
+	}
+	if err := r.admin.RemovePeer(ctx, p.ID); err != nil {
+		return fmt.Errorf("removing the store's member in %s: %w", cluster, err)
+	}
+	r.members.Peers = slices.DeleteFunc(r.members.Peers, func(other admin.Peer) bool { return other.ID == p.ID })
+	r.learn()
+	return r.ensureConfigMap(ctx, ConfigMapStatus, r.owner, r.status.data())
+}
+
+// unenrol deletes a cluster's user and values, and revokes its keys unless it still runs a member.
+func (r *round) unenrol(ctx context.Context, e *enrolments, cluster federation.ClusterName) error {
+	if _, runs := r.members.Named(string(cluster)); !runs {
+		for _, c := range []admin.Credentials{e.published.Credentials[cluster], {Certificate: e.Data[string(cluster)+clientSuffix]}} {
+			for key, until := range c.Keys() {
+				e.revoke(key, until)
+			}
+		}
+	}
+	e.drop(cluster)
+	if err := r.saveEnrolments(ctx, e); err != nil {
+		return err
+	}
+	r.applied.forget(cluster)
+	return r.admin.RemoveCluster(ctx, r.federation, cluster)
+}
+
+// rekey enrols a cluster for the key that its registration asks for. Only that cluster can have
+// written and signed the request. One that cannot be used is ignored, and the old key stays.
+func (r *round) rekey(e *enrolments, cluster federation.ClusterName) error {
+	s, _ := rotation.ParseStatement(r.registered[cluster].Trust)
+	// A store that was restored may have a request from before the last rotation.
+	if key, err := pki.RequestedKey([]byte(s.StoreRequest)); err == nil && !e.isRevokedKey(key) {
+		return e.enrol(cluster, key)
+	}
+	return nil
+}
+
+// revokeOldKeys ends the keys that clusters have replaced: oldKeyGrace after the rotation, or when the next begins.
+func (r *round) revokeOldKeys(e *enrolments) {
+	for cluster, registered := range r.registered {
+		entry := string(cluster) + previousSuffix
+		old, err := pki.ParseCertificate([]byte(e.Data[entry]))
+		have := rotation.Certificates([]byte(e.Data[string(cluster)+clientSuffix]))
+		if err != nil || len(have) == 0 {
+			continue
+		}
+		s, _ := rotation.ParseStatement(registered.Trust)
+		due := e.now.Sub(have[0].NotBefore) > oldKeyGrace
+		if key, err := pki.RequestedKey([]byte(s.StoreRequest)); err == nil {
+			due = e.certifies(string(cluster)+clientSuffix, key) == nil && e.certifies(entry, key) == nil
+		}
+		if due {
+			e.revoke(identity.KeyOf(old), old.NotAfter)
+			delete(e.Data, entry)
+		}
+	}
+}
+
+// adopt returns the CAs and the key that go with what the founder has published.
+func (r *round) adopt(ctx context.Context, issued admin.Credentials) (keyPair, error) {
+	p := keyPair{ca: r.pair.ca, cert: []byte(issued.Certificate), key: r.pair.key}
+	if _, err := tls.X509KeyPair(p.cert, p.key); err != nil {
+		if next, err := r.keyPair(ctx, SecretNextKey); err == nil {
+			p.key = next.key
+		}
+	}
+	if issued.CA == "" || bytes.Equal([]byte(issued.CA), p.ca) {
+		return p, nil
+	}
+	p.ca = []byte(issued.CA)
+	// A store that was restored from a backup may publish CAs that its members have left behind.
+	have, offered := rotation.Certificates(r.pair.cert), rotation.Certificates(p.cert)
+	cas := rotation.Certificates(p.ca)
+	common := slices.IndexFunc(cas, func(c *x509.Certificate) bool {
+		return Status{CA: fingerprint(rotation.Encode(c))}.Describes(r.pair.ca)
+	})
+	if common < 0 || len(have) == 0 || len(offered) == 0 || offered[0].NotBefore.Before(have[0].NotBefore) {
+		return p, errors.New("the CAs that the founder has published do not follow from those in use")
+	}
+	// The status must describe the Secret both before and after it is written.
+	r.status.CA = fingerprint(rotation.Encode(cas[common]))
+	return p, r.ensureConfigMap(ctx, ConfigMapStatus, r.owner, r.status.data())
 }

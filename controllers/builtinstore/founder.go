@@ -1,13 +1,25 @@
 package builtinstore
 
 import (
+	"bytes"
 	"cmp"
 	"context"
+	"crypto/x509"
 	"errors"
+	"fmt"
 	"slices"
 	"time"
 
+	certmanager "github.com/cert-manager/cert-manager/pkg/apis/certmanager/v1"
+	cmmeta "github.com/cert-manager/cert-manager/pkg/apis/meta/v1"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/pki"
 	"github.com/causeway-mesh/causeway/federation/policystore/admin"
 	"github.com/causeway-mesh/causeway/federation/rotation"
 )
@@ -160,4 +172,140 @@ func (r *round) named() admin.Membership {
 		all.Peers[i].Name = cmp.Or(p.Name, owner)
 	}
 	return all
+}
+
+// administers reports whether this cluster has a CA for the store.
+func (r *round) administers() bool {
+	return !r.view.SelfRemoved() && (r.cfg.Role == Founder || r.status.Admin)
+}
+
+// namedAuthor reports whether a list of authors names a cluster. Only those get a CA: without a list, every member would.
+func (r *round) namedAuthor(e *enrolments, cluster federation.ClusterName) bool {
+	// Until the charter is read, the settings lack the authors that it has added.
+	return slices.Contains(r.authors(), cluster) || r.view.Charter.Sequence == 0 && e != nil && e.Data[string(cluster)+caSuffix] != ""
+}
+
+// authors is empty where every member is one.
+func (r *round) authors() (out []federation.ClusterName) {
+	if r.view.Self != "" || r.owner.Spec.Authority == nil {
+		return r.view.Authors
+	}
+	for _, c := range r.owner.Spec.Authority.Authors { // the engine has no settings yet
+		out = append(out, federation.ClusterName(c))
+	}
+	return out
+}
+
+// keepCA makes this cluster's CA and its certificate for the user root follow what was issued to it. Both are
+// for the key in own, which its enrolment has certified.
+func (r *round) keepCA(ctx context.Context, own keyPair, issued admin.Credentials) error {
+	if issued.Authority == "" {
+		if !r.status.Admin {
+			return nil
+		}
+		r.status.Admin = false
+		for _, name := range []string{SecretRoot, SecretCA} {
+			if err := r.client.Delete(ctx, &corev1.Secret{ObjectMeta: r.meta(name, nil)}); client.IgnoreNotFound(err) != nil {
+				return fmt.Errorf("deleting Secret %s/%s: %w", r.namespace, name, err)
+			}
+		}
+		return nil
+	}
+	chain := []byte(issued.Authority)
+	if have, err := r.keyPair(ctx, SecretRoot); err == nil && r.status.Admin && bytes.Equal(have.ca, own.ca) && bytes.HasSuffix(have.cert, chain) {
+		if cert, err := pki.ParseCertificate(have.cert); err == nil && r.now().Sub(cert.NotBefore) < renewAfter {
+			return nil
+		}
+	}
+	ca, err := pki.Load(chain, own.key)
+	if err != nil {
+		return fmt.Errorf("the CA that was issued to this cluster: %w", err)
+	}
+	ca.Validity = validity
+	root, err := ca.Certify(rotation.Certificates(chain)[0].PublicKey, pki.Subject{CommonName: admin.RootUser}, x509.ExtKeyUsageClientAuth)
+	if err != nil {
+		return err
+	}
+	err = errors.Join(r.ensureKeyPair(ctx, SecretCA, r.owner, keyPair{own.ca, chain, own.key}), r.ensureKeyPair(ctx, SecretRoot, r.owner, keyPair{own.ca, append(root, chain...), own.key}))
+	r.status.Admin = err == nil
+	return err
+}
+
+// onDuty reports whether this author, which is not the founder, renews certificates and adds members now. One
+// does at a time: the founder while it reaches the store, else the first by name that does and has a CA.
+func (r *round) onDuty(d admin.Directory) bool {
+	present := false
+	for _, m := range r.view.Members {
+		c := d.Credentials[m.Name]
+		switch {
+		case m.Name == r.self:
+			present = m.Present
+		case m.Present && c.Authority != "" && (c.Certificate == "" || m.Name < r.self && slices.Contains(r.authors(), m.Name)):
+			return false
+		}
+	}
+	return present && r.view.Store.Connected
+}
+
+// +kubebuilder:rbac:groups=cert-manager.io,namespace=causeway-system,resources=issuers,verbs=create
+
+// provision creates what the chart gives a founder only where its values say that it is one.
+func (r *round) provision(ctx context.Context) error {
+	if !r.cfg.Declared {
+		return nil
+	}
+	// Without variables the member starts as the first one.
+	for _, o := range append(r.founderCertificates(), &corev1.ConfigMap{ObjectMeta: r.meta(ConfigMapMember, nil)}) {
+		err := r.get(ctx, o.GetName(), o)
+		if apierrors.IsNotFound(err) {
+			err = r.client.Create(ctx, o)
+		}
+		if err != nil {
+			return fmt.Errorf("creating %s/%s: %w", r.namespace, o.GetName(), err)
+		}
+	}
+	return nil
+}
+
+// founderCertificates equal those of the chart's store/certificates.yaml.
+func (r *round) founderCertificates() []client.Object {
+	const selfSigned, day = Name + "-selfsigned", 24 * time.Hour
+	leaf := func(name, user string) *certmanager.Certificate {
+		return &certmanager.Certificate{ObjectMeta: r.adoptable(name), Spec: certmanager.CertificateSpec{
+			CommonName: user, SecretName: name, SecretTemplate: &certmanager.CertificateSecretTemplate{Labels: map[string]string{Label: "true"}},
+			Duration: &metav1.Duration{Duration: 90 * day}, RenewBefore: &metav1.Duration{Duration: 30 * day},
+			PrivateKey: &certmanager.CertificatePrivateKey{Algorithm: certmanager.ECDSAKeyAlgorithm, Size: 256, RotationPolicy: certmanager.RotationPolicyAlways},
+			Usages:     []certmanager.KeyUsage{certmanager.UsageDigitalSignature, certmanager.UsageClientAuth},
+			IssuerRef:  cmmeta.IssuerReference{Name: SecretCA, Kind: certmanager.IssuerKind, Group: certmanager.SchemeGroupVersion.Group},
+		}}
+	}
+	issuer := func(name string, config certmanager.IssuerConfig) *certmanager.Issuer {
+		return &certmanager.Issuer{ObjectMeta: r.adoptable(name), Spec: certmanager.IssuerSpec{IssuerConfig: config}}
+	}
+	ca := leaf(SecretCA, "Causeway policy store CA")
+	ca.OwnerReferences = nil // it outlives an uninstall
+	ca.Spec.IsCA, ca.Spec.IssuerRef.Name, ca.Spec.PrivateKey.RotationPolicy = true, selfSigned, certmanager.RotationPolicyNever
+	ca.Spec.Duration.Duration, ca.Spec.RenewBefore.Duration = 20*365*day, 365*day
+	ca.Spec.Usages = []certmanager.KeyUsage{certmanager.UsageCertSign, certmanager.UsageCRLSign}
+	server := leaf(SecretServer, admin.ServerUser)
+	server.Spec.Usages = slices.Insert(server.Spec.Usages, 1, certmanager.UsageServerAuth)
+	server.Spec.DNSNames = []string{federation.StoreServerName(r.federation), federation.StorePeerServerName(r.federation), Name + "." + r.namespace + ".svc"}
+	return []client.Object{
+		issuer(selfSigned, certmanager.IssuerConfig{SelfSigned: &certmanager.SelfSignedIssuer{}}), ca,
+		issuer(SecretCA, certmanager.IssuerConfig{CA: &certmanager.CAIssuer{SecretName: SecretCA}}),
+		server, leaf(SecretRoot, admin.RootUser), leaf(SecretClient, string(r.self)),
+	}
+}
+
+// adoptable is the metadata of an object that Helm may take back, if the values without declared members return.
+func (r *round) adoptable(name string) metav1.ObjectMeta {
+	m := r.meta(name, r.owner)
+	m.Labels["app.kubernetes.io/part-of"] = "causeway"
+	for _, key := range []string{"meta.helm.sh/release-name", "meta.helm.sh/release-namespace"} {
+		if value := r.owner.Annotations[key]; value != "" {
+			metav1.SetMetaDataAnnotation(&m, key, value)
+			m.Labels[api.LabelManagedBy] = "Helm"
+		}
+	}
+	return m
 }

@@ -1,10 +1,8 @@
 package builtinstore
 
 import (
-	"context"
 	"crypto"
 	"crypto/x509"
-	"strings"
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
@@ -62,26 +60,4 @@ func (e *enrolments) drop(cluster federation.ClusterName) {
 	for _, suffix := range suffixes() {
 		delete(e.Data, string(cluster)+suffix)
 	}
-}
-
-// publishRevoked gives the store the revoked keys that it has lost, and forgets those whose certificates have ended.
-func (r *round) publishRevoked(ctx context.Context, e *enrolments) error {
-	for entry, text := range e.Data {
-		id, is := strings.CutPrefix(entry, revokedPrefix)
-		until, err := time.Parse(time.RFC3339, text)
-		if !is || err != nil {
-			continue
-		}
-		_, published := e.published.Revoked[identity.KeyID(id)]
-		if e.now.After(until) {
-			delete(e.Data, entry)
-			until = time.Time{}
-		} else if published {
-			continue
-		}
-		if err := r.admin.SetRevoked(ctx, r.federation, identity.KeyID(id), until); err != nil {
-			return err
-		}
-	}
-	return r.saveEnrolments(ctx, e)
 }

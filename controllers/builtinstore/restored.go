@@ -3,15 +3,10 @@ package builtinstore
 import (
 	"context"
 	"fmt"
-	"slices"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/log"
-
-	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 const (
@@ -55,48 +50,4 @@ func (o objects) restoreMarker(ctx context.Context) (*corev1.ConfigMap, error) {
 		return m, fmt.Errorf("reading ConfigMap %s/%s: %w", o.namespace, ConfigMapRestore, err)
 	}
 	return m, nil
-}
-
-// acceptRestored accepts the store of a restored founder, and says what that waits for; nil is nothing.
-// Every enrolled cluster must have its user by now.
-//
-// The acceptance starts the minute in which members write their keys back. After it the founder stops
-// gossiping with those that have not, and they could not learn its addresses any more.
-func (r *round) acceptRestored(ctx context.Context) error {
-	m, err := r.restoreMarker(ctx)
-	if err != nil || m.Data[keyBackup] == "" || m.Data[keyAccepted] != "" {
-		return err
-	}
-	note := func(key string) error {
-		m.Data[key] = r.now().UTC().Format(time.RFC3339)
-		return r.client.Update(ctx, m)
-	}
-	view := r.engine.View()
-	if len(view.Members) == 0 || !slices.ContainsFunc(view.Gateways, func(g reconcile.GatewayView) bool { return g.Connected && g.Advertise != "" }) {
-		return fmt.Errorf("the restored store is accepted once a gateway of %s runs and has an address", r.self)
-	}
-	since, err := time.Parse(time.RFC3339, m.Data[keyAddressed])
-	if err != nil {
-		if since, err = r.now(), note(keyAddressed); err != nil {
-			return err
-		}
-	}
-	absent := absentMembers(view)
-	if deadline := since.Add(returnTimeout); len(absent) > 0 && r.now().Before(deadline) {
-		return fmt.Errorf("the restored store is accepted once %v have connected to the gateways of %s, or at %s", absent, r.self, deadline.UTC().Format(time.RFC3339))
-	}
-	if _, err := r.admin.Accept(ctx, r.federation); err != nil {
-		return err
-	}
-	log.FromContext(ctx).Info("accepted the policy store of this restored cluster", "backup", m.Data[keyBackup], "absent", absent)
-	return note(keyAccepted)
-}
-
-func absentMembers(view *reconcile.View) (absent []federation.ClusterName) {
-	for _, m := range view.Members {
-		if !m.Self && !m.DialsUs {
-			absent = append(absent, m.Name)
-		}
-	}
-	return absent
 }

@@ -1,42 +1,12 @@
 package builtinstore
 
 import (
-	"context"
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/causeway-mesh/causeway/federation/explain"
 )
-
-// makeRoomEvery keeps a store that stays full from being defragmented without a pause.
-const makeRoomEvery = time.Minute
-
-// MakeRoom clears a cluster that is to be removed out of a full store, and reclaims the space. In a cluster
-// without a CA for the store it does nothing.
-func (s *Store) MakeRoom(ctx context.Context, plan explain.Removal) error {
-	return s.asAdmin(ctx, func(r *round) error {
-		if s.now().Sub(s.madeRoom) < makeRoomEvery {
-			return nil
-		}
-		s.madeRoom = s.now()
-		if err := r.connect(ctx, SecretRoot); err != nil {
-			return err
-		}
-		if err := r.admin.Evict(ctx, r.federation, plan); err != nil {
-			return err
-		}
-		_, err := r.admin.Reclaim(ctx)
-		return err
-	})
-}
-
-// RemovalObstacle is Status.RemovalObstacle for this cluster's status.
-func (s *Store) RemovalObstacle(ctx context.Context, plan explain.Removal) (string, error) {
-	status, err := ReadStatus(ctx, s.reader, s.namespace)
-	return status.RemovalObstacle(plan), err
-}
 
 // RemovalObstacle says why the store would have no quorum without a cluster's member; "" if it would have one.
 func (s Status) RemovalObstacle(plan explain.Removal) string {

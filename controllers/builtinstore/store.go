@@ -1,22 +1,32 @@
 package builtinstore
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"net"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	policyv1 "k8s.io/api/policy/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/intstr"
+	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/log"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/internal/inforce"
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/explain"
 	"github.com/causeway-mesh/causeway/federation/hostdial"
+	"github.com/causeway-mesh/causeway/federation/identity"
 	"github.com/causeway-mesh/causeway/federation/policystore"
 	"github.com/causeway-mesh/causeway/federation/policystore/admin"
 	"github.com/causeway-mesh/causeway/federation/reconcile"
@@ -213,4 +223,176 @@ func (r *round) writeMember(ctx context.Context, initialCluster string) error {
 	}
 	// It has no owner, because it belongs to the member's data.
 	return r.ensureConfigMap(ctx, ConfigMapMember, nil, map[string]string{"JOIN": "true", "INITIAL_CLUSTER": initialCluster, "ADVERTISE_PEER": strings.Join(own, ",")})
+}
+
+// makeRoomEvery keeps a store that stays full from being defragmented without a pause.
+const makeRoomEvery = time.Minute
+
+// MakeRoom clears a cluster that is to be removed out of a full store, and reclaims the space. In a cluster
+// without a CA for the store it does nothing.
+func (s *Store) MakeRoom(ctx context.Context, plan explain.Removal) error {
+	return s.asAdmin(ctx, func(r *round) error {
+		if s.now().Sub(s.madeRoom) < makeRoomEvery {
+			return nil
+		}
+		s.madeRoom = s.now()
+		if err := r.connect(ctx, SecretRoot); err != nil {
+			return err
+		}
+		if err := r.admin.Evict(ctx, r.federation, plan); err != nil {
+			return err
+		}
+		_, err := r.admin.Reclaim(ctx)
+		return err
+	})
+}
+
+// RemovalObstacle is Status.RemovalObstacle for this cluster's status.
+func (s *Store) RemovalObstacle(ctx context.Context, plan explain.Removal) (string, error) {
+	status, err := ReadStatus(ctx, s.reader, s.namespace)
+	return status.RemovalObstacle(plan), err
+}
+
+// Expel takes the removed clusters' users, keys and members out of the store now, and not in the next round.
+// In a cluster without a CA for the store it does nothing.
+func (s *Store) Expel(ctx context.Context) error {
+	return s.asAdmin(ctx, func(r *round) error {
+		if err := r.openAsRoot(ctx); err != nil {
+			return err
+		}
+		e, err := r.enrolments(ctx)
+		if err != nil {
+			return err
+		}
+		return r.expelRemoved(ctx, e)
+	})
+}
+
+// Manifest returns what an author's declarations depend on in the built-in store. It has no members.
+func (s *Store) Manifest(ctx context.Context) (m reconcile.Manifest, err error) {
+	status, err := ReadStatus(ctx, s.reader, s.namespace)
+	if err != nil {
+		return m, err
+	}
+	m.Voters = status.VoterNames()
+	marker, err := s.restoreMarker(ctx)
+	if err == nil && marker.Data[keyBackup] != "" {
+		// A time, and no count: a second restore from the same backup must close what was declared after the first.
+		m.MinRevision, err = strconv.ParseInt(marker.CreationTimestamp.UTC().Format("200601021504"), 10, 64)
+	}
+	return m, err
+}
+
+// RemoveVoter takes a cluster's member out of the store. The cluster keeps its access.
+func (s *Store) RemoveVoter(ctx context.Context, cluster federation.ClusterName) error {
+	result := ErrAbsent
+	err := s.asAdmin(ctx, func(r *round) error {
+		if result = r.openAsRoot(ctx); result == nil {
+			result = r.removeMember(ctx, cluster)
+		}
+		return nil
+	})
+	return cmp.Or(err, result)
+}
+
+// publishRevoked gives the store the revoked keys that it has lost, and forgets those whose certificates have ended.
+func (r *round) publishRevoked(ctx context.Context, e *enrolments) error {
+	for entry, text := range e.Data {
+		id, is := strings.CutPrefix(entry, revokedPrefix)
+		until, err := time.Parse(time.RFC3339, text)
+		if !is || err != nil {
+			continue
+		}
+		_, published := e.published.Revoked[identity.KeyID(id)]
+		if e.now.After(until) {
+			delete(e.Data, entry)
+			until = time.Time{}
+		} else if published {
+			continue
+		}
+		if err := r.admin.SetRevoked(ctx, r.federation, identity.KeyID(id), until); err != nil {
+			return err
+		}
+	}
+	return r.saveEnrolments(ctx, e)
+}
+
+// +kubebuilder:rbac:groups=policy,namespace=causeway-system,resources=poddisruptionbudgets,verbs=get;create;delete
+
+// guardEviction keeps a PodDisruptionBudget on this cluster's member while its eviction would close a fenced service. At
+// other times an eviction only delays changes, and must not hold up the upgrade of a node. A budget that the values
+// turn off goes even while the store does not answer.
+func (r *round) guardEviction(ctx context.Context) error {
+	if r.cfg.Role == "" || !r.view.StoreSynced && !r.cfg.evictable {
+		return nil
+	}
+	voters := r.status.VoterNames()
+	needed := !r.cfg.evictable && r.neededForQuorum(voters) && slices.Contains(voters, r.self) && slices.ContainsFunc(r.view.Policies, func(p *reconcile.HeldPolicy) bool { return p.Active.IsSet() })
+	budget := &policyv1.PodDisruptionBudget{ObjectMeta: r.meta(Name+"-quorum", r.owner), Spec: policyv1.PodDisruptionBudgetSpec{
+		MinAvailable: new(intstr.FromInt32(1)), UnhealthyPodEvictionPolicy: new(policyv1.AlwaysAllow),
+		Selector: &metav1.LabelSelector{MatchLabels: map[string]string{"app.kubernetes.io/name": Name}},
+	}}
+	switch err := r.get(ctx, budget.Name, budget); {
+	case needed && apierrors.IsNotFound(err):
+		return r.client.Create(ctx, budget)
+	case !needed && err == nil:
+		return r.client.Delete(ctx, budget)
+	default:
+		return client.IgnoreNotFound(err)
+	}
+}
+
+// neededForQuorum says whether the other voters are no majority, without those that failed their latest probe.
+func (r *round) neededForQuorum(voters []federation.ClusterName) bool {
+	probed, others := ptr.Deref(r.probed.Load(), nil), 0
+	for _, name := range voters {
+		if up, known := probed[name]; name != r.self && (up || !known) {
+			others++
+		}
+	}
+	return others <= len(voters)/2
+}
+
+// acceptRestored accepts the store of a restored founder, and says what that waits for; nil is nothing.
+// Every enrolled cluster must have its user by now.
+//
+// The acceptance starts the minute in which members write their keys back. After it the founder stops
+// gossiping with those that have not, and they could not learn its addresses any more.
+func (r *round) acceptRestored(ctx context.Context) error {
+	m, err := r.restoreMarker(ctx)
+	if err != nil || m.Data[keyBackup] == "" || m.Data[keyAccepted] != "" {
+		return err
+	}
+	note := func(key string) error {
+		m.Data[key] = r.now().UTC().Format(time.RFC3339)
+		return r.client.Update(ctx, m)
+	}
+	view := r.engine.View()
+	if len(view.Members) == 0 || !slices.ContainsFunc(view.Gateways, func(g reconcile.GatewayView) bool { return g.Connected && g.Advertise != "" }) {
+		return fmt.Errorf("the restored store is accepted once a gateway of %s runs and has an address", r.self)
+	}
+	since, err := time.Parse(time.RFC3339, m.Data[keyAddressed])
+	if err != nil {
+		if since, err = r.now(), note(keyAddressed); err != nil {
+			return err
+		}
+	}
+	absent := absentMembers(view)
+	if deadline := since.Add(returnTimeout); len(absent) > 0 && r.now().Before(deadline) {
+		return fmt.Errorf("the restored store is accepted once %v have connected to the gateways of %s, or at %s", absent, r.self, deadline.UTC().Format(time.RFC3339))
+	}
+	if _, err := r.admin.Accept(ctx, r.federation); err != nil {
+		return err
+	}
+	log.FromContext(ctx).Info("accepted the policy store of this restored cluster", "backup", m.Data[keyBackup], "absent", absent)
+	return note(keyAccepted)
+}
+
+func absentMembers(view *reconcile.View) (absent []federation.ClusterName) {
+	for _, m := range view.Members {
+		if !m.Self && !m.DialsUs {
+			absent = append(absent, m.Name)
+		}
+	}
+	return absent
 }

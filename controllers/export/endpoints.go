@@ -20,6 +20,7 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/boundservice"
 	"github.com/causeway-mesh/causeway/controllers/isolation"
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
@@ -254,3 +255,60 @@ const maxZone = 63
 func terminating(c discoveryv1.EndpointConditions) bool {
 	return c.Terminating != nil && *c.Terminating
 }
+
+// readChecks reads an export's annotations.
+func (c *Controller) readChecks(name federation.ServiceName, service *corev1.Service, annotations map[string]string) exportChecks {
+	stored, _ := c.checks.Load(name)
+	last, _ := stored.(exportChecks)
+	ports, _ := splitPorts(service)
+	out := exportChecks{
+		health:  readCheck(federation.HealthCheckSettings{}, annotations, ports, last.health),
+		primary: readCheck(federation.HealthCheckSettings{Primary: true}, annotations, ports, last.primary),
+	}
+	if out.health.port == 0 && out.primary.port == 0 {
+		c.checks.Delete(name)
+	} else {
+		c.checks.Store(name, out)
+	}
+	return out
+}
+
+// readCheck fills settings in from annotations. If they are refused the last valid check stays, so that a
+// mistake does not send callers back to failing endpoints.
+func readCheck(settings federation.HealthCheckSettings, annotations map[string]string, ports []federation.ExportedPort, last healthCheck) (h healthCheck) {
+	for setting, value := range settings.All() {
+		*value = annotations[api.GroupName+"/"+setting]
+	}
+	if !settings.IsSet() {
+		return h
+	}
+	h.check, h.port, h.fault = settings.Parse(ports)
+	if h.fault != nil && slices.ContainsFunc(ports, func(p federation.ExportedPort) bool { return p.Port == last.port }) {
+		h.check, h.port = last.check, last.port
+	}
+	return h
+}
+
+// udpEndpoints tells the engine what stands behind a service's UDP ports. The PROXY protocol and
+// the limit on connections are for TCP: a flow outlives its last datagram, so a count of flows says
+// little about an endpoint's load.
+func (c *Controller) udpEndpoints(name federation.ServiceName, service *corev1.Service, list []discoveryv1.EndpointSlice, one capacity, awaited int) {
+	e, ok := c.engine.(udpEngine)
+	if !ok {
+		return
+	}
+	ports := collectProtocol(service, list, corev1.ProtocolUDP)
+	for number, p := range ports {
+		p.Total += awaited
+		p.Weight, p.HostNetwork = one.weight, c.onHostNetwork(list)
+		ports[number] = p
+	}
+	e.SetUDPEndpoints(name, ports)
+}
+
+// udpEngine is an Engine that serves UDP ports, as federation/engine's does.
+type udpEngine interface {
+	SetUDPEndpoints(federation.ServiceName, map[uint16]reconcile.PortEndpoints)
+}
+
+var _ udpEngine = (*engine.Engine)(nil)

@@ -2,10 +2,8 @@ package export
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
-	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	mcs "sigs.k8s.io/mcs-api/pkg/apis/v1beta1"
 
@@ -28,39 +26,6 @@ func (h healthCheck) String() string { return h.check.On(h.port) }
 
 // exportChecks are an export's two checks.
 type exportChecks struct{ health, primary healthCheck }
-
-// readChecks reads an export's annotations.
-func (c *Controller) readChecks(name federation.ServiceName, service *corev1.Service, annotations map[string]string) exportChecks {
-	stored, _ := c.checks.Load(name)
-	last, _ := stored.(exportChecks)
-	ports, _ := splitPorts(service)
-	out := exportChecks{
-		health:  readCheck(federation.HealthCheckSettings{}, annotations, ports, last.health),
-		primary: readCheck(federation.HealthCheckSettings{Primary: true}, annotations, ports, last.primary),
-	}
-	if out.health.port == 0 && out.primary.port == 0 {
-		c.checks.Delete(name)
-	} else {
-		c.checks.Store(name, out)
-	}
-	return out
-}
-
-// readCheck fills settings in from annotations. If they are refused the last valid check stays, so that a
-// mistake does not send callers back to failing endpoints.
-func readCheck(settings federation.HealthCheckSettings, annotations map[string]string, ports []federation.ExportedPort, last healthCheck) (h healthCheck) {
-	for setting, value := range settings.All() {
-		*value = annotations[api.GroupName+"/"+setting]
-	}
-	if !settings.IsSet() {
-		return h
-	}
-	h.check, h.port, h.fault = settings.Parse(ports)
-	if h.fault != nil && slices.ContainsFunc(ports, func(p federation.ExportedPort) bool { return p.Port == last.port }) {
-		h.check, h.port = last.check, last.port
-	}
-	return h
-}
 
 // tellValid writes the condition on one check's annotations. without says what holds if it is refused, and no earlier one stays.
 func tellValid(export *mcs.ServiceExport, kind string, h healthCheck, without string) {

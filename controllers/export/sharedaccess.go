@@ -1,8 +1,6 @@
 package export
 
 import (
-	"context"
-	"errors"
 	"fmt"
 	"strings"
 
@@ -11,21 +9,6 @@ import (
 	"github.com/causeway-mesh/causeway/federation/access"
 	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
-
-var errNotSynced = errors.New("the operator has not read the policy store yet")
-
-// shareAccess brings what the store has of this cluster's access rules for a service up to date. It goes before a
-// change of the export, so that other exporters never wait for rules that the export announces.
-func (c *Controller) shareAccess(ctx context.Context, view *reconcile.View, name federation.ServiceName, exporting bool) error {
-	next, changed := view.Access.ToShare(name, exporting)
-	switch {
-	case !changed || view.NameConflict != "":
-		return nil
-	case !view.StoreSynced:
-		return errNotSynced
-	}
-	return c.engine.SetSharedAccess(ctx, next)
-}
 
 // sharingGaps finds the exporters with which rules cannot be shared, and inherited rules that cannot be applied.
 func sharingGaps(view *reconcile.View, published federation.Export, gaps *findings) {

@@ -1,38 +1,12 @@
 package export
 
 import (
-	"cmp"
-	"context"
 	"fmt"
 	"slices"
-	"time"
 
-	"github.com/causeway-mesh/causeway/controllers/storage"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
-
-// readPodsWithin bounds the wait for the API server, because the fence's statements are published behind it.
-const readPodsWithin = 2 * time.Second
-
-// findStorage says whether an export's pods keep data. It reads them only if another cluster exports the service too. While
-// they are unknown, the published answer stays.
-func (c *Controller) findStorage(ctx context.Context, view *reconcile.View, want *federation.Export, behind *backends) (_ federation.Storage, err error) {
-	var published federation.Storage
-	if have := own(view, want.Service); have != nil && have.Properties != nil {
-		published = have.Properties.Storage
-	}
-	if want.Headless || published == "" && !slices.ContainsFunc(view.Exports[want.Service], func(e federation.Export) bool { return e.Cluster != view.Self }) {
-		return "", nil
-	}
-	ctx, cancel := context.WithTimeout(ctx, readPodsWithin)
-	defer cancel()
-	stored, _ := c.storages.Load(want.Service)
-	found, _ := stored.(storage.Finding)
-	found, err = storage.Find(ctx, c.uncached, behind.slices, found)
-	c.storages.Store(want.Service, found)
-	return cmp.Or(found.Storage, published), err
-}
 
 // placeStandby sets Standby in an export that has its Storage. It returns why the export serves nothing; "" if only a policy decides that.
 //

@@ -1,15 +1,18 @@
 package policy
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
+	"github.com/causeway-mesh/causeway/controllers/condition"
 	"github.com/causeway-mesh/causeway/controllers/internal/publish"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/reconcile"
@@ -112,4 +115,122 @@ func (c *Controller) dialStandby(view *reconcile.View, policy *api.RoutingPolicy
 	case federation.MoveProceed, federation.MoveWarn:
 	}
 	return "", ""
+}
+
+// activeStatus is nil unless the published version's active cluster binds all its targets.
+func (c *Controller) activeStatus(view *reconcile.View, have *reconcile.HeldPolicy) *api.ActiveStatus {
+	if have == nil || !have.Active.IsSet() {
+		return nil
+	}
+	active, policies := have.Active, newest(view, have.ID.Namespace)
+	var closing, held, unavailable, unleased string
+	for _, service := range have.Targets {
+		binds := routing.Rule(policies, service, nil).Active
+		if binds == nil || binds.Active != active {
+			return nil
+		}
+		state := view.Fencing().FenceState(service, binds)
+		if why := view.Fencing().FencePending(service, active.Cluster); why != "" {
+			closing = cmp.Or(closing, service.Name+": "+why)
+		}
+		switch {
+		case state.Outdated:
+			held = fmt.Sprintf("no cluster serves: the exporters of %s have read a later promotion than this one; run `causewayctl promote`", service.Name)
+		case state.Replaced:
+			held = fmt.Sprintf("no cluster serves: %s was replaced, and may lack the data; run `causewayctl promote`", active.Cluster)
+		case state.AwaitsPrimary != "" && !active.Paused:
+			held = fmt.Sprintf("no cluster serves %s: %s. Promote the database there, or run `causewayctl promote` to reopen the old cluster", service.Name, state.AwaitsPrimary)
+		case state.Unleased:
+			unleased = fmt.Sprintf("%s: waiting for a gateway of %s to take the lease", service.Name, active.Cluster)
+		}
+		unavailable = cmp.Or(unavailable, state.Unavailable, state.LostPrimary)
+	}
+	lapsed, lapsing := c.lease(view, active)
+	out := &api.ActiveStatus{Cluster: api.ClusterName(active.Cluster), Promotion: number(active)}
+	switch {
+	case held != "":
+		out.Phase, out.Message = api.ActivePaused, held
+	case lapsed != "" && !active.Paused:
+		out.Phase, out.Message = api.ActiveUnavailable, lapsed
+	case closing != "":
+		out.Phase, out.Message = api.ActiveClosing, closing+lapsing
+	case active.Halted:
+		out.Phase, out.Message = api.ActivePaused, fmt.Sprintf("no cluster serves; %s opens when spec.active.paused is removed and spec.active.promotion is raised", active.Cluster)+lapsing
+	case active.Paused:
+		out.Phase, out.Message = api.ActivePaused, fmt.Sprintf("no cluster serves; %s opens when spec.active.paused is removed", active.Cluster)+lapsing
+	case unavailable != "":
+		out.Phase, out.Message = api.ActiveUnavailable, "calls fail: "+unavailable
+	case unleased != "":
+		out.Phase, out.Message = api.ActiveClosing, unleased+lapsing
+	default:
+		out.Phase, out.Message = api.ActiveOpen, fmt.Sprintf("only %s serves", active.Cluster)+lapsing
+	}
+	return out
+}
+
+// lease says why the active cluster's lease has ended. lapsing, a clause to append, says that it is about to.
+func (c *Controller) lease(view *reconcile.View, active federation.Active) (lapsed, lapsing string) {
+	at := slices.IndexFunc(view.Members, func(m reconcile.MemberView) bool { return m.Name == active.Cluster })
+	away := at < 0 || !view.Members[at].Present
+	awayFor := c.away.note(active.Cluster, away, c.now())
+	switch {
+	case view.Store.Age > active.Lease && view.Self == active.Cluster:
+		lapsed = fmt.Sprintf("calls fail: %s has been without the policy store for longer than its lease of %s; see `causewayctl status`", active.Cluster, active.Lease)
+	case view.Store.Age > active.Lease:
+		lapsed = fmt.Sprintf("the policy store has not answered this cluster for longer than the lease of %s, so calls fail unless %s still reaches it; see `causewayctl status`", active.Lease, active.Cluster)
+	case away && (awayFor > active.Lease || at < 0 || view.Members[at].Verdict.Kind == federation.ClusterDown):
+		lapsed = fmt.Sprintf("calls fail: %s does not reach the policy store, and is down or has lost its lease of %s; repair it, or run `causewayctl promote`", active.Cluster, active.Lease)
+	}
+	if away {
+		lapsing = fmt.Sprintf("; %s does not reach the policy store, and stops serving when its lease of %s ends", active.Cluster, active.Lease)
+	}
+	return lapsed, lapsing
+}
+
+// absences remembers since when active clusters have been seen without the policy store.
+type absences struct {
+	mu    sync.Mutex
+	since map[federation.ClusterName]time.Time
+}
+
+// note returns for how long the cluster has been away.
+func (a *absences) note(cluster federation.ClusterName, away bool, now time.Time) time.Duration {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	since, known := a.since[cluster]
+	switch {
+	case !away:
+		delete(a.since, cluster)
+	case known:
+		return now.Sub(since)
+	case a.since == nil:
+		a.since = map[federation.ClusterName]time.Time{cluster: now}
+	default:
+		a.since[cluster] = now
+	}
+	return 0
+}
+
+// fenceSafety sets ConditionFenceSafe, or removes it if no target has an active cluster.
+func fenceSafety(view *reconcile.View, policy *api.RoutingPolicy, have *reconcile.HeldPolicy, targets []federation.ServiceName) {
+	var reason string
+	var risks []string
+	risk := func(why, message string) { reason, risks = cmp.Or(reason, why), append(risks, message) }
+	conditions, fenced := &policy.Status.Conditions, have != nil && have.Active.IsSet()
+	for i := 0; policy.Spec.Active == nil && len(risks) == 0 && i < len(targets); i++ {
+		if binds := routing.Rule(newest(view, policy.Namespace), targets[i], nil).Active; binds != nil && binds.ID == federation.KeptFenceOf(binds.ID.Origin, targets[i]) {
+			risk(api.ReasonFenceKept, fmt.Sprintf("only %s may serve %s, whose fence has outlived its policy: put spec.active back, or run `causewayctl unfence %[2]s`", binds.Active.Cluster, targets[i]))
+		}
+	}
+	if fenced && view.Store.Warning != "" {
+		risk(api.ReasonStoreAtRisk, "the targets stop one lease after the policy store does: "+view.Store.Warning)
+	}
+	switch {
+	case len(risks) > 0:
+		condition.False(conditions, api.ConditionFenceSafe, reason, strings.Join(risks, "; "), policy.Generation)
+	case fenced:
+		condition.True(conditions, api.ConditionFenceSafe, api.ReasonFenceSafe, "only a higher spec.active.promotion opens another cluster", policy.Generation)
+	default:
+		meta.RemoveStatusCondition(conditions, api.ConditionFenceSafe)
+	}
 }

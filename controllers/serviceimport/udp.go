@@ -1,15 +1,10 @@
 package serviceimport
 
 import (
-	"context"
 	"errors"
 	"strings"
 
-	corev1 "k8s.io/api/core/v1"
-	mcs "sigs.k8s.io/mcs-api/pkg/apis/v1beta1"
-
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // udpOwner has the egress ports of a service's UDP ports.
@@ -43,17 +38,4 @@ func parseAllotted(text string) (allotted, error) {
 	tcpPorts, tcpErr := parse(strings.Join(tcp, ","))
 	udpPorts, udpErr := parse(strings.Join(udp, ","))
 	return allotted{tcp: tcpPorts, udp: udpPorts}, errors.Join(tcpErr, udpErr)
-}
-
-// writeUDPSlices keeps the EndpointSlices for a derived Service's UDP ports. They are apart from
-// those for TCP because their endpoints can differ: a gateway that cannot
-// open a UDP port still takes TCP clients.
-func (c *Controller) writeUDPSlices(ctx context.Context, view *reconcile.View, i *mcs.ServiceImport, service *corev1.Service, d derived, out *outcome) error {
-	if len(d.egress) == 0 {
-		return c.dropGatewaySlices(ctx, service, federation.UDP)
-	}
-	var udp outcome
-	err := c.writeSlices(ctx, view, i, service, d, &udp)
-	out.udpEndpoints, out.wait = udp.endpoints, sooner(out.wait, udp.wait)
-	return err
 }
