@@ -11,6 +11,7 @@ import (
 	"net/url"
 	"strings"
 
+	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/explain"
 )
 
@@ -119,4 +120,77 @@ func call[Response any](ctx context.Context, c *Client, r route, query url.Value
 		return response, fmt.Errorf("reading the response of %s: %w", c.name, err)
 	}
 	return response, nil
+}
+
+var authorityRoute = route{http.MethodGet, "/v1/authority", QueryTimeout}
+
+// Authority returns the authors, the members' locations, and what authors have signed. The policies called
+// policy, which is namespace/name or empty, come with their spec. Only the leader answers.
+func (c *Client) Authority(ctx context.Context, policy string) (explain.Authority, error) {
+	return call[explain.Authority](ctx, c, authorityRoute, url.Values{policyParameter: {policy}}, nil)
+}
+
+var certificatesRoute = route{http.MethodGet, "/v1/certificates", QueryTimeout}
+
+// Certificates returns the certificates that the operator uses, without their keys.
+func (c *Client) Certificates(ctx context.Context) (explain.Certificates, error) {
+	return call[explain.Certificates](ctx, c, certificatesRoute, nil, nil)
+}
+
+var dnsRoute = route{http.MethodGet, "/v1/dns", QueryTimeout}
+
+// DNS has the operator resolve the zone clusterset.local through the cluster's DNS now.
+func (c *Client) DNS(ctx context.Context) (explain.DNS, error) {
+	return call[explain.DNS](ctx, c, dnsRoute, nil, nil)
+}
+
+var ignoredExportsRoute = route{http.MethodGet, "/v1/ignored-exports", QueryTimeout}
+
+// IgnoredExports returns the exports of "namespace/name" that an author's rule forbids. Unlike Explain it
+// also answers for a service without a route.
+func (c *Client) IgnoredExports(ctx context.Context, service string) ([]explain.IgnoredExport, error) {
+	return call[[]explain.IgnoredExport](ctx, c, ignoredExportsRoute, url.Values{serviceParameter: {service}}, nil)
+}
+
+var importRoute = route{http.MethodGet, "/v1/import", QueryTimeout}
+
+// Import says why "namespace/name" has no ServiceImport that leads to the gateways. Only the leader answers.
+func (c *Client) Import(ctx context.Context, service string) (explain.Import, error) {
+	return call[explain.Import](ctx, c, importRoute, url.Values{serviceParameter: {service}}, nil)
+}
+
+var removalRoute = route{http.MethodGet, "/v1/removal", QueryTimeout}
+
+// Removal returns what removing a cluster would do, or how far it has come. Only the leader answers.
+func (c *Client) Removal(ctx context.Context, cluster federation.ClusterName) (explain.Removal, error) {
+	return call[explain.Removal](ctx, c, removalRoute, url.Values{clusterParameter: {string(cluster)}}, nil)
+}
+
+// MaxRawBytes is the longest response that Raw reads.
+const MaxRawBytes = 32 << 20
+
+// Raw returns the body of any GET route on an operator's or a gateway's admin port, such as /metrics.
+func (c *Client) Raw(ctx context.Context, path string) ([]byte, error) {
+	ctx, cancel := context.WithTimeout(ctx, QueryTimeout)
+	defer cancel()
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, c.base.JoinPath(path).String(), nil) //nolint:gosec // callers name fixed routes
+	if err != nil {
+		return nil, fmt.Errorf("querying %s: %w", c.name, err)
+	}
+	got, err := c.transport.RoundTrip(request)
+	if err != nil {
+		return nil, fmt.Errorf("querying %s: %w", c.name, err)
+	}
+	defer func() { _ = got.Body.Close() }()
+	body, err := io.ReadAll(io.LimitReader(got.Body, MaxRawBytes+1))
+	switch {
+	case got.StatusCode != http.StatusOK:
+		message := strings.TrimSpace(string(body[:min(len(body), maxErrorBytes)]))
+		return nil, fmt.Errorf("querying %s: %w", c.name, &StatusError{Code: got.StatusCode, Message: message})
+	case err != nil:
+		return nil, fmt.Errorf("reading the response of %s: %w", c.name, err)
+	case len(body) > MaxRawBytes:
+		return nil, fmt.Errorf("the response of %s to %s is longer than %d MiB", c.name, path, MaxRawBytes>>20)
+	}
+	return body, nil
 }

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"net/http"
 	"sync"
+	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/explain"
@@ -109,4 +110,81 @@ func writeJSON[T any](w http.ResponseWriter, response T) {
 	enc := json.NewEncoder(w)
 	enc.SetIndent("", "  ")
 	_ = enc.Encode(response) // fails only if the client has disconnected
+}
+
+// policyParameter is the query parameter of authorityRoute: namespace/name of the policies whose spec is wanted.
+const policyParameter = "policy"
+
+func (s *Server) authority(w http.ResponseWriter, r *http.Request) {
+	out, policies := s.deps.Authority()
+	wanted := r.URL.Query().Get(policyParameter)
+	for i, p := range policies {
+		if v := &out.Values[i]; v.Kind == explain.KindPolicy && v.Title() == wanted && s.deps.FormatPolicy != nil {
+			v.Spec = s.deps.FormatPolicy(p)
+		}
+	}
+	writeJSON(w, out)
+}
+
+func (s *Server) dns(w http.ResponseWriter, r *http.Request) {
+	result, err := s.deps.DNS(r.Context())
+	if err != nil {
+		http.Error(w, err.Error(), http.StatusServiceUnavailable)
+		return
+	}
+	writeJSON(w, result)
+}
+
+func (s *Server) ignoredExports(w http.ResponseWriter, r *http.Request) {
+	service, err := federation.ParseServiceName(r.URL.Query().Get(serviceParameter))
+	if err != nil {
+		http.Error(w, err.Error(), http.StatusBadRequest)
+		return
+	}
+	writeJSON(w, append([]explain.IgnoredExport{}, s.deps.Engine.View().Ignored(service)...))
+}
+
+func (s *Server) certificates(w http.ResponseWriter, _ *http.Request) {
+	writeJSON(w, s.deps.Certificates())
+}
+
+// clusterParameter is the query parameter of removalRoute.
+const clusterParameter = "cluster"
+
+func (s *Server) removal(w http.ResponseWriter, r *http.Request) {
+	writeJSON(w, s.deps.Removal(federation.ClusterName(r.URL.Query().Get(clusterParameter))))
+}
+
+// importTimeout bounds the wait for a cache that has yet to be filled.
+const importTimeout = time.Second
+
+func (s *Server) serveImport(w http.ResponseWriter, r *http.Request) {
+	service, err := federation.ParseServiceName(r.URL.Query().Get(serviceParameter))
+	if err != nil {
+		http.Error(w, err.Error(), http.StatusBadRequest)
+		return
+	}
+	state, err := s.importState(r.Context(), service)
+	if err != nil {
+		http.Error(w, err.Error(), http.StatusServiceUnavailable)
+		return
+	}
+	writeJSON(w, state)
+}
+
+func (s *Server) importState(ctx context.Context, service federation.ServiceName) (explain.Import, error) {
+	ctx, cancel := context.WithTimeout(ctx, importTimeout)
+	defer cancel()
+	return s.deps.Import(ctx, service)
+}
+
+// addImport lets the diagnoses of one service's ports begin with its ServiceImport, if that is not ready.
+func (s *Server) addImport(ctx context.Context, ports []explain.Service) {
+	if s.deps.Import == nil || len(ports) == 0 || ports[0].Service != ports[len(ports)-1].Service || ports[0].Diagnosis == nil {
+		return
+	}
+	state, _ := s.importState(ctx, portOf(ports[0].Service, 0, "").Service) // without it the diagnoses still hold
+	for i := range ports {
+		state.Lead(ports[i].Diagnosis)
+	}
 }

@@ -3,7 +3,6 @@ package console
 import (
 	"fmt"
 	"maps"
-	"net/http"
 	"slices"
 	"strings"
 	"time"
@@ -27,27 +26,6 @@ type drillReport struct {
 	Sum federation.DrillResult `json:"sum"`
 	// Unit names what was measured, in the plural.
 	Unit string `json:"unit"`
-}
-
-// serveDrills lists the drills, the latest run first.
-func (c *Console) serveDrills(w http.ResponseWriter, _ *http.Request) {
-	runs := c.deps.View().DrillRuns
-	var out []drillSummary
-	for _, name := range slices.Sorted(maps.Keys(runs)) {
-		out = append(out, drillSummary{Name: name, Phase: drill.Proven(runs[name]).Phase, Began: runs[name].Began})
-	}
-	slices.SortStableFunc(out, func(a, b drillSummary) int { return b.Began.Compare(a.Began) })
-	writeJSON(w, first(out, maxEvents))
-}
-
-// serveDrill answers with null for a drill that has not run.
-func (c *Console) serveDrill(w http.ResponseWriter, r *http.Request) {
-	var report *drillReport
-	if run, exists := c.deps.View().DrillRuns[r.PathValue("name")]; exists {
-		run = drill.Proven(run)
-		report = &drillReport{DrillRun: run, Sum: drill.Sum(run.Readings), Unit: drill.Unit(run.DrillSpec)}
-	}
-	writeJSON(w, report)
 }
 
 // drillRecovery is the recovery time that the report of a run states; 0 is none, or a run that is forgotten.

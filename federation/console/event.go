@@ -1,7 +1,6 @@
 package console
 
 import (
-	"net/http"
 	"slices"
 	"time"
 )
@@ -60,11 +59,6 @@ func (m moment) allEvents() []event {
 	slices.SortStableFunc(all, func(a, b event) int { return a.At.Compare(b.At) })
 	slices.Reverse(all)
 	return all
-}
-
-func (c *Console) serveTimeline(w http.ResponseWriter, r *http.Request) {
-	kind := eventKind(r.URL.Query().Get("kind"))
-	writeJSON(w, first(slices.DeleteFunc(c.observe().allEvents(), func(e event) bool { return kind != "" && e.Kind != kind }), maxEvents))
 }
 
 // naming sets the services that an event links to.

@@ -3,21 +3,10 @@ package console
 import (
 	"cmp"
 	"maps"
-	"net/http"
 	"slices"
 	"strings"
 
-	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/explain"
-	"github.com/causeway-mesh/causeway/federation/reconcile"
-)
-
-// A map shows what a reader can take in. The rest is counted, and a click away.
-const (
-	maxMapNodes = 24
-	maxMapEdges = 40
-	// maxMapNamespaces bounds the namespaces that are offered.
-	maxMapNamespaces = 200
 )
 
 // otherClients is the node of all callers that are no exported service. No namespace has that name.
@@ -95,43 +84,6 @@ func callerOf(p *explain.Pair) string { return cmp.Or(p.Caller, otherClients) }
 // mapView chooses what a map shows: the calls around a service, those of a namespace, or all.
 type mapView struct{ around, namespace string }
 
-// drawMap sums the pairs up for a view. causes has the gravest diagnosis of each service that has one.
-func drawMap(pairs []explain.Pair, causes map[string]explain.Diagnosis, view mapView) serviceMap {
-	services, sizes := map[string]bool{}, map[string]int{}
-	for i := range pairs {
-		services[callerOf(&pairs[i])], services[pairs[i].Service] = true, true
-	}
-	delete(services, otherClients)
-	for service := range services {
-		sizes[namespaceOf(service)]++
-	}
-	nodeOf := func(service string) string {
-		if view.around != "" || namespaceOf(service) == view.namespace || view.namespace == "" && (len(services) < maxMapNodes || len(sizes) == 1) {
-			return service
-		}
-		return namespaceOf(service)
-	}
-	out := serviceMap{Services: len(services), Namespaces: first(slices.Sorted(maps.Keys(sizes)), maxMapNamespaces), Nodes: []mapNode{}}
-	edges := view.edges(pairs, nodeOf)
-	shown, kept := keepReadable(edges)
-	out.Edges, out.Omitted = kept, len(edges)-len(kept)
-	for namespace := range sizes {
-		if nodeOf(namespace+"/") == namespace && view.namespace == "" && len(shown) < maxMapNodes {
-			shown[namespace] = true // its calls may all stay inside
-		}
-	}
-	gravest := map[string]explain.Diagnosis{}
-	for _, service := range slices.Sorted(maps.Keys(causes)) {
-		if was := gravest[nodeOf(service)]; causes[service].Graver(&was) {
-			gravest[nodeOf(service)] = causes[service]
-		}
-	}
-	for _, id := range slices.Sorted(maps.Keys(shown)) {
-		out.Nodes = append(out.Nodes, mapNode{ID: id, Services: sizes[id], Cause: gravest[id].Cause, Failing: gravest[id].Failing > 0})
-	}
-	return out
-}
-
 // edges are those of the view, the ones that matter most first.
 func (v mapView) edges(pairs []explain.Pair, nodeOf func(string) string) []*mapEdge {
 	up, down := hopsFrom(v.around, pairs, true), hopsFrom(v.around, pairs, false)
@@ -187,43 +139,4 @@ func hopsFrom(service string, pairs []explain.Pair, upstream bool) map[string]in
 		}
 	}
 	return hops
-}
-
-// keepReadable takes edges in their order while they fit, and returns them with their nodes.
-func keepReadable(edges []*mapEdge) (nodes map[string]bool, kept []mapEdge) {
-	nodes, kept = map[string]bool{}, []mapEdge{}
-	for _, e := range edges {
-		needed := 0
-		for _, id := range []string{e.From, e.To} {
-			if !nodes[id] {
-				needed++
-			}
-		}
-		if len(kept) < maxMapEdges && len(nodes)+needed <= maxMapNodes && (e.hops == 0 || needed < 2) {
-			nodes[e.From], nodes[e.To], kept = true, true, append(kept, *e)
-		}
-	}
-	slices.SortFunc(kept, func(a, b mapEdge) int { return cmp.Or(cmp.Compare(a.From, b.From), cmp.Compare(a.To, b.To)) })
-	return nodes, kept
-}
-
-func (c *Console) serveMap(w http.ResponseWriter, r *http.Request) {
-	now, view := c.observe(), mapView{around: r.URL.Query().Get("around"), namespace: r.URL.Query().Get("namespace")}
-	causes := map[string]explain.Diagnosis{}
-	var centre *explain.Diagnosis
-	var centreTone tone
-	for _, port := range slices.SortedFunc(maps.Keys(now.Decisions), federation.ServicePort.Compare) {
-		d, known := now.Diagnoser().Diagnosis(port)
-		service := port.Service.String()
-		if was := causes[service]; known && d.Cause != explain.CauseUndecided && d.Graver(&was) {
-			causes[service] = d
-		}
-		if known && service == view.around && (centre == nil || d.Graver(centre)) {
-			centre, centreTone = &d, now.port(now.Decisions[port], reconcile.PortTraffic{}).Tone
-		}
-	}
-	graph := now.Diagnoser().CallGraph()
-	out := drawMap(now.Diagnoser().Pairs(graph), causes, view)
-	out.Partial, out.Diagnosis, out.Tone = graph.Partial, centre, centreTone
-	writeJSON(w, out)
 }

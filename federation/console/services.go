@@ -3,7 +3,6 @@ package console
 import (
 	"cmp"
 	"fmt"
-	"net/http"
 	"slices"
 	"strings"
 
@@ -13,9 +12,6 @@ import (
 	"github.com/causeway-mesh/causeway/federation/routing"
 	"github.com/causeway-mesh/causeway/federation/table"
 )
-
-// maxListedPorts bounds the answer to GET /api/services; its filter finds the others.
-const maxListedPorts = 200
 
 // routeState says where a port's traffic stands.
 type routeState string
@@ -220,21 +216,6 @@ func spills(d routing.Decision, c routing.Candidate) bool {
 	return c.HealthKnown && c.Share < whole && uint64(c.Ready)*whole < uint64(c.Total)*uint64(d.Spill.Threshold)
 }
 
-func (c *Console) serveServices(w http.ResponseWriter, r *http.Request) {
-	filter := strings.ToLower(r.URL.Query().Get("filter"))
-	now := c.observe()
-	matches := slices.DeleteFunc(now.ports(nil), func(p port) bool {
-		text := p.Service + ":" + p.Port + " " + string(p.To.Cluster) + " " + string(p.To.Region) + " " + string(p.State) + " " + string(p.Objectives.State) + " " + string(p.Cause)
-		return !strings.Contains(strings.ToLower(text), filter)
-	})
-	writeJSON(w, struct {
-		Matches int    `json:"matches"`
-		Ports   []port `json:"ports"`
-		// Denied are the first services that are not imported because of access rules.
-		Denied []string `json:"denied,omitempty"`
-	}{len(matches), first(matches, maxListedPorts), first(now.denied(filter), maxListedPorts)})
-}
-
 // denied lists the services whose name contains filter and of which this cluster may call no exporter.
 func (m moment) denied(filter string) (services []string) {
 	for name, exports := range m.Exports {
@@ -244,9 +225,4 @@ func (m moment) denied(filter string) (services []string) {
 	}
 	slices.Sort(services)
 	return services
-}
-
-// serveService answers with no port for a service that the cluster does not import.
-func (c *Console) serveService(w http.ResponseWriter, r *http.Request) {
-	writeJSON(w, c.observe().ports(&federation.ServiceName{Namespace: r.PathValue("namespace"), Name: r.PathValue("name")}))
 }

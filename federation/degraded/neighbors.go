@@ -8,13 +8,6 @@ import (
 	"github.com/causeway-mesh/causeway/federation/internal/stat"
 )
 
-// Neighbors are the clusters that have calls of their own, such as those of one tier. They often fall unhealthy together.
-// Their own calls show that at no cost, and must not speak for the clusters behind them.
-
-func (s *series) isNeighbor(now time.Duration) bool {
-	return !s.group.Replicas && s.lastFirstChoice != 0 && now-s.lastFirstChoice < memory
-}
-
 // passOverNeighbors takes the neighbors that share the degradation out of the comparison, if any other cluster is left. A group
 // may know all of its targets only after a call has gone elsewhere, so one is sent first. It says whether it has done either.
 func (p *comparison) passOverNeighbors(q *evaluation, now time.Duration, r *reading) bool {

@@ -37,31 +37,3 @@ func (p *patience) gaveUp(opened time.Duration) (returned bool) {
 	r.Bad = min(r.Bad+1, r.All)
 	return returned
 }
-
-// returning is true from a target's first hold to the end of its probation.
-func (t *Target) returning(now time.Duration) bool {
-	return t.degraded() || t.recalls(now) || now < t.class(false).detection.probationEnds
-}
-
-// gaveUp ends a return in which clearly more clients give up than at the other targets, and than usual.
-func (t *Target) gaveUp(opened, now time.Duration) {
-	if !t.patience.gaveUp(opened) || !t.returning(now) || t.refusals.state == Held || t.group.rules.off {
-		return
-	}
-	var there stat.Ratio
-	for o := range t.class(false).others() {
-		p := &o.target.patience
-		there = there.Plus(p.usual).Plus(p.returned)
-	}
-	expected, needed := max(there.Share(), t.patience.usual.Share(), minWrong), float64(likely)
-	switch {
-	case expected >= minSlow:
-		needed = conclusive
-	case !t.degraded() && !t.recalls(now):
-		needed = certain
-	}
-	// A client that gives up connects again, so at first they are at most half.
-	if r := t.patience.returned; there.All > 0 && r.Share() >= expected+(1-expected)/4 && r.Above(expected) >= needed {
-		t.holdAsRefusing(now)
-	}
-}

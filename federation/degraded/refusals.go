@@ -59,26 +59,6 @@ func (r *refusals) refuse() bool {
 	return bits.TrailingZeros64(^r.latest) >= streak || bits.OnesCount64(r.latest&(1<<(2*r.of.group.cfg.MinRefusals)-1)) >= r.of.group.cfg.MinRefusals
 }
 
-// refused takes the refusal of a call that began at a time.
-func (t *Target) refused(began, now time.Duration) {
-	r := &t.refusals
-	r.costly = now-began > minLimit
-	beforeHold := r.degraded() && began < r.since // such a call says nothing new
-	if beforeHold || !r.refuse() || !t.group.mayDegrade(t) {
-		return
-	}
-	if !r.degraded() {
-		t.classes[0].exemption.active, t.classes[1].exemption.active = false, false
-		r.asked, r.found = now, max(0.5, float64(bits.OnesCount64(r.latest&(1<<r.of.group.cfg.Streak-1)))/float64(r.of.group.cfg.Streak))
-	}
-	r.begin(now)
-	for i := range t.classes {
-		if c := &t.classes[i]; !c.degraded() {
-			c.apply(now, decision{action: trust})
-		}
-	}
-}
-
 // exemption lets a class take calls although its target is held for refusals. It does while the others serve worse than the
 // class usually does: a quick refusal costs less than their answer.
 type exemption struct {

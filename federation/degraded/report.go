@@ -5,7 +5,6 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/degraded/internal/sample"
-	"github.com/causeway-mesh/causeway/federation/internal/stat"
 )
 
 // A cautious group reports the changes for which it may not move calls. The baseline does not learn one until it has lasted for
@@ -48,11 +47,6 @@ func (d *detection) findCautiously(q *evaluation, now time.Duration) (onset time
 	return onset, false
 }
 
-// recent are the calls of the last seconds, or at least a sample's worth.
-func (s *series) recent(now time.Duration) []sample.Call {
-	return sample.Newest(s.log.Calls, max(minSample, len(s.log.Since(now-noAnswer-noAnswer/2))))
-}
-
 // evidence describes the change while the newest calls still show it, with the setting that would act on it.
 func (c change) evidence(q *evaluation, now time.Duration) federation.Degradation {
 	if c.since == 0 {
@@ -87,21 +81,4 @@ func (c change) evidence(q *evaluation, now time.Duration) federation.Degradatio
 		d.Needs = federation.NeedsLowerLatencyP99
 	}
 	return d
-}
-
-// idleEvidence describes a rise of open connections that carry no byte.
-func (s *series) idleEvidence(now time.Duration) federation.Degradation {
-	var r stat.Ratio
-	for _, call := range s.log.Since(now - noAnswer) {
-		if !call.Pooled && now-call.Began > minSpan {
-			if r.All++; call.Idle && call.Outcome == pending {
-				r.Bad++
-			}
-		}
-	}
-	b := s.baseline
-	if r.Bad < minBad || r.Exceeds(stat.Ratio{Bad: float64(b.Idle), All: float64(b.All + b.Idle)}) < conclusive {
-		return federation.Degradation{}
-	}
-	return federation.Degradation{Symptom: federation.SymptomIdle, Here: thousandths(r.Share()), Needs: federation.NeedsMove}
 }

@@ -1,8 +1,10 @@
 package degraded
 
 import (
+	"slices"
 	"time"
 
+	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/degraded/internal/sample"
 	"github.com/causeway-mesh/causeway/federation/internal/stat"
 )
@@ -148,4 +150,89 @@ func (s *series) rise(calls []sample.Call, now time.Duration, bad signals, befor
 		before.All, after.All = before.All+1, after.All-1
 	}
 	return onset, proof
+}
+
+// end enters a sampled call's outcome.
+func (s *series) end(entry *sample.Call, now time.Duration, o Outcome) {
+	if entry.Idle && entry.Outcome == Void { // a goodbye does not make a call of a connection that was closed unused
+		return
+	}
+	age := now - entry.Began - entry.Unused
+	if entry.Idle {
+		o = s.group.outcomeOfIdle(o, age)
+		entry.Idle = o == Void
+	} else if entry.Unused > defaultLimit && o == Served { // the server has waited for its client
+		s.group.greets = false
+	}
+	if o == Abandoned && age-entry.Excused < Impatient {
+		o = Canceled
+	}
+	replaces := o != Canceled && o != Declined && o != Void
+	if entry.Outcome != o && (entry.Outcome == pending || replaces) {
+		s.log.End(entry, now, o)
+		s.countOutcome(now, o)
+	}
+}
+
+func (s *series) countOutcome(now time.Duration, o Outcome) {
+	g := s.group
+	switch g.ended++; {
+	case answers.Has(o):
+		s.target.served = now
+		g.noteAnswer()
+	case o != Canceled && o != Declined && o != Void:
+		g.served, g.missed, s.newFailure, s.target.failed = 0, true, true, now
+	}
+}
+
+// recent are the calls of the last seconds, or at least a sample's worth.
+func (s *series) recent(now time.Duration) []sample.Call {
+	return sample.Newest(s.log.Calls, max(minSample, len(s.log.Since(now-noAnswer-noAnswer/2))))
+}
+
+// idleEvidence describes a rise of open connections that carry no byte.
+func (s *series) idleEvidence(now time.Duration) federation.Degradation {
+	var r stat.Ratio
+	for _, call := range s.log.Since(now - noAnswer) {
+		if !call.Pooled && now-call.Began > minSpan {
+			if r.All++; call.Idle && call.Outcome == pending {
+				r.Bad++
+			}
+		}
+	}
+	b := s.baseline
+	if r.Bad < minBad || r.Exceeds(stat.Ratio{Bad: float64(b.Idle), All: float64(b.All + b.Idle)}) < conclusive {
+		return federation.Degradation{}
+	}
+	return federation.Degradation{Symptom: federation.SymptomIdle, Here: thousandths(r.Share()), Needs: federation.NeedsMove}
+}
+
+// A call that is sent elsewhere to test another target may cost a user its login. So a session is left out of such tests while
+// the symptoms are those of one or two other clients, whom every target might fail.
+
+// isBystander says whether fewer than few clients have had the symptoms since the onset, and the call is of none of them.
+func (s *series) isBystander(k Kind, symptoms signals, onset, limit, now time.Duration) bool {
+	clients := make([]uint32, 0, few)
+	for _, call := range s.log.Since(onset) {
+		if waited, o := call.At(now); call.Pooled || !symptoms.Cover(o, waited > limit) || slices.Contains(clients, call.Kind.Client) {
+			continue
+		}
+		if clients = append(clients, call.Kind.Client); call.Kind.Client == k.Client || len(clients) == few {
+			return false
+		}
+	}
+	return true
+}
+
+// Neighbors are the clusters that have calls of their own, such as those of one tier. They often fall unhealthy together.
+// Their own calls show that at no cost, and must not speak for the clusters behind them.
+
+func (s *series) isNeighbor(now time.Duration) bool {
+	return !s.group.Replicas && s.lastFirstChoice != 0 && now-s.lastFirstChoice < memory
+}
+
+// isBystanderOfOutage is isBystander for the calls that make the class count as down.
+func (q *evaluation) isBystanderOfOutage(k Kind, now time.Duration) bool {
+	onset, down := q.downSince(now)
+	return !down || q.isBystander(k, unserved, onset, noAnswer, now)
 }

@@ -7,16 +7,6 @@ import (
 	"github.com/causeway-mesh/causeway/federation/internal/stat"
 )
 
-// Traffic returns to a recovered target in steps. At each step, the target must serve as well as the targets that it takes calls from. The
-// last steps yield few samples, so testing continues for a probation period. This applies whether routing or the gateway moved the calls.
-
-// Returning starts t's probation period. Call it when routing shifts traffic back to t.
-func (t *Target) Returning(now time.Duration) {
-	for i := range t.classes {
-		t.classes[i].detection.probationEnds = now + probation
-	}
-}
-
 // shift gives calls back by the ramp, unless the degradation returns with them.
 func (m *move) shift(q *evaluation, now time.Duration) decision {
 	if m.split != nil {

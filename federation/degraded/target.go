@@ -2,9 +2,11 @@ package degraded
 
 import (
 	"cmp"
+	"math/bits"
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation/degraded/internal/sample"
+	"github.com/causeway-mesh/causeway/federation/internal/stat"
 )
 
 // State is how far a target is trusted; see the package's comment.
@@ -182,35 +184,129 @@ func (c Call) End(now time.Duration, o Outcome) {
 	}
 }
 
-// end enters a sampled call's outcome.
-func (s *series) end(entry *sample.Call, now time.Duration, o Outcome) {
-	if entry.Idle && entry.Outcome == Void { // a goodbye does not make a call of a connection that was closed unused
-		return
+// AppendLatest appends those of the target's newest n reads and n writes that began after since, and that say something of it.
+// It changes nothing.
+func (t *Target) AppendLatest(to []Ended, n int, since, now time.Duration) []Ended {
+	for i := range t.classes {
+		calls := sample.Newest(t.classes[i].log.Since(since), n)
+		for j := range calls {
+			switch took, o := calls[j].At(now); {
+			case calls[j].Outcome == Refused:
+				to = append(to, Ended{Refused, took})
+			case o != pending && o != Void && o != Declined && o != Canceled:
+				to = append(to, Ended{o, took})
+			}
+		}
 	}
-	age := now - entry.Began - entry.Unused
-	if entry.Idle {
-		o = s.group.outcomeOfIdle(o, age)
-		entry.Idle = o == Void
-	} else if entry.Unused > defaultLimit && o == Served { // the server has waited for its client
-		s.group.greets = false
-	}
-	if o == Abandoned && age-entry.Excused < Impatient {
-		o = Canceled
-	}
-	replaces := o != Canceled && o != Declined && o != Void
-	if entry.Outcome != o && (entry.Outcome == pending || replaces) {
-		s.log.End(entry, now, o)
-		s.countOutcome(now, o)
+	return to
+}
+
+// Traffic returns to a recovered target in steps. At each step, the target must serve as well as the targets that it takes calls from. The
+// last steps yield few samples, so testing continues for a probation period. This applies whether routing or the gateway moved the calls.
+
+// Returning starts t's probation period. Call it when routing shifts traffic back to t.
+func (t *Target) Returning(now time.Duration) {
+	for i := range t.classes {
+		t.classes[i].detection.probationEnds = now + probation
 	}
 }
 
-func (s *series) countOutcome(now time.Duration, o Outcome) {
-	g := s.group
-	switch g.ended++; {
-	case answers.Has(o):
-		s.target.served = now
-		g.noteAnswer()
-	case o != Canceled && o != Declined && o != Void:
-		g.served, g.missed, s.newFailure, s.target.failed = 0, true, true, now
+// refused takes the refusal of a call that began at a time.
+func (t *Target) refused(began, now time.Duration) {
+	r := &t.refusals
+	r.costly = now-began > minLimit
+	beforeHold := r.degraded() && began < r.since // such a call says nothing new
+	if beforeHold || !r.refuse() || !t.group.mayDegrade(t) {
+		return
 	}
+	if !r.degraded() {
+		t.classes[0].exemption.active, t.classes[1].exemption.active = false, false
+		r.asked, r.found = now, max(0.5, float64(bits.OnesCount64(r.latest&(1<<r.of.group.cfg.Streak-1)))/float64(r.of.group.cfg.Streak))
+	}
+	r.begin(now)
+	for i := range t.classes {
+		if c := &t.classes[i]; !c.degraded() {
+			c.apply(now, decision{action: trust})
+		}
+	}
+}
+
+// returning is true from a target's first hold to the end of its probation.
+func (t *Target) returning(now time.Duration) bool {
+	return t.degraded() || t.recalls(now) || now < t.class(false).detection.probationEnds
+}
+
+// gaveUp ends a return in which clearly more clients give up than at the other targets, and than usual.
+func (t *Target) gaveUp(opened, now time.Duration) {
+	if !t.patience.gaveUp(opened) || !t.returning(now) || t.refusals.state == Held || t.group.rules.off {
+		return
+	}
+	var there stat.Ratio
+	for o := range t.class(false).others() {
+		p := &o.target.patience
+		there = there.Plus(p.usual).Plus(p.returned)
+	}
+	expected, needed := max(there.Share(), t.patience.usual.Share(), minWrong), float64(likely)
+	switch {
+	case expected >= minSlow:
+		needed = conclusive
+	case !t.degraded() && !t.recalls(now):
+		needed = certain
+	}
+	// A client that gives up connects again, so at first they are at most half.
+	if r := t.patience.returned; there.All > 0 && r.Share() >= expected+(1-expected)/4 && r.Above(expected) >= needed {
+		t.holdAsRefusing(now)
+	}
+}
+
+// livesAt returns the counter for a connection that opens or closes at now.
+func (t *Target) livesAt(now time.Duration) *stat.Ratio {
+	if t.degraded() || t.recalls(now) {
+		return &t.lives.returned
+	}
+	return &t.lives.usual
+}
+
+func (t *Target) connected(now time.Duration) {
+	r, most := t.livesAt(now), maxCalls
+	if r == &t.lives.returned {
+		most = few * minSample
+	}
+	*r = r.PlusOne(float64(most))
+	t.patience.opened(now, t.returning(now))
+}
+
+// closedSoon counts a short-lived connection. It stops shifting traffic back to t if such connections are significantly more common at t
+// than at the other targets.
+func (t *Target) closedSoon(now time.Duration) {
+	r := t.livesAt(now)
+	if r.Bad = min(r.Bad+1, r.All); r != &t.lives.returned || t.refusals.state == Held {
+		return
+	}
+	var there stat.Ratio
+	for o := range t.class(false).others() {
+		there = there.Plus(o.target.lives.usual)
+	}
+	expected, needed := max(there.Share(), minWrong), float64(likely)
+	if expected >= minSlow { // runs of short connections are then common
+		needed = conclusive
+	}
+	if there.All > 0 && r.Share() >= (1+expected)/2 && r.Above(expected) >= needed {
+		t.sendBack(now)
+	}
+}
+
+// Ended is a sampled call that has ended, or has waited so long that it counts as abandoned.
+type Ended struct {
+	Outcome Outcome
+	Took    time.Duration
+}
+
+// A server that rejects a login still answers, so the only sign of failure is that the connection closes quickly. Many healthy services
+// have only short connections, so this signal can stop traffic from returning, but never starts a failover.
+
+// lives counts a target's sampled connections, of which the bad ones have ended within shortLife.
+type lives struct {
+	// returned counts connections during the latest step of shifting traffic back to the target. usual counts those at other times.
+	usual, returned stat.Ratio
 }

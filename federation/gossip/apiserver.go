@@ -31,9 +31,6 @@ type apiServer struct {
 	carrier *atomic.Int64
 }
 
-// SetAPIServer says whether our API server answers us. The same again is free.
-func (g *Gossip) SetAPIServer(answers bool) { g.legs.setAPIServer(answers) }
-
 func (l *legs) setAPIServer(answers bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -45,10 +42,6 @@ func (l *legs) setAPIServer(answers bool) {
 		l.tellAll(l.now())
 	}
 }
-
-// APIServers says of other clusters whether their API servers answer their leaders, by these
-// leaders' own word. Who has not said so lately, on a connection that is still alive, is missing.
-func (g *Gossip) APIServers() map[federation.ClusterName]bool { return g.legs.apiServers() }
 
 func (l *legs) apiServers() map[federation.ClusterName]bool {
 	l.mu.Lock()

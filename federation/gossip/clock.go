@@ -9,19 +9,6 @@ import (
 	"github.com/causeway-mesh/causeway/federation/gossip/internal/codec"
 )
 
-// Nothing here or elsewhere is ordered by the wall clocks of two clusters. But people read
-// logs, drills and the ages of exports by them, and certificates end by them: so each leader
-// says with its ways what its clock shows, and others tell people how far it is off.
-
-// tellClock says what our clock shows, in milliseconds since 1970.
-func (l *link) tellClock() {
-	l.send(frameClock, encodeClock(time.Now()))
-}
-
-func encodeClock(shows time.Time) []byte {
-	return binary.BigEndian.AppendUint64(nil, uint64(shows.UnixMilli())) //nolint:gosec // after 1970
-}
-
 // clock notes how far the peer's clock is ahead of ours. That is short by the time that the
 // frame took at best, for one way is not told from the other.
 func (in *incoming) clock(body []byte, held time.Duration) error {

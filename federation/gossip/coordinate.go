@@ -77,13 +77,6 @@ func (c *coordinates) between(self, a, b federation.ClusterName) (time.Duration,
 	return from.DistanceTo(to), true
 }
 
-// Estimate is the round trip between two members as their network coordinates tell it,
-// some 10 % off on wide-area links and equal in both directions; false while it is not
-// known. Callable from any goroutine.
-func (g *Gossip) Estimate(a, b federation.ClusterName) (time.Duration, bool) {
-	return g.swim.coordinates.between(g.cfg.Cluster, a, b)
-}
-
 // The wire form: a version byte, then float32s, big endian: the vector, error,
 // adjustment, height.
 const (

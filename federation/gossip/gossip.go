@@ -1,6 +1,7 @@
 package gossip
 
 import (
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -142,3 +143,111 @@ func (g *Gossip) Spoken() map[federation.ClusterName]time.Duration { return g.st
 
 // Members shows every peer that SetPeers named.
 func (g *Gossip) Members() map[federation.ClusterName]MemberState { return g.members.states() }
+
+// PublishLegs replaces what this cluster says of its own ways; From and Age of each are
+// filled in here. Call it as often as they are measured: only a change of who reaches
+// whom, or 30 s, makes them travel, and that once a second at most.
+func (g *Gossip) PublishLegs(own []federation.Leg) { g.legs.publish(own) }
+
+// Legs are what other clusters say of their ways, by both ends, with their ages. A
+// cluster that is no longer heard ages; its round trips may be 30 s older than that, and in a large
+// federation off by what drifted tolerates.
+func (g *Gossip) Legs() []federation.Leg {
+	return g.legs.where(g.cfg.MaxClusters, func(federation.ClusterName, federation.ClusterName) bool { return true })
+}
+
+// LegsAbout are those of Legs that bear on some clusters: the others' ways to them, and their
+// own way to us.
+func (g *Gossip) LegsAbout(clusters map[federation.ClusterName]bool) []federation.Leg {
+	if len(clusters) == 0 {
+		return nil
+	}
+	return g.legs.where(len(clusters)+1, func(from, to federation.ClusterName) bool {
+		return clusters[to] || to == g.cfg.Cluster && clusters[from]
+	})
+}
+
+// look brings up to date what depends on the passing of time, and returns when to look again.
+func (g *Gossip) look() time.Duration {
+	g.members.tellOfSilent()
+	g.repair.requestOverdue()
+	g.members.observe()
+	if g.legs.tellLate() {
+		return lookEvery
+	}
+	return g.members.calm(g.now())
+}
+
+// A member's advertised address is its metadata in memberlist, which peers of every release dial as a
+// last resort and pass on to their own peers. Nobody signs it: whoever dials it verifies who answers.
+
+// SetAdvertise replaces Config.Advertise. Peers are told within RedialMax. The same again is free.
+func (g *Gossip) SetAdvertise(address string) { g.peers.own.Store(&address) }
+
+// Advertised are the addresses that other clusters have last given themselves. They are hints: any member
+// can forge one, and it need not be well-formed. The map is the caller's.
+func (g *Gossip) Advertised() map[federation.ClusterName]string {
+	g.peers.mu.Lock()
+	defer g.peers.mu.Unlock()
+	return maps.Clone(g.peers.advertised)
+}
+
+// currentTurn returns the number of the turn, and the time until the next one. Turns begin by the wall clock as it was
+// at the start, so that members agree on them whenever they have started. A wrong clock only spreads heartbeats less evenly.
+func (g *Gossip) currentTurn() (turn int, left time.Duration) {
+	round := 2 * g.cfg.HeartbeatInterval
+	length, elapsed := round/turns, g.start.Sub(g.start.Truncate(round))+g.now()
+	return int(elapsed / length), length - elapsed%length
+}
+
+// SetAPIServer says whether our API server answers us. The same again is free.
+func (g *Gossip) SetAPIServer(answers bool) { g.legs.setAPIServer(answers) }
+
+// APIServers says of other clusters whether their API servers answer their leaders, by these
+// leaders' own word. Who has not said so lately, on a connection that is still alive, is missing.
+func (g *Gossip) APIServers() map[federation.ClusterName]bool { return g.legs.apiServers() }
+
+// Estimate is the round trip between two members as their network coordinates tell it,
+// some 10 % off on wide-area links and equal in both directions; false while it is not
+// known. Callable from any goroutine.
+func (g *Gossip) Estimate(a, b federation.ClusterName) (time.Duration, bool) {
+	return g.swim.coordinates.between(g.cfg.Cluster, a, b)
+}
+
+// News is Records without what the caller has been told before, ages aside. It remembers what
+// it has told: it is for one caller. A cluster that is missing is no longer held. The maps are
+// the caller's.
+func (g *Gossip) News() map[federation.ClusterName]News { return g.store.news() }
+
+// lookEvery is how often silence is looked for at most, and while something is wrong.
+const lookEvery = 100 * time.Millisecond
+
+// calm is for how long nothing can fall silent: an answer that nobody owes by now is not late
+// before SilenceAfter. A quiet federation is looked at twice a second instead of ten times.
+// What else can change how a member stands pokes uneasy.
+func (m *membership) calm(now time.Duration) time.Duration {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	late := now + m.cfg.SilenceAfter
+	for c, l := range m.links.all() {
+		if !l.up.Load() || m.notes[c].status != Alive {
+			return lookEvery
+		}
+		if asked := time.Duration(l.asked.Load()); asked != 0 {
+			late = min(late, asked+m.cfg.SilenceAfter)
+		}
+	}
+	return max(lookEvery, late+time.Millisecond-now)
+}
+
+// News is what shows differently of one cluster's records.
+type News struct {
+	// All: Records is everything that is held, and what is not in it is not; otherwise it is
+	// what has changed, and Gone are the ports of which nothing is held any more.
+	All     bool
+	Records map[federation.ServicePort]federation.HeldRecord
+	Gone    []federation.ServicePort
+	// Renewed is how long ago the owner last said that all of it holds: no record that was told
+	// earlier is older than that by now.
+	Renewed time.Duration
+}

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/gossip/internal/codec"
 )
 
 // legsEvery is how often our legs are said again while nobody's reach has changed: the
@@ -51,11 +50,6 @@ type toldLegs struct {
 	legs  packedLegs
 	heard atomic.Int64 // own monotonic time of that connection's latest frame
 }
-
-// PublishLegs replaces what this cluster says of its own ways; From and Age of each are
-// filled in here. Call it as often as they are measured: only a change of who reaches
-// whom, or 30 s, makes them travel, and that once a second at most.
-func (g *Gossip) PublishLegs(own []federation.Leg) { g.legs.publish(own) }
 
 func (l *legs) publish(own []federation.Leg) {
 	l.peers.noteDistances(own)
@@ -125,18 +119,6 @@ func (l *legs) tellLate() (waiting bool) {
 	return l.moved
 }
 
-// tellLegs has queue send our legs, if the peer takes them, and sends what goes with them. queue is
-// given hasLegs and returns its new value.
-func (l *link) tellLegs(apiServerLost bool, queue func(hasLegs bool) bool) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.speaks.Load() {
-		l.hasLegs = queue(l.hasLegs)
-		l.tellClock()
-		l.send(frameAPIServer, []byte{codec.Flag(apiServerLost, 1)})
-	}
-}
-
 // revise brings last up to date, and returns what was worth it. False is that own leads to other
 // clusters, and has replaced it.
 func (l *legs) revise(own []federation.Leg) (changed []federation.Leg, amends bool) {
@@ -162,24 +144,6 @@ func drifted(told, is federation.Leg) bool {
 
 func sameReach(a, b federation.Leg) bool {
 	return a.To == b.To && a.Up == b.Up && a.Down == b.Down && a.Unheard == b.Unheard
-}
-
-// Legs are what other clusters say of their ways, by both ends, with their ages. A
-// cluster that is no longer heard ages; its round trips may be 30 s older than that, and in a large
-// federation off by what drifted tolerates.
-func (g *Gossip) Legs() []federation.Leg {
-	return g.legs.where(g.cfg.MaxClusters, func(federation.ClusterName, federation.ClusterName) bool { return true })
-}
-
-// LegsAbout are those of Legs that bear on some clusters: the others' ways to them, and their
-// own way to us.
-func (g *Gossip) LegsAbout(clusters map[federation.ClusterName]bool) []federation.Leg {
-	if len(clusters) == 0 {
-		return nil
-	}
-	return g.legs.where(len(clusters)+1, func(from, to federation.ClusterName) bool {
-		return clusters[to] || to == g.cfg.Cluster && clusters[from]
-	})
 }
 
 // where returns the wanted legs, of which each peer has at most perPeer.

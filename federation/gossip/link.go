@@ -3,6 +3,7 @@ package gossip
 import (
 	"context"
 	"crypto/tls"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"net"
@@ -15,6 +16,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/backoff"
+	"github.com/causeway-mesh/causeway/federation/gossip/internal/codec"
 	"github.com/causeway-mesh/causeway/federation/gossip/internal/healthlog"
 )
 
@@ -388,3 +390,37 @@ func (l *link) connectCarried() {
 
 // closeNow closes without waiting for a goodbye that a black hole would never take.
 func closeNow(c *tls.Conn) { _ = c.NetConn().Close() }
+
+// Nothing here or elsewhere is ordered by the wall clocks of two clusters. But people read
+// logs, drills and the ages of exports by them, and certificates end by them: so each leader
+// says with its ways what its clock shows, and others tell people how far it is off.
+
+// tellClock says what our clock shows, in milliseconds since 1970.
+func (l *link) tellClock() {
+	l.send(frameClock, encodeClock(time.Now()))
+}
+
+func encodeClock(shows time.Time) []byte {
+	return binary.BigEndian.AppendUint64(nil, uint64(shows.UnixMilli())) //nolint:gosec // after 1970
+}
+
+// paced says whether the peer is told less. One of the version before would miss it.
+func (l *link) paced() bool { return l.peers.large.Load() && l.compact.Load() }
+
+// stalled says whether a paced connection has owed an answer for as long as ends one that beats in
+// every interval.
+func (l *link) stalled(now time.Duration) bool {
+	return l.paced() && l.quiet(now) > l.cfg.LinkTimeout*2/3+l.peers.distance(l.peer)
+}
+
+// tellLegs has queue send our legs, if the peer takes them, and sends what goes with them. queue is
+// given hasLegs and returns its new value.
+func (l *link) tellLegs(apiServerLost bool, queue func(hasLegs bool) bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.speaks.Load() {
+		l.hasLegs = queue(l.hasLegs)
+		l.tellClock()
+		l.send(frameAPIServer, []byte{codec.Flag(apiServerLost, 1)})
+	}
+}

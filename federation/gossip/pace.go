@@ -3,7 +3,6 @@ package gossip
 import (
 	"maps"
 	"slices"
-	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
 )
@@ -16,9 +15,6 @@ import (
 
 // quietExchanges is how many exchanges of digests go by for each one that takes place then.
 const quietExchanges = 15
-
-// paced says whether the peer is told less. One of the version before would miss it.
-func (l *link) paced() bool { return l.peers.large.Load() && l.compact.Load() }
 
 // turns is in how many moments of two intervals those that are paced get theirs: a member's silence is
 // met soon, even if all have started at the same moment.
@@ -33,18 +29,4 @@ func assignTurns(self federation.ClusterName, links map[federation.ClusterName]*
 	for distance := range names {
 		links[names[(next+distance)%len(names)]].turn.Store(int64(distance % turns))
 	}
-}
-
-// currentTurn returns the number of the turn, and the time until the next one. Turns begin by the wall clock as it was
-// at the start, so that members agree on them whenever they have started. A wrong clock only spreads heartbeats less evenly.
-func (g *Gossip) currentTurn() (turn int, left time.Duration) {
-	round := 2 * g.cfg.HeartbeatInterval
-	length, elapsed := round/turns, g.start.Sub(g.start.Truncate(round))+g.now()
-	return int(elapsed / length), length - elapsed%length
-}
-
-// stalled says whether a paced connection has owed an answer for as long as ends one that beats in
-// every interval.
-func (l *link) stalled(now time.Duration) bool {
-	return l.paced() && l.quiet(now) > l.cfg.LinkTimeout*2/3+l.peers.distance(l.peer)
 }

@@ -113,15 +113,6 @@ func (m *material) checkRetired(chain []*x509.Certificate) error {
 	return nil
 }
 
-// AnyRetiring reports whether the bundles mark any key as KeyRetiring.
-func (s *Source) AnyRetiring() bool { return s.current.Load().marks.retiring }
-
-// Retiring reports whether a chain, leaf first, depends on a key that is about to be retired.
-func (s *Source) Retiring(chain []*x509.Certificate) bool {
-	m := s.current.Load()
-	return m.marks.retiring && m.keyState(chain) == KeyRetiring
-}
-
 // VerifySigner says whom a chain proved under one bundle. Unlike VerifyRested it accepts a root that has
 // expired since: a member that was away needs the old root to reach the new one.
 func VerifySigner(td federation.TrustDomain, bundle []byte, chain []*x509.Certificate) (ID, error) {

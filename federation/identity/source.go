@@ -217,3 +217,90 @@ func leafID(leaf *x509.Certificate) (ID, error) {
 	}
 	return fromSPIFFE(sid)
 }
+
+// Lapse makes certificates count as run out whose owners of names, in handshakes and in
+// Verify: a drill. It adds reasons to refuse a peer and takes none away. of is asked at each
+// handshake, from any goroutine.
+func (s *Source) Lapse(of func(ID) bool) { s.lapsed.Store(&of) }
+
+// lapses is the error of a peer whose certificate a drill has run out.
+func (s *Source) lapses(leaf *x509.Certificate, id ID) error {
+	if of := s.lapsed.Load(); of == nil || !(*of)(id) {
+		return nil
+	}
+	return fmt.Errorf("%w: %w", ErrUntrusted, x509.CertificateInvalidError{Cert: leaf, Reason: x509.Expired, Detail: "in a drill"})
+}
+
+// AnyRetiring reports whether the bundles mark any key as KeyRetiring.
+func (s *Source) AnyRetiring() bool { return s.current.Load().marks.retiring }
+
+// Retiring reports whether a chain, leaf first, depends on a key that is about to be retired.
+func (s *Source) Retiring(chain []*x509.Certificate) bool {
+	m := s.current.Load()
+	return m.marks.retiring && m.keyState(chain) == KeyRetiring
+}
+
+// VerifyRested says who has signed something that rests, as values of a store do: they
+// are read for longer than their signer's certificate lives. So the chain is judged by
+// its own dates, at the first moment at which all of it was valid, and not at now. The
+// authority that it leads to counts as of now: it must be in the bundle of the leaf's
+// trust domain, and not have run out. An error wraps ErrUntrusted, or says that the ID
+// is none of ours.
+func (s *Source) VerifyRested(chain []*x509.Certificate) (ID, error) {
+	m := s.current.Load()
+	id, err := verifyRested(chain, m.bundles, time.Now())
+	if err == nil {
+		err = m.checkRetired(chain)
+	}
+	if err != nil {
+		return ID{}, err
+	}
+	return id, m.checkExclusive(id)
+}
+
+func verifyRested(chain []*x509.Certificate, bundles *x509bundle.Set, now time.Time) (ID, error) {
+	if len(chain) == 0 {
+		return ID{}, fmt.Errorf("%w: there is none", ErrUntrusted)
+	}
+	sid, err := x509svid.IDFromCert(chain[0])
+	if err != nil {
+		return ID{}, fmt.Errorf("%w: %w", ErrUntrusted, err)
+	}
+	bundle, err := bundles.GetX509BundleForTrustDomain(sid.TrustDomain())
+	if err != nil {
+		return ID{}, fmt.Errorf("%w: %w", ErrUntrusted, err)
+	}
+	at := begun(chain)
+	anchors := x509bundle.FromX509Authorities(sid.TrustDomain(), anchored(bundle.X509Authorities(), at, now))
+	if sid, _, err = x509svid.Verify(chain, anchors, x509svid.WithTime(at)); err != nil {
+		return ID{}, fmt.Errorf("%w: %w", ErrUntrusted, err)
+	}
+	return fromSPIFFE(sid)
+}
+
+// begun is when the last of a chain's certificates became valid.
+func begun(chain []*x509.Certificate) time.Time {
+	at := chain[0].NotBefore
+	for _, c := range chain[1:] {
+		if c.NotBefore.After(at) {
+			at = c.NotBefore
+		}
+	}
+	return at
+}
+
+// anchored are the authorities that are valid now, made valid at the moment at which the
+// chain is judged: an authority is often renewed under its old key, and the new
+// certificate begins after what the old one has signed.
+func anchored(authorities []*x509.Certificate, at, now time.Time) []*x509.Certificate {
+	var out []*x509.Certificate
+	for _, a := range authorities {
+		if now.Add(leeway).Before(a.NotBefore) || now.After(a.NotAfter) {
+			continue
+		}
+		moved := *a
+		moved.NotBefore, moved.NotAfter = at, at
+		out = append(out, &moved)
+	}
+	return out
+}

@@ -63,26 +63,6 @@ func (m *moves) add(caller federation.ClusterName, before, after routing.Decisio
 	m.callers = append(m.callers, r)
 }
 
-// judge fills in a service's destinations.
-func (a atlas) judge(s *Service, m *moves) {
-	s.Sources = slices.Compact(slices.Sorted(slices.Values(m.from)))
-	for _, rates := range a.Rates {
-		s.Rate += rates.Ports[s.Port]
-	}
-	shift := destination.Shift{
-		Port: s.Port, From: s.Sources, To: slices.Compact(slices.Sorted(slices.Values(m.to))), Unhealthy: m.unhealthy, FromFails: m.fromFails,
-		Loads: map[federation.ClusterName]float64{},
-	}
-	for _, b := range a.others.Burdens(s.Port, m.callers) {
-		shift.Loads[b.Cluster] = b.After
-	}
-	assessed := a.evidence.Assess(federation.MoveWave, shift) // drains and releases are assessed alike
-	s.Escape = assessed.Escape
-	for _, d := range assessed.Destinations {
-		s.Destinations = append(s.Destinations, Destination(d))
-	}
-}
-
 func (p Plan) assessments() []destination.Assessment {
 	out := make([]destination.Assessment, len(p.Services))
 	for i := range p.Services {

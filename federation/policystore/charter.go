@@ -2,18 +2,13 @@ package policystore
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 
-	clientv3 "go.etcd.io/etcd/client/v3"
-
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/audit"
-	"github.com/causeway-mesh/causeway/federation/policystore/internal/schema"
-	"github.com/causeway-mesh/causeway/federation/policystore/internal/signature"
 )
 
 // maxCharterLeap bounds how far one charter may be ahead of the last, so that no author can use up the numbers.
@@ -24,44 +19,6 @@ type charterRecord struct {
 	federation.Charter
 	signer   federation.ClusterName
 	revision uint64
-}
-
-// PutCharter publishes this cluster's copy of a charter. An equal one is not written again. known is the
-// ContentRevision of the State that it was made from: if a charter, an admission or a removal was written
-// since, the error is ErrStale.
-func (s *Store) PutCharter(ctx context.Context, charter federation.Charter, known uint64) error {
-	w := s.writer
-	key := w.keys.Charter(w.cluster)
-	return w.request(ctx, "put_charter", func(ctx context.Context, c *clientv3.Client) error {
-		b, err := w.read(ctx, c, key)
-		if err != nil {
-			return err
-		}
-		value, err := schema.EncodeCharter(charter, b.value)
-		if err != nil || b.holds(value) {
-			return err
-		}
-		if _, err := schema.DecodeCharter(w.registration.federation, value); err != nil {
-			return fmt.Errorf("%w: %w", ErrInvalid, err)
-		}
-		alone, err := w.noneSince(ctx, c, schema.Admissions, "change of authors or members", known)
-		if err == nil {
-			_, err = w.write(ctx, c, key, b, value, 0, alone...)
-		}
-		return err
-	})
-}
-
-// putCharter takes in a record. It must be signed even where other values need not be.
-func (r *replica) putCharter(o opened) error {
-	if o.Author == nil {
-		return signature.ErrUnsigned
-	}
-	charter, err := schema.DecodeCharter(o.Author.Federation, o.content)
-	if err == nil {
-		r.charters[o.key] = charterRecord{charter, o.at.Cluster, o.revision}
-	}
-	return err
 }
 
 // nextCharter returns the oldest record that is newer than the charter in force, and signed by an author.

@@ -53,5 +53,5 @@
 //  10. A removal that was accepted is never taken back, whatever the store holds later. Nothing
 //     that the removed cluster signs is taken in after it.
 //  11. A charter is replaced only by a newer one that an author has signed, by the charter before it.
-//  12. The one exception to 6 and 10 is a value whose digest a trusted value names: see endorse.go.
+//  12. The one exception to 6 and 10 is a value whose digest a trusted value names: see authorwrite.go.
 package policystore

@@ -13,34 +13,6 @@ import (
 	"github.com/causeway-mesh/causeway/federation/policystore/internal/schema"
 )
 
-func (w *writer) putDrill(ctx context.Context, d federation.Drill) error {
-	if d.Origin != w.cluster || !schema.ValidKeyPart(d.Name) {
-		return fmt.Errorf("publishing drill %q of cluster %q: it does not belong to this cluster, %q", d.Name, d.Origin, w.cluster)
-	}
-	key := w.keys.Drill(d.Origin, d.Name)
-	return w.request(ctx, "put_drill", func(ctx context.Context, c *clientv3.Client) error {
-		b, err := w.read(ctx, c, key)
-		if err != nil {
-			return err
-		}
-		value, err := schema.EncodeDrill(d, b.value)
-		if err != nil || b.holds(value) {
-			return err
-		}
-		if _, err = w.write(ctx, c, key, b, value, 0); err == nil {
-			w.audit.drill(d, b.value)
-		}
-		return err
-	})
-}
-
-func (w *writer) deleteDrill(ctx context.Context, name string) error {
-	if !schema.ValidKeyPart(name) {
-		return nil
-	}
-	return w.remove(ctx, "delete_drill", w.keys.Drill(w.cluster, name))
-}
-
 // PutDrillRun writes a run with this cluster as its coordinator. after is the Revision of
 // the run that it was decided from, 0 of none; another one there is ErrStale, as for
 // PutRollout.

@@ -197,3 +197,55 @@ func weigh(k schema.Keys, key string) weight {
 	}
 	return content
 }
+
+// sight notes that a drain's value has been read.
+func (m *mirror) sight(key string, revision uint64) {
+	if m.sightings[key].revision != revision {
+		m.sightings[key] = sighting{revision, time.Now()}
+	}
+}
+
+// seen is State.DrainsSeen.
+func (m *mirror) seen(drains []federation.Drain) map[federation.PolicyID]time.Time {
+	out := make(map[federation.PolicyID]time.Time, len(drains))
+	for _, d := range drains {
+		if at, ok := m.sightings[m.keys.Drain(d.ID)]; ok {
+			out[d.ID] = at.at
+		}
+	}
+	return out
+}
+
+// takeEndorsedRecords takes the lists of the removals that count. If a record was refused before, the store is read again.
+func (m *mirror) takeEndorsedRecords() {
+	before := len(m.replica.endorsedRecords)
+	for key, r := range m.replica.removals {
+		if len(r.records) == 0 || !m.counts(r.Author, r.Cluster) {
+			continue
+		}
+		for _, d := range r.records {
+			m.replica.endorsedRecords[d] = true
+		}
+		r.records = nil
+		m.replica.removals[key] = r
+	}
+	if len(m.replica.endorsedRecords) == before {
+		return
+	}
+	for key := range m.refused {
+		if m.keys.KindOf(key).Coordinated() {
+			changed := make(chan struct{})
+			close(changed)
+			m.trust = changed
+			return
+		}
+	}
+}
+
+// sighting is when this cluster first read a value of a drain, by its own wall clock. It is kept
+// beyond the process: what holds for a time would begin anew else with each restart, as long as
+// its author is not there to end it.
+type sighting struct {
+	revision uint64
+	at       time.Time
+}

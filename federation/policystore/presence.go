@@ -9,7 +9,6 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/policystore/internal/schema"
 )
 
 // presencePause is the least time between two writes of our presence, and between two
@@ -167,32 +166,4 @@ func outline(p federation.Presence) federation.Presence {
 		p.Calls = append(p.Calls, c)
 	}
 	return p
-}
-
-// putPresence writes our presence on a lease, provided that we are registered.
-func (w *writer) putPresence(ctx context.Context, lease clientv3.LeaseID, p federation.Presence) (revision uint64, err error) {
-	key, own := w.keys.Presence(w.cluster), w.keys.Member(w.cluster)
-	err = w.request(ctx, "presence", func(ctx context.Context, c *clientv3.Client) error {
-		b, err := w.read(ctx, c, key)
-		if err != nil {
-			return err
-		}
-		value, err := schema.EncodePresence(p, b.value)
-		if err != nil {
-			return err
-		}
-		resp, err := c.Txn(ctx).If(
-			clientv3.Compare(clientv3.ModRevision(key), "=", b.modified),
-			clientv3.Compare(clientv3.ModRevision(own), "=", b.memberModified),
-			clientv3.Compare(clientv3.CreateRevision(own), ">", 0),
-		).Then(clientv3.OpPut(key, string(value), clientv3.WithLease(lease))).Commit()
-		if err == nil && !resp.Succeeded {
-			return errContended
-		}
-		if err == nil {
-			revision = uint64(resp.Header.Revision) //nolint:gosec // never negative
-		}
-		return err
-	})
-	return revision, err
 }

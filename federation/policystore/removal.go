@@ -10,7 +10,6 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/audit"
 	"github.com/causeway-mesh/causeway/federation/policystore/internal/schema"
-	"github.com/causeway-mesh/causeway/federation/policystore/internal/signature"
 )
 
 // Removed is a removal that this cluster has accepted, and what the store shows of it now.
@@ -73,29 +72,6 @@ type removalRecord struct {
 	federation.Removal
 	revision uint64
 	records  []schema.Digest // that it endorses; nil once they are taken
-}
-
-// putRemoval takes in a record. It must be signed even where other values need not be.
-func (r *replica) putRemoval(o opened) error {
-	if o.Author == nil {
-		return signature.ErrUnsigned
-	}
-	removal, err := schema.DecodeRemoval(o.at, o.content)
-	if err == nil {
-		r.removals[o.key] = removalRecord{removal, o.revision, schema.EndorsedRecords(o.content)}
-	}
-	return err
-}
-
-// ofRemoved reports whether a key belongs to a removed cluster. Such a key is as good as absent.
-func (r *replica) ofRemoved(at schema.Ref) bool {
-	return !at.Kind.Coordinated() && r.removed.has(at.Cluster)
-}
-
-// outlivesSigner reports whether a value stays although its signer is removed. The records of rollouts and
-// drills do, until the next coordinator signs them: without them every policy would go back one version.
-func (r *replica) outlivesSigner(key string, h held) bool {
-	return r.keys.KindOf(key).Coordinated() && r.removed.has(h.Author.Cluster)
 }
 
 // counts reports whether an author may remove a cluster now.

@@ -1,7 +1,6 @@
 package policystore
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -117,19 +116,4 @@ func (r *renewer) each(ctx context.Context, from, end string, visit func(key str
 		more = page.More
 	}
 	return nil
-}
-
-func (w *writer) signAgain(ctx context.Context, key string) error {
-	err := w.request(ctx, "renew", func(ctx context.Context, c *clientv3.Client) error {
-		b, err := w.read(ctx, c, key)
-		if err != nil || b.value == nil || b.current {
-			return err
-		}
-		_, err = w.write(ctx, c, key, b, b.value, 0)
-		return err
-	})
-	if errors.Is(err, ErrForbidden) && key == w.keys.Charter(w.cluster) {
-		return cmp.Or(w.endorseCharter(ctx), errEndorsed)
-	}
-	return err
 }

@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"errors"
+	"fmt"
 	"maps"
+	"slices"
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/access"
@@ -309,4 +311,187 @@ func (r *replica) offers() map[federation.ServiceName][]federation.Export {
 	return grouped(r.last.Exports, r.exports, func(e federation.Export) federation.ServiceName { return e.Service }, func(a, b federation.Export) int {
 		return cmp.Or(cmp.Compare(a.Order, b.Order), cmp.Compare(a.Cluster, b.Cluster))
 	})
+}
+
+// drained are the drains, by ID.
+func (r *replica) drained() []federation.Drain {
+	gone, fresh := r.drains.changes()
+	if len(gone)+len(fresh) == 0 {
+		return r.last.Drains
+	}
+	return slices.SortedFunc(maps.Values(r.drains.values), func(a, b federation.Drain) int {
+		return cmp.Or(cmp.Compare(a.ID.Origin, b.ID.Origin), cmp.Compare(a.ID.Name, b.ID.Name))
+	})
+}
+
+// sharedAccess is State.SharedAccess.
+func (r *replica) sharedAccess() map[federation.ServiceName][]access.Shared {
+	return grouped(r.last.SharedAccess, r.shared, func(s access.Shared) federation.ServiceName { return s.Service },
+		func(a, b access.Shared) int { return cmp.Compare(a.Cluster, b.Cluster) })
+}
+
+func (r *replica) putExportRules(o opened) error {
+	rules, err := schema.DecodeExportRules(o.at, o.content)
+	if err == nil {
+		r.exportRules.put(o.key, rules)
+	}
+	return err
+}
+
+// rulesByAuthor is State.ExportRules.
+func (r *replica) rulesByAuthor() []federation.ExportRules {
+	gone, fresh := r.exportRules.changes()
+	if len(gone)+len(fresh) == 0 {
+		return r.last.ExportRules
+	}
+	return merged(r.last.ExportRules, gone, fresh, func(a, b federation.ExportRules) int { return cmp.Compare(a.Author, b.Author) })
+}
+
+// putCharter takes in a record. It must be signed even where other values need not be.
+func (r *replica) putCharter(o opened) error {
+	if o.Author == nil {
+		return signature.ErrUnsigned
+	}
+	charter, err := schema.DecodeCharter(o.Author.Federation, o.content)
+	if err == nil {
+		r.charters[o.key] = charterRecord{charter, o.at.Cluster, o.revision}
+	}
+	return err
+}
+
+// putInherited takes in an heir's copy. It must be signed even where other values need not be.
+func (r *replica) putInherited(o opened) error {
+	if o.Author == nil {
+		return signature.ErrUnsigned
+	}
+	original := schema.Ref{Cluster: o.at.Origin, Namespace: o.at.Namespace, Name: o.at.Name}
+	if o.key == r.keys.Inherited(o.at.Cluster, federation.ExportRulesOf(o.at.Origin)) {
+		rules, err := schema.DecodeExportRules(original, o.content)
+		if rules.Heir = o.at.Cluster; err == nil {
+			r.inheritedRules.put(o.key, rules)
+		}
+		return err
+	}
+	p, err := schema.DecodePolicy(original, o.content, o.revision)
+	if p.Heir, p.Rollout = o.at.Cluster, nil; err == nil {
+		r.inherited.put(o.key, &p)
+	}
+	return err
+}
+
+// putRemoval takes in a record. It must be signed even where other values need not be.
+func (r *replica) putRemoval(o opened) error {
+	if o.Author == nil {
+		return signature.ErrUnsigned
+	}
+	removal, err := schema.DecodeRemoval(o.at, o.content)
+	if err == nil {
+		r.removals[o.key] = removalRecord{removal, o.revision, schema.EndorsedRecords(o.content)}
+	}
+	return err
+}
+
+// ofRemoved reports whether a key belongs to a removed cluster. Such a key is as good as absent.
+func (r *replica) ofRemoved(at schema.Ref) bool {
+	return !at.Kind.Coordinated() && r.removed.has(at.Cluster)
+}
+
+// outlivesSigner reports whether a value stays although its signer is removed. The records of rollouts and
+// drills do, until the next coordinator signs them: without them every policy would go back one version.
+func (r *replica) outlivesSigner(key string, h held) bool {
+	return r.keys.KindOf(key).Coordinated() && r.removed.has(h.Author.Cluster)
+}
+
+// openEndorsed accepts a value whose signature was refused, if it is endorsed.
+func (r *replica) openEndorsed(o opened) opened {
+	switch endorsement := r.keys.Endorsement(o.at.Cluster); {
+	case o.at.Kind == schema.Charters && r.endorsedCharters[endorsement] == charterDigest(o.item):
+		o.Origin = signature.Origin{Author: r.held[endorsement].Author}
+	case o.at.Kind.Coordinated() && r.endorsedRecords[recordDigest(o.item)] && r.removed.has(coordinatorOf(r.keys, o.item)):
+		o.Origin = signature.Origin{}
+	default:
+		return o
+	}
+	o.content, o.err = signature.Content(o.value)
+	return o
+}
+
+// endorseSaved keeps the records that an earlier process has accepted before their signer's removal. A removal by
+// release 0.5.0 lists none.
+func (r *replica) endorseSaved(items []item) {
+	for _, i := range items {
+		if r.removed.has(coordinatorOf(r.keys, i)) {
+			r.endorsedRecords[recordDigest(i)] = true
+		}
+	}
+}
+
+var errAdmissionChanged = errors.New("an admission cannot be changed or replaced")
+
+// putAdmission takes in an admission. It must be signed even where other values need not be.
+func (r *replica) putAdmission(o opened) error {
+	if o.Author == nil {
+		return signature.ErrUnsigned
+	}
+	a, err := schema.DecodeAdmission(o.at, o.content)
+	if err != nil {
+		return err
+	}
+	a.AuthorDomain, a.Revision = o.Author.TrustDomain, o.revision
+	old, held := r.admissions[o.key]
+	if old.AuthorDomain, old.Revision = a.AuthorDomain, a.Revision; held && old != a || r.outranked(a) {
+		return errAdmissionChanged
+	}
+	r.admissions[o.key] = a
+	return nil
+}
+
+// outranked reports whether another admission of the same cluster is in force. Such a rival is not
+// even held: the one in force gets a later revision whenever it is signed again or repaired. An heir's
+// copy is no rival, and neither is one that the charter has retired.
+func (r *replica) outranked(a federation.Admission) bool {
+	inForce, stands := r.admissions[r.keys.Admission(r.inForce[a.Cluster])]
+	return stands && !slices.Contains(r.retired, a.Incarnation()) && (inForce.Anchor() != a.Anchor() || inForce.TrustDomain != a.TrustDomain)
+}
+
+var errShare = fmt.Errorf("its author has more than %d keys or %d MiB in the store", maxShareKeys, maxShareBytes>>20)
+
+func (r *replica) census() *census {
+	return &census{replica: r, listed: map[string]bool{}, fresh: map[string]share{}, left: map[string]int{}}
+}
+
+// hold keeps a value as it is in the store; nil is none.
+func (r *replica) hold(at schema.Ref, key string, now *item) {
+	var was *item
+	if i, ok := r.raw[key]; ok {
+		was = &i
+	}
+	r.shares[payerOf(at)] = r.shares[payerOf(at)].with(now, was)
+	if now == nil {
+		delete(r.raw, key)
+		return
+	}
+	r.raw[key] = *now
+}
+
+func (r *replica) release(key string) {
+	if at, err := r.keys.Parse(key); err == nil {
+		r.hold(at, key, nil)
+	}
+}
+
+// affords says whether there is room for a value of its author's.
+func (r *replica) affords(o opened) error {
+	if o.at.Kind == schema.Members || o.at.Kind == schema.Presence {
+		return nil
+	}
+	var was *item
+	if i, ok := r.raw[o.key]; ok {
+		was = &i
+	}
+	have := r.shares[payerOf(o.at)]
+	if have.with(&o.item, was).exceeds(have) {
+		return errShare
+	}
+	return nil
 }

@@ -2,7 +2,6 @@ package policystore
 
 import (
 	"errors"
-	"fmt"
 
 	"go.etcd.io/etcd/api/v3/mvccpb"
 
@@ -18,8 +17,6 @@ const (
 	// maxRefused bounds the refusals that are remembered one by one.
 	maxRefused = maxShareKeys
 )
-
-var errShare = fmt.Errorf("its author has more than %d keys or %d MiB in the store", maxShareKeys, maxShareBytes>>20)
 
 // share is what somebody takes of our memory.
 type share struct{ keys, bytes int }
@@ -55,10 +52,6 @@ type census struct {
 	listed  map[string]bool // all that is there, of what we hold or would
 	fresh   map[string]share
 	left    map[string]int // how many were left out, by payer
-}
-
-func (r *replica) census() *census {
-	return &census{replica: r, listed: map[string]bool{}, fresh: map[string]share{}, left: map[string]int{}}
 }
 
 // add takes in one key, perhaps without its value.
@@ -103,40 +96,4 @@ func trimmed(kv *mvccpb.KeyValue) item {
 		i.value = tooLong
 	}
 	return i
-}
-
-// hold keeps a value as it is in the store; nil is none.
-func (r *replica) hold(at schema.Ref, key string, now *item) {
-	var was *item
-	if i, ok := r.raw[key]; ok {
-		was = &i
-	}
-	r.shares[payerOf(at)] = r.shares[payerOf(at)].with(now, was)
-	if now == nil {
-		delete(r.raw, key)
-		return
-	}
-	r.raw[key] = *now
-}
-
-func (r *replica) release(key string) {
-	if at, err := r.keys.Parse(key); err == nil {
-		r.hold(at, key, nil)
-	}
-}
-
-// affords says whether there is room for a value of its author's.
-func (r *replica) affords(o opened) error {
-	if o.at.Kind == schema.Members || o.at.Kind == schema.Presence {
-		return nil
-	}
-	var was *item
-	if i, ok := r.raw[o.key]; ok {
-		was = &i
-	}
-	have := r.shares[payerOf(o.at)]
-	if have.with(&o.item, was).exceeds(have) {
-		return errShare
-	}
-	return nil
 }

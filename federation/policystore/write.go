@@ -379,3 +379,204 @@ func (s State) lastOrder() (last uint64) {
 	}
 	return last
 }
+
+func (w *writer) putDrain(ctx context.Context, d federation.Drain, known uint64) (federation.Drain, error) {
+	if d.ID.Origin != w.cluster || !schema.ValidKeyPart(d.ID.Name) {
+		return d, fmt.Errorf("publishing drain %s: it does not belong to this cluster, %q", d.ID, w.cluster)
+	}
+	if err := d.Validate(); err != nil {
+		return d, err
+	}
+	err := w.request(ctx, "put_drain", func(ctx context.Context, c *clientv3.Client) error {
+		key := w.keys.Drain(d.ID)
+		b, err := w.read(ctx, c, key)
+		if err != nil {
+			return err
+		}
+		d.Revision = uint64(b.modified) //nolint:gosec // never negative
+		value, err := schema.EncodeDrain(d, b.value)
+		if err != nil || b.holds(value) {
+			return err
+		}
+		since := known
+		if known > 0 { // whoever wrote this one before has looked at all others
+			since = max(known, d.Revision)
+		}
+		alone, err := w.noneSince(ctx, c, schema.Drains, "drain", since)
+		if err != nil {
+			return err
+		}
+		revision, err := w.write(ctx, c, key, b, value, 0, alone...)
+		if err == nil {
+			d.Revision = revision
+			w.audit.drain(d, b.value)
+		}
+		return err
+	})
+	return d, err
+}
+
+// noneSince is ErrStale if a key of a kind was written after a revision, and else the condition that
+// none will have been; revision 0 asks for nothing.
+func (w *writer) noneSince(ctx context.Context, c *clientv3.Client, kind schema.Kind, noun string, revision uint64) ([]clientv3.Cmp, error) {
+	if revision == 0 {
+		return nil, nil
+	}
+	all, next := w.keys.All(kind), int64(revision)+1 //nolint:gosec // etcd's own
+	newer, err := c.Get(ctx, all, clientv3.WithPrefix(), clientv3.WithMinModRev(next), clientv3.WithKeysOnly(), clientv3.WithLimit(1))
+	if err == nil && len(newer.Kvs) > 0 {
+		err = fmt.Errorf("%w: %s %s was requested in the meantime", ErrStale, noun, newer.Kvs[0].Key)
+	}
+	return []clientv3.Cmp{w.unchangedSince(kind, revision)}, err
+}
+
+func (w *writer) deleteDrain(ctx context.Context, id federation.PolicyID) error {
+	if id.Origin != w.cluster {
+		return fmt.Errorf("ending drain %s: it does not belong to this cluster, %q", id, w.cluster)
+	}
+	return w.remove(ctx, "delete_drain", w.keys.Drain(id))
+}
+
+func (w *writer) putDrill(ctx context.Context, d federation.Drill) error {
+	if d.Origin != w.cluster || !schema.ValidKeyPart(d.Name) {
+		return fmt.Errorf("publishing drill %q of cluster %q: it does not belong to this cluster, %q", d.Name, d.Origin, w.cluster)
+	}
+	key := w.keys.Drill(d.Origin, d.Name)
+	return w.request(ctx, "put_drill", func(ctx context.Context, c *clientv3.Client) error {
+		b, err := w.read(ctx, c, key)
+		if err != nil {
+			return err
+		}
+		value, err := schema.EncodeDrill(d, b.value)
+		if err != nil || b.holds(value) {
+			return err
+		}
+		if _, err = w.write(ctx, c, key, b, value, 0); err == nil {
+			w.audit.drill(d, b.value)
+		}
+		return err
+	})
+}
+
+func (w *writer) deleteDrill(ctx context.Context, name string) error {
+	if !schema.ValidKeyPart(name) {
+		return nil
+	}
+	return w.remove(ctx, "delete_drill", w.keys.Drill(w.cluster, name))
+}
+
+func (w *writer) signAgain(ctx context.Context, key string) error {
+	err := w.request(ctx, "renew", func(ctx context.Context, c *clientv3.Client) error {
+		b, err := w.read(ctx, c, key)
+		if err != nil || b.value == nil || b.current {
+			return err
+		}
+		_, err = w.write(ctx, c, key, b, b.value, 0)
+		return err
+	})
+	if errors.Is(err, ErrForbidden) && key == w.keys.Charter(w.cluster) {
+		return cmp.Or(w.endorseCharter(ctx), errEndorsed)
+	}
+	return err
+}
+
+// KEP-1645 has the oldest export of a service decide a conflict. Clusters have clocks of
+// their own, and a winner that changes would change what consumers see. So an export's age
+// is looked at once, when it is first published: it goes before those that are younger for
+// certain, and keeps its place from then on, whatever clocks and objects do.
+
+const (
+	// maxSkew is how far clocks may be apart: of two exports whose ages differ by less, the
+	// one that was published first is the older.
+	maxSkew = time.Minute
+	// room is how many places belong to an export, its own being the last of them: the others
+	// are for older ones of the same service that are published later. Each takes the middle
+	// of what is left, so there is room for 20 at least.
+	room = 1 << 20
+)
+
+// enter gives a new export its place and what its age is taken for. fresh is what the
+// counter of the order becomes: even if it stays the same it is written, so that of two
+// first publications one sees the other.
+func (w *writer) enter(service federation.ServiceName, created time.Time, b before) (order uint64, taken time.Time, fresh uint64, err error) {
+	st := w.view.state()
+	if taken = credible(created, time.Now(), st.Exports); taken.IsZero() {
+		return b.order + 1, taken, b.order + 1, nil
+	}
+	switch order = senior(taken, st.Exports[service]); {
+	case order == 0:
+		order = last(b.order)
+		return order, taken, order, nil
+	case int64(st.Revision) < b.orderModified: //nolint:gosec // never beyond
+		return 0, taken, 0, errContended // the place may be taken by one whom we have not read yet
+	}
+	return order, taken, b.order, nil
+}
+
+// last is a place after all that the counter has given, with room before it that nobody has.
+func last(counter uint64) uint64 { return (counter/room + 2) * room }
+
+// credible is when an export was created, or zero if our clock can't be believed: it is
+// behind what another cluster's has shown already.
+func credible(created, now time.Time, exports map[federation.ServiceName][]federation.Export) time.Time {
+	if created.IsZero() || created.After(now) {
+		return time.Time{}
+	}
+	for _, list := range exports {
+		for _, e := range list {
+			if e.Created.After(now.Add(maxSkew)) {
+				return time.Time{}
+			}
+		}
+	}
+	return created.UTC().Truncate(time.Second)
+}
+
+// senior is the place before all exports of a service, sorted by Order, that are younger for
+// certain; 0 is that there are none, or no room.
+func senior(created time.Time, exports []federation.Export) uint64 {
+	i := len(exports)
+	for i > 0 && exports[i-1].Created.After(created.Add(maxSkew)) {
+		i--
+	}
+	if i == len(exports) {
+		return 0
+	}
+	next := exports[i].Order
+	first := (next - 1) / room * room // the last place that is not theirs
+	if i > 0 {
+		first = max(first, exports[i-1].Order)
+	}
+	if next-first < 2 {
+		return 0
+	}
+	return first + (next-first)/2
+}
+
+// putPresence writes our presence on a lease, provided that we are registered.
+func (w *writer) putPresence(ctx context.Context, lease clientv3.LeaseID, p federation.Presence) (revision uint64, err error) {
+	key, own := w.keys.Presence(w.cluster), w.keys.Member(w.cluster)
+	err = w.request(ctx, "presence", func(ctx context.Context, c *clientv3.Client) error {
+		b, err := w.read(ctx, c, key)
+		if err != nil {
+			return err
+		}
+		value, err := schema.EncodePresence(p, b.value)
+		if err != nil {
+			return err
+		}
+		resp, err := c.Txn(ctx).If(
+			clientv3.Compare(clientv3.ModRevision(key), "=", b.modified),
+			clientv3.Compare(clientv3.ModRevision(own), "=", b.memberModified),
+			clientv3.Compare(clientv3.CreateRevision(own), ">", 0),
+		).Then(clientv3.OpPut(key, string(value), clientv3.WithLease(lease))).Commit()
+		if err == nil && !resp.Succeeded {
+			return errContended
+		}
+		if err == nil {
+			revision = uint64(resp.Header.Revision) //nolint:gosec // never negative
+		}
+		return err
+	})
+	return revision, err
+}

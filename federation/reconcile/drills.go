@@ -3,26 +3,10 @@ package reconcile
 import (
 	"cmp"
 	"slices"
-	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/drill"
 )
-
-// DrillInputs is what the drill coordinator decides from. Later rounds do not change it.
-func (s *State) DrillInputs(in Inputs, now time.Duration) drill.Inputs {
-	r := s.begin(in, now)
-	out := drill.Inputs{
-		Self: r.self, Standing: r.stored.Drills, Runs: r.stored.DrillRuns, Members: r.stored.Members, Presence: r.stored.Presence,
-		Drills:   slices.DeleteFunc(slices.Clone(r.stored.Drills), func(d federation.Drill) bool { return !r.Spec.MayAuthor(d.Origin) }),
-		Verdicts: s.verdictsAt(now), Wall: in.Wall,
-	}
-	if out.Pending() {
-		out.World, _ = s.Fleet()
-		out.World.InForce = nil // the pre-flight takes the policies in force here for every cluster's
-	}
-	return out
-}
 
 // running says whether a run is the drill's newest, and under way.
 func (r *round) running(name, run string) bool {

@@ -3,6 +3,7 @@ package reconcile
 import (
 	"cmp"
 	"iter"
+	"maps"
 	"slices"
 	"time"
 
@@ -108,4 +109,95 @@ func (all Gateways) views(spec *Spec, now time.Duration) []GatewayView {
 	}
 	slices.SortFunc(out, func(a, b GatewayView) int { return cmp.Compare(a.Instance, b.Instance) })
 	return out
+}
+
+// applied says whether there are gateways and all have applied a table, and when the last of them reported.
+func (all Gateways) applied(version table.Version, now time.Duration) (at time.Duration, ok bool) {
+	for g := range all.reporting(now) {
+		if !g.Report.Applied.Follows(version) {
+			return 0, false
+		}
+		at, ok = max(at, g.Heard), true
+	}
+	return at, ok
+}
+
+// noCallers says that no peer has a connection to any gateway of this cluster. That takes a report from
+// every registered gateway: one that a new leader has not heard yet, or that does not tell, may have callers.
+func (all Gateways) noCallers(registered []federation.GatewayAddress) bool {
+	for _, a := range registered {
+		if !all[a.Instance].Connected {
+			return false
+		}
+	}
+	none := false
+	for r := range all.connected() {
+		if none = r.Callers != nil && len(r.Callers) == 0; !none {
+			return false
+		}
+	}
+	return none
+}
+
+// isolationMargin is how long after a gateway's last answer from any peer another gateway must have had one.
+// Gateways find a dead peer at different times, and it is no fault of the first to notice.
+const isolationMargin = 1500 * time.Millisecond
+
+// isolated names the gateways that reach no peer while another one, which takes clients, does.
+func (all Gateways) isolated(now time.Duration) map[string]bool {
+	cutOff := map[string]time.Duration{} // since when
+	var reached time.Duration            // when a gateway that takes clients last had an answer
+	relieved := false
+	for g := range all.reporting(now) {
+		if since, is := g.cutOff(); is {
+			cutOff[g.Report.Instance] = since
+		}
+		for _, p := range g.Report.Paths {
+			if at := g.Heard - p.Silence; p.State == table.PathUp && !g.Silent && !g.Report.Draining && (!relieved || at > reached) {
+				reached, relieved = at, true
+			}
+		}
+	}
+	out := map[string]bool{}
+	for instance, since := range cutOff {
+		out[instance] = relieved && reached-since > isolationMargin
+	}
+	return out
+}
+
+// relays lists, for each peer that our gateways reach through others, those others, the nearest first. The order of the
+// last round stays while they are the same, so that jitter decides nothing anew.
+func (all Gateways) relays(last map[federation.ClusterName][]federation.ClusterName, now time.Duration) map[federation.ClusterName][]federation.ClusterName {
+	nearest := map[federation.ClusterName]map[federation.ClusterName]time.Duration{}
+	for g := range all.reporting(now) {
+		for _, p := range g.Report.Relayed {
+			if nearest[p.Cluster] == nil {
+				nearest[p.Cluster] = map[federation.ClusterName]time.Duration{}
+			}
+			if rtt, known := nearest[p.Cluster][p.Via]; !known || p.RTT < rtt {
+				nearest[p.Cluster][p.Via] = p.RTT
+			}
+		}
+	}
+	out := make(map[federation.ClusterName][]federation.ClusterName, len(nearest))
+	for peer, rtts := range nearest {
+		gone := func(via federation.ClusterName) bool { _, up := rtts[via]; return !up }
+		if out[peer] = last[peer]; len(out[peer]) != len(rtts) || slices.ContainsFunc(out[peer], gone) {
+			out[peer] = slices.SortedFunc(maps.Keys(rtts), func(a, b federation.ClusterName) int { return cmp.Or(cmp.Compare(rtts[a], rtts[b]), cmp.Compare(a, b)) })
+		}
+	}
+	return out
+}
+
+// cutOff says whether some of the gateway's paths are down and none is up, and when it last had an answer.
+func (g Gateway) cutOff() (since time.Duration, is bool) {
+	for _, p := range g.Report.Paths {
+		if p.State == table.PathUp {
+			return 0, false
+		}
+		if at := g.Heard - p.Silence; p.State == table.PathDown && (!is || at > since) {
+			since, is = at, true
+		}
+	}
+	return since, is
 }

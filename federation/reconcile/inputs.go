@@ -111,23 +111,6 @@ type round struct {
 	gathered *destination.Evidence
 }
 
-// begin returns a round whose store state has only the exports that count, nothing that is revoked, and what is inherited.
-func (s *State) begin(in Inputs, now time.Duration) *round {
-	in.Store.State = s.exportFilter.apply(in.Spec, s.succession.apply(in.Spec, in.Store.State))
-	return newRound(s.cfg, in, now)
-}
-
-func newRound(cfg Config, in Inputs, now time.Duration) *round {
-	r := &round{Inputs: in, cfg: cfg, now: now, stored: in.Store.State}
-	if in.Spec != nil {
-		r.self = in.Spec.Cluster
-	}
-	if r.stored == nil {
-		r.stored = &policystore.State{}
-	}
-	return r
-}
-
 // informed says whether there is a federation whose stored content is known.
 func (r *round) informed() bool { return r.Spec != nil && r.Store.State != nil }
 

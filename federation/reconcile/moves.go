@@ -12,34 +12,12 @@ import (
 	"github.com/causeway-mesh/causeway/federation/routing"
 )
 
-// movesEvery is the interval between rebuilds of the MoveReport. A finished destination check triggers one immediately.
-const movesEvery = time.Second
-
 // moves is this cluster's part in planned moves.
 type moves struct {
 	looks  looks
 	calls  movedCalls
 	report federation.MoveReport
 	next   time.Duration
-}
-
-// moveReport returns the report to publish in this member's Presence, and the destination checks that its gateways must run.
-func (s *State) moveReport(r *round, offer *offer) (federation.MoveReport, []federation.Order) {
-	m := &s.moves
-	orders, answered := m.looks.update(r, offer.ports)
-	if r.now >= m.next || !slices.Equal(answered, m.report.Looked) {
-		m.looks.renew(r, offer.ports)
-		gateways := r.Gateways.views(r.Spec, r.now)
-		requests := (&View{Gateways: gateways}).requests()
-		m.calls.update(r, &s.routes.router, requests)
-		m.next, m.report = r.now+movesEvery, federation.MoveReport{
-			Looked: answered, Checks: m.looks.findings(r, offer.ports), Pods: testedPods(r, offer.ports),
-			Calls: asFirstTold(m.calls.findings(s.degraded.decisions, faultFinder{round: r, evidence: &s.degraded.evidence}, gateways), m.report.Calls, r.Wall),
-		}
-		m.report.DrainsAt, m.report.Remainders = remainders(r, s.degraded.decisions, requests)
-	}
-	m.report.Looks, m.report.Holds, m.report.Ended = m.looks.requested(r), s.holds.told, s.holds.ended.told
-	return m.report, orders
 }
 
 // evidence returns the findings in the store, which it gathers once in a round.

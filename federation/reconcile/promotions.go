@@ -8,7 +8,6 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/internal/destination"
 	"github.com/causeway-mesh/causeway/federation/internal/fence"
-	"github.com/causeway-mesh/causeway/federation/policystore"
 	"github.com/causeway-mesh/causeway/federation/routing"
 )
 
@@ -107,19 +106,6 @@ func (v Fencing) noReadyPod(cluster federation.ClusterName, service federation.S
 		}
 	}
 	return none
-}
-
-// noNewFence says why this founder may be a second one, whose federation runs on without it; "" if nothing suggests that.
-func (s *Spec) noNewFence(st *policystore.State) string {
-	unknown := slices.DeleteFunc(slices.Clone(s.UnknownVoters), func(c federation.ClusterName) bool {
-		_, removed := st.Removed[c]
-		return removed || slices.Contains(s.Charter.Voters, c) && len(s.Charter.Roster.Entries) == 0 // only a member gets there undeclared
-	})
-	if len(unknown) == 0 {
-		return ""
-	}
-	return fmt.Sprintf("store.members names %v, which this founder has never admitted, so it opens no new fence: it may have been rebuilt, while its federation serves the data elsewhere. "+
-		"If so, run `causewayctl leave` here, and join with `causewayctl token create --replace %s`. Otherwise let those clusters join, or take them out of store.members", unknown, s.Cluster)
 }
 
 // Withholds reports whether NoNewFence applies to a service, because no policy in force names an active cluster for it.

@@ -160,17 +160,6 @@ func leastSilence(paths []table.PathReport) (least time.Duration) {
 	return least
 }
 
-// applied says whether there are gateways and all have applied a table, and when the last of them reported.
-func (all Gateways) applied(version table.Version, now time.Duration) (at time.Duration, ok bool) {
-	for g := range all.reporting(now) {
-		if !g.Report.Applied.Follows(version) {
-			return 0, false
-		}
-		at, ok = max(at, g.Heard), true
-	}
-	return at, ok
-}
-
 // Recovering says whether a failover waits for gateways to apply its routes.
 func (o *Observations) Recovering() bool {
 	return slices.ContainsFunc(o.Failovers, func(e FailoverEvent) bool { return e.Recovering })

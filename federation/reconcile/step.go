@@ -7,7 +7,10 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/drill"
 	"github.com/causeway-mesh/causeway/federation/liveness"
+	"github.com/causeway-mesh/causeway/federation/plan"
+	"github.com/causeway-mesh/causeway/federation/policystore"
 	"github.com/causeway-mesh/causeway/federation/routing"
 	"github.com/causeway-mesh/causeway/federation/table"
 )
@@ -194,4 +197,103 @@ func (s *State) view(r *round, links []federation.Leg) *View {
 	s.matrix.refresh(r.now, len(r.stored.Members), func() []federation.Leg { return allLinks(r.self, r.stored.Members, links, r.Peers) })
 	v.Legs, v.LegsAge = s.matrix.links, r.now-s.matrix.made
 	return v
+}
+
+// begin returns a round whose store state has only the exports that count, nothing that is revoked, and what is inherited.
+func (s *State) begin(in Inputs, now time.Duration) *round {
+	in.Store.State = s.exportFilter.apply(in.Spec, s.succession.apply(in.Spec, in.Store.State))
+	return newRound(s.cfg, in, now)
+}
+
+func newRound(cfg Config, in Inputs, now time.Duration) *round {
+	r := &round{Inputs: in, cfg: cfg, now: now, stored: in.Store.State}
+	if in.Spec != nil {
+		r.self = in.Spec.Cluster
+	}
+	if r.stored == nil {
+		r.stored = &policystore.State{}
+	}
+	return r
+}
+
+// DrillInputs is what the drill coordinator decides from. Later rounds do not change it.
+func (s *State) DrillInputs(in Inputs, now time.Duration) drill.Inputs {
+	r := s.begin(in, now)
+	out := drill.Inputs{
+		Self: r.self, Standing: r.stored.Drills, Runs: r.stored.DrillRuns, Members: r.stored.Members, Presence: r.stored.Presence,
+		Drills:   slices.DeleteFunc(slices.Clone(r.stored.Drills), func(d federation.Drill) bool { return !r.Spec.MayAuthor(d.Origin) }),
+		Verdicts: s.verdictsAt(now), Wall: in.Wall,
+	}
+	if out.Pending() {
+		out.World, _ = s.Fleet()
+		out.World.InForce = nil // the pre-flight takes the policies in force here for every cluster's
+	}
+	return out
+}
+
+// movesEvery is the interval between rebuilds of the MoveReport. A finished destination check triggers one immediately.
+const movesEvery = time.Second
+
+// moveReport returns the report to publish in this member's Presence, and the destination checks that its gateways must run.
+func (s *State) moveReport(r *round, offer *offer) (federation.MoveReport, []federation.Order) {
+	m := &s.moves
+	orders, answered := m.looks.update(r, offer.ports)
+	if r.now >= m.next || !slices.Equal(answered, m.report.Looked) {
+		m.looks.renew(r, offer.ports)
+		gateways := r.Gateways.views(r.Spec, r.now)
+		requests := (&View{Gateways: gateways}).requests()
+		m.calls.update(r, &s.routes.router, requests)
+		m.next, m.report = r.now+movesEvery, federation.MoveReport{
+			Looked: answered, Checks: m.looks.findings(r, offer.ports), Pods: testedPods(r, offer.ports),
+			Calls: asFirstTold(m.calls.findings(s.degraded.decisions, faultFinder{round: r, evidence: &s.degraded.evidence}, gateways), m.report.Calls, r.Wall),
+		}
+		m.report.DrainsAt, m.report.Remainders = remainders(r, s.degraded.decisions, requests)
+	}
+	m.report.Looks, m.report.Holds, m.report.Ended = m.looks.requested(r), s.holds.told, s.holds.ended.told
+	return m.report, orders
+}
+
+// Fleet is a copy of what the last round decided from, for routing.Simulate; later rounds do not change
+// it. ok is false if nothing has been decided.
+func (s *State) Fleet() (fleet routing.Fleet, ok bool) {
+	last := s.routes.last
+	if last == nil {
+		return routing.Fleet{}, false
+	}
+	fleet = routing.Fleet{Inputs: s.routes.inputs, State: s.routes.router.State(), Now: last.now, Legs: s.matrix.links, Rates: ratesOf(last.stored.Presence)}
+	fleet.Inputs.Health, fleet.Inputs.Read = s.health.snapshot(), nil
+	published := policystore.State{Policies: last.Spec.admitted(last.stored.Policies), Rollouts: last.stored.Rollouts}
+	fleet.InForce = func(m federation.Member) []*federation.Policy { return Holdings{}.Next(published, m).Followed }
+	return fleet, true
+}
+
+// World is Fleet for plan.Make.
+func (s *State) World() (world plan.World, ok bool) {
+	fleet, ok := s.Fleet()
+	if !ok {
+		return plan.World{}, false
+	}
+	last := s.routes.last
+	return plan.World{
+		Inputs: fleet.Inputs, State: fleet.State, Now: fleet.Now, InForce: fleet.InForce, Legs: fleet.Legs,
+		Published: last.Spec.admitted(last.stored.Policies), Locations: last.Spec.Locations,
+		Rates: fleet.Rates, Presence: last.stored.Presence, Runs: last.stored.DrillRuns,
+	}, true
+}
+
+// Explain decides the chosen ports again, with fresh ages, and keeps nothing of it; nil chooses all.
+// It includes the ports that access rules keep us from importing. ok is false if nothing has been decided.
+func (s *State) Explain(only func(federation.ServicePort) bool) (decisions []routing.Decision, ok bool) {
+	if s.routes.last == nil || s.routes.inputs.Egress == nil {
+		return nil, false
+	}
+	for port := range s.routes.router.Decisions() {
+		if only != nil && !only(port) {
+			continue
+		}
+		if d, ok := s.routes.router.Explain(port); ok {
+			decisions = append(decisions, s.degraded.apply(d))
+		}
+	}
+	return append(decisions, s.routes.router.ExplainDenied(only)...), true
 }

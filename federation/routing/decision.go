@@ -1,6 +1,8 @@
 package routing
 
 import (
+	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -172,11 +174,6 @@ func (d Decision) MovesDegraded() bool {
 	return movesDegraded(d.OnDegraded, d.Mode)
 }
 
-// MovesDegraded says whether the service's traffic leaves a degraded target by itself.
-func (r Ruling) MovesDegraded() bool {
-	return r.Policy == nil || movesDegraded(r.Policy.Degraded, r.Policy.Mode)
-}
-
 func movesDegraded(action federation.DegradedAction, mode federation.Mode) bool {
 	return action != federation.DegradedReport && mode != federation.ModeAdvise && mode != federation.ModeManual
 }
@@ -225,3 +222,151 @@ func (c Candidate) Impaired() bool {
 	}
 	return false
 }
+
+// sayApart is a clause that says why the candidate is not near.
+func (c *Candidate) sayApart() string {
+	a, here := c.Apart, cmp.Or(string(c.Region), c.name())
+	switch a.Why {
+	case reasonNoChoice:
+		return fmt.Sprintf("no cluster exports %s to %s", a.Service, c.Cluster)
+	case reasonReturning:
+		return fmt.Sprintf("the calls to %s are not yet back in %s", a.Service, here)
+	case ReasonNotActive:
+		return fmt.Sprintf("%s is the active cluster of %s", a.Cluster, a.Service)
+	case ReasonFollowing:
+		return fmt.Sprintf("%s follows its own dependencies out of %s", a.Service, here)
+	case reasonOrdered:
+		return fmt.Sprintf("the policy of %s sends its calls from %s to %s", a.Service, c.Cluster, a.Cluster)
+	}
+	return fmt.Sprintf("%s %s %s", a.Service, cmp.Or(map[Reason]string{
+		ReasonNoReadyEndpoints: "has no ready pod in", ReasonDrained: "is drained in", ReasonHeld: "waits for a manual failback to",
+		ReasonDegraded: "fails its health check in", ReasonPathDead: "has lost its cluster in", ReasonForbidden: "is kept by a residency rule out of",
+		ReasonAwaitingPolicy: "waits for a policy in",
+		ReasonAccessDenied:   "denies this caller in", ReasonUnlisted: "is kept by its policy out of", reasonBelowFloor: "has fewer ready pods than spill.floor in",
+	}[a.Why], "is not exported in"), here)
+}
+
+// sayCheck adds the health check's result to the step that tells of a candidate's endpoints.
+func (c *Candidate) sayCheck(s Step) Step {
+	switch {
+	case c.Degraded.Symptom == federation.SymptomCheck:
+		s.Value += "; " + c.Degraded.String()
+		s.Instead = "its endpoints pass the health check"
+	case c.Failing.Known:
+		s.Value += fmt.Sprintf("; %s fail the health check", percent(c.Failing.PerMille))
+	}
+	return s
+}
+
+// Rank has all that is known against a candidate, even if the policy keeps its traffic there.
+func (c *Candidate) Rank() Rank {
+	if !c.In {
+		return RankOut
+	}
+	return c.Demotion | RankFailing.when(c.Failing.PerMille == whole) | RankCutOff.when(c.Verdict.Kind.Dead() && c.Via == "")
+}
+
+// demote makes the candidate a last resort for a drawback.
+func (c *Candidate) demote(drawback Rank, why Reason) finding {
+	c.Demotion |= drawback
+	return finding{LastResort, why}
+}
+
+func (c *Candidate) name() string { return string(c.Cluster) }
+
+// Rank is that of the best candidate that gets calls.
+func (d Decision) Rank() Rank {
+	best := RankOut
+	for i := range d.Candidates {
+		if c := &d.Candidates[i]; c.Share > 0 {
+			best = min(best, c.Rank())
+		}
+	}
+	return best
+}
+
+// degradedPolicy leaves out the default times, which gateways know.
+func (d *Decision) degradedPolicy() federation.DegradedPolicy {
+	p := federation.DegradedPolicy{Off: !d.MovesDegraded(), FailuresOnly: d.OnDegraded != federation.DegradedMove, Objectives: d.Objectives}
+	if d.Spill.Dwell != DefaultSpill.Dwell {
+		p.Dwell = d.Spill.Dwell
+	}
+	if d.Spill.Ramp != DefaultSpill.Ramp {
+		p.Ramp = d.Spill.Ramp
+	}
+	return p
+}
+
+// alike says whether two decisions on a port differ in nothing but ages, loads and measures.
+func (d *Decision) alike(o *Decision) bool {
+	if len(d.Candidates) != len(o.Candidates) || d.Rule != o.Rule || d.Fence != o.Fence || d.Shed != o.Shed || d.Mode != o.Mode || d.Objectives != o.Objectives ||
+		d.AppProtocol != o.AppProtocol || !d.HTTP.Equal(o.HTTP) || d.OnDegraded != o.OnDegraded || !slices.Equal(d.FailureCodes, o.FailureCodes) ||
+		d.Spill != o.Spill || d.Entry != o.Entry || !slices.Equal(d.Near, o.Near) || d.ConnectionDrain != o.ConnectionDrain ||
+		d.Moving != o.Moving || d.Waiting != o.Waiting || d.Priority != o.Priority || d.SilenceTimeout != o.SilenceTimeout || d.Advised != o.Advised || !table.SameResidencies(d.Residencies, o.Residencies) {
+		return false
+	}
+	for i := range d.Candidates {
+		a, b := &d.Candidates[i], &o.Candidates[i]
+		if a.Cluster != b.Cluster || a.In != b.In || a.Tier != b.Tier || a.LastResort != b.LastResort || a.Reason != b.Reason ||
+			a.Share != b.Share || a.Want != b.Want || a.Weight != b.Weight || a.Ready != b.Ready || a.Total != b.Total ||
+			a.Capacity != b.Capacity || a.Failing != b.Failing || a.Degraded != b.Degraded || a.Trace != b.Trace || a.Verdict.Kind != b.Verdict.Kind || a.Region != b.Region || a.Via != b.Via || a.Held != b.Held ||
+			!a.Apart.equal(b.Apart) || a.Behind != b.Behind {
+			return false
+		}
+	}
+	return true
+}
+
+// Displaced is the part of new connections, in thousandths, that would go to other
+// clusters if the shares were what the rules want.
+func (d Decision) Displaced() (out uint16) {
+	for _, c := range d.Candidates {
+		if c.Want > c.Share {
+			out += c.Want - c.Share
+		}
+	}
+	return out
+}
+
+// Advice says in words what the mode Advise holds back; "" is nothing.
+func (d Decision) Advice() string {
+	if !d.Advised {
+		return ""
+	}
+	var out []string
+	for _, c := range d.Candidates {
+		if c.Want != c.Share {
+			out = append(out, fmt.Sprintf("%s %.1f %% in place of %.1f %%", c.Cluster, float64(c.Want)/10, float64(c.Share)/10))
+		}
+	}
+	return strings.Join(out, ", ")
+}
+
+// sayAccessDenied is the step of CheckMember for a candidate with ReasonAccessDenied.
+func (d *Decision) sayAccessDenied(c *Candidate) Step {
+	return Step{
+		Rule: "access", Origin: "the export of " + c.name(), Age: ageless,
+		Value:   "the access rules of " + c.name() + " allow no caller of " + string(d.Consumer),
+		Instead: "an enforced AccessPolicy in namespace " + d.Port.Service.Namespace + " of " + c.name() + " allows the cluster " + string(d.Consumer) + " or its region",
+	}
+}
+
+// DeniedBy lists the exporters that the consumer may not call, by name.
+func (d *Decision) DeniedBy() (exporters []federation.ClusterName) {
+	for i := range d.Candidates {
+		if d.Candidates[i].Reason == ReasonAccessDenied {
+			exporters = append(exporters, d.Candidates[i].Cluster)
+		}
+	}
+	slices.Sort(exporters)
+	return exporters
+}
+
+// Denied says that the consumer may call no exporter of the port, and so does not import it.
+func (d *Decision) Denied() bool {
+	return len(d.Candidates) > 0 && len(d.DeniedBy()) == len(d.Candidates)
+}
+
+// ReasonAccessDenied takes out an exporter whose access rules allow no caller of our cluster. It is
+// found by CheckMember.
+const ReasonAccessDenied Reason = "AccessDenied"

@@ -1,7 +1,6 @@
 package routing
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -37,67 +36,6 @@ type following struct {
 	nonLocals []nonLocal
 	// behind are the clusters that it has put after nearer ones.
 	behind []federation.ClusterName
-}
-
-// follow puts the candidates that are near the service's dependencies before the others, if one of them may take connections.
-// It returns when the dependencies will be back at the cluster that would otherwise be first; 0 is not soon.
-func (w *weighing) follow(d *Decision, was, next *course) (returns time.Duration) {
-	w.pulled, w.torn, w.followRamp = false, nil, 0
-	f := w.ground.near.services[w.port.Service]
-	if f == nil || len(d.Near) == 0 {
-		return 0
-	}
-	next.following.nonLocals = f.nonLocals
-	w.pulled = !was.adopted && !slices.Equal(f.nonLocals, was.following.nonLocals)
-	if len(f.nonLocals) == 0 {
-		return 0
-	}
-	localityAt := func(cluster federation.ClusterName) (t locality) {
-		if o := f.placedExporter(cluster); o != nil {
-			t = o.locality
-		}
-		return t
-	}
-	w.narrow(d.Candidates)
-	best, usual := apart, federation.ClusterName("")
-	someWork := slices.ContainsFunc(d.Candidates, func(c Candidate) bool { return w.takes(&c) && c.Rank().Works() })
-	for i := range d.Candidates {
-		// A policy may leave a failing cluster its rank. Nearness must not bring more calls there.
-		if c := &d.Candidates[i]; w.takes(c) && (!someWork || c.Rank().Works()) {
-			best, usual = min(best, localityAt(c.Cluster).closeness), cmp.Or(usual, c.Cluster)
-		}
-	}
-	if t := localityAt(usual); t.closeness > best {
-		returns = t.back
-	}
-	for i := range w.exporters {
-		x := &w.exporters[i]
-		t := localityAt(x.export.Cluster)
-		if t.closeness <= best {
-			continue
-		}
-		x.place.apart, next.following.behind = t.closeness-best, append(next.following.behind, x.export.Cluster)
-		if was.share(x.export.Cluster) == 0 {
-			continue
-		}
-		if w.followRamp = shortest(w.followRamp, t.ramp); t.abrupt && w.pulled && was.cause.policy == d.Policy && was.cause.generation == next.cause.generation {
-			w.torn = append(w.torn, x.export.Cluster)
-		}
-	}
-	if len(next.following.behind) > 0 {
-		slices.Sort(next.following.behind)
-		w.sortExporters()
-		d.Candidates, next.worse = w.candidates(), nil
-		w.degrade(d.Candidates, was, next)
-	}
-	for i := range d.Candidates {
-		c := &d.Candidates[i]
-		_, c.Behind = slices.BinarySearch(next.following.behind, c.Cluster)
-		if t := localityAt(c.Cluster); t.closeness != together {
-			c.Apart = new(t.cause)
-		}
-	}
-	return returns
 }
 
 // pulledAt says whether a dependency has just moved to or from a cluster whose share is to change. The dependency has proved
@@ -158,29 +96,6 @@ func serviceList(services []federation.ServiceName) string {
 		names[i] = service.String()
 	}
 	return strings.Join(names, ", ")
-}
-
-// sayApart is a clause that says why the candidate is not near.
-func (c *Candidate) sayApart() string {
-	a, here := c.Apart, cmp.Or(string(c.Region), c.name())
-	switch a.Why {
-	case reasonNoChoice:
-		return fmt.Sprintf("no cluster exports %s to %s", a.Service, c.Cluster)
-	case reasonReturning:
-		return fmt.Sprintf("the calls to %s are not yet back in %s", a.Service, here)
-	case ReasonNotActive:
-		return fmt.Sprintf("%s is the active cluster of %s", a.Cluster, a.Service)
-	case ReasonFollowing:
-		return fmt.Sprintf("%s follows its own dependencies out of %s", a.Service, here)
-	case reasonOrdered:
-		return fmt.Sprintf("the policy of %s sends its calls from %s to %s", a.Service, c.Cluster, a.Cluster)
-	}
-	return fmt.Sprintf("%s %s %s", a.Service, cmp.Or(map[Reason]string{
-		ReasonNoReadyEndpoints: "has no ready pod in", ReasonDrained: "is drained in", ReasonHeld: "waits for a manual failback to",
-		ReasonDegraded: "fails its health check in", ReasonPathDead: "has lost its cluster in", ReasonForbidden: "is kept by a residency rule out of",
-		ReasonAwaitingPolicy: "waits for a policy in",
-		ReasonAccessDenied:   "denies this caller in", ReasonUnlisted: "is kept by its policy out of", reasonBelowFloor: "has fewer ready pods than spill.floor in",
-	}[a.Why], "is not exported in"), here)
 }
 
 // sayNear is the step of a follower's candidate.

@@ -20,17 +20,6 @@ func (g *nearGroup) equal(o *nearGroup) bool {
 	return g.followed == o.followed && slices.Equal(g.members, o.members) && slices.Equal(g.needs, o.needs)
 }
 
-// near are the services that the ruling keeps a service near. An active cluster leaves no choice, so it has none then.
-func (r Ruling) near(service federation.ServiceName) []federation.ServiceName {
-	if r.Policy == nil || r.Active != nil {
-		return nil
-	}
-	if !slices.Contains(r.Policy.Near, service) {
-		return r.Policy.Near
-	}
-	return slices.DeleteFunc(slices.Clone(r.Policy.Near), func(s federation.ServiceName) bool { return s == service })
-}
-
 // nearGroups returns the groups of the imported followers and of all that they depend on, each after its dependencies.
 func nearGroups(in *Inputs, book *rulebook) []*nearGroup {
 	search := groupSearch{

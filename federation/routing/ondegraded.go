@@ -23,27 +23,6 @@ func degradedAction(decider *federation.Policy, policies []*federation.Policy, s
 	return action
 }
 
-// Rules are those of the policy that decides, with the action for degraded targets that holds.
-func (r Ruling) Rules() (rules federation.Rules) {
-	if r.Policy != nil {
-		rules = r.Policy.Rules
-	}
-	rules.Degraded = r.Degraded
-	return rules
-}
-
-// degradedPolicy leaves out the default times, which gateways know.
-func (d *Decision) degradedPolicy() federation.DegradedPolicy {
-	p := federation.DegradedPolicy{Off: !d.MovesDegraded(), FailuresOnly: d.OnDegraded != federation.DegradedMove, Objectives: d.Objectives}
-	if d.Spill.Dwell != DefaultSpill.Dwell {
-		p.Dwell = d.Spill.Dwell
-	}
-	if d.Spill.Ramp != DefaultSpill.Ramp {
-		p.Ramp = d.Spill.Ramp
-	}
-	return p
-}
-
 // podPolicy is what rules say about ejecting pods.
 func podPolicy(r *federation.Rules) table.PodPolicy {
 	if r.Degraded == federation.DegradedMove || r.Degraded == federation.DegradedReport {

@@ -18,11 +18,6 @@ const (
 // solver decides one port, and makes its route. A decision without candidates has none.
 type solver func(w *weighing, port federation.ServicePort, was course) (Decision, table.Route, course)
 
-func (w *weighing) solve(port federation.ServicePort, was course) (Decision, table.Route, course) {
-	d, c := w.weigh(port, was)
-	return d, route(w.in, &d, w.in.Egress[port]), c
-}
-
 // solve contains a panic. That is safe because a weighing writes only to its own scratch space.
 func (r *Router) solve(w *weighing, port federation.ServicePort, was course) (d Decision, out table.Route, c course) {
 	defer r.contain(port, func() { d, out, c = r.fallback(w, port, was) })

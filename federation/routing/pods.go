@@ -91,25 +91,3 @@ func permitted(in *Inputs, residencies []table.BoundResidency, cluster federatio
 	w := weighing{in: in, ground: &g, residencies: residencies}
 	return w.residency(&Candidate{}, &x).Outcome == Passed
 }
-
-// ForbiddenPods lists, for each headless service that has any, the exporting clusters whose pods a
-// residency keeps our cluster from calling, as of the last Update.
-func (r *Router) ForbiddenPods() map[federation.ServiceName][]federation.ClusterName {
-	var out map[federation.ServiceName][]federation.ClusterName
-	for service, exports := range r.in.Exports {
-		if !federation.HeadlessService(exports) {
-			continue
-		}
-		residencies := r.Ruling(service).Residencies
-		for i := range exports {
-			if permitted(&r.in, residencies, exports[i].Cluster) {
-				continue
-			}
-			if out == nil {
-				out = map[federation.ServiceName][]federation.ClusterName{}
-			}
-			out[service] = append(out[service], exports[i].Cluster)
-		}
-	}
-	return out
-}

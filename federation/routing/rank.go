@@ -55,25 +55,6 @@ func RankPath(verdict federation.VerdictKind, relays []federation.ClusterName, r
 	return RankCutOff, ""
 }
 
-// Rank has all that is known against a candidate, even if the policy keeps its traffic there.
-func (c *Candidate) Rank() Rank {
-	if !c.In {
-		return RankOut
-	}
-	return c.Demotion | RankFailing.when(c.Failing.PerMille == whole) | RankCutOff.when(c.Verdict.Kind.Dead() && c.Via == "")
-}
-
-// Rank is that of the best candidate that gets calls.
-func (d Decision) Rank() Rank {
-	best := RankOut
-	for i := range d.Candidates {
-		if c := &d.Candidates[i]; c.Share > 0 {
-			best = min(best, c.Rank())
-		}
-	}
-	return best
-}
-
 // preferFar puts clusters that are merely too far before one that is held. They are last resorts of the same rank, and the
 // policy's order would send the calls back to the held one.
 func preferFar(cs []Candidate) {

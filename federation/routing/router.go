@@ -175,26 +175,6 @@ func (r *Router) forget(port federation.ServicePort) {
 	r.changes++
 }
 
-// alike says whether two decisions on a port differ in nothing but ages, loads and measures.
-func (d *Decision) alike(o *Decision) bool {
-	if len(d.Candidates) != len(o.Candidates) || d.Rule != o.Rule || d.Fence != o.Fence || d.Shed != o.Shed || d.Mode != o.Mode || d.Objectives != o.Objectives ||
-		d.AppProtocol != o.AppProtocol || !d.HTTP.Equal(o.HTTP) || d.OnDegraded != o.OnDegraded || !slices.Equal(d.FailureCodes, o.FailureCodes) ||
-		d.Spill != o.Spill || d.Entry != o.Entry || !slices.Equal(d.Near, o.Near) || d.ConnectionDrain != o.ConnectionDrain ||
-		d.Moving != o.Moving || d.Waiting != o.Waiting || d.Priority != o.Priority || d.SilenceTimeout != o.SilenceTimeout || d.Advised != o.Advised || !table.SameResidencies(d.Residencies, o.Residencies) {
-		return false
-	}
-	for i := range d.Candidates {
-		a, b := &d.Candidates[i], &o.Candidates[i]
-		if a.Cluster != b.Cluster || a.In != b.In || a.Tier != b.Tier || a.LastResort != b.LastResort || a.Reason != b.Reason ||
-			a.Share != b.Share || a.Want != b.Want || a.Weight != b.Weight || a.Ready != b.Ready || a.Total != b.Total ||
-			a.Capacity != b.Capacity || a.Failing != b.Failing || a.Degraded != b.Degraded || a.Trace != b.Trace || a.Verdict.Kind != b.Verdict.Kind || a.Region != b.Region || a.Via != b.Via || a.Held != b.Held ||
-			!a.Apart.equal(b.Apart) || a.Behind != b.Behind {
-			return false
-		}
-	}
-	return true
-}
-
 // Refresh decides up to n ports anew, others each time: so that ages, loads and measures in
 // decisions are never much older than their turn.
 func (r *Router) Refresh(n int) {
@@ -248,4 +228,61 @@ func (r *Router) Changes() uint64 { return r.changes }
 // State is what Compute would go on from.
 func (r *Router) State() State {
 	return State{book: r.state.book, far: r.state.far, near: r.state.near, courses: maps.Clone(r.state.courses)}
+}
+
+// ForbiddenPods lists, for each headless service that has any, the exporting clusters whose pods a
+// residency keeps our cluster from calling, as of the last Update.
+func (r *Router) ForbiddenPods() map[federation.ServiceName][]federation.ClusterName {
+	var out map[federation.ServiceName][]federation.ClusterName
+	for service, exports := range r.in.Exports {
+		if !federation.HeadlessService(exports) {
+			continue
+		}
+		residencies := r.Ruling(service).Residencies
+		for i := range exports {
+			if permitted(&r.in, residencies, exports[i].Cluster) {
+				continue
+			}
+			if out == nil {
+				out = map[federation.ServiceName][]federation.ClusterName{}
+			}
+			out[service] = append(out[service], exports[i].Cluster)
+		}
+	}
+	return out
+}
+
+// ExplainDenied decides the chosen ports that are not imported because our cluster may call none of
+// their exporters, as of the last Update; nil chooses all.
+func (r *Router) ExplainDenied(only func(federation.ServicePort) bool) (decisions []Decision) {
+	seen := map[federation.ServicePort]bool{}
+	for service, exports := range r.in.Exports {
+		for i := range exports {
+			if exports[i].Audience.Admits(r.in.Self) {
+				continue
+			}
+			for p := range exports[i].CarriedPorts() {
+				port := p.Of(service)
+				if _, imported := r.decisions[port]; imported || seen[port] || only != nil && !only(port) {
+					continue
+				}
+				seen[port] = true
+				if d, _, _ := r.solve(&r.w, port, course{}); d.Denied() {
+					decisions = append(decisions, d)
+				}
+			}
+		}
+	}
+	return decisions
+}
+
+// needsCallers says whether another cluster that we may call wants our clients identified. It ignores
+// health, so that the identities are known before a failover needs them.
+func needsCallers(self federation.ClusterName, exports ...federation.Export) bool {
+	for i := range exports {
+		if a := exports[i].Audience; a != nil && a.NeedsCallers && exports[i].Cluster != self && a.Admits(self) {
+			return true
+		}
+	}
+	return false
 }

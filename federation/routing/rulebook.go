@@ -172,11 +172,3 @@ func changes(a, b []*federation.Policy) (out []*federation.Policy) {
 	}
 	return append(append(out, a...), b...)
 }
-
-// same says whether a decision on a service comes out the same under both rulings.
-func (r Ruling) same(o Ruling) bool {
-	a, b := r.Policy, o.Policy
-	return table.SameResidencies(r.Residencies, o.Residencies) && r.fence(nil) == o.fence(nil) && r.Degraded == o.Degraded &&
-		(r.Active == nil || r.Active.ActiveInstance == o.Active.ActiveInstance) &&
-		(a == b || a != nil && b != nil && a.ID == b.ID && a.Generation == b.Generation && a.SameRules(b.Rules))
-}

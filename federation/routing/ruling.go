@@ -126,3 +126,44 @@ func (r Ruling) fence(members map[federation.ClusterName]federation.Member) tabl
 	}
 	return table.Fence{On: true, Policy: r.Active.ID, Active: r.Active.Active.Serving()}
 }
+
+// near are the services that the ruling keeps a service near. An active cluster leaves no choice, so it has none then.
+func (r Ruling) near(service federation.ServiceName) []federation.ServiceName {
+	if r.Policy == nil || r.Active != nil {
+		return nil
+	}
+	if !slices.Contains(r.Policy.Near, service) {
+		return r.Policy.Near
+	}
+	return slices.DeleteFunc(slices.Clone(r.Policy.Near), func(s federation.ServiceName) bool { return s == service })
+}
+
+// Rules are those of the policy that decides, with the action for degraded targets that holds.
+func (r Ruling) Rules() (rules federation.Rules) {
+	if r.Policy != nil {
+		rules = r.Policy.Rules
+	}
+	rules.Degraded = r.Degraded
+	return rules
+}
+
+// same says whether a decision on a service comes out the same under both rulings.
+func (r Ruling) same(o Ruling) bool {
+	a, b := r.Policy, o.Policy
+	return table.SameResidencies(r.Residencies, o.Residencies) && r.fence(nil) == o.fence(nil) && r.Degraded == o.Degraded &&
+		(r.Active == nil || r.Active.ActiveInstance == o.Active.ActiveInstance) &&
+		(a == b || a != nil && b != nil && a.ID == b.ID && a.Generation == b.Generation && a.SameRules(b.Rules))
+}
+
+// Objectives are the deciding policy's.
+func (r Ruling) Objectives() federation.Objectives {
+	if r.Policy == nil {
+		return federation.Objectives{}
+	}
+	return r.Policy.Objectives
+}
+
+// MovesDegraded says whether the service's traffic leaves a degraded target by itself.
+func (r Ruling) MovesDegraded() bool {
+	return r.Policy == nil || movesDegraded(r.Policy.Degraded, r.Policy.Mode)
+}

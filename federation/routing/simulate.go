@@ -383,11 +383,3 @@ func sharesOf(d Decision) Shares {
 	}
 	return out
 }
-
-// Objectives are the deciding policy's.
-func (r Ruling) Objectives() federation.Objectives {
-	if r.Policy == nil {
-		return federation.Objectives{}
-	}
-	return r.Policy.Objectives
-}

@@ -237,3 +237,98 @@ func (r Reading) Age(of federation.HeldRecord) time.Duration {
 	}
 	return max(0, min(of.Age+r.Ago, r.Renewed))
 }
+
+func (w *weighing) solve(port federation.ServicePort, was course) (Decision, table.Route, course) {
+	d, c := w.weigh(port, was)
+	return d, route(w.in, &d, w.in.Egress[port]), c
+}
+
+// resting is what the rules want while all endpoints are ready, all owners are heard and all
+// paths are alive: only what people say counts.
+func (w *weighing) resting(cs []Candidate) []part {
+	defer func(rung Rank, floor uint16) { w.rung, w.floor = rung, floor }(w.rung, w.floor) // they are the decision's
+	ins, at := make([]Candidate, 0, len(cs)), place{}
+	for i := range w.exporters {
+		x := &w.exporters[i]
+		c := &cs[slices.IndexFunc(cs, func(c Candidate) bool { return c.Cluster == x.export.Cluster })]
+		worst := max(c.Trace[CheckMember], c.Trace[CheckResidency], c.Trace[CheckDrain], c.Trace[CheckLatency])
+		if worst == Out {
+			continue
+		}
+		tier := 0
+		if n := len(ins); n > 0 {
+			if tier = ins[n-1].Tier; x.place != at {
+				tier++
+			}
+		}
+		at = x.place
+		ins = append(ins, Candidate{Cluster: c.Cluster, Region: c.Region, In: true, Demotion: RankDrained.when(worst == LastResort), Tier: tier, Weight: max(1, c.Total), Trace: [Checks]Outcome{CheckLatency: c.Trace[CheckLatency]}})
+	}
+	w.spread(ins, &course{}, &course{})
+	out := make([]part, 0, len(ins))
+	for i := range ins {
+		out = append(out, part{ins[i].Cluster, ins[i].Want})
+	}
+	return out
+}
+
+// follow puts the candidates that are near the service's dependencies before the others, if one of them may take connections.
+// It returns when the dependencies will be back at the cluster that would otherwise be first; 0 is not soon.
+func (w *weighing) follow(d *Decision, was, next *course) (returns time.Duration) {
+	w.pulled, w.torn, w.followRamp = false, nil, 0
+	f := w.ground.near.services[w.port.Service]
+	if f == nil || len(d.Near) == 0 {
+		return 0
+	}
+	next.following.nonLocals = f.nonLocals
+	w.pulled = !was.adopted && !slices.Equal(f.nonLocals, was.following.nonLocals)
+	if len(f.nonLocals) == 0 {
+		return 0
+	}
+	localityAt := func(cluster federation.ClusterName) (t locality) {
+		if o := f.placedExporter(cluster); o != nil {
+			t = o.locality
+		}
+		return t
+	}
+	w.narrow(d.Candidates)
+	best, usual := apart, federation.ClusterName("")
+	someWork := slices.ContainsFunc(d.Candidates, func(c Candidate) bool { return w.takes(&c) && c.Rank().Works() })
+	for i := range d.Candidates {
+		// A policy may leave a failing cluster its rank. Nearness must not bring more calls there.
+		if c := &d.Candidates[i]; w.takes(c) && (!someWork || c.Rank().Works()) {
+			best, usual = min(best, localityAt(c.Cluster).closeness), cmp.Or(usual, c.Cluster)
+		}
+	}
+	if t := localityAt(usual); t.closeness > best {
+		returns = t.back
+	}
+	for i := range w.exporters {
+		x := &w.exporters[i]
+		t := localityAt(x.export.Cluster)
+		if t.closeness <= best {
+			continue
+		}
+		x.place.apart, next.following.behind = t.closeness-best, append(next.following.behind, x.export.Cluster)
+		if was.share(x.export.Cluster) == 0 {
+			continue
+		}
+		if w.followRamp = shortest(w.followRamp, t.ramp); t.abrupt && w.pulled && was.cause.policy == d.Policy && was.cause.generation == next.cause.generation {
+			w.torn = append(w.torn, x.export.Cluster)
+		}
+	}
+	if len(next.following.behind) > 0 {
+		slices.Sort(next.following.behind)
+		w.sortExporters()
+		d.Candidates, next.worse = w.candidates(), nil
+		w.degrade(d.Candidates, was, next)
+	}
+	for i := range d.Candidates {
+		c := &d.Candidates[i]
+		_, c.Behind = slices.BinarySearch(next.following.behind, c.Cluster)
+		if t := localityAt(c.Cluster); t.closeness != together {
+			c.Apart = new(t.cause)
+		}
+	}
+	return returns
+}

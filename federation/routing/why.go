@@ -231,8 +231,6 @@ func (d *Decision) moves(c *Candidate) Step {
 	return s
 }
 
-func (c *Candidate) name() string { return string(c.Cluster) }
-
 func part1000(n, of uint32) uint16 { return uint16(uint64(n) * whole / uint64(max(of, 1))) } //nolint:gosec // at most a whole
 
 // lacking is how many endpoints there have to be beside n for the threshold to be met.

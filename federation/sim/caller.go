@@ -182,18 +182,3 @@ func (c *caller) attempt(w *World, to *callee, now time.Duration) (accepted bool
 	c.underWay = slices.Insert(c.underWay, at, end)
 	return true
 }
-
-func (w *World) reaches(from, to int, now time.Duration) bool {
-	if from == to {
-		return true
-	}
-	good, _ := w.tunnels.stands(from, to, now)
-	return good
-}
-
-// ready says whether a cluster has an endpoint of a service.
-func (w *World) ready(cluster, service int) bool {
-	w.health.Lock()
-	defer w.health.Unlock()
-	return w.clusters[cluster].said[servicePort(service)].Ready > 0
-}

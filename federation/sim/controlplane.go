@@ -141,3 +141,51 @@ func (w *World) checkControlPlane(s *seat, c int, v federation.Verdict, now time
 		w.fail("lease ends", "c%d trusts a lease of c%d that it cannot have seen for %s", s.cluster, c, now-w.clean.leased[s.cluster][c])
 	}
 }
+
+// killAuthor has an author drain its heir and vanish. When it returns, it has probably been dismissed.
+func (w *World) killAuthor(f Fault) (undo func()) {
+	d := federation.Drain{ID: federation.PolicyID{Origin: clusterName(f.A), Name: "left"}, Cluster: clusterName(f.B)}
+	w.succession = &succession{
+		dead: f.A, heir: f.B, drain: d.ID, deleteDrain: w.store.drain(d), due: w.now() + heirPauses,
+		requests: []federation.Amendment{
+			{Revoke: []federation.Revocation{{Origin: d.ID.Origin, Name: d.ID.Name}}},
+			{RemoveAuthors: []federation.ClusterName{d.ID.Origin}},
+		},
+	}
+	return w.lose(f.A)
+}
+
+// checkPolicies: whoever signs them, a reader follows the plan's policies in their order, and routes by them.
+func (w *World) checkPolicies(s *seat, t thought) {
+	same := func(a, b *federation.Policy) bool {
+		return a.ID == b.ID && a.Order == b.Order && a.Same(b.PolicyVersion)
+	}
+	if !slices.EqualFunc(t.policies, w.plan.Policies, same) {
+		w.fail("policies hold", "c%d follows %v under charter %d, not %v", s.cluster, idsOf(t.policies), t.stored.Charter.Sequence, idsOf(w.plan.Policies))
+	}
+	for _, p := range w.plan.Policies {
+		port := federation.ServicePort{Service: p.Targets[0], Port: servicePort(0).Port}
+		if d := t.result.Decisions[port]; d.Policy != p.ID {
+			w.fail("policies hold", "c%d routes %s by %q, not by %s", s.cluster, port, d.Policy, p.ID)
+		}
+	}
+}
+
+func idsOf(policies []*federation.Policy) (ids []federation.PolicyID) {
+	for _, p := range policies {
+		ids = append(ids, p.ID)
+	}
+	return ids
+}
+
+// checkSucceeded: in the end a reader follows the dead author's policies by the heir's signature.
+func (w *World) checkSucceeded(reader *cluster, t thought) {
+	if w.succession == nil {
+		return
+	}
+	for _, p := range t.policies {
+		if p.Signer() != clusterName(w.succession.heir) {
+			w.fail("succession", "c%d follows %s as signed by %s, not by c%d", reader.index, p.ID, p.Signer(), w.succession.heir)
+		}
+	}
+}

@@ -1,12 +1,10 @@
 package sim
 
 import (
-	"errors"
 	"fmt"
 	"math/rand/v2"
 	"sync"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
@@ -104,39 +102,6 @@ func (q Quiet) plan() Plan {
 		})
 	}
 	return p
-}
-
-// meet waits until everybody is Reachable to everybody.
-func (w *World) meet() error {
-	for w.vigil.missing() > 0 {
-		if w.now() > meetWithin {
-			return fmt.Errorf("after %s %d pairs are not Reachable", w.now(), w.vigil.missing())
-		}
-		if err := w.idle(quietStep); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// idle lets the world go on for so long.
-func (w *World) idle(d time.Duration) error {
-	for end := w.now() + d; w.now() < end; {
-		time.Sleep(min(quietStep, end-w.now()))
-		synctest.Wait()
-		w.tunnels.update(w.now())
-		select {
-		case err := <-w.errs:
-			return err
-		default:
-		}
-		for i := range w.clusters {
-			if !w.lives(i) {
-				return errors.New(string(clusterName(i)) + "'s operator has ended")
-			}
-		}
-	}
-	return nil
 }
 
 func (v *vigil) begin(now time.Duration) {

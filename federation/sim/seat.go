@@ -2,9 +2,6 @@ package sim
 
 import (
 	"context"
-	"crypto/tls"
-	"crypto/x509"
-	"net"
 	"reflect"
 	"sync"
 	"sync/atomic"
@@ -12,7 +9,6 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/gossip"
-	"github.com/causeway-mesh/causeway/federation/identity"
 	"github.com/causeway-mesh/causeway/federation/policystore"
 	"github.com/causeway-mesh/causeway/federation/reconcile"
 	"github.com/causeway-mesh/causeway/federation/routing"
@@ -55,71 +51,6 @@ type thought struct {
 	stored   *policystore.State
 	policies []*federation.Policy // in force
 	result   routing.Result
-}
-
-// newSeat makes a reign, and starts it.
-func (w *World) newSeat(c int, epoch uint64) (*seat, error) {
-	ctx, cancel := context.WithCancel(context.Background())
-	s := &seat{
-		w: w, cluster: c, epoch: epoch, born: w.now(), host: w.net.NewHost(siteOf(c)), cancel: cancel, done: make(chan struct{}),
-		operator: newOperator(w, c, epoch),
-	}
-	s.operator.setStore(w.store.clusters[c].storeCopy)
-	s.operator.setHealth(w.clusters[c].said)
-	id := w.identities[c]
-	cfg := gossip.DefaultConfig()
-	cfg.Federation, cfg.Cluster, cfg.Epoch = fedName, clusterName(c), epoch
-	if w.plan.Large {
-		cfg.LargeAbove = 0
-	}
-	config := id.ClientConfig(nil, "")
-	g, err := gossip.New(cfg, gossip.Deps{
-		Listener:    s.host.Listener(),
-		ServerTLS:   id.ServerConfig(operators(nil), federation.ALPNGossip),
-		ClientTLS:   func(peer federation.ClusterName) *tls.Config { return clientTLS(id, peer) },
-		Certificate: func() (*tls.Certificate, error) { return config.GetClientCertificate(nil) },
-		VerifyChain: verifyChain(id),
-		Dial: func(ctx context.Context, address string) (net.Conn, error) {
-			return s.host.Dial(ctx, memnet.Site(address))
-		},
-		PeerCluster: peerCluster,
-		Superseded:  func(uint64) { cancel() },
-	})
-	if err != nil {
-		cancel()
-		return nil, err
-	}
-	s.gossip = g
-	g.SetPeers(w.addresses(c))
-	go s.run(ctx)
-	return s, nil
-}
-
-func operators(allowed func(federation.ClusterName) bool) identity.Authorizer {
-	return identity.Members(fedName, identity.RoleOperator, func(c federation.ClusterName, _ federation.TrustDomain) bool {
-		return allowed == nil || allowed(c)
-	})
-}
-
-func clientTLS(id *identity.Source, peer federation.ClusterName) *tls.Config {
-	only := operators(func(c federation.ClusterName) bool { return c == peer })
-	return id.ClientConfig(only, federation.SeatServerName(fedName, peer), federation.ALPNGossip)
-}
-
-func verifyChain(id *identity.Source) func([]*x509.Certificate) (federation.ClusterName, error) {
-	auth := operators(nil)
-	return func(chain []*x509.Certificate) (federation.ClusterName, error) {
-		who, err := id.Verify(tls.ConnectionState{PeerCertificates: chain})
-		if err == nil {
-			err = auth(who)
-		}
-		return who.Cluster, err
-	}
-}
-
-func peerCluster(cs tls.ConnectionState) (federation.ClusterName, error) {
-	id, err := identity.PeerID(cs)
-	return id.Cluster, err
 }
 
 func (s *seat) run(ctx context.Context) {

@@ -1,14 +1,20 @@
 package sim
 
 import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
 	"fmt"
 	"maps"
+	"net"
 	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/gossip"
 	"github.com/causeway-mesh/causeway/federation/identity"
 	"github.com/causeway-mesh/causeway/federation/identity/identitytest"
 	"github.com/causeway-mesh/causeway/federation/routing"
@@ -287,4 +293,170 @@ func (w *World) end() {
 	}
 	time.Sleep(time.Minute) // memberlist does not wait for its own goroutines
 	w.net.Close()
+}
+
+// newSeat makes a reign, and starts it.
+func (w *World) newSeat(c int, epoch uint64) (*seat, error) {
+	ctx, cancel := context.WithCancel(context.Background())
+	s := &seat{
+		w: w, cluster: c, epoch: epoch, born: w.now(), host: w.net.NewHost(siteOf(c)), cancel: cancel, done: make(chan struct{}),
+		operator: newOperator(w, c, epoch),
+	}
+	s.operator.setStore(w.store.clusters[c].storeCopy)
+	s.operator.setHealth(w.clusters[c].said)
+	id := w.identities[c]
+	cfg := gossip.DefaultConfig()
+	cfg.Federation, cfg.Cluster, cfg.Epoch = fedName, clusterName(c), epoch
+	if w.plan.Large {
+		cfg.LargeAbove = 0
+	}
+	config := id.ClientConfig(nil, "")
+	g, err := gossip.New(cfg, gossip.Deps{
+		Listener:    s.host.Listener(),
+		ServerTLS:   id.ServerConfig(operators(nil), federation.ALPNGossip),
+		ClientTLS:   func(peer federation.ClusterName) *tls.Config { return clientTLS(id, peer) },
+		Certificate: func() (*tls.Certificate, error) { return config.GetClientCertificate(nil) },
+		VerifyChain: verifyChain(id),
+		Dial: func(ctx context.Context, address string) (net.Conn, error) {
+			return s.host.Dial(ctx, memnet.Site(address))
+		},
+		PeerCluster: peerCluster,
+		Superseded:  func(uint64) { cancel() },
+	})
+	if err != nil {
+		cancel()
+		return nil, err
+	}
+	s.gossip = g
+	g.SetPeers(w.addresses(c))
+	go s.run(ctx)
+	return s, nil
+}
+
+func operators(allowed func(federation.ClusterName) bool) identity.Authorizer {
+	return identity.Members(fedName, identity.RoleOperator, func(c federation.ClusterName, _ federation.TrustDomain) bool {
+		return allowed == nil || allowed(c)
+	})
+}
+
+func clientTLS(id *identity.Source, peer federation.ClusterName) *tls.Config {
+	only := operators(func(c federation.ClusterName) bool { return c == peer })
+	return id.ClientConfig(only, federation.SeatServerName(fedName, peer), federation.ALPNGossip)
+}
+
+func verifyChain(id *identity.Source) func([]*x509.Certificate) (federation.ClusterName, error) {
+	auth := operators(nil)
+	return func(chain []*x509.Certificate) (federation.ClusterName, error) {
+		who, err := id.Verify(tls.ConnectionState{PeerCertificates: chain})
+		if err == nil {
+			err = auth(who)
+		}
+		return who.Cluster, err
+	}
+}
+
+func peerCluster(cs tls.ConnectionState) (federation.ClusterName, error) {
+	id, err := identity.PeerID(cs)
+	return id.Cluster, err
+}
+
+// meet waits until everybody is Reachable to everybody.
+func (w *World) meet() error {
+	for w.vigil.missing() > 0 {
+		if w.now() > meetWithin {
+			return fmt.Errorf("after %s %d pairs are not Reachable", w.now(), w.vigil.missing())
+		}
+		if err := w.idle(quietStep); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// idle lets the world go on for so long.
+func (w *World) idle(d time.Duration) error {
+	for end := w.now() + d; w.now() < end; {
+		time.Sleep(min(quietStep, end-w.now()))
+		synctest.Wait()
+		w.tunnels.update(w.now())
+		select {
+		case err := <-w.errs:
+			return err
+		default:
+		}
+		for i := range w.clusters {
+			if !w.lives(i) {
+				return errors.New(string(clusterName(i)) + "'s operator has ended")
+			}
+		}
+	}
+	return nil
+}
+
+func (w *World) reaches(from, to int, now time.Duration) bool {
+	if from == to {
+		return true
+	}
+	good, _ := w.tunnels.stands(from, to, now)
+	return good
+}
+
+// ready says whether a cluster has an endpoint of a service.
+func (w *World) ready(cluster, service int) bool {
+	w.health.Lock()
+	defer w.health.Unlock()
+	return w.clusters[cluster].said[servicePort(service)].Ready > 0
+}
+
+// checkEnd: long after the last fault all live clusters hold the same, which is what
+// each says, and know who is dead.
+func (w *World) checkEnd() {
+	if len(w.found) > 0 {
+		return
+	}
+	for _, reader := range w.clusters {
+		if !w.lives(reader.index) {
+			continue
+		}
+		records, t := reader.seat.gossip.Records(), reader.seat.last()
+		w.checkSucceeded(reader, t)
+		for _, of := range w.clusters {
+			switch {
+			case of == reader:
+			case w.lives(of.index):
+				w.checkConverged(reader, of, records[clusterName(of.index)])
+			default:
+				w.checkDeadKnown(reader, of, t)
+			}
+		}
+	}
+}
+
+func (w *World) checkConverged(reader, of *cluster, held map[federation.ServicePort]federation.HeldRecord) {
+	want := maps.Clone(of.said)
+	for p, r := range held {
+		h, live := want[p]
+		switch {
+		case r.Version.Epoch != of.epoch:
+			w.fail("convergence", "c%d holds c%d's %s of reign %d, not %d", reader.index, of.index, p, r.Version.Epoch, of.epoch)
+		case r.Withdrawn == live:
+			w.fail("convergence", "c%d holds c%d's %s withdrawn: %t; its owner has it live: %t", reader.index, of.index, p, r.Withdrawn, live)
+		case live && !sameHealth(h.Record(r.Cluster, p, r.Version), r.HealthRecord):
+			w.fail("convergence", "c%d holds of c%d %+v; it says %+v", reader.index, of.index, r.HealthRecord, h)
+		}
+		delete(want, p)
+	}
+	if len(want) > 0 {
+		w.fail("convergence", "c%d holds nothing of c%d on %v", reader.index, of.index, want)
+	}
+}
+
+func (w *World) checkDeadKnown(reader, of *cluster, t thought) {
+	name := clusterName(of.index)
+	if m := t.members[name].Status; m == gossip.Alive || m == gossip.Suspect {
+		w.fail("death known", "c%d takes c%d, which is lost, for %s in gossip", reader.index, of.index, m)
+	}
+	if v := t.verdicts[name]; v.Kind != federation.ClusterDown {
+		w.fail("death known", "c%d calls c%d, which is lost, %s (%s: %s)", reader.index, of.index, v.Kind, v.Reason, v.Cause)
+	}
 }

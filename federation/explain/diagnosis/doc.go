@@ -1,8 +1,8 @@
 // Package diagnosis says why a cluster's calls to a service port are slow or fail.
 //
-// It owns the baselines of where tries spend their time (baseline.go, minute.go, link.go), the choice of a cause (findings.go, moved.go,
-// statuses.go), what narrows it down (errorkinds.go, lastfailure.go, outliers.go, pools.go),
-// its words (sentence.go, unjudged.go), and the way from a caller to the dependency that accounts for its trouble (pairs.go, chain.go).
+// It owns the baselines of where tries spend their time (baseline.go, minute.go, link.go), the choice of a cause (findings.go, survey.go,
+// statuses.go), what narrows it down (errorkinds.go, outliers.go),
+// its words (sentence.go), and the way from a caller to the dependency that accounts for its trouble (pairs.go, chain.go).
 // A State adds what the control plane knows without calls (state.go, exporters.go, policies.go, removed.go).
 // It leaves measuring to the gateways, and moving traffic to routing and package degraded:
 // nothing acts on a diagnosis.

@@ -325,3 +325,172 @@ func (e *examination) diagnosis() explain.Diagnosis {
 	}
 	return d
 }
+
+// outliers is zero unless the cluster has other ready pods.
+func (e *examination) outliers(cluster federation.ClusterName) outliers {
+	out := outliers{Outliers: e.requests[cluster].Outcomes.Outliers, ready: e.candidate(cluster).Ready}
+	if reported := e.ownOutliers[e.decision.Port]; cluster == e.in.Self && len(reported) > 0 && e.in.Pods != nil {
+		pods := e.in.Pods(e.decision.Port)
+		for _, address := range slices.Sorted(maps.Keys(reported)) {
+			o := reported[address]
+			if _, ready := slices.BinarySearch(pods.Ready, address); !ready || o.Symptom < out.Symptom {
+				continue
+			}
+			if o.Symptom > out.Symptom {
+				out.names = nil
+			}
+			out.Outliers, out.names = out.With(o), append(out.names, "`"+cmp.Or(pods.Names[address], address)+"`")
+		}
+	}
+	if out.Count == 0 || uint32(out.Count) >= out.ready {
+		return outliers{}
+	}
+	return out
+}
+
+// symptomWordings have a symptom's cause, and its verb for one pod and for several.
+var symptomWordings = map[table.PodSymptom]struct {
+	cause        explain.Cause
+	one, several string
+}{
+	table.PodIsSlow:     {explain.CausePodsSlow, "is slow", "are slow"},
+	table.PodDiffers:    {explain.CausePodsReject, "answers with other statuses than the rest", "answer with other statuses than the rest"},
+	table.PodFailsCheck: {explain.CausePodsFail, "fails the health check", "fail the health check"},
+	table.PodHangs:      {explain.CausePodsHang, "does not answer", "do not answer"},
+	table.PodRefuses:    {explain.CausePodsFail, "takes no connections", "take no connections"},
+	table.PodFails:      {explain.CausePodsFail, "fails", "fail"},
+}
+
+// attribute notes the outliers that account for a finding on a share of a cluster's tries. A pod that fails fast may draw twice its share.
+func (e *examination) attribute(f *finding, share float64) {
+	o := e.outliers(f.cluster)
+	timedOut := f.cause == explain.CausePodsHang && o.Symptom == table.PodFails && f.kind.IsTimeout() // its own gateway counts a timeout as a failure
+	fits := timedOut || symptomWordings[o.Symptom].cause == f.cause && o.Symptom != table.PodFailsCheck
+	if fits && share <= min(0.8, 2*float64(o.Count)/float64(o.ready)) {
+		f.outliers = o
+	}
+}
+
+// findOutliers has an advisory for pods that differ from the others, where the calls show no trouble, as when those pods are avoided.
+func (e *examination) findOutliers(cluster federation.ClusterName) {
+	o := e.outliers(cluster)
+	if o.Count == 0 || e.lagging(cluster) || e.found(cluster, func(explain.Cause) bool { return true }) {
+		return
+	}
+	f := finding{cause: symptomWordings[o.Symptom].cause, cluster: cluster, impact: absorbed, advisory: true, usual: true, outliers: o}
+	if f.text = e.subject(&f) + "."; e.all.Count > 0 {
+		f.text += " " + e.failedText()
+	}
+	e.add(f)
+}
+
+// outlierSubject is such as "1 of 3 pods in us-east (`web-0`) fails with 500, and is avoided".
+func (e *examination) outlierSubject(f *finding) string {
+	o := &f.outliers
+	text, verb, is := fmt.Sprintf("%d of %d pods in %s", o.Count, o.ready, f.cluster), symptomWordings[o.Symptom].one, "is"
+	if o.Count > 1 {
+		verb, is = symptomWordings[o.Symptom].several, "are"
+	}
+	if len(o.names) > 0 {
+		text += " (" + someOf(slices.Clone(o.names)) + ")"
+	}
+	switch {
+	case f.kind == table.ErrorStatus:
+		verb += e.fill("{status}", f)
+	case f.kind == table.ErrorReset:
+		verb += " by resetting connections"
+	case f.kind.IsTimeout():
+		verb += e.fill(" at "+wordings[f.kind].subject, f)
+	}
+	switch o.Avoided {
+	case 0:
+		return fmt.Sprintf("%s %s, and %s not avoided", text, verb, is)
+	case o.Count:
+		return fmt.Sprintf("%s %s, and %s avoided", text, verb, is)
+	}
+	return fmt.Sprintf("%s %s, with %d of them avoided", text, verb, o.Avoided)
+}
+
+func (e *examination) outlierStep(f *finding) string {
+	step := "Look at the logs and the node of each such pod, or replace it."
+	if f.cluster != e.in.Self {
+		step = fmt.Sprintf("`causewayctl explain %s` in %s names each such pod. Look at its logs and its node, or replace it.", e.decision.Port.Service, f.cluster)
+	}
+	if f.outliers.Symptom == table.PodIsSlow && f.outliers.Avoided == 0 && e.decision.OnDegraded != federation.DegradedMove {
+		step += " With `degraded: Move` in the RoutingPolicy, gateways avoid slow pods."
+	}
+	return step
+}
+
+// share is Diagnosis.Share. It is 0 for slowness, and for a cluster that has had too few tries to tell.
+func (e *examination) share(d *explain.Diagnosis) float64 {
+	stats := e.all
+	if d.Cluster != "" && d.Cause != explain.CausePodsReject {
+		stats = e.requests[federation.ClusterName(d.Cluster)]
+	}
+	tries, bad := triesOf(&stats), max(stats.Split.Tries.Total(), stats.Split.Unanswered)
+	if d.Cause == explain.CausePodsReject {
+		bad = 0
+		for i, n := range stats.Outcomes.Statuses {
+			if !table.StatusAt(i).Fails() {
+				bad += n
+			}
+		}
+	}
+	if d.Cause == explain.CauseNone || tries < minBaseline || !notable(bad, tries) {
+		return 0
+	}
+	return min(1, float64(bad)/float64(tries))
+}
+
+// symptoms reads them before the baseline learns from the window.
+func (e *examination) symptoms() symptoms {
+	stats, b := e.requests[e.in.Self], e.baseline(e.in.Self)
+	s := &stats.Split
+	out := symptoms{tries: float64(triesOf(&stats)), failed: float64(max(s.Tries[table.SourcePod], s.Calls[table.SourcePod]))}
+	pod := timesOf(&s.Pod)
+	out.unanswered = max(0, float64(s.Unanswered)-b.silence().Share()*pod.total())
+	if b.pod.total() >= minBaseline {
+		out.added = time.Duration(float64(max(0, pod.mean()-b.pod.mean())) * pod.total())
+	}
+	return out
+}
+
+// withPool adds what is known of the open connections to a diagnosis without a cause. Busy connections are none: a pool is meant to be busy.
+// They come first where no call has ended, because they are then all that there is to tell.
+func (e *examination) withPool(d explain.Diagnosis) explain.Diagnosis {
+	p, http := e.pools[e.decision.Port], federation.IsHTTP(e.decision.AppProtocol)
+	if p.Open == 0 || d.Cause != explain.CauseNone || http && e.all.Count > 0 {
+		return d
+	}
+	text := fmt.Sprintf("%d of %d open connections from %s have been busy in the last 10 s", p.Busy, p.Open, e.in.Self)
+	if p.Waiting > 0 {
+		text += fmt.Sprintf(", and on %d the client has sent last and got nothing back for up to %s", p.Waiting, duration(p.LongestWait))
+	}
+	if p.Busy+p.Waiting == 0 {
+		d.Finding += " " + text + "."
+		return d
+	}
+	where := "On a plain TCP port"
+	if http {
+		where = "On these"
+	}
+	if text += fmt.Sprintf(". %s gateways see only bytes: not the requests, how long each takes, or which fail.", where); e.all.Count > 0 {
+		text = d.Finding + " " + text
+	} else if e.short != nil {
+		text += " " + e.shortText()
+	}
+	d.Detail, d.Finding = explain.DetailConnectionsBusy, text
+	d.Next = fmt.Sprintf("If its clients get errors or find it slow, ask %s itself, such as for its slow queries and locks.", e.decision.Port.Service)
+	return d
+}
+
+func mergePools(gateways []*table.GatewayReport) map[federation.ServicePort]table.Pool {
+	all := map[federation.ServicePort]table.Pool{}
+	for _, g := range gateways {
+		for port, p := range g.Pools {
+			all[port] = all[port].Plus(p)
+		}
+	}
+	return all
+}

@@ -4,7 +4,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/table"
 )
 
@@ -62,27 +61,3 @@ func (l *link) slow() bool {
 
 // lately says whether something that last held at a time has left its mark in the tries of the present window.
 func lately(at, now time.Duration) bool { return at > 0 && now-at <= table.UseWindow+Interval }
-
-func (t *Tracker) observeLinks(in *Input) {
-	paths := map[federation.ClusterName][]*table.PathReport{}
-	for _, g := range in.Gateways {
-		for i := range g.Paths {
-			if p := &g.Paths[i]; p.State == table.PathUp && p.RTT > 0 {
-				paths[p.Cluster] = append(paths[p.Cluster], p)
-			} else if l := t.links[p.Cluster]; l != nil && p.State == table.PathDown {
-				l.downAt = in.Now
-			}
-		}
-	}
-	for name := range paths {
-		if t.links[name] == nil {
-			t.links[name] = &link{learned: in.Now}
-		}
-	}
-	for name, l := range t.links {
-		if _, member := in.Members[name]; !member {
-			delete(t.links, name)
-		}
-		l.observe(paths[name], in.Now)
-	}
-}

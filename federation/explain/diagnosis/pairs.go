@@ -109,19 +109,6 @@ func (s symptoms) plus(o symptoms) symptoms {
 	return symptoms{s.tries + o.tries, s.failed + o.failed, s.unanswered + o.unanswered, s.added + o.added, s.local}
 }
 
-// symptoms reads them before the baseline learns from the window.
-func (e *examination) symptoms() symptoms {
-	stats, b := e.requests[e.in.Self], e.baseline(e.in.Self)
-	s := &stats.Split
-	out := symptoms{tries: float64(triesOf(&stats)), failed: float64(max(s.Tries[table.SourcePod], s.Calls[table.SourcePod]))}
-	pod := timesOf(&s.Pod)
-	out.unanswered = max(0, float64(s.Unanswered)-b.silence().Share()*pod.total())
-	if b.pod.total() >= minBaseline {
-		out.added = time.Duration(float64(max(0, pod.mean()-b.pod.mean())) * pod.total())
-	}
-	return out
-}
-
 // badCalls are those that have failed, or that the caller has given up. A caller that runs out of time for its own
 // reasons gives up fast calls too, so those count only where calls have become slower.
 func (p *pair) badCalls() float64 {

@@ -3,6 +3,7 @@ package diagnosis
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -326,4 +327,69 @@ func OrNoReadyPod(d explain.Diagnosis, decision *routing.Decision) explain.Diagn
 
 func allowText(service federation.ServiceName) string {
 	return fmt.Sprintf("If these callers need it, allow them in the AccessPolicies of namespace %s where it is exported.", service.Namespace)
+}
+
+const (
+	// longBody is the least time of a call beyond the beginning of its answer that a sentence mentions.
+	longBody = 200 * time.Millisecond
+	// minTail is the least number of calls of which a tenth is more than one slow call.
+	minTail = 20
+)
+
+// unjudgedText follows "No cause found, but": it is what the search for a cause has left out. It may be empty.
+func (e *examination) unjudgedText(cluster federation.ClusterName) string {
+	switch stats := e.requests[cluster]; {
+	case stats.Split.Pod.Total() > 0:
+		return longResponsesText(&stats)
+	case e.decision.Port.Protocol == federation.UDP:
+		return "on a UDP port gateways count flows, and cannot see the errors inside them."
+	case !federation.IsHTTP(e.decision.AppProtocol):
+		return "on a plain TCP port gateways count connections, and cannot see the errors inside them."
+	}
+	return ""
+}
+
+// longResponsesText tells of calls whose time mostly passes after their answer has begun. That is no cause: they may be streams or downloads.
+// Large responses may leave the median as it was, and delay only the calls that find a connection's window small.
+func longResponsesText(stats *table.RequestStats) string {
+	const text = "time passes after responses have begun: they begin within %s, while %s of the calls last %s or more. Bodies are large or streamed, or pods or clients stall in them."
+	if whole, begun := stats.Quantile(0.5), medianTime(&stats.Split); whole >= begun+max(begun, longBody) {
+		return fmt.Sprintf(text, duration(begun), "half", duration(whole))
+	}
+	if whole, begun := stats.Quantile(0.9), quantileTime(&stats.Split, 0.9); stats.Count >= minTail && whole >= begun+max(begun, longBody) {
+		return fmt.Sprintf(text, duration(begun), "a tenth", duration(whole))
+	}
+	return ""
+}
+
+// keepFailure notes the kind of a finding for later windows.
+func (e *examination) keepFailure(f *finding) {
+	if b := e.port.targets[f.cluster]; b != nil && f.cause == explain.CausePodsFail && f.kind != table.ErrorUnknown {
+		b.failure = lastFailure{kind: f.kind, subject: e.kindSubject(f), at: e.in.Now}
+	}
+}
+
+// recallFailure gives a finding the kind of its cluster's latest failure, if a window has shown that one.
+func (e *examination) recallFailure(f *finding, ago time.Duration) {
+	if kept := e.baseline(f.cluster).failure; kept.kind != table.ErrorUnknown && kept.at >= e.in.Now-ago {
+		f.kind, f.recalled = kept.kind, kept.subject
+	}
+}
+
+// drillBehind returns the drill that injects a finding's kind of fault at its cluster, if there is one.
+func (e *examination) drillBehind(f *finding) *drillState {
+	for _, name := range slices.Sorted(maps.Keys(e.tracker.drills)) {
+		if d := e.tracker.drills[name]; f.cluster != "" && d.hits(e.in, e.decision.Port.Service, f.cluster) && d.mayCause(f.cause) {
+			return d
+		}
+	}
+	return nil
+}
+
+// lastFailure is how a target's pods have last failed. Once its calls have moved, most windows have no try that would tell.
+type lastFailure struct {
+	kind    table.ErrorKind
+	subject string
+	// at is the last time that a window showed it.
+	at time.Duration
 }

@@ -182,18 +182,3 @@ func (s *State) moves() (out []fact) {
 	}
 	return out
 }
-
-// Unexported has, for each port, a cluster that has had tries in the last half hour and no longer exports it.
-func (t *Tracker) Unexported(in *Input) map[federation.ServicePort]federation.ClusterName {
-	out := map[federation.ServicePort]federation.ClusterName{}
-	for name, p := range t.ports {
-		candidates := in.Decisions[name].Candidates
-		for cluster, b := range p.targets {
-			exports := func(c routing.Candidate) bool { return c.Cluster == cluster }
-			if cluster != "" && in.Now-b.last <= newUsual && !slices.ContainsFunc(candidates, exports) {
-				out[name] = max(out[name], cluster)
-			}
-		}
-	}
-	return out
-}

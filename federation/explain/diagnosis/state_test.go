@@ -56,21 +56,19 @@ var reasons = map[routing.Reason]struct {
 }
 
 func TestEachReasonOfRoutingIsNamed(t *testing.T) {
-	for _, file := range []string{"decision.go", "access.go"} {
-		source, err := parser.ParseFile(token.NewFileSet(), "../../routing/"+file, nil, 0)
-		if err != nil {
-			t.Fatal(err)
-		}
-		ast.Inspect(source, func(n ast.Node) bool {
-			if spec, ok := n.(*ast.ValueSpec); ok {
-				name, isReason := strings.CutPrefix(spec.Names[0].Name, "Reason")
-				if _, listed := reasons[routing.Reason(name)]; isReason && !listed {
-					t.Errorf("the table lacks the reason %s", name)
-				}
-			}
-			return true
-		})
+	source, err := parser.ParseFile(token.NewFileSet(), "../../routing/decision.go", nil, 0)
+	if err != nil {
+		t.Fatal(err)
 	}
+	ast.Inspect(source, func(n ast.Node) bool {
+		if spec, ok := n.(*ast.ValueSpec); ok {
+			name, isReason := strings.CutPrefix(spec.Names[0].Name, "Reason")
+			if _, listed := reasons[routing.Reason(name)]; isReason && !listed {
+				t.Errorf("the table lacks the reason %s", name)
+			}
+		}
+		return true
+	})
 	for reason, want := range reasons {
 		if want.words == "" {
 			continue

@@ -2,11 +2,13 @@ package diagnosis
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"slices"
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/drill"
 	"github.com/causeway-mesh/causeway/federation/explain"
 	"github.com/causeway-mesh/causeway/federation/routing"
 	"github.com/causeway-mesh/causeway/federation/table"
@@ -255,3 +257,108 @@ func (p *port) record(s *table.Split, wall time.Time) {
 
 // podKnown says whether gateways have measured most of the pods' times.
 func podKnown(s *table.Split) bool { return 2*(s.Untold+s.Unanswered) < s.Pod.Total() }
+
+// Unexported has, for each port, a cluster that has had tries in the last half hour and no longer exports it.
+func (t *Tracker) Unexported(in *Input) map[federation.ServicePort]federation.ClusterName {
+	out := map[federation.ServicePort]federation.ClusterName{}
+	for name, p := range t.ports {
+		candidates := in.Decisions[name].Candidates
+		for cluster, b := range p.targets {
+			exports := func(c routing.Candidate) bool { return c.Cluster == cluster }
+			if cluster != "" && in.Now-b.last <= newUsual && !slices.ContainsFunc(candidates, exports) {
+				out[name] = max(out[name], cluster)
+			}
+		}
+	}
+	return out
+}
+
+func (t *Tracker) observeLinks(in *Input) {
+	paths := map[federation.ClusterName][]*table.PathReport{}
+	for _, g := range in.Gateways {
+		for i := range g.Paths {
+			if p := &g.Paths[i]; p.State == table.PathUp && p.RTT > 0 {
+				paths[p.Cluster] = append(paths[p.Cluster], p)
+			} else if l := t.links[p.Cluster]; l != nil && p.State == table.PathDown {
+				l.downAt = in.Now
+			}
+		}
+	}
+	for name := range paths {
+		if t.links[name] == nil {
+			t.links[name] = &link{learned: in.Now}
+		}
+	}
+	for name, l := range t.links {
+		if _, member := in.Members[name]; !member {
+			delete(t.links, name)
+		}
+		l.observe(paths[name], in.Now)
+	}
+}
+
+// observeDrills returns the runs that are under way, by name.
+func (t *Tracker) observeDrills(in *Input) (running []explain.RunningDrill) {
+	maps.DeleteFunc(t.drills, func(name string, d *drillState) bool {
+		active := in.DrillRuns[name].Phase.Active()
+		if !active {
+			d.EndsAt = time.Time{}
+		}
+		return active && in.DrillRuns[name].Run != d.run || !active && in.Now-d.injected > trialsWithin
+	})
+	for _, name := range slices.Sorted(maps.Keys(in.DrillRuns)) {
+		if run := in.DrillRuns[name]; run.Phase.Active() {
+			running = append(running, t.observeDrill(name, &run, in))
+		}
+	}
+	return running
+}
+
+func (t *Tracker) observeDrill(name string, run *federation.DrillRun, in *Input) explain.RunningDrill {
+	d, began := t.drills[name], in.Wall
+	if d == nil { // only a new leader meets a run that is past its baseline
+		d, began = &drillState{run: run.Run, spec: run.DrillSpec}, run.Began
+		d.Name, d.Fault = name, faultText(&run.DrillSpec)
+		t.drills[name] = d
+	}
+	d.Phase, d.Links = string(run.Phase), nil
+	if run.Phase != federation.DrillInjected {
+		d.EndsAt = time.Time{}
+		return d.RunningDrill
+	}
+	if d.injected = in.Now; d.EndsAt.IsZero() {
+		d.EndsAt = began.Add(run.DrillSpec.Duration).UTC()
+	}
+	for _, peer := range slices.Sorted(maps.Keys(in.Members)) {
+		if spec := &d.spec; !spec.AtPods() && !spec.Target.ByService() && drill.Broken(spec.Target, in.Members[in.Self], in.Members[peer]) {
+			d.Links = append(d.Links, string(peer))
+		}
+	}
+	return d.RunningDrill
+}
+
+// faultText is such as "the fault Delay (150ms) into region us-east".
+func faultText(s *federation.DrillSpec) string {
+	text := "the fault " + string(s.Fault.Kind)
+	if s.Fault.Delay > 0 {
+		text += fmt.Sprintf(" (%s)", s.Fault.Delay)
+	}
+	return text + " into " + targetText(&s.Target)
+}
+
+func targetText(t *federation.DrillTarget) string {
+	place := cmp.Or(string(t.Cluster), "region "+string(t.Region))
+	switch {
+	case t.From != "":
+		return fmt.Sprintf("the link from %s to %s", t.From, t.To)
+	case t.ControlPlane != "":
+		return fmt.Sprintf("the %s of %s", t.ControlPlane, place)
+	case t.Service != federation.ServiceName{}:
+		return fmt.Sprintf("%s in %s", t.Service, place)
+	case t.Zone != "":
+		return fmt.Sprintf("zone %s of %s", t.Zone, place)
+	case t.Gateway != "":
+		return fmt.Sprintf("gateway %s of %s", t.Gateway, place)
+	}
+	return place
+}

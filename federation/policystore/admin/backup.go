@@ -1,20 +1,17 @@
 package admin
 
 import (
-	"context"
 	"crypto/rand"
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"net/url"
 	"os"
 	"path/filepath"
 	"strings"
 
-	saver "go.etcd.io/etcd/client/v3/snapshot"
 	"go.etcd.io/etcd/etcdutl/v3/snapshot"
 	"go.uber.org/zap"
 )
@@ -27,63 +24,6 @@ type Backup struct {
 	Bytes    int64  `json:"bytes"`
 	Revision int64  `json:"revision"`
 	Keys     int    `json:"keys"`
-}
-
-// Backup writes a snapshot of the whole store to a new file, which only its owner may
-// read, syncs it to the disk and reads it back. ctx bounds it.
-func (a *Admin) Backup(ctx context.Context, file string) (Backup, error) {
-	if _, err := os.Lstat(file); err == nil {
-		return Backup{}, fmt.Errorf("%s exists already: choose another name, a backup replaces nothing", file)
-	} else if !errors.Is(err, fs.ErrNotExist) {
-		return Backup{}, fmt.Errorf("writing the backup: %w", err)
-	}
-	endpoint, err := a.voter(ctx)
-	if err != nil {
-		return Backup{}, err
-	}
-	a.cfg.Say("asking %s for a snapshot", endpoint)
-	if _, err := saver.SaveWithVersion(ctx, zap.NewNop(), a.clientConfig(ctx, endpoint), file); err != nil {
-		return Backup{}, fmt.Errorf("writing the backup: %w", a.told(err))
-	}
-	if err := syncDir(filepath.Dir(file)); err != nil {
-		return Backup{}, fmt.Errorf("writing the backup: %w", err)
-	}
-	b, err := ReadBackup(file)
-	if err != nil {
-		return Backup{}, fmt.Errorf("the backup has been written and can't be read back, do not rely on it: %w", err)
-	}
-	return b, nil
-}
-
-// voter is an endpoint whose member is in the quorum and sees a leader: a learner's or
-// cut off member's snapshot could be old.
-func (a *Admin) voter(ctx context.Context) (string, error) {
-	var faults []error
-	for _, e := range a.cfg.Endpoints {
-		if _, err := a.knock(ctx, e); err != nil {
-			faults = append(faults, err)
-			continue
-		}
-		resp, err := a.ask(ctx, e)
-		switch {
-		case err != nil:
-			faults = append(faults, fmt.Errorf("%s: %w", e, a.told(err)))
-		case resp.IsLearner || resp.Leader == 0:
-			faults = append(faults, fmt.Errorf("%s: this member is a learner or sees no leader, so its data may be old", e))
-		default:
-			return e, nil
-		}
-	}
-	return "", fmt.Errorf("no member can give a snapshot: %w", errors.Join(faults...))
-}
-
-func syncDir(dir string) error {
-	d, err := os.Open(dir) //nolint:gosec // the caller's own directory
-	if err != nil {
-		return err
-	}
-	defer func() { _ = d.Close() }()
-	return d.Sync()
 }
 
 // ReadBackup checks a snapshot file from end to end: the digest that etcd appended, the

@@ -1,17 +1,8 @@
 package admin
 
 import (
-	"cmp"
-	"context"
-	"encoding/json"
-	"errors"
 	"fmt"
-	"slices"
-	"sort"
 	"strings"
-
-	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
-	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
 // plentyRevisions is more history than any compaction that works leaves by itself.
@@ -65,79 +56,4 @@ func (c Compaction) Findings() []Finding {
 		out = append(out, Finding{Note, "registered and not present: " + strings.Join(c.Away, ", "), "nothing: each reads everything when it is back; take one that is gone for good out with `causewayctl store remove-cluster`"})
 	}
 	return out
-}
-
-// CompactCheck asks how far a federation's history may be compacted. It changes nothing.
-func (a *Admin) CompactCheck(ctx context.Context, federationName string) (Compaction, error) {
-	if err := validateFederation(federationName); err != nil {
-		return Compaction{}, err
-	}
-	c, err := a.compaction(ctx, prefixOf(federationName))
-	if err != nil {
-		return c, fmt.Errorf("asking for the store's history: %w", a.told(err))
-	}
-	return c, nil
-}
-
-func (a *Admin) compaction(ctx context.Context, prefix string) (Compaction, error) {
-	c := Compaction{Applied: []Applied{}, Away: []string{}}
-	request, cancel := a.within(ctx)
-	defer cancel()
-	resp, err := a.client.Get(request, prefix+"presence/", clientv3.WithPrefix())
-	if err != nil {
-		return c, err
-	}
-	c.Revision = resp.Header.Revision
-	present := map[string]bool{}
-	for _, kv := range resp.Kvs {
-		name := strings.TrimPrefix(string(kv.Key), prefix+"presence/")
-		var v struct {
-			Applied int64 `json:"applied"`
-		}
-		if err := json.Unmarshal(kv.Value, &v); err != nil {
-			a.cfg.Say("warning: the presence of cluster %s can't be read: %v", name, err)
-			continue
-		}
-		present[name] = true
-		c.Applied = append(c.Applied, Applied{name, v.Applied})
-	}
-	slices.SortFunc(c.Applied, func(x, y Applied) int {
-		return cmp.Or(cmp.Compare(x.Revision, y.Revision), cmp.Compare(x.Cluster, y.Cluster))
-	})
-	from, to := below(prefix + "members/")
-	err = a.keysOf(ctx, from, to, false, func(key string) {
-		if name := strings.TrimPrefix(key, from); !present[name] {
-			c.Away = append(c.Away, name)
-		}
-	})
-	if err != nil {
-		return c, err
-	}
-	c.Oldest, err = a.oldest(ctx, c.Revision)
-	return c, err
-}
-
-// oldest searches for the lowest revision that can be read, in some 60 small requests at
-// most: etcd tells it nowhere.
-func (a *Admin) oldest(ctx context.Context, head int64) (int64, error) {
-	var fault error
-	below := sort.Search(int(head), func(i int) bool {
-		if fault != nil {
-			return true
-		}
-		ok, err := a.readable(ctx, int64(i)+1)
-		fault = err
-		return ok
-	})
-	return int64(below) + 1, fault
-}
-
-func (a *Admin) readable(ctx context.Context, revision int64) (bool, error) {
-	ctx, cancel := a.within(ctx)
-	defer cancel()
-	_, err := a.client.Get(ctx, versionPrefix, clientv3.WithCountOnly(), clientv3.WithRev(revision))
-	if errors.Is(err, rpctypes.ErrCompacted) {
-		return false, nil
-	}
-	return err == nil, err
 }

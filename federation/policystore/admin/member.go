@@ -12,6 +12,11 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/explain"
+	"github.com/causeway-mesh/causeway/federation/policystore/internal/schema"
 )
 
 // promoteEvery is how often a learner is asked whether it has caught up.
@@ -185,4 +190,135 @@ func (a *Admin) promote(ctx context.Context, name string) (done bool, err error)
 		return err == nil, err
 	}
 	return false, errNotStarted
+}
+
+// Membership reads the members through the quorum. Every user of the store may.
+func (a *Admin) Membership(ctx context.Context) (Membership, error) {
+	ctx, cancel := a.within(ctx)
+	defer cancel()
+	resp, err := a.client.MemberList(ctx)
+	if err != nil {
+		return Membership{}, fmt.Errorf("asking for the members: %w", a.told(err))
+	}
+	out := Membership{StoreID: resp.Header.ClusterId}
+	for _, m := range resp.Members {
+		out.Peers = append(out.Peers, Peer{ID: m.ID, Name: m.Name, URLs: slices.Sorted(slices.Values(m.PeerURLs)), Learner: m.IsLearner})
+	}
+	return out, nil
+}
+
+// AddLearner announces a member that has no vote yet.
+func (a *Admin) AddLearner(ctx context.Context, urls []string) error {
+	ctx, cancel := a.within(ctx)
+	defer cancel()
+	_, err := a.client.MemberAddAsLearner(ctx, urls)
+	return err
+}
+
+// MovePeer changes the URLs at which the other members reach one.
+func (a *Admin) MovePeer(ctx context.Context, id uint64, urls []string) error {
+	ctx, cancel := a.within(ctx)
+	defer cancel()
+	_, err := a.client.MemberUpdate(ctx, id, urls)
+	return err
+}
+
+// PromotePeer gives a learner its vote. etcd refuses one that has not caught up.
+func (a *Admin) PromotePeer(ctx context.Context, id uint64) error {
+	ctx, cancel := a.within(ctx)
+	defer cancel()
+	_, err := a.client.MemberPromote(ctx, id)
+	return err
+}
+
+// RemovePeer removes a member for good. etcd refuses if the rest would have no quorum.
+func (a *Admin) RemovePeer(ctx context.Context, id uint64) error {
+	ctx, cancel := a.within(ctx)
+	defer cancel()
+	_, err := a.client.MemberRemove(ctx, id)
+	return err
+}
+
+// RemoveMember is RemovePeer for the member of a name.
+func (a *Admin) RemoveMember(ctx context.Context, name string) error {
+	members, err := a.Membership(ctx)
+	if err != nil {
+		return err
+	}
+	p, ok := members.Named(name)
+	switch {
+	case !ok || name == "":
+		return fmt.Errorf("the store has no member %q: `causewayctl store status` lists them", name)
+	case len(members.Peers) == 1:
+		return fmt.Errorf("%s is the store's only member, and cannot be removed", name)
+	}
+	if err := a.RemovePeer(ctx, p.ID); err != nil {
+		// A member that gets the request for its own removal may stop before it answers.
+		after, again := a.Membership(ctx)
+		if _, still := after.Named(name); still || again != nil {
+			return fmt.Errorf("removing member %s: %w", name, a.told(err))
+		}
+	}
+	a.cfg.Say("removed member %s; %d are left", name, len(members.Peers)-1)
+	return nil
+}
+
+// Reach returns nil if the member answers at one of the endpoints, and sees a leader.
+func (a *Admin) Reach(ctx context.Context, id uint64, endpoints []string) error {
+	last := fmt.Errorf("member %x has no address", id)
+	for _, e := range endpoints {
+		switch resp, err := a.ask(ctx, e); {
+		case err != nil:
+			last = fmt.Errorf("%s: %w", e, err)
+		case resp.Header.MemberId != id:
+			last = fmt.Errorf("%s leads to another member", e)
+		case resp.Leader == 0:
+			last = fmt.Errorf("%s: the member sees no leader", e)
+		default:
+			return nil
+		}
+	}
+	return last
+}
+
+// deletionsAtOnce is below etcd's 128 operations in a transaction.
+const deletionsAtOnce = 100
+
+// Evict deletes a cluster's user, and its keys but for the values and admissions that plan lists. It only deletes, so
+// it works in a full store, before the removal itself can be written.
+func (a *Admin) Evict(ctx context.Context, federationName string, plan explain.Removal) error {
+	c := Cluster{Federation: federationName, Name: federation.ClusterName(plan.Cluster), Author: true}
+	if err := c.Validate(); err != nil {
+		return err
+	}
+	if err := a.removeUser(ctx, c); err != nil {
+		return a.told(err)
+	}
+	keys := schema.NewKeys(federationName)
+	kept := map[string]bool{keys.Member(c.Name): true, keys.Order(): true, keys.Charter(c.Name): true, keys.Endorsement(c.Name): true}
+	for _, v := range plan.Values {
+		id := v.Revocation().ID()
+		kept[keys.Policy(id)], kept[keys.Inherited(c.Name, id)] = true, true
+		kept[keys.ExportRules(c.Name)] = kept[keys.ExportRules(c.Name)] || id == federation.ExportRulesOf(c.Name)
+	}
+	var deletions []clientv3.Op
+	for _, g := range c.own() {
+		err := a.keysOf(ctx, g.From, g.To, false, func(key string) {
+			at, _ := keys.Parse(key)
+			if !kept[key] && (at.Kind != schema.Admissions || !slices.Contains(plan.Admitted, at.Namespace)) {
+				deletions = append(deletions, clientv3.OpDelete(key))
+			}
+		})
+		if err != nil {
+			return a.told(err)
+		}
+	}
+	for batch := range slices.Chunk(deletions, deletionsAtOnce) {
+		bounded, cancel := a.within(ctx)
+		_, err := a.client.Txn(bounded).Then(batch...).Commit()
+		if cancel(); err != nil {
+			return fmt.Errorf("deleting the keys of cluster %s: %w", c.Name, a.told(err))
+		}
+	}
+	return nil
 }

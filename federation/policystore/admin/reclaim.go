@@ -3,15 +3,25 @@ package admin
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"io/fs"
 	"maps"
+	"os"
+	"path/filepath"
 	"slices"
+	"sort"
+	"strings"
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
+	saver "go.etcd.io/etcd/client/v3/snapshot"
+	"go.uber.org/zap"
+
+	"github.com/causeway-mesh/causeway/federation/policystore"
 )
 
 // reclaimTimeout bounds the compaction and defragmentation of one member, which rewrite its whole file.
@@ -241,4 +251,177 @@ func (a *Admin) disarmNoSpace(ctx context.Context) (disarmed bool, err error) {
 		disarmed = true
 	}
 	return disarmed, nil
+}
+
+// CompactCheck asks how far a federation's history may be compacted. It changes nothing.
+func (a *Admin) CompactCheck(ctx context.Context, federationName string) (Compaction, error) {
+	if err := validateFederation(federationName); err != nil {
+		return Compaction{}, err
+	}
+	c, err := a.compaction(ctx, prefixOf(federationName))
+	if err != nil {
+		return c, fmt.Errorf("asking for the store's history: %w", a.told(err))
+	}
+	return c, nil
+}
+
+func (a *Admin) compaction(ctx context.Context, prefix string) (Compaction, error) {
+	c := Compaction{Applied: []Applied{}, Away: []string{}}
+	request, cancel := a.within(ctx)
+	defer cancel()
+	resp, err := a.client.Get(request, prefix+"presence/", clientv3.WithPrefix())
+	if err != nil {
+		return c, err
+	}
+	c.Revision = resp.Header.Revision
+	present := map[string]bool{}
+	for _, kv := range resp.Kvs {
+		name := strings.TrimPrefix(string(kv.Key), prefix+"presence/")
+		var v struct {
+			Applied int64 `json:"applied"`
+		}
+		if err := json.Unmarshal(kv.Value, &v); err != nil {
+			a.cfg.Say("warning: the presence of cluster %s can't be read: %v", name, err)
+			continue
+		}
+		present[name] = true
+		c.Applied = append(c.Applied, Applied{name, v.Applied})
+	}
+	slices.SortFunc(c.Applied, func(x, y Applied) int {
+		return cmp.Or(cmp.Compare(x.Revision, y.Revision), cmp.Compare(x.Cluster, y.Cluster))
+	})
+	from, to := below(prefix + "members/")
+	err = a.keysOf(ctx, from, to, false, func(key string) {
+		if name := strings.TrimPrefix(key, from); !present[name] {
+			c.Away = append(c.Away, name)
+		}
+	})
+	if err != nil {
+		return c, err
+	}
+	c.Oldest, err = a.oldest(ctx, c.Revision)
+	return c, err
+}
+
+// oldest searches for the lowest revision that can be read, in some 60 small requests at
+// most: etcd tells it nowhere.
+func (a *Admin) oldest(ctx context.Context, head int64) (int64, error) {
+	var fault error
+	below := sort.Search(int(head), func(i int) bool {
+		if fault != nil {
+			return true
+		}
+		ok, err := a.readable(ctx, int64(i)+1)
+		fault = err
+		return ok
+	})
+	return int64(below) + 1, fault
+}
+
+func (a *Admin) readable(ctx context.Context, revision int64) (bool, error) {
+	ctx, cancel := a.within(ctx)
+	defer cancel()
+	_, err := a.client.Get(ctx, versionPrefix, clientv3.WithCountOnly(), clientv3.WithRev(revision))
+	if errors.Is(err, rpctypes.ErrCompacted) {
+		return false, nil
+	}
+	return err == nil, err
+}
+
+// Backup writes a snapshot of the whole store to a new file, which only its owner may
+// read, syncs it to the disk and reads it back. ctx bounds it.
+func (a *Admin) Backup(ctx context.Context, file string) (Backup, error) {
+	if _, err := os.Lstat(file); err == nil {
+		return Backup{}, fmt.Errorf("%s exists already: choose another name, a backup replaces nothing", file)
+	} else if !errors.Is(err, fs.ErrNotExist) {
+		return Backup{}, fmt.Errorf("writing the backup: %w", err)
+	}
+	endpoint, err := a.voter(ctx)
+	if err != nil {
+		return Backup{}, err
+	}
+	a.cfg.Say("asking %s for a snapshot", endpoint)
+	if _, err := saver.SaveWithVersion(ctx, zap.NewNop(), a.clientConfig(ctx, endpoint), file); err != nil {
+		return Backup{}, fmt.Errorf("writing the backup: %w", a.told(err))
+	}
+	if err := syncDir(filepath.Dir(file)); err != nil {
+		return Backup{}, fmt.Errorf("writing the backup: %w", err)
+	}
+	b, err := ReadBackup(file)
+	if err != nil {
+		return Backup{}, fmt.Errorf("the backup has been written and can't be read back, do not rely on it: %w", err)
+	}
+	return b, nil
+}
+
+// voter is an endpoint whose member is in the quorum and sees a leader: a learner's or
+// cut off member's snapshot could be old.
+func (a *Admin) voter(ctx context.Context) (string, error) {
+	var faults []error
+	for _, e := range a.cfg.Endpoints {
+		if _, err := a.knock(ctx, e); err != nil {
+			faults = append(faults, err)
+			continue
+		}
+		resp, err := a.ask(ctx, e)
+		switch {
+		case err != nil:
+			faults = append(faults, fmt.Errorf("%s: %w", e, a.told(err)))
+		case resp.IsLearner || resp.Leader == 0:
+			faults = append(faults, fmt.Errorf("%s: this member is a learner or sees no leader, so its data may be old", e))
+		default:
+			return e, nil
+		}
+	}
+	return "", fmt.Errorf("no member can give a snapshot: %w", errors.Join(faults...))
+}
+
+func syncDir(dir string) error {
+	d, err := os.Open(dir) //nolint:gosec // the caller's own directory
+	if err != nil {
+		return err
+	}
+	defer func() { _ = d.Close() }()
+	return d.Sync()
+}
+
+// acceptor stands in for a cluster's name, which accepting needs none of.
+const acceptor = "admin"
+
+// Accept says in a federation's name that the store, which is another one than before or
+// has gone back, is to be followed as it is now. Every cluster that refuses it follows it
+// then.
+func (a *Admin) Accept(ctx context.Context, federationName string) (policystore.Acceptance, error) {
+	if err := validateFederation(federationName); err != nil {
+		return policystore.Acceptance{}, err
+	}
+	if err := a.lives(ctx, prefixOf(federationName)); err != nil {
+		return policystore.Acceptance{}, fmt.Errorf("accepting the store for federation %s: %w", federationName, a.told(err))
+	}
+	cfg := policystore.DefaultConfig()
+	cfg.Federation, cfg.Cluster, cfg.Endpoints = federationName, acceptor, a.cfg.Endpoints
+	cfg.TLS, cfg.RequestTimeout = a.cfg.TLS, a.cfg.RequestTimeout
+	out, err := policystore.Accept(ctx, cfg)
+	if err != nil {
+		return out, fmt.Errorf("accepting the store for federation %s: %w", federationName, err)
+	}
+	return out, nil
+}
+
+// lives checks that there is a federation at all: a mistyped name would be accepted. In a new
+// store there is none yet, but what other acceptances have brought there.
+func (a *Admin) lives(ctx context.Context, prefix string) error {
+	ctx, cancel := a.within(ctx)
+	defer cancel()
+	resp, err := a.client.Get(ctx, prefix, clientv3.WithPrefix(), clientv3.WithCountOnly())
+	if err != nil || resp.Count > 0 {
+		return err
+	}
+	from, to := below(versionPrefix)
+	first, err := a.client.Get(ctx, from, clientv3.WithRange(to), clientv3.WithKeysOnly(), clientv3.WithLimit(1),
+		clientv3.WithSort(clientv3.SortByCreateRevision, clientv3.SortAscend))
+	if err != nil || len(first.Kvs) == 0 || ownerOf(string(first.Kvs[0].Key)).Kind == "accepted" {
+		return err
+	}
+	return fmt.Errorf("there is nothing under %s: check the federation's name, and that this is the store that was restored", prefix)
 }

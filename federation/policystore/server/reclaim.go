@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
-	"sync"
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -31,14 +30,6 @@ type reclaimer struct {
 	log   *slog.Logger
 	// floor is the least space that was in use since the last compaction.
 	floor int64
-}
-
-// keepReclaiming runs a reclaimer until stop is called.
-func (s *Server) keepReclaiming(ctx context.Context, etcd *etcdserver.EtcdServer) (stop func()) {
-	ctx, cancel := context.WithCancel(ctx)
-	var running sync.WaitGroup
-	running.Go(func() { (&reclaimer{etcd: etcd, quota: s.cfg.QuotaBytes, log: s.log}).run(ctx) })
-	return func() { cancel(); running.Wait() }
 }
 
 func (r *reclaimer) run(ctx context.Context) {

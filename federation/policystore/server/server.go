@@ -12,11 +12,13 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"syscall"
 	"time"
 
 	"go.etcd.io/etcd/client/pkg/v3/transport"
 	"go.etcd.io/etcd/server/v3/embed"
+	"go.etcd.io/etcd/server/v3/etcdserver"
 	"go.uber.org/zap"
 	"go.uber.org/zap/zapcore"
 	"google.golang.org/grpc"
@@ -380,4 +382,12 @@ func attributes(fields []zapcore.Field) []any {
 		out = append(out, slog.Any(k, v))
 	}
 	return out
+}
+
+// keepReclaiming runs a reclaimer until stop is called.
+func (s *Server) keepReclaiming(ctx context.Context, etcd *etcdserver.EtcdServer) (stop func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	var running sync.WaitGroup
+	running.Go(func() { (&reclaimer{etcd: etcd, quota: s.cfg.QuotaBytes, log: s.log}).run(ctx) })
+	return func() { cancel(); running.Wait() }
 }

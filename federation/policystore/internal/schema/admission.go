@@ -19,11 +19,6 @@ type admissionValue struct {
 	InstanceID   string                  `json:"instanceID"`
 }
 
-// Admission is the key of an admission.
-func (k Keys) Admission(a federation.Admission) string {
-	return k.Of(Admissions, a.Author) + string(a.Cluster) + "/" + a.Token
-}
-
 // EncodeAdmission encodes an admission over old, the value that its key holds.
 func EncodeAdmission(a federation.Admission, old []byte) ([]byte, error) {
 	return encodeValue(admissionValue{header{schemaVersion}, a.TrustDomain, a.Bundle, a.Location.Region, a.Location.Jurisdiction, a.InstanceID}, old)

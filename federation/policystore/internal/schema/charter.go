@@ -18,16 +18,6 @@ const (
 	Inherited Kind = "inherited"
 )
 
-// Charter is the key of an author's copy of the charter.
-func (k Keys) Charter(author federation.ClusterName) string {
-	return k.Of(Admissions, author) + string(Charters)
-}
-
-// Inherited is the key of an heir's copy of another author's value.
-func (k Keys) Inherited(heir federation.ClusterName, id federation.PolicyID) string {
-	return k.Of(Policies, heir) + string(id.Origin) + "/" + id.Namespace + "/" + id.Name
-}
-
 type charterValue struct {
 	header
 	federation.Charter

@@ -4,8 +4,6 @@ import (
 	"crypto/sha256"
 	"encoding/base64"
 	"fmt"
-
-	"github.com/causeway-mesh/causeway/federation"
 )
 
 // Endorsements is the kind of exports/<cluster>/endorsement, in which a former author names its last charter. The key
@@ -22,17 +20,6 @@ type Digest string
 func DigestOf(key string, revision uint64, sum [sha256.Size]byte) Digest {
 	all := sha256.Sum256(fmt.Appendf(nil, "%s %d %x", key, revision, sum))
 	return Digest(base64.RawStdEncoding.EncodeToString(all[:16]))
-}
-
-// Endorsement is the key of a cluster's endorsement.
-func (k Keys) Endorsement(c federation.ClusterName) string {
-	return k.Of(Exports, c) + string(Endorsements)
-}
-
-// ExportRanges are the ranges [from, to) of a cluster's exports, without its endorsement.
-func (k Keys) ExportRanges(c federation.ClusterName) [][2]string {
-	const afterSlash = "0"
-	return [][2]string{{k.Of(Exports, c), k.Endorsement(c)}, {k.Endorsement(c) + "\x00", k.All(Exports) + string(c) + afterSlash}}
 }
 
 type endorsementValue struct {

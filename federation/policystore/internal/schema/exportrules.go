@@ -11,11 +11,6 @@ import (
 // earlier releases skip it.
 const ExportRules Kind = "exporters"
 
-// ExportRules is the key of an author's export rules.
-func (k Keys) ExportRules(author federation.ClusterName) string {
-	return k.Of(Policies, author) + string(ExportRules)
-}
-
 type exportRulesValue struct {
 	header
 	Rules []exportRuleValue `json:"rules"`

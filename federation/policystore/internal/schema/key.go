@@ -207,3 +207,46 @@ func ValidKeyPart(s string) bool {
 func alphanumeric(c byte) bool {
 	return 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || '0' <= c && c <= '9'
 }
+
+// Endorsement is the key of a cluster's endorsement.
+func (k Keys) Endorsement(c federation.ClusterName) string {
+	return k.Of(Exports, c) + string(Endorsements)
+}
+
+// ExportRanges are the ranges [from, to) of a cluster's exports, without its endorsement.
+func (k Keys) ExportRanges(c federation.ClusterName) [][2]string {
+	const afterSlash = "0"
+	return [][2]string{{k.Of(Exports, c), k.Endorsement(c)}, {k.Endorsement(c) + "\x00", k.All(Exports) + string(c) + afterSlash}}
+}
+
+// Charter is the key of an author's copy of the charter.
+func (k Keys) Charter(author federation.ClusterName) string {
+	return k.Of(Admissions, author) + string(Charters)
+}
+
+// Inherited is the key of an heir's copy of another author's value.
+func (k Keys) Inherited(heir federation.ClusterName, id federation.PolicyID) string {
+	return k.Of(Policies, heir) + string(id.Origin) + "/" + id.Namespace + "/" + id.Name
+}
+
+// Admission is the key of an admission.
+func (k Keys) Admission(a federation.Admission) string {
+	return k.Of(Admissions, a.Author) + string(a.Cluster) + "/" + a.Token
+}
+
+// ExportRules is the key of an author's export rules.
+func (k Keys) ExportRules(author federation.ClusterName) string {
+	return k.Of(Policies, author) + string(ExportRules)
+}
+
+const removalSuffix = "/removed/v1"
+
+// Removal is the key of an author's removal of a cluster.
+func (k Keys) Removal(author, cluster federation.ClusterName) string {
+	return k.Of(Admissions, author) + string(cluster) + removalSuffix
+}
+
+// SharedAccess is the key of what a cluster tells about access to a service.
+func (k Keys) SharedAccess(c federation.ClusterName, s federation.ServiceName) string {
+	return k.Export(c, s) + "/" + string(SharedAccess)
+}

@@ -12,8 +12,6 @@ import (
 // five parts, and skip it. KindOf says Admissions.
 const Removals Kind = "removals"
 
-const removalSuffix = "/removed/v1"
-
 type removalValue struct {
 	header
 	TrustDomain federation.TrustDomain `json:"trustDomain"`
@@ -31,11 +29,6 @@ type SnapshotRemoval struct {
 	Author      federation.ClusterName `json:"author"`
 	Reason      string                 `json:"reason"`
 	Time        time.Time              `json:"time"`
-}
-
-// Removal is the key of an author's removal of a cluster.
-func (k Keys) Removal(author, cluster federation.ClusterName) string {
-	return k.Of(Admissions, author) + string(cluster) + removalSuffix
 }
 
 // EncodeRemoval encodes a removal that endorses records.

@@ -12,11 +12,6 @@ import (
 // that its role in the store covers it already. Release 0.9.0 skips it.
 const SharedAccess Kind = "access"
 
-// SharedAccess is the key of what a cluster tells about access to a service.
-func (k Keys) SharedAccess(c federation.ClusterName, s federation.ServiceName) string {
-	return k.Export(c, s) + "/" + string(SharedAccess)
-}
-
 // sharedAccessValue has policies in the JSON of the gateways' kept table, which is a stored format too.
 type sharedAccessValue struct {
 	header
